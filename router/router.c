@@ -137,6 +137,7 @@ struct status *router_create(struct fiber *f, const struct router_options *o, st
     list_head_init(&r->txns);
     cond_init(&r->background_done);
     cond_init(&r->jobs_wake);
+    cond_init(&r->released);
     r->m_commits = metric_counter("sherd_txn_commits_total", NULL, "transactions committed");
     r->m_aborts = metric_counter("sherd_txn_aborts_total", NULL, "transactions rolled back");
     r->m_unknown =

@@ -62,6 +62,8 @@ struct router {
     size_t forgotten_count, forgotten_cap;
     bool is_forgetting; /* a fiber will tell them */
     int background;     /* fibers that finalize transactions */
+    struct finalize *releasing; /* txn_await_release() */
+    struct cond released;
     bool is_closing;
     struct cond background_done;
     struct cond jobs_wake; /* of ddl/jobs.c's fiber */

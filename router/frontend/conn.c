@@ -215,6 +215,7 @@ static void work(struct fiber *f, struct conn *c)
             session_work_begin(f, c->session);
         }
         handle(f, c, &m, r == INPUT_TOO_LARGE);
+        txn_await_release(f, c->pg->router);
         if (n % MESSAGES_PER_TURN == 0) {
             (void)status_consume(fiber_yield(f)); /* a lost peer shows in is_gone */
         }

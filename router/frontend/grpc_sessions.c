@@ -334,6 +334,7 @@ static struct status *execute_prepared(struct fiber *f, struct session *s,
 }
 
 struct execution {
+    struct router *router;
     struct session *session;
     const Sherd__V1__ExecuteRequest *request;
     struct grpc_sink *sink;
@@ -359,6 +360,7 @@ static struct status *execute(struct fiber *f, void *arg)
         session_failed(f, s);
         (void)status_consume(grpc_sink_flush(f, x->sink)); /* the error is what matters */
     }
+    txn_await_release(f, x->router);
     return st;
 }
 
@@ -378,7 +380,7 @@ struct status *grpc_session_execute(struct fiber *f, struct router *router, void
     }
     struct grpc_sink g;
     grpc_sink_init(&g, c->relay, s, q, r != NULL ? &r->feed : NULL);
-    struct execution x = {s, q, &g};
+    struct execution x = {router, s, q, &g};
     struct status *st = session_run(f, s, execute, &x);
     grpc_sink_deinit(&g);
     if (r != NULL) {

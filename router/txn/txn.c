@@ -31,6 +31,7 @@
 #define ATTEMPTS_MAX 20
 #define OUTCOME_PATIENCE_MS 20000
 #define FINALIZE_PATIENCE_MS 60000
+#define RELEASE_PATIENCE_MS 2000 /* The shard may have lost its leader. */
 
 #define ANSWER(x) SHERD__V1__ANSWER__ANSWER_##x
 
@@ -617,7 +618,84 @@ struct finalize {
     uint32_t attempt;
     bool abort;
     bool prepared; /* something was prepared: Finalize, else just drop the workspaces */
+    bool is_awaited; /* It is in router.releasing until the locks on this node are gone. */
+    const struct fiber *client; /* that ended the transaction */
+    struct finalize *next;
 };
+
+/* Workspaces without writes hold locks and spans: they are dropped. In an abort without prepares, all. */
+static bool is_to_drop(const struct finalize *z, const struct participant *p)
+{
+    return p->may_exist || (p->has_handle && !(p->has_writes && (z->prepared || !z->abort)));
+}
+
+static void drop_workspace(struct fiber *f, struct txn *t, struct participant *p)
+{
+    struct broadcast b = {.t = t, .p = p, .method = RPC_SHARD_ROLLBACK};
+    status_consume(send_one(f, &b));
+    p->has_handle = p->may_exist = false;
+}
+
+static bool has_locks_here(const struct finalize *z, const struct participant *p)
+{
+    return (p->has_locks || p->has_writes || p->may_hold || p->may_exist) && is_to_drop(z, p) &&
+           is_led_here(z->t, p);
+}
+
+/* On one loop, the locks are gone before any other statement runs. With several, a session that has
+ * heard of the end could still meet them, and fail with NOWAIT. So the client is told afterwards. */
+static void note_release(struct finalize *z)
+{
+    struct router *r = z->t->router;
+    for (int i = 0; !z->prepared && loops_up(r->loop) > 1 && i < z->t->part_count; i++) {
+        if (has_locks_here(z, &z->t->parts[i])) {
+            z->is_awaited = true;
+            z->client = fiber_current();
+            z->next = r->releasing;
+            r->releasing = z;
+            return;
+        }
+    }
+}
+
+static void release_here(struct fiber *f, struct finalize *z)
+{
+    struct router *r = z->t->router;
+    for (int i = 0; i < z->t->part_count; i++) {
+        if (has_locks_here(z, &z->t->parts[i])) {
+            drop_workspace(f, z->t, &z->t->parts[i]);
+        }
+    }
+    struct finalize **at = &r->releasing;
+    while (*at != z) {
+        at = &(*at)->next;
+    }
+    *at = z->next;
+    cond_broadcast(&r->released);
+}
+
+static bool is_releasing(const struct router *r, const struct fiber *client)
+{
+    const struct finalize *z = r->releasing;
+    while (z != NULL && z->client != client) {
+        z = z->next;
+    }
+    return z != NULL;
+}
+
+void txn_await_release(struct fiber *f, struct router *r)
+{
+    if (!is_releasing(r, f)) {
+        return;
+    }
+    uint64_t outer = fiber_set_deadline(f, loop_clock_ns(r->loop) + ms_to_ns(RELEASE_PATIENCE_MS));
+    while (is_releasing(r, f) && !status_consume(cond_wait(f, &r->released))) {
+    }
+    fiber_set_deadline(f, outer);
+    for (struct finalize *z = r->releasing; z != NULL; z = z->next) {
+        z->client = z->client != f ? z->client : NULL; /* It is not waited for again. */
+    }
+}
 
 /* After the client has been told (or will hear nothing more): finalize, forget, let go. */
 static void finalize_fiber(struct fiber *f, void *arg)
@@ -625,6 +703,9 @@ static void finalize_fiber(struct fiber *f, void *arg)
     struct finalize *z = arg;
     struct txn *t = z->t;
     struct router *r = t->router;
+    if (z->is_awaited) {
+        release_here(f, z);
+    }
     if (z->prepared) {
         failpoint(FP_COORDINATOR_TOLD);
         uint64_t give_up = loop_clock_ns(r->loop) + ms_to_ns(FINALIZE_PATIENCE_MS);
@@ -646,15 +727,10 @@ static void finalize_fiber(struct fiber *f, void *arg)
             forget_later(t);
         }
     }
-    /* Workspaces without writes hold locks and spans: drop them. In an abort without prepares, all.
-     */
     for (int i = 0; i < t->part_count; i++) {
-        struct participant *p = &t->parts[i];
-        if (!p->may_exist && (!p->has_handle || (p->has_writes && (z->prepared || !z->abort)))) {
-            continue;
+        if (is_to_drop(z, &t->parts[i])) {
+            drop_workspace(f, t, &t->parts[i]);
         }
-        struct broadcast b = {.t = t, .p = p, .method = RPC_SHARD_ROLLBACK};
-        status_consume(send_one(f, &b));
     }
     txn_unref(t);
     r->background--;
@@ -673,7 +749,8 @@ static void finalize_later(struct txn *t, uint32_t attempt, bool abort, bool pre
         return;
     }
     struct finalize *z = MEM_NEW(struct finalize);
-    *z = (struct finalize){t, attempt, abort, prepared};
+    *z = (struct finalize){.t = t, .attempt = attempt, .abort = abort, .prepared = prepared};
+    note_release(z);
     t->refs++;
     t->router->background++;
     fiber_spawn(t->router->loop, FIBER_STACK_SMALL, finalize_fiber, z);

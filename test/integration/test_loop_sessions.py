@@ -144,6 +144,17 @@ def row_locks(node):
     gives(watcher, f"SELECT sherd_transaction_status('{txn}')", ("aborted",))
 
 
+def released_locks(node):
+    """Once a client has heard that its transaction is over, nobody meets its locks."""
+    every = node.apart()
+    query(every[0], "CREATE TABLE job (k int PRIMARY KEY) WITH (sharding = 'hash', shards = 8)")
+    query(every[0], "INSERT INTO job SELECT generate_series(1, 40)")
+    for i in range(60):
+        db = every[i % LOOPS]
+        query(db, "BEGIN; SELECT FROM job FOR UPDATE NOWAIT")
+        query(db, ("COMMIT", "ROLLBACK", "DELETE FROM job; ROLLBACK")[i % 3])
+
+
 def deadlocks(node):
     watcher, a, b, _ = node.apart()
     query(a, "CREATE TABLE d1 (k int PRIMARY KEY); CREATE TABLE d2 (k int PRIMARY KEY); INSERT INTO d1 VALUES (1), (2)")
@@ -407,8 +418,8 @@ def placement():
         expect(node.stop(seconds=PATIENCE) == 0, node.text())
 
 
-CASES = (signals, row_locks, deadlocks, schema_changes, stored_code, learned_reservations, notifications, advisory_locks, sequences,
-         temporary_tables, statistics, backups, limits, over_grpc, side_by_side, stop)
+CASES = (signals, row_locks, released_locks, deadlocks, schema_changes, stored_code, learned_reservations, notifications,
+         advisory_locks, sequences, temporary_tables, statistics, backups, limits, over_grpc, side_by_side, stop)
 
 
 def main():

@@ -64,6 +64,9 @@ struct meta_client *router_meta(struct router *r);
 struct catalog_cache *router_catalog(struct router *r);
 const struct config *router_config(struct router *r);
 uint64_t router_node_id(const struct router *r);
+/* Before a client is answered: parks until the transactions that this fiber has ended have given up
+ * their row locks in the shards that this node leads. */
+void txn_await_release(struct fiber *f, struct router *r);
 /* Smallest snapshot in use here, for the heartbeat; 0 = none. */
 uint64_t router_oldest_snapshot(const struct router *r);
 

@@ -69,6 +69,11 @@ const struct config *router_config(struct router *r)
     return &fake_config;
 }
 
+void txn_await_release(struct fiber *f, struct router *r)
+{
+    (void)f, (void)r;
+}
+
 void spread_connection(struct pgwire *pg, struct tcp *tcp)
 {
     conn_start(pg, tcp);
