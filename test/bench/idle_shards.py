@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """What idle shards cost each of three nodes: test/bench/idle_shards.py [--shards 10000] [--seconds 70]
 
-It makes hash-sharded tables with a few rows in each shard, and waits until all groups sleep. Then it prints each node's CPU time and
+It makes hash-sharded tables with about one row for each shard, and waits until all groups sleep. Then it prints each node's CPU time and
 resident memory over the interval, and how long a node takes to start again.
 """
 import argparse
@@ -16,6 +16,7 @@ from server import metric
 
 NODES = (1, 2, 3)
 SHARDS_A_TABLE = 1000
+ROWS_A_COMMIT = 20  # A commit costs the square of the number of its shards.
 
 
 def gauge(c, node, name):
@@ -42,9 +43,10 @@ def make_shards(c, count):
         query(conn, f"CREATE TABLE t{first} (id int PRIMARY KEY) WITH (sharding = 'hash', shards = {shards})")
         made += shards - 1  # The first bucket shares its shard with what lies before it.
         await_gauge(c, "sherd_shard_replicas", made)
-        query(conn, f"INSERT INTO t{first} SELECT generate_series(1, {4 * shards})")
+        for row in range(0, shards, ROWS_A_COMMIT):
+            query(conn, f"INSERT INTO t{first} SELECT generate_series({row + 1}, {row + ROWS_A_COMMIT})")
         await_gauge(c, "sherd_raft_groups_asleep", made)
-        print(f"{made} shards are asleep", flush=True)
+        print(f"{made} shards are asleep; MB of the nodes: {[resident_mb(c.pid(node)) for node in NODES]}", flush=True)
 
 
 def measure(c, seconds):
@@ -53,8 +55,8 @@ def measure(c, seconds):
     for node in NODES:
         share = (cpu_ticks([c.pid(node)]) - before[node]) / os.sysconf("SC_CLK_TCK") / seconds
         role = ", the metadata leader" if gauge(c, node, "sherd_meta_leader") else ""
-        print(f"node {node}{role}: {gauge(c, node, 'sherd_shard_replicas')} replicas, {gauge(c, node, 'sherd_raft_groups_asleep')} asleep, "
-              f"{share:.2%} of a core, {resident_mb(c.pid(node))} MB", flush=True)
+        replicas, asleep = gauge(c, node, "sherd_shard_replicas"), gauge(c, node, "sherd_raft_groups_asleep")
+        print(f"node {node}{role}: {replicas} replicas, {asleep} asleep, {share:.2%} of a core, {resident_mb(c.pid(node))} MB", flush=True)
 
 
 def main():
@@ -63,6 +65,7 @@ def main():
     parser.add_argument("--seconds", type=int, default=70, help="more than a minute, after which a sleep is renewed")
     args = parser.parse_args()
     with Cluster(len(NODES)) as c:
+        measure(c, min(args.seconds, 20))
         make_shards(c, args.shards)
         measure(c, args.seconds)
         c.kill(3)

@@ -138,6 +138,7 @@ static void await_spread(void)
            settings.nodes, x.leaders, seconds - still, still == SETTLED_S ? "true" : "false",
            x.fewest_leaders, x.most_leaders, x.most_replicas,
            scale_blocks() != 0 ? "true" : "false");
+    (void)fflush(stdout);
 }
 
 /* ---- loads ---- */
