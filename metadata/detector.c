@@ -1,6 +1,7 @@
 /* See detector.h. */
 #include "detector.h"
 
+#include "base/check.h"
 #include "base/mem.h"
 #include "sherd/v1/shard.pb-c.h"
 
@@ -65,6 +66,7 @@ static void drop_report(struct meta_detector *d, struct report *r)
         struct waiter *w = r->edges[i].waiter;
         list_unlink(&r->edges[i].link);
         if (list_is_empty(&w->edges)) {
+            ASSERT(d->waiters != NULL);
             HASH_DEL(d->waiters, w);
             mem_free(w);
         }
@@ -97,7 +99,11 @@ static struct status *take_report(struct meta_detector *d, const Sherd__V1__Wait
     while (d->reports != NULL && now_ns - d->reports->arrived_ns > ms_to_ns(REPORT_LIFE_MS)) {
         drop_report(d, d->reports);
     }
-    struct source_key key = {q->node_id, q->source, q->is_router != 0};
+    struct source_key key;
+    memset(&key, 0, sizeof(key)); /* it is hashed as bytes */
+    key.node_id = q->node_id;
+    key.source = q->source;
+    key.is_router = q->is_router != 0;
     struct report *r = NULL;
     HASH_FIND(hh, d->reports, &key, sizeof(key), r);
     if (r != NULL) {
