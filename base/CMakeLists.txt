@@ -6,6 +6,7 @@ sherd_library(base
     status.c check.c mem.c account.c arena.c buf.c rng.c buggify.c failpoint.c log.c metrics.c
     long_bytes.c thread.c
     loop.c loops.c loops_pause.c cores.c loop_uv.c watchdog.c sim.c sim_loop.c fiber.c stack.c aside.c
+    json_writer.c stack_dump.c
     ldb.cc ldb_batch.c ldb_env.c ldb_memtable.cc ldb_patch.c ldb_table.c
     ldb_block.c ldb_merger.cc ldb_reader.cc store_table.c store_map.c store_merge.c cpu.c
     store.c store_hot.c store_leveldb.c store_log.c store_mem.c tcp.c writes.c conf.c config.c fs.c version.c zone.c

@@ -30,6 +30,7 @@
 #include "base/cpu.h"
 #include "base/slice.h"
 #include "base/turn.h"
+#include "fiber_frames.h"
 #include "loop_internal.h"
 #include "stack_internal.h"
 
@@ -62,6 +63,7 @@ struct fiber {
     struct loop *loop;
     struct fiber_sched *sched;
     fcontext_t context;
+    void *const *stopped_at; /* the frame in which it last left its stack; or NULL */
     void (*fn)(struct fiber *f, void *arg);
     void *arg;
     struct fan *fan;         /* to tell at the end, or NULL */
@@ -165,6 +167,7 @@ static void resume(struct fiber *f)
 static void leave(struct fiber *f)
 {
     struct fiber_sched *sched = f->sched;
+    f->stopped_at = __builtin_frame_address(0);
     if (f->is_metered) {
         f->metered_ns += loop_cpu_ns(f->loop);
     }
@@ -256,6 +259,18 @@ void fiber_sched_destroy(struct fiber_sched *sched)
         stack_put(&f->stack, f->context);
     }
     mem_free(sched);
+}
+
+void fiber_each_stopped(struct loop *l, void (*fn)(void *ctx, void *const *frame, const void *top),
+                        void *ctx)
+{
+    LIST_FOREACH(it, &sched_of(l)->fibers)
+    {
+        const struct fiber *f = LIST_ITEM(it, struct fiber, link);
+        if (f != current_fiber && f->stopped_at != NULL && !f->is_lost) {
+            fn(ctx, f->stopped_at, f);
+        }
+    }
 }
 
 static void deadline_fire(struct timer *t);

@@ -14,6 +14,7 @@
 
 #include "base/buf.h"
 #include "base/check.h"
+#include "base/log_tap.h"
 #include "base/mem.h"
 #include "base/metrics.h"
 #include "conf.h"
@@ -264,6 +265,13 @@ static void line_key_make(void)
     ASSERT(pthread_key_create(&line_key, line_free) == 0);
 }
 
+static _Atomic(log_tap) tap;
+
+void log_set_tap(log_tap fn)
+{
+    tap = fn;
+}
+
 void log_write(const char *component, enum log_level level, const char *fmt, ...)
 {
     char small[LINE_FIRST];
@@ -288,6 +296,10 @@ void log_write(const char *component, enum log_level level, const char *fmt, ...
     const struct log_settings *s = current();
     put_line(&line, s, component, level, n < 0 ? fmt : text);
     emit(s, level, buf_slice(&line));
+    log_tap also = tap;
+    if (also != NULL) {
+        also(component, level, n < 0 ? fmt : text);
+    }
     if (text != small) {
         mem_free(text);
     }

@@ -38,3 +38,5 @@ sherd_executable(sherd
   LINK sherd::client sherd::archive sherd::api sherd::base PkgConfig::EDIT)
 target_include_directories(sherd PRIVATE ${CMAKE_CURRENT_SOURCE_DIR}/cli)
 sherd_link_in(sherd)
+target_sources(sherd PRIVATE cli/debug.c)
+target_link_libraries(sherd PRIVATE PkgConfig::ZLIB)

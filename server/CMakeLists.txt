@@ -24,3 +24,7 @@ if(NOT SHERD_SANITIZE)
     message(WARNING "libjemalloc-dev is not installed: the server will keep memory that it has freed")
   endif()
 endif()
+
+include(console/assets.cmake)
+target_sources(sherd_server PRIVATE ${CONSOLE_ASSET_SOURCES} console/calls.c console/cluster_view.c console/console.c
+  console/gateway.c console/recorder.c console/report.c console/ring_file.c console/timelines.c)

@@ -1,7 +1,7 @@
 /*
  * HTTP for monitoring, on libmicrohttpd's own thread: /metrics in the Prometheus text format,
  * /health and /ready (200 when the node serves, else 503), /live (200). It touches nothing of the
- * loop but atomics.
+ * loop but atomics. The addresses of the console go to console/gateway.c.
  */
 #include "node.h"
 
@@ -10,6 +10,7 @@
 #include "base/metrics.h"
 #include "base/tcp.h"
 #include "base/tls.h"
+#include "console/gateway.h"
 
 #include <arpa/inet.h>
 #include <errno.h>
@@ -19,6 +20,7 @@
 
 struct http {
     struct MHD_Daemon *daemon;
+    struct gateway *console;
     struct sockaddr_storage address;
     uint16_t port;
     struct tls *tls; /* or NULL */
@@ -43,10 +45,10 @@ static enum MHD_Result handle(void *cls, struct MHD_Connection *c, const char *u
                               size_t *upload_size, void **state)
 {
     (void)version;
-    (void)upload;
-    (void)upload_size;
-    (void)state;
     struct http *h = cls;
+    if (gateway_serves(url)) {
+        return gateway_handle(h->console, c, url, method, upload, upload_size, state);
+    }
     if (strcmp(method, MHD_HTTP_METHOD_GET) != 0) {
         return answer(c, MHD_HTTP_METHOD_NOT_ALLOWED, "text/plain", slice_str("only GET\n"));
     }
@@ -75,7 +77,9 @@ static bool listen_anew(struct http *h)
 {
     struct tls_pem fresh;
     if (h->tls != NULL && tls_copy_pem(h->tls, &h->tls_seen, &fresh)) {
+        gateway_pause(h->console, true);
         MHD_stop_daemon(h->daemon);
+        gateway_pause(h->console, false);
         h->daemon = NULL;
         tls_pem_deinit(&h->pem);
         h->pem = fresh;
@@ -87,10 +91,12 @@ static bool listen_anew(struct http *h)
                                       {MHD_OPTION_END, 0, NULL}};
     if (h->daemon == NULL) {
         h->daemon = MHD_start_daemon(
-            MHD_USE_INTERNAL_POLLING_THREAD | MHD_USE_EPOLL | (h->tls != NULL ? MHD_USE_TLS : 0u) |
+            MHD_USE_INTERNAL_POLLING_THREAD | MHD_USE_EPOLL | MHD_ALLOW_SUSPEND_RESUME |
+                (h->tls != NULL ? MHD_USE_TLS : 0u) |
                 (h->address.ss_family == AF_INET6 ? MHD_USE_DUAL_STACK : 0u),
             h->port, NULL, NULL, handle, h, MHD_OPTION_SOCK_ADDR, &h->address,
-            MHD_OPTION_CONNECTION_LIMIT, 32u, MHD_OPTION_CONNECTION_TIMEOUT, 10u,
+            MHD_OPTION_NOTIFY_COMPLETED, gateway_completed, NULL,
+            MHD_OPTION_CONNECTION_LIMIT, 256u, MHD_OPTION_CONNECTION_TIMEOUT, 10u,
             MHD_OPTION_CONNECTION_MEMORY_LIMIT, (size_t)32768, MHD_OPTION_ARRAY,
             h->tls != NULL ? secure : &secure[3], MHD_OPTION_END);
     }
@@ -102,7 +108,8 @@ struct status *http_renew(struct http *h)
     return listen_anew(h) ? NULL : status_new(IO, "cannot listen again: %s", strerror(errno));
 }
 
-struct status *http_create(const char *host, uint16_t port, struct tls *tls, struct http **out)
+struct status *http_create(const char *host, uint16_t port, struct tls *tls,
+                           struct gateway *console, struct http **out)
 {
     struct sockaddr_storage address;
     TRY(tcp_resolve(host, port, &address));
@@ -110,6 +117,7 @@ struct status *http_create(const char *host, uint16_t port, struct tls *tls, str
     h->address = address;
     h->port = port;
     h->tls = tls;
+    h->console = console;
     if (!listen_anew(h)) {
         int e = errno;
         http_destroy(h);

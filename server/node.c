@@ -5,6 +5,7 @@
 #include "node.h"
 #include "addresses.h"
 #include "base/low_latency.h"
+#include "console/console.h"
 #include "formation.h"
 #include "node_stores.h"
 #include "quorum.h"
@@ -516,14 +517,17 @@ struct status *node_start(struct fiber *f, struct node *n)
     TRY(identity_load(c->data_dir, loop_random(n->loop), &n->identity));
     TRY(node_open_stores(n));
     start_audit(n); /* the stores keep a twin out */
+    n->console = console_create(n);
     if (c->http_port != 0) {
-        TRY(named("ports.http", http_create(c->listen, c->http_port, c->tls, &n->http)));
+        TRY(named("ports.http", http_create(c->listen, c->http_port, c->tls,
+                                            console_gateway(n->console), &n->http)));
     }
     TRY(named("ports.grpc",
               grpc_front_create_secure(n->loop, c->listen, c->grpc_port, c->tls, &n->front)));
     TRY(security_start(n));
     formation_serve(n->front, &n->identity, c);
     node_admin_register(n);
+    console_serve_admin(n->console);
     grpc_sql_register(n->front, n->loop, &n->router);
     tell_health(n); /* not yet */
     n->link = grpc_link_create(n->loop, n->front, 0, 0, resolve_grpc, n);
@@ -542,6 +546,7 @@ struct status *node_start(struct fiber *f, struct node *n)
     struct node_shards_platform stores = node_stores_platform(n);
     node_loops_init(f, &n->loops, n->rpc, node_shards_loops_needed(&stores, c->loops),
                     &loop_uv_threads);
+    console_serve_nodes(n->console);
     TRY(start_groups(f, n));
     TRY(start_metadata(f, n));
     if (c->role_shard) {
@@ -597,6 +602,7 @@ void node_stop(struct fiber *f, struct node *n)
     if (n->front != NULL) {
         tell_health(n);
     }
+    console_stop(f, n->console);
     pgwire_destroy(f, n->pgwire);
     n->pgwire = NULL;
     grpc_sql_shutdown(f);
@@ -639,5 +645,7 @@ void node_stop(struct fiber *f, struct node *n)
     store_close(n->state);
     http_destroy(n->http);
     n->http = NULL;
+    console_destroy(n->console);
+    n->console = NULL;
     status_free(n->refusal);
 }

@@ -43,6 +43,7 @@ struct node {
     struct router *router;
     struct pgwire *pgwire;
     struct http *http;
+    struct console *console;
     struct audit *audit;
     uint64_t incarnation;
     struct identity_keeper *keeper;
@@ -83,10 +84,11 @@ void node_admin_stop(struct fiber *f, struct node *n); /* ends the calls under w
 struct identity_keeper *identity_keeper_start(struct node *n);
 void identity_keeper_stop(struct fiber *f, struct identity_keeper *k); /* NULL is fine */
 
-/* http.c: /metrics, /health on its own thread. */
+/* http.c: /metrics, /health and the console on its own thread. */
+struct gateway;
 struct http;
 struct status *http_create(const char *host, uint16_t port, struct tls *tls,
-                           struct http **out) STATUS_MUST_CHECK;
+                           struct gateway *console, struct http **out) STATUS_MUST_CHECK;
 /* Listens anew if the certificates have changed. */
 struct status *http_renew(struct http *h) STATUS_MUST_CHECK;
 void http_set_ready(struct http *h, bool is_ready);

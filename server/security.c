@@ -5,6 +5,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/tls.h"
+#include "console/console.h"
 #include "quorum.h"
 #include "witness.h"
 
@@ -119,6 +120,9 @@ static struct status *guard(struct fiber *f, const struct rpc_context *caller, c
     }
     if (node != 0 || (!has_tls && (is_status || !has_roles(n)))) {
         return NULL;
+    }
+    if (n->router != NULL && strcmp(method, "/sherd.v1.Admin/Report") == 0) {
+        return console_guard(f, n->console, caller);
     }
     if (n->router != NULL) {
         return grpc_sql_superuser(f, caller, is_status);

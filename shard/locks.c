@@ -8,6 +8,7 @@
 #include "base/buggify.h"
 #include "base/check.h"
 #include "base/mem.h"
+#include "base/metrics.h"
 #include "bounds.h"
 
 static struct lock *lock_of(struct keymap_node *n)
@@ -197,6 +198,16 @@ void lock_wait_fail(struct lock_table *t, struct lock_wait_item *w, enum lock_wa
     pump(t, l); /* who came behind may go on */
 }
 
+static void count_wait(struct fiber *f, const struct lock_wait_item *w)
+{
+    static _Thread_local struct metric *waits;
+    if (waits == NULL) {
+        waits = metric_histogram("sherd_row_lock_wait_seconds", NULL,
+                                 "Waits for row locks and reservations, counted when they end");
+    }
+    metric_observe_us(waits, (loop_now_ns(fiber_loop(f)) - w->since_ns) / 1000);
+}
+
 static struct status *wait_here(struct fiber *f, struct lock_table *t, struct lock_wait_item *w,
                                 uint64_t timeout_ms)
 {
@@ -210,6 +221,7 @@ static struct status *wait_here(struct fiber *f, struct lock_table *t, struct lo
     while (w->state == LOCK_WAITING && st == NULL) {
         st = fiber_park(f);
     }
+    count_wait(f, w);
     if (is_ours) {
         fiber_set_deadline(f, outer);
     }
@@ -366,6 +378,7 @@ static struct status *wait_optionally(struct fiber *f, struct lock_table *t, str
             st = park_until(f, overdue < limit ? overdue : limit);
         }
     }
+    count_wait(f, &w);
     if (w.state == LOCK_WAITING) {
         lock_wait_fail(t, &w, LOCK_DROPPED);
     }

@@ -23,6 +23,7 @@ enum exit_code {
 int command_sql(int argc, char **argv);
 int command_status(int argc, char **argv);
 int command_check(int argc, char **argv);
+int command_debug(int argc, char **argv);
 int command_audit(int argc, char **argv);
 int command_local(int argc, char **argv);
 int command_node(int argc, char **argv);

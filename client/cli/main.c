@@ -255,6 +255,18 @@ static const struct command {
      "  --help   this text\n"
      "\n"
      "exit codes: 0 whole; 1 a line or a file is missing or changed; 2 wrong arguments\n"},
+    {"debug", command_debug, "collects what a bug report needs from all nodes",
+     "usage: sherd debug bundle [-h HOST] [-p PORT] [-o FILE]\n"
+     "\n"
+     "Writes one .tar.gz file with the cluster's status and jobs, and with the logs, settings,\n"
+     "metrics, history and call stacks of every node that can be reached. It needs no majority.\n"
+     "It asks through any one node (default 127.0.0.1, gRPC port 7433), as a superuser.\n"
+     "\n"
+     "  -o FILE       default sherd-debug-DATE-TIME.tar.gz; the file must not exist\n"
+     "  --certs DIR   connect with TLS: see \"sherd help cert\"\n"
+     "\n"
+     "exit codes: 0 the file is written, also if nodes are missing; 1 it failed; 2 no connection\n"
+     "or wrong arguments\n"},
     {"cert", command_cert, "certificates for TLS: an authority, nodes, clients",
      "usage: sherd cert create-ca [options]\n"
      "       sherd cert create-node ID HOST... [options]\n"

@@ -188,6 +188,15 @@ const char *grpc_caller_name(const struct rpc_context *caller)
     return user;
 }
 
+struct slice grpc_caller_password(const struct rpc_context *caller)
+{
+    uint8_t *text = arena_alloc(caller->arena, AUTHORIZATION_MAX);
+    struct slice name, password;
+    return caller->authorization != NULL && parse_basic(caller->authorization, text, &name, &password)
+               ? password
+               : slice_str("");
+}
+
 struct status *grpc_login_superuser(struct fiber *f, struct grpc_login *g, struct router *r,
                                     const struct rpc_context *caller, bool or_monitor)
 {

@@ -25,5 +25,7 @@ struct status *grpc_login_check(struct fiber *f, struct grpc_login *g, struct ro
 struct status *grpc_login_superuser(struct fiber *f, struct grpc_login *g, struct router *r,
                                     const struct rpc_context *caller,
                                     bool or_monitor) STATUS_MUST_CHECK;
+/* The password in its metadata; empty if there is none. */
+struct slice grpc_caller_password(const struct rpc_context *caller);
 
 #endif

@@ -126,8 +126,6 @@ static char *decoy_for(struct router *r, const char *user)
 struct status *login_begin(struct fiber *f, struct router *r, const struct login *l,
                            char **out_verifier)
 {
-    char host[HOST_BYTES];
-    host_of(l, host);
     *out_verifier = NULL;
     meta_catch_up(r->meta);
     /* The first superuser gets in while the metadata group is away. */
@@ -136,6 +134,14 @@ struct status *login_begin(struct fiber *f, struct router *r, const struct login
     TRY(!is_known && (asks_passwords(r->config) || r->config->rule_count > 0)
             ? meta_refresh(f, r->meta)
             : NULL);
+    return login_by_cache(r, l, out_verifier);
+}
+
+struct status *login_by_cache(struct router *r, const struct login *l, char **out_verifier)
+{
+    char host[HOST_BYTES];
+    host_of(l, host);
+    *out_verifier = NULL;
     struct catalog *c = catalog_current(r->catalog);
     enum login_method method = method_of(r->config, c, l, host);
     if (method == LOGIN_SCRAM) {

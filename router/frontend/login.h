@@ -22,10 +22,13 @@ struct login {
  * none will be right. */
 struct status *login_begin(struct fiber *f, struct router *r, const struct login *l,
                            char **out_verifier) STATUS_MUST_CHECK;
+/* The same by the catalog that this node has now, which may be behind. */
+struct status *login_by_cache(struct router *r, const struct login *l,
+                              char **out_verifier) STATUS_MUST_CHECK;
 /* 28P01 unless is_right; may wait. */
 struct status *login_verdict(struct fiber *f, struct router *r, const struct login *l,
                              bool is_right) STATUS_MUST_CHECK;
-/* For the audit log: how it has ended. port: "sql" or "grpc". s is NULL unless it has got in. */
+/* For the audit log: how it has ended. port: "sql", "grpc" or "http". s is NULL unless it has got in. */
 void login_ended(struct router *r, const struct login *l, const char *port, struct session *s,
                  const struct status *st);
 

@@ -46,6 +46,7 @@ static uint64_t earlier(uint64_t a, uint64_t b)
 struct status *schema_wait_pause(struct fiber *f, struct schema_wait *w, uint64_t ms)
 {
     struct loop *l = w->router->loop;
+    uint64_t began = loop_now_ns(l);
     uint64_t until = earlier(loop_clock_ns(l) + ms_to_ns(ms), w->give_up_ns);
     uint64_t outer = fiber_set_deadline(f, earlier(until, fiber_deadline(f)));
     while (!w->is_victim && !w->has_news && loop_clock_ns(l) < until) {
@@ -54,6 +55,9 @@ struct status *schema_wait_pause(struct fiber *f, struct schema_wait *w, uint64_
         }
     }
     fiber_set_deadline(f, outer);
+    metric_add(metric_counter("sherd_table_lock_wait_microseconds_total", NULL,
+                              "Waits for table locks, schema changes and advisory locks"),
+               (int64_t)((loop_now_ns(l) - began) / 1000));
     w->has_news &= w->njobs == 0; /* A job has changed, and the caller now looks at it. */
     TRY(fiber_check(f));
     if (w->is_victim) {

@@ -240,7 +240,7 @@ static struct status *climb(struct fiber *f, struct attempt *a)
         }
         return_to_start(a);
         if (!a->s->replay.is_running) {
-            conflict_forget(a->s);
+            conflict_resolved(a->s);
         }
         st = try_once(f, a);
         rung = AGAIN_NO;

@@ -8,6 +8,7 @@
 #include "identity.h"
 #include "session_internal.h"
 #include "sql/codec.h"
+#include "stats/usage.h"
 
 enum { BUCKET_BYTES = 2, COLOCATED_HEAD_BYTES = 8 + BUCKET_BYTES + 1, KEY_SHOWN_BYTES = 1024 };
 
@@ -15,6 +16,24 @@ void conflict_forget(struct session *s)
 {
     buf_clear(&s->conflict.key);
     s->conflict.lost = (struct txn_lost_read){0};
+}
+
+static const Sherd__V1__TableDesc *table_of(const struct catalog *c, const struct txn_conflict *x)
+{
+    return catalog_table_by_id(c, x->table_id != 0 ? x->table_id : get_u32(x->key.data));
+}
+
+void conflict_resolved(struct session *s)
+{
+    if (s->conflict.key.len >= 4) {
+        struct catalog *c = session_catalog(s);
+        const Sherd__V1__TableDesc *t = table_of(c, &s->conflict);
+        if (t != NULL) {
+            usage_conflict(s->router, t, true);
+        }
+        catalog_unref(c);
+    }
+    conflict_forget(s);
 }
 
 /* Finds the index that the key belongs to, and leaves the reader at the key's first column. */
@@ -101,9 +120,9 @@ struct status *conflict_report(struct session *s, struct status *st)
     }
     txn_learn_from(s->router, x->lost);
     struct catalog *c = session_catalog(s);
-    const Sherd__V1__TableDesc *t =
-        catalog_table_by_id(c, x->table_id != 0 ? x->table_id : get_u32(x->key.data));
+    const Sherd__V1__TableDesc *t = table_of(c, x);
     if (t != NULL) {
+        usage_conflict(s->router, t, false);
         st = add_detail(s, c, t, st);
     }
     catalog_unref(c);

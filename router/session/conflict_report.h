@@ -6,8 +6,10 @@
 
 struct session;
 
-/* Forgets the conflicts so far. A client's statement begins, or one of its conflicts was resolved. */
+/* Forgets the conflicts so far. A client's statement begins. */
 void conflict_forget(struct session *s);
+/* The same when the statement runs again. The conflict is counted for its table. */
+void conflict_resolved(struct session *s);
 /* Takes the error with which a client's statement ends, or NULL, and returns it. If it is a 40001 that
  * another transaction has caused, it then names the table, the key, that transaction and remedies. */
 struct status *conflict_report(struct session *s, struct status *st) STATUS_MUST_CHECK;

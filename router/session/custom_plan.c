@@ -7,7 +7,8 @@ struct status *session_plan_for_values(struct fiber *f, struct session *s,
                                        const struct parsed *parsed, int i,
                                        const struct datum *values, struct plan **io)
 {
-    if (!plan_wants_custom(*io)) {
+    if (!plan_wants_custom(*io) ||
+        strcmp(session_setting(s, "plan_cache_mode"), "force_generic_plan") == 0) {
         return NULL;
     }
     struct catalog *c = session_catalog(s);

@@ -201,13 +201,19 @@ void usage_write(struct router *r, const Sherd__V1__TableDesc *t, enum plan_tag 
     }
 }
 
+void usage_conflict(struct router *r, const Sherd__V1__TableDesc *t, bool is_retried)
+{
+    Sherd__V1__RelationUsage *v = relation_of(r, t, t->id);
+    *(is_retried ? &v->retries : &v->failures) += 1;
+}
+
 static void relations_tell(const struct usage *u, uint32_t database, struct arena *a,
                            Sherd__V1__ObserveReply *out)
 {
     out->relations = ARENA_ARRAY(a, Sherd__V1__RelationUsage *, u->relation_count + 1);
     for (size_t i = 0; i < BUCKETS; i++) {
         for (const struct counted *e = u->relations[i]; e != NULL; e = e->next) {
-            if (e->database == database) {
+            if (database == 0 || e->database == database) {
                 out->relations[out->n_relations] = ARENA_NEW(a, Sherd__V1__RelationUsage);
                 *out->relations[out->n_relations++] = e->v;
             }

@@ -43,6 +43,8 @@ Sherd__V1__StatementUsage *usage_add(struct usage *u, const struct usage_key *k,
 /* r may be NULL. ix NULL: the whole table is read. */
 void usage_scan(struct router *r, const Sherd__V1__TableDesc *t, const Sherd__V1__IndexDesc *ix);
 void usage_write(struct router *r, const Sherd__V1__TableDesc *t, enum plan_tag how, uint64_t rows);
+/* A conflict on one of its rows, after which the statement ran again or failed. */
+void usage_conflict(struct router *r, const Sherd__V1__TableDesc *t, bool is_retried);
 
 /* OBSERVE_STATEMENTS and OBSERVE_RELATIONS with their variants. */
 void usage_answer(struct router *r, const Sherd__V1__ObserveRequest *q, struct arena *a,

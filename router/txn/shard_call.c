@@ -136,6 +136,20 @@ static struct status *call_node(struct fiber *f, struct router *r, uint64_t node
     return st;
 }
 
+/* No client waits for the messages that follow a commit. */
+static void count_remote_wait(struct router *r, uint64_t node, enum rpc_method m, uint64_t began_ns)
+{
+    static _Thread_local struct metric *waits;
+    if (node == r->node_id || m == RPC_SHARD_FINALIZE || m == RPC_SHARD_FORGET) {
+        return;
+    }
+    if (waits == NULL) {
+        waits = metric_counter("sherd_remote_wait_microseconds_total", NULL,
+                               "Time that routers waited for shards on other nodes");
+    }
+    metric_add(waits, (int64_t)((loop_now_ns(r->loop) - began_ns) / 1000));
+}
+
 /* The shard was merged away with no workspace and nothing prepared left. Its outcomes have gone with
  * it, so whether a commit that was sent there before was done cannot be told. */
 static struct status *answer_for_gone(uint64_t shard_id, enum rpc_method m, struct arena *a,
@@ -171,7 +185,9 @@ struct status *shard_call(struct fiber *f, struct router *r, uint64_t shard_id, 
             return status_new(UNAVAILABLE, "shard %llu has no replicas",
                               (unsigned long long)shard_id);
         }
+        uint64_t began_ns = loop_now_ns(r->loop);
         struct status *st = call_node(f, r, node, m, request, a, out_reply);
+        count_remote_wait(r, node, m, began_ns);
         if (st == NULL) {
             shard_map_leader(r->meta, shard_id, node);
             if (out_node != NULL) {

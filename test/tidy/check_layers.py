@@ -14,7 +14,7 @@ import tempfile
 
 # From the bottom to the top. "top" creates the router and connects its layers.
 LAYERS = ["txn", "bulk", "catalog", "schema", "analyze", "print", "stats", "plan", "exec", "ddl", "session",
-          "large", "archive", "check", "observe", "plpgsql", "pg_catalog", "frontend", "top"]
+          "large", "archive", "check", "observe", "plpgsql", "pg_catalog", "frontend", "console", "top"]
 # The layers of the files that are in no layer's folder. router.h only declares; the symbols show who calls what.
 OUTSIDE = {
     "router_internal.h": "txn", "router_state.c": "txn", "router_shared.h": "txn", "router_shared.c": "txn",
@@ -23,7 +23,7 @@ OUTSIDE = {
     "include/router/trigger.h": "catalog",
     "include/router/parse.h": "analyze", "include/router/plan.h": "plan", "include/router/exec.h": "exec",
     "include/router/row_key.h": "exec", "include/router/ddl.h": "ddl", "include/router/session.h": "session",
-    "include/router/history.h": "schema", "include/router/load.h": "pg_catalog",
+    "include/router/history.h": "schema", "include/router/load.h": "pg_catalog", "include/router/console.h": "console",
     "router.c": "top", "router_hooks.c": "top", "router_hooks.h": "top",
 }
 

@@ -17,6 +17,7 @@ import json
 import os
 import re
 import shlex
+import shutil
 import subprocess
 import sys
 import tempfile
@@ -25,6 +26,8 @@ BASELINE = "e0bc008"
 BASELINE_SHA256 = "c8d94b173fd3596d0aab29517032c0c47f46ed82d0ec8ff3dee6616b392668f7"
 EXEMPT_LIST = "test/tidy/lint-exempt.txt"
 DELETED = "-"
+CONSOLE = "server/console/web"
+NPM_TOOLS = "test/tidy/web"
 # The static analyzer gives up on a function after this many steps. Its default, 225,000, costs five times as much.
 ANALYZER_STEPS = 30000
 FINDING = re.compile(r"^(?P<path>[^\s:][^:]*):(?P<line>\d+):(?:\d+:)? (?P<what>.*)$")
@@ -35,8 +38,10 @@ class CannotLint(Exception):
 
 
 def language(root, path):
-    """Which linters read the file: "c" (C++ too), "python", "shell", "ansible", or None."""
+    """Which linters read the file: "c" (C++ too), "python", "shell", "ansible", "javascript", or None."""
     suffix = os.path.splitext(path)[1]
+    if suffix in (".js", ".ts"):
+        return "javascript" if path.startswith(CONSOLE + "/") else None
     if suffix in (".yaml", ".yml"):
         return "ansible" if path.startswith("ansible/") else None
     if suffix:
@@ -182,6 +187,38 @@ class Linters:
                          *(os.path.relpath(path, "ansible") for path in paths)],
                         finding_statuses=(2,), cwd=os.path.join(self.root, "ansible"), env=env)
 
+    def npm_tools(self):
+        """The folder in which the pinned tsc and ESLint are installed. It is filled again when the lock file changes."""
+        source, folder = os.path.join(self.root, NPM_TOOLS), os.path.join(self.build, "lint-npm")
+        with open(os.path.join(source, "package-lock.json"), "rb") as file:
+            stamp = os.path.join(folder, "node_modules", hashlib.sha256(file.read()).hexdigest())
+        shutil.copytree(source, folder, dirs_exist_ok=True)
+        if not os.path.exists(stamp):
+            self.run(["npm", "ci", "--ignore-scripts", "--no-audit", "--no-fund", "--no-update-notifier", "--prefer-offline"], cwd=folder)
+            open(stamp, "w").close()
+        return folder
+
+    def javascript(self, _):
+        """The modules are checked together, since their types depend on each other."""
+        tools = self.npm_tools()
+        project = os.path.join(self.scratch, "tsconfig.json")
+        with open(project, "w", encoding="utf-8") as file:
+            json.dump({"include": [os.path.join(self.root, CONSOLE)], "compilerOptions": {
+                "allowJs": True, "checkJs": True, "noEmit": True, "strict": True, "target": "es2022", "module": "es2022",
+                "moduleResolution": "bundler", "types": [],
+                "paths": {"chart.js": [f"{tools}/node_modules/chart.js/types/index.esm.d.ts"]}}}, file)
+        types = subprocess.run([f"{tools}/node_modules/.bin/tsc", "--pretty", "false", "-p", project], cwd=self.root,
+                               capture_output=True, text=True)
+        found = [(path, int(line), f"tsc: {what}") for path, line, what in re.findall(r"(?m)^(\S+)\((\d+),\d+\): (.*)$", types.stdout)]
+        if types.returncode != 0 and not any(path.startswith(CONSOLE) for path, _, _ in found):
+            raise CannotLint(f"tsc ended with {types.returncode}:\n{types.stdout}{types.stderr}")
+        style = subprocess.run([f"{tools}/node_modules/.bin/eslint", "-c", f"{tools}/eslint.config.mjs", "-f", "json", CONSOLE],
+                               cwd=self.root, capture_output=True, text=True)
+        if style.returncode not in (0, 1):
+            raise CannotLint(f"eslint ended with {style.returncode}:\n{style.stderr}")
+        return found + [(os.path.relpath(file["filePath"], self.root), m["line"], f"eslint: {m['message']} [{m['ruleId']}]")
+                        for file in json.loads(style.stdout) for m in file["messages"]]
+
     def jobs(self, paths):
         """Pairs of a linter and its argument, the slow ones first."""
         def written_in(name):
@@ -189,7 +226,7 @@ class Linters:
 
         c, python = written_in("c"), written_in("python")
         batches = [(self.ansible_lint, written_in("ansible")), (self.clang_format, c), (self.flake8, python),
-                   (self.shellcheck, written_in("shell"))]
+                   (self.shellcheck, written_in("shell")), (self.javascript, written_in("javascript"))]
         return ([(linter, batch) for linter, batch in batches if batch] +
                 [(self.mypy, path) for path in python if not path.startswith("test/")] +
                 [(linter, path) for path in c for linter in (self.clang_tidy, self.cppcheck)])

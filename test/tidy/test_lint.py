@@ -23,6 +23,8 @@ PLANTED = {
     ("test/wide.py", "flake8"): f"x = '{'x' * 135}'\n",
     ("scripts/untyped.py", "mypy"): "def twice(x):\n    return 2 * x\n",
     ("scripts/unquoted", "shellcheck"): "#!/bin/sh\nls $1\n",
+    ("server/console/web/typed.js", "tsc"): "/** @type {number} */\nexport const one = '1';\n",
+    ("server/console/web/markup.js", "eslint"): "document.body.innerHTML = location.hash;\n",
     ("ansible/roles/sherd/tasks/unnamed.yaml", "ansible-lint"): "---\n- ansible.builtin.command: ls\n",
 }
 
@@ -34,6 +36,7 @@ class Lint(unittest.TestCase):
         for path in (".clang-format", ".clang-tidy", "scripts/lint.sh", "test/tidy/lint.py", EXEMPT_LIST):
             os.makedirs(os.path.dirname(f"{self.root}/{path}"), exist_ok=True)
             shutil.copy(f"{PROJECT}/{path}", f"{self.root}/{path}")
+        shutil.copytree(f"{PROJECT}/test/tidy/web", f"{self.root}/test/tidy/web")
         self.write("base/arena.c", "int  exempt;\n")
         self.write("build/compile_commands.json", json.dumps(
             [{"directory": self.root, "file": f"{self.root}/base/arena.c", "command": f"cc -DX -I{self.root}/base/include -c arena.c"}]))

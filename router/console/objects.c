@@ -1,0 +1,320 @@
+/* Tables, keys, jobs, archives and stored settings, as this node's cache of the metadata has them. */
+#include "console_internal.h"
+
+#include "archive/jobs.h"
+#include "base/scoped.h"
+#include "catalog/objects.h"
+#include "catalog/table.h"
+#include "metadata/jobs.h"
+#include "metadata/timestamps.h"
+#include "session/identity.h"
+#include "stats/stats.h"
+
+#define KEY_SHOWN_BYTES 80
+#define COLOCATED_MARK 0xFF
+
+/* ---- where tables are ---- */
+
+static bool add_shard(void *ctx, const struct shard_info *s)
+{
+    struct buf *ids = ctx;
+    size_t size = sizeof(s->shard_id);
+    if (ids->len == 0 || memcmp(ids->data + ids->len - size, &s->shard_id, size) != 0) {
+        buf_put(ids, &s->shard_id, size);
+    }
+    return true;
+}
+
+static void locate(struct router *r, struct console_table *t, struct arena *a)
+{
+    SCOPED_BUF(ids);
+    SCOPED_ARENA(scratch);
+    int count = 0;
+    const struct key_span *ranges = table_ranges(scratch, t->desc, &count);
+    if (t->desc->colocate_with != 0 && t->desc->n_indexes == 1) {
+        count--; /* No key begins with its own id. */
+    }
+    for (int i = 0; i < count; i++) {
+        shard_map_scan(r->meta, ranges[i].start, ranges[i].end, add_shard, &ids);
+    }
+    t->shard_count = ids.len / sizeof(uint64_t);
+    t->shards = ARENA_ARRAY(a, uint64_t, t->shard_count + 1);
+    slice_copy((uint8_t *)t->shards, buf_slice(&ids));
+    struct stats_view known = stats_of(r, t->desc, scratch);
+    t->rows = known.stats != NULL ? known.rows : -1;
+    t->row_bytes = known.stats != NULL ? known.stats->stored->row_bytes : 0;
+}
+
+struct console_tables console_tables(struct router *r, struct arena *a)
+{
+    struct catalog *c = console_catalog(r, a);
+    struct table_list all = tables_of(c, 0, a);
+    struct console_tables out = {c, ARENA_ARRAY(a, struct console_table, all.n + 1), 0};
+    for (int i = 0; i < all.n; i++) {
+        const Sherd__V1__TableDesc *desc = all.v[i];
+        const Sherd__V1__DatabaseDesc *db = catalog_database_by_id(c, desc->database_id);
+        if (db != NULL && !table_is_view(desc) && desc->partition_key == NULL) {
+            struct console_table *t = &out.v[out.count++];
+            *t = (struct console_table){
+                .desc = desc, .database = db->name, .schema = schema_name(c, desc->schema_id)};
+            locate(r, t, a);
+        }
+    }
+    return out;
+}
+
+/* Appends " (1, x)" for as many leading columns as the rest of the key has. */
+static void put_key_values(const Sherd__V1__TableDesc *t, const Sherd__V1__IndexDesc *ix,
+                           struct reader *r, struct buf *out)
+{
+    SCOPED_ARENA(a);
+    size_t shown = 0;
+    for (; shown < ix->n_columns && !ix->inverted && reader_left(r) > 0; shown++) {
+        struct key_column column = index_key_column(t, ix->columns[shown]);
+        struct datum value;
+        if (column.locale != NULL || column.type >= CATALOG_FIRST_ID ||
+            reader_left(r) > KEY_SHOWN_BYTES ||
+            status_consume(key_get_datum(r, a, &column, &value))) {
+            break;
+        }
+        buf_printf(out, "%s", shown == 0 ? " (" : ", ");
+        if (value.is_null) {
+            buf_printf(out, "null");
+        } else {
+            type_output(&(struct type_io){0}, column.type, &value, out);
+        }
+    }
+    buf_printf(out, "%s", shown > 0 ? ")" : "");
+}
+
+void console_describe_key(const struct console_tables *tables, struct slice key, struct buf *out)
+{
+    struct reader r;
+    reader_init(&r, key);
+    const Sherd__V1__TableDesc *t = catalog_table_by_id(tables->catalog, read_u32(&r));
+    if (t == NULL) {
+        return;
+    }
+    buf_printf(out, "%s", t->name);
+    const Sherd__V1__IndexDesc *ix = table_index(t, read_u32(&r));
+    if (ix == NULL) {
+        return;
+    }
+    if (!ix->primary) {
+        buf_printf(out, ", index %s", ix->name);
+    }
+    if (index_has_bucket(t, ix) && reader_left(&r) >= 2) {
+        buf_printf(out, ", bucket %u", read_u16(&r));
+    }
+    if (reader_left(&r) > 0 && key.data[key.len - reader_left(&r)] != COLOCATED_MARK) {
+        put_key_values(t, ix, &r, out);
+    }
+}
+
+/* ---- the page "data" ---- */
+
+static void put_table(const struct console_table *t, const struct console_relations *use,
+                      struct json_writer *w)
+{
+    const Sherd__V1__TableDesc *desc = t->desc;
+    Sherd__V1__RelationUsage own = console_relation(use, desc->id);
+    jw_object(w, NULL);
+    jw_text(w, "schema", t->schema);
+    jw_text(w, "name", desc->name);
+    jw_real(w, "rows", t->rows);
+    jw_uint(w, "bytes", t->bytes);
+    jw_uint(w, "shards", t->shard_count);
+    jw_uint(w, "full_scans", own.scans);
+    jw_uint(w, "written", own.inserted + own.updated + own.deleted);
+    jw_array(w, "indexes");
+    for (size_t i = 0; i < desc->n_indexes; i++) {
+        const Sherd__V1__IndexDesc *ix = desc->indexes[i];
+        if (index_is_visible(desc, ix)) {
+            jw_object(w, NULL);
+            jw_text(w, "name", ix->name);
+            jw_bool(w, "enforces", ix->primary || ix->unique || ix->exclude_method[0] != '\0');
+            jw_uint(w, "scans", console_relation(use, ix->oid).scans);
+            jw_object_end(w);
+        }
+    }
+    jw_array_end(w);
+    jw_object_end(w);
+}
+
+static void put_databases(const struct console_viewer *v, const struct console_tables *t,
+                          struct arena *a, struct json_writer *w)
+{
+    struct database_list all = databases_of(t->catalog, a);
+    const Sherd__V1__RoleDesc *role = catalog_role_by_id(t->catalog, v->role);
+    jw_array(w, "databases");
+    for (int i = 0; role != NULL && i < all.n; i++) {
+        const Sherd__V1__DatabaseDesc *db = all.v[i];
+        if (db->no_connections || status_consume(identity_may_connect(t->catalog, role, db))) {
+            continue;
+        }
+        uint64_t tables = 0, bytes = 0;
+        for (size_t k = 0; k < t->count; k++) {
+            if (t->v[k].desc->database_id == db->id) {
+                tables++;
+                bytes += t->v[k].bytes;
+            }
+        }
+        jw_object(w, NULL);
+        jw_text(w, "name", db->name);
+        jw_uint(w, "tables", tables);
+        jw_uint(w, "bytes", bytes);
+        jw_object_end(w);
+    }
+    jw_array_end(w);
+}
+
+void console_put_data(struct fiber *f, const struct console_viewer *v,
+                      const struct console_tables *t, struct arena *a, struct json_writer *w)
+{
+    const Sherd__V1__DatabaseDesc *db = catalog_database(t->catalog, slice_str(v->database));
+    uint32_t id = db != NULL ? db->id : UINT32_MAX;
+    struct console_answers all =
+        console_observe(f, v->router, SHERD__V1__OBSERVE__OBSERVE_RELATIONS, id, a);
+    struct console_relations use = console_relations(&all, a);
+    console_put_missing(w, &all);
+    put_databases(v, t, a, w);
+    jw_array(w, "tables");
+    for (size_t i = 0; i < t->count; i++) {
+        if (t->v[i].desc->database_id == id) {
+            put_table(&t->v[i], &use, w);
+        }
+    }
+    jw_array_end(w);
+}
+
+/* ---- jobs and archives ---- */
+
+static const char *job_kind(const Sherd__V1__JobDesc *job)
+{
+    switch (job->kind) {
+    case SHERD__V1__JOB_KIND__JOB_PRESPLIT:
+    case SHERD__V1__JOB_KIND__JOB_SPLIT:
+    case SHERD__V1__JOB_KIND__JOB_REFERENCE:
+        return "split";
+    case SHERD__V1__JOB_KIND__JOB_MERGE:
+        return "merge";
+    case SHERD__V1__JOB_KIND__JOB_FENCE:
+        return "fence";
+    case SHERD__V1__JOB_KIND__JOB_SCHEMA:
+        return "schema change";
+    default:
+        return "other";
+    }
+}
+
+static void put_scheduler_job(const struct catalog *c, const Sherd__V1__JobDesc *job,
+                              struct arena *a, struct json_writer *w)
+{
+    static const char *const states[] = {"waiting for its transaction", "building", "committed",
+                                         "aborted"};
+    const Sherd__V1__SchemaChange *s = meta_job_is_schema(job) ? job->schema : NULL;
+    const Sherd__V1__TableDesc *t = catalog_table_by_id(c, s != NULL ? s->table_id : job->table_id);
+    const char *about = t != NULL ? t->name : "";
+    if (s != NULL) {
+        about = arena_printf(a, "%s %s", s->what, about);
+    } else if (job->shard_id != 0) {
+        about = arena_printf(a, "shard %llu", (unsigned long long)job->shard_id);
+    }
+    jw_object(w, NULL);
+    jw_text(w, "kind", job_kind(job));
+    jw_text(w, "what", about);
+    jw_text(w, "state", s != NULL && (unsigned)s->state < 4 ? states[s->state] : "running");
+    jw_uint(w, "node", s != NULL ? s->node_id : 0);
+    jw_text(w, "error", job->error);
+    jw_object_end(w);
+}
+
+static void put_archive_job(const Sherd__V1__ArchiveJob *job, struct json_writer *w)
+{
+    jw_object(w, NULL);
+    jw_text(w, "kind", job->move != NULL ? "reshard" : job->is_restore ? "restore" : "backup");
+    jw_text(w, "what", job->what);
+    jw_text(w, "state", job->is_cancelled ? "aborted" : "running");
+    jw_uint(w, "node", job->node_id);
+    jw_text(w, "error", job->waits_for);
+    jw_uint(w, "started_ms", (uint64_t)tso_wall_ms(job->id));
+    jw_uint(w, "percent", job->percent);
+    jw_uint(w, "bytes", job->bytes);
+    jw_object_end(w);
+}
+
+static void put_archive(struct router *r, const Sherd__V1__ArchiveDesc *x, struct json_writer *w)
+{
+    bool is_damaged = x->damage[0] != '\0';
+    const char *error = is_damaged ? x->damage : x->error[0] != '\0' ? x->error : x->full_error;
+    jw_object(w, NULL);
+    jw_text(w, "name", x->name);
+    jw_text(w, "scope", x->scope != NULL ? x->scope->text : "");
+    jw_text(w, "url", x->url);
+    jw_text(w, "state",
+            is_damaged         ? "damaged"
+            : x->is_paused     ? "paused"
+            : error[0] != '\0' ? "failing"
+            : x->end == 0      ? "starting"
+                               : "ok");
+    jw_text(w, "error", error);
+    jw_uint(w, "window_start_ms", (uint64_t)tso_wall_ms(x->begin));
+    jw_uint(w, "window_end_ms", (uint64_t)tso_wall_ms(x->end));
+    jw_uint(w, "lag_ms", (uint64_t)archive_lag_ms(r, x));
+    jw_uint(w, "full_ms", (uint64_t)x->last_full_ms);
+    jw_uint(w, "verified_ms", (uint64_t)x->verified_ms);
+    jw_uint(w, "keep_ms", x->keep_ms);
+    jw_object_end(w);
+}
+
+void console_put_jobs(struct router *r, struct arena *a, struct json_writer *w)
+{
+    const struct catalog *c = console_catalog(r, a);
+    struct records copies = jobs_list(r, a), archives = archives_list(r, a);
+    size_t count = 0;
+    const Sherd__V1__JobDesc **jobs = meta_job_list(r->meta, a, &count);
+    jw_array(w, "jobs");
+    for (int i = 0; i < copies.n; i++) {
+        put_archive_job(copies.v[i], w);
+    }
+    for (size_t i = 0; i < count; i++) {
+        put_scheduler_job(c, jobs[i], a, w);
+    }
+    jw_array_end(w);
+    jw_array(w, "archives");
+    for (int i = 0; i < archives.n; i++) {
+        put_archive(r, archives.v[i], w);
+    }
+    jw_array_end(w);
+}
+
+/* ---- stored settings ---- */
+
+struct settings_walk {
+    const struct catalog *catalog;
+    struct json_writer *w;
+};
+
+static bool put_settings(void *ctx, const Sherd__V1__AccessDesc *d)
+{
+    const struct settings_walk *x = ctx;
+    if (d->kind == ACL_SETTINGS && d->n_settings > 0) {
+        const Sherd__V1__RoleDesc *role = catalog_role_by_id(x->catalog, d->object_id);
+        const Sherd__V1__DatabaseDesc *db = catalog_database_by_id(x->catalog, d->database_id);
+        jw_object(x->w, NULL);
+        jw_text(x->w, "role", role != NULL ? role->name : NULL);
+        jw_text(x->w, "database", db != NULL ? db->name : NULL);
+        jw_texts(x->w, "values", d->settings, d->n_settings);
+        jw_object_end(x->w);
+    }
+    return true;
+}
+
+void console_put_stored_settings(struct router *r, struct json_writer *w)
+{
+    struct catalog *c = catalog_current(r->catalog);
+    jw_array(w, "stored");
+    catalog_each_access(c, put_settings, &(struct settings_walk){c, w});
+    jw_array_end(w);
+    catalog_unref(c);
+}

@@ -1,0 +1,13 @@
+/* The files of web/ and the chart library, which the build embeds (assets.cmake). */
+#ifndef SERVER_CONSOLE_ASSETS_H
+#define SERVER_CONSOLE_ASSETS_H
+
+struct console_asset {
+    const char *name; /* NULL ends the list */
+    const unsigned char *data;
+    const unsigned long *size;
+};
+
+extern const struct console_asset console_assets[];
+
+#endif

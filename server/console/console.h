@@ -1,0 +1,27 @@
+/* The web console of a node, and its reports for debug bundles (README.md). On loop 0. */
+#ifndef SERVER_CONSOLE_CONSOLE_H
+#define SERVER_CONSOLE_CONSOLE_H
+
+#include "node.h"
+
+struct console;
+struct gateway;
+
+/* Once the data directory is this process's own. It begins to record the node's history. */
+struct console *console_create(struct node *n);
+/* For the HTTP server. */
+struct gateway *console_gateway(struct console *c);
+/* Serves Admin.Report; before grpc_front_start(). */
+void console_serve_admin(struct console *c);
+/* Answers the consoles of other nodes; once the node has its rpc_node. */
+void console_serve_nodes(struct console *c);
+/* Who may call Admin.Report on a node that tells roles apart and has a router. */
+struct status *console_guard(struct fiber *f, struct console *c,
+                             const struct rpc_context *caller) STATUS_MUST_CHECK;
+
+/* Ends all calls, before any other part of the node stops. NULL is fine for both. */
+void console_stop(struct fiber *f, struct console *c);
+/* After the HTTP server has stopped. */
+void console_destroy(struct console *c);
+
+#endif

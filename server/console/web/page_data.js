@@ -1,0 +1,92 @@
+// Databases, their tables and unused indexes, and the SQL editor.
+import { call } from './api.js';
+import { bar, card, filterBox, h, missingNote, route, update } from './dom.js';
+import { createEditor, keepDraft } from './editor.js';
+import { bytes, count, identifier, plural, tableName } from './format.js';
+import { DataTable, numbers, texts } from './table.js';
+
+/** @typedef {import('./types').Table} Table */
+
+/** @param {string} database */
+function createTables(database) {
+  /** @type {Table[]} */
+  let all = [];
+  let filter = '', largest = 1;
+  /** @param {Table} t */
+  const browse = (t) => h('a', {
+    href: route('data', { database, view: 'sql' }),
+    onclick: () => keepDraft(`SELECT * FROM ${identifier(t.schema)}.${identifier(t.name)} LIMIT 100;`),
+  }, tableName(t));
+  /** @type {DataTable<Table>} */
+  const tables = new DataTable([
+    { title: 'Table', kind: 'wide', sort: tableName, cell: browse },
+    numbers('Rows', (t) => t.rows, (n) => (n < 0 ? '–' : count(n))),
+    numbers('Shards', (t) => t.shards),
+    numbers('Full scans', (t) => t.full_scans),
+    numbers('Index scans', (t) => t.indexes.reduce((sum, index) => sum + index.scans, 0)),
+    numbers('Rows written', (t) => t.written),
+    { title: 'Size', kind: 'number', sort: (t) => t.bytes,
+      cell: (t) => bar(t.bytes / largest, t.bytes > 0 || t.rows >= 0 ? bytes(t.bytes) : '–') },
+  ], { none: 'No table to show.', sortBy: 'Size', pageSize: 15 });
+  /** @type {DataTable<{table: Table, name: string}>} */
+  const unused = new DataTable([
+    texts('Index', (x) => x.name, 'wide'),
+    texts('Table', (x) => tableName(x.table)),
+    numbers('Rows written to the table', (x) => x.table.written),
+  ], { none: 'Every index has been used, or enforces a constraint.', sortBy: 'Rows written to the table', pageSize: 10 });
+
+  /** @param {Table[]} fresh */
+  function show(fresh) {
+    all = fresh;
+    largest = all.reduce((most, t) => Math.max(most, t.bytes), 1);
+    const matching = all.filter((t) => tableName(t).toLowerCase().includes(filter));
+    tables.show(matching);
+    unused.show(matching.flatMap(
+      (table) => table.indexes.filter((x) => x.scans === 0 && !x.enforces).map(({ name }) => ({ table, name }))));
+  }
+
+  const search = filterBox('Filter', (text) => {
+    filter = text;
+    show(all);
+  });
+  return {
+    content: [
+      card('Tables', { id: 'tables', tools: [search],
+        note: 'Rows and sizes are estimates for one replica, with indexes. Scans and writes count since each node started.' }, tables.root),
+      card('Unused indexes', { id: 'unused', note: 'No statement has read these since the nodes started, and each slows writes down.' },
+        unused.root),
+    ],
+    show,
+  };
+}
+
+/** @type {import('./types').OpenPage} */
+export function openData(viewer, params) {
+  const database = params.get('database') ?? viewer.database;
+  const view = params.get('view') === 'sql' ? 'sql' : 'tables';
+  const [databases, missing] = [h('nav', { class: 'databases', 'aria-label': 'Databases' }), h('div')];
+  const editor = view === 'sql' ? createEditor(database) : undefined;
+  const tables = view === 'sql' ? undefined : createTables(database);
+  /** @param {string} name @param {string} text */
+  const tab = (name, text) => h('a', { href: route('data', { database, view: name }), 'aria-current': name === view && 'page' }, text);
+  return {
+    content: [databases, h('nav', { class: 'tabs', 'aria-label': 'View' }, tab('tables', 'Tables'), tab('sql', 'SQL editor')), missing,
+      ...editor?.content ?? [], ...tables?.content ?? []],
+    async refresh() {
+      const data = await call('data', { database });
+      data.databases.sort((a, b) => Number(b.tables > 0) - Number(a.tables > 0) || a.name.localeCompare(b.name));
+      const withTables = data.databases.find((d) => d.tables > 0);
+      if (!params.has('database') && tables && data.tables.length === 0 && withTables && databases.isConnected) {
+        location.replace(route('data', { database: withTables.name, view }));
+        return;
+      }
+      update(databases, data.databases.map((d) => h('a', {
+        class: 'card', href: route('data', { database: d.name, view }), 'aria-current': d.name === database && 'true',
+      }, h('strong', {}, d.name),
+      h('span', { class: 'note' }, d.tables > 0 ? `${plural(d.tables, 'table')}, ${bytes(d.bytes)}` : 'no tables'))));
+      update(missing, tables && missingNote(data.missing));
+      tables?.show(data.tables);
+    },
+    close: () => editor?.close(),
+  };
+}

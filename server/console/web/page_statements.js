@@ -1,0 +1,119 @@
+// The most expensive statements and their plans, what statements wait for, and the tables on which they conflict.
+import { call, CallError } from './api.js';
+import { chosenSpan, spanChoice, TimeChart } from './charts.js';
+import { bar, card, empty, facts, failure, filterBox, h, missingNote, route, update } from './dom.js';
+import { keepDraft } from './editor.js';
+import { count, micros, tableName } from './format.js';
+import { planTree } from './plan.js';
+import { DataTable, numbers, texts } from './table.js';
+
+/** @typedef {import('./types').Statement} Statement */
+
+/** @param {Statement} s */
+const keyOf = (s) => `${s.id} ${s.role} ${s.database}`;
+/** @param {Statement} s */
+const mean = (s) => s.total_us / Math.max(1, s.calls);
+
+/** @param {Statement} s */
+async function planOf(s) {
+  if (!/^[\s(]*(select|insert|update|delete|merge|with|values|table)\b/i.test(s.query)) {
+    return empty('This kind of statement has no plan.');
+  }
+  try {
+    const { error, results } = await call('plan', { id: s.id, node: s.node, role: s.role, database: s.database });
+    return error ? failure(new CallError(200, `no plan can be made from this text: ${error.message}`,
+      'The statistics keep a statement without its constants. Open it in the editor and put values in.')) : planTree(results[0]);
+  } catch (error) {
+    return failure(error);
+  }
+}
+
+/** @type {import('./types').OpenPage} */
+export function openStatements(viewer) {
+  const [missing, details] = [h('div'), h('div')];
+  /** @type {import('./types').Statements | undefined} */
+  let answer;
+  let chosen = '', filter = '', isOpen = true;
+
+  /** @param {Statement} s */
+  async function choose(s) {
+    chosen = keyOf(s);
+    const plan = h('div', {}, empty('Planning…'));
+    const edit = h('a', { class: 'button', href: route('data', { database: s.database, view: 'sql' }), onclick: () => keepDraft(s.query) },
+      'Open in the editor');
+    const panel = card('Statement', { id: 'statement', note: 'The plan is made now, for any values of the parameters.', tools: [edit] },
+      h('pre', {}, s.query),
+      facts([['Role', s.user], ['Database', s.database], ['Calls', count(s.calls)], ['Mean', micros(mean(s))],
+        ['Longest', micros(s.max_us)], ['Rows per call', count(s.rows / Math.max(1, s.calls))]]),
+      plan);
+    panel.tabIndex = -1;
+    details.replaceChildren(panel);
+    draw();
+    panel.focus({ preventScroll: true });
+    plan.replaceChildren(await planOf(s));
+    panel.scrollIntoView({ block: 'nearest' });
+  }
+
+  /** @type {DataTable<Statement>} */
+  const statements = new DataTable([
+    { title: 'Statement', kind: 'wide', cell: (s) => h('button', { class: 'link sql', key: keyOf(s), onclick: () => choose(s) }, s.query) },
+    texts('Database', (s) => s.database),
+    numbers('Calls', (s) => s.calls),
+    numbers('Mean', mean, micros),
+    numbers('Longest', (s) => s.max_us, micros),
+    { title: 'Total time', kind: 'number', sort: (s) => s.total_us,
+      cell: (s) => bar(s.total_us / (answer?.total_us || 1), micros(s.total_us)) },
+  ], { none: 'No statement to show.', sortBy: 'Total time', pageSize: 10, marks: (s) => keyOf(s) === chosen });
+  /** @type {DataTable<import('./types').Conflicts>} */
+  const conflicts = new DataTable([
+    texts('Table', tableName, 'wide'),
+    texts('Database', (t) => t.database),
+    numbers('Retried', (t) => t.retries),
+    numbers('Failed', (t) => t.failures),
+  ], { none: 'No statement has met a conflict.', pageSize: 6 });
+  const waits = new TimeChart('Time spent waiting, per second', [
+    { label: 'Locks', color: 'amber', value: (p) => 1e6 * p.lock_wait },
+    { label: 'Disk', color: 'teal', value: (p) => 1e6 * p.disk_wait },
+    { label: 'Other nodes', color: 'violet', value: (p) => 1e6 * p.remote_wait },
+  ], micros);
+
+  function draw() {
+    statements.show(answer?.statements.filter((s) => `${s.query} ${s.database} ${s.user}`.toLowerCase().includes(filter)) ?? []);
+  }
+
+  async function showWaits() {
+    const history = viewer.is_monitor && await call('history', { span_ms: chosenSpan() });
+    if (history && isOpen) {
+      waits.show(history);
+    }
+  }
+
+  async function showStatements() {
+    answer = await call('statements');
+    update(missing, missingNote(answer.missing));
+    conflicts.show(answer.conflicts);
+    draw();
+  }
+
+  waits.root.append(h('footer', {}, h('p', { class: 'note' }, 'These overlap, and add up over all sessions.'),
+    spanChoice(showWaits)));
+  const search = filterBox('Filter', (text) => {
+    filter = text;
+    draw();
+  });
+  return {
+    content: [
+      missing,
+      card('Most expensive statements', { id: 'statements', note: 'Since each node started. Choose one to see its plan.', tools: [search] },
+        statements.root),
+      details,
+      h('div', { class: 'columns' }, viewer.is_monitor && waits.root,
+        card('Conflicts by table', { id: 'conflicts', note: 'Retried by the server, or failed with SQLSTATE 40001.' }, conflicts.root)),
+    ],
+    refresh: async () => void await Promise.all([showStatements(), showWaits()]),
+    close() {
+      isOpen = false;
+      waits.close();
+    },
+  };
+}
