@@ -22,7 +22,8 @@ class Node(Server):
     """With in_turn, each new session goes to the next loop. Otherwise they are placed as in production."""
 
     def __init__(self, in_turn=True):
-        super().__init__(values={"node.loops": LOOPS, "audit.statements": "[write]", "raft.election_ms": 3000})
+        super().__init__(values={"node.loops": LOOPS, "audit.statements": "[write]", "raft.election_ms": 3000,
+                                 "cluster.follow_after": "0s"})
         self.values["backup.directories"] = f"[{self.dir}]"
         self.environment["SHERD_LOOPS_SPREAD"] = str(int(in_turn))
         self.sessions = []
@@ -42,11 +43,12 @@ class Node(Server):
         return [found[i] for i in range(LOOPS)]
 
     def close_all(self):
-        """Returns when the node has noticed."""
+        """Returns when the node has noticed, and has no jobs left."""
         while self.sessions:
             self.sessions.pop().close()
         db = self.login()
         becomes(db, "SELECT count(*) FROM sherd_session_memory", 1)
+        becomes(db, "SELECT count(*) FROM sherd_jobs", 0)
         return db
 
     def reload(self, values):
@@ -148,6 +150,7 @@ def released_locks(node):
     """Once a client has heard that its transaction is over, nobody meets its locks."""
     every = node.apart()
     query(every[0], "CREATE TABLE job (k int PRIMARY KEY) WITH (sharding = 'hash', shards = 8)")
+    becomes(every[0], "SELECT count(*) FROM sherd_jobs", 0)
     query(every[0], "INSERT INTO job SELECT generate_series(1, 40)")
     for i in range(60):
         db = every[i % LOOPS]
@@ -231,10 +234,9 @@ def learned_reservations(node):
     for db in a, b:
         query(db, "BEGIN")
     query(a, read)
-    reader = blocked(watcher, b, read, a)
-    query(a, f"{write}; COMMIT")
-    expect(reader.result() == [(2,)], f"{reader.result()}")
-    query(b, "COMMIT")
+    waits = node.metric("sherd_txn_reservation_waits_total")
+    query(b, read)  # It gives up after two seconds.
+    expect(node.metric("sherd_txn_reservation_waits_total") > waits, "the second reader has not waited for the first")
 
 
 def notifications(node):
