@@ -4,3 +4,10 @@ sherd_executable(raft_bench SOURCES raft_bench.c ../lib/log_fsm.c LINK sherd::re
 sherd_executable(shard_bench SOURCES shard_bench.c LINK sherd::shard)
 target_include_directories(shard_bench PRIVATE ${CMAKE_CURRENT_LIST_DIR}/../../shard)
 sherd_executable(store_bench SOURCES store_bench.c LINK sherd::base)
+
+# scale.py preloads this library into servers, which must not be sanitized.
+if(NOT SHERD_SANITIZE)
+  add_library(slow_cores MODULE slow_cores.c)
+  target_link_libraries(slow_cores PRIVATE sherd_flags ${CMAKE_DL_LIBS})
+  set_target_properties(slow_cores PROPERTIES LIBRARY_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/lib)
+endif()
