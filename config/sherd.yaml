@@ -22,7 +22,7 @@ cluster:
   replace_after: 5m
   # When one node has sent most of a shard's requests for this long, it gets the lead of that shard. 0s: leaders do
   # not follow the load. That of the metadata leader holds. A node also moves shards between its loops when their load
-  # has been uneven for a tenth of this time.
+  # has been uneven for a tenth of this time. Hot shards are split, and busy nodes relieved, after a third of it.
   follow_after: 30s
   # Small neighbouring shards that were not written for this long become one; those of dropped tables after a twentieth
   # of it. 0: only by hand.

@@ -17,8 +17,10 @@
 #define SHARDS_PER_TURN_CHECK 32u
 #define BELIEVED_MS 3000u /* until heartbeats have told of a new leader */
 
+#define PAIR_BYTES 16
+
 struct sched_peers {
-    uint64_t nodes[2]; /* the lower id first */
+    uint8_t nodes[PAIR_BYTES];
     uint32_t shards;
     UT_hash_handle hh;
 };
@@ -78,9 +80,16 @@ const Sherd__V1__ReplicaStatus *sched_report_of(struct meta_sched *m, const stru
 
 /* ---- the counts of nodes ---- */
 
+static void pair_key(uint8_t out[PAIR_BYTES], uint64_t a, uint64_t b)
+{
+    set_u64(out, a < b ? a : b);
+    set_u64(out + 8, a < b ? b : a);
+}
+
 static struct sched_peers *find_peers(const struct meta_sched *m, uint64_t a, uint64_t b)
 {
-    uint64_t nodes[2] = {a < b ? a : b, a < b ? b : a};
+    uint8_t nodes[PAIR_BYTES] = {0};
+    pair_key(nodes, a, b);
     struct sched_peers *p = NULL;
     HASH_FIND(hh, m->peers, nodes, sizeof(nodes), p);
     return p;
@@ -97,8 +106,7 @@ static void count_pair(struct meta_sched *m, uint64_t a, uint64_t b, int sign)
     struct sched_peers *p = find_peers(m, a, b);
     if (p == NULL) {
         p = MEM_NEW(struct sched_peers);
-        p->nodes[0] = a < b ? a : b;
-        p->nodes[1] = a < b ? b : a;
+        pair_key(p->nodes, a, b);
         HASH_ADD(hh, m->peers, nodes, sizeof(p->nodes), p);
     }
     p->shards += (uint32_t)sign;

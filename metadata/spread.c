@@ -162,7 +162,10 @@ static struct target choose_emptier(struct meta_sched *m, struct takers *t,
     int64_t planned_max = sched_node_get(m, from)->planned - ss->weight - 1;
     struct target to = choose_target(m, t, ss, from, planned_max);
     bool is_worse = to.node_id != 0 && to.cost > rule_cost(m, ss->desc, from, from, false);
-    return is_worse ? (struct target){0} : to;
+    if (is_worse) {
+        to.node_id = 0;
+    }
+    return to;
 }
 
 /* ---- shards that belong elsewhere ---- */

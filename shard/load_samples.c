@@ -60,7 +60,10 @@ struct load_border load_samples_border(const struct load_samples *s)
     struct load_border best = {0};
     uint32_t best_score = UINT32_MAX;
     uint32_t count = count_of(s), older = count / 2, newer = count - older;
-    for (uint32_t candidate = 0; count >= LOAD_SAMPLES_MIN && candidate < older; candidate++) {
+    if (newer < LOAD_SAMPLES_MIN / 2) {
+        return best;
+    }
+    for (uint32_t candidate = 0; candidate < older; candidate++) {
         struct slice border = key_at(s, candidate);
         uint32_t left = 0, cut = 0;
         for (uint32_t i = older; i < count; i++) {

@@ -52,7 +52,7 @@ static void an_even_load_is_halved(void **state)
     struct slice hot;
     struct load_samples *s = load_samples_create();
     for (uint32_t i = 0; i < 3 * LOAD_SAMPLES_MAX; i++) {
-        assert_true(i >= LOAD_SAMPLES_MIN || load_samples_border(s).key.len == 0);
+        assert_true(i >= LOAD_SAMPLES_MIN - 1 || load_samples_border(s).key.len == 0);
         add_point(s, 1, scattered(i));
     }
     assert_in_range(number_of(load_samples_border(s).key), 450, 550);
