@@ -52,6 +52,7 @@ struct local_move {
     struct shard_server *server;
     struct fiber *fiber; /* NULL until it runs */
     uint64_t shard_id, epoch, replica_id;
+    uint64_t named_epoch; /* of the replica that was closed */
     struct buf start, end;
     unsigned to;
     struct store *target;
@@ -221,6 +222,8 @@ static struct status *open_at_home(struct fiber *f, struct shard_server *s, void
     }
     if (st == NULL) {
         r->moved_ns = loop_now_ns(s->loop);
+        /* A map from before the replica was added does not name it, and must not remove it. */
+        r->named_epoch = m->named_epoch > r->named_epoch ? m->named_epoch : r->named_epoch;
     } else if (st->code != STATUS_ALREADY_EXISTS && !s->is_stopping) {
         LOGE("shard", "after a move between loops: %s", st->message);
     }
@@ -360,6 +363,7 @@ static struct status *close_replica(struct fiber *f, struct local_move *m)
     TRY(find_current(m, &r));
     m->source_claim = claim_add(s, m);
     m->is_closed = true;
+    m->named_epoch = r->named_epoch;
     TRY(replica_close(f, r, false));
     /* It has applied entries for as long as requests were inside. */
     struct shard_state *state = NULL;

@@ -4,6 +4,7 @@
  *   even      a node evens out its loops, and then leaves its replicas where they are
  *   still     sleeping followers elect a leader when the loop of theirs hangs on a node that lives
  *   leader    a leader that moves to another loop leads again afterwards
+ *   named     a replica that moves remembers a descriptor that its node's map does not have yet
  *   old_disk  an older copy of a disk is refused, although loop 0 has written nothing since
  */
 #include "client.h"
@@ -210,6 +211,20 @@ static void leader(void)
     expect(group_term(follower) == term + 2, "there were not exactly two transfers");
 }
 
+/* ---- named ---- */
+
+static void named(void)
+{
+    start(1, 2);
+    const struct cluster_node *n = &world.cluster.nodes[1];
+    struct replica *r = n->loops.at[1].shards->replicas;
+    uint64_t shard_id = r->shard_id;
+    uint64_t epoch = ++r->named_epoch; /* as after a request to create it that the map is behind */
+    on_first(move_from_second_loop);
+    r = server_replica(n->loops.at[0].shards, shard_id);
+    expect(r != NULL && r->named_epoch == epoch, "an older map could remove the replica now");
+}
+
 /* ---- old_disk ---- */
 
 static void copy_store(struct store *from, struct mem_disk *disk, const char *name)
@@ -280,7 +295,11 @@ int main(int argc, char **argv)
     static const struct {
         const char *name;
         void (*run)(void);
-    } schedules[] = {{"even", even}, {"still", still}, {"leader", leader}, {"old_disk", old_disk}};
+    } schedules[] = {{"even", even},
+                     {"still", still},
+                     {"leader", leader},
+                     {"named", named},
+                     {"old_disk", old_disk}};
     log_set_level(LOG_ERROR);
     for (size_t i = 0; argc == 2 && i < sizeof(schedules) / sizeof(schedules[0]); i++) {
         if (strcmp(argv[1], schedules[i].name) == 0) {
@@ -288,6 +307,6 @@ int main(int argc, char **argv)
             _exit(0); /* The cluster is the process's to reclaim. */
         }
     }
-    (void)fprintf(stderr, "usage: staged_loops even|still|leader|old_disk\n");
+    (void)fprintf(stderr, "usage: staged_loops even|still|leader|named|old_disk\n");
     return 2;
 }
