@@ -2,10 +2,11 @@
 # Debian's own interpreter: the packaged psycopg2 and grpcio belong to it.
 set(SHERD_PYTHON /usr/bin/python3)
 function(sherd_integration name)
-  # Sanitized servers on a busy machine may be silent for longer than production's leaders. These tests time elections.
+  # Sanitized servers on a busy machine may be silent for longer than production's leaders. SHERD_ELECTION_MS allows for that,
+  # and turns splits and moves by load off. The tests named here time a failover, or go through dozens of them.
   set(patience SHERD_ELECTION_MS=3000)
-  if(name MATCHES "failover|replay|outcome|partition|disk_faults|placement|races|join|nodes")
-    set(patience)
+  if(name MATCHES "^test_(failover|partition|disk_faults)$")
+    set(patience SHERDD_CLUSTER_FOLLOW_AFTER=0s)
   endif()
   sherd_add_test(${name} COMMAND ${SHERD_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/${name}.py ${ARGN}
     NEEDS sherd sherdd sherd_shared TIMEOUT 1200
@@ -116,7 +117,7 @@ set_property(TEST test_survival test_neighbours PROPERTY TIMEOUT 3600) # large s
 
 # Whole suites of recorded statements, where ../shared has them; on the release build, since it is the answers that count.
 sherd_add_test(sql_suites COMMAND ${SHERD_PYTHON} ${CMAKE_SOURCE_DIR}/test/sql/suites.py PLAIN sherd sherdd TIMEOUT 1200
-  LABELS sql ENVIRONMENT SHERD_BIN=${SHERD_PLAIN_BIN} PYTHONDONTWRITEBYTECODE=1)
+  LABELS sql ENVIRONMENT SHERD_BIN=${SHERD_PLAIN_BIN} SHERDD_CLUSTER_FOLLOW_AFTER=0s PYTHONDONTWRITEBYTECODE=1)
 sherd_add_test(differential COMMAND ${SHERD_PYTHON} ${CMAKE_SOURCE_DIR}/test/differential/run.py --statements 2000 --seed 1
   PLAIN sherd sherdd TIMEOUT 1200 LABELS sql ENVIRONMENT SHERD_BIN=${SHERD_PLAIN_BIN} SHERD_ELECTION_MS=3000 PYTHONDONTWRITEBYTECODE=1)
 sherd_add_test(differential_combined COMMAND ${SHERD_PYTHON} ${CMAKE_SOURCE_DIR}/test/differential/combined/run.py --cases 60

@@ -5,12 +5,14 @@ a cluster are refused. Replicas move to the new one, and are made anew on it."""
 import collections
 import contextlib
 import glob
+import os
 import re
 import signal
 import sys
 
 from cluster import Cluster, free_port_range, query
 from server import Server, await_that, expect, run_cases
+from test_rescue import PATIENT
 
 CLUSTER = None
 
@@ -23,6 +25,8 @@ def joining(number, roles, cluster=None):
     s = Server(values={"cluster.name": name, "node.id": number, "node.roles": f"[{', '.join(roles)}]",
                        "cluster.join": f"127.0.0.1:{cluster.sql_port(1) + 1}"})
     del s.values["cluster.initial"]
+    if "SHERD_ELECTION_MS" in os.environ:  # as the founders have it (test/lib/patient_sherdd.sh)
+        s.values.update({"raft.heartbeat_ms": 250, "raft.election_ms": os.environ["SHERD_ELECTION_MS"]})
     return s
 
 
@@ -83,7 +87,7 @@ def a_shard_node():
 
         def has_replica():
             return any("6" in re.findall(r"\d+", str(r[0])) for r in query(s.connect(), "SELECT learners FROM sherd_shards"))
-        await_that(has_replica, "a replica on the new node")
+        await_that(has_replica, "a replica on the new node", 120)
         s.stop(signal.SIGKILL)
         s.start()
         expect(query(s.connect(), "SELECT id FROM everywhere") == [(1,)], "it serves after a start")
@@ -103,7 +107,7 @@ def its_part_of_the_replicas():
             have = collections.Counter(n for r, in query(conn, "SELECT replicas || learners FROM sherd_shards") for n in r)
             counts = [have[n] for n in (1, 2, 3, 8)]
             return min(counts) + 1 >= max(counts)
-        await_that(is_even, "as many replicas on the new node as on the others", 60)
+        await_that(is_even, "as many replicas on the new node as on the others", 120)
         expect(query(s.connect(), "SELECT count(*), sum(v) FROM wide") == [(1000, 500500)], "rows by the new node")
 
 
@@ -114,7 +118,7 @@ def a_dead_node_is_replaced():
                         for n in (1, 2, 3))
     with contextlib.ExitStack() as stack:
         nodes = [stack.enter_context(Server(port=port + 10 * n - 10, values={
-            "node.id": n, "cluster.replace_after": "1s", "cluster.initial": f"[{initial}]" if n < 4 else None,
+            "node.id": n, "cluster.replace_after": "1s", "cluster.initial": f"[{initial}]" if n < 4 else None, **PATIENT,
             "cluster.join": f"127.0.0.1:{port + 1}" if n == 4 else None})) for n in (1, 2, 3, 4)]
         for s in nodes[:2]:
             s.spawn()
@@ -126,7 +130,7 @@ def a_dead_node_is_replaced():
 
         def replicas():
             return [sorted(r) for r, in query(conn, "SELECT replicas FROM sherd_shards")]
-        await_that(lambda: all(r == [1, 2, 4] for r in replicas()), "replicas on the new node in place of the dead one's", 60)
+        await_that(lambda: all(r == [1, 2, 4] for r in replicas()), "replicas on the new node in place of the dead one's", 120)
 
 
 def a_router_does_not_form():

@@ -11,11 +11,20 @@ import time
 import psycopg2
 
 from cluster import Cluster, query
+from server import await_that
 from test_replay import check, expect, fresh
 
 
 def status(conn, txn):
     return query(conn, "SELECT sherd_transaction_status(%s)", (txn,))[0][0]
+
+
+def all_shards_answer(conn):
+    """An id of no router is looked for in every shard. That fails if one of them has no leader within three seconds."""
+    try:
+        return status(conn, "999999.1") is None
+    except psycopg2.OperationalError:
+        return False
 
 
 def id_of(conn):
@@ -114,6 +123,9 @@ def unknown():
             for pid in stopped:
                 os.kill(pid, signal.SIGCONT)
         print(f"  told after {took:.0f} s: { {n: s for n, (s, _) in told.items()} }", flush=True)
+        for node in (1, 2, 3):
+            conn = c.connect_retry(node)
+            await_that(lambda: all_shards_answer(conn), f"the elections are over, as node {node} sees it", 120)
         asker = c.connect_retry(leader)
         query(asker, "SET statement_timeout = '60s'")
         unknown_ones = 0

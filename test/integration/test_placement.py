@@ -223,6 +223,8 @@ def main():
         errors(c)
         in_transactions(c)
         key_added_later(c)
+        # The leaders of two tables are compared by two queries, so none may move in between.
+        cluster.cli("shard", "balance", "off", "-p", str(cluster.port + 1))
         c = after_kill(cluster, 2, 1)
         c = after_kill(cluster, 1, 4)
         query(c, "DROP TABLE currency")

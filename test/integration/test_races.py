@@ -192,7 +192,10 @@ def main():
     with Cluster() as c:
         fresh_tables(c)
         one_row(c)
+        # A leader that moved to even out the new shards would drop the locks of which the deadlock consists.
+        c.cli("shard", "balance", "off", "-p", str(c.port + 1))
         deadlock(c)
+        c.cli("shard", "balance", "on", "-p", str(c.port + 1))
         nothing_twice(c)
         joined(c)
         child_against_parent(c)

@@ -106,6 +106,8 @@ def rewrites(c, conn):
     query(conn, "ALTER TABLE one SET (replicas = 5); ALTER TABLE parts RESET (replicas)")
     await_that(lambda: [len(nodes) for nodes in nodes_of(conn, "other")] == [3], "a partition has three replicas again", 240)
     await_met(conn)
+    # The metadata leader judges the rules, while this node lists the shards from its cache. A schema change brings that up to date.
+    query(conn, "COMMENT ON TABLE home IS 'moved'")
     expect(all(nodes == REGIONS["a"] for nodes in nodes_of(conn, "home")), nodes_of(conn, "home"))
 
 

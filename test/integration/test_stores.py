@@ -27,6 +27,8 @@ def await_stores(server, *names):
 def load(conn):
     """Each shard has more rows than one step of a move copies. The writers use the keys from 0 on."""
     query(conn, CREATE.format("kept"))
+    # Only a small shard goes to another loop when it is split off, so the rows come afterwards.
+    await_that(lambda: query(conn, "SELECT count(*) FROM sherd_shards") == [(8,)], "each bucket has a shard", PATIENCE)
     query(conn, f"INSERT INTO kept SELECT -g, repeat(md5(g::text), 30) FROM generate_series(1, {LOADED}) g")
 
 
