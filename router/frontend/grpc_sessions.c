@@ -72,8 +72,11 @@ static struct remote_session *find_session(struct grpc_sessions *v,
 
 static struct status *no_such_session(void)
 {
-    return status_hint(status_sql(NOT_FOUND, "08003", "there is no such session"),
-                       "It was closed, or has been idle for too long: open a new one.");
+    struct status *st =
+        status_hint(status_sql(NOT_FOUND, "08003", "there is no such session"),
+                    "It was closed, or has been idle for too long: open a new one.");
+    ASSERT(st != NULL);
+    return st;
 }
 
 static struct status *acquire(struct fiber *f, struct grpc_sessions *v,

@@ -8,9 +8,9 @@
 #include "txn_internal.h"
 
 #include "base/mem.h"
-#include "router_shared.h"
 #include "base/scoped.h"
 #include "learned.h"
+#include "router_shared.h"
 #include "sql/fragment_join.h"
 
 #include <stdlib.h>

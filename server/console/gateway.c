@@ -264,11 +264,14 @@ static bool is_own_host(const struct gateway *g, struct MHD_Connection *c, const
     }
     const union MHD_ConnectionInfo *info =
         MHD_get_connection_info(c, MHD_CONNECTION_INFO_CONNECTION_FD);
-    struct sockaddr_storage local = {0};
+    union {
+        struct sockaddr any;
+        struct sockaddr_storage storage;
+    } local = {.any.sa_family = AF_UNSPEC};
     socklen_t size = sizeof(local);
     char text[INET6_ADDRSTRLEN] = "";
-    if (info != NULL && getsockname(info->connect_fd, (struct sockaddr *)&local, &size) == 0) {
-        address_text((const struct sockaddr *)&local, text);
+    if (info != NULL && getsockname(info->connect_fd, &local.any, &size) == 0) {
+        address_text(&local.any, text);
     }
     return is_listed(text, host + is_v6, len);
 }

@@ -5,6 +5,7 @@
 #include "recorder.h"
 
 #include "api/pb.h"
+#include "base/check.h"
 #include "base/log_tap.h"
 #include "base/mem.h"
 #include "base/metrics.h"
@@ -143,6 +144,7 @@ static void write_events(struct recorder *r)
         note_write(r, ring_each(&r->events, 0, EVENTS_KEPT, see_sequence, &r->next_event));
     }
     struct queued_event *v = (void *)taken.data;
+    ASSERT(count == 0 || v != NULL);
     for (size_t i = 0; i < count; i++) {
         Sherd__V1__ClusterEvent e = SHERD__V1__CLUSTER_EVENT__INIT;
         e.sequence = r->next_event++;
