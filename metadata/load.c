@@ -52,6 +52,17 @@ struct load_limits {
     uint32_t idle_loops_for_cuts;
 };
 
+struct metric *load_splits_metric(void)
+{
+    return metric_counter("sherd_shard_load_splits_total", NULL, "Splits of hot shards");
+}
+
+struct metric *load_moves_metric(void)
+{
+    return metric_counter("sherd_shard_load_moves_total", NULL,
+                          "Leaderships and replicas that were moved off busy nodes");
+}
+
 static const struct load_limits *limits(const struct meta_sched *m)
 {
     static const struct load_limits usual = {.hot_shard_us = 15 * PERCENT,
@@ -336,7 +347,7 @@ static struct status *split_hot(struct fiber *f, struct meta_sched *m, struct sc
     LOGI("scheduler", "shard %" PRIu64 " takes %" PRId64 " %% of a loop, and is split by its load",
          ss->shard_id, ss->heat.cpu_us / PERCENT);
     TRY(split_held(f, m, ss, key, leader_for_half(m, ss), a));
-    metric_add(metric_counter("sherd_shard_load_splits_total", NULL, "Splits of hot shards"), 1);
+    metric_add(load_splits_metric(), 1);
     ss->heat.hot_spot = SHERD__V1__HOT_SPOT_KIND__HOT_SPOT_NONE;
     ss->heat.cpu_us /= 2;
     struct sched_shard *right = sched_shard_at(m, key);
@@ -403,9 +414,7 @@ static void note_load_move(const struct pass *p, struct sched_shard *ss, uint64_
     }
     h->rest_until_ns = p->now_ns + h->rest_ns;
     heat_of(p->m, from)->moves++;
-    metric_add(metric_counter("sherd_shard_load_moves_total", NULL,
-                              "Leaderships and replicas that were moved off busy nodes"),
-               1);
+    metric_add(load_moves_metric(), 1);
 }
 
 static void consider_transfer(const struct pass *p, struct sched_shard *ss)

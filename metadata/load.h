@@ -32,4 +32,8 @@ struct node_heat {
     int64_t led_us_by_loop[LOAD_LOOPS_MAX];
 };
 
+/* The counters of splits and moves by load. The first call registers each. */
+struct metric *load_splits_metric(void);
+struct metric *load_moves_metric(void);
+
 #endif

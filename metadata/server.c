@@ -26,6 +26,7 @@
 #include "base/mem.h"
 #include "base/metrics.h"
 #include "detector.h"
+#include "load.h"
 #include "past.h"
 #include "quiet.h"
 
@@ -502,6 +503,8 @@ struct status *meta_server_start(struct fiber *f, const struct meta_server_optio
                                     "Times the metadata was received as a whole from the leader");
     leader_metric =
         metric_gauge("sherd_meta_leader", NULL, "1 on the leader of the metadata group");
+    metric_add(load_splits_metric(), 0);
+    metric_add(load_moves_metric(), 0);
     meta_fsm_init(&s->fsm, options->state);
     s->fsm.on_role = on_role;
     s->fsm.on_applied = on_applied;
