@@ -93,10 +93,10 @@ def restart(c, node, binary):
 
 
 def with_old_config(binary):
-    """Today's `sherd local` writes a key that the first release does not know: a script that drops it, then is that server."""
+    """Today's `sherd local` and the tests write keys that the first release does not know: a script drops them, then is that server."""
     script = binary + ".sh"
     with open(script, "w") as f:
-        f.write("#!/bin/sh\nsed -i '/^backup:/,+1d' sherd.yaml\nexec \"${0%.sh}\" \"$@\"\n")
+        f.write("#!/bin/sh\nsed -i -e '/^backup:/,+1d' -e /follow_after/d sherd.yaml\nexec \"${0%.sh}\" \"$@\"\n")
     os.chmod(script, 0o755)
     return script
 
