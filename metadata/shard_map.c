@@ -285,7 +285,7 @@ bool node_address(struct meta_client *c, uint64_t node_id, Sherd__V1__NodeAddres
 
 uint32_t node_slot(struct meta_client *c, uint64_t node_id)
 {
-    const struct node_item *n = node_find(c->map, node_id);
+    const struct node_item *n = c != NULL ? node_find(c->map, node_id) : NULL;
     return n != NULL && n->desc->address != NULL ? node_desc_slot(n->desc)
                                                  : (uint32_t)(node_id % NODE_SLOT_MODULUS);
 }

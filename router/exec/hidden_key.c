@@ -6,7 +6,6 @@
 #include "bulk/txn_run.h"
 #include "metadata/node_slots.h"
 #include "router/router.h"
-#include "router_internal.h"
 
 #include <stdatomic.h>
 
@@ -23,7 +22,8 @@ int64_t rowids_take(struct fiber *f, const struct router *router, int n)
             first += COUNTS - first % COUNTS;
         }
     } while (!atomic_compare_exchange_weak(&next, &seen, first + (uint64_t)n));
-    uint64_t head = first / COUNTS * NODES + node_slot(router->meta, router->node_id) % NODES;
+    uint32_t slot = node_slot(router_meta((struct router *)router), router_node_id(router));
+    uint64_t head = first / COUNTS * NODES + slot % NODES;
     return (int64_t)((head * COUNTS + first % COUNTS) & INT64_MAX);
 }
 
