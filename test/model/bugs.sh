@@ -7,7 +7,7 @@ set -euo pipefail
 explore=$1
 missed=0
 while read -r bug scenario depth pieces; do
-    found=$("$explore" --scenario "$scenario" --depth "$depth" --boots 4 --pieces "${pieces:-0}" --bug "$bug" --expect-failure) ||
+    found=$("$explore" --scenario "$scenario" --depth "$depth" --boots 16 --pieces "${pieces:-0}" --bug "$bug" --expect-failure) ||
         # Messages may come in another order than when this list was written, and another scenario show it.
         for boot in 1 2 3; do
             found=$("$explore" --depth "$depth" --boot $boot --pieces "${pieces:-0}" --bug "$bug" --expect-failure) && break

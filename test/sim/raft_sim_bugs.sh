@@ -27,7 +27,7 @@ if [ "${2-}" = --long ]; then
         expect 50000 --off "$rule"
     done
 else
-    for rule in 1 2 3 5 8 9 10 11 12 13 18 19 20 21 25 26; do
+    for rule in 1 2 3 5 8 9 10 11 12 13 18 19 20 21 25; do
         expect 400 --off "$rule"
     done
     expect 8000 --profile hanging --off 6
@@ -39,6 +39,7 @@ else
     expect 200 --profile votes --off 23
     expect 200 --profile transfers --off 24
     expect 200 --profile transfers --off 24,25
+    expect 400 --profile leader --off 26
 fi
 for bug in RAFT_ACK_BEFORE_QUORUM LOG_SKIP_SYNC RAFT_VOTE_TWICE READ_AFTER_LEASE \
     APPLY_OUT_OF_ORDER; do
