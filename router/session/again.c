@@ -22,6 +22,7 @@
 #include "base/metrics.h"
 
 #define TRIES_MAX 30
+#define EXCUSED_TRIES_MAX 5000
 
 /* ---- PLAN ---- */
 
@@ -141,8 +142,22 @@ static enum again next_rung(const struct attempt *a, const struct status *st, en
     return AGAIN_NO;
 }
 
+/* Each split or move of a shard can fail a try, and a new table may be split hundreds of times in a
+ * row. So the later tries count only while the metadata stays the same. */
+static bool is_excused(struct attempt *a)
+{
+    if (a->tries < TRIES_MAX / 2) {
+        a->excused_tries = 0;
+        return false;
+    }
+    uint64_t before = a->revision;
+    a->revision = meta_revision(a->s->router->meta);
+    return a->revision != before && a->excused_tries++ < EXCUSED_TRIES_MAX;
+}
+
 static struct status *pause(struct fiber *f, struct attempt *a)
 {
+    a->tries -= is_excused(a);
     if (a->tries++ <= (a->is_schema_change ? 0 : 2)) {
         return NULL;
     }

@@ -206,6 +206,8 @@ struct attempt { /* of anything that the session runs */
     bool is_inner;         /* it runs inside another statement */
     bool has_entered;      /* and the transaction knows that: txn_inner_begin() */
     int tries;
+    int excused_tries; /* not counted, because the metadata had changed */
+    uint64_t revision; /* of the metadata, after the last failed try */
     struct attempt_start start;
     struct told told;
 };
