@@ -348,7 +348,7 @@ EXPORTED int epoll_pwait(int epfd, struct epoll_event *events, int maxevents, in
     run_planted_work();
     if (has_debt()) {
         pay_debt();
-        timeout = 0; /* The caller's timers may be due by now. */
+        timeout = timeout > 0 ? 0 : timeout; /* The caller's timers may be due by now. */
     }
     return real.epoll_pwait(epfd, events, maxevents, timeout, ss);
 }
