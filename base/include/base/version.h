@@ -35,7 +35,7 @@
 
 /* What this binary can be in a cluster with. 1 is the first release. */
 #define VERSION_FROM 1u
-#define VERSION_TO 5u
+#define VERSION_TO 6u
 
 /* name, version that brings it, what a user knows it by ("... needs cluster version 2") */
 #define VERSION_FEATURES(X)                                                                        \
@@ -93,7 +93,17 @@
     X(LARGE_CLUSTER, 5, "reporting only the replicas that have changed")                           \
     X(PLACEMENT_RULES, 5, "a placement rule")                                                      \
     X(HASH_INDEXES, 5, "a hash-sharded index")                                                     \
-    X(CONSOLE, 5, "the console's view of other nodes")
+    X(CONSOLE, 5, "the console's view of other nodes")                                             \
+    X(POSTGRES_17, 6, "SQL that PostgreSQL 16 or 17 added")                                        \
+    X(VECTORS, 6, "a vector or a vector index")                                                    \
+    X(MORE_EXTENSIONS, 6, "this extension")                                                        \
+    X(SEARCH_OBJECTS, 6, "a text search configuration or dictionary of one's own")                 \
+    X(NONDETERMINISTIC, 6, "a nondeterministic collation")                                         \
+    X(SCHEDULES, 6, "a scheduled job or a row TTL")                                                \
+    X(ROW_VERSIONS, 6, "the column xmin")                                                          \
+    X(MORE_COMMENTS, 6, "a comment on this kind of object")                                        \
+    X(LOOP_CHANNELS, 6, "calls between the loops of two nodes")                                    \
+    X(WIDE_COMMITS, 6, "a short form of a commit over many shards")
 
 enum version_feature {
 #define X(name, version, text) FEATURE_##name,
