@@ -1,8 +1,8 @@
 # Where the third-party libraries come from, and which of them are linked into the programs that are shipped.
 #
-# raft, libpg_query, ICU and the stemmer decide stored bytes or consensus, so every build has the versions of Debian 12. There, they
+# raft, ICU and the stemmer decide stored bytes or consensus, so every build has the versions of Debian 12. There, they
 # are the system's packages. On any other system the same packages are unpacked under build/pinned, where all presets share them.
-# LevelDB is compiled from source (leveldb.cmake). All other libraries are the system's.
+# LevelDB and libpg_query are compiled from source (leveldb.cmake, pg_query/). All other libraries are the system's.
 
 file(STRINGS /etc/os-release debian_12 REGEX "^VERSION_CODENAME=bookworm$")
 if(NOT debian_12)
@@ -91,7 +91,7 @@ endif()
 sherd_pinned_library(PkgConfig::RAFT raft.h LIBRARIES raft NEEDS ${LZ4_LINK_LIBRARIES} ${UV_LINK_LIBRARIES})
 sherd_pinned_library(PkgConfig::ICU unicode/ucol.h LIBRARIES icui18n icuuc icudata)
 sherd_pinned_library(sherd_ext_stemmer libstemmer.h LIBRARIES stemmer)
-sherd_pinned_library(sherd_ext_pgquery pg_query.h LIBRARIES pg_query)
+add_subdirectory(${CMAKE_SOURCE_DIR}/cmake/pg_query pg_query)
 
 # What gRPC's security depends on (OpenSSL, c-ares, zlib) stays shared, so that the system's updates reach it. The archives of
 # other systems need libraries that grpc.pc does not name, and a build there is for that system only, so it keeps the shared forms.
@@ -115,6 +115,7 @@ SECTIONS {
   .text_of_libraries : {
     HIDDEN(sherd_libraries_start = .);
     */usr/lib/*.a:*(.text .text.*)
+    *libpg_query.a:*(.text .text.*)
     HIDDEN(sherd_libraries_end = .);
   }
 } INSERT AFTER .text;

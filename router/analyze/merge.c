@@ -9,12 +9,21 @@
 #include "select.h"
 #include "trace.h"
 #include "view.h"
+
+static bool is_matched(const PgQuery__MergeWhenClause *w)
+{
+    return w->match_kind == PG_QUERY__MERGE_MATCH_KIND__MERGE_WHEN_MATCHED;
+}
+
 static struct status *unreachable(const PgQuery__MergeStmt *s)
 {
     bool is_closed[2] = {false, false};
     for (size_t i = 0; i < s->n_merge_when_clauses; i++) {
         const PgQuery__MergeWhenClause *w = s->merge_when_clauses[i]->merge_when_clause;
-        int k = w->matched ? 1 : 0;
+        if (w->match_kind == PG_QUERY__MERGE_MATCH_KIND__MERGE_WHEN_NOT_MATCHED_BY_SOURCE) {
+            return status_new(UNSUPPORTED, "WHEN NOT MATCHED BY SOURCE is not supported");
+        }
+        int k = is_matched(w) ? 1 : 0;
         if (is_closed[k]) {
             return status_sql(INVALID, "42601",
                               "unreachable WHEN clause specified after unconditional WHEN clause");
@@ -49,7 +58,7 @@ static struct status *insert_action(struct analyzer *z, struct scope *sc, struct
 static struct status *action(struct analyzer *z, struct scope *sc, struct dml *d,
                              const PgQuery__MergeWhenClause *w, struct merge_action *out)
 {
-    out->is_matched = w->matched;
+    out->is_matched = is_matched(w);
     if (w->condition != NULL) {
         TRY(analyze_cond(z, sc, w->condition, "WHEN", &out->cond));
     }
@@ -102,6 +111,9 @@ struct status *merge_stmt(struct analyzer *z, struct scope *parent, const PgQuer
     const Sherd__V1__TableDesc *t;
     struct scope *sc = scope_new(z, parent);
     TRY(unreachable(s));
+    if (s->n_returning_list > 0) {
+        return status_new(UNSUPPORTED, "MERGE with RETURNING is not supported");
+    }
     if (s->with_clause != NULL && s->with_clause->recursive) {
         return status_sql(INVALID, "42601", "WITH RECURSIVE is not supported for MERGE statement");
     }
@@ -132,7 +144,7 @@ struct status *merge_stmt(struct analyzer *z, struct scope *parent, const PgQuer
     self->is_only = !rv->inh;
     bool has_unmatched = false;
     for (size_t i = 0; i < s->n_merge_when_clauses; i++) {
-        has_unmatched |= !s->merge_when_clauses[i]->merge_when_clause->matched;
+        has_unmatched |= !is_matched(s->merge_when_clauses[i]->merge_when_clause);
     }
     struct rel *join = rel_join(z->q, has_unmatched ? JOIN_LEFT : JOIN_INNER, source, self);
     struct expr *on;
@@ -143,7 +155,7 @@ struct status *merge_stmt(struct analyzer *z, struct scope *parent, const PgQuer
     struct scope *unmatched = source_scope(z, sc);
     for (size_t i = 0; i < s->n_merge_when_clauses; i++) {
         const PgQuery__MergeWhenClause *w = s->merge_when_clauses[i]->merge_when_clause;
-        TRY(action(z, w->matched ? sc : unmatched, d, w, &d->actions[d->nactions++]));
+        TRY(action(z, is_matched(w) ? sc : unmatched, d, w, &d->actions[d->nactions++]));
     }
     return NULL;
 }

@@ -16,7 +16,7 @@
 #include "base/stack.h"
 #include "base/turn.h"
 
-#include <pg_query.h>
+#include <pg_query/token_filter.h>
 
 #include <strings.h>
 
@@ -70,6 +70,11 @@ static const char *sqlstate_of(const char *message)
         {"frame start", "42P20"},
         {"frame end", "42P20"},
         {"precision for type float", "22023"},
+        {"unrecognized partitioning strategy", "22023"},
+        {"unrecognized JSON encoding", "22023"},
+        {"only string constants are supported", "0A000"},
+        {"value overflows numeric format", "22003"},
+        {"dropping an enum value", "0A000"},
         {"role name \"", "42939"},
         {"CREATE SCHEMA IF NOT EXISTS cannot", "0A000"},
         {"MATCH PARTIAL", "0A000"},
@@ -110,7 +115,7 @@ static struct status *syntax_error(const PgQueryError *e)
 static void parse_run(struct parse_job *job)
 {
     struct parsed *p = job->out;
-    PgQueryProtobufParseResult r = pg_query_parse_protobuf((const char *)p->sql.data);
+    PgQueryProtobufParseResult r = token_filter_parse((const char *)p->sql.data, false);
     if (r.error != NULL) {
         job->st = syntax_error(r.error);
     } else {

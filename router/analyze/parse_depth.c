@@ -241,7 +241,7 @@ static void scan_word(struct depth_scan *s)
 /* A number takes its decimal point with it: in "1. AND x" the word is a keyword. */
 static void skip_number(struct depth_scan *s)
 {
-    while (s->p < s->end && (isdigit(*s->p) || *s->p == '.')) {
+    while (s->p < s->end && (isalnum(*s->p) || *s->p == '.' || *s->p == '_')) {
         s->p++;
     }
 }

@@ -38,6 +38,10 @@ struct status *analyze_xml_serialize(struct analyzer *z, struct scope *sc,
 {
     type_oid type;
     int32_t typmod;
+    if (x->indent) {
+        return status_hint(unsupported(z, x->location, "XMLSERIALIZE with INDENT"),
+                           "Leave INDENT out, and format the text in the application.");
+    }
     TRY(typename_resolve(z, x->type_name, &type, &typmod));
     TRY(text_of(z, sc, x->expr, TYPE_XML, out));
     TRY(parse_as(z, x->xmloption, out));

@@ -297,7 +297,7 @@ static void print_merge(struct printed_write *w, const PgQuery__MergeStmt *s)
     clause(w, "   ON ", print_condition(w->p, s->join_condition));
     for (size_t i = 0; i < s->n_merge_when_clauses; i++) {
         const PgQuery__MergeWhenClause *when = s->merge_when_clauses[i]->merge_when_clause;
-        clause(w, "   WHEN ", when->matched ? "MATCHED" : "NOT MATCHED");
+        clause(w, "   WHEN ", when->match_kind == PG_QUERY__MERGE_MATCH_KIND__MERGE_WHEN_MATCHED ? "MATCHED" : "NOT MATCHED");
         if (when->condition != NULL) {
             clause(w, "    AND ", print_condition(w->p, when->condition));
         }

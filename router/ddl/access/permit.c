@@ -525,6 +525,9 @@ static struct status *permit_refresh(struct ddl *d, const PgQuery__RefreshMatVie
 
 static struct status *permit_reindex(struct ddl *d, const PgQuery__ReindexStmt *s)
 {
+    if (s->relation == NULL && s->name[0] == '\0') {
+        return own(d, ACL_DATABASE, d->x->env.database_id);
+    }
     return s->relation != NULL
                ? own_relation(d, s->relation)
                : own_named(d,

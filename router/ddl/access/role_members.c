@@ -100,6 +100,12 @@ struct status *ddl_grant_role(struct ddl *d, const PgQuery__GrantRoleStmt *s)
     if (by != NULL && s->is_grant && d->role != 0 && d->role != by->oid) {
         return status_sql(DENIED, "42501", "must be superuser to set grantor");
     }
+    for (size_t i = 0; i < s->n_opt; i++) {
+        const PgQuery__DefElem *e = s->opt[i]->def_elem;
+        if (strcmp(e->defname, "admin") != 0 || e->arg->boolean->boolval != s->is_grant) {
+            return status_new(UNSUPPORTED, "role option \"%s\" is not supported", e->defname);
+        }
+    }
     for (size_t i = 0; i < s->n_granted_roles; i++) {
         const PgQuery__AccessPriv *of = s->granted_roles[i]->access_priv;
         if (of->n_cols > 0) {
@@ -109,7 +115,7 @@ struct status *ddl_grant_role(struct ddl *d, const PgQuery__GrantRoleStmt *s)
         for (size_t k = 0; k < s->n_grantee_roles; k++) {
             char *name;
             TRY(role_named(d, s->grantee_roles[k]->role_spec, &name));
-            TRY(member_change(d, of->priv_name, name, s->is_grant, s->admin_opt));
+            TRY(member_change(d, of->priv_name, name, s->is_grant, s->n_opt > 0));
         }
     }
     return NULL;

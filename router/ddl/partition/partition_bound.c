@@ -148,11 +148,11 @@ struct status *partition_key_from_def(struct ddl *d, Sherd__V1__TableDesc *t,
     TRY(version_need(meta_version(d->router->meta), FEATURE_PARTITIONS));
     Sherd__V1__PartitionKey *key = ARENA_NEW(d->a, Sherd__V1__PartitionKey);
     sherd__v1__partition_key__init(key);
-    while (strcasecmp(s->strategy, strategies[key->strategy]) != 0) {
-        if (key->strategy++ == STRATEGY(HASH)) {
-            return status_sql(INVALID, "22023", "unrecognized partitioning strategy \"%s\"",
-                              s->strategy);
-        }
+    key->strategy = STRATEGY(RANGE);
+    if (s->strategy == PG_QUERY__PARTITION_STRATEGY__PARTITION_STRATEGY_LIST) {
+        key->strategy = STRATEGY(LIST);
+    } else if (s->strategy == PG_QUERY__PARTITION_STRATEGY__PARTITION_STRATEGY_HASH) {
+        key->strategy = STRATEGY(HASH);
     }
     if (s->n_part_params > PARTITION_KEYS_MAX) {
         return status_sql(LIMIT, "54011", "cannot partition using more than %d columns",

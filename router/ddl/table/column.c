@@ -359,6 +359,9 @@ struct status *column_from_def(struct ddl *d, Sherd__V1__TableDesc *t,
         TRY(column_type(d, def, c));
     }
     TRY(tuning_compression(d, c, def->compression));
+    if (def->storage_name[0] != '\0') {
+        TRY(tuning_storage(d, c, def->storage_name));
+    }
     if (def->n_fdwoptions > 0) {
         return status_hint(
             status_new(UNSUPPORTED, "OPTIONS of column \"%s\" are not supported", c->name),

@@ -8,6 +8,7 @@
 #include "analyze/analyze.h"
 #include "catalog/mentions.h"
 #include "catalog/names.h"
+#include "tuning.h"
 
 #define STATISTICS PG_QUERY__OBJECT_TYPE__OBJECT_STATISTIC_EXT
 
@@ -133,6 +134,21 @@ static struct status *read_kinds(struct ddl *d, const PgQuery__CreateStatsStmt *
     return NULL;
 }
 
+/* The name that PostgreSQL gives: the table, the columns and "stat", with a number if it is taken. */
+static char *default_name(struct ddl *d, const Sherd__V1__TableDesc *t,
+                          const PgQuery__CreateStatsStmt *c)
+{
+    const char *columns = c->exprs[0]->stats_elem->name;
+    for (size_t i = 1; i < c->n_exprs; i++) {
+        columns = arena_printf(d->a, "%s_%s", columns, c->exprs[i]->stats_elem->name);
+    }
+    char *name = choose_name(d, t->schema_id, t->name, columns, "stat");
+    for (int i = 1; find(&d->x->env, d->a, t->schema_id, name).table != NULL; i++) {
+        name = choose_name(d, t->schema_id, t->name, columns, arena_printf(d->a, "stat%d", i));
+    }
+    return name;
+}
+
 static struct status *create(struct ddl *d, const PgQuery__CreateStatsStmt *c)
 {
     if (c->n_relations != 1 || c->relations[0]->node_case != PG_QUERY__NODE__NODE_RANGE_VAR) {
@@ -148,8 +164,14 @@ static struct status *create(struct ddl *d, const PgQuery__CreateStatsStmt *c)
     s->name = name.relname = arena_strdup(d->a, name_last(c->defnames, c->n_defnames));
     name.schemaname =
         arena_strdup(d->a, c->n_defnames > 1 ? node_str(c->defnames[c->n_defnames - 2]) : "");
-    TRY(find_creation_schema(d, &name, &s->schema_id));
+    TRY(c->n_defnames > 0 ? find_creation_schema(d, &name, &s->schema_id) : NULL);
     TRY(find_table(d, from->schemaname, from->relname, false, &old));
+    if (c->n_defnames == 0) {
+        TRY(read_columns(d, old, c, s));
+        s->n_ordinals = 0;
+        s->schema_id = old->schema_id;
+        s->name = default_name(d, old, c);
+    }
     if (find(&d->x->env, d->a, s->schema_id, s->name).table != NULL) {
         if (c->if_not_exists) {
             ddl_notice(d, "statistics object \"%s\" already exists, skipping", s->name);
@@ -205,9 +227,8 @@ static struct status *change(struct ddl *d, const PgQuery__Node *n, Sherd__V1__T
                                     "a statistics object belongs to the owner of its table"),
                          "Change the owner of the table.");
     case PG_QUERY__NODE__NODE_ALTER_STATS_STMT:
-        s->target = n->alter_stats_stmt->stxstattarget < TARGET_MAX
-                        ? n->alter_stats_stmt->stxstattarget
-                        : TARGET_MAX;
+        s->target = tuning_target(n->alter_stats_stmt->stxstattarget);
+        s->target = s->target < TARGET_MAX ? s->target : TARGET_MAX;
         return s->target >= -1
                    ? NULL
                    : status_sql(INVALID, "22023", "statistics target %d is too low", s->target);

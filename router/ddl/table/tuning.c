@@ -64,9 +64,13 @@ struct status *tuning_compression(struct ddl *d, Sherd__V1__ColumnDesc *c, const
     return NULL;
 }
 
-static struct status *set_storage(struct ddl *d, Sherd__V1__ColumnDesc *c, const char *name)
+struct status *tuning_storage(struct ddl *d, Sherd__V1__ColumnDesc *c, const char *name)
 {
     static const char *const names[] = {"plain", "external", "extended", "main"};
+    if (strcasecmp(name, "default") == 0) {
+        c->storage = 0;
+        return NULL;
+    }
     for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
         if (strcasecmp(name, names[i]) == 0) {
             c->storage = (uint8_t) "pexm"[i];
@@ -77,6 +81,11 @@ static struct status *set_storage(struct ddl *d, Sherd__V1__ColumnDesc *c, const
         }
     }
     return status_sql(INVALID, "22023", "invalid storage type \"%s\"", name);
+}
+
+int32_t tuning_target(const PgQuery__Node *value)
+{
+    return value != NULL ? value->integer->ival : -1;
 }
 
 static struct status *set_statistics(Sherd__V1__ColumnDesc *c, int32_t target)
@@ -99,9 +108,9 @@ struct status *tune_column(struct ddl *d, const Sherd__V1__TableDesc *old,
                           : no_column(t, c->name);
     }
     if (c->subtype == AT(SetStatistics)) {
-        TRY(set_statistics(col, c->def->integer->ival));
+        TRY(set_statistics(col, tuning_target(c->def)));
     } else if (c->subtype == AT(SetStorage)) {
-        TRY(set_storage(d, col, node_str(c->def)));
+        TRY(tuning_storage(d, col, node_str(c->def)));
     } else if (c->subtype == AT(SetCompression)) {
         TRY(tuning_compression(d, col, node_str(c->def)));
     } else {
@@ -267,7 +276,7 @@ static struct status *index_statistics(Sherd__V1__TableDesc *t, const Sherd__V1_
             t->columns[is_key ? ix->columns[i]->ordinal : ix->included[i - ix->n_columns]];
         if ((size_t)c->num == i + 1 || strcmp(col->name, c->name) == 0) {
             return col->is_virtual
-                       ? set_statistics(col, c->def->integer->ival)
+                       ? set_statistics(col, tuning_target(c->def))
                        : status_hint(
                              status_new(
                                  UNSUPPORTED,

@@ -13,6 +13,10 @@ void tuning_merge(struct ddl *d, size_t n, PgQuery__Node *const *options, bool i
                   size_t *io_n, char ***io_kept);
 struct status *tuning_compression(struct ddl *d, Sherd__V1__ColumnDesc *c,
                                   const char *method) STATUS_MUST_CHECK;
+struct status *tuning_storage(struct ddl *d, Sherd__V1__ColumnDesc *c,
+                              const char *name) STATUS_MUST_CHECK;
+/* The number in SET STATISTICS. DEFAULT, which has no node, is -1. */
+int32_t tuning_target(const PgQuery__Node *value);
 /* A foreign key must not outlive the rows that it refers to: 42P16. */
 struct status *tuning_may_refer(struct ddl *d, const Sherd__V1__TableDesc *t,
                                 const Sherd__V1__TableDesc *ref) STATUS_MUST_CHECK;
