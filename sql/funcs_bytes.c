@@ -1,6 +1,7 @@
 /*
  * bytea: text encodings (hex, base64, escape), bytes and bits, digests.
  */
+#define OPENSSL_SUPPRESS_DEPRECATED
 #include "funcs.h"
 
 #include "base/scoped.h"
@@ -8,7 +9,8 @@
 
 #include <ctype.h>
 #include <inttypes.h>
-#include <openssl/evp.h>
+#include <openssl/md5.h>
+#include <openssl/sha.h>
 #include <stdio.h>
 #include <strings.h>
 
@@ -217,59 +219,41 @@ FUNC(fn_decode)
     return func_buf(ctx, &b, out);
 }
 
-static void end_digest(EVP_MD_CTX *const *state)
+static struct status *digest_result(struct eval_ctx *ctx, struct slice sum, bool as_hex,
+                                    struct datum *out)
 {
-    EVP_MD_CTX_free(*state);
-}
-
-static struct status *digest(struct eval_ctx *ctx, const EVP_MD *md, struct slice s, bool as_hex,
-                             struct datum *out)
-{
-    uint8_t sum[EVP_MAX_MD_SIZE];
-    unsigned n = 0;
-    struct pace pace = {0};
-    EVP_MD_CTX *state SCOPED(end_digest) = EVP_MD_CTX_new();
-    bool ok = state != NULL && EVP_DigestInit_ex(state, md, NULL) == 1;
-    for (size_t at = 0, len; ok && at < s.len; at += len) {
-        len = s.len - at < PACE_WORK ? s.len - at : PACE_WORK;
-        ok = EVP_DigestUpdate(state, s.data + at, len) == 1;
-        TRY(pace_add(&pace, len));
-    }
-    if (!ok || EVP_DigestFinal_ex(state, sum, &n) != 1) {
-        return status_new(UNSUPPORTED, "the digest is not available in this build of the library");
-    }
     if (!as_hex) {
-        return func_bytes(ctx, slice_make(sum, n), out);
+        return func_bytes(ctx, sum, out);
     }
     struct buf b = {0};
-    put_hex(&b, slice_make(sum, n));
+    put_hex(&b, sum);
     return func_buf(ctx, &b, out);
 }
 
-FUNC(fn_md5)
-{
-    return digest(ctx, EVP_md5(), datum_slice(&args[0]), true, out);
-}
+/* These call the algorithms directly. OpenSSL's EVP interface takes a global lock for each value,
+ * for which the loops of a node would contend. */
+#define DIGEST(name, algorithm, state_type, as_hex)                                                \
+    FUNC(name)                                                                                     \
+    {                                                                                              \
+        struct slice s = datum_slice(&args[0]);                                                    \
+        uint8_t sum[algorithm##_DIGEST_LENGTH];                                                    \
+        struct pace pace = {0};                                                                    \
+        state_type state;                                                                          \
+        algorithm##_Init(&state);                                                                  \
+        for (size_t at = 0, len; at < s.len; at += len) {                                          \
+            len = s.len - at < PACE_WORK ? s.len - at : PACE_WORK;                                 \
+            algorithm##_Update(&state, s.data + at, len);                                          \
+            TRY(pace_add(&pace, len));                                                             \
+        }                                                                                          \
+        algorithm##_Final(sum, &state);                                                            \
+        return digest_result(ctx, slice_make(sum, sizeof(sum)), as_hex, out);                      \
+    }
 
-FUNC(fn_sha224)
-{
-    return digest(ctx, EVP_sha224(), datum_slice(&args[0]), false, out);
-}
-
-FUNC(fn_sha256)
-{
-    return digest(ctx, EVP_sha256(), datum_slice(&args[0]), false, out);
-}
-
-FUNC(fn_sha384)
-{
-    return digest(ctx, EVP_sha384(), datum_slice(&args[0]), false, out);
-}
-
-FUNC(fn_sha512)
-{
-    return digest(ctx, EVP_sha512(), datum_slice(&args[0]), false, out);
-}
+DIGEST(fn_md5, MD5, MD5_CTX, true)
+DIGEST(fn_sha224, SHA224, SHA256_CTX, false)
+DIGEST(fn_sha256, SHA256, SHA256_CTX, false)
+DIGEST(fn_sha384, SHA384, SHA512_CTX, false)
+DIGEST(fn_sha512, SHA512, SHA512_CTX, false)
 
 static struct status *index_error(int64_t index, int64_t count)
 {
