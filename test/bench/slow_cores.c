@@ -6,8 +6,8 @@
  * A real core can then carry many threads without their competing for it. The thread's CPU clock is
  * multiplied too, so that the server sees how busy it is.
  *
- * Lock timing. It counts the acquisitions of each pthread mutex and times a sample of them. Slow
- * cores cannot show a contended lock, because no thread sleeps while it holds one.
+ * Lock timing. It counts the acquisitions of each pthread mutex and read-write lock, and times a
+ * sample of them. Slow cores cannot show a contended lock, because no thread sleeps while it holds one.
  *
  * Controls. It can plant a serial section or a global lock, which the measurements have to notice.
  */
@@ -51,7 +51,7 @@ struct probe {
 };
 
 struct held_lock {
-    const pthread_mutex_t *mutex;
+    const void *mutex;
     struct lock_record *record;
     int64_t since_ns;
 };
@@ -74,6 +74,9 @@ static struct {
     int (*lock)(pthread_mutex_t *);
     int (*trylock)(pthread_mutex_t *);
     int (*unlock)(pthread_mutex_t *);
+    int (*read_lock)(pthread_rwlock_t *);
+    int (*write_lock)(pthread_rwlock_t *);
+    int (*rw_unlock)(pthread_rwlock_t *);
     int (*cond_wait)(pthread_cond_t *, pthread_mutex_t *);
     int (*cond_timedwait)(pthread_cond_t *, pthread_mutex_t *, const struct timespec *);
 } real;
@@ -87,6 +90,9 @@ static void find_real(void)
         *(void **)&real.lock = dlsym(RTLD_NEXT, "pthread_mutex_lock");
         *(void **)&real.trylock = dlsym(RTLD_NEXT, "pthread_mutex_trylock");
         *(void **)&real.unlock = dlsym(RTLD_NEXT, "pthread_mutex_unlock");
+        *(void **)&real.read_lock = dlsym(RTLD_NEXT, "pthread_rwlock_rdlock");
+        *(void **)&real.write_lock = dlsym(RTLD_NEXT, "pthread_rwlock_wrlock");
+        *(void **)&real.rw_unlock = dlsym(RTLD_NEXT, "pthread_rwlock_unlock");
         *(void **)&real.cond_wait = dlsym(RTLD_NEXT, "pthread_cond_wait");
         *(void **)&real.cond_timedwait = dlsym(RTLD_NEXT, "pthread_cond_timedwait");
     }
@@ -165,7 +171,7 @@ EXPORTED int fdatasync(int fildes)
 
 /* ---- lock timing ---- */
 
-static struct lock_record *record_of(const pthread_mutex_t *mutex, const void *caller)
+static struct lock_record *record_of(const void *mutex, const void *caller)
 {
     uint64_t address = (uintptr_t)mutex;
     for (uint64_t i = 0; i < PROBES_MAX; i++) {
@@ -186,7 +192,7 @@ static struct lock_record *record_of(const pthread_mutex_t *mutex, const void *c
     return NULL;
 }
 
-static void note_locked(const pthread_mutex_t *mutex, const void *caller)
+static void note_locked(const void *mutex, const void *caller)
 {
     struct lock_record *r = probe != NULL && probe->times_locks ? record_of(mutex, caller) : NULL;
     if (r == NULL) {
@@ -205,7 +211,7 @@ static void note_locked(const pthread_mutex_t *mutex, const void *caller)
     }
 }
 
-static void note_unlocking(const pthread_mutex_t *mutex)
+static void note_unlocking(const void *mutex)
 {
     for (int i = 0; i < self.nheld; i++) {
         if (self.held[i].mutex == mutex) {
@@ -242,6 +248,34 @@ EXPORTED int pthread_mutex_unlock(pthread_mutex_t *mutex)
     find_real();
     note_unlocking(mutex);
     return real.unlock(mutex);
+}
+
+/* Readers do not wait for each other, but they all write to the lock's cache line. */
+EXPORTED int pthread_rwlock_rdlock(pthread_rwlock_t *rwlock)
+{
+    find_real();
+    int error = real.read_lock(rwlock);
+    if (error == 0) {
+        note_locked(rwlock, __builtin_return_address(0));
+    }
+    return error;
+}
+
+EXPORTED int pthread_rwlock_wrlock(pthread_rwlock_t *rwlock)
+{
+    find_real();
+    int error = real.write_lock(rwlock);
+    if (error == 0) {
+        note_locked(rwlock, __builtin_return_address(0));
+    }
+    return error;
+}
+
+EXPORTED int pthread_rwlock_unlock(pthread_rwlock_t *rwlock)
+{
+    find_real();
+    note_unlocking(rwlock);
+    return real.rw_unlock(rwlock);
 }
 
 /* Returns whether the thread has slept. To the caller that is a spurious wake-up. */
