@@ -9,4 +9,4 @@ sherd_library(metadata
     sched_index.c spread.c leaders.c load.c presplit.c
     detector.c quiet.c reports.c
   LINK sherd::base sherd::api sherd::replication
-  PRIVATE_LINK)
+  PRIVATE_LINK sherd::sql)

@@ -36,6 +36,8 @@ enum name_kind {
     NAME_OID = 'o',
     NAME_COMMENTED = 'c',
     NAME_MENTION = 'm',
+    NAME_OWNER = 'w',
+    NAME_ACCESS = 'a',
     NAME_ROLE = 'r', /* its oid is the scope */
 };
 
@@ -229,6 +231,24 @@ static void mention_term(void *terms, uint32_t id)
     term(terms, NAME_MENTION, id, "");
 }
 
+static void access_term(const struct terms *t, uint32_t id)
+{
+    if (id != 0) {
+        term(t, NAME_ACCESS, id, "");
+    }
+}
+
+static void access_terms(const struct terms *t, const Sherd__V1__AccessDesc *d)
+{
+    access_term(t, d->object_id);
+    access_term(t, d->sub_id);
+    access_term(t, d->database_id);
+    for (size_t i = 0; i < d->n_items; i++) {
+        access_term(t, d->items[i]->grantee);
+        access_term(t, d->items[i]->grantor);
+    }
+}
+
 /* What searches find the descriptor by. */
 static void each_term(struct terms *t, const void *desc)
 {
@@ -239,6 +259,7 @@ static void each_term(struct terms *t, const void *desc)
     if (meta_key_has(t->key, META_PREFIX_TABLE)) {
         const Sherd__V1__TableDesc *d = desc;
         object_terms(t, d->id, d->name);
+        term(t, NAME_OWNER, 0, d->owner);
         for (size_t i = 0; i < d->n_indexes; i++) {
             object_terms(t, d->indexes[i]->oid, d->indexes[i]->name);
         }
@@ -251,6 +272,11 @@ static void each_term(struct terms *t, const void *desc)
         }
         for (size_t i = 0; i < d->n_policies; i++) {
             term(t, NAME_OID, d->policies[i]->oid, "");
+            for (size_t k = 0; k < d->policies[i]->n_roles; k++) {
+                if (d->policies[i]->roles[k] != 0) { /* Built-in roles have low numbers. */
+                    mention_term(t, d->policies[i]->roles[k]);
+                }
+            }
         }
         for (size_t i = 0; i < d->n_statistics; i++) {
             object_terms(t, d->statistics[i]->oid, d->statistics[i]->name);
@@ -258,18 +284,25 @@ static void each_term(struct terms *t, const void *desc)
     } else if (meta_key_has(t->key, META_PREFIX_SEQ)) {
         const Sherd__V1__SequenceDesc *d = desc;
         object_terms(t, (uint32_t)d->id, d->name);
+        term(t, NAME_OWNER, 0, d->owner);
         if (d->owner_table != 0) {
             term(t, NAME_OID, d->owner_table, "");
         }
     } else if (meta_key_has(t->key, META_PREFIX_TYPE)) {
         const Sherd__V1__TypeDesc *d = desc;
         object_terms(t, d->id, d->name);
+        term(t, NAME_OWNER, 0, d->owner);
         for (size_t i = 0; i < d->n_checks; i++) {
             object_terms(t, d->checks[i]->oid, d->checks[i]->name);
         }
     } else if (meta_key_has(t->key, META_PREFIX_ROUTINE)) {
         const Sherd__V1__RoutineDesc *d = desc;
         term(t, NAME_ROUTINE, d->database_id, d->name);
+        term(t, NAME_OWNER, 0, d->owner);
+    } else if (meta_key_has(t->key, META_PREFIX_SCHEMA)) {
+        term(t, NAME_OWNER, 0, ((const Sherd__V1__SchemaDesc *)desc)->owner);
+    } else if (meta_key_has(t->key, META_PREFIX_ACCESS)) {
+        access_terms(t, desc);
     } else if (meta_key_has(t->key, META_PREFIX_COMMENT)) {
         term(t, NAME_COMMENTED, ((const Sherd__V1__CommentDesc *)desc)->object_id, "");
     }
@@ -650,6 +683,7 @@ struct search {
     const struct catalog *c;
     catalog_hit_fn fn;
     bool (*comment_fn)(void *ctx, const Sherd__V1__CommentDesc *d);
+    bool (*access_fn)(void *ctx, const Sherd__V1__AccessDesc *d);
     void *ctx;
 };
 
@@ -661,7 +695,13 @@ static bool search_hit(void *ctx, struct omap_entry *e)
     if (meta_key_has(key, META_PREFIX_COMMENT)) {
         return s->comment_fn(s->ctx, desc);
     }
-    if (meta_key_has(key, META_PREFIX_TABLE)) {
+    if (meta_key_has(key, META_PREFIX_ACCESS)) {
+        return s->access_fn(s->ctx, desc);
+    }
+    if (meta_key_has(key, META_PREFIX_SCHEMA)) {
+        const Sherd__V1__SchemaDesc *d = desc;
+        s->fn(s->ctx, &(struct catalog_hit){desc, d->id, d->database_id});
+    } else if (meta_key_has(key, META_PREFIX_TABLE)) {
         const Sherd__V1__TableDesc *d = desc;
         s->fn(s->ctx, &(struct catalog_hit){desc, d->id, d->database_id});
     } else if (meta_key_has(key, META_PREFIX_SEQ)) {
@@ -703,6 +743,18 @@ void catalog_search_name(const struct catalog *c, struct slice name, bool is_pre
                          catalog_hit_fn fn, void *ctx)
 {
     search((struct search){.c = c, .fn = fn, .ctx = ctx}, NAME_ANY, 0, name, is_prefix);
+}
+
+void catalog_search_owner(const struct catalog *c, const char *owner, catalog_hit_fn fn, void *ctx)
+{
+    search((struct search){.c = c, .fn = fn, .ctx = ctx}, NAME_OWNER, 0, slice_str(owner), false);
+}
+
+void catalog_each_access_naming(const struct catalog *c, uint32_t id,
+                                bool (*fn)(void *ctx, const Sherd__V1__AccessDesc *d), void *ctx)
+{
+    search((struct search){.c = c, .access_fn = fn, .ctx = ctx}, NAME_ACCESS, id, slice_str(""),
+           false);
 }
 
 void catalog_each_comment_on(const struct catalog *c, uint32_t object_id,

@@ -2,17 +2,23 @@
 #include "mentions.h"
 
 #include "metadata/catalog.h"
+#include "sql/extension.h"
 
+#include <ctype.h>
 #include <string.h>
 
 /* The oid of a user's type has this bit, and the id of its descriptor in the lowest 26 bits. */
 #define USER_TYPE_BIT (UINT64_C(1) << 30)
 #define USER_TYPE_ID_MASK ((UINT64_C(1) << 26) - 1)
 
+#define OPERATOR_CHARACTERS "+-*/<>=~!@#%^&|`?"
+#define OPERATOR_BYTES_MAX 5 /* of the operators of extensions */
+
 struct mention_walk {
     void (*fn)(void *ctx, uint32_t id);
     void *ctx;
     uint64_t last; /* Many columns have the same type. */
+    uint32_t extensions;
 };
 
 static void see_number(struct mention_walk *w, uint64_t n)
@@ -24,8 +30,38 @@ static void see_number(struct mention_walk *w, uint64_t n)
     w->fn(w->ctx, (uint32_t)(n >> 30 == USER_TYPE_BIT >> 30 ? n & USER_TYPE_ID_MASK : n));
 }
 
-static void see_string(struct mention_walk *w, const char *s)
+/* In old texts, operators may stand side by side without a space. */
+static void see_operators(struct mention_walk *w, const char *s, size_t len)
 {
+    for (size_t from = 0; from < len; from++) {
+        for (size_t n = 1; n <= OPERATOR_BYTES_MAX && from + n <= len; n++) {
+            w->extensions |= extensions_used_by_name(slice_make(s + from, n), true);
+        }
+    }
+}
+
+static void see_words(struct mention_walk *w, const char *s)
+{
+    for (enum extension e = 1; strchr(s, '#') != NULL && e < EXTENSION_END; e++) {
+        w->extensions |= strstr(s, extension_def(e)->name) != NULL ? EXTENSION_BIT(e) : 0;
+    }
+    while (*s != '\0') {
+        size_t len = strspn(s, OPERATOR_CHARACTERS);
+        see_operators(w, s, len);
+        s += len;
+        for (len = 0; isalnum((unsigned char)s[len]) || s[len] == '_';) {
+            len++;
+        }
+        w->extensions |= len > 0 ? extensions_used_by_name(slice_make(s, len), false) : 0;
+        s += len > 0 ? len : *s != '\0' && strchr(OPERATOR_CHARACTERS, *s) == NULL;
+    }
+}
+
+static void see_string(struct mention_walk *w, const ProtobufCFieldDescriptor *f, const char *s)
+{
+    if (s != NULL && *s != '\0' && strstr(f->name, "sql") != NULL) {
+        see_words(w, s);
+    }
     while (s != NULL && *s != '\0') {
         uint64_t n = 0;
         for (; *s >= '0' && *s <= '9'; s++) {
@@ -62,11 +98,13 @@ static void see_values(struct mention_walk *w, const ProtobufCFieldDescriptor *f
         } else if (f->type == PROTOBUF_C_TYPE_UINT64) {
             number = ((const uint64_t *)values)[i];
         } else if (f->type == PROTOBUF_C_TYPE_STRING) {
-            see_string(w, ((const char *const *)values)[i]);
+            see_string(w, f, ((const char *const *)values)[i]);
         } else if (f->type == PROTOBUF_C_TYPE_MESSAGE) {
             see_message(w, ((const ProtobufCMessage *const *)values)[i]);
         }
-        if (number >= CATALOG_FIRST_ID && number <= UINT32_MAX) {
+        if (number < CATALOG_FIRST_ID) {
+            w->extensions |= EXTENSION_BIT(extension_of((uint32_t)number));
+        } else if (number <= UINT32_MAX) {
             if (is_no_reference(f)) {
                 return;
             }
@@ -114,6 +152,23 @@ static bool refers_without_ids(const ProtobufCMessage *m)
     return refers;
 }
 
+static bool has_index_class(const ProtobufCMessage *m)
+{
+    if (m->descriptor != &sherd__v1__table_desc__descriptor) {
+        return false;
+    }
+    const Sherd__V1__TableDesc *t = (const Sherd__V1__TableDesc *)m;
+    bool has = false;
+    for (size_t i = 0; i < t->n_indexes; i++) {
+        const Sherd__V1__IndexDesc *ix = t->indexes[i];
+        has |= ix->method[0] != '\0' && strcmp(ix->method, "btree") != 0;
+        for (size_t k = 0; k < ix->n_columns; k++) {
+            has |= ix->columns[k]->opclass[0] != '\0';
+        }
+    }
+    return has;
+}
+
 void mentions_each(const ProtobufCMessage *descriptor, void (*fn)(void *ctx, uint32_t id),
                    void *ctx)
 {
@@ -125,6 +180,14 @@ void mentions_each(const ProtobufCMessage *descriptor, void (*fn)(void *ctx, uin
     memcpy(&schema_id, (const char *)descriptor + schema->offset, sizeof(schema_id));
     if (schema_id != 0 && schema_id < CATALOG_FIRST_ID) {
         fn(ctx, schema_id); /* A built-in schema has contents too. */
+    }
+    for (enum extension e = 1; e < EXTENSION_END; e++) {
+        if ((w.extensions & EXTENSION_BIT(e)) != 0) {
+            fn(ctx, extension_def(e)->first);
+        }
+    }
+    if (has_index_class(descriptor)) {
+        fn(ctx, CATALOG_MENTIONS_INDEX_CLASS);
     }
     if (refers_without_ids(descriptor)) {
         fn(ctx, CATALOG_MENTIONS_BY_NAME);

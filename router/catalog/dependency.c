@@ -564,18 +564,50 @@ struct status *dependencies_each(const struct dependency_walk *w)
     return x.st;
 }
 
+/* The id under which the catalog's index has a type; 0 for a built-in one. */
+static uint32_t mention_of_type(type_oid type)
+{
+    return type_is_user(type) ? type_user_id(type) : extension_def(extension_of(type))->first;
+}
+
+bool dependents_possible(const struct plan_env *env, struct arena *a, const uint32_t *ids, int n,
+                         bool wants_columns, struct mentioners *out)
+{
+    uint32_t *keys = ARENA_ARRAY(a, uint32_t, 3 * (size_t)n + 1);
+    int count = 0;
+    for (int i = 0; i < n; i++) {
+        const Sherd__V1__RoutineDesc *r = catalog_routine_by_id(env->catalog, ids[i]);
+        if (ids[i] < CATALOG_FIRST_ID) {
+            return false;
+        }
+        keys[count++] = ids[i];
+        if (r != NULL && r->cast != NULL) { /* Its users have a value of each of its types. */
+            uint32_t source = mention_of_type(r->params[0]->type);
+            keys[count] = source != 0 ? source : mention_of_type(r->result_type);
+            if (keys[count++] == 0) {
+                return false;
+            }
+        }
+        for (enum extension e = 1; e < EXTENSION_END; e++) {
+            const Sherd__V1__ExtensionDesc *x = extension_desc(env, e);
+            if (x != NULL && x->id == ids[i]) {
+                keys[count++] = extension_def(e)->first;
+                keys[count++] = CATALOG_MENTIONS_INDEX_CLASS;
+            }
+        }
+    }
+    *out = mentioners_of(env->catalog, a, keys, count, wants_columns || count > n);
+    return true;
+}
+
 struct status *dependencies_near(const struct dependency_walk *w, const uint32_t *ids, int n)
 {
-    bool is_indexed = !w->wants_extensions && !may_use_casts(w);
-    for (int i = 0; i < n; i++) {
-        is_indexed &= ids[i] >= CATALOG_FIRST_ID;
-    }
-    if (!is_indexed) {
-        return dependencies_each(w);
-    }
     SCOPED_ARENA(a);
     struct database_walk x = {.w = w};
-    struct mentioners all = mentioners_of(w->source.env->catalog, a, ids, n, w->wants_columns);
+    struct mentioners all;
+    if (!dependents_possible(w->source.env, a, ids, n, w->wants_columns, &all)) {
+        return dependencies_each(w);
+    }
     of_database(w);
     for (int i = 0; i < all.n && see_descriptor(&x, all.v[i].database_id, all.v[i].desc); i++) {
         TRY(turn_share_here());

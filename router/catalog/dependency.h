@@ -17,6 +17,7 @@
 #define ROUTER_CATALOG_DEPENDENCY_H
 
 #include "definition.h"
+#include "mentions.h"
 
 /* The values are those of pg_depend.deptype, except for the last two. */
 enum dependency_kind {
@@ -63,8 +64,11 @@ struct status *dependencies_of(const struct dependency_walk *w,
                                const ProtobufCMessage *descriptor) STATUS_MUST_CHECK;
 /* The same for all descriptors of the database. */
 struct status *dependencies_each(const struct dependency_walk *w) STATUS_MUST_CHECK;
-/* The same for only those that can depend on one of these descriptors (mentions.h). Extensions,
- * casts and built-in schemas are not indexed, and cost a walk over the database. */
+/* The descriptors that can depend directly on one of these. False if the catalog's index cannot
+ * tell, which is so for a built-in schema and for a cast between two built-in types. */
+bool dependents_possible(const struct plan_env *env, struct arena *a, const uint32_t *ids, int n,
+                         bool wants_columns, struct mentioners *out);
+/* dependencies_each() for only those descriptors. */
 struct status *dependencies_near(const struct dependency_walk *w, const uint32_t *ids,
                                  int n) STATUS_MUST_CHECK;
 

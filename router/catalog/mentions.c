@@ -2,6 +2,7 @@
 #include "mentions.h"
 
 #include "base/scoped.h"
+#include "sql/extension.h"
 
 #include <stdlib.h>
 #include <uthash.h>
@@ -80,13 +81,14 @@ static int compare_hits(const void *left, const void *right)
     return rank_of(x) != rank_of(y) ? rank_of(x) - rank_of(y) : (x->id > y->id) - (x->id < y->id);
 }
 
-/* Whether its own type, or its result, can hold a value of a user's type. */
+/* Whether its own type, or its result, can hold a value of a user's or an extension's type. */
 static bool may_hold_values(const struct catalog_hit *hit)
 {
     const Sherd__V1__TableDesc *t = hit_table(hit);
-    bool may_hold = t == NULL && hit->desc->descriptor != &sherd__v1__sequence_desc__descriptor;
+    bool may_hold = t != NULL ? t->view_sql[0] != '\0' : hit_sequence(hit) == NULL;
     for (size_t i = 0; t != NULL && i < t->n_columns && !may_hold; i++) {
-        may_hold = type_is_user(t->columns[i]->type) || t->columns[i]->domain != 0;
+        may_hold = type_is_user(t->columns[i]->type) || t->columns[i]->domain != 0 ||
+                   extension_of(t->columns[i]->type) != EXTENSION_NONE;
     }
     return may_hold;
 }

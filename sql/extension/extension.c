@@ -44,6 +44,19 @@ uint32_t extensions_offering(struct slice name, bool is_operator)
     return set;
 }
 
+uint32_t extensions_used_by_name(struct slice name, bool is_operator)
+{
+    uint32_t all = 0, without_own_type = 0;
+    for (const struct func_def *f = func_first(name, is_operator); f != NULL;
+         f = func_next(f, is_operator)) {
+        uint32_t own = EXTENSION_BIT(extension_of(f->id));
+        all |= own;
+        without_own_type |= own & ~extensions_of_types(f->args, f->nargs);
+    }
+    /* Untyped literals alone choose a built-in function, if there is one. */
+    return (all & EXTENSION_BIT(EXTENSION_NONE)) != 0 ? without_own_type : all;
+}
+
 uint32_t extensions_of_types(const type_oid *types, int count)
 {
     uint32_t set = EXTENSION_BIT(EXTENSION_NONE);

@@ -60,6 +60,30 @@ def many_schemas():
         expect(sqlstate(conn, "DROP ROLE tenant") == "00000", "schemas have outlived their database")
 
 
+def indirect_dependents(conn):
+    """The catalog's index has to find dependents that do not name what they use."""
+    for made, dropped, dependent in (
+            ("CREATE EXTENSION pg_trgm; CREATE TABLE t (a text CHECK (a % 'x'))", "EXTENSION pg_trgm", "constraint t_a_check"),
+            ("CREATE EXTENSION pg_trgm; CREATE TABLE t (a text); CREATE INDEX i ON t USING gin (a gin_trgm_ops)",
+             "EXTENSION pg_trgm", "index i"),
+            ("CREATE EXTENSION btree_gist; CREATE TABLE t (a int); CREATE INDEX i ON t USING gist (a)", "EXTENSION btree_gist", "index i"),
+            ("CREATE EXTENSION pgcrypto; CREATE VIEW v AS SELECT digest('a', 'md5')", "EXTENSION pgcrypto", "view v"),
+            ("CREATE EXTENSION citext; CREATE VIEW v AS SELECT 'a'::citext = 'A' AS b", "EXTENSION citext", "view v"),
+            ("CREATE EXTENSION hstore; CREATE TABLE t (a hstore[])", "EXTENSION hstore", "column a"),
+            ("CREATE TYPE e AS ENUM ('1'); CREATE CAST (e AS int) WITH INOUT AS IMPLICIT; CREATE TABLE t (a e);"
+             "CREATE VIEW near AS TABLE t; CREATE VIEW far AS SELECT a + 1 AS b FROM near", "CAST (e AS int)", "view far"),
+            ("CREATE CAST (bool AS numeric) WITH INOUT; CREATE VIEW v AS SELECT (1 > 0)::numeric", "CAST (bool AS numeric)", "view v")):
+        run(conn, "BEGIN;" + made)
+        del conn.notices[:]
+        run(conn, f"DROP {dropped} CASCADE; ROLLBACK")
+        expect(dependent in "".join(conn.notices), f"{made}: {conn.notices}")
+    run(conn, """CREATE ROLE giver; CREATE ROLE taker; CREATE TYPE label AS ENUM ('a');
+                 CREATE DOMAIN narrow AS label; CREATE TABLE taken (a narrow); ALTER TABLE taken OWNER TO taker;
+                 ALTER TYPE label OWNER TO giver; ALTER DOMAIN narrow OWNER TO giver""")
+    expect(sqlstate(conn, "DROP OWNED BY giver") == "2BP01", "another role has lost a column")
+    run(conn, "DROP OWNED BY giver, taker; DROP ROLE giver, taker")
+
+
 def disk_comes_back():
     def state_mb():
         try:
@@ -81,7 +105,7 @@ def disk_comes_back():
 
 def main():
     with Server(values={"sql.transaction_locks": 2000}).start() as s:
-        return run_cases([(fn.__name__, lambda fn=fn: fn(s.connect())) for fn in (many_tables, truncate_large)] +
+        return run_cases([(fn.__name__, lambda fn=fn: fn(s.connect())) for fn in (many_tables, truncate_large, indirect_dependents)] +
                          [("costs", costs), ("many schemas", many_schemas),
                           ("a dropped table gives its disk back", disk_comes_back)])
 

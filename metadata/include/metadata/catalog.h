@@ -68,10 +68,14 @@ void catalog_search_oid(const struct catalog *c, uint32_t oid, catalog_hit_fn fn
 #define CATALOG_FIRST_ID 16384u
 /* As an id for the next function: the descriptors that can refer to an object without its id. */
 #define CATALOG_MENTIONS_BY_NAME 0u
+/* Likewise: the tables that have an index with an access method or an operator class of its own. */
+#define CATALOG_MENTIONS_INDEX_CLASS 1u
 /* Tables, types, routines and sequences that may refer to this id or have it (metadata/mentions.h). */
 void catalog_search_mentions(const struct catalog *c, uint32_t id, catalog_hit_fn fn, void *ctx);
 void catalog_search_name(const struct catalog *c, struct slice name, bool is_prefix,
                          catalog_hit_fn fn, void *ctx);
+/* The tables, types, routines, sequences and schemas that a role owns. */
+void catalog_search_owner(const struct catalog *c, const char *owner, catalog_hit_fn fn, void *ctx);
 /* The table among them, or NULL. */
 const Sherd__V1__TableDesc *catalog_table_with(const struct catalog *c, uint32_t oid);
 
@@ -125,6 +129,9 @@ void catalog_each_access(const struct catalog *c,
                          bool (*fn)(void *ctx, const Sherd__V1__AccessDesc *d), void *ctx);
 void catalog_each_access_of(const struct catalog *c, uint32_t kind, uint32_t object,
                             bool (*fn)(void *ctx, const Sherd__V1__AccessDesc *d), void *ctx);
+/* Those that have this id anywhere: as their object, schema, database, grantee or grantor. */
+void catalog_each_access_naming(const struct catalog *c, uint32_t id,
+                                bool (*fn)(void *ctx, const Sherd__V1__AccessDesc *d), void *ctx);
 
 /* A private overlay: the snapshot plus changes of an open transaction (DDL inside BEGIN). It shares
  * what it does not change and has a revision that no other snapshot has. */

@@ -40,7 +40,7 @@ struct access_list {
     int n;
     const Sherd__V1__AccessDesc **v;
 };
-/* kind 0: all there are. */
+/* With kind 0, the entries that have `object` as any of their ids, a role's too; with both 0, all. */
 struct access_list access_entries(const struct catalog *c, struct arena *a, uint32_t kind,
                                   uint32_t object);
 /* Joins the item to that of the same grantee and grantor, or appends it. */

@@ -100,8 +100,10 @@ struct access_list access_entries(const struct catalog *c, struct arena *a, uint
     for (int pass = 0; pass < 2; pass++) { /* the first one counts */
         l = (struct access_list){
             0, pass == 1 ? ARENA_ARRAY(a, const Sherd__V1__AccessDesc *, l.n + 1) : NULL};
-        if (kind == 0) {
+        if (kind == 0 && object == 0) {
             catalog_each_access(c, see_entry, &l);
+        } else if (kind == 0) {
+            catalog_each_access_naming(c, object, see_entry, &l);
         } else {
             catalog_each_access_of(c, kind, object, see_entry, &l);
         }
@@ -206,12 +208,8 @@ static struct access_id id_of_key(const struct ddl *d, ProtobufCBinaryData key)
     static const struct {
         const char *prefix;
         uint32_t kind;
-    } kinds[] = {{"table/", ACL_TABLE},
-                 {"seq/", ACL_SEQUENCE},
-                 {"type/", ACL_TYPE},
-                 {"routine/", ACL_FUNCTION},
-                 {"schema/", ACL_SCHEMA},
-                 {"db/", ACL_DATABASE}};
+    } kinds[] = {{"table/", ACL_TABLE},      {"seq/", ACL_SEQUENCE},  {"type/", ACL_TYPE},
+                 {"routine/", ACL_FUNCTION}, {"schema/", ACL_SCHEMA}, {"db/", ACL_DATABASE}};
     for (size_t i = 0; i < sizeof(kinds) / sizeof(*kinds); i++) {
         if (slice_has_prefix(slice_make(key.data, key.len), slice_str(kinds[i].prefix))) {
             return (struct access_id){kinds[i].kind, get_u32(key.data + key.len - 4), 0,
@@ -302,8 +300,8 @@ static void follow_put(struct ddl *d, const struct catalog *next, struct access_
 {
     struct acl_object was = acl_of(d->catalog, id.database, id.kind, id.object);
     struct acl_object is = acl_of(next, id.database, id.kind, id.object);
-    if (is.id.kind == 0 ||
-        (id.kind == ACL_FUNCTION && !routine_is_in_pg_proc(catalog_routine_by_id(next, id.object)))) {
+    if (is.id.kind == 0 || (id.kind == ACL_FUNCTION &&
+                            !routine_is_in_pg_proc(catalog_routine_by_id(next, id.object)))) {
         return;
     }
     if (was.id.kind == 0) {

@@ -2,12 +2,14 @@
 #include "access.h"
 
 #include "base/scoped.h"
+#include "catalog/dependency.h"
+#include "catalog/mentions.h"
+#include "catalog/routine_names.h"
 #include "ddl/drop_objects.h"
 #include "ddl/extension.h"
 #include "ddl/routine/routine.h"
 #include "ddl/table/alter.h"
 #include "ddl/trigger/event_trigger.h"
-#include "catalog/routine_names.h"
 
 #include <stddef.h>
 
@@ -24,14 +26,15 @@ struct owned {
 
 struct search {
     struct ddl *d;
-    const char *role;
+    const char *role;  /* NULL: all */
     uint32_t database; /* 0: all */
+    uint32_t kind;     /* 0: all */
     struct owned *first, **end;
 };
 
 static bool note(struct search *s, const char *owner, const char *prefix, struct owned o)
 {
-    if (strcmp(owner, s->role) == 0 &&
+    if ((s->role == NULL || strcmp(owner, s->role) == 0) && (s->kind == 0 || s->kind == o.kind) &&
         (s->database == 0 || o.database == 0 || o.database == s->database)) {
         o.key = prefix == NULL           ? o.key
                 : o.kind == ACL_SEQUENCE ? key_id8(s->d, prefix, o.id)
@@ -72,6 +75,7 @@ static bool see_extensions(void *ctx, const Sherd__V1__DatabaseDesc *db)
             catalog_extension_key(&key, db->id, e->name);
             note(s, e->owner, NULL,
                  (struct owned){.kind = KIND_EXTENSION,
+                                .id = e->id,
                                 .database = db->id,
                                 .key = arena_copy(s->d->a, buf_slice(&key)),
                                 .descriptor = e,
@@ -93,17 +97,36 @@ static struct acl_object owned_object(const struct ddl *d, const struct owned *x
     return (struct acl_object){.id = {kind, 0, 0, x->database}, .noun = "extension", .name = name};
 }
 
-/* Databases are among them wherever one looks. */
+static void see_hit(void *ctx, const struct catalog_hit *hit)
+{
+    if (hit_table(hit) != NULL) {
+        see_table(ctx, hit_table(hit));
+    } else if (hit_sequence(hit) != NULL) {
+        see_sequence(ctx, hit_sequence(hit));
+    } else if (hit_type(hit) != NULL) {
+        see_type(ctx, hit_type(hit));
+    } else if (hit_routine(hit) != NULL) {
+        see_routine(ctx, hit_routine(hit));
+    } else {
+        see_schema(ctx, (const Sherd__V1__SchemaDesc *)hit->desc);
+    }
+}
+
+/* Databases are among them wherever one looks. The order of kinds is that of dropping. */
 static struct owned *owned_by(struct ddl *d, uint32_t database, const char *role)
 {
+    static const uint32_t kinds[] = {ACL_TABLE,      ACL_SEQUENCE, ACL_TYPE,    ACL_FUNCTION,
+                                     KIND_EXTENSION, ACL_SCHEMA,   ACL_DATABASE};
     struct search s = {.d = d, .role = role, .database = database, .end = &s.first};
-    catalog_each_table(d->catalog, see_table, &s);
-    catalog_each_sequence(d->catalog, see_sequence, &s);
-    catalog_each_type(d->catalog, see_type, &s);
-    catalog_each_routine(d->catalog, see_routine, &s);
-    catalog_each_database(d->catalog, see_extensions, &s);
-    catalog_each_schema(d->catalog, see_schema, &s);
-    catalog_each_database(d->catalog, see_database, &s);
+    for (size_t i = 0; i < sizeof(kinds) / sizeof(kinds[0]); i++) {
+        s.kind = kinds[i];
+        if (s.kind == KIND_EXTENSION || s.kind == ACL_DATABASE) {
+            catalog_each_database(d->catalog,
+                                  s.kind == ACL_DATABASE ? see_database : see_extensions, &s);
+        } else {
+            catalog_search_owner(d->catalog, role, see_hit, &s);
+        }
+    }
     return s.first;
 }
 
@@ -210,7 +233,7 @@ struct status *owned_refuse_drop(struct ddl *d, const Sherd__V1__RoleDesc *r)
         struct acl_object o = owned_object(d, x);
         reason(&why, "owner of", &o);
     }
-    struct access_list l = access_entries(d->catalog, d->a, 0, 0);
+    struct access_list l = access_entries(d->catalog, d->a, 0, r->oid);
     for (int i = 0; i < l.n; i++) {
         if (!names_role(l.v[i], r->oid)) {
             continue;
@@ -226,7 +249,7 @@ struct status *owned_refuse_drop(struct ddl *d, const Sherd__V1__RoleDesc *r)
                    &o);
         }
     }
-    catalog_each_table(d->catalog, see_policies, &why);
+    each_table_mentioning(d->catalog, r->oid, false, see_policies, &why);
     catalog_each_database(d->catalog, see_event_triggers, &why);
     struct status *st = see_large_objects(&why);
     st = st != NULL || why.text.len == 0
@@ -326,7 +349,7 @@ static struct status *leave_policies(struct ddl *d, const Sherd__V1__TableDesc *
 static struct status *lose_rights(struct ddl *d, uint32_t role)
 {
     uint32_t db = d->x->env.database_id;
-    struct access_list l = access_entries(d->catalog, d->a, 0, 0);
+    struct access_list l = access_entries(d->catalog, d->a, 0, role);
     for (int i = 0; i < l.n; i++) {
         const Sherd__V1__AccessDesc *x = l.v[i];
         if ((x->database_id != db && x->database_id != 0) || !names_role(x, role)) {
@@ -340,10 +363,10 @@ static struct status *lose_rights(struct ddl *d, uint32_t role)
         }
     }
     TRY(ddl_apply(d));
-    struct table_list tables = tables_of(d->catalog, db, d->a);
+    struct mentioners tables = mentioners_of(d->catalog, d->a, &role, 1, false);
     for (int i = 0; i < tables.n; i++) { /* nobody sheds another's restrictive policy */
-        const Sherd__V1__TableDesc *t = tables.v[i];
-        bool may = t->n_policies > 0 &&
+        const Sherd__V1__TableDesc *t = hit_table(&tables.v[i]);
+        bool may = t != NULL && t->database_id == db && t->n_policies > 0 &&
                    actor_is(ddl_actor(d), role_of_owner(d->catalog, t->owner), MEMBER_INHERITS);
         TRY(may ? leave_policies(d, t, role) : NULL);
     }
@@ -366,11 +389,56 @@ static bool has_lost(const Sherd__V1__TableDesc *was, const Sherd__V1__TableDesc
     return false;
 }
 
-static struct status *refuse_losses(struct ddl *d, const struct owned *others)
+/* What dropping these objects could reach, directly or not. */
+static struct owned *within_reach(struct ddl *d, const struct owned *list)
 {
-    for (const struct owned *x = others; x != NULL; x = x->next) {
+    struct search s = {.d = d, .database = d->x->env.database_id, .end = &s.first};
+    struct mentioners near = {0};
+    for (int before = -1; before < near.n;) {
+        struct buf ids = {0};
+        before = near.n;
+        for (const struct owned *x = list; x != NULL; x = x->next) {
+            buf_put(&ids, &x->id, x->kind != ACL_DATABASE ? sizeof(x->id) : 0);
+        }
+        for (int i = 0; i < near.n; i++) {
+            buf_put(&ids, &near.v[i].id, sizeof(near.v[i].id));
+        }
+        bool is_known = dependents_possible(&d->x->env, d->a, (const void *)ids.data,
+                                            (int)(ids.len / sizeof(uint32_t)), true, &near);
+        buf_deinit(&ids);
+        if (!is_known) {
+            catalog_each_table(d->catalog, see_table, &s);
+            catalog_each_sequence(d->catalog, see_sequence, &s);
+            catalog_each_type(d->catalog, see_type, &s);
+            catalog_each_routine(d->catalog, see_routine, &s);
+            near.n = before = 0;
+        }
+    }
+    for (int i = 0; i < near.n; i++) {
+        see_hit(&s, &near.v[i]);
+    }
+    catalog_each_database(d->catalog, see_extensions, &s);
+    return s.first;
+}
+
+static bool is_among(const struct owned *x, const Sherd__V1__RoleDesc *const *roles, size_t n)
+{
+    const char *owner;
+    bool found = false;
+    memcpy(&owner, (const char *)x->descriptor + x->owner_at, sizeof(owner));
+    for (size_t i = 0; i < n; i++) {
+        found |= strcmp(owner, roles[i]->name) == 0;
+    }
+    return found || owner[0] == '\0'; /* A cast has no owner. */
+}
+
+static struct status *refuse_losses(struct ddl *d, const struct owned *reached,
+                                    const Sherd__V1__RoleDesc *const *roles, size_t n)
+{
+    for (const struct owned *x = reached; x != NULL; x = x->next) {
         struct acl_object now = owned_object(d, x);
-        if (now.id.kind == 0 || (x->kind == ACL_TABLE && has_lost(x->descriptor, now.table))) {
+        if (!is_among(x, roles, n) &&
+            (now.id.kind == 0 || (x->kind == ACL_TABLE && has_lost(x->descriptor, now.table)))) {
             return status_hint(
                 status_sql(CONSTRAINT, "2BP01",
                            "cannot drop desired object(s) because other objects depend on them"),
@@ -401,25 +469,24 @@ static struct status *drop_all(struct ddl *d, const struct owned *list)
 struct status *ddl_drop_owned(struct ddl *d, const PgQuery__DropOwnedStmt *s)
 {
     uint32_t db = d->x->env.database_id;
-    struct role_list all = roles_of(d->catalog, d->a);
-    struct owned **kept = ARENA_ARRAY(d->a, struct owned *, all.n + 1);
+    const Sherd__V1__RoleDesc **roles = ARENA_ARRAY(d->a, const Sherd__V1__RoleDesc *, s->n_roles);
+    struct owned **reached = ARENA_ARRAY(d->a, struct owned *, s->n_roles);
     d->tag = "DROP OWNED";
-    for (int k = 0; s->behavior != PG_QUERY__DROP_BEHAVIOR__DROP_CASCADE && k < all.n; k++) {
-        kept[k] = owned_by(d, db, all.v[k]->name);
+    for (size_t i = 0; i < s->n_roles; i++) {
+        TRY(role_to_act_for(d, s->roles[i]->role_spec, "drop", &roles[i]));
+        TRY(refuse_first(roles[i], "drop"));
+        reached[i] = s->behavior != PG_QUERY__DROP_BEHAVIOR__DROP_CASCADE
+                         ? within_reach(d, owned_by(d, db, roles[i]->name))
+                         : NULL;
     }
     for (size_t i = 0; i < s->n_roles; i++) {
-        const Sherd__V1__RoleDesc *r;
-        TRY(role_to_act_for(d, s->roles[i]->role_spec, "drop", &r));
-        TRY(refuse_first(r, "drop"));
+        const Sherd__V1__RoleDesc *r = roles[i];
         TRY(lose_rights(d, r->oid));
         TRY(event_triggers_drop_owned(d, r));
         TRY(drop_all(d, owned_by(d, db, r->name)));
-        for (int k = 0; k < all.n; k++) {
-            kept[k] = all.v[k]->oid == r->oid ? NULL : kept[k];
-        }
     }
-    for (int k = 0; k < all.n; k++) {
-        TRY(refuse_losses(d, kept[k]));
+    for (size_t i = 0; i < s->n_roles; i++) {
+        TRY(refuse_losses(d, reached[i], roles, s->n_roles));
     }
     for (size_t i = 0; i < s->n_roles; i++) { /* last: rows leave the statement no second attempt */
         const Sherd__V1__RoleDesc *r;

@@ -51,6 +51,8 @@ enum extension extension_of(uint32_t number);
 #define EXTENSION_BIT(e) (1u << (e))
 /* Those that have a function, or an operator, of this name. */
 uint32_t extensions_offering(struct slice name, bool is_operator);
+/* Those that a text with this name in it may use without having a value of their types. */
+uint32_t extensions_used_by_name(struct slice name, bool is_operator);
 /* What is built in, and those whose types are among these: a value brings its functions along. */
 uint32_t extensions_of_types(const type_oid *types, int count);
 
