@@ -28,6 +28,7 @@ EXEMPT_LIST = "test/tidy/lint-exempt.txt"
 DELETED = "-"
 CONSOLE = "server/console/web"
 NPM_TOOLS = "test/tidy/web"
+CLEAN_RESULTS = os.path.join(os.environ.get("XDG_CACHE_HOME") or os.path.expanduser("~/.cache"), "sherd-lint")
 # The static analyzer gives up on a function after this many steps. Its default, 225,000, costs five times as much.
 ANALYZER_STEPS = 30000
 FINDING = re.compile(r"^(?P<path>[^\s:][^:]*):(?P<line>\d+):(?:\d+:)? (?P<what>.*)$")
@@ -94,8 +95,8 @@ def follow_moves(root):
 class Linters:
     """One method for each linter. Each takes paths below the root and returns findings as (path, line, text)."""
 
-    def __init__(self, root, build, scratch):
-        self.root, self.build, self.scratch = root, build, scratch
+    def __init__(self, root, build, scratch, is_new):
+        self.root, self.build, self.scratch, self.is_new = root, build, scratch, is_new
 
     def run(self, command, finding_statuses=(1,), cwd=None, env=None):
         """A linter that fails without naming a finding has not done its work, which must not pass for a clean result."""
@@ -143,6 +144,27 @@ class Linters:
             elif word.startswith(("-I", "-D", "-U", "-std=", "-fno-access-control")):
                 flags.append(word)
         return "c" if source.endswith(".c") else "c++", flags
+
+    @functools.cache
+    def checksum(self, path):
+        with open(path, "rb") as file:
+            return hashlib.sha256(file.read()).hexdigest()
+
+    def c_analysis(self, path):
+        """A clean result is remembered by the contents of everything that decides it, so an unchanged file is not analysed again."""
+        dialect, flags = self.compiler_flags(path)
+        listing = subprocess.run(["cc", "-M", "-x", dialect, *flags, path], cwd=self.root, capture_output=True, text=True)
+        inputs = [os.path.join(self.root, name) for name in shlex.split(listing.stdout.replace("\\\n", " "))[1:]]
+        inputs += [__file__, os.path.join(self.root, ".clang-tidy"), *filter(None, map(shutil.which, ("clang-tidy", "cppcheck")))]
+        options = [flag.replace(self.build, "").replace(self.root, "") for flag in flags if flag.startswith("-") and flag[1] != "I"]
+        mark = os.path.join(CLEAN_RESULTS, hashlib.sha256(repr((path, options, [*map(self.checksum, inputs)])).encode()).hexdigest())
+        if listing.returncode == 0 and os.path.exists(mark):
+            return []
+        found = self.clang_tidy(path) + self.cppcheck(path)
+        if listing.returncode == 0 and not any(self.is_new(where) for where, _, _ in found):
+            os.makedirs(CLEAN_RESULTS, exist_ok=True)
+            open(mark, "w").close()
+        return found
 
     def clang_format(self, paths):
         first_of_file = {}
@@ -229,7 +251,7 @@ class Linters:
                    (self.shellcheck, written_in("shell")), (self.javascript, written_in("javascript"))]
         return ([(linter, batch) for linter, batch in batches if batch] +
                 [(self.mypy, path) for path in python if not path.startswith("test/")] +
-                [(linter, path) for path in c for linter in (self.clang_tidy, self.cppcheck)])
+                [(self.c_analysis, path) for path in c])
 
 
 def lint(root, build, chosen):
@@ -241,7 +263,7 @@ def lint(root, build, chosen):
     paths = sorted(new & {os.path.relpath(os.path.realpath(name), root) for name in chosen} if chosen else new)
     workers = int(os.environ.get("SHERD_LINT_JOBS", "1"))
     with tempfile.TemporaryDirectory(prefix="sherd-lint-") as scratch, concurrent.futures.ThreadPoolExecutor(workers) as pool:
-        results = pool.map(lambda job: job[0](job[1]), Linters(root, build, scratch).jobs(paths))
+        results = pool.map(lambda job: job[0](job[1]), Linters(root, build, scratch, new.__contains__).jobs(paths))
         findings = sorted({finding for result in results for finding in result if finding[0] in new})
     for path, line, what in findings:
         print(f"{path}:{line}: {what}")

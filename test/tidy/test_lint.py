@@ -47,10 +47,19 @@ class Lint(unittest.TestCase):
             file.write(text)
 
     def lint(self, status, *files):
-        done = subprocess.run(["scripts/lint.sh", *files], cwd=self.root, env=dict(os.environ, SHERD_LINT_BUILD="build"),
+        done = subprocess.run(["scripts/lint.sh", *files], cwd=self.root,
+                              env=dict(os.environ, SHERD_LINT_BUILD="build", XDG_CACHE_HOME=f"{self.root}/.cache"),
                               stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
         self.assertEqual(done.returncode, status, done.stdout)
         return done.stdout
+
+    def test_a_changed_header_ends_a_remembered_result(self):
+        self.write("base/first.c", '#include "start.h"\n\nint first(int *a)\n{\n    int *p = START(a);\n    return *p;\n}\n')
+        self.write("base/start.h", "#define START(a) (a)\n")
+        self.lint(0, "base/first.c")
+        self.assertEqual(len(os.listdir(f"{self.root}/.cache/sherd-lint")), 1)
+        self.write("base/start.h", "#define START(a) 0\n")
+        self.assertIn("base/first.c:6: cppcheck", self.lint(1, "base/first.c"))
 
     def test_each_linter_finds_what_was_planted(self):
         for (path, _), text in PLANTED.items():
