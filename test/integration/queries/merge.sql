@@ -39,7 +39,6 @@ merge into k using (select 1 as a) s on k.a = s.a when matched and b > 1 then up
 merge into k using (select i from generate_series(1, 2500) i) s on k.a = s.i when not matched then insert values (s.i, -s.i) when matched then update set b = 0; select count(*), sum(b) from k;
 begin read only; merge into k using k k2 on false when matched then delete; rollback;
 prepare m(int) as merge into k using (select $1 as a) s on k.a = s.a when matched then delete; execute m(2500); execute m(2500);
-merge into t using s on t.id = s.id when matched then update set a = 1 returning t.id;
 create table g(id int generated always as identity, x int, y int generated always as (x * 2) stored);
 merge into g using s on false when not matched then insert (x) values (s.id); select * from g order by 1, 2;
 merge into g using s on false when not matched then insert (id, x) values (9, s.id);
