@@ -2,6 +2,7 @@
 # Installs the Debian packages that sherd needs. With --tests also those of the test clients and the linters, with
 # --lint and --fuzz those of scripts/lint.sh and scripts/fuzz.sh, with --chaos those of test/chaos (docs/CHAOS.md), with
 # --hosts those of test/hosts, with --apps those of test/apps that CI does not need, with --package those of scripts/package.sh.
+# --tests also installs some programs from conda-forge (install-conda-packages.sh).
 # Needs root, or a user with sudo. Does nothing when all are there.
 set -euo pipefail
 
@@ -46,6 +47,10 @@ for arg in "$@"; do
     *) echo "usage: $0 [--tests] [--lint] [--fuzz] [--chaos] [--hosts] [--apps] [--package]" >&2; exit 2 ;;
     esac
 done
+
+if [[ " $* " == *" --tests "* ]]; then
+    "$(dirname "$0")/install-conda-packages.sh"
+fi
 
 missing=()
 for p in "${want[@]}"; do

@@ -56,6 +56,9 @@ sherd_integration(test_tables)
 sherd_integration(test_schema_size)
 sherd_integration(test_copy_beside_pg)
 sherd_integration(test_queries_beside_pg)
+sherd_add_test(test_queries_beside_pg17 COMMAND ${SHERD_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/test_queries_beside_pg.py --postgres 17
+  NEEDS sherd sherdd TIMEOUT 1200 LABELS integration
+  ENVIRONMENT SHERD_BIN=${CMAKE_RUNTIME_OUTPUT_DIRECTORY} SHERD_ELECTION_MS=3000 PYTHONDONTWRITEBYTECODE=1)
 sherd_integration(test_routines)
 sherd_integration(test_routines_beside_pg)
 sherd_integration(test_plpgsql_beside_pg)

@@ -1,8 +1,10 @@
-"""A private PostgreSQL 15 in a temporary folder, to ask for the right answer. Needs root: it runs as user postgres.
+"""A private PostgreSQL (15 unless a test asks for another) in a temporary folder, to ask for the right answer.
+Needs root: it runs as user postgres.
 
 Minor releases of PostgreSQL change a few answers, and a machine gets whichever release Debian has that day. So every test hands its
 differences to report_difference() or expect_as_postgres(). They fail the test only if the installed release is one of VERIFIED, or if
-sherd's answer is wrong whatever PostgreSQL says. docs/QUALITY.md explains how to add a release.
+sherd's answer is wrong whatever PostgreSQL says. docs/QUALITY.md explains how to add a release. The releases from conda-forge are
+pinned, so a difference from one of them always fails.
 """
 import functools
 import os
@@ -12,6 +14,7 @@ import subprocess
 import sys
 import tempfile
 
+import conda
 from ports import free_port_range
 
 PG = "/usr/lib/postgresql/15/bin"
@@ -19,6 +22,15 @@ PG = "/usr/lib/postgresql/15/bin"
 VERIFIED = ("15.20",)
 # The SQLSTATEs of internal errors and of damaged data, and the drivers' words for a server that has gone.
 DEFECT = re.compile(r"\bXX00[012]\b|closed the connection|connection already closed")
+
+
+# The major version of the server that was started last, which is the one that the test compares with.
+compared_major = 15
+
+
+def programs(major):
+    """The folder of psql, pg_dump and the server of PostgreSQL 15, 17 or 18. See conda.bin_folder() for one that is missing."""
+    return PG if major == 15 else conda.bin_folder(f"postgresql-{major}")
 
 
 @functools.cache
@@ -34,7 +46,7 @@ def verified_versions():
 
 def is_excused(report, ours, is_defect):
     """Whether a difference may be due to the release of PostgreSQL. Then it is printed as such, and noted in the file SHERD_PG_NOTES."""
-    if is_defect or DEFECT.search(str(ours)) or version() in verified_versions():
+    if is_defect or compared_major != 15 or DEFECT.search(str(ours)) or version() in verified_versions():
         return False
     note = f"PostgreSQL {version()} answers differently, but the tests were verified with {', '.join(verified_versions())}"
     print(f"{report}\n-- Not counted as a failure: {note}.", flush=True)
@@ -62,25 +74,30 @@ def expect_as_postgres(ours, theirs, what=""):
 
 
 class Postgres:
-    """With the user and database that sherd has. settings: lines for postgresql.conf."""
+    """With the user and database that sherd has. settings: lines for postgresql.conf. major: 15, 17 or 18. With pgvector=True it is
+    the PostgreSQL 18 that has that extension. self.bin is the folder of its programs."""
 
-    def __init__(self, settings=()):
+    def __init__(self, settings=(), major=15, pgvector=False):
         self.settings = settings
+        self.major = 18 if pgvector else major
+        self.bin = conda.bin_folder("pgvector") if pgvector else programs(major)
 
     @staticmethod
     def is_installed():
         return os.path.exists(f"{PG}/initdb")
 
     def __enter__(self):
+        global compared_major
+        compared_major = self.major
         self.dir = tempfile.mkdtemp(prefix="pg-test-")
         shutil.chown(self.dir, "postgres", "postgres")
         self.port = free_port_range(1)
-        self.run(f"{PG}/initdb", "-D", f"{self.dir}/data", "-A", "trust", "-U", "sherd", "--locale=C.UTF-8", "-N")
+        self.run(f"{self.bin}/initdb", "-D", f"{self.dir}/data", "-A", "trust", "-U", "sherd", "--locale=C.UTF-8", "-N")
         with open(f"{self.dir}/data/postgresql.conf", "a") as f:
             f.write(f"listen_addresses = '127.0.0.1'\nunix_socket_directories = '{self.dir}'\nfsync = off\n"
                     "default_transaction_isolation = 'serializable'\n")
             f.writelines(line + "\n" for line in self.settings)
-        self.run(f"{PG}/pg_ctl", "-D", f"{self.dir}/data", "-w", "-l", f"{self.dir}/log", "-o", f"-p {self.port}", "start")
+        self.run(f"{self.bin}/pg_ctl", "-D", f"{self.dir}/data", "-w", "-l", f"{self.dir}/log", "-o", f"-p {self.port}", "start")
         self.run("psql", "-X", "-h", "127.0.0.1", "-p", str(self.port), "-U", "sherd", "-d", "postgres", "-c", "CREATE DATABASE sherd")
         return self
 
@@ -90,6 +107,6 @@ class Postgres:
             raise RuntimeError(f"{' '.join(args)}: {r.stdout[-800:]}{r.stderr[-800:]}")
 
     def __exit__(self, *_):
-        subprocess.run(["runuser", "-u", "postgres", "--", f"{PG}/pg_ctl", "-D", f"{self.dir}/data", "-m", "immediate", "stop"],
+        subprocess.run(["runuser", "-u", "postgres", "--", f"{self.bin}/pg_ctl", "-D", f"{self.dir}/data", "-m", "immediate", "stop"],
                        capture_output=True, cwd="/")
         shutil.rmtree(self.dir, ignore_errors=True)

@@ -3,8 +3,9 @@
 tags, SQLSTATEs and messages are compared. Rows come in any order unless the line has an ORDER BY.
 Needs root: PostgreSQL runs as user postgres.
 
-    test_queries_beside_pg.py [--servers PORT/USER/DATABASE,PORT/USER/DATABASE] [file ...]
+    test_queries_beside_pg.py [--postgres 17] [--servers PORT/USER/DATABASE,PORT/USER/DATABASE] [file ...]
 
+--postgres 17: the files of queries/17/ instead, beside PostgreSQL 17 and with sherd.postgres_version = 17.
 --servers: sherd and PostgreSQL that run already; the schema public of these databases is lost."""
 import pathlib
 import struct
@@ -47,8 +48,8 @@ def answer(messages, is_ordered):
     return head, rows if is_ordered else sorted(rows, key=repr)
 
 
-def run(server, lines):
-    w = Wire(*server)
+def run(server, lines, major):
+    w = Wire(*server, settings={"sherd.postgres_version": major})
     w.query("DROP SCHEMA public CASCADE")
     w.query("CREATE SCHEMA public")
     out = [answer(w.query(line), "order by" in line.lower()) for line in lines]
@@ -56,14 +57,14 @@ def run(server, lines):
     return out
 
 
-def compare(sherd, postgres, only):
+def compare(sherd, postgres, only, major=15):
     wrong = count = 0
-    for path in sorted(QUERIES.glob("*.sql")):
+    for path in sorted(QUERIES.glob("*.sql" if major == 15 else f"{major}/*.sql")):
         lines = [line for line in path.read_text().splitlines() if line and not line.startswith("--")]
         if only and path.stem not in only:
             continue
         count += len(lines)
-        for line, ours, theirs in zip(lines, run(sherd, lines), run(postgres, lines)):
+        for line, ours, theirs in zip(lines, run(sherd, lines, major), run(postgres, lines, major)):
             if ours != theirs and line not in DIFFERENT:
                 wrong += report_difference(f"{path.stem}: {line}\n  sherd      {ours}\n  PostgreSQL {theirs}", ours)
     print(f"{count} statements, {wrong} differ")
@@ -72,8 +73,9 @@ def compare(sherd, postgres, only):
 
 if __name__ == "__main__":
     args = sys.argv[1:]
+    major, args = (int(args[1]), args[2:]) if args[:1] == ["--postgres"] else (15, args)
     if args[:1] == ["--servers"]:
         servers = [s.split("/") for s in args[1].split(",")]
-        sys.exit(compare(*((int(port), *names) for port, *names in servers), args[2:]))
-    with Cluster(1) as c, Postgres() as pg:
-        sys.exit(compare((c.port,), (pg.port,), args))
+        sys.exit(compare(*((int(port), *names) for port, *names in servers), args[2:], major))
+    with Postgres(major=major) as pg, Cluster(1) as c:
+        sys.exit(compare((c.port,), (pg.port,), args, major))

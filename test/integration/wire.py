@@ -23,10 +23,11 @@ def row(body):
 
 
 class Wire:
-    def __init__(self, port, user="sherd", database="sherd", timeout=20):
+    def __init__(self, port, user="sherd", database="sherd", timeout=20, settings=None):
         self.s = socket.create_connection(("127.0.0.1", port), timeout)
         self.unread = b""
-        body = struct.pack(">I", 196608) + f"user\0{user}\0database\0{database}\0\0".encode()
+        pairs = {"user": user, "database": database, **(settings or {})}
+        body = struct.pack(">I", 196608) + "".join(f"{name}\0{value}\0" for name, value in pairs.items()).encode() + b"\0"
         self.s.sendall(struct.pack(">I", len(body) + 4) + body)
         self.key = None
         for kind, body in self.until(b"Z"):
