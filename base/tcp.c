@@ -726,6 +726,13 @@ void tcp_secure(struct tcp *t, struct tls *tls, enum tls_side side, uint64_t nod
     read_secured(t, slice_str(""));
 }
 
+void tcp_secure_direct(struct tcp *t, struct tls *tls, struct slice hello)
+{
+    tcp_secure(t, tls, TLS_FOR_DIRECT, 0);
+    buf_put_slice(&t->to_decrypt, hello);
+    loop_defer(t->loop, &t->decrypt);
+}
+
 const struct tls_facts *tcp_tls(const struct tcp *t)
 {
     return t->tls != NULL ? tls_stream_facts(t->tls) : NULL;

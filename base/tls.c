@@ -32,7 +32,7 @@ struct tls_stream {
     void *ctx;
     struct slice unread; /* during tls_stream_read() */
     struct buf held;
-    bool is_ready;
+    bool is_ready, needs_alpn;
     struct tls_facts facts;
 };
 
@@ -115,6 +115,24 @@ static struct status *check_own(struct tls *t, X509 *own, STACK_OF(X509) * betwe
     return verify(t, own, between, X509_PURPOSE_SSL_CLIENT);
 }
 
+/* A client that names only other protocols gets no answer to its ALPN. */
+static int choose_protocol(SSL *ssl, const unsigned char **out, unsigned char *out_len,
+                           const unsigned char *offered, unsigned len, void *arg)
+{
+    static const char wanted[] = "postgresql";
+    (void)ssl;
+    (void)arg;
+    for (unsigned at = 0; at < len; at += 1U + offered[at]) {
+        if (offered[at] == strlen(wanted) && len - at > strlen(wanted) &&
+            memcmp(offered + at + 1, wanted, strlen(wanted)) == 0) {
+            *out = offered + at + 1;
+            *out_len = offered[at];
+            return SSL_TLSEXT_ERR_OK;
+        }
+    }
+    return SSL_TLSEXT_ERR_NOACK;
+}
+
 static struct status *make_context(struct tls *t, uint64_t node_id, const char *host)
 {
     SSL_CTX *c = t->context = SSL_CTX_new(TLS_method());
@@ -123,6 +141,7 @@ static struct status *make_context(struct tls *t, uint64_t node_id, const char *
         return status_new(INTERNAL, "TLS cannot be set up: %s", tls_reason());
     }
     SSL_CTX_set_options(c, SSL_OP_NO_TICKET | SSL_OP_NO_RENEGOTIATION | SSL_OP_NO_COMPRESSION);
+    SSL_CTX_set_alpn_select_cb(c, choose_protocol, NULL);
     SSL_CTX_set_num_tickets(c, 0);
     SSL_CTX_set_read_ahead(c, 1);
     SSL_CTX_set_session_cache_mode(c, SSL_SESS_CACHE_OFF);
@@ -264,6 +283,7 @@ struct tls_stream *tls_stream_create(struct tls *t, enum tls_side side, uint64_t
 {
     struct tls_stream *s = MEM_NEW(struct tls_stream);
     *s = (struct tls_stream){.ssl = SSL_new(t->context), .node = node, .send = send, .ctx = ctx};
+    s->needs_alpn = side == TLS_FOR_DIRECT;
     static pthread_once_t once = PTHREAD_ONCE_INIT;
     pthread_once(&once, make_bio_method);
     BIO *in = BIO_new(bio_method), *out = BIO_new(bio_method);
@@ -307,6 +327,13 @@ static struct status *become_ready(struct tls_stream *s)
     if (s->node != 0 && tls_node_of(f->peer) != s->node) {
         return status_sql(DENIED, "08006", "the certificate is of \"%s\", not of node %" PRIu64,
                           f->peer, s->node);
+    }
+    const unsigned char *protocol = NULL;
+    unsigned protocol_len = 0;
+    SSL_get0_alpn_selected(s->ssl, &protocol, &protocol_len);
+    if (s->needs_alpn && protocol_len == 0) {
+        return status_sql(DENIED, "08006",
+                          "a client that begins with TLS must name \"postgresql\" in ALPN");
     }
     f->version = SSL_get_version(s->ssl);
     f->cipher = SSL_get_cipher_name(s->ssl);

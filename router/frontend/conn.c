@@ -36,6 +36,16 @@ static void on_read(void *ctx, struct slice bytes)
     if (c->is_ending || c->is_gone) {
         return;
     }
+    if (!c->saw_bytes && bytes.len > 0) {
+        enum { TLS_HANDSHAKE = 0x16 }; /* No startup packet is so long that it begins with this. */
+        struct tls *tls = router_config(c->pg->router)->tls;
+        c->saw_bytes = true;
+        if (bytes.data[0] == TLS_HANDSHAKE && tls != NULL) {
+            c->saw_ssl = c->saw_gss = true;
+            tcp_secure_direct(c->tcp, tls, bytes);
+            return;
+        }
+    }
     bool is_busy = c->fiber != NULL;
     input_add(&c->in, bytes, is_busy);
     if (!is_busy) {

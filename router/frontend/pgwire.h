@@ -62,7 +62,7 @@ struct conn {
     bool has_notified; /* notifications wait until the kernel has taken output */
     bool skip_to_sync; /* after an error in the extended protocol */
     bool is_extended;  /* the running statement came by Execute: no RowDescription */
-    bool saw_ssl, saw_gss;
+    bool saw_bytes, saw_ssl, saw_gss;
     bool is_copy_in;        /* CopyInResponse sent, data expected */
     struct buf held;        /* the message whose statement reads further messages (COPY) */
     const int16_t *formats; /* of the result being sent */

@@ -114,6 +114,11 @@ void tcp_secure(struct tcp *t, struct tls *tls, enum tls_side side, uint64_t nod
     (void)t, (void)tls, (void)side, (void)node;
 }
 
+void tcp_secure_direct(struct tcp *t, struct tls *tls, struct slice hello)
+{
+    (void)t, (void)tls, (void)hello;
+}
+
 const struct tls_facts *tcp_tls(const struct tcp *t)
 {
     (void)t;

@@ -121,6 +121,26 @@ def every_port(c):
             pass
 
 
+def direct_tls(c):
+    """TLS from the first byte, as libpq 17 speaks it with sslnegotiation=direct."""
+    def first_answer(protocols):
+        context = c.context()
+        if protocols:
+            context.set_alpn_protocols(protocols)
+        with context.wrap_socket(socket.create_connection(("127.0.0.1", c.port), 20), server_hostname="localhost") as s:
+            body = struct.pack(">I", 196608) + b"user\0sherd\0\0"
+            try:
+                s.sendall(struct.pack(">I", len(body) + 4) + body)
+                return s.selected_alpn_protocol(), s.recv(1)
+            except (ConnectionError, ssl.SSLError):
+                return None, b""
+
+    expect(first_answer(["h2", "postgresql"]) == ("postgresql", b"R"), "no request for a password")
+    for protocols in (None, ["http/1.1"]):
+        expect(first_answer(protocols) == (None, b""), f"a client with the protocols {protocols} is served")
+    until("the log tells why", lambda: 'must name "postgresql" in ALPN' in read(c.log(1)))
+
+
 def nodes_are_who_they_say(c):
     cluster = int(sherd("status", "--json", "-p", c.port + 1, SHERD_CERTS=c.certs).split('"cluster_id":"')[1][:16], 16)
     for stem, why in ((None, "did not return a certificate"), ("client.sherd", "not that of the node"), ("node.3", "not that of the node")):
@@ -288,6 +308,6 @@ def rules_and_the_port_of_the_sdk():
 if __name__ == "__main__":
     with Secure(3) as secure:
         sys.exit(run_cases([*((f.__name__, lambda f=f: f(secure)) for f in (
-            every_port, nodes_are_who_they_say, passwords_and_certificates, rights_hold_on_all_nodes_at_once,
+            every_port, direct_tls, nodes_are_who_they_say, passwords_and_certificates, rights_hold_on_all_nodes_at_once,
             a_new_authority_without_a_restart, a_node_joins)),
             *((f.__name__, f) for f in (wrong_certificates_and_settings, rules_and_the_port_of_the_sdk))]))

@@ -72,6 +72,8 @@ const char *tcp_peer(const struct tcp *t);
 /* All that is written and read from here on is TLS (tls_stream_create() has the arguments). A
  * handshake that fails or takes too long is told by on_closed, as DENIED. */
 void tcp_secure(struct tcp *t, struct tls *tls, enum tls_side side, uint64_t node);
+/* The same as TLS_FOR_DIRECT. `hello` is what on_read has just got of the handshake. */
+void tcp_secure_direct(struct tcp *t, struct tls *tls, struct slice hello);
 /* NULL: in the clear, or not that far yet. */
 const struct tls_facts *tcp_tls(const struct tcp *t);
 

@@ -47,6 +47,7 @@ int64_t tls_expires_s(const struct tls *t);
 
 enum tls_side {
     TLS_FOR_CLIENTS, /* a server; who shows a certificate must have a good one */
+    TLS_FOR_DIRECT,  /* the same without an SSLRequest: the client must name "postgresql" in ALPN */
     TLS_FOR_NODES,   /* a server that insists on one */
     TLS_TO_NODE,
 };
