@@ -119,6 +119,15 @@ static struct status *call_row(struct eval_ctx *ctx, const struct expr *e, const
                 status_new(UNSUPPORTED, "%s() cannot be used in this place", f->name),
                 "It needs the session: use it in a SELECT list or a VALUES list.");
         }
+        if (f->is_variadic && f->args[f->nargs - 1] == TYPE_ANY) {
+            /* The session cannot see the call, so the types follow the values, as integers. */
+            struct datum *typed = ARENA_ARRAY(ctx->arena, struct datum, 2 * nargs + 1);
+            for (int i = 0; i < nargs; i++) {
+                typed[i] = args[i];
+                typed[nargs + i] = datum_int(func_call_arg_type(ctx, i));
+            }
+            args = typed;
+        }
         return ctx->session_call(ctx->ctx, f, args, nargs, ctx->arena, out);
     }
     if (f->scalar == NULL) {

@@ -5,6 +5,7 @@
 #include "funcs.h"
 
 #include "func_rows_large.h"
+#include "func_rows_stats.h"
 
 #include "base/check.h"
 #include "json/json.h"
@@ -59,6 +60,7 @@ static const struct func_def rows[] = {
     FUNC_ROWS_JSON_AGG(AGG_ROW_NEW)
     FUNC_ROWS_SESSION(FUNC_ROW)
     FUNC_ROWS_LARGE(FUNC_ROW)
+    FUNC_ROWS_STATS(FUNC_ROW)
     FUNC_ROWS_CAST(FUNC_ROW)
     FUNC_ROWS_WINDOW(FUNC_ROW)
     FUNC_ROWS_EXTRA(FUNC_ROW)

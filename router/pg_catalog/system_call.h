@@ -41,6 +41,11 @@ struct status *call_index_position(struct call *q);
 struct status *call_index_property(struct call *q);
 struct status *call_method_property(struct call *q);
 struct status *call_schema_name(struct call *q);
+/* stats_import.c */
+struct status *call_clear_attribute_stats(struct call *q);
+struct status *call_clear_relation_stats(struct call *q);
+struct status *call_restore_attribute_stats(struct call *q);
+struct status *call_restore_relation_stats(struct call *q);
 /* system_session.c */
 struct status *call_address(struct call *q);
 struct status *call_start_time(struct call *q);

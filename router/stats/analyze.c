@@ -72,7 +72,7 @@ static struct status *summarize(struct fiber *f, const struct analysis *x, const
     return NULL;
 }
 
-/* Unless the table is gone: nobody would delete them then. */
+/* Unless the table is gone: nobody would delete them then. No bytes delete them. */
 static struct status *publish(struct fiber *f, const struct stats *s, uint32_t table,
                               struct slice bytes)
 {
@@ -88,7 +88,10 @@ static struct status *publish(struct fiber *f, const struct stats *s, uint32_t t
     put.value = (ProtobufCBinaryData){bytes.len, (uint8_t *)bytes.data};
     q.compares = &compares;
     q.puts = &puts;
-    q.n_compares = q.n_puts = 1;
+    q.deletes = &put.key;
+    q.n_compares = 1;
+    q.n_puts = bytes.len > 0;
+    q.n_deletes = bytes.len == 0;
     uint64_t revision = 0;
     for (bool is_done = false; !is_done;) {
         same.mod_revision = known_revision(s, "table/", table);
@@ -107,8 +110,8 @@ static struct status *keep(struct fiber *f, struct stats *s, const struct analys
     if (x->txn == NULL && !is_glance && in != NULL && in->temp_node == 0) {
         return publish(f, s, x->table->id, bytes);
     }
-    struct table_stats *stats;
-    TRY(table_stats_decode(bytes, &stats));
+    struct table_stats *stats = NULL;
+    TRY(bytes.len > 0 ? table_stats_decode(bytes, &stats) : NULL);
     struct known *k = known_get(s, x->table->id);
     known_set(s, k, stats);
     k->is_glance = is_glance;
@@ -178,7 +181,7 @@ static bool is_changed_by(const struct exec *x, const Sherd__V1__TableDesc *t)
     struct catalog *committed = catalog_current(x->env.router->catalog);
     bool is_own = catalog_is_overlay(catalog_revision(x->env.catalog)), is_changed = false;
     for (int i = 0; i < n; i++) {
-        is_changed |= txn_has_written(x->txn, family[i]->id) ||
+        is_changed |= (x->txn != NULL && txn_has_written(x->txn, family[i]->id)) ||
                       (is_own && catalog_table_by_id(committed, family[i]->id) != family[i]);
     }
     catalog_unref(committed);
@@ -203,4 +206,44 @@ struct status *stats_analyze(struct fiber *f, const struct exec *x, const Sherd_
                            .is_by_hand = true,
                            .is_settled = !has_writer};
     return analysis_run(f, r->stats, &job);
+}
+
+struct status *stats_edit(struct fiber *f, const struct exec *x, const Sherd__V1__TableDesc *t,
+                          stats_editor edit, void *ctx)
+{
+    struct router *r = x->env.router;
+    if (r->stats == NULL || !version_has(meta_version(r->meta), FEATURE_STATISTICS)) {
+        return NULL;
+    }
+    SCOPED_ARENA(a);
+    struct analysis job = {.catalog = x->env.catalog,
+                           .table = t,
+                           .columns = ARENA_ARRAY(a, bool, t->n_columns + 1),
+                           .txn = is_changed_by(x, t) ? x->txn : NULL};
+    if (edit == NULL) {
+        return keep(f, r->stats, &job, slice_make(NULL, 0), false);
+    }
+    struct stats_view old = stats_of(r, t, a);
+    if (old.writer != 0 && (job.txn == NULL || txn_counter(job.txn) != old.writer)) {
+        old.stats = NULL; /* They tell of another transaction's rows. */
+    }
+    Sherd__V1__TableStats m = SHERD__V1__TABLE_STATS__INIT;
+    if (old.stats != NULL) {
+        m = *old.stats->stored;
+    } else {
+        struct sample sample SCOPED(sample_deinit) = {.router = r, .txn = job.txn};
+        choose_columns(&job, a, &sample);
+        TRY(sample_take(f, &sample, job.catalog, t));
+        TRY(summarize(f, &job, &sample, NULL, a, &m));
+    }
+    Sherd__V1__ColumnStats **columns = ARENA_ARRAY(a, Sherd__V1__ColumnStats *, m.n_columns + 1);
+    for (size_t i = 0; i < m.n_columns; i++) {
+        columns[i] = m.columns[i];
+    }
+    m.columns = columns;
+    m.primary_id = t->indexes[0]->index_id;
+    edit(ctx, old.stats, &m);
+    TRY(keep(f, r->stats, &job, pb_pack_in(&m, a), false));
+    settle(r->stats, &job, 0, 0);
+    return NULL;
 }

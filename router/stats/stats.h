@@ -38,6 +38,16 @@ struct status *stats_ensure(struct fiber *f, struct router *r, const Sherd__V1__
 struct status *stats_analyze(struct fiber *f, const struct exec *x, const Sherd__V1__TableDesc *t,
                              const bool *columns) STATUS_MUST_CHECK;
 
+/* Changes statistics by hand. `m` begins as a copy of `old`, with room for one more column. A table
+ * without statistics has its rows counted first. If `edit` is NULL, the statistics are deleted.
+ * x->txn may be NULL. */
+typedef void (*stats_editor)(void *ctx, const struct table_stats *old, Sherd__V1__TableStats *m);
+struct status *stats_edit(struct fiber *f, const struct exec *x, const Sherd__V1__TableDesc *t,
+                          stats_editor edit, void *ctx) STATUS_MUST_CHECK;
+/* Whether statistics have values of a column of this type, and how many bytes of all columns. */
+bool stats_keep_values(type_oid type);
+enum { STATS_VALUE_BYTES = 256 << 10 }; /* every node keeps them in memory */
+
 /* Notes that the plan is made from what is known now; whether there is no news of its tables. */
 struct stats_used *stats_stamp(const struct router *r, struct arena *a);
 bool stats_are_current(const struct router *r, struct stats_used *used, const struct plan_dep *deps,

@@ -1,12 +1,18 @@
 /* What a sample says of a column. Its values are sorted once; all else is read off the runs of equal ones. */
 #include "sample.h"
+#include "stats.h"
 
 #include "base/scoped.h"
 
 #include <math.h>
 #include <stdlib.h>
 
-enum { TABLE_VALUE_BYTES = 256 << 10 }; /* of all columns: every node keeps them in memory */
+/* The fields of a composite type may change under the values that would be kept. */
+bool stats_keep_values(type_oid type)
+{
+    bool has_fields = type_is_record(type) || type_is_record(type_element(type));
+    return type_has_order(type) && type != TYPE_JSON && !has_fields;
+}
 
 enum { SHORT_RUN_ROWS = 256, STRETCH_RUNS = 512 };
 
@@ -191,12 +197,10 @@ Sherd__V1__ColumnStats *sample_summary(const struct sample *s, int column, int t
     int present = v.n + v.wide, fixed = type_find(m->type)->len;
     m->nulls = (float)((double)(s->rows.n - present) / s->rows.n);
     m->width = (uint32_t)(fixed > 0 ? fixed : present > 0 ? bytes / present + 1 : 0);
-    target = (int)fmin(target, ceil(TABLE_VALUE_BYTES / (2 * widest * s->ncolumns)));
+    target = (int)fmin(target, ceil(STATS_VALUE_BYTES / (2 * widest * s->ncolumns)));
     m->shares = ARENA_ARRAY(a, float, target);
     struct batch *values = batch_create(scratch, 1, &m->type, 2 * target + 1);
-    /* The fields of a composite type may change under the values that would be kept. */
-    bool has_fields = type_is_record(m->type) || type_is_record(type_element(m->type));
-    if (present > 0 && type_has_order(m->type) && m->type != TYPE_JSON && !has_fields) {
+    if (present > 0 && stats_keep_values(m->type)) {
         describe(s, &v, target, m, values);
     }
     SCOPED_BUF(encoded);
