@@ -65,6 +65,18 @@ static struct status *parse_low_latency(struct conf *c, struct conf_node *value,
     return parse_bool(c, value, where, &((struct config *)target)->low_latency);
 }
 
+static struct status *parse_postgres_version(struct conf *c, struct conf_node *value,
+                                             const char *where, void *target)
+{
+    const char *text = NULL;
+    TRY(conf_scalar(c, value, where, &text));
+    if (strcmp(text, "15") != 0 && strcmp(text, "17") != 0) {
+        return conf_error(c, value, "\"%s\" must be 15 or 17, not \"%.60s\"", where, text);
+    }
+    ((struct config *)target)->postgres_version = strcmp(text, "17") == 0 ? 17 : 15;
+    return NULL;
+}
+
 static struct status *parse_directories(struct conf *c, struct conf_node *list, const char *where,
                                         void *target);
 
@@ -144,6 +156,7 @@ static const struct conf_key sql_keys[] = {
     UINT32("statement_mb", statement_mb, 1, 1024),
     UINT32("workspace_mb", workspace_mb, 1, 65536),
     UINT32("transaction_locks", transaction_locks, 100, 100000000),
+    CUSTOM("postgres_version", parse_postgres_version),
     STRING("auth", auth, 16),
     STRING("password_file", password_file, PATH_BYTES),
     STRING("socket_dir", socket_dir, 80),
@@ -318,6 +331,7 @@ static struct config *config_new(void)
     cfg->statement_mb = 16;
     cfg->workspace_mb = 256;
     cfg->transaction_locks = 2000000;
+    cfg->postgres_version = 15;
     return cfg;
 }
 

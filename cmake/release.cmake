@@ -7,4 +7,5 @@ if(commit STREQUAL "")
 endif()
 file(CONFIGURE OUTPUT ${OUTPUT} CONTENT
   "#include \"base/release.h\"\nconst char release_version[] = \"${VERSION}\";\nconst char release_commit[] = \"${commit}\";
-const char release_server_version[] = \"15.0 (sherd ${VERSION})\";\n")
+const char release_server_version[] = \"15.0 (sherd ${VERSION})\";
+const char release_server_version_17[] = \"17.0 (sherd ${VERSION})\";\n")

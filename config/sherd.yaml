@@ -91,6 +91,9 @@ raft:
   election_ms: 500
 
 sql:
+  # The version of PostgreSQL that clients see, 15 or 17. Give all nodes the same one. The setting sherd.postgres_version
+  # overrides it for the cluster, a database, a role or a connection (docs/sql/versions.md).
+  postgres_version: 15
   # Connections of SQL clients at one time.
   connections_max: 1000
   # How many of these are kept for superusers.

@@ -24,7 +24,8 @@ hosts=(ansible-core buildah systemd-container debootstrap openssh-client iproute
 # Other systems than Debian 12 lack the pinned libraries, which the build unpacks under build/ (cmake/libraries.cmake), and
 # PostgreSQL 15, which is unpacked below. They need the libraries that it uses instead.
 if grep -qx VERSION_CODENAME=bookworm /etc/os-release; then
-    build+=(libraft-dev libpg-query-dev libstemmer-dev libicu-dev)
+    build+=(libraft-dev libstemmer-dev libicu-dev)
+    tests+=(libpg-query-dev) # The upgrade tests build earlier releases.
     tests+=(postgresql-client-15 postgresql-contrib postgresql-15 openjdk-17-jdk-headless)
     apps+=(libevent-2.1-7 libc-ares2)
     fuzz+=(libclang-rt-14-dev)

@@ -70,6 +70,7 @@ struct cluster {
     int lock_fd;
     bool exists; /* DIR/cluster is there */
     bool is_secure;
+    bool is_postgres_17;
     int node_count;    /* that it ever had: a number is never used again */
     int founder_count; /* the first ones; the others have joined */
     uint32_t removed;  /* bit 0 is node 1 */
@@ -212,6 +213,7 @@ static struct status *read_cluster(struct cluster *c)
         c->node_count = (int)nodes;
         c->sql_port = (uint16_t)port;
         c->is_secure = strstr(p, "secure 1") != NULL;
+        c->is_postgres_17 = strstr(p, "postgres 17") != NULL;
         uint64_t founders = nodes, removed = 0;
         p = strstr(p, "founders");
         if (p != NULL && (!take_number(&p, "founders", nodes, &founders) ||
@@ -228,8 +230,8 @@ static struct status *read_cluster(struct cluster *c)
 static struct status *write_cluster(const struct cluster *c)
 {
     struct buf b = {0};
-    buf_printf(&b, "nodes %d\nsql_port %u\n%s", c->node_count, c->sql_port,
-               c->is_secure ? "secure 1\n" : "");
+    buf_printf(&b, "nodes %d\nsql_port %u\n%s%s", c->node_count, c->sql_port,
+               c->is_secure ? "secure 1\n" : "", c->is_postgres_17 ? "postgres 17\n" : "");
     if (c->founder_count != c->node_count || c->removed != 0) {
         buf_printf(&b, "founders %d\nremoved %u\n", c->founder_count, c->removed);
     }
@@ -263,11 +265,11 @@ static struct status *write_config(const struct cluster *c, int number)
                "ports:\n  sql: %u\n  grpc: %u\n  raft: %u\n  http: %u\n"
                "storage:\n  data_dir: data\n"
                "backup:\n  directories: [../..]\n"
-               "sql:\n  %s\n"
+               "sql:\n%s  %s\n"
                "log:\n  dir: log\n",
                number, LOOPBACK, number, port_of(c, number, PORT_SQL),
                port_of(c, number, PORT_GRPC), port_of(c, number, PORT_RAFT),
-               port_of(c, number, PORT_HTTP),
+               port_of(c, number, PORT_HTTP), c->is_postgres_17 ? "  postgres_version: 17\n" : "",
                c->is_secure ? "password_file: ../password\ntls:\n  dir: ../certs" : "auth: trust");
     buf_put_u8(&b, 0);
     char *path = node_path(c, number, "sherd.yaml");
@@ -926,6 +928,7 @@ struct arguments {
     long number; /* of kill, start and remove */
     const char *dir;
     long nodes; /* 0 = not given */
+    long postgres; /* 15, 17, or 0 = not given */
     bool is_secure;
     uint16_t sql_port;
 };
@@ -970,7 +973,15 @@ static struct status *open_cluster(const struct arguments *a, struct cluster *c)
     c->founder_count = c->node_count;
     c->sql_port = a->sql_port == 0 ? SQL_PORT_DEFAULT : a->sql_port;
     c->is_secure = a->is_secure;
+    c->is_postgres_17 = a->postgres == 17;
     TRY(read_cluster(c));
+    if (a->postgres != 0 && c->is_postgres_17 != (a->postgres == 17)) {
+        return status_hint(status_new(INVALID, "the cluster in \"%s\" was made with --postgres %d",
+                                      c->dir, c->is_postgres_17 ? 17 : 15),
+                           "Leave --postgres out, and run ALTER SYSTEM SET sherd.postgres_version "
+                           "= %ld.",
+                           a->postgres);
+    }
     if (a->is_secure && !c->is_secure) {
         return status_hint(
             status_new(INVALID, "the cluster in \"%s\" was made without --secure", c->dir),
@@ -1023,6 +1034,7 @@ static int parse(int argc, char **argv, struct arguments *a)
     static const struct option options[] = {{"nodes", required_argument, NULL, 'n'},
                                             {"dir", required_argument, NULL, 'd'},
                                             {"secure", no_argument, NULL, 's'},
+                                            {"postgres", required_argument, NULL, 'v'},
                                             {"sql-port", required_argument, NULL, 'p'},
                                             {NULL, 0, NULL, 0}};
     int c;
@@ -1035,6 +1047,11 @@ static int parse(int argc, char **argv, struct arguments *a)
             break;
         case 's':
             a->is_secure = true;
+            break;
+        case 'v':
+            if (!parse_number(optarg, 15, 17, &a->postgres) || a->postgres == 16) {
+                return usage_error("local", "--postgres is 15 or 17");
+            }
             break;
         case 'd':
             a->dir = optarg;
@@ -1067,6 +1084,9 @@ static int parse(int argc, char **argv, struct arguments *a)
     }
     if (strcmp(a->command, "up") != 0 && (a->nodes != 0 || a->sql_port != 0)) {
         return usage_error("local", "--nodes and --sql-port belong to up");
+    }
+    if (strcmp(a->command, "up") != 0 && a->postgres != 0) {
+        return usage_error("local", "--postgres belongs to up");
     }
     return EXIT_OK;
 }

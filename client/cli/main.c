@@ -96,7 +96,7 @@ static const struct command {
      "be checked, or there is no connection, or the arguments are wrong\n"},
     {"local", command_local,
      "a cluster on this machine: up, status, down, kill, start, add, remove",
-     "usage: sherd local up [--nodes N] [--dir DIR] [--sql-port P] [--secure]\n"
+     "usage: sherd local up [--nodes N] [--dir DIR] [--sql-port P] [--secure] [--postgres V]\n"
      "       sherd local status [--dir DIR]\n"
      "       sherd local down [--dir DIR]\n"
      "       sherd local kill N [--dir DIR]\n"
@@ -120,6 +120,7 @@ static const struct command {
      "three\n"
      "                 ports after it for gRPC, Raft and HTTP; fixed by the first up\n"
      "  --secure       TLS on all ports: certificates in DIR/certs, the password in DIR/password\n"
+     "  --postgres V   the version of PostgreSQL that clients see: 15 (default) or 17\n"
      "  --help         this text\n"
      "\n"
      "The server is $SHERDD, else the sherdd beside this program, else the one in PATH. User "

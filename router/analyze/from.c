@@ -194,6 +194,9 @@ static struct status *from_table(struct analyzer *z, struct scope *sc, const PgQ
     if (st != NULL) {
         return rv->schemaname[0] == '\0' ? cte_hint(sc, rv->relname, st) : st;
     }
+    if (sys != NULL && sys->is_of_17 && z->env->trace != NULL) {
+        z->env->trace->reads_17 = true;
+    }
     if (sys != NULL && sys->query != NULL) {
         struct nsitem *view = NULL;
         TRY(system_view_item(z, sys, &view, out));

@@ -465,7 +465,7 @@ struct status *relation_find(struct analyzer *z, const PgQuery__RangeVar *rv,
     }
     if (rv->schemaname[0] != '\0') {
         struct slice schema = slice_str(rv->schemaname);
-        *out_system = system_table_find(schema, name);
+        *out_system = system_table_in(z->env, schema, name);
         if (*out_system != NULL) {
             return NULL;
         }
@@ -473,7 +473,7 @@ struct status *relation_find(struct analyzer *z, const PgQuery__RangeVar *rv,
         TRY(s != NULL ? rights_of_schema(z, s->id) : NULL);
         if (slice_has_prefix(name, slice_str("pg_stat_statements")) &&
             extension_is_in(z->env, EXTENSION_PG_STAT_STATEMENTS, rv->schemaname)) {
-            *out_system = system_table_find(slice_str("pg_catalog"), name);
+            *out_system = system_table_in(z->env, slice_str("pg_catalog"), name);
         }
         if (*out_system != NULL) {
             return NULL;
@@ -485,7 +485,7 @@ struct status *relation_find(struct analyzer *z, const PgQuery__RangeVar *rv,
         }
         return *out == NULL && *out_system == NULL ? no_relation(z, rv) : NULL;
     }
-    *out_system = system_table_find(slice_str("pg_catalog"), name);
+    *out_system = system_table_in(z->env, slice_str("pg_catalog"), name);
     if (*out_system != NULL) {
         return NULL;
     }
@@ -495,7 +495,7 @@ struct status *relation_find(struct analyzer *z, const PgQuery__RangeVar *rv,
             return NULL;
         }
         *out_system = z->env->search_path[i] == SCHEMA_OID_INFORMATION_SCHEMA
-                          ? system_table_find(slice_str("information_schema"), name)
+                          ? system_table_in(z->env, slice_str("information_schema"), name)
                           : sequence_relation(z, rv, z->env->search_path[i]);
         if (*out_system != NULL) {
             return NULL;

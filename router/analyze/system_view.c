@@ -4,12 +4,14 @@
 #include "rights.h"
 #include "view.h"
 
+#include "catalog/definition.h"
+
 struct status *system_view_item(struct analyzer *z, const struct system_table *view,
                                 struct nsitem **out_item, struct rel **out)
 {
     const PgQuery__SelectStmt *query = NULL;
     struct block b;
-    TRY(select_parse(z, view->query, &query));
+    TRY(select_parse(z, system_view_query(z->a, view), &query));
     const char *sql = z->sql;
     z->sql = NULL;
     z->view_depth++;
@@ -18,6 +20,7 @@ struct status *system_view_item(struct analyzer *z, const struct system_table *v
     struct plan_env *own = ARENA_NEW(z->a, struct plan_env);
     *own = *env;
     own->is_stored_text = true; /* no user's function takes the place of one that it calls */
+    own->view = sources_as_view(z->a, NULL, 0); /* so it reads the shapes of PostgreSQL 15 */
     z->env = own;
     z->rights_view = &system;
     struct status *st = analyze_select(z, NULL, query, &b, NULL);

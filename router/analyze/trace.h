@@ -77,6 +77,7 @@ struct trace {
     struct trace_source *sources;
     struct trace_cast *casts;
     uint32_t extensions; /* whose members the text uses, by EXTENSION_BIT() */
+    bool reads_17;       /* it reads a system relation in a shape that only PostgreSQL 17 has */
 };
 
 /* For a text of about that many bytes. */

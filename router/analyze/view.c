@@ -11,7 +11,7 @@ enum { VIEW_DEPTH_MAX = 32 };
 
 const Sherd__V1__ViewSource *view_source(const Sherd__V1__TableDesc *view, uint32_t id)
 {
-    for (size_t i = 0; view != NULL && i < view->n_sources; i++) {
+    for (size_t i = 0; view != NULL && id != 0 && i < view->n_sources; i++) {
         if (view->sources[i]->id == id) {
             return view->sources[i];
         }

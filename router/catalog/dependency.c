@@ -124,7 +124,7 @@ static void see_token(struct uses *u, const struct id_token *token)
 static void see_source(struct uses *u, const Sherd__V1__ViewSource *s)
 {
     const struct catalog *c = u->w->source.env->catalog;
-    if (!is_wanted(u->w, s->id)) {
+    if (s->postgres_version != 0 || !is_wanted(u->w, s->id)) {
         return;
     }
     const Sherd__V1__TableDesc *t = catalog_table_by_id(c, s->id);

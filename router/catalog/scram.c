@@ -115,10 +115,15 @@ static void derive(struct slice password, const uint8_t *salt, size_t salt_len, 
 
 void scram_make_verifier(struct slice password, struct buf *out)
 {
+    scram_make_verifier_with(password, ITERATIONS, out);
+}
+
+void scram_make_verifier_with(struct slice password, int iterations, struct buf *out)
+{
     uint8_t salt[SALT_LEN], stored_key[KEY_LEN], server_key[KEY_LEN];
     random_bytes(salt, sizeof salt);
-    derive(password, salt, sizeof salt, ITERATIONS, stored_key, server_key);
-    buf_printf(out, "SCRAM-SHA-256$%d:", ITERATIONS);
+    derive(password, salt, sizeof salt, iterations, stored_key, server_key);
+    buf_printf(out, "SCRAM-SHA-256$%d:", iterations);
     put_base64(out, salt, sizeof salt);
     buf_put_u8(out, '$');
     put_base64(out, stored_key, KEY_LEN);

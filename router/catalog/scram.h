@@ -27,6 +27,7 @@ struct status *scram_final(struct scram *s, struct slice message, struct buf *ou
                            bool *out_ok) STATUS_MUST_CHECK;
 /* The verifier of a password, with a fresh salt: for CREATE ROLE ... PASSWORD. */
 void scram_make_verifier(struct slice password, struct buf *out);
+void scram_make_verifier_with(struct slice password, int iterations, struct buf *out);
 /* A verifier that no password fits, for a user who has none. Its salt depends only on the secret and
  * the name, so that every node with that secret gives the same one, as for a real user. */
 void scram_make_decoy(struct slice secret, struct slice user, struct buf *out);

@@ -108,7 +108,7 @@ const struct system_table *system_table_at(int i)
 
 char system_table_kind(const struct system_table *t)
 {
-    return t->query != NULL ? 'v' : kinds[t - tables];
+    return t->query != NULL ? 'v' : kinds[(t->base != NULL ? t->base : t) - tables];
 }
 
 uint32_t system_schema_oid(const struct system_table *t)
@@ -123,7 +123,7 @@ const struct system_table *system_table_by_oid(uint32_t oid)
             return &tables[i];
         }
     }
-    return NULL;
+    return system_table_of_17_by_oid(oid);
 }
 
 static const struct {

@@ -27,6 +27,20 @@ enum system_source {
     SYSTEM_SOURCE_DROPPED,  /* pg_event_trigger_dropped_objects() */
 };
 
+/* Where a column of PostgreSQL 17's shape of a relation gets its value (system_shapes.c). */
+enum system_value {
+    SYSTEM_VALUE_SAME,            /* from a column of 15's shape */
+    SYSTEM_VALUE_UNLESS_NEGATIVE, /* likewise, but a negative number becomes NULL */
+    SYSTEM_VALUE_NULL,            /* a constant, unless the fill function calls system_row_set() */
+    SYSTEM_VALUE_ZERO,
+    SYSTEM_VALUE_FALSE,
+    SYSTEM_VALUE_TRUE,
+};
+struct system_origin {
+    int column;
+    enum system_value value;
+};
+
 struct system_table {
     const char *schema; /* "pg_catalog" or "information_schema" */
     const char *name;
@@ -37,6 +51,9 @@ struct system_table {
     bool is_empty;     /* it never has rows */
     enum system_source source;
     type_oid argument_type; /* of a function that takes any number of arguments; else 0 */
+    bool is_of_17;          /* PostgreSQL 15 lacks the relation, or has other columns in it */
+    const struct system_table *base;     /* 15's shape in the latter case; else NULL */
+    const struct system_origin *origins; /* for each column, if there is a base */
 };
 
 /* Columns that name an object: with their values known, only its rows need be made. */
@@ -63,8 +80,21 @@ const struct system_table *system_set_function(struct slice name);
 const struct system_table *system_sequence(struct arena *a, const char *schema,
                                            const Sherd__V1__SequenceDesc *q);
 
-/* NULL: no such relation. Static, lives for ever. */
+/* As PostgreSQL 15 has it. NULL: no such relation. Static, lives for ever. */
 const struct system_table *system_table_find(struct slice schema, struct slice name);
+
+/* These three answer for the session's sherd.postgres_version. Within a stored query (env->view),
+ * they answer for the version with which it was created. */
+const struct system_table *system_table_in(const struct plan_env *env, struct slice schema,
+                                           struct slice name);
+const struct system_table *system_table_shaped(const struct plan_env *env,
+                                               const struct system_table *t); /* t may be NULL */
+const struct system_table *system_table_listed(const struct plan_env *env, int i); /* ends by NULL */
+/* A relation that 15 lacks, or NULL. */
+const struct system_table *system_table_of_17_by_oid(uint32_t oid);
+struct datum system_origin_value(struct system_origin origin, const struct datum *base_row);
+/* The SELECT of a view in either shape. It reads other relations in 15's shape. */
+const char *system_view_query(struct arena *a, const struct system_table *view);
 
 /* What clients have made or changed. The others are the same for ever or tell how things are now,
  * also while the metadata group cannot be reached. */

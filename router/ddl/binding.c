@@ -42,6 +42,9 @@ struct status *query_bind(struct ddl *d, const struct definition *def, enum vers
         const Sherd__V1__SequenceDesc *s = catalog_sequence_by_id(d->catalog, q.oids[i]);
         *out_temporary |= s != NULL && s->schema_id == env.temp_schema;
     }
+    if (env.trace->reads_17) {
+        TRY(version_need(meta_version(d->router->meta), FEATURE_POSTGRES_17));
+    }
     if (!version_has(meta_version(d->router->meta), feature)) {
         return NULL;
     }

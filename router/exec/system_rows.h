@@ -16,6 +16,9 @@ struct system_rows;
  * must live as long as the execution's arena (x->arena) or the catalog snapshot (x->env.catalog).
  */
 void system_row(struct system_rows *rows, const struct datum *values);
+/* Rows are made in PostgreSQL 15's shape. This gives the next row its value in a column of 17's
+ * shape (catalog/system_shapes.c). It does nothing if the scan has no such column. */
+void system_row_set(struct system_rows *rows, const char *column, struct datum value);
 /* In the place of that, for stored rows: an operator that gives them all, and is taken; or NULL. */
 void system_rows_from(struct system_rows *rows, struct op *op);
 

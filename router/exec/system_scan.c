@@ -24,6 +24,8 @@ struct system_rows {
     struct batch *b;
     struct op *op; /* in the place of the list; or NULL */
     struct datum *args;
+    uint64_t given; /* by column: system_row_set() has put a value for the next row into `extra` */
+    struct datum *extra;
 };
 
 void system_rows_from(struct system_rows *rows, struct op *op)
@@ -33,7 +35,21 @@ void system_rows_from(struct system_rows *rows, struct op *op)
 
 const struct system_table *system_rows_table(const struct system_rows *rows)
 {
-    return rows->n->system;
+    const struct system_table *t = rows->n->system;
+    return t->base != NULL ? t->base : t;
+}
+
+void system_row_set(struct system_rows *rows, const char *column, struct datum value)
+{
+    const struct system_table *t = rows->n->system;
+    for (int c = 0; t->base != NULL && c < t->ncols; c++) {
+        if (strcmp(t->cols[c].name, column) == 0) {
+            rows->extra =
+                rows->extra != NULL ? rows->extra : ARENA_ARRAY(rows->a, struct datum, t->ncols);
+            rows->extra[c] = value;
+            rows->given |= UINT64_C(1) << c;
+        }
+    }
 }
 
 int system_rows_arguments(const struct system_rows *rows, const struct datum **out)
@@ -49,9 +65,14 @@ void system_row(struct system_rows *rows, const struct datum *values)
                                rows->b == NULL ? 64 : BATCH_ROWS);
         batch_list_add(rows->a, &rows->list, rows->b);
     }
+    const struct system_origin *origins = rows->n->system->origins;
     for (int c = 0; c < rows->n->ncols; c++) {
-        rows->b->cols[c][rows->b->nrows] = values[c];
+        rows->b->cols[c][rows->b->nrows] = origins == NULL ? values[c]
+                                           : (rows->given >> c & 1) != 0
+                                               ? rows->extra[c]
+                                               : system_origin_value(origins[c], values);
     }
+    rows->given = 0;
     rows->b->nrows++;
 }
 

@@ -3,6 +3,7 @@
  *
  *   client                                server
  *   SSLRequest | GSSENCRequest       ->   'N', or 'S' and TLS (each at most once, nothing early)
+ *   a TLS handshake at once          ->   TLS, if ALPN names "postgresql" (conn.c)
  *   CancelRequest                    ->   (acts, closes without an answer)
  *   StartupMessage 3.x               ->   [NegotiateProtocolVersion]
  *                                         AuthenticationOk, or AuthenticationSASL and two rounds
@@ -87,7 +88,7 @@ static void put_parameters(struct conn *c)
         {"IntervalStyle", "intervalstyle", "postgres"},
         {"is_superuser", "is_superuser", "on"},
         {"server_encoding", "server_encoding", "UTF8"},
-        {"server_version", NULL, release_server_version},
+        {"server_version", "server_version", release_server_version},
         {"session_authorization", "session_authorization", NULL},
         {"standard_conforming_strings", "standard_conforming_strings", "on"},
         {"TimeZone", "timezone", "UTC"},
@@ -99,6 +100,10 @@ static void put_parameters(struct conn *c)
             value = reported[i].value != NULL ? reported[i].value : c->startup->user;
         }
         put_parameter(&c->out, reported[i].name, value);
+    }
+    const char *version = session_setting(c->session, "sherd.postgres_version");
+    if (version != NULL && strcmp(version, "17") == 0) {
+        put_parameter(&c->out, "scram_iterations", session_setting(c->session, "scram_iterations"));
     }
 }
 

@@ -222,8 +222,8 @@ FILL(pg_class)
     FILL_UNUSED(f);
     struct row_maker m;
     rows_begin(&m, x, rows, "pg_catalog", "pg_class");
-    for (int i = 0; i < system_table_count(); i++) {
-        const struct system_table *t = system_table_at(i);
+    for (int i = 0; system_table_listed(&x->env, i) != NULL; i++) {
+        const struct system_table *t = system_table_listed(&x->env, i);
         if (!is_wanted(&m, t->oid, t->name)) {
             continue;
         }
@@ -392,8 +392,8 @@ FILL(pg_attribute)
     FILL_UNUSED(f);
     struct row_maker m;
     rows_begin(&m, x, rows, "pg_catalog", "pg_attribute");
-    for (int i = 0; i < system_table_count(); i++) {
-        const struct system_table *t = system_table_at(i);
+    for (int i = 0; system_table_listed(&x->env, i) != NULL; i++) {
+        const struct system_table *t = system_table_listed(&x->env, i);
         for (int k = 0; is_wanted(&m, t->oid, t->name) && k < t->ncols; k++) {
             struct attribute a = {.relation = t->oid,
                                   .name = t->cols[k].name,
@@ -796,8 +796,8 @@ FILL(pg_views)
     FILL_UNUSED(f);
     struct row_maker m;
     rows_begin(&m, x, rows, "pg_catalog", "pg_views");
-    for (int i = 0; i < system_table_count(); i++) {
-        const struct system_table *t = system_table_at(i);
+    for (int i = 0; system_table_listed(&x->env, i) != NULL; i++) {
+        const struct system_table *t = system_table_listed(&x->env, i);
         if (system_table_kind(t) == 'v') {
             put_text(&m, t->schema);
             put_text(&m, t->name);

@@ -112,8 +112,8 @@ FILL(info_tables)
 {
     struct info i;
     info_begin(&i, x, rows, "tables");
-    for (int k = 0; k < system_table_count(); k++) {
-        const struct system_table *t = system_table_at(k);
+    for (int k = 0; system_table_listed(&x->env, k) != NULL; k++) {
+        const struct system_table *t = system_table_listed(&x->env, k);
         table_row(&i, system_schema_oid(t), t->name, system_table_kind(t) == 'v',
                   system_table_kind(t) != 'v');
     }
@@ -278,8 +278,8 @@ FILL(info_columns)
 {
     struct info i;
     info_begin(&i, x, rows, "columns");
-    for (int k = 0; k < system_table_count(); k++) {
-        const struct system_table *t = system_table_at(k);
+    for (int k = 0; system_table_listed(&x->env, k) != NULL; k++) {
+        const struct system_table *t = system_table_listed(&x->env, k);
         int ncols = is_wanted(&i.m, t->oid, t->name) ? t->ncols : 0;
         for (int n = 0; n < ncols; n++) {
             struct column c = {.schema = system_schema_oid(t),

@@ -57,6 +57,14 @@ static const char reserved[] =
     "leading limit localtime localtimestamp not null offset on only or order placing "
     "primary references returning select session_user some symmetric table then to "
     "trailing true union unique user using variadic when where window with";
+/* What PostgreSQL 16 and 17 added to these classes. */
+static const char unreserved_17[] =
+    "absent conditional empty error format indent keep keys nested omit path plan quotes "
+    "scalar source string target unconditional";
+static const char columns_only_17[] =
+    "json json_array json_arrayagg json_exists json_object json_objectagg json_query "
+    "json_scalar json_serialize json_table json_value merge_action";
+static const char reserved_17[] = "system_user";
 /* Of all of them: as a result column's name only behind AS. */
 static const char wants_as[] =
     "array as char character create day except fetch filter for from grant group having "
@@ -83,10 +91,13 @@ FILL(keywords)
     } kinds[] = {{unreserved, "unreserved", 'U'},
                  {columns_only, "unreserved (cannot be function or type name)", 'C'},
                  {functions_only, "reserved (can be function or type name)", 'T'},
-                 {reserved, "reserved", 'R'}};
+                 {reserved, "reserved", 'R'},
+                 {unreserved_17, "unreserved", 'U'},
+                 {columns_only_17, "unreserved (cannot be function or type name)", 'C'},
+                 {reserved_17, "reserved", 'R'}};
     (void)f;
-    (void)x;
-    for (size_t i = 0; i < sizeof(kinds) / sizeof(kinds[0]); i++) {
+    size_t count = sizeof(kinds) / sizeof(kinds[0]) - (x->env.is_postgres_17 ? 0 : 3);
+    for (size_t i = 0; i < count; i++) {
         for (const char *p = kinds[i].words; *p != '\0'; p += *p == ' ') {
             size_t n = strcspn(p, " ");
             bool is_bare = !has_word(wants_as, p, n);

@@ -8,6 +8,7 @@
 
 #include "base/tcp.h"
 #include "base/temp.h"
+#include "sql/array.h"
 #include "sql/datetime.h"
 #include "system_waits.h"
 
@@ -158,6 +159,17 @@ FILL(pg_stat_activity)
 
 /* ---- the session that asks ---- */
 
+static struct datum result_types(struct arena *a, const struct prepared *p)
+{
+    const struct plan_column *cols = p->shown;
+    int n = p->plan != NULL ? plan_columns(p->plan, &cols) : p->nshown;
+    struct datum *types = ARENA_ARRAY(a, struct datum, n + 1);
+    for (int i = 0; i < n; i++) {
+        types[i] = datum_int(cols[i].type);
+    }
+    return n > 0 ? array_build(a, TYPE_REGTYPE, types, n) : DATUM_NULL;
+}
+
 FILL(pg_prepared_statements)
 {
     FILL_UNUSED(f);
@@ -178,6 +190,7 @@ FILL(pg_prepared_statements)
         put_ints(&m, types, p->nparams);
         put_bool(&m, p->is_inner);
         put_nulls(&m, 2);
+        system_row_set(rows, "result_types", result_types(m.a, p));
         row_end(&m);
     }
     return NULL;
@@ -262,7 +275,9 @@ FILL(pg_settings)
     struct row_maker m;
     rows_begin(&m, x, rows, "pg_catalog", "pg_settings");
     for (size_t i = 0; x->env.session != NULL && setting_at(i) != NULL; i++) {
-        setting_row(&m, setting_at(i), session_setting(x->env.session, setting_at(i)->name));
+        if (setting_is_listed(setting_at(i), x->env.is_postgres_17)) {
+            setting_row(&m, setting_at(i), session_setting(x->env.session, setting_at(i)->name));
+        }
     }
     return NULL;
 }

@@ -377,6 +377,7 @@ static struct plan *plan_new(const struct plan_env *env)
     }
     p->routines = routine_uses_create(env, a);
     p->avoids_inlining = env->avoids_inlining;
+    p->is_postgres_17 = env->is_postgres_17;
     p->avoids_scans = env->avoids_scans;
     p->old_snapshot = env->old_snapshot;
     p->is_legacy_text = env->is_legacy_text;

@@ -97,7 +97,8 @@ static struct status *named_type(struct analyzer *z, const PgQuery__TypeName *t,
     }
     const char *schema = t->n_names == 2 ? node_string(t->names[0]) : "pg_catalog";
     *out = pl_type_of(TYPE_RECORD);
-    out->system = system_table_find(slice_str(schema), slice_str(name_last(t->names, t->n_names)));
+    out->system =
+        system_table_in(z->env, slice_str(schema), slice_str(name_last(t->names, t->n_names)));
     if (out->system == NULL) {
         return st;
     }

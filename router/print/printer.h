@@ -21,6 +21,7 @@ struct printer {
     const Sherd__V1__TableDesc *table; /* of an expression */
     bool is_pretty;
     bool is_bare; /* columns stand without their table: at the top of a policy */
+    bool drops_prefix; /* so do those of the next query, if it has one item in FROM */
     bool is_flat; /* all is on one line: after RETURN */
     bool is_lost; /* something could not be printed: the result is void */
     const struct routine *routine; /* whose body is printed; or NULL */

@@ -116,6 +116,24 @@ static struct term key_term(struct printed_select *q, const PgQuery__Node *n)
     return term_lost(q->p);
 }
 
+/* In ORDER BY and DISTINCT ON, a bare name would mean the result column that has it. */
+static struct term sort_term(struct printed_select *q, const PgQuery__Node *n)
+{
+    struct printer *p = q->p;
+    struct term t = key_term(q, n);
+    for (int i = 0; p->is_bare && t.kind == TERM_COLUMN && q->targets != NULL &&
+                    q->s->n_from_clause == 1 && i < q->block->nouts;
+         i++) {
+        const char *name = q->form.names != NULL ? q->form.names[i] : q->block->names[i];
+        if (strcmp(name, t.value) == 0 && strcmp(q->targets[i].text, t.text) != 0) {
+            const struct from_entry *e = trace_find(p->trace, q->s->from_clause[0])->entry;
+            t.text = put(p, "%s.%s", put_name(p, e->shown), t.text);
+            break;
+        }
+    }
+    return t;
+}
+
 static const char *group_item(struct printed_select *q, const PgQuery__Node *n,
                               PgQuery__GroupingSetKind in);
 
@@ -183,8 +201,11 @@ static void targets(struct printed_select *q)
     buf_printf(&q->b, "%sSELECT%s", p->is_flat ? "" : " ", s->n_distinct_clause > 0 ? " DISTINCT" : "");
     if (s->n_distinct_clause > 0 && s->distinct_clause[0] != NULL &&
         s->distinct_clause[0]->node_case != PG_QUERY__NODE__NODE__NOT_SET) {
-        buf_printf(&q->b, " ON (%s)",
-                   group_items(q, s->distinct_clause, s->n_distinct_clause, PLAIN_KEYS));
+        for (size_t i = 0; i < s->n_distinct_clause; i++) {
+            buf_printf(&q->b, "%s%s", i > 0 ? ", " : " ON (",
+                       print_key(p, sort_term(q, s->distinct_clause[i]), NULL));
+        }
+        buf_printf(&q->b, ")");
     }
     bool was_tall = false;
     for (int i = 0; i < n; i++) {
@@ -240,7 +261,7 @@ static void named_values(struct printed_select *q)
     }
     for (int i = 0; !are_own && i < q->block->nouts; i++) {
         const char *own = q->block->names[i], *name = q->form.names[i];
-        const char *text = put(p, "\"*VALUES*\".%s%s", own,
+        const char *text = put(p, "%s%s%s", p->is_bare ? "" : "\"*VALUES*\".", own,
                                strcmp(own, name) == 0 ? "" : put(p, " AS %s", put_name(p, name)));
         if (i == 0) {
             buf_printf(&q->b, " SELECT %s", text);
@@ -329,7 +350,7 @@ static void last_clauses(struct printed_select *q)
         if (i == 0) {
             clause(q, "  ORDER BY ", "");
         }
-        buf_printf(&q->b, "%s%s", i > 0 ? ", " : "", print_key(p, key_term(q, sort->node), sort));
+        buf_printf(&q->b, "%s%s", i > 0 ? ", " : "", print_key(p, sort_term(q, sort->node), sort));
     }
     if (s->limit_offset != NULL) {
         clause(q, " OFFSET ", term_typed(p, print_term(p, s->limit_offset), TYPE_INT8).text);
@@ -360,7 +381,11 @@ const char *print_select(struct printer *p, const PgQuery__SelectStmt *s, struct
     const struct name_list *tables = p->tables, *ctes = p->ctes;
     int indent = p->indent;
     bool is_bare = p->is_bare;
-    p->is_bare = false;
+    p->is_bare = p->drops_prefix &&
+                 (s->n_values_lists > 0 ||
+                  (s->n_from_clause == 1 &&
+                   s->from_clause[0]->node_case != PG_QUERY__NODE__NODE_JOIN_EXPR));
+    p->drops_prefix = false;
     choose_names(p, s);
     if (s->with_clause != NULL) {
         print_with(p, &q.b, s->with_clause);

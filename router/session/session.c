@@ -438,6 +438,7 @@ void session_env(struct session *s, struct catalog *c, struct plan_env *out)
         .fires_no_triggers = s->fires_no_triggers,
         .avoids_scans = settings_values(s)->avoids_scans,
         .avoids_inlining = settings_values(s)->avoids_inlining,
+        .is_postgres_17 = session_is_postgres_17(s),
         .is_sealed = s->seal != NULL,
         .plain_writes = settings_values(s)->plain_writes,
         .is_replica = settings_values(s)->is_replica,

@@ -66,6 +66,7 @@
 
 /* In order of name, whatever the case. */
 static const struct setting_def defs[] = {
+    FIXED("allow_alter_system", "on"),
     REPORTED("application_name", "", SETTING_TEXT, NULL),
     FIXED("archive_mode", "off"),
     ENUM("array_nulls", "on", "on||off"),
@@ -87,10 +88,12 @@ static const struct setting_def defs[] = {
     REAL("cpu_index_tuple_cost", "0.005", 0, REAL_END),
     REAL("cpu_operator_cost", "0.0025", 0, REAL_END),
     REAL("cpu_tuple_cost", "0.01", 0, REAL_END),
+    ENUM("createrole_self_grant", "", "||"),
     REAL("cursor_tuple_fraction", "0.1", 0, 1),
     FIXED("data_checksums", "on"),
     REPORTED("DateStyle", "ISO, MDY", SETTING_DATESTYLE, NULL),
     TIME("deadlock_timeout", "1s", "ms"),
+    ENUM("debug_parallel_query", "off", "off|on|regress"),
     BOOL("debug_pretty_print", "on"),
     BOOL("debug_print_parse", "off"),
     BOOL("debug_print_plan", "off"),
@@ -111,6 +114,7 @@ static const struct setting_def defs[] = {
     BOOL("enable_async_append", "on"),
     BOOL("enable_bitmapscan", "on"),
     BOOL("enable_gathermerge", "on"),
+    BOOL("enable_group_by_reordering", "on"),
     BOOL("enable_hashagg", "on"),
     BOOL("enable_hashjoin", "on"),
     BOOL("enable_incremental_sort", "on"),
@@ -125,10 +129,12 @@ static const struct setting_def defs[] = {
     BOOL("enable_partition_pruning", "on"),
     BOOL("enable_partitionwise_aggregate", "off"),
     BOOL("enable_partitionwise_join", "off"),
+    BOOL("enable_presorted_aggregate", "on"),
     BOOL("enable_seqscan", "on"),
     BOOL("enable_sort", "on"),
     BOOL("enable_tidscan", "on"),
     BOOL("escape_string_warning", "on"),
+    BOOL("event_triggers", "on"),
     INT("extra_float_digits", "1", -15, 3),
     ENUM("force_parallel_mode", "off", "off|on|regress"),
     INT("from_collapse_limit", "8", 1, INT_END),
@@ -143,12 +149,15 @@ static const struct setting_def defs[] = {
     INT("gin_fuzzy_search_limit", "0", 0, 0),
     MEMORY("gin_pending_list_limit", "4MB", "kB", 64),
     REAL("hash_mem_multiplier", "2", 1, 1000),
+    ENUM("icu_validation_level", "warning",
+         "disabled|debug5|debug4|debug3|debug2|debug1|log|notice|warning|error"),
     TIME("idle_in_transaction_session_timeout", "0", "ms"),
     TIME("idle_session_timeout", "0", "ms"),
     {"in_hot_standby", "off", SETTING_FIXED, true, 0, 0, NULL, NULL},
     {"integer_datetimes", "on", SETTING_FIXED, true, 0, 0, NULL, NULL},
     REPORTED("IntervalStyle", "postgres", SETTING_ENUM,
              "postgres|postgres_verbose|sql_standard|iso_8601"),
+    {"io_combine_limit", "128kB", SETTING_MEMORY, false, 1, 32, "8kB", NULL},
     {"is_superuser", "on", SETTING_FIXED, true, 0, 0, NULL, NULL},
     BOOL("jit", "on"),
     REAL("jit_above_cost", "100000", -1, REAL_END),
@@ -207,8 +216,10 @@ static const struct setting_def defs[] = {
     ENUM("quote_all_identifiers", "off", "off||on"),
     REAL("random_page_cost", "4", 0, REAL_END),
     REAL("recursive_worktable_factor", "10", 0.001, 1e6),
+    FIXED("reserved_connections", "0"),
     OTHER("role", "none", SETTING_ROLE),
     BOOL("row_security", "on"),
+    {"scram_iterations", "4096", SETTING_INT, true, 1, 100000, NULL, NULL},
     OTHER("search_path", "\"$user\", public", SETTING_NAMES),
     REAL("seq_page_cost", "1", 0, REAL_END),
     {"server_encoding", "UTF8", SETTING_FIXED, true, 0, 0, NULL, NULL},
@@ -224,12 +235,14 @@ static const struct setting_def defs[] = {
     BOOL("sherd.fast_writes", "on"),
     BOOL("sherd.inline_functions", "on"),
     BOOL("sherd.past_reads", "on"),
+    ENUM("sherd.postgres_version", "15", "15|17"),
     TIME("sherd.read_staleness", "0", "ms"),
     ENUM("sherd.reserve_reads", "auto", "auto|on|off"),
     FIXED("ssl", "off"),
     REPORTED("standard_conforming_strings", "on", SETTING_ENUM, "on||off"),
     TIME("statement_timeout", "0", "ms"),
     ENUM("stats_fetch_consistency", "cache", "none|cache|snapshot"),
+    FIXED("summarize_wal", "off"),
     BOOL("synchronize_seqscans", "on"),
     ENUM("synchronous_commit", "on", "local|remote_write|remote_apply|on|off"),
     INT("tcp_keepalives_count", "0", 0, INT_END),
@@ -251,6 +264,7 @@ static const struct setting_def defs[] = {
     BOOL("transaction_read_only", "off"),
     TIME("transaction_timeout", "0", "ms"),
     ENUM("transform_null_equals", "off", "off||on"),
+    {"vacuum_buffer_usage_limit", "2MB", SETTING_MEMORY, false, 0, 16777216, "kB", NULL},
     {"vacuum_cost_delay", "0", SETTING_REAL, false, 0, 100, "ms", NULL},
     INT("vacuum_cost_limit", "200", 1, 10000),
     INT("vacuum_freeze_min_age", "50000000", 0, 1e9),
@@ -297,6 +311,18 @@ const struct setting_def *setting_find(const char *name)
 const struct setting_def *setting_at(size_t n)
 {
     return n < SETTING_COUNT ? &defs[n] : NULL;
+}
+
+bool setting_is_listed(const struct setting_def *d, bool is_postgres_17)
+{
+    static const char only_15[] = " force_parallel_mode lc_collate lc_ctype ";
+    static const char only_17[] =
+        " allow_alter_system createrole_self_grant debug_parallel_query enable_group_by_reordering"
+        " enable_presorted_aggregate event_triggers icu_validation_level io_combine_limit"
+        " reserved_connections scram_iterations summarize_wal vacuum_buffer_usage_limit ";
+    char word[80];
+    snprintf(word, sizeof(word), " %s ", d->name);
+    return strstr(is_postgres_17 ? only_15 : only_17, word) == NULL;
 }
 
 static struct status *bad_value(const char *name, const char *value)

@@ -44,6 +44,8 @@ struct setting_def {
 const struct setting_def *setting_find(const char *name); /* in any case; NULL: unknown */
 /* The n-th, in order of name; NULL after the last. */
 const struct setting_def *setting_at(size_t n);
+/* Whether pg_settings and SHOW ALL have it. SET and SHOW take those of both versions. */
+bool setting_is_listed(const struct setting_def *d, bool is_postgres_17);
 /* Whether it takes the value: *out is what is to be kept, the caller's (mem_free). was: its value
  * now, of which DateStyle keeps a part. Errors name it as the user did. */
 struct status *setting_check(const struct setting_def *d, const char *name, const char *value,

@@ -11,6 +11,7 @@
 #include "base/audit.h"
 #include "base/check.h"
 #include "base/mem.h"
+#include "base/release.h"
 #include "catalog/placement_rule.h"
 #include "sql/search.h"
 
@@ -26,6 +27,7 @@
 static struct status *may_set(struct session *s, const char *name)
 {
     bool is_guarded = strcasecmp(name, "session_replication_role") == 0 ||
+                      strcasecmp(name, "event_triggers") == 0 ||
                       strcasecmp(name, "lo_compat_privileges") == 0 ||
                       strcasecmp(name, "sherd.past_reads") == 0 ||
                       strcasecmp(name, "log_statement") == 0 ||
@@ -138,9 +140,18 @@ const char *session_setting(struct session *s, const char *name)
     if (strcasecmp(name, "is_superuser") == 0) {
         return identity_is_super(s) ? "on" : "off";
     }
+    if (strcasecmp(name, "server_version") == 0) {
+        return session_is_postgres_17(s) ? release_server_version_17 : release_server_version;
+    }
+    if (strcasecmp(name, "server_version_num") == 0) {
+        return session_is_postgres_17(s) ? "170000" : "150000";
+    }
     const struct session_setting *v = find_value(s, name);
     if (v != NULL && v->value != NULL) {
         return v->value;
+    }
+    if (strcasecmp(name, "sherd.postgres_version") == 0) {
+        return s->router->config->postgres_version == 17 ? "17" : "15";
     }
     if (strcasecmp(name, "session_authorization") == 0) {
         return s->user;
@@ -230,6 +241,7 @@ const struct session_values *settings_values(struct session *s)
             .is_replica = strcmp(session_setting(s, "session_replication_role"), "replica") == 0,
             .avoids_scans = !is_on(s, "enable_seqscan"),
             .avoids_inlining = !is_on(s, "sherd.inline_functions"),
+            .is_postgres_17 = strcmp(session_setting(s, "sherd.postgres_version"), "17") == 0,
             .plain_writes = !is_on(s, "sherd.fast_writes"),
             .is_past = session_setting(s, "sherd.as_of")[0] != '\0',
             .staleness_ms = settings_ms(s, "sherd.read_staleness"),
@@ -250,6 +262,11 @@ const struct session_values *settings_values(struct session *s)
         };
     }
     return v;
+}
+
+bool session_is_postgres_17(struct session *s)
+{
+    return settings_values(s)->is_postgres_17;
 }
 
 static void read_search(struct session *s)
@@ -312,6 +329,7 @@ static void changed(struct session *s, const char *name)
     if (is_role && s->sink != NULL && s->sink->parameter != NULL) {
         s->sink->parameter(s->sink, "is_superuser", session_setting(s, "is_superuser"));
     }
+    name = strcmp(name, "sherd.postgres_version") == 0 ? "server_version" : name;
     const struct setting_def *d = setting_find(name);
     if (d != NULL && d->is_reported && s->sink != NULL && s->sink->parameter != NULL) {
         s->sink->parameter(s->sink, d->name, session_setting(s, name));

@@ -31,6 +31,9 @@ static struct status *show_all(struct fiber *f, struct session *s, struct sink *
     b->nrows = 1;
     b->cols[2][0] = DATUM_NULL;
     for (size_t i = 0; setting_at(i) != NULL && st == NULL; i++) {
+        if (!setting_is_listed(setting_at(i), session_is_postgres_17(s))) {
+            continue;
+        }
         b->cols[0][0] = datum_bytes(slice_str(setting_at(i)->name));
         b->cols[1][0] = datum_bytes(slice_str(session_setting(s, setting_at(i)->name)));
         st = sink->rows(f, sink, b);

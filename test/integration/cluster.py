@@ -32,8 +32,9 @@ class Cluster:
     """binaries: the directory of another build. With SHERD_ELECTION_MS its leaders may be silent for so long: a test that is not about
     elections meets none, however busy the machine is."""
 
-    def __init__(self, nodes=3, binaries=None):
+    def __init__(self, nodes=3, binaries=None, postgres=15):
         self.nodes, self.binaries = nodes, binaries or BIN
+        self.flags = [] if postgres == 15 else ["--postgres", str(postgres)]
         self.dir = tempfile.mkdtemp(prefix="sherd-test-")
         self.port = free_port_range(nodes)
         self.up_seconds = None
@@ -50,7 +51,7 @@ class Cluster:
     def __enter__(self):
         begin = time.monotonic()
         try:
-            self.cli("local", "up", "--nodes", str(self.nodes), "--dir", self.dir, "--sql-port", str(self.port))
+            self.cli("local", "up", "--nodes", str(self.nodes), "--dir", self.dir, "--sql-port", str(self.port), *self.flags)
         except Exception:
             self.__exit__(RuntimeError, None, None)
             raise

@@ -33,6 +33,10 @@ def programs(major):
     return PG if major == 15 else conda.bin_folder(f"postgresql-{major}")
 
 
+def compared_programs():
+    return programs(compared_major)
+
+
 @functools.cache
 def version():
     """Of the installed PostgreSQL, such as 15.20."""

@@ -82,6 +82,7 @@ struct config {
     uint32_t statement_mb; /* largest SQL text */
     uint32_t workspace_mb; /* largest write set of a transaction */
     uint32_t transaction_locks;
+    uint32_t postgres_version; /* the default of sherd.postgres_version: 15 or 17 */
     struct config_backup backup;
 };
 

@@ -136,7 +136,8 @@ static struct status *set_password(struct ddl *d, const PgQuery__DefElem *e, She
     if (scram_is_verifier(text)) {
         buf_put_slice(&b, slice_str(text));
     } else {
-        scram_make_verifier(slice_str(text), &b);
+        const char *iterations = env_setting(&d->x->env, "scram_iterations");
+        scram_make_verifier_with(slice_str(text), (int)strtol(iterations, NULL, 10), &b);
     }
     r->scram_verifier = arena_strndup(d->a, b.data, b.len);
     buf_deinit(&b);

@@ -10,7 +10,9 @@ static bool applies(const struct ddl *d, const Sherd__V1__EventTriggerDesc *trig
     for (size_t i = 0; i < trigger->n_tags; i++) {
         has_tag |= strcmp(trigger->tags[i], tag) == 0;
     }
-    return has_tag && trigger_is_enabled(&d->x->env, trigger->enabled) &&
+    const char *allowed = env_setting(&d->x->env, "event_triggers");
+    return has_tag && (allowed == NULL || strcmp(allowed, "on") == 0) &&
+           trigger_is_enabled(&d->x->env, trigger->enabled) &&
            (event == NULL || strcmp(trigger->event, event) == 0);
 }
 

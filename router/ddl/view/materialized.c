@@ -95,5 +95,8 @@ struct status *ddl_refresh(struct ddl *d, const PgQuery__RefreshMatViewStmt *s)
     t = catalog_table_by_id(d->catalog, id);
     TRY(delete_all_rows(d, t, d->x->txn));
     TRY(s->skip_data ? NULL : fill_as_owner(d, t, sql, &n));
-    return put_form(d, id, sql, s->skip_data ? NOT_FILLED : FILLED);
+    d->x->env.view = t; /* A query that is bound again reads the system relations as it did. */
+    struct status *st = put_form(d, id, sql, s->skip_data ? NOT_FILLED : FILLED);
+    d->x->env.view = NULL;
+    return st;
 }

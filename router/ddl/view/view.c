@@ -83,6 +83,11 @@ static struct status *qualify_table(ProtobufCMessage *m, void *ctx)
         }
     }
     const struct plan_env *env = &q->d->x->env;
+    const struct system_table *sys =
+        system_table_in(env, slice_str("pg_catalog"), slice_str(rv->relname));
+    if (sys != NULL && sys->is_of_17) {
+        return NULL; /* A user's table of this name is hidden. */
+    }
     for (int i = 0; i < env->search_path_count; i++) {
         uint32_t schema = env->search_path[i];
         if (schema == SCHEMA_OID_INFORMATION_SCHEMA &&

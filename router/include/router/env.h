@@ -107,6 +107,7 @@ struct plan_env {
     bool is_sealed;                /* of code in an index: analyze/index_code.h */
     bool is_key;                   /* the text is that of an index or a partition key */
     bool avoids_inlining;          /* sherd.inline_functions is off */
+    bool is_postgres_17;           /* the session's sherd.postgres_version is 17, not 15 */
     struct transition_tables *transitions; /* of the trigger whose statement this is; or NULL */
 };
 
