@@ -1,20 +1,24 @@
 #!/usr/bin/python3
-"""PostgreSQL's own tools and their kin: dumps both ways, psql's \\d commands, the catalogs, JDBC's metadata, PgBouncer, and the
-clients of PostgreSQL 18 (from conda-forge, by micromamba). Northwind and Chinook are read from SHERD_DATA."""
+"""PostgreSQL's own tools and their kin: dumps both ways, psql's \\d commands, the catalogs, JDBC's metadata, PgBouncer, and what
+is new in the clients of PostgreSQL 18. Northwind and Chinook are read from SHERD_DATA."""
 import os
 import pathlib
 import re
 import subprocess
 
-from harness import (BIN, HERE, PG, Cluster, Database, Postgres, await_that, cached, debian_files, expect, expect_same,
-                     free_port_range, is_listening, main, run)
+from harness import (BIN, HERE, PG, Cluster, Database, Postgres, await_that, debian_files, expect, expect_same,
+                     free_port_range, is_listening, main, programs, run)
 
-EVERYTHING = (HERE / "everything.sql").read_text()
 DATA = pathlib.Path(os.environ.get("SHERD_DATA", HERE / "../../../shared/data"))
 
 
-def filled(db, script=EVERYTHING):
-    db.psql(script)
+def script_of_everything(db):
+    is_17 = db.query("SHOW server_version_num")[0][0].startswith("17")
+    return (HERE / "everything.sql").read_text() + ((HERE / "everything_17.sql").read_text() if is_17 else "")
+
+
+def filled(db, script=None):
+    db.psql(script or script_of_everything(db))
     return db
 
 
@@ -27,7 +31,7 @@ def both(servers):
 def copy_in_parallel(servers, source, target):
     folder = servers.folder()
     source.dump("--format=directory", "--jobs=3", "--no-sync", f"--file={folder}")
-    target.run(f"{PG}/pg_restore", "--jobs=3", "--exit-on-error", f"--dbname={target.name}", folder)
+    target.run(f"{target.bin}/pg_restore", "--jobs=3", "--exit-on-error", f"--dbname={target.name}", folder)
     return target
 
 
@@ -45,7 +49,7 @@ def there_and_back(servers, script):
 
 
 def everything(servers):
-    return there_and_back(servers, EVERYTHING)
+    return there_and_back(servers, None)
 
 
 def northwind(servers):
@@ -56,23 +60,27 @@ def chinook(servers):
     return there_and_back(servers, re.split(r"^\\c .*", (DATA / "chinook/Chinook_PostgreSql.sql").read_text(), flags=re.M)[-1])
 
 
-def pg_dumpall(_):
+def pg_dumpall(servers):
     """Of whole servers, so on servers of its own."""
     def copy(source, port):
-        script = source.run(f"{PG}/pg_dumpall", "--exclude-database=sherd", "--exclude-database=app_door")
-        target = Database(port, "app_door")
+        script = source.run(f"{source.bin}/pg_dumpall", "--exclude-database=sherd", "--exclude-database=app_door")
+        target = Database(port, "app_door", servers.clients)
         target.psql(re.sub(r"^CREATE ROLE sherd;", "", script, flags=re.M))
         return target
 
     def lines(db):
-        said = db.run(f"{PG}/pg_dumpall", "--exclude-database=app_door").splitlines()
+        said = db.run(f"{db.bin}/pg_dumpall", "--exclude-database=app_door").splitlines()
         return [line for line in said if "restrict " not in line and "ROLE postgres" not in line]  # sherd always has that role
 
-    with Postgres() as first, Cluster(1) as between, Postgres() as last:
-        source = filled(Database(first.port, "shop"), """
+    major = servers.major
+    with Postgres(major=major) as first, Cluster(1, postgres=major) as between, Postgres(major=major) as last:
+        source = filled(Database(first.port, "shop", servers.clients), """
             CREATE ROLE staff; CREATE USER ann PASSWORD 'secret' CONNECTION LIMIT 3 IN ROLE staff; COMMENT ON ROLE ann IS 'sells';
             ALTER ROLE ann SET work_mem = '8MB'; ALTER DATABASE shop OWNER TO staff; ALTER DATABASE shop SET TimeZone = 'Asia/Tokyo';
             CREATE TABLE t AS SELECT 1 AS n; ALTER TABLE t OWNER TO staff; GRANT SELECT ON t TO ann;""")
+        if major == 17:
+            source.psql("""CREATE ROLE auditors; GRANT auditors TO ann WITH ADMIN TRUE, INHERIT FALSE, SET FALSE;
+                           GRANT pg_maintain TO staff; GRANT MAINTAIN ON t TO auditors;""")
         expect_same(lines(source), lines(copy(copy(source, between.port), last.port)))
 
 
@@ -95,7 +103,9 @@ def describe(db, psql_path):
 def psql(servers):
     theirs, ours = both(servers)
     ours.psql("".join(f"\\{command}\n" for command in OF_THE_SERVER))
-    expect_same(describe(theirs, f"{PG}/psql"), describe(ours, f"{PG}/psql"))
+    if servers.clients > 15:
+        ours.psql("\\drg\n\\drgS\n\\dpS\n\\zS\n")
+    expect_same(describe(theirs, f"{theirs.bin}/psql"), describe(ours, f"{ours.bin}/psql"))
 
 
 def catalogs(servers):
@@ -130,7 +140,7 @@ def jdbc(servers):
 # ---- other ways in ----
 
 def libpq_18(servers):
-    tools = cached("conda", lambda f: run("micromamba", "create", "-qy", "-p", f / "env", "-c", "conda-forge", "postgresql=18")) / "env/bin"
+    tools = pathlib.Path(programs(18))
     theirs, ours = both(servers)
     ours.env["PGMAXPROTOCOLVERSION"] = "latest"
     pipeline = "\\startpipeline\nSELECT $1::int + 1 \\parse s\n\\bind_named s 1 \\sendpipeline\n\\close_prepared s\n\\endpipeline\n"
@@ -139,6 +149,31 @@ def libpq_18(servers):
     copy = servers.sherd("between")
     copy.run(tools / "psql", "-X1", "-v", "ON_ERROR_STOP=1", input=ours.run(tools / "pg_dump"))
     expect(ours.contents("--data-only") == copy.contents("--data-only"), "the copy has other rows")
+
+
+def statistics(servers):
+    """pg_dump 18 carries them, and the planner uses them for a table that has no rows yet."""
+    theirs, ours = servers.postgres("statistics"), servers.sherd("statistics")
+    theirs.psql("""CREATE TYPE mood AS ENUM ('sad', 'fine');
+                   CREATE TABLE t (id int PRIMARY KEY, kind text, day date, feels mood, tags int[], span int4range, nothing json);
+                   CREATE INDEX ON t ((id + 1));
+                   CREATE TABLE never_analyzed (a int);
+                   INSERT INTO t SELECT i, CASE WHEN i % 4 > 0 THEN 'a "common" one' ELSE 'rare ' || i END, date '2020-01-01' + i % 500,
+                                        'sad', ARRAY[i % 3], int4range(i, i + 1) FROM generate_series(1, 4000) i;
+                   ANALYZE t;""")
+    pg_dump = f"{programs(18)}/pg_dump"
+    ours.psql(theirs.run(pg_dump, "--statistics", "--no-data"))
+    back = servers.sherd("between")
+    back.psql(ours.run(pg_dump, "--statistics", "--no-data"))
+
+    def known(db):
+        return db.psql("""SELECT relname, relpages, reltuples FROM pg_class WHERE relname IN ('t', 'never_analyzed') ORDER BY 1;
+                          SELECT attname, null_frac, avg_width, n_distinct, most_common_vals, most_common_freqs, histogram_bounds,
+                                 correlation FROM pg_stats WHERE tablename = 't' AND attname <> 'span' ORDER BY 1""", "-At").splitlines()
+    expect_same(known(theirs), known(ours))
+    expect_same(known(theirs), known(back))
+    plan = ours.psql("""EXPLAIN SELECT * FROM t WHERE kind = 'a "common" one'""", "-At")
+    expect("rows=3000" in plan, plan)
 
 
 def pgbouncer(servers):
@@ -166,4 +201,4 @@ def pgbouncer(servers):
 
 
 if __name__ == "__main__":
-    main(everything, northwind, chinook, pg_dumpall, psql, catalogs, catalog_keys, jdbc, libpq_18, pgbouncer)
+    main(everything, northwind, chinook, pg_dumpall, psql, catalogs, catalog_keys, jdbc, libpq_18, statistics, pgbouncer)

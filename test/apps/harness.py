@@ -17,8 +17,9 @@ sys.path.insert(0, str(HERE.parent / "integration"))
 
 import psycopg2  # noqa: E402
 
+import conda  # noqa: E402
 from cluster import BIN, Cluster, free_port_range, query  # noqa: E402,F401
-from postgres import PG, Postgres, report_difference  # noqa: E402
+from postgres import PG, Postgres, programs, report_difference  # noqa: E402,F401
 from server import await_that, expect, run_cases  # noqa: E402,F401
 
 CACHE = pathlib.Path(os.environ.get("SHERD_APPS", HERE.parent.parent / "build" / "apps"))
@@ -44,10 +45,10 @@ def expect_same(theirs, ours):
 
 
 class Database:
-    """A new, empty database on a server of 127.0.0.1."""
+    """A new, empty database on a server of 127.0.0.1. clients: the major version of psql and pg_dump."""
 
-    def __init__(self, port, name):
-        self.port, self.name = port, name
+    def __init__(self, port, name, clients=15):
+        self.port, self.name, self.bin = port, name, programs(clients)
         self.url = f"postgresql://sherd@127.0.0.1:{port}/{name}"
         self.env = {"PGHOST": "127.0.0.1", "PGPORT": str(port), "PGUSER": "sherd", "PGDATABASE": name, "DATABASE_URL": self.url}
         for statement in (f"DROP DATABASE IF EXISTS {name}", f"CREATE DATABASE {name}"):
@@ -62,10 +63,10 @@ class Database:
         return run(*command, env={**self.env, **(env or {})}, **options)
 
     def psql(self, script, *options):
-        return self.run(f"{PG}/psql", "-qX", "-v", "ON_ERROR_STOP=1", *options, input=script)
+        return self.run(f"{self.bin}/psql", "-qX", "-v", "ON_ERROR_STOP=1", *options, input=script)
 
     def dump(self, *options):
-        return self.run(f"{PG}/pg_dump", *options)
+        return self.run(f"{self.bin}/pg_dump", *options)
 
     def contents(self, *options):
         """The lines of its dump without comments, the rows of each table sorted."""
@@ -86,11 +87,12 @@ class Servers(contextlib.ExitStack):
     def __init__(self, arguments):
         super().__init__()
         self.port, self.pg_port, self.nodes = arguments.port, arguments.pg_port, arguments.nodes
+        self.major, self.clients = arguments.postgres, arguments.clients or arguments.postgres
         self.is_given = arguments.port is not None
 
     def sherd(self, name):
-        self.port = self.port or self.enter_context(Cluster(self.nodes)).port
-        return Database(self.port, f"app_{name}")
+        self.port = self.port or self.enter_context(Cluster(self.nodes, postgres=self.major)).port
+        return Database(self.port, f"app_{name}", self.clients)
 
     def urls(self, db):
         """Of a database of sherd, at each node. With --port, only that one is known."""
@@ -98,8 +100,8 @@ class Servers(contextlib.ExitStack):
         return [db.url.replace(f":{db.port}/", f":{port}/") for port in ports]
 
     def postgres(self, name):
-        self.pg_port = self.pg_port or self.enter_context(Postgres()).port
-        return Database(self.pg_port, f"app_{name}")
+        self.pg_port = self.pg_port or self.enter_context(Postgres(major=self.major)).port
+        return Database(self.pg_port, f"app_{name}", self.clients)
 
     def folder(self, inside=None):
         return pathlib.Path(self.enter_context(tempfile.TemporaryDirectory(prefix="sherd-app-", dir=inside)))
@@ -136,10 +138,16 @@ def main(*cases):
     known = {case.__name__: case for case in cases}
     parser = argparse.ArgumentParser(description=sys.modules["__main__"].__doc__)
     parser.add_argument("--port", type=int, help="of a sherd that runs already; PostgreSQL's tests the script itself")
-    parser.add_argument("--pg-port", type=int, help="of a PostgreSQL 15 that runs already, with a superuser sherd")
+    parser.add_argument("--pg-port", type=int, help="of a PostgreSQL that runs already, with a superuser sherd")
     parser.add_argument("--nodes", type=int, default=3)
+    parser.add_argument("--postgres", type=int, choices=(15, 17), default=15, help="the version that sherd speaks as and is compared with")
+    parser.add_argument("--clients", type=int, choices=(15, 17, 18), help="of psql and pg_dump; by default the same")
+    parser.add_argument("--current", action="store_true", help="with conda-forge's Python and its packages instead of Debian's")
     parser.add_argument("cases", nargs="*", help=" ".join(known))
     arguments = parser.parse_args()
+    if arguments.current and not sys.executable.startswith(conda.ROOT):
+        python = f"{conda.bin_folder('python')}/python"
+        os.execv(python, [python, *sys.argv])
     with Servers(arguments) as servers:
         code = run_cases([(name, lambda case=known[name]: case(servers)) for name in arguments.cases or known])
     sys.exit(code)

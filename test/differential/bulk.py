@@ -270,7 +270,8 @@ class Round:
 
 def run_round(seed, args, connect_pg, counts):
     rng = random.Random(seed)
-    values = {**SMALL, "storage.shard_max_mb": rng.choice((2, 8, 256)), "sql.session_memory_mb": rng.choice((32, 256))}
+    values = {**SMALL, "storage.shard_max_mb": rng.choice((2, 8, 256)), "sql.session_memory_mb": rng.choice((32, 256)),
+              "sql.postgres_version": args.major}
     with contextlib.ExitStack() as stack:
         folder = stack.enter_context(tempfile.TemporaryDirectory(prefix="sherd-test-"))
         values["backup.directories"] = f"[{folder}]"
@@ -294,9 +295,10 @@ def main():
     parser.add_argument("--nodes", type=int, default=1)
     parser.add_argument("--verbose", action="store_true", help="print the statements")
     parser.add_argument("--postgres", metavar="PORT/USER/DATABASE", help="one that runs already; its tables t and p are lost")
+    parser.add_argument("--major", type=int, choices=(15, 17), default=15, help="the version of PostgreSQL, which sherd then speaks as")
     args, counts = parser.parse_args(), collections.Counter(different=0)
     with contextlib.ExitStack() as stack:
-        port, user, database = (args.postgres or f"{stack.enter_context(Postgres()).port}/sherd/sherd").split("/")
+        port, user, database = (args.postgres or f"{stack.enter_context(Postgres(major=args.major)).port}/sherd/sherd").split("/")
 
         def connect_pg():
             conn = psycopg2.connect(host="127.0.0.1", port=port, user=user, dbname=database,

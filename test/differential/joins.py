@@ -141,9 +141,10 @@ def main():
     parser.add_argument("--rounds", type=int, default=3, help=f"of {ROUND} queries")
     parser.add_argument("--servers", nargs=2, metavar="PORT/USER/DATABASE", type=lambda s: s.split("/"),
                         help="sherd and PostgreSQL that run already; their tables t0 to t4 are lost")
+    parser.add_argument("--major", type=int, choices=(15, 17), default=15, help="the version of PostgreSQL, which sherd then speaks as")
     args, counts = parser.parse_args(), collections.Counter()
     with contextlib.ExitStack() as stack:
-        servers = args.servers or [[stack.enter_context(s).port] for s in (Cluster(1), Postgres())]
+        servers = args.servers or [[stack.enter_context(s).port] for s in (Cluster(1, postgres=args.major), Postgres(major=args.major))]
         cursors = [connect(*server) for server in servers]
         for seed in range(args.seed, args.seed + args.rounds):
             run_round(seed, *cursors, counts)

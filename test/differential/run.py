@@ -21,7 +21,7 @@ from answers import Session, is_bad_value, kind  # noqa: E402
 from cases import Case, Place, compare  # noqa: E402
 from catalog import Catalog  # noqa: E402
 from cluster import Cluster  # noqa: E402
-from postgres import Postgres, report_difference  # noqa: E402
+from postgres import Postgres, programs, report_difference  # noqa: E402
 from sessions import session  # noqa: E402
 from tables import Changes, make_tables  # noqa: E402
 
@@ -145,10 +145,11 @@ class Log:
         return self.kinds[kind(what)] <= (3 if kind(what) in ("rows", "columns") else 1)
 
 
-def run_rounds(seeds, only):
+def run_rounds(seeds, only, major):
     """On servers of their own."""
     log = Log()
-    with Postgres(["jit = off", "max_parallel_workers_per_gather = 0", "autovacuum = off", "timezone = 'UTC'"]) as pg, Cluster(1) as sherd:
+    settings = ["jit = off", "max_parallel_workers_per_gather = 0", "autovacuum = off", "timezone = 'UTC'"]
+    with Postgres(settings, major) as pg, Cluster(1, postgres=major) as sherd:
         runner = Runner(pg, sherd, Catalog(Session(pg.port).wire, Session(sherd.port).wire), log, only)
         for seed in seeds:
             try:
@@ -168,13 +169,15 @@ def main():
     ap.add_argument("--seed", type=int, default=1)
     ap.add_argument("--only", type=int)
     ap.add_argument("--jobs", type=int, default=1)
+    ap.add_argument("--major", type=int, choices=(15, 17), default=15, help="the version of PostgreSQL, which sherd then speaks as")
     options = ap.parse_args()
+    programs(options.major)  # Without them the test ends here.
     rounds = -(-options.statements // ROUND) if options.only is None else 1
     begin, log = time.monotonic(), Log()
     seeds, step = range(options.seed, options.seed + rounds), min(LIFE, -(-rounds // options.jobs))
     with concurrent.futures.ProcessPoolExecutor(options.jobs) as pool:
         parts = [seeds[at:at + step] for at in range(0, rounds, step)]
-        for part, job in [(part, pool.submit(run_rounds, part, options.only)) for part in parts]:
+        for part, job in [(part, pool.submit(run_rounds, part, options.only, options.major)) for part in parts]:
             if job.exception() is None:
                 log.add(job.result())
             else:  # the run fails, but still tells what the other servers found

@@ -139,9 +139,10 @@ def main():
     parser.add_argument("--plans", action="store_true", help="show both plans where sherd reads too much")
     parser.add_argument("--servers", nargs=2, metavar="PORT/USER/DATABASE", type=lambda s: s.split("/"),
                         help="sherd and PostgreSQL that run already; their tables big, few and rare are lost")
+    parser.add_argument("--major", type=int, choices=(15, 17), default=15, help="the version of PostgreSQL, which sherd then speaks as")
     args, counts = parser.parse_args(), collections.Counter()
     with contextlib.ExitStack() as stack:
-        servers = args.servers or [[stack.enter_context(s).port] for s in (Cluster(1), Postgres())]
+        servers = args.servers or [[stack.enter_context(s).port] for s in (Cluster(1, postgres=args.major), Postgres(major=args.major))]
         ours, theirs = (connect(*server) for server in servers)
         theirs.execute("SET jit = off; SET max_parallel_workers_per_gather = 0")
         for seed in range(args.seed, args.seed + args.rounds):

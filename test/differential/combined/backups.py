@@ -5,14 +5,14 @@ import subprocess
 import tempfile
 
 from player import PATIENCE_SECONDS
-from postgres import PG
+from postgres import compared_programs
 
 # Sequences continue after their reserved values, and a dump has a random key.
 VARYING = ("SELECT pg_catalog.setval", "\\restrict", "\\unrestrict")
 
 
 def client(name, port, database, *arguments):
-    done = subprocess.run([os.path.join(PG, name), "-h", "127.0.0.1", "-p", str(port), "-U", "sherd", *arguments, database],
+    done = subprocess.run([os.path.join(compared_programs(), name), "-h", "127.0.0.1", "-p", str(port), "-U", "sherd", *arguments, database],
                           capture_output=True, encoding="utf-8", timeout=PATIENCE_SECONDS)
     return (done.stdout + done.stderr).splitlines()
 

@@ -21,7 +21,7 @@ from cluster import Cluster  # noqa: E402
 from excuses import TOOLS, excuse  # noqa: E402
 from judge import CHECK, Judge  # noqa: E402
 from player import Player  # noqa: E402
-from postgres import Postgres, report_difference  # noqa: E402
+from postgres import Postgres, programs, report_difference  # noqa: E402
 from reducer import Reducer, script  # noqa: E402
 from wire import Lost  # noqa: E402
 
@@ -72,7 +72,7 @@ def run_cases(seeds, options):
     while seeds and time.monotonic() < options.deadline:
         seed = None
         try:
-            with Postgres(POSTGRES) as pg, Cluster(options.nodes) as sherd:
+            with Postgres(POSTGRES, options.major) as pg, Cluster(options.nodes, postgres=options.major) as sherd:
                 judge = Judge(Player(pg.port, False), Player(sherd.sql_port(options.nodes), True))
                 judge.postgres.control.must(TOOLS)
                 while seeds and time.monotonic() < options.deadline:
@@ -111,7 +111,9 @@ def main():
     parser.add_argument("--examples", type=int, default=1, help="how many differences of a kind each pair of servers reduces")
     parser.add_argument("--explain", metavar="TEXT", help="also reduce the cases that end early for a reason with this text")
     parser.add_argument("--verbose", action="store_true", help="print each script with PostgreSQL's answers")
+    parser.add_argument("--major", type=int, choices=(15, 17), default=15, help="the version of PostgreSQL, which sherd then speaks as")
     options = parser.parse_args()
+    programs(options.major)  # Without them the test ends here.
     os.environ.setdefault("SHERD_ELECTION_MS", "5000")  # an election would cause a 40001
     if "TMPDIR" not in os.environ and os.access("/dev/shm", os.W_OK):  # waiting for a disk would take most of the time
         tempfile.tempdir = "/dev/shm"
