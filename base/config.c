@@ -833,6 +833,9 @@ static bool is_same_value(const struct conf_key *k, const struct config *a, cons
         if (k->parse == parse_low_latency) {
             return a->low_latency == b->low_latency;
         }
+        if (k->parse == parse_postgres_version) {
+            return a->postgres_version == b->postgres_version;
+        }
         if (k->parse == parse_directories) {
             return are_same_directories(&a->backup, &b->backup);
         }
@@ -880,6 +883,8 @@ static bool put_custom(const struct conf_key *k, const struct config *c, struct 
     if (k->parse == parse_low_latency || k->parse == parse_insecure) {
         bool is_on = k->parse == parse_insecure ? c->insecure : c->low_latency;
         buf_printf(out, "%s", is_on ? "true" : "false");
+    } else if (k->parse == parse_postgres_version) {
+        buf_printf(out, "%u", c->postgres_version);
     } else if (k->parse == parse_roles) {
         buf_printf(out, "%s%s%s", c->role_metadata ? "metadata " : "",
                    c->role_shard ? "shard " : "", c->role_router ? "router " : "");
