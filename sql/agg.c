@@ -637,7 +637,7 @@ static bool is_inline(type_oid type)
 static struct status *extreme_take(struct arena *a, struct extreme *s, const struct datum *d,
                                    int sign)
 {
-    if (s->has && type_compare(s->type, d, &s->best) * sign <= 0) {
+    if (s->has && (sign == 0 || type_compare(s->type, d, &s->best) * sign <= 0)) {
         return NULL;
     }
     s->has = true;
@@ -727,6 +727,20 @@ const struct agg_ops agg_max = {sizeof(struct extreme), init_none,      max_add,
                                 extreme_save,           extreme_finish, extreme_bind};
 const struct agg_ops agg_min = {sizeof(struct extreme), init_none,      min_add,     min_merge,
                                 extreme_save,           extreme_finish, extreme_bind};
+
+/* any_value() keeps the first value, so its type needs no order. */
+AGG_ADD(any_add)
+{
+    return args[0].is_null ? NULL : extreme_take(a, state, &args[0], 0);
+}
+
+AGG_MERGE(any_merge)
+{
+    return extreme_merge(a, state, partial, 0);
+}
+
+const struct agg_ops agg_any_value = {sizeof(struct extreme), init_none,      any_add,     any_merge,
+                                      extreme_save,           extreme_finish, extreme_bind};
 
 /* ---- bool_and, bool_or, bit_and, bit_or, bit_xor ---- */
 

@@ -24,6 +24,8 @@ struct scanned {
     int week, week_of_month;
     int is_pm, is_bc;
     int zone_sign, zone_hour, zone_minute;
+    bool has_named_zone;
+    struct named_zone named_zone; /* by an abbreviation, for TZ */
     int precision; /* of FF1 to FF6 */
     bool is_12_hour;
 };
@@ -216,6 +218,36 @@ static struct status *take_zone_hour(struct scan *s)
     return take_int(s, 2, &s->f.zone_hour, NULL);
 }
 
+/* OF: hours, and perhaps minutes. */
+static struct status *take_offset(struct scan *s)
+{
+    TRY(take_zone_hour(s));
+    if (*s->p != ':') {
+        return NULL;
+    }
+    s->p++;
+    return take_int(s, 2, &s->f.zone_minute, NULL);
+}
+
+/* TZ: the longest abbreviation that the text begins with, or an offset. */
+static struct status *take_zone(struct scan *s)
+{
+    enum { ABBREVIATION_MAX = 10 };
+    if (!is_alpha((uint8_t)*s->p)) {
+        return take_offset(s);
+    }
+    for (size_t len = strnlen(s->p, ABBREVIATION_MAX); len > 0; len--) {
+        if (zone_abbreviation(slice_make(s->p, len), &s->f.named_zone)) {
+            s->f.has_named_zone = true;
+            s->f.zone_sign = 0;
+            s->p += len;
+            return NULL;
+        }
+    }
+    return status_detail(bad_value(s, s->p, strlen(s->p)),
+                         "Time zone abbreviation is not recognized.");
+}
+
 static struct status *take_time_field(struct scan *s)
 {
     static const char *const am[] = {"am", "pm"}, *const a_m[] = {"a.m.", "p.m."};
@@ -260,10 +292,10 @@ static struct status *take_time_field(struct scan *s)
     case P_TZM:
         f->zone_sign = f->zone_sign != 0 ? f->zone_sign : 1;
         return take_int(s, 2, &f->zone_minute, NULL);
+    case P_OF:
+        return take_offset(s);
     default:
-        return status_sql(UNSUPPORTED, "0A000",
-                          "formatting field \"%.*s\" is only supported in to_char",
-                          (int)s->step->text.len, (const char *)s->step->text.data);
+        return take_zone(s);
     }
 }
 
@@ -617,7 +649,9 @@ struct status *timestamp_from_char(const struct zone *z, struct slice text, stru
     if (us < TIMESTAMP_MIN || us >= TIMESTAMP_END) {
         return status_sql(INVALID, "22008", "timestamp out of range");
     }
-    TRY(timestamp_from_local(f.zone_sign != 0 ? NULL : z, (int64_t)us, out));
+    bool is_named = f.has_named_zone && f.zone_sign == 0;
+    us -= is_named ? named_zone_offset_us(&f.named_zone, (int64_t)us, true) : 0;
+    TRY(timestamp_from_local(f.zone_sign != 0 || is_named ? NULL : z, (int64_t)us, out));
     if (f.precision != 0) {
         *out = timestamp_apply_typmod(*out, f.precision);
     }
@@ -677,5 +711,8 @@ struct status *datetime_from_picture(struct slice text, struct slice picture, st
                  : out->type == TYPE_TIME ? time
                                           : date * USECS_PER_DAY + time;
     out->east_s = f.zone_sign * (f.zone_hour * 3600 + f.zone_minute * 60);
+    if (f.has_named_zone && f.zone_sign == 0) {
+        out->east_s = (int32_t)(named_zone_offset_us(&f.named_zone, out->local, true) / USECS_PER_SEC);
+    }
     return NULL;
 }

@@ -19,6 +19,7 @@
 #include "sql/array.h"
 #include "sql/datetime.h"
 #include "sql/numeric.h"
+#include "sql/sql_json.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -568,8 +569,9 @@ static void format_call(struct buf *out, const struct type_io *io, const struct 
         buf_printf(out, ")::%s", type_shown(a, io, e->type, e->typmod));
         arena_destroy(a);
     } else {
-        buf_printf(out, "%s(", f->name);
-        format_args(out, io, e, 0, ", ", names);
+        struct expr shown = *e;
+        buf_printf(out, "%s(", func_is_sql_json(f) ? sql_json_call_name(e, &shown.nargs) : f->name);
+        format_args(out, io, &shown, 0, ", ", names);
         buf_printf(out, ")");
     }
 }

@@ -45,6 +45,13 @@ static const struct func_names named[] = {
     {4008, .names = {"target", "path", "vars", "silent"}, .defaults = {"{}", "false"}}, /* jsonb_path_query_first */
     {4009, .names = {"target", "path", "vars", "silent"}, .defaults = {"{}", "false"}}, /* jsonb_path_match */
     {5054, .names = {"jsonb_in", "path", "replacement", "create_if_missing", "null_value_treatment"}, .defaults = {"true", "use_json_null"}}, /* jsonb_set_lax */
+    {6212, .names = {"mean", "stddev"}, .defaults = {"0", "1"}}, /* random_normal */
+    {6339, .names = {"min", "max"}}, /* random */
+    {6340, .names = {"min", "max"}}, /* random */
+    {6341, .names = {"min", "max"}}, /* random */
+    {6389, .names = {"array", "descending"}}, /* array_sort */
+    {6390, .names = {"array", "descending", "nulls_first"}}, /* array_sort */
+    {6430, .names = {"shift"}}, /* uuidv7 */
     {12307, .names = {"namespace", "name"}}, /* uuid_generate_v3 */
     {12309, .names = {"namespace", "name"}}, /* uuid_generate_v5 */
     {13400, .names = {"userid", "dbid", "queryid"}, .defaults = {"0", "0", "0"}}, /* pg_stat_statements_reset */
@@ -69,4 +76,9 @@ const struct func_def *func_overload(struct slice name, const struct func_def *a
 bool func_is_named(const char *name)
 {
     return func_first(slice_str(name), false) != NULL;
+}
+
+bool func_is_series(const struct func_def *f)
+{
+    return f->scalar == fn_generate_series && f->nargs <= 3;
 }

@@ -11,6 +11,7 @@
 #include "base/check.h"
 #include "sql/extension.h"
 #include "sql/signature.h"
+#include "sql/sql_json.h"
 
 enum { CANDIDATES_MAX = 256 };
 
@@ -592,8 +593,8 @@ struct status *func_resolve_in(uint32_t extensions, struct slice name, const typ
     int n = 0;
     bool exists = false, has_starred = false;
     for (const struct func_def *f = func_first(name, false); f != NULL; f = func_next(f, false)) {
-        if (f->id >= FUNC_ID_CAST_IO && f->id <= FUNC_ID_OID_INT4) {
-            continue; /* only casts lead there */
+        if ((f->id >= FUNC_ID_CAST_IO && f->id <= FUNC_ID_OID_INT4) || func_is_sql_json(f)) {
+            continue; /* only casts and other syntax lead there */
         }
         if (!is_among(extensions, f)) {
             continue;

@@ -6,6 +6,7 @@
 
 #include "func_rows_large.h"
 #include "func_rows_stats.h"
+#include "func_rows_newer.h"
 
 #include "base/check.h"
 #include "json/json.h"
@@ -14,6 +15,7 @@
 
 enum { NS = 1, STRICT = 2, VARIADIC = 4, CAST = 8, NEW = 16, TZ = 32, NOW = 64, NAMES = 128 };
 enum { SLOW = 1 << 15 }; /* may wait for a worker: the router computes it */
+enum { PG16 = 16 << 16, PG17 = 17 << 16, PG18 = 18 << 16 }; /* func_def.since */
 
 #define T(name) TYPE_##name
 #define ARGS(...)                                                                                  \
@@ -30,6 +32,7 @@ enum { SLOW = 1 << 15 }; /* may wait for a worker: the router computes it */
      .is_cast = ((flags_)&CAST) != 0,                                                              \
      .needs_session = ((flags_)&NS) != 0,                                                          \
      .is_new = ((flags_)&NEW) != 0,                                                                \
+     .since = (flags_) >> 16,                                                                      \
      .reads = (((flags_)&TZ) ? IO_STYLE : 0) | (((flags_)&NOW) ? IO_NOW : 0) |                     \
               (((flags_)&NAMES) ? IO_NAMES : 0) | (((flags_)&SLOW) ? IO_SLOW : 0),                 \
      .result = (res_),                                                                             \
@@ -40,6 +43,8 @@ enum { SLOW = 1 << 15 }; /* may wait for a worker: the router computes it */
     .id = (id_), .name = (name_), .class = FUNC_AGGREGATE, .volatility = FUNC_IMMUTABLE,           \
     .result = (res_)
 #define AGG_ROW(id_, name_, res_, args_, agg_) {AGG_HEAD(id_, name_, res_), args_, .agg = &(agg_)},
+#define AGG_ROW_SINCE(id_, since_, name_, res_, args_, agg_)                                       \
+    {AGG_HEAD(id_, name_, res_), args_, .since = (since_), .agg = &(agg_)},
 #define AGG_ROW_NEW(id_, name_, res_, args_, agg_)                                                 \
     {AGG_HEAD(id_, name_, res_), args_, .is_new = true, .agg = &(agg_)},
 
@@ -58,6 +63,9 @@ static const struct func_def rows[] = {
     FUNC_ROWS_MISC(FUNC_ROW)
     FUNC_ROWS_JSON(FUNC_ROW)
     FUNC_ROWS_JSON_AGG(AGG_ROW_NEW)
+    FUNC_ROWS_SQL_JSON(FUNC_ROW)
+    FUNC_ROWS_NEWER(FUNC_ROW)
+    FUNC_ROWS_NEWER_AGG(AGG_ROW_SINCE)
     FUNC_ROWS_SESSION(FUNC_ROW)
     FUNC_ROWS_LARGE(FUNC_ROW)
     FUNC_ROWS_STATS(FUNC_ROW)
@@ -207,6 +215,12 @@ const struct func_column *func_columns(const struct func_def *f)
           {"is_grantable", TYPE_BOOL}}},
         {FUNC_ID_EXPAND_ARRAY, {{"x", TYPE_ANYELEMENT}, {"n", TYPE_INT4}}},
         {FUNC_ID_OPTIONS_TO_TABLE, {{"option_name", TYPE_TEXT}, {"option_value", TYPE_TEXT}}},
+        /* pg_input_error_info */
+        {6211,
+         {{"message", TYPE_TEXT},
+          {"detail", TYPE_TEXT},
+          {"hint", TYPE_TEXT},
+          {"sql_error_code", TYPE_TEXT}}},
         /* unnest(tsvector) */
         {3322,
          {{"lexeme", TYPE_TEXT}, {"positions", TYPE_INT2_ARRAY}, {"weights", TYPE_TEXT_ARRAY}}},

@@ -647,13 +647,18 @@ static struct status *series_numeric(struct eval_ctx *ctx, const struct datum *a
     return NULL;
 }
 
-static struct status *series_timestamp(struct eval_ctx *ctx, const struct datum *args,
+static struct status *series_timestamp(struct eval_ctx *ctx, const struct datum *args, int nargs,
                                        struct pieces *p)
 {
     struct interval step = interval_get(&args[2]), none = {0};
     int sign = interval_compare(&step, &none);
     const struct zone *z = func_call_arg_type(ctx, 0) == TYPE_TIMESTAMPTZ ? func_zone(ctx) : NULL;
     int64_t v = args[0].i;
+    struct named_zone named;
+    if (nargs > 3) {
+        TRY(datetime_zone(datum_slice(&args[3]), &named));
+        z = &named.zone;
+    }
     if (sign == 0) {
         return zero_step();
     }
@@ -680,7 +685,7 @@ FUNC(fn_generate_series)
         TRY(series_numeric(ctx, args, nargs, &p));
         break;
     default:
-        TRY(series_timestamp(ctx, args, &p));
+        TRY(series_timestamp(ctx, args, nargs, &p));
         break;
     }
     return build(ctx, type, p.e, (int)p.n, out);

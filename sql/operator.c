@@ -658,7 +658,7 @@ static struct status *set_run(struct fiber *f, struct op_base *base, struct batc
 
 struct op *op_set(struct arena *a, struct eval_ctx *ctx, struct expr *call)
 {
-    if (strcmp(call->func->name, "generate_series") == 0) {
+    if (func_is_series(call->func)) {
         return op_series(a, ctx, call->type, call->args[0], call->args[1],
                          call->nargs > 2 ? call->args[2] : NULL);
     }

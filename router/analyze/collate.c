@@ -9,6 +9,7 @@
 #include "sql/collator.h"
 
 enum { FUNC_ID_RELABEL = 12002, FUNC_ID_COLLATION_FOR = 3162 };
+enum { FUNC_ID_COLLATED_ARRAY_SORT = 12130 };
 
 /* ---- derivation ---- */
 
@@ -209,6 +210,20 @@ static struct status *order_in(struct analyzer *z, uint32_t collation, struct ex
     return locale != NULL ? compare_in(z, locale, e) : NULL;
 }
 
+static struct status *sort_array_in(struct analyzer *z, uint32_t collation, struct expr *e)
+{
+    const char *locale;
+    TRY(collation_sorts_by(z->env, z->a, e->type, collation, &locale));
+    if (locale != NULL) {
+        struct expr **args = ARENA_ARRAY(z->a, struct expr *, e->nargs + 1);
+        args[0] = expr_const(z->a, TYPE_TEXT, datum_bytes(arena_copy(z->a, slice_str(locale))));
+        memcpy(args + 1, e->args, sizeof(*args) * (size_t)e->nargs++);
+        e->args = args;
+        e->func = func_by_id(FUNC_ID_COLLATED_ARRAY_SORT);
+    }
+    return NULL;
+}
+
 static uint32_t case_function(const struct func_def *f)
 {
     return strcmp(f->name, "lower") == 0     ? FUNC_ID_COLLATED_LOWER
@@ -278,6 +293,8 @@ struct status *collate_node(struct analyzer *z, struct expr **io)
         TRY(order_in(z, collation, io));
     } else if (is_call && (case_function(e->func) != 0 || is_ilike(e->func))) {
         TRY(case_in(z, collation, io));
+    } else if (is_call && strcmp(e->func->name, "array_sort") == 0) {
+        TRY(sort_array_in(z, collation, *io));
     }
     (*io)->collation = type_collation(e->type) != 0 ? collation : 0;
     return NULL;

@@ -318,7 +318,7 @@ static struct rel *rel_of_calls(const struct functions *fs, bool with_ordinality
     struct query *q = fs->z->q;
     const struct expr *only = fs->results.n == 1 ? fs->calls.exprs[0] : NULL;
     bool is_series = only != NULL && only->kind == EXPR_CALL &&
-                     strcmp(only->func->name, "generate_series") == 0; /* rows one by one */
+                     func_is_series(only->func); /* rows one by one */
     struct rel *r =
         is_series ? rel_new(q, REL_SERIES, NULL) : rel_new(q, REL_SRF, rel_new(q, REL_ONE, NULL));
     r->nexprs = is_series ? only->nargs : fs->calls.n;

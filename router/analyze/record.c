@@ -273,7 +273,8 @@ struct status *record_call(struct analyzer *z, struct scope *sc, const struct ex
         e->typmod = -1;
         e->location = call->location;
         names[i] = columns[i].name;
-        TRY(srf_call(z, sc, e, names[i], &fields[i]));
+        fields[i] = e;
+        TRY(call->func->class == FUNC_SET ? srf_call(z, sc, e, names[i], &fields[i]) : NULL);
     }
     *out = record_make(z, n, fields, names, call->location);
     return NULL;

@@ -4,6 +4,9 @@
  * The routines and the built-in functions of the name become candidates, each with the declared types in
  * the order of the call's arguments. Of two with the same types, the one that is earlier in the search
  * path hides the other. Then an exact match wins, or else signature_choose() decides.
+ *
+ * A built-in function that is newer than PostgreSQL 15 is no candidate, so a routine of its name keeps
+ * its calls. It is called if no routine fits.
  */
 #include "routines.h"
 
@@ -219,7 +222,7 @@ static void add_built_ins(struct candidates *all)
         bool takes_count = f->is_variadic
                                ? call->n >= f->nargs
                                : call->n <= f->nargs && call->n >= f->nargs - f->ndefaults;
-        if (!takes_count || !built_in_position(all, f, &position)) {
+        if (!takes_count || f->since != 0 || !built_in_position(all, f, &position)) {
             continue;
         }
         struct candidate c = candidate_new(all, position);

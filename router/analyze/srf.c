@@ -7,6 +7,8 @@
  */
 #include "analyze.h"
 
+#include "sql/calls.h"
+
 #include <stdarg.h>
 #include <stdio.h>
 
@@ -137,7 +139,7 @@ static struct rel *expand(struct analyzer *z, const struct scope *sc, struct rel
 {
     const struct expr *only = sc->nsrfs == 1 ? sc->srfs[0].e : NULL;
     if (only != NULL && in->kind == REL_ONE && sc->srfs[0].is_grouped == grouped &&
-        strcmp(only->func->name, "generate_series") == 0) { /* rows one by one, for LIMIT */
+        func_is_series(only->func)) { /* rows one by one, for LIMIT */
         struct rel *r = rel_new(z->q, REL_SERIES, NULL);
         r->nvars = 1;
         r->vars = ARENA_ARRAY(z->a, int, 1);

@@ -136,7 +136,7 @@ static bool is_hidden_by_built_in(const struct plan_env *env, const Sherd__V1__R
     }
     const struct func_def *f = NULL;
     while ((f = func_overload(slice_str(d->name), f)) != NULL) {
-        if (f->nargs == n && extension_of(f->id) == EXTENSION_NONE &&
+        if (f->nargs == n && f->since == 0 && extension_of(f->id) == EXTENSION_NONE &&
             memcmp(f->args, types, sizeof(types[0]) * (size_t)n) == 0) {
             return true;
         }

@@ -147,8 +147,8 @@ static const char *regproc_text(const struct plan_env *env, struct arena *a,
                                 const Sherd__V1__RoutineDesc *d)
 {
     struct routine_list found = candidates(env, a, 0, d->name, CLASS_PG_PROC);
-    if (found.n == 1 && found.v[0]->id == d->id &&
-        func_overload(slice_str(d->name), NULL) == NULL) {
+    const struct func_def *built_in = func_overload(slice_str(d->name), NULL); /* the oldest */
+    if (found.n == 1 && found.v[0]->id == d->id && (built_in == NULL || built_in->since != 0)) {
         return quote_name(a, d->name);
     }
     return arena_printf(a, "%s.%s", quote_name(a, schema_name(env->catalog, d->schema_id)),

@@ -53,8 +53,9 @@ static struct status *open_session(struct fiber *f, struct router *r, const stru
                                 .database = slice_str(c->database),
                                 .application_name = slice_str("grpc"),
                                 .client = ctx->address};
-    struct status *st = session_open(f, r, &o, out);
     const struct login l = {c->user, c->database, ctx->address, ctx->certified};
+    o.login_method = login_method_shown(r, &l);
+    struct status *st = session_open(f, r, &o, out);
     login_ended(r, &l, "grpc", st == NULL ? *out : NULL, st);
     return st;
 }

@@ -137,6 +137,16 @@ struct status *login_begin(struct fiber *f, struct router *r, const struct login
     return login_by_cache(r, l, out_verifier);
 }
 
+const char *login_method_shown(struct router *r, const struct login *l)
+{
+    char host[HOST_BYTES];
+    host_of(l, host);
+    struct catalog *c = catalog_current(r->catalog);
+    enum login_method method = method_of(r->config, c, l, host);
+    catalog_unref(c);
+    return method == LOGIN_SCRAM ? "scram-sha-256:" : method == LOGIN_CERT ? "cert:CN=" : NULL;
+}
+
 struct status *login_by_cache(struct router *r, const struct login *l, char **out_verifier)
 {
     char host[HOST_BYTES];

@@ -25,6 +25,8 @@ struct status *login_begin(struct fiber *f, struct router *r, const struct login
 /* The same by the catalog that this node has now, which may be behind. */
 struct status *login_by_cache(struct router *r, const struct login *l,
                               char **out_verifier) STATUS_MUST_CHECK;
+/* For session_options.login_method, once it has got in. */
+const char *login_method_shown(struct router *r, const struct login *l);
 /* 28P01 unless is_right; may wait. */
 struct status *login_verdict(struct fiber *f, struct router *r, const struct login *l,
                              bool is_right) STATUS_MUST_CHECK;

@@ -171,6 +171,13 @@ static struct status *apply_setting(struct conn *c, const char *name, const char
     return st;
 }
 
+static struct login login_of(const struct conn *c)
+{
+    const struct tls_facts *tls = tcp_tls(c->tcp);
+    return (struct login){c->startup->user, c->startup->database, tcp_peer(c->tcp),
+                          tls != NULL ? tls->peer : NULL};
+}
+
 static struct status *open_session(struct fiber *f, struct conn *c)
 {
     struct startup *s = c->startup;
@@ -180,6 +187,8 @@ static struct status *open_session(struct fiber *f, struct conn *c)
                                 .client = tcp_peer(c->tcp),
                                 .tls = tcp_tls(c->tcp),
                                 .events = {conn_ended, conn_notified, c}};
+    struct login l = login_of(c);
+    o.login_method = login_method_shown(c->pg->router, &l);
     TRY(session_open(f, c->pg->router, &o, &c->session));
     session_on_lost(c->session, conn_lost, c);
     if (s->options != NULL) {
@@ -189,13 +198,6 @@ static struct status *open_session(struct fiber *f, struct conn *c)
         TRY(apply_setting(c, s->settings[i].name, s->settings[i].value));
     }
     return NULL;
-}
-
-static struct login login_of(const struct conn *c)
-{
-    const struct tls_facts *tls = tcp_tls(c->tcp);
-    return (struct login){c->startup->user, c->startup->database, tcp_peer(c->tcp),
-                          tls != NULL ? tls->peer : NULL};
 }
 
 /* Takes st, which ends the connection. */

@@ -310,8 +310,8 @@ static void push_walk(struct push_check *c, const struct expr *e)
     }
     bool is_new_form = e->kind == EXPR_ARRAY && e->nargs > 0 && type_element(e->args[0]->type) != 0;
     is_new_form |= type_is_record(e->type) || type_is_record(type_element(e->type));
-    /* A row of more fields than a call in a fragment has arguments, or of none. */
-    c->bad |= e->kind == EXPR_CALL && type_is_record(e->type) && (e->nargs > 100 || e->nargs == 0);
+    /* More arguments than a call in a fragment has, or a row of no fields. */
+    c->bad |= e->kind == EXPR_CALL && (e->nargs > 100 || (type_is_record(e->type) && e->nargs == 0));
     if (e->kind == EXPR_DOMAIN || e->kind == EXPR_ONCE || e->kind == EXPR_VALUE ||
         (!c->knows_new && (is_new_form || type_is_new(e->type)))) {
         c->bad = true;

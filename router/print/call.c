@@ -223,6 +223,9 @@ static void put_call(struct printer *p, struct buf *b, const PgQuery__FuncCall *
     const char *schema = strncmp(name, "_pg_", 4) == 0 ? "information_schema."
                          : call->func != NULL ? extension_prefix(p->env, p->a, call->func->id)
                                               : "";
+    if (call->func != NULL && call->func->since != 0 && routines_named(p->env, p->a, 0, name).n > 0) {
+        schema = "pg_catalog."; /* the user's routine would take the call */
+    }
     buf_printf(b, "%s%s(%s", r != NULL ? "" : schema,
                r != NULL ? routine_name_text(p->env, p->a, r->desc) : put_name(p, name),
                fc->agg_star       ? "*"

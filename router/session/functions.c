@@ -9,6 +9,7 @@
 #include "catalog/names.h"
 #include "catalog/type_facts.h"
 #include "identity.h"
+#include "input_check.h"
 #include "routine_frame.h"
 #include "schema/schema_txn.h"
 #include "schema/sequence_locks.h"
@@ -482,6 +483,19 @@ static struct status *user_name(const struct session_call *c)
     return NULL;
 }
 
+static struct status *system_user(const struct session_call *c)
+{
+    *c->out = c->s->login_method == NULL
+                  ? DATUM_NULL
+                  : text_datum(c->a, arena_printf(c->a, "%s%s", c->s->login_method, c->s->user));
+    return NULL;
+}
+
+static struct status *of_type_name(const struct session_call *c)
+{
+    return type_name_function(c->env, c->func, c->args, c->a, c->out);
+}
+
 static struct status *database_name(const struct session_call *c)
 {
     *c->out = text_datum(c->a, c->s->database);
@@ -613,7 +627,10 @@ static const struct session_function functions[] = {
     {"lastval", lastval},
     {"nextval", sequence_function},
     {"pg_backend_pid", backend_pid},
+    {"pg_basetype", of_type_name},
     {"pg_export_snapshot", export_snapshot},
+    {"pg_input_error_info", of_type_name},
+    {"pg_input_is_valid", of_type_name},
     {"pg_is_other_temp_schema", is_other_temp_schema},
     {"pg_my_temp_schema", my_temp_schema},
     {"session_user", user_name},
@@ -623,6 +640,8 @@ static const struct session_function functions[] = {
     {"sherd_snapshot", snapshot_timestamp},
     {"sherd_transaction_id", transaction_id},
     {"sherd_transaction_status", transaction_outcome},
+    {"system_user", system_user},
+    {"to_regtypemod", of_type_name},
     {"txid_current", transaction_number},
     {"user", user_name},
     {"version", version_text},

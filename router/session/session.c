@@ -122,6 +122,7 @@ struct status *session_open(struct fiber *f, struct router *r, const struct sess
     s->user = mem_strndup(o->user.data, o->user.len);
     s->database = mem_strndup(o->database.data, o->database.len);
     s->client = mem_strdup(o->client != NULL ? o->client : "");
+    s->login_method = o->login_method;
     s->database_id = db->id;
     s->events = o->events;
     s->tls = o->tls != NULL ? *o->tls : (struct tls_facts){0};
@@ -419,6 +420,7 @@ void session_env(struct session *s, struct catalog *c, struct plan_env *out)
         resolve_search_path(s, c);
     }
     session_tell_now(s);
+    s->io.is_before_17 = !version_has(meta_version(s->router->meta), FEATURE_POSTGRES_17);
     const struct session_identity *id = identity_of(s, c);
     *out = (struct plan_env){
         .router = s->router,

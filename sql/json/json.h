@@ -77,8 +77,15 @@ struct status *json_rows_new(struct arena *a, size_t n, struct datum **out) STAT
 struct status *json_rows_done(struct arena *a, type_oid type, const struct datum *rows, size_t n,
                               struct datum *out) STATUS_MUST_CHECK;
 
+/* An array or a row, as jsonb_populate_record() makes a field of one (json_record.c). */
+struct status *json_to_container(struct eval_ctx *ctx, const struct type_field *field,
+                                 struct json v, struct datum *out) STATUS_MUST_CHECK;
+
 /* ---- from SQL values (json_make.c) ---- */
 
+/* As to_jsonb(). */
+struct status *json_from_value(struct eval_ctx *ctx, type_oid type, const struct datum *d,
+                               struct datum *out) STATUS_MUST_CHECK;
 /* A date or time in ISO 8601, without quotes. */
 void json_put_datetime(const struct zone *zone, type_oid type, const struct datum *d,
                        struct buf *out);

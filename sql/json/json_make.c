@@ -7,7 +7,11 @@
 #include "sql/composite.h"
 #include "../extension/hstore.h"
 #include "../value.h"
+#include "../func_rows_newer.h"
+#include "base/scoped.h"
+#include "key_set.h"
 #include "sql/array.h"
+#include "sql/sql_json.h"
 
 struct writer {
     struct arena *arena; /* is asked for room */
@@ -167,7 +171,31 @@ static struct status *put_key(struct writer *w, type_oid type, const struct datu
     return NULL;
 }
 
+/* For WITH UNIQUE KEYS: 22030 if the set has the key, else it is added. */
+static struct status *note_key(struct writer *w, struct arena *a, struct key_set *keys, int options,
+                               type_oid type, const struct datum *d)
+{
+    bool is_new = true;
+    struct slice key = scalar_text(w, type, d);
+    TRY(key_set_add(a, keys, key, &is_new));
+    if (is_new || (options & JSON_FOR_JSONB) != 0) {
+        return is_new ? NULL : json_duplicate_key();
+    }
+    return status_sql(INVALID, "22030", "duplicate JSON object key value: \"%.*s\"",
+                      (int)utf8_prefix(key, 500), (const char *)key.data);
+}
+
 /* ---- functions ---- */
+
+struct status *json_from_value(struct eval_ctx *ctx, type_oid type, const struct datum *d,
+                               struct datum *out)
+{
+    struct writer w = {.arena = ctx->arena, .io = ctx->io};
+    struct status *st = put_value(&w, type, d, false);
+    st = st != NULL ? st : jsonb_parse(ctx->arena, buf_slice(&w.out), out);
+    writer_deinit(&w);
+    return st;
+}
 
 FUNC(fn_to_json)
 {
@@ -213,6 +241,57 @@ FUNC(fn_json_build_object)
                              : put_key(&w, func_call_arg_type(ctx, i), &args[i]);
         st = st != NULL ? st : put_value(&w, func_call_arg_type(ctx, i + 1), &args[i + 1], false);
     }
+    put(&w, "}");
+    return writer_finish(&w, ctx, st, out);
+}
+
+FUNC(fn_sql_json_array)
+{
+    struct writer w = {.arena = ctx->arena, .io = ctx->io};
+    struct status *st = NULL;
+    bool skips_nulls = (args[nargs - 1].i & JSON_ABSENT_ON_NULL) != 0;
+    put(&w, "[");
+    for (int i = 0; i < nargs - 1 && st == NULL; i++) {
+        if (!skips_nulls || !args[i].is_null) {
+            put(&w, w.out.len > 1 ? ", " : "");
+            st = put_value(&w, func_call_arg_type(ctx, i), &args[i], false);
+        }
+    }
+    put(&w, "]");
+    return writer_finish(&w, ctx, st, out);
+}
+
+/* A key whose value is left out must be valid and unique all the same. */
+static struct status *put_pairs(struct writer *w, const struct eval_ctx *ctx,
+                                const struct datum *args, int count, int options)
+{
+    SCOPED_ARENA(a);
+    struct key_set keys = {0};
+    for (int i = 0; i + 1 < count; i += 2) {
+        size_t before = w->out.len;
+        if (args[i].is_null && (options & JSON_FOR_JSONB) != 0) {
+            return status_new(INVALID, "argument %d: key must not be null", i + 1);
+        }
+        bool is_absent = args[i + 1].is_null && (options & JSON_ABSENT_ON_NULL) != 0;
+        if (is_absent && (options & (JSON_UNIQUE_KEYS | JSON_FOR_JSONB)) == 0) {
+            continue;
+        }
+        put(w, before > 1 ? ", " : "");
+        TRY(put_key(w, func_call_arg_type(ctx, i), &args[i]));
+        if ((options & JSON_UNIQUE_KEYS) != 0) {
+            TRY(note_key(w, a, &keys, options, func_call_arg_type(ctx, i), &args[i]));
+        }
+        TRY(put_value(w, func_call_arg_type(ctx, i + 1), &args[i + 1], false));
+        w->out.len = is_absent ? before : w->out.len;
+    }
+    return NULL;
+}
+
+FUNC(fn_sql_json_object)
+{
+    struct writer w = {.arena = ctx->arena, .io = ctx->io};
+    put(&w, "{");
+    struct status *st = put_pairs(&w, ctx, args, nargs - 1, (int)args[nargs - 1].i);
     put(&w, "}");
     return writer_finish(&w, ctx, st, out);
 }
@@ -267,6 +346,8 @@ struct gathered {
     type_oid key_type, type; /* key_type 0: an array */
     uint8_t *text;           /* all but the closing bracket, for which there is room */
     size_t len, cap;
+    bool has_member;
+    struct key_set keys;
 };
 
 static void gathered_bind(void *state, const struct type_io *io, const type_oid *types, int nargs)
@@ -293,21 +374,31 @@ static struct status *append(struct arena *a, struct gathered *g, struct slice m
     return NULL;
 }
 
-static struct status *gathered_add(struct arena *a, void *state, const struct datum *args,
-                                   int nargs)
+/* options: enum json_option. */
+static struct status *gather(struct arena *a, struct gathered *g, const struct datum *args,
+                             int nargs, int options)
 {
-    struct gathered *g = state;
     struct writer w = {.arena = a, .io = g->io};
     struct status *st = NULL;
-    if (g->key_type != 0) {
-        put(&w, g->len == 0 ? "{ " : ", ");
-        st = args[0].is_null ? status_new(INVALID, "field name must not be null")
-                             : put_key(&w, g->key_type, &args[0]);
-    } else {
-        put(&w, g->len == 0 ? "[" : is_nested(g->type) && !args[0].is_null ? ", \n " : ", ");
+    const struct datum *value = &args[nargs - 1];
+    bool is_absent = value->is_null && (options & JSON_ABSENT_ON_NULL) != 0;
+    TRY(g->len == 0 ? append(a, g, slice_str(g->key_type != 0 ? "{ " : "[")) : NULL);
+    if (g->has_member) {
+        put(&w, g->key_type == 0 && is_nested(g->type) && !value->is_null ? ", \n " : ", ");
     }
-    st = st != NULL ? st : put_value(&w, g->type, &args[nargs - 1], false);
-    st = st != NULL ? st : append(a, g, buf_slice(&w.out));
+    if (g->key_type != 0) {
+        bool is_worded_as_16 = options != 0 && (options & JSON_FOR_JSONB) == 0;
+        st = args[0].is_null && !is_worded_as_16 ? status_new(INVALID, "field name must not be null")
+                                                 : put_key(&w, g->key_type, &args[0]);
+    }
+    if (st == NULL && (options & JSON_UNIQUE_KEYS) != 0) {
+        st = note_key(&w, a, &g->keys, options, g->key_type, &args[0]);
+    }
+    if (st == NULL && !is_absent) {
+        st = put_value(&w, g->type, value, false);
+        st = st != NULL ? st : append(a, g, buf_slice(&w.out));
+        g->has_member = true;
+    }
     writer_deinit(&w);
     return st;
 }
@@ -335,11 +426,21 @@ static struct status *finish_jsonb(struct arena *a, const void *state, struct da
     return g->len == 0 ? NULL : jsonb_parse(a, closed(g), out);
 }
 
-const struct agg_ops agg_json = {.state_size = sizeof(struct gathered),
-                                 .bind = gathered_bind,
-                                 .add = gathered_add,
-                                 .finish = finish_json};
-const struct agg_ops agg_jsonb = {.state_size = sizeof(struct gathered),
-                                  .bind = gathered_bind,
-                                  .add = gathered_add,
-                                  .finish = finish_jsonb};
+#define GATHERING(name, options, finish_)                                                          \
+    static struct status *gather_##name(struct arena *a, void *state, const struct datum *args,       \
+                                     int nargs)                                                    \
+    {                                                                                              \
+        return gather(a, state, args, nargs, options);                                             \
+    }                                                                                              \
+    const struct agg_ops agg_##name = {.state_size = sizeof(struct gathered),                      \
+                                       .bind = gathered_bind,                                      \
+                                       .add = gather_##name,                                          \
+                                       .finish = (finish_)};
+GATHERING(json, 0, finish_json)
+GATHERING(json_strict, JSON_ABSENT_ON_NULL, finish_json)
+GATHERING(json_unique, JSON_UNIQUE_KEYS, finish_json)
+GATHERING(json_unique_strict, JSON_UNIQUE_KEYS | JSON_ABSENT_ON_NULL, finish_json)
+GATHERING(jsonb, JSON_FOR_JSONB, finish_jsonb)
+GATHERING(jsonb_strict, JSON_FOR_JSONB | JSON_ABSENT_ON_NULL, finish_jsonb)
+GATHERING(jsonb_unique, JSON_FOR_JSONB | JSON_UNIQUE_KEYS, finish_jsonb)
+GATHERING(jsonb_unique_strict, JSON_FOR_JSONB | JSON_UNIQUE_KEYS | JSON_ABSENT_ON_NULL, finish_jsonb)

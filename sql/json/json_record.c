@@ -8,6 +8,7 @@
 #include "json.h"
 
 #include "sql/composite.h"
+#include "../func_rows_newer.h"
 #include "sql/array.h"
 
 /* What a row is made from, besides the object. */
@@ -37,8 +38,11 @@ static struct status *not_an_array(struct arena *a, const struct array_maker *m,
     for (int i = 0; i < dimension; i++) {
         place = arena_printf(a, "%s[%u]", place, m->at[i]);
     }
-    return status_hint(status_sql(INVALID, "22P02", "expected JSON array"),
-                       "See the %s of key \"%s\".", place, m->element.name);
+    struct status *st = status_sql(INVALID, "22P02", "expected JSON array");
+    if (m->element.name == NULL) {
+        return dimension == 0 ? st : status_hint(st, "See the %s.", place);
+    }
+    return status_hint(st, "See the %s of key \"%s\".", place, m->element.name);
 }
 
 static struct status *add_elements(struct eval_ctx *ctx, struct array_maker *m, struct json v,
@@ -181,6 +185,17 @@ static struct status *make_value(struct eval_ctx *ctx, const struct type_field *
     return type_input(ctx->arena, ctx->io, field->type, field->typmod, datum_slice(&d), out);
 }
 
+struct status *json_to_container(struct eval_ctx *ctx, const struct type_field *field,
+                                 struct json v, struct datum *out)
+{
+    struct mould m = {0};
+    if (type_element(field->type) != 0) {
+        return make_array(ctx, field, v, out);
+    }
+    TRY(mould_of(ctx, field->type, &DATUM_NULL, &m));
+    return make_row(ctx, &m, v, out);
+}
+
 /* ---- functions ---- */
 
 /* Which argument is the JSON value: 1 behind a base row, else 0. */
@@ -193,15 +208,16 @@ static struct status *mould_of_call(struct eval_ctx *ctx, const struct datum *ar
                                     struct mould *out)
 {
     struct datum base = json_position(ctx) == 1 ? args[0] : DATUM_NULL;
-    if (!type_is_record(ctx->call->type)) {
+    type_oid type = json_position(ctx) == 1 ? func_call_arg_type(ctx, 0) : ctx->call->type;
+    if (!type_is_record(type)) {
         return status_sql(INVALID, "42804", "first argument of %s must be a row type",
                           ctx->call->func->name);
     }
     bool is_defined = base.is_null && func_call_arg_type(ctx, nargs - 1) == TYPE_RECORD;
-    TRY(mould_of(ctx, ctx->call->type, is_defined ? &args[nargs - 1] : &base, out));
+    TRY(mould_of(ctx, type, is_defined ? &args[nargs - 1] : &base, out));
     if (func_call_arg_type(ctx, nargs - 1) == TYPE_OID) {
         out->whole = (struct type_field){
-            .type = ctx->call->type, .typmod = -1, .domain = (type_oid)args[nargs - 1].i};
+            .type = type, .typmod = -1, .domain = (type_oid)args[nargs - 1].i};
     }
     return NULL;
 }
@@ -213,6 +229,19 @@ FUNC(fn_json_record)
     TRY(mould_of_call(ctx, args, nargs, &m));
     *out = args[0];
     return args[at].is_null ? NULL : make_row(ctx, &m, json_arg(ctx, args, at), out);
+}
+
+FUNC(fn_json_record_valid)
+{
+    struct mould m = {0};
+    struct datum row;
+    TRY(mould_of_call(ctx, args, nargs, &m));
+    struct status *st = args[1].is_null ? NULL : make_row(ctx, &m, json_arg(ctx, args, 1), &row);
+    if (st != NULL && !status_is(st, STATUS_INVALID) && !status_is(st, STATUS_CONSTRAINT)) {
+        return st;
+    }
+    *out = datum_bool(!status_consume(st));
+    return NULL;
 }
 
 FUNC(fn_json_recordset)

@@ -47,7 +47,18 @@
     X(CEILING, "ceiling", 6)                                                                       \
     X(DOUBLE, "double", 6)                                                                         \
     X(KEYVALUE, "keyvalue", 6)                                                                     \
-    X(DATETIME, "datetime", 6)
+    X(BIGINT, "bigint", 6)                                                                         \
+    X(BOOLEAN, "boolean", 6)                                                                       \
+    X(DECIMAL, "decimal", 6)                                                                       \
+    X(INTEGER, "integer", 6)                                                                       \
+    X(NUMBER, "number", 6)                                                                         \
+    X(STRING, "string", 6)                                                                         \
+    X(DATETIME, "datetime", 6)                                                                     \
+    X(DATE, "date", 6)                                                                             \
+    X(TIME, "time", 6)                                                                             \
+    X(TIME_TZ, "time_tz", 6)                                                                       \
+    X(TIMESTAMP, "timestamp", 6)                                                                   \
+    X(TIMESTAMP_TZ, "timestamp_tz", 6)
 
 enum path_kind {
 #define X(kind, spelling, precedence) PATH_##kind,
@@ -74,10 +85,13 @@ struct path {
         bytes; /* LITERAL: a jsonb; else a name, a pattern or a picture (data NULL: none) */
     uint32_t first, last; /* DESCENDANTS: levels */
     int flags;            /* LIKE_REGEX */
+    int32_t mods[2];      /* the precision and scale of a method */
+    int nmods;
 };
 
 struct jsonpath {
     bool is_strict;
+    bool needs_17; /* it has a method that PostgreSQL 17 added */
     struct path *root;
 };
 
@@ -88,7 +102,7 @@ struct status *jsonpath_parse(struct arena *a, struct slice text,
 
 /* ---- path_item.c ---- */
 
-/* A JSON value, or what .datetime() makes: then v is how it is shown. */
+/* A JSON value, or what .datetime() and its kin make: then v is how it is shown. */
 struct path_item {
     struct slice v;
     type_oid time_type; /* 0: JSON */
@@ -107,9 +121,47 @@ struct status *path_test(struct eval_ctx *ctx, const struct path *p, const struc
                          const struct path_item *y, enum path_truth *out) STATUS_MUST_CHECK;
 struct status *path_regex_test(const struct eval_ctx *ctx, const struct path *p, struct slice text,
                                bool *out) STATUS_MUST_CHECK;
-/* Signs, and the methods that make one item of one: all but size() and keyvalue(). */
+/* Signs, and the methods that make one item of one, up to .double(): all but size(). */
 struct status *path_convert(struct arena *a, const struct path *p, const struct path_item *x,
                             struct path_item *out) STATUS_MUST_CHECK;
 struct status *path_misapplied(const struct path *p, const char *sqlstate, const char *wanted);
+struct status *path_unrecognized(const struct path *p, struct slice text);
+static inline bool path_type_has_date(type_oid type)
+{
+    return type != TYPE_TIME && type != TYPE_TIMETZ;
+}
+/* 0A000 if the conversion needs the session's time zone, and the running function is immutable. */
+struct status *path_check_zone(const struct eval_ctx *ctx, type_oid from,
+                               type_oid to) STATUS_MUST_CHECK;
+
+/* ---- path_cast.c ---- */
+
+/* The methods from .bigint() on. */
+struct status *path_cast(struct eval_ctx *ctx, const struct path *p, const struct path_item *x,
+                         struct path_item *out) STATUS_MUST_CHECK;
+/* east_s: the offset at which a timestamptz is shown. */
+struct path_item path_datetime(struct arena *a, type_oid type, int64_t time, int32_t east_s);
+
+/* ---- path_run.c ---- */
+
+struct path_items {
+    bool wants_one; /* the first is enough */
+    bool unwraps;   /* arrays come as their elements */
+    size_t n, cap;
+    struct path_item *v;
+};
+
+struct path_variables {
+    struct slice object; /* a jsonb */
+    /* Those of PASSING, which may be dates and times. */
+    int count;
+    const char *const *names;
+    const struct path_item *values;
+};
+
+/* Appends the items of a path, given as text, to *io. They live in `a` or in the arguments. */
+struct status *path_find(const struct eval_ctx *ctx, struct arena *a, struct slice document,
+                         struct slice path, const struct path_variables *variables,
+                         struct path_items *io) STATUS_MUST_CHECK;
 
 #endif

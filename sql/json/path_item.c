@@ -2,7 +2,6 @@
 #include "path.h"
 
 #include "../datetime_picture.h"
-#include "../scalars/timetz.h"
 #include "sql/numeric.h"
 
 #include <math.h>
@@ -38,14 +37,20 @@ struct status *path_regex_test(const struct eval_ctx *ctx, const struct path *p,
     return NULL;
 }
 
-static bool has_date(type_oid type)
-{
-    return type != TYPE_TIME && type != TYPE_TIMETZ;
-}
-
 static bool has_zone(type_oid type)
 {
     return type == TYPE_TIMESTAMPTZ || type == TYPE_TIMETZ;
+}
+
+struct status *path_check_zone(const struct eval_ctx *ctx, type_oid from, type_oid to)
+{
+    if (has_zone(from) == has_zone(to) || ctx->call->func->volatility != FUNC_IMMUTABLE) {
+        return NULL;
+    }
+    return status_hint(status_new(UNSUPPORTED,
+                                  "cannot convert value from %s to %s without time zone usage",
+                                  type_find(from)->name, type_find(to)->name),
+                       "Use *_tz() function for time zone support.");
 }
 
 /* Both have a date, or neither. */
@@ -54,13 +59,7 @@ static struct status *compare_times(struct eval_ctx *ctx, const struct path_item
 {
     bool is_x_wider = has_zone(x->time_type) || y->time_type == TYPE_DATE;
     const struct path_item *wide = is_x_wider ? x : y, *narrow = is_x_wider ? y : x;
-    if (has_zone(x->time_type) != has_zone(y->time_type) &&
-        ctx->call->func->volatility == FUNC_IMMUTABLE) {
-        return status_hint(
-            status_new(UNSUPPORTED, "cannot convert value from %s to %s without time zone usage",
-                       type_find(narrow->time_type)->name, type_find(wide->time_type)->name),
-            "Use *_tz() function for time zone support.");
-    }
+    TRY(path_check_zone(ctx, narrow->time_type, wide->time_type));
     struct datum a = datum_int(wide->time), b = datum_int(narrow->time);
     int order = -1; /* a date behind all timestamps */
     if (narrow->time_type != TYPE_DATE || wide->time_type == TYPE_DATE ||
@@ -76,7 +75,7 @@ static bool are_comparable(const struct path_item *x, const struct path_item *y)
 {
     if (x->time_type != 0 || y->time_type != 0) {
         return x->time_type != 0 && y->time_type != 0 &&
-               has_date(x->time_type) == has_date(y->time_type);
+               path_type_has_date(x->time_type) == path_type_has_date(y->time_type);
     }
     enum json_kind a = jsonb_kind(x->v), b = jsonb_kind(y->v);
     return a < JSON_ARRAY && (a == JSON_TRUE ? JSON_FALSE : a) == (b == JSON_TRUE ? JSON_FALSE : b);
@@ -111,51 +110,13 @@ struct status *path_test(struct eval_ctx *ctx, const struct path *p, const struc
     return NULL;
 }
 
-/* ---- .datetime() ---- */
+/* ---- methods ---- */
 
-static struct status *read_iso(struct arena *a, struct slice text, struct pictured *out)
+struct status *path_unrecognized(const struct path *p, struct slice text)
 {
-    static const char *const dates[] = {"yyyy-mm-dd\"T\"", "yyyy-mm-dd ", ""};
-    static const char *const zones[] = {"", "TZH", "TZH:TZM"};
-    const char *fraction = memchr(text.data, '.', text.len) != NULL ? ".US" : "";
-    bool is_read = !status_consume(datetime_from_picture(text, slice_str("yyyy-mm-dd"), out));
-    for (int i = 0; i < 3 * 3 && !is_read; i++) {
-        const char *picture =
-            arena_printf(a, "%sHH24:MI:SS%s%s", dates[i / 3], fraction, zones[i % 3]);
-        is_read = !status_consume(datetime_from_picture(text, slice_str(picture), out));
-    }
-    return is_read ? NULL
-                   : status_hint(
-                         status_sql(INVALID, "22031", "datetime format is not recognized: \"%.*s\"",
-                                    (int)utf8_prefix(text, 500), (const char *)text.data),
-                         "Use a datetime template argument to specify the input data format.");
+    return status_sql(INVALID, "22031", "%s format is not recognized: \"%.*s\"",
+                      path_spelling(p->kind), (int)utf8_prefix(text, 500), (const char *)text.data);
 }
-
-static struct status *to_datetime(struct arena *a, const struct path *p, const struct path_item *x,
-                                  struct path_item *out)
-{
-    if (!path_item_is(x, JSON_STRING)) {
-        return path_misapplied(p, "22031", "a string");
-    }
-    struct pictured t = {0};
-    TRY(p->bytes.data != NULL ? datetime_from_picture(jsonb_string(x->v), p->bytes, &t)
-                              : read_iso(a, jsonb_string(x->v), &t));
-    struct buf text = {0};
-    struct datum local = datum_int(t.local);
-    json_put_datetime(NULL, t.type, &local, &text);
-    if (t.has_zone) {
-        buf_printf(&text, "%c%02d:%02d", t.east_s < 0 ? '-' : '+', abs(t.east_s) / 3600,
-                   abs(t.east_s) / 60 % 60);
-    }
-    *out = path_scalar(a, JSON_STRING, buf_slice(&text));
-    buf_deinit(&text);
-    out->time_type = !t.has_zone ? t.type : t.type == TYPE_TIME ? TYPE_TIMETZ : TYPE_TIMESTAMPTZ;
-    out->time = out->time_type == TYPE_TIMETZ ? timetz_make(t.local, t.east_s)
-                                              : t.local - t.east_s * USECS_PER_SEC;
-    return NULL;
-}
-
-/* ---- other methods ---- */
 
 struct status *path_misapplied(const struct path *p, const char *sqlstate, const char *wanted)
 {
@@ -190,9 +151,6 @@ static struct status *to_double(struct arena *a, const struct path *p, const str
 struct status *path_convert(struct arena *a, const struct path *p, const struct path_item *x,
                             struct path_item *out)
 {
-    if (p->kind == PATH_DATETIME) {
-        return to_datetime(a, p, x, out);
-    }
     if (p->kind == PATH_TYPE) {
         const char *name = x->time_type != 0 ? type_find(x->time_type)->sql_name
                                              : json_kind_name(jsonb_kind(x->v));

@@ -11,6 +11,7 @@ struct parser {
     struct arena *a;
     const uint8_t *p, *end;
     int filters, subscripts; /* around this place */
+    bool needs_17;
     struct buf text;
 };
 
@@ -147,13 +148,29 @@ static struct status *read_string(struct parser *z, struct slice *out)
     return read_name(z, out);
 }
 
-static bool skip_digits(struct parser *z)
+static bool is_digit_of(const struct parser *z, const uint8_t *at, int base)
+{
+    return at < z->end && json_hex_digit(*at) >= 0 && json_hex_digit(*at) < base;
+}
+
+/* An underscore may stand between two digits. */
+static bool skip_digits(struct parser *z, int base)
 {
     const uint8_t *from = z->p;
-    while (z->p < z->end && is_digit(*z->p)) {
+    while (is_digit_of(z, z->p, base) ||
+           (z->p > from && looks_at(z, "_") && is_digit_of(z, z->p + 1, base))) {
         z->p++;
     }
     return z->p > from;
+}
+
+/* Takes 0x, 0o or 0b. */
+static int take_base(struct parser *z)
+{
+    uint8_t letter = looks_at(z, "0") && z->p + 1 < z->end ? ascii_lower(z->p[1]) : 0;
+    int base = letter == 'x' ? 16 : letter == 'o' ? 8 : letter == 'b' ? 2 : 10;
+    z->p += base != 10 ? 2 : 0;
+    return base;
 }
 
 static bool is_at_number(struct parser *z)
@@ -165,15 +182,17 @@ static bool is_at_number(struct parser *z)
 static struct status *read_number(struct parser *z, struct slice *out)
 {
     const uint8_t *from = z->p;
-    bool ok = !skip_digits(z) || *from != '0' || z->p == from + 1;
-    if (looks_at(z, ".")) {
+    int base = take_base(z);
+    bool has_digits = skip_digits(z, base);
+    bool ok = base != 10 ? has_digits : *from != '0' || z->p == from + 1;
+    if (base == 10 && looks_at(z, ".")) {
         z->p++;
-        (void)skip_digits(z);
+        (void)skip_digits(z, base);
     }
-    if (looks_at(z, "e") || looks_at(z, "E")) {
+    if (base == 10 && (looks_at(z, "e") || looks_at(z, "E"))) {
         z->p++;
         z->p += looks_at(z, "+") || looks_at(z, "-");
-        ok &= skip_digits(z);
+        ok &= skip_digits(z, base);
     }
     if (!ok || (z->p < z->end && is_of_word(*z->p))) {
         z->p = from;
@@ -213,14 +232,18 @@ static struct status *parse_enclosed(struct parser *z, bool of_predicate, struct
     return require(z, is_predicate(*out) == of_predicate && take(z, ")"));
 }
 
+static struct status *read_integer(struct parser *z, int64_t *out)
+{
+    (void)peek(z);
+    const uint8_t *from = z->p;
+    TRY(require(z, skip_digits(z, take_base(z))));
+    return int_input(TYPE_INT4, slice_make(from, (size_t)(z->p - from)), out);
+}
+
 static struct status *parse_level(struct parser *z, uint32_t *out)
 {
     int64_t level = PATH_LEVEL_LAST;
-    if (!take(z, "last")) {
-        const uint8_t *from = z->p;
-        TRY(require(z, skip_digits(z)));
-        TRY(int_input(TYPE_INT4, slice_make(from, (size_t)(z->p - from)), &level));
-    }
+    TRY(take(z, "last") ? NULL : read_integer(z, &level));
     *out = (uint32_t)level;
     return NULL;
 }
@@ -238,6 +261,31 @@ static struct status *parse_levels(struct parser *z, struct path *p)
     return expect(z, "}");
 }
 
+/* What stands between the parentheses of a method. */
+static struct status *parse_arguments(struct parser *z, struct path *p)
+{
+    bool is_decimal = p->kind == PATH_DECIMAL;
+    z->needs_17 |= p->kind >= PATH_BIGINT && p->kind != PATH_DATETIME;
+    if (p->kind == PATH_DATETIME && peek(z) == '"') {
+        return read_string(z, &p->bytes);
+    }
+    if (peek(z) == ')' || (!is_decimal && p->kind < PATH_TIME)) {
+        return NULL;
+    }
+    do {
+        if (p->nmods == 2) {
+            return status_detail(
+                status_sql(INVALID, "42601", "invalid input syntax for type jsonpath"),
+                ".decimal() can only have an optional precision[,scale].");
+        }
+        int64_t value = 0;
+        bool is_negative = is_decimal && !take(z, "+") && take(z, "-");
+        TRY(read_integer(z, &value));
+        p->mods[p->nmods++] = (int32_t)(is_negative ? -value : value);
+    } while (is_decimal && take(z, ","));
+    return NULL;
+}
+
 static struct status *parse_behind_dot(struct parser *z, struct path *p)
 {
     if (take(z, "**")) {
@@ -250,10 +298,10 @@ static struct status *parse_behind_dot(struct parser *z, struct path *p)
     struct slice word = next_word(z);
     TRY(require(z, !is_at_number(z)));
     TRY(read_name(z, &p->bytes));
-    for (enum path_kind kind = PATH_TYPE; peek(z) == '(' && kind <= PATH_DATETIME; kind++) {
+    for (enum path_kind kind = PATH_TYPE; peek(z) == '(' && kind <= PATH_TIMESTAMP_TZ; kind++) {
         if (slice_is_word(word, path_spelling(kind)) && take(z, "(")) {
             *p = (struct path){.kind = kind};
-            TRY(kind == PATH_DATETIME && peek(z) == '"' ? read_string(z, &p->bytes) : NULL);
+            TRY(parse_arguments(z, p));
             return expect(z, ")");
         }
     }
@@ -473,6 +521,7 @@ struct status *jsonpath_parse(struct arena *a, struct slice text, struct jsonpat
     }
     out->is_strict = !take(&z, "lax") && take(&z, "strict");
     struct status *st = parse_expr(&z, 0, &out->root);
+    out->needs_17 = z.needs_17;
     buf_deinit(&z.text);
     return st != NULL ? st : require(&z, peek(&z) == 0);
 }

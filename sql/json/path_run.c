@@ -6,18 +6,13 @@
  */
 #include "path.h"
 
+#include "base/scoped.h"
 #include "sql/numeric.h"
-
-struct items {
-    bool wants_one; /* the first is enough */
-    bool unwraps;   /* arrays come as their elements */
-    size_t n, cap;
-    struct path_item *v;
-};
 
 struct run {
     struct eval_ctx ctx; /* with an arena of this call alone */
-    struct slice root, variables;
+    struct slice root;
+    const struct path_variables *variables;
     struct path_item current; /* @ */
     int64_t last;             /* of the innermost array with subscripts */
     bool is_lax;
@@ -28,7 +23,7 @@ struct run {
 
 /* Gives x to p and what follows it; with p NULL to the list. */
 static struct status *feed(struct run *r, const struct path *p, struct path_item x,
-                           struct items *out);
+                           struct path_items *out);
 static struct status *judge(struct run *r, const struct path *p, enum path_truth *out);
 
 static struct path_item item(struct slice v)
@@ -42,12 +37,12 @@ static struct path_item integer(struct run *r, int64_t n)
     return path_scalar(r->ctx.arena, JSON_NUMBER, datum_slice(&d));
 }
 
-static bool is_enough(const struct items *l)
+static bool is_enough(const struct path_items *l)
 {
     return l->wants_one && l->n > 0;
 }
 
-static struct status *append(struct run *r, struct items *l, struct path_item x)
+static struct status *append(struct run *r, struct path_items *l, struct path_item x)
 {
     bool is_unwrapped = l->unwraps && path_item_is(&x, JSON_ARRAY);
     uint32_t n = is_unwrapped ? jsonb_count(x.v) : 1;
@@ -84,8 +79,8 @@ static struct status *tolerate(struct status *st, bool *out_failed)
 static struct status *judge_pairs(struct run *r, const struct path *p, enum path_truth *out)
 {
     struct path_item room[2];
-    struct items x = {.unwraps = r->is_lax, .cap = 1, .v = &room[0]};
-    struct items y = {.unwraps = r->is_lax && p->kind != PATH_STARTS_WITH, .cap = 1, .v = &room[1]};
+    struct path_items x = {.unwraps = r->is_lax, .cap = 1, .v = &room[0]};
+    struct path_items y = {.unwraps = r->is_lax && p->kind != PATH_STARTS_WITH, .cap = 1, .v = &room[1]};
     bool failed = false;
     TRY(tolerate(feed(r, p->left, r->current, &x), &failed));
     TRY(failed ? NULL : tolerate(feed(r, p->right, item(jsonb_constant(JSON_NULL)), &y), &failed));
@@ -102,7 +97,7 @@ static struct status *judge_pairs(struct run *r, const struct path *p, enum path
 
 static struct status *judge_exists(struct run *r, const struct path *p, enum path_truth *out)
 {
-    struct items found = {.wants_one = r->is_lax};
+    struct path_items found = {.wants_one = r->is_lax};
     bool failed = false;
     TRY(tolerate(feed(r, p->left, r->current, &found), &failed));
     *out = failed ? PATH_UNKNOWN : found.n > 0 ? PATH_TRUE : PATH_FALSE;
@@ -131,7 +126,7 @@ static struct status *judge(struct run *r, const struct path *p, enum path_truth
 
 /* ---- what a path begins with ---- */
 
-static struct status *run_predicate(struct run *r, const struct path *p, struct items *out)
+static struct status *run_predicate(struct run *r, const struct path *p, struct path_items *out)
 {
     static const enum json_kind kinds[] = {
         [PATH_FALSE] = JSON_FALSE, [PATH_UNKNOWN] = JSON_NULL, [PATH_TRUE] = JSON_TRUE};
@@ -140,16 +135,16 @@ static struct status *run_predicate(struct run *r, const struct path *p, struct 
     return feed(r, p->next, item(jsonb_constant(kinds[t])), out);
 }
 
-static bool is_one_number(const struct items *l)
+static bool is_one_number(const struct path_items *l)
 {
     return l->n == 1 && path_item_is(l->v, JSON_NUMBER);
 }
 
-static struct status *run_arithmetic(struct run *r, const struct path *p, struct items *out)
+static struct status *run_arithmetic(struct run *r, const struct path *p, struct path_items *out)
 {
     static const numeric_op2 ops[] = {numeric_add, numeric_sub, numeric_mul, numeric_div,
                                       numeric_mod};
-    struct items x = {.unwraps = r->is_lax}, y = x;
+    struct path_items x = {.unwraps = r->is_lax}, y = x;
     TRY(feed(r, p->left, r->current, &x));
     TRY(feed(r, p->right, r->current, &y));
     if (!is_one_number(&x) || !is_one_number(&y)) {
@@ -163,16 +158,17 @@ static struct status *run_arithmetic(struct run *r, const struct path *p, struct
 }
 
 static struct status *run_convert(struct run *r, const struct path *p, struct path_item x,
-                                  struct items *out)
+                                  struct path_items *out)
 {
     struct path_item result;
-    TRY(path_convert(r->ctx.arena, p, &x, &result));
+    TRY(p->kind >= PATH_BIGINT ? path_cast(&r->ctx, p, &x, &result)
+                               : path_convert(r->ctx.arena, p, &x, &result));
     return feed(r, p->next, result, out);
 }
 
-static struct status *run_sign(struct run *r, const struct path *p, struct items *out)
+static struct status *run_sign(struct run *r, const struct path *p, struct path_items *out)
 {
-    struct items x = {.unwraps = r->is_lax};
+    struct path_items x = {.unwraps = r->is_lax};
     TRY(feed(r, p->left, r->current, &x));
     for (size_t i = 0; i < x.n && !is_enough(out); i++) {
         /* PostgreSQL passes over what is no number when it only asks for existence. */
@@ -183,10 +179,15 @@ static struct status *run_sign(struct run *r, const struct path *p, struct items
     return NULL;
 }
 
-static struct status *run_variable(struct run *r, const struct path *p, struct items *out)
+static struct status *run_variable(struct run *r, const struct path *p, struct path_items *out)
 {
     struct slice v;
-    if (!jsonb_find(r->variables, p->bytes, &v)) {
+    for (int i = 0; i < r->variables->count; i++) {
+        if (slice_eq(slice_str(r->variables->names[i]), p->bytes)) {
+            return feed(r, p->next, r->variables->values[i], out);
+        }
+    }
+    if (!jsonb_find(r->variables->object, p->bytes, &v)) {
         return status_new(NOT_FOUND, "could not find jsonpath variable \"%.*s\"", (int)p->bytes.len,
                           (const char *)p->bytes.data);
     }
@@ -205,7 +206,7 @@ static struct status *misfit(const struct run *r, const char *sqlstate, const ch
 }
 
 static struct status *run_key(struct run *r, const struct path *p, struct path_item x,
-                              struct items *out)
+                              struct path_items *out)
 {
     if (!path_item_is(&x, JSON_OBJECT)) {
         return misfit(r, "2203A", "member", "object");
@@ -219,7 +220,7 @@ static struct status *run_key(struct run *r, const struct path *p, struct path_i
 }
 
 static struct status *feed_members(struct run *r, const struct path *p, struct slice v,
-                                   struct items *out)
+                                   struct path_items *out)
 {
     for (uint32_t i = 0, n = jsonb_count(v); i < n && !is_enough(out); i++) {
         TRY(feed(r, p, item(jsonb_member(v, i)), out));
@@ -228,7 +229,7 @@ static struct status *feed_members(struct run *r, const struct path *p, struct s
 }
 
 static struct status *descend(struct run *r, const struct path *p, struct path_item x,
-                              uint32_t level, struct items *out)
+                              uint32_t level, struct path_items *out)
 {
     TRY(json_stack_check());
     TRY(json_step(&r->steps));
@@ -250,7 +251,7 @@ static struct status *descend(struct run *r, const struct path *p, struct path_i
 
 static struct status *subscript_of(struct run *r, const struct path *p, int64_t last, int64_t *out)
 {
-    struct items found = {0};
+    struct path_items found = {0};
     int64_t outer = r->last;
     r->last = last;
     struct status *st = feed(r, p, r->current, &found);
@@ -269,7 +270,7 @@ static struct status *subscript_of(struct run *r, const struct path *p, int64_t 
 }
 
 static struct status *run_subscripts(struct run *r, const struct path *p, struct path_item x,
-                                     struct items *out)
+                                     struct path_items *out)
 {
     bool is_array = path_item_is(&x, JSON_ARRAY);
     if (!is_array && !r->is_lax) {
@@ -292,7 +293,7 @@ static struct status *run_subscripts(struct run *r, const struct path *p, struct
 }
 
 static struct status *run_filter(struct run *r, const struct path *p, struct path_item x,
-                                 struct items *out)
+                                 struct path_items *out)
 {
     struct path_item outer = r->current;
     enum path_truth t = PATH_UNKNOWN;
@@ -307,14 +308,15 @@ static int64_t object_id(struct run *r, struct slice object)
 {
     const uint64_t apart = UINT64_C(10000000000);
     uint64_t in_root = (uintptr_t)object.data - (uintptr_t)r->root.data;
-    uint64_t in_variables = (uintptr_t)object.data - (uintptr_t)r->variables.data;
-    return (int64_t)(in_root < r->root.len             ? in_root
-                     : in_variables < r->variables.len ? apart + in_variables
-                                                       : apart * (2 + r->made++));
+    struct slice variables = r->variables->object;
+    uint64_t in_variables = (uintptr_t)object.data - (uintptr_t)variables.data;
+    return (int64_t)(in_root < r->root.len          ? in_root
+                     : in_variables < variables.len ? apart + in_variables
+                                                    : apart * (2 + r->made++));
 }
 
 static struct status *run_keyvalue(struct run *r, const struct path *p, struct path_item x,
-                                   struct items *out)
+                                   struct path_items *out)
 {
     if (!path_item_is(&x, JSON_OBJECT)) {
         return path_misapplied(p, "2203C", "an object");
@@ -337,7 +339,7 @@ static struct status *run_keyvalue(struct run *r, const struct path *p, struct p
 }
 
 static struct status *run_node(struct run *r, const struct path *p, struct path_item x,
-                               struct items *out)
+                               struct path_items *out)
 {
     bool is_array = path_item_is(&x, JSON_ARRAY);
     switch (p->kind) {
@@ -384,7 +386,7 @@ static struct status *run_node(struct run *r, const struct path *p, struct path_
 }
 
 static struct status *feed(struct run *r, const struct path *p, struct path_item x,
-                           struct items *out)
+                           struct path_items *out)
 {
     TRY(json_step(&r->steps));
     if (p == NULL) {
@@ -403,10 +405,23 @@ static struct status *feed(struct run *r, const struct path *p, struct path_item
     return NULL;
 }
 
+struct status *path_find(const struct eval_ctx *ctx, struct arena *a, struct slice document,
+                         struct slice path, const struct path_variables *variables,
+                         struct path_items *io)
+{
+    struct run r = {.ctx = *ctx, .root = document, .current.v = document, .variables = variables};
+    struct jsonpath parsed;
+    r.ctx.arena = a;
+    TRY(jsonpath_parse(a, path, &parsed));
+    r.is_lax = r.forgives = !parsed.is_strict;
+    io->wants_one &= r.is_lax; /* strict mode looks for errors in all */
+    return feed(&r, parsed.root, r.current, io);
+}
+
 /* ---- functions: (target, path [, vars [, silent]]) ---- */
 
 struct outcome {
-    struct items found;
+    struct path_items found;
     bool is_silent, failed;
 };
 typedef struct status *(*answer_fn)(struct eval_ctx *ctx, const struct outcome *o,
@@ -462,29 +477,22 @@ static struct status *call(struct eval_ctx *ctx, const struct datum *args, int n
 {
     bool is_operator = ctx->call->func->op != NULL;
     struct outcome o = {.is_silent = is_operator || (nargs > 3 && args[3].i != 0)};
-    struct run r = {.ctx = *ctx, .root = datum_slice(args), .current.v = datum_slice(args)};
-    r.variables = nargs > 2 ? datum_slice(&args[2]) : jsonb_constant(JSON_OBJECT);
-    if (jsonb_kind(r.variables) != JSON_OBJECT) {
+    struct path_variables variables = {
+        .object = nargs > 2 ? datum_slice(&args[2]) : jsonb_constant(JSON_OBJECT)};
+    if (jsonb_kind(variables.object) != JSON_OBJECT) {
         return status_detail(
             status_new(INVALID, "\"vars\" argument is not an object"),
             "Jsonpath parameters should be encoded as key-value pairs of \"vars\" object.");
     }
-    struct jsonpath path;
-    struct status *st;
-    r.ctx.arena = arena_create(0);
-    TRY_GOTO(jsonpath_parse(r.ctx.arena, datum_slice(&args[1]), &path), done);
-    r.is_lax = r.forgives = !path.is_strict;
-    o.found.wants_one =
-        answer == answer_exists && r.is_lax; /* strict mode looks for errors in all */
-    st = feed(&r, path.root, r.current, &o.found);
+    SCOPED_ARENA(a);
+    o.found.wants_one = answer == answer_exists;
+    struct status *st =
+        path_find(ctx, a, datum_slice(args), datum_slice(&args[1]), &variables, &o.found);
     if (o.is_silent && is_of_data(st)) {
         o.failed = status_consume(st);
         st = NULL;
     }
-    st = st != NULL ? st : answer(ctx, &o, out);
-done:
-    arena_destroy(r.ctx.arena);
-    return st;
+    return st != NULL ? st : answer(ctx, &o, out);
 }
 
 #define PATH_FUNC(name)                                                                            \

@@ -3,6 +3,7 @@
 
 #include "../type_ops.h"
 #include "../value.h"
+#include "base/version.h"
 
 static const struct {
     const char *spelling;
@@ -108,6 +109,9 @@ static struct status *put_node(const struct path *p, struct buf *out)
         if (p->bytes.data != NULL) {
             json_put_string(out, p->bytes);
         }
+        for (int i = 0; i < p->nmods; i++) {
+            buf_printf(out, "%s%d", i > 0 ? "," : "", p->mods[i]);
+        }
         buf_put(out, ")", is_method);
         return is_infix ? put_operand(p, p->right, out) : NULL;
     }
@@ -130,7 +134,7 @@ static struct status *put_path(const struct path *p, bool is_enclosed, struct bu
     return NULL;
 }
 
-static struct status *input(struct arena *a, UNUSED const struct type_io *io,
+static struct status *input(struct arena *a, const struct type_io *io,
                             UNUSED const struct type_info *t, UNUSED int32_t typmod, struct slice s,
                             struct datum *out)
 {
@@ -138,6 +142,10 @@ static struct status *input(struct arena *a, UNUSED const struct type_io *io,
     struct buf text = {0};
     TRY(utf8_check(s));
     TRY(jsonpath_parse(a, s, &path));
+    if (path.needs_17 && io != NULL && io->is_before_17) {
+        struct version before = {.now = version_of(FEATURE_POSTGRES_17) - 1};
+        return version_need(&before, FEATURE_POSTGRES_17);
+    }
     buf_printf(&text, "%s", path.is_strict ? "strict " : "");
     struct status *st = put_path(path.root, true, &text);
     st = st != NULL ? st : text_input(a, TYPE_TEXT, -1, buf_slice(&text), out);

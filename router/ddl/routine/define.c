@@ -202,25 +202,37 @@ static void consider(struct worker_search *s, struct named_routine candidate)
     }
 }
 
-static void consider_all(struct worker_search *s, struct type_ref name)
+static void consider_built_ins(struct worker_search *s, struct type_ref name, bool are_newer)
 {
     const struct plan_env *env = &s->d->x->env;
-    const Sherd__V1__SchemaDesc *in =
-        name.schema != NULL ? plan_env_find(env, slice_str(name.schema)) : NULL;
     const struct func_def *f = NULL;
     while ((f = func_overload(slice_str(name.name), f)) != NULL) {
         enum extension e = extension_of(f->id);
+        if ((f->since != 0) != are_newer) {
+            continue;
+        }
         if (e != EXTENSION_NONE ? extension_is_in(env, e, name.schema)
                                 : name.schema == NULL || strcmp(name.schema, "pg_catalog") == 0) {
             consider(s, (struct named_routine){.built_in = f});
         }
     }
+}
+
+static void consider_all(struct worker_search *s, struct type_ref name)
+{
+    const struct plan_env *env = &s->d->x->env;
+    const Sherd__V1__SchemaDesc *in =
+        name.schema != NULL ? plan_env_find(env, slice_str(name.schema)) : NULL;
+    consider_built_ins(s, name, false);
     if (name.schema == NULL || in != NULL) {
         struct routine_list named =
             routines_named(env, s->d->a, in != NULL ? in->id : 0, name.name);
         for (int i = 0; i < named.n; i++) {
             consider(s, (struct named_routine){.desc = named.v[i]});
         }
+    }
+    if (s->best < 0 && !env->io->is_before_17) {
+        consider_built_ins(s, name, true);
     }
 }
 

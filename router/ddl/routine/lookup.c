@@ -183,8 +183,9 @@ static int count_matches(const struct wanted *w, uint32_t schema, struct named_r
         }
     }
     const struct func_def *f = NULL;
+    bool has_routine = n > 0;
     while ((w->ntypes < 0 || n == 0) && (f = func_overload(slice_str(w->name.name), f)) != NULL) {
-        if (built_in_matches(w, f)) {
+        if (built_in_matches(w, f) && (f->since == 0 || !has_routine)) {
             *out = (struct named_routine){.built_in = f};
             n++;
         }

@@ -60,6 +60,7 @@ struct session_options {
     const char *client;          /* "127.0.0.1:5555": for logs and pg_stat_activity */
     const struct tls_facts *tls; /* for pg_stat_ssl; or NULL */
     struct session_events events;
+    const char *login_method; /* static: what system_user puts before the name; NULL: trusted */
 };
 
 /* 3D000 for an unknown database, 28000 for an unknown role. Settings from the startup packet go

@@ -12,6 +12,9 @@ bool func_is_hypothetical(const struct func_def *f);
  * these as one more argument. */
 bool func_takes_definitions(const struct func_def *f);
 
+/* It is generate_series() without a time zone: op_series() gives its rows one by one. */
+bool func_is_series(const struct func_def *f);
+
 struct func_names {
     uint32_t id;
     const char *names[8];

@@ -158,6 +158,9 @@ struct func_def {
      * that uses them has a twin with this flag, which still gives those. The twins serve a cluster
      * before FEATURE_UNICODE_CASE, and the indexes and generated columns that were made then. */
     bool is_legacy_text;
+    /* The version of PostgreSQL that added it, or 0 up to 15. Such a function needs
+     * FEATURE_POSTGRES_17, and a user's routine that fits a call goes before it. */
+    uint8_t since;
     uint8_t reads;      /* IO_ bits, whatever its arguments' types */
     type_oid result;    /* TYPE_..., or polymorphic: func_resolve() tells the real one */
     int nargs;          /* declared; the last one repeats when is_variadic */
