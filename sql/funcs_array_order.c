@@ -87,9 +87,8 @@ static struct status *merge_runs(const struct items *all, const struct sorting *
         size_t left = start;
         size_t right = middle;
         for (size_t at = start; at < end; at++) {
-            bool takes_left =
-                right == end ||
-                (left < middle && compare_items(all, how, from[left], from[right]) <= 0);
+            bool takes_left = right == end || (left < middle && compare_items(all, how, from[left],
+                                                                              from[right]) <= 0);
             to[at] = takes_left ? from[left++] : from[right++];
             TRY(pace_add(&pace, 32 * all->width));
         }

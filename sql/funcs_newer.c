@@ -71,7 +71,8 @@ FUNC(fn_lgamma)
 }
 
 /* A negative number is written in two's complement, as wide as its type. */
-static struct status *in_base(struct eval_ctx *ctx, int64_t value, int digit_bits, struct datum *out)
+static struct status *in_base(struct eval_ctx *ctx, int64_t value, int digit_bits,
+                              struct datum *out)
 {
     uint64_t rest = func_call_arg_type(ctx, 0) == TYPE_INT4 ? (uint32_t)value : (uint64_t)value;
     uint8_t digits[64];
@@ -104,7 +105,8 @@ FUNC(fn_icu_unicode_version)
 {
     UVersionInfo version;
     u_getUnicodeVersion(version);
-    return func_bytes(ctx, slice_str(arena_printf(ctx->arena, "%d.%d", version[0], version[1])), out);
+    return func_bytes(ctx, slice_str(arena_printf(ctx->arena, "%d.%d", version[0], version[1])),
+                      out);
 }
 
 /* The control characters below U+00A0 are the only assigned ones without a class. */

@@ -30,8 +30,9 @@ static struct status *shift_ticks(const struct eval_ctx *ctx, const struct datum
     TRY(timestamptz_add(func_zone(ctx), from, &shift, &to));
     __int128 ticks = *io + ((__int128)to - from) * TICKS_PER_MS / 1000;
     if (ticks < 0 || ticks >= (__int128)1 << (48 + FRACTION_BITS)) {
-        return status_detail(status_sql(INVALID, "22008", "timestamp out of range for UUID version 7"),
-                             "UUID version 7 supports timestamps from 1970-01-01 to the year 10889.");
+        return status_detail(
+            status_sql(INVALID, "22008", "timestamp out of range for UUID version 7"),
+            "UUID version 7 supports timestamps from 1970-01-01 to the year 10889.");
     }
     *io = (int64_t)ticks;
     return NULL;

@@ -10,6 +10,7 @@
 #include "catalog/collation.h"
 #include "collate.h"
 #include "record.h"
+#include "sql_json.h"
 #include "trace.h"
 #include "variable.h"
 #include "view.h"
@@ -1166,7 +1167,7 @@ static struct status *node_expr(struct analyzer *z, struct scope *sc, const PgQu
     case PG_QUERY__NODE__NODE_CURRENT_OF_EXPR:
         return current_of(z, sc, n->current_of_expr, out);
     default:
-        return unsupported(z, -1, "this kind of expression");
+        return analyze_sql_json(z, sc, n, out);
     }
 }
 

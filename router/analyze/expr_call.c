@@ -17,6 +17,7 @@
 #include "query_argument.h"
 #include "routines.h"
 #include "sql/calls.h"
+#include "sql_json.h"
 #include "type_call.h"
 #include "user_operators.h"
 
@@ -524,7 +525,7 @@ static const char *name_of(const PgQuery__Node *n, int *strength)
         return NULL;
     }
     default:
-        return NULL;
+        return sql_json_name(n);
     }
 }
 

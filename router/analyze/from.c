@@ -11,6 +11,7 @@
 #include "record.h"
 #include "rel_facts.h"
 #include "rights.h"
+#include "sql_json.h"
 #include "system_view.h"
 #include "trace.h"
 #include "triggers.h"
@@ -503,6 +504,10 @@ static struct status *from_item(struct analyzer *z, struct scope *sc, const PgQu
         break;
     case PG_QUERY__NODE__NODE_RANGE_FUNCTION:
         TRY(from_function(z, sc, n->range_function, &lateral, out));
+        break;
+    case PG_QUERY__NODE__NODE_JSON_TABLE:
+        TRY(from_json_table(z, sc, n->json_table, out));
+        lateral = true;
         break;
     case PG_QUERY__NODE__NODE_JOIN_EXPR:
         TRY(from_join(z, sc, n->join_expr, out));

@@ -232,6 +232,7 @@ void trace_from(struct analyzer *z, const struct scope *sc, const PgQuery__Node 
     e->alias = n->node_case == PG_QUERY__NODE__NODE_JOIN_EXPR        ? n->join_expr->alias
                : n->node_case == PG_QUERY__NODE__NODE_RANGE_VAR      ? n->range_var->alias
                : n->node_case == PG_QUERY__NODE__NODE_RANGE_FUNCTION ? n->range_function->alias
+               : n->node_case == PG_QUERY__NODE__NODE_JSON_TABLE     ? n->json_table->alias
                                                                      : n->range_subselect->alias;
     if (n->node_case == PG_QUERY__NODE__NODE_JOIN_EXPR) {
         e->item = e->alias != NULL ? e->item : NULL;
@@ -298,6 +299,13 @@ void trace_spread(struct analyzer *z, const PgQuery__List *written, const PgQuer
 {
     if (z->env->trace != NULL) {
         note_new(z->env->trace, written->items)->spread = spread;
+    }
+}
+
+void trace_meant(struct analyzer *z, const void *written, const PgQuery__Node *meant)
+{
+    if (z->env->trace != NULL) {
+        note_new(z->env->trace, written)->meant = meant;
     }
 }
 

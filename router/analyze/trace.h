@@ -62,6 +62,7 @@ struct trace_note {
     struct block block;
     /* Of the items of a row of VALUES: the row with each r.* replaced by its fields. */
     const PgQuery__List *spread;
+    const PgQuery__Node *meant; /* of a FuncCall or a ColumnRef that is a keyword (new_words.h) */
 };
 
 /* A user's cast that the text applies. */
@@ -97,6 +98,7 @@ void trace_target(struct analyzer *z, const void *key, const PgQuery__RangeVar *
                   const struct nsitem *item, const Sherd__V1__TableDesc *table);
 void trace_assigned(struct analyzer *z, const Sherd__V1__TableDesc *table, uint32_t ordinal);
 void trace_spread(struct analyzer *z, const PgQuery__List *written, const PgQuery__List *spread);
+void trace_meant(struct analyzer *z, const void *written, const PgQuery__Node *meant);
 void trace_returning(struct analyzer *z, PgQuery__Node *const *list, const struct target_list *l);
 void trace_cast(struct analyzer *z, uint32_t id);
 void trace_select(struct analyzer *z, const PgQuery__SelectStmt *s, const struct block *b);

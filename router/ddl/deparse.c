@@ -22,6 +22,7 @@ static bool is_plain(const PgQuery__Node *n)
     case PG_QUERY__NODE__NODE_NULL_TEST:
     case PG_QUERY__NODE__NODE_BOOLEAN_TEST:
     case PG_QUERY__NODE__NODE_COLLATE_CLAUSE:
+    case PG_QUERY__NODE__NODE_JSON_IS_PREDICATE:
         return false;
     case PG_QUERY__NODE__NODE_SUB_LINK:
         return n->sub_link->testexpr == NULL;
@@ -71,6 +72,36 @@ static void add_gap(struct ddl *d, PgQuery__LockingClause *c)
     gap->range_var->relname = arena_strdup(d->a, GAP_NAME);
     rels[c->n_locked_rels++] = gap;
     c->locked_rels = rels;
+}
+
+/* The blank between the query of JSON_ARRAY and its next clause is left out too. */
+#define GAP_CLAUSE "FOR UPDATE OF \"" GAP_NAME "\""
+
+static void end_with_gap(struct ddl *d, PgQuery__SelectStmt *s)
+{
+    PgQuery__Node *nodes = ARENA_ARRAY(d->a, PgQuery__Node, 2);
+    PgQuery__Node **clauses = ARENA_ARRAY(d->a, PgQuery__Node *, s->n_locking_clause + 2);
+    PgQuery__LockingClause *lock = ARENA_NEW(d->a, PgQuery__LockingClause);
+    PgQuery__RangeVar *table = ARENA_NEW(d->a, PgQuery__RangeVar);
+    *table = (PgQuery__RangeVar)PG_QUERY__RANGE_VAR__INIT;
+    table->relname = arena_strdup(d->a, GAP_NAME);
+    table->inh = true;
+    *lock = (PgQuery__LockingClause)PG_QUERY__LOCKING_CLAUSE__INIT;
+    lock->strength = PG_QUERY__LOCK_CLAUSE_STRENGTH__LCS_FORUPDATE;
+    lock->wait_policy = PG_QUERY__LOCK_WAIT_POLICY__LockWaitBlock;
+    lock->n_locked_rels = 1;
+    lock->locked_rels = &clauses[s->n_locking_clause + 1];
+    lock->locked_rels[0] = &nodes[1];
+    nodes[0] = nodes[1] = (PgQuery__Node)PG_QUERY__NODE__INIT;
+    nodes[0].node_case = PG_QUERY__NODE__NODE_LOCKING_CLAUSE;
+    nodes[0].locking_clause = lock;
+    nodes[1].node_case = PG_QUERY__NODE__NODE_RANGE_VAR;
+    nodes[1].range_var = table;
+    for (size_t i = 0; i < s->n_locking_clause; i++) {
+        clauses[i] = s->locking_clause[i];
+    }
+    clauses[s->n_locking_clause++] = &nodes[0];
+    s->locking_clause = clauses;
 }
 
 /* NULLIF is left out of FROM altogether, so it becomes the argument of a COALESCE. */
@@ -168,6 +199,12 @@ static struct status *make_explicit(ProtobufCMessage *m, void *ctx)
     case PG_QUERY__NODE__NODE_COLLATE_CLAUSE:
         operands(d, 1, &n->collate_clause->arg);
         break;
+    case PG_QUERY__NODE__NODE_JSON_IS_PREDICATE:
+        operands(d, 1, &n->json_is_predicate->expr);
+        break;
+    case PG_QUERY__NODE__NODE_JSON_ARRAY_QUERY_CONSTRUCTOR:
+        end_with_gap(d, n->json_array_query_constructor->query->select_stmt);
+        break;
     case PG_QUERY__NODE__NODE_SUB_LINK:
         operands(d, 1, &n->sub_link->testexpr);
         break;
@@ -224,6 +261,7 @@ static void write_text(struct deparse_job *job)
     } else {
         job->out = arena_strdup(job->d->a, text.query);
         blank_out(job->out, GAP);
+        blank_out(job->out, GAP_CLAUSE);
         blank_out(job->out, GAP_OPERATOR);
     }
     pg_query_free_deparse_result(text);

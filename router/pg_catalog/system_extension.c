@@ -3,6 +3,7 @@
 
 #include "catalog/opclass.h"
 #include "base/scoped.h"
+#include "sql/sql_json.h"
 #include "system_internal.h"
 #include "catalog/routine_names.h"
 
@@ -30,6 +31,12 @@ bool member_is_listed(const struct row_maker *m, uint32_t member)
 {
     enum extension e = extension_of(member);
     return e == EXTENSION_NONE || extension_is_created(&m->x->env, e);
+}
+
+bool function_is_listed(const struct row_maker *m, const struct func_def *f)
+{
+    return f->since <= (m->x->env.is_postgres_17 ? 17 : 15) && !func_is_sql_json(f) &&
+           member_is_listed(m, f->id);
 }
 
 uint32_t member_schema(const struct plan_env *env, uint32_t member)

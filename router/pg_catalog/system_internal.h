@@ -57,6 +57,8 @@ void put_collation_name(struct row_maker *m, uint32_t oid);
 /* ---- system_extension.c ---- */
 /* False for a member of an extension that the database does not have. */
 bool member_is_listed(const struct row_maker *m, uint32_t member);
+/* The same, and the version that the session speaks has the function. */
+bool function_is_listed(const struct row_maker *m, const struct func_def *f);
 /* Puts its schema and its owner, also of what is built in. */
 void put_member_place(struct row_maker *m, uint32_t member);
 void extension_dependencies(struct row_maker *m);

@@ -194,7 +194,7 @@ FILL(pg_aggregate)
     rows_begin(&m, x, rows, "pg_catalog", "pg_aggregate");
     for (size_t i = 0; i < func_count(); i++) {
         const struct func_def *fn = func_at(i);
-        if (fn->class == FUNC_AGGREGATE && member_is_listed(&m, fn->id)) {
+        if (fn->class == FUNC_AGGREGATE && function_is_listed(&m, fn)) {
             put_int(&m, fn->id);
             put_nulls(&m, m.table->ncols - 1);
             row_end(&m);

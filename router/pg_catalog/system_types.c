@@ -218,6 +218,9 @@ FILL(pg_proc)
     rows_begin(&m, x, rows, "pg_catalog", "pg_proc");
     for (size_t i = 0; i < func_count(); i++) {
         const struct func_def *fn = func_at(i);
+        if (!function_is_listed(&m, fn)) {
+            continue;
+        }
         struct proc_row p = {.oid = fn->id,
                              .name = fn->name,
                              .kind = fn->class == FUNC_AGGREGATE ? 'a'

@@ -424,7 +424,7 @@ static struct term noted(struct printer *p, const PgQuery__Node *n, const struct
     case PG_QUERY__NODE__NODE_COLLATE_CLAUSE:
         return collate(p, n->collate_clause);
     default:
-        return term_lost(p);
+        return print_sql_json(p, n, note);
     }
 }
 

@@ -118,6 +118,17 @@ static const char *functions(struct printer *p, const struct from_entry *e,
                                    : column_aliases(p, e, true));
 }
 
+static const char *json_table(struct printer *p, const struct from_entry *e)
+{
+    int before = p->ncolumns;
+    const char *text = print_json_table(p, e->node->json_table);
+    const char *columns = column_aliases(p, e, has_column_aliases(e));
+    bool is_lateral = e->node->json_table->lateral || (p->ncolumns > before && e != p->first_item);
+    bool has_alias = e->alias != NULL || columns[0] != '\0' || strcmp(e->shown, "json_table") != 0;
+    return put(p, "%s%s%s", is_lateral ? "LATERAL " : "", text,
+               has_alias ? put(p, " %s%s", put_name(p, e->shown), columns) : "");
+}
+
 /* ---- joins ---- */
 
 static const char *join(struct printer *p, const struct from_entry *e, const PgQuery__JoinExpr *j)
@@ -159,6 +170,8 @@ static const char *item(struct printer *p, const struct from_entry *e)
         return sample(p, e, n->range_table_sample);
     case PG_QUERY__NODE__NODE_RANGE_FUNCTION:
         return functions(p, e, n->range_function);
+    case PG_QUERY__NODE__NODE_JSON_TABLE:
+        return json_table(p, e);
     case PG_QUERY__NODE__NODE_JOIN_EXPR:
         return join(p, e, n->join_expr);
     default:

@@ -108,6 +108,11 @@ const char *print_window(struct printer *p, const PgQuery__WindowDef *w);
 /* An item of ORDER BY, GROUP BY and the like; sort may be NULL. */
 const char *print_key(struct printer *p, struct term t, const PgQuery__SortBy *sort);
 
+/* ---- sql_json.c ---- */
+/* Any other kind of node is lost. */
+struct term print_sql_json(struct printer *p, const PgQuery__Node *n, const struct trace_note *note);
+const char *print_json_table(struct printer *p, const PgQuery__JsonTable *jt);
+
 /* ---- select.c ---- */
 struct result_form {
     const char *const *names; /* of a view's columns; or NULL */

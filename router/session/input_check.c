@@ -73,7 +73,8 @@ static struct datum error_info(struct arena *a, const struct status *flaw, int64
         return DATUM_NULL;
     }
     const char *texts[] = {flaw->message, flaw->detail, flaw->hint, flaw->sqlstate};
-    return texts[column] != NULL ? datum_bytes(arena_copy(a, slice_str(texts[column]))) : DATUM_NULL;
+    return texts[column] != NULL ? datum_bytes(arena_copy(a, slice_str(texts[column])))
+                                 : DATUM_NULL;
 }
 
 static struct status *typmod_of(const struct plan_env *env, struct slice name, struct datum *out)

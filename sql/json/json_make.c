@@ -9,7 +9,7 @@
 #include "../value.h"
 #include "../func_rows_newer.h"
 #include "base/scoped.h"
-#include "key_set.h"
+#include "json_keys.h"
 #include "sql/array.h"
 #include "sql/sql_json.h"
 
@@ -172,12 +172,12 @@ static struct status *put_key(struct writer *w, type_oid type, const struct datu
 }
 
 /* For WITH UNIQUE KEYS: 22030 if the set has the key, else it is added. */
-static struct status *note_key(struct writer *w, struct arena *a, struct key_set *keys, int options,
+static struct status *note_key(struct writer *w, struct arena *a, struct json_keys *keys, int options,
                                type_oid type, const struct datum *d)
 {
     bool is_new = true;
     struct slice key = scalar_text(w, type, d);
-    TRY(key_set_add(a, keys, key, &is_new));
+    TRY(json_keys_add(a, keys, key, &is_new));
     if (is_new || (options & JSON_FOR_JSONB) != 0) {
         return is_new ? NULL : json_duplicate_key();
     }
@@ -266,7 +266,7 @@ static struct status *put_pairs(struct writer *w, const struct eval_ctx *ctx,
                                 const struct datum *args, int count, int options)
 {
     SCOPED_ARENA(a);
-    struct key_set keys = {0};
+    struct json_keys keys = {0};
     for (int i = 0; i + 1 < count; i += 2) {
         size_t before = w->out.len;
         if (args[i].is_null && (options & JSON_FOR_JSONB) != 0) {
@@ -347,7 +347,7 @@ struct gathered {
     uint8_t *text;           /* all but the closing bracket, for which there is room */
     size_t len, cap;
     bool has_member;
-    struct key_set keys;
+    struct json_keys keys;
 };
 
 static void gathered_bind(void *state, const struct type_io *io, const type_oid *types, int nargs)

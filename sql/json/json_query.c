@@ -99,9 +99,10 @@ static struct status *check_single(const struct query *q, const struct path_item
     }
     if (found->n > 1 && !has(q, JSON_WRAP_ALWAYS | JSON_WRAP_SEVERAL)) {
         return status_hint(
-            status_sql(INVALID, "22034",
-                       "JSON path expression %s must return single item when no wrapper is requested",
-                       subject(q)),
+            status_sql(
+                INVALID, "22034",
+                "JSON path expression %s must return single item when no wrapper is requested",
+                subject(q)),
             "Use the WITH WRAPPER clause to wrap SQL/JSON items into an array.");
     }
     return NULL;
@@ -217,10 +218,10 @@ static struct status *check_domain(const struct query *q, const struct datum *va
 static struct status *on_error(const struct query *q, struct status *st, enum json_outcome *out)
 {
     if (has(q, JSON_OF_BEHAVIOR)) {
-        struct status *own = status_detail(
-            status_sql(INVALID, "42804", "could not coerce %s to the RETURNING type",
-                       q->label != NULL ? q->label : "the value"),
-            "%s", st->message);
+        struct status *own =
+            status_detail(status_sql(INVALID, "42804", "could not coerce %s to the RETURNING type",
+                                     q->label != NULL ? q->label : "the value"),
+                          "%s", st->message);
         status_free(st);
         return own;
     }
@@ -267,14 +268,13 @@ static struct status *run_query(struct eval_ctx *ctx, const struct datum *args,
     SCOPED_ARENA(scratch);
     const struct datum *label = &args[JSON_ARG_LABEL];
     int64_t options = args[JSON_ARG_OPTIONS].i;
-    struct query q = {
-        .ctx = ctx,
-        .scratch = scratch,
-        .options = options,
-        .label = label->is_null ? NULL : arena_strndup(scratch, label->p, label->len),
-        .result = {.type = func_call_arg_type(ctx, JSON_ARG_ON_ERROR),
-                   .typmod = (int32_t)(options >> JSON_TYPMOD_SHIFT & INT32_MAX) - 1,
-                   .domain = (type_oid)args[JSON_ARG_DOMAIN].i}};
+    struct query q = {.ctx = ctx,
+                      .scratch = scratch,
+                      .options = options,
+                      .label = label->is_null ? NULL : arena_strndup(scratch, label->p, label->len),
+                      .result = {.type = func_call_arg_type(ctx, JSON_ARG_ON_ERROR),
+                                 .typmod = (int32_t)(options >> JSON_TYPMOD_SHIFT & INT32_MAX) - 1,
+                                 .domain = (type_oid)args[JSON_ARG_DOMAIN].i}};
     *out_outcome = JSON_FOUND;
     *out = DATUM_NULL;
     return evaluate(&q, args, out_outcome, out);
@@ -297,7 +297,8 @@ FUNC(fn_sql_json_attempt)
     struct datum value = DATUM_NULL;
     TRY(run_query(ctx, args, &outcome, &value));
     struct datum fields[] = {datum_int(outcome), outcome == JSON_FOUND ? value : DATUM_NULL};
-    return composite_build(ctx->arena, &(struct composite){.n = 2, .types = types, .v = fields}, out);
+    return composite_build(ctx->arena, &(struct composite){.n = 2, .types = types, .v = fields},
+                           out);
 }
 
 /* ---- JSON_TABLE ---- */

@@ -240,7 +240,7 @@ FUNC(fn_json_record_valid)
     if (st != NULL && !status_is(st, STATUS_INVALID) && !status_is(st, STATUS_CONSTRAINT)) {
         return st;
     }
-    *out = datum_bool(!status_consume(st));
+    *out = args[0].is_null && args[1].is_null ? DATUM_NULL : datum_bool(!status_consume(st));
     return NULL;
 }
 

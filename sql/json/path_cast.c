@@ -25,10 +25,9 @@ static struct status *invalid_for(struct status *st, const struct path *p, struc
         return st;
     }
     status_free(st);
-    return status_sql(INVALID, "22036",
-                      "argument \"%.*s\" of jsonpath item method .%s() is invalid for type %s",
-                      (int)utf8_prefix(text, 500), (const char *)text.data, path_spelling(p->kind),
-                      type);
+    return status_sql(
+        INVALID, "22036", "argument \"%.*s\" of jsonpath item method .%s() is invalid for type %s",
+        (int)utf8_prefix(text, 500), (const char *)text.data, path_spelling(p->kind), type);
 }
 
 static struct status *to_integer(struct arena *a, const struct path *p, const struct path_item *x,
@@ -201,8 +200,8 @@ static struct status *to_datetime(struct eval_ctx *ctx, const struct path *p,
     int32_t digits = p->nmods > 0 && p->mods[0] < 6 ? p->mods[0] : -1;
     TRY(cast_value(ctx, from, to, digits, &read, &time));
     if (to == TYPE_TIMESTAMPTZ && from != to) {
-        t.east_s = (int32_t)((timestamp_to_local(func_zone(ctx), time.i, NULL) - time.i) /
-                             USECS_PER_SEC);
+        t.east_s =
+            (int32_t)((timestamp_to_local(func_zone(ctx), time.i, NULL) - time.i) / USECS_PER_SEC);
     }
     *out = path_datetime(ctx->arena, to, time.i, t.east_s);
     return NULL;

@@ -10,6 +10,7 @@ TYPES = SCALARS + ARRAYS + ["jsonpath", "tsvector", "tsquery", "regconfig", "nam
 OTHERS = re.compile(r"^(pg_|has_|txid_|inet_|lo_|ts_|sherd_|satisfies_|row_security|current|session|getdatabase|version$|now$|set_config|statement_timestamp|"
                     r"transaction_timestamp|timeofday|obj_desc|col_desc|shobj|format_type|to_reg|acl|hash|binary_upgrade|generate_series|"
                     r"jsonb?_populate_record|"  # takes row types only
+                    r"any_value|"  # may give any row's value
                     r"table_to|query_to|cursor_to|schema_to|database_to|xml|suppress|.*(send|typmod)$)")
 # Their cost or size follows the value of an argument: only small ones, see expressions.py.
 COSTLY = {"repeat", "lpad", "rpad", "power", "pow", "exp", "dexp", "factorial", "numeric_exp", "dpow", "array_fill", "ln", "log", "^",

@@ -15,6 +15,7 @@ REGEXES = ["a", "^a", "b$", "[a-c]+", "(a|b)*c", ".", "\\d+", "^$", "(", "a{2}",
 CHOICES = {
     ("date_part", 0): UNITS, ("extract", 0): UNITS, ("date_trunc", 0): UNITS[:6] + ["week", "quarter", "decade", "milliseconds"],
     ("timezone", 0): ["UTC", "+02", "-05:30", "Europe/Berlin", "America/New_York"], ("date_trunc", 2): ["UTC"],
+    ("date_add", 2): ["UTC", "Europe/Berlin"], ("date_subtract", 2): ["UTC", "America/New_York"],
     ("encode", 1): ["hex", "base64", "escape"], ("decode", 0): ["6162", "YWI=", "00ff"], ("decode", 1): ["hex", "base64", "escape"],
     ("like", 1): PATTERNS, ("notlike", 1): PATTERNS, ("to_number", 0): ["12.5", "-3", "1,234", "5-", "<7>"], ("regexp_replace", 3): ["g", "i", "gi", ""],
     ("regexp_match", 2): ["i", ""], ("regexp_split_to_array", 2): ["i", ""], ("convert_to", 1): ["UTF8"], ("convert_from", 1): ["UTF8"],
@@ -120,7 +121,7 @@ class Expressions:
         if call.name in ("string_agg", "array_agg"):  # their results follow the order of the rows
             return Expr(t, f"{call.name}(", Many(args, least=len(args)), " ORDER BY ", str(args[0]), rng.choice(("", " DESC", " NULLS FIRST")), ")",
                         self.filter(scope))
-        if call.name in ("json_agg", "jsonb_agg"):  # by text: 1.0 and 1.00 are shown apart
+        if call.name in ("json_agg", "jsonb_agg", "json_agg_strict", "jsonb_agg_strict"):  # by text: 1.0 and 1.00 are shown apart
             return Expr(t, f"{call.name}({args[0]} ORDER BY ({args[0]})::text)", self.filter(scope))
         distinct = "DISTINCT " if len(args) == 1 and rng.random() < 0.15 and call.args[0] != "json" else ""
         return Expr(t, f"{call.name}({distinct}", Many(args, least=len(args)), ")", self.filter(scope))

@@ -52,6 +52,10 @@ def before_the_finish(w):
     for sql in ("CREATE INDEX ON member (visits) WITH (sharding = 'hash')", "ALTER TABLE member SET (replicas = 3)",
                 "ALTER DATABASE words SET sherd.replicas = 3"):
         same(state_of(w, sql), "0A000")  # It would write other keys, and would not keep to the rule.
+    for sql in ("CREATE TABLE later (u uuid DEFAULT uuidv7())", "CREATE VIEW later AS SELECT name IS JSON FROM member",
+                "CREATE TABLE later (s text CHECK (s IS JSON))", "CREATE INDEX ON member (to_bin(id))", "SELECT any_value(id) FROM member",
+                "SELECT * FROM JSON_TABLE('1', '$' COLUMNS (a int))", "SELECT '$.date()'::jsonpath"):
+        same(state_of(w, sql), "0A000")  # It does not know what PostgreSQL 16 and 17 added.
     same(w.rows(r"SELECT upper('București'), regexp_replace('a中b', '[\x4e00-\x9fff]', '', 'g')"), [("BUCUREșTI", "中")])
     same(ids(w, "lower(name) = lower('Ștefan')", "member_lower"), [1])
     w.rows("PREPARE folded (text) AS SELECT lower($1)")

@@ -35,7 +35,7 @@
 {"to_timestamp", 2, {{"text", "2005 10"}, {"text", "YYYY IW"}}, NULL, NULL, "22007", "invalid combination of date conventions"},
 {"to_timestamp", 2, {{"text", "199711"}, {"text", "YYYYMMDD"}}, "timestamp with time zone", "1997-11-01 00:00:00+00", NULL, NULL},
 {"to_timestamp", 2, {{"text", "1 Foo"}, {"text", "DD Mon"}}, NULL, NULL, "22007", "invalid value \"Foo\" for \"Mon\""},
-{"to_timestamp", 2, {{"text", "12 EST"}, {"text", "HH24 TZ"}}, NULL, NULL, "0A000", "formatting field \"TZ\" is only supported in to_char"},
+{"to_timestamp", 2, {{"text", "12 EST"}, {"text", "HH24 TZ"}}, "timestamp with time zone", "0001-01-01 17:00:00+00 BC", NULL, NULL},
 {"to_date", 2, {{"text", "2011 366"}, {"text", "YYYY DDD"}}, NULL, NULL, "22008", "date/time field value out of range: \"2011 366\""},
 {"to_date", 2, {{"text", "100"}, {"text", "DDD"}}, NULL, NULL, "22007", "cannot calculate day of year without year information"},
 {"to_date", 2, {{"text", "21 05 3"}, {"text", "CC YY MM"}}, "date", "2005-03-01", NULL, NULL},

@@ -1,9 +1,9 @@
-/* See key_set.h. */
-#include "key_set.h"
+/* See json_keys.h. */
+#include "json_keys.h"
 
 #include "base/scoped.h"
 
-static struct slice *slot_of(const struct key_set *set, struct slice key)
+static struct slice *slot_of(const struct json_keys *set, struct slice key)
 {
     struct datum text = datum_bytes(key);
     size_t at = type_hash(TYPE_TEXT, &text) & (set->capacity - 1);
@@ -13,10 +13,10 @@ static struct slice *slot_of(const struct key_set *set, struct slice key)
     return &set->slots[at];
 }
 
-static struct status *grow(struct arena *a, struct key_set *set)
+static struct status *grow(struct arena *a, struct json_keys *set)
 {
-    struct key_set wider = {.count = set->count,
-                            .capacity = set->capacity > 0 ? 2 * set->capacity : 16};
+    struct json_keys wider = {.count = set->count,
+                              .capacity = set->capacity > 0 ? 2 * set->capacity : 16};
     uint32_t steps = 0;
     TRY(arena_reserve(a, sizeof(struct slice) * wider.capacity));
     wider.slots = ARENA_ARRAY(a, struct slice, wider.capacity);
@@ -30,7 +30,8 @@ static struct status *grow(struct arena *a, struct key_set *set)
     return NULL;
 }
 
-struct status *key_set_add(struct arena *a, struct key_set *set, struct slice key, bool *out_is_new)
+struct status *json_keys_add(struct arena *a, struct json_keys *set, struct slice key,
+                             bool *out_is_new)
 {
     if (2 * set->count >= set->capacity) {
         TRY(grow(a, set));
@@ -48,13 +49,13 @@ struct status *key_set_add(struct arena *a, struct key_set *set, struct slice ke
 static struct status *look_for_duplicates(struct arena *a, struct json v, uint32_t *steps,
                                           bool *io_is_unique)
 {
-    struct key_set keys = {0};
+    struct json_keys keys = {0};
     TRY(json_stack_check());
     for (struct json_iter it = {.of = v}; *io_is_unique && json_next(&it);) {
         if (json_kind(v) == JSON_OBJECT) {
             struct slice key = {0};
             TRY(json_iter_key(a, &it, &key));
-            TRY(key_set_add(a, &keys, key, io_is_unique));
+            TRY(json_keys_add(a, &keys, key, io_is_unique));
         }
         if (json_kind(it.value) >= JSON_ARRAY) {
             TRY(it.value.bytes.len > UINT16_MAX ? turn_share_here() : NULL);
