@@ -47,6 +47,12 @@ struct status *json_passing(struct analyzer *z, struct scope *sc, PgQuery__Node 
 
 /* ---- the call ---- */
 
+static bool path_needs_session(const struct json_query *q)
+{
+    return q->path->kind != EXPR_CONST || q->passes_time ||
+           (!q->path->value.is_null && jsonpath_has_datetime(&q->path->value));
+}
+
 static int64_t options_of(const struct json_query *q)
 {
     int64_t options = ((int64_t)q->returning.typmod + 1) << JSON_TYPMOD_SHIFT;
@@ -54,6 +60,10 @@ static int64_t options_of(const struct json_query *q)
     options |= q->wrapper == PG_QUERY__JSON_WRAPPER__JSW_UNCONDITIONAL ? JSON_WRAP_ALWAYS : 0;
     options |= q->wrapper == PG_QUERY__JSON_WRAPPER__JSW_CONDITIONAL ? JSON_WRAP_SEVERAL : 0;
     options |= q->quotes == PG_QUERY__JSON_QUOTES__JS_QUOTES_OMIT ? JSON_OMIT_QUOTES : 0;
+    char category = type_find(q->returning.type)->category;
+    if ((category == 'D' || category == 'T') && q->returning.domain == 0 && !path_needs_session(q)) {
+        options |= JSON_READS_TIME;
+    }
     if (q->on_empty != NULL && q->on_empty->btype == BEHAVIOR(ERROR)) {
         options |= JSON_ERROR_ON_EMPTY;
     }
@@ -72,9 +82,7 @@ static uint32_t function_for(const struct json_query *q)
         (reads & ~IO_STYLE) != 0) {
         return FUNC_ID_JSON_QUERY_SESSION;
     }
-    bool is_zoned = q->path->kind != EXPR_CONST || q->passes_time ||
-                    (!q->path->value.is_null && jsonpath_has_datetime(&q->path->value));
-    return is_zoned || reads != 0 ? FUNC_ID_JSON_QUERY_ZONED : FUNC_ID_JSON_QUERY;
+    return reads != 0 || path_needs_session(q) ? FUNC_ID_JSON_QUERY_ZONED : FUNC_ID_JSON_QUERY;
 }
 
 /* Its values for ON EMPTY and ON ERROR are NULL so far. */

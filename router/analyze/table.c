@@ -8,6 +8,7 @@
 #include "catalog/text_rules.h"
 #include "catalog/collation.h"
 #include "sql/codec.h"
+#include "sql/sql_json.h"
 #include "index_code.h"
 
 /* ---- expressions of descriptors ---- */
@@ -175,18 +176,34 @@ struct status *analyze_table_pattern(struct fiber *f, const struct plan_env *env
     return st;
 }
 
+/* Whether the values of the expression are stored: it is of a generated column or an index. */
+static bool is_materialized(const Sherd__V1__TableDesc *t, const char *sql)
+{
+    bool is = false;
+    for (size_t i = 0; !is && i < t->n_columns; i++) {
+        is = t->columns[i]->generated_sql != NULL && strcmp(t->columns[i]->generated_sql, sql) == 0;
+    }
+    for (size_t i = 0; !is && i < t->n_indexes; i++) {
+        is = t->indexes[i]->where_sql != NULL && strcmp(t->indexes[i]->where_sql, sql) == 0;
+    }
+    return is;
+}
+
 struct status *analyze_table_expr(struct fiber *f, const struct plan_env *env,
                                   const Sherd__V1__TableDesc *table, const char *sql,
                                   struct arena *a, struct expr **out)
 {
     const Sherd__V1__TableDesc *holder = key_table(env->catalog, table, sql);
-    if (holder == NULL || holder->index_code == NULL || !text_calls_routine(sql)) {
-        return analyze_table_pattern(f, env, table, sql, a, out);
-    }
+    bool is_sealed = holder != NULL && holder->index_code != NULL && text_calls_routine(sql);
     struct plan_env calling = *env;
-    calling.avoids_inlining = true;
+    calling.avoids_inlining |= is_sealed;
     TRY(analyze_table_pattern(f, &calling, table, sql, a, out));
-    index_code_seal(env, a, holder, out);
+    if (is_sealed) {
+        index_code_seal(env, a, holder, out);
+    }
+    if (expr_is_stable(*out) && is_materialized(table, sql)) {
+        json_make_immutable(out);
+    }
     return NULL;
 }
 

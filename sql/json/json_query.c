@@ -8,7 +8,9 @@
 #include "sql/sql_json.h"
 
 #include "../func_rows_newer.h"
+#include "../value.h"
 #include "base/scoped.h"
+#include "base/zone.h"
 #include "path.h"
 #include "sql/array.h"
 #include "sql/composite.h"
@@ -119,8 +121,39 @@ static struct status *no_item(const struct query *q)
 
 /* ---- conversions ---- */
 
+/* Reads a date, a time or an interval under settings that differ in all that could matter. */
+static struct status *from_unambiguous(const struct query *q, struct slice text, struct datum *out)
+{
+    const struct type_field *r = &q->result;
+    struct zone east;
+    zone_fixed(3600, &east);
+    const struct type_io others[] = {
+        {.date_order = DATE_ORDER_DMY, .interval_style = INTERVAL_STYLE_SQL, .zone = &east},
+        {.date_order = DATE_ORDER_YMD}};
+    struct status *st = type_input(q->ctx->arena, NULL, r->type, r->typmod, text, out);
+    bool is_same = !status_is(st, STATUS_UNSUPPORTED); /* 'now' and its kin */
+    for (size_t i = 0; i < sizeof(others) / sizeof(*others); i++) {
+        struct datum d = {0};
+        bool fails = status_consume(type_input(q->scratch, &others[i], r->type, r->typmod, text, &d));
+        is_same &= fails == (st != NULL) && (fails || type_compare(r->type, out, &d) == 0);
+    }
+    if (is_same) {
+        return st;
+    }
+    status_free(st);
+    return status_hint(
+        status_new(UNSUPPORTED,
+                   "an index or a generated column cannot read \"%.*s\", whose meaning depends on "
+                   "the session",
+                   (int)utf8_prefix(text, 200), (const char *)text.data),
+        "Write it in ISO 8601, with an offset if the type has a time zone.");
+}
+
 static struct status *from_text(const struct query *q, struct slice text, struct datum *out)
 {
+    if (has(q, JSON_READS_TIME) && q->ctx->call->func->volatility == FUNC_IMMUTABLE) {
+        return from_unambiguous(q, text, out);
+    }
     /* An array's elements are longer as datums than as text. */
     TRY(arena_reserve(q->ctx->arena, text.len * (type_element(q->result.type) != 0 ? 32 : 2)));
     struct slice kept = arena_copy(q->ctx->arena, text);
@@ -379,6 +412,21 @@ bool jsonpath_has_datetime(const struct datum *path)
     struct jsonpath parsed = {0};
     return status_consume(jsonpath_parse(a, datum_slice(path), &parsed)) ||
            makes_datetime(parsed.root);
+}
+
+static void make_immutable(struct expr **node, UNUSED void *ctx)
+{
+    struct expr *e = *node;
+    if (e->kind == EXPR_CALL && func_is_sql_json(e->func) && e->func->id < FUNC_ID_JSON_TABLE &&
+        (e->args[JSON_ARG_OPTIONS]->value.i & JSON_READS_TIME) != 0) {
+        bool is_attempt = e->func->scalar == fn_sql_json_attempt;
+        e->func = func_by_id(is_attempt ? FUNC_ID_JSON_ATTEMPT : FUNC_ID_JSON_QUERY);
+    }
+}
+
+void json_make_immutable(struct expr **e)
+{
+    expr_walk(e, make_immutable, NULL);
 }
 
 const char *sql_json_call_name(const struct expr *call, int *out_shown)

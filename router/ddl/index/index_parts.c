@@ -9,12 +9,14 @@
 #include "ddl/access/calls.h"
 #include "ddl/type/type.h"
 #include "index_routines.h"
+#include "sql/sql_json.h"
 
 static struct status *analyze_part(struct ddl *d, const Sherd__V1__TableDesc *t, PgQuery__Node *n,
                                    const char *what, char **out_sql, struct expr **out)
 {
     TRY(version_need(meta_version(d->router->meta), FEATURE_INDEX_FORMS));
     TRY(analyze_table_node(d->f, &d->x->env, t, n, what, d->a, out));
+    json_make_immutable(out);
     if (expr_is_volatile(*out) || expr_is_stable(*out)) {
         return status_sql(INVALID, "42P17", "functions in %s must be marked IMMUTABLE", what);
     }

@@ -65,6 +65,7 @@ enum json_option {
     JSON_IS_OBJECT = 1 << 12,
     JSON_IS_ARRAY = 1 << 13,
     JSON_IS_SCALAR = 1 << 14,
+    JSON_READS_TIME = 1 << 15, /* only reading its result as a date or a time needs the session */
 };
 enum { JSON_TYPMOD_SHIFT = 16 };
 
@@ -72,6 +73,10 @@ enum json_outcome { JSON_FOUND, JSON_EMPTY, JSON_FAILED };
 
 /* Whether a path has a method that makes a date or a time. */
 bool jsonpath_has_datetime(const struct datum *path);
+
+/* For indexes and generated columns: makes the calls with JSON_READS_TIME immutable. They then refuse
+ * a text whose meaning depends on the session, and so agree with the original calls on all others. */
+void json_make_immutable(struct expr **e);
 
 /* For EXPLAIN: the name of a call, and how many of its first arguments are worth showing. */
 const char *sql_json_call_name(const struct expr *call, int *out_shown);
