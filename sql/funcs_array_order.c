@@ -104,7 +104,7 @@ static struct status *sort(struct eval_ctx *ctx, const char *locale, const struc
     how.nulls_first = nargs > 2 ? args[2].i != 0 : how.is_descending;
     TRY(items_open(ctx->arena, &args[0], &all));
     if (all.count > 1 && !type_has_order(all.type)) {
-        return status_sql(INVALID, "42883", "could not identify a comparison function for type %s",
+        return status_new(UNSUPPORTED, "could not identify a comparison function for type %s",
                           type_shown(ctx->arena, ctx->io, all.type, -1));
     }
     uint32_t *from = all.order;

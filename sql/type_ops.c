@@ -144,11 +144,18 @@ INPUT(reg)
     }
     TRY(utf8_check(s));
     if (is_function(t)) {
-        struct status *st = function_input(t->oid, name, &out->i);
-        if (st == NULL || io->names == NULL || !status_is(st, STATUS_NOT_FOUND)) {
+        struct status *st = function_input(t->oid, name, false, &out->i);
+        if (status_is(st, STATUS_NOT_FOUND) && io->names != NULL) {
+            status_free(st);
+            st = io->names->find(io->names_ctx, t->oid, name, &out->i);
+        }
+        if (!status_is(st, STATUS_NOT_FOUND)) {
             return st;
         }
-        status_free(st);
+        struct status *newer = function_input(t->oid, name, true, &out->i);
+        bool is_missing = status_is(newer, STATUS_NOT_FOUND);
+        status_free(is_missing ? newer : st);
+        return is_missing ? st : newer;
     }
     return io->names != NULL ? io->names->find(io->names_ctx, t->oid, name, &out->i)
                              : oid_input(t->oid, s, &out->i);

@@ -35,8 +35,9 @@ const struct type_info *user_kind_find(type_oid oid);
 /* As type_find(), with the oids of a user's type; it may lie in *space. */
 const struct type_info *type_whole(type_oid oid, struct type_info *space);
 
-/* regproc and regprocedure (type_reg.c): "lower", "lower(text)". 42883, 42725. */
-struct status *function_input(type_oid type, struct slice name, int64_t *out);
+/* regproc and regprocedure (type_reg.c): "lower", "lower(text)". 42883, 42725. It looks either among
+ * the functions with a func_def.since, or among the others. */
+struct status *function_input(type_oid type, struct slice name, bool is_newer, int64_t *out);
 bool function_output(type_oid type, int64_t id, struct buf *out); /* false: there is none */
 
 /* type_mods.c */

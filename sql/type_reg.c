@@ -25,24 +25,33 @@ static const struct func_def *first_named(struct slice name)
     return f;
 }
 
+/* From f on, the first that PostgreSQL added after version 15, or the first that it did not. */
+static const struct func_def *of_age(const struct func_def *f, bool is_newer)
+{
+    while (f != NULL && (f->since != 0) != is_newer) {
+        f = func_next(f, false);
+    }
+    return f;
+}
+
 static struct status *no_function(struct slice name)
 {
     return status_sql(NOT_FOUND, "42883", "function \"%.*s\" does not exist", (int)name.len,
                       (const char *)name.data);
 }
 
-static struct status *by_name(struct slice name, int64_t *out)
+static struct status *by_name(struct slice name, bool is_newer, int64_t *out)
 {
     for (size_t i = 1; i + 1 < name.len && name.data[0] != '"'; i++) {
         if (is_blank(name.data[i]) && name.data[i - 1] != '.' && name.data[i + 1] != '.') {
             return status_sql(INVALID, "42602", "invalid name syntax");
         }
     }
-    const struct func_def *f = first_named(without_schema(name));
+    const struct func_def *f = of_age(first_named(without_schema(name)), is_newer);
     if (f == NULL) {
         return no_function(name);
     }
-    if (func_next(f, false) != NULL) {
+    if (of_age(func_next(f, false), is_newer) != NULL) {
         return status_sql(INVALID, "42725", "more than one function named \"%.*s\"", (int)name.len,
                           (const char *)name.data);
     }
@@ -66,11 +75,11 @@ static bool takes(const struct func_def *f, const type_oid *args, int nargs)
     return same;
 }
 
-struct status *function_input(type_oid type, struct slice name, int64_t *out)
+struct status *function_input(type_oid type, struct slice name, bool is_newer, int64_t *out)
 {
     const uint8_t *open = memchr(name.data, '(', name.len);
     if (type == TYPE_REGPROC) {
-        return by_name(name, out);
+        return by_name(name, is_newer, out);
     }
     if (open == NULL || name.data[name.len - 1] != ')') {
         return status_sql(INVALID, "22P02", "expected a left parenthesis");
@@ -94,7 +103,7 @@ struct status *function_input(type_oid type, struct slice name, int64_t *out)
     const struct func_def *f = !is_known     ? NULL
                                : is_operator ? func_first(without_schema(plain), true)
                                              : first_named(without_schema(plain));
-    while (f != NULL && !takes(f, args, nargs)) {
+    while (f != NULL && !(takes(f, args, nargs) && (f->since != 0) == is_newer)) {
         f = func_next(f, is_operator);
     }
     if (f == NULL && is_operator) {
@@ -116,7 +125,8 @@ bool function_output(type_oid type, int64_t id, struct buf *out)
         return false;
     }
     const struct func_def *first = first_named(slice_str(f->name));
-    bool is_ambiguous = type == TYPE_REGPROC && first != NULL && func_next(first, false) != NULL;
+    bool is_ambiguous = type == TYPE_REGPROC && first != NULL &&
+                        of_age(func_next(first, false), f->since != 0) != NULL;
     buf_printf(out, "%s%s", is_ambiguous ? "pg_catalog." : "", is_operator ? f->op : f->name);
     if (type != TYPE_REGPROC) {
         struct arena *a = arena_create(0);

@@ -61,7 +61,8 @@ static int64_t options_of(const struct json_query *q)
     options |= q->wrapper == PG_QUERY__JSON_WRAPPER__JSW_CONDITIONAL ? JSON_WRAP_SEVERAL : 0;
     options |= q->quotes == PG_QUERY__JSON_QUOTES__JS_QUOTES_OMIT ? JSON_OMIT_QUOTES : 0;
     char category = type_find(q->returning.type)->category;
-    if ((category == 'D' || category == 'T') && q->returning.domain == 0 && !path_needs_session(q)) {
+    if ((category == 'D' || category == 'T') && q->returning.domain == 0 &&
+        !path_needs_session(q)) {
         options |= JSON_READS_TIME;
     }
     if (q->on_empty != NULL && q->on_empty->btype == BEHAVIOR(ERROR)) {

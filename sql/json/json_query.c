@@ -134,7 +134,8 @@ static struct status *from_unambiguous(const struct query *q, struct slice text,
     bool is_same = !status_is(st, STATUS_UNSUPPORTED); /* 'now' and its kin */
     for (size_t i = 0; i < sizeof(others) / sizeof(*others); i++) {
         struct datum d = {0};
-        bool fails = status_consume(type_input(q->scratch, &others[i], r->type, r->typmod, text, &d));
+        bool fails =
+            status_consume(type_input(q->scratch, &others[i], r->type, r->typmod, text, &d));
         is_same &= fails == (st != NULL) && (fails || type_compare(r->type, out, &d) == 0);
     }
     if (is_same) {
