@@ -13,6 +13,8 @@
 #include "base/mem.h"
 #include "base/scoped.h"
 
+#include <inttypes.h>
+
 #define ANSWER(x) SHERD__V1__ANSWER__ANSWER_##x
 #define ASK_MS 3000  /* all others together */
 #define ASKED_MAX 64 /* shards at a time */
@@ -217,6 +219,14 @@ struct status *txn_outcome(struct fiber *f, struct router *r, uint64_t incarnati
             st = ask_shards(f, r, &x, &id, &found);
         }
         fiber_set_deadline(f, outer);
+        if (status_is(st, STATUS_TIMEOUT) && (outer == 0 || inner < outer)) {
+            status_free(st);
+            st = status_hint(status_new(UNAVAILABLE,
+                                        "the outcome of transaction %" PRIu64 ".%" PRIu64
+                                        " is not known: not all shards answered within %d s",
+                                        incarnation, counter, ASK_MS / 1000),
+                             "Ask again when every shard has a leader; see \"sherd status\".");
+        }
     }
     *out = found == ANSWER(COMMITTED)                           ? "committed"
            : found == ANSWER(NEVER)                             ? "aborted"

@@ -23,7 +23,8 @@ def all_shards_answer(conn):
     """An id of no router is looked for in every shard. That fails if one of them has no leader within three seconds."""
     try:
         return status(conn, "999999.1") is None
-    except psycopg2.OperationalError:
+    except psycopg2.OperationalError as e:
+        check(e.pgcode == "57014", False, f"a statement timeout that nobody has set: {e}")
         return False
 
 
