@@ -392,6 +392,8 @@ int main(int argc, char **argv)
 {
     (void)setlocale(LC_ALL, "");
     (void)setlocale(LC_NUMERIC, "C");
+    /* gRPC's own resolver waits for a name server even if /etc/hosts has the name. */
+    (void)setenv("GRPC_DNS_RESOLVER", "native", 0);
     certs_take_option(&argc, argv);
     if (argc < 2) {
         print_overview(stderr);

@@ -113,8 +113,6 @@ class Container:
             self.process = subprocess.Popen(self.inside(self.command), stdout=out, stderr=out)
 
     def execute(self, *command):
-        # There is no name server here, and the client's resolver would wait for one.
-        command = ("env", "GRPC_DNS_RESOLVER=native", *command)
         return subprocess.run(self.inside(command), capture_output=True, text=True, timeout=PATIENCE_S)
 
     def sql(self, text):
