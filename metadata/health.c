@@ -23,16 +23,17 @@ static uint32_t voters_up(struct meta_server *s, Sherd__V1__ReplicaDesc *const *
     return up;
 }
 
-static void log_death(struct meta_node_seen *seen, bool is_dead)
+/* Also for a node that this leader has never heard from, such as the leader before it. */
+static void log_death(struct sched_node_state *node, bool is_dead)
 {
-    if (seen == NULL || seen->was_dead == is_dead) {
+    if (node->was_dead == is_dead) {
         return;
     }
-    seen->was_dead = is_dead;
+    node->was_dead = is_dead;
     if (is_dead) {
-        LOGW("scheduler", "node %" PRIu64 " is down: it sends no heartbeats", seen->node_id);
+        LOGW("scheduler", "node %" PRIu64 " is down: it sends no heartbeats", node->node_id);
     } else {
-        LOGI("scheduler", "node %" PRIu64 " is up again", seen->node_id);
+        LOGI("scheduler", "node %" PRIu64 " is up again", node->node_id);
     }
 }
 
@@ -43,9 +44,8 @@ static void look_at_nodes(struct meta_sched *m, Sherd__V1__ClusterHealth *h)
         if (m->view->nodes[i]->state == SHERD__V1__NODE_STATE__NODE_GONE) {
             continue;
         }
-        struct meta_node_seen *seen = meta_node_seen(m->server, id);
         bool is_dead = !meta_node_alive(m->server, id);
-        log_death(seen, is_dead);
+        log_death(sched_node_get(m, id), is_dead);
         h->nodes_dead += is_dead;
         if (m->view->nodes[i]->state == SHERD__V1__NODE_STATE__NODE_DRAINING) {
             h->replicas_left += (uint32_t)m->view->replica_counts[i];

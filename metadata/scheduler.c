@@ -365,7 +365,8 @@ static bool note_if_new(struct sched_told *t, const char *what, const char *mess
 static void tell(struct meta_sched *m, const char *what, struct status *st)
 {
     if (st != NULL && !m->is_cancelled) {
-        bool is_new = note_if_new(&m->told, what, st->message, loop_now_ns(m->server->loop));
+        bool is_new = st->code != STATUS_NOT_LEADER && /* An election is no cause for a warning. */
+                      note_if_new(&m->told, what, st->message, loop_now_ns(m->server->loop));
         LOG_AT("scheduler", is_new ? LOG_WARN : LOG_DEBUG, "%s: %s", what, st->message);
     }
     status_free(st);

@@ -92,6 +92,7 @@ struct sched_node_state {
     size_t replica_at, leader_at; /* where spread.c and leaders.c go on among its replicas */
     unsigned fitness;             /* what it was fit for in the last pass */
     struct node_heat heat;
+    bool was_dead; /* as last logged */
 };
 
 /* The last warnings: a step fails in every pass for as long as a node is down. */

@@ -53,7 +53,6 @@ struct meta_node_seen { /* volatile, from heartbeats to this leader */
     uint64_t oldest_snapshot;
     uint64_t quiet_revision; /* of its last quiet change */
     uint64_t drains_ns; /* when it was first told to take no sessions; 0: it takes them */
-    bool was_dead;      /* as last logged */
     bool is_low;        /* on space */
     Sherd__V1__ReplicaStatus *replicas; /* by shard id; scalars only: copied as structs */
     size_t replica_count;
