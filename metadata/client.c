@@ -21,6 +21,7 @@
 #include "base/loops.h"
 #include "base/mem.h"
 #include "keys.h"
+#include "metadata/frozen.h"
 #include "metadata/server.h"
 
 #include <inttypes.h>
@@ -461,6 +462,24 @@ struct meta_client *meta_client_mirror(struct fiber *f, struct rpc_node *rpc,
     return c;
 }
 
+struct meta_client *meta_frozen_create(struct rpc_node *rpc)
+{
+    struct meta_client *c = client_create(rpc, NULL, 0);
+    c->is_ready = true;
+    return c;
+}
+
+void meta_frozen_put(struct meta_client *c, struct slice key, struct slice value)
+{
+    omap_put(&c->cache, key, value, ++c->revision);
+    client_notify(c, key, value, false);
+}
+
+bool meta_is_ready(const struct meta_client *c)
+{
+    return c->is_ready;
+}
+
 void meta_client_destroy(struct fiber *f, struct meta_client *c)
 {
     if (c == NULL) {
@@ -470,7 +489,9 @@ void meta_client_destroy(struct fiber *f, struct meta_client *c)
     if (c->watch != NULL) {
         fiber_cancel(c->watch);
     }
-    fiber_cancel(c->ts_fiber);
+    if (c->ts_fiber != NULL) {
+        fiber_cancel(c->ts_fiber);
+    }
     fiber_mask(f);
     while (c->fibers > 0) {
         status_consume(cond_wait(f, &c->ended));

@@ -25,6 +25,7 @@
 #include "base/stack.h"
 #include "base/store_many.h"
 #include "base/tcp.h"
+#include "console/console.h"
 #include "security.h"
 #include "temporary.h"
 #include "witness.h"
@@ -194,6 +195,7 @@ static struct status *reload(struct main *m)
         if (m->node.router != NULL) {
             router_take_password(m->node.router, fresh);
         }
+        console_take_password(m->node.console, fresh);
         loops_resume(pause);
         security_reloaded(&m->node);
         set_memory_limit(c);

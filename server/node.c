@@ -27,6 +27,7 @@
 #include "witness.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #define HEARTBEAT_MS 1000
@@ -434,6 +435,7 @@ static struct status *start_metadata(struct fiber *f, struct node *n)
                                     .node_replace_ms = c->replace_after_s * UINT64_C(1000),
                                     .shard_max_mb = c->shard_max_mb,
                                     .scheduler = true,
+                                    .is_eager = getenv("SHERD_EAGER_LOAD") != NULL, /* for tests */
                                     .merge_after_ms = c->merge_after_s * UINT64_C(1000)};
     TRY(meta_seat_open(f, &o, &n->seat));
     uint64_t seeds[2 * CONFIG_PEERS_MAX + 1];
@@ -549,6 +551,7 @@ struct status *node_start(struct fiber *f, struct node *n)
     console_serve_nodes(n->console);
     TRY(start_groups(f, n));
     TRY(start_metadata(f, n));
+    console_follow_metadata(f, n->console);
     if (c->role_shard) {
         struct shard_server_options o = {.rpc = n->rpc,
                                          .host = n->host,
@@ -588,6 +591,7 @@ struct status *node_start(struct fiber *f, struct node *n)
         TRY(named("ports.sql", pgwire_create(n->router, c->listen, c->sql_port, &n->pgwire)));
     }
     n->is_up = true;
+    console_node_is_up(f, n->console);
     n->heard_ns = loop_clock_ns(n->loop);
     tell_health(n);
     LOGI("server", "node %llu of cluster \"%s\" is up: sql %u, grpc %u, raft %u",

@@ -87,7 +87,7 @@ static bool has_roles(const struct node *n)
 {
     bool found = n->config->rule_count > 0;
     if (!found && n->meta != NULL && strcmp(n->config->auth, "scram") == 0) {
-        meta_scan(n->meta, slice_str("role/"), see_role, &found);
+        meta_scan(console_meta(n), slice_str("role/"), see_role, &found);
     }
     return found;
 }
@@ -121,7 +121,7 @@ static struct status *guard(struct fiber *f, const struct rpc_context *caller, c
     if (node != 0 || (!has_tls && (is_status || !has_roles(n)))) {
         return NULL;
     }
-    if (n->router != NULL && strcmp(method, "/sherd.v1.Admin/Report") == 0) {
+    if (strcmp(method, "/sherd.v1.Admin/Report") == 0 && console_router(n) != NULL) {
         return console_guard(f, n->console, caller);
     }
     if (n->router != NULL) {

@@ -220,6 +220,7 @@ static struct status *send_signal(struct fiber *f, const struct console_viewer *
     struct router *r = v->router;
     Sherd__V1__Observe signal = q->what;
     Sherd__V1__ObserveReply *reply = NULL;
+    TRY(console_check_node(r->meta, node_id));
     q->what = SHERD__V1__OBSERVE__OBSERVE_SESSIONS;
     if (q->pid != 0 && q->connected_us != 0) { /* 0 would match every session */
         TRY(rpc_call(f, r->rpc, node_id, RPC_COORDINATOR_OBSERVE, q, a, (void **)&reply));

@@ -1,6 +1,7 @@
 /* Asks several nodes at once, and goes on without those that do not answer. */
 #include "console_internal.h"
 
+#include <inttypes.h>
 #include <stdlib.h>
 
 struct console_answers console_ask(struct fiber *f, struct rpc_node *rpc, const uint64_t *nodes,
@@ -37,10 +38,23 @@ struct console_answers console_observe(struct fiber *f, struct router *r, Sherd_
 {
     uint64_t *nodes = ARENA_ARRAY(a, uint64_t, NODE_LIST_MAX);
     size_t count = router_nodes(r->meta, nodes, NODE_LIST_MAX);
+    for (size_t i = 0; r->incarnation == 0 && i < count; i++) {
+        if (nodes[i] == r->node_id) { /* A standby router has no sessions, and takes no calls. */
+            memmove(nodes + i, nodes + i + 1, (--count - i) * sizeof(*nodes));
+        }
+    }
     Sherd__V1__ObserveRequest q = SHERD__V1__OBSERVE_REQUEST__INIT;
     q.what = what;
     q.database = database;
     return console_ask(f, r->rpc, nodes, count, RPC_COORDINATOR_OBSERVE, &q, a);
+}
+
+struct status *console_check_node(struct meta_client *meta, uint64_t node_id)
+{
+    Sherd__V1__NodeAddress address;
+    return node_address(meta, node_id, &address)
+               ? NULL
+               : status_new(NOT_FOUND, "the cluster has no node %" PRIu64, node_id);
 }
 
 static void release_catalog(void *c)

@@ -5,10 +5,12 @@
  */
 #include "console_internal.h"
 
+#include "base/check.h"
 #include "base/mem.h"
 #include "base/scoped.h"
 #include "frontend/login.h"
 #include "router/session.h"
+#include "session/session_internal.h"
 
 #define ROWS_SHOWN 1000
 #define RESULTS_SHOWN 100
@@ -179,6 +181,12 @@ static struct status *run_explain(struct fiber *f, void *arg)
     return run_text(f, &(struct script){x->sink, (const char *)sql.data});
 }
 
+static struct status *run_explain_of_other(struct fiber *f, void *arg)
+{
+    ((const struct script *)arg)->sink->session->refuses_routines = true;
+    return run_explain(f, arg);
+}
+
 static struct status *in_session(struct fiber *f, const struct console_viewer *v, const char *user,
                                  struct status *(*run)(struct fiber *f, void *arg), const char *sql,
                                  struct json_writer *w)
@@ -190,6 +198,7 @@ static struct status *in_session(struct fiber *f, const struct console_viewer *v
                                    .notice = on_notice,
                                    .parameter = on_parameter},
                           .w = w};
+    ASSERT(v->router->incarnation != 0);
     SCOPED_ARENA(a);
     const char *application =
         strcmp(user, v->user) == 0 ? "console" : arena_printf(a, "console of %s", v->user);
@@ -244,6 +253,7 @@ struct status *console_plan(struct fiber *f, const struct console_viewer *v, uin
     SCOPED_ARENA(a);
     Sherd__V1__ObserveRequest q = SHERD__V1__OBSERVE_REQUEST__INIT;
     Sherd__V1__ObserveReply *all = NULL;
+    TRY(console_check_node(v->router->meta, node_id));
     q.what = SHERD__V1__OBSERVE__OBSERVE_STATEMENTS;
     TRY(rpc_call(f, v->router->rpc, node_id, RPC_COORDINATOR_OBSERVE, &q, a, (void **)&all));
     const struct catalog *c = console_catalog(v->router, a);
@@ -253,6 +263,8 @@ struct status *console_plan(struct fiber *f, const struct console_viewer *v, uin
     if (sql == NULL || owner == NULL || !console_may_watch(v, c, role)) {
         return status_new(NOT_FOUND, "the statement is not in the statistics any more");
     }
-    /* Planning may call the owner's functions, which must not get a superuser's privileges. */
-    return in_session(f, v, v->is_superuser ? owner->name : v->user, run_explain, sql, w);
+    /* Planning may call the owner's functions, which must not get the viewer's privileges. */
+    return v->is_superuser || v->role == role
+               ? in_session(f, v, owner->name, run_explain, sql, w)
+               : in_session(f, v, v->user, run_explain_of_other, sql, w);
 }

@@ -21,6 +21,8 @@
 #include <stdio.h>
 
 #define TOKENS_MAX 256 /* one more ends the login that has been idle for longest */
+/* A role with so many ends one of its own instead, so that it cannot log the others out. */
+#define TOKENS_OF_ROLE_MAX 32
 #define LIFETIME_MS (UINT64_C(12) * 3600 * 1000)
 
 struct token {
@@ -120,11 +122,19 @@ static struct status *admit(struct console_viewer *v)
     return st;
 }
 
-static struct token *new_token(struct console_logins *all)
+static struct token *new_token(struct console_logins *all, uint32_t role)
 {
-    struct token *t = &all->tokens[0];
-    for (size_t i = 1; i < TOKENS_MAX; i++) {
-        t = all->tokens[i].used_ns < t->used_ns ? &all->tokens[i] : t;
+    struct token *t = &all->tokens[0], *own = NULL;
+    size_t own_count = 0;
+    for (struct token *x = all->tokens; x < all->tokens + TOKENS_MAX; x++) {
+        t = x->used_ns < t->used_ns ? x : t;
+        if (x->user != NULL && x->role == role) {
+            own = own == NULL || x->used_ns < own->used_ns ? x : own;
+            own_count++;
+        }
+    }
+    if (t->user != NULL && own_count >= TOKENS_OF_ROLE_MAX) {
+        t = own;
     }
     forget(t);
     uint8_t secret[CONSOLE_TOKEN_CHARS / 2];
@@ -151,7 +161,7 @@ struct status *console_login(struct fiber *f, struct console_logins *all,
         mem_free(verifier);
         return st;
     }
-    struct token *t = new_token(all);
+    struct token *t = new_token(all, who.role);
     t->user = mem_strdup(v->user);
     t->database = mem_strdup(v->database);
     t->verifier = verifier;

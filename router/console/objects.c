@@ -199,7 +199,7 @@ static const char *job_kind(const Sherd__V1__JobDesc *job)
     case SHERD__V1__JOB_KIND__JOB_MERGE:
         return "merge";
     case SHERD__V1__JOB_KIND__JOB_FENCE:
-        return "fence";
+        return "recovery";
     case SHERD__V1__JOB_KIND__JOB_SCHEMA:
         return "schema change";
     default:
@@ -217,6 +217,8 @@ static void put_scheduler_job(const struct catalog *c, const Sherd__V1__JobDesc 
     const char *about = t != NULL ? t->name : "";
     if (s != NULL) {
         about = arena_printf(a, "%s %s", s->what, about);
+    } else if (job->kind == SHERD__V1__JOB_KIND__JOB_FENCE) {
+        about = "Settling the transactions that a node left open when it stopped";
     } else if (job->shard_id != 0) {
         about = arena_printf(a, "shard %llu", (unsigned long long)job->shard_id);
     }

@@ -215,6 +215,11 @@ struct status *routine_run(struct fiber *f, struct session *s, struct routine_ca
     if (call->routine->desc->is_strict && has_null_argument(call)) {
         return NULL;
     }
+    if (s->refuses_routines) {
+        return status_sql(DENIED, "42501",
+                          "planning this statement of another role would call function \"%s\"",
+                          call->routine->desc->name);
+    }
     TRY(stack_check());
     TRY(turn_share(f));
     return s->told != NULL ? run_in_frame(f, s, call) : run_outside_of_statement(f, s, call);

@@ -447,6 +447,7 @@ struct session {
     char shown_number[12];   /* session_setting() of a value of the configuration */
     char ddl_tag[40];        /* "SELECT 5" of CREATE TABLE AS */
     bool is_lost;            /* a defect has ended it */
+    bool refuses_routines;   /* It plans a statement of another role, for the console. */
     void (*on_lost)(struct fiber *f, void *ctx, struct status *st);
     void *lost_ctx;
     struct sink *sink;                      /* of the call under way: notices go there */

@@ -6,12 +6,10 @@
 
 #include "base/release.h"
 #include "base/scoped.h"
-#include "quorum.h"
 #include "sql/types.h"
 
 #include <microhttpd.h>
 
-#include <inttypes.h>
 #include <stdlib.h>
 
 #define FIELDS_MAX 8
@@ -19,6 +17,7 @@
 #define CALL_LIMIT_MS 30000
 #define SQL_LIMIT_MS 600000 /* A closed browser is not noticed while its statement runs. */
 #define EVENTS_SHOWN 500
+#define SLOW_CALLS_MAX 16 /* of logins, and of statements */
 
 struct call {
     struct console *console;
@@ -78,27 +77,31 @@ static uint64_t number_field(const struct call *x, const char *name)
 
 /* ---- before the login ---- */
 
-/* A node that starts without a majority never gets a catalog, so this is all that it can tell. */
-static struct status *why_not_up(struct node *n, struct arena *a)
+/* These calls can take long, and must leave room for the others at the gateway. */
+static struct status *count_as(struct call *x, enum work_kind kind, const char *what)
 {
-    uint64_t *nodes = NULL;
-    size_t count = cluster_node_ids(n, a, &nodes), missing = 0;
-    SCOPED_BUF(names);
-    for (size_t i = 0; i < count && n->rpc != NULL; i++) {
-        if (nodes[i] != n->identity.node_id && !n->link->is_connected(n->link, nodes[i])) {
-            buf_printf(&names, "%s%" PRIu64, missing++ > 0 ? ", " : "", nodes[i]);
-        }
+    size_t count = 0;
+    LIST_FOREACH(it, &x->console->work)
+    {
+        count += LIST_ITEM(it, struct console_work, link)->kind == kind;
     }
-    struct status *st =
-        status_new(UNAVAILABLE, "this node is starting and waits for the metadata group%s%s%.*s",
-                   missing > 0 ? ": cannot reach node" : "",
-                   missing > 1   ? "s "
-                   : missing > 0 ? " "
-                                 : "",
-                   (int)names.len, missing > 0 ? (const char *)names.data : "");
-    return status_hint(st, "A majority of the metadata nodes must be up, and all nodes of "
-                           "cluster.initial for the first start. If their disks are lost for good, "
-                           "follow docs/RESCUE.md (\"sherd help rescue\").");
+    if (count >= SLOW_CALLS_MAX) {
+        return status_hint(
+            status_new(LIMIT, "this node's console is busy with %d %s", SLOW_CALLS_MAX, what),
+            "Try again when one has ended, or use the console of another node.");
+    }
+    x->work->kind = kind;
+    return NULL;
+}
+
+static struct status *find_router(struct call *x)
+{
+    x->viewer.router = console_router(x->node);
+    if (x->viewer.router != NULL) {
+        return NULL;
+    }
+    TRY(cluster_problem(x->node, x->arena));
+    return status_new(UNAVAILABLE, "this node has no role router");
 }
 
 /* It tells no more than "sherd status" does before a login. */
@@ -107,7 +110,7 @@ static struct status *call_hello(struct fiber *f, struct call *x)
     (void)f;
     struct node *n = x->node;
     const struct config *c = n->config;
-    struct status *problem = n->is_up ? quorum_check(n) : why_not_up(n, x->arena);
+    struct status *problem = cluster_problem(n, x->arena);
     jw_text(x->w, "cluster", c->cluster_name);
     jw_uint(x->w, "node", console_own_id(n));
     jw_bool(x->w, "is_up", n->is_up);
@@ -125,7 +128,9 @@ static struct status *call_login(struct fiber *f, struct call *x)
     if (strlen(x->viewer.user) > NAME_BYTES || strlen(x->viewer.database) > NAME_BYTES) {
         return status_new(INVALID, "a name may have at most %d bytes", NAME_BYTES);
     }
-    x->viewer.is_cut_off = status_consume(quorum_check(x->node));
+    TRY(count_as(x, WORK_LOGIN, "logins"));
+    x->viewer.is_cut_off = console_is_cut_off(f, x->node);
+    TRY(find_router(x));
     TRY(console_login(f, x->console->logins, &x->viewer, text_field(x, "password", ""), token));
     jw_text(x->w, "token", token);
     return NULL;
@@ -171,21 +176,23 @@ static struct status *call_statements(struct fiber *f, struct call *x)
 
 static struct status *call_data(struct fiber *f, struct call *x)
 {
-    struct console_tables tables = cluster_tables(f, x->node, x->arena);
+    struct console_tables tables = cluster_tables(f, x->node, x->viewer.router, x->arena);
     console_put_data(f, &x->viewer, &tables, x->arena, x->w);
     return NULL;
 }
 
 static struct status *call_plan(struct fiber *f, struct call *x)
 {
-    TRY(quorum_check(x->node));
+    TRY(cluster_problem(x->node, x->arena));
+    TRY(count_as(x, WORK_SQL, "statements"));
     return console_plan(f, &x->viewer, number_field(x, "node"), number_field(x, "id"),
                         (uint32_t)number_field(x, "role"), x->w);
 }
 
 static struct status *call_sql(struct fiber *f, struct call *x)
 {
-    TRY(quorum_check(x->node));
+    TRY(cluster_problem(x->node, x->arena));
+    TRY(count_as(x, WORK_SQL, "statements"));
     x->work->token = x->token;
     x->work->run = text_field(x, "run", "");
     fiber_set_deadline(f, loop_clock_ns(x->node->loop) + ms_to_ns(SQL_LIMIT_MS));
@@ -219,15 +226,18 @@ static struct status *call_cluster(struct fiber *f, struct call *x)
 
 static struct status *call_history(struct fiber *f, struct call *x)
 {
-    timelines_put_history(f, x->node, number_field(x, "node"), number_field(x, "span_ms"), x->arena,
-                          x->w);
+    uint64_t node_id = number_field(x, "node");
+    if (node_id != 0) {
+        TRY(console_check_node(console_meta(x->node), node_id));
+    }
+    timelines_put_history(f, x->node, node_id, number_field(x, "span_ms"), x->arena, x->w);
     return NULL;
 }
 
 static struct status *call_jobs(struct fiber *f, struct call *x)
 {
     (void)f;
-    console_put_jobs(x->node->router, x->arena, x->w);
+    console_put_jobs(x->viewer.router, x->arena, x->w);
     return NULL;
 }
 
@@ -272,7 +282,7 @@ static struct status *call_settings(struct fiber *f, struct call *x)
         jw_object_end(x->w);
     }
     jw_array_end(x->w);
-    console_put_stored_settings(x->node->router, x->w);
+    console_put_stored_settings(x->viewer.router, x->w);
     return NULL;
 }
 
@@ -305,8 +315,8 @@ static const struct route {
 
 static struct status *admit(struct call *x, enum need need)
 {
-    if (need >= NEEDS_ROUTER && (!x->node->is_up || x->node->router == NULL)) {
-        return why_not_up(x->node, x->arena);
+    if (need >= NEEDS_ROUTER) {
+        TRY(find_router(x));
     }
     if (need >= NEEDS_LOGIN) {
         x->viewer.database = text_field(x, "database", NULL);
@@ -336,7 +346,7 @@ struct status *console_call(struct fiber *f, struct console *c, struct console_w
                      .node = c->node,
                      .work = work,
                      .token = call->token,
-                     .viewer = {.router = c->node->router, .client = call->client},
+                     .viewer = {.client = call->client},
                      .arena = a,
                      .w = &w};
     TRY(parse_form(&x, slice_make(call->form.data, call->form.len)));

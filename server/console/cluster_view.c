@@ -10,8 +10,10 @@
 #include "api/pb.h"
 #include "base/scoped.h"
 #include "quorum.h"
+#include "router/load.h"
 #include "security.h"
 
+#include <inttypes.h>
 #include <stdlib.h>
 
 #define LEADERLESS_SHOWN 10
@@ -61,7 +63,7 @@ static void *cached(struct node *n, const char *prefix, const ProtobufCMessageDe
 {
     struct decoded_list l = {.type = type, .arena = a};
     if (n->meta != NULL) {
-        meta_scan(n->meta, slice_str(prefix), decode_value, &l);
+        meta_scan(console_meta(n), slice_str(prefix), decode_value, &l);
     }
     *out_count = l.pointers.len / sizeof(void *);
     void **all = ARENA_ARRAY(a, void *, *out_count + 1);
@@ -95,7 +97,7 @@ size_t cluster_node_ids(struct node *n, struct arena *a, uint64_t **out)
             ids[count++] = nodes[i]->address->node_id;
         }
     }
-    /* A node that has never heard from the metadata group since its start has only its files. */
+    /* A node that has never heard from the metadata group has only its identity and configuration. */
     for (int i = 0; known == 0 && i < n->identity.peer_count; i++) {
         add_id(ids, &count, n->identity.peers[i].node_id);
     }
@@ -104,6 +106,33 @@ size_t cluster_node_ids(struct node *n, struct arena *a, uint64_t **out)
     }
     add_id(ids, &count, console_own_id(n));
     return count;
+}
+
+static struct status *why_not_up(struct node *n, struct arena *a)
+{
+    uint64_t *nodes = NULL;
+    size_t count = cluster_node_ids(n, a, &nodes), missing = 0;
+    SCOPED_BUF(names);
+    for (size_t i = 0; i < count && n->rpc != NULL; i++) {
+        if (nodes[i] != n->identity.node_id && !n->link->is_connected(n->link, nodes[i])) {
+            buf_printf(&names, "%s%" PRIu64, missing++ > 0 ? ", " : "", nodes[i]);
+        }
+    }
+    struct status *st =
+        status_new(UNAVAILABLE, "this node is starting and waits for the metadata group%s%s%.*s",
+                   missing > 0 ? ": cannot reach node" : "",
+                   missing > 1   ? "s "
+                   : missing > 0 ? " "
+                                 : "",
+                   (int)names.len, missing > 0 ? (const char *)names.data : "");
+    return status_hint(st, "A majority of the metadata nodes must be up, and all nodes of "
+                           "cluster.initial for the first start. If their disks are lost for good, "
+                           "follow docs/RESCUE.md (\"sherd help rescue\").");
+}
+
+struct status *cluster_problem(struct node *n, struct arena *a)
+{
+    return n->is_up ? quorum_check(n) : why_not_up(n, a);
 }
 
 struct console_answers cluster_ask(struct fiber *f, struct node *n, const uint64_t *nodes,
@@ -263,10 +292,11 @@ static double weight_in_each_shard(const struct console_table *t)
 
 /* Only shards have a measured size. Tables that share one divide it by their statistics, which also
  * stand in for rows that are still in memory. */
-struct console_tables cluster_tables(struct fiber *f, struct node *n, struct arena *a)
+struct console_tables cluster_tables(struct fiber *f, struct node *n, struct router *r,
+                                     struct arena *a)
 {
     struct cluster_view v = gather(f, n, a);
-    struct console_tables all = console_tables(n->router, a);
+    struct console_tables all = console_tables(r, a);
     for (int pass = 0; pass < 2; pass++) {
         for (struct console_table *t = all.v; t < all.v + all.count; t++) {
             for (size_t i = 0; i < t->shard_count; i++) {
@@ -423,8 +453,8 @@ static void put_shards(struct fiber *f, struct node *n, const struct cluster_vie
 {
     size_t count = v->status->n_shards, shown = all_shards ? count : choose_notable(v);
     struct console_tables tables = {0};
-    if (shown > 0 && n->router != NULL) {
-        tables = console_tables(n->router, a);
+    if (shown > 0 && console_router(n) != NULL) {
+        tables = console_tables(console_router(n), a);
     }
     uint64_t leaderless = 0, requests = 0, bytes = 0;
     jw_array(w, "shards");
@@ -485,12 +515,17 @@ void cluster_put_view(struct fiber *f, struct node *n, bool all_shards, struct a
                       struct json_writer *w)
 {
     struct cluster_view v = gather(f, n, a);
-    struct status *problem = v.is_from_leader ? NULL : quorum_check(n);
+    struct status *problem = v.is_from_leader ? NULL : cluster_problem(n, a);
     jw_uint(w, "node", n->identity.node_id);
     jw_bool(w, "is_from_leader", v.is_from_leader);
     jw_status(w, "lost_majority", problem);
     status_free(problem);
     jw_text(w, "warning", security_warning(n));
+    if (v.status->n_hot_spots > 0 && n->router != NULL) {
+        struct catalog *c = catalog_current(router_catalog(n->router));
+        load_explain_hot_spots(c, a, v.status);
+        catalog_unref(c);
+    }
     put_findings(v.status, w);
     jw_array(w, "nodes");
     for (size_t i = 0; i < v.status->n_nodes; i++) {

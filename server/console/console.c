@@ -4,6 +4,8 @@
 #include "base/mem.h"
 #include "base/scoped.h"
 #include "gateway.h"
+#include "last_known.h"
+#include "metadata/frozen.h"
 #include "quorum.h"
 
 #include <inttypes.h>
@@ -21,11 +23,50 @@ static struct status *work_begin(struct fiber *f, struct console *c, struct cons
     return NULL;
 }
 
+static void release_last_known(struct fiber *f, struct console *c)
+{
+    if (c->node->is_up && c->last_known != NULL && list_is_empty(&c->work)) {
+        last_known_release(f, c->last_known);
+    }
+}
+
 static struct status *work_end(struct console *c, struct console_work *work, struct status *st)
 {
     list_unlink(&work->link);
+    release_last_known(work->fiber, c);
     cond_broadcast(&c->work_ended);
     return st;
+}
+
+/* ---- what the node knows ---- */
+
+static struct last_known *saved_copy(const struct node *n)
+{
+    return n->meta != NULL && !meta_is_ready(n->meta) ? n->console->last_known : NULL;
+}
+
+struct meta_client *console_meta(const struct node *n)
+{
+    struct last_known *saved = saved_copy(n);
+    return saved != NULL ? last_known_meta(saved) : n->meta;
+}
+
+struct router *console_router(const struct node *n)
+{
+    struct last_known *saved = saved_copy(n);
+    return saved != NULL ? last_known_router(saved) : n->router;
+}
+
+bool console_is_cut_off(struct fiber *f, struct node *n)
+{
+    if (saved_copy(n) != NULL && !n->console->has_waited) {
+        uint64_t outer =
+            fiber_set_deadline(f, loop_clock_ns(n->loop) + ms_to_ns(CONSOLE_PATIENCE_MS));
+        status_free(meta_wait_ready(f, n->meta));
+        fiber_set_deadline(f, outer);
+        n->console->has_waited = true;
+    }
+    return !n->is_up || status_consume(quorum_check(n));
 }
 
 /* ---- browsers ---- */
@@ -41,7 +82,7 @@ static struct status *pass_on(struct fiber *f, struct node *n, const Sherd__V1__
     Sherd__V1__NodeReportRequest q = SHERD__V1__NODE_REPORT_REQUEST__INIT;
     q.call = &copy;
     uint64_t routers[NODE_LIST_MAX];
-    size_t count = router_nodes(n->meta, routers, NODE_LIST_MAX);
+    size_t count = router_nodes(console_meta(n), routers, NODE_LIST_MAX);
     for (size_t i = 0; i < count; i++) {
         Sherd__V1__NodeReport *reply = NULL;
         struct status *st =
@@ -64,7 +105,7 @@ static struct status *on_http(struct fiber *f, void *ctx, const Sherd__V1__Conso
     struct node *n = c->node;
     struct console_work work;
     TRY(work_begin(f, c, &work));
-    bool is_local = n->config->role_router || !n->is_up || strcmp(call->name, "hello") == 0;
+    bool is_local = n->config->role_router || n->meta == NULL || strcmp(call->name, "hello") == 0;
     return work_end(c, &work,
                     is_local ? console_call(f, c, &work, call, out) : pass_on(f, n, call, out));
 }
@@ -136,9 +177,11 @@ struct status *console_guard(struct fiber *f, struct console *c, const struct rp
 {
     struct console_work work;
     TRY(work_begin(f, c, &work));
-    bool is_cut_off = status_consume(quorum_check(c->node));
+    bool is_cut_off = console_is_cut_off(f, c->node);
+    struct router *r = console_router(c->node);
     return work_end(c, &work,
-                    console_check_superuser(f, c->logins, c->node->router, is_cut_off, caller));
+                    r != NULL ? console_check_superuser(f, c->logins, r, is_cut_off, caller)
+                              : status_new(UNAVAILABLE, "this node is starting"));
 }
 
 /* ---- life ---- */
@@ -171,6 +214,23 @@ void console_serve_nodes(struct console *c)
     rpc_register(c->node->rpc, RPC_NODE_REPORT, on_node, c, false);
 }
 
+void console_follow_metadata(struct fiber *f, struct console *c)
+{
+    c->last_known = last_known_start(f, c->node, recorder_worker(c->recorder));
+}
+
+void console_node_is_up(struct fiber *f, struct console *c)
+{
+    release_last_known(f, c);
+}
+
+void console_take_password(struct console *c, const struct config *fresh)
+{
+    if (c != NULL && c->last_known != NULL) {
+        last_known_take_password(c->last_known, fresh);
+    }
+}
+
 void console_stop(struct fiber *f, struct console *c)
 {
     if (c == NULL) {
@@ -187,6 +247,11 @@ void console_stop(struct fiber *f, struct console *c)
     }
     fiber_unmask(f);
     gateway_stop(f, c->gateway);
+    struct last_known *saved = c->last_known;
+    c->last_known = NULL;
+    if (saved != NULL) {
+        last_known_stop(f, saved);
+    }
 }
 
 void console_destroy(struct console *c)

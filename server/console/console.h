@@ -15,7 +15,19 @@ struct gateway *console_gateway(struct console *c);
 void console_serve_admin(struct console *c);
 /* Answers the consoles of other nodes; once the node has its rpc_node. */
 void console_serve_nodes(struct console *c);
-/* Who may call Admin.Report on a node that tells roles apart and has a router. */
+/* Reads and keeps the files for a start without a majority; once the node has its metadata client. */
+void console_follow_metadata(struct fiber *f, struct console *c);
+/* At the end of the node's start. */
+void console_node_is_up(struct fiber *f, struct console *c);
+/* After the configuration was read again. NULL is fine. */
+void console_take_password(struct console *c, const struct config *fresh);
+
+/* The node's metadata client, or its saved copy until that is ready. NULL early in the start. The
+ * saved one is valid until the next park, or until a console_work has ended. */
+struct meta_client *console_meta(const struct node *n);
+/* The node's router, or the standby router until the metadata group has answered; or NULL. */
+struct router *console_router(const struct node *n);
+/* Who may call Admin.Report on a node that tells roles apart and has a console_router(). */
 struct status *console_guard(struct fiber *f, struct console *c,
                              const struct rpc_context *caller) STATUS_MUST_CHECK;
 

@@ -11,9 +11,11 @@ struct console {
     struct gateway *gateway;
     struct recorder *recorder;
     struct console_logins *logins;
-    struct worker *bundler; /* NULL until the first debug bundle */
-    struct list work;       /* struct console_work */
+    struct last_known *last_known; /* NULL until the node has a metadata client */
+    struct worker *bundler;        /* NULL until the first debug bundle */
+    struct list work;              /* struct console_work */
     struct cond work_ended;
+    bool has_waited; /* for the metadata group, at a login during the start */
     bool is_stopped;
 };
 
@@ -21,6 +23,7 @@ struct console {
 struct console_work {
     struct list link;
     struct fiber *fiber;
+    enum work_kind { WORK_OTHER, WORK_LOGIN, WORK_SQL } kind;
     const char *token, *run; /* of SQL from the editor, which can be cancelled by them; or NULL */
 };
 
@@ -29,6 +32,12 @@ static inline uint64_t console_own_id(const struct node *n)
 {
     return n->identity.node_id != 0 ? n->identity.node_id : n->config->node_id;
 }
+
+/* ---- console.c ---- */
+
+/* Before a login: whether it must be judged without the metadata group. A node that is starting waits
+ * briefly for the group first, so that an ordinary start never uses the saved roles. */
+bool console_is_cut_off(struct fiber *f, struct node *n);
 
 /* ---- calls.c ---- */
 
@@ -40,6 +49,8 @@ struct status *console_call(struct fiber *f, struct console *c, struct console_w
 
 /* The ids of the nodes that have not been removed, as far as this node knows them. */
 size_t cluster_node_ids(struct node *n, struct arena *a, uint64_t **out);
+/* Why no statement can run: the node is starting, or has lost the majority. NULL if they can. */
+struct status *cluster_problem(struct node *n, struct arena *a) STATUS_MUST_CHECK;
 /* Asks these nodes. Before the cluster's upgrade is finished, only this one answers. */
 struct console_answers cluster_ask(struct fiber *f, struct node *n, const uint64_t *nodes,
                                    size_t count, const Sherd__V1__NodeReportRequest *q,
@@ -48,7 +59,8 @@ struct console_answers cluster_ask(struct fiber *f, struct node *n, const uint64
 void cluster_put_view(struct fiber *f, struct node *n, bool all_shards, struct arena *a,
                       struct json_writer *w);
 /* The tables with their sizes. */
-struct console_tables cluster_tables(struct fiber *f, struct node *n, struct arena *a);
+struct console_tables cluster_tables(struct fiber *f, struct node *n, struct router *r,
+                                     struct arena *a);
 
 /* ---- timelines.c ---- */
 

@@ -23,6 +23,8 @@
 #define API_PREFIX "/api/"
 #define ASSET_PREFIX "/console/"
 #define BODY_MAX ((size_t)1 << 20)
+#define BODY_SHORT ((size_t)8 << 10)
+#define LONG_BODIES_MAX 16 /* at a time: a body is read before anybody has logged in */
 #define CALLS_MAX 64
 #define HOST_BYTES 256
 
@@ -33,6 +35,7 @@ struct gateway {
     char *names; /* the hosts that requests may name, separated by commas */
     bool has_tls;
     struct cond call_ended;
+    atomic_int long_bodies;
     pthread_mutex_t lock; /* guards the rest, and `suspended` of each exchange */
     struct list calls;    /* that the loop has not finished */
     size_t call_count;
@@ -48,7 +51,8 @@ struct exchange {
     char *name, *token;
     char client[HOST_BYTES];
     struct buf body;
-    bool is_posted;
+    bool is_long; /* its body counts in long_bodies */
+    bool is_refused, is_posted;
     atomic_uint code; /* of the answer; 0 until `answer` is complete */
     struct buf answer;
 };
@@ -110,6 +114,7 @@ static void unref(struct exchange *x)
     if (atomic_fetch_sub(&x->refs, 1) > 1) {
         return;
     }
+    x->gateway->long_bodies -= x->is_long;
     if (x->body.len > 0) {
         explicit_bzero(x->body.data, x->body.len); /* It may hold a password. */
     }
@@ -345,14 +350,20 @@ static enum MHD_Result continue_call(struct gateway *g, struct MHD_Connection *c
         if (*upload_size > BODY_MAX - x->body.len) {
             return MHD_NO; /* It had announced no length. */
         }
-        buf_put(&x->body, upload, *upload_size);
+        if (!x->is_long && !x->is_refused && x->body.len + *upload_size > BODY_SHORT) {
+            x->is_long = g->long_bodies < LONG_BODIES_MAX; /* Only this thread adds to it. */
+            x->is_refused = !x->is_long;
+            g->long_bodies += x->is_long;
+        }
+        buf_put(&x->body, upload, x->is_refused ? 0 : *upload_size);
         *upload_size = 0;
         return MHD_YES;
     }
     if (!x->is_posted) {
-        return post(g, c, x) ? MHD_YES
-                             : refuse(c, MHD_HTTP_SERVICE_UNAVAILABLE,
-                                      "The node is stopping, or has too many console calls.\n");
+        return !x->is_refused && post(g, c, x)
+                   ? MHD_YES
+                   : refuse(c, MHD_HTTP_SERVICE_UNAVAILABLE,
+                            "The node is stopping, or has too many console calls.\n");
     }
     unsigned code = atomic_load(&x->code);
     return code != 0 ? respond(c, code, "application/json", buf_slice(&x->answer))

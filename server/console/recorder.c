@@ -345,6 +345,11 @@ void recorder_destroy(struct recorder *r)
     mem_free(r);
 }
 
+struct worker *recorder_worker(struct recorder *r)
+{
+    return r->worker;
+}
+
 /* ---- reading ---- */
 
 struct history_read {

@@ -25,6 +25,9 @@ struct recorder *recorder_create(struct loop *l, const char *data_dir);
 /* Writes the events that are still in memory. No call may be under way. */
 void recorder_destroy(struct recorder *r);
 
+/* The thread that reads and writes the console's files. */
+struct worker *recorder_worker(struct recorder *r);
+
 /* Fills out->history with the sums of the samples in each step since `from_ms`, oldest first. Steps
  * begin at multiples of their length; `time_ms` is a step's end. Steps without samples are left out. */
 struct status *recorder_history(struct fiber *f, struct recorder *r, uint64_t from_ms,

@@ -202,9 +202,9 @@ static void add_cluster_files(struct fiber *f, const struct growing *g)
     jw_object(&w, NULL);
     cluster_put_view(f, g->node, true, g->arena, &w);
     add_json(g, "status.json", &w);
-    if (g->node->router != NULL) {
+    if (console_router(g->node) != NULL) {
         jw_object(&w, NULL);
-        console_put_jobs(g->node->router, g->arena, &w);
+        console_put_jobs(console_router(g->node), g->arena, &w);
         add_json(g, "jobs.json", &w);
     }
 }

@@ -7,8 +7,10 @@ import contextlib
 import http.client
 import json
 import os
+import pathlib
 import re
 import signal
+import socket
 import sys
 import tarfile
 import threading
@@ -167,26 +169,16 @@ def waits_and_conflicts(c, b):
 
 
 def hot_shard(c, b):
-    db, is_done = c.login(), threading.Event()
+    db = c.login()
     query(db, "INSERT INTO counters VALUES (7, 0)")
     shard = re.search(r"Shards: (\d+)", str(query(db, "EXPLAIN SELECT n FROM counters WHERE id = 7")))[1]
-
-    def load():
-        while not is_done.wait(0.01):
-            query(db, "SELECT n FROM counters WHERE id = 7")
-
-    with ThreadPoolExecutor() as pool, within_three_clicks(b):
-        loading = pool.submit(load)
-        try:
-            b.wait("Chart.getChart(find('[aria-label^=Throughput] canvas'))?.data.datasets[0].data.some((point) => point.y > 0)")
-            b.click(f".tile[href$='shard={shard}']", "Busiest shard")
-            b.see("#shard", f"Shard {shard}", "counters")
-            b.see(f".heat-cells[aria-label*=counters] .heat-6[aria-pressed=true][aria-label^='Shard {shard}']")
-            b.see(".place .node", f"leader of shard {shard}")
-            b.see("#shards tr", "counters, bucket 2")
-        finally:
-            is_done.set()
-        loading.result()
+    with under_load(db, "SELECT n FROM counters WHERE id = 7", 0.01), within_three_clicks(b):
+        b.wait("Chart.getChart(find('[aria-label^=Throughput] canvas'))?.data.datasets[0].data.some((point) => point.y > 0)")
+        b.click(f".tile[href$='shard={shard}']", "Busiest shard")
+        b.see("#shard", f"Shard {shard}", "counters")
+        b.see(f".heat-cells[aria-label*=counters] .heat-6[aria-pressed=true][aria-label^='Shard {shard}']")
+        b.see(".place .node", f"leader of shard {shard}")
+        b.see("#shards tr", "counters, bucket 2")
 
 
 def names_stay_text(c, b):
@@ -339,6 +331,14 @@ def privileges(c, b):
     theirs = {key: value for key, value in statement(watcher, "JOIN counters").items() if key in ("id", "node", "role")}
     ann.call("plan", 404, **theirs)
     expect(watcher.call("plan", **theirs)["error"]["code"] == "42501", "a plan of a table that it cannot read")
+    watcher.call("plan", 404, **{**theirs, "node": 99})
+    watcher.call("history", 404, node=99)
+    query(db, """CREATE TABLE open (id int PRIMARY KEY); GRANT SELECT ON open TO PUBLIC;
+        CREATE FUNCTION planted() RETURNS int IMMUTABLE LANGUAGE plpgsql AS $$BEGIN RAISE NOTICE 'run as %', user; RETURN 1; END$$""")
+    ann.call("sql", sql="SELECT id FROM open WHERE id = planted()")
+    hers = {key: value for key, value in statement(watcher, "= planted()").items() if key in ("id", "node", "role")}
+    expect_text(api(c, "root").call("plan", **hers)["notices"], "run as ann")
+    expect("run as" not in watcher.call("plan", **hers)["notices"], "her function has run with the privileges of the viewer")
     query(db, "ALTER ROLE ann PASSWORD 'another'")
     ann.call("viewer", 401)
     watcher.call("logout")
@@ -399,7 +399,108 @@ def without_passwords(c, b):
             expect(first.stop(seconds=PATIENCE_S) == 0, first.text())
 
 
+def bounds(c, b):
+    """Neither statements nor bodies that never end keep other calls out."""
+    db, root = c.login(), api(c, "root")
+    with ThreadPoolExecutor(16) as pool:
+        running = [pool.submit(root.call, "sql", sql="SELECT pg_sleep(1000)", run="all") for _ in range(16)]
+        try:
+            eventually(lambda: len(query(db, ASLEEP)) == 16, "they run")
+            expect_text(root.call("sql", 503, sql="SELECT 1")["message"], "busy with 16 statements")
+        finally:
+            root.call("stop", run="all")
+        expect({r.result(PATIENCE_S)["error"]["code"] for r in running} == {"57014"}, "they were not cancelled")
+
+    def status_of_long_call():
+        return root.request("POST", "/api/viewer", "padding=" + "x" * 20000)[0]
+
+    with contextlib.ExitStack() as stack:
+        def is_full():  # Each attempt adds a body, because the node closes a silent connection after some time.
+            link = stack.enter_context(c.context().wrap_socket(socket.create_connection(("127.0.0.1", root.port)),
+                                                               server_hostname="127.0.0.1"))
+            link.sendall(b"POST /api/login HTTP/1.1\r\nHost: localhost\r\nContent-Length: 99999\r\n\r\n" + b"x" * 20000)
+            return status_of_long_call() == 503
+
+        eventually(is_full, "long bodies are refused")
+        root.call("viewer")
+    eventually(lambda: status_of_long_call() == 200, "long bodies are accepted again")
+
+
+def work_under_way(c, b):
+    """A node of its own, which sees a hot spot at any load."""
+    with Server(values={"sql.auth": "trust", "cluster.follow_after": "3s"}) as first:
+        first.environment["SHERD_EAGER_LOAD"] = "1"
+        first.start(PATIENCE_S)
+        sherd("shard", "balance", "off", "-p", first.ports["grpc"])
+        db = first.connect()
+        query(db, "CREATE TABLE hits (id int PRIMARY KEY, page text); INSERT INTO hits SELECT g, 'p' FROM generate_series(1, 500) g")
+        b.open(f"http://127.0.0.1:{first.ports['http']}/")
+        try:
+            see_hot_spot(b, db)
+            see_job_progress(b, first)
+            see_move(b, first)
+        finally:
+            b.open(f"https://127.0.0.1:{c.port + 3}/")
+
+
+@contextlib.contextmanager
+def under_load(db, sql, pause_s):
+    is_done = threading.Event()
+
+    def load():
+        while not is_done.wait(pause_s):
+            query(db, sql)
+
+    with ThreadPoolExecutor() as pool:
+        loading = pool.submit(load)
+        try:
+            yield
+        finally:
+            is_done.set()
+        loading.result()
+
+
+def see_hot_spot(b, db):
+    with under_load(db, "SELECT 1 FROM hits WHERE id = 7 AND md5(repeat(page, 200000)) = ''", 0), within_three_clicks(b):
+        b.see("#verdict", "(hits) is a hot spot")
+        b.see(".remedy", "(id)=(7)")
+        b.click(".verdict a", "Show the shard")
+        b.see("#shard .warning", "(id)=(7)")
+
+
+def see_job_progress(b, server):
+    """A resharding has copied its rows, and then waits for a transaction."""
+    reader = server.connect()
+    query(reader, "BEGIN; SELECT count(*) FROM hits")
+    with ThreadPoolExecutor() as pool, contextlib.closing(reader):
+        resharding = pool.submit(query, server.connect(), "ALTER TABLE hits SET (sharding = 'hash', shards = 2)")
+        b.click("nav a", "Operations")
+        b.see("#jobs tr", "reshard", "hits", "99%", "Open transactions that have used table")
+        query(reader, "COMMIT")
+        resharding.result(PATIENCE_S)
+    b.see("#jobs", "No job is running")
+
+
+def see_move(b, first):
+    """With three nodes the shards get more replicas. The copies to node 2 never end, because its disk hangs."""
+    values = {"sql.auth": "trust", "node.roles": "[shard]", "cluster.initial": None, "cluster.join": f"127.0.0.1:{first.ports['grpc']}"}
+    with Server(values={**values, "node.id": 2}) as second, Server(values={**values, "node.id": 3}) as third:
+        failpoints = pathlib.Path(second.dir, "failpoints")
+        failpoints.write_text("")
+        second.environment["SHERD_FAILPOINT"] = f"@{failpoints}"
+        second.start(PATIENCE_S)
+        failpoints.write_text("disk.sync=delay:1000000")
+        second.process.send_signal(signal.SIGUSR1)
+        eventually(lambda: "failpoints were read again" in read(f"{second.dir}/log/system.log"), "its disk hangs")
+        b.click("nav a", "Nodes and shards")
+        b.see("#moves", "No replica is moving")
+        third.start(PATIENCE_S)
+        b.wait("/Shard \\d+ .* is being copied to nodes? 2\\b.* voters are on node/.test(find('#moves li')?.textContent)")
+        b.see("#shards .chip.learner", "2")
+
+
 def dead_node(c, b):
+    """The node may or may not have led the metadata group; test_console_start.py kills one that has."""
     c.kill(3)
     with within_three_clicks(b):
         b.see("#verdict", "Node 3 is down, but all data is available")
@@ -476,8 +577,8 @@ def nothing_from_elsewhere(c, b):
 
 
 CASES = [all_is_well, slow_query, lock_holder, waits_and_conflicts, hot_shard, names_stay_text, editor, operations, keyboard_and_theme,
-         ten_thousand_shards, hidden_tab, privileges, renewed_certificate, without_passwords, dead_node, lost_majority, bundle,
-         history_survives, nothing_from_elsewhere]
+         ten_thousand_shards, hidden_tab, privileges, renewed_certificate, without_passwords, bounds, work_under_way, dead_node,
+         lost_majority, bundle, history_survives, nothing_from_elsewhere]
 
 if __name__ == "__main__":
     chosen = [case for case in CASES if case is all_is_well or case.__name__ in sys.argv[1:] or len(sys.argv) == 1]

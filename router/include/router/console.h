@@ -47,6 +47,16 @@ struct status *console_check_superuser(struct fiber *f, struct console_logins *a
                                        struct router *r, bool is_cut_off,
                                        const struct rpc_context *caller) STATUS_MUST_CHECK;
 
+/* ---- a node that is still starting (standby.c) ---- */
+
+/* What the console needs a key of the metadata for. */
+enum console_key_use { CONSOLE_KEY_UNUSED, CONSOLE_KEY_LOGINS, CONSOLE_KEY_PAGES };
+enum console_key_use console_key_use(struct slice key);
+/* A router over a frozen metadata client that has those keys. It serves all functions of this header
+ * except console_run() and console_plan(), for viewers that are cut off. */
+struct router *console_standby_create(const struct router_options *o);
+void console_standby_destroy(struct router *r); /* NULL is fine */
+
 /* ---- asking nodes (ask.c) ---- */
 
 #define CONSOLE_PATIENCE_MS 2000
@@ -59,6 +69,8 @@ struct console_answers {
 struct console_answers console_ask(struct fiber *f, struct rpc_node *rpc, const uint64_t *nodes,
                                    size_t count, enum rpc_method m, const void *request,
                                    struct arena *a);
+/* For a node id that a browser has sent. */
+struct status *console_check_node(struct meta_client *meta, uint64_t node_id) STATUS_MUST_CHECK;
 /* The member "missing": the nodes that have not answered. */
 void console_put_missing(struct json_writer *w, const struct console_answers *all);
 

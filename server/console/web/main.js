@@ -139,7 +139,7 @@ function showConsole(viewer, hello) {
 async function start() {
   try {
     const hello = await call('hello');
-    if (!hasToken() && hello.is_up && hello.is_open && sessionStorage.getItem(LOGGED_OUT) === null) {
+    if (!hasToken() && hello.is_open && sessionStorage.getItem(LOGGED_OUT) === null) {
       await logIn({});
     }
     if (hasToken()) {
