@@ -2,8 +2,8 @@
 file(GLOB_RECURSE ROUTER_SOURCES CONFIGURE_DEPENDS *.c)
 sherd_library(router
   SOURCES ${ROUTER_SOURCES}
-  LINK sherd::base sherd::api sherd::archive sherd::sql sherd::metadata
-  PRIVATE_LINK sherd_ext_pgquery PkgConfig::OPENSSL PkgConfig::ICU PkgConfig::XXHASH)
+  LINK sherd::base sherd::api sherd::archive sherd::sql sherd::metadata sherd_ext_pgquery
+  PRIVATE_LINK PkgConfig::OPENSSL PkgConfig::ICU PkgConfig::XXHASH)
 
 # A violated assertion of these ends the session that met it, not the process (docs/FAULTS.md, "A defect"). The files
 # that are left out serve all sessions.
