@@ -31,6 +31,7 @@ struct subplan_run {
 
 struct node_stats {
     uint64_t rows, loops, ns;
+    uint64_t first_ns;   /* until the first batch of each loop */
     uint64_t temp_bytes; /* written to temporary files, by its inputs too */
     uint64_t sieves;     /* of a scan: how many it was given */
     uint64_t remembered; /* of a sub-select: runs that were saved */

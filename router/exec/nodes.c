@@ -307,6 +307,7 @@ struct op *op_distinct_on(struct arena *a, struct op *in, int nkeys, const int *
 struct counted {
     struct op_base base;
     struct node_stats *stats;
+    bool has_begun;
 };
 
 static struct status *counted_run(struct fiber *f, struct op_base *base, struct batch **out)
@@ -316,7 +317,10 @@ static struct status *counted_run(struct fiber *f, struct op_base *base, struct 
     uint64_t written = temp_written(temp_owner());
     struct status *st = op_next(f, base->inputs[0], out);
     o->stats->temp_bytes += temp_written(temp_owner()) - written;
-    o->stats->ns += loop_clock_ns(fiber_loop(f)) - start;
+    uint64_t ns = loop_clock_ns(fiber_loop(f)) - start;
+    o->stats->ns += ns;
+    o->stats->first_ns += o->has_begun ? 0 : ns;
+    o->has_begun = true;
     if (st == NULL && *out != NULL) {
         o->stats->rows += (uint64_t)(*out)->nrows;
     }

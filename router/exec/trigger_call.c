@@ -21,7 +21,8 @@ struct status *firing_create(struct run *r, struct arena *a, const Sherd__V1__Ta
                                          .schema = schema_name(env->catalog, table->schema_id),
                                          .row_type = catalog_type_by_id(env->catalog, table->id)};
     if (r->stats != NULL) {
-        firing->label = arena_printf(a, "%s on %s", trigger->name, table->name);
+        firing->label = arena_strdup(a, trigger->name);
+        firing->table_label = arena_strdup(a, table->name);
     }
     const Sherd__V1__RoutineDesc *desc = catalog_routine_by_id(env->catalog, trigger->function_id);
     if (firing->data.row_type == NULL || firing->data.row_type->n_fields != table->n_columns ||

@@ -23,7 +23,7 @@ struct firing {
     struct builtin_state *builtin; /* what such a function has worked out at its first call */
     struct key_form *form;         /* of rows in the queue; made when it is needed */
     uint64_t calls, ns;
-    const char *label; /* "name on table" for EXPLAIN ANALYZE, which outlives the descriptors */
+    const char *label, *table_label; /* names for EXPLAIN ANALYZE, which outlives the descriptors */
 };
 
 /* The firing lives in `a`, and refers to the descriptors. */

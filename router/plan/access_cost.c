@@ -191,6 +191,8 @@ void access_cost(struct planner *p, const struct access_request *q, double passi
                   : s->search != NULL                      ? read + COST_FETCH
                                       : COST_READ + fetch_cost(first_column(&t, s), read);
     path->cost = entries * each;
+    s->cost = path->cost + path->shards * COST_CALL + COST_SEEK * fmin(spans, entries) +
+              (s->search != NULL ? s->search->cost : 0);
     if (q->wish != NULL && q->wish->n > 0) {
         use_order(p, q, entries, fmin(fmax(all * passing, 1), entries), path);
     }

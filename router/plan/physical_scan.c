@@ -200,6 +200,7 @@ struct status *physical_lookup(struct planner *p, const struct rel *outer,
     s->rows = fmax(outer_node->rows * fmin(s->rows, estimate_table(p, t->table).rows *
                                                         share_of(p, t, q.nconds, q.conds)),
                    1);
+    s->cost = outer_node->rows * path.cost + path.shards * COST_CALL;
     p->estimates->dearest_scan = fmax(p->estimates->dearest_scan, outer_node->rows * path.cost);
     *out = path_node(p, t, &path, own, q.conds, outer_node);
     return p->st;

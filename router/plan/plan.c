@@ -15,6 +15,7 @@
 #include "base/check.h"
 #include "base/failpoint.h"
 #include "catalog/routine_uses.h"
+#include "explain_options.h"
 #include "router/plan.h"
 #include "row_locks.h"
 #include "shard_work.h"
@@ -319,45 +320,10 @@ static struct status *make(struct plan *p, struct analyzer *z, const PgQuery__No
 static struct status *explain_options(struct analyzer *z, struct plan *p,
                                       const PgQuery__ExplainStmt *s)
 {
-    p->explain_costs = true;
-    for (size_t i = 0; i < s->n_options; i++) {
-        const PgQuery__DefElem *d = s->options[i]->def_elem;
-        const char *text = node_string(d->arg);
-        bool on = text == NULL || strcmp(text, "off") != 0;
-        if (text != NULL && (strcmp(text, "false") == 0 || strcmp(text, "0") == 0)) {
-            on = false;
-        }
-        if (d->arg != NULL && d->arg->node_case == PG_QUERY__NODE__NODE_BOOLEAN) {
-            on = d->arg->boolean->boolval;
-        }
-        if (d->arg != NULL && d->arg->node_case == PG_QUERY__NODE__NODE_INTEGER) {
-            on = d->arg->integer->ival != 0;
-        }
-        if (strcmp(d->defname, "analyze") == 0) {
-            p->explain_analyze = on;
-        } else if (strcmp(d->defname, "verbose") == 0) {
-            p->explain_verbose = on;
-        } else if (strcmp(d->defname, "costs") == 0) {
-            p->explain_costs = on;
-        } else if (strcmp(d->defname, "format") == 0) {
-            if (text == NULL || (strcmp(text, "text") != 0 && strcmp(text, "json") != 0)) {
-                return at(z,
-                          status_hint(status_sql(UNSUPPORTED, "0A000",
-                                                 "EXPLAIN format \"%s\" is not supported",
-                                                 text == NULL ? "" : text),
-                                      "There are TEXT and JSON."),
-                          d->location);
-            }
-            p->explain_json = strcmp(text, "json") == 0;
-        } else if (strcmp(d->defname, "timing") != 0 && strcmp(d->defname, "summary") != 0 &&
-                   strcmp(d->defname, "buffers") != 0 && strcmp(d->defname, "settings") != 0 &&
-                   strcmp(d->defname, "wal") != 0) {
-            return at(
-                z, status_sql(INVALID, "42601", "unrecognized EXPLAIN option \"%s\"", d->defname),
-                d->location);
-        }
-    }
-    return NULL;
+    int location = -1;
+    p->explain = ARENA_NEW(p->arena, struct explain_options);
+    struct status *st = explain_options_read(s, p->explain, &location);
+    return at(z, st, location);
 }
 
 static struct plan *plan_new(const struct plan_env *env)
@@ -395,15 +361,25 @@ static void give_params(struct query *q, const type_oid *types, int n)
     }
 }
 
-/* It has the parameters of what it explains. */
-static void explain_columns(struct plan *p)
+/* takes_params: it has the parameters of what it explains. */
+static void explain_columns(struct plan *p, const PgQuery__ExplainStmt *s, bool takes_params)
 {
     struct query *q = p->q;
     p->tag = PLAN_EXPLAIN;
-    give_params(q, p->inner->q->param_types, p->inner->q->nparams);
+    give_params(q, p->inner->q->param_types, takes_params ? p->inner->q->nparams : 0);
     q->ncolumns = 1;
     q->columns = ARENA_NEW(p->arena, struct plan_column);
-    *q->columns = (struct plan_column){.name = "QUERY PLAN", .type = TYPE_TEXT, .typmod = -1};
+    *q->columns = *explain_column(s);
+}
+
+/* The query that EXPLAIN plans. ANALYZE would have to create the table of a CREATE TABLE AS. */
+static const PgQuery__Node *explained_query(const struct plan *p, const PgQuery__Node *n)
+{
+    if (n->node_case == PG_QUERY__NODE__NODE_DECLARE_CURSOR_STMT) {
+        return n->declare_cursor_stmt->query;
+    }
+    bool creates = n->node_case == PG_QUERY__NODE__NODE_CREATE_TABLE_AS_STMT;
+    return creates && !p->explain->analyze ? n->create_table_as_stmt->query : n;
 }
 
 static struct status *plan_node(struct fiber *f, const struct plan_env *session_env,
@@ -439,11 +415,15 @@ static struct status *plan_node(struct fiber *f, const struct plan_env *session_
     if (n->node_case == PG_QUERY__NODE__NODE_EXPLAIN_STMT) {
         st = explain_options(&z, p, n->explain_stmt);
         if (st == NULL) {
-            st = plan_node(f, env, sql, n->explain_stmt->query, types, nparams, values, false,
-                           &p->inner);
+            static const type_oid inferred[1];
+            uint64_t start_ns = loop_clock_ns(fiber_loop(f));
+            st = plan_node(f, env, sql, explained_query(p, n->explain_stmt->query),
+                           types == NULL && p->explain->generic_plan ? inferred : types, nparams,
+                           values, false, &p->inner);
+            p->explain->planning_ns = loop_clock_ns(fiber_loop(f)) - start_ns;
         }
         if (st == NULL) {
-            explain_columns(p);
+            explain_columns(p, n->explain_stmt, types != NULL);
         }
     } else {
         st = make(p, &z, n, values);
@@ -498,7 +478,8 @@ struct status *plan_statement(struct fiber *f, const struct plan_env *env, const
 
 bool plan_wants_custom(const struct plan *generic)
 {
-    return (generic->inner != NULL ? generic->inner : generic)->wants_custom;
+    return generic->inner != NULL ? generic->inner->wants_custom && !generic->explain->generic_plan
+                                  : generic->wants_custom;
 }
 
 struct status *plan_custom(struct fiber *f, const struct plan_env *env, const struct parsed *p,
@@ -523,7 +504,7 @@ struct status *plan_explain(struct fiber *f, const struct plan_env *env, const s
     x->io_key = inner->io_key;
     x->is_replica = inner->is_replica;
     x->inner = plan_ref(inner);
-    explain_columns(x);
+    explain_columns(x, n->explain_stmt, true);
     *out = x;
     return NULL;
 }
@@ -647,7 +628,7 @@ bool plan_reads_catalog(const struct plan *p)
 struct routine_uses *plan_routine_calls(const struct plan *p)
 {
     if (p->inner != NULL) {
-        return p->explain_analyze ? plan_routine_calls(p->inner) : NULL;
+        return p->explain->analyze ? plan_routine_calls(p->inner) : NULL;
     }
     return p->routines != NULL && p->routines->ncalls > 0 ? p->routines : NULL;
 }
@@ -708,7 +689,7 @@ enum plan_tag plan_tag(const struct plan *p)
 bool plan_is_read_only(const struct plan *p)
 {
     if (p->tag == PLAN_EXPLAIN) {
-        return !p->explain_analyze || plan_is_read_only(p->inner);
+        return !p->explain->analyze || plan_is_read_only(p->inner);
     }
     return !plan_writes(p) && !p->q->has_locks;
 }
@@ -747,7 +728,7 @@ int plan_params(const struct plan *p, const type_oid **out)
 enum large_use large_use_of_plan(const struct plan *p)
 {
     if (p->inner != NULL) {
-        return p->explain_analyze ? large_use_of_plan(p->inner) : LARGE_USE_NONE;
+        return p->explain->analyze ? large_use_of_plan(p->inner) : LARGE_USE_NONE;
     }
     /* Some system relations show them, and others are queries over those. */
     return p->q->large_use == LARGE_USE_NONE && p->q->shows_catalog ? LARGE_USE_READS

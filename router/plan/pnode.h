@@ -68,6 +68,7 @@ struct scan {
     bool needs_bind;             /* the filter or an aggregate has parameters or stable calls */
     struct expr *limit, *offset; /* pushed down; fragment.limit is set when opened */
     double rows;
+    double cost;                /* of reading all of its spans, for EXPLAIN (estimate.h) */
     const struct pnode *joined; /* with fragment.joins: the joins that it stands for */
 };
 
@@ -236,7 +237,7 @@ struct plan {
     uint32_t *path;
     struct routine_uses *routines; /* catalog/routine_uses.h */
     struct plan *inner; /* EXPLAIN */
-    bool explain_analyze, explain_verbose, explain_json, explain_costs;
+    struct explain_options *explain;
     uint64_t query_id;
     int nnodes;
     int ndeps;

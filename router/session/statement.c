@@ -7,6 +7,7 @@
 
 #include "custom_plan.h"
 #include "base/mem.h"
+#include "plan/explain_options.h"
 #include "stats/stats.h"
 
 #include <pg_query/pg_query.pb-c.h>
@@ -57,11 +58,9 @@ int prepared_columns(const struct prepared *p, const struct plan_column **out)
     if (p->fetched != NULL) {
         return plan_columns(p->fetched, out);
     }
-    static const struct plan_column explain_column = {
-        .name = "QUERY PLAN", .type = TYPE_TEXT, .typmod = -1};
     const PgQuery__Node *n = p->index >= 0 ? parsed_node(p->parsed, p->index) : NULL;
     bool is_explain = n != NULL && n->node_case == PG_QUERY__NODE__NODE_EXPLAIN_STMT;
-    *out = is_explain ? &explain_column : p->nshown > 0 ? p->shown : NULL;
+    *out = is_explain ? explain_column(n->explain_stmt) : p->nshown > 0 ? p->shown : NULL;
     return is_explain ? 1 : p->nshown;
 }
 

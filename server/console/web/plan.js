@@ -29,11 +29,13 @@ function parse(lines) {
 
 /** @param {Step} step */
 function measures(step) {
-  const actual = /\(actual time=([\d.]+) ms rows=(\d+) loops=(\d+)\)/.exec(step.title);
+  // The time and the rows are averages over the loops.
+  const actual = /\(actual (?:time=[\d.]+\.\.([\d.]+) )?rows=(\d+) loops=(\d+)\)/.exec(step.title);
+  const loops = Number(actual?.[3]);
   return {
-    name: step.title.replace(/\s+\((rows=|actual |never ).*$/, ''),
-    estimate: /\(rows=(\d+)\)/.exec(step.title)?.[1],
-    actual: actual && { ms: Number(actual[1]), rows: Number(actual[2]), loops: Number(actual[3]) },
+    name: step.title.replace(/\s+\((cost=|actual |never ).*$/, ''),
+    estimate: /\(cost=\S+ rows=(\d+) /.exec(step.title)?.[1],
+    actual: actual && { ms: Number(actual[1] ?? 0) * loops, rows: Number(actual[2]) * loops, loops },
   };
 }
 
