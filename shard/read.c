@@ -507,6 +507,8 @@ static struct status *change_rows(struct fiber *f, struct reading *rd, struct ba
                 break;
             }
             row_encode(&bytes, fr->row_columns, fr->nrow_columns, row);
+            /* The chunk has the row as of the snapshot, which another commit may have followed. */
+            row_put_stamp(&bytes, row_version(rd->chunk.rows[rd->sel[i]]) + rd->holds[i]->newest_ts);
         }
         st = part_put(rd->p, w, rd->holds[i], rd->seq,
                       fr->change->is_delete ? WORK_DELETE : WORK_PUT, buf_slice(&bytes));

@@ -280,7 +280,7 @@ const struct work_columns *work_columns_of(struct work *w, const struct fragment
 {
     enum { LISTS_MAX = 64 };
     if (fr->change != NULL || fr->entry != NULL || fr->is_keys_only ||
-        fr->ncolumns >= fr->nrow_columns) {
+        fr->ncolumns >= fr->nrow_columns || fr->row_columns[fr->nrow_columns - 1].is_version) {
         return NULL;
     }
     int count = 0;

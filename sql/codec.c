@@ -706,6 +706,23 @@ void row_encode(struct buf *out, const struct row_column *cols, int ncols,
     }
 }
 
+void row_put_stamp(struct buf *out, uint64_t seed)
+{
+    buf_put_u32(out, (uint32_t)(seed ^ seed >> 32));
+}
+
+uint32_t row_version(struct slice bytes)
+{
+    enum { FIRST_NORMAL_XID = 3 };
+    uint64_t hash = XXH64(bytes.data, bytes.len, 0);
+    return (uint32_t)(FIRST_NORMAL_XID + hash % (UINT32_MAX - FIRST_NORMAL_XID));
+}
+
+struct datum row_unstored_value(const struct row_column *c, struct slice bytes)
+{
+    return c->is_version ? datum_int(row_version(bytes)) : c->has_missing ? c->missing : DATUM_NULL;
+}
+
 struct status *row_damaged(void)
 {
     return status_new(CORRUPT, "row: truncated or damaged");
@@ -732,7 +749,7 @@ struct status *row_decode(struct slice bytes, const struct row_column *cols, int
             return status_new(INTERNAL, "row: column %d of %d", want, ncols);
         }
         if ((uint64_t)want >= stored) {
-            out[w] = cols[want].has_missing ? cols[want].missing : DATUM_NULL;
+            out[w] = row_unstored_value(&cols[want], bytes);
             continue;
         }
         for (; at < want; at++) {

@@ -28,6 +28,7 @@
 enum {
     FRAGMENT_VERSION = 1,
     COLUMNS_MAX = 4096,
+    COLUMN_IS_VERSION = 2, /* in the place of has_missing, from cluster version 6 on */
     FLAG_REVERSE = 1,
     FLAG_LOOKUP = 2,
     FLAG_KEYS_ONLY = 4,
@@ -172,7 +173,7 @@ void fragment_encode(struct buf *out, const struct fragment *fr)
         const struct row_column *c = &fr->row_columns[i];
         buf_put_varint(out, c->type);
         buf_put_varint(out, (uint64_t)((int64_t)c->typmod + 1));
-        buf_put_u8(out, c->has_missing);
+        buf_put_u8(out, c->is_version ? COLUMN_IS_VERSION : c->has_missing);
         if (c->has_missing) {
             encode_value(out, c->type, &c->missing);
         }
@@ -334,7 +335,12 @@ static struct status *get_row_columns(struct arena *a, struct reader *r, struct 
             return damaged("a bad type modifier");
         }
         c->typmod = (int32_t)((int64_t)typmod - 1);
-        c->has_missing = read_u8(r) != 0;
+        uint8_t unstored = read_u8(r);
+        c->is_version = unstored == COLUMN_IS_VERSION;
+        c->has_missing = unstored != 0 && !c->is_version;
+        if (c->is_version && (c->type != TYPE_XID || i + 1 != fr->nrow_columns)) {
+            return damaged("a bad version column");
+        }
         if (c->has_missing) {
             TRY(get_value(a, r, c->type, &c->missing));
         }

@@ -170,8 +170,7 @@ struct status *row_walk_column(struct row_walk *w, int column, const int *sel, i
         struct slice row = w->rows[r];
         size_t at = place.offsets[r] + place.skip;
         if (!is_full && !has_value(w, r, ordinal)) {
-            out[r] =
-                ordinal >= w->heads[r].ncolumns && def->has_missing ? def->missing : DATUM_NULL;
+            out[r] = ordinal >= w->heads[r].ncolumns ? row_unstored_value(def, row) : DATUM_NULL;
         } else if (at >= row.len ||
                    value_load(row.data + at, row.len - at, c, element, &out[r]) == 0) {
             return row_damaged();

@@ -22,6 +22,8 @@ struct status *row_walk_column(struct row_walk *w, int column, const int *sel, i
 
 /* Shared with codec.c. */
 enum { ROW_VERSION = 1 };
+/* The value of a column behind those that the row stores. */
+struct datum row_unstored_value(const struct row_column *c, struct slice bytes);
 struct status *row_damaged(void) STATUS_MUST_CHECK;
 
 #endif

@@ -120,7 +120,7 @@ struct rel {
 
     const Sherd__V1__TableDesc *table;
     const char *alias;
-    int *col_vars; /* by ordinal; -1 = dropped */
+    int *col_vars; /* by ordinal; -1 = dropped. One more follows: see version_var() */
     enum lock_mode lock;
     enum lock_wait lock_wait;
     struct row_lock *row_locks; /* LOCK: the planner's (plan/row_locks.h) */
@@ -315,6 +315,13 @@ struct rel *rel_widen(struct query *q, struct rel *in, int more);
 /* The var of such a projection that has the value: a new one, if there is none. */
 int rel_add_column(struct query *q, struct rel *p, const char *name, struct expr *e);
 bool rel_has_var(const struct rel *r, int var);
+
+/* The var of the column xmin among the col_vars of a table, or -1 if the statement does not use it.
+ * It has the ordinal behind the last column, and is never var 0. */
+static inline int version_var(const int *col_vars, const Sherd__V1__TableDesc *t)
+{
+    return col_vars[t->n_columns] > 0 ? col_vars[t->n_columns] : -1;
+}
 
 /* Replaces top-down: fn returns NULL to descend into the node (copied when something below
  * changes). */

@@ -51,6 +51,8 @@ struct expr *whole_row(struct analyzer *z, struct scope *sc, struct scope *owner
  * row. */
 void items_joined(struct scope *sc, struct rel *join, int lfirst, int rfirst, int end);
 /* Gives the item columns that no name finds. */
+/* Adds the var to a node, and to all that has been built above it. */
+void rel_pass_up(struct analyzer *z, struct rel *from, int var);
 void item_hide_vars(struct analyzer *z, struct nsitem *it, int n, const int *vars);
 
 #endif

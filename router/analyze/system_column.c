@@ -4,6 +4,7 @@
  *
  *   tableoid  the table
  *   ctid      what tells the row from all others of its table: the primary key, declared or hidden
+ *   xmin      the version of the row: a hash of its stored bytes (row_version() in sql/codec.h)
  *   xmax      in RETURNING of an INSERT: 0, unless ON CONFLICT has updated the row
  *
  * All else is refused.
@@ -11,6 +12,8 @@
 #include "system_column.h"
 
 #include "catalog/system.h"
+#include "record.h"
+#include "router/router.h"
 
 bool has_system_column(const struct nsitem *it, const char *name)
 {
@@ -108,6 +111,32 @@ static struct expr *was_updated(struct analyzer *z, struct scope *sc, struct sco
     return expr_copy(z->a, d->xmax);
 }
 
+/* The scan of the table gets one more column. */
+static struct status *row_version_of(struct analyzer *z, struct scope *sc, struct scope *owner,
+                                     const struct nsitem *it, struct expr **out)
+{
+    struct rel *table = it->rel;
+    if (z->env->router != NULL) {
+        TRY(version_need(meta_version(router_meta(z->env->router)), FEATURE_ROW_VERSIONS));
+    }
+    if (owner->place != NULL && strstr(owner->place, "policy") != NULL) {
+        return status_new(UNSUPPORTED, "system column \"xmin\" cannot be used in a policy");
+    }
+    int var = version_var(table->col_vars, table->table);
+    if (var < 0) {
+        var = table->col_vars[table->table->n_columns] = query_var(z->q, "xmin", TYPE_XID, -1);
+        z->q->vars[var].table = table;
+        z->q->vars[var].ordinal = (int)table->table->n_columns;
+        rel_pass_up(z, table, var);
+    }
+    for (int i = 0; i < table->nvars; i++) { /* The hash tells about all columns, so it needs SELECT on them. */
+        z->q->vars[table->vars[i]].reads++;
+    }
+    scope_outer(z, sc, owner, var);
+    *out = query_column(z->q, var);
+    return NULL;
+}
+
 struct status *system_column(struct analyzer *z, struct scope *sc, struct scope *owner,
                              const struct nsitem *it, const char *name, int location,
                              struct expr **out)
@@ -123,6 +152,8 @@ struct status *system_column(struct analyzer *z, struct scope *sc, struct scope 
                    expr_const(z->a, TYPE_OID, datum_int(t != NULL ? t->id : it->rel->system->oid)));
     } else if (strcmp(name, "ctid") == 0 && t != NULL && t->partition_key == NULL) {
         *out = row_key(z, sc, owner, it);
+    } else if (strcmp(name, "xmin") == 0 && t != NULL) {
+        TRY(at(z, row_version_of(z, sc, owner, it, out), location));
     } else if (strcmp(name, "xmax") == 0 && owner->inserted != NULL) {
         *out = was_updated(z, sc, owner);
     } else {
@@ -130,8 +161,8 @@ struct status *system_column(struct analyzer *z, struct scope *sc, struct scope 
             z,
             status_hint(status_new(UNSUPPORTED, "system column \"%s\" of \"%s\" is not supported",
                                    name, it->name),
-                        "Tell rows apart by their primary key, and their versions by a column of "
-                        "your own."),
+                        "Tell the rows of a table apart by their primary key, and their versions by "
+                        "xmin."),
             location);
     }
     (*out)->location = location;

@@ -41,6 +41,18 @@ void item_hide_vars(struct analyzer *z, struct nsitem *it, int n, const int *var
     it->nhidden += n;
 }
 
+void rel_pass_up(struct analyzer *z, struct rel *from, int var)
+{
+    for (struct rel *r = from; r != NULL; r = r->above) {
+        r->vars = with_room(z->a, r->vars, r->nvars, 1, sizeof(*r->vars));
+        r->vars[r->nvars++] = var;
+        if (r->kind == REL_PROJECT) {
+            r->exprs = with_room(z->a, r->exprs, r->nexprs, 1, sizeof(struct expr *));
+            r->exprs[r->nexprs++] = query_column(z->q, var);
+        }
+    }
+}
+
 /* A constant on the item's side of the join, passed on by all that has been built above it. */
 static int add_witness(struct analyzer *z, struct nsitem *it)
 {
@@ -53,15 +65,8 @@ static int add_witness(struct analyzer *z, struct nsitem *it)
     }
     p->above = join;
     *it->outer_side = p;
-    for (struct rel *r = p; r != NULL; r = r->above) {
-        r->vars = with_room(z->a, r->vars, r->nvars, 1, sizeof(*r->vars));
-        r->vars[r->nvars++] = var;
-        if (r->kind == REL_PROJECT) {
-            r->exprs = with_room(z->a, r->exprs, r->nexprs, 1, sizeof(struct expr *));
-            r->exprs[r->nexprs++] =
-                r == p ? expr_const(z->a, TYPE_BOOL, datum_bool(true)) : query_column(z->q, var);
-        }
-    }
+    rel_pass_up(z, p, var);
+    p->exprs[p->nexprs - 1] = expr_const(z->a, TYPE_BOOL, datum_bool(true));
     item_hide_vars(z, it, 1, &var);
     return var;
 }

@@ -8,7 +8,8 @@
 const Sherd__V1__ColumnDesc *table_column(const Sherd__V1__TableDesc *t, const char *name);
 const Sherd__V1__ColumnDesc *table_ordinal(const Sherd__V1__TableDesc *t, uint32_t ordinal);
 const Sherd__V1__IndexDesc *table_index(const Sherd__V1__TableDesc *t, uint32_t index_id);
-/* Row layout for fragments and row_encode(): in the arena, one entry per ordinal. */
+/* Row layout for fragments and row_encode(): in the arena, one entry per ordinal, and room for
+ * one more. */
 struct row_column *table_row_columns(struct arena *a, const Sherd__V1__TableDesc *t, int *out_n);
 bool table_is_hidden(const Sherd__V1__TableDesc *t, const Sherd__V1__ColumnDesc *c);
 /* Key of the leading n columns of an index, without the row's primary key. */

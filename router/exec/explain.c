@@ -263,7 +263,8 @@ static const char **scan_conditions(struct explain *x, const struct scan *s,
     const struct fragment *fr = &s->fragment;
     const char **cols = ARENA_ARRAY(x->a, const char *, fr->ncolumns + 1);
     for (int i = 0; i < fr->ncolumns; i++) {
-        cols[i] = s->table->columns[fr->columns[i]]->name;
+        const Sherd__V1__ColumnDesc *c = table_ordinal(s->table, (uint32_t)fr->columns[i]);
+        cols[i] = c != NULL ? c->name : "xmin";
     }
     key_condition(x, s, outer, step);
     if (s->search != NULL) {

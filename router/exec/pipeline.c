@@ -445,6 +445,23 @@ static const struct batch *some_rows(struct arena *a, const struct batch *all, i
     return some;
 }
 
+/* The rows with xmin as one more column. */
+static const struct batch *with_versions(struct arena *a, const struct batch *rows,
+                                         struct datum *versions)
+{
+    struct batch *wider = ARENA_NEW(a, struct batch);
+    *wider = *rows;
+    wider->cols = ARENA_ARRAY(a, struct datum *, rows->ncols + 1);
+    wider->types = ARENA_ARRAY(a, uint32_t, rows->ncols + 1);
+    for (int c = 0; c < rows->ncols; c++) {
+        wider->cols[c] = rows->cols[c];
+        wider->types[c] = rows->types[c];
+    }
+    wider->cols[rows->ncols] = versions;
+    wider->types[wider->ncols++] = TYPE_XID;
+    return wider;
+}
+
 struct stored_row pipeline_new_row(struct pipeline *p, const struct row_change *c, int i)
 {
     if (p->pw->t.tree == NULL) {
@@ -483,9 +500,15 @@ struct status *pipeline_apply(struct pipeline *p, const struct row_change *c, in
         return c->is_only_deleted ? apply_row(p, c, first) : NULL;
     }
     int nstored = table_has_view(pw->t.table) ? 0 : n; /* INSTEAD OF triggers have done the work */
+    struct datum *versions = pw->returns_version ? ARENA_ARRAY(r->arena, struct datum, n) : NULL;
+    p->w.notes_version = pw->returns_version;
     for (int i = 0; i < nstored; i++) {
         TRY(run_turn(r, i));
         TRY(apply_row(p, c, first + i));
+        if (versions != NULL) {
+            versions[i] = c->event == PLAN_DELETE ? c->input->cols[pw->old_version_col][first + i]
+                                                  : datum_int(p->w.version);
+        }
     }
     if (p->buffer != NULL && p->w.upsert == NULL) { /* code in RETURNING sees the row */
         TRY(write_buffer_add(p->buffer, &p->w));
@@ -502,6 +525,9 @@ struct status *pipeline_apply(struct pipeline *p, const struct row_change *c, in
         TRY(check_views(p, rows, false));
     }
     const struct batch *input = c->input != NULL ? some_rows(r->arena, c->input, first, n) : NULL;
+    if (versions != NULL) {
+        rows = with_versions(r->arena, rows, versions);
+    }
     return returning_rows(r, pw, rows, input, &p->returned);
 }
 

@@ -234,6 +234,12 @@ static struct status *row_value(struct writer *w, const struct datum *row, struc
         TRY(long_reserve(w->r->f, b, size));
     }
     row_encode(b, t->row_columns, t->ncolumns, row);
+    if (w->in_update) { /* A transaction that is run again keeps its time, and so its versions. */
+        row_put_stamp(b, (uint64_t)w->r->x->txn_now_us);
+    }
+    if (w->notes_version) {
+        w->version = row_version(buf_slice(b));
+    }
     /* The keys are parts of the row: this is room for them too. */
     size_t key_bytes = b->len < KEY_BYTES_MAX ? b->len : KEY_BYTES_MAX;
     struct status *st = arena_reserve(w->a, b->len + key_bytes * 2 * (size_t)t->nindexes + 8192);

@@ -74,6 +74,8 @@ struct writer {
     const struct plan_write *pw; /* if not NULL, `early` holds unless this reads its own table */
     const struct dml *upsert;    /* the statement, if it has ON CONFLICT */
     struct pending *pending;     /* if not NULL, it is told of each delete and put */
+    bool notes_version;          /* RETURNING has xmin */
+    uint32_t version;            /* then that of the row which was written last */
     bool in_update;
     bool checks_unchanged; /* a row that users' code has written meanwhile is an error (V3) */
     bool only_deletes;     /* nothing in the whole statement can insert a key */

@@ -153,6 +153,7 @@ static struct status *leaf_begin(struct planner *p, const struct rel *table,
             l->has[leaf->from_root[i]] = true;
         }
     }
+    l->rel->col_vars[leaf->table->n_columns] = table->col_vars[table->table->n_columns];
     for (int i = 0; i < nconds; i++) {
         l->conds[i] = expr_map(p->a, conds[i], constant_in_leaf, l);
     }

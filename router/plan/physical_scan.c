@@ -49,6 +49,13 @@ static struct layout scan_columns(struct planner *p, struct rel *t, struct scan 
             l.vars[l.n++] = t->col_vars[i];
         }
     }
+    int version = version_var(t->col_vars, t->table);
+    if (version >= 0 && (needed_ordinal(p, t, total) || marks[version])) {
+        s->fragment.row_columns[s->fragment.nrow_columns++] =
+            (struct row_column){.type = TYPE_XID, .typmod = -1, .is_version = true};
+        s->fragment.columns[l.n] = total;
+        l.vars[l.n++] = version;
+    }
     s->fragment.ncolumns = l.n;
     return l;
 }

@@ -227,6 +227,10 @@ static struct status *make_write(struct plan *p, struct planner *pl, struct dml 
                                  struct plan_write **out)
 {
     struct pnode *in;
+    if (d->tag == PLAN_MERGE) { /* Its actions may have added system columns to the join. */
+        d->block.nouts = d->block.rel->nvars;
+        d->block.outs = d->block.rel->vars;
+    }
     TRY(make_rel(pl, &d->block, &in));
     if (d->tag == PLAN_INSERT) {
         in = pnode_columns(pl, in, d->block.nouts, d->block.outs);

@@ -185,6 +185,8 @@ struct plan_write {
     int *old_cols; /* UPDATE, DELETE, MERGE: input column of each ordinal, -1 = dropped */
     int nreturning;
     struct expr **returning;       /* over the new row's ordinals ++ the input's columns */
+    bool returns_version;          /* the new row has xmin as one more column there */
+    int old_version_col;           /* the input's column with xmin as it was read, or -1 */
     bool returns_selects;          /* RETURNING has sub-selects: they see what was there before */
     struct change_plan *in_shards; /* or NULL: rows are read, computed here and written */
     const struct write_triggers *triggers; /* triggers.h; NULL: none can fire */

@@ -263,7 +263,9 @@ struct status *row_locks_build(struct planner *p, struct rel *r, struct expr *li
     for (struct row_lock *l = n->row_locks; l != NULL; l = l->next) {
         find_columns(p, l, in);
         l->is_ordered = is_sorted && l->wait == LOCK_WAIT;
-        l->rechecks = scan != NULL && r->has_table_columns;
+        /* A recheck does not read xmin again, so there a changed row has the statement run again. */
+        l->rechecks =
+            scan != NULL && r->has_table_columns && version_var(l->rel->col_vars, l->table) < 0;
     }
     if (scan != NULL && r->has_table_columns) {
         n->filter = to_positions(p, conds_and(p, scan->nconds, scan->conds), in->ncols, in->vars);

@@ -9,6 +9,7 @@
 #include "pnode.h"
 
 #include "analyze/analyze.h"
+#include "analyze/rel_facts.h"
 #include "analyze/partition_tree.h"
 #include "analyze/rights.h"
 #include "analyze/view.h"
@@ -347,7 +348,7 @@ static struct change_plan *change_in_shards(struct planner *p, const struct plan
     const struct table_write *t = &w->t;
     bool is_delete = w->dml->tag == PLAN_DELETE;
     if (t->policy_checks != NULL || w->view_checks != NULL || t->tree != NULL ||
-        w->triggers != NULL || table_has_view(t->table) ||
+        w->triggers != NULL || table_has_view(t->table) || w->old_version_col >= 0 ||
         !is_rows_only(w->dml, t, is_delete) || !is_row_scan(w, input)) {
         return NULL;
     }
@@ -432,6 +433,43 @@ static void take_view_checks(struct planner *p, const struct dml *d, struct plan
     }
 }
 
+static void take_returning(struct planner *p, const struct dml *d, int version,
+                           struct plan_write *w)
+{
+    int n, *layout = row_layout(p, d, w->input, &n);
+    for (int i = 0; i < d->nreturning && version >= 0; i++) {
+        w->returns_version |= expr_uses(d->returning[i], 1, &version);
+    }
+    if (w->returns_version) {
+        memmove(layout + d->ncolumns + 1, layout + d->ncolumns,
+                sizeof(int) * (size_t)(n++ - d->ncolumns));
+        layout[d->ncolumns] = version;
+    }
+    w->nreturning = d->nreturning;
+    w->returning = ARENA_ARRAY(p->a, struct expr *, d->nreturning + 1);
+    for (int i = 0; i < d->nreturning; i++) {
+        w->returning[i] = to_positions(p, d->returning[i], n, layout);
+        w->returns_selects |= expr_has_kind(d->returning[i], EXPR_SUBPLAN);
+    }
+}
+
+/* These expressions see only the values of a row, and not how it is stored. */
+static struct status *refuse_version(const struct dml *d, int version)
+{
+    bool is_used = d->conflict_where != NULL && expr_uses(d->conflict_where, 1, &version);
+    for (int i = 0; i < d->nsets && d->tag == PLAN_INSERT; i++) {
+        is_used |= expr_uses(d->sets[i].value, 1, &version);
+    }
+    for (const struct view_check *c = d->view_checks; c != NULL; c = c->next) {
+        is_used |= expr_uses(c->cond, 1, &version);
+    }
+    return is_used ? status_hint(status_new(UNSUPPORTED,
+                                            "system column \"xmin\" cannot be used in ON CONFLICT "
+                                            "or in the check option of a view"),
+                                 "Compare it in the WHERE clause of an UPDATE.")
+                   : NULL;
+}
+
 struct status *plan_write_make(struct planner *p, struct dml *d, struct pnode *input,
                                struct plan_write **out)
 {
@@ -443,14 +481,12 @@ struct status *plan_write_make(struct planner *p, struct dml *d, struct pnode *i
     TRY(table_write_make(p->f, p->env, p->a, d->table, is_insert || is_merge ? NULL : d, &w->t));
     TRY(plan_triggers(p->f, p->env, p->a, w));
     take_policy_checks(p, d, &w->t);
+    int version = version_var(d->old_vars, d->table);
+    TRY(version >= 0 ? refuse_version(d, version) : NULL);
+    w->old_version_col = version >= 0 ? layout_find(input->ncols, input->vars, version) : -1;
     take_view_checks(p, d, w);
+    take_returning(p, d, version, w);
     int n, *layout = row_layout(p, d, input, &n);
-    w->nreturning = d->nreturning;
-    w->returning = ARENA_ARRAY(p->a, struct expr *, d->nreturning + 1);
-    for (int i = 0; i < d->nreturning; i++) {
-        w->returning[i] = to_positions(p, d->returning[i], n, layout);
-        w->returns_selects |= expr_has_kind(d->returning[i], EXPR_SUBPLAN);
-    }
     w->nsets = d->nsets;
     w->sets = ARENA_ARRAY(p->a, struct set_item, d->nsets + 1);
     for (int i = 0; i < d->nsets; i++) {

@@ -21,7 +21,8 @@
  * column order (ordinal 0..n-1); bool/char 1 byte, int2 2, int4/date/float4/oid 4, int8/time/
  * timestamp/float8 8 big-endian, interval and uuid 16, others varint length + bytes. A row with
  * fewer columns than the table was written before they were added: they take the descriptor's
- * missing value.
+ * missing value. A row that an update has written ends with a stamp of 4 bytes, which no decoder
+ * looks at. It makes the bytes, and so row_version(), differ from those of earlier versions.
  */
 #ifndef SQL_CODEC_H
 #define SQL_CODEC_H
@@ -57,11 +58,16 @@ struct row_column {
     type_oid type;
     int32_t typmod;
     bool has_missing;     /* rows written before the column existed */
+    bool is_version;      /* it is not stored but gives row_version(); only the last column can be */
     struct datum missing; /* take this value (or NULL) */
 };
 
 void row_encode(struct buf *out, const struct row_column *cols, int ncols,
                 const struct datum *values);
+/* Appends the stamp to an encoded row. `seed` is a number that differs from one update to the next. */
+void row_put_stamp(struct buf *out, uint64_t seed);
+/* The column xmin: a hash of the stored bytes, which is never one of PostgreSQL's special ids. */
+uint32_t row_version(struct slice bytes);
 /* Decodes the wanted ordinals into out[0..nwant-1], borrowed from `bytes` where the type allows.
  * Skips the others without decoding. Damaged bytes: CORRUPT. wanted is ascending. */
 struct status *row_decode(struct slice bytes, const struct row_column *cols, int ncols,
