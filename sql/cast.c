@@ -16,6 +16,7 @@ static const struct cast_row casts[] = {
     {TYPE_BOOL, TYPE_TEXT, 2971, CAST_ASSIGNMENT},
     {TYPE_BOOL, TYPE_BPCHAR, 2971, CAST_ASSIGNMENT},
     {TYPE_BOOL, TYPE_VARCHAR, 2971, CAST_ASSIGNMENT},
+    {TYPE_XID8, TYPE_XID, 5071, CAST_EXPLICIT},
     {TYPE_CHAR, TYPE_INT4, 77, CAST_EXPLICIT},
     {TYPE_CHAR, TYPE_TEXT, 946, CAST_IMPLICIT},
     {TYPE_CHAR, TYPE_BPCHAR, 860, CAST_ASSIGNMENT},
@@ -281,7 +282,7 @@ uint32_t cast_find(type_oid from, type_oid to, enum cast_context cc)
         uint32_t inner = cast_find(type_element(from), type_element(to), cc);
         return inner == 0 ? 0 : FUNC_ID_CAST_ARRAY;
     }
-    if ((f->category == 'P' && from != TYPE_RECORD) || t->category == 'P') {
+    if ((f->category == 'P' && from != TYPE_RECORD && from != TYPE_VOID) || t->category == 'P') {
         return 0;
     }
     if (cc >= CAST_ASSIGNMENT && t->category == 'S') {
@@ -298,7 +299,9 @@ int cast_reads(type_oid from, type_oid to)
     const struct type_info *f = type_find(from), *t = type_find(to);
     uint32_t id = cast_find(from, to, CAST_EXPLICIT);
     if (id == FUNC_ID_CAST_ARRAY) {
-        return cast_reads(type_element(from), type_element(to));
+        uint32_t each = cast_find(type_element(from), type_element(to), CAST_EXPLICIT);
+        return cast_reads(type_element(from), type_element(to)) |
+               (func_by_id(each)->needs_session ? IO_NAMES : 0);
     }
     if (id != FUNC_ID_CAST_IO) {
         return id != 0 ? func_by_id(id)->reads : 0;
@@ -522,7 +525,7 @@ static struct status *cast_one(struct eval_ctx *ctx, type_oid from, type_oid to,
     if (from != to) {
         uint32_t id = cast_find(from, to, CAST_EXPLICIT);
         const struct func_def *f = id != 0 ? func_by_id(id) : NULL;
-        if (f == NULL || f->needs_session) {
+        if (f == NULL || (f->needs_session && ctx->session_call == NULL)) {
             struct expr e = {.type = from};
             return cannot_cast(ctx->io, &e, to, CAST_EXPLICIT);
         }
@@ -532,7 +535,10 @@ static struct status *cast_one(struct eval_ctx *ctx, type_oid from, type_oid to,
             .kind = EXPR_CALL, .type = to, .typmod = typmod, .func = f, .nargs = 1, .args = args};
         const struct expr *saved = ctx->call;
         ctx->call = &call;
-        struct status *st = f->scalar(ctx, (struct datum[]){d, datum_int(typmod)}, f->nargs, out);
+        const struct datum given[] = {d, datum_int(typmod)};
+        struct status *st = f->needs_session
+                                ? ctx->session_call(ctx->ctx, f, given, f->nargs, ctx->arena, out)
+                                : f->scalar(ctx, given, f->nargs, out);
         ctx->call = saved;
         TRY(st);
         d = *out;

@@ -26,6 +26,7 @@
 
 #include "func_rows_acl.h"
 #include "func_rows_catalog.h"
+#include "func_rows_tools.h"
 #include "func_rows_range.h"
 #include "func_rows_user.h"
 

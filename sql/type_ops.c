@@ -439,14 +439,9 @@ const struct type_ops type_ops_interval = {
 
 /* ---- arrays ---- */
 
-static struct status *no_input(const struct type_info *t)
-{
-    return status_sql(UNSUPPORTED, "0A000", "cannot accept a value of type %s", t->sql_name);
-}
-
 INPUT(array)
 {
-    return t->element == TYPE_RECORD ? no_input(t) : array_parse(a, io, t->element, typmod, s, out);
+    return array_parse(a, io, t->element, typmod, s, out);
 }
 
 OUTPUT(array)
@@ -457,7 +452,7 @@ OUTPUT(array)
 
 RECV(array)
 {
-    return t->element == TYPE_RECORD ? no_input(t) : array_recv(a, io, t->element, typmod, b, out);
+    return array_recv(a, io, t->element, typmod, b, out);
 }
 
 /* "1 2 3" */

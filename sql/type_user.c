@@ -8,8 +8,11 @@
 #include "funcs.h"
 #include "value.h"
 
+#include "base/mem.h"
 #include "sql/array.h"
 #include "sql/extension.h"
+
+#include <stdio.h>
 
 #define RANGE_KIND(kind, text)                                                                     \
     [USER_##kind] = {.oid = TYPE_ANY##kind,                                                        \
@@ -212,27 +215,38 @@ FUNC(fn_enum_larger)
 
 /* ---- domains ---- */
 
-struct status *domain_not_null(struct slice domain)
+struct status *status_in_schema(struct status *st, uint32_t schema_id)
 {
-    return status_sql(CONSTRAINT, "23502", "domain %.*s does not allow null values",
-                      (int)domain.len, (const char *)domain.data);
+    char id[sizeof("#4294967295")];
+    (void)snprintf(id, sizeof(id), "#%u", schema_id);
+    mem_free(st->schema);
+    st->schema = mem_strdup(id);
+    return st;
 }
 
-struct status *domain_violated(struct slice domain, struct slice check)
+/* check: the name of the condition that a value has failed; NULL for NOT NULL. */
+static struct status *domain_violated(const struct expr *e, const struct datum *check)
 {
-    return status_sql(CONSTRAINT, "23514",
-                      "value for domain %.*s violates check constraint \"%.*s\"", (int)domain.len,
-                      (const char *)domain.data, (int)check.len, (const char *)check.data);
+    struct slice name = datum_slice(&e->args[1]->value);
+    char *domain = mem_strndup(name.data, name.len);
+    char *constraint = check != NULL ? mem_strndup(check->p, check->len) : NULL;
+    struct status *st =
+        check == NULL
+            ? status_sql(CONSTRAINT, "23502", "domain %s does not allow null values", domain)
+            : status_sql(CONSTRAINT, "23514", "value for domain %s violates check constraint \"%s\"",
+                         domain, constraint);
+    st->datatype = domain;
+    st->constraint = constraint;
+    return status_in_schema(st, (uint32_t)e->value.i);
 }
 
 /* The conditions are evaluated over the values alone, as the one column of a batch. */
 static struct status *judge(struct eval_ctx *ctx, const struct expr *e, type_oid type,
                             struct datum *v, int n)
 {
-    struct slice domain = datum_slice(&e->args[1]->value);
     for (int k = 0; k < n && e->negate; k++) {
         if (v[k].is_null) {
-            return domain_not_null(domain);
+            return domain_violated(e, NULL);
         }
     }
     struct datum *holds;
@@ -244,7 +258,7 @@ static struct status *judge(struct eval_ctx *ctx, const struct expr *e, type_oid
         TRY(expr_eval(ctx, e->args[i], &values, NULL, n, holds));
         for (int k = 0; k < n; k++) {
             if (!holds[k].is_null && holds[k].i == 0) {
-                return domain_violated(domain, datum_slice(&e->args[i + 1]->value));
+                return domain_violated(e, &e->args[i + 1]->value);
             }
         }
     }

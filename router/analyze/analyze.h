@@ -106,6 +106,7 @@ struct analyzer {
     const struct plan_env *env;
     const char *sql; /* for positions; NULL: none (views, descriptors) */
     bool params_fixed;
+    bool has_lifted_literals; /* the parameters stand for literals (session/shape.c) */
     bool is_cursor; /* of DECLARE, read forward */
     bool ignores_triggers; /* it asks whether a view can be written without INSTEAD OF triggers */
     int params_cap;
@@ -144,6 +145,9 @@ void literal_note(struct literals *l, const struct expr *e, type_oid to);
 /* The same with the domain (or array of one) that it names; 0: none. *out_type is what it is over. */
 struct status *typename_declared(struct analyzer *z, const PgQuery__TypeName *t, type_oid *out_type,
                                  int32_t *out_typmod, type_oid *out_domain) STATUS_MUST_CHECK;
+
+/* domain.c: the end of a cast to a type that was declared as `domain`, which is 0 for other types. */
+struct status *cast_declared(struct analyzer *z, type_oid domain, struct expr **io) STATUS_MUST_CHECK;
 
 /* ---- subscript.c ---- */
 /* The array's element or slice by a run of subscripts: *out_taken of parts[0..n-1]. */
@@ -224,6 +228,11 @@ struct status *analyze_cond(struct analyzer *z, struct scope *sc, const PgQuery_
 /* COPY ... WHERE, over a whole row of the table (column index = ordinal). */
 struct status *analyze_copy_where(struct analyzer *around, const Sherd__V1__TableDesc *table,
                                   const PgQuery__Node *n, struct expr **out) STATUS_MUST_CHECK;
+/* The WHERE of a conflict target: over ordinals, and with the parameters of the statement. */
+struct status *analyze_conflict_predicate(struct analyzer *around, const Sherd__V1__TableDesc *table,
+                                          const PgQuery__Node *n, struct expr **out) STATUS_MUST_CHECK;
+/* arbiter.c: 42P10, for a conflict target that matches no index. */
+struct status *no_arbiter(void);
 struct status *analyze_func(struct analyzer *z, struct scope *sc, const PgQuery__FuncCall *fc,
                             struct expr **out) STATUS_MUST_CHECK;
 struct status *analyze_sublink(struct analyzer *z, struct scope *sc, const PgQuery__SubLink *sl,

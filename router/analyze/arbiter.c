@@ -51,8 +51,10 @@ static bool names_column(struct analyzer *z, const Sherd__V1__TableDesc *t,
     return false;
 }
 
+/* Sets *out_predicate if that depends on the values of parameters. */
 static struct status *fits(struct analyzer *z, const Sherd__V1__TableDesc *t,
-                           const Sherd__V1__IndexDesc *ix, const struct target *target, bool *out)
+                           const Sherd__V1__IndexDesc *ix, const struct target *target, bool *out,
+                           struct expr **out_predicate)
 {
     struct status *st = NULL;
     bool is_unique = ix->unique || ix->deferral != SHERD__V1__DEFERRAL__DEFERRAL_NEVER;
@@ -66,6 +68,10 @@ static struct status *fits(struct analyzer *z, const Sherd__V1__TableDesc *t,
         struct expr *where;
         TRY(as_in_statement(z, t, ix->where_sql, &where));
         *out = target->where != NULL && conditions_imply(1, &target->where, where, NULL);
+        if (!*out && target->where != NULL && expr_has_kind(target->where, EXPR_PARAM)) {
+            *out = true;
+            *out_predicate = where;
+        }
     }
     return NULL;
 }
@@ -74,10 +80,10 @@ static struct status *refuse_later(const Sherd__V1__TableDesc *t, const Sherd__V
 {
     return ix->deferral == SHERD__V1__DEFERRAL__DEFERRAL_NEVER
                ? NULL
-               : status_about(status_sql(INVALID, "55000",
+               : status_about_table(status_sql(INVALID, "55000",
                                          "ON CONFLICT does not support deferrable unique "
                                          "constraints/exclusion constraints as arbiters"),
-                              t->name, NULL, ix->name);
+                              t, NULL, ix->name);
 }
 
 static struct status *read_element(struct analyzer *z, const Sherd__V1__TableDesc *t,
@@ -121,11 +127,17 @@ static struct status *read_target(struct analyzer *z, const Sherd__V1__TableDesc
     for (size_t i = 0; i < inf->n_index_elems; i++) {
         TRY(at(z, read_element(z, t, inf->index_elems[i]->index_elem, out), inf->location));
     }
-    return inf->where_clause == NULL ? NULL
-                                     : at(z,
-                                          analyze_table_node(z->f, z->env, t, inf->where_clause,
-                                                             "index predicate", z->a, &out->where),
-                                          inf->location);
+    return inf->where_clause == NULL
+               ? NULL
+               : at(z, analyze_conflict_predicate(z, t, inf->where_clause, &out->where),
+                    inf->location);
+}
+
+struct status *no_arbiter(void)
+{
+    return status_sql(INVALID, "42P10",
+                      "there is no unique or exclusion constraint matching the ON CONFLICT "
+                      "specification");
 }
 
 struct status *analyze_arbiter(struct analyzer *z, struct dml *d, const char *alias,
@@ -153,11 +165,12 @@ struct status *analyze_arbiter(struct analyzer *z, struct dml *d, const char *al
     face.name = arena_strdup(z->a, alias);
     TRY(by_name ? NULL : read_target(z, &face, inf, &target));
     d->arbiters = ARENA_ARRAY(z->a, const Sherd__V1__IndexDesc *, t->n_indexes + 1);
+    d->arbiter_predicates = ARENA_ARRAY(z->a, struct expr *, t->n_indexes + 1);
     for (size_t i = 0; i < t->n_indexes; i++) {
         const Sherd__V1__IndexDesc *ix = t->indexes[i];
         bool is_meant =
             by_name && (ix->constraint || ix->unique) && strcmp(ix->name, inf->conname) == 0;
-        TRY(by_name ? NULL : fits(z, t, ix, &target, &is_meant));
+        TRY(by_name ? NULL : fits(z, t, ix, &target, &is_meant, &d->arbiter_predicates[d->narbiters]));
         if (is_meant && ix->exclude_method[0] != '\0' &&
             oc->action == PG_QUERY__ON_CONFLICT_ACTION__ONCONFLICT_UPDATE) {
             return status_sql(INVALID, "42809",
@@ -165,6 +178,8 @@ struct status *analyze_arbiter(struct analyzer *z, struct dml *d, const char *al
         }
         if (is_meant) {
             TRY(refuse_later(t, ix));
+            d->arbiter_where =
+                d->arbiter_predicates[d->narbiters] != NULL ? target.where : d->arbiter_where;
             d->arbiters[d->narbiters++] = ix;
         }
     }
@@ -176,7 +191,5 @@ struct status *analyze_arbiter(struct analyzer *z, struct dml *d, const char *al
                                    "constraint \"%s\" for table \"%s\" does not exist",
                                    inf->conname, t->name),
                         inf->location)
-                   : status_sql(INVALID, "42P10",
-                                "there is no unique or exclusion constraint matching the ON "
-                                "CONFLICT specification");
+                   : no_arbiter();
 }

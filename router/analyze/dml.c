@@ -7,6 +7,7 @@
  * when the plan is made (plan/physical.c); RETURNING is analyzed here.
  */
 #include "dml.h"
+#include "parameters.h"
 #include "record.h"
 #include "rights.h"
 #include "select.h"
@@ -420,6 +421,7 @@ static struct status *insert_select(struct insert_state *in, const PgQuery__Sele
         bool use_default;
         TRY(insert_given(in, c, &use_default));
         if (z->q->vars[b.outs[i]].type == TYPE_UNKNOWN && in->parts[i] == NULL) {
+            param_takes_domain(z, block_source(&b, i), c->domain);
             TRY(block_retype(z, &b, i, c->type, c->typmod));
         }
         struct expr *before = NULL;
@@ -776,11 +778,16 @@ static struct status *change(struct analyzer *z, struct scope *parent, const str
         r = rel_join(z->q, JOIN_INNER, self, other);
         d->has_from = true;
     }
+    struct expr *cond = NULL;
+    if (is_update && c->where != NULL && decides_param_types(z, c->where)) {
+        TRY(analyze_cond(z, sc, c->where, "WHERE", &cond));
+    }
     if (is_update) {
         TRY(set_list(z, sc, d, c->sets, c->nsets));
     }
-    struct expr *cond = NULL;
-    TRY(c->where != NULL ? analyze_cond(z, sc, c->where, "WHERE", &cond) : NULL);
+    if (c->where != NULL && cond == NULL) {
+        TRY(analyze_cond(z, sc, c->where, "WHERE", &cond));
+    }
     TRY(view_target_where(z, d->view, &cond));
     r = rel_filter(z->q, r, cond);
     self->lock = is_update ? LOCK_NO_KEY_UPDATE : LOCK_UPDATE; /* see update_ops() for keys */

@@ -5,6 +5,7 @@
  */
 #include "domain.h"
 #include "analyze.h"
+#include "collate.h"
 
 static const Sherd__V1__TypeDesc *desc_of(const struct plan_env *env, type_oid domain)
 {
@@ -92,6 +93,7 @@ struct status *domain_value(struct fiber *f, const struct plan_env *env, struct 
                          .type = value->type,
                          .typmod = value->typmod,
                          .index = type_user_kind(domain) == USER_DOMAIN_ARRAY,
+                         .value = datum_int(t->schema_id),
                          .nargs = 2,
                          .args = args,
                          .location = value->location};
@@ -129,4 +131,19 @@ const char *column_default_text(const struct plan_env *env, const Sherd__V1__Col
         t = t->below != 0 ? desc_of(env, t->below) : NULL;
     }
     return t != NULL && c->identity == 0 ? t->default_sql : NULL;
+}
+
+/* The end of a cast: to the domain, or (0) away from the one that the value has. */
+struct status *cast_declared(struct analyzer *z, type_oid domain, struct expr **io)
+{
+    if (domain == 0 && query_domain(z->q, *io) == 0) {
+        return NULL;
+    }
+    uint32_t own =
+        domain != 0 ? catalog_type_by_id(z->env->catalog, type_user_id(domain))->collation : 0;
+    uint32_t collation = own != 0 ? own : collation_of(z->q, *io);
+    TRY(domain != 0 ? domain_coerce(z, *io, domain, io) : NULL);
+    *io = collate_as(z, *io, collation);
+    (*io)->domain = domain != 0 ? domain : (*io)->type;
+    return NULL;
 }

@@ -7,6 +7,7 @@
  * for execution, where it fails only if it is reached.
  */
 #include "analyze.h"
+#include "parameters.h"
 #include "catalog/collation.h"
 #include "collate.h"
 #include "record.h"
@@ -175,6 +176,7 @@ struct status *coerce_column(struct analyzer *z, struct expr *e, const Sherd__V1
                         "You will need to rewrite or cast the expression."),
             e->location);
     }
+    param_takes_domain(z, e, col->domain);
     return coerce(z, e, col->type, col->typmod, CAST_ASSIGNMENT, out);
 }
 
@@ -984,21 +986,6 @@ static struct status *array_of_exprs(struct analyzer *z, struct scope *sc,
     return NULL;
 }
 
-/* The end of a cast: to the domain, or (0) away from the one that the value has. */
-static struct status *cast_declared(struct analyzer *z, type_oid domain, struct expr **io)
-{
-    if (domain == 0 && query_domain(z->q, *io) == 0) {
-        return NULL;
-    }
-    uint32_t own =
-        domain != 0 ? catalog_type_by_id(z->env->catalog, type_user_id(domain))->collation : 0;
-    uint32_t collation = own != 0 ? own : collation_of(z->q, *io);
-    TRY(domain != 0 ? domain_coerce(z, *io, domain, io) : NULL);
-    *io = collate_as(z, *io, collation);
-    (*io)->domain = domain != 0 ? domain : (*io)->type;
-    return NULL;
-}
-
 static struct status *node_cast(struct analyzer *z, struct scope *sc, const PgQuery__TypeCast *c,
                                 struct expr **out)
 {
@@ -1022,6 +1009,7 @@ static struct status *node_cast(struct analyzer *z, struct scope *sc, const PgQu
     if (!was_const && e->type != TYPE_UNKNOWN) {
         e->location = location;
     }
+    param_takes_domain(z, e, domain);
     TRY(at(z, coerce(z, e, type, typmod, CAST_EXPLICIT, out), location));
     return cast_declared(z, domain, out);
 }

@@ -14,10 +14,12 @@
 #include "catalog/extension.h"
 #include "catalog/text_rules.h"
 #include "catalog/routine_uses.h"
+#include "parameters.h"
 #include "query_argument.h"
 #include "routines.h"
 #include "sql/calls.h"
 #include "sql_json.h"
+#include "transaction_ids.h"
 #include "type_call.h"
 #include "user_operators.h"
 
@@ -177,8 +179,10 @@ struct status *analyze_func(struct analyzer *z, struct scope *sc, const PgQuery_
             return coerce(z, args[0], type, -1, CAST_EXPLICIT, out);
         }
         looks_up(z); /* a newer catalog may have such a routine */
-        return at(z, st, fc->location);
+        return at(z, xid_unknown_function(name, st), fc->location);
     }
+    TRY(at(z, xid_check_call(z, f, args), fc->location));
+    TRY(params_need_types(z, f, nargs, args));
     routine_uses_right(z->env, f->id);
     struct expr **raw = ARENA_ARRAY(z->a, struct expr *, nargs + 1);
     for (int i = 0; i < nargs; i++) {

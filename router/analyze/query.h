@@ -234,6 +234,10 @@ struct dml {
     struct merge_action *actions;
     int narbiters; /* 0: any */
     const Sherd__V1__IndexDesc **arbiters;
+    /* If the WHERE of the conflict target has parameters, their values decide which of the partial
+     * indexes among the arbiters are meant. All of these are over ordinals. */
+    struct expr *arbiter_where;        /* NULL: all arbiters are meant */
+    struct expr **arbiter_predicates; /* by arbiter: what that WHERE must imply, or NULL */
     int *excluded_vars; /* DO UPDATE: the row proposed */
     struct expr *conflict_where;
     struct expr
@@ -264,6 +268,8 @@ struct query {
     int nworks; /* REL_RECURSEs */
     int nparams;
     type_oid *param_types;
+    int nparam_domains;
+    type_oid *param_domains; /* by parameter: the domain that the client is told, or 0 */
     struct rights *rights; /* NULL: it needs none */
     uint32_t role;         /* of its struct plan_env, and so is the next */
     bool refuses_policies;

@@ -98,6 +98,17 @@ struct status *analyze_row(struct analyzer *z, struct scope *sc, const PgQuery__
     return NULL;
 }
 
+void row_untype_literals(struct analyzer *z, struct expr *e)
+{
+    for (const struct record *r = z->records; r != NULL && e->type == TYPE_RECORD; r = r->next) {
+        for (int i = 0; r->e == e && i + 1 < e->nargs; i++) {
+            if (r->given[i]->kind == EXPR_CONST && r->given[i]->type == TYPE_UNKNOWN) {
+                e->args[i] = r->given[i];
+            }
+        }
+    }
+}
+
 struct status *analyze_value(struct analyzer *z, struct scope *sc, const PgQuery__Node *n,
                              type_oid type, struct expr **out)
 {

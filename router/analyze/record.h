@@ -17,6 +17,9 @@ struct status *analyze_row(struct analyzer *z, struct scope *sc, const PgQuery__
 /* analyze_expr() of what is cast to the type next: parameters in ROW($1, $2) wait for that. */
 struct status *analyze_value(struct analyzer *z, struct scope *sc, const PgQuery__Node *n,
                              type_oid type, struct expr **out) STATUS_MUST_CHECK;
+/* For a result column that goes to the client as it is. If e is a ROW(), its untyped literals get their
+ * type `unknown` back, which the binary format shows. */
+void row_untype_literals(struct analyzer *z, struct expr *e);
 /* The field with this ordinal, of any row value. */
 struct expr *row_field(struct analyzer *z, struct expr *row, int ordinal, type_oid type,
                        int32_t typmod);

@@ -1,6 +1,8 @@
 /* From a resolved call of a routine to its expression, and the CALL statement. See routines.h. */
 #include "routines.h"
 
+#include "parameters.h"
+
 #include "base/check.h"
 #include "catalog/routine_uses.h"
 #include "collate.h"
@@ -44,6 +46,7 @@ static struct status *cast_argument(struct analyzer *z, const struct type_field 
                                     struct expr **io)
 {
     bool is_checked = param->domain == 0 || query_domain(z->q, *io) == param->domain;
+    param_takes_domain(z, *io, param->domain);
     TRY(coerce(z, *io, param->type, is_checked ? -1 : param->typmod, CAST_IMPLICIT, io));
     return is_checked ? NULL : domain_coerce(z, *io, param->domain, io);
 }

@@ -655,6 +655,12 @@ static struct status *retype_var(struct analyzer *z, struct rel *rel, int var, t
     return NULL;
 }
 
+const struct expr *block_source(const struct block *b, int i)
+{
+    struct expr **e = defining_expr(b->rel, b->outs[i]);
+    return e != NULL ? *e : NULL;
+}
+
 struct status *block_retype(struct analyzer *z, struct block *b, int i, type_oid type,
                             int32_t typmod)
 {
@@ -961,6 +967,10 @@ struct status *analyze_query(struct analyzer *z, const PgQuery__SelectStmt *s)
     FAILPOINT_ASSERT(FP_ANALYZE_QUERY);
     struct query *q = z->q;
     TRY(analyze_select(z, NULL, s, &q->block, NULL));
+    const struct rel *top = q->block.rel;
+    for (int i = 0; z->env->variables == NULL && top->kind == REL_PROJECT && i < top->nexprs; i++) {
+        row_untype_literals(z, top->exprs[i]);
+    }
     q->tag = s->n_values_lists > 0 ? PLAN_VALUES : PLAN_SELECT;
     q->ncolumns = q->block.nouts;
     q->columns = ARENA_ARRAY(z->a, struct plan_column, q->ncolumns + 1);

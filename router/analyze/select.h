@@ -68,4 +68,7 @@ struct status *search_end(struct analyzer *z, const struct cte *c,
 struct status *values_spread(struct analyzer *z, struct scope *sc,
                              const PgQuery__List **io) STATUS_MUST_CHECK;
 
+/* The expression of the select list that gives column i, or NULL. */
+const struct expr *block_source(const struct block *b, int i);
+
 #endif

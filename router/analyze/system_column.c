@@ -119,9 +119,6 @@ static struct status *row_version_of(struct analyzer *z, struct scope *sc, struc
     if (z->env->router != NULL) {
         TRY(version_need(meta_version(router_meta(z->env->router)), FEATURE_ROW_VERSIONS));
     }
-    if (owner->place != NULL && strstr(owner->place, "policy") != NULL) {
-        return status_new(UNSUPPORTED, "system column \"xmin\" cannot be used in a policy");
-    }
     int var = version_var(table->col_vars, table->table);
     if (var < 0) {
         var = table->col_vars[table->table->n_columns] = query_var(z->q, "xmin", TYPE_XID, -1);

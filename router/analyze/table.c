@@ -108,6 +108,25 @@ struct status *analyze_table_node(struct fiber *f, const struct plan_env *env,
     return NULL;
 }
 
+struct status *analyze_conflict_predicate(struct analyzer *around, const Sherd__V1__TableDesc *table,
+                                          const PgQuery__Node *n, struct expr **out)
+{
+    struct query q = {
+        .arena = around->a, .nparams = around->q->nparams, .param_types = around->q->param_types};
+    struct analyzer z = *around;
+    z.q = &q;
+    struct scope *sc;
+    TRY(scope_over(&z, table, n, "index predicates", z.a, &sc));
+    TRY(analyze_expr(&z, sc, n, out));
+    around->q->nparams = q.nparams;
+    around->q->param_types = q.param_types;
+    around->params_cap = z.params_cap;
+    around->param_uses = z.param_uses;
+    return q.nsubplans > 0
+               ? status_sql(UNSUPPORTED, "0A000", "cannot use subquery in index predicate")
+               : NULL;
+}
+
 struct used_columns {
     const Sherd__V1__TableDesc *table;
     const Sherd__V1__ColumnDesc *generated; /* the first of them */

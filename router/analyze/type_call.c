@@ -1,6 +1,9 @@
 /* See type_call.h. */
 #include "type_call.h"
 
+#include "base/scoped.h"
+#include "catalog/routine.h"
+#include "parameters.h"
 #include "sql/calls.h"
 
 enum { FUNC_ID_RANGE_MAKE = 12220, FUNC_ID_MULTIRANGE_MAKE = 12221, ARGS_MAX = 100 };
@@ -16,7 +19,36 @@ const Sherd__V1__TypeDesc *type_called(const struct plan_env *env, const PgQuery
         return NULL;
     }
     const Sherd__V1__TypeDesc *t = type_desc_named(env, schema, name, &is_array);
-    return t != NULL && !is_array && range_subtype(type_desc_oid(t)) != 0 ? t : NULL;
+    if (t == NULL || is_array || range_subtype(type_desc_oid(t)) != 0) {
+        return is_array ? NULL : t;
+    }
+    if (fc->n_args != 1 || type_is_row(type_desc_oid(t)) ||
+        fc->args[0]->node_case == PG_QUERY__NODE__NODE_NAMED_ARG_EXPR) {
+        return NULL;
+    }
+    SCOPED_ARENA(a);
+    return routines_named(env, a, schema != NULL ? t->schema_id : 0, name).n == 0 ? t : NULL;
+}
+
+/* mood('sad'), as far as the cast needs no function: from text, or from what a domain is over. */
+static struct status *cast_call(struct analyzer *z, struct scope *sc, const PgQuery__FuncCall *fc,
+                                const Sherd__V1__TypeDesc *t, struct expr **out)
+{
+    bool is_domain = t->kind == SHERD__V1__TYPE_KIND__TYPE_KIND_DOMAIN;
+    type_oid domain = is_domain ? type_desc_oid(t) : 0;
+    type_oid type = is_domain ? t->base_type : type_desc_oid(t);
+    struct expr *e = NULL;
+    looks_up(z);
+    query_types(z->q, t);
+    TRY(analyze_expr(z, sc, fc->args[0], &e));
+    bool is_text = type_find(e->type)->category == 'S' || type_find(type)->category == 'S';
+    if ((e->type != type && e->type != TYPE_UNKNOWN && !is_text) ||
+        !cast_exists(e->type, type, CAST_EXPLICIT)) {
+        return at(z, func_unknown(z->env->io, slice_str(t->name), &e->type, 1, false), fc->location);
+    }
+    param_takes_domain(z, e, domain);
+    TRY(coerce(z, e, type, is_domain ? t->typmod : -1, CAST_EXPLICIT, out));
+    return cast_declared(z, domain, out);
 }
 
 struct status *type_call(struct analyzer *z, struct scope *sc, const PgQuery__FuncCall *fc,
@@ -24,6 +56,9 @@ struct status *type_call(struct analyzer *z, struct scope *sc, const PgQuery__Fu
 {
     const Sherd__V1__TypeDesc *t = type_called(z->env, fc);
     type_oid type = type_desc_oid(t), have[ARGS_MAX];
+    if (range_subtype(type) == 0) {
+        return cast_call(z, sc, fc, t, out);
+    }
     int n = (int)fc->n_args;
     bool is_multi = range_multi(type) == type, fits = is_multi || n == 2 || n == 3;
     struct expr **args = ARENA_ARRAY(z->a, struct expr *, n + 1);

@@ -1,4 +1,5 @@
-/* The name of a user's type as a function: the constructors of ranges and multiranges. */
+/* The name of a user's type as a function: the constructors of ranges and multiranges, and casts
+ * to enums and domains. */
 #ifndef ROUTER_ANALYZE_TYPE_CALL_H
 #define ROUTER_ANALYZE_TYPE_CALL_H
 

@@ -1,5 +1,6 @@
 /* TypeName nodes to type oids and typmods, and small helpers over name lists. */
 #include "analyze.h"
+#include "transaction_ids.h"
 
 #include "catalog/definition.h"
 #include "catalog/extension.h"
@@ -148,8 +149,8 @@ static struct status *below_domain(struct analyzer *z, const PgQuery__TypeName *
     return NULL;
 }
 
-struct status *typename_declared(struct analyzer *z, const PgQuery__TypeName *t, type_oid *out_type,
-                                 int32_t *out_typmod, type_oid *out_domain)
+static struct status *find_declared(struct analyzer *z, const PgQuery__TypeName *t,
+                                    type_oid *out_type, int32_t *out_typmod, type_oid *out_domain)
 {
     *out_domain = 0;
     if (t->pct_type || t->setof) {
@@ -184,6 +185,13 @@ struct status *typename_declared(struct analyzer *z, const PgQuery__TypeName *t,
     }
     *out_type = type;
     return NULL;
+}
+
+struct status *typename_declared(struct analyzer *z, const PgQuery__TypeName *t, type_oid *out_type,
+                                 int32_t *out_typmod, type_oid *out_domain)
+{
+    TRY(find_declared(z, t, out_type, out_typmod, out_domain));
+    return at(z, xid_check_type(z, *out_type), t->location);
 }
 
 /* ---- functions and common types, with users' types in the errors ---- */

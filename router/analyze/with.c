@@ -15,6 +15,7 @@
 #include "select.h"
 
 #include "analyze_limits.h"
+#include "parameters.h"
 #include "rel_facts.h"
 
 enum { LAZY_QUERIES_MAX = 100 };
@@ -42,6 +43,17 @@ static struct status *check_write(struct analyzer *z, const struct scope *sc,
                   ce->location);
     }
     return NULL;
+}
+
+/* The first use of a parameter decides its type, and a WITH query comes before what follows it. */
+static bool decides_types(const struct analyzer *z, const struct cte *c)
+{
+    for (const struct cte *open = z->open_cte; open != NULL; open = open->around) {
+        if (open->is_recursive) { /* Where it may name itself depends on the place of the reference. */
+            return false;
+        }
+    }
+    return decides_param_types(z, c->query);
 }
 
 struct status *analyze_with(struct analyzer *z, struct scope *sc, const PgQuery__WithClause *w)
@@ -94,7 +106,7 @@ struct status *analyze_with(struct analyzer *z, struct scope *sc, const PgQuery_
     /* In a long list each query may read the one before it. Taken in order, they do not nest. */
     bool is_long = sc->nctes > LAZY_QUERIES_MAX && z->open_cte == NULL;
     for (int i = 0; i < sc->nctes; i++) {
-        if (is_long || !is_select(sc->ctes[i]->query)) {
+        if (is_long || !is_select(sc->ctes[i]->query) || decides_types(z, sc->ctes[i])) {
             TRY(cte_analyze(z, sc->ctes[i]));
         }
     }

@@ -33,6 +33,13 @@ struct opclass {
     const struct term_class *terms; /* or NULL */
 };
 const struct opclass *opclass_at(size_t i); /* NULL behind the last */
+/* The rows of pg_opclass, which has the default btree classes too. Some have the oid 0, and are no
+ * rows. False after the last. */
+bool opclass_listed_at(size_t i, struct opclass *out);
+const char *opclass_family_name(const struct opclass *c);
+/* For pg_index.indclass. */
+uint32_t index_opclass_oid(const Sherd__V1__TableDesc *t, const Sherd__V1__IndexDesc *ix,
+                           size_t column);
 bool opclass_takes(const struct opclass *c, type_oid type);
 /* By its name whatever the type is, or with "" the type's default; NULL: none. */
 const struct opclass *opclass_find(const char *method, const char *name, type_oid type);

@@ -1,7 +1,7 @@
 /*
  * The system relations there are: names, oids, columns in order with their types, all as in
  * PostgreSQL 15 (and sherd's own at the end). Types that we have not are told by the nearest one:
- * xid as oid, pg_node_tree and pg_lsn as text; domains of
+ * pg_node_tree as text; domains of
  * information_schema by what they stand for.
  *
  *   T(schema, name, oid, kind ('r' table, 'v' view), fill, columns)     columns: C(name, type) ...
@@ -62,8 +62,8 @@
       C(relisshared, BOOL) C(relpersistence, CHAR) C(relkind, CHAR) C(relnatts, INT2) \
       C(relchecks, INT2) C(relhasrules, BOOL) C(relhastriggers, BOOL) C(relhassubclass, BOOL) \
       C(relrowsecurity, BOOL) C(relforcerowsecurity, BOOL) C(relispopulated, BOOL) \
-      C(relreplident, CHAR) C(relispartition, BOOL) C(relrewrite, OID) C(relfrozenxid, OID) \
-      C(relminmxid, OID) C(relacl, ACLITEM_ARRAY) C(reloptions, TEXT_ARRAY) C(relpartbound, TEXT)) \
+      C(relreplident, CHAR) C(relispartition, BOOL) C(relrewrite, OID) C(relfrozenxid, XID) \
+      C(relminmxid, XID) C(relacl, ACLITEM_ARRAY) C(reloptions, TEXT_ARRAY) C(relpartbound, TEXT)) \
     T(pg_catalog, pg_collation, 3456, 'r', pg_collation, \
       C(oid, OID) C(collname, NAME) C(collnamespace, OID) C(collowner, OID) \
       C(collprovider, CHAR) C(collisdeterministic, BOOL) C(collencoding, INT4) \
@@ -81,8 +81,8 @@
       C(contoencoding, INT4) C(conproc, REGPROC) C(condefault, BOOL)) \
     T(pg_catalog, pg_database, 1262, 'r', pg_database, \
       C(oid, OID) C(datname, NAME) C(datdba, OID) C(encoding, INT4) C(datlocprovider, CHAR) \
-      C(datistemplate, BOOL) C(datallowconn, BOOL) C(datconnlimit, INT4) C(datfrozenxid, OID) \
-      C(datminmxid, OID) C(dattablespace, OID) C(datcollate, TEXT) C(datctype, TEXT) \
+      C(datistemplate, BOOL) C(datallowconn, BOOL) C(datconnlimit, INT4) C(datfrozenxid, XID) \
+      C(datminmxid, XID) C(dattablespace, OID) C(datcollate, TEXT) C(datctype, TEXT) \
       C(daticulocale, TEXT) C(datcollversion, TEXT) C(datacl, ACLITEM_ARRAY)) \
     T(pg_catalog, pg_db_role_setting, 2964, 'r', pg_db_role_setting, \
       C(setdatabase, OID) C(setrole, OID) C(setconfig, TEXT_ARRAY)) \
@@ -189,8 +189,8 @@
       C(roident, OID) C(roname, TEXT)) \
     T(pg_catalog, pg_replication_slots, 12257, 'v', nothing, \
       C(slot_name, NAME) C(plugin, NAME) C(slot_type, TEXT) C(datoid, OID) C(database, NAME) \
-      C(temporary, BOOL) C(active, BOOL) C(active_pid, INT4) C(xmin, OID) C(catalog_xmin, OID) \
-      C(restart_lsn, TEXT) C(confirmed_flush_lsn, TEXT) C(wal_status, TEXT) \
+      C(temporary, BOOL) C(active, BOOL) C(active_pid, INT4) C(xmin, XID) C(catalog_xmin, XID) \
+      C(restart_lsn, PG_LSN) C(confirmed_flush_lsn, PG_LSN) C(wal_status, TEXT) \
       C(safe_wal_size, INT8) C(two_phase, BOOL)) \
     T(pg_catalog, pg_rewrite, 2618, 'r', pg_rewrite, \
       C(oid, OID) C(rulename, NAME) C(ev_class, OID) C(ev_type, CHAR) C(ev_enabled, CHAR) \
@@ -227,7 +227,7 @@
       C(usename, NAME) C(application_name, TEXT) C(client_addr, INET) C(client_hostname, TEXT) \
       C(client_port, INT4) C(backend_start, TIMESTAMPTZ) C(xact_start, TIMESTAMPTZ) \
       C(query_start, TIMESTAMPTZ) C(state_change, TIMESTAMPTZ) C(wait_event_type, TEXT) \
-      C(wait_event, TEXT) C(state, TEXT) C(backend_xid, OID) C(backend_xmin, OID) \
+      C(wait_event, TEXT) C(state, TEXT) C(backend_xid, XID) C(backend_xmin, XID) \
       C(query_id, INT8) C(query, TEXT) C(backend_type, TEXT)) \
     T(pg_catalog, pg_stat_all_indexes, 12183, 'v', stat_indexes, \
       C(relid, OID) C(indexrelid, OID) C(schemaname, NAME) C(relname, NAME) \
@@ -243,8 +243,8 @@
     T(pg_catalog, pg_stat_replication, 12227, 'v', nothing, \
       C(pid, INT4) C(usesysid, OID) C(usename, NAME) C(application_name, TEXT) \
       C(client_addr, INET) C(client_hostname, TEXT) C(client_port, INT4) \
-      C(backend_start, TIMESTAMPTZ) C(backend_xmin, OID) C(state, TEXT) C(sent_lsn, TEXT) \
-      C(write_lsn, TEXT) C(flush_lsn, TEXT) C(replay_lsn, TEXT) C(write_lag, INTERVAL) \
+      C(backend_start, TIMESTAMPTZ) C(backend_xmin, XID) C(state, TEXT) C(sent_lsn, PG_LSN) \
+      C(write_lsn, PG_LSN) C(flush_lsn, PG_LSN) C(replay_lsn, PG_LSN) C(write_lag, INTERVAL) \
       C(flush_lag, INTERVAL) C(replay_lag, INTERVAL) C(sync_priority, INT4) C(sync_state, TEXT) \
       C(reply_time, TIMESTAMPTZ)) \
     T(pg_catalog, pg_stat_statements, 13980, 'v', pg_stat_statements, \
@@ -310,12 +310,12 @@
       C(dependencies, TEXT) C(most_common_vals, TEXT_ARRAY) C(most_common_val_nulls, BOOL_ARRAY) \
       C(most_common_freqs, FLOAT8_ARRAY) C(most_common_base_freqs, FLOAT8_ARRAY)) \
     T(pg_catalog, pg_subscription, 6100, 'r', nothing, \
-      C(oid, OID) C(subdbid, OID) C(subskiplsn, TEXT) C(subname, NAME) C(subowner, OID) \
+      C(oid, OID) C(subdbid, OID) C(subskiplsn, PG_LSN) C(subname, NAME) C(subowner, OID) \
       C(subenabled, BOOL) C(subbinary, BOOL) C(substream, BOOL) C(subtwophasestate, CHAR) \
       C(subdisableonerr, BOOL) C(subconninfo, TEXT) C(subslotname, NAME) C(subsynccommit, TEXT) \
       C(subpublications, TEXT_ARRAY)) \
     T(pg_catalog, pg_subscription_rel, 6102, 'r', nothing, \
-      C(srsubid, OID) C(srrelid, OID) C(srsubstate, CHAR) C(srsublsn, TEXT)) \
+      C(srsubid, OID) C(srrelid, OID) C(srsubstate, CHAR) C(srsublsn, PG_LSN)) \
     T(pg_catalog, pg_tablespace, 1213, 'r', pg_tablespace, \
       C(oid, OID) C(spcname, NAME) C(spcowner, OID) C(spcacl, ACLITEM_ARRAY) \
       C(spcoptions, TEXT_ARRAY)) \
@@ -476,7 +476,7 @@
       C(is_trigger_deletable, VARCHAR) C(is_trigger_insertable_into, VARCHAR)) \
     T(pg_catalog, pg_locks, 12073, 'v', pg_locks, \
       C(locktype, TEXT) C(database, OID) C(relation, OID) C(page, INT4) C(tuple, INT2) \
-      C(virtualxid, TEXT) C(transactionid, OID) C(classid, OID) C(objid, OID) C(objsubid, INT2) \
+      C(virtualxid, TEXT) C(transactionid, XID) C(classid, OID) C(objid, OID) C(objsubid, INT2) \
       C(virtualtransaction, TEXT) C(pid, INT4) C(mode, TEXT) C(granted, BOOL) C(fastpath, BOOL) \
       C(waitstart, TIMESTAMPTZ)) \
     T(pg_catalog, pg_cursors, 12077, 'v', pg_cursors, \
@@ -489,7 +489,7 @@
     T(pg_catalog, pg_timezone_names, 12126, 'v', pg_timezone_names, \
       C(name, TEXT) C(abbrev, TEXT) C(utc_offset, INTERVAL) C(is_dst, BOOL)) \
     T(pg_catalog, pg_replication_origin_status, 12332, 'v', nothing, \
-      C(local_id, OID) C(external_id, TEXT) C(remote_lsn, TEXT) C(local_lsn, TEXT)) \
+      C(local_id, OID) C(external_id, TEXT) C(remote_lsn, PG_LSN) C(local_lsn, PG_LSN)) \
     T(pg_catalog, pg_stat_progress_analyze, 12297, 'v', nothing, \
       C(pid, INT4) C(datid, OID) C(datname, NAME) C(relid, OID) C(phase, TEXT) \
       C(sample_blks_total, INT8) C(sample_blks_scanned, INT8) C(ext_stats_total, INT8) \
@@ -511,17 +511,17 @@
       C(pid, INT4) C(ssl, BOOL) C(version, TEXT) C(cipher, TEXT) C(bits, INT4) C(client_dn, TEXT) \
       C(client_serial, NUMERIC) C(issuer_dn, TEXT)) \
     T(pg_catalog, pg_stat_subscription, 12244, 'v', nothing, \
-      C(subid, OID) C(subname, NAME) C(pid, INT4) C(relid, OID) C(received_lsn, TEXT) \
+      C(subid, OID) C(subname, NAME) C(pid, INT4) C(relid, OID) C(received_lsn, PG_LSN) \
       C(last_msg_send_time, TIMESTAMPTZ) C(last_msg_receipt_time, TIMESTAMPTZ) \
-      C(latest_end_lsn, TEXT) C(latest_end_time, TIMESTAMPTZ)) \
+      C(latest_end_lsn, PG_LSN) C(latest_end_time, TIMESTAMPTZ)) \
     T(pg_catalog, pg_stat_user_functions, 12275, 'v', nothing, \
       C(funcid, OID) C(schemaname, NAME) C(funcname, NAME) C(calls, INT8) C(total_time, FLOAT8) \
       C(self_time, FLOAT8)) \
     T(pg_catalog, pg_stat_wal_receiver, 12236, 'v', nothing, \
-      C(pid, INT4) C(status, TEXT) C(receive_start_lsn, TEXT) C(receive_start_tli, INT4) \
-      C(written_lsn, TEXT) C(flushed_lsn, TEXT) C(received_tli, INT4) \
+      C(pid, INT4) C(status, TEXT) C(receive_start_lsn, PG_LSN) C(receive_start_tli, INT4) \
+      C(written_lsn, PG_LSN) C(flushed_lsn, PG_LSN) C(received_tli, INT4) \
       C(last_msg_send_time, TIMESTAMPTZ) C(last_msg_receipt_time, TIMESTAMPTZ) \
-      C(latest_end_lsn, TEXT) C(latest_end_time, TIMESTAMPTZ) C(slot_name, TEXT) \
+      C(latest_end_lsn, PG_LSN) C(latest_end_time, TIMESTAMPTZ) C(slot_name, TEXT) \
       C(sender_host, TEXT) C(sender_port, INT4) C(conninfo, TEXT)) \
     T(information_schema, column_options, 13503, 'v', nothing, \
       C(table_catalog, NAME) C(table_schema, NAME) C(table_name, NAME) C(column_name, NAME) \

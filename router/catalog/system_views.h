@@ -13,6 +13,7 @@
 /* clang-format off */
 #define SAME(name, type) X(name, type, #name)
 #define NONE(name, type) X(name, type, "NULL")
+#define ZERO(name, type) X(name, type, "0") /* a count of what never happens here */
 #define DB "current_database()"
 #define SCHEMA(oid) "information_schema._pg_schema_name(" oid ")"
 #define FACT(name, type_and_modifier) "information_schema._pg_" name "(" type_and_modifier ")"
@@ -336,7 +337,7 @@
       NONE(xact_commit, INT8) NONE(xact_rollback, INT8) NONE(blks_read, INT8) \
       NONE(blks_hit, INT8) NONE(tup_returned, INT8) NONE(tup_fetched, INT8) \
       NONE(tup_inserted, INT8) NONE(tup_updated, INT8) NONE(tup_deleted, INT8) \
-      NONE(conflicts, INT8) NONE(temp_files, INT8) NONE(temp_bytes, INT8) NONE(deadlocks, INT8) \
+      ZERO(conflicts, INT8) NONE(temp_files, INT8) NONE(temp_bytes, INT8) NONE(deadlocks, INT8) \
       NONE(checksum_failures, INT8) NONE(checksum_last_failure, TIMESTAMPTZ) \
       NONE(blk_read_time, FLOAT8) NONE(blk_write_time, FLOAT8) NONE(session_time, FLOAT8) \
       NONE(active_time, FLOAT8) NONE(idle_in_transaction_time, FLOAT8) NONE(sessions, INT8) \
@@ -344,21 +345,21 @@
       NONE(stats_reset, TIMESTAMPTZ)) \
     V(pg_catalog, pg_stat_database_conflicts, 12271, \
       "pg_catalog.pg_database ", \
-      X(datid, OID, "oid") SAME(datname, NAME) NONE(confl_tablespace, INT8) \
-      NONE(confl_lock, INT8) NONE(confl_snapshot, INT8) NONE(confl_bufferpin, INT8) \
-      NONE(confl_deadlock, INT8)) \
+      X(datid, OID, "oid") SAME(datname, NAME) ZERO(confl_tablespace, INT8) \
+      ZERO(confl_lock, INT8) ZERO(confl_snapshot, INT8) ZERO(confl_bufferpin, INT8) \
+      ZERO(confl_deadlock, INT8)) \
     V(pg_catalog, pg_stat_archiver, 12285, \
       "(SELECT) one ", \
-      NONE(archived_count, INT8) NONE(last_archived_wal, TEXT) \
-      NONE(last_archived_time, TIMESTAMPTZ) NONE(failed_count, INT8) NONE(last_failed_wal, TEXT) \
+      ZERO(archived_count, INT8) NONE(last_archived_wal, TEXT) \
+      NONE(last_archived_time, TIMESTAMPTZ) ZERO(failed_count, INT8) NONE(last_failed_wal, TEXT) \
       NONE(last_failed_time, TIMESTAMPTZ) NONE(stats_reset, TIMESTAMPTZ)) \
     V(pg_catalog, pg_stat_bgwriter, 12289, \
       "(SELECT) one ", \
-      NONE(checkpoints_timed, INT8) NONE(checkpoints_req, INT8) \
-      NONE(checkpoint_write_time, FLOAT8) NONE(checkpoint_sync_time, FLOAT8) \
-      NONE(buffers_checkpoint, INT8) NONE(buffers_clean, INT8) NONE(maxwritten_clean, INT8) \
-      NONE(buffers_backend, INT8) NONE(buffers_backend_fsync, INT8) NONE(buffers_alloc, INT8) \
-      NONE(stats_reset, TIMESTAMPTZ)) \
+      ZERO(checkpoints_timed, INT8) ZERO(checkpoints_req, INT8) \
+      ZERO(checkpoint_write_time, FLOAT8) ZERO(checkpoint_sync_time, FLOAT8) \
+      ZERO(buffers_checkpoint, INT8) ZERO(buffers_clean, INT8) ZERO(maxwritten_clean, INT8) \
+      ZERO(buffers_backend, INT8) ZERO(buffers_backend_fsync, INT8) ZERO(buffers_alloc, INT8) \
+      X(stats_reset, TIMESTAMPTZ, "pg_postmaster_start_time()")) \
     V(pg_catalog, pg_statio_all_indexes, 12196, \
       "pg_catalog.pg_stat_all_indexes ", \
       SAME(relid, OID) SAME(indexrelid, OID) SAME(schemaname, NAME) SAME(relname, NAME) \

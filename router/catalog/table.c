@@ -11,10 +11,13 @@
 #include "table.h"
 
 #include "base/check.h"
+#include "base/mem.h"
 #include "base/scoped.h"
 #include "catalog/definition.h"
 #include "collation.h"
 #include "sql/codec.h"
+
+#include <stdlib.h>
 
 bool table_is_hidden(const Sherd__V1__TableDesc *t, const Sherd__V1__ColumnDesc *c)
 {
@@ -304,6 +307,23 @@ void index_put_key(struct buf *out, const struct type_io *io, const Sherd__V1__T
     buf_deinit(&values);
 }
 
+struct status *status_about_table(struct status *st, const Sherd__V1__TableDesc *t,
+                                  const char *column, const char *constraint)
+{
+    return status_in_schema(status_about(st, t->name, column, constraint), t->schema_id);
+}
+
+void status_name_schema(const struct catalog *c, struct status *st)
+{
+    char *end = NULL;
+    unsigned long id = st->schema[0] == '#' ? strtoul(st->schema + 1, &end, 10) : 0;
+    if (id != 0 && *end == '\0') {
+        const Sherd__V1__SchemaDesc *s = catalog_schema_by_id(c, (uint32_t)id);
+        mem_free(st->schema);
+        st->schema = s != NULL ? mem_strdup(s->name) : NULL;
+    }
+}
+
 struct status *unique_violation(const struct type_io *io, const Sherd__V1__TableDesc *t,
                                 const Sherd__V1__IndexDesc *ix, const struct datum *row)
 {
@@ -313,5 +333,5 @@ struct status *unique_violation(const struct type_io *io, const Sherd__V1__Table
         CONSTRAINT, "23505", "duplicate key value violates unique constraint \"%s\"", ix->name);
     st = status_detail(st, "Key %.*s already exists.", (int)key.len, (const char *)key.data);
     buf_deinit(&key);
-    return status_about(st, t->name, NULL, ix->name);
+    return status_about_table(st, t, NULL, ix->name);
 }

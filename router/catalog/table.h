@@ -48,6 +48,11 @@ struct key_span *table_ranges(struct arena *a, const Sherd__V1__TableDesc *t, in
 /* The key of a row in an index: appended to out. */
 struct status *table_index_key(const Sherd__V1__TableDesc *t, const Sherd__V1__IndexDesc *ix,
                                const struct datum *row, struct buf *out) STATUS_MUST_CHECK;
+/* status_about() with the table's schema. Many callers have no catalog, so the error has the schema as
+ * "#<id>" until the session calls status_name_schema(). */
+struct status *status_about_table(struct status *st, const Sherd__V1__TableDesc *t,
+                                  const char *column, const char *constraint);
+void status_name_schema(const struct catalog *c, struct status *st);
 /* "duplicate key value violates unique constraint ..." 23505 with the Key (..)=(..) detail. */
 struct status *unique_violation(const struct type_io *io, const Sherd__V1__TableDesc *t,
                                 const Sherd__V1__IndexDesc *ix, const struct datum *row);

@@ -98,6 +98,8 @@
       "point_send")                                                                                \
     X(BOX, 0, "", 0, 'p', 123, "box_in", 124, "box_out", 2484, "box_recv", 2485, "box_send")       \
     X(XID, 0, "", 0, 'p', 50, "xidin", 51, "xidout", 2440, "xidrecv", 2441, "xidsend")             \
+    X(XID8, 10053, "xid8_ops", 5067, 'p', 5070, "xid8in", 5081, "xid8out", 5082, "xid8recv", 5083, \
+      "xid8send")                                                                                  \
     X(LINE, 0, "", 0, 'p', 1490, "line_in", 1491, "line_out", 2488, "line_recv", 2489,             \
       "line_send")                                                                                 \
     X(POLYGON, 0, "", 0, 'x', 347, "poly_in", 348, "poly_out", 2486, "poly_recv", 2487,            \

@@ -2,6 +2,7 @@
 #include "ddl.h"
 
 #include "catalog/names.h"
+#include "comment_kinds.h"
 #include "ddl/access/access.h"
 #include "ddl/routine/define.h"
 #include "ddl/trigger/event_trigger.h"
@@ -11,11 +12,7 @@
 #include "extension.h"
 #include "router_internal.h"
 
-struct object {
-    uint32_t class_id, id, sub;
-};
-
-static struct slice comment_key(struct ddl *d, const struct object *o)
+static struct slice comment_key(struct ddl *d, const struct comment_target *o)
 {
     struct buf b = {0};
     catalog_comment_key(&b, o->class_id, o->id, o->sub);
@@ -33,6 +30,10 @@ static const char *kind_name(PgQuery__ObjectType type)
         return "table";
     case PG_QUERY__OBJECT_TYPE__OBJECT_VIEW:
         return "view";
+    case PG_QUERY__OBJECT_TYPE__OBJECT_MATVIEW:
+        return "materialized view";
+    case PG_QUERY__OBJECT_TYPE__OBJECT_FOREIGN_TABLE:
+        return "foreign table";
     case PG_QUERY__OBJECT_TYPE__OBJECT_INDEX:
         return "index";
     case PG_QUERY__OBJECT_TYPE__OBJECT_SEQUENCE:
@@ -56,7 +57,7 @@ static struct status *find_relation(struct ddl *d, PgQuery__Node *const *names, 
 }
 
 static struct status *relation_of_kind(struct ddl *d, const PgQuery__CommentStmt *s,
-                                       struct object *out)
+                                       struct comment_target *out)
 {
     struct relation r;
     const PgQuery__List *l = s->object->list;
@@ -67,15 +68,17 @@ static struct status *relation_of_kind(struct ddl *d, const PgQuery__CommentStmt
                      : table_is_view(r.table) ? "view"
                                               : "table";
     const char *wanted = kind_name(s->objtype);
-    if (strcmp(is, wanted) != 0) {
+    bool is_materialized = r.index == NULL && r.table != NULL && r.table->materialized != 0;
+    if (strcmp(is, wanted) != 0 &&
+        !(is_materialized && s->objtype == PG_QUERY__OBJECT_TYPE__OBJECT_MATVIEW)) {
         return status_sql(INVALID, "42809", "\"%s\" is not %s %s", relation_name(&r),
                           wanted[0] == 'i' ? "an" : "a", wanted);
     }
-    *out = (struct object){CLASS_PG_CLASS, relation_oid(&r), 0};
+    *out = (struct comment_target){CLASS_PG_CLASS, relation_oid(&r), 0};
     return NULL;
 }
 
-static struct status *column_of(struct ddl *d, const PgQuery__CommentStmt *s, struct object *out)
+static struct status *column_of(struct ddl *d, const PgQuery__CommentStmt *s, struct comment_target *out)
 {
     struct relation r;
     const PgQuery__List *l = s->object->list;
@@ -97,19 +100,19 @@ static struct status *column_of(struct ddl *d, const PgQuery__CommentStmt *s, st
         return status_sql(NOT_FOUND, "42703", "column \"%s\" of relation \"%s\" does not exist",
                           column, r.table->name);
     }
-    *out = (struct object){CLASS_PG_CLASS, r.table->id, c->attnum};
+    *out = (struct comment_target){CLASS_PG_CLASS, r.table->id, c->attnum};
     return NULL;
 }
 
 static struct status *constraint_of(struct ddl *d, const PgQuery__CommentStmt *s,
-                                    struct object *out)
+                                    struct comment_target *out)
 {
     const PgQuery__List *l = s->object->list;
     const char *name = node_str(l->items[l->n_items - 1]);
     const Sherd__V1__TableDesc *t;
     TRY(find_table(d, l->n_items > 2 ? node_str(l->items[l->n_items - 3]) : NULL,
                    node_str(l->items[l->n_items - 2]), false, &t));
-    *out = (struct object){.class_id = CLASS_PG_CONSTRAINT};
+    *out = (struct comment_target){.class_id = CLASS_PG_CONSTRAINT};
     for (size_t i = 0; i < t->n_constraints; i++) {
         out->id = strcmp(t->constraints[i]->name, name) == 0 ? t->constraints[i]->oid : out->id;
     }
@@ -126,7 +129,7 @@ static struct status *constraint_of(struct ddl *d, const PgQuery__CommentStmt *s
                             name, t->name);
 }
 
-static struct status *find_object(struct ddl *d, const PgQuery__CommentStmt *s, struct object *out)
+static struct status *find_object(struct ddl *d, const PgQuery__CommentStmt *s, struct comment_target *out)
 {
     const char *name = node_str(s->object);
     bool is_cast = s->objtype == PG_QUERY__OBJECT_TYPE__OBJECT_CAST;
@@ -134,7 +137,7 @@ static struct status *find_object(struct ddl *d, const PgQuery__CommentStmt *s, 
         const Sherd__V1__RoutineDesc *r;
         TRY(is_cast ? cast_find_own(d, s->object->list, &r)
                     : routine_find_own(d, s->objtype, s->object->object_with_args, &r));
-        *out = (struct object){routine_class(r), r->id, 0};
+        *out = (struct comment_target){routine_class(r), r->id, 0};
         return NULL;
     }
     switch (s->objtype) {
@@ -142,6 +145,8 @@ static struct status *find_object(struct ddl *d, const PgQuery__CommentStmt *s, 
     case PG_QUERY__OBJECT_TYPE__OBJECT_VIEW:
     case PG_QUERY__OBJECT_TYPE__OBJECT_INDEX:
     case PG_QUERY__OBJECT_TYPE__OBJECT_SEQUENCE:
+    case PG_QUERY__OBJECT_TYPE__OBJECT_MATVIEW:
+    case PG_QUERY__OBJECT_TYPE__OBJECT_FOREIGN_TABLE:
         return relation_of_kind(d, s, out);
     case PG_QUERY__OBJECT_TYPE__OBJECT_COLUMN:
         return column_of(d, s, out);
@@ -149,13 +154,13 @@ static struct status *find_object(struct ddl *d, const PgQuery__CommentStmt *s, 
         return constraint_of(d, s, out);
     case PG_QUERY__OBJECT_TYPE__OBJECT_SCHEMA: {
         const Sherd__V1__SchemaDesc *x = plan_env_find(&d->x->env, slice_str(name));
-        *out = (struct object){CLASS_PG_NAMESPACE, x != NULL ? x->id : 0, 0};
+        *out = (struct comment_target){CLASS_PG_NAMESPACE, x != NULL ? x->id : 0, 0};
         return x != NULL ? NULL
                          : status_sql(NOT_FOUND, "3F000", "schema \"%s\" does not exist", name);
     }
     case PG_QUERY__OBJECT_TYPE__OBJECT_DATABASE: {
         const Sherd__V1__DatabaseDesc *x = catalog_database(d->catalog, slice_str(name));
-        *out = (struct object){CLASS_PG_DATABASE, x != NULL ? x->id : 0, 0};
+        *out = (struct comment_target){CLASS_PG_DATABASE, x != NULL ? x->id : 0, 0};
         if (x == NULL) { /* a dump may have been made under another name */
             env_notice(&d->x->env,
                        status_sql(NOT_FOUND, "3D000", "database \"%s\" does not exist", name),
@@ -165,7 +170,7 @@ static struct status *find_object(struct ddl *d, const PgQuery__CommentStmt *s, 
     }
     case PG_QUERY__OBJECT_TYPE__OBJECT_ROLE: {
         const Sherd__V1__RoleDesc *x = catalog_role(d->catalog, slice_str(name));
-        *out = (struct object){CLASS_PG_AUTHID, x != NULL ? x->oid : 0, 0};
+        *out = (struct comment_target){CLASS_PG_AUTHID, x != NULL ? x->oid : 0, 0};
         return x != NULL ? NULL
                          : status_sql(NOT_FOUND, "42704", "role \"%s\" does not exist", name);
     }
@@ -173,42 +178,39 @@ static struct status *find_object(struct ddl *d, const PgQuery__CommentStmt *s, 
     case PG_QUERY__OBJECT_TYPE__OBJECT_DOMAIN: {
         const Sherd__V1__TypeDesc *x;
         TRY(type_ref_find(d, type_ref_node(s->object), &x));
-        *out = (struct object){CLASS_PG_TYPE, type_desc_oid(x), 0};
+        *out = (struct comment_target){CLASS_PG_TYPE, type_desc_oid(x), 0};
         return NULL;
     }
     case PG_QUERY__OBJECT_TYPE__OBJECT_EVENT_TRIGGER:
-        *out = (struct object){.class_id = CLASS_PG_EVENT_TRIGGER};
+        *out = (struct comment_target){.class_id = CLASS_PG_EVENT_TRIGGER};
         return event_trigger_oid(d, node_str(s->object), &out->id);
     case PG_QUERY__OBJECT_TYPE__OBJECT_TRIGGER:
-        *out = (struct object){.class_id = CLASS_PG_TRIGGER};
+        *out = (struct comment_target){.class_id = CLASS_PG_TRIGGER};
         return trigger_oid(d, s->object->list, &out->id);
     case PG_QUERY__OBJECT_TYPE__OBJECT_POLICY:
-        *out = (struct object){.class_id = CLASS_PG_POLICY};
+        *out = (struct comment_target){.class_id = CLASS_PG_POLICY};
         return policy_oid(d, s->object->list, &out->id);
     case PG_QUERY__OBJECT_TYPE__OBJECT_COLLATION: {
         const Sherd__V1__TypeDesc *x;
         TRY(collation_made(d, s->object, &x));
-        *out = (struct object){CLASS_PG_COLLATION, type_desc_oid(x), 0};
+        *out = (struct comment_target){CLASS_PG_COLLATION, type_desc_oid(x), 0};
         return NULL;
     }
     case PG_QUERY__OBJECT_TYPE__OBJECT_DOMCONSTRAINT:
-        *out = (struct object){.class_id = CLASS_PG_CONSTRAINT};
+        *out = (struct comment_target){.class_id = CLASS_PG_CONSTRAINT};
         return domain_check_oid(d, s->object->list, &out->id);
     case PG_QUERY__OBJECT_TYPE__OBJECT_EXTENSION:
-        *out = (struct object){.class_id = CLASS_PG_EXTENSION};
+        *out = (struct comment_target){.class_id = CLASS_PG_EXTENSION};
         return extension_commented(d, s, &out->id);
     default:
-        return status_hint(
-            status_new(UNSUPPORTED, "comments on objects of this kind are not supported"),
-            "Tables, columns, views, indexes, sequences, constraints, schemas, databases and roles "
-            "have them.");
+        return status_new(UNSUPPORTED, "comments on objects of this kind are not supported");
     }
 }
 
 void comment_put(struct ddl *d, uint32_t database, uint32_t class_id, uint32_t object_id,
                  const char *text)
 {
-    struct object o = {class_id, object_id, 0};
+    struct comment_target o = {class_id, object_id, 0};
     Sherd__V1__CommentDesc c = SHERD__V1__COMMENT_DESC__INIT;
     c.database_id = database;
     c.class_id = class_id;
@@ -222,11 +224,16 @@ void comment_put(struct ddl *d, uint32_t database, uint32_t class_id, uint32_t o
 struct status *ddl_comment(struct ddl *d, const PgQuery__CommentStmt *s)
 {
     d->tag = "COMMENT";
-    struct object o = {0};
+    struct comment_target o = {0};
     if (s->objtype == PG_QUERY__OBJECT_TYPE__OBJECT_LARGEOBJECT) {
         return ddl_hooks(d)->large.comment(d, s);
     }
-    TRY(find_object(d, s, &o));
+    TRY(comment_find_other(d, s, &o));
+    if (o.id != 0) { /* Release 0.5 would not remove such a comment with its object. */
+        TRY(version_need(meta_version(router_meta(d->router)), FEATURE_MORE_COMMENTS));
+    } else {
+        TRY(find_object(d, s, &o));
+    }
     if (o.id == 0) {
         return NULL;
     }
@@ -243,9 +250,9 @@ struct status *ddl_comment(struct ddl *d, const PgQuery__CommentStmt *s)
     c.object_id = o.id;
     c.sub_id = o.sub;
     c.text = s->comment;
-    c.database_id = o.class_id == CLASS_PG_DATABASE || o.class_id == CLASS_PG_AUTHID
-                        ? 0
-                        : d->x->env.database_id;
+    bool is_shared = o.class_id == CLASS_PG_DATABASE || o.class_id == CLASS_PG_AUTHID ||
+                     o.class_id == CLASS_PG_TABLESPACE;
+    c.database_id = is_shared ? 0 : d->x->env.database_id;
     ddl_put(d, key, &c);
     return ddl_apply(d);
 }
@@ -261,7 +268,7 @@ static bool forget_one(void *ctx, const Sherd__V1__CommentDesc *c)
 {
     struct forget *x = ctx;
     if (x->sub == 0 || x->sub == c->sub_id) {
-        struct object o = {c->class_id, c->object_id, c->sub_id};
+        struct comment_target o = {c->class_id, c->object_id, c->sub_id};
         ddl_delete(x->d, comment_key(x->d, &o));
     }
     return true;
@@ -276,6 +283,8 @@ void comments_forget(struct ddl *d, uint32_t class_id, uint32_t object_id, uint3
 void comments_forget_table(struct ddl *d, const Sherd__V1__TableDesc *t)
 {
     comments_forget(d, CLASS_PG_CLASS, t->id, 0);
+    comments_forget(d, CLASS_PG_REWRITE, t->id, 0);
+    comments_forget(d, CLASS_PG_TYPE, type_user(USER_ROW, t->id), 0);
     for (size_t i = 0; i < t->n_triggers; i++) {
         trigger_forget_comments(d, t->triggers[i]);
     }

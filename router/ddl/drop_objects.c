@@ -324,6 +324,7 @@ static void delete_descriptor(struct ddl *d, const struct plan_env *env, struct 
         delete_key(d, key_id4(d, "type/", t->id));
         ddl_delete(d, type_name_key(d, t));
         comments_forget(d, is_collation ? CLASS_PG_COLLATION : CLASS_PG_TYPE, type_desc_oid(t), 0);
+        comments_forget(d, CLASS_PG_CLASS, t->id, 0); /* on the fields of a composite type */
     } else if (o.class == OBJECT_ROUTINE) {
         routine_delete(d, catalog_routine_by_id(env->catalog, o.id));
     } else if (o.class == OBJECT_EXTENSION) {

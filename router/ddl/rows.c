@@ -289,7 +289,7 @@ struct status *could_not_create(const Sherd__V1__TableDesc *t, const Sherd__V1__
         mem_free(text);
     }
     status_free(st);
-    return status_about(out, t->name, NULL, ix->name);
+    return status_about_table(out, t, NULL, ix->name);
 }
 
 struct slice rows_keep(struct arena *a, struct buf *b)

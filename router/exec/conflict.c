@@ -11,6 +11,7 @@
 #include "pipeline.h"
 
 #include "analyze/analyze.h"
+#include "analyze/implication.h"
 #include "backlog.h"
 #include "base/check.h"
 #include "base/scoped.h"
@@ -209,7 +210,7 @@ static struct status *look_around(struct target *g, const struct index_write *ix
 
 static struct status *look_up_all(struct upsert *u, struct target *g)
 {
-    const struct dml *d = u->p->pw->dml;
+    const struct dml *d = u->p->w.upsert;
     const struct table_write *t = g->w.t;
     g->is_arbiter = ARENA_ARRAY(g->w.a, bool, t->nindexes);
     g->exclusions = ARENA_ARRAY(g->w.a, struct exclusion *, t->nindexes);
@@ -574,9 +575,37 @@ static struct status *insert_stepwise(struct pipeline *p, struct op *in)
     }
 }
 
+/* Keeps the arbiters that the conflict target means with this execution's parameters. */
+static struct status *choose_arbiters(struct pipeline *p)
+{
+    const struct dml *d = p->pw->dml;
+    if (d->arbiter_where == NULL) {
+        return NULL;
+    }
+    struct run *r = p->w.r;
+    struct status *st = NULL;
+    struct expr *where = bind_expr(r, r->arena, d->arbiter_where, &st);
+    TRY(st);
+    struct dml *chosen = ARENA_NEW(r->arena, struct dml);
+    *chosen = *d;
+    chosen->narbiters = 0;
+    chosen->arbiters = ARENA_ARRAY(r->arena, const Sherd__V1__IndexDesc *, d->narbiters);
+    for (int i = 0; i < d->narbiters; i++) {
+        if (d->arbiter_predicates[i] == NULL ||
+            conditions_imply(1, &where, d->arbiter_predicates[i], NULL)) {
+            chosen->arbiters[chosen->narbiters++] = d->arbiters[i];
+        }
+    }
+    p->w.upsert = chosen;
+    return chosen->narbiters > 0 ? NULL : no_arbiter();
+}
+
 struct status *feed_upserts(struct pipeline *p, struct op *in, bool may_send)
 {
-    struct status *st = p->buffer != NULL ? insert_stepwise(p, in) : insert_all(p, &in, may_send);
+    struct status *st = choose_arbiters(p);
+    if (st == NULL) {
+        st = p->buffer != NULL ? insert_stepwise(p, in) : insert_all(p, &in, may_send);
+    }
     op_close(in);
     return st;
 }

@@ -354,7 +354,7 @@ static struct status *judge_keys(struct exclusion *x, int n, struct datum *const
                 x->ix->name);
             st = status_detail(st, "Key %s conflicts with existing key %s.", key_text(x, keys[i]),
                                key_text(x, rival->key));
-            return status_about(st, x->table->name, NULL, x->ix->name);
+            return status_about_table(st, x->table, NULL, x->ix->name);
         }
     }
     return NULL;
@@ -407,7 +407,7 @@ static struct status *validate_member(struct exclusion *x, struct member m)
                                        "could not create exclusion constraint \"%s\"", x->ix->name);
         st = status_detail(st, "Key %s conflicts with key %s.", key_text(x, rival->key),
                            key_text(x, m.key));
-        return status_about(st, x->table->name, NULL, x->ix->name);
+        return status_about_table(st, x->table, NULL, x->ix->name);
     }
     if (!is_same_group || x->is_range) {
         struct arena *with_m = x->a;

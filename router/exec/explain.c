@@ -527,6 +527,9 @@ static void identity(struct explain *x, const struct pnode *n, struct explain_it
         const char *name = n->kind == P_SYSTEM ? n->system->name : "generate_series";
         explain_string(step, strcmp(type, "Seq Scan") == 0 ? "Relation Name" : "Function Name",
                        name);
+        if (x->o->verbose) {
+            explain_string(step, "Schema", n->kind == P_SYSTEM ? n->system->schema : "pg_catalog");
+        }
         explain_string(step, "Alias", name);
     } else if (n->kind == P_CTE) {
         explain_string(step, "CTE Name", n->cte->name);

@@ -127,13 +127,13 @@ static struct status *key_for_index(struct writer *w, const struct key *key,
 
 struct status *foreign_mixture(const Sherd__V1__TableDesc *t, const Sherd__V1__ConstraintDesc *c)
 {
-    return status_about(
+    return status_about_table(
         status_detail(
             status_sql(CONSTRAINT, "23503",
                        "insert or update on table \"%s\" violates foreign key constraint \"%s\"",
                        t->name, c->name),
             "MATCH FULL does not allow mixing of null and nonnull key values."),
-        t->name, NULL, c->name);
+        t, NULL, c->name);
 }
 
 static void key_text(const struct type_io *io, const Sherd__V1__TableDesc *t, size_t n,
@@ -165,7 +165,7 @@ static struct status *foreign_still_referenced(const struct type_io *io,
                        (char *)names.data, (char *)values.data, fk->child->name);
     buf_deinit(&names);
     buf_deinit(&values);
-    return status_about(st, fk->child->name, NULL, c->name);
+    return status_about_table(st, fk->child, NULL, c->name);
 }
 
 static struct status *foreign_missing(const struct type_io *io, const struct foreign_key *fk,
@@ -182,7 +182,7 @@ static struct status *foreign_missing(const struct type_io *io, const struct for
                        (char *)values.data, fk->parent->name);
     buf_deinit(&names);
     buf_deinit(&values);
-    return status_about(st, fk->child->name, NULL, c->name);
+    return status_about_table(st, fk->child, NULL, c->name);
 }
 
 struct status *foreign_error(const struct type_io *io, const struct write_op *op)

@@ -162,7 +162,7 @@ static struct status *check_not_null(const struct run *r, const struct table_wri
                     CONSTRAINT, "23502",
                     "null value in column \"%s\" of relation \"%s\" violates not-null constraint",
                     col->name, t->table->name);
-                return status_about(failing_row(r->x->env.io, st, t, rows, i), t->table->name,
+                return status_about_table(failing_row(r->x->env.io, st, t, rows, i), t->table,
                                     col->name, NULL);
             }
         }
@@ -182,7 +182,7 @@ static struct status *check_conditions(struct run *r, const struct table_write *
             struct status *st = status_sql(
                 CONSTRAINT, "23514", "new row for relation \"%s\" violates check constraint \"%s\"",
                 t->table->name, name);
-            return status_about(failing_row(r->x->env.io, st, t, rows, i), t->table->name, NULL,
+            return status_about_table(failing_row(r->x->env.io, st, t, rows, i), t->table, NULL,
                                 name);
         }
     }
@@ -195,7 +195,7 @@ struct status *partition_violation(const struct run *r, const struct table_write
     struct status *st =
         status_sql(CONSTRAINT, "23514", "new row for relation \"%s\" violates partition constraint",
                    t->table->name);
-    return status_about(failing_row(r->x->env.io, st, t, rows, i), t->table->name, NULL, NULL);
+    return status_about_table(failing_row(r->x->env.io, st, t, rows, i), t->table, NULL, NULL);
 }
 
 /* Only a partition that the statement names has a bound here. Routing keeps those below it. */

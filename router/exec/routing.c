@@ -31,7 +31,7 @@ static struct status *no_partition(struct run *r, const struct partition *level,
         status_sql(CONSTRAINT, "23514", "no partition of relation \"%s\" found for row", name),
         "Partition key of the failing row contains (%.*s).", (int)b.len, (const char *)b.data);
     buf_deinit(&b);
-    return status_about(st, name, NULL, NULL);
+    return status_about_table(st, level->table, NULL, NULL);
 }
 
 struct routed {

@@ -177,7 +177,7 @@ struct status *conn_read(struct fiber *f, struct conn *c, struct message *out, b
             return NULL;
         }
         read_on(c);
-        TRY(conn_flush(f, c));
+        TRY(c->holds_answers ? NULL : conn_flush(f, c));
         c->is_reading = true;
         struct status *st = fiber_park(f);
         c->is_reading = false;
@@ -318,10 +318,12 @@ static void conn_run(struct fiber *f, void *arg)
     if (c->phase == PHASE_READY) {
         conn_put_notifications(c); /* what has come since the last ReadyForQuery */
     }
-    send_out(c);
+    if (!c->holds_answers) {
+        send_out(c);
+    }
     c->fiber = NULL;
     input_trim(&c->in, IDLE_BUFFER_BYTES);
-    if (c->out.cap > IDLE_BUFFER_BYTES) {
+    if (c->out.len == 0 && c->out.cap > IDLE_BUFFER_BYTES) {
         buf_deinit(&c->out);
     }
     read_on(c);

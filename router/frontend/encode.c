@@ -84,6 +84,12 @@ void put_error(struct buf *out, char type, const char *severity, const struct st
     put_field(out, 't', st->table);
     put_field(out, 'c', st->column);
     put_field(out, 'n', st->constraint);
+    if (st->file != NULL) {
+        const char *folder_end = strrchr(st->file, '/');
+        put_field(out, 'F', folder_end != NULL ? folder_end + 1 : st->file);
+        buf_printf(out, "L%d", st->line);
+        buf_put_u8(out, 0);
+    }
     put_field(out, 'R', st->routine);
     buf_put_u8(out, 0);
     message_end(out, at);

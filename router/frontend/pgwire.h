@@ -60,6 +60,7 @@ struct conn {
     bool is_draining;  /* parked until the kernel has taken output */
     bool is_reading;   /* parked until input comes (COPY) */
     bool has_notified; /* notifications wait until the kernel has taken output */
+    bool holds_answers; /* extended messages have come, and no Sync or Flush yet */
     bool skip_to_sync; /* after an error in the extended protocol */
     bool is_extended;  /* the running statement came by Execute: no RowDescription */
     bool saw_bytes, saw_ssl, saw_gss;

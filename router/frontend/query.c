@@ -2,8 +2,8 @@
  * Messages of a logged-in client: simple queries, the extended protocol, COPY, function calls.
  *
  * Extended protocol: an error is reported once, then everything up to Sync is skipped; Sync always
- * gets its ReadyForQuery. Answers gather in the output buffer until the pipeline is worked off,
- * Flush asks for them, or the buffer is full.
+ * gets its ReadyForQuery. Answers gather in the output buffer until Sync or Flush asks for
+ * them, an error is among them, or the buffer is full.
  *
  * COPY FROM STDIN: the statement reads further messages while it runs (sink.copy_read), so the
  * bytes of its own message are set aside first. Messages of a COPY that has failed arrive later and
@@ -365,6 +365,7 @@ static void simple_query(struct fiber *f, struct conn *c, struct slice body)
     struct slice text;
     struct status *st = read_text(c, slice_make(sql, body.len - 1), &own, &text);
     if (st == NULL) {
+        session_close_portal(f, c->session, slice_str(""));
         st = session_simple(f, c->session, text, &c->sink);
     }
     if (st != NULL) {
@@ -420,9 +421,12 @@ static struct status *no_statement(const char *name)
                : status_sql(NOT_FOUND, "26000", "unnamed prepared statement does not exist");
 }
 
-static struct status *no_portal(const char *name)
+/* A failure closes the portals of its transaction block at once. */
+static struct status *no_portal(const struct conn *c, const char *name)
 {
-    return status_sql(NOT_FOUND, "34000", "portal \"%s\" does not exist", name);
+    return session_txn_status(c->session) == 'E'
+               ? execute_failed_block()
+               : status_sql(NOT_FOUND, "34000", "portal \"%s\" does not exist", name);
 }
 
 /* count and that many format codes, each 0 or 1. */
@@ -566,14 +570,14 @@ static struct status *describe_message(struct conn *c, struct slice body)
         size_t at = message_begin(&c->out, 't');
         buf_put_u16(&c->out, (uint16_t)n);
         for (int i = 0; i < n; i++) {
-            buf_put_u32(&c->out, types[i]);
+            buf_put_u32(&c->out, prepared_param_described(p, i));
         }
         message_end(&c->out, at);
         ncols = prepared_columns(p, &cols);
     } else if (what == 'P') {
         struct portal *p = session_portal(c->session, slice_str(name));
         if (p == NULL) {
-            return no_portal(name);
+            return no_portal(c, name);
         }
         ncols = portal_columns(p, &cols);
         nformats = portal_formats(p, &formats);
@@ -599,7 +603,7 @@ static struct status *execute_message(struct fiber *f, struct conn *c, struct sl
     }
     struct portal *p = session_portal(c->session, slice_str(name));
     if (p == NULL) {
-        return no_portal(name);
+        return no_portal(c, name);
     }
     c->nformats = portal_formats(p, &c->formats);
     c->is_extended = true;
@@ -809,6 +813,7 @@ static void extended(struct fiber *f, struct conn *c, const struct message *m)
     if (st != NULL) {
         extended_failed(f, c, st);
     }
+    c->holds_answers = st == NULL;
 }
 
 static void flush_message(struct fiber *f, struct conn *c)
@@ -822,6 +827,7 @@ void query_message(struct fiber *f, struct conn *c, const struct message *m)
     if (c->skip_to_sync && m->type != 'S' && m->type != 'X') {
         return;
     }
+    c->holds_answers = false;
     switch (m->type) {
     case 'Q':
         simple_query(f, c, m->body);

@@ -470,8 +470,7 @@ static void index_row(struct row_maker *m, const Sherd__V1__TableDesc *t,
         keys[i] = t->columns[c->ordinal]->attnum; /* 0: an expression */
         has_exprs |= t->columns[c->ordinal]->is_virtual;
         options[i] = (c->desc ? 1 : 0) | (c->nulls_first ? 2 : 0);
-        const struct opclass *named = index_opclass(t, ix, (size_t)i);
-        classes[i] = named != NULL ? named->oid : type_opclass(t->columns[c->ordinal]->type);
+        classes[i] = index_opclass_oid(t, ix, (size_t)i);
         collations[i] =
             c->collation != 0 ? c->collation : column_collation_oid(t->columns[c->ordinal]);
     }

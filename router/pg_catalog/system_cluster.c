@@ -35,8 +35,8 @@ FILL(pg_database)
         put_bool(&m, l.v[i]->is_template || strcmp(l.v[i]->name, "template1") == 0);
         put_bool(&m, !l.v[i]->no_connections);
         put_int(&m, (int64_t)l.v[i]->connection_limit - 1);
-        put_oid(&m, 0);
-        put_oid(&m, 0);
+        put_int(&m, 0); /* datfrozenxid */
+        put_int(&m, 0); /* datminmxid */
         put_oid(&m, TABLESPACE_DEFAULT);
         put_text(&m, order.lc_collate);
         put_text(&m, order.lc_ctype);

@@ -7,6 +7,7 @@
  */
 #include "ddl/ddl.h"
 #include "system_internal.h"
+#include "system_view_tree.h"
 
 #include "analyze/analyze.h"
 #include "analyze/uses.h"
@@ -185,12 +186,13 @@ FILL(pg_depend)
 
 FILL(pg_rewrite)
 {
-    FILL_UNUSED(f);
     struct row_maker m;
     rows_begin(&m, x, rows, "pg_catalog", "pg_rewrite");
     struct table_list l = tables_wanted(&m);
     for (int i = 0; i < l.n; i++) {
         if (l.v[i]->view_sql[0] != '\0') {
+            const char *tree = NULL;
+            TRY(view_node_tree(f, &x->env, m.a, l.v[i], &tree));
             put_oid(&m, l.v[i]->id);
             put_text(&m, "_RETURN");
             put_oid(&m, l.v[i]->id);
@@ -198,7 +200,7 @@ FILL(pg_rewrite)
             put_char(&m, 'O');
             put_bool(&m, true);
             put_text(&m, "<>");
-            put_text(&m, l.v[i]->view_sql);
+            put_text(&m, tree);
             row_end(&m);
         }
     }

@@ -140,7 +140,8 @@ void extension_dependencies(struct row_maker *m)
 
 void extension_descriptions(struct row_maker *m)
 {
-    for (int is_language = 0; is_language < 2; is_language++) {
+    const char *own = catalog_comment(m->c, CLASS_PG_LANGUAGE, LANGUAGE_PLPGSQL, 0);
+    for (int is_language = 0; is_language < (own != NULL ? 1 : 2); is_language++) {
         put_oid(m, is_language ? LANGUAGE_PLPGSQL : PLPGSQL_OID);
         put_oid(m, is_language ? CLASS_PG_LANGUAGE : CLASS_PG_EXTENSION);
         put_int(m, 0);

@@ -344,15 +344,16 @@ static struct status *fn_description(struct call *q)
                                        CLASS_PG_TRIGGER, CLASS_PG_EVENT_TRIGGER};
     const struct system_table *class =
         q->nargs > 1 ? system_table_find(slice_str("pg_catalog"), datum_slice(&q->args[1])) : NULL;
-    say(q, class != NULL ? search_description(q->a, class->oid, oid_arg(q, 0)) : NULL);
-    if (class != NULL && class->oid == CLASS_PG_LANGUAGE && oid_arg(q, 0) == LANGUAGE_PLPGSQL) {
-        say(q, PLPGSQL_COMMENT);
-    }
     for (size_t i = 0; i < sizeof(classes) / sizeof(classes[0]) && q->out->is_null; i++) {
         if (q->nargs < 2 || class != NULL) {
             say(q,
                 catalog_comment(q->c, class != NULL ? class->oid : classes[i], oid_arg(q, 0), 0));
         }
+    }
+    if (class != NULL && q->out->is_null) { /* what built-in objects come with */
+        say(q, class->oid == CLASS_PG_LANGUAGE && oid_arg(q, 0) == LANGUAGE_PLPGSQL
+                   ? PLPGSQL_COMMENT
+                   : search_description(q->a, class->oid, oid_arg(q, 0)));
     }
     bool may_be_large = q->nargs < 2 || (class != NULL && class->oid == CLASS_PG_LARGEOBJECT);
     return may_be_large && q->out->is_null && strcmp(q->fn->name, "obj_description") == 0
@@ -692,6 +693,7 @@ static const struct {
     {"has_database_privilege", fn_privilege},
     {"has_function_privilege", fn_privilege},
     {"has_language_privilege", fn_privilege},
+    {"has_parameter_privilege", fn_privilege},
     {"has_schema_privilege", fn_privilege},
     {"has_sequence_privilege", fn_privilege},
     {"has_table_privilege", fn_privilege},

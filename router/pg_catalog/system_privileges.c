@@ -44,18 +44,24 @@ static bool cut_suffix(struct slice *s, const char *suffix)
     return has;
 }
 
+/* Moves *io to the next comma or to the end. */
+static struct slice next_right(const char **io)
+{
+    *io += strspn(*io, " \t\r\n");
+    struct slice whole = slice_make(*io, strcspn(*io, ","));
+    *io += whole.len;
+    while (whole.len > 0 && strchr(" \t\r\n", whole.data[whole.len - 1]) != NULL) {
+        whole.len--;
+    }
+    return whole;
+}
+
 /* "SELECT, UPDATE WITH GRANT OPTION". kind 0: of a role, where RIGHT_SET stands for MEMBER. */
 static struct status *rights_asked(const struct asking *q, uint32_t kind, struct held *out)
 {
     *out = (struct held){0};
     for (const char *p = name_at(q, q->fn->nargs - 1); p != NULL; p = *p == ',' ? p + 1 : NULL) {
-        p += strspn(p, " \t\r\n");
-        struct slice whole = slice_make(p, strcspn(p, ","));
-        p += whole.len;
-        while (whole.len > 0 && strchr(" \t\r\n", whole.data[whole.len - 1]) != NULL) {
-            whole.len--;
-        }
-        struct slice word = whole;
+        struct slice whole = next_right(&p), word = whole;
         bool is_option = cut_suffix(&word, " WITH GRANT OPTION") ||
                          (kind == 0 && cut_suffix(&word, " WITH ADMIN OPTION"));
         uint32_t right = right_named(word) & (kind != 0 ? acl_kind_rights(kind) : RIGHT_USAGE);
@@ -159,6 +165,22 @@ static struct status *has_privilege(const struct asking *q, uint32_t kind, struc
     return NULL;
 }
 
+/* There is no GRANT ON PARAMETER, so only superusers have these privileges. */
+static struct status *has_parameter(struct asking *q, struct datum *out)
+{
+    TRY(q->fn->nargs > 2 ? role_at(q, 0, true, &q->who.role) : NULL);
+    for (const char *p = name_at(q, q->fn->nargs - 1); p != NULL; p = *p == ',' ? p + 1 : NULL) {
+        struct slice whole = next_right(&p), word = whole;
+        cut_suffix(&word, " WITH GRANT OPTION");
+        if (!(cut_suffix(&word, "SET") || cut_suffix(&word, "ALTER SYSTEM")) || word.len > 0) {
+            return status_sql(INVALID, "22023", "unrecognized privilege type: \"%.*s\"",
+                              (int)whole.len, (const char *)whole.data);
+        }
+    }
+    *out = datum_bool(actor_is_super(q->who));
+    return NULL;
+}
+
 struct status *privilege_function(struct exec *x, const struct func_def *fn,
                                   const struct datum *args, struct datum *out)
 {
@@ -173,6 +195,9 @@ struct status *privilege_function(struct exec *x, const struct func_def *fn,
     struct asking q = {x, fn, args, actor_in(&x->env, x->env.role), 0};
     uint32_t kind = 0;
     *out = DATUM_NULL;
+    if (strcmp(fn->name, "has_parameter_privilege") == 0) {
+        return has_parameter(&q, out);
+    }
     if (strcmp(fn->name, "row_security_active") == 0) {
         struct acl_object o;
         TRY(object_at(&q, ACL_TABLE, &o));

@@ -182,11 +182,11 @@ FILL(pg_prepared_statements)
         TRY(arena_reserve(m.a, strlen(p->sql) + (size_t)p->nparams * 2 * sizeof(struct datum)));
         int64_t *types = ARENA_ARRAY(m.a, int64_t, p->nparams + 1);
         for (int i = 0; i < p->nparams; i++) {
-            types[i] = p->param_types[i];
+            types[i] = prepared_param_described(p, i);
         }
         put_copy(&m, p->name);
         put_copy(&m, p->sql);
-        put_null(&m);
+        put_int(&m, p->prepared_us);
         put_ints(&m, types, p->nparams);
         put_bool(&m, p->is_inner);
         put_nulls(&m, 2);

@@ -27,21 +27,6 @@ uint32_t type_opfamily(type_oid type)
     return type_facts_of(type)->family;
 }
 
-/* The types' own classes (oid 0: the type has none), then all others; false behind the last. */
-static bool class_at(size_t i, struct opclass *out)
-{
-    const struct opclass *other =
-        i >= type_facts_count() ? opclass_at(i - type_facts_count()) : NULL;
-    if (i < type_facts_count()) {
-        const struct type_facts *t = type_facts_at(i);
-        *out = (struct opclass){"btree",   t->opclass_name, t->opclass,
-                                t->family, t->type,         .is_default = true};
-    } else if (other != NULL) {
-        *out = *other;
-    }
-    return i < type_facts_count() || other != NULL;
-}
-
 /* Adds those that only functions are declared with; gives the number of all. */
 static size_t add_pseudo_types(struct arena *a, const struct type_info **all, size_t n)
 {
@@ -312,28 +297,12 @@ FILL(pg_opclass)
     struct row_maker m;
     rows_begin(&m, x, rows, "pg_catalog", "pg_opclass");
     struct opclass c;
-    for (size_t i = 0; class_at(i, &c); i++) {
+    for (size_t i = 0; opclass_listed_at(i, &c); i++) {
         if (c.oid != 0) {
             opclass_row(&m, &c);
         }
     }
     return NULL;
-}
-
-/* A family of several classes has a name of its own; the others have that of their class. */
-static const char *family_name(const struct opclass *c)
-{
-    static const struct {
-        uint32_t oid;
-        const char *name;
-    } shared[] = {{434, "datetime_ops"}, {1970, "float_ops"}, {1974, "network_ops"},
-                  {1976, "integer_ops"}, {1994, "text_ops"},  {2095, "text_pattern_ops"}};
-    for (size_t i = 0; i < sizeof(shared) / sizeof(shared[0]); i++) {
-        if (shared[i].oid == c->family) {
-            return shared[i].name;
-        }
-    }
-    return c->name;
 }
 
 FILL(pg_opfamily)
@@ -342,15 +311,15 @@ FILL(pg_opfamily)
     struct row_maker m;
     rows_begin(&m, x, rows, "pg_catalog", "pg_opfamily");
     struct opclass c, earlier;
-    for (size_t i = 0; class_at(i, &c); i++) {
+    for (size_t i = 0; opclass_listed_at(i, &c); i++) {
         bool is_new = c.oid != 0 && member_is_listed(&m, c.oid);
-        for (size_t k = 0; k < i && is_new && class_at(k, &earlier); k++) {
+        for (size_t k = 0; k < i && is_new && opclass_listed_at(k, &earlier); k++) {
             is_new = earlier.oid == 0 || earlier.family != c.family;
         }
         if (is_new) {
             put_oid(&m, c.family);
             put_oid(&m, access_method_find(c.method)->oid);
-            put_text(&m, family_name(&c));
+            put_text(&m, opclass_family_name(&c));
             put_member_place(&m, c.oid);
             row_end(&m);
         }

@@ -88,10 +88,11 @@ static struct node_cost compute(struct node_costs *c, const struct pnode *n)
     case P_FILTER:
         return plus(left, 0, in * COST_COMPARE);
     case P_JOIN:
-        return n->keeps_left ? plus(blocking(after(left, right)),
-                                    in * COST_BUILD + rows_of(n->right) * COST_PROBE, made)
-                             : plus(after(right, left), rows_of(n->right) * COST_BUILD,
-                                    in * COST_PROBE * (n->nkeys > 0 ? 1 : rows_of(n->right)) + made);
+        return n->keeps_left
+                   ? plus(blocking(after(left, right)),
+                          in * COST_BUILD + rows_of(n->right) * COST_PROBE, made)
+                   : plus(after(right, left), rows_of(n->right) * COST_BUILD,
+                          in * COST_PROBE * (n->nkeys > 0 ? 1 : rows_of(n->right)) + made);
     case P_APPLY:
         return plus((struct node_cost){left.startup + right.startup, left.total + in * right.total},
                     0, made);
@@ -100,8 +101,9 @@ static struct node_cost compute(struct node_costs *c, const struct pnode *n)
     case P_SETOP:
         return plus((struct node_cost){left.startup, left.total + right.total}, 0, made);
     case P_AGG:
-        return n->presorted > 0 ? plus(left, 0, in * COST_PROBE + made)
-                                : plus(blocking(left), in * COST_PROBE + n->rows * COST_BUILD, made);
+        return n->presorted > 0
+                   ? plus(left, 0, in * COST_PROBE + made)
+                   : plus(blocking(left), in * COST_PROBE + n->rows * COST_BUILD, made);
     case P_DISTINCT:
     case P_DISTINCT_ON:
         return plus(left, 0, in * COST_PROBE + n->rows * COST_BUILD);

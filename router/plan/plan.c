@@ -7,6 +7,7 @@
 #include "analyze/analyze.h"
 #include "analyze/variable.h"
 #include "analyze/analyze_limits.h"
+#include "analyze/parameters.h"
 #include "analyze/rights.h"
 #include "analyze/inline_trigger.h"
 #include "analyze/routines.h"
@@ -289,6 +290,7 @@ static struct status *make(struct plan *p, struct analyzer *z, const PgQuery__No
 {
     struct query *q = z->q;
     const struct plan_variables *variables = z->env->variables;
+    TRY(params_resolve_domains(z));
     TRY(analyze_statement(z, n));
     if (variables != NULL && variables->analyzed != NULL) {
         TRY(variables->analyzed(variables, z));
@@ -415,6 +417,9 @@ static struct status *plan_node(struct fiber *f, const struct plan_env *session_
                          .margin = PLAN_MARGIN,
                          .is_cursor = is_cursor,
                          .params_fixed = types == NULL};
+    for (int i = 0; i < nparams; i++) {
+        z.has_lifted_literals |= types[i] == TYPE_UNKNOWN;
+    }
     struct status *st;
     if (n->node_case == PG_QUERY__NODE__NODE_EXPLAIN_STMT) {
         st = explain_options(&z, p, n->explain_stmt);
@@ -727,6 +732,11 @@ int plan_params(const struct plan *p, const type_oid **out)
 {
     *out = p->q->param_types;
     return p->q->nparams;
+}
+
+type_oid plan_param_described(const struct plan *p, int index)
+{
+    return param_described_type(p->inner != NULL ? p->inner->q : p->q, index);
 }
 
 enum large_use large_use_of_plan(const struct plan *p)

@@ -234,7 +234,7 @@ static struct status *begin_handler(struct pl_frame *fr, const struct pl_handler
 {
     struct pl_nested *n = &fr->nest[fr->nnested - 1];
     struct pl_cell *sqlstate = &fr->slots[n->begin->variable->slot];
-    identity_censor(fr->s, error);
+    session_finish_error(fr->s, error);
     struct status *st = inner_block_undo(fr->f, fr->s, &n->block);
     inner_block_end(fr->s, &n->block);
     n->kind = PL_IN_HANDLER;

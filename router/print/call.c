@@ -266,7 +266,7 @@ static struct term print_constructor(struct printer *p, const PgQuery__FuncCall 
 {
     struct term *args;
     int n = print_list(p, fc->args, fc->n_args, &args);
-    if (n == 1 && args[0].type != range_single(type)) {
+    if (n == 1 && (range_subtype(type) == 0 || args[0].type != range_single(type))) {
         return term_as(p, args[0], type);
     }
     for (int i = 0; i < n; i++) {

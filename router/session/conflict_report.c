@@ -109,7 +109,7 @@ static struct status *add_detail(struct session *s, const struct catalog *c,
     st = status_detail(st, "%.*s of table \"%s\" after this transaction had %s.", (int)text.len,
                        (const char *)text.data, t->name,
                        x->was_read ? "read or looked for it" : "taken its snapshot");
-    return status_about(st, t->name, NULL, NULL);
+    return status_about_table(st, t, NULL, NULL);
 }
 
 struct status *conflict_report(struct session *s, struct status *st)

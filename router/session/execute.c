@@ -4,6 +4,8 @@
  */
 #include "session_internal.h"
 
+#include "catalog/table.h"
+
 #include "identity.h"
 #include "restricted.h"
 #include "routine_frame.h"
@@ -521,12 +523,22 @@ struct status *execute_changed_table(struct status *st)
                        "The transaction might succeed if retried.");
 }
 
+void session_finish_error(struct session *s, struct status *st)
+{
+    identity_censor(s, st);
+    if (st != NULL && st->schema != NULL) {
+        struct catalog *c = session_catalog(s);
+        status_name_schema(c, st);
+        catalog_unref(c);
+    }
+}
+
 struct status *execute_leave(struct fiber *f, struct session *s, struct status *st)
 {
     s->running = NULL;
     s->sink = NULL;
     fiber_set_deadline(f, s->outer_deadline);
-    identity_censor(s, st);
+    session_finish_error(s, st);
     if (status_is(st, STATUS_MOVED)) {
         return execute_changed_table(st);
     }

@@ -3,6 +3,7 @@
  * (pg_get_indexdef and its like) are pg_catalog/'s: system_function().
  */
 #include "session_internal.h"
+#include "transaction_ids.h"
 
 #include "analyze/large_use.h"
 #include "catalog/routine_names.h"
@@ -575,17 +576,6 @@ static struct status *client_statement(const struct session_call *c)
     return NULL;
 }
 
-/* A timestamp of the oracle is unique in the cluster and rises. It stays when the transaction is
- * run again, because the client may have seen it. */
-static struct status *transaction_number(const struct session_call *c)
-{
-    if (c->s->txn_number == 0) {
-        TRY(session_need_txn(c->s, false, true));
-        TRY(meta_timestamp(fiber_current(), c->s->router->meta, &c->s->txn_number));
-    }
-    *c->out = datum_int((int64_t)c->s->txn_number);
-    return NULL;
-}
 static struct status *setting_function(const struct session_call *c)
 {
     char *name = arena_strndup(c->a, c->args[0].p, c->args[0].len);
@@ -642,7 +632,6 @@ static const struct session_function functions[] = {
     {"sherd_transaction_status", transaction_outcome},
     {"system_user", system_user},
     {"to_regtypemod", of_type_name},
-    {"txid_current", transaction_number},
     {"user", user_name},
     {"version", version_text},
 };
@@ -678,6 +667,9 @@ struct status *session_function(struct session *s, const struct plan_env *env,
     }
     if (!is_known) {
         TRY(signal_function(s, func, args, nargs, out, &is_known));
+    }
+    if (!is_known) {
+        TRY(xid_function(s, func, args, a, out, &is_known));
     }
     if (is_known) {
         return NULL;

@@ -566,7 +566,7 @@ static struct status *commit_step(struct fiber *f, struct attempt *a)
     struct session *s = a->s;
     told_try(&a->told); /* deferred triggers may send notices */
     struct status *broken = session_judge(f, s, JUDGE_COMMIT);
-    identity_censor(s, broken);
+    session_finish_error(s, broken);
     TRY(broken);
     TRY(temporary_before_commit(f, s));
     struct txn *t = s->txn;
@@ -699,6 +699,7 @@ static struct status *apply_mode(struct session *s, const PgQuery__DefElem *d,
                 "SET TRANSACTION ISOLATION LEVEL must not be called in a subtransaction");
         }
         m->isolation = i;
+        m->is_uncommitted = settings_is_uncommitted(text);
         m->is_level_chosen = true;
     } else if (strcmp(d->defname, "transaction_read_only") == 0) {
         if (!is_on && m->read_only && is_sub) {

@@ -63,7 +63,9 @@ struct prepared {
     int index;     /* of the statement in parsed; -1 = empty query */
     bool is_inner; /* the query inside of a PREPARE: its text does not stand for it */
     type_oid *param_types;
+    type_oid *param_domains; /* the same with domains, for the client; NULL if there are none */
     int nparams;
+    int64_t prepared_us; /* when a named statement was prepared */
     int refs; /* the session and its portals */
     UT_hash_handle hh;
 };
@@ -315,6 +317,7 @@ void session_statement_comes(struct session *s, enum session_move m);
 
 struct session_modes { /* of a transaction: BEGIN, SET TRANSACTION, the defaults */
     enum txn_isolation isolation;
+    bool is_uncommitted; /* the level was given as READ UNCOMMITTED, and is shown so */
     bool read_only, deferrable;
     bool is_level_chosen; /* by the client or for its role or database, and not sherd's default */
 };
@@ -567,7 +570,11 @@ uint64_t settings_ms(struct session *s, const char *name);
 const struct session_values *settings_values(struct session *s);
 bool settings_parse_ms(const char *text, uint64_t *out); /* "250", "5s", "1min" */
 bool settings_parse_isolation(struct slice text, enum txn_isolation *out);
-const char *settings_isolation_name(enum txn_isolation i);
+bool settings_is_uncommitted(const char *level);
+const char *settings_isolation_name(enum txn_isolation i, bool is_uncommitted);
+/* Prepares an error for the client or for an exception handler: see identity_censor() and
+ * status_about_table(). */
+void session_finish_error(struct session *s, struct status *st);
 
 /* ---- show.c ---- */
 int show_columns(const void *node, struct plan_column out[SHOW_COLUMNS_MAX]); /* how many */
@@ -651,7 +658,6 @@ void again_use_cursor(struct session *s, const struct portal *p);
 struct status *execute_changed_table(struct status *st);
 void execute_tag(const struct plan *p, uint64_t affected, uint64_t sent, char *out, size_t size);
 void execute_digest(struct digest *d, const struct plan *plan, uint64_t affected);
-struct status *execute_failed_block(void);
 struct status *execute_may_write(struct session *s, const struct plan *p) STATUS_MUST_CHECK;
 bool execute_ends_block(const struct parsed *p, int i);
 void execute_enter(struct fiber *f, struct session *s, struct sink *sink);

@@ -756,7 +756,7 @@ struct status *setting_check(const struct setting_def *d, const char *name, cons
         if (!settings_parse_isolation(slice_str(value), &iso)) {
             return bad_value(name, value);
         }
-        value = settings_isolation_name(iso);
+        value = settings_isolation_name(iso, settings_is_uncommitted(value));
         break;
     case SETTING_PAST:
         TRY(past_check(value));

@@ -83,10 +83,16 @@ void settings_deinit(struct session *s)
     s->undo_cap = 0;
 }
 
-const char *settings_isolation_name(enum txn_isolation i)
+bool settings_is_uncommitted(const char *level)
+{
+    return strcasecmp(level, "read uncommitted") == 0;
+}
+
+const char *settings_isolation_name(enum txn_isolation i, bool is_uncommitted)
 {
     return i == TXN_SERIALIZABLE      ? "serializable"
            : i == TXN_REPEATABLE_READ ? "repeatable read"
+           : is_uncommitted           ? "read uncommitted"
                                       : "read committed";
 }
 
@@ -123,7 +129,7 @@ const char *session_setting(struct session *s, const char *name)
 {
     if (is_mode(name)) {
         struct session_modes m = settings_modes(s);
-        return strcasecmp(name + 12, "isolation") == 0    ? settings_isolation_name(m.isolation)
+        return strcasecmp(name + 12, "isolation") == 0    ? settings_isolation_name(m.isolation, m.is_uncommitted)
                : strcasecmp(name + 12, "read_only") == 0  ? (m.read_only ? "on" : "off")
                : strcasecmp(name + 12, "deferrable") == 0 ? (m.deferrable ? "on" : "off")
                                                           : NULL;
@@ -247,6 +253,8 @@ const struct session_values *settings_values(struct session *s)
             .staleness_ms = settings_ms(s, "sherd.read_staleness"),
             .notices = notices_of(session_setting(s, "client_min_messages")),
             .defaults = {.isolation = isolation_of(s, "default_transaction_isolation"),
+                         .is_uncommitted = level != NULL && level->value != NULL &&
+                                           settings_is_uncommitted(level->value),
                          .is_level_chosen = level != NULL && level->value != NULL,
                          .read_only = is_on(s, "default_transaction_read_only"),
                          .deferrable = is_on(s, "default_transaction_deferrable")},

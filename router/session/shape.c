@@ -160,7 +160,7 @@ bool shape_of(struct slice sql, struct shape *out)
                     buf_extend(&out->unquoted, n);
                     text = slice_make(dst, n);
                 }
-                if (!lift(out, 0, text)) {
+                if (!lift(out, TYPE_UNKNOWN, text)) {
                     return false;
                 }
             } else {

@@ -23,6 +23,7 @@ void prepared_unref(struct prepared *p)
     plan_unref(p->fetched);
     parsed_free(p->parsed);
     mem_free(p->param_types);
+    mem_free(p->param_domains);
     mem_free(p->name);
     mem_free(p->sql);
     mem_free(p);
@@ -50,6 +51,11 @@ int prepared_params(const struct prepared *p, const type_oid **out)
     return p->nparams;
 }
 
+type_oid prepared_param_described(const struct prepared *p, int index)
+{
+    return p->param_domains != NULL ? p->param_domains[index] : p->param_types[index];
+}
+
 int prepared_columns(const struct prepared *p, const struct plan_column **out)
 {
     if (p->plan != NULL) {
@@ -71,6 +77,14 @@ void prepared_take_params(struct prepared *p, const struct plan *plan)
     p->param_types = mem_realloc(p->param_types, sizeof(type_oid) * (size_t)(n + 1));
     for (int i = 0; i < n; i++) {
         p->param_types[i] = types[i];
+    }
+    for (int i = 0; i < n && p->param_domains == NULL; i++) {
+        if (plan_param_described(plan, i) != types[i]) { /* Later plans are given the types below. */
+            p->param_domains = mem_alloc(sizeof(type_oid) * (size_t)n);
+            for (int k = 0; k < n; k++) {
+                p->param_domains[k] = plan_param_described(plan, k);
+            }
+        }
     }
     p->nparams = n;
 }
@@ -153,6 +167,7 @@ static struct status *prepare(struct fiber *f, struct session *s, struct slice n
 {
     TRY(name_is_free(s, name));
     struct prepared *p = prepared_new(name, sql, param_types, nparams);
+    p->prepared_us = name.len > 0 ? session_wall_us(s) : 0;
     struct status *st = NULL;
     struct catalog *c = session_catalog(s);
     struct plan_env env;
@@ -228,6 +243,7 @@ struct status *prepare_statement(struct fiber *f, struct session *s, struct pars
         q = prepared_new(name, parsed_text(p, i), types, ntypes);
         q->kind = STMT_QUERY;
         q->is_inner = true;
+        q->prepared_us = session_wall_us(s);
         st = parse_sql(f, slice_str(q->sql), &q->parsed); /* p is the whole query's */
     }
     if (st == NULL) {

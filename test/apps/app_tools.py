@@ -1,6 +1,8 @@
 #!/usr/bin/python3
 """PostgreSQL's own tools and their kin: dumps both ways, psql's \\d commands, the catalogs, JDBC's metadata, PgBouncer, and what
 is new in the clients of PostgreSQL 18. Northwind and Chinook are read from SHERD_DATA."""
+import contextlib
+import http.client
 import os
 import pathlib
 import re
@@ -200,5 +202,28 @@ def pgbouncer(servers):
     expect(db.query("SELECT count(*), count(DISTINCT n) FROM t") == [(160, 8)], "rows are missing")
 
 
+def exporter(servers):
+    """The Prometheus exporter for PostgreSQL. It listens on --web.listen-address, and connects only to DATA_SOURCE_NAME."""
+    db, port = servers.sherd("exporter"), free_port_range(1)
+    db.psql("CREATE TABLE t (n int); INSERT INTO t VALUES (1)")
+    program = debian_files("prometheus-postgres-exporter") / "usr/bin/prometheus-postgres-exporter"
+    source = {"DATA_SOURCE_NAME": f"host=127.0.0.1 port={db.port} dbname={db.name} user=sherd sslmode=disable"}
+    with subprocess.Popen([program, f"--web.listen-address=127.0.0.1:{port}", "--log.level=warn"], env=source, text=True,
+                          stderr=subprocess.PIPE) as server:
+        try:
+            await_that(lambda: is_listening(port), "the exporter listens")
+            with contextlib.closing(http.client.HTTPConnection("127.0.0.1", port, timeout=120)) as scrape:
+                scrape.request("GET", "/metrics")
+                page = scrape.getresponse().read().decode()
+        finally:
+            server.terminate()
+        complaints = [line for line in server.stderr if "level=error" in line and "Error loading config" not in line]
+    expect(not complaints, "".join(complaints))
+    for line in ("pg_up 1", "pg_exporter_last_scrape_error 0", "pg_stat_bgwriter_buffers_alloc_total 0", "pg_database_size_bytes{",
+                 "pg_locks_count{", "pg_stat_activity_count{", "pg_settings_max_connections{", "pg_stat_database_numbackends{"):
+        expect(f"\n{line}" in page, f"{line} is missing")
+    return f"{len(set(re.findall(r'(?m)^pg_[a-z_]+', page)))} metrics"
+
+
 if __name__ == "__main__":
-    main(everything, northwind, chinook, pg_dumpall, psql, catalogs, catalog_keys, jdbc, libpq_18, statistics, pgbouncer)
+    main(everything, northwind, chinook, pg_dumpall, psql, catalogs, catalog_keys, jdbc, libpq_18, statistics, pgbouncer, exporter)

@@ -47,7 +47,7 @@ def expect_error(conn, sql, sqlstate):
 
 
 def stored_text(conn, view):
-    return query(conn, "SELECT ev_action::text FROM pg_rewrite WHERE ev_class = %s::regclass", (view,))[0][0]
+    return query(conn, "SELECT ev_action::text FROM pg_rewrite WHERE ev_class = %s::regclass", (view,))[0][0].replace("\\", "")
 
 
 def wait_for_conversion(conn):

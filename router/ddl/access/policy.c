@@ -8,6 +8,7 @@
 #include "ddl/drop_objects.h"
 #include "ddl/table/alter.h"
 #include "ddl/type/type.h"
+#include "plan/pnode.h"
 
 #include <stdlib.h>
 
@@ -60,6 +61,12 @@ static struct status *policy_try(struct ddl *d, const char *sql)
     struct plan *plan = NULL;
     TRY(parse_sql(d->f, slice_str(sql), &p));
     struct status *st = plan_statement(d->f, &d->x->env, p, 0, NULL, 0, &plan);
+    for (int i = 0; st == NULL && i < plan->q->nvars; i++) {
+        const struct rel *t = plan->q->vars[i].table;
+        if (t != NULL && t->table != NULL && version_var(t->col_vars, t->table) == i) {
+            st = status_new(UNSUPPORTED, "system column \"xmin\" cannot be used in a policy");
+        }
+    }
     plan_unref(plan);
     parsed_free(p);
     return st != NULL ? status_at(st, 0) : NULL; /* the text is not the client's */

@@ -48,12 +48,12 @@ static struct status *lock_around(struct ddl *d, const Sherd__V1__TableDesc *par
 
 /* A leaf at or below t with a row for which the condition is false; NULL: none. */
 static struct status *find_breach(struct ddl *d, const Sherd__V1__TableDesc *t, const char *sql,
-                                  const char **out_name)
+                                  const Sherd__V1__TableDesc **out)
 {
     int n;
     const Sherd__V1__TableDesc **all = partition_family(d->catalog, d->a, t, &n);
-    *out_name = NULL;
-    for (int i = 0; i < n && sql != NULL && *out_name == NULL; i++) {
+    *out = NULL;
+    for (int i = 0; i < n && sql != NULL && *out == NULL; i++) {
         bool holds = table_is_partitioned(all[i]) || is_empty_new(d, all[i]), any = false;
         TRY(holds ? NULL : checks_prove(d, all[i], sql, &holds));
         if (!holds) {
@@ -62,7 +62,7 @@ static struct status *find_breach(struct ddl *d, const Sherd__V1__TableDesc *t, 
                                             table_ref(d, all[i]), sql),
                                &any));
         }
-        *out_name = any ? all[i]->name : NULL;
+        *out = any ? all[i] : NULL;
     }
     return NULL;
 }
@@ -70,26 +70,27 @@ static struct status *find_breach(struct ddl *d, const Sherd__V1__TableDesc *t, 
 static struct status *validate_rows(struct ddl *d, const Sherd__V1__TableDesc *t)
 {
     const Sherd__V1__TableDesc *parent = table_now(d, t->parent_id), *rest = default_of(d, parent);
-    const char *sql, *name;
+    const Sherd__V1__TableDesc *leaf;
+    const char *sql;
     TRY(partition_constraint(&d->x->env, d->a, t, &sql));
-    TRY(find_breach(d, t, sql, &name));
-    if (name != NULL) {
-        return status_about(
+    TRY(find_breach(d, t, sql, &leaf));
+    if (leaf != NULL) {
+        return status_about_table(
             status_sql(CONSTRAINT, "23514",
-                       "partition constraint of relation \"%s\" is violated by some row", name),
-            name, NULL, NULL);
+                       "partition constraint of relation \"%s\" is violated by some row", leaf->name),
+            leaf, NULL, NULL);
     }
     if (rest == NULL || rest->id == t->id) {
         return NULL;
     }
     TRY(bound_condition(&d->x->env, d->a, parent, t->partition_bound, &sql));
-    TRY(find_breach(d, rest, arena_printf(d->a, "NOT (%s)", sql), &name));
-    return name == NULL ? NULL
-                        : status_about(status_sql(CONSTRAINT, "23514",
+    TRY(find_breach(d, rest, arena_printf(d->a, "NOT (%s)", sql), &leaf));
+    return leaf == NULL ? NULL
+                        : status_about_table(status_sql(CONSTRAINT, "23514",
                                                   "updated partition constraint for default "
                                                   "partition \"%s\" would be violated by some row",
-                                                  name),
-                                       name, NULL, NULL);
+                                                  leaf->name),
+                                       leaf, NULL, NULL);
 }
 
 /* ---- joining ---- */
@@ -272,7 +273,7 @@ static struct status *refuse_referred(struct ddl *d, const Sherd__V1__TableDesc 
                      table_alone(d, by)),
         &any, &key));
     return !any ? NULL
-                : status_about(
+                : status_about_table(
                       status_detail(
                           status_sql(
                               CONSTRAINT, "23503",
@@ -280,7 +281,7 @@ static struct status *refuse_referred(struct ddl *d, const Sherd__V1__TableDesc 
                               t->name, k->name),
                           "Key (%s)=(%s) is still referenced from table \"%s\".", names, key,
                           by->name),
-                      by->name, NULL, k->name);
+                      by, NULL, k->name);
 }
 
 static struct status *check_unreferred(struct ddl *d, const Sherd__V1__TableDesc *t)

@@ -70,10 +70,10 @@ struct status *no_column(const Sherd__V1__TableDesc *t, const char *name)
 
 struct status *has_nulls(const Sherd__V1__TableDesc *t, const char *column)
 {
-    return status_about(status_sql(CONSTRAINT, "23502",
+    return status_about_table(status_sql(CONSTRAINT, "23502",
                                    "column \"%s\" of relation \"%s\" contains null values", column,
                                    t->name),
-                        t->name, column, NULL);
+                        t, column, NULL);
 }
 
 /* ---- constraints ---- */
@@ -167,11 +167,11 @@ struct status *validate_constraint(struct ddl *d, const Sherd__V1__TableDesc *t,
                                          table_alone(d, t), k->check_sql),
                             &any);
         if (st == NULL && any) {
-            st = status_about(
+            st = status_about_table(
                 status_sql(CONSTRAINT, "23514",
                            "check constraint \"%s\" of relation \"%s\" is violated by some row",
                            k->name, t->name),
-                t->name, NULL, k->name);
+                t, NULL, k->name);
         }
     } else {
         const Sherd__V1__TableDesc *ref = catalog_table_by_id(d->catalog, k->ref_table_id);
@@ -185,7 +185,7 @@ struct status *validate_constraint(struct ddl *d, const Sherd__V1__TableDesc *t,
             }
         }
         if (st == NULL && any) {
-            st = status_about(
+            st = status_about_table(
                 status_detail(
                     status_sql(
                         CONSTRAINT, "23503",
@@ -193,7 +193,7 @@ struct status *validate_constraint(struct ddl *d, const Sherd__V1__TableDesc *t,
                         t->name, k->name),
                     "Key (%s)=(%s) is not present in table \"%s\".",
                     column_list(d, t, k->n_ordinals, k->ordinals), key, ref->name),
-                t->name, NULL, k->name);
+                t, NULL, k->name);
         }
     }
     return st;

@@ -159,7 +159,8 @@ static struct object_ref commented(struct ddl *d, struct slice key)
         return relation_part(d, oid, get_u32(key.data + key.len - 4));
     case CLASS_PG_TYPE:
     case CLASS_PG_COLLATION:
-        return (struct object_ref){OBJECT_TYPE, type_user_id(oid), oid};
+        return type_is_user(oid) ? (struct object_ref){OBJECT_TYPE, type_user_id(oid), oid}
+                                 : no_object;
     case CLASS_PG_NAMESPACE:
         return (struct object_ref){OBJECT_SCHEMA, oid, 0};
     case CLASS_PG_EXTENSION:

@@ -160,6 +160,7 @@ static struct status *drop_field(struct ddl *d, Sherd__V1__TypeDesc *t,
     }
     TRY(drop_dependents(d, (struct object_ref){OBJECT_COLUMN, t->id, (uint32_t)i}, c->behavior));
     t->fields[i]->dropped = true;
+    comments_forget(d, CLASS_PG_CLASS, t->id, (uint32_t)i + 1);
     return NULL;
 }
 

@@ -207,13 +207,11 @@ static struct status *judge_rows(struct ddl *d, const Sherd__V1__TypeDesc *t,
                 TRY(has_value(d, tables[i], col, sql, &any));
             }
             if (any) {
-                return k != NULL ? status_sql(CONSTRAINT, "23514",
-                                              "column \"%s\" of table \"%s\" contains values that "
-                                              "violate the new constraint",
-                                              col->name, tables[i]->name)
-                                 : status_sql(CONSTRAINT, "23502",
-                                              "column \"%s\" of table \"%s\" contains null values",
-                                              col->name, tables[i]->name);
+                struct status *st =
+                    status_sql(CONSTRAINT, k != NULL ? "23514" : "23502",
+                               "column \"%s\" of table \"%s\" contains %s", col->name, tables[i]->name,
+                               k != NULL ? "values that violate the new constraint" : "null values");
+                return status_about_table(st, tables[i], col->name, NULL);
             }
         }
     }

@@ -7,6 +7,7 @@
 #include "ddl/type/row_type.h"
 #include "ddl/type/type.h"
 
+#include "analyze/type_call.h"
 #include "analyze/view.h"
 
 #include "base/check.h"
@@ -59,6 +60,10 @@ static void keep_name(PgQuery__ResTarget *t, struct ddl *d)
         if (type_desc_named(&d->x->env, r.schema, r.name, &is_array) != NULL) {
             t->name = arena_strdup(d->a, column_name(t->val));
         }
+    } else if (t->name[0] == '\0' && t->val != NULL &&
+               t->val->node_case == PG_QUERY__NODE__NODE_FUNC_CALL &&
+               type_called(&d->x->env, t->val->func_call) != NULL) {
+        t->name = arena_strdup(d->a, column_name(t->val));
     }
 }
 

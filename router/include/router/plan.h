@@ -76,6 +76,7 @@ bool plan_notifies(const struct plan *p); /* it calls pg_notify() */
 bool plan_writes(const struct plan *p);   /* by itself, or by a WITH query of it */
 int plan_columns(const struct plan *p, const struct plan_column **out); /* 0: no result rows */
 int plan_params(const struct plan *p, const type_oid **out);
+type_oid plan_param_described(const struct plan *p, int index); /* the same, or its domain */
 
 /* The options and columns of a COPY statement. */
 enum copy_header { COPY_HEADER_NONE, COPY_HEADER_LINE, COPY_HEADER_MATCH };

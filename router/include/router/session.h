@@ -111,6 +111,7 @@ struct notification {
 /* The next one that its client may have now: none comes within a transaction. False: there is none.
  * Valid until the next call. */
 bool session_notification(struct session *s, struct notification *out);
+struct status *execute_failed_block(void); /* 25P02 */
 char session_txn_status(const struct session *s); /* 'I' idle, 'T' in a transaction, 'E' failed */
 /* How long the client may stay silent now; 0 = for ever. *out: what it is told then (FATAL), the
  * caller's. */
@@ -134,6 +135,8 @@ struct status *session_prepare(struct fiber *f, struct session *s, struct slice 
 struct prepared *session_prepared(struct session *s,
                                   struct slice name); /* NULL: 26000 is for the caller */
 int prepared_params(const struct prepared *p, const type_oid **out);
+/* The type of a parameter for Describe, which may be a domain. */
+type_oid prepared_param_described(const struct prepared *p, int index);
 /* NULL in *out: it gives no rows. */
 int prepared_columns(const struct prepared *p, const struct plan_column **out);
 void session_close_prepared(struct session *s, struct slice name);

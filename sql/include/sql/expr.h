@@ -32,7 +32,7 @@ enum expr_kind {
     EXPR_ARRAY,     /* ARRAY[args] */
     EXPR_SUBPLAN,   /* router only: index of a sub-select of the plan; args: its outer references */
     EXPR_DOMAIN, /* router only: args[0] as a value of a domain; args: value, the domain's name, then
-                     * a condition and its name for each check; negate: NOT NULL */
+                     * a condition and its name for each check; negate: NOT NULL; value: its schema */
     EXPR_VALUE,  /* in those conditions: the value; negate: that of the EXPR_ONCE around it */
     EXPR_ONCE,   /* router only: args[1], which uses the volatile args[0] several times */
 };
@@ -129,9 +129,8 @@ struct status *expr_filter(struct eval_ctx *ctx, const struct expr *e, const str
 
 void expr_encode(struct buf *out, const struct expr *e);
 struct status *expr_decode(struct arena *a, struct reader *r, struct expr **out) STATUS_MUST_CHECK;
-/* 23502 and 23514 of a domain (type_user.c). */
-struct status *domain_not_null(struct slice domain);
-struct status *domain_violated(struct slice domain, struct slice check);
+/* Sets the schema of an error, which must not be static, to "#<id>". The router puts in the name. */
+struct status *status_in_schema(struct status *st, uint32_t schema_id);
 /* SQL-like text for EXPLAIN; column_names may be NULL ($0, $1 ...). */
 void expr_format(struct buf *out, const struct type_io *io, const struct expr *e,
                  const char *const *column_names);

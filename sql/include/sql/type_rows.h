@@ -53,6 +53,7 @@
     X(VARBIT, 1562, 1563, "varbit", "bit varying", 'V', true, -1, 'i', false, BYTES, bit)          \
     X(TID, 27, 1010, "tid", "tid", 'U', false, 6, 's', false, BYTES, tid)                          \
     X(XID, 28, 1011, "xid", "xid", 'U', false, 4, 'i', false, UINT4, oid)                          \
+    X(XID8, 5069, 271, "xid8", "xid8", 'U', false, 8, 'd', false, BYTES, xid8)                     \
     X(XML, 142, 143, "xml", "xml", 'U', false, -1, 'i', false, BYTES, xml)                         \
     X(POINT, 600, 1017, "point", "point", 'G', false, 16, 'd', false, BYTES, figure)               \
     X(LSEG, 601, 1018, "lseg", "lseg", 'G', false, 32, 'd', false, BYTES, figure)                  \

@@ -503,6 +503,18 @@ struct status *session_prepare(struct fiber *f, struct session *s, struct slice 
     return NULL;
 }
 
+type_oid prepared_param_described(const struct prepared *p, int index)
+{
+    const type_oid *types;
+    prepared_params(p, &types);
+    return types[index];
+}
+
+struct status *execute_failed_block(void)
+{
+    return status_sql(INVALID, "25P02", "current transaction is aborted");
+}
+
 int prepared_params(const struct prepared *p, const type_oid **out)
 {
     *out = p->types;
