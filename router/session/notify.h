@@ -13,7 +13,8 @@
  * above it: a reader begins that far back. Rows are deleted when they are NOTIFY_KEPT_MS old. Whoever
  * has committed tells the other routers; should it die before that, they look by themselves.
  *
- * notify.c: a session's part. notify_read.c: the router's. Thread rule: the node's loop.
+ * notify.c: a session's part. notify_read.c: the router's. notify_tell.c: which routers are told.
+ * Thread rule: the node's loop.
  */
 #ifndef ROUTER_SESSION_NOTIFY_H
 #define ROUTER_SESSION_NOTIFY_H
@@ -21,6 +22,7 @@
 #include "base/buf.h"
 #include "base/fiber.h"
 #include "base/slice.h"
+#include "sherd/v1/shard.pb-c.h"
 #include "sql/expr.h"
 
 #include <uthash.h>
@@ -77,6 +79,11 @@ struct session_notify {
     struct note *given; /* by session_notification() */
 };
 
+struct node_set { /* sorted; begins zeroed */
+    uint64_t *ids;
+    size_t count;
+};
+
 struct notify_database {
     uint32_t id;
     uint64_t read_to; /* a timestamp: what was committed up to it has been told */
@@ -85,6 +92,12 @@ struct notify_database {
     uint64_t swept_to, sweep_ns; /* hints below it have been deleted; when it goes on */
     uint64_t used_ns;            /* somebody has notified here */
     bool is_telling, has_more_to_tell;
+    struct node_set deaf;        /* routers that have answered that nobody listens there */
+    uint64_t announcements;      /* of other routers, that they listen */
+    uint64_t listened_ns;        /* when this loop last had a listener; 0: never */
+    struct node_set unannounced; /* routers that may still take this one for deaf */
+    uint64_t announce_ns;        /* when those are tried next */
+    bool is_announcing;
     UT_hash_handle hh;
 };
 
@@ -122,5 +135,14 @@ void notify_listens(struct router *r, uint32_t database, uint64_t from);
 void notify_committed(struct router *r, uint32_t database);
 /* Until all that is committed now has been told here, or a second has passed. */
 void notify_wait(struct fiber *f, struct router *r);
+
+/* ---- notify_tell.c ---- */
+/* Has the routers with listeners told that there is something to read. */
+void notify_tell(struct router *r, struct notify_database *d);
+/* This loop has a listener, now or still. Announces it to the routers that may not know. */
+void notify_note_listener(struct router *r, struct notify_database *d);
+/* For a request of another router; d is NULL if this loop does not know the database. */
+void notify_answer(const struct router *r, struct notify_database *d, uint64_t from_node,
+                   const Sherd__V1__NotifiedRequest *q, Sherd__V1__NotifiedReply *reply);
 
 #endif

@@ -19,7 +19,6 @@
 #define SWEEP_MS 60000u /* plus as much by chance: the others do it, too */
 #define SWEEP_ROWS 1000
 #define LATE_MS (NOTIFY_KEPT_MS / 2) /* who has not read for so long may have missed some */
-#define TELL_MS 1000u
 #define WAIT_MS 1000u
 #define BYTES_MAX ((size_t)64 << 20) /* read at once */
 
@@ -286,6 +285,9 @@ static uint64_t work_on(struct fiber *f, struct router *r, struct notify_databas
     uint64_t now = loop_clock_ns(r->loop);
     bool is_heard = has_listener(r, d->id);
     struct status *st = NULL;
+    if (is_heard) {
+        notify_note_listener(r, d);
+    }
     if (is_heard && (d->has_news || now >= d->look_ns)) {
         uint64_t behind = d->look_ns != 0 && now > d->look_ns ? now - d->look_ns : 0;
         st = read_database(f, r, d);
@@ -401,43 +403,6 @@ void notify_wait(struct fiber *f, struct router *r)
 
 /* ---- telling the other routers ---- */
 
-struct telling {
-    struct router *router;
-    struct notify_database *database;
-};
-
-static void tell_fiber(struct fiber *f, void *arg)
-{
-    struct telling *t = arg;
-    struct router *r = t->router;
-    struct notify_database *d = t->database;
-    while (d->has_more_to_tell && !r->is_closing) {
-        uint64_t nodes[NODE_LIST_MAX];
-        size_t n = router_nodes(r->meta, nodes, NODE_LIST_MAX);
-        struct arena *a = arena_create(0);
-        struct rpc_call *calls = ARENA_ARRAY(a, struct rpc_call, n + 1);
-        Sherd__V1__NotifiedRequest q = SHERD__V1__NOTIFIED_REQUEST__INIT;
-        q.database = d->id;
-        d->has_more_to_tell = false;
-        fiber_set_deadline(f, loop_clock_ns(r->loop) + ms_to_ns(TELL_MS));
-        size_t started = 0;
-        for (size_t i = 0; i < n; i++) {
-            if (nodes[i] != r->node_id) {
-                rpc_start(f, r->rpc, nodes[i], RPC_COORDINATOR_NOTIFIED, &q, a, &calls[started++]);
-            }
-        }
-        for (size_t i = 0; i < started; i++) { /* who does not hear it looks by itself */
-            status_consume(rpc_wait(f, &calls[i]));
-        }
-        fiber_set_deadline(f, 0);
-        arena_destroy(a);
-    }
-    d->is_telling = false;
-    mem_free(t);
-    r->background--;
-    cond_broadcast(&r->background_done);
-}
-
 static void hear(struct router *r, void *database)
 {
     struct notify_database *d = NULL;
@@ -463,27 +428,26 @@ void notify_committed(struct router *r, uint32_t database)
     tell_other_loops(r, database);
     struct notify_database *d = database_of(r, database);
     d->used_ns = loop_clock_ns(r->loop);
-    d->has_news = d->has_more_to_tell = true;
+    d->has_news = true;
     wake(r);
-    if (!d->is_telling && !r->is_closing) {
-        struct telling *t = MEM_NEW(struct telling);
-        *t = (struct telling){r, d};
-        d->is_telling = true;
-        r->background++;
-        fiber_spawn(r->loop, FIBER_STACK_SMALL, tell_fiber, t);
-    }
+    notify_tell(r, d);
 }
 
 static struct status *notified_handler(struct fiber *f, struct rpc_context *ctx,
                                        const void *request, void **out_reply, void *handler_ctx)
 {
     (void)f;
-    (void)ctx;
-    static Sherd__V1__Empty empty = SHERD__V1__EMPTY__INIT;
+    struct router *r = handler_ctx;
     const Sherd__V1__NotifiedRequest *q = request;
     uint32_t database = q->database;
-    *out_reply = &empty;
-    hear(handler_ctx, &database);
+    struct notify_database *d = NULL;
+    HASH_FIND(hh, r->notify->databases, &database, sizeof(database), d);
+    Sherd__V1__NotifiedReply *reply = *out_reply = ARENA_NEW(ctx->arena, Sherd__V1__NotifiedReply);
+    sherd__v1__notified_reply__init(reply);
+    notify_answer(r, d, ctx->from_node, q, reply);
+    if (!q->is_listening) {
+        hear(r, &database);
+    }
     return NULL;
 }
 
@@ -503,6 +467,8 @@ void notify_stop(struct router *r)
     HASH_ITER(hh, r->notify->databases, d, tmp)
     {
         HASH_DEL(r->notify->databases, d);
+        mem_free(d->deaf.ids);
+        mem_free(d->unannounced.ids);
         mem_free(d);
     }
 }

@@ -86,7 +86,7 @@ enum rpc_place {
     X(COORDINATOR_WAITS, 52, waits_request, waits_reply, ALL)                                      \
     X(COORDINATOR_USERS, 53, users_request, users_reply, ALL)                                      \
     X(COORDINATOR_ADVISORY, 54, advisory_news, empty, ALL)                                         \
-    X(COORDINATOR_NOTIFIED, 55, notified_request, empty, ALL)                                      \
+    X(COORDINATOR_NOTIFIED, 55, notified_request, notified_reply, ALL)                             \
     X(COORDINATOR_OBSERVE, 56, observe_request, observe_reply, ALL)                                \
     X(NODE_REPORT, 62, node_report_request, node_report, FIRST)
 
@@ -132,6 +132,12 @@ struct rpc_link {
     /* During on_envelope() of a long one: as much resident memory, which may be taken. Else NULL. */
     struct buf *room;
     bool (*is_connected)(struct rpc_link *link, uint64_t to_node);
+    /* Both are NULL unless the link has further channels (api/channels.h). On loop 0: how many loops
+     * that node has, or 0 if it takes no channels. */
+    unsigned (*loops_of)(struct rpc_link *link, uint64_t node_id);
+    /* On a further loop, whose link connects only by this: keeps the connection open for some
+     * seconds. Returns whether it is ready. */
+    bool (*keep_open)(struct rpc_link *link, uint64_t to_node);
     /* Set by the rpc node. The envelope is borrowed; false: it is damaged, the connection should
      * end. on_broken: the calls sent to that node and not answered are lost or of unknown fate.
      * on_caller_gone: the calls of that node that run here have no way back: they are cancelled.
@@ -186,7 +192,7 @@ struct rpc_call {
     bool is_done;
     struct fiber *waiter;
     struct rpc_local *local;
-    unsigned to_loop; /* of a call to another loop of this node */
+    unsigned to_loop; /* of this node; for another node, the channel */
 };
 void rpc_start(struct fiber *f, struct rpc_node *n, uint64_t to_node, enum rpc_method m,
                const void *request, struct arena *arena, struct rpc_call *call);
