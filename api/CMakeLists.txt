@@ -50,7 +50,7 @@ target_link_libraries(sherd_api_proto PUBLIC PkgConfig::PROTOBUFC)
 
 sherd_library(api
   SOURCES
-    status_pb.c pb.c rpc.c rpc_loops.c rpc_gather.c rpc_wire.c
+    status_pb.c pb.c rpc.c rpc_loops.c rpc_channels.c rpc_gather.c rpc_wire.c
     grpc_hub.c grpc_util.c grpc_front.c grpc_health.c grpc_reflection.c grpc_link.c grpc_client.c grpc_sync.c
     grpc_epoll.c grpc_tls.c
   LINK sherd::base sherd::api_proto

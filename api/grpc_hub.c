@@ -17,6 +17,11 @@
  * but handles one a question, so an empty answer does not mean that none is left. The loop therefore
  * asks a few times more before it sleeps, and at a tick. Whatever is wrong about these guesses costs
  * time only: any thread may ask the queue at any moment, and gets each completion once.
+ *
+ * The library has one epoll set for the process, so a loop that polled it would read the sockets of
+ * all loops. While guests are active, threads therefore do the reading, one more for every few
+ * guests, and hand each completion to the loop that started the operation. The loops write their
+ * messages themselves. What completes during its start, as most sends do, wakes no thread.
  */
 #include "grpc_hub.h"
 
@@ -46,10 +51,19 @@
 #define AWAKE_GAIN 3       /* of a good one */
 #define AWAKE_CREDIT_MAX 32
 #define AWAKE_TRY_EACH 64 /* without credit, one of so many is tried */
+#define GUESTS_A_HELPER 3
+#define HELPERS_MAX (LOOPS_MAX / GUESTS_A_HELPER)
+#define HELPER_LOOK_MS 1000 /* whether it is still needed */
+
+struct helper { /* a further thread of the queue */
+    struct grpc_hub *hub;
+    pthread_t thread;
+};
 
 struct grpc_hub {
     struct list link; /* in hubs */
     struct loop *loop;
+    struct grpc_hub *host; /* that owns the queue and its threads: this one, unless it is a guest */
     grpc_completion_queue *queue;
     struct tls *tls;
     pthread_t thread;
@@ -64,6 +78,11 @@ struct grpc_hub {
     bool is_thread_resting;
     bool has_ticked;          /* since the thread has last looked */
     uint64_t thread_until_ns; /* it does not rest before */
+    _Atomic unsigned guests;  /* that are active; read without the lock, too */
+    struct helper helpers[HELPERS_MAX];
+    unsigned helper_count; /* started; they rest while there are too few guests */
+    pthread_cond_t helpers_resume;
+    bool is_ending;
 
     struct fd_watch *watch; /* not NULL: the loop polls */
     struct timer tick;
@@ -97,13 +116,35 @@ static grpc_event ask(struct grpc_hub *h)
     return grpc_completion_queue_next(h->queue, gpr_inf_past(GPR_CLOCK_MONOTONIC), NULL);
 }
 
+static struct grpc_hub *owner_of(struct grpc_hub *h, const struct grpc_tag *t)
+{
+    return t->hub != NULL ? t->hub : h->host;
+}
+
+/* From any thread. The tag's hub lives until the tag has run, which needs this post. */
+static void hand_over(struct grpc_hub *to, struct grpc_tag *t)
+{
+    pthread_mutex_lock(&to->lock);
+    bool was_empty = list_is_empty(&to->inbox);
+    list_push_back(&to->inbox, &t->link);
+    pthread_mutex_unlock(&to->lock);
+    if (was_empty) {
+        loop_post(to->loop, &to->task);
+    }
+}
+
 /* Waits for a completion, and takes what else is ready. False: the queue has ended. */
 static bool await_batch(struct grpc_hub *h, struct list *out)
 {
     grpc_event ev = grpc_completion_queue_next(h->queue, gpr_inf_future(GPR_CLOCK_MONOTONIC), NULL);
     for (int n = 1; ev.type == GRPC_OP_COMPLETE; n++) {
-        list_push_back(out, &tag_of(ev)->link);
-        if (n == BATCH_MAX) {
+        struct grpc_tag *t = tag_of(ev);
+        if (owner_of(h, t) != h) {
+            hand_over(t->hub, t);
+        } else {
+            list_push_back(out, &t->link);
+        }
+        if (n == BATCH_MAX || h->guests > 0) { /* Asking again would read another socket first. */
             break;
         }
         ev = ask(h);
@@ -133,6 +174,9 @@ static void *hub_main(void *arg)
     list_head_init(&batch);
     uint64_t since_ns = 0, wakes = 0;
     while (await_batch(h, &batch)) {
+        if (list_is_empty(&batch)) {
+            continue;
+        }
         uint64_t now = loop_clock_ns(h->loop);
         if (now - since_ns > ms_to_ns(DENSE_MS)) {
             since_ns = now;
@@ -141,7 +185,7 @@ static void *hub_main(void *arg)
         pthread_mutex_lock(&h->lock);
         bool was_empty = list_is_empty(&h->inbox);
         list_splice_back(&h->inbox, &batch);
-        h->is_thread_resting = ++wakes >= DENSE_WAKES && now >= h->thread_until_ns;
+        h->is_thread_resting = ++wakes >= DENSE_WAKES && now >= h->thread_until_ns && h->guests == 0;
         pthread_mutex_unlock(&h->lock);
         if (was_empty) {
             loop_post(h->loop, &h->task);
@@ -150,6 +194,59 @@ static void *hub_main(void *arg)
     }
     ASSERT(list_is_empty(&batch));
     return NULL;
+}
+
+/* Rests while it is not needed. False: the hub ends. */
+static bool helper_is_needed(struct helper *x)
+{
+    struct grpc_hub *h = x->hub;
+    unsigned number = (unsigned)(x - h->helpers) + 1;
+    if (h->guests / GUESTS_A_HELPER >= number) {
+        return true;
+    }
+    pthread_mutex_lock(&h->lock);
+    while (!h->is_ending && h->guests / GUESTS_A_HELPER < number) {
+        pthread_cond_wait(&h->helpers_resume, &h->lock);
+    }
+    bool is_ending = h->is_ending;
+    pthread_mutex_unlock(&h->lock);
+    return !is_ending;
+}
+
+static void *helper_main(void *arg)
+{
+    struct helper *x = arg;
+    (void)pthread_setname_np(pthread_self(), "grpc-queue");
+    while (helper_is_needed(x)) {
+        gpr_timespec until = gpr_time_add(gpr_now(GPR_CLOCK_MONOTONIC),
+                                          gpr_time_from_millis(HELPER_LOOK_MS, GPR_TIMESPAN));
+        grpc_event ev = grpc_completion_queue_next(x->hub->queue, until, NULL);
+        if (ev.type == GRPC_OP_COMPLETE) {
+            struct grpc_tag *t = tag_of(ev);
+            hand_over(owner_of(x->hub, t), t);
+        }
+    }
+    return NULL;
+}
+
+void grpc_hub_set_active(struct grpc_hub *guest, bool is_active)
+{
+    struct grpc_hub *h = guest->host;
+    ASSERT(h != guest);
+    pthread_mutex_lock(&h->lock);
+    h->guests = is_active ? h->guests + 1 : h->guests - 1;
+    if (is_active) { /* If loop 0 polls, it finds at its next tick that the thread has taken over. */
+        h->is_thread_resting = false;
+        pthread_cond_signal(&h->resume);
+        pthread_cond_broadcast(&h->helpers_resume);
+    }
+    if (h->helper_count < h->guests / GUESTS_A_HELPER) {
+        struct helper *x = &h->helpers[h->helper_count];
+        x->hub = h;
+        /* Without it, the other threads do its work. */
+        h->helper_count += pthread_create(&x->thread, NULL, helper_main, x) == 0;
+    }
+    pthread_mutex_unlock(&h->lock);
 }
 
 /* ---- the loop's side. A completion may put the last reference: who runs some holds one. ---- */
@@ -177,6 +274,10 @@ static bool run_one(struct grpc_hub *h)
         return false;
     }
     struct grpc_tag *tag = tag_of(ev);
+    if (owner_of(h, tag) != h) {
+        hand_over(tag->hub, tag);
+        return true;
+    }
     tag->done(tag, tag->ok);
     h->quiet_ticks = 0;
     metric_add(h->m_by_loop, 1);
@@ -320,20 +421,45 @@ static void hub_run(struct task *t)
     grpc_hub_put(h);
 }
 
+/* The library has kept the first operation that this thread has completed meanwhile, if any. */
+static void take_own_completion(struct grpc_hub *h)
+{
+    grpc_event ev = {.type = GRPC_OP_COMPLETE};
+    if (!grpc_completion_queue_thread_local_cache_flush(h->queue, &ev.tag, &ev.success)) {
+        return;
+    }
+    struct grpc_tag *t = tag_of(ev);
+    if (owner_of(h, t) != h) {
+        hand_over(owner_of(h, t), t);
+        return;
+    }
+    list_push_back(&h->after_turn, &t->link);
+    loop_uv_defer_last(h->loop, &h->turn_end);
+    metric_add(h->m_by_loop, 1);
+}
+
 void grpc_start(struct grpc_hub *h, grpc_call *call, const grpc_op *ops, size_t count,
                 struct grpc_tag *tag)
 {
+    bool has_guests = h->host->guests > 0;
+    tag->hub = h;
     GRPC_TAG_GIVE(tag);
+    if (has_guests) {
+        grpc_completion_queue_thread_local_cache_init(h->queue);
+    }
     grpc_call_error e = grpc_call_start_batch(call, ops, count, tag, NULL);
     ASSERT_MSG(e == GRPC_CALL_OK, "grpc_call_start_batch: %s", grpc_call_error_to_string(e));
+    if (has_guests) {
+        take_own_completion(h);
+    }
     if (h->watch != NULL) { /* most complete at once, and no socket tells */
         loop_uv_defer_last(h->loop, &h->turn_end);
     }
 }
 
-bool grpc_hub_is_polled(const struct grpc_hub *h)
+bool grpc_hub_may_put_off(const struct grpc_hub *h)
 {
-    return h->watch != NULL;
+    return h->watch != NULL || h->host->guests > 0;
 }
 
 void grpc_put_off(struct grpc_hub *h, struct grpc_tag *tag, enum grpc_when when)
@@ -375,6 +501,35 @@ static struct metric *completions_metric(const char *label)
                           "gRPC operations that have ended, by who polled for them");
 }
 
+static struct grpc_hub *hub_create(struct loop *l)
+{
+    struct grpc_hub *h = MEM_NEW(struct grpc_hub);
+    h->loop = l;
+    h->host = h;
+    h->refs = 1;
+    h->task.run = hub_run;
+    h->tick.fire = tick_fire;
+    h->turn_end.run = turn_end_run;
+    h->m_by_thread = completions_metric("by=\"thread\"");
+    h->m_by_loop = completions_metric("by=\"loop\"");
+    pthread_mutex_init(&h->lock, NULL);
+    pthread_cond_init(&h->resume, NULL);
+    pthread_cond_init(&h->helpers_resume, NULL);
+    list_head_init(&h->inbox);
+    list_head_init(&h->after_turn);
+    list_head_init(&h->on_news);
+    return h;
+}
+
+struct grpc_hub *grpc_hub_guest(struct grpc_hub *host, struct loop *l)
+{
+    struct grpc_hub *h = hub_create(l);
+    h->host = host;
+    h->queue = host->queue;
+    h->tls = host->tls;
+    return h;
+}
+
 struct grpc_hub *grpc_hub_get(struct loop *l)
 {
     pthread_mutex_lock(&hubs_lock);
@@ -387,26 +542,14 @@ struct grpc_hub *grpc_hub_get(struct loop *l)
             return h;
         }
     }
-    struct grpc_hub *h = MEM_NEW(struct grpc_hub);
+    struct grpc_hub *h = hub_create(l);
     if (!grpc_is_initialized()) { /* no thread holds a lock */
         end_lock_graph();
     }
     h->epoll_fd = grpc_library_ref_epoll();
     h->epoll_fd = low_latency_is_on() ? h->epoll_fd : -1;
     h->thread_until_ns = h->epoll_fd < 0 ? UINT64_MAX : 0;
-    h->loop = l;
-    h->refs = 1;
     h->queue = grpc_completion_queue_create_for_next(NULL);
-    h->task.run = hub_run;
-    h->tick.fire = tick_fire;
-    h->turn_end.run = turn_end_run;
-    h->m_by_thread = completions_metric("by=\"thread\"");
-    h->m_by_loop = completions_metric("by=\"loop\"");
-    pthread_mutex_init(&h->lock, NULL);
-    pthread_cond_init(&h->resume, NULL);
-    list_head_init(&h->inbox);
-    list_head_init(&h->after_turn);
-    list_head_init(&h->on_news);
     list_push_back(&hubs, &h->link);
     pthread_mutex_unlock(&hubs_lock);
     if (pthread_create(&h->thread, NULL, hub_main, h) != 0) {
@@ -415,26 +558,42 @@ struct grpc_hub *grpc_hub_get(struct loop *l)
     return h;
 }
 
+static void end_queue(struct grpc_hub *h)
+{
+    ASSERT(h->guests == 0);
+    pthread_mutex_lock(&hubs_lock);
+    list_unlink(&h->link);
+    pthread_mutex_unlock(&hubs_lock);
+    give_back(h, 0);
+    pthread_mutex_lock(&h->lock);
+    h->is_ending = true;
+    pthread_cond_broadcast(&h->helpers_resume);
+    pthread_mutex_unlock(&h->lock);
+    grpc_completion_queue_shutdown(h->queue);
+    pthread_join(h->thread, NULL);
+    for (unsigned i = 0; i < h->helper_count; i++) {
+        pthread_join(h->helpers[i].thread, NULL);
+    }
+    grpc_completion_queue_destroy(h->queue);
+    grpc_library_unref();
+}
+
 void grpc_hub_put(struct grpc_hub *h)
 {
     ASSERT(h->refs > 0);
     if (--h->refs > 0) {
         return;
     }
-    pthread_mutex_lock(&hubs_lock);
-    list_unlink(&h->link);
-    pthread_mutex_unlock(&hubs_lock);
     ASSERT(list_is_empty(&h->after_turn) && list_is_empty(&h->on_news));
-    give_back(h, 0);
     loop_defer_cancel(&h->turn_end);
-    grpc_completion_queue_shutdown(h->queue);
-    pthread_join(h->thread, NULL);
+    if (h->host == h) {
+        end_queue(h);
+    }
     ASSERT(list_is_empty(&h->inbox));
-    grpc_completion_queue_destroy(h->queue);
     pthread_cond_destroy(&h->resume);
+    pthread_cond_destroy(&h->helpers_resume);
     pthread_mutex_destroy(&h->lock);
     mem_free(h);
-    grpc_library_unref();
 }
 
 grpc_completion_queue *grpc_hub_queue(struct grpc_hub *h)

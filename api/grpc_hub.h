@@ -3,7 +3,8 @@
  * and its thread, byte buffers, channel arguments. Private to api/.
  *
  * Operations are started, and their completions run, on the loop's thread. Who waits for them, the
- * loop or a thread, is grpc_hub.c's business.
+ * loop or a thread, is grpc_hub.c's business. The further loops of a node have *guest* hubs, which
+ * use the queue of loop 0's hub, their *host*.
  *
  * Thread rule: everything on the loop, but what says otherwise.
  */
@@ -23,9 +24,12 @@
 #include <grpc/grpc_security.h>
 #include <grpc/slice.h>
 
+struct grpc_hub;
+
 /* The completion of one operation. Embedded in its owner, which must live until `done` has run. */
 struct grpc_tag {
     struct list link;
+    struct grpc_hub *hub; /* that has started it; NULL: the one that owns the queue */
     void (*done)(struct grpc_tag *t, bool ok);
     bool ok;
     bool is_put_off;
@@ -44,12 +48,14 @@ void __tsan_release(void *address);
 #define GRPC_TAG_TAKE(tag) ((void)(tag))
 #endif
 
-struct grpc_hub;
-
 /* The loop's hub, made at the first call; each get wants a put, on the loop, with all operations of
  * the getter completed. The last put ends the thread. */
 struct grpc_hub *grpc_hub_get(struct loop *l);
+/* On the further loop `l`. It wants one put, and the host must live until then. */
+struct grpc_hub *grpc_hub_guest(struct grpc_hub *host, struct loop *l);
 void grpc_hub_put(struct grpc_hub *h);
+/* A guest has got its first stream, or has lost its last one. Without streams it costs nothing. */
+void grpc_hub_set_active(struct grpc_hub *guest, bool is_active);
 grpc_completion_queue *grpc_hub_queue(struct grpc_hub *h);
 struct loop *grpc_hub_loop(struct grpc_hub *h);
 
@@ -61,13 +67,13 @@ void grpc_library_unref(void);
 void grpc_start(struct grpc_hub *h, grpc_call *call, const grpc_op *ops, size_t count,
                 struct grpc_tag *tag);
 
-/* While the loop polls, an operation can be put off: the tag's `done` then runs without the library,
+/* While the loop polls, or guests are active, an operation can be put off: the tag's `done` then runs without the library,
  * with ok. A tag that waits so may be named again, and has the new time then. */
 enum grpc_when {
     GRPC_AFTER_TURN, /* when all that this turn sends has left */
     GRPC_ON_NEWS,    /* when anything has come in, or after a few milliseconds */
 };
-bool grpc_hub_is_polled(const struct grpc_hub *h);
+bool grpc_hub_may_put_off(const struct grpc_hub *h);
 void grpc_put_off(struct grpc_hub *h, struct grpc_tag *tag, enum grpc_when when);
 /* The next message may come within microseconds. As long as that proves true, the loop stays awake. */
 void grpc_hub_expect(struct grpc_hub *h);

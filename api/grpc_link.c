@@ -22,14 +22,20 @@
  * therefore started after the turn's sends; and by a caller that expects no answer, after its next
  * call. That halves the packets of a call.
  *
+ * A further loop has a link of its own, for its channels (api/channels.h). Such a link connects only
+ * when keep_open() asks, and closes a stream that has not been asked for during IDLE_MS. Loop 0 reads
+ * the hello of each inbound stream, and hands the stream to the loop that the hello names.
+ *
  * Invariants:
  * 1. on_broken / on_caller_gone are told exactly once per stream that had been ready.
  * 2. A stream is freed when all its batches have come back; before, it is unlinked from its peer.
  * 3. Nothing is called back from inside send() and is_connected().
  */
+#include "api/channels.h"
 #include "base/check.h"
 #include "base/log.h"
 #include "base/long_bytes.h"
+#include "base/loops.h"
 #include "base/mem.h"
 #include "base/metrics.h"
 #include "base/scoped.h"
@@ -41,12 +47,14 @@
 #include <string.h>
 
 #include <grpc/support/alloc.h>
+#include <uthash.h>
 
 #define STREAM_METHOD "/sherd.v1.Node/Stream"
 #define PENDING_MAX (2 * RPC_WIRE_ENVELOPE_MAX) /* bytes that wait for a slow peer */
 #define MERGE_MAX ((size_t)1 << 20)
 #define RETRY_MIN_MS 50
 #define RETRY_MAX_MS 1000
+#define IDLE_MS 10000
 
 struct grpc_link;
 struct node_peer;
@@ -66,6 +74,7 @@ struct node_stream {
     bool is_broken;
     bool is_refused; /* inbound: its status is on the way, nothing more is read */
     int ops;
+    struct rpc_wire_hello hello; /* of an inbound one that goes to another loop */
 
     struct grpc_tag end_tag; /* RECV_CLOSE_ON_SERVER or RECV_STATUS_ON_CLIENT */
     int close_cancelled;
@@ -84,9 +93,11 @@ struct node_stream {
 };
 
 struct node_peer {
-    struct list link;
     struct grpc_link *owner;
     uint64_t node_id;
+    UT_hash_handle hh;
+    unsigned loops;    /* as its last hello said */
+    struct timer idle; /* on a further loop */
     grpc_channel *channel;
     char target[280];  /* what the channel is for */
     struct node_stream *out;
@@ -106,16 +117,24 @@ struct grpc_link {
     uint64_t incarnation;
     rpc_resolve_fn resolve;
     void *resolve_ctx;
-    struct list peers;
+    struct node_peer *peers;
     struct list streams;
+    struct grpc_link *first;             /* of loop 0 */
+    struct grpc_link *beside[LOOPS_MAX]; /* of the first; each is for its own loop only */
+    bool accepts_channels;
     bool is_stopping;
     struct fiber *stopper;
-    struct metric *refused;
+    struct metric *refused, *m_channels;
 };
 
 static struct grpc_link *link_of(struct rpc_link *base)
 {
     return CONTAINER_OF(base, struct grpc_link, base);
+}
+
+static bool is_further(const struct grpc_link *l)
+{
+    return l->first != l;
 }
 
 /* ---- peers ---- */
@@ -124,24 +143,28 @@ static void connect_peer(struct node_peer *p);
 
 static void retry_fire(struct timer *t)
 {
-    connect_peer(CONTAINER_OF(t, struct node_peer, retry));
+    struct node_peer *p = CONTAINER_OF(t, struct node_peer, retry);
+    if (!is_further(p->owner)) {
+        connect_peer(p);
+    }
 }
+
+static void idle_fire(struct timer *t);
 
 static struct node_peer *peer_get(struct grpc_link *l, uint64_t node_id)
 {
-    LIST_FOREACH(it, &l->peers)
-    {
-        struct node_peer *p = LIST_ITEM(it, struct node_peer, link);
-        if (p->node_id == node_id) {
-            return p;
-        }
+    struct node_peer *p = NULL;
+    HASH_FIND(hh, l->peers, &node_id, sizeof(node_id), p);
+    if (p != NULL) {
+        return p;
     }
-    struct node_peer *p = MEM_NEW(struct node_peer);
+    p = MEM_NEW(struct node_peer);
     p->owner = l;
     p->node_id = node_id;
     p->retry.fire = retry_fire;
     p->retry_ms = RETRY_MIN_MS;
-    list_push_back(&l->peers, &p->link);
+    p->idle.fire = idle_fire;
+    HASH_ADD(hh, l->peers, node_id, sizeof(p->node_id), p);
     return p;
 }
 
@@ -152,7 +175,9 @@ static void complain(struct node_peer *p, const char *what)
         return;
     }
     (void)snprintf(p->problem, sizeof(p->problem), "%s", what);
-    LOGW("link", "node %llu: %s", (unsigned long long)p->node_id, what);
+    /* Calls that find no further channel take the first one, which tells of its own problems. */
+    LOG_AT("link", is_further(p->owner) ? LOG_DEBUG : LOG_WARN, "node %llu: %s",
+           (unsigned long long)p->node_id, what);
 }
 
 /* ---- streams, both directions ---- */
@@ -167,6 +192,9 @@ static struct node_stream *stream_create(struct grpc_link *l, grpc_call *call, b
     grpc_metadata_array_init(&s->trailing);
     grpc_metadata_array_init(&s->initial);
     list_head_init(&s->chunks);
+    if (is_further(l) && list_is_empty(&l->streams)) {
+        grpc_hub_set_active(l->hub, true);
+    }
     list_push_back(&l->streams, &s->link);
     return s;
 }
@@ -195,8 +223,11 @@ static void stream_free(struct node_stream *s)
     grpc_metadata_array_destroy(&s->trailing);
     grpc_metadata_array_destroy(&s->initial);
     list_unlink(&s->link);
-    if (s->is_inbound) {
+    if (s->is_inbound && !is_further(l)) {
         grpc_front_raw_done(l->front);
+    }
+    if (is_further(l) && list_is_empty(&l->streams)) {
+        grpc_hub_set_active(l->hub, false);
     }
     mem_free(s);
     if (l->stopper != NULL) {
@@ -246,13 +277,27 @@ static void stream_break(struct node_stream *s)
         return;
     }
     p->out = NULL;
+    if (is_further(l)) {
+        metric_add(l->m_channels, -(int)s->is_ready);
+        grpc_channel_destroy(p->channel); /* The connection closes with the stream. */
+        p->channel = NULL;
+    }
     if (s->is_ready && base->on_broken != NULL) {
-        LOGI("link", "node %llu: the connection has broken", (unsigned long long)p->node_id);
+        LOG_AT("link", is_further(l) ? LOG_DEBUG : LOG_INFO, "node %llu: the connection has broken",
+               (unsigned long long)p->node_id);
         base->on_broken(base->ctx, p->node_id);
     }
     if (!l->is_stopping) {
         timer_start(l->loop, &p->retry, ms_to_ns(p->retry_ms));
         p->retry_ms = p->retry_ms * 2 > RETRY_MAX_MS ? RETRY_MAX_MS : p->retry_ms * 2;
+    }
+}
+
+static void idle_fire(struct timer *t)
+{
+    struct node_peer *p = CONTAINER_OF(t, struct node_peer, idle);
+    if (p->out != NULL) {
+        stream_break(p->out);
     }
 }
 
@@ -338,6 +383,8 @@ static void send_hello(struct node_stream *s)
         .cluster_id = l->cluster_id,
         .protocol = RPC_WIRE_PROTOCOL,
         .incarnation = l->incarnation,
+        .loops = loops_max(l->loop),
+        .channel = is_further(l) ? loop_index(l->loop) : 0,
     };
     rpc_wire_put_hello(&b, &hello);
     start_send(s, grpc_buffer_of(buf_slice(&b)), true);
@@ -390,6 +437,7 @@ static struct status *judge_hello(const struct node_stream *s, const struct rpc_
 static void receive_next(struct node_stream *s, bool with_metadata);
 static bool inbound_hello(struct node_stream *s, struct slice message);
 static bool outbound_hello(struct node_stream *s, struct slice message);
+static void pass_to_loop(struct fiber *f, void *arg);
 
 /* One message. False: the stream must end. */
 static bool take_message(struct node_stream *s, struct slice message)
@@ -437,7 +485,7 @@ static void receive_if_due(struct grpc_tag *t, bool ok)
 
 static void receive_again(struct node_stream *s)
 {
-    if (!grpc_hub_is_polled(s->owner->hub)) {
+    if (!grpc_hub_may_put_off(s->owner->hub)) {
         receive_next(s, false);
         return;
     }
@@ -503,6 +551,10 @@ static void receive_done(struct grpc_tag *t, bool ok)
     if (buffer != NULL) {
         grpc_byte_buffer_destroy(buffer);
     }
+    if (is_good && s->hello.channel != 0) {
+        fiber_spawn(s->owner->loop, FIBER_STACK_SMALL, pass_to_loop, s);
+        return;
+    }
     if (is_good && !s->is_broken && !s->is_refused) {
         receive_again(s);
     } else if ((s->is_inbound && !s->is_refused) || s->is_ready) {
@@ -536,15 +588,20 @@ static void inbound_end(struct grpc_tag *t, bool ok)
     op_done(s);
 }
 
-static void accept_stream(void *ctx, grpc_call *call)
+/* Not before the hello, which says on which loop the stream ends. */
+static void await_inbound_end(struct node_stream *s)
 {
-    struct grpc_link *l = ctx;
-    struct node_stream *s = stream_create(l, call, true);
     grpc_op op = {.op = GRPC_OP_RECV_CLOSE_ON_SERVER};
     op.data.recv_close_on_server.cancelled = &s->close_cancelled;
     s->ops++;
     s->end_tag.done = inbound_end;
-    grpc_start(s->owner->hub, call, &op, 1, &s->end_tag);
+    grpc_start(s->owner->hub, s->call, &op, 1, &s->end_tag);
+}
+
+static void accept_stream(void *ctx, grpc_call *call)
+{
+    struct grpc_link *l = ctx;
+    struct node_stream *s = stream_create(l, call, true);
     receive_next(s, false);
     if (l->is_stopping) {
         stream_break(s);
@@ -564,6 +621,7 @@ static void refuse(struct node_stream *s, const struct status *why)
     LOGW("link", "refused %s: %s", peer, why->message);
     metric_add(s->owner->refused, 1);
     gpr_free(peer);
+    await_inbound_end(s);
     grpc_slice text = grpc_slice_from_copied_buffer(why->message, strnlen(why->message, 512));
     grpc_op ops[2] = {{.op = GRPC_OP_SEND_INITIAL_METADATA},
                       {.op = GRPC_OP_SEND_STATUS_FROM_SERVER}};
@@ -574,6 +632,48 @@ static void refuse(struct node_stream *s, const struct status *why)
     s->send_tag.done = refused;
     grpc_start(s->owner->hub, s->call, ops, 2, &s->send_tag);
     grpc_slice_unref(text);
+}
+
+static struct node_peer *admit(struct node_stream *s, const struct rpc_wire_hello *hello)
+{
+    struct node_peer *p = peer_get(s->owner, hello->node_id);
+    if (p->in != NULL) {
+        stream_break(p->in);
+    }
+    p->in = s;
+    s->peer = p;
+    s->is_ready = true;
+    await_inbound_end(s);
+    send_hello(s);
+    return p;
+}
+
+/* On the loop that the hello of this stream of loop 0 names. */
+static struct status *adopt(struct fiber *f, void *arg)
+{
+    const struct node_stream *given = arg;
+    struct grpc_link *l = given->owner->beside[loop_index(fiber_loop(f))];
+    if (l == NULL) {
+        return status_new(UNAVAILABLE, "this node is stopping");
+    }
+    grpc_call_ref(given->call);
+    struct node_stream *s = stream_create(l, given->call, true);
+    admit(s, &given->hello);
+    receive_next(s, false);
+    return NULL;
+}
+
+/* If this fails, the other node goes on with its first channel, and tries again later. */
+static void pass_to_loop(struct fiber *f, void *arg)
+{
+    struct node_stream *s = arg;
+    unsigned index = (unsigned)s->hello.channel;
+    if (!s->owner->accepts_channels || status_consume(loops_need(f, index + 1)) ||
+        status_consume(loops_call(f, index, adopt, s))) {
+        stream_break(s);
+    }
+    s->is_broken = true; /* Nothing is left to do for it here. */
+    op_done(s);
 }
 
 /* True also when it has been refused: the other side then closes. */
@@ -589,19 +689,21 @@ static bool inbound_hello(struct node_stream *s, struct slice message)
     } else {
         st = judge_hello(s, &hello, 0);
     }
+    if (st == NULL && hello.channel >= loops_max(l->loop)) {
+        st = status_new(INVALID, "node %llu asks for loop %llu, but this node has %u loops",
+                        (unsigned long long)hello.node_id, (unsigned long long)hello.channel,
+                        loops_max(l->loop));
+    }
     if (st != NULL) {
         refuse(s, st);
         status_free(st);
         return true;
     }
-    struct node_peer *p = peer_get(l, hello.node_id);
-    if (p->in != NULL) {
-        stream_break(p->in);
+    if (hello.channel != 0) {
+        s->hello = hello;
+        return true;
     }
-    p->in = s;
-    s->peer = p;
-    s->is_ready = true;
-    send_hello(s);
+    struct node_peer *p = admit(s, &hello);
     if (p->out == NULL && timer_is_armed(&p->retry)) { /* it is back: so go there */
         timer_stop(&p->retry);
         p->retry_ms = RETRY_MIN_MS;
@@ -637,6 +739,9 @@ static bool outbound_hello(struct node_stream *s, struct slice message)
     struct status *st = read_hello(message, &hello)
                             ? judge_hello(s, &hello, p->node_id)
                             : status_new(INVALID, "%s does not answer with a hello", p->target);
+    if (st == NULL && is_further(s->owner) && hello.channel != loop_index(s->owner->loop)) {
+        st = status_new(INVALID, "%s takes no further channels", p->target);
+    }
     if (st != NULL) {
         complain(p, st->message);
         status_free(st);
@@ -647,7 +752,12 @@ static bool outbound_hello(struct node_stream *s, struct slice message)
     s->is_ready = true;
     p->retry_ms = RETRY_MIN_MS;
     p->problem[0] = '\0';
-    LOGI("link", "node %llu: connected to %s", (unsigned long long)p->node_id, p->target);
+    p->loops = hello.loops < LOOPS_MAX ? (unsigned)hello.loops : LOOPS_MAX;
+    if (is_further(s->owner)) {
+        metric_add(s->owner->m_channels, 1);
+    } else {
+        LOGI("link", "node %llu: connected to %s", (unsigned long long)p->node_id, p->target);
+    }
     return true;
 }
 
@@ -698,10 +808,31 @@ static void connect_peer(struct node_peer *p)
 static struct node_peer *want(struct grpc_link *l, uint64_t node_id)
 {
     struct node_peer *p = peer_get(l, node_id);
-    if (p->out == NULL && !timer_is_armed(&p->retry)) {
+    if (p->out == NULL && !timer_is_armed(&p->retry) && !is_further(l)) {
         connect_peer(p);
     }
     return p;
+}
+
+static bool link_keep_open(struct rpc_link *base, uint64_t node_id)
+{
+    struct grpc_link *l = link_of(base);
+    struct node_peer *p = peer_get(l, node_id);
+    if (l->is_stopping) {
+        return false;
+    }
+    if (p->out == NULL && !timer_is_armed(&p->retry)) {
+        connect_peer(p);
+    }
+    timer_stop(&p->idle);
+    timer_start(l->loop, &p->idle, ms_to_ns(IDLE_MS));
+    return p->out != NULL && p->out->is_ready;
+}
+
+static unsigned link_loops_of(struct rpc_link *base, uint64_t node_id)
+{
+    const struct node_peer *p = peer_get(link_of(base), node_id);
+    return p->out != NULL && p->out->is_ready ? p->loops : 0;
 }
 
 static bool link_is_connected(struct rpc_link *base, uint64_t node_id)
@@ -748,26 +879,54 @@ static void front_gone(void *ctx)
     ((struct grpc_link *)ctx)->front = NULL;
 }
 
-struct rpc_link *grpc_link_create(struct loop *loop, struct grpc_front *front, uint64_t node_id,
-                                  uint64_t cluster_id, rpc_resolve_fn resolve, void *resolve_ctx)
+static struct grpc_link *link_create(struct loop *loop, rpc_resolve_fn resolve, void *resolve_ctx)
 {
     struct grpc_link *l = MEM_NEW(struct grpc_link);
     l->base.send = link_send;
     l->base.send_take = link_send_take;
     l->base.is_connected = link_is_connected;
+    l->base.loops_of = link_loops_of;
+    l->base.keep_open = link_keep_open;
     l->loop = loop;
+    l->resolve = resolve;
+    l->resolve_ctx = resolve_ctx;
+    list_head_init(&l->streams);
+    l->refused = metric_counter("sherd_rpc_refused_total", NULL, "Node streams refused");
+    l->m_channels = metric_gauge("sherd_rpc_channels", NULL,
+                                 "Streams to other nodes that loops after the first have open");
+    return l;
+}
+
+struct rpc_link *grpc_link_create(struct loop *loop, struct grpc_front *front, uint64_t node_id,
+                                  uint64_t cluster_id, rpc_resolve_fn resolve, void *resolve_ctx)
+{
+    struct grpc_link *l = link_create(loop, resolve, resolve_ctx);
+    l->first = l;
     l->hub = grpc_hub_get(loop);
     l->front = front;
     l->node_id = node_id;
     l->cluster_id = cluster_id;
     l->incarnation = loop_random(loop) | 1;
-    l->resolve = resolve;
-    l->resolve_ctx = resolve_ctx;
-    list_head_init(&l->peers);
-    list_head_init(&l->streams);
-    l->refused = metric_counter("sherd_rpc_refused_total", NULL, "Node streams refused");
     grpc_front_raw(front, STREAM_METHOD, accept_stream, front_gone, l);
     return &l->base;
+}
+
+struct rpc_link *grpc_link_create_beside(struct loop *loop, struct rpc_link *first,
+                                         rpc_resolve_fn resolve, void *resolve_ctx)
+{
+    struct grpc_link *l = link_create(loop, resolve, resolve_ctx);
+    l->first = link_of(first);
+    l->hub = grpc_hub_guest(l->first->hub, loop);
+    l->node_id = l->first->node_id;
+    l->cluster_id = l->first->cluster_id;
+    l->incarnation = l->first->incarnation;
+    l->first->beside[loop_index(loop)] = l;
+    return &l->base;
+}
+
+void grpc_link_accept_channels(struct rpc_link *first)
+{
+    link_of(first)->accepts_channels = true;
 }
 
 void grpc_link_identity(struct rpc_link *base, uint64_t node_id, uint64_t cluster_id)
@@ -788,9 +947,14 @@ void grpc_link_destroy(struct fiber *f, struct rpc_link *base)
     if (l->front != NULL) {
         grpc_front_raw(l->front, STREAM_METHOD, NULL, NULL, NULL);
     }
-    LIST_FOREACH(it, &l->peers)
+    if (is_further(l)) {
+        l->first->beside[loop_index(l->loop)] = NULL;
+    }
+    struct node_peer *p, *next;
+    HASH_ITER(hh, l->peers, p, next)
     {
-        timer_stop(&LIST_ITEM(it, struct node_peer, link)->retry);
+        timer_stop(&p->retry);
+        timer_stop(&p->idle);
     }
     LIST_FOREACH(it, &l->streams)
     {
@@ -802,9 +966,9 @@ void grpc_link_destroy(struct fiber *f, struct rpc_link *base)
     if (l->base.on_gone != NULL) {
         l->base.on_gone(l->base.ctx);
     }
-    struct list *it;
-    while ((it = list_pop_front(&l->peers)) != NULL) {
-        struct node_peer *p = LIST_ITEM(it, struct node_peer, link);
+    HASH_ITER(hh, l->peers, p, next)
+    {
+        HASH_DEL(l->peers, p);
         if (p->channel != NULL) {
             grpc_channel_destroy(p->channel);
         }

@@ -1,7 +1,7 @@
 /*
  * The rpc node, api/rpc.h: calls out, calls in, and the batching between them and the link.
  *
- * One struct peer per node ever spoken to. Its `calls` and `answers` buffers collect what this turn
+ * One struct peer per node and channel ever used. Its `calls` and `answers` buffers collect what this turn
  * produces, already encoded; a task deferred to the end of the turn hands both to the link.
  * Only the reads of many clients may leave sooner, or wait for a later turn (rpc_gather.h).
  * Another loop of this node is a peer too; rpc_loops.c carries its envelopes.
@@ -22,6 +22,7 @@
  */
 #include "api/rpc.h"
 
+#include "api/channels.h"
 #include "api/pb.h"
 #include "api/status_pb.h"
 #include "base/check.h"
@@ -104,6 +105,8 @@ static void metrics_init(struct rpc_node *n)
                                     "Batches of calls or answers handed to the link");
     n->m_loop_calls = metric_counter("sherd_rpc_loop_calls_total", NULL,
                                      "Calls from one loop of this node to another");
+    n->m_channel_calls = metric_counter("sherd_rpc_channel_calls_total", NULL,
+                                        "Calls to other nodes that went past loop 0");
 }
 
 /* ---- node and peers ---- */
@@ -122,20 +125,25 @@ struct rpc_node *rpc_node_create(struct loop *l, uint64_t node_id, struct rpc_li
     metrics_init(n);
     n->loop = l;
     n->id = node_id;
-    n->link = link;
     version_init(&n->version);
     list_head_init(&n->peers);
     list_head_init(&n->locals);
     n->next_sequence = (loop_random(l) >> 23) | 1;
     if (link != NULL) {
-        link->on_envelope = on_envelope;
-        link->on_broken = on_broken;
-        link->on_caller_gone = on_caller_gone;
-        link->on_gone = on_gone;
-        link->is_answer_due = is_answer_due;
-        link->ctx = n;
+        rpc_node_attach(n, link);
     }
     return n;
+}
+
+void rpc_node_attach(struct rpc_node *n, struct rpc_link *link)
+{
+    n->link = link;
+    link->on_envelope = on_envelope;
+    link->on_broken = on_broken;
+    link->on_caller_gone = on_caller_gone;
+    link->on_gone = on_gone;
+    link->is_answer_due = is_answer_due;
+    link->ctx = n;
 }
 
 void rpc_node_identity(struct rpc_node *n, uint64_t node_id)
@@ -172,18 +180,9 @@ static bool is_relay(const struct peer *p)
 
 static struct peer *peer_find(struct rpc_node *n, uint64_t node_id)
 {
-    struct peer **cached = &n->cached[node_id % RPC_PEERS_CACHED];
-    if (*cached != NULL && (*cached)->node_id == node_id) {
-        return *cached;
-    }
-    LIST_FOREACH(it, &n->peers)
-    {
-        struct peer *p = LIST_ITEM(it, struct peer, link);
-        if (p->node_id == node_id && !is_sibling(p)) {
-            return *cached = p;
-        }
-    }
-    return NULL;
+    struct peer *p;
+    HASH_FIND(hh, n->by_id, &node_id, sizeof(node_id), p);
+    return p;
 }
 
 static struct peer *peer_create(struct rpc_node *n, uint64_t node_id, unsigned via)
@@ -192,6 +191,7 @@ static struct peer *peer_create(struct rpc_node *n, uint64_t node_id, unsigned v
     p->node = n;
     p->node_id = node_id;
     p->via = via;
+    p->first = p;
     p->free_slot = SLOT_NONE;
     list_head_init(&p->unsent);
     list_head_init(&p->sent);
@@ -204,7 +204,35 @@ static struct peer *peer_create(struct rpc_node *n, uint64_t node_id, unsigned v
 struct peer *rpc_peer(struct rpc_node *n, uint64_t node_id)
 {
     struct peer *p = peer_find(n, node_id);
-    return p != NULL ? p : peer_create(n, node_id, n->index == 0 ? RPC_BY_LINK : 0);
+    if (p == NULL) {
+        p = peer_create(n, node_id, n->index == 0 ? RPC_BY_LINK : 0);
+        HASH_ADD(hh, n->by_id, node_id, sizeof(p->node_id), p);
+    }
+    return p;
+}
+
+struct peer *rpc_peer_by(struct peer *first, unsigned channel)
+{
+    if (channel == 0) {
+        return first;
+    }
+    if (first->further == NULL) {
+        first->further = mem_zalloc(LOOPS_MAX * sizeof(*first->further));
+    }
+    struct rpc_node *n = first->node;
+    struct peer **p = &first->further[channel];
+    if (*p == NULL) {
+        *p = peer_create(n, first->node_id, channel == n->index ? RPC_BY_LINK : channel);
+        (*p)->channel = channel;
+        (*p)->first = first;
+    }
+    return *p;
+}
+
+/* That node as this loop's link reaches it. */
+static struct peer *linked_peer(struct rpc_node *n, uint64_t node_id)
+{
+    return rpc_peer_by(rpc_peer(n, node_id), n->index);
 }
 
 struct peer *rpc_sibling(struct rpc_node *n, unsigned index)
@@ -228,11 +256,13 @@ static void peer_free(struct peer *p)
     buf_deinit(&p->calls);
     buf_deinit(&p->answers);
     mem_free(p->slots);
+    mem_free(p->further);
     mem_free(p);
 }
 
 static void node_free(struct rpc_node *n)
 {
+    HASH_CLEAR(hh, n->by_id);
     while (!list_is_empty(&n->peers)) {
         peer_free(LIST_ITEM(n->peers.next, struct peer, link));
     }
@@ -277,6 +307,7 @@ void rpc_node_destroy(struct rpc_node *n)
         ASSERT(p->in_flight == 0);
         loop_defer_cancel(&p->flush);
         timer_stop(&p->reads_late);
+        timer_stop(&p->route.ask);
         orphan_all(p);
     }
     LIST_FOREACH(it, &n->locals)
@@ -560,14 +591,15 @@ static bool time_left(struct rpc_node *n, uint64_t deadline_ns, uint64_t *out_ms
 static struct peer *peer_of(const struct rpc_call *call)
 {
     struct rpc_node *n = call->node;
-    return call->to_node == n->id ? rpc_sibling(n, call->to_loop) : rpc_peer(n, call->to_node);
+    return call->to_node == n->id ? rpc_sibling(n, call->to_loop)
+                                  : rpc_peer_by(rpc_peer(n, call->to_node), call->to_loop);
 }
 
-/* Only loop 0 knows of the connections. It refuses the calls of others when they reach it. */
+/* Only the loop of a channel knows of its connection. It refuses the calls of others later. */
 static bool may_reach(const struct rpc_call *call)
 {
     struct rpc_node *n = call->node;
-    if (call->to_node == n->id || n->index != 0) {
+    if (call->to_node == n->id || call->to_loop != n->index) {
         return rpc_loops_is_open(n, call->to_loop);
     }
     return n->link != NULL && n->link->is_connected(n->link, call->to_node);
@@ -592,7 +624,7 @@ static struct status *remote_start(struct fiber *f, struct rpc_call *call, const
         return &status_timeout;
     }
     struct peer *p = peer_of(call);
-    if (p->is_shunned) {
+    if (p->first->is_shunned) {
         return no_connection(p, call);
     }
     if (size >= LONG_BYTES &&
@@ -641,6 +673,10 @@ static void call_begin(struct fiber *f, struct rpc_call *call, const void *reque
         return;
     }
     metric_add(is_own ? n->m_loop_calls : n->m_calls_out, 1);
+    if (!is_own && n->loops != NULL && rpc_methods[call->method].place == RPC_PLACE_SHARD) {
+        call->to_loop = rpc_channels_choose(rpc_peer(n, call->to_node));
+        metric_add(n->m_channel_calls, call->to_loop != 0);
+    }
     struct status *st = remote_start(f, call, request, origin);
     if (st != NULL) {
         call_done(call, st, NULL);
@@ -923,7 +959,7 @@ static void on_call(struct peer *p, const struct rpc_wire_item *item)
         answer(p, item->tag, m, st, NULL);
         return;
     }
-    if (p->is_shunned) {
+    if (p->first->is_shunned) {
         answer(p, item->tag, m,
                status_sql(DENIED, "57P04", "node %llu was given up as lost: wipe its disk",
                           (unsigned long long)p->node_id),
@@ -1009,13 +1045,13 @@ bool rpc_peer_take(struct peer *p, struct slice envelope)
 static bool on_envelope(void *ctx, uint64_t from_node, struct slice envelope)
 {
     return envelope.len <= RPC_WIRE_ENVELOPE_MAX &&
-           rpc_peer_take(rpc_peer(ctx, from_node), envelope);
+           rpc_peer_take(linked_peer(ctx, from_node), envelope);
 }
 
 /* A watch of the metadata is always out. Its answer is not expected, but behind that of a change. */
 static bool is_answer_due(void *ctx, uint64_t node_id)
 {
-    struct peer *p = rpc_peer(ctx, node_id);
+    struct peer *p = linked_peer(ctx, node_id);
     LIST_FOREACH(it, &p->sent)
     {
         if (LIST_ITEM(it, struct rpc_call, link)->method != RPC_META_WATCH) {
@@ -1031,6 +1067,9 @@ void rpc_peer_broken(struct peer *p)
         rpc_loops_refuse(p, buf_slice(&p->calls));
         rpc_loops_tell(p->node, PARCEL_BROKEN, p->node_id);
         p->relayed = 0;
+    }
+    if (p->first->route.open == p) {
+        p->first->route.open = NULL;
     }
     buf_clear(&p->calls);
     fail_calls(p, &p->unsent, no_connection);
@@ -1050,7 +1089,7 @@ static void on_broken(void *ctx, uint64_t node_id)
     struct rpc_node *n = ctx;
     struct peer *p = peer_find(n, node_id);
     if (p != NULL) {
-        rpc_peer_broken(p);
+        rpc_peer_broken(rpc_peer_by(p, n->index));
     }
 }
 
@@ -1059,7 +1098,7 @@ static void on_caller_gone(void *ctx, uint64_t node_id)
     struct rpc_node *n = ctx;
     struct peer *p = peer_find(n, node_id);
     if (p != NULL) {
-        rpc_peer_caller_gone(p);
+        rpc_peer_caller_gone(rpc_peer_by(p, n->index));
     }
 }
 
@@ -1071,7 +1110,7 @@ static void on_gone(void *ctx)
     LIST_FOREACH(it, &n->peers)
     {
         struct peer *p = LIST_ITEM(it, struct peer, link);
-        if (!is_sibling(p)) {
+        if (p->via == RPC_BY_LINK) {
             rpc_peer_broken(p);
             rpc_peer_caller_gone(p);
         }

@@ -9,11 +9,12 @@
  *                           --parcel--> loop i: peer(B)              answers, by the loop in the tag
  *
  * Loop 0 copies items but does not unpack them. What all loops send to a node in one turn of loop 0
- * leaves as one envelope.
+ * leaves as one envelope. A further loop does the same for its own channels (rpc_channels.c).
  *
  * Invariants:
- * 1. The place of a call is resolved once: by the caller if it is on this node, else by loop 0.
- * 2. A relayed call ends as a direct one would. If loop 0 cannot send it, it answers UNAVAILABLE
+ * 1. The place of a call is resolved once: by the caller if it is on this node, else by the loop
+ *    that reads the stream.
+ * 2. A relayed call ends as a direct one would. If the relay cannot send it, it answers UNAVAILABLE
  *    itself. When a connection breaks, it tells all loops, after the answers that came by it.
  * 3. No parcel is posted to a loop whose rpc node has not been made or has been destroyed.
  */
@@ -28,23 +29,11 @@
 
 #define LOOPS_FOR_RELAY 4
 
-struct rpc_loops {
-    struct {
-        bool is_open;                /* atomic: the loop has its rpc node */
-        bool serves[RPC_METHOD_MAX]; /* atomic: it has a handler */
-        struct rpc_node *node;       /* for the loop itself only */
-    } at[LOOPS_MAX];
-    uint64_t node_id;
-    _Atomic bool has_peers;                                    /* another node has sent something */
-    const ProtobufCFieldDescriptor *shard_ids[RPC_METHOD_MAX]; /* in the requests to shards */
-};
-
 struct parcel {
     struct task task;
     struct rpc_loops *all;
-    enum parcel_kind kind;
-    unsigned from, to; /* loops */
-    uint64_t node_id;  /* of the peer that it is about */
+    struct parcel_label label;
+    unsigned to;
     struct buf bytes;
 };
 
@@ -127,7 +116,8 @@ void rpc_set_join(struct rpc_node *n, enum rpc_method m, rpc_join join)
 
 bool rpc_relay_needs_a_loop(const struct rpc_node *n)
 {
-    return n->loops != NULL && loops_max(n->loop) >= LOOPS_FOR_RELAY && n->loops->has_peers;
+    return n->loops != NULL && loops_max(n->loop) >= LOOPS_FOR_RELAY && n->loops->has_peers &&
+           !rpc_channels_are_on(n);
 }
 
 /* ---- parcels ---- */
@@ -136,13 +126,19 @@ static void relay(struct peer *p, struct buf *bytes);
 
 static void deliver(struct rpc_node *n, struct parcel *x)
 {
-    bool is_sibling = x->node_id == n->id;
-    struct peer *p = is_sibling ? rpc_sibling(n, x->from) : rpc_peer(n, x->node_id);
-    if (x->kind == PARCEL_BROKEN) {
+    const struct parcel_label *label = &x->label;
+    if (label->kind == PARCEL_CHANNEL_WANTED || label->kind == PARCEL_CHANNEL_OPEN) {
+        rpc_channels_take(rpc_peer(n, label->node_id), label);
+        return;
+    }
+    struct peer *p = label->node_id == n->id
+                         ? rpc_sibling(n, label->from)
+                         : rpc_peer_by(rpc_peer(n, label->node_id), label->channel);
+    if (label->kind == PARCEL_BROKEN) {
         rpc_peer_broken(p);
-    } else if (x->kind == PARCEL_CALLER_GONE) {
+    } else if (label->kind == PARCEL_CALLER_GONE) {
         rpc_peer_caller_gone(p);
-    } else if (!is_sibling && n->index == 0) {
+    } else if (p->via == RPC_BY_LINK) {
         relay(p, &x->bytes);
     } else {
         bool is_sound = rpc_peer_take(p, buf_slice(&x->bytes));
@@ -162,38 +158,42 @@ static void parcel_run(struct task *t)
 }
 
 /* Takes the bytes (or NULL), unless it returns false. */
-static bool post(struct rpc_node *n, unsigned to, enum parcel_kind kind, uint64_t node_id,
-                 struct buf *bytes)
+static bool post(struct rpc_node *n, unsigned to, struct parcel_label label, struct buf *bytes)
 {
     if (!rpc_loops_is_open(n, to)) {
         return false;
     }
     struct parcel *x = MEM_NEW(struct parcel);
-    *x = (struct parcel){.task.run = parcel_run,
-                         .all = n->loops,
-                         .kind = kind,
-                         .from = n->index,
-                         .to = to,
-                         .node_id = node_id};
+    *x = (struct parcel){.task.run = parcel_run, .all = n->loops, .label = label, .to = to};
     if (bytes != NULL) {
         x->bytes = *bytes;
         buf_init(bytes);
     }
-    loop_post(loops_get(n->loop, to), &x->task);
+    (to == n->index ? loop_defer : loop_post)(loops_get(n->loop, to), &x->task);
     return true;
+}
+
+static struct parcel_label envelope_label(const struct peer *p)
+{
+    return (struct parcel_label){PARCEL_ENVELOPE, p->node_id, p->channel, p->node->index};
 }
 
 bool rpc_loops_send(struct peer *p, struct buf *envelope)
 {
     loop_expect_post(p->node->loop); /* the answers to these calls, or the next calls */
-    return post(p->node, p->via, PARCEL_ENVELOPE, p->node_id, envelope);
+    return post(p->node, p->via, envelope_label(p), envelope);
+}
+
+void rpc_loops_post(struct rpc_node *n, unsigned to, struct parcel_label label)
+{
+    (void)post(n, to, label, NULL);
 }
 
 void rpc_loops_tell(struct rpc_node *n, enum parcel_kind kind, uint64_t node_id)
 {
     for (unsigned i = 0; i < loops_max(n->loop); i++) {
         if (i != n->index) {
-            (void)post(n, i, kind, node_id, NULL);
+            rpc_loops_post(n, i, (struct parcel_label){kind, node_id, n->index, n->index});
         }
     }
 }
@@ -224,7 +224,7 @@ unsigned rpc_loops_place(const struct rpc_node *n, enum rpc_method m, const void
     }
 }
 
-/* ---- on loop 0: what comes from another node ---- */
+/* ---- on the loop of a channel: what comes from another node ---- */
 
 static struct buf *sorted_for(struct rpc_node *n, unsigned index)
 {
@@ -238,7 +238,7 @@ void rpc_loops_hand_on(struct peer *p)
     while (n->sorted_loops != 0) {
         unsigned i = (unsigned)__builtin_ctzll(n->sorted_loops);
         n->sorted_loops &= n->sorted_loops - 1;
-        if (!post(n, i, PARCEL_ENVELOPE, p->node_id, &n->sorted[i])) {
+        if (!post(n, i, envelope_label(p), &n->sorted[i])) {
             buf_deinit(&n->sorted[i]);
         }
     }
@@ -246,8 +246,10 @@ void rpc_loops_hand_on(struct peer *p)
 
 static unsigned loop_of_call(const struct rpc_node *n, const struct rpc_wire_item *item)
 {
-    if (item->method >= RPC_METHOD_MAX || rpc_methods[item->method].place != RPC_PLACE_SHARD) {
-        return 0;
+    enum rpc_place place =
+        item->method < RPC_METHOD_MAX ? rpc_methods[item->method].place : RPC_PLACE_ANY;
+    if (place != RPC_PLACE_SHARD) {
+        return place == RPC_PLACE_FIRST ? 0 : n->index;
     }
     uint64_t shard_id = rpc_wire_number(item->body, n->loops->shard_ids[item->method]->id);
     unsigned index = loop_of_shard(n, shard_id);
@@ -271,31 +273,31 @@ static void sort(struct rpc_node *n, unsigned index, struct slice bytes)
 bool rpc_loops_sort(struct peer *p, const struct rpc_wire_item *item, struct slice bytes)
 {
     struct rpc_node *n = p->node;
-    unsigned index = 0;
+    unsigned index = n->index;
     if (!n->loops->has_peers) {
         n->loops->has_peers = true;
     }
     if (item->kind == RPC_WIRE_ANSWER) {
         index = rpc_tag_loop(item->tag);
-        p->relayed -= index != 0 && p->relayed > 0;
+        p->relayed -= index != n->index && p->relayed > 0;
     } else if (item->kind == RPC_WIRE_CALL && item->is_cancel) {
         /* A cancel does not say where its call went. */
-        for (unsigned i = 1; i < LOOPS_MAX; i++) {
-            if ((p->called_loops >> i & 1) != 0) {
+        for (unsigned i = 0; i < LOOPS_MAX; i++) {
+            if (i != n->index && (p->called_loops >> i & 1) != 0) {
                 sort(n, i, bytes);
             }
         }
-    } else if (item->kind == RPC_WIRE_CALL && !p->is_shunned) {
+    } else if (item->kind == RPC_WIRE_CALL && !p->first->is_shunned) {
         index = loop_of_call(n, item);
         p->called_loops |= UINT64_C(1) << index;
     }
-    if (index != 0) {
+    if (index != n->index) {
         sort(n, index, bytes);
     }
-    return index != 0;
+    return index != n->index;
 }
 
-/* ---- on loop 0: what other loops send to another node ---- */
+/* ---- on the loop of a channel: what other loops send to another node ---- */
 
 void rpc_loops_refuse(struct peer *p, struct slice calls)
 {
@@ -304,7 +306,7 @@ void rpc_loops_refuse(struct peer *p, struct slice calls)
     reader_init(&r, calls);
     while (rpc_wire_next(&r, &item)) {
         unsigned index = rpc_tag_loop(item.tag);
-        if (index != 0 && !item.is_cancel) {
+        if (index != p->node->index && !item.is_cancel) {
             struct status *st = rpc_no_connection(p->node_id, (enum rpc_method)item.method);
             rpc_wire_put_error(sorted_for(p->node, index), item.tag, st);
             status_free(st);
@@ -335,7 +337,7 @@ static void relay(struct peer *p, struct buf *bytes)
     bool is_calls = !rpc_wire_is_answers(buf_slice(bytes));
     if (is_calls) {
         count_relayed(p, buf_slice(bytes));
-        if (link == NULL || p->is_shunned || !link->is_connected(link, p->node_id)) {
+        if (link == NULL || p->first->is_shunned || !link->is_connected(link, p->node_id)) {
             rpc_loops_refuse(p, buf_slice(bytes));
             return;
         }

@@ -44,11 +44,13 @@ void rpc_wire_put_hello(struct buf *out, const struct rpc_wire_hello *h)
 {
     put_head(out, RPC_WIRE_HELLO,
              number_size(h->node_id) + number_size(h->cluster_id) + number_size(h->protocol) +
-                 number_size(h->incarnation));
+                 number_size(h->incarnation) + number_size(h->loops) + number_size(h->channel));
     put_number(out, 1, h->node_id);
     put_number(out, 2, h->cluster_id);
     put_number(out, 3, h->protocol);
     put_number(out, 4, h->incarnation);
+    put_number(out, 5, h->loops);
+    put_number(out, 6, h->channel);
 }
 
 void rpc_wire_put_call(struct buf *out, uint64_t tag, unsigned method, const void *request,
@@ -155,7 +157,8 @@ static void read_hello(struct reader *r, struct rpc_wire_hello *out)
     struct slice bytes;
     unsigned field;
     while ((field = next_field(r, &v, &bytes)) != 0) {
-        uint64_t *to[] = {NULL, &out->node_id, &out->cluster_id, &out->protocol, &out->incarnation};
+        uint64_t *to[] = {NULL, &out->node_id, &out->cluster_id, &out->protocol, &out->incarnation,
+                          &out->loops, &out->channel};
         if (field < sizeof(to) / sizeof(to[0])) {
             *to[field] = v;
         }

@@ -24,6 +24,8 @@ struct rpc_wire_hello {
     uint64_t cluster_id;
     uint64_t protocol;
     uint64_t incarnation; /* drawn at start: tells a restarted process from a reconnected one */
+    uint64_t loops;       /* of the sender; 0: it takes no further channels */
+    uint64_t channel;     /* the loop that serves the stream on both nodes */
 };
 
 struct rpc_wire_item {

@@ -25,6 +25,7 @@
 #include "base/tcp.h"
 
 #include <pthread.h>
+#include <uthash.h>
 
 #define MAGIC "sherdrft"
 #define HELLO_VERSION 1
@@ -54,6 +55,7 @@ struct outlet {
 };
 
 struct tcp_peer {
+    UT_hash_handle hh;
     struct list link;
     uint64_t node_id;
     struct outlet outlets[2]; /* Raft, bulk */
@@ -86,6 +88,7 @@ struct link_tcp {
     peer_resolve_fn resolve;
     void *resolve_ctx;
     struct list peers;
+    struct tcp_peer *peers_by_id;
     struct list inlets;
     struct link_family *family;   /* belongs to the link of loop 0 */
     _Atomic unsigned inlet_count; /* with those that are on the way */
@@ -179,14 +182,12 @@ static void outlet_connect(struct outlet *o)
 
 static struct tcp_peer *peer_get(struct link_tcp *l, uint64_t node_id)
 {
-    LIST_FOREACH(it, &l->peers)
-    {
-        struct tcp_peer *p = LIST_ITEM(it, struct tcp_peer, link);
-        if (p->node_id == node_id) {
-            return p;
-        }
+    struct tcp_peer *p = NULL;
+    HASH_FIND(hh, l->peers_by_id, &node_id, sizeof(node_id), p);
+    if (p != NULL) {
+        return p;
     }
-    struct tcp_peer *p = MEM_NEW(struct tcp_peer);
+    p = MEM_NEW(struct tcp_peer);
     p->node_id = node_id;
     for (int i = 0; i < 2; i++) {
         p->outlets[i].link = l;
@@ -195,6 +196,7 @@ static struct tcp_peer *peer_get(struct link_tcp *l, uint64_t node_id)
         p->outlets[i].backoff_ms = BACKOFF_MS_MIN;
     }
     list_push_back(&l->peers, &p->link);
+    HASH_ADD(hh, l->peers_by_id, node_id, sizeof(p->node_id), p);
     return p;
 }
 
@@ -494,6 +496,7 @@ void peer_link_tcp_destroy(struct peer_link *base)
     while (!list_is_empty(&l->inlets)) {
         inlet_close(LIST_ITEM(l->inlets.next, struct inlet, link));
     }
+    HASH_CLEAR(hh, l->peers_by_id);
     while ((item = list_pop_front(&l->peers)) != NULL) {
         struct tcp_peer *p = LIST_ITEM(item, struct tcp_peer, link);
         for (int i = 0; i < 2; i++) {

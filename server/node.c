@@ -423,6 +423,12 @@ static struct status *start_groups(struct fiber *f, struct node *n)
     return NULL;
 }
 
+/* For tests, which cannot count on a whole core: shards are split and moved at any load. */
+static bool is_eager(void)
+{
+    return getenv("SHERD_EAGER_LOAD") != NULL;
+}
+
 static struct status *start_metadata(struct fiber *f, struct node *n)
 {
     const struct config *c = n->config;
@@ -435,7 +441,7 @@ static struct status *start_metadata(struct fiber *f, struct node *n)
                                     .node_replace_ms = c->replace_after_s * UINT64_C(1000),
                                     .shard_max_mb = c->shard_max_mb,
                                     .scheduler = true,
-                                    .is_eager = getenv("SHERD_EAGER_LOAD") != NULL, /* for tests */
+                                    .is_eager = is_eager(),
                                     .merge_after_ms = c->merge_after_s * UINT64_C(1000)};
     TRY(meta_seat_open(f, &o, &n->seat));
     uint64_t seeds[2 * CONFIG_PEERS_MAX + 1];
@@ -551,6 +557,7 @@ struct status *node_start(struct fiber *f, struct node *n)
     console_serve_nodes(n->console);
     TRY(start_groups(f, n));
     TRY(start_metadata(f, n));
+    node_channels_add(f, &n->channels, &n->loops, n->link);
     console_follow_metadata(f, n->console);
     if (c->role_shard) {
         struct shard_server_options o = {.rpc = n->rpc,
@@ -566,6 +573,7 @@ struct status *node_start(struct fiber *f, struct node *n)
         struct node_shards_options all = {.platform = stores,
                                           .count = c->loops,
                                           .balance_after_ms = c->follow_after_s * UINT64_C(100),
+                                          .is_eager = is_eager(),
                                           .server = o};
         node_stores_share_cache(n);
         TRY(node_shards_start(f, &n->shards, &n->loops, &all));
@@ -590,6 +598,7 @@ struct status *node_start(struct fiber *f, struct node *n)
         n->router = n->loops.at[0].router;
         TRY(named("ports.sql", pgwire_create(n->router, c->listen, c->sql_port, &n->pgwire)));
     }
+    node_channels_start(&n->channels);
     n->is_up = true;
     console_node_is_up(f, n->console);
     n->heard_ns = loop_clock_ns(n->loop);

@@ -10,6 +10,7 @@
 #include "identity.h"
 #include "metadata/client.h"
 #include "metadata/server.h"
+#include "node_channels.h"
 #include "node_loops.h"
 #include "node_routers.h"
 #include "node_shards.h"
@@ -29,6 +30,7 @@ struct node {
     struct grpc_front *front;
     struct grpc_front *sdk_front; /* serves Sql alone; or NULL */
     struct rpc_link *link;
+    struct node_channels channels;
     struct peer_link *peers;
     struct rpc_node *rpc;
     struct group_host *host;

@@ -129,6 +129,7 @@ struct status *node_shards_start(struct fiber *f, struct node_shards *x, struct 
     x->loops =
         shard_loops_create(&(struct shard_loops_options){.count = options->count,
                                                          .balance_after_ms = x->o.balance_after_ms,
+                                                         .is_eager = x->o.is_eager,
                                                          .open = open_here,
                                                          .retire = retire_here,
                                                          .ctx = x});

@@ -26,6 +26,7 @@ struct node_shards_options {
     struct node_shards_platform platform;
     unsigned count;            /* of the loops that get replicas */
     uint64_t balance_after_ms; /* shard_loops_options */
+    bool is_eager;             /* likewise */
     /* Of loop 0. The other loops get a copy with their own rpc node, host, store and metadata. */
     struct shard_server_options server;
 };

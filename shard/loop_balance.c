@@ -23,6 +23,7 @@ enum {
     ROUND_MS = 1000,
     BUSY_US = 600000, /* of CPU time a second: a loop with less gives nothing away */
     GAP_US = 250000,
+    EAGER_US = 20000, /* instead of both */
     WEIGHT_MIN_US = 5000,
     REST_MS = 60000,
     RETRY_MS = 3000, /* after a failed move out of a loop that is being emptied */
@@ -154,10 +155,12 @@ static struct status *give_best(struct fiber *f, struct shard_server *s, void *a
 static unsigned busiest(const struct shard_loops *all, unsigned to, uint64_t passed)
 {
     unsigned found = to;
+    uint32_t busy_us = all->o.is_eager ? EAGER_US : BUSY_US;
+    uint32_t gap_us = all->o.is_eager ? EAGER_US : GAP_US;
     for (unsigned i = 0; i < all->o.count; i++) {
         uint32_t us = all->at[i].cpu_us;
-        if (all->at[i].has_server && (passed >> i & 1) == 0 && us >= BUSY_US &&
-            us >= all->at[to].cpu_us + GAP_US && us > all->at[found].cpu_us) {
+        if (all->at[i].has_server && (passed >> i & 1) == 0 && us >= busy_us &&
+            us >= all->at[to].cpu_us + gap_us && us > all->at[found].cpu_us) {
             found = i;
         }
     }

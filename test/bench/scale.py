@@ -5,6 +5,7 @@
     loops     point reads, updates, transfers and a large scan on many loops, against one
     stock     pgbench's own loads with nothing set by hand, after the node has settled
     nodes     the loads of `loops` on many nodes, against three
+    calls     the same on three nodes of several loops, against three of one: most statements call another node
     locks     the mutex that threads share most
     controls  loads and planted faults that must not scale; fails if the methods miss one
 
@@ -99,6 +100,17 @@ def nodes(args):
             compare(load, load, *rigs, args)
 
 
+def calls(args):
+    title = f"3 nodes of {args.node_loops} loops against 3 nodes of 1"
+    with pair(title, (3, 1), (3, args.node_loops), slowdown_for(args, 3 * args.node_loops)) as rigs:
+        for rig in rigs:
+            rig.make_accounts(SHARDS_A_LOOP * rig.count * rig.loops)
+        rigs[1].settle("read", clients_of(rigs[1]), args.settle // 6)
+        for load in ("read", "update", "transfer"):
+            compare(load, load, *rigs, args)
+        print(f"\n{rigs[1].channel_share():.0%} of the calls between nodes took a channel of a loop after the first.")
+
+
 def lock_row(name, rig, load, args, **planted):
     run = rig.measure(load, clients_of(rig), args.seconds, times_locks=1, **planted)
     print(f"| {name} | {run.lock_share:.2%} | {run.lock} |", flush=True)
@@ -136,10 +148,11 @@ def controls(args):
 
 
 def main():
-    parts = {part.__name__: part for part in (controls, cores, loops, stock, nodes, locks)}
+    parts = {part.__name__: part for part in (controls, cores, loops, stock, nodes, calls, locks)}
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("parts", nargs="*", help="the default is all of them")
     parser.add_argument("--loops", type=int, default=16)
+    parser.add_argument("--node-loops", type=int, default=8, help="of each node in the part `calls`")
     parser.add_argument("--nodes", type=int, default=NODES_MAX, choices=range(4, NODES_MAX + 1), metavar=f"4..{NODES_MAX}")
     parser.add_argument("--slowdown", type=int, help="1 uses real cores; the default depends on the machine")
     parser.add_argument("--rounds", type=int, default=3)

@@ -111,6 +111,10 @@ class Rig:
             text = process.communicate()[0]
         expect(process.returncode == 0, text)
 
+    def channel_share(self):
+        return (sum(node.metric("sherd_rpc_channel_calls_total") for node in self.nodes)
+                / sum(node.metric('sherd_rpc_calls_total{side="in"}') for node in self.nodes))
+
     def thread_seconds(self):
         found = {}
         for node in self.nodes:

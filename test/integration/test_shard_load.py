@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""What sherd_shard_load and `sherd shard list` show. Splits and moves by load depend on speed, and are tested in test/sim/spread.c."""
+"""What sherd_shard_load and `sherd shard list` show. Splits and moves by load are in test_load_split.py and test/sim/spread.c."""
 import contextlib
 import sys
 

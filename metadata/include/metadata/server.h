@@ -29,7 +29,7 @@ struct meta_server_options {
     uint64_t node_replace_ms; /* dead so long: its replicas are made anew elsewhere; 0 = 5 min */
     uint64_t merge_after_ms;  /* small neighbours are merged when quiet so long; 0 = never */
     uint32_t scheduler_ms;    /* pace of the scheduler; 0 = 1 s */
-    bool is_eager;            /* for the simulator: it splits and moves at any load, and at once */
+    bool is_eager;            /* for tests: it splits and moves at any load, and at once */
 };
 
 /*

@@ -24,6 +24,7 @@ struct shard_loops_options {
     unsigned count;
     /* The loops are evened out by CPU time once they have been uneven for this long; 0 = never. */
     uint64_t balance_after_ms;
+    bool is_eager; /* for tests: any load counts as busy */
     /* Opens the store of the calling fiber's loop, and starts its shard server. */
     loops_fn open;
     /* Stops the shard server of the calling fiber's loop, which is empty, and deletes its store. */
