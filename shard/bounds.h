@@ -11,7 +11,7 @@ enum {
     SHARD_LOCKS_MAX = 2000000, /* unless set (sql.transaction_locks). Writes meet the workspace's
                                 * bytes first; pgbench -i -s 10 is just below both */
     SHARD_SPANS_MAX = 100000,  /* read spans of one; beyond, they are joined into one */
-    SHARD_PARTICIPANTS_MAX = 4096,
+    SHARD_PARTICIPANTS_MAX = 200000, /* of a commit: 24 bytes each in the log entry of its anchor */
     SHARD_READ_ROWS = 1024, /* rows of a page when the request does not say */
     SHARD_READ_BYTES = 1024 * 1024,
     SHARD_READ_BYTES_MAX = 16 * 1024 * 1024,

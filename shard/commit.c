@@ -949,6 +949,9 @@ struct status *part_query(struct fiber *f, struct part *p, const Sherd__V1__Quer
         return NULL;
     }
     if (w != NULL && w->attempt != 0 && w->attempt >= req->attempt) {
+        if (req->awaits_anchor) {
+            p->env->orphan(p->env->ctx, w); /* C7 */
+        }
         ANSWER(reply, PREPARED, w->attempt, w->commit_ts);
         return NULL;
     }

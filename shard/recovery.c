@@ -9,6 +9,8 @@
  *     any Never -> abort
  *     Busy, silence -> ask again later: the locks stay (unavoidable; counted)
  *   Finalize here and everywhere
+ * In a wide commit (C7) only the anchor has the list. The others ask the anchor alone, and its
+ * Prepared(m) means: wait until it has recovered.
  * The rows of a schema change are decided by its job in the metadata group instead (section 9):
  * after the coordinator that job is asked, and aborted if it is undecided still.
  *
@@ -80,7 +82,14 @@ static enum decision ask_coordinator(struct fiber *f, struct shard_server *s, co
     return d;
 }
 
-static struct status *query_one(struct fiber *f, struct shard_server *s, const struct work *w,
+/* C7: the record names the anchor, and not this shard. */
+static bool has_only_anchor(const struct recovering *r)
+{
+    const struct work *w = r->work;
+    return w->participant_count == 1 && w->participants[0].shard_id != r->replica->shard_id;
+}
+
+static struct status *query_one(struct fiber *f, struct shard_server *s, const struct recovering *r,
                                 const struct work_participant *x, uint32_t attempt, struct arena *a,
                                 Sherd__V1__OutcomeReply **out)
 {
@@ -92,7 +101,7 @@ static struct status *query_one(struct fiber *f, struct shard_server *s, const s
         return NULL;
     }
     Sherd__V1__TxnId id;
-    fill_id(w, &id);
+    fill_id(r->work, &id);
     Sherd__V1__Handle h = SHERD__V1__HANDLE__INIT;
     h.group = x->shard_id;
     h.term = x->term;
@@ -104,6 +113,7 @@ static struct status *query_one(struct fiber *f, struct shard_server *s, const s
     q.attempt = attempt;
     q.term = x->term;
     q.is_prepared = true;
+    q.awaits_anchor = has_only_anchor(r);
     return server_call(f, s, x->shard_id, RPC_SHARD_QUERY, &q, a, (void **)out);
 }
 
@@ -126,7 +136,7 @@ static struct status *ask_participants(struct fiber *f, struct shard_server *s,
         }
         while (prepared_at[i] < m) {
             Sherd__V1__OutcomeReply *reply = NULL;
-            TRY(query_one(f, s, w, &all[i], m, a, &reply));
+            TRY(query_one(f, s, r, &all[i], m, a, &reply));
             if (!is_prepared(r)) {
                 *out = DECIDE_NOTHING;
                 return NULL;
@@ -159,7 +169,7 @@ static struct status *ask_participants(struct fiber *f, struct shard_server *s,
             }
         }
     }
-    *out = DECIDE_COMMIT;
+    *out = has_only_anchor(r) ? DECIDE_WAIT : DECIDE_COMMIT;
     *out_attempt = m;
     *out_commit = w->commit_ts;
     return NULL;
@@ -249,7 +259,9 @@ static bool recover_once(struct fiber *f, struct shard_server *s, struct recover
     metric_add(s->m_recovered, 1);
     LOGI("shard", "shard %llu: an orphaned transaction was %s",
          (unsigned long long)r->replica->shard_id, d == DECIDE_ABORT ? "rolled back" : "committed");
-    finalize_others(f, s, r, d == DECIDE_ABORT, attempt, commit);
+    if (!has_only_anchor(r)) {
+        finalize_others(f, s, r, d == DECIDE_ABORT, attempt, commit);
+    }
     return false;
 }
 

@@ -8,6 +8,8 @@
 
 #include "base/mem.h"
 
+#include <stdlib.h>
+
 #define COLLECT_MS 50
 #define IDS_MAX 1000
 
@@ -30,31 +32,37 @@ static void note(struct txn *t)
     }
 }
 
-/* Tells the shard of the first one all that are its own, and takes them out. */
-static void tell_one_shard(struct fiber *f, struct router *r, struct forgotten *all, size_t *count)
+static int compare_forgotten(const void *x, const void *y)
+{
+    const struct forgotten *a = x, *b = y;
+    if (a->shard_id != b->shard_id) {
+        return a->shard_id < b->shard_id ? -1 : 1;
+    }
+    return (a->counter > b->counter) - (a->counter < b->counter);
+}
+
+/* Tells the shard of the first one its transactions, which come first. Returns how many. */
+static size_t tell_one_shard(struct fiber *f, struct router *r, const struct forgotten *all,
+                             size_t count)
 {
     struct arena *a = arena_create(0);
-    Sherd__V1__TxnId *ids = ARENA_ARRAY(a, Sherd__V1__TxnId, IDS_MAX);
-    Sherd__V1__TxnId **pointers = ARENA_ARRAY(a, Sherd__V1__TxnId *, IDS_MAX);
     Sherd__V1__ForgetRequest q = SHERD__V1__FORGET_REQUEST__INIT;
     q.shard_id = all[0].shard_id;
-    q.txns = pointers;
-    size_t kept = 0;
-    for (size_t i = 0; i < *count; i++) {
-        if (all[i].shard_id != q.shard_id || q.n_txns == IDS_MAX) {
-            all[kept++] = all[i];
-            continue;
-        }
-        Sherd__V1__TxnId *id = &ids[q.n_txns];
-        sherd__v1__txn_id__init(id);
-        id->incarnation = r->incarnation;
-        id->counter = all[i].counter;
-        pointers[q.n_txns++] = id;
+    while (q.n_txns < count && q.n_txns < IDS_MAX && all[q.n_txns].shard_id == q.shard_id) {
+        q.n_txns++;
     }
-    *count = kept;
+    Sherd__V1__TxnId *ids = ARENA_ARRAY(a, Sherd__V1__TxnId, q.n_txns);
+    q.txns = ARENA_ARRAY(a, Sherd__V1__TxnId *, q.n_txns);
+    for (size_t i = 0; i < q.n_txns; i++) {
+        sherd__v1__txn_id__init(&ids[i]);
+        ids[i].incarnation = r->incarnation;
+        ids[i].counter = all[i].counter;
+        q.txns[i] = &ids[i];
+    }
     void *reply;
     status_consume(shard_call(f, r, q.shard_id, RPC_SHARD_FORGET, &q, true, a, &reply, NULL));
     arena_destroy(a);
+    return q.n_txns;
 }
 
 static void tell_fiber(struct fiber *f, void *arg)
@@ -66,8 +74,9 @@ static void tell_fiber(struct fiber *f, void *arg)
     r->forgotten = NULL;
     r->forgotten_count = r->forgotten_cap = 0;
     r->is_forgetting = false; /* what is noted from here on has a fiber of its own */
-    while (count > 0 && !r->is_closing) {
-        tell_one_shard(f, r, all, &count);
+    qsort(all, count, sizeof(*all), compare_forgotten);
+    for (size_t told = 0; told < count && !r->is_closing;) {
+        told += tell_one_shard(f, r, all + told, count - told);
     }
     mem_free(all);
     r->background--;

@@ -27,15 +27,20 @@
 #include "base/mem.h"
 #include "metadata/timestamps.h"
 #include "router_shared.h"
+#include "wide_commit.h"
 
 #define ATTEMPTS_MAX 20
 #define OUTCOME_PATIENCE_MS 20000
 #define FINALIZE_PATIENCE_MS 60000
 #define RELEASE_PATIENCE_MS 2000 /* The shard may have lost its leader. */
+/* What a shard accepts in one list of participants, before and from cluster version 6. */
+#define WRITERS_MAX_BEFORE 4096
+#define WRITERS_MAX 200000
 
 #define ANSWER(x) SHERD__V1__ANSWER__ANSWER_##x
 
 struct router_observer router_observer;
+int txn_wide_commit_shards = 8;
 
 /* ---- life ---- */
 
@@ -69,6 +74,7 @@ static void txn_unref(struct txn *t)
     metric_add(t->router->m_open, -1);
     txn_commands_deinit(t);
     mem_free(t->parts);
+    shard_index_deinit(&t->part_index);
     mem_free(t->written);
     mem_free(t->uses);
     mem_free(t->old_indexes);
@@ -214,12 +220,8 @@ uint64_t txn_oldest(const struct router *r)
 
 struct participant *txn_part_find(struct txn *t, uint64_t shard_id)
 {
-    for (int i = 0; i < t->part_count; i++) {
-        if (t->parts[i].shard_id == shard_id) {
-            return &t->parts[i];
-        }
-    }
-    return NULL;
+    int i = shard_index_find(&t->part_index, t->parts, sizeof(*t->parts), t->part_count, shard_id);
+    return i >= 0 ? &t->parts[i] : NULL;
 }
 
 struct participant *txn_part(struct txn *t, uint64_t shard_id)
@@ -407,6 +409,7 @@ struct participant_list {
     Sherd__V1__Handle *handles;
     Sherd__V1__Participant **pointers;
     size_t count;
+    bool has_anchor; /* C7: the first one gets the list, and the others only the first one */
 };
 
 static void participant_list_fill(struct txn *t, struct arena *a, struct participant_list *l)
@@ -432,6 +435,8 @@ static void participant_list_fill(struct txn *t, struct arena *a, struct partici
         x->handle = h;
         l->pointers[l->count++] = x;
     }
+    l->has_anchor = l->count >= (size_t)txn_wide_commit_shards &&
+                    version_has(meta_version(t->router->meta), FEATURE_WIDE_COMMITS);
 }
 
 /* One message of the commit to one participant; the answer goes into the participant. */
@@ -470,7 +475,8 @@ static struct status *send_one(struct fiber *f, struct broadcast *b)
         q.prepare.coordinator_node = t->router->node_id;
         q.prepare.decision_job = t->decision.job_id;
         if (b->list != NULL) {
-            q.prepare.n_participants = b->list->count;
+            bool gets_all = !b->list->has_anchor || b->list->items[0].shard_id == p->shard_id;
+            q.prepare.n_participants = gets_all ? b->list->count : 1;
             q.prepare.participants = b->list->pointers;
         }
         break;
@@ -871,6 +877,18 @@ static struct status *commit_one(struct fiber *f, struct txn *t, bool has_reader
     return serialization_failure();
 }
 
+static struct status *check_width(const struct participant_list *l)
+{
+    size_t most = l->has_anchor ? WRITERS_MAX : WRITERS_MAX_BEFORE;
+    if (l->count <= most) {
+        return NULL;
+    }
+    return status_hint(status_sql(LIMIT, "54000",
+                                  "transaction writes to %zu shards, at most %zu are allowed",
+                                  l->count, most),
+                       "Commit in smaller steps.");
+}
+
 /* C3 for several write participants. *out_attempt: the one that is decided. */
 static struct status *commit_many(struct fiber *f, struct txn *t, bool has_readers,
                                   uint32_t *out_attempt)
@@ -880,6 +898,7 @@ static struct status *commit_many(struct fiber *f, struct txn *t, bool has_reade
     struct participant_list list;
     participant_list_fill(t, a, &list);
     struct status *st = NULL;
+    TRY_GOTO(check_width(&list), out);
     for (uint32_t attempt = 1; attempt <= ATTEMPTS_MAX; attempt++) {
         uint64_t commit;
         TRY_GOTO(commit_timestamp(f, t, attempt, &commit), out);

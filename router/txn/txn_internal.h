@@ -3,6 +3,7 @@
 #define ROUTER_TXN_INTERNAL_H
 
 #include "router_internal.h"
+#include "shard_index.h"
 
 #include "sherd/v1/shard.pb-c.h"
 
@@ -82,6 +83,7 @@ struct txn {
     uint32_t attempt;     /* the newest one that was sent (C3) */
     bool single_scan;     /* R2 may apply */
     bool cannot_rerun;    /* a lost workspace is its end */
+    bool is_protected;    /* all participants know that */
     bool has_lost_reads;  /* R4: it reads on at its snapshot, but cannot commit writes */
     bool reads_newest;    /* txn_read_newest() */
     bool may_not_repeat;  /* it may be */
@@ -90,6 +92,7 @@ struct txn {
     bool used_latest;     /* a LATEST read was served: no further read in this transaction */
     struct participant *parts;
     int part_count, part_cap;
+    struct shard_index part_index;
     struct cond contacted; /* participant.is_being_contacted has ended */
     uint64_t map_revision; /* at which their epochs were all current */
     struct txn_mark *savepoints;

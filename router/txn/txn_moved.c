@@ -32,8 +32,13 @@ static struct status *ask_workspace(struct fiber *f, struct txn *t, const struct
 
 struct status *txn_protect(struct fiber *f, struct txn *t)
 {
-    for (int i = 0; t->cannot_rerun && i < t->part_count; i++) {
+    if (!t->cannot_rerun || t->is_protected) {
+        return NULL;
+    }
+    bool is_all = true;
+    for (int i = 0; i < t->part_count; i++) {
         if (t->parts[i].is_protected || !t->parts[i].has_handle) {
+            is_all &= t->parts[i].is_protected;
             continue;
         }
         struct status *st = ask_workspace(f, t, &t->parts[i]);
@@ -45,6 +50,7 @@ struct status *txn_protect(struct fiber *f, struct txn *t)
         TRY(st);
         t->parts[i].is_protected = true;
     }
+    t->is_protected = is_all; /* Later participants begin so. */
     return NULL;
 }
 

@@ -20,7 +20,7 @@ struct write_group {
     uint64_t shard_id, epoch;
     struct slice start, end; /* of the shard, where a span crosses them; else empty */
     int *ops;                /* indexes */
-    int nops;
+    int nops, cap;
     int ndone; /* of them in requests that were answered */
     struct status *error;
     bool failed;
@@ -39,6 +39,7 @@ struct write_call {
     uint64_t refused_by; /* the newest version that has made an op fail */
     struct write_group *groups;
     int ngroups;
+    struct shard_index index; /* of the groups, while they are being made */
 };
 
 struct write_task {
@@ -291,7 +292,7 @@ static struct status *send_chunk(struct fiber *f, struct write_call *c, struct w
         }
     }
     for (size_t i = 0; st == NULL && i < reply->n_skipped; i++) {
-        if (reply->skipped[i] >= (uint32_t)count) {
+        if (reply->skipped[i] >= (uint32_t)count || g->nskipped == g->nops) {
             st = status_new(CORRUPT, "shard named op %u of %d", reply->skipped[i], count);
             break;
         }
@@ -329,13 +330,12 @@ static void send_group_fiber(struct fiber *f, void *arg)
     x->group->error = send_group(f, x->call, x->group);
 }
 
-/* The group of the shard; it is made with room for `most` ops if there is none. */
-static struct write_group *group_of(struct write_call *c, const struct shard_info *s, int most)
+/* The group of the shard; it is made if there is none. */
+static struct write_group *group_of(struct write_call *c, const struct shard_info *s)
 {
-    for (int k = 0; k < c->ngroups; k++) {
-        if (c->groups[k].shard_id == s->shard_id) {
-            return &c->groups[k];
-        }
+    int k = shard_index_find(&c->index, c->groups, sizeof(*c->groups), c->ngroups, s->shard_id);
+    if (k >= 0) {
+        return &c->groups[k];
     }
     size_t n = (size_t)c->ngroups++;
     if (n >= 4 && (n & (n - 1)) == 0) {
@@ -343,15 +343,22 @@ static struct write_group *group_of(struct write_call *c, const struct shard_inf
     }
     struct write_group *g = &c->groups[n];
     *g = (struct write_group){.shard_id = s->shard_id, .epoch = s->epoch};
-    g->ops = mem_alloc(sizeof(int) * (size_t)most);
-    g->skipped = mem_alloc(sizeof(int) * (size_t)most);
-    arena_on_free(c->a, mem_free, g->ops);
-    arena_on_free(c->a, mem_free, g->skipped);
     return g;
 }
 
+/* One allocation has room for the ops, and behind them for those that the shard will skip. */
+static void group_add(struct write_group *g, int op)
+{
+    if (g->nops == g->cap) {
+        g->cap = g->cap == 0 ? 8 : g->cap * 2;
+        g->ops = mem_realloc(g->ops, 2 * sizeof(int) * (size_t)g->cap);
+        g->skipped = g->ops + g->cap;
+    }
+    g->ops[g->nops++] = op;
+}
+
 /* Groups the ops named in `pending` by shard. An OP_ABSENT goes to each shard that its span meets. */
-static struct status *group_ops(struct write_call *c, const int *pending, int npending)
+static struct status *fill_groups(struct write_call *c, const int *pending, int npending)
 {
     struct meta_client *meta = c->t->router->meta;
     c->ngroups = 0;
@@ -367,9 +374,9 @@ static struct status *group_ops(struct write_call *c, const int *pending, int np
                 if (s == NULL) {
                     return status_new(UNAVAILABLE, "no shard holds the key");
                 }
-                last = group_of(c, s, npending);
+                last = group_of(c, s);
             }
-            last->ops[last->nops++] = pending[i];
+            group_add(last, pending[i]);
             if (key.data != w->key.data && last->start.len == 0) {
                 last->start = arena_copy(c->a, key);
             }
@@ -380,6 +387,16 @@ static struct status *group_ops(struct write_call *c, const int *pending, int np
         }
     }
     return NULL;
+}
+
+static struct status *group_ops(struct write_call *c, const int *pending, int npending)
+{
+    struct status *st = fill_groups(c, pending, npending);
+    shard_index_deinit(&c->index);
+    for (int k = 0; k < c->ngroups; k++) {
+        arena_on_free(c->a, mem_free, c->groups[k].ops);
+    }
+    return st;
 }
 
 static bool may_carry_commit(const struct txn *t, const struct write_call *c, int nops)
@@ -422,13 +439,16 @@ struct status *txn_may_write(const struct txn *t)
 static struct status *undo_call(struct fiber *f, struct txn *t, const uint64_t *before, int nbefore,
                                 const struct write_call *c)
 {
-    for (int i = 0; i < t->part_count; i++) {
-        uint64_t to = i < nbefore ? before[i] : 0;
-        bool has_refused = false;
-        for (int k = 0; k < c->ngroups; k++) {
-            has_refused |= c->groups[k].failed && c->groups[k].shard_id == t->parts[i].shard_id;
+    int count = t->part_count;
+    bool *has_refused = ARENA_ARRAY(c->a, bool, count + 1);
+    for (int k = 0; k < c->ngroups; k++) {
+        if (c->groups[k].failed) {
+            has_refused[txn_part_find(t, c->groups[k].shard_id) - t->parts] = true;
         }
-        if (has_refused && t->parts[i].seq == to + 1) {
+    }
+    for (int i = 0; i < count; i++) {
+        uint64_t to = i < nbefore ? before[i] : 0;
+        if (has_refused[i] && t->parts[i].seq == to + 1) {
             continue;
         }
         struct status *st = txn_undo(f, t, &t->parts[i], to);
@@ -491,6 +511,9 @@ struct status *txn_write(struct fiber *f, struct txn *t, struct arena *a,
         if (c.ngroups == 1) {
             c.groups[0].error = send_group(f, &c, &c.groups[0]);
         } else {
+            /* Once, here: otherwise each child would ask the same shards. */
+            TRY(txn_send_held(f, t, false));
+            TRY(txn_check_moved(f, t));
             struct write_task *tasks = ARENA_ARRAY(a, struct write_task, c.ngroups);
             struct fan fan;
             fan_init(&fan);

@@ -16,7 +16,6 @@ from server import metric
 
 NODES = (1, 2, 3)
 SHARDS_A_TABLE = 1000
-ROWS_A_COMMIT = 20  # A commit costs the square of the number of its shards.
 
 
 def gauge(c, node, name):
@@ -43,8 +42,7 @@ def make_shards(c, count):
         query(conn, f"CREATE TABLE t{first} (id int PRIMARY KEY) WITH (sharding = 'hash', shards = {shards})")
         made += shards - 1  # The first bucket shares its shard with what lies before it.
         await_gauge(c, "sherd_shard_replicas", made)
-        for row in range(0, shards, ROWS_A_COMMIT):
-            query(conn, f"INSERT INTO t{first} SELECT generate_series({row + 1}, {row + ROWS_A_COMMIT})")
+        query(conn, f"INSERT INTO t{first} SELECT generate_series(1, {shards})")
         await_gauge(c, "sherd_raft_groups_asleep", made)
         print(f"{made} shards are asleep; MB of the nodes: {[resident_mb(c.pid(node)) for node in NODES]}", flush=True)
 

@@ -24,6 +24,7 @@ struct observed_txn {
     struct txn_id id;
     uint64_t *participants; /* shards, as the PREPARED records name them */
     size_t participant_count;
+    uint64_t anchor; /* C7: the one shard that some records name; 0 = none does */
     struct prepared_at *prepared; /* one for every (shard, attempt) */
     size_t prepared_count, prepared_cap;
     uint32_t complete_attempt; /* I1: all participants have had it; 0 = none */
@@ -225,7 +226,7 @@ static bool has_prepared(const struct observed_txn *t, uint64_t shard_id, uint32
 
 static void check_complete(struct observed_txn *t, uint32_t attempt, uint64_t commit)
 {
-    if (t->is_decided_elsewhere) {
+    if (t->is_decided_elsewhere || t->participant_count == 0) {
         return;
     }
     for (size_t i = 0; i < t->participant_count; i++) {
@@ -241,6 +242,49 @@ static void check_complete(struct observed_txn *t, uint32_t attempt, uint64_t co
     t->complete_commit = commit;
 }
 
+static bool is_participant(const struct observed_txn *t, uint64_t shard_id)
+{
+    for (size_t i = 0; i < t->participant_count; i++) {
+        if (t->participants[i] == shard_id) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Reads the list of a record. False: it does not agree with the other records. */
+static bool take_participants(struct observed_txn *t, uint64_t group_id, struct reader *r,
+                              size_t count)
+{
+    uint64_t *shards = mem_zalloc((count + 1) * sizeof(*shards));
+    for (size_t i = 0; i < count; i++) {
+        shards[i] = read_u64(r);
+        read_u64(r);
+        read_u64(r);
+    }
+    bool agrees = reader_ok(r);
+    if (count == 1 && shards[0] != group_id) {
+        agrees &= t->anchor == 0 || t->anchor == shards[0];
+        t->anchor = shards[0];
+    } else if (t->participant_count == 0) {
+        t->participants = shards;
+        t->participant_count = count;
+        shards = NULL;
+    } else {
+        agrees &= count == t->participant_count &&
+                  memcmp(shards, t->participants, count * sizeof(*shards)) == 0;
+    }
+    mem_free(shards);
+    if (t->participant_count == 0) { /* The anchor has not prepared yet. */
+        return agrees && t->anchor != 0;
+    }
+    for (size_t i = 0; i < t->prepared_count; i++) {
+        agrees &= is_participant(t, t->prepared[i].shard_id);
+    }
+    return agrees && is_participant(t, group_id) &&
+           (t->anchor == 0 || t->anchor == t->participants[0]);
+}
+
 static void prepared(uint64_t group_id, struct txn_id id, struct slice value)
 {
     struct observed_txn *t = txn_of(id);
@@ -252,28 +296,10 @@ static void prepared(uint64_t group_id, struct txn_id id, struct slice value)
     }
     uint32_t attempt = head.attempt;
     uint64_t commit = head.commit_ts;
-    size_t count = head.participant_count;
     t->is_decided_elsewhere |= head.decision_job != 0;
     seen.stats.prepares++;
     trace_txn(t, "prepared", group_id, attempt, commit);
-    if (t->participant_count == 0) {
-        t->participants = mem_zalloc((count + 1) * sizeof(*t->participants));
-        t->participant_count = count;
-        for (size_t i = 0; i < count; i++) {
-            t->participants[i] = read_u64(&r);
-            read_u64(&r);
-            read_u64(&r);
-        }
-    } else {
-        for (size_t i = 0; i < 3 * count; i++) {
-            read_u64(&r);
-        }
-    }
-    bool is_one_of_them = false;
-    for (size_t i = 0; i < t->participant_count; i++) {
-        is_one_of_them |= t->participants[i] == group_id;
-    }
-    if (!reader_ok(&r) || !is_one_of_them || count != t->participant_count) {
+    if (!take_participants(t, group_id, &r, head.participant_count)) {
         cluster_fail(seen.cluster, "C3: transaction %llu.%llu is prepared with other participants",
                      TXN(t));
     }
@@ -350,7 +376,7 @@ static void committed_alone(struct txn_id id, uint32_t attempt, uint64_t commit)
         cluster_fail(seen.cluster, "I2: transaction %llu.%llu was told aborted and commits",
                      TXN(t));
     }
-    if (t->one_attempt != 0 || t->participant_count != 0) {
+    if (t->one_attempt != 0 || t->prepared_count != 0) {
         cluster_fail(seen.cluster, "I1: transaction %llu.%llu commits twice", TXN(t));
     }
     t->one_attempt = attempt;

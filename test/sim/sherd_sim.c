@@ -14,6 +14,7 @@
 #include "router_internal.h"
 #include "rows.h"
 #include "server_impl.h"
+#include "txn/wide_commit.h"
 #include "workload.h"
 
 #include "base/buggify.h"
@@ -646,6 +647,9 @@ static void draw_bounds(void)
     }
     if (world.cluster.seed % 5 < 2 && !world.calm) {
         world.cluster.merge_after_ms = 1000;
+    }
+    if (world.cluster.seed % 7 < 3) {
+        txn_wide_commit_shards = 2; /* every commit over several shards has an anchor */
     }
     if (world.cluster.seed % 3 == 1) {
         world.cluster.replica_check_ms = 500; /* replicas are compared during the faults */
