@@ -6,9 +6,10 @@
  * tens of microseconds. Elsewhere (tests) the sizes that the allocator really gave are added up
  * here: each thread gathers its changes until they are worth an atomic operation.
  *
- * A look takes jemalloc's global locks. So its result is shared, and a thread that finds that another
- * one has looked meanwhile only adds its own changes to it. Some of those may be counted twice until
- * the next look, which is why nobody is refused without mem_used_now().
+ * A look takes jemalloc's global locks, for a time that grows with the threads. So one thread looks
+ * for all, every LOOK_MS, and in between each adds its own changes to the result. Some of those may be
+ * counted twice until the next look, which is why nobody is refused without mem_used_now(). Only near
+ * the limit does each thread look more often.
  */
 #include "base/mem.h"
 
@@ -17,6 +18,7 @@
 
 #include <malloc.h>
 #include <stdarg.h>
+#include <stdatomic.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -29,22 +31,21 @@
 extern int mallctl(const char *name, void *old, size_t *old_len, void *new, size_t new_len)
     __attribute__((weak));
 
-#define LOOK_BYTES ((int64_t)4 << 20) /* this thread took or freed so much since the last look */
-#define LOOK_CALLS 4096               /* or asked so often; near the limit: */
-#define LOOK_CALLS_NEAR 64
-#define LOOK_MS 100 /* or so long has passed: an idle thread does not tell what it has freed */
+#define LOOK_MS 100                   /* an idle thread does not tell what it has freed */
+#define LOOK_BYTES ((int64_t)4 << 20) /* a thread tells the others when it took or freed so much */
+#define LOOK_CALLS_NEAR 64            /* near the limit, it looks when it has been asked so often */
 
 struct look {
     const uint64_t *taken, *freed; /* of this thread, in all its life */
     int64_t own;                   /* taken - freed, as far as `total` has it */
     uint64_t looks;                /* of all threads, at that time */
-    int64_t due_ms;
     int calls;
 };
 static _Thread_local struct look last;
 
 static int64_t total; /* atomic */
 static _Atomic uint64_t looks;
+static _Atomic int64_t due_ms; /* of the next look */
 static _Atomic size_t limit;
 static _Thread_local int64_t gathered;
 
@@ -155,7 +156,7 @@ static void look(void)
     __atomic_store_n(&total, (int64_t)allocated, __ATOMIC_RELAXED);
     last.own = own_bytes();
     last.looks = ++looks;
-    last.due_ms = coarse_ms() + LOOK_MS;
+    due_ms = coarse_ms() + LOOK_MS;
     last.calls = 0;
 }
 
@@ -167,6 +168,13 @@ static void add_own(int64_t since)
     last.calls = 0;
 }
 
+/* True for one thread in each LOOK_MS. */
+static bool takes_its_turn(void)
+{
+    int64_t due = due_ms, now = coarse_ms();
+    return now >= due && atomic_compare_exchange_strong(&due_ms, &due, now + LOOK_MS);
+}
+
 static size_t used_by_allocator(void)
 {
     if (last.taken == NULL) {
@@ -176,15 +184,14 @@ static size_t used_by_allocator(void)
     int64_t used = __atomic_load_n(&total, __ATOMIC_RELAXED) + since;
     size_t most = limit;
     bool is_near = most != 0 && used > (int64_t)(most - most / 16);
-    bool is_old = coarse_ms() >= last.due_ms;
-    if (++last.calls > (is_near ? LOOK_CALLS_NEAR : LOOK_CALLS) || llabs(since) > LOOK_BYTES ||
-        is_old) {
-        if (last.looks != looks && !is_near && !is_old && llabs(since) <= 2 * LOOK_BYTES) {
-            add_own(since);
-        } else {
-            look();
-            used = __atomic_load_n(&total, __ATOMIC_RELAXED);
-        }
+    bool has_changed = llabs(since) > LOOK_BYTES;
+    bool is_seen = last.looks != looks; /* Another thread's look has some of `since`. */
+    if (takes_its_turn() || (is_near && (has_changed || ++last.calls > LOOK_CALLS_NEAR)) ||
+        (is_seen && llabs(since) > 2 * LOOK_BYTES)) {
+        look();
+        used = __atomic_load_n(&total, __ATOMIC_RELAXED);
+    } else if (has_changed || is_seen) {
+        add_own(since);
     }
     return used > 0 ? (size_t)used : 0;
 }
