@@ -22,6 +22,7 @@
 #include "base/mem.h"
 #include "keys.h"
 #include "mentions.h"
+#include "metadata/schema_tables.h"
 #include "omap.h"
 
 enum name_kind {
@@ -520,7 +521,9 @@ struct catalog *catalog_current(struct catalog_cache *cc)
         struct rebuild r = {cc, catalog_derive(cc->current)};
         omap_scan(&cc->dirty, slice_make(NULL, 0), rebuild_drop, &r);
         omap_scan(&cc->dirty, slice_make(NULL, 0), rebuild_put, &r);
-        r.next->revision = meta_revision(cc->client);
+        /* Other nodes' temporary objects may arrive without raising the cache's revision. */
+        uint64_t revision = meta_revision(cc->client);
+        r.next->revision = revision > cc->current->revision ? revision : cc->current->revision + 1;
         retired_release(r.next); /* nobody has looked anything up in it yet */
         r.next->previous_revision = cc->current->revision;
         r.next->changed = cc->dirty;
@@ -804,6 +807,26 @@ CATALOG_EACH(table, META_PREFIX_TABLE, Sherd__V1__TableDesc)
 CATALOG_EACH(sequence, META_PREFIX_SEQ, Sherd__V1__SequenceDesc)
 CATALOG_EACH(type, META_PREFIX_TYPE, Sherd__V1__TypeDesc)
 CATALOG_EACH(role, META_PREFIX_ROLE, Sherd__V1__RoleDesc)
+
+struct schema_walk {
+    const struct catalog *c;
+    struct each_table each;
+};
+
+static bool table_by_name(void *ctx, struct omap_entry *e)
+{
+    const struct schema_walk *w = ctx;
+    return w->each.fn(w->each.ctx, by_key(w->c, omap_entry_value(e)));
+}
+
+void catalog_each_table_in(const struct catalog *c, uint32_t schema_id,
+                           bool (*fn)(void *ctx, const Sherd__V1__TableDesc *d), void *ctx)
+{
+    struct buf prefix = {0};
+    name_key(&prefix, NAME_TABLE, schema_id, slice_str(""));
+    omap_scan_prefix(&c->map, buf_slice(&prefix), table_by_name, &(struct schema_walk){c, {fn, ctx}});
+    buf_deinit(&prefix);
+}
 
 CATALOG_EACH(comment, META_PREFIX_COMMENT, Sherd__V1__CommentDesc)
 

@@ -8,6 +8,10 @@
  * ends below R (from a leader that is behind) changes nothing. Listeners hear of a reply after all
  * of it is in the cache, so that they see whole transactions.
  *
+ * The one exception are the temporary objects of other nodes (quiet.h). The cache has their changes
+ * only up to `complete`. A partial reply raises R alone, and its revisions are noted, so that the
+ * next complete reply does not apply them a second time.
+ *
  * Calls. The target is the leader as far as known, else the seeds and the metadata nodes of the
  * cache in turn. NOT_LEADER with a hint moves there at once; a full round without success sleeps an
  * eighth of the time spent so far (20 ms to 1 s), so a failover is found within some 12 % of its
@@ -218,11 +222,57 @@ void client_notify(struct meta_client *c, struct slice key, struct slice value, 
     list_splice_back(&c->listeners, &told);
 }
 
-static bool apply_one(struct meta_client *c, const Sherd__V1__MetaChange *m)
+/* The offset in `ahead` of the first revision that is not below this one. */
+static size_t ahead_find(const struct meta_client *c, uint64_t revision)
+{
+    size_t low = 0;
+    size_t high = c->ahead.len / sizeof(revision);
+    while (low < high) {
+        size_t mid = low + (high - low) / 2;
+        if (get_u64(c->ahead.data + mid * sizeof(revision)) < revision) {
+            low = mid + 1;
+        } else {
+            high = mid;
+        }
+    }
+    return low * sizeof(revision);
+}
+
+static bool is_ahead(const struct meta_client *c, uint64_t revision)
+{
+    size_t at = ahead_find(c, revision);
+    return at < c->ahead.len && get_u64(c->ahead.data + at) == revision;
+}
+
+static void note_partial(struct meta_client *c, const Sherd__V1__MetaWatchReply *r)
+{
+    for (size_t i = 0; i < r->n_changes; i++) {
+        if (r->changes[i]->mod_revision > c->revision) {
+            c->revision = r->changes[i]->mod_revision;
+            buf_put_u64(&c->ahead, c->revision);
+        }
+    }
+    c->revision = r->revision;
+}
+
+static void note_complete(struct meta_client *c, uint64_t revision)
+{
+    size_t passed = ahead_find(c, revision + 1);
+    if (passed > 0) {
+        c->ahead.len -= passed;
+        memmove(c->ahead.data, c->ahead.data + passed, c->ahead.len);
+    }
+    c->complete = revision;
+    c->revision = revision > c->revision ? revision : c->revision;
+}
+
+/* The cache has all changes of this kind of reply up to `known`. */
+static bool apply_one(struct meta_client *c, const Sherd__V1__MetaChange *m, uint64_t known)
 {
     struct slice key = pb_slice(m->key);
     const struct omap_entry *e = omap_get(&c->cache, key);
-    if (m->mod_revision <= c->revision || (e != NULL && e->mod_revision >= m->mod_revision)) {
+    if (m->mod_revision <= known || is_ahead(c, m->mod_revision) ||
+        (e != NULL && e->mod_revision >= m->mod_revision)) {
         return false;
     }
     if (m->deleted) {
@@ -243,14 +293,23 @@ void client_take_version(struct meta_client *c)
 
 static void apply_changes(struct meta_client *c, const Sherd__V1__MetaWatchReply *r)
 {
-    if (r->revision <= c->revision) {
+    if (r->only_for != 0 && r->only_for != c->complete) {
+        return; /* A refresh has overtaken the poll, which asks again. */
+    }
+    uint64_t known = r->is_partial ? c->revision : c->complete;
+    c->completed_ns = r->is_partial ? c->completed_ns : loop_now_ns(c->loop);
+    if (r->revision <= known) {
         return;
     }
     bool *applied = mem_alloc(r->n_changes + 1);
     for (size_t i = 0; i < r->n_changes; i++) {
-        applied[i] = apply_one(c, r->changes[i]);
+        applied[i] = apply_one(c, r->changes[i], known);
     }
-    c->revision = r->revision;
+    if (r->is_partial) {
+        note_partial(c, r);
+    } else {
+        note_complete(c, r->revision);
+    }
     mirror_publish(c, r, applied);
     client_take_version(c);
     for (size_t i = 0; i < r->n_changes; i++) {
@@ -315,7 +374,8 @@ static void install_copy(struct meta_client *c, struct omap *fresh, uint64_t rev
     }
     struct omap old = c->cache;
     c->cache = *fresh;
-    c->revision = revision;
+    c->revision = c->complete = revision;
+    buf_clear(&c->ahead);
     c->is_catching_up = is_paged;
     mirror_publish(c, NULL, NULL);
     client_take_version(c);
@@ -380,7 +440,10 @@ static struct status *watch_step(struct fiber *f, struct meta_client *c, struct 
     Sherd__V1__MetaWatchRequest request = SHERD__V1__META_WATCH_REQUEST__INIT;
     void *message;
     bool is_first = !c->is_ready && !c->is_catching_up;
-    request.revision = is_first ? 0 : c->revision;
+    request.revision = is_first ? 0 : c->complete;
+    request.newest = is_first ? 0 : c->revision;
+    request.may_be_partial = c->is_ready && !c->is_catching_up &&
+                             loop_now_ns(c->loop) - c->completed_ns < ms_to_ns(META_WATCH_POLL_MS);
     request.wait_ms = c->is_ready ? META_WATCH_POLL_MS : 0;
     TRY(client_call(f, c, RPC_META_WATCH, &request, request.wait_ms + META_ATTEMPT_MS, a,
                     &message));
@@ -502,6 +565,7 @@ void meta_client_destroy(struct fiber *f, struct meta_client *c)
     cond_broadcast(&c->changed);
     shard_map_destroy(c->map);
     omap_deinit(&c->cache);
+    buf_deinit(&c->ahead);
     status_free(c->refusal);
     mem_free(c->seeds);
     mem_free(c);
@@ -525,33 +589,51 @@ const struct version *meta_version(const struct meta_client *c)
     return rpc_node_version(c->rpc);
 }
 
-struct status *meta_wait_revision(struct fiber *f, struct meta_client *c, uint64_t revision)
+static struct status *await_watch(struct fiber *f, struct meta_client *c, uint64_t revision,
+                                  bool is_complete)
 {
-    while (!c->is_ready || c->revision < revision) {
+    while (!c->is_ready || (is_complete ? c->complete : c->revision) < revision) {
         TRY(cond_wait(f, &c->changed));
     }
     return NULL;
 }
 
-static struct status *refresh_alone(struct fiber *f, struct meta_client *c)
+/* The revision may be that of another node's quiet change, which the watch is in no hurry to bring. */
+struct status *meta_wait_revision(struct fiber *f, struct meta_client *c, uint64_t revision)
+{
+    uint64_t outer = fiber_deadline(f), late_ns = loop_now_ns(c->loop) + ms_to_ns(META_WATCH_LATE_MS);
+    if (c->is_ready && c->revision < revision && (outer == 0 || late_ns < outer)) {
+        fiber_set_deadline(f, late_ns);
+        bool is_late = status_consume(await_watch(f, c, revision, false));
+        fiber_set_deadline(f, outer);
+        if (is_late && !fiber_is_cancelled(f)) {
+            status_free(meta_refresh_own(f, c)); /* If it fails, there is still the watch. */
+        }
+    }
+    return await_watch(f, c, revision, false);
+}
+
+static struct status *refresh_alone(struct fiber *f, struct meta_client *c, bool is_complete)
 {
     Sherd__V1__MetaWatchRequest request = SHERD__V1__META_WATCH_REQUEST__INIT;
     struct arena *a = arena_create(0);
     void *message;
-    request.revision = c->revision;
+    request.revision = c->complete;
+    request.newest = c->revision;
+    request.may_be_partial = !is_complete;
     struct status *st = client_call(f, c, RPC_META_WATCH, &request, META_ATTEMPT_MS, a, &message);
     if (st == NULL) {
         const Sherd__V1__MetaWatchReply *reply = message;
         uint64_t revision = reply->revision;
         if (c->mirror != NULL) {
-            st = mirror_reach(f, c, revision);
+            st = mirror_reach(f, c, revision, is_complete);
         } else if (!reply->full) {
             fiber_shared_begin();
             apply_changes(c, reply);
             fiber_shared_end();
         }
         /* Too far behind, or the reply was cut: the watch brings the rest. */
-        st = st != NULL ? st : meta_wait_revision(f, c, revision);
+        st = st != NULL ? st : await_watch(f, c, revision, is_complete);
     }
     arena_destroy(a);
     return st;
@@ -571,16 +653,22 @@ struct status *meta_refresh(struct fiber *f, struct meta_client *c)
         return NULL;
     }
     if (c->refreshes.is_under_way) {
-        return refresh_alone(f, c);
+        return refresh_alone(f, c, true);
     }
     c->refreshes.is_under_way = true;
     c->refreshes.begun++;
-    struct status *st = refresh_alone(f, c);
+    struct status *st = refresh_alone(f, c, true);
     c->refreshes.is_under_way = false;
     c->refreshes.done = st == NULL ? c->refreshes.begun : c->refreshes.done;
     c->refreshes.failures += st != NULL;
     cond_broadcast(&c->refreshes.ended);
     return st;
+}
+
+struct status *meta_refresh_own(struct fiber *f, struct meta_client *c)
+{
+    TRY(meta_wait_ready(f, c));
+    return refresh_alone(f, c, false);
 }
 
 void meta_listen(struct meta_client *c, struct meta_listener *l)

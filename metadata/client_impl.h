@@ -18,7 +18,10 @@ struct meta_client {
     size_t rotation; /* who is asked next while it is not */
 
     struct omap cache;
-    uint64_t revision; /* the cache has every change up to here */
+    uint64_t revision; /* the cache has every change up to here, but for other nodes' quiet ones */
+    uint64_t complete; /* and those too up to here (quiet.h) */
+    uint64_t completed_ns; /* when a complete reply came last */
+    struct buf ahead;      /* the revisions above `complete` that it has, as ascending u64 */
     bool is_ready;
     bool is_catching_up; /* a copy of several pages: some entries are newer than revision */
     struct cond changed; /* revision, ready */
@@ -68,8 +71,8 @@ void mirror_feed_destroy(struct meta_feed *feed);
 void mirror_start(struct fiber *f, struct meta_client *c);
 void mirror_stop(struct fiber *f, struct meta_client *c);
 /* Makes sure that the first client fetches a revision that the leader has. */
-struct status *mirror_reach(struct fiber *f, struct meta_client *c,
-                            uint64_t revision) STATUS_MUST_CHECK;
+struct status *mirror_reach(struct fiber *f, struct meta_client *c, uint64_t revision,
+                            bool is_complete) STATUS_MUST_CHECK;
 
 /* timestamp.c */
 void timestamp_start(struct meta_client *c);

@@ -53,12 +53,29 @@ static void ring_push(struct meta_fsm *fsm, struct omap_entry *e, bool is_delete
         ring_drop_first(fsm);
     }
     size_t at = (fsm->ring_first + fsm->ring_count) % META_RING_MAX;
-    fsm->ring[at] = (struct meta_change){omap_entry_ref(e), is_delete};
+    fsm->ring[at] = (struct meta_change){.entry = omap_entry_ref(e),
+                                         .is_delete = is_delete,
+                                         .is_creation = omap_get(&fsm->map, omap_entry_key(e)) == NULL};
     fsm->ring_count++;
     fsm->ring_bytes += e->key_len + e->value_len;
     while (fsm->ring_bytes > META_RING_BYTES_MAX && fsm->ring_count > 1) {
         ring_drop_first(fsm);
     }
+}
+
+size_t meta_ring_find(const struct meta_fsm *fsm, uint64_t revision)
+{
+    size_t low = 0;
+    size_t high = fsm->ring_count;
+    while (low < high) {
+        size_t mid = low + (high - low) / 2;
+        if (meta_ring_at(fsm, mid)->entry->mod_revision > revision) {
+            high = mid;
+        } else {
+            low = mid + 1;
+        }
+    }
+    return low;
 }
 
 static void request_remember(struct meta_fsm *fsm, struct meta_request_done done)

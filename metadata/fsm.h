@@ -32,6 +32,10 @@
 struct meta_change {          /* in the ring */
     struct omap_entry *entry; /* of a delete: key and revision only */
     bool is_delete;
+    bool is_creation; /* the key was absent */
+    /* Set by the leader (quiet.h), else 0. */
+    uint64_t quiet_node;
+    uint64_t created_at; /* of a delete: since then, only quiet changes of that node touched the key */
 };
 
 struct meta_request_done {
@@ -69,6 +73,13 @@ void meta_fsm_init(struct meta_fsm *fsm, struct store *state);
 /* Reads the state store into memory. */
 struct status *meta_fsm_load(struct meta_fsm *fsm) STATUS_MUST_CHECK;
 void meta_fsm_deinit(struct meta_fsm *fsm);
+
+static inline struct meta_change *meta_ring_at(const struct meta_fsm *fsm, size_t i)
+{
+    return &fsm->ring[(fsm->ring_first + i) % META_RING_MAX];
+}
+/* Index of the first change after the revision. */
+size_t meta_ring_find(const struct meta_fsm *fsm, uint64_t revision);
 
 /* Revision of a request that was done, 0 = not among the remembered ones. */
 uint64_t meta_fsm_request(const struct meta_fsm *fsm, uint64_t request_id);

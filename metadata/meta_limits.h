@@ -22,6 +22,7 @@
 #define META_NODES_MAX 1024u /* ids in a request; for members see CLUSTER_SIZE_MAX */
 #define META_REPLICAS_PER_NODE_MAX 65536u /* in one heartbeat */
 #define META_QUIET_JOBS 4096u /* schema jobs that are remembered as quiet */
+#define META_WATCH_CONDS 512u /* nodes whose ids are equal modulo this wake each other's watch */
 #define META_ALLOCATE_MAX 1000000u
 #define META_SEQUENCE_SLOTS 256u     /* sequences that share one wait for the other's blocks */
 #define META_TIMESTAMPS_MAX 1000000u /* of one request */
@@ -47,5 +48,6 @@
 #define META_BACKOFF_MIN_MS 20u
 #define META_BACKOFF_MAX_MS 1000u
 #define META_WATCH_POLL_MS 10000u
+#define META_WATCH_LATE_MS 100u /* a revision that the watch has not brought by then is asked for */
 
 #endif

@@ -22,7 +22,7 @@ struct update {
     uint32_t refs;       /* atomic: by the mirrors that have not applied it, and the one before */
     struct update *next; /* guarded by the feed's lock */
     struct omap cache;
-    uint64_t revision, leader;
+    uint64_t revision, complete, leader;
     bool is_ready, is_copy; /* a copy has no list of changes */
     struct buf changes;     /* for each: whether it was deleted, the key, the value */
 };
@@ -68,6 +68,7 @@ static struct update *update_create(const struct meta_client *c)
     u->refs = 1;
     omap_copy(&u->cache, &c->cache);
     u->revision = c->revision;
+    u->complete = c->complete;
     u->leader = c->leader;
     u->is_ready = c->is_ready;
     return u;
@@ -145,6 +146,7 @@ static void apply(struct meta_client *c, const struct update *u, bool as_copy)
     struct omap old = c->cache;
     omap_copy(&c->cache, &u->cache);
     c->revision = u->revision;
+    c->complete = u->complete;
     c->is_ready = u->is_ready;
     if (u->leader != 0) {
         c->leader = u->leader;
@@ -225,12 +227,18 @@ static struct status *refresh_first(struct fiber *f, void *arg)
     return meta_refresh(f, arg);
 }
 
+static struct status *refresh_first_own(struct fiber *f, void *arg)
+{
+    return meta_refresh_own(f, arg);
+}
+
 /* Loop 0 usually has the revision by now. If not, its watch may be waiting for a lost leader. */
-struct status *mirror_reach(struct fiber *f, struct meta_client *c, uint64_t revision)
+struct status *mirror_reach(struct fiber *f, struct meta_client *c, uint64_t revision,
+                            bool is_complete)
 {
     meta_catch_up(c);
-    if (c->revision < revision) {
-        TRY(loops_call(f, 0, refresh_first, c->first));
+    if ((is_complete ? c->complete : c->revision) < revision) {
+        TRY(loops_call(f, 0, is_complete ? refresh_first : refresh_first_own, c->first));
         meta_catch_up(c);
     }
     return NULL;

@@ -25,6 +25,25 @@ static const void *unpack(const struct quiet_check *x, const ProtobufCMessageDes
     return status_consume(pb_unpack(d, x->arena, value, &message)) ? NULL : message;
 }
 
+/* ---- life ---- */
+
+void quiet_init(struct meta_server *s)
+{
+    omap_init(&s->quiet.created);
+    for (size_t i = 0; i < META_WATCH_CONDS; i++) {
+        cond_init(&s->quiet.watches[i]);
+    }
+}
+
+void quiet_forget(struct meta_server *s)
+{
+    struct meta_quiet *q = &s->quiet;
+    q->loud_revision = 0;
+    memset(q->jobs, 0, sizeof(q->jobs));
+    memset(q->ops, 0, sizeof(q->ops));
+    omap_clear(&q->created);
+}
+
 /* ---- schemas ---- */
 
 static bool is_own_schema_value(const struct quiet_check *x, struct slice value)
@@ -84,7 +103,7 @@ static bool locks_only_own(const struct quiet_check *x, struct slice value)
 
 static uint64_t *quiet_job_slot(struct meta_server *s, uint64_t job_id)
 {
-    return &s->quiet_jobs[job_id % META_QUIET_JOBS];
+    return &s->quiet.jobs[job_id % META_QUIET_JOBS];
 }
 
 /* Others may be waiting for the end of a job that was not quiet from its beginning. */
@@ -128,7 +147,8 @@ static bool is_quiet_put(const struct quiet_check *x, struct slice key, struct s
     if (meta_key_has(key, META_PREFIX_JOB)) {
         return has_been_quiet(x, key) && locks_only_own(x, value);
     }
-    return is_unwatched(key) || is_own_descriptor(x, key, value);
+    /* Only a DROP TYPE reads the mark of a type's use, and it begins with meta_refresh(). */
+    return is_unwatched(key) || meta_key_has(key, "typeuse/") || is_own_descriptor(x, key, value);
 }
 
 static bool is_quiet_delete(const struct quiet_check *x, struct slice key)
@@ -161,22 +181,103 @@ bool quiet_judge(struct meta_server *s, struct meta_batch *b, uint64_t node_id,
 
 /* ---- revisions ---- */
 
+static struct quiet_op *op_at(struct meta_server *s, uint64_t revision)
+{
+    return &s->quiet.ops[revision % META_BATCH_OPS_MAX];
+}
+
+/* A node that falls behind the ring needs a copy of everything, so all are told well before. */
+static bool fills_the_ring(const struct meta_quiet *q)
+{
+    return q->changes > META_RING_MAX / 2 || q->bytes > META_WATCH_BYTES_MAX / 2;
+}
+
 /* These are noted before the change is committed. If it fails, they are too high, which is safe. */
 void quiet_note(struct meta_server *s, uint64_t before, uint64_t revision, uint64_t quiet_node)
 {
+    struct meta_quiet *q = &s->quiet;
     struct meta_node_seen *seen = meta_node_seen(s, quiet_node);
+    *op_at(s, revision) = (struct quiet_op){revision, seen != NULL ? quiet_node : 0};
     if (seen == NULL) {
-        s->loud_revision = revision;
+        q->loud_revision = revision;
         return;
     }
     seen->quiet_revision = revision;
-    s->loud_revision = s->loud_revision != 0 ? s->loud_revision : before;
+    q->loud_revision = q->loud_revision != 0 ? q->loud_revision : before;
+}
+
+/* Follows a key from its creation to its deletion, as long as one node alone changes it quietly. */
+static void follow_key(struct meta_quiet *q, struct meta_change *c)
+{
+    struct slice key = omap_entry_key(c->entry);
+    if (c->is_creation && !c->is_delete && c->quiet_node != 0) {
+        uint8_t node[sizeof(c->quiet_node)];
+        set_u64(node, c->quiet_node);
+        omap_put(&q->created, key, slice_make(node, sizeof(node)), c->entry->mod_revision);
+        return;
+    }
+    const struct omap_entry *e = omap_get(&q->created, key);
+    if (e == NULL) {
+        return;
+    }
+    bool is_same_node = get_u64(omap_entry_value(e).data) == c->quiet_node;
+    c->created_at = c->is_delete && is_same_node ? e->mod_revision : 0;
+    if (c->is_delete || !is_same_node) {
+        omap_delete(&q->created, key);
+    }
+}
+
+void quiet_applied(struct meta_server *s)
+{
+    struct meta_quiet *q = &s->quiet;
+    bool is_loud = q->marked_revision < s->fsm.ring_floor;
+    if (is_loud) { /* Some changes have left the ring unseen. */
+        omap_clear(&q->created);
+    }
+    for (size_t i = meta_ring_find(&s->fsm, q->marked_revision); i < s->fsm.ring_count; i++) {
+        struct meta_change *c = meta_ring_at(&s->fsm, i);
+        const struct quiet_op *op = op_at(s, c->entry->mod_revision);
+        c->quiet_node = op->revision == c->entry->mod_revision ? op->node_id : 0;
+        follow_key(q, c);
+        is_loud |= c->quiet_node == 0;
+        q->changes++;
+        q->bytes += c->entry->key_len + c->entry->value_len;
+        cond_broadcast(quiet_watch_cond(s, c->quiet_node));
+    }
+    q->marked_revision = s->fsm.visible;
+    if (is_loud || fills_the_ring(q)) {
+        if (q->loud_revision != 0 && q->loud_revision < s->fsm.visible && fills_the_ring(q)) {
+            q->loud_revision = s->fsm.visible;
+        }
+        q->changes = q->bytes = 0;
+        quiet_wake_all(s);
+    }
+}
+
+/* ---- watches ---- */
+
+struct cond *quiet_watch_cond(struct meta_server *s, uint64_t node_id)
+{
+    return &s->quiet.watches[node_id % META_WATCH_CONDS];
+}
+
+void quiet_wake_all(struct meta_server *s)
+{
+    for (size_t i = 0; i < META_WATCH_CONDS; i++) {
+        cond_broadcast(&s->quiet.watches[i]);
+    }
 }
 
 uint64_t quiet_needed_revision(struct meta_server *s, uint64_t node_id)
 {
     const struct meta_node_seen *seen = meta_node_seen(s, node_id);
-    uint64_t own = seen != NULL ? seen->quiet_revision : 0;
-    uint64_t needed = own > s->loud_revision ? own : s->loud_revision;
-    return s->loud_revision != 0 && needed < s->fsm.visible ? needed : s->fsm.visible;
+    uint64_t own = seen != NULL ? seen->quiet_revision : 0, loud = s->quiet.loud_revision;
+    uint64_t needed = own > loud ? own : loud;
+    return loud != 0 && needed < s->fsm.visible ? needed : s->fsm.visible;
+}
+
+bool quiet_is_all_after(const struct meta_server *s, uint64_t revision)
+{
+    return s->quiet.loud_revision != 0 && s->quiet.loud_revision <= revision &&
+           s->quiet.marked_revision == s->fsm.visible;
 }

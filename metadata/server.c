@@ -344,8 +344,7 @@ static void server_follow(struct meta_server *s)
     meta_oracle_stop(s);
     meta_advisory_stop(s);
     meta_detector_stop(s);
-    s->loud_revision = 0;
-    memset(s->quiet_jobs, 0, sizeof(s->quiet_jobs));
+    quiet_forget(s);
     if (s->sched != NULL) {
         meta_sched_cancel(s->sched);
         s->sched = NULL;
@@ -363,7 +362,7 @@ static struct meta_server *from_fsm(struct meta_fsm *fsm)
 static void server_wake_all(struct meta_server *s)
 {
     cond_broadcast(&s->role_cond);
-    cond_broadcast(&s->watch_cond);
+    quiet_wake_all(s);
 }
 
 /* Taking up leadership proposes, which is not done from inside a callback of the group. */
@@ -401,7 +400,8 @@ static void on_role(struct meta_fsm *fsm, enum group_role role, uint64_t term)
 static void on_applied(struct meta_fsm *fsm)
 {
     struct meta_server *s = from_fsm(fsm);
-    server_wake_all(s);
+    cond_broadcast(&s->role_cond);
+    quiet_applied(s);
     if (s->queue_count > 0 && s->flight == NULL) {
         loop_defer(s->loop, &s->flush_task);
     }
@@ -413,6 +413,7 @@ static void on_applied(struct meta_fsm *fsm)
 static void on_reloaded(struct meta_fsm *fsm)
 {
     metric_add(reloads_metric, 1);
+    quiet_wake_all(from_fsm(fsm));
     on_applied(fsm);
 }
 
@@ -470,6 +471,7 @@ static void server_free(struct meta_server *s)
     meta_nodes_forget(s);
     meta_advisory_free(s);
     meta_detector_stop(s);
+    quiet_forget(s);
     meta_fsm_deinit(&s->fsm);
     mem_free(s);
 }
@@ -490,7 +492,7 @@ struct status *meta_server_start(struct fiber *f, const struct meta_server_optio
     s->role_task.run = role_run;
     list_head_init(&s->queue);
     cond_init(&s->role_cond);
-    cond_init(&s->watch_cond);
+    quiet_init(s);
     cond_init(&s->calls_cond);
     meta_oracle_init(s);
     meta_advisory_init(s);

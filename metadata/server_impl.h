@@ -71,6 +71,18 @@ struct meta_route {
     meta_handler handler;
 };
 
+struct meta_quiet { /* quiet.c */
+    uint64_t loud_revision;         /* of the last change that was not quiet; 0: not known */
+    uint64_t jobs[META_QUIET_JOBS]; /* by id modulo the size */
+    struct quiet_op {
+        uint64_t revision, node_id;
+    } ops[META_BATCH_OPS_MAX]; /* of the batch in the log, by revision modulo the size */
+    uint64_t marked_revision;  /* the ring has been looked at up to here */
+    size_t changes, bytes;     /* that were quiet since the last loud change */
+    struct omap created;       /* keys that quiet changes have made; the value is the node's id */
+    struct cond watches[META_WATCH_CONDS];
+};
+
 struct meta_server {
     struct meta_server_options options;
     struct loop *loop;
@@ -84,7 +96,6 @@ struct meta_server {
     bool is_stopping;
     bool fill_in_flight;
     struct cond role_cond;  /* role, content, stop */
-    struct cond watch_cond; /* the state has changed, and the same */
 
     struct list queue;
     size_t queue_count;
@@ -116,8 +127,7 @@ struct meta_server {
     struct follow_rest rests[FOLLOW_RESTS];
     struct advisory *advisory;
     struct meta_detector *detector;
-    uint64_t loud_revision; /* quiet.c: of the last change that was not quiet; 0: not known */
-    uint64_t quiet_jobs[META_QUIET_JOBS]; /* by id modulo the size */
+    struct meta_quiet quiet;
 
     struct meta_route routes[RPC_METHOD_MAX];
     size_t calls; /* handlers that run */

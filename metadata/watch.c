@@ -7,7 +7,7 @@
  * The first page of a copy names the revision R; the caller asks on by key and then watches from R:
  * what changed between the pages is newer than R and comes again, which a cache bears (client.c).
  *
- * Quiet changes of other nodes (quiet.h) end a poll only after a delay.
+ * Quiet changes of other nodes (quiet.h) do not end a poll.
  *
  * Replies point into the state; they hold it by references that the reply's arena releases.
  */
@@ -49,66 +49,84 @@ static void change_fill(Sherd__V1__MetaChange *c, struct omap_entry *e, bool is_
 
 /* ---- changes from the ring ---- */
 
-static const struct meta_change *ring_at(const struct meta_fsm *fsm, size_t i)
-{
-    return &fsm->ring[(fsm->ring_first + i) % META_RING_MAX];
-}
-
-/* Index of the first change after the revision. */
-static size_t ring_find(const struct meta_fsm *fsm, uint64_t revision)
-{
-    size_t low = 0;
-    size_t high = fsm->ring_count;
-    while (low < high) {
-        size_t mid = low + (high - low) / 2;
-        if (ring_at(fsm, mid)->entry->mod_revision > revision) {
-            high = mid;
-        } else {
-            low = mid + 1;
-        }
-    }
-    return low;
-}
-
 static bool is_superseded(const struct meta_fsm *fsm, const struct meta_change *c)
 {
     const struct omap_entry *now = omap_get(&fsm->map, omap_entry_key(c->entry));
     return !c->is_delete && (now == NULL || now->mod_revision != c->entry->mod_revision);
 }
 
-/* Puts above the revision `needed` are left out if the reply has a later change of their key. */
-static void reply_changes(const struct meta_fsm *fsm, struct arena *a, uint64_t revision,
-                          uint64_t needed, Sherd__V1__MetaWatchReply *reply)
+/* The end of what one reply can have of the changes from `first` on. */
+static size_t reply_end(const struct meta_fsm *fsm, size_t first)
 {
-    size_t first = ring_find(fsm, revision);
     size_t end = first;
     size_t bytes = 0;
     while (end < fsm->ring_count) {
-        const struct omap_entry *e = ring_at(fsm, end)->entry;
-        bool starts = end > first && e->mod_revision != ring_at(fsm, end - 1)->entry->mod_revision;
+        const struct omap_entry *e = meta_ring_at(fsm, end)->entry;
+        bool starts = end > first && e->mod_revision != meta_ring_at(fsm, end - 1)->entry->mod_revision;
         if (starts && bytes > META_WATCH_BYTES_MAX) {
             break;
         }
         bytes += e->key_len + e->value_len + 32;
         end++;
     }
+    return end;
+}
+
+static bool is_others(const struct meta_change *c, uint64_t node_id)
+{
+    return c->quiet_node != 0 && c->quiet_node != node_id;
+}
+
+/* Whether the caller may be spared the quiet changes of other nodes, and there are some. */
+static bool is_partial(const struct meta_server *s, const Sherd__V1__MetaWatchRequest *r,
+                       uint64_t node_id)
+{
+    if (!r->may_be_partial || r->newest < r->revision || !quiet_is_all_after(s, r->revision)) {
+        return false;
+    }
+    bool has_others = r->newest > r->revision;
+    for (size_t i = meta_ring_find(&s->fsm, r->newest); !has_others && i < s->fsm.ring_count; i++) {
+        has_others = is_others(meta_ring_at(&s->fsm, i), node_id);
+    }
+    return has_others;
+}
+
+/* For another node's quiet change in a complete reply. A cache that has got the creation of a key by
+ * another reply needs its deletion, so only a poll, which can be repeated, may leave that out. */
+static bool is_without_effect(const struct meta_fsm *fsm, const struct meta_change *c,
+                              const Sherd__V1__MetaWatchRequest *r, Sherd__V1__MetaWatchReply *reply)
+{
+    if (c->created_at > r->revision && r->newest != 0 && r->wait_ms != 0) {
+        reply->only_for = r->revision;
+        return true;
+    }
+    return is_superseded(fsm, c);
+}
+
+static void reply_changes(const struct meta_fsm *fsm, const struct rpc_context *ctx,
+                          const Sherd__V1__MetaWatchRequest *r, Sherd__V1__MetaWatchReply *reply)
+{
+    struct arena *a = ctx->arena;
+    size_t first = meta_ring_find(fsm, reply->is_partial ? r->newest : r->revision);
+    size_t end = reply_end(fsm, first);
     size_t count = end - first;
     struct held *held = ARENA_NEW(a, struct held);
     held->entries = ARENA_ARRAY(a, struct omap_entry *, count);
     reply->changes = ARENA_ARRAY(a, Sherd__V1__MetaChange *, count);
-    Sherd__V1__MetaChange *changes = ARENA_ARRAY(a, Sherd__V1__MetaChange, count);
     for (size_t i = 0; i < count; i++) {
-        const struct meta_change *c = ring_at(fsm, first + i);
-        if (c->entry->mod_revision > needed && end == fsm->ring_count && is_superseded(fsm, c)) {
+        const struct meta_change *c = meta_ring_at(fsm, first + i);
+        if (is_others(c, ctx->from_node) &&
+            (reply->is_partial || (end == fsm->ring_count && is_without_effect(fsm, c, r, reply)))) {
             continue;
         }
         held->entries[held->count++] = omap_entry_ref(c->entry);
-        change_fill(&changes[i], c->entry, c->is_delete);
-        reply->changes[reply->n_changes++] = &changes[i];
+        Sherd__V1__MetaChange *change = ARENA_NEW(a, Sherd__V1__MetaChange);
+        change_fill(change, c->entry, c->is_delete);
+        reply->changes[reply->n_changes++] = change;
     }
     arena_on_free(a, held_free, held);
     reply->revision =
-        end < fsm->ring_count ? ring_at(fsm, end - 1)->entry->mod_revision : fsm->visible;
+        end < fsm->ring_count ? meta_ring_at(fsm, end - 1)->entry->mod_revision : fsm->visible;
 }
 
 /* ---- a full copy ---- */
@@ -164,8 +182,8 @@ static void reply_full(const struct meta_fsm *fsm, struct arena *a, struct slice
 /* ---- the long poll ---- */
 
 /* Waits for a change or a role until `until_ns`; *out_over tells that the time is over. */
-static struct status *watch_wait(struct fiber *f, struct meta_server *s, uint64_t until_ns,
-                                 bool *out_over)
+static struct status *watch_wait(struct fiber *f, struct meta_server *s, uint64_t node_id,
+                                 uint64_t until_ns, bool *out_over)
 {
     if (loop_now_ns(s->loop) >= until_ns) {
         *out_over = true;
@@ -175,7 +193,7 @@ static struct status *watch_wait(struct fiber *f, struct meta_server *s, uint64_
     if (outer == 0 || until_ns < outer) {
         fiber_set_deadline(f, until_ns);
     }
-    struct status *st = cond_wait(f, &s->watch_cond);
+    struct status *st = cond_wait(f, quiet_watch_cond(s, node_id));
     fiber_set_deadline(f, outer);
     if (status_is(st, STATUS_TIMEOUT) && loop_now_ns(s->loop) >= until_ns) {
         status_free(st);
@@ -200,12 +218,9 @@ struct status *meta_handle_watch(struct fiber *f, struct rpc_context *ctx, const
     bool is_over = wait_ms == 0;
     /* A caller that knows more than this leader has heard of a later one: nothing to tell it, for
      * now. */
-    while (!is_behind && r->revision >= quiet_needed_revision(s, ctx->from_node) && !is_over) {
-        uint64_t soon_ns = loop_now_ns(s->loop) + ms_to_ns(QUIET_DELAY_MS);
-        if (r->revision < s->fsm.visible && soon_ns < until_ns) {
-            until_ns = soon_ns;
-        }
-        TRY(watch_wait(f, s, until_ns, &is_over));
+    uint64_t newest = r->newest > r->revision ? r->newest : r->revision;
+    while (!is_behind && newest >= quiet_needed_revision(s, ctx->from_node) && !is_over) {
+        TRY(watch_wait(f, s, ctx->from_node, until_ns, &is_over));
         TRY(meta_serving(f, s));
         is_behind = r->revision < s->fsm.ring_floor;
     }
@@ -214,8 +229,8 @@ struct status *meta_handle_watch(struct fiber *f, struct rpc_context *ctx, const
     if (is_behind) {
         reply_full(&s->fsm, ctx->arena, slice_make(r->from_key.data, r->from_key.len), reply);
     } else {
-        reply_changes(&s->fsm, ctx->arena, r->revision, quiet_needed_revision(s, ctx->from_node),
-                      reply);
+        reply->is_partial = !(is_over && wait_ms != 0) && is_partial(s, r, ctx->from_node);
+        reply_changes(&s->fsm, ctx, r, reply);
     }
     *out_reply = reply;
     return NULL;

@@ -684,7 +684,9 @@ struct status *ddl_execute(struct fiber *f, struct exec *x, const struct parsed 
     struct status *st = NULL;
     int mark = schema_mark(x->schema);
     for (int attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
-        st = meta_refresh(f, router_meta(d.router));
+        st = attempt == 0 && temporary_is_all(x, parsed_node(p, i))
+                 ? meta_refresh_own(f, router_meta(d.router))
+                 : meta_refresh(f, router_meta(d.router));
         if (st != NULL) {
             break;
         }

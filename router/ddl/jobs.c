@@ -222,7 +222,7 @@ static struct status *step(struct ddl *d, uint64_t job_id, bool *out_done)
     bool is_committed;
     uint32_t attempt;
     uint64_t commit;
-    TRY(meta_refresh(d->f, r->meta));
+    TRY(meta_refresh_own(d->f, r->meta));
     ddl_refresh_catalog(d);
     const Sherd__V1__JobDesc *job = meta_job_get(r->meta, job_id, d->a, &revision);
     *out_done = job == NULL || job->schema->incarnation != r->incarnation;

@@ -214,13 +214,33 @@ static uint64_t newest_old(const struct router *r)
     return newest;
 }
 
+/* The end of a job on another node's temporary table does not wake the watch (metadata/quiet.h). */
+static void look_for_ended_jobs(struct fiber *f, struct router *r)
+{
+    bool awaits_job = false;
+    LIST_FOREACH(it, &r->schema_waits)
+    {
+        awaits_job |= LIST_ITEM(it, struct schema_wait, link)->njobs > 0;
+    }
+    if (awaits_job) {
+        fiber_set_deadline(f, loop_clock_ns(r->loop) + ms_to_ns(ASK_MS));
+        status_free(meta_refresh(f, r->meta)); /* It is tried again. */
+        fiber_set_deadline(f, 0);
+    }
+}
+
 /* While anybody waits. A new wait is looked at when it is old enough, the others ever more rarely:
  * what closes a cycle later is a wait of its own. */
 static void ask_fiber(struct fiber *f, void *arg)
 {
     struct router *r = arg;
     uint64_t seen = 0, due = 0, pause_ms = OLD_MS;
+    uint64_t looked_ns = loop_clock_ns(r->loop);
     while (!r->is_closing && !list_is_empty(&r->schema_waits)) {
+        if (loop_clock_ns(r->loop) - looked_ns >= ms_to_ns(LOOK_MAX_MS)) {
+            look_for_ended_jobs(f, r);
+            looked_ns = loop_clock_ns(r->loop);
+        }
         uint64_t newest = newest_old(r);
         bool is_new = newest > seen;
         if (is_new || (newest != 0 && loop_clock_ns(r->loop) >= due)) {

@@ -8,6 +8,7 @@
 #include "identity.h"
 
 #include "analyze/analyze.h"
+#include "metadata/schema_tables.h"
 
 void session_use_temporary(struct session *s, uint32_t schema_id, bool ends_by_commit)
 {
@@ -37,9 +38,8 @@ static bool see_table(void *ctx, const Sherd__V1__TableDesc *t)
     struct ending *e = ctx;
     bool is_written = txn_has_written(e->s->txn, t->id);
     bool may_refer = t->n_constraints > 0; /* to one that is written: they go together */
-    if (t->schema_id == e->s->temp_schema &&
-        (t->on_commit == ON_COMMIT_DROP ||
-         (t->on_commit == ON_COMMIT_DELETE && (is_written || may_refer)))) {
+    if (t->on_commit == ON_COMMIT_DROP ||
+        (t->on_commit == ON_COMMIT_DELETE && (is_written || may_refer))) {
         e->has_rows |= is_written && t->on_commit == ON_COMMIT_DELETE;
         struct buf *b = t->on_commit == ON_COMMIT_DROP ? &e->drop : &e->empty;
         buf_printf(b, "%s%spg_temp_%u.", b->len > 0 ? ", " : "",
@@ -76,7 +76,7 @@ struct status *temporary_before_commit(struct fiber *f, struct session *s)
     }
     struct ending e = {.s = s};
     struct catalog *c = session_catalog(s);
-    catalog_each_table(c, see_table, &e);
+    catalog_each_table_in(c, s->temp_schema, see_table, &e);
     catalog_unref(c);
     if (e.drop.len > 0) {
         buf_printf(&e.drop, " CASCADE");

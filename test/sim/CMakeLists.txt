@@ -73,7 +73,7 @@ foreach(program scale_sim large_cluster)
   sherd_executable(${program}
     SOURCES ${program}.c scale_cluster.c scale_cost.c
     LINK sherd_router sherd_shard sherd_metadata sherd_replication sherd_sql sherd_api sherd_base)
-  target_include_directories(${program} PRIVATE ${CMAKE_SOURCE_DIR}/base)
+  target_include_directories(${program} PRIVATE ${CMAKE_SOURCE_DIR}/base ${CMAKE_SOURCE_DIR}/api)
 endforeach()
 sherd_add_test(scale_sim COMMAND scale_sim nodes=4 clients=4 warm_ms=5 run_ms=20 read update transfer
   NEEDS scale_sim TIMEOUT 120 LABELS sim)

@@ -407,7 +407,8 @@ static void take_parameter(struct sink *s, const char *name, const char *value)
 struct status *scale_sql(struct fiber *f, struct scale_client *c, const char *fmt, ...)
 {
     if (c->session == NULL) {
-        struct session_options o = {.user = slice_str("sherd"), .database = slice_str("sherd")};
+        struct session_options o = {
+            .user = slice_str("sherd"), .database = slice_str("sherd"), .events = c->events};
         TRY(session_open(f, c->node->router, &o, &c->session));
         c->sink = (struct sink){.columns = take_columns,
                                 .rows = take_rows,

@@ -68,6 +68,7 @@ void scale_must(struct status *st, const char *what);
 
 struct scale_client { /* an SQL session; begins zeroed but for `node` */
     struct scale_node *node;
+    struct session_events events; /* may be set before the first statement */
     struct session *session;
     struct sink sink;
     size_t rows;    /* that the last statement has returned */

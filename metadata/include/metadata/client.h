@@ -76,6 +76,8 @@ struct status *meta_wait_revision(struct fiber *f, struct meta_client *c,
 /* Parks until the cache is as new as the leader was after this call began: before saying "no such
  * table". */
 struct status *meta_refresh(struct fiber *f, struct meta_client *c) STATUS_MUST_CHECK;
+/* The same, but for the temporary objects of other nodes, which may stay as old as they are. */
+struct status *meta_refresh_own(struct fiber *f, struct meta_client *c) STATUS_MUST_CHECK;
 
 /* Called on the loop for each change that reaches the cache, after it is applied. prefix: only
  * those. */

@@ -51,6 +51,85 @@ struct status *temporary_may_refer(struct ddl *d, const Sherd__V1__TableDesc *t,
     return NULL;
 }
 
+/* ---- statements about temporary relations alone ---- */
+
+static bool is_own_schema(const struct plan_env *env, const char *name)
+{
+    const Sherd__V1__SchemaDesc *s = plan_env_find(env, slice_str(name));
+    return s != NULL && s->temp_node == env->router->node_id;
+}
+
+static bool is_own_relation(const struct plan_env *env, const char *schema, const char *name)
+{
+    if (schema[0] != '\0') {
+        return is_own_schema(env, schema);
+    }
+    return env->search_path_count > 0 && env->search_path[0] == env->temp_schema &&
+           catalog_table(env->catalog, env->temp_schema, slice_str(name)) != NULL;
+}
+
+static bool names_own(const struct plan_env *env, const PgQuery__RangeVar *rv)
+{
+    return is_own_relation(env, rv->schemaname, rv->relname);
+}
+
+static bool creates_own(const PgQuery__RangeVar *rv)
+{
+    return rv->relpersistence[0] == 't' || strcmp(rv->schemaname, "pg_temp") == 0;
+}
+
+static bool drops_own(const struct plan_env *env, const PgQuery__DropStmt *s)
+{
+    bool is_schema = s->remove_type == PG_QUERY__OBJECT_TYPE__OBJECT_SCHEMA;
+    bool is_own = is_schema || s->remove_type == PG_QUERY__OBJECT_TYPE__OBJECT_TABLE ||
+                  s->remove_type == PG_QUERY__OBJECT_TYPE__OBJECT_VIEW;
+    for (size_t i = 0; is_own && i < s->n_objects; i++) {
+        if (is_schema) {
+            is_own = is_own_schema(env, s->objects[i]->string->sval);
+            continue;
+        }
+        const PgQuery__List *names = s->objects[i]->list;
+        size_t last = names->n_items - 1;
+        is_own = is_own_relation(env, last > 0 ? names->items[last - 1]->string->sval : "",
+                                 names->items[last]->string->sval);
+    }
+    return is_own;
+}
+
+static bool truncates_own(const struct plan_env *env, const PgQuery__TruncateStmt *s)
+{
+    bool is_own = true;
+    for (size_t i = 0; is_own && i < s->n_relations; i++) {
+        is_own = names_own(env, s->relations[i]->range_var);
+    }
+    return is_own;
+}
+
+bool temporary_is_all(const struct exec *x, const void *statement)
+{
+    const PgQuery__Node *n = statement;
+    switch (n->node_case) {
+    case PG_QUERY__NODE__NODE_CREATE_STMT:
+        return creates_own(n->create_stmt->relation);
+    case PG_QUERY__NODE__NODE_CREATE_TABLE_AS_STMT:
+        return creates_own(n->create_table_as_stmt->into->rel);
+    case PG_QUERY__NODE__NODE_VIEW_STMT:
+        return creates_own(n->view_stmt->view);
+    case PG_QUERY__NODE__NODE_CREATE_SEQ_STMT:
+        return creates_own(n->create_seq_stmt->sequence);
+    case PG_QUERY__NODE__NODE_INDEX_STMT:
+        return names_own(&x->env, n->index_stmt->relation);
+    case PG_QUERY__NODE__NODE_ALTER_TABLE_STMT:
+        return names_own(&x->env, n->alter_table_stmt->relation);
+    case PG_QUERY__NODE__NODE_TRUNCATE_STMT:
+        return truncates_own(&x->env, n->truncate_stmt);
+    case PG_QUERY__NODE__NODE_DROP_STMT:
+        return drops_own(&x->env, n->drop_stmt);
+    default:
+        return false;
+    }
+}
+
 /* ---- the end ---- */
 
 struct dropping {
@@ -61,7 +140,7 @@ struct dropping {
 static struct status *drop(struct fiber *f, struct router *r, struct arena *a, uint32_t id)
 {
     struct txn_options o = {.isolation = TXN_READ_COMMITTED};
-    TRY(meta_refresh(f, r->meta));
+    TRY(meta_refresh_own(f, r->meta));
     struct txn *t = txn_begin(r, &o);
     struct schema_txn *x = schema_begin(r, t, 0);
     struct catalog *c = schema_catalog(x);

@@ -7,6 +7,7 @@
 #include "metadata/catalog.h"
 
 struct ddl;
+struct exec;
 struct router;
 
 /* The session's schema for them, made with the first. */
@@ -15,6 +16,10 @@ struct status *temporary_schema(struct ddl *d, uint32_t *out) STATUS_MUST_CHECK;
 void temporary_drop(struct router *r, uint32_t schema_id);
 /* When a router begins: those of sessions that are no more. */
 void temporary_sweep(struct router *r);
+
+/* Whether the statement, a node of the parser, is about temporary relations of this node alone. It
+ * then needs no news of those of other nodes. In doubt, false. */
+bool temporary_is_all(const struct exec *x, const void *statement);
 
 /* A foreign key must not outlive the rows that it refers to. */
 struct status *temporary_may_refer(struct ddl *d, const Sherd__V1__TableDesc *t,
