@@ -160,8 +160,10 @@
       X(view_name, NAME, "v.relname") X(table_catalog, NAME, DB) \
       X(table_schema, NAME, SCHEMA("c.relnamespace")) X(table_name, NAME, "c.relname")) \
     V(information_schema, check_constraints, 13260, \
-      "(SELECT connamespace, conname, substr(pg_get_constraintdef(oid), 7) " \
-      "FROM pg_catalog.pg_constraint WHERE contype = 'c' UNION " \
+      "(SELECT connamespace, conname, CASE WHEN contype = 'n' THEN 'VALUE IS NOT NULL' " \
+      "WHEN current_setting('sherd.postgres_version') = '15' THEN substr(pg_get_constraintdef(oid), 7) " \
+      "ELSE pg_get_expr(conbin, conrelid) END " \
+      "FROM pg_catalog.pg_constraint WHERE contype IN ('c', 'n') UNION " \
       "SELECT relnamespace, concat_ws('_', relnamespace, c.oid, attnum, 'not_null')::name, " \
       "attname || ' IS NOT NULL' FROM pg_catalog.pg_class c, pg_catalog.pg_attribute " \
       "WHERE attrelid = c.oid AND attnotnull AND attnum > 0 AND relkind IN ('r', 'p')) " \

@@ -12,6 +12,8 @@
 #include "router/trigger.h"
 #include "system_internal.h"
 
+#include "catalog/domain_not_null.h"
+
 #include "base/check.h"
 #include "ddl/type/collations.h"
 #include "ddl/extension.h"
@@ -364,8 +366,9 @@ FILL(info_domains)
 static bool see_domain_checks(void *ctx, const Sherd__V1__TypeDesc *t)
 {
     struct info *i = ctx;
-    for (size_t k = 0; t->database_id == i->m.db && k < t->n_checks; k++) {
-        put_object(i, t->schema_id, t->checks[k]->name);
+    const char *not_null = domain_not_null_name(&i->m.x->env, i->m.a, t);
+    for (size_t k = 0; t->database_id == i->m.db && k < t->n_checks + (not_null != NULL); k++) {
+        put_object(i, t->schema_id, k < t->n_checks ? t->checks[k]->name : not_null);
         put_object(i, t->schema_id, t->name);
         put_yes_no(&i->m, false);
         put_yes_no(&i->m, false);

@@ -4,6 +4,8 @@
 #include "print/print.h"
 #include "system_internal.h"
 
+#include "catalog/domain_not_null.h"
+
 #include "analyze/analyze.h"
 #include "ddl/type/collations.h"
 
@@ -164,15 +166,16 @@ void user_type_rows(struct row_maker *m)
 static bool see_checks(void *ctx, const Sherd__V1__TypeDesc *t)
 {
     struct row_maker *m = ctx;
-    for (size_t i = 0; t->database_id == m->db && i < t->n_checks; i++) {
-        const Sherd__V1__ConstraintDesc *k = t->checks[i];
-        put_oid(m, k->oid);
-        put_text(m, k->name);
+    const char *not_null = domain_not_null_name(&m->x->env, m->a, t);
+    for (size_t i = 0; t->database_id == m->db && i < t->n_checks + (not_null != NULL); i++) {
+        const Sherd__V1__ConstraintDesc *k = i < t->n_checks ? t->checks[i] : NULL;
+        put_oid(m, k != NULL ? k->oid : type_desc_oid(t));
+        put_text(m, k != NULL ? k->name : not_null);
         put_oid(m, t->schema_id);
-        put_char(m, 'c');
+        put_char(m, k != NULL ? 'c' : 'n');
         put_bool(m, false);
         put_bool(m, false);
-        put_bool(m, k->validated);
+        put_bool(m, k == NULL || k->validated);
         put_oid(m, 0);
         put_oid(m, type_desc_oid(t));
         for (int n = 0; n < 3; n++) { /* index, parent, table referred to */
@@ -185,7 +188,8 @@ static bool see_checks(void *ctx, const Sherd__V1__TypeDesc *t)
         put_int(m, 0);
         put_bool(m, false);
         put_nulls(m, 7);
-        put_text(m, print_domain_check(&m->x->env, m->a, t, k->check_sql, false));
+        put_text(m,
+                 k != NULL ? print_domain_check(&m->x->env, m->a, t, k->check_sql, false) : NULL);
         row_end(m);
     }
     return true;
@@ -216,6 +220,11 @@ const char *domain_check_text(const struct plan_env *env, struct arena *a, uint3
                               bool is_pretty)
 {
     struct check_search s = {.oid = oid};
+    const Sherd__V1__TypeDesc *domain =
+        type_is_user(oid) ? catalog_type_by_id(env->catalog, type_user_id(oid)) : NULL;
+    if (domain != NULL && domain->not_null && type_desc_oid(domain) == oid) {
+        return "NOT NULL"; /* That constraint has the oid of its domain. */
+    }
     catalog_each_type(env->catalog, see_check, &s);
     return s.found != NULL
                ? arena_printf(a, "CHECK (%s)%s",

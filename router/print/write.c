@@ -42,7 +42,8 @@ static void begin_write(struct printed_write *w, const char *command, const PgQu
     const Sherd__V1__TableDesc *t = w->target->item->table;
     buf_printf(&w->b, " %s %s%s", command, rv->inh ? "" : "ONLY ", table_text(p->env, p->a, t));
     if (rv->alias != NULL || strcmp(w->target->shown, t->name) != 0) {
-        buf_printf(&w->b, " AS %s", put_name(p, w->target->shown));
+        bool has_as = !p->env->is_postgres_17 || strcmp(command, "INSERT INTO") == 0;
+        buf_printf(&w->b, " %s%s", has_as ? "AS " : "", put_name(p, w->target->shown));
     }
 }
 

@@ -5,7 +5,7 @@ Needs root: PostgreSQL runs as user postgres.
 
     test_queries_beside_pg.py [--postgres 17] [--servers PORT/USER/DATABASE,PORT/USER/DATABASE] [file ...]
 
---postgres 17: the files of queries/17/ instead, beside PostgreSQL 17 and with sherd.postgres_version = 17.
+--postgres 17: the files of queries/17/ instead, beside PostgreSQL 17 and with sherd.postgres_version = 17. Likewise 18.
 --servers: sherd and PostgreSQL that run already; the schema public of these databases is lost."""
 import pathlib
 import struct
@@ -18,7 +18,8 @@ from wire import Wire, fields, row
 QUERIES = pathlib.Path(__file__).parent / "queries"
 FIRST_USER_OID = 12000  # each server numbers the types of extensions and users in its own way
 # Statements whose answer is another one, and why.
-DIFFERENT = {}
+DIFFERENT = {f"SELECT pg_restore_relation_stats({arguments})": "bad arguments are 22023, and an internal error in PostgreSQL 18"
+             for arguments in ("'schemaname', 'public', 'relname'", "NULL, 'public'", "1, 'public'")}
 
 
 def columns(body):
@@ -49,7 +50,7 @@ def answer(messages, is_ordered):
 
 
 def run(server, lines, major):
-    w = Wire(*server, settings={"sherd.postgres_version": major})
+    w = Wire(*server, settings={"sherd.postgres_version": min(major, 17)})
     w.query("DROP SCHEMA public CASCADE")
     w.query("CREATE SCHEMA public")
     out = [answer(w.query(line), "order by" in line.lower()) for line in lines]

@@ -8,6 +8,7 @@
 #include "type.h"
 
 #include "analyze/domain.h"
+#include "catalog/domain_not_null.h"
 #include "catalog/names.h"
 #include "collations.h"
 #include "ddl/literals.h"
@@ -241,6 +242,11 @@ static struct status *drop_check(struct ddl *d, Sherd__V1__TypeDesc *t, const ch
                                  bool missing_ok)
 {
     const Sherd__V1__ConstraintDesc *gone = find_check(t, name);
+    const char *not_null = domain_not_null_name(&d->x->env, d->a, t);
+    if (gone == NULL && not_null != NULL && strcmp(name, not_null) == 0) {
+        t->not_null = false;
+        return change(d, t);
+    }
     if (gone == NULL) {
         if (!missing_ok) {
             return no_check(t, name);
@@ -275,16 +281,19 @@ struct status *ddl_alter_domain(struct ddl *d, const PgQuery__AlterDomainStmt *s
     Sherd__V1__ConstraintDesc *k = NULL;
     uint32_t oid;
     TRY(find_domain(d, type_ref_of(s->type_name, s->n_type_name), &t));
-    switch (s->subtype[0]) {
+    bool adds_not_null = s->subtype[0] == 'C' &&
+                         s->def->constraint->contype == PG_QUERY__CONSTR_TYPE__CONSTR_NOTNULL;
+    char subtype = adds_not_null ? 'O' : s->subtype[0];
+    switch (subtype) {
     case 'T':
         TRY(set_default(d, t, s->def));
         return change(d, t);
     case 'N':
     case 'O':
-        if (t->not_null == (s->subtype[0] == 'O')) {
+        if (t->not_null == (subtype == 'O')) {
             return NULL;
         }
-        t->not_null = s->subtype[0] == 'O';
+        t->not_null = subtype == 'O';
         TRY(change(d, t));
         return t->not_null ? judge_rows(d, t, NULL) : NULL;
     case 'C':

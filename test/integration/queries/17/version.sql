@@ -37,3 +37,10 @@ CREATE ROLE hashed PASSWORD 'secret'
 SELECT split_part(rolpassword, ':', 1) FROM pg_authid WHERE rolname = 'hashed'
 DROP ROLE hashed
 SELECT name, setting, unit FROM pg_settings WHERE name IN ('debug_parallel_query', 'force_parallel_mode', 'lc_collate', 'transaction_timeout', 'vacuum_buffer_usage_limit') ORDER BY 1
+-- The NOT NULL of a domain is a constraint.
+CREATE DOMAIN d AS int CHECK (VALUE > 0)
+ALTER DOMAIN d ADD NOT NULL
+SELECT conname, contype, pg_get_constraintdef(oid) FROM pg_constraint WHERE contypid = 'd'::regtype ORDER BY 1
+SELECT NULL::d
+ALTER DOMAIN d DROP CONSTRAINT d_not_null
+SELECT NULL::d
