@@ -1,9 +1,15 @@
 # The share that downloads nothing; on the release build, since it is the answers that count.
+# A test is named after its script, and may have more words after the second one.
 function(sherd_app name)
-  sherd_add_test(${name} COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/${name}.py --nodes 1 ${ARGN}
+  string(REGEX MATCH "^app_[a-z]+" script ${name})
+  sherd_add_test(${name} COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/${script}.py --nodes 1 ${ARGN}
     PLAIN sherd sherdd TIMEOUT 1200 LABELS apps
     ENVIRONMENT SHERD_BIN=${SHERD_PLAIN_BIN} SHERD_ELECTION_MS=3000 PYTHONDONTWRITEBYTECODE=1)
 endfunction()
 sherd_app(app_django)
 sherd_app(app_sqlalchemy sqlalchemy)
 sherd_app(app_tools everything psql catalogs catalog_keys)
+foreach(major 15 17)
+  sherd_app(app_django_current_${major} --current --postgres ${major})
+  sherd_app(app_sqlalchemy_current_${major} --current --postgres ${major} sqlalchemy)
+endforeach()

@@ -1,6 +1,6 @@
 #!/usr/bin/python3
-"""Django (python3-django) with every contrib application but gis, and the shop of django_site/: migrations forward and
-back, the test runner with tests of the admin and the ORM, inspectdb, dumpdata, flush and loaddata."""
+"""Django (Debian's, or with --current conda-forge's) with every contrib application but gis, and the shop of django_site/:
+migrations forward and back, the test runner with tests of the admin and the ORM, inspectdb, dumpdata, flush and loaddata."""
 import shutil
 import sys
 

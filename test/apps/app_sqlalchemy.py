@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""SQLAlchemy and Alembic (python3-sqlalchemy, python3-alembic): the ORM over PostgreSQL's own types, reflection, and what
+"""SQLAlchemy and Alembic (Debian's, or with --current conda-forge's): the ORM over PostgreSQL's own types, reflection, and what
 reflection costs beside many tables."""
 import enum
 import time
@@ -35,7 +35,7 @@ class Post(Base):
     id = sa.Column(sa.BigInteger, sa.Identity(start=10), primary_key=True)
     author = sa.Column(sa.ForeignKey("author.id", ondelete="CASCADE", deferrable=True, initially="DEFERRED"))
     title = sa.Column(sa.Text, sa.CheckConstraint("title <> ''"))
-    size = sa.Column(sa.Integer, sa.Computed("length(title)"))
+    size = sa.Column(sa.Integer, sa.Computed("length(title)", persisted=True))
     __table_args__ = (sa.Index("long_ones", title, postgresql_where=size > 3, postgresql_include=["author"]),)
 
 
@@ -52,7 +52,7 @@ def use_orm(connection):
             index_elements=["name"], set_={"nicks": ["a"], "facts": Author.facts.concat({"new": True})}))
         s.expire_all()
         for condition in (Author.role > Role.reader, Author.facts["home", "floor"].as_integer() == 3, Author.facts.has_key("new"),
-                          Author.facts.contains({"home": {}}), Author.nicks.any("a"), Author.posts.any(Post.size == 5)):
+                          Author.facts.contains({"home": {}}), sa.any_(Author.nicks) == "a", Author.posts.any(Post.size == 5)):
             ann = s.query(Author).options(orm.joinedload(Author.posts)).filter(condition).one()
             expect((ann.role, [p.size for p in ann.posts]) == (Role.writer, [3, 5]), condition)
 

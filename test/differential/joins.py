@@ -13,7 +13,7 @@ import psycopg2
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "integration"))
 from cluster import Cluster  # noqa: E402
-from postgres import Postgres, report_difference  # noqa: E402
+from postgres import Postgres, report_difference, split_seeds  # noqa: E402
 
 ROUND = 100
 NUMBERS = ("id", "a", "b", "c")
@@ -141,13 +141,14 @@ def main():
     parser.add_argument("--rounds", type=int, default=3, help=f"of {ROUND} queries")
     parser.add_argument("--servers", nargs=2, metavar="PORT/USER/DATABASE", type=lambda s: s.split("/"),
                         help="sherd and PostgreSQL that run already; their tables t0 to t4 are lost")
-    parser.add_argument("--major", type=int, choices=(15, 17), default=15, help="the version of PostgreSQL, which sherd then speaks as")
+    parser.add_argument("--major", type=int, nargs="+", choices=(15, 17), default=[15], help="versions of PostgreSQL, which share the seeds")
     args, counts = parser.parse_args(), collections.Counter()
-    with contextlib.ExitStack() as stack:
-        servers = args.servers or [[stack.enter_context(s).port] for s in (Cluster(1, postgres=args.major), Postgres(major=args.major))]
-        cursors = [connect(*server) for server in servers]
-        for seed in range(args.seed, args.seed + args.rounds):
-            run_round(seed, *cursors, counts)
+    for major, seeds in split_seeds(range(args.seed, args.seed + args.rounds), args.major):
+        with contextlib.ExitStack() as stack:
+            servers = args.servers or [[stack.enter_context(s).port] for s in (Cluster(1, postgres=major), Postgres(major=major))]
+            cursors = [connect(*server) for server in servers]
+            for seed in seeds:
+                run_round(seed, *cursors, counts)
     print(", ".join(f"{counts[name]} {name}" for name in ("compared", "different", "left out", *SHAPES)))
     return int(counts["different"] > 0 or not all(counts[name] for name in SHAPES))
 

@@ -121,11 +121,13 @@ class Runner:
 
 
 class Log:
-    def __init__(self):
+    def __init__(self, major):
         self.counts, self.refused, self.kinds = collections.Counter(), collections.Counter(), collections.Counter()
         self.known = collections.Counter()
-        with open(os.path.join(HERE, "known.txt"), encoding="utf-8") as f:
-            lines = [line.strip() for line in f if line.strip() and line[0] != "#"]
+        lines = []
+        for name in ("known.txt", "known_17.txt") if major == 17 else ("known.txt",):
+            with open(os.path.join(HERE, name), encoding="utf-8") as f:
+                lines += [line.strip() for line in f if line.strip() and line[0] != "#"]
         self.reasons = [re.compile(line, re.DOTALL) for line in lines]
 
     def add(self, other):
@@ -147,7 +149,7 @@ class Log:
 
 def run_rounds(seeds, only, major):
     """On servers of their own."""
-    log = Log()
+    log = Log(major)
     settings = ["jit = off", "max_parallel_workers_per_gather = 0", "autovacuum = off", "timezone = 'UTC'"]
     with Postgres(settings, major) as pg, Cluster(1, postgres=major) as sherd:
         runner = Runner(pg, sherd, Catalog(Session(pg.port).wire, Session(sherd.port).wire), log, only)
@@ -173,7 +175,7 @@ def main():
     options = ap.parse_args()
     programs(options.major)  # Without them the test ends here.
     rounds = -(-options.statements // ROUND) if options.only is None else 1
-    begin, log = time.monotonic(), Log()
+    begin, log = time.monotonic(), Log(options.major)
     seeds, step = range(options.seed, options.seed + rounds), min(LIFE, -(-rounds // options.jobs))
     with concurrent.futures.ProcessPoolExecutor(options.jobs) as pool:
         parts = [seeds[at:at + step] for at in range(0, rounds, step)]

@@ -16,7 +16,7 @@ from work_statements import Maker, Schema, Statement
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "integration"))
 from cluster import Cluster  # noqa: E402
-from postgres import Postgres, report_difference  # noqa: E402
+from postgres import Postgres, report_difference, split_seeds  # noqa: E402
 
 TIMES = 10
 ENTRIES_A_PAGE = 200
@@ -139,16 +139,17 @@ def main():
     parser.add_argument("--plans", action="store_true", help="show both plans where sherd reads too much")
     parser.add_argument("--servers", nargs=2, metavar="PORT/USER/DATABASE", type=lambda s: s.split("/"),
                         help="sherd and PostgreSQL that run already; their tables big, few and rare are lost")
-    parser.add_argument("--major", type=int, choices=(15, 17), default=15, help="the version of PostgreSQL, which sherd then speaks as")
+    parser.add_argument("--major", type=int, nargs="+", choices=(15, 17), default=[15], help="versions of PostgreSQL, which share the seeds")
     args, counts = parser.parse_args(), collections.Counter()
-    with contextlib.ExitStack() as stack:
-        servers = args.servers or [[stack.enter_context(s).port] for s in (Cluster(1, postgres=args.major), Postgres(major=args.major))]
-        ours, theirs = (connect(*server) for server in servers)
-        theirs.execute("SET jit = off; SET max_parallel_workers_per_gather = 0")
-        for seed in range(args.seed, args.seed + args.rounds):
-            run_round(seed, ours, theirs, counts, args)
-        if args.only is None:
-            run_rare(ours, theirs, counts, args)
+    for major, seeds in split_seeds(range(args.seed, args.seed + args.rounds), args.major):
+        with contextlib.ExitStack() as stack:
+            servers = args.servers or [[stack.enter_context(s).port] for s in (Cluster(1, postgres=major), Postgres(major=major))]
+            ours, theirs = (connect(*server) for server in servers)
+            theirs.execute("SET jit = off; SET max_parallel_workers_per_gather = 0")
+            for seed in seeds:
+                run_round(seed, ours, theirs, counts, args)
+            if args.only is None and major == args.major[0]:
+                run_rare(ours, theirs, counts, args)
     names = ("compared", "different", "too much work", "left out", "rows of sherd", "rows of PostgreSQL", *SHAPES)
     print(", ".join(f"{counts[name]} {name}" for name in names))
     misses_shape = args.rounds > 2 and args.only is None and not all(counts[name] for name in SHAPES)

@@ -57,9 +57,11 @@ sherd_integration(test_tables)
 sherd_integration(test_schema_size)
 sherd_integration(test_copy_beside_pg)
 sherd_integration(test_queries_beside_pg)
-sherd_add_test(test_queries_beside_pg17 COMMAND ${SHERD_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/test_queries_beside_pg.py --postgres 17
-  NEEDS sherd sherdd TIMEOUT 1200 LABELS integration
-  ENVIRONMENT SHERD_BIN=${CMAKE_RUNTIME_OUTPUT_DIRECTORY} SHERD_ELECTION_MS=3000 PYTHONDONTWRITEBYTECODE=1)
+foreach(major 17 18)
+  sherd_add_test(test_queries_beside_pg${major} COMMAND ${SHERD_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/test_queries_beside_pg.py --postgres ${major}
+    NEEDS sherd sherdd TIMEOUT 1200 LABELS integration
+    ENVIRONMENT SHERD_BIN=${CMAKE_RUNTIME_OUTPUT_DIRECTORY} SHERD_ELECTION_MS=3000 PYTHONDONTWRITEBYTECODE=1)
+endforeach()
 sherd_integration(test_routines)
 sherd_integration(test_routines_beside_pg)
 sherd_integration(test_plpgsql_beside_pg)
@@ -126,14 +128,18 @@ set_property(TEST test_survival test_neighbours PROPERTY TIMEOUT 3600) # large s
 # Whole suites of recorded statements, where ../shared has them; on the release build, since it is the answers that count.
 sherd_add_test(sql_suites COMMAND ${SHERD_PYTHON} ${CMAKE_SOURCE_DIR}/test/sql/suites.py PLAIN sherd sherdd TIMEOUT 1200
   LABELS sql ENVIRONMENT SHERD_BIN=${SHERD_PLAIN_BIN} SHERDD_CLUSTER_FOLLOW_AFTER=0s PYTHONDONTWRITEBYTECODE=1)
-sherd_add_test(differential COMMAND ${SHERD_PYTHON} ${CMAKE_SOURCE_DIR}/test/differential/run.py --statements 2000 --seed 1
+sherd_add_test(differential COMMAND ${SHERD_PYTHON} ${CMAKE_SOURCE_DIR}/test/differential/run.py --statements 1000 --seed 1
   PLAIN sherd sherdd TIMEOUT 1200 LABELS sql ENVIRONMENT SHERD_BIN=${SHERD_PLAIN_BIN} SHERD_ELECTION_MS=3000 PYTHONDONTWRITEBYTECODE=1)
-sherd_add_test(differential_combined COMMAND ${SHERD_PYTHON} ${CMAKE_SOURCE_DIR}/test/differential/combined/run.py --cases 60
+sherd_add_test(differential_17 COMMAND ${SHERD_PYTHON} ${CMAKE_SOURCE_DIR}/test/differential/run.py --statements 1000 --seed 11 --major 17
+  PLAIN sherd sherdd TIMEOUT 1200 LABELS sql ENVIRONMENT SHERD_BIN=${SHERD_PLAIN_BIN} SHERD_ELECTION_MS=3000 PYTHONDONTWRITEBYTECODE=1)
+sherd_add_test(differential_combined_17 COMMAND ${SHERD_PYTHON} ${CMAKE_SOURCE_DIR}/test/differential/combined/run.py --cases 30 --seed 31 --major 17
   PLAIN sherd sherdd TIMEOUT 600 LABELS sql ENVIRONMENT SHERD_BIN=${SHERD_PLAIN_BIN} PYTHONDONTWRITEBYTECODE=1)
-sherd_add_test(differential_joins COMMAND ${SHERD_PYTHON} ${CMAKE_SOURCE_DIR}/test/differential/joins.py
+sherd_add_test(differential_combined COMMAND ${SHERD_PYTHON} ${CMAKE_SOURCE_DIR}/test/differential/combined/run.py --cases 30
+  PLAIN sherd sherdd TIMEOUT 600 LABELS sql ENVIRONMENT SHERD_BIN=${SHERD_PLAIN_BIN} PYTHONDONTWRITEBYTECODE=1)
+sherd_add_test(differential_joins COMMAND ${SHERD_PYTHON} ${CMAKE_SOURCE_DIR}/test/differential/joins.py --major 15 17
   NEEDS sherd sherdd TIMEOUT 1200 LABELS sql
   ENVIRONMENT SHERD_BIN=${CMAKE_RUNTIME_OUTPUT_DIRECTORY} SHERD_ELECTION_MS=3000 PYTHONDONTWRITEBYTECODE=1)
-sherd_add_test(differential_work COMMAND ${SHERD_PYTHON} ${CMAKE_SOURCE_DIR}/test/differential/work.py --seed 3 --rounds 3 --statements 100 --tolerated 6
+sherd_add_test(differential_work COMMAND ${SHERD_PYTHON} ${CMAKE_SOURCE_DIR}/test/differential/work.py --seed 3 --rounds 3 --statements 100 --tolerated 6 --major 15 17
   PLAIN sherd sherdd TIMEOUT 600 LABELS sql ENVIRONMENT SHERD_BIN=${SHERD_PLAIN_BIN} SHERD_ELECTION_MS=3000 PYTHONDONTWRITEBYTECODE=1)
 sherd_add_test(differential_bulk COMMAND ${SHERD_PYTHON} ${CMAKE_SOURCE_DIR}/test/differential/bulk.py --rows 6000 --steps 10
   NEEDS sherd sherdd TIMEOUT 1200 LABELS sql

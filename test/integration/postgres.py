@@ -33,6 +33,15 @@ def programs(major):
     return PG if major == 15 else conda.bin_folder(f"postgresql-{major}")
 
 
+def split_seeds(seeds, majors):
+    """Pairs of a major version and its share of the seeds. Outside of CI, 15 also takes the share of one that is not installed."""
+    if 15 in majors and os.environ.get("CI") != "true":
+        for major in [m for m in majors if m != 15 and not conda.is_installed(f"postgresql-{m}")]:
+            print(f"PostgreSQL {major} is skipped. Install micromamba, and run scripts/install-packages.sh --tests.", flush=True)
+            majors = [m for m in majors if m != major]
+    return [(major, seeds[i::len(majors)]) for i, major in enumerate(majors)]
+
+
 def compared_programs():
     return programs(compared_major)
 

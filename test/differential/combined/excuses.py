@@ -6,6 +6,7 @@ sherd's answers.
 import itertools
 import re
 
+import postgres
 from judge import CHECK, REFUSED, WAITS, compare, is_fault_of_row, verb
 from player import AFTER_WRITE, Step, Stuck
 
@@ -42,6 +43,8 @@ def excuse(judge, steps, difference):
     """Why the difference that sherd has just shown is none, or None."""
     if difference.kind in (REFUSED, WAITS):
         return f"{difference.kind}: {difference.text}"
+    if postgres.compared_major == 17 and difference.ours.error == "55000" and "is not visible through view" in str(difference.ours):
+        return "PostgreSQL 17.10 lets an upsert through a view change a hidden row, which sherd refuses as 15.20 does"
     if difference.kind == CHECK or difference.ours.error and not is_fault_of_row(difference.ours):
         return None
     trial = Trial(judge.postgres, steps, judge.sherd.outcome, difference.at)

@@ -1,15 +1,23 @@
 """Every kind of field, index and constraint that a project on PostgreSQL commonly has."""
 import uuid
 
+import django
 from django.contrib.postgres import constraints, fields, indexes, search
 from django.db import models
-from django.db.models.functions import Lower
+from django.db.models.functions import Length, Lower, Now
+
+IS_CURRENT = django.VERSION >= (6, 0)  # Otherwise it is Debian 12's 3.2.
+
+
+class CaselessEmailField(models.EmailField):
+    def db_type(self, connection):
+        return "citext"
 
 
 class Maker(models.Model):
     id = models.AutoField(primary_key=True)
     name = models.CharField(max_length=40, unique=True)
-    email = fields.CIEmailField(null=True, blank=True)
+    email = CaselessEmailField(null=True, blank=True)
     address = models.GenericIPAddressField(null=True, blank=True)
 
 
@@ -41,7 +49,7 @@ class Item(models.Model):
                    models.Index(fields=["price"], include=["title"], condition=models.Q(price__gt=5), name="dear"),
                    indexes.GinIndex(fields=["facts"]), indexes.GinIndex(fields=["words"]),
                    indexes.GinIndex(fields=["title"], opclasses=["gin_trgm_ops"], name="like_title")]
-        constraints = [models.CheckConstraint(check=models.Q(price__gte=0), name="not_negative")]
+        constraints = [models.CheckConstraint(**{"condition" if IS_CURRENT else "check": models.Q(price__gte=0)}, name="not_negative")]
 
 
 class Booking(models.Model):
@@ -50,3 +58,18 @@ class Booking(models.Model):
 
     class Meta:
         constraints = [constraints.ExclusionConstraint(name="apart", expressions=[("days", fields.RangeOperators.OVERLAPS)])]
+
+
+if IS_CURRENT:
+    class Review(models.Model):
+        pk = models.CompositePrimaryKey("item_id", "number")
+        item = models.ForeignKey(Item, models.CASCADE)
+        number = models.IntegerField()
+        text = models.CharField(db_comment="of any length", db_collation="C")
+        size = models.GeneratedField(expression=Length("text"), output_field=models.IntegerField(), db_persist=True)
+        written = models.DateTimeField(db_default=Now())
+        reader = models.IntegerField(null=True)
+
+        class Meta:
+            db_table_comment = "what readers think"
+            constraints = [models.UniqueConstraint(fields=["item", "reader"], nulls_distinct=False, name="one_a_reader")]

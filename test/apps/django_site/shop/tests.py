@@ -1,17 +1,18 @@
 """The admin and the ORM, under Django's test runner."""
 from datetime import date, datetime, timedelta, timezone
 from decimal import Decimal
+from unittest import skipUnless
 
 from django.contrib import admin
 from django.contrib.auth.models import User
 from django.contrib.postgres import aggregates, search
 from django.contrib.redirects.models import Redirect
 from django.core.cache import cache
-from django.db import IntegrityError, transaction
+from django.db import IntegrityError, connection, models, transaction
 from django.db.models import Avg, Count, Exists, F, OuterRef, Q, StdDev, Subquery, Sum, Window, functions
 from django.test import TestCase, TransactionTestCase
 
-from .models import Booking, Item, Maker, Tag
+from .models import IS_CURRENT, Booking, Item, Maker, Tag
 
 NEW_YEAR = datetime(2023, 12, 31, 23, 30, tzinfo=timezone.utc)  # in Berlin
 
@@ -70,7 +71,8 @@ class Shop(TestCase):
 
     def test_aggregates(self):
         self.assertEqual(column(Maker.objects, Sum("item__price", filter=Q(item__price__gt=5))), [30, 11])
-        self.assertEqual(column(Maker.objects, aggregates.ArrayAgg("item__price", ordering="item__price")), [[4, 30], [11]])
+        order = {"order_by" if IS_CURRENT else "ordering": "item__price"}
+        self.assertEqual(column(Maker.objects, aggregates.ArrayAgg("item__price", **order)), [[4, 30], [11]])
         self.assertEqual(column(Maker.objects, aggregates.JSONBAgg("item__title"))[1], ["hat"])
         self.assertEqual(column(Maker.objects, StdDev("item__price")), [13, 0])
         self.assertEqual(Item.objects.aggregate(a=Avg("price"), n=Count("maker", distinct=True)), {"a": 15, "n": 2})
@@ -106,6 +108,23 @@ class Shop(TestCase):
                       lambda: Booking.objects.create(days=(date(2024, 1, 4), None))):
             with self.assertRaises(IntegrityError), transaction.atomic():
                 wrong()
+
+    @skipUnless(IS_CURRENT, "Django 3.2 has none of this")
+    def test_current_features(self):
+        from .models import Review
+        hat = Item.objects.get(title="hat")
+        review = Review.objects.create(item=hat, number=1, text="warm")
+        self.assertEqual((review.size, review.written > NEW_YEAR), (4, True))
+        Review.objects.bulk_create([Review(item=hat, number=1, text="too warm")], update_conflicts=True, update_fields=["text"],
+                                   unique_fields=["item", "number"])
+        self.assertEqual(Review.objects.get(pk__in=[(hat.pk, 1), (hat.pk, 2)]).size, 8)
+        with self.assertRaises(IntegrityError), transaction.atomic():
+            Review.objects.create(item=hat, number=2, text="by the same nobody")
+        self.assertEqual(column(Maker.objects, functions.JSONArray("name", models.Value(1))), [["Acme", 1], ["Bolt", 1]])
+        cheapest = Item.objects.annotate(place=Window(functions.Rank(), partition_by="maker", order_by="price")).filter(place=1)
+        self.assertEqual(sorted(item.title for item in cheapest), ["hat", "socks"])
+        if connection.pg_version >= 160000:
+            self.assertEqual(column(Maker.objects, models.AnyValue("item__title"))[1], "hat")
 
 
 class Commits(TransactionTestCase):
