@@ -116,7 +116,8 @@ static void take_pair(struct import *x, bool is_of_column, const char *name,
 static struct status *take_pairs(struct import *x, bool is_of_column)
 {
     const struct call *q = x->q;
-    const struct datum *types = q->args + q->nargs; /* call_row() in sql/expr_eval.c puts them there */
+    const struct datum *types =
+        q->args + q->nargs; /* call_row() in sql/expr_eval.c puts them there */
     if (q->nargs % 2 != 0) {
         return status_hint(
             status_sql(INVALID, "22023", "variadic arguments must be name/value pairs"),
