@@ -56,7 +56,7 @@ static const struct type_info type_table[TYPE_COUNT] = {
 #undef X
 };
 
-enum { OID_END = 12700 };
+enum { OID_END = 16384 };
 
 /* Place in the table by oid. */
 static const uint8_t places[OID_END] = {

@@ -538,6 +538,8 @@ static void of_database(const struct dependency_walk *w)
         const Sherd__V1__ExtensionDesc *desc = extension_desc(w->source.env, e);
         if (desc != NULL) {
             emit(w, extension_ref(w, e), schema_ref(desc->schema_id), DEPENDS_NORMAL);
+            emit(w, extension_ref(w, e), extension_ref(w, extension_def(e)->required),
+                 DEPENDS_NORMAL);
         }
     }
     const struct plan_env *env = w->source.env;

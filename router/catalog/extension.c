@@ -45,10 +45,11 @@ type_oid extension_type(const struct plan_env *env, const char *schema, const ch
 {
     bool is_array = name[0] == '_';
     for (enum extension e = 1; e < EXTENSION_END; e++) {
-        type_oid type = extension_def(e)->type;
-        if (type != 0 && strcmp(type_find(type)->name, name + is_array) == 0 &&
-            extension_is_in(env, e, schema)) {
-            return is_array ? type_array(type) : type;
+        for (type_oid type = 0; (type = extension_next_type(e, type)) != 0;) {
+            if (strcmp(type_find(type)->name, name + is_array) == 0 &&
+                extension_is_in(env, e, schema)) {
+                return is_array ? type_array(type) : type;
+            }
         }
     }
     return 0;

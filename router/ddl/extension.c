@@ -70,11 +70,42 @@ static struct status *place(struct ddl *d, Sherd__V1__ExtensionDesc *x, const ch
     rv.schemaname = arena_strdup(d->a, schema != NULL ? schema : "");
     rv.relname = x->name;
     TRY(find_creation_schema(d, &rv, &x->schema_id));
-    const struct type_info *type = type_find(extension_def(extension_named(x->name))->type);
-    if (type != NULL && (catalog_type(d->catalog, x->schema_id, slice_str(type->name)) != NULL ||
-                         catalog_table(d->catalog, x->schema_id, slice_str(type->name)) != NULL)) {
-        return status_sql(ALREADY_EXISTS, "42710", "type \"%s\" already exists", type->name);
+    enum extension e = extension_named(x->name);
+    for (type_oid type = 0; (type = extension_next_type(e, type)) != 0;) {
+        const char *name = type_find(type)->name;
+        if (catalog_type(d->catalog, x->schema_id, slice_str(name)) != NULL ||
+            catalog_table(d->catalog, x->schema_id, slice_str(name)) != NULL) {
+            return status_sql(ALREADY_EXISTS, "42710", "type \"%s\" already exists", name);
+        }
     }
+    return NULL;
+}
+
+/* Adds the extension to the statement's change, after the one that it requires. */
+static struct status *install(struct ddl *d, enum extension e, const char *schema, bool cascades)
+{
+    const struct extension_def *def = extension_def(e);
+    TRY(version_need(meta_version(router_meta(d->router)), def->feature));
+    if (def->required != EXTENSION_NONE && !extension_is_created(&d->x->env, def->required)) {
+        const char *name = extension_def(def->required)->name;
+        if (!cascades) {
+            return status_hint(
+                status_sql(NOT_FOUND, "42704", "required extension \"%s\" is not installed", name),
+                "Use CREATE EXTENSION ... CASCADE to install required extensions too.");
+        }
+        ddl_notice(d, "installing required extension \"%s\"", name);
+        TRY(install(d, def->required, schema, true));
+    }
+    extension_note_use(d, def->required);
+    Sherd__V1__ExtensionDesc x = SHERD__V1__EXTENSION_DESC__INIT;
+    x.database_id = d->x->env.database_id;
+    x.name = arena_strdup(d->a, def->name);
+    x.owner = arena_strndup(d->a, d->x->env.user.data, d->x->env.user.len);
+    TRY(place(d, &x, schema));
+    TRY(ddl_allocate(d, 1, &x.id));
+    ddl_must_not_exist(d, extension_key(d, &x));
+    ddl_put(d, extension_key(d, &x), &x);
+    comment_put(d, x.database_id, CLASS_PG_EXTENSION, x.id, def->comment);
     return NULL;
 }
 
@@ -94,7 +125,6 @@ struct status *ddl_create_extension(struct ddl *d, const PgQuery__CreateExtensio
     }
     const struct extension_def *def = extension_def(e);
     const char *schema, *version;
-    TRY(version_need(meta_version(router_meta(d->router)), FEATURE_EXTENSIONS));
     TRY(option(d, s->options, s->n_options, "schema", &schema));
     TRY(option(d, s->options, s->n_options, "new_version", &version));
     if (version != NULL && strcmp(version, def->version) != 0) {
@@ -103,15 +133,11 @@ struct status *ddl_create_extension(struct ddl *d, const PgQuery__CreateExtensio
             "extension \"%s\" has no installation script nor update path for version \"%s\"",
             def->name, version);
     }
-    Sherd__V1__ExtensionDesc x = SHERD__V1__EXTENSION_DESC__INIT;
-    x.database_id = d->x->env.database_id;
-    x.name = s->extname;
-    x.owner = arena_strndup(d->a, d->x->env.user.data, d->x->env.user.len);
-    TRY(place(d, &x, schema));
-    TRY(ddl_allocate(d, 1, &x.id));
-    ddl_must_not_exist(d, extension_key(d, &x));
-    ddl_put(d, extension_key(d, &x), &x);
-    comment_put(d, x.database_id, CLASS_PG_EXTENSION, x.id, def->comment);
+    bool cascades = false;
+    for (size_t i = 0; i < s->n_options; i++) {
+        cascades |= strcmp(s->options[i]->def_elem->defname, "cascade") == 0;
+    }
+    TRY(install(d, e, schema, cascades));
     return ddl_apply(d);
 }
 

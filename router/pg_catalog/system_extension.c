@@ -83,13 +83,15 @@ const char *member_words(const struct plan_env *env, struct arena *a, uint32_t c
     }
     for (enum extension e = 1; e < EXTENSION_END; e++) {
         const Sherd__V1__ExtensionDesc *x = extension_desc(env, e);
-        type_oid type = extension_def(e)->type;
         if (class_id == CLASS_PG_EXTENSION && x != NULL && x->id == oid) {
             return arena_printf(a, "extension %s", x->name);
         }
-        if (class_id == CLASS_OF_OPCLASSES && type != 0 && type_opclass(type) == oid) {
-            return arena_printf(a, "operator class %s%s for access method btree",
-                                extension_prefix(env, a, oid), type_opclass_name(type));
+        for (type_oid type = 0; (type = extension_next_type(e, type)) != 0;) {
+            if ((is_family || class_id == CLASS_OF_OPCLASSES) && type_opclass(type) == oid) {
+                return arena_printf(a, "operator %s %s%s for access method btree",
+                                    is_family ? "family" : "class", extension_prefix(env, a, oid),
+                                    type_opclass_name(type));
+            }
         }
     }
     return NULL;
@@ -121,10 +123,16 @@ void extension_dependencies(struct row_maker *m)
         if (x->schema_id != 0) {
             depends(m, CLASS_PG_EXTENSION, x->id, CLASS_PG_NAMESPACE, x->schema_id, 'n');
         }
-        if (def->type != 0) {
-            depends(m, CLASS_PG_TYPE, def->type, CLASS_PG_EXTENSION, x->id, 'e');
-            depends(m, CLASS_OF_OPCLASSES, type_opclass(def->type), CLASS_PG_EXTENSION, x->id, 'e');
-            depends(m, CLASS_OF_FAMILIES, type_opfamily(def->type), CLASS_PG_EXTENSION, x->id, 'e');
+        const Sherd__V1__ExtensionDesc *required = extension_desc(&m->x->env, def->required);
+        if (required != NULL) {
+            depends(m, CLASS_PG_EXTENSION, x->id, CLASS_PG_EXTENSION, required->id, 'n');
+        }
+        for (type_oid type = 0; (type = extension_next_type(e, type)) != 0;) {
+            depends(m, CLASS_PG_TYPE, type, CLASS_PG_EXTENSION, x->id, 'e');
+            if (extension_of(type_opclass(type)) == e) {
+                depends(m, CLASS_OF_OPCLASSES, type_opclass(type), CLASS_PG_EXTENSION, x->id, 'e');
+                depends(m, CLASS_OF_FAMILIES, type_opfamily(type), CLASS_PG_EXTENSION, x->id, 'e');
+            }
         }
         for (uint32_t id = def->first; id <= def->last; id++) {
             const struct func_def *f = func_by_id(id);
@@ -219,7 +227,11 @@ FILL(pg_available_extension_versions)
         put_bool(&m, true);
         put_bool(&m, !l.is_plpgsql);
         put_text(&m, l.is_plpgsql ? "pg_catalog" : NULL);
-        put_null(&m);
+        if (l.def->required == EXTENSION_NONE) {
+            put_null(&m);
+        } else {
+            put_texts(&m, &extension_def(l.def->required)->name, 1);
+        }
         put_text(&m, l.def->comment);
         row_end(&m);
     }

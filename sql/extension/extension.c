@@ -4,7 +4,9 @@
 #include "../funcs.h"
 
 static const struct extension_def defs[EXTENSION_END] = {
-#define X(id, ...) [EXTENSION_##id] = {__VA_ARGS__},
+#define X(id, name, version, first, last, feature, required, comment)                              \
+    [EXTENSION_##id] = {name,   version, first, last, FEATURE_##feature, EXTENSION_##required,     \
+                        comment},
     SQL_EXTENSIONS(X)
 #undef X
 };
@@ -34,6 +36,23 @@ enum extension extension_of(uint32_t number)
     return EXTENSION_NONE;
 }
 
+type_oid extension_next_type(enum extension e, type_oid after)
+{
+    static const type_oid all[] = {
+#define X(id, ...) TYPE_##id,
+        SQL_TYPES(X)
+#undef X
+    };
+    type_oid next = 0;
+    for (size_t i = 0; i < sizeof(all) / sizeof(*all); i++) {
+        bool is_member = all[i] >= defs[e].first && all[i] <= defs[e].last;
+        if (is_member && all[i] > after && (next == 0 || all[i] < next)) {
+            next = all[i];
+        }
+    }
+    return next;
+}
+
 uint32_t extensions_offering(struct slice name, bool is_operator)
 {
     uint32_t set = 0;
@@ -61,7 +80,8 @@ uint32_t extensions_of_types(const type_oid *types, int count)
 {
     uint32_t set = EXTENSION_BIT(EXTENSION_NONE);
     for (int i = 0; i < count; i++) {
-        set |= EXTENSION_BIT(extension_of(types[i]));
+        enum extension e = extension_of(types[i]);
+        set |= EXTENSION_BIT(e) | EXTENSION_BIT(defs[e].required);
     }
     return set;
 }
