@@ -12,6 +12,8 @@
 #include "ddl/table/temporary.h"
 #include "frontend/grpc_sessions.h"
 #include "plpgsql/plpgsql.h"
+#include "catalog/vector_index.h"
+#include "ddl/index/vector_tuner.h"
 #include "router_hooks.h"
 #include "router_shared.h"
 #include "schema/lock_queue.h"
@@ -208,6 +210,7 @@ void router_destroy(struct fiber *f, struct router *r)
     schema_jobs_wake(r);
     archiver_stop(r);
     stats_stop(r);
+    vector_tuner_stop(r);
     cond_broadcast(&r->advisory->woken);
     cond_broadcast(&r->notify->woken);
     while (r->background > 0) {
@@ -229,6 +232,7 @@ void router_destroy(struct fiber *f, struct router *r)
     mem_free(r->notify);
     archiver_free(r);
     stats_free(r);
+    vector_trees_free(r);
     mem_free(r->ended);
     if (router_is_first(r)) {
         admission_deinit(r->admission);

@@ -4,6 +4,7 @@
 #include "archive/archive.h"
 #include "archive/jobs.h"
 #include "ddl/hooks.h"
+#include "ddl/index/vector_tuner.h"
 #include "large/functions.h"
 #include "large/statements.h"
 #include "observe/watch.h"
@@ -17,6 +18,7 @@
 
 static const struct schema_hooks for_schema = {
     .finish_job = schema_job_later,
+    .tune_vector_indexes = vector_tuner_request,
     .count_other_waits = advisory_edge_count,
     .add_other_waits = advisory_edges,
 };

@@ -50,6 +50,8 @@ struct router {
     struct shard_term *terms;         /* shard_call.c: the last term heard of each shard's leader */
     struct sequence_block *sequences; /* session/sequence_blocks.h */
     struct archiver *archiver;
+    struct cached_tree *vector_trees;  /* catalog/vector_index.h */
+    struct vector_tuner *vector_tuner; /* ddl/index/vector_tuner.h; NULL while it has no work */
     struct admission *admission; /* the same for all loops; the first router owns it */
     struct learned *learned; /* txn/learned.h; NULL until the first lesson */
     struct router_advisory *advisory;

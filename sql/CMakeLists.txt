@@ -8,3 +8,7 @@ sherd_library(sql
                PkgConfig::ZLIB PkgConfig::CRYPT sherd_ext_stemmer PkgConfig::ICU
 )
 target_compile_definitions(sherd_sql PRIVATE SHERD_CLIENT_CODE=1) # docs/FAULTS.md, "A defect"
+
+# The loops over the elements of vectors are vectorized by the compiler, so they are optimized in every build.
+set_source_files_properties(vector/codes.c vector/kernels.c vector/train.c vector/tree.c vector/value.c
+  PROPERTIES COMPILE_OPTIONS -O3)

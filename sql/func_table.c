@@ -10,6 +10,7 @@
 
 #include "base/check.h"
 #include "json/json.h"
+#include "vector/func_rows_vector.h"
 
 #include <stdlib.h>
 
@@ -54,6 +55,8 @@ static const struct func_def rows[] = {
     FUNC_ROWS_MATH(FUNC_ROW)
     FUNC_ROWS_TEXT(FUNC_ROW)
     FUNC_ROWS_SEARCH(FUNC_ROW)
+    FUNC_ROWS_VECTOR(FUNC_ROW)
+    FUNC_ROWS_VECTOR_AGG(AGG_ROW_NEW)
     FUNC_ROWS_EXTENSION(FUNC_ROW)
     FUNC_ROWS_EXTENSION_AGG(AGG_ROW_NEW)
     FUNC_ROWS_DATETIME(FUNC_ROW)

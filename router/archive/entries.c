@@ -2,7 +2,7 @@
 #include "entries.h"
 
 #include "analyze/analyze.h"
-#include "catalog/opclass.h"
+#include "catalog/vector_index.h"
 
 static void entries_close(void *arg)
 {
@@ -51,7 +51,7 @@ static struct status *make_of_index(struct entries *e, const Sherd__V1__IndexDes
         TRY(ARENA_ROOM(e->a, e));
         return make_key(e, ix, &e->v[e->n++]);
     }
-    TRY(index_term_keys(e->t, ix, e->row, e->key, &terms));
+    TRY(index_entry_keys(NULL, e->t, ix, e->row, e->key, &terms)); /* A new index has no tree. */
     for (int i = 0; i < terms.n; i++) {
         TRY(ARENA_ROOM(e->a, e));
         e->v[e->n++] = terms.v[i];

@@ -67,8 +67,9 @@ static void settle_table(struct arena *a, Sherd__V1__TableDesc *t)
     t->n_truncations = 0;
     for (size_t i = 0; i < t->n_indexes; i++) {
         Sherd__V1__IndexDesc *ix = t->indexes[n] = t->indexes[i];
-        n += ix->state == SHERD__V1__INDEX_STATE__INDEX_PUBLIC;
+        n += ix->state == SHERD__V1__INDEX_STATE__INDEX_PUBLIC && ix->replaces_oid == 0;
         ix->usable_from = 0;
+        ix->vector_tree.len = 0; /* Backups have no secondary indexes, so it is trained again. */
         ix->icu_major = ix->icu_major != 0 ? collator_icu_major() : 0;
         ix->stemmer = ix->stemmer[0] != '\0' ? arena_strdup(a, stemmer_fingerprint()) : ix->stemmer;
         for (size_t k = 0; k < ix->n_columns; k++) {

@@ -10,7 +10,7 @@
 #include "base/check.h"
 #include "base/scoped.h"
 #include "catalog/collation.h"
-#include "catalog/opclass.h"
+#include "catalog/vector_index.h"
 
 struct index_check {
     const Sherd__V1__IndexDesc *ix;
@@ -63,6 +63,14 @@ static struct status *add_index(struct index_checks *all, const struct table_wri
         status_free(st);
         return check_report(c, found);
     }
+    st = vector_tree_verify(&(struct tree_reader){c->f, c->x->env.router, c->x->txn}, all->table,
+                            k.ix);
+    if (status_is(st, STATUS_CORRUPT)) {
+        status_free(st);
+        return check_report(c, about_index(all, &k, PROBLEM_MISSING_ENTRY, no_row,
+                                           "The centroids of the index are missing or damaged."));
+    }
+    TRY(st);
     bool is_immutable = k.where == NULL || check_is_immutable(k.where);
     k.expressions = ARENA_ARRAY(c->table_arena, const struct expr *, k.ix->n_columns);
     for (size_t i = 0; i < k.ix->n_columns; i++) {
@@ -126,7 +134,8 @@ static struct status *add_entries(struct index_checks *all, uint32_t group, stru
     struct sorted entry = {.group = group, .value = row_key};
     if (k->ix->inverted) {
         struct terms keys = {.arena = c->row_arena};
-        TRY(index_term_keys(all->table, k->ix, row, row_key, &keys));
+        struct tree_reader by = {c->f, c->x->env.router, c->x->txn};
+        TRY(index_entry_keys(&by, all->table, k->ix, row, row_key, &keys));
         for (int i = 0; i < keys.n; i++) {
             entry.key = keys.v[i];
             TRY(sorter_add(c->f, all->expected, &entry));

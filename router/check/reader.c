@@ -4,6 +4,8 @@
  */
 #include "checker.h"
 
+#include "catalog/vector_index.h"
+
 #include "base/check.h"
 #include "base/scoped.h"
 #include "base/turn.h"
@@ -76,6 +78,9 @@ static void prepare(const Sherd__V1__TableDesc *t, const Sherd__V1__IndexDesc *i
                                     .with_key = true,
                                     .limit = -1};
     r->fragment.spans = index_spans(r->arena, t, ix, &r->fragment.nspans);
+    if (index_is_vector(ix)) { /* Its entries begin behind its tree. */
+        r->fragment.spans[0].start = vector_index_span(r->arena, t, ix, 0, 0).start;
+    }
 }
 
 static void prepare_rows(const Sherd__V1__TableDesc *t, size_t n, const uint32_t *ordinals,

@@ -184,7 +184,7 @@ void comments_forget_table(struct ddl *d, const Sherd__V1__TableDesc *t);
 /* ---- clauses that change no answer (options.c): right, or refused as PostgreSQL does ---- */
 struct status *check_table_options(struct ddl *d, size_t n,
                                    PgQuery__Node **options) STATUS_MUST_CHECK;
-struct status *check_index_options(struct ddl *d, size_t n,
+struct status *check_index_options(struct ddl *d, const char *method, size_t n,
                                    PgQuery__Node **options) STATUS_MUST_CHECK;
 struct status *check_view_options(struct ddl *d, size_t n,
                                   PgQuery__Node **options) STATUS_MUST_CHECK;
@@ -234,7 +234,7 @@ struct status *query_first_row(struct ddl *d, const char *sql, bool *out_any,
 struct status *backfill(struct ddl *d, const Sherd__V1__TableDesc *t, const uint32_t *index_ids,
                         int count, struct txn *own) STATUS_MUST_CHECK;
 /* The same for a table that the transaction has locked or made. */
-struct status *fill_locked(struct ddl *d, const Sherd__V1__TableDesc *t,
+struct status *fill_locked(struct ddl *d, Sherd__V1__TableDesc *t,
                            uint32_t index_id) STATUS_MUST_CHECK;
 /* Deletes all rows in the exec's transaction. */
 struct status *delete_all_rows(struct ddl *d, const Sherd__V1__TableDesc *t,

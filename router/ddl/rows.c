@@ -1,6 +1,8 @@
 /* Schema changes that touch rows: fences, wiping, validation queries, backfill. */
 #include "rows.h"
 
+#include "index/vector_build.h"
+
 #include "analyze/analyze.h"
 #include "router_internal.h"
 
@@ -394,7 +396,7 @@ void note_index_of_newest_rows(struct ddl *d, const Sherd__V1__TableDesc *t)
     }
 }
 
-struct status *fill_locked(struct ddl *d, const Sherd__V1__TableDesc *t, uint32_t index_id)
+struct status *fill_locked(struct ddl *d, Sherd__V1__TableDesc *t, uint32_t index_id)
 {
     bool is_empty = false;
     TRY(table_is_empty(d, t, &is_empty));
@@ -404,6 +406,7 @@ struct status *fill_locked(struct ddl *d, const Sherd__V1__TableDesc *t, uint32_
     }
     struct txn *own;
     TRY(begin_fill(d, t, index_id, index_id + 1, &own));
+    TRY(vector_index_train_locked(d, t, index_id, own));
     TRY(backfill(d, t, &index_id, 1, own));
     return own == NULL ? schema_settle(d->f, d->schema) : NULL;
 }

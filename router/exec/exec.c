@@ -13,6 +13,7 @@
 #include "base/stack.h"
 #include "base/turn.h"
 #include "join.h"
+#include "nearest.h"
 #include "plan/append.h"
 #include "row_locks.h"
 #include "runs.h"
@@ -295,7 +296,8 @@ static struct status *open_leaf(struct run *r, struct arena *a, const struct pno
         *out = op_one(a);
         return NULL;
     case P_SCAN:
-        return scan_open(r, a, n, NULL, out);
+        *out = n->scan->nearest != NULL ? nearest_scan_open(r, a, n) : NULL;
+        return *out != NULL ? NULL : scan_open(r, a, n, NULL, out);
     case P_APPEND:
         return append_open(r, a, n, NULL, out);
     case P_SYSTEM:
@@ -398,6 +400,8 @@ struct status *run_open(struct run *r, struct arena *a, const struct pnode *n, s
         TRY(open_limit(r, a, n, out));
     } else if (n->kind == P_RECURSE) {
         TRY(open_recursion(r, a, n, out));
+    } else if (n->kind == P_SORT && n->nearest != NULL) {
+        TRY(nearest_sort_open(r, a, n, out));
     } else if (n->left == NULL) {
         TRY(open_leaf(r, a, n, out));
     } else {

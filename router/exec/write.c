@@ -11,7 +11,7 @@
 #include "base/check.h"
 #include "base/long_bytes.h"
 #include "base/turn.h"
-#include "catalog/opclass.h"
+#include "catalog/vector_index.h"
 #include "exclusion.h"
 #include "foreign.h"
 #include "pending.h"
@@ -302,7 +302,8 @@ static struct status *term_keys(struct writer *w, const struct index_write *ix, 
         return st;
     }
     *out_pk = writer_key(w, w->t->indexes[0].desc, row, &st);
-    return st != NULL ? st : index_term_keys(w->t->table, ix->desc, row, *out_pk, out);
+    struct tree_reader by = {w->r->f, w->r->x->env.router, w->r->x->txn};
+    return st != NULL ? st : index_entry_keys(&by, w->t->table, ix->desc, row, *out_pk, out);
 }
 
 /* Only the entries that differ are written. The others are there, or the backfill will make them. */

@@ -488,7 +488,7 @@ static void index_row(struct row_maker *m, const Sherd__V1__TableDesc *t,
     put_bool(m, index_is_exclusion(ix));
     put_bool(m, ix->deferral == SHERD__V1__DEFERRAL__DEFERRAL_NEVER); /* indimmediate */
     put_bool(m, ix->is_clustered);
-    put_bool(m, is_public && !ix->is_incomplete);
+    put_bool(m, is_public && !ix->is_incomplete && ix->replaces_oid == 0);
     put_bool(m, false); /* indcheckxmin */
     put_bool(m, ix->state != SHERD__V1__INDEX_STATE__INDEX_DELETE_ONLY);
     put_bool(m, true); /* indislive */

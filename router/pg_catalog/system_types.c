@@ -363,6 +363,9 @@ FILL(pg_am)
     static const struct access_method heap = {.name = "heap", .oid = AM_HEAP, .handler = 3};
     const struct access_method *am = &heap;
     for (size_t i = 0; am != NULL; am = access_method_at(i++)) {
+        if (!member_is_listed(&m, am->oid)) {
+            continue;
+        }
         put_oid(&m, am->oid);
         put_text(&m, am->name);
         put_int(&m, am->handler);

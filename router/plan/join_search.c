@@ -13,6 +13,7 @@
 #include "base/check.h"
 #include "base/scoped.h"
 #include "base/turn.h"
+#include "nearest.h"
 #include "order.h"
 #include "search.h"
 #include "sql/join.h"
@@ -412,6 +413,13 @@ static const struct tree *read_in_order(const struct order_search *s, const stru
 {
     struct rel *r = leaf->input->rel;
     struct order_wish wish = wish_for_input(&s->g->first, r);
+    if (kind_of(leaf) == JOIN_INNER && nearest_has_index(s->g->p, r, &s->g->first)) {
+        struct tree *nearest = ARENA_NEW(s->a, struct tree);
+        *nearest = *leaf;
+        nearest->x.rows = fmax(leaf->x.rows * share, 1);
+        nearest->x.cost = NEAREST_COST + leaf->x.cost * share;
+        return nearest;
+    }
     if (kind_of(leaf) != JOIN_INNER || rel_table(r) == NULL || wish.limit == 0) {
         return NULL;
     }

@@ -9,6 +9,7 @@
 #include "access.h"
 #include "estimate.h"
 #include "large_query.h"
+#include "nearest.h"
 #include "order.h"
 #include "physical_join.h"
 #include "row_locks.h"
@@ -623,7 +624,13 @@ static struct status *build_sort(struct planner *p, struct rel *r, struct expr *
         wish.is_distinct = above->is_distinct;
     }
     struct pnode *in;
-    TRY(build(p, r->left, &wish, &in));
+    struct nearest_order *outer = p->nearest;
+    struct nearest_order *nearest =
+        limit != NULL && !r->gives_all_rows ? nearest_order_of(p, r) : NULL;
+    p->nearest = nearest;
+    struct status *st = build(p, r->left, &wish, &in);
+    p->nearest = outer;
+    TRY(st);
     if (wish.got) {
         *out = in;
         return NULL;
@@ -634,7 +641,9 @@ static struct status *build_sort(struct planner *p, struct rel *r, struct expr *
     n->limit = r->gives_all_rows ? NULL : limit;
     n->offset = offset;
     TRY(sort_keys(p, r, in, &n->sort));
-    if (n->limit != NULL && wish.presorted == 0) {
+    if (nearest != NULL && nearest->is_used) {
+        n->nearest = nearest;
+    } else if (n->limit != NULL && wish.presorted == 0) {
         push_topn(p, n);
     }
     return NULL;

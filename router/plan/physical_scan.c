@@ -12,6 +12,7 @@
 #include "analyze/analyze.h"
 #include "append.h"
 #include "base/check.h"
+#include "nearest.h"
 #include "order.h"
 #include "search.h"
 
@@ -161,13 +162,14 @@ struct status *physical_scan(struct planner *p, struct rel *t, int nconds, struc
     if (table_is_partitioned(t->table)) {
         return append_scan(p, t, nconds, conds, wish, out);
     }
-    struct access_path path = access_path(
-        p, &(struct access_request){
-               .table = t, .nconds = nconds, .conds = conds, .wish = wish, .is_final = true});
+    struct access_request q = {
+        .table = t, .nconds = nconds, .conds = conds, .wish = wish, .is_final = true};
+    struct access_path path = access_path(p, &q);
     if (path.scan == NULL) {
         return no_index(t);
     }
     *out = path_node(p, t, &path, nconds, conds, NULL);
+    nearest_follow(p, &q, &path, *out);
     if (wish != NULL) {
         wish_answer(wish, path.presorted);
         if (t->lock == LOCK_NONE && wish->limit > 0 && (wish->n == 0 || path.presorted > 0)) {
@@ -175,6 +177,14 @@ struct status *physical_scan(struct planner *p, struct rel *t, int nconds, struc
         }
     }
     return p->st;
+}
+
+struct pnode *physical_plain_scan(struct planner *p, struct rel *t, int nconds, struct expr **conds)
+{
+    struct access_path path = {.scan = ARENA_NEW(p->a, struct scan),
+                               .settled = ARENA_ARRAY(p->estimates->a, bool, nconds + 1)};
+    *path.scan = (struct scan){.table = t->table, .index = t->table->indexes[0], .alias = t->alias};
+    return path_node(p, t, &path, nconds, conds, NULL);
 }
 
 struct status *physical_lookup(struct planner *p, const struct rel *outer,

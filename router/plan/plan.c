@@ -68,7 +68,7 @@ static int count_scans(const struct pnode *n, bool *repeated, bool *appends)
         return 1;
     }
     *repeated |= n->kind == P_SCAN && n->scan->search != NULL; /* entries first, then rows */
-    *repeated |= n->kind == P_SCAN && n->scan->joined != NULL;
+    *repeated |= n->kind == P_SCAN && (n->scan->joined != NULL || n->scan->nearest != NULL);
     *repeated |= n->kind == P_SCAN &&
                  (n->scan->nskipped > 0 || n->scan->ngrouped > 0 || n->scan->merged_by != 0);
     *repeated |=

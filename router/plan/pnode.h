@@ -61,6 +61,7 @@ struct scan {
     bool merges_buckets;   /* the spans of one bucket are in that order together */
     int pace;              /* about so many rows will be taken; 0: all */
     struct search *search; /* search.h; or NULL */
+    const struct nearest_scan *nearest; /* nearest.h; or NULL */
     bool is_point;   /* a unique key in full: at most one row for each combination of values */
     bool is_ordered; /* batches must come in key order */
     struct expr *filter;
@@ -113,6 +114,7 @@ struct pnode {
     struct sort_key *sort;
     int presorted; /* SORT, AGG, DISTINCT: the input comes in the order of so many of those keys */
     struct expr *limit, *offset; /* LIMIT; SORT: top-N */
+    const struct nearest_order *nearest; /* SORT: nearest.h; or NULL */
     enum setop_kind setop;
     struct cte *cte;
     int work; /* RECURSE, WORK: which recursion */
@@ -263,6 +265,7 @@ struct planner {
     const struct datum *values;     /* of the parameters, in a custom plan; otherwise NULL */
     int nvalues;
     struct known_expr *index_exprs; /* index_use.c */
+    struct nearest_order *nearest;  /* of the sort whose input is being made; or NULL */
     bool wants_values; /* with a constant for a parameter, an index might serve that does not now */
     bool wants_custom; /* and that matters enough to plan each execution */
 };

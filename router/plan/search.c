@@ -6,6 +6,7 @@
 
 #include "access.h"
 #include "catalog/table.h"
+#include "catalog/vector_index.h"
 #include "index_use.h"
 
 enum { DEPTH_MAX = 8, BRANCHES_MAX = 256, SEARCHES_MAX = 1024 };
@@ -69,7 +70,8 @@ static struct search *of_operator(const struct finder *f, const struct conjuncti
                                                                  : s.value->type};
     for (size_t i = 0; i < t->n_indexes; i++) {
         s.index = t->indexes[i];
-        for (s.column = 0; s.index->inverted && s.column < s.index->n_columns; s.column++) {
+        bool has_terms = s.index->inverted && !index_is_vector(s.index);
+        for (s.column = 0; has_terms && s.column < s.index->n_columns; s.column++) {
             const Sherd__V1__ColumnDesc *c = t->columns[s.index->columns[s.column]->ordinal];
             s.condition.column_type = c->type;
             if (index_term_class(t, s.index, s.column)->serves(&s.condition) &&

@@ -21,7 +21,7 @@ static bool is_plain_scan(const struct pnode *n)
 {
     const struct scan *s = n->scan;
     return n->kind == P_SCAN && index_hash_columns(s->table, s->index) > 0 && s->index->primary &&
-           s->search == NULL && !s->is_ordered && s->limit == NULL &&
+           s->search == NULL && s->nearest == NULL && !s->is_ordered && s->limit == NULL &&
            s->fragment.lock == LOCK_NONE && s->fragment.nprojections == 0 && s->fragment.naggs == 0;
 }
 

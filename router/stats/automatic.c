@@ -26,12 +26,12 @@ static uint64_t in_ms(const struct stats *s, uint64_t ms)
     return loop_now_ns(s->router->loop) + ms_to_ns(ms);
 }
 
-static bool is_enabled(const struct stats *s, const Sherd__V1__TableDesc *t)
+bool stats_are_automatic(struct router *r, const Sherd__V1__TableDesc *t)
 {
     const char *text = stats_option(t->n_options, t->options, "autovacuum_enabled", "on");
     SCOPED_ARENA(a);
     struct datum on;
-    return version_has(meta_version(s->router->meta), FEATURE_STATISTICS) && !table_has_view(t) &&
+    return version_has(meta_version(r->meta), FEATURE_STATISTICS) && !table_has_view(t) &&
            (status_consume(type_input(a, NULL, TYPE_BOOL, -1, slice_str(text), &on)) || on.i != 0);
 }
 
@@ -135,7 +135,8 @@ static struct status *sample(struct fiber *f, struct stats *s, uint32_t table, b
                            .may_glance = is_for_plan,
                            .is_settled = true};
     struct status *st =
-        job.table != NULL && is_enabled(s, job.table) ? analysis_run(f, s, &job) : NULL;
+        job.table != NULL && stats_are_automatic(s->router, job.table) ? analysis_run(f, s, &job)
+                                                                       : NULL;
     catalog_unref(c);
     return st;
 }

@@ -14,7 +14,7 @@
 #include "ddl/rows.h"
 
 #include "analyze/analyze.h"
-#include "catalog/opclass.h"
+#include "catalog/vector_index.h"
 #include "bulk/key_form.h"
 #include "bulk/load.h"
 #include "exec/exec.h"
@@ -35,6 +35,7 @@ struct index_lane {
 
 struct filling {
     const struct fill *fill;
+    struct tree_reader trees;
     struct index_rows *keys;
     struct row_column *layout;
     size_t row_head;   /* bytes of a row's key before its columns */
@@ -91,7 +92,7 @@ static struct status *entries_of(const struct index_lane *l, struct datum *row,
     bool has;
     TRY(index_rows_has(l->filling->keys, out->arena, l->ix, row, &has));
     if (!has || l->ix->inverted) {
-        return has ? index_term_keys(t, l->ix, row, row_key, out) : NULL;
+        return has ? index_entry_keys(&l->filling->trees, t, l->ix, row, row_key, out) : NULL;
     }
     buf_clear(key);
     TRY(index_own_key(t, l->ix, row, key));
@@ -394,7 +395,8 @@ static struct status *fill_own(struct ddl *d, struct filling *x)
 
 struct status *fill_indexes(struct ddl *d, const struct fill *fill)
 {
-    struct filling x = {.fill = fill, .layout = row_layout(d->a, fill->to)};
+    struct filling x = {
+        .fill = fill, .trees = {d->f, d->router, fill->own}, .layout = row_layout(d->a, fill->to)};
     TRY(index_rows_make(d, d->a, fill->to, &x.keys));
     index_head(fill->to, fill->to->indexes[0], slice_make(NULL, 0), &x.row_key);
     x.row_head = x.row_key.len;

@@ -10,6 +10,9 @@
  * time. Whoever finds the job without its router goes on from its state; filling twice does no
  * harm.
  *
+ * A vector index is trained while it is DELETE_ONLY, so that all writers have its centroids before any
+ * of them makes an entry.
+ *
  * Inside a larger transaction, for an empty table, and for ALTER TABLE ... ADD UNIQUE, the table is
  * locked as by any other change, and the index is filled at once.
  *
@@ -26,6 +29,7 @@
 #include "router_internal.h"
 #include "schema/held_jobs.h"
 #include "schema/table_users.h"
+#include "vector_build.h"
 
 #include "base/buggify.h"
 #include "base/check.h"
@@ -136,6 +140,9 @@ static struct status *take_back(struct ddl *d, const Sherd__V1__JobDesc *job, ui
         lock.table_id = t->id;
         lock.version = next->version++;
         lock.mode = has_lock_modes(d) ? TABLE_SHARE : 0;
+        if (ix->replaces_oid != 0) { /* No writer is fenced. Its late entries are never read. */
+            lock.mode = TABLE_SHARE_UPDATE_EXCLUSIVE;
+        }
         wipe.table_id = t->id;
         wipe.index_from = x.index_id;
         wipe.index_to = x.index_id + 1;
@@ -159,8 +166,8 @@ static bool may_pass(const struct status *st)
 
 /* From here on nobody writes with an older version of the table. A transaction that does is waited
  * for, but not for ever: then it is refused at its commit. Before cluster version 5 the shards
- * refuse readers too. */
-static struct status *fence_version(struct ddl *d, const Sherd__V1__TableDesc *t)
+ * refuse readers too. A build that nobody has asked for gives way to the transaction instead. */
+static struct status *fence_version(struct ddl *d, const Sherd__V1__TableDesc *t, uint32_t index_id)
 {
     struct router *r = d->router;
     bool only_writers = has_lock_modes(d);
@@ -175,18 +182,17 @@ static struct status *fence_version(struct ddl *d, const Sherd__V1__TableDesc *t
     if (st != NULL && strcmp(st->sqlstate, "55P03") != 0) {
         return st;
     }
-    status_free(st);
+    bool is_late = status_consume(st);
+    if (is_late && index_of(t, index_id)->replaces_oid != 0) {
+        return status_sql(LIMIT, "55P03", "a long transaction is writing to table \"%s\"", t->name);
+    }
     return fence_table(d, t->id, t->version, only_writers);
 }
 
-/* Every writer deletes its entries; from now on they may make them. *t: the new descriptor. */
-static struct status *let_write(struct ddl *d, const Sherd__V1__JobDesc *job, uint64_t revision,
-                                const Sherd__V1__TableDesc **t)
+/* Commits the next version of the table. *t: the new descriptor. */
+static struct status *put_step(struct ddl *d, const Sherd__V1__JobDesc *job, uint64_t revision,
+                               Sherd__V1__TableDesc *next, const Sherd__V1__TableDesc **t)
 {
-    Sherd__V1__TableDesc *next;
-    TRY(fence_version(d, *t));
-    TRY(copy_table(d, *t, &next));
-    index_of(next, job->schema->index_id)->state = SHERD__V1__INDEX_STATE__INDEX_WRITE_ONLY;
     next->version++;
     struct slice key = key_id4(d, "table/", next->id);
     ddl_compare_revision(d, job_key(d, job->id), revision);
@@ -197,6 +203,28 @@ static struct status *let_write(struct ddl *d, const Sherd__V1__JobDesc *job, ui
     return *t != NULL && (*t)->version == next->version
                ? NULL
                : status_new(CONFLICT, "the job is another router's now");
+}
+
+static struct status *train(struct ddl *d, const Sherd__V1__JobDesc *job, uint64_t revision,
+                            const Sherd__V1__TableDesc **t)
+{
+    Sherd__V1__TableDesc *next;
+    bool is_trained;
+    TRY(copy_table(d, *t, &next));
+    TRY(vector_index_train(d, next, index_of(next, job->schema->index_id), NULL, &is_trained));
+    return is_trained ? put_step(d, job, revision, next, t) : NULL;
+}
+
+/* Every writer deletes its entries; from now on they may make them. *t: the new descriptor. */
+static struct status *let_write(struct ddl *d, const Sherd__V1__JobDesc *job, uint64_t revision,
+                                const Sherd__V1__TableDesc **t)
+{
+    Sherd__V1__TableDesc *next;
+    TRY(train(d, job, revision, t));
+    TRY(fence_version(d, *t, job->schema->index_id));
+    TRY(copy_table(d, *t, &next));
+    index_of(next, job->schema->index_id)->state = SHERD__V1__INDEX_STATE__INDEX_WRITE_ONLY;
+    return put_step(d, job, revision, next, t);
 }
 
 struct status *index_build(struct ddl *d, const Sherd__V1__JobDesc *job, uint64_t revision)
@@ -212,7 +240,7 @@ struct status *index_build(struct ddl *d, const Sherd__V1__JobDesc *job, uint64_
         crash_at(CRASH_INDEX_WRITABLE);
     }
     if (st == NULL) {
-        st = fence_version(d, t);
+        st = fence_version(d, t, index_id);
     }
     if (st == NULL) {
         st = backfill(d, t, &index_id, 1, NULL);
@@ -337,7 +365,7 @@ struct status *ddl_create_index(struct ddl *d, const PgQuery__IndexStmt *s)
             "Create the index on each partition first; the one on the table then takes them over.");
     }
     TRY(check_tablespace(s->table_space));
-    TRY(check_index_options(d, s->n_options, s->options));
+    TRY(check_index_options(d, s->access_method, s->n_options, s->options));
     if (s->idxname != NULL && s->idxname[0] != '\0' &&
         relation_exists(d, t->schema_id, s->idxname)) {
         if (s->if_not_exists) {
@@ -374,6 +402,7 @@ struct status *ddl_create_index(struct ddl *d, const PgQuery__IndexStmt *s)
     ix->constraint = s->isconstraint;
     TRY(index_set_order(d, next, ix));
     tuning_merge(d, s->n_options, s->options, false, &ix->n_options, &ix->options);
+    TRY(vector_index_check(next, ix));
     ix->state = SHERD__V1__INDEX_STATE__INDEX_DELETE_ONLY;
     ix->name =
         s->idxname != NULL && s->idxname[0] != '\0'

@@ -8,6 +8,7 @@
 #include "catalog/opclass.h"
 #include "ddl/extension.h"
 #include "router_internal.h"
+#include "vector_build.h"
 
 enum { INDEX_COLUMNS_MAX = 32 };
 
@@ -131,10 +132,12 @@ static struct status *resolve_class(struct ddl *d, const Sherd__V1__TableDesc *t
 struct status *index_resolve_classes(struct ddl *d, const Sherd__V1__TableDesc *t,
                                      Sherd__V1__IndexDesc *ix)
 {
-    ix->inverted = strcmp(ix->method, "gin") == 0;
+    ix->inverted = strcmp(ix->method, "gin") == 0 ||
+                   extension_of(access_method_find(ix->method)->oid) == EXTENSION_VECTOR;
     for (size_t i = 0; i < ix->n_columns; i++) {
         TRY(resolve_class(d, t, ix, i));
     }
+    TRY(vector_index_check(t, ix));
     return ix->inverted ? version_need(meta_version(d->router->meta), FEATURE_INVERTED) : NULL;
 }
 
@@ -187,7 +190,8 @@ struct status *index_set_method(struct ddl *d, const Sherd__V1__TableDesc *t,
 {
     const struct access_method *m =
         access_method_find(s->access_method != NULL ? s->access_method : "");
-    if (m == NULL) {
+    if (m == NULL || (extension_of(m->oid) != EXTENSION_NONE &&
+                      !extension_is_created(&d->x->env, extension_of(m->oid)))) {
         return status_sql(NOT_FOUND, "42704", "access method \"%s\" does not exist",
                           s->access_method);
     }

@@ -7,10 +7,11 @@
 #include "analyze/analyze.h"
 #include "analyze/analyze_limits.h"
 #include "catalog/catalog_names.h"
-#include "catalog/opclass.h"
+#include "catalog/vector_index.h"
 #include "router_internal.h"
 
 struct index_rows {
+    struct router *router;
     const Sherd__V1__TableDesc *t;
     struct expr **values; /* by ordinal, of virtual columns */
     struct expr **wheres; /* by index */
@@ -33,6 +34,7 @@ struct status *index_rows_make(struct ddl *d, struct arena *a, const Sherd__V1__
     env_of(d, t, &env);
     const struct type_io plain = {.names = &catalog_names, .names_ctx = d->catalog};
     env.io = env.io != NULL ? env.io : &plain;
+    x->router = d->router;
     x->t = t;
     x->values = ARENA_ARRAY(a, struct expr *, t->n_columns + 1);
     x->wheres = ARENA_ARRAY(a, struct expr *, t->n_indexes + 1);
@@ -110,8 +112,8 @@ int index_rows_batch(const Sherd__V1__TableDesc *t, int usual)
     return usual;
 }
 
-static struct status *term_keys(const struct index_rows *x, const Sherd__V1__IndexDesc *ix,
-                                struct datum *row, struct terms *out)
+static struct status *term_keys(const struct index_rows *x, const struct tree_reader *by,
+                                const Sherd__V1__IndexDesc *ix, struct datum *row, struct terms *out)
 {
     bool has = true;
     TRY(index_rows_has(x, out->arena, ix, row, &has));
@@ -119,7 +121,7 @@ static struct status *term_keys(const struct index_rows *x, const Sherd__V1__Ind
     struct status *st = table_index_key(x->t, x->t->indexes[0], row, &b);
     struct slice row_key = rows_keep(out->arena, &b);
     buf_deinit(&b);
-    return st != NULL || !has ? st : index_term_keys(x->t, ix, row, row_key, out);
+    return st != NULL || !has ? st : index_entry_keys(by, x->t, ix, row, row_key, out);
 }
 
 struct status *index_rows_delete_terms(const struct index_rows *x, struct fiber *f, struct txn *txn,
@@ -137,7 +139,7 @@ struct status *index_rows_delete_terms(const struct index_rows *x, struct fiber 
     int nops = 0;
     for (int r = 0; r < n && st == NULL; r++) {
         struct terms keys = {.arena = a};
-        st = term_keys(x, ix, rows[r].values, &keys);
+        st = term_keys(x, &(struct tree_reader){f, x->router, txn}, ix, rows[r].values, &keys);
         for (int i = 0; i < keys.n && st == NULL; i++) {
             ops[nops++] =
                 (struct txn_write){.kind = SHERD__V1__OP_KIND__OP_DELETE, .key = keys.v[i]};

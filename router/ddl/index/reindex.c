@@ -20,6 +20,7 @@
 #include "ddl/table/constraints.h"
 #include "ddl/table/reshard.h"
 #include "ddl/type/collations.h"
+#include "vector_build.h"
 
 enum { CONFLICT_TRIES_MAX = 20 };
 
@@ -86,12 +87,15 @@ static struct status *rebuild_primary(struct ddl *d, const Sherd__V1__TableDesc 
     return NULL;
 }
 
-static struct status *fill_rebuilt(struct ddl *d, const Sherd__V1__TableDesc *t,
-                                   const uint32_t *ids, int n)
+static struct status *fill_rebuilt(struct ddl *d, Sherd__V1__TableDesc *t, const uint32_t *ids,
+                                   int n)
 {
     struct txn *own;
     TRY(begin_fill(d, t, ids[0], t->next_index_id, &own));
     note_index_of_newest_rows(d, t);
+    for (int i = 0; i < n; i++) {
+        TRY(vector_index_train_locked(d, t, ids[i], own));
+    }
     TRY(backfill(d, t, ids, n, own));
     if (own == NULL) {
         TRY(schema_settle(d->f, d->schema));
@@ -140,16 +144,18 @@ static struct status *rebuild_locked(struct ddl *d, const Sherd__V1__TableDesc *
 /* ---- beside writers ---- */
 
 /* The copy has the same entries as the index, but is no constraint and belongs to no parent. */
-static struct status *build_copy(struct ddl *d, const Sherd__V1__TableDesc *t, uint32_t index_oid,
-                                 uint32_t copy_oid)
+struct status *reindex_build_copy(struct ddl *d, const Sherd__V1__TableDesc *t, uint32_t index_oid,
+                                  uint32_t copy_oid)
 {
-    TRY(await_turn_beside_writers(d, t, TABLE_SHARE_UPDATE_EXCLUSIVE));
     Sherd__V1__TableDesc *next, *spare;
     TRY(copy_table(d, t, &next));
     TRY(copy_table(d, t, &spare));
     Sherd__V1__IndexDesc *copy = add_index(d, next);
     *copy = *index_by_oid(spare, index_oid);
-    TRY(index_renew_rules(d, next, copy));
+    if (d->x != NULL) {
+        TRY(index_renew_rules(d, next, copy));
+    }
+    copy->replaces_oid = d->x != NULL ? 0 : index_oid;
     copy->oid = copy_oid;
     copy->index_id = next->next_index_id++;
     copy->name = choose_name(d, t->schema_id, copy->name, NULL, "ccnew");
@@ -181,6 +187,7 @@ static struct status *take_over_copy(struct ddl *d, struct reindex_target target
         ix->unicode_text = copy->unicode_text;
         ix->icu_major = copy->icu_major;
         ix->stemmer = copy->stemmer;
+        ix->vector_tree = copy->vector_tree;
         ix->usable_from = copy->usable_from;
         TRY(move_references(d, t, next));
     }
@@ -197,17 +204,15 @@ static struct status *take_over_copy(struct ddl *d, struct reindex_target target
     return NULL;
 }
 
-static struct status *swap_in_own_transaction(struct ddl *statement, struct reindex_target target,
-                                              uint32_t copy_oid)
+struct status *reindex_swap(struct fiber *f, struct router *r, uint32_t table_id, uint32_t index_oid,
+                            uint32_t copy_oid, uint64_t lock_timeout_ms)
 {
-    uint64_t lock_timeout_ms = schema_patience(statement->schema);
-    TRY(await_quiet_moment(statement, target.table_id));
-    SCOPED_CHANGE(d, statement->f, statement->router);
+    SCOPED_CHANGE(d, f, r);
     struct txn *txn = txn_begin(d.router, &(struct txn_options){.isolation = TXN_READ_COMMITTED});
     d.schema = schema_begin(d.router, txn, lock_timeout_ms);
     d.tag = "REINDEX";
     ddl_refresh_catalog(&d);
-    struct status *st = take_over_copy(&d, target, copy_oid);
+    struct status *st = take_over_copy(&d, (struct reindex_target){table_id, index_oid}, copy_oid);
     if (st == NULL) {
         return schema_commit(d.f, d.schema);
     }
@@ -228,9 +233,12 @@ static struct status *build_and_swap(struct ddl *d, struct reindex_target target
         if (index_by_oid(t, target.index_oid) == NULL) {
             return NULL;
         }
-        TRY(build_copy(d, t, target.index_oid, copy_oid));
+        TRY(await_turn_beside_writers(d, t, TABLE_SHARE_UPDATE_EXCLUSIVE));
+        TRY(reindex_build_copy(d, t, target.index_oid, copy_oid));
     }
-    return swap_in_own_transaction(d, target, copy_oid);
+    TRY(await_quiet_moment(d, target.table_id));
+    return reindex_swap(d->f, d->router, target.table_id, target.index_oid, copy_oid,
+                        schema_patience(d->schema));
 }
 
 /* A conflict is retried here: running the statement again would rebuild the earlier indexes twice. */

@@ -112,7 +112,7 @@ static struct status *key_constraint(struct ddl *d, Sherd__V1__TableDesc *t,
     ix->constraint = true;
     ix->index_id = ix->primary ? PRIMARY_INDEX_ID : t->next_index_id++;
     TRY(set_nulls_not_distinct(d, ix, c->nulls_not_distinct));
-    TRY(check_index_options(d, c->n_options, c->options));
+    TRY(check_index_options(d, "", c->n_options, c->options));
     tuning_merge(d, c->n_options, c->options, false, &ix->n_options, &ix->options);
     TRY(check_tablespace(c->indexspace));
     TRY(index_including(d, t, c->n_including, c->including, ix));

@@ -57,6 +57,10 @@ static const struct parameter of_indexes[] = {
     {NULL, OTHER, 0, 0},
 };
 
+static const struct parameter of_hnsw[] = {
+    {"m", NUMBER, 2, 100}, {"ef_construction", NUMBER, 4, 1000}, {NULL, OTHER, 0, 0}};
+static const struct parameter of_ivfflat[] = {{"lists", NUMBER, 1, 32768}, {NULL, OTHER, 0, 0}};
+
 static const struct parameter of_views[] = {
     {"check_option", OTHER, 0, 0},
     {"security_barrier", BOOLEAN, 0, 0},
@@ -175,9 +179,13 @@ struct status *check_column_options(struct ddl *d, size_t n, PgQuery__Node **opt
     return check_options(d, of_columns, n, options);
 }
 
-struct status *check_index_options(struct ddl *d, size_t n, PgQuery__Node **options)
+struct status *check_index_options(struct ddl *d, const char *method, size_t n,
+                                   PgQuery__Node **options)
 {
-    return check_options(d, of_indexes, n, options);
+    const struct parameter *known = strcmp(method, "hnsw") == 0      ? of_hnsw
+                                    : strcmp(method, "ivfflat") == 0 ? of_ivfflat
+                                                                     : of_indexes;
+    return check_options(d, known, n, options);
 }
 
 struct status *check_view_options(struct ddl *d, size_t n, PgQuery__Node **options)

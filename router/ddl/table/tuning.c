@@ -304,7 +304,9 @@ struct status *tune_index(struct ddl *d, const struct relation *r, const PgQuery
         TRY(index_statistics(t, *ix, c));
     } else {
         const PgQuery__List *l = c->def->list;
-        TRY(c->subtype == AT(SetRelOptions) ? check_index_options(d, l->n_items, l->items) : NULL);
+        if (c->subtype == AT(SetRelOptions)) {
+            TRY(check_index_options(d, (*ix)->method, l->n_items, l->items));
+        }
         tuning_merge(d, l->n_items, l->items, c->subtype == AT(ResetRelOptions), &(*ix)->n_options,
                      &(*ix)->options);
         TRY(index_sharding_take(d, *ix, l->n_items, l->items, c->subtype == AT(ResetRelOptions)));

@@ -25,7 +25,7 @@
     X(BTREE_GIN, "btree_gin", "1.3", 12640, 12699, EXTENSIONS, NONE, "support for indexing common datatypes in GIN") \
     X(PG_STAT_STATEMENTS, "pg_stat_statements", "1.10", 13400, 13400, EXTENSIONS, NONE, "track planning and execution statistics of all SQL statements executed") \
     X(MODDATETIME, "moddatetime", "1.0", 13410, 13410, EXTENSIONS, NONE, "functions for tracking last modification time") \
-    X(VECTOR, "vector", "0.8.0", 14000, 14399, VECTORS, NONE, "vector data type and ivfflat and hnsw access methods") \
+    X(VECTOR, "vector", "0.8.1", 14000, 14399, VECTORS, NONE, "vector data type and ivfflat and hnsw access methods") \
     X(LTREE, "ltree", "1.2", 14500, 14619, MORE_EXTENSIONS, NONE, "data type for hierarchical tree-like structures") \
     X(CUBE, "cube", "1.5", 14620, 14699, MORE_EXTENSIONS, NONE, "data type for multidimensional cubes") \
     X(EARTHDISTANCE, "earthdistance", "1.1", 14700, 14729, MORE_EXTENSIONS, CUBE, "calculate great-circle distances on the surface of the Earth") \

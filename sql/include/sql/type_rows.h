@@ -35,6 +35,9 @@
     X(TSQUERY, 3615, 3645, "tsquery", "tsquery", 'U', false, -1, 'i', false, BYTES, tsquery) \
     X(REGCONFIG, 3734, 3735, "regconfig", "regconfig", 'N', false, 4, 'i', false, UINT4, regsearch) \
     X(REGDICTIONARY, 3769, 3770, "regdictionary", "regdictionary", 'N', false, 4, 'i', false, UINT4, regsearch) \
+    X(VECTOR, 14300, 14301, "vector", "vector", 'U', false, -1, 'i', false, BYTES, dense_vector)   \
+    X(HALFVEC, 14310, 14311, "halfvec", "halfvec", 'U', false, -1, 'i', false, BYTES, dense_vector) \
+    X(SPARSEVEC, 14320, 14321, "sparsevec", "sparsevec", 'U', false, -1, 'i', false, BYTES, sparse_vector) \
     X(HSTORE, 12570, 12571, "hstore", "hstore", 'U', false, -1, 'i', false, BYTES, hstore)         \
     X(DATE, 1082, 1182, "date", "date", 'D', false, 4, 'i', false, INT4, date)                     \
     X(TIME, 1083, 1183, "time", "time without time zone", 'D', false, 8, 'd', false, INT8, time)   \

@@ -1,0 +1,237 @@
+/* See vector_tuner.h. */
+#include "vector_tuner.h"
+
+#include "catalog/partition.h"
+#include "reindex.h"
+#include "schema/table_users.h"
+#include "stats/stats.h"
+#include "vector_build.h"
+
+#include "base/log.h"
+#include "base/mem.h"
+
+enum {
+    REQUESTS_MAX = 1024, /* Further ones are dropped. They come again. */
+    REST_MS = 200,
+    REST_FACTOR = 20, /* After a look in vain, it rests so many times as long as that took. */
+    RETRY_MS = 1000,
+    PATIENCE_MS = 10000,
+    /* The lock of the swap is given up before the search for deadlocks could choose a user. */
+    SWAP_PATIENCE_MS = 40,
+    SHRINKAGE_MAX = 8,
+};
+
+/* It exists while its fiber runs. */
+struct vector_tuner {
+    struct router *router;
+    struct fiber *fiber;
+    int n;
+    uint32_t tables[REQUESTS_MAX];
+};
+
+/* ---- which index is due ---- */
+
+static struct status *count_list(struct ddl *d, struct txn *txn, const Sherd__V1__TableDesc *t,
+                                 const Sherd__V1__IndexDesc *ix, int list, double *out)
+{
+    SCOPED_ARENA(a);
+    struct key_span span = vector_index_span(a, t, ix, list, list + 1);
+    struct fragment fr = {.table_id = t->id,
+                          .index_id = ix->index_id,
+                          .schema_version = t->version,
+                          .nspans = 1,
+                          .spans = &span,
+                          .limit = -1};
+    struct op *scan = txn_scan(a, txn, &fr, false);
+    struct batch *b;
+    struct status *st;
+    while ((st = op_next(d->f, scan, &b)) == NULL && b != NULL) {
+        *out += b->nrows;
+    }
+    op_close(scan);
+    return st;
+}
+
+/* Lists become crowded when the table grows, and when new rows are unlike those of the training. */
+static struct status *is_due(struct ddl *d, const Sherd__V1__TableDesc *t,
+                             const Sherd__V1__IndexDesc *ix, bool *out)
+{
+    struct tree_facts facts;
+    if (!vector_index_facts(t, ix, &facts)) {
+        return vector_index_has_enough(d, t, ix, out);
+    }
+    struct txn *txn = txn_begin(
+        d->router, &(struct txn_options){.isolation = TXN_REPEATABLE_READ, .read_only = true});
+    struct status *st = NULL;
+    double rows = 0;
+    double pairs = 0;
+    for (int list = 0; list < facts.lists && st == NULL; list++) {
+        double count = 0;
+        st = count_list(d, txn, t, ix, list, &count);
+        rows += count;
+        pairs += count * count;
+    }
+    txn_rollback(d->f, txn);
+    *out = pairs > VECTOR_CROWDING_MAX * facts.crowding * rows || rows * SHRINKAGE_MAX < facts.rows;
+    return st;
+}
+
+/* ---- one step ---- */
+
+/* Waits for the transactions that use the table now, and keeps nobody waiting meanwhile. */
+static struct status *await_users(struct ddl *d, uint32_t table_id, bool only_writers)
+{
+    uint32_t writing = mode_bit(TABLE_ROW_EXCLUSIVE);
+    struct table_users users = {.tables = &table_id,
+                                .modes = only_writers ? &writing : NULL,
+                                .ntables = 1,
+                                .only_present = true,
+                                .revision = meta_revision(d->router->meta),
+                                .timeout_ms = PATIENCE_MS};
+    return table_users_wait(d->f, d->router, &users, NULL);
+}
+
+static struct status *table_is_busy(void)
+{
+    return status_new(CONFLICT, "the table is being changed");
+}
+
+static struct status *build_copy_of(struct ddl *d, const Sherd__V1__TableDesc *t,
+                                    const Sherd__V1__IndexDesc *ix)
+{
+    struct lock_blockers blockers = {.njobs = 0};
+    uint32_t copy_oid;
+    TRY(await_users(d, t->id, true));
+    TRY(ddl_allocate(d, 1, &copy_oid));
+    struct txn *asker = txn_begin(d->router, &(struct txn_options){.read_only = true});
+    lock_queue_add_blockers(d->router, &(struct lock_asker){.txn = asker, .since = UINT64_MAX},
+                            t->id, TABLE_SHARE_UPDATE_EXCLUSIVE, &blockers);
+    txn_rollback(d->f, asker);
+    if (blockers.njobs > 0) {
+        return table_is_busy();
+    }
+    LOGI("ddl", "training the vector index \"%s\" of table \"%s\"", ix->name, t->name);
+    return reindex_build_copy(d, t, ix->oid, copy_oid);
+}
+
+/* Takes one step if any is due: it builds a copy, or puts a finished one in place. */
+static struct status *tune_table(struct fiber *f, struct router *r, uint32_t table_id,
+                                 bool *out_has_worked)
+{
+    SCOPED_CHANGE(d, f, r);
+    const Sherd__V1__TableDesc *t = catalog_table_by_id(d.catalog, table_id);
+    if (t == NULL || t->changing_job != 0 || t->moving_to != 0) {
+        return t == NULL ? NULL : table_is_busy();
+    }
+    for (size_t i = 1; i < t->n_indexes; i++) {
+        const Sherd__V1__IndexDesc *ix = t->indexes[i];
+        if (ix->replaces_oid != 0) {
+            *out_has_worked = true;
+            TRY(await_users(&d, table_id, false));
+            return reindex_swap(f, r, table_id, ix->replaces_oid, ix->oid, SWAP_PATIENCE_MS);
+        }
+    }
+    for (size_t i = 1; i < t->n_indexes; i++) {
+        if (index_is_vector(t->indexes[i])) {
+            TRY(is_due(&d, t, t->indexes[i], out_has_worked));
+        }
+        if (*out_has_worked) {
+            return build_copy_of(&d, t, t->indexes[i]);
+        }
+    }
+    return NULL;
+}
+
+/* ---- the fiber ---- */
+
+static void enqueue(struct vector_tuner *tuner, uint32_t table_id)
+{
+    for (int i = 0; i < tuner->n; i++) {
+        if (tuner->tables[i] == table_id) {
+            return;
+        }
+    }
+    if (tuner->n < REQUESTS_MAX) {
+        tuner->tables[tuner->n++] = table_id;
+    }
+}
+
+static bool may_pass(const struct status *st)
+{
+    return st->code == STATUS_CONFLICT || st->code == STATUS_UNAVAILABLE ||
+           st->code == STATUS_MOVED || st->code == STATUS_TIMEOUT ||
+           st->code == STATUS_UNKNOWN_OUTCOME || strcmp(st->sqlstate, "55P03") == 0;
+}
+
+/* Returns how long to rest. */
+static uint64_t serve_next(struct fiber *f, struct vector_tuner *tuner)
+{
+    struct router *r = tuner->router;
+    uint32_t table_id = tuner->tables[0];
+    memmove(tuner->tables, tuner->tables + 1, sizeof(table_id) * (size_t)--tuner->n);
+    uint64_t began_ns = loop_clock_ns(r->loop);
+    bool has_worked = false;
+    struct status *st = tune_table(f, r, table_id, &has_worked);
+    uint64_t rest_ns = ms_to_ns(REST_MS) + REST_FACTOR * (loop_clock_ns(r->loop) - began_ns);
+    if (st == NULL ? has_worked : may_pass(st)) {
+        enqueue(tuner, table_id);
+        rest_ns = st == NULL ? 0 : ms_to_ns(RETRY_MS);
+    } else if (st != NULL && !r->is_closing) {
+        LOGW("ddl", "could not train a vector index of table %u: %s", table_id, st->message);
+        rest_ns += ms_to_ns(PATIENCE_MS);
+    }
+    status_free(st);
+    return rest_ns;
+}
+
+static void tuner_fiber(struct fiber *f, void *arg)
+{
+    struct vector_tuner *tuner = arg;
+    struct router *r = tuner->router;
+    while (tuner->n > 0 && !r->is_closing) {
+        status_consume(fiber_sleep(f, serve_next(f, tuner))); /* It fails when the router closes. */
+    }
+    r->vector_tuner = NULL;
+    mem_free(tuner);
+    r->background--;
+    cond_broadcast(&r->background_done);
+}
+
+static bool wants_tuning(struct router *r, const Sherd__V1__TableDesc *t)
+{
+    bool has_index = false;
+    for (size_t i = 1; i < t->n_indexes; i++) {
+        has_index |= index_is_vector(t->indexes[i]);
+    }
+    if (!has_index || table_is_partitioned(t) || !stats_are_automatic(r, t)) {
+        return false;
+    }
+    struct catalog *c = catalog_current(r->catalog);
+    const Sherd__V1__SchemaDesc *schema = catalog_schema_by_id(c, t->schema_id);
+    bool is_shared = schema != NULL && schema->temp_node == 0;
+    catalog_unref(c);
+    return is_shared;
+}
+
+void vector_tuner_request(struct router *r, const Sherd__V1__TableDesc *t)
+{
+    if (r->is_closing || !wants_tuning(r, t)) {
+        return;
+    }
+    if (r->vector_tuner != NULL) {
+        enqueue(r->vector_tuner, t->id);
+        return;
+    }
+    struct vector_tuner *tuner = r->vector_tuner = MEM_NEW(struct vector_tuner);
+    tuner->router = r;
+    enqueue(tuner, t->id);
+    r->background++;
+    tuner->fiber = fiber_spawn(r->loop, FIBER_STACK_LARGE, tuner_fiber, tuner);
+}
+
+void vector_tuner_stop(struct router *r)
+{
+    if (r->vector_tuner != NULL) {
+        fiber_cancel(r->vector_tuner->fiber);
+    }
+}

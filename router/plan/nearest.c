@@ -1,0 +1,235 @@
+/* See nearest.h. */
+#include "nearest.h"
+
+#include "analyze/analyze.h"
+#include "analyze/rel_facts.h"
+#include "catalog/partition.h"
+#include "catalog/vector_index.h"
+#include "index_use.h"
+#include "rewrite.h"
+
+static enum vector_metric metric_of(const struct expr *e)
+{
+    return e->kind == EXPR_CALL && e->nargs == 2 ? vector_metric_of(e->func) : METRIC_NONE;
+}
+
+static bool has_distance(const struct expr *e)
+{
+    bool has = metric_of(e) != METRIC_NONE;
+    for (int i = 0; i < e->nargs && !has; i++) {
+        has = has_distance(e->args[i]);
+    }
+    return has;
+}
+
+/* ---- the sort ---- */
+
+/* The input of the join that alone has the key's columns, if each of its rows can be joined
+ * without the others. */
+static struct rel *side_with_key(const struct rel *join, const struct expr *key)
+{
+    bool is_left = uses_any(key, join->left);
+    if (is_left == uses_any(key, join->right) || join->join == JOIN_RIGHT ||
+        join->join == JOIN_FULL) {
+        return NULL;
+    }
+    if (is_left) {
+        return join->left;
+    }
+    return join->join == JOIN_INNER && !join->is_lateral ? join->right : NULL;
+}
+
+static bool is_tested_in_shards(const struct planner *p, const struct rel *filter)
+{
+    bool is = filter->left->kind == REL_TABLE;
+    for (int i = 0; i < filter->nconds && is; i++) {
+        is = is_pushable(p, filter->conds[i]);
+    }
+    return is;
+}
+
+struct nearest_order *nearest_order_of(struct planner *p, struct rel *sort)
+{
+    const struct rel_sort *first = &sort->sorts[0];
+    if (sort->nsorts == 0 || p->q->vars[first->var].type != TYPE_FLOAT8) {
+        return NULL;
+    }
+    struct nearest_order o = {.key = expr_column(p->a, TYPE_FLOAT8, -1, first->var),
+                              .is_desc = first->is_desc,
+                              .nulls_first = first->nulls_first,
+                              .is_direct = true};
+    struct rel *r = sort->left;
+    while (r != NULL && r->kind != REL_TABLE) {
+        if (r->kind == REL_PROJECT) {
+            o.key = expr_substitute(p, o.key, r->nvars, r->vars, r->exprs);
+            r = r->left;
+        } else if (r->kind == REL_FILTER) {
+            o.is_direct &= is_tested_in_shards(p, r);
+            r = r->left;
+        } else {
+            o.is_direct = false;
+            r = r->kind == REL_JOIN ? side_with_key(r, o.key) : NULL;
+        }
+    }
+    /* The input may run several times, so nothing in it may have effects. */
+    if (r == NULL || r->lock != LOCK_NONE || !has_distance(o.key) || !uses_any(o.key, r) ||
+        !is_pushable(p, o.key) || rel_has_effects(p->q, sort->left)) {
+        return NULL;
+    }
+    o.table = r;
+    return memcpy(ARENA_NEW(p->a, struct nearest_order), &o, sizeof(o));
+}
+
+/* ---- the index ---- */
+
+static bool is_indexed_value(struct planner *p, const struct rel *table,
+                             const Sherd__V1__IndexDesc *ix, const struct expr *e)
+{
+    uint32_t ordinal = ix->columns[0]->ordinal;
+    if (table->table->columns[ordinal]->is_virtual) {
+        return index_expr_is(p, table, ordinal, e);
+    }
+    return e->kind == EXPR_COLUMN && e->index == table->col_vars[ordinal];
+}
+
+/* The other operand of the distance, if the index serves it; otherwise NULL. */
+static struct expr *searched_value(struct planner *p, const struct access_request *q,
+                                   const Sherd__V1__IndexDesc *ix, const struct expr *key)
+{
+    const struct rel *table = q->table;
+    if (!index_is_vector(ix) || vector_index_space(table->table, ix).metric != metric_of(key) ||
+        (ix->replaces_oid != 0 &&
+         partition_index(p->env->catalog, table->table, ix->replaces_oid) == NULL)) {
+        return NULL;
+    }
+    for (int side = 0; side < 2; side++) {
+        if (!uses_any(key->args[1 - side], table) &&
+            is_indexed_value(p, table, ix, key->args[side]) &&
+            index_has_rows(p, table, ix, q->nconds, q->conds)) {
+            return key->args[1 - side];
+        }
+    }
+    return NULL;
+}
+
+/* Of several, it takes a trained one with short lists. */
+static const Sherd__V1__IndexDesc *choose_index(struct planner *p, const struct access_request *q,
+                                                const struct expr *key, struct expr **out_value)
+{
+    const Sherd__V1__TableDesc *t = q->table->table;
+    const Sherd__V1__IndexDesc *best = NULL;
+    double best_crowding = INFINITY;
+    for (size_t i = 1; i < t->n_indexes && metric_of(key) != METRIC_NONE; i++) {
+        const Sherd__V1__IndexDesc *ix = t->indexes[i];
+        struct expr *value = searched_value(p, q, ix, key);
+        struct tree_facts facts = {0};
+        double crowding = vector_index_facts(t, ix, &facts) ? facts.crowding : INFINITY;
+        if (value != NULL && (crowding <= best_crowding || ix->replaces_oid != 0)) {
+            best = ix;
+            best_crowding = crowding;
+            *out_value = value;
+        }
+    }
+    return best;
+}
+
+bool nearest_has_index(struct planner *p, struct rel *r, const struct order_wish *wish)
+{
+    struct access_request q = {.table = rel_table(r), .nconds = r->nconds, .conds = r->conds};
+    struct expr *value = NULL;
+    return q.table != NULL && wish->n > 0 && wish->limit > 0 && !wish->sorts[0].is_desc &&
+           choose_index(p, &q, wish_key(p, wish, 0), &value) != NULL && !uses_any(value, r);
+}
+
+static bool is_one_less(const struct expr *e, const struct expr *key)
+{
+    return expr_is_op(e, "-") && e->args[0]->kind == EXPR_CONST && !e->args[0]->value.is_null &&
+           e->args[0]->type == TYPE_FLOAT8 && e->args[0]->value.f == 1 &&
+           expr_equal(e->args[1], key);
+}
+
+/* Looks for "distance < x" and "1 - distance > x", and their variants. */
+static void find_radius(struct planner *p, const struct access_request *q, struct nearest_scan *x)
+{
+    for (int i = 0; i < q->nconds && x->radius == NULL; i++) {
+        const struct expr *c = q->conds[i];
+        bool is_less = expr_is_op(c, "<") || expr_is_op(c, "<=");
+        if (!is_less && !expr_is_op(c, ">") && !expr_is_op(c, ">=")) {
+            continue;
+        }
+        struct expr *small = c->args[is_less ? 0 : 1];
+        struct expr *large = c->args[is_less ? 1 : 0];
+        x->is_similarity = is_one_less(large, x->order->key);
+        struct expr *limit = x->is_similarity ? small : large;
+        if ((x->is_similarity || expr_equal(small, x->order->key)) && !uses_any(limit, q->table) &&
+            (limit->type == TYPE_FLOAT8 || limit->type == TYPE_FLOAT4) && is_pushable(p, limit)) {
+            x->radius = pnode_over(p, limit, NULL);
+        }
+    }
+}
+
+/* ---- the scan ---- */
+
+static struct pnode *scan_in(struct pnode *node)
+{
+    return node->kind == P_FILTER ? node->left : node;
+}
+
+/* A copy of the scan that gives the columns of `like` and then the key, and sorts by that. */
+static struct pnode *with_key(struct planner *p, const struct pnode *scan, const struct pnode *like,
+                              const struct nearest_order *o)
+{
+    struct pnode *n = memcpy(ARENA_NEW(p->a, struct pnode), scan, sizeof(*n));
+    n->scan = memcpy(ARENA_NEW(p->a, struct scan), scan->scan, sizeof(*n->scan));
+    n->scan->needs_bind = true;
+    n->ncols = like->ncols + 1;
+    n->types = ARENA_ARRAY(p->a, type_oid, n->ncols);
+    struct fragment *fr = &n->scan->fragment;
+    fr->nprojections = n->ncols;
+    fr->projections = ARENA_ARRAY(p->a, struct expr *, n->ncols);
+    for (int c = 0; c < like->ncols; c++) {
+        int from = layout_find(scan->ncols, scan->vars, like->vars[c]);
+        n->types[c] = like->types[c];
+        fr->projections[c] = from >= 0 ? expr_column(p->a, like->types[c], -1, from)
+                                       : expr_null(p->a, like->types[c], -1);
+    }
+    n->types[like->ncols] = TYPE_FLOAT8;
+    fr->projections[like->ncols] = pnode_over(p, o->key, scan);
+    fr->nsort = 1;
+    fr->sort = ARENA_NEW(p->a, struct sort_key);
+    *fr->sort = (struct sort_key){like->ncols, TYPE_FLOAT8, o->is_desc, o->nulls_first, NULL};
+    return n;
+}
+
+void nearest_follow(struct planner *p, const struct access_request *q,
+                    const struct access_path *path, struct pnode *node)
+{
+    struct nearest_order *o = p->nearest;
+    struct pnode *scan = scan_in(node);
+    struct scan *s = scan->scan;
+    if (o == NULL || o->table->vars != q->table->vars || s->is_point || path->presorted > 0 ||
+        s->ngrouped > 0 || s->merged_by != 0) {
+        return;
+    }
+    struct nearest_scan *x = ARENA_NEW(p->a, struct nearest_scan);
+    struct expr *value = NULL;
+    x->order = o;
+    x->index = o->is_desc || o->nulls_first ? NULL : choose_index(p, q, o->key, &value);
+    if (x->index == NULL && !o->is_direct) {
+        return;
+    }
+    x->exact = with_key(p, scan, scan, o);
+    if (x->index != NULL) {
+        struct tree_facts facts = {0};
+        double rows = fmax(estimate_table(p, s->table).rows, 1);
+        bool is_trained = vector_index_facts(s->table, x->index, &facts);
+        /* The index may know of more rows than the statistics do. */
+        x->exact_cost = path->cost * (is_trained ? fmax(facts.rows / rows, 1) : 1);
+        x->value = pnode_over(p, value, NULL);
+        x->by_keys =
+            with_key(p, scan_in(physical_plain_scan(p, q->table, q->nconds, q->conds)), scan, o);
+        find_radius(p, q, x);
+    }
+    s->nearest = x;
+    o->is_used = true;
+}
