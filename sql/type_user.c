@@ -105,6 +105,11 @@ const char *type_shown(struct arena *a, const struct type_io *io, type_oid oid, 
         buf_deinit(&b);
         return type_is_user(oid) && type_find(oid) == NULL ? "???" : type_format(a, oid, typmod);
     }
+    const struct type_info *t = type_is_user(oid) ? NULL : type_find(oid);
+    if (t != NULL && typmod >= 0 && b.len >= strlen(t->sql_name)) { /* Its schema stays. */
+        b.len -= strlen(t->sql_name);
+        buf_put_slice(&b, slice_str(type_format(a, oid, typmod)));
+    }
     const char *name = arena_strndup(a, b.data, b.len);
     buf_deinit(&b);
     return name;

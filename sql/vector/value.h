@@ -66,16 +66,17 @@ VECTOR_INLINE float stored_float(const uint8_t *p)
 {
     uint32_t bits;
     memcpy(&bits, p, sizeof(bits));
-    bits = __builtin_bswap32(bits);
-    return float_of_bits(bits ^ (((bits >> 31) - 1) | FLOAT_SIGN));
+    /* The sign is handled before the swap, which vectorizes better. */
+    uint32_t inverted = (bits >> 7 & 1) - 1;
+    return float_of_bits(__builtin_bswap32(bits ^ (inverted | 0x80)));
 }
 
 VECTOR_INLINE float stored_half(const uint8_t *p)
 {
     uint16_t swapped;
     memcpy(&swapped, p, sizeof(swapped));
-    uint32_t bits = __builtin_bswap16(swapped);
-    return float_of_half(bits ^ (((bits >> 15) - 1) | 0x8000));
+    uint16_t inverted = (uint16_t)((swapped >> 7 & 1) - 1);
+    return float_of_half(__builtin_bswap16((uint16_t)(swapped ^ (inverted | 0x80))));
 }
 
 static inline int sparse_count(const struct datum *d)

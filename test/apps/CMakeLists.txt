@@ -6,6 +6,7 @@ function(sherd_app name)
     PLAIN sherd sherdd TIMEOUT 1200 LABELS apps
     ENVIRONMENT SHERD_BIN=${SHERD_PLAIN_BIN} SHERD_ELECTION_MS=3000 PYTHONDONTWRITEBYTECODE=1)
 endfunction()
+sherd_app(app_pgvector --current)
 sherd_app(app_django)
 sherd_app(app_sqlalchemy sqlalchemy)
 sherd_app(app_tools everything psql catalogs catalog_keys)

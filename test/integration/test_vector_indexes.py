@@ -77,10 +77,10 @@ def expect_trained(conn, table, rows):
 def compare(conn, sql):
     """The last column is the distance. Returns the share of the rows that are as near as those of an exact search."""
     found, exact = query(conn, sql), exactly(conn, sql)
-    distances = [math.inf if row[-1] is None or math.isnan(row[-1]) else row[-1] for row in found]
+    distances, best = ([math.inf if row[-1] is None or math.isnan(row[-1]) else row[-1] for row in rows] for rows in (found, exact))
     expect(len(found) == len(exact) == len(set(found)), f"{sql}: {len(found)} rows instead of {len(exact)}")
     expect(distances == sorted(distances), f"{sql}: out of order: {found}")
-    return sum(row in exact or d <= (exact[-1][-1] or 0) for row, d in zip(found, distances)) / len(found) if found else 1
+    return sum(d <= best[-1] for d in distances) / len(found) if found else 1
 
 
 def every_class(c):

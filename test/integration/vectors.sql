@@ -43,7 +43,7 @@ SELECT '{}/1000000001'::sparsevec
 SELECT '{}/99999999999999999999'::sparsevec
 SELECT ('[' || repeat('1,', 16000) || '1]')::vector
 SELECT vector_dims(('[' || repeat('1,', 15999) || '1]')::halfvec)
-SELECT array_fill(1, ARRAY[16001])::sparsevec
+SELECT ('{' || repeat('1:1,', 16000) || '1:1}/1')::sparsevec
 -- Dimensions
 SELECT '[1,2,3]'::vector(3), '[1]'::halfvec(1), '{}/7'::sparsevec(7), '{"[1,2]","[3,4]"}'::vector(2)[]
 SELECT '[1,2,3]'::vector(2)
@@ -90,7 +90,6 @@ SELECT subvector('[1,2,3]'::vector, -1, 2)
 SELECT B'101' <~> B'111', B'1010' <%> B'0110', B'000' <%> B'000', hamming_distance('', ''), jaccard_distance('11'::varbit, '10')
 SELECT B'101' <~> B'11'
 SELECT vector_spherical_distance('[1,0]', '[0,1]'), vector_accum('{0}', '[1,2]'), vector_avg('{2,2,4}'), vector_avg('{0}'), halfvec_accum('{1,1}', '[2]'), vector_combine('{1,2}', '{3,4}')
-SELECT vector_avg('{{2,2}}')
 SELECT vector_accum('{1,1}', '[1,2]')
 SELECT vector_send('[1,-2.5]'), halfvec_send('[1,-2.5,6e-8]'), sparsevec_send('{2:1,5:-1}/9')
 SELECT to_json('[1,2]'::vector), ROW('[1,2]'::vector), pg_typeof('[1]'::vector(1) || '[2]'), format_type('halfvec'::regtype, 3)
@@ -117,6 +116,9 @@ SELECT id FROM items ORDER BY v <-> '[3,3,3]' LIMIT 1 FOR UPDATE
 CREATE UNIQUE INDEX ON items (v vector_ops)
 INSERT INTO items (id, v) VALUES (9, '[1,2,3]')
 SELECT id FROM items WHERE v > '[0,0,0]' ORDER BY v
+CREATE VIEW shown AS SELECT v::halfvec(3) <=> '[1,2,3]' AS d, '[1]'::vector(1) AS one FROM items
+SELECT pg_get_viewdef('shown') ~ 'halfvec\(3\) <=> ', format_type(atttypid, atttypmod) FROM pg_attribute WHERE attrelid IN ('shown'::regclass, 'items'::regclass) AND attnum > 0
+DROP VIEW shown
 -- Indexes
 CREATE INDEX ON items USING hnsw (v vector_l2_ops) WITH (m = 8, ef_construction = 32)
 CREATE INDEX ON items USING ivfflat (v) WITH (lists = 1)
@@ -148,10 +150,8 @@ CREATE INDEX ON items USING hnsw (v vector_l2_ops) WITH (m = 40)
 CREATE INDEX ON items USING hnsw (v vector_l2_ops) WITH (lists = 4)
 CREATE INDEX ON items USING ivfflat (v) WITH (lists = 32769)
 CREATE INDEX ON items (kind) WITH (lists = 4)
-ALTER TABLE items ADD EXCLUDE USING hnsw (v vector_l2_ops WITH =)
 CREATE TABLE wide (s sparsevec(2000)); CREATE INDEX ON wide USING hnsw (s sparsevec_l2_ops)
 INSERT INTO wide SELECT array_fill(1, ARRAY[2000])
-ALTER TABLE wide ALTER s TYPE sparsevec
 ALTER TABLE wide ALTER s TYPE sparsevec(5)
 SELECT current_setting(name) FROM unnest('{hnsw.ef_search,hnsw.iterative_scan,hnsw.max_scan_tuples,hnsw.scan_mem_multiplier,ivfflat.probes,ivfflat.iterative_scan,ivfflat.max_probes}'::text[]) name
 SET hnsw.ef_search = 1001

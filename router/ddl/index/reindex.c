@@ -154,11 +154,14 @@ struct status *reindex_build_copy(struct ddl *d, const Sherd__V1__TableDesc *t, 
     *copy = *index_by_oid(spare, index_oid);
     if (d->x != NULL) {
         TRY(index_renew_rules(d, next, copy));
+        copy->name = choose_name(d, t->schema_id, copy->name, NULL, "ccnew");
+        copy->replaces_oid = 0;
+    } else {
+        copy->name = arena_printf(d->a, "sherd_training_%u", copy_oid);
+        copy->replaces_oid = index_oid;
     }
-    copy->replaces_oid = d->x != NULL ? 0 : index_oid;
     copy->oid = copy_oid;
     copy->index_id = next->next_index_id++;
-    copy->name = choose_name(d, t->schema_id, copy->name, NULL, "ccnew");
     copy->state = SHERD__V1__INDEX_STATE__INDEX_DELETE_ONLY;
     copy->deferral = SHERD__V1__DEFERRAL__DEFERRAL_NEVER;
     copy->constraint = copy->primary_later = false;
