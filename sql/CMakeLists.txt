@@ -9,6 +9,7 @@ sherd_library(sql
 )
 target_compile_definitions(sherd_sql PRIVATE SHERD_CLIENT_CODE=1) # docs/FAULTS.md, "A defect"
 
-# The loops over the elements of vectors are vectorized by the compiler, so they are optimized in every build.
+# The loops over the elements of vectors are vectorized by the compiler, so they are optimized in every build. With AVX-512 it
+# would also fuse multiplications and additions, and results would then depend on the processor.
 set_source_files_properties(vector/codes.c vector/kernels.c vector/train.c vector/tree.c vector/value.c
-  PROPERTIES COMPILE_OPTIONS -O3)
+  PROPERTIES COMPILE_OPTIONS "-O3;-ffp-contract=off")

@@ -112,9 +112,9 @@ static void entries_keep_their_bytes(void **state)
         struct vector_space space;
         uint32_t hash;
     } cases[] = {
-        {{TYPE_VECTOR, 71, METRIC_L2}, 0xA0},
-        {{TYPE_HALFVEC, 5, METRIC_COSINE}, 0xA1},
-        {{TYPE_SPARSEVEC, 1100, METRIC_INNER_PRODUCT}, 0xA2},
+        {{TYPE_VECTOR, 71, METRIC_L2}, 0x1BB93496},
+        {{TYPE_HALFVEC, 5, METRIC_COSINE}, 0x6F69B265},
+        {{TYPE_SPARSEVEC, 1100, METRIC_INNER_PRODUCT}, 0x347D4760},
     };
     for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++) {
         SCOPED_ARENA(a);
