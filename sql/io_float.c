@@ -190,6 +190,44 @@ static void shortest(double v, bool is_float, char *text, size_t size)
     snprintf(text, size, "%.*e", most - 1, v);
 }
 
+/*
+ * shortest() for the usual float4, ten times as fast: a vector has hundreds of them. A double has so
+ * many more digits that it can tell whether a decimal reads back as v. False where it is a close call.
+ */
+static bool shortest_float4(double v, char *text)
+{
+    static const double tens[] = {1e0,  1e1,  1e2,  1e3,  1e4,  1e5,  1e6,  1e7,  1e8, 1e9,
+                                  1e10, 1e11, 1e12, 1e13, 1e14, 1e15, 1e16, 1e17, 1e18};
+    const double margin = 1e-5;
+    int exp2;
+    if (v < 1e-9 || v >= 1e6 || frexp(v, &exp2) == 0.5) {
+        return false;
+    }
+    int scale = 0; /* v * 10^scale has `digits` digits before the point */
+    while (v * tens[scale] < tens[FLT_DIG - 1]) {
+        scale++;
+    }
+    for (int digits = FLT_DIG; digits <= 9; digits++, scale++) {
+        double scaled = v * tens[scale];
+        uint32_t nearest = (uint32_t)(scaled + 0.5);
+        double off = fabs(scaled - nearest);
+        double half_gap = ldexp(tens[scale], exp2 - FLT_MANT_DIG - 1);
+        if (fabs(off - half_gap) < margin || off > 0.5 - margin || nearest >= tens[digits]) {
+            return false;
+        }
+        if (off < half_gap) {
+            int exp10 = digits - 1 - scale; /* one digit */
+            memcpy(text + digits, (char[]){'e', exp10 < 0 ? '-' : '+', (char)('0' + abs(exp10)), 0},
+                   4);
+            for (; digits > 0; nearest /= 10) {
+                text[--digits] = (char)('0' + nearest % 10);
+            }
+            return true;
+        }
+    }
+    return false;
+}
+
 static void float_output(double v, bool is_float, struct buf *out)
 {
     if (isnan(v)) {
@@ -210,7 +248,9 @@ static void float_output(double v, bool is_float, struct buf *out)
         return;
     }
     char text[40];
-    shortest(v, is_float, text, sizeof text);
+    if (!is_float || !shortest_float4(v, text)) {
+        shortest(v, is_float, text, sizeof text);
+    }
     char digits[20];
     int n = 0;
     const char *p = text;

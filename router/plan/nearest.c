@@ -48,36 +48,96 @@ static bool is_tested_in_shards(const struct planner *p, const struct rel *filte
     return is;
 }
 
-struct nearest_order *nearest_order_of(struct planner *p, struct rel *sort)
+/* The way from a sort down to the table that its first key is computed from. */
+struct key_trace {
+    struct planner *p;
+    struct nearest_order order;
+    struct expr *window_key; /* what a window on the way is ordered by; or NULL */
+};
+
+static void trace_project(struct key_trace *t, const struct rel *r)
 {
-    const struct rel_sort *first = &sort->sorts[0];
-    if (sort->nsorts == 0 || p->q->vars[first->var].type != TYPE_FLOAT8) {
-        return NULL;
+    t->order.key = expr_substitute(t->p, t->order.key, r->nvars, r->vars, r->exprs);
+    if (t->window_key != NULL) {
+        t->window_key = expr_substitute(t->p, t->window_key, r->nvars, r->vars, r->exprs);
     }
-    struct nearest_order o = {.key = expr_column(p->a, TYPE_FLOAT8, -1, first->var),
-                              .is_desc = first->is_desc,
-                              .nulls_first = first->nulls_first,
-                              .is_direct = true};
-    struct rel *r = sort->left;
-    while (r != NULL && r->kind != REL_TABLE) {
-        if (r->kind == REL_PROJECT) {
-            o.key = expr_substitute(p, o.key, r->nvars, r->vars, r->exprs);
-            r = r->left;
-        } else if (r->kind == REL_FILTER) {
-            o.is_direct &= is_tested_in_shards(p, r);
-            r = r->left;
-        } else {
-            o.is_direct = false;
-            r = r->kind == REL_JOIN ? side_with_key(r, o.key) : NULL;
+}
+
+/* A join with one row of constants, as in WITH q AS (SELECT $1::vector), only names them. */
+static struct rel *trace_join(struct key_trace *t, const struct rel *join)
+{
+    const struct rel *sides[] = {join->left, join->right};
+    for (int i = 0; i < 2 && join->join == JOIN_INNER && !join->is_lateral; i++) {
+        if (sides[i]->kind == REL_PROJECT && sides[i]->left->kind == REL_ONE) {
+            trace_project(t, sides[i]);
+            return i == 0 ? join->right : join->left;
         }
     }
-    /* The input may run several times, so nothing in it may have effects. */
-    if (r == NULL || r->lock != LOCK_NONE || !has_distance(o.key) || !uses_any(o.key, r) ||
-        !is_pushable(p, o.key) || rel_has_effects(p->q, sort->left)) {
+    return side_with_key(join, t->order.key);
+}
+
+/* The rank of a row depends only on those before it, so later ones can be left out. */
+static bool only_ranks(const struct key_trace *t, const struct rel *window)
+{
+    bool does = t->window_key == NULL && window->nkeys == 0 && window->nsorts == 1 &&
+                window->sorts[0].is_desc == t->order.is_desc &&
+                window->sorts[0].nulls_first == t->order.nulls_first;
+    for (int i = 0; i < window->naggs && does; i++) {
+        const struct func_def *f = window->aggs[i].func;
+        does = f->routine_id == 0 &&
+               (strcmp(f->name, "row_number") == 0 || strcmp(f->name, "rank") == 0 ||
+                strcmp(f->name, "dense_rank") == 0);
+    }
+    return does;
+}
+
+/* The input of r to go on with, or NULL if r needs all of its rows. */
+static struct rel *trace_step(struct key_trace *t, const struct rel *r)
+{
+    switch (r->kind) {
+    case REL_PROJECT:
+        trace_project(t, r);
+        return r->left;
+    case REL_FILTER:
+        t->order.is_direct &= is_tested_in_shards(t->p, r);
+        return r->left;
+    case REL_JOIN:
+        t->order.is_direct = false;
+        return trace_join(t, r);
+    case REL_WINDOW:
+        if (!only_ranks(t, r)) {
+            return NULL;
+        }
+        t->window_key = query_column(t->p->q, r->sorts[0].var);
+        return r->left;
+    default:
+        return r->kind == REL_SORT ? r->left : NULL;
+    }
+}
+
+struct nearest_order *nearest_order_of(struct planner *p, struct rel *sort)
+{
+    if (sort->nsorts == 0 || p->q->vars[sort->sorts[0].var].type != TYPE_FLOAT8) {
         return NULL;
     }
-    o.table = r;
-    return memcpy(ARENA_NEW(p->a, struct nearest_order), &o, sizeof(o));
+    struct key_trace t = {.p = p,
+                          .order = {.key = query_column(p->q, sort->sorts[0].var),
+                                    .is_desc = sort->sorts[0].is_desc,
+                                    .nulls_first = sort->sorts[0].nulls_first,
+                                    .is_direct = true}};
+    struct rel *r = sort->left;
+    while (r != NULL && r->kind != REL_TABLE) {
+        r = trace_step(&t, r);
+    }
+    const struct expr *key = t.order.key;
+    /* The input may run several times, so nothing in it may have effects. */
+    if (r == NULL || r->lock != LOCK_NONE || !has_distance(key) || !uses_any(key, r) ||
+        !is_pushable(p, key) || (t.window_key != NULL && !expr_equal(t.window_key, key)) ||
+        rel_has_effects(p->q, sort->left)) {
+        return NULL;
+    }
+    t.order.table = r;
+    return memcpy(ARENA_NEW(p->a, struct nearest_order), &t.order, sizeof(t.order));
 }
 
 /* ---- the index ---- */

@@ -627,7 +627,7 @@ static struct status *build_sort(struct planner *p, struct rel *r, struct expr *
     struct nearest_order *outer = p->nearest;
     struct nearest_order *nearest =
         limit != NULL && !r->gives_all_rows ? nearest_order_of(p, r) : NULL;
-    p->nearest = nearest;
+    p->nearest = nearest != NULL ? nearest : outer;
     struct status *st = build(p, r->left, &wish, &in);
     p->nearest = outer;
     TRY(st);

@@ -160,6 +160,11 @@ def filters_and_joins(c):
     for rest in ("WHERE kind < 25", "JOIN kinds ON k = kind", f"WHERE {distance} < 0.001"):
         read = keys_read(conn, f"SELECT id FROM chunks {rest} ORDER BY {distance} LIMIT 3")
         expect(read < ROWS / 2, f"{rest}: {read} keys read")
+    for sql in (f"SELECT id, rank() OVER (ORDER BY {distance}), {distance} FROM chunks ORDER BY {distance} LIMIT 5",
+                f"WITH q AS (SELECT '{point(rng)}'::vector AS x) SELECT id, v <=> x FROM chunks, q ORDER BY 2 LIMIT 3"):
+        expect(compare(conn, sql) >= 0.7 and keys_read(conn, sql) < ROWS / 2, sql)
+    counted = query(conn, f"SELECT count(*) OVER (), rank() OVER (ORDER BY {distance} DESC) FROM chunks ORDER BY {distance} LIMIT 1")
+    expect(counted == [(ROWS + 3, ROWS + 3)], f"windows over all rows: {counted}")
     query(conn, "PREPARE alike (int) AS SELECT id FROM chunks ORDER BY v <=> (SELECT v FROM chunks WHERE id = $1) LIMIT 1")
     expect([query(conn, f"EXECUTE alike ({i})")[0][0] for i in range(8)] == list(range(8)), "a prepared search")
     lateral = "SELECT a.id, n.id FROM chunks a, LATERAL (SELECT id FROM chunks ORDER BY v <=> a.v LIMIT 1) n WHERE a.id IN (4, 5, 6)"

@@ -12,6 +12,7 @@ SELECT typname, typlen, typcategory, typstorage, typinput, typoutput, typsend FR
 SELECT '[1,2,3]'::vector, ' [ -1.5 , +2e3,.5,1. ] '::vector, '[1.23456789,1e-46,1.5e38,1e-40,123456789]'::vector
 SELECT '[1,2,3]'::halfvec, '[1.23456,65519,-65504,1e-8,6e-8,0.00006,2049,2051]'::halfvec
 SELECT '{1:1.5,3:-3.5}/5'::sparsevec, ' { 3 : 1 , 1:2, 2:0 } / 3 '::sparsevec, '{}/1000000000'::sparsevec
+SELECT ARRAY(SELECT (g * 7919 % 10007 + 1) / 10007.0 * 10.0 ^ (g % 18 - 10) FROM generate_series(1, 3000) g)::vector
 SELECT '[NaN]'::vector
 SELECT '[1,-Infinity]'::vector
 SELECT '[inf]'::halfvec
