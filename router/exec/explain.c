@@ -15,7 +15,9 @@
 #include "base/scoped.h"
 #include "catalog/system.h"
 #include "explain_tree.h"
+#include "nearest.h"
 #include "plan/append.h"
+#include "plan/nearest.h"
 #include "plan/node_cost.h"
 #include "plan/row_locks.h"
 #include "plan/search.h"
@@ -304,6 +306,12 @@ static void flag(struct explain_item *step, const char *key)
     explain_show(explain_bool(step, key, true), "%s: yes", key);
 }
 
+/* The vector index that the node searches, or NULL. */
+static const Sherd__V1__IndexDesc *vector_index_of(const struct explain *x, const struct pnode *n)
+{
+    return n->kind == P_SCAN ? nearest_index(&x->r->x->env, n->scan) : NULL;
+}
+
 static void scan_details(struct explain *x, const struct pnode *n, const struct pnode *outer,
                          struct explain_item *step)
 {
@@ -321,6 +329,16 @@ static void scan_details(struct explain *x, const struct pnode *n, const struct 
             explain_string(aggs, "Item", fr->aggs[i].func->name);
         }
         explain_show_list(aggs);
+    }
+    if (s->nearest != NULL) {
+        const struct expr *key = s->nearest->exact->scan->fragment.projections[n->ncols];
+        explain_text(step, "Order By", "%s", with_names(x, key, cols));
+    }
+    if (vector_index_of(x, n) != NULL) {
+        return; /* Its spans depend on what it finds. */
+    }
+    if (s->nearest != NULL && s->nearest->order->is_direct) {
+        flag(step, "Shard Top-N");
     }
     if (fr->nsort > 0 || s->limit != NULL) {
         flag(step, fr->nsort > 0 ? "Shard Top-N" : "Shard Limit");
@@ -349,6 +367,10 @@ static const char *scan_title(struct explain *x, const struct pnode *n)
                                                 : "Full Scan";
     const char *alias =
         strcmp(s->alias, s->table->name) == 0 ? "" : arena_printf(x->a, " %s", s->alias);
+    if (vector_index_of(x, n) != NULL) {
+        return arena_printf(x->a, "Vector Index Scan on %s%s using %s", s->table->name, alias,
+                            vector_index_of(x, n)->name);
+    }
     if (s->search != NULL) {
         return arena_printf(x->a, "%s Index Scan on %s%s",
                             s->search->has_terms ? "Inverted" : "Combined", s->table->name, alias);
@@ -429,7 +451,7 @@ static const char *title(struct explain *x, const struct pnode *n)
 }
 
 /* The node of PostgreSQL that comes nearest. */
-static const char *node_type(const struct pnode *n)
+static const char *node_type(const struct explain *x, const struct pnode *n)
 {
     switch (n->kind) {
     case P_ONE:
@@ -438,6 +460,7 @@ static const char *node_type(const struct pnode *n)
         return "Result";
     case P_SCAN:
         return n->scan->joined != NULL           ? "Nested Loop"
+               : vector_index_of(x, n) != NULL   ? "Index Scan"
                : n->scan->search != NULL         ? "Bitmap Heap Scan"
                : n->scan->fragment.entry != NULL ? "Index Only Scan"
                : n->scan->nkeys > 0 || n->scan->is_ordered || !n->scan->index->primary
@@ -512,13 +535,14 @@ static void relation(struct explain *x, struct explain_item *step, const Sherd__
 /* The keys that PostgreSQL gives to every node of the type. The text format has them in the title. */
 static void identity(struct explain *x, const struct pnode *n, struct explain_item *step)
 {
-    const char *type = node_type(n);
+    const char *type = node_type(x, n);
     const struct pnode *join = n->kind == P_SCAN ? n->scan->joined : n;
     if (join == NULL) {
         if (strncmp(type, "Index", strlen("Index")) == 0) {
             explain_string(step, "Scan Direction",
                            n->scan->fragment.is_reverse ? "Backward" : "Forward");
-            explain_string(step, "Index Name", n->scan->index->name);
+            const Sherd__V1__IndexDesc *vectors = vector_index_of(x, n);
+            explain_string(step, "Index Name", (vectors != NULL ? vectors : n->scan->index)->name);
         }
         relation(x, step, n->scan->table, n->scan->alias);
     } else if (join->kind == P_JOIN || join->kind == P_LOOKUP || join->kind == P_APPLY) {
@@ -753,7 +777,7 @@ static void inputs(struct explain *x, const struct pnode *n, struct place_in_pla
         x->is_in_shards = true;
         n = n->scan->joined;
     }
-    bool are_members = strcmp(node_type(n), "Append") == 0;
+    bool are_members = strcmp(node_type(x, n), "Append") == 0;
     if (n->left != NULL) {
         node(x, n->left,
              (struct place_in_plan){plans_of(step), are_members ? "Member" : "Outer",
@@ -789,7 +813,7 @@ static struct explain_item *node(struct explain *x, const struct pnode *n, struc
         (x->o->format != EXPLAIN_TEXT || (n->is_permutation && !x->o->verbose))) {
         return node(x, n->left, at);
     }
-    struct explain_item *step = step_begin(at, node_type(n));
+    struct explain_item *step = step_begin(at, node_type(x, n));
     identity(x, n, step);
     SCOPED_BUF(line);
     buf_printf(&line, "%s%s", at.relationship == NULL ? "" : "->  ", title(x, n));

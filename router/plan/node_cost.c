@@ -2,6 +2,7 @@
 #include "node_cost.h"
 
 #include "append.h"
+#include "nearest.h"
 #include "base/scoped.h"
 #include "estimate.h"
 
@@ -50,6 +51,9 @@ static struct node_cost after(struct node_cost before, struct node_cost first)
 static struct node_cost scan_cost(struct node_costs *c, const struct pnode *n)
 {
     const struct scan *s = n->scan;
+    if (s->nearest != NULL && s->nearest->index != NULL) {
+        return plus((struct node_cost){0}, fmin(NEAREST_COST, s->nearest->exact_cost), 0);
+    }
     struct node_cost read = plus((struct node_cost){0}, COST_CALL, fmax(s->cost - COST_CALL, 0));
     if (s->joined != NULL) {
         read = node_cost(c, s->joined);

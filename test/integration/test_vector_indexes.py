@@ -165,6 +165,9 @@ def filters_and_joins(c):
         expect(compare(conn, sql) >= 0.7 and keys_read(conn, sql) < ROWS / 2, sql)
     counted = query(conn, f"SELECT count(*) OVER (), rank() OVER (ORDER BY {distance} DESC) FROM chunks ORDER BY {distance} LIMIT 1")
     expect(counted == [(ROWS + 3, ROWS + 3)], f"windows over all rows: {counted}")
+    search = f"EXPLAIN (COSTS OFF) SELECT id FROM chunks ORDER BY {distance} LIMIT 1"
+    expect("Vector Index Scan on chunks using chunks_v_idx" in str(query(conn, search)), query(conn, search))
+    expect("Shard Top-N" in str(exactly(conn, search)), exactly(conn, search))
     query(conn, "PREPARE alike (int) AS SELECT id FROM chunks ORDER BY v <=> (SELECT v FROM chunks WHERE id = $1) LIMIT 1")
     expect([query(conn, f"EXECUTE alike ({i})")[0][0] for i in range(8)] == list(range(8)), "a prepared search")
     lateral = "SELECT a.id, n.id FROM chunks a, LATERAL (SELECT id FROM chunks ORDER BY v <=> a.v LIMIT 1) n WHERE a.id IN (4, 5, 6)"
