@@ -12,10 +12,11 @@
 #define ITEM_BYTES 12
 
 /* By bit. */
-static const char letters[] = "arwdDxtXUCTcsA";
+static const char letters[] = "arwdDxtXUCTcsAm";
 static const char *const names[] = {"INSERT",     "SELECT",  "UPDATE",  "DELETE",      "TRUNCATE",
                                     "REFERENCES", "TRIGGER", "EXECUTE", "USAGE",       "CREATE",
-                                    "TEMPORARY",  "CONNECT", "SET",     "ALTER SYSTEM"};
+                                    "TEMPORARY",  "CONNECT", "SET",     "ALTER SYSTEM",
+                                    "MAINTAIN"};
 
 const char *right_name(uint32_t rights)
 {
@@ -44,7 +45,7 @@ uint32_t acl_kind_rights(uint32_t kind)
         return RIGHT_INSERT | RIGHT_SELECT | RIGHT_UPDATE | RIGHT_REFERENCES;
     case 'r':
         return RIGHT_INSERT | RIGHT_SELECT | RIGHT_UPDATE | RIGHT_DELETE | RIGHT_TRUNCATE |
-               RIGHT_REFERENCES | RIGHT_TRIGGER;
+               RIGHT_REFERENCES | RIGHT_TRIGGER | RIGHT_MAINTAIN;
     case 's':
         return RIGHT_SELECT | RIGHT_UPDATE | RIGHT_USAGE;
     case 'd':
@@ -190,8 +191,8 @@ static struct status *item_input(struct arena *a, const struct type_io *io,
         if (*p == '*') {
             item.options |= last;
         } else if (letter == NULL) {
-            return status_sql(INVALID, "22P02", "invalid mode character: must be one of \"%s\"",
-                              letters);
+            return status_sql(INVALID, "22P02", "invalid mode character: must be one of \"%.*s\"",
+                              (int)strlen(letters) - 1, letters); /* PostgreSQL 15's words */
         } else {
             last = 1U << (letter - letters);
             item.rights |= last;
@@ -261,13 +262,16 @@ const struct type_ops type_ops_aclitem = {.input = item_input,
 
 FUNC(fn_acldefault)
 {
-    struct acl_item items[2];
+    struct acl_item items[2] = {0};
     if (acl_kind_rights((uint32_t)args[0].i) == 0) {
         return status_sql(INVALID, "XX000", "unrecognized objtype abbreviation: %c",
                           isprint((uint8_t)args[0].i) ? (char)args[0].i : '?');
     }
-    *out =
-        acl_array(ctx->arena, items, acl_built_in((uint32_t)args[0].i, (uint32_t)args[1].i, items));
+    int n = acl_built_in((uint32_t)args[0].i, (uint32_t)args[1].i, items);
+    if (nargs == 2) { /* For a session of PostgreSQL 17, the analyzer appends a third argument. */
+        items[0].rights &= ~(uint32_t)RIGHT_MAINTAIN;
+    }
+    *out = acl_array(ctx->arena, items, n);
     return NULL;
 }
 

@@ -38,10 +38,40 @@ bool role_is_listed(char *const *names, size_t n, const char *name)
     return false;
 }
 
-/* Once each, and only those that lead further. */
-static void enqueue(struct buf *queue, const Sherd__V1__RoleDesc *r, enum membership how)
+struct membership_options membership_of(const Sherd__V1__RoleDesc *member, const char *role)
 {
-    if (r == NULL || r->n_member_of == 0 || (how == MEMBER_INHERITS && r->no_inherit)) {
+    struct membership_options m = {.grantor = ""};
+    if (!role_is_listed(member->member_of, member->n_member_of, role)) {
+        return m;
+    }
+    m.is_member = m.may_set = true;
+    m.is_admin = role_is_listed(member->admin_of, member->n_admin_of, role);
+    m.inherits = !member->no_inherit;
+    for (size_t i = 0; i < member->n_options; i++) {
+        const Sherd__V1__MembershipOptions *o = member->options[i];
+        if (strcmp(o->role, role) == 0) {
+            m.inherits = o->has_inherit ? o->inherit : m.inherits;
+            m.may_set = !o->no_set;
+            m.grantor = o->grantor;
+        }
+    }
+    return m;
+}
+
+/* Whether a chain of memberships of that kind may go through r's membership in `role`. */
+static bool leads_on(const Sherd__V1__RoleDesc *r, const char *role, enum membership how)
+{
+    if (r->n_options == 0) {
+        return how != MEMBER_INHERITS || !r->no_inherit;
+    }
+    struct membership_options m = membership_of(r, role);
+    return how == MEMBER_INHERITS ? m.inherits : how != MEMBER_SETS || m.may_set;
+}
+
+/* Once each, and only those that lead further. */
+static void enqueue(struct buf *queue, const Sherd__V1__RoleDesc *r)
+{
+    if (r == NULL || r->n_member_of == 0) {
         return;
     }
     for (size_t at = 0; at < queue->len; at += 4) {
@@ -64,13 +94,16 @@ bool actor_is_member(struct actor a, uint32_t role, enum membership how)
     const char *name = role_name(a.catalog, role);
     struct buf queue = {0};
     bool found = false;
-    enqueue(&queue, catalog_role_by_id(a.catalog, a.role), how);
+    enqueue(&queue, catalog_role_by_id(a.catalog, a.role));
     for (size_t at = 0; at < queue.len && !found; at += 4) {
         const Sherd__V1__RoleDesc *r = catalog_role_by_id(a.catalog, get_u32(queue.data + at));
-        found = how == MEMBER_ADMIN ? role_is_listed(r->admin_of, r->n_admin_of, name)
-                                    : role_is_listed(r->member_of, r->n_member_of, name);
+        found = how == MEMBER_ADMIN
+                    ? role_is_listed(r->admin_of, r->n_admin_of, name)
+                    : role_is_listed(r->member_of, r->n_member_of, name) && leads_on(r, name, how);
         for (size_t i = 0; i < r->n_member_of && !found; i++) {
-            enqueue(&queue, catalog_role(a.catalog, slice_str(r->member_of[i])), how);
+            if (leads_on(r, r->member_of[i], how)) {
+                enqueue(&queue, catalog_role(a.catalog, slice_str(r->member_of[i])));
+            }
         }
     }
     buf_deinit(&queue);
@@ -220,9 +253,16 @@ static int built_in(const struct acl_object *o, struct acl_item out[BUILT_IN_MAX
     return n;
 }
 
-static struct acl_item item_of(const Sherd__V1__AclItem *i)
+static struct acl_item item_of(const Sherd__V1__AccessDesc *d, size_t at)
 {
-    return (struct acl_item){i->grantee, i->grantor, i->rights, i->options};
+    const Sherd__V1__AclItem *i = d->items[at];
+    struct acl_item item = {i->grantee, i->grantor, i->rights, i->options};
+    bool is_table = (d->kind & ~(uint32_t)ACL_DEFAULTS) == ACL_TABLE;
+    if (!d->knows_maintain && is_table && item.grantee == item.grantor &&
+        (item.rights | RIGHT_MAINTAIN) == acl_kind_rights(ACL_TABLE)) {
+        item.rights |= RIGHT_MAINTAIN; /* The owner has kept all rights that there were. */
+    }
+    return item;
 }
 
 struct acl acl_stored(struct arena *a, const Sherd__V1__AccessDesc *d)
@@ -230,7 +270,7 @@ struct acl acl_stored(struct arena *a, const Sherd__V1__AccessDesc *d)
     struct acl list = {.n = d != NULL ? (int)d->n_items : 0};
     list.v = ARENA_ARRAY(a, struct acl_item, list.n + BUILT_IN_MAX);
     for (int i = 0; i < list.n; i++) {
-        list.v[i] = item_of(d->items[i]);
+        list.v[i] = item_of(d, (size_t)i);
     }
     return list;
 }
@@ -275,7 +315,7 @@ struct held acl_held(struct actor a, const struct acl_object *o)
     struct held h =
         acl_held_in(a, (struct acl){d == NULL ? built_in(o, first) : 0, first}, o->owner);
     for (size_t i = 0; d != NULL && i < d->n_items; i++) {
-        take(a, item_of(d->items[i]), &h);
+        take(a, item_of(d, i), &h);
     }
     uint32_t reads = 0, writes = 0;
     if (o->id.kind == ACL_SCHEMA) {
@@ -287,6 +327,7 @@ struct held acl_held(struct actor a, const struct acl_object *o)
     }
     take(a, (struct acl_item){.grantee = ROLE_READ_ALL_DATA, .rights = reads}, &h);
     take(a, (struct acl_item){.grantee = ROLE_WRITE_ALL_DATA, .rights = writes}, &h);
+    take(a, (struct acl_item){.grantee = ROLE_MAINTAIN, .rights = all & RIGHT_MAINTAIN}, &h);
     return (struct held){h.rights & all, h.options & all};
 }
 
@@ -302,7 +343,7 @@ static bool see_column(void *ctx, const Sherd__V1__AccessDesc *d)
     bool is_meant =
         d->database_id == s->actor.database && (s->attnum == 0 || s->attnum == d->sub_id);
     for (size_t i = 0; is_meant && i < d->n_items; i++) {
-        take(s->actor, item_of(d->items[i]), &s->held);
+        take(s->actor, item_of(d, i), &s->held);
     }
     return true;
 }
@@ -335,6 +376,12 @@ struct status *acl_need_owner(struct actor a, struct acl_object o)
     return o.id.kind == 0 || actor_is(a, o.owner, MEMBER_INHERITS)
                ? NULL
                : status_sql(DENIED, "42501", "must be owner of %s %s", o.noun, o.name);
+}
+
+bool acl_may_maintain(struct actor a, const Sherd__V1__TableDesc *t)
+{
+    struct acl_object o = acl_of_table(a.catalog, t);
+    return actor_is(a, o.owner, MEMBER_INHERITS) || (acl_held(a, &o).rights & RIGHT_MAINTAIN) != 0;
 }
 
 bool acl_has_policies(struct actor a, const Sherd__V1__TableDesc *t)

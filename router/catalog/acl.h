@@ -44,6 +44,7 @@ enum { /* predefined roles that mean something here */
        ROLE_DATABASE_OWNER = 6171,
        ROLE_READ_ALL_DATA = 6181,
        ROLE_WRITE_ALL_DATA = 6182,
+       ROLE_MAINTAIN = 6337, /* of PostgreSQL 17 */
 };
 #define OID_FIRST_OF_USERS 16384u
 
@@ -70,9 +71,17 @@ const char *role_name(const struct catalog *c, uint32_t role);      /* "" when i
 bool role_is_listed(char *const *names, size_t n, const char *name);
 bool actor_is_super(struct actor a);
 
+/* A direct membership. All is false if there is none. */
+struct membership_options {
+    bool is_member, is_admin, inherits, may_set;
+    const char *grantor; /* empty: a superuser, or not known */
+};
+struct membership_options membership_of(const Sherd__V1__RoleDesc *member, const char *role);
+
 enum membership {
     MEMBER_INHERITS, /* has its privileges */
-    MEMBER_ANY,      /* may SET ROLE to it */
+    MEMBER_ANY,      /* with whatever options */
+    MEMBER_SETS,     /* may SET ROLE to it */
     MEMBER_ADMIN,    /* may grant it */
 };
 /* By grants alone; actor_is() says yes for superusers too. */
@@ -119,6 +128,8 @@ struct status *acl_need(struct actor a, struct acl_object o, uint32_t rights) ST
 struct status *acl_need_on(struct actor a, uint32_t kind, uint32_t id,
                            uint32_t rights) STATUS_MUST_CHECK;
 struct status *acl_need_owner(struct actor a, struct acl_object o) STATUS_MUST_CHECK;
+/* Whether it may VACUUM, ANALYZE, REINDEX, CLUSTER or refresh the table: as its owner, or with MAINTAIN. */
+bool acl_may_maintain(struct actor a, const Sherd__V1__TableDesc *t);
 
 /* Whether the table's policies hold for it. */
 bool acl_has_policies(struct actor a, const Sherd__V1__TableDesc *t);

@@ -86,6 +86,12 @@ static struct status *database_option(struct ddl *d, const PgQuery__DefElem *e,
                    : status_hint(status_new(UNSUPPORTED, "encoding \"%s\" is not supported", v),
                                  "Databases are in UTF8.");
     }
+    if (strcmp(name, "icu_rules") == 0 || strcmp(name, "builtin_locale") == 0 ||
+        (strcmp(name, "locale_provider") == 0 && strcasecmp(v, "builtin") == 0)) {
+        return status_hint(status_new(UNSUPPORTED, "%s is not supported",
+                                      name[0] == 'i' ? "ICU_RULES" : "the locale provider builtin"),
+                           "Use LOCALE 'C.UTF-8', or an ICU_LOCALE without rules.");
+    }
     if (database_option_is_locale(name) || strcmp(name, "template") == 0) {
         return NULL;
     }
@@ -188,12 +194,23 @@ static void put_role(struct ddl *d, const char *name, uint32_t oid, bool is_supe
     }
 }
 
+static struct status *commit_roles(struct ddl *d)
+{
+    struct status *st = ddl_commit(d);
+    if (status_is(st, STATUS_CONFLICT)) { /* another router was quicker */
+        status_free(st);
+        return NULL;
+    }
+    return st;
+}
+
 static struct status *make_roles(struct ddl *d)
 {
     struct slice made = slice_str(ROLE_KEY), value;
     uint64_t revision;
+    put_role(d, "pg_maintain", ROLE_MAINTAIN, false); /* Clusters of older releases get it too. */
     if (meta_get(d->router->meta, made, &value, &revision)) {
-        return NULL;
+        return d->txn.n_puts > 0 ? commit_roles(d) : NULL;
     }
     put_role(d, "postgres", ROLE_POSTGRES, true);
     put_role(d, "pg_database_owner", ROLE_DATABASE_OWNER, false);
@@ -210,12 +227,7 @@ static struct status *make_roles(struct ddl *d)
     put_role(d, "pg_execute_server_program", 4571, false);
     ddl_must_not_exist(d, made);
     ddl_put_bytes(d, made, slice_str("1"));
-    struct status *st = ddl_commit(d);
-    if (status_is(st, STATUS_CONFLICT)) { /* another router was quicker */
-        status_free(st);
-        return NULL;
-    }
-    return st;
+    return commit_roles(d);
 }
 
 static struct status *make_defaults(struct ddl *d)

@@ -95,7 +95,7 @@ static struct status *analyze_family(struct ddl *d, const PgQuery__VacuumStmt *s
     while (n-- > 0) {
         const Sherd__V1__TableDesc *t = family[n];
         bool *columns;
-        if (!actor_is(ddl_actor(d), role_of_owner(d->catalog, t->owner), MEMBER_INHERITS) &&
+        if (!acl_may_maintain(ddl_actor(d), t) &&
             !actor_is(ddl_actor(d), ROLE_DATABASE_OWNER, MEMBER_INHERITS)) {
             env_notice(&d->x->env,
                        status_sql(DENIED, "01000",
@@ -133,14 +133,18 @@ static struct status *analyze_database(struct ddl *d, const PgQuery__VacuumStmt 
 struct status *ddl_vacuum(struct ddl *d, const PgQuery__VacuumStmt *s)
 {
     static const char *const of_vacuum[] = {
-        "full",        "freeze",        "verbose",  "analyze",  "disable_page_skipping",
-        "skip_locked", "index_cleanup", "truncate", "parallel", "process_toast",
-        NULL};
-    static const char *const of_analyze[] = {"verbose", "skip_locked", NULL};
+        "full", "freeze", "verbose", "analyze", "disable_page_skipping", "skip_locked",
+        "index_cleanup", "truncate", "parallel", "process_toast", "process_main",
+        "skip_database_stats", "only_database_stats", "buffer_usage_limit", NULL};
+    static const char *const of_analyze[] = {"verbose", "skip_locked", "buffer_usage_limit", NULL};
     const char *what = s->is_vacuumcmd ? "VACUUM" : "ANALYZE";
     d->tag = what;
     TRY(check_words(what, s->n_options, s->options, s->is_vacuumcmd ? of_vacuum : of_analyze));
     bool analyzes = !s->is_vacuumcmd || is_on(s->n_options, s->options, "analyze");
+    if (is_on(s->n_options, s->options, "only_database_stats") && (s->n_rels > 0 || analyzes)) {
+        return status_new(UNSUPPORTED, "ONLY_DATABASE_STATS cannot be specified with %s",
+                          s->n_rels > 0 ? "a list of tables" : "other VACUUM options");
+    }
     for (size_t i = 0; i < s->n_rels; i++) {
         const PgQuery__VacuumRelation *v = s->rels[i]->vacuum_relation;
         struct relation r;

@@ -56,7 +56,7 @@ static struct slice next_right(const char **io)
     return whole;
 }
 
-/* "SELECT, UPDATE WITH GRANT OPTION". kind 0: of a role, where RIGHT_SET stands for MEMBER. */
+/* "SELECT, UPDATE WITH GRANT OPTION". kind 0: of a role, where RIGHT_CONNECT stands for MEMBER. */
 static struct status *rights_asked(const struct asking *q, uint32_t kind, struct held *out)
 {
     *out = (struct held){0};
@@ -64,14 +64,14 @@ static struct status *rights_asked(const struct asking *q, uint32_t kind, struct
         struct slice whole = next_right(&p), word = whole;
         bool is_option = cut_suffix(&word, " WITH GRANT OPTION") ||
                          (kind == 0 && cut_suffix(&word, " WITH ADMIN OPTION"));
-        uint32_t right = right_named(word) & (kind != 0 ? acl_kind_rights(kind) : RIGHT_USAGE);
+        uint32_t right = right_named(word) & (kind != 0 ? acl_kind_rights(kind) : RIGHT_USAGE | RIGHT_SET);
         bool is_other = (kind == 0 || kind == ACL_TABLE) &&
                         cut_suffix(&word, kind == 0 ? "MEMBER" : "RULE") && word.len == 0;
         if (right == 0 && !is_other) {
             return status_sql(INVALID, "22023", "unrecognized privilege type: \"%.*s\"",
                               (int)whole.len, (const char *)whole.data);
         }
-        *(is_option ? &out->options : &out->rights) |= is_other && kind == 0 ? RIGHT_SET : right;
+        *(is_option ? &out->options : &out->rights) |= is_other && kind == 0 ? RIGHT_CONNECT : right;
     }
     return NULL;
 }
@@ -84,8 +84,9 @@ static struct status *has_role(const struct asking *q, struct datum *out)
     TRY(rights_asked(q, 0, &want));
     *out = datum_bool(
         (want.options != 0 && actor_is(q->who, role, MEMBER_ADMIN)) ||
-        (want.rights != 0 &&
-         actor_is(q->who, role, (want.rights & RIGHT_SET) != 0 ? MEMBER_ANY : MEMBER_INHERITS)));
+        ((want.rights & RIGHT_CONNECT) != 0 && actor_is(q->who, role, MEMBER_ANY)) ||
+        ((want.rights & RIGHT_SET) != 0 && actor_is(q->who, role, MEMBER_SETS)) ||
+        ((want.rights & RIGHT_USAGE) != 0 && actor_is(q->who, role, MEMBER_INHERITS)));
     return NULL;
 }
 

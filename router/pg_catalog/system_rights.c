@@ -7,7 +7,15 @@
 
 static void put_list(struct row_maker *m, struct acl list)
 {
-    m->v[m->n++] = acl_array(m->a, list.v, list.n);
+    uint32_t shown = m->x->env.is_postgres_17 ? UINT32_MAX : ~(uint32_t)RIGHT_MAINTAIN;
+    int n = 0;
+    for (int i = 0; i < list.n; i++) {
+        list.v[n] = list.v[i];
+        list.v[n].rights &= shown;
+        list.v[n].options &= shown;
+        n += list.v[n].rights != 0;
+    }
+    m->v[m->n++] = acl_array(m->a, list.v, n);
 }
 
 void put_acl(struct row_maker *m, uint32_t kind, uint32_t object, uint32_t sub)
@@ -110,7 +118,7 @@ FILL(info_table_privileges)
     for (int i = 0; i < l.n; i++) {
         struct acl_object o = acl_of_table(m.c, l.v[i]);
         grant_rows(&m, &o, l.v[i]->schema_id, acl_get(m.a, m.c, &o), NULL,
-                   l.v[i]->materialized == 0 ? acl_kind_rights(ACL_TABLE) : 0);
+                   l.v[i]->materialized == 0 ? acl_kind_rights(ACL_TABLE) & ~(uint32_t)RIGHT_MAINTAIN : 0);
     }
     return NULL;
 }

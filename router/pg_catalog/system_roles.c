@@ -6,13 +6,21 @@
 
 typedef void (*role_rows)(struct row_maker *m, const Sherd__V1__RoleDesc *r);
 
+/* PostgreSQL 15 has no pg_maintain. */
+static bool role_exists(const struct row_maker *m, uint32_t role)
+{
+    return role != ROLE_MAINTAIN || m->x->env.is_postgres_17;
+}
+
 static struct status *each_role(struct exec *x, struct system_rows *rows, role_rows fn)
 {
     struct row_maker m;
     rows_begin(&m, x, rows, system_rows_table(rows)->schema, system_rows_table(rows)->name);
     struct role_list l = roles_of(m.c, m.a);
     for (int i = 0; i < l.n; i++) {
-        fn(&m, l.v[i]);
+        if (role_exists(&m, l.v[i]->oid)) {
+            fn(&m, l.v[i]);
+        }
     }
     return NULL;
 }
@@ -100,13 +108,26 @@ FILL_BY_ROLE(pg_user)
     }
 }
 
+/* Dumps order the grants by their grantors, so one that has lost its ADMIN option is not shown. */
+static uint32_t grantor_of(const struct row_maker *m, const char *grantor, const char *role)
+{
+    const Sherd__V1__RoleDesc *by = catalog_role(m->c, slice_str(grantor));
+    return by != NULL && membership_of(by, role).is_admin ? by->oid : ROLE_FIRST;
+}
+
 FILL_BY_ROLE(pg_auth_members)
 {
     for (size_t k = 0; k < r->n_member_of; k++) {
+        struct membership_options o = membership_of(r, r->member_of[k]);
+        if (!role_exists(m, role_of_owner(m->c, r->member_of[k]))) {
+            continue;
+        }
         put_oid(m, role_of_owner(m->c, r->member_of[k]));
         put_oid(m, r->oid);
-        put_oid(m, ROLE_FIRST);
-        put_bool(m, role_is_listed(r->admin_of, r->n_admin_of, r->member_of[k]));
+        put_oid(m, grantor_of(m, o.grantor, r->member_of[k]));
+        put_bool(m, o.is_admin);
+        system_row_set(m->out, "inherit_option", datum_bool(o.inherits));
+        system_row_set(m->out, "set_option", datum_bool(o.may_set));
         row_end(m);
     }
 }
@@ -120,7 +141,7 @@ FILL(pg_group)
     int64_t *members = ARENA_ARRAY(m.a, int64_t, l.n + 1);
     for (int i = 0; i < l.n; i++) {
         int n = 0;
-        if (l.v[i]->login) {
+        if (l.v[i]->login || !role_exists(&m, l.v[i]->oid)) {
             continue;
         }
         for (int k = 0; k < l.n; k++) {

@@ -89,7 +89,7 @@ static bool may_be(struct session *s, const struct catalog *c, bool is_set_role,
     const Sherd__V1__RoleDesc *user =
         role_called(s, c, session_setting(s, "session_authorization"));
     return user != NULL && may_be(s, c, false, user->oid) &&
-           actor_is((struct actor){c, s->database_id, user->oid}, role, MEMBER_ANY);
+           actor_is((struct actor){c, s->database_id, user->oid}, role, MEMBER_SETS);
 }
 
 const struct session_identity *identity_of(struct session *s, const struct catalog *c)

@@ -82,6 +82,8 @@ struct status *role_rename(struct ddl *d, const PgQuery__RenameStmt *s) STATUS_M
 /* GRANT `of` TO member, or REVOKE; admin: WITH ADMIN OPTION, ADMIN OPTION FOR. */
 struct status *member_change(struct ddl *d, const char *of, const char *member, bool is_grant,
                              bool admin) STATUS_MUST_CHECK;
+/* Gives each of r's memberships the INHERIT option that it has now, so r's attribute no longer counts. */
+void members_keep_inheritance(struct ddl *d, Sherd__V1__RoleDesc *r);
 /* Adds to the change: the role's members follow it to its new name; NULL: it is dropped. */
 struct status *members_follow(struct ddl *d, const char *role, char *new_name) STATUS_MUST_CHECK;
 struct status *ddl_alter_role_set(struct ddl *d,

@@ -104,6 +104,9 @@ static struct status *change_list(const struct granting *g, struct acl *list, ui
         struct acl_item item = {g->grantees[i], grantor,
                                 s->is_grant || !s->grant_option ? rights : 0,
                                 !s->is_grant || s->grant_option ? rights : 0};
+        if (s->is_grant && s->n_privileges == 0 && item.grantee == owner && grantor == owner) {
+            item.rights |= (rights & RIGHT_TRIGGER) != 0 ? RIGHT_MAINTAIN : 0; /* ALL, on a table */
+        }
         if (s->is_grant) {
             TRY(s->grant_option ? refuse_circle(g->d, *list, owner, item) : NULL);
             acl_add(g->d->a, list, item);
@@ -215,9 +218,17 @@ static struct status *change_columns(const struct granting *g, const struct acl_
     return NULL;
 }
 
+/* What ALL means. As PostgreSQL 15 it grants no MAINTAIN, which that version cannot show. */
+static uint32_t all_privileges(const struct granting *g, uint32_t kind)
+{
+    bool has_maintain = !g->s->is_grant || g->d->x->env.is_postgres_17;
+    return acl_kind_rights(kind) & ~(has_maintain ? 0 : (uint32_t)RIGHT_MAINTAIN);
+}
+
 static struct status *change_object(const struct granting *g, struct acl_object o)
 {
-    uint32_t all = acl_kind_rights(o.id.kind), rights = g->s->n_privileges == 0 ? all : g->rights;
+    uint32_t all = acl_kind_rights(o.id.kind);
+    uint32_t rights = g->s->n_privileges == 0 ? all_privileges(g, o.id.kind) : g->rights;
     if ((rights & ~all) != 0 && o.id.kind == ACL_TABLE) {
         return status_sql(INVALID, "0LP01", "invalid privilege type USAGE for table");
     }
@@ -412,7 +423,7 @@ static struct status *granting_init(struct granting *g, struct ddl *d, const PgQ
     }
     bool is_default = s->targtype == PG_QUERY__GRANT_TARGET_TYPE__ACL_TARGET_DEFAULTS;
     bool is_relation = g->kind == ACL_TABLE && !is_default;
-    g->rights = s->n_privileges == 0 ? acl_kind_rights(g->kind) : 0;
+    g->rights = s->n_privileges == 0 ? all_privileges(g, g->kind) : 0;
     for (size_t i = 0; i < s->n_privileges; i++) {
         const PgQuery__AccessPriv *p = s->privileges[i]->access_priv;
         uint32_t right = 0;
@@ -424,6 +435,9 @@ static struct status *granting_init(struct granting *g, struct ddl *d, const PgQ
         TRY(p->n_cols > 0 ? NULL
                           : rights_of(p, acl_kind_rights(g->kind) | (is_relation ? RIGHT_USAGE : 0),
                                       noun, &right));
+        if (right == RIGHT_MAINTAIN && s->is_grant) {
+            TRY(version_need(meta_version(d->router->meta), FEATURE_POSTGRES_17));
+        }
         g->rights |= right;
     }
     return NULL;

@@ -42,9 +42,10 @@ struct status *permit_creation(struct ddl *d, uint32_t schema)
 
 struct status *permit_acting_for(struct ddl *d, uint32_t role)
 {
-    return actor_is(ddl_actor(d), role, MEMBER_ANY)
+    return actor_is(ddl_actor(d), role, MEMBER_SETS)
                ? NULL
-               : status_sql(DENIED, "42501", "must be member of role \"%s\"",
+               : status_sql(DENIED, "42501", "must be %s \"%s\"",
+                            d->x->env.is_postgres_17 ? "able to SET ROLE" : "member of role",
                             role_name(d->catalog, role));
 }
 
@@ -64,6 +65,16 @@ static struct status *use_schema(struct ddl *d, const char *name)
                : acl_need_on(ddl_actor(d), ACL_SCHEMA, s->id, RIGHT_USAGE);
 }
 
+/* Of an index, its table's privileges count. */
+static struct status *need_maintain(struct ddl *d, const struct relation *r, struct acl_object o)
+{
+    if (r->table != NULL && acl_may_maintain(ddl_actor(d), r->table)) {
+        return NULL;
+    }
+    return r->table != NULL && d->x->env.is_postgres_17 ? acl_denied(&o)
+                                                        : acl_need_owner(ddl_actor(d), o);
+}
+
 /* rights 0: the owner's. Along a search path one name may find a table, a sequence and an index,
  * each in another schema, and a statement may take any of them: all must allow it. */
 static struct status *need_relation(struct ddl *d, struct type_ref ref, uint32_t rights)
@@ -75,6 +86,10 @@ static struct status *need_relation(struct ddl *d, struct type_ref ref, uint32_t
     TRY(use_schema(d, ref.schema));
     for (int i = 0; i < 4; i++) {
         struct acl_object o = acl_of_relation(&d->x->env, &found[i]);
+        if (rights == RIGHT_MAINTAIN) {
+            TRY(need_maintain(d, &found[i], o));
+            continue;
+        }
         TRY(rights != 0 ? acl_need(ddl_actor(d), o, rights) : acl_need_owner(ddl_actor(d), o));
     }
     return NULL;
@@ -83,6 +98,11 @@ static struct status *need_relation(struct ddl *d, struct type_ref ref, uint32_t
 static struct status *own_relation(struct ddl *d, const PgQuery__RangeVar *rv)
 {
     return rv != NULL ? need_relation(d, ref_of(rv), 0) : NULL;
+}
+
+static struct status *maintain_relation(struct ddl *d, const PgQuery__RangeVar *rv)
+{
+    return rv != NULL ? need_relation(d, ref_of(rv), RIGHT_MAINTAIN) : NULL;
 }
 
 static struct status *need_relations(struct ddl *d, PgQuery__Node *const *list, size_t n,
@@ -417,8 +437,8 @@ static struct status *permit_replace_view(struct ddl *d, const PgQuery__RangeVar
 
 static uint32_t rights_to_lock(int mode)
 {
-    return mode == MODE_ACCESS_SHARE ? RIGHT_SELECT
-                                     : RIGHT_UPDATE | RIGHT_DELETE | RIGHT_TRUNCATE |
+    return mode == MODE_ACCESS_SHARE ? RIGHT_SELECT | RIGHT_MAINTAIN
+                                     : RIGHT_UPDATE | RIGHT_DELETE | RIGHT_TRUNCATE | RIGHT_MAINTAIN |
                                            (mode == MODE_ROW_EXCLUSIVE ? RIGHT_INSERT : 0);
 }
 
@@ -520,16 +540,19 @@ static struct status *permit_alter_policy(struct ddl *d, const PgQuery__AlterPol
 
 static struct status *permit_refresh(struct ddl *d, const PgQuery__RefreshMatViewStmt *s)
 {
-    return own_relation(d, s->relation);
+    return maintain_relation(d, s->relation);
 }
 
 static struct status *permit_reindex(struct ddl *d, const PgQuery__ReindexStmt *s)
 {
+    if (s->relation == NULL && actor_is(ddl_actor(d), ROLE_MAINTAIN, MEMBER_INHERITS)) {
+        return NULL;
+    }
     if (s->relation == NULL && s->name[0] == '\0') {
         return own(d, ACL_DATABASE, d->x->env.database_id);
     }
     return s->relation != NULL
-               ? own_relation(d, s->relation)
+               ? maintain_relation(d, s->relation)
                : own_named(d,
                            s->kind == PG_QUERY__REINDEX_OBJECT_TYPE__REINDEX_OBJECT_SCHEMA
                                ? ACL_SCHEMA
@@ -539,7 +562,7 @@ static struct status *permit_reindex(struct ddl *d, const PgQuery__ReindexStmt *
 
 static struct status *permit_cluster(struct ddl *d, const PgQuery__ClusterStmt *s)
 {
-    return own_relation(d, s->relation);
+    return maintain_relation(d, s->relation);
 }
 
 static struct status *permit_lock(struct ddl *d, const PgQuery__LockStmt *s)

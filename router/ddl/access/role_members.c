@@ -1,4 +1,9 @@
-/* Who is a member of whom: each role lists the roles that it is in. */
+/*
+ * Who is a member of whom: each role lists the roles that it is in.
+ *
+ * A membership has PostgreSQL 16's options ADMIN, INHERIT and SET. It has one grantor, whereas PostgreSQL
+ * keeps a grant for each grantor. Without an INHERIT option it follows the member's attribute, as in 15.
+ */
 #include "access.h"
 
 /* Whether the list has changed. */
@@ -18,6 +23,53 @@ static bool set_listed(struct ddl *d, char ***names, size_t *n, const char *name
         (*names)[at] = (*names)[--*n];
     }
     return true;
+}
+
+/* The options of r's membership in `of`, which are added if it has none. */
+static Sherd__V1__MembershipOptions *options_of(struct ddl *d, Sherd__V1__RoleDesc *r,
+                                                const char *of)
+{
+    for (size_t i = 0; i < r->n_options; i++) {
+        if (strcmp(r->options[i]->role, of) == 0) {
+            return r->options[i];
+        }
+    }
+    size_t size = sizeof(Sherd__V1__MembershipOptions *);
+    Sherd__V1__MembershipOptions *o = ARENA_NEW(d->a, Sherd__V1__MembershipOptions);
+    sherd__v1__membership_options__init(o);
+    o->role = arena_strdup(d->a, of);
+    r->options = arena_grow(d->a, r->options, size * r->n_options, size * (r->n_options + 1));
+    r->options[r->n_options++] = o;
+    return o;
+}
+
+/* Drops the options that say nothing, and those of memberships that have ended. */
+static void prune_options(Sherd__V1__RoleDesc *r)
+{
+    size_t kept = 0;
+    for (size_t i = 0; i < r->n_options; i++) {
+        const Sherd__V1__MembershipOptions *o = r->options[i];
+        if ((o->has_inherit || o->no_set || o->grantor[0] != '\0') &&
+            role_is_listed(r->member_of, r->n_member_of, o->role)) {
+            r->options[kept++] = r->options[i];
+        }
+    }
+    r->n_options = kept;
+}
+
+static bool keeps_options(const struct ddl *d)
+{
+    return version_has(meta_version(d->router->meta), FEATURE_POSTGRES_17);
+}
+
+void members_keep_inheritance(struct ddl *d, Sherd__V1__RoleDesc *r)
+{
+    for (size_t i = 0; i < r->n_member_of && keeps_options(d); i++) {
+        bool inherits = membership_of(r, r->member_of[i]).inherits;
+        Sherd__V1__MembershipOptions *o = options_of(d, r, r->member_of[i]);
+        o->has_inherit = true;
+        o->inherit = inherits;
+    }
 }
 
 static struct status *may_change(struct ddl *d, const Sherd__V1__RoleDesc *of)
@@ -44,33 +96,105 @@ static struct status *may_join(struct ddl *d, const Sherd__V1__RoleDesc *of,
                : NULL;
 }
 
-struct status *member_change(struct ddl *d, const char *of, const char *member, bool is_grant,
-                             bool admin)
+enum option_value { UNSAID, OFF, ON };
+
+/* One GRANT or REVOKE. A REVOKE without an option ends the membership. */
+struct member_request {
+    bool is_grant;
+    enum option_value admin, inherit, set;
+    const Sherd__V1__RoleDesc *grantor; /* NULL: the current role */
+};
+
+/* The name to keep as the grantor of a new membership; empty unless that role has the ADMIN option. */
+static char *grantor_name(struct ddl *d, const struct member_request *q, const char *of)
+{
+    const Sherd__V1__RoleDesc *by =
+        q->grantor != NULL ? q->grantor : catalog_role_by_id(d->catalog, d->role);
+    bool is_kept = by != NULL && keeps_options(d) && membership_of(by, of).is_admin;
+    return arena_strdup(d->a, is_kept ? by->name : "");
+}
+
+/* Returns whether r has changed. */
+static bool apply_request(struct ddl *d, Sherd__V1__RoleDesc *r, const char *of,
+                          const struct member_request *q)
+{
+    struct membership_options was = membership_of(r, of);
+    if (!q->is_grant && q->admin == UNSAID && q->inherit == UNSAID && q->set == UNSAID) {
+        set_listed(d, &r->admin_of, &r->n_admin_of, of, false);
+        return set_listed(d, &r->member_of, &r->n_member_of, of, false);
+    }
+    if (!q->is_grant && !was.is_member) {
+        return false;
+    }
+    bool is_changed = set_listed(d, &r->member_of, &r->n_member_of, of, true);
+    Sherd__V1__MembershipOptions *o = options_of(d, r, of);
+    o->grantor = is_changed ? grantor_name(d, q, of) : o->grantor;
+    if (q->admin != UNSAID) {
+        is_changed |= set_listed(d, &r->admin_of, &r->n_admin_of, of, q->admin == ON);
+    }
+    if (q->inherit != UNSAID && keeps_options(d)) {
+        is_changed |= was.inherits != (q->inherit == ON);
+        o->has_inherit = true;
+        o->inherit = q->inherit == ON;
+    }
+    if (q->set != UNSAID) {
+        is_changed |= was.may_set != (q->set == ON);
+        o->no_set = q->set == OFF;
+    }
+    return is_changed;
+}
+
+static void tell_unchanged(struct ddl *d, const Sherd__V1__RoleDesc *member, const char *of,
+                           const struct member_request *q)
+{
+    bool is_17 = d->x->env.is_postgres_17;
+    const char *by = membership_of(member, of).grantor;
+    by = by[0] != '\0' ? by : role_name(d->catalog, ROLE_FIRST);
+    if (q->is_grant && is_17) {
+        ddl_notice(d,
+                   "role \"%s\" has already been granted membership in role \"%s\" by role \"%s\"",
+                   member->name, of, by);
+    } else if (q->is_grant) {
+        ddl_notice(d, "role \"%s\" is already a member of role \"%s\"", member->name, of);
+    } else if (!membership_of(member, of).is_member && (is_17 || q->admin == UNSAID)) {
+        env_notice(&d->x->env,
+                   status_sql(INVALID, "01000", "role \"%s\" is not a member of role \"%s\"",
+                              member->name, of),
+                   "WARNING");
+    }
+}
+
+static struct status *change(struct ddl *d, const char *of, const char *member,
+                             const struct member_request *q)
 {
     const Sherd__V1__RoleDesc *group, *old;
     Sherd__V1__RoleDesc *r;
     TRY(role_find(d, of, &group));
     TRY(role_find(d, member, &old));
     TRY(may_change(d, group));
-    TRY(is_grant ? may_join(d, group, old) : NULL);
+    TRY(q->is_grant ? may_join(d, group, old) : NULL);
+    if (q->set == OFF || (q->inherit != UNSAID && (q->inherit == ON) == old->no_inherit)) {
+        TRY(version_need(meta_version(d->router->meta), FEATURE_POSTGRES_17));
+    }
     TRY(pb_copy(old, d->a, (void **)&r));
-    bool is_other =
-        (is_grant || !admin) && set_listed(d, &r->member_of, &r->n_member_of, of, is_grant);
-    is_other |= (!is_grant || admin) && set_listed(d, &r->admin_of, &r->n_admin_of, of, is_grant);
-    if (is_other) {
-        role_put(d, r);
-        role_put(d, group); /* who drops or renames it at this moment has to see the new member */
-        return ddl_apply(d);
+    if (!apply_request(d, r, of, q)) {
+        tell_unchanged(d, old, of, q);
+        return NULL;
     }
-    if (is_grant) {
-        ddl_notice(d, "role \"%s\" is already a member of role \"%s\"", member, of);
-    } else if (!admin) {
-        env_notice(
-            &d->x->env,
-            status_sql(INVALID, "01000", "role \"%s\" is not a member of role \"%s\"", member, of),
-            "WARNING");
+    prune_options(r);
+    role_put(d, r);
+    role_put(d, group); /* who drops or renames it at this moment has to see the new member */
+    return ddl_apply(d);
+}
+
+struct status *member_change(struct ddl *d, const char *of, const char *member, bool is_grant,
+                             bool admin)
+{
+    struct member_request q = {.is_grant = is_grant};
+    if (admin) {
+        q.admin = is_grant ? ON : OFF;
     }
-    return NULL;
+    return change(d, of, member, &q);
 }
 
 struct status *members_follow(struct ddl *d, const char *role, char *new_name)
@@ -78,34 +202,82 @@ struct status *members_follow(struct ddl *d, const char *role, char *new_name)
     struct role_list l = roles_of(d->catalog, d->a);
     for (int i = 0; i < l.n; i++) {
         Sherd__V1__RoleDesc *r;
-        TRY(pb_copy(l.v[i], d->a, (void **)&r));
-        bool is_admin = set_listed(d, &r->admin_of, &r->n_admin_of, role, false);
-        if (!set_listed(d, &r->member_of, &r->n_member_of, role, false)) {
+        if (strcmp(l.v[i]->name, role) == 0) { /* Its own descriptor is the caller's. */
             continue;
         }
-        if (new_name != NULL) {
+        TRY(pb_copy(l.v[i], d->a, (void **)&r));
+        bool is_admin = set_listed(d, &r->admin_of, &r->n_admin_of, role, false);
+        bool is_changed = set_listed(d, &r->member_of, &r->n_member_of, role, false);
+        if (is_changed && new_name != NULL) {
             set_listed(d, &r->member_of, &r->n_member_of, new_name, true);
             set_listed(d, &r->admin_of, &r->n_admin_of, new_name, is_admin);
+            options_of(d, r, role)->role = new_name;
         }
-        role_put(d, r);
+        for (size_t k = 0; k < r->n_options; k++) {
+            if (strcmp(r->options[k]->grantor, role) == 0) {
+                r->options[k]->grantor = new_name != NULL ? new_name : arena_strdup(d->a, "");
+                is_changed = true;
+            }
+        }
+        if (is_changed) {
+            prune_options(r);
+            role_put(d, r);
+        }
+    }
+    return NULL;
+}
+
+static struct status *read_options(const PgQuery__GrantRoleStmt *s, struct member_request *q)
+{
+    for (size_t i = 0; i < s->n_opt; i++) {
+        const PgQuery__DefElem *e = s->opt[i]->def_elem;
+        enum option_value value = e->arg->boolean->boolval ? ON : OFF;
+        if (strcmp(e->defname, "admin") == 0) {
+            q->admin = value;
+        } else if (strcmp(e->defname, "inherit") == 0) {
+            q->inherit = value;
+        } else if (strcmp(e->defname, "set") == 0) {
+            q->set = value;
+        } else {
+            return status_sql(INVALID, "42601", "unrecognized role option \"%s\"", e->defname);
+        }
+    }
+    return NULL;
+}
+
+/* As 17, a role may act in the name of one whose privileges it has, and that one needs the ADMIN option. */
+static struct status *check_grantor(struct ddl *d, const struct member_request *q, const char *of)
+{
+    const Sherd__V1__RoleDesc *by = q->grantor;
+    if (by == NULL || !q->is_grant) {
+        return NULL;
+    }
+    if (!d->x->env.is_postgres_17) {
+        return d->role == 0 || d->role == by->oid
+                   ? NULL
+                   : status_sql(DENIED, "42501", "must be superuser to set grantor");
+    }
+    if (!actor_is(ddl_actor(d), by->oid, MEMBER_INHERITS)) {
+        return status_detail(
+            status_sql(DENIED, "42501", "permission denied to grant privileges as role \"%s\"",
+                       by->name),
+            "Only roles with privileges of role \"%s\" may grant privileges as this role.",
+            by->name);
+    }
+    if (!role_is_super(by) && !membership_of(by, of).is_admin) {
+        return status_detail(status_sql(DENIED, "42501",
+                                        "permission denied to grant privileges as role \"%s\"",
+                                        by->name),
+                             "The grantor must have the ADMIN option on role \"%s\".", of);
     }
     return NULL;
 }
 
 struct status *ddl_grant_role(struct ddl *d, const PgQuery__GrantRoleStmt *s)
 {
-    const Sherd__V1__RoleDesc *by = NULL;
+    struct member_request q = {.is_grant = s->is_grant};
     d->tag = s->is_grant ? "GRANT ROLE" : "REVOKE ROLE";
-    TRY(s->grantor != NULL ? role_of_spec(d, s->grantor, &by) : NULL);
-    if (by != NULL && s->is_grant && d->role != 0 && d->role != by->oid) {
-        return status_sql(DENIED, "42501", "must be superuser to set grantor");
-    }
-    for (size_t i = 0; i < s->n_opt; i++) {
-        const PgQuery__DefElem *e = s->opt[i]->def_elem;
-        if (strcmp(e->defname, "admin") != 0 || e->arg->boolean->boolval != s->is_grant) {
-            return status_new(UNSUPPORTED, "role option \"%s\" is not supported", e->defname);
-        }
-    }
+    TRY(read_options(s, &q));
     for (size_t i = 0; i < s->n_granted_roles; i++) {
         const PgQuery__AccessPriv *of = s->granted_roles[i]->access_priv;
         if (of->n_cols > 0) {
@@ -114,8 +286,10 @@ struct status *ddl_grant_role(struct ddl *d, const PgQuery__GrantRoleStmt *s)
         }
         for (size_t k = 0; k < s->n_grantee_roles; k++) {
             char *name;
+            TRY(s->grantor != NULL ? role_of_spec(d, s->grantor, &q.grantor) : NULL);
+            TRY(check_grantor(d, &q, of->priv_name));
             TRY(role_named(d, s->grantee_roles[k]->role_spec, &name));
-            TRY(member_change(d, of->priv_name, name, s->is_grant, s->n_opt > 0));
+            TRY(change(d, of->priv_name, name, &q));
         }
     }
     return NULL;

@@ -167,6 +167,9 @@ static struct status *role_option(struct ddl *d, const PgQuery__DefElem *e, Sher
     } else if (strcmp(name, "canlogin") == 0) {
         r->login = on;
     } else if (strcmp(name, "inherit") == 0) {
+        if (d->x->env.is_postgres_17) { /* There it is only the default of later grants. */
+            members_keep_inheritance(d, r);
+        }
         r->no_inherit = !on;
     } else if (strcmp(name, "createrole") == 0) {
         r->create_role = on;

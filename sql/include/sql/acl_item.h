@@ -24,7 +24,8 @@ enum {
     RIGHT_CONNECT = 1 << 11,
     RIGHT_SET = 1 << 12,
     RIGHT_ALTER_SYSTEM = 1 << 13,
-    RIGHT_END = 1 << 14,
+    RIGHT_MAINTAIN = 1 << 14,
+    RIGHT_END = 1 << 15,
 };
 
 #define ROLE_PUBLIC 0u
