@@ -6,7 +6,8 @@
 
 #include <stdlib.h>
 
-/* Every keyword that is not unreserved, sorted. */
+/* Every keyword of PostgreSQL 15 that is not unreserved, sorted. Of the later ones only system_user is
+ * here: without quotes it would mean something else in a session of PostgreSQL 17. */
 static const char *const keywords[] = {
     /* clang-format off */
     "all", "analyse", "analyze", "and", "any", "array", "as", "asc", "asymmetric",
@@ -23,7 +24,7 @@ static const char *const keywords[] = {
     "offset", "on", "only", "or", "order", "out", "outer", "overlaps", "overlay", "placing",
     "position", "precision", "primary", "real", "references", "returning", "right", "row",
     "select", "session_user", "setof", "similar", "smallint", "some", "substring", "symmetric",
-    "table", "tablesample", "then", "time", "timestamp", "to", "trailing", "treat", "trim",
+    "system_user", "table", "tablesample", "then", "time", "timestamp", "to", "trailing", "treat", "trim",
     "true", "union", "unique", "user", "using", "values", "varchar", "variadic", "verbose",
     "when", "where", "window", "with", "xmlattributes", "xmlconcat", "xmlelement", "xmlexists",
     "xmlforest", "xmlnamespaces", "xmlparse", "xmlpi", "xmlroot", "xmlserialize", "xmltable", /* clang-format on */

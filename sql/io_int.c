@@ -4,8 +4,45 @@
  */
 #include "value.h"
 
+int number_base(struct slice digits)
+{
+    int letter = digits.len > 2 && digits.data[0] == '0' ? digits.data[1] | 0x20 : 0;
+    return letter == 'x' ? 16 : letter == 'o' ? 8 : letter == 'b' ? 2 : 10;
+}
+
+int number_digit(uint8_t c, int base)
+{
+    int value = is_digit(c) ? c - '0' : (c | 0x20) >= 'a' && c < 0x80 ? (c | 0x20) - 'a' + 10 : base;
+    return value < base ? value : -1;
+}
+
+bool number_separates(struct slice digits, size_t at, int base)
+{
+    return digits.data[at] == '_' && at > 0 && at + 1 < digits.len &&
+           number_digit(digits.data[at + 1], base) >= 0 &&
+           (number_digit(digits.data[at - 1], base) >= 0 || (at == 2 && base != 10));
+}
+
+/* The forms of PostgreSQL 16: 0xFF, 0o17, 0b11 and 1_000. Returns false if it is none of them. */
+static bool parse_other_forms(struct slice digits, uint64_t *out, bool *out_overflow)
+{
+    int base = number_base(digits);
+    *out = 0;
+    *out_overflow = false;
+    for (size_t i = base == 10 ? 0 : 2; i < digits.len; i++) {
+        int digit = number_digit(digits.data[i], base);
+        if (digit >= 0) {
+            *out_overflow = *out_overflow || __builtin_mul_overflow(*out, (uint64_t)base, out) ||
+                            __builtin_add_overflow(*out, (uint64_t)digit, out);
+        } else if (!number_separates(digits, i, base)) {
+            return false;
+        }
+    }
+    return true;
+}
+
 /* Reads [blanks][sign]digits[blanks]. Returns 0 ok, 1 syntax, 2 out of int64's range. */
-static int parse_int64(struct slice s, int64_t *out)
+static int parse_int64(struct slice s, bool is_decimal_only, int64_t *out)
 {
     s = slice_trim(s);
     const uint8_t *p = s.data, *end = s.data + s.len;
@@ -18,12 +55,13 @@ static int parse_int64(struct slice s, int64_t *out)
     }
     uint64_t v = 0;
     bool overflow = false;
-    for (; p < end; p++) {
-        if (!is_digit(*p)) {
-            return 1;
-        }
+    struct slice digits = slice_make(p, (size_t)(end - p));
+    for (; p < end && is_digit(*p); p++) {
         overflow = overflow || __builtin_mul_overflow(v, 10u, &v) ||
                    __builtin_add_overflow(v, (uint64_t)(*p - '0'), &v);
+    }
+    if (p < end && (is_decimal_only || !parse_other_forms(digits, &v, &overflow))) {
+        return 1;
     }
     if (overflow || v > (uint64_t)INT64_MAX + neg) {
         return 2;
@@ -43,7 +81,7 @@ struct status *int_input(type_oid type, struct slice s, int64_t *out)
 {
     const char *what = type == TYPE_INT2 ? "smallint" : type == TYPE_INT4 ? "integer" : "bigint";
     int64_t v = 0;
-    int rc = parse_int64(s, &v);
+    int rc = parse_int64(s, false, &v);
     if (rc == 1) {
         return input_syntax_error(what, s);
     }
@@ -58,7 +96,7 @@ struct status *int_input(type_oid type, struct slice s, int64_t *out)
 struct status *oid_input(type_oid type, struct slice s, int64_t *out)
 {
     int64_t v = 0;
-    int rc = parse_int64(s, &v);
+    int rc = parse_int64(s, true, &v);
     if (rc == 0 && (v < INT32_MIN || v > (int64_t)UINT32_MAX)) {
         rc = 2;
     }

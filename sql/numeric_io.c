@@ -102,6 +102,49 @@ static struct status *digits_to_mpz(struct arena *a, const struct parts *p, mpz_
     return NULL;
 }
 
+/* The forms of PostgreSQL 16: an integer with 0x, 0o or 0b, and underscores between digits.
+ * *out_is_read tells whether the text has one of them. */
+static struct status *parse_other_forms(struct arena *a, struct slice t, bool *out_is_read,
+                                        struct datum *out)
+{
+    size_t sign = t.len > 0 && (t.data[0] == '-' || t.data[0] == '+');
+    struct slice digits = slice_make(t.data + sign, t.len - sign);
+    int base = number_base(digits);
+    *out_is_read = false;
+    TRY(arena_reserve(a, t.len + 1));
+    char *plain = arena_alloc(a, t.len + 1);
+    size_t n = 0;
+    if (sign != 0 && t.data[0] == '-') {
+        plain[n++] = '-';
+    }
+    bool has_separator = false;
+    for (size_t i = base == 10 ? 0 : 2; i < digits.len; i++) {
+        if (number_separates(digits, i, base)) {
+            has_separator = true;
+        } else if (base == 10 || number_digit(digits.data[i], base) >= 0) {
+            plain[n++] = (char)digits.data[i];
+        } else {
+            return NULL;
+        }
+    }
+    plain[n] = '\0';
+    struct parts p;
+    if (base == 10) {
+        *out_is_read = has_separator && (sign == 0 || digits.data[0] > '-') &&
+                       split(slice_make(plain, n), &p);
+        return *out_is_read ? numeric_parse(a, slice_make(plain, n), out) : NULL;
+    }
+    *out_is_read = true;
+    if (n - strspn(plain, "-0") > 4 * NUMERIC_WEIGHT_DIGITS_MAX) { /* too large in every base */
+        return num_overflow();
+    }
+    mpz_t m;
+    mpz_init_set_str(m, plain, base);
+    struct status *st = num_store_checked(a, m, 0, out);
+    mpz_clear(m);
+    return st;
+}
+
 struct status *numeric_parse(struct arena *a, struct slice text, struct datum *out)
 {
     struct slice t = slice_trim(text);
@@ -110,7 +153,9 @@ struct status *numeric_parse(struct arena *a, struct slice text, struct datum *o
         if (parse_word(a, t, out)) {
             return NULL;
         }
-        return input_syntax_error("numeric", text);
+        bool is_read = false;
+        TRY(parse_other_forms(a, t, &is_read, out));
+        return is_read ? NULL : input_syntax_error("numeric", text);
     }
     int64_t scale = (int64_t)p.nfraction - p.exponent;
     if (p.exponent >= INT32_MAX / 2 || p.exponent <= -(INT32_MAX / 2) ||

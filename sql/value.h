@@ -38,6 +38,12 @@ size_t utf8_count(struct slice s);
 size_t utf8_prefix(struct slice s, size_t chars);
 /* 22021 with the first bad bytes, or NULL. A zero byte is bad too. */
 struct status *utf8_check(struct slice s) STATUS_MUST_CHECK;
+/* The base that a number's prefix 0x, 0o or 0b gives it; 10 without one. */
+int number_base(struct slice digits);
+/* Whether the underscore at `at` stands before a digit of the base, and behind one or the prefix. */
+bool number_separates(struct slice digits, size_t at, int base);
+/* The value of a digit of that base, or -1. */
+int number_digit(uint8_t c, int base);
 /* 22P02 invalid input syntax for type <what>: "text". */
 struct status *input_syntax_error(const char *what, struct slice text) STATUS_MUST_CHECK;
 /* Cuts blanks (as C's isspace) off both ends. */

@@ -253,14 +253,24 @@ static char *in_decimal(char *number, core_yyscan_t scanner)
     return decimal;
 }
 
+static bool is_name_byte(char c)
+{
+    return isalnum((unsigned char)c) || c == '_' || IS_HIGHBIT_SET(c);
+}
+
 /* libpg_query has dropped PostgreSQL's check of this, and would read $1a as $1 with the label a. */
 static void check_parameter(int location, core_yyscan_t scanner)
 {
-    const char *digits = current.text + location + 1;
-    unsigned char next = (unsigned char)digits[strspn(digits, "0123456789")];
-    if (isalpha(next) || next == '_' || next >= 0x80) {
-        scanner_yyerror("trailing junk after parameter", scanner);
+    const char *start = current.text + location;
+    int len = 1 + (int)strspn(start + 1, "0123456789");
+    if (!is_name_byte(start[len])) {
+        return;
     }
+    while (is_name_byte(start[len]) || start[len] == '$') {
+        len++;
+    }
+    ereport(ERROR, errmsg("trailing junk after parameter at or near \"%.*s\"", len, start),
+            scanner_errposition(location, scanner));
 }
 
 core_yyscan_t token_filter_start(const char *text, core_yy_extra_type *extra,

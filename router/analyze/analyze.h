@@ -46,6 +46,7 @@ struct scope {
     bool in_agg;
     bool has_agg;
     struct dml *inserted;                        /* this is the RETURNING of that INSERT; or NULL */
+    struct dml *merged;                          /* this is the RETURNING of that MERGE; or NULL */
     bool shares_selects, has_targets, in_having; /* how far a SELECT is: in its list, behind it */
     struct known_select *selects;                /* same_select.c */
     int naggs, aggs_cap;

@@ -58,7 +58,7 @@ struct status *target_table(struct analyzer *z, const PgQuery__RangeVar *rv,
     return NULL;
 }
 
-struct dml *dml_new(struct analyzer *z, enum plan_tag tag, const Sherd__V1__TableDesc *t)
+static struct dml *dml_new(struct analyzer *z, enum plan_tag tag, const Sherd__V1__TableDesc *t)
 {
     struct dml *d = ARENA_NEW(z->a, struct dml);
     d->tag = tag;
@@ -76,19 +76,20 @@ static struct status *no_column(struct analyzer *z, const Sherd__V1__TableDesc *
               location);
 }
 
-/* The statement with its target: *out_rel scans the table, *out_item has the columns that it names. */
-static struct status *open_target(struct analyzer *z, enum plan_tag tag,
-                                  const PgQuery__RangeVar *rv, struct dml **out,
-                                  struct rel **out_rel, struct nsitem **out_item)
+struct status *open_target(struct analyzer *z, const struct dml *head, const PgQuery__RangeVar *rv,
+                           struct dml **out, struct rel **out_rel, struct nsitem **out_item)
 {
     const Sherd__V1__TableDesc *t;
+    enum plan_tag tag = head->tag;
     TRY(target_table(z, rv, &t));
     TRY(rv->inh && tag != PLAN_INSERT ? family_make(z->env, z->a, &t) : NULL);
     struct dml *d = *out = dml_new(z, tag, t);
+    d->nactions = head->nactions;
+    d->actions = head->actions;
     const char *alias = rv->alias != NULL ? rv->alias->aliasname : arena_strdup(z->a, rv->relname);
     if (table_has_view(t)) {
-        TRY(view_has_instead_trigger(t, tag) ? instead_target_open(z, d, t, out_rel, out_item)
-                                             : view_target_open(z, d, t, out_rel, out_item));
+        TRY(view_triggers_take(t, d) ? instead_target_open(z, d, t, out_rel, out_item)
+                                     : view_target_open(z, d, t, out_rel, out_item));
         (*out_item)->name = arena_strdup(z->a, alias);
     } else {
         *out_rel = table_rel(z, t, alias, out_item);
@@ -126,8 +127,8 @@ static bool is_generated(const Sherd__V1__ColumnDesc *c)
     return c->generated_sql != NULL && c->generated_sql[0] != '\0';
 }
 
-static struct status *returning(struct analyzer *z, struct scope *sc, struct dml *d,
-                                PgQuery__Node *const *list, size_t n)
+struct status *returning_list(struct analyzer *z, struct scope *sc, struct dml *d,
+                              PgQuery__Node *const *list, size_t n)
 {
     if (n == 0) {
         return NULL;
@@ -492,7 +493,7 @@ static struct status *on_conflict(struct insert_state *in, struct nsitem *target
 }
 
 /* A default of a view counts as a value that is given. */
-static struct status *check_view_defaults(struct insert_state *in)
+struct status *check_view_defaults(struct insert_state *in)
 {
     const Sherd__V1__TableDesc *view = in->d->view != NULL ? in->d->view->view : NULL;
     for (size_t i = 0; view != NULL && i < view->n_columns; i++) {
@@ -514,7 +515,7 @@ static struct status *insert(struct analyzer *z, struct scope *parent, const PgQ
     TRY(analyze_with(z, in.sc, s->with_clause));
     struct nsitem *target = NULL;
     struct rel *self = NULL;
-    TRY(open_target(z, PLAN_INSERT, s->relation, out, &self, &target));
+    TRY(open_target(z, &(struct dml){.tag = PLAN_INSERT}, s->relation, out, &self, &target));
     struct dml *d = in.d = *out;
     in.t = view_target_face(z, d);
     TRY(check_view_defaults(&in));
@@ -544,7 +545,7 @@ static struct status *insert(struct analyzer *z, struct scope *parent, const PgQ
     struct scope *rs = scope_beside(z, in.sc);
     rs->inserted = d;
     TRY(scope_add(z, rs, target, -1));
-    return returning(z, rs, d, s->returning_list, s->n_returning_list);
+    return returning_list(z, rs, d, s->returning_list, s->n_returning_list);
 }
 
 /* ---- UPDATE, DELETE ---- */
@@ -759,7 +760,7 @@ static struct status *change(struct analyzer *z, struct scope *parent, const str
     TRY(analyze_with(z, sc, c->with));
     struct nsitem *target = NULL;
     struct rel *self = NULL;
-    TRY(open_target(z, c->tag, rv, out, &self, &target));
+    TRY(open_target(z, &(struct dml){.tag = c->tag}, rv, out, &self, &target));
     struct dml *d = *out;
     struct rel *r = self;
     d->row_vars = d->old_vars;
@@ -791,7 +792,7 @@ static struct status *change(struct analyzer *z, struct scope *parent, const str
     TRY(view_target_where(z, d->view, &cond));
     r = rel_filter(z->q, r, cond);
     self->lock = is_update ? LOCK_NO_KEY_UPDATE : LOCK_UPDATE; /* see update_ops() for keys */
-    TRY(returning(z, sc, d, c->returning, c->nreturning));
+    TRY(returning_list(z, sc, d, c->returning, c->nreturning));
     r = rel_new(z->q, REL_LOCK, r);
     r->has_table_columns = !d->has_from;
     d->block = (struct block){.rel = r, .nouts = r->nvars, .outs = r->vars};

@@ -7,7 +7,13 @@
 /* A table or view that can be written to. */
 struct status *target_table(struct analyzer *z, const PgQuery__RangeVar *rv,
                             const Sherd__V1__TableDesc **out) STATUS_MUST_CHECK;
-struct dml *dml_new(struct analyzer *z, enum plan_tag tag, const Sherd__V1__TableDesc *t);
+/* The statement with its target: *out_rel scans the table, *out_item has the columns that it names.
+ * `head` has the statement's tag, and the tags of a MERGE's actions. */
+struct status *open_target(struct analyzer *z, const struct dml *head, const PgQuery__RangeVar *rv,
+                           struct dml **out, struct rel **out_rel,
+                           struct nsitem **out_item) STATUS_MUST_CHECK;
+struct status *returning_list(struct analyzer *z, struct scope *sc, struct dml *d,
+                              PgQuery__Node *const *list, size_t n) STATUS_MUST_CHECK;
 
 struct insert_state {
     struct analyzer *z;
@@ -21,6 +27,7 @@ struct insert_state {
     bool is_listed;
 };
 
+struct status *check_view_defaults(struct insert_state *in) STATUS_MUST_CHECK;
 struct status *insert_columns(struct insert_state *in) STATUS_MUST_CHECK;
 /* 42601 unless n values fit the columns. */
 struct status *insert_count(struct insert_state *in, int n, int location) STATUS_MUST_CHECK;

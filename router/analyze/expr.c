@@ -10,6 +10,7 @@
 #include "parameters.h"
 #include "catalog/collation.h"
 #include "collate.h"
+#include "new_words.h"
 #include "record.h"
 #include "sql_json.h"
 #include "trace.h"
@@ -1100,7 +1101,7 @@ static struct status *node_expr(struct analyzer *z, struct scope *sc, const PgQu
     case PG_QUERY__NODE__NODE_A_CONST:
         return node_const(z, n->a_const, out);
     case PG_QUERY__NODE__NODE_COLUMN_REF:
-        return column_or_variable(z, sc, n->column_ref, out);
+        return column_or_new_word(z, sc, n->column_ref, out);
     case PG_QUERY__NODE__NODE_PARAM_REF:
         TRY(variable_find(z, sc, &n->param_ref->base, out));
         return *out != NULL ? NULL : node_param(z, n->param_ref, out);

@@ -7,6 +7,7 @@
  */
 #include "analyze.h"
 #include "collate.h"
+#include "new_words.h"
 #include "record.h"
 #include "trace.h"
 
@@ -24,6 +25,7 @@
 #include "user_operators.h"
 
 #define FUNC_PG_TYPEOF 1619
+#define FUNC_ACLDEFAULT 3943
 
 /* ---- calls ---- */
 
@@ -128,6 +130,10 @@ struct status *analyze_func(struct analyzer *z, struct scope *sc, const PgQuery_
     if (type_called(z->env, fc) != NULL) {
         return type_call(z, sc, fc, out);
     }
+    TRY(new_word_call(z, sc, fc, out));
+    if (*out != NULL) {
+        return NULL;
+    }
     int nargs = (int)fc->n_args, norder = fc->agg_within_group ? (int)fc->n_agg_order : 0;
     nargs += norder; /* the sort keys of WITHIN GROUP are arguments, too */
     struct call_args c;
@@ -225,6 +231,9 @@ struct status *analyze_func(struct analyzer *z, struct scope *sc, const PgQuery_
         return at(z, st, fc->location);
     }
     TRY(func_takes_definitions(f) ? pass_domain(z, fc->args[0], e) : NULL);
+    if (f->id == FUNC_ACLDEFAULT && z->env->is_postgres_17) { /* with MAINTAIN */
+        call_append(z, e, expr_const(z->a, TYPE_BOOL, datum_bool(true)));
+    }
     if (func_columns(f) != NULL) {
         return record_call(z, sc, e, func_columns(f), out);
     }

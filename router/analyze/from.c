@@ -8,6 +8,7 @@
  */
 #include "from.h"
 #include "analyze_limits.h"
+#include "new_words.h"
 #include "record.h"
 #include "rel_facts.h"
 #include "rights.h"
@@ -233,15 +234,7 @@ static struct status *from_subselect(struct analyzer *z, struct scope *sc,
     if (rs->subquery == NULL || rs->subquery->node_case != PG_QUERY__NODE__NODE_SELECT_STMT) {
         return unsupported(z, -1, "this kind of sub-select");
     }
-    if (rs->alias == NULL) {
-        const PgQuery__SelectStmt *s = rs->subquery->select_stmt;
-        return status_hint(status_sql(INVALID, "42601",
-                                      s->n_values_lists > 0
-                                          ? "VALUES in FROM must have an alias"
-                                          : "subquery in FROM must have an alias"),
-                           s->n_values_lists > 0 ? "For example, FROM (VALUES ...) [AS] foo."
-                                                 : "For example, FROM (SELECT ...) [AS] foo.");
-    }
+    TRY(rs->alias == NULL ? need_new_syntax(z) : NULL);
     struct block b;
     struct scope *sub;
     /* Not lateral: sees what this block's parent sees, and this block's WITH queries. */
@@ -253,7 +246,8 @@ static struct status *from_subselect(struct analyzer *z, struct scope *sc,
     }
     TRY(analyze_select(z, around, rs->subquery->select_stmt, &b, &sub));
     *out_lateral = scope_inherit(z, sc, sub);
-    struct nsitem *it = item_of_block(z, &b, "");
+    struct nsitem *it = item_of_block(z, &b, "unnamed_subquery");
+    it->is_nameless = rs->alias == NULL;
     TRY(item_alias(z, it, rs->alias, -1));
     *out = b.rel;
     return scope_add(z, sc, it, -1);

@@ -367,7 +367,8 @@ static bool key_is_grouped(const struct select_state *q, const struct rel *table
 static const char *item_name_of(const struct scope *sc, int var, const char **out_column)
 {
     for (int i = 0; i < sc->nitems; i++) {
-        for (int c = 0; c < sc->items[i]->ncols && !sc->items[i]->is_nameless; c++) {
+        bool is_join = sc->items[i]->is_nameless && sc->items[i]->source == NULL;
+        for (int c = 0; c < sc->items[i]->ncols && !is_join; c++) {
             if (sc->items[i]->vars[c] == var) {
                 *out_column = sc->items[i]->cols[c];
                 return sc->items[i]->name;

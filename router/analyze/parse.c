@@ -30,6 +30,7 @@ struct parsed {
 
 struct parse_job {
     struct slice sql;
+    bool is_17;
     struct parsed *out;
     struct status *st;
 };
@@ -115,7 +116,7 @@ static struct status *syntax_error(const PgQueryError *e)
 static void parse_run(struct parse_job *job)
 {
     struct parsed *p = job->out;
-    PgQueryProtobufParseResult r = token_filter_parse((const char *)p->sql.data, false);
+    PgQueryProtobufParseResult r = token_filter_parse((const char *)p->sql.data, job->is_17);
     if (r.error != NULL) {
         job->st = syntax_error(r.error);
     } else {
@@ -218,13 +219,18 @@ static bool parse_own(struct parsed *p)
 
 struct status *parse_sql(struct fiber *f, struct slice sql, struct parsed **out)
 {
+    return parse_sql_as(f, sql, false, out);
+}
+
+struct status *parse_sql_as(struct fiber *f, struct slice sql, bool is_17, struct parsed **out)
+{
     TRY(parse_check(sql));
     struct arena *a = arena_create(PARSE_TREE_BYTES_MAX);
     struct parsed *p = ARENA_NEW(a, struct parsed);
     p->arena = a;
     p->sql =
         slice_make(arena_strndup(a, sql.len == 0 ? (const void *)"" : sql.data, sql.len), sql.len);
-    struct parse_job job = {.sql = p->sql, .out = p};
+    struct parse_job job = {.sql = p->sql, .is_17 = is_17, .out = p};
     if (is_small(p->sql)) {
         parse_run(&job);
     } else if (f != NULL) {

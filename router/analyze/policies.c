@@ -136,7 +136,11 @@ static struct status *apply_to_merge(struct applying *p)
         TRY(check(p, FOR_UPDATE, ROW_UPDATED));
     }
     TRY((p->u->needs & RIGHT_DELETE) != 0 ? check_by(p, FOR_DELETE, ROW_TO_DELETE) : NULL);
-    return (p->u->needs & RIGHT_INSERT) != 0 ? check_by(p, FOR_INSERT, ROW_INSERTED) : NULL;
+    if ((p->u->needs & RIGHT_INSERT) == 0) {
+        return NULL;
+    }
+    return p->u->dml->nreturning > 0 ? check(p, FOR_INSERT, ROW_INSERTED)
+                                     : check_by(p, FOR_INSERT, ROW_INSERTED);
 }
 
 static struct status *apply(struct applying *p)

@@ -199,9 +199,12 @@ struct set_item {
     struct expr *value; /* of the column's type */
 };
 
+/* What a row of MERGE's join has: both sides, only the source's, or only the target's. */
+enum merge_match { MERGE_MATCHED, MERGE_NO_TARGET, MERGE_NO_SOURCE, MERGE_MATCH_KINDS };
+
 /* WHEN ... THEN of a MERGE. */
 struct merge_action {
-    bool is_matched;
+    enum merge_match match;
     enum plan_tag tag; /* INSERT, UPDATE, DELETE; SELECT: nothing */
     struct expr *cond; /* or NULL */
     int nsets;
@@ -232,6 +235,10 @@ struct dml {
     enum conflict_action conflict;
     int nactions; /* MERGE */
     struct merge_action *actions;
+    /* Vars that are NULL where the join has no row of that side. They exist only where they are needed:
+     * with BY SOURCE, and for a view, which has no key that could tell. */
+    struct expr *source_marker, *target_marker;
+    struct expr *action_name; /* the var of merge_action(), if there is RETURNING; no rel has it */
     int narbiters; /* 0: any */
     const Sherd__V1__IndexDesc **arbiters;
     /* If the WHERE of the conflict target has parameters, their values decide which of the partial

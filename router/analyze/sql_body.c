@@ -330,6 +330,8 @@ static bool gives_rows(const struct sql_statement *s)
         return n->update_stmt->n_returning_list > 0;
     case PG_QUERY__NODE__NODE_DELETE_STMT:
         return n->delete_stmt->n_returning_list > 0;
+    case PG_QUERY__NODE__NODE_MERGE_STMT:
+        return n->merge_stmt->n_returning_list > 0;
     default:
         return false;
     }

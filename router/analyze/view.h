@@ -76,7 +76,9 @@ struct view_check { /* WITH CHECK OPTION: true for each new row, over dml.old_va
     bool is_for_conflict; /* instead: true for each row that ON CONFLICT DO UPDATE meets */
 };
 
-/* Makes d, of which only the tag is set, write the table behind the view: *out_rel scans it, and
+/* Whether the view has an INSTEAD OF trigger for each kind of change that the statement makes. */
+bool view_triggers_take(const Sherd__V1__TableDesc *view, const struct dml *d);
+/* Makes d, of which only the tags are set, write the table behind the view: *out_rel scans it, and
  * *out_item has the view's columns. 55000 when the view is not of that kind. */
 struct status *view_target_open(struct analyzer *z, struct dml *d, const Sherd__V1__TableDesc *view,
                                 struct rel **out_rel, struct nsitem **out_item) STATUS_MUST_CHECK;

@@ -1,5 +1,5 @@
 /*
- * INSERT, UPDATE and DELETE through a view that selects from one table, or from one such view.
+ * INSERT, UPDATE, DELETE and MERGE through a view that selects from one table, or from one such view.
  *
  * The statement becomes one on the table. Each column of the view is a var that no rel has: it
  * stands for an expression over the table's row (var.computed), which is the old row in WHERE and
@@ -32,20 +32,60 @@ static const char *obstacle_in_clauses(const PgQuery__SelectStmt *s)
                                                     : NULL;
 }
 
+static bool makes_change(const struct dml *d, enum plan_tag change)
+{
+    bool found = d->tag == change;
+    for (int i = 0; i < d->nactions; i++) {
+        found |= d->actions[i].tag == change;
+    }
+    return found;
+}
+
+/* The statement's first kind of change for which the view has, or lacks, an INSTEAD OF trigger.
+ * PLAN_SELECT if there is none. */
+static enum plan_tag first_change(const Sherd__V1__TableDesc *view, const struct dml *d,
+                                  bool has_trigger)
+{
+    for (int i = 0; i < (d->tag == PLAN_MERGE ? d->nactions : 1); i++) {
+        enum plan_tag tag = d->tag == PLAN_MERGE ? d->actions[i].tag : d->tag;
+        if (tag != PLAN_SELECT && view_has_instead_trigger(view, tag) == has_trigger) {
+            return tag;
+        }
+    }
+    return PLAN_SELECT;
+}
+
+bool view_triggers_take(const Sherd__V1__TableDesc *view, const struct dml *d)
+{
+    return first_change(view, d, false) == PLAN_SELECT;
+}
+
 static struct status *refuse(const struct dml *d, struct view_target *v, const char *obstacle)
 {
     v->obstacle = obstacle;
     if (obstacle == NULL) {
         return NULL;
     }
-    const char *verb = d->tag == PLAN_INSERT   ? "insert into"
-                       : d->tag == PLAN_UPDATE ? "update"
-                                               : "delete from";
+    enum plan_tag tag = d->tag == PLAN_MERGE ? first_change(v->view, d, false) : d->tag;
+    const char *verb = tag == PLAN_INSERT   ? "insert into"
+                       : tag == PLAN_UPDATE ? "update"
+                                            : "delete from";
     return status_hint(
         status_detail(status_sql(INVALID, "55000", "cannot %s view \"%s\"", verb, v->view->name),
                       "%s", obstacle),
         "Write to the tables behind it, or provide an INSTEAD OF %s trigger.",
-        trigger_event_name(trigger_event_of(d->tag)));
+        trigger_event_name(trigger_event_of(tag)));
+}
+
+static struct status *refuse_some_triggers(const struct dml *d, const Sherd__V1__TableDesc *view)
+{
+    if (d->tag != PLAN_MERGE || first_change(view, d, true) == PLAN_SELECT) {
+        return NULL;
+    }
+    return status_hint(
+        status_detail(status_new(UNSUPPORTED, "cannot merge into view \"%s\"", view->name),
+                      "It has INSTEAD OF triggers for some of the actions, but not for all."),
+        "Provide the missing triggers, or drop the others.");
 }
 
 /* ---- columns ---- */
@@ -85,7 +125,7 @@ static struct status *lay_columns(struct analyzer *z, const struct dml *d, struc
                    : NULL));
     *out = (struct block){.nouts = l.n, .names = l.names, .outs = ARENA_ARRAY(z->a, int, l.n + 1)};
     v->columns = ARENA_ARRAY(z->a, struct view_column, l.n + 1);
-    bool has_plain = d->tag == PLAN_DELETE;
+    bool has_plain = !makes_change(d, PLAN_INSERT) && !makes_change(d, PLAN_UPDATE);
     for (int i = 0; i < l.n; i++) {
         TRY(coerce_unknown(z, &l.exprs[i]));
         const struct view_column *c = &v->columns[i];
@@ -102,7 +142,9 @@ struct status *view_target_column(const struct dml *d, size_t ordinal,
                                   const Sherd__V1__ColumnDesc **out)
 {
     const struct view_column *c = &d->view->columns[ordinal];
-    const char *verb = d->tag == PLAN_INSERT ? "insert into" : "update";
+    const char *verb = d->tag == PLAN_INSERT  ? "insert into"
+                       : d->tag == PLAN_MERGE ? "merge into"
+                                              : "update";
     *out = c->base;
     return c->base != NULL
                ? NULL
@@ -268,7 +310,7 @@ static struct status *open_query(struct analyzer *z, struct dml *d, struct view_
     if (t == NULL || t->materialized != 0) {
         return refuse(d, v, NO_SINGLE_SOURCE);
     }
-    if (!z->ignores_triggers && view_has_instead_trigger(t, d->tag)) {
+    if (!z->ignores_triggers && table_has_view(t) && view_triggers_take(t, d)) {
         TRY(instead_target_open(z, d, t, out_rel, &it));
     } else if (table_has_view(t)) {
         TRY(descend(z, d, t, &v->below, out_rel, &it));
@@ -296,6 +338,7 @@ static struct status *descend(struct analyzer *z, struct dml *d, const Sherd__V1
     v->view = view;
     TRY(select_parse(z, view->view_sql, &v->query));
     TRY(refuse(d, v, obstacle_in_clauses(v->query)));
+    TRY(refuse_some_triggers(d, view));
     TRY(view_enter(z, view, &outside));
     struct status *st = open_query(z, d, v, out_rel, &b);
     view_leave(z, &outside);

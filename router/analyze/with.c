@@ -9,7 +9,7 @@
  * (REL_RECURSE): the right side reads the rows that came last (REL_WORK). Where else it names itself
  * is refused as PostgreSQL does it.
  *
- * INSERT, UPDATE and DELETE are analyzed where they stand, since they run whether they are read or
+ * Queries that write are analyzed where they stand, since they run whether they are read or
  * not; their rows are those of RETURNING (exec/parts.c).
  */
 #include "select.h"
@@ -31,10 +31,6 @@ static bool is_select(const PgQuery__Node *n)
 static struct status *check_write(struct analyzer *z, const struct scope *sc,
                                   const PgQuery__CommonTableExpr *ce)
 {
-    if (ce->ctequery->node_case == PG_QUERY__NODE__NODE_MERGE_STMT) {
-        return at(z, status_sql(UNSUPPORTED, "0A000", "MERGE not supported in WITH query"),
-                  ce->location);
-    }
     if (sc->parent != NULL || z->view_depth > 0) {
         return at(z,
                   status_sql(UNSUPPORTED, "0A000",

@@ -87,6 +87,19 @@ const char *quote_name(struct arena *a, const char *name)
     return arena_strndup(a, out.p, out.len);
 }
 
+const char *quote_name_in(const struct plan_env *env, struct arena *a, const char *name)
+{
+    static const char *const keywords[] = {
+        "json",       "json_array",  "json_arrayagg",  "json_exists", "json_object", "json_objectagg",
+        "json_query", "json_scalar", "json_serialize", "json_table",  "json_value",  "merge_action"};
+    for (size_t i = 0; env->is_postgres_17 && i < sizeof(keywords) / sizeof(*keywords); i++) {
+        if (strcmp(name, keywords[i]) == 0) {
+            return arena_printf(a, "\"%s\"", name);
+        }
+    }
+    return quote_name(a, name);
+}
+
 const char *quote_literal(struct arena *a, const char *text)
 {
     struct buf b = {0};

@@ -162,7 +162,7 @@ bool routine_is_visible(const struct plan_env *env, const Sherd__V1__RoutineDesc
 const char *routine_name_text(const struct plan_env *env, struct arena *a,
                               const Sherd__V1__RoutineDesc *d)
 {
-    const char *name = routine_is_in_pg_proc(d) ? quote_name(a, d->name) : d->name;
+    const char *name = routine_is_in_pg_proc(d) ? quote_name_in(env, a, d->name) : d->name;
     if (d->schema_id == 0 || routine_is_visible(env, d)) {
         return name;
     }

@@ -209,6 +209,9 @@ static struct status *make_explicit(ProtobufCMessage *m, void *ctx)
         operands(d, 1, &n->sub_link->testexpr);
         break;
     case PG_QUERY__NODE__NODE_FUNC_CALL:
+        if (n->func_call->n_args == 0) { /* A column could take the place of SYSTEM_USER. */
+            n->func_call->funcformat = PG_QUERY__COERCION_FORM__COERCE_EXPLICIT_CALL;
+        }
         operands(d, is_plain(n) ? 0 : n->func_call->n_args, n->func_call->args);
         break;
     case PG_QUERY__NODE__NODE_LOCKING_CLAUSE:

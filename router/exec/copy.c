@@ -20,6 +20,8 @@ struct copy_target {
     int ngiven;
     int *given;         /* ordinals, by column of the input */
     struct expr **row;  /* by ordinal: default expressions; NULL where given */
+    struct expr **defaults; /* by column of the input, if the option DEFAULT is given */
+    struct expr **domains;  /* the same with ON_ERROR: the check of its value; NULL without a domain */
     struct expr *where; /* over the whole row; or NULL */
     struct query *q;
     struct plan plan;         /* what run_create() needs */
@@ -74,6 +76,28 @@ static struct status *copy_columns(struct analyzer *z, const PgQuery__CopyStmt *
     return NULL;
 }
 
+/* What the options DEFAULT and ON_ERROR need of the columns of the input. */
+static struct status *plan_given(struct analyzer *z, struct copy_target *ct, struct copy_spec *spec)
+{
+    if (spec->default_text != NULL) {
+        ct->defaults = ARENA_ARRAY(z->a, struct expr *, ct->ngiven + 1);
+        spec->has_default = ARENA_ARRAY(z->a, bool, ct->ngiven + 1);
+    }
+    ct->domains = ARENA_ARRAY(z->a, struct expr *, ct->ngiven + 1);
+    for (int k = 0; k < ct->ngiven; k++) {
+        const Sherd__V1__ColumnDesc *c = ct->table->columns[ct->given[k]];
+        if (spec->default_text != NULL) {
+            spec->has_default[k] = column_default_text(z->env, c) != NULL || c->identity != 0;
+            TRY(spec->has_default[k] ? column_default(z, ct->table, c, &ct->defaults[k]) : NULL);
+        }
+        if (spec->skips_bad_rows && c->domain != 0) {
+            TRY(domain_value(z->f, z->env, z->a, c->domain,
+                             expr_column(z->a, c->type, c->typmod, 0), &ct->domains[k]));
+        }
+    }
+    return NULL;
+}
+
 static void release_catalog(void *c)
 {
     catalog_unref(c);
@@ -115,6 +139,7 @@ static struct status *copy_from(struct analyzer *z, const PgQuery__CopyStmt *s,
             TRY(column_default(z, t, t->columns[i], &ct->row[i]));
         }
     }
+    TRY(plan_given(z, ct, spec));
     if (s->where_clause != NULL) {
         TRY(analyze_copy_where(z, t, s->where_clause, &ct->where));
     }
@@ -241,6 +266,44 @@ struct status *plan_copy(struct fiber *f, const struct plan_env *env, const stru
     return NULL;
 }
 
+struct status *copy_check_domain(struct copy_target *t, int column, struct arena *a,
+                                 struct datum value)
+{
+    if (t->domains[column] == NULL) {
+        return NULL;
+    }
+    uint32_t type = t->table->columns[t->given[column]]->type;
+    struct datum *values = &value, checked;
+    struct batch row = {
+        .ncols = 1, .nrows = 1, .cap = 1, .types = &type, .cols = &values, .arena = a};
+    struct eval_ctx eval = t->pipeline.w.r->eval;
+    eval.arena = a;
+    return expr_eval(&eval, t->domains[column], &row, NULL, 1, &checked);
+}
+
+/* Column k of the input, with the default in the place of each marker. */
+static struct status *with_defaults(struct run *r, const struct copy_target *t,
+                                    const struct batch *rows, int k, struct datum **out)
+{
+    int *sel = ARENA_ARRAY(r->arena, int, rows->nrows), n = 0;
+    for (int i = 0; i < rows->nrows; i++) {
+        if (rows->cols[t->ngiven + k][i].i != 0) {
+            sel[n++] = i;
+        }
+    }
+    if (n == 0) {
+        return NULL;
+    }
+    struct datum *defaults = ARENA_ARRAY(r->arena, struct datum, n);
+    TRY(expr_eval(&r->eval, t->defaults[k], rows, sel, n, defaults));
+    *out = ARENA_ARRAY(r->arena, struct datum, rows->nrows + 1);
+    memcpy(*out, rows->cols[k], sizeof(**out) * (size_t)rows->nrows);
+    for (int i = 0; i < n; i++) {
+        (*out)[sel[i]] = defaults[i];
+    }
+    return NULL;
+}
+
 static struct status *insert_batch(struct run *r, struct copy_target *t, const struct batch *rows)
 {
     struct arena *a = r->arena;
@@ -255,6 +318,7 @@ static struct status *insert_batch(struct run *r, struct copy_target *t, const s
     }
     for (int k = 0; k < t->ngiven; k++) {
         full->cols[t->given[k]] = rows->cols[k];
+        TRY(t->defaults != NULL ? with_defaults(r, t, rows, k, &full->cols[t->given[k]]) : NULL);
     }
     if (t->where != NULL) {
         int *sel = ARENA_ARRAY(a, int, full->nrows + 1), n_wanted;

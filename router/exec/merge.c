@@ -16,14 +16,22 @@ struct merge {
     struct pipeline *pipeline;
 };
 
-/* The selected rows of the input, columns by reference. */
-static struct batch *part_of(struct arena *a, const struct batch *in, int n, const int *sel)
+/* The selected rows of the input, and behind their columns the value of merge_action(). */
+static struct batch *part_of(struct arena *a, const struct batch *in, int n, const int *sel,
+                             enum plan_tag action)
 {
-    struct batch *b = batch_create(a, in->ncols, in->types, n);
+    uint32_t *types = ARENA_ARRAY(a, uint32_t, in->ncols + 1);
+    memcpy(types, in->types, sizeof(*types) * (size_t)in->ncols);
+    types[in->ncols] = TYPE_TEXT;
+    struct batch *b = batch_create(a, in->ncols + 1, types, n);
     for (int c = 0; c < in->ncols; c++) {
         for (int i = 0; i < n; i++) {
             b->cols[c][i] = in->cols[c][sel[i]];
         }
+    }
+    struct datum name = datum_bytes(slice_str(trigger_event_name(trigger_event_of(action))));
+    for (int i = 0; i < n; i++) {
+        b->cols[in->ncols][i] = name;
     }
     b->nrows = n;
     return b;
@@ -39,7 +47,9 @@ static struct status *insert(struct merge *m, const struct merge_action *a, cons
         rows->cols[c] = ARENA_ARRAY(r->arena, struct datum, n + 1);
         TRY(expr_eval(&r->eval, a->row[c], in, sel, n, rows->cols[c]));
     }
-    return pipeline_push(m->pipeline, &(struct row_change){.event = PLAN_INSERT, .new_rows = rows});
+    struct row_change change = {.event = PLAN_INSERT, .new_rows = rows};
+    change.input = m->pw->nreturning > 0 ? part_of(r->arena, in, n, sel, PLAN_INSERT) : NULL;
+    return pipeline_push(m->pipeline, &change);
 }
 
 /* A row of the target is changed once. */
@@ -68,10 +78,12 @@ static struct status *act(struct merge *m, const struct merge_action *a, const s
     if (a->tag == PLAN_INSERT) {
         return insert(m, a, in, n, sel);
     }
-    struct batch *rows = part_of(m->r->arena, in, n, sel);
-    TRY(note_changed(m, rows));
-    TRY(row_locks_for_merge(m->r, m->pw, a->tag == PLAN_DELETE ? LOCK_UPDATE : LOCK_NO_KEY_UPDATE,
-                            rows));
+    struct batch *rows = part_of(m->r->arena, in, n, sel, a->tag);
+    if (!table_has_view(m->pw->t.table)) { /* INSTEAD OF triggers get every row, without a lock */
+        TRY(note_changed(m, rows));
+        TRY(row_locks_for_merge(m->r, m->pw,
+                                a->tag == PLAN_DELETE ? LOCK_UPDATE : LOCK_NO_KEY_UPDATE, rows));
+    }
     return change_rows(m->pipeline, a->tag, rows, a->nsets, a->sets);
 }
 
@@ -102,6 +114,14 @@ bool merge_is_matched(const struct plan_write *pw, const struct batch *in, int i
     return !in->cols[pw->old_cols[witness]][i].is_null;
 }
 
+/* The column of the input that has the marker; NULL without one. */
+static const struct datum *marker_column(const struct plan_write *pw, const struct batch *in,
+                                         const struct expr *marker)
+{
+    return marker != NULL ? in->cols[layout_find(pw->input->ncols, pw->input->vars, marker->index)]
+                          : NULL;
+}
+
 /* Acts on the rows in the order of the input, in which their triggers fire. clauses: by row, the
  * number of its WHEN clause plus one, or 0. */
 static struct status *act_in_order(struct merge *m, const struct batch *in, const int *clauses,
@@ -119,21 +139,27 @@ static struct status *act_in_order(struct merge *m, const struct batch *in, cons
 static struct status *merge_batch(struct merge *m, const struct batch *in)
 {
     struct arena *a = m->r->arena;
-    int *sels[2], n[2] = {0, 0};
+    int *sels[MERGE_MATCH_KINDS], n[MERGE_MATCH_KINDS] = {0};
     TRY(arena_reserve(a, sizeof(struct datum) * (size_t)in->nrows *
                              (size_t)(m->pw->dml->nactions + 1)));
-    sels[0] = ARENA_ARRAY(a, int, in->nrows + 1);
-    sels[1] = ARENA_ARRAY(a, int, in->nrows + 1);
+    for (int k = 0; k < MERGE_MATCH_KINDS; k++) {
+        sels[k] = ARENA_ARRAY(a, int, in->nrows + 1);
+    }
     int *taken = ARENA_ARRAY(a, int, in->nrows + 1);
     bool keeps_order = m->pw->triggers != NULL && m->pw->triggers->after_row != 0;
     int *clauses = keeps_order ? ARENA_ARRAY(a, int, in->nrows + 1) : NULL;
+    const struct datum *source = marker_column(m->pw, in, m->pw->dml->source_marker);
+    const struct datum *target = marker_column(m->pw, in, m->pw->dml->target_marker);
     for (int i = 0; i < in->nrows; i++) {
-        int k = merge_is_matched(m->pw, in, i) ? 1 : 0;
+        enum merge_match k = source != NULL && source[i].is_null ? MERGE_NO_SOURCE : MERGE_MATCHED;
+        if (target != NULL ? target[i].is_null : !merge_is_matched(m->pw, in, i)) {
+            k = MERGE_NO_TARGET;
+        }
         sels[k][n[k]++] = i;
     }
     for (int i = 0; i < m->pw->dml->nactions; i++) {
         const struct merge_action *x = &m->pw->actions[i];
-        int k = x->is_matched ? 1 : 0, count;
+        int k = (int)x->match, count;
         TRY(take(m->r, x->cond, in, &n[k], sels[k], taken, &count));
         for (int t = 0; keeps_order && t < count; t++) {
             clauses[taken[t]] = i + 1;

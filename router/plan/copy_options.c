@@ -21,13 +21,17 @@ enum option {
     OPTION_FORCE_NOT_NULL,
     OPTION_FORCE_NULL,
     OPTION_ENCODING,
+    OPTION_DEFAULT,
+    OPTION_ON_ERROR,
+    OPTION_LOG_VERBOSITY,
     OPTION_COUNT
 };
 static_assert(OPTION_COUNT == COPY_OPTIONS_MAX, "a place for each");
 
 static const char *const names[OPTION_COUNT] = {
     "format", "freeze",      "delimiter",      "null",       "header",  "quote",
-    "escape", "force_quote", "force_not_null", "force_null", "encoding"};
+    "escape", "force_quote", "force_not_null", "force_null", "encoding", "default",
+    "on_error", "log_verbosity"};
 
 static const PgQuery__DefElem *find(const struct copy_options *o, enum option i)
 {
@@ -117,11 +121,24 @@ static struct status *encoding(struct analyzer *z, const PgQuery__DefElem *d, st
                     d->location);
 }
 
+/* An option that is one of two words. *out tells whether it is the second. */
+static struct status *either_word(struct analyzer *z, const PgQuery__DefElem *d, const char *name,
+                                  const char *usual, const char *other, bool *out)
+{
+    const char *text;
+    TRY(text_of(z, d, &text));
+    *out = strcasecmp(text, other) == 0;
+    if (!*out && strcasecmp(text, usual) != 0) {
+        return at(z, status_sql(INVALID, "22023", "COPY %s \"%s\" not recognized", name, text),
+                  d->location);
+    }
+    return NULL;
+}
+
 static struct status *column_list(struct analyzer *z, const PgQuery__DefElem *d)
 {
     bool is_list = d->arg != NULL && d->arg->node_case == PG_QUERY__NODE__NODE_LIST;
-    bool is_all = d->arg != NULL && d->arg->node_case == PG_QUERY__NODE__NODE_A_STAR &&
-                  strcmp(d->defname, "force_quote") == 0;
+    bool is_all = d->arg != NULL && d->arg->node_case == PG_QUERY__NODE__NODE_A_STAR;
     if (!is_list && !is_all) {
         return at(z,
                   status_sql(INVALID, "22023",
@@ -167,6 +184,16 @@ static struct status *one_option(struct analyzer *z, const PgQuery__DefElem *d,
         return text_of(z, d, &o->delimiter);
     case OPTION_NULL:
         return text_of(z, d, &s->null_text);
+    case OPTION_DEFAULT:
+        return text_of(z, d, &s->default_text);
+    case OPTION_ON_ERROR:
+        if (!s->is_from) {
+            return at(z, status_sql(INVALID, "22023", "COPY ON_ERROR cannot be used with COPY TO"),
+                      d->location);
+        }
+        return either_word(z, d, "ON_ERROR", "stop", "ignore", &s->skips_bad_rows);
+    case OPTION_LOG_VERBOSITY:
+        return either_word(z, d, "LOG_VERBOSITY", "default", "verbose", &s->is_verbose);
     case OPTION_QUOTE:
         return text_of(z, d, &o->quote);
     case OPTION_ESCAPE:
@@ -252,6 +279,33 @@ static struct status *check_force(const struct copy_options *o, const struct cop
     return NULL;
 }
 
+static struct status *check_default_text(const struct copy_spec *s)
+{
+    if (s->is_binary) {
+        return status_sql(INVALID, "42601", "cannot specify DEFAULT in BINARY mode");
+    }
+    if (strpbrk(s->default_text, "\r\n") != NULL) {
+        return status_sql(INVALID, "22023",
+                          "COPY default representation cannot use newline or carriage return");
+    }
+    if (!s->is_from) {
+        return status_sql(INVALID, "0A000", "COPY DEFAULT cannot be used with COPY TO");
+    }
+    if (strchr(s->default_text, s->delimiter) != NULL) {
+        return status_sql(INVALID, "0A000",
+                          "COPY delimiter character must not appear in the DEFAULT specification");
+    }
+    if (s->is_csv && strchr(s->default_text, s->quote) != NULL) {
+        return status_sql(INVALID, "0A000",
+                          "CSV quote character must not appear in the DEFAULT specification");
+    }
+    if (strcmp(s->default_text, s->null_text) == 0) {
+        return status_sql(INVALID, "0A000",
+                          "NULL specification and DEFAULT specification cannot be the same");
+    }
+    return NULL;
+}
+
 struct status *copy_options_read(struct analyzer *z, const PgQuery__CopyStmt *stmt,
                                  struct copy_options *o, struct copy_spec *s)
 {
@@ -280,7 +334,11 @@ struct status *copy_options_read(struct analyzer *z, const PgQuery__CopyStmt *st
         return status_sql(INVALID, "0A000",
                           "CSV quote character must not appear in the NULL specification");
     }
-    return NULL;
+    if (s->is_binary && s->skips_bad_rows) {
+        return status_sql(INVALID, "42601", "only ON_ERROR STOP is allowed in BINARY mode");
+    }
+    s->default_text = s->default_text != NULL ? arena_strdup(z->a, s->default_text) : NULL;
+    return s->default_text != NULL ? check_default_text(s) : NULL;
 }
 
 /* ---- FORCE_... (columns) ---- */

@@ -5,7 +5,7 @@
 #include "analyze/analyze.h"
 #include "router/plan.h"
 
-#define COPY_OPTIONS_MAX 11
+#define COPY_OPTIONS_MAX 14
 
 struct copy_options {
     const PgQuery__DefElem *given[COPY_OPTIONS_MAX];

@@ -266,6 +266,9 @@ static int *row_layout(struct planner *p, const struct dml *d, const struct pnod
     for (int i = 0; i < input->ncols; i++) {
         vars[d->ncolumns + i] = input->vars[i];
     }
+    if (d->action_name != NULL) { /* exec/merge.c appends it to the input */
+        vars[n++] = d->action_name->index;
+    }
     *out_n = n;
     return vars;
 }

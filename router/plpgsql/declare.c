@@ -260,13 +260,37 @@ static struct status *copied_type(struct compiler *c, const char *const *names, 
     return resolve(c, name, out);
 }
 
+/* [], [n] or ARRAY behind %TYPE or %ROWTYPE. The bounds mean nothing, as in SQL. */
+static struct status *take_array_bounds(struct compiler *c, struct pl_type *io)
+{
+    const struct slice *first = c->token;
+    pl_take(c, "array");
+    while (pl_take(c, "[")) {
+        c->token += c->token->len > 0 && c->token->data[0] >= '0' && c->token->data[0] <= '9';
+        TRY(pl_need(c, "]"));
+    }
+    if (c->token == first || type_element(io->oid) != 0) {
+        return NULL;
+    }
+    type_oid array = io->system == NULL ? type_array(io->oid) : 0;
+    if (array == 0) {
+        return pl_at(c, first,
+                     status_hint(status_new(UNSUPPORTED, "an array of this type is not supported"),
+                                 "Write the name of the array type."));
+    }
+    io->oid = array;
+    io->domain = io->domain != 0 ? type_array(io->domain) : 0;
+    return NULL;
+}
+
 static struct status *take_type(struct compiler *c, struct pl_type *out)
 {
     const char *names[3];
     int n, parentheses = 0;
     const struct slice *first = c->token, *end = peek_names(c, names, &n);
     if (n > 0 && pl_token_is(end, "%") && pl_token_is(end + 1, "type rowtype")) {
-        return copied_type(c, names, n, end, out);
+        TRY(copied_type(c, names, n, end, out));
+        return take_array_bounds(c, out);
     }
     for (; !pl_token_is(c->token, "collate not = := default ;") &&
            (parentheses > 0 || !pl_token_is(c->token, ", )"));

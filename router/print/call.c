@@ -155,6 +155,7 @@ static const struct {
     const char *form;
 } syntaxes[] = {
     {"timezone", 2, "(^1 AT TIME ZONE ^0)"},
+    {"timezone", 1, "(^0 AT LOCAL)"},
     {"overlaps", 4, "((0, 1) OVERLAPS (2, 3))"},
     {"extract", 2, "EXTRACT(#0 FROM 1)"},
     {"is_normalized", 1, "(^0 IS NORMALIZED)"},
@@ -287,6 +288,18 @@ struct term print_call(struct printer *p, const PgQuery__FuncCall *fc, type_oid 
         return print_constructor(p, fc, type);
     }
     const struct trace_note *call = trace_find(p->trace, fc), unresolved = {0};
+    if (call != NULL && call->meant != NULL) {
+        return print_term(p, call->meant);
+    }
+    if (fc->n_args == 0 && (call == NULL || routine_of(call->func) == NULL)) {
+        const char *name = name_last(fc->funcname, fc->n_funcname);
+        if (strcmp(name, "merge_action") == 0 ||
+            (strcmp(name, "system_user") == 0 && p->env->is_postgres_17)) {
+            return (struct term){.kind = TERM_LIKE_CALL,
+                                 .type = type,
+                                 .text = name[0] == 'm' ? "MERGE_ACTION()" : "SYSTEM_USER"};
+        }
+    }
     if (call == NULL && fc->n_args == 1 &&
         type_find_name(slice_str(name_last(fc->funcname, fc->n_funcname))) != NULL) {
         return term_as(p, print_term(p, fc->args[0]), type);

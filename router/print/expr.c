@@ -382,6 +382,9 @@ static struct term noted(struct printer *p, const PgQuery__Node *n, const struct
     case PG_QUERY__NODE__NODE_A_CONST:
         return constant(p, n->a_const, type);
     case PG_QUERY__NODE__NODE_COLUMN_REF:
+        if (trace_find(p->trace, n->column_ref) != NULL) { /* SYSTEM_USER */
+            return print_term(p, trace_find(p->trace, n->column_ref)->meant);
+        }
         return column_ref(p, n->column_ref, note);
     case PG_QUERY__NODE__NODE_PARAM_REF:
         return parameter(p, n->param_ref->number - 1);

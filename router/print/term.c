@@ -34,7 +34,7 @@ const char *put_take(struct printer *p, struct buf *b)
 const char *put_name(struct printer *p, const char *name)
 {
     p->is_lost |= name == NULL;
-    return p->is_lost ? "" : quote_name(p->a, name);
+    return p->is_lost ? "" : quote_name_in(p->env, p->a, name);
 }
 
 const char *put_names(struct printer *p, PgQuery__Node *const *names, size_t n, const char *between)

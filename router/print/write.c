@@ -291,14 +291,26 @@ static void merge_insert(struct printed_write *w, const PgQuery__MergeWhenClause
     buf_put_u8(&w->b, ')');
 }
 
+#define MATCH_KIND(x) PG_QUERY__MERGE_MATCH_KIND__MERGE_WHEN_##x
+
 static void print_merge(struct printed_write *w, const PgQuery__MergeStmt *s)
 {
     begin_write(w, "MERGE INTO", s->relation, s->with_clause, &s->source_relation, 1);
     other_tables(w, "USING");
     clause(w, "   ON ", print_condition(w->p, s->join_condition));
+    const char *unmatched = "NOT MATCHED";
+    for (size_t i = 0; i < s->n_merge_when_clauses; i++) {
+        if (s->merge_when_clauses[i]->merge_when_clause->match_kind ==
+            MATCH_KIND(NOT_MATCHED_BY_SOURCE)) {
+            unmatched = "NOT MATCHED BY TARGET";
+        }
+    }
     for (size_t i = 0; i < s->n_merge_when_clauses; i++) {
         const PgQuery__MergeWhenClause *when = s->merge_when_clauses[i]->merge_when_clause;
-        clause(w, "   WHEN ", when->match_kind == PG_QUERY__MERGE_MATCH_KIND__MERGE_WHEN_MATCHED ? "MATCHED" : "NOT MATCHED");
+        clause(w, "   WHEN ",
+               when->match_kind == MATCH_KIND(MATCHED)                 ? "MATCHED"
+               : when->match_kind == MATCH_KIND(NOT_MATCHED_BY_SOURCE) ? "NOT MATCHED BY SOURCE"
+                                                                       : unmatched);
         if (when->condition != NULL) {
             clause(w, "    AND ", print_condition(w->p, when->condition));
         }
@@ -313,6 +325,7 @@ static void print_merge(struct printed_write *w, const PgQuery__MergeStmt *s)
                                                                                    : "DO NOTHING");
         }
     }
+    returning(w, s->returning_list, s->n_returning_list);
 }
 
 static const PgQuery__RangeVar *target_of(const PgQuery__Node *n)

@@ -43,7 +43,9 @@ struct copy_in {
     struct arena *arena;       /* of the current batch */
     size_t empty_bytes;        /* of the arena, before the first row */
     struct batch *batch;
+    int ncols; /* of the batch: see copy_insert() */
     uint32_t *types;
+    uint64_t skipped; /* rows, by ON_ERROR */
 };
 
 static void new_batch(struct copy_in *c)
@@ -53,17 +55,14 @@ static void new_batch(struct copy_in *c)
     } else {
         arena_reset(c->arena);
     }
-    c->batch = batch_create(c->arena, c->spec->ncols, c->types, ROWS_PER_INSERT);
+    c->batch = batch_create(c->arena, c->ncols, c->types, ROWS_PER_INSERT);
     c->batch->arena = c->arena;
     c->empty_bytes = arena_used(c->arena);
 }
 
 static struct status *flush_batch(struct fiber *f, struct copy_in *c)
 {
-    if (c->batch->nrows == 0) {
-        return NULL;
-    }
-    TRY(copy_insert(c->target, c->batch));
+    TRY(c->batch->nrows > 0 ? copy_insert(c->target, c->batch) : NULL);
     new_batch(c);
     return fiber_check(f);
 }
@@ -75,22 +74,48 @@ static struct status *read_binary(struct copy_in *c, const struct plan_column *c
     return type_recv(c->arena, c->exec->env.io, col->type, col->typmod, bytes, out);
 }
 
+static struct status *read_field(struct copy_in *c, int i, struct datum *out)
+{
+    const struct plan_column *col = &c->spec->cols[i];
+    const struct copy_field *x = &c->reader.fields[i];
+    if (c->spec->default_text != NULL) {
+        c->batch->cols[c->spec->ncols + i][c->batch->nrows] = datum_bool(x->is_default);
+    }
+    if (x->is_null || x->is_default) {
+        *out = DATUM_NULL;
+    } else if (c->spec->is_binary) {
+        TRY(read_binary(c, col, x->text, out));
+    } else {
+        TRY(type_input(c->arena, c->exec->env.io, col->type, col->typmod, x->text, out));
+    }
+    return c->spec->skips_bad_rows && !x->is_default
+               ? copy_check_domain(c->target, i, c->arena, *out)
+               : NULL;
+}
+
+/* Whether the error says that a value is not one of its type. A limit or a cancellation does not. */
+static bool is_bad_value(const struct status *st)
+{
+    return status_is(st, STATUS_INVALID) || status_is(st, STATUS_CONSTRAINT) ||
+           status_is(st, STATUS_NOT_FOUND);
+}
+
 static struct status *put_row(struct copy_in *c)
 {
     for (int i = 0; i < c->spec->ncols; i++) {
-        const struct plan_column *col = &c->spec->cols[i];
-        const struct copy_field *x = &c->reader.fields[i];
-        struct datum *d = &c->batch->cols[i][c->batch->nrows];
-        if (x->is_null) {
-            *d = DATUM_NULL;
+        struct status *st = read_field(c, i, &c->batch->cols[i][c->batch->nrows]);
+        if (st == NULL) {
             continue;
         }
-        struct status *st = c->spec->is_binary ? read_binary(c, col, x->text, d)
-                                               : type_input(c->arena, c->exec->env.io, col->type,
-                                                            col->typmod, x->text, d);
-        if (st != NULL) {
+        if (!c->spec->skips_bad_rows || !is_bad_value(st)) {
             return copy_reader_where(&c->reader, st, i);
         }
+        status_free(st);
+        c->skipped++;
+        if (c->spec->is_verbose) {
+            session_notice(c->s, copy_reader_skipped(&c->reader, i), "NOTICE");
+        }
+        return NULL;
     }
     c->batch->nrows++;
     return NULL;
@@ -211,9 +236,10 @@ static struct status *copy_from(struct fiber *f, struct session *s, const struct
     struct encoding *own;
     TRY(encoding_of(s, spec, &c.encoding, &own));
     copy_reader_init(&c.reader, spec);
-    c.types = mem_alloc(sizeof(uint32_t) * (size_t)(spec->ncols + 1));
-    for (int i = 0; i < spec->ncols; i++) {
-        c.types[i] = spec->cols[i].type;
+    c.ncols = spec->default_text != NULL ? 2 * spec->ncols : spec->ncols;
+    c.types = mem_alloc(sizeof(uint32_t) * (size_t)(c.ncols + 1));
+    for (int i = 0; i < c.ncols; i++) {
+        c.types[i] = i < spec->ncols ? spec->cols[i].type : TYPE_BOOL;
     }
     new_batch(&c);
     struct status *st = copy_begin(f, target, exec);
@@ -237,6 +263,14 @@ static struct status *copy_from(struct fiber *f, struct session *s, const struct
     st = copy_add_hint(spec, &c.sample, c.reader.line, st);
     if (st == NULL) {
         st = flush_batch(f, &c);
+    }
+    if (st == NULL && c.skipped > 0) {
+        session_notice(s,
+                       status_sql(INVALID, "00000",
+                                  "%llu %s skipped due to data type incompatibility",
+                                  (unsigned long long)c.skipped,
+                                  c.skipped == 1 ? "row was" : "rows were"),
+                       "NOTICE");
     }
     st = copy_finish(f, target, st);
     struct status *warning = st == NULL ? copy_header_warning(spec, &c.sample) : NULL;
@@ -455,7 +489,8 @@ static const struct plan *copy_uses(const struct copy_run *x)
 
 static bool copy_only_reads(const struct copy_run *x)
 {
-    return x->query != NULL && large_use_of_plan(x->query) != LARGE_USE_WRITES;
+    return x->query != NULL && plan_is_read_only(x->query) &&
+           large_use_of_plan(x->query) != LARGE_USE_WRITES;
 }
 
 /* Opened on a catalog as new as the call, when nobody is changing its tables: once begun it cannot
@@ -519,7 +554,7 @@ static void copy_digest(struct copy_run *x)
 struct status *copy_again(struct fiber *f, struct session *s, struct replay_step *step)
 {
     struct parsed *p = NULL;
-    TRY(parse_sql(f, slice_str(step->copy->sql), &p));
+    TRY(parse_sql_as(f, slice_str(step->copy->sql), session_is_postgres_17(s), &p));
     struct copy_run x;
     struct status *st = copy_open(f, s, p, 0, &x);
     if (st == NULL) {
@@ -572,6 +607,10 @@ static struct status *run_to(struct fiber *f, struct copy_run *x)
         return status_hint(
             status_new(UNSUPPORTED, "COPY TO STDOUT is not possible over this interface"),
             "Use SELECT, or a PostgreSQL client.");
+    }
+    if (!plan_is_read_only(x->query)) {
+        TRY(execute_may_write(x->run.s, x->query));
+        TRY(portals_settle_for_write(f, x->run.s));
     }
     replay_give_up(x->run.s);
     x->run.is_alone = x->run.s->state == STATE_ONE;

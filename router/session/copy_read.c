@@ -156,6 +156,23 @@ struct status *copy_reader_where(const struct copy_reader *r, struct status *st,
     return st;
 }
 
+struct status *copy_reader_skipped(const struct copy_reader *r, int column)
+{
+    const struct copy_field *field = &r->fields[column];
+    struct slice text = field->text;
+    bool is_cut = text.len > SHOWN_MAX;
+    if (is_cut) {
+        text.len = type_text_prefix(slice_make(text.data, SHOWN_MAX));
+    }
+    const char *quote = field->is_null ? "" : "\"";
+    text = field->is_null ? slice_str("null input") : text;
+    return status_sql(
+        INVALID, "00000",
+        "skipping row due to data type incompatibility at line %llu for column \"%s\": %s%.*s%s%s",
+        (unsigned long long)r->line, r->spec->cols[column].name, quote, (int)text.len,
+        (const char *)text.data, is_cut ? "..." : "", quote);
+}
+
 /* The bytes at `checked` are no character. */
 static struct status *bad_encoding(const struct copy_reader *r)
 {
@@ -327,11 +344,24 @@ static struct status *scan_csv(struct copy_reader *r, enum scan *out, size_t *ou
 
 /* ---- fields ---- */
 
-static void put_field(struct copy_reader *r, int i, struct slice text, bool is_null)
+static void put_field(struct copy_reader *r, int i, struct slice text, bool is_null,
+                      bool is_default)
 {
     if (i < r->spec->ncols) {
-        r->fields[i] = (struct copy_field){.text = text, .is_null = is_null};
+        r->fields[i] =
+            (struct copy_field){.text = text, .is_null = is_null, .is_default = is_default};
     }
+}
+
+/* Whether the field that begins at `from` is the marker of the option DEFAULT, as it is written. */
+static bool is_default_marker(const struct copy_spec *sp, const uint8_t *from, const uint8_t *end)
+{
+    if (sp->default_text == NULL) {
+        return false;
+    }
+    size_t len = strlen(sp->default_text), left = (size_t)(end - from);
+    return len <= left && memcmp(from, sp->default_text, len) == 0 &&
+           (len == left || from[len] == (uint8_t)sp->delimiter);
 }
 
 /* Room for what escapes and quotes leave of a line: it never grows, so fields do not move.
@@ -391,6 +421,7 @@ static struct status *split_text(struct copy_reader *r, struct slice line, int *
     int n = 0;
     for (;; p++) {
         const uint8_t *from = p;
+        bool is_default = is_default_marker(r->spec, from, end);
         while (p < end && *p != delimiter && *p != '\\') {
             p++;
         }
@@ -414,11 +445,11 @@ static struct status *split_text(struct copy_reader *r, struct slice line, int *
             text = slice_make(room, (size_t)(to - room));
             room = to;
             is_null = is_null && (size_t)(p - from) == null_text.len;
-            if (has_bytes && !is_null) {
+            if (has_bytes && !is_null && !is_default) {
                 TRY(type_check_text(text));
             }
         }
-        put_field(r, n++, text, is_null);
+        put_field(r, n++, text, is_null, is_default);
         if (p == end) {
             *out_count = n;
             return NULL;
@@ -478,6 +509,7 @@ static struct status *split_csv(struct copy_reader *r, struct slice line, int *o
     }
     for (;; p++) {
         const uint8_t *from = p;
+        bool is_default = is_default_marker(sp, from, end);
         while (p < end && *p != (uint8_t)sp->delimiter && *p != (uint8_t)sp->quote) {
             p++;
         }
@@ -504,7 +536,7 @@ static struct status *split_csv(struct copy_reader *r, struct slice line, int *o
         } else if ((force & COPY_FORCE_NULL) != 0) {
             is_null = slice_eq(text, null_text);
         }
-        put_field(r, n++, text, is_null);
+        put_field(r, n++, text, is_null, is_default);
         if (p == end) {
             *out_count = n;
             return NULL;
@@ -651,6 +683,12 @@ static struct status *next_row(struct copy_reader *r, enum copy_event *out)
     }
     int n;
     TRY(split(r, r->row, &n));
+    for (int i = 0; r->spec->default_text != NULL && i < n && i < r->spec->ncols; i++) {
+        if (r->fields[i].is_default && !r->spec->has_default[i]) {
+            return status_detail(bad_file("unexpected default marker in COPY data"),
+                                 "Column \"%s\" has no default value.", r->spec->cols[i].name);
+        }
+    }
     if (n > r->spec->ncols) {
         return bad_file("extra data after last expected column");
     }

@@ -31,6 +31,7 @@
 struct copy_field {
     struct slice text; /* valid until the next call with this reader */
     bool is_null;
+    bool is_default; /* it is spec->default_text */
 };
 
 enum copy_event {
@@ -76,6 +77,9 @@ void copy_reader_trim(struct copy_reader *r);
 /* Adds to st, which may be NULL, where the data was wrong: column is one of the row, or -1 when the
  * whole row is meant, or -2 when it is just known to lie before this line. */
 struct status *copy_reader_where(const struct copy_reader *r, struct status *st, int column);
+
+/* The notice that the row is skipped because of that column. */
+struct status *copy_reader_skipped(const struct copy_reader *r, int column);
 
 /* copy_binary.c, for copy_reader_next(). */
 struct status *copy_binary_next(struct copy_reader *r, enum copy_event *out) STATUS_MUST_CHECK;

@@ -401,7 +401,7 @@ static struct plan *shape_plan(struct fiber *f, struct session *s, const struct 
     struct plan *plan = plan_cache_get(s->router->plans, env, text, sh->types, sh->count);
     if (plan == NULL) {
         struct parsed *p = NULL;
-        struct status *st = parse_sql(f, text, &p);
+        struct status *st = parse_sql_as(f, text, env->is_postgres_17, &p);
         if (st == NULL && parsed_count(p) == 1 && parsed_kind(p, 0) == STMT_QUERY) {
             st = plan_statement(f, env, p, 0, sh->types, sh->count, &plan);
             if (st == NULL) {
@@ -569,7 +569,7 @@ static struct status *simple(struct fiber *f, struct session *s, struct slice sq
         }
     }
     struct parsed *p;
-    struct status *st = parse_sql(f, sql, &p);
+    struct status *st = parse_sql_as(f, sql, session_is_postgres_17(s), &p);
     if (st != NULL) {
         return session_hooks(s)->statement_refused(s, sql, NULL, st);
     }

@@ -224,7 +224,8 @@ struct status *session_plan(struct fiber *f, struct session *s, struct slice sql
         session_env(s, c, &env);
         env.looked_up = &looked_up;
         *out = plan_cache_get(s->router->plans, &env, sql, types, ntypes);
-        st = *out == NULL && *parsed == NULL ? parse_sql(f, sql, parsed) : NULL;
+        st = *out == NULL && *parsed == NULL ? parse_sql_as(f, sql, env.is_postgres_17, parsed)
+                                             : NULL;
         if (*out == NULL && st == NULL) {
             st = plan_statement(f, &env, *parsed, i, types, ntypes, out);
             if (st == NULL) {

@@ -180,7 +180,7 @@ static struct status *prepare(struct fiber *f, struct session *s, struct slice n
         p->kind = STMT_QUERY;
         prepared_take_params(p, p->plan);
     } else {
-        TRY_GOTO(parse_sql(f, sql, &p->parsed), out);
+        TRY_GOTO(parse_sql_as(f, sql, session_is_postgres_17(s), &p->parsed), out);
         int n = parsed_count(p->parsed);
         if (n > 1) {
             st = status_sql(INVALID, "42601",
@@ -244,7 +244,8 @@ struct status *prepare_statement(struct fiber *f, struct session *s, struct pars
         q->kind = STMT_QUERY;
         q->is_inner = true;
         q->prepared_us = session_wall_us(s);
-        st = parse_sql(f, slice_str(q->sql), &q->parsed); /* p is the whole query's */
+        /* p is the whole query's */
+        st = parse_sql_as(f, slice_str(q->sql), session_is_postgres_17(s), &q->parsed);
     }
     if (st == NULL) {
         st = prepared_plan(f, s, q);
@@ -337,7 +338,7 @@ static struct status *create_from_prepared(struct fiber *f, struct session *s, s
                                            const struct datum *params, struct sink *sink)
 {
     struct parsed *text;
-    TRY(parse_sql(f, slice_str(q->sql), &text));
+    TRY(parse_sql_as(f, slice_str(q->sql), session_is_postgres_17(s), &text));
     const PgQuery__Node *n = parsed_node(text, 0);
     struct query_source source = {q->is_inner ? n->prepare_stmt->query : n, q->nparams,
                                   q->param_types, params};

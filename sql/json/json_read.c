@@ -160,9 +160,18 @@ static struct json element(struct json array, int64_t index)
     return it.value;
 }
 
+static bool is_plain_decimal(struct slice text)
+{
+    size_t i = 0;
+    while (i < text.len && text.data[i] <= '9') { /* no letter and no underscore */
+        i++;
+    }
+    return i == text.len;
+}
+
 bool json_index_parse(struct slice text, int64_t *out)
 {
-    return text.len > 0 && is_digit(text.data[text.len - 1]) &&
+    return text.len > 0 && is_digit(text.data[text.len - 1]) && is_plain_decimal(text) &&
            !status_consume(int_input(TYPE_INT4, text, out));
 }
 

@@ -1,5 +1,6 @@
 """Grouping sets, ordered-set aggregates and window functions; MERGE and writes in WITH. A draw of their own decides about
 them, so that the other statements of a seed stay as they are."""
+import postgres
 from tree import Expr, Many, Maybe, Node
 
 ADDABLE = {"int2": "int8", "int4": "int8", "int8": "int8", "numeric": "numeric", "date": "interval", "timestamp": "interval", "time": "interval"}
@@ -75,4 +76,11 @@ def merge(maker, t):
         clauses.append(Node(" WHEN MATCHED THEN DELETE"))
     if rng.random() < 0.7:
         clauses.append(Node(f" WHEN NOT MATCHED THEN INSERT ({', '.join(t.key)}) VALUES ({', '.join('s.' + names[[k.name for k in key].index(n)] for n in t.key)})"))
-    return Node(f"MERGE INTO {t.name} USING ", source, f" ON {on}", Many(clauses, "", least=1))
+    returning = ""
+    if postgres.compared_major >= 17:
+        if rng.random() < 0.5:
+            c = rng.choice(t.columns)
+            action = "DELETE" if c in key else Node(f"UPDATE SET {c.name} = ", maker.constant(c.type))
+            clauses.append(Node(f" WHEN NOT MATCHED BY SOURCE AND {t.name}.{key[0].name} > ", maker.constant(key[0].type), " THEN ", action))
+        returning = Maybe(f" RETURNING merge_action(), s.k0 IS NULL, {t.name}.{key[0].name}") if rng.random() < 0.6 else ""
+    return Node(f"MERGE INTO {t.name} USING ", source, f" ON {on}", Many(clauses, "", least=1), returning)

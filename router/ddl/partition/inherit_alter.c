@@ -28,6 +28,7 @@ static bool reaches_heirs(const Sherd__V1__TableDesc *t, const PgQuery__AlterTab
     case AT(SetNotNull):
     case AT(DropNotNull):
     case AT(DropExpression):
+    case AT(SetExpression):
     case AT(SetStatistics):
     case AT(SetStorage):
         return heritable_column(t, c->name) != NULL;

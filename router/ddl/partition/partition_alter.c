@@ -148,8 +148,8 @@ struct status *partition_may_alter(struct ddl *d, const Sherd__V1__TableDesc *t,
     TRY(inherit_may_alter(d, t, c, is_only));
     TRY(t->parent_id != 0 ? check_in_partition(d, t, c) : NULL);
     TRY(is_only && t->n_partitions > 0 ? check_only(d, t, c) : NULL);
-    for (int i = 0; i < n && (c->subtype == AT(DropColumn) || c->subtype == AT(AlterColumnType));
-         i++) {
+    bool rewrites = c->subtype == AT(AlterColumnType) || c->subtype == AT(SetExpression);
+    for (int i = 0; i < n && (c->subtype == AT(DropColumn) || rewrites); i++) {
         TRY(i > 0 ? check_nothing_pending(d, all[i], "ALTER TABLE") : NULL);
         TRY(refuse_key_column(d, all[i], c));
     }

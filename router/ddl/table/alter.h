@@ -107,6 +107,9 @@ struct status *alter_column_types(struct ddl *d, const Sherd__V1__TableDesc *t,
                                   size_t ncmds) STATUS_MUST_CHECK;
 struct status *alter_drop_expression(struct ddl *d, const Sherd__V1__TableDesc *old,
                                      const PgQuery__AlterTableCmd *c) STATUS_MUST_CHECK;
+struct status *alter_set_expression(struct ddl *d, const Sherd__V1__TableDesc *t,
+                                    const PgQuery__AlterTableCmd *c,
+                                    bool is_only) STATUS_MUST_CHECK;
 struct status *alter_add_identity(struct ddl *d, const Sherd__V1__TableDesc *old,
                                   const PgQuery__AlterTableCmd *c) STATUS_MUST_CHECK;
 struct status *alter_set_identity(struct ddl *d, const Sherd__V1__TableDesc *old,

@@ -60,8 +60,6 @@ struct status *alter_option(struct ddl *d, const Sherd__V1__TableDesc *t,
         return tune_table(d, t, c);
     case AT(SetTableSpace):
         return check_tablespace(c->name);
-    case AT(SetExpression):
-        return status_new(UNSUPPORTED, "ALTER COLUMN ... SET EXPRESSION is not supported");
     case AT(SetAccessMethod):
         return check_table_method(c->name);
     case AT(EnableTrigAll):

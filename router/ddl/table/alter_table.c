@@ -515,7 +515,7 @@ struct status *alter_command(struct ddl *d, const Sherd__V1__TableDesc *t,
 /* PostgreSQL runs the commands of a statement in passes: what goes before what comes. */
 static int pass_of(const PgQuery__AlterTableCmd *c)
 {
-    enum { DROP, TYPE, ADD, COLUMN, CHECK, KEY, REFERENCE, OTHER };
+    enum { DROP, TYPE, ADD, EXPRESSION, COLUMN, CHECK, KEY, REFERENCE, OTHER };
     switch (c->subtype) {
     case PG_QUERY__ALTER_TABLE_TYPE__AT_DropColumn:
     case PG_QUERY__ALTER_TABLE_TYPE__AT_DropConstraint:
@@ -529,6 +529,8 @@ static int pass_of(const PgQuery__AlterTableCmd *c)
         return TYPE;
     case PG_QUERY__ALTER_TABLE_TYPE__AT_AddColumn:
         return ADD;
+    case PG_QUERY__ALTER_TABLE_TYPE__AT_SetExpression:
+        return EXPRESSION;
     case PG_QUERY__ALTER_TABLE_TYPE__AT_SetNotNull:
     case PG_QUERY__ALTER_TABLE_TYPE__AT_SetIdentity:
         return COLUMN;
@@ -608,6 +610,9 @@ static struct status *table_command(struct ddl *d, const Sherd__V1__TableDesc *t
     const PgQuery__AlterTableCmd *c = cmds[i];
     TRY(check_column_named(t, c));
     TRY(typed_refuse(t, c));
+    if (c->subtype == PG_QUERY__ALTER_TABLE_TYPE__AT_SetExpression) {
+        return alter_set_expression(d, t, c, is_only);
+    }
     if (c->subtype != PG_QUERY__ALTER_TABLE_TYPE__AT_AlterColumnType) {
         TRY(partition_command(d, t, c, is_only));
         return triggers_switch(d, t->id, c, is_only);

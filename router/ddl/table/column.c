@@ -12,6 +12,7 @@
 #include "ddl/type/type.h"
 
 #include "alter.h"
+#include "analyze/new_words.h"
 #include "base/check.h"
 #include "tuning.h"
 #include "analyze/user_operators.h"
@@ -375,6 +376,10 @@ struct status *column_from_def(struct ddl *d, Sherd__V1__TableDesc *t,
 static struct status *refuse_in_default(ProtobufCMessage *m, void *ctx)
 {
     (void)ctx;
+    if (m->descriptor == &pg_query__column_ref__descriptor &&
+        is_system_user((PgQuery__ColumnRef *)m)) {
+        return NULL;
+    }
     const char *what = m->descriptor == &pg_query__column_ref__descriptor ? "column reference"
                        : m->descriptor == &pg_query__sub_link__descriptor ? "subquery"
                                                                           : NULL;

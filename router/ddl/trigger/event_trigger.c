@@ -108,6 +108,10 @@ struct status *ddl_create_event_trigger(struct ddl *d, const PgQuery__CreateEven
                            "Must be superuser to create an event trigger.");
     }
     TRY(version_need(meta_version(d->router->meta), FEATURE_TRIGGERS));
+    if (strcmp(s->eventname, "login") == 0) {
+        return status_hint(status_new(UNSUPPORTED, "event triggers on login are not supported"),
+                           "Set a session's defaults with ALTER ROLE ... SET.");
+    }
     if (!is_event(s->eventname)) {
         return status_sql(INVALID, "42601", "unrecognized event name \"%s\"", s->eventname);
     }

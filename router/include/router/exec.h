@@ -29,8 +29,11 @@ const struct plan *copy_plan(const struct copy_target *t);
 /* copy_finish() must follow, also after an error. The fiber, x and its arena stay until then. */
 struct status *copy_begin(struct fiber *f, struct copy_target *t, struct exec *x) STATUS_MUST_CHECK;
 /* Inserts rows (datums by copy_spec.cols, typed): defaults, checks, indexes, foreign keys and triggers
- * as INSERT does. */
+ * as INSERT does. With a default_text, a second set of columns tells where the default is meant. */
 struct status *copy_insert(struct copy_target *t, const struct batch *rows) STATUS_MUST_CHECK;
+/* With ON_ERROR: fails if the value is not one of the domain of that column of the input. */
+struct status *copy_check_domain(struct copy_target *t, int column, struct arena *a,
+                                 struct datum value) STATUS_MUST_CHECK;
 /* Writes what is left, unless st is an error, which is returned then. */
 struct status *copy_finish(struct fiber *f, struct copy_target *t,
                            struct status *st) STATUS_MUST_CHECK;

@@ -9,6 +9,10 @@ struct parsed; /* the tree of one statement list; owns its memory */
  * sees it. A long or deep text is parsed on a thread, while f is parked. Syntax errors:
  * 42601 with position. */
 struct status *parse_sql(struct fiber *f, struct slice sql, struct parsed **out) STATUS_MUST_CHECK;
+/* For a client's statement. If `is_17`, system_user is a reserved word. Stored text and the bodies of
+ * routines go through parse_sql(), so they mean the same in every session. */
+struct status *parse_sql_as(struct fiber *f, struct slice sql, bool is_17,
+                            struct parsed **out) STATUS_MUST_CHECK;
 void parsed_free(struct parsed *p);
 /* It will outlive the statement, so it is no longer charged to the session. */
 void parsed_share(struct parsed *p);

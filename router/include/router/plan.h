@@ -88,6 +88,10 @@ struct copy_spec {
     enum copy_header header; /* MATCH: its names must be the columns' */
     char delimiter, quote, escape;
     const char *null_text;
+    const char *default_text; /* the field that stands for the column's default; or NULL */
+    bool *has_default;        /* by column, if there is a default_text */
+    bool skips_bad_rows;      /* ON_ERROR ignore */
+    bool is_verbose;          /* LOG_VERBOSITY verbose: a notice for each skipped row */
     const char *table; /* its name; NULL: a query */
     int ncols;
     struct plan_column *cols;

@@ -1,5 +1,6 @@
 """Statements that read and write rows. Their results do not depend on a join's order: each source has distinct join keys, and INSERT
 takes its rows in a stated order. In all of them the target is called x and the source y."""
+import postgres
 from model import LOWEST
 from terms import literal
 from tree import Many, Maybe, Node
@@ -215,6 +216,9 @@ class Statements:
         if not clauses or c.chance(0.6):
             columns = self.insert_columns(relation)
             clauses.append(f"WHEN NOT MATCHED THEN INSERT ({m.listed(columns)}) VALUES ({self.from_source(relation, columns, key)})")
+        if postgres.compared_major >= 17 and c.chance(0.4):
+            action = c.pick("DELETE", Node("UPDATE SET ", self.assignments(relation, lambda x: False)))
+            clauses.append(Node(f"WHEN NOT MATCHED BY SOURCE AND {m.text(c.condition(key), alias='x.')} THEN ", action))
         return Node(f"MERGE INTO {m.name(relation)} x USING ", source or self.source(relation, key), f" ON x.{self.names[key]} = y.j ",
                     Many(clauses, " "))
 
@@ -281,7 +285,9 @@ class Statements:
         if returns and c.chance(0.2, "with"):
             return self.writing_with(relation.table)
         if c.chance(0.15, "merge"):
-            return self.merge(self.target(takes_views=False, near=near))
+            is_17 = postgres.compared_major >= 17
+            relation = self.target(takes_views=is_17, near=near)
+            return Node(self.merge(relation), self.returning(relation) if returns and is_17 else "")
         return Node(self.some_write(relation)(relation), self.returning(relation) if returns else "")
 
     def copy(self, near=None):

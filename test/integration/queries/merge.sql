@@ -22,7 +22,6 @@ merge into t using s on t.id = s.id when not matched then insert (id) values (1)
 merge into t using t on t.id = t.id when matched then delete;
 merge into nope using s on true when matched then delete;
 create view v as select * from t;
-merge into v using s on true when matched then delete;
 merge into t using s on t.id = s.id when matched and s.v then delete;
 with q as (select 1 as id, 77 as v) merge into t using q on t.id = q.id when matched then update set a = q.v when not matched then insert (id, a) values (q.id, q.v);
 select * from t order by id;

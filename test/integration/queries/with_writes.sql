@@ -20,7 +20,6 @@ with d as (insert into t values (31, 1) on conflict (id) do update set a = 5 ret
 with d as (insert into t values (31, 1) on conflict (id) do update set a = 5 returning *) select * from d;
 with d as (insert into t values (31, 1) on conflict (id) do update set a = 5 returning *) select * from d;
 with d as (insert into t values (31, 1) on conflict do nothing returning *) select count(*) from d;
-with d as (merge into t using l on false when not matched then do nothing) select 1;
 with d as materialized (delete from t where id > 100 returning *) select 1;
 with d(x) as (delete from t where id = 4 returning id, a) select x, a from d;
 with a as (with b as (delete from t returning *) select * from b) select * from a;

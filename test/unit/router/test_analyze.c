@@ -77,7 +77,6 @@ static void errors_are_postgresqls(void **state)
         {"INSERT INTO t VALUES (1) ON CONFLICT (a) DO NOTHING", "42P10",
          "there is no unique or exclusion constraint matching the ON CONFLICT specification", 0,
          NULL},
-        {"SELECT * FROM (SELECT 1)", "42601", "subquery in FROM must have an alias", 15, NULL},
         {"SELECT * FROM t JOIN u USING (nosuch)", "42703",
          "column \"nosuch\" specified in USING clause does not exist in left table", 0, NULL},
         {"SELECT CASE WHEN true THEN 1 ELSE now() END", "42804",

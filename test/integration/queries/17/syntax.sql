@@ -1,0 +1,57 @@
+-- Number literals, and the same forms as input.
+SELECT 0xFF, 0o17, 0b101, 1_000, -0x8000_0000, 0x8000_0000, 0xFFFF_FFFF_FFFF_FFFF_F, 1_0.0_1e0_1, .5_0, 0X_1f, -0x8000000000000000
+SELECT 0x
+SELECT 1__0
+SELECT 0b12
+SELECT '0x7FFF'::int2, ' -0o17 '::int4, '+0b1_1'::int8, '1_000'::int, '0x_F'::int, '-0xFF_FFFF_FFFF_FFFF_FFFF'::numeric, '1_0.0_1e1_0'::numeric, '0b11'::numeric(4, 1)
+SELECT '0x8000'::int2
+SELECT '0x8000000000000000'::int8
+SELECT '_1'::int
+SELECT '1_'::int
+SELECT '0x'::int
+SELECT '0o8'::int
+SELECT '1_.5'::numeric
+SELECT '1._5'::numeric
+SELECT '0x1.5'::numeric
+SELECT '+-1_0'::numeric
+SELECT '[1, 2]'::jsonb #> '{0x1}', '[1, 2]'::jsonb #> '{0_1}'
+CREATE TABLE t (id int PRIMARY KEY, a bigint DEFAULT 0x1_0000_0000 CHECK (a > -0b1), b varchar(0x10))
+INSERT INTO t (id) VALUES (0x10), (1_7); INSERT INTO t VALUES (0o1, 1_0)
+SELECT * FROM t WHERE id = 0x10
+SELECT * FROM t WHERE id = 0x11
+SELECT pg_get_expr(adbin, adrelid) FROM pg_attrdef WHERE adrelid = 't'::regclass
+-- Sub-selects without an alias.
+SELECT * FROM (SELECT 1 AS x), (VALUES (2)), LATERAL (SELECT x + column1 AS y) JOIN (SELECT 3 AS y) USING (y)
+SELECT x FROM (SELECT 1 AS x), (SELECT 2 AS x)
+SELECT n FROM (SELECT id + 1 AS n, id FROM t) GROUP BY id
+CREATE VIEW v AS SELECT * FROM (SELECT id FROM t), (SELECT 1 AS one) WHERE id > one
+SELECT pg_get_viewdef('v'), * FROM v
+UPDATE t SET a = n FROM (SELECT 5 AS n) RETURNING *
+-- SET EXPRESSION.
+CREATE TABLE g (id int PRIMARY KEY, a int, twice int GENERATED ALWAYS AS (a * 2) STORED NOT NULL UNIQUE CHECK (twice < 100)); CREATE INDEX ON g ((twice + 1)); CREATE VIEW gv AS SELECT twice FROM g; INSERT INTO g VALUES (1, 1), (2, 2)
+ALTER TABLE g ALTER twice SET EXPRESSION AS (a * 3 + id); INSERT INTO g VALUES (3, 3); TABLE gv
+SELECT id FROM g WHERE twice + 1 = 9
+ALTER TABLE g ALTER twice SET EXPRESSION AS (a * 50)
+ALTER TABLE g ALTER twice SET EXPRESSION AS (1)
+ALTER TABLE g ALTER twice SET EXPRESSION AS (nullif(a, 1))
+ALTER TABLE g ALTER twice SET EXPRESSION AS (random())
+ALTER TABLE g ALTER twice SET EXPRESSION AS (twice)
+ALTER TABLE g ALTER a SET EXPRESSION AS (1)
+ALTER TABLE g ALTER nothing SET EXPRESSION AS (1)
+CREATE TABLE r (twice int REFERENCES g (twice)); INSERT INTO r VALUES (4)
+ALTER TABLE g ALTER twice SET EXPRESSION AS (a)
+ALTER TABLE g ALTER twice SET EXPRESSION AS (id + n), ADD n int DEFAULT 3; ALTER TABLE g DROP a; TABLE g
+CREATE TABLE p (id int, a int, b int GENERATED ALWAYS AS (a) STORED) PARTITION BY LIST (id); CREATE TABLE p1 PARTITION OF p FOR VALUES IN (1); CREATE TABLE p2 PARTITION OF p DEFAULT; INSERT INTO p VALUES (1, 1), (2, 2)
+BEGIN; ALTER TABLE p ALTER b SET EXPRESSION AS (0); ROLLBACK; TABLE p
+ALTER TABLE p ALTER b SET EXPRESSION AS (-a); INSERT INTO p2 VALUES (3, 3); TABLE p
+-- DEFAULT, and names that may be left out.
+CREATE TABLE o (a text STORAGE external, b text STORAGE DEFAULT, c int); ALTER TABLE o ALTER c SET STATISTICS 5, ADD d text STORAGE main; SELECT attstorage, attstattarget FROM pg_attribute WHERE attrelid = 'o'::regclass AND attnum > 0 ORDER BY attnum
+ALTER TABLE o ALTER a SET STORAGE DEFAULT, ALTER c SET STATISTICS DEFAULT, SET ACCESS METHOD DEFAULT; SELECT attstorage, attstattarget FROM pg_attribute WHERE attrelid = 'o'::regclass AND attnum > 0 ORDER BY attnum
+CREATE TABLE bad (a int STORAGE main)
+CREATE TABLE bad (a int) PARTITION BY magic (a)
+CREATE STATISTICS ON a, b FROM o; CREATE STATISTICS (mcv) ON a, b FROM o; ALTER STATISTICS o_a_b_stat SET STATISTICS DEFAULT; SELECT stxname FROM pg_statistic_ext
+REINDEX DATABASE
+VACUUM (PROCESS_MAIN false, SKIP_DATABASE_STATS, BUFFER_USAGE_LIMIT '1MB') o
+VACUUM (ONLY_DATABASE_STATS) o
+CREATE FUNCTION arrays() RETURNS text LANGUAGE plpgsql AS $$ DECLARE n t.id%TYPE := 0x2; x n%TYPE[] := ARRAY[n]; y t.b%TYPE ARRAY[3] := '{a}'; z t%ROWTYPE[]; BEGIN z[1] := ROW(1, 2, 'c'); FOR i IN 1_0..1_1 LOOP x := x || i; END LOOP; RETURN concat(pg_typeof(x), x, pg_typeof(y), y, z); END $$
+SELECT arrays()
