@@ -11,6 +11,9 @@
 #define FUNC_ROWS_NEWER(F) \
     F(6215, "array_shuffle", NULL, SCALAR, VOLATILE, STRICT | PG16, 0, T(ANYARRAY), ARGS(T(ANYARRAY)), fn_array_sample) \
     F(6216, "array_sample", NULL, SCALAR, VOLATILE, STRICT | PG16, 0, T(ANYARRAY), ARGS(T(ANYARRAY), T(INT4)), fn_array_sample) \
+    F(6334, "timezone", NULL, SCALAR, STABLE, STRICT | TZ | PG17, 0, T(TIMESTAMP), ARGS(T(TIMESTAMPTZ)), fn_cast_tz_ts) \
+    F(6335, "timezone", NULL, SCALAR, STABLE, STRICT | TZ | PG17, 0, T(TIMESTAMPTZ), ARGS(T(TIMESTAMP)), fn_cast_ts_tz) \
+    F(6336, "timezone", NULL, SCALAR, STABLE, STRICT | TZ | NOW | PG17, 0, T(TIMETZ), ARGS(T(TIMETZ)), fn_timetz_at_local) \
     F(6221, "date_add", NULL, SCALAR, STABLE, STRICT | TZ | PG16, 0, T(TIMESTAMPTZ), ARGS(T(TIMESTAMPTZ), T(INTERVAL)), fn_date_add) \
     F(6222, "date_add", NULL, SCALAR, IMMUTABLE, STRICT | PG16, 0, T(TIMESTAMPTZ), ARGS(T(TIMESTAMPTZ), T(INTERVAL), T(TEXT)), fn_date_add) \
     F(6223, "date_subtract", NULL, SCALAR, STABLE, STRICT | TZ | PG16, 0, T(TIMESTAMPTZ), ARGS(T(TIMESTAMPTZ), T(INTERVAL)), fn_date_subtract) \

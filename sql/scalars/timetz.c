@@ -2,6 +2,7 @@
 #include "timetz.h"
 
 #include "forms.h"
+#include "func_rows_newer.h"
 
 enum { WRITTEN_OFFSET_END_S = 16 * 3600 };
 
@@ -135,6 +136,14 @@ FUNC(fn_timetz_plus_date)
 {
     struct datum swapped[] = {args[1], args[0]};
     return fn_date_plus_timetz(ctx, swapped, 2, out);
+}
+
+FUNC(fn_timetz_at_local)
+{
+    int64_t east_us = timestamp_to_local(func_zone(ctx), ctx->txn_now_us, NULL) - ctx->txn_now_us;
+    int64_t time = floor_mod(timetz_utc(args->i) + east_us, USECS_PER_DAY);
+    *out = datum_int(timetz_make(time, east_us / USECS_PER_SEC));
+    return NULL;
 }
 
 /* AT TIME ZONE, by name or by interval: with the offset that the zone has now. */

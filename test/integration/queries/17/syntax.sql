@@ -27,6 +27,12 @@ SELECT n FROM (SELECT id + 1 AS n, id FROM t) GROUP BY id
 CREATE VIEW v AS SELECT * FROM (SELECT id FROM t), (SELECT 1 AS one) WHERE id > one
 SELECT pg_get_viewdef('v'), * FROM v
 UPDATE t SET a = n FROM (SELECT 5 AS n) RETURNING *
+-- AT LOCAL.
+SET timezone = 'Asia/Tokyo'
+SELECT timestamptz '2020-01-01 00:00+00' AT LOCAL, timestamp '2020-01-01' AT LOCAL, timetz '01:00+00' AT LOCAL, timezone(timestamp 'infinity')
+CREATE VIEW l AS SELECT (timestamp '2020-01-01' + a * interval '1 day') AT LOCAL AS at FROM t
+SELECT pg_get_viewdef('l'), * FROM l
+RESET timezone
 -- SET EXPRESSION.
 CREATE TABLE g (id int PRIMARY KEY, a int, twice int GENERATED ALWAYS AS (a * 2) STORED NOT NULL UNIQUE CHECK (twice < 100)); CREATE INDEX ON g ((twice + 1)); CREATE VIEW gv AS SELECT twice FROM g; INSERT INTO g VALUES (1, 1), (2, 2)
 ALTER TABLE g ALTER twice SET EXPRESSION AS (a * 3 + id); INSERT INTO g VALUES (3, 3); TABLE gv
@@ -55,3 +61,15 @@ VACUUM (PROCESS_MAIN false, SKIP_DATABASE_STATS, BUFFER_USAGE_LIMIT '1MB') o
 VACUUM (ONLY_DATABASE_STATS) o
 CREATE FUNCTION arrays() RETURNS text LANGUAGE plpgsql AS $$ DECLARE n t.id%TYPE := 0x2; x n%TYPE[] := ARRAY[n]; y t.b%TYPE ARRAY[3] := '{a}'; z t%ROWTYPE[]; BEGIN z[1] := ROW(1, 2, 'c'); FOR i IN 1_0..1_1 LOOP x := x || i; END LOOP; RETURN concat(pg_typeof(x), x, pg_typeof(y), y, z); END $$
 SELECT arrays()
+-- The new keywords.
+CREATE TABLE k ("system_user" text, json int); INSERT INTO k VALUES ('column', 1)
+SELECT system_user, "system_user" FROM k
+CREATE TABLE bad (system_user text)
+CREATE VIEW kv AS SELECT system_user AS who, "system_user", json FROM k
+SELECT pg_get_viewdef('kv'), * FROM kv
+SELECT JSON_VALUE('{"a": 1}', '$.a'), JSON_EXISTS('{}', '$.a'), JSON_QUERY('[1]', '$'), JSON_ARRAY(1, NULL, 'x'), JSON_ARRAY(), JSON_OBJECT(), JSON_SCALAR(1), JSON_SERIALIZE('[1]'), JSON('[2]'), json_object('{a,1}')
+SELECT JSON_ARRAYAGG(id ORDER BY id DESC) FILTER (WHERE id > 1) FROM t
+SELECT JSON_OBJECT(key VALUE value), JSON_OBJECT(value : key), JSON_ARRAY(value FORMAT JSON), JSON_ARRAY(SELECT 1), JSON(value WITH UNIQUE KEYS), value IS NOT JSON FROM (VALUES ('k', '1')) x (key, value)
+CREATE VIEW jv AS SELECT JSON_VALUE('{"a": 1}', '$.a') AS v, JSON_ARRAY(json) AS a FROM k
+CREATE FUNCTION "json_value"(text, text) RETURNS text LANGUAGE sql RETURN 'mine'
+SELECT pg_get_viewdef('jv'), "json_value"('1', '$'), * FROM jv
