@@ -76,7 +76,7 @@ static struct status *visit_number(const struct walk *w, const ProtobufCMessage 
 {
     static const char plain[] = " index_id ref_index_id next_index_id class_id modulus remainder "
                                 "connection_limit hash_buckets referenced_by_count "
-                                "colocate_index moving_to ";
+                                "colocate_index moving_to rights options ";
     static const char others[] =
         " colocate_with partitions inherits heirs referenced_by owner_table grantee grantor roles ";
     if (*io == 0 || is_among(name, plain)) {
