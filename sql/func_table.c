@@ -4,6 +4,7 @@
  */
 #include "funcs.h"
 
+#include "func_rows_cron.h"
 #include "func_rows_large.h"
 #include "func_rows_stats.h"
 #include "func_rows_newer.h"
@@ -71,6 +72,7 @@ static const struct func_def rows[] = {
     FUNC_ROWS_NEWER_AGG(AGG_ROW_SINCE)
     FUNC_ROWS_SESSION(FUNC_ROW)
     FUNC_ROWS_LARGE(FUNC_ROW)
+    FUNC_ROWS_CRON(FUNC_ROW)
     FUNC_ROWS_STATS(FUNC_ROW)
     FUNC_ROWS_CAST(FUNC_ROW)
     FUNC_ROWS_WINDOW(FUNC_ROW)

@@ -37,6 +37,7 @@
 
 struct archiver {
     struct router *router;
+    struct cron *cron; /* NULL but on the first router */
     struct list runs; /* struct job_run */
     struct meta_listener listener;
     struct cond changed;          /* a key of archive/ has */

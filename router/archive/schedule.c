@@ -1,10 +1,11 @@
 /*
  * What happens by itself: backups that are due, holds that end, jobs of dead routers, wipes that
- * have waited for the archives. Every router looks, and compare-and-set decides who acts. A cluster
- * without archives and jobs has no such fiber.
+ * have waited for the archives, and the runs of pg_cron and of row TTLs (cron/). Every router looks,
+ * and compare-and-set decides who acts. A cluster without archives, jobs and schedules has no such fiber.
  */
 #include "health.h"
 
+#include "cron/cron.h"
 #include "ddl/rows.h"
 
 #include "base/buggify.h"
@@ -326,7 +327,7 @@ static bool has_work(struct router *r)
         return first_of(r, KEY_JOB) != 0;
     }
     return first_of(r, KEY_DESC) != 0 || first_of(r, KEY_JOB) != 0 || first_of(r, KEY_WIPE) != 0 ||
-           first_of(r, META_PREFIX_GROW) != 0;
+           first_of(r, META_PREFIX_GROW) != 0 || cron_has_work(r->archiver->cron);
 }
 
 static bool see_wish(void *ctx, struct slice key, struct slice value, uint64_t revision)
@@ -344,6 +345,11 @@ static void look_at_buckets(struct fiber *f, struct router *r)
     for (size_t at = 0; at < spaces.len; at += 8) {
         pass_over(move_grow(f, r, get_u64(spaces.data + at)));
     }
+}
+
+static bool is_orphaned(struct fiber *f, void *look, uint64_t incarnation)
+{
+    return is_left_to_us(f, look, incarnation);
 }
 
 static void looker(struct fiber *f, void *arg)
@@ -365,6 +371,7 @@ static void looker(struct fiber *f, void *arg)
         for (int i = 0; i < archives.n; i++) {
             pass_over(look_at_archive(f, &l, ((Sherd__V1__ArchiveDesc *)archives.v[i])->name));
         }
+        cron_look(f, r->archiver->cron, is_orphaned, &l);
         look_at_buckets(f, r);
         pass_over(wipe_read(&d, &wipe));
         if (wipe != NULL && is_left_to_us(f, &l, wipe->incarnation)) {
@@ -374,6 +381,11 @@ static void looker(struct fiber *f, void *arg)
     pace_end_looks(r);
     r->archiver->looker = NULL;
     background_leave(r);
+}
+
+static void wake(struct router *r)
+{
+    spawn(r, &r->archiver->looker, looker);
 }
 
 static void changed(struct meta_listener *l, struct slice key, struct slice value, bool deleted)
@@ -409,6 +421,7 @@ void archiver_start(struct router *r)
     x->listener = (struct meta_listener){.prefix = slice_str("archive/"), .changed = changed};
     meta_listen(r->meta, &x->listener);
     rpc_register(r->rpc, RPC_COORDINATOR_ARCHIVE, task_handle, r, false);
+    x->cron = router_is_first(r) ? cron_create(r, wake) : NULL;
     if (has_work(r)) {
         spawn(r, &x->looker, looker);
     }
@@ -426,6 +439,9 @@ void archiver_stop(struct router *r)
     struct archiver *x = r->archiver;
     rpc_register(r->rpc, RPC_COORDINATOR_ARCHIVE, NULL, NULL, false);
     meta_unlisten(&x->listener);
+    if (x->cron != NULL) {
+        cron_stop(x->cron);
+    }
     cancel(x->looker);
     cancel(x->wiper);
     cancel(x->verifier);
@@ -438,5 +454,6 @@ void archiver_stop(struct router *r)
 void archiver_free(struct router *r)
 {
     place_threads_end(&r->archiver->threads);
+    cron_destroy(r->archiver->cron);
     mem_free(r->archiver);
 }

@@ -1,6 +1,7 @@
 /* Reads the dependencies of each kind of descriptor. See dependency.h. */
 #include "dependency.h"
 
+#include "cron_members.h"
 #include "extension.h"
 #include "mentions.h"
 #include "names.h"
@@ -543,6 +544,10 @@ static void of_database(const struct dependency_walk *w)
         }
     }
     const struct plan_env *env = w->source.env;
+    struct cron_members cron = cron_members_of(env->catalog, env->database_id);
+    for (int i = 0; i < cron.n; i++) {
+        emit(w, cron.v[i], extension_ref(w, EXTENSION_PG_CRON), DEPENDS_INTERNAL);
+    }
     const Sherd__V1__DatabaseDesc *db = catalog_database_by_id(env->catalog, env->database_id);
     for (size_t i = 0; db != NULL && i < db->n_event_triggers; i++) {
         const Sherd__V1__EventTriggerDesc *trigger = db->event_triggers[i];

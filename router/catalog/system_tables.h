@@ -576,6 +576,10 @@
       C(job_id, INT8) C(kind, TEXT) C(state, TEXT) C(statement, TEXT) C(node_id, INT8) \
       C(tables, TEXT_ARRAY) C(shard_id, INT8) C(error, TEXT) C(started, TIMESTAMPTZ) \
       C(percent, INT4) C(bytes, INT8)) \
+    T(pg_catalog, sherd_row_ttl, 13934, 'v', sherd_row_ttl, \
+      C(schemaname, NAME) C(tablename, NAME) C(condition, TEXT) C(schedule, TEXT) C(state, TEXT) \
+      C(next_run, TIMESTAMPTZ) C(node_id, INT8) C(started, TIMESTAMPTZ) C(ended, TIMESTAMPTZ) \
+      C(rows_deleted, INT8) C(rows_failed, INT8) C(error, TEXT)) \
     T(pg_catalog, sherd_archives, 13931, 'v', sherd_archives, \
       C(archive, TEXT) C(scope, TEXT) C(url, TEXT) C(window_start, TIMESTAMPTZ) \
       C(window_end, TIMESTAMPTZ) C(lag, INTERVAL) C(state, TEXT) C(job_id, INT8) C(error, TEXT) \

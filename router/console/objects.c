@@ -5,6 +5,7 @@
 #include "base/scoped.h"
 #include "catalog/objects.h"
 #include "catalog/table.h"
+#include "cron/cron.h"
 #include "metadata/jobs.h"
 #include "metadata/timestamps.h"
 #include "session/identity.h"
@@ -245,6 +246,24 @@ static void put_archive_job(const Sherd__V1__ArchiveJob *job, struct json_writer
     jw_object_end(w);
 }
 
+static void put_scheduled_run(const struct catalog *c, const Sherd__V1__Schedule *x,
+                              struct arena *a, struct json_writer *w)
+{
+    const Sherd__V1__TableDesc *t = catalog_table_by_id(c, x->table_id);
+    bool is_job = x->kind == SHERD__V1__SCHEDULE_KIND__SCHEDULE_JOB;
+    jw_object(w, NULL);
+    jw_text(w, "kind", is_job ? "pg_cron" : "row TTL");
+    jw_text(w, "what",
+            is_job ? arena_printf(a, "job %lld (%s)", (long long)x->id, x->pattern)
+                   : arena_printf(a, "%s: %llu rows deleted", t != NULL ? t->name : "",
+                                  (unsigned long long)x->rows_deleted));
+    jw_text(w, "state", "running");
+    jw_uint(w, "node", x->node_id);
+    jw_text(w, "error", x->error);
+    jw_uint(w, "started_ms", (uint64_t)x->started_ms);
+    jw_object_end(w);
+}
+
 static void put_archive(struct router *r, const Sherd__V1__ArchiveDesc *x, struct json_writer *w)
 {
     bool is_damaged = x->damage[0] != '\0';
@@ -281,6 +300,12 @@ void console_put_jobs(struct router *r, struct arena *a, struct json_writer *w)
     }
     for (size_t i = 0; i < count; i++) {
         put_scheduler_job(c, jobs[i], a, w);
+    }
+    struct cron_records schedules = cron_records(r, a);
+    for (int i = 0; i < schedules.n; i++) {
+        if (schedules.v[i]->incarnation != 0) {
+            put_scheduled_run(c, schedules.v[i], a, w);
+        }
     }
     jw_array_end(w);
     jw_array(w, "archives");

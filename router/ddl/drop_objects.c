@@ -9,6 +9,7 @@
 #include "drop_objects.h"
 
 #include "access/access.h"
+#include "cron_extension.h"
 #include "extension.h"
 #include "partition/inherit.h"
 #include "partition/partition.h"
@@ -435,6 +436,7 @@ static struct status *drop(struct ddl *d, const struct object_ref *targets, int 
     struct closure c;
     TRY(find_locked_closure(d, &env, targets, ntargets,
                             behavior == PG_QUERY__DROP_BEHAVIOR__DROP_CASCADE, &c));
+    TRY(keeps_target ? NULL : cron_extension_may_drop(d, &env, &c));
     notify_cascade(d, &c);
     if (keeps_target) {
         c.v++;

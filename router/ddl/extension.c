@@ -7,6 +7,7 @@
 #include "base/scoped.h"
 #include "catalog/names.h"
 #include "catalog/opclass.h"
+#include "cron_extension.h"
 #include "ddl/type/type.h"
 #include "drop_objects.h"
 #include "router_internal.h"
@@ -137,8 +138,13 @@ struct status *ddl_create_extension(struct ddl *d, const PgQuery__CreateExtensio
     for (size_t i = 0; i < s->n_options; i++) {
         cascades |= strcmp(s->options[i]->def_elem->defname, "cascade") == 0;
     }
+    if (e == EXTENSION_PG_CRON) {
+        TRY(cron_extension_check(d, schema));
+        schema = "pg_catalog";
+    }
     TRY(install(d, e, schema, cascades));
-    return ddl_apply(d);
+    TRY(ddl_apply(d));
+    return e == EXTENSION_PG_CRON ? cron_extension_create(d) : NULL;
 }
 
 /* Each extension has one version. */
@@ -163,6 +169,9 @@ struct status *extension_set_schema(struct ddl *d, const PgQuery__AlterObjectSch
     const Sherd__V1__ExtensionDesc *old;
     d->tag = "ALTER EXTENSION";
     TRY(find(d, node_str(s->object), &old));
+    if (extension_named(old->name) == EXTENSION_PG_CRON) {
+        return status_new(UNSUPPORTED, "extension \"%s\" does not support SET SCHEMA", old->name);
+    }
     Sherd__V1__ExtensionDesc moved = *old;
     TRY(place(d, &moved, s->newschema));
     ddl_compare(d, extension_key(d, old));

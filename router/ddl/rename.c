@@ -1,5 +1,6 @@
 /* ALTER ... RENAME and SET SCHEMA: what else has the old name in its text is written anew. */
 #include "ddl/table/alter.h"
+#include "ddl/table/ttl.h"
 #include "alter_database.h"
 
 #include "binding.h"
@@ -154,6 +155,7 @@ static struct status *rename_one_column(struct ddl *d, const Sherd__V1__TableDes
     TRY(copy_table(d, old, &t));
     TRY(field_follow_rename(d, column, s->newname, t));
     TRY(exprs_rename_column(d, t, s->subname, s->newname));
+    TRY(ttl_rename_column(d, t, s->subname, s->newname));
     find_column(t, s->subname)->name = arena_strdup(d->a, s->newname);
     return commit_table(d, t);
 }

@@ -1,6 +1,7 @@
 /* Extensions in the system catalogs. pg_dump leaves out what pg_depend calls a member of one. */
 #include "ddl/extension.h"
 
+#include "catalog/cron_members.h"
 #include "catalog/opclass.h"
 #include "base/scoped.h"
 #include "sql/sql_json.h"
@@ -104,8 +105,41 @@ static void depends(struct row_maker *m, uint32_t class_id, uint32_t oid, uint32
                (struct object_address){on_class, on, 0}, how);
 }
 
+static void cron_dependencies(struct row_maker *m)
+{
+    struct cron_members all = cron_members_of(m->c, m->db);
+    for (int i = 0; i < all.n; i++) {
+        uint32_t class_id = all.v[i].class == OBJECT_SCHEMA    ? CLASS_PG_NAMESPACE
+                            : all.v[i].class == OBJECT_ROUTINE ? CLASS_OF_FUNCTIONS
+                                                               : CLASS_PG_CLASS;
+        depends(m, class_id, all.v[i].id, CLASS_PG_EXTENSION, all.extension_id, 'e');
+    }
+}
+
+/* extconfig and extcondition: pg_dump writes the rows of these members. */
+static void put_configuration(struct row_maker *m, enum extension e)
+{
+    struct cron_members all = cron_members_of(m->c, e == EXTENSION_PG_CRON ? m->db : 0);
+    int64_t oids[CRON_MEMBERS_MAX];
+    const char *conditions[CRON_MEMBERS_MAX];
+    int n = 0;
+    for (int i = 0; i < all.n; i++) {
+        if (all.v[i].class == OBJECT_RELATION) {
+            oids[n] = all.v[i].id;
+            conditions[n++] = "";
+        }
+    }
+    if (n == 0) {
+        put_nulls(m, 2);
+        return;
+    }
+    put_ints(m, oids, n);
+    put_texts(m, conditions, n);
+}
+
 void extension_dependencies(struct row_maker *m)
 {
+    cron_dependencies(m);
     const struct opclass *c;
     for (size_t i = 0; (c = opclass_at(i)) != NULL; i++) {
         const Sherd__V1__ExtensionDesc *x = extension_desc(&m->x->env, extension_of(c->oid));
@@ -188,9 +222,9 @@ FILL(pg_extension)
             put_text(&m, l.def->name);
             put_oid(&m, owner_of(&m, l.desc));
             put_oid(&m, schema_of(l.desc));
-            put_bool(&m, !l.is_plpgsql);
+            put_bool(&m, !l.is_plpgsql && e != EXTENSION_PG_CRON);
             put_text(&m, l.def->version);
-            put_nulls(&m, 2);
+            put_configuration(&m, e);
             row_end(&m);
         }
     }
@@ -224,9 +258,9 @@ FILL(pg_available_extension_versions)
         put_text(&m, l.def->version);
         put_bool(&m, l.is_created);
         put_bool(&m, true); /* superuser, trusted: for whoever may create in the database */
-        put_bool(&m, true);
-        put_bool(&m, !l.is_plpgsql);
-        put_text(&m, l.is_plpgsql ? "pg_catalog" : NULL);
+        put_bool(&m, e != EXTENSION_PG_CRON);
+        put_bool(&m, !l.is_plpgsql && e != EXTENSION_PG_CRON);
+        put_text(&m, l.is_plpgsql || e == EXTENSION_PG_CRON ? "pg_catalog" : NULL);
         if (l.def->required == EXTENSION_NONE) {
             put_null(&m);
         } else {

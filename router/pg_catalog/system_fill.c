@@ -3,6 +3,7 @@
 
 #include "base/check.h"
 #include "check/check.h"
+#include "cron/cron.h"
 #include "large/catalogs.h"
 #include "system_events.h"
 #include "system_internal.h"

@@ -12,6 +12,7 @@
 #include "system_events.h"
 #include "system_routines.h"
 
+#include "cron/cron.h"
 #include "large/functions.h"
 
 #include "session/session_internal.h"
@@ -25,6 +26,7 @@
 #include "ddl/partition/partition.h"
 #include "sql/array.h"
 #include "sql/datetime.h"
+#include "sql/extension.h"
 
 static struct status *find_text(struct call *q, int arg, struct relation *out, bool *out_found)
 {
@@ -808,7 +810,10 @@ struct status *system_function(struct fiber *f, struct exec *x, const struct fun
                                bool *out_known)
 {
     int low = 0, high = (int)(sizeof(handlers) / sizeof(handlers[0]));
-    *out_known = false;
+    *out_known = extension_of(fn->id) == EXTENSION_PG_CRON;
+    if (*out_known) {
+        return cron_function(f, x, fn, args, out);
+    }
     while (low < high) {
         int mid = (low + high) / 2, order = strcmp(fn->name, handlers[mid].name);
         if (order == 0) {

@@ -9,6 +9,7 @@
 #include "savepoint.h"
 #include "session_internal.h"
 #include "triggers.h"
+#include "unattended.h"
 
 #include "catalog/names.h"
 #include "catalog/seal.h"
@@ -65,8 +66,9 @@ static struct status *admits(const struct config *cfg, struct catalog *c,
     return NULL;
 }
 
-struct status *session_open(struct fiber *f, struct router *r, const struct session_options *o,
-                            struct session **out)
+static struct status *open_session(struct fiber *f, struct router *r,
+                                   const struct session_options *o, bool is_client,
+                                   struct session **out)
 {
     if (router_is_draining(r)) {
         return status_hint(status_sql(UNAVAILABLE, "57P03", "this node is being drained"),
@@ -103,7 +105,7 @@ struct status *session_open(struct fiber *f, struct router *r, const struct sess
         struct seat_counts before;
         bool has_limits = db->connection_limit > 0 || role->connection_limit > 0;
         seat = seat_take(r, db->id, role->oid, has_limits, &before);
-        st = admits(r->config, c, db, role, before);
+        st = is_client ? admits(r->config, c, db, role, before) : NULL;
         if (st != NULL) {
             seat_leave(r, seat);
         }
@@ -141,6 +143,18 @@ struct status *session_open(struct fiber *f, struct router *r, const struct sess
     catalog_unref(c);
     *out = s;
     return NULL;
+}
+
+struct status *session_open(struct fiber *f, struct router *r, const struct session_options *o,
+                            struct session **out)
+{
+    return open_session(f, r, o, true, out);
+}
+
+struct status *session_open_unattended(struct fiber *f, struct router *r,
+                                       const struct session_options *o, struct session **out)
+{
+    return open_session(f, r, o, false, out);
 }
 
 void session_close(struct fiber *f, struct session *s)

@@ -1,6 +1,7 @@
 /* ALTER TABLE: one command at a time. The first one locks the table until the end of the
  * transaction, in the strongest mode that any of them needs (lock.c). */
 #include "alter.h"
+#include "ttl.h"
 #include "ddl/index/index_sharding.h"
 #include "ddl/access/calls.h"
 #include "constraints.h"
@@ -664,6 +665,7 @@ struct status *ddl_alter_table(struct ddl *d, const PgQuery__AlterTableStmt *s)
             TRY(is_table ? table_command(d, r.table, first, cmds, i, !rv->inh)
                          : alter_other_relation(d, &r, c));
         }
+        TRY(is_table && i + 1 == s->n_cmds ? ttl_check_columns(d, r.table->id) : NULL);
     }
     return NULL;
 }

@@ -14,6 +14,7 @@
 #include "ddl/index/index_sharding.h"
 #include "metadata/placement.h"
 #include "placement.h"
+#include "ttl.h"
 #include "tuning.h"
 
 #include <ctype.h>
@@ -533,7 +534,7 @@ static struct status *refuse_clauses(const PgQuery__CreateStmt *s)
 {
     for (size_t i = 0; s->partspec != NULL && i < s->n_options; i++) {
         const char *name = s->options[i]->def_elem->defname;
-        if (!placement_is_option(name)) {
+        if (!placement_is_option(name) && !row_ttl_is_option(name)) {
             return status_hint(
                 status_sql(INVALID, "22023", "unrecognized parameter \"%s\"", name),
                 "A partitioned table has no rows: give the parameter to its partitions.");
@@ -685,6 +686,7 @@ struct status *ddl_create_table(struct ddl *d, const PgQuery__CreateStmt *s)
     TRY(sharding_colocate(d, t, near));
     TRY(placement_check_options(d, t, s->n_options, s->options));
     TRY(check_expressions(d, t));
+    TRY(ttl_take_options(d, t));
     TRY(s->partspec != NULL ? partition_key_from_def(d, t, s->partspec) : NULL);
     t->version = 1;
     ddl_put(d, key_id4(d, "table/", t->id), t);

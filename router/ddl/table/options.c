@@ -4,6 +4,7 @@
  * taken, and a wrong one told, as PostgreSQL does.
  */
 #include "alter.h"
+#include "catalog/row_ttl.h"
 #include "ddl/ddl.h"
 
 #include <stdlib.h>
@@ -23,6 +24,12 @@ static const struct parameter of_tables[] = {
     {"replicas", OTHER, 0, 0},       /* these three are checked by placement.c */
     {"regions", OTHER, 0, 0},
     {"leader_region", OTHER, 0, 0},
+    {TTL_EXPRESSION, OTHER, 0, 0},   /* ttl.c checks these */
+    {TTL_COLUMN, OTHER, 0, 0},
+    {TTL_AFTER, OTHER, 0, 0},
+    {TTL_SCHEDULE, OTHER, 0, 0},
+    {TTL_BATCH, NUMBER, 1, 10000},
+    {TTL_PAUSE, BOOLEAN, 0, 0},
     {"fillfactor", NUMBER, 10, 100},
     {"toast_tuple_target", NUMBER, 128, 8160},
     {"parallel_workers", NUMBER, 0, 1024},
@@ -153,7 +160,7 @@ bool table_option_has_effect(const PgQuery__DefElem *e)
             return true;
         }
     }
-    return false;
+    return !is_toast && row_ttl_is_option(e->defname);
 }
 
 bool table_option_is_known(const PgQuery__DefElem *e)

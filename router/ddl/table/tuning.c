@@ -6,6 +6,7 @@
 #include "metadata/placement.h"
 #include "placement.h"
 #include "reshard.h"
+#include "ttl.h"
 
 #include <strings.h>
 
@@ -33,7 +34,8 @@ void tuning_merge(struct ddl *d, size_t n, PgQuery__Node *const *options, bool i
         size_t len = strlen(e->defname), left = 0;
         for (size_t k = 0; k < *io_n; k++) {
             char *old = (*io_kept)[k];
-            if (strncmp(old, e->defname, len) != 0 || old[len] != '=') {
+            bool is_of_ttl = is_reset && strcmp(e->defname, "ttl") == 0 && row_ttl_is_option(old);
+            if (!is_of_ttl && (strncmp(old, e->defname, len) != 0 || old[len] != '=')) {
                 kept[left++] = old;
             }
         }
@@ -138,7 +140,8 @@ static struct status *set_options(struct ddl *d, const Sherd__V1__TableDesc *old
                            "changing the sharding of a partitioned table is not supported"),
                 "Change that of its partitions.");
         }
-        if (t->partition_key != NULL && !is_reset && !placement_is_option(name)) {
+        if (t->partition_key != NULL && !is_reset && !placement_is_option(name) &&
+            !row_ttl_is_option(name)) {
             return status_sql(INVALID, "22023", "unrecognized parameter \"%s\"", name);
         }
         if (is_placement(name)) {
@@ -152,6 +155,7 @@ static struct status *set_options(struct ddl *d, const Sherd__V1__TableDesc *old
     if (!is_reset) {
         TRY(placement_check_options(d, t, l->n_items, l->items));
     }
+    TRY(ttl_take_options(d, t));
     return nplacing > 0 ? sharding_alter(d, old, t, nplacing, placing, is_reset)
                         : commit_table(d, t);
 }

@@ -1,0 +1,111 @@
+/* See cron_members.h. */
+#include "cron_members.h"
+
+#include "acl.h"
+
+#include <strings.h>
+
+static const Sherd__V1__SchemaDesc *schema_of(const struct catalog *c, uint32_t database_id)
+{
+    return catalog_extension(c, database_id, "pg_cron") != NULL
+               ? catalog_schema(c, database_id, slice_str("cron"))
+               : NULL;
+}
+
+static void add(struct cron_members *all, enum object_class class, uint32_t id)
+{
+    if (all->n < CRON_MEMBERS_MAX) {
+        all->v[all->n++] = (struct object_ref){class, id, 0};
+    }
+}
+
+static bool see_routine(void *ctx, const Sherd__V1__RoutineDesc *r)
+{
+    struct cron_members *all = ctx;
+    if (r->schema_id == all->v[0].id) {
+        add(all, OBJECT_ROUTINE, r->id);
+    }
+    return true;
+}
+
+struct cron_members cron_members_of(const struct catalog *c, uint32_t database_id)
+{
+    static const char *const relations[] = {"job", "jobid_seq", "job_run_details", "runid_seq"};
+    static const char *const routines[] = {
+        "schedule",  "schedule_in_database", "alter_job", "unschedule", "put_job",
+        "check_job", "job_cache_invalidate"};
+    struct cron_members all = {0};
+    const Sherd__V1__SchemaDesc *schema = schema_of(c, database_id);
+    if (schema == NULL) {
+        return all;
+    }
+    all.extension_id = catalog_extension(c, database_id, "pg_cron")->id;
+    add(&all, OBJECT_SCHEMA, schema->id);
+    for (size_t i = 0; i < sizeof(relations) / sizeof(relations[0]); i++) {
+        const Sherd__V1__TableDesc *t = catalog_table(c, schema->id, slice_str(relations[i]));
+        const Sherd__V1__SequenceDesc *q = catalog_sequence(c, schema->id, slice_str(relations[i]));
+        if (t != NULL) {
+            add(&all, OBJECT_RELATION, t->id);
+        } else if (q != NULL) {
+            add(&all, OBJECT_RELATION, (uint32_t)q->id);
+        }
+    }
+    for (size_t i = 0; i < sizeof(routines) / sizeof(routines[0]); i++) {
+        catalog_each_routine_named(c, database_id, routines[i], see_routine, &all);
+    }
+    return all;
+}
+
+const char *cron_stored_setting(const struct catalog *c, const char *name)
+{
+    const Sherd__V1__AccessDesc *all = catalog_access(c, (struct access_id){ACL_SETTINGS, 0, 0, 0});
+    size_t len = strlen(name);
+    for (size_t i = 0; all != NULL && i < all->n_settings; i++) {
+        if (strncasecmp(all->settings[i], name, len) == 0 && all->settings[i][len] == '=') {
+            return all->settings[i] + len + 1;
+        }
+    }
+    return NULL;
+}
+
+struct oldest_extension {
+    const struct catalog *catalog;
+    const Sherd__V1__DatabaseDesc *database;
+    uint32_t id;
+};
+
+static bool see_database(void *ctx, const Sherd__V1__DatabaseDesc *db)
+{
+    struct oldest_extension *oldest = ctx;
+    const Sherd__V1__ExtensionDesc *x = catalog_extension(oldest->catalog, db->id, "pg_cron");
+    if (x != NULL && x->id < oldest->id) {
+        oldest->database = db;
+        oldest->id = x->id;
+    }
+    return true;
+}
+
+const Sherd__V1__DatabaseDesc *cron_database(const struct catalog *c)
+{
+    const char *name = cron_stored_setting(c, "cron.database_name");
+    if (name != NULL && name[0] != '\0') {
+        return catalog_database(c, slice_str(name));
+    }
+    struct oldest_extension oldest = {.catalog = c, .id = UINT32_MAX};
+    catalog_each_database(c, see_database, &oldest);
+    return oldest.database;
+}
+
+static bool is_superuser(const struct catalog *c, const char *name)
+{
+    return role_is_super(catalog_role(c, slice_str(name)));
+}
+
+const Sherd__V1__TableDesc *cron_job_table(const struct catalog *c)
+{
+    const Sherd__V1__DatabaseDesc *db = cron_database(c);
+    const Sherd__V1__SchemaDesc *schema = db != NULL ? schema_of(c, db->id) : NULL;
+    const Sherd__V1__TableDesc *t =
+        schema != NULL ? catalog_table(c, schema->id, slice_str("job")) : NULL;
+    return t != NULL && is_superuser(c, schema->owner) && is_superuser(c, t->owner) ? t : NULL;
+}

@@ -1,0 +1,28 @@
+/*
+ * The members of pg_cron. Unlike those of other extensions they are ordinary descriptors, which
+ * ddl/cron_extension.c creates. They are recognized by their names in the schema cron.
+ */
+#ifndef ROUTER_CATALOG_CRON_MEMBERS_H
+#define ROUTER_CATALOG_CRON_MEMBERS_H
+
+#include "definition.h"
+
+#define CRON_MEMBERS_MAX 24
+
+struct cron_members {
+    uint32_t extension_id; /* 0 if the database does not have the extension */
+    struct object_ref v[CRON_MEMBERS_MAX];
+    int n;
+};
+
+struct cron_members cron_members_of(const struct catalog *c, uint32_t database_id);
+
+/* A setting as ALTER SYSTEM has stored it; NULL if it has not. */
+const char *cron_stored_setting(const struct catalog *c, const char *name);
+/* The one database whose jobs run: that of cron.database_name, or else the one that has had the
+ * extension for longest. NULL if there is none. */
+const Sherd__V1__DatabaseDesc *cron_database(const struct catalog *c);
+/* Its table cron.job. NULL unless superusers own it and its schema, since it names the role of a job. */
+const Sherd__V1__TableDesc *cron_job_table(const struct catalog *c);
+
+#endif

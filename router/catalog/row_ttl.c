@@ -1,0 +1,57 @@
+/* See row_ttl.h. */
+#include "row_ttl.h"
+
+#include "names.h"
+
+#include <stdlib.h>
+#include <strings.h>
+
+#define BATCH_ROWS_DEFAULT 500
+
+bool row_ttl_is_option(const char *name)
+{
+    return strncmp(name, TTL_OPTION_PREFIX, strlen(TTL_OPTION_PREFIX)) == 0;
+}
+
+static const char *option(const Sherd__V1__TableDesc *t, const char *name)
+{
+    size_t len = strlen(name);
+    for (size_t i = 0; i < t->n_options; i++) {
+        if (strncmp(t->options[i], name, len) == 0 && t->options[i][len] == '=') {
+            return t->options[i] + len + 1;
+        }
+    }
+    return NULL;
+}
+
+bool row_ttl_of(const Sherd__V1__TableDesc *t, struct row_ttl *out)
+{
+    bool has_any = false;
+    for (size_t i = 0; i < t->n_options; i++) {
+        has_any |= row_ttl_is_option(t->options[i]);
+    }
+    if (!has_any) {
+        return false;
+    }
+    const char *schedule = option(t, TTL_SCHEDULE), *batch = option(t, TTL_BATCH);
+    const char *pause = option(t, TTL_PAUSE);
+    *out = (struct row_ttl){
+        .expression = option(t, TTL_EXPRESSION),
+        .column = option(t, TTL_COLUMN),
+        .after = option(t, TTL_AFTER),
+        .schedule = schedule != NULL ? schedule : "@hourly",
+        .batch_rows = batch != NULL ? (uint32_t)strtod(batch, NULL) : BATCH_ROWS_DEFAULT,
+        .is_paused =
+            pause != NULL && (strchr("tTyY1", pause[0]) != NULL || strcasecmp(pause, "on") == 0)};
+    return true;
+}
+
+const char *row_ttl_condition(const struct row_ttl *ttl, struct arena *a)
+{
+    if (ttl->expression != NULL) {
+        return arena_printf(a, "(%s) <= pg_catalog.now()", ttl->expression);
+    }
+    return arena_printf(a, "%s <= pg_catalog.now() - %s::pg_catalog.interval",
+                        quote_name(a, ttl->column),
+                        quote_literal(a, ttl->after != NULL ? ttl->after : "0"));
+}

@@ -1,0 +1,30 @@
+/* The row TTL of a table, which is a part of its options: docs/sql/schedules.md. */
+#ifndef ROUTER_CATALOG_ROW_TTL_H
+#define ROUTER_CATALOG_ROW_TTL_H
+
+#include "base/arena.h"
+
+#include "sherd/v1/catalog.pb-c.h"
+
+#define TTL_OPTION_PREFIX "ttl_"
+#define TTL_EXPRESSION "ttl_expiration_expression"
+#define TTL_COLUMN "ttl_column"
+#define TTL_AFTER "ttl_expire_after"
+#define TTL_SCHEDULE "ttl_job_cron"
+#define TTL_BATCH "ttl_delete_batch_size"
+#define TTL_PAUSE "ttl_pause"
+
+/* The texts point into the descriptor. Those without a default are NULL if they are not set. */
+struct row_ttl {
+    const char *expression, *column, *after, *schedule;
+    uint32_t batch_rows;
+    bool is_paused;
+};
+
+bool row_ttl_is_option(const char *name);
+/* False if the table has no option of a TTL. */
+bool row_ttl_of(const Sherd__V1__TableDesc *t, struct row_ttl *out);
+/* SQL that is true for the rows that have expired. */
+const char *row_ttl_condition(const struct row_ttl *ttl, struct arena *a);
+
+#endif

@@ -1,0 +1,70 @@
+/* What the files of router/cron/ share. */
+#ifndef ROUTER_CRON_CRON_INTERNAL_H
+#define ROUTER_CRON_CRON_INTERNAL_H
+
+#include "cron.h"
+#include "ddl/ddl.h"
+
+#define CRON_PREFIX "schedule/"
+#define CRON_KEY_CHANGED CRON_PREFIX "changed"
+#define CRON_KEY_SYNCED CRON_PREFIX "synced"
+#define CRON_PREFIX_RECORD CRON_PREFIX "of/"
+
+/* ---- records.c ---- */
+
+struct cron_run {
+    struct list link;
+    struct cron *cron;
+    struct router *router;
+    struct fiber *fiber;
+    struct arena *arena;
+    Sherd__V1__Schedule *record; /* as claimed; the run keeps its progress and its error here */
+    bool is_claimed, is_cancelled;
+    bool has_begun; /* If it ends before this is set, it is due again soon. */
+};
+
+/* A setting of the scheduler in its normal form: that of ALTER SYSTEM, or the default. */
+const char *cron_setting(const struct catalog *c, struct arena *a, const char *name);
+/* Adds to the change what makes the records of that kind equal to `wanted`, which is sorted by id and
+ * has ids and patterns. Returns false if more is to be done than fits into one change. */
+bool records_reconcile(struct ddl *d, Sherd__V1__ScheduleKind kind, struct cron_records wanted);
+/* Publishes the run's progress. CANCELLED if the claim is gone. */
+struct status *run_note(struct fiber *f, struct cron_run *run) STATUS_MUST_CHECK;
+void run_count_deleted(struct cron_run *run, uint64_t rows);
+/* Keeps the beginning of the text as the error of the run. */
+void run_set_error(struct cron_run *run, const char *text);
+/* Whether an error comes from the state of the cluster, and will pass. */
+bool cron_error_passes(const struct status *st);
+
+/* ---- script.c ---- */
+
+struct script_result {
+    const char **values; /* row by row; NULL is NULL */
+    size_t row_count;
+    int column_count;
+    bool is_cut;     /* there were more rows than fit into the memory limit */
+    const char *tag; /* of the last statement */
+};
+
+/* is_trusted: the role needs neither LOGIN nor CONNECT, and has no connection limit. */
+struct status *script_open(struct fiber *f, struct router *r, const char *role,
+                           const char *database, const char *application, bool is_trusted,
+                           struct session **out) STATUS_MUST_CHECK;
+void script_close(struct fiber *f, struct session *s); /* NULL is fine */
+/* Runs the text as a simple query. The result is in the arena, with its rows if keeps_rows. */
+struct status *script_run(struct fiber *f, struct session *s, const char *sql, bool keeps_rows,
+                          struct arena *a, struct script_result *out) STATUS_MUST_CHECK;
+
+/* ---- jobs.c and ttl.c ---- */
+
+/* CONFLICT: it has to be called again. */
+struct status *jobs_synchronize(struct fiber *f, struct router *r) STATUS_MUST_CHECK;
+struct status *jobs_run(struct fiber *f, struct cron_run *run) STATUS_MUST_CHECK;
+/* For a run whose router has died. */
+struct status *jobs_abandon(struct fiber *f, struct cron_run *run,
+                            const char *why) STATUS_MUST_CHECK;
+
+struct status *ttl_synchronize(struct fiber *f, struct router *r) STATUS_MUST_CHECK;
+struct status *ttl_run(struct fiber *f, struct cron_run *run) STATUS_MUST_CHECK;
+
+#endif

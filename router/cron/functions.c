@@ -1,0 +1,62 @@
+/* The built-in functions that the routines of pg_cron call (ddl/cron_extension.c). */
+#include "cron_internal.h"
+
+#include "catalog/cron_pattern.h"
+#include "session/identity.h"
+#include "session/routine_frame.h"
+#include "session/setting_rows.h"
+#include "sql/datetime.h"
+
+#define YEAR_9000_US INT64_C(220898707200000000)
+
+/* The current role outside of the innermost routine, which may be SECURITY DEFINER. */
+static struct datum caller(struct session *s, const struct catalog *c, struct arena *a)
+{
+    uint32_t inner = identity_act_as(s, s->frame != NULL ? s->frame->deputy : s->identity.deputy);
+    struct slice name = arena_copy(a, slice_str(identity_of(s, c)->name));
+    (void)identity_act_as(s, inner);
+    return datum_bytes(name);
+}
+
+/* As a schema change, the key is put if and only if the transaction's rows commit. */
+static struct status *announce_change(struct fiber *f, struct session *s)
+{
+    if (!identity_is_super(s) || s->frame == NULL || s->txn == NULL) {
+        return status_sql(DENIED, "42501", "only the trigger of cron.job may call this function");
+    }
+    replay_give_up(s);
+    if (s->schema == NULL) {
+        s->schema = schema_begin(s->router, s->txn, settings_values(s)->lock_timeout_ms);
+    }
+    SCOPED_CHANGE(d, f, s->router);
+    ddl_put_bytes(&d, slice_str(CRON_KEY_CHANGED), slice_str("1"));
+    return schema_add(f, s->schema, &d.txn, d.compare_modes, "cron.job");
+}
+
+static struct status *next_time(struct exec *x, const struct datum *args, struct datum *out)
+{
+    struct cron_pattern pattern;
+    struct zone zone;
+    TRY(cron_pattern_parse(arena_strndup(x->arena, args[0].p, args[0].len), &pattern));
+    TRY(setting_read_zone(session_setting(x->env.session, "cron.timezone"), &zone));
+    if (args[1].i < -EPOCH_2000_US || args[1].i > YEAR_9000_US) {
+        return status_sql(INVALID, "22008", "timestamp out of range");
+    }
+    int64_t ms = cron_pattern_next(&pattern, &zone, (args[1].i + EPOCH_2000_US) / 1000);
+    *out = ms != 0 ? datum_int(ms * 1000 - EPOCH_2000_US) : DATUM_NULL;
+    return NULL;
+}
+
+struct status *cron_function(struct fiber *f, struct exec *x, const struct func_def *fn,
+                             const struct datum *args, struct datum *out)
+{
+    if (strcmp(fn->name, "sherd_cron_caller") == 0) {
+        *out = caller(x->env.session, x->env.catalog, x->arena);
+        return NULL;
+    }
+    if (strcmp(fn->name, "sherd_cron_changed") == 0) {
+        *out = datum_bytes(slice_str(""));
+        return announce_change(f, x->env.session);
+    }
+    return next_time(x, args, out);
+}

@@ -1,0 +1,15 @@
+/* The options of a row TTL (catalog/row_ttl.h) in CREATE TABLE and ALTER TABLE. */
+#ifndef ROUTER_DDL_TABLE_TTL_H
+#define ROUTER_DDL_TABLE_TTL_H
+
+#include "catalog/row_ttl.h"
+#include "ddl/ddl.h"
+
+/* After the options of t, a private copy, have changed. It stores the expression in a normal form. */
+struct status *ttl_take_options(struct ddl *d, Sherd__V1__TableDesc *t) STATUS_MUST_CHECK;
+/* At the end of an ALTER TABLE, which may have dropped a column or changed its type. */
+struct status *ttl_check_columns(struct ddl *d, uint32_t table_id) STATUS_MUST_CHECK;
+struct status *ttl_rename_column(struct ddl *d, Sherd__V1__TableDesc *t, const char *from,
+                                 const char *to) STATUS_MUST_CHECK;
+
+#endif
