@@ -333,7 +333,11 @@ static void put_value(struct buf *out, type_oid type, const struct datum *d)
         put_jsonb(out, d);
         break;
     case VALUE_FOLDED:
-        put_folded(out, d);
+        if (type == TYPE_COLLATED) {
+            buf_put_slice(out, collated_key_of(d));
+        } else {
+            put_folded(out, d);
+        }
         break;
     case VALUE_PADDED:
         put_escaped(out, d->p, bpchar_len(d));
@@ -358,7 +362,9 @@ void key_put_datum(struct buf *out, const struct key_column *col, const struct d
     if (col->locale != NULL) {
         collator_put_key(col->locale, col->type, d, out);
     }
-    put_value(out, col->type, d);
+    if (!locale_is_nondeterministic(col->locale)) {
+        put_value(out, col->type, d);
+    }
     if (col->is_desc) {
         for (uint8_t *p = out->data + start; p < out->data + out->len; p++) {
             *p = (uint8_t) ~*p;

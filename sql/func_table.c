@@ -5,6 +5,7 @@
 #include "funcs.h"
 
 #include "func_rows_cron.h"
+#include "scalars/func_rows_collated.h"
 #include "func_rows_large.h"
 #include "func_rows_stats.h"
 #include "func_rows_newer.h"
@@ -73,6 +74,7 @@ static const struct func_def rows[] = {
     FUNC_ROWS_SESSION(FUNC_ROW)
     FUNC_ROWS_LARGE(FUNC_ROW)
     FUNC_ROWS_CRON(FUNC_ROW)
+    FUNC_ROWS_COLLATED_KEYS(FUNC_ROW)
     FUNC_ROWS_STATS(FUNC_ROW)
     FUNC_ROWS_CAST(FUNC_ROW)
     FUNC_ROWS_WINDOW(FUNC_ROW)

@@ -3,6 +3,7 @@
  * has one for each built-in type. What a kind does not tell, names and labels, is asked of struct
  * type_names.
  */
+#include "sql/collator.h"
 #include "type_ops.h"
 
 #include "funcs.h"
@@ -79,7 +80,18 @@ static const struct type_info kinds[USER_KINDS] = {
 
 const struct type_info *user_kind_find(type_oid oid)
 {
+    static const struct type_info collated = {.oid = TYPE_BYTEA,
+                                              .name = "bytea",
+                                              .sql_name = "bytea",
+                                              .category = 'P',
+                                              .len = -1,
+                                              .align = 'i',
+                                              .value = VALUE_FOLDED,
+                                              .ops = &type_ops_bytea};
     enum user_kind k = type_user_kind(oid);
+    if (oid == TYPE_COLLATED) {
+        return &collated;
+    }
     return type_is_user(oid) && k < USER_KINDS && kinds[k].ops != NULL ? &kinds[k] : NULL;
 }
 

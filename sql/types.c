@@ -7,6 +7,7 @@
 #include "range.h"
 #include "search/letters.h"
 #include "sql/array.h"
+#include "sql/collator.h"
 #include "sql/datetime.h"
 #include "sql/numeric.h"
 #include "sql/search_settings.h"
@@ -187,7 +188,8 @@ int type_compare(type_oid oid, const struct datum *a, const struct datum *b)
     case VALUE_UUID:
         return memcmp(a->p, b->p, 16);
     case VALUE_FOLDED:
-        return letters_compare(datum_slice(a), datum_slice(b));
+        return oid == TYPE_COLLATED ? slice_cmp(collated_key_of(a), collated_key_of(b))
+                                    : letters_compare(datum_slice(a), datum_slice(b));
     case VALUE_PADDED:
         return slice_cmp(slice_make(a->p, bpchar_len(a)), slice_make(b->p, bpchar_len(b)));
     case VALUE_BYTES:
@@ -238,7 +240,8 @@ uint64_t type_hash(type_oid oid, const struct datum *d)
     case VALUE_UUID:
         return XXH3_64bits(d->p, 16);
     case VALUE_FOLDED:
-        return letters_hash(datum_slice(d));
+        return oid == TYPE_COLLATED ? XXH3_64bits(collated_key_of(d).data, collated_key_of(d).len)
+                                    : letters_hash(datum_slice(d));
     case VALUE_PADDED:
         return XXH3_64bits(d->p, bpchar_len(d));
     case VALUE_BYTES:

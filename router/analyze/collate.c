@@ -155,6 +155,17 @@ static struct expr *call_in(struct analyzer *z, const char *locale, uint32_t fun
     return e;
 }
 
+struct expr *collated_call(struct analyzer *z, const char *locale, uint32_t func, type_oid result,
+                           struct expr *x)
+{
+    return call_in(z, locale, func, result, x, NULL);
+}
+
+static bool is_equality(const char *op)
+{
+    return op != NULL && (strcmp(op, "=") == 0 || strcmp(op, "<>") == 0);
+}
+
 static bool is_ordering(const char *op)
 {
     return op != NULL && (op[0] == '<' || op[0] == '>') &&
@@ -177,14 +188,37 @@ static struct status *compare_in(struct analyzer *z, const char *locale, struct 
                       &result);
 }
 
-const struct expr *collated_operands(const struct expr *e, const char *locale)
+static bool is_call_in(const struct expr *e, uint32_t func, const char *locale)
 {
-    const struct expr *order = e->args[0], *zero = e->args[1];
-    bool is_one = is_ordering(e->func->op) && order->kind == EXPR_CALL &&
-                  order->func->id == FUNC_ID_COLLATED_ORDER && zero->kind == EXPR_CONST &&
-                  !zero->value.is_null && zero->value.i == 0 && order->args[2]->kind == EXPR_CONST;
-    return is_one && slice_eq(datum_slice(&order->args[2]->value), slice_str(locale)) ? order
-                                                                                      : NULL;
+    if (e->kind != EXPR_CALL || e->func->id != func) {
+        return false;
+    }
+    const struct expr *last = e->args[e->nargs - 1];
+    return last->kind == EXPR_CONST && !last->value.is_null &&
+           slice_eq(datum_slice(&last->value), slice_str(locale));
+}
+
+bool collated_operands(const struct expr *e, const char *locale, struct expr **out)
+{
+    bool is_array = e->kind == EXPR_ANY_ARRAY;
+    const struct expr *order = e->args[is_array], *zero = e->args[!is_array];
+    if (!is_ordering(e->func->op) && !is_equality(e->func->op)) {
+        return false;
+    }
+    if (is_call_in(order, is_array ? FUNC_ID_COLLATED_ORDER_EACH : FUNC_ID_COLLATED_ORDER, locale) &&
+        zero->kind == EXPR_CONST && !zero->value.is_null && zero->value.i == 0) {
+        out[0] = order->args[0];
+        out[1] = order->args[1];
+        return true;
+    }
+    if (locale_is_nondeterministic(locale) && !is_array &&
+        is_call_in(e->args[0], FUNC_ID_COLLATED_KEY, locale) &&
+        is_call_in(e->args[1], FUNC_ID_COLLATED_KEY, locale)) {
+        out[0] = e->args[0]->args[0];
+        out[1] = e->args[1]->args[0];
+        return true;
+    }
+    return false;
 }
 
 /* By halves, so that a long list makes no deep tree. */
@@ -277,6 +311,143 @@ static struct status *collation_for(struct analyzer *z, uint32_t collation, stru
     return NULL;
 }
 
+/* ---- nondeterministic collations ---- */
+
+static bool is_one_of(const char *name, const char *const *names)
+{
+    while (name != NULL && *names != NULL && strcmp(*names, name) != 0) {
+        names++;
+    }
+    return name != NULL && *names != NULL;
+}
+
+/* As PostgreSQL's message calls it; NULL if the function does not search. */
+static const char *search_of(const struct expr *e)
+{
+    static const char *const likes[] = {"~~", "!~~", NULL};
+    static const char *const matches[] = {"~", "!~", "~*", "!~*", NULL};
+    static const char *const substrings[] = {"strpos",      "position",        "replace",
+                                             "split_part",  "string_to_array", "string_to_table",
+                                             "starts_with", NULL};
+    static const char *const of_arrays[] = {"array_remove", "array_replace", NULL};
+    const struct func_def *f = e->func;
+    if (f == NULL || f->id >= CATALOG_FIRST_ID || e->nargs < 2) {
+        return NULL;
+    }
+    if (is_one_of(f->op, likes) || is_ilike(f)) {
+        return is_ilike(f) ? "ILIKE" : "LIKE";
+    }
+    if (is_one_of(f->op, matches) || strncmp(f->name, "regexp_", 7) == 0 ||
+        (strcmp(f->name, "substring") == 0 && collator_orders(e->args[1]->type))) {
+        return "regular expressions";
+    }
+    return is_one_of(f->name, substrings)  ? "substring searches"
+           : is_one_of(f->name, of_arrays) ? f->name
+                                           : NULL;
+}
+
+/* The locale by which the arguments of e are equal; NULL if their bytes decide. */
+static struct status *equality_of(struct analyzer *z, const struct expr *e, const char **out)
+{
+    uint32_t collation = 0;
+    TRY(merge_all(z, e->nargs, e->args, &collation));
+    *out = collation_equates_by(z->env->catalog, e->args[0]->type, collation);
+    for (int i = 0; collation == COLLATION_CONFLICT && i < e->nargs; i++) {
+        if (collation_equates_by(z->env->catalog, e->args[i]->type, collation_of(z->q, e->args[i]))) {
+            return undetermined("string comparison");
+        }
+    }
+    return *out != NULL ? collator_check(*out) : NULL;
+}
+
+struct status *collate_check_search(struct analyzer *z, const struct expr *e)
+{
+    const char *search = search_of(e), *locale = NULL;
+    TRY(search != NULL ? equality_of(z, e, &locale) : NULL);
+    return locale == NULL
+               ? NULL
+               : status_new(UNSUPPORTED, "nondeterministic collations are not supported for %s",
+                            search);
+}
+
+static bool looks_for_elements(const struct expr *e)
+{
+    static const char *const names[] = {"arraycontains",  "arraycontained",  "arrayoverlap",
+                                        "array_position", "array_positions", NULL};
+    return e->kind == EXPR_CALL && e->func->id < CATALOG_FIRST_ID && is_one_of(e->func->name, names);
+}
+
+static void key_arguments(struct analyzer *z, const char *locale, struct expr *e, bool by_elements)
+{
+    for (int i = 0; i < e->nargs; i++) {
+        if (by_elements && type_element(e->args[i]->type) != 0) {
+            e->args[i] = fold(z, call_in(z, locale, FUNC_ID_COLLATED_KEY_EACH, TYPE_BYTEA_ARRAY,
+                                         e->args[i], NULL));
+        } else if (collator_orders(e->args[i]->type)) {
+            e->args[i] =
+                fold(z, call_in(z, locale, FUNC_ID_COLLATED_KEY, TYPE_BYTEA, e->args[i], NULL));
+        }
+    }
+}
+
+/* x IN (a, b) is x = ANY (ARRAY[a, b]). */
+static struct status *list_as_array(struct analyzer *z, struct expr *e)
+{
+    struct expr *array = expr_bool(z->a, EXPR_ARRAY, e->nargs - 1, e->args + 1);
+    type_oid left, right, result;
+    array->type = type_array(e->args[1]->type);
+    e->kind = EXPR_ANY_ARRAY;
+    e->nargs = 2;
+    e->args[1] = fold(z, array);
+    return resolve_op(z, slice_str(e->negate ? "<>" : "="), TYPE_TEXT, TYPE_TEXT, &e->func, &left,
+                      &right, &result);
+}
+
+/* A comparison with a given value keeps that value, which an index can look up. One between columns
+ * compares keys, which a hash join can use. */
+static struct status *equate_in(struct analyzer *z, struct expr *e)
+{
+    const char *locale = NULL;
+    type_oid left, right, result;
+    TRY(equality_of(z, e, &locale));
+    if (locale == NULL) {
+        return NULL;
+    }
+    if (e->kind == EXPR_DISTINCT || looks_for_elements(e)) {
+        key_arguments(z, locale, e, e->kind != EXPR_DISTINCT);
+        return NULL;
+    }
+    if (e->kind == EXPR_IN && type_element(e->args[0]->type) == 0) {
+        TRY(list_as_array(z, e));
+    }
+    bool joins = e->kind == EXPR_CALL && expr_has_kind(e->args[0], EXPR_COLUMN) &&
+                 expr_has_kind(e->args[1], EXPR_COLUMN);
+    if (e->kind != EXPR_IN && !joins) {
+        return compare_in(z, locale, e);
+    }
+    key_arguments(z, locale, e, false);
+    return resolve_op(z, slice_str(e->func->op), TYPE_BYTEA, TYPE_BYTEA, &e->func, &left, &right,
+                      &result);
+}
+
+static bool tests_equality(const struct expr *e)
+{
+    return e->kind == EXPR_IN || e->kind == EXPR_DISTINCT || looks_for_elements(e) ||
+           (e->func != NULL && e->func->id < CATALOG_FIRST_ID && is_equality(e->func->op));
+}
+
+/* The constraint of a hash partition has the columns of the key as its last arguments. */
+static void hash_by_keys(struct analyzer *z, struct expr *e)
+{
+    for (int i = 0; i < e->nargs; i++) {
+        const char *locale =
+            collation_equates_by(z->env->catalog, e->args[i]->type, collation_of(z->q, e->args[i]));
+        if (locale != NULL) {
+            e->args[i] = call_in(z, locale, FUNC_ID_COLLATED_KEY, TYPE_BYTEA, e->args[i], NULL);
+        }
+    }
+}
+
 struct status *collate_node(struct analyzer *z, struct expr **io)
 {
     const struct expr *e = *io;
@@ -289,7 +460,13 @@ struct status *collate_node(struct analyzer *z, struct expr **io)
     if (collation == 0) {
         return NULL;
     }
-    if (e->kind == EXPR_GREATEST || (e->func != NULL && is_ordering(e->func->op))) {
+    bool may_be_nondeterministic = collation == COLLATION_CONFLICT || type_is_user(oid_of(collation));
+    TRY(may_be_nondeterministic ? collate_check_search(z, e) : NULL);
+    if (may_be_nondeterministic && tests_equality(e)) {
+        TRY(equate_in(z, *io));
+    } else if (is_call && strcmp(e->func->name, "satisfies_hash_partition") == 0) {
+        hash_by_keys(z, *io);
+    } else if (e->kind == EXPR_GREATEST || (e->func != NULL && is_ordering(e->func->op))) {
         TRY(order_in(z, collation, io));
     } else if (is_call && (case_function(e->func) != 0 || is_ilike(e->func))) {
         TRY(case_in(z, collation, io));

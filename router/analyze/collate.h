@@ -25,7 +25,12 @@ struct status *collate_node(struct analyzer *z, struct expr **io) STATUS_MUST_CH
 /* The same for an aggregate or a window function; *out is of its result. */
 struct status *collate_aggregate(struct analyzer *z, struct agg_call *call,
                                  uint32_t *out) STATUS_MUST_CHECK;
-/* If e is x < y or its like in the order of the locale: the call whose arguments are x and y. */
-const struct expr *collated_operands(const struct expr *e, const char *locale);
+/* func(x, locale) */
+struct expr *collated_call(struct analyzer *z, const char *locale, uint32_t func, type_oid result,
+                           struct expr *x);
+/* 0A000 if the call searches in a text that has a nondeterministic collation. */
+struct status *collate_check_search(struct analyzer *z, const struct expr *e) STATUS_MUST_CHECK;
+/* If e is x < y, x = ANY (y) or their like in the order of the locale: gives x and y. */
+bool collated_operands(const struct expr *e, const char *locale, struct expr **out);
 
 #endif

@@ -573,7 +573,7 @@ static struct status *node_in(struct analyzer *z, struct scope *sc, const PgQuer
     e->negate = negate;
     e->location = a->location;
     *out = e;
-    return NULL;
+    return collate_node(z, out);
 }
 
 static struct status *node_any(struct analyzer *z, struct scope *sc, const PgQuery__AExpr *a,
@@ -662,6 +662,7 @@ static struct status *node_distinct(struct analyzer *z, struct scope *sc, const 
         terms[i] = expr_bool(z->a, EXPR_DISTINCT, 2, pair);
         terms[i]->negate = negate;
         terms[i]->location = a->location;
+        TRY(collate_node(z, &terms[i]));
     }
     *out = n == 1 ? terms[0] : expr_bool(z->a, negate ? EXPR_AND : EXPR_OR, (int)n, terms);
     return NULL;

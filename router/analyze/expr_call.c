@@ -238,6 +238,7 @@ struct status *analyze_func(struct analyzer *z, struct scope *sc, const PgQuery_
         return record_call(z, sc, e, func_columns(f), out);
     }
     if (f->class == FUNC_SET) {
+        TRY(collate_check_search(z, e));
         return srf_call(z, sc, e, arena_strdup(z->a, name), out);
     }
     if (f->id == FUNC_PG_TYPEOF && query_domain(z->q, args[0]) != 0) {

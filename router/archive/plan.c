@@ -74,7 +74,7 @@ static void settle_table(struct arena *a, Sherd__V1__TableDesc *t)
         ix->stemmer = ix->stemmer[0] != '\0' ? arena_strdup(a, stemmer_fingerprint()) : ix->stemmer;
         for (size_t k = 0; k < ix->n_columns; k++) {
             Sherd__V1__IndexColumn *c = ix->columns[k];
-            if (c->locale[0] != '\0') {
+            if (c->locale[0] != '\0' && !ix->primary) { /* The keys of rows are restored as they were. */
                 c->locale_version = arena_strdup(a, collator_version(c->locale));
                 ix->icu_major = collator_icu_major();
             }

@@ -270,10 +270,20 @@ const char *collation_order(struct arena *a, struct collation c)
     return c.icu_locale != NULL ? c.icu_locale : language_of(a, c.lc_collate);
 }
 
+const char *collation_equates_by(const struct catalog *c, type_oid type, uint32_t oid)
+{
+    oid &= ~EXPR_COLLATE_EXPLICIT;
+    const Sherd__V1__TypeDesc *t =
+        type_is_user(oid) && collator_orders(type) ? catalog_type_by_id(c, type_user_id(oid)) : NULL;
+    return t != NULL && t->locales != NULL && locale_is_nondeterministic(t->locales->icu_locale)
+               ? t->locales->icu_locale
+               : NULL;
+}
+
 const char *collation_case(struct arena *a, struct collation c)
 {
     if (c.icu_locale != NULL) {
-        return c.icu_locale;
+        return locale_name(c.icu_locale);
     }
     if (strcmp(c.lc_ctype, "C") == 0 || strcmp(c.lc_ctype, "POSIX") == 0) {
         return "C";
@@ -330,7 +340,7 @@ struct status *index_order_check(const Sherd__V1__IndexDesc *ix)
             return status_hint(status_sql(INVALID, "55000",
                                           "index \"%s\" is in version %s of the order of \"%s\", "
                                           "but this node has version %s",
-                                          ix->name, c->locale_version, c->locale,
+                                          ix->name, c->locale_version, locale_name(c->locale),
                                           collator_version(c->locale)),
                                "Give all nodes the same version of ICU, then REINDEX it.");
         }

@@ -1,9 +1,10 @@
 /*
  * Collations: which there are (collation.c), and which one an expression has (analyze/collate.h).
  *
- * A collation decides order and case, never equality. So hashes, joins, groups and constraints know
- * nothing of it; comparisons, min(), lower() and their kin become calls that name a locale
- * (sql/collator.h), and a sort takes the collation of its var.
+ * A collation decides order and case: comparisons, min(), lower() and their kin become calls that
+ * name a locale (sql/collator.h), and a sort takes the collation of its var. A nondeterministic one
+ * also decides equality. Then = becomes such a call too, groups compare keys (plan/collated_groups.h),
+ * and every index on the column has the locale.
  */
 #ifndef ROUTER_ANALYZE_COLLATION_H
 #define ROUTER_ANALYZE_COLLATION_H
@@ -32,6 +33,8 @@ struct status *collation_find(const struct plan_env *env, PgQuery__Node *const *
 struct collation collation_get(const struct plan_env *env, struct arena *a, uint32_t oid);
 /* The locale of its order; NULL: that of bytes. */
 const char *collation_order(struct arena *a, struct collation c);
+/* The locale of a nondeterministic collation, if values of the type obey it; otherwise NULL. */
+const char *collation_equates_by(const struct catalog *c, type_oid type, uint32_t oid);
 /* The locale of its upper and lower case; NULL: Unicode's simple mapping. */
 const char *collation_case(struct arena *a, struct collation c);
 /* In quotes where it needs them, and with its schema where the search path does not find it. */

@@ -2,7 +2,10 @@
 #include "partition.h"
 
 #include "base/check.h"
+#include "base/scoped.h"
+#include "collation.h"
 #include "inherit.h"
+#include "sql/collator.h"
 #include "sql/partition_hash.h"
 #include "table.h"
 
@@ -126,7 +129,9 @@ static int entry_order(const void *a, const void *b)
     if (x->key->strategy == STRATEGY(HASH)) {
         return (hash_rank(x) > hash_rank(y)) - (hash_rank(x) < hash_rank(y));
     }
-    return bound_order(x->key, x->lower, y->lower);
+    return x->locale != NULL ? collator_compare(x->locale, x->key->columns[0]->type, &x->lower->d,
+                                                &y->lower->d)
+                             : bound_order(x->key, x->lower, y->lower);
 }
 
 static struct status *add_entries(struct arena *a, struct partition *p,
@@ -145,7 +150,8 @@ static struct status *add_entries(struct arena *a, struct partition *p,
         if (v[i].d.is_null) {
             p->null_child = child;
         } else {
-            p->entries[p->nentries++] = (struct partition_entry){p->key, t, &v[i], upper, child};
+            p->entries[p->nentries++] =
+                (struct partition_entry){p->key, t, &v[i], upper, child, p->locales[0]};
         }
     }
     return NULL;
@@ -165,12 +171,30 @@ static void place_child(struct partition *p, const Sherd__V1__TableDesc **tables
     *io_child = places[*io_child] - 1;
 }
 
+/* Only a plain column of a list or a hash can have one: ddl/partition/partition_bound.c. */
+static const char **key_locales(const struct catalog *c, struct arena *a,
+                                const Sherd__V1__TableDesc *t)
+{
+    const Sherd__V1__PartitionKey *key = t->partition_key;
+    const char **locales = ARENA_ARRAY(a, const char *, key->n_columns + 1);
+    for (size_t k = 0; k < t->n_columns; k++) {
+        const Sherd__V1__ColumnDesc *column = t->columns[k];
+        for (size_t i = 0; i < key->n_columns && column->collation != 0; i++) {
+            if (key->columns[i]->attnum == column->attnum && !column->is_virtual) {
+                locales[i] = collation_equates_by(c, column->type, column->collation);
+            }
+        }
+    }
+    return locales;
+}
+
 struct status *partition_level(const struct catalog *c, struct arena *a,
                                const Sherd__V1__TableDesc *t, struct partition *out)
 {
     struct partition p = {
         .table = t, .key = t->partition_key, .null_child = -1, .default_child = -1};
     size_t n = t->n_partitions, most = n + 1;
+    p.locales = p.key != NULL ? key_locales(c, a, t) : NULL;
     const Sherd__V1__TableDesc **tables = ARENA_ARRAY(a, const Sherd__V1__TableDesc *, n + 1);
     for (size_t i = 0; i < n; i++) {
         tables[i] = catalog_table_by_id(c, t->partitions[i]);
@@ -214,7 +238,14 @@ static int hash_slot(const struct partition *p, const struct datum *values)
 {
     uint64_t hash = 0;
     for (size_t i = 0; i < p->key->n_columns; i++) {
-        hash = partition_hash_add(hash, p->key->columns[i]->type, &values[i]);
+        if (p->locales[i] != NULL && !values[i].is_null) {
+            SCOPED_BUF(key);
+            collator_put_key(p->locales[i], p->key->columns[i]->type, &values[i], &key);
+            struct datum bytes = datum_bytes(buf_slice(&key));
+            hash = partition_hash_add(hash, TYPE_BYTEA, &bytes);
+        } else {
+            hash = partition_hash_add(hash, p->key->columns[i]->type, &values[i]);
+        }
     }
     for (int i = 0; i < p->nentries;) { /* once for each modulus */
         uint64_t modulus = hash_rank(&p->entries[i]) >> 32, rank = modulus << 32 | hash % modulus;
@@ -228,12 +259,14 @@ static int hash_slot(const struct partition *p, const struct datum *values)
 }
 
 /* Where a bound lies from the place that partition_slot() is asked about. */
-static int bound_from(const Sherd__V1__PartitionKey *key, const struct bound_value *b,
+static int bound_from(const struct partition *p, const struct bound_value *b,
                       const struct datum *values, int n, int side)
 {
     for (int i = 0; i < n; i++) {
-        int order = b[i].infinity != 0 ? b[i].infinity
-                                       : type_compare(key->columns[i]->type, &b[i].d, &values[i]);
+        type_oid type = p->key->columns[i]->type;
+        int order = b[i].infinity != 0      ? b[i].infinity
+                    : p->locales[i] != NULL ? collator_compare(p->locales[i], type, &b[i].d, &values[i])
+                                            : type_compare(type, &b[i].d, &values[i]);
         if (order != 0) {
             return order;
         }
@@ -254,7 +287,7 @@ int partition_slot(const struct partition *p, const struct datum *values, int n,
     int low = 0, high = p->nentries;
     while (low < high) {
         int middle = (low + high) / 2;
-        if (bound_from(p->key, p->entries[middle].lower, values, n, side) <= 0) {
+        if (bound_from(p, p->entries[middle].lower, values, n, side) <= 0) {
             low = middle + 1;
         } else {
             high = middle;
@@ -264,8 +297,8 @@ int partition_slot(const struct partition *p, const struct datum *values, int n,
         return 0;
     }
     const struct partition_entry *e = &p->entries[low - 1];
-    bool is_inside = e->upper != NULL ? bound_from(p->key, e->upper, values, n, side) > 0
-                                      : bound_from(p->key, e->lower, values, n, side) == 0;
+    bool is_inside = e->upper != NULL ? bound_from(p, e->upper, values, n, side) > 0
+                                      : bound_from(p, e->lower, values, n, side) == 0;
     return 2 * low - is_inside;
 }
 

@@ -36,6 +36,7 @@ struct partition_entry {
     const Sherd__V1__TableDesc *table;
     const struct bound_value *lower, *upper;
     int child;
+    const char *locale; /* of a list: as in struct partition */
 };
 
 struct partition {
@@ -46,6 +47,7 @@ struct partition {
     int null_child, default_child; /* -1: none */
     int nentries;
     struct partition_entry *entries; /* sorted */
+    const char **locales; /* by column of the key: that of a nondeterministic collation, or NULL */
     /* In a tree: */
     int number;         /* among the leaves, or among the others */
     struct expr **keys; /* over the ordinals of the root */

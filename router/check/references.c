@@ -9,6 +9,7 @@
 
 #include "base/scoped.h"
 #include "bulk/key_form.h"
+#include "catalog/collation.h"
 #include "catalog/partition.h"
 
 enum key_side { SIDE_PARENT, SIDE_CHILD };
@@ -95,7 +96,11 @@ static struct status *encode_key(const struct reference_check *k, const struct k
         if (s->casts[i] != NULL) {
             TRY(check_eval(k->c, s->table, s->casts[i], row, &value));
         }
-        key_put_datum(out, &(struct key_column){.type = referenced_type(k, i)}, &value);
+        const Sherd__V1__ColumnDesc *c = s->table->columns[s->ordinals[i]];
+        struct key_column form = {
+            .type = referenced_type(k, i),
+            .locale = collation_equates_by(k->c->x->env.catalog, c->type, c->collation)};
+        key_put_datum(out, &form, &value);
     }
     buf_put_u8(out, (uint8_t)side);
     return NULL;

@@ -11,7 +11,9 @@
 #include "base/check.h"
 #include "base/scoped.h"
 #include "base/turn.h"
+#include "catalog/collation.h"
 #include "catalog/partition.h"
+#include "sql/collator.h"
 #include "foreign_group.h"
 #include "routing.h"
 #include "sql/codec.h"
@@ -326,10 +328,31 @@ static struct status *is_among(struct writer *w, struct expr *column, const stru
     return NULL;
 }
 
+/* The same under a nondeterministic collation, which only a router can compute. */
+static struct status *is_among_collated(struct writer *w, const char *locale, struct expr *column,
+                                        const struct key *keys, int nkeys, int k, struct expr **out)
+{
+    TRY(is_among(w, column, keys, nkeys, k, out));
+    for (int i = 0; i <= nkeys; i++) {
+        struct expr **args = ARENA_ARRAY(w->a, struct expr *, 2), **operand = &(*out)->args[i];
+        args[0] = *operand;
+        args[1] = expr_const(w->a, TYPE_TEXT, datum_bytes(slice_str(locale)));
+        *operand = expr_call(w->a, func_by_id(FUNC_ID_COLLATED_KEY), TYPE_BYTEA, 2, args);
+        if (i > 0) {
+            struct eval_ctx ev = {.arena = w->a};
+            struct datum value;
+            TRY(expr_eval_const(&ev, *operand, &value));
+            *operand = expr_const(w->a, TYPE_BYTEA, value);
+        }
+    }
+    return NULL;
+}
+
 /* Makes the fragment read the child's columns of the key, and compare them with it. With several
  * keys each column is compared on its own, so mixtures of the keys pass too. */
 static struct status *filter_by_keys(struct writer *w, const struct foreign_key *fk,
-                                     const struct key *key, int nkeys, struct fragment *fr)
+                                     const struct key *key, int nkeys, struct fragment *fr,
+                                     struct expr **io_on_router)
 {
     struct arena *a = w->a;
     fr->columns = ARENA_ARRAY(a, int, key->n + 1);
@@ -343,6 +366,13 @@ static struct status *filter_by_keys(struct writer *w, const struct foreign_key 
             }
             type_oid type = fk->child->columns[o]->type, lt, rt, result;
             struct expr *column = expr_column(a, type, -1, fr->ncolumns - 1);
+            const char *locale =
+                collation_equates_by(run_catalog(w->r), type, fk->child->columns[o]->collation);
+            if (locale != NULL && !key->values[k].is_null) {
+                TRY(is_among_collated(w, locale, column, key, nkeys, k, &column));
+                *io_on_router = expr_and(a, *io_on_router, column);
+                continue;
+            }
             if (nkeys > 1) {
                 TRY(is_among(w, column, key, nkeys, k, &column));
                 fr->filter = expr_and(a, fr->filter, column);
@@ -393,8 +423,13 @@ static struct status *scan_children(struct writer *w, const struct foreign_key *
         }
     }
     fr.row_columns = table_row_columns(w->a, t, &fr.nrow_columns);
-    TRY(filter_by_keys(w, fk, key, nkeys, &fr));
+    struct expr *on_router = NULL;
+    TRY(filter_by_keys(w, fk, key, nkeys, &fr, &on_router));
+    fr.limit = on_router != NULL && fk->child_index == NULL ? -1 : limit;
     struct op *op = txn_scan_current(w->a, w->r->x->txn, &fr);
+    if (on_router != NULL) {
+        op = op_filter(w->a, &w->r->eval, op, on_router);
+    }
     struct batch *b = NULL;
     struct status *st;
     while ((st = op_next(w->r->f, op, &b)) == NULL && b != NULL) {

@@ -1,5 +1,6 @@
 /* pg_collation and information_schema.collations. */
 #include "catalog/collation.h"
+#include "sql/collator.h"
 #include "ddl/type/collations.h"
 #include "system_internal.h"
 
@@ -49,11 +50,11 @@ static void catalog_row(struct row_maker *m, struct collation c)
     put_oid(m, schema_of(c));
     put_oid(m, c.made != NULL ? role_oid(m->c, c.made->owner) : ROLE_OID_BOOTSTRAP);
     put_char(m, provider);
-    put_bool(m, true);
+    put_bool(m, !locale_is_nondeterministic(c.icu_locale));
     put_int(m, provider == 'c' && c.oid > COLLATION_POSIX ? ENCODING_UTF8 : ENCODING_ANY);
     put_text(m, provider == 'c' ? c.lc_collate : NULL);
     put_text(m, provider == 'c' ? c.lc_ctype : NULL);
-    put_text(m, provider == 'i' ? c.icu_locale : NULL);
+    put_text(m, provider == 'i' ? locale_name(c.icu_locale) : NULL);
     put_null(m); /* versions are those of indexes */
     row_end(m);
 }

@@ -2,6 +2,7 @@
 #include "access.h"
 
 #include "catalog/table.h"
+#include "sql/collator.h"
 
 struct expr *wish_key(struct planner *p, const struct order_wish *wish, int i)
 {
@@ -88,8 +89,8 @@ static int direction_of(const struct key_desc *key, const struct access_path *pa
     if (!key_part_is(key, column, e) || !is_key_type(form->type, e->type)) {
         return 0;
     }
-    if (i >= wish->n - wish->nunordered) {
-        return 2;
+    if (i >= wish->n - wish->nunordered) { /* Such a key mixes the spellings of a text. */
+        return locale_is_nondeterministic(form->locale) ? 0 : 2;
     }
     bool is_forwards = form->is_desc == sort->is_desc;
     bool has_same_nulls = (form->nulls_first == sort->nulls_first) == is_forwards;

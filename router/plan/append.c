@@ -37,7 +37,8 @@ static void plan_pruning(struct pruning c, const struct partition *level, int nc
         key.parts[i] = (struct key_part){.var = is_column ? e->index : -1,
                                          .expr = is_column ? NULL : e,
                                          .ordinal = -1,
-                                         .form.type = level->key->columns[i]->type};
+                                         .form.type = level->key->columns[i]->type,
+                                         .form.locale = level->locales[i]};
     }
     struct key_cond **terms = ARENA_ARRAY(a, struct key_cond *, nconds + 1);
     for (int i = 0; i < nconds; i++) {

@@ -5,6 +5,7 @@
 #include "estimate.h"
 #include "index_use.h"
 #include "key_value.h"
+#include "sql/collator.h"
 
 enum { DEPTH_MAX = 70, ESTIMATED_TERMS_MAX = 4096 };
 
@@ -220,12 +221,13 @@ static struct key_cond *gate(const struct derivation *d, const struct expr *e, b
 /* ---- comparisons ---- */
 
 /* The first key column that e is, if its order is that of `locale`; otherwise -1. A NULL locale
- * allows any order. */
+ * allows any order in which only equal bytes are equal. */
 static int column_of(const struct derivation *d, const struct expr *e, const char *locale)
 {
     for (int i = 0; i < d->key->ncolumns; i++) {
         const char *own = d->key->parts[i].form.locale;
-        if ((locale == NULL || strcmp(own != NULL ? own : "", locale) == 0) &&
+        if ((locale == NULL ? !locale_is_nondeterministic(own)
+                            : strcmp(own != NULL ? own : "", locale) == 0) &&
             key_part_is(d->key, i, e)) {
             return i;
         }
@@ -241,7 +243,7 @@ static struct key_cond *compared(const struct derivation *d, const struct expr *
     if (order == (KEY_BELOW | KEY_ABOVE) && !d->key->is_partition_key) {
         return NULL;
     }
-    locale = order == KEY_EQUAL ? NULL : locale;
+    locale = order == KEY_EQUAL && !locale_is_nondeterministic(locale) ? NULL : locale;
     leaf.value_type = leaf.is_array ? type_element(leaf.values[0]->type) : leaf.values[0]->type;
     leaf.column = column_of(d, subject, locale);
     if (leaf.column < 0 && widened(subject) != NULL && subject->type == leaf.value_type) {
@@ -358,18 +360,21 @@ static struct key_cond *of_operator(const struct derivation *d, const struct exp
     }
     accepts ^= leaf.is_negated ? KEY_NOT_NULL : 0;
     const char *locale = "";
-    for (int i = 0; i < d->key->ncolumns && !leaf.is_array && locale[0] == '\0'; i++) {
+    struct expr **sides = e->args;
+    for (int i = 0; i < d->key->ncolumns && locale[0] == '\0'; i++) {
         const char *own = d->key->parts[i].form.locale;
-        if (own != NULL && collated_operands(e, own) != NULL) {
-            e = collated_operands(e, own);
+        struct expr **operands = own != NULL ? ARENA_ARRAY(d->a, struct expr *, 2) : NULL;
+        if (own != NULL && (!leaf.is_array || locale_is_nondeterministic(own)) &&
+            collated_operands(e, own, operands)) {
+            sides = operands;
             locale = own;
         }
     }
     struct key_cond *c = NULL;
     for (int side = 0; side < (leaf.is_array ? 1 : 2) && c == NULL; side++) {
         leaf.accepts = side == 0 ? accepts : mirrored(accepts);
-        leaf.values = &e->args[1 - side];
-        c = compared(d, e->args[side], locale, leaf);
+        leaf.values = &sides[1 - side];
+        c = compared(d, sides[side], locale, leaf);
     }
     return c;
 }
@@ -377,8 +382,11 @@ static struct key_cond *of_operator(const struct derivation *d, const struct exp
 static struct key_cond *of_null_test(const struct derivation *d, const struct expr *subject,
                                      bool is_null)
 {
-    int column = type_is_record(subject->type) ? -1 : column_of(d, subject, NULL);
-    if (column < 0) {
+    int column = 0;
+    while (column < d->key->ncolumns && !key_part_is(d->key, column, subject)) {
+        column++;
+    }
+    if (column == d->key->ncolumns || type_is_record(subject->type)) {
         return NULL;
     }
     struct expr *source = expr_bool(d->a, EXPR_IS_NULL, 1, one_value(d, subject));

@@ -2,6 +2,7 @@
  * Plans: made from a parsed statement, shared by its executions, thrown away when what they were
  * made from has changed.
  */
+#include "collated_groups.h"
 #include "estimate.h"
 
 #include "analyze/analyze.h"
@@ -299,6 +300,7 @@ static struct status *make(struct plan *p, struct analyzer *z, const PgQuery__No
     TRY(rights_finish(z));
     TRY(q->dml != NULL ? inline_triggers(z, q->dml) : NULL);
     TRY(params_known(q));
+    TRY(collate_groups(z));
     FAILPOINT_ASSERT(FP_PLAN_QUERY);
     struct planner pl = {.q = q, .a = p->arena, .f = z->f, .env = z->env, .nneeded = q->nvars};
     pl.values = values;

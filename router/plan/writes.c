@@ -15,7 +15,16 @@
 #include "analyze/view.h"
 #include "catalog/partition.h"
 #include "analyze/index_code.h"
+#include "sql/collator.h"
 #include "triggers.h"
+
+/* False if one of the two collations is nondeterministic, or may be. */
+static bool equates_as_column(const Sherd__V1__TableDesc *t, const Sherd__V1__IndexColumn *key)
+{
+    uint32_t own = t->columns[key->ordinal]->collation;
+    return key->collation == 0 || key->collation == own ||
+           (!locale_is_nondeterministic(key->locale) && !type_is_user(own));
+}
 
 const Sherd__V1__IndexDesc *foreign_child_index(const Sherd__V1__TableDesc *child,
                                                 const Sherd__V1__ConstraintDesc *c)
@@ -31,7 +40,7 @@ const Sherd__V1__IndexDesc *foreign_child_index(const Sherd__V1__TableDesc *chil
             for (size_t j = 0; j < c->n_ordinals; j++) {
                 found |= ix->columns[k]->ordinal == c->ordinals[j];
             }
-            ok = found;
+            ok = found && equates_as_column(child, ix->columns[k]);
         }
         if (ok) {
             return ix;

@@ -4,10 +4,12 @@
 #include "../funcs.h"
 #include "../text/pace.h"
 #include "../value.h"
+#include "func_rows_collated.h"
 
 #include "base/check.h"
 #include "base/thread.h"
 #include "base/mem.h"
+#include "base/scoped.h"
 #include "sql/array.h"
 
 #include <unicode/ucasemap.h>
@@ -43,7 +45,7 @@ static const struct open_collator *open_one(const char *locale, UErrorCode *erro
         }
     }
     *error = strlen(locale) < COLLATOR_LOCALE_MAX ? U_ZERO_ERROR : U_ILLEGAL_ARGUMENT_ERROR;
-    UCollator *icu = ucol_open(locale, error);
+    UCollator *icu = ucol_open(locale_name(locale), error);
     if (U_FAILURE(*error)) {
         return NULL;
     }
@@ -72,7 +74,7 @@ struct status *collator_check(const char *locale)
     return open_one(locale, &error) != NULL
                ? NULL
                : status_sql(INVALID, "22023", "could not open collator for locale \"%s\": %s",
-                            locale, u_errorName(error));
+                            locale_name(locale), u_errorName(error));
 }
 
 const char *collator_version(const char *locale)
@@ -124,18 +126,52 @@ static int compare_elements(const char *locale, const struct datum *x, const str
 int collator_compare(const char *locale, type_oid type, const struct datum *x,
                      const struct datum *y)
 {
+    if (locale_is_nondeterministic(locale) && type_element(type) != 0) {
+        SCOPED_BUF(first);
+        SCOPED_BUF(second);
+        collator_put_key(locale, type, x, &first);
+        collator_put_key(locale, type, y, &second);
+        int order = slice_cmp(buf_slice(&first), buf_slice(&second));
+        return (order > 0) - (order < 0);
+    }
     UErrorCode error = U_ZERO_ERROR;
     int c = type_element(type) != 0
                 ? compare_elements(locale, x, y)
                 : ucol_strcollUTF8(checked(locale)->icu, (const char *)x->p, length_of(type, x),
                                    (const char *)y->p, length_of(type, y), &error);
     ASSERT(U_SUCCESS(error)); /* only for want of memory */
-    c = c != 0 ? c : type_compare(type, x, y);
+    c = c != 0 || locale_is_nondeterministic(locale) ? c : type_compare(type, x, y);
     return (c > 0) - (c < 0);
+}
+
+static void put_array_key(const char *locale, const struct datum *d, struct buf *out)
+{
+    enum { END = 1, ELEMENT = 5, NULL_ELEMENT = 0xfe };
+    struct array_iter it;
+    struct array_shape shape;
+    struct datum element;
+    array_iter_init(&it, d);
+    while (array_next(&it, &element)) {
+        buf_put_u8(out, element.is_null ? NULL_ELEMENT : ELEMENT);
+        if (!element.is_null) {
+            collator_put_key(locale, it.element, &element, out);
+        }
+    }
+    array_shape(d, &shape);
+    buf_put_u8(out, END);
+    buf_put_u8(out, (uint8_t)shape.ndim);
+    for (int i = 0; i < 2 * shape.ndim; i++) {
+        int32_t n = i < shape.ndim ? shape.len[i] : shape.lower[i - shape.ndim];
+        buf_put_u32(out, (uint32_t)n ^ UINT32_C(0x80000000));
+    }
 }
 
 void collator_put_key(const char *locale, type_oid type, const struct datum *d, struct buf *out)
 {
+    if (type_element(type) != 0) {
+        put_array_key(locale, d, out);
+        return;
+    }
     const UCollator *icu = checked(locale)->icu;
     UErrorCode error = U_ZERO_ERROR;
     int32_t len = length_of(type, d), units = 0, size = len + len / 2 + 16, room = 0;
@@ -189,6 +225,64 @@ FUNC(fn_collated_order_each)
         TRY(pair[0].is_null || pair[1].is_null ? NULL : fn_collated_order(ctx, pair, 3, &each[i]));
     }
     *out = array_build(ctx->arena, TYPE_INT4, each, n);
+    return NULL;
+}
+
+static struct status *make_key(struct eval_ctx *ctx, type_oid type, const struct datum *d,
+                               const struct datum *of_locale, bool packs, struct datum *out)
+{
+    char locale[COLLATOR_LOCALE_MAX];
+    uint8_t *p = NULL;
+    SCOPED_BUF(bytes);
+    TRY(locale_argument(type, of_locale, locale));
+    if (packs) {
+        buf_put_u32(&bytes, 0);
+    }
+    collator_put_key(locale, type, d, &bytes);
+    if (packs) {
+        set_u32(bytes.data, (uint32_t)bytes.len - 4);
+        buf_put_slice(&bytes, datum_slice(d));
+    }
+    TRY(func_alloc(ctx, bytes.len, &p));
+    slice_copy(p, buf_slice(&bytes));
+    *out = datum_bytes(slice_make(p, bytes.len));
+    return NULL;
+}
+
+FUNC(fn_collated_key)
+{
+    return make_key(ctx, func_call_arg_type(ctx, 0), &args[0], &args[1],
+                    ctx->call->func->id == FUNC_ID_COLLATED_PACK, out);
+}
+
+FUNC(fn_collated_key_each)
+{
+    struct array_shape shape;
+    int n;
+    TRY(arena_reserve(ctx->arena, (size_t)array_count(args) * sizeof(struct datum) * 2));
+    struct datum *each = array_elements(ctx->arena, args, &n);
+    size_t bytes = 0;
+    for (int i = 0; i < n; i++) {
+        struct datum text = each[i];
+        if (!text.is_null) {
+            TRY(make_key(ctx, type_element(func_call_arg_type(ctx, 0)), &text, &args[1], false,
+                         &each[i]));
+            bytes += each[i].len;
+        }
+    }
+    TRY(arena_reserve(ctx->arena, bytes + (size_t)n * sizeof(struct datum)));
+    array_shape(args, &shape);
+    *out = array_build_shape(ctx->arena, TYPE_BYTEA, each, &shape);
+    return NULL;
+}
+
+FUNC(fn_collated_unpack)
+{
+    if (func_call_arg_type(ctx, 0) != TYPE_COLLATED) {
+        return status_sql(INVALID, "22023", "collated_unpack() is only for the planner");
+    }
+    size_t skipped = 4 + collated_key_of(args).len;
+    *out = datum_bytes(slice_make(args->p + skipped, args->len - skipped));
     return NULL;
 }
 

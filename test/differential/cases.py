@@ -4,7 +4,7 @@ import random
 import re
 
 from answers import Session, difference, kind
-from expressions import with_parameters
+from expressions import COLLATIONS, with_parameters
 from tree import Expr, Many, reduce, walk
 
 
@@ -20,7 +20,7 @@ class Place:
         schema = schema or self.schema
         self.session = Session(self.port)
         for sql in (f"DROP SCHEMA IF EXISTS {schema} CASCADE", f"CREATE SCHEMA {schema}", f"SET search_path = {schema}",
-                    "SET client_min_messages = error"):
+                    "SET client_min_messages = error", *COLLATIONS.values()):
             self.session.must(sql)
         for t in tables:
             for sql in t.statements(self.options):
@@ -138,7 +138,8 @@ class Case:
         if self.place.is_extended:
             values = []
             print(f"-- {with_parameters(self.query, values)}\n-- {values}")
-        setup = [s for t in used for s in t.statements(self.place.options)]
+        setup = [s for name, s in COLLATIONS.items() if name in str(self.query)]
+        setup += [s for t in used for s in t.statements(self.place.options)]
         print(f"{title}{self.what}", *(f"{s};" for s in setup), f"{self.query};", sep="\n", flush=True)
 
     def ask_part(self, place, node):

@@ -27,6 +27,13 @@ least national nchar none normalize nullif numeric out overlay position precisio
 trim values varchar like notlike overlaps""".split())
 SMALL = {"int4": ["0", "1", "2", "3", "5"], "int8": ["0", "1", "4"], "numeric": ["0.5", "2", "1.5"], "float8": ["0.5::float8", "2::float8"]}
 COMPARED = ["=", "<>", "<", "<=", ">", ">="]
+COLLATIONS = {name: f"CREATE COLLATION {name} (provider = icu, locale = 'und-u-ks-level{level}', deterministic = false)"
+              for name, level in (("no_accents", 1), ("no_case", 2))}
+# About texts under such a collation. None shows which spelling stands for a group.
+COLLATED = ["({a} {op} {b})", "({a} IN ({b}, {c}))", "({a} IS DISTINCT FROM {b})", "(ARRAY[{a}, {c}] {op} ARRAY[{b}, {c}])",
+            "({a} {op} ANY (ARRAY[{b}, {c}]))", "({a} IN (SELECT unnest(ARRAY[{b}, {c}])))", "EXISTS (SELECT {a} INTERSECT SELECT {b})",
+            "(SELECT count(DISTINCT v_) {op} 2 FROM unnest(ARRAY[{a}, {b}, {c}]) v_)",
+            "EXISTS (SELECT FROM unnest(ARRAY[{a}, {b}, {c}]) v_ GROUP BY v_ HAVING count(*) {op} 2)"]
 
 
 class Literal(Expr):
@@ -235,8 +242,17 @@ class Expressions:
         return Expr("text", f"format('{rng.choice(('%s', '%s-%s', '%L', '%I', '%1$s %1$s', '%5s|', '%-5s|'))}', ",
                     Many([self.value("text", depth, scope), self.value(rng.choice(SCALARS), depth, scope)], least=2), ")")
 
+    def collated(self, scope):
+        rng = self.rng
+        a, b, c = (self.leaf("text", Scope(scope.columns)) for _ in range(3))
+        b = rng.choice((b, f"upper({a})", f"translate({a}, 'ae', 'äé')"))
+        a = f"({a} COLLATE {rng.choice(list(COLLATIONS))})"
+        return Expr("bool", rng.choice(COLLATED).format(a=a, b=b, c=c, op=rng.choice(["=", *COMPARED])))
+
     def condition(self, depth, scope):
         rng = self.rng
+        if self.other.random() < 0.04:
+            return self.apart(Expressions.collated, scope)
         draw = rng.random()
         if draw < 0.35:
             t = self.sortable()

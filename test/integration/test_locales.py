@@ -70,6 +70,29 @@ def defaults(port):
         assert index in plan and "Sort" not in plan, plan
 
 
+def nondeterministic(port):
+    """What PostgreSQL cannot be asked: equal keys meet in one shard, and are found by key."""
+    w = Wire(port)
+    w.rows("CREATE COLLATION ci (provider = icu, locale = 'und-u-ks-level2', deterministic = false)")
+    w.rows("CREATE TABLE users (name text COLLATE ci PRIMARY KEY, mail text COLLATE ci UNIQUE) WITH (sharding = 'hash', shards = 4)")
+    w.rows("CREATE TABLE posts (name text COLLATE ci REFERENCES users ON DELETE CASCADE, n int, PRIMARY KEY (name, n)) "
+           "WITH (colocate_with = 'users')")
+    w.rows("INSERT INTO users SELECT 'Ann' || g, 'Mail' || g FROM generate_series(1, 50) g")
+    w.rows("INSERT INTO posts SELECT upper(name), 1 FROM users")
+    same(w.rows("INSERT INTO users SELECT lower(name) FROM users ON CONFLICT DO NOTHING RETURNING name"), [])
+    same(states(w.query("INSERT INTO users VALUES ('Bob', 'MAIL7')"), b"E"), ["23505"])
+    same(w.rows("SELECT count(*) FROM users JOIN posts USING (name)"), [("50",)])
+    w.rows("SET enable_seqscan = off")
+    for condition in "name = 'aNN7'", "mail = 'mAIL7'", "name IN ('aNN7', 'ANN7')":
+        same(w.rows(f"SELECT * FROM users WHERE {condition}"), [("Ann7", "Mail7")])
+        plan = str(w.rows(f"EXPLAIN SELECT * FROM users WHERE {condition}"))
+        assert "Seq Scan" not in plan, plan
+    w.rows("UPDATE users SET name = lower(name); DELETE FROM users WHERE name <> 'ANN7'")
+    same(w.rows("SELECT u.name, p.name FROM users u, posts p"), [("ann7", "ANN7")])
+    same(w.rows("SELECT * FROM sherd_check()"), [])
+    assert states(w.query("CREATE TABLE other (name text PRIMARY KEY) WITH (colocate_with = 'users')"), b"E")
+
+
 def upgraded(c):
     """Node 2 starts again with a library that gives ICU, its orders and the stemmer other versions, and with other tzdata."""
     if "libicuuc" not in subprocess.run(["ldd", f"{c.binaries}/sherdd"], capture_output=True, text=True, check=True).stdout:
@@ -129,5 +152,6 @@ if __name__ == "__main__":
         expect_as_postgres(in_latin1(cluster.port), in_latin1(pg.port))
         dumps(cluster.port, pg.port)
         defaults(cluster.port)
+        nondeterministic(cluster.port)
         upgraded(cluster)
     print("PASS")

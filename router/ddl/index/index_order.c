@@ -4,7 +4,8 @@
  * Such keys are ICU's, and may change with its version; each column of the index says which it was
  * made with (index_order_check()). Keys of PRIMARY KEY and UNIQUE constraints stay in the order of
  * their bytes, which finds equal values just as well: so no upgrade of ICU can hide a row, move it
- * to another bucket or break a constraint.
+ * to another bucket or break a constraint. Only under a nondeterministic collation, where bytes do
+ * not find equal values, do these keys depend on ICU too.
  */
 #include "ddl/type/collations.h"
 
@@ -51,6 +52,47 @@ static struct status *index_calls(struct ddl *d, const Sherd__V1__TableDesc *t,
     return NULL;
 }
 
+static const char *equality_of(struct ddl *d, const Sherd__V1__ColumnDesc *c,
+                               const Sherd__V1__IndexColumn *key)
+{
+    return collation_equates_by(d->catalog, c->type,
+                                key != NULL && key->collation != 0 ? key->collation : c->collation);
+}
+
+void index_column_set_equality(struct ddl *d, const Sherd__V1__ColumnDesc *c,
+                               Sherd__V1__IndexColumn *key)
+{
+    const char *locale = equality_of(d, c, key);
+    if (locale != NULL) {
+        key->locale = arena_strdup(d->a, locale);
+        key->locale_version = arena_strdup(d->a, collator_version(locale));
+    }
+}
+
+bool columns_equate_alike(struct ddl *d, const Sherd__V1__ColumnDesc *x,
+                          const Sherd__V1__ColumnDesc *y)
+{
+    const char *of_x = equality_of(d, x, NULL), *of_y = equality_of(d, y, NULL);
+    return of_x == NULL || of_y == NULL ? of_x == of_y : strcmp(of_x, of_y) == 0;
+}
+
+static struct status *check_nondeterministic(const Sherd__V1__IndexDesc *ix,
+                                             const Sherd__V1__IndexColumn *key)
+{
+    if (strstr(key->opclass, "_pattern_ops") != NULL) {
+        return status_new(UNSUPPORTED,
+                          "nondeterministic collations are not supported for operator class \"%s\"",
+                          key->opclass);
+    }
+    if (ix->exclude_method[0] != '\0') {
+        return status_hint(
+            status_new(UNSUPPORTED,
+                       "nondeterministic collations are not supported for exclusion constraints"),
+            "Use a UNIQUE constraint, or an expression such as (lower(x) COLLATE \"C\").");
+    }
+    return NULL;
+}
+
 struct status *index_set_order(struct ddl *d, const Sherd__V1__TableDesc *t,
                                Sherd__V1__IndexDesc *ix)
 {
@@ -63,7 +105,9 @@ struct status *index_set_order(struct ddl *d, const Sherd__V1__TableDesc *t,
         bool is_by_bytes = ix->primary || ix->constraint || ix->inverted ||
                            type_element(c->type) != 0 ||
                            strstr(key->opclass, "_pattern_ops") != NULL;
-        if (!is_by_bytes) {
+        bool is_nondeterministic = !ix->inverted && equality_of(d, c, key) != NULL;
+        TRY(is_nondeterministic ? check_nondeterministic(ix, key) : NULL);
+        if (!is_by_bytes || is_nondeterministic) {
             TRY(collation_sorts_by(&d->x->env, d->a, c->type,
                                    key->collation != 0 ? key->collation : c->collation, &locale));
         }

@@ -6,6 +6,7 @@
  * validated again (retype_dependents.h).
  */
 #include "alter.h"
+#include "ddl/type/collations.h"
 #include "catalog/names.h"
 #include "ddl/trigger/event_trigger.h"
 #include "ddl/type/row_type.h"
@@ -168,7 +169,8 @@ static struct status *retype_column(struct ddl *d, struct retyping *r,
     TRY(retype_sequence(d, col));
     col->storage = col->compression = 0;
     r->is_changed = true;
-    if (!is_same_value(d, value, col->ordinal)) {
+    if (!is_same_value(d, value, col->ordinal) ||
+        !columns_equate_alike(d, r->old->columns[col->ordinal], col)) { /* Its keys change. */
         col->has_missing = false;
         r->values[r->nvalues++] = (struct new_value){.ordinal = col->ordinal, .value = value};
     }

@@ -1,6 +1,7 @@
 /* CREATE TABLE: columns and constraints. The primary key is index 1. */
 #include "constraints.h"
 #include "ddl/ddl.h"
+#include "ddl/type/collations.h"
 #include "ddl/literals.h"
 #include "temporary.h"
 
@@ -61,6 +62,7 @@ static struct status *key_columns(struct ddl *d, Sherd__V1__TableDesc *t, size_t
         ix->columns[i] = ARENA_NEW(d->a, Sherd__V1__IndexColumn);
         sherd__v1__index_column__init(ix->columns[i]);
         ix->columns[i]->ordinal = c->ordinal;
+        index_column_set_equality(d, c, ix->columns[i]);
         ix->n_columns = i + 1;
         if (index_is_primary(ix)) {
             c->not_null = true;
@@ -255,6 +257,21 @@ static uint32_t action_of(const char *action)
     return action == NULL || action[0] == '\0' ? 'a' : (uint8_t)action[0];
 }
 
+/* The referenced index may have another collation than its column. */
+static bool is_keyed_alike(struct ddl *d, const Sherd__V1__TableDesc *ref,
+                           const Sherd__V1__ConstraintDesc *k, const Sherd__V1__ColumnDesc *c)
+{
+    const Sherd__V1__IndexDesc *ix = table_index(ref, k->ref_index_id);
+    for (size_t i = 0; ix != NULL && i < ix->n_columns; i++) {
+        if (ix->columns[i]->ordinal == c->ordinal && ix->columns[i]->collation != 0) {
+            Sherd__V1__ColumnDesc as_key = *c;
+            as_key.collation = ix->columns[i]->collation;
+            return columns_equate_alike(d, c, &as_key);
+        }
+    }
+    return true;
+}
+
 struct status *foreign_types_fit(struct ddl *d, const Sherd__V1__TableDesc *t,
                                  const Sherd__V1__TableDesc *ref,
                                  const Sherd__V1__ConstraintDesc *k)
@@ -278,6 +295,14 @@ struct status *foreign_types_fit(struct ddl *d, const Sherd__V1__TableDesc *t,
                 "Key columns \"%s\" and \"%s\" are of incompatible types: %s and %s.", x->name,
                 y->name, type_shown(d->a, d->x->env.io, x->type, x->typmod),
                 type_shown(d->a, d->x->env.io, y->type, y->typmod));
+        }
+        if (!columns_equate_alike(d, x, y) || !is_keyed_alike(d, ref, k, y)) {
+            return status_detail(
+                status_sql(INVALID, "42P21", "foreign key constraint \"%s\" cannot be implemented",
+                           k->name),
+                "If a collation is nondeterministic, then the columns \"%s\" and \"%s\" and the "
+                "referenced index must all have it.",
+                x->name, y->name);
         }
     }
     return NULL;

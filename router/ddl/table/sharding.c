@@ -325,7 +325,8 @@ struct status *sharding_colocate(struct ddl *d, Sherd__V1__TableDesc *t,
     bool fits = !t->hidden_primary_key && key->n_columns >= theirs->n_columns;
     for (size_t i = 0; fits && i < theirs->n_columns; i++) {
         fits = same_key_bytes(t->columns[key->columns[i]->ordinal]->type,
-                              near->columns[theirs->columns[i]->ordinal]->type);
+                              near->columns[theirs->columns[i]->ordinal]->type) &&
+               strcmp(key->columns[i]->locale, theirs->columns[i]->locale) == 0;
     }
     if (!fits) {
         struct buf b = {0};

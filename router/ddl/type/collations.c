@@ -57,6 +57,13 @@ static struct status *check_provider(const char *const *given, const char *of)
                : status_sql(INVALID, "42P17", "unrecognized %s provider: %s", of, given[PROVIDER]);
 }
 
+static struct status *check_unmarked(const char *locale)
+{
+    return locale_is_nondeterministic(locale)
+               ? status_sql(INVALID, "22023", "invalid locale name: \"%s\"", locale)
+               : NULL;
+}
+
 static const char *unknown_locale(struct collation c)
 {
     return !locale_is_known(c.lc_collate) ? c.lc_collate
@@ -98,6 +105,7 @@ struct status *database_locales(struct ddl *d, const PgQuery__CreatedbStmt *s,
                           .lc_ctype = either(given[CTYPE], both),
                           .icu_locale = given[ICU_LOCALE]};
     TRY(check_provider(given, "locale"));
+    TRY(check_unmarked(c.icu_locale));
     if (unknown_locale(c) != NULL) { /* as in a dump from Windows; few applications rest on it */
         env_notice(
             &d->x->env,
@@ -147,16 +155,24 @@ static struct status *copy_of(struct ddl *d, const PgQuery__Node *n, struct coll
                : status_sql(INVALID, "42P17", "collation \"default\" cannot be copied");
 }
 
-static struct status *check_deterministic(struct ddl *d, const char *value)
+/* Marks the locale of a nondeterministic collation. */
+static struct status *take_deterministic(struct ddl *d, const char *value, struct collation *io)
 {
     struct datum is;
     if (status_consume(type_input(d->a, NULL, TYPE_BOOL, -1, slice_str(value), &is))) {
         return status_sql(INVALID, "42601", "deterministic requires a Boolean value");
     }
-    return is.i != 0 ? NULL
-                     : status_hint(
-                           status_new(UNSUPPORTED, "nondeterministic collations are not supported"),
-                           "Use the type citext, or a unique index on lower().");
+    if (is.i != 0) {
+        return NULL;
+    }
+    if (io->icu_locale == NULL) {
+        return status_new(UNSUPPORTED,
+                          "nondeterministic collations not supported with this provider");
+    }
+    TRY(version_need(meta_version(router_meta(d->router)), FEATURE_NONDETERMINISTIC));
+    io->icu_locale = arena_printf(d->a, "%c%s", COLLATOR_NONDETERMINISTIC,
+                                  io->icu_locale[0] != '\0' ? io->icu_locale : "und");
+    return NULL;
 }
 
 static struct status *definition(struct ddl *d, const PgQuery__DefineStmt *s, struct collation *out)
@@ -179,7 +195,7 @@ static struct status *definition(struct ddl *d, const PgQuery__DefineStmt *s, st
         }
     }
     TRY(check_provider(given, "collation"));
-    TRY(check_deterministic(d, either(given[DETERMINISTIC], "true")));
+    TRY(check_unmarked(given[LOCALE]));
     if (given[VERSION] != NULL) {
         ddl_notice(d, "the version of a collation is not kept: each index has its own");
     }
@@ -194,6 +210,7 @@ static struct status *definition(struct ddl *d, const PgQuery__DefineStmt *s, st
                                        : out->lc_collate == NULL ? COLLATE
                                                                  : CTYPE]);
     }
+    TRY(take_deterministic(d, either(given[DETERMINISTIC], "true"), out));
     return unknown_locale(*out) == NULL
                ? NULL
                : status_sql(INVALID, "22023",

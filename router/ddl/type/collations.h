@@ -40,4 +40,11 @@ struct status *index_set_order(struct ddl *d, const Sherd__V1__TableDesc *t,
 struct status *index_renew_rules(struct ddl *d, Sherd__V1__TableDesc *t,
                                  Sherd__V1__IndexDesc *ix) STATUS_MUST_CHECK;
 
+/* Gives a new column of a PRIMARY KEY or UNIQUE constraint the locale of a nondeterministic collation. */
+void index_column_set_equality(struct ddl *d, const Sherd__V1__ColumnDesc *c,
+                               Sherd__V1__IndexColumn *key);
+/* Whether the same texts are equal in both columns. */
+bool columns_equate_alike(struct ddl *d, const Sherd__V1__ColumnDesc *x,
+                          const Sherd__V1__ColumnDesc *y);
+
 #endif

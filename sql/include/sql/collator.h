@@ -4,6 +4,9 @@
  * A locale is ICU's name of an order: "de", "en-US", "und-u-kn". Texts that it finds equal are in
  * order of their bytes, so equality and hashes never depend on it. The order may change with ICU's
  * version: only routers compute it, and what is stored in it says by which version.
+ *
+ * A locale that begins with "=" is that of a nondeterministic collation: "=und-u-ks-level2". Texts
+ * that ICU finds equal are then equal, and have the same key.
  */
 #ifndef SQL_COLLATOR_H
 #define SQL_COLLATOR_H
@@ -11,6 +14,28 @@
 #include "sql/expr.h"
 
 enum { COLLATOR_LOCALE_MAX = 160 }; /* bytes, with the NUL */
+
+#define COLLATOR_NONDETERMINISTIC '='
+
+static inline bool locale_is_nondeterministic(const char *locale)
+{
+    return locale != NULL && locale[0] == COLLATOR_NONDETERMINISTIC;
+}
+
+/* As ICU and users know it. */
+static inline const char *locale_name(const char *locale)
+{
+    return locale + locale_is_nondeterministic(locale);
+}
+
+/* A text with its key, which alone decides equality and order: u32 length of the key | key | text.
+ * Such values exist only inside plans on routers. */
+#define TYPE_COLLATED type_user(USER_COLLATION, 0)
+
+static inline struct slice collated_key_of(const struct datum *d)
+{
+    return slice_make(d->p + 4, get_u32(d->p));
+}
 
 /* 22023 unless ICU has an order for it. The functions below take only locales that passed. */
 struct status *collator_check(const char *locale) STATUS_MUST_CHECK;
@@ -22,7 +47,7 @@ uint32_t collator_icu_major(void);
 bool collator_orders(type_oid type);
 int collator_compare(const char *locale, type_oid type, const struct datum *x,
                      const struct datum *y);
-/* Appends bytes, ended by 00, that sort as the text does but for ties. */
+/* Appends bytes that sort as the text or the array does but for ties. No key begins with another. */
 void collator_put_key(const char *locale, type_oid type, const struct datum *d, struct buf *out);
 
 /* The locales that ICU knows, from 0: "de_AT", "sr_Latn". NULL after the last. */
@@ -39,11 +64,16 @@ enum {
     FUNC_ID_COLLATED_LOWER, /* of these the locale "C" changes ASCII letters only */
     FUNC_ID_COLLATED_UPPER,
     FUNC_ID_COLLATED_INITCAP,
+    FUNC_ID_COLLATED_KEY = 12222, /* (x): collator_put_key() as bytea */
+    FUNC_ID_COLLATED_KEY_EACH,    /* (array): an array of the keys of its elements */
+    FUNC_ID_COLLATED_PACK,        /* (x): as TYPE_COLLATED */
+    FUNC_ID_COLLATED_UNPACK,      /* the text again; it has no locale */
 };
 
 static inline bool func_is_collated(const struct func_def *f)
 {
-    return f->id >= FUNC_ID_COLLATED_ORDER && f->id <= FUNC_ID_COLLATED_INITCAP;
+    return (f->id >= FUNC_ID_COLLATED_ORDER && f->id <= FUNC_ID_COLLATED_INITCAP) ||
+           (f->id >= FUNC_ID_COLLATED_KEY && f->id <= FUNC_ID_COLLATED_UNPACK);
 }
 
 #endif

@@ -1,0 +1,19 @@
+/* Functions of nondeterministic collations (sql/collator.h): rows as in func_rows.h. */
+#ifndef SQL_SCALARS_FUNC_ROWS_COLLATED_H
+#define SQL_SCALARS_FUNC_ROWS_COLLATED_H
+
+#include "../funcs.h"
+
+/* clang-format off */
+#define FUNC_ROWS_COLLATED_KEYS(F) \
+    F(12222, "collated_key", NULL, SCALAR, IMMUTABLE, STRICT | NEW, 0, T(BYTEA), ARGS(T(ANYELEMENT), T(TEXT)), fn_collated_key) \
+    F(12223, "collated_key_each", NULL, SCALAR, IMMUTABLE, STRICT | NEW, 0, T(BYTEA_ARRAY), ARGS(T(ANYARRAY), T(TEXT)), fn_collated_key_each) \
+    F(12224, "collated_pack", NULL, SCALAR, IMMUTABLE, STRICT | NEW, 0, T(BYTEA), ARGS(T(ANYELEMENT), T(TEXT)), fn_collated_key) \
+    F(12225, "collated_unpack", NULL, SCALAR, IMMUTABLE, STRICT | NEW, 0, T(TEXT), ARGS(T(ANYELEMENT)), fn_collated_unpack)
+/* clang-format on */
+
+FUNC(fn_collated_key);
+FUNC(fn_collated_key_each);
+FUNC(fn_collated_unpack);
+
+#endif
