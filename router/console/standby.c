@@ -47,7 +47,6 @@ struct router *console_standby_create(const struct router_options *o)
     r->node_id = o->node_id;
     r->m_logins_refused = metric_counter("sherd_logins_refused_total", NULL,
                                          "wrong passwords, and logins that sql.access refuses");
-    router_take_password(r, o->config);
     return r;
 }
 

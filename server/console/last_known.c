@@ -284,6 +284,7 @@ struct router *last_known_router(struct last_known *k)
                                                                     .node_id = n->identity.node_id,
                                                                     .config = n->config,
                                                                     .audit = n->audit});
+        router_take_password(k->router, n->config);
     }
     return k->router;
 }

@@ -53,7 +53,8 @@ struct status *console_check_superuser(struct fiber *f, struct console_logins *a
 enum console_key_use { CONSOLE_KEY_UNUSED, CONSOLE_KEY_LOGINS, CONSOLE_KEY_PAGES };
 enum console_key_use console_key_use(struct slice key);
 /* A router over a frozen metadata client that has those keys. It serves all functions of this header
- * except console_run() and console_plan(), for viewers that are cut off. */
+ * except console_run() and console_plan(), for viewers that are cut off. It knows the superuser's
+ * password once it has had router_take_password(). */
 struct router *console_standby_create(const struct router_options *o);
 void console_standby_destroy(struct router *r); /* NULL is fine */
 
