@@ -21,8 +21,8 @@
 
 #include "rpc_impl.h"
 
-#define LOOPS_MIN 4     /* With fewer, loop 0 can relay for the others. */
-#define BUSY_CALLS 100U /* of one loop to one node within COUNT_MS */
+#define LOOPS_MIN 4    /* With fewer, loop 0 can relay for the others. */
+#define BUSY_CALLS 20U /* of one loop to one node within COUNT_MS */
 #define COUNT_MS 1000
 #define BUSY_MS 3000 /* for so long after that, the loop wants the channel */
 #define ASK_MIN_MS 20
@@ -120,7 +120,7 @@ static unsigned channel_for(const struct peer *first, unsigned caller)
         return 1 + (caller - 1) % loops;
     }
     /* Both nodes' ids count, so that the channels of many pairs spread over the loops of each. */
-    uint64_t offset = (n->id * 31 + first->node_id) * UINT64_C(0x9E3779B97F4A7C15) >> 40;
+    uint64_t offset = (n->id + first->node_id) * each;
     return 1 + (unsigned)((offset + caller % each) % loops);
 }
 
