@@ -550,6 +550,110 @@ static void orphaned_transactions_are_decided(void **state)
     finish();
 }
 
+/* ---- wide commits (C7) ---- */
+
+static void split_in_three(struct fiber *f, struct world_node *n)
+{
+    split_at(f, n, 2, 3, "m");
+    split_at(f, n, 3, 4, "t");
+}
+
+/* Writes the value into shards 2 to 4, and prepares those whose bit is set. Shard 2 is the anchor. */
+static void prepare_wide(struct fiber *f, struct world_node *n, const char *value, unsigned bits)
+{
+    static const char *const keys[] = {"a", "n", "x"};
+    struct ctxn txns[3];
+    Sherd__V1__Participant parts[3], *list[3];
+    uint64_t ts = 0;
+    world_ok(meta_timestamp(f, n->client, &ts), __FILE__, __LINE__);
+    txn_counter++;
+    for (unsigned i = 0; i < 3; i++) {
+        ctxn_init(&txns[i], 2 + i, txn_counter, ts, 0);
+        world_ok(ctxn_write(f, n, &txns[i], '=', keys[i], value, false, NULL), __FILE__, __LINE__);
+        sherd__v1__participant__init(list[i] = &parts[i]);
+        parts[i].shard_id = 2 + i;
+        parts[i].handle = &txns[i].handle;
+    }
+    world_ok(meta_timestamp(f, n->client, &ts), __FILE__, __LINE__);
+    for (unsigned i = 0; i < 3; i++) {
+        struct arena *a = arena_create(0);
+        Sherd__V1__PrepareRequest q = SHERD__V1__PREPARE_REQUEST__INIT;
+        Sherd__V1__OutcomeReply *r = NULL;
+        q.shard_id = txns[i].shard;
+        q.txn = &txns[i].id;
+        q.handle = &txns[i].handle;
+        q.seq = txns[i].seq;
+        q.attempt = 1;
+        q.commit = ts;
+        q.n_participants = i == 0 ? 3 : 1;
+        q.participants = list;
+        if ((bits >> i & 1) != 0) {
+            world_ok(call(f, n, RPC_SHARD_PREPARE, &q, a, (void **)&r), __FILE__, __LINE__);
+            assert_int_equal(r->answer, SHERD__V1__ANSWER__ANSWER_PREPARED);
+        } else if (i > 0 && (bits & 1) == 0) { /* Nobody else knows of this workspace. */
+            Sherd__V1__RollbackRequest drop = SHERD__V1__ROLLBACK_REQUEST__INIT;
+            drop.shard_id = q.shard_id;
+            drop.txn = q.txn;
+            drop.all = true;
+            world_ok(call(f, n, RPC_SHARD_ROLLBACK, &drop, a, (void **)&r), __FILE__, __LINE__);
+        }
+        arena_destroy(a);
+    }
+}
+
+/* The anchor is read last, so that the others begin their recovery before it does. */
+static void expect_sevens(struct fiber *f, struct world_node *n)
+{
+    expect_all(f, n, 3, "m", "t", "n=7");
+    expect_all(f, n, 4, "t", "zz", "x=7");
+    expect_all(f, n, 2, "a", "m", "a=7");
+}
+
+static void wide_orphans(struct fiber *f, struct world_node *n)
+{
+    prepare_wide(f, n, "7", 7);
+    expect_sevens(f, n);
+    for (unsigned bits = 1; bits < 7; bits++) {
+        prepare_wide(f, n, "8", bits);
+        expect_sevens(f, n);
+    }
+}
+
+static void wide_orphan_complete(struct fiber *f, struct world_node *n)
+{
+    prepare_wide(f, n, "7", 7);
+}
+
+static void wide_orphan_incomplete(struct fiber *f, struct world_node *n)
+{
+    prepare_wide(f, n, "8", 3);
+}
+
+static void a_wide_orphan_commits_only_if_all_have_prepared(void **state)
+{
+    (void)state;
+    start(3, 3);
+    world_spawn(&w, 1, split_in_three);
+    world_run(&w, 60 * SECOND);
+    for (int round = 0; round < 2; round++) { /* New leaders know only what the records say. */
+        world_spawn(&w, 1, round == 0 ? wide_orphan_complete : wide_orphan_incomplete);
+        world_run(&w, 60 * SECOND);
+        for (uint64_t i = 1; i <= 3; i++) {
+            world_kill(&w, i, 0);
+        }
+        for (uint64_t i = 1; i <= 3; i++) {
+            world_boot(&w, i);
+            world_spawn(&w, i, start_shards);
+        }
+        world_run(&w, 120 * SECOND);
+        world_spawn(&w, 2, expect_sevens);
+        world_run(&w, 120 * SECOND);
+    }
+    world_spawn(&w, 2, wide_orphans);
+    world_run(&w, 120 * SECOND);
+    finish();
+}
+
 /* ---- fence of a router incarnation (F5) ---- */
 
 static void fence_incarnation(struct fiber *f, struct world_node *n, uint64_t shard,
@@ -748,6 +852,7 @@ int main(void)
         cmocka_unit_test(acknowledged_commits_survive_the_leader),
         cmocka_unit_test(splits_under_load_lose_nothing_at_a_crash),
         cmocka_unit_test(orphaned_transactions_are_decided),
+        cmocka_unit_test(a_wide_orphan_commits_only_if_all_have_prepared),
         cmocka_unit_test(a_fenced_router_is_refused_and_forgotten),
         cmocka_unit_test(a_deadlock_across_shards_has_one_victim_soon),
         cmocka_unit_test(a_deadlock_beside_a_long_wait_is_found_as_soon),
