@@ -74,8 +74,8 @@ def idle_nodes_have_none(c):
 
 def each_loop_has_its_own(c):
     c.led_by(2)
-    await_that(lambda: c.read_everywhere() >= 3 and c.all[0].metric("sherd_rpc_channels") >= 3, "three channels", PATIENCE)
-    expect(c.all[1].metric("sherd_loops") == 4, "the other node serves them on its own loops")
+    await_that(lambda: c.read_everywhere() >= 3 and c.all[0].metric("sherd_rpc_channels") >= 3 and c.all[1].metric("sherd_loops") == 4,
+               "three channels, which the other node serves on loops of its own", PATIENCE)
     c.write_everywhere()
 
 
