@@ -154,8 +154,8 @@ def filters_and_joins(c):
         for end in ("LIMIT 10", ", id LIMIT 8 OFFSET 20"):
             sql = f"SELECT id, {distance} FROM chunks {rest} ORDER BY 2 {end}"
             expect(compare(conn, sql) >= 0.7, f"low recall: {sql}")
-    expect(exactly(conn, f"SELECT id FROM chunks ORDER BY {distance} LIMIT 7") == query(conn, f"SELECT id FROM chunks ORDER BY {distance}")[:7],
-           "top-N in the shards differs from a sort")
+    in_order = f"SELECT id FROM chunks ORDER BY {distance}"
+    expect(exactly(conn, f"{in_order} LIMIT 7") == query(conn, in_order)[:7], "top-N in the shards differs from a sort")
     compare(conn, f"SELECT id, {distance} FROM chunks ORDER BY 2 LIMIT {ROWS + 3}")
     for rest in ("WHERE kind < 25", "JOIN kinds ON k = kind", f"WHERE {distance} < 0.001"):
         read = keys_read(conn, f"SELECT id FROM chunks {rest} ORDER BY {distance} LIMIT 3")
@@ -184,7 +184,8 @@ def partial_and_partitioned(c):
         CREATE TABLE part2 PARTITION OF parts DEFAULT {MANUAL}""")
     rows = insert(conn, "parts", rng, range(ROWS))
     query(conn, "CREATE INDEX ON parts USING hnsw (v vector_l2_ops) WHERE kind > 4; ANALYZE parts")
-    query(conn, "UPDATE parts SET id = id + 2000 WHERE id = 7; UPDATE parts SET kind = 9 WHERE id = 1; UPDATE parts SET kind = 0 WHERE id = 9")
+    query(conn, "UPDATE parts SET id = id + 2000 WHERE id = 7; UPDATE parts SET kind = 9 WHERE id = 1;"
+                "UPDATE parts SET kind = 0 WHERE id = 9")
     for number, found in ((7, 2007), (1, 1), (1410, 1410)):
         sql = f"SELECT id FROM parts WHERE kind > 4 ORDER BY v <-> '{rows[number]}' LIMIT 3"
         expect(query(conn, sql)[0] == (found,) and keys_read(conn, sql) < ROWS / 2, f"row {number}: {query(conn, sql)}")
@@ -298,4 +299,5 @@ if __name__ == "__main__":
     with tempfile.TemporaryDirectory() as backups, mock.patch.dict(os.environ, SHERDD_BACKUP_DIRECTORIES=f"[{backups}]"), Cluster(1) as one:
         one.backups = backups
         query(one.connect(), "CREATE EXTENSION vector")
-        sys.exit(run_cases([(case.__name__, lambda case=case: case(one)) for case in CASES if case.__name__ in sys.argv or not sys.argv[1:]]))
+        chosen = [case for case in CASES if case.__name__ in sys.argv or not sys.argv[1:]]
+        sys.exit(run_cases([(case.__name__, lambda case=case: case(one)) for case in chosen]))
