@@ -199,7 +199,9 @@ static struct status *keep_rows(struct nearest_rows *o, struct op *in)
 /* The key of the last wanted row, or NULL if there are fewer. */
 static const struct datum *horizon_of(const struct nearest_rows *o)
 {
-    return o->found.n >= o->wanted ? &o->found.v[o->wanted - 1]->v[o->n->ncols] : NULL;
+    return o->found.v != NULL && o->found.n >= o->wanted
+               ? &o->found.v[o->wanted - 1]->v[o->n->ncols]
+               : NULL;
 }
 
 static struct op *give_found(struct nearest_rows *o)
@@ -399,7 +401,7 @@ static struct status *rank_candidates(struct nearest_rows *o, const struct candi
                                       bool *out_enough)
 {
     int at = 0;
-    while (at < c->n && !is_too_far(o, &c->v[at])) {
+    while (c->v != NULL && at < c->n && !is_too_far(o, &c->v[at])) {
         int most = at == 0 ? o->wanted + o->wanted / 2 + 2 : 3 * at;
         int n = 1;
         while (at + n < c->n && n < most && !is_too_far(o, &c->v[at + n])) {

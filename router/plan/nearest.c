@@ -152,24 +152,24 @@ static bool is_indexed_value(struct planner *p, const struct rel *table,
     return e->kind == EXPR_COLUMN && e->index == table->col_vars[ordinal];
 }
 
-/* The other operand of the distance, if the index serves it; otherwise NULL. */
-static struct expr *searched_value(struct planner *p, const struct access_request *q,
-                                   const Sherd__V1__IndexDesc *ix, const struct expr *key)
+/* Which operand of the distance is searched for, if the index serves it; otherwise -1. */
+static int searched_operand(struct planner *p, const struct access_request *q,
+                            const Sherd__V1__IndexDesc *ix, const struct expr *key)
 {
     const struct rel *table = q->table;
     if (!index_is_vector(ix) || vector_index_space(table->table, ix).metric != metric_of(key) ||
         (ix->replaces_oid != 0 &&
          partition_index(p->env->catalog, table->table, ix->replaces_oid) == NULL)) {
-        return NULL;
+        return -1;
     }
     for (int side = 0; side < 2; side++) {
         if (!uses_any(key->args[1 - side], table) &&
             is_indexed_value(p, table, ix, key->args[side]) &&
             index_has_rows(p, table, ix, q->nconds, q->conds)) {
-            return key->args[1 - side];
+            return 1 - side;
         }
     }
-    return NULL;
+    return -1;
 }
 
 /* Of several, it takes a trained one with short lists. */
@@ -181,13 +181,13 @@ static const Sherd__V1__IndexDesc *choose_index(struct planner *p, const struct 
     double best_crowding = INFINITY;
     for (size_t i = 1; i < t->n_indexes && metric_of(key) != METRIC_NONE; i++) {
         const Sherd__V1__IndexDesc *ix = t->indexes[i];
-        struct expr *value = searched_value(p, q, ix, key);
+        int operand = searched_operand(p, q, ix, key);
         struct tree_facts facts = {0};
         double crowding = vector_index_facts(t, ix, &facts) ? facts.crowding : INFINITY;
-        if (value != NULL && (crowding <= best_crowding || ix->replaces_oid != 0)) {
+        if (operand >= 0 && (crowding <= best_crowding || ix->replaces_oid != 0)) {
             best = ix;
             best_crowding = crowding;
-            *out_value = value;
+            *out_value = key->args[operand];
         }
     }
     return best;

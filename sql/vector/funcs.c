@@ -243,7 +243,7 @@ static void total_bind(void *state, UNUSED const struct type_io *io, const type_
 static struct status *total_expect(struct arena *a, struct vector_total *t, int64_t dims)
 {
     TRY(vector_check_dims(t->type, dims, t->dims > 0 ? t->dims : -1));
-    if (t->dims == 0) {
+    if (t->sums == NULL) {
         TRY(arena_reserve(a, (size_t)dims * sizeof(double)));
         t->dims = (int)dims;
         t->sums = ARENA_ARRAY(a, double, dims);
@@ -302,7 +302,7 @@ static struct status *total_divided(struct arena *a, const struct vector_total *
         return NULL;
     }
     TRY(elements_create(scratch, t->dims, false, &e));
-    for (int i = 0; i < e.n; i++) {
+    for (int i = 0; t->sums != NULL && i < e.n; i++) {
         e.v[i] = (float)(t->sums[i] / divisor);
         TRY(check_range(t->type, e.v[i], true));
     }

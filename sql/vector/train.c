@@ -356,8 +356,8 @@ struct status *vector_train(struct fiber *f, struct vector_sample *sample, int l
     }
     shuffle(sample);
     int k = (int)fmax(fmin(lists, floor((double)sample->points.n / POINTS_A_LIST_MIN)), 1);
-    int n = (int)fmin(sample->points.n - sample->points.n / UNSEEN_SHARE,
-                      fmax(k * POINTS_A_LIST, TRAINED_POINTS_MIN));
+    int most = sample->points.n - sample->points.n / UNSEEN_SHARE;
+    int n = (int)fmin(most, fmax(k * POINTS_A_LIST, TRAINED_POINTS_MIN));
     TRY(clustering_init(a, tree, sample->points.v, n, k, &c));
     TRY(arena_reserve(a, 2 * (size_t)k * tree->width * sizeof(int16_t)));
     centroids_init(a, tree, k, &tree->lists);

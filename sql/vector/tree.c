@@ -109,11 +109,10 @@ static int rounded_max(const struct vector_tree *tree)
 void point_round(const struct vector_tree *tree, const float *point, const float *origin,
                  struct rounded_point *out)
 {
-    float shifted[POINT_DIMS_MAX];
     uint32_t largest_bits = 0; /* Positive floats compare as their bits do. */
     for (int i = 0; i < tree->dims; i++) {
-        shifted[i] = origin != NULL ? point[i] - origin[i] : point[i];
-        uint32_t bits = bits_of_float(shifted[i]) & ~FLOAT_SIGN;
+        uint32_t bits =
+            bits_of_float(origin != NULL ? point[i] - origin[i] : point[i]) & ~FLOAT_SIGN;
         largest_bits = bits > largest_bits ? bits : largest_bits;
     }
     float largest = float_of_bits(largest_bits);
@@ -122,7 +121,8 @@ void point_round(const struct vector_tree *tree, const float *point, const float
     out->scale = largest / most;
     memset(out->v, 0, sizeof(*out->v) * tree->width);
     for (int i = 0; i < tree->dims; i++) {
-        out->v[i] = (int16_t)(shifted[i] * factor + copysignf(0.5F, shifted[i]));
+        float shifted = origin != NULL ? point[i] - origin[i] : point[i];
+        out->v[i] = (int16_t)(shifted * factor + copysignf(0.5F, shifted));
     }
 }
 
