@@ -63,15 +63,23 @@ static void trace_project(struct key_trace *t, const struct rel *r)
     }
 }
 
+static bool is_one_row(const struct rel *r)
+{
+    return r->kind == REL_PROJECT ? is_one_row(r->left) : r->kind == REL_ONE;
+}
+
 /* A join with one row of constants, as in WITH q AS (SELECT $1::vector), only names them. */
 static struct rel *trace_join(struct key_trace *t, const struct rel *join)
 {
     const struct rel *sides[] = {join->left, join->right};
     for (int i = 0; i < 2 && join->join == JOIN_INNER && !join->is_lateral; i++) {
-        if (sides[i]->kind == REL_PROJECT && sides[i]->left->kind == REL_ONE) {
-            trace_project(t, sides[i]);
-            return i == 0 ? join->right : join->left;
+        if (!is_one_row(sides[i])) {
+            continue;
         }
+        for (const struct rel *r = sides[i]; r->kind == REL_PROJECT; r = r->left) {
+            trace_project(t, r);
+        }
+        return i == 0 ? join->right : join->left;
     }
     return side_with_key(join, t->order.key);
 }
