@@ -421,6 +421,7 @@ static struct status *copy_read(struct fiber *f, struct meta_client *c,
         }
         const Sherd__V1__MetaWatchReply *page = reply;
         copy_add(&fresh, page);
+        c->copied_to = page->revision;
         buf_clear(&next);
         buf_put_slice(&next, pb_slice(page->next_key));
         arena_reset(a);
@@ -441,7 +442,8 @@ static struct status *watch_step(struct fiber *f, struct meta_client *c, struct 
     void *message;
     bool is_first = !c->is_ready && !c->is_catching_up;
     request.revision = is_first ? 0 : c->complete;
-    request.newest = is_first ? 0 : c->revision;
+    /* Later pages of a copy may have keys whose deletion the leader would leave out. */
+    request.newest = is_first || c->complete < c->copied_to ? 0 : c->revision;
     request.may_be_partial = c->is_ready && !c->is_catching_up &&
                              loop_now_ns(c->loop) - c->completed_ns < ms_to_ns(META_WATCH_POLL_MS);
     request.wait_ms = c->is_ready ? META_WATCH_POLL_MS : 0;

@@ -23,6 +23,7 @@ struct meta_client {
     uint64_t completed_ns; /* when a complete reply came last */
     struct buf ahead;      /* the revisions above `complete` that it has, as ascending u64 */
     bool is_ready;
+    uint64_t copied_to;  /* the revision of the last page of the latest copy */
     bool is_catching_up; /* a copy of several pages: some entries are newer than revision */
     struct cond changed; /* revision, ready */
     struct list listeners;

@@ -22,6 +22,7 @@
 #define META_NODES_MAX 1024u /* ids in a request; for members see CLUSTER_SIZE_MAX */
 #define META_REPLICAS_PER_NODE_MAX 65536u /* in one heartbeat */
 #define META_QUIET_JOBS 4096u /* schema jobs that are remembered as quiet */
+#define META_WATCH_PLAIN_MS 1000u /* the longest poll of a node that does not ask when it is late */
 #define META_WATCH_CONDS 512u /* nodes whose ids are equal modulo this wake each other's watch */
 #define META_ALLOCATE_MAX 1000000u
 #define META_SEQUENCE_SLOTS 256u     /* sequences that share one wait for the other's blocks */

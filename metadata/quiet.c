@@ -147,8 +147,8 @@ static bool is_quiet_put(const struct quiet_check *x, struct slice key, struct s
     if (meta_key_has(key, META_PREFIX_JOB)) {
         return has_been_quiet(x, key) && locks_only_own(x, value);
     }
-    /* Only a DROP TYPE reads the mark of a type's use, and it begins with meta_refresh(). */
-    return is_unwatched(key) || meta_key_has(key, "typeuse/") || is_own_descriptor(x, key, value);
+    /* The mark of a type's use is loud: whoever has its revision must have all users of the type. */
+    return is_unwatched(key) || is_own_descriptor(x, key, value);
 }
 
 static bool is_quiet_delete(const struct quiet_check *x, struct slice key)

@@ -207,7 +207,8 @@ struct status *meta_handle_watch(struct fiber *f, struct rpc_context *ctx, const
                                  void **out_reply, struct meta_server *s)
 {
     const Sherd__V1__MetaWatchRequest *r = request;
-    uint32_t wait_ms = r->wait_ms < META_WATCH_WAIT_MS_MAX ? r->wait_ms : META_WATCH_WAIT_MS_MAX;
+    uint32_t most_ms = r->newest != 0 ? META_WATCH_WAIT_MS_MAX : META_WATCH_PLAIN_MS;
+    uint32_t wait_ms = r->wait_ms < most_ms ? r->wait_ms : most_ms;
     uint64_t until_ns = loop_now_ns(s->loop) + ms_to_ns(wait_ms);
     TRY(meta_serving(f, s));
     if (wait_ms == 0) {

@@ -191,6 +191,15 @@ static bool is_of_catalog(const struct status *st, bool looked_up)
                          st->code == STATUS_UNSUPPORTED || st->code == STATUS_DENIED);
 }
 
+/* It also grows when other nodes' temporary objects arrive, which meta_revision() may not. */
+static uint64_t known_revisions(struct router *r)
+{
+    struct catalog *c = catalog_current(r->catalog);
+    uint64_t sum = catalog_revision(c) + meta_revision(r->meta);
+    catalog_unref(c);
+    return sum;
+}
+
 struct status *session_catch_up(struct fiber *f, struct session *s, struct status *st,
                                 bool looked_up, bool *out_again)
 {
@@ -199,9 +208,9 @@ struct status *session_catch_up(struct fiber *f, struct session *s, struct statu
         return st;
     }
     struct meta_client *m = s->router->meta;
-    uint64_t before = meta_revision(m);
+    uint64_t before = known_revisions(s->router);
     struct status *refused = meta_refresh(f, m);
-    if (refused == NULL && meta_revision(m) == before) {
+    if (refused == NULL && known_revisions(s->router) == before) {
         return st;
     }
     *out_again = refused == NULL;

@@ -63,7 +63,6 @@ static void make_tables(struct fiber *f, void *arg)
                "CREATE TABLE");
     must(f, arg, "INSERT INTO t SELECT g, 0 FROM generate_series(1, 100) g");
     must(f, arg, "CREATE TABLE u (id int PRIMARY KEY, v int); INSERT INTO u VALUES (1, 0)");
-    must(f, arg, "CREATE TYPE mood AS ENUM ('good')");
 }
 
 /* ---- idle shards ---- */
@@ -252,7 +251,7 @@ static void use_temporary_tables(struct fiber *f, void *arg)
         must(f, arg, "CREATE TEMP TABLE a (id serial PRIMARY KEY, v int)");
         must(f, arg, "INSERT INTO a (v) VALUES (1)");
         must(f, arg, "CREATE INDEX ON a (v)");
-        must(f, arg, "ALTER TABLE a ADD m mood");
+        must(f, arg, "ALTER TABLE a ADD m text");
         must(f, arg, "ANALYZE a");
         must(f, arg, "TRUNCATE a");
         must(f, arg, "DROP TABLE a");
