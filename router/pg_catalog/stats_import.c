@@ -87,7 +87,8 @@ static void warn(struct import *x, struct status *st)
 
 static const char *text_of(const struct import *x, enum argument i)
 {
-    return arena_strndup(x->q->a, x->given[i]->p, x->given[i]->len);
+    const struct datum *d = x->given[i];
+    return d != NULL ? arena_strndup(x->q->a, d->p, d->len) : "";
 }
 
 /* ---- arguments ---- */

@@ -12,7 +12,8 @@ VARYING = ("SELECT pg_catalog.setval", "\\restrict", "\\unrestrict")
 
 
 def client(name, port, database, *arguments):
-    done = subprocess.run([os.path.join(compared_programs(), name), "-h", "127.0.0.1", "-p", str(port), "-U", "sherd", *arguments, database],
+    done = subprocess.run([os.path.join(compared_programs(), name), "-h", "127.0.0.1", "-p", str(port), "-U", "sherd",
+                           *arguments, database],
                           capture_output=True, encoding="utf-8", timeout=PATIENCE_SECONDS)
     return (done.stdout + done.stderr).splitlines()
 

@@ -216,7 +216,8 @@ class Player:
     def reload(self):
         """The case goes on in the copy, so later steps compare its definitions too."""
         def tool(name, *arguments, text=None):
-            return subprocess.run([os.path.join(compared_programs(), name), "-h", "127.0.0.1", "-p", str(self.port), "-U", "sherd", *arguments, "sherd"],
+            return subprocess.run([os.path.join(compared_programs(), name), "-h", "127.0.0.1", "-p", str(self.port), "-U", "sherd",
+                                   *arguments, "sherd"],
                                   input=text, capture_output=True, encoding="utf-8", timeout=PATIENCE_SECONDS)
         done = tool("pg_dump", "--exclude-schema=tools", "--encoding=UTF8")
         if done.returncode == 0:
