@@ -192,8 +192,7 @@ static struct status *find_table(struct import *x)
     }
     struct actor who = identity_actor(env->session, env->catalog);
     struct acl_object object = acl_of_table(env->catalog, r.table);
-    if (!actor_is(who, ROLE_DATABASE_OWNER, MEMBER_INHERITS) &&
-        !actor_is(who, object.owner, MEMBER_INHERITS)) {
+    if (!actor_is(who, ROLE_DATABASE_OWNER, MEMBER_INHERITS) && !acl_may_maintain(who, r.table)) {
         return acl_denied(&object);
     }
     x->table = r.index == NULL ? r.table : NULL;

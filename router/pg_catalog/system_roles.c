@@ -126,6 +126,9 @@ FILL_BY_ROLE(pg_auth_members)
         put_oid(m, r->oid);
         put_oid(m, grantor_of(m, o.grantor, r->member_of[k]));
         put_bool(m, o.is_admin);
+        /* A membership has no stored oid, so one is derived from the two roles. */
+        uint32_t oid = role_of_owner(m->c, r->member_of[k]) * 0x9E3779B1U + r->oid;
+        system_row_set(m->out, "oid", datum_int(oid));
         system_row_set(m->out, "inherit_option", datum_bool(o.inherits));
         system_row_set(m->out, "set_option", datum_bool(o.may_set));
         row_end(m);

@@ -15,7 +15,7 @@ CREATE VIEW digest AS SELECT any_value(title), JSON_ARRAYAGG(id ORDER BY id), JS
     JSON_QUERY(any_value(made), '$.v' WITH WRAPPER), JSON_SERIALIZE(JSON_ARRAY(1, NULL NULL ON NULL)), JSON_SCALAR(1) FROM document;
 CREATE VIEW unnamed AS SELECT n, pg_input_is_valid('x', 'int'), SYSTEM_USER, now() AT LOCAL AS here FROM (SELECT 1 AS n);
 CREATE PROCEDURE tidy() BEGIN ATOMIC
-    MERGE INTO document d USING book b ON b.id = d.id WHEN MATCHED THEN UPDATE SET flags = 1 WHEN NOT MATCHED BY SOURCE THEN DELETE
+    MERGE INTO document d USING book b ON b.id = d.id WHEN MATCHED THEN UPDATE SET flags = d.flags + 1 WHEN NOT MATCHED BY SOURCE THEN DELETE
     RETURNING merge_action(), d.id;
 END;
 CREATE DOMAIN label AS text;

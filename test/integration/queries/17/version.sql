@@ -44,3 +44,4 @@ SELECT conname, contype, pg_get_constraintdef(oid) FROM pg_constraint WHERE cont
 SELECT NULL::d
 ALTER DOMAIN d DROP CONSTRAINT d_not_null
 SELECT NULL::d
+SELECT count(*) = count(DISTINCT oid) FROM pg_auth_members
