@@ -144,6 +144,7 @@ def ttl_options(c):
         refused(db, f"ALTER TABLE o SET ({options})", state)
     refused(db, "CREATE TABLE p (at date) WITH (ttl_column = at, ttl_expire_after = '-1 day')", "22023")
     refused(db, "CREATE TEMP TABLE p (at date) WITH (ttl_expiration_expression = 'at')", "0A000")
+    refused(db, "CREATE MATERIALIZED VIEW p WITH (ttl_expiration_expression = 'at') AS TABLE o", "0A000")
     refused(db, "ALTER TABLE o DROP n", "2BP01", "row TTL")
     refused(db, "ALTER TABLE o ALTER at TYPE text", "2BP01", "row TTL")
     query(db, 'ALTER TABLE o RENAME at TO "Day"')

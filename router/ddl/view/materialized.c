@@ -8,6 +8,7 @@
  */
 #include "ddl/table/alter.h"
 
+#include "ddl/table/ttl.h"
 #include "router_internal.h"
 #include "view.h"
 
@@ -20,6 +21,7 @@ static struct status *put_form(struct ddl *d, uint32_t id, char *sql, uint32_t m
     TRY(copy_table(d, catalog_table_by_id(d->catalog, id), &t));
     t->view_sql = sql;
     t->materialized = materialized;
+    TRY(materialized != 0 ? ttl_take_options(d, t) : NULL);
     bool is_temporary = false;
     TRY(materialized != 0 && t->n_sources == 0 ? view_bind(d, t, &is_temporary) : NULL);
     if (is_temporary) {
