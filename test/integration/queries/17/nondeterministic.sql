@@ -159,3 +159,5 @@ SELECT x FROM hashed WHERE x = 'Q' OR x = 'R'
 ALTER TABLE hashed DETACH PARTITION hashed_1
 ALTER TABLE hashed ATTACH PARTITION hashed_1 FOR VALUES WITH (MODULUS 2, REMAINDER 1)
 DROP COLLATION ai
+CREATE FUNCTION same_text(a text, b text) RETURNS bool LANGUAGE plpgsql AS 'BEGIN RETURN a = b; END'
+SELECT same_text('a' COLLATE pg_catalog."default", 'A'), same_text('a' COLLATE ai, 'Ä')
