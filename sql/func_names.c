@@ -52,6 +52,8 @@ static const struct func_names named[] = {
     {6389, .names = {"array", "descending"}}, /* array_sort */
     {6390, .names = {"array", "descending", "nulls_first"}}, /* array_sort */
     {6430, .names = {"shift"}}, /* uuidv7 */
+    {12131, .names = {"target", "strip_in_arrays"}}, /* json_strip_nulls */
+    {12132, .names = {"target", "strip_in_arrays"}}, /* jsonb_strip_nulls */
     {12307, .names = {"namespace", "name"}}, /* uuid_generate_v3 */
     {12309, .names = {"namespace", "name"}}, /* uuid_generate_v5 */
     {13400, .names = {"userid", "dbid", "queryid"}, .defaults = {"0", "0", "0"}}, /* pg_stat_statements_reset */

@@ -49,6 +49,8 @@
     F(6412, "casefold", NULL, SCALAR, IMMUTABLE, STRICT | PG18, 0, T(TEXT), ARGS(T(TEXT)), fn_casefold) \
     F(6364, "crc32", NULL, SCALAR, IMMUTABLE, STRICT | PG18, 0, T(INT8), ARGS(T(BYTEA)), fn_crc32) \
     F(6365, "crc32c", NULL, SCALAR, IMMUTABLE, STRICT | PG18, 0, T(INT8), ARGS(T(BYTEA)), fn_crc32c) \
+    F(12131, "json_strip_nulls", NULL, SCALAR, IMMUTABLE, STRICT | PG18, 0, T(JSON), ARGS(T(JSON), T(BOOL)), fn_json_strip_nulls) \
+    F(12132, "jsonb_strip_nulls", NULL, SCALAR, IMMUTABLE, STRICT | PG18, 0, T(JSONB), ARGS(T(JSONB), T(BOOL)), fn_jsonb_strip_nulls) \
     F(6383, "gamma", NULL, SCALAR, IMMUTABLE, STRICT | PG18, 0, T(FLOAT8), ARGS(T(FLOAT8)), fn_gamma) \
     F(6384, "lgamma", NULL, SCALAR, IMMUTABLE, STRICT | PG18, 0, T(FLOAT8), ARGS(T(FLOAT8)), fn_lgamma) \
     F(6382, "reverse", NULL, SCALAR, IMMUTABLE, STRICT | PG18, 0, T(BYTEA), ARGS(T(BYTEA)), fn_reverse_bytes) \
@@ -87,6 +89,8 @@
     G(6288, 16, "jsonb_object_agg_strict", T(JSONB), ARGS(T(ANY), T(ANY)), agg_jsonb_strict) \
     G(6289, 16, "jsonb_object_agg_unique", T(JSONB), ARGS(T(ANY), T(ANY)), agg_jsonb_unique) \
     G(6290, 16, "jsonb_object_agg_unique_strict", T(JSONB), ARGS(T(ANY), T(ANY)), agg_jsonb_unique_strict) \
+    G(6373, 18, "max", T(ANYROW), ARGS(T(ANYROW)), agg_max) \
+    G(6374, 18, "min", T(ANYROW), ARGS(T(ANYROW)), agg_min) \
     G(6395, 18, "max", T(BYTEA), ARGS(T(BYTEA)), agg_max) \
     G(6396, 18, "min", T(BYTEA), ARGS(T(BYTEA)), agg_min)
 /* clang-format on */

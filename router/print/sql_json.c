@@ -307,7 +307,7 @@ static void put_columns(struct table *t, PgQuery__Node *const *columns, size_t n
     buf_printf(&t->text, "%sCOLUMNS (", line(p));
     p->indent += INDENT_SMALL;
     for (size_t i = 0; i < 2 * n && !p->is_lost; i++) {
-        const PgQuery__JsonTableColumn *c = columns[i % n]->json_table_column;
+        const PgQuery__JsonTableColumn *c = columns[i < n ? i : i - n]->json_table_column;
         bool is_nested = c->coltype == PG_QUERY__JSON_TABLE_COLUMN_TYPE__JTC_NESTED;
         if (is_nested != (i >= n)) {
             continue;

@@ -323,7 +323,7 @@ static struct status *put_requoted(struct arena *a, struct slice quoted, struct 
     return NULL;
 }
 
-static struct status *put_stripped(struct arena *a, struct json v, struct buf *out)
+static struct status *put_stripped(struct arena *a, struct json v, bool in_arrays, struct buf *out)
 {
     enum json_kind kind = json_kind(v);
     if (kind == JSON_STRING) {
@@ -338,7 +338,7 @@ static struct status *put_stripped(struct arena *a, struct json v, struct buf *o
     buf_put_u8(out, v.bytes.data[0]);
     size_t empty = out->len;
     for (struct json_iter it = {.of = v}; json_next(&it);) {
-        if (kind == JSON_OBJECT && json_kind(it.value) == JSON_NULL) {
+        if ((kind == JSON_OBJECT || in_arrays) && json_kind(it.value) == JSON_NULL) {
             continue;
         }
         buf_put(out, ",", out->len > empty);
@@ -346,7 +346,7 @@ static struct status *put_stripped(struct arena *a, struct json v, struct buf *o
             TRY(put_requoted(a, it.key, out));
             buf_put_u8(out, ':');
         }
-        TRY(put_stripped(a, it.value, out));
+        TRY(put_stripped(a, it.value, in_arrays, out));
     }
     buf_put_u8(out, kind == JSON_OBJECT ? '}' : ']');
     return NULL;
@@ -356,7 +356,8 @@ FUNC(fn_json_strip_nulls)
 {
     struct buf b = {0};
     struct slice text = {0};
-    TRY(keep(ctx->arena, put_stripped(ctx->arena, json_arg(ctx, args, 0), &b), &b, &text));
+    bool in_arrays = nargs > 1 && args[1].i != 0;
+    TRY(keep(ctx->arena, put_stripped(ctx->arena, json_arg(ctx, args, 0), in_arrays, &b), &b, &text));
     *out = datum_bytes(text);
     return NULL;
 }

@@ -29,6 +29,9 @@ FUNC(fn_jsonb_strip_nulls)
     struct jsonb_walk w;
     uint32_t marks[JSON_DEPTH_MAX] = {0};
     for (jsonb_walk_init(&w, datum_slice(&args[0])); jsonb_walk_next(&w);) {
+        if (w.kind == JSON_NULL && w.depth > 0 && nargs > 1 && args[1].i != 0) {
+            continue; /* in arrays too */
+        }
         if (w.key.data != NULL) {
             if (w.kind == JSON_NULL) {
                 continue;
