@@ -3,6 +3,7 @@ import random
 
 import analytics
 import pictures
+import sql_json
 from catalog import COSTLY
 from literals import ARRAYS, ELEMENTS, RANGES, SCALARS, WEIGHTS, literal
 from tree import Expr, Many, Maybe, Node, walk
@@ -144,6 +145,9 @@ class Expressions:
         rng = self.rng
         if depth <= 0 or t == "jsonpath" or rng.random() < 0.2:
             return self.leaf(t, scope)
+        made = self.apart(sql_json.value, t, depth - 1, scope) if sql_json.is_wanted(self, 0.08) else None
+        if made is not None:
+            return made
         draw = rng.random()
         if draw < 0.12:
             return self.choice(t, depth - 1, scope)

@@ -1,5 +1,6 @@
 """SELECT statements over some tables."""
 import analytics
+import sql_json
 from expressions import NOTHING, Expressions, Scope
 from literals import ARRAYS
 from tree import Expr, Many, Maybe, Node
@@ -35,6 +36,8 @@ class Queries(Expressions):
         """One item of FROM and its columns."""
         rng = self.rng
         name, draw = self.alias(), rng.random()
+        if sql_json.is_wanted(self, 0.04):
+            return self.apart(sql_json.table, name)
         if self.nesting < 2 and draw < 0.12:
             q = self.select(outer=None)
             columns = [self.alias("c") for _ in q.types]

@@ -64,6 +64,7 @@ foreach(major 17 18)
     NEEDS sherd sherdd TIMEOUT 1200 LABELS integration
     ENVIRONMENT SHERD_BIN=${CMAKE_RUNTIME_OUTPUT_DIRECTORY} SHERD_ELECTION_MS=3000 PYTHONDONTWRITEBYTECODE=1)
 endforeach()
+sherd_integration(test_newer_functions)
 sherd_integration(test_routines)
 sherd_integration(test_routines_beside_pg)
 sherd_integration(test_plpgsql_beside_pg)
