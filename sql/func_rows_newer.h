@@ -85,6 +85,7 @@
     G(6280, 16, "json_object_agg_strict", T(JSON), ARGS(T(ANY), T(ANY)), agg_json_strict) \
     G(6281, 16, "json_object_agg_unique", T(JSON), ARGS(T(ANY), T(ANY)), agg_json_unique) \
     G(6282, 16, "json_object_agg_unique_strict", T(JSON), ARGS(T(ANY), T(ANY)), agg_json_unique_strict) \
+    G(12127, 16, "JSON_OBJECTAGG", T(JSON), ARGS(T(ANY), T(ANY)), agg_json_standard) \
     G(6284, 16, "jsonb_agg_strict", T(JSONB), ARGS(T(ANYELEMENT)), agg_jsonb_strict) \
     G(6288, 16, "jsonb_object_agg_strict", T(JSONB), ARGS(T(ANY), T(ANY)), agg_jsonb_strict) \
     G(6289, 16, "jsonb_object_agg_unique", T(JSONB), ARGS(T(ANY), T(ANY)), agg_jsonb_unique) \

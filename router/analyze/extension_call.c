@@ -3,7 +3,7 @@
 
 #include "analyze.h"
 #include "index_code.h"
-#include "newer.h"
+#include "new_words.h"
 
 void extension_needed(struct analyzer *z, uint32_t member)
 {
@@ -31,7 +31,7 @@ struct status *extension_resolve(struct analyzer *z, const char *schema, struct 
         st = func_resolve_in(set | more, name, args, nargs, star, out, out_args, out_result);
     }
     TRY(st);
-    TRY((*out)->since != 0 ? analyze_need_17(z) : NULL);
+    TRY((*out)->since != 0 ? need_new_syntax(z) : NULL);
     TRY(z->env->is_sealed ? sealed_check_function(*out) : NULL);
     extension_needed(z, (*out)->id);
     *out = func_with_text_rules(*out, z->env->is_legacy_text);

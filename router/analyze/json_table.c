@@ -14,7 +14,7 @@
  */
 #include "sql_json.h"
 
-#include "newer.h"
+#include "new_words.h"
 #include "record.h"
 #include "sql/array.h"
 #include "sql/sql_json.h"
@@ -223,7 +223,7 @@ struct status *from_json_table(struct analyzer *z, struct scope *sc, const PgQue
     struct json_table t = {.z = z, .scope = scope_new(z, sc), .rel = rel_new(z->q, REL_ONE, NULL)};
     struct expr *document = NULL;
     t.scope->place = t.scope->srf_place = "functions in FROM";
-    TRY(analyze_need_17(z));
+    TRY(need_new_syntax(z));
     TRY(options_of(z, jt->on_error, &t.options));
     TRY(json_input(z, t.scope, jt->context_item, TYPE_JSONB, &document));
     TRY(json_passing(z, t.scope, jt->passing, jt->n_passing, &t.common));

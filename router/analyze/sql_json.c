@@ -2,7 +2,7 @@
 #include "sql_json.h"
 
 #include "collate.h"
-#include "newer.h"
+#include "new_words.h"
 #include "sql/calls.h"
 #include "sql/sql_json.h"
 #include "trace.h"
@@ -264,6 +264,7 @@ static struct status *aggregate(struct analyzer *z, struct scope *sc, const stru
                               .over = c->over,
                               .location = c->location >= 0 ? c->location : -1};
     const struct func_def *f = func_overload(slice_str(name.sval), NULL);
+    f = strcmp(f->name, "json_object_agg") == 0 ? func_by_id(FUNC_ID_JSON_OBJECTAGG) : f;
     if (c->over != NULL) {
         TRY(window_call(z, sc, &call, f, f->result, g->nargs, g->args, out));
     } else {
@@ -419,7 +420,7 @@ struct status *analyze_sql_json(struct analyzer *z, struct scope *sc, const PgQu
     if (sql_json_name(n) == NULL && n->node_case != PG_QUERY__NODE__NODE_JSON_IS_PREDICATE) {
         return unsupported(z, -1, "this kind of expression");
     }
-    TRY(analyze_need_17(z));
+    TRY(need_new_syntax(z));
     switch ((int)n->node_case) {
     case PG_QUERY__NODE__NODE_JSON_OBJECT_CONSTRUCTOR:
         return object(z, sc, n->json_object_constructor, out);

@@ -300,6 +300,11 @@ struct term print_call(struct printer *p, const PgQuery__FuncCall *fc, type_oid 
                                  .text = name[0] == 'm' ? "MERGE_ACTION()" : "SYSTEM_USER"};
         }
     }
+    if (p->env->is_postgres_17 && fc->n_args == 1 && fc->n_funcname == 1 &&
+        strcmp(node_string(fc->funcname[0]), "json") == 0) { /* a cast, which 17 reads as JSON() */
+        struct term t = term_typed(p, print_term(p, fc->args[0]), TYPE_TEXT);
+        return (struct term){.kind = TERM_CALL, .type = type, .text = put(p, "JSON(%s)", t.text)};
+    }
     if (call == NULL && fc->n_args == 1 &&
         type_find_name(slice_str(name_last(fc->funcname, fc->n_funcname))) != NULL) {
         return term_as(p, print_term(p, fc->args[0]), type);

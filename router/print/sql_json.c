@@ -19,12 +19,13 @@ static const char *format(const PgQuery__JsonFormat *f)
 
 static const char *text_or_other(struct printer *p, const PgQuery__Node *n)
 {
-    return term_unspread(p, term_typed(p, print_term(p, n), TYPE_TEXT)).text;
+    return term_typed(p, print_term(p, n), TYPE_TEXT).text;
 }
 
 static const char *value(struct printer *p, const PgQuery__JsonValueExpr *v)
 {
-    return put(p, "%s%s", text_or_other(p, v->raw_expr), format(v->format));
+    struct term t = term_typed(p, print_term(p, v->raw_expr), TYPE_TEXT);
+    return put(p, "%s%s", t.text, type_is_json(t.type) ? "" : format(v->format));
 }
 
 static const char *pair(struct printer *p, const PgQuery__JsonKeyValue *kv)

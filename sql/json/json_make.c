@@ -437,6 +437,7 @@ static struct status *finish_jsonb(struct arena *a, const void *state, struct da
                                        .add = gather_##name,                                          \
                                        .finish = (finish_)};
 GATHERING(json, 0, finish_json)
+GATHERING(json_standard, JSON_IS_OBJECT, finish_json)
 GATHERING(json_strict, JSON_ABSENT_ON_NULL, finish_json)
 GATHERING(json_unique, JSON_UNIQUE_KEYS, finish_json)
 GATHERING(json_unique_strict, JSON_UNIQUE_KEYS | JSON_ABSENT_ON_NULL, finish_json)

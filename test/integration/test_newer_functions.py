@@ -18,7 +18,7 @@ SELECT array_sort(ARRAY[ROW(2, 'a'), ROW(1, 'b')]), array_sort(ARRAY['(1,2)'::po
 SELECT array_sort(ARRAY['(1,2)', '(0,0)']::point[])
 SELECT crc32(b), crc32c(b), reverse(b) FROM (VALUES (''::bytea), ('123456789'), ('\\x00ff80')) c (b)
 SELECT min(b), max(b), reverse('abc') FROM (VALUES ('\\x01'::bytea), ('\\xff'), (NULL)) c (b)
-SELECT min(r), max(r) FROM (VALUES (ROW(1, 'b')), (ROW(1, 'a')), (ROW(0, NULL::text))) c (r)
+SELECT min(r), max(r) FROM (VALUES (ROW(1, 2)), (ROW(1, 1)), (ROW(0, NULL::int))) c (r)
 SELECT json_strip_nulls(j::json, b), jsonb_strip_nulls(j::jsonb, strip_in_arrays => b) FROM (VALUES (true), (false)) v (b), (VALUES \
     ('[null, 1, null, {"a": null, "b": [null]}, null]'), ('null')) c (j)
 SELECT round(gamma(x)::numeric, 9), round(lgamma(x)::numeric, 9) FROM unnest('{0.5,6,-1.5,Infinity,NaN}'::float8[]) x

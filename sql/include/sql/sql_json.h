@@ -30,11 +30,12 @@ enum {
     FUNC_ID_JSON_WITH_UNIQUE_KEYS,
     FUNC_ID_JSON_FROM_UTF8,
     FUNC_ID_JSON_TO_UTF8,
+    FUNC_ID_JSON_OBJECTAGG, /* json_object_agg() with PostgreSQL 16's error for a NULL key */
 };
 
 static inline bool func_is_sql_json(const struct func_def *f)
 {
-    return f->id >= FUNC_ID_JSON_QUERY && f->id <= FUNC_ID_JSON_TO_UTF8;
+    return f->id >= FUNC_ID_JSON_QUERY && f->id <= FUNC_ID_JSON_OBJECTAGG;
 }
 
 enum json_query_argument {
