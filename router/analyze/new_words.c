@@ -257,5 +257,6 @@ struct status *column_or_new_word(struct analyzer *z, struct scope *sc,
     call->func_call->funcname = ref->fields;
     call->func_call->location = ref->location;
     trace_meant(z, ref, call);
+    note_binding(z, (struct literal){.location = ref->location, .routine = LITERAL_SYSTEM_USER});
     return analyze_expr(z, sc, call, out);
 }

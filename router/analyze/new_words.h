@@ -16,6 +16,9 @@ struct status *need_new_syntax(const struct analyzer *z) STATUS_MUST_CHECK;
 struct status *new_word_call(struct analyzer *z, struct scope *sc, const PgQuery__FuncCall *fc,
                              struct expr **out) STATUS_MUST_CHECK;
 
+/* In literal.routine: the bare word, which is stored as a call, so that no later column can take its place. */
+#define LITERAL_SYSTEM_USER UINT32_MAX
+
 bool is_system_user(const PgQuery__ColumnRef *ref);
 /* Analyzes a column, a variable, or else SYSTEM_USER. */
 struct status *column_or_new_word(struct analyzer *z, struct scope *sc,

@@ -6,6 +6,7 @@
 #include "catalog/names.h"
 
 #include "analyze/analyze.h"
+#include "analyze/new_words.h"
 #include "analyze/view.h"
 #include "base/scoped.h"
 #include "catalog/definition.h"
@@ -78,6 +79,10 @@ static struct status *refuse_implied(const Sherd__V1__RoutineDesc *op)
 static const char *bind_call(struct ddl *d, const struct literal *call, const char *at, struct buf *out)
 {
     const char *name = at;
+    if (call->routine == LITERAL_SYSTEM_USER) {
+        buf_printf(out, "pg_catalog.\"system_user\"()");
+        return *at == '"' ? identifier_end(at) : at + strlen("system_user");
+    }
     while (*identifier_end(name) == '.') {
         name = identifier_end(name) + 1;
     }

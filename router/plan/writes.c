@@ -268,7 +268,7 @@ static int *row_layout(struct planner *p, const struct dml *d, const struct pnod
                        int *out_n)
 {
     int n = d->ncolumns + input->ncols;
-    int *vars = ARENA_ARRAY(p->a, int, n + 1);
+    int *vars = ARENA_ARRAY(p->a, int, n + 2); /* with room for merge_action() and xmin */
     for (int i = 0; i < d->ncolumns; i++) {
         vars[i] = d->old_vars[i];
     }

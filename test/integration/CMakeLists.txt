@@ -58,6 +58,7 @@ sherd_integration(test_tables)
 sherd_integration(test_schema_size)
 sherd_integration(test_copy_beside_pg)
 sherd_integration(test_copy_beside_pg17)
+sherd_integration(test_newer_syntax)
 sherd_integration(test_queries_beside_pg)
 foreach(major 17 18)
   sherd_add_test(test_queries_beside_pg${major} COMMAND ${SHERD_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/test_queries_beside_pg.py --postgres ${major}

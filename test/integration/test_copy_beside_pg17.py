@@ -31,7 +31,8 @@ def cases():
     for rest in REFUSED:
         yield f"COPY t {rest}", ""
     yield "COPY t FROM STDIN (DELIMITER ',', DEFAULT 'D') WHERE a = 'def'", "1,D,1,x\n2,b,2,x\n"
-    yield "COPY (MERGE INTO t USING (SELECT) ON false WHEN NOT MATCHED THEN INSERT (id) VALUES (1) RETURNING merge_action(), *) TO STDOUT", ""
+    merge = "MERGE INTO t USING (SELECT) ON false WHEN NOT MATCHED THEN INSERT (id) VALUES (1)"
+    yield f"COPY ({merge} RETURNING merge_action(), *) TO STDOUT", ""
     yield "COPY (INSERT INTO t (id) VALUES (1), (2) RETURNING id) TO STDOUT", ""
     yield "COPY (MERGE INTO t USING (SELECT) ON false WHEN MATCHED THEN DELETE) TO STDOUT", ""
 
