@@ -5,6 +5,7 @@
  * it takes these apart, so that each call runs once.
  */
 #include "from.h"
+#include "transaction_ids.h"
 
 #include "catalog/system.h"
 #include "record.h"
@@ -402,6 +403,9 @@ static struct status *from_system_function(struct analyzer *z, struct scope *sc,
     struct lateral_search search = {.z = z, .sc = sc};
     struct expr **args = ARENA_ARRAY(z->a, struct expr *, call->n_args + 1);
     inner->place = inner->srf_place = "functions in FROM";
+    if (sys->source == SYSTEM_SOURCE_EMPTY) {
+        TRY(xid_need_upgrade(z, arena_printf(z->a, "function %s()", sys->name)));
+    }
     for (size_t i = 0; i < call->n_args; i++) {
         TRY(analyze_expr(z, inner, call->args[i], &args[i]));
         TRY(coerce(z, args[i], sys->argument_type, -1, CAST_IMPLICIT, &args[i]));

@@ -3,7 +3,7 @@
 
 #include "router/router.h"
 
-static struct status *need_upgrade(const struct analyzer *z, const char *what)
+struct status *xid_need_upgrade(const struct analyzer *z, const char *what)
 {
     if (z->env->router == NULL ||
         version_has(meta_version(router_meta(z->env->router)), FEATURE_ROW_VERSIONS)) {
@@ -11,12 +11,12 @@ static struct status *need_upgrade(const struct analyzer *z, const char *what)
     }
     return status_hint(status_new(UNSUPPORTED, "%s needs cluster version %u", what,
                                   version_of(FEATURE_ROW_VERSIONS)),
-                       "Upgrade all nodes, then run \"sherd upgrade finish\".");
+                       "Once all nodes run the new release, run \"sherd upgrade finish\".");
 }
 
 struct status *xid_check_type(const struct analyzer *z, type_oid type)
 {
-    return type == TYPE_XID8 || type == TYPE_XID8_ARRAY ? need_upgrade(z, "type xid8") : NULL;
+    return type == TYPE_XID8 || type == TYPE_XID8_ARRAY ? xid_need_upgrade(z, "type xid8") : NULL;
 }
 
 static bool is_new_function(const struct func_def *f)
@@ -50,7 +50,7 @@ struct status *xid_check_call(const struct analyzer *z, const struct func_def *f
                            "It only tells whether a row has changed. To find recent rows, store "
                            "pg_current_xact_id() or now() in a column.");
     }
-    return need_upgrade(z, arena_printf(z->a, "function %s()", f->name));
+    return xid_need_upgrade(z, arena_printf(z->a, "function %s()", f->name));
 }
 
 struct status *xid_unknown_function(const char *name, struct status *st)

@@ -242,6 +242,29 @@ static const struct system_table event_functions[] = {{.schema = "pg_catalog",
                                                        .cols = dropped_columns,
                                                        .source = SYSTEM_SOURCE_DROPPED}};
 
+/* Monitoring tools call these. There are no WAL segments, and no command reports its progress. */
+static const struct system_column wal_columns[] = {
+    {"name", TYPE_TEXT}, {"size", TYPE_INT8}, {"modification", TYPE_TIMESTAMPTZ}};
+#define PARAM(n) {"param" #n, TYPE_INT8}
+static const struct system_column progress_columns[] = {
+    {"pid", TYPE_INT4}, {"datid", TYPE_OID}, {"relid", TYPE_OID},
+    PARAM(1), PARAM(2), PARAM(3), PARAM(4), PARAM(5), PARAM(6), PARAM(7), PARAM(8), PARAM(9), PARAM(10),
+    PARAM(11), PARAM(12), PARAM(13), PARAM(14), PARAM(15), PARAM(16), PARAM(17), PARAM(18), PARAM(19),
+    PARAM(20)};
+#undef PARAM
+static const struct system_table empty_functions[] = {
+    {.schema = "pg_catalog",
+     .name = "pg_ls_waldir",
+     .ncols = sizeof(wal_columns) / sizeof(*wal_columns),
+     .cols = wal_columns,
+     .source = SYSTEM_SOURCE_EMPTY},
+    {.schema = "pg_catalog",
+     .name = "pg_stat_get_progress_info",
+     .ncols = sizeof(progress_columns) / sizeof(*progress_columns),
+     .cols = progress_columns,
+     .source = SYSTEM_SOURCE_EMPTY,
+     .argument_type = TYPE_TEXT}};
+
 const struct system_table *system_set_function(struct slice name)
 {
     static const struct system_table check = {.schema = "pg_catalog",
@@ -258,6 +281,11 @@ const struct system_table *system_set_function(struct slice name)
     for (size_t i = 0; i < sizeof(event_functions) / sizeof(event_functions[0]); i++) {
         if (slice_eq(name, slice_str(event_functions[i].name))) {
             return &event_functions[i];
+        }
+    }
+    for (size_t i = 0; i < sizeof(empty_functions) / sizeof(empty_functions[0]); i++) {
+        if (slice_eq(name, slice_str(empty_functions[i].name))) {
+            return &empty_functions[i];
         }
     }
     if (slice_eq(name, slice_str(check.name))) {

@@ -22,6 +22,7 @@ enum system_source {
     SYSTEM_SOURCE_REGISTRY, /* a relation of system_tables.h or system_views.h */
     SYSTEM_SOURCE_SEQUENCE, /* a sequence that is read as a relation */
     SYSTEM_SOURCE_KEYWORDS, /* pg_get_keywords() */
+    SYSTEM_SOURCE_EMPTY,    /* a function that lists what sherd does not have */
     SYSTEM_SOURCE_CHECK,    /* sherd_check() */
     SYSTEM_SOURCE_COMMANDS, /* pg_event_trigger_ddl_commands() */
     SYSTEM_SOURCE_DROPPED,  /* pg_event_trigger_dropped_objects() */

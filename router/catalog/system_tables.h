@@ -162,7 +162,7 @@
       C(oid, OID) C(polname, NAME) C(polrelid, OID) C(polcmd, CHAR) C(polpermissive, BOOL) \
       C(polroles, OID_ARRAY) C(polqual, TEXT) C(polwithcheck, TEXT)) \
     T(pg_catalog, pg_prepared_xacts, 12090, 'v', nothing, \
-      C(transaction, OID) C(gid, TEXT) C(prepared, TIMESTAMPTZ) C(owner, NAME) C(database, NAME)) \
+      C(transaction, XID) C(gid, TEXT) C(prepared, TIMESTAMPTZ) C(owner, NAME) C(database, NAME)) \
     T(pg_catalog, pg_proc, 1255, 'r', pg_proc, \
       C(oid, OID) C(proname, NAME) C(pronamespace, OID) C(proowner, OID) C(prolang, OID) \
       C(procost, FLOAT4) C(prorows, FLOAT4) C(provariadic, OID) C(prosupport, REGPROC) \

@@ -163,7 +163,7 @@ static struct status *check_not_null(const struct run *r, const struct table_wri
                     "null value in column \"%s\" of relation \"%s\" violates not-null constraint",
                     col->name, t->table->name);
                 return status_about_table(failing_row(r->x->env.io, st, t, rows, i), t->table,
-                                    col->name, NULL);
+                                          col->name, NULL);
             }
         }
     }
@@ -183,7 +183,7 @@ static struct status *check_conditions(struct run *r, const struct table_write *
                 CONSTRAINT, "23514", "new row for relation \"%s\" violates check constraint \"%s\"",
                 t->table->name, name);
             return status_about_table(failing_row(r->x->env.io, st, t, rows, i), t->table, NULL,
-                                name);
+                                      name);
         }
     }
     return NULL;

@@ -36,6 +36,8 @@ struct status *system_fill(struct fiber *f, struct exec *x, struct system_rows *
         return system_fill_sequence(f, x, rows);
     case SYSTEM_SOURCE_KEYWORDS:
         return system_fill_keywords(f, x, rows);
+    case SYSTEM_SOURCE_EMPTY:
+        return NULL;
     case SYSTEM_SOURCE_CHECK:
         return system_fill_check(f, x, rows);
     case SYSTEM_SOURCE_COMMANDS:

@@ -242,6 +242,18 @@ static void put_choices(struct row_maker *m, const struct setting_def *d)
     put_texts(m, choices, n);
 }
 
+/* A preset has the type that its value looks like. Monitoring tools export only numbers and Booleans. */
+static const char *preset_type(const char *value)
+{
+    if (strcmp(value, "on") == 0 || strcmp(value, "off") == 0) {
+        return "bool";
+    }
+    if (value[0] == '\0' || value[strspn(value, "0123456789.")] != '\0') {
+        return "string";
+    }
+    return strchr(value, '.') != NULL ? "real" : "integer";
+}
+
 static void setting_row(struct row_maker *m, const struct setting_def *d, const char *value)
 {
     bool is_integer =
@@ -251,9 +263,14 @@ static void setting_row(struct row_maker *m, const struct setting_def *d, const 
     put_value(m, d, value);
     put_text(m, d->unit);
     put_text(m, d->kind == SETTING_FIXED ? "Preset Options" : "Client Connection Defaults");
-    put_nulls(m, 2);
-    put_text(m, d->kind == SETTING_FIXED ? "internal" : "user");
-    put_text(m, is_integer                ? "integer"
+    put_text(m, ""); /* short_desc, which is never NULL in PostgreSQL */
+    put_null(m);
+    put_text(m, d->kind == SETTING_FIXED          ? "internal"
+                : setting_needs_superuser(d->name) ? "superuser"
+                                                   : "user");
+    put_text(m, d->kind == SETTING_FIXED && value != NULL && strcmp(d->name, "server_version") != 0
+                    ? preset_type(value)
+                : is_integer              ? "integer"
                 : is_number               ? "real"
                 : d->kind == SETTING_BOOL ? "bool"
                 : d->kind == SETTING_ENUM ? "enum"

@@ -50,6 +50,8 @@ bool setting_is_listed(const struct setting_def *d, bool is_postgres_17);
  * now, of which DateStyle keeps a part. Errors name it as the user did. */
 struct status *setting_check(const struct setting_def *d, const char *name, const char *value,
                              const char *was, char **out) STATUS_MUST_CHECK;
+/* Only a superuser may switch foreign keys or privileges off, or choose what is logged. */
+bool setting_needs_superuser(const char *name);
 /* "250", "5s", "1.5min" in milliseconds. */
 struct status *setting_parse_ms(const char *name, const char *value,
                                 uint64_t *out) STATUS_MUST_CHECK;

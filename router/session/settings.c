@@ -23,16 +23,19 @@
 #include <string.h>
 #include <strings.h>
 
-/* Only a superuser may switch foreign keys or privileges off, or choose what is logged. */
+bool setting_needs_superuser(const char *name)
+{
+    return strcasecmp(name, "session_replication_role") == 0 ||
+           strcasecmp(name, "event_triggers") == 0 ||
+           strcasecmp(name, "lo_compat_privileges") == 0 ||
+           strcasecmp(name, "sherd.past_reads") == 0 ||
+           strcasecmp(name, "log_statement") == 0 ||
+           strcasecmp(name, "log_min_duration_statement") == 0;
+}
+
 static struct status *may_set(struct session *s, const char *name)
 {
-    bool is_guarded = strcasecmp(name, "session_replication_role") == 0 ||
-                      strcasecmp(name, "event_triggers") == 0 ||
-                      strcasecmp(name, "lo_compat_privileges") == 0 ||
-                      strcasecmp(name, "sherd.past_reads") == 0 ||
-                      strcasecmp(name, "log_statement") == 0 ||
-                      strcasecmp(name, "log_min_duration_statement") == 0;
-    return !is_guarded || identity_is_super(s)
+    return !setting_needs_superuser(name) || identity_is_super(s)
                ? NULL
                : status_new(DENIED, "permission denied to set parameter \"%s\"", name);
 }

@@ -217,9 +217,9 @@ def exporter(servers):
                 page = scrape.getresponse().read().decode()
         finally:
             server.terminate()
-        complaints = [line for line in server.stderr if "level=error" in line and "Error loading config" not in line]
+        complaints = [line for line in server.stderr if "level=error" in line]
     expect(not complaints, "".join(complaints))
-    for line in ("pg_up 1", "pg_exporter_last_scrape_error 0", "pg_stat_bgwriter_buffers_alloc_total 0", "pg_database_size_bytes{",
+    for line in ("pg_up 1", "pg_exporter_last_scrape_error 0", "pg_stat_bgwriter_buffers_alloc_total{", "pg_database_size_bytes{",
                  "pg_locks_count{", "pg_stat_activity_count{", "pg_settings_max_connections{", "pg_stat_database_numbackends{"):
         expect(f"\n{line}" in page, f"{line} is missing")
     return f"{len(set(re.findall(r'(?m)^pg_[a-z_]+', page)))} metrics"

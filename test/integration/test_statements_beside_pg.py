@@ -221,7 +221,6 @@ KEPT = "a chain keeps the transaction's modes also after a failure, as the manua
 TWO_PHASE = "no two-phase commit by clients, PostgreSQL knows the statement but not the name"
 DIFFERENT = {
     ("failed, chain", SHOW): KEPT,
-    ("read uncommitted", "SHOW transaction_isolation"): "READ UNCOMMITTED is READ COMMITTED, and says so",
     ("prepared transactions", "COMMIT PREPARED 'x'"): TWO_PHASE,
     ("prepared transactions", "ROLLBACK PREPARED 'x'"): TWO_PHASE,
     ("cursors, failing", "DECLARE c CURSOR FOR SELECT 1/0"): "constants are computed when the cursor is read",

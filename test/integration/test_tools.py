@@ -185,7 +185,8 @@ def error_fields(ours, theirs):
         "INSERT INTO public.b VALUES (9)", "DELETE FROM a", "INSERT INTO public.b (later) VALUES (9)", "INSERT INTO p VALUES (2)",
         "BEGIN; INSERT INTO public.b VALUES (1, 9); COMMIT", "INSERT INTO public.p1 VALUES (2)", "INSERT INTO scratch VALUES (0)",
         "SELECT 'long'::word", "INSERT INTO public.b (w) VALUES (NULL)", "CREATE UNIQUE INDEX ON loose (k)",
-        "ALTER TABLE loose ALTER k SET NOT NULL", "ALTER TABLE loose ADD CHECK (k < 0)", "ALTER TABLE loose ADD FOREIGN KEY (k) REFERENCES a",
+        "ALTER TABLE loose ALTER k SET NOT NULL", "ALTER TABLE loose ADD CHECK (k < 0)",
+        "ALTER TABLE loose ADD FOREIGN KEY (k) REFERENCES a",
         "ALTER TABLE p ATTACH PARTITION loose FOR VALUES IN (4)", "ALTER DOMAIN word ADD CONSTRAINT full_word CHECK (VALUE <> '')",
         "CREATE SCHEMA fresh CREATE TABLE f (k int NOT NULL); INSERT INTO fresh.f VALUES (NULL)",
         """DO $$ DECLARE s text; BEGIN UPDATE a SET n = 0; EXCEPTION WHEN OTHERS THEN
@@ -202,7 +203,8 @@ def protocol(ours, theirs):
 
     def simple(sql):
         return b"Q", sql.encode() + b"\0"
-    binary_row = [(b"P", b"\0SELECT ROW('a', 'b'::text, NULL)\0\0\0"), (b"B", b"\0\0" + struct.pack(">HHHH", 0, 0, 1, 1)), (b"E", b"\0" * 5)]
+    binary_row = [(b"P", b"\0SELECT ROW('a', 'b'::text, NULL)\0\0\0"), (b"B", b"\0\0" + struct.pack(">HHHH", 0, 0, 1, 1)),
+                  (b"E", b"\0" * 5)]
     same(ours, theirs, ask, [
         [simple("BEGIN"), *Wire.statement("SELECT 1"), SYNC, simple("SELECT count(*) FROM pg_cursors"), simple("ROLLBACK")],
         [simple("BEGIN; DECLARE c CURSOR FOR SELECT 1"), simple("SELECT 1 / 0"), (b"D", b"Pc\0"), SYNC, (b"E", b"c\0\0\0\0\0"), SYNC,
@@ -243,7 +245,8 @@ def view_origins(ours, theirs):
         tree = re.sub(r"\\.", "_", value(w, f"SELECT ev_action FROM pg_rewrite WHERE ev_class = '{view}'::regclass"))
         expect(tree.startswith("({QUERY "), tree)
         entries, depth = [], 0
-        for brace, number, table, column in re.findall(r"([{}])|:resno (\d+) :resname \S+ \S+ \d+ :resorigtbl (\d+) :resorigcol (\d+)", tree):
+        entry = r":resno (\d+) :resname \S+ \S+ \d+ :resorigtbl (\d+) :resorigcol (\d+)"
+        for brace, number, table, column in re.findall("([{}])|" + entry, tree):
             depth += (brace == "{") - (brace == "}")
             if number and depth == 2:
                 entries.append((number, value(w, f"SELECT {table}::regclass"), column))
@@ -261,7 +264,8 @@ def returned_versions(ours, _):
     """What a write returns is what is read later, and every update gives a row a version that it has never had."""
     ours.rows("""
         CREATE TABLE plain (id int PRIMARY KEY, n int, s text);
-        CREATE TABLE keyless (id int UNIQUE, n int, s text, twice int GENERATED ALWAYS AS (n * 2) STORED); CREATE INDEX ON keyless (length(s));
+        CREATE TABLE keyless (id int UNIQUE, n int, s text, twice int GENERATED ALWAYS AS (n * 2) STORED);
+        CREATE INDEX ON keyless (length(s));
         CREATE TABLE hashed (id int PRIMARY KEY, n int, s text) WITH (sharding = 'hash', shards = 2); CREATE INDEX ON hashed (n);
         CREATE TABLE parted (id int PRIMARY KEY, n int, s text) PARTITION BY RANGE (id); CREATE TABLE high (s text, id int NOT NULL, n int);
         CREATE TABLE low PARTITION OF parted FOR VALUES FROM (0) TO (5); ALTER TABLE parted ATTACH PARTITION high DEFAULT;
@@ -282,7 +286,7 @@ def returned_versions(ours, _):
                 expect(len(changed) == 6 and not had & set(changed.items()) and returned in ({}, changed), f"{table}: {write}{returning}")
                 had |= set(changed.items())
         ours.rows(f"BEGIN; UPDATE {table} SET n = 5; ROLLBACK; SELECT FROM {table} FOR UPDATE")
-        expect(versions(ours, table) == now == dict(ours.rows(f"SELECT id, xmin FROM {table} WHERE n = 0 ORDER BY n")), f"{table} is stable")
+        expect(versions(ours, table) == now == versions(ours, f"{table} WHERE n = 0 ORDER BY n"), f"{table} is stable")
         moved = ours.rows(f"UPDATE {table} SET id = 9, s = repeat('x', 300000) WHERE id = 1 AND xmin = '{now['1']}' RETURNING xmin")
         expect(moved == ours.rows(f"SELECT xmin FROM {table} WHERE id = 9") != [], f"{table}: a new key")
         ours.rows(f"UPDATE {table} SET n = n WHERE id = 9")
@@ -340,7 +344,8 @@ def main():
             second.close()
         ports = {run: pg.port for run in (explain_structure, explain_text, parameters, error_fields, protocol, view_origins)}
         ports.update({run: c.port for run in (answers_wait_for_sync, returned_versions, optimistic_locking)})
-        return run_cases([(run.__name__, lambda run=run: case(run, ports[run])) for run in ports if run.__name__ in sys.argv or not sys.argv[1:]])
+        chosen = [run for run in ports if run.__name__ in sys.argv or not sys.argv[1:]]
+        return run_cases([(run.__name__, lambda run=run: case(run, ports[run])) for run in chosen])
 
 
 if __name__ == "__main__":

@@ -12,6 +12,8 @@ import select
 import signal
 import sys
 
+import psycopg2.errors
+
 from cluster import Cluster, query
 from release import Missing, server_of
 from server import SHERDD, await_that, expect, expect_text, run_cases
@@ -106,6 +108,19 @@ def upgrade(c, node, *args):
     return r.returncode, r.stdout + r.stderr
 
 
+def expect_new_forms_refused(conn):
+    """Until the upgrade is finished."""
+    for sql in ("SELECT xmin FROM versioned", "CREATE TABLE ids (id xid8)", "SELECT pg_current_xact_id()",
+                "COMMENT ON LANGUAGE sql IS 'x'"):
+        try:
+            query(conn, "BEGIN; CREATE TABLE versioned (n int); " + sql)
+            expect(False, f"{sql} succeeded")
+        except psycopg2.errors.FeatureNotSupported as e:
+            expect_text(str(e), "needs cluster version 6")
+        query(conn, "ROLLBACK")
+    conn.close()
+
+
 def forth_back_and_finished(old, version, refusal):
     os.environ["SHERDD"] = old
     with Cluster(3) as c:
@@ -122,6 +137,7 @@ def forth_back_and_finished(old, version, refusal):
         expect_text(upgrade(c, 1, "status")[1], f"is at version {version}", "1 node to upgrade")
         restart(c, 3, SHERDD)
         expect_text(upgrade(c, 2, "status")[1], f"all nodes know {NEWEST}")
+        expect_new_forms_refused(c.connect_retry(3))
         restart(c, 3, old)  # the way back is there until the end
         restart(c, 3, SHERDD)
         w.await_progress("the writer goes on")

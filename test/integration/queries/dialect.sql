@@ -43,6 +43,11 @@ SELECT pg_wal_lsn_diff('1/10', '0/8'), pg_wal_lsn_diff(pg_current_wal_lsn(), '0/
 SELECT pg_wal_lsn_diff(pg_current_wal_lsn(), replay_lsn), sent_lsn FROM pg_stat_replication
 SELECT pg_current_wal_lsn() - restart_lsn, xmin FROM pg_replication_slots
 SELECT b IS NOT NULL FROM pg_stat_bgwriter b
+SELECT name, vartype, short_desc IS NULL FROM pg_settings WHERE name IN ('max_connections', 'fsync', 'autovacuum_vacuum_scale_factor', 'server_version', 'lc_ctype')
+SELECT name, context FROM pg_settings WHERE name IN ('work_mem', 'session_replication_role', 'block_size')
+SELECT max(age(transaction)) FROM pg_prepared_xacts
+SELECT * FROM pg_ls_waldir() WHERE size < 0
+SELECT * FROM pg_stat_get_progress_info('BASEBACKUP')
 -- A type's name as a function.
 CREATE TYPE mood AS ENUM ('sad', 'glad'); CREATE DOMAIN positive AS int CHECK (VALUE > 0); CREATE DOMAIN code AS varchar(2)
 SELECT mood('sad'), public.mood('glad'::text), mood(mood('sad')), pg_typeof(positive(5)), positive('7') + 1, code('abc'), code(12)
