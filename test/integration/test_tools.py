@@ -300,6 +300,11 @@ def returned_versions(ours, _):
     expect(versions(ours, "plain") == now and joined == [("2", None, None), ("3", now["3"], now["3"])], joined)
     ours.rows(f"MERGE INTO plain USING (VALUES (3), (4)) v (id) ON plain.id = v.id WHEN MATCHED AND xmin = '{now['3']}' THEN DELETE")
     expect(set(now) - set(versions(ours, "plain")) == {"3"}, "MERGE")
+    merged = ours.rows("""MERGE INTO plain p USING (VALUES (4), (10)) v (id) ON p.id = v.id WHEN NOT MATCHED THEN INSERT VALUES (v.id)
+                          WHEN NOT MATCHED BY SOURCE AND p.id = 5 THEN UPDATE SET n = p.n WHEN MATCHED THEN DELETE
+                          RETURNING merge_action(), p.xmin""")
+    after = versions(ours, "plain")
+    expect(dict(merged) == {"DELETE": now["4"], "INSERT": after["10"], "UPDATE": after["5"]} and after["5"] != now["5"], merged)
     expect("xmin" in value(ours, "SELECT pg_get_viewdef('above')"), "the definition of a view")
     refuses(ours, "INSERT INTO plain VALUES (4) ON CONFLICT (id) DO UPDATE SET n = 1 WHERE plain.xmin = '5'", "0A000")
     refuses(ours, "CREATE POLICY p ON plain USING (xmin = '5')", "0A000")
