@@ -19,6 +19,7 @@
 #include "sql/codec.h"
 
 #include "sql/composite.h"
+#include "extension/cube.h"
 #include "range.h"
 #include "row_walk.h"
 #include "search/letters.h"
@@ -331,6 +332,9 @@ static void put_value(struct buf *out, type_oid type, const struct datum *d)
         break;
     case VALUE_JSONB:
         put_jsonb(out, d);
+        break;
+    case VALUE_CUBE:
+        cube_put_key(out, d);
         break;
     case VALUE_FOLDED:
         if (type == TYPE_COLLATED) {
@@ -649,6 +653,7 @@ static bool take_value(struct key_reader *k, struct arena *a, type_oid type, str
     case VALUE_FOLDED:
     case VALUE_RANGE: /* nobody reads them from a key */
     case VALUE_JSONB:
+    case VALUE_CUBE:
     case VALUE_RECORD:
         return false;
     }

@@ -25,7 +25,7 @@ int value_class_width(enum value_class c)
         [VALUE_BOOL] = 1,      [VALUE_INT2] = 2,    [VALUE_INT4] = 4,    [VALUE_UINT4] = 4,
         [VALUE_INT8] = 8,      [VALUE_FLOAT4] = 4,  [VALUE_FLOAT8] = 8,  [VALUE_UUID] = 16,
         [VALUE_INTERVAL] = 16, [VALUE_NUMERIC] = 0, [VALUE_ARRAY] = 0,   [VALUE_RANGE] = 0,
-        [VALUE_RECORD] = 0,    [VALUE_JSONB] = 0};
+        [VALUE_RECORD] = 0,    [VALUE_JSONB] = 0,   [VALUE_CUBE] = 0};
     return widths[c];
 }
 
@@ -74,6 +74,7 @@ void value_put(struct buf *out, enum value_class c, const struct datum *d)
     case VALUE_RANGE:
     case VALUE_RECORD:
     case VALUE_JSONB:
+    case VALUE_CUBE:
         buf_put_bytes(out, datum_slice(d));
         break;
     }
@@ -136,6 +137,7 @@ bool value_get(struct reader *r, enum value_class c, type_oid element, struct da
     case VALUE_BYTES:
     case VALUE_PADDED:
     case VALUE_FOLDED:
+    case VALUE_CUBE: /* cube_read() takes any bytes */
         return get_bytes(r, out);
     case VALUE_NOTHING:
         (void)read_bytes(r);
@@ -210,6 +212,7 @@ bool value_class_has_bytes(enum value_class c)
     case VALUE_RANGE:
     case VALUE_RECORD:
     case VALUE_JSONB:
+    case VALUE_CUBE:
         return true;
     default:
         return false;

@@ -242,7 +242,8 @@ uint32_t type_storage(type_oid oid)
         [VALUE_FLOAT8] = VALUE_FLOAT8 + 1,     [VALUE_UUID] = VALUE_UUID + 1,
         [VALUE_INTERVAL] = VALUE_INTERVAL + 1, [VALUE_NUMERIC] = VALUE_NUMERIC + 1,
         [VALUE_ARRAY] = VALUE_ARRAY + 1,       [VALUE_RANGE] = VALUE_RANGE + 1,
-        [VALUE_RECORD] = VALUE_RECORD + 1,     [VALUE_JSONB] = VALUE_JSONB + 1};
+        [VALUE_RECORD] = VALUE_RECORD + 1,     [VALUE_JSONB] = VALUE_JSONB + 1,
+        [VALUE_CUBE] = VALUE_CUBE + 1};
     const struct type_info *ti = type_find(oid);
     if (ti == NULL) {
         return 0;

@@ -11,6 +11,7 @@
 #include "func_rows_newer.h"
 
 #include "base/check.h"
+#include "extension/func_rows_contrib.h"
 #include "json/json.h"
 #include "vector/func_rows_vector.h"
 
@@ -61,6 +62,7 @@ static const struct func_def rows[] = {
     FUNC_ROWS_VECTOR_AGG(AGG_ROW_NEW)
     FUNC_ROWS_EXTENSION(FUNC_ROW)
     FUNC_ROWS_EXTENSION_AGG(AGG_ROW_NEW)
+    FUNC_ROWS_CONTRIB(FUNC_ROW)
     FUNC_ROWS_DATETIME(FUNC_ROW)
     FUNC_ROWS_SCALARS(FUNC_ROW)
     FUNC_ROWS_SCALARS_AGG(AGG_ROW_NEW)

@@ -4,6 +4,7 @@
 #include "sql/types.h"
 
 #include "sql/composite.h"
+#include "extension/cube.h"
 #include "range.h"
 #include "search/letters.h"
 #include "sql/array.h"
@@ -103,6 +104,9 @@ type_oid type_array(type_oid type)
 
 type_oid type_compared_as(type_oid type)
 {
+    if (type == TYPE_EARTH) {
+        return TYPE_CUBE;
+    }
     return type == TYPE_VARCHAR ? TYPE_TEXT : type == TYPE_CIDR ? TYPE_INET : type;
 }
 
@@ -110,7 +114,8 @@ bool type_has_order(type_oid type)
 {
     const struct type_info *t = type_find(type_element(type) != 0 ? type_element(type) : type);
     return t == NULL || (t->category != 'G' && t->oid != TYPE_XML && t->oid != TYPE_JSON &&
-                         t->oid != TYPE_JSONPATH);
+                         t->oid != TYPE_JSONPATH && t->oid != TYPE_LQUERY &&
+                         t->oid != TYPE_LTXTQUERY && t->oid != TYPE_QUERY_INT);
 }
 
 bool type_is_new(type_oid type)
@@ -181,6 +186,8 @@ int type_compare(type_oid oid, const struct datum *a, const struct datum *b)
         return composite_compare(a, b);
     case VALUE_JSONB:
         return jsonb_compare(a, b);
+    case VALUE_CUBE:
+        return cube_compare(a, b);
     case VALUE_INTERVAL: {
         struct interval x = interval_get(a), y = interval_get(b);
         return interval_compare(&x, &y);
@@ -235,6 +242,8 @@ uint64_t type_hash(type_oid oid, const struct datum *d)
         return composite_hash(d);
     case VALUE_JSONB:
         return jsonb_hash(d);
+    case VALUE_CUBE:
+        return cube_hash(d);
     case VALUE_INTERVAL:
         return hash_interval(d);
     case VALUE_UUID:

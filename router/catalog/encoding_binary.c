@@ -99,7 +99,8 @@ static struct status *parts(struct recoder *c, type_oid type, struct reader *r)
     }
     /* The version before jsonb's text is the same in all encodings. */
     if (t->category == 'S' || t->category == 'E' || type == TYPE_UNKNOWN || type == TYPE_JSON ||
-        type == TYPE_JSONB || type == TYPE_JSONPATH || type == TYPE_XML) {
+        type == TYPE_JSONB || type == TYPE_JSONPATH || type == TYPE_XML || type == TYPE_LTREE ||
+        type == TYPE_LQUERY || type == TYPE_LTXTQUERY) {
         return text(c, read_raw(r, reader_left(r)));
     }
     pass(c, r, reader_left(r));

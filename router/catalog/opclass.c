@@ -4,6 +4,7 @@
 #include "collation.h"
 #include "base/turn.h"
 #include "sql/codec.h"
+#include "sql/extension_terms.h"
 
 #include <stdlib.h>
 
@@ -61,6 +62,13 @@ static const struct opclass classes[] = {
     {"gist", "gist_trgm_ops", 12429, 12429, TYPE_TEXT, false, &terms_of_trigrams},
     {"gin", "gin_hstore_ops", 12578, 12578, TYPE_HSTORE, true, &terms_of_hstore},
     {"gist", "gist_hstore_ops", 12579, 12579, TYPE_HSTORE, true, &terms_of_hstore},
+    {"gist", "gist_ltree_ops", 14597, 14597, TYPE_LTREE, true, &terms_of_ltree},
+    {"gist", "gist__ltree_ops", 14598, 14598, TYPE_LTREE_ARRAY, true, &terms_of_ltree},
+    {"hash", "hash_ltree_ops", 14599, 14599, TYPE_LTREE, true, NULL},
+    {"gist", "gist_cube_ops", 14683, 14683, TYPE_CUBE, true, &terms_of_cube},
+    {"gist", "gist__int_ops", 14802, 14802, TYPE_INT4_ARRAY, true, &terms_of_intarray},
+    {"gist", "gist__intbig_ops", 14803, 14803, TYPE_INT4_ARRAY, false, &terms_of_intarray},
+    {"gin", "gin__int_ops", 14804, 14804, TYPE_INT4_ARRAY, false, &terms_of_intarray},
 };
 
 const struct access_method *access_method_at(size_t i)

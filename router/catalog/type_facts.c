@@ -123,6 +123,18 @@
       "regrolesend")                                                                               \
     X(RECORD, 10034, "record_ops", 2994, 'x', 2290, "record_in", 2291, "record_out", 2402,         \
       "record_recv", 2403, "record_send")                                                          \
+    X(LTREE, 14596, "ltree_ops", 14596, 'x', 14600, "ltree_in", 14601, "ltree_out", 14602,         \
+      "ltree_recv", 14603, "ltree_send")                                                           \
+    X(LQUERY, 0, "", 0, 'x', 14604, "lquery_in", 14605, "lquery_out", 14606, "lquery_recv", 14607, \
+      "lquery_send")                                                                               \
+    X(LTXTQUERY, 0, "", 0, 'x', 14608, "ltxtq_in", 14609, "ltxtq_out", 14610, "ltxtq_recv", 14611, \
+      "ltxtq_send")                                                                                \
+    X(CUBE, 14682, "cube_ops", 14682, 'p', 14690, "cube_in", 14691, "cube_out", 14692,             \
+      "cube_recv", 14693, "cube_send")                                                             \
+    X(EARTH, 0, "", 0, 'p', 14722, "earth_in", 14723, "earth_out", 14724, "earth_recv", 14725,     \
+      "earth_send")                                                                                \
+    X(QUERY_INT, 0, "", 0, 'p', 14805, "bqarr_in", 14806, "bqarr_out", 14807, "bqarr_recv", 14808, \
+      "bqarr_send")                                                                                \
     X(VOID, 0, "", 0, 'p', 2298, "void_in", 2299, "void_out", 3120, "void_recv", 3121,             \
       "void_send")                                                                                 \
     X(ANYRANGE, 10076, "range_ops", 3901, 'x', 3834, "range_in", 3835, "range_out", 3836,          \

@@ -677,7 +677,7 @@ static bool is_respelled(const struct table_write *t, const struct foreign_key *
         enum value_class c = type_find(t->table->columns[o]->type)->value;
         bool has_spellings = c == VALUE_FOLDED || c == VALUE_NUMERIC || c == VALUE_INTERVAL ||
                              c == VALUE_JSONB || c == VALUE_ARRAY || c == VALUE_RANGE ||
-                             c == VALUE_RECORD;
+                             c == VALUE_RECORD || c == VALUE_CUBE;
         if (has_spellings && !slice_eq(datum_slice(&old[o]), datum_slice(&new_row[o]))) {
             return true;
         }

@@ -166,7 +166,7 @@ static const char *lacking(const struct access_method *m, const PgQuery__IndexSt
 static struct status *class_options(struct ddl *d, const char *method, const PgQuery__IndexElem *e,
                                     Sherd__V1__IndexColumn *ic)
 {
-    const char *known = strcmp(method, "gist") == 0 ? " siglen "
+    const char *known = strcmp(method, "gist") == 0 ? " siglen numranges "
                         : strcmp(method, "brin") == 0
                             ? " values_per_range n_distinct_per_range false_positive_rate "
                             : NULL;

@@ -89,6 +89,12 @@
     X(DATEMULTIRANGE, 4535, 6155, "datemultirange", "datemultirange", 'R', false, -1, 'i', false, RANGE, range) \
     X(INT8MULTIRANGE, 4536, 6157, "int8multirange", "int8multirange", 'R', false, -1, 'd', false, RANGE, range) \
     X(RECORD, 2249, 2287, "record", "record", 'P', false, -1, 'd', false, RECORD, composite)       \
+    X(LTREE, 14590, 14591, "ltree", "ltree", 'U', false, -1, 'i', false, BYTES, ltree)             \
+    X(LQUERY, 14592, 14593, "lquery", "lquery", 'U', false, -1, 'i', false, BYTES, ltree)          \
+    X(LTXTQUERY, 14594, 14595, "ltxtquery", "ltxtquery", 'U', false, -1, 'i', false, BYTES, ltree) \
+    X(CUBE, 14680, 14681, "cube", "cube", 'U', false, -1, 'd', false, CUBE, cube)                  \
+    X(EARTH, 14720, 14721, "earth", "earth", 'U', false, -1, 'd', false, CUBE, cube)               \
+    X(QUERY_INT, 14800, 14801, "query_int", "query_int", 'U', false, -1, 'i', false, BYTES, query_int) \
     X(UUID, 2950, 2951, "uuid", "uuid", 'U', false, 16, 'c', false, UUID, uuid)
 
 /* Without an array type; in its place the type of their elements, for arrays by another name that

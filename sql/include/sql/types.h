@@ -46,6 +46,7 @@ enum value_class {
     VALUE_RANGE,     /* p, len: range.h; multiranges too */
     VALUE_RECORD,    /* p, len: composite.h */
     VALUE_JSONB,     /* p, len: json/jsonb.h */
+    VALUE_CUBE,      /* p, len: extension/cube.h */
 };
 
 struct interval {
