@@ -20,6 +20,7 @@
 #include "sql/datetime.h"
 #include "sql/numeric.h"
 #include "sql/sql_json.h"
+#include "sql/search_recipe.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -181,7 +182,7 @@ static int call_reads(const struct expr *e)
 enum func_volatility expr_call_volatility(const struct expr *call)
 {
     return !is_of_types(call)      ? call->func->volatility
-           : call_reads(call) != 0 ? FUNC_STABLE
+           : (call_reads(call) & ~IO_SEARCH_NAMES) != 0 ? FUNC_STABLE
                                    : FUNC_IMMUTABLE;
 }
 
@@ -569,6 +570,16 @@ static void format_call(struct buf *out, const struct type_io *io, const struct 
         expr_format(out, io, e->args[0], names);
         buf_printf(out, ")::%s", type_shown(a, io, e->type, e->typmod));
         arena_destroy(a);
+    } else if (f->id == FUNC_SEARCH_RECIPE) {
+        expr_format(out, io, e->args[0], names);
+    } else if (func_takes_recipe(f) && e->args[0]->kind == EXPR_CONST && e->args[0]->value.len >= 4) {
+        struct datum oid = datum_int(get_u32(e->args[0]->value.p));
+        struct expr object = {.kind = EXPR_CONST, .type = func_by_id(f->id)->args[0], .value = oid};
+        buf_printf(out, "%s(", f->name);
+        format_const(out, io, &object);
+        buf_printf(out, ", ");
+        format_args(out, io, e, 1, ", ", names);
+        buf_printf(out, ")");
     } else {
         struct expr shown = *e;
         buf_printf(out, "%s(", func_is_sql_json(f) ? sql_json_call_name(e, &shown.nargs) : f->name);

@@ -758,6 +758,10 @@ struct status *type_common(const type_oid *types, int count, const char *what, t
             best = best == TYPE_RECORD ? t : best;
             continue;
         }
+        if (type_compared_as(t) == TYPE_CUBE && type_compared_as(best) == TYPE_CUBE) {
+            best = TYPE_CUBE; /* earth stands for a domain, which gives way to its base type. */
+            continue;
+        }
         if (category_of(t) != category_of(best)) {
             return type_unmatched(NULL, what, best, t);
         }

@@ -14,6 +14,7 @@
 #include "extension/func_rows_contrib.h"
 #include "json/json.h"
 #include "vector/func_rows_vector.h"
+#include "sql/search_recipe.h"
 
 #include <stdlib.h>
 
@@ -142,6 +143,32 @@ static void make_twins(void)
     }
 }
 
+/* See func_with_recipe(). */
+enum { RECIPE_TWINS_MAX = 32, RECIPE_CODE = 1 << 17 /* added to the id */ };
+static struct func_def recipe_twins[RECIPE_TWINS_MAX];
+
+static void make_recipe_twins(void)
+{
+    size_t n = 0;
+    for (size_t i = 0; i < ROW_COUNT; i++) {
+        if (func_takes_search_object(&rows[i])) {
+            ASSERT(n < RECIPE_TWINS_MAX);
+            recipe_twins[n] = rows[i];
+            recipe_twins[n++].args[0] = TYPE_BYTEA;
+        }
+    }
+}
+
+const struct func_def *func_with_recipe(const struct func_def *f)
+{
+    for (size_t i = 0; f != NULL && i < RECIPE_TWINS_MAX; i++) {
+        if (recipe_twins[i].id == f->id) {
+            return &recipe_twins[i];
+        }
+    }
+    return NULL;
+}
+
 static uint32_t bucket_of(struct slice s)
 {
     uint32_t h = 2166136261u;
@@ -180,6 +207,7 @@ __attribute__((constructor)) static void func_table_build(void)
         }
     }
     make_twins();
+    make_recipe_twins();
 }
 
 const struct func_def *func_by_id(uint32_t id)
@@ -202,11 +230,17 @@ const struct func_def *func_with_text_rules(const struct func_def *f, bool is_le
 
 uint32_t func_code(const struct func_def *f)
 {
+    if (func_takes_recipe(f)) {
+        return RECIPE_CODE + f->id;
+    }
     return has_twin(f->id) && !f->is_legacy_text ? UNICODE_CODE + f->id : f->id;
 }
 
 const struct func_def *func_by_code(uint32_t code)
 {
+    if (code >= RECIPE_CODE) {
+        return func_with_recipe(func_by_id(code - RECIPE_CODE));
+    }
     if (code >= UNICODE_CODE) {
         return has_twin(code - UNICODE_CODE) ? func_by_id(code - UNICODE_CODE) : NULL;
     }

@@ -9,7 +9,7 @@ static bool is_id(type_oid type)
 {
     return type == TYPE_REGCLASS || type == TYPE_REGTYPE || type == TYPE_REGNAMESPACE ||
            type == TYPE_REGROLE || type == TYPE_REGPROC || type == TYPE_REGPROCEDURE ||
-           type == TYPE_REGOPERATOR;
+           type == TYPE_REGOPERATOR || type == TYPE_REGCONFIG || type == TYPE_REGDICTIONARY;
 }
 
 bool type_has_ids(type_oid type)

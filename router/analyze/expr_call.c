@@ -18,8 +18,10 @@
 #include "parameters.h"
 #include "query_argument.h"
 #include "routines.h"
+#include "search_call.h"
 #include "sql/calls.h"
 #include "sql_json.h"
+#include "table_call.h"
 #include "transaction_ids.h"
 #include "type_call.h"
 #include "user_operators.h"
@@ -234,6 +236,8 @@ struct status *analyze_func(struct analyzer *z, struct scope *sc, const PgQuery_
     if (f->id == FUNC_ACLDEFAULT && z->env->is_postgres_17) { /* with MAINTAIN */
         call_append(z, e, expr_const(z->a, TYPE_BOOL, datum_bool(true)));
     }
+    search_call_bind(z, e);
+    table_call_prepare(z, e);
     if (func_columns(f) != NULL) {
         return record_call(z, sc, e, func_columns(f), out);
     }

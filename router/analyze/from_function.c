@@ -215,7 +215,8 @@ static struct status *add_call(struct functions *fs, const PgQuery__Node *n,
     /* func_columns(): record_call() has made a call for each. */
     bool has_columns =
         e->kind == EXPR_CALL && e->func->id == RECORD_MAKE && record_fields(z, e, &fields);
-    const char *flaw = list_flaw(e->type, has_columns, defs != NULL);
+    bool has_shape = set != NULL && e->type == TYPE_RECORD && set->e->typmod >= 0; /* crosstab2() */
+    const char *flaw = list_flaw(e->type, has_columns || has_shape, defs != NULL);
     if (flaw != NULL) {
         return at(z, status_sql(INVALID, "42601", "a column definition list is %s", flaw),
                   node_location(n));
@@ -233,7 +234,7 @@ static struct status *add_call(struct functions *fs, const PgQuery__Node *n,
                            ? names->result
                            : arena_strdup(z->a, fs->alias != NULL ? fs->alias : column_name(n));
     return defs != NULL           ? add_defined(fs, e, name, defs)
-           : type_is_row(e->type) ? add_row(fs, e, name)
+           : type_is_row(e->type) || has_shape ? add_row(fs, e, name)
                                   : add_value(fs, e, name);
 }
 

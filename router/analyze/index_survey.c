@@ -9,6 +9,7 @@
 #include "catalog/definition.h"
 #include "catalog/extension.h"
 #include "catalog/routine_names.h"
+#include "catalog/search_objects.h"
 #include "sql/calls.h"
 
 #include <ctype.h>
@@ -135,6 +136,7 @@ struct survey {
     struct plan_env env; /* for the catalog and the database */
     struct arena *a;
     const Sherd__V1__TableDesc *table;
+    const char *default_config; /* the setting default_text_search_config, or NULL */
     struct buf path;  /* ids of the schemas that a name without a schema may be found in */
     struct buf found; /* ids of routines and types, in the order in which they were reached */
     struct buf facts; /* what the fingerprint is the hash of */
@@ -201,9 +203,27 @@ static void reach_extensions(struct survey *s, const char *name)
     }
 }
 
+/* A body names a text search object in a string, or gets it from a setting or a column. */
+static void reach_search_objects(struct survey *s, const char *text)
+{
+    SCOPED_ARENA(a);
+    bool may_be_any = false;
+    for (size_t i = 0; i < s->table->n_columns; i++) {
+        type_oid type = s->table->columns[i]->type;
+        may_be_any |= type == TYPE_REGCONFIG || type == TYPE_REGDICTIONARY;
+    }
+    struct search_objects all = search_objects_of(s->env.catalog, s->env.database_id, a);
+    for (int i = 0; i < all.n; i++) {
+        if (may_be_any || strcasestr(text, search_object_name(all.v[i])) != NULL) {
+            ids_add(&s->found, all.v[i]->id);
+        }
+    }
+}
+
 static void reach_words(struct survey *s, const char *text)
 {
     SCOPED_ARENA(a);
+    reach_search_objects(s, text);
     int n;
     const char **words = words_of(a, text, &n);
     for (int i = 0; i < n; i++) {
@@ -303,6 +323,13 @@ static void survey_type(struct survey *s, const Sherd__V1__TypeDesc *t)
     for (size_t i = 0; i < t->n_fields; i++) {
         reach_type(s, t->fields[i]->domain != 0 ? t->fields[i]->domain : t->fields[i]->type);
     }
+    if (search_type_of_desc(t) != 0) { /* Its name and schema decide what a string means. */
+        buf_put_u32(&s->facts, t->schema_id);
+        buf_put_cstr(&s->facts, t->name);
+    }
+    for (size_t i = 0; i < t->n_search_mappings; i++) {
+        reach_type(s, t->search_mappings[i]->dictionary_oid);
+    }
     for (size_t i = 0; i < t->n_checks; i++) {
         reach_ids(s, t->checks[i]->check_sql);
     }
@@ -328,6 +355,9 @@ static void survey_all(struct survey *s)
     buf_clear(&s->found);
     buf_clear(&s->facts);
     status_free(definitions_each(&s->table->base, reach_ids_of_key, s));
+    if (s->default_config != NULL) {
+        reach_search_objects(s, s->default_config);
+    }
     for (size_t at = 0; at < s->found.len; at += sizeof(uint32_t)) {
         uint32_t id = get_u32(s->found.data + at);
         const Sherd__V1__RoutineDesc *d = catalog_routine_by_id(s->env.catalog, id);
@@ -374,6 +404,10 @@ Sherd__V1__IndexCode *index_code_survey(const struct catalog *c, struct arena *a
             add_schema(&s, code, settings[i] + strlen(INDEX_CODE_SCHEMA));
         } else {
             code->settings[code->n_settings++] = arena_strdup(a, settings[i]);
+            if (slice_has_prefix(slice_str(settings[i]), slice_str("default_text_search_config=")) &&
+                strstr(settings[i], "=pg_catalog.") == NULL) {
+                s.default_config = strchr(settings[i], '=');
+            }
         }
     }
     for (int i = 0; i < own.n; i++) {

@@ -388,6 +388,8 @@ enum stmt_kind parsed_kind(const struct parsed *p, int i)
         return STMT_DDL;
     case PG_QUERY__NODE__NODE_DEFINE_STMT:
         return n->define_stmt->kind == PG_QUERY__OBJECT_TYPE__OBJECT_COLLATION ||
+                       n->define_stmt->kind == PG_QUERY__OBJECT_TYPE__OBJECT_TSCONFIGURATION ||
+                       n->define_stmt->kind == PG_QUERY__OBJECT_TYPE__OBJECT_TSDICTIONARY ||
                        n->define_stmt->kind == PG_QUERY__OBJECT_TYPE__OBJECT_AGGREGATE ||
                        n->define_stmt->kind == PG_QUERY__OBJECT_TYPE__OBJECT_OPERATOR
                    ? STMT_DDL

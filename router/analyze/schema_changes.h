@@ -37,6 +37,8 @@ enum schema_change_flag {
     X(ALTER_STATS, alter_stats_stmt, "ALTER STATISTICS", run_statistics, permit_alter_statistics, 0) \
     X(ALTER_SYSTEM, alter_system_stmt, "ALTER SYSTEM", ddl_alter_system, permit_superusers, 0) \
     X(ALTER_TABLE, alter_table_stmt, "ALTER TABLE", run_alter_table, permit_alter_table, 0) \
+    X(ALTER_TSCONFIGURATION, alter_tsconfiguration_stmt, "ALTER TEXT SEARCH CONFIGURATION", ddl_alter_search_config, permit_later, 0) \
+    X(ALTER_TSDICTIONARY, alter_tsdictionary_stmt, "ALTER TEXT SEARCH DICTIONARY", ddl_alter_search_dictionary, permit_later, 0) \
     X(CLUSTER, cluster_stmt, "CLUSTER", ddl_cluster, permit_cluster, DDL_READ_ONLY) \
     X(COMMENT, comment_stmt, "COMMENT", ddl_comment, permit_comment, 0) \
     X(COMPOSITE_TYPE, composite_type_stmt, "CREATE TYPE", ddl_create_composite, permit_later, 0) \

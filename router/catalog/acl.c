@@ -1,6 +1,7 @@
 /* See acl.h. */
 #include "acl.h"
 
+#include "search_objects.h"
 #include "names.h"
 #include "routine.h"
 
@@ -225,6 +226,9 @@ struct acl_object acl_of(const struct catalog *c, uint32_t database, uint32_t ki
     }
     case ACL_TYPE: {
         const Sherd__V1__TypeDesc *t = catalog_type_by_id(c, id);
+        if (t != NULL && search_type_of_desc(t) != 0) {
+            return object(c, key, search_noun(search_type_of_desc(t)), search_object_name(t), t->owner);
+        }
         return t != NULL ? object(c, key,
                                   t->kind == SHERD__V1__TYPE_KIND__TYPE_KIND_COLLATION ? "collation"
                                                                                        : "type",

@@ -180,7 +180,8 @@ static bool is_id_literal(const char *sql, size_t open, size_t close, enum objec
         return false;
     }
     skip_prefix(&cast, "pg_catalog.");
-    if (skip_prefix(&cast, "regtype")) {
+    if (skip_prefix(&cast, "regtype") || skip_prefix(&cast, "regconfig") ||
+        skip_prefix(&cast, "regdictionary")) {
         *out = OBJECT_TYPE;
     } else if (skip_prefix(&cast, "regnamespace")) {
         *out = OBJECT_SCHEMA;

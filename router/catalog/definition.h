@@ -11,7 +11,8 @@
  *     "#<oid>"                   a type or a collation
  *     "#<oid>".name(...)         a call of a routine; the name is the one that it had then
  *     "#<name>".                 the schema of an extension
- *     '<oid>'::regclass          a relation; likewise regtype and regnamespace
+ *     '<oid>'::regclass          a relation; likewise regtype, regnamespace, and a user's
+ *                                regconfig or regdictionary
  *     '{<oid>,...}'::regclass[]  several of them
  */
 #ifndef ROUTER_CATALOG_DEFINITION_H
@@ -86,7 +87,8 @@ const Sherd__V1__TableDesc *sources_as_view(struct arena *a, Sherd__V1__ViewSour
 static inline bool type_names_object(type_oid type)
 {
     type = type_element(type) != 0 ? type_element(type) : type;
-    return type == TYPE_REGCLASS || type == TYPE_REGTYPE || type == TYPE_REGNAMESPACE;
+    return type == TYPE_REGCLASS || type == TYPE_REGTYPE || type == TYPE_REGNAMESPACE ||
+           type == TYPE_REGCONFIG || type == TYPE_REGDICTIONARY;
 }
 
 /* One id in a text. */

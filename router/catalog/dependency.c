@@ -424,6 +424,17 @@ static void of_type(const struct dependency_walk *w, const Sherd__V1__TypeDesc *
     if (type_is_user(t->collation)) {
         emit(w, self, type_ref(w, t->collation), DEPENDS_NORMAL);
     }
+    emit(w, self, type_ref(w, t->template_oid), DEPENDS_NORMAL);
+    for (size_t i = 0; i < t->n_search_mappings; i++) {
+        uint32_t dictionary = t->search_mappings[i]->dictionary_oid;
+        size_t first = 0;
+        while (t->search_mappings[first]->dictionary_oid != dictionary) {
+            first++;
+        }
+        if (first == i) {
+            emit(w, self, type_ref(w, dictionary), DEPENDS_NORMAL);
+        }
+    }
     for (uint32_t i = 0; i < t->n_fields; i++) {
         const Sherd__V1__TypeField *f = t->fields[i];
         if (!f->dropped) {

@@ -6,6 +6,7 @@
  */
 #include "dependency.h"
 
+#include "search_objects.h"
 #include "collation.h"
 #include "extension.h"
 #include "names.h"
@@ -294,6 +295,10 @@ static const char *describe_type(const struct plan_env *env, struct arena *a, ty
 {
     if (type_user_kind(oid) == USER_COLLATION) {
         return arena_printf(a, "collation %s", collation_shown(env, a, oid));
+    }
+    if (search_type_of(oid) != 0) {
+        const char *name = search_object_shown(env, a, search_type_of(oid), oid);
+        return arena_printf(a, "%s %s", search_noun(search_type_of(oid)), name != NULL ? name : "?");
     }
     return arena_printf(a, "type %s", type_shown(a, env->io, oid, -1));
 }

@@ -20,6 +20,12 @@ const char *name_last(PgQuery__Node *const *names, size_t n)
 
 type_oid type_desc_oid(const Sherd__V1__TypeDesc *t)
 {
+    if (t->kind == SHERD__V1__TYPE_KIND__TYPE_KIND_SEARCH_CONFIG) {
+        return type_user(USER_SEARCH_CONFIG, t->id);
+    }
+    if (t->kind == SHERD__V1__TYPE_KIND__TYPE_KIND_SEARCH_DICTIONARY) {
+        return type_user(USER_SEARCH_DICTIONARY, t->id);
+    }
     return type_user(t->kind == SHERD__V1__TYPE_KIND__TYPE_KIND_DOMAIN       ? USER_DOMAIN
                      : t->kind == SHERD__V1__TYPE_KIND__TYPE_KIND_COMPOSITE  ? USER_ROW
                      : t->kind == SHERD__V1__TYPE_KIND__TYPE_KIND_RANGE      ? USER_RANGE
@@ -36,7 +42,7 @@ static const Sherd__V1__TypeDesc *type_or_table(const struct catalog *c, uint32_
     const Sherd__V1__TableDesc *t = catalog_table(c, schema, name);
     const Sherd__V1__TypeDesc *d =
         t != NULL ? catalog_type_by_id(c, t->id) : catalog_type(c, schema, name);
-    return d != NULL && d->kind != SHERD__V1__TYPE_KIND__TYPE_KIND_COLLATION ? d : NULL;
+    return d != NULL && type_user_kind(type_desc_oid(d)) < USER_COLLATION ? d : NULL;
 }
 
 static const Sherd__V1__TypeDesc *in_schema(const struct plan_env *env, uint32_t schema,
@@ -55,7 +61,7 @@ const Sherd__V1__TypeDesc *type_desc_named(const struct plan_env *env, const cha
         return s != NULL ? in_schema(env, s->id, name, out_array) : NULL;
     }
     type_oid oid = type_token(name);
-    if (oid != 0 && type_user_kind(oid) != USER_COLLATION) {
+    if (oid != 0 && type_user_kind(oid) < USER_COLLATION) {
         *out_array = type_element(oid) != 0;
         return catalog_type_by_id(env->catalog, type_user_id(oid));
     }

@@ -2,6 +2,7 @@
 #include "routine_uses.h"
 
 #include "acl.h"
+#include "search_objects.h"
 
 struct routine_uses *routine_uses_create(const struct plan_env *env, struct arena *a)
 {
@@ -69,8 +70,20 @@ void routine_uses_call(const struct plan_env *env, const Sherd__V1__RoutineDesc 
     }
 }
 
+void routine_uses_search(const struct plan_env *env)
+{
+    struct routine_uses *u = env->routines;
+    if (u != NULL && !u->uses_search) {
+        u->uses_search = true;
+        u->search_stamp = search_book_stamp(env->catalog, u->database);
+    }
+}
+
 bool routine_uses_are_current(struct routine_uses *u, const struct catalog *c)
 {
+    if (u->uses_search && u->search_stamp != search_book_stamp(c, u->database)) {
+        return false;
+    }
     if (u->names == NULL || u->stamp == catalog_routines_stamp(c)) {
         return true;
     }

@@ -30,6 +30,8 @@ struct routine_uses {
     bool has_routines;            /* some name is that of a user's routine */
     int ncalls;                   /* calls of routines that were not inlined */
     bool may_write; /* one of them is VOLATILE, or has been seen to call one that is */
+    bool uses_search; /* it may apply users' text search objects, which then had search_stamp */
+    uint64_t search_stamp;
 };
 
 struct routine_uses *routine_uses_create(const struct plan_env *env, struct arena *a);
@@ -38,6 +40,7 @@ struct routine_uses *routine_uses_create(const struct plan_env *env, struct aren
 void routine_uses_name(const struct plan_env *env, const char *name);
 void routine_uses_right(const struct plan_env *env, uint32_t oid);
 void routine_uses_call(const struct plan_env *env, const Sherd__V1__RoutineDesc *d);
+void routine_uses_search(const struct plan_env *env);
 
 bool routine_uses_are_current(struct routine_uses *u, const struct catalog *c);
 /* 42501 unless the role, as in plan_env.role, may execute all of the functions. */

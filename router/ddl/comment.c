@@ -1,6 +1,7 @@
 /* COMMENT ON: which object it is, and its comment, which locks nothing and goes with the object. */
 #include "ddl.h"
 
+#include "ddl/search/search.h"
 #include "catalog/names.h"
 #include "comment_kinds.h"
 #include "ddl/access/access.h"
@@ -190,6 +191,13 @@ static struct status *find_object(struct ddl *d, const PgQuery__CommentStmt *s, 
     case PG_QUERY__OBJECT_TYPE__OBJECT_POLICY:
         *out = (struct comment_target){.class_id = CLASS_PG_POLICY};
         return policy_oid(d, s->object->list, &out->id);
+    case PG_QUERY__OBJECT_TYPE__OBJECT_TSCONFIGURATION:
+    case PG_QUERY__OBJECT_TYPE__OBJECT_TSDICTIONARY: {
+        const Sherd__V1__TypeDesc *x;
+        TRY(search_made(d, search_type_of_object(s->objtype), type_ref_node(s->object), &x));
+        *out = (struct comment_target){type_desc_class(type_desc_oid(x)), type_desc_oid(x), 0};
+        return NULL;
+    }
     case PG_QUERY__OBJECT_TYPE__OBJECT_COLLATION: {
         const Sherd__V1__TypeDesc *x;
         TRY(collation_made(d, s->object, &x));

@@ -4,6 +4,7 @@
 #include "ddl/access/access.h"
 #include "ddl/table/constraints.h"
 
+#include "ddl/search/search.h"
 #include "catalog/names.h"
 #include "ddl/type/type.h"
 #include "router_internal.h"
@@ -238,6 +239,9 @@ struct status *ddl_drop(struct ddl *d, const PgQuery__DropStmt *s)
         return drop_schemas(d, s);
     case PG_QUERY__OBJECT_TYPE__OBJECT_COLLATION:
         return collation_drop(d, s);
+    case PG_QUERY__OBJECT_TYPE__OBJECT_TSCONFIGURATION:
+    case PG_QUERY__OBJECT_TYPE__OBJECT_TSDICTIONARY:
+        return search_drop(d, s);
     case PG_QUERY__OBJECT_TYPE__OBJECT_TYPE:
     case PG_QUERY__OBJECT_TYPE__OBJECT_DOMAIN:
         return type_drop(d, s);

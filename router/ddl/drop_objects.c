@@ -8,6 +8,7 @@
  */
 #include "drop_objects.h"
 
+#include "catalog/search_objects.h"
 #include "access/access.h"
 #include "cron_extension.h"
 #include "extension.h"
@@ -321,10 +322,12 @@ static void delete_descriptor(struct ddl *d, const struct plan_env *env, struct 
         sequence_delete(d, catalog_sequence_by_id(env->catalog, o.id));
     } else if (o.class == OBJECT_TYPE) {
         const Sherd__V1__TypeDesc *t = catalog_type_by_id(env->catalog, o.id);
-        bool is_collation = t->kind == SHERD__V1__TYPE_KIND__TYPE_KIND_COLLATION;
+        if (search_type_of_desc(t) != 0) {
+            schema_announce(d->schema);
+        }
         delete_key(d, key_id4(d, "type/", t->id));
         ddl_delete(d, type_name_key(d, t));
-        comments_forget(d, is_collation ? CLASS_PG_COLLATION : CLASS_PG_TYPE, type_desc_oid(t), 0);
+        comments_forget(d, type_desc_class(type_desc_oid(t)), type_desc_oid(t), 0);
         comments_forget(d, CLASS_PG_CLASS, t->id, 0); /* on the fields of a composite type */
     } else if (o.class == OBJECT_ROUTINE) {
         routine_delete(d, catalog_routine_by_id(env->catalog, o.id));

@@ -1,6 +1,7 @@
 /* See literals.h. */
 #include "literals.h"
 
+#include "catalog/search_objects.h"
 #include "analyze/triggers.h"
 
 #include "catalog/names.h"
@@ -181,6 +182,10 @@ static uint32_t object_named(struct ddl *d, type_oid type, struct slice text)
     if (status_consume(name_split(d->a, text, &schema, &name))) {
         return 0;
     }
+    if (type == TYPE_REGCONFIG || type == TYPE_REGDICTIONARY) { /* A built-in one keeps its name. */
+        uint32_t found = search_object_find(&d->x->env, type, schema, name);
+        return search_type_of(found) != 0 ? found : 0;
+    }
     if (type == TYPE_REGCLASS) {
         return relation_by_name(&d->x->env, schema, name, &r) ? relation_oid(&r) : 0;
     }
@@ -232,7 +237,7 @@ struct status *literal_bound(void *ctx, const struct literal *x, const char **ou
         *out = arena_printf(d->a, "'%.*s'::%s[]", (int)oids.len, (const char *)oids.data,
                             type_find(element)->name);
     }
-    if (oid != 0 && x->type == TYPE_REGTYPE && d->schema != NULL) {
+    if (oid != 0 && (x->type == TYPE_REGTYPE || search_type_of(oid) != 0) && d->schema != NULL) {
         type_note_use(d, oid);
     }
     return NULL;

@@ -3,6 +3,7 @@
 #include "ddl/table/ttl.h"
 #include "alter_database.h"
 
+#include "ddl/search/search.h"
 #include "binding.h"
 #include "catalog/names.h"
 #include "ddl/access/access.h"
@@ -267,6 +268,9 @@ struct status *ddl_set_schema(struct ddl *d, const PgQuery__AlterObjectSchemaStm
         s->object_type == PG_QUERY__OBJECT_TYPE__OBJECT_COLLATION) {
         return type_set_schema(d, s);
     }
+    if (search_type_of_object(s->object_type) != 0) {
+        return search_set_schema(d, s);
+    }
     if (object_type_is_routine(s->object_type)) {
         return routine_set_schema(d, s);
     }
@@ -342,6 +346,9 @@ struct status *ddl_rename(struct ddl *d, const PgQuery__RenameStmt *s)
         s->rename_type == PG_QUERY__OBJECT_TYPE__OBJECT_DOMAIN ||
         s->rename_type == PG_QUERY__OBJECT_TYPE__OBJECT_COLLATION) {
         return type_rename(d, s);
+    }
+    if (search_type_of_object(s->rename_type) != 0) {
+        return search_rename(d, s);
     }
     if (s->rename_type == PG_QUERY__OBJECT_TYPE__OBJECT_SCHEMA) {
         return rename_schema(d, s->subname, s->newname);

@@ -13,7 +13,7 @@
 #include "analyze/uses.h"
 #include "ddl/access/access.h"
 #include "ddl/extension.h"
-#include "ddl/type/collations.h"
+#include "catalog/search_objects.h"
 #include "catalog/routine_names.h"
 #include "catalog/triggers.h"
 
@@ -32,8 +32,7 @@ void depend_row(struct row_maker *m, struct object_address object, struct object
 
 static struct object_address type_address(type_oid oid)
 {
-    bool is_collation = type_user_kind(oid) == USER_COLLATION;
-    return (struct object_address){is_collation ? CLASS_PG_COLLATION : CLASS_PG_TYPE, oid, 0};
+    return (struct object_address){type_desc_class(oid), oid, 0};
 }
 
 static struct object_address address_of(const struct row_maker *m, struct object_ref o)
@@ -100,7 +99,7 @@ static void put_array_type(struct row_maker *m, type_oid element)
 static bool see_type(void *ctx, const Sherd__V1__TypeDesc *t)
 {
     struct row_maker *m = ctx;
-    if (t->database_id == m->db && t->kind != SHERD__V1__TYPE_KIND__TYPE_KIND_COLLATION) {
+    if (t->database_id == m->db && type_user_kind(type_desc_oid(t)) < USER_COLLATION) {
         put_array_type(m, type_desc_oid(t));
     }
     return true;

@@ -2,6 +2,7 @@
 #include "ddl/extension.h"
 
 #include "catalog/cron_members.h"
+#include "catalog/search_objects.h"
 #include "catalog/opclass.h"
 #include "base/scoped.h"
 #include "sql/sql_json.h"
@@ -73,6 +74,14 @@ const char *member_words(const struct plan_env *env, struct arena *a, uint32_t c
     bool is_family = class_id == CLASS_OF_FAMILIES;
     if (class_id == CLASS_OF_FUNCTIONS || class_id == CLASS_OF_OPERATORS) {
         return call_words(env, a, class_id == CLASS_OF_OPERATORS, oid);
+    }
+    if (class_id == CLASS_PG_TS_TEMPLATE && oid == TEMPLATE_UNACCENT) {
+        return arena_printf(a, "text search template %sunaccent", extension_prefix(env, a, oid));
+    }
+    if (class_id == CLASS_PG_TS_DICT || class_id == CLASS_PG_TS_CONFIG) {
+        type_oid type = class_id == CLASS_PG_TS_DICT ? TYPE_REGDICTIONARY : TYPE_REGCONFIG;
+        const char *name = search_object_shown(env, a, type, oid);
+        return name != NULL ? arena_printf(a, "%s %s", search_noun(type), name) : NULL;
     }
     for (size_t i = 0; (is_family || class_id == CLASS_OF_OPCLASSES) && (c = opclass_at(i)) != NULL;
          i++) {
@@ -158,6 +167,10 @@ void extension_dependencies(struct row_maker *m)
             depends(m, CLASS_PG_EXTENSION, x->id, CLASS_PG_NAMESPACE, x->schema_id, 'n');
         }
         const Sherd__V1__ExtensionDesc *required = extension_desc(&m->x->env, def->required);
+        if (e == EXTENSION_UNACCENT) {
+            depends(m, CLASS_PG_TS_DICT, TS_UNACCENT_DICTIONARY, CLASS_PG_EXTENSION, x->id, 'e');
+            depends(m, CLASS_PG_TS_TEMPLATE, TEMPLATE_UNACCENT, CLASS_PG_EXTENSION, x->id, 'e');
+        }
         if (required != NULL) {
             depends(m, CLASS_PG_EXTENSION, x->id, CLASS_PG_EXTENSION, required->id, 'n');
         }

@@ -13,6 +13,7 @@
 #include "system_routines.h"
 
 #include "cron/cron.h"
+#include "catalog/search_objects.h"
 #include "large/functions.h"
 
 #include "session/session_internal.h"
@@ -467,6 +468,17 @@ static struct status *fn_member_is_visible(struct call *q)
     return NULL;
 }
 
+static struct status *fn_search_is_visible(struct call *q)
+{
+    const Sherd__V1__TypeDesc *t = search_object(q->c, oid_arg(q, 0));
+    if (t == NULL) {
+        return fn_member_is_visible(q);
+    }
+    *q->out = datum_bool(search_object_find(&q->x->env, search_type_of_desc(t), NULL,
+                                            search_object_name(t)) == type_desc_oid(t));
+    return NULL;
+}
+
 static struct status *fn_routine_is_visible(struct call *q)
 {
     const Sherd__V1__RoutineDesc *d = catalog_routine_by_id(q->c, oid_arg(q, 0));
@@ -781,10 +793,10 @@ static const struct {
     {"pg_tablespace_size", fn_tablespace_size},
     {"pg_total_relation_size", fn_relation_size},
     {"pg_trigger_depth", call_trigger_depth},
-    {"pg_ts_config_is_visible", fn_true},
-    {"pg_ts_dict_is_visible", fn_true},
+    {"pg_ts_config_is_visible", fn_search_is_visible},
+    {"pg_ts_dict_is_visible", fn_search_is_visible},
     {"pg_ts_parser_is_visible", fn_true},
-    {"pg_ts_template_is_visible", fn_true},
+    {"pg_ts_template_is_visible", fn_member_is_visible},
     {"pg_type_is_visible", fn_type_is_visible},
     {"regclass", fn_regclass},
     {"regclassout", fn_regclassout},

@@ -1,14 +1,32 @@
 /* The parser, dictionaries and configurations of full-text search in the system catalogs. */
 #include "ddl/extension.h"
-#include "sql/search.h"
+#include "catalog/search_objects.h"
 #include "system_internal.h"
 
 enum { CLASS_OF_DICTIONARIES = 3600, CLASS_OF_PARSERS = 3601, CLASS_OF_CONFIGS = 3602 };
-enum { TEMPLATE_SIMPLE = 3727, TEMPLATE_SNOWBALL = 13150 };
 
 static bool is_simple(const struct ts_language *l)
 {
     return l == ts_language_next(NULL);
+}
+
+static void put_made(struct row_maker *m, const Sherd__V1__TypeDesc *t)
+{
+    put_oid(m, type_desc_oid(t));
+    put_text(m, search_object_name(t));
+    put_oid(m, t->schema_id);
+    put_oid(m, role_oid(m->c, t->owner));
+}
+
+static const char *options_text(struct arena *a, const Sherd__V1__TypeDesc *t)
+{
+    const char *text = NULL;
+    for (size_t i = 0; i < t->n_search_options; i++) {
+        const Sherd__V1__SearchOption *o = t->search_options[i];
+        text = arena_printf(a, "%s%s%s = %s", i > 0 ? text : "", i > 0 ? ", " : "", o->name,
+                            o->is_number ? o->value : quote_literal(a, o->value));
+    }
+    return text;
 }
 
 FILL(pg_ts_config)
@@ -22,6 +40,14 @@ FILL(pg_ts_config)
         put_member_place(&m, l->config);
         put_oid(&m, TS_DEFAULT_PARSER);
         row_end(&m);
+    }
+    struct search_objects made = search_objects_of(m.c, m.db, m.a);
+    for (int i = 0; i < made.n; i++) {
+        if (search_type_of_desc(made.v[i]) == TYPE_REGCONFIG) {
+            put_made(&m, made.v[i]);
+            put_oid(&m, TS_DEFAULT_PARSER);
+            row_end(&m);
+        }
     }
     return NULL;
 }
@@ -43,6 +69,19 @@ FILL(pg_ts_config_map)
             }
         }
     }
+    struct search_objects made = search_objects_of(m.c, m.db, m.a);
+    for (int i = 0; i < made.n; i++) {
+        Sherd__V1__SearchMapping *const *all = made.v[i]->search_mappings;
+        int64_t number = 0;
+        for (size_t k = 0; k < made.v[i]->n_search_mappings; k++) {
+            number = k > 0 && all[k - 1]->token == all[k]->token ? number + 1 : 1;
+            put_oid(&m, type_desc_oid(made.v[i]));
+            put_int(&m, all[k]->token);
+            put_int(&m, number);
+            put_oid(&m, all[k]->dictionary_oid);
+            row_end(&m);
+        }
+    }
     return NULL;
 }
 
@@ -61,6 +100,23 @@ FILL(pg_ts_dict)
         put_text(&m, is_simple(l) ? NULL : arena_printf(m.a, "language = '%s'%s", l->name, stops));
         row_end(&m);
     }
+    if (member_is_listed(&m, TS_UNACCENT_DICTIONARY)) {
+        put_oid(&m, TS_UNACCENT_DICTIONARY);
+        put_text(&m, "unaccent");
+        put_member_place(&m, TS_UNACCENT_DICTIONARY);
+        put_oid(&m, TEMPLATE_UNACCENT);
+        put_text(&m, "rules = 'unaccent'");
+        row_end(&m);
+    }
+    struct search_objects made = search_objects_of(m.c, m.db, m.a);
+    for (int i = 0; i < made.n; i++) {
+        if (search_type_of_desc(made.v[i]) == TYPE_REGDICTIONARY) {
+            put_made(&m, made.v[i]);
+            put_oid(&m, made.v[i]->template_oid);
+            put_text(&m, options_text(m.a, made.v[i]));
+            row_end(&m);
+        }
+    }
     return NULL;
 }
 
@@ -69,7 +125,7 @@ static void put_machinery(struct row_maker *m, uint32_t oid, const char *name, i
 {
     put_oid(m, oid);
     put_text(m, name);
-    put_oid(m, SCHEMA_OID_PG_CATALOG);
+    put_oid(m, member_schema(&m->x->env, oid));
     for (int i = 0; i < functions; i++) {
         put_int(m, 0);
     }
@@ -92,6 +148,9 @@ FILL(pg_ts_template)
     rows_begin(&m, x, rows, "pg_catalog", "pg_ts_template");
     put_machinery(&m, TEMPLATE_SIMPLE, "simple", 2);
     put_machinery(&m, TEMPLATE_SNOWBALL, "snowball", 2);
+    if (member_is_listed(&m, TEMPLATE_UNACCENT)) {
+        put_machinery(&m, TEMPLATE_UNACCENT, "unaccent", 2);
+    }
     return NULL;
 }
 

@@ -60,6 +60,7 @@ FILL(pg_type)
         put_int(&m, t->len);
         put_bool(&m, t->is_inline && t->len <= 8);
         put_char(&m, t->category == 'P' || t->category == 'X'    ? 'p'
+                     : t->oid == TYPE_EARTH                      ? 'd'
                      : t->category != 'R'                        ? 'b'
                      : range_of(range_subtype(t->oid)) == t->oid ? 'r'
                                                                  : 'm');
@@ -82,7 +83,7 @@ FILL(pg_type)
         put_char(&m, t->align);
         put_char(&m, k->storage);
         put_bool(&m, false);
-        put_oid(&m, 0);
+        put_oid(&m, t->oid == TYPE_EARTH ? TYPE_CUBE : 0);
         put_int(&m, -1);
         put_int(&m, 0);
         put_oid(&m, i < real ? type_collation(t->oid) : 0);

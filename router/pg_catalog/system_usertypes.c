@@ -97,7 +97,7 @@ static const char *array_name(struct row_maker *m, const Sherd__V1__TypeDesc *t)
 static bool see_type(void *ctx, const Sherd__V1__TypeDesc *t)
 {
     struct row_maker *m = ctx;
-    if (t->database_id != m->db || t->kind == SHERD__V1__TYPE_KIND__TYPE_KIND_COLLATION) {
+    if (t->database_id != m->db || type_user_kind(type_desc_oid(t)) >= USER_COLLATION) {
         return true;
     }
     type_oid oid = type_desc_oid(t);

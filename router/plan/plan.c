@@ -190,7 +190,8 @@ void plan_dependencies(struct plan *p)
     struct query *q = p->q;
     p->ndeps = q->ndeps;
     p->reads_catalog = q->shows_catalog;
-    p->needs_lease = q->needs_lease || (p->routines != NULL && p->routines->has_routines);
+    p->needs_lease = q->needs_lease ||
+                     (p->routines != NULL && (p->routines->has_routines || p->routines->uses_search));
     p->deps = ARENA_ARRAY(p->arena, struct plan_dep, q->ndeps + 1);
     for (int i = 0; i < q->ndeps; i++) {
         p->deps[i] = (struct plan_dep){q->deps[i]->id, q->deps[i]->version,

@@ -34,9 +34,9 @@ struct conjunction {
 static bool is_indexed(const struct finder *f, const Sherd__V1__ColumnDesc *c, const struct expr *e)
 {
     if (c->is_virtual) {
-        bool is_as_text = c->type == TYPE_VARCHAR && e->type == TYPE_TEXT && e->kind == EXPR_CALL &&
-                          e->func->is_cast;
-        return index_expr_is(f->p, f->table, c->ordinal, is_as_text ? e->args[0] : e);
+        bool is_relabeled = c->type != e->type && e->type == type_compared_as(c->type) &&
+                            e->kind == EXPR_CALL && e->func->is_cast;
+        return index_expr_is(f->p, f->table, c->ordinal, is_relabeled ? e->args[0] : e);
     }
     e = strip_column(e);
     return e != NULL && e->index == f->table->col_vars[c->ordinal];

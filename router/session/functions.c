@@ -5,6 +5,9 @@
 #include "session_internal.h"
 #include "transaction_ids.h"
 
+#include "search_names.h"
+#include "sql/extension.h"
+#include "table_functions.h"
 #include "analyze/large_use.h"
 #include "catalog/routine_names.h"
 #include "catalog/names.h"
@@ -288,6 +291,9 @@ static bool put_name(void *ctx, type_oid type, int64_t id, struct buf *out)
     if (type == TYPE_REGTYPE || type_is_user(type)) {
         return user_type_put(ctx, type, id, out);
     }
+    if (type == TYPE_REGCONFIG || type == TYPE_REGDICTIONARY) {
+        return session_search_put(ctx, type, id, out);
+    }
     if (type == TYPE_REGPROC || type == TYPE_REGPROCEDURE || type == TYPE_REGOPERATOR) {
         struct plan_env env;
         session_env(ctx, session_catalog(ctx), &env);
@@ -314,6 +320,9 @@ static struct status *find_name(void *ctx, type_oid type, struct slice name, int
 {
     if (type == TYPE_REGTYPE || type_is_user(type)) {
         return user_type_find(ctx, type, name, out_id);
+    }
+    if (type == TYPE_REGCONFIG || type == TYPE_REGDICTIONARY) {
+        return session_search_find(ctx, type, name, out_id);
     }
     struct arena *a = arena_create(0);
     struct status *st = NULL;
@@ -355,7 +364,8 @@ const struct type_names session_names = {.put = put_name,
                                          .find = find_name,
                                          .labels = user_type_labels,
                                          .fields = user_type_fields,
-                                         .judge = user_type_judge};
+                                         .judge = user_type_judge,
+                                         .search_recipe = session_search_recipe};
 
 void session_output(struct session *s, type_oid type, const struct datum *d, struct buf *out)
 {
@@ -656,6 +666,9 @@ struct status *session_function(struct session *s, const struct plan_env *env,
                 sizeof(functions[0]), by_name);
     if (own != NULL) {
         return own->run(&(struct session_call){s, env, func, args, nargs, a, out});
+    }
+    if (extension_of(func->id) == EXTENSION_TABLEFUNC) {
+        return table_function(s, func, args, nargs, a, out);
     }
     if (large_use_of_function(func) != LARGE_USE_NONE) {
         return session_hooks(s)->large_function(s, func, args, a, out);

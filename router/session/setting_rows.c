@@ -719,8 +719,12 @@ static struct status *check_encoding(const char *value, char **out)
 static struct status *check_search_config(const char *name, const char *value, char **out)
 {
     const struct ts_language *l = ts_language_named(TYPE_REGCONFIG, slice_str(value));
-    if (l == NULL) {
+    if (l == NULL && value[0] == '\0') {
         return status_new(INVALID, "invalid value for parameter \"%s\": \"%s\"", name, value);
+    }
+    if (l == NULL) { /* Only SET looks for it: see session_search_qualify(). */
+        *out = mem_strdup(value);
+        return NULL;
     }
     char whole[64];
     snprintf(whole, sizeof(whole), "pg_catalog.%s", l->name);

@@ -13,6 +13,7 @@
 #include "base/mem.h"
 #include "base/release.h"
 #include "catalog/placement_rule.h"
+#include "search_names.h"
 #include "sql/search.h"
 
 #include <pg_query/pg_query.pb-c.h>
@@ -286,10 +287,9 @@ static void read_search(struct session *s)
                                                         "pg_trgm.word_similarity_threshold",
                                                         "pg_trgm.strict_word_similarity_threshold"};
     const struct search_settings *usual = search_settings(NULL);
-    s->search.config =
-        ts_language_named(TYPE_REGCONFIG,
-                          slice_str(session_setting(s, "default_text_search_config")))
-            ->config;
+    const struct ts_language *built_in = ts_language_named(
+        TYPE_REGCONFIG, slice_str(session_setting(s, "default_text_search_config")));
+    s->search.config = built_in != NULL ? built_in->config : 0;
     bool is_usual = s->search.config == usual->config;
     for (int i = 0; i < SIMILARITY_KINDS; i++) {
         s->search.thresholds[i] = strtod(session_setting(s, names[i]), NULL);
@@ -438,6 +438,12 @@ static struct status *set_value(struct session *s, const char *name, const char 
     char *checked = NULL;
     if (value != NULL && d != NULL) {
         TRY(setting_check(d, name, value, session_setting(s, name), &checked));
+        bool names_object = d->kind == SETTING_SEARCH_CONFIG && scope != SET_AT_ONCE;
+        struct status *st = names_object ? session_search_qualify(s, &checked) : NULL;
+        if (st != NULL) {
+            mem_free(checked);
+            return st;
+        }
     }
     replay_keep_settings(s);
     struct session_setting *v = setting_of(s, name);

@@ -81,11 +81,17 @@ struct status *cube_write(struct arena *a, const struct cube *c, struct datum *o
 
 /* ---- order ---- */
 
-enum { KEY_NEGATIVE = 1, KEY_ZEROS = 2, KEY_POSITIVE = 3, KEY_MAX = 2 * (CUBE_DIMS_MAX * 10 + 1) + 1 };
+enum {
+    KEY_NEGATIVE = 1,
+    KEY_ZEROS = 2,
+    KEY_POSITIVE = 3,
+    KEY_MAX = 2 * (CUBE_DIMS_MAX * 10 + 1) + 1
+};
 
 /* A corner is the list of its coordinates other than 0, each with its position, and an end mark
  * that sorts between the negative and the positive ones. NaN is above all numbers. */
-static uint8_t *set_corner(uint8_t *p, const struct cube *c, double (*bound)(const struct cube *, int))
+static uint8_t *set_corner(uint8_t *p, const struct cube *c,
+                           double (*bound)(const struct cube *, int))
 {
     for (int i = 0; i < c->dims; i++) {
         double v = bound(c, i);
@@ -165,7 +171,8 @@ static struct status *take_number(struct ts_input *in, double *out)
     while (ts_peek(in) != 0 && !is_blank(ts_peek(in)) && strchr(",()[]", ts_peek(in)) == NULL) {
         is_decimal &= ascii_lower(in->text.data[in->at++]) != 'x';
     }
-    struct status *st = float_input(TYPE_FLOAT8, slice_make(in->text.data + from, in->at - from), out);
+    struct status *st =
+        float_input(TYPE_FLOAT8, slice_make(in->text.data + from, in->at - from), out);
     if (is_decimal && (st == NULL || strcmp(st->sqlstate, "22003") == 0)) {
         return st;
     }

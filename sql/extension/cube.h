@@ -42,7 +42,8 @@ static inline double cube_high(const struct cube *c, int i)
 bool cube_check(struct slice bytes);
 void cube_read(const struct datum *d, struct cube *out);
 bool cube_is_point(const struct cube *c);
-struct status *cube_write(struct arena *a, const struct cube *c, struct datum *out) STATUS_MUST_CHECK;
+struct status *cube_write(struct arena *a, const struct cube *c,
+                          struct datum *out) STATUS_MUST_CHECK;
 
 int cube_compare(const struct datum *x, const struct datum *y);
 uint64_t cube_hash(const struct datum *d);

@@ -58,6 +58,10 @@ FUNC(fn_cube_of_arrays)
     struct array_iter seconds;
     array_iter_init(&firsts, &args[0]);
     array_iter_init(&seconds, &args[nargs - 1]);
+    if (nargs == 1 && firsts.count > CUBE_DIMS_MAX) {
+        return status_detail(status_sql(LIMIT, "54000", "array is too long"),
+                             "A cube cannot have more than %d dimensions.", CUBE_DIMS_MAX);
+    }
     if (firsts.count != seconds.count) {
         return status_sql(INVALID, "2202E", "UR and LL arrays must be of same length");
     }
@@ -229,9 +233,9 @@ static bool contains(const struct datum *outer, const struct datum *inner)
     cube_read(outer, &x);
     cube_read(inner, &y);
     for (int i = 0; i < y.dims; i++) {
-        bool sticks_out = i < x.dims
-                              ? cube_low(&x, i) > cube_low(&y, i) || cube_high(&x, i) < cube_high(&y, i)
-                              : y.first[i] != 0 || y.second[i] != 0;
+        bool sticks_out =
+            i < x.dims ? cube_low(&x, i) > cube_low(&y, i) || cube_high(&x, i) < cube_high(&y, i)
+                       : y.first[i] != 0 || y.second[i] != 0;
         if (sticks_out) {
             return false;
         }

@@ -91,7 +91,7 @@ static const struct letter_group *take_group(struct slice *letters)
 
 struct partial_code {
     char digits[CODE_SIZE + 1];
-    char last;   /* the last digit of the group before, or 0 if that was not coded */
+    char last;    /* the last digit of the group before, or 0 if that was not coded */
     char expects; /* the reading of the next group that it was coded for: 'v'owel or 'c'onsonant */
 };
 
@@ -129,8 +129,8 @@ static struct status *add_finished(struct arena *a, struct partial_codes *done,
 static void append(struct partial_code *code, const char *digits)
 {
     size_t n = strlen(code->digits);
-    for (size_t i = digits[0] != '\0' && digits[0] == code->last; digits[i] != '\0' && n < CODE_SIZE;
-         i++) {
+    for (size_t i = digits[0] != '\0' && digits[0] == code->last;
+         digits[i] != '\0' && n < CODE_SIZE; i++) {
         code->digits[n++] = digits[i];
     }
     code->last = digits[0] != '\0' ? digits[strlen(digits) - 1] : '\0';

@@ -63,7 +63,8 @@ static struct phonetic_sound sound_of_ch(word_ref w)
         return two("K", "X", 2);
     }
     bool is_greek = at == 0 && has(w, 1, "HARAC|HARIS|HOR|HYM|HIA|HEM") && !begins(w, "CHORE");
-    bool is_before_consonant = (at == 0 || has(w, -1, "A|O|U|E")) && has(w, 2, "L|R|N|M|B|H|F|V|W| ");
+    bool is_before_consonant =
+        (at == 0 || has(w, -1, "A|O|U|E")) && has(w, 2, "L|R|N|M|B|H|F|V|W| ");
     if (is_greek || is_germanic(w) || has(w, -2, "ORCHES|ARCHIT|ORCHID") || has(w, 2, "T|S") ||
         is_before_consonant || begins(w, "MC")) {
         return one("K", 2);
@@ -185,8 +186,9 @@ static struct phonetic_sound sound_of_j(word_ref w)
 
 static struct phonetic_sound sound_of_l(word_ref w)
 {
-    bool is_spanish = (left(w) == 2 && has(w, -1, "ILLO|ILLA|ALLE")) ||
-                      (has(w, -1, "ALLE") && (has(w, left(w) - 1, "AS|OS") || has(w, left(w), "A|O")));
+    bool is_spanish =
+        (left(w) == 2 && has(w, -1, "ILLO|ILLA|ALLE")) ||
+        (has(w, -1, "ALLE") && (has(w, left(w) - 1, "AS|OS") || has(w, left(w), "A|O")));
     return two("L", is_spanish ? "" : "L", with(w, "L"));
 }
 

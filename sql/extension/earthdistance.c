@@ -27,7 +27,13 @@ struct status *earth_check(const struct datum *d)
     } else if (!(fabs(cube_distance(&c, &(struct cube){0}) / RADIUS_METERS - 1) < 10e-7)) {
         broken = "on_surface";
     }
-    return broken != NULL ? domain_violated(slice_str("earth"), slice_str(broken)) : NULL;
+    if (broken == NULL) {
+        return NULL;
+    }
+    return status_about(status_sql(CONSTRAINT, "23514",
+                                   "value for domain earth violates check constraint \"%s\"",
+                                   broken),
+                        NULL, NULL, broken);
 }
 
 FUNC(fn_cube_to_earth)
@@ -137,7 +143,8 @@ FUNC(fn_geo_distance)
     across = across > PI ? 2 * PI - across : across;
     double north = sin(fabs(radians_of(from.y) - radians_of(to.y)) / 2);
     double east = sin(across / 2);
-    double sine = sqrt(north * north + cos(radians_of(from.y)) * cos(radians_of(to.y)) * east * east);
+    double sine =
+        sqrt(north * north + cos(radians_of(from.y)) * cos(radians_of(to.y)) * east * east);
     *out = datum_float(2 * RADIUS_MILES * asin(sine > 1 ? 1 : sine));
     return NULL;
 }

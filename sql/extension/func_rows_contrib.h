@@ -138,7 +138,7 @@
     F(14740, "daitch_mokotoff", NULL, SCALAR, IMMUTABLE, STRICT | NEW, 0, T(TEXT_ARRAY), ARGS(T(TEXT)), fn_daitch_mokotoff)
 
 #define FUNC_ROWS_INTARRAY(F) \
-    F(14760, "querytree", NULL, SCALAR, IMMUTABLE, STRICT | NEW, 0, T(TEXT), ARGS(T(QUERY_INT)), fn_querytree) \
+    F(14760, "querytree", NULL, SCALAR, IMMUTABLE, STRICT | NEW, 0, T(TEXT), ARGS(T(QUERY_INT)), fn_int_querytree) \
     F(14761, "boolop", "@@", SCALAR, IMMUTABLE, STRICT | NEW, 0, T(BOOL), ARGS(T(INT4_ARRAY), T(QUERY_INT)), fn_int_matches) \
     F(14762, "rboolop", "~~", SCALAR, IMMUTABLE, STRICT | NEW, 0, T(BOOL), ARGS(T(QUERY_INT), T(INT4_ARRAY)), fn_int_matches) \
     F(14763, "_int_contains", "@>", SCALAR, IMMUTABLE, STRICT | NEW, 0, T(BOOL), ARGS(T(INT4_ARRAY), T(INT4_ARRAY)), fn_int_only_right) \
@@ -177,9 +177,13 @@
     F(14829, "connectby", NULL, SET, STABLE, NS | STRICT | NEW, 0, T(RECORD), ARGS(T(TEXT), T(TEXT), T(TEXT), T(TEXT), T(TEXT), T(INT4)), fn_none) \
     F(14830, "connectby", NULL, SET, STABLE, NS | STRICT | NEW, 0, T(RECORD), ARGS(T(TEXT), T(TEXT), T(TEXT), T(TEXT), T(TEXT), T(INT4), T(TEXT)), fn_none)
 
+/* Of no extension: see sql/search_recipe.h. */
+#define FUNC_ROWS_SEARCH_RECIPE(F) \
+    F(14900, "sherd_search_recipe", NULL, SCALAR, IMMUTABLE, STRICT | NEW, 0, T(BYTEA), ARGS(T(OID), T(BYTEA)), fn_search_recipe)
+
 #define FUNC_ROWS_CONTRIB(F) \
     FUNC_ROWS_LTREE(F) FUNC_ROWS_CUBE(F) FUNC_ROWS_EARTHDISTANCE(F) FUNC_ROWS_FUZZYSTRMATCH(F) \
-    FUNC_ROWS_INTARRAY(F) FUNC_ROWS_TABLEFUNC(F)
+    FUNC_ROWS_INTARRAY(F) FUNC_ROWS_TABLEFUNC(F) FUNC_ROWS_SEARCH_RECIPE(F)
 /* clang-format on */
 
 FUNC_ROWS_CONTRIB(FUNC_DECLARE)

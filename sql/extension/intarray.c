@@ -14,8 +14,8 @@ struct int_list {
 };
 
 /* Reads an argument that is an integer or an array of them, with room for `spare` more. */
-static struct status *read_list(const struct eval_ctx *ctx, struct arena *a, const struct datum *args,
-                                int i, int spare, struct int_list *out)
+static struct status *read_list(const struct eval_ctx *ctx, struct arena *a,
+                                const struct datum *args, int i, int spare, struct int_list *out)
 {
     bool is_single = ctx->call->func->args[i] == TYPE_INT4;
     size_t room = (size_t)(is_single ? 1 : array_count(&args[i])) + (size_t)spare + 1;
@@ -114,8 +114,8 @@ FUNC(fn_icount)
     return NULL;
 }
 
-static struct status *sort_argument(struct eval_ctx *ctx, const struct datum *args, bool is_descending,
-                                    struct datum *out)
+static struct status *sort_argument(struct eval_ctx *ctx, const struct datum *args,
+                                    bool is_descending, struct datum *out)
 {
     SCOPED_ARENA(a);
     struct int_list l;
@@ -177,8 +177,8 @@ FUNC(fn_int_subarray)
     return write_list(ctx, &l, out);
 }
 
-static struct status *read_both(const struct eval_ctx *ctx, struct arena *a, const struct datum *args,
-                                struct int_list *out)
+static struct status *read_both(const struct eval_ctx *ctx, struct arena *a,
+                                const struct datum *args, struct int_list *out)
 {
     struct int_list more;
     TRY(read_list(ctx, a, args, 1, 0, &more));
@@ -231,8 +231,8 @@ FUNC(fn_int_union)
     return write_list(ctx, &l, out);
 }
 
-static struct status *read_sorted(const struct eval_ctx *ctx, struct arena *a, const struct datum *args,
-                                  struct int_list out[2])
+static struct status *read_sorted(const struct eval_ctx *ctx, struct arena *a,
+                                  const struct datum *args, struct int_list out[2])
 {
     for (int i = 0; i < 2; i++) {
         TRY(read_list(ctx, a, args, i, 0, &out[i]));
@@ -300,7 +300,7 @@ static struct status *take_integer(struct ts_input *in, struct buf *out)
 {
     char digits[16] = "";
     size_t n = 0;
-    while ((is_digit(ts_peek(in)) || ts_peek(in) == '-') && n < sizeof(digits) - 1) {
+    while ((is_digit(ts_peek(in)) || (n == 0 && ts_peek(in) == '-')) && n < sizeof(digits) - 1) {
         digits[n++] = (char)in->text.data[in->at++];
     }
     long long value = strtoll(digits, NULL, 0);
@@ -347,7 +347,7 @@ FUNC(fn_int_matches)
     return NULL;
 }
 
-FUNC(fn_querytree)
+FUNC(fn_int_querytree)
 {
     return status_hint(status_new(UNSUPPORTED, "querytree is no longer implemented"),
                        "Use EXPLAIN to see whether a query uses an index.");
@@ -362,7 +362,8 @@ static struct status *int_terms(type_oid type, const struct datum *d, struct ter
 
 static bool int_serves(const struct term_condition *c)
 {
-    return c->value_type == TYPE_QUERY_INT ? term_condition_is(c, "@@", "~~") : terms_of_array.serves(c);
+    return c->value_type == TYPE_QUERY_INT ? term_condition_is(c, "@@", "~~")
+                                           : terms_of_array.serves(c);
 }
 
 static struct status *ask_operand(struct term_query *q, struct slice operand)

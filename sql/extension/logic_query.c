@@ -182,7 +182,8 @@ void logic_format(const struct datum *query, struct buf *out)
             buf_put_slice(out, node->operand);
             node = node->parent;
         } else if (visit == 0) {
-            buf_printf(out, "%s%s", has_parentheses(node) ? "( " : "", node->left == NULL ? "!" : "");
+            buf_printf(out, "%s%s", has_parentheses(node) ? "( " : "",
+                       node->left == NULL ? "!" : "");
             node = node->left != NULL ? node->left : node->right;
         } else if (visit == 1 && node->left != NULL) {
             buf_printf(out, " %c ", node->kind);

@@ -32,7 +32,8 @@ struct status *ltree_take_label(struct ts_input *in, struct buf *out) STATUS_MUS
 bool ltree_is_at_label(const struct ts_input *in);
 struct status *ltree_syntax_error(const struct ts_input *in);
 
-struct status *lquery_parse(struct arena *a, struct slice text, struct datum *out) STATUS_MUST_CHECK;
+struct status *lquery_parse(struct arena *a, struct slice text,
+                            struct datum *out) STATUS_MUST_CHECK;
 struct status *lquery_matches(struct slice query, struct slice path, bool *out) STATUS_MUST_CHECK;
 /* Appends the labels with which every matching path begins, each followed by the separator. */
 void lquery_put_prefix(struct slice query, struct buf *out);

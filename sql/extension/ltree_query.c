@@ -12,7 +12,8 @@ static struct status *take_label_pattern(struct ts_input *in, struct buf *out)
     static const char modifiers[] = "%@*";
     bool has[3] = {false};
     TRY(ltree_take_label(in, out));
-    for (const char *m; ts_peek(in) != 0 && (m = strchr(modifiers, ts_peek(in))) != NULL; in->at++) {
+    for (const char *m; ts_peek(in) != 0 && (m = strchr(modifiers, ts_peek(in))) != NULL;
+         in->at++) {
         has[m - modifiers] = true;
     }
     for (int i = 0; i < 3; i++) {
@@ -192,9 +193,9 @@ static bool item_takes(const struct lquery_item *item, struct slice label)
 static bool advance(const struct lquery_item *item, struct slice path, int64_t levels,
                     const uint8_t *before, uint8_t *after)
 {
-    int64_t start = -1;    /* the latest position from which the item has enough labels */
-    int64_t run = 0;       /* the item takes all labels from here on */
-    int64_t reached = -1;  /* the latest position of `before` so far */
+    int64_t start = -1;   /* the latest position from which the item has enough labels */
+    int64_t run = 0;      /* the item takes all labels from here on */
+    int64_t reached = -1; /* the latest position of `before` so far */
     bool is_any = false;
     for (int64_t end = 0; end <= levels; end++) {
         struct slice label;

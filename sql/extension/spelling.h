@@ -26,7 +26,8 @@ static inline bool spelling_is_letter(char c)
 }
 
 /* Whether one of the choices, which are separated by |, stands at this distance from the cursor. */
-static inline bool spelling_has(const struct spelling_cursor *w, int64_t offset, const char *choices)
+static inline bool spelling_has(const struct spelling_cursor *w, int64_t offset,
+                                const char *choices)
 {
     for (const char *p = choices;; p++) {
         for (int64_t i = offset; *p != '|' && *p != '\0' && *p == spelling_letter(w, i); i++) {

@@ -98,10 +98,10 @@ struct status *unaccent(struct arena *a, struct slice text, struct datum *out)
 /* With another dictionary: its lexeme, if it has one. */
 FUNC(fn_unaccent)
 {
-    if (nargs == 1 || args[0].i == TS_UNACCENT_DICTIONARY) {
+    if (nargs == 1 || (ctx->call->func->args[0] == TYPE_REGDICTIONARY && args[0].i == TS_UNACCENT_DICTIONARY)) {
         return unaccent(ctx->arena, datum_slice(&args[nargs - 1]), out);
     }
     TRY(fn_ts_lexize(ctx, args, nargs, out));
-    *out = array_count(out) > 0 ? array_get(out, 1) : args[1];
+    *out = !out->is_null && array_count(out) > 0 ? array_get(out, 1) : args[1];
     return NULL;
 }

@@ -9,6 +9,7 @@
 
 #include "sql/composite.h"
 #include "../func_rows_newer.h"
+#include "sql/extension.h"
 #include "sql/array.h"
 
 /* What a row is made from, besides the object. */
@@ -275,7 +276,8 @@ FUNC(fn_json_recordset)
 
 bool func_takes_definitions(const struct func_def *f)
 {
-    return f->scalar == fn_json_record || f->scalar == fn_json_recordset;
+    return f->scalar == fn_json_record || f->scalar == fn_json_recordset ||
+           (f->needs_session && extension_of(f->id) == EXTENSION_TABLEFUNC);
 }
 
 static struct status *not_as_defined(void)

@@ -1,10 +1,12 @@
 /* Configurations and dictionaries: one of each for every language that Snowball can stem, and
- * "simple". They are the same in all databases, so shards need no catalog to use them. */
+ * "simple". They are the same in all databases, so shards need no catalog to use them. Those of
+ * users come as recipes (sql/search_recipe.h). */
 #include "../datums.h"
 #include "../extension/unaccent.h"
 #include "../type_ops.h"
 #include "../value.h"
 #include "letters.h"
+#include "sql/search_recipe.h"
 #include "stop_words.h"
 #include "text_search.h"
 
@@ -140,7 +142,7 @@ static struct status *no_such_oid(const char *what, int64_t oid)
                       (unsigned)oid);
 }
 
-static struct status *name_input(UNUSED struct arena *a, UNUSED const struct type_io *io,
+static struct status *name_input(UNUSED struct arena *a, const struct type_io *io,
                                  const struct type_info *t, UNUSED int32_t typmod, struct slice s,
                                  struct datum *out)
 {
@@ -148,22 +150,35 @@ static struct status *name_input(UNUSED struct arena *a, UNUSED const struct typ
     const struct ts_language *l = ts_language_named(t->oid, s);
     if (l != NULL) {
         out->i = t->oid == TYPE_REGCONFIG ? l->config : l->dictionary;
-    } else if (t->oid == TYPE_REGDICTIONARY && is_named(s, NULL, "unaccent")) {
-        out->i = TS_UNACCENT_DICTIONARY;
-    } else if (s.len > 0 && is_digit(s.data[0])) {
-        return oid_input(TYPE_OID, s, &out->i);
-    } else if (!slice_is_word(s, "-")) {
-        return no_such(t->oid == TYPE_REGCONFIG ? "configuration" : "dictionary", s);
+        return NULL;
     }
-    return NULL;
+    if (s.len > 0 && is_digit(s.data[0])) {
+        return oid_input(TYPE_OID, s, &out->i);
+    }
+    if (slice_is_word(s, "-")) {
+        return NULL;
+    }
+    struct status *st = io->names != NULL && io->names->search_recipe != NULL
+                            ? io->names->find(io->names_ctx, t->oid, s, &out->i)
+                            : no_such(t->oid == TYPE_REGCONFIG ? "configuration" : "dictionary", s);
+    /* Stored texts name this dictionary with any schema, or with none. */
+    if (st != NULL && t->oid == TYPE_REGDICTIONARY && is_named(s, NULL, "unaccent")) {
+        status_free(st);
+        out->i = TS_UNACCENT_DICTIONARY;
+        return NULL;
+    }
+    return st;
 }
 
-static void name_output(UNUSED const struct type_io *io, const struct type_info *t,
-                        const struct datum *d, struct buf *out)
+static void name_output(const struct type_io *io, const struct type_info *t, const struct datum *d,
+                        struct buf *out)
 {
     const struct ts_language *l = by_oid(t->oid, d->i);
     if (l != NULL) {
         buf_printf(out, "%s", t->oid == TYPE_REGCONFIG ? l->name : l->dictionary_name);
+    } else if (io->names != NULL && io->names->search_recipe != NULL &&
+               io->names->put(io->names_ctx, t->oid, d->i, out)) {
+        return;
     } else if (d->i == 0 || (t->oid == TYPE_REGDICTIONARY && d->i == TS_UNACCENT_DICTIONARY)) {
         buf_printf(out, "%s", d->i == 0 ? "-" : "unaccent");
     } else {
@@ -178,12 +193,29 @@ static struct status *name_recv(struct arena *a, const struct type_io *io,
     return type_ops_oid.recv(a, io, t, typmod, s, out);
 }
 
-const struct type_ops type_ops_regsearch = {
-    .input = name_input, .output = name_output, .recv = name_recv};
+const struct type_ops type_ops_regsearch = {.input = name_input,
+                                            .output = name_output,
+                                            .recv = name_recv,
+                                            .input_reads = IO_SEARCH_NAMES,
+                                            .output_reads = IO_SEARCH_NAMES};
+
+/* Asks the session. The recipe stays empty if there is no such object. */
+static struct status *ask_recipe(const struct type_io *io, int64_t oid, struct buf *out)
+{
+    if (io == NULL || io->names == NULL || io->names->search_recipe == NULL) {
+        return NULL;
+    }
+    return io->names->search_recipe(io->names_ctx, (uint32_t)oid, out);
+}
 
 FUNC(fn_current_ts_config)
 {
+    SCOPED_BUF(recipe);
     *out = datum_int(search_settings(ctx->io)->config);
+    if (out->i == 0) {
+        TRY(ask_recipe(ctx->io, 0, &recipe));
+        *out = datum_int(recipe.len >= 4 ? get_u32(recipe.data) : 0);
+    }
     return NULL;
 }
 
@@ -198,28 +230,73 @@ void ts_notice(const struct type_io *io, struct status *st)
     }
 }
 
+struct ts_stemmer {
+    struct ts_stemmer *next;
+    uint16_t language;
+    struct sb_stemmer *stemmer;
+};
+
 static void lexer_end(void *arg)
 {
     struct ts_lexer *x = arg;
-    sb_stemmer_delete(x->stemmers[0]);
-    sb_stemmer_delete(x->stemmers[1]);
+    for (const struct ts_stemmer *s = x->stemmers; s != NULL; s = s->next) {
+        sb_stemmer_delete(s->stemmer);
+    }
+    buf_deinit(&x->filtered);
     buf_deinit(&x->lower);
+}
+
+/* Returns whether the recipe has more than an oid. */
+static bool read_recipe(struct ts_lexer *x, struct slice recipe, int64_t *out_oid)
+{
+    struct reader r;
+    reader_init(&r, recipe);
+    *out_oid = read_u32(&r);
+    (void)read_bytes(&r);
+    x->steps = read_raw(&r, reader_left(&r));
+    return reader_ok(&r);
+}
+
+static struct status *use_object(struct ts_lexer *x, bool is_dictionary, int64_t oid, bool is_default)
+{
+    SCOPED_BUF(bytes);
+    struct ts_step step;
+    if (is_dictionary && ts_step_built_in((uint32_t)oid, &step)) {
+        ts_step_put(&bytes, step);
+        x->steps = arena_copy(x->a, buf_slice(&bytes));
+        return NULL;
+    }
+    x->language = is_dictionary ? NULL : by_oid(TYPE_REGCONFIG, oid);
+    if (x->language != NULL) {
+        return NULL;
+    }
+    if (oid != 0 || is_default) {
+        TRY(ask_recipe(x->io, oid, &bytes));
+    }
+    int64_t found;
+    if (!read_recipe(x, arena_copy(x->a, buf_slice(&bytes)), &found)) {
+        return no_such_oid(is_dictionary ? "dictionary" : "configuration", oid);
+    }
+    return NULL;
 }
 
 struct status *ts_lexer_open(struct eval_ctx *ctx, struct arena *a, const struct datum **args,
                              struct ts_lexer **out)
 {
-    type_oid first = ctx->call->func->args[0];
-    bool is_dictionary = first == TYPE_REGDICTIONARY;
-    int64_t oid =
-        is_dictionary || first == TYPE_REGCONFIG ? (*args)++->i : search_settings(ctx->io)->config;
+    const struct func_def *f = ctx->call->func;
+    int64_t oid = search_settings(ctx->io)->config;
     *out = ARENA_NEW(a, struct ts_lexer);
-    **out = (struct ts_lexer){
-        .a = a, .io = ctx->io, .language = by_oid(is_dictionary ? first : TYPE_REGCONFIG, oid)};
+    **out = (struct ts_lexer){.a = a, .io = ctx->io};
     arena_on_free(a, lexer_end, *out);
-    return (*out)->language != NULL
-               ? NULL
-               : no_such_oid(is_dictionary ? "dictionary" : "configuration", oid);
+    if (func_takes_recipe(f)) {
+        if (read_recipe(*out, datum_slice((*args)++), &oid)) {
+            return NULL;
+        }
+        f = func_by_id(f->id);
+    } else if (func_takes_search_object(f)) {
+        oid = (*args)++->i;
+    }
+    return use_object(*out, f->args[0] == TYPE_REGDICTIONARY, oid, !func_takes_search_object(f));
 }
 
 void ts_lexer_begin(struct ts_lexer *x, struct slice text)
@@ -232,29 +309,115 @@ static int by_word(const void *word, const void *listed)
     return slice_cmp(*(const struct slice *)word, slice_str(*(const char *const *)listed));
 }
 
-static struct status *look_up(struct ts_lexer *x, const struct ts_language *l, struct slice word)
+static struct status *stem(struct ts_lexer *x, uint16_t language)
 {
+    const struct ts_language *l = by_oid(TYPE_REGCONFIG, language);
+    const char *name = l != NULL ? l->name : "porter";
+    struct ts_stemmer *s = x->stemmers;
+    while (s != NULL && s->language != language) {
+        s = s->next;
+    }
+    if (s == NULL) {
+        s = ARENA_NEW(x->a, struct ts_stemmer);
+        *s = (struct ts_stemmer){x->stemmers, language, sb_stemmer_new(name, NULL)};
+        x->stemmers = s;
+    }
+    const sb_symbol *stem =
+        s->stemmer != NULL ? sb_stemmer_stem(s->stemmer, x->lexeme.data, (int)x->lexeme.len) : NULL;
+    if (stem == NULL) {
+        return status_new(UNSUPPORTED, "the system's libstemmer cannot stem %s", name);
+    }
+    if (sb_stemmer_length(s->stemmer) > 0) {
+        x->lexeme = slice_make(stem, (size_t)sb_stemmer_length(s->stemmer));
+    }
+    return NULL;
+}
+
+static struct status *remove_accents(struct ts_lexer *x, struct slice word, bool *out_changed)
+{
+    SCOPED_ARENA(a);
+    struct datum plain;
+    TRY(unaccent(a, word, &plain));
+    *out_changed = !slice_eq(datum_slice(&plain), word);
+    if (*out_changed) {
+        buf_clear(&x->filtered);
+        buf_put_slice(&x->filtered, datum_slice(&plain));
+        x->lexeme = buf_slice(&x->filtered);
+    }
+    return NULL;
+}
+
+/* Applies one dictionary. If it knows the word, x->lexeme is its answer: empty for a stop word. */
+static struct status *look_up(struct ts_lexer *x, struct ts_step step, struct slice word,
+                              bool *out_known)
+{
+    if (step.template == TS_TEMPLATE_UNACCENT) {
+        return remove_accents(x, word, out_known);
+    }
+    bool stems = step.template == TS_TEMPLATE_SNOWBALL;
+    const struct ts_language *l = by_oid(TYPE_REGCONFIG, step.stop_words);
     buf_clear(&x->lower);
     letters_put_lower(&x->lower, word);
     x->lexeme = buf_slice(&x->lower);
-    if (l == simple || word.len > STEMMED_SIZE_MAX) {
+    *out_known = true;
+    if (word.len == 0 || (stems && word.len > STEMMED_SIZE_MAX)) {
         return NULL;
     }
-    if (l->stop_count > 0 &&
+    if (l != NULL && l->stop_count > 0 &&
         bsearch(&x->lexeme, l->stop_words, l->stop_count, sizeof(char *), by_word) != NULL) {
         x->lexeme.len = 0;
         return NULL;
     }
-    struct sb_stemmer **stemmer = &x->stemmers[l != x->language];
-    *stemmer = *stemmer != NULL ? *stemmer : sb_stemmer_new(l->name, NULL);
-    const sb_symbol *stem =
-        *stemmer != NULL ? sb_stemmer_stem(*stemmer, x->lexeme.data, (int)x->lexeme.len) : NULL;
-    if (stem == NULL) {
-        return status_new(UNSUPPORTED, "the system's libstemmer cannot stem %s", l->name);
+    *out_known = step.template != TS_TEMPLATE_STOP_ONLY;
+    return stems ? stem(x, step.stemmer) : NULL;
+}
+
+/* The dictionaries for the present token, one after the other. */
+struct step_cursor {
+    struct slice steps;
+    const struct ts_language *built_in;
+};
+
+static struct step_cursor steps_begin(const struct ts_lexer *x)
+{
+    return (struct step_cursor){
+        x->steps, x->language != NULL ? ts_dictionary_for(x->language, x->token.kind) : NULL};
+}
+
+static bool steps_next(const struct ts_lexer *x, struct step_cursor *c, struct ts_step *out)
+{
+    const struct ts_language *l = c->built_in;
+    if (l != NULL) {
+        *out = (struct ts_step){.dictionary = l->dictionary,
+                                .template = l == simple ? TS_TEMPLATE_SIMPLE : TS_TEMPLATE_SNOWBALL,
+                                .stemmer = (uint16_t)l->config,
+                                .stop_words = (uint16_t)l->config};
+        c->built_in = NULL;
+        return true;
     }
-    if (sb_stemmer_length(*stemmer) > 0) {
-        x->lexeme = slice_make(stem, (size_t)sb_stemmer_length(*stemmer));
+    while (ts_step_take(&c->steps, out)) {
+        if (out->token == x->token.kind) {
+            return true;
+        }
     }
+    return false;
+}
+
+/* The first dictionary that knows the token decides, but unaccent hands its answer to the next. */
+static struct status *lexize_token(struct ts_lexer *x)
+{
+    struct slice word = x->token.text;
+    struct step_cursor c = steps_begin(x);
+    for (struct ts_step step; steps_next(x, &c, &step);) {
+        bool is_known = false;
+        TRY(look_up(x, step, word, &is_known));
+        if (is_known && step.template != TS_TEMPLATE_UNACCENT) {
+            x->position++;
+            return NULL;
+        }
+        word = is_known ? x->lexeme : word;
+    }
+    x->lexeme.len = 0;
     return NULL;
 }
 
@@ -262,13 +425,11 @@ struct status *ts_lexer_next(struct ts_lexer *x)
 {
     x->lexeme.len = 0;
     while (token_next(&x->parser, &x->token)) {
-        if (++x->steps % TURN_LOOK_EACH == 0) {
+        if (++x->tokens % TURN_LOOK_EACH == 0) {
             TRY(turn_share_here());
         }
         if (x->token.text.len <= TS_LEXEME_MAX) {
-            const struct ts_language *dictionary = ts_dictionary_for(x->language, x->token.kind);
-            x->position += dictionary != NULL;
-            return dictionary != NULL ? look_up(x, dictionary, x->token.text) : NULL;
+            return lexize_token(x);
         }
         ts_notice(x->io,
                   status_detail(status_sql(LIMIT, "54000", "word is too long to be indexed"),
@@ -284,19 +445,17 @@ FUNC(fn_ts_lexize)
 {
     SCOPED_ARENA(a);
     struct ts_lexer *x;
-    struct datum lexeme;
-    TRY(arena_reserve(ctx->arena, (size_t)args[1].len * 2));
-    if (args[0].i == TS_UNACCENT_DICTIONARY) {
-        TRY(unaccent(a, datum_slice(&args[1]), &lexeme));
-        *out = slice_eq(datum_slice(&lexeme), datum_slice(&args[1]))
-                   ? DATUM_NULL
-                   : array_build(ctx->arena, TYPE_TEXT, &lexeme, 1);
-        return NULL;
-    }
+    struct ts_step step;
+    bool is_known = false;
+    TRY(arena_reserve(ctx->arena, (size_t)args[1].len * 3));
     TRY(ts_lexer_open(ctx, a, &args, &x));
-    TRY(look_up(x, x->language, datum_slice(&args[0])));
-    lexeme = datum_bytes(x->lexeme);
-    *out = array_build(ctx->arena, TYPE_TEXT, &lexeme, lexeme.len > 0);
+    if (ts_step_take(&x->steps, &step)) {
+        TRY(look_up(x, step, datum_slice(&args[0]), &is_known));
+    }
+    struct datum lexeme = datum_bytes(x->lexeme);
+    *out = is_known ? array_build(ctx->arena, TYPE_TEXT, &lexeme,
+                                  lexeme.len > 0 || step.template == TS_TEMPLATE_UNACCENT)
+                    : DATUM_NULL;
     return NULL;
 }
 
@@ -340,25 +499,35 @@ FUNC(fn_ts_parse)
     return datums_array(ctx->arena, ctx->call->type, &rows, out);
 }
 
-static struct datum debug_column(const struct ts_lexer *x, int64_t column)
+/* As in PostgreSQL, it shows the first dictionary that knows the token, even if that is a filter. */
+static struct status *debug_column(struct ts_lexer *x, int64_t column, struct datum *out)
 {
     enum { ALIAS, DESCRIPTION, TOKEN, DICTIONARIES, DICTIONARY };
-    const struct ts_language *l = ts_dictionary_for(x->language, x->token.kind);
-    struct datum dictionary = l != NULL ? datum_int(l->dictionary) : DATUM_NULL,
-                 lexeme = datum_bytes(x->lexeme);
-    switch (column) {
-    case ALIAS:
-    case DESCRIPTION:
-        return datum_bytes(slice_str(token_names[x->token.kind][column]));
-    case TOKEN:
-        return datum_bytes(x->token.text);
-    case DICTIONARIES:
-        return datums_in_set(x->a, TYPE_REGDICTIONARY, &dictionary, l != NULL);
-    case DICTIONARY:
-        return dictionary;
-    default:
-        return l != NULL ? datums_in_set(x->a, TYPE_TEXT, &lexeme, lexeme.len > 0) : DATUM_NULL;
+    if (column <= TOKEN) {
+        *out = datum_bytes(column == TOKEN ? x->token.text
+                                           : slice_str(token_names[x->token.kind][column]));
+        return NULL;
     }
+    struct datums all = {0};
+    struct datum chosen = DATUM_NULL;
+    struct step_cursor c = steps_begin(x);
+    for (struct ts_step step; steps_next(x, &c, &step);) {
+        bool is_known = false;
+        TRY(datums_add(x->a, &all, datum_int(step.dictionary)));
+        if (chosen.is_null) {
+            TRY(look_up(x, step, x->token.text, &is_known));
+        }
+        chosen = is_known ? datum_int(step.dictionary) : chosen;
+    }
+    struct datum lexeme = datum_bytes(x->lexeme);
+    if (column == DICTIONARIES) {
+        *out = datums_in_set(x->a, TYPE_REGDICTIONARY, all.v, all.n);
+    } else if (column == DICTIONARY || chosen.is_null) {
+        *out = chosen;
+    } else {
+        *out = datums_in_set(x->a, TYPE_TEXT, &lexeme, lexeme.len > 0);
+    }
+    return NULL;
 }
 
 FUNC(fn_ts_debug)
@@ -370,7 +539,9 @@ FUNC(fn_ts_debug)
     ts_lexer_begin(x, datum_slice(&args[0]));
     TRY(ts_lexer_next(x));
     while (x->token.kind != 0) {
-        TRY(datums_add(a, &rows, debug_column(x, args[1].i)));
+        struct datum value = DATUM_NULL;
+        TRY(debug_column(x, args[1].i, &value));
+        TRY(datums_add(a, &rows, value));
         TRY(ts_lexer_next(x));
     }
     return datums_array(ctx->arena,

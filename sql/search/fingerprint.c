@@ -5,7 +5,7 @@
  * words below. The sample must not change, because indexes store the fingerprint. A change of an
  * algorithm that affects none of these words goes unnoticed.
  */
-#include "sql/search.h"
+#include "sql/search_recipe.h"
 
 #include "sql/expr.h"
 
@@ -71,5 +71,6 @@ const char *stemmer_fingerprint(void)
 bool func_uses_stemmer(const struct func_def *f)
 {
     return !f->is_cast && f->op == NULL && f->nargs > 1 &&
-           (f->args[0] == TYPE_REGCONFIG || f->args[0] == TYPE_REGDICTIONARY);
+           (f->args[0] == TYPE_REGCONFIG || f->args[0] == TYPE_REGDICTIONARY ||
+            func_takes_recipe(f));
 }

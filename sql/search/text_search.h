@@ -34,11 +34,13 @@ enum {
 struct ts_lexer {
     struct arena *a;
     const struct type_io *io;
-    const struct ts_language *language;
-    struct sb_stemmer *stemmers[2]; /* of the language, and of its words in ASCII; made at need */
+    const struct ts_language *language; /* of a built-in configuration; else NULL */
+    struct slice steps;                 /* of anything else: sql/search_recipe.h */
+    struct ts_stemmer *stemmers;        /* made at need */
+    struct buf filtered;                /* the word without its accents */
     struct buf lower;
     struct token_parser parser;
-    uint32_t steps;
+    uint32_t tokens;
     /* What ts_lexer_next() has found: */
     struct token token;  /* kind 0: the end */
     struct slice lexeme; /* until the next call; empty for stop words, blanks and tags */

@@ -5,12 +5,15 @@ import re
 
 from literals import ARRAYS, ELEMENTS, RANGES, SCALARS
 
-TYPES = SCALARS + ARRAYS + ["jsonpath", "tsvector", "tsquery", "regconfig", "name", "oid", '"char"']
+TYPES = SCALARS + ARRAYS + ["jsonpath", "tsvector", "tsquery", "regconfig", "name", "oid", '"char"', "ltree", "lquery", "ltxtquery", "cube"]
+# They go into pg_catalog, so that every schema of a round finds them.
+EXTENSIONS = ("ltree", "cube", "fuzzystrmatch")
 # They tell of the server, the session or the moment, or are made for other functions.
 OTHERS = re.compile(r"^(pg_|has_|txid_|inet_|lo_|ts_|sherd_|satisfies_|row_security|current|session|getdatabase|version$|now$|set_config|statement_timestamp|"
                     r"transaction_timestamp|timeofday|obj_desc|col_desc|shobj|format_type|to_reg|acl|hash|binary_upgrade|generate_series|"
                     r"jsonb?_populate_record|"  # takes row types only
                     r"any_value|"  # may give any row's value
+                    r"levenshtein_less_equal|"  # may give any number above its limit
                     r"table_to|query_to|cursor_to|schema_to|database_to|xml|suppress|.*(send|typmod)$)")
 # Their cost or size follows the value of an argument: only small ones, see expressions.py.
 COSTLY = {"repeat", "lpad", "rpad", "power", "pow", "exp", "dexp", "factorial", "numeric_exp", "dpow", "array_fill", "ln", "log", "^",
@@ -24,8 +27,8 @@ FUNCTIONS = """SELECT p.oid, p.proname, p.prokind, p.provolatile, p.provariadic,
     AND p.oid NOT IN (SELECT oprcode FROM pg_operator UNION SELECT amproc FROM pg_amproc
       UNION SELECT unnest(ARRAY[aggtransfn, aggfinalfn, aggcombinefn, aggserialfn, aggdeserialfn, aggmtransfn, aggminvtransfn, aggmfinalfn])
             FROM pg_aggregate) ORDER BY p.oid"""
-KNOWN_OPERATORS = "SELECT oprname, oprleft, oprright FROM pg_operator"
-OPERATORS = """SELECT oprname, oprleft, oprright, oprleft::regtype::text, oprright::regtype::text, oprresult::regtype::text
+KNOWN_OPERATORS = "SELECT oprname, oprleft::regtype::text, oprright::regtype::text FROM pg_operator"
+OPERATORS = """SELECT oprname, oprleft::regtype::text, oprright::regtype::text, oprresult::regtype::text
   FROM pg_operator ORDER BY oid"""
 CASTS = """SELECT castsource::regtype::text, casttarget::regtype::text FROM pg_cast ORDER BY 1, 2"""
 NAMES = {"smallint": "int2", "integer": "int4", "bigint": "int8", "double precision": "float8", "real": "float4", "boolean": "bool",
@@ -80,17 +83,21 @@ class Wheel:
 class Catalog:
     def __init__(self, postgres, sherd):
         """Two connections (wire.Wire)."""
+        for name in EXTENSIONS:
+            for server in (postgres, sherd):
+                server.rows(f"CREATE EXTENSION IF NOT EXISTS {name} SCHEMA pg_catalog")
         known_functions = {r[0] for r in sherd.rows("SELECT oid FROM pg_proc")}
         known_operators = set(sherd.rows(KNOWN_OPERATORS))
         self.by_result = {}
         self.aggregates = {}
         self.count = 0
         for oid, name, kind, volatile, variadic, result, args in postgres.rows(FUNCTIONS):
-            if oid not in known_functions or volatile == "v" or variadic != "0" or kind not in "fa" or OTHERS.match(name):
+            is_known = oid in known_functions or int(oid) >= 16384  # an extension's has another oid on each server
+            if not is_known or volatile == "v" or variadic != "0" or kind not in "fa" or OTHERS.match(name):
                 continue
             self.add(kind, name, [short(a) for a in args.split(";")] if args else [], short(result))
-        for name, left_oid, right_oid, left, right, result in postgres.rows(OPERATORS):
-            if (name, left_oid, right_oid) in known_operators:
+        for name, left, right, result in postgres.rows(OPERATORS):
+            if (name, left, right) in known_operators:
                 self.add("o", name, [short(a) for a in (left, right) if a != "-"], short(result))
         for source, target in postgres.rows(CASTS):
             if source != target and target != "regconfig":  # few numbers name a configuration

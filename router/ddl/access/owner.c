@@ -1,6 +1,7 @@
 /* ALTER ... OWNER TO. permit.c says who may; privileges follow by themselves (acl_follow()). */
 #include "ddl/ddl.h"
 
+#include "ddl/search/search.h"
 #include "catalog/names.h"
 #include "ddl/routine/routine.h"
 #include "ddl/table/alter.h"
@@ -91,6 +92,9 @@ struct status *ddl_alter_owner(struct ddl *d, const PgQuery__AlterOwnerStmt *s)
         s->object_type == PG_QUERY__OBJECT_TYPE__OBJECT_DOMAIN ||
         s->object_type == PG_QUERY__OBJECT_TYPE__OBJECT_COLLATION) {
         return type_set_owner(d, s);
+    }
+    if (search_type_of_object(s->object_type) != 0) {
+        return search_set_owner(d, s);
     }
     if (object_type_is_routine(s->object_type)) {
         return routine_set_owner(d, s);

@@ -9,6 +9,7 @@
  */
 #include "access.h"
 
+#include "ddl/search/search.h"
 #include "analyze/schema_changes.h"
 #include "ddl/binding.h"
 #include "ddl/table/statistics.h"
@@ -129,6 +130,8 @@ static const Sherd__V1__TypeDesc *type_object(struct ddl *d, PgQuery__ObjectType
     const Sherd__V1__TypeDesc *t = NULL;
     if (type == O(COLLATION)) {
         status_free(collation_made(d, n, &t));
+    } else if (search_type_of_object(type) != 0) {
+        status_free(search_made(d, search_type_of_object(type), type_ref_node(n), &t));
     }
     return type == O(TYPE) || type == O(DOMAIN) ? type_named(d, type_ref_node(n)) : t;
 }
@@ -202,6 +205,8 @@ static struct status *own_object(struct ddl *d, PgQuery__ObjectType type, const 
     case O(TYPE):
     case O(DOMAIN):
         return own_type(d, type_ref_node(n));
+    case O(TSCONFIGURATION):
+    case O(TSDICTIONARY):
     case O(COLLATION): {
         const Sherd__V1__TypeDesc *t = type_object(d, type, n);
         return t != NULL ? own(d, ACL_TYPE, t->id) : NULL;
@@ -380,7 +385,8 @@ static struct status *permit_set_schema(struct ddl *d, const PgQuery__AlterObjec
 /* The schema of what DROP would find; 0: none. */
 static uint32_t schema_of_dropped(struct ddl *d, PgQuery__ObjectType type, const PgQuery__Node *n)
 {
-    if (type == O(TYPE) || type == O(DOMAIN) || type == O(COLLATION)) {
+    if (type == O(TYPE) || type == O(DOMAIN) || type == O(COLLATION) ||
+        search_type_of_object(type) != 0) {
         const Sherd__V1__TypeDesc *t = type_object(d, type, n);
         return t != NULL ? t->schema_id : 0;
     }

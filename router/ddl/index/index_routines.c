@@ -8,6 +8,7 @@
 #include "catalog/mentions.h"
 #include "catalog/partition.h"
 #include "ddl/routine/routine.h"
+#include "ddl/search/search.h"
 
 /* ---- new keys ---- */
 
@@ -71,6 +72,7 @@ struct status *index_routines_check(struct ddl *d, const Sherd__V1__TableDesc *t
                                     const PgQuery__Node *key, const char *sql)
 {
     TRY(catalog_routines_stamp(d->catalog) != 0 ? refuse_user_casts(d, table, key) : NULL);
+    search_indexes_note(d, table, sql);
     if (!text_calls_routine(sql)) {
         return NULL;
     }

@@ -1,6 +1,7 @@
 /* What the definitions of aggregates, operators and casts have in common. See define.h. */
 #include "define.h"
 
+#include "ddl/search/search.h"
 #include "base/check.h"
 #include "catalog/extension.h"
 #include "catalog/names.h"
@@ -17,6 +18,9 @@ struct status *ddl_define(struct ddl *d, const PgQuery__DefineStmt *s)
     case PG_QUERY__OBJECT_TYPE__OBJECT_OPERATOR:
         d->tag = "CREATE OPERATOR";
         return ddl_create_operator(d, s);
+    case PG_QUERY__OBJECT_TYPE__OBJECT_TSCONFIGURATION:
+    case PG_QUERY__OBJECT_TYPE__OBJECT_TSDICTIONARY:
+        return search_create(d, s);
     default:
         d->tag = "CREATE COLLATION";
         return ddl_create_collation(d, s);

@@ -4,6 +4,7 @@
  */
 #include "event_trigger.h"
 
+#include "catalog/search_objects.h"
 #include "catalog/names.h"
 #include "catalog/routine.h"
 #include "ddl/access/access.h"
@@ -159,6 +160,8 @@ static struct object_ref commented(struct ddl *d, struct slice key)
         return relation_part(d, oid, get_u32(key.data + key.len - 4));
     case CLASS_PG_TYPE:
     case CLASS_PG_COLLATION:
+    case CLASS_PG_TS_CONFIG:
+    case CLASS_PG_TS_DICT:
         return type_is_user(oid) ? (struct object_ref){OBJECT_TYPE, type_user_id(oid), oid}
                                  : no_object;
     case CLASS_PG_NAMESPACE:

@@ -1,6 +1,7 @@
 /* Describes objects for event triggers, in the words of PostgreSQL's pg_identify_object(). */
 #include "event_trigger.h"
 
+#include "catalog/search_objects.h"
 #include "catalog/names.h"
 #include "catalog/routine.h"
 #include "ddl/access/access.h"
@@ -94,6 +95,11 @@ static void describe_type(const struct describer *x, type_oid oid)
     if (t->kind == SHERD__V1__TYPE_KIND__TYPE_KIND_COLLATION) {
         set_address(x, CLASS_PG_COLLATION, oid, "collation");
         set_name(x, t->schema_id, t->name);
+        return;
+    }
+    if (search_type_of(oid) != 0) {
+        set_address(x, type_desc_class(oid), oid, search_noun(search_type_of(oid)));
+        set_name(x, t->schema_id, search_object_name(t));
         return;
     }
     set_address(x, CLASS_PG_TYPE, oid, "type");

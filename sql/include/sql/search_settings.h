@@ -7,7 +7,7 @@
 enum similarity { SIMILARITY_WHOLE, SIMILARITY_WORD, SIMILARITY_STRICT_WORD, SIMILARITY_KINDS };
 
 struct search_settings {
-    int64_t config;                      /* default_text_search_config */
+    int64_t config;                      /* default_text_search_config; 0: a user's */
     double thresholds[SIMILARITY_KINDS]; /* of pg_trgm's operators */
 };
 

@@ -76,6 +76,8 @@ enum user_kind {
     USER_MULTIRANGE,
     USER_MULTIRANGE_ARRAY,
     USER_COLLATION, /* no type: only its oid is made like theirs */
+    USER_SEARCH_CONFIG = 12, /* Like collations. They are even, because an odd kind is an array. */
+    USER_SEARCH_DICTIONARY = 14,
     USER_KINDS
 };
 #define USER_TYPE_ID_MAX ((1u << 26) - 1)
@@ -154,6 +156,9 @@ struct type_names {
     int (*fields)(void *ctx, type_oid type, struct arena *a, const struct type_field **out);
     /* 23502 or 23514 unless the value is one of the field's domain. */
     struct status *(*judge)(void *ctx, const struct type_field *field, const struct datum *value);
+    /* Appends the recipe of a user's text search object (sql/search_recipe.h), if there is one.
+     * The oid 0 means default_text_search_config. May be NULL. */
+    struct status *(*search_recipe)(void *ctx, uint32_t oid, struct buf *out);
 };
 
 struct type_io {
@@ -231,6 +236,8 @@ void type_output(const struct type_io *io, type_oid oid, const struct datum *d, 
 /* Which of it a type's text form depends on, by bits: a cast that does is not immutable. */
 enum { IO_SLOW = 128 }; /* of a function: it may wait, which a shard's scan cannot */
 enum { IO_STYLE = 1, IO_NOW = 2, IO_NAMES = 4 };
+/* Names of text search objects. Shards lack them, but earlier releases took such casts as immutable. */
+enum { IO_SEARCH_NAMES = 8 };
 int type_input_reads(type_oid oid);
 int type_output_reads(type_oid oid);
 /* Binary wire forms. */

@@ -3,7 +3,7 @@
  * wire, as the first release wrote them. A change here is a change of what is on disks.
  */
 #include "sql/codec.h"
-#include "sql/terms.h"
+#include "sql/extension_terms.h"
 #include "sql/types.h"
 
 #include <setjmp.h>
@@ -194,6 +194,36 @@ static const struct {
      "0500ff00ff00ff0200ff00ff00ff0162ffffffff00ff00ff00ff02616100ff00ff00ff01310001",
      "02010000311a010218000000020000000162ffffffff0000000261610000000131",
      "000000020000000162ffffffff0000000261610000000131"},
+    {TYPE_LTREE, "a.bc",
+     "0101000461016263",
+     "05610162630001",
+     "0201000038fe01020461016263",
+     "01612e6263"},
+    {TYPE_LQUERY, "a*@.*{0,}",
+     "0101000561402a2e2a",
+     "0561402a2e2a0001",
+     "02010000390001020561402a2e2a",
+     "0161402a2e2a"},
+    {TYPE_LTXTQUERY, "a&!b",
+     "010100087601617601622126",
+     "0576016176016221260001",
+     "0201000039020102087601617601622126",
+     "01612026202162"},
+    {TYPE_QUERY_INT, "1|20",
+     "01010008760131760232307c",
+     "05760131760232307c0001",
+     "0201000039d0010208760131760232307c",
+     "31207c203230"},
+    {TYPE_CUBE, "(2),(-1)",
+     "01010014000000014000000000000000bff0000000000000",
+     "050100400fffffffffffff0203ffc0000000000000000201",
+     "020100003958010214000000014000000000000000bff0000000000000",
+     "000000014000000000000000bff0000000000000"},
+    {TYPE_EARTH, "6378168",
+     "0101000c80000001415854ae00000000",
+     "0503ffc15854ae000000000203ffc15854ae000000000201",
+     "02010000398001020c80000001415854ae00000000",
+     "80000001415854ae00000000"},
     {TYPE_REGCONFIG, "english",
      "0101000000336c",
      "05800000000000336c",
@@ -685,6 +715,8 @@ static void terms_keep_their_bytes(void **state)
         {&terms_of_tsvector, TYPE_TSVECTOR, "b a:2A", "01610162"},
         {&terms_of_trigrams, TYPE_TEXT, "A", "0320206103206120"},
         {&terms_of_hstore, TYPE_HSTORE, "a=>1", "016103610031"},
+        {&terms_of_ltree, TYPE_LTREE, "a.bc", "06016101626301"},
+        {&terms_of_cube, TYPE_CUBE, "(0,-4e9),(1,4e9)", "050200030003"},
         {&terms_of_range, TYPE_INT4RANGE, "[256,300)", "0780000000000001"},
         {&terms_of_jsonb, TYPE_JSONB, "{\"a\": [true]}", "026b610776550d74560541"},
         {&terms_of_jsonb_paths, TYPE_JSONB, "null", "0776000000000510"},
