@@ -3,6 +3,7 @@
 
 #include "cron_members.h"
 #include "extension.h"
+#include "extension_row_types.h"
 #include "mentions.h"
 #include "names.h"
 #include "opclass.h"
@@ -552,6 +553,12 @@ static void of_database(const struct dependency_walk *w)
             emit(w, extension_ref(w, e), schema_ref(desc->schema_id), DEPENDS_NORMAL);
             emit(w, extension_ref(w, e), extension_ref(w, extension_def(e)->required),
                  DEPENDS_NORMAL);
+        }
+        for (int i = 0; i < EXTENSION_ROW_TYPES_MAX; i++) {
+            const Sherd__V1__TypeDesc *t = extension_row_type(w->source.env, e, i);
+            if (t != NULL) {
+                emit(w, type_ref(w, type_desc_oid(t)), extension_ref(w, e), DEPENDS_INTERNAL);
+            }
         }
     }
     const struct plan_env *env = w->source.env;

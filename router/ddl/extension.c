@@ -5,6 +5,7 @@
 #include "extension.h"
 
 #include "base/scoped.h"
+#include "catalog/extension_row_types.h"
 #include "catalog/names.h"
 #include "catalog/opclass.h"
 #include "cron_extension.h"
@@ -82,6 +83,43 @@ static struct status *place(struct ddl *d, Sherd__V1__ExtensionDesc *x, const ch
     return NULL;
 }
 
+static struct status *create_row_type(struct ddl *d, uint32_t schema, int i)
+{
+    Sherd__V1__TypeDesc *t;
+    TRY(type_begin(d, (struct type_ref){schema_name(d->catalog, schema), extension_row_type_name(i)},
+                   SHERD__V1__TYPE_KIND__TYPE_KIND_COMPOSITE, 1, &t));
+    t->n_fields = (size_t)i + 3;
+    t->fields = ARENA_ARRAY(d->a, Sherd__V1__TypeField *, t->n_fields);
+    for (size_t k = 0; k < t->n_fields; k++) {
+        Sherd__V1__TypeField *f = t->fields[k] = ARENA_NEW(d->a, Sherd__V1__TypeField);
+        sherd__v1__type_field__init(f);
+        f->name = k == 0 ? arena_strdup(d->a, "row_name") : arena_printf(d->a, "category_%zu", k);
+        f->type = TYPE_TEXT;
+        f->typmod = -1;
+    }
+    type_put_new(d, t);
+    return NULL;
+}
+
+static struct status *move_row_type(struct ddl *d, const Sherd__V1__TypeDesc *old, uint32_t schema)
+{
+    if (schema == 0) {
+        return status_hint(status_new(UNSUPPORTED, "type %s cannot be moved to pg_catalog", old->name),
+                           "Drop the extension, and create it there.");
+    }
+    if (catalog_type(d->catalog, schema, slice_str(old->name)) != NULL ||
+        catalog_table(d->catalog, schema, slice_str(old->name)) != NULL) {
+        return status_sql(ALREADY_EXISTS, "42710", "type \"%s\" already exists", old->name);
+    }
+    Sherd__V1__TypeDesc *t;
+    TRY(pb_copy(old, d->a, (void **)&t));
+    ddl_delete(d, type_name_key(d, t));
+    ddl_compare(d, key_id4(d, "type/", t->id));
+    t->schema_id = schema;
+    type_put_new(d, t);
+    return NULL;
+}
+
 /* Adds the extension to the statement's change, after the one that it requires. */
 static struct status *install(struct ddl *d, enum extension e, const char *schema, bool cascades)
 {
@@ -107,6 +145,9 @@ static struct status *install(struct ddl *d, enum extension e, const char *schem
     ddl_must_not_exist(d, extension_key(d, &x));
     ddl_put(d, extension_key(d, &x), &x);
     comment_put(d, x.database_id, CLASS_PG_EXTENSION, x.id, def->comment);
+    for (int i = 0; e == EXTENSION_TABLEFUNC && x.schema_id != 0 && i < EXTENSION_ROW_TYPES_MAX; i++) {
+        TRY(create_row_type(d, x.schema_id, i));
+    }
     return NULL;
 }
 
@@ -174,6 +215,10 @@ struct status *extension_set_schema(struct ddl *d, const PgQuery__AlterObjectSch
     }
     Sherd__V1__ExtensionDesc moved = *old;
     TRY(place(d, &moved, s->newschema));
+    for (int i = 0; moved.schema_id != old->schema_id && i < EXTENSION_ROW_TYPES_MAX; i++) {
+        const Sherd__V1__TypeDesc *t = extension_row_type(&d->x->env, extension_named(old->name), i);
+        TRY(t != NULL ? move_row_type(d, t, moved.schema_id) : NULL);
+    }
     ddl_compare(d, extension_key(d, old));
     ddl_put(d, extension_key(d, old), &moved);
     return ddl_apply(d);

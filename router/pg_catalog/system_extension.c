@@ -3,6 +3,7 @@
 
 #include "catalog/cron_members.h"
 #include "catalog/search_objects.h"
+#include "catalog/extension_row_types.h"
 #include "catalog/opclass.h"
 #include "base/scoped.h"
 #include "sql/sql_json.h"
@@ -167,6 +168,12 @@ void extension_dependencies(struct row_maker *m)
             depends(m, CLASS_PG_EXTENSION, x->id, CLASS_PG_NAMESPACE, x->schema_id, 'n');
         }
         const Sherd__V1__ExtensionDesc *required = extension_desc(&m->x->env, def->required);
+        for (int i = 0; i < EXTENSION_ROW_TYPES_MAX; i++) {
+            const Sherd__V1__TypeDesc *t = extension_row_type(&m->x->env, e, i);
+            if (t != NULL) {
+                depends(m, CLASS_PG_TYPE, type_desc_oid(t), CLASS_PG_EXTENSION, x->id, 'e');
+            }
+        }
         if (e == EXTENSION_UNACCENT) {
             depends(m, CLASS_PG_TS_DICT, TS_UNACCENT_DICTIONARY, CLASS_PG_EXTENSION, x->id, 'e');
             depends(m, CLASS_PG_TS_TEMPLATE, TEMPLATE_UNACCENT, CLASS_PG_EXTENSION, x->id, 'e');

@@ -46,4 +46,9 @@ select * from connectby('nowhere', 'id', 'up', '1', 0) as t (id int, up int, lev
 select count(*), round(avg(x)), round(stddev(x)) from normal_rand(5000, 100, 2) x
 select * from normal_rand(2, 5, 0)
 select normal_rand(-1, 0, 1)
+create function wide() returns setof tablefunc_crosstab_2 language sql as $$ select * from crosstab2('select town, 1, shop from sales order by 1') $$
+select * from wide()
+create schema pivots; alter extension tablefunc set schema pivots
+select pg_typeof(null::pivots.tablefunc_crosstab_4)
 drop extension tablefunc
+drop extension tablefunc cascade; drop schema pivots
