@@ -83,6 +83,9 @@ static const char *event_trigger_words(struct call *q, uint32_t oid)
 static const char *function_words(struct call *q, uint32_t oid, bool is_operator)
 {
     const struct func_def *fn = func_by_id(oid);
+    if (fn != NULL && extension_of(oid) != EXTENSION_NONE) {
+        return member_words(&q->x->env, q->a, is_operator ? CLASS_OPERATOR : CLASS_PROC, oid);
+    }
     if (fn == NULL || (is_operator && fn->op == NULL)) {
         return behind(q, "function", type_function_name(oid));
     }
@@ -97,6 +100,9 @@ static const char *function_words(struct call *q, uint32_t oid, bool is_operator
 
 static const char *opclass_words(struct call *q, uint32_t oid, bool is_family)
 {
+    if (extension_of(oid) != EXTENSION_NONE) {
+        return member_words(&q->x->env, q->a, is_family ? CLASS_OPFAMILY : CLASS_OPCLASS, oid);
+    }
     for (size_t i = 0; opclass_at(i) != NULL; i++) {
         const struct opclass *c = opclass_at(i);
         if ((is_family ? c->family : c->oid) == oid) {

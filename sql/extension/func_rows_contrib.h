@@ -5,6 +5,8 @@
 
 #include "../funcs.h"
 
+/* An operator with ^ is the same as without it, but is never searched in an index. A row has one
+ * operator, so it needs a function name of its own. */
 /* clang-format off */
 #define FUNC_ROWS_LTREE(F) \
     F(14500, "ltree_eq", "=", SCALAR, IMMUTABLE, STRICT | NEW, 0, T(BOOL), ARGS(T(LTREE), T(LTREE)), cmp_s_eq) \
@@ -53,24 +55,24 @@
     F(14543, "_lt_q_rregex", "?", SCALAR, IMMUTABLE, STRICT | NEW, 0, T(BOOL), ARGS(T(LQUERY_ARRAY), T(LTREE_ARRAY)), fn_ltree_matches) \
     F(14544, "_ltxtq_exec", "@", SCALAR, IMMUTABLE, STRICT | NEW, 0, T(BOOL), ARGS(T(LTREE_ARRAY), T(LTXTQUERY)), fn_ltree_matches) \
     F(14545, "_ltxtq_rexec", "@", SCALAR, IMMUTABLE, STRICT | NEW, 0, T(BOOL), ARGS(T(LTXTQUERY), T(LTREE_ARRAY)), fn_ltree_matches) \
-    F(14546, "ltree_isparent", "^@>", SCALAR, IMMUTABLE, STRICT | NEW, 0, T(BOOL), ARGS(T(LTREE), T(LTREE)), fn_ltree_is_ancestor) \
-    F(14547, "ltree_risparent", "^<@", SCALAR, IMMUTABLE, STRICT | NEW, 0, T(BOOL), ARGS(T(LTREE), T(LTREE)), fn_ltree_is_descendant) \
-    F(14548, "ltq_regex", "^~", SCALAR, IMMUTABLE, STRICT | NEW, 0, T(BOOL), ARGS(T(LTREE), T(LQUERY)), fn_ltree_matches) \
-    F(14549, "ltq_rregex", "^~", SCALAR, IMMUTABLE, STRICT | NEW, 0, T(BOOL), ARGS(T(LQUERY), T(LTREE)), fn_ltree_matches) \
-    F(14550, "lt_q_regex", "^?", SCALAR, IMMUTABLE, STRICT | NEW, 0, T(BOOL), ARGS(T(LTREE), T(LQUERY_ARRAY)), fn_ltree_matches) \
-    F(14551, "lt_q_rregex", "^?", SCALAR, IMMUTABLE, STRICT | NEW, 0, T(BOOL), ARGS(T(LQUERY_ARRAY), T(LTREE)), fn_ltree_matches) \
-    F(14552, "ltxtq_exec", "^@", SCALAR, IMMUTABLE, STRICT | NEW, 0, T(BOOL), ARGS(T(LTREE), T(LTXTQUERY)), fn_ltree_matches) \
-    F(14553, "ltxtq_rexec", "^@", SCALAR, IMMUTABLE, STRICT | NEW, 0, T(BOOL), ARGS(T(LTXTQUERY), T(LTREE)), fn_ltree_matches) \
-    F(14554, "_ltree_isparent", "^@>", SCALAR, IMMUTABLE, STRICT | NEW, 0, T(BOOL), ARGS(T(LTREE_ARRAY), T(LTREE)), fn_ltree_is_ancestor) \
-    F(14555, "_ltree_r_isparent", "^<@", SCALAR, IMMUTABLE, STRICT | NEW, 0, T(BOOL), ARGS(T(LTREE), T(LTREE_ARRAY)), fn_ltree_is_descendant) \
-    F(14556, "_ltree_risparent", "^<@", SCALAR, IMMUTABLE, STRICT | NEW, 0, T(BOOL), ARGS(T(LTREE_ARRAY), T(LTREE)), fn_ltree_is_descendant) \
-    F(14557, "_ltree_r_risparent", "^@>", SCALAR, IMMUTABLE, STRICT | NEW, 0, T(BOOL), ARGS(T(LTREE), T(LTREE_ARRAY)), fn_ltree_is_ancestor) \
-    F(14558, "_ltq_regex", "^~", SCALAR, IMMUTABLE, STRICT | NEW, 0, T(BOOL), ARGS(T(LTREE_ARRAY), T(LQUERY)), fn_ltree_matches) \
-    F(14559, "_ltq_rregex", "^~", SCALAR, IMMUTABLE, STRICT | NEW, 0, T(BOOL), ARGS(T(LQUERY), T(LTREE_ARRAY)), fn_ltree_matches) \
-    F(14560, "_lt_q_regex", "^?", SCALAR, IMMUTABLE, STRICT | NEW, 0, T(BOOL), ARGS(T(LTREE_ARRAY), T(LQUERY_ARRAY)), fn_ltree_matches) \
-    F(14561, "_lt_q_rregex", "^?", SCALAR, IMMUTABLE, STRICT | NEW, 0, T(BOOL), ARGS(T(LQUERY_ARRAY), T(LTREE_ARRAY)), fn_ltree_matches) \
-    F(14562, "_ltxtq_exec", "^@", SCALAR, IMMUTABLE, STRICT | NEW, 0, T(BOOL), ARGS(T(LTREE_ARRAY), T(LTXTQUERY)), fn_ltree_matches) \
-    F(14563, "_ltxtq_rexec", "^@", SCALAR, IMMUTABLE, STRICT | NEW, 0, T(BOOL), ARGS(T(LTXTQUERY), T(LTREE_ARRAY)), fn_ltree_matches) \
+    F(14546, "ltree_isparent_unindexed", "^@>", SCALAR, IMMUTABLE, STRICT | NEW, 0, T(BOOL), ARGS(T(LTREE), T(LTREE)), fn_ltree_is_ancestor) \
+    F(14547, "ltree_risparent_unindexed", "^<@", SCALAR, IMMUTABLE, STRICT | NEW, 0, T(BOOL), ARGS(T(LTREE), T(LTREE)), fn_ltree_is_descendant) \
+    F(14548, "ltq_regex_unindexed", "^~", SCALAR, IMMUTABLE, STRICT | NEW, 0, T(BOOL), ARGS(T(LTREE), T(LQUERY)), fn_ltree_matches) \
+    F(14549, "ltq_rregex_unindexed", "^~", SCALAR, IMMUTABLE, STRICT | NEW, 0, T(BOOL), ARGS(T(LQUERY), T(LTREE)), fn_ltree_matches) \
+    F(14550, "lt_q_regex_unindexed", "^?", SCALAR, IMMUTABLE, STRICT | NEW, 0, T(BOOL), ARGS(T(LTREE), T(LQUERY_ARRAY)), fn_ltree_matches) \
+    F(14551, "lt_q_rregex_unindexed", "^?", SCALAR, IMMUTABLE, STRICT | NEW, 0, T(BOOL), ARGS(T(LQUERY_ARRAY), T(LTREE)), fn_ltree_matches) \
+    F(14552, "ltxtq_exec_unindexed", "^@", SCALAR, IMMUTABLE, STRICT | NEW, 0, T(BOOL), ARGS(T(LTREE), T(LTXTQUERY)), fn_ltree_matches) \
+    F(14553, "ltxtq_rexec_unindexed", "^@", SCALAR, IMMUTABLE, STRICT | NEW, 0, T(BOOL), ARGS(T(LTXTQUERY), T(LTREE)), fn_ltree_matches) \
+    F(14554, "_ltree_isparent_unindexed", "^@>", SCALAR, IMMUTABLE, STRICT | NEW, 0, T(BOOL), ARGS(T(LTREE_ARRAY), T(LTREE)), fn_ltree_is_ancestor) \
+    F(14555, "_ltree_r_isparent_unindexed", "^<@", SCALAR, IMMUTABLE, STRICT | NEW, 0, T(BOOL), ARGS(T(LTREE), T(LTREE_ARRAY)), fn_ltree_is_descendant) \
+    F(14556, "_ltree_risparent_unindexed", "^<@", SCALAR, IMMUTABLE, STRICT | NEW, 0, T(BOOL), ARGS(T(LTREE_ARRAY), T(LTREE)), fn_ltree_is_descendant) \
+    F(14557, "_ltree_r_risparent_unindexed", "^@>", SCALAR, IMMUTABLE, STRICT | NEW, 0, T(BOOL), ARGS(T(LTREE), T(LTREE_ARRAY)), fn_ltree_is_ancestor) \
+    F(14558, "_ltq_regex_unindexed", "^~", SCALAR, IMMUTABLE, STRICT | NEW, 0, T(BOOL), ARGS(T(LTREE_ARRAY), T(LQUERY)), fn_ltree_matches) \
+    F(14559, "_ltq_rregex_unindexed", "^~", SCALAR, IMMUTABLE, STRICT | NEW, 0, T(BOOL), ARGS(T(LQUERY), T(LTREE_ARRAY)), fn_ltree_matches) \
+    F(14560, "_lt_q_regex_unindexed", "^?", SCALAR, IMMUTABLE, STRICT | NEW, 0, T(BOOL), ARGS(T(LTREE_ARRAY), T(LQUERY_ARRAY)), fn_ltree_matches) \
+    F(14561, "_lt_q_rregex_unindexed", "^?", SCALAR, IMMUTABLE, STRICT | NEW, 0, T(BOOL), ARGS(T(LQUERY_ARRAY), T(LTREE_ARRAY)), fn_ltree_matches) \
+    F(14562, "_ltxtq_exec_unindexed", "^@", SCALAR, IMMUTABLE, STRICT | NEW, 0, T(BOOL), ARGS(T(LTREE_ARRAY), T(LTXTQUERY)), fn_ltree_matches) \
+    F(14563, "_ltxtq_rexec_unindexed", "^@", SCALAR, IMMUTABLE, STRICT | NEW, 0, T(BOOL), ARGS(T(LTXTQUERY), T(LTREE_ARRAY)), fn_ltree_matches) \
     F(14564, "_ltree_extract_isparent", "?@>", SCALAR, IMMUTABLE, STRICT | NEW, 0, T(LTREE), ARGS(T(LTREE_ARRAY), T(LTREE)), fn_ltree_is_ancestor) \
     F(14565, "_ltree_extract_risparent", "?<@", SCALAR, IMMUTABLE, STRICT | NEW, 0, T(LTREE), ARGS(T(LTREE_ARRAY), T(LTREE)), fn_ltree_is_descendant) \
     F(14566, "_ltq_extract_regex", "?~", SCALAR, IMMUTABLE, STRICT | NEW, 0, T(LTREE), ARGS(T(LTREE_ARRAY), T(LQUERY)), fn_ltree_matches) \

@@ -18,7 +18,7 @@ select 'a'::lquery = 'a'::lquery
 select distinct 'a'::ltxtquery
 select 'a.b'::ltree ? '{a.*,NULL}'
 select '{{a},{b}}'::ltree[] @> 'a'::ltree
-select lca('{}'::ltree[]), lca('a.b.c', 'a.b.d', 'a.b'), lca('a', ''), 'a.b'::ltree ^<@ 'a', '{a.b}'::ltree[] ^~ 'a.*', 'a'::ltree ^@ 'a'
+select ltree_isparent('a', 'a.b'), lca('{}'::ltree[]), lca('a.b.c', 'a.b.d', 'a.b'), lca('a', ''), 'a.b'::ltree ^<@ 'a', '{a.b}'::ltree[] ^~ 'a.*', 'a'::ltree ^@ 'a'
 create table nodes (path ltree primary key, tags ltree[], parent ltree references nodes on update cascade, depth int generated always as (nlevel(path)) stored)
 create index on nodes using gist (path gist_ltree_ops (siglen = 32))
 create index on nodes using gist (tags)
