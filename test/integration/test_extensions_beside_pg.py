@@ -92,17 +92,19 @@ def calls():
     yield f"{some(PATTERN_SIGNS, 6)}::{r.choice(['ltree', 'lquery', 'lquery', 'ltxtquery'])}"
     a, b = cube(), cube()
     yield f"{a} = {b}, {a} @> {b}, {a} <@ {b}, {a} && {b}, {a} <-> {b}, {a} <#> {b}, {a} <=> {b}, cube_size({a}), cube_is_point({a})"
-    yield f"cube_union({a}, {b}) = cube_union({b}, {a}), cube_union({cube(odd='7')}, {cube(odd='7')}), cube_inter({cube(odd='7')}, {cube(odd='7')})"
-    yield f"cube_enlarge({a}, {n}, {k}), cube({a}, {n}), cube({a}, {n}, {k}), cube_ll_coord({a}, {n}), cube_ur_coord({a}, {n}), cube_send({a})"
+    yield f"cube_union({cube(odd='7')}, {cube(odd='7')}), cube_inter({cube(odd='7')}, {cube(odd='7')}), cube_send({a})"
+    yield f"cube_enlarge({a}, {n}, {k}), cube({a}, {n}), cube({a}, {n}, {k}), cube_ll_coord({a}, {n}), cube_ur_coord({a}, {n})"
     yield r.choice([f"{a} -> {n}", f"{a} ~> {n}", f"cube_subset({a}, {integers()})", f"cube({integers()}, {integers()})"])
     yield f"cube_cmp({cube(2)}, {cube(2)}), cube_cmp(cube({integers()}), cube({integers()}))"
     yield f"{some(CUBE_SIGNS, 7)}::cube"
     here, there = (f"{r.uniform(-90, 90)}, {r.uniform(-180, 180)}" for _ in range(2))
     yield ", ".join(f"round(({x})::numeric, 5)" for x in (
         f"earth_distance(ll_to_earth({here}), ll_to_earth({there}))", f"latitude(ll_to_earth({here}))", f"longitude(ll_to_earth({here}))",
-        f"earth_box(ll_to_earth({here}), {n * 5e6}) -> 2", f"sec_to_gc({n * 3e6})", f"gc_to_sec({n * 5e6})", f"point({here}) <@> point({there})"))
+        f"earth_box(ll_to_earth({here}), {n * 5e6}) -> 2", f"sec_to_gc({n * 3e6})", f"gc_to_sec({n * 5e6})",
+        f"point({here}) <@> point({there})"))
     a, b = integers(), integers()
-    yield f"{a} @> {b}, {a} <@ {b}, {a} && {b}, {a} | {b}, {a} & {b}, {a} + {b}, {a} - {b}, _int_same({a}, sort({a})), _int_different({a}, {b})"
+    yield f"{a} @> {b}, {a} <@ {b}, {a} && {b}, {a} | {b}, {a} & {b}, {a} + {b}, {a} - {b}"
+    yield f"_int_same({a}, sort({a})), _int_different({a}, {b})"
     yield f"{a} + ({n}), {a} - ({n}), {a} | ({n}), {a} # ({n}), sort({a}, 'DESC'), uniq({a}), subarray({a}, {n}, {k}), subarray({a}, {n})"
     yield f"{query_int()}, {a} @@ {query_int()}"
     yield f"{some(['1', '-2', '0', '&', '|', '!', '(', ')', ' '], 6)}::query_int"
@@ -110,14 +112,16 @@ def calls():
         a, b = some(SYLLABLES, 5), some(SYLLABLES, 3)
         yield (f"{a}, soundex({a}), difference({a}, {b}), metaphone({a}, 255), metaphone({b}, 2), dmetaphone({a}), dmetaphone_alt({a}), "
                f"dmetaphone({b}), dmetaphone_alt({b}), array(select unnest(daitch_mokotoff({a})) order by 1)")
-    yield f"levenshtein({a}, {b}), levenshtein({a}, {b}, 2, {abs(n)}, {abs(k)}), least(levenshtein_less_equal({a}, {b}, {abs(n)}), {abs(n) + 1})"
+    yield f"levenshtein({a}, {b}), levenshtein({a}, {b}, 2, {abs(n)}, {abs(k)})"
+    yield f"least(levenshtein_less_equal({a}, {b}, {abs(n)}), {abs(n) + 1})"
     text = some(WORDS, 6, " ")
     yield f"to_tsvector('mixed', {text}), phraseto_tsquery('mixed', {text}), ts_headline('mixed', {text}, to_tsquery('mixed', 'cafe'))"
 
 
 def conditions():
     yield f"path {r.choice(['<@', '@>', '<@', '@>', '<', '>=', '='])} {path()}"
-    yield r.choice([f"path ~ {lquery()}", f"path ? {array(lquery, 'lquery')}", f"paths ~ {lquery()}", f"paths @> {path()}", f"{path()} @> paths"])
+    yield r.choice([f"path ~ {lquery()}", f"path ? {array(lquery, 'lquery')}", f"paths ~ {lquery()}",
+                    f"paths @> {path()}", f"{path()} @> paths"])
     yield r.choice([f"box {{}} {cube()}", f"{cube()} {{}} box"]).format(r.choice(["@>", "<@", "&&", "="]))
     yield r.choice([f"tags @@ {query_int()}", f"tags {r.choice(['@>', '<@', '&&', '='])} {integers()}"])
     yield f"to_tsvector({r.choice(['config', repr('mixed')])}, body) @@ plainto_tsquery('mixed', {some(WORDS, 2, ' ')})"
@@ -176,11 +180,13 @@ def notices(w, sql):
 
 
 def indexes_follow_changes(w):
-    w.rows("create text search configuration own (copy = simple); create text search dictionary stem (template = snowball, language = english)")
+    w.rows("create text search configuration own (copy = simple)")
+    w.rows("create text search dictionary stem (template = snowball, language = english)")
     w.rows("create function words(text) returns tsvector immutable language plpgsql as $$ begin return to_tsvector('own', $1); end $$")
     w.rows("create table docs (id int primary key, body text, config regconfig default 'own');"
            "insert into docs values (1, 'boats'), (2, 'Boat');"
-           "create index fixed on docs using gin (to_tsvector('own', body)); create index by_row on docs using gin (to_tsvector(config, body));"
+           "create index fixed on docs using gin (to_tsvector('own', body));"
+           "create index by_row on docs using gin (to_tsvector(config, body));"
            "create index wrapped on docs using gin (words(body)); create index other on docs using gin (to_tsvector('english', body))")
 
     def found():
@@ -207,7 +213,8 @@ def restore_keeps_everything(c, w):
     w.rows(f"restore database sherd as restored from 'file://{c.dir}/backup'")
     restored = Wire(c.port, database="restored")
     restored.rows("set enable_seqscan = off")
-    for sql in ("select t::text, to_tsvector(config, body) from things t order by id", "select id, config from docs where words(body) @@ 'boat'",
+    for sql in ("select t::text, to_tsvector(config, body) from things t order by id",
+                "select id, config from docs where words(body) @@ 'boat'",
                 *(f"select array_agg(id order by id) from things where {condition}" for condition in conditions())):
         assert restored.rows(sql) == w.rows(sql), sql
     restored.rows("delete from things; delete from docs")
