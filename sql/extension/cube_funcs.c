@@ -212,18 +212,19 @@ FUNC(fn_cube_coord_llur)
 
 /* ---- two cubes ---- */
 
-#define COMPARISON(name, op)                                                                       \
+#define COMPARISON(name, test)                                                                     \
     FUNC(name)                                                                                     \
     {                                                                                              \
-        *out = datum_bool(cube_compare(&args[0], &args[1]) op 0);                                  \
+        int order = cube_compare(&args[0], &args[1]);                                              \
+        *out = datum_bool(test);                                                                   \
         return NULL;                                                                               \
     }
-COMPARISON(fn_cube_eq, ==)
-COMPARISON(fn_cube_ne, !=)
-COMPARISON(fn_cube_lt, <)
-COMPARISON(fn_cube_le, <=)
-COMPARISON(fn_cube_gt, >)
-COMPARISON(fn_cube_ge, >=)
+COMPARISON(fn_cube_eq, order == 0)
+COMPARISON(fn_cube_ne, order != 0)
+COMPARISON(fn_cube_lt, order < 0)
+COMPARISON(fn_cube_le, order <= 0)
+COMPARISON(fn_cube_gt, order > 0)
+COMPARISON(fn_cube_ge, order >= 0)
 
 /* The dimensions that only the outer cube has do not count. */
 static bool contains(const struct datum *outer, const struct datum *inner)
