@@ -115,6 +115,14 @@ FORMS_OF_5 = [
     "CREATE TRIGGER fresh BEFORE UPDATE ON later FOR EACH ROW EXECUTE FUNCTION suppress_redundant_updates_trigger()",
     "CREATE AGGREGATE fresh(text) (sfunc = btrim, stype = text)", "REVOKE EXECUTE ON FUNCTION lower(text) FROM PUBLIC",
 ]
+FORMS_OF_6 = [
+    *(f"CREATE EXTENSION {name}" for name in ("vector", "ltree", "cube", "intarray", "fuzzystrmatch", "tablefunc", "pg_cron")),
+    "CREATE TEXT SEARCH CONFIGURATION fresh (COPY = english)",
+    "CREATE COLLATION fresh (provider = icu, locale = 'und-u-ks-level2', deterministic = false)",
+    "CREATE VIEW fresh AS SELECT JSON_OBJECT('a': v) FROM later", "CREATE VIEW fresh AS SELECT any_value(v) FROM later",
+    "CREATE TABLE fresh (id uuid DEFAULT uuidv7())", "CREATE TABLE fresh (v text CHECK (v IS JSON))", "GRANT MAINTAIN ON later TO clerk",
+    "CREATE ROLE fresh; GRANT fresh TO clerk WITH SET FALSE",
+]
 
 
 def new_forms_wait(conn, forms, version):
@@ -146,6 +154,8 @@ def stored(release):
                 new_forms_wait(conn, FORMS_OF_4, 4)
             if release == "e0bc008":
                 new_forms_wait(conn, FORMS_OF_5, 5)
+            if release == "2b402de":
+                new_forms_wait(conn, FORMS_OF_6, 6)
             c.cli("upgrade", "finish", "-p", str(c.sql_port(3) + 1))
             for n in (1, 2, 3):
                 c.kill(n)
