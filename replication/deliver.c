@@ -403,6 +403,20 @@ static void repeat_prevote(struct group *g)
     }
 }
 
+/*
+ * The library gives up a transfer in its tick, unless the target has become the leader. If a third
+ * node wins, this one follows it and gets no tick while its promise holds, which may be for ever.
+ */
+static void expire_transfer(struct group *g)
+{
+    struct raft *r = &g->raft;
+    struct raft_transfer *t = r->transfer;
+    if (t != NULL && r->io->time(r->io) - t->start >= r->election_timeout) {
+        r->transfer = NULL;
+        t->cb(t);
+    }
+}
+
 void group_tick(struct group *g)
 {
     if (g->state != GROUP_RUNNING) {
@@ -414,7 +428,11 @@ void group_tick(struct group *g)
     }
     install_send_tick(g);
     install_recv_tick(g);
-    if (g->state != GROUP_RUNNING || rule_no_tick(g) || lease_forbids_tick(g)) {
+    if (g->state != GROUP_RUNNING) {
+        return;
+    }
+    if (rule_no_tick(g) || lease_forbids_tick(g)) {
+        expire_transfer(g);
         return;
     }
     hurry_first_election(g);

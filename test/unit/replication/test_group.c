@@ -451,6 +451,32 @@ static void transfer_is_quick(void **state)
     cluster_stop(&c);
 }
 
+static void note_transfer_ended(struct raft_transfer *t)
+{
+    *(bool *)t->data = true;
+}
+
+/* The state of a former leader when another node than its target has won the election. */
+static void a_transfer_ends_under_a_third_leader(void **state)
+{
+    (void)state;
+    struct cluster c = {0};
+    cluster_start(&c, 3, 3);
+    struct node *first = wait_leader(&c);
+    write_many(first, 3);
+    struct group *g = c.nodes[first == &c.nodes[1] ? 2 : 1].group;
+    bool has_ended = false;
+    struct raft_transfer t = {.data = &has_ended,
+                              .id = g->replica_id,
+                              .start = g->io.time(&g->io),
+                              .cb = note_transfer_ended};
+    g->raft.transfer = &t;
+    pass(&c, 2 * g->raft.election_timeout);
+    assert_true(has_ended);
+    assert_ptr_equal(leader(&c), first);
+    cluster_stop(&c);
+}
+
 /* Members that woke by themselves beside a sleeping leader would now and then elect another. */
 static void a_long_sleep_is_no_election(void **state)
 {
@@ -781,6 +807,7 @@ int main(void)
         cmocka_unit_test(a_replica_moves_to_another_node),
         cmocka_unit_test(two_voters_are_not_made_one),
         cmocka_unit_test(transfer_is_quick),
+        cmocka_unit_test(a_transfer_ends_under_a_third_leader),
         cmocka_unit_test(a_long_sleep_is_no_election),
         cmocka_unit_test(a_new_group_has_its_leader_at_once),
         cmocka_unit_test(a_stall_of_all_is_no_election),
