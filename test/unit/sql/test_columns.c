@@ -99,7 +99,8 @@ static void make_rows(struct arena *a, struct rng *rng, struct fragment *fr, str
         const struct sample *s = &samples[rng_below(rng, SAMPLES)];
         uint64_t choices = (uint64_t)count_of(s) - rng_below(rng, 2);
         fr->row_columns[c] =
-            (struct row_column){type_named(s->type), -1, c % 2 == 0, datum_of(a, s, 1)};
+            (struct row_column){.type = type_named(s->type), .typmod = -1,
+                                .has_missing = c % 2 == 0, .missing = datum_of(a, s, 1)};
         for (int r = 0; r < n; r++) {
             values[r * width + c] = datum_of(a, s, rng_below(rng, choices));
         }
