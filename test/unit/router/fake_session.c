@@ -642,3 +642,10 @@ struct status *session_execute(struct fiber *f, struct session *s, struct portal
     s->running = NULL;
     return st;
 }
+
+const char *login_method_shown(struct router *r, const struct login *l)
+{
+    (void)r;
+    (void)l;
+    return NULL;
+}
