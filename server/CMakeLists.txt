@@ -9,7 +9,7 @@ sherd_library(server
   LINK sherd::node_loops sherd::base sherd::api sherd::sql sherd::replication sherd::metadata sherd::shard sherd::router
   PRIVATE_LINK PkgConfig::MICROHTTPD PkgConfig::XXHASH)
 target_sources(sherd_server PRIVATE addresses.c node_channels.c)
-sherd_executable(sherdd SOURCES main.c temporary.c LINK sherd_server)
+sherd_executable(sherdd SOURCES main.c temporary.c LINK sherd_server PkgConfig::OPENSSL)
 sherd_link_in(sherdd)
 
 # The C library's allocator keeps what a large statement has freed, since small blocks lie in between. Sanitizers bring

@@ -17,6 +17,7 @@
 #include <microhttpd.h>
 #include <stdatomic.h>
 #include <string.h>
+#include <unistd.h>
 
 struct http {
     struct MHD_Daemon *daemon;
@@ -72,6 +73,22 @@ static enum MHD_Result handle(void *cls, struct MHD_Connection *c, const char *u
                   slice_str("try /metrics, /health, /ready or /live\n"));
 }
 
+/* Sets errno to the reason why the address cannot be bound. The library does not preserve it. */
+static void find_bind_error(const struct http *h)
+{
+    int error = errno, on = 1;
+    int fd = socket(h->address.ss_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    if (fd < 0) {
+        return;
+    }
+    if (setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof(on)) != 0 ||
+        bind(fd, (const struct sockaddr *)&h->address, sizeof(h->address)) != 0) {
+        error = errno;
+    }
+    close(fd);
+    errno = error;
+}
+
 /* The library takes certificates only at its start. False, with errno, when it does not listen. */
 static bool listen_anew(struct http *h)
 {
@@ -99,6 +116,9 @@ static bool listen_anew(struct http *h)
             MHD_OPTION_CONNECTION_LIMIT, 256u, MHD_OPTION_CONNECTION_TIMEOUT, 10u,
             MHD_OPTION_CONNECTION_MEMORY_LIMIT, (size_t)32768, MHD_OPTION_ARRAY,
             h->tls != NULL ? secure : &secure[3], MHD_OPTION_END);
+    }
+    if (h->daemon == NULL) {
+        find_bind_error(h);
     }
     return h->daemon != NULL;
 }

@@ -31,6 +31,7 @@
 #include "witness.h"
 
 #include <getopt.h>
+#include <openssl/crypto.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -308,6 +309,8 @@ int main(int argc, char **argv)
     m.settings = (struct config_settings){.environment = environ, .flags = flags};
     long sql_port = 7432;
     int o;
+    /* Threads of gRPC may still use OpenSSL while the process exits. */
+    OPENSSL_init_crypto(OPENSSL_INIT_NO_ATEXIT, NULL);
     while ((o = getopt_long(argc, argv, "c:dD:p:l:vh", options, NULL)) != -1) {
         switch (o) {
         case 'c':
