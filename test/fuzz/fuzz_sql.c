@@ -38,7 +38,7 @@ static void put_back(const struct shape *s, struct buf *out)
         }
         ASSERT(n >= 1 && n <= s->count);
         struct slice v = s->values[n - 1];
-        if (s->types[n - 1] != 0) {
+        if (s->types[n - 1] != TYPE_UNKNOWN) {
             buf_put_slice(out, v);
             continue;
         }
