@@ -45,6 +45,8 @@ def a_copy_that_the_client_gives_up_says_so(c):
     except psycopg.errors.QueryCanceled as e:
         assert "COPY from stdin failed: error from Python: ValueError - changed my mind" in str(e), e
         assert e.diag.context == "COPY p, line 2", e.diag.context
+    except ValueError:  # Newer releases of the driver keep the server's error to themselves.
+        assert tuple(map(int, psycopg.__version__.split(".")[:2])) >= (3, 2), psycopg.__version__
     assert c.execute("SELECT count(*) FROM p WHERE id = 7777").fetchone() == (0,)
 
 

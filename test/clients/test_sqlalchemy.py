@@ -90,7 +90,8 @@ def reflection(engine):
     assert str(columns["price"]["type"]) == "NUMERIC(8, 2)" and columns["price"]["default"] == "9.99", columns["price"]
     assert not columns["title"]["nullable"] and str(columns["added"]["type"]) == "TIMESTAMP", columns["added"]
     assert columns["id"]["autoincrement"]
-    assert i.get_pk_constraint("sa_book") == {"constrained_columns": ["id"], "name": "sa_book_pkey"}, i.get_pk_constraint("sa_book")
+    key = i.get_pk_constraint("sa_book")
+    assert (key["constrained_columns"], key["name"], key.get("comment")) == (["id"], "sa_book_pkey", None), key
     fk = i.get_foreign_keys("sa_book")[0]
     assert fk["constrained_columns"] == ["author_id"] and fk["referred_table"] == "sa_author"
     indexes = {x["name"]: x for x in i.get_indexes("sa_book")}

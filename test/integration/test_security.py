@@ -70,7 +70,9 @@ def shown(folder, stem):
 def expire(folder, stem):
     x509, how = ["openssl", "x509", "-copy_extensions", "copy"], {"cwd": folder, "check": True, "capture_output": True}
     request = subprocess.run([*x509, "-x509toreq", "-in", f"{stem}.crt", "-key", f"{stem}.key"], **how).stdout
-    subprocess.run([*x509, "-req", "-CA", "ca.crt", "-CAkey", "ca.key", "-days", "-1", "-out", f"{stem}.crt"], input=request, **how)
+    has_dates = b"-not_after" in subprocess.run(["openssl", "x509", "-help"], **how).stderr  # Such a release refuses -days -1.
+    past = ["-not_before", "20200101000000Z", "-not_after", "20200102000000Z"] if has_dates else ["-days", "-1"]
+    subprocess.run([*x509, "-req", "-CA", "ca.crt", "-CAkey", "ca.key", *past, "-out", f"{stem}.crt"], input=request, **how)
 
 
 def reload(pid, log):
