@@ -515,7 +515,11 @@ struct status *ddl_default_privileges(struct ddl *d, const PgQuery__AlterDefault
     for (size_t i = 0; i < (roles != NULL ? roles->n_items : 1); i++) {
         const Sherd__V1__RoleDesc *r;
         TRY(role_of_spec(d, roles != NULL ? roles->items[i]->role_spec : &self, &r));
-        TRY(permit_acting_for(d, r->oid));
+        if (!d->x->env.is_postgres_17) {
+            TRY(permit_acting_for(d, r->oid));
+        } else if (!actor_is(ddl_actor(d), r->oid, MEMBER_INHERITS)) {
+            return status_sql(DENIED, "42501", "permission denied to change default privileges");
+        }
         TRY(change_defaults(&g, r->oid, schemas));
     }
     return ddl_apply(d);

@@ -310,6 +310,7 @@ struct status *ddl_reassign_owned(struct ddl *d, const PgQuery__ReassignOwnedStm
     for (size_t i = 0; i < s->n_roles; i++) {
         TRY(role_to_act_for(d, s->roles[i]->role_spec, "reassign", &from));
         TRY(role_to_act_for(d, s->newrole, "reassign", &to));
+        TRY(permit_acting_for(d, to->oid));
         TRY(refuse_first(from, "reassign ownership of"));
         TRY(owned_pass(d, d->x->env.database_id, from->name, to->name));
     }
