@@ -7,12 +7,16 @@
 #include "implication.h"
 #include "trace.h"
 #include "view.h"
+#include "catalog/collation.h"
 #include "catalog/text_rules.h"
+#include "sql/collator.h"
 
 struct target {
     int n;
     uint32_t *ordinals;  /* of columns; UINT32_MAX: an expression */
     struct expr **exprs; /* over ordinals */
+    /* By element: the locale of its COLLATE clause if nondeterministic, otherwise ""; NULL without one. */
+    const char **equalities;
     struct expr *where;
 };
 
@@ -29,13 +33,20 @@ static struct status *as_in_statement(struct analyzer *z, const Sherd__V1__Table
     return NULL;
 }
 
+static bool equates_alike(const char *named, const Sherd__V1__IndexColumn *key)
+{
+    return named == NULL ||
+           strcmp(named, locale_is_nondeterministic(key->locale) ? key->locale : "") == 0;
+}
+
 static bool names_column(struct analyzer *z, const Sherd__V1__TableDesc *t,
-                         const struct target *target, const Sherd__V1__ColumnDesc *c,
+                         const struct target *target, const Sherd__V1__IndexColumn *key,
                          struct status **st)
 {
+    const Sherd__V1__ColumnDesc *c = t->columns[key->ordinal];
     for (int i = 0; i < target->n && !c->is_virtual; i++) {
         if (target->ordinals[i] == c->ordinal) {
-            return true;
+            return equates_alike(target->equalities[i], key);
         }
     }
     if (!c->is_virtual || *st != NULL) {
@@ -45,7 +56,7 @@ static bool names_column(struct analyzer *z, const Sherd__V1__TableDesc *t,
     *st = as_in_statement(z, t, c->generated_sql, &own);
     for (int i = 0; i < target->n && *st == NULL; i++) {
         if (target->exprs[i] != NULL && expr_equal(target->exprs[i], own)) {
-            return true;
+            return equates_alike(target->equalities[i], key);
         }
     }
     return false;
@@ -61,7 +72,7 @@ static struct status *fits(struct analyzer *z, const Sherd__V1__TableDesc *t,
     *out = is_unique && ix->exclude_method[0] == '\0' && (int)ix->n_columns == target->n &&
            ix->state == SHERD__V1__INDEX_STATE__INDEX_PUBLIC && !ix->is_incomplete;
     for (size_t k = 0; k < ix->n_columns && *out; k++) {
-        *out = names_column(z, t, target, t->columns[ix->columns[k]->ordinal], &st);
+        *out = names_column(z, t, target, ix->columns[k], &st);
     }
     TRY(st);
     if (*out && index_is_partial(ix)) {
@@ -114,6 +125,12 @@ static struct status *read_element(struct analyzer *z, const Sherd__V1__TableDes
     if (ordinal != UINT32_MAX) {
         trace_assigned(z, t, ordinal);
     }
+    if (el->n_collation > 0) {
+        uint32_t collation = 0;
+        TRY(collation_find(z->env, el->collation, el->n_collation, &collation));
+        const char *locale = collation_equates_by(z->env->catalog, TYPE_TEXT, collation);
+        io->equalities[io->n] = locale != NULL ? locale : "";
+    }
     io->ordinals[io->n] = ordinal;
     io->exprs[io->n++] = e;
     return NULL;
@@ -123,6 +140,7 @@ static struct status *read_target(struct analyzer *z, const Sherd__V1__TableDesc
                                   const PgQuery__InferClause *inf, struct target *out)
 {
     out->ordinals = ARENA_ARRAY(z->a, uint32_t, inf->n_index_elems + 1);
+    out->equalities = ARENA_ARRAY(z->a, const char *, inf->n_index_elems + 1);
     out->exprs = ARENA_ARRAY(z->a, struct expr *, inf->n_index_elems + 1);
     for (size_t i = 0; i < inf->n_index_elems; i++) {
         TRY(at(z, read_element(z, t, inf->index_elems[i]->index_elem, out), inf->location));

@@ -7,6 +7,7 @@
 #include "catalog/names.h"
 #include "ddl/definition_text.h"
 #include "ddl/table/constraints.h"
+#include "sql/collator.h"
 
 const Sherd__V1__IndexDesc *parent_index(const struct catalog *c, const Sherd__V1__TableDesc *t,
                                          uint32_t oid)
@@ -53,7 +54,11 @@ static struct status *check_unique(const Sherd__V1__TableDesc *t, const Sherd__V
                 "%s constraints cannot be used when partition keys include expressions.", what);
         }
         for (size_t k = 0; k < ix->n_columns; k++) {
-            has |= t->columns[ix->columns[k]->ordinal]->attnum == c->attnum;
+            const Sherd__V1__IndexColumn *key = ix->columns[k];
+            const Sherd__V1__ColumnDesc *column = t->columns[key->ordinal];
+            bool equates_more = locale_is_nondeterministic(key->locale) && key->collation != 0 &&
+                                key->collation != column->collation;
+            has |= column->attnum == c->attnum && !equates_more;
         }
         if (!has) {
             return status_detail(
