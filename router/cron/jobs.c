@@ -4,6 +4,9 @@
 #include "catalog/acl.h"
 #include "catalog/cron_members.h"
 #include "catalog/names.h"
+#include "catalog/objects.h"
+
+#include <xxhash.h>
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -53,6 +56,16 @@ static struct status *run_own(struct fiber *f, struct cron_run *run, struct sess
 
 /* ---- records ---- */
 
+static uint64_t hash_role_names(struct ddl *d)
+{
+    struct role_list roles = roles_of(d->catalog, d->a);
+    uint64_t hash = 0;
+    for (int i = 0; i < roles.n; i++) {
+        hash ^= XXH3_64bits(roles.v[i]->name, strlen(roles.v[i]->name));
+    }
+    return hash;
+}
+
 /* All that the records are made from. It is empty if no database has the extension. */
 static struct slice source_stamp(struct ddl *d, const Sherd__V1__TableDesc *t)
 {
@@ -68,8 +81,31 @@ static struct slice source_stamp(struct ddl *d, const Sherd__V1__TableDesc *t)
         }
         return slice_str("");
     }
-    return slice_str(arena_printf(d->a, "%" PRIu32 " %" PRIu64 " %" PRIu64 " %s", t->id, t->version,
-                                  revision, cron_setting(d->catalog, d->a, "cron.timezone")));
+    return slice_str(arena_printf(d->a, "%" PRIu32 " %" PRIu64 " %" PRIu64 " %" PRIx64 " %s", t->id,
+                                  t->version, revision, hash_role_names(d),
+                                  cron_setting(d->catalog, d->a, "cron.timezone")));
+}
+
+#define ROLE_IS_GONE " WHERE active AND username NOT IN (SELECT rolname::text FROM pg_roles)"
+
+/* A job names its role, so it would run as the next role that gets the name of a dropped or renamed one. */
+static struct status *deactivate_ownerless(struct ddl *d, struct session *own)
+{
+    struct script_result found;
+    TRY(script_run(d->f, own, "SELECT 1 FROM cron.job" ROLE_IS_GONE " LIMIT 1", true, d->a,
+                   &found));
+    if (found.row_count == 0) {
+        return NULL; /* An UPDATE of no rows would still announce a change. */
+    }
+    TRY(meta_refresh(d->f, d->router->meta)); /* The role may be as new as the job. */
+    return script_run(
+        d->f, own,
+        "WITH j AS (UPDATE cron.job SET active = false" ROLE_IS_GONE " RETURNING *) "
+        "INSERT INTO cron.job_run_details (jobid, database, username, command, status, "
+        "return_message, start_time, end_time) SELECT jobid, database, username, command, "
+        "'failed', 'the job was deactivated because its role no longer exists', now(), now() FROM "
+        "j",
+        false, d->a, &found);
 }
 
 static struct status *read_jobs(struct ddl *d, uint32_t table_id, struct cron_records *out)
@@ -77,6 +113,7 @@ static struct status *read_jobs(struct ddl *d, uint32_t table_id, struct cron_re
     struct session *own = NULL;
     struct script_result rows = {0};
     struct status *st = open_own(d->f, d->router, table_id, &own);
+    st = st != NULL ? st : deactivate_ownerless(d, own);
     if (st == NULL) {
         st = script_run(d->f, own,
                         "SELECT jobid, left(schedule, 1000) FROM cron.job WHERE active "

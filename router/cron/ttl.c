@@ -95,6 +95,10 @@ static struct status *delete_once(struct fiber *f, struct sweep *x,
 {
     SCOPED_ARENA(a);
     struct script_result deleted = {0}, none;
+    x->is_over |= !is_unchanged(f, x); /* A new owner's triggers must not run as the old owner. */
+    if (x->is_over) {
+        return NULL;
+    }
     struct status *st = script_run(
         f, x->session, arena_printf(a, "BEGIN; %s", delete_text(x, keys, from, count, a)), false, a,
         &deleted);
@@ -153,6 +157,10 @@ static struct status *sweep_round(struct fiber *f, struct sweep *x, bool *out_ha
     SCOPED_ARENA(a);
     struct script_result keys;
     uint64_t before = x->run->record->rows_deleted;
+    x->is_over |= !is_unchanged(f, x);
+    if (x->is_over) {
+        return NULL;
+    }
     const char *sql = arena_printf(a, "SELECT %s FROM ONLY %s WHERE %s LIMIT %d", x->key, x->name,
                                    x->condition, ROUND_ROWS);
     TRY(script_run(f, x->session, sql, true, a, &keys));
@@ -195,9 +203,13 @@ static struct status *sweep_tree(struct ddl *d, struct sweep *x, const Sherd__V1
     return NULL;
 }
 
-/* Keys must come back from their text unchanged, and a batch should wait instead of failing. */
+/* Keys must come back from their text unchanged, and a batch should wait instead of failing. Names
+ * must mean what they meant when the TTL was checked: whoever owns the database, or may create in a
+ * schema of the usual search path, could otherwise have a function called as the table's owner. */
 static struct status *prepare_session(struct session *s)
 {
+    TRY(session_set(s, slice_str("role"), slice_str("none")));
+    TRY(session_set(s, slice_str("search_path"), slice_str("pg_catalog, pg_temp")));
     TRY(session_set(s, slice_str("DateStyle"), slice_str("ISO")));
     TRY(session_set(s, slice_str("extra_float_digits"), slice_str("3")));
     return session_set(s, slice_str("default_transaction_isolation"), slice_str("read committed"));

@@ -53,7 +53,7 @@ static const char *const script[] = {
     "  RETURNS void" HELPER "$$\n"
     "BEGIN\n"
     "  PERFORM sherd_cron_next(schedule, now());\n"
-    "  IF username <> caller AND NOT (SELECT rolsuper FROM pg_roles WHERE rolname = caller) THEN\n"
+    "  IF username <> caller AND NOT EXISTS (SELECT FROM pg_roles WHERE rolname = caller AND rolsuper) THEN\n"
     "    RAISE insufficient_privilege USING MESSAGE = 'must be superuser to create a job for another role';\n"
     "  END IF;\n"
     "  IF NOT has_database_privilege(username, database, 'CONNECT') THEN\n"

@@ -8,14 +8,15 @@
  */
 #include "drop_objects.h"
 
-#include "catalog/search_objects.h"
 #include "access/access.h"
+#include "catalog/search_objects.h"
 #include "cron_extension.h"
 #include "extension.h"
 #include "partition/inherit.h"
 #include "partition/partition.h"
 #include "routine/define.h"
 #include "table/constraints.h"
+#include "table/ttl.h"
 #include "trigger/event_trigger.h"
 #include "trigger/trigger.h"
 #include "type/collations.h"
@@ -446,7 +447,11 @@ static struct status *drop(struct ddl *d, const struct object_ref *targets, int 
         c.n--;
     }
     TRY(ddl_events_note_dropped(d, &env, &c));
-    return remove_members(d, &env, &c);
+    TRY(remove_members(d, &env, &c));
+    for (int i = 0; i < c.n; i++) { /* A TTL would go by the next column that gets the name. */
+        TRY(c.v[i].object.class == OBJECT_COLUMN ? ttl_check_columns(d, c.v[i].object.id) : NULL);
+    }
+    return NULL;
 }
 
 struct status *drop_objects(struct ddl *d, const struct object_ref *targets, int ntargets,

@@ -117,6 +117,22 @@ def roles(c):
     refused(ann, "SELECT cron.unschedule('note')", "42704", "could not find valid entry for job 'note'")
 
 
+def lost_roles(c):
+    db = c.connect()
+    query(db, """CREATE USER cy; CREATE USER di; CREATE ROLE team; GRANT team TO cy; GRANT USAGE ON SCHEMA cron TO PUBLIC;
+                 GRANT EXECUTE ON FUNCTION cron.schedule_in_database TO PUBLIC""")
+    cy = as_role(c, "cy")
+    jobs = [schedule(cy, NEVER, "SELECT"), schedule(as_role(c, "di"), NEVER, "SELECT")]
+    query(cy, "SET ROLE team")
+    query(db, "REVOKE team FROM cy")
+    refused(cy, "SELECT cron.schedule_in_database('x', '@daily', 'SELECT', 'sherd', 'sherd')", "42501")
+    query(db, "DROP ROLE cy; ALTER ROLE di RENAME TO dee")
+    for job in jobs:
+        expect_text(ran(db, job)[1], "its role no longer exists")
+    gives(db, "DELETE FROM cron.job RETURNING active", (False,), (False,))
+    query(db, "REVOKE USAGE ON SCHEMA cron FROM PUBLIC; REVOKE EXECUTE ON FUNCTION cron.schedule_in_database FROM PUBLIC")
+
+
 def commands(c):
     db = c.connect()
     query(db, "CREATE PROCEDURE twice() LANGUAGE plpgsql AS $$BEGIN COMMIT; COMMIT; END$$")
@@ -147,6 +163,13 @@ def ttl_options(c):
     refused(db, "CREATE MATERIALIZED VIEW p WITH (ttl_expiration_expression = 'at') AS TABLE o", "0A000")
     refused(db, "ALTER TABLE o DROP n", "2BP01", "row TTL")
     refused(db, "ALTER TABLE o ALTER at TYPE text", "2BP01", "row TTL")
+    refused(db, "ALTER TABLE o DROP n, ADD n int DEFAULT -1000", "2BP01", "row TTL")
+    query(db, """CREATE DOMAIN day AS date; CREATE TABLE above (at day); CREATE ROLE keeper; GRANT keeper TO bob WITH SET FALSE;
+        CREATE TABLE below () INHERITS (above) WITH (ttl_expiration_expression = 'at'); ALTER TABLE above OWNER TO keeper""")
+    for sql in "ALTER TABLE above DROP at", "ALTER TABLE above ALTER at TYPE text", "DROP DOMAIN day CASCADE":
+        refused(db, sql, "2BP01", 'row TTL of table "below"')
+    refused(as_role(c, "bob"), "ALTER TABLE above SET (ttl_expiration_expression = 'at')", "42501", '"keeper"')
+    query(db, "CREATE SCHEMA old; ALTER DOMAIN day SET SCHEMA old; ALTER TABLE above SET SCHEMA old; DROP SCHEMA old CASCADE")
     query(db, 'ALTER TABLE o RENAME at TO "Day"')
     gives(db, "SELECT condition, state, next_run FROM sherd_row_ttl", ('("Day" + n) <= pg_catalog.now()', "waiting", None))
     gives(as_role(c, "bob"), "TABLE sherd_row_ttl")
@@ -162,7 +185,8 @@ def ttl_deletes(c):
         CREATE TABLE orders (site text, id int, FOREIGN KEY (site, id) REFERENCES visits);
         CREATE TABLE gone (who text, n int);
         CREATE FUNCTION note() RETURNS trigger LANGUAGE plpgsql AS $$BEGIN
-            PERFORM pg_advisory_xact_lock(2) FROM gone; INSERT INTO gone SELECT session_user, count(*) FROM old; RETURN NULL; END$$;
+            PERFORM pg_advisory_xact_lock(2) FROM gone; INSERT INTO gone SELECT session_user, count(*) FROM old; RETURN NULL; END$$
+            SET search_path = public;
         CREATE TRIGGER note AFTER DELETE ON visits REFERENCING OLD TABLE AS old EXECUTE FUNCTION note();
         INSERT INTO visits SELECT 'it''s', g, now() - interval '2 days' * (g <= 30)::int FROM generate_series(1, 40) g;
         INSERT INTO visits VALUES ('never', 1, NULL);
@@ -182,7 +206,9 @@ def ttl_deletes(c):
     comes(db, "SELECT 1 FROM sherd_row_ttl WHERE state = 'paused'")
     query(db, """
         UPDATE visits SET at = '2000-01-01';
-        CREATE TABLE parts (n int, until date) PARTITION BY LIST (n) WITH (ttl_expiration_expression = 'until', ttl_job_cron = '1 second');
+        CREATE FUNCTION date_trunc(text, date) RETURNS date LANGUAGE sql AS $$SELECT date '1900-01-01'$$; -- must not be called
+        CREATE TABLE parts (n int, until date) PARTITION BY LIST (n)
+            WITH (ttl_expiration_expression = $$date_trunc('day', until)$$, ttl_job_cron = '1 second');
         CREATE TABLE part1 PARTITION OF parts FOR VALUES IN (1); CREATE TABLE part2 PARTITION OF parts DEFAULT;
         INSERT INTO parts VALUES (1, '2000-01-01'), (2, '2000-01-01'), (3, 'infinity')""")
     comes(db, "SELECT 1 FROM parts HAVING array_agg(n) = '{3}'")
@@ -249,7 +275,7 @@ def drop(c):
     gives(db, "SELECT nspname FROM pg_namespace WHERE nspname = 'cron'")
 
 
-CASES = [extension, patterns, roles, commands, ttl_options, ttl_deletes, copies, once_in_the_cluster, drop]
+CASES = [extension, patterns, roles, lost_roles, commands, ttl_options, ttl_deletes, copies, once_in_the_cluster, drop]
 
 if __name__ == "__main__":
     chosen = [case for case in CASES if case is extension or case.__name__ in sys.argv[1:] or len(sys.argv) == 1]

@@ -7,6 +7,7 @@
 #include "alter.h"
 #include "analyze/analyze.h"
 #include "catalog/cron_pattern.h"
+#include "catalog/inherit.h"
 #include "catalog/names.h"
 #include "sql/datetime.h"
 
@@ -125,11 +126,10 @@ struct status *ttl_take_options(struct ddl *d, Sherd__V1__TableDesc *t)
     return check_expiry(d, t, &ttl);
 }
 
-struct status *ttl_check_columns(struct ddl *d, uint32_t table_id)
+static struct status *check_columns(struct ddl *d, const Sherd__V1__TableDesc *t)
 {
-    const Sherd__V1__TableDesc *t = catalog_table_by_id(d->catalog, table_id);
     struct row_ttl ttl;
-    struct status *cause = t != NULL && row_ttl_of(t, &ttl) ? check_expiry(d, t, &ttl) : NULL;
+    struct status *cause = row_ttl_of(t, &ttl) ? check_expiry(d, t, &ttl) : NULL;
     if (cause == NULL) {
         return NULL;
     }
@@ -138,6 +138,18 @@ struct status *ttl_check_columns(struct ddl *d, uint32_t table_id)
     st = status_detail(st, "After the change: %s.", cause->message);
     status_free(cause);
     return status_hint(st, "Change the TTL first, or remove it with ALTER TABLE ... RESET (ttl).");
+}
+
+struct status *ttl_check_columns(struct ddl *d, uint32_t table_id)
+{
+    const Sherd__V1__TableDesc *t = catalog_table_by_id(d->catalog, table_id);
+    int count = 0;
+    const Sherd__V1__TableDesc **all =
+        t != NULL ? table_and_below(d->catalog, d->a, t, &count) : NULL;
+    for (int i = 0; i < count; i++) {
+        TRY(check_columns(d, all[i]));
+    }
+    return NULL;
 }
 
 struct status *ttl_rename_column(struct ddl *d, Sherd__V1__TableDesc *t, const char *from,

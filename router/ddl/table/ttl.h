@@ -7,7 +7,7 @@
 
 /* After the options of t, a private copy, have changed. It stores the expression in a normal form. */
 struct status *ttl_take_options(struct ddl *d, Sherd__V1__TableDesc *t) STATUS_MUST_CHECK;
-/* At the end of an ALTER TABLE, which may have dropped a column or changed its type. */
+/* After a column of the table and of those below it may have been dropped or given another type. */
 struct status *ttl_check_columns(struct ddl *d, uint32_t table_id) STATUS_MUST_CHECK;
 struct status *ttl_rename_column(struct ddl *d, Sherd__V1__TableDesc *t, const char *from,
                                  const char *to) STATUS_MUST_CHECK;

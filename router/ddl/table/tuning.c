@@ -3,6 +3,7 @@
 
 #include "catalog/names.h"
 #include "ddl/index/index_sharding.h"
+#include "ddl/access/access.h"
 #include "metadata/placement.h"
 #include "placement.h"
 #include "reshard.h"
@@ -143,6 +144,9 @@ static struct status *set_options(struct ddl *d, const Sherd__V1__TableDesc *old
         if (t->partition_key != NULL && !is_reset && !placement_is_option(name) &&
             !row_ttl_is_option(name)) {
             return status_sql(INVALID, "22023", "unrecognized parameter \"%s\"", name);
+        }
+        if (!is_reset && row_ttl_is_option(name)) { /* Its expression runs in a session of the owner. */
+            TRY(permit_acting_for(d, role_oid(d->catalog, t->owner)));
         }
         if (is_placement(name)) {
             placing[nplacing++] = l->items[i];
