@@ -90,6 +90,13 @@ static struct status *refuse_some_triggers(const struct dml *d, const Sherd__V1_
 
 /* ---- columns ---- */
 
+/* Whether the expression is the column xmin of the table, which has no descriptor. */
+static bool is_row_version(const struct query *q, const struct expr *e)
+{
+    const struct rel *t = e->kind == EXPR_COLUMN ? q->vars[e->index].table : NULL;
+    return t != NULL && t->table != NULL && version_var(t->col_vars, t->table) == e->index;
+}
+
 static struct view_column column_behind(struct analyzer *z, const struct dml *d,
                                         const struct view_target *v, size_t i, const struct expr *e)
 {
@@ -100,7 +107,7 @@ static struct view_column column_behind(struct analyzer *z, const struct dml *d,
             return v->below->columns[k];
         }
     }
-    if (e->kind == EXPR_COLUMN &&
+    if (e->kind == EXPR_COLUMN && !is_row_version(z->q, e) &&
         (z->q->vars[e->index].table != NULL || (v->below == NULL && table_has_view(d->table)))) {
         const Sherd__V1__ColumnDesc *c = d->table->columns[z->q->vars[e->index].ordinal];
         own.base = table_is_hidden(d->table, c) ? NULL : c;
@@ -201,6 +208,9 @@ struct proposed {
 static struct expr *to_proposed(void *ctx, const struct expr *e)
 {
     const struct proposed *p = ctx;
+    if (is_row_version(p->q, e)) { /* A proposed row has none, and the planner refuses its use. */
+        return NULL;
+    }
     return e->kind == EXPR_COLUMN ? query_column(p->q, p->d->row_vars[p->q->vars[e->index].ordinal])
                                   : NULL;
 }
