@@ -88,9 +88,7 @@ static struct status *read_field(struct copy_in *c, int i, struct datum *out)
     } else {
         TRY(type_input(c->arena, c->exec->env.io, col->type, col->typmod, x->text, out));
     }
-    return c->spec->skips_bad_rows && !x->is_default
-               ? copy_check_domain(c->target, i, c->arena, *out)
-               : NULL;
+    return NULL;
 }
 
 /* Whether the error says that a value is not one of its type. A limit or a cancellation does not. */
@@ -100,14 +98,26 @@ static bool is_bad_value(const struct status *st)
            status_is(st, STATUS_NOT_FOUND);
 }
 
+/* Any other error of a domain's check means that the check itself has failed, which ends the COPY. */
+static bool violates_domain(const struct status *st)
+{
+    return strcmp(st->sqlstate, "23514") == 0 || strcmp(st->sqlstate, "23502") == 0;
+}
+
 static struct status *put_row(struct copy_in *c)
 {
     for (int i = 0; i < c->spec->ncols; i++) {
-        struct status *st = read_field(c, i, &c->batch->cols[i][c->batch->nrows]);
+        struct datum *value = &c->batch->cols[i][c->batch->nrows];
+        struct status *st = read_field(c, i, value);
+        bool is_bad = st != NULL && is_bad_value(st);
+        if (st == NULL && c->spec->skips_bad_rows && !c->reader.fields[i].is_default) {
+            st = copy_check_domain(c->target, i, c->arena, *value);
+            is_bad = st != NULL && violates_domain(st);
+        }
         if (st == NULL) {
             continue;
         }
-        if (!c->spec->skips_bad_rows || !is_bad_value(st)) {
+        if (!c->spec->skips_bad_rows || !is_bad) {
             return copy_reader_where(&c->reader, st, i);
         }
         status_free(st);
