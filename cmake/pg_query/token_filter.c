@@ -161,12 +161,13 @@ static bool starts_clause(int word, const struct window *w)
     }
 }
 
-/* Whether the parenthesis opens the arguments of a call, and not the parameters of a routine. */
+/* Whether the parenthesis opens the arguments of a call, and not a list of parameters or columns. */
 static bool opens_call(const struct window *w)
 {
     int head = w->second_before;
     return w->token == '(' && is_json_word(w->before) && head != '.' && head != FUNCTION &&
-           head != PROCEDURE && head != ROUTINE && head != AGGREGATE && head != TABLE;
+           head != PROCEDURE && head != ROUTINE && head != AGGREGATE && head != TABLE &&
+           head != EXISTS && head != AS;
 }
 
 /* `groups` is the stack of open groups, above one that stands for the whole text. */

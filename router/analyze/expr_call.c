@@ -170,6 +170,10 @@ struct status *analyze_func(struct analyzer *z, struct scope *sc, const PgQuery_
     if (named != 0) {
         return coerce(z, c.args[0], named, -1, CAST_EXPLICIT, out);
     }
+    if (c.n == 1 && c.types[0] == TYPE_UNKNOWN && !has_literal && strcmp(name, "json") == 0) {
+        TRY(coerce_unknown(z, &c.args[0])); /* SQL/JSON's JSON($1) takes a text. */
+        return coerce(z, c.args[0], TYPE_JSON, -1, CAST_EXPLICIT, out);
+    }
     const struct func_def *f;
     struct status *st = call_resolve(z, &c, fc->agg_star, &f, want, &result);
     struct expr **args = c.args;

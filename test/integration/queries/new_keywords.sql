@@ -29,5 +29,8 @@ CREATE VIEW calls AS SELECT json_value('{"a": 1}', 'a'), json_array(1), merge_ac
 SELECT * FROM calls
 SELECT pg_get_viewdef('calls')
 DROP FUNCTION json_exists(json, text, int), json_table(int)
+CREATE TABLE IF NOT EXISTS json_query (format json); CREATE FUNCTION json_scalar(format json, OUT value text) LANGUAGE sql AS 'SELECT format::text'
+SELECT format::text FROM json_to_record('{"format": 1}') AS json_table (format json)
+DROP FUNCTION IF EXISTS json_scalar(format json, OUT value text)
 SELECT $1a
 SELECT 1a
