@@ -269,14 +269,32 @@ static struct pnode *with_key(struct planner *p, const struct pnode *scan, const
     return n;
 }
 
+static bool is_searched(const struct planner *p, const struct rel *table)
+{
+    return p->nearest != NULL && p->nearest->table->vars == table->vars;
+}
+
+void nearest_keep_conditions(struct planner *p, const struct access_request *q,
+                             struct access_path *path)
+{
+    if (!is_searched(p, q->table)) {
+        return;
+    }
+    bool *settled = ARENA_ARRAY(p->a, bool, q->nconds + 1);
+    for (int i = 0; i < q->nconds; i++) {
+        settled[i] = path->settled[i] && is_pushable(p, q->conds[i]);
+    }
+    path->settled = settled;
+}
+
 void nearest_follow(struct planner *p, const struct access_request *q,
                     const struct access_path *path, struct pnode *node)
 {
     struct nearest_order *o = p->nearest;
     struct pnode *scan = scan_in(node);
     struct scan *s = scan->scan;
-    if (o == NULL || o->table->vars != q->table->vars || s->is_point || path->presorted > 0 ||
-        s->ngrouped > 0 || s->merged_by != 0) {
+    if (!is_searched(p, q->table) || s->is_point || path->presorted > 0 || s->ngrouped > 0 ||
+        s->merged_by != 0) {
         return;
     }
     struct nearest_scan *x = ARENA_NEW(p->a, struct nearest_scan);

@@ -41,6 +41,10 @@ struct nearest_scan {
 struct nearest_order *nearest_order_of(struct planner *p, struct rel *sort);
 /* Whether a vector index of r, a table with or without a filter, serves the wish. */
 bool nearest_has_index(struct planner *p, struct rel *r, const struct order_wish *wish);
+/* Rows that a vector index finds do not come from the path's key spans. So a condition that the
+ * shards cannot test must stay in the filter above the scan, even if the spans imply it. */
+void nearest_keep_conditions(struct planner *p, const struct access_request *q,
+                             struct access_path *path);
 /* Makes `node`, which reads the table by the path, follow p->nearest if that is about this table. */
 void nearest_follow(struct planner *p, const struct access_request *q,
                     const struct access_path *path, struct pnode *node);

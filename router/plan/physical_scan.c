@@ -168,6 +168,7 @@ struct status *physical_scan(struct planner *p, struct rel *t, int nconds, struc
     if (path.scan == NULL) {
         return no_index(t);
     }
+    nearest_keep_conditions(p, &q, &path);
     *out = path_node(p, t, &path, nconds, conds, NULL);
     nearest_follow(p, &q, &path, *out);
     if (wish != NULL) {

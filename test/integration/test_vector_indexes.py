@@ -1,8 +1,9 @@
 #!/usr/bin/python3
-"""Vector indexes: searches against exact ones, under writes, schema changes, splits, restores and training in the background.
+"""Vector indexes: searches against exact ones, under writes, schema changes, splits, moves, restores and training in the background.
 
     test_vector_indexes.py [case ...]
 """
+import contextlib
 import math
 import os
 import random
@@ -17,6 +18,7 @@ import psycopg2
 from cluster import Cluster, query
 from postgres import PG
 from server import await_that, expect, run_cases
+from test_rescue import Nodes
 
 DIMS, ROWS = 9, 1500
 CENTERS = [[rng.gauss(0, 1) for _ in range(DIMS)] for rng in map(random.Random, range(30))]
@@ -177,6 +179,25 @@ def filters_and_joins(c):
     expect(query(conn, f"SELECT kind FROM chunks ORDER BY {distance} LIMIT 10") == [(7,)] * 10, "a search under a policy")
 
 
+def conditions_on_keys(c):
+    """A condition that gives the key range of an exact search, and that shards cannot test, holds for the index's rows too."""
+    conn, rng = connect(c), random.Random(9)
+    rows = create(conn, "ranged", rng, rows=4 * ROWS)
+    query(conn, """CREATE INDEX ON ranged USING hnsw (v vector_l2_ops); ANALYZE ranged;
+        CREATE DOMAIN positive AS int CHECK (VALUE > 0); SET app.first = 100""")
+    condition = "id >= current_setting('app.first')::positive"
+
+    def expect_in_range(where):
+        sql = f"SELECT id FROM ranged {where} ORDER BY v <-> '{rows[7]}' LIMIT 5"
+        found = [i for i, in query(conn, sql)]
+        expect(len(found) == 5 and min(found) >= 100 and keys_read(conn, sql) < ROWS, f"{sql}: {found}")
+
+    expect_in_range(f"WHERE {condition}")
+    query(conn, "CREATE ROLE ranger; GRANT SELECT ON ranged TO ranger; ALTER TABLE ranged ENABLE ROW LEVEL SECURITY;"
+                f"CREATE POLICY own ON ranged USING ({condition}); SET ROLE ranger")
+    expect_in_range("")
+
+
 def partial_and_partitioned(c):
     conn, rng = connect(c), random.Random(4)
     query(conn, f"""CREATE TABLE parts (id int, kind int, v vector({DIMS})) PARTITION BY RANGE (id);
@@ -292,12 +313,39 @@ def splits_and_copies(c):
     expect_trained(conn, "kept", rows)
 
 
-CASES = [every_class, random_writes, filters_and_joins, partial_and_partitioned, serializable, schema_changes, grows_by_itself,
-         splits_and_copies]
+def moves():
+    """The shard with the index comes to node 4, which takes the place of node 3 and has read no centroids before."""
+    with contextlib.ExitStack() as stack:
+        nodes, rng = Nodes(stack, 3), random.Random(10)
+        nodes.says("shard balance off", 0)
+        conn = nodes.connect(1)
+        query(conn, "CREATE EXTENSION vector")
+        rows = create(conn, "moved", rng)
+        query(conn, "CREATE INDEX ON moved USING hnsw (v vector_l2_ops); ANALYZE moved")
+        code, text = nodes.sherd("shard split 2 --at", "table moved (700)")
+        expect(code == 0, text)
+        for shard in 2, 3:
+            nodes.says(f"shard lead {shard} --node 1", 0, "is led by node 1")
+        nodes[3].stop()
+        nodes.join(4)
+        nodes.says("shard move 3 --from 3 --to 4", 0, "has moved")
+        nodes.says("shard lead 3 --node 4", 0, "is led by node 4")
+        for conn in nodes.connect(4), conn:
+            query(conn, "SET hnsw.ef_search = 3")
+            for number in 5, 900:
+                rows[number] = point(rng)
+                query(conn, f"UPDATE moved SET v = '{rows[number]}' WHERE id = {number}")
+                expect(query(conn, nearest("moved", rows[number], 1)) == [(number,)], f"row {number} is not found")
+            expect_trained(conn, "moved", rows)
+
+
+CASES = [every_class, random_writes, filters_and_joins, conditions_on_keys, partial_and_partitioned, serializable, schema_changes,
+         grows_by_itself, splits_and_copies]
 
 if __name__ == "__main__":
     with tempfile.TemporaryDirectory() as backups, mock.patch.dict(os.environ, SHERDD_BACKUP_DIRECTORIES=f"[{backups}]"), Cluster(1) as one:
         one.backups = backups
         query(one.connect(), "CREATE EXTENSION vector")
         chosen = [case for case in CASES if case.__name__ in sys.argv or not sys.argv[1:]]
-        sys.exit(run_cases([(case.__name__, lambda case=case: case(one)) for case in chosen]))
+        failed = run_cases([(case.__name__, lambda case=case: case(one)) for case in chosen])
+    sys.exit(failed or run_cases([("moves", moves)] if "moves" in sys.argv or not sys.argv[1:] else []))
