@@ -7,6 +7,7 @@ from decimal import Decimal, InvalidOperation
 from wire import Wire, fields, row
 
 FLOATS = {"700", "701"}
+TYPE_NAMES = {}  # by oid, for an extension's types, which have another oid on each server
 BAD_VALUE = re.compile(r'cannot use "|multiple decimal points|"\w+" (must be|is incompatible)|.* in ts(query|vector)')
 # With these, any of several equal values may stand for all.
 PICKS_ONE = re.compile(r"GROUP|DISTINCT|UNION|EXCEPT|INTERSECT|LIMIT|OFFSET|FETCH FIRST|\bmin\(|\bmax\(")
@@ -28,7 +29,8 @@ def described(body):
     out, at = [], 2
     for _ in range(struct.unpack(">H", body[:2])[0]):
         end = body.index(b"\0", at)
-        out.append((body[at:end].decode(), str(struct.unpack(">I", body[end + 7:end + 11])[0])))
+        oid = str(struct.unpack(">I", body[end + 7:end + 11])[0])
+        out.append((body[at:end].decode(), TYPE_NAMES.get(oid, oid)))
         at = end + 19
     return out
 
