@@ -309,7 +309,11 @@ static void flag(struct explain_item *step, const char *key)
 /* The vector index that the node searches, or NULL. */
 static const Sherd__V1__IndexDesc *vector_index_of(const struct explain *x, const struct pnode *n)
 {
-    return n->kind == P_SCAN ? nearest_index(&x->r->x->env, n->scan) : NULL;
+    if (n->kind != P_SCAN || n->scan->nearest == NULL) {
+        return NULL;
+    }
+    /* plan_describe() has no execution, and so no settings. */
+    return x->r->x != NULL ? nearest_index(&x->r->x->env, n->scan) : n->scan->nearest->index;
 }
 
 static void scan_details(struct explain *x, const struct pnode *n, const struct pnode *outer,
