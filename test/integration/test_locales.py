@@ -21,9 +21,9 @@ CREATE INDEX in_swedish ON words (w COLLATE "sv-x-icu" DESC);
 INSERT INTO words SELECT w, w, '[1,2]', '::1/64', '101', '1,2', '<a/>', 1.5, '10:00+02' FROM unnest('{Zug,Äste,bach,a10,a9}'::text[]) w;
 """
 IN_ORDER = [("a10",), ("a9",), ("Äste",), ("bach",), ("Zug",)]
-NEWER_ICU = "#include <unicode/ucol.h>\nvoid ucol_getVersion(const UCollator *c, UVersionInfo v) { v[0] = v[1] = v[2] = v[3] = 9; }"
+NEWER_ICU = "void ucol_getVersion_72(const void *c, char *v) { v[0] = v[1] = v[2] = v[3] = 9; }"
 NEWER_LIBRARIES = """
-void u_getVersion(UVersionInfo v) { v[0] = 99; }
+void u_getVersion_72(char *v) { v[0] = 99; }
 int sb_stemmer_length(void *stemmer) { return 1; }
 """
 BY_LIBRARIES = """

@@ -5,7 +5,7 @@ import subprocess
 import sys
 
 from cluster import Cluster
-from postgres import Postgres, programs
+from postgres import Postgres, expect_as_postgres, programs
 from server import expect, run_cases
 from test_queries_beside_pg import QUERIES, answer
 from wire import Wire
@@ -55,9 +55,9 @@ def functions_of_18(c):
     with Postgres(major=18) as pg:
         theirs = Wire(pg.port)
         for line in OF_18:
-            same((line, answer(w.query(line), False)), (line, answer(theirs.query(line), False)))
+            expect_as_postgres(answer(w.query(line), False), answer(theirs.query(line), False), line)
         words = "'ÀΣςſİıẞßǅ Ꭰꭰ ſKµ'"
-        same(w.rows(f"SELECT casefold({words})"), theirs.rows(f"SELECT casefold({words} COLLATE pg_c_utf8)"))
+        expect_as_postgres(w.rows(f"SELECT casefold({words})"), theirs.rows(f"SELECT casefold({words} COLLATE pg_c_utf8)"))
     same(answer(w.query("SELECT uuidv7('-100 years')"), False)[0][0][0], "22008")
 
 
