@@ -15,6 +15,7 @@
 #include "partition/inherit.h"
 #include "partition/partition.h"
 #include "routine/define.h"
+#include "search/search.h"
 #include "table/constraints.h"
 #include "table/ttl.h"
 #include "trigger/event_trigger.h"
@@ -433,6 +434,33 @@ static struct status *find_locked_closure(struct ddl *d, struct plan_env *env,
     return NULL;
 }
 
+/* Temporary ones do not count, because nothing may keep a session's end from removing them. */
+static bool has_search_object(const struct catalog *catalog, const struct closure *c)
+{
+    for (int i = 0; i < c->n; i++) {
+        const Sherd__V1__TypeDesc *t = catalog_type_by_id(catalog, c->v[i].object.id);
+        if (t != NULL && search_type_of_desc(t) != 0 &&
+            catalog_schema_by_id(catalog, t->schema_id)->temp_node == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* An index that takes its text search configuration from a column cannot be rebuilt if a row still
+ * names a dropped one. That refuses the statement, which would leave a row that nobody can delete. */
+static struct status *remove_and_reindex(struct ddl *d, const struct plan_env *env,
+                                         const struct closure *c)
+{
+    struct catalog *before = catalog_ref(d->catalog);
+    struct status *st = remove_members(d, env, c);
+    if (st == NULL && has_search_object(before, c)) {
+        st = search_indexes_follow(d, before);
+    }
+    catalog_unref(before);
+    return st;
+}
+
 static struct status *drop(struct ddl *d, const struct object_ref *targets, int ntargets,
                            PgQuery__DropBehavior behavior, bool keeps_target)
 {
@@ -447,7 +475,7 @@ static struct status *drop(struct ddl *d, const struct object_ref *targets, int 
         c.n--;
     }
     TRY(ddl_events_note_dropped(d, &env, &c));
-    TRY(remove_members(d, &env, &c));
+    TRY(remove_and_reindex(d, &env, &c));
     for (int i = 0; i < c.n; i++) { /* A TTL would go by the next column that gets the name. */
         TRY(c.v[i].object.class == OBJECT_COLUMN ? ttl_check_columns(d, c.v[i].object.id) : NULL);
     }

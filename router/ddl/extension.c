@@ -83,11 +83,35 @@ static struct status *place(struct ddl *d, Sherd__V1__ExtensionDesc *x, const ch
     return NULL;
 }
 
-static struct status *create_row_type(struct ddl *d, uint32_t schema, int i)
+bool extension_has_row_type(struct ddl *d, uint32_t id)
 {
+    for (int i = 0; i < EXTENSION_ROW_TYPES_MAX; i++) {
+        const Sherd__V1__TypeDesc *t = extension_row_type(&d->x->env, EXTENSION_TABLEFUNC, i);
+        if (t != NULL && t->id == id) {
+            return true;
+        }
+    }
+    return false;
+}
+
+struct status *extension_guard_type(struct ddl *d, const Sherd__V1__TypeDesc *t, const char *verb)
+{
+    if (!extension_has_row_type(d, t->id)) {
+        return NULL;
+    }
+    return status_hint(status_sql(CONSTRAINT, "2BP01",
+                                  "cannot %s type %s because extension tablefunc requires it", verb,
+                                  t->name),
+                       "You can %s extension tablefunc instead.", verb);
+}
+
+static struct status *create_row_type(struct ddl *d, const Sherd__V1__ExtensionDesc *x, int i)
+{
+    const char *schema = schema_name(d->catalog, x->schema_id);
     Sherd__V1__TypeDesc *t;
-    TRY(type_begin(d, (struct type_ref){schema_name(d->catalog, schema), extension_row_type_name(i)},
+    TRY(type_begin(d, (struct type_ref){schema, extension_row_type_name(i)},
                    SHERD__V1__TYPE_KIND__TYPE_KIND_COMPOSITE, 1, &t));
+    t->owner = x->owner;
     t->n_fields = (size_t)i + 3;
     t->fields = ARENA_ARRAY(d->a, Sherd__V1__TypeField *, t->n_fields);
     for (size_t k = 0; k < t->n_fields; k++) {
@@ -146,7 +170,7 @@ static struct status *install(struct ddl *d, enum extension e, const char *schem
     ddl_put(d, extension_key(d, &x), &x);
     comment_put(d, x.database_id, CLASS_PG_EXTENSION, x.id, def->comment);
     for (int i = 0; e == EXTENSION_TABLEFUNC && x.schema_id != 0 && i < EXTENSION_ROW_TYPES_MAX; i++) {
-        TRY(create_row_type(d, x.schema_id, i));
+        TRY(create_row_type(d, &x, i));
     }
     return NULL;
 }
@@ -215,9 +239,11 @@ struct status *extension_set_schema(struct ddl *d, const PgQuery__AlterObjectSch
     }
     Sherd__V1__ExtensionDesc moved = *old;
     TRY(place(d, &moved, s->newschema));
-    for (int i = 0; moved.schema_id != old->schema_id && i < EXTENSION_ROW_TYPES_MAX; i++) {
-        const Sherd__V1__TypeDesc *t = extension_row_type(&d->x->env, extension_named(old->name), i);
-        TRY(t != NULL ? move_row_type(d, t, moved.schema_id) : NULL);
+    enum extension e = extension_named(old->name);
+    bool moves_types = e == EXTENSION_TABLEFUNC && moved.schema_id != old->schema_id;
+    for (int i = 0; moves_types && i < EXTENSION_ROW_TYPES_MAX; i++) {
+        const Sherd__V1__TypeDesc *t = extension_row_type(&d->x->env, e, i); /* none in pg_catalog */
+        TRY(t != NULL ? move_row_type(d, t, moved.schema_id) : create_row_type(d, &moved, i));
     }
     ddl_compare(d, extension_key(d, old));
     ddl_put(d, extension_key(d, old), &moved);

@@ -25,6 +25,11 @@ struct status *extension_drop(struct ddl *d, const PgQuery__DropStmt *s) STATUS_
 struct status *extension_commented(struct ddl *d, const PgQuery__CommentStmt *s,
                                    uint32_t *out_oid) STATUS_MUST_CHECK;
 struct slice extension_key(struct ddl *d, const Sherd__V1__ExtensionDesc *x);
+/* Whether the type with this id belongs to an extension. Only its extension may change or drop it. */
+bool extension_has_row_type(struct ddl *d, uint32_t id);
+/* 2BP01 for such a type. The verb is "drop" or "alter". */
+struct status *extension_guard_type(struct ddl *d, const Sherd__V1__TypeDesc *t,
+                                    const char *verb) STATUS_MUST_CHECK;
 /* As type_note_use(); nothing for EXTENSION_NONE. */
 void extension_note_use(struct ddl *d, enum extension e);
 /* For each node of a tree whose text will be kept: a member gets the schema "#<extension>". */

@@ -401,6 +401,9 @@ static struct status *visit(struct table_call *c, struct tree_walk *w, struct da
         q.values = &key;
         TRY(run(c, &q, &level.children));
     }
+    if (level.children.n > 0 && level.children.ncols < 2) {
+        return bad_source("The query of connectby must return a key and a parent key.");
+    }
     for (int i = 0; i < 2 && level.children.n > 0; i++) {
         TRY(type_mismatch(c, "key in the table", level.children.types[i], i));
     }

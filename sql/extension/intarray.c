@@ -328,10 +328,12 @@ static void query_output(UNUSED const struct type_io *io, UNUSED const struct ty
 const struct type_ops type_ops_query_int = {
     .input = query_input, .output = query_output, .recv = query_input, .send = query_output};
 
-static bool has_operand(const void *sorted, struct slice operand)
+static struct status *has_operand(const void *sorted, struct slice operand, bool *out)
 {
-    int64_t value;
-    return !status_consume(int_input(TYPE_INT4, operand, &value)) && sorted_has(sorted, value);
+    int64_t value = 0;
+    TRY(int_input(TYPE_INT4, operand, &value));
+    *out = sorted_has(sorted, value);
+    return NULL;
 }
 
 FUNC(fn_int_matches)

@@ -6,6 +6,7 @@
 enum {
     OPERAND = 'v',
     NESTING_MAX = 100,
+    QUERY_BYTES_MAX = 1 << 20,         /* Its tree can take about 50 times as much memory. */
     PENDING_MAX = 2 * NESTING_MAX + 3, /* each level may hold the left sides of an | and an & */
 };
 
@@ -53,6 +54,11 @@ static struct status *parse_factor(struct logic_parser *p)
         TRY(p->read(&p->in, &operand));
         buf_put_u8(p->out, OPERAND);
         buf_put_bytes(p->out, buf_slice(&operand));
+    }
+    if (p->out->len + negations > QUERY_BYTES_MAX) {
+        return status_hint(
+            status_sql(LIMIT, "54000", "the query is larger than %d bytes", QUERY_BYTES_MAX),
+            "Split it into several conditions.");
     }
     for (; negations > 0; negations--) {
         buf_put_u8(p->out, '!');
@@ -115,7 +121,7 @@ struct status *logic_evaluate(const struct datum *query, logic_operand_test test
             return damaged();
         }
         if (kind == OPERAND) {
-            stack[n++] = test(ctx, read_bytes(&r));
+            TRY(test(ctx, read_bytes(&r), &stack[n++]));
         } else if (kind == '!') {
             stack[n - 1] = !stack[n - 1];
         } else {

@@ -17,7 +17,7 @@ struct status *logic_parse(struct arena *a, struct slice text, logic_operand_rea
                            struct datum *out) STATUS_MUST_CHECK;
 void logic_format(const struct datum *query, struct buf *out);
 
-typedef bool (*logic_operand_test)(const void *ctx, struct slice operand);
+typedef struct status *(*logic_operand_test)(const void *ctx, struct slice operand, bool *out);
 struct status *logic_evaluate(const struct datum *query, logic_operand_test test, const void *ctx,
                               bool *out) STATUS_MUST_CHECK;
 

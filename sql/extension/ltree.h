@@ -9,8 +9,20 @@
 #define SQL_EXTENSION_LTREE_H
 
 #include "../search/text_search.h"
+#include "base/turn.h"
 
-enum { LTREE_SEPARATOR = 1, LTREE_LEVELS_MAX = 65535 };
+enum { LTREE_SEPARATOR = 1, LTREE_LEVELS_MAX = 65535, LTREE_BYTES_PER_TURN = 1 << 16 };
+
+/* Counts compared bytes, and now and then lets other work run. That also notices a cancel. */
+static inline struct status *ltree_count_work(size_t *io_work, size_t bytes)
+{
+    *io_work += bytes;
+    if (*io_work < LTREE_BYTES_PER_TURN) {
+        return NULL;
+    }
+    *io_work = 0;
+    return turn_share_here();
+}
 
 /* Removes the first piece from *rest, up to the separator. False when nothing is left. */
 static inline bool ltree_next_piece(struct slice *rest, uint8_t separator, struct slice *out)

@@ -69,12 +69,14 @@ FUNC(fn_ltree_index)
     from += from < 0 ? ltree_levels(rest) : 0;
     *out = datum_int(-1);
     struct slice label;
+    size_t work = 0;
     for (int64_t i = 0; wanted.len > 0 && rest.len > 0; i++) {
         if (i >= from && is_ancestor(wanted, rest)) {
             *out = datum_int(i);
             break;
         }
         ltree_next_piece(&rest, LTREE_SEPARATOR, &label);
+        TRY(ltree_count_work(&work, wanted.len));
     }
     return NULL;
 }
@@ -211,9 +213,11 @@ static struct status *search_paths(const struct eval_ctx *ctx, const struct datu
     struct value_list paths;
     struct datum path = DATUM_NULL;
     bool passes = false;
+    size_t work = 0;
     TRY(list_open(f->args[side], &args[side], &paths));
     while (!passes && list_next(&paths, &path)) {
         TRY(test_path(test, datum_slice(&path), f->args[1 - side], &args[1 - side], &passes));
+        TRY(ltree_count_work(&work, (size_t)path.len + args[1 - side].len));
     }
     if (f->result == TYPE_BOOL) {
         *out = datum_bool(passes);

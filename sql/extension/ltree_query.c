@@ -66,6 +66,13 @@ static bool label_matches(struct slice pattern, struct slice label)
                        : word_matches(pattern, label, is_prefix);
 }
 
+static struct status *test_label(struct slice pattern, struct slice label, size_t *io_work,
+                                 bool *out)
+{
+    *out = label_matches(pattern, label);
+    return ltree_count_work(io_work, pattern.len * label.len); /* Words are compared in pairs. */
+}
+
 /* ---- lquery ---- */
 
 /* One item of an lquery. It matches from `least` to `most` labels. */
@@ -176,41 +183,47 @@ static struct status *read_item(struct slice text, struct lquery_item *out)
     return ts_take(&in, '{') ? take_quantifier(&in, out) : NULL;
 }
 
-static bool item_takes(const struct lquery_item *item, struct slice label)
+static struct status *item_takes(const struct lquery_item *item, struct slice label,
+                                 size_t *io_work, bool *out)
 {
     bool is_found = item->choices.len == 0;
     for (struct slice rest = item->choices, one; !is_found && ltree_next_piece(&rest, '|', &one);) {
-        is_found = label_matches(one, label);
+        TRY(test_label(one, label, io_work, &is_found));
     }
-    return is_found != item->is_negated;
+    *out = is_found != item->is_negated;
+    return NULL;
 }
 
 /*
  * before[i] tells whether the earlier items can match exactly the first i labels. This computes the
- * same with one more item, in one pass over the path, so no pattern needs backtracking. It returns
- * whether any position is reached.
+ * same with one more item, in one pass over the path, so no pattern needs backtracking. *out_any
+ * tells whether any position is reached.
  */
-static bool advance(const struct lquery_item *item, struct slice path, int64_t levels,
-                    const uint8_t *before, uint8_t *after)
+static struct status *advance(const struct lquery_item *item, struct slice path, int64_t levels,
+                              const uint8_t *before, uint8_t *after, bool *out_any)
 {
     int64_t start = -1;   /* the latest position from which the item has enough labels */
     int64_t run = 0;      /* the item takes all labels from here on */
     int64_t reached = -1; /* the latest position of `before` so far */
-    bool is_any = false;
+    size_t work = 0;
+    *out_any = false;
     for (int64_t end = 0; end <= levels; end++) {
         struct slice label;
         if (end > 0 && ltree_next_piece(&path, LTREE_SEPARATOR, &label)) {
-            bool matters = reached >= run && end - reached <= item->most;
-            run = matters && item_takes(item, label) ? run : end;
+            bool is_taken = false;
+            if (reached >= run && end - reached <= item->most) {
+                TRY(item_takes(item, label, &work, &is_taken));
+            }
+            run = is_taken ? run : end;
         }
         reached = before[end] ? end : reached;
         if (end >= item->least && before[end - item->least]) {
             start = end - item->least;
         }
         after[end] = start >= run && end - start <= item->most;
-        is_any |= after[end];
+        *out_any |= after[end];
     }
-    return is_any;
+    return turn_share_here();
 }
 
 struct status *lquery_matches(struct slice query, struct slice path, bool *out)
@@ -225,11 +238,12 @@ struct status *lquery_matches(struct slice query, struct slice path, bool *out)
     for (struct slice text; ltree_next_piece(&query, '.', &text);) {
         struct lquery_item item;
         TRY(read_item(text, &item));
-        if (!advance(&item, path, levels, before, after)) {
+        bool is_any = false;
+        TRY(advance(&item, path, levels, before, after, &is_any));
+        if (!is_any) {
             return NULL;
         }
         memcpy(before, after, size);
-        TRY(turn_share_here());
     }
     *out = before[levels];
     return NULL;
@@ -264,15 +278,15 @@ struct status *ltxtquery_parse(struct arena *a, struct slice text, struct datum 
     return logic_parse(a, text, take_operand, out);
 }
 
-static bool occurs(const void *path, struct slice pattern)
+static struct status *occurs(const void *path, struct slice pattern, bool *out)
 {
     struct slice rest = *(const struct slice *)path;
-    for (struct slice label; ltree_next_piece(&rest, LTREE_SEPARATOR, &label);) {
-        if (label_matches(pattern, label)) {
-            return true;
-        }
+    size_t work = 0;
+    *out = false;
+    for (struct slice label; !*out && ltree_next_piece(&rest, LTREE_SEPARATOR, &label);) {
+        TRY(test_label(pattern, label, &work, out));
     }
-    return false;
+    return NULL;
 }
 
 struct status *ltxtquery_matches(const struct datum *query, struct slice path, bool *out)

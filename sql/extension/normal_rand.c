@@ -1,5 +1,6 @@
 /* tablefunc's normal_rand(). Its other functions run queries: see router/session/table_functions.c. */
 #include "../datums.h"
+#include "base/turn.h"
 #include "func_rows_contrib.h"
 
 #include <math.h>
@@ -18,6 +19,7 @@ FUNC(fn_normal_rand)
         TRY(fn_random(ctx, NULL, 0, &turn));
         double standard = sqrt(-2 * log(1 - radius.f)) * cos(2 * M_PI * turn.f);
         TRY(datums_add(ctx->arena, &rows, datum_float(args[1].f + args[2].f * standard)));
+        TRY(i % TURN_LOOK_EACH == 0 ? turn_share_here() : NULL);
     }
     return datums_array(ctx->arena, TYPE_FLOAT8, &rows, out);
 }

@@ -204,8 +204,40 @@ def indexes_follow_changes(w):
     w.rows("create text search configuration spare (copy = own); insert into docs values (3, 'oars', 'spare')")
     assert outcome(w, "drop text search configuration spare") == ["42704"]
     w.rows("delete from docs where id = 3; drop text search configuration spare")
+    w.rows("create schema aside; create text search configuration aside.spare (copy = own);"
+           "insert into docs values (3, 'oars', 'aside.spare')")
+    assert outcome(w, "drop schema aside cascade") == ["42704"]
+    w.rows("delete from docs where id = 3; create type setup as (config regconfig); create table indirect (s setup, n oid, body text);"
+           "insert into indirect values (row('aside.spare'), 'aside.spare'::regconfig, 'oars');"
+           "create index by_field on indirect using gin (to_tsvector((s).config, body));"
+           "create index by_number on indirect using gin (to_tsvector(n, body))")
+    assert {"by_field", "by_number"} <= set(notices(w, "alter text search configuration aside.spare drop mapping for asciiword"))
+    w.rows("drop table indirect; drop schema aside cascade")
     assert outcome(w, "create text search dictionary d (template = synonym, synonyms = mine)") == ["0A000"]
     assert outcome(w, "create text search dictionary d (template = simple, stopwords = mine)") == ["F0000"]
+
+
+def long_work_ends(w):
+    """Each of these would take many minutes."""
+    labels = "(repeat('a.', 60000) || 'a')::ltree"
+    for sql in (f"{labels} ~ ('*.' || repeat('b|', 300000) || 'b')::lquery",
+                "array_fill('a'::ltree, '{200000}') ? array_fill('b'::lquery, '{200000}')"):
+        answers = w.query(f"set local statement_timeout = 200; select {sql}")
+        assert [fields(body)["C"] for kind, body in answers if kind == b"E"] == ["57014"], sql
+    assert outcome(w, "select (repeat('!', 1100000) || '1')::query_int") == ["54000"]
+
+
+def tablefunc_keeps_its_types(w):
+    w.rows("create role pivoter; grant create on database sherd to pivoter; grant all on schema public to pivoter")
+    w.rows("create extension tablefunc schema pg_catalog; create type tablefunc_crosstab_2 as (mine int)")
+    assert outcome(w, "alter extension tablefunc set schema public") == ["42710"]
+    w.rows("drop type tablefunc_crosstab_2; alter extension tablefunc set schema public")
+    for change in ("rename to other", "add attribute x int", "rename attribute row_name to x", "owner to pivoter"):
+        assert outcome(w, f"alter type tablefunc_crosstab_2 {change}") == ["2BP01"]
+    assert outcome(w, "select * from connectby('', 'from docs --', '', '1', 0) t (a int, b int, level int)") == ["22023"]
+    w.rows("drop extension tablefunc; alter role pivoter superuser; set role pivoter; create extension tablefunc; reset role")
+    w.rows("drop owned by pivoter; drop role pivoter")
+    assert w.rows("select typname from pg_type where typname like 'tablefunc%'") == []
 
 
 def restore_keeps_everything(c, w):
@@ -236,6 +268,8 @@ def main():
             wrong = compare(w, Wire(pg.port, timeout=120), args)
         indexes_narrow_searches(w)
         indexes_follow_changes(w)
+        long_work_ends(w)
+        tablefunc_keeps_its_types(w)
         restore_keeps_everything(c, w)
     return wrong
 

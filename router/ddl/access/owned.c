@@ -456,7 +456,7 @@ static struct status *drop_all(struct ddl *d, const struct owned *list)
         if (o.id.kind == ACL_FUNCTION) {
             TRY(drop_objects(d, &(struct object_ref){OBJECT_ROUTINE, x->id, 0}, 1,
                              PG_QUERY__DROP_BEHAVIOR__DROP_CASCADE));
-        } else if (o.id.kind != 0 && x->kind != ACL_DATABASE) {
+        } else if (o.id.kind != 0 && x->kind != ACL_DATABASE && !extension_has_row_type(d, x->id)) {
             TRY(ddl_run_text(d, arena_printf(d->a, "DROP %s %s CASCADE", o.noun,
                                              x->schema != 0 ? qualified(d, x->schema, o.name)
                                                             : quoted(d, o.name))));

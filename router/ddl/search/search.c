@@ -190,13 +190,5 @@ struct status *search_drop(struct ddl *d, const PgQuery__DropStmt *s)
         TRY(st);
         targets[n++] = (struct object_ref){OBJECT_TYPE, t->id, type_desc_oid(t)};
     }
-    /* An index that takes its configuration from a column cannot be rebuilt if a row still names
-     * the object. That refuses the statement, which would leave a row that nobody can delete. */
-    struct catalog *before = catalog_ref(d->catalog);
-    struct status *st = drop_objects(d, targets, n, s->behavior);
-    if (st == NULL && n > 0) {
-        st = search_indexes_follow(d, before);
-    }
-    catalog_unref(before);
-    return st;
+    return drop_objects(d, targets, n, s->behavior);
 }

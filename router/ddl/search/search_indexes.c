@@ -19,10 +19,16 @@ static bool is_search_type(type_oid type)
     return type == TYPE_REGCONFIG || type == TYPE_REGDICTIONARY;
 }
 
-/* Whether the key may name a user's object: by a cast, or through a column. */
+/* Whether the key may name a user's object: by a cast, through a column, or as any other argument
+ * of a function that takes one, such as a field of a row or a number. */
 static bool may_apply_object(const Sherd__V1__TableDesc *t, const char *sql)
 {
-    bool may = strstr(sql, "regconfig") != NULL || strstr(sql, "regdictionary") != NULL;
+    static const char *const signs[] = {"regconfig",   "regdictionary", "to_tsvector", "to_tsquery",
+                                        "ts_headline", "ts_lexize",     "unaccent"};
+    bool may = false;
+    for (size_t i = 0; i < sizeof(signs) / sizeof(*signs); i++) {
+        may |= strstr(sql, signs[i]) != NULL;
+    }
     for (size_t i = 0; i < t->n_columns && sql[0] != '\0'; i++) {
         may |= is_search_type(t->columns[i]->type);
     }

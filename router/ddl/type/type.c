@@ -326,6 +326,7 @@ static struct status *find_kind(struct ddl *d, PgQuery__ObjectType type, const P
     if (is_domain && old->kind != SHERD__V1__TYPE_KIND__TYPE_KIND_DOMAIN) {
         return status_sql(INVALID, "42809", "\"%s\" is not a domain", type_ref_text(d, r));
     }
+    TRY(extension_guard_type(d, old, "alter"));
     return pb_copy(old, d->a, (void **)out);
 }
 

@@ -6,6 +6,7 @@
  */
 #include "type.h"
 
+#include "ddl/extension.h"
 #include "catalog/collation.h"
 #include "catalog/names.h"
 #include "collations.h"
@@ -119,6 +120,7 @@ static struct status *find_composite(struct ddl *d, const PgQuery__RangeVar *rv,
     if (old->kind != SHERD__V1__TYPE_KIND__TYPE_KIND_COMPOSITE) {
         return status_sql(INVALID, "42809", "%s is not a composite type", type_ref_text(d, r));
     }
+    TRY(extension_guard_type(d, old, "alter"));
     return pb_copy(old, d->a, (void **)out);
 }
 

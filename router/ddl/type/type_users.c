@@ -230,6 +230,7 @@ struct status *type_drop(struct ddl *d, const PgQuery__DropStmt *s)
         if (is_domain && t->kind != SHERD__V1__TYPE_KIND__TYPE_KIND_DOMAIN) {
             return status_sql(INVALID, "42809", "\"%s\" is not a domain", type_ref_text(d, r));
         }
+        TRY(extension_guard_type(d, t, "drop"));
         struct object_ref target = {OBJECT_TYPE, t->id, type_desc_oid(t)};
         if (t->kind == SHERD__V1__TYPE_KIND__TYPE_KIND_MULTIRANGE) {
             const char *range = type_shown(d->a, d->x->env.io, range_single(type_desc_oid(t)), -1);

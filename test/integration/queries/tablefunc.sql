@@ -48,6 +48,7 @@ select * from normal_rand(2, 5, 0)
 select normal_rand(-1, 0, 1)
 create function wide() returns setof tablefunc_crosstab_2 language sql as $$ select * from crosstab2('select town, 1, shop from sales order by 1') $$
 select * from wide()
+drop type tablefunc_crosstab_3
 create schema pivots; alter extension tablefunc set schema pivots
 select pg_typeof(null::pivots.tablefunc_crosstab_4)
 drop extension tablefunc
