@@ -70,7 +70,11 @@ uint32_t extensions_used_by_name(struct slice name, bool is_operator)
          f = func_next(f, is_operator)) {
         uint32_t own = EXTENSION_BIT(extension_of(f->id));
         all |= own;
-        without_own_type |= own & ~extensions_of_types(f->args, f->nargs);
+        /* One argument of another type is enough, because the rest can be untyped literals. */
+        without_own_type |= f->nargs == 0 ? own : 0;
+        for (int i = 0; i < f->nargs; i++) {
+            without_own_type |= own & ~extensions_of_types(&f->args[i], 1);
+        }
     }
     /* Untyped literals alone choose a built-in function, if there is one. */
     return (all & EXTENSION_BIT(EXTENSION_NONE)) != 0 ? without_own_type : all;

@@ -4,6 +4,9 @@ create table posts (id int primary key, tags int[])
 create index on posts using gist (tags)
 select '{1,NULL}'::int[] @> '{1}'
 create extension intarray
+create domain with_one as int[] check (value @@ '1')
+drop extension intarray
+drop domain with_one
 select _int_contains('{1,NULL}', '{1}')
 select '{1,NULL}'::int8[] @> '{1}', icount('{1,NULL}'), sort('{2,1}', 1), sort('[3:4]={2,1}'), uniq('{{1,1},{2,3}}'), sort('{1}', 'up')
 select sort('{2,1}', 'up')
