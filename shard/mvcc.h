@@ -41,7 +41,10 @@ enum { MVCC_HEAD = 9 };   /* bytes before the row in a 'd' value */
 /* What mvcc_parse_data() needs of a 'd' value: its head and its stamp. */
 static inline size_t mvcc_head_len(struct slice value)
 {
-    bool has_stamp = value.len > MVCC_HEAD && (value.data[MVCC_HEAD - 1] & MVCC_PIECE) != 0;
+    if (value.len <= MVCC_HEAD) { /* gcc 14 reads the next byte below even without a stamp. */
+        return value.len;
+    }
+    bool has_stamp = (value.data[MVCC_HEAD - 1] & MVCC_PIECE) != 0;
     size_t len = MVCC_HEAD + (has_stamp ? (size_t)value.data[MVCC_HEAD] : 0);
     return len < value.len ? len : value.len;
 }
