@@ -399,6 +399,12 @@ static void stage(uint64_t group_id, const struct entry_op *op)
     s->number = get_u32(op->key.data + 34);
     s->group_id = group_id;
     buf_put_slice(&s->entry, op->value);
+    LIST_FOREACH(it, &seen.staged) /* A repeated commit writes the same key, as the store sees it. */
+    {
+        struct staged *old = LIST_ITEM(it, struct staged, link);
+        old->is_merged |= old->group_id == group_id && txn_id_eq(old->id, s->id) &&
+                          old->ts == s->ts && old->number == s->number;
+    }
     list_push_back(&seen.staged, &s->link);
 }
 
