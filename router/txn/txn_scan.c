@@ -206,7 +206,9 @@ static struct status *recut(struct fiber *f, struct scan *sc, struct scan_part *
     list_unlink(&p->link);
     buf_deinit(&p->resume_key);
     TRY(cut(sc, spans, n, next));
-    if (sc->is_latest && sc->parts.next->next != &sc->parts) {
+    /* W4: a shard may not move the snapshot while another one is read at the old snapshot. */
+    sc->is_single &= sc->parts.next->next == &sc->parts;
+    if (sc->is_latest && !sc->is_single) {
         /* R2 is for one shard: the halves of one that was split would be read at two timestamps. */
         sc->is_latest = false;
         return take_snapshot(f, sc);

@@ -27,6 +27,8 @@ sherd_add_test(sherd_sim COMMAND ${SHERD_PLAIN_BIN}/sherd_sim --seed 1 --seeds 2
 sherd_add_test(sherd_sim_checked COMMAND sherd_sim --seed 1000001 --seeds 40 NEEDS sherd_sim TIMEOUT 600 LABELS sim)
 # A rescue meets a shard that was split off while a voter was being removed, and that voter has missed the split.
 sherd_add_test(sherd_sim_rescue_after_split COMMAND ${SHERD_PLAIN_BIN}/sherd_sim --seed 6111 --loops 1 PLAIN sherd_sim TIMEOUT 60 LABELS sim)
+# An UPDATE waits for a row while its only shard splits, and the row gets a key in the other half.
+sherd_add_test(sherd_sim_update_across_split COMMAND ${SHERD_PLAIN_BIN}/sherd_sim --seed 727 --loops 4 PLAIN sherd_sim TIMEOUT 60 LABELS sim)
 
 # The checker of list-append histories, on hand-made ones.
 sherd_test(test_history
