@@ -87,7 +87,8 @@ struct status *int_input(type_oid type, struct slice s, int64_t *out)
     }
     if (rc == 2 || (type == TYPE_INT2 && v != (int16_t)v) ||
         (type == TYPE_INT4 && v != (int32_t)v)) {
-        return range_error(what, s);
+        /* Text that PostgreSQL 15 cannot read and 17 refuses too keeps the error of 15. */
+        return parse_int64(s, true, &v) == 1 ? input_syntax_error(what, s) : range_error(what, s);
     }
     *out = v;
     return NULL;

@@ -34,3 +34,7 @@ SELECT format::text FROM json_to_record('{"format": 1}') AS json_table (format j
 DROP FUNCTION IF EXISTS json_scalar(format json, OUT value text)
 SELECT $1a
 SELECT 1a
+-- Numbers in the newer forms that are too large keep the error that handlers expect.
+SELECT '0x8000'::int2
+SELECT '0x8000000000000000'::int8
+SELECT '3_000_000_000'::int4

@@ -4,8 +4,6 @@ SELECT 0x
 SELECT 1__0
 SELECT 0b12
 SELECT '0x7FFF'::int2, ' -0o17 '::int4, '+0b1_1'::int8, '1_000'::int, '0x_F'::int, '-0xFF_FFFF_FFFF_FFFF_FFFF'::numeric, '1_0.0_1e1_0'::numeric, '0b11'::numeric(4, 1)
-SELECT '0x8000'::int2
-SELECT '0x8000000000000000'::int8
 SELECT '_1'::int
 SELECT '1_'::int
 SELECT '0x'::int
