@@ -95,10 +95,15 @@ def errors_are_reads(c):
 
 def pages_in_advance(c):
     """A long scan at a node that does not lead, with others' writes, its own, an index, its end or an election between two pages."""
-    leader = c.shard_leader()
-    node, count = leader % 3 + 1, 120000
-    conn, other = c.connect(node), c.connect(node)
-    query(conn, f"CREATE TABLE paged (id int PRIMARY KEY, n int); INSERT INTO paged SELECT generate_series(1, {count}), 0")
+    def connect_elsewhere():
+        await_that(c.shard_leader, "the shard has a leader", 120)
+        leader = c.shard_leader()
+        node = leader % 3 + 1
+        return leader, node, c.connect(node), c.connect(node)
+
+    count = 120000
+    query(c.connect(), f"CREATE TABLE paged (id int PRIMARY KEY, n int); INSERT INTO paged SELECT generate_series(1, {count}), 0")
+    leader, node, conn, other = connect_elsewhere()
     rows = [(i, 0) for i in range(1, count + 1)]
     expect(query(conn, "SELECT * FROM paged ORDER BY id DESC") == rows[::-1], "other rows backwards")
 
@@ -111,6 +116,7 @@ def pages_in_advance(c):
                     lambda: query(conn, "UPDATE paged SET n = 2 WHERE id % 1000 = 0"),
                     lambda: query(other, "CREATE INDEX ON paged (n)"),
                     lambda: query(conn, "DECLARE d CURSOR FOR TABLE paged; MOVE 20000 d; CLOSE d"), elect):
+        leader, node, conn, other = connect_elsewhere()  # The leader may have changed.
         before = metric(c.sql_port(node) + 3, "sherd_scan_early_pages_total")
         query(conn, "BEGIN ISOLATION LEVEL REPEATABLE READ; DECLARE c CURSOR FOR SELECT * FROM paged ORDER BY id")
         first = query(conn, "FETCH 40000 c")
