@@ -404,7 +404,8 @@ Sherd__V1__IndexCode *index_code_survey(const struct catalog *c, struct arena *a
             add_schema(&s, code, settings[i] + strlen(INDEX_CODE_SCHEMA));
         } else {
             code->settings[code->n_settings++] = arena_strdup(a, settings[i]);
-            if (slice_has_prefix(slice_str(settings[i]), slice_str("default_text_search_config=")) &&
+            if (slice_has_prefix(slice_str(settings[i]),
+                                 slice_str("default_text_search_config=")) &&
                 strstr(settings[i], "=pg_catalog.") == NULL) {
                 s.default_config = strchr(settings[i], '=');
             }

@@ -6,11 +6,11 @@
  */
 #include "dependency.h"
 
-#include "search_objects.h"
 #include "collation.h"
 #include "extension.h"
 #include "names.h"
 #include "routine_names.h"
+#include "search_objects.h"
 #include "triggers.h"
 
 #include "base/check.h"
@@ -298,7 +298,8 @@ static const char *describe_type(const struct plan_env *env, struct arena *a, ty
     }
     if (search_type_of(oid) != 0) {
         const char *name = search_object_shown(env, a, search_type_of(oid), oid);
-        return arena_printf(a, "%s %s", search_noun(search_type_of(oid)), name != NULL ? name : "?");
+        return arena_printf(a, "%s %s", search_noun(search_type_of(oid)),
+                            name != NULL ? name : "?");
     }
     return arena_printf(a, "type %s", type_shown(a, env->io, oid, -1));
 }

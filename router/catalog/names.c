@@ -95,9 +95,10 @@ const char *quote_name(struct arena *a, const char *name)
 
 const char *quote_name_in(const struct plan_env *env, struct arena *a, const char *name)
 {
-    static const char *const keywords[] = {
-        "json",       "json_array",  "json_arrayagg",  "json_exists", "json_object", "json_objectagg",
-        "json_query", "json_scalar", "json_serialize", "json_table",  "json_value",  "merge_action"};
+    static const char *const keywords[] = {"json",        "json_array",  "json_arrayagg",
+                                           "json_exists", "json_object", "json_objectagg",
+                                           "json_query",  "json_scalar", "json_serialize",
+                                           "json_table",  "json_value",  "merge_action"};
     for (size_t i = 0; env->is_postgres_17 && i < sizeof(keywords) / sizeof(*keywords); i++) {
         if (strcmp(name, keywords[i]) == 0) {
             return arena_printf(a, "\"%s\"", name);

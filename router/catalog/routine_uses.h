@@ -29,7 +29,7 @@ struct routine_uses {
     struct routine_right *rights; /* not noted for a superuser */
     bool has_routines;            /* some name is that of a user's routine */
     int ncalls;                   /* calls of routines that were not inlined */
-    bool may_write; /* one of them is VOLATILE, or has been seen to call one that is */
+    bool may_write;   /* one of them is VOLATILE, or has been seen to call one that is */
     bool uses_search; /* it may apply users' text search objects, which then had search_stamp */
     uint64_t search_stamp;
 };

@@ -58,10 +58,10 @@
       3739, "regconfigsend")                                                                       \
     X(REGDICTIONARY, 0, "", 0, 'p', 3771, "regdictionaryin", 3772, "regdictionaryout", 3773,       \
       "regdictionaryrecv", 3774, "regdictionarysend")                                              \
-    X(VECTOR, 14302, "vector_ops", 14302, 'e', 14303, "vector_in", 14304,                          \
-      "vector_out", 14305, "vector_recv", 14001, "vector_send")                                    \
-    X(HALFVEC, 14312, "halfvec_ops", 14312, 'e', 14313, "halfvec_in", 14314,                       \
-      "halfvec_out", 14315, "halfvec_recv", 14051, "halfvec_send")                                 \
+    X(VECTOR, 14302, "vector_ops", 14302, 'e', 14303, "vector_in", 14304, "vector_out", 14305,     \
+      "vector_recv", 14001, "vector_send")                                                         \
+    X(HALFVEC, 14312, "halfvec_ops", 14312, 'e', 14313, "halfvec_in", 14314, "halfvec_out", 14315, \
+      "halfvec_recv", 14051, "halfvec_send")                                                       \
     X(SPARSEVEC, 14322, "sparsevec_ops", 14322, 'e', 14323, "sparsevec_in", 14324,                 \
       "sparsevec_out", 14325, "sparsevec_recv", 14101, "sparsevec_send")                           \
     X(HSTORE, 12572, "btree_hstore_ops", 12572, 'x', 12574, "hstore_in", 12575, "hstore_out",      \

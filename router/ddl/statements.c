@@ -1,9 +1,9 @@
 /* Runs a schema change, and answers questions about one, by its row in analyze/schema_changes.h. */
-#include "ddl/search/search.h"
 #include "access/access.h"
 #include "alter_database.h"
 #include "analyze/schema_changes.h"
 #include "ddl.h"
+#include "ddl/search/search.h"
 #include "extension.h"
 #include "routine/define.h"
 #include "table/statistics.h"

@@ -2,9 +2,9 @@
 #include "node_cost.h"
 
 #include "append.h"
-#include "nearest.h"
 #include "base/scoped.h"
 #include "estimate.h"
+#include "nearest.h"
 
 #define COST_UNIT 10000.0
 #define COST_WRITE 3000.0 /* of a row or an index entry */

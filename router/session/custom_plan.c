@@ -35,10 +35,9 @@ struct status *prepared_plan_for_values(struct fiber *f, struct session *s, stru
     if (*out == NULL || !plan_wants_custom(*out)) {
         return NULL;
     }
-    struct status *st =
-        p->parsed == NULL
-            ? parse_sql_as(f, slice_str(p->sql), session_is_postgres_17(s), &p->parsed)
-            : NULL;
+    struct status *st = p->parsed == NULL ? parse_sql_as(f, slice_str(p->sql),
+                                                         session_is_postgres_17(s), &p->parsed)
+                                          : NULL;
     st = st != NULL ? st : session_plan_for_values(f, s, p->parsed, p->index, values, out);
     if (st != NULL) {
         plan_unref(*out);

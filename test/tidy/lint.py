@@ -133,7 +133,9 @@ class Linters:
         """The language and the preprocessor flags. A header takes those of the nearest source that includes it."""
         def nearness(source):
             shared_folders = len(os.path.commonpath([source, path]))
-            return os.path.basename(path) in self.included_names(source), shared_folders, source.endswith(".c")
+            includes_it = os.path.basename(path) in self.included_names(source)
+            includes_the_same = not includes_it and not self.included_names(path).isdisjoint(self.included_names(source))
+            return includes_it, includes_the_same, shared_folders, source.endswith(".c")
 
         source = path if path in self.compiled else max(self.compiled, key=nearness)
         words = shlex.split(self.compiled[source]["command"])

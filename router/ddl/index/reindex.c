@@ -207,8 +207,8 @@ static struct status *take_over_copy(struct ddl *d, struct reindex_target target
     return NULL;
 }
 
-struct status *reindex_swap(struct fiber *f, struct router *r, uint32_t table_id, uint32_t index_oid,
-                            uint32_t copy_oid, uint64_t lock_timeout_ms)
+struct status *reindex_swap(struct fiber *f, struct router *r, uint32_t table_id,
+                            uint32_t index_oid, uint32_t copy_oid, uint64_t lock_timeout_ms)
 {
     SCOPED_CHANGE(d, f, r);
     struct txn *txn = txn_begin(d.router, &(struct txn_options){.isolation = TXN_READ_COMMITTED});

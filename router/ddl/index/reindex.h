@@ -20,8 +20,9 @@ struct status *reindex_schema(struct ddl *d, uint32_t schema_id,
 /* The two steps of an online rebuild. Without a statement, the copy is marked as the server's own. */
 struct status *reindex_build_copy(struct ddl *d, const Sherd__V1__TableDesc *t, uint32_t index_oid,
                                   uint32_t copy_oid) STATUS_MUST_CHECK;
-struct status *reindex_swap(struct fiber *f, struct router *r, uint32_t table_id, uint32_t index_oid,
-                            uint32_t copy_oid, uint64_t lock_timeout_ms) STATUS_MUST_CHECK;
+struct status *reindex_swap(struct fiber *f, struct router *r, uint32_t table_id,
+                            uint32_t index_oid, uint32_t copy_oid,
+                            uint64_t lock_timeout_ms) STATUS_MUST_CHECK;
 
 /* index.c: stores t, to which ix has been added as DELETE_ONLY, and builds ix beside writers. */
 struct status *index_create_online(struct ddl *d, Sherd__V1__TableDesc *t,

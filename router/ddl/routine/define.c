@@ -1,11 +1,11 @@
 /* What the definitions of aggregates, operators and casts have in common. See define.h. */
 #include "define.h"
 
-#include "ddl/search/search.h"
 #include "base/check.h"
 #include "catalog/extension.h"
 #include "catalog/names.h"
 #include "ddl/access/access.h"
+#include "ddl/search/search.h"
 #include "ddl/type/collations.h"
 #include "sql/calls.h"
 

@@ -4,9 +4,9 @@
  */
 #include "event_trigger.h"
 
-#include "catalog/search_objects.h"
 #include "catalog/names.h"
 #include "catalog/routine.h"
+#include "catalog/search_objects.h"
 #include "ddl/access/access.h"
 #include "ddl/extension.h"
 #include "ddl/type/collations.h"

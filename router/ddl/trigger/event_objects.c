@@ -1,9 +1,9 @@
 /* Describes objects for event triggers, in the words of PostgreSQL's pg_identify_object(). */
 #include "event_trigger.h"
 
-#include "catalog/search_objects.h"
 #include "catalog/names.h"
 #include "catalog/routine.h"
+#include "catalog/search_objects.h"
 #include "ddl/access/access.h"
 #include "ddl/extension.h"
 #include "ddl/type/collations.h"
