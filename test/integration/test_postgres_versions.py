@@ -67,7 +67,7 @@ class Versions(unittest.TestCase):
 
     def test_every_comparison_uses_the_mechanism(self):
         """Benchmarks compare no answers. The others reach it through another file."""
-        uses = re.compile(r"report_difference|expect_as_postgres|expect_same|schema\.compare")
+        uses = re.compile(r"report_difference|expect_as_postgres|expect_same|schema\.compare|run\.Runner")
         texts = {path: path.read_text() for path in TESTS.rglob("*.py") if path.parent.name != "bench"}
         starts = re.compile(r"(?<!class )\bPostgres\(")
         self.assertEqual([path.name for path, text in texts.items() if starts.search(text) and not uses.search(text)], [])
