@@ -206,7 +206,8 @@ def cursors_read_in_a_view(c):
     query(other, "ALTER TABLE t ADD pad text; CREATE INDEX ON t (v); ANALYZE t")
     conn = c.connect(autocommit=False)
     for level, order in (("SERIALIZABLE", "id"), ("READ COMMITTED", "v")):
-        query(conn, f"SET TRANSACTION ISOLATION LEVEL {level}; SET LOCAL enable_seqscan = off")  # A sort would read the last row.
+        query(conn, f"SET TRANSACTION ISOLATION LEVEL {level}")
+        query(conn, f"SET LOCAL enable_seqscan = {order == 'id'}")  # A plan with a sort would read the last row.
         query(conn, "UPDATE t SET pad = 'before' WHERE id % 2 = 0")
         query(conn, f"DECLARE c NO SCROLL CURSOR FOR SELECT id, pad, 0 / (5000 - id) FROM t WHERE v > 0 ORDER BY {order}")
         rows = query(conn, "FETCH 10 FROM c")
