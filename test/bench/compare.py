@@ -251,7 +251,7 @@ def main():
             slower += large.compare(other, lambda name: is_wanted("large " + name), a.rounds)
             if is_wanted("schema") and not a.against:
                 schema_latency(other.name, connect(other), a.rounds)
-                leader = sherd.cluster.shard_leader() or 1
+                leader = sherd.cluster.shard_leader()
                 schema_latency("sherd, at the leader", sherd.cluster.connect(leader), a.rounds)
                 schema_latency("sherd, at another node", sherd.cluster.connect(leader % 3 + 1), a.rounds)
             if is_wanted("commit") or is_wanted("deadlock"):

@@ -108,7 +108,7 @@ class Sherd:
         return [self.cluster.pid(i) for i in (1, 2, 3)]
 
     def leader(self):
-        return self.cluster.shard_leader() or 1
+        return self.cluster.shard_leader()
 
     def balance(self, switch):
         self.cluster.cli("shard", "balance", switch, "-p", str(self.cluster.sql_port(1) + 1))

@@ -105,7 +105,16 @@ class Cluster:
                     raise
                 time.sleep(0.02)
 
-    def shard_leader(self, shard=2, ask=None):
+    def shard_leader(self, shard=2):
+        """The node that leads the shard. Heartbeats report it, so a shard can serve statements before this is known."""
+        end = time.monotonic() + 120
+        while not (leader := self.reported_leader(shard)):
+            if time.monotonic() > end:
+                raise RuntimeError(f"no leader of shard {shard} was reported within 120 s")
+            time.sleep(0.02)
+        return leader
+
+    def reported_leader(self, shard=2, ask=None):
         """Node that leads the shard, by a node that is up; 0 when unknown."""
         import json
         for node in [ask] if ask else range(1, self.nodes + 1):

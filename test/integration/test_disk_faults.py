@@ -65,7 +65,7 @@ class Disks(Cluster):
 def lead(c, node):
     """Makes the node the leader of the first shard, by gRPC."""
     def is_leader():
-        if c.shard_leader(2, node) == node:
+        if c.reported_leader(2, node) == node:
             return True
         with grpc.insecure_channel(f"127.0.0.1:{c.sql_port(node) + 1}") as channel:
             body = bytes([0x08, 2, 0x10, node])  # shard_id, node_id
@@ -94,7 +94,7 @@ def full_one():
         leader = c.shard_leader()
         c.disks[leader].fill((RESERVE_MB - 16) << 20)
         await_that(lambda: is_low(c, leader), "the server sees it")
-        await_that(lambda: c.shard_leader() not in (0, leader), "another node leads")
+        await_that(lambda: c.reported_leader() not in (0, leader), "another node leads")
         w.await_progress("a write beside a nearly full disk")
         conn = c.connect(leader)  # its router serves
         query(conn, "INSERT INTO kept VALUES (-1, '')")

@@ -64,7 +64,7 @@ def main():
         await_that(lambda: all(len(w.acknowledged) >= 20 for w in writers), "every writer is at work")
         gaps = []
         for k in range(args.kills):
-            leader = c.shard_leader() or 1 + k % 3
+            leader = c.reported_leader() or 1 + k % 3
             at = time.monotonic()
             c.kill(leader)
             killed = time.monotonic()

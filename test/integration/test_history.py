@@ -22,6 +22,7 @@ def short_past(stack):
     (before,), = query(conn, "SELECT sherd_snapshot()")
     query(past, f"SET sherd.as_of = '{before}'")
     query(conn, "UPDATE jobs SET v = 1; UPDATE kept SET v = 1")
+    expect(query(past, "SELECT v FROM jobs WHERE id = 1") == [(0,)], "the past before it is collected")
     query(held, "BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT sherd_snapshot()")
     query(conn, "DELETE FROM jobs")
     # The first watermark is held by the open transaction, and the next would be half a minute later.
@@ -29,6 +30,8 @@ def short_past(stack):
     query(conn, "INSERT INTO kept VALUES (2, 2)")
     split(c, 2, "table jobs (0)")
     split(c, 3, "table jobs (5)")
+    # A historical read holds the watermark back too, so none runs until the scheduler has chosen it.
+    await_that(lambda: "gc_ttl" in c.sherd("shard merge 3 --dry-run")[1], "the shard gets an early watermark", 200)
 
     def is_collected():
         try:

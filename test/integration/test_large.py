@@ -96,7 +96,6 @@ def errors_are_reads(c):
 def pages_in_advance(c):
     """A long scan at a node that does not lead, with others' writes, its own, an index, its end or an election between two pages."""
     def connect_elsewhere():
-        await_that(c.shard_leader, "the shard has a leader", 120)
         leader = c.shard_leader()
         node = leader % 3 + 1
         return leader, node, c.connect(node), c.connect(node)

@@ -64,7 +64,7 @@ def refusals(w):
 
 def drain(w):
     await_that(lambda: w.sherd(1, "status", "--check")[0] == 0, "all is well", 120)
-    node = w.founders.shard_leader() or 1
+    node = w.founders.shard_leader()
     old = w.connect(node)
     w.says(node, f"node drain {node}", 0, "is drained")
     expect(w.nodes(node)[node]["state"] == "paused", "status does not say so")

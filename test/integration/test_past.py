@@ -98,7 +98,7 @@ def has_rows(conn):
 
 def staleness(c):
     """Every node reads as of two seconds ago while one writes: by its own replica, and never a torn state."""
-    conn = c.connect(c.shard_leader() or 1)
+    conn = c.connect(c.shard_leader())
     query(conn, "CREATE TABLE pair (id int PRIMARY KEY, v int)")
     query(conn, "INSERT INTO pair VALUES (1, 0), (2, 0)")
     stop, start, failed, seen = threading.Event(), threading.Barrier(4), [], [0] * 4
@@ -107,7 +107,7 @@ def staleness(c):
         n = 0
         with contextlib.suppress(threading.BrokenBarrierError):  # a reader has failed
             start.wait()
-        w = c.connect(c.shard_leader() or 1)
+        w = c.connect(c.shard_leader())
         while not stop.is_set():
             n += 1
             query(w, "UPDATE pair SET v = %s", (n,))
