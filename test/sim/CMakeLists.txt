@@ -31,7 +31,7 @@ sherd_add_test(sherd_sim_rescue_after_split COMMAND ${SHERD_PLAIN_BIN}/sherd_sim
 sherd_add_test(sherd_sim_update_across_split COMMAND ${SHERD_PLAIN_BIN}/sherd_sim --seed 727 --loops 4 PLAIN sherd_sim TIMEOUT 60 LABELS sim)
 
 # The checker of list-append histories, on hand-made ones.
-sherd_test(test_history
+sherd_test(test_sim_history
   SOURCES ${CMAKE_SOURCE_DIR}/test/unit/sim/test_history.c history.c
   LINK sherd_base
   PRIVATE_INCLUDE ${CMAKE_CURRENT_SOURCE_DIR})
