@@ -7,7 +7,7 @@ import sys
 import psycopg2
 
 from cluster import query
-from server import expect, run_cases
+from server import await_that, expect, run_cases
 from test_nodes import World
 from writer import Writer, check_rows, make_table
 
@@ -20,6 +20,7 @@ def split_at(w, shard, row, code, part):
 
 def moves(w):
     w.join(4)
+    await_that(lambda: w.nodes(1)[4]["loop_cpu_us"], "node 4 has sent a heartbeat", 120)  # Until then it may count as down.
     w.says(1, "shard move 2 --from 1", 2, "needs --from and --to")
     w.says(1, "shard move 99 --from 1 --to 4", 1, "there is no shard 99")
     w.says(1, "shard move 2 --from 1 --to 9", 1, "there is no node 9")

@@ -326,8 +326,8 @@ def moves():
         expect(code == 0, text)
         for shard in 2, 3:
             nodes.says(f"shard lead {shard} --node 1", 0, "is led by node 1")
-        nodes[3].stop()
         nodes.join(4)
+        nodes.await_status(lambda s: any(n["node"] == 4 and n["loop_cpu_us"] for n in s["nodes"]), "node 4 has sent a heartbeat")
         nodes.says("shard move 3 --from 3 --to 4", 0, "has moved")
         nodes.says("shard lead 3 --node 4", 0, "is led by node 4")
         for conn in nodes.connect(4), conn:
