@@ -272,8 +272,10 @@ def run_case(port, steps):
 BETWEEN = [
     ("a", "CREATE TABLE t (a int)"), ("b", "SET lock_timeout = '200ms'"),
     ("a", "BEGIN"), ("a", "LOCK t IN ROW EXCLUSIVE MODE"), ("b", "BEGIN"), ("b", "LOCK t IN ROW EXCLUSIVE MODE NOWAIT"), ("b", "LOCK t IN ACCESS EXCLUSIVE MODE NOWAIT"), ("b", "ROLLBACK"), ("a", "COMMIT"),
-    ("a", "BEGIN"), ("a", "LOCK t"), ("b", "SELECT * FROM t"), ("b", "BEGIN"), ("b", "LOCK t IN ACCESS SHARE MODE"), ("b", "ROLLBACK"), ("a", "INSERT INTO t VALUES (1)"), ("a", "COMMIT"), ("b", "SELECT * FROM t"),
-    ("a", "BEGIN"), ("a", "LOCK t IN SHARE ROW EXCLUSIVE MODE"), ("b", "INSERT INTO t VALUES (2)"), ("b", "BEGIN"), ("b", "LOCK t IN SHARE MODE NOWAIT"), ("b", "ROLLBACK"), ("a", "ROLLBACK"), ("b", "INSERT INTO t VALUES (3)"),
+    ("a", "BEGIN"), ("a", "LOCK t"), ("b", "SELECT * FROM t"), ("b", "BEGIN"), ("b", "LOCK t IN ACCESS SHARE MODE"), ("b", "ROLLBACK"), ("a", "INSERT INTO t VALUES (1)"), ("a", "COMMIT"),
+    ("b", "RESET lock_timeout"), ("b", "SELECT * FROM t"), ("b", "SET lock_timeout = '200ms'"),
+    ("a", "BEGIN"), ("a", "LOCK t IN SHARE ROW EXCLUSIVE MODE"), ("b", "INSERT INTO t VALUES (2)"), ("b", "BEGIN"), ("b", "LOCK t IN SHARE MODE NOWAIT"), ("b", "ROLLBACK"), ("a", "ROLLBACK"),
+    ("b", "RESET lock_timeout"), ("b", "INSERT INTO t VALUES (3)"),  # ROLLBACK releases the lock in the background.
     ("a", "SELECT * FROM t ORDER BY a")]
 
 def run_between(port):

@@ -93,8 +93,8 @@ def rewrite(a, b, gate, pool, end, after):
     while not query(b, "SELECT 1 FROM pg_locks WHERE locktype = 'advisory' AND NOT granted"):
         assert time.monotonic() < deadline and not change.done(), change.exception(0)
         time.sleep(0.02)
-    query(b, "SET lock_timeout = '200ms'")
     check("a reader goes on", query(b, "SELECT v FROM w") == [(5,)])
+    query(b, "SET lock_timeout = '200ms'")
     for write in (lambda: query(b, "UPDATE w SET v = 6"), lambda: copy(b, "w", ["2\t2"])):
         check("a writer waits", state_of(write) == "55P03")
     query(b, "RESET lock_timeout")
