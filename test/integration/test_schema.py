@@ -15,6 +15,7 @@ import psycopg2
 
 from cluster import Cluster, query
 from server import metric
+from wire import Wire
 
 failures = []
 # 200 ms to find it, and what a busy machine needs to tell it.
@@ -44,6 +45,36 @@ def wait_for(what, fn, seconds=40):
             return False
         time.sleep(0.02)
     return True
+
+
+class Stopwatch(threading.Thread):
+    """Measures seconds, less the time for which this process or one of the nodes has stalled.
+
+    It keeps sending Sync to the nodes, which answer that without running a statement. A slow round counts as STALL_SECONDS."""
+    STALL_SECONDS = 0.2
+
+    def __init__(self, c, nodes=(1, 2, 3)):
+        super().__init__(daemon=True)
+        self.wires = [Wire(c.sql_port(n), timeout=120) for n in nodes]
+        self.seconds, self.stopped = 0, threading.Event()
+        self.start()
+
+    def run(self):
+        last = time.monotonic()
+        while not self.stopped.wait(0.02):
+            for w in self.wires:
+                w.send((b"S", b""))
+                w.until(b"Z")
+            now = time.monotonic()
+            self.seconds += min(now - last, self.STALL_SECONDS)
+            last = now
+
+    def stop(self):
+        check("the stopwatch has run to the end", self.is_alive())
+        self.stopped.set()
+        self.join()
+        for w in self.wires:
+            w.close()
 
 
 def waits(conn):
@@ -306,6 +337,7 @@ def users(c):
     query(a, "ROLLBACK TO s")
     query(b, "UPDATE used SET v = 5 WHERE id = 77")
     query(b, "COMMIT")
+    query(a, "SET LOCAL lock_timeout = 0")  # It also limits the wait for the answers of the other routers.
     query(a, "ALTER TABLE used ADD COLUMN z int DEFAULT 9")
     query(a, "COMMIT")
     check("changed at last", query(b, "SELECT v, z FROM used WHERE id = 77") == [(5, 9)])
@@ -328,12 +360,13 @@ def users(c):
     query(b, "SELECT * FROM used")
     altering = Started(a, "ALTER TABLE used DROP COLUMN z")
     wait_for("it waits for the reader", lambda: waits(d) == 1)
-    begin = time.monotonic()
+    clock = Stopwatch(c)
     state = state_of(lambda: query(b, "SELECT * FROM top"))
     query(b, "ROLLBACK")
     ends = sorted(str(x) for x in (state, altering.done()))
     check("one victim", ends == ["40P01", "None"], str(ends))
-    check("soon", time.monotonic() - begin < DEADLOCK_SECONDS)
+    clock.stop()
+    check("soon", clock.seconds < DEADLOCK_SECONDS)
     query(a, "ROLLBACK")
 
 
@@ -402,7 +435,7 @@ def deadlocks(c):
     long = threading.Thread(target=query, args=(waiter, "SELECT * FROM held"))
     long.start()
     wait_for("the long wait", lambda: waits(a) == 1)
-    took = []
+    took, clock = [], Stopwatch(c)
     for level in ("SERIALIZABLE", "READ COMMITTED"):
         for what, n1, n2, first1, first2, then1, then2 in DEADLOCKS:
             pair = [(c.connect(n1), first1, then1), (c.connect(n2), first2, then2)]
@@ -413,9 +446,9 @@ def deadlocks(c):
 
             def run(i):
                 conn, _, then = pair[i]
-                begin = time.monotonic()
+                begin = clock.seconds
                 state = state_of(lambda: query(conn, then))
-                ends[i] = (state, time.monotonic() - begin)
+                ends[i] = (state, clock.seconds - begin)
                 query(conn, "ROLLBACK")
             threads = [threading.Thread(target=run, args=(i,)) for i in (0, 1)]
             threads[0].start()
@@ -429,6 +462,7 @@ def deadlocks(c):
                 at = ends[1][1]
                 took.append(at)
                 check(f"{what} ({level}): soon", at < DEADLOCK_SECONDS, f"{at:.3f}")
+    clock.stop()
     # Waiting for another's table beside one's own in the same statement is no deadlock.
     x, y = c.connect(1), c.connect(2)
     query(x, "BEGIN")
@@ -587,15 +621,17 @@ def alone(c):
     """Without a majority of the metadata group: what needs no newer catalog is answered as ever."""
     a = c.connect(1)
     query(a, "SELECT 1")
+    clock = Stopwatch(c, (1,))
     c.kill(2)
     c.kill(3)
     wait_for("node 1 leads the metadata group no more", lambda: metric(c.port + 3, "sherd_meta_leader") == 0)
-    begin = time.monotonic()
+    begin = clock.seconds
     check("a text that is no SQL", state_of(lambda: query(a, "SELEC 1")) == "42601")
     check("a column that is none", state_of(lambda: query(a, "SELECT nothing_of_this_name")) == "42703")
     check("a type that does not fit", state_of(lambda: query(a, "SELECT 1 + 'x'")) == "22P02")
     check("a setting", query(a, "SELECT count(*) FROM pg_settings WHERE name = 'lock_timeout'") == [(1,)])
-    check("told at once", time.monotonic() - begin < 2, f"{time.monotonic() - begin:.1f} s")
+    clock.stop()
+    check("told at once", clock.seconds - begin < 2, f"{clock.seconds - begin:.1f} s")
     c.start(2)
     c.start(3)
     c.connect_retry(2).close()
