@@ -2,12 +2,15 @@
 """TRUNCATE keeps other sessions out of its tables, whatever their size, and sherd.as_of reads behind it within gc_ttl."""
 import concurrent.futures
 import io
+import json
 import pathlib
+import subprocess
 import sys
+import time
 
 import psycopg2
 
-from cluster import query
+from cluster import BIN, query
 from server import Server, await_that, run_cases
 from test_replay import check, expect
 
@@ -106,26 +109,41 @@ def past_behind_large_tables(s):
         expect("0A000", lambda: query(past, f"TABLE {table}"))
 
 
+def await_heartbeat(s):
+    """Returns when the metadata group has had a heartbeat since the call."""
+    began = time.monotonic()
+
+    def has_come():
+        waited_ms = 1000 * (time.monotonic() - began)
+        status = subprocess.check_output([f"{BIN}/sherd", "status", "--json", "-p", str(s.ports["grpc"])], timeout=120)
+        return json.loads(status)["nodes"][0]["silent_ms"] < waited_ms
+
+    await_that(has_come, "a heartbeat", 120)
+
+
 def past_ends_with_gc_ttl(_):
     """A reader holds the old rows beyond gc_ttl. After that they are all there or refused, never some of them."""
     with Server(values={"storage.gc_ttl": "2s"}).start() as s:
         conn, past = s.connect(), s.connect()
         query(conn, "CREATE TABLE t (id int PRIMARY KEY); INSERT INTO t SELECT generate_series(1, 3000)")
+        query(conn, "BEGIN ISOLATION LEVEL REPEATABLE READ")  # It holds the snapshot until the reader does.
         query(past, f"SET sherd.as_of = '{snapshot(conn)}'")
         query(past, "BEGIN; SELECT count(*) FROM t")
+        query(conn, "COMMIT")
         query(conn, "TRUNCATE t")
         query(conn, "SELECT pg_sleep(3.5)")  # the test is about this time
         check(query(past, "SELECT count(*) FROM t"), [(3000,)], "rows of an open reader")
         query(past, "COMMIT")
 
         def is_refused():
+            await_heartbeat(s)  # The watermark advances only with a heartbeat that finds none of these reads running.
             try:
                 check(query(past, "SELECT count(*) FROM t"), [(3000,)], "old rows")
             except psycopg2.errors.SnapshotTooOld:
                 return True
             return False
 
-        await_that(is_refused, "the end of the history", 20)
+        await_that(is_refused, "the end of the history", 120)
 
 
 def space_comes_back(_):
