@@ -229,8 +229,11 @@ def copies(c):
     for name in "restored", "loaded":
         query(db, f"ALTER SYSTEM SET cron.database_name = {name}")
         if name == "loaded":
+            # A run between the load of the jobs and that of their runs would take a runid that the dump has too.
+            query(db, "ALTER SYSTEM SET cron.launch_active_jobs = off")
             subprocess.run([f"{programs(15)}/psql", "-qX", "-v", "ON_ERROR_STOP=1", "-h", "127.0.0.1", "-p", str(c.port), "-U", "sherd",
                             name], input=dump, text=True, check=True, stdout=subprocess.DEVNULL)
+            query(db, "ALTER SYSTEM RESET cron.launch_active_jobs")
         with contextlib.closing(c.connect(database=name)) as copy:
             query(copy, "DELETE FROM cron.job_run_details")
             expect(ran(copy, job)[0] == "succeeded", f"the job of {name}")
@@ -257,7 +260,7 @@ def once_in_the_cluster(c):
     comes(db, "SELECT 1 FROM ticks HAVING count(*) >= 2")
     leader = await_that(lambda: [n for n in (1, 2, 3) if metric(c.sql_port(n) + 3, "sherd_meta_leader")], "a leader", PATIENCE_S)[0]
     c.kill(leader)
-    db = c.connect(leader % 3 + 1)
+    db = c.connect_retry(leader % 3 + 1, seconds=PATIENCE_S)
     (before,), = query(db, "SELECT count(*) FROM ticks")
     comes(db, f"SELECT 1 FROM ticks HAVING count(*) >= {before + 2}")
     gives(db, "SELECT run FROM ticks GROUP BY 1 HAVING count(*) > 1")
