@@ -11,7 +11,7 @@ import time
 
 import s3_store
 from cluster import query
-from server import Server, await_that, expect, expect_text, run_cases
+from server import Failed, Server, await_that, expect, expect_text, run_cases
 from test_backup import one, refused
 from test_security import make_certs, read, sherd
 
@@ -50,9 +50,18 @@ def full_backups(db):
     return one(db, "SELECT count(*) FROM sherd_backups WHERE kind = 'full'")
 
 
+def is_shown_as_damaged(server):
+    """An archive's metrics appear when the scheduler first looks at it."""
+    with contextlib.suppress(Failed):
+        return server.metric("sherd_archive_damaged") == 1
+    return False
+
+
 def lost_file():
     with with_rows() as (s, db):
         port = ("-p", s.ports["grpc"])
+        await_that(lambda: json.JSONDecoder().raw_decode(sherd("status", "--json", *port))[0]["shards"][0]["leader"],
+                   "the shard's leader is reported", 120)
         query(db, f"CREATE ARCHIVE prod TO 'file://{s.dir}/prod'")
         query(db, "ALTER ARCHIVE prod PAUSE")
         sherd("backup", "status", *port)
@@ -64,7 +73,7 @@ def lost_file():
         expect(json.JSONDecoder().raw_decode(sherd("backup", "status", "--json", *port, code=1))[0]["archives"], "the JSON")
         expect_text(sherd("status", "--check", *port, code=2), "damaged archives 1")
         expect_text(sherd("status", *port), "DAMAGE", file.name)
-        await_that(lambda: s.metric("sherd_archive_damaged") == 1, "the metric")
+        await_that(lambda: is_shown_as_damaged(s), "the metric")
         await_that(lambda: 'archive "prod" is damaged' in read(f"{s.dir}/log/system.log"), "the log")
 
         query(db, "BACKUP prod")

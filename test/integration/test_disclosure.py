@@ -8,7 +8,7 @@ import struct
 import sys
 
 from cluster import Cluster, query
-from server import expect, expect_text, run_cases
+from server import await_that, expect, expect_text, run_cases
 from test_security import connect, fails, sherd
 
 SCHEMA = """
@@ -96,12 +96,14 @@ def snapshots(c, db):
 def monitoring_role(c, db):
     query(db, "CREATE ROLE mon LOGIN PASSWORD 'mon' IN ROLE pg_monitor")
     where = ("-p", c.sql_port(1) + 1, "--certs", f"{c.dir}/certs")
+    await_that(lambda: c.cli("status", "--check", *map(str, where), check=False).returncode == 0, "the shard's leader is reported", 120)
     expect_text(sherd("status", "--check", *where, SHERD_USER="mon", SHERD_PASSWORD="mon"), "OK")
     expect_text(sherd("status", "--check", *where, code=3, SHERD_USER="ann", SHERD_PASSWORD="ann"), "pg_monitor")
     expect_text(sherd("upgrade", "finish", *where, code=1, SHERD_USER="mon", SHERD_PASSWORD="mon"), "must be superuser")
     mon = c.login(2, "mon")
     query(db, "CREATE ROLE boss LOGIN PASSWORD 'in-the-clear'")
-    shown = query(mon, "SELECT query FROM pg_stat_activity WHERE query LIKE 'CREATE ROLE%'")
+    shown = await_that(lambda: query(mon, "SELECT query FROM pg_stat_activity WHERE query LIKE 'CREATE ROLE%'"),
+                       "node 1 answers before it is left out")
     expect(shown == [("CREATE ROLE boss LOGIN PASSWORD $1",)], f"pg_stat_activity shows {shown}")
 
 
