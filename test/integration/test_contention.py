@@ -15,8 +15,10 @@ from concurrent.futures import ThreadPoolExecutor, wait
 import psycopg2
 
 from cluster import Cluster, query
+from server import await_that
 
 POOL = ThreadPoolExecutor(16)
+HOLDER_S = 2  # A reservation ends after it has been waited for so long (SHARD_RESERVE_HOLDER_MS).
 
 
 def error_of(conn, sql):
@@ -32,11 +34,13 @@ def pid_of(conn):
 
 
 def start_waiting(control, conn, holder_pid, sql):
-    """Starts the statement and returns its future once it waits for the holder."""
-    pid = pid_of(conn)
+    """Starts the statement and returns its future once it waits for the holder, or has outlasted the holder's reservation."""
+    pid, begin = pid_of(conn), time.monotonic()
     future = POOL.submit(query, conn, sql)
     while not query(control, "SELECT pg_isolation_test_session_is_blocked(%s, %s)", (pid, [holder_pid]))[0][0]:
-        assert not future.done(), f"did not wait: {sql}: {future.result()}"
+        if future.done():
+            assert time.monotonic() - begin >= HOLDER_S, f"did not wait: {sql}: {future.result()}"
+            break
     return future
 
 
@@ -55,6 +59,7 @@ def explained(c):
     query(one, "CREATE TABLE team (id int PRIMARY KEY) WITH (sharding = 'hash', shards = 2)")
     query(one, "CREATE TABLE seat (team int, name text, n int, PRIMARY KEY (team, name)) WITH (colocate_with = 'team')")
     query(one, "INSERT INTO seat VALUES (7, 'ann', 0)")
+    await_that(lambda: not query(one, "TABLE sherd_jobs"), "the buckets have their shards", 120)  # A split forgets who wrote.
     query(one, "BEGIN ISOLATION LEVEL SERIALIZABLE")
     query(one, "SELECT n FROM seat WHERE team = 7 AND name = 'ann'")
     query(two, "BEGIN")
@@ -128,13 +133,18 @@ def waits(c):
     assert "wait by itself" in error.diag.message_hint
 
     # The second reader waits, and then sees what the first has written although its snapshot was older.
-    query(two, "BEGIN; SELECT count(*) FROM page WHERE id = 2")
-    query(one, "BEGIN")
-    query(one, "SELECT n FROM page WHERE slug = 'a'")
-    reader = start_waiting(control, two, first, "SELECT n FROM page WHERE slug = 'a'")
-    query(one, "UPDATE page SET n = 10 WHERE id = 1; COMMIT")
-    assert reader.result() == [(10,)]
-    query(two, "UPDATE page SET n = 11 WHERE id = 1; COMMIT")
+    for n in (10, 20, 30):
+        query(two, "BEGIN; SELECT count(*) FROM page WHERE id = 2")
+        query(one, "BEGIN")
+        query(one, "SELECT n FROM page WHERE slug = 'a'")
+        begin = time.monotonic()
+        reader = start_waiting(control, two, first, "SELECT n FROM page WHERE slug = 'a'")
+        query(one, f"UPDATE page SET n = {n} WHERE id = 1; COMMIT")
+        if time.monotonic() - begin < HOLDER_S or reader.result() == [(n,)]:
+            break
+        query(two, "ROLLBACK")  # The machine has stalled until the reservation ended, so this round shows nothing.
+    assert reader.result() == [(n,)]
+    query(two, f"UPDATE page SET n = {n + 1} WHERE id = 1; COMMIT")
 
     # Writers wait too, on any node, for a row and for an absent key. Other readers and NOWAIT do not.
     for slug, write in (("a", "UPDATE page SET n = n + 1 WHERE id = 1"), ("c", "INSERT INTO page VALUES (3, 'c', 0)")):
@@ -244,6 +254,7 @@ CASES = (explained, columns, duplicates, waits, learning, protected)
 
 def main():
     with Cluster() as c:
+        c.cli("shard", "balance", "off", "-p", str(c.port + 1))  # A new leader knows neither reservations nor who wrote a row.
         if sys.argv[1:2] == ["rates"]:
             rates(c, float(sys.argv[2]) if len(sys.argv) > 2 else 20)
         for case in CASES:
