@@ -31,7 +31,7 @@ class Nodes:
                             for n in (1, 2, 3))
         self.servers = {n: stack.enter_context(Server(port=port + 10 * n - 10, values={
             "node.id": n, "cluster.initial": f"[{initial}]", "cluster.follow_after": "1s", "tls.dir": self.certs,
-            "raft.election_ms": 2000, "sql.auth": "trust"})) for n in (1, 2, 3)}
+            "raft.election_ms": 3000, "sql.auth": "trust"})) for n in (1, 2, 3)}
         for s in self.servers.values():
             s.spawn()
         await_that(lambda: all("sherdd: ready" in s.text() for s in self.servers.values()), "three nodes", PATIENCE)

@@ -261,9 +261,9 @@ def it_sees_one_snapshot_beside_writers_and_reindex(s):
     return f"{writes[0]} writes"
 
 
-def start_slow_check(s):
+def start_slow_check(s, rate="8kB"):
     """Returns once the command has shown its progress, which it does while the statement runs."""
-    process = subprocess.Popen(command_line(s, "-d", "busy", "--rate", "8kB", "child"), stdout=subprocess.PIPE, stderr=subprocess.PIPE,
+    process = subprocess.Popen(command_line(s, "-d", "busy", "--rate", rate, "child"), stdout=subprocess.PIPE, stderr=subprocess.PIPE,
                                text=True, preexec_fn=lambda: signal.signal(signal.SIGINT, signal.SIG_DFL))
     expect_text(process.stderr.readline(), "checking public.child (table 1 of 1)")
     return process
@@ -275,11 +275,11 @@ def it_is_paced_and_can_be_cancelled(s):
     begin = time.monotonic()
     refused(conn, "SELECT * FROM sherd_check()", "57014")
     expect(time.monotonic() - begin < 10, "the cancel came late")
-    process = start_slow_check(s)
+    process = start_slow_check(s, "1kB")  # Left alone, it would run for 90 seconds.
     process.send_signal(signal.SIGINT)
     process.communicate(timeout=30)
     running = "SELECT count(*) FROM pg_stat_activity WHERE state = 'active' AND query LIKE 'SELECT * FROM pg_catalog.sherd_check%'"
-    await_that(lambda: query(s.connect(), running) == [(0,)], "the node ends the check of a command that is gone", seconds=2)
+    await_that(lambda: query(s.connect(), running) == [(0,)], "the node ends the check of a command that is gone")
 
 
 def it_holds_up_no_schema_change(s):

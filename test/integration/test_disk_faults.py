@@ -83,6 +83,13 @@ def is_low(c, node):
     return metric(http(c, node), "sherd_low_on_space") == 1
 
 
+def has_ended(pid):
+    try:
+        return pathlib.Path(f"/proc/{pid}/stat").read_text().rsplit(")", 1)[1].split()[0] == "Z"
+    except (FileNotFoundError, ProcessLookupError):
+        return True
+
+
 # ---- full ----
 
 def full_one():
@@ -169,9 +176,7 @@ def full_to_the_last_byte():
         w = Writer(c, nodes=(1, 2), payload=3000)
         w.await_progress("the first write")
         pid = c.pid(3)
-        await_that(lambda: c.disks[3].fill(0) or not os.path.exists(f"/proc/{pid}") or
-                   open(f"/proc/{pid}/stat").read().rsplit(")", 1)[1].split()[0] == "Z",
-                   "the server on the full disk ends", 60)
+        await_that(lambda: c.disks[3].fill(0) or has_ended(pid), "the server on the full disk ends", 60)
         with open(os.path.join(c.dir, "node3", "output"), errors="replace") as f:
             said = f.read()
         expect_text(said, "no space left", "data/")
