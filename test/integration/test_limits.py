@@ -5,15 +5,15 @@ import os
 import socket
 import struct
 import sys
-import threading
 import time
+from concurrent.futures import ThreadPoolExecutor
 
 import grpc
 import psycopg2
 
 from cluster import Cluster, query
 from server import Server, await_that
-from test_replay import check, expect, metric
+from test_replay import check, expect, metric, seconds_awake
 from wire import Lost, Wire, fields
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "clients"))
@@ -52,31 +52,40 @@ def table(c):
     return conn
 
 
-def took(seconds, sqlstate, run):
-    begin = time.monotonic()
-    e = expect(sqlstate, run)
-    spent = time.monotonic() - begin
+def took(probes, seconds, sqlstate, run):
+    spent = seconds_awake(probes, lambda: expect(sqlstate, run))
     if spent > seconds:
         raise RuntimeError(f"{sqlstate} came after {spent:.1f} s only")
-    return e
+
+
+def cancel_in_wait(watcher, pid, run, cancel):
+    """Cancels the statement of run() once it waits for a row. A cancel that comes before the statement has no effect."""
+    waits = f"SELECT 1 FROM sherd_lock_waits WHERE waiter_pid = {pid}"
+    with ThreadPoolExecutor(1) as pool:
+        running = pool.submit(run)
+        try:
+            await_that(lambda: running.done() or query(watcher, waits), "the statement waits")
+        finally:
+            cancel()
+    running.result()
 
 
 def statement_and_lock_timeouts(c):
     conn = table(c)
     holder, waiter = c.connect(autocommit=False), c.connect()
+    probes = [c.connect(node) for node in (1, 2, 3)]
     query(holder, "UPDATE t SET v = 0 WHERE id = 1")
     query(waiter, "SET lock_timeout = '200ms'")
-    took(2, "55P03", lambda: query(waiter, "UPDATE t SET v = 1 WHERE id = 1"))
-    took(2, "55P03", lambda: query(waiter, "SELECT * FROM t WHERE id = 1 FOR SHARE"))
+    took(probes, 2, "55P03", lambda: query(waiter, "UPDATE t SET v = 1 WHERE id = 1"))
+    took(probes, 2, "55P03", lambda: query(waiter, "SELECT * FROM t WHERE id = 1 FOR SHARE"))
     query(waiter, "SET lock_timeout = 0")
     query(waiter, "SET statement_timeout = '200ms'")
-    took(2, "57014", lambda: query(waiter, "UPDATE t SET v = 1 WHERE id = 1"))
-    took(2, "57014", lambda: query(waiter, "SELECT count(*) FROM generate_series(1, 100000000)"))
+    took(probes, 2, "57014", lambda: query(waiter, "UPDATE t SET v = 1 WHERE id = 1"))
+    took(probes, 2, "57014", lambda: query(waiter, "SELECT count(*) FROM generate_series(1, 100000000)"))
     query(waiter, "SET statement_timeout = 0")
-    timer = threading.Timer(0.2, waiter.cancel)
-    timer.start()
-    took(2, "57014", lambda: query(waiter, "UPDATE t SET v = 1 WHERE id = 1"))
-    took(1, "55P03", lambda: query(waiter, "SELECT * FROM t WHERE id = 1 FOR UPDATE NOWAIT"))
+    took(probes, 2, "57014", lambda: cancel_in_wait(
+        conn, waiter.get_backend_pid(), lambda: query(waiter, "UPDATE t SET v = 1 WHERE id = 1"), waiter.cancel))
+    took(probes, 1, "55P03", lambda: query(waiter, "SELECT * FROM t WHERE id = 1 FOR UPDATE NOWAIT"))
     holder.rollback()
     query(waiter, "UPDATE t SET v = 1 WHERE id = 1")
     until_free(c, 5, "after timeouts and cancels")
@@ -111,16 +120,19 @@ def idle_timeouts(c):
     write = "BEGIN; UPDATE t SET v = -1 WHERE id = 2"
     ended(c.port, "SET idle_session_timeout = '200ms'", "57P05", 0.2)
     ended(c.port, f"SET idle_in_transaction_session_timeout = '200ms'; {write}", "25P03", 0.2)
-    ended(c.port, f"SET transaction_timeout = '1500ms'; {write}", "25P04", 1.5)
-    ended(c.port, f"SET transaction_timeout = '1500ms'; SET idle_in_transaction_session_timeout = '1h'; {write}", "25P04", 1.5)
+    ended(c.port, f"SET transaction_timeout = '3s'; {write}", "25P04", 3)
+    ended(c.port, f"SET transaction_timeout = '3s'; SET idle_in_transaction_session_timeout = '1h'; {write}", "25P04", 3)
     conn = c.connect()
+    probes = [c.connect()]
     query(conn, "SET transaction_timeout = '300ms'")
-    took(2, "25P04", lambda: query(conn, "SELECT pg_sleep(10)"))
+    took(probes, 2, "25P04", lambda: query(conn, "SELECT pg_sleep(10)"))
     query(conn, "SELECT 1")
     # Each transaction has its time, also in one string; nothing of it is statement_timeout's.
+    query(conn, "SET transaction_timeout = '3s'")  # A stall must not end one of the short transactions.
     begin = time.monotonic()
-    took(2, "25P04", lambda: query(conn, "SELECT pg_sleep(0.2); COMMIT; SELECT pg_sleep(0.2); COMMIT; BEGIN; SELECT pg_sleep(10)"))
-    if time.monotonic() - begin < 0.7:
+    took(probes, 4.7, "25P04",
+         lambda: query(conn, "SELECT pg_sleep(0.2); COMMIT; SELECT pg_sleep(0.2); COMMIT; BEGIN; SELECT pg_sleep(10)"))
+    if time.monotonic() - begin < 3.4:
         raise RuntimeError("the time of a transaction was counted from the one before it")
     conn.close()  # in a failed block, whose time is over: the server may be first
     conn = c.connect()
@@ -129,7 +141,7 @@ def idle_timeouts(c):
 
 
 def over_grpc(c):
-    table(c)
+    watcher = table(c)
     client = Client(f"127.0.0.1:{c.port + 1}")
 
     def session(**settings):
@@ -137,6 +149,10 @@ def over_grpc(c):
 
     def run(s, sql, **kw):
         return list(client.call(SQL + "Execute", session=s, sql=sql, **kw))
+
+    def pid_of(s):
+        pid, = [value.text for reply in run(s, "SELECT pg_backend_pid()") for row in reply.rows for value in row.values]
+        return pid
 
     def fails(sqlstate, *args, **kw):
         try:
@@ -152,8 +168,8 @@ def over_grpc(c):
     run(b, "SET statement_timeout = 0; SET lock_timeout = '200ms'")
     fails("55P03", b, "UPDATE t SET v = 1 WHERE id = 3")
     run(b, "SET lock_timeout = 0")
-    threading.Timer(0.3, lambda: client.call(SQL + "Cancel", session=b)).start()
-    fails("57014", b, "UPDATE t SET v = 1 WHERE id = 3")
+    cancel_in_wait(watcher, pid_of(b), lambda: fails("57014", b, "UPDATE t SET v = 1 WHERE id = 3"),
+                   lambda: client.call(SQL + "Cancel", session=b))
     client.call(SQL + "CloseSession", session=a)
     client.call(SQL + "CloseSession", session=b)
     until_free(c, 5, "after the sessions were closed")
@@ -174,18 +190,12 @@ def over_grpc(c):
     if time.monotonic() - begin > 3:
         raise RuntimeError("transaction_timeout over gRPC came late")
     until_free(c, 5, "after the transaction timeout of a gRPC session")
-    s = session(idle_session_timeout="200ms")
-    run(s, "SELECT 1")
-    end = time.monotonic() + 5
-    while True:
-        time.sleep(0.4)  # a call would end its silence
-        try:
-            run(s, "SELECT 1")
-        except grpc.RpcError as e:
-            check(client.error_of(e).sqlstate, "08003", "after idle_session_timeout")
-            break
-        if time.monotonic() > end:
-            raise RuntimeError("idle_session_timeout does not end a gRPC session")
+    # A call would end the session's silence, so another session looks for it.
+    s = session()
+    listed = f"SELECT 1 FROM sherd_session_memory WHERE pid = {pid_of(s)}"
+    run(s, "SET idle_session_timeout = '200ms'")
+    await_that(lambda: not query(watcher, listed), "idle_session_timeout ends a gRPC session", 5)
+    fails("08003", s, "SELECT 1")
     check(query(c.connect(), "SELECT v FROM t WHERE id = 3"), [(3,)], "what the ended sessions wrote")
 
 

@@ -10,7 +10,7 @@ import psycopg2
 
 from cluster import Cluster, query
 from server import Server, await_that
-from test_replay import check, expect, fresh, metric
+from test_replay import check, expect, fresh, metric, seconds_awake
 
 
 def snapshot(conn):
@@ -162,11 +162,13 @@ def idle(c):
 
 
 def leader_gone(c):
-    """The leader is killed: reads five seconds behind go on without a gap, by the follower's own replica."""
+    """The leader is killed: reads ten seconds behind go on without a gap, by the follower's own replica.
+
+    The replica's closed timestamp is up to two seconds old, so it can serve them for eight seconds after the kill."""
     leader = c.shard_leader()
     node = next(n for n in (1, 2, 3) if n != leader)
-    r = c.connect(node)
-    query(r, "SET sherd.read_staleness = '5s'")
+    r, probe = c.connect(node), c.connect(node)
+    query(r, "SET sherd.read_staleness = '10s'")
     query(r, "SET statement_timeout = '20s'")
     await_that(lambda: has_rows(r), "the table and its rows are older than the staleness")
     longest, count = 0.0, 0
@@ -175,9 +177,7 @@ def leader_gone(c):
             c.kill(leader)
         end = time.monotonic() + 1.5
         while time.monotonic() < end:
-            begin = time.monotonic()
-            check(query(r, "SELECT count(*) FROM pair"), [(2,)], "rows")
-            longest = max(longest, time.monotonic() - begin)
+            longest = max(longest, seconds_awake([probe], lambda: check(query(r, "SELECT count(*) FROM pair"), [(2,)], "rows")))
             count += 1
     print(f"  {count} reads, the longest took {longest * 1000:.0f} ms")
     if longest > 0.5:
@@ -194,7 +194,8 @@ def too_old(_):
         query(conn, "CREATE TABLE t (id int PRIMARY KEY, v int)")
         query(conn, "INSERT INTO t SELECT g, 0 FROM generate_series(1, 50) g")
         old = snapshot(conn)
-        n, end, codes = 0, time.monotonic() + 40, []
+        # The watermark rises after half a minute, and only at a heartbeat that does not meet one of these reads.
+        n, end, codes = 0, time.monotonic() + 120, []
         while not codes or codes[-1] != "72000":
             n += 1
             query(conn, "UPDATE t SET v = %s", (n,))
