@@ -29,6 +29,7 @@ def by_hand(stack):
     c = Nodes(stack, 3, {"backup.directories": f"[{folder}]"})
     c.says("shard balance off", 0)
     c.join(4)
+    c.await_status(lambda s: s["nodes"][3]["state"] == "up", "the first heartbeat of node 4")
     make_table(c)
     conn, old = c.connect(1), c.connect(2)
     query(conn, "CREATE TABLE u (id int PRIMARY KEY)")
@@ -154,7 +155,9 @@ def by_themselves(stack):
     c.says(f"shard merge {shards(conn)[-2]}", 1, "reference table")
     query(conn, "DROP TABLE ref, " + ", ".join(f"d{i}" for i in range(count)))
     began = time.monotonic()
-    c.await_status(lambda s: all(len(n["replicas"]) <= 3 for n in s["nodes"]), "the shards of dropped tables are gone")
+    # The nodes' reports alone may be older than the splits.
+    c.await_status(lambda s: len(s["shards"]) <= 3 and all(len(n["replicas"]) <= 3 for n in s["nodes"]),
+                   "the shards of dropped tables are gone")
     expect(shards(conn) == [2, 3, 4], f"shards: {shards(conn)}")
     expect(query(conn, "SELECT count(*) FROM last") == [(10,)], "the rows behind them")
     return f"{count + 2} merges in {time.monotonic() - began:.1f} s"

@@ -84,6 +84,8 @@ def founders_leave(w):
     make_table(w.founders)
     for node in (4, 5, 6):
         w.join(node)
+    # A node says that it is ready before its first heartbeat has arrived.
+    await_that(lambda: all(n["state"] == "up" for n in w.nodes(1).values()), "the cluster has heard of the new nodes", 120)
     writer = Writer(w, nodes=(4, 5, 6))
     w.says(1, "node replace 1 --by 6", 0, "is removed")  # asked of the node that ends
     expect(w.nodes(4)[6]["metadata_member"], "the successor has no seat")

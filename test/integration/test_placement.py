@@ -217,8 +217,11 @@ def in_transactions(c):
 def main():
     with Cluster(4) as cluster:
         c = cluster.connect_retry(1)
+        # Commits are counted, and one that meets a moving leader is sent twice.
+        cluster.cli("shard", "balance", "off", "-p", str(cluster.port + 1))
         colocated(c)
         one_shard_commits(cluster, c)
+        cluster.cli("shard", "balance", "on", "-p", str(cluster.port + 1))
         reference(c)
         errors(c)
         in_transactions(c)

@@ -2,6 +2,7 @@
 """docs/sql/planner.md: statistics, who sees them, and the plans that follow from them."""
 import re
 import sys
+import time
 
 from cluster import Cluster, query
 from server import await_that, expect, expect_text, run_cases
@@ -62,7 +63,14 @@ def estimates(a, _):
 def by_themselves(a, b):
     query(a, "CREATE TABLE u (k int PRIMARY KEY, t int, n int) WITH (sharding = hash, shards = 3); CREATE INDEX ON u (n)")
     query(a, "INSERT INTO u SELECT g, g % 100, g FROM generate_series(1, 1500) g")
-    expect_text(plan(b, "SELECT * FROM u, t WHERE u.t = t.k"), "rows=1500")
+    join, began = "SELECT * FROM u, t WHERE u.t = t.k", time.monotonic()
+    first = plan(b, join)
+    if time.monotonic() - began < 0.5:  # The planner waits no longer for missing statistics.
+        expect_text(first, "rows=1500")
+    # The writer's node takes a sample too. If that overlapped the next load, it would notice the new rows only after a minute.
+    unsampled = "SELECT n_mod_since_analyze FROM pg_stat_user_tables WHERE relname = 'u'"
+    await_that(lambda: query(a, unsampled) == [(0,)] and tuples(b, "u") == 1500, "statistics after the first load")
+    expect_text(plan(b, join), "rows=1500")
     query(a, "INSERT INTO u SELECT g, g % 100, g FROM generate_series(1501, 3000) g")
     await_that(lambda: tuples(b, "u") == 3000, "statistics after a load")
 

@@ -8,6 +8,7 @@ import time
 import psycopg2
 
 from cluster import Cluster, query
+from server import await_that
 
 
 def together(*runs):
@@ -97,6 +98,8 @@ def deadlock(c):
     for t in ("dead_a", "dead_b"):
         query(conn, f"CREATE TABLE {t} (k int PRIMARY KEY, v int NOT NULL) WITH (sharding = 'hash', shards = 1)")
         query(conn, f"INSERT INTO {t} VALUES (1, 0)")
+    # A split for an earlier table would move these rows to a new shard, and drop their locks.
+    await_that(lambda: query(conn, "SELECT count(*) FROM sherd_jobs") == [(0,)], "all tables are split", 120)
     barrier, states, times = threading.Barrier(2), [], []
 
     def work(node, first, second):

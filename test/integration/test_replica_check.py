@@ -110,6 +110,7 @@ def a_wrong_row_at_the_leader(c):
     c.says("check --replicas", 2, "the replica on node 3 was not compared")
     plant(c[3], RIGHT, b"wrong-700-")
     c.start(3)
+    c.await_status(lambda s: s["nodes"][2]["state"] == "up", "the first heartbeat of node 3")
     c.says(f"shard lead {SHARD} --node 3", 0)
     conn = c.connect(1)
     read = "SELECT v FROM t WHERE id = 700"
