@@ -144,6 +144,22 @@ bool rule_drop_timeout_now(const struct group *g)
 }
 
 /*
+ * The library sends TimeoutNow when the target's entries have been sent. Under load the target is
+ * still writing them and drops it, and the leader takes no writes until the transfer has timed out.
+ * So it is withheld until the target has acknowledged the whole log. The library sends it again
+ * with each acknowledgement for as long as its request looks unused.
+ */
+bool rule_withhold_timeout_now(struct group *g, const struct raft_message *m)
+{
+    if (m->type != RAFT_IO_TIMEOUT_NOW ||
+        group_match_index(g, m->server_id) >= m->timeout_now.last_log_index) {
+        return false;
+    }
+    g->raft.transfer->send.data = NULL;
+    return true;
+}
+
+/*
  * 8. The configuration of a snapshot comes from our history, not from R: the library stores the
  * newest one even when it is not committed. Postponing the snapshot instead dead-locks, because an
  * uncommitted change may need a voter that first needs a snapshot.

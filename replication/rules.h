@@ -29,6 +29,7 @@ bool rule_swallow_completion(const struct group *g, const struct append_op *a);
 /* 7 */
 bool rule_no_tick(const struct group *g);
 bool rule_drop_timeout_now(const struct group *g);
+bool rule_withhold_timeout_now(struct group *g, const struct raft_message *m);
 /* 8 */
 bool rule_configuration_at(const struct group *g, uint64_t index, uint64_t *out_index,
                            struct roster *out);

@@ -10,7 +10,9 @@
  *
  * Connections are made when something is to be sent, again after 50 ms, doubling up to 1 s; a peer
  * that connects to us is tried at once. Messages to a peer that is away, or whose queue is full,
- * are dropped: Raft tolerates loss, not unbounded memory.
+ * are dropped: Raft tolerates loss, not unbounded memory. A peer counts as away only after an attempt
+ * has failed. Until then its messages wait for the connection, because the first one is often a
+ * request for a vote, whose loss would cost an election timeout.
  *
  * With several loops, each loop that has replicas has a link with outgoing connections of its own.
  * The link of loop 0 listens, and hands each connection to the link that reads the fewest.
@@ -48,6 +50,8 @@ struct outlet {
     bool is_bulk;
     struct tcp *stream;          /* connected */
     struct tcp_connect *attempt; /* connecting */
+    bool has_failed;             /* the last attempt did, and the peer has not connected since */
+    struct buf waiting;          /* frames that leave when the attempt succeeds */
     uint32_t backoff_ms;
     uint64_t not_before_ns; /* of the next attempt */
     uint64_t connected_ns;
@@ -137,10 +141,12 @@ static void outlet_connected(void *ctx, struct status *st, struct tcp *stream)
 {
     struct outlet *o = ctx;
     o->attempt = NULL;
+    o->has_failed = st != NULL;
     backoff_grow(o);
     if (st != NULL) {
         LOGD("raft", "connecting to node %llu: %s", (unsigned long long)o->node_id, st->message);
         status_free(st);
+        buf_deinit(&o->waiting);
         return;
     }
     o->stream = stream;
@@ -157,8 +163,10 @@ static void outlet_connected(void *ctx, struct status *st, struct tcp *stream)
     buf_put_u64(&hello, o->link->node_id);
     buf_put_u64(&hello, o->node_id);
     ASSERT(hello.len == HELLO_SIZE);
+    buf_put_slice(&hello, buf_slice(&o->waiting));
     tcp_write(stream, buf_slice(&hello));
     buf_deinit(&hello);
+    buf_deinit(&o->waiting);
 }
 
 static void outlet_connect(struct outlet *o)
@@ -200,6 +208,11 @@ static struct tcp_peer *peer_get(struct link_tcp *l, uint64_t node_id)
     return p;
 }
 
+static bool takes_messages(const struct outlet *o)
+{
+    return o->stream != NULL || (o->attempt != NULL && !o->has_failed);
+}
+
 static bool link_send(struct peer_link *base, uint64_t to_node, bool bulk, struct slice message)
 {
     struct link_tcp *l = link_of(base);
@@ -209,14 +222,19 @@ static bool link_send(struct peer_link *base, uint64_t to_node, bool bulk, struc
         outlet_connect(o);
     }
     size_t limit = bulk ? BULK_QUEUE_BYTES_MAX : QUEUE_BYTES_MAX;
-    if (o->stream == NULL || tcp_pending(o->stream) > limit) {
+    if (!takes_messages(o) || (o->stream != NULL ? tcp_pending(o->stream) : o->waiting.len) > limit) {
         metric_add(l->dropped, 1);
         return false;
+    }
+    metric_add(l->bytes_out, (int64_t)message.len + 4);
+    if (o->stream == NULL) {
+        buf_put_u32(&o->waiting, (uint32_t)message.len);
+        buf_put_slice(&o->waiting, message);
+        return true;
     }
     uint8_t *frame = mem_alloc(message.len + 4);
     set_u32(frame, (uint32_t)message.len);
     memcpy(frame + 4, message.data, message.len);
-    metric_add(l->bytes_out, (int64_t)message.len + 4);
     tcp_write_take(o->stream, frame, message.len + 4);
     return true;
 }
@@ -225,7 +243,7 @@ static bool link_is_connected(struct peer_link *base, uint64_t to_node)
 {
     struct outlet *o = &peer_get(link_of(base), to_node)->outlets[0];
     outlet_connect(o);
-    return o->stream != NULL;
+    return takes_messages(o);
 }
 
 /* ---- incoming ---- */
@@ -290,6 +308,7 @@ static bool take_hello(struct inlet *in, struct reader *r)
     l->family->hellos += loops_max(l->loop) > 1;
     struct tcp_peer *p = peer_get(l, from); /* it lives: no need to wait before we try again */
     for (int i = 0; i < 2; i++) {
+        p->outlets[i].has_failed = false;
         p->outlets[i].not_before_ns = 0;
         p->outlets[i].backoff_ms = BACKOFF_MS_MIN;
     }
@@ -506,6 +525,7 @@ void peer_link_tcp_destroy(struct peer_link *base)
             if (p->outlets[i].stream != NULL) {
                 tcp_close(p->outlets[i].stream);
             }
+            buf_deinit(&p->outlets[i].waiting);
         }
         mem_free(p);
     }

@@ -36,8 +36,9 @@ struct group;
  * away. The TCP form is peer_link_tcp_create(); the simulator brings its own. */
 struct peer_link {
     /* Queues one message; everything queued in a turn leaves together. Bulk data has a connection
-     * of its own. Returns false when the peer is not connected or its queue is full (dropped). */
+     * of its own. Returns false when the peer is away or its queue is full (dropped). */
     bool (*send)(struct peer_link *link, uint64_t to_node, bool bulk, struct slice message);
+    /* Also true while a connection is being made to a peer that is not known to be away. */
     bool (*is_connected)(struct peer_link *link, uint64_t to_node);
     /* Set by the host: a message arrived (borrowed for the call). */
     void (*on_message)(void *ctx, uint64_t from_node, struct slice message);

@@ -451,6 +451,39 @@ static void transfer_is_quick(void **state)
     cluster_stop(&c);
 }
 
+static void ignore_outcome(struct group_proposal *p, struct status *st)
+{
+    (void)p;
+    status_free(st);
+}
+
+static void transfer_behind_a_write(struct fiber *f, struct node *n)
+{
+    uint64_t last = group_last_index(n->group);
+    n->proposal.done = ignore_outcome;
+    assert_ok(group_propose(n->group, slice_str("on its way"), &n->proposal));
+    propose_flush(n->group);
+    assert_int_equal(group_last_index(n->group), last + 1);
+    assert_ok(group_transfer(f, n->group, 0));
+}
+
+/* The target is still writing an entry when the transfer begins. Writes must not stop for an election timeout. */
+static void transfer_under_load_is_quick(void **state)
+{
+    (void)state;
+    struct cluster c = {0};
+    cluster_start(&c, 3, 3);
+    for (int i = 0; i < 5; i++) {
+        struct node *old = wait_leader(&c);
+        write_many(old, 3);
+        uint64_t start = sim_now_ns(c.sim);
+        on(old, transfer_behind_a_write);
+        assert_true(wait_leader(&c) != old);
+        assert_true(sim_now_ns(c.sim) - start < 100 * MS);
+    }
+    cluster_stop(&c);
+}
+
 static void note_transfer_ended(struct raft_transfer *t)
 {
     *(bool *)t->data = true;
@@ -807,6 +840,7 @@ int main(void)
         cmocka_unit_test(a_replica_moves_to_another_node),
         cmocka_unit_test(two_voters_are_not_made_one),
         cmocka_unit_test(transfer_is_quick),
+        cmocka_unit_test(transfer_under_load_is_quick),
         cmocka_unit_test(a_transfer_ends_under_a_third_leader),
         cmocka_unit_test(a_long_sleep_is_no_election),
         cmocka_unit_test(a_new_group_has_its_leader_at_once),

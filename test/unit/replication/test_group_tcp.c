@@ -241,6 +241,46 @@ static void a_restarted_peer_catches_up(void **state)
     run(3, comes_back);
 }
 
+struct arrivals {
+    struct fiber *fiber;
+    struct buf text[2]; /* by connection: Raft, bulk */
+};
+
+static void note_arrival(void *ctx, uint64_t from_node, struct slice message)
+{
+    struct arrivals *a = ctx;
+    assert_int_equal(from_node, 1);
+    buf_put_slice(&a->text[message.data[0] == 'B'], message);
+    fiber_wake(a->fiber);
+}
+
+static void first_messages(struct fiber *f, struct world *w)
+{
+    struct arrivals a = {.fiber = f};
+    struct peer_link *from = w->nodes[0].link, *to = w->nodes[1].link, saved = *to;
+    to->on_message = note_arrival;
+    to->ctx = &a;
+    assert_true(from->is_connected(from, 2));
+    assert_true(from->send(from, 2, false, slice_str("a")));
+    assert_true(from->send(from, 2, true, slice_str("B")));
+    assert_true(from->send(from, 2, false, slice_str("b")));
+    while (a.text[0].len < 2 || a.text[1].len < 1) {
+        assert_ok(fiber_park(f));
+    }
+    assert_true(slice_eq(buf_slice(&a.text[0]), slice_str("ab")));
+    *to = saved;
+    buf_deinit(&a.text[0]);
+    buf_deinit(&a.text[1]);
+    open_all(f, w);
+}
+
+/* Followers do not talk to each other, so a request for a vote is often the first message between two nodes. */
+static void the_first_messages_to_a_peer_arrive(void **state)
+{
+    (void)state;
+    run(2, first_messages);
+}
+
 /* ---- strangers ---- */
 
 struct stranger {
@@ -330,6 +370,7 @@ int main(void)
         cmocka_unit_test(three_voters_elect_and_replicate),
         cmocka_unit_test(transfer_moves_leadership),
         cmocka_unit_test(a_restarted_peer_catches_up),
+        cmocka_unit_test(the_first_messages_to_a_peer_arrive),
         cmocka_unit_test(strangers_are_disconnected),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
