@@ -95,6 +95,17 @@ struct status *replica_hand_over(struct fiber *f, struct replica *r, uint64_t re
     return st;
 }
 
+/* A leader that removed itself would leave the shard without one for an election timeout. It hands over
+ * instead, and the caller asks its successor. */
+static struct status *remove_replica(struct fiber *f, struct replica *r, uint64_t replica_id)
+{
+    if (replica_id != group_replica_id(r->group)) {
+        return group_remove(f, r->group, replica_id);
+    }
+    TRY(replica_hand_over(f, r, 0));
+    return replica_not_leader(r);
+}
+
 static struct status *on_change(struct fiber *f, struct rpc_context *ctx, const void *request,
                                 void **out_reply, void *handler_ctx)
 {
@@ -122,7 +133,7 @@ static struct status *on_change(struct fiber *f, struct rpc_context *ctx, const 
         st = group_promote(f, r->group, q->replica_id);
         break;
     case 3:
-        st = group_remove(f, r->group, q->replica_id);
+        st = remove_replica(f, r, q->replica_id);
         break;
     case 4:
         st = replica_hand_over(f, r, q->replica_id);

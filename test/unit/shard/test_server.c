@@ -301,6 +301,34 @@ static void acknowledged_commits_survive_the_leader(void **state)
     }
 }
 
+static void remove_own_replica(struct fiber *f, struct world_node *n)
+{
+    struct arena *a = arena_create(0);
+    Sherd__V1__ChangeReplicaRequest q = SHERD__V1__CHANGE_REPLICA_REQUEST__INIT;
+    void *reply;
+    q.shard_id = 2;
+    q.action = 3;
+    q.node_id = n->id;
+    q.replica_id = group_replica_id(server_replica(servers[n->id], 2)->group);
+    uint64_t began = loop_now_ns(n->loop);
+    world_ok(call(f, n, RPC_SHARD_CHANGE_REPLICA, &q, a, &reply), __FILE__, __LINE__);
+    world_ok(put(f, n, 2, '+', "c", "3"), __FILE__, __LINE__);
+    assert_true(loop_now_ns(n->loop) - began < 300 * MS);
+    arena_destroy(a);
+}
+
+/* The scheduler may be wrong about who leads. The shard must not wait for an election timeout then. */
+static void a_leader_hands_over_before_it_is_removed(void **state)
+{
+    (void)state;
+    start(1, 3);
+    world_spawn(&w, 1, write_and_read);
+    world_run(&w, 60 * SECOND);
+    world_spawn(&w, leader_of(2), remove_own_replica);
+    world_run(&w, 60 * SECOND);
+    finish();
+}
+
 /* ---- splits ---- */
 
 static bool is_stopping;
@@ -850,6 +878,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(one_node_writes_reads_and_restarts),
         cmocka_unit_test(acknowledged_commits_survive_the_leader),
+        cmocka_unit_test(a_leader_hands_over_before_it_is_removed),
         cmocka_unit_test(splits_under_load_lose_nothing_at_a_crash),
         cmocka_unit_test(orphaned_transactions_are_decided),
         cmocka_unit_test(a_wide_orphan_commits_only_if_all_have_prepared),
