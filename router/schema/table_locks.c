@@ -407,6 +407,7 @@ static struct table_users conflicting_users(struct locking *x)
                                 .tables = tables,
                                 .modes = modes,
                                 .ntables = n,
+                                .needs_answers = x->nowait,
                                 .has_skipped = &x->has_skipped,
                                 .revision = s->job_revision,
                                 .timeout_ms = s->lock_timeout_ms};

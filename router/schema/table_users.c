@@ -425,7 +425,7 @@ struct status *table_users_wait(struct fiber *f, struct router *r, const struct 
         if (st != NULL || (now.n == 0 && (others.count == 0 || u->only_present))) {
             break;
         }
-        if (out_done != NULL) {
+        if (out_done != NULL && (now.n > 0 || !u->needs_answers)) {
             *out_done = false;
             break;
         }

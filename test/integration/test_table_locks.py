@@ -4,7 +4,9 @@ another node, and must give the same results, errors and waits.
 
 usage: test_table_locks.py [SCENARIO...]     (SHERD_BIN names the directory of the binaries)
 """
+import os
 import select
+import signal
 import sys
 import time
 
@@ -350,6 +352,18 @@ def no_catalog_calls(cluster):
     assert calls(node, "SELECT n FROM parted WHERE id IN (1, 11)") >= 10
 
 
+def nowait_beside_a_silent_router(cluster):
+    """NOWAIT refuses to wait for a lock. A router that is slow to answer is not known to hold one."""
+    conn = cluster.connect(2)
+    query(conn, "CREATE TABLE unused (id int PRIMARY KEY)")
+    os.kill(cluster.pid(3), signal.SIGSTOP)
+    try:
+        query(conn, "BEGIN; LOCK unused NOWAIT")
+    finally:
+        os.kill(cluster.pid(3), signal.SIGCONT)
+    query(conn, "COMMIT")
+
+
 def main():
     failures = 0
     with Postgres(["deadlock_timeout = '50ms'"]) as pg, Cluster() as cluster:
@@ -367,7 +381,7 @@ def main():
                     if x[:2] != y[:2]:
                         break
             print(f"{scenario.__name__}: {len(ours)} steps, {time.monotonic() - began:.1f} s", flush=True)
-        for case in (shard_join_goes_on, no_catalog_calls):
+        for case in (shard_join_goes_on, no_catalog_calls, nowait_beside_a_silent_router):
             if len(sys.argv) == 1 or case.__name__ in sys.argv:
                 case(cluster)
     return 1 if failures else 0
