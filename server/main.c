@@ -41,6 +41,35 @@
 #define EXIT_REMOVED 3
 #define SETTINGS_MAX 256
 
+#ifdef SHERD_TSAN
+#include <pthread.h>
+
+static void *await_signals(void *arg)
+{
+    for (;;) {
+        pause();
+    }
+    return arg;
+}
+
+/* ThreadSanitizer defers a signal to the fiber that it interrupts, which may never run again. So a
+ * thread without fibers takes all signals. */
+static void keep_signals_from_fibers(void)
+{
+    pthread_t thread;
+    sigset_t set;
+    sigemptyset(&set);
+    sigaddset(&set, SIGTERM);
+    sigaddset(&set, SIGINT);
+    sigaddset(&set, SIGHUP);
+    sigaddset(&set, SIGUSR1);
+    if (pthread_create(&thread, NULL, await_signals, NULL) != 0 ||
+        pthread_sigmask(SIG_BLOCK, &set, NULL) != 0) {
+        abort();
+    }
+}
+#endif
+
 static const char usage[] =
     "usage: sherdd [--config FILE] [--set KEY=VALUE]... [--log-level debug|info|warn|error]\n"
     "       sherdd --dev [--data DIR] [--sql-port PORT]\n"
@@ -385,6 +414,9 @@ int main(int argc, char **argv)
     }
     signal(SIGPIPE, SIG_IGN);
     signal(SIGHUP, SIG_IGN); /* until the loop takes it */
+#ifdef SHERD_TSAN
+    keep_signals_from_fibers();
+#endif
     tcp_raise_limit();
     account_survive_defects();
     stack_catch_overflows();
