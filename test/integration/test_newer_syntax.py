@@ -2,9 +2,10 @@
 """The syntax of PostgreSQL 16 and 17 through an upgrade, between sessions of both versions, over several shards and in a
 backup. The files of queries/17/ compare it with PostgreSQL."""
 import sys
+from concurrent.futures import ThreadPoolExecutor
 
 from cluster import query
-from server import run_cases
+from server import await_that, expect, run_cases
 from test_definitions import StoredCluster, expect_error, expect_rows
 
 ACL = "SELECT relacl::text FROM pg_class WHERE relname = 'kept'"
@@ -90,6 +91,24 @@ def merge_synchronizes_a_sharded_table(c):
         expect_rows(conn, f"SELECT '{action}', {value}, xmin::text FROM copy WHERE id = 1", returned)
 
 
+def merge_leaves_a_row_that_left_its_view(c):
+    one, other = session(c, 17), session(c, 17)
+    query(one, """CREATE TABLE task (id int PRIMARY KEY, n int, done bool); CREATE VIEW todo AS SELECT id, n FROM task WHERE NOT done;
+                  INSERT INTO task VALUES (1, 0, false)""")
+    query(other, "SET default_transaction_isolation = 'read committed'")
+    for key, clause in ((1, "MATCHED THEN UPDATE SET n = 1"), (2, "NOT MATCHED BY SOURCE THEN DELETE")):
+        query(one, "UPDATE task SET done = false")
+        query(one, "BEGIN ISOLATION LEVEL READ COMMITTED; UPDATE task SET done = true")
+        with ThreadPoolExecutor(1) as pool:
+            merged = pool.submit(query, other, f"MERGE INTO todo USING (SELECT {key} AS k) ON id = k WHEN {clause} RETURNING id")
+            try:
+                await_that(lambda: query(one, "SELECT 1 FROM sherd_lock_waits"), "MERGE waits for the row")
+            finally:
+                query(one, "COMMIT")
+            expect(merged.result() == [], clause)
+        expect_rows(one, "TABLE task", [(1, 0, True)])
+
+
 def a_backup_keeps_maintain(c):
     conn, url = session(c, 17), f"file://{c.dir}/newer"
     query(conn, "BACKUP DATABASE sherd TO %s", (url,))
@@ -102,7 +121,7 @@ def a_backup_keeps_maintain(c):
 
 CASES = (nothing_new_is_stored_before_the_upgrade_is_finished, owners_of_old_tables_have_maintain,
          definitions_mean_the_same_in_both_versions, a_users_function_takes_over_only_new_statements,
-         merge_synchronizes_a_sharded_table, a_backup_keeps_maintain)
+         merge_synchronizes_a_sharded_table, merge_leaves_a_row_that_left_its_view, a_backup_keeps_maintain)
 
 if __name__ == "__main__":
     with StoredCluster() as cluster:
