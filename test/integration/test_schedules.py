@@ -177,6 +177,32 @@ def ttl_options(c):
     gives(db, "SELECT reloptions FROM pg_class WHERE relname = 'o'", (None,))
 
 
+def ttl_dependencies(c):
+    db = c.connect()
+    query(db, f"""CREATE SCHEMA lib; CREATE TYPE lib.plan AS ENUM ('free'); CREATE DOMAIN lib.days AS int;
+        CREATE FUNCTION lib.one() RETURNS int IMMUTABLE LANGUAGE sql AS 'SELECT 1';
+        CREATE FUNCTION lib.due(d date) RETURNS date STABLE LANGUAGE plpgsql AS 'BEGIN RETURN d + 30; END';
+        CREATE FUNCTION lib.due(d timestamptz) RETURNS date STABLE LANGUAGE sql AS 'SELECT d::date';
+        CREATE FUNCTION lib.grace(p lib.plan) RETURNS int STABLE LANGUAGE sql AS 'SELECT 7';
+        CREATE TABLE leases (at date) WITH (ttl_expiration_expression = $$lib.due(at) + lib.grace('free')::lib.days$$,
+                                            ttl_job_cron = '{NEVER}')""")
+    for sql in ("DROP FUNCTION lib.grace", "DROP FUNCTION lib.grace CASCADE", "DROP TYPE lib.plan CASCADE", "DROP DOMAIN lib.days",
+                "DROP FUNCTION lib.due(date)",  # The call would go to the other function of that name.
+                "DROP SCHEMA lib CASCADE", "ALTER SCHEMA lib RENAME TO other", "ALTER FUNCTION lib.grace RENAME TO other",
+                "ALTER FUNCTION lib.grace SET SCHEMA public", "ALTER DOMAIN lib.days SET SCHEMA public",
+                "ALTER FUNCTION lib.due(date) VOLATILE", "ALTER TYPE lib.plan RENAME VALUE 'free' TO 'other'"):
+        refused(db, sql, "2BP01", 'row TTL of table "leases"')
+    query(db, """CREATE OR REPLACE FUNCTION lib.grace(p lib.plan) RETURNS int STABLE LANGUAGE sql AS 'SELECT lib.one()';
+        DROP FUNCTION lib.due(timestamptz); ALTER TYPE lib.plan RENAME TO tariff""")
+    query(db, "CREATE FUNCTION pg_temp.due(d date) RETURNS date STABLE LANGUAGE sql AS 'SELECT d'")
+    refused(db, "ALTER TABLE leases SET (ttl_expiration_expression = 'pg_temp.due(at)')", "0A000", "temporary")
+    db.close()
+    db = c.connect()
+    comes(db, "SELECT 1 FROM pg_proc WHERE proname = 'due' HAVING count(*) = 1")
+    query(db, "ALTER TABLE leases SET SCHEMA lib")
+    query(db, "DROP SCHEMA lib CASCADE")
+
+
 def ttl_deletes(c):
     db = c.connect()
     query(db, """
@@ -278,7 +304,7 @@ def drop(c):
     gives(db, "SELECT nspname FROM pg_namespace WHERE nspname = 'cron'")
 
 
-CASES = [extension, patterns, roles, lost_roles, commands, ttl_options, ttl_deletes, copies, once_in_the_cluster, drop]
+CASES = [extension, patterns, roles, lost_roles, commands, ttl_options, ttl_dependencies, ttl_deletes, copies, once_in_the_cluster, drop]
 
 if __name__ == "__main__":
     chosen = [case for case in CASES if case is extension or case.__name__ in sys.argv[1:] or len(sys.argv) == 1]

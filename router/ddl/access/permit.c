@@ -13,6 +13,7 @@
 #include "analyze/schema_changes.h"
 #include "ddl/binding.h"
 #include "ddl/table/statistics.h"
+#include "ddl/table/ttl.h"
 #include "ddl/type/collations.h"
 #include "ddl/type/type.h"
 #include "ddl/index/index_routines.h"
@@ -605,7 +606,7 @@ static struct status *permit(struct ddl *d, const PgQuery__Node *n)
 
 struct status *ddl_run_permitted(struct ddl *d, const PgQuery__Node *n)
 {
-    const struct catalog *before = d->catalog;
+    struct catalog *before = d->catalog;
     if (d->role != 0) {
         if (catalog_role_by_id(d->catalog, d->role) == NULL) {
             return status_sql(DENIED, "42501", "permission denied: the session has lost its role");
@@ -617,6 +618,7 @@ struct status *ddl_run_permitted(struct ddl *d, const PgQuery__Node *n)
     if (ddl_revokes(n)) {
         ddl_hooks(d)->session.revokes(d->x->env.session);
     }
+    TRY(ttl_check_names(d, before, n));
     TRY(unbound_queries_follow(d, before, n));
     return index_routines_follow(d);
 }

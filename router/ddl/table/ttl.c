@@ -1,14 +1,19 @@
 /*
  * See ttl.h. The expression is not stored bound, because dumps show it as an option. It is checked
- * with an empty search path instead, so it names every object of a user with its schema.
+ * with an empty search path instead, so it names every object of a user with its schema. The
+ * dependency walker does not see those names, so ttl_check_names() guards them.
  */
 #include "ttl.h"
 
 #include "alter.h"
 #include "analyze/analyze.h"
+#include "base/scoped.h"
+#include "base/turn.h"
+#include "catalog/catalog_names.h"
 #include "catalog/cron_pattern.h"
 #include "catalog/inherit.h"
 #include "catalog/names.h"
+#include "ddl/routine/routine.h"
 #include "sql/datetime.h"
 
 static void set_option(struct ddl *d, Sherd__V1__TableDesc *t, const char *name, const char *value)
@@ -69,15 +74,28 @@ static struct status *rewrite_expression(struct ddl *d, Sherd__V1__TableDesc *t,
     return NULL;
 }
 
-static struct status *check_expiry(struct ddl *d, const Sherd__V1__TableDesc *t,
-                                   const struct row_ttl *ttl)
+/* Analyzes the time of expiry in that catalog. *out gets the calls of routines, in its arena. */
+static struct status *check_expiry(struct ddl *d, struct catalog *catalog,
+                                   const Sherd__V1__TableDesc *t, const struct row_ttl *ttl,
+                                   struct literals *out)
 {
     const char *name = ttl->expression != NULL ? TTL_EXPRESSION : TTL_COLUMN;
     const char *sql = ttl->expression != NULL ? ttl->expression : quoted(d, ttl->column);
     struct plan_env env = d->x->env;
+    struct type_io io;
     struct expr *e = NULL;
+    env.catalog = catalog;
     env.search_path_count = 0;
-    struct status *st = analyze_table_expr(d->f, &env, t, sql, d->a, &e);
+    env.is_definition = true;
+    env.literals = out;
+    out->binds_calls = true;
+    if (catalog != d->catalog) { /* The session knows only the enum labels of its own catalog. */
+        io = *env.io;
+        io.names = &catalog_names;
+        io.names_ctx = catalog;
+        env.io = &io;
+    }
+    struct status *st = analyze_table_expr(d->f, &env, t, sql, out->a, &e);
     if (st != NULL) {
         st->position = 0;
         return status_wrap(st, "%s", name);
@@ -98,6 +116,23 @@ static struct status *check_interval(struct ddl *d, const char *text)
     return type_compare(TYPE_INTERVAL, &value, &zero) < 0
                ? status_sql(INVALID, "22023", TTL_AFTER " must not be negative")
                : NULL;
+}
+
+/* A transaction that drops one of the routines meanwhile conflicts with this one. */
+static struct status *use_routines(struct ddl *d, const struct literals *found)
+{
+    for (int i = 0; i < found->n; i++) {
+        const Sherd__V1__RoutineDesc *r = catalog_routine_by_id(d->catalog, found->v[i].routine);
+        if (r == NULL) {
+            continue;
+        }
+        if (catalog_schema_by_id(d->catalog, r->schema_id) != NULL &&
+            catalog_schema_by_id(d->catalog, r->schema_id)->temp_node != 0) {
+            return status_new(UNSUPPORTED, TTL_EXPRESSION " cannot call a temporary function");
+        }
+        routine_note_use(d, r->id);
+    }
+    return NULL;
 }
 
 struct status *ttl_take_options(struct ddl *d, Sherd__V1__TableDesc *t)
@@ -123,21 +158,42 @@ struct status *ttl_take_options(struct ddl *d, Sherd__V1__TableDesc *t)
     TRY(ttl.expression != NULL ? rewrite_expression(d, t, ttl.expression, NULL, NULL)
                                : check_interval(d, ttl.after));
     (void)row_ttl_of(t, &ttl);
-    return check_expiry(d, t, &ttl);
+    struct literals found = {.a = d->a};
+    TRY(check_expiry(d, d->catalog, t, &ttl, &found));
+    return use_routines(d, &found);
+}
+
+/* Whether the status says that the analysis was stopped, and so nothing about the expression. */
+static bool is_interruption(const struct status *st)
+{
+    return status_is(st, STATUS_CANCELLED) || status_is(st, STATUS_TIMEOUT) ||
+           status_is(st, STATUS_LIMIT);
+}
+
+/* Takes cause, the error that the TTL would have from now on. */
+static struct status *refuse_change(const Sherd__V1__TableDesc *t, const char *reason,
+                                    struct status *cause)
+{
+    if (is_interruption(cause)) {
+        return cause;
+    }
+    struct status *st =
+        status_sql(INVALID, "2BP01", "the row TTL of table \"%s\" %s", t->name, reason);
+    st = status_detail(st, "After the change: %s.", cause->message);
+    status_free(cause);
+    return status_hint(st, "Change the TTL first, or remove it with ALTER TABLE ... RESET (ttl).");
 }
 
 static struct status *check_columns(struct ddl *d, const Sherd__V1__TableDesc *t)
 {
     struct row_ttl ttl;
-    struct status *cause = row_ttl_of(t, &ttl) ? check_expiry(d, t, &ttl) : NULL;
+    struct literals found = {.a = d->a};
+    struct status *cause =
+        row_ttl_of(t, &ttl) ? check_expiry(d, d->catalog, t, &ttl, &found) : NULL;
     if (cause == NULL) {
         return NULL;
     }
-    struct status *st =
-        status_sql(INVALID, "2BP01", "the row TTL of table \"%s\" needs this column", t->name);
-    st = status_detail(st, "After the change: %s.", cause->message);
-    status_free(cause);
-    return status_hint(st, "Change the TTL first, or remove it with ALTER TABLE ... RESET (ttl).");
+    return refuse_change(t, "needs this column", cause);
 }
 
 struct status *ttl_check_columns(struct ddl *d, uint32_t table_id)
@@ -148,6 +204,117 @@ struct status *ttl_check_columns(struct ddl *d, uint32_t table_id)
         t != NULL ? table_and_below(d->catalog, d->a, t, &count) : NULL;
     for (int i = 0; i < count; i++) {
         TRY(check_columns(d, all[i]));
+    }
+    return NULL;
+}
+
+/* The id of the first routine from position *io_at on, or 0. */
+static uint32_t next_call(const struct literals *l, int *io_at)
+{
+    uint32_t id = 0;
+    while (id == 0 && *io_at < l->n) {
+        id = l->v[(*io_at)++].routine;
+    }
+    return id;
+}
+
+static bool calls_the_same(const struct literals *x, const struct literals *y)
+{
+    for (int i = 0, k = 0; i < x->n || k < y->n;) {
+        if (next_call(x, &i) != next_call(y, &k)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static struct status *check_names(struct ddl *d, struct catalog *before,
+                                  const Sherd__V1__TableDesc *t)
+{
+    SCOPED_ARENA(a);
+    struct literals was = {.a = a}, is = {.a = a};
+    struct row_ttl ttl;
+    (void)row_ttl_of(t, &ttl);
+    struct status *st = check_expiry(d, before, t, &ttl, &was);
+    if (is_interruption(st)) {
+        return st;
+    }
+    if (status_consume(st)) {
+        return NULL; /* A TTL that was broken already must not block other statements. */
+    }
+    st = check_expiry(d, d->catalog, t, &ttl, &is);
+    if (st == NULL && !calls_the_same(&was, &is)) {
+        st = status_new(INVALID, TTL_EXPRESSION " would call another function");
+    }
+    return st != NULL ? refuse_change(t, "depends on an object that this statement changes", st)
+                      : NULL;
+}
+
+/* Statements about tables and their parts are frequent, and must not look at all other tables. */
+static bool is_table_or_part(PgQuery__ObjectType type)
+{
+    switch ((int)type) {
+    case PG_QUERY__OBJECT_TYPE__OBJECT_TABLE:
+    case PG_QUERY__OBJECT_TYPE__OBJECT_VIEW:
+    case PG_QUERY__OBJECT_TYPE__OBJECT_MATVIEW:
+    case PG_QUERY__OBJECT_TYPE__OBJECT_SEQUENCE:
+    case PG_QUERY__OBJECT_TYPE__OBJECT_INDEX:
+    case PG_QUERY__OBJECT_TYPE__OBJECT_COLUMN:
+    case PG_QUERY__OBJECT_TYPE__OBJECT_TABCONSTRAINT:
+    case PG_QUERY__OBJECT_TYPE__OBJECT_TRIGGER:
+    case PG_QUERY__OBJECT_TYPE__OBJECT_POLICY:
+        return true;
+    default:
+        return false;
+    }
+}
+
+/* Whether it can take a name from a schema, a type or the like. */
+static bool may_remove_names(const PgQuery__Node *n)
+{
+    switch ((int)n->node_case) {
+    case PG_QUERY__NODE__NODE_DROP_STMT:
+        return !is_table_or_part(n->drop_stmt->remove_type);
+    case PG_QUERY__NODE__NODE_RENAME_STMT:
+        return !is_table_or_part(n->rename_stmt->rename_type);
+    case PG_QUERY__NODE__NODE_ALTER_OBJECT_SCHEMA_STMT:
+        return !is_table_or_part(n->alter_object_schema_stmt->object_type);
+    case PG_QUERY__NODE__NODE_ALTER_TABLE_STMT:
+        return !is_table_or_part(n->alter_table_stmt->objtype);
+    case PG_QUERY__NODE__NODE_ALTER_ENUM_STMT:
+    case PG_QUERY__NODE__NODE_DROP_OWNED_STMT:
+        return true;
+    default:
+        return false;
+    }
+}
+
+static bool list_if_has_expression(void *ids, const Sherd__V1__TableDesc *t)
+{
+    struct row_ttl ttl;
+    if (row_ttl_of(t, &ttl) && ttl.expression != NULL) {
+        buf_put_u32(ids, t->id);
+    }
+    return true;
+}
+
+struct status *ttl_check_names(struct ddl *d, struct catalog *before,
+                               const PgQuery__Node *statement)
+{
+    SCOPED_BUF(ids);
+    if (d->x->env.io == NULL) {
+        return NULL; /* The server is removing the temporary objects of a session that has ended. */
+    }
+    if (catalog_routines_stamp(before) != catalog_routines_stamp(d->catalog) ||
+        may_remove_names(statement)) {
+        catalog_each_table(d->catalog, list_if_has_expression, &ids);
+    }
+    for (size_t at = 0; at < ids.len; at += sizeof(uint32_t)) {
+        const Sherd__V1__TableDesc *t = catalog_table_by_id(d->catalog, get_u32(ids.data + at));
+        if (t->database_id == d->x->env.database_id) {
+            TRY(check_names(d, before, t));
+            TRY(turn_share(d->f));
+        }
     }
     return NULL;
 }
