@@ -107,6 +107,9 @@ static bool violates_domain(const struct status *st)
 static struct status *put_row(struct copy_in *c)
 {
     for (int i = 0; i < c->spec->ncols; i++) {
+        if (i == c->reader.nfields) { /* A bad value before the gap has the row skipped instead. */
+            return copy_reader_where(&c->reader, copy_reader_missing(&c->reader), -1);
+        }
         struct datum *value = &c->batch->cols[i][c->batch->nrows];
         struct status *st = read_field(c, i, value);
         bool is_bad = st != NULL && is_bad_value(st);

@@ -30,7 +30,7 @@ enum scan { SCAN_MORE, SCAN_LINE, SCAN_LAST /* the line before the mark "\." */ 
 
 void copy_reader_init(struct copy_reader *r, const struct copy_spec *spec)
 {
-    *r = (struct copy_reader){.spec = spec, .is_first = true};
+    *r = (struct copy_reader){.spec = spec, .nfields = spec->ncols, .is_first = true};
     r->fields = mem_zalloc(sizeof *r->fields * (size_t)(spec->ncols + 1));
     r->is_header = spec->header != COPY_HEADER_NONE;
     r->is_special['\n'] = r->is_special['\r'] = true;
@@ -154,6 +154,12 @@ struct status *copy_reader_where(const struct copy_reader *r, struct status *st,
                      : status_context(st, "COPY %s, line %llu: \"%s%s\"", table, line, shown, more);
     mem_free(shown);
     return st;
+}
+
+struct status *copy_reader_missing(const struct copy_reader *r)
+{
+    return status_sql(INVALID, "22P04", "missing data for column \"%s\"",
+                      r->spec->cols[r->nfields].name);
 }
 
 struct status *copy_reader_skipped(const struct copy_reader *r, int column)
@@ -692,11 +698,8 @@ static struct status *next_row(struct copy_reader *r, enum copy_event *out)
     if (n > r->spec->ncols) {
         return bad_file("extra data after last expected column");
     }
-    if (n < r->spec->ncols) {
-        return status_sql(INVALID, "22P04", "missing data for column \"%s\"",
-                          r->spec->cols[n].name);
-    }
-    return NULL;
+    r->nfields = n;
+    return n < r->spec->ncols && !r->spec->skips_bad_rows ? copy_reader_missing(r) : NULL;
 }
 
 struct status *copy_reader_next(struct copy_reader *r, enum copy_event *out)

@@ -45,6 +45,7 @@ enum copy_line_end { LINE_END_UNKNOWN, LINE_END_NL, LINE_END_CR, LINE_END_CRNL }
 struct copy_reader {
     const struct copy_spec *spec;
     struct copy_field *fields; /* spec->ncols */
+    int nfields;               /* of the row; fewer than spec->ncols only with ON_ERROR ignore */
     uint64_t line;             /* the one being read, from 1 */
 
     struct buf data;  /* what has come and is still needed */
@@ -78,6 +79,8 @@ void copy_reader_trim(struct copy_reader *r);
  * whole row is meant, or -2 when it is just known to lie before this line. */
 struct status *copy_reader_where(const struct copy_reader *r, struct status *st, int column);
 
+/* The error for a row that has too few fields, without its context. */
+struct status *copy_reader_missing(const struct copy_reader *r);
 /* The notice that the row is skipped because of that column. */
 struct status *copy_reader_skipped(const struct copy_reader *r, int column);
 
