@@ -10,6 +10,7 @@
 #include "router_internal.h"
 
 #include "catalog/partition.h"
+#include "catalog/vector_index.h"
 #include "ddl/access/access.h"
 #include "ddl/index/reindex.h"
 #include "ddl/table/tuning.h"
@@ -256,9 +257,17 @@ struct status *ddl_cluster(struct ddl *d, const PgQuery__ClusterStmt *s)
 struct status *check_cluster_index(const Sherd__V1__TableDesc *t, const char *name)
 {
     for (size_t i = 0; i < t->n_indexes; i++) {
-        if (index_is_visible(t, t->indexes[i]) && strcmp(t->indexes[i]->name, name) == 0) {
-            return NULL;
+        if (!index_is_visible(t, t->indexes[i]) || strcmp(t->indexes[i]->name, name) != 0) {
+            continue;
         }
+        /* PostgreSQL also refuses hash, gin and brin, but earlier releases accepted those. */
+        if (index_is_vector(t->indexes[i])) {
+            return status_new(
+                UNSUPPORTED,
+                "cannot cluster on index \"%s\" because access method does not support clustering",
+                name);
+        }
+        return NULL;
     }
     return status_sql(NOT_FOUND, "42704", "index \"%s\" for table \"%s\" does not exist", name,
                       t->name);

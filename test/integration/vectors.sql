@@ -130,6 +130,12 @@ CREATE INDEX ON items USING hnsw ((binary_quantize(v)::bit(3)) bit_hamming_ops)
 CREATE INDEX ON items USING hnsw ((v::halfvec(3)) halfvec_l1_ops)
 CREATE INDEX ON items USING hnsw ((subvector(v, 1, 2)::vector(2)) vector_ip_ops)
 SELECT indexdef FROM pg_indexes WHERE tablename = 'items'
+CLUSTER items USING items_v_idx
+CLUSTER items USING items_s_idx
+ALTER TABLE items CLUSTER ON items_h_idx
+CREATE TABLE parted (k int, v vector(3)) PARTITION BY LIST (k); CREATE INDEX parted_v ON parted USING hnsw (v vector_l2_ops)
+CLUSTER parted USING parted_v
+DROP TABLE parted
 SELECT id FROM items WHERE v = '[1,2,3]'
 SELECT id FROM items ORDER BY v <-> '[3,3,3]' LIMIT 2
 SELECT id FROM items ORDER BY v <-> '[3,3]' LIMIT 2

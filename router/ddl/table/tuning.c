@@ -170,6 +170,7 @@ static struct status *set_cluster(Sherd__V1__TableDesc *t, const char *name)
     if (t->partition_key != NULL) {
         return status_new(UNSUPPORTED, "cannot mark index clustered in partitioned table");
     }
+    TRY(name[0] != '\0' ? check_cluster_index(t, name) : NULL);
     for (size_t i = 0; i < t->n_indexes; i++) {
         Sherd__V1__IndexDesc *ix = t->indexes[i];
         ix->is_clustered = strcmp(ix->name, name) == 0;
@@ -177,7 +178,7 @@ static struct status *set_cluster(Sherd__V1__TableDesc *t, const char *name)
             return status_new(UNSUPPORTED, "cannot cluster on partial index \"%s\"", name);
         }
     }
-    return name[0] != '\0' ? check_cluster_index(t, name) : NULL;
+    return NULL;
 }
 
 static struct status *check_identifies(const Sherd__V1__TableDesc *t,
