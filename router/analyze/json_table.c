@@ -5,12 +5,14 @@
  * those of the second, and so on; in each row the other paths have NULL. A query function of NULL is
  * NULL, and the call for the paths below NULL gives one row of NULLs. So the levels are simply stacked:
  *
- *   project   the columns of the nested paths
- *     expand  JSON_TABLE(item of the root path, nested paths)
- *       project   the columns of the root path
- *         expand  JSON_TABLE(document, root path)
+ *   project   only the columns of the result
+ *     project   the columns of the nested paths
+ *       expand  JSON_TABLE(item of the root path, nested paths)
+ *         project   the columns of the root path
+ *           expand  JSON_TABLE(document, root path)
  *
- * An item is passed on by reference, so a large one is not copied for each row below it.
+ * An item is passed on by reference, so a large one is not copied for each row below it. A sort
+ * or a join does copy its rows, so the items and the variables must not get past the top projection.
  */
 #include "sql_json.h"
 
@@ -212,6 +214,19 @@ static struct status *options_of(struct analyzer *z, const PgQuery__JsonBehavior
         b->location);
 }
 
+/* The columns get new vars, because the planner removes a projection that only leaves vars out. */
+static struct rel *only_columns(const struct json_table *t)
+{
+    struct rel *r = rel_new(t->z->q, REL_PROJECT, t->rel);
+    r->nvars = r->nexprs = t->columns.n;
+    r->exprs = t->columns.exprs;
+    r->vars = ARENA_ARRAY(t->z->a, int, r->nvars + 1);
+    for (int i = 0; i < r->nvars; i++) {
+        r->vars[i] = query_var_of(t->z->q, t->columns.names[i], r->exprs[i]);
+    }
+    return r;
+}
+
 static void keep_in_slot(void *z, int var)
 {
     query_slot(((struct analyzer *)z)->q, var);
@@ -237,20 +252,20 @@ struct status *from_json_table(struct analyzer *z, struct scope *sc, const PgQue
     TRY(add_levels(&t, document, &root, 1, t.options));
     scope_inherit(z, sc, t.scope);
 
+    *out = only_columns(&t);
     struct nsitem *it = ARENA_NEW(z->a, struct nsitem);
     it->name = "json_table";
     it->ncols = t.columns.n;
     it->cols = t.columns.names;
     it->vars = ARENA_ARRAY(z->a, int, it->ncols + 1);
     for (int i = 0; i < it->ncols; i++) {
-        it->vars[i] = t.columns.exprs[i]->index;
+        it->vars[i] = (*out)->vars[i];
     }
     if (jt->alias != NULL && (int)jt->alias->n_colnames > it->ncols) {
         return status_sql(INVALID, "42P10",
                           "JSON_TABLE function has %d columns available but %d columns specified",
                           it->ncols, (int)jt->alias->n_colnames);
     }
-    *out = t.rel;
     TRY(item_alias(z, it, jt->alias, jt->location));
     return scope_add(z, sc, it, jt->location);
 }

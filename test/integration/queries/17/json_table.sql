@@ -36,6 +36,11 @@ SELECT * FROM JSON_TABLE('1', '$' COLUMNS (a int)) t (x, y)
 SELECT * FROM JSON_TABLE('1', '$' || '' COLUMNS (a int))
 SELECT * FROM JSON_TABLE('1', '$' COLUMNS (a int)), JSON_TABLE('1', '$' COLUMNS (b int))
 SELECT * FROM JSON_TABLE(jsonb_agg(1), '$' COLUMNS (a int))
+-- A large parent item is not copied into each row that is sorted or joined
+CREATE TABLE long_list AS SELECT jsonb_build_object('a', 1, 'pad', repeat('x', 200000), 'list', jsonb_agg(g)) AS doc FROM generate_series(1, 1000) g
+CREATE FUNCTION spills(q text) RETURNS bool LANGUAGE plpgsql AS $$ DECLARE plan json; BEGIN EXECUTE 'EXPLAIN (ANALYZE, FORMAT JSON) ' || q INTO plan; RETURN plan::text LIKE '%Disk%'; END $$
+SELECT spills($$SELECT a, b FROM JSON_TABLE((SELECT doc FROM long_list), '$' COLUMNS (a int, NESTED '$.list[*]' COLUMNS (b int PATH '$'))) ORDER BY b$$)
+SELECT spills($$SELECT a FROM JSON_TABLE((SELECT doc FROM long_list), '$' COLUMNS (a int, NESTED '$.list[*]' COLUMNS (b int PATH '$'))) JOIN generate_series(1, 5000) g ON g = b$$)
 -- As the source of writes
 CREATE TABLE stock (sku text PRIMARY KEY, n int)
 INSERT INTO stock SELECT jt.* FROM orders, JSON_TABLE(doc, '$.items[*]' COLUMNS (sku text, n int DEFAULT 0 ON ERROR)) jt
