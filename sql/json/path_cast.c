@@ -1,6 +1,7 @@
 /* The methods of a jsonpath that convert an item to an SQL type, from .bigint() to .timestamp_tz(). */
 #include "path.h"
 
+#include "../datetime_internal.h"
 #include "../datetime_picture.h"
 #include "../scalars/timetz.h"
 #include "base/scoped.h"
@@ -192,7 +193,7 @@ static struct status *to_datetime(struct eval_ctx *ctx, const struct path *p,
     type_oid to = type_of_method(p->kind, from);
     struct datum read = datum_int(from == TYPE_TIMETZ ? timetz_make(t.local, t.east_s)
                                                       : t.local - t.east_s * USECS_PER_SEC);
-    if (!converts(from, to)) {
+    if (!converts(from, to) || (from == TYPE_TIMESTAMPTZ && !timestamp_in_range(read.i))) {
         return path_unrecognized(p, text);
     }
     TRY(path_check_zone(ctx, from, to));

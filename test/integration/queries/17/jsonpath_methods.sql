@@ -30,3 +30,5 @@ SELECT jsonb_path_query('["2023-08-15", "2021-01-01 10:00:00"]', '$[*] ? (@.date
 SELECT jsonb_path_query('"12:00:00.123456"', '$.time(9)')
 SELECT p::jsonpath FROM (VALUES ('$.BigInt().decimal( +4 , -2 ).time(3).time_tz().timestamp(0).timestamp_tz(6)'), ('$.date.time.string.number.integer'), ('0x1F + 0o17 - 0b101'), ('1_000.000_5e1_0'), ('$[0xA_B to 1_0].**{0b1 to 1_0}'), ('0XFFFFFFFFFFFFFFFFFF'), ('.5_5')) c (p)
 SELECT p, pg_input_is_valid(p, 'jsonpath') FROM (VALUES ('1__0'), ('1_'), ('_1'), ('0_1'), ('0x'), ('0b2'), ('0x_1'), ('1._5'), ('$.time(-1)'), ('$.date(1)'), ('$.time(1,2)'), ('$.decimal(1,2,3)'), ('$.integer(1)'), ('$.decimal(1.5)')) c (p)
+-- The offset takes the time past the last timestamp.
+SELECT jsonb_path_query('"294276-12-31 23:59:59-15"', '$.timestamp_tz()')
