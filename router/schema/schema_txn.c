@@ -423,6 +423,18 @@ bool schema_announce(struct schema_txn *s)
     return s->wants_announcement;
 }
 
+/* The transaction's own lock has changed the key's revision, which is no conflict at the commit. */
+static void log_follow_lock(struct schema_txn *s, struct slice key, uint64_t revision_before)
+{
+    for (int i = 0; i < s->nops; i++) {
+        struct schema_op *op = &s->ops[i];
+        if (op->kind == SCHEMA_COMPARE && op->revision == revision_before &&
+            slice_eq(op->key, key)) {
+            op->revision = s->job_revision;
+        }
+    }
+}
+
 struct status *schema_lock_schema(struct fiber *f, struct schema_txn *s, uint32_t schema_id,
                                   const char *what)
 {
@@ -432,12 +444,13 @@ struct status *schema_lock_schema(struct fiber *f, struct schema_txn *s, uint32_
         }
     }
     struct slice key = schema_key4(s, "schema/", schema_id);
-    if (log_has(s, key)) {
+    struct catalog *now = catalog_current(router_catalog(s->router));
+    const Sherd__V1__SchemaDesc *was = catalog_schema_by_id(now, schema_id);
+    if (was == NULL && log_has(s, key)) {
+        catalog_unref(now);
         return NULL; /* made here */
     }
     s->what = what;
-    struct catalog *now = catalog_current(router_catalog(s->router));
-    const Sherd__V1__SchemaDesc *was = catalog_schema_by_id(now, schema_id);
     uint64_t busy = was != NULL ? was->changing_job : 0;
     struct status *st =
         was == NULL ? status_new(CONFLICT, "the schema was changed by another session") : NULL;
@@ -460,6 +473,7 @@ struct status *schema_lock_schema(struct fiber *f, struct schema_txn *s, uint32_
             s->nschemas--;
         } else {
             s->schema_revisions[s->nschemas - 1] = s->job_revision;
+            log_follow_lock(s, key, catalog_mod_revision(now, key));
         }
     }
     catalog_unref(now);
@@ -629,6 +643,17 @@ static struct status *finish_table(struct schema_txn *s, struct slice value, uin
     return NULL;
 }
 
+/* A descriptor that was copied after a DROP was rolled back to a savepoint still has the lock. */
+static struct status *finish_schema(struct schema_txn *s, struct slice value, struct slice *out)
+{
+    void *message;
+    TRY(pb_unpack(&sherd__v1__schema_desc__descriptor, s->arena, value, &message));
+    Sherd__V1__SchemaDesc *d = message;
+    d->changing_job = 0;
+    *out = pb_pack_in(d, s->arena);
+    return NULL;
+}
+
 /* A router that has seen the sequence's lock draws nothing until it sees the new descriptor, and
  * then discards the values that it has cached. */
 static bool has_stopped_routers(struct schema_txn *s, uint64_t sequence)
@@ -660,6 +685,10 @@ static struct status *add_log(struct schema_txn *s, struct job_change *c, uint64
             } else if (schema_id_in(op->key, "table/") != 0) {
                 struct slice value;
                 TRY(finish_table(s, op->value, commit, &value));
+                job_change_put(c, op->key, value);
+            } else if (schema_id_in(op->key, "schema/") != 0) {
+                struct slice value;
+                TRY(finish_schema(s, op->value, &value));
                 job_change_put(c, op->key, value);
             } else {
                 job_change_put(c, op->key, op->value);

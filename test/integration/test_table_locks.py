@@ -289,8 +289,21 @@ def restarts(p):
         p.run("b", "SELECT nextval('t_id_seq')")
 
 
+def dropped_schema(p):
+    """DROP SCHEMA keeps new objects out, also if its transaction has changed the schema before."""
+    for i, change in enumerate(("ALTER SCHEMA s{0} OWNER TO pg_monitor", "CREATE TABLE s{0}.own ()")):
+        p.setup(f"CREATE SCHEMA s{i}")
+        p.run("a", f"BEGIN; {change.format(i)}; DROP SCHEMA s{i} CASCADE")
+        p.run("b", "BEGIN; SET LOCAL lock_timeout = '10ms'")
+        p.sessions["b"].send(f"CREATE TABLE s{i}.orphan ()")
+        p.finish("b")
+        p.run("b", "COMMIT")
+        p.run("a", "COMMIT")
+        p.run("c", "SELECT count(*) FROM pg_class WHERE relname IN ('own', 'orphan')")
+
+
 SCENARIOS = [conflicts, statements, queue, two_tables, concurrently, refresh_after_swap, old_snapshot, repeatable_read, other_nodes,
-             not_null_by_check, restarts]
+             not_null_by_check, restarts, dropped_schema]
 
 
 def play(scenario, ports):
