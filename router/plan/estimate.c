@@ -266,8 +266,9 @@ static void note_vars(struct planner *p, const struct rel *r, double rows)
                                         ? query_column(p->q, r->cte->outs[i])
                                         : NULL;
         if (origin == NULL || origin->kind != EXPR_COLUMN || origin->index != r->vars[i]) {
-            *estimate_var(p, r->vars[i]) = (struct var_facts){
-                .origin = origin, .values = origin != NULL ? share_values(p, origin) : rows};
+            double values = origin != NULL ? share_values(p, origin) : rows;
+            struct var_facts *v = estimate_var(p, r->vars[i]);
+            *v = (struct var_facts){.origin = origin, .values = values, .ends_at = v->ends_at};
         }
     }
 }

@@ -52,6 +52,7 @@ struct var_facts {
     const struct expr *origin; /* what it is computed from; or NULL */
     double mean;               /* of a count or a sum; 0: not known */
     double values;             /* at most so many different ones; 0: not known */
+    const struct rel *ends_at; /* nothing above this node reads it (physical.c); or NULL */
 };
 
 struct estimates {

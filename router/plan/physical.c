@@ -70,6 +70,12 @@ static bool is_idle_join(struct planner *p, const struct rel *r)
     return access_unique_column(p, &q) >= 0 && !rel_has_effects(p->q, r->right);
 }
 
+/* Whether the node repeats each input row for all the rows that it computes from it. */
+static bool expands_rows(const struct rel *r)
+{
+    return r->is_lateral || r->kind == REL_SRF;
+}
+
 static void need_rel(struct planner *p, struct rel *r)
 {
     if (r == NULL) {
@@ -77,6 +83,12 @@ static void need_rel(struct planner *p, struct rel *r)
     }
     while (is_idle_join(p, r)) {
         *r = *r->left;
+    }
+    /* At this point, only the nodes above r have marked what they need of its input. */
+    for (int i = 0; expands_rows(r) && i < r->left->nvars; i++) {
+        if (!is_needed(p, r->left->vars[i])) {
+            estimate_var(p, r->left->vars[i])->ends_at = r;
+        }
     }
     for (int i = 0; r->kind == REL_PROJECT && i < r->nexprs; i++) {
         if (is_needed(p, r->vars[i]) || expr_has_effects(p->q, r->exprs[i])) {
@@ -99,7 +111,8 @@ static void need_rel(struct planner *p, struct rel *r)
     }
     if (r->is_lateral) {
         for (int i = 0; i < r->left->nvars; i++) {
-            if (p->q->vars[r->left->vars[i]].slot >= 0) {
+            if (p->q->vars[r->left->vars[i]].slot >= 0 &&
+                rel_uses(r->right, 1, &r->left->vars[i])) {
                 need_var(p, r->left->vars[i]);
             }
         }
@@ -985,11 +998,27 @@ static struct status *build_node(struct planner *p, struct rel *r, struct order_
     return status_new(INTERNAL, "unknown kind of relation %d", (int)r->kind);
 }
 
+/* Leaves out the input columns that nothing above r reads. They are repeated by reference, but a sort
+ * or a join would copy a whole document or array once for each of its elements. */
+static struct pnode *without_spent_inputs(struct planner *p, const struct rel *r, struct pnode *n)
+{
+    int *kept = ARENA_ARRAY(p->estimates->a, int, n->ncols + 1), nkept = 0;
+    for (int i = 0; i < n->ncols; i++) {
+        if (n->vars[i] >= 0 && estimate_var(p, n->vars[i])->ends_at != r) {
+            kept[nkept++] = n->vars[i];
+        }
+    }
+    return pnode_columns(p, n, nkept, kept);
+}
+
 static struct status *build(struct planner *p, struct rel *r, struct order_wish *wish,
                             struct pnode **out)
 {
     TRY(planner_step(p));
     TRY(build_node(p, r, wish, out));
+    if (expands_rows(r)) {
+        *out = without_spent_inputs(p, r, *out);
+    }
     return planner_step(p);
 }
 

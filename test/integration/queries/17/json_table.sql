@@ -41,6 +41,8 @@ CREATE TABLE long_list AS SELECT jsonb_build_object('a', 1, 'pad', repeat('x', 2
 CREATE FUNCTION spills(q text) RETURNS bool LANGUAGE plpgsql AS $$ DECLARE plan json; BEGIN EXECUTE 'EXPLAIN (ANALYZE, FORMAT JSON) ' || q INTO plan; RETURN plan::text LIKE '%Disk%'; END $$
 SELECT spills($$SELECT a, b FROM JSON_TABLE((SELECT doc FROM long_list), '$' COLUMNS (a int, NESTED '$.list[*]' COLUMNS (b int PATH '$'))) ORDER BY b$$)
 SELECT spills($$SELECT a FROM JSON_TABLE((SELECT doc FROM long_list), '$' COLUMNS (a int, NESTED '$.list[*]' COLUMNS (b int PATH '$'))) JOIN generate_series(1, 5000) g ON g = b$$)
+UPDATE long_list SET doc = doc || jsonb_build_object('pad', repeat('x', 800000))
+SELECT spills($$SELECT b FROM long_list, JSON_TABLE(doc, '$.list[*]' COLUMNS (b int PATH '$')) ORDER BY b$$)
 -- As the source of writes
 CREATE TABLE stock (sku text PRIMARY KEY, n int)
 INSERT INTO stock SELECT jt.* FROM orders, JSON_TABLE(doc, '$.items[*]' COLUMNS (sku text, n int DEFAULT 0 ON ERROR)) jt
