@@ -1,7 +1,9 @@
 """The clusters, loads and measurements of scale.py."""
+import collections
 import contextlib
 import ctypes
 import dataclasses
+import json
 import mmap
 import os
 import pathlib
@@ -105,6 +107,18 @@ class Rig:
         sharding = f"WITH (sharding = 'hash', shards = {shards})" if shards > 1 else ""
         query(self.conn, f"CREATE TABLE accounts (id int PRIMARY KEY, balance bigint NOT NULL) {sharding}")
         query(self.conn, f"INSERT INTO accounts SELECT generate_series(1, {ROWS}), 0")
+        if self.count > 1:
+            await_that(lambda: self.is_spread(shards), "the cluster has spread the new shards", 120)
+
+    def is_spread(self, count):
+        """Slowed threads would need minutes for the moves, and a measurement would include them."""
+        command = [os.path.join(BIN, "sherd"), "status", "--json", "-p", str(self.nodes[0].ports["grpc"])]
+        shards = json.loads(subprocess.run(command, stdout=subprocess.PIPE, check=True).stdout)["shards"]
+        replicas = collections.Counter(r["node"] for shard in shards for r in shard["replicas"])
+        leaders = collections.Counter(shard["leader"] for shard in shards)
+        held, led = ([counter[n + 1] for n in range(self.count)] for counter in (replicas, leaders))
+        return (len(shards) >= count and all(shard["leader"] and len(shard["replicas"]) == 3 for shard in shards)
+                and max(held) - min(held) <= 1 and max(led) - min(led) <= 2)
 
     def make_stock_tables(self, scale):
         with self.pgbench(self.nodes[0], "-i", "-q", "-s", str(scale)) as process:
