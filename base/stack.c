@@ -41,12 +41,18 @@
 /* Statements end all the time and mincore() is a system call, so one stack in so many is examined. */
 #define LOOK_EVERY 8
 
+#ifdef SHERD_TSAN
+#define LARGE_LIMIT_BYTES (MB / 2) /* ThreadSanitizer aborts above 65,535 frames. */
+#else
+#define LARGE_LIMIT_BYTES (8 * MB)
+#endif
+
 static const struct {
     size_t limit_bytes, reserve_bytes;
     int cached_max;
 } kinds[KINDS] = {
     [FIBER_STACK_SMALL] = {1 * MB, 16 * MB, 256},
-    [FIBER_STACK_LARGE] = {8 * MB, 128 * MB, 64},
+    [FIBER_STACK_LARGE] = {LARGE_LIMIT_BYTES, 128 * MB, 64},
 };
 
 _Thread_local volatile uintptr_t stack_mark = UINTPTR_MAX;

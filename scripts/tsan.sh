@@ -8,6 +8,8 @@
 set -euo pipefail
 cd "$(dirname "$0")/.."
 cmake --preset tsan >/dev/null
+# These tests are about the size of stacks and of memory, which the sanitizer changes.
+set -- -E '^test_(base_stack|depth|survival)$' "$@"
 # The targets of the chosen tests (see test.sh), and those of the control.
 mapfile -t needs < <(awk 'NR == FNR { chosen[$3]; next } $1 in chosen { for (i = 2; i <= NF; i++) print $i }' \
     <(ctest --test-dir build/tsan -N -L 'unit|integration' "$@" | sed -n 's/^ *Test *#/Test /p') build/tsan/test-needs.txt |
@@ -16,7 +18,7 @@ cmake --build --preset tsan --target sherd sherdd "${needs[@]}"
 reports=$PWD/build/tsan/reports
 rm -rf "$reports"
 mkdir "$reports"
-export SHERD_LOOPS=${SHERD_LOOPS:-4} SHERD_LOOPS_SPREAD=1
+export SHERD_LOOPS=${SHERD_LOOPS:-4} SHERD_LOOPS_SPREAD=1 SHERD_LONGEST_TURN_MS=15000
 SHERD_PLANT_RACE=1 TSAN_OPTIONS="ignore_noninstrumented_modules=1 log_path=$reports/control" SHERD_BIN=$PWD/build/tsan/bin \
     PYTHONDONTWRITEBYTECODE=1 /usr/bin/python3 test/integration/test_loop_sessions.py side_by_side >"$reports/output" 2>&1 || true
 if ! grep -qs planted_race "$reports"/control*; then

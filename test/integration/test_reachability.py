@@ -116,7 +116,8 @@ def main():
     if len(sys.argv) > 1:
         return move_node(sys.argv[1])
     patience = {"raft.election_ms": os.environ.get("SHERD_ELECTION_MS")}
-    with three_nodes({"node.low_latency": "false", **patience}) as nodes:
+    # A further loop takes the completions of its own sends, which the metric would count as polling.
+    with three_nodes({"node.low_latency": "false", "node.loops": 1, **patience}) as nodes:
         failed = run_cases([(f.__name__, lambda f=f: f(nodes)) for f in (cancel_elsewhere, without_low_latency, lost_majority)])
     return run_cases([("new_address", new_address)]) or failed
 

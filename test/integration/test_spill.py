@@ -2,6 +2,7 @@
 """Queries and cursors several times as large as a session's memory, the limits of temporary files, and reads that must not
 depend on the size of a table."""
 import os
+import re
 import shutil
 import signal
 import sys
@@ -40,7 +41,7 @@ MORE = {
 def open_files(s):
     fds = f"/proc/{s.process.pid}/fd"
     try:
-        return sum(os.readlink(f"{fds}/{fd}").endswith("/temp (deleted)") for fd in os.listdir(fds))
+        return sum(re.search(r"/temp[^/]* \(deleted\)$", os.readlink(f"{fds}/{fd}")) is not None for fd in os.listdir(fds))
     except FileNotFoundError:  # one was closed meanwhile
         return open_files(s)
 
