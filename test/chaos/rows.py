@@ -1,11 +1,13 @@
 """The rows: which cluster, which fault, which workloads, what is allowed. Numbers are those of the test plan in
 docs/CHAOS.md."""
 import os
+import pathlib
 import shutil
 
 import nemesis
 import workloads
 from disk import Disk
+from nodes import BIN
 
 LOCKS_CLEAR_LIMIT = 5  # seconds, as docs/SQL.md promises; the rows are locked one after the other, which takes its time
 EVERYTHING = tuple(w.name for w in workloads.ALL)
@@ -26,6 +28,8 @@ class Row:
         """Why it cannot run here; None when it can."""
         if (self.use_namespaces or self.disk_mb) and os.geteuid() != 0:
             return "needs root for network namespaces and disks"
+        if {"fiu-run", "faketime"} & set(self.tools) and b"<jemalloc>" in pathlib.Path(BIN, "sherdd").read_bytes():
+            return "its preloaded library deadlocks with jemalloc: configure the build with -DJEMALLOC_LIBRARY=OFF"
         gone = [t for t in self.tools if shutil.which(t, path=os.environ.get("PATH", "") + ":/usr/sbin:/sbin") is None]
         return f"not installed: {', '.join(gone)} (scripts/install-packages.sh --chaos)" if gone else None
 
