@@ -6,6 +6,7 @@
 #include "metadata/client.h"
 #include "omap.h"
 #include "oracle_share.h"
+#include "timestamp_relay.h"
 
 struct shard_map;
 
@@ -46,6 +47,8 @@ struct meta_client {
     uint64_t ts_sent_ns;   /* the last of them */
     uint64_t ts_trip_ns;   /* the shortest round trip to ts_trip_leader */
     uint64_t ts_trip_leader;
+    struct timestamp_relay ts_relay;
+    struct metric *m_relayed;
     struct oracle_share oracle; /* of the first client */
 
     struct shard_map *map;

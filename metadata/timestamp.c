@@ -9,6 +9,8 @@
  * (oracle_share.h). Otherwise the callers of one turn queue together at the client of loop 0, so
  * the leader gets no more requests from a node with many loops than from a node with one.
  *
+ * In a large cluster, a request may go through another node (timestamp_relay.h).
+ *
  * On the leader's own node, with nobody queued, the call is made right here: it is a function call
  * that does not park while the leader's window and lease are good.
  *
@@ -20,6 +22,7 @@
 #include "base/check.h"
 #include "base/loops.h"
 #include "base/mem.h"
+#include "base/metrics.h"
 
 #define SLOW_TRIP_MS 4 /* a leader that never answers sooner is far away */
 #define SLOW_REQUESTS_MAX 4
@@ -33,6 +36,31 @@ struct ts_waiter { /* on its fiber's stack */
     bool is_done;
 };
 
+static struct status *ts_attempt(struct fiber *f, struct meta_client *c, uint64_t node_id,
+                                 enum rpc_method m, const void *request, struct arena *a,
+                                 void **out_reply)
+{
+    uint64_t outer = fiber_deadline(f);
+    uint64_t inner = loop_now_ns(c->loop) + ms_to_ns(META_TIMESTAMP_ATTEMPT_MS);
+    if (outer == 0 || inner < outer) {
+        fiber_set_deadline(f, inner);
+    }
+    struct status *st = rpc_call(f, c->rpc, node_id, m, request, a, out_reply);
+    fiber_set_deadline(f, outer);
+    return st;
+}
+
+/* The shortest trip shows the distance. A leader that is slow under load must not be asked more. */
+static void note_trip(struct meta_client *c, uint64_t trip_ns)
+{
+    if (c->ts_trip_leader != c->leader || trip_ns < c->ts_trip_ns) {
+        c->ts_trip_leader = c->leader;
+        c->ts_trip_ns = trip_ns;
+    }
+    uint64_t distance_ns = c->ts_trip_ns >= ms_to_ns(SLOW_TRIP_MS) ? c->ts_trip_ns : 0;
+    timestamp_relay_note_delay(c, trip_ns - distance_ns);
+}
+
 /* One request for `count` timestamps. */
 static struct status *ts_request(struct fiber *f, struct meta_client *c, uint32_t count,
                                  uint64_t *out_first)
@@ -42,14 +70,18 @@ static struct status *ts_request(struct fiber *f, struct meta_client *c, uint32_
     struct arena *a = arena_create(0);
     struct status *st = NULL;
     void *message = NULL;
-    if (c->leader != 0) {
-        uint64_t outer = fiber_deadline(f);
-        uint64_t inner = loop_now_ns(c->loop) + ms_to_ns(META_TIMESTAMP_ATTEMPT_MS);
-        if (outer == 0 || inner < outer) {
-            fiber_set_deadline(f, inner);
+    uint64_t relay = timestamp_relay_now(c);
+    if (relay != 0) {
+        st = ts_attempt(f, c, relay, RPC_META_TIMESTAMP_RELAY, &request, a, &message);
+        if (st == NULL || fiber_is_cancelled(f)) {
+            goto relayed;
         }
-        st = rpc_call(f, c->rpc, c->leader, RPC_META_TIMESTAMP, &request, a, &message);
-        fiber_set_deadline(f, outer);
+        status_free(st);
+        timestamp_relay_note_failure(c);
+    }
+    uint64_t sent_ns = loop_now_ns(c->loop);
+    if (c->leader != 0) {
+        st = ts_attempt(f, c, c->leader, RPC_META_TIMESTAMP, &request, a, &message);
         if (st == NULL) {
             goto out;
         }
@@ -61,6 +93,10 @@ static struct status *ts_request(struct fiber *f, struct meta_client *c, uint32_
     st = client_call(f, c, RPC_META_TIMESTAMP_WAIT, &request, META_TIMESTAMP_ATTEMPT_MS, a,
                      &message);
 out:
+    if (st == NULL) {
+        note_trip(c, loop_now_ns(c->loop) - sent_ns);
+    }
+relayed:
     if (st == NULL) {
         *out_first = ((Sherd__V1__MetaTimestampReply *)message)->first;
     }
@@ -95,15 +131,6 @@ static struct status *ask_first_client(struct fiber *f, void *arg)
     return ts_take(f, b->client->first, b->count, &b->first);
 }
 
-/* The shortest trip shows the distance. A leader that is slow under load must not be asked more. */
-static void note_trip(struct meta_client *c, uint64_t trip_ns)
-{
-    if (c->ts_trip_leader != c->leader || trip_ns < c->ts_trip_ns) {
-        c->ts_trip_leader = c->leader;
-        c->ts_trip_ns = trip_ns;
-    }
-}
-
 /* Takes everybody who is queued now. */
 static void batch_init(struct ts_batch *b, struct meta_client *c)
 {
@@ -124,13 +151,9 @@ static void batch_init(struct ts_batch *b, struct meta_client *c)
 static void batch_serve(struct fiber *f, struct ts_batch *b)
 {
     struct meta_client *c = b->client;
-    uint64_t sent_ns = loop_now_ns(c->loop);
     struct status *st = c != c->first ? loops_call(f, 0, ask_first_client, b)
                                       : ts_request(f, c, b->count, &b->first);
     c->ts_under_way--;
-    if (st == NULL) {
-        note_trip(c, loop_now_ns(c->loop) - sent_ns);
-    }
     while (!list_is_empty(&b->waiters)) {
         struct ts_waiter *w = LIST_ITEM(b->waiters.next, struct ts_waiter, link);
         waiter_done(w, b->first, st == NULL ? NULL : status_copy(st));
@@ -176,6 +199,23 @@ static void ts_step(struct fiber *f, struct meta_client *c, struct fan *batches)
     }
 }
 
+static struct status *serve_as_relay(struct fiber *f, struct rpc_context *ctx, const void *request,
+                                     void **out_reply, void *handler_ctx)
+{
+    struct meta_client *c = handler_ctx;
+    uint32_t count = ((const Sherd__V1__MetaTimestampRequest *)request)->count;
+    if (count == 0 || count > META_TIMESTAMPS_MAX) {
+        return status_new(INVALID, "%u timestamps asked for, 1 to %u are allowed", count,
+                          META_TIMESTAMPS_MAX);
+    }
+    Sherd__V1__MetaTimestampReply *reply = ARENA_NEW(ctx->arena, Sherd__V1__MetaTimestampReply);
+    sherd__v1__meta_timestamp_reply__init(reply);
+    *out_reply = reply;
+    metric_add(c->m_relayed, count);
+    /* The client may end meanwhile: ts_take() does not touch it after it has parked. */
+    return ts_take(f, c, count, &reply->first);
+}
+
 static void ts_run(struct fiber *f, void *arg)
 {
     struct meta_client *c = arg;
@@ -183,6 +223,9 @@ static void ts_run(struct fiber *f, void *arg)
     fan_init(&batches);
     while (!c->is_closing) {
         ts_step(f, c, &batches);
+    }
+    if (c == c->first) {
+        rpc_register(c->rpc, RPC_META_TIMESTAMP_RELAY, NULL, NULL, false);
     }
     fan_wait(f, &batches);
     while (!list_is_empty(&c->ts_waiters)) {
@@ -196,6 +239,11 @@ static void ts_run(struct fiber *f, void *arg)
 void timestamp_start(struct meta_client *c)
 {
     list_head_init(&c->ts_waiters);
+    if (c == c->first) {
+        c->m_relayed = metric_counter("sherd_meta_timestamps_relayed_total", NULL,
+                                      "Timestamps that this node has fetched for other nodes");
+        rpc_register(c->rpc, RPC_META_TIMESTAMP_RELAY, serve_as_relay, c, false);
+    }
     c->fibers++;
     c->ts_fiber = fiber_spawn(c->loop, FIBER_STACK_SMALL, ts_run, c);
 }

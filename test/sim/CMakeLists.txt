@@ -71,7 +71,7 @@ target_include_directories(late_join PRIVATE ${replication_dir} ${shard_dir} ${r
 sherd_add_test(late_join COMMAND late_join NEEDS late_join TIMEOUT 60 LABELS sim)
 
 # Large clusters without faults, under a cost model. The programs never take their cluster down.
-foreach(program scale_sim large_cluster)
+foreach(program scale_sim large_cluster timestamp_relays)
   sherd_executable(${program}
     SOURCES ${program}.c scale_cluster.c scale_cost.c
     LINK sherd_router sherd_shard sherd_metadata sherd_replication sherd_sql sherd_api sherd_base)
@@ -80,6 +80,7 @@ endforeach()
 sherd_add_test(scale_sim COMMAND scale_sim nodes=4 clients=4 warm_ms=5 run_ms=20 read update transfer
   NEEDS scale_sim TIMEOUT 120 LABELS sim)
 sherd_add_test(large_cluster COMMAND large_cluster NEEDS large_cluster TIMEOUT 120 LABELS sim)
+sherd_add_test(timestamp_relays COMMAND timestamp_relays NEEDS timestamp_relays TIMEOUT 120 LABELS sim)
 
 # Staged schedules of nodes with several loops.
 sherd_executable(staged_loops

@@ -103,6 +103,7 @@
     X(ROW_VERSIONS, 6, "the column xmin")                                                          \
     X(MORE_COMMENTS, 6, "a comment on this kind of object")                                        \
     X(LOOP_CHANNELS, 6, "calls between the loops of two nodes")                                    \
+    X(TIMESTAMP_RELAYS, 6, "timestamps that another node fetches")                                 \
     X(WIDE_COMMITS, 6, "a short form of a commit over many shards")
 
 enum version_feature {
