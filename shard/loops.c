@@ -310,6 +310,10 @@ static struct status *create_here(struct fiber *f, struct shard_server *s, void 
     status_free(st);
     struct replica *r = NULL;
     TRY(replica_open(f, s, x->shard_id, &r));
+    if (x->founded == NULL && r->group != NULL && group_replica_id(r->group) != x->replica_id) {
+        /* It was made for another version of the map, and must not count as named by this one. */
+        return still_held();
+    }
     r->named_epoch = x->epoch > r->named_epoch ? x->epoch : r->named_epoch;
     r->is_expected = true; /* The state that it gets may be from before a split that comes now. */
     buf_put_slice(&r->expected_start, x->start);

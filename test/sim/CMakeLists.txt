@@ -29,6 +29,8 @@ sherd_add_test(sherd_sim_checked COMMAND sherd_sim --seed 1000001 --seeds 40 NEE
 sherd_add_test(sherd_sim_rescue_after_split COMMAND ${SHERD_PLAIN_BIN}/sherd_sim --seed 6111 --loops 1 PLAIN sherd_sim TIMEOUT 60 LABELS sim)
 # An UPDATE waits for a row while its only shard splits, and the row gets a key in the other half.
 sherd_add_test(sherd_sim_update_across_split COMMAND ${SHERD_PLAIN_BIN}/sherd_sim --seed 727 --loops 4 PLAIN sherd_sim TIMEOUT 60 LABELS sim)
+# A node makes a replica from its stale shard map while the scheduler asks it for that replica's successor.
+sherd_add_test(sherd_sim_stale_new_replica COMMAND ${SHERD_PLAIN_BIN}/sherd_sim --seed 5595 --loops 3 PLAIN sherd_sim TIMEOUT 60 LABELS sim)
 
 # The checker of list-append histories, on hand-made ones.
 sherd_test(test_sim_history
