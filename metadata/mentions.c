@@ -11,6 +11,8 @@
 #define USER_TYPE_BIT (UINT64_C(1) << 30)
 #define USER_TYPE_ID_MASK ((UINT64_C(1) << 26) - 1)
 
+#define TTL_OPTION "ttl_expiration_expression="
+
 #define OPERATOR_CHARACTERS "+-*/<>=~!@#%^&|`?"
 #define OPERATOR_BYTES_MAX 5 /* of the operators of extensions */
 
@@ -133,7 +135,8 @@ static void see_message(struct mention_walk *w, const ProtobufCMessage *m)
 }
 
 /* Earlier releases stored queries with names only. A multirange's id implies that of its range.
- * The bodies of the functions that an index calls find other objects by name. */
+ * The bodies of the functions that an index calls find other objects by name, and so does the
+ * expression of a row TTL. */
 static bool refers_without_ids(const ProtobufCMessage *m)
 {
     if (m->descriptor == &sherd__v1__type_desc__descriptor) {
@@ -144,6 +147,9 @@ static bool refers_without_ids(const ProtobufCMessage *m)
     }
     const Sherd__V1__TableDesc *t = (const Sherd__V1__TableDesc *)m;
     bool refers = (t->view_sql[0] != '\0' && t->n_sources == 0) || t->index_code != NULL;
+    for (size_t i = 0; i < t->n_options; i++) {
+        refers |= strncmp(t->options[i], TTL_OPTION, strlen(TTL_OPTION)) == 0;
+    }
     for (size_t i = 0; i < t->n_policies; i++) {
         const Sherd__V1__PolicyDesc *p = t->policies[i];
         refers |= (p->using_sql[0] != '\0' && p->n_using_sources == 0) ||

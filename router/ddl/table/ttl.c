@@ -12,6 +12,7 @@
 #include "catalog/catalog_names.h"
 #include "catalog/cron_pattern.h"
 #include "catalog/inherit.h"
+#include "catalog/mentions.h"
 #include "catalog/names.h"
 #include "ddl/routine/routine.h"
 #include "sql/datetime.h"
@@ -250,7 +251,7 @@ static struct status *check_names(struct ddl *d, struct catalog *before,
                       : NULL;
 }
 
-/* Statements about tables and their parts are frequent, and must not look at all other tables. */
+/* Statements about tables and their parts are frequent, and need not check any TTL here. */
 static bool is_table_or_part(PgQuery__ObjectType type)
 {
     switch ((int)type) {
@@ -307,7 +308,8 @@ struct status *ttl_check_names(struct ddl *d, struct catalog *before,
     }
     if (catalog_routines_stamp(before) != catalog_routines_stamp(d->catalog) ||
         may_remove_names(statement)) {
-        catalog_each_table(d->catalog, list_if_has_expression, &ids);
+        each_table_mentioning(d->catalog, CATALOG_MENTIONS_BY_NAME, false, list_if_has_expression,
+                              &ids);
     }
     for (size_t at = 0; at < ids.len; at += sizeof(uint32_t)) {
         const Sherd__V1__TableDesc *t = catalog_table_by_id(d->catalog, get_u32(ids.data + at));
