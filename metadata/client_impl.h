@@ -80,6 +80,8 @@ struct status *mirror_reach(struct fiber *f, struct meta_client *c, uint64_t rev
 
 /* timestamp.c */
 void timestamp_start(struct meta_client *c);
+/* Checks the number of timestamps in a request from another node. */
+struct status *timestamp_count_check(uint32_t count) STATUS_MUST_CHECK;
 /* shard_map.c */
 struct shard_map *shard_map_create(struct meta_client *c);
 void shard_map_destroy(struct shard_map *m);

@@ -212,15 +212,6 @@ static bool oracle_take(struct meta_server *s, uint32_t count, uint64_t *out_fir
     return ok;
 }
 
-static struct status *count_check(uint32_t count)
-{
-    if (count == 0 || count > META_TIMESTAMPS_MAX) {
-        return status_new(INVALID, "%u timestamps asked for, 1 to %u are allowed", count,
-                          META_TIMESTAMPS_MAX);
-    }
-    return NULL;
-}
-
 static void *reply_make(struct arena *a, uint64_t first)
 {
     Sherd__V1__MetaTimestampReply *reply = ARENA_NEW(a, Sherd__V1__MetaTimestampReply);
@@ -248,7 +239,7 @@ struct status *meta_handle_timestamp(struct fiber *f, struct rpc_context *ctx, c
     const Sherd__V1__MetaTimestampRequest *r = request;
     uint64_t first;
     (void)f;
-    TRY(count_check(r->count));
+    TRY(timestamp_count_check(r->count));
     if (!meta_is_ready(s)) {
         return s->role == GROUP_LEADER || s->role == GROUP_LEADER_READY ? must_wait()
                                                                         : meta_not_leader(s);
@@ -266,7 +257,7 @@ struct status *meta_handle_timestamp_wait(struct fiber *f, struct rpc_context *c
 {
     const Sherd__V1__MetaTimestampRequest *r = request;
     uint64_t first;
-    TRY(count_check(r->count));
+    TRY(timestamp_count_check(r->count));
     metric_add(waits_metric, 1);
     for (;;) {
         TRY(meta_serving(f, s));

@@ -199,15 +199,21 @@ static void ts_step(struct fiber *f, struct meta_client *c, struct fan *batches)
     }
 }
 
+struct status *timestamp_count_check(uint32_t count)
+{
+    if (count == 0 || count > META_TIMESTAMPS_MAX) {
+        return status_new(INVALID, "%u timestamps asked for, 1 to %u are allowed", count,
+                          META_TIMESTAMPS_MAX);
+    }
+    return NULL;
+}
+
 static struct status *serve_as_relay(struct fiber *f, struct rpc_context *ctx, const void *request,
                                      void **out_reply, void *handler_ctx)
 {
     struct meta_client *c = handler_ctx;
     uint32_t count = ((const Sherd__V1__MetaTimestampRequest *)request)->count;
-    if (count == 0 || count > META_TIMESTAMPS_MAX) {
-        return status_new(INVALID, "%u timestamps asked for, 1 to %u are allowed", count,
-                          META_TIMESTAMPS_MAX);
-    }
+    TRY(timestamp_count_check(count));
     Sherd__V1__MetaTimestampReply *reply = ARENA_NEW(ctx->arena, Sherd__V1__MetaTimestampReply);
     sherd__v1__meta_timestamp_reply__init(reply);
     *out_reply = reply;
@@ -241,7 +247,7 @@ void timestamp_start(struct meta_client *c)
     list_head_init(&c->ts_waiters);
     if (c == c->first) {
         c->m_relayed = metric_counter("sherd_meta_timestamps_relayed_total", NULL,
-                                      "Timestamps that this node has fetched for other nodes");
+                                      "Timestamps that other nodes have asked this node to fetch");
         rpc_register(c->rpc, RPC_META_TIMESTAMP_RELAY, serve_as_relay, c, false);
     }
     c->fibers++;

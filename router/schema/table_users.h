@@ -49,7 +49,7 @@ struct table_users {
     const uint32_t *modes; /* for each table, the modes that count, as bits; NULL: all */
     int ntables;
     bool only_present; /* those who begin to use them during the wait do not count */
-    bool needs_answers; /* even a look waits for each router, until it answers or is taken for dead */
+    bool needs_answers; /* for NOWAIT: a silent router is waited for until it is taken for dead */
     bool *has_skipped; /* set if a router was taken for dead; may be NULL */
     uint64_t below_version; /* who has used them first in an older version, and has a
                                workspace; 0: all */
