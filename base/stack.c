@@ -42,7 +42,7 @@
 #define LOOK_EVERY 8
 
 #ifdef SHERD_TSAN
-#define LARGE_LIMIT_BYTES (MB / 2) /* ThreadSanitizer aborts above 65,535 frames. */
+#define LARGE_LIMIT_BYTES (1 * MB) /* ThreadSanitizer aborts above 65,535 frames. */
 #else
 #define LARGE_LIMIT_BYTES (8 * MB)
 #endif
