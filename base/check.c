@@ -6,8 +6,8 @@
 #include "base/check.h"
 
 #include "base/log.h"
-#include "log_internal.h"
-#include "loop_internal.h"
+#include "observe/log_internal.h"
+#include "loop/loop_internal.h"
 
 #include <execinfo.h>
 #include <stdarg.h>

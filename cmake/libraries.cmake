@@ -109,7 +109,7 @@ find_library(FCONTEXT_ARCHIVE libboost_context.a REQUIRED)
 add_library(sherd_ext_fcontext INTERFACE)
 target_link_libraries(sherd_ext_fcontext INTERFACE ${FCONTEXT_ARCHIVE})
 
-# The code of linked-in libraries gets a section of its own. base/stack.c never abandons a fiber there, as it may hold a lock.
+# The code of linked-in libraries gets a section of its own. base/loop/stack.c never abandons a fiber there, as it may hold a lock.
 file(CONFIGURE OUTPUT ${CMAKE_BINARY_DIR}/libraries.ld CONTENT [[
 SECTIONS {
   .text_of_libraries : {

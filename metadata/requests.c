@@ -16,7 +16,7 @@
 #include "base/mem.h"
 #include "keys.h"
 #include "past.h"
-#include "quiet.h"
+#include "scheduler/quiet.h"
 
 #include <inttypes.h>
 

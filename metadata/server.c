@@ -19,16 +19,16 @@
  * end frees.
  */
 #include "server_impl.h"
-#include "oracle_share.h"
+#include "timestamps/oracle_share.h"
 
 #include "base/check.h"
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/metrics.h"
-#include "detector.h"
-#include "load.h"
+#include "members/detector.h"
+#include "scheduler/load.h"
 #include "past.h"
-#include "quiet.h"
+#include "scheduler/quiet.h"
 
 static struct metric *batches_metric;
 static struct metric *ops_metric;

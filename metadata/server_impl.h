@@ -13,13 +13,13 @@
 #ifndef METADATA_SERVER_IMPL_H
 #define METADATA_SERVER_IMPL_H
 
-#include "follow.h"
+#include "scheduler/follow.h"
 #include "fsm.h"
-#include "load.h"
+#include "scheduler/load.h"
 #include "meta_limits.h"
 #include "metadata/client.h"
 #include "metadata/server.h"
-#include "tso.h"
+#include "timestamps/tso.h"
 
 struct meta_server;
 struct meta_sched;

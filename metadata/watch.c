@@ -16,7 +16,7 @@
 #include "base/check.h"
 #include "base/mem.h"
 #include "keys.h"
-#include "quiet.h"
+#include "scheduler/quiet.h"
 
 struct held { /* entries that a reply points at */
     struct omap_entry **entries;

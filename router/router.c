@@ -21,7 +21,7 @@
 #include "schema/schema_waits.h"
 #include "schema/table_users.h"
 #include "session/peers.h"
-#include "session/sequence_blocks.h"
+#include "session/functions/sequence_blocks.h"
 #include "session/session_internal.h"
 #include "stats/stats.h"
 

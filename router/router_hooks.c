@@ -12,9 +12,9 @@
 #include "plpgsql/plpgsql.h"
 #include "schema/hooks.h"
 #include "session/identity.h"
-#include "session/routine_frame.h"
-#include "session/sealed.h"
-#include "session/triggers.h"
+#include "session/routine/routine_frame.h"
+#include "session/routine/sealed.h"
+#include "session/routine/triggers.h"
 
 static const struct schema_hooks for_schema = {
     .finish_job = schema_job_later,

@@ -48,7 +48,7 @@ struct router {
     struct stats *stats;              /* stats/stats.h */
     struct audit *audit;              /* or NULL */
     struct shard_term *terms;         /* shard_call.c: the last term heard of each shard's leader */
-    struct sequence_block *sequences; /* session/sequence_blocks.h */
+    struct sequence_block *sequences; /* session/functions/sequence_blocks.h */
     struct archiver *archiver;
     struct cached_tree *vector_trees;  /* catalog/vector_index.h */
     struct vector_tuner *vector_tuner; /* ddl/index/vector_tuner.h; NULL while it has no work */

@@ -30,7 +30,7 @@ struct router_shared {
     struct list held_jobs;               /* struct held_job (schema/held_jobs.h) */
     uint64_t object_ids, object_ids_end; /* taken from the metadata group, not given out yet */
     struct login_gate *gate;             /* frontend/login.c */
-    struct shared_sequence *sequences;   /* session/sequence_blocks.c */
+    struct shared_sequence *sequences;   /* session/functions/sequence_blocks.c */
     struct tally *tallies;               /* stats/tally.c */
 
     _Atomic int refs; /* routers, and messages that are on their way to one */

@@ -20,7 +20,7 @@ rm -rf "$reports"
 mkdir "$reports"
 export SHERD_LOOPS=${SHERD_LOOPS:-4} SHERD_LOOPS_SPREAD=1 SHERD_LONGEST_TURN_MS=15000
 SHERD_PLANT_RACE=1 TSAN_OPTIONS="ignore_noninstrumented_modules=1 log_path=$reports/control" SHERD_BIN=$PWD/build/tsan/bin \
-    PYTHONDONTWRITEBYTECODE=1 /usr/bin/python3 test/integration/test_loop_sessions.py side_by_side >"$reports/output" 2>&1 || true
+    PYTHONDONTWRITEBYTECODE=1 test/integration/run test_loop_sessions side_by_side >"$reports/output" 2>&1 || true
 if ! grep -qs planted_race "$reports"/control*; then
     cat "$reports/output"
     echo "The planted race was not reported, so a run without reports would prove nothing." >&2

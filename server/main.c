@@ -102,7 +102,7 @@ extern const char *malloc_conf;
 const char *malloc_conf =
     "background_thread:true,dirty_decay_ms:5000,muzzy_decay_ms:0,oversize_threshold:50331648";
 
-/* jemalloc also counts what the stores hold (base/mem.c). */
+/* jemalloc also counts what the stores hold (base/memory/mem.c). */
 static void set_memory_limit(const struct config *c)
 {
 #ifdef SHERD_JEMALLOC

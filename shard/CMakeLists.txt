@@ -1,60 +1,6 @@
 # shard: one replicated key range: versions, locks, the transaction participant, fragment execution.
+file(GLOB_RECURSE SHARD_SOURCES CONFIGURE_DEPENDS *.c)
 sherd_library(shard
-  SOURCES
-    admin.c
-    ahead.c
-    callers.c
-    changes.c
-    checksum.c
-    commit.c
-    conflicts.c
-    deadlock.c
-    entry.c
-    export.c
-    follower.c
-    gaps.c
-    gc.c
-    hull.c
-    join.c
-    keymap.c
-    load.c
-    load_samples.c
-    local_move.c
-    locks.c
-    long_row.c
-    loop_balance.c
-    loops.c
-    map_sync.c
-    merge.c
-    mvcc.c
-    notes.c
-    part.c
-    piece.c
-    piece_record.c
-    piece_rules.c
-    prepared.c
-    quarantine.c
-    read.c
-    recent.c
-    recovery.c
-    replica.c
-    report.c
-    rescue.c
-    reserve.c
-    rtc.c
-    run.c
-    sample.c
-    scan.c
-    scout.c
-    server.c
-    service.c
-    split.c
-    state.c
-    sweep.c
-    undo.c
-    validate.c
-    waits.c
-    work.c
-    write.c
+  SOURCES ${SHARD_SOURCES}
   LINK sherd::base sherd::api sherd::sql sherd::replication sherd::metadata
   PRIVATE_LINK PkgConfig::XXHASH)

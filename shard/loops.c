@@ -12,7 +12,7 @@
 #include "api/relay.h"
 #include "base/log.h"
 #include "base/scoped.h"
-#include "map_sync.h"
+#include "placement/map_sync.h"
 #include "replication/homes.h"
 
 enum { BUSY_US = 700000 }; /* a loop with this much CPU time a second gets a new replica last */

@@ -2,18 +2,18 @@
  * One replica: the state machine of its group, and the part of the term while it leads. The group
  * tells what has happened; whoever must wait does so on a fiber of its own.
  */
-#include "ahead.h"
+#include "read/ahead.h"
 #include "base/buggify.h"
 #include "base/check.h"
 #include "base/log.h"
 #include "base/scoped.h"
-#include "checksum.h"
+#include "storage/checksum.h"
 #include "loops_impl.h"
-#include "map_sync.h"
-#include "merge.h"
-#include "quarantine.h"
+#include "placement/map_sync.h"
+#include "placement/merge.h"
+#include "storage/quarantine.h"
 #include "replication/pace.h"
-#include "report.h"
+#include "placement/report.h"
 
 #define OPEN_WAVE 128u /* groups whose logs are read, and written, in one job of the log writer */
 

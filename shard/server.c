@@ -2,13 +2,13 @@
  * The shard server: opens what is on disk, and stops. See server_impl.h for who does what.
  */
 #include "metadata/server.h"
-#include "ahead.h"
+#include "read/ahead.h"
 #include "base/check.h"
 #include "base/log.h"
 #include "base/metrics.h"
-#include "checksum.h"
+#include "storage/checksum.h"
 #include "loops_impl.h"
-#include "map_sync.h"
+#include "placement/map_sync.h"
 
 struct replica *server_replica(struct shard_server *s, uint64_t shard_id)
 {

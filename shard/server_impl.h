@@ -21,10 +21,10 @@
 #ifndef SHARD_SERVER_IMPL_H
 #define SHARD_SERVER_IMPL_H
 
-#include "callers.h"
-#include "load.h"
-#include "part.h"
-#include "read.h"
+#include "placement/callers.h"
+#include "placement/load.h"
+#include "participant/part.h"
+#include "read/read.h"
 #include "shard/server.h"
 
 struct right_half { /* of a split that was applied here: its replica has to be made */

@@ -10,9 +10,9 @@
 #include "base/buggify.h"
 #include "base/failpoint.h"
 #include "base/log.h"
-#include "export.h"
-#include "merge.h"
-#include "sample.h"
+#include "read/export.h"
+#include "placement/merge.h"
+#include "read/sample.h"
 
 struct at {
     struct replica *replica;

@@ -463,7 +463,7 @@ struct status *column_default(struct analyzer *z, const Sherd__V1__TableDesc *t,
                               const Sherd__V1__ColumnDesc *col,
                               struct expr **out) STATUS_MUST_CHECK;
 
-/* A row that MATCH FULL keeps out (exec/foreign.c). */
+/* A row that MATCH FULL keeps out (exec/write/foreign.c). */
 struct status *foreign_mixture(const Sherd__V1__TableDesc *t,
                                const Sherd__V1__ConstraintDesc *c) STATUS_MUST_CHECK;
 

@@ -5,7 +5,7 @@
 #include "analyze.h"
 
 #include "implication.h"
-#include "trace.h"
+#include "analyze/parse/trace.h"
 #include "view.h"
 #include "catalog/collation.h"
 #include "catalog/text_rules.h"

@@ -7,19 +7,19 @@
  * when the plan is made (plan/physical.c); RETURNING is analyzed here.
  */
 #include "dml.h"
-#include "parameters.h"
-#include "record.h"
+#include "analyze/expr/parameters.h"
+#include "analyze/expr/record.h"
 #include "rights.h"
 #include "select.h"
-#include "triggers.h"
-#include "variable.h"
+#include "analyze/routine/triggers.h"
+#include "analyze/routine/variable.h"
 #include "view.h"
 
 #include "catalog/system.h"
 #include "catalog/inherit.h"
 #include "catalog/names.h"
 #include "rel_facts.h"
-#include "trace.h"
+#include "analyze/parse/trace.h"
 
 enum { CURRENT_OF = 12028 };
 

@@ -5,13 +5,13 @@
  * it takes these apart, so that each call runs once.
  */
 #include "from.h"
-#include "transaction_ids.h"
+#include "analyze/expr/transaction_ids.h"
 
 #include "catalog/system.h"
-#include "record.h"
-#include "routines.h"
+#include "analyze/expr/record.h"
+#include "analyze/routine/routines.h"
 #include "sql/calls.h"
-#include "trace.h"
+#include "analyze/parse/trace.h"
 #include "view.h"
 
 struct functions {

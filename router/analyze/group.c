@@ -7,10 +7,10 @@
  */
 #include "select.h"
 
-#include "comparable.h"
-#include "record.h"
+#include "analyze/expr/comparable.h"
+#include "analyze/expr/record.h"
 #include "sql/array.h"
-#include "trace.h"
+#include "analyze/parse/trace.h"
 
 enum { GROUPING_SETS_MAX = 4096, CUBE_MAX = 12 };
 enum { INT4_PLUS = 177, ARRAY_SUBSCRIPT = 12020 }; /* functions */

@@ -14,10 +14,10 @@
  * An item is passed on by reference, so a large one is not copied for each row below it. A sort
  * or a join does copy its rows, so the items and the variables must not get past the top projection.
  */
-#include "sql_json.h"
+#include "analyze/expr/sql_json.h"
 
-#include "new_words.h"
-#include "record.h"
+#include "analyze/expr/record.h"
+#include "analyze/parse/new_words.h"
 #include "sql/array.h"
 #include "sql/sql_json.h"
 

@@ -1,11 +1,11 @@
 /*
  * MERGE: a join of the source with the target, which keeps the unmatched rows of a side if a WHEN clause
- * asks for them. The first clause that fits a row tells what is done (exec/merge.c).
+ * asks for them. The first clause that fits a row tells what is done (exec/write/merge.c).
  */
 #include "dml.h"
 
-#include "new_words.h"
-#include "record.h"
+#include "analyze/parse/new_words.h"
+#include "analyze/expr/record.h"
 #include "select.h"
 #include "view.h"
 

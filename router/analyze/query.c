@@ -5,7 +5,7 @@
 #include "base/stack.h"
 #include "base/turn.h"
 #include "catalog/collation.h"
-#include "collate.h"
+#include "analyze/expr/collate.h"
 
 struct status *query_step(const struct query *q, struct fiber *f, size_t margin)
 {

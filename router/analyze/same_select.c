@@ -5,7 +5,7 @@
 #include "analyze.h"
 
 #include "rel_facts.h"
-#include "same_tree.h"
+#include "analyze/parse/same_tree.h"
 
 enum { KNOWN_MAX = 256 }; /* compared with, at most */
 

@@ -1,5 +1,5 @@
 /*
- * TABLESAMPLE: a condition on the table's rows (sql/funcs_sample.c). SYSTEM chooses rows as BERNOULLI
+ * TABLESAMPLE: a condition on the table's rows (sql/functions/funcs_sample.c). SYSTEM chooses rows as BERNOULLI
  * does, since rows do not lie in pages. Without REPEATABLE the seed is the statement's time.
  */
 #include "analyze.h"

@@ -1,5 +1,5 @@
 /*
- * Every kind of schema change, one row each. analyze/parse.c classifies statements by this table,
+ * Every kind of schema change, one row each. analyze/parse/parse.c classifies statements by this table,
  * ddl/statements.c runs them, and ddl/access/permit.c checks the privileges.
  *
  *   X(node, field of PgQuery__Node, command tag, run function, permission check, flags)

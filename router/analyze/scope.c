@@ -7,14 +7,14 @@
  */
 #include "analyze.h"
 #include "analyze_limits.h"
-#include "record.h"
+#include "analyze/expr/record.h"
 #include "rights.h"
-#include "system_column.h"
+#include "analyze/expr/system_column.h"
 
 #include "base/stack.h"
 #include "catalog/extension.h"
 #include "catalog/names.h"
-#include "index_code.h"
+#include "analyze/routine/index_code.h"
 
 #include <stdarg.h>
 #include <stdio.h>

@@ -9,10 +9,10 @@
 #include "analyze.h"
 #include "analyze_limits.h"
 #include "catalog/routine.h"
-#include "collate.h"
-#include "record.h"
+#include "analyze/expr/collate.h"
+#include "analyze/expr/record.h"
 #include "rel_facts.h"
-#include "trace.h"
+#include "analyze/parse/trace.h"
 
 #include "base/failpoint.h"
 #include "catalog/collation.h"

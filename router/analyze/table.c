@@ -4,12 +4,12 @@
 #include "base/check.h"
 #include "base/scoped.h"
 #include "base/turn.h"
-#include "parse_tree.h"
+#include "analyze/parse/parse_tree.h"
 #include "catalog/text_rules.h"
 #include "catalog/collation.h"
 #include "sql/codec.h"
 #include "sql/sql_json.h"
-#include "index_code.h"
+#include "analyze/routine/index_code.h"
 
 /* ---- expressions of descriptors ---- */
 

@@ -1,8 +1,8 @@
 /* See table_call.h. */
 #include "table_call.h"
 
+#include "analyze/expr/record.h"
 #include "catalog/routine_uses.h"
-#include "record.h"
 #include "sql/extension.h"
 
 void table_call_prepare(struct analyzer *z, struct expr *call)

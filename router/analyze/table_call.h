@@ -1,4 +1,4 @@
-/* Calls of crosstab() and connectby(), which run queries of their own (session/table_functions.h). */
+/* Calls of crosstab() and connectby(), which run queries of their own (session/routine/table_functions.h). */
 #ifndef ROUTER_ANALYZE_TABLE_CALL_H
 #define ROUTER_ANALYZE_TABLE_CALL_H
 

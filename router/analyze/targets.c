@@ -2,8 +2,8 @@
 #include "analyze.h"
 #include "analyze_limits.h"
 #include "select.h"
-#include "trace.h"
-#include "variable.h"
+#include "analyze/parse/trace.h"
+#include "analyze/routine/variable.h"
 
 struct status *target_add(struct analyzer *z, struct target_list *t, struct expr *e,
                           const char *name)

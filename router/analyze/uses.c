@@ -1,9 +1,9 @@
 /* See uses.h. */
 #include "uses.h"
 
-#include "domain.h"
-#include "sql_body.h"
-#include "triggers.h"
+#include "analyze/expr/domain.h"
+#include "analyze/routine/sql_body.h"
+#include "analyze/routine/triggers.h"
 #include "view.h"
 
 #include "base/scoped.h"

@@ -2,7 +2,7 @@
 #ifndef ROUTER_ANALYZE_USES_H
 #define ROUTER_ANALYZE_USES_H
 
-#include "trace.h"
+#include "analyze/parse/trace.h"
 
 #include "catalog/dependency.h"
 

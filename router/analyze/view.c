@@ -1,9 +1,9 @@
 /* A view in FROM, and what names mean in its text. See view.h. */
 #include "view.h"
 
-#include "record.h"
+#include "analyze/expr/record.h"
 #include "rights.h"
-#include "trace.h"
+#include "analyze/parse/trace.h"
 
 #include "catalog/system.h"
 

@@ -9,9 +9,9 @@
 #include "view.h"
 
 #include "catalog/inherit.h"
-#include "record.h"
+#include "analyze/expr/record.h"
 #include "rights.h"
-#include "triggers.h"
+#include "analyze/routine/triggers.h"
 
 #define NOT_UPDATABLE(views) "Views " views " are not automatically updatable."
 #define NO_SINGLE_SOURCE NOT_UPDATABLE("that do not select from a single table or view")

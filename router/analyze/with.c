@@ -10,12 +10,12 @@
  * is refused as PostgreSQL does it.
  *
  * Queries that write are analyzed where they stand, since they run whether they are read or
- * not; their rows are those of RETURNING (exec/parts.c).
+ * not; their rows are those of RETURNING (exec/write/parts.c).
  */
 #include "select.h"
 
 #include "analyze_limits.h"
-#include "parameters.h"
+#include "analyze/expr/parameters.h"
 #include "rel_facts.h"
 
 enum { LAZY_QUERIES_MAX = 100 };

@@ -2,7 +2,7 @@
 #ifndef ROUTER_ARCHIVE_ARCHIVE_H
 #define ROUTER_ARCHIVE_ARCHIVE_H
 
-#include "exec/system_rows.h"
+#include "exec/read/system_rows.h"
 #include "router/session.h"
 
 struct ddl;

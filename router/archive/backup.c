@@ -7,7 +7,7 @@
 #include "jobs.h"
 
 #include "metadata/rescue.h"
-#include "session/sequence_blocks.h"
+#include "session/functions/sequence_blocks.h"
 
 #include "base/buggify.h"
 #include "base/log.h"

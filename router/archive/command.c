@@ -3,7 +3,7 @@
 #include "command.h"
 
 #include "analyze/analyze.h"
-#include "analyze/token.h"
+#include "analyze/parse/token.h"
 
 #include "base/scoped.h"
 

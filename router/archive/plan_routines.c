@@ -4,7 +4,7 @@
  */
 #include "plan.h"
 
-#include "analyze/index_code.h"
+#include "analyze/routine/index_code.h"
 #include "catalog/routine_names.h"
 
 /* The oid here of a type of the backup; 0 if this database does not have it. */

@@ -2,7 +2,7 @@
 #include "health.h"
 
 #include "catalog/names.h"
-#include "exec/system_rows.h"
+#include "exec/read/system_rows.h"
 #include "session/identity.h"
 
 #include "metadata/timestamps.h"

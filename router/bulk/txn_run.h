@@ -1,4 +1,4 @@
-/* Runs: new keys in rising order, which a shard puts into its log as they come (shard/run.c). */
+/* Runs: new keys in rising order, which a shard puts into its log as they come (shard/storage/run.c). */
 #ifndef ROUTER_BULK_TXN_RUN_H
 #define ROUTER_BULK_TXN_RUN_H
 

@@ -1,5 +1,5 @@
 /*
- * Collations: which there are (collation.c), and which one an expression has (analyze/collate.h).
+ * Collations: which there are (collation.c), and which one an expression has (analyze/expr/collate.h).
  *
  * A collation decides order and case: comparisons, min(), lower() and their kin become calls that
  * name a locale (sql/collator.h), and a sort takes the collation of its var. A nondeterministic one

@@ -1,4 +1,4 @@
-/* See placement_rule.h. The scheduler inherits in the same order: metadata/rules.c. */
+/* See placement_rule.h. The scheduler inherits in the same order: metadata/scheduler/rules.c. */
 #include "placement_rule.h"
 
 #include "acl.h"

@@ -3,7 +3,7 @@
  *
  * Everything that runs a user's code goes through this struct: expressions, functions in FROM, CALL
  * and triggers. The caller fills in the first part and calls env_run_routine(), or routine_run() of
- * session/routine_frame.h if it lies in or above the session layer.
+ * session/routine/routine_frame.h if it lies in or above the session layer.
  */
 #ifndef ROUTER_CATALOG_ROUTINE_CALL_H
 #define ROUTER_CATALOG_ROUTINE_CALL_H

@@ -1,4 +1,4 @@
-/* Where the calls in a table's keys run. analyze/index_code.h explains why they are sealed. */
+/* Where the calls in a table's keys run. analyze/routine/index_code.h explains why they are sealed. */
 #ifndef ROUTER_CATALOG_SEAL_H
 #define ROUTER_CATALOG_SEAL_H
 
@@ -15,7 +15,7 @@ struct seal {
     struct list idle;      /* private sessions that no call is using */
 };
 
-/* session/sealed.c implements these, and router_hooks.c fills them in. */
+/* session/routine/sealed.c implements these, and router_hooks.c fills them in. */
 struct seal_hooks {
     struct status *(*run)(struct fiber *f, struct seal *seal, struct routine_call *call);
     void (*close_idle)(struct seal *seal);

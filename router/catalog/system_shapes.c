@@ -4,7 +4,7 @@
  * system_tables.h and system_views.h declare 15's columns, and all rows are made in that shape. This
  * file lists what 17 has changed, and derives from it a second `struct system_table` for each
  * changed relation. Its `origins` say where each column comes from, which is all that
- * exec/system_scan.c and analyze/system_view.c need to convert a row.
+ * exec/read/system_scan.c and analyze/system_view.c need to convert a row.
  */
 #include "system.h"
 

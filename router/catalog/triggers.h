@@ -55,7 +55,7 @@ struct transition_rows;
 struct transition_tables {
     const Sherd__V1__TableDesc *table;
     const Sherd__V1__TriggerDesc *trigger; /* has their names */
-    struct transition_rows *rows[2];       /* the old and the new rows; exec/transition.h */
+    struct transition_rows *rows[2];       /* the old and the new rows; exec/trigger/transition.h */
 };
 
 /* rel.work and pnode.work of the scan of a transition table. Recursions count from 0. */

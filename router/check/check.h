@@ -2,7 +2,7 @@
 #ifndef ROUTER_CHECK_CHECK_H
 #define ROUTER_CHECK_CHECK_H
 
-#include "exec/system_rows.h"
+#include "exec/read/system_rows.h"
 
 /* Checks the tables that the function's arguments name, or all tables of the database, and
  * produces one row for each finding. */

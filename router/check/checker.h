@@ -3,7 +3,7 @@
 #define ROUTER_CHECK_CHECKER_H
 
 #include "bulk/sorter.h"
-#include "exec/system_rows.h"
+#include "exec/read/system_rows.h"
 #include "plan/pnode.h"
 
 /* The state of one call of sherd_check(). */

@@ -12,7 +12,7 @@
 #include "base/scoped.h"
 #include "base/turn.h"
 #include "bulk/key_form.h"
-#include "exec/exclusion.h"
+#include "exec/write/exclusion.h"
 #include "sql/operator_impl.h"
 
 struct accepted_row {

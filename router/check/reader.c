@@ -11,7 +11,7 @@
 #include "base/turn.h"
 #include "exec/exec.h"
 #include "session/session_internal.h"
-#include "session/setting_rows.h"
+#include "session/settings/setting_rows.h"
 
 enum {
     CREDIT_MS = 100, /* the rate may be exceeded for so long, which spares small checks all sleep */

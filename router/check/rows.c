@@ -4,7 +4,7 @@
  */
 #include "checker.h"
 
-#include "analyze/index_code.h"
+#include "analyze/routine/index_code.h"
 #include "base/scoped.h"
 #include "sql/numeric.h"
 

@@ -2,7 +2,7 @@
 #ifndef ROUTER_CRON_CRON_H
 #define ROUTER_CRON_CRON_H
 
-#include "exec/system_rows.h"
+#include "exec/read/system_rows.h"
 #include "router/session.h"
 
 #include "sherd/v1/schedule.pb-c.h"

@@ -3,8 +3,8 @@
 
 #include "catalog/cron_pattern.h"
 #include "session/identity.h"
-#include "session/routine_frame.h"
-#include "session/setting_rows.h"
+#include "session/routine/routine_frame.h"
+#include "session/settings/setting_rows.h"
 #include "sql/datetime.h"
 
 #define YEAR_9000_US INT64_C(220898707200000000)

@@ -9,7 +9,7 @@
 #include "catalog/row_ttl.h"
 #include "metadata/timestamps.h"
 #include "router_shared.h"
-#include "session/setting_rows.h"
+#include "session/settings/setting_rows.h"
 
 #include <inttypes.h>
 #include <stdlib.h>

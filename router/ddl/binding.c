@@ -5,7 +5,7 @@
 #include "table/alter.h"
 #include "type/type.h"
 
-#include "analyze/sql_body.h"
+#include "analyze/routine/sql_body.h"
 #include "analyze/view.h"
 #include "base/scoped.h"
 #include "router_internal.h"

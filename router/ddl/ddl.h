@@ -15,7 +15,7 @@
 #ifndef ROUTER_DDL_DDL_H
 #define ROUTER_DDL_DDL_H
 
-#include "analyze/parse_tree.h"
+#include "analyze/parse/parse_tree.h"
 #include "api/pb.h"
 #include "base/scoped.h"
 #include "catalog/objects.h"

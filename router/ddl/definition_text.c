@@ -14,7 +14,7 @@
 
 #include "base/check.h"
 #include "catalog/opclass.h"
-#include "exec/exclusion.h"
+#include "exec/write/exclusion.h"
 #include "extension.h"
 #include "sql/expr.h"
 

@@ -7,7 +7,7 @@
  */
 #include "ddl.h"
 
-#include "analyze/same_tree.h"
+#include "analyze/parse/same_tree.h"
 #include "base/check.h"
 #include "base/mem.h"
 #include "ddl/table/alter.h"

@@ -2,12 +2,12 @@
 #include "literals.h"
 
 #include "catalog/search_objects.h"
-#include "analyze/triggers.h"
+#include "analyze/routine/triggers.h"
 
 #include "catalog/names.h"
 
 #include "analyze/analyze.h"
-#include "analyze/new_words.h"
+#include "analyze/parse/new_words.h"
 #include "analyze/view.h"
 #include "base/scoped.h"
 #include "catalog/definition.h"

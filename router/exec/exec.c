@@ -12,15 +12,15 @@
 #include "base/long_bytes.h"
 #include "base/stack.h"
 #include "base/turn.h"
-#include "join.h"
-#include "nearest.h"
+#include "exec/read/join.h"
+#include "exec/read/nearest.h"
 #include "plan/append.h"
-#include "row_locks.h"
-#include "runs.h"
+#include "exec/read/row_locks.h"
+#include "exec/read/runs.h"
 #include "sql/datetime.h"
 #include "sql/row_list.h"
-#include "singly.h"
-#include "transition.h"
+#include "exec/read/singly.h"
+#include "exec/trigger/transition.h"
 
 static struct status *session_call(void *ctx, const struct func_def *fn, const struct datum *args,
                                    int nargs, struct arena *a, struct datum *out)

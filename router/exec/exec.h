@@ -8,7 +8,7 @@
 #ifndef ROUTER_EXEC_EXEC_H
 #define ROUTER_EXEC_EXEC_H
 
-#include "deferred.h"
+#include "exec/write/deferred.h"
 #include "plan/pnode.h"
 #include "router/exec.h"
 #include "sql/operator.h"

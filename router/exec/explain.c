@@ -15,15 +15,15 @@
 #include "base/scoped.h"
 #include "catalog/system.h"
 #include "explain_tree.h"
-#include "nearest.h"
+#include "exec/read/nearest.h"
 #include "plan/append.h"
 #include "plan/nearest.h"
 #include "plan/node_cost.h"
 #include "plan/row_locks.h"
 #include "plan/search.h"
 #include "router/router.h"
-#include "spans.h"
-#include "triggers.h"
+#include "exec/read/spans.h"
+#include "exec/trigger/triggers.h"
 #include "catalog/definition.h"
 
 #include <math.h>

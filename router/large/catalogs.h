@@ -2,7 +2,7 @@
 #ifndef ROUTER_LARGE_CATALOGS_H
 #define ROUTER_LARGE_CATALOGS_H
 
-#include "exec/system_rows.h"
+#include "exec/read/system_rows.h"
 
 FILL(large_descriptions);
 FILL(pg_largeobject);

@@ -118,7 +118,7 @@ static struct status *take_pairs(struct import *x, bool is_of_column)
 {
     const struct call *q = x->q;
     const struct datum *types =
-        q->args + q->nargs; /* call_row() in sql/expr_eval.c puts them there */
+        q->args + q->nargs; /* call_row() in sql/expr/expr_eval.c puts them there */
     if (q->nargs % 2 != 0) {
         return status_hint(
             status_sql(INVALID, "22023", "variadic arguments must be name/value pairs"),

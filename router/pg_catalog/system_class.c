@@ -14,7 +14,7 @@
 #include "catalog/opclass.h"
 #include "ddl/extension.h"
 #include "ddl/partition/partition.h"
-#include "exec/exclusion.h"
+#include "exec/write/exclusion.h"
 
 /* ---- pg_namespace ---- */
 

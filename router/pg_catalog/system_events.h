@@ -4,7 +4,7 @@
 
 #include "system_call.h"
 
-#include "exec/system_rows.h"
+#include "exec/read/system_rows.h"
 
 FILL(ddl_commands);
 FILL(dropped_objects);

@@ -2,7 +2,7 @@
 #ifndef ROUTER_PG_CATALOG_SYSTEM_FILL_H
 #define ROUTER_PG_CATALOG_SYSTEM_FILL_H
 
-#include "exec/system_rows.h"
+#include "exec/read/system_rows.h"
 
 /* Produces the rows of the relation that system_rows_table(rows) names. */
 struct status *system_fill(struct fiber *f, struct exec *x,

@@ -1,4 +1,4 @@
-/* What the files of pg_catalog/ share. exec/system_rows.h tells how rows are built. */
+/* What the files of pg_catalog/ share. exec/read/system_rows.h tells how rows are built. */
 #ifndef ROUTER_DDL_SYSTEM_INTERNAL_H
 #define ROUTER_DDL_SYSTEM_INTERNAL_H
 
@@ -9,7 +9,7 @@
 #include "catalog/collation.h"
 #include "catalog/type_facts.h"
 #include "ddl/definition_text.h"
-#include "exec/system_rows.h"
+#include "exec/read/system_rows.h"
 #include "print/print.h"
 #include "router_internal.h"
 #include "system_fill.h"

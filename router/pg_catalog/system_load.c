@@ -7,7 +7,7 @@
 #include "catalog/catalog_names.h"
 #include "catalog/objects.h"
 #include "catalog/table.h"
-#include "exec/exclusion.h"
+#include "exec/write/exclusion.h"
 #include "sql/codec.h"
 
 #include <inttypes.h>

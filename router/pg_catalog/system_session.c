@@ -4,7 +4,7 @@
 
 #include "session/identity.h"
 #include "session/session_internal.h"
-#include "session/setting_rows.h"
+#include "session/settings/setting_rows.h"
 
 #include "base/tcp.h"
 #include "base/temp.h"

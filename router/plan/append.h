@@ -36,7 +36,7 @@ struct status *append_lookup(struct planner *p, const struct rel *outer,
 void append_topn(struct planner *p, const struct pnode *sort, const struct append *x);
 struct pnode *append_aggregate(struct planner *p, struct rel *agg, const struct pnode *in);
 
-/* ---- exec/append.c ---- */
+/* ---- exec/read/append.c ---- */
 struct run;
 /* outer: the rows that a lookup join looks up, or NULL. */
 struct status *append_open(struct run *r, struct arena *a, const struct pnode *n,

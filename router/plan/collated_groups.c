@@ -1,7 +1,7 @@
 /* See collated_groups.h. A rewritten node keeps its address and the vars that it gives. */
 #include "collated_groups.h"
 
-#include "analyze/collate.h"
+#include "analyze/expr/collate.h"
 #include "sql/collator.h"
 
 enum { FUNC_ID_FIRST_VALUE = 3112 };

@@ -2,7 +2,7 @@
 #include "index_use.h"
 
 #include "analyze/analyze.h"
-#include "analyze/index_code.h"
+#include "analyze/routine/index_code.h"
 #include "catalog/collation.h"
 #include "simplify.h"
 #include "sql/legacy_keys.h"

@@ -1,7 +1,7 @@
 /* See key_cond.h. */
 #include "key_cond.h"
 
-#include "analyze/collate.h"
+#include "analyze/expr/collate.h"
 #include "estimate.h"
 #include "index_use.h"
 #include "key_value.h"

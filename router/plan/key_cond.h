@@ -1,7 +1,7 @@
 /*
  * Key conditions: what the conditions of a query say about the columns of an index or a partition
  * key. They are derived once, when the statement is planned. Their values are expressions, which
- * exec/spans.c and exec/append.c evaluate at each execution, and for each outer row of a lookup.
+ * exec/read/spans.c and exec/read/append.c evaluate at each execution, and for each outer row of a lookup.
  *
  * Invariants
  *  1 Every row for which the SQL condition is true satisfies its key condition. If the key

@@ -1,4 +1,4 @@
-/* See key_value.h. The results agree with the comparison functions in sql/funcs_compare.c. */
+/* See key_value.h. The results agree with the comparison functions in sql/functions/funcs_compare.c. */
 #include "key_value.h"
 
 #include "sql/datetime.h"

@@ -4,7 +4,7 @@
  * The plan keeps its sort, and all filters and joins below that. Only the scan of the table that has
  * the vectors changes: it gives just its nearest rows, which it finds through a vector index, or by
  * computing all distances in the shards. If too few of them reach the sort, that runs its input
- * again and asks for more (exec/nearest.c).
+ * again and asks for more (exec/read/nearest.c).
  */
 #ifndef ROUTER_PLAN_NEAREST_H
 #define ROUTER_PLAN_NEAREST_H

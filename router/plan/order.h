@@ -1,7 +1,7 @@
 /*
  * How a wish for an order (struct order_wish) goes down through the nodes, and its answer back up.
  * A node whose input has only the first keys in order works on one run of equal keys at a time
- * (exec/runs.c), so that a LIMIT above it ends the reading early.
+ * (exec/read/runs.c), so that a LIMIT above it ends the reading early.
  */
 #ifndef ROUTER_PLAN_ORDER_H
 #define ROUTER_PLAN_ORDER_H

@@ -5,7 +5,7 @@
  * then nodes are made from the bottom. A wish for an order goes down with the call, so that an
  * index can give it instead of a sort.
  */
-#include "analyze/collate.h"
+#include "analyze/expr/collate.h"
 #include "access.h"
 #include "estimate.h"
 #include "large_query.h"
@@ -18,7 +18,7 @@
 #include "analyze/analyze.h"
 #include "analyze/analyze_limits.h"
 #include "catalog/collation.h"
-#include "analyze/comparable.h"
+#include "analyze/expr/comparable.h"
 #include "analyze/rel_facts.h"
 #include "base/check.h"
 #include "catalog/system.h"

@@ -194,7 +194,7 @@ struct plan_write {
     const struct write_triggers *triggers; /* triggers.h; NULL: none can fire */
 };
 
-/* Whether users' code runs before a statement has written all its rows (exec/write_scope.h). */
+/* Whether users' code runs before a statement has written all its rows (exec/write/write_scope.h). */
 enum write_mode {
     WRITE_PLAIN,
     WRITE_IN_VIEW,  /* before the first row */
@@ -222,7 +222,7 @@ struct plan {
     int nparts; /* writes of WITH queries */
     struct plan_write **parts;
     enum write_mode write_mode;
-    bool is_bufferable; /* an INSERT whose operations may wait (exec/write_buffer.h) */
+    bool is_bufferable; /* an INSERT whose operations may wait (exec/write/write_buffer.h) */
     struct cursor_key *keys;
     bool is_single_scan;   /* one scan, run once */
     bool is_single_append; /* the same, provided that pruning leaves one partition */

@@ -1,7 +1,7 @@
 /*
  * Unions and intersections of indexes, and all use of inverted indexes. A scan with a search is one
  * of the primary index, with all its filters, that skips the rows which the search does not find
- * (exec/search.c).
+ * (exec/read/search.c).
  */
 #ifndef ROUTER_PLAN_SEARCH_H
 #define ROUTER_PLAN_SEARCH_H

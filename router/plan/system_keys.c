@@ -1,5 +1,5 @@
 /* Conditions on a system relation that tell which objects its rows may be about: then the others
- * are not made (exec/system_scan.c). They are kept in the node: the column in left_keys, and in
+ * are not made (exec/read/system_scan.c). They are kept in the node: the column in left_keys, and in
  * exprs comparisons of it, one of which holds for every row that passes. */
 #include "system_keys.h"
 

@@ -1,7 +1,7 @@
 /* See triggers.h. */
 #include "triggers.h"
 
-#include "analyze/triggers.h"
+#include "analyze/routine/triggers.h"
 #include "catalog/inherit.h"
 #include "catalog/routine_uses.h"
 

@@ -14,7 +14,7 @@
 #include "analyze/rights.h"
 #include "analyze/view.h"
 #include "catalog/partition.h"
-#include "analyze/index_code.h"
+#include "analyze/routine/index_code.h"
 #include "sql/collator.h"
 #include "triggers.h"
 
@@ -275,7 +275,7 @@ static int *row_layout(struct planner *p, const struct dml *d, const struct pnod
     for (int i = 0; i < input->ncols; i++) {
         vars[d->ncolumns + i] = input->vars[i];
     }
-    if (d->action_name != NULL) { /* exec/merge.c appends it to the input */
+    if (d->action_name != NULL) { /* exec/write/merge.c appends it to the input */
         vars[n++] = d->action_name->index;
     }
     *out_n = n;

@@ -4,7 +4,7 @@
 #include "catalog/collation.h"
 
 #include "base/check.h"
-#include "session/inner.h"
+#include "session/routine/inner.h"
 
 /* ---- scopes ---- */
 

@@ -7,7 +7,7 @@
  */
 #include "frame.h"
 
-#include "analyze/record.h"
+#include "analyze/expr/record.h"
 #include "base/scoped.h"
 #include "base/stack.h"
 #include "sql/null_call.h"

@@ -16,8 +16,8 @@
 
 #include "value.h"
 
-#include "session/inner.h"
-#include "session/routine_frame.h"
+#include "session/routine/inner.h"
+#include "session/routine/routine_frame.h"
 
 /* ---- bindings ---- */
 

@@ -1,5 +1,5 @@
 /*
- * Simple functions as expressions (analyze/inline.h).
+ * Simple functions as expressions (analyze/routine/inline.h).
  *
  * The instructions are followed as a call would follow them, but the variables hold expressions in
  * place of values, and an IF becomes a CASE of both of its ways. That works for a body that only
@@ -10,9 +10,9 @@
  */
 #include "frame.h"
 
-#include "analyze/inline.h"
-#include "analyze/record.h"
+#include "analyze/expr/record.h"
 #include "analyze/rights.h"
+#include "analyze/routine/inline.h"
 #include "sql/null_call.h"
 
 enum { STEPS_MAX = 100 }; /* on all ways together */

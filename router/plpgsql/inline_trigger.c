@@ -1,11 +1,11 @@
 /*
- * Trigger functions as assignments of an UPDATE (analyze/inline_trigger.h). That works for a body of
+ * Trigger functions as assignments of an UPDATE (analyze/routine/inline_trigger.h). That works for a body of
  * assignments to fields of NEW that ends with RETURN NEW.
  */
 #include "frame.h"
 
-#include "analyze/inline.h"
-#include "analyze/inline_trigger.h"
+#include "analyze/routine/inline.h"
+#include "analyze/routine/inline_trigger.h"
 
 struct trigger_inliner {
     struct plan_variables hook;

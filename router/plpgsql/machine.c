@@ -8,7 +8,7 @@
 #include "base/stack.h"
 #include "base/turn.h"
 #include "session/identity.h"
-#include "session/sealed.h"
+#include "session/routine/sealed.h"
 
 enum { FUEL = 256 }; /* instructions, if they are cheap */
 

@@ -2,7 +2,7 @@
 #ifndef ROUTER_PLPGSQL_PLPGSQL_H
 #define ROUTER_PLPGSQL_PLPGSQL_H
 
-#include "session/routine_frame.h"
+#include "session/routine/routine_frame.h"
 
 struct pl_programs;
 

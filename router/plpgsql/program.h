@@ -12,7 +12,7 @@
 #ifndef ROUTER_PLPGSQL_PROGRAM_H
 #define ROUTER_PLPGSQL_PROGRAM_H
 
-#include "analyze/variable.h"
+#include "analyze/routine/variable.h"
 #include "catalog/routine.h"
 
 enum { PL_DEPTH_MAX = 200, PL_VARIABLES_MAX = 10000 };

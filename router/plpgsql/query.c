@@ -1,7 +1,7 @@
 /* Statements of SQL, written out or given as strings, and what becomes of their rows. */
 #include "frame.h"
 
-#include "analyze/index_code.h"
+#include "analyze/routine/index_code.h"
 #include "base/mem.h"
 #include "base/scoped.h"
 #include "plan/simplify.h"

@@ -4,7 +4,7 @@
  */
 #include "frame.h"
 
-#include "analyze/record.h"
+#include "analyze/expr/record.h"
 #include "base/mem.h"
 #include "router/trigger.h"
 

@@ -1,7 +1,7 @@
 /* Calls of functions, aggregates and window functions, and the sort keys and windows in them. */
 #include "printer.h"
 
-#include "analyze/type_call.h"
+#include "analyze/expr/type_call.h"
 #include "catalog/names.h"
 #include "catalog/extension.h"
 #include "sql/calls.h"

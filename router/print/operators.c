@@ -2,7 +2,7 @@
 #include "printer.h"
 
 #include "catalog/extension.h"
-#include "analyze/user_operators.h"
+#include "analyze/expr/user_operators.h"
 
 /* Before operands_meet(). An extension's operator outside the search path has its schema. */
 static const char *operator_text(struct printer *p, const char *op, type_oid left, type_oid right)

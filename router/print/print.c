@@ -5,7 +5,7 @@
 
 #include "analyze/view.h"
 #include "catalog/definition.h"
-#include "analyze/sql_body.h"
+#include "analyze/routine/sql_body.h"
 
 #define PRINT_BYTES_MAX ((size_t)64 << 20)
 

@@ -2,7 +2,7 @@
 #ifndef ROUTER_PRINT_PRINTER_H
 #define ROUTER_PRINT_PRINTER_H
 
-#include "analyze/trace.h"
+#include "analyze/parse/trace.h"
 
 enum { INDENT = 8, INDENT_SMALL = 4 };
 /* A line break of the layout, before which blanks go. No byte of UTF-8, so none of a literal. */

@@ -1,7 +1,7 @@
 /* The syntax of SQL/JSON. PostgreSQL writes out some defaults, such as RETURNING, and omits others. */
 #include "printer.h"
 
-#include "analyze/sql_json.h"
+#include "analyze/expr/sql_json.h"
 
 #define BEHAVIOR(name) PG_QUERY__JSON_BEHAVIOR_TYPE__JSON_BEHAVIOR_##name
 #define OP(name) PG_QUERY__JSON_EXPR_OP__JSON_##name##_OP

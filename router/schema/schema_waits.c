@@ -214,7 +214,7 @@ static uint64_t newest_old(const struct router *r)
     return newest;
 }
 
-/* The end of a job on another node's temporary table does not wake the watch (metadata/quiet.h). */
+/* The end of a job on another node's temporary table does not wake the watch (metadata/scheduler/quiet.h). */
 static void look_for_ended_jobs(struct fiber *f, struct router *r)
 {
     bool awaits_job = false;

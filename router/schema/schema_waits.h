@@ -5,7 +5,7 @@
  * Such a lock lives in the catalog (schema_txn.h), so who waits for it waits in its own router,
  * until the job is gone or the descriptor is a newer one. Those waits are edges of the waits-for
  * graph like the waits for row locks: the shard servers, who look for deadlocks, ask the routers
- * for them (shard/waits.c). A router whose wait is older than a while asks a shard server to look.
+ * for them (shard/participant/waits.c). A router whose wait is older than a while asks a shard server to look.
  *
  * A schema change keeps its locks to its end, savepoints or not: who waits for one waits for the
  * end of that transaction.

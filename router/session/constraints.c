@@ -1,11 +1,11 @@
 /*
- * Deferrable constraints of the session's transaction (exec/deferred.h): SET CONSTRAINTS, and the
+ * Deferrable constraints of the session's transaction (exec/write/deferred.h): SET CONSTRAINTS, and the
  * judgement before the commit, which a replay repeats.
  */
 #include "session_internal.h"
 
 #include "ddl/table/constraints.h"
-#include "triggers.h"
+#include "session/routine/triggers.h"
 
 #include "base/check.h"
 

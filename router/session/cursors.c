@@ -9,7 +9,7 @@
  *
  * WHERE CURRENT OF is plan/current.c.
  */
-#include "inner.h"
+#include "session/routine/inner.h"
 
 #include "exec/exec.h"
 

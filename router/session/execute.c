@@ -7,8 +7,8 @@
 #include "catalog/table.h"
 
 #include "identity.h"
-#include "restricted.h"
-#include "routine_frame.h"
+#include "session/routine/restricted.h"
+#include "session/routine/routine_frame.h"
 #include "schema/schema_txn.h"
 
 #include "base/check.h"

@@ -1,7 +1,7 @@
 /* See identity.h. */
 #include "identity.h"
 
-#include "restricted.h"
+#include "session/routine/restricted.h"
 #include "schema/catalog_lease.h"
 
 #include "analyze/rights.h"

@@ -6,7 +6,7 @@
  *                         read-only.
  *   sherd.read_staleness  '5s': read-only transactions read as of so long ago.
  *
- * Both let the replica on the router's node serve (shard/follower.c). Within storage.gc_ttl, else
+ * Both let the replica on the router's node serve (shard/read/follower.c). Within storage.gc_ttl, else
  * 72000; nothing of the future, else 22023 (T4).
  *
  * The catalog is that of today. A table that was made or changed after the time that is read is

@@ -21,7 +21,7 @@
 
 #include "catalog/routine_uses.h"
 #include "exec/exec.h"
-#include "procedure.h"
+#include "session/routine/procedure.h"
 
 #include "custom_plan.h"
 #include "base/mem.h"

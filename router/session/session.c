@@ -3,12 +3,12 @@
  *
  * A transaction object is made when the first statement needs one, so that BEGIN is free.
  */
-#include "exec/write_buffer.h"
+#include "exec/write/write_buffer.h"
 #include "identity.h"
-#include "routine_frame.h"
+#include "session/routine/routine_frame.h"
 #include "savepoint.h"
 #include "session_internal.h"
-#include "triggers.h"
+#include "session/routine/triggers.h"
 #include "unattended.h"
 
 #include "catalog/names.h"

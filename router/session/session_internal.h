@@ -6,15 +6,15 @@
 #ifndef ROUTER_SESSION_SESSION_INTERNAL_H
 #define ROUTER_SESSION_SESSION_INTERNAL_H
 
-#include "admission.h"
-#include "advisory.h"
+#include "session/retry/admission.h"
+#include "session/functions/advisory.h"
 #include "hooks.h"
-#include "notices.h"
-#include "notify.h"
+#include "session/routine/notices.h"
+#include "session/notify/notify.h"
 #include "spool.h"
 
 #include "descriptors.h"
-#include "exec/deferred.h"
+#include "exec/write/deferred.h"
 
 #include "router_internal.h"
 

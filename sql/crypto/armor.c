@@ -1,7 +1,7 @@
 /* pgcrypto: OpenPGP's ASCII armor (RFC 4880, section 6). */
-#include "../datums.h"
-#include "../funcs.h"
-#include "../value.h"
+#include "types/datums.h"
+#include "functions/funcs.h"
+#include "types/value.h"
 #include "base/turn.h"
 #include "crypto.h"
 

@@ -1,7 +1,7 @@
 /* pgcrypto: digests, HMAC, ciphers with raw keys, random bytes. */
 #include "crypto.h"
 
-#include "../funcs.h"
+#include "functions/funcs.h"
 #include "../search/letters.h"
 #include "base/installation.h"
 #include "base/turn.h"

@@ -1,7 +1,7 @@
 /* pgcrypto: crypt() and gen_salt(), by libcrypt. Hashes that are slow on purpose run on a thread of
  * their own. */
-#include "../funcs.h"
-#include "../value.h"
+#include "functions/funcs.h"
+#include "types/value.h"
 #include "base/turn.h"
 #include "crypto.h"
 

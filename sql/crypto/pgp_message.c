@@ -1,7 +1,7 @@
 /* pgcrypto: pgp_sym_encrypt(), pgp_pub_decrypt() and their kin. */
-#include "../funcs.h"
+#include "functions/funcs.h"
 #include "../search/letters.h"
-#include "../value.h"
+#include "types/value.h"
 #include "base/turn.h"
 #include "pgp.h"
 

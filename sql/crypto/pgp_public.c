@@ -1,6 +1,6 @@
 /* OpenPGP's keys (RFC 4880, section 5.5) and session keys encrypted to them (5.1). As in pgcrypto,
  * a key must have exactly one subkey that can encrypt; signatures are not looked at. */
-#include "../funcs.h"
+#include "functions/funcs.h"
 #include "base/turn.h"
 #include "pgp.h"
 

@@ -1,6 +1,6 @@
 /* citext: the functions of text that search, without regard to case. Its order, hash and keys are
  * those of its value class, VALUE_FOLDED. */
-#include "../funcs.h"
+#include "functions/funcs.h"
 #include "../search/letters.h"
 #include "../text/pace.h"
 #include "base/scoped.h"

@@ -10,9 +10,9 @@
  * search covers its box with a few cells. Two cubes can only meet if the stored cell lies inside one
  * of those, or encloses one. The grid and the terms are a stored form.
  */
-#include "../funcs.h"
 #include "base/scoped.h"
 #include "cube.h"
+#include "functions/funcs.h"
 #include "sql/extension_terms.h"
 
 #include <math.h>

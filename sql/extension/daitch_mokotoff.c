@@ -4,10 +4,10 @@
  * The longest letter group of the coding chart is taken at each step. Some groups have two
  * readings, so a name has a set of codes. They are built side by side, one group at a time.
  */
-#include "../datums.h"
 #include "base/turn.h"
 #include "func_rows_contrib.h"
 #include "spelling.h"
+#include "types/datums.h"
 
 enum { CODE_SIZE = 6 };
 enum group_place { AT_START, BEFORE_VOWEL, ELSEWHERE };

@@ -1,7 +1,7 @@
 /* The table of extensions, and what belongs to which. */
 #include "sql/extension.h"
 
-#include "../funcs.h"
+#include "functions/funcs.h"
 
 static const struct extension_def defs[EXTENSION_END] = {
 #define X(id, name, version, first, last, feature, required, comment)                              \

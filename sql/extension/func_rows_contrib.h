@@ -3,7 +3,7 @@
 #ifndef SQL_EXTENSION_FUNC_ROWS_CONTRIB_H
 #define SQL_EXTENSION_FUNC_ROWS_CONTRIB_H
 
-#include "../funcs.h"
+#include "functions/funcs.h"
 
 /* An operator with ^ is the same as without it, but is never searched in an index. A row has one
  * operator, so it needs a function name of its own. */

@@ -1,7 +1,7 @@
 /* fuzzystrmatch: Levenshtein distance, Soundex and Metaphone. The codes look at ASCII letters only. */
-#include "../value.h"
 #include "func_rows_contrib.h"
 #include "spelling.h"
+#include "types/value.h"
 
 enum { LENGTH_MAX = 255, SOUNDEX_SIZE = 4 };
 

@@ -2,8 +2,8 @@
 #include "hstore.h"
 
 #include "../search/text_search.h"
-#include "../type_ops.h"
-#include "../value.h"
+#include "types/type_ops.h"
+#include "types/value.h"
 #include "sql/array.h"
 #include "sql/terms.h"
 

@@ -1,8 +1,8 @@
 /* hstore's functions and operators. */
 #include "sql/composite.h"
-#include "../datums.h"
+#include "types/datums.h"
 #include "../json/json.h"
-#include "../value.h"
+#include "types/value.h"
 #include "hstore.h"
 
 /* The first argument, and what the second one asks about: keys, or of an hstore whole pairs. */

@@ -1,10 +1,10 @@
 /* intarray: arrays of integers without NULLs as lists and as sets, and the type query_int. */
-#include "../type_ops.h"
-#include "../value.h"
 #include "func_rows_contrib.h"
 #include "logic_query.h"
 #include "sql/array.h"
 #include "sql/extension_terms.h"
+#include "types/type_ops.h"
+#include "types/value.h"
 
 #include <stdlib.h>
 

@@ -1,7 +1,7 @@
 /* See logic_query.h. Only nested parentheses cause recursion, so long chains need no stack. */
 #include "logic_query.h"
 
-#include "../value.h"
+#include "types/value.h"
 
 enum {
     OPERAND = 'v',

@@ -2,11 +2,11 @@
 #include "ltree.h"
 
 #include "../search/letters.h"
-#include "../type_ops.h"
-#include "../value.h"
 #include "logic_query.h"
 #include "sql/array.h"
 #include "sql/extension_terms.h"
+#include "types/type_ops.h"
+#include "types/value.h"
 
 enum { LABEL_CHARS_MAX = 1000, BINARY_VERSION = 1 };
 

@@ -1,9 +1,9 @@
 /* The patterns of ltree. An lquery describes a whole path level by level, and an ltxtquery asks
  * which labels occur anywhere in it. */
 #include "../search/letters.h"
-#include "../value.h"
 #include "logic_query.h"
 #include "ltree.h"
+#include "types/value.h"
 
 /* ---- one label, with the modifiers % (words), @ (any case) and * (prefix) ---- */
 

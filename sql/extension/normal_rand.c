@@ -1,7 +1,7 @@
-/* tablefunc's normal_rand(). Its other functions run queries: see router/session/table_functions.c. */
-#include "../datums.h"
+/* tablefunc's normal_rand(). Its other functions run queries: see router/session/routine/table_functions.c. */
 #include "base/turn.h"
 #include "func_rows_contrib.h"
+#include "types/datums.h"
 
 #include <math.h>
 

@@ -1,5 +1,5 @@
 /* What extensions have for any type: its hash, and btree_gist's distances. */
-#include "../funcs.h"
+#include "functions/funcs.h"
 #include "sql/datetime.h"
 
 /* With a seed 64 bits, whose lower half for the seed 0 is the short hash. */

@@ -1,7 +1,7 @@
 /* pg_trgm: how alike two texts are, by the share of trigrams that both have. */
 #include "trigram.h"
 
-#include "../funcs.h"
+#include "functions/funcs.h"
 #include "../search/letters.h"
 #include "base/scoped.h"
 #include "base/turn.h"

@@ -2,7 +2,7 @@
  * of Latin and Greek letters, and the transliteration Latin-ASCII. They are asked directly here. */
 #include "unaccent.h"
 
-#include "../funcs.h"
+#include "functions/funcs.h"
 #include "../text/pace.h"
 #include "base/scoped.h"
 #include "base/thread.h"

@@ -1,5 +1,5 @@
 /* uuid-ossp: the UUIDs of RFC 4122. Version 4 is gen_random_uuid(). */
-#include "../funcs.h"
+#include "functions/funcs.h"
 #include "base/scoped.h"
 
 #include <openssl/evp.h>

@@ -12,7 +12,7 @@
 #ifndef SQL_GEOMETRY_FIGURE_H
 #define SQL_GEOMETRY_FIGURE_H
 
-#include "../funcs.h"
+#include "functions/funcs.h"
 
 #include <math.h>
 

@@ -4,6 +4,9 @@
 
 /* clang-format off */
 #define FUNC_ROWS_JSON(F) \
+    F(6338, "jsonb_populate_record_valid", NULL, SCALAR, STABLE, TZ | NAMES | PG17, 0, T(BOOL), ARGS(T(ANYELEMENT), T(JSONB)), fn_json_record_valid) \
+    F(12131, "json_strip_nulls", NULL, SCALAR, IMMUTABLE, STRICT | PG18, 0, T(JSON), ARGS(T(JSON), T(BOOL)), fn_json_strip_nulls) \
+    F(12132, "jsonb_strip_nulls", NULL, SCALAR, IMMUTABLE, STRICT | PG18, 0, T(JSONB), ARGS(T(JSONB), T(BOOL)), fn_jsonb_strip_nulls) \
     F(3153, "array_to_json", NULL, SCALAR, STABLE, STRICT | NEW, 0, T(JSON), ARGS(T(ANYARRAY)), fn_to_json) \
     F(3154, "array_to_json", NULL, SCALAR, STABLE, STRICT | NEW, 0, T(JSON), ARGS(T(ANYARRAY), T(BOOL)), fn_to_json) \
     F(3556, "bool", NULL, SCALAR, IMMUTABLE, STRICT | CAST | NEW, 0, T(BOOL), ARGS(T(JSONB)), fn_jsonb_to_scalar) \

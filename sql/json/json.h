@@ -5,13 +5,16 @@
 #ifndef SQL_JSON_JSON_H
 #define SQL_JSON_JSON_H
 
-#include "../funcs.h"
+#include "functions/funcs.h"
 #include "base/turn.h"
 #include "func_rows_json.h"
+#include "func_rows_sql_json.h"
 #include "jsonb.h"
 
 FUNC_ROWS_JSON(FUNC_DECLARE)
 FUNC_ROWS_JSON_AGG(AGG_DECLARE)
+FUNC_ROWS_SQL_JSON(FUNC_DECLARE)
+FUNC_ROWS_JSON_AGG_SINCE(AGG_DECLARE_SINCE)
 
 /* For loops over the parts of a value: now and then others have a turn. */
 static inline struct status *json_step(uint32_t *steps)

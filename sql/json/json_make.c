@@ -6,8 +6,7 @@
 
 #include "sql/composite.h"
 #include "../extension/hstore.h"
-#include "../value.h"
-#include "../func_rows_newer.h"
+#include "types/value.h"
 #include "base/scoped.h"
 #include "json_keys.h"
 #include "sql/array.h"

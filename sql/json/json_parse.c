@@ -6,8 +6,8 @@
  */
 #include "json.h"
 
-#include "../type_ops.h"
-#include "../value.h"
+#include "types/type_ops.h"
+#include "types/value.h"
 #include "sql/numeric.h"
 
 static struct status *bad_syntax(const char *type)

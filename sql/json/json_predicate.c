@@ -1,8 +1,8 @@
 /* IS JSON, and reading JSON from bytes or with unique keys. */
-#include "../func_rows_newer.h"
-#include "../value.h"
+#include "json.h"
 #include "json_keys.h"
 #include "sql/sql_json.h"
+#include "types/value.h"
 
 static bool is_of_kind(enum json_kind kind, int64_t options)
 {

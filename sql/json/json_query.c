@@ -7,13 +7,13 @@
  */
 #include "sql/sql_json.h"
 
-#include "../func_rows_newer.h"
-#include "../value.h"
 #include "base/scoped.h"
 #include "base/zone.h"
+#include "json.h"
 #include "path.h"
 #include "sql/array.h"
 #include "sql/composite.h"
+#include "types/value.h"
 
 struct query {
     struct eval_ctx *ctx;

@@ -4,7 +4,7 @@
  */
 #include "json.h"
 
-#include "../value.h"
+#include "types/value.h"
 #include "sql/array.h"
 
 struct json json_of(type_oid type, const struct datum *d)

@@ -8,7 +8,6 @@
 #include "json.h"
 
 #include "sql/composite.h"
-#include "../func_rows_newer.h"
 #include "sql/extension.h"
 #include "sql/array.h"
 

@@ -1,10 +1,10 @@
 /* The methods of a jsonpath that convert an item to an SQL type, from .bigint() to .timestamp_tz(). */
 #include "path.h"
 
-#include "../datetime_internal.h"
-#include "../datetime_picture.h"
 #include "../scalars/timetz.h"
 #include "base/scoped.h"
+#include "datetime/datetime_internal.h"
+#include "datetime/datetime_picture.h"
 #include "sql/numeric.h"
 
 /* ---- numbers, booleans and strings ---- */

@@ -1,7 +1,7 @@
 /* What a jsonpath does with single items: comparisons, and the methods that convert them. */
 #include "path.h"
 
-#include "../datetime_picture.h"
+#include "datetime/datetime_picture.h"
 #include "sql/numeric.h"
 
 #include <math.h>

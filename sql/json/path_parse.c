@@ -4,7 +4,7 @@
  */
 #include "path.h"
 
-#include "../value.h"
+#include "types/value.h"
 #include "sql/numeric.h"
 
 struct parser {

@@ -1,8 +1,8 @@
 /* The type jsonpath: its input, and its text as PostgreSQL spells it. */
 #include "path.h"
 
-#include "../type_ops.h"
-#include "../value.h"
+#include "types/type_ops.h"
+#include "types/value.h"
 #include "base/version.h"
 
 static const struct {

@@ -11,8 +11,8 @@
  */
 #include "regex_internal.h"
 
-#include "../funcs.h"
 #include "../text/unicode.h"
+#include "functions/funcs.h"
 
 #include <stdlib.h>
 

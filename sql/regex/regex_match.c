@@ -11,8 +11,8 @@
  */
 #include "regex_internal.h"
 
-#include "../funcs.h"
 #include "../text/unicode.h"
+#include "functions/funcs.h"
 
 static struct status *dissect(struct regex_search *s, const struct regex_node *n,
                               struct regex_span span, bool *out_matches);

@@ -9,9 +9,9 @@
  */
 #include "regex_internal.h"
 
-#include "../funcs.h"
 #include "../text/unicode.h"
 #include "base/check.h"
+#include "functions/funcs.h"
 
 enum { CODE_MAX = 0x7ffffffe }; /* of a character that is written as a number */
 

@@ -1,8 +1,8 @@
 /* Sets of characters: what a bracket expression, a class escape, a dot or a literal matches. */
 #include "regex_internal.h"
 
-#include "../funcs.h"
 #include "../text/unicode.h"
+#include "functions/funcs.h"
 
 #include <stdlib.h>
 

@@ -1,5 +1,5 @@
 /* Functions that PostgreSQL has once for each type, and that need only its order or its forms. */
-#include "../funcs.h"
+#include "functions/funcs.h"
 
 static int order(const struct eval_ctx *ctx, const struct datum *args)
 {

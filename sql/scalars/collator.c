@@ -1,9 +1,9 @@
 /* See sql/collator.h. ICU is first called when a statement needs a language's order. */
 #include "sql/collator.h"
 
-#include "../funcs.h"
+#include "functions/funcs.h"
 #include "../text/pace.h"
-#include "../value.h"
+#include "types/value.h"
 #include "func_rows_collated.h"
 
 #include "base/check.h"

@@ -2,9 +2,9 @@
 #ifndef SQL_SCALARS_FORMS_H
 #define SQL_SCALARS_FORMS_H
 
-#include "../funcs.h"
-#include "../type_ops.h"
-#include "../value.h"
+#include "functions/funcs.h"
+#include "types/type_ops.h"
+#include "types/value.h"
 
 /* From the text or the binary form s. */
 #define FORM_READ(name)                                                                            \

@@ -2,7 +2,7 @@
 #ifndef SQL_SCALARS_FUNC_ROWS_COLLATED_H
 #define SQL_SCALARS_FUNC_ROWS_COLLATED_H
 
-#include "../funcs.h"
+#include "functions/funcs.h"
 
 /* clang-format off */
 #define FUNC_ROWS_COLLATED_KEYS(F) \

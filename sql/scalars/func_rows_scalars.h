@@ -9,7 +9,7 @@
 #define FUNC_ROWS_SCALARS(F) \
     FUNC_ROWS_INET(F) FUNC_ROWS_MACADDR(F) FUNC_ROWS_BIT(F) FUNC_ROWS_MONEY(F) FUNC_ROWS_TIMETZ(F) \
     FUNC_ROWS_ANY_TYPE(F) FUNC_ROWS_COLLATED(F) FUNC_ROWS_UNICODE(F) FUNC_ROWS_USER_RANGE(F) \
-    FUNC_ROWS_GEOMETRY(F) FUNC_ROWS_XML(F) FUNC_ROWS_PLACES(F)
+    FUNC_ROWS_GEOMETRY(F) FUNC_ROWS_XML(F) FUNC_ROWS_PLACES(F) FUNC_ROWS_XID8(F)
 
 #define FUNC_ROWS_INET(F) \
     F(920, "network_eq", "=", SCALAR, IMMUTABLE, STRICT | NEW, 0, T(BOOL), ARGS(T(INET), T(INET)), cmp_s_eq) \
@@ -141,6 +141,7 @@
     F(3823, "numeric", NULL, SCALAR, STABLE, CAST | STRICT | NEW, 0, T(NUMERIC), ARGS(T(MONEY)), fn_money_to_numeric)
 
 #define FUNC_ROWS_TIMETZ(F) \
+    F(6336, "timezone", NULL, SCALAR, STABLE, STRICT | TZ | NOW | PG17, 0, T(TIMETZ), ARGS(T(TIMETZ)), fn_timetz_at_local) \
     F(1352, "timetz_eq", "=", SCALAR, IMMUTABLE, STRICT | NEW, 0, T(BOOL), ARGS(T(TIMETZ), T(TIMETZ)), cmp_i_eq) \
     F(1353, "timetz_ne", "<>", SCALAR, IMMUTABLE, STRICT | NEW, 0, T(BOOL), ARGS(T(TIMETZ), T(TIMETZ)), cmp_i_ne) \
     F(1354, "timetz_lt", "<", SCALAR, IMMUTABLE, STRICT | NEW, 0, T(BOOL), ARGS(T(TIMETZ), T(TIMETZ)), cmp_i_lt) \
@@ -165,6 +166,24 @@
     F(12200, "current_time", NULL, SCALAR, STABLE, STRICT | NEW, 0, T(TIMETZ), ARGS(), fn_current_time)
 
 #define FUNC_ROWS_ANY_TYPE(F) \
+    F(2515, "booland_statefunc", NULL, SCALAR, IMMUTABLE, STRICT | NEW, 0, T(BOOL), ARGS(T(BOOL), T(BOOL)), fn_any_smaller) \
+    F(2516, "boolor_statefunc", NULL, SCALAR, IMMUTABLE, STRICT | NEW, 0, T(BOOL), ARGS(T(BOOL), T(BOOL)), fn_any_larger) \
+    F(2405, "int2send", NULL, SCALAR, IMMUTABLE, STRICT | NEW, 0, T(BYTEA), ARGS(T(INT2)), fn_any_send) \
+    F(2407, "int4send", NULL, SCALAR, IMMUTABLE, STRICT | NEW, 0, T(BYTEA), ARGS(T(INT4)), fn_any_send) \
+    F(2409, "int8send", NULL, SCALAR, IMMUTABLE, STRICT | NEW, 0, T(BYTEA), ARGS(T(INT8)), fn_any_send) \
+    F(2413, "byteasend", NULL, SCALAR, IMMUTABLE, STRICT | NEW, 0, T(BYTEA), ARGS(T(BYTEA)), fn_any_send) \
+    F(2419, "oidsend", NULL, SCALAR, IMMUTABLE, STRICT | NEW, 0, T(BYTEA), ARGS(T(OID)), fn_any_send) \
+    F(2425, "float4send", NULL, SCALAR, IMMUTABLE, STRICT | NEW, 0, T(BYTEA), ARGS(T(FLOAT4)), fn_any_send) \
+    F(2427, "float8send", NULL, SCALAR, IMMUTABLE, STRICT | NEW, 0, T(BYTEA), ARGS(T(FLOAT8)), fn_any_send) \
+    F(2435, "charsend", NULL, SCALAR, IMMUTABLE, STRICT | NEW, 0, T(BYTEA), ARGS(T(CHAR)), fn_any_send) \
+    F(2437, "boolsend", NULL, SCALAR, IMMUTABLE, STRICT | NEW, 0, T(BYTEA), ARGS(T(BOOL)), fn_any_send) \
+    F(2461, "numeric_send", NULL, SCALAR, IMMUTABLE, STRICT | NEW, 0, T(BYTEA), ARGS(T(NUMERIC)), fn_any_send) \
+    F(2469, "date_send", NULL, SCALAR, IMMUTABLE, STRICT | NEW, 0, T(BYTEA), ARGS(T(DATE)), fn_any_send) \
+    F(2471, "time_send", NULL, SCALAR, IMMUTABLE, STRICT | NEW, 0, T(BYTEA), ARGS(T(TIME)), fn_any_send) \
+    F(2475, "timestamp_send", NULL, SCALAR, IMMUTABLE, STRICT | NEW, 0, T(BYTEA), ARGS(T(TIMESTAMP)), fn_any_send) \
+    F(2477, "timestamptz_send", NULL, SCALAR, IMMUTABLE, STRICT | NEW, 0, T(BYTEA), ARGS(T(TIMESTAMPTZ)), fn_any_send) \
+    F(2479, "interval_send", NULL, SCALAR, IMMUTABLE, STRICT | NEW, 0, T(BYTEA), ARGS(T(INTERVAL)), fn_any_send) \
+    F(2962, "uuid_send", NULL, SCALAR, IMMUTABLE, STRICT | NEW, 0, T(BYTEA), ARGS(T(UUID)), fn_any_send) \
     F(515, "array_larger", NULL, SCALAR, IMMUTABLE, STRICT | NEW, 0, T(ANYARRAY), ARGS(T(ANYARRAY), T(ANYARRAY)), fn_any_larger) \
     F(1138, "date_larger", NULL, SCALAR, IMMUTABLE, STRICT | NEW, 0, T(DATE), ARGS(T(DATE), T(DATE)), fn_any_larger) \
     F(209, "float4larger", NULL, SCALAR, IMMUTABLE, STRICT | NEW, 0, T(FLOAT4), ARGS(T(FLOAT4), T(FLOAT4)), fn_any_larger) \
@@ -251,7 +270,18 @@
     F(12220, "range_make", NULL, SCALAR, IMMUTABLE, NEW, 1, T(ANY), ARGS(T(ANYELEMENT), T(ANYELEMENT), T(TEXT)), fn_range_make) \
     F(12221, "multirange_make", NULL, SCALAR, IMMUTABLE, VARIADIC | NEW, 0, T(ANYMULTIRANGE), ARGS(T(ANYRANGE)), fn_multirange_make)
 
+#define FUNC_ROWS_XID8(F) \
+    F(5034, "xid8lt", "<", SCALAR, IMMUTABLE, STRICT | NEW, 0, T(BOOL), ARGS(T(XID8), T(XID8)), cmp_s_lt) \
+    F(5035, "xid8gt", ">", SCALAR, IMMUTABLE, STRICT | NEW, 0, T(BOOL), ARGS(T(XID8), T(XID8)), cmp_s_gt) \
+    F(5036, "xid8le", "<=", SCALAR, IMMUTABLE, STRICT | NEW, 0, T(BOOL), ARGS(T(XID8), T(XID8)), cmp_s_le) \
+    F(5037, "xid8ge", ">=", SCALAR, IMMUTABLE, STRICT | NEW, 0, T(BOOL), ARGS(T(XID8), T(XID8)), cmp_s_ge) \
+    F(5084, "xid8eq", "=", SCALAR, IMMUTABLE, STRICT | NEW, 0, T(BOOL), ARGS(T(XID8), T(XID8)), cmp_s_eq) \
+    F(5085, "xid8ne", "<>", SCALAR, IMMUTABLE, STRICT | NEW, 0, T(BOOL), ARGS(T(XID8), T(XID8)), cmp_s_ne) \
+    F(5096, "xid8cmp", NULL, SCALAR, IMMUTABLE, STRICT | NEW, 0, T(INT4), ARGS(T(XID8), T(XID8)), fn_any_order) \
+    F(5071, "xid", NULL, SCALAR, IMMUTABLE, STRICT | NEW | CAST, 0, T(XID), ARGS(T(XID8)), fn_xid_of_xid8)
+
 #define FUNC_ROWS_XML(F) \
+    F(3813, "xmltext", NULL, SCALAR, IMMUTABLE, STRICT | PG17, 0, T(XML), ARGS(T(TEXT)), fn_xmltext) \
     F(2896, "xml", NULL, SCALAR, STABLE, CAST | STRICT | NEW, 0, T(XML), ARGS(T(TEXT)), fn_xml_parse) \
     F(3051, "xml_is_well_formed", NULL, SCALAR, STABLE, STRICT | NEW, 0, T(BOOL), ARGS(T(TEXT)), fn_xml_is_content) \
     F(3053, "xml_is_well_formed_content", NULL, SCALAR, IMMUTABLE, STRICT | NEW, 0, T(BOOL), ARGS(T(TEXT)), fn_xml_is_content) \
@@ -259,6 +289,7 @@
     F(12240, "xml_parse", NULL, SCALAR, IMMUTABLE, STRICT | NEW, 0, T(XML), ARGS(T(TEXT), T(BOOL)), fn_xml_parse)
 
 #define FUNC_ROWS_PLACES(F) \
+    F(3165, "pg_wal_lsn_diff", NULL, SCALAR, IMMUTABLE, STRICT | NEW, 0, T(NUMERIC), ARGS(T(PG_LSN), T(PG_LSN)), fn_lsn_distance) \
     F(1292, "tideq", "=", SCALAR, IMMUTABLE, STRICT | NEW, 0, T(BOOL), ARGS(T(TID), T(TID)), cmp_s_eq) \
     F(1265, "tidne", "<>", SCALAR, IMMUTABLE, STRICT | NEW, 0, T(BOOL), ARGS(T(TID), T(TID)), cmp_s_ne) \
     F(2790, "tidgt", ">", SCALAR, IMMUTABLE, STRICT | NEW, 0, T(BOOL), ARGS(T(TID), T(TID)), cmp_s_gt) \

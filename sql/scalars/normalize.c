@@ -1,8 +1,8 @@
 /* normalize() and IS NORMALIZED: Unicode's normal forms, by ICU. They never change for characters
  * that are assigned. */
-#include "../funcs.h"
+#include "functions/funcs.h"
 #include "../text/pace.h"
-#include "../value.h"
+#include "types/value.h"
 #include "base/scoped.h"
 
 #include <unicode/unorm2.h>

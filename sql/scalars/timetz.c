@@ -2,7 +2,7 @@
 #include "timetz.h"
 
 #include "forms.h"
-#include "func_rows_newer.h"
+#include "functions/funcs.h"
 
 enum { WRITTEN_OFFSET_END_S = 16 * 3600 };
 

@@ -7,7 +7,7 @@
 #ifndef SQL_SCALARS_TIMETZ_H
 #define SQL_SCALARS_TIMETZ_H
 
-#include "../datetime_internal.h"
+#include "datetime/datetime_internal.h"
 
 #define TIMETZ_OFFSET_END (INT64_C(1) << 20) /* seconds, to either side */
 

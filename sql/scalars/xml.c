@@ -5,6 +5,8 @@
 #include "forms.h"
 
 #include "base/turn.h"
+#include "base/scoped.h"
+#include "text/pace.h"
 
 #include <expat.h>
 
@@ -167,4 +169,23 @@ FUNC(fn_xml_is_content)
 FUNC(fn_xml_is_document)
 {
     return is_well_formed(args, true, out);
+}
+
+FUNC(fn_xmltext)
+{
+    static const char special[] = "<>&\"\r";
+    static const char *const entities[] = {"&lt;", "&gt;", "&amp;", "&quot;", "&#13;"};
+    SCOPED_BUF(text);
+    struct pace pace = {0};
+    for (size_t at = 0; at < args[0].len; at++) {
+        const char *known = memchr(special, args[0].p[at], sizeof(special) - 1);
+        if (known != NULL) {
+            TRY(arena_reserve(ctx->arena, text.len));
+            buf_put_slice(&text, slice_str(entities[known - special]));
+        } else {
+            buf_put_u8(&text, args[0].p[at]);
+        }
+        TRY(pace_add(&pace, 4));
+    }
+    return func_bytes(ctx, buf_slice(&text), out);
 }

@@ -1,10 +1,10 @@
 /* Configurations and dictionaries: one of each for every language that Snowball can stem, and
  * "simple". They are the same in all databases, so shards need no catalog to use them. Those of
  * users come as recipes (sql/search_recipe.h). */
-#include "../datums.h"
+#include "types/datums.h"
 #include "../extension/unaccent.h"
-#include "../type_ops.h"
-#include "../value.h"
+#include "types/type_ops.h"
+#include "types/value.h"
 #include "letters.h"
 #include "sql/search_recipe.h"
 #include "stop_words.h"

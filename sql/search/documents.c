@@ -1,7 +1,7 @@
 /* From texts and JSON to tsvector. Both JSON types are read in their text form, piece by piece:
  * only the order of the scalars matters here, not how they nest. */
 #include "../json/json.h"
-#include "../value.h"
+#include "types/value.h"
 #include "text_search.h"
 
 FUNC(fn_to_tsvector)

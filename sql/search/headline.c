@@ -3,7 +3,7 @@
  * marked. A cover is a run of tokens that fulfils the query; an excerpt is a cover brought to the
  * wanted length, with ends that read well.
  */
-#include "../value.h"
+#include "types/value.h"
 #include "text_search.h"
 
 struct style {

@@ -1,9 +1,9 @@
 /* Letters by Unicode's tables, with ASCII on a short way. */
 #include "letters.h"
 
-#include "../funcs.h"
+#include "functions/funcs.h"
 #include "../text/unicode.h"
-#include "../value.h"
+#include "types/value.h"
 #include "base/scoped.h"
 
 #include <xxhash.h>

@@ -1,7 +1,7 @@
 /* The functions that take the text of a query. Analysis has put an array of its rows in the place of
- * that argument (router/analyze/query_argument.c). */
+ * that argument (router/analyze/expr/query_argument.c). */
 #include "sql/composite.h"
-#include "../datums.h"
+#include "types/datums.h"
 #include "text_search.h"
 
 /* The table lives in the arena `a`. */

@@ -4,8 +4,8 @@
  */
 #include "parser.h"
 
-#include "../funcs.h"
-#include "../value.h"
+#include "functions/funcs.h"
+#include "types/value.h"
 #include "letters.h"
 
 enum {

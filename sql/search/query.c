@@ -1,6 +1,6 @@
 /* tsquery: its tree, its bytes (text_search.h), its text and binary forms, and its operators. */
-#include "../type_ops.h"
-#include "../value.h"
+#include "types/type_ops.h"
+#include "types/value.h"
 #include "letters.h"
 #include "text_search.h"
 

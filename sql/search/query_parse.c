@@ -2,7 +2,7 @@
  * From text to tsquery: the syntax with operators, plain words, and what people type into a search
  * box. Stop words drop out while the tree is built; in a phrase they leave their distance behind.
  */
-#include "../value.h"
+#include "types/value.h"
 #include "letters.h"
 #include "text_search.h"
 

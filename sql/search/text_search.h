@@ -16,7 +16,7 @@
 #ifndef SQL_SEARCH_TEXT_SEARCH_H
 #define SQL_SEARCH_TEXT_SEARCH_H
 
-#include "../funcs.h"
+#include "functions/funcs.h"
 #include "base/scoped.h"
 #include "base/turn.h"
 #include "parser.h"

@@ -1,6 +1,6 @@
 /* tsvector: its bytes (text_search.h), and its text and binary forms. */
-#include "../type_ops.h"
-#include "../value.h"
+#include "types/type_ops.h"
+#include "types/value.h"
 #include "letters.h"
 #include "text_search.h"
 

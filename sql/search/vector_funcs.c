@@ -1,5 +1,5 @@
 /* Functions that make one tsvector of another, or take it apart. */
-#include "../datums.h"
+#include "types/datums.h"
 #include "text_search.h"
 
 struct edit {

@@ -1,8 +1,8 @@
 /* lower(), upper() and initcap() under the collations that convert one character at a time. */
 #include "case.h"
 
-#include "../funcs.h"
 #include "base/scoped.h"
+#include "functions/funcs.h"
 #include "pace.h"
 #include "unicode.h"
 

@@ -1,10 +1,10 @@
 /* See sql/legacy_keys.h. */
 #include "sql/legacy_keys.h"
 
-#include "../funcs.h"
 #include "base/check.h"
 #include "base/scoped.h"
 #include "case.h"
+#include "functions/funcs.h"
 #include "pace.h"
 #include "sql/array.h"
 #include "unicode.h"

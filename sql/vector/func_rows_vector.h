@@ -5,7 +5,7 @@
 #ifndef SQL_VECTOR_FUNC_ROWS_VECTOR_H
 #define SQL_VECTOR_FUNC_ROWS_VECTOR_H
 
-#include "../funcs.h"
+#include "functions/funcs.h"
 
 /* clang-format off */
 #define FUNC_ROWS_VECTOR(F) \

@@ -1,8 +1,8 @@
 /* Packing and unpacking the stored forms of value.h. */
 #include "value.h"
 
-#include "../value.h"
 #include "base/scoped.h"
+#include "types/value.h"
 
 #include <math.h>
 

@@ -23,9 +23,9 @@ from systems import Sherd, await_quiet, cpu_ticks, in_turn, run, sh, spread_text
 
 from cluster import query
 from server import SHERDD, expect
-from test_nodes import World
-from test_security import Secure, read
-from test_upgrade import restart
+from nodes.test_nodes import World
+from operations.test_security import Secure, read
+from upgrades.test_upgrade import restart
 
 LOADS = {"point read, 32 clients": ["-S", "-M", "prepared", "-c", "32", "-j", "2"],
          "TPC-B, 32 clients": ["-M", "prepared", "-c", "32", "-j", "2"]}

@@ -6,8 +6,8 @@
  */
 #include "base/mem.h"
 #include "base/sim.h"
-#include "part.h"
-#include "read.h"
+#include "participant/part.h"
+#include "read/read.h"
 #include "sherd/v1/catalog.pb-c.h"
 
 #include <stdio.h>

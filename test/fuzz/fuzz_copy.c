@@ -4,7 +4,7 @@
  * written and read again, are the same rows.
  */
 #include "fuzz.h"
-#include "session/copy_text.h"
+#include "session/copy/copy_text.h"
 
 enum { COLUMNS = 3 };
 

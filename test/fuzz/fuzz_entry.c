@@ -1,7 +1,7 @@
 /* Log entries of a shard: the operations that come out, put in again, are the same operations. */
-#include "entry.h"
+#include "storage/entry.h"
 #include "fuzz.h"
-#include "long_row.h"
+#include "participant/long_row.h"
 
 /* What a put may be: the record of pieces, or a chunk. */
 static void read_put(const struct entry_op *op)

@@ -17,7 +17,7 @@
 
 enum { WRITTEN_MAX = 1 << 20 };
 
-/* ---- a socket whose other side is the input: stands in for base/tcp.c ---- */
+/* ---- a socket whose other side is the input: stands in for base/net/tcp.c ---- */
 
 struct tcp {
     void (*on_read)(void *ctx, struct slice bytes);

@@ -1,6 +1,6 @@
 /* Runs of new keys: what is taken has keys, and they rise. */
 #include "fuzz.h"
-#include "run.h"
+#include "storage/run.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {

@@ -3,7 +3,7 @@
  * "\n~" in between. An argument that is no text form of its type is taken as stored bytes, which
  * tsvector, tsquery and hstore do not check beforehand, and as which OpenPGP's packets come.
  */
-#include "funcs.h"
+#include "functions/funcs.h"
 #include "fuzz.h"
 #include "sql/extension.h"
 

@@ -14,8 +14,8 @@
 
 #include "base/mem.h"
 #include "base/scoped.h"
-#include "store_internal.h"
-#include "store_map.h"
+#include "store/store_internal.h"
+#include "store/store_map.h"
 
 #include <fcntl.h>
 #include <isa-l/crc.h>

@@ -5,7 +5,7 @@
  */
 #include "api/rpc.h"
 #include "base/mem.h"
-#include "entry.h"
+#include "storage/entry.h"
 #include "fuzz.h"
 #include "rpc_wire.h"
 #include "sherd/v1/metadata.pb-c.h"

@@ -1,6 +1,8 @@
 # Real processes on loopback. Needs psycopg2 and PostgreSQL's client tools (scripts/install-packages.sh --tests).
 # Debian's own interpreter: the packaged psycopg2 and grpcio belong to it.
 set(SHERD_PYTHON /usr/bin/python3)
+set(SHERD_RUN ${CMAKE_CURRENT_SOURCE_DIR}/run)
+# sherd_integration(NAME [ARGUMENT...]): the script NAME.py in one of the folders here.
 function(sherd_integration name)
   # Sanitized servers on a busy machine may be silent for longer than production's leaders. SHERD_ELECTION_MS allows for that,
   # and turns splits and moves by load off. The tests named here time a failover, or go through dozens of them.
@@ -8,7 +10,7 @@ function(sherd_integration name)
   if(name MATCHES "^test_(failover|partition|disk_faults)$")
     set(patience SHERDD_CLUSTER_FOLLOW_AFTER=0s)
   endif()
-  sherd_add_test(${name} COMMAND ${SHERD_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/${name}.py ${ARGN}
+  sherd_add_test(${name} COMMAND ${SHERD_RUN} ${name} ${ARGN}
     NEEDS sherd sherdd sherd_shared TIMEOUT 1200
     LABELS integration
     ENVIRONMENT SHERD_BIN=${CMAKE_RUNTIME_OUTPUT_DIRECTORY} PYTHONDONTWRITEBYTECODE=1 ${patience})
@@ -61,7 +63,7 @@ sherd_integration(test_copy_beside_pg17)
 sherd_integration(test_newer_syntax)
 sherd_integration(test_queries_beside_pg)
 foreach(major 17 18)
-  sherd_add_test(test_queries_beside_pg${major} COMMAND ${SHERD_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/test_queries_beside_pg.py --postgres ${major}
+  sherd_add_test(test_queries_beside_pg${major} COMMAND ${SHERD_RUN} test_queries_beside_pg --postgres ${major}
     NEEDS sherd sherdd TIMEOUT 1200 LABELS integration
     ENVIRONMENT SHERD_BIN=${CMAKE_RUNTIME_OUTPUT_DIRECTORY} SHERD_ELECTION_MS=3000 PYTHONDONTWRITEBYTECODE=1)
 endforeach()
@@ -153,5 +155,5 @@ sherd_add_test(differential_work COMMAND ${SHERD_PYTHON} ${CMAKE_SOURCE_DIR}/tes
 sherd_add_test(differential_bulk COMMAND ${SHERD_PYTHON} ${CMAKE_SOURCE_DIR}/test/differential/bulk.py --rows 6000 --steps 10
   NEEDS sherd sherdd TIMEOUT 1200 LABELS sql
   ENVIRONMENT SHERD_BIN=${CMAKE_RUNTIME_OUTPUT_DIRECTORY} SHERD_ELECTION_MS=3000 PYTHONDONTWRITEBYTECODE=1)
-sherd_add_test(test_install COMMAND ${SHERD_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/test_install.py PLAIN product TIMEOUT 1200
+sherd_add_test(test_install COMMAND ${SHERD_RUN} test_install PLAIN product TIMEOUT 1200
   LABELS integration ENVIRONMENT SHERD_BIN=${SHERD_PLAIN_BIN} PYTHONDONTWRITEBYTECODE=1)

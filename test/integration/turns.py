@@ -1,4 +1,4 @@
-"""Long turns of a server's loop, which keep all its clients waiting: from its logs, in processor time (base/watchdog.c)."""
+"""Long turns of a server's loop, which keep all its clients waiting: from its logs, in processor time (base/loop/watchdog.c)."""
 import os
 import re
 

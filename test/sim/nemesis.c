@@ -4,7 +4,7 @@
 #include "rows.h"
 #include "world.h"
 
-#include "part.h"
+#include "participant/part.h"
 #include "server_impl.h"
 
 #include "base/mem.h"

@@ -3,9 +3,9 @@
 
 #include "base/buggify.h"
 #include "base/mem.h"
-#include "entry.h"
+#include "storage/entry.h"
 #include "observe.h"
-#include "part.h"
+#include "participant/part.h"
 #include "router_internal.h"
 
 #include <stdio.h>

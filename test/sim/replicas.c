@@ -3,7 +3,7 @@
 
 #include "base/scoped.h"
 #include "metadata/replica_check.h"
-#include "mvcc.h"
+#include "storage/mvcc.h"
 #include "world.h"
 
 #include <stdio.h>

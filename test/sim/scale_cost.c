@@ -1,7 +1,7 @@
 /* See scale_cost.h. */
 #include "scale_cost.h"
 
-#include "store_internal.h"
+#include "store/store_internal.h"
 
 struct scale_prices scale_prices = {
 #define X(name, value, text) .name = (value),

@@ -21,7 +21,7 @@
 #include "base/check.h"
 #include "base/log.h"
 #include "base/mem.h"
-#include "mvcc.h"
+#include "storage/mvcc.h"
 #include "sql/codec.h"
 
 #include <stdio.h>

@@ -1,6 +1,6 @@
 /*
  * Callers on many nodes keep a slow oracle busy, so that their requests go through relays
- * (metadata/timestamp_relay.h). Every timestamp must be new, and above all that any node had received
+ * (metadata/timestamps/timestamp_relay.h). Every timestamp must be new, and above all that any node had received
  * before the call began, also while relays fail.
  */
 #include "scale_cluster.h"

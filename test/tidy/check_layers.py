@@ -51,7 +51,7 @@ def check_includes(router):
 
 
 def check_symbols(router, objects):
-    """The objects are named after their sources: exec/scan.c.o."""
+    """The objects are named after their sources: exec/read/scan.c.o."""
     names = sorted(str(p.relative_to(router)) + ".o" for p in router.rglob("*.c"))
     listing = subprocess.run(["nm", "-A", "--extern-only", *names], cwd=objects, check=True, capture_output=True, text=True).stdout
     home, uses = {}, []

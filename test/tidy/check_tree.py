@@ -185,7 +185,7 @@ def self_test(root):
         ("sql/planted.c", '#include "shard/server.h"\n', "sql/ may not use shard/"),
         ("router/planted.c", '#include "shard/server.h"\n', "router/ may not use shard/"),
         ("base/planted.c", '#include "../api/rpc_wire.h"\n', "a path out of its folder"),
-        ("metadata/planted.c", '#include "sql/value.h"\n', "not a public header of sql/"),
+        ("metadata/planted.c", '#include "sql/types/value.h"\n', "not a public header of sql/"),
         ("metadata/planted.cmake", "target_link_libraries(x sherd::router)\n", "metadata/ may not use router/"),
         ("test/unit/base/test_planted_forgotten.c", "int x;\n", "a test that no CMakeLists.txt names"),
         ("base/planted_mark.c", "/* TO" + "DO later */\n", "leftover mark"),

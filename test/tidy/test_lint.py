@@ -37,9 +37,9 @@ class Lint(unittest.TestCase):
             os.makedirs(os.path.dirname(f"{self.root}/{path}"), exist_ok=True)
             shutil.copy(f"{PROJECT}/{path}", f"{self.root}/{path}")
         shutil.copytree(f"{PROJECT}/test/tidy/web", f"{self.root}/test/tidy/web")
-        self.write("base/arena.c", "int  exempt;\n")
+        self.write("base/memory/arena.c", "int  exempt;\n")
         self.write("build/compile_commands.json", json.dumps(
-            [{"directory": self.root, "file": f"{self.root}/base/arena.c", "command": f"cc -DX -I{self.root}/base/include -c arena.c"}]))
+            [{"directory": self.root, "file": f"{self.root}/base/memory/arena.c", "command": f"cc -DX -I{self.root}/base/include -c arena.c"}]))
 
     def write(self, path, text, mode="w"):
         os.makedirs(os.path.dirname(f"{self.root}/{path}"), exist_ok=True)
@@ -73,7 +73,7 @@ class Lint(unittest.TestCase):
         self.write("base/include/base/arena.h", BAD_HEADER)
         self.write("base/clean.c", '#include "base/arena.h"\n\nint one(void)\n{\n    return number("1");\n}\n')
         self.write("test/untyped.py", "def twice(x):\n    return 2 * x\n")
-        self.assertIn("0 findings in 2 files", self.lint(0, "base/clean.c", "base/arena.c", "test/untyped.py"))
+        self.assertIn("0 findings in 2 files", self.lint(0, "base/clean.c", "base/memory/arena.c", "test/untyped.py"))
 
     def test_a_moved_file_stays_exempt(self):
         self.write("test/moved.py", UNUSED_IMPORT)

@@ -32,7 +32,7 @@ struct fd_watch;
 struct fd_watch *fd_watch_create(struct loop *l, int fd, void (*fn)(void *ctx), void *ctx);
 void fd_watch_destroy(struct fd_watch *w);
 
-/* The uv_loop_t behind it: for base/tcp.c only. */
+/* The uv_loop_t behind it: for base/net/tcp.c only. */
 void *loop_uv_handle(struct loop *l);
 
 #endif

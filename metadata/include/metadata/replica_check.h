@@ -3,7 +3,7 @@
  *
  *   1. PREPARE: each replica is told to expect a marker with the check's id in its log.
  *   2. MARK: the leader appends the marker. A replica that applies it takes a snapshot of its store,
- *      and computes checksums of the shard's keys in the background (shard/checksum.c).
+ *      and computes checksums of the shard's keys in the background (shard/storage/checksum.c).
  *   3. COLLECT: the coordinator asks for the checksums and compares them.
  *
  * Garbage collection goes through the log like any other write, so healthy replicas are equal byte
@@ -11,7 +11,7 @@
  *
  * If more than half of the voters agree, each replica that differs from them has *diverged*. The
  * coordinator records that in the metadata, and all else follows from the record: the replica's node
- * stops it and keeps a copy (shard/quarantine.c), and the scheduler replaces it (metadata/place.c).
+ * stops it and keeps a copy (shard/storage/quarantine.c), and the scheduler replaces it (metadata/scheduler/place.c).
  * If no majority agrees, the record has the replica id 0 and is only reported.
  *
  *   diverged/<u64 shard id><u64 replica id>    Divergence

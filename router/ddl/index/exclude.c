@@ -1,5 +1,5 @@
 /* The definition of an EXCLUDE constraint: an index with an operator for each column
- * (exec/exclusion.h). */
+ * (exec/write/exclusion.h). */
 #include "ddl/table/alter.h"
 
 #include "analyze/analyze.h"

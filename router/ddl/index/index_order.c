@@ -9,7 +9,7 @@
  */
 #include "ddl/type/collations.h"
 
-#include "analyze/collate.h"
+#include "analyze/expr/collate.h"
 #include "catalog/collation.h"
 #include "sql/collator.h"
 #include "sql/search.h"

@@ -3,8 +3,8 @@
 
 #include "reindex.h"
 
-#include "analyze/index_code.h"
-#include "analyze/trace.h"
+#include "analyze/parse/trace.h"
+#include "analyze/routine/index_code.h"
 #include "catalog/mentions.h"
 #include "catalog/partition.h"
 #include "ddl/routine/routine.h"

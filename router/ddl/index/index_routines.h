@@ -1,4 +1,4 @@
-/* Keeps indexes in step with the users' functions that they call. See analyze/index_code.h. */
+/* Keeps indexes in step with the users' functions that they call. See analyze/routine/index_code.h. */
 #ifndef ROUTER_DDL_INDEX_ROUTINES_H
 #define ROUTER_DDL_INDEX_ROUTINES_H
 

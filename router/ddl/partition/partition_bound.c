@@ -2,7 +2,7 @@
 #include "partition.h"
 
 #include "analyze/analyze.h"
-#include "analyze/collate.h"
+#include "analyze/expr/collate.h"
 #include "base/turn.h"
 #include "catalog/names.h"
 #include "ddl/index/index_method.h"

@@ -1,7 +1,7 @@
 /* The parts of a routine that are bound when it is created: defaults, RETURN and BEGIN ATOMIC. */
 #include "routine.h"
 
-#include "analyze/sql_body.h"
+#include "analyze/routine/sql_body.h"
 #include "ddl/binding.h"
 #include "ddl/literals.h"
 

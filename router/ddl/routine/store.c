@@ -1,7 +1,7 @@
 /* The descriptors of routines in a change. See routine.h. */
 #include "routine.h"
 
-#include "analyze/index_code.h"
+#include "analyze/routine/index_code.h"
 #include "catalog/routine_names.h"
 #include "ddl/access/access.h"
 #include "ddl/type/type.h"

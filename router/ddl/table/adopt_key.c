@@ -1,6 +1,6 @@
 /*
  * ADD PRIMARY KEY without writing a row: where the column equals the hidden key in every row
- * (exec/hidden_key.h), it is unique and not NULL, and rows and index entries have their keys already.
+ * (exec/write/hidden_key.h), it is unique and not NULL, and rows and index entries have their keys already.
  *
  * Beside writers the rows are read in a snapshot, then what has changed since, and under the lock only
  * what has changed since that.
@@ -10,7 +10,7 @@
 #include "base/scoped.h"
 #include "ddl/rows.h"
 
-#include "exec/hidden_key.h"
+#include "exec/write/hidden_key.h"
 
 struct adoption {
     struct ddl *d;

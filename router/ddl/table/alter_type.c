@@ -18,7 +18,7 @@
 #include "ddl/partition/partition.h"
 #include "retype_dependents.h"
 #include "router_internal.h"
-#include "analyze/user_operators.h"
+#include "analyze/expr/user_operators.h"
 
 static struct status *new_value_expr(struct ddl *d, const Sherd__V1__TableDesc *old,
                                      const Sherd__V1__ColumnDesc *was,

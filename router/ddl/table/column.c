@@ -12,10 +12,10 @@
 #include "ddl/type/type.h"
 
 #include "alter.h"
-#include "analyze/new_words.h"
+#include "analyze/parse/new_words.h"
 #include "base/check.h"
 #include "tuning.h"
-#include "analyze/user_operators.h"
+#include "analyze/expr/user_operators.h"
 
 #include <stdio.h>
 #include <strings.h>

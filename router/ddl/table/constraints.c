@@ -9,7 +9,7 @@
 #include "catalog/triggers.h"
 #include "ddl/partition/partition.h"
 #include "ddl/rows.h"
-#include "exec/exclusion.h"
+#include "exec/write/exclusion.h"
 #include "plan/index_use.h"
 #include "router_internal.h"
 

@@ -2,7 +2,7 @@
 #ifndef ROUTER_DDL_CONSTRAINTS_H
 #define ROUTER_DDL_CONSTRAINTS_H
 
-#include "exec/deferred.h"
+#include "exec/write/deferred.h"
 
 #include <pg_query/pg_query.pb-c.h>
 

@@ -7,7 +7,7 @@
 #include "catalog/opclass.h"
 #include "ddl/partition/partition.h"
 #include "ddl/type/type.h"
-#include "exec/exclusion.h"
+#include "exec/write/exclusion.h"
 #include "router_internal.h"
 
 #include <inttypes.h>

@@ -19,7 +19,7 @@ struct parameter {
 };
 
 static const struct parameter of_tables[] = {
-    {"gc_ttl", NUMBER, 5, 31536000}, /* ours, and it has an effect: metadata/history.h */
+    {"gc_ttl", NUMBER, 5, 31536000}, /* ours, and it has an effect: metadata/cache/history.h */
     {"past_reads", BOOLEAN, 0, 0},   /* likewise: session/past.c */
     {"replicas", OTHER, 0, 0},       /* these three are checked by placement.c */
     {"regions", OTHER, 0, 0},

@@ -3,7 +3,7 @@
 #define ROUTER_DDL_STATISTICS_H
 
 #include "ddl/ddl.h"
-#include "exec/system_rows.h"
+#include "exec/read/system_rows.h"
 
 bool is_about_statistics(const PgQuery__Node *statement);
 struct status *ddl_statistics(struct ddl *d, const PgQuery__Node *statement) STATUS_MUST_CHECK;

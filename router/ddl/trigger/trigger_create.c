@@ -1,7 +1,7 @@
 /* CREATE TRIGGER: checks the statement in PostgreSQL's order, and builds the descriptor. */
 #include "trigger.h"
 
-#include "analyze/triggers.h"
+#include "analyze/routine/triggers.h"
 #include "base/check.h"
 #include "catalog/extension.h"
 #include "catalog/names.h"

@@ -6,7 +6,7 @@
  */
 #include "collations.h"
 
-#include "analyze/collate.h"
+#include "analyze/expr/collate.h"
 #include "catalog/collation.h"
 #include "router_internal.h"
 #include "type.h"

@@ -7,7 +7,7 @@
  */
 #include "type.h"
 
-#include "analyze/domain.h"
+#include "analyze/expr/domain.h"
 #include "catalog/domain_not_null.h"
 #include "catalog/names.h"
 #include "collations.h"

@@ -4,7 +4,7 @@
  */
 #include "type.h"
 
-#include "analyze/collate.h"
+#include "analyze/expr/collate.h"
 #include "catalog/collation.h"
 #include "catalog/names.h"
 

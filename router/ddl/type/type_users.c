@@ -8,7 +8,7 @@
  */
 #include "type.h"
 
-#include "analyze/type_call.h"
+#include "analyze/expr/type_call.h"
 #include "catalog/mentions.h"
 #include "catalog/names.h"
 #include "catalog/table_set.h"

@@ -7,7 +7,7 @@
 #include "ddl/type/row_type.h"
 #include "ddl/type/type.h"
 
-#include "analyze/type_call.h"
+#include "analyze/expr/type_call.h"
 #include "analyze/view.h"
 
 #include "base/check.h"

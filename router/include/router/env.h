@@ -63,7 +63,7 @@ struct env_hooks {
     const char *(*code_context)(struct session *s, struct arena *a);
     /* Produces the rows of a system relation. */
     struct status *(*system_rows)(struct fiber *f, struct exec *x, struct system_rows *rows);
-    /* routine_run(), and the inlining of routine_language, in session/routine_frame.h. */
+    /* routine_run(), and the inlining of routine_language, in session/routine/routine_frame.h. */
     struct status *(*run_routine)(struct fiber *f, struct session *s, struct routine_call *call);
     struct status *(*inline_trigger)(struct analyzer *z, const struct routine *r,
                                      struct inlined_rows *rows, bool *out_done);
@@ -99,12 +99,12 @@ struct plan_env {
     bool is_definition;        /* what is planned is not run: it may read what has no rows yet */
     struct trace *trace;       /* notes what the parts of the text mean; may be NULL */
     struct literals *literals; /* notes them; may be NULL */
-    const struct plan_variables *variables; /* analyze/variable.h; may be NULL */
+    const struct plan_variables *variables; /* analyze/routine/variable.h; may be NULL */
     uint64_t old_snapshot;  /* the transaction's snapshot, if some index is newer; else 0 */
     bool hides_own_indexes; /* it has filled indexes from rows that its snapshot does not see */
     struct routine_uses *routines; /* notes the users' functions that are called; may be NULL */
     bool is_stored_text;           /* it is a descriptor's, so its routines are named by id */
-    bool is_sealed;                /* of code in an index: analyze/index_code.h */
+    bool is_sealed;                /* of code in an index: analyze/routine/index_code.h */
     bool is_key;                   /* the text is that of an index or a partition key */
     bool avoids_inlining;          /* sherd.inline_functions is off */
     bool is_postgres_17;           /* the session's sherd.postgres_version is 17, not 15 */

@@ -3,7 +3,7 @@
  *
  * Shards and index builds have no catalog. So analysis replaces the regconfig or regdictionary
  * argument of a call with a recipe, which says all that the object does, and the function with its
- * twin that takes a recipe (router/analyze/search_call.c). Recipes are never stored.
+ * twin that takes a recipe (router/analyze/expr/search_call.c). Recipes are never stored.
  *
  *   recipe   oid u32 | name, with a varint length | steps
  *   step     token kind u8 | dictionary's oid u32 | template u8 | stemmer u16 | stop words u16

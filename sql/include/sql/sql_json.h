@@ -1,5 +1,5 @@
 /*
- * The functions behind the syntax of SQL/JSON, as the analyzer calls them (func_rows_newer.h).
+ * The functions behind the syntax of SQL/JSON, as the analyzer calls them (func_rows_sql_json.h).
  * Each has an argument of options, which says what the clauses of the statement asked for.
  */
 #ifndef SQL_SQL_JSON_H

@@ -3,7 +3,7 @@
 
 enum { RIGHT_KEYS = (1 << KEYS) - 2 };
 
-/* ---- shard/undo.c: one fiber, which waits for each of its entries ---- */
+/* ---- shard/participant/undo.c: one fiber, which waits for each of its entries ---- */
 
 /* piece_wait_room() */
 static bool may_undo(struct world *w, int shard)
@@ -126,7 +126,7 @@ bool step_retire(struct world *w, int shard, int unused)
     return is_any;
 }
 
-/* ---- shard/gc.c: another such fiber ---- */
+/* ---- shard/storage/gc.c: another such fiber ---- */
 
 /* collect_key() */
 bool step_collect(struct world *w, int key, int unused)

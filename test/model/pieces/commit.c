@@ -1,5 +1,5 @@
 /*
- * The commit in one shard or two (shard/commit.c, validate.c). The outcome is I1's, and a prepared
+ * The commit in one shard or two (shard/participant/commit.c, validate.c). The outcome is I1's, and a prepared
  * shard learns it at any later time: whether from the coordinator or by recovery is not modelled.
  */
 #include "model.h"

@@ -1,5 +1,5 @@
 /*
- * What a transaction does before its commit (shard/read.c, write.c, piece.c, piece_rules.c). Each
+ * What a transaction does before its commit (shard/read/read.c, write.c, piece.c, piece_rules.c). Each
  * request is a statement. There are no sizes: a large transaction takes every way at every write.
  */
 #include "model.h"

@@ -1,4 +1,4 @@
-/* Versions as they are stored and found (shard/mvcc.c), and the log that changes them. */
+/* Versions as they are stored and found (shard/storage/mvcc.c), and the log that changes them. */
 #include "model.h"
 
 /* mvcc_resolve() */

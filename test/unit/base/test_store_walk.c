@@ -1,7 +1,7 @@
 /* Walks over table files show what LevelDB's own iterator shows, and tell of damage as it does. */
 #include "base/mem.h"
 #include "base/rng.h"
-#include "store_internal.h"
+#include "store/store_internal.h"
 
 #include "cmocka_all.h"
 

@@ -2,9 +2,9 @@
 #include "meta_world.h"
 
 #include "base/loops.h"
-#include "client_impl.h"
-#include "oracle_share.h"
+#include "cache/client_impl.h"
 #include "server_impl.h"
+#include "timestamps/oracle_share.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -2,7 +2,7 @@
 #include "base/buggify.h"
 #include "base/rng.h"
 #include "meta_limits.h"
-#include "tso.h"
+#include "timestamps/tso.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,5 +1,5 @@
 /* COPY's text and csv forms: each case gives the same however the bytes are cut into pieces. */
-#include "session/copy_text.h"
+#include "session/copy/copy_text.h"
 
 #include "base/mem.h"
 

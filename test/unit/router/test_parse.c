@@ -2,7 +2,7 @@
 #include "world_check.h"
 
 #include "analyze/analyze_limits.h"
-#include "analyze/parse_depth.h"
+#include "analyze/parse/parse_depth.h"
 
 #include <stdlib.h>
 

@@ -1,7 +1,7 @@
 /* The sorter gives back what it got, in order, with and without a file. */
 #include "bulk/sorter.h"
 
-#include "account_internal.h"
+#include "memory/account_internal.h"
 #include "base/buf.h"
 #include "base/loop_uv.h"
 #include "base/temp.h"

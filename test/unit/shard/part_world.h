@@ -7,8 +7,8 @@
 #define TEST_PART_WORLD_H
 
 #include "base/sim.h"
-#include "part.h"
-#include "read.h"
+#include "participant/part.h"
+#include "read/read.h"
 
 struct world {
     struct sim *sim;

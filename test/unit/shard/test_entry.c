@@ -3,7 +3,7 @@
 
 #include "base/mem.h"
 #include "base/rng.h"
-#include "entry.h"
+#include "storage/entry.h"
 
 static void put_sample(struct buf *b)
 {

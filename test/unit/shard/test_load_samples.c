@@ -1,5 +1,5 @@
 /* What sampled requests say about splitting a shard, and how well sampling estimates CPU time. */
-#include "load_samples.h"
+#include "placement/load_samples.h"
 
 #include "base/cpu.h"
 

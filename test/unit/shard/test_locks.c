@@ -3,7 +3,7 @@
 
 #include "base/sim.h"
 #include "bounds.h"
-#include "locks.h"
+#include "participant/locks.h"
 
 static struct sim *sim;
 static struct loop *loop;

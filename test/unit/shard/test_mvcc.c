@@ -5,7 +5,7 @@
 #include "base/check.h"
 #include "base/mem.h"
 #include "base/rng.h"
-#include "state.h"
+#include "storage/state.h"
 
 #include <stdio.h>
 

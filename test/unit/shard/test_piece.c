@@ -5,8 +5,8 @@
 
 #include "base/rng.h"
 #include "base/scoped.h"
-#include "long_row.h"
-#include "piece.h"
+#include "participant/long_row.h"
+#include "participant/piece.h"
 #include "server_impl.h"
 
 #include <stdio.h>

@@ -1,6 +1,6 @@
 /* The notes of recent writes beside a list of all writes. */
 #include "base/rng.h"
-#include "recent.h"
+#include "participant/recent.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

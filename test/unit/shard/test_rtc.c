@@ -2,7 +2,7 @@
 #include "cmocka_all.h"
 
 #include "base/rng.h"
-#include "rtc.h"
+#include "participant/rtc.h"
 
 #include <stdio.h>
 

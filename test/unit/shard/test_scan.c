@@ -1,9 +1,9 @@
 /* Scans that pass gaps, read ahead and keep their cursor find what point reads find. */
 #include "cmocka_all.h"
 
-#include "ahead.h"
+#include "read/ahead.h"
 #include "part_world.h"
-#include "scan.h"
+#include "read/scan.h"
 
 #include <stdio.h>
 

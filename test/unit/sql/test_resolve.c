@@ -3,7 +3,7 @@
  */
 #include "expr_lib.h"
 
-#include "funcs.h"
+#include "functions/funcs.h"
 #include "sql/calls.h"
 
 static const struct func_def *resolved(const char *fn, int nargs, const type_oid *args,

@@ -1,7 +1,7 @@
 /* Operators with a tiny share of memory give what they give with all of it; full disks and limits. */
 #include "expr_lib.h"
 
-#include "account_internal.h"
+#include "memory/account_internal.h"
 #include "base/rng.h"
 #include "sql/join.h"
 #include "sql/spill.h"

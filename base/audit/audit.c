@@ -1,0 +1,292 @@
+/* See base/audit.h. */
+#include "base/audit.h"
+
+#include "audit_file.h"
+#include "base/check.h"
+#include "base/log.h"
+#include "base/mem.h"
+#include "base/metrics.h"
+#include "base/thread.h"
+#include "observe/log_internal.h"
+
+#include <inttypes.h>
+#include <pthread.h>
+#include <stdatomic.h>
+#include <stdio.h>
+#include <time.h>
+
+#define PAUSE_NS 200000000 /* between two batches: Raft needs the disk's syncs more */
+#define NAME_BYTES 512
+#define KEY_BYTES 64
+#define ESCAPE_BYTES 6 /* for one byte */
+#define HURRY_SHARE 8  /* so much of the queue ends a pause */
+
+/* The line that a loop is making. No fiber parks between its begin and its end. */
+static _Thread_local struct buf line;
+
+struct audit {
+    const struct audit_rules *rules; /* They change only while all loops stand still. */
+    struct audit_file file; /* the thread's */
+    pthread_t thread;
+    struct metric *m_lines, *m_lost, *m_queued;
+
+    pthread_mutex_t lock; /* guards what follows; nothing else is taken under it */
+    pthread_cond_t woken;
+    struct buf queue;
+    _Atomic size_t unwritten_bytes; /* the queue, and what the thread has taken of it */
+    uint64_t lost;                  /* lines that the chain has not been told of */
+    int64_t queued_share;
+    uint64_t rotate_bytes;
+    uint32_t keep;
+    bool is_hurried, is_stopping;
+};
+
+/* ---- the writer ---- */
+
+static void queue_loss(struct audit *a)
+{
+    if (a->lost > 0) {
+        size_t before = a->queue.len;
+        audit_put_event(&a->queue, a->file.node_id, "lost");
+        buf_printf(&a->queue, ",\"lines\":%" PRIu64 "\n", a->lost);
+        a->unwritten_bytes += a->queue.len - before;
+        a->lost = 0;
+    }
+}
+
+/* Gives the lock up meanwhile. False: the disk has refused. */
+static bool write_lines(struct audit *a, struct slice *lines, bool was_well)
+{
+    size_t before = lines->len;
+    a->file.rotate_bytes = a->rotate_bytes;
+    a->file.keep = a->keep;
+    pthread_mutex_unlock(&a->lock);
+    struct status *st = audit_file_append(&a->file, lines);
+    if (st != NULL && was_well) {
+        LOGE("audit", "%s; lines wait in memory", st->message);
+    } else if (st == NULL && !was_well) {
+        LOGI("audit", "the audit log is being written again");
+    }
+    pthread_mutex_lock(&a->lock);
+    a->unwritten_bytes -= before - lines->len;
+    metric_set_share(a->m_queued, &a->queued_share, (int64_t)a->unwritten_bytes);
+    return !status_consume(st);
+}
+
+static void rest(struct audit *a, bool is_well)
+{
+    struct timespec until;
+    clock_gettime(CLOCK_MONOTONIC, &until);
+    until.tv_sec += (until.tv_nsec + PAUSE_NS) / 1000000000;
+    until.tv_nsec = (until.tv_nsec + PAUSE_NS) % 1000000000;
+    while (!a->is_stopping && !(is_well && a->is_hurried) &&
+           pthread_cond_timedwait(&a->woken, &a->lock, &until) == 0) {
+    }
+}
+
+static void *writer_main(void *arg)
+{
+    struct audit *a = arg;
+    struct buf taken = {0};
+    struct slice left = {0};
+    bool is_well = true;
+    pthread_mutex_lock(&a->lock);
+    for (;;) {
+        if (left.len == 0) {
+            while (a->queue.len == 0 && a->lost == 0 && !a->is_stopping) {
+                buf_deinit(&taken);
+                buf_deinit(&a->queue);
+                pthread_cond_wait(&a->woken, &a->lock);
+            }
+            queue_loss(a);
+            struct buf used = {.data = taken.data, .cap = taken.cap};
+            taken = a->queue;
+            left = buf_slice(&taken);
+            a->queue = used;
+            a->is_hurried = false;
+        }
+        is_well = left.len > 0 && write_lines(a, &left, is_well);
+        if (a->is_stopping && !is_well) {
+            break;
+        }
+        rest(a, is_well);
+    }
+    pthread_mutex_unlock(&a->lock);
+    buf_deinit(&taken);
+    return NULL;
+}
+
+struct audit *audit_create(const char *dir, uint64_t node_id, const struct audit_rules *rules)
+{
+    struct audit *a = MEM_NEW(struct audit);
+    a->rules = rules;
+    a->file = (struct audit_file){.path = mem_printf("%s/audit.log", dir), .node_id = node_id};
+    a->m_lines = metric_counter("sherd_audit_lines_total", NULL, "Lines queued for the audit log");
+    a->m_lost = metric_counter("sherd_audit_lines_lost_total", NULL,
+                               "Audit lines dropped because the queue was full");
+    a->m_queued = metric_gauge("sherd_audit_queued_bytes", NULL, "Audit lines not yet on disk");
+    pthread_condattr_t monotonic;
+    pthread_condattr_init(&monotonic);
+    pthread_condattr_setclock(&monotonic, CLOCK_MONOTONIC);
+    pthread_cond_init(&a->woken, &monotonic);
+    pthread_condattr_destroy(&monotonic);
+    pthread_mutex_init(&a->lock, NULL);
+    int error = pthread_create(&a->thread, NULL, writer_main, a);
+    ASSERT_MSG(error == 0, "no thread for the audit log: %s", strerror(error));
+    (void)pthread_setname_np(a->thread, "audit");
+    return a;
+}
+
+void audit_destroy(struct audit *a)
+{
+    if (a == NULL) {
+        return;
+    }
+    pthread_mutex_lock(&a->lock);
+    a->is_stopping = true;
+    pthread_cond_signal(&a->woken);
+    pthread_mutex_unlock(&a->lock);
+    pthread_join(a->thread, NULL);
+    if (a->unwritten_bytes > 0) {
+        LOGE("audit", "%zu bytes of the audit log are lost", (size_t)a->unwritten_bytes);
+    }
+    pthread_cond_destroy(&a->woken);
+    pthread_mutex_destroy(&a->lock);
+    buf_deinit(&a->queue);
+    mem_free(a->file.path);
+    mem_free(a);
+}
+
+/* ---- a line ---- */
+
+static void line_free(void)
+{
+    buf_deinit(&line);
+}
+
+bool audit_begin(struct audit *a, const char *event)
+{
+    if (a == NULL || a->rules->is_off) {
+        return false;
+    }
+    thread_on_exit(line_free);
+    buf_clear(&line);
+    audit_put_event(&line, a->file.node_id, event);
+    return true;
+}
+
+static uint8_t *key_at(uint8_t *p, const char *key)
+{
+    *p++ = ',';
+    *p++ = '"';
+    for (const char *end = key + KEY_BYTES; *key != '\0'; key++) {
+        ASSERT(key < end);
+        *p++ = (uint8_t)*key;
+    }
+    *p++ = '"';
+    *p++ = ':';
+    return p;
+}
+
+/* Writes the key, and makes room for a value of so many bytes. Returns where that begins. */
+static uint8_t *field_begin(struct buf *b, const char *key, size_t value_bytes)
+{
+    buf_reserve(b, KEY_BYTES + 4 + value_bytes);
+    return key_at(b->data + b->len, key);
+}
+
+static uint8_t *escape_at(uint8_t *p, uint8_t c)
+{
+    *p++ = '\\';
+    if (c == '"' || c == '\\' || c == '\n') {
+        *p++ = c == '\n' ? 'n' : c;
+        return p;
+    }
+    return p + snprintf((char *)p, ESCAPE_BYTES, "u%04x", c >= 0x80 ? 0xFFFDu : c);
+}
+
+void audit_text(struct audit *a, const char *key, struct slice text)
+{
+    (void)a;
+    size_t len = text.len < AUDIT_TEXT_MAX ? text.len : AUDIT_TEXT_MAX;
+    uint8_t *p = field_begin(&line, key, ESCAPE_BYTES * len + 2);
+    *p++ = '"';
+    for (size_t i = 0, size; i < len; i++) {
+        uint8_t c = text.data[i];
+        if (c >= ' ' && c < 0x80 && c != '"' && c != '\\') {
+            *p++ = c;
+        } else if (c >= 0x80 && (size = log_character_size(text.data + i, len - i)) > 0) {
+            p = mempcpy(p, text.data + i, size);
+            i += size - 1;
+        } else {
+            p = escape_at(p, c);
+        }
+    }
+    *p++ = '"';
+    line.len = (size_t)(p - line.data);
+}
+
+void audit_name(struct audit *a, const char *key, const char *name)
+{
+    if (name != NULL) {
+        size_t len = strlen(name);
+        audit_text(a, key, slice_make(name, len < NAME_BYTES ? len : NAME_BYTES));
+    }
+}
+
+void audit_number(struct audit *a, const char *key, uint64_t n)
+{
+    (void)a;
+    const uint8_t *value = field_begin(&line, key, 0);
+    line.len = (size_t)(value - line.data);
+    audit_put_number(&line, n);
+}
+
+void audit_outcome(struct audit *a, const struct status *st, bool with_message)
+{
+    audit_name(a, "outcome",
+               st == NULL                           ? "ok"
+               : st->code == STATUS_UNKNOWN_OUTCOME ? "unknown"
+                                                    : "failed");
+    if (st != NULL) {
+        audit_name(a, "sqlstate", st->sqlstate);
+        audit_name(a, "error", with_message ? st->message : NULL);
+    }
+}
+
+void audit_end(struct audit *a, bool is_routine)
+{
+    const struct audit_rules *r = a->rules;
+    buf_put_u8(&line, '\n');
+    pthread_mutex_lock(&a->lock);
+    bool wakes = a->queue.len == 0 && a->lost == 0;
+    bool fits = a->unwritten_bytes < (is_routine ? r->queue_bytes / 2 : r->queue_bytes);
+    if (fits) {
+        queue_loss(a);
+        buf_put_slice(&a->queue, buf_slice(&line));
+        a->unwritten_bytes += line.len;
+        metric_set_share(a->m_queued, &a->queued_share, (int64_t)a->unwritten_bytes);
+    } else {
+        a->lost++;
+    }
+    if (!a->is_hurried && a->queue.len > r->queue_bytes / HURRY_SHARE) {
+        a->is_hurried = wakes = true;
+    }
+    a->rotate_bytes = r->rotate_bytes;
+    a->keep = r->keep;
+    pthread_mutex_unlock(&a->lock);
+    if (wakes) {
+        pthread_cond_signal(&a->woken);
+    }
+    metric_add(fits ? a->m_lines : a->m_lost, 1);
+}
+
+struct status *audit_admit(struct audit *a)
+{
+    if (a == NULL || !a->rules->refuses || a->rules->is_off ||
+        a->unwritten_bytes < a->rules->queue_bytes / 4) {
+        return NULL;
+    }
+    return status_hint(status_sql(LIMIT, "53000", "the audit log of this node is too far behind"),
+                       "Try again, or use another node. The node's error.log may say why.");
+}

@@ -1,0 +1,639 @@
+/*
+ * See ldb_env.h. Each memtable has a log file: a new one says that the memtable before is full, and
+ * its removal that the memtable is a table.
+ *
+ * A commit's sync waits behind whatever else the disk has been given. So tables go to the disk, and
+ * leave it, in small steps; and while there are commits, only as fast as the store's intake needs.
+ */
+#include "ldb_env.h"
+
+#include "base/check.h"
+#include "base/disk_sync.h"
+#include "base/list.h"
+#include "base/mem.h"
+#include "base/metrics.h"
+#include "files/fs.h"
+#include "ldb.h"
+#include "ldb_batch.h"
+#include "store_map.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <pthread.h>
+#include <sched.h>
+#include <signal.h>
+#include <stdatomic.h>
+#include <stdio.h>
+#include <sys/stat.h>
+#include <time.h>
+#include <unistd.h>
+
+enum {
+    LEVEL0_BEHIND = 7,  /* LevelDB delays every write from 8 files on */
+    LEVEL0_HURRIED = 9, /* and stops them at 12 */
+    SHORT_TABLE_BYTES = 1 << 20,
+    BURST_MEMTABLES = 12,
+    BURST_PAUSE_US = 300000,     /* without a large batch: the burst is over */
+    LOG_AGAIN_US = 1000000,      /* after that */
+    MEMTABLE_RECORD_BYTES = 36,  /* what a record takes there beyond its bytes */
+    BUFFER_BYTES = 64 << 10,     /* of a file; also a paced step */
+    READ_STEP_BYTES = 256 << 10, /* a step too: who drops most keys writes little */
+    WRITE_BEHIND_BYTES = 256 << 10,
+    REMOVE_BYTES = 1 << 20,
+    WINDOW_US = 200000, /* over which the intake is measured */
+    COMMIT_BYTES = 4096,
+    WINDOW_COMMITS = 8, /* fewer batches of that size are the cluster's own */
+    PACE_MB = 16,       /* a second, at least */
+    PACE_INTAKES = 3,
+    MANIFEST_GROWTH_BYTES = 1 << 20, /* beyond twice its first size */
+};
+
+struct work {
+    struct list link;
+    void (*fn)(void *arg);
+    void *arg;
+};
+
+struct intake {
+    uint64_t bytes, commits;
+};
+
+struct ldb_env {
+    struct ldb_env_options options;
+    char *dir;
+    struct store_tables *tables;
+    struct store_map *map;
+    pthread_t background, remover;
+    atomic_bool has_log_ended; /* it stays a prefix of its records, as after a crash */
+    _Atomic uint64_t syncs_left_out;
+    _Atomic int log_error; /* of the first write to a log file that failed */
+    atomic_int rename_error;   /* errno of a rename that may not be durable, or 0 */
+    pthread_mutex_t switching; /* one request for a new memtable at a time */
+
+    pthread_mutex_t mutex; /* guards what follows; LevelDB is not called under it */
+    pthread_cond_t changed;
+    struct list work;               /* the first one runs */
+    char *log_path, *full_log_path; /* the second: of a memtable that is no table yet, or NULL */
+    uint64_t memtables, memtables_gone; /* begun; of these, made into tables */
+    size_t memtable_bytes;
+    uint64_t burst_began; /* at which memtable */
+    size_t burst_bytes;
+    uint64_t burst_ends_us;
+    uint64_t window; /* its number */
+    struct intake intake, last_intake;
+    uint64_t step_us;                 /* when the background's last step ended */
+    int removed[LDB_ENV_DESCRIPTORS]; /* of files without a name */
+    unsigned removed_count;
+    unsigned hurries;
+    bool is_ending;
+};
+
+enum file_kind { FILE_LOG, FILE_MANIFEST, FILE_TABLE };
+
+struct ldb_file {
+    struct ldb_env *env;
+    enum file_kind kind;
+    int fd;
+    struct buf unwritten;
+    struct buf unsynced;          /* of a manifest */
+    uint64_t written, sent_bytes; /* to the kernel; to the disk */
+    uint64_t first_sync_bytes;    /* of a manifest */
+};
+
+static uint64_t now_us(void)
+{
+    struct timespec t;
+    clock_gettime(CLOCK_MONOTONIC, &t);
+    return (uint64_t)t.tv_sec * 1000000 + (uint64_t)t.tv_nsec / 1000;
+}
+
+/* ---- under the mutex ---- */
+
+static void wait_until(struct ldb_env *e, uint64_t us)
+{
+    struct timespec until = {(time_t)(us / 1000000), (long)(us % 1000000) * 1000};
+    (void)pthread_cond_timedwait(&e->changed, &e->mutex, &until);
+}
+
+/* Whether writers would soon wait, if the memtable is full in time or not. After an error of the
+ * background it does nothing more, and they fail instead. */
+static bool would_stall(const struct ldb_env *e, bool is_filling, unsigned level0_max)
+{
+    bool has_full = e->full_log_path != NULL;
+    return !list_is_empty(&e->work) &&
+           ((is_filling && has_full) || store_map_level0(e->map) + has_full >= level0_max);
+}
+
+static bool lags(const struct ldb_env *e)
+{
+    return e->hurries > 0 ||
+           would_stall(e, e->memtable_bytes > e->options.write_buffer_bytes / 2, LEVEL0_BEHIND);
+}
+
+static void turn_window(struct ldb_env *e)
+{
+    uint64_t window = now_us() / WINDOW_US;
+    if (window != e->window) {
+        e->last_intake = window == e->window + 1 ? e->intake : (struct intake){0};
+        e->intake = (struct intake){0};
+        e->window = window;
+    }
+}
+
+/* Bytes a microsecond for the background; 0: as fast as it can. */
+static uint64_t pace(struct ldb_env *e)
+{
+    turn_window(e);
+    if (e->last_intake.commits < WINDOW_COMMITS || lags(e)) {
+        return 0;
+    }
+    uint64_t needed = e->last_intake.bytes * PACE_INTAKES / WINDOW_US;
+    return needed > PACE_MB ? needed : PACE_MB;
+}
+
+/* A short load has processor and disk to itself as far as level 0 has room. A long one would only
+ * wait for the compactions later, and commits beside it would then meet them at full speed. */
+static bool may_compact_later(struct ldb_env *e)
+{
+    return pace(e) == 0 && e->full_log_path == NULL && now_us() < e->burst_ends_us &&
+           e->memtables - e->burst_began < BURST_MEMTABLES &&
+           store_map_level0(e->map) < LEVEL0_BEHIND - 1;
+}
+
+/* ---- the background ---- */
+
+static _Thread_local struct {
+    struct ldb_env *env; /* NULL on other threads */
+    size_t read_bytes;   /* since the last step that they were counted for */
+} background;
+
+/* A batch thread has its full share of the processor, but takes nobody's core when it is woken. */
+static void begin_thread(const char *name)
+{
+    (void)pthread_setname_np(pthread_self(), name);
+    (void)sched_setscheduler(0, SCHED_BATCH, &(struct sched_param){0});
+}
+
+static void *background_main(void *arg)
+{
+    struct ldb_env *e = arg;
+    begin_thread("compaction");
+    background.env = e;
+    pthread_mutex_lock(&e->mutex);
+    while (!e->is_ending || !list_is_empty(&e->work)) {
+        if (list_is_empty(&e->work)) {
+            pthread_cond_wait(&e->changed, &e->mutex);
+        } else if (may_compact_later(e)) {
+            wait_until(e, e->burst_ends_us);
+        } else {
+            struct work *w = LIST_ITEM(e->work.next, struct work, link);
+            pthread_mutex_unlock(&e->mutex);
+            w->fn(w->arg);
+            pthread_mutex_lock(&e->mutex);
+            list_unlink(&w->link);
+            mem_free(w);
+            pthread_cond_broadcast(&e->changed);
+        }
+    }
+    pthread_mutex_unlock(&e->mutex);
+    return NULL;
+}
+
+void ldb_env_schedule(struct ldb_env *e, void (*fn)(void *arg), void *arg)
+{
+    struct work *w = MEM_NEW(struct work);
+    w->fn = fn;
+    w->arg = arg;
+    pthread_mutex_lock(&e->mutex);
+    list_push_back(&e->work, &w->link);
+    pthread_cond_broadcast(&e->changed);
+    pthread_mutex_unlock(&e->mutex);
+}
+
+/* Waits until the next step is due. False: there is no time for small steps, or no need. */
+static bool await_step(struct ldb_env *e)
+{
+    pthread_mutex_lock(&e->mutex);
+    uint64_t rate = pace(e), due = rate != 0 ? e->step_us + BUFFER_BYTES / rate : 0;
+    if (due > now_us()) {
+        wait_until(e, due);
+    }
+    e->step_us = now_us();
+    pthread_mutex_unlock(&e->mutex);
+    return rate != 0 && rate <= 4 * PACE_MB;
+}
+
+void ldb_env_has_read(size_t bytes)
+{
+    background.read_bytes += bytes;
+}
+
+void ldb_env_between_keys(void)
+{
+    if (background.env != NULL && background.read_bytes >= READ_STEP_BYTES) {
+        background.read_bytes = 0;
+        (void)await_step(background.env);
+    }
+}
+
+/* Of a file without a name. What is left goes at once when it is closed. */
+static void shrink_in_steps(struct ldb_env *e, int fd)
+{
+    struct stat info;
+    if (fstat(fd, &info) != 0 || info.st_nlink != 0 || store_map_reads_removed(e->map)) {
+        return;
+    }
+    off_t size = info.st_size;
+    do {
+        size -= await_step(e) ? REMOVE_BYTES / 4 : REMOVE_BYTES;
+    } while (size > 0 && ftruncate(fd, size) == 0);
+}
+
+/* Freeing the inputs of a compaction takes up to 0.2 s, in which the background could make no table. */
+static void *remover_main(void *arg)
+{
+    struct ldb_env *e = arg;
+    begin_thread("remover");
+    pthread_mutex_lock(&e->mutex);
+    while (!e->is_ending || e->removed_count > 0) {
+        if (e->removed_count == 0) {
+            pthread_cond_wait(&e->changed, &e->mutex);
+            continue;
+        }
+        int fd = e->removed[--e->removed_count];
+        pthread_mutex_unlock(&e->mutex);
+        shrink_in_steps(e, fd);
+        close(fd);
+        pthread_mutex_lock(&e->mutex);
+    }
+    pthread_mutex_unlock(&e->mutex);
+    return NULL;
+}
+
+struct ldb_env *ldb_env_create(const char *dir, const struct ldb_env_options *o)
+{
+    struct ldb_env *e = MEM_NEW(struct ldb_env);
+    e->options = *o;
+    e->dir = mem_strdup(dir);
+    e->tables = store_tables_create();
+    e->map = store_map_create(dir, e->tables);
+    list_head_init(&e->work);
+    pthread_mutex_init(&e->switching, NULL);
+    pthread_mutex_init(&e->mutex, NULL);
+    pthread_condattr_t monotonic;
+    pthread_condattr_init(&monotonic);
+    pthread_condattr_setclock(&monotonic, CLOCK_MONOTONIC);
+    pthread_cond_init(&e->changed, &monotonic);
+    pthread_condattr_destroy(&monotonic);
+    sigset_t all, old;
+    sigfillset(&all);
+    pthread_sigmask(SIG_SETMASK, &all, &old);
+    int error = pthread_create(&e->background, NULL, background_main, e);
+    error = error != 0 ? error : pthread_create(&e->remover, NULL, remover_main, e);
+    pthread_sigmask(SIG_SETMASK, &old, NULL);
+    if (error != 0) {
+        fatal("could not start the thread of a store: %s", strerror(error));
+    }
+    return e;
+}
+
+void ldb_env_close(struct ldb_env *e, struct ldb *db)
+{
+    if (e == NULL) {
+        return;
+    }
+    if (db != NULL && e->has_log_ended) {
+        mem_free(ldb_env_make_table(e, db)); /* if that fails, the next start is as after a crash */
+    }
+    ldb_free(db);
+    pthread_mutex_lock(&e->mutex);
+    e->is_ending = true;
+    pthread_cond_broadcast(&e->changed);
+    pthread_mutex_unlock(&e->mutex);
+    pthread_join(e->background, NULL);
+    pthread_join(e->remover, NULL);
+    store_map_destroy(e->map);
+    store_tables_destroy(e->tables);
+    pthread_cond_destroy(&e->changed);
+    pthread_mutex_destroy(&e->mutex);
+    pthread_mutex_destroy(&e->switching);
+    mem_free(e->log_path);
+    mem_free(e->full_log_path);
+    mem_free(e->dir);
+    mem_free(e);
+}
+
+struct store_map *ldb_env_map(struct ldb_env *e)
+{
+    return e->map;
+}
+
+/* ---- writing to the database ---- */
+
+void ldb_env_expect_large(struct ldb_env *e, size_t bytes)
+{
+    pthread_mutex_lock(&e->mutex);
+    uint64_t now = now_us();
+    if (now > e->burst_ends_us) {
+        e->burst_began = e->memtables;
+        e->burst_bytes = 0;
+    }
+    e->burst_ends_us = now + BURST_PAUSE_US;
+    e->burst_bytes += bytes;
+    if (e->burst_bytes >= e->options.write_buffer_bytes / 4) {
+        e->has_log_ended = true;
+    }
+    pthread_mutex_unlock(&e->mutex);
+}
+
+/* After a burst, a new memtable brings the log back. An error is told to the next write. */
+static void resume_log(struct ldb_env *e, struct ldb *db)
+{
+    if (pthread_mutex_trylock(&e->switching) != 0) {
+        return;
+    }
+    pthread_mutex_lock(&e->mutex);
+    bool is_due =
+        now_us() > e->burst_ends_us + LOG_AGAIN_US && !would_stall(e, true, LEVEL0_BEHIND);
+    pthread_mutex_unlock(&e->mutex);
+    if (is_due) {
+        mem_free(ldb_apply(db, NULL, false));
+    }
+    pthread_mutex_unlock(&e->switching);
+}
+
+char *ldb_env_write(struct ldb_env *e, struct ldb *db, const struct ldb_changes *c, bool sync)
+{
+    if (e->has_log_ended && !sync) {
+        resume_log(e, db);
+    }
+    size_t bytes = c->bytes.len;
+    uint64_t left_out = e->syncs_left_out;
+    char *error = ldb_apply(db, c, sync);
+    store_map_written(e->map, &c->keys); /* afterwards: never for an earlier memtable */
+    pthread_mutex_lock(&e->mutex);
+    e->memtable_bytes += bytes + (size_t)c->count * MEMTABLE_RECORD_BYTES;
+    turn_window(e);
+    e->intake.bytes += bytes;
+    e->intake.commits += bytes <= COMMIT_BYTES;
+    pthread_mutex_unlock(&e->mutex);
+    return error == NULL && sync && e->syncs_left_out != left_out ? ldb_env_make_table(e, db)
+                                                                  : error;
+}
+
+/*
+ * A new memtable must not be asked for before there is room, or all writers wait behind the request.
+ * And it may have to be asked for again: LevelDB calls the request done when it has joined it to the
+ * batch of another writer.
+ */
+char *ldb_env_make_table(struct ldb_env *e, struct ldb *db)
+{
+    char *error = NULL;
+    pthread_mutex_lock(&e->switching);
+    pthread_mutex_lock(&e->mutex);
+    for (uint64_t wanted = e->memtables; error == NULL && e->memtables_gone < wanted;) {
+        unsigned level0_max = e->hurries > 0 ? LEVEL0_HURRIED : LEVEL0_BEHIND;
+        if (e->memtables == wanted ? would_stall(e, true, level0_max) : !list_is_empty(&e->work)) {
+            pthread_cond_wait(&e->changed, &e->mutex);
+            continue;
+        }
+        pthread_mutex_unlock(&e->mutex);
+        error = ldb_apply(db, NULL, false); /* also that of a background that has stopped short */
+        pthread_mutex_lock(&e->mutex);
+    }
+    pthread_mutex_unlock(&e->mutex);
+    pthread_mutex_unlock(&e->switching);
+    return error;
+}
+
+bool ldb_env_table_is_long(struct ldb_env *e)
+{
+    pthread_mutex_lock(&e->mutex);
+    bool is_long = e->memtable_bytes > SHORT_TABLE_BYTES || would_stall(e, true, LEVEL0_HURRIED);
+    pthread_mutex_unlock(&e->mutex);
+    return is_long;
+}
+
+void ldb_env_hurry(struct ldb_env *e, bool is_on)
+{
+    pthread_mutex_lock(&e->mutex);
+    ASSERT(is_on || e->hurries > 0);
+    e->hurries = is_on ? e->hurries + 1 : e->hurries - 1;
+    pthread_cond_broadcast(&e->changed);
+    pthread_mutex_unlock(&e->mutex);
+}
+
+bool ldb_env_lags(struct ldb_env *e)
+{
+    pthread_mutex_lock(&e->mutex);
+    bool is_behind = lags(e);
+    pthread_mutex_unlock(&e->mutex);
+    return is_behind;
+}
+
+void ldb_env_await_room(struct ldb_env *e)
+{
+    pthread_mutex_lock(&e->mutex);
+    while (would_stall(e, true, LEVEL0_BEHIND)) {
+        pthread_cond_wait(&e->changed, &e->mutex);
+    }
+    pthread_mutex_unlock(&e->mutex);
+}
+
+/* ---- files ---- */
+
+int ldb_env_open_table(struct ldb_env *e, const char *path, struct store_table *out)
+{
+    return store_table_open(e->tables, path, out);
+}
+
+/* False: too many wait already. */
+static bool leave_to_remover(struct ldb_env *e, int fd)
+{
+    pthread_mutex_lock(&e->mutex);
+    bool has_room = e->options.has_spare_descriptors && e->removed_count < LDB_ENV_DESCRIPTORS;
+    if (has_room) {
+        e->removed[e->removed_count++] = fd;
+        pthread_cond_broadcast(&e->changed);
+    }
+    pthread_mutex_unlock(&e->mutex);
+    return has_room;
+}
+
+int ldb_env_remove(struct ldb_env *e, const char *path)
+{
+    if (e->rename_error != 0) {
+        return e->rename_error;
+    }
+    pthread_mutex_lock(&e->mutex);
+    if (e->full_log_path != NULL && strcmp(path, e->full_log_path) == 0) {
+        mem_free(e->full_log_path);
+        e->full_log_path = NULL;
+        e->memtables_gone = e->memtables - 1;
+        store_map_memtable_gone(e->map);
+        pthread_cond_broadcast(&e->changed);
+    }
+    pthread_mutex_unlock(&e->mutex);
+    int fd = open(path, O_WRONLY | O_CLOEXEC), error = unlink(path) == 0 ? 0 : errno;
+    if (fd >= 0 && !leave_to_remover(e, fd)) {
+        shrink_in_steps(e, fd);
+        close(fd);
+    }
+    return error;
+}
+
+static void memtable_begins(struct ldb_env *e, const char *log_path)
+{
+    e->has_log_ended = false;
+    pthread_mutex_lock(&e->mutex);
+    mem_free(e->full_log_path);
+    e->full_log_path = e->log_path;
+    e->log_path = mem_strdup(log_path);
+    e->memtable_bytes = 0;
+    e->memtables_gone = e->memtables > 0 ? e->memtables - 1 : 0; /* LevelDB has two at most */
+    e->memtables++;
+    store_map_memtable_full(e->map);
+    pthread_cond_broadcast(&e->changed);
+    pthread_mutex_unlock(&e->mutex);
+}
+
+int ldb_file_create(struct ldb_env *e, const char *path, struct ldb_file **out)
+{
+    if (e->rename_error != 0) {
+        return e->rename_error;
+    }
+    int fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0644);
+    if (fd < 0) {
+        return errno;
+    }
+    const char *name = strrchr(path, '/');
+    struct ldb_file *f = *out = MEM_NEW(struct ldb_file);
+    f->env = e;
+    f->fd = fd;
+    f->kind = strstr(name, ".log") != NULL         ? FILE_LOG
+              : strstr(name, "/MANIFEST-") != NULL ? FILE_MANIFEST
+                                                   : FILE_TABLE;
+    if (f->kind == FILE_LOG) {
+        memtable_begins(e, path);
+    }
+    return 0;
+}
+
+static bool has_ended(const struct ldb_file *f)
+{
+    return f->kind == FILE_LOG && f->env->has_log_ended;
+}
+
+static int write_out(struct ldb_file *f)
+{
+    /* LevelDB would append the batch of the next writer in its queue behind a torn record. */
+    int error = f->kind == FILE_LOG ? f->env->log_error : 0;
+    if (error == 0 && !fs_write_all(f->fd, f->unwritten.data, f->unwritten.len)) {
+        error = errno;
+    }
+    if (error != 0 && f->kind == FILE_LOG) {
+        f->env->log_error = error;
+    }
+    struct metric *m =
+        f->kind == FILE_LOG ? f->env->options.log_bytes : f->env->options.table_bytes;
+    if (m != NULL && f->kind != FILE_MANIFEST) {
+        metric_add(m, (int64_t)f->unwritten.len);
+    }
+    f->written += f->unwritten.len;
+    buf_clear(&f->unwritten);
+    return error;
+}
+
+static int write_behind(struct ldb_file *f)
+{
+    if ((!await_step(f->env) && f->written - f->sent_bytes < WRITE_BEHIND_BYTES) ||
+        !disk_sync_is_on()) {
+        return 0;
+    }
+    f->sent_bytes = f->written;
+    int rc = sync_file_range(f->fd, 0, 0, SYNC_FILE_RANGE_WAIT_BEFORE | SYNC_FILE_RANGE_WRITE);
+    /* The kernel tells of a failed write once, so the sync would not. */
+    return rc == 0 || errno == ENOSYS || errno == EINVAL || errno == EPERM ? 0 : errno;
+}
+
+int ldb_file_append(struct ldb_file *f, struct slice bytes)
+{
+    if (has_ended(f)) {
+        return 0;
+    }
+    if (f->kind == FILE_MANIFEST) {
+        buf_put_slice(&f->unsynced, bytes);
+    }
+    int error = 0;
+    for (size_t at = 0, len; at < bytes.len && error == 0; at += len) {
+        size_t room = BUFFER_BYTES - f->unwritten.len;
+        len = bytes.len - at < room ? bytes.len - at : room;
+        buf_put(&f->unwritten, bytes.data + at, len);
+        if (len == room && (error = write_out(f)) == 0 && f->kind == FILE_TABLE) {
+            error = write_behind(f);
+        }
+    }
+    return error;
+}
+
+/* LevelDB flushes a table after each block, a system call that nobody needs before the sync. */
+int ldb_file_flush(struct ldb_file *f)
+{
+    return f->kind == FILE_LOG ? write_out(f) : 0;
+}
+
+static int sync_names(const struct ldb_env *e)
+{
+    if (!disk_sync_is_on()) {
+        return 0;
+    }
+    int fd = open(e->dir, O_RDONLY | O_CLOEXEC), error = fd >= 0 && fdatasync(fd) == 0 ? 0 : errno;
+    if (fd >= 0) {
+        close(fd);
+    }
+    return error;
+}
+
+int ldb_env_rename(struct ldb_env *e, const char *from, const char *to)
+{
+    if (rename(from, to) != 0) {
+        return errno;
+    }
+    int error = sync_names(e);
+    if (error != 0) {
+        e->rename_error = error;
+    }
+    return error;
+}
+
+bool ldb_file_is_long_manifest(const struct ldb_file *f)
+{
+    return f->written > 2 * f->first_sync_bytes + MANIFEST_GROWTH_BYTES;
+}
+
+int ldb_file_sync(struct ldb_file *f)
+{
+    if (has_ended(f)) {
+        f->env->syncs_left_out++;
+        return 0;
+    }
+    int error = f->kind == FILE_MANIFEST ? sync_names(f->env) : 0; /* of the tables that it lists */
+    error = error != 0 ? error : write_out(f);
+    error = error != 0 || !disk_sync_is_on() || fdatasync(f->fd) == 0 ? error : errno;
+    if (error == 0 && f->kind == FILE_MANIFEST) {
+        store_map_manifest(f->env->map, f->written - f->unsynced.len, buf_slice(&f->unsynced));
+        buf_deinit(&f->unsynced);
+        f->first_sync_bytes = f->first_sync_bytes != 0 ? f->first_sync_bytes : f->written;
+    }
+    return error;
+}
+
+int ldb_file_close(struct ldb_file *f)
+{
+    int error = write_out(f);
+    error = close(f->fd) == 0 || error != 0 ? error : errno;
+    buf_deinit(&f->unwritten);
+    buf_deinit(&f->unsynced);
+    mem_free(f);
+    return error;
+}

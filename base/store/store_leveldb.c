@@ -1,0 +1,462 @@
+/*
+ * The store on LevelDB, by ldb.h; its error texts stop here.
+ *
+ * In a store that is replayed, a burst of large batches goes without the write-ahead log: Raft's log
+ * holds the same bytes. Small batches keep it, so that a process that is killed starts where it was.
+ *
+ * The first write that fails closes the store to writing: the tail of the write-ahead log is
+ * unknown then, and LevelDB itself would append behind it (only a failed sync stops it). Every
+ * later write gets the same error. Reads go on. Damage that a read meets closes the store in the
+ * same way: who keeps a replica in it learns so at the next write, and must not go on as one.
+ */
+#include "base/check.h"
+#include "base/failpoint.h"
+#include "base/log.h"
+#include "base/mem.h"
+#include "base/metrics.h"
+#include "files/fs.h"
+#include "ldb.h"
+#include "ldb_batch.h"
+#include "ldb_env.h"
+#include "store_internal.h"
+
+#include <errno.h>
+#include <string.h>
+#include <sys/resource.h>
+#include <sys/statvfs.h>
+
+#define REBUILD_HINT                                                                               \
+    "Restore the directory, or stop the node, and let it join with an empty directory and an "     \
+    "unused node.id (cluster.join): its replicas are rebuilt from the others."
+#define WRITE_BUFFER_DEFAULT ((size_t)16 << 20)
+#define CACHE_DEFAULT ((size_t)32 << 20)
+#define UNLOGGED_BYTES ((size_t)128 << 10)
+#define OPEN_FILES_MAX 1000 /* the index and the filter of each are in memory */
+
+struct store_ldb {
+    struct store base;
+    struct ldb *db;
+    struct ldb_env *env;
+    char *path;
+    bool is_replayed;
+    struct metric *given_bytes; /* or NULL */
+    struct status *failure;     /* atomic: of the first failed write, or NULL */
+};
+
+struct ldb_batch {
+    struct store_batch base;
+    struct ldb_changes changes;
+};
+
+struct ldb_iter {
+    struct store_iter base;
+    struct ldb_cursor *it;
+    struct store_ldb *store;
+};
+
+static const struct store_ops ldb_ops;
+
+static struct store_ldb *of(struct store *s)
+{
+    return CONTAINER_OF(s, struct store_ldb, base);
+}
+
+static struct ldb_cursor *iter_of(const struct store_iter *it)
+{
+    return ((const struct ldb_iter *)it)->it;
+}
+
+static bool is_corruption(const char *err)
+{
+    return strncmp(err, "Corruption", strlen("Corruption")) == 0;
+}
+
+/* Takes LevelDB's error text. */
+static struct status *status_take(const char *path, char *err)
+{
+    struct status *st;
+    for (char *p = err; *p != '\0'; p++) { /* it may quote a damaged file */
+        *p = *p < ' ' || *p > '~' ? '?' : *p;
+    }
+    if (is_corruption(err)) {
+        st =
+            status_hint(status_new(CORRUPT, "damaged data in \"%s\": %s", path, err), REBUILD_HINT);
+    } else if (strstr(err, "create_if_missing is false") != NULL) {
+        st = status_hint(status_new(CORRUPT, "damaged data: there is no store in \"%s\"", path),
+                         REBUILD_HINT);
+    } else if (strstr(err, strerror(ENOSPC)) != NULL || strstr(err, strerror(EDQUOT)) != NULL) {
+        st = status_hint(status_sql(LIMIT, "53100", "no space left in \"%s\": %s", path, err),
+                         "Free some space on its file system and start the server again.");
+    } else {
+        st = status_new(IO, "the store \"%s\" failed: %s", path, err);
+        if (strstr(err, strerror(EACCES)) != NULL || strstr(err, strerror(EROFS)) != NULL) {
+            st = status_hint(st, "The server's user must own the directory and all files in it, "
+                                 "and its file system must be writable.");
+        }
+    }
+    mem_free(err);
+    return st;
+}
+
+/* The first failure stays. */
+static void close_writes(struct store_ldb *s, const struct status *st)
+{
+    struct status *kept = status_copy(st);
+    struct status *none = NULL;
+    if (!__atomic_compare_exchange_n(&s->failure, &none, kept, false, __ATOMIC_ACQ_REL,
+                                     __ATOMIC_RELAXED)) {
+        status_free(kept);
+    }
+}
+
+/* Of a read. Takes LevelDB's error text. */
+static struct status *read_failed(struct store_ldb *s, char *err)
+{
+    struct status *st = status_take(s->path, err);
+    if (st->code == STATUS_CORRUPT) {
+        close_writes(s, st);
+    }
+    return st;
+}
+
+static struct status *open_error(const char *path, char *err)
+{
+    if (strstr(err, "LOCK") != NULL || strstr(err, "lock ") != NULL) {
+        if (strstr(err, strerror(EACCES)) == NULL && strstr(err, strerror(ENOSPC)) == NULL) {
+            mem_free(err);
+            return status_hint(status_sql(INVALID, "55006", "the directory \"%s\" is in use", path),
+                               "Another server runs on it: stop that one, or set another "
+                               "storage.data_dir.");
+        }
+    }
+    return status_wrap(status_take(path, err), "could not open a store");
+}
+
+static struct metric *counter(const struct store_options *o, const char *to)
+{
+    if (o->name == NULL) {
+        return NULL;
+    }
+    char *labels = mem_printf("store=\"%s\",to=\"%s\"", o->name, to);
+    struct metric *m =
+        metric_counter("sherd_store_written_bytes_total", labels,
+                       "Bytes given to a store, and written to its log and its tables");
+    mem_free(labels);
+    return m;
+}
+
+/* The two stores share a fifth of the limit: tcp.c. */
+static size_t descriptors(const struct store_options *o)
+{
+    struct rlimit r;
+    size_t parts = o->file_sharers > 1 ? 10 * (size_t)o->file_sharers : 10;
+    return getrlimit(RLIMIT_NOFILE, &r) == 0 ? r.rlim_cur / parts : OPEN_FILES_MAX;
+}
+
+static struct ldb_options options_of(const struct store_options *o)
+{
+    return (struct ldb_options){
+        .write_buffer_bytes = o->write_buffer_bytes ? o->write_buffer_bytes : WRITE_BUFFER_DEFAULT,
+        .cache_bytes = o->cache_bytes ? o->cache_bytes : CACHE_DEFAULT,
+        .open_files = descriptors(o) < OPEN_FILES_MAX ? (int)descriptors(o) : OPEN_FILES_MAX,
+        .bloom = o->bloom,
+        .create = !o->must_exist,
+        .paranoid = o->paranoid,
+    };
+}
+
+static char *open_anew(struct store_ldb *s, const struct store_options *o,
+                       struct ldb_options options)
+{
+    struct ldb_env_options env = {.write_buffer_bytes = options.write_buffer_bytes,
+                                  .has_spare_descriptors =
+                                      descriptors(o) >= OPEN_FILES_MAX + LDB_ENV_DESCRIPTORS,
+                                  .log_bytes = counter(o, "log"),
+                                  .table_bytes = counter(o, "tables")};
+    ldb_env_close(s->env, s->db);
+    options.env = s->env = ldb_env_create(s->path, &env);
+    return ldb_open(s->path, &options, &s->db);
+}
+
+/* Opens it, if need be after taking off what a power cut has left of writes that nobody relies on.
+ */
+static struct status *open_db(struct store_ldb *s, const struct store_options *o)
+{
+    struct ldb_options options = options_of(o);
+    uint64_t cut = 0;
+    if (o->synced) {
+        struct status *st = store_log_judge(s->path);
+        if (st != NULL) {
+            return status_hint(st, REBUILD_HINT);
+        }
+    }
+    char *err = open_anew(s, o, options);
+    if (err != NULL && is_corruption(err)) {
+        struct status *st = store_log_mend(s->path, o->synced, &cut);
+        if (st != NULL) {
+            mem_free(err);
+            return status_hint(st, REBUILD_HINT);
+        }
+        if (cut != 0) {
+            LOGW("store",
+                 "the log in \"%s\" had a hole, as a power cut leaves it: the last %llu bytes "
+                 "of it, which were not synced, are gone",
+                 s->path, (unsigned long long)cut);
+            mem_free(err);
+            err = open_anew(s, o, options);
+        }
+    }
+    if (err == NULL && o->replayed && o->paranoid) {
+        /* Its log is judged. All that paranoia would add now is a second, slow check of each block. */
+        options.paranoid = false;
+        err = open_anew(s, o, options);
+    }
+    return err == NULL ? NULL : open_error(s->path, err);
+}
+
+static void free_parts(struct store_ldb *s)
+{
+    ldb_env_close(s->env, s->db);
+    status_free(s->failure);
+    mem_free(s->path);
+    mem_free(s);
+}
+
+struct status *store_leveldb_open(const char *path, const struct store_options *options,
+                                  struct store **out_store)
+{
+    static const struct store_options defaults;
+    const struct store_options *o = options == NULL ? &defaults : options;
+    if (path[0] == '\0') {
+        return status_new(INVALID, "the path of a store is empty");
+    }
+    if (!o->must_exist) {
+        TRY(fs_make_dirs(path));
+    }
+    struct store_ldb *s = MEM_NEW(struct store_ldb);
+    s->base.ops = &ldb_ops;
+    s->path = mem_strdup(path);
+    s->is_replayed = o->replayed;
+    s->given_bytes = counter(o, "store");
+    struct status *st = open_db(s, o);
+    if (st != NULL) {
+        free_parts(s);
+        return st;
+    }
+    s->base.map = ldb_env_map(s->env);
+    s->base.cache = ldb_cache_of(s->db);
+    *out_store = &s->base;
+    return NULL;
+}
+
+static void ldb_close(struct store *base)
+{
+    free_parts(of(base));
+}
+
+static struct status *ldb_get(struct store *base, const struct store_snapshot *snap,
+                              struct slice key, struct buf *out, bool *out_found)
+{
+    buf_clear(out);
+    char *err = ldb_read(of(base)->db, snap, key, out, out_found);
+    return err == NULL ? NULL : read_failed(of(base), err);
+}
+
+static struct status *ldb_get_many(struct store *base, const struct slice *keys, size_t count,
+                                   store_found_fn found, void *ctx)
+{
+    char *err = ldb_read_many(of(base)->db, keys, count, found, ctx);
+    return err == NULL ? NULL : read_failed(of(base), err);
+}
+
+static struct store_batch *ldb_batch_create(struct store *base)
+{
+    (void)base;
+    struct ldb_batch *b = MEM_NEW(struct ldb_batch);
+    b->base.ops = &ldb_ops;
+    return &b->base;
+}
+
+static void ldb_batch_destroy(struct store_batch *base)
+{
+    struct ldb_batch *b = (struct ldb_batch *)base;
+    ldb_changes_deinit(&b->changes);
+    mem_free(b);
+}
+
+static void ldb_batch_clear(struct store_batch *base)
+{
+    ldb_changes_clear(&((struct ldb_batch *)base)->changes);
+}
+
+static void ldb_batch_put(struct store_batch *base, struct slice key, struct slice value)
+{
+    ldb_changes_put(&((struct ldb_batch *)base)->changes, key, value);
+}
+
+static void ldb_batch_delete(struct store_batch *base, struct slice key)
+{
+    ldb_changes_delete(&((struct ldb_batch *)base)->changes, key);
+}
+
+static void ldb_batch_walk(struct store_batch *base, store_change_fn fn, void *ctx)
+{
+    ldb_changes_walk(&((struct ldb_batch *)base)->changes, fn, ctx);
+}
+
+static struct status *earlier_failure(struct store_ldb *s)
+{
+    const struct status *failure = __atomic_load_n(&s->failure, __ATOMIC_ACQUIRE);
+    return failure != NULL ? status_copy(failure) : NULL;
+}
+
+/* Takes LevelDB's error text, if there is one. */
+static struct status *written(struct store_ldb *s, char *err)
+{
+    if (err == NULL) {
+        return NULL;
+    }
+    struct status *st = status_take(s->path, err);
+    close_writes(s, st);
+    return st;
+}
+
+static struct status *ldb_write(struct store *base, struct store_batch *batch, bool sync)
+{
+    struct store_ldb *s = of(base);
+    TRY(earlier_failure(s));
+    if (sync) {
+        failpoint_delay(FP_DISK_SYNC);
+    } else if (s->is_replayed && batch->bytes >= UNLOGGED_BYTES) {
+        ldb_env_expect_large(s->env, batch->bytes);
+    }
+    if (s->given_bytes != NULL) {
+        metric_add(s->given_bytes, (int64_t)batch->bytes);
+    }
+    return written(s, ldb_env_write(s->env, s->db, &((struct ldb_batch *)batch)->changes, sync));
+}
+
+static struct status *ldb_flush(struct store *base)
+{
+    struct store_ldb *s = of(base);
+    TRY(earlier_failure(s));
+    TRY(written(s, ldb_env_make_table(s->env, s->db)));
+    return earlier_failure(s);
+}
+
+static bool ldb_flush_is_long(struct store *base)
+{
+    return ldb_env_table_is_long(of(base)->env);
+}
+
+static void ldb_hurry(struct store *base, bool is_on)
+{
+    ldb_env_hurry(of(base)->env, is_on);
+}
+
+static bool ldb_is_behind(struct store *base)
+{
+    return ldb_env_lags(of(base)->env);
+}
+
+static struct store_snapshot *ldb_snapshot_create(struct store *base)
+{
+    return ldb_pin(of(base)->db);
+}
+
+static void ldb_snapshot_destroy(struct store *base, struct store_snapshot *snap)
+{
+    ldb_unpin(of(base)->db, snap);
+}
+
+static struct store_iter *ldb_iter_create(struct store *base, const struct store_snapshot *snap,
+                                          bool is_bulk)
+{
+    struct store_ldb *s = of(base);
+    struct ldb_iter *it = MEM_NEW(struct ldb_iter);
+    it->base.ops = &ldb_ops;
+    it->store = s;
+    it->it = ldb_cursor_create(s->db, snap, !is_bulk, &it->base.bounds);
+    return &it->base;
+}
+
+static void ldb_iter_destroy(struct store_iter *base)
+{
+    ldb_cursor_destroy(iter_of(base));
+    mem_free(base);
+}
+
+static void ldb_iter_seek(struct store_iter *it, struct slice key)
+{
+    it->is_valid = ldb_cursor_seek(iter_of(it), key, &it->key, &it->value);
+}
+
+static void ldb_iter_seek_prev(struct store_iter *it, struct slice key)
+{
+    it->is_valid = ldb_cursor_seek_below(iter_of(it), key, &it->key, &it->value);
+}
+
+static void ldb_iter_next(struct store_iter *it)
+{
+    it->is_valid = ldb_cursor_next(iter_of(it), &it->key, &it->value);
+}
+
+static void ldb_iter_prev(struct store_iter *it)
+{
+    it->is_valid = ldb_cursor_prev(iter_of(it), &it->key, &it->value);
+}
+
+static struct status *ldb_iter_status(struct store_iter *base)
+{
+    char *err = ldb_cursor_error(iter_of(base));
+    return err == NULL ? NULL : read_failed(((struct ldb_iter *)base)->store, err);
+}
+
+static uint64_t ldb_free_bytes(struct store *base)
+{
+    struct statvfs info;
+    return statvfs(of(base)->path, &info) == 0 ? (uint64_t)info.f_bavail * info.f_frsize
+                                               : UINT64_MAX;
+}
+
+static uint64_t ldb_approximate_size(struct store *base, struct slice start, struct slice end)
+{
+    /* LevelDB has no word for "to the last key": a key above all that are in use. */
+    static const uint8_t above[32] = {[0 ... 31] = 0xff};
+    return ldb_range_bytes(of(base)->db, start, end.len ? end : slice_make(above, sizeof(above)));
+}
+
+static void ldb_compact(struct store *base, struct slice start, struct slice end)
+{
+    ldb_env_await_room(of(base)->env);
+    ldb_compact_range(of(base)->db, start, end);
+}
+
+static const struct store_ops ldb_ops = {
+    .close = ldb_close,
+    .get = ldb_get,
+    .get_many = ldb_get_many,
+    .batch_create = ldb_batch_create,
+    .batch_destroy = ldb_batch_destroy,
+    .batch_clear = ldb_batch_clear,
+    .batch_put = ldb_batch_put,
+    .batch_delete = ldb_batch_delete,
+    .batch_walk = ldb_batch_walk,
+    .write = ldb_write,
+    .flush = ldb_flush,
+    .flush_is_long = ldb_flush_is_long,
+    .hurry = ldb_hurry,
+    .is_behind = ldb_is_behind,
+    .snapshot_create = ldb_snapshot_create,
+    .snapshot_destroy = ldb_snapshot_destroy,
+    .iter_create = ldb_iter_create,
+    .iter_destroy = ldb_iter_destroy,
+    .iter_seek = ldb_iter_seek,
+    .iter_seek_prev = ldb_iter_seek_prev,
+    .iter_next = ldb_iter_next,
+    .iter_prev = ldb_iter_prev,
+    .iter_status = ldb_iter_status,
+    .free_bytes = ldb_free_bytes,
+    .approximate_size = ldb_approximate_size,
+    .compact = ldb_compact,
+};

@@ -1,0 +1,36 @@
+/* Which collation an expression has. */
+#ifndef ROUTER_ANALYZE_COLLATE_H
+#define ROUTER_ANALYZE_COLLATE_H
+
+#include "analyze/analyze.h"
+#include "catalog/collation.h"
+
+/* Its oid, with EXPR_COLLATE_EXPLICIT where a COLLATE gave it; 0: its type has none. */
+uint32_t collation_of(const struct query *q, const struct expr *e);
+/* What two values of these collations have together. 42P21 of two explicit ones. */
+struct status *collation_merge(struct analyzer *z, uint32_t x, uint32_t y,
+                               uint32_t *out) STATUS_MUST_CHECK;
+/* The same of a column of a set operation. compares: it is not UNION ALL. */
+struct status *collate_set_column(struct analyzer *z, int left, int right, bool compares,
+                                  int var) STATUS_MUST_CHECK;
+/* The locale by which such values sort, or NULL. 42P22 of COLLATION_CONFLICT. */
+struct status *collation_sorts_by(const struct plan_env *env, struct arena *a, type_oid type,
+                                  uint32_t collation, const char **out) STATUS_MUST_CHECK;
+/* The same value with that collation. */
+struct expr *collate_as(struct analyzer *z, struct expr *e, uint32_t collation);
+struct status *collate_clause(struct analyzer *z, struct scope *sc, const PgQuery__CollateClause *c,
+                              struct expr **out) STATUS_MUST_CHECK;
+/* Gives a new node the collation of its arguments, and replaces it where that changes its result. */
+struct status *collate_node(struct analyzer *z, struct expr **io) STATUS_MUST_CHECK;
+/* The same for an aggregate or a window function; *out is of its result. */
+struct status *collate_aggregate(struct analyzer *z, struct agg_call *call,
+                                 uint32_t *out) STATUS_MUST_CHECK;
+/* func(x, locale) */
+struct expr *collated_call(struct analyzer *z, const char *locale, uint32_t func, type_oid result,
+                           struct expr *x);
+/* 0A000 if the call searches in a text that has a nondeterministic collation. */
+struct status *collate_check_search(struct analyzer *z, const struct expr *e) STATUS_MUST_CHECK;
+/* If e is x < y, x = ANY (y) or their like in the order of the locale: gives x and y. */
+bool collated_operands(const struct expr *e, const char *locale, struct expr **out);
+
+#endif

@@ -1,0 +1,218 @@
+/* Values of composite types: made of rows, taken apart, and with another field. */
+#include "analyze/analyze.h"
+#include "catalog/inherit.h"
+#include "record.h"
+#include "analyze/parse/trace.h"
+#include "analyze/view.h"
+
+static const Sherd__V1__TypeDesc *desc_of(struct analyzer *z, type_oid type)
+{
+    const Sherd__V1__TypeDesc *t = catalog_type_by_id(z->env->catalog, type_user_id(type));
+    if (t != NULL) {
+        query_types(z->q, t);
+        trace_field(z, type, NULL);
+    }
+    return t;
+}
+
+static struct expr *ordinal_const(struct analyzer *z, size_t i)
+{
+    struct expr *e = expr_const(z->a, TYPE_INT4, datum_int((int64_t)i));
+    e->typmod = e->location = -1;
+    return e;
+}
+
+static struct expr *row_call(struct analyzer *z, const struct expr *at_expr, uint32_t func,
+                             type_oid type, int32_t typmod, int n, struct expr **args)
+{
+    struct expr *e = expr_call(z->a, func_by_id(func), type, n, args);
+    e->typmod = typmod;
+    e->location = at_expr->location;
+    return fold(z, e);
+}
+
+static struct expr *field_of(struct analyzer *z, struct expr *row, const Sherd__V1__TypeDesc *t,
+                             size_t i)
+{
+    return row_field(z, row, (int)i, t->fields[i]->type, t->fields[i]->typmod);
+}
+
+bool composite_fields(struct analyzer *z, struct expr *e, struct target_list *out)
+{
+    const Sherd__V1__TypeDesc *t = type_is_row(e->type) ? desc_of(z, e->type) : NULL;
+    if (t == NULL) {
+        return false;
+    }
+    *out = (struct target_list){.exprs = ARENA_ARRAY(z->a, struct expr *, t->n_fields + 1),
+                                .names = ARENA_ARRAY(z->a, const char *, t->n_fields + 1)};
+    for (size_t i = 0; i < t->n_fields; i++) {
+        const char *name = view_field(z->env->view, t, i);
+        if (!t->fields[i]->dropped && name != NULL) {
+            out->names[out->n] = name;
+            out->exprs[out->n++] = field_of(z, e, t, i);
+        }
+    }
+    return true;
+}
+
+static struct status *cannot_cast(struct analyzer *z, const struct expr *e, type_oid to,
+                                  const char *detail)
+{
+    struct status *st =
+        status_sql(INVALID, "42846", "cannot cast type record to %s", type_text(z, to, -1));
+    return at(z, status_detail(st, "%s", detail), e->location);
+}
+
+struct status *composite_coerce(struct analyzer *z, struct expr *e, type_oid to,
+                                enum cast_context cc, struct expr **out)
+{
+    const Sherd__V1__TypeDesc *t = desc_of(z, to);
+    struct target_list given;
+    if (t == NULL || !record_given(z, e, &given)) {
+        return at(
+            z, status_sql(INVALID, "42846", "cannot cast type record to %s", type_text(z, to, -1)),
+            e->location);
+    }
+    struct expr **args = ARENA_ARRAY(z->a, struct expr *, t->n_fields + 1);
+    int used = 0;
+    for (size_t i = 0; i < t->n_fields; i++) {
+        const Sherd__V1__TypeField *f = t->fields[i];
+        bool is_known = view_field(z->env->view, t, i) != NULL;
+        if (f->dropped || !is_known) {
+            used += is_known && used < given.n; /* dropped since the view was made */
+            args[i] = expr_null(z->a, f->type, f->typmod);
+            continue;
+        }
+        if (used == given.n) {
+            return cannot_cast(z, e, to, "Input has too few columns.");
+        }
+        struct expr *x = given.exprs[used++];
+        if (!cast_exists(x->type, f->type, cc)) {
+            return cannot_cast(z, e, to,
+                               arena_printf(z->a, "Cannot cast type %s to %s in column %d.",
+                                            type_text(z, x->type, -1), type_text(z, f->type, -1),
+                                            used));
+        }
+        TRY(coerce(z, x, f->type, f->typmod, cc, &args[i]));
+        TRY(f->domain != 0 ? domain_coerce(z, args[i], f->domain, &args[i]) : NULL);
+    }
+    if (used < given.n) {
+        return cannot_cast(z, e, to, "Input has too many columns.");
+    }
+    *out = row_unless_null(z, e, row_call(z, e, ROW_MAKE, to, -1, (int)t->n_fields, args));
+    return NULL;
+}
+
+struct expr *composite_as_record(struct analyzer *z, struct expr *e)
+{
+    struct target_list l;
+    return composite_fields(z, e, &l)
+               ? row_unless_null(z, e, record_make(z, l.n, l.exprs, l.names, e->location))
+               : e;
+}
+
+struct expr *composite_as_ancestor(struct analyzer *z, struct expr *e, type_oid to)
+{
+    const Sherd__V1__TableDesc *above = catalog_table_by_id(z->env->catalog, type_user_id(to));
+    int n = 0;
+    const Sherd__V1__TableDesc **all =
+        above != NULL ? table_and_below(z->env->catalog, z->a, above, &n) : NULL;
+    while (n > 0 && all[n - 1]->id != type_user_id(e->type)) {
+        n--;
+    }
+    if (n == 0) {
+        return NULL;
+    }
+    const Sherd__V1__TypeDesc *from = desc_of(z, e->type), *t = desc_of(z, to);
+    struct expr **args = ARENA_ARRAY(z->a, struct expr *, t->n_fields + 1);
+    for (size_t i = 0; i < t->n_fields; i++) { /* a table's fields are its columns, by ordinal */
+        const Sherd__V1__TypeField *f = t->fields[i];
+        const Sherd__V1__ColumnDesc *c = f->dropped ? NULL : table_column(all[n - 1], f->name);
+        args[i] =
+            c != NULL ? field_of(z, e, from, c->ordinal) : expr_null(z->a, f->type, f->typmod);
+    }
+    return row_unless_null(z, e, row_call(z, e, ROW_MAKE, to, -1, (int)t->n_fields, args));
+}
+
+/* Whether the record has the fields of the other one: as a value of its type it can use an index. */
+static bool is_alike(struct analyzer *z, struct expr *record, struct expr *typed)
+{
+    struct target_list x = {0}, y = {0};
+    bool is_same = record->type == TYPE_RECORD && record_given(z, record, &x) &&
+                   composite_fields(z, typed, &y) && x.n == y.n;
+    for (int i = 0; is_same && i < x.n; i++) {
+        is_same = x.exprs[i]->type == TYPE_UNKNOWN || x.exprs[i]->type == y.exprs[i]->type;
+    }
+    return is_same;
+}
+
+struct status *composite_meet(struct analyzer *z, struct expr **left, struct expr **right)
+{
+    if (!type_is_record((*left)->type) || !type_is_record((*right)->type) ||
+        (*left)->type == (*right)->type) {
+        return NULL;
+    }
+    if (is_alike(z, *left, *right)) {
+        return composite_coerce(z, *left, (*right)->type, CAST_IMPLICIT, left);
+    }
+    if (is_alike(z, *right, *left)) {
+        return composite_coerce(z, *right, (*left)->type, CAST_IMPLICIT, right);
+    }
+    *left = composite_as_record(z, *left);
+    *right = composite_as_record(z, *right);
+    return NULL;
+}
+
+struct status *composite_assign(struct analyzer *z, struct scope *sc, const PgQuery__ResTarget *rt,
+                                size_t depth, struct expr *row, struct expr *value,
+                                struct expr **out)
+{
+    const char *name = node_string(rt->indirection[depth]);
+    const Sherd__V1__TypeDesc *t = type_is_row(row->type) ? desc_of(z, row->type) : NULL;
+    if (name == NULL) {
+        return at(z, status_new(UNSUPPORTED, "row expansion via \"*\" is not supported here"),
+                  rt->location);
+    }
+    if (t == NULL) {
+        return at(
+            z,
+            status_sql(INVALID, "42804",
+                       "cannot assign to field \"%s\" of column \"%s\" because its type %s is "
+                       "not a composite type",
+                       name, rt->name, type_text(z, row->type, -1)),
+            rt->location);
+    }
+    size_t i = 0;
+    while (i < t->n_fields && (t->fields[i]->dropped || strcmp(t->fields[i]->name, name) != 0)) {
+        i++;
+    }
+    if (i == t->n_fields) {
+        return at(z,
+                  status_sql(INVALID, "42703",
+                             "cannot assign to field \"%s\" of column \"%s\" because there is no "
+                             "such column in data type %s",
+                             name, rt->name, type_text(z, row->type, -1)),
+                  rt->location);
+    }
+    const Sherd__V1__TypeField *f = t->fields[i];
+    struct expr **args = ARENA_ARRAY(z->a, struct expr *, 3);
+    args[0] = row;
+    args[1] = ordinal_const(z, i);
+    if (depth + 1 < rt->n_indirection) {
+        TRY(part_assign(z, sc, rt, depth + 1, field_of(z, row, t, i), value, &args[2]));
+    } else if (!cast_exists(value->type, f->type, CAST_ASSIGNMENT)) {
+        return at(
+            z,
+            status_hint(status_sql(INVALID, "42804",
+                                   "subfield \"%s\" is of type %s but expression is of type "
+                                   "%s",
+                                   name, type_text(z, f->type, -1), type_text(z, value->type, -1)),
+                        "You will need to rewrite or cast the expression."),
+            rt->location);
+    } else {
+        TRY(coerce(z, value, f->type, f->typmod, CAST_ASSIGNMENT, &args[2]));
+    }
+    TRY(f->domain != 0 ? domain_coerce(z, args[2], f->domain, &args[2]) : NULL);
+    *out = row_call(z, row, ROW_SET, row->type, -1, 3, args);
+    return NULL;
+}

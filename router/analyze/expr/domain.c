@@ -1,0 +1,149 @@
+/*
+ * Values of domains. An expression of a domain has the type below it; what the domain asks of its
+ * values is a node around the cast to it (EXPR_DOMAIN), and around each column when a row is
+ * written.
+ */
+#include "domain.h"
+#include "analyze/analyze.h"
+#include "collate.h"
+
+static const Sherd__V1__TypeDesc *desc_of(const struct plan_env *env, type_oid domain)
+{
+    return catalog_type_by_id(env->catalog, type_user_id(domain));
+}
+
+const Sherd__V1__TableDesc *domain_as_table(struct arena *a, type_oid type, int32_t typmod)
+{
+    Sherd__V1__ColumnDesc *value = ARENA_NEW(a, Sherd__V1__ColumnDesc);
+    Sherd__V1__TableDesc *t = ARENA_NEW(a, Sherd__V1__TableDesc);
+    sherd__v1__column_desc__init(value);
+    sherd__v1__table_desc__init(t);
+    value->name = arena_strdup(a, "value");
+    value->type = type;
+    value->typmod = typmod;
+    t->columns = ARENA_NEW(a, Sherd__V1__ColumnDesc *);
+    t->columns[t->n_columns++] = value;
+    return t;
+}
+
+struct status *domain_check_expr(struct fiber *f, const struct plan_env *env, struct arena *a,
+                                 type_oid type, int32_t typmod, const char *sql, struct expr **out)
+{
+    struct plan_env own = *env; /* its text is no part of the one that uses the domain */
+    own.literals = NULL;
+    own.trace = NULL;
+    own.view = NULL;
+    return analyze_table_expr(f, &own, domain_as_table(a, type, typmod), sql, a, out);
+}
+
+static void value_for_column(struct expr **node, void *ctx)
+{
+    (void)ctx;
+    if ((*node)->kind == EXPR_COLUMN) {
+        (*node)->kind = EXPR_VALUE; /* index 0 */
+    }
+}
+
+static struct expr *text_const(struct arena *a, const char *s)
+{
+    return expr_const(a, TYPE_TEXT, datum_bytes(arena_copy(a, slice_str(s))));
+}
+
+struct domain_node {
+    struct fiber *f;
+    const struct plan_env *env;
+    struct arena *a;
+    struct expr *e;
+};
+
+/* Those of the domain below come first, as in PostgreSQL; each domain's by their names. */
+static struct status *add_checks(struct domain_node *n, const Sherd__V1__TypeDesc *t, int room)
+{
+    const Sherd__V1__TypeDesc *below = t->below != 0 ? desc_of(n->env, t->below) : NULL;
+    room += (int)t->n_checks * 2;
+    if (below != NULL) {
+        TRY(add_checks(n, below, room));
+    } else {
+        struct expr **args = ARENA_ARRAY(n->a, struct expr *, 2 + room);
+        memcpy(args, n->e->args, sizeof(*args) * 2);
+        n->e->args = args;
+    }
+    n->e->negate |= t->not_null;
+    for (size_t i = 0; i < t->n_checks; i++) {
+        struct expr *test;
+        TRY(domain_check_expr(n->f, n->env, n->a, t->base_type, t->typmod, t->checks[i]->check_sql,
+                              &test));
+        expr_walk(&test, value_for_column, NULL);
+        n->e->args[n->e->nargs++] = test;
+        n->e->args[n->e->nargs++] = text_const(n->a, t->checks[i]->name);
+    }
+    return NULL;
+}
+
+struct status *domain_value(struct fiber *f, const struct plan_env *env, struct arena *a,
+                            type_oid domain, struct expr *value, struct expr **out)
+{
+    const Sherd__V1__TypeDesc *t = desc_of(env, domain);
+    if (t == NULL) {
+        return status_new(CONFLICT, "a domain has been dropped");
+    }
+    struct expr *args[2] = {value, text_const(a, t->name)};
+    struct domain_node n = {.f = f, .env = env, .a = a, .e = ARENA_NEW(a, struct expr)};
+    *n.e = (struct expr){.kind = EXPR_DOMAIN,
+                         .type = value->type,
+                         .typmod = value->typmod,
+                         .index = type_user_kind(domain) == USER_DOMAIN_ARRAY,
+                         .value = datum_int(t->schema_id),
+                         .nargs = 2,
+                         .args = args,
+                         .location = value->location};
+    TRY(add_checks(&n, t, 0));
+    *out = n.e->nargs > 2 || n.e->negate ? n.e : value;
+    return NULL;
+}
+
+struct status *domain_coerce(struct analyzer *z, struct expr *e, type_oid domain, struct expr **out)
+{
+    for (const Sherd__V1__TypeDesc *t = desc_of(z->env, domain); t != NULL;
+         t = t->below != 0 ? desc_of(z->env, t->below) : NULL) {
+        query_types(z->q, t);
+    }
+    TRY(domain_value(z->f, z->env, z->a, domain, e, out));
+    if (e->kind != EXPR_CONST || *out == e) {
+        return NULL;
+    }
+    struct eval_ctx ctx = {.arena = z->a, .io = z->env->io};
+    struct datum d;
+    if (!status_consume(expr_eval_const(&ctx, *out, &d))) { /* else it is an error when it is run */
+        *out = e;
+    }
+    return NULL;
+}
+
+const char *column_default_text(const struct plan_env *env, const Sherd__V1__ColumnDesc *c)
+{
+    if (c->has_default && c->default_sql != NULL && c->default_sql[0] != '\0') {
+        return c->default_sql;
+    }
+    const Sherd__V1__TypeDesc *t =
+        c->domain != 0 && type_user_kind(c->domain) == USER_DOMAIN ? desc_of(env, c->domain) : NULL;
+    while (t != NULL && !t->has_default) {
+        t = t->below != 0 ? desc_of(env, t->below) : NULL;
+    }
+    return t != NULL && c->identity == 0 ? t->default_sql : NULL;
+}
+
+/* The end of a cast: to the domain, or (0) away from the one that the value has. */
+struct status *cast_declared(struct analyzer *z, type_oid domain, struct expr **io)
+{
+    if (domain == 0 && query_domain(z->q, *io) == 0) {
+        return NULL;
+    }
+    uint32_t own =
+        domain != 0 ? catalog_type_by_id(z->env->catalog, type_user_id(domain))->collation : 0;
+    uint32_t collation = own != 0 ? own : collation_of(z->q, *io);
+    TRY(domain != 0 ? domain_coerce(z, *io, domain, io) : NULL);
+    *io = collate_as(z, *io, collation);
+    (*io)->domain = domain != 0 ? domain : (*io)->type;
+    return NULL;
+}

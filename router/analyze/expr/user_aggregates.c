@@ -1,0 +1,129 @@
+/* Users' aggregates: their functions become the expressions of a struct agg_steps. */
+#include "user_operators.h"
+
+#include "analyze/parse/trace.h"
+#include "catalog/routine_uses.h"
+#include "sql/agg_steps.h"
+
+static struct status *bind_state_type(const struct analyzer *z, const struct routine *r,
+                                      type_oid *io_type)
+{
+    type_oid declared[AGG_STEPS_ARGS_MAX];
+    type_oid bound[AGG_STEPS_ARGS_MAX];
+    if (!type_is_polymorphic(*io_type)) {
+        return NULL;
+    }
+    for (int i = 0; i < r->ninputs; i++) {
+        declared[i] = r->desc->params[r->inputs[i]]->type;
+        bound[i] = r->params[r->inputs[i]].type;
+    }
+    return signature_bind(z->env->io, &(struct signature){declared, r->ninputs}, bound, *io_type,
+                          io_type);
+}
+
+/* A state of a domain is held as the domain's base type. */
+static type_oid base_type(const struct catalog *c, type_oid type)
+{
+    const Sherd__V1__TypeDesc *t = type_is_user(type) && type_user_kind(type) == USER_DOMAIN
+                                       ? catalog_type_by_id(c, type_user_id(type))
+                                       : NULL;
+    return t != NULL ? t->base_type : type;
+}
+
+static bool is_strict(const struct catalog *c, uint32_t function)
+{
+    const Sherd__V1__RoutineDesc *d = catalog_routine_by_id(c, function);
+    return d != NULL ? d->is_strict : func_by_id(function)->is_strict;
+}
+
+/* The call of the function with the first `nargs` columns, which are the vars of a query of their
+ * own. Without a function it is the state itself. */
+static struct status *call_over_columns(const struct analyzer *around,
+                                        const struct agg_steps *steps, uint32_t function, int nargs,
+                                        type_oid type, const struct expr **out)
+{
+    struct plan_env env = *around->env;
+    struct analyzer z = {.q = ARENA_NEW(around->a, struct query),
+                         .a = around->a,
+                         .f = around->f,
+                         .env = &env,
+                         .params_fixed = true};
+    struct expr **args = ARENA_ARRAY(z.a, struct expr *, nargs);
+    env.trace = NULL;
+    env.literals = NULL;
+    z.q->arena = z.a;
+    for (int i = 0; i < nargs; i++) {
+        args[i] = query_column(z.q, query_var(z.q, "?", steps->types[i], -1));
+    }
+    struct expr *e = args[0];
+    if (function != 0) {
+        TRY(function_apply(&z, function, nargs, args, -1, &e));
+    }
+    TRY(coerce(&z, e, type, -1, CAST_IMPLICIT, &e));
+    *out = e;
+    return NULL;
+}
+
+/* The moving-aggregate functions are an optimization, and are not used: a frame whose start moves is
+ * aggregated anew. */
+static struct status *bind_steps(struct analyzer *z, struct routine *r)
+{
+    const Sherd__V1__AggregateStage *stage = r->desc->aggregate->plain;
+    struct agg_steps *steps = agg_steps_create(z->a);
+    int all = 1 + r->ninputs;
+    steps->nargs = r->ninputs;
+    steps->types[0] = base_type(z->env->catalog, stage->state_type);
+    TRY(bind_state_type(z, r, &steps->types[0]));
+    for (int i = 0; i < r->ninputs; i++) {
+        steps->types[1 + i] = r->params[r->inputs[i]].type;
+    }
+    TRY(call_over_columns(z, steps, stage->step_id, all, steps->types[0], &steps->step));
+    TRY(call_over_columns(z, steps, stage->final_id, stage->final_extra ? all : 1, r->result.type,
+                          &steps->final));
+    steps->is_strict = is_strict(z->env->catalog, stage->step_id);
+    steps->initial = DATUM_NULL;
+    if (stage->has_initial) {
+        TRY(type_input(z->a, z->env->io, steps->types[0], -1,
+                       arena_copy(z->a, slice_str(stage->initial)), &steps->initial));
+    }
+    routine_uses_call(z->env, r->desc);
+    r->func.class = FUNC_AGGREGATE;
+    r->func.agg = &steps->ops;
+    return NULL;
+}
+
+struct status *analyze_user_aggregate(struct analyzer *z, struct scope *sc,
+                                      const PgQuery__FuncCall *fc, const struct call_args *c,
+                                      const struct routine_match *m, const int *outer,
+                                      struct expr **out)
+{
+    struct routine *r = NULL;
+    struct expr **args = NULL;
+    if (fc->agg_within_group) {
+        return at(z,
+                  status_sql(INVALID, "42809",
+                             "%s is not an ordered-set aggregate, so it cannot have WITHIN GROUP",
+                             c->name),
+                  fc->location);
+    }
+    if (c->n == 0 && !fc->agg_star) {
+        return at(z,
+                  status_sql(INVALID, "42809",
+                             "%s(*) must be used to call a parameterless aggregate function",
+                             c->name),
+                  fc->location);
+    }
+    if (c->has_names) {
+        return unsupported(z, fc->location, "named arguments of an aggregate");
+    }
+    TRY(routine_arguments(z, c, m, &r, &args));
+    TRY(bind_steps(z, r));
+    trace_call(z, fc, &r->func, c->n, c->args, m->is_packed ? c->args : args);
+    if (routine_token(c->schema) == 0) {
+        note_binding(z, (struct literal){.location = fc->location, .routine = m->desc->id});
+    }
+    return fc->over != NULL
+               ? window_call(z, sc, fc, &r->func, r->result.type, r->ninputs, args, out)
+               : aggregate_call(z, sc, fc, &r->func, r->result.type, r->ninputs, args,
+                                m->is_packed ? args : c->args, outer, out);
+}

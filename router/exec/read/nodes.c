@@ -1,0 +1,337 @@
+/*
+ * Operators that only the router needs: permutation of columns, lateral
+ * joins, lookup joins, DISTINCT ON, and the counter of EXPLAIN
+ * ANALYZE.
+ */
+#include "exec/exec.h"
+
+#include "analyze/analyze_limits.h"
+#include "base/check.h"
+#include "base/temp.h"
+#include "catalog/system.h"
+#include "plan/append.h"
+#include "plan/search.h"
+#include "sql/array.h"
+#include "sql/lookup.h"
+#include "sql/operator_impl.h"
+
+/* ---- one row ---- */
+
+struct one {
+    struct op_base base;
+    bool is_done;
+};
+
+static struct status *one_run(struct fiber *f, struct op_base *base, struct batch **out)
+{
+    (void)f;
+    struct one *o = (struct one *)base;
+    *out = o->is_done ? NULL : batch_shell(base->memory, 0, base->op.types, 1);
+    o->is_done = true;
+    return NULL;
+}
+
+struct op *op_one(struct arena *a)
+{
+    struct one *o = op_alloc(a, sizeof(*o), 0, ARENA_ARRAY(a, uint32_t, 1), one_run);
+    return &o->base.op;
+}
+
+/* ---- permutation ---- */
+
+struct permute {
+    struct op_base base;
+    struct batch *out;
+    int cols[];
+};
+
+static struct status *permute_run(struct fiber *f, struct op_base *base, struct batch **out)
+{
+    struct permute *o = (struct permute *)base;
+    struct batch *b;
+    TRY(op_next(f, base->inputs[0], &b));
+    if (b == NULL) {
+        return NULL;
+    }
+    for (int i = 0; i < base->op.ncols; i++) {
+        o->out->cols[i] = b->cols[o->cols[i]];
+    }
+    o->out->nrows = o->out->cap = b->nrows;
+    o->out->arena = b->arena;
+    *out = o->out;
+    return NULL;
+}
+
+struct op *op_permute(struct arena *a, struct op *in, int n, struct expr *const *exprs,
+                      const uint32_t *types)
+{
+    struct permute *o =
+        op_alloc(a, sizeof(*o) + sizeof(int) * (size_t)(n + 1), n, types, permute_run);
+    o->base.inputs[0] = in;
+    o->out = batch_shell(a, n, types, 0);
+    for (int i = 0; i < n; i++) {
+        o->cols[i] = exprs[i]->index;
+    }
+    return &o->base.op;
+}
+
+/* ---- lateral join ---- */
+
+struct apply {
+    struct op_base
+        base; /* inputs: the left side; the join of one row of it with all of the right */
+    struct run *r;
+    const struct pnode *n;
+    struct batch *b;
+    int row;
+    struct arena *round;
+};
+
+static void apply_slots(struct apply *o)
+{
+    for (int i = 0; i < o->n->nslots; i++) {
+        o->r->params[o->r->plan->q->nparams + o->n->slots[i]] =
+            o->b->cols[o->n->slot_cols[i]][o->row];
+    }
+}
+
+/* What was joined last is done. */
+static void end_round(struct op_base *base, struct arena *round)
+{
+    op_close(base->inputs[1]);
+    base->inputs[1] = NULL;
+    arena_reset(round);
+}
+
+static struct status *apply_begin(struct fiber *f, struct apply *o)
+{
+    const struct pnode *n = o->n;
+    o->row++;
+    while (o->b == NULL || o->row >= o->b->nrows) {
+        TRY(op_next(f, o->base.inputs[0], &o->b));
+        o->row = 0;
+        if (o->b == NULL) {
+            return NULL;
+        }
+    }
+    apply_slots(o);
+    struct batch **one = ARENA_ARRAY(o->round, struct batch *, 1);
+    one[0] = batch_shell(o->round, n->left->ncols, n->left->types, 1);
+    for (int c = 0; c < n->left->ncols; c++) {
+        one[0]->cols[c] = &o->b->cols[c][o->row];
+    }
+    struct op *right;
+    TRY(run_open(o->r, o->round, n->right, &right));
+    struct op *left = op_batches(o->round, n->left->ncols, n->left->types, one, 1);
+    o->base.inputs[1] =
+        op_join(o->round, &o->r->eval, n->join, left, right, 0, NULL, NULL, n->filter);
+    return NULL;
+}
+
+static struct status *apply_run(struct fiber *f, struct op_base *base, struct batch **out)
+{
+    struct apply *o = (struct apply *)base;
+    for (;;) {
+        if (base->inputs[1] == NULL) {
+            TRY(op_turn(f, base));
+            TRY(apply_begin(f, o));
+            if (base->inputs[1] == NULL) {
+                return NULL;
+            }
+        }
+        apply_slots(o); /* somebody else may have used them since */
+        TRY(op_next(f, base->inputs[1], out));
+        if (*out != NULL && (*out)->nrows > 0) {
+            return NULL;
+        }
+        if (*out == NULL) {
+            end_round(base, o->round);
+        }
+    }
+}
+
+struct op *op_apply(struct run *r, struct arena *a, const struct pnode *n, struct op *left)
+{
+    struct apply *o = op_alloc(a, sizeof(*o), n->ncols, n->types, apply_run);
+    o->base.inputs[0] = left;
+    o->r = r;
+    o->n = n;
+    o->round = op_arena(a);
+    return &o->base.op;
+}
+
+/* ---- lookup join ---- */
+
+/* A copy of the search with the values of these outer rows. With an inverted index there is one. */
+static struct status *search_for_rows(struct run *r, struct arena *a, const struct search *s,
+                                      const struct batch *outer, struct search **out)
+{
+    struct search *copy = *out = memcpy(ARENA_NEW(a, struct search), s, sizeof(*s));
+    if (s->entries != NULL) {
+        struct span_list *spans = ARENA_NEW(a, struct span_list);
+        copy->spans = spans;
+        return scan_lookup_spans(r, a, s->entries, outer, spans);
+    }
+    if (s->nparts == 0) {
+        ASSERT(outer->nrows == 1);
+        struct eval_ctx eval = r->eval;
+        eval.arena = a;
+        copy->value = expr_null(a, s->value->type, s->value->typmod);
+        return expr_eval(&eval, s->value, outer, NULL, 1, &copy->value->value);
+    }
+    copy->parts = ARENA_ARRAY(a, struct search *, s->nparts);
+    for (int i = 0; i < s->nparts; i++) {
+        TRY(search_for_rows(r, a, s->parts[i], outer, &copy->parts[i]));
+    }
+    return NULL;
+}
+
+static struct status *lookup_scan(struct run *r, struct arena *a, const struct pnode *n,
+                                  const struct batch *outer, struct op **out)
+{
+    struct span_list spans;
+    TRY(scan_lookup_spans(r, a, n->scan, outer, &spans));
+    if (n->scan->search != NULL) {
+        struct pnode *copy = memcpy(ARENA_NEW(a, struct pnode), n, sizeof(*n));
+        copy->scan = memcpy(ARENA_NEW(a, struct scan), n->scan, sizeof(*n->scan));
+        TRY(search_for_rows(r, a, n->scan->search, outer, &copy->scan->search));
+        n = copy;
+    }
+    return scan_open(r, a, n, &spans, out);
+}
+
+struct status *lookup_open(struct run *r, struct arena *a, const struct pnode *n,
+                           const struct batch *outer, struct op **out)
+{
+    if (n->kind == P_APPEND) {
+        TRY(append_open(r, a, n, outer, out));
+    } else if (n->kind == P_SCAN) {
+        TRY(lookup_scan(r, a, n, outer, out));
+    } else {
+        TRY(lookup_open(r, a, n->left, outer, out));
+        *out = n->kind == P_FILTER ? op_filter(a, &r->eval, *out, n->filter)
+                                   : op_project(a, &r->eval, *out, n->nexprs, n->exprs);
+    }
+    if (r->stats != NULL) {
+        *out = op_counted(r, a, *out, n->id);
+    }
+    return NULL;
+}
+
+static struct status *open_inner(void *run, const void *node, struct arena *a,
+                                 const struct batch *outer, struct op **out)
+{
+    return lookup_open(run, a, node, outer, out);
+}
+
+struct op *op_lookup(struct run *r, struct arena *a, const struct pnode *n, struct op *left)
+{
+    struct lookup l = {.terms = {n->join, n->nkeys, n->left_keys, n->right_keys, n->filter},
+                       .ncols = n->ncols,
+                       .types = n->types,
+                       .round_rows = n->round_rows,
+                       .nsort = n->nsort,
+                       .sort = n->sort,
+                       .open = open_inner,
+                       .ctx = r,
+                       .inner = n->right};
+    return op_lookup_join(a, &r->eval, left, l);
+}
+
+/* ---- DISTINCT ON ---- */
+
+struct distinct_on {
+    struct op_base base;
+    int nkeys;
+    const int *keys;
+    struct row *last; /* its keys */
+    struct arena *keep, *spare;
+};
+
+/* The columns of the keys alone. */
+static struct batch *key_columns(const struct distinct_on *o, struct arena *a,
+                                 const struct batch *in)
+{
+    struct batch *keys = batch_shell(a, o->nkeys, in->types, in->nrows);
+    for (int k = 0; k < o->nkeys; k++) {
+        keys->types[k] = in->types[o->keys[k]];
+        keys->cols[k] = in->cols[o->keys[k]];
+    }
+    return keys;
+}
+
+static struct status *distinct_on_run(struct fiber *f, struct op_base *base, struct batch **out)
+{
+    struct distinct_on *o = (struct distinct_on *)base;
+    for (;;) {
+        struct batch *in;
+        TRY(op_turn(f, base));
+        TRY(op_next(f, base->inputs[0], &in));
+        if (in == NULL) {
+            return NULL;
+        }
+        struct arena *a = op_scratch(base);
+        struct batch *keys = key_columns(o, a, in);
+        int *sel, n = 0;
+        TRY(batch_sel(a, in->nrows, &sel));
+        for (int i = 0; i < in->nrows; i++) {
+            if (o->last != NULL && row_equal_batch(o->last, keys, i, o->nkeys)) {
+                continue;
+            }
+            sel[n++] = i;
+            struct arena *swap = o->keep;
+            o->keep = o->spare;
+            o->spare = swap;
+            arena_reset(o->keep);
+            TRY(row_keep(o->keep, keys, i, &o->last));
+        }
+        if (n > 0) {
+            return batch_select(a, in, sel, n, out);
+        }
+    }
+}
+
+struct op *op_distinct_on(struct arena *a, struct op *in, int nkeys, const int *keys)
+{
+    struct distinct_on *o = op_alloc(a, sizeof(*o), in->ncols, in->types, distinct_on_run);
+    o->base.inputs[0] = in;
+    o->nkeys = nkeys;
+    o->keys = keys;
+    o->keep = op_arena(a);
+    o->spare = op_arena(a);
+    return &o->base.op;
+}
+
+/* ---- EXPLAIN ANALYZE ---- */
+
+struct counted {
+    struct op_base base;
+    struct node_stats *stats;
+    bool has_begun;
+};
+
+static struct status *counted_run(struct fiber *f, struct op_base *base, struct batch **out)
+{
+    struct counted *o = (struct counted *)base;
+    uint64_t start = loop_clock_ns(fiber_loop(f));
+    uint64_t written = temp_written(temp_owner());
+    struct status *st = op_next(f, base->inputs[0], out);
+    o->stats->temp_bytes += temp_written(temp_owner()) - written;
+    uint64_t ns = loop_clock_ns(fiber_loop(f)) - start;
+    o->stats->ns += ns;
+    o->stats->first_ns += o->has_begun ? 0 : ns;
+    o->has_begun = true;
+    if (st == NULL && *out != NULL) {
+        o->stats->rows += (uint64_t)(*out)->nrows;
+    }
+    return st;
+}
+
+struct op *op_counted(struct run *r, struct arena *a, struct op *in, int id)
+{
+    struct counted *o = op_alloc(a, sizeof(*o), in->ncols, in->types, counted_run);
+    o->base.inputs[0] = in;
+    o->stats = &r->stats[id];
+    o->stats->loops++;
+    return &o->base.op;
+}

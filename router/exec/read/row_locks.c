@@ -1,0 +1,346 @@
+/*
+ * See row_locks.h. The rows of a batch are locked by a locking read of their primary keys, one
+ * request for each table or partition and shard. A row that this read does not return has been
+ * deleted or, with SKIP LOCKED, is locked by another transaction.
+ */
+#include "row_locks.h"
+
+#include "analyze/analyze.h"
+#include "analyze/partition_tree.h"
+#include "base/scoped.h"
+#include "exec/write/writer.h"
+#include "plan/row_locks.h"
+#include "sql/operator_impl.h"
+
+enum row_state { ROW_WANTED, ROW_LOCKED, ROW_DROPPED };
+
+/* The locking of one table's rows in one batch. */
+struct locking {
+    struct run *r;
+    struct arena *a;
+    const struct row_lock *l;
+    struct batch *rows;
+    enum row_state *states; /* by row */
+    bool *has_changed;      /* by row: it has got new values */
+};
+
+/* The table itself, or one of its partitions. */
+struct stored_table {
+    const Sherd__V1__TableDesc *desc;
+    const int *from_root; /* NULL for the table itself */
+};
+
+static int batch_column(const struct locking *k, struct stored_table t, int ordinal)
+{
+    int root = t.from_root != NULL ? t.from_root[ordinal] : ordinal;
+    return root < 0 ? -1 : k->l->columns[root];
+}
+
+/* The id of the table that stores the row, or 0 for the NULLs that an outer join has added. */
+static uint32_t stored_in(const struct locking *k, int row)
+{
+    const struct row_lock *l = k->l;
+    int ordinal =
+        l->tree != NULL ? l->tree->tableoid : (int)l->table->indexes[0]->columns[0]->ordinal;
+    const struct datum *d = &k->rows->cols[l->columns[ordinal]][row];
+    if (d->is_null) {
+        return 0;
+    }
+    return l->tree != NULL ? (uint32_t)d->i : l->table->id;
+}
+
+static struct stored_table stored_table_of(const struct row_lock *l, uint32_t id)
+{
+    if (l->tree == NULL) {
+        return (struct stored_table){l->table, NULL};
+    }
+    const struct partition *leaf = partition_leaf(l->tree, id);
+    return (struct stored_table){leaf->table, leaf->from_root};
+}
+
+static struct status *point_of(const struct locking *k, struct stored_table t, int row,
+                               struct datum *values, struct key_span *out)
+{
+    const Sherd__V1__IndexDesc *primary = t.desc->indexes[0];
+    for (size_t i = 0; i < primary->n_columns; i++) {
+        int ordinal = (int)primary->columns[i]->ordinal;
+        values[ordinal] = k->rows->cols[batch_column(k, t, ordinal)][row];
+    }
+    SCOPED_BUF(key);
+    TRY(table_index_key(t.desc, primary, values, &key));
+    buf_put_u8(&key, 0);
+    TRY(arena_reserve(k->a, 2 * key.len));
+    struct slice end = arena_copy(k->a, buf_slice(&key));
+    *out =
+        (struct key_span){.start = slice_make(end.data, end.len - 1), .end = end, .is_point = true};
+    return NULL;
+}
+
+/* The read gives the columns that a recheck needs, and then the key. */
+static struct fragment *locking_read(const struct locking *k, struct stored_table t,
+                                     enum lock_wait wait, const struct span_list *spans)
+{
+    struct fragment *fr = ARENA_NEW(k->a, struct fragment);
+    *fr = (struct fragment){.table_id = t.desc->id,
+                            .index_id = t.desc->indexes[0]->index_id,
+                            .schema_version = t.desc->version,
+                            .usable_from = t.desc->indexes[0]->usable_from,
+                            .nspans = spans->n,
+                            .spans = spans->spans,
+                            .is_apart = t.desc->colocate_with != 0,
+                            .columns = ARENA_ARRAY(k->a, int, t.desc->n_columns + 1),
+                            .with_key = true,
+                            .limit = -1,
+                            .lock = k->l->mode,
+                            .lock_wait = wait,
+                            .is_joined = !k->l->rechecks};
+    fr->row_columns = table_row_columns(k->a, t.desc, &fr->nrow_columns);
+    for (int c = 0; k->l->rechecks && c < (int)t.desc->n_columns; c++) {
+        if (batch_column(k, t, c) >= 0) {
+            fr->columns[fr->ncolumns++] = c;
+        }
+    }
+    return fr;
+}
+
+static bool is_same_value(type_oid type, const struct datum *x, const struct datum *y)
+{
+    if (x->is_null || y->is_null) {
+        return x->is_null == y->is_null;
+    }
+    return type_find(type)->is_inline ? x->i == y->i : slice_eq(datum_slice(x), datum_slice(y));
+}
+
+static struct status *take_values(const struct locking *k, struct stored_table t,
+                                  const struct fragment *fr, const struct batch *locked, int from,
+                                  int row)
+{
+    for (int c = 0; c < fr->ncolumns; c++) {
+        struct datum *have = &k->rows->cols[batch_column(k, t, fr->columns[c])][row];
+        const struct datum *now = &locked->cols[c][from];
+        if (!is_same_value(locked->types[c], have, now)) {
+            TRY(arena_reserve(k->a, now->is_null ? 0 : now->len));
+            *have = datum_copy(k->a, locked->types[c], now);
+            k->has_changed[row] = true;
+        }
+    }
+    return NULL;
+}
+
+/* Locks the wanted rows of [first, end) that lie in the same partition as the first one. */
+static struct status *lock_stored(const struct locking *k, int first, int end, enum lock_wait wait)
+{
+    uint32_t id = stored_in(k, first);
+    struct stored_table t = stored_table_of(k->l, id);
+    struct datum *values = ARENA_ARRAY(k->a, struct datum, t.desc->n_columns);
+    struct span_list spans = {.a = k->a};
+    struct key_set keys;                         /* of each key, the last row with it, plus one */
+    int *same_key = ARENA_ARRAY(k->a, int, end); /* the row before with that key, plus one */
+    key_set_init(&keys, k->a);
+    for (int row = first; row < end; row++) {
+        if (k->states[row] != ROW_WANTED || stored_in(k, row) != id) {
+            continue;
+        }
+        struct key_span point;
+        int *last;
+        TRY(point_of(k, t, row, values, &point));
+        if (key_set_add(&keys, point.start, &last)) {
+            span_add(&spans, point);
+        }
+        same_key[row] = *last;
+        *last = row + 1;
+        k->states[row] = ROW_DROPPED;
+    }
+    spans_sort(&spans);
+    const struct fragment *fr = locking_read(k, t, wait, &spans);
+    struct op *op = txn_scan(k->a, k->r->x->txn, fr, true);
+    struct batch *b = NULL;
+    struct status *st = op_next(k->r->f, op, &b);
+    while (st == NULL && b != NULL) {
+        for (int i = 0; i < b->nrows && st == NULL; i++) {
+            const int *last = key_set_find(&keys, datum_slice(&b->cols[fr->ncolumns][i]));
+            for (int at = last != NULL ? *last : 0; at != 0 && st == NULL; at = same_key[at - 1]) {
+                k->states[at - 1] = ROW_LOCKED;
+                st = take_values(k, t, fr, b, i, at - 1);
+            }
+        }
+        if (st == NULL) {
+            st = op_next(k->r->f, op, &b);
+        }
+    }
+    op_close(op);
+    return st;
+}
+
+static struct status *lock_range(const struct locking *k, int first, int end, enum lock_wait wait)
+{
+    for (int row = first; row < end; row++) {
+        if (k->states[row] == ROW_WANTED && stored_in(k, row) == 0) {
+            k->states[row] = ROW_LOCKED;
+        } else if (k->states[row] == ROW_WANTED) {
+            TRY(lock_stored(k, row, end, wait));
+        }
+    }
+    return NULL;
+}
+
+/* Locks all rows of the range without waiting. If that fails, it leaves none of them locked. */
+static struct status *try_lock_range(const struct locking *k, int first, int end, bool *out_locked)
+{
+    struct txn *txn = k->r->x->txn;
+    size_t size = sizeof(*k->states) * (size_t)(end - first);
+    enum row_state *before = memcpy(arena_alloc(k->a, size), k->states + first, size);
+    uint64_t savepoint = txn_savepoint(txn);
+    struct status *st = lock_range(k, first, end, LOCK_SKIP);
+    *out_locked = st == NULL;
+    for (int row = first; row < end; row++) {
+        *out_locked &= before[row - first] != ROW_WANTED || k->states[row] == ROW_LOCKED;
+    }
+    if (!*out_locked && (st == NULL || st->code == STATUS_CONFLICT)) {
+        status_free(st);
+        memcpy(k->states + first, before, size);
+        st = txn_rollback_to(k->r->f, txn, savepoint);
+    }
+    txn_release(txn, savepoint);
+    return st;
+}
+
+/* A shard locks in key order. Applications avoid deadlocks with ORDER BY, so nothing that comes
+ * later in that order may be held during a wait. Halving the range finds the row to wait for. */
+static struct status *lock_in_order(const struct locking *k, int first, int end)
+{
+    if (end - first == 1) {
+        return lock_range(k, first, end, LOCK_WAIT);
+    }
+    bool is_locked = false;
+    TRY(try_lock_range(k, first, end, &is_locked));
+    if (is_locked) {
+        return NULL;
+    }
+    int middle = first + (end - first) / 2;
+    TRY(lock_in_order(k, first, middle));
+    return lock_in_order(k, middle, end);
+}
+
+static struct locking locking_make(struct run *r, struct arena *a, struct batch *rows)
+{
+    return (struct locking){.r = r,
+                            .a = a,
+                            .rows = rows,
+                            .states = ARENA_ARRAY(a, enum row_state, rows->nrows),
+                            .has_changed = ARENA_ARRAY(a, bool, rows->nrows)};
+}
+
+struct status *row_locks_for_merge(struct run *r, const struct plan_write *pw, enum lock_mode mode,
+                                   struct batch *rows)
+{
+    SCOPED_ARENA(a);
+    struct locking k = locking_make(r, a, rows);
+    k.l = &(struct row_lock){
+        .table = pw->t.table, .tree = pw->t.tree, .mode = mode, .columns = pw->old_cols};
+    TRY(lock_range(&k, 0, rows->nrows, LOCK_WAIT));
+    for (int row = 0; row < rows->nrows; row++) {
+        if (k.states[row] != ROW_LOCKED) {
+            return concurrent_update();
+        }
+    }
+    return NULL;
+}
+
+/* ---- the operator ---- */
+
+struct locker {
+    struct op_base base;
+    struct run *r;
+    const struct pnode *n;
+    struct batch *input;
+    int at;         /* the first row of the input that has not been looked at */
+    int64_t wanted; /* the rows that LIMIT and OFFSET still take, or -1 without a limit */
+};
+
+static struct status *recheck(const struct locker *o, const struct locking *k, int row, bool *out)
+{
+    struct eval_ctx eval = o->r->eval;
+    struct datum passes;
+    eval.arena = k->a;
+    TRY(expr_eval(&eval, o->n->filter, k->rows, &row, 1, &passes));
+    *out = !passes.is_null && passes.i != 0;
+    return NULL;
+}
+
+/* Sets *out to the next `count` rows of the input, without those that could not be locked. */
+static struct status *lock_next(struct locker *o, int count, struct batch **out)
+{
+    struct arena *a = op_scratch(&o->base);
+    struct batch *rows;
+    int *sel;
+    TRY(batch_sel(a, count, &sel));
+    for (int i = 0; i < count; i++) {
+        sel[i] = o->at++;
+    }
+    TRY(batch_select(a, o->input, sel, count, &rows));
+    struct locking k = locking_make(o->r, a, rows);
+    for (k.l = o->n->row_locks; k.l != NULL; k.l = k.l->next) {
+        for (int row = 0; row < count; row++) {
+            k.states[row] = k.states[row] == ROW_DROPPED ? ROW_DROPPED : ROW_WANTED;
+        }
+        TRY(k.l->is_ordered ? lock_in_order(&k, 0, count) : lock_range(&k, 0, count, k.l->wait));
+    }
+    int kept = 0;
+    for (int row = 0; row < count; row++) {
+        bool passes = k.states[row] == ROW_LOCKED;
+        if (passes && k.has_changed[row] && o->n->filter != NULL) {
+            TRY(recheck(o, &k, row, &passes));
+        }
+        if (passes) {
+            sel[kept++] = row;
+        }
+    }
+    *out = kept == count ? rows : NULL;
+    return kept > 0 && kept < count ? batch_select(a, rows, sel, kept, out) : NULL;
+}
+
+static struct status *locker_run(struct fiber *f, struct op_base *base, struct batch **out)
+{
+    struct locker *o = CONTAINER_OF(base, struct locker, base);
+    *out = NULL;
+    while (*out == NULL) {
+        TRY(op_turn(f, base));
+        if (o->input == NULL || o->at == o->input->nrows) {
+            o->at = 0;
+            TRY(op_next(f, base->inputs[0], &o->input));
+            if (o->input == NULL) {
+                return NULL;
+            }
+            continue;
+        }
+        int count = o->input->nrows - o->at;
+        if (o->wanted >= 0 && o->wanted < count) {
+            count = o->wanted > 0 ? (int)o->wanted : 1; /* WITH TIES reads beyond its limit */
+        }
+        TRY(lock_next(o, count, out));
+    }
+    if (o->wanted > 0) {
+        o->wanted -= (*out)->nrows;
+    }
+    return NULL;
+}
+
+struct status *row_locks_open(struct run *r, struct arena *a, const struct pnode *n, struct op *in,
+                              struct op **out)
+{
+    int64_t limit;
+    int64_t offset;
+    TRY(eval_int(r, n->limit, "LIMIT", &limit));
+    TRY(eval_int(r, n->offset, "OFFSET", &offset));
+    if (limit >= 0 && offset > 0) {
+        limit = limit > INT64_MAX - offset ? -1 : limit + offset;
+    }
+    struct locker *o = op_alloc(a, sizeof(*o), in->ncols, in->types, locker_run);
+    o->base.inputs[0] = in;
+    o->r = r;
+    o->n = n;
+    o->wanted = limit;
+    *out = &o->base.op;
+    return NULL;
+}

@@ -1,0 +1,203 @@
+/*
+ * WITH queries that are computed once, and recursion.
+ *
+ * The rows are kept as they come, and each reader has its own place in them. They are computed only
+ * as far as somebody reads, so a LIMIT ends a recursion that has no end of its own. A statement that
+ * writes computes them all at once, as they must not show what it has written.
+ *
+ * A reader that runs for each outer row and compares columns with that row's finds its rows by a hash
+ * table, once all are there. For its sake they stay in memory; else they may go to a temporary file.
+ */
+#include "exec/exec.h"
+
+#include "base/turn.h"
+#include "sql/row_list.h"
+
+struct with_index {
+    struct with_index *next;
+    const struct pnode *reader;
+    struct row_table table; /* of rows without values; count: the number in the list */
+};
+
+struct with_rows {
+    struct op *source; /* NULL: all rows are there */
+    struct row_list rows;
+    struct with_index *indexes;
+};
+
+struct with_reader {
+    struct op_base base; /* inputs[0]: the list, without an index */
+    struct run *r;
+    struct with_rows *w;
+    const struct row *match; /* with an index: the next candidate */
+    uint64_t hash;
+};
+
+static struct status *compute_more(struct fiber *f, struct with_rows *w)
+{
+    struct batch *b;
+    TRY(op_next(f, w->source, &b));
+    if (b == NULL) {
+        op_close(w->source);
+        w->source = NULL;
+    }
+    for (int i = 0; b != NULL && i < b->nrows; i++) {
+        TRY(op_budget_hint(row_list_add(f, &w->rows, b, i), "WITH query"));
+    }
+    return NULL;
+}
+
+static struct status *read_all(struct fiber *f, struct op_base *base, struct batch **out)
+{
+    struct with_reader *o = (struct with_reader *)base;
+    TRY(op_next(f, base->inputs[0], out));
+    while (*out == NULL && o->w->source != NULL) {
+        TRY(compute_more(f, o->w));
+        TRY(op_next(f, base->inputs[0], out));
+    }
+    return NULL;
+}
+
+static struct status *read_matches(struct fiber *f, struct op_base *base, struct batch **out)
+{
+    struct with_reader *o = (struct with_reader *)base;
+    int n = 0;
+    TRY(op_turn(f, base));
+    for (const struct row *m = o->match; m != NULL && n < BATCH_ROWS; m = m->next) {
+        n += m->hash == o->hash;
+    }
+    struct batch *b = *out =
+        n == 0 ? NULL : batch_create(op_scratch(base), base->op.ncols, base->op.types, n);
+    for (; b != NULL && b->nrows < n; o->match = o->match->next) {
+        const struct row *from = o->w->rows.v[o->match->count];
+        for (int c = 0; c < b->ncols; c++) {
+            b->cols[c][b->nrows] = from->v[c];
+        }
+        b->nrows += o->match->hash == o->hash;
+    }
+    return NULL;
+}
+
+/* Filled from the end and never grown, so that each chain is in the order of the rows. */
+static struct status *index_fill(struct run *r, const struct row_list *rows, struct with_index *x)
+{
+    size_t size = 16;
+    while (size < (size_t)rows->n) {
+        size *= 2;
+    }
+    TRY(arena_reserve(r->arena, size * (sizeof(struct row *) + sizeof(struct row))));
+    x->table.buckets = ARENA_ARRAY(r->arena, struct row *, size);
+    x->table.mask = (uint32_t)(size - 1);
+    const struct pnode *n = x->reader;
+    struct batch *one = batch_shell(r->arena, n->ncols, n->types, 1);
+    for (int i = rows->n - 1; i >= 0; i--) {
+        TRY(i % BATCH_ROWS == 0 ? turn_share(r->f) : NULL);
+        for (int k = 0; k < n->nkeys; k++) {
+            one->cols[n->left_keys[k]] = &rows->v[i]->v[n->left_keys[k]];
+        }
+        struct row *row = ARENA_NEW(r->arena, struct row);
+        row->hash = row_hash_batch(one, 0, n->left_keys, n->nkeys);
+        row->count = i;
+        row->next = row_table_chain(&x->table, row->hash);
+        x->table.buckets[row->hash & x->table.mask] = row;
+    }
+    return NULL;
+}
+
+static struct status *find_matches(struct with_reader *o, struct arena *a, const struct pnode *n)
+{
+    struct with_index *x = o->w->indexes;
+    while (x != NULL && x->reader != n) {
+        x = x->next;
+    }
+    if (x == NULL) {
+        x = ARENA_NEW(o->r->arena, struct with_index);
+        *x = (struct with_index){.next = o->w->indexes, .reader = n};
+        TRY(index_fill(o->r, &o->w->rows, x));
+        o->w->indexes = x;
+    }
+    struct batch *key = batch_create(a, n->ncols, n->types, 1);
+    for (int i = 0; i < n->nkeys; i++) {
+        TRY(expr_eval_const(&o->r->eval, n->exprs[i], key->cols[n->left_keys[i]]));
+    }
+    o->hash = row_hash_batch(key, 0, n->left_keys, n->nkeys);
+    o->match = row_table_chain(&x->table, o->hash);
+    return NULL;
+}
+
+static struct status *compute_all(struct fiber *f, struct with_rows *w)
+{
+    struct status *st = NULL;
+    while (st == NULL && w->source != NULL) {
+        st = compute_more(f, w);
+    }
+    op_close(w->source);
+    w->source = NULL;
+    return st;
+}
+
+struct status *op_cte(struct run *r, struct arena *a, const struct pnode *n, struct op **out)
+{
+    if (n->cte->dml != NULL) {
+        const struct batch_list *l;
+        TRY(part_rows(r, n->cte, &l));
+        *out = op_batches(a, n->ncols, n->types, l->b, l->n);
+        return NULL;
+    }
+    struct with_rows *w = r->ctes[n->cte->id];
+    if (w == NULL) {
+        w = ARENA_NEW(r->arena, struct with_rows);
+        row_list_init(&w->rows, op_arena(r->arena));
+        TRY(run_open(r, r->arena, n->cte->plan, &w->source));
+    }
+    if (n->nkeys > 0 && w->rows.tape == NULL) {
+        w->rows.spill.owner = NULL;
+    }
+    TRY(r->closes_ctes ? NULL : compute_all(r->f, w));
+    r->ctes[n->cte->id] = w;
+    bool is_indexed = n->nkeys > 0 && w->source == NULL && w->rows.tape == NULL;
+    struct with_reader *o =
+        op_alloc(a, sizeof(*o), n->ncols, n->types, is_indexed ? read_matches : read_all);
+    o->r = r;
+    o->w = w;
+    o->base.inputs[0] = is_indexed ? NULL : op_row_list(a, &w->rows, n->ncols, n->types);
+    TRY(is_indexed ? find_matches(o, a, n) : NULL);
+    *out = &o->base.op;
+    return NULL;
+}
+
+void close_ctes(struct run *r)
+{
+    for (int i = 0; i < r->plan->q->nctes; i++) {
+        if (r->ctes[i] != NULL) {
+            op_close(r->ctes[i]->source);
+            r->ctes[i] = NULL;
+        }
+    }
+}
+
+/* ---- recursion ---- */
+
+struct recursion {
+    struct run *r;
+    const struct pnode *n;
+};
+
+/* The right side over the rows that came last. */
+static struct status *next_step(void *ctx, struct arena *a, struct row_list *rows, struct op **out)
+{
+    struct recursion *c = ctx;
+    c->r->works[c->n->work] = rows;
+    return run_open(c->r, a, c->n->right, out);
+}
+
+struct status *open_recursion(struct run *r, struct arena *a, const struct pnode *n,
+                              struct op **out)
+{
+    struct op *first;
+    TRY(run_open(r, a, n->left, &first));
+    struct recursion *c = ARENA_NEW(a, struct recursion);
+    *c = (struct recursion){r, n};
+    *out = op_recurse(a, first, n->setop == SETOP_UNION, next_step, c);
+    return NULL;
+}

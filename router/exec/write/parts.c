@@ -1,0 +1,332 @@
+/*
+ * Runs a statement that writes. Its *parts* are the writes of its WITH queries and its own; each has
+ * a row pipeline.
+ *
+ * All of them, and the query that reads their rows, see what was there before. So first everything
+ * is read and computed: a part when its rows are asked for, the others at the end, the last one
+ * first. Then the operations are sent, part by part in the order in which they were computed, as
+ * PostgreSQL would have done them; what must be so at the end (foreign keys) is looked at last. A
+ * row that one part has changed is passed over by the others. Only ON CONFLICT sees what other parts
+ * write (pending.h).
+ */
+#include "backlog.h"
+#include "changed.h"
+#include "foreign.h"
+#include "pending.h"
+#include "pipeline.h"
+#include "exec/trigger/triggers.h"
+#include "write_scope.h"
+
+#include "base/check.h"
+
+struct part {
+    struct pipeline pipeline;
+    struct part *caller; /* the part that was being computed when this one was asked for */
+    struct status *error; /* of computing it; whoever asks for its rows again gets a copy */
+    bool is_begun;
+    bool has_early_deletes;
+};
+
+struct sending {
+    struct part *part;
+    enum write_phase from, to;
+};
+
+struct parts {
+    int n;
+    struct part *all;       /* the WITH queries', then the statement's own, if it writes */
+    struct part *computing; /* the innermost one, or NULL */
+    int nsendings;
+    struct sending *sendings; /* in their order; at most three for a part */
+    struct changed changed;
+};
+
+/* ---- setting up ---- */
+
+static bool has_lookup(const struct pnode *n)
+{
+    return n != NULL && (n->kind == P_LOOKUP || has_lookup(n->left) || has_lookup(n->right));
+}
+
+/* Without FROM too: IN may look a row up again that has left early, and now fits other values. */
+static bool may_repeat_rows(const struct plan_write *pw)
+{
+    const struct dml *d = pw->dml;
+    return d->has_from || d->tag == PLAN_MERGE || (d->tag == PLAN_UPDATE && has_lookup(pw->input));
+}
+
+static bool changes_stored_rows(const struct dml *d)
+{
+    return (d->tag != PLAN_INSERT || d->conflict == CONFLICT_UPDATE) && !table_has_view(d->table);
+}
+
+/* Nothing else of the statement reads while its one part writes. */
+static bool is_lone_write(const struct plan *p)
+{
+    return p->nparts == 0 && !p->write->returns_selects;
+}
+
+static enum write_early early_of(const struct run *r, const struct dml *d)
+{
+    if (!run_is_fast(r) || !is_lone_write(r->plan) || d->tag == PLAN_MERGE ||
+        d->conflict != CONFLICT_ERROR) {
+        return EARLY_NONE;
+    }
+    if (d->tag == PLAN_INSERT) {
+        return d->reads_tables || r->plan->q->nsubplans > 0 ||
+                       large_use_of_plan(r->plan) != LARGE_USE_NONE
+                   ? EARLY_INSERTS
+                   : EARLY_ALONE;
+    }
+    /* A join may look a row up again, by an index that still has it. */
+    return d->has_from ? EARLY_UPDATED : EARLY_ROWS;
+}
+
+static void share_changed(struct parts *ps, struct arena *a)
+{
+    int changing = 0;
+    for (int i = 0; i < ps->n; i++) {
+        changing += changes_stored_rows(ps->all[i].pipeline.pw->dml);
+    }
+    for (int i = 0; i < ps->n; i++) {
+        struct pipeline *p = &ps->all[i].pipeline;
+        if (changes_stored_rows(p->pw->dml) && (changing > 1 || may_repeat_rows(p->pw))) {
+            if (ps->changed.keys.a == NULL) {
+                changed_init(&ps->changed, a, changing > 1);
+            }
+            p->changed = &ps->changed;
+        }
+    }
+}
+
+static void share_pending(struct parts *ps, struct arena *a)
+{
+    struct pending *pending = NULL;
+    for (int i = 0; i < ps->n; i++) {
+        struct pipeline *upsert = &ps->all[i].pipeline;
+        if (upsert->pw->dml->conflict == CONFLICT_ERROR) {
+            continue;
+        }
+        upsert->w.upsert = upsert->pw->dml;
+        pending = pending != NULL ? pending : pending_create(a);
+        for (int k = 0; k < ps->n; k++) {
+            struct pipeline *p = &ps->all[k].pipeline;
+            if (is_kin(p->pw->t.table, upsert->pw->t.table)) {
+                p->w.pending = pending;
+            }
+        }
+    }
+}
+
+static struct parts *parts_create(struct run *r)
+{
+    const struct plan *plan = r->plan;
+    struct parts *ps = ARENA_NEW(r->arena, struct parts);
+    ps->n = plan->nparts + (plan->write != NULL ? 1 : 0);
+    ps->all = ARENA_ARRAY(r->arena, struct part, ps->n);
+    ps->sendings = ARENA_ARRAY(r->arena, struct sending, ps->n * 3);
+    for (int i = 0; i < ps->n; i++) {
+        const struct plan_write *pw = i < plan->nparts ? plan->parts[i] : plan->write;
+        struct pipeline *p = &ps->all[i].pipeline;
+        pipeline_init(p, r, pw);
+        p->w.pw = pw;
+        p->w.early = early_of(r, pw->dml);
+        p->w.only_deletes = ps->n == 1 && pw->dml->tag == PLAN_DELETE;
+        p->w.ends_transaction = ps->n == 1 && r->x->is_last && run_is_fast(r) &&
+                                (!changes_stored_rows(pw->dml) || !foreign_has_actions(&pw->t));
+    }
+    share_changed(ps, r->arena);
+    share_pending(ps, r->arena);
+    return ps;
+}
+
+/* ---- computing ---- */
+
+static bool has_ops(const struct part *p, enum write_phase from, enum write_phase to)
+{
+    int n = 0;
+    for (int phase = (int)from; phase <= (int)to; phase++) {
+        n += p->pipeline.w.phases[phase].n;
+    }
+    return n > 0 || p->pipeline.w.backlog != NULL;
+}
+
+static bool schedule(struct parts *ps, struct part *p, enum write_phase from, enum write_phase to)
+{
+    if (!has_ops(p, from, to)) {
+        return false;
+    }
+    ASSERT(ps->nsendings < ps->n * 3);
+    ps->sendings[ps->nsendings++] = (struct sending){p, from, to};
+    return true;
+}
+
+/* An upsert may take a key that an unfinished part has deleted. That delete must be sent first. */
+static void schedule_early_deletes(struct parts *ps)
+{
+    for (struct part *p = ps->computing; p != NULL; p = p->caller) {
+        if (!p->has_early_deletes && p->pipeline.w.pending != NULL) {
+            p->has_early_deletes = schedule(ps, p, PHASE_DELETE, PHASE_DELETE);
+        }
+    }
+}
+
+static void free_error(void *st)
+{
+    status_free(st);
+}
+
+static struct status *compute(struct run *r, struct part *p)
+{
+    struct parts *ps = r->parts;
+    const struct plan_write *pw = p->pipeline.pw;
+    bool is_upsert = pw->dml->conflict != CONFLICT_ERROR;
+    if (p->is_begun) {
+        return p->error != NULL ? status_copy(p->error) : NULL;
+    }
+    p->is_begun = true;
+    p->pipeline.batch = *r;
+    if (is_upsert) {
+        schedule_early_deletes(ps);
+    }
+    p->caller = ps->computing;
+    ps->computing = p;
+    struct op *in = NULL;
+    struct status *st = pw->triggers != NULL ? triggers_begin(&p->pipeline) : NULL;
+    st = st == NULL ? run_open(r, r->arena, pw->input, &in) : st;
+    if (st == NULL) {
+        st = is_upsert ? feed_upserts(&p->pipeline, in, is_lone_write(r->plan))
+                       : feed_rows(&p->pipeline, in);
+    }
+    if (st == NULL && pw->triggers != NULL) {
+        st = triggers_end(&p->pipeline);
+    }
+    ps->computing = p->caller;
+    if (st != NULL) { /* the caller may drop it, as bind_expr() does, and ask again later */
+        p->error = status_copy(st);
+        arena_on_free(r->arena, free_error, p->error);
+        return st;
+    }
+    schedule(ps, p, PHASE_DELETE, PHASE_PUT);
+    return NULL;
+}
+
+struct status *part_rows(struct run *r, const struct cte *c, const struct batch_list **out)
+{
+    struct part *p = r->parts->all;
+    while (p->pipeline.pw->cte != c) {
+        p++;
+        ASSERT(p < r->parts->all + r->parts->n);
+    }
+    TRY(compute(r, p));
+    *out = &p->pipeline.returned;
+    return NULL;
+}
+
+static struct op *returned_rows(struct run *r, const struct plan_write *pw,
+                                struct batch_list *returned)
+{
+    if (pw->nreturning == 0) {
+        return NULL;
+    }
+    uint32_t *types = ARENA_ARRAY(r->arena, uint32_t, pw->nreturning);
+    for (int i = 0; i < pw->nreturning; i++) {
+        types[i] = pw->returning[i]->type;
+    }
+    return op_batches(r->arena, pw->nreturning, types, returned->b, returned->n);
+}
+
+static struct status *compute_all(struct run *r, struct op **out)
+{
+    const struct plan *p = r->plan;
+    struct parts *ps = r->parts;
+    if (p->write != NULL) {
+        TRY(compute(r, &ps->all[p->nparts]));
+        *out = returned_rows(r, p->write, &ps->all[p->nparts].pipeline.returned);
+    } else {
+        struct op *in;
+        struct batch_list rows = {0};
+        TRY(run_open(r, r->arena, p->root, &in));
+        TRY(materialize(r, r->arena, in, &rows));
+        *out = op_batches(r->arena, p->root->ncols, p->root->types, rows.b, rows.n);
+    }
+    for (int i = p->nparts - 1; i >= 0; i--) {
+        TRY(compute(r, &ps->all[i]));
+    }
+    return NULL;
+}
+
+/* ---- sending ---- */
+
+static struct status *send(const struct sending *s, bool is_last)
+{
+    struct writer *w = &s->part->pipeline.w;
+    if (w->backlog != NULL) {
+        return s->from == PHASE_CHECK ? backlog_check(w) : backlog_write(w);
+    }
+    return writer_flush_phases(w, s->from, s->to, is_last);
+}
+
+/* Nothing is left that could fail once the operations are sent. */
+static bool may_carry_commit(const struct run *r)
+{
+    const struct exec *x = r->x;
+    return x->is_last && run_is_fast(r) && x->foreign == NULL &&
+           (x->deferred == NULL || x->deferred->n == 0);
+}
+
+static struct status *send_all(struct run *r)
+{
+    struct parts *ps = r->parts;
+    struct write_buffer *buffer = write_buffer_of(r);
+    if (buffer != NULL && ps->all->pipeline.w.backlog == NULL) {
+        TRY(write_buffer_add(buffer, &ps->all->pipeline.w));
+        return r->x->foreign != NULL ? write_buffer_send(buffer) : NULL;
+    }
+    if (ps->n == 1) {
+        return writer_flush(&ps->all->pipeline.w, may_carry_commit(r));
+    }
+    for (int i = 0, writes = ps->nsendings; i < writes; i++) {
+        if (ps->sendings[i].to == PHASE_PUT) {
+            schedule(ps, ps->sendings[i].part, PHASE_CHECK, PHASE_CHECK);
+        }
+    }
+    for (int i = 0; i < ps->nsendings; i++) {
+        TRY(send(&ps->sendings[i], may_carry_commit(r) && i == ps->nsendings - 1));
+    }
+    return NULL;
+}
+
+static struct status *write_parts(struct run *r, struct op **out)
+{
+    struct write_scope scope;
+    r->parts = parts_create(r);
+    struct status *st = write_scope_begin(&scope, r);
+    for (int i = 0; i < r->parts->n; i++) {
+        write_scope_add(&scope, &r->parts->all[i].pipeline);
+    }
+    st = st == NULL ? compute_all(r, out) : st;
+    st = st == NULL ? send_all(r) : st;
+    writer_abandon(r->f, &r->parts->all->pipeline.w);
+    return write_scope_end(&scope, st);
+}
+
+struct status *run_write(struct run *r, struct op **out)
+{
+    const struct plan_write *pw = r->plan->write;
+    if (run_is_fast(r) && is_lone_write(r->plan) && pw->in_shards != NULL) {
+        struct batch_list returned = {0};
+        bool is_done = false;
+        TRY(change_in_shards(r, pw, &returned, &is_done));
+        if (is_done) {
+            *out = returned_rows(r, pw, &returned);
+            return NULL;
+        }
+    }
+    bool is_action = r->x->foreign != NULL; /* its events join the queue that runs it */
+    if (is_action) {
+        return write_parts(r, out);
+    }
+    struct deferred_statement checks = deferred_statement_begin(r->x->deferred);
+    return deferred_statement_end(r->f, r->x, checks, foreign_finish(r, write_parts(r, out)));
+}

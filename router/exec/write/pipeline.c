@@ -1,0 +1,542 @@
+/* See pipeline.h. Errors are PostgreSQL's, with the table, column and constraint fields. */
+#include "pipeline.h"
+
+#include "analyze/analyze.h"
+#include "analyze/view.h"
+#include "backlog.h"
+#include "base/check.h"
+#include "base/scoped.h"
+#include "base/version.h"
+#include "exec/trigger/triggers.h"
+#include "foreign.h"
+#include "hidden_key.h"
+#include "pending.h"
+#include "policies.h"
+#include "router/router.h"
+#include "sql/array.h"
+#include "write_buffer.h"
+
+enum { SHOWN_BYTES_MAX = 64 }; /* of a value in an error's detail, as in PostgreSQL */
+
+void pipeline_init(struct pipeline *p, struct run *r, const struct plan_write *pw)
+{
+    *p = (struct pipeline){.pw = pw, .batch = *r};
+    writer_init(&p->w, r, &pw->t, r->arena);
+}
+
+struct status *pipeline_begin_batch(struct pipeline *p, const struct batch *in, struct batch **out)
+{
+    struct writer *w = &p->w;
+    bool keeps_rows = w->backlog == NULL && p->buffer == NULL;
+    size_t bytes = keeps_rows ? batch_bytes(in) : 0;
+    w->gathered_bytes += bytes;
+    if (keeps_rows && w->gathered_bytes < GATHERED_BYTES) {
+        TRY(arena_reserve(w->a, bytes));
+        TRY(batch_deep_copy(w->a, in, out));
+    } else { /* The values are borrowed: the operations move on before the next batch comes. */
+        TRY(arena_reserve(w->a, sizeof(struct datum) * (size_t)in->ncols * (size_t)in->nrows));
+        *out = batch_create(w->a, in->ncols, in->types, in->nrows + 1);
+        (*out)->nrows = in->nrows;
+        for (int c = 0; c < in->ncols && in->nrows > 0; c++) {
+            memcpy((*out)->cols[c], in->cols[c], sizeof(struct datum) * (size_t)in->nrows);
+        }
+    }
+    p->batch = *w->r; /* sub-selects still get the statement's own run, through eval.ctx */
+    p->batch.arena = p->batch.eval.arena = w->a;
+    return NULL;
+}
+
+struct status *pipeline_end_batch(struct pipeline *p)
+{
+    struct writer *w = &p->w;
+    if (p->buffer == NULL) {
+        return writer_make_room(w);
+    }
+    TRY(write_buffer_add(p->buffer, w));
+    w->scratch = NULL;
+    w->pending = NULL;
+    arena_reset(w->a);
+    return NULL;
+}
+
+struct status *pipeline_each_step(struct pipeline *p, const struct batch *in, pipeline_step fn)
+{
+    if (p->buffer == NULL || in->nrows == 1) {
+        return fn(p, in);
+    }
+    SCOPED_ARENA(a);
+    struct batch row = *in;
+    row.nrows = row.cap = 1;
+    row.cols = ARENA_ARRAY(a, struct datum *, in->ncols + 1);
+    for (int i = 0; i < in->nrows; i++) {
+        for (int c = 0; c < in->ncols; c++) {
+            row.cols[c] = in->cols[c] + i;
+        }
+        TRY(run_turn(p->w.r, i));
+        TRY(fn(p, &row));
+    }
+    return NULL;
+}
+
+struct batch *table_batch(struct arena *a, const struct table_write *t, int nrows)
+{
+    struct batch *b = ARENA_NEW(a, struct batch);
+    *b = (struct batch){.ncols = t->ncolumns, .nrows = nrows, .cap = nrows, .arena = a};
+    b->types = ARENA_ARRAY(a, uint32_t, t->ncolumns + 1);
+    b->cols = ARENA_ARRAY(a, struct datum *, t->ncolumns + 1);
+    for (int c = 0; c < t->ncolumns; c++) {
+        b->types[c] = t->table->columns[c]->type;
+    }
+    return b;
+}
+
+static struct status *eval_column(struct eval_ctx *ev, const struct expr *e,
+                                  const struct batch *rows, struct datum **out)
+{
+    TRY(arena_reserve(ev->arena, sizeof(struct datum) * (size_t)rows->nrows));
+    struct datum *values = ARENA_ARRAY(ev->arena, struct datum, rows->nrows + 1);
+    TRY(expr_eval(ev, e, rows, NULL, rows->nrows, values));
+    *out = values;
+    return NULL;
+}
+
+/* ---- the rules of one table ---- */
+
+/* Adds the row to the error, with its columns in the order of the table that the statement names. */
+static struct status *failing_row(const struct type_io *io, struct status *st,
+                                  const struct table_write *t, const struct batch *rows, int i)
+{
+    SCOPED_BUF(text);
+    SCOPED_BUF(value);
+    const char *separator = "";
+    const Sherd__V1__TableDesc *named = t->root != NULL ? t->root->table : t->table;
+    for (size_t k = 0; k < named->n_columns; k++) {
+        const Sherd__V1__ColumnDesc *col = named->columns[k];
+        if (col->dropped || table_is_hidden(named, col)) {
+            continue;
+        }
+        const struct datum *d = &rows->cols[table_column(t->table, col->name)->ordinal][i];
+        buf_printf(&text, "%s%s", separator, d->is_null ? "null" : "");
+        separator = ", ";
+        if (d->is_null) {
+            continue;
+        }
+        buf_clear(&value);
+        type_output(io, col->type, d, &value);
+        if (value.len > SHOWN_BYTES_MAX) {
+            value.len = SHOWN_BYTES_MAX;
+            while (value.len > 0 && (value.data[value.len] & 0xC0) == 0x80) {
+                value.len--; /* not within a UTF-8 character */
+            }
+            buf_put(&value, "...", 3);
+        }
+        buf_put_slice(&text, buf_slice(&value));
+    }
+    return status_detail(st, "Failing row contains (%.*s).", (int)text.len,
+                         text.len > 0 ? (const char *)text.data : "");
+}
+
+/* Finds the first row for which the condition is false; *out is -1 if there is none. */
+static struct status *first_failing(struct run *r, const struct expr *cond,
+                                    const struct batch *rows, bool null_fails, int *out)
+{
+    struct datum *holds = NULL;
+    TRY(eval_column(&r->eval, cond, rows, &holds));
+    *out = -1;
+    for (int i = 0; i < rows->nrows && *out < 0; i++) {
+        if (holds[i].is_null ? null_fails : holds[i].i == 0) {
+            *out = i;
+        }
+    }
+    return NULL;
+}
+
+static struct status *check_not_null(const struct run *r, const struct table_write *t,
+                                     const struct batch *rows)
+{
+    for (int c = 0; c < t->ncolumns; c++) {
+        const Sherd__V1__ColumnDesc *col = t->table->columns[c];
+        for (int i = 0; col->not_null && !col->dropped && i < rows->nrows; i++) {
+            if (rows->cols[c][i].is_null) {
+                struct status *st = status_sql(
+                    CONSTRAINT, "23502",
+                    "null value in column \"%s\" of relation \"%s\" violates not-null constraint",
+                    col->name, t->table->name);
+                return status_about_table(failing_row(r->x->env.io, st, t, rows, i), t->table,
+                                          col->name, NULL);
+            }
+        }
+    }
+    return NULL;
+}
+
+/* The conditions of domains raise their own errors. */
+static struct status *check_conditions(struct run *r, const struct table_write *t,
+                                       const struct batch *rows)
+{
+    for (int c = 0; c < t->nchecks; c++) {
+        int i = -1;
+        TRY(first_failing(r, t->check_exprs[c], rows, false, &i));
+        if (i >= 0) {
+            const char *name = t->checks[c]->name;
+            struct status *st = status_sql(
+                CONSTRAINT, "23514", "new row for relation \"%s\" violates check constraint \"%s\"",
+                t->table->name, name);
+            return status_about_table(failing_row(r->x->env.io, st, t, rows, i), t->table, NULL,
+                                      name);
+        }
+    }
+    return NULL;
+}
+
+struct status *partition_violation(const struct run *r, const struct table_write *t,
+                                   const struct batch *rows, int i)
+{
+    struct status *st =
+        status_sql(CONSTRAINT, "23514", "new row for relation \"%s\" violates partition constraint",
+                   t->table->name);
+    return status_about_table(failing_row(r->x->env.io, st, t, rows, i), t->table, NULL, NULL);
+}
+
+/* Only a partition that the statement names has a bound here. Routing keeps those below it. */
+static struct status *check_bound(struct run *r, const struct table_write *t,
+                                  const struct batch *rows)
+{
+    int i = -1;
+    if (t->bound != NULL) {
+        TRY(first_failing(r, t->bound, rows, true, &i));
+    }
+    return i >= 0 ? partition_violation(r, t, rows, i) : NULL;
+}
+
+/* Nodes of an older release could not read arrays of other shapes. */
+static struct status *check_arrays(const struct run *r, const struct table_write *t,
+                                   const struct batch *rows)
+{
+    const struct version *v = meta_version(router_meta(r->x->env.router));
+    for (int c = 0; c < t->ncolumns && !version_has(v, FEATURE_ARRAY_SHAPES); c++) {
+        for (int i = 0; i < rows->nrows && type_element(t->row_columns[c].type) != 0; i++) {
+            struct array_shape s = {0};
+            if (!rows->cols[c][i].is_null) {
+                array_shape(&rows->cols[c][i], &s);
+            }
+            if (!array_is_plain(&s)) {
+                return version_need(v, FEATURE_ARRAY_SHAPES);
+            }
+        }
+    }
+    return NULL;
+}
+
+/* The order decides which error a row gets that breaks several rules. It is PostgreSQL's, which
+ * looks at the bound first for an update (find_partitions()) and last for an insert. */
+static struct status *check_stored(struct run *r, const struct table_write *t,
+                                   const struct batch *rows, enum plan_tag event)
+{
+    TRY(check_not_null(r, t, rows));
+    TRY(check_conditions(r, t, rows));
+    if (event == PLAN_INSERT) {
+        TRY(check_bound(r, t, rows));
+    }
+    return check_arrays(r, t, rows);
+}
+
+/* The virtual columns of indexes come last, so they can read the stored ones. */
+static struct status *compute_generated(const struct run *r, const struct table_write *t,
+                                        struct batch *rows)
+{
+    struct eval_ctx ev = r->eval;
+    ev.io = NULL; /* What is stored must not depend on the session's time zone or formats. */
+    for (int g = 0; g < t->ngenerated; g++) {
+        TRY(eval_column(&ev, t->generated[g].value, rows, &rows->cols[t->generated[g].ordinal]));
+    }
+    return NULL;
+}
+
+/* ---- before, complete, check ---- */
+
+static struct status *apply_sets(struct run *r, const struct table_write *t, struct row_change *c)
+{
+    struct batch *rows = c->new_rows = table_batch(r->arena, t, c->old_rows->nrows);
+    memcpy(rows->cols, c->old_rows->cols, sizeof(*rows->cols) * (size_t)rows->ncols);
+    for (int s = 0; s < c->nsets; s++) {
+        TRY(eval_column(&r->eval, c->sets[s].value, c->input, &rows->cols[c->sets[s].ordinal]));
+    }
+    return NULL;
+}
+
+static struct status *find_partitions(struct run *r, const struct table_write *t,
+                                      struct row_change *c)
+{
+    if (c->event == PLAN_UPDATE || t->tree != NULL) {
+        TRY(check_bound(r, t, c->new_rows));
+    }
+    return t->tree != NULL ? rows_route(r, t, r->arena, c->new_rows, &c->routed) : NULL;
+}
+
+/* Takes st, the result of find_partitions() for a row that must stay in its partition. */
+static struct status *check_stays(const struct row_change *c, struct status *st)
+{
+    bool leaves = st != NULL ? strcmp(st->sqlstate, "23514") == 0
+                             : c->routed.nleaves > 0 && c->routed.leaves[0].t != c->stays_in;
+    if (!leaves) {
+        return st;
+    }
+    status_free(st);
+    return status_detail(
+        status_new(UNSUPPORTED, "invalid ON UPDATE specification"),
+        "The result tuple would appear in a different partition than the original tuple.");
+}
+
+static struct status *stage_before(struct pipeline *p, struct row_change *c)
+{
+    struct run *r = &p->batch;
+    const struct table_write *t = &p->pw->t;
+    if (c->event != PLAN_INSERT) {
+        TRY(policies_judge(r, t, r->arena, c->old_rows,
+                           c->event == PLAN_UPDATE ? ROW_TO_UPDATE : ROW_TO_DELETE));
+        TRY(rows_virtual(r, t, r->arena, c->old_rows));
+    }
+    if (c->event == PLAN_UPDATE) {
+        TRY(apply_sets(r, t, c));
+    }
+    bool has_triggers = p->pw->triggers != NULL && p->pw->triggers->before_row != 0;
+    if (has_triggers) {
+        TRY(triggers_before_change(p, c));
+    }
+    if (c->event == PLAN_DELETE || c->is_skipped || table_has_view(t->table)) {
+        return NULL;
+    }
+    struct status *st = find_partitions(r, t, c);
+    TRY(c->stays_in != NULL ? check_stays(c, st) : st);
+    return has_triggers ? triggers_before_insert(p, c) : NULL;
+}
+
+static struct status *stage_complete(struct pipeline *p, struct row_change *c)
+{
+    struct run *r = &p->batch;
+    const struct table_write *t = &p->pw->t;
+    struct batch *rows = c->new_rows;
+    if (t->tree != NULL) { /* routing has drawn the hidden keys */
+        for (int i = 0; i < c->routed.nleaves; i++) {
+            TRY(compute_generated(r, c->routed.leaves[i].t, c->routed.leaves[i].rows));
+        }
+        rows_take_generated(t, &c->routed, rows);
+        return NULL;
+    }
+    TRY(compute_generated(r, t, rows));
+    if (c->event != PLAN_INSERT || t->rowid < 0) {
+        return NULL;
+    }
+    int64_t first = rowids_take(r->f, r->x->env.router, rows->nrows);
+    rows->cols[t->rowid] = ARENA_ARRAY(r->arena, struct datum, rows->nrows + 1);
+    for (int i = 0; i < rows->nrows; i++) {
+        rows->cols[t->rowid][i] = datum_int(first + i);
+    }
+    return hidden_keys_follow(&p->w, rows);
+}
+
+static struct status *stage_check(struct pipeline *p, const struct row_change *c)
+{
+    struct run *r = &p->batch;
+    const struct table_write *t = &p->pw->t;
+    TRY(policies_judge(r, t, r->arena, c->new_rows,
+                       c->event == PLAN_INSERT ? ROW_INSERTED : ROW_UPDATED));
+    if (t->tree == NULL) {
+        return check_stored(r, t, c->new_rows, c->event);
+    }
+    for (int i = 0; i < c->routed.nleaves; i++) {
+        TRY(check_stored(r, c->routed.leaves[i].t, c->routed.leaves[i].rows, c->event));
+    }
+    return NULL;
+}
+
+struct status *pipeline_prepare(struct pipeline *p, struct row_change *c)
+{
+    TRY(stage_before(p, c));
+    if (c->event == PLAN_DELETE || c->is_skipped || table_has_view(p->pw->t.table)) {
+        return NULL;
+    }
+    TRY(stage_complete(p, c));
+    return stage_check(p, c);
+}
+
+/* ---- views ---- */
+
+/* is_conflict: the rows are stored ones that DO UPDATE has met, and not new ones. */
+static struct status *check_views(struct pipeline *p, const struct batch *rows, bool is_conflict)
+{
+    for (const struct view_check *c = p->pw->view_checks; c != NULL; c = c->next) {
+        int i = -1;
+        if (c->is_for_conflict == is_conflict) {
+            TRY(first_failing(&p->batch, c->cond, rows, true, &i));
+        }
+        if (i >= 0 && is_conflict) {
+            return status_sql(INVALID, "55000",
+                              "conflicting row is not visible through view \"%s\"", c->view);
+        }
+        if (i >= 0) {
+            struct status *st = status_sql(
+                CONSTRAINT, "44000", "new row violates check option for view \"%s\"", c->view);
+            return failing_row(p->batch.x->env.io, st, &p->pw->t, rows, i);
+        }
+    }
+    return NULL;
+}
+
+struct status *pipeline_may_see(struct pipeline *p, const struct batch *row)
+{
+    TRY(policies_judge(&p->batch, &p->pw->t, p->batch.arena, row, ROW_IN_CONFLICT));
+    return check_views(p, row, true);
+}
+
+/* ---- write, after ---- */
+
+struct status *returning_rows(struct run *r, const struct plan_write *pw, const struct batch *rows,
+                              const struct batch *input, struct batch_list *out)
+{
+    int n = pw->nreturning;
+    if (n == 0 || rows->nrows == 0) {
+        return NULL;
+    }
+    struct arena *a = r->arena;
+    TRY(arena_reserve(a, (size_t)rows->nrows * (size_t)n * sizeof(struct datum) * 2));
+    int ninput = input == NULL ? 0 : input->ncols;
+    struct batch both = {
+        .ncols = rows->ncols + ninput, .nrows = rows->nrows, .cap = rows->nrows, .arena = a};
+    both.cols = ARENA_ARRAY(a, struct datum *, both.ncols + 1);
+    both.types = ARENA_ARRAY(a, uint32_t, both.ncols + 1);
+    for (int c = 0; c < rows->ncols; c++) {
+        both.types[c] = rows->types[c];
+        both.cols[c] = rows->cols[c];
+    }
+    for (int c = 0; c < ninput; c++) {
+        both.types[rows->ncols + c] = input->types[c];
+        both.cols[rows->ncols + c] = input->cols[c];
+    }
+    uint32_t *types = ARENA_ARRAY(a, uint32_t, n);
+    for (int i = 0; i < n; i++) {
+        types[i] = pw->returning[i]->type;
+    }
+    struct batch *b = batch_create(a, n, types, rows->nrows);
+    b->nrows = rows->nrows;
+    for (int i = 0; i < n; i++) {
+        TRY(expr_eval(&r->eval, pw->returning[i], &both, NULL, rows->nrows, b->cols[i]));
+    }
+    struct arena *kept = r->x->arena; /* the arena of r may last for one batch only */
+    TRY(arena_reserve(kept, batch_bytes(b)));
+    TRY(batch_deep_copy(kept, b, &b));
+    batch_list_add(kept, out, b);
+    return NULL;
+}
+
+static const struct batch *some_rows(struct arena *a, const struct batch *all, int first, int n)
+{
+    if (n == all->nrows) {
+        return all;
+    }
+    struct batch *some = ARENA_NEW(a, struct batch);
+    *some =
+        (struct batch){.ncols = all->ncols, .nrows = n, .cap = n, .types = all->types, .arena = a};
+    some->cols = ARENA_ARRAY(a, struct datum *, all->ncols + 1);
+    for (int c = 0; c < all->ncols; c++) {
+        some->cols[c] = all->cols[c] + first;
+    }
+    return some;
+}
+
+/* The rows with xmin as one more column. */
+static const struct batch *with_versions(struct arena *a, const struct batch *rows,
+                                         struct datum *versions)
+{
+    struct batch *wider = ARENA_NEW(a, struct batch);
+    *wider = *rows;
+    wider->cols = ARENA_ARRAY(a, struct datum *, rows->ncols + 1);
+    wider->types = ARENA_ARRAY(a, uint32_t, rows->ncols + 1);
+    for (int c = 0; c < rows->ncols; c++) {
+        wider->cols[c] = rows->cols[c];
+        wider->types[c] = rows->types[c];
+    }
+    wider->cols[rows->ncols] = versions;
+    wider->types[wider->ncols++] = TYPE_XID;
+    return wider;
+}
+
+struct stored_row pipeline_new_row(struct pipeline *p, const struct row_change *c, int i)
+{
+    if (p->pw->t.tree == NULL) {
+        return (struct stored_row){&p->pw->t, row_of(p->batch.arena, c->new_rows, i)};
+    }
+    const struct row_place *place = &c->routed.places[i];
+    const struct leaf_rows *leaf = &c->routed.leaves[place->leaf];
+    return (struct stored_row){leaf->t, row_of(p->batch.arena, leaf->rows, place->row)};
+}
+
+/* The write stage for row i, and the part of the after stage that goes row by row. */
+static struct status *apply_row(struct pipeline *p, const struct row_change *c, int i)
+{
+    struct run *r = &p->batch;
+    struct stored_row from = {0};
+    struct stored_row to = {0};
+    if (c->event != PLAN_INSERT) {
+        TRY(row_stored(r, &p->pw->t, r->arena, row_of(r->arena, c->old_rows, i), &from));
+    }
+    if (c->event != PLAN_DELETE && !c->is_only_deleted) {
+        to = pipeline_new_row(p, c, i);
+    }
+    TRY(write_row(&p->w, from, to));
+    if (p->w.pending != NULL) {
+        TRY(arena_reserve(p->w.pending->keys.a, 0));
+    }
+    return p->pw->triggers != NULL ? triggers_after_row(p, c, i, from, to)
+                                   : foreign_row_changed(&p->w, from, to);
+}
+
+struct status *pipeline_apply(struct pipeline *p, const struct row_change *c, int first, int n)
+{
+    struct run *r = &p->batch;
+    const struct plan_write *pw = p->pw;
+    if (c->is_skipped) {
+        return c->is_only_deleted ? apply_row(p, c, first) : NULL;
+    }
+    int nstored = table_has_view(pw->t.table) ? 0 : n; /* INSTEAD OF triggers have done the work */
+    struct datum *versions = pw->returns_version ? ARENA_ARRAY(r->arena, struct datum, n) : NULL;
+    p->w.notes_version = pw->returns_version;
+    for (int i = 0; i < nstored; i++) {
+        TRY(run_turn(r, i));
+        TRY(apply_row(p, c, first + i));
+        if (versions != NULL) {
+            versions[i] = c->event == PLAN_DELETE ? c->input->cols[pw->old_version_col][first + i]
+                                                  : datum_int(p->w.version);
+        }
+    }
+    if (p->buffer != NULL && p->w.upsert == NULL) { /* code in RETURNING sees the row */
+        TRY(write_buffer_add(p->buffer, &p->w));
+    }
+    if (pw->cte == NULL) { /* the command tag counts the statement's own rows */
+        r->x->rows_affected += (uint64_t)n;
+    }
+    if (pw->view_checks == NULL && pw->nreturning == 0) {
+        return NULL;
+    }
+    const struct batch *rows =
+        some_rows(r->arena, c->event == PLAN_DELETE ? c->old_rows : c->new_rows, first, n);
+    if (c->event != PLAN_DELETE) {
+        TRY(check_views(p, rows, false));
+    }
+    const struct batch *input = c->input != NULL ? some_rows(r->arena, c->input, first, n) : NULL;
+    if (versions != NULL) {
+        rows = with_versions(r->arena, rows, versions);
+    }
+    return returning_rows(r, pw, rows, input, &p->returned);
+}
+
+struct status *pipeline_push(struct pipeline *p, struct row_change *c)
+{
+    int n = c->event == PLAN_INSERT ? c->new_rows->nrows : c->old_rows->nrows;
+    if (n == 0) {
+        return NULL;
+    }
+    TRY(pipeline_prepare(p, c));
+    return pipeline_apply(p, c, 0, n);
+}

@@ -1,0 +1,54 @@
+/* See write_scope.h. */
+#include "write_scope.h"
+
+#include "exec/trigger/triggers.h"
+
+#include "sql/operator_impl.h"
+
+struct status *write_scope_begin(struct write_scope *s, struct run *r)
+{
+    struct exec *x = r->x;
+    s->r = NULL;
+    if (r->plan->write_mode == WRITE_PLAIN || x->deferred == NULL) {
+        return NULL;
+    }
+    TRY(txn_view_open(r->f, x->txn, r->arena, TXN_VIEW_STATEMENT, &s->view));
+    s->r = r;
+    s->outer_view = txn_use_view(x->txn, s->view);
+    s->is_stepwise = r->plan->write_mode == WRITE_STEPWISE;
+    if (s->is_stepwise) {
+        triggers_of(r); /* With a queue, the checks of foreign keys wait for the last row. */
+        write_buffer_open(&s->buffer, r, s->view);
+    }
+    return NULL;
+}
+
+void write_scope_add(struct write_scope *s, struct pipeline *p)
+{
+    if (s->r != NULL || p->pw->triggers != NULL) {
+        p->w.ends_transaction = false;
+    }
+    if (s->r == NULL) {
+        return;
+    }
+    p->w.early = EARLY_NONE;
+    p->w.checks_unchanged = true;
+    if (s->is_stepwise) {
+        p->buffer = &s->buffer;
+        p->w.a = op_arena(s->r->arena);
+        p->w.pending = NULL; /* earlier rows are written before an upsert looks */
+    }
+}
+
+struct status *write_scope_end(struct write_scope *s, struct status *st)
+{
+    if (s->r == NULL) {
+        return st;
+    }
+    if (s->is_stepwise) {
+        st = write_buffer_close(&s->buffer, st, false);
+    }
+    txn_use_view(s->r->x->txn, s->outer_view);
+    s->r = NULL;
+    return st;
+}

@@ -1,0 +1,696 @@
+/*
+ * Functions that need the session: sequences, identity, settings. Those that read the catalog
+ * (pg_get_indexdef and its like) are pg_catalog/'s: system_function().
+ */
+#include "session/session_internal.h"
+#include "transaction_ids.h"
+
+#include "search_names.h"
+#include "sql/extension.h"
+#include "session/routine/table_functions.h"
+#include "analyze/large_use.h"
+#include "catalog/routine_names.h"
+#include "catalog/names.h"
+#include "catalog/type_facts.h"
+#include "session/identity.h"
+#include "input_check.h"
+#include "session/routine/routine_frame.h"
+#include "schema/schema_txn.h"
+#include "schema/sequence_locks.h"
+#include "sequence_blocks.h"
+
+#include "base/check.h"
+#include "base/mem.h"
+#include "base/release.h"
+#include "sql/array.h"
+#include "analyze/routine/index_code.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+static bool is_named(const struct func_def *f, const char *name)
+{
+    return strcmp(f->name, name) == 0;
+}
+
+/* A sequence by its text name ("s", "public.s", "\"S\"") or oid. */
+static struct status *find_sequence(struct session *s, const struct plan_env *env,
+                                    const struct func_def *func, const struct datum *d,
+                                    const Sherd__V1__SequenceDesc **out)
+{
+    (void)s;
+    if (func->args[0] == TYPE_OID || func->args[0] == TYPE_REGCLASS) {
+        *out = catalog_sequence_by_id(env->catalog, (uint64_t)d->i);
+        const Sherd__V1__TableDesc *t =
+            *out == NULL ? catalog_table_by_id(env->catalog, (uint32_t)d->i) : NULL;
+        if (t != NULL) {
+            return status_sql(INVALID, "42809", "\"%s\" is not a sequence", t->name);
+        }
+        return *out != NULL ? NULL
+                            : status_sql(NOT_FOUND, "42P01",
+                                         "sequence with OID %lld does not exist", (long long)d->i);
+    }
+    char parts[2][64] = {{0}, {0}};
+    int n = 0;
+    size_t len = 0;
+    bool in_quote = false;
+    for (uint32_t i = 0; i < d->len; i++) {
+        char ch = (char)d->p[i];
+        if (ch == '"') {
+            in_quote = !in_quote;
+        } else if (ch == '.' && !in_quote && n == 0) {
+            n = 1;
+            len = 0;
+        } else if (len < 63) {
+            parts[n][len++] = in_quote || ch < 'A' || ch > 'Z' ? ch : (char)(ch + 32);
+        }
+    }
+    *out = NULL;
+    if (n == 1) {
+        const Sherd__V1__SchemaDesc *schema = plan_env_find(env, slice_str(parts[0]));
+        if (schema != NULL) {
+            *out = catalog_sequence(env->catalog, schema->id, slice_str(parts[1]));
+        }
+    } else {
+        for (int i = 0; i < env->search_path_count && *out == NULL; i++) {
+            *out = catalog_sequence(env->catalog, env->search_path[i], slice_str(parts[0]));
+        }
+    }
+    return *out != NULL ? NULL
+                        : status_sql(NOT_FOUND, "42P01", "relation \"%.*s\" does not exist",
+                                     (int)d->len, (const char *)d->p);
+}
+
+static struct session_sequence *sequence_state(struct session *s, uint64_t id)
+{
+    struct session_sequence *q = NULL;
+    HASH_FIND(hh, s->sequences, &id, sizeof(id), q);
+    if (q == NULL) {
+        q = MEM_NEW(struct session_sequence);
+        q->id = id;
+        HASH_ADD(hh, s->sequences, id, sizeof(q->id), q);
+    }
+    return q;
+}
+
+/* A sequence that this transaction has made or restarted: nobody else has it, it stands in the
+ * transaction. PostgreSQL's nextval() as metadata/ has it for the others. */
+static struct status *own_nextval(struct session *s, const Sherd__V1__SequenceDesc *d,
+                                  Sherd__V1__SequenceState *state, struct datum *out)
+{
+    int64_t value = state->last;
+    bool fits = !state->called || !__builtin_add_overflow(value, d->increment, &value);
+    if (!fits || value > d->max || value < d->min) {
+        if (!d->cycle) {
+            return status_sql(LIMIT, "2200H", "nextval: reached %s value of sequence \"%s\" (%lld)",
+                              d->increment > 0 ? "maximum" : "minimum", d->name,
+                              (long long)(d->increment > 0 ? d->max : d->min));
+        }
+        value = d->increment > 0 ? d->min : d->max;
+    }
+    state->last = value;
+    state->called = true;
+    sequence_state(s, d->id)->value = value;
+    s->last_sequence = d->id;
+    *out = datum_int(value);
+    return NULL;
+}
+
+static Sherd__V1__SequenceState *own_state(struct session *s, uint64_t id)
+{
+    return s->schema != NULL ? schema_sequence(s->schema, id) : NULL;
+}
+
+/* Waits for a transaction that is altering the sequence, and follows what it has committed. */
+static struct status *await_unlocked(struct session *s, struct sequence_block *b)
+{
+    struct router *r = s->router;
+    if (b->unlocked_at == meta_revision(r->meta)) {
+        return NULL;
+    }
+    if (sequence_locked_by(r, b->id, 0) == 0) {
+        b->unlocked_at = meta_revision(r->meta);
+    } else {
+        struct sequence_user user = {.txn = s->txn,
+                                     .own_job = s->schema != NULL ? schema_job(s->schema) : 0,
+                                     .session = s->id,
+                                     .lock_timeout_ms = settings_values(s)->lock_timeout_ms};
+        TRY(sequence_await(fiber_current(), r, b->id, &user));
+    }
+    struct catalog *c = catalog_current(r->catalog);
+    sequence_block_check(b, c);
+    catalog_unref(c);
+    return NULL;
+}
+
+static struct status *nextval(struct session *s, const struct catalog *c,
+                              const Sherd__V1__SequenceDesc *d, struct datum *out)
+{
+    Sherd__V1__SequenceState *own = own_state(s, d->id);
+    if (own != NULL) {
+        return own_nextval(s, d, own, out);
+    }
+    int64_t again;
+    if (replay_draw(s, d->id, &again)) {
+        sequence_state(s, d->id)->value = again;
+        s->last_sequence = d->id;
+        *out = datum_int(again);
+        return NULL;
+    }
+    struct sequence_block *b = sequence_block_of(s->router, d->id);
+    TRY(await_unlocked(s, b));
+    sequence_block_check(b, c);
+    int64_t value;
+    TRY(sequence_block_draw(fiber_current(), s->router, b, d, &value));
+    struct session_sequence *q = sequence_state(s, d->id);
+    q->value = value;
+    s->last_sequence = d->id;
+    replay_drawn(s, d->id, q->value);
+    *out = datum_int(q->value);
+    return NULL;
+}
+
+static struct status *setval(struct session *s, const Sherd__V1__SequenceDesc *d,
+                             const struct datum *args, int nargs, struct datum *out)
+{
+    int64_t v = args[1].i;
+    if (v < d->min || v > d->max) {
+        return status_sql(INVALID, "22003",
+                          "setval: value %lld is out of bounds for sequence \"%s\" (%lld..%lld)",
+                          (long long)v, d->name, (long long)d->min, (long long)d->max);
+    }
+    Sherd__V1__MetaSequenceRequest r = SHERD__V1__META_SEQUENCE_REQUEST__INIT;
+    r.sequence_id = d->id;
+    r.set = true;
+    r.value = v;
+    r.called = nargs < 3 || args[2].i != 0;
+    Sherd__V1__SequenceState *own = own_state(s, d->id);
+    TRY(own == NULL ? await_unlocked(s, sequence_block_of(s->router, d->id)) : NULL);
+    if (own != NULL) {
+        own->last = v;
+        own->called = r.called;
+        if (r.called) {
+            sequence_state(s, d->id)->value = v;
+        }
+        *out = datum_int(v);
+        return NULL;
+    }
+    int64_t first, increment;
+    uint32_t count;
+    TRY(meta_sequence(fiber_current(), s->router->meta, &r, &first, &increment, &count));
+    sequence_block_drop(sequence_block_of(s->router, d->id));
+    if (r.called) {
+        sequence_state(s, d->id)->value = v;
+    }
+    *out = datum_int(v);
+    return NULL;
+}
+
+struct status *sequence_look(struct fiber *f, struct session *s, const struct catalog *c,
+                             const Sherd__V1__SequenceDesc *d, int64_t *out_last, bool *out_called)
+{
+    const Sherd__V1__SequenceState *own = own_state(s, d->id);
+    if (own != NULL) {
+        *out_last = own->last;
+        *out_called = own->called;
+        return NULL;
+    }
+    struct sequence_block *b = sequence_block_of(s->router, d->id);
+    sequence_block_check(b, c);
+    struct sequence_rest rest = sequence_block_rest(s->router, b);
+    if (rest.is_leased) {
+        *out_last = rest.after;
+        *out_called = true;
+        return NULL;
+    }
+    TRY(version_need(meta_version(s->router->meta), FEATURE_SEQUENCE_LOOK));
+    Sherd__V1__MetaSequenceRequest r = SHERD__V1__META_SEQUENCE_REQUEST__INIT;
+    int64_t increment;
+    uint32_t count;
+    r.sequence_id = d->id;
+    r.look = true;
+    sequence_rest_offer(&rest, &r);
+    TRY(meta_sequence(f, s->router->meta, &r, out_last, &increment, &count));
+    *out_called = count > 0;
+    return NULL;
+}
+
+static struct datum text_datum(struct arena *a, const char *text)
+{
+    return datum_bytes(arena_copy(a, slice_str(text)));
+}
+
+/* ---- names of what the catalog numbers: struct type_names ---- */
+
+static const struct {
+    type_oid type;
+    uint32_t writer, reader; /* functions of system_function() */
+} named_types[] = {
+    {TYPE_REGCLASS, 12005, 1079},
+    {TYPE_REGNAMESPACE, 12006, 12007},
+    {TYPE_REGROLE, 12008, 12009},
+};
+
+static struct status *ask_catalog(struct session *s, uint32_t func, struct arena *a,
+                                  const struct datum *arg, struct datum *out)
+{
+    struct catalog *c = session_catalog(s);
+    struct exec x = {.arena = a};
+    bool is_known = false;
+    session_env(s, c, &x.env);
+    struct status *st =
+        session_hooks(s)->catalog_function(NULL, &x, func_by_id(func), arg, 1, out, &is_known);
+    catalog_unref(c);
+    return st == NULL && !is_known ? status_new(INTERNAL, "function %u has no answer", func) : st;
+}
+
+/* Functions that read and write types are in no function table but the catalog's. */
+static bool put_type_function(type_oid type, int64_t id, struct buf *out)
+{
+    const char *name = type_function_name((uint32_t)id);
+    if (name == NULL) {
+        return false;
+    }
+    buf_printf(out, "%s", name);
+    if (type == TYPE_REGPROCEDURE) {
+        static const char *const with_modifier[] = {
+            "array_in", "bpcharin",     "varcharin",      "numeric_in", "record_in",
+            "time_in",  "timestamp_in", "timestamptz_in", "interval_in"};
+        const char *args = "(cstring)";
+        for (size_t i = 0; i < sizeof(with_modifier) / sizeof(*with_modifier); i++) {
+            args = strcmp(name, with_modifier[i]) == 0 ? "(cstring,oid,integer)" : args;
+        }
+        buf_printf(out, "%s", args);
+    }
+    return true;
+}
+
+static bool put_name(void *ctx, type_oid type, int64_t id, struct buf *out)
+{
+    bool is_put = false;
+    if (type == TYPE_REGTYPE || type_is_user(type)) {
+        return user_type_put(ctx, type, id, out);
+    }
+    if (type == TYPE_REGCONFIG || type == TYPE_REGDICTIONARY) {
+        return session_search_put(ctx, type, id, out);
+    }
+    if (type == TYPE_REGPROC || type == TYPE_REGPROCEDURE || type == TYPE_REGOPERATOR) {
+        struct plan_env env;
+        session_env(ctx, session_catalog(ctx), &env);
+        is_put = routine_name_put(&env, type, (uint32_t)id, out);
+        catalog_unref(env.catalog);
+        return is_put || (type != TYPE_REGOPERATOR && put_type_function(type, id, out));
+    }
+    for (size_t i = 0; i < sizeof(named_types) / sizeof(*named_types); i++) {
+        if (named_types[i].type == type) {
+            struct arena *a = arena_create(0);
+            struct datum arg = datum_int(id), name = DATUM_NULL;
+            is_put = !status_consume(ask_catalog(ctx, named_types[i].writer, a, &arg, &name)) &&
+                     !name.is_null;
+            if (is_put) {
+                buf_put_slice(out, datum_slice(&name));
+            }
+            arena_destroy(a);
+        }
+    }
+    return is_put;
+}
+
+static struct status *find_name(void *ctx, type_oid type, struct slice name, int64_t *out_id)
+{
+    if (type == TYPE_REGTYPE || type_is_user(type)) {
+        return user_type_find(ctx, type, name, out_id);
+    }
+    if (type == TYPE_REGCONFIG || type == TYPE_REGDICTIONARY) {
+        return session_search_find(ctx, type, name, out_id);
+    }
+    struct arena *a = arena_create(0);
+    struct status *st = NULL;
+    *out_id = 0;
+    if (type == TYPE_REGPROC || type == TYPE_REGPROCEDURE) {
+        size_t schema = slice_has_prefix(name, slice_str("pg_catalog.")) ? 11 : 0;
+        char *text = arena_strndup(a, name.data + schema, name.len - schema);
+        text[strcspn(text, "(")] = '\0';
+        *out_id = type_function_oid(text);
+    }
+    if (*out_id == 0 &&
+        (type == TYPE_REGPROC || type == TYPE_REGPROCEDURE || type == TYPE_REGOPERATOR)) {
+        struct plan_env env;
+        uint32_t oid = 0;
+        session_env(ctx, session_catalog(ctx), &env);
+        st = routine_name_find(&env, type, name, &oid);
+        catalog_unref(env.catalog);
+        *out_id = oid;
+    }
+    for (size_t i = 0; i < sizeof(named_types) / sizeof(*named_types); i++) {
+        if (named_types[i].type == type) {
+            struct datum arg = datum_bytes(name), id = DATUM_NULL;
+            st = ask_catalog(ctx, named_types[i].reader, a, &arg, &id);
+            *out_id = id.is_null ? 0 : id.i;
+        }
+    }
+    arena_destroy(a);
+    if (st == NULL && *out_id == 0 && type == TYPE_REGOPERATOR) {
+        return status_sql(NOT_FOUND, "42883", "operator does not exist: %.*s", (int)name.len,
+                          (const char *)name.data);
+    }
+    return st != NULL || *out_id != 0
+               ? st
+               : status_sql(NOT_FOUND, "42883", "function \"%.*s\" does not exist", (int)name.len,
+                            (const char *)name.data);
+}
+
+const struct type_names session_names = {.put = put_name,
+                                         .find = find_name,
+                                         .labels = user_type_labels,
+                                         .fields = user_type_fields,
+                                         .judge = user_type_judge,
+                                         .search_recipe = session_search_recipe};
+
+void session_output(struct session *s, type_oid type, const struct datum *d, struct buf *out)
+{
+    type_output(s != NULL ? &s->io : NULL, type, d, out);
+}
+
+void session_forget_sequences(struct session *s)
+{
+    struct session_sequence *q, *tmp;
+    HASH_ITER(hh, s->sequences, q, tmp)
+    {
+        HASH_DEL(s->sequences, q);
+        mem_free(q);
+    }
+    s->last_sequence = 0;
+}
+
+static struct status *transaction_status(struct session *s, struct arena *a, const struct datum *id,
+                                         struct datum *out)
+{
+    char *text = arena_strndup(a, id->p, id->len), *dot, *end = text;
+    uint64_t incarnation = strtoull(text, &dot, 10);
+    uint64_t counter = *dot == '.' ? strtoull(dot + 1, &end, 10) : 0;
+    if (incarnation == 0 || counter == 0 || *end != '\0') {
+        return status_hint(
+            status_new(INVALID, "invalid transaction id: \"%s\"", text),
+            "It is two numbers with a dot between, as sherd_transaction_id() gives.");
+    }
+    const char *answer;
+    TRY(txn_outcome(fiber_current(), s->router, incarnation, counter, &answer));
+    *out = answer != NULL ? text_datum(a, answer) : DATUM_NULL;
+    return NULL;
+}
+
+/* with_implied: also those that are searched first without being named. */
+static struct datum current_schemas(const struct plan_env *env, struct arena *a, bool with_implied)
+{
+    struct datum names[SEARCH_PATH_MAX + 1];
+    int n = 0, first = env->search_path_count > 0 && env->search_path[0] == env->temp_schema &&
+                       !env->creates_temporary;
+    bool names_catalog = false;
+    for (int i = 0; i < env->search_path_count; i++) {
+        names_catalog |= env->search_path[i] == SCHEMA_OID_PG_CATALOG;
+    }
+    if (with_implied && first > 0) {
+        names[n++] = text_datum(a, schema_name(env->catalog, env->temp_schema));
+    }
+    if (with_implied && !names_catalog) {
+        names[n++] = text_datum(a, "pg_catalog");
+    }
+    for (int i = first; i < env->search_path_count; i++) {
+        names[n++] = text_datum(a, schema_name(env->catalog, env->search_path[i]));
+    }
+    return array_build(a, TYPE_NAME, names, n);
+}
+
+/* One call of a function that needs the session. */
+struct session_call {
+    struct session *s;
+    const struct plan_env *env;
+    const struct func_def *func;
+    const struct datum *args;
+    int nargs;
+    struct arena *a;
+    struct datum *out;
+};
+
+/* WHERE CURRENT OF */
+static struct status *current_of(const struct session_call *c)
+{
+    const char *name = arena_strndup(c->a, c->args[0].p, c->args[0].len);
+    const struct portal *p = session_portal(c->s, slice_str(name));
+    if (p != NULL && p->is_held) {
+        return status_sql(INVALID, "24000", "cursor \"%s\" is held from a previous transaction",
+                          name);
+        }
+        return p == NULL || p->plan == NULL
+                   ? status_sql(NOT_FOUND, "34000", "cursor \"%s\" does not exist", name)
+                   : plan_row_key(p->plan, &p->row, name, (uint64_t)c->args[1].i, (int)c->args[2].i,
+                                  c->out);
+}
+
+static struct status *sequence_function(const struct session_call *c)
+{
+    const Sherd__V1__SequenceDesc *d;
+    TRY(find_sequence(c->s, c->env, c->func, &c->args[0], &d));
+    TRY(identity_may_call(c->s, c->func->name, d->id));
+    if (!is_named(c->func, "currval") && d->schema_id != c->env->temp_schema) {
+        char what[32];
+        snprintf(what, sizeof(what), "%s()", c->func->name);
+        TRY(session_may_write(c->s, what));
+    }
+    if (is_named(c->func, "nextval")) {
+        return nextval(c->s, c->env->catalog, d, c->out);
+    }
+    if (is_named(c->func, "setval")) {
+        replay_give_up(c->s);
+        return setval(c->s, d, c->args, c->nargs, c->out);
+    }
+    struct session_sequence *q = NULL;
+    uint64_t id = d->id;
+    HASH_FIND(hh, c->s->sequences, &id, sizeof(id), q);
+    if (q == NULL) {
+        return status_sql(INVALID, "55000",
+                          "currval of sequence \"%s\" is not yet defined in this session", d->name);
+    }
+    *c->out = datum_int(q->value);
+    return NULL;
+}
+
+static struct status *lastval(const struct session_call *c)
+{
+    if (catalog_sequence_by_id(c->env->catalog, c->s->last_sequence) == NULL) {
+        return status_sql(INVALID, "55000", "lastval is not yet defined in this session");
+    }
+    TRY(identity_may_call(c->s, c->func->name, c->s->last_sequence));
+    *c->out = datum_int(sequence_state(c->s, c->s->last_sequence)->value);
+    return NULL;
+}
+
+static struct status *user_name(const struct session_call *c)
+{
+    *c->out = text_datum(c->a, is_named(c->func, "session_user")
+                                   ? session_setting(c->s, "session_authorization")
+                                   : identity_of(c->s, c->env->catalog)->name);
+    return NULL;
+}
+
+static struct status *system_user(const struct session_call *c)
+{
+    *c->out = c->s->login_method == NULL
+                  ? DATUM_NULL
+                  : text_datum(c->a, arena_printf(c->a, "%s%s", c->s->login_method, c->s->user));
+    return NULL;
+}
+
+static struct status *of_type_name(const struct session_call *c)
+{
+    return type_name_function(c->env, c->func, c->args, c->a, c->out);
+}
+
+static struct status *database_name(const struct session_call *c)
+{
+    *c->out = text_datum(c->a, c->s->database);
+    return NULL;
+}
+
+static struct status *schema_names(const struct session_call *c)
+{
+    *c->out = current_schemas(c->env, c->a, c->nargs > 0 && c->args[0].i != 0);
+    *c->out = c->nargs > 0 ? *c->out : array_get(c->out, 1);
+    return NULL;
+}
+
+static struct status *my_temp_schema(const struct session_call *c)
+{
+    *c->out = datum_int(c->env->temp_schema);
+    return NULL;
+}
+
+static struct status *is_other_temp_schema(const struct session_call *c)
+{
+    const Sherd__V1__SchemaDesc *d = catalog_schema_by_id(c->env->catalog, (uint32_t)c->args[0].i);
+    *c->out = datum_bool(d != NULL && d->temp_node != 0 && d->id != c->env->temp_schema);
+    return NULL;
+}
+
+static struct status *version_text(const struct session_call *c)
+{
+    const char *version = c->env->is_postgres_17 ? release_server_version_17 : release_server_version;
+    *c->out = text_datum(c->a, arena_printf(c->a, "PostgreSQL %s", version));
+    return NULL;
+}
+
+static struct status *backend_pid(const struct session_call *c)
+{
+    *c->out = datum_int((int64_t)c->s->id);
+    return NULL;
+}
+
+static struct status *snapshot_timestamp(const struct session_call *c)
+{
+    uint64_t ts;
+    TRY(session_need_txn(c->s, false, true));
+    TRY(txn_read_timestamp(fiber_current(), c->s->txn, &ts));
+    *c->out = datum_int((int64_t)ts);
+    return NULL;
+}
+
+static struct status *export_snapshot(const struct session_call *c)
+{
+    return snapshot_export(c->s, c->a, c->out);
+}
+
+static struct status *transaction_id(const struct session_call *c)
+{
+    uint64_t incarnation, counter;
+    TRY(session_need_txn(c->s, false, true));
+    txn_id(c->s->txn, &incarnation, &counter);
+    *c->out = text_datum(c->a, arena_printf(c->a, "%llu.%llu", (unsigned long long)incarnation,
+                                            (unsigned long long)counter));
+    return NULL;
+}
+
+static struct status *transaction_outcome(const struct session_call *c)
+{
+    return transaction_status(c->s, c->a, &c->args[0], c->out);
+}
+
+/* The client's statement, also when stored code asks. */
+static struct status *client_statement(const struct session_call *c)
+{
+    struct slice text = slice_str(c->s->activity.query);
+    for (const struct watch *w = c->s->activity.watch; w != NULL; w = w->outer) {
+        text = w->text;
+    }
+    *c->out = text_datum(c->a, arena_strndup(c->a, (const char *)text.data, text.len));
+    return NULL;
+}
+
+static struct status *setting_function(const struct session_call *c)
+{
+    char *name = arena_strndup(c->a, c->args[0].p, c->args[0].len);
+    if (is_named(c->func, "set_config")) {
+        TRY(settings_set_config(c->s, datum_slice(&c->args[0]),
+                                c->args[1].is_null
+                                    ? (struct slice){0}
+                                    : slice_str(arena_strndup(c->a, c->args[1].p, c->args[1].len)),
+                                c->nargs > 2 && c->args[2].i != 0));
+    }
+    const char *v = session_setting(c->s, name);
+    if (v == NULL) {
+        if (c->nargs > 1 && is_named(c->func, "current_setting") && c->args[1].i != 0) {
+            *c->out = DATUM_NULL;
+            return NULL;
+        }
+        return status_sql(NOT_FOUND, "42704", "unrecognized configuration parameter \"%s\"", name);
+    }
+    *c->out = text_datum(c->a, v);
+    return NULL;
+}
+
+struct session_function {
+    const char *name;
+    struct status *(*run)(const struct session_call *c);
+};
+
+/* Sorted by name. Advisory locks, NOTIFY, signals and the services have lists of their own. */
+static const struct session_function functions[] = {
+    {"current_catalog", database_name},
+    {"current_database", database_name},
+    {"current_query", client_statement},
+    {"current_role", user_name},
+    {"current_schema", schema_names},
+    {"current_schemas", schema_names},
+    {"current_setting", setting_function},
+    {"current_user", user_name},
+    {"currval", sequence_function},
+    {"lastval", lastval},
+    {"nextval", sequence_function},
+    {"pg_backend_pid", backend_pid},
+    {"pg_basetype", of_type_name},
+    {"pg_export_snapshot", export_snapshot},
+    {"pg_input_error_info", of_type_name},
+    {"pg_input_is_valid", of_type_name},
+    {"pg_is_other_temp_schema", is_other_temp_schema},
+    {"pg_my_temp_schema", my_temp_schema},
+    {"session_user", user_name},
+    {"set_config", setting_function},
+    {"setval", sequence_function},
+    {"sherd_current_of", current_of},
+    {"sherd_snapshot", snapshot_timestamp},
+    {"sherd_transaction_id", transaction_id},
+    {"sherd_transaction_status", transaction_outcome},
+    {"system_user", system_user},
+    {"to_regtypemod", of_type_name},
+    {"user", user_name},
+    {"version", version_text},
+};
+
+static int by_name(const void *name, const void *function)
+{
+    return strcmp(name, ((const struct session_function *)function)->name);
+}
+
+struct status *session_function(struct session *s, const struct plan_env *env,
+                                const struct func_def *func, const struct datum *args, int nargs,
+                                struct arena *a, struct datum *out)
+{
+    if (routine_of(func) != NULL) {
+        return routine_evaluate(s, routine_of(func), args, a, out);
+    }
+    if (s->seal != NULL) {
+        return sealed_check_function(func);
+    }
+    const struct session_function *own =
+        bsearch(func->name, functions, sizeof(functions) / sizeof(functions[0]),
+                sizeof(functions[0]), by_name);
+    if (own != NULL) {
+        return own->run(&(struct session_call){s, env, func, args, nargs, a, out});
+    }
+    if (extension_of(func->id) == EXTENSION_TABLEFUNC) {
+        return table_function(s, func, args, nargs, a, out);
+    }
+    if (large_use_of_function(func) != LARGE_USE_NONE) {
+        return session_hooks(s)->large_function(s, func, args, a, out);
+    }
+    bool is_known = false;
+    TRY(advisory_function(s, func, args, nargs, out, &is_known));
+    if (!is_known) {
+        TRY(notify_function(s, func, args, a, out, &is_known));
+    }
+    if (!is_known) {
+        TRY(signal_function(s, func, args, nargs, out, &is_known));
+    }
+    if (!is_known) {
+        TRY(xid_function(s, func, args, a, out, &is_known));
+    }
+    if (is_known) {
+        return NULL;
+    }
+    struct exec x = {.env = *env, .arena = a};
+    TRY(session_hooks(s)->catalog_function(fiber_current(), &x, func, args, nargs, out, &is_known));
+    if (!is_known) {
+        return status_new(UNSUPPORTED, "function %s() is not supported", func->name);
+    }
+    return NULL;
+}

@@ -1,0 +1,396 @@
+/*
+ * The ladder: what is run again when a try fails, for everything that a session runs.
+ *
+ *   PLAN       nothing of it stands: it is undone, the newer catalog is waited for, it is planned
+ *   SAME_TXN   it is undone to its begin, the snapshot moves (W4), the locks stay
+ *   NEW_TXN    the transaction is rolled back: the statement is all that it has
+ *   REPLAY     the transaction is rolled back, and all that it has run comes first (replay.c)
+ *
+ * The lowest rung that may help is taken; one that does not hold leads to the next. Once the client
+ * has been told something of the statement only REPLAY is left, which leaves out what it knows.
+ *
+ * An inner statement (inner.h) takes only PLAN and SAME_TXN. What those do not mend goes to the
+ * client's statement, which then runs again with all its inner statements.
+ */
+#include "session/session_internal.h"
+
+#include "conflict_report.h"
+#include "exec/write/write_buffer.h"
+#include "schema/schema_waits.h"
+
+#include "base/check.h"
+#include "base/metrics.h"
+
+#define TRIES_MAX 30
+#define EXCUSED_TRIES_MAX 5000
+
+/* ---- PLAN ---- */
+
+/* The SCHEMA jobs that have the plan's tables. */
+static int changing_jobs(const struct plan *p, const struct catalog *c, uint64_t *out, int cap)
+{
+    const struct plan_dep *deps;
+    int ndeps = plan_deps(p, &deps), n = 0;
+    for (int i = 0; i < ndeps && n < cap; i++) {
+        const Sherd__V1__TableDesc *t = catalog_table_by_id(c, deps[i].id);
+        if (t != NULL && t->changing_job != 0) {
+            out[n++] = t->changing_job;
+        }
+    }
+    return n;
+}
+
+/* A shard has turned the plan away (fence), or the catalog: waits until the catalog has the new
+ * descriptor, which for a change that moves rows comes only when they are moved. */
+static struct status *wait_newer_catalog(struct fiber *f, struct session *s,
+                                         const struct plan *plan)
+{
+    struct schema_wait w;
+    struct status *st = NULL;
+    bool is_same = true;
+    schema_wait_begin(&w, s->router, s->txn, settings_values(s)->lock_timeout_ms);
+    w.session = s->id;
+    for (uint64_t step = 1; st == NULL && is_same; step = step < 50 ? step * 2 : step) {
+        struct catalog *c = session_catalog(s);
+        is_same = plan_is_valid(plan, c);
+        w.njobs = changing_jobs(plan, c, w.jobs, SCHEMA_WAIT_JOBS_MAX);
+        catalog_unref(c);
+        if (is_same) {
+            st = schema_wait_pause(f, &w, step);
+        }
+        if (is_same && st == NULL) {
+            st = meta_refresh(f, s->router->meta);
+        }
+    }
+    schema_wait_end(&w);
+    return st;
+}
+
+static struct status *plan_anew(struct fiber *f, struct attempt *a)
+{
+    struct session *s = a->s;
+    if (a->is_alone) {
+        session_drop_txn(f, s);
+    } else if (a->has_begun && s->txn != NULL) {
+        TRY(txn_undo_statement(f, s->txn)); /* some shards may have done their part */
+        descriptors_undo_statement(&s->descriptors);
+        deferred_return(&s->deferred, a->start.deferred);
+    }
+    TRY(wait_newer_catalog(f, s, *a->plan));
+    TRY(a->plan_anew(f, a));
+    return write_buffer_enter(&s->deferred, *a->plan);
+}
+
+/* ---- the rungs ---- */
+
+/* Whether the rung can take back what inner statements have done. */
+static bool can_undo_inner(const struct attempt *a, enum again rung)
+{
+    const struct session *s = a->s;
+    if (a->is_inner && (rung > AGAIN_SAME_TXN || s->advisory.takes != a->start.advisory_takes)) {
+        return false; /* only the client's statement knows which locks earlier tries have taken */
+    }
+    const struct write_buffer *buffer = s->deferred.buffer; /* it has taken this statement */
+    if (buffer != NULL && (rung != AGAIN_PLAN || a->running != NULL || buffer->n > 0)) {
+        return false;
+    }
+    if (s->inner.count == a->start.inner_count) {
+        return true;
+    }
+    if (s->inner.oldest_cursor != 0 && s->inner.oldest_cursor <= a->start.portals) {
+        return false;
+    }
+    /* Schema changes and descriptors of large objects are undone only with the transaction. */
+    return !s->inner.is_unrepeatable &&
+           (rung > AGAIN_SAME_TXN || (s->schema == NULL && s->descriptors.n == 0));
+}
+
+static bool may_take(const struct attempt *a, const struct status *st, enum again rung)
+{
+    const struct session *s = a->s;
+    if (!can_undo_inner(a, rung)) {
+        return false;
+    }
+    bool is_free = (a->rungs & 1U << rung) != 0 && !a->told.has_sent && a->tries < TRIES_MAX;
+    bool is_conflict =
+        st->code == STATUS_CONFLICT && settings_values(a->s)->auto_retry && !a->told.is_different;
+    if (s->inner.needs_writable_txn) {
+        return is_free && a->is_alone && rung == AGAIN_NEW_TXN;
+    }
+    switch (rung) {
+    case AGAIN_PLAN:
+        return is_free && st->code == STATUS_MOVED;
+    case AGAIN_SAME_TXN: /* a deadlock ends only when the locks of the statements before go */
+        return is_free && is_conflict && a->has_begun && s->txn != NULL &&
+               strcmp(st->sqlstate, "40P01") != 0;
+    case AGAIN_NEW_TXN:
+        return is_free && is_conflict && a->is_alone;
+    case AGAIN_REPLAY:
+        return (a->rungs & 1U << rung) != 0 && !a->told.is_different;
+    default:
+        return false;
+    }
+}
+
+static enum again next_rung(const struct attempt *a, const struct status *st, enum again after)
+{
+    for (int rung = (int)after + 1; rung < AGAIN_COUNT; rung++) {
+        if (may_take(a, st, (enum again)rung)) {
+            return (enum again)rung;
+        }
+    }
+    return AGAIN_NO;
+}
+
+/* Each split or move of a shard can fail a try, and a new table may be split hundreds of times in a
+ * row. So the later tries count only while the metadata stays the same. */
+static bool is_excused(struct attempt *a)
+{
+    if (a->tries < TRIES_MAX / 2) {
+        a->excused_tries = 0;
+        return false;
+    }
+    uint64_t before = a->revision;
+    a->revision = meta_revision(a->s->router->meta);
+    return a->revision != before && a->excused_tries++ < EXCUSED_TRIES_MAX;
+}
+
+static struct status *pause(struct fiber *f, struct attempt *a)
+{
+    a->tries -= is_excused(a);
+    if (a->tries++ <= (a->is_schema_change ? 0 : 2)) {
+        return NULL;
+    }
+    uint64_t spread = (uint64_t)1 << (a->tries < 8 ? a->tries : 8);
+    return fiber_sleep(f, loop_random_below(a->s->router->loop, spread * 100000) + 1);
+}
+
+/* Makes the world as it has to be for the next try. CONFLICT: this rung does not hold. */
+static struct status *make(struct fiber *f, struct attempt *a, enum again rung)
+{
+    struct session *s = a->s;
+    if (rung == AGAIN_PLAN) {
+        a->tries++;
+        return plan_anew(f, a);
+    }
+    if (rung == AGAIN_SAME_TXN) {
+        if (status_consume(txn_refresh(f, s->txn))) {
+            return status_new(CONFLICT, "the snapshot cannot be moved");
+        }
+        descriptors_undo_statement(&s->descriptors);
+        deferred_return(&s->deferred, a->start.deferred);
+    } else {
+        session_drop_txn(f, s);
+    }
+    metric_add(s->router->m_retries, 1);
+    return pause(f, a);
+}
+
+static struct attempt_start note_start(const struct session *s)
+{
+    const struct replay_step *step = s->replay.drawing;
+    return (struct attempt_start){.settings = s->undo_count,
+                                  .deferred_modes = s->deferred.nmodes,
+                                  .notify = s->notify.now,
+                                  .inner_count = s->inner.count,
+                                  .portals = s->portal_serial,
+                                  .notices = s->inner.notices.count,
+                                  .context = s->inner.context,
+                                  .notice_at = s->told != NULL ? s->told->notice_at : 0,
+                                  .drawn_at = s->replay.drawn_at,
+                                  .effects = step != NULL ? step->effects : (struct digest){0},
+                                  .advisory_takes = s->advisory.takes};
+}
+
+/* Takes back what the last try has done to the session. */
+static void return_to_start(const struct attempt *a)
+{
+    struct session *s = a->s;
+    settings_undo_to(s, a->start.settings);
+    notify_undo_to(s, a->start.notify);
+    notices_undo_to(s, a->start.notices);
+    if (s->deferred.nmodes > a->start.deferred_modes) {
+        s->deferred.nmodes = a->start.deferred_modes;
+    }
+    if (a->is_inner) {
+        s->told->notice_at = a->start.notice_at;
+        s->replay.drawn_at = a->start.drawn_at;
+        if (s->replay.drawing != NULL) {
+            s->replay.drawing->effects = a->start.effects;
+        }
+    }
+}
+
+static struct status *try_once(struct fiber *f, struct attempt *a)
+{
+    a->start.deferred = deferred_mark(&a->s->deferred);
+    a->running = NULL;
+    return a->step(f, a);
+}
+
+static struct status *climb(struct fiber *f, struct attempt *a)
+{
+    TRY(write_buffer_enter(&a->s->deferred, a->plan != NULL ? *a->plan : NULL));
+    struct status *st = try_once(f, a);
+    enum again rung = AGAIN_NO;
+    while (st != NULL && (rung = next_rung(a, st, rung)) != AGAIN_NO) {
+        if (a->s->portal_serial != a->start.portals) {
+            portals_rollback_to(a->s, a->start.portals);
+        }
+        a->running = NULL;
+        if (rung == AGAIN_REPLAY) {
+            TRY(replay_run(f, a->s, st)); /* what it returns is what the client hears */
+            a->tries = 0;
+        } else {
+            struct status *no = make(f, a, rung);
+            if (status_is(no, STATUS_CONFLICT) && st->code == STATUS_CONFLICT) {
+                status_free(no);
+                continue;
+            }
+            status_free(st);
+            if (no != NULL) {
+                st = no;
+                continue;
+            }
+        }
+        return_to_start(a);
+        if (!a->s->replay.is_running) {
+            conflict_resolved(a->s);
+        }
+        st = try_once(f, a);
+        rung = AGAIN_NO;
+    }
+    return st;
+}
+
+/* The cursors that the code of a client's statement has left open. */
+static void leave_cursors(const struct attempt *a)
+{
+    struct session *s = a->s;
+    if (s->txn == NULL) { /* a deferred trigger has opened them during the commit */
+        portals_rollback_to(s, a->start.portals);
+    }
+    for (const struct portal *p = s->portals; p != NULL; p = p->hh.next) {
+        if (p->serial > a->start.portals && !p->is_held) {
+            replay_give_up(s);
+        }
+    }
+}
+
+void again_use_cursor(struct session *s, const struct portal *p)
+{
+    if (s->inner.depth == 0) {
+        return;
+    }
+    if (p->serial <= s->inner.client_portals) {
+        again_forbid(s);
+    } else if (s->inner.oldest_cursor == 0 || p->serial < s->inner.oldest_cursor) {
+        s->inner.oldest_cursor = p->serial;
+    }
+}
+
+static struct status *run_tries(struct fiber *f, struct attempt *a)
+{
+    struct session *s = a->s;
+    struct told *outer = s->told;
+    a->is_inner = s->inner.depth > 0;
+    s->inner.count += a->is_inner;
+    a->start = note_start(s);
+    if (a->is_inner) {
+        ASSERT(outer != NULL); /* its notices count as those of the client's statement */
+    } else {
+        s->told = &a->told;
+    }
+    if (outer == NULL) {
+        conflict_forget(s);
+    }
+    struct write_buffer *buffer = s->deferred.buffer;
+    a->outer = s->attempt;
+    s->attempt = a;
+    struct status *st = climb(f, a);
+    s->attempt = a->outer;
+    s->deferred.buffer = buffer;
+    if (a->has_entered) {
+        txn_inner_end(s->txn);
+        a->has_entered = false;
+    }
+    if (outer == NULL) {
+        st = conflict_report(s, st);
+        if (st == NULL && s->txn != NULL) { /* a loss comes to light again at the next request */
+            (void)status_consume(txn_protect(f, s->txn));
+        }
+        advisory_tried(f, s);
+        replay_rewind(s, NULL);
+        s->inner.is_unrepeatable = false;
+        s->inner.needs_writable_txn = false;
+    }
+    told_deinit(&a->told);
+    s->told = outer;
+    return st;
+}
+
+struct status *again_run(struct fiber *f, struct attempt *a)
+{
+    struct session *s = a->s;
+    bool is_outermost = s->told == NULL;
+    uint64_t oldest = s->inner.oldest_cursor;
+    s->inner.oldest_cursor = 0;
+    if (is_outermost) {
+        s->inner.client_portals = s->portal_serial;
+    }
+    struct status *st = run_tries(f, a);
+    if (oldest != 0 && (s->inner.oldest_cursor == 0 || oldest < s->inner.oldest_cursor)) {
+        s->inner.oldest_cursor = oldest;
+    }
+    if (!a->is_inner && s->portal_serial != a->start.portals) {
+        leave_cursors(a);
+    }
+    if (is_outermost && s->inner.notices.v != NULL) {
+        notices_release(s);
+    }
+    return st;
+}
+
+void again_forbid(struct session *s)
+{
+    s->inner.count++;
+    s->inner.is_unrepeatable = true;
+    replay_give_up(s);
+}
+
+void attempt_try(struct attempt *a, struct replay_step *step)
+{
+    a->has_begun = true;
+    told_try(&a->told);
+    if (!a->is_inner) {
+        advisory_try(a->s);
+        replay_rewind(a->s, step);
+    }
+}
+
+struct status *attempt_begin(struct fiber *f, struct attempt *a, const struct plan *plan,
+                             bool read_only, struct replay_step *step)
+{
+    struct session *s = a->s;
+    if (!a->is_alone) {
+        TRY(session_admit(f, s));
+    } else if (s->state == STATE_IDLE) { /* the commit was refused, and it runs again */
+        session_move(s, MOVE_ONE);
+    }
+    TRY(session_need_txn(s, a->is_implicit, a->is_alone && read_only));
+    if (a->is_inner && !a->has_entered) {
+        txn_inner_begin(s->txn);
+        a->has_entered = true;
+    }
+    a->has_begun = true;
+    descriptors_statement_begin(&s->descriptors);
+    TRY(plan != NULL ? session_statement_begin(f, s, plan) : txn_statement_begin(f, s->txn));
+    if (!a->is_inner) {
+        txn_statement_shape(s->txn, plan != NULL ? plan_shape(plan) : s->activity.query_id);
+    }
+    s->block_has_query = true;
+    a->running = plan;
+    attempt_try(a, step);
+    replay_use_snapshot(s, step);
+    return plan != NULL ? past_check_plan(s, plan) : NULL;
+}

@@ -1,0 +1,110 @@
+/* The notices of stored code: see notices.h. */
+#include "notices.h"
+
+#include "session/session_internal.h"
+
+#include "base/mem.h"
+#include "base/scoped.h"
+
+enum { HELD_BYTES_MAX = 64 << 10, HELD_MS_MAX = 1000 };
+
+struct held_notice {
+    struct status *st;
+    const char *severity;
+    const struct told *told; /* that has it at `index`; only compared */
+    int index;
+};
+
+void inner_context_put(const struct inner_context *from, struct buf *out)
+{
+    for (const struct inner_context *c = from; c != NULL; c = c->outer) {
+        if (out->len > 0) {
+            buf_put_u8(out, '\n');
+        }
+        c->put(c, out);
+    }
+}
+
+static struct status *with_context(const struct session *s, struct status *st)
+{
+    SCOPED_BUF(lines);
+    inner_context_put(s->inner.context, &lines);
+    return lines.len > 0 ? status_add_context(st, "%.*s", (int)lines.len, (const char *)lines.data)
+                         : st;
+}
+
+static size_t length_of(const char *text)
+{
+    return text != NULL ? strlen(text) : 0;
+}
+
+static size_t bytes_of(const struct status *st)
+{
+    return sizeof(*st) + strlen(st->message) + length_of(st->detail) + length_of(st->hint) +
+           length_of(st->context);
+}
+
+void notices_add(struct session *s, struct status *st, const char *severity)
+{
+    struct held_notices *held = &s->inner.notices;
+    int index = s->told != NULL ? s->told->notice_at : 0;
+    if (s->told != NULL && !told_notice(s->told, st)) {
+        status_free(st);
+        return;
+    }
+    st = with_context(s, st);
+    if (s->told == NULL || (s->inner.context == NULL && held->n == 0)) {
+        s->sink->notice(s->sink, st, severity);
+        status_free(st);
+        return;
+    }
+    if (held->n == held->cap) {
+        held->cap = held->cap * 2 + 8;
+        held->v = mem_realloc(held->v, sizeof(*held->v) * (size_t)held->cap);
+    }
+    if (held->n == 0) {
+        held->since_ns = loop_clock_ns(s->router->loop);
+    }
+    held->v[held->n++] = (struct held_notice){st, severity, s->told, index};
+    held->count++;
+    held->bytes += bytes_of(st);
+}
+
+void notices_undo_to(struct session *s, uint64_t number)
+{
+    struct held_notices *held = &s->inner.notices;
+    for (; held->n > 0 && held->count > number; held->count--) {
+        const struct held_notice *last = &held->v[--held->n];
+        if (last->told == s->told && last->index < s->told->notice_count) {
+            s->told->notice_count = last->index; /* the client has not seen it after all */
+        }
+        held->bytes -= bytes_of(last->st);
+        status_free(last->st);
+    }
+}
+
+void notices_release(struct session *s)
+{
+    struct held_notices *held = &s->inner.notices;
+    for (int i = 0; i < held->n; i++) {
+        s->sink->notice(s->sink, held->v[i].st, held->v[i].severity);
+        status_free(held->v[i].st);
+    }
+    mem_free(held->v);
+    *held = (struct held_notices){.count = held->count};
+}
+
+struct status *notices_send_due(struct fiber *f, struct session *s, uint64_t wait_ns)
+{
+    const struct held_notices *held = &s->inner.notices;
+    if (held->n == 0) {
+        return NULL;
+    }
+    bool is_old =
+        loop_clock_ns(s->router->loop) - held->since_ns + wait_ns >= ms_to_ns(HELD_MS_MAX);
+    if (!is_old && held->bytes < HELD_BYTES_MAX) {
+        return NULL;
+    }
+    notices_release(s);
+    return s->sink->flush_notices != NULL ? s->sink->flush_notices(f, s->sink) : NULL;
+}

@@ -1,0 +1,785 @@
+/*
+ * The table of settings, and the check of a value against its row. Messages are PostgreSQL's.
+ */
+#include "setting_rows.h"
+
+#include "session/session_internal.h"
+
+#include "base/buf.h"
+#include "base/mem.h"
+#include "base/release.h"
+#include "base/zone.h"
+#include "sql/datetime.h"
+#include "sql/search.h"
+
+#include <ctype.h>
+#include <errno.h>
+#include <math.h>
+#include <pthread.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <strings.h>
+
+#define INT_END 2147483647.0
+#define REAL_END 1.79769e308
+
+#define TEXT(name, value)                                                                          \
+    {                                                                                              \
+        name, value, SETTING_TEXT, false, 0, 0, NULL, NULL                                         \
+    }
+#define BOOL(name, value)                                                                          \
+    {                                                                                              \
+        name, value, SETTING_BOOL, false, 0, 0, NULL, NULL                                         \
+    }
+#define FIXED(name, value)                                                                         \
+    {                                                                                              \
+        name, value, SETTING_FIXED, false, 0, 0, NULL, NULL                                        \
+    }
+#define INT(name, value, lo, hi)                                                                   \
+    {                                                                                              \
+        name, value, SETTING_INT, false, lo, hi, NULL, NULL                                        \
+    }
+#define REAL(name, value, lo, hi)                                                                  \
+    {                                                                                              \
+        name, value, SETTING_REAL, false, lo, hi, NULL, NULL                                       \
+    }
+#define TIME(name, value, unit)                                                                    \
+    {                                                                                              \
+        name, value, SETTING_TIME, false, 0, INT_END, unit, NULL                                   \
+    }
+#define MEMORY(name, value, unit, lo)                                                              \
+    {                                                                                              \
+        name, value, SETTING_MEMORY, false, lo, INT_END, unit, NULL                                \
+    }
+#define ENUM(name, value, words)                                                                   \
+    {                                                                                              \
+        name, value, SETTING_ENUM, false, 0, 0, NULL, words                                        \
+    }
+#define OTHER(name, value, kind)                                                                   \
+    {                                                                                              \
+        name, value, kind, false, 0, 0, NULL, NULL                                                 \
+    }
+#define REPORTED(name, value, kind, words)                                                         \
+    {                                                                                              \
+        name, value, kind, true, 0, 0, NULL, words                                                 \
+    }
+
+/* In order of name, whatever the case. */
+static const struct setting_def defs[] = {
+    FIXED("allow_alter_system", "on"),
+    REPORTED("application_name", "", SETTING_TEXT, NULL),
+    FIXED("archive_mode", "off"),
+    ENUM("array_nulls", "on", "on||off"),
+    FIXED("autovacuum", "on"),
+    FIXED("autovacuum_naptime", "1min"),
+    FIXED("autovacuum_vacuum_scale_factor", "0.2"),
+    FIXED("autovacuum_vacuum_threshold", "50"),
+    ENUM("backslash_quote", "safe_encoding", "safe_encoding|on|off"),
+    INT("backend_flush_after", "0", 0, 256),
+    FIXED("block_size", "8192"),
+    ENUM("bytea_output", "hex", "escape|hex"),
+    BOOL("check_function_bodies", "on"),
+    TIME("client_connection_check_interval", "0", "ms"),
+    REPORTED("client_encoding", "UTF8", SETTING_ENCODING, NULL),
+    ENUM("client_min_messages", "notice",
+         "debug5|debug4|debug3|debug2|debug1|log|notice|warning|error"),
+    INT("commit_siblings", "5", 0, 1000),
+    ENUM("constraint_exclusion", "partition", "partition|on|off"),
+    REAL("cpu_index_tuple_cost", "0.005", 0, REAL_END),
+    REAL("cpu_operator_cost", "0.0025", 0, REAL_END),
+    REAL("cpu_tuple_cost", "0.01", 0, REAL_END),
+    ENUM("createrole_self_grant", "", "||"),
+    TEXT("cron.database_name", ""),
+    BOOL("cron.launch_active_jobs", "on"),
+    BOOL("cron.log_run", "on"),
+    INT("cron.max_running_jobs", "32", 0, 1000),
+    OTHER("cron.timezone", "GMT", SETTING_TIMEZONE),
+    REAL("cursor_tuple_fraction", "0.1", 0, 1),
+    FIXED("data_checksums", "on"),
+    REPORTED("DateStyle", "ISO, MDY", SETTING_DATESTYLE, NULL),
+    TIME("deadlock_timeout", "1s", "ms"),
+    ENUM("debug_parallel_query", "off", "off|on|regress"),
+    BOOL("debug_pretty_print", "on"),
+    BOOL("debug_print_parse", "off"),
+    BOOL("debug_print_plan", "off"),
+    BOOL("debug_print_rewritten", "off"),
+    INT("default_statistics_target", "100", 1, 10000),
+    ENUM("default_table_access_method", "heap", "heap"),
+    TEXT("default_tablespace", ""),
+    {.name = "default_text_search_config",
+     .value = "pg_catalog.english",
+     .kind = SETTING_SEARCH_CONFIG},
+    ENUM("default_toast_compression", "pglz", "pglz|lz4"),
+    BOOL("default_transaction_deferrable", "off"),
+    OTHER("default_transaction_isolation", "serializable", SETTING_ISOLATION),
+    REPORTED("default_transaction_read_only", "off", SETTING_BOOL, NULL),
+    ENUM("default_with_oids", "off", "off||on"),
+    MEMORY("effective_cache_size", "4GB", "8kB", 1),
+    INT("effective_io_concurrency", "1", 0, 1000),
+    BOOL("enable_async_append", "on"),
+    BOOL("enable_bitmapscan", "on"),
+    BOOL("enable_gathermerge", "on"),
+    BOOL("enable_group_by_reordering", "on"),
+    BOOL("enable_hashagg", "on"),
+    BOOL("enable_hashjoin", "on"),
+    BOOL("enable_incremental_sort", "on"),
+    BOOL("enable_indexonlyscan", "on"),
+    BOOL("enable_indexscan", "on"),
+    BOOL("enable_material", "on"),
+    BOOL("enable_memoize", "on"),
+    BOOL("enable_mergejoin", "on"),
+    BOOL("enable_nestloop", "on"),
+    BOOL("enable_parallel_append", "on"),
+    BOOL("enable_parallel_hash", "on"),
+    BOOL("enable_partition_pruning", "on"),
+    BOOL("enable_partitionwise_aggregate", "off"),
+    BOOL("enable_partitionwise_join", "off"),
+    BOOL("enable_presorted_aggregate", "on"),
+    BOOL("enable_seqscan", "on"),
+    BOOL("enable_sort", "on"),
+    BOOL("enable_tidscan", "on"),
+    BOOL("escape_string_warning", "on"),
+    BOOL("event_triggers", "on"),
+    INT("extra_float_digits", "1", -15, 3),
+    ENUM("force_parallel_mode", "off", "off|on|regress"),
+    INT("from_collapse_limit", "8", 1, INT_END),
+    FIXED("fsync", "on"),
+    BOOL("geqo", "on"),
+    INT("geqo_effort", "5", 1, 10),
+    INT("geqo_generations", "0", 0, INT_END),
+    INT("geqo_pool_size", "0", 0, INT_END),
+    REAL("geqo_seed", "0", 0, 1),
+    REAL("geqo_selection_bias", "2", 1.5, 2),
+    INT("geqo_threshold", "12", 2, INT_END),
+    INT("gin_fuzzy_search_limit", "0", 0, 0),
+    MEMORY("gin_pending_list_limit", "4MB", "kB", 64),
+    REAL("hash_mem_multiplier", "2", 1, 1000),
+    INT("hnsw.ef_search", "40", 1, 1000),
+    ENUM("hnsw.iterative_scan", "off", "off|relaxed_order|strict_order"),
+    INT("hnsw.max_scan_tuples", "20000", 1, INT_END),
+    REAL("hnsw.scan_mem_multiplier", "1", 1, 1000),
+    ENUM("icu_validation_level", "warning",
+         "disabled|debug5|debug4|debug3|debug2|debug1|log|notice|warning|error"),
+    TIME("idle_in_transaction_session_timeout", "0", "ms"),
+    TIME("idle_session_timeout", "0", "ms"),
+    {"in_hot_standby", "off", SETTING_FIXED, true, 0, 0, NULL, NULL},
+    {"integer_datetimes", "on", SETTING_FIXED, true, 0, 0, NULL, NULL},
+    REPORTED("IntervalStyle", "postgres", SETTING_ENUM,
+             "postgres|postgres_verbose|sql_standard|iso_8601"),
+    {"io_combine_limit", "128kB", SETTING_MEMORY, false, 1, 32, "8kB", NULL},
+    {"is_superuser", "on", SETTING_FIXED, true, 0, 0, NULL, NULL},
+    ENUM("ivfflat.iterative_scan", "off", "off|relaxed_order"),
+    INT("ivfflat.max_probes", "32768", 1, 32768),
+    INT("ivfflat.probes", "1", 1, 32768),
+    BOOL("jit", "on"),
+    REAL("jit_above_cost", "100000", -1, REAL_END),
+    BOOL("jit_expressions", "on"),
+    REAL("jit_inline_above_cost", "500000", -1, REAL_END),
+    REAL("jit_optimize_above_cost", "500000", -1, REAL_END),
+    BOOL("jit_tuple_deforming", "on"),
+    INT("join_collapse_limit", "8", 1, INT_END),
+    FIXED("lc_collate", "C.UTF-8"),
+    FIXED("lc_ctype", "C.UTF-8"),
+    TEXT("lc_messages", "C.UTF-8"),
+    ENUM("lc_monetary", "C.UTF-8", "C.UTF-8|C|POSIX||"),
+    ENUM("lc_numeric", "C.UTF-8", "C.UTF-8|C|POSIX||"),
+    ENUM("lc_time", "C.UTF-8", "C.UTF-8|C|POSIX||"),
+    BOOL("lo_compat_privileges", "off"),
+    TIME("lock_timeout", "0", "ms"),
+    BOOL("log_duration", "off"),
+    ENUM("log_error_verbosity", "default", "terse|default|verbose"),
+    BOOL("log_executor_stats", "off"),
+    BOOL("log_lock_waits", "off"),
+    {"log_min_duration_statement", "-1", SETTING_TIME, false, -1, INT_END, "ms", NULL},
+    ENUM("log_min_error_statement", "error",
+         "debug5|debug4|debug3|debug2|debug1|info|notice|warning|error|log|fatal|panic"),
+    ENUM("log_min_messages", "warning",
+         "debug5|debug4|debug3|debug2|debug1|info|notice|warning|error|log|fatal|panic"),
+    BOOL("log_parser_stats", "off"),
+    BOOL("log_planner_stats", "off"),
+    ENUM("log_statement", "none", "none|ddl|mod|all"),
+    BOOL("log_statement_stats", "off"),
+    {"log_temp_files", "-1", SETTING_MEMORY, false, -1, INT_END, "kB", NULL},
+    FIXED("log_timezone", "UTC"),
+    INT("maintenance_io_concurrency", "10", 0, 1000),
+    MEMORY("maintenance_work_mem", "64MB", "kB", 1024),
+    FIXED("max_connections", ""),
+    FIXED("max_function_args", "100"),
+    FIXED("max_identifier_length", "63"),
+    FIXED("max_index_keys", "32"),
+    INT("max_parallel_maintenance_workers", "2", 0, 1024),
+    INT("max_parallel_workers", "8", 0, 1024),
+    INT("max_parallel_workers_per_gather", "2", 0, 1024),
+    FIXED("max_prepared_transactions", "0"),
+    FIXED("max_replication_slots", "0"),
+    MEMORY("max_stack_depth", "2MB", "kB", 100),
+    FIXED("max_wal_senders", "0"),
+    MEMORY("min_parallel_index_scan_size", "512kB", "8kB", 0),
+    MEMORY("min_parallel_table_scan_size", "8MB", "8kB", 0),
+    BOOL("parallel_leader_participation", "on"),
+    REAL("parallel_setup_cost", "1000", 0, REAL_END),
+    REAL("parallel_tuple_cost", "0.1", 0, REAL_END),
+    ENUM("password_encryption", "scram-sha-256", "scram-sha-256||md5"),
+    REAL("pg_trgm.similarity_threshold", "0.3", 0, 1),
+    REAL("pg_trgm.strict_word_similarity_threshold", "0.5", 0, 1),
+    REAL("pg_trgm.word_similarity_threshold", "0.6", 0, 1),
+    ENUM("plan_cache_mode", "auto", "auto|force_generic_plan|force_custom_plan"),
+    FIXED("port", ""),
+    ENUM("quote_all_identifiers", "off", "off||on"),
+    REAL("random_page_cost", "4", 0, REAL_END),
+    REAL("recursive_worktable_factor", "10", 0.001, 1e6),
+    FIXED("reserved_connections", "0"),
+    OTHER("role", "none", SETTING_ROLE),
+    BOOL("row_security", "on"),
+    {"scram_iterations", "4096", SETTING_INT, true, 1, 100000, NULL, NULL},
+    OTHER("search_path", "\"$user\", public", SETTING_NAMES),
+    REAL("seq_page_cost", "1", 0, REAL_END),
+    {"server_encoding", "UTF8", SETTING_FIXED, true, 0, 0, NULL, NULL},
+    {"server_version", release_server_version, SETTING_FIXED, true, 0, 0, NULL, NULL},
+    FIXED("server_version_num", "150000"),
+    REPORTED("session_authorization", "sherd", SETTING_ROLE, NULL),
+    ENUM("session_replication_role", "origin", "origin|replica|local"),
+    FIXED("shared_preload_libraries", ""),
+    OTHER("sherd.as_of", "", SETTING_PAST),
+    BOOL("sherd.auto_retry", "on"),
+    BOOL("sherd.check_placement", "on"),
+    MEMORY("sherd.check_rate", "32MB", "kB", 0),
+    BOOL("sherd.fast_writes", "on"),
+    BOOL("sherd.inline_functions", "on"),
+    BOOL("sherd.past_reads", "on"),
+    ENUM("sherd.postgres_version", "15", "15|17"),
+    TIME("sherd.read_staleness", "0", "ms"),
+    ENUM("sherd.reserve_reads", "auto", "auto|on|off"),
+    FIXED("ssl", "off"),
+    REPORTED("standard_conforming_strings", "on", SETTING_ENUM, "on||off"),
+    TIME("statement_timeout", "0", "ms"),
+    ENUM("stats_fetch_consistency", "cache", "none|cache|snapshot"),
+    FIXED("summarize_wal", "off"),
+    BOOL("synchronize_seqscans", "on"),
+    ENUM("synchronous_commit", "on", "local|remote_write|remote_apply|on|off"),
+    INT("tcp_keepalives_count", "0", 0, INT_END),
+    TIME("tcp_keepalives_idle", "0", "s"),
+    TIME("tcp_keepalives_interval", "0", "s"),
+    TIME("tcp_user_timeout", "0", "ms"),
+    MEMORY("temp_buffers", "8MB", "8kB", 100),
+    TEXT("temp_tablespaces", ""),
+    REPORTED("TimeZone", "UTC", SETTING_TIMEZONE, NULL),
+    ENUM("timezone_abbreviations", "Default", "Default||Australia|India"),
+    BOOL("track_activities", "on"),
+    FIXED("track_activity_query_size", "1kB"),
+    FIXED("track_commit_timestamp", "off"),
+    BOOL("track_counts", "on"),
+    ENUM("track_functions", "none", "none|pl|all"),
+    BOOL("track_io_timing", "off"),
+    BOOL("transaction_deferrable", "off"),
+    OTHER("transaction_isolation", "serializable", SETTING_ISOLATION),
+    BOOL("transaction_read_only", "off"),
+    TIME("transaction_timeout", "0", "ms"),
+    ENUM("transform_null_equals", "off", "off||on"),
+    {"vacuum_buffer_usage_limit", "2MB", SETTING_MEMORY, false, 0, 16777216, "kB", NULL},
+    {"vacuum_cost_delay", "0", SETTING_REAL, false, 0, 100, "ms", NULL},
+    INT("vacuum_cost_limit", "200", 1, 10000),
+    INT("vacuum_freeze_min_age", "50000000", 0, 1e9),
+    INT("vacuum_freeze_table_age", "150000000", 0, 2e9),
+    FIXED("wal_level", "minimal"),
+    MEMORY("work_mem", "4MB", "kB", 64),
+    ENUM("xmlbinary", "base64", "base64|hex"),
+    ENUM("xmloption", "content", "content|document"),
+};
+
+enum { SETTING_COUNT = sizeof(defs) / sizeof(*defs) };
+
+/* A hash table of the names. A call of a SECURITY DEFINER function looks up a dozen of them. */
+enum { NAME_SLOTS = 4 * SETTING_COUNT };
+static const struct setting_def *by_name[NAME_SLOTS];
+
+static size_t slot_of(const char *name)
+{
+    size_t slot = 0;
+    for (const char *c = name; *c != '\0'; c++) {
+        slot = slot * 31 + ((unsigned char)*c | 0x20U); /* the same in either case */
+    }
+    slot %= NAME_SLOTS;
+    while (by_name[slot] != NULL && strcasecmp(by_name[slot]->name, name) != 0) {
+        slot = (slot + 1) % NAME_SLOTS;
+    }
+    return slot;
+}
+
+static void index_names(void)
+{
+    for (size_t i = SETTING_COUNT; i-- > 0;) {
+        by_name[slot_of(defs[i].name)] = &defs[i];
+    }
+}
+
+const struct setting_def *setting_find(const char *name)
+{
+    static pthread_once_t once = PTHREAD_ONCE_INIT;
+    pthread_once(&once, index_names);
+    return by_name[slot_of(name)];
+}
+
+const struct setting_def *setting_at(size_t n)
+{
+    return n < SETTING_COUNT ? &defs[n] : NULL;
+}
+
+bool setting_is_listed(const struct setting_def *d, bool is_postgres_17)
+{
+    static const char only_15[] = " force_parallel_mode lc_collate lc_ctype ";
+    static const char only_17[] =
+        " allow_alter_system createrole_self_grant debug_parallel_query enable_group_by_reordering"
+        " enable_presorted_aggregate event_triggers icu_validation_level io_combine_limit"
+        " reserved_connections scram_iterations summarize_wal vacuum_buffer_usage_limit ";
+    char word[80];
+    snprintf(word, sizeof(word), " %s ", d->name);
+    return strstr(is_postgres_17 ? only_15 : only_17, word) == NULL;
+}
+
+static struct status *bad_value(const char *name, const char *value)
+{
+    return status_sql(INVALID, "22023", "invalid value for parameter \"%s\": \"%s\"", name, value);
+}
+
+/* ---- words ---- */
+
+/* A unique prefix of true, false, yes and no is enough. */
+static const char *parse_bool(const char *v)
+{
+    static const struct {
+        const char *word;
+        size_t least;
+        const char *is;
+    } words[] = {{"on", 2, "on"},   {"true", 1, "on"},   {"yes", 1, "on"}, {"1", 1, "on"},
+                 {"off", 2, "off"}, {"false", 1, "off"}, {"no", 1, "off"}, {"0", 1, "off"}};
+    size_t n = strlen(v);
+    for (size_t i = 0; i < sizeof(words) / sizeof(*words); i++) {
+        if (n >= words[i].least && n <= strlen(words[i].word) &&
+            strncasecmp(v, words[i].word, n) == 0) {
+            return words[i].is;
+        }
+    }
+    return NULL;
+}
+
+/* The word of "a|b||c" that v is; *out_known: behind "||", or anything where nothing follows it. */
+static const char *find_choice(const char *choices, const char *v, size_t *out_len, bool *out_known)
+{
+    bool is_supported = true;
+    *out_known = false;
+    for (const char *w = choices; *w != '\0';) {
+        size_t n = strcspn(w, "|");
+        if (n == strlen(v) && n > 0 && strncasecmp(w, v, n) == 0) {
+            *out_len = n;
+            *out_known = true;
+            return is_supported ? w : NULL;
+        }
+        w += n;
+        if (strncmp(w, "||", 2) == 0) {
+            is_supported = false;
+            w += 2;
+            *out_known = *w == '\0';
+        } else {
+            w += *w == '|';
+        }
+    }
+    return NULL;
+}
+
+static struct status *check_enum(const struct setting_def *d, const char *name, const char *value,
+                                 char **out)
+{
+    size_t len;
+    bool is_known;
+    const char *word = find_choice(d->choices, value, &len, &is_known);
+    const char *end = strstr(d->choices, "||"), *as_bool = parse_bool(value);
+    if (word == NULL && !is_known && as_bool != NULL) { /* on and off have other names */
+        word = find_choice(d->choices, as_bool, &len, &is_known);
+    }
+    if (word != NULL) {
+        *out = mem_strndup(word, len);
+        return NULL;
+    }
+    struct buf list = {0};
+    for (const char *c = d->choices; *c != '\0' && c != end; c++) {
+        buf_put(&list, *c == '|' ? ", " : c, *c == '|' ? 2 : 1);
+    }
+    struct status *st =
+        is_known ? status_new(UNSUPPORTED, "value \"%s\" of parameter \"%s\" is not supported",
+                              value, d->name)
+                 : bad_value(name, value);
+    st = status_hint(st, "Available values: %.*s.", (int)list.len, (const char *)list.data);
+    buf_deinit(&list);
+    return st;
+}
+
+/* ---- numbers ---- */
+
+struct unit {
+    const char *name;
+    double base; /* in ms, or in kB */
+};
+static const struct unit times[] = {{"d", 86400000}, {"h", 3600000}, {"min", 60000},
+                                    {"s", 1000},     {"ms", 1},      {"us", 0.001}};
+static const struct unit sizes[] = {{"TB", 1073741824}, {"GB", 1048576},   {"MB", 1024},
+                                    {"kB", 1},          {"B", 1.0 / 1024}, {"8kB", 8}};
+
+static double unit_base(const struct unit *units, const char *name)
+{
+    for (size_t i = 0; i < 6; i++) {
+        if (strcmp(units[i].name, name) == 0) {
+            return units[i].base;
+        }
+    }
+    return 0;
+}
+
+/* In the setting's own unit, whole. */
+static struct status *parse_number(const struct setting_def *d, const char *name, const char *value,
+                                   double *out)
+{
+    char *end;
+    errno = 0;
+    double v = strtod(value, &end);
+    if (end == value || isnan(v)) {
+        return bad_value(name, value);
+    }
+    while (isspace((unsigned char)*end)) {
+        end++;
+    }
+    if (*end != '\0') {
+        bool is_time = d->kind != SETTING_MEMORY;
+        const struct unit *units = is_time ? times : sizes;
+        double base = d->unit != NULL && strcmp(end, "8kB") != 0 ? unit_base(units, end) : 0;
+        if (base == 0) {
+            struct status *st = bad_value(name, value);
+            return d->unit == NULL ? st
+                   : is_time
+                       ? status_hint(st,
+                                     "Valid units for this parameter are \"us\", \"ms\", \"s\", "
+                                     "\"min\", \"h\", and \"d\".")
+                       : status_hint(st, "Valid units for this parameter are \"B\", \"kB\", "
+                                         "\"MB\", \"GB\", and \"TB\".");
+        }
+        v = v * base / unit_base(units, d->unit);
+    }
+    if (d->kind != SETTING_REAL) {
+        v = rint(v);
+    }
+    if (v < d->min || v > d->max) {
+        const char *blank = d->unit != NULL ? " " : "", *unit = d->unit != NULL ? d->unit : "";
+        return status_sql(INVALID, "22023",
+                          "%g%s%s is outside the valid range for parameter \"%s\" (%.0f .. %.*g)",
+                          v, blank, unit, name, d->min, d->max > INT_END ? 6 : 15, d->max);
+    }
+    *out = v;
+    return NULL;
+}
+
+/* In the largest unit that leaves no fraction. */
+static char *show_number(const struct setting_def *d, double v)
+{
+    if (d->kind == SETTING_INT || (d->unit != NULL && v <= 0)) {
+        return mem_printf("%.0f", v);
+    }
+    if (d->kind == SETTING_REAL) { /* with a unit: milliseconds */
+        return d->unit == NULL ? mem_printf("%g", v)
+               : v == rint(v)  ? mem_printf("%gms", v)
+                               : mem_printf("%gus", v * 1000);
+    }
+    const struct unit *units = d->kind == SETTING_TIME ? times : sizes;
+    double all = v * unit_base(units, d->unit);
+    size_t i = 0;
+    while (i < 4 && fmod(all, units[i].base) != 0) {
+        i++;
+    }
+    return mem_printf("%.0f%s", all / units[i].base, units[i].name);
+}
+
+bool setting_in_unit(const struct setting_def *d, const char *value, double *out)
+{
+    if (d->kind != SETTING_TIME && d->kind != SETTING_MEMORY) {
+        return false;
+    }
+    const struct unit *units = d->kind == SETTING_TIME ? times : sizes;
+    char *unit;
+    *out = strtod(value, &unit);
+    *out *= *unit != '\0' ? unit_base(units, unit) / unit_base(units, d->unit) : 1;
+    return true;
+}
+
+struct status *setting_parse_ms(const char *name, const char *value, uint64_t *out)
+{
+    static const struct setting_def ms = TIME("", "", "ms");
+    double v;
+    TRY(parse_number(&ms, name, value, &v));
+    *out = (uint64_t)v;
+    return NULL;
+}
+
+/* ---- lists ---- */
+
+/* The next of "a, \"b c\""; false: there is none, or *out_bad. */
+static bool next_item(const char **p, char *out, size_t size, bool *out_bad)
+{
+    const char *c = *p;
+    size_t n = 0;
+    *out_bad = false;
+    while (isspace((unsigned char)*c)) {
+        c++;
+    }
+    if (*c == '\0') {
+        *p = c;
+        return false;
+    }
+    bool is_quoted = *c == '"';
+    for (c += is_quoted;
+         *c != '\0' && (is_quoted ? *c != '"' : *c != ',' && !isspace((unsigned char)*c)); c++) {
+        if (n + 1 < size) {
+            out[n++] = *c;
+        }
+    }
+    out[n] = '\0';
+    c += is_quoted && *c == '"';
+    while (isspace((unsigned char)*c)) {
+        c++;
+    }
+    *out_bad = n == 0 || (*c != ',' && *c != '\0');
+    c += *c == ',';
+    *p = c;
+    return !*out_bad;
+}
+
+static const char *const date_styles[] = {"ISO", "SQL", "Postgres", "German"};
+static const char *const date_orders[] = {"MDY", "DMY", "YMD"};
+
+static int word_index(const char *word, const char *const *words, int n)
+{
+    for (int i = 0; i < n; i++) {
+        if (strcasecmp(word, words[i]) == 0) {
+            return i;
+        }
+    }
+    return -1;
+}
+
+void setting_read_datestyle(const char *value, uint8_t *style, uint8_t *order)
+{
+    char word[32];
+    bool bad;
+    while (next_item(&value, word, sizeof word, &bad)) {
+        int s = word_index(word, date_styles, 4), o = word_index(word, date_orders, 3);
+        *style = s >= 0 ? (uint8_t)s : *style;
+        *order = o >= 0 ? (uint8_t)o : *order;
+    }
+}
+
+/* A style, an order, or both; what is not said stays as it was. */
+static struct status *check_datestyle(const char *value, const char *was, char **out)
+{
+    static const struct {
+        const char *word;
+        int style, order;
+    } words[] = {{"iso", 0, -1}, {"sql", 1, -1}, {"postgres", 2, -1}, {"german", 3, -1},
+                 {"ymd", -1, 2}, {"dmy", -1, 1}, {"euro", -1, 1},     {"european", -1, 1},
+                 {"mdy", -1, 0}, {"us", -1, 0},  {"noneuro", -1, 0},  {"noneuropean", -1, 0}};
+    uint8_t style = 0, order = 0;
+    setting_read_datestyle(was, &style, &order);
+    int new_style = -1, new_order = -1;
+    char word[32];
+    bool bad, conflict = false;
+    const char *p = value;
+    while (next_item(&p, word, sizeof word, &bad)) {
+        if (strcasecmp(word, "default") == 0) {
+            new_style = new_style < 0 ? DATE_STYLE_ISO : new_style;
+            new_order = new_order < 0 ? DATE_ORDER_MDY : new_order;
+            continue;
+        }
+        size_t i = 0;
+        size_t count = sizeof(words) / sizeof(*words);
+        while (i < count && strncasecmp(word, words[i].word, strlen(words[i].word)) != 0) {
+            i++;
+        }
+        if (i == count) {
+            return status_detail(bad_value("DateStyle", value), "Unrecognized key word: \"%s\".",
+                                 word);
+        }
+        if (words[i].style >= 0) {
+            conflict |= new_style >= 0 && new_style != words[i].style;
+            new_style = words[i].style;
+        } else {
+            conflict |= new_order >= 0 && new_order != words[i].order;
+            new_order = words[i].order;
+        }
+    }
+    if (bad) {
+        return status_detail(bad_value("DateStyle", value), "List syntax is invalid.");
+    }
+    if (conflict) {
+        return status_detail(bad_value("DateStyle", value),
+                             "Conflicting \"datestyle\" specifications.");
+    }
+    if (new_style == DATE_STYLE_GERMAN && new_order < 0) {
+        new_order = DATE_ORDER_DMY;
+    }
+    *out = mem_printf("%s, %s", date_styles[new_style >= 0 ? new_style : style],
+                      date_orders[new_order >= 0 ? new_order : order]);
+    return NULL;
+}
+
+/* ---- time zones ---- */
+
+static struct status *check_offset(struct status *st, double hours, struct zone *out)
+{
+    if (st != NULL) {
+        return st;
+    }
+    if (isnan(hours) || fabs(hours) >= 168) {
+        return status_sql(INVALID, "22023", "UTC timezone offset is out of range.");
+    }
+    zone_fixed((int32_t)rint(hours * 3600), out);
+    return NULL;
+}
+
+/* INTERVAL '+02:00' HOUR TO MINUTE, as SET TIME ZONE passes it on. */
+static struct status *interval_zone(const char *text, struct zone *out)
+{
+    static const struct type_io plain;
+    const char *open = strchr(text, '\''), *close = strrchr(text, '\'');
+    struct interval iv;
+    if (open == NULL || close == open) {
+        return status_sql(INVALID, "22023", "The interval lacks its quotes.");
+    }
+    TRY(interval_parse(&plain, slice_make(open + 1, (size_t)(close - open) - 1), -1, &iv));
+    if (iv.months != 0 || iv.days != 0) {
+        return status_sql(INVALID, "22023", "Cannot specify %s in time zone interval.",
+                          iv.months != 0 ? "months" : "days");
+    }
+    return check_offset(NULL, (double)iv.us / 3600e6, out);
+}
+
+struct status *setting_read_zone(const char *value, struct zone *out)
+{
+    char *end;
+    if (strncasecmp(value, "interval", 8) == 0) {
+        return interval_zone(value, out);
+    }
+    double hours = strtod(value, &end);
+    if (end != value && *end == '\0') {
+        return check_offset(NULL, hours, out);
+    }
+    if (!zone_find(slice_str(value), out)) {
+        return status_sql(INVALID, "22023", "%s", "");
+    }
+    return zone_at(out, EPOCH_2000_US / USECS_PER_SEC).offset_s % 60 == 0
+               ? NULL
+               : status_detail(status_sql(UNSUPPORTED, "22023",
+                                          "time zone \"%s\" appears to use leap seconds", value),
+                               "PostgreSQL does not support leap seconds.");
+}
+
+static struct status *check_zone(const char *value, char **out)
+{
+    struct zone z;
+    struct status *why = setting_read_zone(value, &z);
+    if (why != NULL) {
+        struct status *st = bad_value("TimeZone", value);
+        if (status_is(why, STATUS_UNSUPPORTED)) {
+            status_free(st);
+            return why;
+        }
+        if (why->message[0] != '\0') {
+            st = status_detail(st, "%s", why->message);
+        }
+        status_free(why);
+        return st;
+    }
+    *out = mem_strdup(z.name);
+    return NULL;
+}
+
+/* ---- encodings ---- */
+
+static struct status *check_encoding(const char *value, char **out)
+{
+    const char *name = encoding_name(value);
+    struct encoding *e;
+    if (name == NULL) {
+        return bad_value("client_encoding", value);
+    }
+    TRY(encoding_open(name, &e));
+    encoding_close(e);
+    *out = mem_strdup(name);
+    return NULL;
+}
+
+/* ---- any ---- */
+
+static struct status *check_search_config(const char *name, const char *value, char **out)
+{
+    const struct ts_language *l = ts_language_named(TYPE_REGCONFIG, slice_str(value));
+    if (l == NULL && value[0] == '\0') {
+        return status_new(INVALID, "invalid value for parameter \"%s\": \"%s\"", name, value);
+    }
+    if (l == NULL) { /* Only SET looks for it: see session_search_qualify(). */
+        *out = mem_strdup(value);
+        return NULL;
+    }
+    char whole[64];
+    snprintf(whole, sizeof(whole), "pg_catalog.%s", l->name);
+    *out = mem_strdup(whole);
+    return NULL;
+}
+
+struct status *setting_check(const struct setting_def *d, const char *name, const char *value,
+                             const char *was, char **out)
+{
+    enum txn_isolation iso;
+    double v;
+    const char *b;
+    switch (d->kind) {
+    case SETTING_TEXT:
+    case SETTING_NAMES:
+        break;
+    case SETTING_BOOL:
+        b = parse_bool(value);
+        if (b == NULL) {
+            return status_sql(INVALID, "22023", "parameter \"%s\" requires a Boolean value", name);
+        }
+        value = b;
+        break;
+    case SETTING_INT:
+    case SETTING_REAL:
+    case SETTING_TIME:
+    case SETTING_MEMORY:
+        TRY(parse_number(d, name, value, &v));
+        *out = show_number(d, v);
+        return NULL;
+    case SETTING_ENUM:
+        return check_enum(d, name, value, out);
+    case SETTING_FIXED:
+        return status_sql(INVALID, "55P02", "parameter \"%s\" cannot be changed", d->name);
+    case SETTING_ENCODING:
+        return check_encoding(value, out);
+    case SETTING_TIMEZONE:
+        return check_zone(value, out);
+    case SETTING_SEARCH_CONFIG:
+        return check_search_config(name, value, out);
+    case SETTING_DATESTYLE:
+        return check_datestyle(value, was, out);
+    case SETTING_ISOLATION:
+        if (!settings_parse_isolation(slice_str(value), &iso)) {
+            return bad_value(name, value);
+        }
+        value = settings_isolation_name(iso, settings_is_uncommitted(value));
+        break;
+    case SETTING_PAST:
+        TRY(past_check(value));
+        break;
+    case SETTING_ROLE: /* identity.c judges it */
+        break;
+    }
+    *out = mem_strdup(value);
+    return NULL;
+}

@@ -1,0 +1,921 @@
+/*
+ * The session's settings: SET, SET LOCAL, RESET, SHOW, DISCARD. What there is and which values it
+ * takes is setting_rows.c's. A setting has what the connection asked for at its start, to which
+ * RESET goes back, what it is after a commit, and what it is now.
+ */
+#include "session/session_internal.h"
+
+#include "session/identity.h"
+#include "setting_rows.h"
+
+#include "base/audit.h"
+#include "base/check.h"
+#include "base/mem.h"
+#include "base/release.h"
+#include "catalog/placement_rule.h"
+#include "session/functions/search_names.h"
+#include "sql/search.h"
+
+#include <pg_query/pg_query.pb-c.h>
+
+#include <ctype.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+
+bool setting_needs_superuser(const char *name)
+{
+    return strcasecmp(name, "session_replication_role") == 0 ||
+           strcasecmp(name, "event_triggers") == 0 ||
+           strcasecmp(name, "lo_compat_privileges") == 0 ||
+           strcasecmp(name, "sherd.past_reads") == 0 ||
+           strcasecmp(name, "log_statement") == 0 ||
+           strcasecmp(name, "log_min_duration_statement") == 0;
+}
+
+static struct status *may_set(struct session *s, const char *name)
+{
+    return !setting_needs_superuser(name) || identity_is_super(s)
+               ? NULL
+               : status_new(DENIED, "permission denied to set parameter \"%s\"", name);
+}
+
+static struct session_setting *find_value(struct session *s, const char *name)
+{
+    struct session_setting *v = NULL;
+    if (s->settings == NULL) {
+        return NULL;
+    }
+    char lower[64];
+    size_t n = 0;
+    while (name[n] != '\0' && n < sizeof(lower) - 1) {
+        lower[n] = (char)tolower((unsigned char)name[n]);
+        n++;
+    }
+    lower[n] = '\0';
+    HASH_FIND_STR(s->settings, lower, v);
+    return v;
+}
+
+static void tell(void *session, struct status *st)
+{
+    session_notice(session, st, "NOTICE");
+}
+
+void settings_init(struct session *s)
+{
+    s->settings = NULL; /* values that differ from the defaults only */
+    s->io = (struct type_io){.names = &session_names, .names_ctx = s, .notice = tell};
+}
+
+void settings_deinit(struct session *s)
+{
+    struct session_setting *v, *tmp;
+    HASH_ITER(hh, s->settings, v, tmp)
+    {
+        HASH_DEL(s->settings, v);
+        mem_free(v->name);
+        mem_free(v->value);
+        mem_free(v->kept);
+        mem_free(v->start);
+        mem_free(v);
+    }
+    ASSERT(s->undo_count == 0);
+    mem_free(s->undo);
+    s->undo = NULL;
+    s->undo_cap = 0;
+}
+
+bool settings_is_uncommitted(const char *level)
+{
+    return strcasecmp(level, "read uncommitted") == 0;
+}
+
+const char *settings_isolation_name(enum txn_isolation i, bool is_uncommitted)
+{
+    return i == TXN_SERIALIZABLE      ? "serializable"
+           : i == TXN_REPEATABLE_READ ? "repeatable read"
+           : is_uncommitted           ? "read uncommitted"
+                                      : "read committed";
+}
+
+bool settings_parse_isolation(struct slice text, enum txn_isolation *out)
+{
+    static const struct {
+        const char *name;
+        enum txn_isolation i;
+    } names[] = {
+        {"serializable", TXN_SERIALIZABLE},
+        {"repeatable read", TXN_REPEATABLE_READ},
+        {"read committed", TXN_READ_COMMITTED},
+        {"read uncommitted", TXN_READ_COMMITTED},
+    };
+    for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
+        if (strlen(names[i].name) == text.len &&
+            strncasecmp(names[i].name, (const char *)text.data, text.len) == 0) {
+            *out = names[i].i;
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Of the transaction under way, not of the session. */
+static bool is_mode(const char *name)
+{
+    return strcasecmp(name, "transaction_isolation") == 0 ||
+           strcasecmp(name, "transaction_read_only") == 0 ||
+           strcasecmp(name, "transaction_deferrable") == 0;
+}
+
+const char *session_setting(struct session *s, const char *name)
+{
+    if (is_mode(name)) {
+        struct session_modes m = settings_modes(s);
+        return strcasecmp(name + 12, "isolation") == 0    ? settings_isolation_name(m.isolation, m.is_uncommitted)
+               : strcasecmp(name + 12, "read_only") == 0  ? (m.read_only ? "on" : "off")
+               : strcasecmp(name + 12, "deferrable") == 0 ? (m.deferrable ? "on" : "off")
+                                                          : NULL;
+    }
+    bool is_port = strcasecmp(name, "port") == 0;
+    if (is_port || strcasecmp(name, "max_connections") == 0) {
+        snprintf(s->shown_number, sizeof(s->shown_number), "%u",
+                 is_port ? s->router->config->sql_port : s->router->config->sql_connections_max);
+        return s->shown_number;
+    }
+    if (strcasecmp(name, "ssl") == 0) {
+        return s->router->config->tls != NULL ? "on" : "off";
+    }
+    if (strcasecmp(name, "is_superuser") == 0) {
+        return identity_is_super(s) ? "on" : "off";
+    }
+    if (strcasecmp(name, "server_version") == 0) {
+        return session_is_postgres_17(s) ? release_server_version_17 : release_server_version;
+    }
+    if (strcasecmp(name, "server_version_num") == 0) {
+        return session_is_postgres_17(s) ? "170000" : "150000";
+    }
+    const struct session_setting *v = find_value(s, name);
+    if (v != NULL && v->value != NULL) {
+        return v->value;
+    }
+    if (strcasecmp(name, "sherd.postgres_version") == 0) {
+        return s->router->config->postgres_version == 17 ? "17" : "15";
+    }
+    if (strcasecmp(name, "session_authorization") == 0) {
+        return s->user;
+    }
+    const struct setting_def *d = setting_find(name);
+    /* One of the client's own that was reset, or whose SET was undone, is empty from then on. */
+    return d != NULL ? d->value : v != NULL && !v->is_absent ? "" : NULL;
+}
+
+static enum txn_isolation isolation_of(struct session *s, const char *name)
+{
+    enum txn_isolation i = TXN_SERIALIZABLE;
+    const struct session_setting *v = find_value(s, name);
+    if (v != NULL && v->value != NULL) {
+        settings_parse_isolation(slice_str(v->value), &i);
+    }
+    return i;
+}
+
+static bool is_on(struct session *s, const char *name)
+{
+    return strcmp(session_setting(s, name), "on") == 0;
+}
+
+struct session_modes settings_modes(struct session *s)
+{
+    const struct session_values *v = settings_values(s);
+    struct session_modes m = s->has_modes ? s->modes : v->defaults;
+    m.read_only |= v->is_past; /* the past cannot be changed */
+    return m;
+}
+
+bool settings_parse_ms(const char *text, uint64_t *out)
+{
+    return !status_consume(setting_parse_ms("", text, out));
+}
+
+uint64_t settings_ms(struct session *s, const char *name)
+{
+    uint64_t ms = 0;
+    const struct session_setting *v = find_value(s, name);
+    if (v != NULL && v->value != NULL) {
+        settings_parse_ms(v->value, &ms);
+    }
+    return ms;
+}
+
+static enum notices notices_of(const char *level)
+{
+    return strcmp(level, "error") == 0     ? NOTICES_NONE
+           : strcmp(level, "warning") == 0 ? NOTICES_WARNINGS
+                                           : NOTICES_ALL;
+}
+
+static void read_encoding(struct session *s)
+{
+    const char *name = session_setting(s, "client_encoding");
+    if (s->encoding_name == NULL || strcmp(s->encoding_name, name) != 0) {
+        encoding_close(s->encoding);
+        s->encoding = NULL;
+        status_consume(encoding_open(name, &s->encoding)); /* it was checked when it was set */
+        s->encoding_name = encoding_name(name);
+    }
+}
+
+struct encoding *session_encoding(struct session *s)
+{
+    settings_values(s);
+    return s->encoding;
+}
+
+const struct session_values *settings_values(struct session *s)
+{
+    struct session_values *v = &s->values;
+    if (!v->is_known) {
+        const char *logged = session_setting(s, "log_statement");
+        bool logs_slow = session_setting(s, "log_min_duration_statement")[0] != '-';
+        const char *reserve = session_setting(s, "sherd.reserve_reads");
+        const struct session_setting *level = find_value(s, "default_transaction_isolation");
+        read_encoding(s);
+        *v = (struct session_values){
+            .is_known = true,
+            .auto_retry = is_on(s, "sherd.auto_retry"),
+            .reserve_reads = strcmp(reserve, "auto") == 0 ? RESERVE_AUTO
+                             : strcmp(reserve, "on") == 0 ? RESERVE_ON
+                                                          : RESERVE_OFF,
+            .is_replica = strcmp(session_setting(s, "session_replication_role"), "replica") == 0,
+            .avoids_scans = !is_on(s, "enable_seqscan"),
+            .avoids_inlining = !is_on(s, "sherd.inline_functions"),
+            .is_postgres_17 = strcmp(session_setting(s, "sherd.postgres_version"), "17") == 0,
+            .plain_writes = !is_on(s, "sherd.fast_writes"),
+            .is_past = session_setting(s, "sherd.as_of")[0] != '\0',
+            .staleness_ms = settings_ms(s, "sherd.read_staleness"),
+            .notices = notices_of(session_setting(s, "client_min_messages")),
+            .defaults = {.isolation = isolation_of(s, "default_transaction_isolation"),
+                         .is_uncommitted = level != NULL && level->value != NULL &&
+                                           settings_is_uncommitted(level->value),
+                         .is_level_chosen = level != NULL && level->value != NULL,
+                         .read_only = is_on(s, "default_transaction_read_only"),
+                         .deferrable = is_on(s, "default_transaction_deferrable")},
+            .slow_us = logs_slow ? settings_ms(s, "log_min_duration_statement") * 1000 : UINT64_MAX,
+            .audited = strcmp(logged, "all") == 0   ? AUDIT_ALL
+                       : strcmp(logged, "mod") == 0 ? AUDIT_WRITE
+                                                    : 0,
+            .lock_timeout_ms = settings_ms(s, "lock_timeout"),
+            .statement_timeout_ms = settings_ms(s, "statement_timeout"),
+            .transaction_timeout_ms = settings_ms(s, "transaction_timeout"),
+            .idle_session_timeout_ms = settings_ms(s, "idle_session_timeout"),
+            .idle_in_transaction_ms = settings_ms(s, "idle_in_transaction_session_timeout"),
+        };
+    }
+    return v;
+}
+
+bool session_is_postgres_17(struct session *s)
+{
+    return settings_values(s)->is_postgres_17;
+}
+
+static void read_search(struct session *s)
+{
+    static const char *const names[SIMILARITY_KINDS] = {"pg_trgm.similarity_threshold",
+                                                        "pg_trgm.word_similarity_threshold",
+                                                        "pg_trgm.strict_word_similarity_threshold"};
+    const struct search_settings *usual = search_settings(NULL);
+    const struct ts_language *built_in = ts_language_named(
+        TYPE_REGCONFIG, slice_str(session_setting(s, "default_text_search_config")));
+    s->search.config = built_in != NULL ? built_in->config : 0;
+    bool is_usual = s->search.config == usual->config;
+    for (int i = 0; i < SIMILARITY_KINDS; i++) {
+        s->search.thresholds[i] = strtod(session_setting(s, names[i]), NULL);
+        is_usual &= s->search.thresholds[i] == usual->thresholds[i];
+    }
+    s->io.search = is_usual ? NULL : &s->search;
+}
+
+/* Formats and time zone, as the types need them. */
+static void read_io(struct session *s)
+{
+    static const char *const styles[] = {"postgres", "postgres_verbose", "sql_standard",
+                                         "iso_8601"};
+    struct type_io *io = &s->io;
+    struct status *st = setting_read_zone(session_setting(s, "timezone"), &s->zone);
+    ASSERT(st == NULL); /* it was checked when it was set */
+    io->zone = zone_is_utc(&s->zone) ? NULL : &s->zone;
+    setting_read_datestyle(session_setting(s, "datestyle"), &io->date_style, &io->date_order);
+    const char *interval = session_setting(s, "intervalstyle");
+    for (uint8_t i = 0; i < 4; i++) {
+        io->interval_style = strcmp(interval, styles[i]) == 0 ? i : io->interval_style;
+    }
+    int digits = atoi(session_setting(s, "extra_float_digits"));
+    io->float_cut = digits < 1 ? (uint8_t)(1 - digits) : 0;
+    io->is_bytea_escaped = strcmp(session_setting(s, "bytea_output"), "escape") == 0;
+    read_search(s);
+}
+
+/* After a change: what hangs on it. */
+static void changed(struct session *s, const char *name)
+{
+    if (strcmp(name, "search_path") == 0) { /* It changes with each call of many functions. */
+        s->search_path_revision = 0;
+        return;
+    }
+    s->values.is_known = false;
+    bool is_role = strcmp(name, "role") == 0 || strcmp(name, "session_authorization") == 0;
+    if (is_role || strcmp(name, "row_security") == 0) {
+        s->search_path_revision = s->identity.revision = 0;
+    }
+    if (strcmp(name, "client_encoding") == 0 && s->replay.first != NULL) {
+        replay_give_up(s); /* a COPY under way uses the converter that a replay would replace */
+    }
+    read_io(s);
+    if (s->replay.is_running) {
+        return; /* the client's values do not change */
+    }
+    if (is_role && s->sink != NULL && s->sink->parameter != NULL) {
+        s->sink->parameter(s->sink, "is_superuser", session_setting(s, "is_superuser"));
+    }
+    name = strcmp(name, "sherd.postgres_version") == 0 ? "server_version" : name;
+    const struct setting_def *d = setting_find(name);
+    if (d != NULL && d->is_reported && s->sink != NULL && s->sink->parameter != NULL) {
+        s->sink->parameter(s->sink, d->name, session_setting(s, name));
+    }
+}
+
+static struct session_setting *setting_of(struct session *s, const char *name)
+{
+    struct session_setting *v = find_value(s, name);
+    if (v == NULL) {
+        v = MEM_NEW(struct session_setting);
+        v->name = mem_strdup(name);
+        for (char *c = v->name; *c != '\0'; c++) {
+            *c = (char)tolower((unsigned char)*c);
+        }
+        HASH_ADD_KEYPTR(hh, s->settings, v->name, strlen(v->name), v);
+    }
+    return v;
+}
+
+static char *copy_value(const char *value)
+{
+    return value != NULL ? mem_strdup(value) : NULL;
+}
+
+static bool is_same(const char *a, const char *b)
+{
+    return a == b || (a != NULL && b != NULL && strcmp(a, b) == 0);
+}
+
+static void remember(struct session *s, struct session_setting *v)
+{
+    if (s->undo_count == s->undo_cap) {
+        s->undo_cap = s->undo_cap * 2 + 4;
+        s->undo = mem_realloc(s->undo, sizeof(*s->undo) * (size_t)s->undo_cap);
+    }
+    s->undo[s->undo_count++] = (struct setting_undo){v, copy_value(v->value), copy_value(v->kept)};
+}
+
+enum set_scope { SET_AT_ONCE, SET_IN_TXN, SET_LOCAL_TO_TXN };
+
+static struct status *unrecognized(const char *name)
+{
+    return status_sql(NOT_FOUND, "42704", "unrecognized configuration parameter \"%s\"", name);
+}
+
+/* A name with a dot belongs to the client. */
+static struct status *check_name(const char *name)
+{
+    const char *dot = strchr(name, '.');
+    if (dot == NULL) {
+        return unrecognized(name);
+    }
+    bool is_start = true, is_good = strlen(name) < 64;
+    for (const char *c = name; *c != '\0' && is_good; c++) {
+        bool is_letter = isalpha((unsigned char)*c) || *c == '_' || (unsigned char)*c >= 0x80;
+        is_good = is_start ? is_letter
+                           : is_letter || isdigit((unsigned char)*c) || *c == '$' || *c == '.';
+        is_start = *c == '.';
+    }
+    if (!is_good || is_start) {
+        return status_detail(
+            status_sql(INVALID, "42602", "invalid configuration parameter name \"%s\"", name),
+            "Custom parameter names must be two or more simple identifiers separated by dots.");
+    }
+    return NULL;
+}
+
+/* value NULL: what the connection began with. */
+static struct status *set_value(struct session *s, const char *name, const char *value,
+                                enum set_scope scope)
+{
+    const struct setting_def *d = setting_find(name);
+    if (d == NULL) {
+        TRY(check_name(name));
+    }
+    if (d == NULL && value != NULL && placement_setting_part(name) != NULL) {
+        return status_hint(
+            status_sql(INVALID, "55P02", "parameter \"%s\" cannot be set for a session", name),
+            "It is a placement rule. Use ALTER DATABASE or ALTER SYSTEM.");
+    }
+    bool is_past =
+        d != NULL && (d->kind == SETTING_PAST || strcmp(d->name, "sherd.read_staleness") == 0);
+    if (is_past && scope != SET_AT_ONCE && s->txn != NULL) {
+        return status_sql(INVALID, "25001", "%s must be set before any query of the transaction",
+                          d->name);
+    }
+    if (d != NULL && d->kind == SETTING_ROLE) {
+        TRY(identity_may_become(s, d->name, value));
+        TRY(strcmp(d->name, "role") != 0
+                ? set_value(s, "role", value != NULL ? "none" : NULL, scope)
+                : NULL);
+    }
+    TRY(value != NULL ? may_set(s, name) : NULL);
+    char *checked = NULL;
+    if (value != NULL && d != NULL) {
+        TRY(setting_check(d, name, value, session_setting(s, name), &checked));
+        bool names_object = d->kind == SETTING_SEARCH_CONFIG && scope != SET_AT_ONCE;
+        struct status *st = names_object ? session_search_qualify(s, &checked) : NULL;
+        if (st != NULL) {
+            mem_free(checked);
+            return st;
+        }
+    }
+    replay_keep_settings(s);
+    struct session_setting *v = setting_of(s, name);
+    if (d == NULL || value == NULL) {
+        checked = copy_value(value != NULL ? value : v->start);
+    }
+    v->is_absent = false;
+    replay_effect(s, scope == SET_LOCAL_TO_TXN ? "set local" : "set", slice_str(v->name));
+    replay_effect(s, checked != NULL ? "to" : "default", slice_str(checked != NULL ? checked : ""));
+    if (scope != SET_AT_ONCE) {
+        remember(s, v);
+    }
+    bool is_other = !is_same(v->value, checked);
+    mem_free(v->value);
+    v->value = checked;
+    if (scope != SET_LOCAL_TO_TXN) {
+        mem_free(v->kept);
+        v->kept = copy_value(checked);
+    }
+    if (is_other) {
+        changed(s, v->name);
+    }
+    return NULL;
+}
+
+void settings_fix(struct session *s, const char *name, const char *value)
+{
+    struct session_setting *v = setting_of(s, name);
+    v->value = copy_value(value);
+    v->kept = copy_value(value);
+    v->start = copy_value(value);
+}
+
+/* Of the connection: what RESET goes back to. */
+struct status *session_set(struct session *s, struct slice name, struct slice value)
+{
+    char *n = mem_strndup(name.data, name.len);
+    char *v = mem_strndup(value.data, value.len);
+    struct status *st = set_value(s, n, v, SET_AT_ONCE);
+    if (st == NULL) {
+        struct session_setting *known = setting_of(s, n);
+        mem_free(known->start);
+        known->start = copy_value(known->value);
+        known->is_stored = false;
+    }
+    mem_free(n);
+    mem_free(v);
+    return st;
+}
+
+struct status *settings_set_config(struct session *s, struct slice name, struct slice value,
+                                   bool is_local)
+{
+    char *n = mem_strndup(name.data, name.len);
+    char *v = value.data != NULL ? mem_strndup(value.data, value.len) : NULL; /* NULL: RESET */
+    struct status *st = set_value(s, n, v, is_local ? SET_LOCAL_TO_TXN : SET_IN_TXN);
+    mem_free(n);
+    mem_free(v);
+    return st;
+}
+
+void settings_undo_to(struct session *s, int undo_count)
+{
+    while (s->undo_count > undo_count) {
+        replay_keep_settings(s);
+        struct setting_undo *u = &s->undo[--s->undo_count];
+        struct session_setting *v = u->setting;
+        bool is_other = !is_same(v->value, u->value);
+        mem_free(v->value);
+        mem_free(v->kept);
+        v->value = u->value;
+        v->kept = u->kept;
+        if (is_other) {
+            changed(s, v->name);
+        }
+    }
+}
+
+struct saved_settings {
+    struct saved_settings *next; /* the one that was pushed before */
+    struct session_setting *setting;
+    char *value, *kept; /* as they were */
+    int undo_count;
+};
+
+/* The client is not told of a value that lasts only for a call. */
+static void change_quietly(struct session *s, struct session_setting *v, char *value)
+{
+    struct sink *sink = s->sink;
+    bool is_other = !is_same(v->value, value);
+    replay_keep_settings(s);
+    mem_free(v->value);
+    v->value = value;
+    s->sink = NULL;
+    if (is_other) {
+        changed(s, v->name);
+    }
+    s->sink = sink;
+}
+
+struct status *settings_push(struct session *s, struct arena *a, const char *setting,
+                             struct saved_settings **io_list)
+{
+    const char *value = strchr(setting, '=') + 1;
+    const char *name = arena_strndup(a, setting, (size_t)(value - setting) - 1);
+    const struct setting_def *d = setting_find(name);
+    char *checked = NULL;
+    TRY(may_set(s, name));
+    if (d != NULL) {
+        TRY(d->kind == SETTING_ROLE ? identity_may_become(s, d->name, value) : NULL);
+        TRY(setting_check(d, name, value, session_setting(s, name), &checked));
+    }
+    struct saved_settings *saved = ARENA_NEW(a, struct saved_settings);
+    struct session_setting *v = setting_of(s, name);
+    *saved = (struct saved_settings){*io_list, v, copy_value(v->value), copy_value(v->kept),
+                                     s->undo_count};
+    *io_list = saved;
+    change_quietly(s, v, d != NULL ? checked : copy_value(value));
+    return NULL;
+}
+
+/* As in PostgreSQL, a plain SET in the routine outlasts the call, and a SET LOCAL does not. */
+void settings_pop(struct session *s, struct saved_settings *list)
+{
+    for (; list != NULL; list = list->next) {
+        struct session_setting *v = list->setting;
+        for (int i = list->undo_count; i < s->undo_count; i++) {
+            if (s->undo[i].setting == v) { /* A rollback must not bring the routine's value back. */
+                mem_free(s->undo[i].value);
+                s->undo[i].value = copy_value(list->value);
+            }
+        }
+        change_quietly(s, v, copy_value(is_same(v->kept, list->kept) ? list->value : v->kept));
+        mem_free(list->value);
+        mem_free(list->kept);
+    }
+}
+
+void settings_save(struct session *s, struct arena *a, struct settings_image *out)
+{
+    out->count = 0;
+    out->values = ARENA_ARRAY(a, const char *, HASH_COUNT(s->settings) + 1);
+    for (const struct session_setting *v = s->settings; v != NULL; v = v->hh.next) {
+        out->values[out->count++] = v->value != NULL ? arena_strdup(a, v->value) : NULL;
+    }
+}
+
+/* Settings are only ever added, so those behind the image's last one did not exist then. */
+void settings_restore(struct session *s, const struct settings_image *image)
+{
+    int i = 0;
+    for (struct session_setting *v = s->settings; v != NULL; v = v->hh.next, i++) {
+        const char *value = i < image->count ? image->values[i] : NULL;
+        v->is_absent = i >= image->count;
+        if (!is_same(v->value, value)) {
+            mem_free(v->value);
+            v->value = copy_value(value);
+            changed(s, v->name);
+        }
+    }
+}
+
+/* SET LOCAL ends with the transaction; a plain SET is undone when the transaction rolls back. */
+void settings_txn_end(struct session *s, bool committed)
+{
+    if (!committed) {
+        settings_undo_to(s, 0);
+    }
+    for (int i = 0; i < s->undo_count; i++) {
+        struct session_setting *v = s->undo[i].setting;
+        mem_free(s->undo[i].value);
+        mem_free(s->undo[i].kept);
+        if (!is_same(v->value, v->kept)) {
+            mem_free(v->value);
+            v->value = copy_value(v->kept);
+            changed(s, v->name);
+        }
+    }
+    s->undo_count = 0;
+}
+
+static bool is_plain_name(const char *name)
+{
+    bool is_plain = islower((unsigned char)*name) || *name == '_';
+    for (const char *c = name; *c != '\0' && is_plain; c++) {
+        is_plain = islower((unsigned char)*c) || isdigit((unsigned char)*c) || *c == '_';
+    }
+    return is_plain;
+}
+
+static void put_name(struct buf *out, const char *name)
+{
+    if (is_plain_name(name)) {
+        buf_printf(out, "%s", name);
+        return;
+    }
+    buf_put_u8(out, '"');
+    for (; *name != '\0'; name++) {
+        buf_printf(out, "%s%c", *name == '"' ? "\"" : "", *name);
+    }
+    buf_put_u8(out, '"');
+}
+
+/* The arguments of SET as one text: SET search_path = a, "B". */
+static struct status *args_text(const PgQuery__VariableSetStmt *x, struct buf *out)
+{
+    const struct setting_def *d = setting_find(x->name);
+    bool is_names = d != NULL && d->kind == SETTING_NAMES;
+    if (x->n_args > 1 && !is_names && (d == NULL || d->kind != SETTING_DATESTYLE)) {
+        return status_sql(INVALID, "22023", "SET %s takes only one argument", x->name);
+    }
+    for (size_t i = 0; i < x->n_args; i++) {
+        if (i > 0) {
+            buf_put(out, ", ", 2);
+        }
+        const PgQuery__Node *n = x->args[i];
+        bool is_interval = n->node_case == PG_QUERY__NODE__NODE_TYPE_CAST; /* SET TIME ZONE */
+        if (is_interval) {
+            n = n->type_cast->arg;
+        }
+        if (n->node_case != PG_QUERY__NODE__NODE_A_CONST) {
+            return status_sql(INVALID, "42601", "SET %s takes constants only", x->name);
+        }
+        switch (n->a_const->val_case) {
+        case PG_QUERY__A__CONST__VAL_IVAL:
+            buf_printf(out, "%d", n->a_const->ival->ival);
+            break;
+        case PG_QUERY__A__CONST__VAL_FVAL:
+            buf_printf(out, "%s", n->a_const->fval->fval);
+            break;
+        case PG_QUERY__A__CONST__VAL_SVAL:
+            if (is_names) {
+                put_name(out, n->a_const->sval->sval);
+            } else {
+                buf_printf(out, is_interval ? "INTERVAL '%s'" : "%s", n->a_const->sval->sval);
+            }
+            break;
+        case PG_QUERY__A__CONST__VAL_BOOLVAL:
+            buf_printf(out, "%s", n->a_const->boolval->boolval ? "on" : "off");
+            break;
+        default:
+            return status_sql(INVALID, "42601", "SET %s: unexpected value", x->name);
+        }
+    }
+    buf_put_u8(out, 0);
+    return NULL;
+}
+
+struct status *settings_assignment(struct session *s, const void *set, struct arena *a, char **out)
+{
+    const PgQuery__VariableSetStmt *x = set;
+    const struct setting_def *d = setting_find(x->name);
+    *out = NULL;
+    if (x->kind == PG_QUERY__VARIABLE_SET_KIND__VAR_RESET_ALL) {
+        return NULL;
+    }
+    TRY(d == NULL ? check_name(x->name) : may_set(s, d->name));
+    const char *value = session_setting(s, x->name), *now = value;
+    if (x->kind == PG_QUERY__VARIABLE_SET_KIND__VAR_SET_VALUE) {
+        struct buf text = {0};
+        struct status *st = args_text(x, &text);
+        value = st == NULL ? arena_strdup(a, (const char *)text.data) : NULL;
+        buf_deinit(&text);
+        TRY(st);
+    } else if (x->kind != PG_QUERY__VARIABLE_SET_KIND__VAR_SET_CURRENT) {
+        return NULL;
+    }
+    char *checked = NULL;
+    TRY(value == NULL ? unrecognized(x->name)
+        : d != NULL   ? setting_check(d, x->name, value, now, &checked)
+                      : NULL);
+    mem_free(checked);
+    TRY(may_set(s, x->name));
+    TRY(d != NULL && d->kind == SETTING_ROLE ? identity_may_become(s, d->name, value) : NULL);
+    *out = arena_printf(a, "%s=%s", d != NULL ? d->name : x->name, value);
+    return NULL;
+}
+
+/* SET transaction_isolation and the like: of the transaction under way. */
+static struct status *set_mode(struct session *s, const char *name, const char *value)
+{
+    char *checked;
+    TRY(setting_check(setting_find(name), name, value, "", &checked));
+    PgQuery__String text = PG_QUERY__STRING__INIT;
+    PgQuery__Integer number = PG_QUERY__INTEGER__INIT;
+    PgQuery__AConst constant = PG_QUERY__A__CONST__INIT;
+    if (strcasecmp(name, "transaction_isolation") == 0) {
+        text.sval = checked;
+        constant.val_case = PG_QUERY__A__CONST__VAL_SVAL;
+        constant.sval = &text;
+    } else {
+        number.ival = strcmp(checked, "on") == 0;
+        constant.val_case = PG_QUERY__A__CONST__VAL_IVAL;
+        constant.ival = &number;
+    }
+    char lower[64];
+    snprintf(lower, sizeof(lower), "%s", setting_find(name)->name);
+    PgQuery__Node arg = PG_QUERY__NODE__INIT, option = PG_QUERY__NODE__INIT;
+    PgQuery__DefElem elem = PG_QUERY__DEF_ELEM__INIT;
+    arg.node_case = PG_QUERY__NODE__NODE_A_CONST;
+    arg.a_const = &constant;
+    elem.defname = lower;
+    elem.arg = &arg;
+    option.node_case = PG_QUERY__NODE__NODE_DEF_ELEM;
+    option.def_elem = &elem;
+    PgQuery__Node *options[1] = {&option};
+    struct status *st = session_apply_modes(s, 1, options);
+    mem_free(checked);
+    return st;
+}
+
+static struct status *reset_all(struct session *s)
+{
+    struct session_setting *v, *tmp;
+    HASH_ITER(hh, s->settings, v, tmp)
+    {
+        const struct setting_def *d = setting_find(v->name);
+        if (d == NULL || d->kind != SETTING_ROLE) {
+            TRY(set_value(s, v->name, NULL, SET_IN_TXN));
+        }
+    }
+    return NULL;
+}
+
+static struct status *set_statement(struct session *s, const PgQuery__VariableSetStmt *x)
+{
+    if (x->kind == PG_QUERY__VARIABLE_SET_KIND__VAR_SET_MULTI) {
+        if (strcmp(x->name, "TRANSACTION") == 0) {
+            if (!session_in_txn(s)) {
+                session_warn(s, "25P01", "SET TRANSACTION can only be used in transaction blocks");
+            }
+            return session_apply_modes(s, x->n_args, x->args);
+        }
+        if (strcmp(x->name, "TRANSACTION SNAPSHOT") == 0 && x->n_args == 1) {
+            if (!session_in_txn(s)) {
+                session_warn(s, "25P01", "SET TRANSACTION can only be used in transaction blocks");
+                return NULL;
+            }
+            return snapshot_import(fiber_current(), s, x->args[0]->a_const->sval->sval);
+        }
+        if (strcmp(x->name, "SESSION CHARACTERISTICS") == 0) {
+            for (size_t i = 0; i < x->n_args; i++) {
+                const PgQuery__DefElem *d = x->args[i]->def_elem;
+                const char *name = strcmp(d->defname, "transaction_isolation") == 0
+                                       ? "default_transaction_isolation"
+                                   : strcmp(d->defname, "transaction_read_only") == 0
+                                       ? "default_transaction_read_only"
+                                       : "default_transaction_deferrable";
+                const PgQuery__AConst *c = d->arg->a_const;
+                const char *v = c->val_case == PG_QUERY__A__CONST__VAL_SVAL ? c->sval->sval
+                                : c->val_case == PG_QUERY__A__CONST__VAL_IVAL && c->ival->ival != 0
+                                    ? "on"
+                                    : "off";
+                TRY(set_value(s, name, v, SET_IN_TXN));
+            }
+            return NULL;
+        }
+        return status_new(UNSUPPORTED, "SET %s is not supported", x->name);
+    }
+    if (x->kind == PG_QUERY__VARIABLE_SET_KIND__VAR_RESET_ALL) {
+        return reset_all(s);
+    }
+    if (x->kind == PG_QUERY__VARIABLE_SET_KIND__VAR_SET_VALUE) {
+        struct buf text = {0};
+        struct status *st = args_text(x, &text);
+        if (x->is_local && !session_in_txn(s) && s->frame == NULL) {
+            session_warn(s, "25P01", "SET LOCAL can only be used in transaction blocks");
+        }
+        if (st == NULL && is_mode(x->name)) {
+            st = set_mode(s, x->name, (const char *)text.data);
+        } else if (st == NULL) {
+            st = set_value(s, x->name, (const char *)text.data,
+                           x->is_local ? SET_LOCAL_TO_TXN : SET_IN_TXN);
+        }
+        buf_deinit(&text);
+        return st;
+    }
+    return set_value(s, x->name, NULL,
+                     x->is_local ? SET_LOCAL_TO_TXN : SET_IN_TXN); /* RESET, SET TO DEFAULT */
+}
+
+struct status *settings_statement(struct fiber *f, struct session *s, const void *node,
+                                  struct sink *sink)
+{
+    const PgQuery__Node *n = node;
+    switch (n->node_case) {
+    case PG_QUERY__NODE__NODE_VARIABLE_SET_STMT:
+        TRY(set_statement(s, n->variable_set_stmt));
+        return sink->complete(
+            f, sink,
+            n->variable_set_stmt->kind == PG_QUERY__VARIABLE_SET_KIND__VAR_RESET ||
+                    n->variable_set_stmt->kind == PG_QUERY__VARIABLE_SET_KIND__VAR_RESET_ALL
+                ? "RESET"
+                : "SET");
+    case PG_QUERY__NODE__NODE_VARIABLE_SHOW_STMT:
+        return show_statement(f, s, n, sink);
+    case PG_QUERY__NODE__NODE_DISCARD_STMT:
+        if (n->discard_stmt->target == PG_QUERY__DISCARD_MODE__DISCARD_ALL) {
+            if (session_in_txn(s) || s->txn != NULL) {
+                return status_sql(INVALID, "25001",
+                                  "DISCARD ALL cannot run inside a transaction block");
+            }
+            portals_free_all(s);
+            struct prepared *p, *tmp;
+            HASH_ITER(hh, s->prepared, p, tmp)
+            {
+                HASH_DEL(s->prepared, p);
+                prepared_unref(p);
+            }
+            TRY(set_value(s, "session_authorization", NULL, SET_IN_TXN));
+            TRY(reset_all(s));
+            settings_txn_end(s, true);
+            advisory_unlock_all(f, s);
+            notify_unlisten_all(s);
+        }
+        if (n->discard_stmt->target == PG_QUERY__DISCARD_MODE__DISCARD_ALL ||
+            n->discard_stmt->target == PG_QUERY__DISCARD_MODE__DISCARD_TEMP) {
+            temporary_forget(s);
+        }
+        if (n->discard_stmt->target == PG_QUERY__DISCARD_MODE__DISCARD_ALL ||
+            n->discard_stmt->target == PG_QUERY__DISCARD_MODE__DISCARD_SEQUENCES) {
+            session_forget_sequences(s);
+        }
+        return sink->complete(
+            f, sink,
+            n->discard_stmt->target == PG_QUERY__DISCARD_MODE__DISCARD_ALL     ? "DISCARD ALL"
+            : n->discard_stmt->target == PG_QUERY__DISCARD_MODE__DISCARD_PLANS ? "DISCARD PLANS"
+            : n->discard_stmt->target == PG_QUERY__DISCARD_MODE__DISCARD_SEQUENCES
+                ? "DISCARD SEQUENCES"
+                : "DISCARD TEMP");
+    default:
+        return status_new(UNSUPPORTED, "this form of SET is not supported");
+    }
+}
+
+/* ---- stored ones ---- */
+
+/* What RESET gives from now on; and what holds, unless a SET has changed it. Takes the value. */
+static void restart_from(struct session *s, struct session_setting *v, char *value)
+{
+    bool follows = is_same(v->value, v->start);
+    mem_free(v->start);
+    v->start = value;
+    v->is_stored = value != NULL;
+    if (follows) {
+        mem_free(v->value);
+        mem_free(v->kept);
+        v->value = copy_value(value);
+        v->kept = copy_value(value);
+        changed(s, v->name);
+    }
+}
+
+void settings_forget_stored(struct session *s)
+{
+    for (struct session_setting *v = s->settings; v != NULL; v = v->hh.next) {
+        if (v->is_stored) {
+            restart_from(s, v, NULL);
+        }
+    }
+}
+
+struct status *settings_take_stored(struct session *s, const char *name, const char *value)
+{
+    const struct setting_def *d = setting_find(name);
+    char *checked = NULL;
+    TRY(d != NULL ? setting_check(d, name, value, session_setting(s, name), &checked)
+                  : check_name(name));
+    struct session_setting *v = setting_of(s, name);
+    if (v->start == NULL || v->is_stored) {
+        restart_from(s, v, copy_value(d != NULL ? checked : value));
+    }
+    mem_free(checked);
+    return NULL;
+}

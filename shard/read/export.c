@@ -1,0 +1,247 @@
+/*
+ * A page of the versions in (from, to], for a backup.
+ *
+ * `to` is closed first, as for a follower (follower.c): nothing is added at or below it any more.
+ * Nothing is taken away while the watermark is at or below `from`. So the answer depends on keys
+ * and time alone, and the next page may come from another leader or the other half of a split.
+ */
+#include "export.h"
+
+#include "base/buggify.h"
+#include "base/scoped.h"
+#include "participant/long_row.h"
+#include "storage/notes.h"
+
+enum { PAGE_BYTES = 256 << 10, TURN_STEPS = 256, STEP_BYTES = 512, LOOKUP_STEPS = 8 };
+
+struct page {
+    const Sherd__V1__ExportRequest *q;
+    struct mvcc_view view; /* of this turn */
+    struct slice end;
+    struct buf *key; /* where to go on */
+    uint64_t below;
+    bool is_end, is_from_notes;
+    struct buf *versions;
+    uint64_t bytes_read;
+    int steps_left; /* in this turn */
+};
+
+static bool has_room(const struct page *x)
+{
+    return x->steps_left > 0 && x->versions->len < PAGE_BYTES;
+}
+
+/* A version of x->key. Of several that count at one timestamp, the first stands. */
+static struct status *take(struct page *x, const struct mvcc_version *m)
+{
+    x->steps_left -= 1 + (int)(m->row.len / STEP_BYTES);
+    if (m->fate == MVCC_VOID || m->ts >= x->below) {
+        return NULL;
+    }
+    SCOPED_BUF(long_row);
+    struct row_version v = {buf_slice(x->key), m->row, m->ts, m->is_tombstone};
+    bool is_change = m->ts > x->q->from, has_changed = x->below <= x->q->to;
+    bool is_base = x->q->with_base || (x->q->with_before && has_changed);
+    x->below = is_change && x->q->with_before ? x->q->from + 1 : m->ts; /* none in between */
+    if (is_change || (is_base && !m->is_tombstone)) {
+        if ((m->form & MVCC_LONG) != 0) {
+            TRY(long_row_load(x->view.store, v.key, m->row, &long_row));
+            v.row = buf_slice(&long_row);
+        }
+        row_version_put(x->versions, &v);
+    }
+    x->bytes_read += v.key.len + v.row.len;
+    return NULL;
+}
+
+/* Those of x->key below x->below. *out_full: there is no room for all. */
+static struct status *take_history(struct page *x, struct store_iter *it, struct buf *seek,
+                                   bool *out_full)
+{
+    mvcc_history_key(seek, buf_slice(x->key), x->below - 1);
+    uint64_t begun = x->below;
+    store_iter_end_behind(it, slice_make(seek->data, 1 + x->key->len));
+    for (store_iter_seek(it, buf_slice(seek)); x->below > x->q->from; store_iter_next(it)) {
+        struct mvcc_version m;
+        bool found = false;
+        TRY(mvcc_history_at(&x->view, it, buf_slice(x->key), &m, &found));
+        *out_full =
+            found && (x->versions->len >= PAGE_BYTES || (!has_room(x) && x->below != begun));
+        if (!found || *out_full) {
+            break;
+        }
+        TRY(take(x, &m));
+    }
+    return NULL;
+}
+
+static struct status *take_key(struct page *x, const struct mvcc_version *newest,
+                               struct store_iter *history, struct buf *seek, bool *out_full)
+{
+    TRY(take(x, newest));
+    return x->below > x->q->from && (newest->form & MVCC_FIRST) == 0
+               ? take_history(x, history, seek, out_full)
+               : NULL;
+}
+
+static struct status *notes_turn(struct page *x, struct notes *notes)
+{
+    SCOPED_BUF(seek);
+    struct mvcc_scratch scratch = {0};
+    struct store_iter *history = store_iter_create(x->view.store, NULL);
+    struct status *st = NULL;
+    bool is_full = false;
+    for (x->steps_left = TURN_STEPS; st == NULL && !is_full && has_room(x);) {
+        enum notes_found next =
+            x->below != 0 ? NOTES_KEY
+                          : notes_next(notes, x->key, x->end, x->q->from, x->q->watch_from);
+        x->steps_left -= LOOKUP_STEPS;
+        x->is_end = next == NOTES_END;
+        if (x->is_end) {
+            break;
+        }
+        if (next == NOTES_PAUSE) {
+            continue;
+        }
+        struct mvcc_version newest;
+        bool found = false;
+        x->below = x->below != 0 ? x->below : x->q->to + 1;
+        st = mvcc_newest(x->view, buf_slice(x->key), &scratch, &newest, &found);
+        st = st == NULL && found ? take_key(x, &newest, history, &seek, &is_full) : st;
+        if (!is_full) {
+            buf_put_u8(x->key, 0);
+            x->below = 0;
+        }
+    }
+    mvcc_scratch_deinit(&scratch);
+    return store_iter_close(history, st);
+}
+
+static struct status *scan_turn(struct page *x)
+{
+    SCOPED_BUF(seek);
+    struct mvcc_iter it;
+    struct store_iter *history = store_iter_create(x->view.store, NULL);
+    struct status *st = NULL;
+    mvcc_iter_init(&it, x->view, buf_slice(x->key), x->end, UINT64_MAX, false, true);
+    for (x->steps_left = TURN_STEPS;;) {
+        bool is_paused;
+        st = mvcc_iter_next(&it, 1, &is_paused); /* paused: nothing of this key counts */
+        x->is_end = !it.is_valid && !is_paused;
+        if (st != NULL || x->is_end) {
+            break;
+        }
+        if (x->below == 0 || !slice_eq(it.key, buf_slice(x->key))) {
+            buf_clear(x->key);
+            buf_put_slice(x->key, it.key);
+            x->below = x->q->to + 1;
+        }
+        if (!has_room(x)) {
+            break;
+        }
+        if (is_paused) {
+            x->steps_left--;
+            continue;
+        }
+        bool is_full = false;
+        st = take_key(x, &it.version, history, &seek, &is_full);
+        if (st != NULL || is_full) {
+            break;
+        }
+    }
+    return mvcc_iter_close(&it, store_iter_close(history, st));
+}
+
+static bool meets_pieces(const struct part *p, const struct page *x)
+{
+    for (const struct pieces *o = p->state->pieces; o != NULL; o = o->hh.next) {
+        if (o->commit > x->q->from && o->commit <= x->q->to &&
+            hull_meets(&o->hull, buf_slice(x->key), x->end)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static uint64_t size_of(struct store *store, struct slice start, struct slice end)
+{
+    SCOPED_BUF(low);
+    SCOPED_BUF(high);
+    mvcc_bound(&low, 'd', start, false);
+    mvcc_bound(&high, 'd', end, true);
+    return store_approximate_size(store, buf_slice(&low), buf_slice(&high));
+}
+
+static struct status *read_page(struct fiber *f, struct part *p, struct page *x)
+{
+    x->is_from_notes = !x->q->with_base && !meets_pieces(p, x);
+    for (int turn = 0; turn < SHARD_SCAN_PAGE / TURN_STEPS; turn++) {
+        if (p->is_dead) {
+            return p->env->not_leader(p->env->ctx);
+        }
+        if (!state_holds_range(p->state, buf_slice(x->key), x->end)) {
+            return status_new(MOVED, "the shard was split");
+        }
+        if (x->q->from < p->state->watermark && !bug_on(BUG_BACKUP_NO_HOLD)) {
+            return status_sql(INVALID, "72000", "versions that the backup needs are collected");
+        }
+        x->view = part_bare_view(p, NULL);
+        x->view.is_bulk = true;
+        struct notes *notes =
+            notes_covering(p->state->notes, buf_slice(x->key), x->end, x->q->from);
+        x->is_from_notes &= notes != NULL;
+        TRY(x->is_from_notes ? notes_turn(x, notes) : scan_turn(x));
+        if (x->is_end || x->versions->len >= PAGE_BYTES) {
+            break;
+        }
+        TRY(fiber_yield(f));
+    }
+    return NULL;
+}
+
+struct status *part_export(struct fiber *f, struct part *p, size_t *notes_bytes, struct arena *a,
+                           const Sherd__V1__ExportRequest *q, Sherd__V1__ExportReply *r)
+{
+    if (q->range == NULL || q->from > q->to || q->to > INT64_MAX) {
+        return status_new(INVALID, "an export needs a range of keys and one of time");
+    }
+    if (!bug_on(BUG_BACKUP_NO_CLOSE)) {
+        rtc_raise_floor(&p->rtc, q->to);
+        TRY(part_wait_settled(f, p, q->to));
+    }
+    TRY(part_confirm(f, p));
+    struct slice start = archive_slice(q->range->start), end = archive_slice(q->range->end);
+    if (!state_holds(p->state, start)) {
+        return status_new(MOVED, "keys of another shard");
+    }
+    SCOPED_BUF(key);
+    SCOPED_BUF(versions);
+    bool is_cut = !state_holds_range(p->state, start, end);
+    struct page x = {.q = q,
+                     .end = is_cut ? arena_copy(a, buf_slice(&p->state->end)) : end,
+                     .key = &key,
+                     .below = q->range->start_below,
+                     .versions = &versions};
+    buf_put_slice(&key, start);
+    if (q->watch_from != 0) {
+        notes_watch(&p->state->notes, start,
+                    bug_on(BUG_BACKUP_NOTES_EARLY) ? q->to : p->newest_write, q->to, notes_bytes);
+    }
+    bool is_unchanged = p->newest_write <= q->from;
+    x.is_end = q->close_only || (is_unchanged && !q->with_base);
+    TRY(x.is_end ? NULL : read_page(f, p, &x));
+    r->versions = archive_bytes(arena_copy(a, buf_slice(&versions)));
+    r->is_from_notes = x.is_from_notes;
+    r->size = q->with_size && !p->is_dead
+                  ? size_of(p->state->store, start, x.is_end ? x.end : buf_slice(&key))
+                  : 0;
+    r->bytes_read = x.bytes_read;
+    if (!x.is_end || is_cut) {
+        r->left = ARENA_NEW(a, Sherd__V1__ExportRange);
+        sherd__v1__export_range__init(r->left);
+        r->left->start = archive_bytes(x.is_end ? x.end : arena_copy(a, buf_slice(&key)));
+        r->left->start_below = x.is_end ? 0 : x.below;
+        r->left->end = archive_bytes(arena_copy(a, end));
+    }
+    return NULL;
+}

@@ -1,0 +1,65 @@
+/*
+ * Walking the spans of a fragment at a timestamp, chunk by chunk: candidates (key and bytes) from
+ * versions and own writes, and where to go on. One chunk is gathered in one turn, so no iterator
+ * survives a park; the position does.
+ */
+#ifndef SHARD_SCAN_H
+#define SHARD_SCAN_H
+
+#include "participant/part.h"
+
+struct scan_chunk {
+    int count, cap;
+    struct slice *keys; /* data keys as found in the index */
+    struct slice *rows; /* their bytes */
+    struct slice *pks;  /* key of the row: = keys for the primary index */
+    int *spans;         /* which span each comes from */
+    struct mvcc_row *fetched; /* room for scan_fetch() */
+    bool ends_long;     /* the last row is only a reference: long_row.h */
+};
+
+struct scan {
+    struct part *part;
+    const struct work *work; /* own writes; or NULL */
+    uint64_t hidden_from;    /* V2: of those, as in ReadRequest; set after scan_init() */
+    const struct fragment *fr;
+    uint64_t ts;
+    int span; /* the one being walked; -1 or nspans at the end */
+    bool has_pos;
+    struct buf pos;      /* forward: the next key at or above; reverse: below this one */
+    uint64_t seen;       /* keys looked at */
+    bool is_bare;        /* nobody looks into the rows */
+    size_t bytes;        /* copied for this chunk */
+    struct ahead *ahead; /* or NULL */
+    bool may_read_ahead;
+    bool is_first_page;
+    uint64_t meanings;       /* the state's, when that began */
+    struct buf streak_start; /* from this key to pos the span had */
+    uint64_t streak;         /* so many rows, and no long run of dead ones */
+};
+
+/* From the start, or from a page's end. */
+struct status *scan_init(struct scan *s, struct part *p, const struct work *w,
+                         const struct fragment *fr, uint64_t ts, struct slice resume_key,
+                         uint32_t resume_span) STATUS_MUST_CHECK;
+/* Before scan_deinit(), if the next page will be asked for. */
+void scan_pause(struct scan *s);
+void scan_deinit(struct scan *s);
+bool scan_is_done(const struct scan *s);
+/* Fills the chunk (at most `want` candidates; fewer or none does not mean the end). Bytes live
+ * as long as the arena. Does not park. */
+struct status *scan_gather(struct scan *s, struct arena *a, int want,
+                           struct scan_chunk *out) STATUS_MUST_CHECK;
+/* Between two chunks: gives others their turn, and has a long scan read ahead, unless `seen` is
+ * seen_max. All that counts at the scan's timestamp must be applied by now. */
+struct status *scan_yield(struct fiber *f, struct scan *s, uint64_t seen_max) STATUS_MUST_CHECK;
+/* The rows of *io_n keys as the scan sees them, own writes included. Lowers *io_n, but not below 1,
+ * if they are too many bytes for one turn. Bytes live as long as the arena. Does not park. */
+struct status *scan_fetch(struct scan *s, struct arena *a, const struct slice *keys, int *io_n,
+                          struct mvcc_row *out) STATUS_MUST_CHECK;
+/* Goes back to just behind this candidate of the last chunk. */
+void scan_cut(struct scan *s, const struct scan_chunk *c, int index);
+/* What is left of span i at the present position; false: nothing. */
+bool scan_rest(const struct scan *s, int i, struct key_span *out);
+
+#endif

@@ -1,0 +1,265 @@
+/*
+ * Collection of old versions, and wiping of dropped tables.
+ *
+ * No read is below the watermark W, so of each key everything is garbage that is older than its
+ * newest version at or below W, and a tombstone that is that version is garbage too. The leader
+ * finds it by a walk over the history (a key without history has no garbage but for nothing) and
+ * removes it through the log: replicas stay equal, and entries applied again after a crash bring
+ * nothing back that a later one removed.
+ *
+ * A tombstone under the plain key is removed under a lock, so that nobody builds on it meanwhile
+ * (W2 would not see the conflict: hence W2's own check of `start` against W).
+ */
+#include "base/buggify.h"
+#include "base/check.h"
+#include "base/scoped.h"
+#include "participant/long_row.h"
+#include "participant/piece.h"
+#include "server_impl.h"
+
+#define PAUSE_NS ms_to_ns(5)
+
+struct collecting {
+    struct part *p;
+    uint64_t watermark;
+    struct buf entry;
+    size_t count; /* operations in the entry */
+    struct lock_owner owner;
+    struct buf pos; /* 'h' key to go on at */
+    bool is_end;
+};
+
+/* Between two entries. */
+static struct status *give_way(struct fiber *f, struct part *p)
+{
+    TRY(fiber_sleep(f, PAUSE_NS));
+    return p->env->pace != NULL && !p->is_dead ? p->env->pace(f, p->env->ctx) : NULL;
+}
+
+static void remove_key(struct collecting *c, struct slice state_key)
+{
+    if (c->count++ == 0) {
+        entry_begin(&c->entry);
+    }
+    entry_delete(&c->entry, state_key);
+}
+
+/* All history entries of one key: the iterator stands at its first, and behind its last afterwards.
+ */
+static struct status *collect_key(struct collecting *c, struct store_iter *it)
+{
+    struct slice first = store_iter_key(it);
+    struct mvcc_view view = part_walk_view(c->p, NULL);
+    SCOPED_BUF(key);
+    SCOPED_BUF(data);
+    buf_put(&key, first.data + 1, first.len - 9);
+    struct mvcc_top top;
+    TRY(mvcc_top(view, buf_slice(&key), &c->p->scratch, &top));
+    /* Whether a version at or below the watermark has been passed: what follows is garbage. */
+    bool is_covered = top.is_found && top.version.ts <= c->watermark &&
+                      (!top.is_buried || bug_on(BUG_PIECE_GC_UNDER)); /* B15 */
+    bool is_kept = !top.is_found || (top.is_buried && top.version.is_tombstone);
+    if (is_covered && top.version.is_tombstone) {
+        /* In use: its history keeps it findable for the next pass. */
+        is_kept = piece_is_flying(c->p, buf_slice(&key)) ||
+                  lock_try(&c->p->locks, &c->owner, buf_slice(&key), LOCK_UPDATE) == NULL;
+        if (!is_kept) {
+            mvcc_data_key(&data, buf_slice(&key));
+            remove_key(c, buf_slice(&data));
+        }
+    }
+    for (;; store_iter_next(it)) {
+        struct mvcc_version v;
+        bool found = false;
+        TRY(mvcc_history_at(&view, it, buf_slice(&key), &v, &found));
+        if (!found) {
+            return NULL;
+        }
+        if (is_kept || v.fate == MVCC_VOID) { /* void ones are undo.c's */
+            continue;
+        }
+        /* A tombstone that stays under the plain key needs a history to be found by. */
+        if (is_covered || (v.ts <= c->watermark && v.is_tombstone && !top.version.is_tombstone)) {
+            remove_key(c, store_iter_key(it));
+            TRY(v.form & MVCC_LONG ? long_row_delete(&c->entry, buf_slice(&key), v.row) : NULL);
+        }
+        is_covered = is_covered || v.ts <= c->watermark;
+    }
+}
+
+/* One turn's share: fills the entry. */
+static struct status *collect_turn(struct collecting *c)
+{
+    struct buf end = {0};
+    mvcc_bound(&end, 'h', buf_slice(&c->p->state->end), true);
+    struct store_iter *it = store_iter_create_bulk(c->p->state->store, NULL);
+    store_iter_end_at(it, buf_slice(&end));
+    store_iter_seek(it, buf_slice(&c->pos));
+    struct status *st = NULL;
+    size_t keys = 0;
+    while (st == NULL && c->count < SHARD_GC_BATCH &&
+           (c->count == 0 || c->entry.len < SHARD_PIECE_BYTES) && keys++ < SHARD_SCAN_TURN) {
+        if (!store_iter_valid(it) || slice_cmp(store_iter_key(it), buf_slice(&end)) >= 0) {
+            c->is_end = true;
+            break;
+        }
+        if (store_iter_key(it).len < 10) {
+            st = status_new(CORRUPT, "history key of %zu bytes", store_iter_key(it).len);
+            break;
+        }
+        st = collect_key(c, it);
+    }
+    if (st == NULL && !c->is_end && store_iter_valid(it)) {
+        buf_clear(&c->pos);
+        buf_put_slice(&c->pos, store_iter_key(it));
+    } else if (st == NULL) {
+        c->is_end = true;
+    }
+    buf_deinit(&end);
+    return store_iter_close(it, st);
+}
+
+struct status *gc_pass(struct fiber *f, struct part *p, uint64_t *out_removed)
+{
+    struct collecting c = {.p = p, .watermark = p->state->watermark};
+    if (bug_on(BUG_TXN_GC_EARLY)) {
+        c.watermark = p->high;
+    }
+    lock_owner_init(&c.owner, (struct txn_id){0, 0}, 0);
+    mvcc_bound(&c.pos, 'h', buf_slice(&p->state->start), false);
+    struct status *st = NULL;
+    *out_removed = 0;
+    while (st == NULL && !c.is_end) {
+        if (p->is_dead || p->is_frozen) {
+            st = p->is_dead ? p->env->not_leader(p->env->ctx) : cond_wait(f, &p->thawed);
+            continue;
+        }
+        st = collect_turn(&c);
+        if (st == NULL && c.count != 0) {
+            fiber_mask(f); /* the locks are given back when the entry's fate is known */
+            st = part_propose(f, p, buf_slice(&c.entry));
+            fiber_unmask(f);
+            *out_removed += st == NULL ? c.count : 0;
+            c.count = 0;
+        }
+        lock_release_all(&p->locks, &c.owner);
+        if (st == NULL && !c.is_end) {
+            st = give_way(f, p);
+        }
+    }
+    lock_release_all(&p->locks, &c.owner);
+    buf_deinit(&c.entry);
+    buf_deinit(&c.pos);
+    return st;
+}
+
+/* Behind a split's entry, only some of the replicas would still remove keys of the right half. */
+static struct status *await_range(struct fiber *f, struct part *p, struct slice start,
+                                  struct slice end)
+{
+    TRY(part_enter(f, p));
+    return state_holds_range(p->state, start, end) ? NULL
+                                                   : status_new(MOVED, "the shard was split");
+}
+
+/* Everything below start..end in one of the spaces, in batches. */
+static struct status *wipe_space(struct fiber *f, struct part *p, uint8_t space, struct slice start,
+                                 struct slice end)
+{
+    struct buf pos = {0}, limit = {0}, entry = {0};
+    mvcc_bound(&pos, space, start, false);
+    mvcc_bound(&limit, space, end, true);
+    struct status *st = NULL;
+    bool more = true;
+    size_t batch =
+        space == 'b' ? SHARD_SCAN_BYTES / SHARD_PIECE_BYTES * SHARD_PIECE_CUTS : SHARD_WIPE_BATCH;
+    while (st == NULL && more) {
+        st = await_range(f, p, start, end);
+        if (st != NULL) {
+            break;
+        }
+        entry_begin(&entry);
+        size_t count = 0;
+        struct store_iter *it = store_iter_create_bulk(p->state->store, NULL);
+        store_iter_end_at(it, buf_slice(&limit));
+        store_iter_seek(it, buf_slice(&pos));
+        while (count < batch && store_iter_valid(it) &&
+               slice_cmp(store_iter_key(it), buf_slice(&limit)) < 0) {
+            entry_delete(&entry, store_iter_key(it));
+            buf_clear(&pos);
+            buf_put_slice(&pos, store_iter_key(it));
+            buf_put_u8(&pos, 0);
+            count++;
+            store_iter_next(it);
+        }
+        st = store_iter_close(it, NULL);
+        more = count == batch;
+        if (st == NULL && count != 0) {
+            st = part_propose(f, p, buf_slice(&entry));
+        }
+        if (st == NULL && more) {
+            st = give_way(f, p);
+        }
+    }
+    buf_deinit(&pos);
+    buf_deinit(&limit);
+    buf_deinit(&entry);
+    return st;
+}
+
+struct status *gc_wipe(struct fiber *f, struct part *p, struct slice start, struct slice end)
+{
+    struct slice own_start = buf_slice(&p->state->start), own_end = buf_slice(&p->state->end);
+    if (slice_cmp(start, own_start) < 0) {
+        start = own_start;
+    }
+    if (end.len == 0 || (own_end.len != 0 && slice_cmp(end, own_end) > 0)) {
+        end = own_end;
+    }
+    if (end.len != 0 && slice_cmp(start, end) >= 0) {
+        return NULL;
+    }
+    struct buf s = {0}, e = {0}; /* the range may move while this parks */
+    buf_put_slice(&s, start);
+    buf_put_slice(&e, end);
+    struct status *st = NULL;
+    for (const char *space = "hdb"; *space != '\0' && st == NULL; space++) {
+        st = wipe_space(f, p, (uint8_t)*space, buf_slice(&s), buf_slice(&e));
+    }
+    buf_deinit(&s);
+    buf_deinit(&e);
+    return st;
+}
+
+/* ---- in the background ---- */
+
+struct gc_task {
+    struct replica *replica;
+    struct part *part;
+};
+
+static void gc_run(struct fiber *f, struct shard_server *s, void *arg)
+{
+    (void)s;
+    struct gc_task *t = arg;
+    uint64_t removed = 0;
+    status_free(gc_pass(f, t->part, &removed)); /* what is left stays for the next watermark */
+    t->replica->is_collecting = false;
+    part_tidy(t->part);
+    part_unref(t->part);
+    replica_leave(t->replica);
+    mem_free(t);
+}
+
+void gc_start(struct replica *r)
+{
+    if (r->is_collecting || r->part == NULL) {
+        return;
+    }
+    r->is_collecting = true;
+    struct gc_task *t = MEM_NEW(struct gc_task);
+    t->replica = r;
+    t->part = part_ref(r->part);
+    replica_enter(r);
+    server_spawn(r->server, gc_run, t);
+}

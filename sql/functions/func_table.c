@@ -1,0 +1,347 @@
+/*
+ * The function table: the rows of func_rows.h as structs, with an index by id and two hash chains,
+ * by name and by operator. The indexes are built once, before main(), and never change.
+ */
+#include "funcs.h"
+
+#include "extension/func_rows_cron.h"
+#include "scalars/func_rows_collated.h"
+#include "func_rows_large.h"
+#include "func_rows_stats.h"
+
+#include "base/check.h"
+#include "extension/func_rows_contrib.h"
+#include "json/json.h"
+#include "vector/func_rows_vector.h"
+#include "sql/search_recipe.h"
+
+#include <stdlib.h>
+
+enum { NS = 1, STRICT = 2, VARIADIC = 4, CAST = 8, NEW = 16, TZ = 32, NOW = 64, NAMES = 128 };
+enum { SLOW = 1 << 15 }; /* may wait for a worker: the router computes it */
+enum { PG16 = 16 << 16, PG17 = 17 << 16, PG18 = 18 << 16 }; /* func_def.since */
+
+#define T(name) TYPE_##name
+#define ARGS(...)                                                                                  \
+    .nargs = (int)(sizeof((type_oid[]){0, __VA_ARGS__}) / sizeof(type_oid)) - 1,                   \
+    .args = {__VA_ARGS__}
+#define FUNC_ROW(id_, name_, op_, class_, vol_, flags_, defs_, res_, args_, impl_)                 \
+    {.id = (id_),                                                                                  \
+     .name = (name_),                                                                              \
+     .op = (op_),                                                                                  \
+     .class = FUNC_##class_,                                                                       \
+     .volatility = FUNC_##vol_,                                                                    \
+     .is_strict = ((flags_)&STRICT) != 0,                                                          \
+     .is_variadic = ((flags_)&VARIADIC) != 0,                                                      \
+     .is_cast = ((flags_)&CAST) != 0,                                                              \
+     .needs_session = ((flags_)&NS) != 0,                                                          \
+     .is_new = ((flags_)&NEW) != 0,                                                                \
+     .since = (flags_) >> 16,                                                                      \
+     .reads = (((flags_)&TZ) ? IO_STYLE : 0) | (((flags_)&NOW) ? IO_NOW : 0) |                     \
+              (((flags_)&NAMES) ? IO_NAMES : 0) | (((flags_)&SLOW) ? IO_SLOW : 0),                 \
+     .result = (res_),                                                                             \
+     .ndefaults = (defs_),                                                                         \
+     args_,                                                                                        \
+     .scalar = (impl_)},
+#define AGG_HEAD(id_, name_, res_)                                                                 \
+    .id = (id_), .name = (name_), .class = FUNC_AGGREGATE, .volatility = FUNC_IMMUTABLE,           \
+    .result = (res_)
+#define AGG_ROW(id_, name_, res_, args_, agg_) {AGG_HEAD(id_, name_, res_), args_, .agg = &(agg_)},
+#define AGG_ROW_SINCE(id_, since_, name_, res_, args_, agg_)                                       \
+    {AGG_HEAD(id_, name_, res_), args_, .since = (since_), .agg = &(agg_)},
+#define AGG_ROW_NEW(id_, name_, res_, args_, agg_)                                                 \
+    {AGG_HEAD(id_, name_, res_), args_, .is_new = true, .agg = &(agg_)},
+
+/* clang-format off */
+static const struct func_def rows[] = {
+    FUNC_ROWS_COMPARE(FUNC_ROW)
+    FUNC_ROWS_MATH(FUNC_ROW)
+    FUNC_ROWS_TEXT(FUNC_ROW)
+    FUNC_ROWS_SEARCH(FUNC_ROW)
+    FUNC_ROWS_VECTOR(FUNC_ROW)
+    FUNC_ROWS_VECTOR_AGG(AGG_ROW_NEW)
+    FUNC_ROWS_EXTENSION(FUNC_ROW)
+    FUNC_ROWS_EXTENSION_AGG(AGG_ROW_NEW)
+    FUNC_ROWS_CONTRIB(FUNC_ROW)
+    FUNC_ROWS_DATETIME(FUNC_ROW)
+    FUNC_ROWS_SCALARS(FUNC_ROW)
+    FUNC_ROWS_SCALARS_AGG(AGG_ROW_NEW)
+    FUNC_ROWS_ARRAY(FUNC_ROW)
+    FUNC_ROWS_MISC(FUNC_ROW)
+    FUNC_ROWS_JSON(FUNC_ROW)
+    FUNC_ROWS_JSON_AGG(AGG_ROW_NEW)
+    FUNC_ROWS_SQL_JSON(FUNC_ROW)
+    FUNC_ROWS_JSON_AGG_SINCE(AGG_ROW_SINCE)
+    FUNC_ROWS_AGG_SINCE(AGG_ROW_SINCE)
+    FUNC_ROWS_SESSION(FUNC_ROW)
+    FUNC_ROWS_LARGE(FUNC_ROW)
+    FUNC_ROWS_CRON(FUNC_ROW)
+    FUNC_ROWS_COLLATED_KEYS(FUNC_ROW)
+    FUNC_ROWS_STATS(FUNC_ROW)
+    FUNC_ROWS_CAST(FUNC_ROW)
+    FUNC_ROWS_WINDOW(FUNC_ROW)
+    FUNC_ROWS_RANDOM(FUNC_ROW)
+    FUNC_ROWS_UUID(FUNC_ROW)
+    FUNC_ROWS_ORDERED(FUNC_ROW)
+    FUNC_ROWS_AGG(AGG_ROW)
+    FUNC_ROWS_AGG_NEW(AGG_ROW_NEW)
+    FUNC_ROWS_USER(FUNC_ROW)
+    FUNC_ROWS_CATALOG(FUNC_ROW)
+    FUNC_ROWS_SUBSCRIPT(FUNC_ROW)
+    FUNC_ROWS_COMPOSITE(FUNC_ROW)
+    FUNC_ROWS_ACL(FUNC_ROW)
+    FUNC_ROWS_RANGE(FUNC_ROW)
+    FUNC_ROWS_RANGE_AGG(AGG_ROW)
+    FUNC_ROWS_USER_AGG(AGG_ROW)
+};
+/* clang-format on */
+
+enum { ROW_COUNT = sizeof(rows) / sizeof(rows[0]), BUCKETS = 2048 };
+_Static_assert(ROW_COUNT < UINT16_MAX, "chains hold row numbers in 16 bits");
+
+/* Row number + 1; 0 = none. */
+static uint16_t by_id[FUNC_ID_MAX];
+static uint16_t ordered[ROW_COUNT];
+static uint16_t heads[2][BUCKETS]; /* [0] by name, [1] by operator */
+static uint16_t nexts[2][ROW_COUNT];
+
+/* The functions that have a twin: see func_def.is_legacy_text. */
+/* clang-format off */
+static const func_scalar with_text_rules[] = {
+    fn_lower, fn_upper, fn_initcap, fn_ilike, fn_notilike,
+    fn_regexeq, fn_regexne, fn_iregexeq, fn_iregexne, fn_regexp_like, fn_regexp_substring,
+    fn_regexp_match, fn_regexp_matches, fn_regexp_replace, fn_regexp_count, fn_regexp_instr,
+    fn_regexp_substr, fn_regexp_split_to_array, fn_similar_escape, fn_substring_similar,
+    fn_citext_match, fn_citext_matches, fn_citext_regexp_replace, fn_citext_split,
+    fn_citext_replace, fn_citext_split_part, fn_citext_strpos, fn_citext_translate,
+    fn_jsonb_path_exists, fn_jsonb_path_match, fn_jsonb_path_query, fn_jsonb_path_query_array,
+    fn_jsonb_path_query_first,
+};
+/* clang-format on */
+
+enum { TWINS_MAX = 160, UNICODE_CODE = 1 << 16 /* added to the id: see func_code() */ };
+static struct func_def twins[TWINS_MAX];
+static uint8_t twin_by_id[FUNC_ID_MAX]; /* index + 1; 0 = none */
+
+static void make_twins(void)
+{
+    uint8_t n = 0;
+    for (size_t i = 0; i < ROW_COUNT; i++) {
+        for (size_t k = 0; k < sizeof(with_text_rules) / sizeof(*with_text_rules); k++) {
+            if (rows[i].scalar != with_text_rules[k]) {
+                continue;
+            }
+            if (n == TWINS_MAX) {
+                abort(); /* a bug that every start shows */
+            }
+            twins[n] = rows[i];
+            twins[n].is_legacy_text = true;
+            twin_by_id[rows[i].id] = ++n;
+        }
+    }
+}
+
+/* See func_with_recipe(). */
+enum { RECIPE_TWINS_MAX = 32, RECIPE_CODE = 1 << 17 /* added to the id */ };
+static struct func_def recipe_twins[RECIPE_TWINS_MAX];
+
+static void make_recipe_twins(void)
+{
+    size_t n = 0;
+    for (size_t i = 0; i < ROW_COUNT; i++) {
+        if (func_takes_search_object(&rows[i])) {
+            ASSERT(n < RECIPE_TWINS_MAX);
+            recipe_twins[n] = rows[i];
+            recipe_twins[n++].args[0] = TYPE_BYTEA;
+        }
+    }
+}
+
+const struct func_def *func_with_recipe(const struct func_def *f)
+{
+    for (size_t i = 0; f != NULL && i < RECIPE_TWINS_MAX; i++) {
+        if (recipe_twins[i].id == f->id) {
+            return &recipe_twins[i];
+        }
+    }
+    return NULL;
+}
+
+static uint32_t bucket_of(struct slice s)
+{
+    uint32_t h = 2166136261u;
+    for (size_t i = 0; i < s.len; i++) {
+        h = (h ^ s.data[i]) * 16777619u;
+    }
+    return (h ^ (h >> 15)) % BUCKETS;
+}
+
+static void chain(int which, uint16_t row, const char *key)
+{
+    uint32_t b = bucket_of(slice_str(key));
+    nexts[which][row] = heads[which][b];
+    heads[which][b] = (uint16_t)(row + 1);
+}
+
+__attribute__((constructor)) static void func_table_build(void)
+{
+    for (uint16_t i = 0; i < ROW_COUNT; i++) {
+        if (rows[i].id >= FUNC_ID_MAX || by_id[rows[i].id] != 0) {
+            abort(); /* two rows with one id: a bug that every start shows */
+        }
+        by_id[rows[i].id] = (uint16_t)(i + 1);
+    }
+    uint16_t n = 0;
+    for (uint32_t id = 0; id < FUNC_ID_MAX; id++) {
+        if (by_id[id] != 0) {
+            ordered[n++] = (uint16_t)(by_id[id] - 1);
+        }
+    }
+    for (uint16_t i = ROW_COUNT; i-- > 0;) { /* backwards, so that chains are in order of id */
+        uint16_t row = ordered[i];
+        chain(0, row, rows[row].name);
+        if (rows[row].op != NULL) {
+            chain(1, row, rows[row].op);
+        }
+    }
+    make_twins();
+    make_recipe_twins();
+}
+
+const struct func_def *func_by_id(uint32_t id)
+{
+    return id < FUNC_ID_MAX && by_id[id] != 0 ? &rows[by_id[id] - 1] : NULL;
+}
+
+static bool has_twin(uint32_t id)
+{
+    return id < FUNC_ID_MAX && twin_by_id[id] != 0;
+}
+
+const struct func_def *func_with_text_rules(const struct func_def *f, bool is_legacy)
+{
+    if (!has_twin(f->id)) {
+        return f;
+    }
+    return is_legacy ? &twins[twin_by_id[f->id] - 1] : func_by_id(f->id);
+}
+
+uint32_t func_code(const struct func_def *f)
+{
+    if (func_takes_recipe(f)) {
+        return RECIPE_CODE + f->id;
+    }
+    return has_twin(f->id) && !f->is_legacy_text ? UNICODE_CODE + f->id : f->id;
+}
+
+const struct func_def *func_by_code(uint32_t code)
+{
+    if (code >= RECIPE_CODE) {
+        return func_with_recipe(func_by_id(code - RECIPE_CODE));
+    }
+    if (code >= UNICODE_CODE) {
+        return has_twin(code - UNICODE_CODE) ? func_by_id(code - UNICODE_CODE) : NULL;
+    }
+    return has_twin(code) ? &twins[twin_by_id[code] - 1] : func_by_id(code);
+}
+
+const struct func_column *func_columns(const struct func_def *f)
+{
+    static const struct {
+        uint32_t id;
+        struct func_column columns[8];
+    } functions[] = {
+        {FUNC_ID_ACLEXPLODE,
+         {{"grantor", TYPE_OID},
+          {"grantee", TYPE_OID},
+          {"privilege_type", TYPE_TEXT},
+          {"is_grantable", TYPE_BOOL}}},
+        {FUNC_ID_EXPAND_ARRAY, {{"x", TYPE_ANYELEMENT}, {"n", TYPE_INT4}}},
+        {FUNC_ID_OPTIONS_TO_TABLE, {{"option_name", TYPE_TEXT}, {"option_value", TYPE_TEXT}}},
+        /* pg_input_error_info */
+        {6211,
+         {{"message", TYPE_TEXT},
+          {"detail", TYPE_TEXT},
+          {"hint", TYPE_TEXT},
+          {"sql_error_code", TYPE_TEXT}}},
+        /* unnest(tsvector) */
+        {3322,
+         {{"lexeme", TYPE_TEXT}, {"positions", TYPE_INT2_ARRAY}, {"weights", TYPE_TEXT_ARRAY}}},
+        /* ts_token_type */
+        {3713, {{"tokid", TYPE_INT4}, {"alias", TYPE_TEXT}, {"description", TYPE_TEXT}}},
+        {3714, {{"tokid", TYPE_INT4}, {"alias", TYPE_TEXT}, {"description", TYPE_TEXT}}},
+        /* ts_stat */
+        {3689, {{"word", TYPE_TEXT}, {"ndoc", TYPE_INT4}, {"nentry", TYPE_INT4}}},
+        {3690, {{"word", TYPE_TEXT}, {"ndoc", TYPE_INT4}, {"nentry", TYPE_INT4}}},
+        /* ts_parse */
+        {3715, {{"tokid", TYPE_INT4}, {"token", TYPE_TEXT}}},
+        {3716, {{"tokid", TYPE_INT4}, {"token", TYPE_TEXT}}},
+        /* ts_debug */
+        {6183,
+         {{"alias", TYPE_TEXT},
+          {"description", TYPE_TEXT},
+          {"token", TYPE_TEXT},
+          {"dictionaries", TYPE_REGDICTIONARY_ARRAY},
+          {"dictionary", TYPE_REGDICTIONARY},
+          {"lexemes", TYPE_TEXT_ARRAY}}},
+        {6184,
+         {{"alias", TYPE_TEXT},
+          {"description", TYPE_TEXT},
+          {"token", TYPE_TEXT},
+          {"dictionaries", TYPE_REGDICTIONARY_ARRAY},
+          {"dictionary", TYPE_REGDICTIONARY},
+          {"lexemes", TYPE_TEXT_ARRAY}}},
+        /* pgp_armor_headers, each(hstore) */
+        {12430, {{"key", TYPE_TEXT}, {"value", TYPE_TEXT}}},
+        {12502, {{"key", TYPE_TEXT}, {"value", TYPE_TEXT}}},
+        {3423,
+         {{"relid", TYPE_REGCLASS},
+          {"parentrelid", TYPE_REGCLASS},
+          {"isleaf", TYPE_BOOL},
+          {"level", TYPE_INT4}}},                            /* pg_partition_tree */
+        {3958, {{"key", TYPE_TEXT}, {"value", TYPE_JSON}}},  /* json_each */
+        {3959, {{"key", TYPE_TEXT}, {"value", TYPE_TEXT}}},  /* json_each_text */
+        {3208, {{"key", TYPE_TEXT}, {"value", TYPE_JSONB}}}, /* jsonb_each */
+        {3932, {{"key", TYPE_TEXT}, {"value", TYPE_TEXT}}},  /* jsonb_each_text */
+    };
+    for (size_t i = 0; i < sizeof(functions) / sizeof(*functions); i++) {
+        if (functions[i].id == f->id) {
+            return functions[i].columns;
+        }
+    }
+    return NULL;
+}
+
+size_t func_count(void)
+{
+    return ROW_COUNT;
+}
+
+const struct func_def *func_at(size_t index)
+{
+    ASSERT(index < ROW_COUNT);
+    return &rows[ordered[index]];
+}
+
+static const struct func_def *find_from(uint16_t link, struct slice key, bool is_operator)
+{
+    int which = is_operator ? 1 : 0;
+    for (; link != 0; link = nexts[which][link - 1]) {
+        const struct func_def *f = &rows[link - 1];
+        if (slice_eq(slice_str(is_operator ? f->op : f->name), key)) {
+            return f;
+        }
+    }
+    return NULL;
+}
+
+const struct func_def *func_first(struct slice name, bool is_operator)
+{
+    return find_from(heads[is_operator ? 1 : 0][bucket_of(name)], name, is_operator);
+}
+
+const struct func_def *func_next(const struct func_def *f, bool is_operator)
+{
+    return find_from(nexts[is_operator ? 1 : 0][f - rows], slice_str(is_operator ? f->op : f->name),
+                     is_operator);
+}

@@ -1,0 +1,126 @@
+#!/usr/bin/python3
+"""Between nodes: a cancel through another router, a lost majority, a peer that changes its address, and node.low_latency."""
+import contextlib
+import os
+import signal
+import subprocess
+import sys
+import tempfile
+import threading
+
+from cluster import query
+from server import Server, await_that, expect, expect_text, run_cases
+from operations.test_security import SHERD, read, sherd
+from wire import Wire
+
+
+@contextlib.contextmanager
+def three_nodes(values=None, hosts=("127.0.0.1",) * 3, top=""):
+    with contextlib.ExitStack() as stack:
+        nodes = [stack.enter_context(Server(values={"node.id": i + 1, "node.host": hosts[i], **(values or {})})) for i in range(3)]
+        initial = ", ".join(f"{{node: {i + 1}, host: {hosts[i]}, grpc_port: {n.ports['grpc']}, raft_port: {n.ports['raft']}}}"
+                            for i, n in enumerate(nodes))
+        for n in nodes:
+            n.values["cluster.initial"] = f"[{initial}]"
+            with open(n.config(), "a") as config:
+                config.write(f"{top}\n")
+            n.spawn(config.name)
+        await_that(lambda: all("sherdd: ready" in n.text() for n in nodes) or not all(n.is_up() for n in nodes), "the cluster is up", 60)
+        expect(all(n.is_up() for n in nodes), "".join(n.text() for n in nodes))
+        yield nodes
+
+
+def cancel_elsewhere(nodes):
+    wire, watcher, answer = Wire(nodes[0].ports["sql"], timeout=60), nodes[0].connect(), []
+    thread = threading.Thread(target=lambda: answer.extend(wire.query("SELECT pg_sleep(50)")), daemon=True)
+    thread.start()
+    await_that(lambda: query(watcher, "SELECT 1 FROM pg_stat_activity WHERE wait_event = 'PgSleep'"), "the statement runs")
+    key = wire.key
+    wire.key = key[:-1] + bytes([key[-1] ^ 1])
+    wire.cancel(nodes[1].ports["sql"])
+    expect(nodes[0].metric("sherd_sql_cancel_refused_total") == 1 and thread.is_alive(), "a wrong key was taken")
+    wire.key = key
+    wire.cancel(nodes[1].ports["sql"])
+    thread.join(30)
+    expect("57014" in str(answer), f"the statement ended with {answer}")
+
+
+def without_low_latency(nodes):
+    """A load that would make the event loops poll gRPC themselves, and answer several clients with one system call."""
+    query(nodes[0].connect(), "CREATE TABLE t (id int PRIMARY KEY, n int); INSERT INTO t SELECT generate_series(1, 8), 0")
+    with tempfile.NamedTemporaryFile("w") as script:
+        script.write("UPDATE t SET n = n + 1 WHERE id = :client_id + 1;\n")
+        script.flush()
+        for n in nodes:
+            subprocess.run(["pgbench", "-n", "-c", "8", "-t", "50", "-f", script.name, "-h", "127.0.0.1", "-p", str(n.ports["sql"]),
+                            "-U", "sherd", "sherd"], check=True, capture_output=True)
+    expect(query(nodes[2].connect(), "SELECT sum(n) FROM t") == [(1200,)], "updates are missing")
+    for n in nodes:
+        expect(n.metric('sherd_grpc_completions_total{by="loop"}') == 0, "an event loop has polled gRPC")
+        expect("[aio]" not in read(f"/proc/{n.process.pid}/maps"), "the server has set up io_submit()")
+
+
+def lost_majority(nodes):
+    survivor = nodes[0]
+    expect(survivor.metric("sherd_majority_lost") == 0, "a healthy node says that the majority is lost")
+    for n in nodes[1:]:
+        n.stop(signal.SIGKILL)
+    said = ("lost its majority", "cannot reach nodes 2, 3", "RESCUE.md")
+    # A metadata leader answers until its lease ends. The first call that fails must already give the reason.
+    status = [SHERD, "status", "-p", str(survivor.ports["grpc"])]
+    expect_text(await_that(lambda: subprocess.run(status, capture_output=True, text=True).stderr, "sherd status fails"), *said)
+    await_that(lambda: survivor.metric("sherd_majority_lost") == 1, "the metric tells", 60)
+    expect(survivor.metric("sherd_nodes_unreachable") == 2, "another number of nodes is missing")
+    expect_text(sherd("status", "--check", "-p", survivor.ports["grpc"], code=2), *said)
+    log = f"{survivor.dir}/log/system.log"
+    await_that(lambda: all(part in read(log) for part in said), "the log tells")
+    nodes[1].start(60)
+    await_that(lambda: "has a majority again" in read(log), "the log tells of the recovery", 60)
+    expect(survivor.metric("sherd_majority_lost") == 0, "the metric stays")
+
+
+def move_node(hosts):
+    """The name of node 3 moves to another loopback address. `hosts` is the file behind /etc/hosts."""
+    def publish(address):
+        with open(hosts, "w") as f:
+            f.write(f"127.0.0.1 localhost\n{address} moving.test\n")
+
+    def reaches_all():
+        del db.notices[:]
+        query(db, "SELECT count(*) FROM pg_stat_activity")
+        return not db.notices
+
+    publish("127.0.0.2")
+    with three_nodes(hosts=("127.0.0.1", "127.0.0.1", "moving.test"), top="insecure: true") as nodes:
+        db = nodes[0].connect()
+        await_that(reaches_all, "node 1 reaches node 3")
+        nodes[2].stop()
+        await_that(lambda: not reaches_all(), "node 1 has tried the old address")
+        publish("127.0.0.3")
+        nodes[2].spawn(f"{nodes[2].dir}/sherd.yaml")
+        await_that(reaches_all, "node 1 reaches node 3 at its new address", 20)
+
+
+def new_address():
+    """Runs move_node() with a network and an /etc/hosts of its own, so that no lookup of the name leaves the test."""
+    unshare = ["unshare", "--mount", "--net"]
+    if subprocess.run([*unshare, "true"], capture_output=True).returncode != 0:
+        return "skipped: namespaces need root"
+    with tempfile.NamedTemporaryFile() as hosts:
+        setup = 'ip link set lo up && mount --bind "$0" /etc/hosts && exec "$@"'
+        subprocess.run([*unshare, "sh", "-c", setup, hosts.name, sys.executable, __file__, hosts.name], check=True)
+    return None
+
+
+def main():
+    if len(sys.argv) > 1:
+        return move_node(sys.argv[1])
+    patience = {"raft.election_ms": os.environ.get("SHERD_ELECTION_MS")}
+    # A further loop takes the completions of its own sends, which the metric would count as polling.
+    with three_nodes({"node.low_latency": "false", "node.loops": 1, **patience}) as nodes:
+        failed = run_cases([(f.__name__, lambda f=f: f(nodes)) for f in (cancel_elsewhere, without_low_latency, lost_majority)])
+    return run_cases([("new_address", new_address)]) or failed
+
+
+if __name__ == "__main__":
+    sys.exit(main())

@@ -1,0 +1,164 @@
+#!/usr/bin/python3
+"""Placement rules on five nodes in two regions: they are met, kept, refused and reported. test/sim/regions.c adds faults."""
+import contextlib
+import subprocess
+import sys
+import tempfile
+
+import psycopg2
+
+from cluster import query
+from postgres import PG
+from server import await_that, expect, expect_text, run_cases
+from nodes.test_rescue import Nodes
+
+REGIONS = {"a": {1, 2, 3}, "b": {4, 5}}
+RULES = "SELECT kind, name, replicas, regions, leader_region, is_inherited FROM sherd_placement_rules ORDER BY 1, 2"
+
+
+class RegionalNodes(Nodes):
+    def add(self, n, values):
+        return super().add(n, {**values, "node.locality": f"'region={'a' if n in REGIONS['a'] else 'b'},zone={n}'"})
+
+
+def await_met(conn):
+    await_that(lambda: query(conn, "SELECT problem FROM sherd_placement_rules WHERE NOT is_met") == [], "all rules are met", 240)
+
+
+def nodes_of(conn, table):
+    """The nodes with a replica, voting or not, of each shard of the table."""
+    return [set(nodes) for nodes, in query(conn, "SELECT replicas || learners FROM sherd_shards JOIN sherd_table_shards USING (shard_id) "
+                                                 "WHERE tablename = %s", (table,))]
+
+
+def await_nodes(conn, table, *shards):
+    await_that(lambda: nodes_of(conn, table) == list(shards), f"table {table} is on the nodes {shards}", 240)
+
+
+def shard_of(conn, table):
+    (shard,), = query(conn, "SELECT shard_id FROM sherd_table_shards WHERE tablename = %s", (table,))
+    return shard
+
+
+def fails(conn, sql, state, text):
+    try:
+        query(conn, sql)
+    except psycopg2.Error as e:
+        expect(e.pgcode == state and text in str(e), f"{sql}: {e.pgcode} {e}")
+    else:
+        expect(False, f"{sql} has succeeded")
+
+
+def refusals(c, conn):
+    query(conn, "CREATE TABLE plain (id int PRIMARY KEY); CREATE ROLE ann")
+    for sql, state, text in (
+            ("ALTER TABLE plain SET (replicas = 4)", "22023", "3, 5 or 7"),
+            ("ALTER TABLE plain SET (regions = 'a,,b')", "22023", "first level"),
+            ("ALTER TABLE plain SET (leader_region = 'a,b')", "22023", "one region"),
+            ("ALTER TABLE plain SET (replicas = 7)", "55000", "the cluster has 5"),
+            ("ALTER TABLE plain SET (regions = 'b')", "55000", 'regions "b", which have 2'),
+            ("ALTER TABLE plain SET (regions = 'a', leader_region = 'b')", "55000", "not among"),
+            ("CREATE TABLE x () WITH (leader_region = 'c')", "55000", 'region "c" has no node'),
+            ("CREATE TEMPORARY TABLE x () WITH (regions = 'a')", "0A000", "temporary"),
+            ("ALTER DATABASE sherd SET sherd.regions = 'a,c'", "55000", 'region "c"'),
+            ("ALTER DATABASE sherd SET sherd.oracle_region = 'a'", "22023", "ALTER SYSTEM"),
+            ("ALTER SYSTEM SET sherd.oracle_region = 'c'", "55000", 'region "c"'),
+            ("ALTER ROLE ann SET sherd.replicas = 3", "22023", "for a role"),
+            ("SET sherd.regions = 'a'", "55P02", "ALTER DATABASE"),
+            ("SET LOCAL ROLE ann; ALTER DATABASE sherd SET sherd.regions = 'a'", "42501", "owner")):
+        fails(conn, sql, state, text)
+    expect(query(conn, RULES) == [], "a refused rule is stored")
+
+
+def tables(c, conn):
+    c.says("shard balance off", 0)  # Rules apply all the same, and nothing else moves what the test looks at.
+    query(conn, "CREATE TABLE home (id int PRIMARY KEY, v int UNIQUE) WITH (regions = ' a, a');"
+                "INSERT INTO home SELECT g, g FROM generate_series(1, 100) g;"
+                "CREATE TABLE everywhere (id int PRIMARY KEY) WITH (sharding = 'reference');"
+                "CREATE TABLE parts (k int) PARTITION BY LIST (k) WITH (replicas = 5);"
+                "CREATE TABLE one PARTITION OF parts FOR VALUES IN (1) WITH (leader_region = 'b');"
+                "CREATE TABLE other PARTITION OF parts DEFAULT; INSERT INTO parts VALUES (1), (2)")
+    query(conn, "ALTER SYSTEM SET sherd.oracle_region = 'b'")
+    await_nodes(conn, "everywhere", set(c))
+    query(conn, "ALTER TABLE everywhere SET (regions = 'a')")
+    await_met(conn)
+    expect(query(conn, RULES) == [("oracle", None, None, None, "b", False), ("table", "everywhere", None, ["a"], None, False),
+                                  ("table", "home", None, ["a"], None, False), ("table", "one", 5, None, "b", False),
+                                  ("table", "other", 5, None, None, True), ("table", "parts", 5, None, None, False)], query(conn, RULES))
+    await_nodes(conn, "everywhere", REGIONS["a"])
+    await_nodes(conn, "home", REGIONS["a"])
+    await_nodes(conn, "one", set(c))
+    await_that(lambda: len({shard_of(conn, t) for t in ("plain", "home", "one", "other")}) == 4, "each rule has its shard", 240)
+    shard = shard_of(conn, "one")
+    c.await_status(lambda s: s["metadata_leader"] in REGIONS["b"] and s["unmet_rules"] == [] and
+                   any(x["shard"] == shard and x["leader"] in REGIONS["b"] for x in s["shards"]), "region b leads")
+    c.says(f"shard merge {shard}", 1, "different placement rules")
+    c.says(f"shard lead {shard} --node 1", 1, "excludes node 1")
+    c.says(f"shard move {shard_of(conn, 'home')} --from 1 --to 4", 1, "excludes node 4")
+
+
+def rewrites(c, conn):
+    query(conn, "ALTER TABLE home SET (sharding = 'hash', shards = 2)")
+    query(conn, "CREATE TABLE beside (id int PRIMARY KEY) WITH (colocate_with = 'home')")
+    fails(conn, "ALTER TABLE beside SET (replicas = 5)", "0A000", "co-located")
+    expect(query(conn, "SELECT regions, is_inherited FROM sherd_placement_rules WHERE name = 'beside'") == [(["a"], True)], "beside")
+    query(conn, "DROP TABLE beside; ALTER TABLE home ALTER v TYPE bigint; TRUNCATE home; INSERT INTO home VALUES (1, 1)")
+    query(conn, "ALTER TABLE one SET (replicas = 5); ALTER TABLE parts RESET (replicas)")
+    await_that(lambda: [len(nodes) for nodes in nodes_of(conn, "other")] == [3], "a partition has three replicas again", 240)
+    await_met(conn)
+    # The metadata leader judges the rules, while this node lists the shards from its cache. A schema change brings that up to date.
+    query(conn, "COMMENT ON TABLE home IS 'moved'")
+    expect(all(nodes == REGIONS["a"] for nodes in nodes_of(conn, "home")), nodes_of(conn, "home"))
+
+
+def copies(c, conn):
+    query(conn, "CREATE DATABASE shop")
+    query(conn, "ALTER DATABASE shop SET sherd.leader_region = 'b'")
+    with contextlib.closing(c[1].connect("shop")) as shop:
+        query(shop, "CREATE TABLE led (id int PRIMARY KEY); CREATE TABLE kept (k int) PARTITION BY LIST (k) WITH (regions = 'a');"
+                    "CREATE TABLE part PARTITION OF kept DEFAULT; INSERT INTO kept VALUES (1)")
+        before = query(shop, RULES)
+    expect({("led", "b"), ("part", None)} <= {(row[1], row[4]) for row in before}, before)
+    address = ["-h", "127.0.0.1", "-p", str(c[1].ports["sql"]), "-U", "sherd"]
+    dump = subprocess.run([f"{PG}/pg_dump", "--create", *address, "shop"], check=True, capture_output=True).stdout
+    query(conn, f"BACKUP DATABASE shop TO 'file://{c.folder}/b'")
+    for load in (lambda: subprocess.run([f"{PG}/psql", "-Xq", "-v", "ON_ERROR_STOP=1", *address, "sherd"], input=dump, check=True,
+                                        stdout=subprocess.DEVNULL),
+                 lambda: query(conn, f"RESTORE DATABASE shop FROM 'file://{c.folder}/b'")):
+        query(conn, "DROP DATABASE shop WITH (FORCE)")
+        load()
+        with contextlib.closing(c[1].connect("shop")) as shop:
+            expect(query(shop, RULES) == before, query(shop, RULES))
+    with contextlib.closing(c[1].connect("shop")) as shop:
+        await_met(shop)
+        await_nodes(shop, "part", REGIONS["a"])
+        expect(query(shop, "TABLE kept") == [(1,)], "the restored rows")
+
+
+def reports(c, conn):
+    query(conn, "SET sherd.check_placement = off; ALTER TABLE plain SET (leader_region = 'c')")
+    expect_text(conn.notices[-1], "WARNING", "cannot be met yet")
+    c.says("status", 0, 'PLACEMENT: the placement rule of table sherd.public.plain is not met: region "c" has no node')
+    await_that(lambda: c.sherd("status --check")[0] == 1, "the check warns, and finds nothing worse", 120)
+    expect_text(c.sherd("status --check")[1], "placement rules that are not met")
+    query(conn, "ALTER TABLE plain RESET (leader_region)")
+    shard = shard_of(conn, "one")
+    c.kill(4, 5)
+    c.await_status(lambda s: any(x["shard"] == shard and x["leader"] in REGIONS["a"] for x in s["shards"]), "the other region leads")
+    query(conn, "INSERT INTO one VALUES (1); INSERT INTO home VALUES (2, 2)")
+    c.await_status(lambda s: sum('region "b" has no node' in x for x in s["unmet_rules"]) == 3, "the oracle and two tables are reported")
+    unmet = query(conn, "SELECT kind, name FROM sherd_placement_rules WHERE NOT is_met ORDER BY 1, 2")
+    expect(unmet == [("oracle", None), ("table", "one")], unmet)
+    c.await_status(lambda s: c[s["metadata_leader"]].metric("sherd_groups_against_rules") >= 3, "the metric counts them")
+
+
+def main():
+    with contextlib.ExitStack() as stack:
+        folder = stack.enter_context(tempfile.TemporaryDirectory(prefix="sherd-test-"))
+        c = RegionalNodes(stack, 5, {"backup.directories": f"[{folder}]"})
+        c.folder, conn = folder, c.connect(1)
+        return run_cases([(fn.__name__, lambda fn=fn: fn(c, conn)) for fn in (refusals, tables, rewrites, copies, reports)])
+
+
+if __name__ == "__main__":
+    sys.exit(main())

@@ -1,0 +1,183 @@
+#!/usr/bin/python3
+"""Wrong rows are planted in replicas. The cluster finds them, and rebuilds the replicas while clients write."""
+import contextlib
+import ctypes
+import glob
+import json
+import os
+import threading
+
+import psycopg2
+
+from cluster import query
+from server import await_that, expect, expect_text
+from nodes.test_rescue import Nodes, run
+
+SHARD = 3
+RIGHT = b"right-700-"
+
+
+class Database:
+    """A LevelDB database, opened with Debian's unchanged library."""
+
+    def __init__(self, path):
+        self.library = ctypes.CDLL("libleveldb.so")
+        self.error = ctypes.c_char_p()
+        self.db = self.call("open", self.call("options_create"), path.encode(), ctypes.byref(self.error))
+
+    def call(self, name, *args, returns=ctypes.c_void_p):
+        function = getattr(self.library, "leveldb_" + name)
+        function.restype = returns
+        result = function(*args)
+        expect(self.error.value is None, f"LevelDB: {self.error.value}")
+        return ctypes.c_void_p(result) if returns is ctypes.c_void_p else result
+
+    def items(self):
+        iterator, length = self.call("create_iterator", self.db, self.call("readoptions_create")), ctypes.c_size_t()
+        found = []
+        self.call("iter_seek_to_first", iterator)
+        while self.call("iter_valid", iterator, returns=ctypes.c_uint8):
+            found.append([ctypes.string_at(self.call(part, iterator, ctypes.byref(length)), length.value)
+                          for part in ("iter_key", "iter_value")])
+            self.call("iter_next", iterator)
+        self.call("iter_destroy", iterator)
+        return found
+
+    def put(self, key, value):
+        self.call("put", self.db, self.call("writeoptions_create"), key, ctypes.c_size_t(len(key)), value,
+                  ctypes.c_size_t(len(value)), ctypes.byref(self.error))
+
+    def close(self):
+        self.call("close", self.db)
+
+
+def plant(server, old, new):
+    """Changes one row of a server that is down, in whichever of its stores has it."""
+    changed = 0
+    for path in glob.glob(os.path.join(server.data, "state*")):
+        with contextlib.closing(Database(path)) as db:
+            for key, value in [(k, v) for k, v in db.items() if k.startswith(b"d") and old in v]:
+                db.put(key, value.replace(old, new))
+                changed += 1
+    expect(changed == 1, f"{changed} rows have {old}")
+
+
+def kept_copies(server):
+    return glob.glob(os.path.join(server.data, "diverged", f"shard-{SHARD}-replica-*[0-9]"))
+
+
+class Writer(threading.Thread):
+    """Inserts rows into the shard, and remembers those that were acknowledged."""
+
+    def __init__(self, conn):
+        super().__init__(daemon=True)
+        self.conn, self.acknowledged, self.stop = conn, [], threading.Event()
+        self.start()
+
+    def run(self):
+        number = 10000
+        while not self.stop.wait(0.01):
+            number += 1
+            with contextlib.suppress(psycopg2.Error):
+                query(self.conn, "INSERT INTO t VALUES (%s, 'new')", (number,))
+                self.acknowledged.append(number)
+
+    def await_progress(self):
+        count = len(self.acknowledged)
+        await_that(lambda: len(self.acknowledged) > count + 5, "the writer goes on", 120)
+
+    def finish(self):
+        self.await_progress()
+        self.stop.set()
+        self.join()
+        stored = {number for number, in query(self.conn, "SELECT id FROM t WHERE v = 'new'")}
+        expect(stored >= set(self.acknowledged), "acknowledged rows are missing")
+
+
+def replicas(status):
+    shard, = [s for s in status["shards"] if s["shard"] == SHARD]
+    return {r["node"]: r["replica"] for r in shard["replicas"] if not r["learner"]}
+
+
+def await_rebuilt(c, node, count):
+    before = max(int(path.rsplit("-", 1)[1]) for path in kept_copies(c[node]))
+    c.await_status(lambda s: len(s["replaced"]) == count and not s["differences"] and len(replicas(s)) == 3 and
+                   replicas(s)[node] > before, f"the replica on node {node} is rebuilt")
+
+
+def a_wrong_row_at_the_leader(c):
+    c[3].stop()
+    c.says("check --replicas", 2, "the replica on node 3 was not compared")
+    plant(c[3], RIGHT, b"wrong-700-")
+    c.start(3)
+    c.await_status(lambda s: s["nodes"][2]["state"] == "up", "the first heartbeat of node 3")
+    c.says(f"shard lead {SHARD} --node 3", 0)
+    conn = c.connect(1)
+    read = "SELECT v FROM t WHERE id = 700"
+    expect(query(conn, read) == [("wrong-700-",)], "the planted row is not served")
+    writer = Writer(c.connect(2))
+    writer.await_progress()
+    c.says("check --replicas", 1, f"shard {SHARD}: the current rows on node 3 differ from those of the majority",
+           "equal replicas: 1, with replicas that differ: 1")
+    await_that(lambda: kept_copies(c[3]), "a copy is kept", 120)
+    expect(query(conn, read) == [("right-700-",)], "the wrong row is still served")
+    await_rebuilt(c, 3, 1)
+    c.says(f"shard lead {SHARD} --node 3", 0)
+    expect(query(conn, read) == [("right-700-",)], "the rebuilt replica has the wrong row")
+    c.says("check --replicas", 0, "equal replicas: 2")
+    writer.finish()
+
+    c.says("status", 0, f"REPLACED: shard {SHARD}: the current rows on node 3")
+    await_that(lambda: sum(c[n].metric("sherd_replicas_diverged") or 0 for n in c) == 1, "the metric", 60)
+    with open(os.path.join(c[3].dir, "log", "error.log")) as log:
+        expect_text(log.read(), "its rows differ from those of the majority")
+    with contextlib.closing(Database(kept_copies(c[3])[0])) as copy:
+        values = b"".join(value for _, value in copy.items())
+    expect(b"wrong-700-" in values and b"right-999-" in values and b"right-100-" not in values, "the copy is not the replica")
+
+
+def no_majority(c):
+    c.await_equal()
+    for node in (1, 2):
+        c[node].stop()
+        plant(c[node], RIGHT, b"node%d-700-" % node)
+    c.start(1, 2)
+    c.await_equal()
+    before = replicas(json.loads(c.says("status --json", 0)))
+    c.says(f"check --replicas --shard {SHARD}", 1, "no majority of the replicas agrees")
+    c.says("status --check", 2, "replicas that differ 1")
+    expect(replicas(json.loads(c.says("status --json", 0))) == before and not kept_copies(c[1]) + kept_copies(c[2]),
+           "a replica was replaced without a majority")
+
+
+def in_the_background(c):
+    """Node 1 is corrected by hand, so that node 2 is in the minority."""
+    for node in c:
+        c[node].stop()
+        c[node].values["storage.replica_check_interval"] = "2s"
+    plant(c[1], b"node1-700-", RIGHT)
+    c.start(1, 2, 3)
+    await_that(lambda: kept_copies(c[2]), "the wrong row is found unasked", 120)
+    await_rebuilt(c, 2, 2)
+    c.says("check --replicas", 0, "equal replicas: 2")
+
+
+def wrong_rows_are_found(stack):
+    c = Nodes(stack, 3, {"storage.replica_check_interval": "0s"})
+    conn = c.connect(1)
+    query(conn, "CREATE TABLE t (id int PRIMARY KEY, v text)")
+    query(conn, "INSERT INTO t SELECT i, 'right-' || i || '-' FROM generate_series(1, 1000) i")
+    # The rows of a split's right half are not in its log, so a restart does not write them again.
+    code, text = c.sherd("shard split 2 --at", "table t (500)")
+    expect(code == 0, text)
+    c.await_equal()
+    c.says("check --replicas", 0, "equal replicas: 2")
+    c.says("check --replicas --shard 99", 2, "there is no shard 99")
+    c.says("check --replicas t", 2, "takes no tables")
+    a_wrong_row_at_the_leader(c)
+    no_majority(c)
+    in_the_background(c)
+
+
+if __name__ == "__main__":
+    raise SystemExit(run([wrong_rows_are_found]))

@@ -1,0 +1,193 @@
+#!/usr/bin/python3
+"""Archives whose files get damaged, and S3 stores that stall, refuse, or let a token expire. The cases run side by side."""
+import concurrent.futures
+import contextlib
+import json
+import pathlib
+import ssl
+import sys
+import threading
+import time
+
+import s3_store
+from cluster import query
+from server import Failed, Server, await_that, expect, expect_text, run_cases
+from operations.test_backup import one, refused
+from operations.test_security import make_certs, read, sherd
+
+ROWS = "CREATE TABLE t AS SELECT g AS i, md5(g::text) AS v FROM generate_series(1, 2000) g"
+CHOOSING_PORTS = threading.Lock()
+
+
+def new_server():
+    with CHOOSING_PORTS:
+        return Server()
+
+
+def write_credentials(server, token):
+    path = pathlib.Path(server.dir, "credentials.new")
+    path.touch(0o600)
+    path.write_text(f"[store]\naws_access_key_id = {s3_store.KEY_ID}\naws_secret_access_key = {s3_store.SECRET}\n"
+                    f"aws_session_token = {token}\n")
+    path.rename(f"{server.dir}/credentials")
+
+
+@contextlib.contextmanager
+def with_rows(server=None):
+    with server or new_server() as s:
+        s.values.update({"backup.directories": f"[{s.dir}]", "backup.credentials_file": f"{s.dir}/credentials"})
+        write_credentials(s, "first")
+        db = s.start(60).connect()
+        query(db, ROWS)
+        yield s, db
+
+
+def largest_file(server):
+    return max(pathlib.Path(server.dir, "prod/d").rglob("*/*"), key=lambda p: p.stat().st_size)
+
+
+def full_backups(db):
+    return one(db, "SELECT count(*) FROM sherd_backups WHERE kind = 'full'")
+
+
+def is_shown_as_damaged(server):
+    """An archive's metrics appear when the scheduler first looks at it."""
+    with contextlib.suppress(Failed):
+        return server.metric("sherd_archive_damaged") == 1
+    return False
+
+
+def lost_file():
+    with with_rows() as (s, db):
+        port = ("-p", s.ports["grpc"])
+        await_that(lambda: json.JSONDecoder().raw_decode(sherd("status", "--json", *port))[0]["shards"][0]["leader"],
+                   "the shard's leader is reported", 120)
+        query(db, f"CREATE ARCHIVE prod TO 'file://{s.dir}/prod'")
+        query(db, "ALTER ARCHIVE prod PAUSE")
+        sherd("backup", "status", *port)
+        file = largest_file(s)
+        file.rename(f"{s.dir}/aside")
+        refused(db, "VERIFY ARCHIVE prod", "58P01", file.name)
+        expect(query(db, "SELECT state, error LIKE %s FROM sherd_archives", [f"%{file.name}%"]) == [("damaged", True)], "the state")
+        expect_text(sherd("backup", "status", *port, code=1), 'archive "prod" is damaged')
+        expect(json.JSONDecoder().raw_decode(sherd("backup", "status", "--json", *port, code=1))[0]["archives"], "the JSON")
+        expect_text(sherd("status", "--check", *port, code=2), "damaged archives 1")
+        expect_text(sherd("status", *port), "DAMAGE", file.name)
+        await_that(lambda: is_shown_as_damaged(s), "the metric")
+        await_that(lambda: 'archive "prod" is damaged' in read(f"{s.dir}/log/system.log"), "the log")
+
+        query(db, "BACKUP prod")
+        query(db, "RESTORE TABLE t AS back FROM prod")
+        expect(full_backups(db) == 2 and one(db, "SELECT count(*) FROM back") == 2000, "no new full backup")
+        sherd("status", "--check", *port, code=1)
+        refused(db, "VERIFY ARCHIVE prod QUICK", "58P01")
+        query(db, "BACKUP prod")
+        expect(full_backups(db) == 2, "known damage has forced another full backup")
+
+        pathlib.Path(s.dir, "aside").rename(file)
+        query(db, "VERIFY ARCHIVE prod")
+        expect(one(db, "SELECT state FROM sherd_archives") == "paused", "the damage is still on record")
+        sherd("status", "--check", *port)
+
+
+def found_by_the_schedule():
+    with with_rows() as (s, db):
+        query(db, f"CREATE ARCHIVE prod TO 'file://{s.dir}/prod'")
+        expect(one(db, "SELECT verify_every::text FROM sherd_archives") == "1 day", "the default")
+        file = largest_file(s)
+        data = bytearray(file.read_bytes())
+        data[len(data) // 2] ^= 1
+        file.write_bytes(data)
+        query(db, "ALTER ARCHIVE prod SET (verify = '1s')")
+        await_that(lambda: one(db, "SELECT state FROM sherd_archives") == "damaged", "the flipped bit is found", 60)
+        await_that(lambda: full_backups(db) == 2, "a full backup follows", 60)
+        query(db, "ALTER ARCHIVE prod SET (keep = '1ms', verify = '1h')")
+        query(db, "BACKUP prod")
+        await_that(lambda: one(db, "SELECT state FROM sherd_archives") == "ok", "the damaged backup has expired", 60)
+
+
+def is_data(request, method):
+    return request.command == method and "/d/" in request.path and "progress" not in request.path
+
+
+def through(trouble):
+    """A backup and a restore succeed although `trouble(server, method)` disturbs the files of each."""
+    with s3_store.Store() as store, with_rows() as (s, db):
+        for method, sql in (("PUT", "BACKUP TABLE t TO %s"), ("GET", "RESTORE TABLE t AS back FROM %s")):
+            disturb, hits = trouble(s), []
+
+            def answer(request, method=method, disturb=disturb, hits=hits):
+                result = disturb(request) if is_data(request, method) else None
+                hits += [result] if result else []
+                return result
+
+            store.trouble = answer
+            query(db, sql, [store.url("a")])
+            expect(hits, f"the store has not disturbed {sql}")
+        expect(one(db, "SELECT count(*) FROM back") == 2000 and s.metric("sherd_archive_failures_total") == 0, "rows are missing")
+
+
+def outage(_):
+    """Longer than a request is retried by itself, so that the job has to resume."""
+    began = []
+
+    def disturb(_):
+        began.append(time.monotonic())
+        return (503, "ServiceUnavailable") if began[-1] - began[0] < 15 else None
+    return disturb
+
+
+def once(answer):
+    def trouble(_):
+        is_first = threading.Lock()
+        return lambda request: answer(request) if is_first.acquire(blocking=False) else None
+    return trouble
+
+
+def stall(request):
+    """Says nothing until the client hangs up. Only uploads wait, to keep the test short."""
+    if request.command == "PUT":
+        request.rfile.read(1)
+        request.wfile = open("/dev/null", "wb")
+        request.close_connection = True
+    return 500, "InternalError"
+
+
+def expiring_token(server):
+    fresh = f"{time.monotonic_ns()}" + "x" * 9000
+
+    def disturb(request):
+        if request.headers["x-amz-security-token"] == fresh:
+            return None
+        write_credentials(server, fresh)
+        return 400, "ExpiredToken"
+    return disturb
+
+
+def private_authority():
+    s = new_server()
+    make_certs(f"{s.dir}/certs")
+    tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+    tls.load_cert_chain(f"{s.dir}/certs/node.1.crt", f"{s.dir}/certs/node.1.key")
+    with s3_store.Store(tls=tls) as store, with_rows(s) as (s, db):
+        refused(db, f"BACKUP TABLE t TO '{store.url('a')}'", "58030", "backup.ca_file")
+        s.stop()
+        s.values["backup.ca_file"] = f"{s.dir}/certs/ca.crt"
+        db = s.start(60).connect()
+        query(db, f"BACKUP TABLE t TO '{store.url('a')}'")
+        sherd("backup", "verify", "--ca-file", f"{s.dir}/certs/ca.crt", "--credentials-file", f"{s.dir}/credentials", store.url("a"))
+        store.is_full = True
+        refused(db, f"BACKUP TABLE t TO '{store.url('b')}'", "58030", "400 QuotaExceeded: The store? says 400.")
+
+
+def main():
+    cases = {"a lost file": lost_file, "a flipped bit": found_by_the_schedule, "a private authority": private_authority,
+             "an outage": lambda: through(outage), "a stalled request": lambda: through(once(stall)),
+             "RequestTimeout": lambda: through(once(lambda _: (400, "RequestTimeout"))),
+             "a long token that expires": lambda: through(expiring_token)}
+    with concurrent.futures.ThreadPoolExecutor(len(cases)) as pool:
+        return run_cases([(name, future.result) for name, future in [(name, pool.submit(fn)) for name, fn in cases.items()]])
+
+
+if __name__ == "__main__":
+    sys.exit(main())

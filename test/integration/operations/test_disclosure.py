@@ -1,0 +1,149 @@
+#!/usr/bin/python3
+"""What a role without privileges can learn: from the past, from other sessions' statements, and from the login exchange."""
+import base64
+import os
+import socket
+import ssl
+import struct
+import sys
+
+from cluster import Cluster, query
+from server import await_that, expect, expect_text, run_cases
+from operations.test_security import connect, fails, sherd
+
+SCHEMA = """
+CREATE ROLE ann LOGIN PASSWORD 'ann';
+CREATE TABLE members (name text PRIMARY KEY, tenant int);
+CREATE TABLE docs (id int PRIMARY KEY, tenant int, body text);
+CREATE TABLE cards (id int PRIMARY KEY, number text);
+CREATE VIEW all_cards AS TABLE cards;
+INSERT INTO members VALUES ('ann', 1);
+INSERT INTO docs VALUES (1, 1, 'of tenant 1');
+INSERT INTO cards VALUES (1, '4111');
+ALTER TABLE docs ENABLE ROW LEVEL SECURITY;
+CREATE POLICY p ON docs USING (tenant IN (SELECT tenant FROM members WHERE name = current_user));
+GRANT SELECT ON docs, members, cards, all_cards TO ann
+"""
+
+
+class SecureCluster(Cluster):
+    def cli(self, *args, **options):
+        return super().cli(*args, *(["--secure"] if args[:2] == ("local", "up") else []), **options)
+
+    def login(self, node, user):
+        certs = f"{self.dir}/certs"
+        if user == "sherd":
+            return connect(self.sql_port(node), user, sslcert=f"{certs}/client.sherd.crt", sslkey=f"{certs}/client.sherd.key")
+        return connect(self.sql_port(node), user, password=user)
+
+
+def in_the_past(c, db, user="ann"):
+    """A session of the user that reads as of now."""
+    session = c.login(2, user)
+    query(session, "SET sherd.as_of = %s", [str(query(db, "SELECT sherd_snapshot()")[0][0])])
+    return session
+
+
+def policies(c, db):
+    ann, admin = in_the_past(c, db), in_the_past(c, db, "sherd")
+    query(db, "DELETE FROM members")
+    for sql in ("TABLE docs", "SELECT count(*) FROM cards WHERE id IN (SELECT id FROM docs)", "EXPLAIN ANALYZE TABLE docs"):
+        fails("has row-level security and cannot be read in the past", query, ann, sql)
+    with ann.cursor() as cursor, open(os.devnull, "w") as nowhere:
+        fails("has row-level security", cursor.copy_expert, "COPY docs TO STDOUT", nowhere)
+    expect(query(ann, "SELECT number FROM cards") == [("4111",)], "a table without policies is refused")
+    expect(len(query(admin, "TABLE docs")) == 1, "a superuser is refused")
+    query(ann, "RESET sherd.as_of")
+    query(ann, "SET sherd.read_staleness = '1ms'")
+    fails("has row-level security", query, ann, "TABLE docs")
+    query(db, "ALTER TABLE docs SET (past_reads = on); INSERT INTO members VALUES ('ann', 1)")
+    ann = in_the_past(c, db)
+    query(db, "DELETE FROM members")
+    expect(query(ann, "SELECT body FROM docs") == [("of tenant 1",)], "past_reads = on is refused")
+
+
+def by_table_and_role(c, db):
+    query(db, "ALTER TABLE cards SET (past_reads = off)")
+    ann = in_the_past(c, db)
+    for sql in ("TABLE cards", "TABLE all_cards"):
+        fails('permission denied to read table "cards" in the past', query, ann, sql)
+    query(ann, "TABLE members")
+    query(db, "ALTER ROLE ann SET sherd.past_reads = off")
+    ann = in_the_past(c, db)
+    fails("permission denied to read the past", query, ann, "TABLE members")
+    ann = c.login(2, "ann")
+    fails("permission denied", query, ann, "SET sherd.past_reads = on")
+    fails("permission denied", query, ann, "ALTER ROLE ann RESET sherd.past_reads")
+    query(ann, "TABLE members")
+    query(db, "ALTER ROLE ann RESET ALL")
+
+
+def snapshots(c, db):
+    """The name of a snapshot holds its timestamp, which its importer may not lower."""
+    old = query(db, "SELECT sherd_snapshot()")[0][0]
+    query(db, "UPDATE cards SET number = 'masked'")
+    exporter, importer = c.login(1, "ann"), c.login(2, "ann")
+    query(exporter, "BEGIN")
+    name = query(exporter, "SELECT pg_export_snapshot()")[0][0]
+    query(importer, "BEGIN")
+    fails("invalid snapshot identifier", query, importer, f"SET TRANSACTION SNAPSHOT '{name[:-16]}{old:016X}'")
+    query(importer, "ROLLBACK")
+    query(importer, "BEGIN")
+    query(importer, f"SET TRANSACTION SNAPSHOT '{name}'")
+    expect(query(importer, "SELECT number FROM cards") == [("masked",)], "other rows")
+
+
+def monitoring_role(c, db):
+    query(db, "CREATE ROLE mon LOGIN PASSWORD 'mon' IN ROLE pg_monitor")
+    where = ("-p", c.sql_port(1) + 1, "--certs", f"{c.dir}/certs")
+    await_that(lambda: c.cli("status", "--check", *map(str, where), check=False).returncode == 0, "the shard's leader is reported", 120)
+    expect_text(sherd("status", "--check", *where, SHERD_USER="mon", SHERD_PASSWORD="mon"), "OK")
+    expect_text(sherd("status", "--check", *where, code=3, SHERD_USER="ann", SHERD_PASSWORD="ann"), "pg_monitor")
+    expect_text(sherd("upgrade", "finish", *where, code=1, SHERD_USER="mon", SHERD_PASSWORD="mon"), "must be superuser")
+    mon = c.login(2, "mon")
+    query(db, "CREATE ROLE boss LOGIN PASSWORD 'in-the-clear'")
+    shown = await_that(lambda: query(mon, "SELECT query FROM pg_stat_activity WHERE query LIKE 'CREATE ROLE%'"),
+                       "node 1 answers before it is left out")
+    expect(shown == [("CREATE ROLE boss LOGIN PASSWORD $1",)], f"pg_stat_activity shows {shown}")
+
+
+def dropped_role(c, db):
+    query(db, "CREATE ROLE gone LOGIN PASSWORD 'gone'")
+    gone = c.login(2, "gone")
+    query(db, "DROP ROLE gone")
+    for sql in ("SELECT lo_create(0)", "SELECT lo_from_bytea(0, 'x')"):
+        fails("lost its role", query, gone, sql)
+
+
+def salt_at(c, node, user):
+    """Runs the first round of SCRAM."""
+    with socket.create_connection(("127.0.0.1", c.sql_port(node)), 20) as plain:
+        plain.sendall(struct.pack(">II", 8, 80877103))
+        expect(plain.recv(1) == b"S", "no TLS")
+        with ssl.create_default_context(cafile=f"{c.dir}/certs/ca.crt").wrap_socket(plain, server_hostname="127.0.0.1") as s:
+            startup = struct.pack(">I", 3 << 16) + f"user\0{user}\0database\0sherd\0\0".encode()
+            s.sendall(struct.pack(">I", len(startup) + 4) + startup)
+            s.recv(1000)
+            first = b"n,,n=,r=abcdefgh"
+            body = b"SCRAM-SHA-256\0" + struct.pack(">I", len(first)) + first
+            s.sendall(b"p" + struct.pack(">I", len(body) + 4) + body)
+            return base64.b64decode(s.recv(1000).split(b",s=")[1].split(b",")[0])
+
+
+def salts(c, _):
+    salt = salt_at(c, 1, "nobody")
+    expect(salt == salt_at(c, 2, "nobody"), "two nodes give an unknown role different salts")
+    expect(salt != salt_at(c, 1, "somebody") and len(salt) == len(salt_at(c, 1, "ann")), "the salt does not look real")
+    fails("password authentication failed", c.login, 1, "nobody")
+
+
+def main():
+    with SecureCluster() as c:
+        db = c.login(1, "sherd")
+        query(db, SCHEMA)
+        cases = (policies, by_table_and_role, snapshots, monitoring_role, dropped_role, salts)
+        return run_cases([(f.__name__, lambda f=f: f(c, db)) for f in cases])
+
+
+if __name__ == "__main__":
+    sys.exit(main())

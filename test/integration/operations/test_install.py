@@ -1,0 +1,95 @@
+#!/usr/bin/python3
+"""What `cmake --install` and the Debian packages give: a program is built against it by sherd.pc, both ways."""
+import os
+import pathlib
+import re
+import subprocess
+import sys
+import tempfile
+
+from cluster import BIN
+from cluster import Cluster, query
+from server import await_that, expect, run_cases
+
+BUILD = pathlib.Path(BIN).resolve().parent
+ROOT = pathlib.Path(__file__).resolve().parents[3]
+PROGRAM = "#include <sherd.h>\n#include <stdio.h>\nint main(void) { return puts(sherd_version()) < 0; }\n"
+
+
+def sh(folder, line):
+    env = {**os.environ, "BUILD": str(BUILD), "PKG_CONFIG_PATH": f"{folder}/lib/pkgconfig", "LD_LIBRARY_PATH": f"{folder}/lib"}
+    r = subprocess.run(["bash", "-ec", line], cwd=folder, env=env, capture_output=True, text=True)
+    expect(r.returncode == 0, f"{line}: {r.stdout[-1500:]}{r.stderr[-1500:]}")
+    return r.stdout.strip()
+
+
+def installed(to):
+    sh(to, 'cmake --install "$BUILD" --prefix "$PWD"')
+    version = sh(to, "pkg-config --modversion sherd")
+    pathlib.Path(to, "p.c").write_text(PROGRAM)
+    expect(sh(to, "cc p.c $(pkg-config --cflags --libs sherd); ./a.out") == version, "the shared library")
+    expect(sh(to, "rm lib/*.so*; cc p.c $(pkg-config --static --cflags --libs sherd); ./a.out") == version, "the static one")
+    for program in ("sherd", "sherdd"):
+        expect(sh(to, f"bin/{program} --version").startswith(f"{program} {version} ("), f"the version of {program}")
+        sh(to, f"grep -q 'usage: {program}' share/man/man1/{program}.1")
+    with Cluster(1, f"{to}/bin") as c:
+        conn = c.connect()
+        told = {conn.get_parameter_status("server_version"), query(conn, "SHOW server_version")[0][0]}
+        expect(told == {f"15.0 (sherd {version})"}, f"clients are told {told}")
+    sh(to, f"grep -q '^## {version}' share/doc/sherd/CHANGELOG.md")
+    sh(to, "protoc -I $(pkg-config --variable protodir sherd) -o /dev/null sherd/v1/sql.proto")
+    sh(to, "bin/sherdd --check-config share/sherd/first.yaml")
+    words = sh(to, ". share/bash-completion/completions/sherd; COMP_WORDS=(sherd node re) COMP_CWORD=2; _sherd; echo ${COMPREPLY[*]}")
+    expect(words == "remove replace", f"completed: {words}")
+
+
+def packages(to):
+    sh(to, 'cpack --config "$BUILD/CPackConfig.cmake" -D CPACK_DEBIAN_COMPRESSION_TYPE=zstd -B "$PWD"')
+    for name, path in (("sherd-server", "sherd.service"), ("sherd-client", "usr/bin/sherd"), ("libsherd0", "libsherd.so.0"),
+                       ("libsherd-dev", "sherd.h")):
+        expect(path in sh(to, f"dpkg-deb --contents {name}_*.deb"), f"{name} lacks {path}")
+    needs = sh(to, "dpkg-deb --field sherd-server_*.deb Depends")
+    expect("libssl3" in needs, "the server does not use the system's OpenSSL")
+    expect(not re.search("libraft|libpg-query|libicu|libstemmer|libleveldb|libboost", needs), f"a pinned library is not linked in: {needs}")
+    notices = sh(to, "dpkg-deb --fsys-tarfile sherd-server_*.deb | tar -xO ./usr/share/sherd/licenses/server.txt")
+    for name in ("libraft-dev 0.15.0", "libicu-dev 72.1", "libstemmer-dev 2.2", "libjemalloc-dev", "GNU LESSER"):
+        expect(name in notices, f"the notices lack {name}")
+    parser = sh(to, "dpkg-deb --fsys-tarfile sherd-server_*.deb | tar -xO ./usr/share/sherd/licenses/libpg_query.txt")
+    expect("PostgreSQL Global Development Group" in parser, "the parser's notice is missing")
+
+
+def tarball(to):
+    """It is moved to a folder with an odd name, and loads nothing of the system but the C library."""
+    sh(to, f'/usr/bin/python3 -B {ROOT}/scripts/bundle.py --trees "$BUILD" . && mv sherd-*-linux-* "my sherd"')
+    pathlib.Path(to, "p.c").write_text(PROGRAM)
+    sh(to, 'cc p.c -I"my sherd/include" -L"my sherd/lib" -lsherd -Wl,-rpath,"$PWD/my sherd/lib"; ./a.out')
+    loaded = sh(to, 'ldd a.out "my sherd"/bin/* "my sherd"/lib/sherd/ossl-modules/*')
+    foreign = {name for name, path in re.findall(r"(\S+) => (.*)", loaded) if "my sherd" not in path}
+    expect(foreign <= {"libc.so.6", "libm.so.6", "libresolv.so.2"}, f"from the system: {foreign}")
+    sh(to, 'cd "my sherd"/share; grep -q "^  libssl3" sherd/licenses/bundled.txt; test -f doc/sherd/docs/INSTALL.md -a -f sherd/zoneinfo/UTC')
+    with Cluster(1, f"{to}/my sherd/bin") as c:
+        conn = c.connect()
+        query(conn, "CREATE EXTENSION pgcrypto")
+        expect(query(conn, "SELECT decrypt(encrypt('a', 'key', 'bf'), 'key', 'bf') = 'a'") == [(True,)], "Blowfish")
+        maps = pathlib.Path(f"/proc/{c.pid(1)}/maps").read_text()
+        expect("my sherd/lib/sherd/ossl-modules/legacy.so" in maps, "the provider of old ciphers is not its own")
+    script = """require('./npm').start({ settings: { 'sql.connections_max': 9 } }).then(async (db) => {
+        console.log(require('child_process').execFileSync('psql', ['-XAtc', 'SHOW max_connections', db.url]).toString().trim());
+        await db.stop();
+        await require('./npm').start({ settings: { 'no.key': 1 } }).catch((e) => console.log(e.message.includes('unknown key')));
+        await require('./npm').start(); // This one is not stopped, and must not keep the process alive.
+    })"""
+    pathlib.Path(to, "use.js").write_text(script)
+    said = sh(to, 'TMPDIR="$PWD" timeout 300 node use.js')
+    expect(said == "9\ntrue", f"the npm package: {said}")
+    await_that(lambda: not list(pathlib.Path(to).glob("sherd-temporary-*")), "the last server ends with its parent", 120)
+
+
+def versions(to):
+    version = sh(to, '"$BUILD/bin/sherdd" --version').split()[1]
+    sh(to, f"grep -qx 'appVersion: {version}' {ROOT}/config/package/helm/sherd/Chart.yaml")
+
+
+if __name__ == "__main__":
+    with tempfile.TemporaryDirectory() as top:
+        sys.exit(run_cases([(fn.__name__, lambda fn=fn: fn(tempfile.mkdtemp(dir=top))) for fn in (installed, packages, tarball, versions)]))

@@ -1,0 +1,259 @@
+#!/usr/bin/python3
+"""What earlier releases stored opens whole and goes on, and what they offered to programs is still there: the folders
+of test/compat (its README tells what is in them)."""
+import os
+import re
+import subprocess
+import sys
+import tarfile
+import tempfile
+
+from google.protobuf import descriptor_pb2
+
+import psycopg2
+
+from cluster import Cluster, query
+from server import expect, run_cases
+
+ROOT = os.path.abspath(os.path.join(os.path.dirname(__file__), "..", "..", ".."))
+COMPAT = os.path.join(ROOT, "test", "compat")
+FIRST = "23d42a3"
+RELEASES = [FIRST, "d8363f1", "85e77cb", "c6b0b39", "e0bc008", "87fa256", "532768d", "2b402de", "77299c8"]
+SHOPS = RELEASES[4:]  # their tables are in the schema "shop"
+
+
+def run(*command):
+    r = subprocess.run(command, capture_output=True, text=True)
+    expect(r.returncode == 0, f"{' '.join(command)}\n{r.stdout}{r.stderr}")
+    return r.stdout
+
+
+# ---- stored data ----
+
+class Stored(Cluster):
+    """A cluster that begins with a release's data."""
+
+    def __init__(self, release):
+        super().__init__(3)
+        with tarfile.open(os.path.join(COMPAT, release, "three-nodes.tar.xz")) as t:
+            for m in t.getmembers():
+                m.name = os.path.relpath(m.name, "three")
+                t.extract(m, self.dir)
+        path = os.path.join(self.dir, "cluster")
+        with open(path) as f:
+            text = f.read()
+        with open(path, "w") as f:  # the ports of its day may be in use
+            f.write(re.sub(r"sql_port \d+", f"sql_port {self.port}", text))
+
+
+def check(c, release, node):
+    """check.sql at a node, as psql shows it."""
+    r = subprocess.run(["psql", "-X", "-At", "-h", "127.0.0.1", "-p", str(c.sql_port(node)), "-U", "sherd", "sherd",
+                        "-f", os.path.join(COMPAT, release, "check.sql")],
+                       stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
+    have = re.sub(r"^psql:.*: ERROR", "ERROR", r.stdout, flags=re.M).splitlines()
+    with open(os.path.join(COMPAT, release, "answers.txt")) as f:
+        want = f.read().splitlines()
+    for i, line in enumerate(want):
+        expect(i < len(have) and have[i] == line, f"line {i + 1}: {have[i] if i < len(have) else 'nothing'}\nnot: {line}")
+    expect(len(have) == len(want), f"there is more: {have[len(want):]}")
+
+
+def old_roles_keep_their_rights(c):
+    conn = c.connect_retry(3)
+    query(conn, "SET SESSION AUTHORIZATION reader; DELETE FROM later WHERE id = 1; RESET SESSION AUTHORIZATION")
+    query(conn, "ALTER ROLE reader NOSUPERUSER")
+    expect(query(conn, "SELECT has_table_privilege('reader', 'later', 'SELECT')") == [(False,)], "it cannot be limited")
+
+
+def nothing_is_damaged(conn):
+    findings = query(conn, "SELECT * FROM sherd_check()")
+    expect(not findings, f"sherd_check() finds {findings[:3]}")
+
+
+def old_backup_is_restored(c, release):
+    conn, url = c.connect_retry(1), f"file://{c.dir}/backup"
+    query(conn, "VERIFY ARCHIVE %s", (url,))
+    query(conn, "RESTORE DATABASE sherd AS again FROM %s", (url,))
+    again = c.connect_retry(2, database="again")
+    tables = ["types", "hashed", "lines", "more", "parted", "totals"]
+    if release in SHOPS:
+        tables = ["shop." + t for t in ("people", "orders", "stays", "animals", "over_former", "spent", "moods", "rest")]
+        log = "SELECT count(*) FROM shop.log"
+        expect((query(again, log), query(conn, log)) == ([(60,)], [(61,)]), "the row written after the backup")
+    for table in tables:
+        rows = f"SELECT x::text FROM {table} x ORDER BY 1"
+        expect(query(again, rows) == query(conn, rows), f"other rows in {table}")
+    nothing_is_damaged(again)
+
+
+NEW_FORMS = [f"CREATE TABLE fresh ({x})" for x in (
+    "a jsonb", "a jsonpath", "a inet[]", "a varbit", "a money", "a timetz", "a tsvector", "a xml", "a point", "a int4range",
+    "a later", 'a text COLLATE "de-x-icu"', "a int UNIQUE DEFERRABLE", "a int REFERENCES later DEFERRABLE",
+    "a int UNIQUE NULLS NOT DISTINCT", "a int, EXCLUDE (a WITH =)", "a int REFERENCES later ON DELETE SET NULL (a)",
+)] + [
+    "CREATE TABLE fresh (a int) PARTITION BY LIST (a)", "CREATE TEMP TABLE fresh (a int)",
+    "CREATE TABLE fresh AS SELECT '1'::jsonb", "CREATE TABLE fresh AS SELECT ARRAY[[1], [2]]",
+    'CREATE TABLE fresh AS SELECT v COLLATE "de-x-icu" FROM later', "CREATE TABLE fresh AS SELECT later FROM later",
+    "CREATE TABLE fresh (a int[]); CREATE INDEX ON fresh USING gin (a)",
+    "CREATE TABLE fresh AS SELECT ARRAY[1] a; UPDATE fresh SET a[0] = 1",
+    "ALTER TABLE later ADD a jsonb", "ALTER TABLE later ALTER v TYPE jsonb USING to_jsonb(v)",
+    'ALTER TABLE later ALTER v TYPE text COLLATE "de-x-icu"', "ALTER TABLE later ENABLE ROW LEVEL SECURITY",
+    "CREATE INDEX ON later (lower(v))", "CREATE INDEX ON later (v) WHERE id > 0",
+    'CREATE INDEX ON later (v COLLATE "de-x-icu")', "CREATE POLICY p ON later USING (true)",
+    "CREATE VIEW fresh AS SELECT * FROM later WITH CHECK OPTION", "CREATE VIEW fresh AS SELECT '1'::jsonb",
+    "CREATE MATERIALIZED VIEW fresh AS SELECT 1", "CREATE EXTENSION pgcrypto", "CREATE DOMAIN fresh AS int",
+    "CREATE TYPE fresh AS ENUM ()", "CREATE TYPE fresh AS (a int)", "CREATE TYPE fresh AS RANGE (subtype = int)",
+    'CREATE COLLATION fresh FROM "C"', "SELECT pg_advisory_xact_lock(1)", "NOTIFY fresh",
+]
+FORMS_OF_4 = [
+    "CREATE TABLE fresh () INHERITS (later)", "CREATE TABLE fresh (LIKE later); ALTER TABLE fresh INHERIT later",
+    "SELECT lo_create(0)",
+]
+FORMS_OF_5 = [
+    "CREATE FUNCTION fresh() RETURNS int RETURN 1", "CREATE PROCEDURE fresh() LANGUAGE plpgsql AS 'BEGIN END'",
+    "CREATE TRIGGER fresh BEFORE UPDATE ON later FOR EACH ROW EXECUTE FUNCTION suppress_redundant_updates_trigger()",
+    "CREATE AGGREGATE fresh(text) (sfunc = btrim, stype = text)", "REVOKE EXECUTE ON FUNCTION lower(text) FROM PUBLIC",
+]
+FORMS_OF_6 = [
+    *(f"CREATE EXTENSION {name}" for name in ("vector", "ltree", "cube", "intarray", "fuzzystrmatch", "tablefunc", "pg_cron")),
+    "CREATE TEXT SEARCH CONFIGURATION fresh (COPY = english)",
+    "CREATE COLLATION fresh (provider = icu, locale = 'und-u-ks-level2', deterministic = false)",
+    "CREATE VIEW fresh AS SELECT JSON_OBJECT('a': v) FROM later", "CREATE VIEW fresh AS SELECT any_value(v) FROM later",
+    "CREATE TABLE fresh (id uuid DEFAULT uuidv7())", "CREATE TABLE fresh (v text CHECK (v IS JSON))", "GRANT MAINTAIN ON later TO clerk",
+    "CREATE ROLE fresh; GRANT fresh TO clerk WITH SET FALSE",
+]
+
+
+def new_forms_wait(conn, forms, version):
+    """Until the upgrade is finished, nothing is stored that the earlier release cannot read."""
+    taken = []
+    for text in forms:
+        try:
+            query(conn, f"BEGIN; {text}")
+            taken.append(text)
+        except psycopg2.NotSupportedError as e:
+            expect(f"version {version}" in str(e), f"{text}: {e}")
+        query(conn, "ROLLBACK")
+    expect(not taken, f"accepted before version {version}: {taken}")
+
+
+def stored(release):
+    def case():
+        with Stored(release) as c:
+            check(c, release, 1)
+            nothing_is_damaged(c.connect_retry(1))
+            conn = c.connect(2)
+            query(conn, "CREATE TABLE later (id int PRIMARY KEY, v text)")
+            query(conn, "INSERT INTO later SELECT i, 'v' || i FROM generate_series(1, 1000) i")
+            role = "clerk" if release in SHOPS else "reader"
+            query(conn, f"GRANT SELECT ON later TO {role}")  # at version 1 it is not kept
+            if release == FIRST:
+                new_forms_wait(conn, NEW_FORMS, 2)
+            if RELEASES.index(release) < RELEASES.index("c6b0b39"):
+                new_forms_wait(conn, FORMS_OF_4, 4)
+            if release == "e0bc008":
+                new_forms_wait(conn, FORMS_OF_5, 5)
+            if release == "2b402de":
+                new_forms_wait(conn, FORMS_OF_6, 6)
+            c.cli("upgrade", "finish", "-p", str(c.sql_port(3) + 1))
+            for n in (1, 2, 3):
+                c.kill(n)
+            for n in (1, 2, 3):
+                c.start(n)
+            check(c, release, 2)
+            nothing_is_damaged(c.connect_retry(2))
+            expect(query(c.connect_retry(3), "SELECT count(*), max(v) FROM later") == [(1000, "v999")], "its own rows")
+            if release == FIRST:
+                old_roles_keep_their_rights(c)
+            else:
+                old_backup_is_restored(c, release)
+    return case
+
+
+# ---- the SDK's header ----
+
+def strip_comments(text):
+    return re.sub(r"/\*.*?\*/", " ", text, flags=re.S)
+
+
+def header_facts(text):
+    """C expressions whose values are part of the contract: constants, places and sizes of fields."""
+    facts = re.findall(r"^#define (SHERD_\w+_(?:MAX|PORT)) ", text, re.M)
+    for body in re.findall(r"enum \w+ \{(.*?)\}", text, re.S):
+        facts += re.findall(r"(SHERD_\w+)", body)
+    for name, body in re.findall(r"^struct (\w+) \{(.*?)^\};", text, re.S | re.M):
+        for field in body.split(";")[:-1]:
+            pointer = re.search(r"\(\*(\w+)\)", field)
+            word = pointer.group(1) if pointer else re.findall(r"\w+", field)[-1]
+            facts += [f"offsetof(struct {name}, {word})", f"sizeof(((struct {name} *)0)->{word})"]
+    return facts
+
+
+def header(release):
+    def case():
+        old, new = os.path.join(COMPAT, release), os.path.join(ROOT, "client", "include")
+        with open(os.path.join(old, "sherd.h")) as f:
+            text = strip_comments(f.read())
+        functions = re.findall(r"^SHERD_API [^;]+;", text, re.S | re.M)
+        facts = header_facts(text)
+        expect(len(functions) > 30 and len(facts) > 50, f"{len(functions)} functions, {len(facts)} facts: misread")
+        with tempfile.TemporaryDirectory() as d:
+            with open(f"{d}/facts.c", "w") as f:
+                f.write('#include "sherd.h"\n#include <stdio.h>\nint main(void) {\n')
+                f.writelines(f'printf("%s = %lld\\n", "{x}", (long long)({x}));\n' for x in facts)
+                f.write("return 0; }\n")
+            answers = []
+            for where in (old, new):
+                run("cc", "-I", where, "-o", f"{d}/facts", f"{d}/facts.c")
+                answers.append(run(f"{d}/facts").splitlines())
+            changed = [f"{a}, now {b}" for a, b in zip(*answers) if a != b]
+            expect(not changed, "\n".join(changed))
+            with open(f"{d}/functions.c", "w") as f:  # declared twice: another type is an error
+                f.write('#include "sherd.h"\n' + "\n".join(functions) + "\n")
+            run("cc", "-Werror", "-I", new, "-c", "-o", f"{d}/functions.o", f"{d}/functions.c")
+        return f"{len(functions)} functions, {len(facts)} constants and fields"
+    return case
+
+
+# ---- the .proto files ----
+
+def descriptors(folder, *files):
+    with tempfile.NamedTemporaryFile() as out:
+        run("protoc", f"--proto_path={folder}", f"--descriptor_set_out={out.name}", *files)
+        s = descriptor_pb2.FileDescriptorSet()
+        s.ParseFromString(out.read())
+    facts = {}
+    for f in s.file:
+        for m in f.message_type:
+            for x in m.field:
+                facts[f"{m.name} field {x.number}"] = (x.name, x.type, x.label, x.type_name)
+        for e in f.enum_type:
+            facts.update({f"{e.name} value {v.number}": v.name for v in e.value})
+        for service in f.service:
+            for m in service.method:
+                facts[f"{service.name}.{m.name}"] = (m.input_type, m.output_type, m.client_streaming, m.server_streaming)
+    return facts
+
+
+def contract(release):
+    def case():
+        with tempfile.TemporaryDirectory() as d:
+            files = ("sherd/v1/common.proto", "sherd/v1/sql.proto")
+            os.makedirs(f"{d}/sherd/v1")
+            for f in files:
+                os.symlink(os.path.join(COMPAT, release, os.path.basename(f)), f"{d}/{f}")
+            old = descriptors(d, *files)
+        new = descriptors(os.path.join(ROOT, "api", "proto"), *files)
+        expect(len(old) > 50, f"only {len(old)} facts: misread")
+        lost = [f"{k}: {v}, now {new.get(k)}" for k, v in old.items() if new.get(k) != v]
+        expect(not lost, "\n".join(lost))
+        return f"{len(old)} fields, values and methods"
+    return case
+
+
+if __name__ == "__main__":
+    wanted = sys.argv[1] if len(sys.argv) > 1 else ""
+    cases = [(f"{what} of {r}", make(r)) for r in RELEASES
+             for what, make in (("the header", header), ("the gRPC contract", contract), ("the data", stored))]
+    sys.exit(run_cases([c for c in cases if wanted in c[0]]))

@@ -1,0 +1,112 @@
+"""Sequences over several routers: setval() on one is followed by nextval() on every other, whatever they had
+taken in advance; and no value is given twice."""
+import sys
+import threading
+from concurrent.futures import ThreadPoolExecutor
+
+from cluster import Cluster, query
+from transactions.test_replay import expect
+
+
+def setval_is_followed(cluster):
+    conns = [cluster.connect_retry(n) for n in (1, 2, 3)]
+    query(conns[0], "CREATE SEQUENCE s")
+    for round_ in range(1, 7):
+        for c in conns:  # in haste: blocks grow
+            for _ in range(8):
+                query(c, "SELECT max(nextval('s')) FROM generate_series(1, 40)")
+        value = round_ * 1000000
+        setter = conns[round_ % 3]
+        query(setter, "SELECT setval('s', %s)", (value,))
+        got = [query(c, "SELECT nextval('s')")[0][0] for c in conns]
+        assert len(set(got)) == 3 and all(value < v < value + 10000 for v in got), (round_, got)
+    query(conns[0], "ALTER SEQUENCE s RESTART WITH 7000000")
+    got = [query(c, "SELECT nextval('s')")[0][0] for c in conns]
+    assert min(got) == 7000000 and len(set(got)) == 3, got
+    for c in conns:
+        c.close()
+
+
+def alter_is_waited_for(cluster):
+    """At every router, also one that has values in hand, until the transaction ends in either way."""
+    one, other = cluster.connect(1), cluster.connect(2)
+    query(one, "CREATE SEQUENCE ticket START 1000")
+    query(other, "SET lock_timeout = '100ms'")
+    for end, first in (("ROLLBACK", 1000), ("COMMIT", 1)):
+        query(other, "SELECT max(nextval('ticket')) FROM generate_series(1, 40)")
+        query(one, "BEGIN; ALTER SEQUENCE ticket MINVALUE 1 RESTART WITH 1")
+        for sql in ("SELECT nextval('ticket')", "SELECT setval('ticket', 5)", "ALTER SEQUENCE ticket INCREMENT 2"):
+            expect("55P03", lambda sql=sql: query(other, sql))
+        query(one, end)
+        got = query(cluster.connect(2), "SELECT nextval('ticket')")[0][0]
+        assert first <= got < first + 200, (end, got)
+    query(one, "BEGIN; ALTER SEQUENCE ticket INCREMENT 2; SELECT nextval('ticket'); COMMIT")  # it does not wait for itself
+
+
+def nothing_twice(cluster):
+    seen, errors = [], []
+
+    def take(node):
+        try:
+            c = cluster.connect(node)
+            mine = []
+            for i in range(60):
+                n = 1 + i % 25
+                mine += [r[0] for r in query(c, f"SELECT nextval('t') FROM generate_series(1, {n})")]
+            assert mine == sorted(mine)
+            seen.extend(mine)
+        except Exception as e:  # shown by the main thread
+            errors.append(e)
+
+    c = cluster.connect(1)
+    query(c, "CREATE SEQUENCE t")
+    threads = [threading.Thread(target=take, args=(1 + i % 3,)) for i in range(6)]
+    for t in threads:
+        t.start()
+    for t in threads:
+        t.join()
+    assert not errors, errors
+    assert len(seen) == len(set(seen)) > 0
+
+
+def rest_of_a_block(cluster):
+    """It comes back after the lease, unless another node has drawn or set the sequence meanwhile, even to the block's end."""
+    one, two = cluster.connect(1), cluster.connect(2)
+    for name in ("alone", "drawn", "moved"):
+        query(one, f"CREATE SEQUENCE {name}")
+        query(one, f"SELECT nextval('{name}') FROM generate_series(1, 4)")
+    others = query(two, "SELECT nextval('drawn'), setval('moved', 7)")[0][0]  # returns when the leases have run out
+    assert query(one, "SELECT last_value FROM alone") == [(4,)]
+    assert query(one, "SELECT nextval('alone'), nextval('drawn'), nextval('moved')") == [(5, others + 1, 8)]
+
+
+def large_blocks(cluster):
+    """They are fetched ahead. One node alone leaves no gap, and several give no value twice."""
+    count = 60000
+    draw = f"SELECT array_agg(nextval('wide')) FROM generate_series(1, {count})"
+    one = cluster.connect(1)
+    query(one, "CREATE SEQUENCE wide INCREMENT 3")
+    assert query(one, draw)[0][0] == list(range(1, 3 * count, 3))
+    query(one, "SELECT setval('wide', 10)")
+    assert query(one, "SELECT nextval('wide')") == [(13,)]
+    with ThreadPoolExecutor() as pool:
+        drawn = list(pool.map(lambda node: query(cluster.connect(node), draw)[0][0], (1, 1, 2, 3)))
+    assert all(values == sorted(values) for values in drawn)
+    assert len(set().union(*drawn)) == 4 * count
+    query(one, "CREATE SEQUENCE ending START 9223372036854770808")
+    assert query(one, "SELECT max(nextval('ending')) FROM generate_series(1, 5000)") == [(2 ** 63 - 1,)]
+    expect("2200H", lambda: query(one, "SELECT nextval('ending')"))
+
+
+def main():
+    with Cluster(3) as cluster:
+        setval_is_followed(cluster)
+        alter_is_waited_for(cluster)
+        nothing_twice(cluster)
+        rest_of_a_block(cluster)
+        large_blocks(cluster)
+    print("test_sequences: ok")
+
+
+if __name__ == "__main__":
+    sys.exit(main())

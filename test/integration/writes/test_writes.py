@@ -1,0 +1,283 @@
+#!/usr/bin/python3
+"""The row pipeline. Each statement runs with sherd.fast_writes on, with it off, and in PostgreSQL 15.
+
+The statements are those of writes/*.sql, a line at a time, and random ones over tables that combine cascades, generated columns,
+partitions and several kinds of indexes. Automatic retry is off and no session has a rival, so a 40001 is always a defect.
+Needs root: PostgreSQL runs as user postgres.
+
+    test_writes.py [--servers SHERD_PORT,POSTGRES_PORT] [--seed N] [--count N] [case ...]
+
+--servers: servers that run already; their databases fast and plain are lost. Cases: scripts, random, bulk, cascades, split."""
+import argparse
+import contextlib
+import pathlib
+import random
+import re
+import subprocess
+import sys
+
+from cluster import BIN, Cluster
+from postgres import Postgres, report_difference
+from queries.test_queries_beside_pg import answer
+from wire import Wire
+
+SCRIPTS = pathlib.Path(__file__).parent / "sql"
+
+
+class Trio:
+    """Three sessions in empty databases: sherd with its shortcuts, sherd without them, and PostgreSQL."""
+
+    def __init__(self, sherd_port, postgres_port):
+        self.fast, self.plain = self.connect(sherd_port, "fast"), self.connect(sherd_port, "plain")
+        self.postgres = self.connect(postgres_port, "plain")
+        self.fast.rows("SET sherd.auto_retry = off")
+        self.plain.rows("SET sherd.auto_retry = off; SET sherd.fast_writes = off")
+        self.postgres.rows("SET jit = off")
+        self.all = (self.fast, self.plain, self.postgres)
+        self.sherd_port = sherd_port
+        self.count = self.wrong = 0
+
+    @staticmethod
+    def connect(port, database):
+        with contextlib.closing(Wire(port, timeout=120)) as w:
+            w.rows(f"DROP DATABASE IF EXISTS {database}")
+            w.rows(f"CREATE DATABASE {database}")
+        return Wire(port, database=database, timeout=120)
+
+    def close(self):
+        for w in self.all:
+            w.close()
+
+    def differ(self, sql, fast, plain, postgres, is_defect):
+        report = f"{sql}\n  fast       {str(fast)[:900]}\n  plain      {str(plain)[:900]}\n  PostgreSQL {str(postgres)[:900]}"
+        self.wrong += report_difference(report, (fast, plain), is_defect)
+
+    def same(self, sql):
+        """All three give the same answer, messages included."""
+        fast, plain, postgres = (answer(w.query(sql), False) for w in self.all)
+        self.count += 1
+        if not fast == plain == postgres:
+            self.differ(sql, fast, plain, postgres, fast != plain or error_of(fast) == "40001")
+        return fast
+
+
+def error_of(result):
+    head = result[0]
+    return head[0][0] if isinstance(head[0], tuple) else None
+
+
+def scripts(trio, _):
+    for path in sorted(SCRIPTS.glob("*.sql")):
+        for w in trio.all:
+            w.rows("DROP SCHEMA public CASCADE; CREATE SCHEMA public")
+        for line in path.read_text().splitlines():
+            if line and not line.startswith("--"):
+                trio.same(line)
+
+
+# ---- random statements ----
+
+# Every table has the columns id, ref and v, so that any statement fits any table.
+SCHEMA = """
+CREATE TABLE top (id int PRIMARY KEY, ref int, v int NOT NULL CHECK (v < 40), code int GENERATED ALWAYS AS (id * 100 + v) STORED UNIQUE);
+CREATE TABLE mid (id int PRIMARY KEY, ref int REFERENCES top ON UPDATE CASCADE ON DELETE CASCADE, v int) PARTITION BY RANGE (id);
+CREATE TABLE mid_low PARTITION OF mid FOR VALUES FROM (MINVALUE) TO (5);
+CREATE TABLE mid_high (v int, id int NOT NULL, ref int); ALTER TABLE mid ATTACH PARTITION mid_high DEFAULT;
+CREATE INDEX ON mid (ref);
+CREATE TABLE low (id int PRIMARY KEY REFERENCES mid ON UPDATE CASCADE ON DELETE CASCADE,
+                  ref int REFERENCES top ON UPDATE SET NULL ON DELETE SET NULL, v int);
+CREATE INDEX ON low ((v + id)); CREATE UNIQUE INDEX ON low (v) WHERE v > 7;
+CREATE TABLE tree (id int PRIMARY KEY, ref int REFERENCES tree ON UPDATE CASCADE ON DELETE SET NULL, v int UNIQUE DEFERRABLE);
+CREATE TABLE leaf (id int PRIMARY KEY, ref int REFERENCES tree DEFERRABLE INITIALLY DEFERRED, v int CHECK (v <> 13));
+CREATE TABLE coded (code int REFERENCES top (code) ON UPDATE CASCADE ON DELETE CASCADE); CREATE INDEX ON coded (code);
+CREATE VIEW shown AS SELECT * FROM leaf WHERE v < 8 WITH CHECK OPTION
+"""
+TABLES = ("top", "mid", "low", "tree", "leaf")
+REFILL = ("INSERT INTO top SELECT g, 0, g FROM generate_series(1, 8) g ON CONFLICT DO NOTHING;"
+          "INSERT INTO mid SELECT id, id, id FROM top WHERE id % 4 > 0 ON CONFLICT DO NOTHING;"
+          "INSERT INTO low SELECT id, ref, 0 FROM mid ON CONFLICT DO NOTHING;"
+          "INSERT INTO tree SELECT g, nullif(g / 2, 0) FROM generate_series(1, 7) g ON CONFLICT (id) DO NOTHING;"
+          "DELETE FROM coded; INSERT INTO coded SELECT code FROM top")
+# The rows of each table, and what its indexes find.
+CONTENTS = " UNION ALL ".join(
+    [f"SELECT '{t}', x::text FROM {t} x" for t in (*TABLES, "coded")] +
+    [f"SELECT '{t} by {e}', x::text FROM {t} x WHERE {e} BETWEEN {low} AND 99999"
+     for t, e, low in (("top", "code", -99999), ("mid", "ref", -999), ("low", "v + id", -999), ("low", "v", 8), ("tree", "v", -999),
+                       ("coded", "code", -99999))])
+
+
+class Statements:
+    """Their result does not depend on the order of the rows, though in PostgreSQL their success may."""
+
+    def __init__(self, seed):
+        self.random = random.Random(seed)
+
+    def one_of(self, *choices):
+        return self.random.choice(choices)
+
+    def number(self):
+        return self.random.randint(1, 10)
+
+    def values(self):
+        ids = self.random.sample(range(1, 11), self.random.randint(1, 3))
+        return "VALUES " + ", ".join(f"({i}, {self.one_of(self.number(), 'NULL::int')}, {self.number()})" for i in ids)
+
+    def where(self):
+        return self.one_of("true", f"x.id = {self.number()}", f"x.id = {self.number()}", f"x.id > {self.number()}",
+                           f"x.v < {self.number()}", f"x.ref = {self.number()}")
+
+    def sets(self):
+        return self.one_of("v = x.v + 1", "v = x.v + 3", "id = x.id + 1", "id = x.id - 1", "id = x.id - 1", "id = 11 - x.id",
+                           f"ref = {self.number()}", "ref = NULL, v = x.id", "id = x.id + 10, v = 1")
+
+    def write(self, table, source):
+        """source: a query that gives new rows."""
+        kind = self.one_of("insert", "upsert", "upsert", "update", "update", "update", "delete")
+        if kind == "update":
+            return f"UPDATE {table} x SET {self.sets()} WHERE {self.where()}"
+        if kind == "delete":
+            return f"DELETE FROM {table} x WHERE {self.where()}"
+        action = self.one_of("NOTHING", "UPDATE SET v = excluded.v, ref = excluded.ref", "UPDATE SET v = x.v + 1 WHERE x.v < 5",
+                             "UPDATE SET id = x.id + 20")
+        return f"INSERT INTO {table} AS x (id, ref, v) {source}" + (f" ON CONFLICT (id) DO {action}" if kind == "upsert" else "")
+
+    def merge(self, table):
+        return (f"MERGE INTO {table} x USING ({self.values()}) s (id, ref, v) ON x.id = s.id "
+                f"WHEN MATCHED AND s.v < 4 THEN DELETE WHEN MATCHED THEN UPDATE SET {self.sets()} "
+                "WHEN NOT MATCHED THEN INSERT (id, ref, v) VALUES (s.id, s.ref, s.v)")
+
+    def next(self):
+        table = self.one_of(*TABLES)
+        form = self.one_of("alone", "alone", "view", "merge", "with", "with", "chain")
+        if form == "merge":
+            return self.merge(table)
+        if form in ("alone", "view"):
+            return self.write("shown" if form == "view" else table, self.values()) + self.one_of("", " RETURNING *", " RETURNING 9 / v")
+        first = self.write(table, self.values())
+        if form == "with":
+            return f"WITH w AS ({first}) {self.write(table, self.values())} RETURNING *"
+        # The sort makes PostgreSQL finish the first part before the second one writes.
+        return f"WITH w AS ({first} RETURNING id, ref, v) {self.write(table, 'SELECT * FROM w ORDER BY id')} RETURNING *"
+
+
+# PostgreSQL judges keys row by row, and sherd when all rows are written. So sherd accepts some statements that fail there.
+BY_ORDER = ("23505", "23503", "21000")
+
+
+def random_step(trio, sql):
+    """Returns the SQLSTATE. Only what PostgreSQL accepts is kept, so that all three go on with the same rows."""
+    theirs = answer(trio.postgres.query(sql), False)
+    refused = error_of(theirs) is not None
+    ours, contents = [], []
+    for w in (trio.fast, trio.plain):
+        if refused:
+            w.rows("BEGIN; SET CONSTRAINTS ALL IMMEDIATE")
+        ours.append(answer(w.query(sql), False))
+        contents.append(error_of(ours[-1]) is not None or answer(w.query(CONTENTS), False))
+        if refused:
+            w.query("ROLLBACK")
+    errors = [error_of(x) for x in ours]
+    trio.count += 1
+    if None in errors and (ours[0] != ours[1] or contents[0] != contents[1]) or any(e and e[:2] in ("40", "XX") for e in errors):
+        trio.differ(sql, (ours[0], contents[0]), (ours[1], contents[1]), theirs, True)
+    elif refused and errors[0] is None and error_of(theirs) not in BY_ORDER or not refused and ours[0] != theirs:
+        trio.differ(sql, *ours, theirs, False)
+    elif not refused and contents[0] != (expected := answer(trio.postgres.query(CONTENTS), False)):
+        extra, missing = ([x for x in a[1] if x not in b[1]] for a, b in ((contents[0], expected), (expected, contents[0])))
+        trio.differ(f"the rows after {sql}", extra, extra, missing, False)
+    return error_of(theirs)
+
+
+def random_statements(trio, options):
+    trio.same(SCHEMA)
+    for w in trio.all:
+        w.rows("SET enable_seqscan = off")
+    statements, accepted = Statements(options.seed), 0
+    for i in range(options.count):
+        if i % 8 == 0:
+            trio.same(("DELETE FROM leaf; DELETE FROM tree; DELETE FROM top; DELETE FROM mid;" if i % 32 == 0 else "") + REFILL)
+        accepted += random_step(trio, statements.next()) is None
+        if trio.wrong:
+            print(f"seed {options.seed}, statement {i}")
+            return
+    assert accepted > options.count / 2, f"only {accepted} statements have succeeded"
+
+
+# ---- many rows ----
+
+def bulk(trio, _):
+    """Enough rows for a backlog, for runs of new keys, and for an upsert in batches."""
+    trio.same("CREATE TABLE big (id int PRIMARY KEY, u int UNIQUE, v int); CREATE TABLE keyless (id int REFERENCES big, v int);"
+              "CREATE INDEX ON keyless (id)")
+    for sql in ("INSERT INTO big SELECT g, g, g FROM generate_series(1, 5200) g",
+                "INSERT INTO keyless SELECT id, v FROM big WHERE id > 100 ORDER BY id",
+                "INSERT INTO big SELECT g, -g, 0 FROM generate_series(5000, 10200) g ON CONFLICT (id) DO UPDATE SET u = excluded.u",
+                "INSERT INTO big SELECT g % 5150 + 1, 0, 0 FROM generate_series(0, 5150) g ON CONFLICT (id) DO UPDATE SET v = 1",
+                "DELETE FROM big WHERE id > 5200 OR id <= 100",
+                "UPDATE big SET v = v + 1 WHERE id < 1500"):
+        trio.same(sql)
+        trio.same("SELECT count(*), sum(id), sum(u), sum(v) FROM big UNION ALL SELECT count(*), sum(id), 0, sum(v) FROM keyless")
+    trio.same("SELECT count(*), sum(id) FROM big WHERE u BETWEEN -6000 AND 200")
+
+
+def cascades(trio, _):
+    """The calls of a cascade and of its checks do not grow with the number of parents."""
+    trio.same("CREATE TABLE shop (id int PRIMARY KEY); INSERT INTO shop SELECT generate_series(1, 120);"
+              "CREATE TABLE sale (shop int REFERENCES shop ON DELETE CASCADE, n int, PRIMARY KEY (shop, n));"
+              "CREATE TABLE item (shop int, n int, FOREIGN KEY (shop, n) REFERENCES sale ON DELETE CASCADE);"
+              "CREATE TABLE note (id int PRIMARY KEY, shop bigint REFERENCES shop ON DELETE CASCADE); CREATE INDEX ON note (shop);"
+              "CREATE TABLE reply (note int REFERENCES note ON DELETE SET NULL); CREATE TABLE unindexed (shop int REFERENCES shop);"
+              "INSERT INTO sale SELECT id, 1 FROM shop; INSERT INTO item TABLE sale; INSERT INTO unindexed VALUES (120);"
+              "INSERT INTO note SELECT g, g % 120 + 1 FROM generate_series(1, 360) g; INSERT INTO reply SELECT id FROM note")
+    sql = "DELETE FROM shop WHERE id <= 100"
+    plan = "\n".join(row[0] for row in trio.fast.rows(f"EXPLAIN ANALYZE {sql}"))
+    assert int(re.search(r"(\d+) RPCs", plan)[1]) <= 25, plan
+    trio.plain.rows(sql)
+    trio.postgres.rows(sql)
+    trio.same("SELECT count(*), sum(shop) FROM item UNION ALL SELECT count(note), sum(note) FROM reply")
+    trio.same("DELETE FROM shop")
+
+
+def split(trio, _):
+    """The children of one parent lie in two shards."""
+    trio.same("CREATE TABLE parent (id int PRIMARY KEY); INSERT INTO parent VALUES (1), (2);"
+              "CREATE TABLE spread (id int REFERENCES parent ON UPDATE CASCADE, n int, PRIMARY KEY (id, n));"
+              "INSERT INTO spread VALUES (1, 1), (1, 9), (2, 1)")
+    for w, database in ((trio.fast, "fast"), (trio.plain, "plain")):
+        shard = w.rows("SELECT shard_id FROM sherd_table_shards WHERE tablename = 'spread'")[0][0]
+        subprocess.run([f"{BIN}/sherd", "shard", "split", shard, "--at", f"table {database}.public.spread (1, 5)",
+                        "-p", str(trio.sherd_port + 1)], check=True, stdout=subprocess.DEVNULL, timeout=120)
+        w.rows("SET sherd.auto_retry = on")  # a shard that is new may cause conflicts
+    for sql in ("DELETE FROM parent WHERE id = 1", "DELETE FROM spread WHERE n = 1", "DELETE FROM parent",
+                "UPDATE parent SET id = 3 WHERE id = 1", "TABLE spread", "DELETE FROM spread", "INSERT INTO parent VALUES (1)",
+                "DELETE FROM parent"):
+        trio.same(sql)
+
+
+def main():
+    cases = {"scripts": scripts, "random": random_statements, "bulk": bulk, "cascades": cascades, "split": split}
+    parser = argparse.ArgumentParser()
+    parser.add_argument("--servers")
+    parser.add_argument("--seed", type=int, default=1)
+    parser.add_argument("--count", type=int, default=200)
+    parser.add_argument("cases", nargs="*")
+    options = parser.parse_args()
+    wrong = 0
+    with contextlib.ExitStack() as stack:
+        if options.servers:
+            ports = [int(p) for p in options.servers.split(",")]
+        else:
+            ports = [stack.enter_context(Cluster(1)).port, stack.enter_context(Postgres()).port]
+        for name in options.cases or cases:
+            with contextlib.closing(Trio(*ports)) as trio:
+                cases[name](trio, options)
+                for w in (trio.fast, trio.plain):
+                    damage = w.rows("SELECT * FROM sherd_check()")
+                    assert not damage, damage
+            print(f"{name}: {trio.count} statements, {trio.wrong} differ")
+            wrong += trio.wrong
+    return 1 if wrong else 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())
