@@ -114,6 +114,8 @@ def check_tests(root, paths):
         name = os.path.basename(path)
         if not path.startswith("test/") or not re.fullmatch(r"test_\w+\.(c|py)", name):
             continue
+        if re.fullmatch(r"test/integration/\w+/\w+\.py", path):  # its CMakeLists.txt takes all of these
+            continue
         stem, kind = name.rsplit(".", 1)
         if re.search(rf"(?<!\w){re.escape(name)}", lists):
             continue
