@@ -936,6 +936,8 @@ static void settings(struct explain *x, struct explain_item *query)
                                               {"search_path", "\"$user\", public"},
                                               {"sherd.fast_writes", "on"},
                                               {"sherd.inline_functions", "on"},
+                                              {"sherd.pushdown", "on"},
+                                              {"sherd.use_indexes", "on"},
                                               {"work_mem", "4MB"}};
     struct explain_item *all = explain_group(query, EXPLAIN_OBJECT, "Settings");
     for (size_t i = 0; i < sizeof(defaults) / sizeof(*defaults); i++) {

@@ -76,7 +76,7 @@ static struct index_terms terms_of(struct planner *p, const struct access_reques
     struct index_terms x = {.index = ix, .key = key_of_index(p, q->table, ix)};
     x.key.is_lookup = q->nouter > 0;
     x.terms = ARENA_ARRAY(p->estimates->a, struct key_cond *, q->nconds + 1);
-    for (int i = 0, tangled = 0; i < q->nconds; i++) {
+    for (int i = 0, tangled = 0; i < q->nconds && !p->env->avoids_indexes; i++) {
         x.terms[i] = key_cond_of(&x.key, q->conds[i]);
         int own = x.terms[i] != NULL ? tangled_leaves(x.terms[i], false) : 0;
         if (tangled + own > TANGLED_LEAVES_MAX) {

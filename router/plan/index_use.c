@@ -71,7 +71,7 @@ bool index_is_usable(const struct planner *p, const Sherd__V1__IndexDesc *ix, bo
 bool index_has_rows(struct planner *p, const struct rel *table, const Sherd__V1__IndexDesc *ix,
                     int nconds, struct expr *const *conds)
 {
-    if (!plan_env_may_scan(p->env, ix)) {
+    if (!plan_env_may_scan(p->env, ix) || (p->env->avoids_indexes && !ix->primary)) {
         return false;
     }
     if (!index_is_partial(ix)) {

@@ -346,7 +346,7 @@ bool is_pushable(const struct planner *p, const struct expr *e)
 {
     struct push_check c = {.knows_new = p->env->has_new_functions};
     push_walk(&c, e);
-    if (c.bad || c.max_depth >= 150 || expr_is_volatile(e)) {
+    if (p->env->avoids_pushdown || c.bad || c.max_depth >= 150 || expr_is_volatile(e)) {
         return false;
     }
     int reads = expr_reads(e); /* shards know neither the session's formats nor its time */
@@ -656,7 +656,7 @@ static struct status *build_sort(struct planner *p, struct rel *r, struct expr *
     TRY(sort_keys(p, r, in, &n->sort));
     if (nearest != NULL && nearest->is_used) {
         n->nearest = nearest;
-    } else if (n->limit != NULL && wish.presorted == 0) {
+    } else if (n->limit != NULL && wish.presorted == 0 && !p->env->avoids_pushdown) {
         push_topn(p, n);
     }
     return NULL;
@@ -706,8 +706,10 @@ static struct status *build_limit(struct planner *p, struct rel *r, struct pnode
     struct pnode *n = pnode_new(p, P_LIMIT, in);
     n->limit = limit;
     n->offset = offset;
+    if (limit != NULL && (!p->env->avoids_pushdown || p->q->has_locks)) {
+        push_limit(in, limit, offset); /* It also decides how many rows are locked. */
+    }
     if (limit != NULL) {
-        push_limit(in, limit, offset);
         n->rows = estimate_limit(n->rows, limit);
     }
     *out = n;

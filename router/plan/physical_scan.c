@@ -308,7 +308,7 @@ static bool agg_pushable(const struct planner *p, const struct rel *r)
             }
         }
     }
-    return true;
+    return !p->env->avoids_pushdown;
 }
 
 static struct expr *projected(struct planner *p, struct fragment *fr, struct expr *e,

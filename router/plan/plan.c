@@ -352,6 +352,8 @@ static struct plan *plan_new(const struct plan_env *env)
     }
     p->routines = routine_uses_create(env, a);
     p->avoids_inlining = env->avoids_inlining;
+    p->avoids_pushdown = env->avoids_pushdown;
+    p->avoids_indexes = env->avoids_indexes;
     p->is_postgres_17 = env->is_postgres_17;
     p->avoids_scans = env->avoids_scans;
     p->old_snapshot = env->old_snapshot;

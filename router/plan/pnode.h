@@ -234,6 +234,8 @@ struct plan {
     bool wants_custom;             /* see simplify.h */
     bool is_replica, avoids_scans; /* of whom it was made for */
     bool avoids_inlining;          /* likewise */
+    bool avoids_pushdown;          /* likewise */
+    bool avoids_indexes;           /* likewise */
     bool is_postgres_17;           /* likewise */
     bool is_legacy_text;           /* as in the plan_env that it was made with */
     uint64_t io_key;               /* type_io_key() of whom it was made for */

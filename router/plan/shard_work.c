@@ -11,7 +11,7 @@ enum { BLANK_ROWS_MIN = 256, BLANK_DEPTH_MAX = 200 };
 
 bool shards_can_join(const struct plan_env *env)
 {
-    return env->router != NULL &&
+    return env->router != NULL && !env->avoids_pushdown &&
            version_has(meta_version(router_meta(env->router)), FEATURE_SHARD_JOINS);
 }
 
@@ -280,7 +280,7 @@ static void blank_below(struct planner *p, struct pnode *n, const bool *used, in
 
 static void blank_tree(struct planner *p, struct pnode *root)
 {
-    if (root != NULL) {
+    if (root != NULL && !p->env->avoids_pushdown) {
         bool *all = ARENA_ARRAY(p->a, bool, root->ncols + 1);
         blank_below(p, root, memset(all, true, (size_t)root->ncols), 0);
     }

@@ -26,7 +26,8 @@ void pl_context_of(const struct plan_env *env, struct pl_context *out)
         .flags = (uint32_t)(env->refuses_policies | env->avoids_scans << 1 | env->is_replica << 2 |
                             env->is_legacy_text << 3 | env->avoids_inlining << 4 |
                             env->has_new_functions << 5 | env->hides_own_indexes << 6 |
-                            env->is_sealed << 7 | env->is_postgres_17 << 8),
+                            env->is_sealed << 7 | env->is_postgres_17 << 8 |
+                            env->avoids_pushdown << 9 | env->avoids_indexes << 10),
         .npath = (uint32_t)env->search_path_count};
     memcpy(out->path, env->search_path, sizeof(*out->path) * out->npath);
 }

@@ -17,6 +17,7 @@
 #include "base/check.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "base/scoped.h"
 #include "metadata/jobs.h"
 
 #include "sherd/v1/shard.pb-c.h"
@@ -935,6 +936,30 @@ static struct status *commit_together(struct fiber *f, struct schema_txn *s)
     return txn_commit(f, s->txn);
 }
 
+void schema_await_splits_later(struct schema_txn *s)
+{
+    s->awaits_splits = true;
+}
+
+static bool has_split_job(struct meta_client *meta)
+{
+    SCOPED_ARENA(a);
+    size_t n;
+    const Sherd__V1__JobDesc **jobs = meta_job_list(meta, a, &n);
+    while (n > 0 && jobs[n - 1]->kind != SHERD__V1__JOB_KIND__JOB_SPLIT) {
+        n--;
+    }
+    return n > 0;
+}
+
+static struct status *await_splits(struct fiber *f, struct meta_client *meta)
+{
+    while (has_split_job(meta)) {
+        TRY(meta_wait_revision(f, meta, meta_revision(meta) + 1));
+    }
+    return NULL;
+}
+
 struct status *schema_commit(struct fiber *f, struct schema_txn *s)
 {
     struct status *st = NULL;
@@ -971,9 +996,13 @@ struct status *schema_commit(struct fiber *f, struct schema_txn *s)
     bool is_gone = s->job_revision == 0 || (s->has_decided && !s->has_cleanup);
     uint64_t job = is_gone ? 0 : s->held.job_id;
     struct router *r = s->router;
+    bool awaits_splits = s->has_decided && s->awaits_splits;
     schema_free(s);
     if (job != 0) { /* committed: to be cleaned up; else: to be undone */
         r->schema_hooks->finish_job(r, job);
+    }
+    if (awaits_splits) { /* A timeout ends only the wait. */
+        status_consume(await_splits(f, r->meta));
     }
     return st;
 }

@@ -63,6 +63,8 @@ bool schema_owns(const struct schema_txn *s, uint32_t table_id);
 /* Made by this transaction, or changed under any lock: its version is not raised again. */
 bool schema_has_changed(const struct schema_txn *s, uint32_t table_id);
 bool schema_is_new(const struct schema_txn *s, uint32_t table_id);
+/* After the commit, the client is answered when no shard is waiting to be split. */
+void schema_await_splits_later(struct schema_txn *s);
 /* How long it waits for a lock. */
 uint64_t schema_patience(const struct schema_txn *s);
 void schema_set_patience(struct schema_txn *s, uint64_t lock_timeout_ms);

@@ -48,6 +48,7 @@ struct schema_txn {
     struct locked_table *tables; /* table_locks.c: what it has of each table, by id */
     bool has_modes;              /* FEATURE_LOCK_MODES was there when it began */
     bool wants_announcement, is_announced;
+    bool awaits_splits;      /* schema_await_splits_later() */
     uint32_t detached_table; /* schema_await_users_later(); or 0 */
     bool never_waits;        /* schema_set_nowait() */
     bool has_skipped_router; /* one may not have seen its sequence locks */

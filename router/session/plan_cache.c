@@ -83,7 +83,8 @@ static void make_key(struct buf *b, const struct plan_env *env, struct slice sql
     buf_put_u8(b, env->is_replica);
     buf_put_u64(b, env->old_snapshot);
     buf_put_u8(b, (uint8_t)(env->avoids_scans | env->avoids_inlining << 1 | env->is_sealed << 2));
-    buf_put_u8(b, (uint8_t)(env->is_legacy_text | env->is_postgres_17 << 1));
+    buf_put_u8(b, (uint8_t)(env->is_legacy_text | env->is_postgres_17 << 1 |
+                            env->avoids_pushdown << 2 | env->avoids_indexes << 3));
     buf_put_u64(b, type_io_key(env->io));
     buf_put_u16(b, (uint16_t)env->search_path_count);
     for (int i = 0; i < env->search_path_count; i++) {
@@ -115,10 +116,16 @@ static struct entry *find(struct plan_cache *c, uint64_t hash)
     return NULL;
 }
 
+static bool is_cacheable(const struct plan_env *env, struct slice sql)
+{
+    return sql.len > 0 && sql.len <= TEXT_MAX && !env->avoids_plan_cache &&
+           !catalog_is_overlay(catalog_revision(env->catalog));
+}
+
 struct plan *plan_cache_get(struct plan_cache *c, const struct plan_env *env, struct slice sql,
                             const type_oid *types, int ntypes)
 {
-    if (sql.len == 0 || sql.len > TEXT_MAX || catalog_is_overlay(catalog_revision(env->catalog))) {
+    if (!is_cacheable(env, sql)) {
         return NULL;
     }
     make_key(&c->scratch, env, sql, types, ntypes);
@@ -138,8 +145,7 @@ struct plan *plan_cache_get(struct plan_cache *c, const struct plan_env *env, st
 void plan_cache_put(struct plan_cache *c, const struct plan_env *env, struct slice sql,
                     const type_oid *types, int ntypes, struct plan *p)
 {
-    if (sql.len == 0 || sql.len > TEXT_MAX || plan_reads_clock(p) ||
-        catalog_is_overlay(catalog_revision(env->catalog))) {
+    if (!is_cacheable(env, sql) || plan_reads_clock(p)) {
         return;
     }
     make_key(&c->scratch, env, sql, types, ntypes);

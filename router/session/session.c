@@ -436,6 +436,7 @@ void session_env(struct session *s, struct catalog *c, struct plan_env *out)
     session_tell_now(s);
     s->io.is_before_17 = !version_has(meta_version(s->router->meta), FEATURE_POSTGRES_17);
     const struct session_identity *id = identity_of(s, c);
+    const struct session_values *values = settings_values(s);
     *out = (struct plan_env){
         .router = s->router,
         .catalog = c,
@@ -452,12 +453,15 @@ void session_env(struct session *s, struct catalog *c, struct plan_env *out)
         .variables = s->variables,
         .transitions = s->transitions,
         .fires_no_triggers = s->fires_no_triggers,
-        .avoids_scans = settings_values(s)->avoids_scans,
-        .avoids_inlining = settings_values(s)->avoids_inlining,
-        .is_postgres_17 = session_is_postgres_17(s),
+        .avoids_scans = values->avoids_scans,
+        .avoids_inlining = values->avoids_inlining,
+        .avoids_pushdown = values->avoids_pushdown,
+        .avoids_indexes = values->avoids_indexes,
+        .avoids_plan_cache = values->avoids_plan_cache,
+        .is_postgres_17 = values->is_postgres_17,
         .is_sealed = s->seal != NULL,
-        .plain_writes = settings_values(s)->plain_writes,
-        .is_replica = settings_values(s)->is_replica,
+        .plain_writes = values->plain_writes,
+        .is_replica = values->is_replica,
         .io = &s->io,
         .has_new_functions = version_has(meta_version(s->router->meta), FEATURE_NEW_FUNCTIONS),
         .is_legacy_text = !version_has(meta_version(s->router->meta), FEATURE_UNICODE_CASE),

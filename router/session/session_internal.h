@@ -329,7 +329,7 @@ enum notices { NOTICES_ALL, NOTICES_WARNINGS, NOTICES_NONE };
 struct session_values { /* settings that each statement looks at, as they are meant */
     bool is_known;      /* else they are to be read again */
     bool auto_retry, is_past, is_replica, avoids_scans, plain_writes, avoids_inlining;
-    bool is_postgres_17;
+    bool avoids_pushdown, avoids_indexes, avoids_plan_cache, is_postgres_17;
     uint64_t staleness_ms;         /* sherd.read_staleness */
     enum reserve_reads reserve_reads;
     enum notices notices;          /* client_min_messages */

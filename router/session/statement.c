@@ -97,7 +97,7 @@ struct status *prepared_plan(struct fiber *f, struct session *s, struct prepared
     struct catalog *c = session_catalog(s);
     struct plan_env env;
     session_env(s, c, &env);
-    bool is_valid = p->plan != NULL && plan_is_for_role(p->plan, &env) &&
+    bool is_valid = p->plan != NULL && !env.avoids_plan_cache && plan_is_for_role(p->plan, &env) &&
                     plan_has_path(p->plan, env.search_path, env.search_path_count) &&
                     plan_is_valid(p->plan, c) && plan_is_for(p->plan, &s->io) &&
                     plan_stats_are_current(s->router, p->plan);

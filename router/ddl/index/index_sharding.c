@@ -177,15 +177,65 @@ struct status *index_sharding_commit(struct ddl *d, const Sherd__V1__TableDesc *
 
 /* ---- borders ---- */
 
+/* Values of the type that small tests have rows on both sides of. Returns their number. */
+static int sample_values(type_oid type, struct datum out[2])
+{
+    if (type == TYPE_INT2 || type == TYPE_INT4 || type == TYPE_INT8) {
+        out[0] = datum_int(3);
+        out[1] = datum_int(9);
+        return 2;
+    }
+    if (type == TYPE_TEXT || type == TYPE_VARCHAR) {
+        out[0] = datum_bytes(slice_str("b"));
+        return 1;
+    }
+    return 0;
+}
+
+/* Splits before the index, and at the sample values of its first column. */
+static void splits_request(struct ddl *d, const Sherd__V1__TableDesc *t,
+                           const Sherd__V1__IndexDesc *ix)
+{
+    struct key_column first = index_key_column(t, ix->columns[0]);
+    struct datum values[2];
+    int n = ix->inverted || first.locale != NULL ? 0 : sample_values(first.type, values);
+    for (int i = 0; i <= n; i++) {
+        struct buf key = {0};
+        key_prefix(&key, t->id, ix->index_id);
+        if (i > 0) {
+            key_put_datum(&key, &first, &values[i - 1]);
+        }
+        Sherd__V1__JobDesc job = SHERD__V1__JOB_DESC__INIT;
+        job.id = (uint64_t)t->id << 32 | (uint64_t)(i + 1) << 30 | ix->index_id;
+        job.kind = SHERD__V1__JOB_KIND__JOB_SPLIT;
+        job.split_key = (ProtobufCBinaryData){.len = key.len, .data = key.data};
+        ddl_put(d, key_id8(d, "job/", job.id), &job);
+        buf_deinit(&key);
+    }
+    schema_await_splits_later(d->schema);
+}
+
+static bool wants_splits(const struct ddl *d, const Sherd__V1__TableDesc *t)
+{
+    const char *value = d->x != NULL ? env_setting(&d->x->env, "sherd.split_tables") : NULL;
+    return value != NULL && strcmp(value, "on") == 0 && d->schema != NULL &&
+           t->sharding != SHERD__V1__SHARDING__SHARDING_REFERENCE && !table_is_temporary(d, t);
+}
+
 void index_buckets_request(struct ddl *d, const Sherd__V1__TableDesc *t)
 {
+    bool splits = wants_splits(d, t);
     for (size_t i = 0; i < t->n_indexes && !table_is_partitioned(t); i++) {
         const Sherd__V1__IndexDesc *ix = t->indexes[i];
-        if (ix->hash_buckets < 2) {
+        if (ix->hash_buckets < 2 && (!splits || index_has_bucket(t, ix))) {
             continue;
         }
         const Sherd__V1__TableDesc *old = catalog_table_by_id(d->catalog, t->id);
         if (old != NULL && table_index(old, ix->index_id) != NULL) {
+            continue;
+        }
+        if (ix->hash_buckets == 0) {
+            splits_request(d, t, ix);
             continue;
         }
         Sherd__V1__JobDesc job = SHERD__V1__JOB_DESC__INIT;

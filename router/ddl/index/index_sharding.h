@@ -22,7 +22,8 @@ struct status *index_sharding_commit(struct ddl *d, const Sherd__V1__TableDesc *
                                      Sherd__V1__TableDesc *t,
                                      Sherd__V1__IndexDesc *ix) STATUS_MUST_CHECK;
 /* Adds jobs to the change, which give each bucket a shard, for the indexes that the catalog's version
- * of the table does not have under the same id. */
+ * of the table does not have under the same id. With sherd.split_tables, such indexes are split too
+ * if they are sharded by range, and so is the primary index. */
 void index_buckets_request(struct ddl *d, const Sherd__V1__TableDesc *t);
 
 #endif

@@ -107,6 +107,9 @@ struct plan_env {
     bool is_sealed;                /* of code in an index: analyze/routine/index_code.h */
     bool is_key;                   /* the text is that of an index or a partition key */
     bool avoids_inlining;          /* sherd.inline_functions is off */
+    bool avoids_pushdown;          /* sherd.pushdown is off */
+    bool avoids_indexes;           /* sherd.use_indexes is off */
+    bool avoids_plan_cache;        /* sherd.plan_cache is off */
     bool is_postgres_17;           /* the session's sherd.postgres_version is 17, not 15 */
     struct transition_tables *transitions; /* of the trigger whose statement this is; or NULL */
 };
