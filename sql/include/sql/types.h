@@ -172,6 +172,7 @@ struct type_io {
     bool is_bytea_escaped;
     bool is_before_17; /* no FEATURE_POSTGRES_17 yet: what needs it is refused */
     const struct search_settings *search; /* NULL: the defaults */
+    struct sql_random *random;            /* the session's generator (sql/random.h); or NULL */
     /* Tells the client, with names_ctx, and frees it; or NULL. */
     void (*notice)(void *ctx, struct status *st);
 };
