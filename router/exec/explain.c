@@ -936,6 +936,7 @@ static void settings(struct explain *x, struct explain_item *query)
                                               {"search_path", "\"$user\", public"},
                                               {"sherd.fast_writes", "on"},
                                               {"sherd.inline_functions", "on"},
+                                              {"sherd.row_batches", "on"},
                                               {"sherd.pushdown", "on"},
                                               {"sherd.use_indexes", "on"},
                                               {"work_mem", "4MB"}};

@@ -223,6 +223,7 @@ struct plan {
     struct plan_write **parts;
     enum write_mode write_mode;
     bool is_bufferable; /* an INSERT whose operations may wait (exec/write/write_buffer.h) */
+    const struct effects *effects; /* effects.h; NULL if no call has or sees an effect */
     struct cursor_key *keys;
     bool is_single_scan;   /* one scan, run once */
     bool is_single_append; /* the same, provided that pruning leaves one partition */
@@ -268,6 +269,7 @@ struct planner {
     int nvalues;
     struct known_expr *index_exprs; /* index_use.c */
     struct nearest_order *nearest;  /* of the sort whose input is being made; or NULL */
+    const struct rel *cursor_lock;  /* the REL_LOCK of a cursor's own FOR UPDATE; or NULL */
     bool wants_values; /* with a constant for a parameter, an index might serve that does not now */
     bool wants_custom; /* and that matters enough to plan each execution */
 };

@@ -458,6 +458,7 @@ void session_env(struct session *s, struct catalog *c, struct plan_env *out)
         .avoids_pushdown = values->avoids_pushdown,
         .avoids_indexes = values->avoids_indexes,
         .avoids_plan_cache = values->avoids_plan_cache,
+        .avoids_batches = values->avoids_batches,
         .is_postgres_17 = values->is_postgres_17,
         .is_sealed = s->seal != NULL,
         .plain_writes = values->plain_writes,

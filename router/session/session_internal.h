@@ -255,6 +255,8 @@ struct portal {
     uint64_t told_now;     /* in pieces: rows of the call under way */
     int64_t read;          /* in pieces: where the client stands */
     struct cursor_row row; /* the row there */
+    struct row_watch *watch; /* exec/write/row_trail.h; NULL unless its rows carry keys */
+    int64_t position;        /* of a SCROLL cursor that reads on demand: its row, from 1 */
     uint64_t serial;       /* in order of making: ROLLBACK TO closes younger ones */
     bool is_active;        /* it runs a statement that may close it */
     bool is_running;       /* its operators are computing rows, and may have called a routine */
@@ -329,7 +331,7 @@ enum notices { NOTICES_ALL, NOTICES_WARNINGS, NOTICES_NONE };
 struct session_values { /* settings that each statement looks at, as they are meant */
     bool is_known;      /* else they are to be read again */
     bool auto_retry, is_past, is_replica, avoids_scans, plain_writes, avoids_inlining;
-    bool avoids_pushdown, avoids_indexes, avoids_plan_cache, is_postgres_17;
+    bool avoids_pushdown, avoids_indexes, avoids_plan_cache, avoids_batches, is_postgres_17;
     uint64_t staleness_ms;         /* sherd.read_staleness */
     enum reserve_reads reserve_reads;
     enum notices notices;          /* client_min_messages */

@@ -58,7 +58,7 @@ struct arena *deferred_arena(struct deferred *q)
 
 struct deferred_mark deferred_mark(const struct deferred *q)
 {
-    return (struct deferred_mark){q->n, q->nmodes, q->events.n, q->judgements};
+    return (struct deferred_mark){q->n, q->nmodes, q->events.n, q->judgements, 0};
 }
 
 void deferred_return(struct deferred *q, struct deferred_mark m)

@@ -50,11 +50,13 @@ struct deferred { /* of a transaction; all zero: nothing */
         int n, cap;
     } events;                    /* of deferred constraint triggers, in order */
     struct write_buffer *buffer; /* write_buffer.h: takes the writes of triggers now; or NULL */
+    struct row_trail *trail;     /* row_trail.h: undone together with the checks; or NULL */
 };
 
 struct deferred_mark { /* of a savepoint */
     int checks, modes, events;
     uint64_t judgements;
+    uint64_t moves; /* of the trail */
 };
 
 void deferred_clear(struct deferred *q);

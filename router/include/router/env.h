@@ -83,6 +83,7 @@ struct plan_env {
     bool fires_no_triggers; /* the statement is a part of the server's own work */
     bool is_in_action;      /* of a foreign key, which pg_trigger_depth() counts as a level */
     bool plain_writes; /* sherd.fast_writes is off. Plans are the same; execution looks at it */
+    bool avoids_batches; /* sherd.row_batches is off; likewise */
     const uint32_t *search_path; /* schema ids; pg_catalog is implied first */
     int search_path_count;
     uint32_t temp_schema;    /* of the session's temporary tables, then in the path, too; or 0 */
@@ -232,6 +233,7 @@ struct exec {
     int nparams;
     int64_t txn_now_us, stmt_now_us;
     bool is_last;           /* implicit transaction: the plan's last write may carry the commit */
+    int64_t rows_wanted;    /* by the fetch under way; 0 if all rows will be read */
     uint64_t rows_affected; /* out: for the command tag */
     struct foreign_queue *foreign;      /* what foreign keys still have to do (exec/) */
     const struct system_wanted *wanted; /* what a system relation is asked about; NULL: all */

@@ -252,6 +252,7 @@ static const struct setting_def defs[] = {
     BOOL("sherd.pushdown", "on"),
     TIME("sherd.read_staleness", "0", "ms"),
     ENUM("sherd.reserve_reads", "auto", "auto|on|off"),
+    BOOL("sherd.row_batches", "on"),
     BOOL("sherd.split_tables", "off"),
     BOOL("sherd.use_indexes", "on"),
     FIXED("ssl", "off"),

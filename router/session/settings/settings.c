@@ -253,6 +253,7 @@ const struct session_values *settings_values(struct session *s)
             .avoids_inlining = !is_on(s, "sherd.inline_functions"),
             .avoids_pushdown = !is_on(s, "sherd.pushdown"),
             .avoids_indexes = !is_on(s, "sherd.use_indexes"),
+            .avoids_batches = !is_on(s, "sherd.row_batches"),
             .avoids_plan_cache = !is_on(s, "sherd.plan_cache"),
             .is_postgres_17 = strcmp(session_setting(s, "sherd.postgres_version"), "17") == 0,
             .plain_writes = !is_on(s, "sherd.fast_writes"),
