@@ -8,6 +8,20 @@ static const struct status *view(const sherd_error *e)
     return (const struct status *)e;
 }
 
+static bool asks_for_retry(const char *sqlstate)
+{
+    return strcmp(sqlstate, "40001") == 0 || strcmp(sqlstate, "40P01") == 0;
+}
+
+/* Stored code can raise any SQLSTATE. The server does not act on those, but a client should. */
+static enum sherd_error_kind kind_of_sqlstate(const char *sqlstate)
+{
+    if (strcmp(sqlstate, "08007") == 0 || strcmp(sqlstate, "40003") == 0) {
+        return SHERD_ERROR_UNKNOWN;
+    }
+    return asks_for_retry(sqlstate) ? SHERD_ERROR_RETRY : SHERD_ERROR_STATEMENT;
+}
+
 enum sherd_error_kind sherd_error_kind_of(const sherd_error *e)
 {
     switch (view(e)->code) {
@@ -27,7 +41,7 @@ enum sherd_error_kind sherd_error_kind_of(const sherd_error *e)
     case STATUS_INTERNAL:
         return SHERD_ERROR_INTERNAL;
     default:
-        return SHERD_ERROR_STATEMENT;
+        return kind_of_sqlstate(view(e)->sqlstate);
     }
 }
 
@@ -83,7 +97,7 @@ void sherd_error_free(sherd_error *e)
 
 sherd_error *sherd_error_new(const char *sqlstate, const char *message)
 {
-    bool is_retry = strcmp(sqlstate, "40001") == 0 || strcmp(sqlstate, "40P01") == 0;
+    bool is_retry = asks_for_retry(sqlstate);
     bool is_valid = strlen(sqlstate) == 5;
     return to_error(status_make(__FILE__, __LINE__, is_retry ? STATUS_CONFLICT : STATUS_INVALID,
                                 is_valid ? sqlstate : NULL, "%s", message));
