@@ -18,11 +18,12 @@
 #include "base/low_latency.h"
 #include "base/mem.h"
 #include "base/metrics.h"
-#include "base/rng.h"
 #include "base/turn.h"
 #include "loop_internal.h"
 #include "net/outbox.h"
 #include "stack_internal.h"
+
+#include <openssl/rand.h>
 
 #include <errno.h>
 #include <pthread.h>
@@ -31,7 +32,6 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/eventfd.h>
-#include <sys/random.h>
 #include <time.h>
 #include <unistd.h>
 #include <uv.h>
@@ -40,6 +40,7 @@
 #define LAST_PER_TURN 4 /* what comes last may bring new work, and so on */
 #define WORKER_STACK_BYTES ((size_t)32 << 20) /* the parser runs on workers: analyze/parse/parse.c */
 #define SIGNALS_MAX 8
+#define RANDOM_WORDS 512 /* fetched from OpenSSL at a time */
 #define LOOP_STACK_BYTES ((size_t)8 << 20)
 #define EXPECT_NS 200000 /* how long a loop stays awake for a post that it expects */
 #define EXPECT_COST 2    /* of a wait, in credit: two of three must end with a post */
@@ -70,7 +71,8 @@ struct loop_uv {
     struct list yielded;     /* tasks that have let a poll pass */
     struct list last;        /* tasks of loop_uv_defer_last() */
     volatile uint64_t turn;  /* of watchdog.c */
-    struct rng rng;
+    uint64_t random[RANDOM_WORDS];
+    int random_left;
     struct outbox outbox;
     struct signal_watch *signals[SIGNALS_MAX];
     int signal_count;
@@ -115,9 +117,17 @@ static int64_t op_wall_us(struct loop *l)
     return (int64_t)ts.tv_sec * 1000000 + ts.tv_nsec / 1000;
 }
 
+/* Cancel keys, session handles and UUIDs come from here, so it has to be unpredictable. */
 static uint64_t op_random(struct loop *l)
 {
-    return rng_next(&uv_of(l)->rng);
+    struct loop_uv *u = uv_of(l);
+    if (u->random_left == 0) {
+        if (RAND_bytes((unsigned char *)u->random, sizeof(u->random)) != 1) {
+            fatal("could not get random bytes from OpenSSL");
+        }
+        u->random_left = RANDOM_WORDS;
+    }
+    return u->random[--u->random_left];
 }
 
 static void op_wake(struct loop *l)
@@ -472,11 +482,6 @@ struct loop *loop_uv_create(void)
     list_head_init(&u->yielded);
     list_head_init(&u->last);
     list_head_init(&u->outbox.streams);
-    uint64_t seed = 0;
-    if (getrandom(&seed, sizeof(seed), 0) != (ssize_t)sizeof(seed)) {
-        fatal("could not read random bytes from the kernel: %s", strerror(errno));
-    }
-    rng_seed(&u->rng, seed);
     must(uv_loop_init(&u->uv), "start an event loop");
     must(uv_timer_init(&u->uv, &u->timer), "make a timer");
     u->wake_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);

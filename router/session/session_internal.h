@@ -22,6 +22,7 @@
 #include "base/zone.h"
 #include "router/encoding.h"
 #include "router/session.h"
+#include "sql/random.h"
 #include "sql/search_settings.h"
 
 #include <uthash.h>
@@ -397,6 +398,7 @@ struct session {
     struct search_settings search;
     struct type_io io;         /* time zone and formats, and the time of 'now' */
     struct zone zone;          /* that io points at */
+    struct sql_random random;  /* of random(); a rollback does not restore it */
     struct encoding *encoding; /* of its client; NULL: UTF-8 */
     const char *encoding_name;
     struct setting_undo *undo;

@@ -1,12 +1,56 @@
-/* Random numbers within bounds or by a normal distribution, and random picks from an array. */
+/* Random numbers, uniform or normal, and random picks from an array. See sql/random.h. */
 #include "funcs.h"
 
+#include "base/rng.h"
 #include "base/scoped.h"
 #include "sql/array.h"
 #include "sql/numeric.h"
+#include "sql/random.h"
 #include "text/pace.h"
 
 #include <math.h>
+
+void sql_random_init(struct sql_random *r, uint64_t seed)
+{
+    struct rng wide;
+    rng_seed(&wide, seed);
+    *r = (struct sql_random){.state = {wide.s[0], wide.s[1]}};
+}
+
+struct status *sql_random_set_seed(struct sql_random *r, double seed)
+{
+    if (!(seed >= -1 && seed <= 1)) {
+        return status_sql(INVALID, "22023", "setseed parameter %g is out of allowed range [-1,1]",
+                          seed);
+    }
+    sql_random_init(r, (uint64_t)(int64_t)(seed * (0x1.0p52 - 1)));
+    r->is_seeded = true;
+    return NULL;
+}
+
+static uint64_t rotate_left(uint64_t x, int bits)
+{
+    return x << bits | x >> (64 - bits);
+}
+
+/* Returns 64 bits from the session's generator. A background job has only that of its loop. */
+static uint64_t draw(const struct eval_ctx *ctx)
+{
+    if (ctx->io == NULL || ctx->io->random == NULL) {
+        return ctx->random(ctx->ctx);
+    }
+    uint64_t *state = ctx->io->random->state;
+    uint64_t first = state[0], mixed = first ^ state[1];
+    state[0] = rotate_left(first, 24) ^ mixed ^ mixed << 16;
+    state[1] = rotate_left(mixed, 37);
+    return rotate_left(first * 5, 7) * 9;
+}
+
+/* Uniform from 0 to below 1. */
+static double draw_fraction(const struct eval_ctx *ctx)
+{
+    return (double)(draw(ctx) >> 12) * 0x1.0p-52;
+}
 
 static struct status *need_random(const struct eval_ctx *ctx)
 {
@@ -22,12 +66,21 @@ static uint64_t draw_up_to(const struct eval_ctx *ctx, uint64_t most)
     if (most == 0) {
         return 0;
     }
-    uint64_t mask = UINT64_MAX >> __builtin_clzll(most);
-    uint64_t v = ctx->random(ctx->ctx) & mask;
+    int unused_bits = __builtin_clzll(most);
+    uint64_t v = draw(ctx) >> unused_bits;
     while (v > most) {
-        v = ctx->random(ctx->ctx) & mask;
+        v = draw(ctx) >> unused_bits;
     }
     return v;
+}
+
+FUNC(fn_random)
+{
+    if (ctx->random == NULL) {
+        return status_new(UNSUPPORTED, "random() cannot be used in this place");
+    }
+    *out = datum_float(draw_fraction(ctx));
+    return NULL;
 }
 
 static struct status *bounds_reversed(void)
@@ -92,18 +145,12 @@ FUNC(fn_random_numeric)
     return numeric_add(ctx->arena, &args[0], &offset, out);
 }
 
-/* Above 0, up to 1. */
-static double draw_fraction(const struct eval_ctx *ctx)
-{
-    return (double)((ctx->random(ctx->ctx) >> 11) + 1) * 0x1.0p-53;
-}
-
 /* The Box-Muller transform. */
 FUNC(fn_random_normal)
 {
     TRY(need_random(ctx));
-    double radius = sqrt(-2 * log(draw_fraction(ctx)));
-    double standard = radius * sin(2 * M_PI * draw_fraction(ctx));
+    double radius = sqrt(-2 * log(1 - draw_fraction(ctx)));
+    double standard = radius * sin(2 * M_PI * (1 - draw_fraction(ctx)));
     *out = datum_float((nargs > 0 ? args[0].f : 0) + (nargs > 1 ? args[1].f : 1) * standard);
     return NULL;
 }

@@ -581,15 +581,6 @@ FUNC(fn_atan2d)
     return NULL;
 }
 
-FUNC(fn_random)
-{
-    if (ctx->random == NULL) {
-        return status_new(UNSUPPORTED, "random() cannot be used in this place");
-    }
-    *out = datum_float((double)(ctx->random(ctx->ctx) >> 11) * 0x1.0p-53);
-    return NULL;
-}
-
 FUNC(fn_fwidth_bucket)
 {
     double v = args[0].f, low = args[1].f, high = args[2].f;

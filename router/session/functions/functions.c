@@ -608,6 +608,12 @@ static struct status *setting_function(const struct session_call *c)
     return NULL;
 }
 
+static struct status *set_seed(const struct session_call *c)
+{
+    *c->out = datum_int(0);
+    return sql_random_set_seed(&c->s->random, c->args[0].f);
+}
+
 struct session_function {
     const char *name;
     struct status *(*run)(const struct session_call *c);
@@ -635,6 +641,7 @@ static const struct session_function functions[] = {
     {"pg_my_temp_schema", my_temp_schema},
     {"session_user", user_name},
     {"set_config", setting_function},
+    {"setseed", set_seed},
     {"setval", sequence_function},
     {"sherd_current_of", current_of},
     {"sherd_snapshot", snapshot_timestamp},

@@ -233,6 +233,7 @@ static const struct setting_def defs[] = {
     BOOL("row_security", "on"),
     {"scram_iterations", "4096", SETTING_INT, true, 1, 100000, NULL, NULL},
     OTHER("search_path", "\"$user\", public", SETTING_NAMES),
+    REAL("seed", "unavailable", -1, 1),
     REAL("seq_page_cost", "1", 0, REAL_END),
     {"server_encoding", "UTF8", SETTING_FIXED, true, 0, 0, NULL, NULL},
     {"server_version", release_server_version, SETTING_FIXED, true, 0, 0, NULL, NULL},
@@ -339,7 +340,7 @@ bool setting_is_listed(const struct setting_def *d, bool is_postgres_17)
         " reserved_connections scram_iterations summarize_wal vacuum_buffer_usage_limit ";
     char word[80];
     snprintf(word, sizeof(word), " %s ", d->name);
-    return strstr(is_postgres_17 ? only_15 : only_17, word) == NULL;
+    return strstr(is_postgres_17 ? only_15 : only_17, word) == NULL && strcmp(d->name, "seed") != 0;
 }
 
 static struct status *bad_value(const char *name, const char *value)

@@ -66,7 +66,9 @@ static void tell(void *session, struct status *st)
 void settings_init(struct session *s)
 {
     s->settings = NULL; /* values that differ from the defaults only */
-    s->io = (struct type_io){.names = &session_names, .names_ctx = s, .notice = tell};
+    s->io = (struct type_io){
+        .names = &session_names, .names_ctx = s, .random = &s->random, .notice = tell};
+    sql_random_init(&s->random, loop_random(s->router->loop));
 }
 
 void settings_deinit(struct session *s)
@@ -157,7 +159,7 @@ const char *session_setting(struct session *s, const char *name)
         return session_is_postgres_17(s) ? "170000" : "150000";
     }
     const struct session_setting *v = find_value(s, name);
-    if (v != NULL && v->value != NULL) {
+    if (v != NULL && v->value != NULL && strcmp(v->name, "seed") != 0) {
         return v->value;
     }
     if (strcasecmp(name, "sherd.postgres_version") == 0) {
@@ -413,6 +415,15 @@ static struct status *check_name(const char *name)
     return NULL;
 }
 
+/* Setting `seed` calls setseed(). Its value is never shown, and restoring it has no effect. */
+static struct status *apply_seed(struct session *s, const struct setting_def *d, const char *value)
+{
+    if (d == NULL || value == NULL || strcmp(d->name, "seed") != 0) {
+        return NULL;
+    }
+    return sql_random_set_seed(&s->random, strtod(value, NULL));
+}
+
 /* value NULL: what the connection began with. */
 static struct status *set_value(struct session *s, const char *name, const char *value,
                                 enum set_scope scope)
@@ -444,6 +455,9 @@ static struct status *set_value(struct session *s, const char *name, const char 
         TRY(setting_check(d, name, value, session_setting(s, name), &checked));
         bool names_object = d->kind == SETTING_SEARCH_CONFIG && scope != SET_AT_ONCE;
         struct status *st = names_object ? session_search_qualify(s, &checked) : NULL;
+        if (st == NULL && scope != SET_AT_ONCE) {
+            st = apply_seed(s, d, value);
+        }
         if (st != NULL) {
             mem_free(checked);
             return st;
@@ -566,7 +580,7 @@ struct status *settings_push(struct session *s, struct arena *a, const char *set
                                      s->undo_count};
     *io_list = saved;
     change_quietly(s, v, d != NULL ? checked : copy_value(value));
-    return NULL;
+    return apply_seed(s, d, value);
 }
 
 /* As in PostgreSQL, a plain SET in the routine outlasts the call, and a SET LOCAL does not. */
