@@ -40,3 +40,7 @@ target_include_directories(sherd PRIVATE ${CMAKE_CURRENT_SOURCE_DIR}/cli)
 sherd_link_in(sherd)
 target_sources(sherd PRIVATE cli/debug.c)
 target_link_libraries(sherd PRIVATE PkgConfig::ZLIB)
+
+# The example program. Its test compiles it as a user would; this target gives the linters its flags.
+add_executable(example_transfer EXCLUDE_FROM_ALL ${CMAKE_SOURCE_DIR}/examples/transfer.c)
+target_link_libraries(example_transfer PRIVATE sherd_flags sherd_shared)
