@@ -112,9 +112,17 @@ endfunction()
 # sherd_add_test(NAME COMMAND ... [NEEDS target ...] [PLAIN target ...] TIMEOUT s LABELS ... [ENVIRONMENT ...]): a ctest entry that
 # says what has to be built for it, so that scripts/test.sh -R NAME builds no more. PLAIN: programs that it takes from the release
 # build. The limit is there for what stands still: five times what the test needs on a quiet machine, or more.
+# Unit tests and the tests of test/quick.txt get the label "quick". A test with the label "long" exists only for ctest -C long.
 function(sherd_add_test name)
   cmake_parse_arguments(A "" "TIMEOUT" "COMMAND;NEEDS;PLAIN;LABELS;ENVIRONMENT" ${ARGN})
-  add_test(NAME ${name} COMMAND ${A_COMMAND})
+  if("long" IN_LIST A_LABELS)
+    add_test(NAME ${name} COMMAND ${A_COMMAND} CONFIGURATIONS long WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
+  else()
+    add_test(NAME ${name} COMMAND ${A_COMMAND})
+  endif()
+  if("unit" IN_LIST A_LABELS OR name IN_LIST SHERD_QUICK_TESTS)
+    list(APPEND A_LABELS quick)
+  endif()
   set_property(TEST ${name} PROPERTY TIMEOUT ${A_TIMEOUT})
   set_property(TEST ${name} PROPERTY LABELS ${A_LABELS})
   set_property(TEST ${name} PROPERTY ENVIRONMENT ${A_ENVIRONMENT})

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Builds sherd. The release binaries land in build/release/bin.
-#   scripts/build.sh [release|dev|tsan|fuzz|coverage|analyze]
+#   scripts/build.sh [release|debug|dev|tsan|fuzz|coverage|analyze]
 set -euo pipefail
 cd "$(dirname "$0")/.."
 preset=${1:-release}

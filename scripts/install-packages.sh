@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
-# Installs the Debian packages that sherd needs. With --tests also those of the test clients and the linters, with
+# Installs the Debian packages that sherd needs. With --quick-tests also those of scripts/test.sh, with --tests those of
+# scripts/test.sh --full, with --docs those of scripts/docs.sh, with
 # --lint and --fuzz those of scripts/lint.sh and scripts/fuzz.sh, with --chaos those of test/chaos (docs/CHAOS.md), with
 # --hosts those of test/hosts, with --apps those of test/apps that CI does not need, with --package those of scripts/package.sh.
 # --tests also installs some programs from conda-forge (install-conda-packages.sh).
@@ -11,7 +12,9 @@ build=(build-essential cmake ninja-build pkg-config ccache file protobuf-compile
        libboost-context-dev libyaml-dev libssl-dev openssl libgmp-dev libpcre2-dev libmicrohttpd-dev
        zlib1g-dev libzstd-dev libcurl4-openssl-dev libcrypt-dev libexpat1-dev
        libedit-dev uthash-dev libxxhash-dev liblz4-dev libisal-dev libcmocka-dev libjemalloc-dev libjs-chart.js python3 tzdata)
-tests=(ansible-core iproute2 nftables python3-psycopg2 python3-psycopg python3-asyncpg python3-grpcio python3-protobuf sysbench
+quick_tests=(postgresql-client python3-psycopg2 python3-psycopg python3-grpcio python3-protobuf)
+docs=(mkdocs)
+tests=(ansible-core iproute2 nftables python3-asyncpg sysbench zsh
        python3-sqlalchemy python3-alembic python3-django libpostgresql-jdbc-java patchelf chromium fonts-dejavu-core)
 apps=(ruby-activerecord ruby-pg php-cli php-intl php-mbstring php-pgsql php-xml)
 lint=(clang-format clang-tidy cppcheck flake8 mypy shellcheck ansible-lint)
@@ -38,14 +41,16 @@ fi
 want=("${build[@]}")
 for arg in "$@"; do
     case $arg in
-    --tests) want+=("${tests[@]}" "${lint[@]}") ;;
+    --quick-tests) want+=("${quick_tests[@]}") ;;
+    --tests) want+=("${quick_tests[@]}" "${tests[@]}" "${lint[@]}" "${docs[@]}") ;;
+    --docs) want+=("${docs[@]}") ;;
     --lint) want+=("${lint[@]}") ;;
     --fuzz) want+=("${fuzz[@]}") ;;
     --chaos) want+=("${chaos[@]}") ;;
     --apps) want+=("${apps[@]}") ;;
     --package) want+=("${package[@]}") ;;
     --hosts) want+=("${hosts[@]}") ;;
-    *) echo "usage: $0 [--tests] [--lint] [--fuzz] [--chaos] [--hosts] [--apps] [--package]" >&2; exit 2 ;;
+    *) echo "usage: $0 [--quick-tests] [--tests] [--docs] [--lint] [--fuzz] [--chaos] [--hosts] [--apps] [--package]" >&2; exit 2 ;;
     esac
 done
 

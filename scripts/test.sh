@@ -1,26 +1,85 @@
 #!/usr/bin/env bash
-# Installs, builds with sanitizers and warnings as errors, runs every test, prints the summary.
-#   scripts/test.sh [ctest arguments, e.g. -L unit, -R raft]      builds only what the chosen tests run
+# Installs what the tests need, builds them, runs them, and prints a summary (test/README.md).
+#   scripts/test.sh              the quick tests, on the optimized build that run.sh makes
+#   scripts/test.sh --full       all tests of CI: also sanitizers, linters, browsers, clients and upgrades
+#   scripts/test.sh --release    also the long runs that precede a release; they take hours and need root
+# Further arguments go to ctest. -R NAME and -L LABEL choose among all tests, and only what these need is built.
 set -euo pipefail
 cd "$(dirname "$0")/.."
-scripts/install-packages.sh --tests
-for preset in dev release; do
-    log=$(cmake --preset $preset 2>&1) || { echo "$log"; exit 1; }
+
+mode=quick
+arguments=()
+is_chosen=false
+for argument in "$@"; do
+    case $argument in
+    --full | --release) mode=${argument#--}; continue ;;
+    -h | --help) sed -n '2,6s/^# //p' scripts/test.sh; exit 0 ;;
+    -R* | -L | -I | --tests-regex* | --label-regex* | --tests-information* | --rerun-failed) is_chosen=true ;;
+    esac
+    arguments+=("$argument")
 done
-# build/dev/test-needs.txt has a line for each test: its name, then targets; release:X is one of the release build.
-needs=$(awk 'NR == FNR { chosen[$3]; next } $1 in chosen { for (i = 2; i <= NF; i++) print $i }' \
-    <(ctest --test-dir build/dev -N "$@" | sed -n 's/^ *Test *#/Test /p') build/dev/test-needs.txt | sort -u)
-dev=$(grep -v '^release:' <<<"$needs" || true)
-plain=$(sed -n 's/^release://p' <<<"$needs")
-[ $# -gt 0 ] || dev=all
-[ -z "$dev" ] || ninja -C build/dev $dev
-[ -z "$plain" ] || ninja -C build/release $plain
+
+configure() {
+    local log
+    log=$(cmake --preset "$1" 2>&1) || { echo "$log"; exit 1; }
+}
+# The names of the tests that ctest would run with these arguments.
+list_tests() { ctest --test-dir "$build" -N "$@" | sed -n 's/^ *Test *#[0-9]*: \([^ ]*\).*/\1/p' | sort; }
+
+build=build/release
+case $mode in
+quick)
+    scripts/install-packages.sh --quick-tests
+    configure release
+    $is_chosen || arguments+=(-L '^quick$')
+    [ -z "$(list_tests "${arguments[@]}" -LE '^quick$')" ] || ! $is_chosen || scripts/install-packages.sh --tests
+    ;;
+full | release)
+    scripts/install-packages.sh --tests
+    if [ $mode = release ]; then
+        scripts/install-packages.sh --apps --chaos --fuzz --hosts --package
+        arguments+=(-C long)
+    fi
+    build=build/dev
+    configure dev
+    configure release
+    ;;
+esac
+
+chosen=$(list_tests "${arguments[@]}")
+[ -n "$chosen" ] || { echo "No test matches these arguments. \"ctest --test-dir $build -N\" lists the tests." >&2; exit 2; }
+# test-needs.txt has a line for each test: its name, then targets; release:X is one of the release build.
+needs=$(awk 'NR == FNR { chosen[$1]; next } $1 in chosen { for (i = 2; i <= NF; i++) print $i }' \
+    <(echo "$chosen") $build/test-needs.txt | sort -u)
+mapfile -t own < <(grep -v '^release:\|^$' <<<"$needs")
+mapfile -t plain < <(sed -n 's/^release://p' <<<"$needs")
+[ $mode = quick ] || $is_chosen || own=(all)
+[ ${#own[@]} -eq 0 ] || ninja -C $build "${own[@]}"
+[ ${#plain[@]} -eq 0 ] || ninja -C build/release "${plain[@]}"
+
 # The clients of a PostgreSQL 15 that was unpacked for the tests come before those of the system's newer release.
 [ ! -L /usr/lib/postgresql/15 ] || export PATH=/usr/lib/postgresql/15/bin:$PATH
 export ASAN_OPTIONS=${ASAN_OPTIONS:-detect_stack_use_after_return=0}
 # A test that passes shows no output, so differences from an unverified release of PostgreSQL are collected (docs/QUALITY.md).
-export SHERD_PG_NOTES=$PWD/build/dev/postgres-notes.txt
+export SHERD_PG_NOTES=$PWD/$build/postgres-notes.txt
 : >"$SHERD_PG_NOTES"
-trap 'sort "$SHERD_PG_NOTES" | uniq -c' EXIT
+
+status=0
 # One more than there are cores: many tests mostly wait for elections and leases.
-ctest --test-dir build/dev --output-on-failure -j "${SHERD_TEST_JOBS:-$(($(nproc) + 1))}" "$@"
+ctest --test-dir $build --output-on-failure -j "${SHERD_TEST_JOBS:-$(($(nproc) + 1))}" "${arguments[@]}" || status=$?
+
+sort "$SHERD_PG_NOTES" | uniq -c
+comm -23 <(list_tests -C long) <(echo "$chosen") >$build/left-out.txt
+printf '\n%d tests ran, and %s. The command took %d min %d s.\n' "$(wc -l <<<"$chosen")" \
+    "$([ $status = 0 ] && echo "none failed" || echo "some FAILED")" $((SECONDS / 60)) $((SECONDS % 60))
+if [ -s $build/left-out.txt ]; then
+    echo "$(wc -l <$build/left-out.txt) tests were left out; $build/left-out.txt names them."
+fi
+if [ $mode = quick ] && ! $is_chosen; then
+    echo "  scripts/test.sh --full     adds sanitizers, linters, fuzz targets, comparisons with PostgreSQL, drivers and"
+    echo "                             applications, the browser, upgrades, large data, most faults and most simulator seeds."
+fi
+if [ $mode != release ] && ! $is_chosen; then
+    echo "  scripts/test.sh --release  adds hours of seeds, generated statements, chaos, fuzzing, ThreadSanitizer and hosts."
+fi
+exit $status

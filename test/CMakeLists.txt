@@ -1,6 +1,8 @@
 # Every folder below test/ that has a CMakeLists.txt takes part: unit tests mirror the source tree
 # (test/unit/<folder>), the others (sim, model, integration ...) stand beside it.
 set(SHERD_PYTHON /usr/bin/python3) # Debian's own interpreter: the packaged psycopg2 and grpcio belong to it.
+file(STRINGS quick.txt SHERD_QUICK_TESTS REGEX "^[a-z]")
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS quick.txt)
 file(GLOB SHERD_TEST_LISTS CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR}
   ${CMAKE_CURRENT_SOURCE_DIR}/unit/*/CMakeLists.txt
   ${CMAKE_CURRENT_SOURCE_DIR}/*/CMakeLists.txt)
@@ -8,4 +10,11 @@ list(SORT SHERD_TEST_LISTS)
 foreach(list_file IN LISTS SHERD_TEST_LISTS)
   get_filename_component(test_dir ${list_file} DIRECTORY)
   add_subdirectory(${test_dir})
+endforeach()
+
+get_property(needs GLOBAL PROPERTY SHERD_TEST_NEEDS)
+foreach(name IN LISTS SHERD_QUICK_TESTS)
+  if(NOT needs MATCHES "\n${name}[ \n]")
+    message(FATAL_ERROR "test/quick.txt names ${name}, but there is no such test.")
+  endif()
 endforeach()

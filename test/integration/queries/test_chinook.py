@@ -13,8 +13,8 @@ from cluster import Cluster, query
 from server import metric
 
 HERE = os.path.dirname(os.path.abspath(__file__))
-CHINOOK = os.path.join(HERE, "..", "..", "..", "shared", "data", "chinook", "Chinook_PostgreSql.sql")
-SMALL = os.path.join(HERE, "..", "data", "music.sql")
+CHINOOK = os.path.join(HERE, "..", "..", "..", "..", "shared", "data", "chinook", "Chinook_PostgreSql.sql")
+SMALL = os.path.join(HERE, "..", "..", "data", "music.sql")
 
 
 def commits(c, node):

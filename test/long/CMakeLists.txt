@@ -1,0 +1,28 @@
+# The long runs that precede a release: scripts/test.sh --release. Each has the machine to itself, and starts in the top folder.
+# sherd_long(NAME HOURS COMMAND...): HOURS is the time limit.
+function(sherd_long name hours)
+  math(EXPR seconds "${hours} * 3600")
+  sherd_add_test(long_${name} COMMAND ${ARGN} PLAIN product sherd_sim TIMEOUT ${seconds} LABELS long
+    ENVIRONMENT SHERD_BIN=${SHERD_PLAIN_BIN} PYTHONDONTWRITEBYTECODE=1)
+  set_property(TEST long_${name} PROPERTY RUN_SERIAL ON)
+endfunction()
+set(tests ${CMAKE_SOURCE_DIR}/test)
+set(scripts ${CMAKE_SOURCE_DIR}/scripts)
+
+sherd_long(sim 8 ${SHERD_PLAIN_BIN}/sherd_sim --seed 1 --seeds 10000)
+sherd_long(sim_bugs 4 ${tests}/sim/bugs.sh ${SHERD_PLAIN_BIN}/sherd_sim --long)
+sherd_long(isolation_cluster 2 ${tests}/isolation/run.py --on cluster)
+sherd_long(isolation_raw 2 ${tests}/isolation/run.py --on raw)
+sherd_long(differential 8 env SHERD_ELECTION_MS=5000 ${tests}/differential/run.py --statements 200000 --jobs 2)
+sherd_long(differential_combined 8 ${tests}/differential/combined/run.py --statements 200000 --jobs 2)
+sherd_long(chaos 4 ${tests}/chaos/run.py --all)
+sherd_long(chaos_tpcb 1 ${tests}/chaos/tpcb.py --kills 20)
+sherd_long(chaos_transactions 1 ${tests}/chaos/long.py --seconds 60 --faults restart)
+foreach(app django sqlalchemy rails schemas mediawiki node directus parse queues tools)
+  sherd_long(app_${app} 2 ${tests}/apps/app_${app}.py)
+endforeach()
+sherd_long(fuzz 2 ${scripts}/fuzz.sh)
+sherd_long(tsan 4 ${scripts}/tsan.sh)
+sherd_long(hosts 2 ${tests}/hosts/run.py --dir build/hosts)
+sherd_long(hosts_care 2 sh -c "${scripts}/package.sh && ${tests}/hosts/run.py --dir build/hosts --care")
+sherd_long(container 2 ${tests}/hosts/container.sh)
