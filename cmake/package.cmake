@@ -3,7 +3,7 @@ include(GNUInstallDirs)
 set(made ${CMAKE_BINARY_DIR}/share)
 set(package ${CMAKE_SOURCE_DIR}/config/package)
 
-add_custom_command(OUTPUT ${made}/sherd.1 ${made}/sherdd.1 ${made}/sherd.bash
+add_custom_command(OUTPUT ${made}/sherd.1 ${made}/sherdd.1 ${made}/sherd.bash ${made}/sherdd.bash ${made}/_sherd ${made}/_sherdd
   COMMAND ${CMAKE_SOURCE_DIR}/scripts/manuals.py ${CMAKE_RUNTIME_OUTPUT_DIRECTORY} ${made}
   DEPENDS sherd sherdd scripts/manuals.py VERBATIM)
 
@@ -42,8 +42,15 @@ install(FILES ${PG_QUERY_TREE}/debian/copyright DESTINATION ${CMAKE_INSTALL_DATA
 
 install(TARGETS sherd COMPONENT client)
 install(FILES ${made}/sherd.1 DESTINATION ${CMAKE_INSTALL_MANDIR}/man1 COMPONENT client)
-install(FILES ${made}/sherd.bash DESTINATION ${CMAKE_INSTALL_DATADIR}/bash-completion/completions RENAME sherd
-  COMPONENT client)
+
+# install_completion(PROGRAM COMPONENT). Debian's zsh searches vendor-completions.
+function(install_completion program component)
+  install(FILES ${made}/${program}.bash DESTINATION ${CMAKE_INSTALL_DATADIR}/bash-completion/completions RENAME ${program}
+    COMPONENT ${component})
+  install(FILES ${made}/_${program} DESTINATION ${CMAKE_INSTALL_DATADIR}/zsh/vendor-completions COMPONENT ${component})
+endfunction()
+install_completion(sherd client)
+install_completion(sherdd server)
 
 # sherd.pc finds the prefix from its own place, so that `--prefix` at the installation is right, too.
 file(RELATIVE_PATH SHERD_PC_UP ${CMAKE_INSTALL_FULL_LIBDIR}/pkgconfig ${CMAKE_INSTALL_PREFIX})

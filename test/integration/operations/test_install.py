@@ -2,6 +2,7 @@
 """What `cmake --install` and the Debian packages give: a program is built against it by sherd.pc, both ways."""
 import os
 import pathlib
+import pty
 import re
 import subprocess
 import sys
@@ -23,6 +24,23 @@ def sh(folder, line):
     return r.stdout.strip()
 
 
+def completed_by_zsh(to, typed):
+    """The command line after a Tab, in an interactive zsh on a terminal."""
+    pathlib.Path(to, ".zshrc").write_text(f"""fpath=({to}/share/zsh/vendor-completions $fpath); autoload compinit; compinit -u -D
+        keep() {{ print -r -- $BUFFER >{to}/line; exit }}; zle -N keep; bindkey '^T' keep; PS1='prompt>'""")
+    terminal, shell_side = pty.openpty()
+    with subprocess.Popen(["zsh", "-d", "-i"], stdin=shell_side, stdout=shell_side, stderr=shell_side, start_new_session=True,
+                          env={**os.environ, "ZDOTDIR": to, "TERM": "vt100"}) as shell:
+        os.close(shell_side)
+        seen = b""
+        while b"prompt>" not in seen:
+            seen += os.read(terminal, 4096)
+        os.write(terminal, typed.encode() + b"\t\x14")
+        shell.wait(60)
+    os.close(terminal)
+    return pathlib.Path(to, "line").read_text().strip()
+
+
 def installed(to):
     sh(to, 'cmake --install "$BUILD" --prefix "$PWD"')
     version = sh(to, "pkg-config --modversion sherd")
@@ -41,6 +59,11 @@ def installed(to):
     sh(to, "bin/sherdd --check-config share/sherd/first.yaml")
     words = sh(to, ". share/bash-completion/completions/sherd; COMP_WORDS=(sherd node re) COMP_CWORD=2; _sherd; echo ${COMPREPLY[*]}")
     expect(words == "remove replace", f"completed: {words}")
+    words = sh(to, ". share/bash-completion/completions/sherdd; COMP_WORDS=(sherdd --d) COMP_CWORD=1; _sherdd; echo ${COMPREPLY[*]}")
+    expect(words == "--data --dev", f"completed: {words}")
+    for typed, offered in (("sherd bac", "sherd backup"), ("sherd node dr", "sherd node drain"), ("sherd sql --cs", "sherd sql --csv"),
+                           ("sherd shard balance of", "sherd shard balance off"), ("sherdd --temp", "sherdd --temporary")):
+        expect(completed_by_zsh(to, typed) == offered, f"zsh completes {typed} to {completed_by_zsh(to, typed)}")
 
 
 def packages(to):
