@@ -191,7 +191,7 @@ struct status *grpc_front_create_secure(struct loop *l, const char *host, uint16
     grpc_hub_secure(g->hub, tls);
     list_head_init(&g->streams);
     g->refused = metric_counter("sherd_grpc_refused_total", NULL,
-                                "gRPC calls of unknown methods or with a message that is none");
+                                "gRPC calls with an unknown method or a malformed message");
     /* Not MINIMAL_STACK: outside clients may compress, and are to be told of a message over the
      * limit by the standard code. It would save under a tenth of a batched call's CPU (test/bench).
      */
@@ -821,7 +821,7 @@ static void answer_unknown(struct slot *slot)
 static void refuse_raw(struct slot *slot)
 {
     stream_finish(stream_create(slot),
-                  status_new(UNAVAILABLE, "%s is not served at the moment", slot->method->name));
+                  status_new(UNAVAILABLE, "%s is not available right now", slot->method->name));
 }
 
 static void accept_call(struct slot *slot)
@@ -840,8 +840,8 @@ static void accept_call(struct slot *slot)
     struct grpc_stream *s = stream_create(slot);
     struct status *st = NULL;
     if (g->calls > CALLS_MAX) {
-        st = status_hint(status_sql(LIMIT, "53300", "the node has %d calls under way", CALLS_MAX),
-                         "Try again, or another node.");
+        st = status_hint(status_sql(LIMIT, "53300", "the node has %d calls in progress", CALLS_MAX),
+                         "Try again, or use another node.");
     } else if (m->request != NULL) {
         st = slot->payload == NULL ? status_new(INVALID, "%s was called without a message", m->name)
                                    : unpack(g, m->request, s->arena, slot->payload, &s->request);

@@ -498,7 +498,7 @@ static void end_lock_graph(void)
 static struct metric *completions_metric(const char *label)
 {
     return metric_counter("sherd_grpc_completions_total", label,
-                          "gRPC operations that have ended, by who polled for them");
+                          "Completed gRPC operations, by the thread that polled for them");
 }
 
 static struct grpc_hub *hub_create(struct loop *l)

@@ -427,7 +427,7 @@ static struct status *judge_hello(const struct node_stream *s, const struct rpc_
                           (unsigned long long)h->node_id, (unsigned long long)expected);
     }
     if (h->node_id == l->node_id) {
-        return status_hint(status_new(INVALID, "another process says that it is node %llu too",
+        return status_hint(status_new(INVALID, "another process also claims to be node %llu",
                                       (unsigned long long)h->node_id),
                            "Each node needs an id of its own.");
     }
@@ -453,7 +453,7 @@ static bool take_message(struct node_stream *s, struct slice message)
         return true; /* the rpc node is going */
     }
     if (!base->on_envelope(base->ctx, s->peer->node_id, message)) {
-        LOGW("link", "node %llu sent a damaged envelope of %zu bytes",
+        LOGW("link", "node %llu sent a corrupt message batch of %zu bytes",
              (unsigned long long)s->peer->node_id, message.len);
         return false;
     }
@@ -740,7 +740,7 @@ static bool outbound_hello(struct node_stream *s, struct slice message)
                             ? judge_hello(s, &hello, p->node_id)
                             : status_new(INVALID, "%s does not answer with a hello", p->target);
     if (st == NULL && is_further(s->owner) && hello.channel != loop_index(s->owner->loop)) {
-        st = status_new(INVALID, "%s takes no further channels", p->target);
+        st = status_new(INVALID, "%s accepts no further channels", p->target);
     }
     if (st != NULL) {
         complain(p, st->message);
@@ -855,7 +855,7 @@ static bool send_to(struct rpc_link *base, uint64_t to_node, struct slice envelo
     if (!stream_send(p->in, envelope, own)) {
         /* Answers must not be dropped one by one: the caller would wait for ever. Its end of the
          * stream notices, and so do we when the close comes back. */
-        LOGW("link", "node %llu does not take its answers: %zu bytes wait",
+        LOGW("link", "node %llu is not reading its replies: %zu bytes are queued",
              (unsigned long long)to_node, p->in->pending);
         (void)grpc_call_cancel(p->in->call, NULL);
         return false;

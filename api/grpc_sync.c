@@ -125,10 +125,12 @@ struct status *grpc_sync_connect(struct grpc_sync *c, uint64_t timeout_ms)
         }
         if (state == GRPC_CHANNEL_TRANSIENT_FAILURE || state == GRPC_CHANNEL_SHUTDOWN) {
             return status_hint(status_sql(UNAVAILABLE, "08001", "cannot connect to %s", c->address),
-                               c->has_tls ? "If it runs: its certificate must name this host, and "
-                                            "both sides' must be valid by the same authority."
-                                          : "If it runs with certificates, name its authority: "
-                                            "--certs DIR, or ca_file of the SDK.");
+                               c->has_tls
+                                   ? "If the server is running, check that its certificate names "
+                                     "this host, and that the same certificate authority has "
+                                     "signed the certificates of both sides."
+                                   : "If the server uses TLS, name its certificate authority with "
+                                     "--certs DIR, or with ca_file in the SDK.");
         }
         char tag;
         grpc_channel_watch_connectivity_state(c->channel, state, deadline, c->queue, &tag);
@@ -282,7 +284,7 @@ struct status *grpc_sync_unary(struct grpc_sync *c, const char *full_method, con
     void *more = NULL;
     struct status *st = grpc_sync_next(s, reply, arena, &message);
     if (st == NULL && message == NULL) {
-        st = status_new(CORRUPT, "%s ended well without a reply", full_method);
+        st = status_new(CORRUPT, "%s succeeded without sending a reply", full_method);
     }
     if (st == NULL) {
         st = grpc_sync_next(s, reply, arena, &more);

@@ -60,6 +60,6 @@ struct status *grpc_expect_node(grpc_call *call, uint64_t node_id)
     arena_destroy(a);
     return shown != 0 && shown == node_id
                ? NULL
-               : status_sql(DENIED, "28000", "the certificate of node %llu was not shown",
+               : status_sql(DENIED, "28000", "the certificate of node %llu was not presented",
                             (unsigned long long)node_id);
 }

@@ -102,11 +102,11 @@ static void metrics_init(struct rpc_node *n)
     n->m_calls_in = metric_counter("sherd_rpc_calls_total", "side=\"in\"",
                                    "Calls between nodes that were received here");
     n->m_envelopes = metric_counter("sherd_rpc_envelopes_total", NULL,
-                                    "Batches of calls or answers handed to the link");
+                                    "Batches of calls or replies handed to the transport");
     n->m_loop_calls = metric_counter("sherd_rpc_loop_calls_total", NULL,
                                      "Calls from one loop of this node to another");
     n->m_channel_calls = metric_counter("sherd_rpc_channel_calls_total", NULL,
-                                        "Calls to other nodes that went past loop 0");
+                                        "Calls to other nodes that bypassed loop 0");
 }
 
 /* ---- node and peers ---- */
@@ -635,7 +635,7 @@ static struct status *remote_start(struct fiber *f, struct rpc_call *call, const
         flush_calls(p);
     }
     if (!slot_take(p, call)) {
-        return status_sql(UNAVAILABLE, "53300", "%u calls to node %llu are under way already",
+        return status_sql(UNAVAILABLE, "53300", "%u calls to node %llu are already in progress",
                           RPC_IN_FLIGHT_MAX, (unsigned long long)call->to_node);
     }
     list_push_back(&p->unsent, &call->link);
@@ -961,7 +961,7 @@ static void on_call(struct peer *p, const struct rpc_wire_item *item)
     }
     if (p->first->is_shunned) {
         answer(p, item->tag, m,
-               status_sql(DENIED, "57P04", "node %llu was given up as lost: wipe its disk",
+               status_sql(DENIED, "57P04", "node %llu was declared lost: wipe its disk",
                           (unsigned long long)p->node_id),
                NULL);
         return;
@@ -971,7 +971,7 @@ static void on_call(struct peer *p, const struct rpc_wire_item *item)
     }
     if (HASH_COUNT(p->inbound) >= RPC_IN_FLIGHT_MAX) {
         answer(p, item->tag, m,
-               status_sql(UNAVAILABLE, "53300", "node %llu has %u calls of node %llu under way",
+               status_sql(UNAVAILABLE, "53300", "node %llu has %u calls from node %llu in progress",
                           (unsigned long long)n->id, RPC_IN_FLIGHT_MAX,
                           (unsigned long long)p->node_id),
                NULL);

@@ -56,5 +56,5 @@ struct status *version_need(const struct version *v, enum version_feature f)
     return status_hint(
         status_new(UNSUPPORTED, "%s needs cluster version %u, this cluster is at %u",
                    features[f].text, version_of(f), v->now),
-        "Finish the upgrade: once all nodes run the new release, \"sherd upgrade finish\".");
+        "Once all nodes run the new release, finish the upgrade with \"sherd upgrade finish\".");
 }

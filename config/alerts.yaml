@@ -59,13 +59,13 @@ groups:
         for: 6h
         labels: {severity: warning}
         annotations:
-          summary: "The loss of one region would stop {{ $value }} groups. Turn balancing on, and release shards that were placed by hand."
+          summary: "The loss of one region would stop {{ $value }} groups. Turn balancing on, and unpin shards with sherd shard release."
       - alert: SherdPlacementRuleUnmet
         expr: max by (job) (sherd_groups_against_rules) > 0
         for: 6h
         labels: {severity: warning}
         annotations:
-          summary: "{{ $value }} groups are not where a placement rule wants them. See sherd status."
+          summary: "{{ $value }} groups violate a placement rule. See sherd status."
       - alert: SherdShardsRescued
         expr: max by (job) (sherd_rescued_shards) > 0
         labels: {severity: critical}
@@ -115,13 +115,13 @@ groups:
         expr: increase(sherd_sessions_lost_total[1h]) > 0
         labels: {severity: warning}
         annotations:
-          summary: "A defect ended a session on {{ $labels.instance }}. Please report its error.log."
+          summary: "An internal error ended a session on {{ $labels.instance }}. Please report its error.log."
       - alert: SherdBackupBehind
         expr: sherd_archive_lag_seconds > 3 * (sherd_archive_interval_seconds > 0)
         for: 15m
         labels: {severity: critical}
         annotations:
-          summary: "Archive {{ $labels.archive }} has missed three rounds of changes."
+          summary: "Archive {{ $labels.archive }} has missed three incremental backups."
       - alert: SherdArchiveDamaged
         expr: max by (job, archive) (sherd_archive_damaged) == 1
         labels: {severity: critical}
@@ -136,7 +136,7 @@ groups:
         expr: sherd_certificate_expiry_timestamp_seconds - time() < 30 * 86400
         labels: {severity: warning}
         annotations:
-          summary: "A certificate of {{ $labels.instance }} ends within 30 days. Renew it and send SIGHUP."
+          summary: "A certificate of {{ $labels.instance }} expires within 30 days. Renew it and send SIGHUP."
       - alert: SherdLoginsRefused
         expr: increase(sherd_logins_refused_total[10m]) > 50
         labels: {severity: warning}

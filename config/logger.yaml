@@ -1,9 +1,9 @@
 # How a sherd node logs; named by log.config in sherd.yaml. Every key is here, with its default.
 
-# The least level that is logged: debug, info, warn, error.
+# The lowest level that is logged: debug, info, warn, error.
 level: info
 
-# text: one readable line each. json: one object each, with time, level, component, node, message.
+# text writes readable lines. json writes one object for each line, with time, level, component, node, message.
 format: text
 
 # system.log has every line; from this level on a line also goes to error.log.
@@ -13,9 +13,9 @@ error_log_level: warn
 stderr: false
 
 rotate:
-  # A file that would grow beyond this size becomes <file>.1, the one before <file>.2 and so on.
+  # A file that would exceed this size is rotated to <file>.1, the previous one to <file>.2, and so on.
   size: 64MB
-  # How many of these are kept beside the current one; 0 keeps none.
+  # The number of rotated files that are kept; 0 keeps none.
   keep: 5
 
 # Levels of single components, where they differ from the level above.

@@ -436,10 +436,10 @@ void meta_advisory_init(struct meta_server *s)
     s->advisory->timer.fire = tick;
     s->advisory->server = s;
     s->advisory->m_locks =
-        metric_gauge("sherd_advisory_locks", NULL, "advisory locks that sessions have or wait for");
+        metric_gauge("sherd_advisory_locks", NULL, "Advisory locks that sessions hold or wait for");
     s->advisory->m_dead =
         metric_counter("sherd_advisory_routers_lost_total", NULL,
-                       "routers whose advisory locks were given to others after their lease");
+                       "Routers whose advisory locks were released because their lease expired");
 }
 
 static bool add_unheard(void *ctx, struct omap_entry *e)

@@ -9,7 +9,7 @@ const Sherd__V1__JobDesc *meta_job_decode(struct slice value, struct arena *a)
 {
     void *message;
     if (status_consume(pb_unpack(&sherd__v1__job_desc__descriptor, a, value, &message))) {
-        LOGE("metadata", "a job is damaged and left alone");
+        LOGE("metadata", "a job record is damaged and is ignored");
         return NULL;
     }
     return message;

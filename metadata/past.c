@@ -192,7 +192,7 @@ struct status *meta_handle_past(struct fiber *f, struct rpc_context *ctx, const 
     TRY(meta_serving(f, s));
     TRY(meta_confirm(f, s));
     if (meta_oldest_hold(&s->fsm.map) > q->from) {
-        return status_sql(INVALID, "72000", "the catalog of that time is not kept");
+        return status_sql(INVALID, "72000", "the catalog history does not reach back to that time");
     }
     struct gathering g = {.a = ctx->arena, .from = q->from};
     g.reply = ARENA_NEW(g.a, Sherd__V1__MetaPastReply);
@@ -200,7 +200,7 @@ struct status *meta_handle_past(struct fiber *f, struct rpc_context *ctx, const 
     g.reply->catalog = ARENA_ARRAY(g.a, Sherd__V1__ArchiveEntry *, s->fsm.map.count);
     omap_scan_prefix(&s->fsm.map, slice_str(META_PREFIX_PAST), gather_past, &g);
     if (g.is_damaged) {
-        return status_new(CORRUPT, "the past of the catalog is damaged");
+        return status_new(CORRUPT, "the catalog history is damaged");
     }
     omap_scan(&s->fsm.map, slice_str(""), gather_present, &g);
     *out_reply = g.reply;

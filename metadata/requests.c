@@ -387,5 +387,5 @@ struct status *meta_server_replace(struct fiber *f, struct meta_server *s, struc
     q.n_compares = q.n_puts = 1;
     bool is_done = false;
     TRY(meta_server_txn(f, s, &q, &is_done));
-    return is_done ? NULL : status_new(CONFLICT, "the key has changed meanwhile");
+    return is_done ? NULL : status_new(CONFLICT, "the key was changed concurrently");
 }

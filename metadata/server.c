@@ -502,7 +502,7 @@ struct status *meta_server_start(struct fiber *f, const struct meta_server_optio
     ops_metric =
         metric_counter("sherd_meta_changes_total", NULL, "Metadata changes that were decided");
     reloads_metric = metric_counter("sherd_meta_reloads_total", NULL,
-                                    "Times the metadata was received as a whole from the leader");
+                                    "Snapshots of the metadata received from the leader");
     leader_metric =
         metric_gauge("sherd_meta_leader", NULL, "1 on the leader of the metadata group");
     metric_add(load_splits_metric(), 0);

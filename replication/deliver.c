@@ -96,7 +96,7 @@ static bool handle_conflict(struct group *g, uint64_t index)
     /* A restart has forgotten the commit index; the state knows. */
     if (index <= g->stored_applied || index <= g->applied_index) {
         group_fail_damaged(g, "the leader contradicts an entry that is applied here: other nodes "
-                              "may run on older copies of their disks");
+                              "may be running on stale data directories");
         return true;
     }
     if (rule_drop_truncation(g)) {

@@ -62,14 +62,14 @@ static struct heard *heard_of(struct disks *d, uint64_t node_id)
 static struct status *older_copy(uint64_t witness, uint64_t heard, uint64_t here)
 {
     struct status *st = status_sql(INVALID, "55000",
-                                   "this disk is an older copy: node %" PRIu64
-                                   " has heard of its log write %" PRIu64 ", it ends at %" PRIu64,
+                                   "this data directory is stale: node %" PRIu64
+                                   " has seen its log write %" PRIu64 ", but it ends at %" PRIu64,
                                    witness, heard, here);
     return status_hint(
         status_detail(st, "It may have acknowledged rows that it no longer has. A disk that loses "
-                          "synced writes at a power cut looks the same."),
-        "Move the directory away and let the machine join as a new node. If all nodes were put "
-        "back from copies, see sherdd --accept-old-disk.");
+                          "synced writes in a power failure looks the same."),
+        "Move the directory away and let the machine join as a new node. If all nodes were "
+        "restored from disk snapshots, see sherdd --accept-old-disk.");
 }
 
 /* ---- records ---- */
@@ -208,7 +208,7 @@ void disks_start(struct disks *d, struct group_host *h)
     }
     d->host = h;
     d->m_refused = metric_counter("sherd_disk_refused_total", NULL,
-                                  "Starts of other nodes from an older copy of their disk");
+                                  "Starts of other nodes with a stale data directory");
     gate_init(&d->answered);
     d->ask_timer.fire = ask;
     d->asks_left = sends_notes(h) ? h->opt.witness_wait_ms / ASK_EVERY_MS : 0;
@@ -260,7 +260,7 @@ static void refuse_self(struct group_host *h, uint64_t witness, uint64_t heard)
     struct status *st =
         write_record(o->log, LOG_DISK_VERDICT, (uint64_t[]){witness, heard, d->began}, 3);
     if (st != NULL) {
-        LOGE("raft", "could not mark this disk as an older copy: %s", st->message);
+        LOGE("raft", "could not mark this data directory as stale: %s", st->message);
         status_free(st);
     }
     st = older_copy(witness, heard, d->began);
@@ -279,8 +279,9 @@ static bool hear(struct disks *d, struct heard *x, uint64_t incarnation, const s
             x->reported = incarnation;
             metric_add(d->m_refused, 1);
             LOGW("raft",
-                 "node %" PRIu64 " runs on an older copy of its disk and is ignored: it began at "
-                 "log write %" PRIu64 ", %" PRIu64 " was heard before",
+                 "node %" PRIu64
+                 " runs on a stale data directory and is ignored: it started at log write %" PRIu64
+                 ", but %" PRIu64 " was seen before",
                  x->node_id, n->began, x->writes);
         }
         return incarnation == x->former;

@@ -681,7 +681,7 @@ struct status *group_bootstrap(struct fiber *f, struct group_host *h, uint64_t g
     if (count > 0 &&
         (!roster_decode(buf_slice(&encoded), &check) || roster_voter_count(&check) == 0)) {
         buf_deinit(&encoded);
-        return status_new(INVALID, "the first configuration of group %llu is not sound",
+        return status_new(INVALID, "the initial configuration of group %llu is invalid",
                           (unsigned long long)group_id);
     }
     struct raft_entry first = {.term = 1, .type = RAFT_CHANGE};
@@ -777,9 +777,9 @@ static struct status *open_image(struct fiber *f, struct group *g)
             "damaged raft log: that of group %llu ends at entry %llu, its state has entry %llu",
             (unsigned long long)g->id, (unsigned long long)last,
             (unsigned long long)g->stored_applied);
-        return status_hint(st, "It is an older copy of the log store, which has forgotten votes "
-                               "and entries: restore the newest, or let the node join with an "
-                               "empty data directory and an unused node.id.");
+        return status_hint(
+            st, "The log store is stale, and has lost votes and entries. Restore the newest one, "
+                "or let the node join with an empty data directory and an unused node.id.");
     }
     return NULL;
 }

@@ -389,7 +389,7 @@ static void note_malformed(struct group_host *h, uint64_t from_node, struct stat
 {
     h->malformed_count++;
     metric_add(h->m_malformed, 1);
-    LOGW("raft", "node %llu sent a message that is not sound: %s", (unsigned long long)from_node,
+    LOGW("raft", "node %llu sent an invalid message: %s", (unsigned long long)from_node,
          st->message);
     status_free(st);
 }

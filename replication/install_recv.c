@@ -478,7 +478,7 @@ static void finish(struct install_recv *r)
     g->install_result.index = r->snapshot.index;
     g->install_result.session = r->session;
     metric_add(r->host->m_installs, 1);
-    LOGI("raft", "group %llu: state at entry %llu is installed", (unsigned long long)g->id,
+    LOGI("raft", "group %llu: the snapshot at entry %llu is installed", (unsigned long long)g->id,
          (unsigned long long)r->snapshot.index);
     session_free(r);
     if (g->fsm->reloaded != NULL) {
@@ -649,7 +649,8 @@ struct status *install_recover(struct fiber *f, struct group *g)
     log_image_deinit(image);
     struct recover_wait load = {.op = {.kind = LOG_LOAD, .image = image}};
     recover_run(f, g, &load);
-    LOGI("raft", "group %llu: an interrupted install was completed", (unsigned long long)g->id);
+    LOGI("raft", "group %llu: an interrupted snapshot installation was completed",
+         (unsigned long long)g->id);
     return load.op.st;
 }
 

@@ -176,7 +176,7 @@ static void session_end(struct install_send *s, bool installed)
     s->is_over = true;
     progress_to_probe(s, installed);
     list_unlink(&s->link);
-    LOGI("raft", "group %llu: install to replica %llu %s", (unsigned long long)s->g->id,
+    LOGI("raft", "group %llu: snapshot transfer to replica %llu %s", (unsigned long long)s->g->id,
          (unsigned long long)s->replica_id, installed ? "is done" : "ended");
     if (s->is_busy) {
         s->g->installs_busy++;
@@ -253,7 +253,7 @@ void install_offer(struct group *g, uint64_t node_id, uint64_t replica_id,
     s->job.done = read_done;
     s->progress_ns = loop_now_ns(h->loop);
     list_push_back(&g->installs_out, &s->link);
-    LOGI("raft", "group %llu: offers replica %llu the state at entry %llu",
+    LOGI("raft", "group %llu: offers replica %llu the snapshot at entry %llu",
          (unsigned long long)g->id, (unsigned long long)replica_id,
          (unsigned long long)s->snapshot.index);
     send_begin(s);
@@ -326,7 +326,7 @@ static void read_done(struct job *j)
         return;
     }
     if (s->st != NULL) {
-        LOGE("raft", "group %llu: reading the state for an install: %s",
+        LOGE("raft", "group %llu: reading the state for a snapshot: %s",
              (unsigned long long)s->g->id, s->st->message);
         session_end(s, false);
         return;

@@ -93,7 +93,7 @@ struct status *group_force(struct fiber *f, struct group_host *h, uint64_t group
     bool is_fit = image.exists && !image.has_mark && next > 1 && image.replica_id < new_replica_id;
     log_image_deinit(&image);
     if (!is_fit) {
-        return status_new(INVALID, "this node has no whole copy of group %" PRIu64, group_id);
+        return status_new(INVALID, "this node has no complete copy of group %" PRIu64, group_id);
     }
     SCOPED_BUF(members);
     SCOPED_BUF(payload);

@@ -295,11 +295,11 @@ static bool take_hello(struct inlet *in, struct reader *r)
         return false;
     }
     if (cluster_id != l->cluster_id || from == 0 || from == l->node_id || to != l->node_id) {
-        inlet_refuse(in, "a stranger: another cluster or another node");
+        inlet_refuse(in, "it comes from another cluster or is meant for another node");
         return false;
     }
     if (l->tls != NULL && tls_node_of(tcp_tls(in->stream)->peer) != from) {
-        inlet_refuse(in, "its certificate is not that of the node it says it is");
+        inlet_refuse(in, "its certificate does not belong to the node that it claims to be");
         return false;
     }
     in->has_hello = true;
@@ -448,8 +448,9 @@ static struct link_tcp *link_create(struct loop *loop, uint64_t node_id, uint64_
     list_head_init(&l->peers);
     list_head_init(&l->inlets);
     l->refused = metric_counter("sherd_raft_refused_total", NULL, "Raft connections refused");
-    l->dropped = metric_counter("sherd_raft_dropped_total", NULL,
-                                "Raft messages dropped: peer away or queue full");
+    l->dropped = metric_counter(
+        "sherd_raft_dropped_total", NULL,
+        "Raft messages dropped because the peer was unreachable or the queue was full");
     l->bytes_out = metric_counter("sherd_raft_sent_bytes_total", NULL, "Raft bytes sent");
     return l;
 }

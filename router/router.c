@@ -143,7 +143,7 @@ struct status *router_create(struct fiber *f, const struct router_options *o, st
     r->m_commits = metric_counter("sherd_txn_commits_total", NULL, "transactions committed");
     r->m_aborts = metric_counter("sherd_txn_aborts_total", NULL, "transactions rolled back");
     r->m_unknown =
-        metric_counter("sherd_txn_unknown_total", NULL, "commits whose outcome could not be told");
+        metric_counter("sherd_txn_unknown_total", NULL, "Commits whose outcome is unknown");
     r->m_retries =
         metric_counter("sherd_txn_retries_total", NULL, "statements run again by the router");
     r->m_refreshes = metric_counter("sherd_txn_refreshes_total", NULL, "snapshots moved forward");
@@ -164,7 +164,7 @@ struct status *router_create(struct fiber *f, const struct router_options *o, st
     r->m_logins_refused = metric_counter("sherd_logins_refused_total", NULL,
                                          "wrong passwords, and logins that sql.access refuses");
     r->m_sessions_lost = metric_counter("sherd_sessions_lost_total", NULL,
-                                        "sessions that a defect of the server has ended");
+                                        "Sessions that an internal error has ended");
     r->ended = mem_zalloc(sizeof(*r->ended) * OUTCOMES_KEPT);
     r->plans = plan_cache_create();
     r->audit = o->audit;

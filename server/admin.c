@@ -222,7 +222,7 @@ static struct status *may_change_shards(struct node *n)
     return version_has(meta_version(n->meta), FEATURE_NODE_CHANGES)
                ? NULL
                : status_hint(
-                     status_new(UNSUPPORTED, "changing a shard by hand needs cluster version 2"),
+                     status_new(UNSUPPORTED, "changing a shard manually needs cluster version 2"),
                      "Finish the upgrade first: \"sherd upgrade finish\".");
 }
 

@@ -100,11 +100,13 @@ static struct status *check_version(const char *path, const struct identity *id)
         return NULL;
     }
     struct status *st = status_new(
-        INVALID, "data directory \"%s\" is of a cluster at version %u, this server knows %u to %u",
+        INVALID,
+        "data directory \"%s\" belongs to a cluster at version %u, this server supports %u to %u",
         path, id->version, VERSION_FROM, VERSION_TO);
     return id->version > VERSION_TO
                ? status_hint(st, "Start the newer version of sherd that wrote it.")
-               : status_hint(st, "Upgrade by the releases in between, and finish each upgrade.");
+               : status_hint(st,
+                             "Upgrade through the releases in between, and finish each upgrade.");
 }
 
 static struct status *parse(const char *path, char *text, struct identity *out)
@@ -126,7 +128,7 @@ static struct status *parse(const char *path, char *text, struct identity *out)
             if (version > IDENTITY_FORMAT) {
                 return status_hint(
                     status_new(INVALID,
-                               "data directory \"%s\" has format %u, this server knows up to %d",
+                               "data directory \"%s\" has format %u, this server supports up to %d",
                                path, version, IDENTITY_FORMAT),
                     "Start the newer version of sherd that wrote it.");
             }

@@ -124,7 +124,8 @@ struct identity_keeper *identity_keeper_start(struct node *n)
     k->listener.prefix = slice_str("");
     k->listener.changed = changed;
     k->worker = worker_create(n->loop, "identity");
-    k->metric = metric_gauge("sherd_cluster_version", NULL, "How far an upgrade is finished");
+    k->metric = metric_gauge("sherd_cluster_version", NULL,
+                             "The cluster version, which rises when an upgrade is finished");
     cond_init(&k->wake);
     gate_init(&k->gone);
     meta_listen(n->meta, &k->listener);

@@ -78,23 +78,28 @@ static const char usage[] =
     "       sherdd --config FILE --rescue-metadata [--show]\n"
     "       sherdd --version\n"
     "\n"
-    "  --config FILE    run the node that FILE describes (see config/sherd.yaml)\n"
-    "  --set KEY=VALUE  set a key of the configuration, such as node.id=2. The variable\n"
-    "                   SHERDD_NODE_ID=2 does the same. A flag overrides a variable, and both\n"
-    "                   override the file, which may then be left out\n"
-    "  --temporary      a throw-away server for tests: it listens on a free port, prints its URL,\n"
-    "                   does not sync, and ends with its parent process. Its data is deleted\n"
-    "  --check-config FILE  judge the config and the files that it names, and end: 0 sound, 1 not\n"
-    "  --dev            one node with all roles on loopback: SQL on port 7432, gRPC 7433, HTTP "
-    "7435\n"
-    "  --data DIR       with --dev: keep the data here (default: a temporary directory)\n"
-    "  --sql-port PORT  with --dev: SQL on PORT, gRPC on PORT+1, Raft PORT+2, HTTP PORT+3\n"
-    "  --accept-old-disk CLUSTER  start although the data directory is an older copy: only when\n"
-    "                   all nodes were put back from copies. Acknowledged rows may be lost\n"
-    "  --rescue-metadata  make this stopped node the only member of the metadata group, and end:\n"
-    "                   only when its majority is lost for good. See sherd help rescue\n"
-    "  --show           with --rescue-metadata: only tell how new this node's copy is\n"
-    "  --log-level L    overrides the levels of logger.yaml\n";
+    "  --config FILE        run the node that FILE describes (see config/sherd.yaml)\n"
+    "  --set KEY=VALUE      set a configuration key, such as node.id=2; the variable\n"
+    "                       SHERDD_NODE_ID=2 does the same. A flag overrides a variable, and both\n"
+    "                       override the file, which can then be omitted\n"
+    "  --temporary          run a throw-away server for tests: it listens on a free port, prints\n"
+    "                       its URL, does not sync, and exits with its parent process. Its data\n"
+    "                       is deleted\n"
+    "  --check-config FILE  validate the configuration and the files that it names, and exit\n"
+    "                       with 0 if they are valid, and with 1 if not\n"
+    "  --dev                run one node with all roles on loopback, with SQL on port 7432, gRPC\n"
+    "                       on 7433 and HTTP on 7435\n"
+    "  --data DIR           with --dev, keep the data here (default: a temporary directory)\n"
+    "  --sql-port PORT      with --dev, use PORT for SQL, and the next three for gRPC, Raft, HTTP\n"
+    "  --accept-old-disk CLUSTER\n"
+    "                       start although the data directory is stale. Use it only when all\n"
+    "                       nodes were restored from disk snapshots; acknowledged rows may be "
+    "lost\n"
+    "  --rescue-metadata    make this stopped node the only member of the metadata group, and\n"
+    "                       exit. Use it only when the group's majority is permanently lost; see\n"
+    "                       \"sherd help rescue\"\n"
+    "  --show               with --rescue-metadata, only show how recent this node's replica is\n"
+    "  --log-level LEVEL    override the levels of logger.yaml\n";
 
 /* Of jemalloc, which reads it before main(): freed memory goes back to the system after some seconds, by a
  * thread of its own; 48 MB in one piece, such as a copy of a long row, at once. */
@@ -189,7 +194,7 @@ static void on_signal(int signum, void *ctx)
         return; /* After Ctrl-C its parent ends too, and the data still has to be deleted. */
     }
     if (m->is_signalled) {
-        LOGW("server", "second signal: leaving at once");
+        LOGW("server", "second signal: exiting immediately");
         _exit(1);
     }
     m->is_signalled = true;

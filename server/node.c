@@ -186,8 +186,8 @@ static uint64_t watch_space(struct node *n)
     if (is_low != n->is_low) {
         if (is_low) {
             LOGW("server",
-                 "low on space: %llu MB are free where \"%s\" is, storage.reserve_mb is %u: this "
-                 "node gives its leaderships away",
+                 "low on space: %llu MB are free in \"%s\", storage.reserve_mb is %u: this node "
+                 "transfers its leaderships to other nodes",
                  (unsigned long long)(left >> 20), n->config->data_dir, n->config->reserve_mb);
         } else {
             LOGI("server", "enough space again: %llu MB", (unsigned long long)(left >> 20));
@@ -209,7 +209,8 @@ static void tell_health(struct node *n)
     metric_set(
         metric_gauge("sherd_memory_used_bytes", NULL, "Memory that counts against the limit"),
         (int64_t)mem_used());
-    metric_set(metric_gauge("sherd_memory_limit_bytes", NULL, "Beyond it statements are refused"),
+    metric_set(metric_gauge("sherd_memory_limit_bytes", NULL,
+                            "Memory limit, above which statements are refused"),
                (int64_t)mem_limit());
     uint64_t cache_bytes = n->state != NULL ? store_cache_bytes(n->state) : 0;
     for (unsigned i = 1; i < LOOPS_MAX; i++) {
@@ -388,8 +389,8 @@ static struct status *accept_old_disk(struct node *n)
                           n->accept_old_disk, n->config->cluster_name);
     }
     LOGW("server",
-         "--accept-old-disk: \"%s\" is taken as it is, acknowledged rows may be lost. "
-         "Leave the option out at the next start",
+         "--accept-old-disk: \"%s\" is used although it is stale, acknowledged rows may be lost. "
+         "Omit the option at the next start",
          n->config->data_dir);
     return group_accept_old_disk(n->log, (uint64_t)loop_wall_ms(n->loop));
 }
@@ -581,7 +582,7 @@ struct status *node_start(struct fiber *f, struct node *n)
     }
     TRY(enter(f, n));
     n->keeper = identity_keeper_start(n);
-    n->m_free = metric_gauge("sherd_disk_free_bytes", NULL, "Free space where the data is");
+    n->m_free = metric_gauge("sherd_disk_free_bytes", NULL, "Free space in the data directory");
     n->m_low = metric_gauge("sherd_low_on_space", NULL, "1: less free than storage.reserve_mb");
     n->heartbeat = fiber_spawn(n->loop, FIBER_STACK_SMALL, heartbeat_fiber, n);
     if (c->role_router) {

@@ -60,8 +60,9 @@ static struct status *diagnose(struct node *n, int *out_missing)
                         n->identity.node_id, c.missing > 1 ? "s" : "", (int)c.names.len,
                         (const char *)c.names.data);
         st = status_hint(
-            st, "Start those nodes or repair the network, and the cluster goes on by itself. If "
-                "their disks are lost for good, follow docs/RESCUE.md (\"sherd help rescue\").");
+            st,
+            "Start those nodes or repair the network, and the cluster recovers automatically. If "
+            "their disks are permanently lost, follow docs/RESCUE.md (\"sherd help rescue\").");
     }
     *out_missing = c.missing;
     buf_deinit(&c.names);

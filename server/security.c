@@ -32,20 +32,20 @@ struct status *security_check_start(const struct config *c)
     }
     return status_hint(
         status_new(INVALID, "the node would listen on \"%s\" without certificates", c->listen),
-        "Make them with \"sherd cert\" and name their folder in tls.dir; or write \"insecure: "
-        "true\" if only trusted machines reach its ports.");
+        "Create them with \"sherd cert\" and name their directory in tls.dir, or write \"insecure: "
+        "true\" if only trusted machines can reach its ports.");
 }
 
 const char *security_warning(const struct node *n)
 {
     const struct config *c = n->config;
     if (config_is_exposed(c)) {
-        return "insecure: this node has no certificates (tls.dir), so whoever reaches its gRPC or "
-               "Raft port can read and change all data";
+        return "insecure: this node has no certificates (tls.dir), so anyone who reaches its gRPC "
+               "or Raft port can read and change all data";
     }
     return c->tls != NULL &&
                    tls_expires_s(c->tls) - (int64_t)loop_wall_ms(n->loop) / 1000 < ENDS_SOON_S
-               ? "this node's certificate ends within 30 days: make a new one and send SIGHUP"
+               ? "this node's certificate expires within 30 days: create a new one and send SIGHUP"
                : NULL;
 }
 
@@ -56,7 +56,8 @@ void security_reloaded(struct node *n)
     }
     if (n->config->tls != NULL) {
         metric_set(metric_gauge("sherd_certificate_expiry_timestamp_seconds", NULL,
-                                "When the node's certificate or its authority's ends"),
+                                "Time at which the node's certificate or that of its certificate "
+                                "authority expires"),
                    tls_expires_s(n->config->tls));
     }
     struct status *st = n->http != NULL ? http_renew(n->http) : NULL;
@@ -133,7 +134,7 @@ static struct status *guard(struct fiber *f, const struct rpc_context *caller, c
                      status_sql(
                          DENIED, "28000",
                          "this node is starting or has no router role, and cannot check logins"),
-                     "Show the certificate of role sherd, or ask another node.");
+                     "Present the certificate of role sherd, or ask another node.");
 }
 
 struct status *security_start(struct node *n)

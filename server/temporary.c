@@ -116,7 +116,7 @@ static struct status *make_folder(struct temporary *t)
         mem_free(path);
         return status_hint(status_new(IO, "could not create a directory in \"%s\": %s",
                                       folders_home(), strerror(errno)),
-                           "Name another folder in TMPDIR.");
+                           "Name another directory in TMPDIR.");
     }
     t->folder = path;
     t->lock_fd = lock_folder(path);

@@ -162,7 +162,7 @@ static void make_metrics(struct shard_server *s)
     s->m_reads = metric_counter("sherd_shard_reads_total", NULL, "read requests");
     s->m_writes = metric_counter("sherd_shard_writes_total", NULL, "write requests");
     s->m_commits =
-        metric_counter("sherd_shard_commits_total", NULL, "commits, prepares and finalizes");
+        metric_counter("sherd_shard_commits_total", NULL, "Commits, prepares and finalizations");
     s->m_conflicts = metric_counter("sherd_shard_conflicts_total", NULL,
                                     "requests that ended with 40001 or 40P01");
     s->m_recovered = metric_counter("sherd_shard_recovered_total", NULL,
@@ -171,17 +171,18 @@ static void make_metrics(struct shard_server *s)
         metric_counter("sherd_shard_deadlocks_total", NULL, "deadlocks across shards found");
     s->m_deadlock_searches = metric_counter("sherd_shard_deadlock_searches_total", NULL,
                                             "searches for deadlocks across shards by this node");
-    s->m_prepared = metric_gauge("sherd_shard_prepared", NULL,
-                                 "prepared, undecided transactions of led shards");
+    s->m_prepared =
+        metric_gauge("sherd_shard_prepared", NULL,
+                     "Prepared, undecided transactions in the shards that this node leads");
     s->gauges = (struct part_gauges){
         .works = metric_gauge("sherd_shard_workspaces", NULL,
-                              "transactions that have a workspace in a led shard"),
-        .locks = metric_gauge("sherd_shard_locks", NULL, "row locks that they hold"),
+                              "Transactions that have a workspace in a shard that this node leads"),
+        .locks = metric_gauge("sherd_shard_locks", NULL, "Row locks that these transactions hold"),
         .bytes = metric_gauge("sherd_shard_workspace_bytes", NULL,
-                              "memory of their writes and read spans"),
+                              "Memory of the writes and read spans of open transactions"),
     };
     s->m_follower_reads = metric_counter("sherd_shard_follower_reads_total", NULL,
-                                         "reads in the past served by a replica that did not lead");
+                                         "Historical reads served by a follower");
     s->m_closes = metric_counter("sherd_shard_closes_total", NULL,
                                  "timestamps closed by leaders for reads of followers");
     s->m_checksums = metric_counter("sherd_replica_checksums_total", NULL,

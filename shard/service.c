@@ -213,10 +213,10 @@ static struct status *check_space(const struct shard_server *s, const struct rep
     struct status *st = NULL;
     if (2 * low >= voters) {
         st = status_hint(
-            status_sql(LIMIT, "53100", "shard %llu takes no new rows: no space left on node %.*s",
+            status_sql(LIMIT, "53100", "shard %llu accepts no new rows: no space left on node %.*s",
                        (unsigned long long)r->shard_id, (int)names.len, (const char *)names.data),
-            "Free space where storage.data_dir is, or delete, drop or truncate; writes go on by "
-            "themselves once storage.reserve_mb is free.");
+            "Free space in storage.data_dir, or delete, drop or truncate. Writes resume "
+            "automatically once storage.reserve_mb is free.");
     }
     buf_deinit(&names);
     return st;

@@ -135,7 +135,7 @@ struct status *manifest_get(struct fiber *f, struct place *p, const char *name, 
     for (size_t i = 0; i < m->n_spaces; i++) {
         is_good &= is_finished(m->spaces[i], m->job) && (m->spaces[i]->has_base || !is_full);
     }
-    return is_good ? NULL : block_damaged(name, "it contradicts itself");
+    return is_good ? NULL : block_damaged(name, "its contents are inconsistent");
 }
 
 const Sherd__V1__ArchiveSpace *manifest_space(const Sherd__V1__ArchiveManifest *m,
@@ -185,7 +185,7 @@ static struct status *find_piece(const struct place *p, const struct place_files
             return place_missing(p, piece->files[i]->name);
         }
         if (found->bytes != piece->files[i]->bytes) {
-            return block_damaged(found->name, "it has another size than its manifest says");
+            return block_damaged(found->name, "its size differs from the size in its manifest");
         }
     }
     return NULL;
@@ -252,16 +252,16 @@ static struct status *out_of_reach(struct arena *a, const struct backups *l, con
     for (int i = 1; i < l->n; i++) {
         if (l->v[i - 1].to < at.first && at.last < l->v[i].from) {
             return status_hint(
-                status_sql(INVALID, "55000", "archive \"%s\" has a hole from %s to %s", label,
+                status_sql(INVALID, "55000", "archive \"%s\" has a gap from %s to %s", label,
                            archive_time(a, l->v[i - 1].to), archive_time(a, l->v[i].from)),
-                "Restore to a moment before or after it. Changes are kept only by an archive that "
-                "has its hold.");
+                "Restore to a time before or after the gap. An archive records changes only while "
+                "it holds its GC safepoint.");
         }
     }
-    return status_hint(status_new(INVALID, "archive \"%s\" reaches from %s to %s", label,
-                                  archive_time(a, l->v[0].from),
-                                  archive_time(a, l->v[l->n - 1].to)),
-                       "Choose a moment inside. BACKUP brings an archive up to the present.");
+    return status_hint(
+        status_new(INVALID, "archive \"%s\" covers %s to %s", label, archive_time(a, l->v[0].from),
+                   archive_time(a, l->v[l->n - 1].to)),
+        "Choose a time within that recovery window. BACKUP brings an archive up to date.");
 }
 
 /* Chooses among the first n backups. */
@@ -302,8 +302,8 @@ static struct status *choose_before_rescue(struct fiber *f, struct place *p,
     int n = 0;
     TRY(count_before(f, p, l, rescue, &n));
     if (n == 0 || l->v[n - 1].to > rescue + CLOCK_LEAD_TS) {
-        return status_new(INVALID, "archive \"%s\" has no backup that a rescue at %s has followed",
-                          label, archive_time(a, rescue));
+        return status_new(INVALID, "archive \"%s\" has no backup from before a rescue at %s", label,
+                          archive_time(a, rescue));
     }
     choose(l, n, MOMENT_NEWEST, out);
     return NULL;
@@ -312,8 +312,8 @@ static struct status *choose_before_rescue(struct fiber *f, struct place *p,
 static struct status *ambiguous(struct arena *a, const char *label, uint64_t before, uint64_t after)
 {
     struct status *st = status_sql(INVALID, "55000",
-                                   "the moment is ambiguous: it lies between the last backup of "
-                                   "\"%s\" before a rescue, and that rescue",
+                                   "the point in time is ambiguous: it lies between the last "
+                                   "backup of \"%s\" before a rescue, and that rescue",
                                    label);
     return status_hint(st,
                        "AT %" PRIu64

@@ -48,17 +48,18 @@ struct status *block_keys_find(const struct block_keys *keys, uint64_t id,
     if (id == 0 || *out != NULL) {
         return NULL;
     }
-    return status_hint(status_sql(DENIED, "28000",
-                                  "the archive is encrypted with key %016" PRIx64
-                                  ", which is not in backup.key_file",
-                                  id),
-                       "Add that key to the file; the first key goes on writing.");
+    return status_hint(
+        status_sql(DENIED, "28000",
+                   "the archive is encrypted with key %016" PRIx64
+                   ", which is not in backup.key_file",
+                   id),
+        "Add that key to the file. New backups are still encrypted with the first key.");
 }
 
 struct status *block_damaged(const char *name, const char *what)
 {
     return status_hint(status_new(CORRUPT, "damaged file \"%s\": %s", name, what),
-                       "Restore to a moment before that backup, or after a later full one.");
+                       "Restore to a time before that backup, or after a later full backup.");
 }
 
 /* What the tag covers beside the data. */

@@ -139,13 +139,14 @@ struct status *secrets_read(const char *path, struct status *(*fn)(void *ctx, co
     struct stat s;
     struct status *st = NULL;
     if (fstat(fileno(file), &s) != 0 || (s.st_mode & S_IRWXO) != 0) {
-        st = status_hint(status_new(DENIED, "\"%s\" is open to all users of the machine", path),
-                         "Take their rights away: chmod o-rwx.");
+        st = status_hint(
+            status_new(DENIED, "\"%s\" is accessible to all users of the machine", path),
+            "Remove their access with chmod o-rwx.");
     }
     /* No line is longer than the file, so the buffer is never moved and can be wiped. */
     if (st == NULL && s.st_size > SECRETS_BYTES_MAX) {
         st = status_new(
-            LIMIT, "\"%s\" is larger than 1 MB, which no file of keys or credentials is", path);
+            LIMIT, "\"%s\" is larger than 1 MB, the limit for a file of keys or credentials", path);
     }
     int size = st == NULL && s.st_size > 0 ? (int)s.st_size + 2 : 4096;
     char *line = mem_alloc((size_t)size);
@@ -214,8 +215,8 @@ struct status *place_open_on(struct fiber *f, struct place_threads *t, struct ar
 {
     bool is_folder = strncmp(url, "file:///", 8) == 0;
     if (!is_folder && strncmp(url, "s3://", 5) != 0) {
-        return status_hint(status_new(INVALID, "\"%s\" is no place for backups", url),
-                           "Write file:///folder or s3://bucket/prefix?endpoint=https://host.");
+        return status_hint(status_new(INVALID, "\"%s\" is not a valid backup location", url),
+                           "Write file:///directory or s3://bucket/prefix?endpoint=https://host.");
     }
     struct place *p = ARENA_NEW(a, struct place);
     p->url = arena_strdup(a, url);

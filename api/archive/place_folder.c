@@ -49,7 +49,7 @@ static char *resolved(const char *path)
 static struct status *folder_open(struct place *p, const char *path)
 {
     if (strlen(path) > ROOT_BYTES_MAX) {
-        return status_new(INVALID, "the path of a folder may have %d bytes", ROOT_BYTES_MAX);
+        return status_new(INVALID, "a directory path can have at most %d bytes", ROOT_BYTES_MAX);
     }
     char *root = p->state = resolved(path);
     bool is_allowed = false;
@@ -60,8 +60,8 @@ static struct status *folder_open(struct place *p, const char *path)
     }
     if (!is_allowed || strstr(root, "/../") != NULL) {
         return status_hint(
-            status_new(DENIED, "folder \"%s\" is not below backup.directories", path),
-            "Name the folders for backups there, in the configuration of every node.");
+            status_new(DENIED, "directory \"%s\" is not below backup.directories", path),
+            "List the backup directories in that key, in the configuration of every node.");
     }
     root[strlen(root) - 1] = '\0';
     return NULL;
@@ -90,7 +90,7 @@ static struct status *make_folders(char *path, size_t from)
         if (mkdir(path, S_IRWXU) == 0) {
             TRY(sync_above(path));
         } else if (errno != EEXIST) {
-            return refused("make the folder", path);
+            return refused("create the directory", path);
         }
         *cut = '/';
     }

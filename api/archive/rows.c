@@ -182,7 +182,7 @@ static struct status *fetch_block(struct rows_reader *r, struct slice *out)
         TRY(r->place->ops->get(r->place, r->file->name, r->offset + have.len,
                                size - have.len + r->window, &r->fetched));
         if (r->fetched.len < size) {
-            return block_damaged(r->file->name, "it ends too early");
+            return block_damaged(r->file->name, "it is truncated");
         }
     }
 }
@@ -207,7 +207,7 @@ static struct status *next_now(void *arg)
     bool is_same = EVP_DigestFinal(r->hash, digest, NULL) == 1 &&
                    slice_eq(slice_make(digest, sizeof(digest)), archive_slice(file->sha256)) &&
                    r->tally.count == file->versions;
-    return is_same ? NULL : block_damaged(file->name, "it is not what its manifest names");
+    return is_same ? NULL : block_damaged(file->name, "it does not match its manifest");
 }
 
 struct status *rows_reader_next(struct fiber *f, struct rows_reader *r, struct slice *out,

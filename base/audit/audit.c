@@ -63,7 +63,7 @@ static bool write_lines(struct audit *a, struct slice *lines, bool was_well)
     pthread_mutex_unlock(&a->lock);
     struct status *st = audit_file_append(&a->file, lines);
     if (st != NULL && was_well) {
-        LOGE("audit", "%s; lines wait in memory", st->message);
+        LOGE("audit", "%s; lines are buffered in memory", st->message);
     } else if (st == NULL && !was_well) {
         LOGI("audit", "the audit log is being written again");
     }

@@ -262,7 +262,7 @@ static struct status *check_line(struct checked *c, EVP_MD_CTX *hasher, const ch
     size_t len = strlen(line);
     c->lines++;
     if (!link_parse(line, len, &claimed)) {
-        return broken(c, "this is not a whole line of an audit log");
+        return broken(c, "this is not a complete line of an audit log");
     }
     if (c->lines == 1) {
         const char *begin = strstr(line, BEGIN_KEY), *node = strstr(line, NODE_KEY);

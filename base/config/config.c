@@ -204,8 +204,8 @@ static struct status *parse_role(struct conf *c, struct conf_node *item, const c
         cfg->role_router = true;
     } else {
         return conf_error(c, item,
-                          "\"%s\" knows the roles metadata, shard and router, not \"%.60s\"", where,
-                          role);
+                          "\"%s\" accepts the roles metadata, shard and router, not \"%.60s\"",
+                          where, role);
     }
     return NULL;
 }
@@ -439,7 +439,7 @@ static struct status *check_tls(const struct conf *c, const struct config *cfg)
         }
     }
     return cfg->insecure && cfg->tls_dir != NULL
-               ? conf_error(c, NULL, "\"insecure\" and \"tls.dir\" exclude each other")
+               ? conf_error(c, NULL, "\"insecure\" and \"tls.dir\" are mutually exclusive")
                : NULL;
 }
 
@@ -481,13 +481,14 @@ static struct status *fill_from_ordinal(const struct conf *c, struct config *cfg
 static struct status *check_required(const struct conf *c, const struct config *cfg)
 {
     if (cfg->node_id == 0 && (cfg->join == NULL || cfg->tls_dir != NULL)) {
-        return status_hint(conf_error(c, NULL,
-                                      "\"node.id\" is 0: the cluster chooses one only with "
-                                      "cluster.join, and without tls.dir"),
-                           "Founders are listed by number, and a certificate names one.");
+        return status_hint(
+            conf_error(c, NULL,
+                       "\"node.id\" is 0: the cluster chooses one only with "
+                       "cluster.join, and without tls.dir"),
+            "The initial nodes are listed by id, and a certificate is issued for one id.");
     }
     if (cfg->node_id == UINT64_MAX && cfg->ordinal_base == 0) {
-        return missing(c, "node.id", "Give each node a number of its own, from 1 up.");
+        return missing(c, "node.id", "Give each node a unique id, starting at 1.");
     }
     if (cfg->host == NULL) {
         return missing(c, "node.host", "Give the address at which the other nodes reach this one.");
@@ -506,7 +507,8 @@ static struct status *check_together(const struct conf *c, const struct config *
         }
     }
     if (cfg->peer_count > 0 && cfg->join != NULL) {
-        return conf_error(c, NULL, "\"cluster.initial\" and \"cluster.join\" exclude each other");
+        return conf_error(c, NULL,
+                          "\"cluster.initial\" and \"cluster.join\" are mutually exclusive");
     }
     if (cfg->peer_count == 0 && cfg->join == NULL) {
         return missing(c, "cluster.initial",
@@ -545,8 +547,8 @@ static struct status *check_together(const struct conf *c, const struct config *
     if (strcmp(cfg->auth, "trust") == 0 && cfg->password_file != NULL) {
         return status_hint(
             conf_error(c, NULL, "\"sql.auth\" is trust, but \"sql.password_file\" is given"),
-            "Nobody would be asked for the password: set sql.auth to scram, or leave one of the "
-            "two out.");
+            "The password would never be requested. Set sql.auth to scram, or remove one of the "
+            "two keys.");
     }
     TRY(check_tls(c, cfg));
     TRY(check_ports(c, cfg));
@@ -606,8 +608,8 @@ static struct status *check_password_file(const char *path, int fd)
                               "Name a file with the password in its first line.");
     }
     if ((s.st_mode & (S_IRWXO)) != 0) {
-        return password_error(path, "is open to all users of the machine",
-                              "Take their rights away: chmod o-rwx, and choose a new password if "
+        return password_error(path, "is accessible to all users of the machine",
+                              "Remove their access with chmod o-rwx, and choose a new password if "
                               "somebody may have read it.");
     }
     return NULL;

@@ -80,7 +80,7 @@ static struct status *parse_kind(struct conf *c, struct conf_node *v, const char
                                                  : 0;
     ((struct audit_rules *)r)->statements |= kind;
     return kind != 0 ? NULL
-                     : conf_error(c, v, "\"%s\" knows read, write, other and all, not \"%.60s\"",
+                     : conf_error(c, v, "\"%s\" accepts read, write, other and all, not \"%.60s\"",
                                   where, text);
 }
 

@@ -136,7 +136,7 @@ static void sim_release(struct temp_file *t)
 static struct temp_space *space_new(void)
 {
     struct temp_space *s = MEM_NEW(struct temp_space);
-    s->m_files = metric_counter("sherd_temp_files_total", NULL, "temporary files made");
+    s->m_files = metric_counter("sherd_temp_files_total", NULL, "Temporary files created");
     s->m_written =
         metric_counter("sherd_temp_written_bytes_total", NULL, "bytes written to temporary files");
     s->m_held = metric_gauge("sherd_temp_bytes", NULL, "size of the temporary files that are open");

@@ -400,7 +400,7 @@ static bool survive_overflow(struct stack *s, uint8_t *page, const ucontext_t *c
     }
     if (fiber_can_be_abandoned()) {
         return_pages(s->open, s->limit);
-        check_abandon("a recursion has used up the stack and its reserve");
+        check_abandon("a recursion has exhausted the stack");
     }
     return false;
 }

@@ -77,12 +77,12 @@ void watchdog_start(const volatile uint64_t *turn)
         return;
     }
     dog.long_ticks = ms > TICK_MS ? ms / TICK_MS : 1;
-    dog.turns = metric_histogram("sherd_loop_long_turn_seconds", NULL,
-                                 "Processor time of long turns of the loop");
+    dog.turns =
+        metric_histogram("sherd_loop_long_turn_seconds", NULL, "CPU time of event loop stalls");
     dog.longest = metric_gauge("sherd_loop_longest_turn_ms", NULL,
-                               "Processor time of the longest turn of the loop");
+                               "CPU time of the longest event loop stall");
     dog.longest_seconds = metric_gauge_ms("sherd_loop_longest_turn_seconds",
-                                          "Processor time of the longest turn of the loop");
+                                          "CPU time of the longest event loop stall");
     void *warm[1];
     (void)backtrace(warm, 1); /* loads what it needs */
     stack_for_signals(); /* a fiber's may be nearly full */
@@ -95,7 +95,7 @@ void watchdog_start(const volatile uint64_t *turn)
     if (sigaction(SIGPROF, &act, NULL) != 0 ||
         timer_create(CLOCK_THREAD_CPUTIME_ID, &event, &dog.timer) != 0 ||
         timer_settime(dog.timer, 0, &every, NULL) != 0) {
-        LOGW("loop", "long turns are not watched: %s", strerror(errno));
+        LOGW("loop", "event loop stalls are not monitored: %s", strerror(errno));
         return;
     }
     dog.is_on = true;
@@ -124,7 +124,8 @@ static void log_turn(int ms)
         buf_printf(&text, "%s%.*s", i > HANDLER_FRAMES ? " < " : "", (int)strcspn(name, " "), name);
     }
     free(names);
-    LOGW("loop", "a turn of the loop took %d ms of processor time; after %d ms it was in %.*s", ms,
+    LOGW("loop",
+         "an iteration of the event loop took %d ms of CPU time; after %d ms it was in %.*s", ms,
          dog.long_ticks * TICK_MS, (int)text.len, text.len > 0 ? (const char *)text.data : "");
     buf_deinit(&text);
 }

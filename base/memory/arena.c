@@ -148,7 +148,7 @@ static void charge(struct arena *a, const struct block *b)
     a->granted = 0;
     account_charge(a->account, (ptrdiff_t)b->size);
     if (__builtin_expect(account_is_runaway(a->account, 0), 0) && fiber_can_be_abandoned()) {
-        ASSERT_MSG(false, "%zu bytes were allocated without a look at the limit",
+        ASSERT_MSG(false, "%zu bytes were allocated without checking the memory limit",
                    account_used(a->account));
     }
 }
@@ -345,7 +345,7 @@ struct status *arena_reserve(struct arena *a, size_t size)
 {
     if (size > a->budget || a->used > a->budget - size) {
         return status_detail(status_sql(LIMIT, "53200", "out of memory for this request"),
-                             "It may use %zu bytes, %zu are in use and %zu more are asked for.",
+                             "It may use %zu bytes, %zu are in use and %zu more were requested.",
                              a->budget, a->used, size);
     }
     if (size == 0 || size != a->granted) { /* each call of a function asks for the same room */

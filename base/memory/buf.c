@@ -35,7 +35,7 @@ static size_t within_limits(struct buf *b, struct account *a, size_t size, size_
     }
     if (account_is_runaway(a, size) && fiber_can_be_abandoned()) {
         buf_deinit(b);
-        check_abandon("a buffer has grown to twice the memory limit without a look at it");
+        check_abandon("a buffer has grown to twice the memory limit without checking it");
     }
     stack_defer_error(account_check(a, size));
     return size + size / 4;

@@ -711,8 +711,8 @@ const char *tcp_peer(const struct tcp *t)
 static void handshake_late(struct timer *timer)
 {
     struct tcp *t = CONTAINER_OF(timer, struct tcp, handshake_timer);
-    end_if_failed(t,
-                  tcp_tls(t) == NULL ? status_sql(DENIED, "08006", "no handshake in time") : NULL);
+    end_if_failed(t, tcp_tls(t) == NULL ? status_sql(DENIED, "08006", "the handshake timed out")
+                                        : NULL);
 }
 
 void tcp_secure(struct tcp *t, struct tls *tls, enum tls_side side, uint64_t node)

@@ -85,7 +85,7 @@ static struct status *verify(struct tls *t, X509 *own, STACK_OF(X509) * between,
                    X509_STORE_CTX_set_purpose(c, purpose) == 1 && X509_verify_cert(c) == 1;
     struct status *st =
         is_good ? NULL
-                : status_new(INVALID, "it is not valid by ca.crt: %s",
+                : status_new(INVALID, "it cannot be verified with ca.crt: %s",
                              X509_verify_cert_error_string(X509_STORE_CTX_get_error(c)));
     for (int i = 0; is_good && i < sk_X509_num(X509_STORE_CTX_get0_chain(c)); i++) {
         struct tm end;
@@ -325,8 +325,9 @@ static struct status *become_ready(struct tls_stream *s)
     struct tls_facts *f = &s->facts;
     common_name(SSL_get0_peer_certificate(s->ssl), f->peer, sizeof(f->peer));
     if (s->node != 0 && tls_node_of(f->peer) != s->node) {
-        return status_sql(DENIED, "08006", "the certificate is of \"%s\", not of node %" PRIu64,
-                          f->peer, s->node);
+        return status_sql(DENIED, "08006",
+                          "the certificate belongs to \"%s\", not to node %" PRIu64, f->peer,
+                          s->node);
     }
     const unsigned char *protocol = NULL;
     unsigned protocol_len = 0;

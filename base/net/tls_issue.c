@@ -103,7 +103,7 @@ struct status *tls_issue(const struct tls_order *o, const struct tls_pem *by, st
     for (int i = 0; i < o->host_count; i++) {
         const char *host = o->hosts[i];
         if (!is_address(host) && (host[0] == '\0' || host[strspn(host, of_names)] != '\0')) {
-            return status_new(INVALID, "\"%s\" is neither a host's name nor an address", host);
+            return status_new(INVALID, "\"%s\" is neither a host name nor an address", host);
         }
     }
     if (by == NULL) {
@@ -116,11 +116,10 @@ struct status *tls_issue(const struct tls_order *o, const struct tls_pem *by, st
         X509 *x = sk_X509_value(all, i);
         issuer = EVP_PKEY_eq(X509_get0_pubkey(x), signer) == 1 ? x : issuer;
     }
-    struct status *st =
-        issuer != NULL
-            ? issue(o, issuer, signer, out)
-            : status_new(INVALID,
-                         "the authority's key is damaged, or belongs to no certificate of ca.crt");
+    struct status *st = issuer != NULL
+                            ? issue(o, issuer, signer, out)
+                            : status_new(INVALID, "the key of the certificate authority is "
+                                                  "damaged, or matches no certificate in ca.crt");
     EVP_PKEY_free(signer);
     sk_X509_pop_free(all, X509_free);
     return st;

@@ -21,8 +21,8 @@ static struct status *read_open(int fd, const char *path, bool is_key, char **ou
     }
     if (is_key && (s.st_mode & S_IRWXO) != 0) {
         return status_hint(
-            status_new(INVALID, "the key \"%s\" is open to all users of the machine", path),
-            "Take their rights away: chmod o-rwx.");
+            status_new(INVALID, "the key \"%s\" is accessible to all users of the machine", path),
+            "Remove their access with chmod o-rwx.");
     }
     *out = mem_zalloc((size_t)s.st_size + 1);
     if (read(fd, *out, (size_t)s.st_size) < 0) {

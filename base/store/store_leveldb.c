@@ -199,8 +199,8 @@ static struct status *open_db(struct store_ldb *s, const struct store_options *o
         }
         if (cut != 0) {
             LOGW("store",
-                 "the log in \"%s\" had a hole, as a power cut leaves it: the last %llu bytes "
-                 "of it, which were not synced, are gone",
+                 "the log in \"%s\" had a gap, as is usual after a power failure: its last %llu "
+                 "bytes, which were never synced, were discarded",
                  s->path, (unsigned long long)cut);
             mem_free(err);
             err = open_anew(s, o, options);

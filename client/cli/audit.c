@@ -6,7 +6,7 @@
 int command_audit(int argc, char **argv)
 {
     if (argc < 3 || strcmp(argv[1], "verify") != 0) {
-        return usage_error("audit", "say what to do: verify FILE...");
+        return usage_error("audit", "expected a subcommand: verify FILE...");
     }
     struct buf text = {0};
     struct status *st = audit_verify(argv + 2, (size_t)argc - 2, &text);

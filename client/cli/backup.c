@@ -261,7 +261,7 @@ static struct status *dry_run(const struct wish *w, struct place *p)
     struct chain c;
     uint64_t bytes = 0;
     if (w->at != NULL && !read_moment(w->at, &at)) {
-        return status_hint(status_new(INVALID, "\"%s\" is no moment", w->at),
+        return status_hint(status_new(INVALID, "\"%s\" is not a valid point in time", w->at),
                            "Write it as 2026-12-18 10:05:00+00.");
     }
     TRY(chain_find(NULL, p, w->place, at, w->a, &c));
@@ -283,7 +283,7 @@ static int with_files(const struct wish *w,
 {
     struct place *p;
     if (!has_url(w)) {
-        return usage_error(w->command, "this needs a URL, as file:///folder");
+        return usage_error(w->command, "this command needs a URL, such as file:///directory");
     }
     struct status *st = place_open(NULL, w->a, w->place, &w->config, &p);
     st = st != NULL ? st : fn(w, p);
@@ -313,7 +313,7 @@ int command_backup(int argc, char **argv)
     if (is_expire) {
         return w.keep != NULL && archive_duration_ms(w.keep) > 0
                    ? with_files(&w, expire)
-                   : usage_error(w.command, "say how long backups stay, as --keep 14d");
+                   : usage_error(w.command, "specify the retention period, such as --keep 14d");
     }
     if (w.place == NULL || (!is_run && strcmp(verb, "verify") != 0)) {
         return usage_error(w.command, "wrong arguments");
@@ -324,7 +324,7 @@ int command_backup(int argc, char **argv)
                                                   w.is_quick ? " QUICK" : ""));
     }
     if (w.config.key_file != NULL) {
-        return usage_error(w.command, "the servers encrypt, with their backup.key_file");
+        return usage_error(w.command, "the servers encrypt backups with their own backup.key_file");
     }
     return run(&w, has_url(&w)
                        ? arena_printf(a, "BACKUP %s TO %s", scope_sql(&w), place_sql(&w))

@@ -147,7 +147,7 @@ static struct status *make_ca(const struct maker *m)
     const char *unique;
     TRY(random_text(m->a, &unique));
     if (mkdir(m->dir, 0700) != 0 && errno != EEXIST) {
-        return status_new(IO, "cannot make the folder \"%s\": %s", m->dir, strerror(errno));
+        return status_new(IO, "cannot create the directory \"%s\": %s", m->dir, strerror(errno));
     }
     return make(m, "ca",
                 (struct tls_order){.name = arena_printf(m->a, "sherd authority %.8s", unique)});
@@ -212,12 +212,13 @@ static int run(const struct maker *m, int count, char **words)
         st = make_client(m, words[1]);
     } else {
         return usage_error(
-            "cert", "say what to make: create-ca, create-node ID HOST... or create-client ROLE");
+            "cert",
+            "expected a subcommand: create-ca, create-node ID HOST... or create-client ROLE");
     }
     if (st != NULL) {
         return report(st, EXIT_FAILED);
     }
-    printf("Made %s/%s%s%s.crt and its key.\n", m->dir, words[0] + strlen("create-"),
+    printf("Created %s/%s%s%s.crt and its key.\n", m->dir, words[0] + strlen("create-"),
            count > 1 ? "." : "", count > 1 ? words[1] : "");
     return EXIT_OK;
 }

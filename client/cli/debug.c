@@ -157,9 +157,8 @@ int command_debug(int argc, char **argv)
     if (st != NULL) {
         return cluster_report(st);
     }
-    printf(
-        "Wrote %s with the files of %zu of %zu nodes.\n"
-        "It holds no passwords or keys, but logs and shard borders can name tables and values.\n",
-        b.path, reached, cluster->n_node_ids);
+    printf("Wrote %s with the files of %zu of %zu nodes.\nIt contains no passwords or keys, but "
+           "logs and shard boundaries can reveal table names and values.\n",
+           b.path, reached, cluster->n_node_ids);
     return EXIT_OK;
 }

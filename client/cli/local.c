@@ -129,7 +129,7 @@ static struct status *make_dirs(const char *path)
         char keep = *p;
         *p = '\0';
         if (mkdir(copy, 0700) != 0 && errno != EEXIST) {
-            st = status_new(IO, "cannot make the folder \"%s\": %s", copy, strerror(errno));
+            st = status_new(IO, "cannot create the directory \"%s\": %s", copy, strerror(errno));
         }
         *p = keep;
         if (keep == '\0') {
@@ -518,10 +518,11 @@ static struct status *ended_early(const struct cluster *c, struct node *n)
     int code = 0;
     (void)waitpid(n->pid, &code, 0);
     struct status *st =
-        WIFSIGNALED(code) ? status_new(UNAVAILABLE, "node %d ended at its start by signal %d",
-                                       n->number, WTERMSIG(code))
-                          : status_new(UNAVAILABLE, "node %d ended at its start with exit code %d",
-                                       n->number, WEXITSTATUS(code));
+        WIFSIGNALED(code)
+            ? status_new(UNAVAILABLE, "node %d was terminated during startup by signal %d",
+                         n->number, WTERMSIG(code))
+            : status_new(UNAVAILABLE, "node %d failed to start, with exit code %d", n->number,
+                         WEXITSTATUS(code));
     char *tail = output_tail(c, n->number);
     st = status_detail(st, "%s", tail);
     mem_free(tail);
@@ -799,11 +800,11 @@ static struct status *down(struct cluster *c)
         }
         uint64_t now = now_ms();
         if (!await_end(n, now < end ? (int)(end - now) : 0)) {
-            printf("Node %d did not end within %d s and is killed.\n", n->number,
+            printf("Node %d did not stop within %d s and is killed.\n", n->number,
                    DOWN_TIMEOUT_MS / 1000);
             (void)kill(n->pid, SIGKILL);
             if (!await_end(n, KILL_TIMEOUT_MS)) {
-                return status_new(TIMEOUT, "node %d (process %d) does not end", n->number,
+                return status_new(TIMEOUT, "node %d (process %d) does not stop", n->number,
                                   (int)n->pid);
             }
         }
@@ -822,7 +823,7 @@ static struct status *kill_node(struct cluster *c, struct node *n)
     }
     (void)kill(n->pid, SIGKILL);
     if (!await_end(n, KILL_TIMEOUT_MS)) {
-        return status_new(TIMEOUT, "node %d (process %d) does not end", n->number, (int)n->pid);
+        return status_new(TIMEOUT, "node %d (process %d) does not stop", n->number, (int)n->pid);
     }
     printf("Node %d (process %d) is killed.\n", n->number, (int)n->pid);
     forget_process(c, n);
@@ -876,7 +877,7 @@ static struct status *add_node(struct cluster *c)
     TRY(write_cluster(c));
     TRY(start_node(c, &c->nodes[number - 1]));
     TRY(await_ready(c, true));
-    printf("Node %d has joined. Replicas move to it by themselves; \"sherd local status\" shows "
+    printf("Node %d has joined. Replicas move to it automatically; \"sherd local status\" shows "
            "them.\n",
            number);
     show(c);
@@ -916,7 +917,7 @@ static struct status *remove_node(struct cluster *c, struct node *n)
                             : status_new(IO, "cannot delete \"%s\": %s", folder, strerror(errno));
     mem_free(folder);
     TRY(st);
-    printf("Node %d is stopped, and its folder is deleted.\n", n->number);
+    printf("Node %d is stopped, and its directory is deleted.\n", n->number);
     show(c);
     return NULL;
 }
@@ -957,7 +958,7 @@ static struct status *lock_cluster(struct cluster *c)
     if (c->lock_fd < 0) {
         st = status_new(IO, "cannot open \"%s\": %s", path, strerror(errno));
     } else if (flock(c->lock_fd, LOCK_EX | LOCK_NB) != 0) {
-        st = status_new(UNAVAILABLE, "another \"sherd local\" command works on \"%s\"", c->dir);
+        st = status_new(UNAVAILABLE, "another \"sherd local\" command is using \"%s\"", c->dir);
     }
     mem_free(path);
     return st;
@@ -985,7 +986,7 @@ static struct status *open_cluster(const struct arguments *a, struct cluster *c)
     if (a->is_secure && !c->is_secure) {
         return status_hint(
             status_new(INVALID, "the cluster in \"%s\" was made without --secure", c->dir),
-            "Choose another folder with --dir.");
+            "Choose another directory with --dir.");
     }
     char *certs = mem_printf("%s/certs", c->dir); /* its own, whatever the user has for others */
     (void)setenv(CERTS_VARIABLE, c->is_secure ? certs : "", 1);
@@ -993,18 +994,18 @@ static struct status *open_cluster(const struct arguments *a, struct cluster *c)
     mem_free(certs);
     if (!c->exists && !is_up) {
         return status_hint(status_new(NOT_FOUND, "there is no cluster in \"%s\"", c->dir),
-                           "\"sherd local up\" makes one; --dir names another folder.");
+                           "\"sherd local up\" creates one; --dir names another directory.");
     }
     if (c->exists && is_up && a->nodes != 0 && a->nodes != c->founder_count &&
         a->nodes != member_count(c)) {
         return status_hint(status_new(INVALID, "the cluster in \"%s\" has %d nodes, not %ld",
                                       c->dir, member_count(c), a->nodes),
-                           "Leave --nodes out, or choose another folder with --dir.");
+                           "Leave --nodes out, or choose another directory with --dir.");
     }
     if (c->exists && is_up && a->sql_port != 0 && a->sql_port != c->sql_port) {
         return status_hint(status_new(INVALID, "the cluster in \"%s\" has SQL port %u, not %u",
                                       c->dir, c->sql_port, a->sql_port),
-                           "Leave --sql-port out, or choose another folder with --dir.");
+                           "Leave --sql-port out, or choose another directory with --dir.");
     }
     if (c->sql_port + PORTS_PER_NODE * (c->node_count - 1) + PORT_HTTP > 65535) {
         return status_new(INVALID, "%d nodes from port %u on need ports above 65535", c->node_count,
@@ -1066,7 +1067,8 @@ static int parse(int argc, char **argv, struct arguments *a)
         }
     }
     if (optind == argc) {
-        return usage_error("local", "one of up, status, down, kill, start, add, remove is missing");
+        return usage_error("local",
+                           "expected a subcommand: up, status, down, kill, start, add or remove");
     }
     a->command = argv[optind++];
     bool has_number = strcmp(a->command, "kill") == 0 || strcmp(a->command, "start") == 0 ||
@@ -1083,10 +1085,10 @@ static int parse(int argc, char **argv, struct arguments *a)
         return usage_error("local", "unexpected argument \"%s\"", argv[optind]);
     }
     if (strcmp(a->command, "up") != 0 && (a->nodes != 0 || a->sql_port != 0)) {
-        return usage_error("local", "--nodes and --sql-port belong to up");
+        return usage_error("local", "--nodes and --sql-port are options of up");
     }
     if (strcmp(a->command, "up") != 0 && a->postgres != 0) {
-        return usage_error("local", "--postgres belongs to up");
+        return usage_error("local", "--postgres is an option of up");
     }
     return EXIT_OK;
 }

@@ -131,7 +131,7 @@ static void print_progress(const struct command *c, const struct left *first, co
            l->leads == 1 ? "" : "s");
     if (c->request.action == ACTION(REMOVE)) {
         printf(", %zu replica%s%s", l->replicas, l->replicas == 1 ? "" : "s",
-               l->is_member ? ", its seat in the metadata group" : "");
+               l->is_member ? ", its membership in the metadata group" : "");
     }
     printf(" left");
     print_copied(first, l, seconds);
@@ -150,7 +150,8 @@ static struct status *await(struct command *c)
     for (int failed = 0;; (void)usleep(POLL_US)) {
         struct status *st = look(c, &spare, &now);
         if (st != NULL && ++failed == FAILED_LOOKS_MAX) {
-            return status_hint(st, "The cluster goes on with it: run the command again to watch.");
+            return status_hint(
+                st, "The operation continues in the cluster. Run the command again to watch it.");
         }
         if (status_consume(st)) {
             continue;
@@ -158,7 +159,7 @@ static struct status *await(struct command *c)
         failed = 0;
         if (now.is_gone) {
             printf("Node %" PRIu64
-                   " is removed. Its server ends; its data directory can be deleted.\n",
+                   " is removed. Its server shuts down, and its data directory can be deleted.\n",
                    id);
             return NULL;
         }
@@ -185,8 +186,9 @@ static struct status *await(struct command *c)
         }
         if (time(NULL) - moved > LEADERS_S) {
             return status_hint(
-                status_new(TIMEOUT, "no other node takes the leaderships of node %" PRIu64, id),
-                "Look at \"sherd status\"; \"sherd node keep %" PRIu64 "\" ends the drain.", id);
+                status_new(TIMEOUT, "no other node can take over leadership from node %" PRIu64,
+                           id),
+                "Check \"sherd status\". \"sherd node keep %" PRIu64 "\" cancels the drain.", id);
         }
     }
 }
@@ -252,10 +254,10 @@ static int parse(int argc, char **argv, struct command *c)
                 : strcmp(what, "remove") == 0 || is_replace ? ACTION(REMOVE)
                                                             : ACTION(NONE);
     if (q->action == ACTION(NONE) || !parse_number(argv[optind + 1], 1, INT32_MAX, &node)) {
-        return usage_error("node", "say drain, remove, replace or keep, and the number of a node");
+        return usage_error("node", "expected drain, remove, replace or keep, and a node id");
     }
     if ((q->successor != 0 && !is_replace) || (q->pause_ms != 0 && q->action != ACTION(DRAIN))) {
-        return usage_error("node", "--by belongs to replace, --for to drain");
+        return usage_error("node", "--by is an option of replace, and --for of drain");
     }
     q->node_id = (uint64_t)node;
     q->pause_ms = q->pause_ms != 0 ? q->pause_ms : PAUSE_DEFAULT_MS;
@@ -273,7 +275,7 @@ static int set_members(const struct command *c)
     if (st != NULL) {
         return cluster_report(st);
     }
-    printf("The metadata group gets %u members, as far as nodes have that role.\n", q.voters);
+    printf("The metadata group gets %u members, if enough nodes have that role.\n", q.voters);
     return EXIT_OK;
 }
 

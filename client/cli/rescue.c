@@ -91,8 +91,8 @@ static void print_loss(const Sherd__V1__RescuedShard *x)
     if (x->shard_id == METADATA_GROUP) {
         printf("  metadata: the copy of node %" PRIu64 ", as of about ", x->node_id);
         print_moment(x->last_commit);
-        printf("; repeat later schema changes, in their order. Roles, passwords and grants have "
-               "gone back too: check who may log in");
+        printf("; repeat later schema changes, in their order. Roles, passwords and grants were "
+               "rolled back too: check who may log in");
     } else if (x->node_id == 0) {
         printf("  shard %" PRIu64 ": NO COPY was left", x->shard_id);
     } else if (x->last_commit == 0) {
@@ -144,11 +144,11 @@ static void print_restores(const Sherd__V1__MetaStatusReply *r)
         }
     }
     if (told[0] != '\0') {
-        printf("If an archive reaches further than these commits, this restores what it had before "
+        printf("If an archive is more recent than these commits, this restores what it had before "
                "the loss:\n%s",
                told);
     } else {
-        printf("If you have backups that reach further than these commits, RESTORE them AT "
+        printf("If you have backups that are more recent than these commits, RESTORE them AT "
                "'" MOMENT_BEFORE "%s'.\n",
                time);
     }
@@ -164,7 +164,7 @@ void cluster_print_losses(const Sherd__V1__MetaStatusReply *r)
         print_loss(r->rescued[i]);
     }
     print_restores(r);
-    printf("\"sherd rescue --acknowledge\" ends this notice.\n");
+    printf("\"sherd rescue --acknowledge\" clears this notice.\n");
 }
 
 static struct status *await(const struct command *c)
@@ -174,11 +174,12 @@ static struct status *await(const struct command *c)
         Sherd__V1__MetaStatusReply *r;
         struct status *st = cluster_status(c->host, c->port, CALL_MS, a, &r);
         if (st != NULL) {
-            return status_hint(st, "The cluster goes on with it: see \"sherd status\".");
+            return status_hint(st, "The operation continues in the cluster: see \"sherd status\".");
         }
         if (r->rescue[0] == '\0') {
             cluster_print_losses(r);
-            printf("\nThe cluster serves. Let new nodes join: it grows back to three copies.\n");
+            printf(
+                "\nThe cluster is available. Add new nodes, and it returns to three replicas.\n");
             return NULL;
         }
         if (strcmp(was, r->rescue) != 0) {
@@ -207,8 +208,8 @@ static struct status *run(const struct command *c)
         return NULL;
     }
     if (c->request.accept_loss) {
-        printf("The nodes are given up. WIPE THEIR DISKS: started together, they would be a second "
-               "cluster.\n");
+        printf("The nodes are declared lost. WIPE THEIR DISKS: started together, they would form a "
+               "second cluster.\n");
         return await(c);
     }
     for (size_t i = 0; i < r->n_shards; i++) {
@@ -276,7 +277,8 @@ int command_rescue(int argc, char **argv)
         }
     }
     if (optind < argc || (q->n_lost > 0) == (q->acknowledge != 0)) {
-        return usage_error("rescue", "name the lost nodes, as in --lost 4,5; or say --acknowledge");
+        return usage_error("rescue",
+                           "name the lost nodes, as in --lost 4,5, or pass --acknowledge");
     }
     if (q->accept_loss && q->cluster_name[0] == '\0') {
         return usage_error("rescue", "--accept-loss needs --cluster and the cluster's name");

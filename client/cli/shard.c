@@ -75,7 +75,7 @@ static struct status *announce(struct command *c, Sherd__V1__SplitShardRequest *
            cluster_bytes_text(s != NULL ? cluster_bytes_of(r, s) : 0, size, sizeof(size)),
            c->dry_run ? "would" : "is to");
     if (cut != NULL) {
-        printf("cut before key ");
+        printf("split before key ");
         for (size_t i = 0; i < plan->key.len; i++) {
             printf("%02x", plan->key.data[i]);
         }
@@ -174,10 +174,11 @@ static struct status *place(struct command *c)
     TRY(call(c, "/sherd.v1.Admin/PlaceShard", q));
     struct status *st = await(c);
     if (st != NULL) {
-        return status_hint(st, "The cluster goes on with it: run the command again to watch.");
+        return status_hint(
+            st, "The operation continues in the cluster. Run the command again to watch it.");
     }
     printf("Shard %" PRIu64 " %s node %" PRIu64
-           ", and stays so until \"sherd shard release %" PRIu64 "\".\n",
+           ", and is pinned until \"sherd shard release %" PRIu64 "\".\n",
            q->shard_id, q->leader != 0 ? "is led by" : "has moved to",
            q->leader != 0 ? q->leader : q->to_node, q->shard_id);
     return NULL;
@@ -186,7 +187,7 @@ static struct status *place(struct command *c)
 static struct status *release(struct command *c)
 {
     TRY(call(c, "/sherd.v1.Admin/PlaceShard", &c->place));
-    printf("Shard %" PRIu64 " is balanced with the others.\n", c->place.shard_id);
+    printf("Shard %" PRIu64 " is unpinned, and takes part in rebalancing.\n", c->place.shard_id);
     return NULL;
 }
 
@@ -199,8 +200,9 @@ static struct status *balance(struct command *c)
     return NULL;
 }
 
-static const char *const phases[] = {"the replicas come to the same nodes", "the second shard ends",
-                                     "the first shard grows", "the second shard goes on"};
+static const char *const phases[] = {"moving the replicas to the same nodes",
+                                     "closing the second shard", "extending the first shard",
+                                     "reopening the second shard"};
 
 /* NULL: the shard has no such job. */
 static const char *merge_step(const Sherd__V1__MetaStatusReply *r, uint64_t shard_id)
@@ -208,7 +210,7 @@ static const char *merge_step(const Sherd__V1__MetaStatusReply *r, uint64_t shar
     for (size_t i = 0; i < r->n_merges; i++) {
         size_t phase = (size_t)r->merges[i]->phase;
         if (r->merges[i]->shard_id == shard_id && phase < sizeof(phases) / sizeof(phases[0])) {
-            return i > 0 ? "another merge goes first" : phases[phase];
+            return i > 0 ? "waiting for another merge" : phases[phase];
         }
     }
     return NULL;
@@ -230,7 +232,7 @@ static struct status *await_merge(const struct command *c, const Sherd__V1__Meta
         }
         const char *now = merge_step(r, q->shard_id);
         if (now == NULL) {
-            return status_hint(status_new(CONFLICT, "the merge was given up: %s",
+            return status_hint(status_new(CONFLICT, "the merge was aborted: %s",
                                           r->merge_error[0] != '\0'
                                               ? r->merge_error
                                               : "the metadata leader has changed"),
@@ -259,7 +261,7 @@ static struct status *merge(struct command *c)
     q.shard_id = c->place.shard_id;
     q.dry_run = true;
     TRY(ask_merge(c, &q, &plan));
-    printf("Shard %" PRIu64 " %s take in shard %" PRIu64
+    printf("Shard %" PRIu64 " %s absorb shard %" PRIu64
            ": %s together, %u replica%s to move first.\n",
            q.shard_id, c->dry_run ? "would" : "is to", plan->right,
            cluster_bytes_text(plan->bytes, size, sizeof(size)), plan->moves,
@@ -353,8 +355,8 @@ int command_shard(int argc, char **argv)
     }
     const struct verb *v = take_words(&c, argc - optind, argv + optind);
     if (v == NULL) {
-        return usage_error("shard", "say list; balance on or off; or split, merge, move, lead or "
-                                    "release, and the number of a shard");
+        return usage_error("shard", "expected list; balance on or off; or split, merge, move, lead "
+                                    "or release, and a shard id");
     }
     if (c.dry_run && !v->has_dry_run) {
         return usage_error("shard", "%s has no --dry-run", v->name);
@@ -362,8 +364,9 @@ int command_shard(int argc, char **argv)
     bool is_move = strcmp(v->name, "move") == 0, is_lead = strcmp(v->name, "lead") == 0;
     if ((c.place.from_node != 0) != is_move || (c.place.to_node != 0) != is_move ||
         (c.place.leader != 0) != is_lead || (c.at != NULL && v->run != split)) {
-        return usage_error("shard",
-                           "move needs --from and --to, lead needs --node; --at belongs to split");
+        return usage_error(
+            "shard",
+            "move needs --from and --to, lead needs --node, and --at is an option of split");
     }
     c.arena = arena_create(0);
     struct status *st = v->run(&c);

@@ -305,7 +305,7 @@ static bool run_pset(struct shell *sh, const char *argument)
         sh->format.is_unaligned = !is_aligned;
     } else {
         return shell_complain(
-            "\\pset: say format aligned|unaligned|csv, null TEXT or pager on|off");
+            "\\pset: expected format aligned|unaligned|csv, null TEXT or pager on|off");
     }
     return true;
 }
@@ -347,9 +347,9 @@ static const struct command commands[] = {
     {"dn", "", "schemas", run_dn},
     {"du", "[PATTERN]", "roles", run_du},
     {"l", "", "databases", run_l},
-    {"c", "[DATABASE]", "connect to another database, or anew", run_c},
+    {"c", "[DATABASE]", "connect to another database, or reconnect", run_c},
     {"connect", "[DATABASE]", "the same", run_c},
-    {"conninfo", "", "where the connection is", run_conninfo},
+    {"conninfo", "", "show the current connection", run_conninfo},
     {"i", "FILE", "run a file", run_i},
     {"g", "[FILE | |COMMAND]", "send the statement, or the last one again", run_g},
     {"gx", "[FILE | |COMMAND]", "the same, with one line for each column", run_gx},
@@ -357,14 +357,14 @@ static const struct command commands[] = {
     {"watch", "[SECONDS]", "repeat it until Ctrl-C or an error", run_watch},
     {"e", "[FILE]", "edit it, or a file, and run what is saved", run_e},
     {"p", "", "print it", run_p},
-    {"r", "", "drop the statement that has begun", run_r},
+    {"r", "", "clear the query buffer", run_r},
     {"copy", "... FROM|TO FILE", "COPY with a file of this machine", run_copy},
-    {"o", "[FILE | |COMMAND]", "where results go", run_o},
+    {"o", "[FILE | |COMMAND]", "send results to a file", run_o},
     {"pset", "NAME VALUE", "format aligned|unaligned|csv, null TEXT, pager on|off", run_pset},
     {"x", "[on|off]", "one line for each column", run_x},
     {"a", "[on|off]", "unaligned output", run_a},
     {"t", "[on|off]", "rows only", run_t},
-    {"timing", "[on|off]", "tell how long statements take", run_timing},
+    {"timing", "[on|off]", "show how long statements take", run_timing},
     {"echo", "TEXT", "print a text", run_echo},
     {"set", "[NAME [VALUE]]", "set a variable, such as ON_ERROR_STOP, or list all", run_set},
     {"unset", "NAME", "remove one", run_unset},

@@ -346,7 +346,8 @@ static void print_lost_majorities(const status_reply *r)
         printf("So have %zu more shards.\n", lost - SHOWN_MAX);
     }
     if (lost > 0) {
-        printf("Start those nodes. If their disks are lost for good, see \"sherd help rescue\".\n");
+        printf(
+            "Start those nodes. If their disks are permanently lost, see \"sherd help rescue\".\n");
     }
 }
 
@@ -401,7 +402,7 @@ static void print_tables(const status_reply *r)
         }
     }
     if (r->rescue[0] != '\0') {
-        printf("\nA rescue is under way: %s\n", r->rescue);
+        printf("\nA rescue is in progress: %s\n", r->rescue);
     }
     cluster_print_losses(r);
 }

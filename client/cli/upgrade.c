@@ -93,15 +93,14 @@ static int print_text(const status_reply *r)
     table_finish(t, false);
     printf("\nThe cluster is at version %u", now);
     if (now >= newest) {
-        printf(": no upgrade is under way.\n");
+        printf(": no upgrade is in progress.\n");
     } else if (behind > 0) {
-        printf(", the new release is version %u: %zu node%s to upgrade.\n"
-               "Until then each node may go back to the old release.\n",
+        printf(", the new release is version %u: %zu node%s to upgrade.\nUntil then each node can "
+               "be rolled back to the old release.\n",
                newest, behind, behind == 1 ? "" : "s");
     } else {
-        printf(", all nodes know %u.\n"
-               "\"sherd upgrade finish\" switches its new features on; there is no way back to the "
-               "old release after it.\n",
+        printf(", all nodes support %u.\n\"sherd upgrade finish\" enables its new features; after "
+               "that, a rollback to the old release is impossible.\n",
                newest);
     }
     return EXIT_OK;
@@ -151,7 +150,7 @@ static int finish(struct options *o)
     if (st != NULL) {
         code = cluster_report(st);
     } else {
-        printf("The cluster is at version %u. Older releases cannot take part any more.\n",
+        printf("The cluster is at version %u. Older releases can no longer join it.\n",
                ((const Sherd__V1__MetaUpgradeReply *)reply)->cluster_version);
     }
     arena_destroy(a);
@@ -173,7 +172,7 @@ int command_upgrade(int argc, char **argv)
             break;
         case 'p':
             if (!parse_port(optarg, &o.port)) {
-                return usage_error("upgrade", "\"%s\" is no port", optarg);
+                return usage_error("upgrade", "\"%s\" is not a port", optarg);
             }
             break;
         case 'j':
@@ -181,7 +180,7 @@ int command_upgrade(int argc, char **argv)
             break;
         case 'w':
             if (!parse_number(optarg, 1, INT32_MAX, &node) || o.without_count == WITHOUT_MAX) {
-                return usage_error("upgrade", "\"%s\" is no node", optarg);
+                return usage_error("upgrade", "\"%s\" is not a node id", optarg);
             }
             o.without[o.without_count++] = (uint64_t)node;
             break;
@@ -196,5 +195,5 @@ int command_upgrade(int argc, char **argv)
     if (strcmp(what, "finish") == 0 && !o.is_json) {
         return finish(&o);
     }
-    return usage_error("upgrade", "say what to do: status or finish");
+    return usage_error("upgrade", "expected a subcommand: status or finish");
 }

@@ -294,8 +294,10 @@ sherd_error *sherd_connect(const struct sherd_options *options, sherd_connection
     if (st == NULL) {
         bool is_whole =
             o.cert_file == NULL ? o.key_file == NULL : o.key_file != NULL && o.ca_file != NULL;
-        st = is_whole ? tls_pem_read(o.ca_file, o.cert_file, o.key_file, &c->pem)
-                      : status_new(INVALID, "cert_file and key_file need each other, and ca_file");
+        st = is_whole
+                 ? tls_pem_read(o.ca_file, o.cert_file, o.key_file, &c->pem)
+                 : status_new(INVALID,
+                              "cert_file and key_file must be given together, and with ca_file");
     }
     if (st == NULL) {
         st = connection_ensure(c);

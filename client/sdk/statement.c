@@ -297,7 +297,7 @@ static struct status *stream_error(sherd_result *r, struct status *st)
     }
     struct status *unknown =
         status_detail(status_sql(UNKNOWN_OUTCOME, "08007", "%s while a statement ran", st->message),
-                      "The statement may have been done or not.");
+                      "The statement may or may not have taken effect.");
     status_free(st);
     return unknown;
 }
@@ -484,7 +484,7 @@ static struct status *copy_end(sherd_result *r, const char *failure)
 
 static struct status *no_copy(void)
 {
-    return status_sql(INVALID, "55000", "no COPY takes data");
+    return status_sql(INVALID, "55000", "no COPY FROM STDIN is in progress");
 }
 
 enum sherd_copy sherd_copy_direction(const sherd_result *r)
@@ -544,7 +544,7 @@ static struct status *next_row(sherd_result *r, int *out_has_row)
         if (r->row < r->message->n_rows) {
             const Sherd__V1__Row *row = r->message->rows[r->row++];
             if (row->n_values != r->column_count) {
-                return status_new(CORRUPT, "a row of %zu values for %zu columns came",
+                return status_new(CORRUPT, "received a row of %zu values for %zu columns",
                                   row->n_values, r->column_count);
             }
             r->current = row;

@@ -164,9 +164,8 @@ static struct status *check_removal(struct meta_server *s, const struct sched_vi
     const Sherd__V1__NodeDesc *next = sched_node(v, successor);
     if (successor != 0 && (next == NULL || next == n || next->state != STATE(LIVE) ||
                            !meta_node_alive(s, successor))) {
-        return status_hint(
-            REFUSE("node %" PRIu64 " cannot take the place of node %" PRIu64, successor, id),
-            "It must be another node that has joined and is up.");
+        return status_hint(REFUSE("node %" PRIu64 " cannot replace node %" PRIu64, successor, id),
+                           "It must be another node that has joined and is up.");
     }
     for (size_t i = 0; i < v->shard_count; i++) {
         if (sched_has_replica(v->shards[i], id)) {
@@ -199,7 +198,8 @@ static struct status *decide(struct meta_server *s, const struct sched_view *v,
     switch (q->action) {
     case ACTION(DRAIN):
         if (q->pause_ms == 0 || q->pause_ms > PAUSE_MS_MAX) {
-            return status_new(INVALID, "a node is drained for a week at most, and not for no time");
+            return status_new(INVALID,
+                              "the duration of a drain must be above zero and at most a week");
         }
         n->paused_until_ms = (uint64_t)loop_wall_ms(s->loop) + q->pause_ms;
         return NULL;
@@ -240,7 +240,7 @@ static struct status *node_evaluate(struct meta_op *base, struct meta_batch *b)
         n->paused_until_ms = 0;
         n->gone_at_ms = (uint64_t)loop_wall_ms(base->server->loop);
     } else {
-        st = status_new(CONFLICT, "node %" PRIu64 " is kept after all", op->node_id);
+        st = status_new(CONFLICT, "node %" PRIu64 " stays in service", op->node_id);
     }
     if (st == NULL) {
         struct buf key = {0};

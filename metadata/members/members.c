@@ -223,7 +223,7 @@ static struct status *promote(struct fiber *f, struct change *c, Sherd__V1__Repl
     TRY(group_promote(f, c->s->group, r->replica_id));
     r->role = VOTER;
     TRY(put(f, c));
-    LOGI("scheduler", "node %" PRIu64 " has a vote in the metadata group", r->node_id);
+    LOGI("scheduler", "node %" PRIu64 " is a voter in the metadata group", r->node_id);
     return NULL;
 }
 
@@ -340,7 +340,9 @@ static struct status *step(struct fiber *f, struct change *c)
         return hand_over(f, c);
     }
     if (is_oracle_to_move(c)) {
-        LOGI("scheduler", "node %" PRIu64 " is to lead the metadata group, by the oracle's region",
+        LOGI("scheduler",
+             "node %" PRIu64
+             " will lead the metadata group, because of the timestamp oracle's region",
              c->heir->node_id);
         c->m->oracle_rests_until_ns = loop_now_ns(c->s->loop) + ms_to_ns(ORACLE_REST_MS);
         return hand_over(f, c);

@@ -95,9 +95,10 @@ static struct status *join_known(const Sherd__V1__NodeDesc *asked, const Sherd__
     }
     if (known->data_id != 0 && known->data_id != asked->data_id) {
         return status_hint(
-            status_detail(
-                status_new(DENIED, "node %" PRIu64 " is known with another data directory", id),
-                "Its data would be missing in groups that count on it."),
+            status_detail(status_new(DENIED,
+                                     "node %" PRIu64 " is registered with another data directory",
+                                     id),
+                          "Raft groups that rely on its data would be missing it."),
             "If the old data is lost, remove node %" PRIu64
             " from the cluster and let this one join with another node id.",
             id);

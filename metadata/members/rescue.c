@@ -106,7 +106,7 @@ void sched_rescue_status(struct meta_sched *m, struct arena *a, Sherd__V1__MetaS
         a, stage == RESCUE_NONE         ? ""
            : stage == RESCUE_METADATA   ? "name the lost nodes with \"sherd rescue --lost\""
            : m->rescue_waits[0] != '\0' ? m->rescue_waits
-                                        : "the nodes are asked what they have");
+                                        : "collecting the state of the nodes");
 }
 
 /* ---- the metadata group ---- */
@@ -173,7 +173,7 @@ static struct status *rescue_group(struct fiber *f, struct group_host *h,
     if (status_is(st, STATUS_NOT_FOUND)) {
         status_free(st);
         return status_hint(
-            REFUSE("node %" PRIu64 " is no member of the metadata group", node->node_id),
+            REFUSE("node %" PRIu64 " is not a member of the metadata group", node->node_id),
             "Try the other nodes. If no member is left, restore a backup into a new cluster.");
     }
     TRY(st);
@@ -269,8 +269,9 @@ static struct status *check_node(const struct order *o, const Sherd__V1__NodeDes
     bool is_given_up = stage == RESCUE_METADATA && meta_node_seen(s, id) == NULL;
     if (o->q->accept_loss && !is_given_up && silent_ms < needed_ms) {
         return status_hint(
-            REFUSE("node %" PRIu64 " has been silent for only %" PRIu64 " s", id, silent_ms / 1000),
-            "It may come back with all that it has. A node is given up after %" PRIu64 " s.",
+            REFUSE("node %" PRIu64 " has been unreachable for only %" PRIu64 " s", id,
+                   silent_ms / 1000),
+            "It may come back with its data. A node can be declared lost after %" PRIu64 " s.",
             needed_ms / 1000);
     }
     return NULL;
@@ -337,7 +338,7 @@ static struct status *give_up(struct meta_batch *b, const struct order *o,
     list_shards(o, &b->work, v);
     if (o->reply->n_shards == 0 && stage == RESCUE_NONE) {
         return status_hint(REFUSE("every shard has its majority: there is nothing to rescue"),
-                           "\"sherd node remove\" takes a dead node out without a loss.");
+                           "\"sherd node remove\" removes a dead node without losing data.");
     }
     if (!o->q->accept_loss) {
         return NULL;
@@ -350,7 +351,7 @@ static struct status *give_up(struct meta_batch *b, const struct order *o,
         n->gone_at_ms = (uint64_t)loop_wall_ms(o->s->loop);
         meta_batch_put(b, meta_key_in(o->a, META_PREFIX_NODE, o->q->lost[i], 8),
                        pb_pack_in(n, o->a));
-        LOGW("metadata", "rescue: node %" PRIu64 " is given up; wipe its disk", o->q->lost[i]);
+        LOGW("metadata", "rescue: node %" PRIu64 " is declared lost; wipe its disk", o->q->lost[i]);
     }
     put_stage(b, stage == RESCUE_METADATA || stage == RESCUE_ALL ? RESCUE_ALL : RESCUE_SHARDS);
     return NULL;
@@ -361,7 +362,7 @@ static struct status *decide(struct meta_batch *b, void *ctx)
     const struct order *o = ctx;
     if (o->q->acknowledge) {
         if (rescue_stage_of(&b->work) != RESCUE_NONE) {
-            return REFUSE("the rescue has not ended");
+            return REFUSE("the rescue has not finished");
         }
         meta_batch_delete_prefix(b, slice_str(META_PREFIX_RESCUED));
         return NULL;
@@ -391,8 +392,9 @@ struct status *meta_handle_rescue(struct fiber *f, struct rpc_context *ctx, cons
                       (const char *)name.data, o.q->cluster_name);
     }
     if (loop_now_ns(s->loop) - s->leader_since_ns < ms_to_ns(META_HEARD_MS)) {
-        return status_new(UNAVAILABLE,
-                          "this leader has yet to hear who is up"); /* it is asked again */
+        return status_new(
+            UNAVAILABLE,
+            "this leader does not know yet which nodes are up"); /* it is asked again */
     }
     return meta_decide(f, s, decide, &o);
 }

@@ -41,11 +41,12 @@ struct status *upgrade_check_join(const struct meta_batch *b, const Sherd__V1__N
         return NULL;
     }
     struct status *st = status_new(
-        DENIED, "this release of sherd knows cluster versions %u to %u, the cluster is at %u", from,
-        knows_to(n), now);
+        DENIED, "this release of sherd supports cluster versions %u to %u, the cluster is at %u",
+        from, knows_to(n), now);
     return now > knows_to(n)
                ? status_hint(st, "Start the release that the other nodes run.")
-               : status_hint(st, "Upgrade by the releases in between, and finish each upgrade.");
+               : status_hint(st,
+                             "Upgrade through the releases in between, and finish each upgrade.");
 }
 
 /* ---- finish ---- */
@@ -121,11 +122,11 @@ static struct status *finish_evaluate(struct meta_op *base, struct meta_batch *b
         op->version = m.all;
     } else if (m.any > op->version) {
         return status_hint(
-            status_detail(status_sql(INVALID, "55000",
-                                     "node %" PRIu64 " has not been started with the new release",
-                                     m.behind),
-                          "It knows cluster versions up to %u, others up to %u.", m.all, m.any),
-            "Upgrade it. If it is down for good: sherd upgrade finish --without %" PRIu64,
+            status_detail(
+                status_sql(INVALID, "55000",
+                           "node %" PRIu64 " has not been started with the new release", m.behind),
+                "It supports cluster versions up to %u, other nodes up to %u.", m.all, m.any),
+            "Upgrade it. If it is permanently down, run: sherd upgrade finish --without %" PRIu64,
             m.behind);
     }
     return NULL;
@@ -146,8 +147,8 @@ struct status *meta_handle_upgrade(struct fiber *f, struct rpc_context *ctx, con
     mem_free(op);
     if (reply->cluster_version > before) {
         LOGI("metadata",
-             "the upgrade is finished: the cluster is at version %u, older releases "
-             "cannot take part any more",
+             "the upgrade is finished: the cluster is at version %u, and older releases can no "
+             "longer join it",
              reply->cluster_version);
     }
     *out_reply = reply;
@@ -174,7 +175,7 @@ struct status *sched_upgrade(struct fiber *f, struct meta_sched *m)
     } else if (now - m->upgrade_since_ns > REMIND_NS) {
         m->upgrade_since_ns = now;
         LOGW("scheduler", "all nodes have run the new release for a day: finish the upgrade with "
-                          "\"sherd upgrade finish\"; until then its new features wait");
+                          "\"sherd upgrade finish\"; until then its new features are disabled");
     }
     return NULL;
 }

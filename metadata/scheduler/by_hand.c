@@ -34,7 +34,7 @@ static struct status *replace(struct fiber *f, struct meta_client *c, struct sli
     txn.n_deletes = value.len == 0;
     TRY(meta_txn(f, c, &txn, &is_done, &revision));
     return is_done ? meta_wait_revision(f, c, revision)
-                   : status_new(CONFLICT, "another command has changed the shard meanwhile");
+                   : status_new(CONFLICT, "another command has changed the shard concurrently");
 }
 
 struct status *shard_named(struct fiber *f, struct meta_client *c, uint64_t shard_id,
@@ -107,7 +107,7 @@ static struct status *check_move(const Sherd__V1__MetaStatusReply *r, const stru
         return status_hint(REFUSE("shard %" PRIu64 " is still to move from node %" PRIu64
                                   " to node %" PRIu64,
                                   s->shard_id, was.from, was.to),
-                           "\"sherd shard release %" PRIu64 "\" takes that back.", s->shard_id);
+                           "\"sherd shard release %" PRIu64 "\" cancels that move.", s->shard_id);
     }
     TRY(need_voter(s, move.from));
     if (votes_on(s, move.to)) {
@@ -207,8 +207,9 @@ struct status *meta_voters_set(struct fiber *f, struct meta_client *c, uint32_t 
 
 static struct status *stays_whole(uint64_t shard_id)
 {
-    return status_hint(REFUSE("shard %" PRIu64 " cannot be split there", shard_id),
-                       "A reference table, and a bucket that co-located tables share, stay whole.");
+    return status_hint(
+        REFUSE("shard %" PRIu64 " cannot be split there", shard_id),
+        "A reference table, and a bucket that co-located tables share, are never split.");
 }
 
 struct status *shard_split_at(struct fiber *f, struct meta_client *c, uint64_t shard_id,

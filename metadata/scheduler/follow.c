@@ -144,7 +144,7 @@ static void consider_staying(const struct pass *p, const Sherd__V1__ShardDesc *d
     struct sched_shard *ss = sched_shard_get(p->m, d->shard_id);
     if (ss->pull.asked_ns != 0 && ss->moved_ns >= ss->pull.asked_ns) { /* also a try in vain */
         rest_begin(p, d->shard_id);
-        LOGI("scheduler", "the lead of shard %" PRIu64 " follows its load to node %" PRIu64,
+        LOGI("scheduler", "the leadership of shard %" PRIu64 " follows its load to node %" PRIu64,
              d->shard_id, ss->pull.node);
     }
     ss->pull.asked_ns = 0;
@@ -234,7 +234,7 @@ struct status *sched_follow(struct fiber *f, struct meta_sched *m)
         return NULL;
     }
     rest_begin(&p, META_GROUP_ID);
-    LOGI("scheduler", "the lead of the metadata group follows the load to node %" PRIu64,
+    LOGI("scheduler", "the leadership of the metadata group follows the load to node %" PRIu64,
          m->pull.node);
     return group_transfer(f, p.s->group, heir);
 }

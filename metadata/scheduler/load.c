@@ -344,7 +344,8 @@ static struct status *split_hot(struct fiber *f, struct meta_sched *m, struct sc
     if (key.len == 0 || !may_split(m, ss, reply->cut_percent)) {
         return NULL;
     }
-    LOGI("scheduler", "shard %" PRIu64 " takes %" PRId64 " %% of a loop, and is split by its load",
+    LOGI("scheduler",
+         "shard %" PRIu64 " uses %" PRId64 " %% of an event loop, and is split by its load",
          ss->shard_id, ss->heat.cpu_us / PERCENT);
     TRY(split_held(f, m, ss, key, leader_for_half(m, ss), a));
     metric_add(load_splits_metric(), 1);
@@ -436,8 +437,8 @@ static void consider_transfer(const struct pass *p, struct sched_shard *ss)
     }
     if (best != 0 && sched_is_free(m, ss)) {
         LOGI("scheduler",
-             "node %" PRIu64 " is busy: the lead of shard %" PRIu64 " moves to node %" PRIu64, from,
-             ss->shard_id, best);
+             "node %" PRIu64 " is busy: the leadership of shard %" PRIu64 " moves to node %" PRIu64,
+             from, ss->shard_id, best);
         note_load_move(p, ss, from);
         leaders_start(m, ss, best);
     }

@@ -170,7 +170,7 @@ static struct status *check(const struct pair *p)
                       bytes_of_both(p) >> 20, max_mb);
     }
     if (history_is_short(p->m->server, p->left) || history_is_short(p->m->server, p->right)) {
-        return status_hint(REFUSE("a table there keeps less of its past than others"),
+        return status_hint(REFUSE("a table in it has a shorter gc_ttl than the others"),
                            "Reset its gc_ttl, and wait for storage.gc_ttl to pass.");
     }
     TRY(check_nodes(p, p->left));
@@ -195,7 +195,7 @@ static struct status *find(struct pair *p, uint64_t shard_id)
                          &sherd__v1__shard_desc__descriptor, p->a);
     return p->right != NULL && p->right->range != NULL
                ? NULL
-               : status_new(CORRUPT, "the shard map has a hole");
+               : status_new(CORRUPT, "the shard map has a gap");
 }
 
 /* ---- changes of the space ---- */
@@ -355,7 +355,7 @@ static struct status *carry_out(struct fiber *f, struct pair *p)
     ss->grown_until_ns = loop_now_ns(m->server->loop) + ms_to_ns(REPORTED_MS);
     m->closed_ts = p->closed_ts > m->closed_ts ? p->closed_ts : m->closed_ts;
     metric_add(metric_counter("sherd_shard_merges_total", NULL, "Merges of two shards"), 1);
-    LOGI("scheduler", "shard %" PRIu64 " has taken in shard %" PRIu64, p->left->shard_id,
+    LOGI("scheduler", "shard %" PRIu64 " has absorbed shard %" PRIu64, p->left->shard_id,
          p->right->shard_id);
     return NULL;
 }
@@ -424,7 +424,7 @@ static struct status *job_run(struct fiber *f, struct pair *p)
     if (st == NULL) {
         bool is_same = slice_eq(sched_end_of(p->left),
                                 slice_make(p->job.split_key.data, p->job.split_key.len));
-        st = !is_same ? REFUSE("it has another neighbour by now")
+        st = !is_same ? REFUSE("its adjacent shard has changed")
              : !p->job.by_hand && !sched_may_balance(p->m->server) ? REFUSE("balancing is off")
                                                                    : check(p);
     }

@@ -164,7 +164,7 @@ static struct status *desc_put(struct fiber *f, struct place *p, Sherd__V1__Shar
     d->epoch++;
     TRY(sched_put_shard(f, p->sched, d, d->epoch - 1, &done));
     if (!done) {
-        return status_new(CONFLICT, "shard %" PRIu64 " has changed meanwhile", d->shard_id);
+        return status_new(CONFLICT, "shard %" PRIu64 " was changed concurrently", d->shard_id);
     }
     return NULL;
 }

@@ -128,9 +128,9 @@ static struct status *mark(struct fiber *f, struct check *c)
         }
         TRY(back_off(f, &pause_ms));
     }
-    return status_hint(status_new(UNAVAILABLE, "shard %" PRIu64 " has no leader that answers",
-                                  c->request.shard_id),
-                       "\"sherd status\" shows the nodes of its replicas.");
+    return status_hint(
+        status_new(UNAVAILABLE, "shard %" PRIu64 " has no reachable leader", c->request.shard_id),
+        "\"sherd status\" shows the nodes of its replicas.");
 }
 
 static struct status *ask_for_result(struct fiber *f, struct check *c, struct member *m,

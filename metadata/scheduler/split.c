@@ -69,7 +69,7 @@ static struct status *shard_at(const struct omap *map, struct slice key, struct 
     const struct omap_entry *e = omap_floor(map, buf_slice(&at));
     buf_deinit(&at);
     if (e == NULL || !meta_key_has(omap_entry_key(e), META_PREFIX_SHARD)) {
-        return status_new(CORRUPT, "the shard map has a hole");
+        return status_new(CORRUPT, "the shard map has a gap");
     }
     TRY(pb_unpack(&sherd__v1__shard_desc__descriptor, a, omap_entry_value(e), &message));
     *out = message;
@@ -146,7 +146,7 @@ static struct status *intent_evaluate(struct meta_op *base, struct meta_batch *b
         return NULL;
     }
     if (left->range->end.len > 0 && slice_cmp(op->key, pb_slice(left->range->end)) >= 0) {
-        return status_new(CORRUPT, "the shard map has a hole");
+        return status_new(CORRUPT, "the shard map has a gap");
     }
     /* The group may have done a split that the map does not show yet: where a border falls is known
      * again when that one's job has gone. */
@@ -344,7 +344,7 @@ static struct status *split_do(struct fiber *f, struct meta_sched *m, struct sli
         TRY(sched_check(f, m));
         ss = sched_shard_at(m, key);
         if (ss == NULL) {
-            return status_new(CORRUPT, "the shard map has a hole");
+            return status_new(CORRUPT, "the shard map has a gap");
         }
         if (slice_eq(sched_start_of(ss->desc), key)) {
             return NULL;

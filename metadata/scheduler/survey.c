@@ -286,7 +286,8 @@ static void put_group(struct meta_batch *b, struct survey *x, const struct rescu
     loss->rescued_at_ms = (uint64_t)loop_wall_ms(x->m->server->loop);
     rescue_put_loss(b, loss);
     meta_batch_delete(b, meta_key_in(x->a, META_PREFIX_WISH, d->shard_id, 8));
-    LOGW("scheduler", "rescue: shard %" PRIu64 " goes on %s; commits after %" PRIu64 " may be lost",
+    LOGW("scheduler",
+         "rescue: shard %" PRIu64 " continues %s; commits after %" PRIu64 " may be lost",
          d->shard_id, loss->node_id != 0 ? "from one copy" : "without a copy", loss->last_commit);
 }
 
@@ -365,7 +366,7 @@ static struct status *put_map(struct meta_batch *b, void *ctx)
 static struct status *run(struct fiber *f, struct survey *x)
 {
     if (sched_is_placing(x->m)) {
-        return status_new(UNAVAILABLE, "a change of replicas has yet to end");
+        return status_new(UNAVAILABLE, "a change of replicas is still in progress");
     }
     TRY(collect(f, x));
     sort_out(x);

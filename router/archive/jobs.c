@@ -110,8 +110,8 @@ struct status *job_own(struct ddl *d, struct job_run *run)
     run->is_lost |= now == NULL || now->incarnation != run->router->incarnation;
     if (now == NULL || run->is_lost) {
         return status_hint(
-            status_new(UNKNOWN_OUTCOME, "this node has lost sight of job %" PRIu64, run->job->id),
-            "It has ended or goes on elsewhere; see pg_catalog.sherd_jobs.");
+            status_new(UNKNOWN_OUTCOME, "this node has lost track of job %" PRIu64, run->job->id),
+            "It has finished, or continues on another node; see pg_catalog.sherd_jobs.");
     }
     return now->is_cancelled && !run->job->is_cancelled ? &status_cancelled : NULL;
 }
@@ -276,7 +276,7 @@ struct status *job_create(struct ddl *d, const Sherd__V1__ArchiveJob *job, struc
     list_push_back(&r->archiver->runs, &run->link);
     struct status *st = held_job_take(r, &run->held, job->id) /* before a looker sees the record */
                             ? pb_copy(job, a, (void **)&run->job)
-                            : status_new(CONFLICT, "the job is under way already");
+                            : status_new(CONFLICT, "the job is already in progress");
     if (st == NULL) {
         run->job->node_id = r->node_id;
         run->job->incarnation = r->incarnation;

@@ -187,7 +187,7 @@ static struct status *prepare_switch(struct ddl *d, struct move *m)
     for (int i = 0; i < m->n; i++) {
         TRY(catalog_table_by_id(d->catalog, m->v[i].old->id) != NULL
                 ? put_table(d, &m->v[i])
-                : status_new(CONFLICT, "the schema change was given up by another router"));
+                : status_new(CONFLICT, "the schema change was aborted by another router"));
     }
     return job_end(d, m->run);
 }

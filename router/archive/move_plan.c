@@ -153,7 +153,7 @@ static struct status *see_end(struct ddl *d, struct job_run *run)
         status_free(st);
         return status_hint(
             status_new(UNKNOWN_OUTCOME, "the statement has ended before job %" PRIu64, id),
-            "It may be done or go on; see pg_catalog.sherd_jobs.");
+            "It may have finished or may still be running; see pg_catalog.sherd_jobs.");
     }
     if (st != NULL && strcmp(st->sqlstate, MOVE_OVERTAKEN) == 0) {
         ddl_notice(d, "%s; beginning anew", st->message);
@@ -215,7 +215,7 @@ static struct status *count_table(struct ddl *d, const struct moving *t, uint64_
     }
     ddl_notice(d,
                "table \"%s\": %" PRIu64 " rows and %" PRIu64
-               " index entries would be written anew, %" PRIu64 " kB for each replica",
+               " index entries would be rewritten, %" PRIu64 " kB for each replica",
                t->old->name, count, entries, (bytes + 1023) / 1024);
     return NULL;
 }

@@ -43,8 +43,9 @@ static void allow(struct archiver *x, uint64_t node_id, uint32_t rate_kb)
 
 void pace_start(struct router *r)
 {
-    r->archiver->m_allowed = metric_gauge("sherd_restore_allowed_bytes_per_second", NULL,
-                                          "rate of a node in restores that give way to clients");
+    r->archiver->m_allowed =
+        metric_gauge("sherd_restore_allowed_bytes_per_second", NULL,
+                     "Rate of this node in restores that are throttled in favor of clients");
     allow(r->archiver, 0, TAIL_KB_FIRST);
 }
 

@@ -399,7 +399,7 @@ static struct status *renumber(void *ctx, uint32_t *io_id, bool is_own)
     } else if (*io_id >= OID_FIRST_OF_USERS) { /* it named nothing there, and must not here */
         session_notice(p->wish->env->session,
                        status_sql(INVALID, "01000",
-                                  "%s \"%s\" names object %u, which did not exist at that moment",
+                                  "%s \"%s\" refers to object %u, which did not exist at that time",
                                   p->at->message->descriptor->short_name, p->at->name, *io_id),
                        "WARNING");
         TRY(p->spare_ids == 0 ? ddl_allocate(p->d, RANGE_CODES, &p->spare_ids) : NULL);
@@ -466,7 +466,7 @@ void cut_inheritance(struct planning *p, Sherd__V1__TableDesc *t)
         n += id_is_taken(p, t->heirs[i]);
     }
     if (n < t->n_heirs && p->wish->level == LEVEL_TABLE) { /* else they were temporary */
-        archive_notice(s, "table \"%s\" is restored without %zu of its heirs", t->name,
+        archive_notice(s, "table \"%s\" is restored without %zu of its child tables", t->name,
                        t->n_heirs - n);
     }
     t->n_heirs = n;

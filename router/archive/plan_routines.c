@@ -59,7 +59,8 @@ static struct status *check_unchanged(struct planning *p, const struct object *o
         return NULL;
     }
     return status_hint(
-        status_detail(status_sql(INVALID, "42804", "%s \"%s\" is not as it is in the backup",
+        status_detail(status_sql(INVALID, "42804",
+                                 "%s \"%s\" differs from its definition in the backup",
                                  routine_noun(now), o->name),
                       "An index or the partition key of table \"%s\" calls it.", t->name),
         WHOLE_HINT);

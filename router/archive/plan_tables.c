@@ -238,7 +238,8 @@ static struct status *use_type(struct needing *x, const struct object *o, uint32
     object_note_use(d, key_id4(d, prefix, here), here);
     return is_same_type(old, now)
                ? NULL
-               : status_hint(status_sql(INVALID, "42804", "%s \"%s\" is not as it is in the backup",
+               : status_hint(status_sql(INVALID, "42804",
+                                        "%s \"%s\" differs from its definition in the backup",
                                         o->kind == KIND_TABLE ? "table" : "type", o->name),
                              WHOLE_HINT);
 }

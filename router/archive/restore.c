@@ -82,8 +82,8 @@ static struct status *fence_tables(struct fiber *f, const struct restore *x, str
 static struct status *overtaken(void)
 {
     return status_hint(status_sql(INVALID, "55000",
-                                  "the restore is given up: one of its names has been taken, or "
-                                  "an object that it rests on has changed"),
+                                  "the restore was aborted: one of its names has been taken, or an "
+                                  "object that it depends on has changed"),
                        "Nothing of it is left. Run it again.");
 }
 

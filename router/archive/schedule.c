@@ -81,12 +81,12 @@ int64_t archive_lag_ms(struct router *r, const Sherd__V1__ArchiveDesc *x)
 static void measure(struct router *r, struct slice name, const Sherd__V1__ArchiveDesc *x)
 {
     static const char *const gauges[][2] = {
-        {"sherd_archive_lag_seconds", "age of the newest moment that can be restored"},
-        {"sherd_archive_interval_seconds", "how often changes are to be archived"},
-        {"sherd_archive_hold_seconds", "age of the versions that are kept for the archive"},
-        {"sherd_archive_window_seconds", "from the first moment of the archive to its last"},
-        {"sherd_archive_full_seconds", "since its last full backup"},
-        {"sherd_archive_verified_seconds", "since it passed a verification, or was made"},
+        {"sherd_archive_lag_seconds", "Age of the newest point in time that can be restored"},
+        {"sherd_archive_interval_seconds", "Configured interval between incremental backups"},
+        {"sherd_archive_hold_seconds", "Age of the archive's GC safepoint"},
+        {"sherd_archive_window_seconds", "Length of the archive's recovery window"},
+        {"sherd_archive_full_seconds", "Time since the archive's last full backup"},
+        {"sherd_archive_verified_seconds", "Time since the archive was verified or created"},
     };
     int64_t now = loop_wall_ms(r->loop), ms[sizeof(gauges) / sizeof(*gauges)] = {0};
     if (x != NULL) {
@@ -108,9 +108,9 @@ static void measure(struct router *r, struct slice name, const Sherd__V1__Archiv
 
 void archive_release(struct ddl *d, Sherd__V1__ArchiveDesc *x, const char *why)
 {
-    LOGE("backup", "archive \"%s\" loses its hold, and will have a hole: %s", x->name, why);
+    LOGE("backup", "archive \"%s\" loses its GC safepoint, and will have a gap: %s", x->name, why);
     x->last = arena_strdup(d->a, "");
-    x->error = arena_printf(d->a, "its hold has ended: %s", why);
+    x->error = arena_printf(d->a, "its GC safepoint was released: %s", why);
     ddl_delete(d, key_id8(d, KEY_HOLD, x->id));
     ddl_put(d, archive_key(d, x->name), x);
 }
@@ -297,7 +297,8 @@ static void pass_over(struct status *st)
     if (st != NULL) {
         bool is_usual =
             trouble_passes(st) || st->code == STATUS_CANCELLED || st->code == STATUS_NOT_FOUND;
-        LOG_AT("backup", is_usual ? LOG_DEBUG : LOG_WARN, "looking at archives: %s", st->message);
+        LOG_AT("backup", is_usual ? LOG_DEBUG : LOG_WARN, "could not check the archives: %s",
+               st->message);
         status_free(st);
     }
 }
@@ -412,7 +413,8 @@ void archiver_start(struct router *r)
     x->m_failures =
         metric_counter("sherd_archive_failures_total", NULL,
                        "backups, restores and verifications that failed or were cancelled");
-    x->m_written = metric_counter("sherd_archive_written_bytes_total", NULL, "in files of backups");
+    x->m_written =
+        metric_counter("sherd_archive_written_bytes_total", NULL, "Bytes written to backup files");
     x->m_restored = metric_counter("sherd_restore_rows_total", NULL, "rows restored");
     pace_start(r);
     const char *reads = "sherd_archive_reads_total", *help = "pages of changes that were read";

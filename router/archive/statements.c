@@ -278,7 +278,7 @@ static struct status *claim(struct ddl *d, const struct statement *s, Sherd__V1_
     uint64_t revision;
     TRY(t.as.name != NULL ? check_name(name) : NULL);
     if (meta_get(d->router->meta, slice_str(key), &value, &revision)) {
-        return status_hint(status_sql(INVALID, "55006", "%s is under way already", what),
+        return status_hint(status_sql(INVALID, "55006", "%s is already in progress", what),
                            "See pg_catalog.sherd_jobs.");
     }
     for (size_t i = 0; i < job->n_claims; i++) {
@@ -356,7 +356,7 @@ static struct status *see_end(struct fiber *f, struct session *s, struct job_run
     if (st == NULL) {
         archive_notice(s, "%s as of %s (%" PRIu64 ")", what, archive_time(a, moment), moment);
     } else if (job_find(s->router, id) != NULL && !has_failed) {
-        archive_notice(s, "the job goes on; SELECT sherd_cancel_job(%" PRIu64 ") ends it", id);
+        archive_notice(s, "the job continues; SELECT sherd_cancel_job(%" PRIu64 ") cancels it", id);
     }
     return st;
 }

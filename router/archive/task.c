@@ -49,12 +49,12 @@ struct status *place_open_own(struct fiber *f, struct router *r, struct arena *a
     if (found != NULL && found->cluster == cluster) {
         return NULL;
     }
-    return status_hint(
-        status_sql(INVALID, "55000",
-                   "node %" PRIu64 " does not see what this cluster has written to \"%s\"",
-                   r->node_id, url),
-        "It must be one shared folder, mounted on every router. If its files are lost, "
-        "BACKUP ... FULL begins anew.");
+    return status_hint(status_sql(INVALID, "55000",
+                                  "node %" PRIu64
+                                  " does not see what this cluster has written to \"%s\"",
+                                  r->node_id, url),
+                       "It must be one shared directory, mounted on every router. If its files are "
+                       "lost, BACKUP ... FULL starts a new chain of backups.");
 }
 
 struct status *task_call(struct fiber *f, struct router *r, uint64_t node,
@@ -109,7 +109,7 @@ struct status *place_claim(struct fiber *f, struct router *r, const char *url, c
     if (other != NULL) {
         return status_hint(
             status_sql(INVALID, "55000", "\"%s\" holds the backups of %s", url, other),
-            "Choose another folder or prefix.");
+            "Choose another directory or prefix.");
     }
     TRY(place_make(f, p));
     TRY(place_put(f, p, ARCHIVE_IDENTITY, &mine));

@@ -237,7 +237,7 @@ struct status *console_identify(struct console_logins *all, const char *token, s
     }
     if (t == NULL || now > t->ends_ns || status_consume(judge_again(t, v))) {
         console_logout(all, token);
-        return status_sql(DENIED, "28000", "the login has ended");
+        return status_sql(DENIED, "28000", "the login has expired");
     }
     t->used_ns = now;
     if (other == NULL || strcmp(other, v->database) == 0) {

@@ -499,8 +499,8 @@ struct cron *cron_create(struct router *r, void (*wake)(struct router *r))
     c->wake = wake;
     list_head_init(&c->runs);
     c->m_runs = metric_counter("sherd_scheduled_runs_total", NULL, "runs of jobs and of row TTLs");
-    c->m_failures =
-        metric_counter("sherd_scheduled_failures_total", NULL, "those of them that have failed");
+    c->m_failures = metric_counter("sherd_scheduled_failures_total", NULL,
+                                   "Runs of jobs and of row TTLs that have failed");
     c->m_deleted = metric_counter("sherd_ttl_deleted_rows_total", NULL, "rows that have expired");
     c->listener = (struct meta_listener){.prefix = slice_str(""), .changed = changed};
     meta_listen(r->meta, &c->listener);

@@ -64,7 +64,7 @@ struct status *ddl_refuse(const struct parsed *p, int i)
     }
     return status_hint(
         status_new(UNSUPPORTED, "%.*s is not supported", (int)len, (const char *)text.data),
-        "See docs/SQL.md for what is.");
+        "docs/SQL.md lists the supported statements.");
 }
 
 /* ---- DROP of what nobody can have made ---- */

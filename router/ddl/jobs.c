@@ -424,7 +424,7 @@ static void look_fiber(struct fiber *f, void *arg)
         struct status *st = look(f, r, a, is_due, &has_others);
         arena_destroy(a);
         if (st != NULL) {
-            LOGD("ddl", "looking at schema jobs: %s", st->message);
+            LOGD("ddl", "could not check the schema jobs: %s", st->message);
             status_free(st);
             has_others = true;
         }

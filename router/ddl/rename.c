@@ -379,7 +379,8 @@ struct status *ddl_rename(struct ddl *d, const PgQuery__RenameStmt *s)
     case PG_QUERY__OBJECT_TYPE__OBJECT_COLUMN:
         return rename_column(d, s);
     default:
-        return status_hint(status_new(UNSUPPORTED, "this kind of object cannot be renamed"),
-                           "Tables, views, columns, indexes, constraints and sequences can.");
+        return status_hint(
+            status_new(UNSUPPORTED, "this kind of object cannot be renamed"),
+            "Tables, views, columns, indexes, constraints and sequences can be renamed.");
     }
 }

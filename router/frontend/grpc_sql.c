@@ -33,7 +33,7 @@ static struct status *ready(const struct service *v)
     return *v->router != NULL && v->login != NULL
                ? NULL
                : status_hint(status_new(UNAVAILABLE, "the node is starting, or has no router role"),
-                             "Try again, or another node.");
+                             "Try again, or use another node.");
 }
 
 static struct status *visit_begin(struct fiber *f, struct service *v, struct visit *x)

@@ -150,11 +150,11 @@ static const char *rising_key_hint(const struct key_owner *x)
 {
     if (index_has_bucket(x->table, x->index)) {
         return x->index->primary ? "Give the table more buckets: ALTER TABLE ... SET (shards = n)."
-                                 : "Create the index anew with more buckets: WITH (sharding = "
+                                 : "Create the index again with more buckets: WITH (sharding = "
                                    "'hash', shards = n).";
     }
     if (!x->index->primary) {
-        return "Create the index anew with CREATE INDEX ... WITH (sharding = 'hash').";
+        return "Create the index again with CREATE INDEX ... WITH (sharding = 'hash').";
     }
     return x->table->hidden_primary_key
                ? "Give the table a primary key, and then run ALTER TABLE ... SET (sharding = "
@@ -171,7 +171,7 @@ static void explain(const struct catalog *c, struct arena *a, Sherd__V1__HotSpot
     } else if (spot->kind == SHERD__V1__HOT_SPOT_KIND__HOT_SPOT_ROW) {
         spot->message = arena_printf(a, "most of its load is on %s of table %s", row_text(c, a, &x),
                                      table_name(c, a, x.table));
-        hint = "One row is one core's work. Spread a counter over several rows, or cache a row "
+        hint = "One row can use only one core. Spread a counter over several rows, or cache a row "
                "that is only read.";
     } else if (spot->kind == SHERD__V1__HOT_SPOT_KIND__HOT_SPOT_RISING_KEY) {
         spot->message =
@@ -180,7 +180,7 @@ static void explain(const struct catalog *c, struct arena *a, Sherd__V1__HotSpot
         hint = rising_key_hint(&x);
     } else {
         spot->message = arena_printf(
-            a, "it is a bucket that table %s shares with co-located tables, and stays whole",
+            a, "it is a bucket that table %s shares with co-located tables, and cannot be split",
             table_name(c, a, x.table));
         hint =
             "Give the tables more buckets: ALTER TABLE ... SET (shards = n) on the first of them.";

@@ -63,7 +63,7 @@ static struct status *put_marks(struct fiber *f, struct schema_txn *s, uint64_t 
     fiber_unmask(f);
     return st != NULL || is_done
                ? st
-               : status_new(CONFLICT, "the schema change was given up by another router");
+               : status_new(CONFLICT, "the schema change was aborted by another router");
 }
 
 struct status *schema_admit_readers(struct fiber *f, struct schema_txn *s)

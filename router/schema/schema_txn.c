@@ -771,9 +771,9 @@ static struct status *learn_outcome(struct fiber *f, struct schema_txn *s, struc
             status_free(cause);
             s->has_decided = is_committed;
             s->decided_revision = meta_revision(s->router->meta);
-            return is_committed ? NULL
-                                : status_new(CONFLICT, "the schema change was given up by another "
-                                                       "router");
+            return is_committed
+                       ? NULL
+                       : status_new(CONFLICT, "the schema change was aborted by another router");
         }
         status_free(st);
         if (loop_clock_ns(s->router->loop) >= give_up) {
@@ -806,7 +806,7 @@ static struct status *decide(struct fiber *f, void *ctx, uint32_t attempt, uint6
         /* Locked, and left as it is: back at the version of the lock. */
         const Sherd__V1__TableDesc *t = catalog_table_by_id(s->base, s->locks[i].table_id);
         if (t == NULL) {
-            return status_new(CONFLICT, "the schema change was given up by another router");
+            return status_new(CONFLICT, "the schema change was aborted by another router");
         }
         Sherd__V1__TableDesc next = *t;
         next.changing_job = 0;

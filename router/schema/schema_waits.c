@@ -71,7 +71,8 @@ struct status *schema_wait_pause(struct fiber *f, struct schema_wait *w, uint64_
             status_sql(UNAVAILABLE, "55P03", "canceling statement due to lock timeout"),
             w->nholders > 0
                 ? "Transactions that have used the table are open; see pg_catalog.sherd_lock_waits."
-                : "A schema change has the table; see pg_catalog.sherd_jobs and sherd_lock_waits.");
+                : "A schema change has locked the table; see pg_catalog.sherd_jobs and "
+                  "sherd_lock_waits.");
     }
     return NULL;
 }

@@ -366,8 +366,8 @@ static struct status *drop_dead(struct fiber *f, struct router *r, struct others
         for (size_t i = 0; i < silent && n->silent_ms >= ROUTER_SILENCE_MS; i++) {
             if (o->nodes[i] == id) {
                 LOGW("router",
-                     "node %llu does not answer: a schema change goes on without it, and fences "
-                     "off its transactions that have used the table",
+                     "node %llu does not answer: a schema change continues without it, and aborts "
+                     "its transactions that have used the table",
                      (unsigned long long)id);
                 o->has_skipped = true;
                 o->nodes[i] = o->nodes[--silent];

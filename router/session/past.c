@@ -140,8 +140,8 @@ static struct status *may_read_tables(const struct plan *p, const struct catalog
         const Sherd__V1__TableDesc *t = catalog_table_by_id(c, deps[i].id);
         if (past_reads_of(t) == PAST_READS_OFF) {
             return status_hint(
-                status_sql(DENIED, "42501", "permission denied to read table \"%s\" in the past",
-                           t->name),
+                status_sql(DENIED, "42501",
+                           "permission denied for a historical read of table \"%s\"", t->name),
                 "The table has past_reads = off. Reset sherd.as_of and sherd.read_staleness.");
         }
     }
@@ -149,10 +149,10 @@ static struct status *may_read_tables(const struct plan *p, const struct catalog
     for (const struct rights_use *u = r != NULL ? r->first : NULL; u != NULL; u = u->next) {
         if (u->has_policies &&
             past_reads_of(catalog_table_by_id(c, u->table->id)) != PAST_READS_ON) {
-            struct status *st =
-                status_sql(DENIED, "42501",
-                           "table \"%s\" has row-level security and cannot be read in the past",
-                           u->table->name);
+            struct status *st = status_sql(
+                DENIED, "42501",
+                "table \"%s\" has row-level security and does not allow historical reads",
+                u->table->name);
             st = status_detail(st, "Its policies would be evaluated on old rows, and could grant "
                                    "access that has been withdrawn since.");
             return status_hint(st,
@@ -169,7 +169,7 @@ struct status *past_may_read(struct session *s, const struct plan *p)
         return NULL;
     }
     if (strcmp(session_setting(s, "sherd.past_reads"), "on") != 0) {
-        return status_hint(status_sql(DENIED, "42501", "permission denied to read the past"),
+        return status_hint(status_sql(DENIED, "42501", "permission denied for historical reads"),
                            "sherd.past_reads is off for this session. Reset sherd.as_of and "
                            "sherd.read_staleness.");
     }
@@ -192,9 +192,9 @@ static struct status *find_old_keys(struct txn *txn, const struct plan_dep *dep,
     const Sherd__V1__Truncation *then = truncation_at(t, txn_as_of(txn));
     if (then == NULL) {
         return status_hint(
-            status_new(UNSUPPORTED, "table \"%s\" was made or changed after the time that is read",
-                       t->name),
-            "Its form at that time is not kept; read it as of a later time.");
+            status_new(UNSUPPORTED,
+                       "table \"%s\" was created or changed after the time that is read", t->name),
+            "Its definition at that time is not retained; read it as of a later time.");
     }
     for (size_t i = 0; i < t->n_indexes; i++) {
         txn_read_old_index(txn, &(struct txn_old_index){t->id, t->indexes[i]->index_id,

@@ -72,14 +72,15 @@ static void loss_fiber(struct fiber *f, void *arg)
     struct buf text = {0};
     redact(s->text, LOGGED_TEXT_MAX, &text);
     buf_put_u8(&text, 0);
-    LOGE("router", "a defect has ended session %u of %s; its statement: %s", s->id, s->client,
-         (const char *)text.data);
+    LOGE("router", "an internal error has ended session %u of %s; its statement: %s", s->id,
+         s->client, (const char *)text.data);
     buf_deinit(&text);
     metric_add(r->m_sessions_lost, 1);
     struct status *st = give_back(f, s);
     if (st == NULL) {
-        st = status_detail(status_new(INTERNAL, "a defect of the server has ended this session"),
-                           "Its transaction was rolled back. The server's error.log tells more.");
+        st = status_detail(
+            status_new(INTERNAL, "an internal error of the server has ended this session"),
+            "Its transaction was rolled back. The server's error.log has the details.");
     }
     if (s->on_lost != NULL) {
         s->on_lost(f, s->lost_ctx, st);

@@ -192,8 +192,7 @@ struct status *txn_check_valid(const struct txn *t)
     }
     return t->valid_until_ns == NULL || loop_clock_ns(t->router->loop) < *t->valid_until_ns
                ? NULL
-               : status_sql(UNAVAILABLE, "57P01",
-                            "the session's advisory locks may be others' by now");
+               : status_sql(UNAVAILABLE, "57P01", "the session may have lost its advisory locks");
 }
 
 void txn_hint_single_scan(struct txn *t)
@@ -277,7 +276,7 @@ struct status *txn_check_past(struct fiber *f, struct txn *t)
     }
     if (t->options.as_of > r->newest_ts) {
         return status_hint(status_sql(INVALID, "22023", "cannot read at a time in the future"),
-                           "The clock of the cluster stands at %llu ms since 1970.",
+                           "The cluster's clock is at %llu ms since 1970.",
                            (unsigned long long)tso_wall_ms(r->newest_ts));
     }
     t->is_past_checked = true;

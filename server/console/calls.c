@@ -101,7 +101,7 @@ static struct status *find_router(struct call *x)
         return NULL;
     }
     TRY(cluster_problem(x->node, x->arena));
-    return status_new(UNAVAILABLE, "this node has no role router");
+    return status_new(UNAVAILABLE, "this node does not have the role router");
 }
 
 /* It tells no more than "sherd status" does before a login. */

@@ -95,7 +95,9 @@ static struct status *pass_on(struct fiber *f, struct node *n, const Sherd__V1__
         }
         status_free(st);
     }
-    return status_new(UNAVAILABLE, "this node has no role router, and cannot reach one that has");
+    return status_new(
+        UNAVAILABLE,
+        "this node does not have the role router, and cannot reach a node that has it");
 }
 
 static struct status *on_http(struct fiber *f, void *ctx, const Sherd__V1__ConsoleCall *call,

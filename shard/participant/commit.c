@@ -353,7 +353,7 @@ static void drop_parts(struct part *p, struct slice prefix)
     }
     struct status *unread = store_iter_close(it, NULL);
     if (unread != NULL) {
-        LOGW("shard", "shard %llu: parts of commits that were given up stay: %s",
+        LOGW("shard", "shard %llu: could not remove the data of aborted commits: %s",
              (unsigned long long)p->env->shard_id, unread->message);
         status_free(unread);
     }

@@ -420,7 +420,8 @@ struct status *part_gone(void)
     return status_hint(
         status_sql(CONFLICT, "40001",
                    "could not serialize access: the transaction's workspace is gone"),
-        "The shard's leader changed or the transaction was silent for long. Run it again.");
+        "The shard's leader changed, or the transaction sent no heartbeats for too long. Run it "
+        "again.");
 }
 
 struct status *part_check_open(const struct part *p, const struct work *w)

@@ -32,7 +32,7 @@ struct undoing {
 
 static struct status *damaged(void)
 {
-    return status_new(CORRUPT, "damaged piece in the state store");
+    return status_new(CORRUPT, "damaged write intents in the state store");
 }
 
 /* The data key and the stamp under the cursor; none for a version that is no piece. */
@@ -276,7 +276,7 @@ static void undo_run(struct fiber *f, struct shard_server *s, void *arg)
         p->is_undo_due = false;
         struct status *st = undo_pass(f, p, &is_left);
         if (status_is(st, STATUS_CORRUPT) || status_is(st, STATUS_IO)) {
-            LOGW("shard", "shard %llu: rows that were rolled back stay: %s",
+            LOGW("shard", "shard %llu: could not remove rows that were rolled back: %s",
                  (unsigned long long)r->shard_id, st->message);
         }
         if ((status_consume(st) || is_left) && !p->is_dead) {

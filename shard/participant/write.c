@@ -583,7 +583,7 @@ static struct status *check_commit(struct part *p, const Sherd__V1__WriteRequest
         struct work *w = NULL;
         TRY(part_find(p, id, req->txn->handle, &w));
         return w == NULL && known == OUTCOME_LOST
-                   ? status_new(UNKNOWN_OUTCOME, "the outcome of the commit is not kept any more")
+                   ? status_new(UNKNOWN_OUTCOME, "the outcome of the commit is no longer retained")
                    : NULL;
     }
     struct poisoned *x = NULL;

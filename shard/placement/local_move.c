@@ -130,7 +130,7 @@ static const char *server_obstacle(const struct shard_server *s)
     if (!server_has_loops(s) || s->is_stopping) {
         return "the node starts or stops, or the upgrade of the cluster is not finished";
     }
-    return s->forcing > 0 || rescue_is_pending(s->o.meta) ? "a rescue is under way" : NULL;
+    return s->forcing > 0 || rescue_is_pending(s->o.meta) ? "a rescue is in progress" : NULL;
 }
 
 static bool is_in_merge(const struct replica *r)
@@ -420,8 +420,7 @@ static void reopen(struct fiber *f, struct local_move *m)
         /* A split that it applied while it was closing has no right half yet. */
         struct status *st = split_resume(f, s);
         if (st != NULL) {
-            LOGE("shard", "shard %" PRIu64 " after a move was given up: %s", m->shard_id,
-                 st->message);
+            LOGE("shard", "shard %" PRIu64 " after an aborted move: %s", m->shard_id, st->message);
             status_free(st);
         }
     } else if (r != NULL && r->move == m) {

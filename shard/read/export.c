@@ -183,7 +183,8 @@ static struct status *read_page(struct fiber *f, struct part *p, struct page *x)
             return status_new(MOVED, "the shard was split");
         }
         if (x->q->from < p->state->watermark && !bug_on(BUG_BACKUP_NO_HOLD)) {
-            return status_sql(INVALID, "72000", "versions that the backup needs are collected");
+            return status_sql(INVALID, "72000",
+                              "row versions that the backup needs have been garbage-collected");
         }
         x->view = part_bare_view(p, NULL);
         x->view.is_bulk = true;

@@ -404,7 +404,7 @@ static struct status *collect(struct shard_server *s, const Sherd__V1__ChecksumR
         cond_broadcast(&x->changed);
         return x->failure != NULL ? status_copy(x->failure) : NULL;
     }
-    return status_new(NOT_FOUND, "its node has restarted, or has given up the check");
+    return status_new(NOT_FOUND, "its node has restarted, or has abandoned the check");
 }
 
 struct status *checksum_handle(struct fiber *f, struct rpc_context *ctx, const void *request,

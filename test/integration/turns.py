@@ -4,7 +4,8 @@ import re
 
 # Far above what a sanitized server on a busy machine takes for anything that shares the loop.
 LONGEST_MS = int(os.environ.get("SHERD_LONGEST_TURN_MS", "1500"))
-TURN = re.compile(r"a turn of the loop took (\d+) ms.*")
+# The first wording is that of releases up to 0.6, whose servers some tests start.
+TURN = re.compile(r"(?:a turn of the loop|an iteration of the event loop) took (\d+) ms.*")
 
 
 def long_turns(directory):

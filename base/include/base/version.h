@@ -42,21 +42,21 @@
     X(IDENTITY_4, 2, "a data directory that older releases refuse")                                \
     X(NODE_CHANGES, 2, "draining or removing a node")                                              \
     X(BACKUP, 2, "a backup, a restore or a copy of a database")                                    \
-    X(MERGE_IN_STEPS, 2, "a large commit that stops nobody")                                       \
+    X(MERGE_IN_STEPS, 2, "a large commit that does not block other transactions")                                       \
     X(NULLS_NOT_DISTINCT, 2, "NULLS NOT DISTINCT")                                                 \
     X(MATCH_FULL, 2, "MATCH FULL of several columns")                                              \
     X(SEQUENCE_LOOK, 2, "SELECT from a sequence")                                                  \
     X(NEW_FUNCTIONS, 2, "functions in shards that the first release did not have")                 \
     X(NEW_TYPES, 2, "a type that the first release did not have")                                  \
     X(COLLATIONS, 2, "a collation of a language")                                                  \
-    X(USER_TYPES, 2, "types made by users")                                                        \
+    X(USER_TYPES, 2, "user-defined types")                                                        \
     X(EXTENSIONS, 2, "CREATE EXTENSION")                                                           \
     X(ADVISORY_LOCKS, 2, "an advisory lock")                                                       \
     X(PRIVILEGES, 2, "privileges, policies, passwords and settings of roles")                      \
     X(NOTIFY, 2, "LISTEN and NOTIFY")                                                              \
     X(ARRAY_SHAPES, 2, "arrays of several dimensions")                                             \
     X(DEFERRABLE, 2, "DEFERRABLE")                                                                 \
-    X(INDEX_FORMS, 2, "an index on a part of the rows or on expressions")                          \
+    X(INDEX_FORMS, 2, "a partial index or an expression index")                          \
     X(INVERTED, 2, "an inverted index")                                                            \
     X(SET_COLUMNS, 2, "a column list of SET NULL or SET DEFAULT")                                  \
     X(PARTITIONS, 2, "a partitioned table")                                                        \
@@ -74,18 +74,18 @@
     X(SHARD_SNAPSHOT, 3, "a snapshot that a shard fetches")                                        \
     X(RESCUE, 3, "a rescue")                                                                       \
     X(SHARD_MERGE, 3, "merging of shards")                                                         \
-    X(RESHARD, 3, "resharding beside writers")                                                     \
+    X(RESHARD, 3, "online resharding")                                                     \
     X(INHERITANCE, 4, "table inheritance")                                                         \
     X(LARGE_OBJECTS, 4, "a large object")                                                          \
-    X(ENTRY_RUNS, 4, "a short form of loaded rows in the log")                                     \
+    X(ENTRY_RUNS, 4, "the compact log format for bulk loads")                                     \
     X(COMMAND_NUMBERS, 5, "a statement that runs inside another statement")                        \
     X(BOUND_DEFINITIONS, 5, "a definition that is stored with resolved names and casts")           \
-    X(KEPT_TRUNCATE, 5, "reading the past behind a TRUNCATE")                                      \
+    X(KEPT_TRUNCATE, 5, "a historical read from before a TRUNCATE")                                      \
     X(UNICODE_CASE, 5, "case conversion of all Unicode letters")                                   \
     X(REPLICA_CHECKSUMS, 5, "comparing the rows of replicas")                                      \
     X(SCAN_FORMS, 5, "a scan that skips keys or rows in the shard")                                \
     X(COLUMN_READS, 5, "validating the columns that a transaction read")                           \
-    X(LOCK_MODES, 5, "a table lock that lets other transactions pass")                             \
+    X(LOCK_MODES, 5, "a table lock mode that admits other transactions")                             \
     X(ROUTINES, 5, "a function or a procedure")                                                    \
     X(TRIGGERS, 5, "a trigger")                                                                    \
     X(LOOPS, 5, "a node with several state stores")                                                \
@@ -97,14 +97,14 @@
     X(POSTGRES_17, 6, "SQL that PostgreSQL 16 or 17 added")                                        \
     X(VECTORS, 6, "a vector or a vector index")                                                    \
     X(MORE_EXTENSIONS, 6, "this extension")                                                        \
-    X(SEARCH_OBJECTS, 6, "a text search configuration or dictionary of one's own")                 \
+    X(SEARCH_OBJECTS, 6, "a user-defined text search configuration or dictionary")                 \
     X(NONDETERMINISTIC, 6, "a nondeterministic collation")                                         \
     X(SCHEDULES, 6, "a scheduled job or a row TTL")                                                \
     X(ROW_VERSIONS, 6, "the column xmin")                                                          \
     X(MORE_COMMENTS, 6, "a comment on this kind of object")                                        \
     X(LOOP_CHANNELS, 6, "calls between the loops of two nodes")                                    \
-    X(TIMESTAMP_RELAYS, 6, "timestamps that another node fetches")                                 \
-    X(WIDE_COMMITS, 6, "a short form of a commit over many shards")
+    X(TIMESTAMP_RELAYS, 6, "relaying of timestamps")                                 \
+    X(WIDE_COMMITS, 6, "the compact format of a commit over many shards")
 
 enum version_feature {
 #define X(name, version, text) FEATURE_##name,

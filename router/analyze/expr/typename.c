@@ -106,7 +106,8 @@ static struct status *find_type(struct analyzer *z, const PgQuery__TypeName *t, 
         (ti->oid == TYPE_REFCURSOR || type_element(ti->oid) == TYPE_REFCURSOR)) {
         return status_hint(
             at(z, status_new(UNSUPPORTED, "type refcursor needs cluster version 5"), t->location),
-            "Finish the upgrade: once all nodes run the new release, \"sherd upgrade finish\".");
+            "Once all nodes run the new release, finish the upgrade with \"sherd upgrade "
+            "finish\".");
     }
     if (ti != NULL) {
         *out = ti->oid;

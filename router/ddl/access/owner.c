@@ -115,6 +115,6 @@ struct status *ddl_alter_owner(struct ddl *d, const PgQuery__AlterOwnerStmt *s)
     default:
         return status_hint(
             status_new(UNSUPPORTED, "objects of this kind have no owner that could be changed"),
-            "Databases, schemas, tables, views and sequences have.");
+            "Databases, schemas, tables, views and sequences have owners.");
     }
 }

@@ -202,7 +202,7 @@ static struct status *put_step(struct ddl *d, const Sherd__V1__JobDesc *job, uin
     *t = catalog_table_by_id(d->catalog, next->id);
     return *t != NULL && (*t)->version == next->version
                ? NULL
-               : status_new(CONFLICT, "the job is another router's now");
+               : status_new(CONFLICT, "another router has taken over the job");
 }
 
 static struct status *train(struct ddl *d, const Sherd__V1__JobDesc *job, uint64_t revision,
@@ -257,7 +257,7 @@ struct status *index_build(struct ddl *d, const Sherd__V1__JobDesc *job, uint64_
     }
     struct status *back = take_back(d, job, revision, t);
     if (back != NULL) {
-        LOGW("ddl", "taking back index %u of table %u: %s", index_id, table_id, back->message);
+        LOGW("ddl", "rolling back index %u of table %u: %s", index_id, table_id, back->message);
         status_free(back);
     }
     return st;
@@ -299,7 +299,7 @@ struct status *index_create_online(struct ddl *d, Sherd__V1__TableDesc *t,
         uint64_t revision = 0;
         const Sherd__V1__JobDesc *is = meta_job_get(r->meta, job.id, d->a, &revision);
         st = is != NULL ? index_build(d, is, revision)
-                        : status_new(CONFLICT, "the job is another router's now");
+                        : status_new(CONFLICT, "another router has taken over the job");
         if (status_is(st, STATUS_CONFLICT)) { /* no reason to begin anew */
             status_free(st);
             st = status_hint(status_new(UNKNOWN_OUTCOME, "the index could not be completed here"),

@@ -128,7 +128,7 @@ static void wiper_fiber(struct fiber *f, void *arg)
     struct router *r = w->router;
     struct status *st = wipe_due(f, r, w->watermark);
     if (st != NULL) { /* the next heartbeat tries again */
-        LOGW("ddl", "wiping the old rows of a truncated table: %s", st->message);
+        LOGW("ddl", "deleting the old rows of a truncated table: %s", st->message);
         status_free(st);
     }
     held_job_release(r, &w->held);

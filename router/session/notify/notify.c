@@ -293,12 +293,12 @@ void notify_deliver(struct session *s, struct note *x, uint64_t commit)
         return;
     }
     if (n->bytes + note_bytes(x) > NOTIFY_QUEUE_BYTES) {
-        session_end(s, status_hint(status_sql(LIMIT, "53200",
-                                              "terminating connection: it does not take its "
-                                              "notifications"),
-                                   "%zu MB of them wait. Notifications reach a client between its "
-                                   "transactions, and when it reads.",
-                                   NOTIFY_QUEUE_BYTES >> 20));
+        session_end(
+            s, status_hint(status_sql(LIMIT, "53200",
+                                      "terminating connection: it does not read its notifications"),
+                           "%zu MB of them wait. Notifications reach a client between its "
+                           "transactions, and when it reads.",
+                           NOTIFY_QUEUE_BYTES >> 20));
         return;
     }
     if (n->first + n->count == n->cap) {
@@ -339,9 +339,9 @@ static struct status *may_listen(const struct session *s)
 {
     return s->events.notified != NULL
                ? NULL
-               : status_hint(status_new(UNSUPPORTED, "LISTEN is not supported on this connection"),
-                             "gRPC has no way to tell a client something that it has not asked "
-                             "for: use the PostgreSQL protocol.");
+               : status_hint(
+                     status_new(UNSUPPORTED, "LISTEN is not supported on this connection"),
+                     "gRPC cannot deliver notifications to a client. Use the PostgreSQL protocol.");
 }
 
 struct status *notify_statement(struct fiber *f, struct session *s, const void *node,
@@ -354,7 +354,8 @@ struct status *notify_statement(struct fiber *f, struct session *s, const void *
         if (version_has(meta_version(s->router->meta), FEATURE_NOTIFY)) {
             change(s, n->listen_stmt->conditionname, true);
         } else { /* the first release has accepted it, too */
-            session_warn(s, "01000", "nothing is heard until the cluster's upgrade is finished");
+            session_warn(s, "01000",
+                         "no notifications are delivered until the cluster's upgrade is finished");
         }
         return sink->complete(f, sink, "LISTEN");
     case PG_QUERY__NODE__NODE_UNLISTEN_STMT: {

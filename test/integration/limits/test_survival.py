@@ -147,7 +147,7 @@ def a_defect_ends_its_session():
         plant(s, "exec.open=fail:1")
         have = subprocess.run([os.path.join(BIN, "sherd"), "sql", "-p", str(s.ports["grpc"]), "-c", "SELECT v FROM t"],
                               capture_output=True, text=True, timeout=60)
-        expect(have.returncode != 0 and "defect" in have.stderr, f"gRPC: {have}")
+        expect(have.returncode != 0 and "internal error" in have.stderr, f"gRPC: {have}")
         plant(s, "")
         expect(s.is_up() and run(other, "SELECT count(*) FROM t") == [(1,)], "the server after a defect by gRPC")
         # Where all share the state, the process still ends.

@@ -71,7 +71,7 @@ def another_name():
 
 def a_number_in_use():
     with joining(1, ["router"]) as s:
-        s.refuses("node 1 is known with another data directory", "another node id")
+        s.refuses("node 1 is registered with another data directory", "another node id")
 
 
 def balance(switch):

@@ -43,7 +43,7 @@ def by_hand(stack):
     query(conn, "INSERT INTO u VALUES (1)")
     (before,), = query(conn, "SELECT sherd_snapshot()")
     query(old, "BEGIN; INSERT INTO u VALUES (2)")
-    c.says("shard merge 2", 0, "come to the same nodes", "Shard 3 is merged into shard 2")
+    c.says("shard merge 2", 0, "replicas to the same nodes", "Shard 3 is merged into shard 2")
     try:
         query(old, "COMMIT")
         rows = 2

@@ -55,7 +55,7 @@ class World:
 def refusals(w):
     w.says(1, "node remove 3", 1, "the cluster needs 3")
     w.says(1, "node remove 9", 1, "there is no node 9")
-    w.says(1, "node replace 3 --by 9", 1, "cannot take the place")
+    w.says(1, "node replace 3 --by 9", 1, "cannot replace node")
     w.says(1, "node drain 3 --for soon", 2, "is not a time")
     with Cluster(1) as alone:
         r = alone.cli("node", "remove", "1", "-p", str(alone.port + 1), check=False)

@@ -75,9 +75,9 @@ def one_copy_is_refused(n):
     n.kill()
     n.copy("cold", "data", 2)
     n.spawn(1)
-    n.refuses(2, "is an older copy: node 1 has heard")
+    n.refuses(2, "is stale: node 1 has seen")
     n.kill()
-    n.refuses(2, "is an older copy")  # also without the witness
+    n.refuses(2, "data directory is stale")  # also without the witness
     n.start(1, 3)
     n.has(100, 1, 3)
 
@@ -116,7 +116,7 @@ def every_copy_is_refused(n, rounds):
         n.copy("data", "true", victim)
         n.copy("cold", "data", victim)
         n.spawn(3 - victim)
-        n.refuses(victim, "is an older copy")
+        n.refuses(victim, "data directory is stale")
         n.has(rows, 3)
         n.copy("true", "data", victim)
         n.start(victim)

@@ -119,7 +119,7 @@ def two_of_three(stack):
     c.says("rescue --lost 2,3 --cluster other --accept-loss", 1, 'this is cluster "one"')
     c.says("rescue --lost 2 --cluster one --accept-loss", 1, "node 3 is down too")
     said = c.says("rescue --lost 2,3 --cluster one --accept-loss", 0, "WIPE", "shard 3: the copy of node 1, last commit at",
-                  "grants have gone back", r"sherd.public.odd\001B\000Aname")
+                  "grants were rolled back", r"sherd.public.odd\001B\000Aname")
     conn = c.connect(1)
     query(conn, "INSERT INTO t VALUES (101)")  # it was lost
     seconds = time.monotonic() - began

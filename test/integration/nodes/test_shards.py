@@ -36,7 +36,7 @@ def moves(w):
     finally:
         writer.end()
     w.says(1, "shard list", 0, "1,3,4")
-    w.says(1, "shard release 2", 0, "is balanced")
+    w.says(1, "shard release 2", 0, "is unpinned")
     check_rows(w.connect(4), writer)
     return f"{len(writer.acknowledged)} rows, errors {writer.states}"
 
@@ -101,7 +101,7 @@ def what_stays_whole(w):
     query(conn, "CREATE TABLE o (id int PRIMARY KEY) WITH (sharding = 'hash', shards = 1)")
     query(conn, "CREATE TABLE i (id int PRIMARY KEY) WITH (colocate_with = 'o')")
     fails(conn, "ALTER TABLE i SET (shards = 2)", "0A000")
-    for code, part in ((0, "is split"), (0, "is split"), (1, "stay whole")):  # at the bucket's two edges, not inside
+    for code, part in ((0, "is split"), (0, "is split"), (1, "are never split")):  # at the bucket's two edges, not inside
         shard = re.search(r"in shard (\d+)", split_at(w, 2, "table i (1)", 1, "is in shard")).group(1)
         split_at(w, shard, "table i (1)", code, part)
 

@@ -148,7 +148,7 @@ def overload(s):
         else:
             expect(fails("audit log", flood).pgcode == "53000", "another code")
             fails("audit log", query, db, "DROP TABLE t")
-        await_that(lambda: "lines wait in memory" in read(f"{s.dir}/log/error.log"), "the failure is logged")
+        await_that(lambda: "lines are buffered in memory" in read(f"{s.dir}/log/error.log"), "the failure is logged")
         os.rename(f"{s.dir}/aside", f"{s.log}.{how}")
         os.rmdir(s.log)
         missing = len(done) - len(s.lines(statement=f"SELECT '{how}'", outcome="ok"))

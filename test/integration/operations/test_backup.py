@@ -184,7 +184,7 @@ def moments(c):
         query(conn, f"RESTORE TABLE acct AS acct{i}, side AS side{i} FROM prod AT {ts}")
         same(rows, list(query(conn, f"SELECT {look.format(i)}")[0]))
     expect(one(conn, "SELECT nextval('side0_n_seq')") > 1, "a later setval() has counted")
-    refused(conn, "RESTORE TABLE acct AS x FROM prod AT '2001-01-01'", "22023", "reaches from")
+    refused(conn, "RESTORE TABLE acct AS x FROM prod AT '2001-01-01'", "22023", "covers")
     refused(conn, f"BACKUP DATABASE sherd TO 'file://{ROOT}/prod/'", "55000", 'archive "prod"')
     end = json.loads(c.cli("backup", "list", "--json", f"file://{ROOT}/prod").stdout)[-1]["to_time"]
     expect_text(c.cli("restore", "--dry-run", "--at", end, f"file://{ROOT}/prod").stdout, end)

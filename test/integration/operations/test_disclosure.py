@@ -48,7 +48,7 @@ def policies(c, db):
     ann, admin = in_the_past(c, db), in_the_past(c, db, "sherd")
     query(db, "DELETE FROM members")
     for sql in ("TABLE docs", "SELECT count(*) FROM cards WHERE id IN (SELECT id FROM docs)", "EXPLAIN ANALYZE TABLE docs"):
-        fails("has row-level security and cannot be read in the past", query, ann, sql)
+        fails("has row-level security and does not allow historical reads", query, ann, sql)
     with ann.cursor() as cursor, open(os.devnull, "w") as nowhere:
         fails("has row-level security", cursor.copy_expert, "COPY docs TO STDOUT", nowhere)
     expect(query(ann, "SELECT number FROM cards") == [("4111",)], "a table without policies is refused")
@@ -66,11 +66,11 @@ def by_table_and_role(c, db):
     query(db, "ALTER TABLE cards SET (past_reads = off)")
     ann = in_the_past(c, db)
     for sql in ("TABLE cards", "TABLE all_cards"):
-        fails('permission denied to read table "cards" in the past', query, ann, sql)
+        fails('permission denied for a historical read of table "cards"', query, ann, sql)
     query(ann, "TABLE members")
     query(db, "ALTER ROLE ann SET sherd.past_reads = off")
     ann = in_the_past(c, db)
-    fails("permission denied to read the past", query, ann, "TABLE members")
+    fails("permission denied for historical reads", query, ann, "TABLE members")
     ann = c.login(2, "ann")
     fails("permission denied", query, ann, "SET sherd.past_reads = on")
     fails("permission denied", query, ann, "ALTER ROLE ann RESET sherd.past_reads")

@@ -145,7 +145,7 @@ def direct_tls(c):
 
 def nodes_are_who_they_say(c):
     cluster = int(sherd("status", "--json", "-p", c.port + 1, SHERD_CERTS=c.certs).split('"cluster_id":"')[1][:16], 16)
-    for stem, why in ((None, "did not return a certificate"), ("client.sherd", "not that of the node"), ("node.3", "not that of the node")):
+    for stem, why in ((None, "did not return a certificate"), ("client.sherd", "does not belong to the node"), ("node.3", "does not belong to the node")):
         context, before = c.context(), read(c.log(1)).count(why)
         if stem:
             context.load_cert_chain(*shown(c.certs, stem).values())
@@ -276,10 +276,10 @@ def wrong_certificates_and_settings():
         del s.values["insecure"], s.values["sql.access"]
         certs = s.values["tls.dir"] = make_certs(f"{s.dir}/certs", "ann")
         other = make_certs(f"{s.dir}/other")
-        for spoil, part in ((lambda: os.chmod(f"{certs}/node.1.key", 0o644), "open to all"),
+        for spoil, part in ((lambda: os.chmod(f"{certs}/node.1.key", 0o644), "accessible to all"),
                             (lambda: shutil.copy(f"{other}/node.1.key", certs), "key beside it"),
                             (lambda: expire(certs, "node.1"), "expired"),
-                            (lambda: shutil.copy(f"{other}/node.1.crt", certs), "not valid by ca.crt"),
+                            (lambda: shutil.copy(f"{other}/node.1.crt", certs), "cannot be verified with ca.crt"),
                             (lambda: sherd("cert", "create-node", 1, "db1", "--replace", "--dir", certs), "does not name the host"),
                             (lambda: shutil.copy(f"{certs}/client.ann.crt", f"{certs}/node.1.crt"), "common name")):
             spoil()

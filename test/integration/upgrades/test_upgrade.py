@@ -136,7 +136,7 @@ def forth_back_and_finished(old, version, refusal):
         expect_text(text, "release")  # node 3's, or that of the metadata's leader
         expect_text(upgrade(c, 1, "status")[1], f"is at version {version}", "1 node to upgrade")
         restart(c, 3, SHERDD)
-        expect_text(upgrade(c, 2, "status")[1], f"all nodes know {NEWEST}")
+        expect_text(upgrade(c, 2, "status")[1], f"all nodes support {NEWEST}")
         expect_new_forms_refused(c.connect_retry(3))
         restart(c, 3, old)  # the way back is there until the end
         restart(c, 3, SHERDD)

@@ -199,7 +199,7 @@ static void a_bad_file_is_refused_with_its_line(void **state)
     refuse(HEAD PEER "raft: {heartbeat_ms: 100, election_ms: 150}\n",
            "test.yaml: \"raft.election_ms\" is 150 and must be at least twice");
     refuse("node: {id: 1, host: h, roles: [king]}\n",
-           "test.yaml:1: \"node.roles\" knows the roles metadata, shard and router, not \"king\"");
+           "test.yaml:1: \"node.roles\" accepts the roles metadata, shard and router, not \"king\"");
     refuse("node: {id: 1, host: h, roles: king}\n", "test.yaml:1: \"node.roles\" must be a list");
     refuse("cluster:\n  initial:\n    - {node: 1, host: a, grpc_port: 1}\n",
            "test.yaml:3: a server of \"cluster.initial\" has no \"raft_port\"");
@@ -227,7 +227,7 @@ static void what_is_missing_or_does_not_fit_is_named(void **state)
     refuse("node: {id: 1, host: a}\n", "test.yaml: \"storage.data_dir\" is missing");
     refuse(HEAD, "test.yaml: \"cluster.initial\" is missing");
     refuse(HEAD "cluster: {join: 'a:1', initial: [{node: 2, host: a, grpc_port: 1, raft_port: 2}]}",
-           "test.yaml: \"cluster.initial\" and \"cluster.join\" exclude each other");
+           "test.yaml: \"cluster.initial\" and \"cluster.join\" are mutually exclusive");
     refuse(HEAD "cluster: {initial: [{node: 1, host: a, grpc_port: 1, raft_port: 2}]}",
            "test.yaml: \"cluster.initial\" gives node 1 the ports 1 and 2, but");
     refuse(HEAD PEER "sql: {auth: open}\n", "test.yaml: \"sql.auth\" must be trust or scram");
@@ -273,8 +273,8 @@ static void the_password_is_read_from_its_file(void **state)
     } cases[] = {
         {"secret", 0600, "secret", NULL},
         {" a b%s \r\nmore\n", 0640, " a b%s ", NULL},
-        {"secret\n", 0604, NULL, "is open to all users of the machine"},
-        {"secret\n", 0602, NULL, "is open to all users of the machine"},
+        {"secret\n", 0604, NULL, "is accessible to all users of the machine"},
+        {"secret\n", 0602, NULL, "is accessible to all users of the machine"},
         {"", 0600, NULL, "has an empty first line"},
         {"\r\nsecret", 0600, NULL, "has an empty first line"},
         {"a\tb", 0600, NULL, "holds a character that is not printable ASCII"},

@@ -345,7 +345,7 @@ static void local_up_down_kill_start(void **state)
     expect_part("mkdir sub; mv c sub/c; $S local up --dir sub/c", 0, "is up.\n");
     expect_part("touch sub/c/node1/die; $S local kill 1 --dir sub/c; $S local start 1 --dir sub/c",
                 1,
-                "node 1 ended at its start with exit code 7\nDETAIL:  It printed: it is written");
+                "node 1 failed to start, with exit code 7\nDETAIL:  It printed: it is written");
     expect_part("$S local down --dir sub/c; mv sub/c c", 0, "(1 node)");
 }
 
@@ -371,13 +371,13 @@ static void local_names_a_port_in_use(void **state)
 static void local_refuses_wrong_arguments(void **state)
 {
     (void)state;
-    expect_part("$S local", 2, "is missing");
+    expect_part("$S local", 2, "expected a subcommand");
     expect_part("$S local sideways", 2, "there is no \"sideways\"");
     expect_part("$S local kill", 2, "needs the number of a node");
     expect_part("$S local kill x", 2, "needs the number of a node");
     expect_part("$S local up --nodes 0", 2, "from 1 to 16");
     expect_part("$S local up --sql-port 99999", 2, "is not a port");
-    expect_part("$S local down --nodes 3", 2, "belong to up");
+    expect_part("$S local down --nodes 3", 2, "are options of up");
     expect_part("$S local up --dir c --sql-port 65530", 1, "above 65535");
     expect_part("mkdir c; echo rubbish >c/cluster; $S local status --dir c; rm -r c", 0,
                 "is damaged");
