@@ -35,8 +35,8 @@ install(FILES ${made}/sherdd.1 DESTINATION ${CMAKE_INSTALL_MANDIR}/man1 COMPONEN
 install(FILES ${package}/sherd.service DESTINATION lib/systemd/system COMPONENT server)
 install(FILES ${package}/first.yaml ${package}/container-logger.yaml DESTINATION ${CMAKE_INSTALL_DATADIR}/sherd COMPONENT server)
 install(DIRECTORY config/ DESTINATION ${CMAKE_INSTALL_DATADIR}/sherd COMPONENT server PATTERN package EXCLUDE)
-install(DIRECTORY docs TYPE DOC COMPONENT server)
-install(FILES README.md CHANGELOG.md TYPE DOC COMPONENT server)
+install(DIRECTORY docs examples TYPE DOC COMPONENT server)
+install(FILES README.md CHANGELOG.md CONTRIBUTING.md SECURITY.md TYPE DOC COMPONENT server)
 install(FILES ${LEVELDB_TREE}/LICENSE DESTINATION ${CMAKE_INSTALL_DATADIR}/sherd/licenses RENAME leveldb.txt COMPONENT server)
 install(FILES ${PG_QUERY_TREE}/debian/copyright DESTINATION ${CMAKE_INSTALL_DATADIR}/sherd/licenses RENAME libpg_query.txt COMPONENT server)
 

@@ -13,7 +13,7 @@ build=(build-essential cmake ninja-build pkg-config ccache file protobuf-compile
        zlib1g-dev libzstd-dev libcurl4-openssl-dev libcrypt-dev libexpat1-dev
        libedit-dev uthash-dev libxxhash-dev liblz4-dev libisal-dev libcmocka-dev libjemalloc-dev libjs-chart.js python3 tzdata)
 quick_tests=(postgresql-client python3-psycopg2 python3-psycopg python3-grpcio python3-protobuf)
-docs=(mkdocs)
+docs=(mkdocs python3-psycopg2)
 tests=(ansible-core iproute2 nftables python3-asyncpg sysbench zsh
        python3-sqlalchemy python3-alembic python3-django libpostgresql-jdbc-java patchelf chromium fonts-dejavu-core)
 apps=(ruby-activerecord ruby-pg php-cli php-intl php-mbstring php-pgsql php-xml)

@@ -36,7 +36,7 @@ quick)
     ;;
 full | release)
     scripts/install-packages.sh --tests
-    if [ $mode = release ]; then
+    if [ "$mode" = release ]; then
         scripts/install-packages.sh --apps --chaos --fuzz --hosts --package
         arguments+=(-C long)
     fi
@@ -53,7 +53,7 @@ needs=$(awk 'NR == FNR { chosen[$1]; next } $1 in chosen { for (i = 2; i <= NF; 
     <(echo "$chosen") $build/test-needs.txt | sort -u)
 mapfile -t own < <(grep -v '^release:\|^$' <<<"$needs")
 mapfile -t plain < <(sed -n 's/^release://p' <<<"$needs")
-[ $mode = quick ] || $is_chosen || own=(all)
+[ "$mode" = quick ] || $is_chosen || own=(all)
 [ ${#own[@]} -eq 0 ] || ninja -C $build "${own[@]}"
 [ ${#plain[@]} -eq 0 ] || ninja -C build/release "${plain[@]}"
 
@@ -75,11 +75,11 @@ printf '\n%d tests ran, and %s. The command took %d min %d s.\n' "$(wc -l <<<"$c
 if [ -s $build/left-out.txt ]; then
     echo "$(wc -l <$build/left-out.txt) tests were left out; $build/left-out.txt names them."
 fi
-if [ $mode = quick ] && ! $is_chosen; then
+if [ "$mode" = quick ] && ! $is_chosen; then
     echo "  scripts/test.sh --full     adds sanitizers, linters, fuzz targets, comparisons with PostgreSQL, drivers and"
     echo "                             applications, the browser, upgrades, large data, most faults and most simulator seeds."
 fi
-if [ $mode != release ] && ! $is_chosen; then
+if [ "$mode" != release ] && ! $is_chosen; then
     echo "  scripts/test.sh --release  adds hours of seeds, generated statements, chaos, fuzzing, ThreadSanitizer and hosts."
 fi
 exit $status
