@@ -829,8 +829,27 @@ static bool is_in_one_shard(struct scan *sc)
     return s != NULL && (s->end.len == 0 || slice_cmp(slice_make(last, 8), s->end) <= 0);
 }
 
+/* Whether the results are joined, grouped or sorted rows, and cannot be given the key of a row. */
+static bool lacks_row_keys(const struct scan *sc)
+{
+    const struct fragment *fr = &sc->fr;
+    bool is_grouped = fr->ngroups > 0 || fr->naggs > 0;
+    return is_grouped || ((fr->joins != NULL || fr->nsort > 0) && !fr->with_key);
+}
+
+/* Reads plain rows, and does the fragment's joins, groups and top-N here. */
+static struct op *reduce_here(struct scan *sc)
+{
+    struct fragment outer = fragment_outer(&sc->fr);
+    return fragment_join_open(sc->a, &sc->fr, scan_within(sc->a, sc, &outer, sc->is_ordered),
+                              open_within, sc);
+}
+
 static struct op *ordered_lookup_create(struct scan *sc)
 {
+    if (lacks_row_keys(sc)) {
+        return reduce_here(sc);
+    }
     struct fragment fr = sc->fr;
     fr.is_lookup = false;
     fr.is_keys_only = true;
@@ -947,9 +966,7 @@ static struct status *scan_start(struct fiber *f, struct scan *sc)
     bool is_reordered = needs_index_order(sc) && !(is_reduced && sc->fr.with_key);
     sc->is_ordered |= is_reordered;
     if (has_old_keys || (is_reordered && is_reduced)) {
-        struct fragment outer = fragment_outer(&sc->fr);
-        sc->ordered = fragment_join_open(
-            sc->a, &sc->fr, scan_within(sc->a, sc, &outer, sc->is_ordered), open_within, sc);
+        sc->ordered = reduce_here(sc);
         return NULL;
     }
     if (sc->fr.is_lookup && sc->is_ordered && !is_in_one_shard(sc)) {

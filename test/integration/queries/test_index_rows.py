@@ -123,6 +123,25 @@ def replay_after_split(cluster, w):
         expect(w.rows(f"SELECT count(*) FROM {table} WHERE v = 'own'") == [("2",)], query)
 
 
+def groups(cluster, w):
+    """Shards group the rows that they find through an index, also where the rows lie in other shards than their entries."""
+    create(w, "sale")
+    w.rows("CREATE TABLE hashed (LIKE sale INCLUDING INDEXES) WITH (sharding = 'hash', shards = 2); UPDATE sale SET k = k % 500;"
+           "INSERT INTO hashed TABLE sale; ANALYZE sale, hashed")
+    split(cluster, w, "sale", ROWS // 2)
+    statements = [f"SELECT {columns} FROM {{}} WHERE {keys} AND v LIKE 'v%1' {rest}"
+                  for keys in ("k = 5", "k < 40", "k IN (3, 5, 400)")
+                  for columns, rest in (("k", "GROUP BY k"), ("k", "GROUP BY k ORDER BY k DESC"), ("k", "GROUP BY k ORDER BY k LIMIT 3"),
+                                        ("DISTINCT k", ""), ("DISTINCT ON (k) k", "ORDER BY k DESC"), ("min(k), max(k)", ""),
+                                        ("k, count(*), max(v)", "GROUP BY k ORDER BY k"), ("k, v", "GROUP BY k, v"),
+                                        ("k, v", "ORDER BY k, v LIMIT 4"))]
+    for sql in statements:
+        expected = sorted(w.rows(sql.format("(TABLE sale OFFSET 0) plain")))
+        for table, frame in itertools.product(("sale", "hashed"), ("{}", "BEGIN; {}; COMMIT")):
+            text = frame.format(sql.format(table))
+            expect(sorted(w.rows(text)) == expected, text)
+
+
 def common_term(_, w):
     """A term that most rows have is not read to its end when a rare one comes with it."""
     w.rows("CREATE TABLE tagged (id int PRIMARY KEY, tags int[]); CREATE INDEX ON tagged USING gin (tags); SET enable_seqscan = off;"
@@ -135,7 +154,7 @@ def common_term(_, w):
 
 def main():
     with Cluster(1) as cluster:
-        for case in (common_term, offset, split_under_lookup, split_under_portal, write_after_split, replay_after_split):
+        for case in (common_term, groups, offset, split_under_lookup, split_under_portal, write_after_split, replay_after_split):
             if case.__name__ in sys.argv[1:] or len(sys.argv) == 1:
                 with contextlib.closing(Wire(cluster.port, timeout=120)) as w:
                     case(cluster, w)
