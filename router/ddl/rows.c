@@ -431,7 +431,9 @@ struct status *delete_all_rows(struct ddl *d, const Sherd__V1__TableDesc *t, str
         for (int r = 0; r < n && st == NULL; r++) {
             st = index_rows_fill(keys, a, rows[r].values);
             for (size_t k = 0; k < t->n_indexes && st == NULL; k++) {
-                if (t->indexes[k]->inverted) {
+                bool has = false;
+                st = index_rows_has(keys, a, t->indexes[k], rows[r].values, &has);
+                if (st != NULL || !has || t->indexes[k]->inverted) {
                     continue;
                 }
                 st = table_index_key(t, t->indexes[k], rows[r].values, &b);

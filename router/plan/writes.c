@@ -9,6 +9,7 @@
 #include "pnode.h"
 
 #include "analyze/analyze.h"
+#include "analyze/index_value.h"
 #include "analyze/rel_facts.h"
 #include "analyze/partition_tree.h"
 #include "analyze/rights.h"
@@ -225,7 +226,7 @@ struct status *table_write_make(struct fiber *f, const struct plan_env *env, str
     for (size_t i = 0; i < t->n_columns; i++) { /* of the indexes; they may read the others */
         struct expr *e;
         if (index_has_expr(t, (uint32_t)i)) {
-            TRY(analyze_table_expr(f, env, t, t->columns[i]->generated_sql, a, &e));
+            TRY(analyze_index_value(f, env, t, (uint32_t)i, a, &e));
             w->generated[w->ngenerated++] = (struct set_item){.ordinal = (int)i, .value = e};
             w->nvirtual++;
         }

@@ -6,6 +6,7 @@
 
 #include "analyze/analyze.h"
 #include "analyze/analyze_limits.h"
+#include "analyze/index_value.h"
 #include "catalog/catalog_names.h"
 #include "catalog/vector_index.h"
 #include "router_internal.h"
@@ -40,7 +41,7 @@ struct status *index_rows_make(struct ddl *d, struct arena *a, const Sherd__V1__
     x->wheres = ARENA_ARRAY(a, struct expr *, t->n_indexes + 1);
     for (size_t i = 0; i < t->n_columns; i++) {
         if (index_has_expr(t, (uint32_t)i)) {
-            TRY(analyze_table_expr(d->f, &env, t, t->columns[i]->generated_sql, a, &x->values[i]));
+            TRY(analyze_index_value(d->f, &env, t, (uint32_t)i, a, &x->values[i]));
             x->has_any = true;
         }
     }

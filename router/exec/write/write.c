@@ -444,9 +444,9 @@ static struct status *update_entry(struct writer *w, const struct index_write *i
     TRY(row_is_indexed(w, ix, old, &was));
     TRY(row_is_indexed(w, ix, new_row, &is));
     is = is && ix->desc->state != SHERD__V1__INDEX_STATE__INDEX_DELETE_ONLY;
-    struct slice old_key = writer_key(w, ix->desc, old, &st);
+    struct slice old_key = was ? writer_key(w, ix->desc, old, &st) : slice_make(NULL, 0);
     TRY(st);
-    struct slice new_key = writer_key(w, ix->desc, new_row, &st);
+    struct slice new_key = is ? writer_key(w, ix->desc, new_row, &st) : slice_make(NULL, 0);
     TRY(st);
     if (was && is && slice_eq(old_key, new_key)) {
         if (pk_moves) { /* the entry points at the row's new key */
