@@ -364,6 +364,47 @@ struct status *insert_row(struct insert_state *in, int n, PgQuery__Node *const *
     return NULL;
 }
 
+static bool has_listed_effects(const struct insert_state *in, const struct rel *values, int n)
+{
+    for (int i = 0; i < values->nrows; i++) {
+        for (int k = 0; k < n; k++) {
+            if (expr_has_effects(in->z->q, values->rows[i][in->ordinals[k]])) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+/* With several rows, PostgreSQL computes the n values of a row as they are listed, and then the
+ * defaults of the other columns. Returns a projection that adds these to the listed values. */
+static struct rel *defaults_last(struct insert_state *in, struct rel *values, int n,
+                                 struct expr **defaults)
+{
+    struct analyzer *z = in->z;
+    int *ordinals = ARENA_ARRAY(z->a, int, n);
+    struct rel *p = rel_new(z->q, REL_PROJECT, values);
+    p->exprs = defaults;
+    p->nexprs = (int)in->t->n_columns;
+    values->vars = ARENA_ARRAY(z->a, int, n);
+    for (int k = 0; k < n; k++) {
+        if (!insert_continues(in, k)) {
+            int var = query_var_column(z->q, in->t->columns[in->ordinals[k]]);
+            p->exprs[in->ordinals[k]] = query_column(z->q, var);
+            ordinals[values->nvars] = in->ordinals[k];
+            values->vars[values->nvars++] = var;
+        }
+    }
+    for (int i = 0; i < values->nrows; i++) {
+        struct expr **listed = ARENA_ARRAY(z->a, struct expr *, values->nvars);
+        for (int k = 0; k < values->nvars; k++) {
+            listed[k] = values->rows[i][ordinals[k]];
+        }
+        values->rows[i] = listed;
+    }
+    return p;
+}
+
 static struct status *insert_values(struct insert_state *in, const PgQuery__SelectStmt *s,
                                     struct rel **out)
 {
@@ -396,6 +437,8 @@ static struct status *insert_values(struct insert_state *in, const PgQuery__Sele
         r = rel_new(z->q, REL_PROJECT, srf_expand(z, in->sc, rel_new(z->q, REL_ONE, NULL)));
         r->exprs = row;
         r->nexprs = ncols;
+    } else if (r->nrows > 1 && has_listed_effects(in, r, width)) {
+        r = defaults_last(in, r, width, defaults);
     }
     *out = r;
     return NULL;

@@ -331,7 +331,7 @@ static struct status *open_filter(struct run *r, struct arena *a, const struct p
         op_close(in);
         *out = op_empty(a, n->ncols, n->types);
     } else {
-        *out = op_filter(a, &r->eval, op_singly(a, in, 1, &n->filter), n->filter);
+        *out = op_filter(a, &r->eval, in, n->filter);
     }
     return NULL;
 }
@@ -351,8 +351,7 @@ static struct status *open_over(struct run *r, struct arena *a, const struct pno
         return open_filter(r, a, n, in, out);
     case P_PROJECT:
         *out = n->is_permutation ? op_permute(a, in, n->nexprs, n->exprs, n->types)
-                                 : op_project(a, &r->eval, op_singly(a, in, n->nexprs, n->exprs),
-                                              n->nexprs, n->exprs);
+                                 : op_project(a, &r->eval, in, n->nexprs, n->exprs);
         return NULL;
     case P_AGG:
         *out = n->nsets > 0
@@ -407,7 +406,7 @@ struct status *run_open(struct run *r, struct arena *a, const struct pnode *n, s
     } else {
         struct op *in;
         TRY(run_open(r, a, n->left, &in));
-        struct status *st = open_over(r, a, n, in, out);
+        struct status *st = open_over(r, a, n, input_in_order(r, a, n, in), out);
         if (st != NULL) {
             op_close(in);
             return st;
@@ -415,6 +414,9 @@ struct status *run_open(struct run *r, struct arena *a, const struct pnode *n, s
     }
     if (r->stats != NULL) {
         *out = op_counted(r, a, *out, n->id);
+    }
+    if (r->x->env.avoids_batches) {
+        *out = op_singly(a, *out);
     }
     return NULL;
 }

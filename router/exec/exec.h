@@ -62,6 +62,7 @@ struct run {
     const struct trigger_state *triggers; /* triggers.h: what has fired, once the write is done */
     struct nearest_pass *nearest;       /* nearest.c: of the sorts that are running, a list */
     struct reduction *reductions;       /* join.h: of the joins that are being opened, a list */
+    uint64_t trail_statement;           /* row_trail.c: its number there; 0 until it needs one */
 };
 
 /* What the descriptors of the run come from. */
@@ -94,8 +95,6 @@ struct op *op_empty(struct arena *a, int ncols, const uint32_t *types);
 
 /* nodes.c */
 struct op *op_one(struct arena *a);
-/* `in` itself, or its rows one by one when the expressions over them take advisory locks. */
-struct op *op_singly(struct arena *a, struct op *in, int nexprs, struct expr *const *exprs);
 struct op *op_permute(struct arena *a, struct op *in, int n, struct expr *const *exprs,
                       const uint32_t *types);
 /* set_functions.c */

@@ -2,6 +2,7 @@
  * WHERE CURRENT OF. The rows of a cursor carry the primary keys of the tables that they come from,
  * behind the columns that its client sees; the key of the row that it stands on is what UPDATE and DELETE
  * look for. Rows that are no table's (grouped, joined from outside, sorted out) carry none.
+ * Where a query reads a table several times, the row is that of the one reference that it locks.
  */
 #include "pnode.h"
 
@@ -33,7 +34,7 @@ static void pass_on(struct planner *p, struct rel *r)
 }
 
 /* Adds the keys below r to the cursor's; r gives them too. */
-static void find_keys(struct planner *p, struct rel *r, struct cursor_key **io)
+static void find_keys(struct planner *p, struct rel *r, bool only_locked, struct cursor_key **io)
 {
     switch (r->kind) {
     case REL_FILTER:
@@ -41,13 +42,14 @@ static void find_keys(struct planner *p, struct rel *r, struct cursor_key **io)
     case REL_LIMIT:
     case REL_LOCK:
     case REL_PROJECT:
-        find_keys(p, r->left, io);
+        find_keys(p, r->left, only_locked, io);
         pass_on(p, r);
         return;
     case REL_JOIN:
-        if (r->join == JOIN_INNER && !r->is_lateral) {
-            find_keys(p, r->left, io);
-            find_keys(p, r->right, io);
+        only_locked |= r->join != JOIN_INNER || r->is_lateral;
+        if (!only_locked || p->q->has_locks) {
+            find_keys(p, r->left, only_locked, io);
+            find_keys(p, r->right, only_locked, io);
             struct rel *both = rel_join(p->q, r->join, r->left, r->right);
             r->nvars = both->nvars;
             r->vars = both->vars;
@@ -55,6 +57,9 @@ static void find_keys(struct planner *p, struct rel *r, struct cursor_key **io)
         return;
     case REL_TABLE: {
         const struct family *f = family_of(r->table);
+        if (only_locked && r->lock == LOCK_NONE) {
+            return;
+        }
         for (int i = 0; i < (f != NULL ? f->nmembers : 1); i++) {
             struct cursor_key *k = ARENA_NEW(p->a, struct cursor_key);
             *k = (struct cursor_key){.next = *io,
@@ -70,11 +75,40 @@ static void find_keys(struct planner *p, struct rel *r, struct cursor_key **io)
     }
 }
 
+/* Drops the keys of unlocked references to a table that has a locked one. */
+static void prefer_locked(struct cursor_key **keys)
+{
+    for (struct cursor_key **at = keys; *at != NULL;) {
+        const struct cursor_key *locked = *keys;
+        while (locked != NULL &&
+               (locked->table->id != (*at)->table->id || locked->rel->lock == LOCK_NONE)) {
+            locked = locked->next;
+        }
+        if (locked != NULL && (*at)->rel->lock == LOCK_NONE) {
+            *at = (*at)->next;
+        } else {
+            at = &(*at)->next;
+        }
+    }
+}
+
+static const struct rel *result_lock(const struct rel *r)
+{
+    while (r->kind == REL_PROJECT || r->kind == REL_FILTER || r->kind == REL_LIMIT) {
+        r = r->left;
+    }
+    return r->kind == REL_LOCK ? r : NULL;
+}
+
 void cursor_keys(struct planner *p, struct plan *plan)
 {
     struct block *b = &p->q->block;
     struct cursor_key *keys = NULL;
-    find_keys(p, b->rel, &keys);
+    find_keys(p, b->rel, false, &keys);
+    if (p->q->has_locks) {
+        prefer_locked(&keys);
+        p->cursor_lock = result_lock(b->rel);
+    }
     int n = b->nouts, most = n;
     for (const struct cursor_key *k = keys; k != NULL; k = k->next) {
         most += (int)k->table->indexes[0]->n_columns + 1;
@@ -114,14 +148,25 @@ void plan_take_keys(const struct plan *p, struct batch *io, struct cursor_row *r
     io->ncols = p->q->ncolumns;
 }
 
-struct status *plan_row_key(const struct plan *p, const struct cursor_row *row, const char *cursor,
-                            uint64_t table, int column, struct datum *out)
+static const struct cursor_key *key_of_table(const struct cursor_key *k, uint64_t table)
 {
-    const struct cursor_key *k = p->keys;
     while (k != NULL && k->table->id != table) {
         k = k->next;
     }
-    if (k == NULL) {
+    return k;
+}
+
+struct status *plan_row_key(const struct plan *p, const struct cursor_row *row, const char *cursor,
+                            uint64_t table, int column, struct datum *out)
+{
+    const struct cursor_key *k = key_of_table(p->keys, table);
+    bool is_ambiguous = k != NULL && key_of_table(k->next, table) != NULL;
+    if (is_ambiguous && p->q->has_locks) {
+        return status_sql(INVALID, "24000",
+                          "cursor \"%s\" has multiple FOR UPDATE/SHARE references to table \"%s\"",
+                          cursor, k->table->name);
+    }
+    if (k == NULL || is_ambiguous) {
         const Sherd__V1__TableDesc *t = catalog_table_by_id(p->catalog, (uint32_t)table);
         return status_sql(INVALID, "24000",
                           "cursor \"%s\" is not a simply updatable scan of table \"%s\"", cursor,

@@ -3,6 +3,7 @@
  * made from has changed.
  */
 #include "collated_groups.h"
+#include "effects.h"
 #include "estimate.h"
 
 #include "analyze/analyze.h"
@@ -240,6 +241,7 @@ static struct status *make_write(struct plan *p, struct planner *pl, struct dml 
     }
     TRY(plan_write_make(pl, d, in, out));
     TRY(pl->st);
+    effects_of_write(p, *out);
     plan_depends_on_keys(p, &(*out)->t, d->tag);
     return NULL;
 }
@@ -301,6 +303,7 @@ static struct status *make(struct plan *p, struct analyzer *z, const PgQuery__No
     TRY(rights_finish(z));
     TRY(q->dml != NULL ? inline_triggers(z, q->dml) : NULL);
     TRY(params_known(q));
+    effects_of_query(p);
     TRY(collate_groups(z));
     FAILPOINT_ASSERT(FP_PLAN_QUERY);
     struct planner pl = {.q = q, .a = p->arena, .f = z->f, .env = z->env, .nneeded = q->nvars};

@@ -131,8 +131,12 @@ static struct rel *lone_scan(const struct rel *lock, struct rel *r)
     return lock->row_locks->next == NULL && rel_table(r) == lock->row_locks->rel ? r : NULL;
 }
 
-static bool shards_test_all(const struct planner *p, const struct rel *scan)
+/* A scan locks a page of rows at a time, which is more than a cursor has fetched. */
+static bool scan_can_lock(const struct planner *p, const struct rel *lock, const struct rel *scan)
 {
+    if (scan == NULL || lock == p->cursor_lock) {
+        return false;
+    }
     for (int i = 0; i < scan->nconds; i++) {
         if (!is_pushable(p, scan->conds[i])) {
             return false;
@@ -152,7 +156,7 @@ struct rel *row_locks_push(struct planner *p, struct rel *r, int nconds, struct 
         return r->left;
     }
     const struct rel *scan = lone_scan(r, r->left);
-    if (is_new && scan != NULL && shards_test_all(p, scan)) {
+    if (is_new && scan_can_lock(p, r, scan)) {
         give_back(r->row_locks);
         r->row_locks = NULL;
         return r->left;
@@ -239,7 +243,7 @@ struct status *row_locks_build(struct planner *p, struct rel *r, struct expr *li
 {
     bool is_sorted = r->left->kind == REL_SORT;
     const struct rel *scan = lone_scan(r, is_sorted ? r->left->left : r->left);
-    if (is_sorted && scan != NULL && shards_test_all(p, scan)) {
+    if (is_sorted && scan_can_lock(p, r, scan)) {
         TRY(lock_in_ordered_scan(p, r, limit, offset, out));
         if (*out != NULL) {
             return NULL;
@@ -252,7 +256,7 @@ struct status *row_locks_build(struct planner *p, struct rel *r, struct expr *li
     } else {
         TRY(physical_node(p, r->left, &in));
     }
-    if (!is_sorted && limit == NULL && lock_in_lookup(r->row_locks, in)) {
+    if (!is_sorted && limit == NULL && r != p->cursor_lock && lock_in_lookup(r->row_locks, in)) {
         *out = in;
         return NULL;
     }

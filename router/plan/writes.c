@@ -401,6 +401,19 @@ static struct change_plan *change_in_shards(struct planner *p, const struct plan
     return cp;
 }
 
+/* PostgreSQL computes the values of SET in the order of the table's columns. */
+static void sort_sets(int n, struct set_item *sets)
+{
+    for (int i = 1; i < n; i++) {
+        struct set_item item = sets[i];
+        int k = i;
+        for (; k > 0 && sets[k - 1].ordinal > item.ordinal; k--) {
+            sets[k] = sets[k - 1];
+        }
+        sets[k] = item;
+    }
+}
+
 static struct merge_action *merge_actions(struct planner *p, const struct dml *d,
                                           const struct pnode *in)
 {
@@ -415,6 +428,7 @@ static struct merge_action *merge_actions(struct planner *p, const struct dml *d
             a->sets[k] =
                 (struct set_item){s->ordinal, to_positions(p, s->value, in->ncols, in->vars)};
         }
+        sort_sets(a->nsets, a->sets);
         a->row = a->row == NULL ? NULL : ARENA_ARRAY(p->a, struct expr *, d->ncolumns + 1);
         for (int k = 0; a->row != NULL && k < d->ncolumns; k++) {
             a->row[k] = to_positions(p, d->actions[i].row[k], in->ncols, in->vars);
@@ -507,6 +521,7 @@ struct status *plan_write_make(struct planner *p, struct dml *d, struct pnode *i
         w->sets[i].value = is_insert ? to_positions(p, d->sets[i].value, n, layout)
                                      : to_positions(p, d->sets[i].value, input->ncols, input->vars);
     }
+    sort_sets(d->nsets - d->ntrigger_sets, w->sets);
     w->conflict_where = to_positions(p, d->conflict_where, n, layout);
     if (!is_insert) {
         w->old_cols = ARENA_ARRAY(p->a, int, d->ncolumns + 1);

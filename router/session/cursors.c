@@ -7,11 +7,15 @@
  * One that says neither SCROLL nor NO SCROLL remembers the rows that it has passed, while they are few,
  * and becomes SCROLL when it first goes back.
  *
- * WHERE CURRENT OF is plan/current.c.
+ * A SCROLL cursor whose calls have effects reads *on demand*: it computes a row when a fetch first
+ * reaches it, and keeps it among the rows that it has passed.
+ *
+ * WHERE CURRENT OF is plan/current.c and exec/write/row_trail.h.
  */
 #include "session/routine/inner.h"
 
 #include "exec/exec.h"
+#include "plan/effects.h"
 
 #include "base/mem.h"
 
@@ -139,7 +143,8 @@ static struct status *open_cursor(struct fiber *f, struct session *s, struct sli
     portal->is_scroll = is_scroll;
     portal->is_hold = is_hold;
     portal->is_binary = options & OPT_BINARY;
-    if (!is_scroll && !(options & OPT_NO_SCROLL) && plan_is_read_only(plan)) {
+    bool is_on_demand = is_scroll && effects_last(plan->effects);
+    if (is_on_demand || (!is_scroll && !(options & OPT_NO_SCROLL) && plan_is_read_only(plan))) {
         spool_init(&portal->passed);
     }
     if (is_hold || (is_scroll && s->inner.depth == 0)) {
@@ -154,7 +159,8 @@ static struct status *open_cursor(struct fiber *f, struct session *s, struct sli
         portal_free(s, portal);
     }
     TRY(st);
-    return is_scroll || (is_hold && !session_in_block(s)) ? portal_spool(f, portal) : NULL;
+    bool reads_all = (is_scroll && !is_on_demand) || (is_hold && !session_in_block(s));
+    return reads_all ? portal_spool(f, portal) : NULL;
 }
 
 static struct status *declare(struct fiber *f, struct session *s, struct parsed *p, int i,
@@ -208,6 +214,10 @@ static struct status *become_scroll(struct fiber *f, struct session *s, struct p
         replay_give_up(s);
     }
     p->is_scroll = true;
+    if (effects_last(p->plan->effects)) {
+        p->position = at;
+        return NULL;
+    }
     struct status *st = portal_run(f, p, INT64_MAX, NULL);
     if (st != NULL) {
         p->is_scroll = false;
@@ -269,17 +279,36 @@ static struct move scroll(const PgQuery__FetchStmt *x, int64_t at, int64_t n)
     return m;
 }
 
+/* How many rows from the first on have to be known for the move. */
+static int64_t rows_needed(const PgQuery__FetchStmt *x, int64_t at)
+{
+    int64_t k = x->how_many;
+    if (x->direction == PG_QUERY__FETCH_DIRECTION__FETCH_ABSOLUTE) {
+        return k >= 0 ? k : INT64_MAX;
+    }
+    if (x->direction == PG_QUERY__FETCH_DIRECTION__FETCH_BACKWARD) {
+        k = k == INT64_MIN ? INT64_MAX : -k;
+    }
+    return k <= 0 ? 0 : k > INT64_MAX - at ? INT64_MAX : at + k;
+}
+
 static struct status *scroll_fetch(struct fiber *f, struct portal *p, const PgQuery__FetchStmt *x,
                                    struct sink *sink, uint64_t *out_count)
 {
-    struct move m = scroll(x, p->at, p->spool.rows);
+    bool is_on_demand = spool_is_on(&p->passed);
+    struct spool *rows = is_on_demand ? &p->passed : &p->spool;
+    int64_t *at = is_on_demand ? &p->position : &p->at;
+    if (is_on_demand && rows_needed(x, *at) > rows->rows) {
+        TRY(portal_run(f, p, rows_needed(x, *at) - rows->rows, NULL));
+    }
+    struct move m = scroll(x, *at, rows->rows);
     *out_count = (uint64_t)m.count;
     /* MOVE looks at its last row only, for WHERE CURRENT OF. */
     for (int64_t done = x->ismove && m.count > 0 ? m.count - 1 : 0, n = 0; done < m.count;
          done += n) {
         int row;
         const struct batch *b;
-        TRY(spool_get(f, &p->spool, m.first - 1 + (m.is_down ? -done : done), &b, &row));
+        TRY(spool_get(f, rows, m.first - 1 + (m.is_down ? -done : done), &b, &row));
         n = m.is_down ? 1 : b->nrows - row;
         n = n < m.count - done ? n : m.count - done;
         struct datum **cols = mem_alloc(sizeof(*cols) * (size_t)(b->ncols + 1));
@@ -289,8 +318,8 @@ static struct status *scroll_fetch(struct fiber *f, struct portal *p, const PgQu
         mem_free(cols);
         TRY(st);
     }
-    p->at = m.to;
-    if (m.to == 0 || m.to > p->spool.rows) {
+    *at = m.to;
+    if (m.to == 0 || m.to > rows->rows) {
         p->row.values = NULL;
     }
     return NULL;

@@ -21,6 +21,8 @@
 
 #include "catalog/routine_uses.h"
 #include "exec/exec.h"
+#include "exec/write/row_trail.h"
+#include "plan/effects.h"
 #include "session/routine/procedure.h"
 
 #include "custom_plan.h"
@@ -110,8 +112,12 @@ static struct status *portal_open(struct fiber *f, struct portal *p)
         arena_reset(p->work);
     }
     p->cols = NULL;
+    p->watch = NULL;
     TRY(attempt_begin(f, &p->run, p->plan, read_only, p->step));
+    /* The portal of SELECT INTO in PL/pgSQL comes with the number of rows that it wants. */
+    int64_t wanted = p->is_in_pieces && !plan_writes(p->plan) ? INT64_MAX : p->exec.rows_wanted;
     p->exec = (struct exec){.txn = s->txn,
+                            .rows_wanted = wanted,
                             .deferred = &s->deferred,
                             .arena = p->work,
                             .params = p->params,
@@ -127,6 +133,7 @@ static struct status *portal_open(struct fiber *f, struct portal *p)
         p->snapshot = txn_isolation(s->txn) == TXN_READ_COMMITTED ? ts : 0;
     }
     TRY(open_view(f, p));
+    p->watch = row_trail_watch(&s->deferred, p->work, p->plan, &p->row);
     if (p->run.is_alone) {
         s->inner.needs_writable_txn = false;
         s->inner.read_only_calls = read_only ? plan_routine_calls(p->plan) : NULL;
@@ -183,6 +190,9 @@ static struct status *next_rows(struct fiber *f, struct portal *p, int64_t most,
     if (p->pending == NULL && p->op != NULL) {
         uint64_t was = p->snapshot != 0 ? txn_use_snapshot(p->exec.txn, p->snapshot) : 0;
         struct txn_view *outer = p->view != NULL ? txn_use_view(p->exec.txn, p->view) : NULL;
+        if (p->is_in_pieces && p->exec.rows_wanted > 0) {
+            p->exec.rows_wanted = most;
+        }
         struct status *st = op_next(f, p->op, &p->pending);
         if (p->view != NULL) {
             txn_use_view(p->exec.txn, outer);
@@ -546,13 +556,19 @@ struct status *portal_spool(struct fiber *f, struct portal *p)
     return again_run(f, &x.run);
 }
 
+/* Its rows must not be computed before they are fetched. */
+static bool calls_write(const struct plan *plan)
+{
+    return !portal_only_reads(plan) || (plan->effects != NULL && plan->effects->sequences.n > 0);
+}
+
 static struct status *settle(struct fiber *f, struct session *s, bool with_views)
 {
     struct portal *p, *tmp;
     HASH_ITER(hh, s->portals, p, tmp)
     {
         if (p->op != NULL && !p->is_running && reads_itself(p->plan) &&
-            (with_views || p->view == NULL)) {
+            (p->view == NULL || (with_views && !calls_write(p->plan)))) {
             TRY(portal_spool(f, p));
         }
     }

@@ -38,6 +38,7 @@ struct op_join {
     struct side kept, streamed;
     int nkeys;
     struct expr *residual;
+    int most_pairs; /* in a batch; 1 if the residual is volatile, so that its calls keep their order */
     join_watcher watcher;
     void *watcher_ctx;
     enum phase phase;
@@ -251,7 +252,7 @@ static inline bool gather_row(struct op_join *o, struct pairs *p)
     struct row **link =
         o->link != NULL ? o->link : &o->table.buckets[o->keys.hashes[at] & o->table.mask];
     for (struct row *row = *link; row != NULL; row = *link) {
-        if (p->n == BATCH_ROWS) {
+        if (p->n == o->most_pairs) {
             o->link = link;
             return false;
         }
@@ -429,6 +430,7 @@ struct op *op_join(struct arena *a, struct eval_ctx *ctx, enum join_kind kind, s
                             .gives_unmatched = join_gives_unmatched(kind, false)};
     o->nkeys = nkeys;
     o->residual = residual;
+    o->most_pairs = residual != NULL && expr_is_volatile(residual) ? 1 : BATCH_ROWS;
     spill_init(&o->spill, a);
     o->store = spill_store(&o->spill);
     o->probing = op_arena(a);

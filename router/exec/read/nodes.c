@@ -11,6 +11,7 @@
 #include "catalog/system.h"
 #include "plan/append.h"
 #include "plan/search.h"
+#include "singly.h"
 #include "sql/array.h"
 #include "sql/lookup.h"
 #include "sql/operator_impl.h"
@@ -209,6 +210,7 @@ struct status *lookup_open(struct run *r, struct arena *a, const struct pnode *n
         TRY(lookup_scan(r, a, n, outer, out));
     } else {
         TRY(lookup_open(r, a, n->left, outer, out));
+        *out = input_in_order(r, a, n, *out);
         *out = n->kind == P_FILTER ? op_filter(a, &r->eval, *out, n->filter)
                                    : op_project(a, &r->eval, *out, n->nexprs, n->exprs);
     }

@@ -254,8 +254,9 @@ struct locker {
     struct run *r;
     const struct pnode *n;
     struct batch *input;
-    int at;         /* the first row of the input that has not been looked at */
-    int64_t wanted; /* the rows that LIMIT and OFFSET still take, or -1 without a limit */
+    int at;          /* the first row of the input that has not been looked at */
+    int64_t wanted;  /* the rows that LIMIT and OFFSET still take, or -1 without a limit */
+    bool is_fetched; /* its rows are the result of a portal that is read in pieces */
 };
 
 static struct status *recheck(const struct locker *o, const struct locking *k, int row, bool *out)
@@ -318,12 +319,24 @@ static struct status *locker_run(struct fiber *f, struct op_base *base, struct b
         if (o->wanted >= 0 && o->wanted < count) {
             count = o->wanted > 0 ? (int)o->wanted : 1; /* WITH TIES reads beyond its limit */
         }
+        if (o->is_fetched && o->r->x->rows_wanted < count) {
+            count = (int)o->r->x->rows_wanted;
+        }
         TRY(lock_next(o, count, out));
     }
     if (o->wanted > 0) {
         o->wanted -= (*out)->nrows;
     }
     return NULL;
+}
+
+static bool gives_result(const struct plan *p, const struct pnode *lock)
+{
+    const struct pnode *n = p->root;
+    while (n->kind == P_PROJECT || n->kind == P_FILTER || n->kind == P_LIMIT) {
+        n = n->left;
+    }
+    return n == lock;
 }
 
 struct status *row_locks_open(struct run *r, struct arena *a, const struct pnode *n, struct op *in,
@@ -341,6 +354,7 @@ struct status *row_locks_open(struct run *r, struct arena *a, const struct pnode
     o->r = r;
     o->n = n;
     o->wanted = limit;
+    o->is_fetched = r->x->rows_wanted > 0 && gives_result(r->plan, n);
     *out = &o->base.op;
     return NULL;
 }

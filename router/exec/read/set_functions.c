@@ -177,7 +177,7 @@ static struct status *sets_run(struct fiber *f, struct op_base *base, struct bat
 struct op *op_srf(struct run *r, struct arena *a, const struct pnode *n, struct op *in)
 {
     struct set_functions *o = op_alloc(a, sizeof(*o), n->ncols, n->types, sets_run);
-    o->base.inputs[0] = op_singly(a, in, n->nexprs, n->exprs);
+    o->base.inputs[0] = in;
     o->r = r;
     o->n = n;
     o->round = op_arena(a);

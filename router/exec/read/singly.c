@@ -1,19 +1,31 @@
-/*
- * Rows one by one, for what takes advisory locks: `WHERE pg_try_advisory_lock(id) LIMIT 1` is how
- * queues in PostgreSQL take a job, so no row may be judged that nobody asks for.
- *
- * And for calls that see what the one beside them has done: `nextval('s'), currval('s')`. A batch
- * would make all of the first, then all of the second.
- *
- * And for users' functions, which may have any effect.
- *
- * And for large objects: none is changed for a row behind a LIMIT, and a batch of their contents
- * need not fit into memory.
- */
+/* See singly.h. */
 #include "singly.h"
 
-#include "catalog/routine_uses.h"
+#include "base/turn.h"
+#include "plan/effects.h"
 #include "sql/operator_impl.h"
+#include "sql/random.h"
+
+enum { GATHERED_BYTES_MAX = 1 << 20 };
+
+bool run_keeps_order(const struct run *r)
+{
+    const struct effects *e = r->plan->effects;
+    const struct type_io *io = r->x->env.io;
+    if (e == NULL) {
+        return false;
+    }
+    bool has_seed = io != NULL && io->random != NULL && io->random->is_seeded;
+    return effects_need_order(e, r->x->rows_wanted > 0, has_seed);
+}
+
+bool run_interleaves(const struct run *r)
+{
+    const struct effects *e = r->plan->effects;
+    return run_keeps_order(r) && e->ncalls > 1 && (effects_last(e) || e->random.n > 0);
+}
+
+/* ---- one row at a time ---- */
 
 struct singly {
     struct op op;
@@ -27,6 +39,7 @@ static struct status *singly_next(struct fiber *f, struct op *op, struct batch *
 {
     struct singly *o = (struct singly *)op;
     *out = NULL;
+    TRY(o->at % TURN_LOOK_EACH == TURN_LOOK_EACH - 1 ? turn_share(f) : NULL);
     while (o->b == NULL || o->at == o->b->nrows) {
         TRY(op_next(f, o->in, &o->b));
         o->at = 0;
@@ -53,76 +66,95 @@ static void singly_close(struct op *op)
     o->in = NULL;
 }
 
-/* Users' functions; pg_advisory_lock() and its like, by their oids; lo_get() and its like. */
-static bool wants_single_rows(const struct expr *e)
+struct op *op_singly(struct arena *a, struct op *in)
 {
-    if (e == NULL) {
-        return false;
-    }
-    uint32_t id = e->kind == EXPR_CALL ? e->func->id : 0;
-    if ((e->func != NULL && e->func->routine_id != 0) || (id >= 2880 && id <= 2892) || (id >= 3089 && id <= 3096) ||
-        (id != 0 && large_use_of_function(e->func) != LARGE_USE_NONE)) {
-        return true;
-    }
-    for (int i = 0; i < e->nargs; i++) {
-        if (wants_single_rows(e->args[i])) {
-            return true;
-        }
-    }
-    return false;
-}
-
-enum { SEQUENCES_MAX = 8 };
-
-struct session_calls {
-    bool has_volatile;
-    int nothers, nsequences; /* the first nextval() of each sequence is independent of the others */
-    int64_t sequences[SEQUENCES_MAX];
-};
-
-static bool is_new_sequence(struct session_calls *c, const struct expr *e)
-{
-    bool is_new = strcmp(e->func->name, "nextval") == 0 && e->args[0]->kind == EXPR_CONST &&
-                  c->nsequences < SEQUENCES_MAX;
-    for (int i = 0; is_new && i < c->nsequences; i++) {
-        is_new = c->sequences[i] != e->args[0]->value.i;
-    }
-    if (is_new) {
-        c->sequences[c->nsequences++] = e->args[0]->value.i;
-    }
-    return is_new;
-}
-
-static void count_calls(struct session_calls *c, const struct expr *e)
-{
-    if (e->kind == EXPR_CALL && e->func->needs_session &&
-        (e->func->volatility == FUNC_VOLATILE || strcmp(e->func->name, "current_setting") == 0)) {
-        c->has_volatile |= e->func->volatility == FUNC_VOLATILE;
-        c->nothers += !is_new_sequence(c, e);
-    }
-    for (int i = 0; i < e->nargs; i++) {
-        count_calls(c, e->args[i]);
-    }
-}
-
-struct op *op_singly(struct arena *a, struct op *in, int nexprs, struct expr *const *exprs)
-{
-    bool is_needed = false;
-    struct session_calls c = {0};
-    for (int i = 0; i < nexprs; i++) {
-        is_needed |= wants_single_rows(exprs[i]);
-        count_calls(&c, exprs[i]);
-    }
-    is_needed |= c.has_volatile && c.nothers > 0 && c.nothers + c.nsequences > 1;
-    if (!is_needed) {
-        return in;
-    }
     struct singly *o = ARENA_NEW(a, struct singly);
     o->op = (struct op){
         .next = singly_next, .close = singly_close, .ncols = in->ncols, .types = in->types};
     o->in = in;
     o->row.cols = ARENA_ARRAY(a, struct datum *, in->ncols + 1);
     return &o->op;
+}
+
+static bool has_stateful(int n, struct expr *const *exprs)
+{
+    for (int i = 0; i < n; i++) {
+        if (expr_is_stateful(exprs[i])) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool has_stateful_aggregate(const struct pnode *n)
+{
+    bool has = false;
+    for (const struct agg_call *c = n->aggs; c < n->aggs + n->naggs && !has; c++) {
+        has = expr_is_stateful(c->filter) || has_stateful(c->nargs, c->args);
+        for (int i = 0; i < c->norder && !has; i++) {
+            has = expr_is_stateful(c->order[i].key);
+        }
+    }
+    return has;
+}
+
+struct op *input_in_order(struct run *r, struct arena *a, const struct pnode *n, struct op *in)
+{
+    if (!run_keeps_order(r) || n->left->kind == P_ONE) {
+        return in;
+    }
+    bool is_needed = n->naggs > 0
+                         ? run_interleaves(r) && has_stateful_aggregate(n)
+                         : has_stateful(n->nexprs, n->exprs) ||
+                               (n->kind == P_FILTER && expr_is_stateful(n->filter));
+    return is_needed ? op_singly(a, in) : in;
+}
+
+/* ---- back to batches ---- */
+
+struct gather {
+    struct op_base base;
+    struct batch *input; /* NULL: the next one has to be asked for */
+    int at;
+    bool is_at_end;
+};
+
+static struct status *gather_row(struct gather *o, struct batch *to)
+{
+    for (int c = 0; c < to->ncols; c++) {
+        const struct datum *d = &o->input->cols[c][o->at];
+        TRY(arena_reserve(to->arena, d->is_null ? 0 : d->len));
+        to->cols[c][to->nrows] = datum_copy(to->arena, to->types[c], d);
+    }
+    to->nrows++;
+    o->at++;
+    return NULL;
+}
+
+static struct status *gather_run(struct fiber *f, struct op_base *base, struct batch **out)
+{
+    struct gather *o = CONTAINER_OF(base, struct gather, base);
+    struct arena *a = op_scratch(base);
+    struct batch *b = batch_create(a, base->op.ncols, base->op.types, BATCH_ROWS);
+    size_t most = arena_used(a) + GATHERED_BYTES_MAX;
+    while (!o->is_at_end && b->nrows < BATCH_ROWS && arena_used(a) < most) {
+        if (o->input != NULL && o->at < o->input->nrows) {
+            TRY(gather_row(o, b));
+            continue;
+        }
+        TRY(op_next(f, base->inputs[0], &o->input));
+        o->at = 0;
+        o->is_at_end = o->input == NULL;
+    }
+    *out = b->nrows > 0 ? b : NULL;
+    return NULL;
+}
+
+struct op *op_gather(struct arena *a, struct op *in)
+{
+    struct gather *o = op_alloc(a, sizeof(*o), in->ncols, in->types, gather_run);
+    o->base.inputs[0] = in;
+    return &o->base.op;
 }
 
 /* ---- VALUES ---- */
@@ -159,7 +191,7 @@ static struct status *single_values_next(struct fiber *f, struct op *op, struct 
 
 struct op *values_open(struct run *r, struct arena *a, const struct pnode *n)
 {
-    if (n->nrows < 2 || r->plan->routines == NULL || !r->plan->routines->may_write) {
+    if (n->nrows < 2 || !(run_keeps_order(r) || r->x->env.avoids_batches)) {
         return op_values(a, &r->eval, n->ncols, n->types, n->nrows,
                          (struct expr *const *const *)n->values);
     }

@@ -1,10 +1,27 @@
-/* Rows one by one, for expressions with effects. op_singly() is in exec.h. */
+/*
+ * Rows one by one, for statements whose calls must be made in PostgreSQL's order (plan/effects.h).
+ *
+ * An operator that computes a stateful expression gets batches of one row. It passes each row on
+ * before it asks for the next, so the operators above it see that row first, and a row that nobody
+ * asks for is never computed. Scans and other operators below it keep their batches.
+ */
 #ifndef ROUTER_EXEC_SINGLY_H
 #define ROUTER_EXEC_SINGLY_H
 
 #include "exec/exec.h"
 
-/* If the statement calls VOLATILE routines, each row is computed only when it is asked for. */
+/* Whether the run makes its stateful calls row by row. */
+bool run_keeps_order(const struct run *r);
+/* Whether one of those calls can see what another has done. If not, an operator that reads all of
+ * its input anyway may compute them in batches. */
+bool run_interleaves(const struct run *r);
+
+struct op *op_singly(struct arena *a, struct op *in);
+/* The input for the node's expressions: `in` itself, or its rows one by one. */
+struct op *input_in_order(struct run *r, struct arena *a, const struct pnode *n, struct op *in);
+/* Joins small batches into large ones, for a reader that pays a request for each batch. */
+struct op *op_gather(struct arena *a, struct op *in);
+/* If the run keeps the order, each row is computed only when it is asked for. */
 struct op *values_open(struct run *r, struct arena *a, const struct pnode *n);
 
 #endif

@@ -19,6 +19,7 @@
 #include "bulk/sorter.h"
 #include "changed.h"
 #include "exclusion.h"
+#include "exec/read/singly.h"
 #include "pending.h"
 #include "router/router.h"
 #include "sql/codec.h"
@@ -602,7 +603,11 @@ static struct status *choose_arbiters(struct pipeline *p)
 
 struct status *feed_upserts(struct pipeline *p, struct op *in, bool may_send)
 {
+    struct run *r = p->w.r;
     struct status *st = choose_arbiters(p);
+    if (p->buffer == NULL && run_keeps_order(r) && p->pw->input->rows > 1) {
+        in = op_gather(r->arena, in);
+    }
     if (st == NULL) {
         st = p->buffer != NULL ? insert_stepwise(p, in) : insert_all(p, &in, may_send);
     }

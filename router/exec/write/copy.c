@@ -10,7 +10,9 @@
 
 #include "analyze/rights.h"
 #include "catalog/routine_uses.h"
+#include "exec/read/singly.h"
 #include "plan/copy_options.h"
+#include "plan/effects.h"
 
 struct copy_target {
     struct arena *arena;
@@ -147,6 +149,10 @@ static struct status *copy_from(struct analyzer *z, const PgQuery__CopyStmt *s,
     ct->plan = (struct plan){
         .refs = 1, .arena = z->a, .q = z->q, .catalog = z->env->catalog, .tag = PLAN_INSERT};
     ct->plan.write_mode = write_mode_with_calls(write_mode_of(&ct->write), z->env->routines);
+    effects_of_list(&ct->plan, ct->defaults != NULL ? ct->ngiven : 0, ct->defaults);
+    effects_of_list(&ct->plan, (int)t->n_columns, ct->row);
+    effects_of_list(&ct->plan, 1, &ct->where);
+    effects_of_write(&ct->plan, &ct->write);
     query_depends(z->q, t);
     plan_depends_on_keys(&ct->plan, &ct->write.t, PLAN_INSERT);
     plan_dependencies(&ct->plan);
@@ -304,21 +310,23 @@ static struct status *with_defaults(struct run *r, const struct copy_target *t,
     return NULL;
 }
 
-static struct status *insert_batch(struct run *r, struct copy_target *t, const struct batch *rows)
+static struct status *insert_batch(struct pipeline *p, const struct batch *rows)
 {
+    struct copy_target *t = CONTAINER_OF(p, struct copy_target, pipeline);
+    struct run *r = &p->batch;
     struct arena *a = r->arena;
     struct batch *full = table_batch(a, &t->write.t, rows->nrows);
     int n = full->ncols;
     struct batch none = {.nrows = rows->nrows, .cap = rows->nrows, .arena = a};
+    for (int k = 0; k < t->ngiven; k++) {
+        full->cols[t->given[k]] = rows->cols[k];
+        TRY(t->defaults != NULL ? with_defaults(r, t, rows, k, &full->cols[t->given[k]]) : NULL);
+    }
     for (int c = 0; c < n; c++) {
         if (t->row[c] != NULL) {
             full->cols[c] = ARENA_ARRAY(a, struct datum, rows->nrows + 1);
             TRY(expr_eval(&r->eval, t->row[c], &none, NULL, rows->nrows, full->cols[c]));
         }
-    }
-    for (int k = 0; k < t->ngiven; k++) {
-        full->cols[t->given[k]] = rows->cols[k];
-        TRY(t->defaults != NULL ? with_defaults(r, t, rows, k, &full->cols[t->given[k]]) : NULL);
     }
     if (t->where != NULL) {
         int *sel = ARENA_ARRAY(a, int, full->nrows + 1), n_wanted;
@@ -335,8 +343,7 @@ static struct status *insert_batch(struct run *r, struct copy_target *t, const s
         }
         full->nrows = n_wanted;
     }
-    return pipeline_push(&t->pipeline,
-                         &(struct row_change){.event = PLAN_INSERT, .new_rows = full});
+    return pipeline_push(p, &(struct row_change){.event = PLAN_INSERT, .new_rows = full});
 }
 
 struct status *copy_begin(struct fiber *f, struct copy_target *t, struct exec *x)
@@ -345,6 +352,7 @@ struct status *copy_begin(struct fiber *f, struct copy_target *t, struct exec *x
     struct run *whole;
     TRY(run_create(f, &t->plan, x, &whole));
     pipeline_init(p, whole, &t->write);
+    p->is_by_row |= run_interleaves(whole); /* The defaults are computed here too. */
     p->w.early = run_is_fast(whole) ? EARLY_ALONE : EARLY_NONE;
     TRY(write_scope_begin(&t->scope, whole));
     write_scope_add(&t->scope, p);
@@ -353,11 +361,10 @@ struct status *copy_begin(struct fiber *f, struct copy_target *t, struct exec *x
 
 static struct status *copy_step(struct pipeline *p, const struct batch *rows)
 {
-    struct copy_target *t = CONTAINER_OF(p, struct copy_target, pipeline);
     struct batch *kept;
     TRY(pipeline_begin_batch(p, rows, &kept));
     p->batch.eval.ctx = &p->batch; /* what defaults ask of the session goes with the batch, too */
-    TRY(insert_batch(&p->batch, t, kept));
+    TRY(pipeline_in_order(p, kept, insert_batch));
     return pipeline_end_batch(p);
 }
 

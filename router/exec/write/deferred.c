@@ -9,6 +9,7 @@
 #include "base/scoped.h"
 #include "exclusion.h"
 #include "catalog/partition.h"
+#include "row_trail.h"
 #include "sql/codec.h"
 
 enum {
@@ -58,7 +59,8 @@ struct arena *deferred_arena(struct deferred *q)
 
 struct deferred_mark deferred_mark(const struct deferred *q)
 {
-    return (struct deferred_mark){q->n, q->nmodes, q->events.n, q->judgements, 0};
+    return (struct deferred_mark){q->n, q->nmodes, q->events.n, q->judgements,
+                                  row_trail_mark(q->trail)};
 }
 
 void deferred_return(struct deferred *q, struct deferred_mark m)
@@ -70,6 +72,7 @@ void deferred_return(struct deferred *q, struct deferred_mark m)
         q->checks[i].is_done &= q->checks[i].done_by <= m.judgements;
     }
     deferred_events_return(q, m);
+    row_trail_return(q->trail, m.moves);
 }
 
 void deferred_set(struct deferred *q, struct deferred_mode m)

@@ -80,20 +80,26 @@ struct status *change_rows(struct pipeline *p, enum plan_tag event, const struct
 
 /* ---- the input ---- */
 
-static struct status *feed_batch(struct pipeline *p, const struct batch *given)
+static struct status *push_rows(struct pipeline *p, const struct batch *in)
 {
     const struct plan_write *pw = p->pw;
+    if (pw->dml->tag == PLAN_INSERT) {
+        return pipeline_push(
+            p, &(struct row_change){.event = PLAN_INSERT, .new_rows = inserted_rows(p, in)});
+    }
+    return pw->dml->tag == PLAN_MERGE ? merge_rows(p, in)
+                                      : change_rows(p, pw->dml->tag, in, pw->nsets, pw->sets);
+}
+
+static struct status *feed_batch(struct pipeline *p, const struct batch *given)
+{
+    enum plan_tag tag = p->pw->dml->tag;
     struct batch *in;
     TRY(pipeline_begin_batch(p, given, &in));
-    if (pw->dml->tag == PLAN_INSERT) {
-        TRY(pipeline_push(
-            p, &(struct row_change){.event = PLAN_INSERT, .new_rows = inserted_rows(p, in)}));
-    } else if (pw->dml->tag == PLAN_MERGE) {
-        TRY(merge_rows(p, in));
-    } else {
-        TRY(p->changed != NULL ? drop_repeated(&p->batch, pw, p->changed, in) : NULL);
-        TRY(change_rows(p, pw->dml->tag, in, pw->nsets, pw->sets));
+    if (p->changed != NULL && (tag == PLAN_UPDATE || tag == PLAN_DELETE)) {
+        TRY(drop_repeated(&p->batch, p->pw, p->changed, in));
     }
+    TRY(pipeline_in_order(p, in, push_rows));
     TRY(in->nrows >= TURN_LOOK_EACH ? turn_share(p->batch.f) : NULL);
     return pipeline_end_batch(p);
 }

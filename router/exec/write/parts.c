@@ -15,6 +15,7 @@
 #include "pending.h"
 #include "pipeline.h"
 #include "exec/trigger/triggers.h"
+#include "row_trail.h"
 #include "write_scope.h"
 
 #include "base/check.h"
@@ -311,10 +312,19 @@ static struct status *write_parts(struct run *r, struct op **out)
     return write_scope_end(&scope, st);
 }
 
+/* The shards never change a key, but cursors must learn of the rows that are deleted. */
+static bool may_change_in_shards(const struct run *r)
+{
+    const struct plan_write *pw = r->plan->write;
+    return run_is_fast(r) && is_lone_write(r->plan) && pw->in_shards != NULL &&
+           !pipeline_keeps_order(r, pw) &&
+           !(pw->dml->tag == PLAN_DELETE && row_trail_wants(r, pw->t.table));
+}
+
 struct status *run_write(struct run *r, struct op **out)
 {
     const struct plan_write *pw = r->plan->write;
-    if (run_is_fast(r) && is_lone_write(r->plan) && pw->in_shards != NULL) {
+    if (may_change_in_shards(r)) {
         struct batch_list returned = {0};
         bool is_done = false;
         TRY(change_in_shards(r, pw, &returned, &is_done));

@@ -7,10 +7,12 @@
 #include "base/check.h"
 #include "base/scoped.h"
 #include "base/version.h"
+#include "exec/read/singly.h"
 #include "exec/trigger/triggers.h"
 #include "foreign.h"
 #include "hidden_key.h"
 #include "pending.h"
+#include "plan/effects.h"
 #include "policies.h"
 #include "router/router.h"
 #include "sql/array.h"
@@ -21,7 +23,13 @@ enum { SHOWN_BYTES_MAX = 64 }; /* of a value in an error's detail, as in Postgre
 void pipeline_init(struct pipeline *p, struct run *r, const struct plan_write *pw)
 {
     *p = (struct pipeline){.pw = pw, .batch = *r};
+    p->is_by_row = r->x->env.avoids_batches || pipeline_keeps_order(r, pw);
     writer_init(&p->w, r, &pw->t, r->arena);
+}
+
+bool pipeline_keeps_order(const struct run *r, const struct plan_write *pw)
+{
+    return run_interleaves(r) && write_is_stateful(pw);
 }
 
 struct status *pipeline_begin_batch(struct pipeline *p, const struct batch *in, struct batch **out)
@@ -59,9 +67,9 @@ struct status *pipeline_end_batch(struct pipeline *p)
     return NULL;
 }
 
-struct status *pipeline_each_step(struct pipeline *p, const struct batch *in, pipeline_step fn)
+static struct status *each_row(struct pipeline *p, const struct batch *in, pipeline_step fn)
 {
-    if (p->buffer == NULL || in->nrows == 1) {
+    if (in->nrows == 1) {
         return fn(p, in);
     }
     SCOPED_ARENA(a);
@@ -76,6 +84,16 @@ struct status *pipeline_each_step(struct pipeline *p, const struct batch *in, pi
         TRY(fn(p, &row));
     }
     return NULL;
+}
+
+struct status *pipeline_each_step(struct pipeline *p, const struct batch *in, pipeline_step fn)
+{
+    return p->buffer != NULL ? each_row(p, in, fn) : fn(p, in);
+}
+
+struct status *pipeline_in_order(struct pipeline *p, const struct batch *in, pipeline_step fn)
+{
+    return p->is_by_row ? each_row(p, in, fn) : fn(p, in);
 }
 
 struct batch *table_batch(struct arena *a, const struct table_write *t, int nrows)

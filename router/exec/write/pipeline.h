@@ -38,6 +38,7 @@ struct pipeline {
     struct batch_list returned;      /* by RETURNING */
     struct write_buffer *buffer;     /* if it goes in steps of one row; else NULL */
     struct table_change *changes[3]; /* triggers.h: of its inserts, updates and deletes; or NULL */
+    bool is_by_row;                  /* each row of a batch passes all stages before the next */
 };
 
 /* Rows that all have the same kind of change. They are in the layout of the table that the statement
@@ -56,6 +57,8 @@ struct row_change {
 };
 
 void pipeline_init(struct pipeline *p, struct run *r, const struct plan_write *pw);
+/* Whether the stages compute expressions whose order can be observed (exec/read/singly.h). */
+bool pipeline_keeps_order(const struct run *r, const struct plan_write *pw);
 /* Begins a batch: sets p->batch. *out is a copy of `in` that lasts as long as its operations. */
 struct status *pipeline_begin_batch(struct pipeline *p, const struct batch *in,
                                     struct batch **out) STATUS_MUST_CHECK;
@@ -65,6 +68,9 @@ struct status *pipeline_end_batch(struct pipeline *p) STATUS_MUST_CHECK;
 typedef struct status *(*pipeline_step)(struct pipeline *p, const struct batch *in);
 struct status *pipeline_each_step(struct pipeline *p, const struct batch *in,
                                   pipeline_step fn) STATUS_MUST_CHECK;
+/* Within a batch: calls fn with it, or with each of its rows if p->is_by_row. */
+struct status *pipeline_in_order(struct pipeline *p, const struct batch *in,
+                                 pipeline_step fn) STATUS_MUST_CHECK;
 /* Runs all stages. */
 struct status *pipeline_push(struct pipeline *p, struct row_change *c) STATUS_MUST_CHECK;
 

@@ -17,6 +17,7 @@
 #include "pending.h"
 #include "plan/triggers.h"
 #include "routing.h"
+#include "row_trail.h"
 #include "sql/codec.h"
 #include "stats/usage.h"
 
@@ -529,6 +530,7 @@ struct status *write_row(struct writer *w, struct stored_row from, struct stored
 {
     const struct table_write *named = w->t;
     ASSERT(from.t != NULL || to.t != NULL);
+    TRY(row_trail_add(w->r, from, to));
     w->in_update = from.t != NULL && to.t != NULL;
     struct status *st = row_ops(w, from, to);
     w->in_update = false;

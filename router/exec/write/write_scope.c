@@ -5,17 +5,40 @@
 
 #include "sql/operator_impl.h"
 
+static bool is_one_row(const struct pnode *n)
+{
+    return n->kind == P_VALUES && n->nrows == 1;
+}
+
+/* An upsert looks its rows up together, unless it goes in steps. */
+static bool upsert_needs_steps(const struct run *r, const struct plan_write *pw)
+{
+    return pw != NULL && pw->dml->conflict != CONFLICT_ERROR && !is_one_row(pw->input) &&
+           pipeline_keeps_order(r, pw);
+}
+
+static enum write_mode mode_of(const struct run *r)
+{
+    const struct plan *p = r->plan;
+    bool needs_steps = upsert_needs_steps(r, p->write);
+    for (int i = 0; i < p->nparts && !needs_steps; i++) {
+        needs_steps = upsert_needs_steps(r, p->parts[i]);
+    }
+    return needs_steps ? WRITE_STEPWISE : p->write_mode;
+}
+
 struct status *write_scope_begin(struct write_scope *s, struct run *r)
 {
     struct exec *x = r->x;
+    enum write_mode mode = mode_of(r);
     s->r = NULL;
-    if (r->plan->write_mode == WRITE_PLAIN || x->deferred == NULL) {
+    if (mode == WRITE_PLAIN || x->deferred == NULL) {
         return NULL;
     }
     TRY(txn_view_open(r->f, x->txn, r->arena, TXN_VIEW_STATEMENT, &s->view));
     s->r = r;
     s->outer_view = txn_use_view(x->txn, s->view);
-    s->is_stepwise = r->plan->write_mode == WRITE_STEPWISE;
+    s->is_stepwise = mode == WRITE_STEPWISE;
     if (s->is_stepwise) {
         triggers_of(r); /* With a queue, the checks of foreign keys wait for the last row. */
         write_buffer_open(&s->buffer, r, s->view);

@@ -9,6 +9,7 @@
 #include "sql/extension.h"
 #include "session/routine/table_functions.h"
 #include "analyze/large_use.h"
+#include "exec/write/row_trail.h"
 #include "catalog/routine_names.h"
 #include "catalog/names.h"
 #include "catalog/type_facts.h"
@@ -441,11 +442,12 @@ static struct status *current_of(const struct session_call *c)
     if (p != NULL && p->is_held) {
         return status_sql(INVALID, "24000", "cursor \"%s\" is held from a previous transaction",
                           name);
-        }
-        return p == NULL || p->plan == NULL
-                   ? status_sql(NOT_FOUND, "34000", "cursor \"%s\" does not exist", name)
-                   : plan_row_key(p->plan, &p->row, name, (uint64_t)c->args[1].i, (int)c->args[2].i,
-                                  c->out);
+    }
+    if (p == NULL || p->plan == NULL) {
+        return status_sql(NOT_FOUND, "34000", "cursor \"%s\" does not exist", name);
+    }
+    struct cursor_row row = p->watch != NULL ? row_trail_follow(p->watch, c->a) : p->row;
+    return plan_row_key(p->plan, &row, name, (uint64_t)c->args[1].i, (int)c->args[2].i, c->out);
 }
 
 static struct status *sequence_function(const struct session_call *c)

@@ -7,7 +7,8 @@ Needs root: PostgreSQL runs as user postgres.
 
     test_writes.py [--servers SHERD_PORT,POSTGRES_PORT] [--seed N] [--count N] [case ...]
 
---servers: servers that run already; their databases fast and plain are lost. Cases: scripts, random, bulk, cascades, split."""
+--servers: servers that run already; their databases fast and plain are lost. Cases: scripts, random, bulk, cascades, split,
+row_order, many_moves."""
 import argparse
 import contextlib
 import pathlib
@@ -73,6 +74,35 @@ def scripts(trio, _):
         for line in path.read_text().splitlines():
             if line and not line.startswith("--"):
                 trio.same(line)
+
+
+def row_order(trio, _):
+    """What writes/sql/row_order.sql cannot say: COPY, and portals with a row limit."""
+    trio.same("CREATE TABLE invoice (id serial, code text DEFAULT 'c' || currval('invoice_id_seq'), n int); CREATE TABLE log (n int);"
+              "CREATE FUNCTION note(i int) RETURNS int LANGUAGE sql AS 'INSERT INTO log VALUES (i) RETURNING n'")
+    for where in ("", "WHERE currval('invoice_id_seq') % 2 = 0"):
+        for w in trio.all:
+            w.send((b"Q", f"COPY invoice (n) FROM STDIN {where}".encode() + b"\0"))
+            w.until(b"G")
+            w.send((b"d", "".join(f"{n}\n" for n in range(1500)).encode()), (b"c", b""))
+            w.until(b"Z")
+        trio.same("SELECT count(*), sum(id), bool_and(code = 'c' || id) FROM invoice")
+    for call in ("note(n)", "nextval('invoice_id_seq')"):
+        for w in trio.all:
+            w.rows("BEGIN")
+            w.send(*w.statement(f"SELECT {call} FROM invoice", portal=b"p", rows=2), (b"S", b""))
+            w.until(b"Z")
+            w.fetch(b"p", 3)
+        trio.same("SELECT currval('invoice_id_seq'); COMMIT; SELECT count(*) FROM log")
+
+
+def many_moves(trio, _):
+    """A cursor keeps its row while the transaction moves more rows than are recorded."""
+    trio.same("CREATE TABLE wide (k text PRIMARY KEY, n int);"
+              "INSERT INTO wide SELECT lpad(n::text, 1000, '0'), n FROM generate_series(1, 3500) n")
+    trio.same("BEGIN; DECLARE c CURSOR FOR SELECT n FROM wide ORDER BY k FOR UPDATE; FETCH 2 c; SAVEPOINT s;"
+              "UPDATE wide SET k = 'a' || k; UPDATE wide SET n = -n WHERE CURRENT OF c RETURNING n, left(k, 2); ROLLBACK TO s;"
+              "DELETE FROM wide WHERE CURRENT OF c RETURNING n, left(k, 2); COMMIT")
 
 
 # ---- random statements ----
@@ -255,7 +285,8 @@ def split(trio, _):
 
 
 def main():
-    cases = {"scripts": scripts, "random": random_statements, "bulk": bulk, "cascades": cascades, "split": split}
+    cases = {"scripts": scripts, "random": random_statements, "bulk": bulk, "cascades": cascades, "split": split,
+             "row_order": row_order, "many_moves": many_moves}
     parser = argparse.ArgumentParser()
     parser.add_argument("--servers")
     parser.add_argument("--seed", type=int, default=1)

@@ -1,0 +1,35 @@
+/*
+ * What has become of the row that a cursor stands on, for WHERE CURRENT OF.
+ *
+ * A cursor knows its row by the primary key that the row had when the cursor was opened. Since then
+ * the transaction may have given the row another key or deleted it, and another row may have taken
+ * the key. So while a cursor is open, the *trail* records each *move* in the tables that it reads: a
+ * row has left its key, for another key or for none. Following these leads to the row as it is.
+ *
+ * The trail belongs to struct deferred, and is undone with it by ROLLBACK TO and by a retry. When it
+ * passes 8 MB, it keeps only the moves of the rows that cursors stand on.
+ */
+#ifndef ROUTER_EXEC_ROW_TRAIL_H
+#define ROUTER_EXEC_ROW_TRAIL_H
+
+#include "writer.h"
+
+struct row_watch;
+
+/* Has the moves in a cursor's tables recorded, until the arena is reset or q is cleared. `row` is
+ * where the cursor keeps its current row. Returns NULL if the plan's rows carry no keys. */
+struct row_watch *row_trail_watch(struct deferred *q, struct arena *a, struct plan *cursor,
+                                  const struct cursor_row *row);
+/* Whether the moves in a table that stores rows are recorded. */
+bool row_trail_wants(const struct run *r, const Sherd__V1__TableDesc *t);
+/* Records the change of a stored row, if it is a move that a cursor may ask for. */
+struct status *row_trail_add(struct run *r, struct stored_row from,
+                             struct stored_row to) STATUS_MUST_CHECK;
+/* The cursor's row with the keys that it has by now; they are NULL where it is gone. */
+struct cursor_row row_trail_follow(const struct row_watch *w, struct arena *a);
+
+/* The trail may be NULL. */
+uint64_t row_trail_mark(const struct row_trail *t);
+void row_trail_return(struct row_trail *t, uint64_t mark);
+
+#endif
