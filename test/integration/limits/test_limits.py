@@ -13,7 +13,8 @@ import psycopg2
 
 from cluster import Cluster, query
 from server import Server, await_that
-from transactions.test_replay import check, expect, metric, seconds_awake
+from stopwatch import Stopwatch
+from transactions.test_replay import check, expect, metric
 from wire import Lost, Wire, fields
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "clients"))
@@ -52,8 +53,8 @@ def table(c):
     return conn
 
 
-def took(probes, seconds, sqlstate, run):
-    spent = seconds_awake(probes, lambda: expect(sqlstate, run))
+def took(clock, seconds, sqlstate, run):
+    spent = clock.measure(lambda: expect(sqlstate, run))
     if spent > seconds:
         raise RuntimeError(f"{sqlstate} came after {spent:.1f} s only")
 
@@ -73,19 +74,20 @@ def cancel_in_wait(watcher, pid, run, cancel):
 def statement_and_lock_timeouts(c):
     conn = table(c)
     holder, waiter = c.connect(autocommit=False), c.connect()
-    probes = [c.connect(node) for node in (1, 2, 3)]
+    clock = Stopwatch(c, stall_seconds=0.05)
     query(holder, "UPDATE t SET v = 0 WHERE id = 1")
     query(waiter, "SET lock_timeout = '200ms'")
-    took(probes, 2, "55P03", lambda: query(waiter, "UPDATE t SET v = 1 WHERE id = 1"))
-    took(probes, 2, "55P03", lambda: query(waiter, "SELECT * FROM t WHERE id = 1 FOR SHARE"))
+    took(clock, 2, "55P03", lambda: query(waiter, "UPDATE t SET v = 1 WHERE id = 1"))
+    took(clock, 2, "55P03", lambda: query(waiter, "SELECT * FROM t WHERE id = 1 FOR SHARE"))
     query(waiter, "SET lock_timeout = 0")
     query(waiter, "SET statement_timeout = '200ms'")
-    took(probes, 2, "57014", lambda: query(waiter, "UPDATE t SET v = 1 WHERE id = 1"))
-    took(probes, 2, "57014", lambda: query(waiter, "SELECT count(*) FROM generate_series(1, 100000000)"))
+    took(clock, 2, "57014", lambda: query(waiter, "UPDATE t SET v = 1 WHERE id = 1"))
+    took(clock, 2, "57014", lambda: query(waiter, "SELECT count(*) FROM generate_series(1, 100000000)"))
     query(waiter, "SET statement_timeout = 0")
-    took(probes, 2, "57014", lambda: cancel_in_wait(
+    took(clock, 2, "57014", lambda: cancel_in_wait(
         conn, waiter.get_backend_pid(), lambda: query(waiter, "UPDATE t SET v = 1 WHERE id = 1"), waiter.cancel))
-    took(probes, 1, "55P03", lambda: query(waiter, "SELECT * FROM t WHERE id = 1 FOR UPDATE NOWAIT"))
+    took(clock, 1, "55P03", lambda: query(waiter, "SELECT * FROM t WHERE id = 1 FOR UPDATE NOWAIT"))
+    clock.stop()
     holder.rollback()
     query(waiter, "UPDATE t SET v = 1 WHERE id = 1")
     until_free(c, 5, "after timeouts and cancels")
@@ -123,17 +125,18 @@ def idle_timeouts(c):
     ended(c.port, f"SET transaction_timeout = '3s'; {write}", "25P04", 3)
     ended(c.port, f"SET transaction_timeout = '3s'; SET idle_in_transaction_session_timeout = '1h'; {write}", "25P04", 3)
     conn = c.connect()
-    probes = [c.connect()]
+    clock = Stopwatch(c, (1,), stall_seconds=0.05)
     query(conn, "SET transaction_timeout = '300ms'")
-    took(probes, 2, "25P04", lambda: query(conn, "SELECT pg_sleep(10)"))
+    took(clock, 2, "25P04", lambda: query(conn, "SELECT pg_sleep(10)"))
     query(conn, "SELECT 1")
     # Each transaction has its time, also in one string; nothing of it is statement_timeout's.
     query(conn, "SET transaction_timeout = '3s'")  # A stall must not end one of the short transactions.
     begin = time.monotonic()
-    took(probes, 4.7, "25P04",
+    took(clock, 4.7, "25P04",
          lambda: query(conn, "SELECT pg_sleep(0.2); COMMIT; SELECT pg_sleep(0.2); COMMIT; BEGIN; SELECT pg_sleep(10)"))
     if time.monotonic() - begin < 3.4:
         raise RuntimeError("the time of a transaction was counted from the one before it")
+    clock.stop()
     conn.close()  # in a failed block, whose time is over: the server may be first
     conn = c.connect()
     check(query(conn, "SELECT v FROM t WHERE id = 2"), [(2,)], "what the ended sessions wrote")

@@ -15,7 +15,7 @@ import psycopg2
 
 from cluster import Cluster, query
 from server import metric
-from wire import Wire
+from stopwatch import Stopwatch
 
 failures = []
 # 200 ms to find it, and what a busy machine needs to tell it.
@@ -45,36 +45,6 @@ def wait_for(what, fn, seconds=40):
             return False
         time.sleep(0.02)
     return True
-
-
-class Stopwatch(threading.Thread):
-    """Measures seconds, less the time for which this process or one of the nodes has stalled.
-
-    It keeps sending Sync to the nodes, which answer that without running a statement. A slow round counts as STALL_SECONDS."""
-    STALL_SECONDS = 0.2
-
-    def __init__(self, c, nodes=(1, 2, 3)):
-        super().__init__(daemon=True)
-        self.wires = [Wire(c.sql_port(n), timeout=120) for n in nodes]
-        self.seconds, self.stopped = 0, threading.Event()
-        self.start()
-
-    def run(self):
-        last = time.monotonic()
-        while not self.stopped.wait(0.02):
-            for w in self.wires:
-                w.send((b"S", b""))
-                w.until(b"Z")
-            now = time.monotonic()
-            self.seconds += min(now - last, self.STALL_SECONDS)
-            last = now
-
-    def stop(self):
-        check("the stopwatch has run to the end", self.is_alive())
-        self.stopped.set()
-        self.join()
-        for w in self.wires:
-            w.close()
 
 
 def waits(conn):

@@ -10,7 +10,8 @@ import psycopg2
 
 from cluster import Cluster, query
 from server import Server, await_that
-from transactions.test_replay import check, expect, fresh, metric, seconds_awake
+from stopwatch import Stopwatch
+from transactions.test_replay import check, expect, fresh, metric
 
 
 def snapshot(conn):
@@ -167,7 +168,7 @@ def leader_gone(c):
     The replica's closed timestamp is up to two seconds old, so it can serve them for eight seconds after the kill."""
     leader = c.shard_leader()
     node = next(n for n in (1, 2, 3) if n != leader)
-    r, probe = c.connect(node), c.connect(node)
+    r, clock = c.connect(node), Stopwatch(c, (node,), stall_seconds=0.05)
     query(r, "SET sherd.read_staleness = '10s'")
     query(r, "SET statement_timeout = '20s'")
     await_that(lambda: has_rows(r), "the table and its rows are older than the staleness")
@@ -177,8 +178,9 @@ def leader_gone(c):
             c.kill(leader)
         end = time.monotonic() + 1.5
         while time.monotonic() < end:
-            longest = max(longest, seconds_awake([probe], lambda: check(query(r, "SELECT count(*) FROM pair"), [(2,)], "rows")))
+            longest = max(longest, clock.measure(lambda: check(query(r, "SELECT count(*) FROM pair"), [(2,)], "rows")))
             count += 1
+    clock.stop()
     print(f"  {count} reads, the longest took {longest * 1000:.0f} ms")
     if longest > 0.5:
         raise RuntimeError(f"a stale read took {longest:.2f} s around the loss of the leader")

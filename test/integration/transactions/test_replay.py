@@ -50,20 +50,6 @@ def check(got, wanted, what):
         raise RuntimeError(f"{what}: {got}, not {wanted}")
 
 
-def seconds_awake(probes, run):
-    """How long run() takes, without the stalls of the machine. Time is counted in steps, and after each step all sessions of `probes`
-    must answer. A stall of this process or of one of their nodes therefore counts as one step."""
-    step, seconds = 0.05, 0.0
-    with concurrent.futures.ThreadPoolExecutor(1) as pool:
-        running = pool.submit(run)
-        while concurrent.futures.wait([running], step).not_done:
-            seconds += step
-            for conn in probes:
-                query(conn, "SELECT 1")
-    running.result()
-    return seconds
-
-
 def same_results(c):
     """What was read has changed, but not what was sent of it: the client sees no conflict."""
     other = fresh(c)
