@@ -2,12 +2,15 @@
 #include "uses.h"
 
 #include "analyze/expr/domain.h"
+#include "analyze/expr/type_call.h"
+#include "analyze/parse/parse_tree.h"
 #include "analyze/routine/sql_body.h"
 #include "analyze/routine/triggers.h"
 #include "view.h"
 
 #include "base/scoped.h"
 #include "base/turn.h"
+#include "catalog/collation.h"
 #include "catalog/extension.h"
 
 #define EXPRESSION_HEAD "SELECT "
@@ -68,8 +71,9 @@ static struct status *analyze_text(struct analyzer *z, const struct definition *
     return def->sources != NULL ? analyze_stored(z, n) : analyze_expression_text(z, def, out);
 }
 
-struct status *definition_analyze(const struct plan_env *env, struct arena *a,
-                                  const struct definition *def, struct analyzed_definition *out)
+static struct status *analyze_definition(const struct plan_env *env, struct arena *a,
+                                         const struct definition *def, bool notes_calls,
+                                         struct analyzed_definition *out)
 {
     bool is_query = def->sources != NULL;
     const char *head = is_query ? "" : EXPRESSION_HEAD;
@@ -83,7 +87,9 @@ struct status *definition_analyze(const struct plan_env *env, struct arena *a,
     own.io = &io;
     own.role = 0; /* The text may be that of another role. */
     own.is_definition = true;
-    own.is_stored_text = true;
+    own.is_stored_text = def->owner.class != OBJECT_TTL; /* That has names: catalog/row_ttl.h. */
+    own.search_path_count = own.is_stored_text ? own.search_path_count : 0;
+    out->literals.binds_calls = notes_calls;
     own.trace = out->trace;
     own.literals = &out->literals;
     own.view = is_query ? sources_as_view(a, *def->sources, *def->n_sources) : NULL;
@@ -101,6 +107,12 @@ struct status *definition_analyze(const struct plan_env *env, struct arena *a,
     }
     status_free(st);
     return NULL;
+}
+
+struct status *definition_analyze(const struct plan_env *env, struct arena *a,
+                                  const struct definition *def, struct analyzed_definition *out)
+{
+    return analyze_definition(env, a, def, false, out);
 }
 
 /* ---- sources ---- */
@@ -176,14 +188,64 @@ static void report_column(void *ctx, int var)
     }
 }
 
+struct name_report {
+    struct analyzer z;
+    object_visit fn;
+    void *ctx;
+};
+
+static struct status *report_named_type(ProtobufCMessage *m, void *ctx)
+{
+    struct name_report *r = ctx;
+    type_oid type = 0, domain = 0;
+    int32_t typmod = 0;
+    if (m->descriptor == &pg_query__type_name__descriptor) {
+        TRY(typename_declared(&r->z, (PgQuery__TypeName *)m, &type, &typmod, &domain));
+    } else if (m->descriptor == &pg_query__collate_clause__descriptor) {
+        const PgQuery__CollateClause *c = (PgQuery__CollateClause *)m;
+        TRY(collation_find(r->z.env, c->collname, c->n_collname, &type));
+    } else if (m->descriptor == &pg_query__func_call__descriptor) {
+        const Sherd__V1__TypeDesc *t = type_called(r->z.env, (PgQuery__FuncCall *)m);
+        type = t != NULL ? type_desc_oid(t) : 0;
+    }
+    type = domain != 0 ? domain : type;
+    if (type_is_user(type)) {
+        r->fn(r->ctx, (struct object_ref){OBJECT_TYPE, type_user_id(type), type});
+    }
+    return NULL;
+}
+
+/* For a text that has names where others have the ids that the walker reads by itself. */
+static struct status *report_named(const struct plan_env *env, struct arena *a,
+                                   const struct analyzed_definition *found, object_visit fn,
+                                   void *ctx)
+{
+    struct plan_env own = *env;
+    struct query q = {.arena = a};
+    struct name_report report = {{.q = &q, .a = a, .f = fiber_current(), .env = &own}, fn, ctx};
+    own.role = 0;
+    own.search_path_count = 0;
+    for (int i = 0; i < found->literals.n; i++) {
+        uint32_t routine = found->literals.v[i].routine;
+        if (catalog_routine_by_id(env->catalog, routine) != NULL) {
+            fn(ctx, (struct object_ref){OBJECT_ROUTINE, routine, 0});
+        }
+    }
+    return tree_each(&found->tree->base, report_named_type, &report);
+}
+
 static struct status *read_definition(const struct plan_env *env, const struct definition *def,
                                       object_visit fn, void *ctx)
 {
     SCOPED_ARENA(a);
     struct analyzed_definition found;
     size_t n = 0;
-    TRY(definition_analyze(env, a, def, &found));
+    bool has_names = def->owner.class == OBJECT_TTL;
+    TRY(analyze_definition(env, a, def, has_names, &found));
 
+    if (has_names && found.is_valid) {
+        TRY(report_named(env, a, &found, fn, ctx));
+    }
     if (found.value != NULL && def->table != NULL) {
         struct column_report report = {def->table->id, (int)def->table->n_columns, fn, ctx};
         expr_vars(found.value, report_column, &report);

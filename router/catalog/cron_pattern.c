@@ -1,6 +1,8 @@
 /* See cron_pattern.h. */
 #include "cron_pattern.h"
 
+#include "base/scoped.h"
+
 #include <ctype.h>
 #include <stdlib.h>
 #include <strings.h>
@@ -77,7 +79,7 @@ static bool read_range(const char **p, enum cron_field field, uint64_t *io_value
         }
         to = field == CRON_WEEKDAY && to == 0 && from > 0 ? 7 : to; /* fri-sun */
     }
-    if (from > to || (skip(p, '/') && !read_number(p, 1, INT16_MAX, &step))) {
+    if (skip(p, '/') && !read_number(p, 1, INT16_MAX, &step)) {
         return false;
     }
     for (int n = from; n <= to; n += step) {
@@ -91,9 +93,11 @@ static bool read_fields(const char *p, struct cron_pattern *out)
     for (enum cron_field field = 0; field < CRON_FIELDS; field++) {
         out->has_star[field] = *p == '*';
         do {
-            if (!read_range(&p, field, &out->values[field])) {
+            uint64_t values = 0;
+            if (!read_range(&p, field, &values) || values == 0) {
                 return false;
             }
+            out->values[field] |= values;
         } while (skip(&p, ','));
         if (*p != '\0' && strchr(BLANKS, *p) == NULL) {
             return false;
@@ -143,6 +147,51 @@ struct status *cron_pattern_parse(const char *text, struct cron_pattern *out)
     return status_hint(status_sql(INVALID, "22023", "invalid schedule: %.200s", text),
                        "Give the five fields of cron, such as '30 3 * * 6', or an interval from "
                        "'1 second' to '59 seconds'.");
+}
+
+/* Appends the elements of one field that match something. */
+static bool trim_field(const char **p, enum cron_field field, struct buf *out)
+{
+    const char *separator = out->len > 0 ? " " : "";
+    do {
+        const char *start = *p;
+        uint64_t values = 0;
+        if (!read_range(p, field, &values) || **p == '/' ||
+            (isalnum((unsigned char)**p) && *start != '*')) {
+            return false;
+        }
+        if (values != 0) {
+            buf_printf(out, "%s%.*s", separator, (int)(*p - start), start);
+            separator = ",";
+        }
+    } while (skip(p, ','));
+    *p += strcspn(*p, BLANKS);
+    *p += strspn(*p, BLANKS);
+    return true;
+}
+
+const char *cron_pattern_trim(const char *text, struct arena *a)
+{
+    SCOPED_BUF(fields);
+    struct cron_pattern pattern;
+    if (!status_consume(cron_pattern_parse(text, &pattern))) {
+        return text;
+    }
+    const char *p = text + strspn(text, BLANKS);
+    while (*p == '#') {
+        p += strcspn(p, "\n");
+        p += strspn(p, BLANKS);
+    }
+    if (*p == '@') {
+        return arena_strndup(a, p, strcspn(p, BLANKS));
+    }
+    for (enum cron_field field = 0; field < CRON_FIELDS; field++) {
+        if (!trim_field(&p, field, &fields)) {
+            return text;
+        }
+    }
+    const char *trimmed = arena_strndup(a, fields.data, fields.len);
+    return read_fields(trimmed, &pattern) ? trimmed : text;
 }
 
 /* ---- matching ---- */

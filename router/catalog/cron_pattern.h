@@ -5,6 +5,7 @@
 #ifndef ROUTER_CATALOG_CRON_PATTERN_H
 #define ROUTER_CATALOG_CRON_PATTERN_H
 
+#include "base/arena.h"
 #include "base/status.h"
 #include "base/zone.h"
 
@@ -17,6 +18,9 @@ struct cron_pattern {
 };
 
 struct status *cron_pattern_parse(const char *text, struct cron_pattern *out) STATUS_MUST_CHECK;
+/* pg_cron ignores some parts of a schedule: leading comment lines, ranges that run backwards, and text
+ * behind a list or behind the fifth field. Returns the schedule without them. */
+const char *cron_pattern_trim(const char *text, struct arena *a);
 /* The first time after `after_ms` that matches; 0 if there is none, as for February 30. Times are
  * milliseconds since 1970, and not negative. */
 int64_t cron_pattern_next(const struct cron_pattern *p, const struct zone *zone, int64_t after_ms);

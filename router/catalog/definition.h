@@ -36,6 +36,7 @@ enum object_class {
     OBJECT_POLICY,        /* part: its oid */
     OBJECT_TRIGGER,       /* part: its oid; its definition is WHEN, over old.x and new.x */
     OBJECT_RULE,          /* the query of a view */
+    OBJECT_TTL,           /* the row TTL of a table (row_ttl.h) */
 };
 
 struct object_ref {

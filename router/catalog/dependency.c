@@ -8,6 +8,7 @@
 #include "names.h"
 #include "opclass.h"
 #include "routine_names.h"
+#include "row_ttl.h"
 #include "table.h"
 
 #include "base/scoped.h"
@@ -91,7 +92,8 @@ static void see_use(void *ctx, struct object_ref object)
     if (is_own_column && (owner.class == OBJECT_INDEX || owner.class == OBJECT_CONSTRAINT)) {
         emit(u->w, owner, object, DEPENDS_AUTO);
     }
-    if (is_own_column && owner.class == OBJECT_RELATION) { /* a partition key */
+    bool is_partition_key = owner.class == OBJECT_RELATION;
+    if (is_own_column && (is_partition_key || owner.class == OBJECT_TTL)) {
         emit(u->w, owner, object, DEPENDS_UNLISTED);
     } else if (!is_own_column || owner.class != OBJECT_INDEX) {
         emit(u->w, owner, object, DEPENDS_NORMAL);
@@ -187,7 +189,7 @@ static bool may_use_casts(const struct dependency_walk *w)
 
 static bool needs_analysis(const struct dependency_walk *w, const struct definition *def)
 {
-    if (w->wants_extensions || may_use_casts(w)) {
+    if (w->wants_extensions || def->owner.class == OBJECT_TTL || may_use_casts(w)) {
         return true;
     }
     if (def->sources != NULL) {
@@ -395,6 +397,20 @@ static void of_table(const struct dependency_walk *w, const Sherd__V1__TableDesc
     }
 }
 
+static struct status *of_ttl(const struct dependency_walk *w, const Sherd__V1__TableDesc *t)
+{
+    struct row_ttl ttl;
+    if (!row_ttl_of(t, &ttl)) {
+        return NULL;
+    }
+    const Sherd__V1__ColumnDesc *c = ttl.column != NULL ? table_column(t, ttl.column) : NULL;
+    if (c != NULL) {
+        emit(w, (struct object_ref){OBJECT_TTL, t->id, 0}, column_ref(t->id, c->ordinal),
+             DEPENDS_UNLISTED);
+    }
+    return row_ttl_visit(&t->base, NULL, of_definition, (void *)w); /* It changes no text. */
+}
+
 /* ---- other descriptors ---- */
 
 static void of_sequence(const struct dependency_walk *w, const Sherd__V1__SequenceDesc *q)
@@ -501,6 +517,7 @@ struct status *dependencies_of(const struct dependency_walk *w, const ProtobufCM
     }
     if (descriptor->descriptor == &sherd__v1__table_desc__descriptor) {
         of_table(w, (const Sherd__V1__TableDesc *)descriptor);
+        TRY(of_ttl(w, (const Sherd__V1__TableDesc *)descriptor));
     } else if (descriptor->descriptor == &sherd__v1__routine_desc__descriptor) {
         of_routine(w, (const Sherd__V1__RoutineDesc *)descriptor);
     } else {

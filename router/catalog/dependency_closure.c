@@ -324,6 +324,8 @@ static const char *describe_part(const struct plan_env *env, struct arena *a,
                             table);
     case OBJECT_TRIGGER:
         return arena_printf(a, "trigger %s on %s", trigger_with_oid(t, o.part)->name, table);
+    case OBJECT_TTL:
+        return arena_printf(a, "row TTL of %s", table);
     case OBJECT_POLICY:
         for (size_t i = 0; i < t->n_policies; i++) {
             if (t->policies[i]->oid == o.part) {

@@ -46,6 +46,34 @@ bool row_ttl_of(const Sherd__V1__TableDesc *t, struct row_ttl *out)
     return true;
 }
 
+void row_ttl_set(Sherd__V1__TableDesc *t, struct arena *a, const char *name, const char *value)
+{
+    const char *prefix = arena_printf(a, "%s=", name);
+    for (size_t i = 0; i < t->n_options; i++) {
+        if (strncmp(t->options[i], prefix, strlen(prefix)) == 0) {
+            t->options[i] = arena_printf(a, "%s%s", prefix, value);
+        }
+    }
+}
+
+struct status *row_ttl_visit(const ProtobufCMessage *descriptor, struct arena *a,
+                             definition_visit fn, void *ctx)
+{
+    Sherd__V1__TableDesc *t = (Sherd__V1__TableDesc *)descriptor;
+    const char *stored = descriptor->descriptor == &sherd__v1__table_desc__descriptor
+                             ? option(t, TTL_EXPRESSION)
+                             : NULL;
+    if (stored == NULL) {
+        return NULL;
+    }
+    char *sql = (char *)stored;
+    TRY(fn(ctx, &(struct definition){.owner = {OBJECT_TTL, t->id, 0}, .table = t, .sql = &sql}));
+    if (sql != stored) {
+        row_ttl_set(t, a, TTL_EXPRESSION, sql);
+    }
+    return NULL;
+}
+
 const char *row_ttl_condition(const struct row_ttl *ttl, struct arena *a)
 {
     if (ttl->expression != NULL) {

@@ -36,25 +36,6 @@ void run_set_error(struct cron_run *run, const char *text);
 /* Whether an error comes from the state of the cluster, and will pass. */
 bool cron_error_passes(const struct status *st);
 
-/* ---- script.c ---- */
-
-struct script_result {
-    const char **values; /* row by row; NULL is NULL */
-    size_t row_count;
-    int column_count;
-    bool is_cut;     /* there were more rows than fit into the memory limit */
-    const char *tag; /* of the last statement */
-};
-
-/* is_trusted: the role needs neither LOGIN nor CONNECT, and has no connection limit. */
-struct status *script_open(struct fiber *f, struct router *r, const char *role,
-                           const char *database, const char *application, bool is_trusted,
-                           struct session **out) STATUS_MUST_CHECK;
-void script_close(struct fiber *f, struct session *s); /* NULL is fine */
-/* Runs the text as a simple query. The result is in the arena, with its rows if keeps_rows. */
-struct status *script_run(struct fiber *f, struct session *s, const char *sql, bool keeps_rows,
-                          struct arena *a, struct script_result *out) STATUS_MUST_CHECK;
-
 /* ---- jobs.c and ttl.c ---- */
 
 /* CONFLICT: it has to be called again. */

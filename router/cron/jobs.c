@@ -3,55 +3,66 @@
 
 #include "catalog/acl.h"
 #include "catalog/cron_members.h"
-#include "catalog/names.h"
+#include "catalog/cron_pattern.h"
 #include "catalog/objects.h"
+#include "session/internal.h"
+#include "sql/datetime.h"
 
 #include <xxhash.h>
 
 #include <inttypes.h>
-#include <stdlib.h>
 
 #define PAUSE_MS 250
 #define CLOSING_MS 1000 /* for the last row of a run while the node stops */
 #define MESSAGE_CHARS 4000
 
+/* A dump loads its jobs first, then their runs, and sets the sequences last. So a new run takes an id
+ * above those of all others. If there are none yet and the sequence of jobs is behind, a dump is being
+ * loaded, and the clock gives an id above those that are still to come. */
+#define NEW_RUN_ID                                                                                 \
+    "greatest(nextval('cron.runid_seq'), row_number() OVER () + coalesce("                         \
+    "(SELECT runid FROM cron.job_run_details ORDER BY runid DESC LIMIT 1), "                       \
+    "(SELECT (extract(epoch FROM now()) * 1000)::bigint FROM cron.jobid_seq "                      \
+    "WHERE last_value - (NOT is_called)::int < (SELECT max(jobid) FROM cron.job)), 0))"
+
+/* Logs a failure for each job of the FROM clause that follows. $1 is the message. */
+#define LOG_FAILURE                                                                                \
+    "INSERT INTO cron.job_run_details (jobid, runid, database, username, command, status, "        \
+    "return_message, start_time, end_time) SELECT jobid, " NEW_RUN_ID ", database, username, "     \
+    "command, 'failed', $1, now(), now() "
+
 /* ---- the scheduler's own session ---- */
 
 static struct status *open_own(struct fiber *f, struct router *r, uint32_t table_id,
-                               struct session **out)
+                               struct internal **out)
 {
-    static const char *const settings[][2] = {{"search_path", "pg_catalog"},
-                                              {"default_transaction_read_only", "off"},
-                                              {"default_transaction_isolation", "read committed"},
-                                              {"statement_timeout", "0"},
-                                              {"transaction_timeout", "0"},
-                                              {"lock_timeout", "0"},
-                                              {"role", "none"}};
     SCOPED_CHANGE(d, f, r);
     const Sherd__V1__TableDesc *t = cron_job_table(d.catalog);
     if (t == NULL || t->id != table_id) {
         return status_new(CONFLICT, "the table cron.job has been replaced");
     }
-    TRY(script_open(f, r, t->owner, cron_database(d.catalog)->name, "pg_cron scheduler", true,
-                    out));
-    for (size_t i = 0; i < sizeof(settings) / sizeof(settings[0]); i++) {
-        TRY(session_set(*out, slice_str(settings[i][0]), slice_str(settings[i][1])));
-    }
-    return NULL;
+    struct internal_login login = {t->owner, cron_database(d.catalog)->name, "pg_cron scheduler",
+                                   true};
+    return internal_open(f, r, login, out);
 }
 
 /* For a statement that may be repeated. It outlasts elections. */
-static struct status *run_own(struct fiber *f, struct cron_run *run, struct session *own,
-                              const char *sql, struct script_result *out)
+static struct status *run_own(struct fiber *f, struct cron_run *run, struct internal *own,
+                              struct internal_statement statement, struct internal_result *out)
 {
     for (;;) {
-        struct status *st = script_run(f, own, sql, true, run->arena, out);
+        struct status *st = internal_run(f, own, statement, run->arena, out);
         if (!cron_error_passes(st) || run->router->is_closing) {
             return st;
         }
         status_free(st);
         TRY(fiber_sleep(f, ms_to_ns(PAUSE_MS)));
     }
+}
+
+static char *text_of(const struct internal_value *v, struct arena *a)
+{
+    return v->datum.is_null ? arena_strdup(a, "") : arena_strndup(a, v->datum.p, v->datum.len);
 }
 
 /* ---- records ---- */
@@ -89,52 +100,86 @@ static struct slice source_stamp(struct ddl *d, const Sherd__V1__TableDesc *t)
 #define ROLE_IS_GONE " WHERE active AND username NOT IN (SELECT rolname::text FROM pg_roles)"
 
 /* A job names its role, so it would run as the next role that gets the name of a dropped or renamed one. */
-static struct status *deactivate_ownerless(struct ddl *d, struct session *own)
+static struct status *deactivate_ownerless(struct ddl *d, struct internal *own)
 {
-    struct script_result found;
-    TRY(script_run(d->f, own, "SELECT 1 FROM cron.job" ROLE_IS_GONE " LIMIT 1", true, d->a,
-                   &found));
+    struct internal_result found;
+    struct internal_statement any = {.sql = "SELECT 1 FROM cron.job" ROLE_IS_GONE " LIMIT 1"};
+    TRY(internal_run(d->f, own, any, d->a, &found));
     if (found.row_count == 0) {
         return NULL; /* An UPDATE of no rows would still announce a change. */
     }
     TRY(meta_refresh(d->f, d->router->meta)); /* The role may be as new as the job. */
-    return script_run(
+    return internal_run(
         d->f, own,
-        "WITH j AS (UPDATE cron.job SET active = false" ROLE_IS_GONE " RETURNING *) "
-        "INSERT INTO cron.job_run_details (jobid, database, username, command, status, "
-        "return_message, start_time, end_time) SELECT jobid, database, username, command, "
-        "'failed', 'the job was deactivated because its role no longer exists', now(), now() FROM "
-        "j",
-        false, d->a, &found);
+        INTERNAL_SQL("WITH j AS (UPDATE cron.job SET active = false" ROLE_IS_GONE
+                     " RETURNING *) " LOG_FAILURE "FROM j",
+                     internal_text("the job was deactivated because its role no longer exists")),
+        d->a, &found);
 }
 
-static struct status *read_jobs(struct ddl *d, uint32_t table_id, struct cron_records *out)
+/* Takes the error of the job's schedule. All routers find it, and the row lock lets one of them log it. */
+static struct status *log_bad_schedule(struct ddl *d, struct internal *own, int64_t id,
+                                       struct status *error)
 {
-    struct session *own = NULL;
-    struct script_result rows = {0};
-    struct status *st = open_own(d->f, d->router, table_id, &own);
-    st = st != NULL ? st : deactivate_ownerless(d, own);
-    if (st == NULL) {
-        st = script_run(d->f, own,
-                        "SELECT jobid, left(schedule, 1000) FROM cron.job WHERE active "
-                        "ORDER BY jobid < 0, jobid",
-                        true, d->a, &rows);
-    }
-    script_close(d->f, own);
-    TRY(st);
+    const char *message = arena_printf(d->a, "the job cannot run: %s", error->message);
+    struct internal_result none;
+    status_free(error);
+    TRY(internal_script(d->f, own, "BEGIN"));
+    TRY(internal_run(
+        d->f, own,
+        INTERNAL_SQL("SELECT FROM cron.job WHERE jobid = $1 FOR UPDATE", internal_int(id)), d->a,
+        &none));
+    TRY(internal_run(d->f, own,
+                     INTERNAL_SQL(LOG_FAILURE "FROM cron.job WHERE jobid = $2 AND NOT EXISTS "
+                                              "(SELECT FROM cron.job_run_details "
+                                              "WHERE jobid = $2 AND return_message = $1)",
+                                  internal_text(message), internal_int(id)),
+                     d->a, &none));
+    return internal_script(d->f, own, "COMMIT");
+}
+
+static struct status *read_jobs(struct ddl *d, struct internal *own, uint32_t table_id,
+                                struct cron_records *out)
+{
+    struct internal_result rows;
+    struct internal_statement active = {.sql = "SELECT jobid::bigint, left(schedule, 1000) FROM "
+                                               "cron.job WHERE active ORDER BY jobid < 0, jobid"};
+    TRY(deactivate_ownerless(d, own));
+    TRY(internal_run(d->f, own, active, d->a, &rows));
     if (rows.is_cut) {
         return status_new(LIMIT, "cron.job has more than %zu active jobs", rows.row_count);
     }
     out->v = ARENA_ARRAY(d->a, Sherd__V1__Schedule *, rows.row_count + 1);
     for (size_t i = 0; i < rows.row_count; i++) {
+        int64_t id = rows.values[2 * i].datum.i;
+        const char *schedule = cron_pattern_trim(text_of(&rows.values[2 * i + 1], d->a), d->a);
+        struct cron_pattern pattern;
+        struct status *error = cron_pattern_parse(schedule, &pattern);
         Sherd__V1__Schedule *x = out->v[out->n++] = ARENA_NEW(d->a, Sherd__V1__Schedule);
         sherd__v1__schedule__init(x);
-        x->id = (uint64_t)strtoll(rows.values[2 * i], NULL, 10);
+        x->id = (uint64_t)id;
         x->table_id = table_id;
-        x->pattern =
-            arena_strdup(d->a, rows.values[2 * i + 1] != NULL ? rows.values[2 * i + 1] : "");
+        x->pattern = arena_strdup(d->a, error == NULL ? schedule : "");
+        if (error != NULL) {
+            TRY(log_bad_schedule(d, own, id, error));
+        }
     }
     return NULL;
+}
+
+/* Release 0.6 copied each schedule into its record as it was, even one that it could not read. */
+static bool has_unreadable_record(struct ddl *d)
+{
+    struct cron_records all = cron_records(d->router, d->a);
+    struct cron_pattern pattern;
+    for (int i = 0; i < all.n; i++) {
+        const Sherd__V1__Schedule *x = all.v[i];
+        if (x->kind == SHERD__V1__SCHEDULE_KIND__SCHEDULE_JOB && x->due_ms == 0 &&
+            x->pattern[0] != '\0' && status_consume(cron_pattern_parse(x->pattern, &pattern))) {
+            return true;
+        }
+    }
+    return false;
 }
 
 struct status *jobs_synchronize(struct fiber *f, struct router *r)
@@ -144,13 +189,17 @@ struct status *jobs_synchronize(struct fiber *f, struct router *r)
     struct slice key = slice_str(CRON_KEY_SYNCED), stamp = source_stamp(&d, t), was = slice_str("");
     uint64_t revision = 0;
     (void)meta_get(r->meta, key, &was, &revision);
-    if (slice_eq(was, stamp)) {
+    if (slice_eq(was, stamp) && !has_unreadable_record(&d)) {
         return NULL;
     }
     ddl_compare_revision(&d, key, revision);
     struct cron_records wanted = {0};
     if (t != NULL) {
-        TRY(read_jobs(&d, t->id, &wanted));
+        struct internal *own = NULL;
+        TRY(open_own(f, r, t->id, &own));
+        struct status *st = read_jobs(&d, own, t->id, &wanted);
+        internal_close(f, own);
+        TRY(st);
     }
     bool is_whole = records_reconcile(&d, SHERD__V1__SCHEDULE_KIND__SCHEDULE_JOB, wanted);
     if (is_whole && stamp.len == 0) {
@@ -166,7 +215,7 @@ struct status *jobs_synchronize(struct fiber *f, struct router *r)
 
 struct job_row {
     const char *command, *database, *role;
-    const char *run_id; /* NULL: the run is not logged */
+    int64_t run_id;
 };
 
 static bool logs_runs(struct fiber *f, struct router *r)
@@ -176,27 +225,34 @@ static bool logs_runs(struct fiber *f, struct router *r)
 }
 
 /* It tells a run from all others of its job. */
-static const char *start_time(const struct cron_run *run)
+static struct internal_value start_time(const struct cron_run *run)
 {
-    return arena_printf(run->arena, "timestamptz 'epoch' + interval '%" PRId64 " milliseconds'",
-                        run->record->started_ms);
+    return (struct internal_value){TYPE_TIMESTAMPTZ,
+                                   datum_int(run->record->started_ms * 1000 - EPOCH_2000_US)};
 }
 
-static struct status *log_start(struct fiber *f, struct cron_run *run, struct session *own,
-                                const struct job_row *job, const struct session *session)
+/* If another run has taken the id meanwhile, the INSERT returns no row. `session` may be NULL. */
+static struct status *log_start(struct fiber *f, struct cron_run *run, struct internal *own,
+                                struct job_row *job, const struct internal *session)
 {
-    struct arena *a = run->arena;
-    struct script_result none;
-    const char *sql = arena_printf(
-        a,
-        "INSERT INTO cron.job_run_details (jobid, runid, job_pid, database, username, command, "
-        "status, start_time) VALUES (%" PRId64 ", %s, %s, %s, %s, %s, 'running', %s) "
-        "ON CONFLICT (runid) DO NOTHING",
-        (int64_t)run->record->id, job->run_id,
-        session != NULL ? arena_printf(a, "%" PRIu32, session_id(session)) : "NULL",
-        quote_literal(a, job->database), quote_literal(a, job->role),
-        quote_literal(a, job->command), start_time(run));
-    return run_own(f, run, own, sql, &none);
+    struct internal_value pid = {
+        TYPE_INT8, session != NULL ? datum_int(session_id(internal_session(session))) : DATUM_NULL};
+    struct internal_result drawn, inserted = {0};
+    while (inserted.row_count == 0) {
+        TRY(run_own(f, run, own, (struct internal_statement){.sql = "SELECT " NEW_RUN_ID}, &drawn));
+        job->run_id = drawn.values[0].datum.i;
+        TRY(run_own(f, run, own,
+                    INTERNAL_SQL("INSERT INTO cron.job_run_details AS d (jobid, runid, job_pid, "
+                                 "database, username, command, status, start_time) "
+                                 "VALUES ($1, $2, $3, $4, $5, $6, 'running', $7) "
+                                 "ON CONFLICT (runid) DO UPDATE SET status = d.status "
+                                 "WHERE d.jobid = $1 AND d.start_time = $7 RETURNING 1",
+                                 internal_int((int64_t)run->record->id), internal_int(job->run_id),
+                                 pid, internal_text(job->database), internal_text(job->role),
+                                 internal_text(job->command), start_time(run)),
+                    &inserted));
+    }
+    return NULL;
 }
 
 /* As a client would put it. */
@@ -214,46 +270,56 @@ static const char *message_of(struct arena *a, const struct status *st, const ch
     return tag;
 }
 
-static struct status *log_end(struct fiber *f, struct cron_run *run, struct session *own,
+static struct status *log_end(struct fiber *f, struct cron_run *run, struct internal *own,
                               const struct job_row *job, const struct status *st, const char *tag)
 {
-    struct arena *a = run->arena;
-    struct script_result none;
-    const char *message = run->is_cancelled && st != NULL ? "job canceled" : message_of(a, st, tag);
-    const char *sql = arena_printf(
-        a,
-        "UPDATE cron.job_run_details SET status = '%s', return_message = "
-        "left(%s, %d), end_time = now() WHERE runid = %s",
-        st == NULL ? "succeeded" : "failed", quote_literal(a, message), MESSAGE_CHARS, job->run_id);
+    struct internal_result none;
+    const char *message =
+        run->is_cancelled && st != NULL ? "job canceled" : message_of(run->arena, st, tag);
     run->is_cancelled = true; /* Only the end of the node interrupts this. */
     fiber_cancel_clear(f);
     if (run->router->is_closing) {
         fiber_set_deadline(f, loop_clock_ns(run->router->loop) + ms_to_ns(CLOSING_MS));
     }
-    return run_own(f, run, own, sql, &none);
+    return run_own(f, run, own,
+                   INTERNAL_SQL("UPDATE cron.job_run_details SET status = $1, return_message = "
+                                "left($2, $3::int), end_time = now() WHERE runid = $4",
+                                internal_text(st == NULL ? "succeeded" : "failed"),
+                                internal_text(message), internal_int(MESSAGE_CHARS),
+                                internal_int(job->run_id)),
+                   &none);
 }
 
-static struct status *run_logged(struct fiber *f, struct cron_run *run, struct session *own,
-                                 const struct job_row *job)
+static struct status *run_command(struct fiber *f, struct internal *session, const char *command)
 {
-    struct session *session = NULL;
-    struct script_result result = {.tag = ""};
-    struct status *st =
-        script_open(f, run->router, job->role, job->database, "pg_cron", false, &session);
+    TRY(internal_script(f, session, command));
+    if (session_txn_status(internal_session(session)) != 'I') {
+        return status_sql(INVALID, "25001",
+                          "the job left a transaction open, which was rolled back");
+    }
+    return NULL;
+}
+
+static struct status *run_logged(struct fiber *f, struct cron_run *run, struct internal *own,
+                                 struct job_row *job)
+{
+    struct internal *session = NULL;
+    struct internal_login login = {job->role, job->database, "pg_cron", false};
+    const char *tag = "";
+    bool is_logged = logs_runs(f, run->router);
+    struct status *st = internal_open(f, run->router, login, &session);
     if (cron_error_passes(st)) {
         return st;
     }
-    struct status *unlogged = job->run_id != NULL ? log_start(f, run, own, job, session) : NULL;
+    struct status *unlogged = is_logged ? log_start(f, run, own, job, session) : NULL;
     run->has_begun = true;
     if (st == NULL && unlogged == NULL) {
-        st = script_run(f, session, job->command, false, run->arena, &result);
+        st = run_command(f, session, job->command);
+        tag = arena_strdup(run->arena, internal_tag(session));
     }
-    if (st == NULL && session != NULL && session_txn_status(session) != 'I') {
-        st = status_sql(INVALID, "25001", "the job left a transaction open, which was rolled back");
-    }
-    script_close(f, session);
-    if (job->run_id != NULL && unlogged == NULL) {
-        unlogged = log_end(f, run, own, job, st, result.tag);
+    internal_close(f, session);
+    if (is_logged && unlogged == NULL) {
+        unlogged = log_end(f, run, own, job, st, tag);
     }
     if (unlogged != NULL) {
         status_free(st);
@@ -262,55 +328,55 @@ static struct status *run_logged(struct fiber *f, struct cron_run *run, struct s
     return st;
 }
 
-static struct status *read_and_run(struct fiber *f, struct cron_run *run, struct session *own)
+static struct status *read_and_run(struct fiber *f, struct cron_run *run, struct internal *own)
 {
-    struct script_result row;
-    const char *sql = arena_printf(run->arena,
-                                   "SELECT command, database, username, %s FROM cron.job WHERE "
-                                   "jobid = %" PRId64 " AND active "
-                                   "AND num_nulls(command, database, username) = 0",
-                                   logs_runs(f, run->router) ? "nextval('cron.runid_seq')" : "NULL",
-                                   (int64_t)run->record->id);
-    TRY(run_own(f, run, own, sql, &row));
+    struct internal_result row;
+    TRY(run_own(f, run, own,
+                INTERNAL_SQL("SELECT command::text, database::text, username::text FROM cron.job "
+                             "WHERE jobid = $1 AND active "
+                             "AND num_nulls(command, database, username) = 0",
+                             internal_int((int64_t)run->record->id)),
+                &row));
     if (row.row_count == 0) {
         run->has_begun = true;
         return NULL;
     }
-    const char **v = row.values;
-    return run_logged(f, run, own, &(struct job_row){v[0], v[1], v[2], v[3]});
+    struct job_row job = {.command = text_of(&row.values[0], run->arena),
+                          .database = text_of(&row.values[1], run->arena),
+                          .role = text_of(&row.values[2], run->arena)};
+    return run_logged(f, run, own, &job);
 }
 
 struct status *jobs_run(struct fiber *f, struct cron_run *run)
 {
-    struct session *own = NULL;
-    struct status *st = open_own(f, run->router, run->record->table_id, &own);
-    st = st != NULL ? st : read_and_run(f, run, own);
-    script_close(f, own);
+    struct internal *own = NULL;
+    TRY(open_own(f, run->router, run->record->table_id, &own));
+    struct status *st = read_and_run(f, run, own);
+    internal_close(f, own);
     return st;
 }
 
 /* The router may have died before it had logged the start, or after it had logged the end. */
 struct status *jobs_abandon(struct fiber *f, struct cron_run *run, const char *why)
 {
+    static const char sql[] =
+        "WITH ended AS (UPDATE cron.job_run_details SET status = 'failed', return_message = $1, "
+        "end_time = now() WHERE jobid = $2 AND start_time = $3 AND status = 'running') "
+        "INSERT INTO cron.job_run_details (jobid, runid, database, username, command, status, "
+        "return_message, start_time, end_time) SELECT jobid, " NEW_RUN_ID ", database, username, "
+        "command, 'failed', $1, $3, now() FROM cron.job WHERE jobid = $2 AND NOT EXISTS "
+        "(SELECT FROM cron.job_run_details WHERE jobid = $2 AND start_time = $3)";
     if (!logs_runs(f, run->router)) {
         return NULL;
     }
-    struct arena *a = run->arena;
-    int64_t id = (int64_t)run->record->id;
-    const char *its =
-        arena_printf(a, "jobid = %" PRId64 " AND start_time = %s", id, start_time(run));
-    const char *sql = arena_printf(
-        a,
-        "INSERT INTO cron.job_run_details (jobid, database, username, command, status, start_time) "
-        "SELECT jobid, database, username, command, 'running', %s FROM cron.job WHERE jobid = "
-        "%" PRId64 " AND NOT EXISTS (SELECT FROM cron.job_run_details WHERE %s); "
-        "UPDATE cron.job_run_details SET status = 'failed', return_message = %s, end_time = now() "
-        "WHERE %s AND status = 'running'",
-        start_time(run), id, its, quote_literal(a, why), its);
-    struct session *own = NULL;
-    struct script_result none;
-    struct status *st = open_own(f, run->router, run->record->table_id, &own);
-    st = st != NULL ? st : run_own(f, run, own, sql, &none);
-    script_close(f, own);
+    struct internal *own = NULL;
+    struct internal_result none;
+    TRY(open_own(f, run->router, run->record->table_id, &own));
+    struct status *st =
+        run_own(f, run, own,
+                INTERNAL_SQL(sql, internal_text(why), internal_int((int64_t)run->record->id),
+                             start_time(run)),
+                &none);
+    internal_close(f, own);
     return st;
 }

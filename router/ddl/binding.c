@@ -8,6 +8,7 @@
 #include "analyze/routine/sql_body.h"
 #include "analyze/view.h"
 #include "base/scoped.h"
+#include "catalog/row_ttl.h"
 #include "router_internal.h"
 
 /* ---- queries ---- */
@@ -164,6 +165,7 @@ static struct status *rename_in_descriptor(struct field_renaming *r, uint32_t id
                 d->a, (void **)&copy));
     r->is_changed = false;
     TRY(definitions_each(copy, rename_in_expression, r));
+    TRY(row_ttl_visit(copy, d->a, rename_in_expression, r));
     if (r->is_changed) {
         ddl_put_descriptor(d, copy);
     }
@@ -186,5 +188,9 @@ struct status *field_follow_rename(struct ddl *d, struct object_ref field, const
         done = user.id;
         TRY(rename_in_descriptor(&r, user.id));
     }
-    return own != NULL ? definitions_each(&own->base, rename_in_expression, &r) : NULL;
+    if (own == NULL) {
+        return NULL;
+    }
+    TRY(definitions_each(&own->base, rename_in_expression, &r));
+    return row_ttl_visit(&own->base, d->a, rename_in_expression, &r);
 }

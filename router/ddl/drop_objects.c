@@ -211,6 +211,8 @@ static struct status *remove_table_part(struct ddl *d, struct object_ref o)
         return remove_policy(d, t, o.part);
     case OBJECT_TRIGGER:
         return trigger_remove(d, t, o.part);
+    case OBJECT_TTL:
+        return ttl_remove(d, t);
     case OBJECT_DEFAULT:
         return remove_default(d, t, o.part);
     case OBJECT_CONSTRAINT:
@@ -346,7 +348,7 @@ static void delete_descriptor(struct ddl *d, const struct plan_env *env, struct 
 /* ---- stages ---- */
 
 enum stage {
-    STAGE_DEFINITIONS,  /* policies, defaults, constraints and secondary indexes */
+    STAGE_DEFINITIONS,  /* policies, defaults, constraints, TTLs and secondary indexes */
     STAGE_PRIMARY_KEYS, /* their rows move, with the indexes that remain */
     STAGE_TABLES,
     STAGE_FIELDS,
@@ -475,11 +477,7 @@ static struct status *drop(struct ddl *d, const struct object_ref *targets, int 
         c.n--;
     }
     TRY(ddl_events_note_dropped(d, &env, &c));
-    TRY(remove_and_reindex(d, &env, &c));
-    for (int i = 0; i < c.n; i++) { /* A TTL would go by the next column that gets the name. */
-        TRY(c.v[i].object.class == OBJECT_COLUMN ? ttl_check_columns(d, c.v[i].object.id) : NULL);
-    }
-    return NULL;
+    return remove_and_reindex(d, &env, &c);
 }
 
 struct status *drop_objects(struct ddl *d, const struct object_ref *targets, int ntargets,

@@ -3,6 +3,7 @@
 
 #include "analyze/view.h"
 #include "catalog/names.h"
+#include "print.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -46,6 +47,13 @@ const char *put_names(struct printer *p, PgQuery__Node *const *names, size_t n, 
     return put_take(p, &b);
 }
 
+static bool put_type_name(void *env, type_oid regtype, int64_t type, struct buf *out)
+{
+    (void)regtype;
+    return type_name_put(env, (type_oid)type, out);
+}
+
+/* The search path of the printer's environment counts, which may not be that of the session. */
 const char *put_type(struct printer *p, type_oid type, int32_t typmod)
 {
     type_oid one = type_element(type) != 0 ? type_element(type) : type;
@@ -53,7 +61,9 @@ const char *put_type(struct printer *p, type_oid type, int32_t typmod)
         (one == TYPE_BPCHAR || one == TYPE_BIT)) { /* their SQL names mean a length of 1 */
         return put(p, "%s%s", one == TYPE_BIT ? "\"bit\"" : "bpchar", one != type ? "[]" : "");
     }
-    return type_shown(p->a, p->env->io, type, typmod);
+    static const struct type_names names = {.put = put_type_name};
+    struct type_io io = {.names = &names, .names_ctx = (void *)p->env};
+    return type_shown(p->a, &io, type, typmod);
 }
 
 const char *put_line(struct printer *p, int more)

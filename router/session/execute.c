@@ -7,6 +7,7 @@
 #include "catalog/table.h"
 
 #include "identity.h"
+#include "internal.h"
 #include "session/routine/restricted.h"
 #include "session/routine/routine_frame.h"
 #include "schema/schema_txn.h"
@@ -232,7 +233,7 @@ bool session_is_restricted(const struct session *s)
             return true;
         }
     }
-    return false;
+    return internal_is_restricted(s);
 }
 
 static struct status *run_ddl(struct fiber *f, struct session *s, struct parsed *p, int i,

@@ -1,6 +1,7 @@
 /* See identity.h. */
 #include "identity.h"
 
+#include "internal.h"
 #include "session/routine/restricted.h"
 #include "schema/catalog_lease.h"
 
@@ -39,9 +40,11 @@ static void take_stored(struct session *s, const struct catalog *c, bool is_agai
             const char *value = text + len + (text[len] == '=');
             char *name = mem_strndup(text, len);
             bool is_who = strcmp(name, "role") == 0 || strcmp(name, "session_authorization") == 0;
-            struct status *st = !is_who    ? settings_take_stored(s, name, value)
-                                : is_again ? NULL
-                                           : session_set(s, slice_str(name), slice_str(value));
+            struct status *st = NULL;
+            if (internal_takes_setting(s, name, k >= 2) && !(is_who && is_again)) {
+                st = is_who ? session_set(s, slice_str(name), slice_str(value))
+                            : settings_take_stored(s, name, value);
+            }
             if (st != NULL) { /* it must not lock the role out */
                 LOGW("sql", "a setting of role \"%s\" is left out: %s", s->user, st->message);
                 status_free(st);

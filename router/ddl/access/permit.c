@@ -618,7 +618,7 @@ struct status *ddl_run_permitted(struct ddl *d, const PgQuery__Node *n)
     if (ddl_revokes(n)) {
         ddl_hooks(d)->session.revokes(d->x->env.session);
     }
-    TRY(ttl_check_names(d, before, n));
+    TRY(ttls_follow(d, before, n));
     TRY(unbound_queries_follow(d, before, n));
     return index_routines_follow(d);
 }

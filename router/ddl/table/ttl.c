@@ -1,7 +1,6 @@
 /*
- * See ttl.h. The expression is not stored bound, because dumps show it as an option. It is checked
- * with an empty search path instead, so it names every object of a user with its schema. The
- * dependency walker does not see those names, so ttl_check_names() guards them.
+ * See ttl.h. The stored expression has names (catalog/row_ttl.h). To carry it from one search path or
+ * catalog to another, it is bound to ids in the first, as any definition is, and printed in the second.
  */
 #include "ttl.h"
 
@@ -14,23 +13,17 @@
 #include "catalog/inherit.h"
 #include "catalog/mentions.h"
 #include "catalog/names.h"
+#include "ddl/literals.h"
 #include "ddl/routine/routine.h"
+#include "print/print.h"
 #include "sql/datetime.h"
 
-static void set_option(struct ddl *d, Sherd__V1__TableDesc *t, const char *name, const char *value)
-{
-    const char *prefix = arena_printf(d->a, "%s=", name);
-    for (size_t i = 0; i < t->n_options; i++) {
-        if (strncmp(t->options[i], prefix, strlen(prefix)) == 0) {
-            t->options[i] = arena_printf(d->a, "%s%s", prefix, value);
-        }
-    }
-}
+/* ---- the expression ---- */
 
 struct renaming {
     struct arena *arena;
     const char *table;
-    const char *from, *to; /* a column and its new name; or NULL */
+    const char *from, *to; /* a column or the whole row, and its new name; or NULL */
 };
 
 static struct status *rename_in_node(ProtobufCMessage *m, void *ctx)
@@ -40,7 +33,8 @@ static struct status *rename_in_node(ProtobufCMessage *m, void *ctx)
         return NULL;
     }
     PgQuery__ColumnRef *c = (PgQuery__ColumnRef *)m;
-    if (c->n_fields > 1 && strcmp(node_str(c->fields[c->n_fields - 2]), r->table) == 0) {
+    bool is_row = c->fields[c->n_fields - 1]->node_case == PG_QUERY__NODE__NODE_A_STAR;
+    if (c->n_fields > 1 && !is_row && strcmp(node_str(c->fields[c->n_fields - 2]), r->table) == 0) {
         c->fields += c->n_fields - 1;
         c->n_fields = 1;
     }
@@ -50,8 +44,7 @@ static struct status *rename_in_node(ProtobufCMessage *m, void *ctx)
     return NULL;
 }
 
-static struct status *rewrite_expression(struct ddl *d, Sherd__V1__TableDesc *t, const char *sql,
-                                         const char *from, const char *to)
+static struct status *rewrite(struct ddl *d, struct renaming renaming, const char *sql, char **out)
 {
     struct parsed *p = NULL;
     struct status *st = parse_sql(d->f, slice_str(arena_printf(d->a, "SELECT (%s\n)", sql)), &p);
@@ -60,43 +53,97 @@ static struct status *rewrite_expression(struct ddl *d, Sherd__V1__TableDesc *t,
         return status_wrap(st, TTL_EXPRESSION);
     }
     const PgQuery__SelectStmt *s = ((const PgQuery__Node *)parsed_node(p, 0))->select_stmt;
-    char *text = NULL;
     if (parsed_count(p) != 1 || s->n_target_list != 1 || s->n_from_clause > 0 ||
         s->where_clause != NULL) {
         st = status_sql(INVALID, "42601", TTL_EXPRESSION " must be one expression");
     } else {
         PgQuery__Node *e = s->target_list[0]->res_target->val;
-        st = tree_each(&e->base, rename_in_node, &(struct renaming){d->a, t->name, from, to});
-        st = st != NULL ? st : deparse_expr(d, e, &text);
+        st = tree_each(&e->base, rename_in_node, &renaming);
+        st = st != NULL ? st : deparse_expr(d, e, out);
     }
     parsed_free(p);
-    TRY(st);
-    set_option(d, t, TTL_EXPRESSION, text);
+    return st;
+}
+
+/* The environment in which a stored expression is read. */
+static struct plan_env stored_env(const struct ddl *d, struct catalog *c)
+{
+    struct plan_env env = d->x->env;
+    struct type_io *io = ARENA_NEW(d->a, struct type_io);
+    *io = catalog_io(&env);
+    if (c != d->catalog) { /* The session knows only the enum labels of its own catalog. */
+        io->names = &catalog_names;
+        io->names_ctx = c;
+    }
+    env.io = io;
+    env.catalog = c;
+    env.search_path_count = 0;
+    env.is_definition = true;
+    return env;
+}
+
+/* Whether the status says that the analysis was stopped, and so nothing about the expression. */
+static bool is_interruption(const struct status *st)
+{
+    return status_is(st, STATUS_CANCELLED) || status_is(st, STATUS_TIMEOUT) ||
+           status_is(st, STATUS_LIMIT) || status_is(st, STATUS_CONFLICT);
+}
+
+/* *out is NULL if the text has to stay as it is: it uses a user's operator without writing it, or has a
+ * constant of regclass or its kind, which only a session can print. The uses that binding notes go into a
+ * change of their own, which is discarded. */
+static struct status *bind_text(struct ddl *d, struct plan_env env, const Sherd__V1__TableDesc *t,
+                                const char *sql, char **out)
+{
+    SCOPED_CHANGE(scratch, d->f, d->router);
+    struct exec x = {.env = env, .arena = scratch.a, .txn = d->x->txn, .schema = d->schema};
+    char *bound = NULL;
+    catalog_unref(scratch.catalog);
+    scratch.catalog = catalog_ref(env.catalog);
+    scratch.schema = d->schema;
+    scratch.x = &x;
+    struct status *st = expr_text_renamed(&scratch, t->name, sql, NULL, NULL, &bound);
+    st = st != NULL ? st : literals_fix(&scratch, t, TYPE_TIMESTAMPTZ, &bound);
+    *out = st == NULL && strstr(bound, "'::reg") == NULL ? arena_strdup(d->a, bound) : NULL;
+    if (is_interruption(st)) {
+        return st;
+    }
+    status_free(st);
     return NULL;
 }
 
-/* Analyzes the time of expiry in that catalog. *out gets the calls of routines, in its arena. */
-static struct status *check_expiry(struct ddl *d, struct catalog *catalog,
-                                   const Sherd__V1__TableDesc *t, const struct row_ttl *ttl,
-                                   struct literals *out)
+static struct status *store_text(struct ddl *d, Sherd__V1__TableDesc *t, struct renaming renaming,
+                                 const char *sql)
 {
-    const char *name = ttl->expression != NULL ? TTL_EXPRESSION : TTL_COLUMN;
-    const char *sql = ttl->expression != NULL ? ttl->expression : quoted(d, ttl->column);
-    struct plan_env env = d->x->env;
-    struct type_io io;
-    struct expr *e = NULL;
-    env.catalog = catalog;
-    env.search_path_count = 0;
-    env.is_definition = true;
-    env.literals = out;
-    out->binds_calls = true;
-    if (catalog != d->catalog) { /* The session knows only the enum labels of its own catalog. */
-        io = *env.io;
-        io.names = &catalog_names;
-        io.names_ctx = catalog;
-        env.io = &io;
+    char *text = NULL;
+    TRY(rewrite(d, renaming, sql, &text));
+    row_ttl_set(t, d->a, TTL_EXPRESSION, text);
+    return NULL;
+}
+
+static struct status *store_bound(struct ddl *d, Sherd__V1__TableDesc *t, const char *bound)
+{
+    struct plan_env env = stored_env(d, d->catalog);
+    return store_text(d, t, (struct renaming){.table = t->name},
+                      print_expr(&env, d->a, t, bound, (struct print_form){0}));
+}
+
+/* Analyzes the time of expiry in that catalog. `calls` gets the calls of routines, unless it is NULL. */
+static struct status *check_expiry(struct ddl *d, struct catalog *c, const Sherd__V1__TableDesc *t,
+                                   struct literals *calls)
+{
+    struct row_ttl ttl;
+    if (!row_ttl_of(t, &ttl)) {
+        return NULL;
     }
-    struct status *st = analyze_table_expr(d->f, &env, t, sql, out->a, &e);
+    const char *name = ttl.expression != NULL ? TTL_EXPRESSION : TTL_COLUMN;
+    const char *sql = ttl.expression != NULL ? ttl.expression : quoted(d, ttl.column);
+    struct plan_env env = stored_env(d, c);
+    struct literals ignored = {.a = d->a};
+    struct expr *e = NULL;
+    env.literals = calls != NULL ? calls : &ignored;
+    env.literals->binds_calls = true;
+    struct status *st = analyze_table_expr(d->f, &env, t, sql, d->a, &e);
     if (st != NULL) {
         st->position = 0;
         return status_wrap(st, "%s", name);
@@ -109,11 +156,40 @@ static struct status *check_expiry(struct ddl *d, struct catalog *catalog,
                                : NULL;
 }
 
+/* ---- CREATE TABLE and ALTER TABLE ---- */
+
+static const char *expression_of(const Sherd__V1__TableDesc *t)
+{
+    struct row_ttl ttl;
+    return t != NULL && row_ttl_of(t, &ttl) ? ttl.expression : NULL;
+}
+
+static bool had_expression(const struct catalog *c, const Sherd__V1__TableDesc *t)
+{
+    const char *old = expression_of(catalog_table_by_id(c, t->id));
+    return old != NULL && strcmp(old, expression_of(t)) == 0;
+}
+
+/* The search path counts only for an expression that makes no sense without it, so that a user's
+ * function cannot take the place of a built-in one. */
+static struct status *take_expression(struct ddl *d, Sherd__V1__TableDesc *t)
+{
+    struct plan_env env = d->x->env;
+    char *bound = NULL;
+    TRY(store_text(d, t, (struct renaming){.table = t->name}, expression_of(t)));
+    if (!status_consume(check_expiry(d, d->catalog, t, NULL))) {
+        env.search_path_count = 0;
+    }
+    TRY(bind_text(d, env, t, expression_of(t), &bound));
+    return bound != NULL ? store_bound(d, t, bound) : NULL;
+}
+
+/* A run reads the text with the default IntervalStyle. */
 static struct status *check_interval(struct ddl *d, const char *text)
 {
     struct datum value, zero;
-    TRY(type_input(d->a, d->x->env.io, TYPE_INTERVAL, -1, slice_str(text), &value));
-    TRY(type_input(d->a, d->x->env.io, TYPE_INTERVAL, -1, slice_str("0"), &zero));
+    TRY(type_input(d->a, NULL, TYPE_INTERVAL, -1, slice_str(text), &value));
+    TRY(type_input(d->a, NULL, TYPE_INTERVAL, -1, slice_str("0"), &zero));
     return type_compare(TYPE_INTERVAL, &value, &zero) < 0
                ? status_sql(INVALID, "22023", TTL_AFTER " must not be negative")
                : NULL;
@@ -140,6 +216,7 @@ struct status *ttl_take_options(struct ddl *d, Sherd__V1__TableDesc *t)
 {
     struct row_ttl ttl;
     struct cron_pattern pattern;
+    struct literals calls = {.a = d->a};
     if (!row_ttl_of(t, &ttl)) {
         return NULL;
     }
@@ -156,45 +233,57 @@ struct status *ttl_take_options(struct ddl *d, Sherd__V1__TableDesc *t)
                            "ALTER TABLE ... RESET (ttl) removes all options of the TTL.");
     }
     TRY(cron_pattern_parse(ttl.schedule, &pattern));
-    TRY(ttl.expression != NULL ? rewrite_expression(d, t, ttl.expression, NULL, NULL)
-                               : check_interval(d, ttl.after));
-    (void)row_ttl_of(t, &ttl);
-    struct literals found = {.a = d->a};
-    TRY(check_expiry(d, d->catalog, t, &ttl, &found));
-    return use_routines(d, &found);
+    if (ttl.expression == NULL) {
+        TRY(check_interval(d, ttl.after));
+    } else if (!had_expression(d->catalog, t)) {
+        TRY(take_expression(d, t));
+    }
+    TRY(check_expiry(d, d->catalog, t, &calls));
+    return use_routines(d, &calls);
 }
 
-/* Whether the status says that the analysis was stopped, and so nothing about the expression. */
-static bool is_interruption(const struct status *st)
+struct status *ttl_remove(struct ddl *d, Sherd__V1__TableDesc *t)
 {
-    return status_is(st, STATUS_CANCELLED) || status_is(st, STATUS_TIMEOUT) ||
-           status_is(st, STATUS_LIMIT);
+    size_t kept = 0;
+    for (size_t i = 0; i < t->n_options; i++) {
+        if (!row_ttl_is_option(t->options[i])) {
+            t->options[kept++] = t->options[i];
+        }
+    }
+    t->n_options = kept;
+    return commit_table(d, t);
 }
 
-/* Takes cause, the error that the TTL would have from now on. */
-static struct status *refuse_change(const Sherd__V1__TableDesc *t, const char *reason,
-                                    struct status *cause)
+struct status *ttl_rename_column(struct ddl *d, Sherd__V1__TableDesc *t, const char *from,
+                                 const char *to)
 {
-    if (is_interruption(cause)) {
+    struct row_ttl ttl;
+    if (!row_ttl_of(t, &ttl)) {
+        return NULL;
+    }
+    if (ttl.expression != NULL) {
+        return store_text(d, t, (struct renaming){d->a, t->name, from, to}, ttl.expression);
+    }
+    if (strcmp(ttl.column, from) == 0) {
+        row_ttl_set(t, d->a, TTL_COLUMN, to);
+    }
+    return NULL;
+}
+
+/* ---- changes of what a TTL uses ---- */
+
+/* Takes cause, the error that the TTL would have from now on, or NULL. */
+static struct status *refuse_if(const Sherd__V1__TableDesc *t, struct status *cause)
+{
+    if (cause == NULL || is_interruption(cause)) {
         return cause;
     }
     struct status *st =
-        status_sql(INVALID, "2BP01", "the row TTL of table \"%s\" %s", t->name, reason);
+        status_sql(INVALID, "2BP01",
+                   "the row TTL of table \"%s\" depends on what this statement changes", t->name);
     st = status_detail(st, "After the change: %s.", cause->message);
     status_free(cause);
     return status_hint(st, "Change the TTL first, or remove it with ALTER TABLE ... RESET (ttl).");
-}
-
-static struct status *check_columns(struct ddl *d, const Sherd__V1__TableDesc *t)
-{
-    struct row_ttl ttl;
-    struct literals found = {.a = d->a};
-    struct status *cause =
-        row_ttl_of(t, &ttl) ? check_expiry(d, d->catalog, t, &ttl, &found) : NULL;
-    if (cause == NULL) {
-        return NULL;
-    }
-    return refuse_change(t, "needs this column", cause);
 }
 
 struct status *ttl_check_columns(struct ddl *d, uint32_t table_id)
@@ -204,7 +293,7 @@ struct status *ttl_check_columns(struct ddl *d, uint32_t table_id)
     const Sherd__V1__TableDesc **all =
         t != NULL ? table_and_below(d->catalog, d->a, t, &count) : NULL;
     for (int i = 0; i < count; i++) {
-        TRY(check_columns(d, all[i]));
+        TRY(refuse_if(all[i], check_expiry(d, d->catalog, all[i], NULL)));
     }
     return NULL;
 }
@@ -219,117 +308,64 @@ static uint32_t next_call(const struct literals *l, int *io_at)
     return id;
 }
 
-static bool calls_the_same(const struct literals *x, const struct literals *y)
+/* Even a call with all its casts can go to a new function, if the old one is polymorphic. */
+static struct status *check_same_calls(struct ddl *d, const Sherd__V1__TableDesc *t,
+                                       const struct literals *was)
 {
-    for (int i = 0, k = 0; i < x->n || k < y->n;) {
-        if (next_call(x, &i) != next_call(y, &k)) {
-            return false;
-        }
-    }
-    return true;
-}
-
-static struct status *check_names(struct ddl *d, struct catalog *before,
-                                  const Sherd__V1__TableDesc *t)
-{
-    SCOPED_ARENA(a);
-    struct literals was = {.a = a}, is = {.a = a};
-    struct row_ttl ttl;
-    (void)row_ttl_of(t, &ttl);
-    struct status *st = check_expiry(d, before, t, &ttl, &was);
-    if (is_interruption(st)) {
-        return st;
-    }
-    if (status_consume(st)) {
-        return NULL; /* A TTL that was broken already must not block other statements. */
-    }
-    st = check_expiry(d, d->catalog, t, &ttl, &is);
-    if (st == NULL && !calls_the_same(&was, &is)) {
-        st = status_new(INVALID, TTL_EXPRESSION " would call another function");
-    }
-    return st != NULL ? refuse_change(t, "depends on an object that this statement changes", st)
-                      : NULL;
-}
-
-/* Statements about tables and their parts are frequent, and need not check any TTL here. */
-static bool is_table_or_part(PgQuery__ObjectType type)
-{
-    switch ((int)type) {
-    case PG_QUERY__OBJECT_TYPE__OBJECT_TABLE:
-    case PG_QUERY__OBJECT_TYPE__OBJECT_VIEW:
-    case PG_QUERY__OBJECT_TYPE__OBJECT_MATVIEW:
-    case PG_QUERY__OBJECT_TYPE__OBJECT_SEQUENCE:
-    case PG_QUERY__OBJECT_TYPE__OBJECT_INDEX:
-    case PG_QUERY__OBJECT_TYPE__OBJECT_COLUMN:
-    case PG_QUERY__OBJECT_TYPE__OBJECT_TABCONSTRAINT:
-    case PG_QUERY__OBJECT_TYPE__OBJECT_TRIGGER:
-    case PG_QUERY__OBJECT_TYPE__OBJECT_POLICY:
-        return true;
-    default:
-        return false;
-    }
-}
-
-/* Whether it can take a name from a schema, a type or the like. */
-static bool may_remove_names(const PgQuery__Node *n)
-{
-    switch ((int)n->node_case) {
-    case PG_QUERY__NODE__NODE_DROP_STMT:
-        return !is_table_or_part(n->drop_stmt->remove_type);
-    case PG_QUERY__NODE__NODE_RENAME_STMT:
-        return !is_table_or_part(n->rename_stmt->rename_type);
-    case PG_QUERY__NODE__NODE_ALTER_OBJECT_SCHEMA_STMT:
-        return !is_table_or_part(n->alter_object_schema_stmt->object_type);
-    case PG_QUERY__NODE__NODE_ALTER_TABLE_STMT:
-        return !is_table_or_part(n->alter_table_stmt->objtype);
-    case PG_QUERY__NODE__NODE_ALTER_ENUM_STMT:
-    case PG_QUERY__NODE__NODE_DROP_OWNED_STMT:
-        return true;
-    default:
-        return false;
-    }
-}
-
-static bool list_if_has_expression(void *ids, const Sherd__V1__TableDesc *t)
-{
-    struct row_ttl ttl;
-    if (row_ttl_of(t, &ttl) && ttl.expression != NULL) {
-        buf_put_u32(ids, t->id);
-    }
-    return true;
-}
-
-struct status *ttl_check_names(struct ddl *d, struct catalog *before,
-                               const PgQuery__Node *statement)
-{
-    SCOPED_BUF(ids);
-    if (d->x->env.io == NULL) {
-        return NULL; /* The server is removing the temporary objects of a session that has ended. */
-    }
-    if (catalog_routines_stamp(before) != catalog_routines_stamp(d->catalog) ||
-        may_remove_names(statement)) {
-        each_table_mentioning(d->catalog, CATALOG_MENTIONS_BY_NAME, false, list_if_has_expression,
-                              &ids);
-    }
-    for (size_t at = 0; at < ids.len; at += sizeof(uint32_t)) {
-        const Sherd__V1__TableDesc *t = catalog_table_by_id(d->catalog, get_u32(ids.data + at));
-        if (t->database_id == d->x->env.database_id) {
-            TRY(check_names(d, before, t));
-            TRY(turn_share(d->f));
+    struct literals is = {.a = d->a};
+    TRY(check_expiry(d, d->catalog, t, &is));
+    for (int i = 0, k = 0; i < was->n || k < is.n;) {
+        if (next_call(was, &i) != next_call(&is, &k)) {
+            return status_new(INVALID, TTL_EXPRESSION " would call another function");
         }
     }
     return NULL;
 }
 
-struct status *ttl_rename_column(struct ddl *d, Sherd__V1__TableDesc *t, const char *from,
-                                 const char *to)
+static struct status *follow(struct ddl *d, struct catalog *before, const Sherd__V1__TableDesc *t)
 {
-    struct row_ttl ttl;
-    if (!row_ttl_of(t, &ttl)) {
+    const Sherd__V1__TableDesc *old = catalog_table_by_id(before, t->id);
+    struct literals calls = {.a = d->a};
+    struct status *st = check_expiry(d, before, old, &calls);
+    if (is_interruption(st)) {
+        return st;
+    }
+    if (status_consume(st) || !status_consume(check_same_calls(d, t, &calls))) {
+        return NULL; /* It was broken already, or its names still lead to the same objects. */
+    }
+    Sherd__V1__TableDesc *copy = NULL;
+    char *bound = NULL;
+    TRY(copy_table(d, t, &copy));
+    TRY(bind_text(d, stored_env(d, before), old, expression_of(old), &bound));
+    if (bound != NULL && find_column(old, old->name) == NULL) {
+        TRY(rewrite(d, (struct renaming){d->a, old->name, old->name, t->name}, bound, &bound));
+    }
+    if (bound != NULL) {
+        TRY(store_bound(d, copy, bound));
+    }
+    TRY(refuse_if(t, check_same_calls(d, copy, &calls)));
+    return commit_table(d, copy);
+}
+
+/* A statement that has changed an expression has done all that is needed. */
+struct status *ttls_follow(struct ddl *d, struct catalog *before, const PgQuery__Node *statement)
+{
+    bool may_change_names = statement->node_case == PG_QUERY__NODE__NODE_RENAME_STMT ||
+                            statement->node_case == PG_QUERY__NODE__NODE_ALTER_OBJECT_SCHEMA_STMT ||
+                            catalog_routines_stamp(before) != catalog_routines_stamp(d->catalog);
+    /* Without formats, the server is removing the temporary objects of a session that has ended. */
+    if (!may_change_names || d->x->env.io == NULL) {
         return NULL;
     }
-    if (ttl.column != NULL && strcmp(ttl.column, from) == 0) {
-        set_option(d, t, TTL_COLUMN, to);
+    uint32_t by_name = CATALOG_MENTIONS_BY_NAME;
+    struct mentioners all = mentioners_of(d->catalog, d->a, &by_name, 1, false);
+    for (int i = 0; i < all.n; i++) {
+        const Sherd__V1__TableDesc *t = catalog_table_by_id(d->catalog, all.v[i].id);
+        if (expression_of(t) != NULL && t->database_id == d->x->env.database_id &&
+            had_expression(before, t)) {
+            TRY(follow(d, before, t));
+            TRY(turn_share(d->f));
+        }
     }
-    return ttl.expression != NULL ? rewrite_expression(d, t, ttl.expression, from, to) : NULL;
+    return NULL;
 }

@@ -212,6 +212,10 @@ static void describe_part(const struct describer *x, const Sherd__V1__TableDesc 
         set_address(x, CLASS_PG_TRIGGER, o.part, "trigger");
         set_part(x, t, trigger_with_oid(t, o.part)->name);
         break;
+    case OBJECT_TTL:
+        set_address(x, CLASS_PG_CLASS, t->id, "row TTL");
+        set_part(x, t, "ttl");
+        break;
     case OBJECT_POLICY:
         set_address(x, CLASS_PG_POLICY, o.part, "policy");
         for (size_t i = 0; i < t->n_policies; i++) {

@@ -21,6 +21,7 @@
 #include "base/scoped.h"
 #include "base/turn.h"
 #include "catalog/routine.h"
+#include "catalog/row_ttl.h"
 
 struct respelling {
     struct ddl *d;
@@ -108,6 +109,7 @@ static struct status *in_descriptor(struct respelling *r, const ProtobufCMessage
     TRY(pb_copy(old, r->d->a, (void **)&copy));
     r->is_changed = is_user;
     TRY(definitions_each(copy, in_definition, r));
+    TRY(row_ttl_visit(copy, r->d->a, in_definition, r));
     if (r->is_changed) {
         ddl_put_descriptor(r->d, copy);
     }

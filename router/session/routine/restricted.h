@@ -9,7 +9,8 @@
 
 #include "session/session_internal.h"
 
-/* execute.c: whether the running code was called by the query of a REFRESH. */
+/* execute.c: whether the running code was called by the query of a REFRESH, or is the trigger of
+ * another role in a session of the server (session/internal.h). */
 bool session_is_restricted(const struct session *s);
 
 /* 42501 if such code may not run the statement. */

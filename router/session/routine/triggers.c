@@ -3,6 +3,7 @@
 
 #include "routine_frame.h"
 #include "session/identity.h"
+#include "session/internal.h"
 
 #include "analyze/analyze.h"
 #include "base/scoped.h"
@@ -46,7 +47,9 @@ struct status *session_run_trigger(struct fiber *f, struct session *s, struct ro
     } else {
         s->trigger_depth += role != 0 ? 2 : 1; /* In PostgreSQL an action is a trigger too. */
     }
-    struct status *st = routine_run(f, s, call);
+    struct status *st = call->trigger != NULL && internal_is_fixed(s)
+                            ? internal_run_trigger(f, s, call)
+                            : routine_run(f, s, call);
     s->trigger_depth = depth;
     s->event_trigger = event;
     if (role != 0) {

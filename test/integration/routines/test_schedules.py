@@ -80,11 +80,15 @@ def patterns(c):
     times(" @Monthly", "2026-12-05", "2027-01-01 00:00:00")
     times("5 Seconds", "2026-01-01 00:00:58", "2026-01-01 00:01:03")
     times(NEVER, "2026-01-01", None)
+    for ignored in "7 3 * * sat 30 more", "# note\n5-1,7 3 * * sat#2":  # as in pg_cron
+        times(ignored, "2026-01-01", "2026-01-03 03:07:00", "2026-01-10 03:07:00")
+    times("@daily at noon", "2026-01-01", "2026-01-02 00:00:00")
     query(db, "SET cron.timezone = 'Europe/Berlin'")
     times("30 2 * * *", "2026-03-28 12:00", "2026-03-29 01:00:00", "2026-03-30 00:30:00")
     times("30 2 * * *", "2026-10-24 12:00", "2026-10-25 00:30:00", "2026-10-26 01:30:00")
     times("30 * * * *", "2026-10-25 00:00", "2026-10-25 00:30:00", "2026-10-25 01:30:00")
-    for bad in "", "* * * *", "* * * * * *", "60 * * * *", "*/0 * * * *", "5-1 * * * *", "$ * * * *", "0 seconds", "60 seconds", "@never":
+    for bad in ("", "* * * *", "5/10 * * * *", "* * * * monday", "60 * * * *", "*/0 * * * *", "5-1 * * * *", "$ * * * *", "0 seconds",
+                "60 seconds", "@never"):
         refused(db, f"SELECT cron.schedule('{bad}', 'SELECT')", "22023", "invalid schedule")
     refused(db, "SELECT cron.schedule('@reboot', 'SELECT')", "0A000")
     refused(db, "ALTER SYSTEM SET cron.timezone = 'Nowhere'", "22023")
@@ -150,13 +154,31 @@ def commands(c):
     db.close()
 
 
+def loaded_jobs(c):
+    """A dump writes the jobs, then their runs, and sets the sequences last."""
+    db = c.connect()
+    query(db, "DELETE FROM cron.job_run_details; SELECT setval('cron.runid_seq', 1, false)")
+    query(db, """INSERT INTO cron.job (jobid, schedule, command)
+                 VALUES (901, '1 second', 'SELECT'), (902, '@reboot', 'SELECT'), (903, '* * * * * *', 'SELECT')""")
+    expect(ran(db, 901)[0] == "succeeded", "the loaded job")
+    expect_text(ran(db, 902)[1], "cannot run", "@reboot")
+    query(db, "INSERT INTO cron.job_run_details (jobid, runid, status) SELECT 901, g, 'loaded' FROM generate_series(1, 20) g")
+    (last,), = query(db, "SELECT max(runid) FROM cron.job_run_details")
+    query(db, "UPDATE cron.job SET command = 'SELECT 1'")
+    ran(db, 901, f"runid > {last}")
+    gives(db, "SELECT count(*) FILTER (WHERE status = 'loaded'), count(*) FILTER (WHERE jobid = 902) FROM cron.job_run_details", (20, 1))
+    gives(db, "SELECT 1 FROM cron.job_run_details WHERE jobid = 903 AND status = 'failed'")
+    query(db, "DELETE FROM cron.job")
+
+
 def ttl_options(c):
     db = c.connect()
     query(db, f"CREATE TABLE o (id int, at date, n int) WITH (ttl_expiration_expression = 'o.at + n', ttl_job_cron = '{NEVER}')")
     for options, state in (("ttl_expiration_expression = 'n'", "42804"), ("ttl_expiration_expression = 'absent'", "42703"),
                            ("ttl_expiration_expression = 'at); DROP TABLE o; SELECT (1'", "42601"),
                            ("ttl_expiration_expression = 'clock_timestamp()'", "42P17"), ("ttl_column = at", "22023"),
-                           ("ttl_job_cron = 'often'", "22023"), ("ttl_delete_batch_size = 0", "22023"), ("ttl_other = 1", "22023")):
+                           ("ttl_job_cron = 'often'", "22023"), ("ttl_job_cron = '* * * * * *'", "22023"),
+                           ("ttl_delete_batch_size = 0", "22023"), ("ttl_other = 1", "22023")):
         refused(db, f"ALTER TABLE o SET ({options})", state)
     refused(db, "CREATE TABLE p (at date) WITH (ttl_column = at, ttl_expire_after = '-1 day')", "22023")
     refused(db, "CREATE TEMP TABLE p (at date) WITH (ttl_expiration_expression = 'at')", "0A000")
@@ -166,34 +188,62 @@ def ttl_options(c):
     refused(db, "ALTER TABLE o DROP n, ADD n int DEFAULT -1000", "2BP01", "row TTL")
     query(db, """CREATE DOMAIN day AS date; CREATE TABLE above (at day); CREATE ROLE keeper; GRANT keeper TO bob WITH SET FALSE;
         CREATE TABLE below () INHERITS (above) WITH (ttl_expiration_expression = 'at'); ALTER TABLE above OWNER TO keeper""")
-    for sql in "ALTER TABLE above DROP at", "ALTER TABLE above ALTER at TYPE text", "DROP DOMAIN day CASCADE":
-        refused(db, sql, "2BP01", 'row TTL of table "below"')
+    for sql in "ALTER TABLE above DROP at", "ALTER TABLE above ALTER at TYPE text":
+        refused(db, sql, "2BP01", "row TTL of table", "below")
     refused(as_role(c, "bob"), "ALTER TABLE above SET (ttl_expiration_expression = 'at')", "42501", '"keeper"')
     query(db, "CREATE SCHEMA old; ALTER DOMAIN day SET SCHEMA old; ALTER TABLE above SET SCHEMA old; DROP SCHEMA old CASCADE")
     query(db, 'ALTER TABLE o RENAME at TO "Day"')
     gives(db, "SELECT condition, state, next_run FROM sherd_row_ttl", ('("Day" + n) <= pg_catalog.now()', "waiting", None))
     gives(as_role(c, "bob"), "TABLE sherd_row_ttl")
-    query(db, "ALTER TABLE o RESET (ttl); ALTER TABLE o DROP n")
-    gives(db, "SELECT reloptions FROM pg_class WHERE relname = 'o'", (None,))
+    query(db, "ALTER TABLE o ALTER n TYPE smallint")
+    for removal in "RESET (ttl)", "DROP n CASCADE":
+        query(db, "ALTER TABLE o SET (ttl_expiration_expression = '\"Day\" + n', ttl_pause)")
+        query(db, f"ALTER TABLE o {removal}")
+        gives(db, "SELECT reloptions FROM pg_class WHERE relname = 'o'", (None,))
+    query(db, "ALTER TABLE o SET (ttl_column = \"Day\", ttl_expire_after = '1 day')")
+    refused(db, 'ALTER TABLE o DROP "Day"', "2BP01", "row TTL of table o depends on column Day")
+    query(db, "DROP TABLE o")
 
 
 def ttl_dependencies(c):
     db = c.connect()
     query(db, f"""CREATE SCHEMA lib; CREATE TYPE lib.plan AS ENUM ('free'); CREATE DOMAIN lib.days AS int;
+        CREATE TYPE lib.terms AS (extra int);
         CREATE FUNCTION lib.one() RETURNS int IMMUTABLE LANGUAGE sql AS 'SELECT 1';
-        CREATE FUNCTION lib.due(d date) RETURNS date STABLE LANGUAGE plpgsql AS 'BEGIN RETURN d + 30; END';
         CREATE FUNCTION lib.due(d timestamptz) RETURNS date STABLE LANGUAGE sql AS 'SELECT d::date';
         CREATE FUNCTION lib.grace(p lib.plan) RETURNS int STABLE LANGUAGE sql AS 'SELECT 7';
-        CREATE TABLE leases (at date) WITH (ttl_expiration_expression = $$lib.due(at) + lib.grace('free')::lib.days$$,
-                                            ttl_job_cron = '{NEVER}')""")
-    for sql in ("DROP FUNCTION lib.grace", "DROP FUNCTION lib.grace CASCADE", "DROP TYPE lib.plan CASCADE", "DROP DOMAIN lib.days",
-                "DROP FUNCTION lib.due(date)",  # The call would go to the other function of that name.
-                "DROP SCHEMA lib CASCADE", "ALTER SCHEMA lib RENAME TO other", "ALTER FUNCTION lib.grace RENAME TO other",
-                "ALTER FUNCTION lib.grace SET SCHEMA public", "ALTER DOMAIN lib.days SET SCHEMA public",
-                "ALTER FUNCTION lib.due(date) VOLATILE", "ALTER TYPE lib.plan RENAME VALUE 'free' TO 'other'"):
-        refused(db, sql, "2BP01", 'row TTL of table "leases"')
-    query(db, """CREATE OR REPLACE FUNCTION lib.grace(p lib.plan) RETURNS int STABLE LANGUAGE sql AS 'SELECT lib.one()';
-        DROP FUNCTION lib.due(timestamptz); ALTER TYPE lib.plan RENAME TO tariff""")
+        SET LOCAL search_path = lib;
+        CREATE TABLE public.leases (at date PRIMARY KEY, t terms)
+            WITH (ttl_expiration_expression = $$due(at) + grace('free')::days + (t).extra$$, ttl_job_cron = '{NEVER}')""")
+
+    def after(sql, *texts):
+        """A dump can be loaded if the option can be set again with an empty search path."""
+        query(db, f"BEGIN; {sql}; SET LOCAL search_path = ''")
+        (table, option), = query(db, "SELECT oid::regclass::text, substr(o, 27) FROM pg_class, unnest(reloptions) o "
+                                     "WHERE o LIKE 'ttl_expiration_expression=%'")
+        query(db, f"ALTER TABLE {table} RESET (ttl); ALTER TABLE {table} SET (ttl_expiration_expression = %s)", (option,))
+        query(db, "ROLLBACK")
+        expect_text(option, *texts)
+
+    after("SELECT", "lib.due(", "lib.grace('free'", "::lib.days")
+    after("ALTER SCHEMA lib RENAME TO other", "other.due(", "other.grace(", "::other.days")
+    after("ALTER FUNCTION lib.grace RENAME TO other", "lib.other(")
+    after("ALTER FUNCTION lib.grace SET SCHEMA public; ALTER DOMAIN lib.days SET SCHEMA public", "public.grace(", "::public.days")
+    after("ALTER TYPE lib.plan RENAME VALUE 'free' TO 'other'; ALTER TYPE lib.plan RENAME TO tariff", "'other'::lib.tariff")
+    after("ALTER TYPE lib.terms RENAME ATTRIBUTE extra TO more; ALTER TABLE leases RENAME t TO u", "(u).more")
+    after("CREATE FUNCTION lib.due(d date) RETURNS date STABLE LANGUAGE sql AS 'SELECT d'", "due(at::timestamp with time zone)")
+    after("""CREATE FUNCTION lib.ends(l leases) RETURNS date STABLE LANGUAGE sql AS 'SELECT l.at';
+             ALTER TABLE leases SET (ttl_expiration_expression = 'lib.ends(leases)'); ALTER TABLE leases RENAME TO rents""", "ends(rents")
+    gives(db, """SELECT refclassid::regclass::text, count(*) FROM pg_depend WHERE objid = 'leases'::regclass AND objsubid = 0
+                 GROUP BY 1 ORDER BY 1""", ("pg_class", 1), ("pg_namespace", 1), ("pg_proc", 2), ("pg_type", 2))
+    for sql in "DROP FUNCTION lib.grace", "DROP DOMAIN lib.days", "ALTER TYPE lib.terms DROP ATTRIBUTE extra":
+        refused(db, sql, "2BP01", "row TTL of table leases depends on")
+    refused(db, "ALTER FUNCTION lib.due VOLATILE", "2BP01", 'row TTL of table "leases"')
+    for sql in "DROP FUNCTION lib.grace", "DROP TYPE lib.plan", "DROP SCHEMA lib":
+        query(db, f"BEGIN; {sql} CASCADE")
+        gives(db, "SELECT reloptions FROM pg_class WHERE relname = 'leases'", (None,))
+        query(db, "ROLLBACK")
+    query(db, "CREATE OR REPLACE FUNCTION lib.grace(p lib.plan) RETURNS int STABLE LANGUAGE sql AS 'SELECT lib.one()'")
     query(db, "CREATE FUNCTION pg_temp.due(d date) RETURNS date STABLE LANGUAGE sql AS 'SELECT d'")
     refused(db, "ALTER TABLE leases SET (ttl_expiration_expression = 'pg_temp.due(at)')", "0A000", "temporary")
     db.close()
@@ -255,11 +305,8 @@ def copies(c):
     for name in "restored", "loaded":
         query(db, f"ALTER SYSTEM SET cron.database_name = {name}")
         if name == "loaded":
-            # A run between the load of the jobs and that of their runs would take a runid that the dump has too.
-            query(db, "ALTER SYSTEM SET cron.launch_active_jobs = off")
             subprocess.run([f"{programs(15)}/psql", "-qX", "-v", "ON_ERROR_STOP=1", "-h", "127.0.0.1", "-p", str(c.port), "-U", "sherd",
                             name], input=dump, text=True, check=True, stdout=subprocess.DEVNULL)
-            query(db, "ALTER SYSTEM RESET cron.launch_active_jobs")
         with contextlib.closing(c.connect(database=name)) as copy:
             query(copy, "DELETE FROM cron.job_run_details")
             expect(ran(copy, job)[0] == "succeeded", f"the job of {name}")
@@ -304,7 +351,8 @@ def drop(c):
     gives(db, "SELECT nspname FROM pg_namespace WHERE nspname = 'cron'")
 
 
-CASES = [extension, patterns, roles, lost_roles, commands, ttl_options, ttl_dependencies, ttl_deletes, copies, once_in_the_cluster, drop]
+CASES = [extension, patterns, roles, lost_roles, commands, loaded_jobs, ttl_options, ttl_dependencies, ttl_deletes, copies,
+         once_in_the_cluster, drop]
 
 if __name__ == "__main__":
     chosen = [case for case in CASES if case is extension or case.__name__ in sys.argv[1:] or len(sys.argv) == 1]

@@ -1,0 +1,327 @@
+/* See internal.h. This file is the front end of such sessions. */
+#include "internal.h"
+
+#include "identity.h"
+#include "session/routine/routine_frame.h"
+#include "session/settings/setting_rows.h"
+#include "unattended.h"
+
+#include "base/mem.h"
+#include "base/scoped.h"
+#include "catalog/names.h"
+#include "router/trigger.h"
+
+#include <stdio.h>
+#include <strings.h>
+
+#define RESULT_BYTES_MAX ((size_t)16 << 20)
+
+struct internal {
+    struct session *session;
+    bool is_fixed;
+    bool is_restricted;
+    char tag[64];
+    struct sink sink;
+    /* Of the statement that is running: */
+    struct internal_statement statement;
+    struct arena *arena; /* of its result; NULL if the rows are discarded */
+    struct buf values;   /* of struct internal_value */
+    size_t bytes;
+    struct internal_result result;
+};
+
+/* ---- the sink ---- */
+
+static struct status *on_columns(struct fiber *f, struct sink *s, const struct plan_column *cols,
+                                 int ncols)
+{
+    (void)f;
+    (void)s;
+    (void)cols;
+    (void)ncols;
+    return NULL;
+}
+
+static struct status *on_rows(struct fiber *f, struct sink *s, const struct batch *b)
+{
+    struct internal *in = CONTAINER_OF(s, struct internal, sink);
+    in->result.column_count = (size_t)b->ncols;
+    for (int r = 0; r < b->nrows && in->arena != NULL && !in->result.is_cut; r++) {
+        for (int c = 0; c < b->ncols; c++) {
+            struct internal_value v = {b->types[c],
+                                       datum_copy(in->arena, b->types[c], &b->cols[c][r])};
+            buf_put(&in->values, &v, sizeof(v));
+            in->bytes += sizeof(v) + (v.datum.is_null ? 0 : v.datum.len);
+        }
+        in->result.row_count++;
+        in->result.is_cut = in->bytes > RESULT_BYTES_MAX;
+    }
+    return fiber_check(f);
+}
+
+static struct status *on_complete(struct fiber *f, struct sink *s, const char *tag)
+{
+    (void)f;
+    struct internal *in = CONTAINER_OF(s, struct internal, sink);
+    (void)snprintf(in->tag, sizeof(in->tag), "%s", tag);
+    return NULL;
+}
+
+static struct status *on_empty(struct fiber *f, struct sink *s)
+{
+    return on_complete(f, s, "");
+}
+
+static void on_parameter(struct sink *s, const char *name, const char *value)
+{
+    (void)s;
+    (void)name;
+    (void)value;
+}
+
+/* The running statement and all later ones fail with this error, so it need not be kept. */
+static void on_ended(void *ctx, struct status *st)
+{
+    (void)ctx;
+    status_free(st);
+}
+
+/* NULL if the session has another front end. */
+static struct internal *internal_of(const struct session *s)
+{
+    return s->events.ended == on_ended ? s->events.ctx : NULL;
+}
+
+/* ---- life and settings ---- */
+
+struct status *internal_open(struct fiber *f, struct router *r, struct internal_login login,
+                             struct internal **out)
+{
+    struct internal *in = MEM_NEW(struct internal);
+    in->is_fixed = login.is_fixed;
+    in->sink = (struct sink){.columns = on_columns,
+                             .rows = on_rows,
+                             .complete = on_complete,
+                             .empty = on_empty,
+                             .parameter = on_parameter};
+    struct session_options o = {.user = slice_str(login.role),
+                                .database = slice_str(login.database),
+                                .application_name = slice_str(login.application),
+                                .events = {.ended = on_ended, .ctx = in}};
+    struct status *st = login.is_fixed ? session_open_unattended(f, r, &o, &in->session)
+                                       : session_open(f, r, &o, &in->session);
+    if (st == NULL && login.is_fixed) {
+        st = session_set(in->session, slice_str("search_path"), slice_str("pg_catalog, pg_temp"));
+    }
+    if (st == NULL && login.is_fixed) {
+        st = session_set(in->session, slice_str("default_transaction_isolation"),
+                         slice_str("read committed"));
+    }
+    if (st != NULL) {
+        internal_close(f, in);
+        return st;
+    }
+    *out = in;
+    return NULL;
+}
+
+void internal_close(struct fiber *f, struct internal *in)
+{
+    if (in == NULL) {
+        return;
+    }
+    if (in->session != NULL) {
+        in->session->events = (struct session_events){0}; /* A lost session outlives this call. */
+    }
+    fiber_mask(f);
+    session_close(f, in->session);
+    fiber_unmask(f);
+    mem_free(in);
+}
+
+struct session *internal_session(const struct internal *in)
+{
+    return in->session;
+}
+
+bool internal_is_fixed(const struct session *s)
+{
+    return internal_of(s) != NULL && internal_of(s)->is_fixed;
+}
+
+/* Users' own settings mean nothing to the server, but their functions may read them. Logging must not
+ * be evaded. The last three say what the values in a database mean to all who use it. */
+bool internal_takes_setting(const struct session *s, const char *name, bool is_of_role)
+{
+    if (!internal_is_fixed(s) || setting_find(name) == NULL ||
+        strncasecmp(name, "log_", strlen("log_")) == 0) {
+        return true;
+    }
+    return !is_of_role &&
+           (strcasecmp(name, "TimeZone") == 0 || strcasecmp(name, "DateStyle") == 0 ||
+            strcasecmp(name, "default_text_search_config") == 0);
+}
+
+/* ---- statements ---- */
+
+/* Each call of the session forgets the cancels that came before it, hence fiber_check(). */
+static struct status *bind_and_execute(struct fiber *f, struct internal *in)
+{
+    SCOPED_ARENA(a);
+    struct session *s = in->session;
+    const struct internal_value *params = in->statement.params;
+    int count = (int)in->statement.param_count;
+    type_oid *types = ARENA_ARRAY(a, type_oid, count + 1);
+    struct datum *values = ARENA_ARRAY(a, struct datum, count + 1);
+    struct slice unnamed = slice_str("");
+    bool is_suspended = false;
+    for (int i = 0; i < count; i++) {
+        types[i] = params[i].type;
+    }
+    TRY(fiber_check(f));
+    TRY(session_prepare(f, s, unnamed, slice_str(in->statement.sql), types, count));
+    for (int i = 0; i < count; i++) {
+        values[i] = datum_copy(session_bind_arena(s), types[i], &params[i].datum);
+    }
+    TRY(session_bind(f, s, unnamed, session_prepared(s, unnamed), values, count, NULL, 0));
+    TRY(fiber_check(f));
+    session_expect_sync(s);
+    TRY(session_execute(f, s, session_portal(s, unnamed), 0, &in->sink, &is_suspended));
+    return session_sync(f, s);
+}
+
+static struct status *run_statement(struct fiber *f, void *arg)
+{
+    struct internal *in = arg;
+    TRY(fiber_check(f));
+    struct status *st =
+        in->arena != NULL ? bind_and_execute(f, in)
+                          : session_simple(f, in->session, slice_str(in->statement.sql), &in->sink);
+    if (st != NULL) {
+        session_failed(f, in->session);
+    }
+    return st;
+}
+
+static struct status *run(struct fiber *f, struct internal *in, struct internal_statement statement,
+                          struct arena *a)
+{
+    if (session_is_lost(in->session)) {
+        return status_new(INTERNAL, "a defect of the server has ended the session");
+    }
+    in->statement = statement;
+    in->arena = a;
+    in->bytes = 0;
+    in->result = (struct internal_result){0};
+    return session_run(f, in->session, run_statement, in);
+}
+
+struct status *internal_run(struct fiber *f, struct internal *in,
+                            struct internal_statement statement, struct arena *a,
+                            struct internal_result *out)
+{
+    struct status *st = run(f, in, statement, a);
+    if (st == NULL) {
+        *out = in->result;
+        out->values = ARENA_ARRAY(a, struct internal_value, out->row_count * out->column_count + 1);
+        slice_copy((uint8_t *)out->values, buf_slice(&in->values));
+    }
+    buf_deinit(&in->values);
+    in->values = (struct buf){0};
+    return st;
+}
+
+struct status *internal_script(struct fiber *f, struct internal *in, const char *sql)
+{
+    return run(f, in, (struct internal_statement){.sql = sql}, NULL);
+}
+
+const char *internal_tag(const struct internal *in)
+{
+    return in->tag;
+}
+
+/* ---- triggers ---- */
+
+/* The owner of the table chooses the function, so the trigger gets no privilege that this role lacks.
+ * Code that writes to the table of an unrelated role has chosen to, and keeps its own role there. */
+static uint32_t trigger_role(struct session *s, const struct catalog *c,
+                             const struct routine_call *call)
+{
+    struct actor role = {c, s->database_id, identity_of(s, c)->current};
+    struct actor owner = {c, s->database_id, role_of_owner(c, call->trigger->table->owner)};
+    struct actor author = {c, s->database_id, role_of_owner(c, call->routine->desc->owner)};
+    if (!actor_is(owner, role.role, MEMBER_INHERITS) ||
+        (actor_is_super(role) && !actor_is_super(owner))) {
+        role = s->frame == NULL || actor_is(role, owner.role, MEMBER_INHERITS) ? owner : role;
+    }
+    return actor_is_super(role) && !actor_is_super(author) ? author.role : role.role;
+}
+
+/* The path of a new session of the role, followed by the schema of the table. */
+static const char *trigger_path(const struct session *s, const struct catalog *c, uint32_t role,
+                                const char *schema, struct arena *a)
+{
+    static const char prefix[] = "search_path=";
+    const char *path = setting_find("search_path")->value;
+    for (int k = 0; k < 4; k++) { /* The most particular one is the last. */
+        const Sherd__V1__AccessDesc *d =
+            catalog_access(c, (struct access_id){ACL_SETTINGS, k >= 2 ? role : 0, 0,
+                                                 k % 2 == 1 ? s->database_id : 0});
+        for (size_t i = 0; d != NULL && i < d->n_settings; i++) {
+            if (strncasecmp(d->settings[i], prefix, strlen(prefix)) == 0) {
+                path = d->settings[i] + strlen(prefix);
+            }
+        }
+    }
+    return arena_printf(a, "%s%s%s%s, pg_temp", prefix, path, path[0] != '\0' ? ", " : "",
+                        quote_name(a, schema));
+}
+
+/* The running statements have pointers to the session's name and search path. */
+static void renew_identity(struct session *s, struct catalog *c)
+{
+    struct plan_env env;
+    session_env(s, c, &env);
+}
+
+static struct status *run_trigger_as(struct fiber *f, struct session *s, struct routine_call *call,
+                                     struct catalog *c, uint32_t role)
+{
+    SCOPED_ARENA(a);
+    struct internal *in = internal_of(s);
+    struct saved_settings *saved = NULL;
+    TRY(settings_push(s, a, trigger_path(s, c, role, call->trigger->schema, a), &saved));
+    bool was_restricted = in->is_restricted;
+    int settings = s->undo_count;
+    uint32_t deputy = s->identity.deputy;
+    if (role != identity_login(s)) {
+        in->is_restricted = true;
+        (void)identity_act_as(s, role);
+    }
+    renew_identity(s, c);
+    struct status *st = routine_run(f, s, call);
+    if (in->is_restricted) {
+        settings_undo_to(s, settings);
+    }
+    in->is_restricted = was_restricted;
+    settings_pop(s, saved);
+    (void)identity_act_as(s, deputy);
+    renew_identity(s, c);
+    return st;
+}
+
+struct status *internal_run_trigger(struct fiber *f, struct session *s, struct routine_call *call)
+{
+    struct catalog *c = session_catalog(s);
+    uint32_t role = trigger_role(s, c, call);
+    bool is_prepared = s->frame != NULL && role == identity_of(s, c)->current;
+    struct status *st = is_prepared ? routine_run(f, s, call) : run_trigger_as(f, s, call, c, role);
+    catalog_unref(c);
+    return st;
+}
+
+bool internal_is_restricted(const struct session *s)
+{
+    return internal_of(s) != NULL && internal_of(s)->is_restricted;
+}
