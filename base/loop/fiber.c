@@ -1,7 +1,7 @@
 /*
  * Fibers over a loop: see base/fiber.h.
  *
- * A fiber is a stack (stack.c) whose top holds its struct. It is resumed only
+ * A fiber gets its stack (stack.c) when it first runs. It is resumed only
  * by a task of its loop's deferred queue, from the loop's own stack, and always switches back
  * there: fibers never switch to each other, so a wake-up is fair and the loop's stack stays
  * shallow.
@@ -17,6 +17,10 @@
  * the deadline: a result that has arrived is not lost to a cancel. The deadline's timer is armed at
  * the first park under it and then left alone until the deadline changes.
  *
+ * The number of stacks is limited, and the kernel may refuse one. A fiber then takes one of the other
+ * size. If that is too small, its statements fail with 53200, so those who wait for it soon get an
+ * answer. A fiber that finds none at all waits in line until another one ends.
+ *
  * A fiber whose account had a defect is abandoned (is_lost): it is taken off what it waits on, and
  * wakes do nothing. One that is in code for all at that moment goes on until it leaves it.
  *
@@ -28,6 +32,8 @@
 #include "memory/account_internal.h"
 #include "base/check.h"
 #include "base/cpu.h"
+#include "base/log.h"
+#include "base/mem.h"
 #include "base/slice.h"
 #include "base/turn.h"
 #include "fiber_frames.h"
@@ -86,7 +92,8 @@ struct fiber {
     uint64_t metered_ns; /* its CPU time so far; while it runs, less the loop's CPU clock */
     bool evaluates;           /* see turn_evaluation_begin() */
     uint64_t evaluates_since; /* sched->resumed then */
-    struct stack stack;
+    enum fiber_stack wanted;
+    struct stack stack; /* its top is NULL until the fiber starts */
 #ifdef SHERD_ASAN
     void *fake_stack;
 #endif
@@ -95,12 +102,15 @@ struct fiber {
 #endif
 };
 
-/* The struct sits at the top of the stack, rounded so that the stack below starts aligned. */
-#define FIBER_STRUCT_BYTES ((sizeof(struct fiber) + 63) & ~(size_t)63)
+#define STACK_RETRY_MS 10 /* Another loop may have given a stack back. */
+#define STACK_WARNING_MS 60000
 
 struct fiber_sched {
     struct loop *loop;
     struct list fibers;
+    struct list stackless; /* fibers that wait for a stack, by wait_link */
+    struct timer stack_retry;
+    uint64_t next_warning_ns;
     fcontext_t main_context; /* of the loop's stack, while a fiber runs */
     uint64_t resumed;        /* how often a fiber was */
     uint64_t share_of;       /* `resumed` at the first turn_share() of the running fiber */
@@ -119,15 +129,66 @@ static _Thread_local struct fiber *current_fiber;
 
 /* ---- switching ---- */
 
+static void entry(struct transfer t);
+
+static bool take_stack(struct fiber *f)
+{
+    if (!stack_get(f->wanted, &f->stack)) {
+        if (loop_turn_now(f->loop) >= f->sched->next_warning_ns) {
+            f->sched->next_warning_ns = loop_turn_now(f->loop) + ms_to_ns(STACK_WARNING_MS);
+            LOGW("loop", "could not map a fiber stack, so requests wait or fail; check "
+                         "vm.max_map_count and the limit on address space");
+        }
+        bool is_small = f->wanted == FIBER_STACK_SMALL;
+        if (!stack_get(is_small ? FIBER_STACK_LARGE : FIBER_STACK_SMALL, &f->stack)) {
+            return false;
+        }
+    }
+    f->context = make_fcontext(f->stack.top, (size_t)(f->stack.top - f->stack.end), entry);
+#ifdef SHERD_TSAN
+    f->tsan_fiber = __tsan_create_fiber(0);
+#endif
+    return true;
+}
+
+static void start_stackless(struct fiber_sched *sched)
+{
+    while (!list_is_empty(&sched->stackless)) {
+        struct fiber *f = LIST_ITEM(sched->stackless.next, struct fiber, wait_link);
+        if (!take_stack(f)) {
+            timer_start(sched->loop, &sched->stack_retry, ms_to_ns(STACK_RETRY_MS));
+            return;
+        }
+        list_unlink(&f->wait_link);
+        f->is_waiting = false;
+        loop_defer(f->loop, &f->task);
+    }
+}
+
+static void stack_retry_fire(struct timer *t)
+{
+    start_stackless(CONTAINER_OF(t, struct fiber_sched, stack_retry));
+}
+
+static void free_memory(struct fiber *f)
+{
+    if (f->stack.top != NULL) {
+#ifdef SHERD_TSAN
+        __tsan_destroy_fiber(f->tsan_fiber);
+#endif
+        stack_put(&f->stack, f->context);
+    }
+    mem_free(f);
+}
+
 static void free_fiber(struct fiber *f)
 {
+    struct fiber_sched *sched = f->sched;
     timer_stop(&f->timer);
     list_unlink(&f->link);
     account_unref(f->account);
-#ifdef SHERD_TSAN
-    __tsan_destroy_fiber(f->tsan_fiber);
-#endif
-    stack_put(&f->stack, f->context);
+    free_memory(f);
+    start_stackless(sched);
 }
 
 /* On the loop's stack: runs the fiber until it parks, yields or ends. */
@@ -224,7 +285,16 @@ static void entry(struct transfer t)
 
 static void resume_task(struct task *t)
 {
-    resume(CONTAINER_OF(t, struct fiber, task));
+    struct fiber *f = CONTAINER_OF(t, struct fiber, task);
+    if (f->stack.top != NULL || take_stack(f)) {
+        resume(f);
+        return;
+    }
+    f->is_waiting = true;
+    list_push_back(&f->sched->stackless, &f->wait_link);
+    if (!timer_is_armed(&f->sched->stack_retry)) {
+        timer_start(f->loop, &f->sched->stack_retry, ms_to_ns(STACK_RETRY_MS));
+    }
 }
 
 /* ---- life ---- */
@@ -236,6 +306,8 @@ static struct fiber_sched *sched_of(struct loop *l)
         struct fiber_sched *sched = MEM_NEW(struct fiber_sched);
         sched->loop = l;
         list_head_init(&sched->fibers);
+        list_head_init(&sched->stackless);
+        sched->stack_retry.fire = stack_retry_fire;
         *slot = sched;
     }
     return *slot;
@@ -250,13 +322,9 @@ void fiber_sched_destroy(struct fiber_sched *sched)
     struct list *item;
     while ((item = list_pop_front(&sched->fibers)) != NULL) {
         struct fiber *f = LIST_ITEM(item, struct fiber, link);
-        if (f->is_lost) {
-            continue; /* its stack is all that still points at what it had */
+        if (!f->is_lost) { /* A lost one is all that still points at what it had. */
+            free_memory(f);
         }
-#ifdef SHERD_TSAN
-        __tsan_destroy_fiber(f->tsan_fiber);
-#endif
-        stack_put(&f->stack, f->context);
     }
     mem_free(sched);
 }
@@ -268,7 +336,7 @@ void fiber_each_stopped(struct loop *l, void (*fn)(void *ctx, void *const *frame
     {
         const struct fiber *f = LIST_ITEM(it, struct fiber, link);
         if (f != current_fiber && f->stopped_at != NULL && !f->is_lost) {
-            fn(ctx, f->stopped_at, f);
+            fn(ctx, f->stopped_at, f->stack.top);
         }
     }
 }
@@ -278,18 +346,12 @@ static void deadline_fire(struct timer *t);
 struct fiber *fiber_spawn(struct loop *l, enum fiber_stack stack,
                           void (*fn)(struct fiber *f, void *arg), void *arg)
 {
-    struct stack memory = stack_get(stack);
-    uint8_t *top = memory.top - FIBER_STRUCT_BYTES;
-    struct fiber *f = (struct fiber *)(void *)top;
-    *f = (struct fiber){.loop = l, .fn = fn, .arg = arg, .stack = memory};
+    struct fiber *f = mem_alloc(sizeof(*f));
+    *f = (struct fiber){.loop = l, .fn = fn, .arg = arg, .wanted = stack};
     f->sched = sched_of(l);
     f->task.run = resume_task;
     f->timer.fire = deadline_fire;
-    f->context = make_fcontext(top, (size_t)(top - memory.end), entry);
     list_head_init(&f->child_link);
-#ifdef SHERD_TSAN
-    f->tsan_fiber = __tsan_create_fiber(0);
-#endif
     list_push_back(&f->sched->fibers, &f->link);
     f->state = FIBER_READY;
     loop_defer(l, &f->task);
@@ -373,7 +435,10 @@ static void lose(struct fiber *f)
     }
     list_unlink(&f->child_link); /* a parent that works for somebody else goes on */
 #ifdef SHERD_ASAN
-    __lsan_register_root_region(f->stack.limit, (size_t)(f->stack.top - f->stack.limit));
+    __lsan_ignore_object(f);
+    if (f->stack.top != NULL) {
+        __lsan_register_root_region(f->stack.limit, (size_t)(f->stack.top - f->stack.limit));
+    }
 #endif
 }
 
@@ -563,6 +628,11 @@ struct status *turn_share(struct fiber *f)
     }
     if (f->stack.deferred != NULL && f->mask_depth == 0 && (f->shared_depth == 0 || f->evaluates)) {
         return stack_deferred_error(&f->stack);
+    }
+    bool is_cramped = f->stack.kind == FIBER_STACK_SMALL && f->wanted == FIBER_STACK_LARGE;
+    if (is_cramped && f->mask_depth == 0 && account_running != NULL) {
+        return status_detail(status_sql(LIMIT, "53200", "out of memory"),
+                             "The node could not map a stack for this statement.");
     }
     struct fiber_sched *s = f->sched;
     if (!f->loop->is_now_kept) {

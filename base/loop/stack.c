@@ -1,6 +1,9 @@
 /*
  * The stacks of fibers: mapping, caching, the depth check, and the handler for overflows. See
  * base/stack.h for the design. Each thread has its own cache.
+ *
+ * A stack takes two of the mappings that the kernel allows a process (vm.max_map_count). Large stacks
+ * may take half of them and all stacks three quarters, so the allocator always has some left.
  */
 #include "stack_internal.h"
 
@@ -13,6 +16,9 @@
 #include <errno.h>
 #include <pthread.h>
 #include <signal.h>
+#include <stdatomic.h>
+#include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
 #include <ucontext.h>
@@ -40,6 +46,7 @@
 #define SIGNAL_STACK_BYTES (64 * KB)
 /* Statements end all the time and mincore() is a system call, so one stack in so many is examined. */
 #define LOOK_EVERY 8
+#define DEFAULT_MAX_MAP_COUNT 65530
 
 #ifdef SHERD_TSAN
 #define LARGE_LIMIT_BYTES (1 * MB) /* ThreadSanitizer aborts above 65,535 frames. */
@@ -96,6 +103,9 @@ static _Thread_local struct stack_cache cache;
 static pthread_key_t cache_key;
 static pthread_once_t cache_once = PTHREAD_ONCE_INIT;
 
+static atomic_long mapped_stacks;
+static atomic_long max_map_count; /* 0 until it has been read */
+
 static size_t mapped_bytes(enum fiber_stack kind)
 {
     return kinds[kind].limit_bytes + MARGIN_BYTES + kinds[kind].reserve_bytes + PAGE;
@@ -104,6 +114,7 @@ static size_t mapped_bytes(enum fiber_stack kind)
 static void unmap(enum fiber_stack kind, uint8_t *top)
 {
     (void)munmap(top - mapped_bytes(kind), mapped_bytes(kind));
+    mapped_stacks--;
 }
 
 static void cache_drop(void *arg)
@@ -125,20 +136,42 @@ static void cache_key_make(void)
     ASSERT(rc == 0);
 }
 
-/* Returns the top of the new stack. */
+static long stacks_max(enum fiber_stack kind)
+{
+    if (max_map_count == 0) {
+        char text[24] = "";
+        FILE *file = fopen("/proc/sys/vm/max_map_count", "re");
+        long count = file != NULL && fgets(text, sizeof(text), file) ? strtol(text, NULL, 10) : 0;
+        if (file != NULL) {
+            (void)fclose(file);
+        }
+        max_map_count = count > 0 ? count : DEFAULT_MAX_MAP_COUNT;
+    }
+    return max_map_count / 8 * (kind == FIBER_STACK_LARGE ? 2 : 3);
+}
+
+/* Returns the top of the new stack, or NULL. */
 static uint8_t *map(enum fiber_stack kind)
 {
+    if (mapped_stacks >= stacks_max(kind)) {
+        return NULL;
+    }
     size_t size = mapped_bytes(kind), open = kinds[kind].limit_bytes + MARGIN_BYTES;
     uint8_t *p =
         mmap(NULL, size, PROT_NONE, MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE | MAP_STACK, -1, 0);
-    if (p == MAP_FAILED || mprotect(p + size - open, open, PROT_READ | PROT_WRITE) != 0) {
-        fatal("could not map a fiber stack of %zu bytes: %s", size, strerror(errno));
+    if (p == MAP_FAILED) {
+        return NULL;
+    }
+    mapped_stacks++;
+    if (mprotect(p + size - open, open, PROT_READ | PROT_WRITE) != 0) {
+        unmap(kind, p + size);
+        return NULL;
     }
     (void)madvise(p, size, MADV_NOHUGEPAGE); /* One huge page would make 2 MB resident. */
     return p + size;
 }
 
-struct stack stack_get(enum fiber_stack kind)
+bool stack_get(enum fiber_stack kind, struct stack *out)
 {
     struct cached *c = cache.first[kind];
     if (c != NULL) {
@@ -146,12 +179,16 @@ struct stack stack_get(enum fiber_stack kind)
         cache.count[kind]--;
     }
     uint8_t *top = c != NULL ? (uint8_t *)c + PAGE : map(kind);
+    if (top == NULL) {
+        return false;
+    }
     uint8_t *limit = top - kinds[kind].limit_bytes, *open = limit - MARGIN_BYTES;
-    return (struct stack){.top = top,
+    *out = (struct stack){.top = top,
                           .limit = limit,
                           .open = open,
                           .end = open - kinds[kind].reserve_bytes,
                           .kind = kind};
+    return true;
 }
 
 /* Finds pages that were touched by code that never called stack_check(). */

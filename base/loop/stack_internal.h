@@ -22,8 +22,9 @@ struct stack {
 /* The stack of the fiber that runs on this thread, or NULL. */
 extern _Thread_local struct stack *stack_running;
 
-/* Takes a stack from the thread's cache, or maps a new one. */
-struct stack stack_get(enum fiber_stack kind);
+/* Takes a stack from the thread's cache, or maps a new one. Returns false if the kernel refuses, or
+ * if stacks already have their share of the process's mappings. */
+bool stack_get(enum fiber_stack kind, struct stack *out);
 /* `s` may be stored on the stack itself. `sp` is the stack pointer that its fiber had last. */
 void stack_put(struct stack *s, const void *sp);
 

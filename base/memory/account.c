@@ -82,6 +82,13 @@ static struct status *out_of_memory(size_t used, size_t more, size_t limit, cons
     return status_hint(st, "Work on fewer rows at a time, or raise %s.", key);
 }
 
+struct status *account_exhausted(void)
+{
+    return status_hint(status_detail(status_sql(LIMIT, "53200", "out of memory"),
+                                     "The operating system has refused the node more memory."),
+                       "Lower node.memory_mb, or raise the limits of the server's process.");
+}
+
 static bool is_small_with(const struct account *a, size_t more)
 {
     return more <= ACCOUNT_SMALL && a->used <= ACCOUNT_SMALL - more;
@@ -100,7 +107,7 @@ __attribute__((noinline)) static struct status *check_all(const struct account *
         return out_of_memory(mem_used(), more, mem_limit(), "All that this node does",
                              "node.memory_mb");
     }
-    return NULL;
+    return !is_small && mem_is_exhausted(more) ? account_exhausted() : NULL;
 }
 
 size_t account_room(const struct account *a, size_t size)

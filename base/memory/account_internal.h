@@ -42,5 +42,9 @@ extern bool account_survives; /* account_survive_defects() was called */
 /* mem.c: as mem_used(), but it knows what other threads have just freed. It takes tens of
  * microseconds. */
 size_t mem_used_now(void);
+/* mem.c: whether the system is expected to refuse `more` bytes, whatever the limits allow. */
+bool mem_is_exhausted(size_t more);
+/* The error for that. */
+struct status *account_exhausted(void);
 
 #endif

@@ -10,19 +10,28 @@
  * for all, every LOOK_MS, and in between each adds its own changes to the result. Some of those may be
  * counted twice until the next look, which is why nobody is refused without mem_used_now(). Only near
  * the limit does each thread look more often.
+ *
+ * The system may refuse memory below the node's limit (ulimit -v, vm.overcommit_memory=2). A server
+ * therefore keeps a *reserve* of address space. When an allocation fails, a piece of the reserve is
+ * unmapped, the allocation is repeated, and the running statement gets 53200 at its next check. Until
+ * the reserve can be mapped again, large statements are stopped below the usage at which that happened.
  */
 #include "base/mem.h"
 
 #include "account_internal.h"
 #include "base/check.h"
+#include "loop/loop_internal.h"
+#include "loop/stack_internal.h"
 
 #include <malloc.h>
+#include <pthread.h>
 #include <stdarg.h>
 #include <stdatomic.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <time.h>
 
 #define GATHERED_MAX (64 << 10)
@@ -58,13 +67,76 @@ static void count(int64_t bytes)
     }
 }
 
-static void *or_die(void *p, size_t size)
+/* ---- when the system refuses memory ---- */
+
+#define RESERVE_PIECES 8
+#define PIECE_BYTES ((size_t)8 << 20)
+
+static struct {
+    pthread_mutex_t lock;
+    void *pieces[RESERVE_PIECES];
+    int count;
+} reserve = {.lock = PTHREAD_MUTEX_INITIALIZER};
+static _Atomic size_t ceiling; /* 0 while the reserve is whole */
+
+/* Maps all missing pieces, or none. Returns whether the reserve is whole. */
+static bool fill_reserve(void)
 {
-    if (p == NULL) {
-        fatal("out of memory: an allocation of %zu bytes failed", size);
+    pthread_mutex_lock(&reserve.lock);
+    size_t missing = (size_t)(RESERVE_PIECES - reserve.count) * PIECE_BYTES;
+    uint8_t *p = missing == 0 ? MAP_FAILED
+                              : mmap(NULL, missing, PROT_READ | PROT_WRITE,
+                                     MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+    for (; p != MAP_FAILED && reserve.count < RESERVE_PIECES; p += PIECE_BYTES) {
+        reserve.pieces[reserve.count++] = p;
     }
-    return p;
+    bool is_whole = reserve.count == RESERVE_PIECES;
+    if (is_whole) {
+        ceiling = 0;
+    }
+    pthread_mutex_unlock(&reserve.lock);
+    return is_whole;
 }
+
+/* After an allocation has failed: makes room for another try, or does not return. */
+static void make_room(size_t size)
+{
+    size_t used = mem_used() + size;
+    pthread_mutex_lock(&reserve.lock);
+    bool has_room = size <= (size_t)reserve.count * PIECE_BYTES && reserve.count > 0;
+    if (has_room) {
+        (void)munmap(reserve.pieces[--reserve.count], PIECE_BYTES);
+        ceiling = used - used / 4;
+    }
+    pthread_mutex_unlock(&reserve.lock);
+    if (has_room && account_running != NULL) {
+        stack_defer_error(account_exhausted());
+    }
+    if (has_room) {
+        return;
+    }
+    /* Only the data of a statement is that large, so nothing that sessions share is half changed. */
+    if (size > ACCOUNT_SMALL && fiber_can_be_abandoned()) {
+        check_abandon("the operating system has refused a large allocation");
+    }
+    fatal("out of memory: an allocation of %zu bytes failed", size);
+}
+
+bool mem_is_exhausted(size_t more)
+{
+    if (ceiling != 0 && mem_used() + more > ceiling && !fill_reserve()) {
+        return true;
+    }
+    if (more <= PIECE_BYTES || mallctl == NULL) {
+        return false;
+    }
+    void *volatile probe = malloc(more); /* Its pages are not touched. */
+    bool is_refused = probe == NULL;
+    free(probe);
+    return is_refused;
+}
+
+/* ---- allocation ---- */
 
 void *mem_adopt(void *p)
 {
@@ -84,18 +156,30 @@ static void uncount(void *p)
 
 void *mem_alloc(size_t size)
 {
-    return mem_adopt(or_die(malloc(size ? size : 1), size));
+    void *p;
+    while ((p = malloc(size ? size : 1)) == NULL) {
+        make_room(size);
+    }
+    return mem_adopt(p);
 }
 
 void *mem_zalloc(size_t size)
 {
-    return mem_adopt(or_die(calloc(1, size ? size : 1), size));
+    void *p;
+    while ((p = calloc(1, size ? size : 1)) == NULL) {
+        make_room(size);
+    }
+    return mem_adopt(p);
 }
 
 void *mem_realloc(void *p, size_t size)
 {
     uncount(p);
-    return mem_adopt(or_die(realloc(p, size ? size : 1), size));
+    void *moved;
+    while ((moved = realloc(p, size ? size : 1)) == NULL) {
+        make_room(size);
+    }
+    return mem_adopt(moved);
 }
 
 char *mem_strdup(const char *s)
@@ -117,10 +201,15 @@ char *mem_printf(const char *fmt, ...)
 {
     char *text = NULL;
     va_list args;
-    va_start(args, fmt);
-    int n = vasprintf(&text, fmt, args);
-    va_end(args);
-    return mem_adopt(or_die(n < 0 ? NULL : text, 0));
+    for (;;) {
+        va_start(args, fmt);
+        int n = vasprintf(&text, fmt, args);
+        va_end(args);
+        if (n >= 0) {
+            return mem_adopt(text);
+        }
+        make_room(0);
+    }
 }
 
 void mem_free(void *p)
@@ -216,6 +305,7 @@ size_t mem_used(void)
 void mem_set_limit(size_t bytes)
 {
     limit = bytes;
+    (void)fill_reserve();
 }
 
 size_t mem_limit(void)

@@ -402,6 +402,38 @@ static void many_fibers_run_to_their_end(void **state)
     assert_int_equal(count, 1000);
 }
 
+static void counts_behind_the_gate(struct fiber *f, void *arg)
+{
+    assert_null(gate_wait(f, &w.gate));
+    ++*(int *)arg;
+}
+
+/* The loop starts some thousands of fibers in a turn, so by then all have tried to start. */
+static void opens_the_gate_later(struct fiber *f, void *arg)
+{
+    (void)arg;
+    for (int turn = 0; turn < 50; turn++) {
+        assert_null(fiber_yield(f));
+    }
+    gate_open(&w.gate);
+}
+
+/* Linux allows a process 65,530 mappings by default, and a stack takes two. */
+static void fibers_beyond_the_limit_of_mappings_wait_for_a_stack(void **state)
+{
+    (void)state;
+    int count = 0;
+#if defined(SHERD_ASAN) || defined(SHERD_TSAN)
+    gate_open(&w.gate); /* A sanitizer needs mappings of its own for each fiber that has started. */
+#endif
+    spawn(opens_the_gate_later, NULL);
+    for (int i = 0; i < 40000; i++) {
+        spawn(counts_behind_the_gate, &count);
+    }
+    run_all();
+    assert_int_equal(count, 40000);
+}
+
 /* ---- yielding lets timers through ---- */
 
 static void spins_until(struct fiber *f, void *arg)
@@ -478,6 +510,7 @@ int main(void)
         T(children_inherit_the_deadline),
         T(the_two_stacks_differ_in_depth),
         T(many_fibers_run_to_their_end),
+        T(fibers_beyond_the_limit_of_mappings_wait_for_a_stack),
         T(a_yielding_fiber_does_not_starve_timers),
         T(a_fiber_waits_for_its_work_on_a_worker),
     };
