@@ -132,6 +132,25 @@ static bool passes_queue(struct lock *l, const struct lock_owner *o, enum lock_m
     return true;
 }
 
+static void move_to_end(struct lock_hold *h)
+{
+    h->changed_at = h->owner->newest_since;
+    list_unlink(&h->of_owner);
+    list_push_back(&h->owner->holds, &h->of_owner);
+}
+
+void lock_note(struct lock_hold *h, enum lock_mode mode, uint64_t seq)
+{
+    if (h->since[mode] != 0) {
+        return;
+    }
+    h->since[mode] = (uint32_t)seq;
+    if (h->since[mode] > h->owner->newest_since) {
+        h->owner->newest_since = h->since[mode];
+    }
+    move_to_end(h);
+}
+
 /* Gives the lock: a new hold, or the stronger mode for the one there is. */
 static struct lock_hold *grant(struct lock *l, struct lock_owner *o, enum lock_mode mode)
 {
@@ -144,6 +163,7 @@ static struct lock_hold *grant(struct lock *l, struct lock_owner *o, enum lock_m
         h->lock = l;
         h->owner = o;
         h->mode = mode;
+        h->changed_at = o->newest_since;
         list_push_back(&l->holds, &h->of_lock);
         list_push_back(l->is_reservation ? &o->reservations : &o->holds, &h->of_owner);
         o->hold_count += !l->is_reservation;
@@ -151,6 +171,9 @@ static struct lock_hold *grant(struct lock *l, struct lock_owner *o, enum lock_m
         /* A weaker lock let others write the row (KEY SHARE): look at it again. */
         h->is_judged = h->is_judged && h->mode >= LOCK_SHARE;
         h->mode = mode;
+        if (!l->is_reservation) {
+            move_to_end(h);
+        }
     }
     return h;
 }
@@ -271,9 +294,7 @@ void lock_impose(struct lock_table *t, struct lock_owner *o, struct slice key, e
     struct lock_hold *h = grant(l, o, mode);
     h->is_imposed = true;
     h->is_judged = false;
-    if (h->since[mode] == 0) {
-        h->since[mode] = (uint32_t)seq;
-    }
+    lock_note(h, mode, seq);
     LIST_FOREACH(it, &o->waits)
     { /* as a holder it goes first */
         struct lock_wait_item *w = LIST_ITEM(it, struct lock_wait_item, of_owner);
@@ -501,8 +522,16 @@ void lock_step_back(struct lock_table *t, struct lock_hold *h)
 
 void lock_undo(struct lock_table *t, struct lock_owner *o, uint64_t to_seq)
 {
-    LIST_FOREACH_SAFE(it, next, &o->holds)
-    {
+    /* Only the end of the list has changed since to_seq. A request that failed may have left a mode
+     * unnoted, and an imposed lock arrives between requests, so neither marks where that part begins. */
+    struct list *first = &o->holds;
+    for (; first->prev != &o->holds; first = first->prev) {
+        const struct lock_hold *h = LIST_ITEM(first->prev, struct lock_hold, of_owner);
+        if (h->changed_at <= to_seq && lock_noted_mode(h) == h->mode && !h->is_imposed) {
+            break;
+        }
+    }
+    for (struct list *it = first, *next = it->next; it != &o->holds; it = next, next = it->next) {
         lock_undo_one(t, LIST_ITEM(it, struct lock_hold, of_owner), to_seq);
     }
 }

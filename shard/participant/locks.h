@@ -37,10 +37,11 @@ struct lock_owner {
     bool is_closing;  /* P6: refused once; new reads wait for its next attempt */
     bool is_known_committed; /* F3: prepared, and Finalize(commit) has come */
     bool is_gone;            /* what it holds counts for nothing, see lock_leave() */
-    struct list holds;       /* struct lock_hold.of_owner */
+    struct list holds;       /* struct lock_hold.of_owner, in the order of their last change */
     struct list waits;       /* struct lock_wait.of_owner */
     struct list reservations; /* struct lock_hold.of_owner; they do not count as holds */
     size_t hold_count;
+    uint32_t newest_since; /* the highest `since` that any of its holds has had */
     struct cond changed; /* pending, closing or existence changed */
     uint64_t mark;       /* private: deadlock search */
 };
@@ -53,6 +54,7 @@ struct lock_hold {
     enum lock_mode mode;
     uint32_t
         since[LOCK_UPDATE + 1]; /* by mode: the request (W1) that asked for it first; 0 = none */
+    uint32_t changed_at; /* the owner's newest_since at its last change */
     bool is_write;
     bool is_imposed;    /* lock_impose(): others may hold the key in a mode that conflicts */
     bool is_buried;     /* the newest version is in the history, under a void piece */
@@ -118,6 +120,8 @@ struct lock_hold *lock_hold_of(struct lock_table *t, const struct lock_owner *o,
  * the key. Those who have just got it step back. */
 void lock_impose(struct lock_table *t, struct lock_owner *o, struct slice key, enum lock_mode mode,
                  uint64_t seq);
+/* Request `seq` has asked for the mode, which the hold has. Sets `since` unless it is set. */
+void lock_note(struct lock_hold *h, enum lock_mode mode, uint64_t seq);
 /* The strongest mode that has its `since`. */
 enum lock_mode lock_noted_mode(const struct lock_hold *h);
 /* Back to that mode; the hold goes if there is none. */

@@ -696,9 +696,7 @@ struct status *part_lock(struct fiber *f, struct part *p, struct work *w, uint64
             return st == NULL && wait == LOCK_NOWAIT ? lock_not_available() : st;
         }
     }
-    if (h->since[mode] == 0) {
-        h->since[mode] = (uint32_t)seq;
-    }
+    lock_note(h, mode, seq);
     w->newest_seen = h->newest_ts > w->newest_seen ? h->newest_ts : w->newest_seen;
     *out = h;
     return NULL;

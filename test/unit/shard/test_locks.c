@@ -340,11 +340,12 @@ static void locks_after_a_savepoint_are_given_back(void **state)
     owner(&c, 3);
     owner(&d, 4);
     ask(&a, "k", LOCK_KEY_SHARE);
-    a.hold->since[LOCK_KEY_SHARE] = 1;
+    lock_note(a.hold, LOCK_KEY_SHARE, 1);
+    ask(&a, "l", LOCK_UPDATE); /* It stays, and must not hide the upgrade of an older lock. */
+    lock_note(a.hold, LOCK_UPDATE, 2);
     ask(&a, "k", LOCK_UPDATE);
-    a.hold->since[LOCK_UPDATE] = 3;
-    ask(&a, "m", LOCK_UPDATE);
-    a.hold->since[LOCK_UPDATE] = 3;
+    lock_note(a.hold, LOCK_UPDATE, 3);
+    ask(&a, "m", LOCK_UPDATE); /* Its request has failed before it was noted. */
     ask(&b, "k", LOCK_SHARE);
     ask(&c, "m", LOCK_UPDATE);
     assert_false(b.is_done || c.is_done);
