@@ -264,9 +264,30 @@ static struct status *add_batch(struct fiber *f, struct filling *x, const struct
     return st != NULL ? st : fiber_check(f);
 }
 
+/* Returns the table without the secondary indexes that are not being filled, so that their
+ * expressions are not computed. */
+static const Sherd__V1__TableDesc *without_others(struct arena *a, const struct fill *fill)
+{
+    Sherd__V1__TableDesc *t = ARENA_NEW(a, Sherd__V1__TableDesc);
+    *t = *fill->to;
+    t->indexes = ARENA_ARRAY(a, Sherd__V1__IndexDesc *, fill->to->n_indexes);
+    t->n_indexes = 0;
+    for (size_t i = 0; i < fill->to->n_indexes; i++) {
+        bool is_kept = i == 0;
+        for (int k = 0; k < fill->nindexes; k++) {
+            is_kept |= fill->indexes[k]->index_id == fill->to->indexes[i]->index_id;
+        }
+        if (is_kept) {
+            t->indexes[t->n_indexes++] = fill->to->indexes[i];
+        }
+    }
+    return t;
+}
+
 /* Plain indexes need only their own columns. */
 static void narrow(struct arena *a, const struct fill *fill, struct fragment *fr)
 {
+    const Sherd__V1__TableDesc *filled = without_others(a, fill);
     bool *is_needed = ARENA_ARRAY(a, bool, fill->to->n_columns);
     for (int k = 0; k < fill->nindexes; k++) {
         const Sherd__V1__IndexDesc *ix = fill->indexes[k];
@@ -278,7 +299,7 @@ static void narrow(struct arena *a, const struct fill *fill, struct fragment *fr
         }
     }
     for (uint32_t c = 0; c < fill->to->n_columns; c++) {
-        if (index_has_expr(fill->to, c)) {
+        if (index_has_expr(filled, c)) {
             return;
         }
     }
@@ -397,7 +418,7 @@ struct status *fill_indexes(struct ddl *d, const struct fill *fill)
 {
     struct filling x = {
         .fill = fill, .trees = {d->f, d->router, fill->own}, .layout = row_layout(d->a, fill->to)};
-    TRY(index_rows_make(d, d->a, fill->to, &x.keys));
+    TRY(index_rows_make(d, d->a, without_others(d->a, fill), &x.keys));
     index_head(fill->to, fill->to->indexes[0], slice_make(NULL, 0), &x.row_key);
     x.row_head = x.row_key.len;
     struct status *st = fill->own != NULL ? fill_own(d, &x) : fill_apart(d, &x);
