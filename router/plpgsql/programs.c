@@ -10,6 +10,7 @@
 
 #include "base/mem.h"
 #include "base/scoped.h"
+#include "catalog/cache_sweep.h"
 #include "catalog/collation.h"
 #include "catalog/inherit.h"
 #include "catalog/system.h"
@@ -297,6 +298,7 @@ struct pl_programs {
     struct entry *buckets[BUCKETS];
     struct list lru; /* the oldest first */
     int weight;
+    struct cache_sweep sweep;
 };
 
 static struct entry **bucket_of(struct pl_programs *cache, uint32_t id, uint32_t table)
@@ -317,9 +319,30 @@ static void entry_remove(struct pl_programs *cache, struct entry *e)
     mem_free(e);
 }
 
+static int remove_outdated(struct cache_sweep *sweep, struct catalog *c)
+{
+    struct pl_programs *cache = CONTAINER_OF(sweep, struct pl_programs, sweep);
+    int removed = 0;
+    for (struct list *it = cache->lru.next; it != &cache->lru && removed < CACHE_SWEEP_BATCH;) {
+        struct entry *e = LIST_ITEM(it, struct entry, lru);
+        const Sherd__V1__RoutineDesc *d = catalog_routine_by_id(c, e->id);
+        it = it->next;
+        if (d == NULL || d->version != e->version ||
+            (e->table != 0 && catalog_table_by_id(c, e->table) == NULL)) {
+            entry_remove(cache, e);
+            removed++;
+        }
+    }
+    return removed;
+}
+
 void pl_programs_destroy(struct pl_programs *cache)
 {
-    while (cache != NULL && !list_is_empty(&cache->lru)) {
+    if (cache == NULL) {
+        return;
+    }
+    timer_stop(&cache->sweep.timer);
+    while (!list_is_empty(&cache->lru)) {
         entry_remove(cache, LIST_ITEM(cache->lru.next, struct entry, lru));
     }
     mem_free(cache);
@@ -400,6 +423,7 @@ struct status *pl_program_of(struct fiber *f, struct session *s, const struct pl
     if (router->programs == NULL) {
         router->programs = MEM_NEW(struct pl_programs);
         list_head_init(&router->programs->lru);
+        router->programs->sweep.run = remove_outdated;
     }
     *out = cache_find(f, router->programs, env, r, table);
     if (*out == NULL) {
@@ -409,6 +433,7 @@ struct status *pl_program_of(struct fiber *f, struct session *s, const struct pl
         x.source.collation = r->collation;
         TRY(compile(f, &x, false, out));
         cache_add(router->programs, r, table, *out);
+        cache_sweep_start(&router->programs->sweep, router);
     }
     (*out)->refs++;
     return NULL;

@@ -1,7 +1,7 @@
 /*
  * Plans by statement text. A plan is found by one hash of database, role, search path, settings,
  * parameter types and text; an entry whose descriptors have changed since is dropped when it is
- * met. Bounded by count; the least recently used goes first. Plans of a transaction that has
+ * met or swept. Bounded by count; the least recently used goes first. Plans of a transaction that has
  * changed the schema are its own: they neither come from here nor go here. Nor do plans that hold
  * the time at which they were made ('now', 'yesterday').
  *
@@ -15,6 +15,7 @@
 #include "router_internal.h"
 
 #include "base/mem.h"
+#include "catalog/cache_sweep.h"
 #include "catalog/triggers.h"
 #include "schema/catalog_lease.h"
 #include "stats/stats.h"
@@ -39,14 +40,8 @@ struct plan_cache {
     struct list lru; /* oldest first */
     int count;
     struct buf scratch;
+    struct cache_sweep sweep;
 };
-
-struct plan_cache *plan_cache_create(void)
-{
-    struct plan_cache *c = MEM_NEW(struct plan_cache);
-    list_head_init(&c->lru);
-    return c;
-}
 
 static void entry_remove(struct plan_cache *c, struct entry *e)
 {
@@ -62,6 +57,29 @@ static void entry_remove(struct plan_cache *c, struct entry *e)
     c->count--;
 }
 
+static int remove_outdated(struct cache_sweep *sweep, struct catalog *catalog)
+{
+    struct plan_cache *c = CONTAINER_OF(sweep, struct plan_cache, sweep);
+    int removed = 0;
+    for (struct list *it = c->lru.next; it != &c->lru && removed < CACHE_SWEEP_BATCH;) {
+        struct entry *e = LIST_ITEM(it, struct entry, lru);
+        it = it->next;
+        if (!plan_is_valid(e->plan, catalog)) {
+            entry_remove(c, e);
+            removed++;
+        }
+    }
+    return removed;
+}
+
+struct plan_cache *plan_cache_create(void)
+{
+    struct plan_cache *c = MEM_NEW(struct plan_cache);
+    list_head_init(&c->lru);
+    c->sweep.run = remove_outdated;
+    return c;
+}
+
 void plan_cache_destroy(struct plan_cache *c)
 {
     if (c == NULL) {
@@ -70,6 +88,7 @@ void plan_cache_destroy(struct plan_cache *c)
     while (!list_is_empty(&c->lru)) {
         entry_remove(c, LIST_ITEM(c->lru.next, struct entry, lru));
     }
+    timer_stop(&c->sweep.timer);
     buf_deinit(&c->scratch);
     mem_free(c);
 }
@@ -169,6 +188,7 @@ void plan_cache_put(struct plan_cache *c, const struct plan_env *env, struct sli
     c->buckets[hash % PLANS_MAX] = e;
     list_push_back(&c->lru, &e->lru);
     c->count++;
+    cache_sweep_start(&c->sweep, env->router);
 }
 
 struct status *session_plan_is_new(struct fiber *f, struct session *s, const struct plan *p,
