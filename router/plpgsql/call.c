@@ -12,6 +12,7 @@
 #include "base/buggify.h"
 #include "base/mem.h"
 #include "base/stack.h"
+#include "base/turn.h"
 #include "router/trigger.h"
 
 /* ---- arguments ---- */
@@ -30,6 +31,9 @@ static struct status *pass_arguments(struct pl_frame *fr, const struct routine *
             TRY(pl_cell_set(c, pl_is_inline(v->type.oid), args[i]));
         } else {
             c->value = args[i];
+            if (args[i].len >= ARRAY_PINNED_BYTES_MIN && type_element(v->type.oid) != 0) {
+                pl_cell_pin(c);
+            }
         }
     }
     /* The parameters are followed by $0, if there is one. */
@@ -170,6 +174,7 @@ struct transactions {
     struct call call;
     const Sherd__V1__RoutineDesc *desc; /* NULL for DO */
     struct pl_frame *checkpoint, *running;
+    int64_t now_us; /* statement_timestamp(), which no COMMIT moves; 0 before the first run */
 };
 
 static struct status *run_within(struct pl_frame *fr, const Sherd__V1__RoutineDesc *desc)
@@ -186,11 +191,14 @@ static struct status *run_within(struct pl_frame *fr, const Sherd__V1__RoutineDe
 
 static struct status *run_from_checkpoint(struct fiber *f, struct call *call)
 {
-    (void)f;
     struct transactions *t = CONTAINER_OF(call, struct transactions, call);
+    struct session *s = t->checkpoint->s;
+    t->now_us = t->now_us != 0 ? t->now_us : s->inner.now_us;
+    s->inner.now_us = t->now_us;
     bool is_again = t->running != NULL;
     pl_frame_destroy(t->running);
     t->running = NULL;
+    TRY(turn_share(f)); /* Each frame starts with full fuel, so a loop of COMMITs never runs out. */
     TRY(pl_frame_copy(t->checkpoint, &t->running));
     if (is_again && bug_on(BUG_CALL_FROM_START)) {
         pl_frame_rewind(t->running);
@@ -217,7 +225,7 @@ static struct status *run_transactions(struct fiber *f, struct session *s, struc
     t->call.run = run_from_checkpoint;
     while (st == NULL && t->checkpoint != NULL && t->checkpoint->state != PL_HAS_RETURNED) {
         st = call_run(f, s, &t->call);
-        pl_frame_destroy(t->checkpoint);
+        pl_frame_replace(t->checkpoint, t->running);
         t->checkpoint = t->running;
         t->running = NULL;
     }
@@ -231,7 +239,9 @@ static struct status *run_transactions(struct fiber *f, struct session *s, struc
 static struct status *finish_procedure(struct fiber *f, struct session *s,
                                        struct routine_call *call)
 {
-    struct transactions t = {.desc = call->routine->desc, .checkpoint = call->suspended};
+    struct pl_frame *fr = call->suspended;
+    struct transactions t = {
+        .desc = call->routine->desc, .checkpoint = fr, .now_us = fr->eval.stmt_now_us};
     return run_transactions(f, s, &t);
 }
 

@@ -175,11 +175,17 @@ static bool is_catchable(const struct status *error)
     }
 }
 
+/* OTHERS matches neither query_canceled nor assert_failure. */
+static bool matches_others(const struct status *error)
+{
+    return strcmp(error->sqlstate, "57014") != 0 && strcmp(error->sqlstate, "P0004") != 0;
+}
+
 bool pl_catches(const struct pl_condition *list, const struct status *error)
 {
     for (const struct pl_condition *c = list; c != NULL && is_catchable(error); c = c->next) {
         bool is_class = c->sqlstate != NULL && strcmp(c->sqlstate + 2, "000") == 0;
-        if (c->sqlstate == NULL ? strcmp(error->sqlstate, "P0004") != 0 /* a failed ASSERT */
+        if (c->sqlstate == NULL ? matches_others(error)
                                 : strncmp(error->sqlstate, c->sqlstate, is_class ? 2 : 5) == 0) {
             return true;
         }

@@ -241,6 +241,9 @@ EVAL(eval_element)
 {
     struct datum subscripts[NODE_ARGS_MAX];
     struct pl_cell *c = pl_input_cell(fr, n->args[0]->input);
+    if (c == &fr->operand) { /* It is never cleared, so it must not be pinned. */
+        return eval_call(n, fr, out);
+    }
     for (int i = 1; i < n->nargs; i++) {
         TRY(operand(n->args[i], fr, &subscripts[i - 1]));
     }
@@ -248,7 +251,7 @@ EVAL(eval_element)
     if (c->value.is_null) {
         return NULL;
     }
-    pl_charge(fr, c->array == NULL ? c->value.len : 0);
+    fr->fuel -= c->array == NULL;
     return pl_array_get(c, subscripts, n->nargs - 1, out);
 }
 

@@ -169,8 +169,10 @@ static inline void pl_set_found(struct pl_frame *fr, bool is_found)
 
 /* Takes a reference to the program. All variables are NULL. */
 struct pl_frame *pl_frame_create(struct fiber *f, struct session *s, struct pl_program *p);
-/* Of one that has not begun, or has stopped at COMMIT or ROLLBACK. */
+/* Of one that has not begun, or has stopped at COMMIT or ROLLBACK. The copy borrows its values. */
 struct status *pl_frame_copy(struct pl_frame *from, struct pl_frame **out) STATUS_MUST_CHECK;
+/* Destroys the original, and leaves to the copy what that still borrows. The copy may be NULL. */
+void pl_frame_replace(struct pl_frame *original, struct pl_frame *copy);
 void pl_frame_destroy(struct pl_frame *fr); /* NULL is fine */
 /* Back to its first instruction. Only the planted bug CALL_FROM_START does that. */
 void pl_frame_rewind(struct pl_frame *fr);

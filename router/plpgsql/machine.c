@@ -23,12 +23,15 @@ static struct status *call_session(void *ctx, const struct func_def *func, const
 
 static uint64_t draw(void *ctx)
 {
-    return loop_random(((const struct pl_frame *)ctx)->s->router->loop);
+    const struct pl_frame *fr = ctx;
+    fr->env.hooks->unrepeatable(fr->s);
+    return loop_random(fr->s->router->loop);
 }
 
 static int64_t read_clock(void *ctx)
 {
     const struct pl_frame *fr = ctx;
+    fr->env.hooks->unrepeatable(fr->s);
     int64_t now = session_wall_us(fr->s);
     return now > fr->eval.stmt_now_us ? now : fr->eval.stmt_now_us;
 }
@@ -136,6 +139,18 @@ struct status *pl_frame_copy(struct pl_frame *from, struct pl_frame **out)
     return NULL;
 }
 
+void pl_frame_replace(struct pl_frame *original, struct pl_frame *copy)
+{
+    for (struct pl_frame *from = original, *to = copy;
+         from != NULL && to != NULL && from->program == to->program;
+         from = from->callee, to = to->callee) {
+        for (int i = 0; i < from->program->nslots; i++) {
+            pl_cell_inherit(&to->slots[i], &from->slots[i]);
+        }
+    }
+    pl_frame_destroy(original);
+}
+
 static void unnest(struct pl_frame *fr)
 {
     struct pl_nested *n = &fr->nest[--fr->nnested];
@@ -165,7 +180,7 @@ void pl_frame_destroy(struct pl_frame *fr)
         }
         for (int i = 0; i < p->nslots; i++) {
             const struct pl_cell *c = &fr->slots[i];
-            if (c->bytes != NULL || c->array != NULL || c->shape != NULL) {
+            if (c->bytes != NULL || c->array != NULL || c->shape != NULL || c->is_pinned) {
                 pl_cell_clear(&fr->slots[i]);
             }
         }
@@ -247,6 +262,36 @@ static struct status *begin_handler(struct pl_frame *fr, const struct pl_handler
     return pl_cell_set_bytes(sqlstate + 1, datum_bytes(slice_str(error->message)));
 }
 
+static bool is_statement_timeout(const struct pl_frame *fr, const struct status *st)
+{
+    const struct session *s = fr->s;
+    return st->code == STATUS_TIMEOUT && strcmp(st->sqlstate, "57014") == 0 &&
+           s->running == fr->f && s->statement_deadline != 0 &&
+           fiber_deadline(fr->f) == s->statement_deadline && !s->replay.is_running;
+}
+
+/* If the frame has a handler for it, turns a statement timeout into an error that can be caught. As
+ * in PostgreSQL, the timeout does not fire a second time. Takes the error. */
+static struct status *offer_timeout(struct pl_frame *fr, struct status *timeout)
+{
+    struct status *error =
+        status_sql(INVALID, "57014", "canceling statement due to statement timeout");
+    for (int i = 0; i < fr->nnested; i++) {
+        if (handler_for(&fr->nest[i], error) != NULL) {
+            fr->s->statement_deadline = 0;
+            execute_txn_begins(fr->s);
+            again_forbid(fr->s); /* A second run would not be interrupted at the same place. */
+            if (timeout->context != NULL) {
+                error = status_add_context(error, "%s", timeout->context);
+            }
+            status_free(timeout);
+            return error;
+        }
+    }
+    status_free(error);
+    return timeout;
+}
+
 /* Returns NULL if a handler has been entered. */
 static struct status *handle(struct pl_frame *fr, struct status *st)
 {
@@ -254,6 +299,9 @@ static struct status *handle(struct pl_frame *fr, struct status *st)
         st = pl_add_context(fr, st);
     }
     fr->is_raised_again = false;
+    if (is_statement_timeout(fr, st)) {
+        st = offer_timeout(fr, st);
+    }
     while (st != NULL && fr->nnested > 0) {
         const struct pl_handler *h =
             sealed_forbids_handler(fr->s, st) ? NULL : handler_for(&fr->nest[fr->nnested - 1], st);

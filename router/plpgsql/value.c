@@ -9,7 +9,7 @@
 enum {
     VALUE_BYTES_MAX = 0x3fffffff,
     CHECKED_BYTES = 1024,  /* smaller allocations are judged by the next look at the account */
-    WALKED_ELEMENTS = 8,   /* up to this many, an element is found by walking the bytes */
+    WALKED_ELEMENTS = 8,   /* about so many are passed to find an element in the bytes */
     GARBAGE_BYTES = 65536, /* that the elements of an array may always have */
 };
 
@@ -101,23 +101,35 @@ int pl_shape_find(const struct pl_shape *s, const char *name)
 
 /* ---- cells ---- */
 
+/* Call it before the cell's value changes. */
+static void unpin(struct pl_cell *c)
+{
+    if (c->is_pinned) {
+        array_unpin(c->value.p);
+        c->is_pinned = false;
+    }
+}
+
 static void drop_array(struct pl_cell *c)
 {
     struct pl_array *a = c->array;
+    unpin(c);
     if (a != NULL) {
         release(a->elements, sizeof(*a->elements) * (size_t)a->capacity);
         arena_destroy(a->arena);
         mem_free(a);
     }
     c->array = NULL;
-    c->is_stale = c->was_subscripted = false;
+    c->is_stale = false;
+    c->subscripts = 0;
 }
 
 void pl_cell_clear(struct pl_cell *c)
 {
     if (c->shape != NULL) {
         for (int i = 0; i < c->shape->n; i++) {
-            if (c->fields[i].bytes != NULL || c->fields[i].array != NULL) {
+            if (c->fields[i].bytes != NULL || c->fields[i].array != NULL ||
+                c->fields[i].is_pinned) {
                 pl_cell_clear(&c->fields[i]);
             }
         }
@@ -144,6 +156,7 @@ static struct status *put_bytes(struct pl_cell *c, struct slice first, struct sl
     if (len > VALUE_BYTES_MAX) {
         return status_sql(LIMIT, "54000", "a variable may hold %d bytes", VALUE_BYTES_MAX);
     }
+    unpin(c);
     bool is_oversized = c->capacity > GARBAGE_BYTES && len < c->capacity / 4;
     if (c->bytes == NULL || len > c->capacity || is_oversized) {
         size_t capacity = len + 32 + (second.len > 0 ? len / 2 : 0);
@@ -167,6 +180,7 @@ static struct status *put_bytes(struct pl_cell *c, struct slice first, struct sl
 struct status *pl_cell_set_bytes(struct pl_cell *c, struct datum value)
 {
     if (value.is_null) {
+        unpin(c);
         c->value = DATUM_NULL;
     } else {
         TRY(put_bytes(c, datum_slice(&value), (struct slice){0}));
@@ -196,14 +210,33 @@ struct status *pl_cell_copy(struct pl_cell *to, struct pl_cell *from, type_oid t
     if (from->shape == NULL) {
         struct datum value;
         TRY(pl_cell_get(from, &value));
+        if (from->bytes != NULL && !value.is_null && value.p == from->bytes) {
+            to->value = value;
+            return NULL;
+        }
         return pl_cell_set(to, pl_is_inline(type), value);
     }
     pl_record_reshape(to, from->shape);
     to->value = from->value;
     for (int i = 0; i < from->shape->n; i++) {
-        TRY(pl_cell_copy(&to->fields[i], &from->fields[i], from->shape->fields[i].type.oid));
+        struct datum value;
+        TRY(pl_cell_get(&from->fields[i], &value));
+        TRY(pl_cell_set(&to->fields[i], pl_is_inline(from->shape->fields[i].type.oid), value));
     }
     return NULL;
+}
+
+void pl_cell_inherit(struct pl_cell *to, struct pl_cell *from)
+{
+    if (from->bytes == NULL || to->bytes != NULL || to->value.is_null ||
+        to->value.p != from->bytes) {
+        return;
+    }
+    to->bytes = from->bytes;
+    to->capacity = from->capacity;
+    to->is_pinned |= from->is_pinned;
+    from->bytes = NULL;
+    from->is_pinned = false;
 }
 
 /* ---- arrays ---- */
@@ -287,8 +320,12 @@ struct status *pl_array_get(struct pl_cell *c, const struct datum *subscripts, i
         struct array_shape shape;
         array_shape(&c->value, &shape);
         int place = place_of(&shape, subscripts, n);
-        if (place < WALKED_ELEMENTS || !c->was_subscripted) {
-            c->was_subscripted = true;
+        /* The vector is made when walking has cost about as much as making it does. */
+        if (place < WALKED_ELEMENTS || c->subscripts == 0 ||
+            (c->subscripts < UINT16_MAX &&
+             c->subscripts < array_shape_count(&shape) / WALKED_ELEMENTS)) {
+            c->subscripts = (uint16_t)(c->subscripts + (place >= WALKED_ELEMENTS));
+            pl_cell_pin(c);
             *out = place < 0 ? DATUM_NULL : array_get(&c->value, place + 1);
             return NULL;
         }

@@ -6,6 +6,9 @@
  * assigned the bytes are stale, and are made again only when the whole array is needed. A record is
  * a *shape*, which tells its fields, and one cell for each of them.
  *
+ * A cell pins the bytes of an array that it hands out (sql/array_index.h), so that the statements and
+ * functions that receive them find an element without walking the array.
+ *
  * All memory is charged to the account of the running statement.
  */
 #ifndef ROUTER_PLPGSQL_VALUE_H
@@ -13,7 +16,7 @@
 
 #include "program.h"
 
-#include "sql/array.h"
+#include "sql/array_index.h"
 
 /* ---- shapes ---- */
 
@@ -62,8 +65,9 @@ struct pl_cell {
     struct datum value; /* of a record only is_null counts */
     uint8_t *bytes;
     uint32_t capacity;
-    bool is_stale; /* `array` is newer than `value` */
-    bool was_subscripted;
+    bool is_stale;          /* `array` is newer than `value` */
+    bool is_pinned;         /* the bytes of `value` */
+    uint16_t subscripts;    /* read from the bytes since they were set */
     struct pl_array *array; /* or NULL */
     /* Of a record. One that has never had a value has no shape. */
     struct pl_shape *shape;
@@ -94,18 +98,29 @@ static inline STATUS_MUST_CHECK struct status *pl_cell_set(struct pl_cell *c, bo
 /* To a string that is not NULL. */
 struct status *pl_cell_append(struct pl_cell *c, struct slice more) STATUS_MUST_CHECK;
 struct status *pl_cell_flatten(struct pl_cell *c) STATUS_MUST_CHECK;
+/* The cell must not be stale. Pinning a value that is no array has no effect but the cost. */
+static inline void pl_cell_pin(struct pl_cell *c)
+{
+    c->is_pinned |= array_pin(&c->value);
+}
 /* The value of a cell that is no record. It is valid until the cell is changed. */
 static inline STATUS_MUST_CHECK struct status *pl_cell_get(struct pl_cell *c, struct datum *out)
 {
     if (c->is_stale) {
         TRY(pl_cell_flatten(c));
     }
+    if (c->capacity >= ARRAY_PINNED_BYTES_MIN) {
+        pl_cell_pin(c);
+    }
     *out = c->value;
     return NULL;
 }
-/* `to` must be clear, and must be cleared also after an error. */
+/* `to` must be clear, and must be cleared also after an error. It borrows the bytes of `from`, which
+ * must stay unchanged until `to` is cleared or pl_cell_inherit() is called. */
 struct status *pl_cell_copy(struct pl_cell *to, struct pl_cell *from,
                             type_oid type) STATUS_MUST_CHECK;
+/* Before `from` is cleared: `to` becomes the owner of the bytes that it still borrows from it. */
+void pl_cell_inherit(struct pl_cell *to, struct pl_cell *from);
 
 /* ---- arrays; the cell is not NULL ---- */
 

@@ -15,6 +15,7 @@
 #include "base/check.h"
 #include "base/failpoint.h"
 #include "base/mem.h"
+#include "base/turn.h"
 
 #include <pg_query/pg_query.pb-c.h>
 
@@ -364,6 +365,13 @@ static struct status *run_by_kind(struct fiber *f, struct session *s, struct sli
     return ddl_refuse(p, i);
 }
 
+/* Lets other sessions run, and looks for a cancel or a timeout. The end of a block is not refused,
+ * because the client expects to be outside the block afterwards. */
+static struct status *between_statements(struct fiber *f, struct session *s, struct parsed *p, int i)
+{
+    return session_in_block(s) && execute_ends_block(p, i) ? NULL : turn_share(f);
+}
+
 struct status *execute_statement(struct fiber *f, struct session *s, struct slice sql,
                                  struct parsed *p, int i, const struct portal *bound,
                                  struct sink *sink)
@@ -371,6 +379,7 @@ struct status *execute_statement(struct fiber *f, struct session *s, struct slic
     struct watch w;
     session_hooks(s)->statement_begin(s, &w, sql);
     struct status *st = session_hooks(s)->statement_parsed(s, p, i);
+    st = st == NULL ? between_statements(f, s, p, i) : st;
     return session_hooks(s)->statement_end(
         s, st != NULL ? st : run_by_kind(f, s, sql, p, i, bound, sink));
 }

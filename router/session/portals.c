@@ -27,6 +27,7 @@
 
 #include "custom_plan.h"
 #include "base/mem.h"
+#include "base/turn.h"
 
 #include <string.h>
 
@@ -443,6 +444,9 @@ struct status *portal_run(struct fiber *f, struct portal *p, int64_t max_rows, s
     }
     if (p->is_running) {
         return status_sql(INVALID, "55000", "portal \"%s\" cannot be run", p->name);
+    }
+    if (s->inner.depth == 0) { /* Stored code does the same between its statements. */
+        TRY(turn_share(f));
     }
     p->run.rungs = 1U << AGAIN_REPLAY;
     if (p->state == PORTAL_READY && !p->is_checked) { /* nothing has come between its tries */

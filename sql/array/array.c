@@ -5,6 +5,7 @@
 #include "sql/array.h"
 
 #include "base/turn.h"
+#include "sql/array_index.h"
 #include "types/value.h"
 
 #include <xxhash.h>
@@ -173,7 +174,8 @@ struct datum array_get(const struct datum *d, int64_t position)
     if (position < 1 || position > it.count) {
         return DATUM_NULL;
     }
-    while (position-- > 0) {
+    array_seek(&it, d, (int)position - 1);
+    while (it.index < position) {
         if (!array_next(&it, &e)) {
             return DATUM_NULL;
         }
