@@ -39,8 +39,9 @@ TEMPLATE = """{% extends "base.html" %}
 
 
 def in_mkdocs_dialect(text: str) -> str:
-    """MkDocs wants the blocks of a list item indented by four, has no fences there, and no escaped bars in the code of a table."""
-    lines, fence = [], None
+    """MkDocs wants an empty line between a paragraph and a list item, and the blocks of an item indented by four. It has no fences
+    there, and no escaped bars in the code of a table."""
+    lines, fence, is_in_list = [], None, False
     for line in text.splitlines():
         indent = len(line) - len(line.lstrip())
         if line.lstrip().startswith("```"):
@@ -49,6 +50,10 @@ def in_mkdocs_dialect(text: str) -> str:
         elif fence is not None:
             line = " " * 8 + line[fence:] if fence else line
         else:
+            is_item = re.match(r"- |\d+\. ", line) is not None
+            if is_item and not is_in_list:
+                lines.append("")
+            is_in_list = is_item or (is_in_list and line != "")
             line = " " * (4 - indent) + line if indent in (2, 3) else line
             line = CODE.sub(lambda span: span[0].replace(r"\|", "|"), line) if line.startswith("|") else line
         lines.append(line)

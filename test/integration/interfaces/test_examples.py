@@ -45,7 +45,11 @@ def prepare(folder):
     sanitizers = [flag for name, flag in (("libasan", "-fsanitize=address"), ("libtsan", "-fsanitize=thread")) if name in needed]
     subprocess.run(["cc", "-Wall", "-Wextra", "-Werror", *sanitizers, f"{EXAMPLES}/transfer.c", f"-I{ROOT}/client/include",
                     f"-L{library}", "-lsherd", f"-Wl,-rpath,{library}", "-o", f"{folder}/transfer"], check=True)
-    programs = {"c": ([f"{folder}/transfer"], 1), "python": ([f"{EXAMPLES}/transfer.py"], 0)}
+    # The shared library does not export the suppression of base/check.c for the host name that c-ares never frees.
+    with open(f"{folder}/leaks", "w") as f:
+        f.write("leak:libcares\n")
+    programs = {"c": (["env", f"LSAN_OPTIONS=suppressions={folder}/leaks", f"{folder}/transfer"], 1),
+                "python": ([f"{EXAMPLES}/transfer.py"], 0)}
     if shutil.which("npm"):
         subprocess.run(["npm", "install", "--prefix", folder, "--ignore-scripts", "--no-audit", "--no-fund", "--no-update-notifier",
                         "--prefer-offline", re.search(r"pg@[\d.]+", read("README.md"))[0]], check=True)

@@ -25,7 +25,7 @@ class QuietHandler(http.server.SimpleHTTPRequestHandler):
         pass
 
 
-def check_links(site):
+def check_pages(site):
     pages = {path: path.read_text() for path in site.rglob("*.html") if path.name != "404.html"}
     broken = set()
     for page, text in pages.items():
@@ -33,6 +33,8 @@ def check_links(site):
             target = Path(os.path.normpath(page.parent / path)) if path else page
             if not target.exists() or (anchor and f'id="{anchor}"' not in pages[target]):
                 broken.add(f"{page.relative_to(site)}: {path}#{anchor}")
+        for line in re.findall(r"^(?:<p>)?(?:- |\d\. |\| ).*", re.sub(r"(?s)<pre>.*?</pre>", "", text), re.M):
+            broken.add(f"{page.relative_to(site)}: a list or a table is not rendered: {line[:60]}")
     assert len(pages) > 100 and not broken, "\n".join(sorted(broken)[:30])
 
 
@@ -63,7 +65,7 @@ def main():
     with tempfile.TemporaryDirectory() as folder:
         subprocess.run([sys.executable, ROOT / "scripts/docs_site.py", BIN, folder], check=True)
         site = Path(folder).resolve() / "site"
-        check_links(site)
+        check_pages(site)
         with http.server.ThreadingHTTPServer(("127.0.0.1", 0), functools.partial(QuietHandler, directory=site)) as server:
             threading.Thread(target=server.serve_forever, daemon=True).start()
             browse(f"http://127.0.0.1:{server.server_port}/", sys.argv[1] if sys.argv[1:] else None)
