@@ -20,6 +20,7 @@ CREATE INDEX ev_at ON ev (at) <shards = 4>
 INSERT INTO ev SELECT g, nullif(g * 7 % 1009, 5), g % 5, 'Tag' || g % 97, nullif(g, 9), 'n' FROM generate_series(1, {ROWS}) g
 CREATE INDEX ev_tenant ON ev (tenant, at DESC) <shards = 2, hash_columns = 1>
 CREATE INDEX ev_tag ON ev (lower(tag)) <shards = 2> WHERE tenant > 0
+CREATE INDEX ev_share ON ev ((100 / tenant)) WHERE tenant <> 0
 ANALYZE ev
 """
 READS = """
