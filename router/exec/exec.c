@@ -444,6 +444,16 @@ static void root_close(struct op *op)
     close_ctes(o->r);
 }
 
+struct status *plan_read_ahead(struct fiber *f, struct op *root)
+{
+    if (root->next != root_next) {
+        return NULL;
+    }
+    struct run *r = CONTAINER_OF(root, struct op_root, op)->r;
+    r->f = f;
+    return inputs_read_ahead(r);
+}
+
 struct status *plan_open(struct fiber *f, const struct plan *p, struct exec *x, struct op **out_op)
 {
     FAILPOINT_ASSERT(FP_EXEC_OPEN);

@@ -63,6 +63,7 @@ struct run {
     struct nearest_pass *nearest;       /* nearest.c: of the sorts that are running, a list */
     struct reduction *reductions;       /* join.h: of the joins that are being opened, a list */
     uint64_t trail_statement;           /* row_trail.c: its number there; 0 until it needs one */
+    struct singly *plain_input;         /* singly.c: the one that inputs_read_ahead() fills */
 };
 
 /* What the descriptors of the run come from. */
@@ -73,6 +74,8 @@ static inline const struct catalog *run_catalog(const struct run *r)
 
 struct status *run_create(struct fiber *f, const struct plan *p, struct exec *x,
                           struct run **out) STATUS_MUST_CHECK;
+/* inputs_read_ahead() for the operator that plan_open() has given for a query. */
+struct status *plan_read_ahead(struct fiber *f, struct op *root) STATUS_MUST_CHECK;
 /* The operators of a node, in the arena. */
 struct status *run_open(struct run *r, struct arena *a, const struct pnode *n,
                         struct op **out) STATUS_MUST_CHECK;
@@ -170,9 +173,9 @@ int64_t rowids_take(struct fiber *f, const struct router *router, int n);
 
 /* parts.c: runs a statement that writes; *out gives its rows or is NULL. */
 struct status *run_write(struct run *r, struct op **out) STATUS_MUST_CHECK;
-/* The rows that a WITH query's write returns; it is computed when they are first asked for. */
-struct status *part_rows(struct run *r, const struct cte *c,
-                         const struct batch_list **out) STATUS_MUST_CHECK;
+/* The operator of a P_CTE that writes. The write is computed when its rows are first asked for. */
+struct status *part_open(struct run *r, struct arena *a, const struct pnode *n,
+                         struct op **out) STATUS_MUST_CHECK;
 void batch_list_add(struct arena *a, struct batch_list *l, struct batch *b);
 
 #endif

@@ -131,12 +131,8 @@ static struct rel *lone_scan(const struct rel *lock, struct rel *r)
     return lock->row_locks->next == NULL && rel_table(r) == lock->row_locks->rel ? r : NULL;
 }
 
-/* A scan locks a page of rows at a time, which is more than a cursor has fetched. */
-static bool scan_can_lock(const struct planner *p, const struct rel *lock, const struct rel *scan)
+static bool shards_test_all(const struct planner *p, const struct rel *scan)
 {
-    if (scan == NULL || lock == p->cursor_lock) {
-        return false;
-    }
     for (int i = 0; i < scan->nconds; i++) {
         if (!is_pushable(p, scan->conds[i])) {
             return false;
@@ -156,7 +152,7 @@ struct rel *row_locks_push(struct planner *p, struct rel *r, int nconds, struct 
         return r->left;
     }
     const struct rel *scan = lone_scan(r, r->left);
-    if (is_new && scan_can_lock(p, r, scan)) {
+    if (is_new && r != p->cursor_lock && scan != NULL && shards_test_all(p, scan)) {
         give_back(r->row_locks);
         r->row_locks = NULL;
         return r->left;
@@ -175,18 +171,25 @@ static struct pnode *below_projections(struct pnode *n)
     return n;
 }
 
-/* Sets *out to a locking scan that gives the order by itself, or to NULL if no index does. */
-static struct status *lock_in_ordered_scan(struct planner *p, struct rel *r, struct expr *limit,
-                                           struct expr *offset, struct pnode **out)
+/* Searches, merges and scans of several partitions read rows before they are asked for. */
+static bool can_lock_on_demand(const struct pnode *n)
+{
+    return n->kind == P_SCAN && n->scan->search == NULL && n->scan->merged_by == 0;
+}
+
+/* Sets *out to a locking scan, or to NULL if none gives the order by itself, or suits a cursor. */
+static struct status *lock_in_scan(struct planner *p, struct rel *r, struct expr *limit,
+                                   struct expr *offset, struct pnode **out)
 {
     struct row_lock *l = r->row_locks;
     give_back(l);
-    struct status *st = physical_sort(p, r->left, limit, offset, out);
+    struct status *st = r->left->kind == REL_SORT ? physical_sort(p, r->left, limit, offset, out)
+                                                  : physical_node(p, r->left, out);
     l->rel->lock = LOCK_NONE;
     l->rel->lock_wait = LOCK_WAIT;
     TRY(st);
-    enum pnode_kind kind = below_projections(*out)->kind;
-    if (kind != P_SCAN && kind != P_APPEND) {
+    const struct pnode *n = below_projections(*out);
+    if (r == p->cursor_lock ? !can_lock_on_demand(n) : n->kind != P_SCAN && n->kind != P_APPEND) {
         *out = NULL;
     }
     return NULL;
@@ -243,8 +246,8 @@ struct status *row_locks_build(struct planner *p, struct rel *r, struct expr *li
 {
     bool is_sorted = r->left->kind == REL_SORT;
     const struct rel *scan = lone_scan(r, is_sorted ? r->left->left : r->left);
-    if (is_sorted && scan_can_lock(p, r, scan)) {
-        TRY(lock_in_ordered_scan(p, r, limit, offset, out));
+    if ((is_sorted || r == p->cursor_lock) && scan != NULL && shards_test_all(p, scan)) {
+        TRY(lock_in_scan(p, r, limit, offset, out));
         if (*out != NULL) {
             return NULL;
         }

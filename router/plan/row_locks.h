@@ -4,7 +4,7 @@
  * Only rows that pass all conditions may stay locked. A scan can lock its own rows if it tests all
  * conditions in the shards and gives the rows in the wanted order. In every other case the tables
  * are read without locks, and a P_LOCK node above the joins, filters and sorts locks the remaining
- * rows by their primary keys (exec/read/row_locks.c). A cursor always has that node, which locks only
+ * rows by their primary keys (exec/read/row_locks.c). For a cursor, the scan or the node locks only
  * as many rows as each fetch asks for.
  *
  * At READ COMMITTED a row may have changed before its lock was granted. If the node reads a single

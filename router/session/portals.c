@@ -171,6 +171,21 @@ static struct datum **portal_cols(struct portal *p, const struct batch *b)
     return p->cols;
 }
 
+/* Reads the next batch; with out NULL, reads ahead. Both see what was there at the portal's opening. */
+static struct status *read_in_view(struct fiber *f, struct portal *p, struct batch **out)
+{
+    uint64_t was = p->snapshot != 0 ? txn_use_snapshot(p->exec.txn, p->snapshot) : 0;
+    struct txn_view *outer = p->view != NULL ? txn_use_view(p->exec.txn, p->view) : NULL;
+    struct status *st = out != NULL ? op_next(f, p->op, out) : plan_read_ahead(f, p->op);
+    if (p->view != NULL) {
+        txn_use_view(p->exec.txn, outer);
+    }
+    if (p->snapshot != 0) {
+        txn_use_snapshot(p->exec.txn, was);
+    }
+    return st;
+}
+
 /* The next rows, at most `most`. They stay valid until the next call. */
 static struct status *next_rows(struct fiber *f, struct portal *p, int64_t most, struct batch *out,
                                 bool *out_done)
@@ -189,19 +204,10 @@ static struct status *next_rows(struct fiber *f, struct portal *p, int64_t most,
         return NULL;
     }
     if (p->pending == NULL && p->op != NULL) {
-        uint64_t was = p->snapshot != 0 ? txn_use_snapshot(p->exec.txn, p->snapshot) : 0;
-        struct txn_view *outer = p->view != NULL ? txn_use_view(p->exec.txn, p->view) : NULL;
         if (p->is_in_pieces && p->exec.rows_wanted > 0) {
             p->exec.rows_wanted = most;
         }
-        struct status *st = op_next(f, p->op, &p->pending);
-        if (p->view != NULL) {
-            txn_use_view(p->exec.txn, outer);
-        }
-        if (p->snapshot != 0) {
-            txn_use_snapshot(p->exec.txn, was);
-        }
-        TRY(st);
+        TRY(read_in_view(f, p, &p->pending));
         p->pending_at = 0;
     }
     const struct batch *b = p->pending;
@@ -566,14 +572,28 @@ static bool calls_write(const struct plan *plan)
     return !portal_only_reads(plan) || (plan->effects != NULL && plan->effects->sequences.n > 0);
 }
 
+static struct status *read_ahead_step(struct fiber *f, struct attempt *a)
+{
+    return read_in_view(f, CONTAINER_OF(a, struct spooling, run)->portal, NULL);
+}
+
+/* Reads its tables to the end, and leaves its calls for later. */
+static struct status *read_ahead(struct fiber *f, struct portal *p)
+{
+    struct spooling x = {
+        .run = {.s = p->run.s, .step = read_ahead_step, .rungs = 1U << AGAIN_REPLAY}, .portal = p};
+    again_use_cursor(p->run.s, p);
+    return again_run(f, &x.run);
+}
+
 static struct status *settle(struct fiber *f, struct session *s, bool with_views)
 {
     struct portal *p, *tmp;
     HASH_ITER(hh, s->portals, p, tmp)
     {
         if (p->op != NULL && !p->is_running && reads_itself(p->plan) &&
-            (p->view == NULL || (with_views && !calls_write(p->plan)))) {
-            TRY(portal_spool(f, p));
+            (with_views || p->view == NULL)) {
+            TRY(p->view != NULL && calls_write(p->plan) ? read_ahead(f, p) : portal_spool(f, p));
         }
     }
     return NULL;

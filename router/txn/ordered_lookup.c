@@ -9,8 +9,9 @@
 struct ordered_lookup {
     struct op op;
     struct op *entries;
-    struct batch *rest; /* of the entries' last batch; or NULL */
-    int64_t rows_left;  /* negative: no limit */
+    struct batch *rest;       /* of the entries' last batch; or NULL */
+    int64_t rows_left;        /* negative: no limit */
+    const int64_t *most_rows; /* at a time; or NULL */
     rows_by_keys_fn open_rows;
     void *ctx;
     struct arena *a; /* of the batch given last */
@@ -94,6 +95,9 @@ static struct status *ordered_next(struct fiber *f, struct op *op, struct batch 
             return NULL;
         }
         int most = o->rows_left > 0 && o->rows_left < BATCH_ROWS ? (int)o->rows_left : BATCH_ROWS;
+        if (o->most_rows != NULL && *o->most_rows < most) {
+            most = (int)*o->most_rows;
+        }
         arena_destroy(o->a);
         o->a = arena_create(0);
         TRY(fetch_rows(f, o, batch_take(&o->rest, most), out));
@@ -110,13 +114,15 @@ static void ordered_close(struct op *op)
 }
 
 struct op *ordered_lookup_open(struct arena *a, struct op *entries, const struct op *like,
-                               int64_t limit, rows_by_keys_fn open_rows, void *ctx)
+                               int64_t limit, const int64_t *wanted, rows_by_keys_fn open_rows,
+                               void *ctx)
 {
     struct ordered_lookup *o = ARENA_NEW(a, struct ordered_lookup);
     o->op = (struct op){
         .next = ordered_next, .close = ordered_close, .ncols = like->ncols, .types = like->types};
     o->entries = entries;
     o->rows_left = limit;
+    o->most_rows = wanted;
     o->open_rows = open_rows;
     o->ctx = ctx;
     return &o->op;

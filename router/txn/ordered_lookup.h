@@ -12,8 +12,10 @@ typedef struct op *(*rows_by_keys_fn)(void *ctx, struct arena *a, const struct s
                                       size_t count);
 
 /* Takes `entries`, whose last column is the key of the row. The result has the columns of `like`.
- * If `limit` is not negative, no row is fetched beyond those that reach it: a fetch may lock them. */
+ * If `limit` is not negative, no row is fetched beyond those that reach it: a fetch may lock them.
+ * If `wanted` is not NULL, no more rows are fetched at a time than it says then. */
 struct op *ordered_lookup_open(struct arena *a, struct op *entries, const struct op *like,
-                               int64_t limit, rows_by_keys_fn open_rows, void *ctx);
+                               int64_t limit, const int64_t *wanted, rows_by_keys_fn open_rows,
+                               void *ctx);
 
 #endif

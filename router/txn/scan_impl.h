@@ -48,14 +48,15 @@ struct scan {
     uint64_t current_ts; /* txn_scan_current(): not 0 from the first page on */
     const struct txn_view *view; /* or NULL */
     bool is_current, is_unrecorded;
-    bool may_reserve;  /* it is a statement's own scan, and not part of another */
-    bool is_single;    /* all in one shard */
-    bool is_last;      /* a change: nothing follows in this transaction */
-    bool with_commit;  /* the change carries its commit */
-    bool is_refused;   /* the change breaks a constraint */
-    bool is_under_way; /* it has given a page, or is part of a scan that has */
-    int64_t rows_left; /* of the limit; -1 = no limit */
-    uint32_t pace;     /* rows that the next page has at most; 0: as usual */
+    bool may_reserve;      /* it is a statement's own scan, and not part of another */
+    bool is_single;        /* all in one shard */
+    bool is_last;          /* a change: nothing follows in this transaction */
+    bool with_commit;      /* the change carries its commit */
+    bool is_refused;       /* the change breaks a constraint */
+    bool is_under_way;     /* it has given a page, or is part of a scan that has */
+    int64_t rows_left;     /* of the limit; -1 = no limit */
+    uint32_t pace;         /* rows that the next page has at most; 0: as usual */
+    const int64_t *wanted; /* txn_scan_on_demand(); or NULL */
     struct reroute reroute;
     struct list parts;
     struct scan_window window;

@@ -867,7 +867,7 @@ static struct op *ordered_lookup_create(struct scan *sc)
     struct op *keys = txn_scan_paced(scan_within(sc->a, sc, &fr, true), (int)expected);
     CONTAINER_OF(keys, struct scan, op)->skip = sc->skip;
     return ordered_lookup_open(sc->a, keys, &sc->op, sc->fr.lock != LOCK_NONE ? sc->rows_left : -1,
-                               open_rows, sc);
+                               sc->wanted, open_rows, sc);
 }
 
 /* ---- a table that is not in one shard any more ---- */
@@ -1024,6 +1024,9 @@ static struct status *scan_next(struct fiber *f, struct op *op, struct batch **o
         if (list_is_empty(&sc->parts) || sc->rows_left == 0 || sc->is_refused) {
             return NULL;
         }
+        if (sc->wanted != NULL) {
+            sc->pace = *sc->wanted < BATCH_ROWS ? (uint32_t)*sc->wanted : BATCH_ROWS;
+        }
         struct scan_part *p = window_next_part(f, sc);
         if (!p->has_page) {
             struct status *st = p->error;
@@ -1141,6 +1144,13 @@ struct op *txn_scan_paced(struct op *scan, int rows)
         sc->pace = (uint32_t)(rows + rows / 2 + PACE_MIN);
     }
     return scan;
+}
+
+void txn_scan_on_demand(struct op *scan, const int64_t *wanted)
+{
+    if (scan->next == scan_next) {
+        CONTAINER_OF(scan, struct scan, op)->wanted = wanted;
+    }
 }
 
 struct op *txn_change(struct arena *a, struct txn *t, const struct fragment *fragment, bool is_last)

@@ -330,9 +330,12 @@ static struct status *locker_run(struct fiber *f, struct op_base *base, struct b
     return NULL;
 }
 
-static bool gives_result(const struct plan *p, const struct pnode *lock)
+bool locks_on_demand(const struct run *r, const struct pnode *lock)
 {
-    const struct pnode *n = p->root;
+    const struct pnode *n = r->plan->root;
+    if (r->x->rows_wanted == 0) {
+        return false;
+    }
     while (n->kind == P_PROJECT || n->kind == P_FILTER || n->kind == P_LIMIT) {
         n = n->left;
     }
@@ -354,7 +357,7 @@ struct status *row_locks_open(struct run *r, struct arena *a, const struct pnode
     o->r = r;
     o->n = n;
     o->wanted = limit;
-    o->is_fetched = r->x->rows_wanted > 0 && gives_result(r->plan, n);
+    o->is_fetched = locks_on_demand(r, n);
     *out = &o->base.op;
     return NULL;
 }

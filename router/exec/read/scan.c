@@ -9,10 +9,12 @@
 #include "base/check.h"
 #include "join.h"
 #include "plan/search.h"
+#include "row_locks.h"
 #include "spans.h"
 #include "sql/fragment_join.h"
 #include "stats/usage.h"
 #include "txn/scan_offset.h"
+#include "txn/scan_pace.h"
 
 /* ---- binding ---- */
 
@@ -221,6 +223,9 @@ struct status *scan_open(struct run *r, struct arena *a, const struct pnode *n,
            : s->ngrouped > 0   ? op_skip(r, a, s, fr, s->ngrouped)
            : s->merged_by != 0 ? op_merged_spans(r, a, s, fr)
                                : reduced_scan(r, a, n, fr);
+    if (fr->lock != LOCK_NONE && locks_on_demand(r, n)) {
+        txn_scan_on_demand(*out, &r->x->rows_wanted);
+    }
     if (r->offset != NULL && r->offset->scan == n && txn_scan_skips(*out, r->offset->rows)) {
         r->offset->rows = 0;
     }

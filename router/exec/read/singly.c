@@ -5,6 +5,7 @@
 #include "plan/effects.h"
 #include "sql/operator_impl.h"
 #include "sql/random.h"
+#include "sql/row_list.h"
 
 enum { GATHERED_BYTES_MAX = 1 << 20 };
 
@@ -98,6 +99,19 @@ static bool has_stateful_aggregate(const struct pnode *n)
     return has;
 }
 
+/* Whether the node's rows can be computed early without anybody noticing. */
+static bool is_plain(const struct pnode *n)
+{
+    if (n == NULL) {
+        return true;
+    }
+    if (n->kind == P_CTE || n->kind == P_VALUES || expr_is_stateful(n->filter) ||
+        has_stateful(n->nexprs, n->exprs) || (n->naggs > 0 && has_stateful_aggregate(n))) {
+        return false;
+    }
+    return is_plain(n->left) && is_plain(n->right);
+}
+
 struct op *input_in_order(struct run *r, struct arena *a, const struct pnode *n, struct op *in)
 {
     if (!run_keeps_order(r) || n->left->kind == P_ONE) {
@@ -107,7 +121,34 @@ struct op *input_in_order(struct run *r, struct arena *a, const struct pnode *n,
                          ? run_interleaves(r) && has_stateful_aggregate(n)
                          : has_stateful(n->nexprs, n->exprs) ||
                                (n->kind == P_FILTER && expr_is_stateful(n->filter));
-    return is_needed ? op_singly(a, in) : in;
+    if (!is_needed) {
+        return in;
+    }
+    struct op *rows = op_singly(a, in);
+    if (r->x->rows_wanted > 0 && r->plain_input == NULL && a == r->arena && is_plain(n->left)) {
+        r->plain_input = CONTAINER_OF(rows, struct singly, op);
+    }
+    return rows;
+}
+
+struct status *inputs_read_ahead(struct run *r)
+{
+    struct singly *o = r->plain_input;
+    if (o == NULL || o->in == NULL) {
+        return NULL;
+    }
+    struct row_list *rows = ARENA_NEW(r->arena, struct row_list);
+    struct batch *row = NULL;
+    row_list_init(rows, op_arena(r->arena));
+    TRY(singly_next(r->f, &o->op, &row));
+    while (row != NULL) {
+        TRY(row_list_add(r->f, rows, row, 0));
+        TRY(singly_next(r->f, &o->op, &row));
+    }
+    op_close(o->in);
+    o->in = op_row_list(r->arena, rows, o->op.ncols, o->op.types);
+    r->plain_input = NULL;
+    return NULL;
 }
 
 /* ---- back to batches ---- */

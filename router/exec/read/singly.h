@@ -19,6 +19,9 @@ bool run_interleaves(const struct run *r);
 struct op *op_singly(struct arena *a, struct op *in);
 /* The input for the node's expressions: `in` itself, or its rows one by one. */
 struct op *input_in_order(struct run *r, struct arena *a, const struct pnode *n, struct op *in);
+/* Reads all rows that the first stateful operator has yet to get, without computing its expressions.
+ * The tables below it may then change their definition. */
+struct status *inputs_read_ahead(struct run *r) STATUS_MUST_CHECK;
 /* Joins small batches into large ones, for a reader that pays a request for each batch. */
 struct op *op_gather(struct arena *a, struct op *in);
 /* If the run keeps the order, each row is computed only when it is asked for. */

@@ -139,10 +139,7 @@ static struct status *compute_all(struct fiber *f, struct with_rows *w)
 struct status *op_cte(struct run *r, struct arena *a, const struct pnode *n, struct op **out)
 {
     if (n->cte->dml != NULL) {
-        const struct batch_list *l;
-        TRY(part_rows(r, n->cte, &l));
-        *out = op_batches(a, n->ncols, n->types, l->b, l->n);
-        return NULL;
+        return part_open(r, a, n, out);
     }
     struct with_rows *w = r->ctes[n->cte->id];
     if (w == NULL) {

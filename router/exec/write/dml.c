@@ -104,18 +104,22 @@ static struct status *feed_batch(struct pipeline *p, const struct batch *given)
     return pipeline_end_batch(p);
 }
 
-struct status *feed_rows(struct pipeline *p, struct op *in)
+struct status *feed_next(struct pipeline *p, struct op **io_in, bool *out_end)
 {
     struct run *r = p->w.r;
     struct batch *b = NULL;
-    struct status *st;
-    do {
-        st = p->changed != NULL ? changed_read(r, p->pw, p->changed, &in, &b)
-                                : op_next(r->f, in, &b);
-        if (st == NULL && b != NULL && b->nrows > 0) {
-            st = pipeline_each_step(p, b, feed_batch);
-        }
-    } while (st == NULL && b != NULL);
+    TRY(p->changed != NULL ? changed_read(r, p->pw, p->changed, io_in, &b)
+                           : op_next(r->f, *io_in, &b));
+    *out_end = b == NULL;
+    return b != NULL && b->nrows > 0 ? pipeline_each_step(p, b, feed_batch) : NULL;
+}
+
+struct status *feed_rows(struct pipeline *p, struct op *in)
+{
+    struct status *st = NULL;
+    for (bool is_end = false; st == NULL && !is_end;) {
+        st = feed_next(p, &in, &is_end);
+    }
     op_close(in);
     return st;
 }

@@ -8,23 +8,29 @@
  * PostgreSQL would have done them; what must be so at the end (foreign keys) is looked at last. A
  * row that one part has changed is passed over by the others. Only ON CONFLICT sees what other parts
  * write (pending.h).
+ *
+ * If the calls of the statement can see each other (exec/read/singly.h), a part is computed only as
+ * far as its rows are asked for, and the rest of it at the end.
  */
 #include "backlog.h"
 #include "changed.h"
 #include "foreign.h"
 #include "pending.h"
 #include "pipeline.h"
+#include "exec/read/singly.h"
 #include "exec/trigger/triggers.h"
 #include "row_trail.h"
 #include "write_scope.h"
 
 #include "base/check.h"
+#include "sql/operator_impl.h"
 
 struct part {
     struct pipeline pipeline;
     struct part *caller; /* the part that was being computed when this one was asked for */
     struct status *error; /* of computing it; whoever asks for its rows again gets a copy */
-    bool is_begun;
+    struct op *in;        /* its input, while it is computed row by row */
+    bool is_begun, is_done;
     bool has_early_deletes;
 };
 
@@ -154,7 +160,7 @@ static bool has_ops(const struct part *p, enum write_phase from, enum write_phas
 
 static bool schedule(struct parts *ps, struct part *p, enum write_phase from, enum write_phase to)
 {
-    if (!has_ops(p, from, to)) {
+    if (!has_ops(p, from, to) && p->in == NULL) {
         return false;
     }
     ASSERT(ps->nsendings < ps->n * 3);
@@ -177,29 +183,55 @@ static void free_error(void *st)
     status_free(st);
 }
 
-static struct status *compute(struct run *r, struct part *p)
+static struct status *open_input(struct run *r, struct part *p, struct op **out)
+{
+    const struct plan_write *pw = p->pipeline.pw;
+    p->is_begun = true;
+    p->pipeline.batch = *r;
+    TRY(pw->triggers != NULL ? triggers_begin(&p->pipeline) : NULL);
+    return run_open(r, r->arena, pw->input, out);
+}
+
+static struct status *feed_all(struct run *r, struct part *p)
+{
+    struct op *in = p->in;
+    p->in = NULL;
+    p->is_done = true;
+    if (in == NULL) {
+        TRY(open_input(r, p, &in));
+    }
+    return p->pipeline.pw->dml->conflict != CONFLICT_ERROR
+               ? feed_upserts(&p->pipeline, in, is_lone_write(r->plan))
+               : feed_rows(&p->pipeline, in);
+}
+
+static struct status *feed_one(struct run *r, struct part *p)
+{
+    if (p->in == NULL) {
+        struct op *in = NULL;
+        TRY(open_input(r, p, &in));
+        p->in = op_singly(r->arena, in);
+    }
+    return feed_next(&p->pipeline, &p->in, &p->is_done);
+}
+
+/* Its operations take their place in the order before any reader gets a row of it. */
+static struct status *compute_by(struct run *r, struct part *p,
+                                 struct status *(*feed)(struct run *r, struct part *p))
 {
     struct parts *ps = r->parts;
     const struct plan_write *pw = p->pipeline.pw;
-    bool is_upsert = pw->dml->conflict != CONFLICT_ERROR;
-    if (p->is_begun) {
+    bool is_first = !p->is_begun;
+    if (p->is_done || p->error != NULL) {
         return p->error != NULL ? status_copy(p->error) : NULL;
     }
-    p->is_begun = true;
-    p->pipeline.batch = *r;
-    if (is_upsert) {
+    if (pw->dml->conflict != CONFLICT_ERROR) {
         schedule_early_deletes(ps);
     }
     p->caller = ps->computing;
     ps->computing = p;
-    struct op *in = NULL;
-    struct status *st = pw->triggers != NULL ? triggers_begin(&p->pipeline) : NULL;
-    st = st == NULL ? run_open(r, r->arena, pw->input, &in) : st;
-    if (st == NULL) {
-        st = is_upsert ? feed_upserts(&p->pipeline, in, is_lone_write(r->plan))
-                       : feed_rows(&p->pipeline, in);
-    }
-    if (st == NULL && pw->triggers != NULL) {
+    struct status *st = feed(r, p);
+    if (st == NULL && p->is_done && pw->triggers != NULL) {
         st = triggers_end(&p->pipeline);
     }
     ps->computing = p->caller;
@@ -208,19 +240,60 @@ static struct status *compute(struct run *r, struct part *p)
         arena_on_free(r->arena, free_error, p->error);
         return st;
     }
-    schedule(ps, p, PHASE_DELETE, PHASE_PUT);
+    if (is_first) {
+        schedule(ps, p, PHASE_DELETE, PHASE_PUT);
+    }
     return NULL;
 }
 
-struct status *part_rows(struct run *r, const struct cte *c, const struct batch_list **out)
+static struct status *compute(struct run *r, struct part *p)
+{
+    return compute_by(r, p, feed_all);
+}
+
+struct part_reader {
+    struct op_base base;
+    struct run *r;
+    struct part *part;
+    int at; /* among the batches that it has returned */
+};
+
+static struct status *part_reader_run(struct fiber *f, struct op_base *base, struct batch **out)
+{
+    struct part_reader *o = CONTAINER_OF(base, struct part_reader, base);
+    const struct batch_list *returned = &o->part->pipeline.returned;
+    TRY(op_turn(f, base));
+    while (o->at == returned->n && (!o->part->is_done || o->part->error != NULL)) {
+        TRY(compute_by(o->r, o->part, feed_one));
+    }
+    *out = o->at < returned->n ? returned->b[o->at++] : NULL;
+    return NULL;
+}
+
+/* An upsert looks at what whole parts have written (pending.h). */
+static bool computes_on_demand(const struct run *r)
+{
+    bool does = run_interleaves(r);
+    for (int i = 0; i < r->parts->n && does; i++) {
+        does = r->parts->all[i].pipeline.pw->dml->conflict == CONFLICT_ERROR;
+    }
+    return does;
+}
+
+struct status *part_open(struct run *r, struct arena *a, const struct pnode *n, struct op **out)
 {
     struct part *p = r->parts->all;
-    while (p->pipeline.pw->cte != c) {
+    while (p->pipeline.pw->cte != n->cte) {
         p++;
         ASSERT(p < r->parts->all + r->parts->n);
     }
-    TRY(compute(r, p));
-    *out = &p->pipeline.returned;
+    if (!computes_on_demand(r)) {
+        TRY(compute(r, p));
+    }
+    struct part_reader *o = op_alloc(a, sizeof(*o), n->ncols, n->types, part_reader_run);
+    o->r = r;
+    o->part = p;
+    *out = &o->base.op;
     return NULL;
 }
 
@@ -308,6 +381,9 @@ static struct status *write_parts(struct run *r, struct op **out)
     }
     st = st == NULL ? compute_all(r, out) : st;
     st = st == NULL ? send_all(r) : st;
+    for (int i = 0; i < r->parts->n; i++) {
+        op_close(r->parts->all[i].in);
+    }
     writer_abandon(r->f, &r->parts->all->pipeline.w);
     return write_scope_end(&scope, st);
 }

@@ -98,6 +98,8 @@ struct status *returning_rows(struct run *r, const struct plan_write *pw, const 
 
 /* dml.c: passes all rows of an INSERT, UPDATE, DELETE or MERGE to the pipeline, and closes `in`. */
 struct status *feed_rows(struct pipeline *p, struct op *in) STATUS_MUST_CHECK;
+/* The same for the next batch only. It may replace the input, and does not close it. */
+struct status *feed_next(struct pipeline *p, struct op **io_in, bool *out_end) STATUS_MUST_CHECK;
 /* A batch of an INSERT's input as new rows. */
 struct batch *inserted_rows(struct pipeline *p, const struct batch *in);
 /* Updates or deletes the rows of the table that are in a batch of the input. */

@@ -142,6 +142,17 @@ def groups(cluster, w):
             expect(sorted(w.rows(text)) == expected, text)
 
 
+def locking_cursor(cluster, w):
+    """It skips the rows that are deleted between two fetches, also where they lie in other shards than their entries."""
+    rows = create(w, "locked")
+    split(cluster, w, "locked", ROWS // 2)
+    w.rows("BEGIN; DECLARE c CURSOR FOR SELECT id, v FROM locked ORDER BY k FOR UPDATE")
+    for i in range(0, 20, 2):
+        expect(w.rows("FETCH c") == [rows[i]], f"row {i}")
+        w.rows(f"DELETE FROM locked WHERE id = {rows[i + 1][0]}")
+    expect(w.rows("FETCH ALL c; COMMIT") == rows[20:], "the rest")
+
+
 def common_term(_, w):
     """A term that most rows have is not read to its end when a rare one comes with it."""
     w.rows("CREATE TABLE tagged (id int PRIMARY KEY, tags int[]); CREATE INDEX ON tagged USING gin (tags); SET enable_seqscan = off;"
@@ -154,7 +165,7 @@ def common_term(_, w):
 
 def main():
     with Cluster(1) as cluster:
-        for case in (common_term, groups, offset, split_under_lookup, split_under_portal, write_after_split, replay_after_split):
+        for case in (common_term, groups, locking_cursor, offset, split_under_lookup, split_under_portal, write_after_split, replay_after_split):
             if case.__name__ in sys.argv[1:] or len(sys.argv) == 1:
                 with contextlib.closing(Wire(cluster.port, timeout=120)) as w:
                     case(cluster, w)

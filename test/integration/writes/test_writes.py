@@ -8,7 +8,7 @@ Needs root: PostgreSQL runs as user postgres.
     test_writes.py [--servers SHERD_PORT,POSTGRES_PORT] [--seed N] [--count N] [case ...]
 
 --servers: servers that run already; their databases fast and plain are lost. Cases: scripts, random, bulk, cascades, split,
-row_order, many_moves."""
+row_order, changed_under_cursor, queue, many_moves."""
 import argparse
 import contextlib
 import pathlib
@@ -94,6 +94,39 @@ def row_order(trio, _):
             w.until(b"Z")
             w.fetch(b"p", 3)
         trio.same("SELECT currval('invoice_id_seq'); COMMIT; SELECT count(*) FROM log")
+    rows = []
+    for w in trio.all:
+        w.rows("CREATE TABLE task (id int PRIMARY KEY); INSERT INTO task VALUES (1), (2), (3)")
+        w.rows("BEGIN")
+        w.send(*w.statement("SELECT id FROM task ORDER BY id FOR UPDATE", portal=b"p", rows=1), (b"S", b""))
+        w.until(b"Z")
+        w.rows("DELETE FROM task WHERE id = 2")
+        rows.append(w.fetch(b"p", 1))
+        w.rows("COMMIT")
+    assert rows == [([("3",)], True)] * 3, rows
+
+
+def changed_under_cursor(trio, _):
+    """PostgreSQL refuses this. In sherd the cursor goes on, and still calls its function only for the rows that are fetched."""
+    w = trio.fast
+    w.rows("CREATE TABLE many AS SELECT generate_series(1, 2500) AS n; CREATE TABLE log (n int);"
+           "CREATE FUNCTION note(i int) RETURNS int LANGUAGE sql AS 'INSERT INTO log VALUES (i) RETURNING n'")
+    rows = w.rows("BEGIN; DECLARE c CURSOR FOR SELECT n FROM many WHERE note(n) % 1100 = 1; FETCH c; DROP TABLE many;"
+                  "SELECT count(*) FROM log; FETCH c; SELECT count(*) FROM log; COMMIT")
+    assert rows == [("1",), ("1",), ("1101",), ("1101",)], rows
+
+
+def queue(trio, _):
+    """Two workers take one job each through a cursor, which locks no row that it has not fetched."""
+    trio.same("CREATE TABLE job (id int PRIMARY KEY, is_done bool); INSERT INTO job SELECT n, false FROM generate_series(1, 5) n")
+    with contextlib.closing(Wire(trio.sherd_port, database="fast", timeout=120)) as other:
+        for number, w in enumerate((trio.fast, other), 1):
+            taken = w.rows("BEGIN ISOLATION LEVEL READ COMMITTED;"
+                           "DECLARE c CURSOR FOR SELECT id FROM job WHERE NOT is_done ORDER BY id FOR UPDATE SKIP LOCKED;"
+                           "FETCH c; UPDATE job SET is_done = true WHERE CURRENT OF c")
+            assert taken == [(str(number),)], taken
+        for w in (trio.fast, other):
+            w.rows("COMMIT")
 
 
 def many_moves(trio, _):
@@ -286,7 +319,7 @@ def split(trio, _):
 
 def main():
     cases = {"scripts": scripts, "random": random_statements, "bulk": bulk, "cascades": cascades, "split": split,
-             "row_order": row_order, "many_moves": many_moves}
+             "row_order": row_order, "changed_under_cursor": changed_under_cursor, "queue": queue, "many_moves": many_moves}
     parser = argparse.ArgumentParser()
     parser.add_argument("--servers")
     parser.add_argument("--seed", type=int, default=1)

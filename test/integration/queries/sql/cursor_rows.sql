@@ -33,6 +33,11 @@ begin; declare c cursor for select id from p order by id for update; fetch c; de
 begin; declare c cursor for select id from t order by id for update; fetch c; savepoint a; delete from t where id = 2; rollback to a; fetch c; rollback
 begin isolation level read committed; declare c cursor for select * from t order by id for update skip locked; fetch c; delete from t where id = 2; fetch c; rollback
 do $$ declare c cursor for select id from t where id < 4 order by id for update; begin for r in c loop delete from t where id = r.id + 1; update t set v = 'seen' where current of c; insert into base values (r.id + 100); end loop; end $$; select id from base order by id
+create table task(id int primary key, rank int, tags int[]); create index on task (rank); create index on task using gin (tags); insert into task select i, -i, '{1}' from generate_series(1, 40) i; set enable_seqscan = off
+begin; declare c cursor for select id from task order by rank for update; fetch c; delete from task where id = 39; fetch c; rollback
+begin; declare c cursor for select id from task where tags @> '{1}' and id < 4 for update; fetch c; delete from task where id = 2; fetch c; rollback
+begin; declare c cursor for select id from task where id in (1, 2, 3) for update; fetch c; delete from task where id = 2; fetch c; rollback
+do $$ declare r record; n int := 0; begin for r in select * from task order by id for update loop delete from task where id = r.id + 10; n := n + 1; end loop; insert into base values (n + 200); end $$; select max(id) from base; reset enable_seqscan
 -- No function writes for a row that was not fetched.
 create table log(n int); create sequence s; create table src as select generate_series(1, 9) as n; create function note(i int) returns int language sql as 'insert into log values (i) returning n'
 begin; declare c cursor for select note(n) from src; fetch 2 c; select count(*) from log; rollback
@@ -44,4 +49,5 @@ begin; declare c cursor for select note(n) from src; fetch c; create table other
 begin; declare c scroll cursor for select note(n) from src; select count(*) from log; fetch 2 c; fetch absolute 4 c; select count(*) from log; fetch relative 2 c; select count(distinct n) from log; fetch prior c; fetch first c; select max(n) from log; fetch last c; fetch c; fetch backward 2 c; fetch backward all c; fetch all c; rollback
 begin; declare c cursor for select note(n) from src; fetch 3 c; fetch prior c; select max(n) from log; fetch 2 c; select max(n) from log; rollback
 do $$ declare c scroll cursor for select note(n) from src; x int; begin open c; fetch c into x; fetch c into x; close c; end $$; select count(*) from log
+create table many as select generate_series(1, 1500) as n; truncate log; begin; declare c cursor for select note(n) from many; fetch c; create table another(); select count(*) from log; move 1200 c; fetch c; select count(*) from log; rollback
 begin; declare h scroll cursor with hold for select note(n) from src; fetch 2 h; commit; fetch 2 h; fetch first h; fetch last h; close h

@@ -23,6 +23,11 @@ delete from t where id > 3 returning id, nextval('s'), currval('s')
 with u as (update t set a = nextval('s'), b = currval('s') returning *) select * from u
 merge into t using src on t.id = src.n when matched then update set b = currval('s'), a = nextval('s') when not matched then insert values (n, nextval('s'), currval('s'))
 select count(*), count(distinct a), bool_and(a = b) from t
+with i as (insert into inv(n) select n + 50 from src returning id) select id, currval('inv_id_seq') from i
+with i as (insert into inv(n) select n + 60 from src returning id) insert into t select id + 7000, currval('inv_id_seq') from i returning *
+with u as (update inv set m = nextval('z') where n between 61 and 65 returning m) select m, currval('z') from u limit 2; select currval('z')
+with d as (delete from t where id > 7000 returning *), i as (insert into t select id, nextval('z'), currval('z') from d limit 2 returning *) select id, a, b, lastval() from i
+delete from t where id > 7000 returning id
 -- Upserts
 insert into t select n + 2, nextval('s') from src on conflict (id) do update set a = excluded.a, b = currval('s') returning *, currval('s')
 insert into t select n + 5, nextval('s'), currval('s') from src on conflict do nothing returning *
