@@ -165,7 +165,8 @@ def common_term(_, w):
 
 def main():
     with Cluster(1) as cluster:
-        for case in (common_term, groups, locking_cursor, offset, split_under_lookup, split_under_portal, write_after_split, replay_after_split):
+        for case in (common_term, groups, locking_cursor, offset, split_under_lookup, split_under_portal, write_after_split,
+                     replay_after_split):
             if case.__name__ in sys.argv[1:] or len(sys.argv) == 1:
                 with contextlib.closing(Wire(cluster.port, timeout=120)) as w:
                     case(cluster, w)
