@@ -184,6 +184,7 @@ FILL(pg_prepared_statements)
         for (int i = 0; i < p->nparams; i++) {
             types[i] = prepared_param_described(p, i);
         }
+        replay_effect(x->env.session, p->name, slice_str(p->sql)); /* A replay must find the same. */
         put_copy(&m, p->name);
         put_copy(&m, p->sql);
         put_int(&m, p->prepared_us);
@@ -204,6 +205,9 @@ FILL(pg_cursors)
     for (const struct portal *p = x->env.session->portals; p != NULL; p = p->hh.next) {
         const char *text = p->prepared != NULL ? p->prepared->sql : p->declared;
         TRY(arena_reserve(m.a, text != NULL ? strlen(text) : 0));
+        if (p->name[0] != '\0') { /* A replay must find the same. */
+            replay_effect(x->env.session, p->name, slice_str(text != NULL ? text : ""));
+        }
         put_copy(&m, p->name);
         put_copy(&m, text);
         put_bool(&m, p->is_hold);

@@ -49,6 +49,7 @@ struct setting {
     struct attempt run;
     const struct deferred_mode *modes;
     int n;
+    struct replay_step *step; /* or NULL */
 };
 
 static struct status *set_modes(struct fiber *f, struct session *s,
@@ -64,7 +65,7 @@ static struct status *set_step(struct fiber *f, struct attempt *a)
 {
     const struct setting *x = CONTAINER_OF(a, struct setting, run);
     TRY(session_need_txn(a->s, false, false));
-    told_try(&a->told);
+    attempt_try(a, x->step);
     struct deferred_mark before = deferred_mark(&a->s->deferred);
     struct status *st = set_modes(f, a->s, x->modes, x->n);
     if (st != NULL) { /* what it has said does not hold */
@@ -91,9 +92,12 @@ struct status *constraints_statement(struct fiber *f, struct session *s, const v
     catalog_unref(catalog);
     x.modes = modes;
     if (st == NULL && (s->state != STATE_ONE || is_inner)) {
+        x.step = replay_constraints(s, modes, x.n);
+        s->replay.under_way = is_inner ? s->replay.under_way : x.step;
         st = again_run(f, &x.run);
-        if (st == NULL && !is_inner) { /* a replay runs the client's statement again */
-            replay_constraints(s, modes, x.n);
+        s->replay.under_way = is_inner ? s->replay.under_way : NULL;
+        if (st != NULL && x.step != NULL) {
+            replay_failed(s, x.step, st);
         }
     }
     arena_destroy(a);
@@ -103,8 +107,9 @@ struct status *constraints_statement(struct fiber *f, struct session *s, const v
 
 /* ---- in a replay ---- */
 
-struct status *constraints_again(struct fiber *f, struct session *s, const struct replay_step *x)
+struct status *constraints_again(struct fiber *f, struct session *s, struct replay_step *x)
 {
     ASSERT(x->kind == REPLAY_CONSTRAINTS);
-    return set_modes(f, s, x->modes, x->nmodes);
+    struct setting again = {{.s = s, .step = set_step}, x->deferrals, x->ndeferrals, x};
+    return again_run(f, &again.run);
 }

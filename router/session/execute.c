@@ -8,6 +8,7 @@
 
 #include "identity.h"
 #include "internal.h"
+#include "session/retry/declared.h"
 #include "session/routine/restricted.h"
 #include "session/routine/routine_frame.h"
 #include "schema/schema_txn.h"
@@ -303,6 +304,7 @@ static struct status *run_by_kind(struct fiber *f, struct session *s, struct sli
         return execute_failed_block();
     }
     TRY(session_is_restricted(s) ? restricted_check_statement(p, i) : NULL);
+    TRY(declared_statement(s, p, i));
     const PgQuery__Node *n = parsed_node(p, i);
     switch (parsed_kind(p, i)) {
     case STMT_QUERY:

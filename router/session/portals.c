@@ -14,8 +14,8 @@
  * transaction writes later: it reads in a view (V2). Rows FOR UPDATE and SHARE are locked when they
  * are fetched, and left out if the transaction has written them since, as in PostgreSQL. Without a
  * view, which needs cluster version 5, the rows that are left are read into memory before a write
- * (portals_settle_for_write). A replay opens a portal anew in its place and reads up to where the
- * client stands.
+ * (portals_settle_for_write). A replay opens a portal anew, and repeats its fetches
+ * (retry/replay_cursors.h).
  */
 #include "session_internal.h"
 
@@ -23,6 +23,7 @@
 #include "exec/exec.h"
 #include "exec/write/row_trail.h"
 #include "plan/effects.h"
+#include "session/retry/replay_cursors.h"
 #include "session/routine/procedure.h"
 
 #include "custom_plan.h"
@@ -293,6 +294,7 @@ static struct status *end_transaction(struct fiber *f, struct portal *p)
 /* No more rows: what belongs to the statement beside them. */
 static struct status *finish(struct fiber *f, struct portal *p)
 {
+    TRY(force_point(p->run.s, !p->run.is_inner));
     op_close(p->op);
     p->op = NULL;
     if (p->run.is_alone) {
@@ -332,7 +334,7 @@ static struct status *session_portal_check(struct fiber *f, struct portal *p)
         p->step = replay_plan(s, p->plan, p->params, p->nparams, p->now_us);
         p->run.told.is_kept = p->step != NULL;
         if (p->is_in_pieces && p->step != NULL) {
-            p->step->portal = p;
+            replay_cursor_opens(s, p);
         } else {
             s->replay.under_way = p->step;
         }
@@ -423,7 +425,6 @@ static void note_end(struct portal *p, const struct status *st)
     if (x == NULL) {
         return;
     }
-    x->portal = NULL;
     x->rows = -1;
     x->result = p->run.told.digest;
     if (!p->is_in_pieces) {
@@ -459,7 +460,7 @@ struct status *portal_run(struct fiber *f, struct portal *p, int64_t max_rows, s
         metric_add(s->router->m_statements, 1);
         p->now_us = s->inner.now_us != 0 ? s->inner.now_us : session_wall_us(s);
         max_rows = plan_procedure(p->plan) != NULL ? -1 : max_rows;
-        p->is_in_pieces = max_rows >= 0;
+        p->is_in_pieces = p->run.is_in_pieces = max_rows >= 0;
         p->run.is_alone = s->state == STATE_ONE && !p->is_in_pieces && s->inner.depth == 0;
         /* Not where more is read or written than the plan's operators know of. */
         p->run.is_implicit = p->run.is_alone && !plan_notifies(p->plan) &&
@@ -470,6 +471,7 @@ struct status *portal_run(struct fiber *f, struct portal *p, int64_t max_rows, s
             1U << AGAIN_SAME_TXN | 1U << AGAIN_NEW_TXN | (p->replan != NULL ? 1U << AGAIN_PLAN : 0);
     }
     p->left = max_rows >= 0 ? max_rows : INT64_MAX;
+    replay_cursor_moves(s, p);
     struct status *st = again_run(f, &p->run);
     if (st == NULL && p->procedure != NULL && p->procedure->suspended != NULL) {
         struct batch *row = NULL;
@@ -490,8 +492,6 @@ struct status *portal_run(struct fiber *f, struct portal *p, int64_t max_rows, s
     }
     if (st != NULL || p->state == PORTAL_DONE) {
         note_end(p, st);
-    } else if (p->step != NULL) {
-        p->step->result = p->run.told.digest;
     }
     return st;
 }
@@ -560,7 +560,10 @@ struct status *portal_spool(struct fiber *f, struct portal *p)
         return NULL;
     }
     again_use_cursor(p->run.s, p);
-    p->is_spooled = true; /* a replay does it too */
+    replay_cursor_moves(p->run.s, p);
+    if (p->step != NULL) {
+        p->step->spools = true;
+    }
     struct spooling x = {.run = {.s = p->run.s, .step = spool_step, .rungs = 1U << AGAIN_REPLAY},
                          .portal = p};
     return again_run(f, &x.run);
@@ -611,48 +614,66 @@ struct status *portals_settle_for_write(struct fiber *f, struct session *s)
 
 /* ---- running again for a replay: nobody gets the rows, their digest tells ---- */
 
-/* A portal that is being read: as far as the client has read it. */
-static struct status *portal_reopen(struct fiber *f, struct portal *p)
+static struct status *read_to(struct fiber *f, struct portal *p, struct replay_step *x)
 {
-    spool_deinit(&p->spool);
-    p->run.told.rows = p->run.told.sent = 0;
-    TRY(portal_open(f, p));
-    for (int64_t left = p->read; left > 0;) {
+    while (x->rows < 0 || p->read < x->rows) {
         struct batch b;
         bool is_end;
-        TRY(next_rows(f, p, left, &b, &is_end));
+        TRY(next_rows(f, p, x->rows < 0 ? INT64_MAX : x->rows - p->read, &b, &is_end));
         if (is_end) {
-            return replay_differs();
+            p->row.values = NULL;
+            p->state = PORTAL_DONE;
+            op_close(p->op);
+            p->op = NULL;
+            return x->rows < 0 ? NULL : replay_differs();
         }
-        left -= b.nrows;
+        p->read += b.nrows;
         plan_take_keys(p->plan, &b, &p->row);
         TRY(told_rows(f, &p->run.told, NULL, &b));
     }
-    return p->is_spooled ? spool_rest(f, p) : NULL;
+    return x->spools ? spool_rest(f, p) : NULL;
+}
+
+struct status *portal_read_again(struct fiber *f, struct portal *p, struct replay_step *x)
+{
+    struct session *s = p->run.s;
+    struct replay_step *newest = p->step;
+    int64_t now_us = s->inner.now_us;
+    struct status *st = NULL;
+    s->inner.now_us = p->now_us;
+    p->step = x;
+    p->is_running = true;
+    if (x->kind == REPLAY_PLAN) {
+        spool_deinit(&p->spool);
+        p->run.told.rows = p->run.told.sent = 0;
+        p->read = 0;
+        p->row.values = NULL;
+        st = portal_open(f, p);
+    }
+    st = st == NULL ? read_to(f, p, x) : st;
+    p->is_running = false;
+    p->step = newest;
+    s->inner.now_us = now_us;
+    x->result = p->run.told.digest;
+    if (st == NULL && x->rows < 0) {
+        execute_digest(&x->result, p->plan, p->exec.rows_affected);
+    }
+    return st;
 }
 
 struct status *portal_replay(struct fiber *f, struct session *s, struct replay_step *x)
 {
-    if (x->portal != NULL) {
-        struct status *st = portal_reopen(f, x->portal);
-        x->result = x->portal->run.told.digest;
-        return st;
-    }
     struct portal p;
     portal_init(&p, s, plan_ref(x->plan), x->params, x->nparams);
     p.step = x;
     p.now_us = x->now_us;
     p.is_checked = true;
-    p.is_in_pieces = x->rows >= 0;
-    p.left = x->rows >= 0 ? x->rows : INT64_MAX;
+    p.left = INT64_MAX;
     p.run.told.is_kept = true;
     p.run.rungs = 1U << AGAIN_SAME_TXN;
     struct status *st = again_run(f, &p.run);
-    if (st == NULL && p.left > 0 && x->rows >= 0) {
-        st = replay_differs();
-    }
     x->result = p.run.told.digest;
-    if (st == NULL && x->rows < 0) {
+    if (st == NULL) {
         execute_digest(&x->result, x->plan, p.exec.rows_affected);
     }
     portal_deinit(&p);
@@ -686,11 +707,7 @@ void portal_free(struct session *s, struct portal *p)
     if (p->is_active) {
         return;
     }
-    if (p->step != NULL) { /* it is read no further: its step has to stand without it */
-        p->step->portal = NULL;
-        p->step->rows = p->read;
-        p->step->result = p->run.told.digest;
-    }
+    replay_cursor_closes(s, p);
     prepared_unref(p->prepared);
     portal_deinit(p);
     arena_destroy(p->arena); /* the portal itself lies in it */

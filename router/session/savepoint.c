@@ -9,6 +9,11 @@
 
 /* ---- points ---- */
 
+static struct digest effects_so_far(const struct session *s)
+{
+    return s->replay.drawing != NULL ? s->replay.drawing->effects : (struct digest){0};
+}
+
 struct status *point_take(struct session *s, struct session_savepoint *out)
 {
     TRY(session_need_txn(s, false, false));
@@ -19,6 +24,7 @@ struct status *point_take(struct session *s, struct session_savepoint *out)
                                       .advisory = s->advisory.undo_count,
                                       .was_read_only = settings_modes(s).read_only,
                                       .notify = s->notify.now,
+                                      .effects = effects_so_far(s),
                                       .deferred = deferred_mark(&s->deferred)};
     descriptors_savepoint(&s->descriptors, out->command);
     return NULL;
@@ -26,6 +32,10 @@ struct status *point_take(struct session *s, struct session_savepoint *out)
 
 void point_restore(struct fiber *f, struct session *s, const struct session_savepoint *point)
 {
+    struct digest effects = effects_so_far(s);
+    if (!digest_eq(&effects, &point->effects)) { /* A replay has to undo the same ones. */
+        replay_effect(s, "undo", slice_make(&point->effects, sizeof(point->effects)));
+    }
     deferred_return(&s->deferred, point->deferred);
     descriptors_return(&s->descriptors, point->command);
     if (s->schema != NULL) {
@@ -97,11 +107,13 @@ struct status *savepoint_take_again(struct session *s, struct replay_step *x)
     TRY(session_need_txn(s, false, false));
     x->command = txn_savepoint(s->txn);
     x->deferred = deferred_mark(&s->deferred);
+    x->advisory = s->advisory.undo_count;
     descriptors_savepoint(&s->descriptors, x->command);
     for (int i = 0; i < s->savepoint_count; i++) {
         if (s->savepoints[i].id == x->savepoint) {
             s->savepoints[i].command = x->command;
             s->savepoints[i].deferred = x->deferred;
+            s->savepoints[i].advisory = x->advisory;
         }
     }
     return NULL;
@@ -117,5 +129,6 @@ struct status *savepoint_return_again(struct fiber *f, struct session *s,
     TRY(txn_rollback_to(f, s->txn, taken->command));
     descriptors_return(&s->descriptors, taken->command);
     deferred_return(&s->deferred, taken->deferred);
+    advisory_undo_to(f, s, taken->advisory);
     return NULL;
 }

@@ -314,6 +314,9 @@ void session_notice(struct session *s, struct status *st, const char *severity)
     if (is_wanted && status_consume(write_buffer_send(s->deferred.buffer))) {
         is_wanted = false; /* the statement has failed at an earlier row, and will report that */
     }
+    if (is_wanted) {
+        replay_notice(s, st, severity);
+    }
     if (is_wanted && s->sink != NULL && s->sink->notice != NULL && !s->replay.is_running) {
         notices_add(s, st, severity);
         return;
@@ -407,11 +410,13 @@ static void resolve_search_path(struct session *s, struct catalog *c)
 
 static struct status *system_rows(struct fiber *f, struct exec *x, struct system_rows *rows)
 {
+    force_exempt(x->env.session); /* Many of them show what goes on in the cluster. */
     return session_hooks(x->env.session)->system_rows(f, x, rows);
 }
 
 static void note_unrepeatable(struct session *s)
 {
+    force_exempt(s);
     if (s->txn != NULL) {
         txn_may_not_repeat(s->txn);
     }
@@ -528,7 +533,7 @@ struct status *session_need_txn(struct session *s, bool is_single_statement, boo
     if (!session_in_block(s)) { /* of a block: BEGIN's */
         if (s->txn_since_ns == 0) {
             txn_clock_starts(s);
-        } else { /* it is run again */
+        } else if (!s->replay.is_running) { /* a statement that is alone is run again */
             s->txn_now_us = session_wall_us(s);
         }
     }
@@ -557,6 +562,7 @@ static void txn_is_over(struct session *s, bool committed)
     s->txn_since_ns = 0;
     s->txn_now_us = 0;
     s->txn_number = 0;
+    s->has_txn_number = false;
     replay_clear(s);
     admission_leave(s->router->admission, &s->ticket, committed);
     settings_txn_end(s, committed);
@@ -583,10 +589,10 @@ void session_drop_txn(struct fiber *f, struct session *s)
 static struct status *commit_step(struct fiber *f, struct attempt *a)
 {
     struct session *s = a->s;
-    told_try(&a->told); /* deferred triggers may send notices */
     struct status *broken = session_judge(f, s, JUDGE_COMMIT);
     session_finish_error(s, broken);
     TRY(broken);
+    TRY(notices_check(s));
     TRY(temporary_before_commit(f, s));
     struct txn *t = s->txn;
     struct schema_txn *x = s->schema;
@@ -609,7 +615,7 @@ static struct status *commit_step(struct fiber *f, struct attempt *a)
 
 static struct status *commit(struct fiber *f, struct session *s)
 {
-    struct attempt a = {.s = s, .step = commit_step, .rungs = 1U << AGAIN_REPLAY};
+    struct attempt a = {.s = s, .step = commit_step, .rungs = 1U << AGAIN_REPLAY, .is_commit = true};
     if (s->txn == NULL) {
         return NULL;
     }
@@ -752,6 +758,8 @@ struct status *session_apply_modes(struct session *s, size_t n, void *options)
             TRY(apply_mode(s, o[i]->def_elem, &s->modes));
         }
     }
+    uint8_t modes[] = {(uint8_t)s->modes.isolation, s->modes.read_only, s->modes.deferrable};
+    replay_effect(s, "modes", slice_make(modes, sizeof(modes)));
     return NULL;
 }
 

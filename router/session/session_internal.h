@@ -7,6 +7,8 @@
 #define ROUTER_SESSION_SESSION_INTERNAL_H
 
 #include "session/retry/admission.h"
+#include "session/retry/force.h"
+#include "session/retry/restore.h"
 #include "session/functions/advisory.h"
 #include "hooks.h"
 #include "session/routine/notices.h"
@@ -37,7 +39,7 @@ struct session_setting {
     char *kept;     /* what it is after a commit: `value`, but for SET LOCAL */
     char *start;    /* what the connection asked for */
     bool is_stored; /* or what ALTER SYSTEM, DATABASE or ROLE did */
-    bool is_absent; /* during a replay: it did not exist yet at the step that runs */
+    bool is_absent; /* It does not exist (yet) for the try or the replay step that runs. */
     UT_hash_handle hh;
 };
 
@@ -71,6 +73,18 @@ struct prepared {
     UT_hash_handle hh;
 };
 
+struct session_modes { /* of a transaction: BEGIN, SET TRANSACTION, the defaults */
+    enum txn_isolation isolation;
+    bool is_uncommitted; /* the level was given as READ UNCOMMITTED, and is shown so */
+    bool read_only, deferrable;
+    bool is_level_chosen; /* by the client or for its role or database, and not sherd's default */
+};
+
+struct saved_modes { /* what SET TRANSACTION reads and changes */
+    struct session_modes modes;
+    bool has_modes, block_has_query;
+};
+
 /* ---- what a transaction has run so far (replay.c) ---- */
 
 struct digest { /* of what was sent */
@@ -83,7 +97,12 @@ enum replay_kind {
     REPLAY_CALL,
     REPLAY_SAVEPOINT,
     REPLAY_ROLLBACK_TO,
-    REPLAY_CONSTRAINTS
+    REPLAY_CONSTRAINTS,
+    REPLAY_FETCH,
+    /* These happen between statements, as in the arguments of EXECUTE. */
+    REPLAY_SET_CURRVAL,
+    REPLAY_READ_CURRVAL,
+    REPLAY_FORGET_CURRVALS
 };
 
 struct replay_drawn {
@@ -105,20 +124,28 @@ struct replay_step {
     int nparams;
     int64_t now_us;             /* statement_timestamp() */
     struct digest result;       /* rows, then the tag or the error */
-    int64_t rows;               /* of a portal: how many were read; -1 = all */
-    struct portal *portal;      /* being read: a replay opens it anew */
+    struct replay_cursor *cursor; /* of a portal that is read in pieces; or NULL */
+    int64_t rows;               /* where that cursor stands after the step; -1: it has ended */
+    bool spools;                /* and the rest of its rows went to a spool */
+    bool has_listener;          /* Its notices went to the client. */
+    struct arena *arena;        /* for what it keeps */
+    struct saved_modes modes;   /* under which it ran */
+    struct sql_random *random;  /* at its begin, unless the step before has left it so; or NULL */
+    const char *text;           /* what current_query() has said; or NULL */
+    struct replay_drawn currval;
     struct replay_drawn *drawn; /* nextval() in order */
     int drawn_count, drawn_cap;
     const struct settings_image *settings; /* under which it ran */
-    struct digest effects; /* on the session: settings, notifications, session-level locks */
+    struct digest effects; /* its notices, and what it did to COMPARED state (declared.c) */
     struct slice sql;      /* CALL */
     uint64_t savepoint;    /* session_savepoint.id */
     uint64_t command;      /* SAVEPOINT: its number in the transaction that runs now */
     uint64_t snapshot; /* READ COMMITTED: the statement's; 0 = not known */
     struct replay_copy *copy;
     struct deferred_mark deferred;     /* SAVEPOINT */
-    const struct deferred_mode *modes; /* CONSTRAINTS */
-    int nmodes;
+    int advisory;                      /* SAVEPOINT */
+    const struct deferred_mode *deferrals; /* CONSTRAINTS */
+    int ndeferrals;
 };
 
 struct replay {
@@ -136,6 +163,10 @@ struct replay {
     struct replay_step *under_way; /* the statement that runs for the client now */
     struct replay_step *drawing;   /* the one that nextval() and other effects belong to */
     int drawn_at;
+    bool may_differ;               /* It has used the clock or the like: see force_exempt(). */
+    struct restore_point start;    /* before the first step */
+    struct sql_random random;      /* as the last step has left it */
+    struct replay_cursor *cursors; /* that are open */
 };
 
 /* ---- what the client has been told (told.c) ---- */
@@ -148,8 +179,6 @@ struct told {
     bool is_kept;           /* rows are digested: a replay may come */
     bool has_sent;          /* a row, or the begin of a COPY: only a replay can follow */
     bool is_different;      /* run again, it gave other rows than were sent */
-    uint64_t *notices;      /* hashes of those that were sent */
-    int notice_count, notice_at;
 };
 
 /* ---- what is run again (again.c) ---- */
@@ -169,10 +198,13 @@ struct attempt_start { /* the session before the first try: what a retry goes ba
     struct notify_marks notify;
     uint64_t inner_count; /* session_inner.count */
     uint64_t portals;     /* session.portal_serial */
-    uint64_t notices;     /* held_notices.count */
+    uint64_t rows;        /* told.rows */
+    struct notices_mark notices;
     const struct inner_context *context;
-    /* Of an inner statement, whose call counts these: */
-    int notice_at, drawn_at;
+    struct restore_point point;
+    struct saved_modes modes;
+    /* Of an inner statement or a fetch, which is only a part of its step: */
+    int drawn_at;
     struct digest effects;
     uint64_t advisory_takes;
 };
@@ -205,6 +237,8 @@ struct attempt { /* of anything that the session runs */
     bool is_alone;         /* it is all that its transaction has, and commits it */
     bool is_implicit;      /* and its calls may carry the commit */
     bool is_schema_change; /* others need longer: no second try at once */
+    bool is_commit;
+    bool is_in_pieces;     /* it is one fetch of a portal */
     bool has_begun;        /* the transaction has marked where its undo begins */
     bool is_inner;         /* it runs inside another statement */
     bool has_entered;      /* and the transaction knows that: txn_inner_begin() */
@@ -267,7 +301,6 @@ struct portal {
     const char *declared;  /* that statement */
     bool is_scroll, is_hold, is_binary;
     struct spool passed; /* of a cursor that may still become SCROLL: all rows so far */
-    bool is_spooled;     /* what was left is in the spool, or will be after a replay */
     bool is_held;        /* WITH HOLD, its transaction has committed */
     struct spool spool;  /* what is not read from op: from the beginning if SCROLL, else the rest */
     int64_t at; /* rows of the spool that were read; SCROLL: the row it stands on, from 1 */
@@ -286,6 +319,7 @@ struct session_savepoint { /* a mark in everything that a transaction can undo: 
     uint64_t portals; /* serial of the newest portal before it */
     int advisory;     /* locks of the transaction that came before it */
     bool was_read_only;
+    struct digest effects; /* of the running replay step */
     struct notify_marks notify;
     struct deferred_mark deferred;
 };
@@ -318,13 +352,6 @@ void session_move(struct session *s, enum session_move m);
 /* In a block it changes nothing. */
 void session_statement_comes(struct session *s, enum session_move m);
 
-struct session_modes { /* of a transaction: BEGIN, SET TRANSACTION, the defaults */
-    enum txn_isolation isolation;
-    bool is_uncommitted; /* the level was given as READ UNCOMMITTED, and is shown so */
-    bool read_only, deferrable;
-    bool is_level_chosen; /* by the client or for its role or database, and not sherd's default */
-};
-
 enum reserve_reads { RESERVE_AUTO, RESERVE_ON, RESERVE_OFF }; /* sherd.reserve_reads */
 
 enum notices { NOTICES_ALL, NOTICES_WARNINGS, NOTICES_NONE };
@@ -333,6 +360,7 @@ struct session_values { /* settings that each statement looks at, as they are me
     bool is_known;      /* else they are to be read again */
     bool auto_retry, is_past, is_replica, avoids_scans, plain_writes, avoids_inlining;
     bool avoids_pushdown, avoids_indexes, avoids_plan_cache, avoids_batches, is_postgres_17;
+    bool force_retry, force_replay;
     uint64_t staleness_ms;         /* sherd.read_staleness */
     enum reserve_reads reserve_reads;
     enum notices notices;          /* client_min_messages */
@@ -343,9 +371,11 @@ struct session_values { /* settings that each statement looks at, as they are me
         idle_in_transaction_ms;
 };
 
-struct session_sequence { /* currval() */
+struct session_sequence { /* currval(): restore.c */
     uint64_t id;
     int64_t value;
+    bool is_defined;
+    uint64_t noted_in; /* the serial of the newest restore point when it last changed */
     UT_hash_handle hh;
 };
 
@@ -375,6 +405,7 @@ struct session_activity { /* for observe/ */
     char query[1024]; /* how it begins */
 };
 
+/* Each field needs a line in retry/declared.c, which says what a retry or a replay does with it. */
 struct session {
     struct seat *seat;
     struct list link;
@@ -434,6 +465,7 @@ struct session {
     bool block_has_query;       /* SET TRANSACTION must come before any query */
     int64_t txn_now_us;         /* now(): of its first message; 0 = none came yet */
     uint64_t txn_number;        /* txid_current(); 0 = nobody has asked yet */
+    bool has_txn_number;        /* somebody has asked in this run of the transaction */
     uint64_t txn_since_ns;      /* 0 = no transaction: for transaction_timeout */
     struct session_savepoint *savepoints;
     int savepoint_count;
@@ -442,6 +474,8 @@ struct session {
     struct routine_frame *frame; /* of the innermost running routine; or NULL */
     const struct seal *seal;     /* of a private session (sealed.h); or NULL */
     struct replay replay;
+    uint64_t restore_serial; /* of the newest restore point */
+    struct forced_conflicts forced;
     struct admission_ticket ticket;
 
     struct fiber *running;       /* what a cancel ends */
@@ -465,6 +499,18 @@ struct session {
 static inline const struct session_hooks *session_hooks(const struct session *s)
 {
     return s->router->session_hooks;
+}
+
+static inline struct saved_modes modes_save(const struct session *s)
+{
+    return (struct saved_modes){s->modes, s->has_modes, s->block_has_query};
+}
+
+static inline void modes_restore(struct session *s, const struct saved_modes *saved)
+{
+    s->modes = saved->modes;
+    s->has_modes = saved->has_modes;
+    s->block_has_query = saved->block_has_query;
 }
 
 void session_work_init(struct session *s); /* work.c */
@@ -586,8 +632,6 @@ struct status *show_statement(struct fiber *f, struct session *s, const void *no
                               struct sink *sink) STATUS_MUST_CHECK;
 
 /* ---- functions.c ---- */
-/* currval() and lastval() know nothing any more. */
-void session_forget_sequences(struct session *s);
 extern const struct type_names session_names; /* ctx: the session */
 
 /* ---- user_types.c: struct type_names for users' types ---- */
@@ -636,9 +680,8 @@ struct status *told_rows(struct fiber *f, struct told *t, struct sink *sink,
                          const struct batch *b) STATUS_MUST_CHECK;
 /* The try has given all: fewer rows than were sent are others. */
 struct status *told_end(struct told *t) STATUS_MUST_CHECK;
-/* False: an earlier try has sent it. */
-bool told_notice(struct told *t, const struct status *st);
-void told_deinit(struct told *t);
+void digest_status(struct digest *d, const struct status *st);
+void digest_notice(struct digest *d, const struct status *st, const char *severity);
 void digest_row(struct digest *d, const struct batch *b, int row);
 void digest_text(struct digest *d, const char *text);
 void digest_bytes(struct digest *d, struct slice bytes);
@@ -652,6 +695,10 @@ struct status *attempt_begin(struct fiber *f, struct attempt *a, const struct pl
                              bool read_only, struct replay_step *step) STATUS_MUST_CHECK;
 /* The part of attempt_begin() that needs no transaction. */
 void attempt_try(struct attempt *a, struct replay_step *step);
+/* The client's running statement. There must be one. */
+struct attempt *again_outermost(const struct session *s);
+/* Whether a rung above `after` would resolve a conflict that was only made up (force.h). */
+bool again_is_certain(const struct attempt *a, enum again after);
 /* Neither the client's statement that runs now nor its transaction may run again. */
 void again_forbid(struct session *s);
 /* Before a cursor is moved or closed, which no retry can take back. */
@@ -735,12 +782,19 @@ void portals_rollback_to(struct session *s, uint64_t serial);
 /* Runs a step again without telling; leaves what it gives in x->result. */
 struct status *portal_replay(struct fiber *f, struct session *s,
                              struct replay_step *x) STATUS_MUST_CHECK;
+/* The same for a step of a portal that is read in pieces. */
+struct status *portal_read_again(struct fiber *f, struct portal *p,
+                                 struct replay_step *x) STATUS_MUST_CHECK;
 
 /* ---- replay.c ---- */
 #define IDLE_ARENA_BYTES 65536
 /* Keeps a statement that is about to run. NULL: not kept, the transaction is not replayed. */
 struct replay_step *replay_plan(struct session *s, struct plan *plan, const struct datum *params,
                                 int nparams, int64_t now_us);
+/* The same for a fetch. It continues the portal's previous step if nothing has come between. */
+struct replay_step *replay_fetch(struct session *s, struct replay_step *previous);
+/* The same for a use of currval() that belongs to no statement's step. */
+void replay_currval(struct session *s, enum replay_kind kind, uint64_t sequence, int64_t value);
 /* The same for a COPY FROM. Its data is added as it comes; false: too much, it is not kept. */
 struct replay_step *replay_copy(struct session *s, struct slice sql, int64_t now_us);
 bool replay_copy_data(struct session *s, struct replay_step *x, struct slice piece);
@@ -750,8 +804,11 @@ struct replay_step *replay_call(struct session *s, struct slice sql, int64_t now
 void replay_keep_settings(struct session *s);
 /* The running step does something to the session that a replay must do in the same way. */
 void replay_effect(struct session *s, const char *kind, struct slice what);
+void replay_notice(struct session *s, const struct status *st, const char *severity);
+/* For current_query(): keeps the text in the running step, and gives it back in a replay. */
+struct status *replay_statement_text(struct session *s, struct slice *io_text) STATUS_MUST_CHECK;
 void replay_savepoint(struct session *s, enum replay_kind kind, uint64_t id);
-void replay_constraints(struct session *s, const struct deferred_mode *modes, int n);
+struct replay_step *replay_constraints(struct session *s, const struct deferred_mode *modes, int n);
 /* The statement ended with st, which the client hears. */
 void replay_failed(struct session *s, struct replay_step *x, const struct status *st);
 void replay_give_up(struct session *s);
@@ -764,8 +821,13 @@ void replay_note_snapshot(struct session *s, struct replay_step *x);
 void replay_use_snapshot(struct session *s, struct replay_step *x);
 /* nextval(): before each run of a step; then values drawn before come again. x NULL: not kept. */
 void replay_rewind(struct session *s, struct replay_step *x);
+void replay_statement_ends(struct session *s);
+void replay_forget_drawn(struct session *s); /* those that this run has not come to yet */
 bool replay_draw(struct session *s, uint64_t sequence, int64_t *out);
 void replay_drawn(struct session *s, uint64_t sequence, int64_t value);
+bool replay_is_possible(struct session *s, const struct status *cause);
+/* It is possible, and gives the same unless another session has changed something. */
+bool replay_is_certain(struct session *s);
 /* Before replay_run(), if it is known of the transaction, which is gone, that it was lost. */
 void replay_lost(struct session *s, enum txn_isolation isolation, uint64_t snapshot);
 /* After a conflict: rolls back and runs all kept steps but the one under way again. NULL: the new
@@ -783,7 +845,7 @@ struct status *constraints_statement(struct fiber *f, struct session *s, const v
                                      struct sink *sink) STATUS_MUST_CHECK;
 /* SET CONSTRAINTS, in a replay. */
 struct status *constraints_again(struct fiber *f, struct session *s,
-                                 const struct replay_step *x) STATUS_MUST_CHECK;
+                                 struct replay_step *x) STATUS_MUST_CHECK;
 
 /* ---- temporary.c ---- */
 /* Drops its temporary tables. */

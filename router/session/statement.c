@@ -97,7 +97,7 @@ struct status *prepared_plan(struct fiber *f, struct session *s, struct prepared
     struct catalog *c = session_catalog(s);
     struct plan_env env;
     session_env(s, c, &env);
-    bool is_valid = p->plan != NULL && !env.avoids_plan_cache && plan_is_for_role(p->plan, &env) &&
+    bool is_valid = p->plan != NULL && plan_is_for_role(p->plan, &env) &&
                     plan_has_path(p->plan, env.search_path, env.search_path_count) &&
                     plan_is_valid(p->plan, c) && plan_is_for(p->plan, &s->io) &&
                     plan_stats_are_current(s->router, p->plan);
@@ -358,6 +358,10 @@ struct status *execute_prepared(struct fiber *f, struct session *s, struct parse
     struct prepared *q = session_prepared(s, slice_str(name));
     if (q == NULL) {
         return status_sql(NOT_FOUND, "26000", "prepared statement \"%s\" does not exist", name);
+    }
+    if (s->inner.depth > 0) { /* By a replay, the name may stand for another statement. */
+        replay_effect(s, "execute", slice_make(q->sql, q->sql_len));
+        s->replay.may_differ = true;
     }
     TRY(prepared_plan(f, s, q));
     if (q->plan == NULL) {

@@ -21,6 +21,7 @@ void temporary_forget(struct session *s)
 {
     if (s->temp_schema != 0) {
         temporary_drop(s->router, s->temp_schema);
+        replay_give_up(s);
     }
     s->temp_schema = 0;
     s->has_on_commit = false;

@@ -19,3 +19,5 @@ sherd_add_test(layers_can_fail COMMAND ${PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/che
 sherd_add_test(globals COMMAND ${PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/check_globals.py ${CMAKE_SOURCE_DIR} ${CMAKE_BINARY_DIR}
   NEEDS sherdd TIMEOUT 120 LABELS tidy)
 sherd_add_test(globals_can_fail COMMAND ${PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/check_globals.py --self-test TIMEOUT 60 LABELS tidy)
+sherd_add_test(session_state COMMAND ${PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/check_session_state.py ${CMAKE_SOURCE_DIR} TIMEOUT 60 LABELS tidy)
+sherd_add_test(session_state_can_fail COMMAND ${PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/check_session_state.py --self-test TIMEOUT 60 LABELS tidy)

@@ -9,8 +9,11 @@
  * it is not known what the leader has (a lost answer, another leader) the next request is a claim of
  * all that there is (A3).
  *
- * The statement may run again (again.c), the locks that it has taken stay: its next try finds them.
- * A replay of a transaction takes nothing twice either: what it asks for is there.
+ * Before a second run (again.c, replay.c) the counts are put back, but the leader keeps the locks that
+ * the first run has taken, so the second one finds them. Two cases count a lock that the leader does
+ * not have. A replay does not wait for a lock that the first run has released by a rollback. And a
+ * retry repeats an unlock that has reached the leader, which is allowed only if the statement had not
+ * read or written anything under the lock.
  */
 #include "advisory.h"
 
@@ -57,7 +60,12 @@ static Sherd__V1__AdvisoryLock *pb_lock(struct arena *a, const struct session *s
 
 static bool has(const struct advisory_hold *h, int mode)
 {
-    return h != NULL && (h->session[mode] > 0 || h->txn[mode] > 0);
+    return h != NULL && h->is_granted[mode];
+}
+
+static bool is_counted(const struct advisory_hold *h, int mode)
+{
+    return h->session[mode] > 0 || h->txn[mode] > 0;
 }
 
 static void list_locks(const struct router *r, struct arena *a, Sherd__V1__MetaAdvisoryRequest *q)
@@ -407,9 +415,14 @@ static struct advisory_hold *find_or_make(struct session *s, const struct adviso
     return h;
 }
 
+static bool is_in_use(const struct advisory_hold *h, int mode)
+{
+    return has(h, mode) || is_counted(h, mode) || h->before[mode] > 0;
+}
+
 static void drop_if_empty(struct session *s, struct advisory_hold *h)
 {
-    if (!has(h, EXCLUSIVE) && !has(h, SHARED)) {
+    if (!is_in_use(h, EXCLUSIVE) && !is_in_use(h, SHARED)) {
         HASH_DEL(s->advisory.holds, h);
         mem_free(h);
         s->router->advisory->holds--;
@@ -453,44 +466,62 @@ static struct status *obtain(struct fiber *f, struct session *s, const struct ad
     return st;
 }
 
+/* Before the counts of the session change. */
+static void note(struct session *s, struct advisory_hold *h)
+{
+    s->advisory.takes++;
+    if (s->attempt != NULL && !h->is_noted) {
+        memcpy(h->before, h->session, sizeof(h->before));
+        h->is_noted = s->advisory.has_notes = true;
+    }
+}
+
+static void note_effect(struct session *s, const struct advisory_name *name, int mode)
+{
+    replay_effect(s, mode == EXCLUSIVE ? "lock" : "share", slice_make(name, sizeof(*name)));
+}
+
+/* A lock of the session in a replay: it stands already, and is only compared. */
+static struct status *take_again(struct session *s, const struct advisory_name *name, int mode,
+                                 bool waits, bool *out_got)
+{
+    const struct advisory_hold *h = find(s, name);
+    *out_got = h != NULL && h->session[mode] > 0;
+    if (*out_got) {
+        note_effect(s, name, mode);
+    }
+    return *out_got || !waits ? NULL : replay_differs();
+}
+
 /* *out_got false: only without waits. */
 static struct status *take(struct fiber *f, struct session *s, const struct advisory_name *name,
                            int mode, bool is_txn, bool waits, bool *out_got)
 {
-    struct advisory_hold *h = find(s, name);
-    if (!is_txn) {
-        s->advisory.takes++;
-        replay_effect(s, mode == EXCLUSIVE ? "lock" : "share", slice_make(name, sizeof(*name)));
-    }
-    if (has(h, mode) && s->replay.is_running) {
-        *out_got = true; /* as the first time */
-        return NULL;
-    }
-    if (h != NULL && !is_txn && h->spare[mode] > 0) {
-        h->spare[mode]--;
-        h->taken[mode]++;
-        *out_got = true;
-        return NULL;
-    }
     if (s->replay.is_running && !is_txn) {
-        return replay_differs();
+        return take_again(s, name, mode, waits, out_got);
     }
-    *out_got = has(h, mode);
-    if (!*out_got) {
-        TRY(obtain(f, s, name, mode, waits, out_got));
+    bool is_granted = has(find(s, name), mode);
+    if (!is_granted) {
+        TRY(obtain(f, s, name, mode, waits && !s->replay.is_running, &is_granted));
     }
+    *out_got = is_granted || waits;
     if (!*out_got) {
+        force_exempt(s);
         return NULL;
     }
-    h = find_or_make(s, name);
+    struct advisory_hold *h = find_or_make(s, name);
+    h->is_granted[mode] = is_granted;
     if (s->txn != NULL) {
         txn_valid_until(s->txn, &s->router->advisory->until_ns);
     }
     if (!is_txn) {
+        note(s, h);
+        note_effect(s, name, mode);
         h->session[mode]++;
-        h->taken[mode]++;
-        s->advisory.has_taken = true;
         return NULL;
+    }
+    if (s->attempt == NULL && s->replay.first != NULL) {
+        replay_give_up(s); /* No step would take it again. */
     }
     struct session_advisory *v = &s->advisory;
     h->txn[mode]++;
@@ -509,10 +540,22 @@ struct giving { /* gathers what the leader is to have back */
     size_t count, cap;
 };
 
-static void give(struct giving *g, const struct advisory_hold *h, int mode)
+static uint64_t count_accesses(const struct session *s)
 {
-    if (has(h, mode)) {
+    const struct txn_stats *stats = s->txn != NULL ? txn_stats(s->txn) : NULL;
+    return stats != NULL ? stats->reads + stats->writes + stats->rpcs : 0;
+}
+
+/* Releases the lock if nothing needs it any more. */
+static void give(struct giving *g, struct advisory_hold *h, int mode)
+{
+    struct session *s = g->session;
+    if (!has(h, mode) || is_counted(h, mode) || h->is_kept[mode]) {
         return;
+    }
+    h->is_granted[mode] = false;
+    if (h->before[mode] > 0 && (s->txn == NULL || count_accesses(s) != s->advisory.accesses)) {
+        again_forbid(s); /* A retry would do without the lock what was done under it. */
     }
     if (g->arena == NULL) {
         g->arena = arena_create(0);
@@ -537,37 +580,63 @@ static void give_all(struct fiber *f, struct giving *g)
 
 void advisory_try(struct session *s)
 {
-    if (!s->advisory.has_taken || s->replay.is_running) {
-        return;
+    if (s->advisory.holds != NULL) {
+        s->advisory.accesses = count_accesses(s);
     }
+}
+
+void advisory_restore_txn(struct session *s, int undo_count)
+{
+    struct session_advisory *v = &s->advisory;
+    while (v->undo_count > undo_count) {
+        const struct advisory_undo *u = &v->undo[--v->undo_count];
+        struct advisory_hold *h = find(s, &u->name);
+        h->txn[u->mode]--;
+        h->is_kept[u->mode] = v->has_notes = true;
+    }
+}
+
+void advisory_restore_session(struct session *s)
+{
     for (struct advisory_hold *h = s->advisory.holds; h != NULL; h = h->hh.next) {
-        for (int m = 0; m < MODES; m++) {
-            h->spare[m] += h->taken[m];
-            h->taken[m] = 0;
+        for (int m = 0; m < MODES && h->is_noted; m++) {
+            h->is_kept[m] |= h->session[m] > h->before[m];
+            h->session[m] = h->before[m];
         }
     }
 }
 
+bool advisory_has_all(const struct session *s)
+{
+    for (const struct advisory_hold *h = s->advisory.holds; h != NULL; h = h->hh.next) {
+        for (int m = 0; m < MODES; m++) {
+            if (h->txn[m] > 0 && !has(h, m)) {
+                return false;
+            }
+        }
+    }
+    return true;
+}
+
 void advisory_tried(struct fiber *f, struct session *s)
 {
-    if (!s->advisory.has_taken) {
+    if (!s->advisory.has_notes) {
         return;
     }
     struct giving g = {.session = s};
     struct advisory_hold *h, *tmp;
     HASH_ITER(hh, s->advisory.holds, h, tmp)
     {
+        h->is_noted = false;
         for (int m = 0; m < MODES; m++) {
-            uint32_t spare = h->spare[m];
-            h->session[m] -= spare;
-            h->spare[m] = h->taken[m] = 0;
-            if (spare > 0) {
-                give(&g, h, m);
-            }
+            h->before[m] = 0;
+            h->is_kept[m] = false;
+            h->session[m] = has(h, m) ? h->session[m] : 0; /* The unlock of a failed try stands. */
+            give(&g, h, m);
         }
         drop_if_empty(s, h);
     }
-    s->advisory.has_taken = false;
+    s->advisory.has_notes = false;
     give_all(f, &g);
 }
 
@@ -594,12 +663,11 @@ void advisory_unlock_all(struct fiber *f, struct session *s)
     struct advisory_hold *h, *tmp;
     HASH_ITER(hh, s->advisory.holds, h, tmp)
     {
+        note(s, h);
         for (int m = 0; m < MODES; m++) {
-            uint32_t had = h->session[m];
-            h->session[m] = h->taken[m] = h->spare[m] = 0;
-            if (had > 0) {
-                give(&g, h, m);
-            }
+            h->session[m] = 0;
+            h->is_kept[m] = false;
+            give(&g, h, m);
         }
         drop_if_empty(s, h);
     }
@@ -628,8 +696,9 @@ static void unlock(struct fiber *f, struct session *s, const struct advisory_nam
         return;
     }
     struct giving g = {.session = s};
+    note(s, h);
     h->session[mode]--;
-    h->taken[mode] -= h->taken[mode] > 0;
+    h->is_kept[mode] = false;
     give(&g, h, mode);
     drop_if_empty(s, h);
     give_all(f, &g);
@@ -650,9 +719,6 @@ struct status *advisory_function(struct session *s, const struct func_def *fn,
     }
     struct fiber *f = fiber_current();
     bool is_unlock = strstr(name, "unlock") != NULL;
-    if (is_unlock && session_in_block(s)) {
-        replay_give_up(s); /* it could not be taken back for a while */
-    }
     if (strcmp(name, all) == 0) {
         advisory_unlock_all(f, s);
         *out = datum_int(0);

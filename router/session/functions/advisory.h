@@ -26,8 +26,10 @@ struct advisory_hold {
     struct advisory_name name;
     uint32_t session[2]; /* until it is unlocked, so many times */
     uint32_t txn[2];     /* until the transaction ends */
-    uint32_t taken[2];   /* of session[]: by the try of the statement under way */
-    uint32_t spare[2];   /* of session[]: by the tries before it, which have not happened */
+    uint32_t before[2];  /* session[] before the client's running statement, if is_noted */
+    bool is_noted;
+    bool is_granted[2]; /* The leader has it. Only in a second run can this differ from the counts. */
+    bool is_kept[2];    /* A failed try has taken it. It is not released before the statement ends. */
     UT_hash_handle hh;
 };
 
@@ -40,8 +42,9 @@ struct session_advisory {
     struct advisory_hold *holds;
     struct advisory_undo *undo;
     int undo_count, undo_cap;
-    uint64_t takes; /* requests for locks of the session, so far */
-    bool has_taken; /* some hold's taken[] or spare[] is not 0 */
+    uint64_t takes;    /* locks and unlocks of the session, so far */
+    uint64_t accesses; /* the transaction's reads and writes when the running try began */
+    bool has_notes;    /* Some hold has is_noted or is_kept. */
 };
 
 struct router_advisory {
@@ -67,6 +70,12 @@ struct status *advisory_function(struct session *s, const struct func_def *f,
  * back. */
 void advisory_try(struct session *s);
 void advisory_tried(struct fiber *f, struct session *s);
+/* For a second run: puts back the locks of the transaction, as they were when there were so many,
+ * and those of the session, as they were before the client's statement. Neither sends anything. */
+void advisory_restore_txn(struct session *s, int undo_count);
+void advisory_restore_session(struct session *s);
+/* After a replay: whether it has got all the locks that the transaction still needs. */
+bool advisory_has_all(const struct session *s);
 /* The transaction has ended, or goes back to where so many locks had come. */
 void advisory_undo_to(struct fiber *f, struct session *s, int undo_count);
 void advisory_unlock_all(struct fiber *f, struct session *s); /* those of the session */

@@ -15,6 +15,7 @@
 #include "catalog/type_facts.h"
 #include "session/identity.h"
 #include "input_check.h"
+#include "session/retry/declared.h"
 #include "session/routine/routine_frame.h"
 #include "schema/schema_txn.h"
 #include "schema/sequence_locks.h"
@@ -82,18 +83,6 @@ static struct status *find_sequence(struct session *s, const struct plan_env *en
                                      (int)d->len, (const char *)d->p);
 }
 
-static struct session_sequence *sequence_state(struct session *s, uint64_t id)
-{
-    struct session_sequence *q = NULL;
-    HASH_FIND(hh, s->sequences, &id, sizeof(id), q);
-    if (q == NULL) {
-        q = MEM_NEW(struct session_sequence);
-        q->id = id;
-        HASH_ADD(hh, s->sequences, id, sizeof(q->id), q);
-    }
-    return q;
-}
-
 /* A sequence that this transaction has made or restarted: nobody else has it, it stands in the
  * transaction. PostgreSQL's nextval() as metadata/ has it for the others. */
 static struct status *own_nextval(struct session *s, const Sherd__V1__SequenceDesc *d,
@@ -111,8 +100,8 @@ static struct status *own_nextval(struct session *s, const Sherd__V1__SequenceDe
     }
     state->last = value;
     state->called = true;
-    sequence_state(s, d->id)->value = value;
-    s->last_sequence = d->id;
+    currval_set(s, d->id, value, true);
+    force_exempt(s); /* A retry would draw the next value. */
     *out = datum_int(value);
     return NULL;
 }
@@ -153,8 +142,7 @@ static struct status *nextval(struct session *s, const struct catalog *c,
     }
     int64_t again;
     if (replay_draw(s, d->id, &again)) {
-        sequence_state(s, d->id)->value = again;
-        s->last_sequence = d->id;
+        currval_set(s, d->id, again, true);
         *out = datum_int(again);
         return NULL;
     }
@@ -163,12 +151,23 @@ static struct status *nextval(struct session *s, const struct catalog *c,
     sequence_block_check(b, c);
     int64_t value;
     TRY(sequence_block_draw(fiber_current(), s->router, b, d, &value));
-    struct session_sequence *q = sequence_state(s, d->id);
-    q->value = value;
-    s->last_sequence = d->id;
-    replay_drawn(s, d->id, q->value);
-    *out = datum_int(q->value);
+    currval_set(s, d->id, value, true);
+    replay_drawn(s, d->id, value);
+    *out = datum_int(value);
     return NULL;
+}
+
+/* No second run takes setval() back. After a value has been drawn, a retry would draw another one,
+ * which may leave a gap but must not be one that has been given out. */
+static void limit_retries(struct session *s, const Sherd__V1__SequenceDesc *d, int64_t value,
+                          bool is_called)
+{
+    int64_t drawn = 0;
+    if (currval_is_recent(s, d->id) && currval_get(s, d->id, &drawn) &&
+        (value == drawn ? !is_called : (value < drawn) == (d->increment > 0))) {
+        again_forbid(s);
+    }
+    replay_forget_drawn(s);
 }
 
 static struct status *setval(struct session *s, const Sherd__V1__SequenceDesc *d,
@@ -185,13 +184,14 @@ static struct status *setval(struct session *s, const Sherd__V1__SequenceDesc *d
     r.set = true;
     r.value = v;
     r.called = nargs < 3 || args[2].i != 0;
+    limit_retries(s, d, v, r.called);
     Sherd__V1__SequenceState *own = own_state(s, d->id);
     TRY(own == NULL ? await_unlocked(s, sequence_block_of(s->router, d->id)) : NULL);
     if (own != NULL) {
         own->last = v;
         own->called = r.called;
         if (r.called) {
-            sequence_state(s, d->id)->value = v;
+            currval_set(s, d->id, v, false);
         }
         *out = datum_int(v);
         return NULL;
@@ -201,7 +201,7 @@ static struct status *setval(struct session *s, const Sherd__V1__SequenceDesc *d
     TRY(meta_sequence(fiber_current(), s->router->meta, &r, &first, &increment, &count));
     sequence_block_drop(sequence_block_of(s->router, d->id));
     if (r.called) {
-        sequence_state(s, d->id)->value = v;
+        currval_set(s, d->id, v, false);
     }
     *out = datum_int(v);
     return NULL;
@@ -373,17 +373,6 @@ void session_output(struct session *s, type_oid type, const struct datum *d, str
     type_output(s != NULL ? &s->io : NULL, type, d, out);
 }
 
-void session_forget_sequences(struct session *s)
-{
-    struct session_sequence *q, *tmp;
-    HASH_ITER(hh, s->sequences, q, tmp)
-    {
-        HASH_DEL(s->sequences, q);
-        mem_free(q);
-    }
-    s->last_sequence = 0;
-}
-
 static struct status *transaction_status(struct session *s, struct arena *a, const struct datum *id,
                                          struct datum *out)
 {
@@ -464,27 +453,27 @@ static struct status *sequence_function(const struct session_call *c)
         return nextval(c->s, c->env->catalog, d, c->out);
     }
     if (is_named(c->func, "setval")) {
-        replay_give_up(c->s);
+        force_exempt(c->s);
         return setval(c->s, d, c->args, c->nargs, c->out);
     }
-    struct session_sequence *q = NULL;
-    uint64_t id = d->id;
-    HASH_FIND(hh, c->s->sequences, &id, sizeof(id), q);
-    if (q == NULL) {
+    int64_t value = 0;
+    if (!currval_get(c->s, d->id, &value)) {
         return status_sql(INVALID, "55000",
                           "currval of sequence \"%s\" is not yet defined in this session", d->name);
     }
-    *c->out = datum_int(q->value);
+    *c->out = datum_int(value);
     return NULL;
 }
 
 static struct status *lastval(const struct session_call *c)
 {
-    if (catalog_sequence_by_id(c->env->catalog, c->s->last_sequence) == NULL) {
+    int64_t value = 0;
+    if (!currval_get(c->s, c->s->last_sequence, &value) ||
+        catalog_sequence_by_id(c->env->catalog, c->s->last_sequence) == NULL) {
         return status_sql(INVALID, "55000", "lastval is not yet defined in this session");
     }
     TRY(identity_may_call(c->s, c->func->name, c->s->last_sequence));
-    *c->out = datum_int(sequence_state(c->s, c->s->last_sequence)->value);
+    *c->out = datum_int(value);
     return NULL;
 }
 
@@ -584,6 +573,7 @@ static struct status *client_statement(const struct session_call *c)
     for (const struct watch *w = c->s->activity.watch; w != NULL; w = w->outer) {
         text = w->text;
     }
+    TRY(replay_statement_text(c->s, &text));
     *c->out = text_datum(c->a, arena_strndup(c->a, (const char *)text.data, text.len));
     return NULL;
 }
@@ -670,6 +660,7 @@ struct status *session_function(struct session *s, const struct plan_env *env,
     if (s->seal != NULL) {
         return sealed_check_function(func);
     }
+    TRY(declared_function(s, func->name));
     const struct session_function *own =
         bsearch(func->name, functions, sizeof(functions) / sizeof(functions[0]),
                 sizeof(functions[0]), by_name);

@@ -14,7 +14,8 @@ static struct datum number_as(type_oid type, struct arena *a, uint64_t number)
 
 static struct status *assign_id(struct session *s)
 {
-    if (s->txn_number != 0) {
+    s->has_txn_number = true;
+    if (s->txn_number != 0) { /* A second run gets the id that the first one had. */
         return NULL;
     }
     TRY(session_need_txn(s, false, true));
@@ -49,7 +50,8 @@ struct status *xid_function(struct session *s, const struct func_def *func,
             (s->txn != NULL && txn_stats(s->txn) != NULL && txn_stats(s->txn)->writes > 0)) {
             TRY(assign_id(s));
         }
-        *out = s->txn_number != 0 ? number_as(func->result, a, s->txn_number) : DATUM_NULL;
+        bool has_id = s->has_txn_number && s->txn_number != 0;
+        *out = has_id ? number_as(func->result, a, s->txn_number) : DATUM_NULL;
         return NULL;
     }
     if (strcmp(name, "txid_status") == 0 || strcmp(name, "pg_xact_status") == 0) {

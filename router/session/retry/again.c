@@ -11,6 +11,8 @@
  *
  * An inner statement (inner.h) takes only PLAN and SAME_TXN. What those do not mend goes to the
  * client's statement, which then runs again with all its inner statements.
+ *
+ * Each try begins with the session as the first one found it (return_to_start(), declared.c).
  */
 #include "session/session_internal.h"
 
@@ -112,8 +114,9 @@ static bool may_take(const struct attempt *a, const struct status *st, enum agai
         return false;
     }
     bool is_free = (a->rungs & 1U << rung) != 0 && !a->told.has_sent && a->tries < TRIES_MAX;
+    bool is_different = a->told.is_different || s->inner.notices.is_different;
     bool is_conflict =
-        st->code == STATUS_CONFLICT && settings_values(a->s)->auto_retry && !a->told.is_different;
+        st->code == STATUS_CONFLICT && settings_values(a->s)->auto_retry && !is_different;
     if (s->inner.needs_writable_txn) {
         return is_free && a->is_alone && rung == AGAIN_NEW_TXN;
     }
@@ -126,7 +129,7 @@ static bool may_take(const struct attempt *a, const struct status *st, enum agai
     case AGAIN_NEW_TXN:
         return is_free && is_conflict && a->is_alone;
     case AGAIN_REPLAY:
-        return (a->rungs & 1U << rung) != 0 && !a->told.is_different;
+        return (a->rungs & 1U << rung) != 0 && !is_different;
     default:
         return false;
     }
@@ -140,6 +143,14 @@ static enum again next_rung(const struct attempt *a, const struct status *st, en
         }
     }
     return AGAIN_NO;
+}
+
+bool again_is_certain(const struct attempt *a, enum again after)
+{
+    struct status *conflict = status_new(CONFLICT, "a conflict");
+    enum again rung = next_rung(a, conflict, after);
+    status_free(conflict);
+    return rung == AGAIN_REPLAY ? replay_is_certain(a->s) : rung != AGAIN_NO;
 }
 
 /* Each split or move of a shard can fail a try, and a new table may be split hundreds of times in a
@@ -175,7 +186,10 @@ static struct status *make(struct fiber *f, struct attempt *a, enum again rung)
     }
     if (rung == AGAIN_SAME_TXN) {
         if (status_consume(txn_refresh(f, s->txn))) {
-            return status_new(CONFLICT, "the snapshot cannot be moved");
+            if (!s->forced.is_pending || a->is_inner || again_is_certain(a, rung)) {
+                return status_new(CONFLICT, "the snapshot cannot be moved");
+            }
+            TRY(txn_undo_statement(f, s->txn)); /* A conflict that was made up needs no new one. */
         }
         descriptors_undo_statement(&s->descriptors);
         deferred_return(&s->deferred, a->start.deferred);
@@ -186,20 +200,38 @@ static struct status *make(struct fiber *f, struct attempt *a, enum again rung)
     return pause(f, a);
 }
 
-static struct attempt_start note_start(const struct session *s)
+static void note_start(struct attempt *a)
 {
+    struct session *s = a->s;
     const struct replay_step *step = s->replay.drawing;
-    return (struct attempt_start){.settings = s->undo_count,
-                                  .deferred_modes = s->deferred.nmodes,
-                                  .notify = s->notify.now,
-                                  .inner_count = s->inner.count,
-                                  .portals = s->portal_serial,
-                                  .notices = s->inner.notices.count,
-                                  .context = s->inner.context,
-                                  .notice_at = s->told != NULL ? s->told->notice_at : 0,
-                                  .drawn_at = s->replay.drawn_at,
-                                  .effects = step != NULL ? step->effects : (struct digest){0},
-                                  .advisory_takes = s->advisory.takes};
+    a->start = (struct attempt_start){.settings = s->undo_count,
+                                      .deferred_modes = s->deferred.nmodes,
+                                      .notify = s->notify.now,
+                                      .inner_count = s->inner.count,
+                                      .portals = s->portal_serial,
+                                      .rows = a->told.rows,
+                                      .notices = s->inner.notices.raised,
+                                      .context = s->inner.context,
+                                      .modes = modes_save(s),
+                                      .drawn_at = s->replay.drawn_at,
+                                      .effects = step != NULL ? step->effects : (struct digest){0},
+                                      .advisory_takes = s->advisory.takes};
+    restore_point_set(s, &a->start.point);
+}
+
+/* Takes back what the last try has added to the step that it is a part of. */
+static void return_in_step(const struct attempt *a)
+{
+    struct replay *r = &a->s->replay;
+    if (r->drawing == NULL) {
+        return;
+    }
+    if (!a->is_inner && a->told.rows != a->start.rows &&
+        !digest_eq(&r->drawing->effects, &a->start.effects)) {
+        replay_give_up(a->s); /* Some of the effects belong to rows that a fetch has sent. */
+    }
+    r->drawing->effects = a->start.effects;
+    r->drawn_at = a->start.drawn_at;
 }
 
 /* Takes back what the last try has done to the session. */
@@ -209,38 +241,71 @@ static void return_to_start(const struct attempt *a)
     settings_undo_to(s, a->start.settings);
     notify_undo_to(s, a->start.notify);
     notices_undo_to(s, a->start.notices);
+    restore_point_return(s, &a->start.point);
+    modes_restore(s, &a->start.modes);
     if (s->deferred.nmodes > a->start.deferred_modes) {
         s->deferred.nmodes = a->start.deferred_modes;
     }
-    if (a->is_inner) {
-        s->told->notice_at = a->start.notice_at;
-        s->replay.drawn_at = a->start.drawn_at;
-        if (s->replay.drawing != NULL) {
-            s->replay.drawing->effects = a->start.effects;
-        }
+    if (a->outer == NULL) {
+        advisory_restore_session(s);
     }
+    if (a->is_inner || a->is_in_pieces) {
+        return_in_step(a);
+    }
+}
+
+/* The earlier statements may leave the session in another state than they did the first time, so
+ * the running attempts begin from there. The outermost point must get the lowest serial. */
+static void set_points_anew(struct attempt *a)
+{
+    if (a->outer != NULL) {
+        set_points_anew(a->outer);
+    }
+    restore_point_set(a->s, &a->start.point);
+}
+
+/* Consumes cause. What it returns is what the client hears. */
+static struct status *replay_earlier(struct fiber *f, struct attempt *a, struct status *cause)
+{
+    struct session *s = a->s;
+    if (!replay_is_possible(s, cause)) {
+        return replay_run(f, s, cause);
+    }
+    return_to_start(a);
+    struct status *st = replay_run(f, s, cause);
+    if (st != NULL) {
+        restore_point_return(s, &a->start.point);
+        return st;
+    }
+    set_points_anew(a);
+    a->tries = 0;
+    /* No step may have begun the transaction, as when it has only a NOTIFY to commit. */
+    return a->is_commit ? session_need_txn(s, false, false) : NULL;
 }
 
 static struct status *try_once(struct fiber *f, struct attempt *a)
 {
     a->start.deferred = deferred_mark(&a->s->deferred);
     a->running = NULL;
-    return a->step(f, a);
+    TRY(a->step(f, a));
+    return a->outer == NULL ? notices_check(a->s) : NULL;
 }
 
 static struct status *climb(struct fiber *f, struct attempt *a)
 {
     TRY(write_buffer_enter(&a->s->deferred, a->plan != NULL ? *a->plan : NULL));
-    struct status *st = try_once(f, a);
-    enum again rung = AGAIN_NO;
+    struct status *st = a->outer == NULL ? force_begin(a) : NULL;
+    enum again rung = st != NULL ? AGAIN_NEW_TXN : AGAIN_NO;
+    if (st == NULL) {
+        st = try_once(f, a);
+    }
     while (st != NULL && (rung = next_rung(a, st, rung)) != AGAIN_NO) {
         if (a->s->portal_serial != a->start.portals) {
             portals_rollback_to(a->s, a->start.portals);
         }
         a->running = NULL;
         if (rung == AGAIN_REPLAY) {
-            TRY(replay_run(f, a->s, st)); /* what it returns is what the client hears */
-            a->tries = 0;
+            TRY(replay_earlier(f, a, st));
         } else {
             struct status *no = make(f, a, rung);
             if (status_is(no, STATUS_CONFLICT) && st->code == STATUS_CONFLICT) {
@@ -252,9 +317,11 @@ static struct status *climb(struct fiber *f, struct attempt *a)
                 st = no;
                 continue;
             }
+            return_to_start(a);
         }
-        return_to_start(a);
+        a->is_implicit &= a->s->inner.notices.sent.count == 0; /* They are compared first. */
         if (!a->s->replay.is_running) {
+            a->s->forced.is_pending = false;
             conflict_resolved(a->s);
         }
         st = try_once(f, a);
@@ -295,7 +362,7 @@ static struct status *run_tries(struct fiber *f, struct attempt *a)
     struct told *outer = s->told;
     a->is_inner = s->inner.depth > 0;
     s->inner.count += a->is_inner;
-    a->start = note_start(s);
+    note_start(a);
     if (a->is_inner) {
         ASSERT(outer != NULL); /* its notices count as those of the client's statement */
     } else {
@@ -320,11 +387,12 @@ static struct status *run_tries(struct fiber *f, struct attempt *a)
             (void)status_consume(txn_protect(f, s->txn));
         }
         advisory_tried(f, s);
-        replay_rewind(s, NULL);
+        replay_statement_ends(s);
+        force_end(s);
         s->inner.is_unrepeatable = false;
         s->inner.needs_writable_txn = false;
     }
-    told_deinit(&a->told);
+    restore_point_deinit(&a->start.point);
     s->told = outer;
     return st;
 }
@@ -345,16 +413,26 @@ struct status *again_run(struct fiber *f, struct attempt *a)
     if (!a->is_inner && s->portal_serial != a->start.portals) {
         leave_cursors(a);
     }
-    if (is_outermost && s->inner.notices.v != NULL) {
+    if (is_outermost && (s->inner.notices.v != NULL || s->inner.notices.sent.count > 0)) {
         notices_release(s);
+        s->inner.notices = (struct held_notices){0};
     }
     return st;
+}
+
+struct attempt *again_outermost(const struct session *s)
+{
+    struct attempt *a = s->attempt;
+    while (a->outer != NULL) {
+        a = a->outer;
+    }
+    return a;
 }
 
 void again_forbid(struct session *s)
 {
     s->inner.count++;
-    s->inner.is_unrepeatable = true;
+    s->inner.is_unrepeatable = s->attempt != NULL;
     replay_give_up(s);
 }
 
@@ -364,7 +442,7 @@ void attempt_try(struct attempt *a, struct replay_step *step)
     told_try(&a->told);
     if (!a->is_inner) {
         advisory_try(a->s);
-        replay_rewind(a->s, step);
+        replay_rewind(a->s, step != NULL ? step : a->s->forced.step);
     }
 }
 

@@ -9,12 +9,13 @@
  *
  * The same at the second time: now() and its like (kept times), values drawn from sequences (they
  * belong to this transaction: drawn again from `drawn`), the role and all settings (each step runs
- * under those that it had). Not the same: random() and other volatile functions; where their values
- * were sent the digests differ.
+ * under those that it had), and what restore.h puts back. declared.c has the whole list. Not the same:
+ * the wall clock and UUIDs; where their values were sent the digests differ.
  *
  * A statement that runs code (DO) is one step, and its inner statements are none. It may read other
  * rows and take another path, because the client has seen only how it ended. What a step has done to
- * the session, such as set_config() or NOTIFY, stands already and has to come out the same.
+ * the session, such as set_config() or NOTIFY, stands already and has to come out the same, and so
+ * have its notices.
  *
  * Below SERIALIZABLE a transaction that was lost with a workspace (another leader, silence) has met
  * nobody: it is run again as one that was slow, in the snapshot that it had, so that also what was
@@ -35,6 +36,7 @@
  */
 #include "session/session_internal.h"
 
+#include "replay_cursors.h"
 #include "session/routine/inner.h"
 #include "session/savepoint.h"
 
@@ -85,6 +87,7 @@ void replay_clear(struct session *s)
     for (struct replay_step *x = r->first; x != NULL; x = x->next) {
         free_step(x);
     }
+    restore_point_deinit(&r->start);
     if (r->arena != NULL) {
         if (arena_used(r->arena) > IDLE_ARENA_BYTES) {
             arena_destroy(r->arena);
@@ -101,6 +104,12 @@ void replay_deinit(struct session *s)
     replay_clear(s);
     arena_destroy(s->replay.arena);
     s->replay.arena = NULL;
+}
+
+/* Whether random() or setseed() was called since the last step, as in the arguments of EXECUTE. */
+static bool has_random_moved(const struct session *s)
+{
+    return memcmp(&s->random, &s->replay.random, sizeof(s->random)) != 0;
 }
 
 static struct replay_step *add_step(struct session *s, enum replay_kind kind)
@@ -125,14 +134,23 @@ static struct replay_step *add_step(struct session *s, enum replay_kind kind)
         r->settings = ARENA_NEW(r->arena, struct settings_image);
     }
     x->kind = kind;
+    x->arena = r->arena;
     x->settings = r->settings;
+    x->modes = modes_save(s);
+    x->has_listener = s->sink != NULL && s->sink->notice != NULL;
     if (r->last != NULL) {
         r->last->next = x;
     } else {
         r->first = x;
+        restore_point_set(s, &r->start);
     }
+    if (r->last != NULL && has_random_moved(s)) {
+        x->random = ARENA_NEW(r->arena, struct sql_random);
+        *x->random = s->random;
+    }
+    r->random = s->random;
     r->last = x;
-    r->count++;
+    r->count += kind != REPLAY_FETCH;
     return x;
 }
 
@@ -154,6 +172,7 @@ struct replay_step *replay_plan(struct session *s, struct plan *plan, const stru
     }
     x->plan = plan_ref(plan);
     x->now_us = now_us;
+    s->replay.may_differ |= plan_tag(plan) == PLAN_EXPLAIN; /* It shows times and estimates. */
     if (bytes > BYTES_MAX) {
         replay_give_up(s);
         return NULL;
@@ -165,6 +184,34 @@ struct replay_step *replay_plan(struct session *s, struct plan *plan, const stru
     x->params = copy;
     x->nparams = n;
     return x;
+}
+
+struct replay_step *replay_fetch(struct session *s, struct replay_step *previous)
+{
+    struct replay *r = &s->replay;
+    bool goes_on = previous == r->last && previous->settings == r->settings && !previous->spools &&
+                   !has_random_moved(s);
+    struct replay_step *x = goes_on ? previous : add_step(s, REPLAY_FETCH);
+    if (x != NULL) {
+        x->cursor = previous->cursor;
+    }
+    r->drawing = x;
+    r->drawn_at = x != NULL ? x->drawn_count : 0;
+    return x;
+}
+
+static struct digest currval_digest(const struct session *s, int64_t value)
+{
+    return (struct digest){s->last_sequence, (uint64_t)value};
+}
+
+void replay_currval(struct session *s, enum replay_kind kind, uint64_t sequence, int64_t value)
+{
+    struct replay_step *x = s->replay.first != NULL ? add_step(s, kind) : NULL;
+    if (x != NULL) {
+        x->currval = (struct replay_drawn){sequence, value};
+        x->result = currval_digest(s, value);
+    }
 }
 
 struct replay_step *replay_copy(struct session *s, struct slice sql, int64_t now_us)
@@ -225,6 +272,29 @@ void replay_effect(struct session *s, const char *kind, struct slice what)
     }
 }
 
+void replay_notice(struct session *s, const struct status *st, const char *severity)
+{
+    if (s->replay.drawing != NULL && s->replay.drawing->has_listener) {
+        digest_notice(&s->replay.drawing->effects, st, severity);
+    }
+}
+
+struct status *replay_statement_text(struct session *s, struct slice *io_text)
+{
+    struct replay_step *x = s->replay.drawing;
+    if (x != NULL && x->text == NULL && !s->replay.is_running) {
+        x->text = arena_strndup(x->arena, io_text->data, io_text->len);
+    }
+    if (!s->replay.is_running) {
+        return NULL;
+    }
+    if (x == NULL || x->text == NULL) {
+        return replay_differs();
+    }
+    *io_text = slice_str(x->text);
+    return NULL;
+}
+
 void replay_savepoint(struct session *s, enum replay_kind kind, uint64_t id)
 {
     struct replay_step *x = add_step(s, kind);
@@ -233,7 +303,7 @@ void replay_savepoint(struct session *s, enum replay_kind kind, uint64_t id)
     }
 }
 
-void replay_constraints(struct session *s, const struct deferred_mode *modes, int n)
+struct replay_step *replay_constraints(struct session *s, const struct deferred_mode *modes, int n)
 {
     struct replay_step *x = add_step(s, REPLAY_CONSTRAINTS);
     if (x != NULL) {
@@ -241,9 +311,10 @@ void replay_constraints(struct session *s, const struct deferred_mode *modes, in
         for (int i = 0; i < n; i++) {
             copy[i] = modes[i];
         }
-        x->modes = copy;
-        x->nmodes = n;
+        x->deferrals = copy;
+        x->ndeferrals = n;
     }
+    return x;
 }
 
 void replay_forget_last(struct session *s)
@@ -252,6 +323,12 @@ void replay_forget_last(struct session *s)
     struct replay_step *before = r->first;
     while (before->next != NULL && before->next != r->last) {
         before = before->next;
+    }
+    if (r->last->cursor != NULL) {
+        r->cursors = r->last->cursor->next;
+    }
+    if (r->last->random != NULL) { /* The next step finds the generator moved, too. */
+        r->random = (struct sql_random){0};
     }
     free_step(r->last);
     if (r->first == r->last) {
@@ -272,9 +349,7 @@ void replay_failed(struct session *s, struct replay_step *x, const struct status
     case STATUS_CONSTRAINT:
     case STATUS_NOT_FOUND:
     case STATUS_ALREADY_EXISTS:
-        digest_text(&x->result, st->sqlstate);
-        digest_text(&x->result, st->message);
-        digest_text(&x->result, st->detail != NULL ? st->detail : "");
+        digest_status(&x->result, st);
         break;
     default:
         replay_give_up(s);
@@ -289,6 +364,21 @@ void replay_rewind(struct session *s, struct replay_step *x)
     s->replay.drawn_at = 0;
     if (x != NULL) {
         x->effects = (struct digest){0};
+    }
+}
+
+void replay_statement_ends(struct session *s)
+{
+    if (s->replay.drawing != NULL) {
+        s->replay.random = s->random;
+    }
+    replay_rewind(s, NULL);
+}
+
+void replay_forget_drawn(struct session *s)
+{
+    if (s->replay.drawing != NULL) {
+        s->replay.drawing->drawn_count = s->replay.drawn_at;
     }
 }
 
@@ -312,7 +402,7 @@ void replay_drawn(struct session *s, uint64_t sequence, int64_t value)
     x->drawn_count = s->replay.drawn_at; /* it went another way this time */
     if (x->drawn_count == x->drawn_cap) {
         int cap = x->drawn_cap * 2 + 4;
-        x->drawn = arena_grow(s->replay.arena, x->drawn, sizeof(*x->drawn) * (size_t)x->drawn_cap,
+        x->drawn = arena_grow(x->arena, x->drawn, sizeof(*x->drawn) * (size_t)x->drawn_cap,
                               sizeof(*x->drawn) * (size_t)cap);
         x->drawn_cap = cap;
     }
@@ -336,15 +426,45 @@ static bool is_conflict(const struct status *st)
     return st->code == STATUS_CONFLICT && strcmp(st->sqlstate, "40001") == 0;
 }
 
-/* A statement outside of a block is not kept: its caller runs it again. */
-static bool may_replay(struct session *s, const struct status *st)
+static bool is_over(const struct status *st)
 {
-    return is_conflict(st) && s->replay.count > 0 && !s->replay.is_given_up &&
-           !s->replay.is_running && s->replay.attempts < ATTEMPTS_MAX &&
-           settings_values(s)->auto_retry;
+    return st == NULL || st->code == STATUS_CANCELLED || st->code == STATUS_TIMEOUT;
 }
 
-static struct status *run_step(struct fiber *f, struct session *s, struct replay_step *x)
+/* A statement outside of a block is not kept: its caller runs it again. */
+static bool may_replay(struct session *s)
+{
+    return s->replay.count > 0 && !s->replay.is_given_up && !s->replay.is_running &&
+           s->replay.attempts < ATTEMPTS_MAX && settings_values(s)->auto_retry;
+}
+
+bool replay_is_possible(struct session *s, const struct status *cause)
+{
+    return is_conflict(cause) && may_replay(s);
+}
+
+bool replay_is_certain(struct session *s)
+{
+    return may_replay(s) && !s->replay.may_differ && !session_is_failed(s) &&
+           (s->txn == NULL || txn_as_of(s->txn) == 0);
+}
+
+static struct status *currval_again(struct session *s, struct replay_step *x)
+{
+    int64_t value = x->currval.value;
+    if (x->kind == REPLAY_FORGET_CURRVALS) {
+        currval_forget_all(s);
+    } else if (x->kind == REPLAY_SET_CURRVAL) {
+        currval_set(s, x->currval.sequence, value, true);
+    } else {
+        currval_get(s, x->currval.sequence, &value);
+    }
+    x->result = currval_digest(s, value);
+    return NULL;
+}
+
+static struct status *run_step(struct fiber *f, struct session *s, struct replayed_portals *portals,
+                               struct replay_step *x)
 {
     switch (x->kind) {
     case REPLAY_SAVEPOINT:
@@ -352,12 +472,17 @@ static struct status *run_step(struct fiber *f, struct session *s, struct replay
     case REPLAY_ROLLBACK_TO:
         return savepoint_return_again(f, s, x);
     case REPLAY_CONSTRAINTS:
-        TRY(session_need_txn(s, false, false));
         return constraints_again(f, s, x);
     case REPLAY_COPY:
         return copy_again(f, s, x);
     case REPLAY_CALL:
         return call_replay(f, s, x);
+    case REPLAY_FETCH:
+        return replay_cursors_step(f, s, portals, x);
+    case REPLAY_SET_CURRVAL:
+    case REPLAY_READ_CURRVAL:
+    case REPLAY_FORGET_CURRVALS:
+        return currval_again(s, x);
     case REPLAY_PLAN:
         break;
     }
@@ -367,16 +492,56 @@ static struct status *run_step(struct fiber *f, struct session *s, struct replay
     if (is_valid) {
         TRY(session_plan_is_new(f, s, x->plan, &is_valid));
     }
-    return is_valid ? portal_replay(f, s, x) : replay_differs();
+    if (!is_valid) {
+        return replay_differs();
+    }
+    return x->cursor != NULL ? replay_cursors_step(f, s, portals, x) : portal_replay(f, s, x);
+}
+
+/* Runs a step and compares it. An error that the client has seen is a result like any other. */
+static struct status *check_step(struct fiber *f, struct session *s,
+                                 struct replayed_portals *portals, struct replay_step *x,
+                                 bool *out_differs)
+{
+    struct digest was = x->result, effects = x->effects;
+    int undo_count = s->undo_count;
+    x->result = (struct digest){0};
+    modes_restore(s, &x->modes);
+    s->inner.client_portals = s->portal_serial;
+    replay_rewind(s, x);
+    struct status *st = run_step(f, s, portals, x);
+    s->replay.drawing = NULL;
+    settings_undo_to(s, undo_count); /* the next step has its own */
+    bool is_told = x->kind != REPLAY_SAVEPOINT && x->kind != REPLAY_ROLLBACK_TO;
+    if (st != NULL && is_told && !is_conflict(st) && !is_over(st)) {
+        replay_failed(s, x, st);
+        status_free(st);
+        st = NULL;
+    }
+    if (x->kind == REPLAY_PLAN && x->cursor == NULL) {
+        replay_note_snapshot(s, x);
+    }
+    if (x->kind == REPLAY_COPY || x->kind == REPLAY_CALL ||
+        (x->kind == REPLAY_PLAN && !portal_only_reads(x->plan))) {
+        s->replay.is_lost = false; /* the next snapshot is one under its locks */
+    }
+    bool is_same = digest_eq(&was, &x->result) && digest_eq(&effects, &x->effects);
+    x->result = was;
+    x->effects = effects;
+    TRY(st);
+    *out_differs = !is_same || s->replay.is_given_up;
+    return *out_differs ? replay_differs() : NULL;
 }
 
 static struct status *run_steps(struct fiber *f, struct session *s,
-                                const struct settings_image *present, bool *out_differs)
+                                const struct settings_image *present,
+                                struct replayed_portals *portals, bool *out_differs)
 {
     const struct settings_image *in_force = present;
-    int undo_count = s->undo_count;
-    *out_differs = false;
     for (struct replay_step *x = s->replay.first; x != NULL; x = x->next) {
+        if (x->random != NULL) {
+            s->random = *x->random;
+        }
         if (x == s->replay.under_way) { /* the statement that met the conflict: its caller's */
             ASSERT(x->next == NULL);
             break;
@@ -386,49 +551,31 @@ static struct status *run_steps(struct fiber *f, struct session *s,
             settings_restore(s, settings);
             in_force = settings;
         }
-        struct digest was = x->result, effects = x->effects;
-        x->result = (struct digest){0};
-        struct status *st = run_step(f, s, x);
-        replay_rewind(s, NULL);
-        settings_undo_to(s, undo_count); /* the next step has its own */
-        bool has_same_effects = digest_eq(&effects, &x->effects);
-        x->effects = effects;
-        if (st != NULL && !is_conflict(st)) {
-            bool is_told =
-                (x->kind == REPLAY_PLAN || x->kind == REPLAY_COPY || x->kind == REPLAY_CALL) &&
-                st->code != STATUS_CANCELLED && st->code != STATUS_TIMEOUT;
-            if (!is_told) {
-                return st;
-            }
-            replay_failed(s, x, st);
-            status_free(st);
-            st = NULL;
-        }
-        if (x->kind == REPLAY_PLAN && x->portal == NULL && x->rows < 0) {
-            replay_note_snapshot(s, x);
-        }
-        if (x->kind == REPLAY_COPY || x->kind == REPLAY_CALL ||
-            (x->kind == REPLAY_PLAN && !portal_only_reads(x->plan))) {
-            s->replay.is_lost = false; /* the next snapshot is one under its locks */
-        }
-        bool is_same = digest_eq(&was, &x->result) && has_same_effects;
-        x->result = was;
-        TRY(st);
-        if (!is_same || s->replay.is_given_up) {
-            *out_differs = true;
-            return replay_differs();
-        }
+        TRY(check_step(f, s, portals, x, out_differs));
+        replay_cursors_after(s, portals, x);
     }
-    return NULL;
+    *out_differs = !advisory_has_all(s);
+    return *out_differs ? replay_differs() : NULL;
 }
 
 static struct status *run_all(struct fiber *f, struct session *s, bool *out_differs)
 {
     SCOPED_ARENA(a);
     struct settings_image present;
+    struct replayed_portals portals;
+    struct saved_modes modes = modes_save(s);
+    struct replay_step *drawing = s->replay.drawing;
+    uint64_t client_portals = s->inner.client_portals;
     settings_save(s, a, &present);
-    struct status *st = run_steps(f, s, &present, out_differs);
+    replay_cursors_begin(s, a, &portals);
+    restore_point_return(s, &s->replay.start);
+    *out_differs = false;
+    struct status *st = run_steps(f, s, &present, &portals, out_differs);
+    replay_cursors_end(s, &portals);
     settings_restore(s, &present);
+    modes_restore(s, &modes);
+    s->inner.client_portals = client_portals;
+    s->replay.drawing = drawing; /* A fetch goes on with the last step. */
     return st;
 }
 
@@ -467,24 +614,23 @@ void replay_use_snapshot(struct session *s, struct replay_step *x)
     }
 }
 
-static bool is_over(const struct status *st)
-{
-    return st == NULL || st->code == STATUS_CANCELLED || st->code == STATUS_TIMEOUT;
-}
-
 struct status *replay_run(struct fiber *f, struct session *s, struct status *cause)
 {
     struct replay *r = &s->replay;
     struct status *st = NULL;
-    if (cause->code == STATUS_CONFLICT) {
+    bool is_forced = s->forced.is_pending;
+    if (cause->code == STATUS_CONFLICT && !is_forced) {
         admission_conflict(&s->ticket);
     }
-    if (!may_replay(s, cause)) {
+    if (!replay_is_possible(s, cause)) {
         r->is_lost = false;
         return cause;
     }
     int64_t now_us = s->txn_now_us;
+    struct sql_random random = s->random;
+    bool keeps_random = r->under_way == NULL && has_random_moved(s);
     bool differs = false, is_again;
+    r->attempts -= is_forced;
     r->is_running = true;
     if (!r->is_lost) {
         look_for_loss(f, s);
@@ -493,8 +639,9 @@ struct status *replay_run(struct fiber *f, struct session *s, struct status *cau
     do {
         session_drop_txn(f, s);
         status_free(st);
-        uint64_t spread = (uint64_t)PAUSE_NS << r->attempts++;
-        st = fiber_sleep(f, 1 + loop_random_below(s->router->loop, spread));
+        uint64_t spread = (uint64_t)PAUSE_NS << ++r->attempts >> 1;
+        st = is_forced ? NULL : fiber_sleep(f, 1 + loop_random_below(s->router->loop, spread));
+        is_forced = false;
         if (st == NULL) {
             st = run_all(f, s, &differs);
         }
@@ -504,6 +651,8 @@ struct status *replay_run(struct fiber *f, struct session *s, struct status *cau
     } while (is_again && r->attempts < ATTEMPTS_MAX);
     r->is_running = false;
     if (st == NULL) {
+        r->random = s->random;
+        s->random = keeps_random ? random : s->random;
         metric_add(s->router->m_replays, 1);
         status_free(cause);
         return NULL;

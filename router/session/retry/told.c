@@ -3,8 +3,8 @@
  * and that leaves out what an earlier try has sent.
  *
  * A try that comes after rows were sent gives them again from the first. They are compared by their
- * digest and passed over; then it goes on where the client stands. Notices are passed over one by
- * one, as far as they are the same.
+ * digest and passed over; then it goes on where the client stands. routine/notices.c does the
+ * same for notices.
  */
 #include "session/session_internal.h"
 
@@ -61,6 +61,20 @@ void digest_bytes(struct digest *d, struct slice bytes)
     digest_add(d, bytes.data, bytes.len);
 }
 
+void digest_notice(struct digest *d, const struct status *st, const char *severity)
+{
+    digest_text(d, severity);
+    digest_status(d, st);
+    digest_text(d, st->hint != NULL ? st->hint : "");
+}
+
+void digest_status(struct digest *d, const struct status *st)
+{
+    digest_text(d, st->sqlstate);
+    digest_text(d, st->message);
+    digest_text(d, st->detail != NULL ? st->detail : "");
+}
+
 bool digest_eq(const struct digest *a, const struct digest *b)
 {
     return a->low == b->low && a->high == b->high;
@@ -76,7 +90,6 @@ void told_try(struct told *t)
     }
     t->digest = (struct digest){0};
     t->rows = 0;
-    t->notice_at = 0;
 }
 
 /* Digests the rows that an earlier try has sent. */
@@ -96,7 +109,11 @@ static struct status *pass_over(struct told *t, const struct batch *b, int *out_
 
 struct status *told_rows(struct fiber *f, struct told *t, struct sink *sink, const struct batch *b)
 {
+    const struct attempt *a = CONTAINER_OF(t, struct attempt, told);
     int first = 0;
+    if (a->s->forced.points_left > 0) { /* Once the client has rows, only a replay is left. */
+        TRY(force_point(a->s, !a->is_inner && !replay_is_certain(a->s)));
+    }
     if (t->is_kept) {
         TRY(pass_over(t, b, &first));
         for (int r = first; r < b->nrows; r++) {
@@ -107,7 +124,6 @@ struct status *told_rows(struct fiber *f, struct told *t, struct sink *sink, con
     if (sink == NULL || (first > 0 && first == b->nrows)) {
         return NULL;
     }
-    const struct attempt *a = CONTAINER_OF(t, struct attempt, told);
     if (!a->is_inner && a->s->inner.notices.n > 0) {
         notices_release(a->s);
     }
@@ -129,28 +145,4 @@ struct status *told_end(struct told *t)
     }
     t->is_different = true;
     return replay_differs();
-}
-
-bool told_notice(struct told *t, const struct status *st)
-{
-    enum { REMEMBERED_MAX = 1 << 20 }; /* later ones are sent again by another try */
-    if (t->notice_at == REMEMBERED_MAX) {
-        return true;
-    }
-    uint64_t h = XXH3_64bits(st->message, strlen(st->message));
-    if (t->notice_at < t->notice_count && t->notices[t->notice_at] == h) {
-        t->notice_at++;
-        return false;
-    }
-    t->notices = mem_realloc(t->notices, sizeof(h) * (size_t)(t->notice_at + 1));
-    t->notices[t->notice_at++] = h;
-    t->notice_count = t->notice_at; /* it went another way this time */
-    return true;
-}
-
-void told_deinit(struct told *t)
-{
-    mem_free(t->notices);
-    t->notices = NULL;
-    t->notice_count = t->notice_at = 0;
 }

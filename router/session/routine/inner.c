@@ -19,9 +19,6 @@ struct calling {
     struct call *call;
     struct replay_step *step; /* or NULL */
     int64_t now_us;
-    /* What SET TRANSACTION in the code may change, as it was before the first try. */
-    struct session_modes modes;
-    bool has_modes, block_has_query;
 };
 
 /* The transaction is left to the first inner statement, so that the code may still choose its
@@ -33,9 +30,6 @@ static struct status *calling_step(struct fiber *f, struct attempt *a)
     if (a->is_alone) { /* its inner statements share a transaction, as those of one query do */
         session_statement_comes(s, MOVE_QUERY);
     }
-    s->modes = c->modes;
-    s->has_modes = c->has_modes;
-    s->block_has_query = c->block_has_query;
     if (s->txn != NULL) {
         TRY(txn_statement_begin(f, s->txn));
     }
@@ -43,6 +37,7 @@ static struct status *calling_step(struct fiber *f, struct attempt *a)
     s->inner.now_us = c->now_us;
     struct status *st = c->call->run(f, c->call);
     s->inner.now_us = 0;
+    st = st == NULL ? force_point(s, true) : st;
     if (st == NULL && a->is_alone && c->call->rolls_back) {
         session_abort_implicit(f, s);
         return NULL;
@@ -54,10 +49,7 @@ static struct calling calling_make(struct session *s, struct call *call, int64_t
 {
     return (struct calling){.run = {.s = s, .step = calling_step, .rungs = 1U << AGAIN_SAME_TXN},
                             .call = call,
-                            .now_us = now_us,
-                            .modes = s->modes,
-                            .has_modes = s->has_modes,
-                            .block_has_query = s->block_has_query};
+                            .now_us = now_us};
 }
 
 bool call_is_alone(const struct session *s)
@@ -152,23 +144,6 @@ static struct status *run_query(struct fiber *f, struct session *s, const struct
     return session_hooks(s)->statement_end(s, st);
 }
 
-/* Whether it changes something in the session that no retry can take back. */
-static bool is_unrepeatable(const struct inner_statement *q)
-{
-    const PgQuery__Node *n = parsed_node(q->parsed, q->index);
-    switch (parsed_kind(q->parsed, q->index)) {
-    case STMT_UNSUPPORTED: /* BACKUP and its like */
-        return true;
-    case STMT_PREPARE:
-        return n->node_case == PG_QUERY__NODE__NODE_PREPARE_STMT ||
-               n->node_case == PG_QUERY__NODE__NODE_DEALLOCATE_STMT;
-    case STMT_SET:
-        return n->node_case == PG_QUERY__NODE__NODE_DISCARD_STMT;
-    default:
-        return false;
-    }
-}
-
 /* What STABLE code may not run, besides writes and schema changes. NULL: it may. */
 static const char *volatile_tag(const struct inner_statement *q)
 {
@@ -227,12 +202,6 @@ struct status *inner_run(struct fiber *f, struct session *s, const struct inner_
     }
     if (s->seal != NULL && kind != STMT_QUERY) {
         return sealed_refusal("run a statement that is not a query");
-    }
-    if (is_unrepeatable(q)) {
-        if (s->replay.is_running) {
-            return replay_differs(); /* the code did not come this way the first time */
-        }
-        again_forbid(s);
     }
     struct slice text = s->text;
     s->inner.depth++;

@@ -11,8 +11,6 @@ enum { HELD_BYTES_MAX = 64 << 10, HELD_MS_MAX = 1000 };
 struct held_notice {
     struct status *st;
     const char *severity;
-    const struct told *told; /* that has it at `index`; only compared */
-    int index;
 };
 
 void inner_context_put(const struct inner_context *from, struct buf *out)
@@ -44,18 +42,29 @@ static size_t bytes_of(const struct status *st)
            length_of(st->context);
 }
 
+static bool is_to_hold(const struct session *s)
+{
+    return s->inner.context != NULL || s->inner.notices.n > 0 || s->attempt->is_schema_change;
+}
+
 void notices_add(struct session *s, struct status *st, const char *severity)
 {
     struct held_notices *held = &s->inner.notices;
-    int index = s->told != NULL ? s->told->notice_at : 0;
-    if (s->told != NULL && !told_notice(s->told, st)) {
-        status_free(st);
-        return;
+    if (s->attempt != NULL) {
+        struct digest hash = {.low = held->raised.hash};
+        digest_notice(&hash, st, severity);
+        held->raised = (struct notices_mark){held->raised.count + 1, hash.low};
+        held->is_different |= held->raised.count == held->sent.count && hash.low != held->sent.hash;
+        if (held->raised.count <= held->sent.count || held->is_different) {
+            status_free(st);
+            return;
+        }
     }
     st = with_context(s, st);
-    if (s->told == NULL || (s->inner.context == NULL && held->n == 0)) {
+    if (s->attempt == NULL || !is_to_hold(s)) {
         s->sink->notice(s->sink, st, severity);
         status_free(st);
+        held->sent = held->raised;
         return;
     }
     if (held->n == held->cap) {
@@ -65,22 +74,26 @@ void notices_add(struct session *s, struct status *st, const char *severity)
     if (held->n == 0) {
         held->since_ns = loop_clock_ns(s->router->loop);
     }
-    held->v[held->n++] = (struct held_notice){st, severity, s->told, index};
-    held->count++;
+    held->v[held->n++] = (struct held_notice){st, severity};
     held->bytes += bytes_of(st);
 }
 
-void notices_undo_to(struct session *s, uint64_t number)
+void notices_undo_to(struct session *s, struct notices_mark mark)
 {
     struct held_notices *held = &s->inner.notices;
-    for (; held->n > 0 && held->count > number; held->count--) {
-        const struct held_notice *last = &held->v[--held->n];
-        if (last->told == s->told && last->index < s->told->notice_count) {
-            s->told->notice_count = last->index; /* the client has not seen it after all */
-        }
-        held->bytes -= bytes_of(last->st);
-        status_free(last->st);
+    for (uint64_t count = held->raised.count; held->n > 0 && count > mark.count; count--) {
+        struct status *last = held->v[--held->n].st;
+        held->bytes -= bytes_of(last);
+        status_free(last);
     }
+    held->raised = mark;
+}
+
+struct status *notices_check(struct session *s)
+{
+    struct held_notices *held = &s->inner.notices;
+    held->is_different |= held->raised.count < held->sent.count;
+    return held->is_different ? replay_differs() : NULL;
 }
 
 void notices_release(struct session *s)
@@ -91,13 +104,18 @@ void notices_release(struct session *s)
         status_free(held->v[i].st);
     }
     mem_free(held->v);
-    *held = (struct held_notices){.count = held->count};
+    *held = (struct held_notices){.raised = held->raised,
+                                  .sent = held->n > 0 ? held->raised : held->sent,
+                                  .is_different = held->is_different};
 }
 
 struct status *notices_send_due(struct fiber *f, struct session *s, uint64_t wait_ns)
 {
     const struct held_notices *held = &s->inner.notices;
-    if (held->n == 0) {
+    if (held->is_different) {
+        return replay_differs();
+    }
+    if (held->n == 0 || s->replay.is_running) {
         return NULL;
     }
     bool is_old =

@@ -3,8 +3,8 @@
  *
  * A try that meets a conflict is undone, and the client should not see what it had to say. So a
  * notice that is raised while code runs is *held* until the client's statement sends rows or ends.
- * It waits at most until 64 kB or one second have gathered. What was sent by then is not sent again
- * by a later try (told.c).
+ * It waits at most until 64 kB or one second have gathered. A later try has to raise the notices that
+ * were sent by then again, in the same order. They are compared by a hash, and not sent twice.
  */
 #ifndef ROUTER_SESSION_NOTICES_H
 #define ROUTER_SESSION_NOTICES_H
@@ -21,12 +21,18 @@ struct inner_context {
                 struct buf *out); /* its lines, without the last end */
 };
 
-struct held_notices { /* zeroed: there are none */
+struct notices_mark { /* the first notices of the client's statement */
+    uint64_t count, hash;
+};
+
+struct held_notices { /* of the client's statement; zeroed: there are none */
     struct held_notice *v;
     int n, cap;
-    uint64_t count; /* of all that have been held: the number of the next one */
     size_t bytes;
     uint64_t since_ns;
+    struct notices_mark raised; /* by this try */
+    struct notices_mark sent;   /* by any try */
+    bool is_different;          /* This try has raised others than were sent. */
 };
 
 /* Appends the lines of the code from `from` outwards. */
@@ -34,8 +40,10 @@ void inner_context_put(const struct inner_context *from, struct buf *out);
 
 /* Sends the notice, or holds it. Takes st. */
 void notices_add(struct session *s, struct status *st, const char *severity);
-/* Forgets those from this number on. */
-void notices_undo_to(struct session *s, uint64_t number);
+/* Forgets those that were raised after the mark. */
+void notices_undo_to(struct session *s, struct notices_mark mark);
+/* At the end of a try: a conflict if the client has received notices that this try has not raised. */
+struct status *notices_check(struct session *s) STATUS_MUST_CHECK;
 /* Gives the client's sink all that are held. */
 void notices_release(struct session *s);
 /* The same if there are many, or if the oldest will have waited long enough after `wait_ns` more. It

@@ -247,6 +247,8 @@ const struct session_values *settings_values(struct session *s)
         *v = (struct session_values){
             .is_known = true,
             .auto_retry = is_on(s, "sherd.auto_retry"),
+            .force_retry = is_on(s, "sherd.force_retry"),
+            .force_replay = is_on(s, "sherd.force_replay"),
             .reserve_reads = strcmp(reserve, "auto") == 0 ? RESERVE_AUTO
                              : strcmp(reserve, "on") == 0 ? RESERVE_ON
                                                           : RESERVE_OFF,
@@ -363,6 +365,11 @@ static struct session_setting *setting_of(struct session *s, const char *name)
             *c = (char)tolower((unsigned char)*c);
         }
         HASH_ADD_KEYPTR(hh, s->settings, v->name, strlen(v->name), v);
+        v->is_absent = true;
+    }
+    if (v->is_absent) {
+        restore_note_setting(s, v);
+        v->is_absent = false;
     }
     return v;
 }
@@ -468,7 +475,6 @@ static struct status *set_value(struct session *s, const char *name, const char 
     if (d == NULL || value == NULL) {
         checked = copy_value(value != NULL ? value : v->start);
     }
-    v->is_absent = false;
     replay_effect(s, scope == SET_LOCAL_TO_TXN ? "set local" : "set", slice_str(v->name));
     replay_effect(s, checked != NULL ? "to" : "default", slice_str(checked != NULL ? checked : ""));
     if (scope != SET_AT_ONCE) {
@@ -575,6 +581,7 @@ struct status *settings_push(struct session *s, struct arena *a, const char *set
         TRY(setting_check(d, name, value, session_setting(s, name), &checked));
     }
     struct saved_settings *saved = ARENA_NEW(a, struct saved_settings);
+    replay_keep_settings(s);
     struct session_setting *v = setting_of(s, name);
     *saved = (struct saved_settings){*io_list, v, copy_value(v->value), copy_value(v->kept),
                                      s->undo_count};
@@ -600,12 +607,15 @@ void settings_pop(struct session *s, struct saved_settings *list)
     }
 }
 
+static const char absent[] = ""; /* in an image, for a setting that does not exist */
+
 void settings_save(struct session *s, struct arena *a, struct settings_image *out)
 {
     out->count = 0;
     out->values = ARENA_ARRAY(a, const char *, HASH_COUNT(s->settings) + 1);
     for (const struct session_setting *v = s->settings; v != NULL; v = v->hh.next) {
-        out->values[out->count++] = v->value != NULL ? arena_strdup(a, v->value) : NULL;
+        const char *unset = v->is_absent ? absent : NULL;
+        out->values[out->count++] = v->value != NULL ? arena_strdup(a, v->value) : unset;
     }
 }
 
@@ -614,8 +624,9 @@ void settings_restore(struct session *s, const struct settings_image *image)
 {
     int i = 0;
     for (struct session_setting *v = s->settings; v != NULL; v = v->hh.next, i++) {
-        const char *value = i < image->count ? image->values[i] : NULL;
-        v->is_absent = i >= image->count;
+        const char *value = i < image->count ? image->values[i] : absent;
+        v->is_absent = value == absent;
+        value = v->is_absent ? NULL : value;
         if (!is_same(v->value, value)) {
             mem_free(v->value);
             v->value = copy_value(value);
@@ -779,7 +790,7 @@ static struct status *reset_all(struct session *s)
     HASH_ITER(hh, s->settings, v, tmp)
     {
         const struct setting_def *d = setting_find(v->name);
-        if (d == NULL || d->kind != SETTING_ROLE) {
+        if (!v->is_absent && (d == NULL || d->kind != SETTING_ROLE)) {
             TRY(set_value(s, v->name, NULL, SET_IN_TXN));
         }
     }
@@ -883,7 +894,7 @@ struct status *settings_statement(struct fiber *f, struct session *s, const void
         }
         if (n->discard_stmt->target == PG_QUERY__DISCARD_MODE__DISCARD_ALL ||
             n->discard_stmt->target == PG_QUERY__DISCARD_MODE__DISCARD_SEQUENCES) {
-            session_forget_sequences(s);
+            currval_forget_all(s);
         }
         return sink->complete(
             f, sink,

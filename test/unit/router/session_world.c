@@ -429,11 +429,6 @@ void session_output(struct session *s, type_oid type, const struct datum *d, str
     type_output(session_io(s), type, d, out);
 }
 
-void session_forget_sequences(struct session *s)
-{
-    (void)s;
-}
-
 /* ---- the client ---- */
 
 static void say(const char *before, const char *text, const char *after)
@@ -774,6 +769,23 @@ void advisory_tried(struct fiber *f, struct session *s)
 {
     (void)f;
     (void)s;
+}
+
+void advisory_restore_txn(struct session *s, int undo_count)
+{
+    (void)s;
+    (void)undo_count;
+}
+
+void advisory_restore_session(struct session *s)
+{
+    (void)s;
+}
+
+bool advisory_has_all(const struct session *s)
+{
+    (void)s;
+    return true;
 }
 
 void advisory_undo_to(struct fiber *f, struct session *s, int undo_count)

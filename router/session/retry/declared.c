@@ -1,0 +1,340 @@
+/*
+ * What a second run does with each piece of a session's state.
+ *
+ * A *second run* is a retry of a statement (again.c), which includes a procedure that resumes at
+ * its last COMMIT, or a replay of a transaction (replay.c). It is correct only if it finds the
+ * session as the first run did, and if it changes nothing that the client already knows. So all
+ * state is declared here, with the functions and statements that reach it. A function or statement
+ * that is not listed may run only once. test/tidy/check_session_state.py fails if a field of the
+ * session or a built-in function that needs the session is missing.
+ *
+ * A block with exception handlers undoes what ROLLBACK TO undoes (savepoint.c). What it leaves, such
+ * as currval(), a second run of the whole statement restores like everything else.
+ */
+#include "declared.h"
+
+#include "session/session_internal.h"
+
+#include <pg_query/pg_query.pb-c.h>
+
+#include <stddef.h>
+#include <stdlib.h>
+#include <string.h>
+
+/* ---- fields ---- */
+
+/*
+ * FIXED      No statement changes it, or a statement that does may run only once.
+ * DERIVED    A cache of other state, which is computed again when that changes.
+ * SCOPED     It is set for the time of one call, and put back on every way out.
+ * UNSEEN     Bookkeeping that no statement's result depends on, apart from monitoring views.
+ * RESTORED   The named code puts it back, and the second run changes it anew.
+ * COMPARED   A retry restores it. A replay leaves it as it is, and fails unless each step has the
+ *            same effects as the first time (replay_effect()).
+ * FORBIDS    A statement that changes it rules out the second run that could not undo the change.
+ */
+#define FIELD(type, name, rule, where) _Static_assert(offsetof(struct type, name) + 1 > 0, where);
+
+/* clang-format off */
+FIELD(session, seat, FIXED, "")
+FIELD(session, link, FIXED, "")
+FIELD(session, router, FIXED, "")
+FIELD(session, id, FIXED, "")
+FIELD(session, secret, FIXED, "")
+FIELD(session, user, FIXED, "")
+FIELD(session, database, FIXED, "")
+FIELD(session, database_id, FIXED, "")
+FIELD(session, client, FIXED, "")
+FIELD(session, login_method, FIXED, "")
+FIELD(session, tls, FIXED, "")
+FIELD(session, events, FIXED, "")
+FIELD(session, seal, FIXED, "")
+FIELD(session, account, FIXED, "")
+FIELD(session, on_lost, FIXED, "")
+FIELD(session, lost_ctx, FIXED, "")
+
+FIELD(session, settings, COMPARED, "settings_undo_to(), and an image of all values for each step")
+FIELD(session, undo, RESTORED, "settings_undo_to()")
+FIELD(session, undo_count, RESTORED, "settings_undo_to()")
+FIELD(session, undo_cap, UNSEEN, "")
+FIELD(session, values, DERIVED, "from settings")
+FIELD(session, search, DERIVED, "from settings")
+FIELD(session, io, DERIVED, "from settings")
+FIELD(session, zone, DERIVED, "from settings")
+FIELD(session, encoding, FORBIDS, "a change of client_encoding ends replays")
+FIELD(session, encoding_name, DERIVED, "from settings")
+FIELD(session, search_path, DERIVED, "from settings and the catalog")
+FIELD(session, search_path_count, DERIVED, "from settings and the catalog")
+FIELD(session, search_path_revision, DERIVED, "from settings and the catalog")
+FIELD(session, creates_temporary, DERIVED, "from settings")
+
+FIELD(session, sequences, RESTORED, "restore.c; nextval() gives a step the same values again")
+FIELD(session, last_sequence, RESTORED, "restore.c")
+FIELD(session, random, RESTORED, "restore.c")
+FIELD(session, temp_schema, RESTORED, "restore.c; a schema change ends replays")
+FIELD(session, has_on_commit, UNSEEN, "it only says whether a commit has to look at the catalog")
+FIELD(session, prepared, FORBIDS, "where code changes it; a step that reads it is compared")
+FIELD(session, portals, RESTORED, "replay_cursors.c; code that moves an older cursor runs once")
+FIELD(session, portal_serial, UNSEEN, "")
+FIELD(session, advisory, RESTORED, "advisory.c; locks of the session are compared in a replay")
+FIELD(session, notify, COMPARED, "notify_undo_to()")
+FIELD(session, descriptors, RESTORED, "descriptors.c")
+
+FIELD(session, txn, RESTORED, "a rollback, or the undo of the statement")
+FIELD(session, schema, FORBIDS, "a schema change is undone only with its whole transaction")
+FIELD(session, deferred, RESTORED, "deferred_return(), deferred_clear()")
+FIELD(session, state, RESTORED, "each try begins with session_move()")
+FIELD(session, modes, COMPARED, "modes_restore()")
+FIELD(session, has_modes, RESTORED, "modes_restore()")
+FIELD(session, block_has_query, RESTORED, "modes_restore()")
+FIELD(session, txn_now_us, RESTORED, "a replay keeps it; a statement that is alone gets a new one")
+FIELD(session, txn_number, RESTORED, "assign_id() gives it again")
+FIELD(session, has_txn_number, RESTORED, "restore.c")
+FIELD(session, imported_snapshot, FORBIDS, "SET TRANSACTION SNAPSHOT ends replays")
+FIELD(session, exported_snapshot, FORBIDS, "pg_export_snapshot() ends replays")
+FIELD(session, savepoints, RESTORED, "savepoint_take_again()")
+FIELD(session, savepoint_count, FIXED, "only the client's own statements change it")
+FIELD(session, savepoint_serial, UNSEEN, "")
+FIELD(session, text, RESTORED, "replay_statement_text(), for current_query()")
+
+FIELD(session, source, SCOPED, "")
+FIELD(session, transitions, SCOPED, "")
+FIELD(session, event_trigger, SCOPED, "")
+FIELD(session, fires_no_triggers, SCOPED, "")
+FIELD(session, trigger_depth, SCOPED, "")
+FIELD(session, frame, SCOPED, "")
+FIELD(session, variables, SCOPED, "")
+FIELD(session, refuses_routines, SCOPED, "")
+FIELD(session, attempt, SCOPED, "")
+FIELD(session, told, SCOPED, "")
+FIELD(session, sink, SCOPED, "")
+FIELD(session, running, SCOPED, "")
+
+FIELD(session, replay, UNSEEN, "")
+FIELD(session, restore_serial, UNSEEN, "")
+FIELD(session, forced, UNSEEN, "")
+FIELD(session, conflict, UNSEEN, "")
+FIELD(session, ticket, UNSEEN, "")
+FIELD(session, activity, UNSEEN, "")
+FIELD(session, ended, UNSEEN, "")
+FIELD(session, is_lost, UNSEEN, "")
+FIELD(session, expects_sync, UNSEEN, "")
+FIELD(session, txn_since_ns, UNSEEN, "timeouts count all runs together")
+FIELD(session, outer_deadline, UNSEEN, "")
+FIELD(session, statement_deadline, UNSEEN, "")
+FIELD(session, txn_ends_first, UNSEEN, "")
+FIELD(session, bind_arena, UNSEEN, "")
+FIELD(session, shown_number, UNSEEN, "")
+FIELD(session, ddl_tag, UNSEEN, "")
+
+FIELD(session_identity, login, FIXED, "")
+FIELD(session_identity, revision, DERIVED, "from settings and the catalog")
+FIELD(session_identity, role, DERIVED, "from settings and the catalog")
+FIELD(session_identity, current, DERIVED, "from settings and the catalog")
+FIELD(session_identity, name, DERIVED, "from settings and the catalog")
+FIELD(session_identity, refuses_policies, DERIVED, "from settings")
+FIELD(session_identity, drawn, DERIVED, "from the catalog")
+FIELD(session_identity, written, DERIVED, "from the running plan")
+FIELD(session_identity, deputy, SCOPED, "")
+FIELD(session_identity, reload_at, UNSEEN, "")
+FIELD(session_identity, hides_values, UNSEEN, "")
+FIELD(session_identity, takes_rights, UNSEEN, "")
+
+FIELD(session_inner, notices, COMPARED, "notices.c; replay_notice()")
+FIELD(session_inner, unnamed_cursors, RESTORED, "restore.c")
+FIELD(session_inner, now_us, RESTORED, "each step keeps its statement_timestamp()")
+FIELD(session_inner, depth, SCOPED, "")
+FIELD(session_inner, blocks, SCOPED, "")
+FIELD(session_inner, context, SCOPED, "")
+FIELD(session_inner, read_only_calls, SCOPED, "")
+FIELD(session_inner, count, UNSEEN, "")
+FIELD(session_inner, needs_writable_txn, UNSEEN, "")
+FIELD(session_inner, is_unrepeatable, UNSEEN, "")
+FIELD(session_inner, client_portals, UNSEEN, "")
+FIELD(session_inner, oldest_cursor, UNSEEN, "")
+/* clang-format on */
+
+/* ---- functions and statements ---- */
+
+enum second_run {
+    ONCE,      /* Neither its statement nor its transaction may run again. */
+    NO_REPLAY, /* Its statement may be retried, but its transaction is not replayed. */
+    READS,     /* It only reads tables, the catalog, or fields that are declared above. */
+    RESTORED,  /* It changes RESTORED fields. */
+    COMPARED,  /* It changes COMPARED fields. */
+    VARIES,    /* It may run again, but need not give the same: that is compared if it was sent. */
+};
+
+struct function_rule {
+    const char *name;
+    enum second_run rule;
+};
+
+/* All built-in functions that need the session, sorted by name. Other functions reach only its
+ * settings, its generator of random() and the clock. */
+/* clang-format off */
+static const struct function_rule function_rules[] = {
+    {"_pg_index_position", READS}, {"_pg_schema_name", READS}, {"age", READS},
+    {"col_description", READS}, {"connectby", READS}, {"crosstab", READS}, {"crosstab2", READS},
+    {"crosstab3", READS}, {"crosstab4", READS}, {"current_catalog", READS},
+    {"current_database", READS}, {"current_query", RESTORED}, {"current_role", READS},
+    {"current_schema", READS}, {"current_schemas", READS}, {"current_setting", READS},
+    {"current_user", READS}, {"currval", RESTORED}, {"getdatabaseencoding", READS},
+    {"has_any_column_privilege", READS}, {"has_column_privilege", READS},
+    {"has_database_privilege", READS}, {"has_function_privilege", READS},
+    {"has_language_privilege", READS}, {"has_parameter_privilege", READS},
+    {"has_schema_privilege", READS}, {"has_sequence_privilege", READS},
+    {"has_table_privilege", READS}, {"has_tablespace_privilege", READS},
+    {"has_type_privilege", READS}, {"inet_client_addr", READS}, {"inet_client_port", READS},
+    {"inet_server_addr", READS}, {"inet_server_port", READS}, {"lastval", RESTORED},
+    {"lo_close", RESTORED}, {"lo_creat", VARIES}, {"lo_create", VARIES}, {"lo_export", ONCE},
+    {"lo_from_bytea", VARIES}, {"lo_get", RESTORED}, {"lo_import", VARIES}, {"lo_lseek", RESTORED},
+    {"lo_lseek64", RESTORED}, {"lo_open", RESTORED}, {"lo_put", RESTORED}, {"lo_tell", RESTORED},
+    {"lo_tell64", RESTORED}, {"lo_truncate", RESTORED}, {"lo_truncate64", RESTORED},
+    {"lo_unlink", RESTORED}, {"loread", RESTORED}, {"lowrite", RESTORED}, {"moddatetime", READS},
+    {"mxid_age", READS}, {"nextval", RESTORED}, {"obj_description", READS},
+    {"pg_advisory_lock", COMPARED}, {"pg_advisory_lock_shared", COMPARED},
+    {"pg_advisory_unlock", NO_REPLAY}, {"pg_advisory_unlock_all", NO_REPLAY},
+    {"pg_advisory_unlock_shared", NO_REPLAY}, {"pg_advisory_xact_lock", RESTORED},
+    {"pg_advisory_xact_lock_shared", RESTORED}, {"pg_backend_pid", READS}, {"pg_basetype", READS},
+    {"pg_blocking_pids", VARIES}, {"pg_cancel_backend", ONCE}, {"pg_clear_attribute_stats", VARIES},
+    {"pg_clear_relation_stats", VARIES}, {"pg_client_encoding", READS},
+    {"pg_collation_is_visible", READS}, {"pg_column_is_updatable", READS},
+    {"pg_conf_load_time", VARIES}, {"pg_conversion_is_visible", READS},
+    {"pg_current_wal_flush_lsn", VARIES}, {"pg_current_wal_insert_lsn", VARIES},
+    {"pg_current_wal_lsn", VARIES}, {"pg_current_xact_id", RESTORED},
+    {"pg_current_xact_id_if_assigned", RESTORED}, {"pg_database_size", VARIES},
+    {"pg_describe_object", READS}, {"pg_event_trigger_table_rewrite_oid", READS},
+    {"pg_event_trigger_table_rewrite_reason", READS}, {"pg_export_snapshot", NO_REPLAY},
+    {"pg_filenode_relation", READS}, {"pg_function_is_visible", READS},
+    {"pg_get_constraintdef", READS}, {"pg_get_expr", READS}, {"pg_get_function_arg_default", READS},
+    {"pg_get_function_arguments", READS}, {"pg_get_function_identity_arguments", READS},
+    {"pg_get_function_result", READS}, {"pg_get_function_sqlbody", READS},
+    {"pg_get_functiondef", READS}, {"pg_get_indexdef", READS},
+    {"pg_get_partition_constraintdef", READS}, {"pg_get_partkeydef", READS},
+    {"pg_get_ruledef", READS}, {"pg_get_serial_sequence", READS},
+    {"pg_get_statisticsobjdef", READS}, {"pg_get_statisticsobjdef_columns", READS},
+    {"pg_get_triggerdef", READS}, {"pg_get_userbyid", READS}, {"pg_get_viewdef", READS},
+    {"pg_has_role", READS}, {"pg_index_column_has_property", READS},
+    {"pg_index_has_property", READS}, {"pg_indexam_has_property", READS},
+    {"pg_indexes_size", VARIES}, {"pg_input_error_info", READS}, {"pg_input_is_valid", READS},
+    {"pg_is_in_recovery", READS}, {"pg_is_other_temp_schema", READS},
+    {"pg_is_wal_replay_paused", READS}, {"pg_isolation_test_session_is_blocked", VARIES},
+    {"pg_jit_available", READS}, {"pg_last_wal_receive_lsn", READS},
+    {"pg_last_wal_replay_lsn", READS}, {"pg_last_xact_replay_timestamp", READS},
+    {"pg_listening_channels", READS}, {"pg_my_temp_schema", READS},
+    {"pg_notification_queue_usage", VARIES}, {"pg_notify", COMPARED},
+    {"pg_opclass_is_visible", READS}, {"pg_operator_is_visible", READS},
+    {"pg_opfamily_is_visible", READS}, {"pg_partition_ancestors", READS},
+    {"pg_partition_root", READS}, {"pg_partition_tree", READS}, {"pg_postmaster_start_time", READS},
+    {"pg_relation_filenode", READS}, {"pg_relation_filepath", READS},
+    {"pg_relation_is_publishable", READS}, {"pg_relation_is_updatable", READS},
+    {"pg_relation_size", VARIES}, {"pg_reload_conf", VARIES},
+    {"pg_restore_attribute_stats", VARIES}, {"pg_restore_relation_stats", VARIES},
+    {"pg_sequence_last_value", VARIES}, {"pg_sleep", VARIES}, {"pg_sleep_for", VARIES},
+    {"pg_sleep_until", VARIES}, {"pg_stat_clear_snapshot", READS},
+    {"pg_stat_get_dead_tuples", VARIES}, {"pg_stat_get_live_tuples", VARIES},
+    {"pg_stat_get_numscans", VARIES}, {"pg_stat_reset", NO_REPLAY},
+    {"pg_stat_statements_reset", NO_REPLAY}, {"pg_statistics_obj_is_visible", READS},
+    {"pg_table_is_visible", READS}, {"pg_table_size", VARIES}, {"pg_tablespace_location", READS},
+    {"pg_tablespace_size", VARIES}, {"pg_terminate_backend", ONCE},
+    {"pg_total_relation_size", VARIES}, {"pg_trigger_depth", READS},
+    {"pg_try_advisory_lock", COMPARED}, {"pg_try_advisory_lock_shared", COMPARED},
+    {"pg_try_advisory_xact_lock", RESTORED}, {"pg_try_advisory_xact_lock_shared", RESTORED},
+    {"pg_ts_config_is_visible", READS}, {"pg_ts_dict_is_visible", READS},
+    {"pg_ts_parser_is_visible", READS}, {"pg_ts_template_is_visible", READS},
+    {"pg_type_is_visible", READS}, {"pg_xact_status", READS}, {"regclass", READS},
+    {"regclassout", READS}, {"regnamespace", READS}, {"regnamespaceout", READS}, {"regrole", READS},
+    {"regroleout", READS}, {"row_security_active", READS}, {"session_user", READS},
+    {"set_config", COMPARED}, {"setseed", RESTORED}, {"setval", NO_REPLAY},
+    {"sherd_cancel_job", ONCE}, {"sherd_cron_caller", READS}, {"sherd_cron_changed", NO_REPLAY},
+    {"sherd_cron_next", READS}, {"sherd_current_of", RESTORED}, {"sherd_snapshot", VARIES},
+    {"sherd_transaction_id", VARIES}, {"sherd_transaction_status", VARIES},
+    {"shobj_description", READS}, {"suppress_redundant_updates_trigger", READS},
+    {"system_user", READS}, {"to_regclass", READS}, {"to_regnamespace", READS},
+    {"to_regoperator", READS}, {"to_regproc", READS}, {"to_regprocedure", READS},
+    {"to_regrole", READS}, {"to_regtypemod", READS}, {"tsvector_update_trigger", READS},
+    {"tsvector_update_trigger_column", READS}, {"txid_current", RESTORED},
+    {"txid_current_if_assigned", RESTORED}, {"txid_status", READS}, {"user", READS},
+    {"version", READS},
+};
+/* clang-format on */
+
+static enum second_run rule_of_statement(const struct session *s, const struct parsed *p, int i)
+{
+    const PgQuery__Node *n = parsed_node(p, i);
+    /* A replay does not repeat the client's own PREPARE or DISCARD, but only that of stored code. */
+    enum second_run once_in_code = s->inner.depth > 0 ? ONCE : RESTORED;
+    switch (n != NULL ? (int)n->node_case : 0) {
+    case PG_QUERY__NODE__NODE_PREPARE_STMT:
+    case PG_QUERY__NODE__NODE_DEALLOCATE_STMT:
+    case PG_QUERY__NODE__NODE_DISCARD_STMT:
+        return once_in_code;
+    case PG_QUERY__NODE__NODE_CONSTRAINTS_SET_STMT:
+    case PG_QUERY__NODE__NODE_TRANSACTION_STMT:
+    case PG_QUERY__NODE__NODE_DECLARE_CURSOR_STMT:
+    case PG_QUERY__NODE__NODE_FETCH_STMT:
+    case PG_QUERY__NODE__NODE_CLOSE_PORTAL_STMT:
+        return RESTORED;
+    case PG_QUERY__NODE__NODE_VARIABLE_SET_STMT:
+    case PG_QUERY__NODE__NODE_LISTEN_STMT:
+    case PG_QUERY__NODE__NODE_UNLISTEN_STMT:
+    case PG_QUERY__NODE__NODE_NOTIFY_STMT:
+        return COMPARED;
+    case PG_QUERY__NODE__NODE_VARIABLE_SHOW_STMT:
+    case PG_QUERY__NODE__NODE_CHECK_POINT_STMT:
+    case PG_QUERY__NODE__NODE_EXECUTE_STMT:
+    case PG_QUERY__NODE__NODE_COPY_STMT:
+    case PG_QUERY__NODE__NODE_DO_STMT:
+        return READS;
+    case PG_QUERY__NODE__NODE_EXPLAIN_STMT:
+        return VARIES;
+    case PG_QUERY__NODE__NODE_STRING: /* BACKUP, RESTORE and their like */
+        return ONCE;
+    default:
+        break;
+    }
+    enum stmt_kind kind = parsed_kind(p, i);
+    if (kind == STMT_QUERY || kind == STMT_UNSUPPORTED) { /* The latter is only refused. */
+        return READS;
+    }
+    return kind == STMT_DDL ? NO_REPLAY : ONCE;
+}
+
+static struct status *apply(struct session *s, enum second_run rule)
+{
+    if (rule == VARIES) {
+        force_exempt(s);
+    }
+    if (rule != ONCE && rule != NO_REPLAY) {
+        return NULL;
+    }
+    if (s->replay.is_running) { /* The first run did not come this way. */
+        replay_give_up(s);
+        return replay_differs();
+    }
+    if (rule == ONCE) {
+        again_forbid(s);
+    } else if (s->replay.first != NULL || s->attempt == NULL) {
+        replay_give_up(s);
+    }
+    return NULL;
+}
+
+static int by_name(const void *name, const void *rule)
+{
+    return strcmp(name, ((const struct function_rule *)rule)->name);
+}
+
+struct status *declared_function(struct session *s, const char *name)
+{
+    const struct function_rule *found =
+        bsearch(name, function_rules, sizeof(function_rules) / sizeof(function_rules[0]),
+                sizeof(function_rules[0]), by_name);
+    return apply(s, found != NULL ? found->rule : ONCE);
+}
+
+struct status *declared_statement(struct session *s, const struct parsed *p, int i)
+{
+    return apply(s, rule_of_statement(s, p, i));
+}
