@@ -118,3 +118,21 @@ struct status *meta_job_decide(struct fiber *f, struct meta_client *c, uint64_t 
     }
     return st;
 }
+
+struct status *meta_commit(struct fiber *f, struct meta_client *c, Sherd__V1__MetaTxnRequest *txn,
+                           uint64_t *out_revision)
+{
+    bool is_done = false;
+    uint64_t revision = 0;
+    fiber_mask(f);
+    struct status *st = meta_txn(f, c, txn, &is_done, &revision);
+    if (st == NULL && is_done) {
+        if (out_revision != NULL) {
+            *out_revision = revision;
+        }
+        st = meta_wait_revision(f, c, revision);
+    }
+    fiber_unmask(f);
+    TRY(st);
+    return is_done ? NULL : status_new(CONFLICT, "the schema was changed by another session");
+}

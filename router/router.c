@@ -13,7 +13,8 @@
 #include "frontend/grpc_sessions.h"
 #include "plpgsql/plpgsql.h"
 #include "catalog/vector_index.h"
-#include "ddl/index/vector_tuner.h"
+#include "cron/cron.h"
+#include "jobs/registry.h"
 #include "router_hooks.h"
 #include "router_shared.h"
 #include "schema/lock_queue.h"
@@ -137,6 +138,7 @@ struct status *router_create(struct fiber *f, const struct router_options *o, st
     r->catalog = catalog_cache_create(o->meta);
     list_head_init(&r->sessions);
     list_head_init(&r->txns);
+    list_head_init(&r->cancellable_tasks);
     cond_init(&r->background_done);
     cond_init(&r->jobs_wake);
     cond_init(&r->released);
@@ -180,10 +182,11 @@ struct status *router_create(struct fiber *f, const struct router_options *o, st
     advisory_start(r);
     notify_start(r);
     archiver_start(r);
+    cron_start(r);
     stats_start(r);
     r->shared->at[loop_index(r->loop)] = r;
     if (router_is_first(r)) {
-        schema_jobs_start(r);
+        registry_watch(r);
         databases_start(f, r);
         temporary_sweep(r);
         definitions_convert_later(r);
@@ -207,17 +210,13 @@ void router_destroy(struct fiber *f, struct router *r)
     pgwire_destroy(f, r->pgwire);
     grpc_sessions_stop(f, r);
     r->is_closing = true;
-    schema_jobs_wake(r);
+    registry_stop(r);
     archiver_stop(r);
+    cron_stop(r);
     stats_stop(r);
-    vector_tuner_stop(r);
     cond_broadcast(&r->advisory->woken);
     cond_broadcast(&r->notify->woken);
-    while (r->background > 0) {
-        if (status_consume(cond_wait(f, &r->background_done))) {
-            break;
-        }
-    }
+    tasks_stop(f, r);
     r->shared->at[loop_index(r->loop)] = NULL;
     rpc_register(r->rpc, RPC_COORDINATOR_OUTCOME, NULL, NULL, false);
     rpc_register(r->rpc, RPC_COORDINATOR_STATUS, NULL, NULL, false);
@@ -231,6 +230,8 @@ void router_destroy(struct fiber *f, struct router *r)
     mem_free(r->advisory);
     mem_free(r->notify);
     archiver_free(r);
+    cron_free(r);
+    registry_destroy(r);
     stats_free(r);
     vector_trees_free(r);
     mem_free(r->ended);

@@ -2,11 +2,12 @@
 #include "router_hooks.h"
 
 #include "archive/archive.h"
-#include "archive/jobs.h"
+#include "cron/cron.h"
 #include "ddl/hooks.h"
 #include "ddl/index/vector_tuner.h"
+#include "ddl/jobs.h"
+#include "ddl/table/kept_rows.h"
 #include "large/functions.h"
-#include "large/statements.h"
 #include "observe/watch.h"
 #include "pg_catalog/system_fill.h"
 #include "plpgsql/plpgsql.h"
@@ -16,9 +17,20 @@
 #include "session/routine/sealed.h"
 #include "session/routine/triggers.h"
 
+static const struct job_kind *const job_kinds[JOB_KIND_COUNT] = {
+    [JOB_SCHEMA] = &schema_job_kind,       [JOB_COPY] = &copy_job_kind,
+    [JOB_ARCHIVE] = &archive_job_kind,     [JOB_VERIFY] = &verify_job_kind,
+    [JOB_WIPE] = &wipe_job_kind,           [JOB_TRUNCATED] = &truncated_job_kind,
+    [JOB_CRON] = &cron_job_kind,           [JOB_TTL] = &ttl_job_kind,
+    [JOB_RECONCILE] = &reconcile_job_kind, [JOB_VECTOR] = &vector_job_kind,
+};
+
+static void close_large_object(struct session *s, uint32_t oid)
+{
+    descriptors_close_object(&s->descriptors, oid);
+}
+
 static const struct schema_hooks for_schema = {
-    .finish_job = schema_job_later,
-    .tune_vector_indexes = vector_tuner_request,
     .count_other_waits = advisory_edge_count,
     .add_other_waits = advisory_edges,
 };
@@ -33,20 +45,7 @@ static const struct ddl_hooks for_ddl = {
     .session.use_temporary = session_use_temporary,
     .session.validate_routine = routine_validate,
     .session.check_setting = settings_assignment,
-    .archive.database_is_empty = database_is_empty,
-    .archive.database_copy = database_copy,
-    .archive.move_is_possible = move_is_possible,
-    .archive.move_table = move_table,
-    .archive.move_dry_run = move_dry_run,
-    .archive.wipe = archive_wipe,
-    .archive.oldest_hold = archive_oldest_hold,
-    .archive.export_next = export_next,
-    .large.comment = large_ddl_comment,
-    .large.alter_owner = large_ddl_alter_owner,
-    .large.reassign_owned = large_reassign_owned,
-    .large.drop_owned = large_drop_owned,
-    .large.change_privileges = large_change_privileges,
-    .large.each_of_role = large_privileges_of_role,
+    .session.close_large_object = close_large_object,
 };
 
 static const struct session_hooks for_sessions = {
@@ -62,7 +61,6 @@ static const struct session_hooks for_sessions = {
     .run_do = pl_do,
     .plpgsql = &pl_language,
     .run_archive = archive_statement,
-    .cancel_job = archive_cancel,
     .large_function = large_function,
     .catalog_function = system_function,
     .system_rows = system_fill,
@@ -74,4 +72,5 @@ void router_set_hooks(struct router *r)
     r->ddl_hooks = &for_ddl;
     r->session_hooks = &for_sessions;
     r->seal_hooks = &sealed_hooks;
+    registry_create(r, job_kinds);
 }

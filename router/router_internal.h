@@ -6,6 +6,7 @@
 #define ROUTER_ROUTER_INTERNAL_H
 
 #include "base/metrics.h"
+#include "jobs/task.h"
 #include "router/router.h"
 #include "router/txn.h"
 
@@ -50,8 +51,8 @@ struct router {
     struct shard_term *terms;         /* shard_call.c: the last term heard of each shard's leader */
     struct sequence_block *sequences; /* session/functions/sequence_blocks.h */
     struct archiver *archiver;
+    struct cron *cron;
     struct cached_tree *vector_trees;  /* catalog/vector_index.h */
-    struct vector_tuner *vector_tuner; /* ddl/index/vector_tuner.h; NULL while it has no work */
     struct admission *admission; /* the same for all loops; the first router owns it */
     struct learned *learned; /* txn/learned.h; NULL until the first lesson */
     struct router_advisory *advisory;
@@ -63,13 +64,14 @@ struct router {
     struct forgotten *forgotten; /* forget.c: to be told */
     size_t forgotten_count, forgotten_cap;
     bool is_forgetting; /* a fiber will tell them */
-    int background;     /* fibers that finalize transactions */
     struct finalize *releasing; /* txn_await_release() */
     struct cond released;
     bool is_closing;
+    int background; /* the number of tasks; only jobs/task.c changes it */
     struct cond background_done;
-    struct cond jobs_wake; /* of ddl/jobs.c's fiber */
-    struct meta_listener jobs_listener;
+    struct list cancellable_tasks;
+    struct registry *registry; /* jobs/registry.h */
+    struct cond jobs_wake;     /* the record of a job has changed, or the router closes */
     struct lock_queue *lock_queue;               /* schema/lock_queue.h */
     uint64_t lease_until_ns, lease_revision, lease_gaps; /* schema/catalog_lease.h */
     struct list schema_waits; /* struct schema_wait */

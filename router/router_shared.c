@@ -77,10 +77,9 @@ static struct status *call_run(struct fiber *f, void *arg)
                    ? NULL
                    : status_sql(UNAVAILABLE, "57P03", "the database system is shutting down");
     }
-    r->background++;
+    task_enter(r);
     struct status *st = c->fn(f, r, c->arg);
-    r->background--;
-    cond_broadcast(&r->background_done);
+    task_leave(r);
     return st;
 }
 
@@ -123,16 +122,22 @@ void router_send(struct router *r, unsigned index, void (*fn)(struct router *r, 
 
 /* ---- placing sessions ---- */
 
-/* The number of sessions decides, not their load: pools connect before they work. */
-static unsigned choose_loop(struct router *r)
+unsigned router_loop_count(const struct router *r)
 {
-    struct router_shared *s = r->shared;
     unsigned count = loops_max(r->loop);
     if (r->config->loops != 0 && r->config->loops < count) {
         count = r->config->loops; /* The others run only until their stores are empty. */
     }
     /* An older metadata leader cannot tell the advisory locks of two loops apart. */
-    if (count == 1 || !version_has(meta_version(r->meta), FEATURE_LOOPS)) {
+    return version_has(meta_version(r->meta), FEATURE_LOOPS) ? count : 1;
+}
+
+/* The number of sessions decides, not their load: pools connect before they work. */
+static unsigned choose_loop(struct router *r)
+{
+    struct router_shared *s = r->shared;
+    unsigned count = router_loop_count(r);
+    if (count == 1) {
         return 0;
     }
     if (s->places_in_turn) {

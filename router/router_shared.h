@@ -3,7 +3,7 @@
  * with one incarnation. This is the state that they share, and the calls between them.
  *
  * The router of loop 0 is the *first*. It is created before the others and destroyed after them,
- * and it alone does the background work of the node.
+ * and it alone looks for jobs that are due or orphaned.
  */
 #ifndef ROUTER_ROUTER_SHARED_H
 #define ROUTER_ROUTER_SHARED_H
@@ -27,7 +27,7 @@ struct router_shared {
     pthread_mutex_t lock; /* guards the fields down to `tallies`; no other lock is taken under it */
     struct list seats;    /* struct seat (session/peers.h) */
     uint32_t seat_count, pid_counter;
-    struct list held_jobs;               /* struct held_job (schema/held_jobs.h) */
+    struct list held_jobs;               /* struct held_job (jobs/registry.h) */
     uint64_t object_ids, object_ids_end; /* taken from the metadata group, not given out yet */
     struct login_gate *gate;             /* frontend/login.c */
     struct shared_sequence *sequences;   /* session/functions/sequence_blocks.c */
@@ -74,6 +74,8 @@ void router_send(struct router *r, unsigned index, void (*fn)(struct router *r, 
 
 /* ---- the loop of a new session ---- */
 
+/* How many loops may take new sessions and jobs. */
+unsigned router_loop_count(const struct router *r);
 /* On loop 0: chooses a loop, which may have to be started, and counts the session there. */
 unsigned router_place(struct router *r);
 /* Starts that loop. If that fails, the session is counted on loop 0. Returns where it is. */

@@ -1,4 +1,4 @@
-/* sherd backup and sherd restore. What needs only the files is done here, with no cluster; the rest
+/* sherd backup, restore and jobs. What needs only the files is done here, with no cluster; the rest
  * is a statement for the SQL shell. */
 #include "cli.h"
 
@@ -329,6 +329,17 @@ int command_backup(int argc, char **argv)
     return run(&w, has_url(&w)
                        ? arena_printf(a, "BACKUP %s TO %s", scope_sql(&w), place_sql(&w))
                        : arena_printf(a, "BACKUP %s%s", place_sql(&w), w.is_full ? " FULL" : ""));
+}
+
+int command_jobs(int argc, char **argv)
+{
+    SCOPED_ARENA(a);
+    struct wish w = {.a = a, .command = "jobs"};
+    if (!read_options(&w, argc, argv) || w.place != NULL || w.database != NULL ||
+        w.tables != NULL) {
+        return usage_error(w.command, "wrong arguments");
+    }
+    return shell(&w, shown(&w, "SELECT * FROM pg_catalog.sherd_jobs ORDER BY kind, job_id"));
 }
 
 int command_restore(int argc, char **argv)

@@ -194,6 +194,17 @@ static const struct command {
      "  --help            show this text\n"
      "\n"
      "exit codes: 0 success; 1 nothing was done; 2 no connection or invalid arguments\n"},
+    {"jobs", command_jobs, "list the background jobs",
+     "usage: sherd jobs [--json]\n"
+     "\n"
+     "Lists schema changes, backups, restores, reshardings, pg_cron jobs, row TTLs and other\n"
+     "background jobs, with their progress, last error and next run.\n"
+     "\n"
+     "  -h HOST, -p PORT, -U USER   any node (default 127.0.0.1, gRPC port 7433), and a user\n"
+     "  --json                      print JSON\n"
+     "  --help                      show this text\n"
+     "\n"
+     "exit codes: 0 success; 1 the query failed; 2 no connection or invalid arguments\n"},
     {"backup", command_backup, "take, list, verify and expire backups",
      "usage: sherd backup run ARCHIVE [--full]\n"
      "       sherd backup run [--database D] [--table T]... URL\n"

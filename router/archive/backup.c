@@ -32,13 +32,13 @@ struct backup {
 };
 
 struct status *backup_begin(struct ddl *d, Sherd__V1__ArchiveDesc *archive, bool is_full,
-                            bool is_scheduled, struct job_run **out)
+                            struct active_job **out)
 {
     Sherd__V1__ArchiveJob *job;
     bool has_hold = archive->last[0] != '\0';
     TRY(job_new(d, arena_printf(d->a, "BACKUP %s%s", archive->name, is_full ? " FULL" : ""),
                 archive->url, &job));
-    job->is_scheduled = is_scheduled;
+    job->is_scheduled = out == NULL;
     job->archive = archive->name;
     job->scope = archive->scope;
     job->rate_mb = archive->rate_mb;
@@ -48,8 +48,14 @@ struct status *backup_begin(struct ddl *d, Sherd__V1__ArchiveDesc *archive, bool
     *(is_full ? &archive->full_tried_ms : &archive->tried_ms) = loop_wall_ms(d->router->loop);
     ddl_put(d, archive_key(d, archive->name), archive);
     hold_put(d, job->id, has_hold ? job->from : job->id);
-    TRY(job_create(d, job, out));
-    job_start(*out, NULL);
+    struct active_job *run;
+    TRY(job_create(d, job, &run));
+    registry_start(run);
+    if (out != NULL) {
+        *out = run;
+    } else {
+        registry_unref(run);
+    }
     return NULL;
 }
 

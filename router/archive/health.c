@@ -2,7 +2,6 @@
 #include "health.h"
 
 #include "base/log.h"
-#include "base/mem.h"
 #include "metadata/timestamps.h"
 
 #define RETRY_MS (DAY_MS / 4) /* after a verification that has come to no verdict */
@@ -99,40 +98,37 @@ struct status *health_verify(struct fiber *f, struct router *r, const char *url,
 
 /* ---- on a schedule ---- */
 
-struct scheduled {
+struct pacing {
     struct router *router;
-    char *url;
     uint32_t rate_mb;
-    uint64_t damaged_chain;
 };
 
 static struct status *pace(struct fiber *f, void *ctx, uint64_t bytes)
 {
-    const struct scheduled *s = ctx;
-    return pace_after(f, s->router, bytes, s->rate_mb, false);
+    const struct pacing *p = ctx;
+    return pace_after(f, p->router, bytes, p->rate_mb, false);
 }
 
 /* It reads all manifests, and the rows of the newest chain, which a restore of the present needs. */
-static void verifier(struct fiber *f, void *arg)
+static struct status *run_verification(struct fiber *f, struct active_job *job)
 {
-    struct scheduled *s = arg;
-    struct router *r = s->router;
+    struct router *r = job->router;
+    const Sherd__V1__ArchiveDesc *x = job->record;
     struct verification v = {.is_quick = true,
                              .reads_newest = true,
-                             .reads_chain = s->damaged_chain,
+                             .reads_chain = x->damaged_chain,
                              .pace = pace,
-                             .ctx = s};
-    struct status *st = health_verify(f, r, s->url, &v);
+                             .ctx = &(struct pacing){r, x->rate_mb}};
+    struct status *st = health_verify(f, r, x->url, &v);
     if (st != NULL && !is_damage(st) && !r->is_closing) {
-        LOGW("backup", "could not verify \"%s\": %s", s->url, st->message);
+        LOGW("backup", "could not verify \"%s\": %s", x->url, st->message);
         metric_add(r->archiver->m_failures, 1);
     }
-    status_free(st);
-    mem_free(s->url);
-    mem_free(s);
-    r->archiver->verifier = NULL;
-    background_leave(r);
+    return st;
 }
+
+const struct job_kind verify_job_kind = {
+    .name = "verify", .run = run_verification, .is_restricted = true};
 
 static bool is_due(const Sherd__V1__ArchiveDesc *x, int64_t now_ms)
 {
@@ -149,17 +145,20 @@ struct status *health_look(struct ddl *d, Sherd__V1__ArchiveDesc *x)
 {
     struct router *r = d->router;
     int64_t now_ms = loop_wall_ms(r->loop);
-    if (x->end == 0 || r->archiver->verifier != NULL || !is_due(x, now_ms)) {
+    if (x->end == 0 || !is_due(x, now_ms) || registry_count(r, JOB_VERIFY) > 0) {
         return NULL;
     }
     x->verify_tried_ms = now_ms;
     ddl_put(d, archive_key(d, x->name), x);
     TRY(ddl_commit(d));
-    if (!r->is_closing) {
-        struct scheduled *s = MEM_NEW(struct scheduled);
-        *s = (struct scheduled){r, mem_strdup(x->url), x->rate_mb, x->damaged_chain};
-        r->background++;
-        r->archiver->verifier = fiber_spawn(r->loop, FIBER_STACK_LARGE, verifier, s);
+    struct active_job *job = registry_hold(r, JOB_VERIFY, x->id);
+    if (job == NULL) {
+        return NULL;
     }
-    return NULL;
+    struct status *st = pb_copy(x, job->arena, &job->record);
+    if (st == NULL) {
+        registry_start(job);
+    }
+    registry_unref(job);
+    return st;
 }

@@ -1,61 +1,21 @@
 /* Records, and the life of a job in this process: see jobs.h. */
-#include "jobs.h"
+#include "ddl/copy/move_plan.h"
+#include "plan.h"
 
 #include "base/audit.h"
 #include "base/log.h"
-#include "base/mem.h"
 #include "metadata/jobs.h"
 #include "metadata/timestamps.h"
 
 #include <stdio.h>
 
-enum { NOTE_MS = 1000, PAUSE_MIN_MS = 10, PAUSE_MAX_MS = 1000, PATIENCE_MS = 300000 };
+enum { NOTE_MS = 1000, PAUSE_MS = 10, PATIENCE_MS = 300000 };
 
 /* ---- records ---- */
 
-struct status *record_read(struct ddl *d, struct slice key, const ProtobufCMessageDescriptor *type,
-                           void *out)
-{
-    struct slice value;
-    uint64_t revision = 0;
-    void *message = NULL;
-    if (meta_get(d->router->meta, key, &value, &revision)) {
-        TRY(pb_unpack(type, d->a, value, &message));
-    }
-    ddl_compare_revision(d, key, revision);
-    memcpy(out, &message, sizeof(message));
-    return NULL;
-}
-
-struct listing {
-    struct arena *a;
-    const ProtobufCMessageDescriptor *type;
-    struct records out;
-};
-
-static bool list_record(void *ctx, struct slice key, struct slice value, uint64_t revision)
-{
-    struct listing *l = ctx;
-    (void)key;
-    (void)revision;
-    if (!status_consume(ARENA_ROOM(l->a, &l->out))) {
-        l->out.n += !status_consume(pb_unpack(l->type, l->a, value, &l->out.v[l->out.n]));
-    }
-    return true;
-}
-
 struct records archives_list(struct router *r, struct arena *a)
 {
-    struct listing l = {.a = a, .type = &sherd__v1__archive_desc__descriptor};
-    meta_scan(r->meta, slice_str(KEY_DESC), list_record, &l);
-    return l.out;
-}
-
-struct records jobs_list(struct router *r, struct arena *a)
-{
-    struct listing l = {.a = a, .type = &sherd__v1__archive_job__descriptor};
-    meta_scan(r->meta, slice_str(KEY_JOB), list_record, &l);
-    return l.out;
+    return records_list(r, a, KEY_DESC, &sherd__v1__archive_desc__descriptor);
 }
 
 struct slice archive_key(struct ddl *d, const char *name)
@@ -69,11 +29,6 @@ struct status *archive_read(struct ddl *d, const char *name, Sherd__V1__ArchiveD
     return *out != NULL ? NULL : status_new(NOT_FOUND, "archive \"%s\" does not exist", name);
 }
 
-void hold_put(struct ddl *d, uint64_t id, uint64_t ts)
-{
-    ddl_put_bytes(d, key_id8(d, KEY_HOLD, id), key_id8(d, "", ts));
-}
-
 bool place_is_restored_from(struct router *r, const char *url)
 {
     SCOPED_ARENA(a);
@@ -84,16 +39,6 @@ bool place_is_restored_from(struct router *r, const char *url)
         is |= job->is_restore && strcmp(job->url, url) == 0;
     }
     return is;
-}
-
-void archive_notice(struct session *s, const char *fmt, ...)
-{
-    char text[512];
-    va_list ap;
-    va_start(ap, fmt);
-    (void)vsnprintf(text, sizeof(text), fmt, ap);
-    va_end(ap);
-    session_notice(s, status_sql(INVALID, "00000", "%s", text), "NOTICE");
 }
 
 /* ---- steps ---- */
@@ -155,23 +100,15 @@ struct status *job_end(struct ddl *d, struct job_run *run)
     return d->schema != NULL ? ddl_apply(d) : ddl_commit(d);
 }
 
-bool trouble_passes(const struct status *st)
-{
-    return st != NULL && (status_code_retry(st->code) || st->code == STATUS_UNKNOWN_OUTCOME ||
-                          st->code == STATUS_TIMEOUT);
-}
-
 bool job_retries(struct fiber *f, struct job_run *run, struct status **io)
 {
-    uint64_t now = loop_clock_ns(run->router->loop);
     if (*io == NULL) {
-        run->trouble_ns = 0;
+        run->retry = (struct retry){0};
         run->trouble[0] = '\0';
         return false;
     }
-    run->trouble_ns = run->trouble_ns != 0 ? run->trouble_ns : now;
-    uint64_t ms = (now - run->trouble_ns) / ms_to_ns(1);
-    if (!trouble_passes(*io) || run->is_lost || run->router->is_closing || ms > PATIENCE_MS) {
+    if (retry_elapsed_ms(f, &run->retry) > PATIENCE_MS || !error_is_transient(*io) || run->is_lost ||
+        run->router->is_closing) {
         return false;
     }
     (void)snprintf(run->trouble, sizeof(run->trouble), "%s", (*io)->message);
@@ -179,18 +116,8 @@ bool job_retries(struct fiber *f, struct job_run *run, struct status **io)
     if (job_is_note_due(run)) { /* for people; what is wrong with it the next step meets too */
         status_free(job_note(f, run));
     }
-    *io = fiber_sleep(f, ms_to_ns(PAUSE_MIN_MS + (ms < PAUSE_MAX_MS ? ms : PAUSE_MAX_MS)));
+    *io = retry_pause(f, &run->retry);
     return *io == NULL;
-}
-
-struct status *job_await_end(struct ddl *d, uint64_t id)
-{
-    struct slice key = key_id8(d, KEY_JOB, id), value;
-    uint64_t revision;
-    while (meta_get(d->router->meta, key, &value, &revision)) {
-        TRY(cond_wait(d->f, &d->router->archiver->changed));
-    }
-    return status_new(CONFLICT, "another job came first");
 }
 
 /* The ids of the jobs that make borders, added up: it changes with each split. */
@@ -215,10 +142,10 @@ struct status *job_await_borders(struct fiber *f, struct router *r)
     uint64_t was = 0, now;
     for (int ms = 0, same_ms = 0;
          (now = border_jobs(r)) != 0 && same_ms < STUCK_MS && ms < PATIENCE_MS;
-         ms += PAUSE_MIN_MS) {
-        same_ms = now == was ? same_ms + PAUSE_MIN_MS : 0;
+         ms += PAUSE_MS) {
+        same_ms = now == was ? same_ms + PAUSE_MS : 0;
         was = now;
-        TRY(fiber_sleep(f, ms_to_ns(PAUSE_MIN_MS)));
+        TRY(fiber_sleep(f, ms_to_ns(PAUSE_MS)));
     }
     return NULL;
 }
@@ -234,65 +161,7 @@ void run_lanes(struct fiber *f, size_t n, void (*fn)(struct fiber *f, void *arg)
     fan_wait(f, &fan);
 }
 
-void keep_first(struct status **io, struct status *st)
-{
-    if (*io == NULL) {
-        *io = st;
-    } else {
-        status_free(st);
-    }
-}
-
 /* ---- life ---- */
-
-struct status *job_new(struct ddl *d, const char *what, const char *url,
-                       Sherd__V1__ArchiveJob **out)
-{
-    Sherd__V1__ArchiveJob *job = *out = ARENA_NEW(d->a, Sherd__V1__ArchiveJob);
-    sherd__v1__archive_job__init(job);
-    job->what = arena_strdup(d->a, what);
-    job->url = arena_strdup(d->a, url);
-    TRY(version_need(meta_version(d->router->meta), FEATURE_BACKUP));
-    return meta_timestamp(d->f, d->router->meta, &job->id);
-}
-
-static void run_unref(struct job_run *run)
-{
-    if (--run->refs == 0) {
-        status_free(run->st);
-        buf_deinit(&run->key);
-        arena_destroy(run->arena);
-    }
-}
-
-struct status *job_create(struct ddl *d, const Sherd__V1__ArchiveJob *job, struct job_run **out)
-{
-    struct router *r = d->router;
-    struct arena *a = arena_create(0);
-    arena_set_account(a, NULL);
-    struct job_run *run = ARENA_NEW(a, struct job_run);
-    *run = (struct job_run){.router = r, .arena = a, .refs = 1, .noted_ns = loop_now_ns(r->loop)};
-    gate_init(&run->ended);
-    list_push_back(&r->archiver->runs, &run->link);
-    struct status *st = held_job_take(r, &run->held, job->id) /* before a looker sees the record */
-                            ? pb_copy(job, a, (void **)&run->job)
-                            : status_new(CONFLICT, "the job is already in progress");
-    if (st == NULL) {
-        run->job->node_id = r->node_id;
-        run->job->incarnation = r->incarnation;
-        run->job->waits_for = run->trouble;
-        ddl_put(d, key_id8(d, KEY_JOB, job->id), run->job);
-        st = ddl_commit(d);
-    }
-    if (st != NULL) {
-        list_unlink(&run->link);
-        held_job_release(r, &run->held);
-        run_unref(run);
-        return st;
-    }
-    *out = run;
-    return NULL;
-}
 
 static const char *subject(const struct job_run *run)
 {
@@ -300,7 +169,7 @@ static const char *subject(const struct job_run *run)
 }
 
 /* The record says so first: whoever goes on must not build on what is being taken away. What fails
- * here is tried again when the looker finds the record. */
+ * here is tried again when the registry finds the record. */
 static void clean_up(struct fiber *f, struct job_run *run)
 {
     struct status *st;
@@ -326,12 +195,6 @@ static void clean_up(struct fiber *f, struct job_run *run)
     }
 }
 
-void background_leave(struct router *r)
-{
-    r->background--;
-    cond_broadcast(&r->background_done);
-}
-
 /* There may be no statement, or it may have ended long ago. */
 static void audit_job(const struct job_run *run)
 {
@@ -348,79 +211,85 @@ static void audit_job(const struct job_run *run)
     }
 }
 
-static void job_fiber(struct fiber *f, void *arg)
+static struct status *run_job(struct fiber *f, struct active_job *job)
 {
-    struct job_run *run = arg;
-    struct router *r = run->router;
-    if (run->st == NULL && (run->job->is_cancelled || r->is_closing)) {
-        run->st = &status_cancelled;
+    struct router *r = job->router;
+    struct job_run run = {
+        .router = r, .job = job->record, .noted_ns = loop_now_ns(r->loop), .st = job->failure};
+    job->failure = NULL;
+    run.job->waits_for = run.trouble;
+    if (run.st == NULL && (run.job->is_cancelled || r->is_closing)) {
+        run.st = &status_cancelled;
     }
-    for (bool goes_on = run->st == NULL; goes_on; goes_on = job_retries(f, run, &run->st)) {
-        run->st = run->job->move != NULL ? move_run(f, run)
-                  : run->job->is_restore ? restore_run(f, run)
-                                         : backup_run(f, run);
+    if (run.st == NULL && job->state != NULL) {
+        run.st = template_plan(f, &run, job);
     }
-    if (run->st == NULL) {
-        LOGI(subject(run), "%s is done: %" PRIu64 " bytes", run->job->what, run->job->bytes);
-        audit_job(run);
-    } else if (!run->is_lost && !r->is_closing) {
-        clean_up(f, run);
-        audit_job(run);
+    for (bool goes_on = run.st == NULL; goes_on; goes_on = job_retries(f, &run, &run.st)) {
+        run.st = run.job->move != NULL ? move_run(f, &run)
+                 : run.job->is_restore ? restore_run(f, &run)
+                                       : backup_run(f, &run);
     }
-    list_unlink(&run->link);
-    held_job_release(r, &run->held);
-    gate_open(&run->ended);
-    run_unref(run);
-    background_leave(r);
+    if (run.st == NULL) {
+        LOGI(subject(&run), "%s is done: %" PRIu64 " bytes", run.job->what, run.job->bytes);
+        audit_job(&run);
+    } else if (!run.is_lost && !r->is_closing) {
+        clean_up(f, &run);
+        audit_job(&run);
+    }
+    run.job->waits_for = NULL;
+    buf_deinit(&run.key);
+    job->result = run.moment;
+    return run.st;
 }
 
-void job_start(struct job_run *run, struct status *st)
+static void decode(struct router *r, struct arena *a, const void *record, struct job_info *out)
 {
-    run->st = st;
-    run->router->background++;
-    run->fiber = fiber_spawn(run->router->loop, FIBER_STACK_LARGE, job_fiber, run);
+    (void)r;
+    const Sherd__V1__ArchiveJob *job = record;
+    out->kind = job->move != NULL ? "reshard" : job->is_restore ? "restore" : "backup";
+    out->state = job->is_cancelled                     ? "aborted"
+                 : job->move != NULL && job->from != 0 ? "switching"
+                                                       : "running";
+    out->incarnation = job->incarnation;
+    out->node_id = job->node_id;
+    out->statement = job->what;
+    out->table_id = move_table_id(a, job);
+    out->error = job->waits_for;
+    out->started_ms = tso_wall_ms(job->id);
+    out->has_percent = true;
+    out->percent = job->percent;
+    out->bytes = job->bytes;
 }
 
-struct status *job_wait(struct fiber *f, struct job_run *run, uint64_t *out_moment)
+static struct status *claim(struct fiber *f, struct active_job *job)
 {
-    run->refs++;
-    struct status *st = gate_wait(f, &run->ended);
-    if (st == NULL && run->st != NULL) {
-        st = status_copy(run->st);
-    }
-    *out_moment = run->moment;
-    run_unref(run);
-    return st;
-}
-
-struct job_run *job_find(struct router *r, uint64_t id)
-{
-    LIST_FOREACH(it, &r->archiver->runs)
-    {
-        struct job_run *run = LIST_ITEM(it, struct job_run, link);
-        if (run->job->id == id) {
-            return run;
-        }
-    }
+    (void)f;
+    Sherd__V1__ArchiveJob *x = job->record;
+    x->node_id = job->router->node_id;
+    x->incarnation = job->router->incarnation;
+    x->waits_for = arena_strdup(job->arena, "");
     return NULL;
 }
 
-struct status *job_cancel(struct fiber *f, struct router *r, uint64_t id, bool *out_found)
+static bool must_stop(struct active_job *job, const void *record)
 {
-    for (;;) {
-        SCOPED_CHANGE(d, f, r);
-        Sherd__V1__ArchiveJob *job;
-        TRY(job_read(&d, id, &job));
-        *out_found = job != NULL;
-        if (job == NULL || job->is_cancelled) {
-            return NULL;
-        }
-        job->is_cancelled = true;
-        ddl_put(&d, key_id8(&d, KEY_JOB, id), job);
-        struct status *st = ddl_commit(&d);
-        if (!status_is(st, STATUS_CONFLICT)) {
-            return st;
-        }
-        status_free(st);
-    }
+    const Sherd__V1__ArchiveJob *stored = record, *own = job->record;
+    return stored != NULL && stored->is_cancelled && !own->is_cancelled;
 }
+
+static bool cancel(void *record)
+{
+    Sherd__V1__ArchiveJob *job = record;
+    bool is_new = !job->is_cancelled;
+    job->is_cancelled = true;
+    return is_new;
+}
+
+const struct job_kind copy_job_kind = {.name = "backup",
+                                       .prefix = JOB_PREFIX(KEY_JOB),
+                                       .type = &sherd__v1__archive_job__descriptor,
+                                       .decode = decode,
+                                       .claim = claim,
+                                       .run = run_job,
+                                       .must_stop = must_stop,
+                                       .cancel = cancel};

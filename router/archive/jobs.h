@@ -1,6 +1,6 @@
 /*
  * Backups, restores and moves are jobs: a record in the metadata space names the router that does one, and
- * another router takes it over when that one is dead. Every step that counts compares the record,
+ * the registry adopts it when that one is dead. Every step that counts compares the record,
  * so a router that only seemed dead can finish nothing.
  *
  *   archive/cluster            ArchiveIdentity with the number of this cluster
@@ -19,30 +19,23 @@
 #include "archive.h"
 #include "objects.h"
 
-#include "ddl/ddl.h"
+#include "ddl/copy/copy_job.h"
 #include "router_shared.h"
-#include "schema/held_jobs.h"
 #include "tail.h"
 
 #include <inttypes.h>
 
 #define KEY_DESC "archive/desc/"
-#define KEY_JOB "archive/job/"
 #define KEY_PLAN "archive/plan/"
 #define KEY_BUSY "archive/busy"
-#define KEY_HOLD "hold/"
 #define RATE_MB_DEFAULT 100
 #define DAY_MS INT64_C(86400000)
 #define EPOCH_2000_MS INT64_C(946684800000)
 
 struct archiver {
     struct router *router;
-    struct cron *cron; /* NULL but on the first router */
-    struct list runs; /* struct job_run */
     struct meta_listener listener;
-    struct cond changed;          /* a key of archive/ has */
-    struct fiber *looker, *wiper; /* while there is something for them */
-    struct fiber *verifier;       /* runs one scheduled verification */
+    bool is_looking;              /* a task runs while there is something to look at */
     uint64_t paced_ns;            /* until then this node has used up its rate */
     uint64_t step_ns;             /* when the last step that it has allowed begins */
     uint64_t gentle_until_ns;     /* until then clients are known to be at work */
@@ -52,63 +45,33 @@ struct archiver {
     uint64_t allowed_by;          /* by this router: pace_name() */
     struct tail tail;
     struct place_threads threads;
-    struct metric *m_failures, *m_written, *m_restored, *m_allowed, *m_by_notes, *m_by_scan;
+    struct metric *m_failures, *m_written, *m_restored, *m_allowed;
 };
 
 struct job_run { /* a job on this loop */
-    struct list link;
-    struct held_job held;
     struct router *router;
-    struct arena *arena;
     Sherd__V1__ArchiveJob *job; /* job_note() stores it */
     struct buf key;             /* behind job->key */
-    struct fiber *fiber;
-    int refs;
     uint64_t noted_ns;
-    uint64_t trouble_ns; /* since when it has not got on; 0: it does */
-    char trouble[200];   /* behind job->waits_for */
-    bool is_lost;        /* the record is gone, or another router's */
-    struct gate ended;
+    struct retry retry;
+    char trouble[200]; /* behind job->waits_for */
+    bool is_lost;      /* the record is gone, or another router's */
     struct status *st;
     uint64_t moment; /* of a backup that has ended well */
 };
 
 /* ---- records (jobs.c) ---- */
 
-/* From the cache; *out NULL: there is none. The change rests on what was read. */
-struct status *record_read(struct ddl *d, struct slice key, const ProtobufCMessageDescriptor *type,
-                           void *out) STATUS_MUST_CHECK;
-struct records {
-    void **v;
-    int n, cap;
-};
 /* Damaged ones are left out. */
 struct records archives_list(struct router *r, struct arena *a);
-struct records jobs_list(struct router *r, struct arena *a);
 struct slice archive_key(struct ddl *d, const char *name);
 /* As record_read(), but 42704. */
 struct status *archive_read(struct ddl *d, const char *name,
                             Sherd__V1__ArchiveDesc **out) STATUS_MUST_CHECK;
-void hold_put(struct ddl *d, uint64_t id, uint64_t ts);
 bool place_is_restored_from(struct router *r, const char *url);
-void archive_notice(struct session *s, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
+#define archive_notice(s, ...) session_notice(s, status_sql(INVALID, "00000", __VA_ARGS__), "NOTICE")
 
 /* ---- the life of a job (jobs.c) ---- */
-
-/* With an id, and for this router. */
-struct status *job_new(struct ddl *d, const char *what, const char *url,
-                       Sherd__V1__ArchiveJob **out) STATUS_MUST_CHECK;
-/* Commits the change with the job in it. job_start() must follow. */
-struct status *job_create(struct ddl *d, const Sherd__V1__ArchiveJob *job,
-                          struct job_run **out) STATUS_MUST_CHECK;
-/* In the background. With an error, which it takes, the job only cleans up. */
-void job_start(struct job_run *run, struct status *st);
-/* Straight after job_start(). The job goes on if the fiber gives up. */
-struct status *job_wait(struct fiber *f, struct job_run *run,
-                        uint64_t *out_moment) STATUS_MUST_CHECK;
-struct job_run *job_find(struct router *r, uint64_t id);
-struct status *job_cancel(struct fiber *f, struct router *r, uint64_t id,
-                          bool *out_found) STATUS_MUST_CHECK;
 
 /* The change rests on the job's being ours. */
 struct status *job_own(struct ddl *d, struct job_run *run) STATUS_MUST_CHECK;
@@ -120,23 +83,17 @@ void job_has_reached(struct job_run *run, uint32_t table, struct slice key);
 struct status *job_end(struct ddl *d, struct job_run *run) STATUS_MUST_CHECK;
 /* Whether the step that has given *io is to be tried again, after a pause that is over then. */
 bool job_retries(struct fiber *f, struct job_run *run, struct status **io);
-bool trouble_passes(const struct status *st);
-void background_leave(struct router *r);
-/* CONFLICT once it is gone: the statement starts over. */
-struct status *job_await_end(struct ddl *d, uint64_t id) STATUS_MUST_CHECK;
 /* Splits are cheap before the rows come: waits for those that are asked for, while they get on. */
 struct status *job_await_borders(struct fiber *f, struct router *r) STATUS_MUST_CHECK;
 /* Runs fn on n fibers, this one among them, until all have ended. */
 void run_lanes(struct fiber *f, size_t n, void (*fn)(struct fiber *f, void *arg), void *arg);
-/* Takes st, and keeps it unless there is an earlier error. */
-void keep_first(struct status **io, struct status *st);
 
 /* ---- backup.c, task.c ---- */
 
 /* Of an archive that d has read, and that has no job of that kind: commits it with one, and
- * starts that. Changes need a hold. */
+ * starts that. Changes need a hold. A scheduled backup passes NULL for `out`. */
 struct status *backup_begin(struct ddl *d, Sherd__V1__ArchiveDesc *archive, bool is_full,
-                            bool is_scheduled, struct job_run **out) STATUS_MUST_CHECK;
+                            struct active_job **out) STATUS_MUST_CHECK;
 struct status *backup_run(struct fiber *f, struct job_run *run) STATUS_MUST_CHECK;
 struct status *backup_undo(struct fiber *f, struct job_run *run) STATUS_MUST_CHECK;
 /* Of a job with a hold: the manifest of a backup up to now, with no rows read yet. */
@@ -150,12 +107,6 @@ struct status *place_claim(struct fiber *f, struct router *r, const char *url, c
 /* Opens it, and checks that this cluster writes there. */
 struct status *place_open_own(struct fiber *f, struct router *r, struct arena *a, const char *url,
                               struct place **out) STATUS_MUST_CHECK;
-/* From the shard that has q->range's start. */
-struct status *export_page(struct fiber *f, struct router *r, Sherd__V1__ExportRequest *q,
-                           struct arena *a, Sherd__V1__ExportReply **out) STATUS_MUST_CHECK;
-/* The same for a loop: empties the arena of the page before, and moves q->range on. */
-struct status *export_next(struct fiber *f, struct router *r, Sherd__V1__ExportRequest *q,
-                           struct arena *a, Sherd__V1__ExportReply **out) STATUS_MUST_CHECK;
 struct status *task_call(struct fiber *f, struct router *r, uint64_t node,
                          const Sherd__V1__ArchiveTask *task, struct arena *a,
                          Sherd__V1__ArchivePiece **out) STATUS_MUST_CHECK;
@@ -181,9 +132,6 @@ struct status *move_run(struct fiber *f, struct job_run *run) STATUS_MUST_CHECK;
 struct status *move_undo(struct fiber *f, struct job_run *run) STATUS_MUST_CHECK;
 /* Whether its tables still have the columns and indexes that it began with. */
 struct status *move_check(struct fiber *f, struct job_run *run) STATUS_MUST_CHECK;
-uint32_t move_table_id(struct arena *a, const Sherd__V1__ArchiveJob *job); /* 0: it is no move */
-/* Looks at the scheduler's wish for more buckets. */
-struct status *move_grow(struct fiber *f, struct router *r, uint64_t space) STATUS_MUST_CHECK;
 
 /* ---- pace.c ---- */
 
@@ -201,7 +149,6 @@ void pace_end_looks(struct router *r);
 
 /* ---- schedule.c ---- */
 
-uint64_t archive_oldest_hold(struct router *r, uint64_t at_most);
 /* The wall clock time of the last rescue that the cluster or the archive (may be NULL) knows; or 0. */
 int64_t archive_rescued_ms(struct router *r, const Sherd__V1__ArchiveDesc *x);
 int64_t archive_lag_ms(struct router *r, const Sherd__V1__ArchiveDesc *x);

@@ -100,7 +100,7 @@ static struct status *finish_round(struct ddl *d, struct move *m)
     job->from = job->to;
     job->bytes = job->move->bytes;
     job->percent = 99;
-    m->run->trouble_ns = 0;
+    m->run->retry.since_ns = 0;
     return NULL;
 }
 
@@ -266,7 +266,7 @@ struct status *move_run(struct fiber *f, struct job_run *run)
 {
     struct status *st = do_move(f, run), *cause = NULL;
     /* Rows of a newer form look damaged. */
-    if (st != NULL && !trouble_passes(st) && !status_consume(meta_refresh(f, run->router->meta))) {
+    if (st != NULL && !error_is_transient(st) && !status_consume(meta_refresh(f, run->router->meta))) {
         cause = move_check(f, run);
     }
     keep_first(&cause, st);

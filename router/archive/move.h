@@ -20,28 +20,8 @@
 #ifndef ROUTER_ARCHIVE_MOVE_H
 #define ROUTER_ARCHIVE_MOVE_H
 
+#include "ddl/copy/move_plan.h"
 #include "jobs.h"
-
-#define MOVE_OVERTAKEN "55006" /* SQLSTATE of a job whose tables have changed */
-
-struct moving {
-    const Sherd__V1__TableDesc *old;
-    Sherd__V1__TableDesc *fresh;
-};
-
-struct move {
-    struct moving *v; /* the table that was named, then those that are co-located with it */
-    int n, cap;
-    struct job_run *run;
-    uint64_t version; /* of this run's writes */
-    uint64_t changes; /* rows, in the last round */
-};
-
-/* ---- move_plan.c ---- */
-
-/* The table and those in its buckets, with only `old` set. */
-struct status *move_group(struct ddl *d, const Sherd__V1__TableDesc *t,
-                          struct move *out) STATUS_MUST_CHECK;
 
 /* ---- move_rows.c ---- */
 

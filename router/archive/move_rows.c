@@ -1,7 +1,7 @@
 /* The rows of a move (move.h): the first copy, and the rounds that follow the writers. */
 #include "move.h"
 
-#include "entries.h"
+#include "ddl/copy/entries.h"
 #include "refill.h"
 
 #include "analyze/analyze.h"

@@ -247,7 +247,7 @@ static void need_role(struct planning *p, struct object *o)
     o->role->name = name;
     o->role->oid = o->id;
     o->role->is_limited = o->is_taken = true;
-    archive_notice(p->wish->env->session, "role \"%s\" is created, without login or memberships",
+    plan_notice(p, "role \"%s\" is created, without login or memberships",
                    name);
 }
 
@@ -397,11 +397,9 @@ static struct status *renumber(void *ctx, uint32_t *io_id, bool is_own)
         return status_sql(INVALID, "2BP01", "\"%s\" cannot be restored without \"%s\"", p->at->name,
                           o->name);
     } else if (*io_id >= OID_FIRST_OF_USERS) { /* it named nothing there, and must not here */
-        session_notice(p->wish->env->session,
-                       status_sql(INVALID, "01000",
-                                  "%s \"%s\" refers to object %u, which did not exist at that time",
-                                  p->at->message->descriptor->short_name, p->at->name, *io_id),
-                       "WARNING");
+        plan_tell(p, status_sql(INVALID, "01000",
+                                "%s \"%s\" refers to object %u, which did not exist at that time",
+                                p->at->message->descriptor->short_name, p->at->name, *io_id));
         TRY(p->spare_ids == 0 ? ddl_allocate(p->d, RANGE_CODES, &p->spare_ids) : NULL);
         *io_id = with_code_of(*io_id, p->spare_ids);
     }
@@ -444,7 +442,6 @@ static struct status *renumber_bound(struct planning *p, const Sherd__V1__TableD
 
 void cut_inheritance(struct planning *p, Sherd__V1__TableDesc *t)
 {
-    struct session *s = p->wish->env->session;
     const Sherd__V1__TableDesc **parents =
         ARENA_ARRAY(p->d->a, const Sherd__V1__TableDesc *, t->n_inherits + 1);
     size_t n = 0;
@@ -454,7 +451,7 @@ void cut_inheritance(struct planning *p, Sherd__V1__TableDesc *t)
             parents[n] = o->table;
             t->inherits[n++] = t->inherits[i];
         } else {
-            archive_notice(s, "table \"%s\" no longer inherits from a table that is not restored",
+            plan_notice(p, "table \"%s\" no longer inherits from a table that is not restored",
                            t->name);
         }
     }
@@ -466,7 +463,7 @@ void cut_inheritance(struct planning *p, Sherd__V1__TableDesc *t)
         n += id_is_taken(p, t->heirs[i]);
     }
     if (n < t->n_heirs && p->wish->level == LEVEL_TABLE) { /* else they were temporary */
-        archive_notice(s, "table \"%s\" is restored without %zu of its child tables", t->name,
+        plan_notice(p, "table \"%s\" is restored without %zu of its child tables", t->name,
                        t->n_heirs - n);
     }
     t->n_heirs = n;
@@ -482,7 +479,7 @@ void cut_triggers(struct planning *p, Sherd__V1__TableDesc *t)
         if (g->function_id < OID_FIRST_OF_USERS || object_with(p, g->function_id) != NULL) {
             t->triggers[n++] = g;
         } else {
-            archive_notice(p->wish->env->session,
+            plan_notice(p,
                            "trigger \"%s\" of \"%s\" is left out: its function was temporary",
                            g->name, t->name);
         }
@@ -556,7 +553,7 @@ static struct status *store(struct planning *p, struct job_run *run)
     Sherd__V1__RestorePlan plan = SHERD__V1__RESTORE_PLAN__INIT;
     plan.manifest = arena_strdup(now.a, p->wish->manifest_name);
     plan.moment = p->wish->moment;
-    plan.change = &p->d->txn;
+    plan.change = &p->d->change.txn;
     plan.tables = ARENA_ARRAY(now.a, ProtobufCBinaryData, p->all.n);
     plan.ids = ARENA_ARRAY(now.a, uint32_t, 2 * p->ids.count + 1);
     plan.roles = ARENA_ARRAY(now.a, uint32_t, p->roles.count + 1);
@@ -595,4 +592,30 @@ struct status *restore_plan(struct fiber *f, struct job_run *run, const struct r
     TRY(renumber_all(&p));
     TRY(wish->level == LEVEL_TABLE ? place_tables(&p) : NULL);
     return store(&p, run);
+}
+
+void plan_tell(const struct planning *p, struct status *notice)
+{
+    struct active_job *job = p->wish->template_job;
+    struct template_request *x = job != NULL ? job->state : NULL;
+    if (x == NULL) {
+        session_notice(p->wish->env->session, notice,
+                       strcmp(notice->sqlstate, "00000") == 0 ? "NOTICE" : "WARNING");
+    } else if (status_consume(ARENA_ROOM(job->arena, &x->notices))) {
+        status_free(notice);
+    } else {
+        x->notices.v[x->notices.n++] = notice;
+    }
+}
+
+struct status *template_plan(struct fiber *f, struct job_run *run, struct active_job *job)
+{
+    SCOPED_ARENA(a);
+    const struct template_request *x = job->state;
+    Sherd__V1__ArchiveManifest *m;
+    run->job->scope = scope_of(job->arena, x->from);
+    TRY(backup_survey(f, run, a, NULL, &m));
+    struct target target = {.is.name = x->from->name, .as.name = x->fresh->name};
+    struct restore_wish wish = {&x->env, LEVEL_DATABASE, &target, 1, x->fresh, m, "", m->to, job};
+    return restore_plan(f, run, &wish);
 }

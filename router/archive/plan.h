@@ -8,6 +8,7 @@
 #define ROUTER_ARCHIVE_PLAN_H
 
 #include "command.h"
+#include "ddl/copy/template.h"
 #include "jobs.h"
 
 struct restore_wish {
@@ -19,11 +20,15 @@ struct restore_wish {
     const Sherd__V1__ArchiveManifest *manifest;
     const char *manifest_name;
     uint64_t moment;
+    struct active_job *template_job; /* collects the notices if no session asks */
 };
 
 /* Stores the plan of the job. */
 struct status *restore_plan(struct fiber *f, struct job_run *run,
                             const struct restore_wish *wish) STATUS_MUST_CHECK;
+/* The same for CREATE DATABASE ... TEMPLATE. */
+struct status *template_plan(struct fiber *f, struct job_run *run,
+                             struct active_job *job) STATUS_MUST_CHECK;
 
 /* ---- between plan.c, plan_tables.c and plan_change.c ---- */
 
@@ -70,5 +75,9 @@ struct status *check_index_routines(struct planning *p) STATUS_MUST_CHECK;
 struct status *renew_index_code(struct planning *p) STATUS_MUST_CHECK;
 /* Adds the object and its names to the change. */
 struct status *object_put(struct planning *p, const struct object *o) STATUS_MUST_CHECK;
+
+/* Sends a notice (SQLSTATE 00000) or a warning to whoever asks. Takes it. */
+void plan_tell(const struct planning *p, struct status *notice);
+#define plan_notice(p, ...) plan_tell(p, status_sql(INVALID, "00000", __VA_ARGS__))
 
 #endif

@@ -96,7 +96,6 @@ static void take_parts(struct planning *p)
 /* From the tables that stay behind. */
 static void cut_loose(struct planning *p, Sherd__V1__TableDesc *t)
 {
-    struct session *s = p->wish->env->session;
     size_t n = 0;
     for (size_t i = 0; i < t->n_constraints; i++) {
         Sherd__V1__ConstraintDesc *k = t->constraints[i];
@@ -104,7 +103,7 @@ static void cut_loose(struct planning *p, Sherd__V1__TableDesc *t)
         if (k->ref_table_id == 0 || id_is_taken(p, k->ref_table_id)) {
             t->constraints[n++] = k;
         } else {
-            archive_notice(s, "foreign key \"%s\" of \"%s\" is left out: its table is not restored",
+            plan_notice(p, "foreign key \"%s\" of \"%s\" is left out: its table is not restored",
                            k->name, t->name);
             id_map_put(&p->owners, k->oid, 0);
         }
@@ -118,7 +117,7 @@ static void cut_loose(struct planning *p, Sherd__V1__TableDesc *t)
     }
     t->n_referenced_by = t->referenced_by_count;
     if (t->parent_id != 0 && !id_is_taken(p, t->parent_id)) {
-        archive_notice(s, "partition \"%s\" becomes a table of its own", t->name);
+        plan_notice(p, "partition \"%s\" becomes a table of its own", t->name);
         t->parent_id = 0;
         t->partition_bound = NULL;
         for (size_t i = 0; i < t->n_indexes; i++) {
@@ -129,11 +128,11 @@ static void cut_loose(struct planning *p, Sherd__V1__TableDesc *t)
     cut_triggers(p, t);
     t->colocate_later_id = id_is_taken(p, t->colocate_later_id) ? t->colocate_later_id : 0;
     if (t->colocate_with != 0 && !id_is_taken(p, t->colocate_with)) {
-        archive_notice(s, "table \"%s\" is no longer co-located", t->name);
+        plan_notice(p, "table \"%s\" is no longer co-located", t->name);
         t->colocate_with = t->colocate_index = t->hash_columns = 0;
     }
     for (; t->n_statistics > 0; t->n_statistics--) {
-        archive_notice(s, "statistics object \"%s\" is left out",
+        plan_notice(p, "statistics object \"%s\" is left out",
                        t->statistics[t->n_statistics - 1]->name);
     }
 }
@@ -256,7 +255,7 @@ static struct status *use(struct needing *x, const struct object *o, uint32_t he
         return schema_rest_on(x->p, catalog_schema_by_id(d->catalog, here));
     case KIND_SEQUENCE:
         ddl_compare(d, key_id8(d, "seq/", here));
-        archive_notice(x->p->wish->env->session, "sequence \"%s\" is used as it is now", o->name);
+        plan_notice(x->p, "sequence \"%s\" is used as it is now", o->name);
         return NULL;
     case KIND_ROUTINE:
         object_note_use(d, key_id4(d, "routine/", here), here);
@@ -286,7 +285,7 @@ static struct status *bring_along(struct needing *x, struct object *o)
     if (noun == NULL) {
         return lacking(o);
     }
-    archive_notice(x->p->wish->env->session, "%s \"%s\" is restored too", noun, o->name);
+    plan_notice(x->p, "%s \"%s\" is restored too", noun, o->name);
     o->is_taken = true;
     if (o->kind == KIND_SEQUENCE) {
         o->sequence->owner_table = o->sequence->owner_ordinal = 0;

@@ -114,7 +114,7 @@ static struct status *publish(struct fiber *f, const struct restore *x, struct j
     const Sherd__V1__MetaTxnRequest *change = x->plan->change;
     TRY(job_own(&d, run));
     TRY(check_ground(&d, x->plan));
-    TRY(meta_timestamp(f, d.router->meta, &d.txn.commit));
+    TRY(meta_timestamp(f, d.router->meta, &d.change.txn.commit));
     for (size_t i = 0; i < change->n_puts; i++) {
         struct slice key = archive_slice(change->puts[i]->key);
         if (!slice_has_prefix(key, slice_str("table/"))) {
@@ -123,7 +123,7 @@ static struct status *publish(struct fiber *f, const struct restore *x, struct j
         }
         Sherd__V1__TableDesc t = *catalog_table_by_id(x->d->catalog, get_u32(key.data + 6));
         t.version = VERSION_VISIBLE;
-        t.changed_at = d.txn.commit;
+        t.changed_at = d.change.txn.commit;
         ddl_put_bytes(&d, key, pb_pack_in(&t, d.a)); /* d.catalog lacks the functions of its indexes */
     }
     return job_end(&d, run);

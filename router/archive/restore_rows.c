@@ -1,7 +1,7 @@
 /* The rows of one slice of a restore, with their index entries, under the new ids. */
 #include "restore.h"
 
-#include "entries.h"
+#include "ddl/copy/entries.h"
 #include "merge.h"
 #include "refill.h"
 

@@ -271,7 +271,7 @@ static struct status *write_some(struct fiber *f, struct slicing *s, struct erra
     h->tasks++;
     if (h->node_id != r->node_id) {
         st = task_call(f, r, h->node_id, &task, a, &done);
-        h->has_failed |= st != NULL && (!trouble_passes(st) || status_is(st, STATUS_TIMEOUT));
+        h->has_failed |= st != NULL && (!error_is_transient(st) || status_is(st, STATUS_TIMEOUT));
     }
     if (status_consume(st) || h->node_id == r->node_id) { /* what is really wrong shows here too */
         st = restore_rows(f, s->x, &task, a, &done);

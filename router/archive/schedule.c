@@ -1,21 +1,19 @@
 /*
- * What happens by itself: backups that are due, holds that end, jobs of dead routers, wipes that
- * have waited for the archives, and the runs of pg_cron and of row TTLs (cron/). Every router looks,
- * and compare-and-set decides who acts. A cluster without archives, jobs and schedules has no such fiber.
+ * What happens by itself: backups that are due, holds that end, and wipes that have waited for the
+ * archives. Every router looks, and compare-and-set decides who acts. A cluster without archives and
+ * their jobs has no such fiber.
  */
 #include "health.h"
 
-#include "cron/cron.h"
+#include "ddl/copy/move_plan.h"
 #include "ddl/rows.h"
 
-#include "base/buggify.h"
 #include "base/log.h"
 #include "base/mem.h"
 #include "metadata/buckets.h"
 #include "metadata/rescue.h"
 #include "metadata/timestamps.h"
 
-#define KEY_WIPE "archive/wipe/"
 enum { LOOK_MS = 250, ASK_EACH = 4, RETRY_MS = 30000, LATE_INTERVALS = 3, CHAIN_MAX = 400 };
 
 struct look {
@@ -32,41 +30,6 @@ static size_t ask_nodes(struct fiber *f, struct look *l)
     }
     l->may_ask = false;
     return l->nodes != NULL ? l->nodes->n_nodes : 0;
-}
-
-/* Whether the work of that process is for this one. */
-static bool is_left_to_us(struct fiber *f, struct look *l, uint64_t incarnation)
-{
-    if (incarnation == l->r->incarnation) {
-        return true;
-    }
-    size_t n = ask_nodes(f, l);
-    for (size_t i = 0; i < n; i++) {
-        if (l->nodes->nodes[i]->alive && l->nodes->nodes[i]->node->incarnation == incarnation) {
-            return false;
-        }
-    }
-    return n > 0;
-}
-
-/* ---- jobs ---- */
-
-static struct status *look_at_job(struct fiber *f, struct look *l, uint64_t id)
-{
-    SCOPED_CHANGE(d, f, l->r);
-    Sherd__V1__ArchiveJob *job;
-    TRY(record_read(&d, key_id8(&d, KEY_JOB, id), &sherd__v1__archive_job__descriptor, &job));
-    struct job_run *run = job_find(l->r, id);
-    if (job != NULL && router_is_first(l->r) && !job_is_held(l->r, id) &&
-        is_left_to_us(f, l, job->incarnation)) {
-        TRY(job_create(&d, job, &run));
-        LOGI("backup", "%s of node %" PRIu64 " is taken over", job->what, job->node_id);
-        job_start(run, NULL);
-    } else if (job != NULL && run != NULL && run->fiber != NULL && job->is_cancelled &&
-               !run->job->is_cancelled) {
-        fiber_cancel(run->fiber);
-    }
-    return NULL;
 }
 
 /* ---- archives ---- */
@@ -195,7 +158,6 @@ static struct status *look_at_archive(struct fiber *f, struct look *l, const cha
 {
     SCOPED_CHANGE(d, f, l->r);
     Sherd__V1__ArchiveDesc *x;
-    struct job_run *run;
     TRY(archive_read(&d, name, &x));
     measure(l->r, slice_str(name), x);
     if (archive_rescued_ms(l->r, x) != x->rescued_ms) {
@@ -215,39 +177,32 @@ static struct status *look_at_archive(struct fiber *f, struct look *l, const cha
     if (x->is_paused || router_is_draining(l->r)) {
         return NULL;
     }
-    return is_due ? backup_begin(&d, x, is_full, true, &run) : health_look(&d, x);
+    return is_due ? backup_begin(&d, x, is_full, NULL) : health_look(&d, x);
 }
+
+static void decode_archive(struct router *r, struct arena *a, const void *record,
+                           struct job_info *out)
+{
+    (void)r;
+    const Sherd__V1__ArchiveDesc *x = record;
+    int64_t full_ms = x->full_error[0] != '\0' ? x->full_tried_ms + RETRY_MS : next_full_ms(x);
+    int64_t changes_ms = x->last[0] != '\0' ? x->tried_ms + (int64_t)x->changes_ms : full_ms;
+    out->id = x->id;
+    out->state = x->is_paused ? "paused" : "waiting";
+    out->statement = arena_printf(a, "BACKUP %s", x->name);
+    out->error = x->error[0] != '\0' ? x->error : x->full_error;
+    if (!x->is_paused && x->job == 0 && (x->last[0] != '\0' || x->full_job == 0)) {
+        out->due_ms = x->full_job != 0 || changes_ms < full_ms ? changes_ms : full_ms;
+    }
+}
+
+const struct job_kind archive_job_kind = {.name = "archive",
+                                          .prefix = JOB_PREFIX(KEY_DESC),
+                                          .type = &sherd__v1__archive_desc__descriptor,
+                                          .decode = decode_archive,
+                                          .is_restricted = true};
 
 /* ---- wipes ---- */
-
-static bool see_hold(void *ctx, struct slice key, struct slice value, uint64_t revision)
-{
-    uint64_t *oldest = ctx, ts = value.len == 8 ? get_u64(value.data) : 0;
-    (void)key;
-    (void)revision;
-    *oldest = ts < *oldest ? ts : *oldest;
-    return true;
-}
-
-uint64_t archive_oldest_hold(struct router *r, uint64_t at_most)
-{
-    uint64_t oldest = at_most;
-    meta_scan(r->meta, slice_str(KEY_HOLD), see_hold, &oldest);
-    return oldest;
-}
-
-struct status *archive_wipe(struct ddl *d, const Sherd__V1__SchemaChange *x)
-{
-    if (x->n_wipe_committed == 0 || archive_oldest_hold(d->router, UINT64_MAX) == UINT64_MAX ||
-        bug_on(BUG_BACKUP_WIPE_EARLY)) {
-        return schema_wipe_all(d, x->wipe_committed, x->n_wipe_committed);
-    }
-    /* Not the commit's: a backup above that may have read the catalog before it was decided. */
-    uint64_t now;
-    TRY(meta_timestamp(d->f, d->router->meta, &now));
-    ddl_put(d, key_id8(d, KEY_WIPE, now), x);
-    return NULL;
-}
 
 static bool see_first(void *ctx, struct slice key, struct slice value, uint64_t revision)
 {
@@ -296,39 +251,65 @@ static void pass_over(struct status *st)
 {
     if (st != NULL) {
         bool is_usual =
-            trouble_passes(st) || st->code == STATUS_CANCELLED || st->code == STATUS_NOT_FOUND;
+            error_is_transient(st) || st->code == STATUS_CANCELLED || st->code == STATUS_NOT_FOUND;
         LOG_AT("backup", is_usual ? LOG_DEBUG : LOG_WARN, "could not check the archives: %s",
                st->message);
         status_free(st);
     }
 }
 
-static void wiper(struct fiber *f, void *arg)
+static struct status *run_wipes(struct fiber *f, struct active_job *job)
 {
-    struct router *r = arg;
-    pass_over(wipe_due(f, r));
-    r->archiver->wiper = NULL;
-    background_leave(r);
+    pass_over(wipe_due(f, job->router));
+    return NULL;
 }
 
-static void spawn(struct router *r, struct fiber **io, void (*fn)(struct fiber *f, void *arg))
+/* One job wipes all that is due, in order. */
+static bool is_wipe_due(struct router *r, const struct job_info *job)
 {
-    if (*io == NULL && !r->is_closing) {
-        r->background++;
-        *io = fiber_spawn(r->loop, FIBER_STACK_LARGE, fn, r);
-    }
+    return job->id == first_of(r, KEY_WIPE) && job->id <= archive_oldest_hold(r, UINT64_MAX) &&
+           registry_count(r, JOB_WIPE) == 0;
 }
+
+static void decode_wipe(struct router *r, struct arena *a, const void *record, struct job_info *out)
+{
+    (void)r;
+    (void)a;
+    const Sherd__V1__SchemaChange *x = record;
+    out->incarnation = x->incarnation;
+    out->node_id = x->node_id;
+    out->state = "waiting";
+    out->statement = x->what;
+}
+
+static struct status *claim_wipe(struct fiber *f, struct active_job *job)
+{
+    (void)f;
+    Sherd__V1__SchemaChange *x = job->record;
+    x->node_id = job->router->node_id;
+    x->incarnation = job->router->incarnation;
+    return NULL;
+}
+
+const struct job_kind wipe_job_kind = {.name = "wipe",
+                                       .prefix = JOB_PREFIX(KEY_WIPE),
+                                       .type = &sherd__v1__schema_change__descriptor,
+                                       .decode = decode_wipe,
+                                       .admits = is_wipe_due,
+                                       .claim = claim_wipe,
+                                       .run = run_wipes,
+                                       .is_restricted = true};
 
 /* ---- looking ---- */
 
-/* The other loops look only after their own jobs, and tell how their clients fare beside any job. */
+/* The other loops only tell how their clients fare beside any job. */
 static bool has_work(struct router *r)
 {
     if (!router_is_first(r)) {
         return first_of(r, KEY_JOB) != 0;
     }
-    return first_of(r, KEY_DESC) != 0 || first_of(r, KEY_JOB) != 0 || first_of(r, KEY_WIPE) != 0 ||
-           first_of(r, META_PREFIX_GROW) != 0 || cron_has_work(r->archiver->cron);
+    return first_of(r, KEY_DESC) != 0 || first_of(r, KEY_JOB) != 0 ||
+           first_of(r, META_PREFIX_GROW) != 0;
 }
 
 static bool see_wish(void *ctx, struct slice key, struct slice value, uint64_t revision)
@@ -348,45 +329,41 @@ static void look_at_buckets(struct fiber *f, struct router *r)
     }
 }
 
-static bool is_orphaned(struct fiber *f, void *look, uint64_t incarnation)
-{
-    return is_left_to_us(f, look, incarnation);
-}
-
 static void looker(struct fiber *f, void *arg)
 {
     struct router *r = arg;
     pace_begin_looks(r);
     for (unsigned n = 1; !status_consume(fiber_sleep(f, ms_to_ns(LOOK_MS))) && has_work(r); n++) {
-        SCOPED_CHANGE(d, f, r);
-        struct look l = {.r = r, .a = d.a, .may_ask = n % ASK_EACH == 0};
-        struct records jobs = jobs_list(r, d.a), archives = archives_list(r, d.a);
-        Sherd__V1__SchemaChange *wipe;
-        pass_over(pace_look(f, r, jobs));
-        for (int i = 0; i < jobs.n; i++) {
-            pass_over(look_at_job(f, &l, ((Sherd__V1__ArchiveJob *)jobs.v[i])->id));
-        }
+        SCOPED_ARENA(a);
+        struct look l = {.r = r, .a = a, .may_ask = n % ASK_EACH == 0};
+        pass_over(pace_look(f, r, jobs_list(r, a)));
         if (!router_is_first(r)) {
             continue;
         }
+        struct records archives = archives_list(r, a);
         for (int i = 0; i < archives.n; i++) {
             pass_over(look_at_archive(f, &l, ((Sherd__V1__ArchiveDesc *)archives.v[i])->name));
         }
-        cron_look(f, r->archiver->cron, is_orphaned, &l);
         look_at_buckets(f, r);
-        pass_over(wipe_read(&d, &wipe));
-        if (wipe != NULL && is_left_to_us(f, &l, wipe->incarnation)) {
-            spawn(r, &r->archiver->wiper, wiper);
-        }
     }
     pace_end_looks(r);
-    r->archiver->looker = NULL;
-    background_leave(r);
+    r->archiver->is_looking = false;
 }
 
 static void wake(struct router *r)
 {
-    spawn(r, &r->archiver->looker, looker);
+    if (!r->archiver->is_looking && has_work(r)) {
+        r->archiver->is_looking = true;
+        task_start_cancellable(r, looker, r);
+    }
+}
+
+/* A loop may have been started for a job whose record is older than the loop. */
+static bool see_job(void *router, struct slice key, struct slice value, uint64_t revision)
+{
+    (void)revision;
+    pace_see_key(router, key, value);
+    return true;
 }
 
 static void changed(struct meta_listener *l, struct slice key, struct slice value, bool deleted)
@@ -398,18 +375,13 @@ static void changed(struct meta_listener *l, struct slice key, struct slice valu
     } else if (!deleted) {
         pace_see_key(x->router, key, value);
     }
-    cond_broadcast(&x->changed);
-    if (router_is_first(x->router) || slice_has_prefix(key, slice_str(KEY_JOB))) {
-        spawn(x->router, &x->looker, looker);
-    }
+    wake(x->router);
 }
 
 void archiver_start(struct router *r)
 {
     struct archiver *x = r->archiver = MEM_NEW(struct archiver);
     x->router = r;
-    list_head_init(&x->runs);
-    cond_init(&x->changed);
     x->m_failures =
         metric_counter("sherd_archive_failures_total", NULL,
                        "backups, restores and verifications that failed or were cancelled");
@@ -417,45 +389,23 @@ void archiver_start(struct router *r)
         metric_counter("sherd_archive_written_bytes_total", NULL, "Bytes written to backup files");
     x->m_restored = metric_counter("sherd_restore_rows_total", NULL, "rows restored");
     pace_start(r);
-    const char *reads = "sherd_archive_reads_total", *help = "pages of changes that were read";
-    x->m_by_notes = metric_counter(reads, "how=\"notes\"", help);
-    x->m_by_scan = metric_counter(reads, "how=\"scan\"", help);
+    meta_scan(r->meta, slice_str(KEY_JOB), see_job, r);
+    (void)export_reads(true); /* Both series exist from the start. */
+    (void)export_reads(false);
     x->listener = (struct meta_listener){.prefix = slice_str("archive/"), .changed = changed};
     meta_listen(r->meta, &x->listener);
     rpc_register(r->rpc, RPC_COORDINATOR_ARCHIVE, task_handle, r, false);
-    x->cron = router_is_first(r) ? cron_create(r, wake) : NULL;
-    if (has_work(r)) {
-        spawn(r, &x->looker, looker);
-    }
-}
-
-static void cancel(struct fiber *f)
-{
-    if (f != NULL) {
-        fiber_cancel(f);
-    }
+    wake(r);
 }
 
 void archiver_stop(struct router *r)
 {
-    struct archiver *x = r->archiver;
     rpc_register(r->rpc, RPC_COORDINATOR_ARCHIVE, NULL, NULL, false);
-    meta_unlisten(&x->listener);
-    if (x->cron != NULL) {
-        cron_stop(x->cron);
-    }
-    cancel(x->looker);
-    cancel(x->wiper);
-    cancel(x->verifier);
-    LIST_FOREACH(it, &x->runs)
-    {
-        cancel(LIST_ITEM(it, struct job_run, link)->fiber);
-    }
+    meta_unlisten(&r->archiver->listener);
 }
 
 void archiver_free(struct router *r)
 {
     place_threads_end(&r->archiver->threads);
-    cron_destroy(r->archiver->cron);
     mem_free(r->archiver);
 }

@@ -14,7 +14,7 @@
 struct statement {
     struct command c;
     struct plan_env env;
-    struct job_run *run; /* a job that has just been started */
+    struct active_job *run; /* a job that has just been started */
     bool is_claimed;
 };
 
@@ -141,7 +141,7 @@ static struct status *create_archive(struct ddl *d, struct statement *s)
     TRY(find_scope(d, s, &x.scope));
     TRY(meta_timestamp(d->f, d->router->meta, &x.id));
     TRY(place_claim(d->f, d->router, x.url, x.scope->text, x.id));
-    return backup_begin(d, &x, true, false, &s->run);
+    return backup_begin(d, &x, true, &s->run);
 }
 
 static struct status *alter_archive(struct ddl *d, const struct statement *s)
@@ -177,7 +177,7 @@ static struct status *drop_archive(struct ddl *d, struct statement *s)
     }
     if (job != 0) {
         s->c.if_exists = true; /* it goes with its first backup */
-        TRY(job_cancel(d->f, d->router, job, &is_found));
+        TRY(registry_cancel(d->f, d->router, job, &is_found));
         return job_await_end(d, job);
     }
     TRY(s->c.with_files ? place_open_own(d->f, d->router, d->a, x->url, &p) : NULL);
@@ -225,7 +225,7 @@ static struct status *backup_archive(struct ddl *d, struct statement *s)
         TRY(place_claim(d->f, d->router, x->url, x->scope->text, x->id));
         s->is_claimed = true;
     }
-    return backup_begin(d, x, is_full, false, &s->run);
+    return backup_begin(d, x, is_full, &s->run);
 }
 
 static struct status *backup_once(struct ddl *d, struct statement *s)
@@ -241,7 +241,7 @@ static struct status *backup_once(struct ddl *d, struct statement *s)
     job->rate_mb = x.rate_mb;
     hold_put(d, job->id, job->id);
     TRY(job_create(d, job, &s->run));
-    job_start(s->run, NULL);
+    registry_start(s->run);
     return NULL;
 }
 
@@ -318,8 +318,9 @@ static struct status *restore(struct ddl *d, struct statement *s)
     }
     TRY(job_create(d, job, &s->run));
     struct restore_wish wish = {&s->env, c->level,   c->targets.v, c->targets.n,
-                                NULL,    chain.v[0], chain.name,   chain.moment};
-    job_start(s->run, restore_plan(d->f, s->run, &wish));
+                                NULL,    chain.v[0], chain.name,   chain.moment, NULL};
+    s->run->failure = restore_plan(d->f, &(struct job_run){.router = d->router, .job = job}, &wish);
+    registry_start(s->run);
     return NULL;
 }
 
@@ -346,16 +347,19 @@ static struct status *attempt(struct fiber *f, struct session *session, struct s
     }
 }
 
-static struct status *see_end(struct fiber *f, struct session *s, struct job_run *run)
+static struct status *see_end(struct fiber *f, struct session *s, struct active_job *job)
 {
     SCOPED_ARENA(a);
-    uint64_t id = run->job->id, moment;
-    const char *what = run->job->is_restore ? "restored" : "backed up";
-    bool has_failed = run->st != NULL;
-    struct status *st = job_wait(f, run, &moment);
+    const Sherd__V1__ArchiveJob *record = job->record;
+    uint64_t id = record->id;
+    const char *what = record->is_restore ? "restored" : "backed up";
+    bool has_failed = job->failure != NULL, goes_on;
+    struct status *st = registry_await(f, job, &goes_on);
+    uint64_t moment = st == NULL ? job->result : 0;
+    registry_unref(job);
     if (st == NULL) {
         archive_notice(s, "%s as of %s (%" PRIu64 ")", what, archive_time(a, moment), moment);
-    } else if (job_find(s->router, id) != NULL && !has_failed) {
+    } else if (goes_on && !has_failed) {
         archive_notice(s, "the job continues; SELECT sherd_cancel_job(%" PRIu64 ") cancels it", id);
     }
     return st;
@@ -387,10 +391,4 @@ struct status *archive_statement(struct fiber *f, struct session *s, const char 
     TRY(st);
     TRY(x.run != NULL ? see_end(f, s, x.run) : NULL);
     return sink->complete(f, sink, x.c.tag);
-}
-
-struct status *archive_cancel(struct fiber *f, struct session *s, uint64_t job_id, bool *out)
-{
-    TRY(permit(f, s, "sherd_cancel_job()"));
-    return job_cancel(f, s->router, job_id, out);
 }

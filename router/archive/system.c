@@ -1,4 +1,4 @@
-/* sherd_archives, sherd_backups, and the rows of backups and restores in sherd_jobs. */
+/* The views sherd_archives and sherd_backups. */
 #include "health.h"
 
 #include "catalog/names.h"
@@ -107,29 +107,4 @@ FILL(sherd_backups)
         }
     }
     return fiber_check(f);
-}
-
-void archive_job_rows(struct row_maker *m)
-{
-    struct records l = jobs_list(m->x->env.router, m->a);
-    for (int i = 0; i < l.n; i++) {
-        const Sherd__V1__ArchiveJob *job = l.v[i];
-        put_int(m, (int64_t)job->id);
-        put_text(m, job->move != NULL ? "reshard" : job->is_restore ? "restore" : "backup");
-        put_text(m, job->is_cancelled                     ? "aborted"
-                    : job->move != NULL && job->from != 0 ? "switching"
-                                                          : "running");
-        put_text(m, job->what);
-        put_int(m, (int64_t)job->node_id);
-        const Sherd__V1__TableDesc *t = catalog_table_by_id(m->c, move_table_id(m->a, job));
-        if (t != NULL) {
-            put_texts(m, (const char *[]){t->name}, 1);
-        }
-        put_nulls(m, t != NULL ? 1 : 2);
-        put_unless_empty(m, job->waits_for);
-        put_time(m, tso_wall_ms(job->id));
-        put_int(m, job->percent);
-        put_int(m, (int64_t)job->bytes);
-        row_end(m);
-    }
 }

@@ -72,7 +72,7 @@ struct status *task_call(struct fiber *f, struct router *r, uint64_t node,
 /* It is down, or its router is starting or ending. */
 static bool is_away(const struct status *st)
 {
-    return trouble_passes(st) || status_is(st, STATUS_UNSUPPORTED) ||
+    return error_is_transient(st) || status_is(st, STATUS_UNSUPPORTED) ||
            status_is(st, STATUS_CANCELLED);
 }
 
@@ -127,37 +127,6 @@ struct status *place_claim(struct fiber *f, struct router *r, const char *url, c
 }
 
 /* ---- one file ---- */
-
-struct status *export_page(struct fiber *f, struct router *r, Sherd__V1__ExportRequest *q,
-                           struct arena *a, Sherd__V1__ExportReply **out)
-{
-    for (struct reroute moved = {0};;) {
-        const struct shard_info *s = shard_map_find(r->meta, archive_slice(q->range->start));
-        q->shard_id = s != NULL ? s->shard_id : 0;
-        struct status *st =
-            shard_call(f, r, q->shard_id, RPC_SHARD_EXPORT, q, true, a, (void **)out, NULL);
-        if (!status_is(st, STATUS_MOVED)) {
-            return st;
-        }
-        status_free(st);
-        TRY(reroute(f, r, &moved));
-    }
-}
-
-struct status *export_next(struct fiber *f, struct router *r, Sherd__V1__ExportRequest *q,
-                           struct arena *a, Sherd__V1__ExportReply **out)
-{
-    SCOPED_ARENA(own);
-    Sherd__V1__ExportRequest next = *q;
-    TRY(pb_copy(q->range, own, (void **)&next.range));
-    arena_reset(a);
-    TRY(export_page(f, r, &next, a, out));
-    q->range = (*out)->left;
-    if (!q->with_base && (*out)->bytes_read > 0) {
-        metric_add((*out)->is_from_notes ? r->archiver->m_by_notes : r->archiver->m_by_scan, 1);
-    }
-    return NULL;
-}
 
 static struct status *open_writer(struct fiber *f, struct router *r, struct arena *a,
                                   const Sherd__V1__ArchiveTask *task, struct rows_writer **out)
@@ -214,9 +183,9 @@ struct status *task_handle(struct fiber *f, struct rpc_context *ctx, const void 
                            void **out_reply, void *router)
 {
     struct router *r = router;
-    r->background++;
+    task_enter(r);
     struct status *st = task_do(f, r, request, ctx->arena, (Sherd__V1__ArchivePiece **)out_reply);
-    background_leave(r);
+    task_leave(r);
     return st;
 }
 

@@ -575,7 +575,7 @@
     T(pg_catalog, sherd_jobs, 13910, 'v', sherd_jobs, \
       C(job_id, INT8) C(kind, TEXT) C(state, TEXT) C(statement, TEXT) C(node_id, INT8) \
       C(tables, TEXT_ARRAY) C(shard_id, INT8) C(error, TEXT) C(started, TIMESTAMPTZ) \
-      C(percent, INT4) C(bytes, INT8)) \
+      C(percent, INT4) C(bytes, INT8) C(rows, INT8) C(next_run, TIMESTAMPTZ)) \
     T(pg_catalog, sherd_row_ttl, 13934, 'v', sherd_row_ttl, \
       C(schemaname, NAME) C(tablename, NAME) C(condition, TEXT) C(schedule, TEXT) C(state, TEXT) \
       C(next_run, TIMESTAMPTZ) C(node_id, INT8) C(started, TIMESTAMPTZ) C(ended, TIMESTAMPTZ) \

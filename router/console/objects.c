@@ -5,8 +5,6 @@
 #include "base/scoped.h"
 #include "catalog/objects.h"
 #include "catalog/table.h"
-#include "cron/cron.h"
-#include "metadata/jobs.h"
 #include "metadata/timestamps.h"
 #include "session/identity.h"
 #include "stats/stats.h"
@@ -190,77 +188,66 @@ void console_put_data(struct fiber *f, const struct console_viewer *v,
 
 /* ---- jobs and archives ---- */
 
-static const char *job_kind(const Sherd__V1__JobDesc *job)
+/* The console's word for a kind or a state of sherd_jobs. */
+static const char *job_label(const char *name, const char *otherwise)
 {
-    switch (job->kind) {
-    case SHERD__V1__JOB_KIND__JOB_PRESPLIT:
-    case SHERD__V1__JOB_KIND__JOB_SPLIT:
-    case SHERD__V1__JOB_KIND__JOB_REFERENCE:
-        return "split";
-    case SHERD__V1__JOB_KIND__JOB_MERGE:
-        return "merge";
-    case SHERD__V1__JOB_KIND__JOB_FENCE:
-        return "recovery";
-    case SHERD__V1__JOB_KIND__JOB_SCHEMA:
-        return "schema change";
-    default:
-        return "other";
+    static const char *const labels[][2] = {{"presplit", "split"},
+                                            {"reference", "split"},
+                                            {"fence", "recovery"},
+                                            {"schema", "schema change"},
+                                            {"cron", "pg_cron"},
+                                            {"row_ttl", "row TTL"},
+                                            {"vector_training", "vector index training"},
+                                            {"pending", "waiting for its transaction"},
+                                            {"switching", "running"}};
+    for (size_t i = 0; name != NULL && i < sizeof(labels) / sizeof(*labels); i++) {
+        if (strcmp(name, labels[i][0]) == 0) {
+            return labels[i][1];
+        }
     }
+    return name != NULL ? name : otherwise;
 }
 
-static void put_scheduler_job(const struct catalog *c, const Sherd__V1__JobDesc *job,
-                              struct arena *a, struct json_writer *w)
+static const char *job_subject(const struct catalog *c, struct arena *a, const char *kind,
+                               const struct job_info *job)
 {
-    static const char *const states[] = {"waiting for its transaction", "building", "committed",
-                                         "aborted"};
-    const Sherd__V1__SchemaChange *s = meta_job_is_schema(job) ? job->schema : NULL;
-    const Sherd__V1__TableDesc *t = catalog_table_by_id(c, s != NULL ? s->table_id : job->table_id);
-    const char *about = t != NULL ? t->name : "";
-    if (s != NULL) {
-        about = arena_printf(a, "%s %s", s->what, about);
-    } else if (job->kind == SHERD__V1__JOB_KIND__JOB_FENCE) {
-        about = "Settling the transactions that a node left open when it stopped";
-    } else if (job->shard_id != 0) {
-        about = arena_printf(a, "shard %llu", (unsigned long long)job->shard_id);
+    const Sherd__V1__TableDesc *t = catalog_table_by_id(c, job->table_id);
+    const char *table = t != NULL ? t->name : "";
+    if (strcmp(kind, "recovery") == 0) {
+        return "Settling the transactions that a node left open when it stopped";
     }
-    jw_object(w, NULL);
-    jw_text(w, "kind", job_kind(job));
-    jw_text(w, "what", about);
-    jw_text(w, "state", s != NULL && (unsigned)s->state < 4 ? states[s->state] : "running");
-    jw_uint(w, "node", s != NULL ? s->node_id : 0);
-    jw_text(w, "error", job->error);
-    jw_object_end(w);
+    if (strcmp(kind, "pg_cron") == 0) {
+        return arena_printf(a, "job %" PRId64 " (%s)", (int64_t)job->id, job->statement);
+    }
+    if (job->has_rows) {
+        return arena_printf(a, "%s: %" PRIu64 " rows deleted", table, job->rows);
+    }
+    if (job->statement != NULL) {
+        return job->has_percent ? job->statement : arena_printf(a, "%s %s", job->statement, table);
+    }
+    return job->shard_id != 0 ? arena_printf(a, "shard %" PRIu64, job->shard_id) : table;
 }
 
-static void put_archive_job(const Sherd__V1__ArchiveJob *job, struct json_writer *w)
+static void put_job(const struct catalog *c, const struct job_info *job, struct arena *a,
+                    struct json_writer *w)
 {
+    const char *kind = job_label(job->kind, "other");
     jw_object(w, NULL);
-    jw_text(w, "kind", job->move != NULL ? "reshard" : job->is_restore ? "restore" : "backup");
-    jw_text(w, "what", job->what);
-    jw_text(w, "state", job->is_cancelled ? "aborted" : "running");
+    jw_text(w, "kind", kind);
+    jw_text(w, "what", job_subject(c, a, kind, job));
+    jw_text(w, "state", job_label(job->state, "running"));
     jw_uint(w, "node", job->node_id);
-    jw_text(w, "error", job->waits_for);
-    jw_uint(w, "started_ms", (uint64_t)tso_wall_ms(job->id));
-    jw_uint(w, "percent", job->percent);
-    jw_uint(w, "bytes", job->bytes);
-    jw_object_end(w);
-}
-
-static void put_scheduled_run(const struct catalog *c, const Sherd__V1__Schedule *x,
-                              struct arena *a, struct json_writer *w)
-{
-    const Sherd__V1__TableDesc *t = catalog_table_by_id(c, x->table_id);
-    bool is_job = x->kind == SHERD__V1__SCHEDULE_KIND__SCHEDULE_JOB;
-    jw_object(w, NULL);
-    jw_text(w, "kind", is_job ? "pg_cron" : "row TTL");
-    jw_text(w, "what",
-            is_job ? arena_printf(a, "job %lld (%s)", (long long)x->id, x->pattern)
-                   : arena_printf(a, "%s: %llu rows deleted", t != NULL ? t->name : "",
-                                  (unsigned long long)x->rows_deleted));
-    jw_text(w, "state", "running");
-    jw_uint(w, "node", x->node_id);
-    jw_text(w, "error", x->error);
-    jw_uint(w, "started_ms", (uint64_t)x->started_ms);
+    jw_text(w, "error", job->error != NULL ? job->error : "");
+    if (job->started_ms != 0) {
+        jw_uint(w, "started_ms", (uint64_t)job->started_ms);
+    }
+    if (job->due_ms != 0) {
+        jw_uint(w, "next_run_ms", (uint64_t)job->due_ms);
+    }
+    if (job->has_percent) {
+        jw_uint(w, "percent", job->percent);
+        jw_uint(w, "bytes", job->bytes);
+    }
     jw_object_end(w);
 }
 
@@ -291,20 +278,14 @@ static void put_archive(struct router *r, const Sherd__V1__ArchiveDesc *x, struc
 void console_put_jobs(struct router *r, struct arena *a, struct json_writer *w)
 {
     const struct catalog *c = console_catalog(r, a);
-    struct records copies = jobs_list(r, a), archives = archives_list(r, a);
-    size_t count = 0;
-    const Sherd__V1__JobDesc **jobs = meta_job_list(r->meta, a, &count);
+    struct records archives = archives_list(r, a);
+    struct job_list jobs = registry_list(r, a, true);
     jw_array(w, "jobs");
-    for (int i = 0; i < copies.n; i++) {
-        put_archive_job(copies.v[i], w);
-    }
-    for (size_t i = 0; i < count; i++) {
-        put_scheduler_job(c, jobs[i], a, w);
-    }
-    struct cron_records schedules = cron_records(r, a);
-    for (int i = 0; i < schedules.n; i++) {
-        if (schedules.v[i]->incarnation != 0) {
-            put_scheduled_run(c, schedules.v[i], a, w);
+    for (int i = 0; i < jobs.n; i++) {
+        const char *kind = job_label(jobs.v[i].kind, "other");
+        /* What only waits for an archive is shown by the archive's own entry. */
+        if (strcmp(kind, "archive") != 0 && strcmp(kind, "wipe") != 0) {
+            put_job(c, &jobs.v[i], a, w);
         }
     }
     jw_array_end(w);

@@ -3,23 +3,17 @@
 #define ROUTER_CRON_CRON_H
 
 #include "exec/read/system_rows.h"
+#include "jobs/registry.h"
 #include "router/session.h"
 
 #include "sherd/v1/schedule.pb-c.h"
 
-struct cron;
+extern const struct job_kind cron_job_kind, ttl_job_kind, reconcile_job_kind;
 
-/* For the first router of a node. `wake` is called when cron_has_work() may have become true. */
-struct cron *cron_create(struct router *r, void (*wake)(struct router *r));
-/* Cancels its fibers, which count as the router's background. Once they have ended: cron_destroy(). */
-void cron_stop(struct cron *c);
-void cron_destroy(struct cron *c);
-
-bool cron_has_work(const struct cron *c);
-/* Whether the work of a router's incarnation is left to this one. It may park. */
-typedef bool (*cron_is_orphaned)(struct fiber *f, void *ctx, uint64_t incarnation);
-/* Starts what is due. */
-void cron_look(struct fiber *f, struct cron *c, cron_is_orphaned is_orphaned, void *ctx);
+void cron_start(struct router *r);
+/* Once the router's tasks have ended: cron_free(). */
+void cron_stop(struct router *r);
+void cron_free(struct router *r);
 
 /* The records in this node's cache, by kind and id. */
 struct cron_records {

@@ -13,13 +13,10 @@
 /* ---- records.c ---- */
 
 struct cron_run {
-    struct list link;
-    struct cron *cron;
     struct router *router;
-    struct fiber *fiber;
     struct arena *arena;
     Sherd__V1__Schedule *record; /* as claimed; the run keeps its progress and its error here */
-    bool is_claimed, is_cancelled;
+    bool is_cancelled;
     bool has_begun; /* If it ends before this is set, it is due again soon. */
 };
 
@@ -33,8 +30,6 @@ struct status *run_note(struct fiber *f, struct cron_run *run) STATUS_MUST_CHECK
 void run_count_deleted(struct cron_run *run, uint64_t rows);
 /* Keeps the beginning of the text as the error of the run. */
 void run_set_error(struct cron_run *run, const char *text);
-/* Whether an error comes from the state of the cluster, and will pass. */
-bool cron_error_passes(const struct status *st);
 
 /* ---- jobs.c and ttl.c ---- */
 

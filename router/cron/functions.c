@@ -30,7 +30,7 @@ static struct status *announce_change(struct fiber *f, struct session *s)
     }
     SCOPED_CHANGE(d, f, s->router);
     ddl_put_bytes(&d, slice_str(CRON_KEY_CHANGED), slice_str("1"));
-    return schema_add(f, s->schema, &d.txn, d.compare_modes, "cron.job");
+    return schema_add(f, s->schema, &d.change.txn, d.compare_modes, "cron.job");
 }
 
 static struct status *next_time(struct exec *x, const struct datum *args, struct datum *out)

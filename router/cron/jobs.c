@@ -12,7 +12,6 @@
 
 #include <inttypes.h>
 
-#define PAUSE_MS 250
 #define CLOSING_MS 1000 /* for the last row of a run while the node stops */
 #define MESSAGE_CHARS 4000
 
@@ -50,14 +49,12 @@ static struct status *open_own(struct fiber *f, struct router *r, uint32_t table
 static struct status *run_own(struct fiber *f, struct cron_run *run, struct internal *own,
                               struct internal_statement statement, struct internal_result *out)
 {
-    for (;;) {
-        struct status *st = internal_run(f, own, statement, run->arena, out);
-        if (!cron_error_passes(st) || run->router->is_closing) {
-            return st;
-        }
-        status_free(st);
-        TRY(fiber_sleep(f, ms_to_ns(PAUSE_MS)));
-    }
+    struct retry retry = {0};
+    struct status *st;
+    do {
+        st = internal_run(f, own, statement, run->arena, out);
+    } while (retry_transient(f, run->router, &retry, &st));
+    return st;
 }
 
 static char *text_of(const struct internal_value *v, struct arena *a)
@@ -308,7 +305,7 @@ static struct status *run_logged(struct fiber *f, struct cron_run *run, struct i
     const char *tag = "";
     bool is_logged = logs_runs(f, run->router);
     struct status *st = internal_open(f, run->router, login, &session);
-    if (cron_error_passes(st)) {
+    if (error_is_transient(st)) {
         return st;
     }
     struct status *unlogged = is_logged ? log_start(f, run, own, job, session) : NULL;

@@ -1,4 +1,4 @@
-/* The records of schedules: keeping them up to date, and claiming and ending their runs. */
+/* The records of schedules: keeping them up to date, and the kinds of jobs that run them. */
 #include "cron_internal.h"
 
 #include "base/check.h"
@@ -7,6 +7,7 @@
 #include "catalog/cron_members.h"
 #include "catalog/cron_pattern.h"
 #include "catalog/row_ttl.h"
+#include "ddl/copy/copy_job.h"
 #include "metadata/timestamps.h"
 #include "router_shared.h"
 #include "session/settings/setting_rows.h"
@@ -16,19 +17,17 @@
 
 #define LATE_MAX_MS INT64_C(900000) /* A run that nobody could start for so long is skipped. */
 #define RETRY_MS 2000
+#define RECONCILE_MS 250
 #define CHANGES_MAX 5000 /* in one change of the metadata */
 #define ERROR_BYTES 1000
+
+#define KIND(x) SHERD__V1__SCHEDULE_KIND__SCHEDULE_##x
 
 typedef Sherd__V1__Schedule record;
 
 struct cron {
     struct router *router;
-    void (*wake)(struct router *r);
-    struct meta_listener listener;
-    bool jobs_are_outdated, ttls_are_outdated; /* perhaps */
-    struct fiber *synchronizer;                /* or NULL */
-    int64_t quiet_until_ms;                    /* no record needs a look before then */
-    struct list runs;
+    struct meta_listener listener; /* on the first router */
     struct metric *m_runs, *m_failures, *m_deleted;
 };
 
@@ -47,12 +46,6 @@ const char *cron_setting(const struct catalog *c, struct arena *a, const char *n
     return value;
 }
 
-bool cron_error_passes(const struct status *st)
-{
-    return st != NULL && (status_code_retry(st->code) || st->code == STATUS_UNKNOWN_OUTCOME ||
-                          st->code == STATUS_TIMEOUT);
-}
-
 static struct slice record_key(struct arena *a, Sherd__V1__ScheduleKind kind, uint64_t id)
 {
     SCOPED_BUF(key);
@@ -65,48 +58,17 @@ static struct slice record_key(struct arena *a, Sherd__V1__ScheduleKind kind, ui
 /* NULL if there is none. The change then rests on what was read. */
 static record *record_now(struct ddl *d, Sherd__V1__ScheduleKind kind, uint64_t id)
 {
-    struct slice key = record_key(d->a, kind, id), value;
-    uint64_t revision = 0;
     record *x = NULL;
-    if (meta_get(d->router->meta, key, &value, &revision)) {
-        status_free(pb_unpack(&sherd__v1__schedule__descriptor, d->a, value, (void **)&x));
-    }
-    ddl_compare_revision(d, key, revision);
+    struct slice key = record_key(d->a, kind, id);
+    status_free(
+        record_read(d, key, &sherd__v1__schedule__descriptor, &x)); /* A damaged one is replaced. */
     return x;
-}
-
-static struct status *record_commit(struct ddl *d, const record *x)
-{
-    ddl_put(d, record_key(d->a, x->kind, x->id), x);
-    return ddl_commit(d);
-}
-
-struct record_scan {
-    struct arena *arena;
-    struct buf pointers;
-};
-
-static bool see_record(void *ctx, struct slice key, struct slice value, uint64_t revision)
-{
-    (void)key;
-    (void)revision;
-    struct record_scan *scan = ctx;
-    void *x = NULL;
-    if (!status_consume(pb_unpack(&sherd__v1__schedule__descriptor, scan->arena, value, &x))) {
-        buf_put(&scan->pointers, &x, sizeof(x));
-    }
-    return true;
 }
 
 struct cron_records cron_records(struct router *r, struct arena *a)
 {
-    struct record_scan scan = {.arena = a};
-    meta_scan(r->meta, slice_str(CRON_PREFIX_RECORD), see_record, &scan);
-    int n = (int)(scan.pointers.len / sizeof(void *));
-    struct cron_records all = {ARENA_ARRAY(a, record *, n + 1), n};
-    slice_copy((uint8_t *)all.v, buf_slice(&scan.pointers));
-    buf_deinit(&scan.pointers);
-    return all;
+    struct records all = records_list(r, a, CRON_PREFIX_RECORD, &sherd__v1__schedule__descriptor);
+    return (struct cron_records){(record **)all.v, all.n};
 }
 
 static bool see_any(void *ctx, struct slice key, struct slice value, uint64_t revision)
@@ -159,7 +121,7 @@ static bool reconcile_one(struct ddl *d, const record *has, const record *wanted
     x.zone = arena_strdup(d->a, zone);
     x.due_ms = next_due_ms(&x, loop_wall_ms(d->router->loop));
     ddl_put(d, key, &x);
-    if (x.kind == SHERD__V1__SCHEDULE_KIND__SCHEDULE_TTL) { /* The table may be gone by now. */
+    if (x.kind == KIND(TTL)) { /* The table may be gone by now. */
         struct slice table = key_id4(d, "table/", x.table_id);
         ddl_compare(d, table);
     }
@@ -188,37 +150,22 @@ bool records_reconcile(struct ddl *d, Sherd__V1__ScheduleKind kind, struct cron_
     return false;
 }
 
-static void leave(struct router *r)
+/* The id of the job is the kind of the records. It pauses first, so that many changes share one run. */
+static struct status *reconcile(struct fiber *f, struct active_job *job)
 {
-    r->background--;
-    cond_broadcast(&r->background_done);
-}
-
-static void synchronize_one(struct fiber *f, struct cron *c, bool *io_is_outdated,
-                            struct status *(*fn)(struct fiber *f, struct router *r))
-{
-    if (!*io_is_outdated) {
-        return;
-    }
-    *io_is_outdated = false;
-    struct status *st = fn(f, c->router);
-    *io_is_outdated |= st != NULL;
-    if (st != NULL && !cron_error_passes(st) && !c->router->is_closing &&
-        !router_is_draining(c->router)) {
+    struct router *r = job->router;
+    TRY(fiber_sleep(f, ms_to_ns(RECONCILE_MS)));
+    struct status *st =
+        job->held.job_id == KIND(TTL) ? ttl_synchronize(f, r) : jobs_synchronize(f, r);
+    job->again_ms = st != NULL ? 1 : 0;
+    if (st != NULL && !error_is_transient(st) && !r->is_closing && !router_is_draining(r)) {
         LOGW("schedule", "cannot bring the schedules up to date: %s", st->message);
-        status_free(fiber_sleep(f, ms_to_ns((uint64_t)5 * RETRY_MS)));
+        job->again_ms = (uint64_t)5 * RETRY_MS;
     }
-    status_free(st);
+    return st;
 }
 
-static void synchronize(struct fiber *f, void *arg)
-{
-    struct cron *c = arg;
-    synchronize_one(f, c, &c->ttls_are_outdated, ttl_synchronize);
-    synchronize_one(f, c, &c->jobs_are_outdated, jobs_synchronize);
-    c->synchronizer = NULL;
-    leave(c->router);
-}
+const struct job_kind reconcile_job_kind = {.run = reconcile, .is_local = true};
 
 static bool concerns_ttl(struct cron *c, struct slice key, struct slice value)
 {
@@ -231,8 +178,7 @@ static bool concerns_ttl(struct cron *c, struct slice key, struct slice value)
     }
     SCOPED_ARENA(a);
     uint32_t id = get_u32(key.data + key.len - 4);
-    return meta_get(c->router->meta, record_key(a, SHERD__V1__SCHEDULE_KIND__SCHEDULE_TTL, id),
-                    NULL, NULL);
+    return meta_get(c->router->meta, record_key(a, KIND(TTL), id), NULL, NULL);
 }
 
 static bool begins(struct slice key, const char *prefix)
@@ -245,19 +191,24 @@ static bool note_key(void *ctx, struct slice key, struct slice value, uint64_t r
 {
     (void)revision;
     struct cron *c = ctx;
-    if (begins(key, CRON_PREFIX_RECORD)) {
-        c->quiet_until_ms = 0;
-    } else if (begins(key, CRON_PREFIX)) {
-        c->jobs_are_outdated = true;
+    bool jobs = false, ttls = false; /* whether their records may be out of date */
+    if (begins(key, CRON_PREFIX)) {
+        jobs = !begins(key, CRON_PREFIX_RECORD);
     } else if (begins(key, "extension/")) {
-        c->jobs_are_outdated |= memmem(key.data, key.len, "pg_cron", strlen("pg_cron")) != NULL;
+        jobs = memmem(key.data, key.len, "pg_cron", strlen("pg_cron")) != NULL;
     } else if (begins(key, "table/")) {
-        c->ttls_are_outdated |= concerns_ttl(c, key, value);
-        c->jobs_are_outdated |= has_keys(c->router, CRON_KEY_SYNCED);
+        ttls = concerns_ttl(c, key, value);
+        jobs = has_keys(c->router, CRON_KEY_SYNCED);
     } else if (begins(key, "access/") || begins(key, "db/") || begins(key, "role/") ||
                begins(key, "schema/")) {
-        c->ttls_are_outdated |= begins(key, "access/") && has_keys(c->router, CRON_PREFIX_RECORD);
-        c->jobs_are_outdated |= has_keys(c->router, CRON_KEY_SYNCED);
+        ttls = begins(key, "access/") && has_keys(c->router, CRON_PREFIX_RECORD);
+        jobs = has_keys(c->router, CRON_KEY_SYNCED);
+    }
+    if (ttls) {
+        registry_request(c->router, JOB_RECONCILE, KIND(TTL));
+    }
+    if (jobs) {
+        registry_request(c->router, JOB_RECONCILE, KIND(JOB));
     }
     return true;
 }
@@ -265,64 +216,55 @@ static bool note_key(void *ctx, struct slice key, struct slice value, uint64_t r
 static void changed(struct meta_listener *l, struct slice key, struct slice value, bool deleted)
 {
     (void)deleted;
-    struct cron *c = CONTAINER_OF(l, struct cron, listener);
-    (void)note_key(c, key, value, 0);
-    if (c->jobs_are_outdated || c->ttls_are_outdated || begins(key, CRON_PREFIX_RECORD)) {
-        c->wake(c->router);
-    }
+    (void)note_key(CONTAINER_OF(l, struct cron, listener), key, value, 0);
 }
 
 /* ---- runs ---- */
 
-static bool is_own(const struct cron_run *run, const record *x)
+static bool is_own(const record *claimed, const record *x)
 {
-    return x != NULL && x->incarnation == run->router->incarnation &&
-           x->started_ms == run->record->started_ms;
+    return x != NULL && x->incarnation == claimed->incarnation &&
+           x->started_ms == claimed->started_ms;
 }
 
-/* Sets run->is_claimed if this router has won a run, or the task of ending an orphaned one. */
-static struct status *claim(struct fiber *f, struct cron_run *run)
+/* Wins a run, or the task of ending an orphaned one. job->result says whether the last run failed. */
+static struct status *claim(struct fiber *f, struct active_job *job)
 {
-    struct router *r = run->router;
-    uint64_t timestamp = 0;
-    TRY(meta_timestamp(f, r->meta, &timestamp));
-    SCOPED_CHANGE(d, f, r);
-    int64_t now_ms = tso_wall_ms(timestamp);
-    record *x = record_now(&d, run->record->kind, run->record->id);
-    if (x == NULL || x->incarnation != run->record->incarnation ||
-        x->started_ms != run->record->started_ms) {
-        return NULL;
-    }
-    if (x->incarnation == 0) {
-        if (x->due_ms == 0 || x->due_ms > now_ms) {
-            return NULL;
+    struct router *r = job->router;
+    record *x = job->record;
+    job->result = x->error[0] != '\0';
+    if (!job->is_adopted) {
+        uint64_t timestamp = 0;
+        TRY(meta_timestamp(f, r->meta, &timestamp));
+        int64_t now_ms = tso_wall_ms(timestamp), late_ms = now_ms - x->due_ms;
+        if (late_ms < 0) {
+            return status_new(CONFLICT, "the run is not due by the cluster's clock");
         }
         /* An interval does not drift by the time that it takes to notice a run. */
-        int64_t late_ms = now_ms - x->due_ms, in_step_ms = next_due_ms(x, x->due_ms);
+        int64_t in_step_ms = next_due_ms(x, x->due_ms);
         x->due_ms = in_step_ms > now_ms ? in_step_ms : next_due_ms(x, now_ms);
         if (late_ms > LATE_MAX_MS) {
-            return record_commit(&d, x);
+            return NULL;
         }
         x->node_id = r->node_id;
         x->started_ms = now_ms;
         x->ended_ms = 0;
         x->rows_deleted = x->rows_failed = 0;
-        x->error = arena_strdup(d.a, "");
+        x->error = arena_strdup(job->arena, "");
     }
     x->incarnation = r->incarnation;
-    TRY(pb_copy(x, run->arena, (void **)&run->record));
-    TRY(record_commit(&d, x));
-    run->is_claimed = true;
     return NULL;
 }
 
 /* Somebody else may change the schedule of the record meanwhile. */
 static struct status *publish(struct fiber *f, struct cron_run *run, bool has_ended)
 {
-    for (;;) {
+    struct retry retry = {0};
+    struct status *st;
+    do {
         SCOPED_CHANGE(d, f, run->router);
         record *x = record_now(&d, run->record->kind, run->record->id);
-        if (!is_own(run, x)) {
+        if (!is_own(run->record, x)) {
             return &status_cancelled;
         }
         x->rows_deleted = run->record->rows_deleted;
@@ -335,12 +277,10 @@ static struct status *publish(struct fiber *f, struct cron_run *run, bool has_en
             x->due_ms = x->due_ms != 0 && x->due_ms < x->ended_ms ? x->ended_ms : x->due_ms;
             x->due_ms = run->has_begun ? x->due_ms : x->ended_ms + RETRY_MS;
         }
-        struct status *st = record_commit(&d, x);
-        if (!cron_error_passes(st) || run->router->is_closing) {
-            return st;
-        }
-        status_free(st);
-    }
+        ddl_put(&d, record_key(d.a, x->kind, x->id), x);
+        st = ddl_commit(&d);
+    } while (retry_transient(f, run->router, &retry, &st));
+    return st;
 }
 
 struct status *run_note(struct fiber *f, struct cron_run *run)
@@ -351,7 +291,7 @@ struct status *run_note(struct fiber *f, struct cron_run *run)
 void run_count_deleted(struct cron_run *run, uint64_t rows)
 {
     run->record->rows_deleted += rows;
-    metric_add(run->cron->m_deleted, (int64_t)rows);
+    metric_add(run->router->cron->m_deleted, (int64_t)rows);
 }
 
 void run_set_error(struct cron_run *run, const char *text)
@@ -369,7 +309,7 @@ static struct status *abandon(struct fiber *f, struct cron_run *run)
         run->arena, "node %" PRIu64 " stopped during the run, which may or may not have committed",
         run->record->node_id);
     run->has_begun = true;
-    if (run->record->kind == SHERD__V1__SCHEDULE_KIND__SCHEDULE_JOB) {
+    if (run->record->kind == KIND(JOB)) {
         TRY(jobs_abandon(f, run, why));
     }
     return status_new(UNKNOWN_OUTCOME, "%s", why);
@@ -377,7 +317,7 @@ static struct status *abandon(struct fiber *f, struct cron_run *run)
 
 static void finish(struct fiber *f, struct cron_run *run, struct status *st, bool failed_before)
 {
-    bool is_job = run->record->kind == SHERD__V1__SCHEDULE_KIND__SCHEDULE_JOB;
+    bool is_job = run->record->kind == KIND(JOB);
     if (st != NULL) {
         /* The messages of users' statements stay out of the log. */
         LOG_AT("schedule", failed_before ? LOG_DEBUG : LOG_WARN,
@@ -385,149 +325,121 @@ static void finish(struct fiber *f, struct cron_run *run, struct status *st, boo
                run->record->id, st->sqlstate, is_job ? "cron.job_run_details" : "sherd_row_ttl");
         run_set_error(run, is_job ? st->sqlstate : st->message);
     }
-    metric_add(run->cron->m_runs, 1);
-    metric_add(run->cron->m_failures, status_consume(st));
+    metric_add(run->router->cron->m_runs, 1);
+    metric_add(run->router->cron->m_failures, status_consume(st));
+    run->is_cancelled = true; /* Only the end of the node interrupts what follows. */
     fiber_cancel_clear(f);
     if (!run->router->is_closing) { /* Otherwise another router ends it. */
         status_free(publish(f, run, true));
     }
 }
 
-static void perform(struct fiber *f, void *arg)
+static struct status *perform(struct fiber *f, struct active_job *job)
 {
-    struct cron_run *run = arg;
-    struct router *r = run->router;
-    bool is_orphan = run->record->incarnation != 0, failed_before = run->record->error[0] != '\0';
-    status_free(claim(f, run)); /* The next look finds what has become of it. */
-    if (run->is_claimed) {
-        bool is_job = run->record->kind == SHERD__V1__SCHEDULE_KIND__SCHEDULE_JOB;
-        struct status *st = is_orphan ? abandon(f, run)
-                            : is_job  ? jobs_run(f, run)
-                                      : ttl_run(f, run);
-        finish(f, run, st, failed_before);
-    }
-    run->cron->quiet_until_ms = 0;
-    list_unlink(&run->link);
-    arena_destroy(run->arena);
-    leave(r);
+    SCOPED_ARENA(a);
+    struct cron_run run = {.router = job->router, .arena = a, .record = job->record};
+    job->state = &run;
+    struct status *st = job->is_adopted                 ? abandon(f, &run)
+                        : run.record->kind == KIND(JOB) ? jobs_run(f, &run)
+                                                        : ttl_run(f, &run);
+    finish(f, &run, st, job->result != 0);
+    job->state = NULL;
+    return NULL;
 }
 
-static void start(struct cron *c, const record *x)
+/* Its job was unscheduled or deactivated, or this node was taken for dead. */
+static bool must_stop(struct active_job *job, const void *stored)
 {
-    struct arena *a = arena_create(0);
-    struct cron_run *run = ARENA_NEW(a, struct cron_run);
-    *run = (struct cron_run){.cron = c, .router = c->router, .arena = a};
-    if (c->router->is_closing || status_consume(pb_copy(x, a, (void **)&run->record))) {
-        arena_destroy(a);
-        return;
+    struct cron_run *run = job->state;
+    if (is_own(job->record, stored) || (run != NULL && run->is_cancelled)) {
+        return false;
     }
-    list_push_back(&c->runs, &run->link);
-    c->router->background++;
-    run->fiber = fiber_spawn(c->router->loop, FIBER_STACK_LARGE, perform, run);
+    if (run != NULL) {
+        run->is_cancelled = true;
+    }
+    return true;
 }
 
-static bool is_running_here(struct cron *c, const record *x, long *out_count)
+static bool has_room(struct router *r, const struct job_info *job, bool is_switched)
 {
-    bool is_here = false;
-    *out_count = 0;
-    LIST_FOREACH(it, &c->runs)
-    {
-        const record *other = LIST_ITEM(it, struct cron_run, link)->record;
-        is_here |= other->kind == x->kind && other->id == x->id;
-        ++*out_count;
+    if (router_is_draining(r) || job->incarnation != 0) {
+        return !router_is_draining(r);
     }
-    return is_here;
+    SCOPED_CHANGE(d, NULL, r);
+    long most = strtol(cron_setting(d.catalog, d.a, "cron.max_running_jobs"), NULL, 10);
+    return registry_count(r, JOB_CRON) + registry_count(r, JOB_TTL) < most &&
+           (!is_switched ||
+            strcmp(cron_setting(d.catalog, d.a, "cron.launch_active_jobs"), "on") == 0);
 }
 
-/* Their job was unscheduled or deactivated, or this node was taken for dead. */
-static void cancel_lost_runs(struct fiber *f, struct cron *c)
+static bool admits_job(struct router *r, const struct job_info *job)
 {
-    LIST_FOREACH(it, &c->runs)
-    {
-        struct cron_run *run = LIST_ITEM(it, struct cron_run, link);
-        SCOPED_CHANGE(d, f, c->router);
-        if (run->is_claimed && !run->is_cancelled &&
-            !is_own(run, record_now(&d, run->record->kind, run->record->id))) {
-            run->is_cancelled = true;
-            fiber_cancel(run->fiber);
-        }
-    }
+    return has_room(r, job, true);
 }
 
-void cron_look(struct fiber *f, struct cron *c, cron_is_orphaned is_orphaned, void *ctx)
+static bool admits_ttl(struct router *r, const struct job_info *job)
 {
-    struct router *r = c->router;
-    if ((c->jobs_are_outdated || c->ttls_are_outdated) && c->synchronizer == NULL &&
-        !r->is_closing) {
-        r->background++;
-        c->synchronizer = fiber_spawn(r->loop, FIBER_STACK_LARGE, synchronize, c);
-    }
-    int64_t now_ms = loop_wall_ms(r->loop);
-    if (now_ms < c->quiet_until_ms) {
-        return;
-    }
-    cancel_lost_runs(f, c);
-    SCOPED_CHANGE(d, f, r);
-    struct cron_records all = cron_records(r, d.a);
-    long running = 0,
-         most = strtol(cron_setting(d.catalog, d.a, "cron.max_running_jobs"), NULL, 10);
-    bool launches = strcmp(cron_setting(d.catalog, d.a, "cron.launch_active_jobs"), "on") == 0;
-    c->quiet_until_ms = INT64_MAX;
-    /* Each look begins at another record, so that none is always the last. */
-    for (int n = 0, i = all.n > 0 ? (int)loop_random_below(r->loop, (uint64_t)all.n) : 0; n < all.n;
-         n++, i = (i + 1) % all.n) {
-        const record *x = all.v[i];
-        int64_t at_ms = x->incarnation != 0 ? 0 : x->due_ms != 0 ? x->due_ms : INT64_MAX;
-        c->quiet_until_ms = at_ms < c->quiet_until_ms ? at_ms : c->quiet_until_ms;
-        if (at_ms > now_ms || router_is_draining(r) || is_running_here(c, x, &running)) {
-            continue;
-        }
-        bool may_start = launches || x->kind == SHERD__V1__SCHEDULE_KIND__SCHEDULE_TTL;
-        if (x->incarnation != 0 ? is_orphaned(f, ctx, x->incarnation)
-                                : may_start && running < most) {
-            start(c, x);
-        }
-    }
+    return has_room(r, job, false);
 }
+
+static void decode(struct router *r, struct arena *a, const void *stored, struct job_info *out)
+{
+    (void)r;
+    (void)a;
+    const record *x = stored;
+    out->incarnation = x->incarnation;
+    out->node_id = x->node_id;
+    out->due_ms = x->due_ms;
+    out->state = x->incarnation != 0 ? "running" : x->due_ms == 0 ? "paused" : "waiting";
+    out->statement = x->pattern;
+    out->error = x->error;
+    out->started_ms = x->started_ms;
+    out->has_rows = x->kind == KIND(TTL);
+    out->table_id = out->has_rows ? x->table_id : 0;
+    out->rows = x->rows_deleted;
+}
+
+/* The byte after CRON_PREFIX_RECORD is the ScheduleKind. */
+#define SCHEDULED_KIND(kind_name, kind_byte, admits_fn)                                            \
+    {                                                                                              \
+        .name = (kind_name), .prefix = JOB_PREFIX(CRON_PREFIX_RECORD kind_byte),                   \
+        .type = &sherd__v1__schedule__descriptor, .decode = decode, .admits = (admits_fn),         \
+        .claim = claim, .run = perform, .must_stop = must_stop, .keeps_first_node = true,          \
+        .is_restricted = true                                                                      \
+    }
+
+const struct job_kind cron_job_kind = SCHEDULED_KIND("cron", "\0", admits_job);
+const struct job_kind ttl_job_kind = SCHEDULED_KIND("row_ttl", "\1", admits_ttl);
 
 /* ---- life ---- */
 
-struct cron *cron_create(struct router *r, void (*wake)(struct router *r))
+void cron_start(struct router *r)
 {
-    struct cron *c = MEM_NEW(struct cron);
+    struct cron *c = r->cron = MEM_NEW(struct cron);
     c->router = r;
-    c->wake = wake;
-    list_head_init(&c->runs);
     c->m_runs = metric_counter("sherd_scheduled_runs_total", NULL, "runs of jobs and of row TTLs");
     c->m_failures = metric_counter("sherd_scheduled_failures_total", NULL,
                                    "Runs of jobs and of row TTLs that have failed");
     c->m_deleted = metric_counter("sherd_ttl_deleted_rows_total", NULL, "rows that have expired");
+    if (!router_is_first(r)) {
+        return;
+    }
     c->listener = (struct meta_listener){.prefix = slice_str(""), .changed = changed};
     meta_listen(r->meta, &c->listener);
     meta_scan(r->meta, slice_str(""), note_key, c);
-    c->ttls_are_outdated |= has_keys(r, CRON_PREFIX_RECORD);
-    return c;
-}
-
-bool cron_has_work(const struct cron *c)
-{
-    return c->jobs_are_outdated || c->ttls_are_outdated || c->synchronizer != NULL ||
-           !list_is_empty(&c->runs) || has_keys(c->router, CRON_PREFIX_RECORD);
-}
-
-void cron_stop(struct cron *c)
-{
-    meta_unlisten(&c->listener);
-    if (c->synchronizer != NULL) {
-        fiber_cancel(c->synchronizer);
-    }
-    LIST_FOREACH(it, &c->runs)
-    {
-        fiber_cancel(LIST_ITEM(it, struct cron_run, link)->fiber);
+    if (has_keys(r, CRON_PREFIX_RECORD)) {
+        registry_request(r, JOB_RECONCILE, KIND(TTL));
     }
 }
 
-void cron_destroy(struct cron *c)
+void cron_stop(struct router *r)
 {
-    mem_free(c);
+    if (router_is_first(r)) {
+        meta_unlisten(&r->cron->listener);
+    }
+}
+
+void cron_free(struct router *r)
+{
+    mem_free(r->cron);
 }

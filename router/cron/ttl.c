@@ -25,7 +25,7 @@ struct status *ttl_synchronize(struct fiber *f, struct router *r)
         }
     }
     bool is_whole = records_reconcile(&d, SHERD__V1__SCHEDULE_KIND__SCHEDULE_TTL, wanted);
-    if (d.txn.n_compares > 0) {
+    if (d.change.txn.n_compares > 0) {
         TRY(ddl_commit(&d));
     }
     return is_whole ? NULL : status_new(CONFLICT, "more row TTLs have changed");

@@ -57,7 +57,7 @@ static bool can_pass_over(const struct status *st)
     if (st == NULL || status_is(st, STATUS_CANCELLED)) {
         return false;
     }
-    return status_is(st, STATUS_CONFLICT) || !cron_error_passes(st);
+    return status_is(st, STATUS_CONFLICT) || !error_is_transient(st);
 }
 
 /* Takes st. */
@@ -360,7 +360,7 @@ struct status *ttl_run(struct fiber *f, struct cron_run *run)
                       .owner = t->owner,
                       .batch_rows = ttl.batch_rows};
     struct status *st = sweep_tree(&d, &x, t);
-    run->has_begun = !cron_error_passes(st); /* After an election it goes on soon. */
+    run->has_begun = !error_is_transient(st); /* After an election it goes on soon. */
     if (st == NULL) {
         return x.failure;
     }

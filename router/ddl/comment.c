@@ -1,6 +1,7 @@
 /* COMMENT ON: which object it is, and its comment, which locks nothing and goes with the object. */
 #include "ddl.h"
 
+#include "ddl/large/statements.h"
 #include "ddl/search/search.h"
 #include "catalog/names.h"
 #include "comment_kinds.h"
@@ -234,7 +235,7 @@ struct status *ddl_comment(struct ddl *d, const PgQuery__CommentStmt *s)
     d->tag = "COMMENT";
     struct comment_target o = {0};
     if (s->objtype == PG_QUERY__OBJECT_TYPE__OBJECT_LARGEOBJECT) {
-        return ddl_hooks(d)->large.comment(d, s);
+        return large_ddl_comment(d, s);
     }
     TRY(comment_find_other(d, s, &o));
     if (o.id != 0) { /* Release 0.5 would not remove such a comment with its object. */

@@ -317,7 +317,7 @@ static void version_changed(struct meta_listener *l, struct slice key, struct sl
     cond_broadcast(&CONTAINER_OF(l, struct version_waiter, listener)->router->jobs_wake);
 }
 
-/* jobs_wake is signalled too when a schema job changes and when the router closes. */
+/* jobs_wake is signalled too when a job changes and when the router closes. */
 static void convert_fiber(struct fiber *f, void *arg)
 {
     SCOPED_BUF(ids);
@@ -339,14 +339,11 @@ static void convert_fiber(struct fiber *f, void *arg)
         status_free(cond_wait(f, &r->jobs_wake));
         fiber_set_deadline(f, 0);
     }
-    r->background--;
-    cond_broadcast(&r->background_done);
 }
 
 void definitions_convert_later(struct router *r)
 {
     if (!r->is_closing) {
-        r->background++;
-        fiber_spawn(r->loop, FIBER_STACK_LARGE, convert_fiber, r);
+        task_start(r, FIBER_STACK_LARGE, convert_fiber, r);
     }
 }

@@ -10,6 +10,7 @@
 
 #include "catalog/names.h"
 #include "ddl/access/access.h"
+#include "ddl/copy/template.h"
 #include "ddl/type/collations.h"
 #include "router_internal.h"
 
@@ -113,7 +114,7 @@ static struct status *find_template(struct ddl *d, const PgQuery__CreatedbStmt *
                             : status_sql(NOT_FOUND, "3D000",
                                          "template database \"%s\" does not exist", name);
     }
-    if (*out != NULL && (ddl_hooks(d)->archive.database_is_empty(d->catalog, (*out)->id) ||
+    if (*out != NULL && (database_is_empty(d->catalog, (*out)->id) ||
                          !version_has(meta_version(d->router->meta), FEATURE_BACKUP))) {
         *out = NULL;
     }
@@ -161,7 +162,7 @@ struct status *ddl_create_database(struct ddl *d, const PgQuery__CreatedbStmt *s
     if (from != NULL) {
         TRY(check_locales(s, from, db->locales));
         db->locales = from->locales;
-        return ddl_hooks(d)->archive.database_copy(d, from, db);
+        return database_copy(d, from, db);
     }
     database_put(d, id, id + 1, db);
     return ddl_apply(d);
@@ -210,7 +211,7 @@ static struct status *make_roles(struct ddl *d)
     uint64_t revision;
     put_role(d, "pg_maintain", ROLE_MAINTAIN, false); /* Clusters of older releases get it too. */
     if (meta_get(d->router->meta, made, &value, &revision)) {
-        return d->txn.n_puts > 0 ? commit_roles(d) : NULL;
+        return d->change.txn.n_puts > 0 ? commit_roles(d) : NULL;
     }
     put_role(d, "postgres", ROLE_POSTGRES, true);
     put_role(d, "pg_database_owner", ROLE_DATABASE_OWNER, false);
@@ -256,13 +257,8 @@ static struct status *make_defaults(struct ddl *d)
 
 static struct status *try_defaults(struct fiber *f, struct router *r)
 {
-    struct arena *a = arena_create(0);
-    struct ddl d = {.f = f, .router = r, .a = a, .catalog = catalog_current(r->catalog)};
-    ddl_change_init(&d);
-    struct status *st = make_defaults(&d);
-    catalog_unref(d.catalog);
-    arena_destroy(a);
-    return st;
+    SCOPED_CHANGE(d, f, r);
+    return make_defaults(&d);
 }
 
 static void defaults_fiber(struct fiber *f, void *arg)
@@ -276,8 +272,6 @@ static void defaults_fiber(struct fiber *f, void *arg)
             break;
         }
     }
-    r->background--;
-    cond_broadcast(&r->background_done);
 }
 
 void databases_start(struct fiber *f, struct router *r)
@@ -288,7 +282,6 @@ void databases_start(struct fiber *f, struct router *r)
     fiber_set_deadline(f, was);
     if (st != NULL) { /* the metadata group has no majority: that must not keep the router away */
         status_free(st);
-        r->background++;
-        fiber_spawn(r->loop, FIBER_STACK_LARGE, defaults_fiber, r);
+        task_start(r, FIBER_STACK_LARGE, defaults_fiber, r);
     }
 }

@@ -30,45 +30,33 @@
 
 /* ---- the change under construction ---- */
 
-static void grow(struct ddl *d, void ***items, size_t n, int *cap)
-{
-    if ((int)n < *cap) {
-        return;
-    }
-    int wider = *cap == 0 ? 8 : *cap * 2;
-    void **out = ARENA_ARRAY(d->a, void *, wider);
-    if (n > 0) {
-        memcpy(out, *items, n * sizeof(void *));
-    }
-    *items = out;
-    *cap = wider;
-}
-
-static void set_bytes(ProtobufCBinaryData *out, struct slice s)
-{
-    out->data = (uint8_t *)(uintptr_t)s.data;
-    out->len = s.len;
-}
-
 void ddl_compare_revision(struct ddl *d, struct slice key, uint64_t revision)
 {
-    size_t had_room = (size_t)d->cap_compares;
-    grow(d, (void ***)&d->txn.compares, d->txn.n_compares, &d->cap_compares);
-    if ((size_t)d->cap_compares != had_room) {
-        enum table_mode *modes = ARENA_ARRAY(d->a, enum table_mode, d->cap_compares);
-        for (size_t i = 0; i < had_room; i++) {
+    size_t n = d->change.txn.n_compares, had_room = d->change.cap_compares;
+    change_compare(&d->change, key, revision);
+    if (d->change.cap_compares != had_room) {
+        enum table_mode *modes = ARENA_ARRAY(d->a, enum table_mode, d->change.cap_compares);
+        for (size_t i = 0; i < n; i++) {
             modes[i] = d->compare_modes[i];
         }
         d->compare_modes = modes;
     }
     bool is_other = d->locking.only_table != 0 &&
                     !slice_eq(key, key_id4(d, "table/", d->locking.only_table));
-    d->compare_modes[d->txn.n_compares] = is_other ? TABLE_ACCESS_EXCLUSIVE : d->locking.mode;
-    Sherd__V1__MetaCompare *c = ARENA_NEW(d->a, Sherd__V1__MetaCompare);
-    sherd__v1__meta_compare__init(c);
-    set_bytes(&c->key, key);
-    c->mod_revision = revision;
-    d->txn.compares[d->txn.n_compares++] = c;
+    d->compare_modes[n] = is_other ? TABLE_ACCESS_EXCLUSIVE : d->locking.mode;
+}
+
+struct status *record_read(struct ddl *d, struct slice key, const ProtobufCMessageDescriptor *type,
+                           void *out)
+{
+    struct slice value;
+    uint64_t revision = 0;
+    void *message = NULL;
+    bool is_there = meta_get(d->router->meta, key, &value, &revision);
+    ddl_compare_revision(d, key, revision);
+    TRY(is_there ? pb_unpack(type, d->a, value, &message) : NULL);
+    memcpy(out, &message, sizeof(message));
+    return NULL;
 }
 
 void ddl_compare(struct ddl *d, struct slice key)
@@ -83,17 +71,12 @@ void ddl_must_not_exist(struct ddl *d, struct slice key)
 
 void ddl_put_bytes(struct ddl *d, struct slice key, struct slice value)
 {
-    grow(d, (void ***)&d->txn.puts, d->txn.n_puts, &d->cap_puts);
-    Sherd__V1__MetaPut *p = ARENA_NEW(d->a, Sherd__V1__MetaPut);
-    sherd__v1__meta_put__init(p);
-    set_bytes(&p->key, key);
-    set_bytes(&p->value, value);
-    if (d->txn.n_puts == 0) {
+    if (d->change.txn.n_puts == 0) {
         d->put_keys = ARENA_NEW(d->a, struct key_set);
         key_set_init(d->put_keys, d->a);
     }
     key_set_add(d->put_keys, key, NULL);
-    d->txn.puts[d->txn.n_puts++] = p;
+    change_put(&d->change, key, value);
 }
 
 void ddl_put(struct ddl *d, struct slice key, const void *message)
@@ -125,22 +108,12 @@ void ddl_put_descriptor(struct ddl *d, ProtobufCMessage *copy)
 
 void ddl_delete(struct ddl *d, struct slice key)
 {
-    if ((int)d->txn.n_deletes == d->cap_deletes) {
-        int wider = d->cap_deletes == 0 ? 8 : d->cap_deletes * 2;
-        ProtobufCBinaryData *out = ARENA_ARRAY(d->a, ProtobufCBinaryData, wider);
-        if (d->txn.n_deletes > 0) {
-            memcpy(out, d->txn.deletes, d->txn.n_deletes * sizeof(*out));
-        }
-        d->txn.deletes = out;
-        d->cap_deletes = wider;
-    }
-    set_bytes(&d->txn.deletes[d->txn.n_deletes++], key);
+    change_delete(&d->change, key);
 }
 
 void ddl_change_init(struct ddl *d)
 {
-    sherd__v1__meta_txn_request__init(&d->txn);
-    d->cap_compares = d->cap_puts = d->cap_deletes = 0;
+    change_init(&d->change, d->a);
 }
 
 struct ddl change_begin(struct fiber *f, struct router *r)
@@ -178,7 +151,7 @@ struct status *ddl_apply(struct ddl *d)
 {
     acl_follow(d);
     TRY(ddl_events_note_change(d));
-    struct status *st = schema_add(d->f, d->schema, &d->txn, d->compare_modes, d->tag);
+    struct status *st = schema_add(d->f, d->schema, &d->change.txn, d->compare_modes, d->tag);
     ddl_change_init(d);
     TRY(st);
     ddl_refresh_catalog(d);
@@ -194,21 +167,10 @@ void ddl_raise_version(struct ddl *d, Sherd__V1__TableDesc *t)
 
 struct status *ddl_commit(struct ddl *d)
 {
-    bool succeeded = false;
-    uint64_t revision = 0;
     TRY(ddl_events_note_change(d));
-    /* A cancel must not hide whether it has happened: who undoes a change has to know. */
-    fiber_mask(d->f);
-    struct status *st = meta_txn(d->f, router_meta(d->router), &d->txn, &succeeded, &revision);
+    struct status *st = meta_commit(d->f, d->router->meta, &d->change.txn, NULL);
     ddl_change_init(d);
-    if (st == NULL && succeeded) {
-        st = meta_wait_revision(d->f, router_meta(d->router), revision);
-    }
-    fiber_unmask(d->f);
     TRY(st);
-    if (!succeeded) {
-        return status_new(CONFLICT, "the schema was changed by another session");
-    }
     ddl_refresh_catalog(d);
     return NULL;
 }
@@ -224,16 +186,12 @@ static struct slice take_key(struct ddl *d, struct buf *b)
 
 struct slice key_id4(struct ddl *d, const char *prefix, uint32_t id)
 {
-    struct buf b = {0};
-    meta_key(&b, prefix, id, 4);
-    return take_key(d, &b);
+    return change_key(d->a, prefix, id, 4);
 }
 
 struct slice key_id8(struct ddl *d, const char *prefix, uint64_t id)
 {
-    struct buf b = {0};
-    meta_key(&b, prefix, id, 8);
-    return take_key(d, &b);
+    return change_key(d->a, prefix, id, 8);
 }
 
 struct slice key_db_name(struct ddl *d, const char *name)
@@ -421,7 +379,7 @@ bool relation_exists(struct ddl *d, uint32_t schema, const char *name)
 
 static bool is_taken_in_change(const struct ddl *d, struct slice key)
 {
-    return d->txn.n_puts > 0 && key_set_find(d->put_keys, key) != NULL;
+    return d->change.txn.n_puts > 0 && key_set_find(d->put_keys, key) != NULL;
 }
 
 const char *quoted(struct ddl *d, const char *name)

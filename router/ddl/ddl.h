@@ -23,6 +23,7 @@
 #include "router/ddl.h"
 #include "router/exec.h"
 #include "router_internal.h"
+#include "schema/change.h"
 #include "schema/schema_txn.h"
 
 #include "sherd/v1/shard.pb-c.h"
@@ -43,11 +44,10 @@ struct ddl {
     struct schema_txn *schema; /* what the change becomes part of; NULL: a job's */
     struct arena *a;           /* = x->arena */
     bool has_rows;             /* rows were written in the transaction: no second attempt */
-    Sherd__V1__MetaTxnRequest txn;
-    int cap_compares, cap_puts, cap_deletes;
-    struct key_set *put_keys;       /* those of txn.puts, if there are any */
+    struct change change;
+    struct key_set *put_keys;       /* those of the change's puts, if there are any */
     struct ddl_locking locking;     /* for the compares that are added from now on */
-    enum table_mode *compare_modes; /* one for each of txn.compares */
+    enum table_mode *compare_modes; /* one for each of the change's compares */
     const char *tag;
     const struct parsed *parsed;
     int index;     /* of the statement in parsed */
@@ -68,6 +68,9 @@ void change_end(struct ddl *d);
 #define SCOPED_CHANGE(name, f, r) struct ddl name SCOPED(change_end) = change_begin(f, r)
 void ddl_compare(struct ddl *d, struct slice key); /* must be as in d->catalog */
 void ddl_compare_revision(struct ddl *d, struct slice key, uint64_t revision);
+/* Reads a message from the cache, and compares its revision. *out is NULL if there is none. */
+struct status *record_read(struct ddl *d, struct slice key, const ProtobufCMessageDescriptor *type,
+                           void *out) STATUS_MUST_CHECK;
 void ddl_must_not_exist(struct ddl *d, struct slice key);
 void ddl_put(struct ddl *d, struct slice key, const void *message);
 /* Compares and puts a changed copy of a TableDesc, whose version it raises, or of a type or routine. */

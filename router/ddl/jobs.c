@@ -8,33 +8,26 @@
  *   BUILDING   CREATE INDEX beside writers: filled from the start, then PUBLIC; or taken back
  *   COMMITTED  prepared rows are finalized, what was dropped is fenced and wiped
  *
- * A job names the router that does it. A fiber of loop 0 looks at all jobs when one changes, and while
- * there are others', every second: a job whose router has started anew or is dead is claimed by
- * whoever is quicker (compare-and-set). A router that only seemed dead finds its job's revision
+ * The registry adopts the job of a dead router. A router that only seemed dead finds its job's revision
  * changed and gives up; until then it writes nothing but what the fence shuts out or the wipe
  * removes.
  */
-#include "schema/schema_txn.h"
+#include "jobs.h"
 
-#include "router_shared.h"
+#include "copy/copy_job.h"
 #include "rows.h"
-#include "schema/held_jobs.h"
 #include "table/kept_rows.h"
 
 #include "api/pb.h"
 #include "base/buggify.h"
 #include "base/check.h"
 #include "base/log.h"
-#include "base/mem.h"
 #include "metadata/jobs.h"
 
 #include "sherd/v1/shard.pb-c.h"
 
 #include <inttypes.h>
 
-#define LOOK_MS 1000
-#define RETRY_MIN_MS 20
-#define RETRY_MAX_MS 2000
 #define TABLES_AT_ONCE 16
 
 #define STATE(x) SHERD__V1__SCHEMA_STATE__SCHEMA_##x
@@ -115,12 +108,7 @@ static void run_next(struct fiber *f, void *arg)
     while (x->st == NULL && x->next < x->count) {
         SCOPED_ARENA(a);
         struct ddl d = {.f = f, .router = x->d->router, .a = a, .catalog = x->d->catalog};
-        struct status *st = x->run(&d, x->what, x->next++);
-        if (x->st == NULL) {
-            x->st = st;
-        } else {
-            status_free(st);
-        }
+        keep_first(&x->st, x->run(&d, x->what, x->next++));
     }
 }
 
@@ -207,7 +195,7 @@ static struct status *finish(struct ddl *d, const Sherd__V1__JobDesc *job, uint6
     TRY(finalize(d, x));
     crash_at(CRASH_JOB_FINALIZED);
     TRY(kept_rows_record(d, x, &x));
-    TRY(ddl_hooks(d)->archive.wipe(d, x));
+    TRY(archive_wipe(d, x));
     ddl_compare_revision(d, job_key(d, job->id), revision);
     ddl_delete(d, job_key(d, job->id));
     return ddl_commit(d);
@@ -244,226 +232,81 @@ static struct status *step(struct ddl *d, uint64_t job_id, bool *out_done)
     }
 }
 
-struct status *schema_job_run(struct fiber *f, struct router *r, uint64_t job_id)
+/* Every error is retried: the job keeps its tables locked until it has ended. */
+static struct status *run(struct fiber *f, struct active_job *job)
 {
-    uint64_t pause_ms = RETRY_MIN_MS;
+    struct retry retry = {0};
     for (bool is_done = false; !is_done;) {
-        struct arena *a = arena_create(0);
-        struct ddl d = {.f = f, .router = r, .a = a, .catalog = catalog_current(r->catalog)};
-        ddl_change_init(&d);
-        struct status *st = step(&d, job_id, &is_done);
-        catalog_unref(d.catalog);
-        arena_destroy(a);
+        SCOPED_CHANGE(d, f, job->router);
+        struct status *st = step(&d, job->held.job_id, &is_done);
         if (st == NULL) {
-            pause_ms = RETRY_MIN_MS;
+            retry = (struct retry){0};
             continue;
         }
-        if (r->is_closing) {
+        if (job->router->is_closing) {
             return st;
         }
         if (!status_is(st, STATUS_CONFLICT)) {
-            LOGW("ddl", "job %" PRIu64 ": %s", job_id, st->message);
+            LOGW("ddl", "job %" PRIu64 ": %s", job->held.job_id, st->message);
         }
         status_free(st);
-        TRY(fiber_sleep(f, ms_to_ns(pause_ms)));
-        pause_ms = pause_ms * 2 > RETRY_MAX_MS ? RETRY_MAX_MS : pause_ms * 2;
+        TRY(retry_pause(f, &retry));
     }
     return NULL;
 }
 
-struct job_task {
-    struct held_job held;
-    struct router *router;
-};
-
-static void background_end(struct router *r)
+/* An undecided change is aborted with that. */
+static struct status *claim(struct fiber *f, struct active_job *job)
 {
-    r->background--;
-    cond_broadcast(&r->background_done);
-}
-
-static void job_fiber(struct fiber *f, void *arg)
-{
-    struct job_task *t = arg;
-    struct router *r = t->router;
-    status_consume(schema_job_run(f, r, t->held.job_id));
-    held_job_release(r, &t->held);
-    mem_free(t);
-    background_end(r);
-}
-
-void schema_job_later(struct router *r, uint64_t job_id)
-{
-    if (r->is_closing) {
-        return; /* the job is found by another router, or by this one's successor */
+    (void)f;
+    Sherd__V1__SchemaChange *x = ((Sherd__V1__JobDesc *)job->record)->schema;
+    x->node_id = job->router->node_id;
+    x->incarnation = job->router->incarnation;
+    if (x->state == STATE(PENDING)) {
+        x->state = STATE(ABORTED);
     }
-    struct job_task *t = MEM_NEW(struct job_task);
-    t->router = r;
-    if (!held_job_take(r, &t->held, job_id)) {
-        mem_free(t);
+    return NULL;
+}
+
+/* The other kinds under this prefix have no owner: the metadata group runs them. */
+static void decode(struct router *r, struct arena *a, const void *record, struct job_info *out)
+{
+    static const char *const kinds[] = {
+        [SHERD__V1__JOB_KIND__JOB_PRESPLIT] = "presplit",   [SHERD__V1__JOB_KIND__JOB_SPLIT] = "split",
+        [SHERD__V1__JOB_KIND__JOB_MERGE] = "merge",         [SHERD__V1__JOB_KIND__JOB_FENCE] = "fence",
+        [SHERD__V1__JOB_KIND__JOB_REFERENCE] = "reference", [SHERD__V1__JOB_KIND__JOB_SCHEMA] = "schema"};
+    static const char *const states[] = {[STATE(PENDING)] = "pending",
+                                         [STATE(BUILDING)] = "building",
+                                         [STATE(COMMITTED)] = "committed",
+                                         [STATE(ABORTED)] = "aborted"};
+    (void)r;
+    const Sherd__V1__JobDesc *job = record;
+    const Sherd__V1__SchemaChange *x = meta_job_is_schema(job) ? job->schema : NULL;
+    out->kind = (size_t)job->kind < sizeof(kinds) / sizeof(*kinds) ? kinds[job->kind] : NULL;
+    out->shard_id = job->shard_id;
+    out->error = job->error;
+    out->table_id = x != NULL ? x->table_id : job->table_id;
+    if (x == NULL) {
         return;
     }
-    r->background++;
-    fiber_spawn(r->loop, FIBER_STACK_LARGE, job_fiber, t);
+    uint32_t *locked = ARENA_ARRAY(a, uint32_t, x->n_locks + 1);
+    for (size_t i = 0; i < x->n_locks; i++) {
+        locked[i] = x->locks[i]->table_id;
+    }
+    out->locked_tables = locked;
+    out->locked_count = x->n_locks;
+    out->incarnation = x->incarnation;
+    out->node_id = x->node_id;
+    out->state = (size_t)x->state < sizeof(states) / sizeof(*states) ? states[x->state] : NULL;
+    out->statement = x->what;
 }
 
-/* ---- looking for jobs that nobody does ---- */
-
-static bool is_current(struct router *r, const Sherd__V1__SchemaChange *x)
-{
-    struct buf key = {0};
-    struct slice value;
-    uint64_t revision;
-    meta_key(&key, "node/", x->node_id, 8);
-    bool found = meta_get(r->meta, buf_slice(&key), &value, &revision);
-    buf_deinit(&key);
-    if (!found) {
-        return false;
-    }
-    struct arena *a = arena_create(0);
-    void *message;
-    /* A damaged descriptor says nothing: the heartbeat does. */
-    bool is_same =
-        status_consume(pb_unpack(&sherd__v1__node_desc__descriptor, a, value, &message)) ||
-        ((Sherd__V1__NodeDesc *)message)->incarnation == x->incarnation;
-    arena_destroy(a);
-    return is_same;
-}
-
-static bool is_alive(const Sherd__V1__MetaStatusReply *s, uint64_t node_id)
-{
-    for (size_t i = 0; i < s->n_nodes; i++) {
-        if (s->nodes[i]->node->address->node_id == node_id) {
-            return s->nodes[i]->alive;
-        }
-    }
-    return false;
-}
-
-/* Makes it ours; an undecided one is aborted with that. */
-static struct status *claim(struct fiber *f, struct router *r, uint64_t job_id, struct arena *a,
-                            bool *out_done)
-{
-    uint64_t revision = 0;
-    const Sherd__V1__JobDesc *job = meta_job_get(r->meta, job_id, a, &revision);
-    *out_done = false;
-    if (job == NULL) {
-        return NULL;
-    }
-    struct ddl d = {.f = f, .router = r, .a = a, .catalog = catalog_current(r->catalog)};
-    ddl_change_init(&d);
-    Sherd__V1__SchemaChange change = *job->schema;
-    Sherd__V1__JobDesc next = *job;
-    next.schema = &change;
-    change.node_id = r->node_id;
-    change.incarnation = r->incarnation;
-    if (change.state == STATE(PENDING)) {
-        change.state = STATE(ABORTED);
-    }
-    ddl_compare_revision(&d, job_key(&d, job_id), revision);
-    ddl_put(&d, job_key(&d, job_id), &next);
-    struct status *st = ddl_commit(&d);
-    catalog_unref(d.catalog);
-    if (status_is(st, STATUS_CONFLICT)) { /* somebody was quicker */
-        status_free(st);
-        return NULL;
-    }
-    *out_done = st == NULL;
-    return st;
-}
-
-/* *out_others: there are jobs of living routers; they may die. is_due: ask whether they have. */
-static struct status *look(struct fiber *f, struct router *r, struct arena *a, bool is_due,
-                           bool *out_others)
-{
-    size_t n;
-    const Sherd__V1__JobDesc **jobs = meta_job_list(r->meta, a, &n);
-    Sherd__V1__MetaStatusReply *nodes = NULL;
-    *out_others = false;
-    for (size_t i = 0; i < n && !r->is_closing; i++) {
-        const Sherd__V1__SchemaChange *x = jobs[i]->schema;
-        if (!meta_job_is_schema(jobs[i]) || job_is_held(r, jobs[i]->id)) {
-            continue;
-        }
-        if (x->incarnation == r->incarnation) {
-            schema_job_later(r, jobs[i]->id);
-            continue;
-        }
-        if (is_current(r, x)) {
-            *out_others = true;
-            if (!is_due) {
-                continue;
-            }
-            if (nodes == NULL) {
-                TRY(meta_node_status(f, r->meta, a, &nodes));
-            }
-            if (is_alive(nodes, x->node_id)) {
-                continue;
-            }
-        }
-        bool is_ours;
-        TRY(claim(f, r, jobs[i]->id, a, &is_ours));
-        if (is_ours) {
-            LOGI("ddl", "schema job %" PRIu64 " (%s) of node %" PRIu64 " is taken over",
-                 jobs[i]->id, x->what, x->node_id);
-            schema_job_later(r, jobs[i]->id);
-        }
-    }
-    return NULL;
-}
-
-static void look_fiber(struct fiber *f, void *arg)
-{
-    struct router *r = arg;
-    uint64_t due_ns = 0; /* when the routers of others' jobs are looked at */
-    while (!r->is_closing) {
-        struct arena *a = arena_create(0);
-        bool has_others = true;
-        uint64_t now = loop_clock_ns(r->loop);
-        bool is_due = due_ns != 0 && now >= due_ns;
-        struct status *st = look(f, r, a, is_due, &has_others);
-        arena_destroy(a);
-        if (st != NULL) {
-            LOGD("ddl", "could not check the schema jobs: %s", st->message);
-            status_free(st);
-            has_others = true;
-        }
-        if (r->is_closing) {
-            break;
-        }
-        if (!has_others) {
-            due_ns = 0;
-        } else if (due_ns == 0 || is_due) {
-            due_ns = now + ms_to_ns(LOOK_MS);
-        }
-        fiber_set_deadline(f, due_ns);
-        status_consume(cond_wait(f, &r->jobs_wake));
-        fiber_set_deadline(f, 0);
-    }
-    background_end(r);
-}
-
-static void changed(struct meta_listener *l, struct slice key, struct slice value, bool deleted)
-{
-    (void)key;
-    (void)value;
-    if (!deleted) {
-        cond_broadcast(&CONTAINER_OF(l, struct router, jobs_listener)->jobs_wake);
-    }
-}
-
-void schema_jobs_start(struct router *r)
-{
-    r->jobs_listener = (struct meta_listener){.prefix = slice_str("job/"), .changed = changed};
-    meta_listen(r->meta, &r->jobs_listener);
-    r->background++;
-    fiber_spawn(r->loop, FIBER_STACK_SMALL, look_fiber, r);
-}
-
-void schema_jobs_wake(struct router *r)
-{
-    if (router_is_first(r)) {
-        meta_unlisten(&r->jobs_listener);
-    }
-    cond_broadcast(&r->jobs_wake);
-}
+/* A cancel would take back an index that the next owner could complete. */
+const struct job_kind schema_job_kind = {.name = "schema",
+                                         .prefix = JOB_PREFIX("job/"),
+                                         .type = &sherd__v1__job_desc__descriptor,
+                                         .decode = decode,
+                                         .claim = claim,
+                                         .run = run,
+                                         .is_local = true,
+                                         .is_uninterruptible = true};

@@ -317,8 +317,8 @@ static struct status *literals_in_expr(struct ddl *d, const Sherd__V1__TableDesc
 static struct catalog *with_new_relations(struct ddl *d, const Sherd__V1__TableDesc *t)
 {
     struct catalog *c = catalog_overlay(d->x->env.catalog);
-    for (size_t i = 0; i < d->txn.n_puts; i++) {
-        const Sherd__V1__MetaPut *put = d->txn.puts[i];
+    for (size_t i = 0; i < d->change.txn.n_puts; i++) {
+        const Sherd__V1__MetaPut *put = d->change.txn.puts[i];
         struct slice key = slice_make(put->key.data, put->key.len);
         if (slice_has_prefix(key, slice_str("seq/"))) {
             catalog_overlay_put(c, key, slice_make(put->value.data, put->value.len));

@@ -1,7 +1,7 @@
 /* The system relations that show large objects: their rows are read in the statement's transaction. */
 #include "catalogs.h"
 
-#include "store.h"
+#include "ddl/large/store.h"
 
 /* *out NULL: there are no rows. */
 static struct status *scan_wanted(struct fiber *f, struct exec *x, enum large_table table,

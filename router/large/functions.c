@@ -7,7 +7,7 @@
  */
 #include "functions.h"
 
-#include "store.h"
+#include "ddl/large/store.h"
 
 #include "session/identity.h"
 

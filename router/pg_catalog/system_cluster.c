@@ -1,14 +1,14 @@
 /* What is not one database's: databases, settings, sessions; nodes and shards (sherd_*). */
 #include "system_internal.h"
 
+#include "jobs/registry.h"
+#include "session/identity.h"
 #include "session/session_internal.h"
 #include "ddl/access/access.h"
 #include "analyze/analyze.h"
-#include "archive/archive.h"
 
 #include "api/pb.h"
 #include "base/check.h"
-#include "metadata/jobs.h"
 #include "metadata/rescue.h"
 #include "metadata/timestamps.h"
 #include "sql/datetime.h"
@@ -309,42 +309,6 @@ FILL(sherd_rescued_shards)
     return NULL;
 }
 
-static const char *job_kind(const Sherd__V1__JobDesc *job)
-{
-    switch (job->kind) {
-    case SHERD__V1__JOB_KIND__JOB_PRESPLIT:
-        return "presplit";
-    case SHERD__V1__JOB_KIND__JOB_SPLIT:
-        return "split";
-    case SHERD__V1__JOB_KIND__JOB_MERGE:
-        return "merge";
-    case SHERD__V1__JOB_KIND__JOB_FENCE:
-        return "fence";
-    case SHERD__V1__JOB_KIND__JOB_REFERENCE:
-        return "reference";
-    case SHERD__V1__JOB_KIND__JOB_SCHEMA:
-        return "schema";
-    default:
-        return NULL;
-    }
-}
-
-static const char *schema_state(const Sherd__V1__SchemaChange *x)
-{
-    switch (x->state) {
-    case SHERD__V1__SCHEMA_STATE__SCHEMA_PENDING:
-        return "pending";
-    case SHERD__V1__SCHEMA_STATE__SCHEMA_BUILDING:
-        return "building";
-    case SHERD__V1__SCHEMA_STATE__SCHEMA_COMMITTED:
-        return "committed";
-    case SHERD__V1__SCHEMA_STATE__SCHEMA_ABORTED:
-        return "aborted";
-    default:
-        return NULL;
-    }
-}
-
 /* NULL for what is missing. */
 static void put_text_or_null(struct row_maker *m, const char *text)
 {
@@ -355,13 +319,35 @@ static void put_text_or_null(struct row_maker *m, const char *text)
     }
 }
 
-static int add_table_name(struct row_maker *m, const char **names, int n, uint32_t table_id)
+static void put_int_if(struct row_maker *m, bool is_known, uint64_t value)
 {
-    const Sherd__V1__TableDesc *t = catalog_table_by_id(m->c, table_id);
-    if (t != NULL) {
-        names[n++] = arena_printf(m->a, "%s.%s", schema_name(m->c, t->schema_id), t->name);
+    put_datum(m, is_known ? datum_int((int64_t)value) : DATUM_NULL);
+}
+
+static void put_wall_ms(struct row_maker *m, int64_t ms)
+{
+    put_datum(m, ms != 0 ? datum_int(ms * 1000 - EPOCH_2000_US) : DATUM_NULL);
+}
+
+/* Backups, restores and moves name their table without its schema, and have NULL for none. */
+static void put_job_tables(struct row_maker *m, const struct job_info *job)
+{
+    const char **names = ARENA_ARRAY(m->a, const char *, job->locked_count + 1);
+    int n = 0;
+    for (size_t i = 0; i <= job->locked_count; i++) {
+        const Sherd__V1__TableDesc *t =
+            catalog_table_by_id(m->c, i == 0 ? job->table_id : job->locked_tables[i - 1]);
+        if (t != NULL) {
+            names[n++] = job->has_percent
+                             ? t->name
+                             : arena_printf(m->a, "%s.%s", schema_name(m->c, t->schema_id), t->name);
+        }
     }
-    return n;
+    if (n == 0 && job->has_percent) {
+        put_null(m);
+    } else {
+        put_texts(m, names, n);
+    }
 }
 
 FILL(sherd_jobs)
@@ -369,36 +355,24 @@ FILL(sherd_jobs)
     FILL_UNUSED(f);
     struct row_maker m;
     rows_begin(&m, x, rows, "pg_catalog", "sherd_jobs");
-    size_t n;
-    const Sherd__V1__JobDesc **jobs = meta_job_list(router_meta(x->env.router), m.a, &n);
-    for (size_t i = 0; i < n; i++) {
-        const Sherd__V1__JobDesc *job = jobs[i];
-        const Sherd__V1__SchemaChange *s = meta_job_is_schema(job) ? job->schema : NULL;
-        size_t nlocks = s != NULL ? s->n_locks : 0;
-        const char **names = ARENA_ARRAY(m.a, const char *, nlocks + 1);
-        int nnames = add_table_name(&m, names, 0, s != NULL ? s->table_id : job->table_id);
-        for (size_t k = 0; k < nlocks; k++) {
-            nnames = add_table_name(&m, names, nnames, s->locks[k]->table_id);
-        }
+    bool sees_all = identity_is(x->env.session, ROLE_READ_ALL_STATS, MEMBER_INHERITS);
+    struct job_list jobs = registry_list(x->env.router, m.a, sees_all);
+    for (int i = 0; i < jobs.n; i++) {
+        const struct job_info *job = &jobs.v[i];
         put_int(&m, (int64_t)job->id);
-        put_text_or_null(&m, job_kind(job));
-        put_text_or_null(&m, s != NULL ? schema_state(s) : NULL);
-        put_text_or_null(&m, s != NULL ? s->what : NULL);
-        if (s != NULL) {
-            put_int(&m, (int64_t)s->node_id);
-        } else {
-            put_null(&m);
-        }
-        put_texts(&m, names, nnames);
-        if (job->shard_id != 0) {
-            put_int(&m, (int64_t)job->shard_id);
-        } else {
-            put_null(&m);
-        }
+        put_text_or_null(&m, job->kind);
+        put_text_or_null(&m, job->state);
+        put_text_or_null(&m, job->statement);
+        put_int_if(&m, job->node_id != 0, job->node_id);
+        put_job_tables(&m, job);
+        put_int_if(&m, job->shard_id != 0, job->shard_id);
         put_text_or_null(&m, job->error);
-        put_nulls(&m, 3);
+        put_wall_ms(&m, job->started_ms);
+        put_int_if(&m, job->has_percent, job->percent);
+        put_int_if(&m, job->has_percent, job->bytes);
+        put_int_if(&m, job->has_rows, job->rows);
+        put_wall_ms(&m, job->due_ms);
         row_end(&m);
     }
-    archive_job_rows(&m);
     return NULL;
 }

@@ -6,10 +6,6 @@
 #include "sherd/v1/shard.pb-c.h"
 
 struct schema_hooks {
-    /* Completes or undoes a schema change job in the background. */
-    void (*finish_job)(struct router *r, uint64_t job_id);
-    /* Trains the table's vector indexes again in the background, if they need it. */
-    void (*tune_vector_indexes)(struct router *r, const Sherd__V1__TableDesc *t);
     /* The waits for advisory locks, which take part in the same deadlock detection. */
     size_t (*count_other_waits)(const struct router *r);
     void (*add_other_waits)(const struct router *r, struct arena *a, Sherd__V1__WaitsReply *out);

@@ -4,7 +4,6 @@
 #include "api/pb.h"
 #include "catalog/table.h"
 #include "catalog_lease.h"
-#include "hooks.h"
 #include "router_internal.h"
 #include "schema_job.h"
 #include "schema_waits.h"
@@ -144,7 +143,7 @@ static void overlay_built(struct schema_txn *s, int from)
         if (t != NULL && t->next_index_id < s->built[i].index_to) {
             Sherd__V1__TableDesc next = *t;
             next.next_index_id = next_index_id(s, t);
-            catalog_overlay_put(s->overlay, schema_key4(s, "table/", t->id), pb_pack_in(&next, s->arena));
+            catalog_overlay_put(s->overlay, change_key(s->arena, "table/", t->id, 4), pb_pack_in(&next, s->arena));
         }
     }
 }
@@ -159,7 +158,7 @@ static void overlay_locks(struct schema_txn *s, const struct catalog *base)
             Sherd__V1__TableDesc next = *t;
             next.version = s->locks[i].state == LOCK_WAITS ? t->version : s->locks[i].version;
             next.changing_job = 0;
-            catalog_overlay_put(s->overlay, schema_key4(s, "table/", t->id),
+            catalog_overlay_put(s->overlay, change_key(s->arena, "table/", t->id, 4),
                                 pb_pack_in(&next, s->arena));
         }
     }
@@ -373,7 +372,7 @@ void schema_restart_sequence(struct schema_txn *s, uint64_t id, int64_t value)
 struct status *schema_wait_for_job(struct fiber *f, struct schema_txn *s, uint64_t job_id)
 {
     struct schema_wait w;
-    struct slice key = schema_key8(s, "job/", job_id), value;
+    struct slice key = change_key(s->arena, "job/", job_id, 8), value;
     uint64_t revision;
     struct status *st = NULL;
     schema_wait_begin(&w, s->router, s->txn, s->lock_timeout_ms);
@@ -444,7 +443,7 @@ struct status *schema_lock_schema(struct fiber *f, struct schema_txn *s, uint32_
             return NULL;
         }
     }
-    struct slice key = schema_key4(s, "schema/", schema_id);
+    struct slice key = change_key(s->arena, "schema/", schema_id, 4);
     struct catalog *now = catalog_current(router_catalog(s->router));
     const Sherd__V1__SchemaDesc *was = catalog_schema_by_id(now, schema_id);
     if (was == NULL && log_has(s, key)) {
@@ -455,16 +454,16 @@ struct status *schema_lock_schema(struct fiber *f, struct schema_txn *s, uint32_
     uint64_t busy = was != NULL ? was->changing_job : 0;
     struct status *st =
         was == NULL ? status_new(CONFLICT, "the schema was changed by another session") : NULL;
-    struct job_change c;
-    job_change_init(&c, s->arena);
+    struct change c;
+    change_init(&c, s->arena);
     if (st == NULL && busy == 0) {
         st = schema_job_make_id(f, s);
     }
     if (st == NULL && busy == 0) {
         Sherd__V1__SchemaDesc next = *was;
         next.changing_job = s->held.job_id;
-        job_change_compare(&c, key, catalog_mod_revision(now, key));
-        job_change_put(&c, key, pb_pack_in(&next, s->arena));
+        change_compare(&c, key, catalog_mod_revision(now, key));
+        change_put(&c, key, pb_pack_in(&next, s->arena));
         s->schemas = mem_realloc(s->schemas, sizeof(*s->schemas) * (size_t)(s->nschemas + 1));
         s->schema_revisions = mem_realloc(s->schema_revisions,
                                           sizeof(*s->schema_revisions) * (size_t)(s->nschemas + 1));
@@ -507,8 +506,8 @@ static struct status *lock_sequence(struct fiber *f, struct schema_txn *s, struc
 /* Puts the job as it stands, and waits until every router has seen it. */
 static struct status *tell_routers(struct fiber *f, struct schema_txn *s)
 {
-    struct job_change c;
-    job_change_init(&c, s->arena);
+    struct change c;
+    change_init(&c, s->arena);
     TRY(schema_job_make_id(f, s));
     TRY(schema_job_put(f, s, &c));
     struct table_users nobody = {
@@ -545,8 +544,8 @@ struct status *schema_note_built(struct fiber *f, struct schema_txn *s, uint32_t
         return NULL;
     }
     name_ahead(s, table_id, to - from);
-    struct job_change c;
-    job_change_init(&c, arena_create(0));
+    struct change c;
+    change_init(&c, arena_create(0));
     struct status *st = schema_job_put(f, s, &c);
     for (int i = 0; i < s->nlocks && st != NULL; i++) {
         s->locks[i].ahead.index_to = 0;
@@ -664,17 +663,17 @@ static bool has_stopped_routers(struct schema_txn *s, uint64_t sequence)
         is_locked |= s->sequences[i] == sequence;
     }
     return is_locked && s->has_modes && !s->has_skipped_router &&
-           log_has(s, schema_key8(s, "seq/", sequence));
+           log_has(s, change_key(s->arena, "seq/", sequence, 8));
 }
 
 /* The last thing the log does to each key. */
-static struct status *add_log(struct schema_txn *s, struct job_change *c, uint64_t commit)
+static struct status *add_log(struct schema_txn *s, struct change *c, uint64_t commit)
 {
     for (int i = s->nops - 1; i >= 0; i--) {
         const struct schema_op *op = &s->ops[i];
         switch (op->kind) {
         case SCHEMA_COMPARE:
-            job_change_compare(c, op->key, op->revision);
+            change_compare(c, op->key, op->revision);
             break;
         case SCHEMA_PUT:
         case SCHEMA_DELETE:
@@ -682,17 +681,17 @@ static struct status *add_log(struct schema_txn *s, struct job_change *c, uint64
                 break;
             }
             if (op->kind == SCHEMA_DELETE) {
-                job_change_delete(c, op->key);
+                change_delete(c, op->key);
             } else if (schema_id_in(op->key, "table/") != 0) {
                 struct slice value;
                 TRY(finish_table(s, op->value, commit, &value));
-                job_change_put(c, op->key, value);
+                change_put(c, op->key, value);
             } else if (schema_id_in(op->key, "schema/") != 0) {
                 struct slice value;
                 TRY(finish_schema(s, op->value, &value));
-                job_change_put(c, op->key, value);
+                change_put(c, op->key, value);
             } else {
-                job_change_put(c, op->key, op->value);
+                change_put(c, op->key, op->value);
             }
             break;
         case SCHEMA_SEQUENCE:
@@ -701,7 +700,7 @@ static struct status *add_log(struct schema_txn *s, struct job_change *c, uint64
                 if (catalog_sequence_by_id(now, op->sequence) != NULL) {
                     s->restarts |= catalog_sequence_by_id(s->base, op->sequence) != NULL &&
                                    !has_stopped_routers(s, op->sequence);
-                    job_change_put(c, schema_key8(s, "seqstate/", op->sequence),
+                    change_put(c, change_key(s->arena, "seqstate/", op->sequence, 8),
                                pb_pack_in(op->state, s->arena));
                 }
                 catalog_unref(now);
@@ -792,14 +791,14 @@ static struct status *learn_outcome(struct fiber *f, struct schema_txn *s, struc
 static struct status *decide(struct fiber *f, void *ctx, uint32_t attempt, uint64_t commit)
 {
     struct schema_txn *s = ctx;
-    struct job_change c;
-    job_change_init(&c, s->arena);
+    struct change c;
+    change_init(&c, s->arena);
     crash_at(CRASH_SCHEMA_PREPARED);
     TRY(add_log(s, &c, commit));
     c.txn.commit = commit;
     for (int i = 0; i < s->nlocks; i++) {
-        struct slice key = schema_key4(s, "table/", s->locks[i].table_id);
-        job_change_compare(&c, key, s->locks[i].revision);
+        struct slice key = change_key(s->arena, "table/", s->locks[i].table_id, 4);
+        change_compare(&c, key, s->locks[i].revision);
         if (log_has(s, key)) {
             continue;
         }
@@ -814,16 +813,16 @@ static struct status *decide(struct fiber *f, void *ctx, uint32_t attempt, uint6
                            ? t->version
                            : s->locks[i].version + s->locks[i].had_readers;
         next.next_index_id = next_index_id(s, t);
-        job_change_put(&c, key, pb_pack_in(&next, s->arena));
+        change_put(&c, key, pb_pack_in(&next, s->arena));
     }
     for (int i = 0; i < s->nschemas; i++) {
-        struct slice key = schema_key4(s, "schema/", s->schemas[i]);
-        job_change_compare(&c, key, s->schema_revisions[i]);
+        struct slice key = change_key(s->arena, "schema/", s->schemas[i], 4);
+        change_compare(&c, key, s->schema_revisions[i]);
         const Sherd__V1__SchemaDesc *d = catalog_schema_by_id(s->base, s->schemas[i]);
         if (!log_has(s, key) && d != NULL) {
             Sherd__V1__SchemaDesc next = *d;
             next.changing_job = 0;
-            job_change_put(&c, key, pb_pack_in(&next, s->arena));
+            change_put(&c, key, pb_pack_in(&next, s->arena));
         }
     }
     Sherd__V1__SchemaChange x = SHERD__V1__SCHEMA_CHANGE__INIT;
@@ -831,12 +830,12 @@ static struct status *decide(struct fiber *f, void *ctx, uint32_t attempt, uint6
     s->has_cleanup = x.n_shards > 0 || x.n_wipe_committed > 0;
     ASSERT(s->job_revision != 0 || !s->has_cleanup);
     if (s->job_revision != 0) {
-        struct slice key = schema_key8(s, "job/", s->held.job_id);
-        job_change_compare(&c, key, s->job_revision);
+        struct slice key = change_key(s->arena, "job/", s->held.job_id, 8);
+        change_compare(&c, key, s->job_revision);
         if (s->has_cleanup) {
-            job_change_put(&c, key, schema_job_bytes(s, c.a, &x));
+            change_put(&c, key, schema_job_bytes(s, c.a, &x));
         } else {
-            job_change_delete(&c, key);
+            change_delete(&c, key);
         }
     }
     bool is_done = false;
@@ -865,8 +864,8 @@ static struct status *need_job(struct fiber *f, struct schema_txn *s)
         return NULL;
     }
     TRY(schema_job_make_id(f, s));
-    struct job_change c;
-    job_change_init(&c, s->arena);
+    struct change c;
+    change_init(&c, s->arena);
     return schema_job_put(f, s, &c);
 }
 
@@ -897,8 +896,8 @@ static struct status *commit_rows_first(struct fiber *f, struct schema_txn *s)
             wipe_init_table(s, built_add(s), t);
         }
     }
-    struct job_change c;
-    job_change_init(&c, s->arena);
+    struct change c;
+    change_init(&c, s->arena);
     struct status *st = schema_job_make_id(f, s);
     if (st == NULL) {
         st = schema_job_put(f, s, &c);
@@ -999,7 +998,7 @@ struct status *schema_commit(struct fiber *f, struct schema_txn *s)
     bool awaits_splits = s->has_decided && s->awaits_splits;
     schema_free(s);
     if (job != 0) { /* committed: to be cleaned up; else: to be undone */
-        r->schema_hooks->finish_job(r, job);
+        registry_request(r, JOB_SCHEMA, job);
     }
     if (awaits_splits) { /* A timeout ends only the wait. */
         status_consume(await_splits(f, r->meta));
@@ -1013,6 +1012,6 @@ void schema_abort(struct schema_txn *s)
     struct router *r = s->router;
     schema_free(s);
     if (job != 0) {
-        r->schema_hooks->finish_job(r, job);
+        registry_request(r, JOB_SCHEMA, job);
     }
 }

@@ -70,7 +70,7 @@ uint64_t schema_patience(const struct schema_txn *s);
 void schema_set_patience(struct schema_txn *s, uint64_t lock_timeout_ms);
 /* While this is on, schema_add() fails with 55P03 instead of waiting for a table. */
 void schema_set_nowait(struct schema_txn *s, bool is_on);
-/* Adds a change (d->txn's form) to the log. Locks the tables that it compares, in the mode that
+/* Adds a change (d->change's form) to the log. Locks the tables that it compares, in the mode that
  * `modes` has for each compare; NULL or 0 means ACCESS EXCLUSIVE. CONFLICT: a descriptor it rests
  * on has changed: run the statement again with a fresh catalog. */
 struct status *schema_add(struct fiber *f, struct schema_txn *s,
@@ -119,15 +119,5 @@ void schema_restart_sequence(struct schema_txn *s, uint64_t id, int64_t value);
 
 /* Makes the databases that every cluster has, if they have not been made; waits a moment for it. */
 void databases_start(struct fiber *f, struct router *r);
-
-/* ---- jobs.c: SCHEMA jobs that nobody is doing ---- */
-
-/* The fiber that looks for them; ends with the router. */
-void schema_jobs_start(struct router *r);
-void schema_jobs_wake(struct router *r); /* the router closes */
-/* A job of ours that is to be brought to its end, in the background. */
-void schema_job_later(struct router *r, uint64_t job_id);
-/* The same, and waits for it. */
-struct status *schema_job_run(struct fiber *f, struct router *r, uint64_t job_id) STATUS_MUST_CHECK;
 
 #endif

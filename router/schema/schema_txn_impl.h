@@ -2,7 +2,7 @@
 #ifndef ROUTER_DDL_SCHEMA_TXN_IMPL_H
 #define ROUTER_DDL_SCHEMA_TXN_IMPL_H
 
-#include "held_jobs.h"
+#include "jobs/registry.h"
 #include "schema_txn.h"
 
 struct schema_lock {

@@ -28,8 +28,7 @@ void schema_wait_begin(struct schema_wait *w, struct router *r, const struct txn
     list_push_back(&r->schema_waits, &w->link);
     if (!r->is_asking_waits && !r->is_closing) {
         r->is_asking_waits = true;
-        r->background++;
-        fiber_spawn(r->loop, FIBER_STACK_SMALL, ask_fiber, r);
+        task_start(r, FIBER_STACK_SMALL, ask_fiber, r);
     }
 }
 
@@ -253,6 +252,4 @@ static void ask_fiber(struct fiber *f, void *arg)
         status_consume(fiber_sleep(f, ms_to_ns(OLD_MS / 2)));
     }
     r->is_asking_waits = false;
-    r->background--;
-    cond_broadcast(&r->background_done);
 }

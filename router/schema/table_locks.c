@@ -111,8 +111,8 @@ static bool is_granted(const struct locked_table *t, enum table_mode mode)
 static struct status *put_job(struct fiber *f, struct schema_txn *s)
 {
     SCOPED_ARENA(a);
-    struct job_change c;
-    job_change_init(&c, a);
+    struct change c;
+    change_init(&c, a);
     return schema_job_put(f, s, &c);
 }
 
@@ -128,14 +128,14 @@ static enum fence_scope scope_of(enum table_mode mode)
     return mode >= TABLE_SHARE ? FENCE_WRITES : FENCE_NOTHING;
 }
 
-static void put_descriptor(struct locking *x, struct job_change *c, const struct catalog *now,
+static void put_descriptor(struct locking *x, struct change *c, const struct catalog *now,
                            uint32_t table_id, uint64_t job_id)
 {
-    struct slice key = schema_key4(x->s, "table/", table_id);
+    struct slice key = change_key(x->s->arena, "table/", table_id, 4);
     Sherd__V1__TableDesc next = *catalog_table_by_id(now, table_id);
     next.changing_job = job_id;
-    job_change_compare(c, key, catalog_mod_revision(now, key));
-    job_change_put(c, key, pb_pack_in(&next, c->a));
+    change_compare(c, key, catalog_mod_revision(now, key));
+    change_put(c, key, pb_pack_in(&next, c->a));
 }
 
 static void forget_marks(struct locking *x)
@@ -156,9 +156,9 @@ static void forget_marks(struct locking *x)
 static struct status *put_marks(struct locking *x, const struct catalog *now)
 {
     struct schema_txn *s = x->s;
-    struct job_change c;
+    struct change c;
     int first = s->nlocks;
-    job_change_init(&c, x->a);
+    change_init(&c, x->a);
     s->locks = mem_realloc(s->locks, sizeof(*s->locks) * (size_t)(s->nlocks + x->nwanted));
     for (int i = 0; i < x->nwanted; i++) {
         struct wanted_table *w = &x->wanted[i];
@@ -188,8 +188,8 @@ static struct status *put_marks(struct locking *x, const struct catalog *now)
 
 static struct status *take_marks_back(struct locking *x)
 {
-    struct job_change c;
-    job_change_init(&c, x->a);
+    struct change c;
+    change_init(&c, x->a);
     struct catalog *now = catalog_current(router_catalog(x->s->router));
     for (int i = 0; i < x->nwanted; i++) {
         const Sherd__V1__TableDesc *t = catalog_table_by_id(now, x->wanted[i].table->id);

@@ -235,12 +235,11 @@ static void await_revision(struct fiber *f, struct router *r, uint64_t revision)
     if (meta_revision(r->meta) >= revision || r->is_closing) {
         return;
     }
-    r->background++;
+    task_enter(r);
     uint64_t outer = fiber_set_deadline(f, loop_clock_ns(r->loop) + ms_to_ns(ASK_MS / 2));
     status_consume(meta_wait_revision(f, r->meta, revision)); /* The reply tells if it is behind. */
     fiber_set_deadline(f, outer);
-    r->background--;
-    cond_broadcast(&r->background_done);
+    task_leave(r);
 }
 
 static struct status *users_handler(struct fiber *f, struct rpc_context *ctx, const void *request,

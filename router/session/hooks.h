@@ -59,7 +59,6 @@ struct session_hooks {
     const struct routine_language *plpgsql; /* routine_frame.h */
 
     /* Functions and relations that a service provides. */
-    struct status *(*cancel_job)(struct fiber *f, struct session *s, uint64_t job_id, bool *out);
     struct status *(*large_function)(struct session *s, const struct func_def *fn,
                                      const struct datum *args, struct arena *a, struct datum *out);
     struct status *(*catalog_function)(struct fiber *f, struct exec *x, const struct func_def *fn,

@@ -87,8 +87,6 @@ static void loss_fiber(struct fiber *f, void *arg)
     } else {
         status_free(st);
     }
-    r->background--;
-    cond_broadcast(&r->background_done);
 }
 
 static void on_defect(void *ctx, const char *text)
@@ -97,8 +95,7 @@ static void on_defect(void *ctx, const char *text)
     struct session *s = ctx;
     s->is_lost = true;
     s->running = NULL;
-    s->router->background++;
-    fiber_spawn(s->router->loop, FIBER_STACK_LARGE, loss_fiber, s);
+    task_start(s->router, FIBER_STACK_LARGE, loss_fiber, s);
 }
 
 void session_work_init(struct session *s)

@@ -1,7 +1,7 @@
 /* One analysis of a table: sample, summary, and where the result is kept. */
 #include "known.h"
 #include "sample.h"
-#include "schema/hooks.h"
+#include "jobs/registry.h"
 
 #include "analyze/analyze.h"
 #include "base/scoped.h"
@@ -159,7 +159,7 @@ static struct status *run(struct fiber *f, struct stats *s, const struct analysi
     *(x->is_by_hand ? &m.by_hand_count : &m.by_itself_count) += 1;
     TRY(keep(f, s, x, pb_pack_in(&m, a), x->may_glance && is_first && m.rows < STATS_FEW_ROWS));
     settle(s, x, old.changes, growth);
-    s->router->schema_hooks->tune_vector_indexes(s->router, x->table);
+    registry_request(s->router, JOB_VECTOR, x->table->id);
     return NULL;
 }
 

@@ -301,7 +301,4 @@ void automatic_fiber(struct fiber *f, void *stats)
         }
         status_free(st);
     }
-    s->fiber = NULL;
-    r->background--;
-    cond_broadcast(&r->background_done);
 }

@@ -150,17 +150,13 @@ void stats_start(struct router *r)
     cond_init(&s->sampled);
     meta_listen(r->meta, &s->of_stats);
     meta_listen(r->meta, &s->of_tables);
-    r->background++;
-    s->fiber = fiber_spawn(r->loop, FIBER_STACK_LARGE, automatic_fiber, s);
+    task_start_cancellable(r, automatic_fiber, s);
 }
 
 void stats_stop(struct router *r)
 {
     meta_unlisten(&r->stats->of_stats);
     meta_unlisten(&r->stats->of_tables);
-    if (r->stats->fiber != NULL) {
-        fiber_cancel(r->stats->fiber);
-    }
 }
 
 void stats_free(struct router *r)

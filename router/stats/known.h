@@ -39,7 +39,6 @@ struct stats {
     uint64_t epoch;
     bool has_orphans; /* the metadata may have statistics of dropped tables */
     struct meta_listener of_stats, of_tables;
-    struct fiber *fiber;
     struct cond woken, sampled;
 };
 

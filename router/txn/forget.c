@@ -79,8 +79,6 @@ static void tell_fiber(struct fiber *f, void *arg)
         told += tell_one_shard(f, r, all + told, count - told);
     }
     mem_free(all);
-    r->background--;
-    cond_broadcast(&r->background_done);
 }
 
 void forget_later(struct txn *t)
@@ -89,7 +87,6 @@ void forget_later(struct txn *t)
     note(t);
     if (!r->is_forgetting && r->forgotten_count > 0) {
         r->is_forgetting = true;
-        r->background++;
-        fiber_spawn(r->loop, FIBER_STACK_SMALL, tell_fiber, r);
+        task_start(r, FIBER_STACK_SMALL, tell_fiber, r);
     }
 }

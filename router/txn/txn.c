@@ -738,8 +738,6 @@ static void finalize_fiber(struct fiber *f, void *arg)
         }
     }
     txn_unref(t);
-    r->background--;
-    cond_broadcast(&r->background_done);
     mem_free(z);
 }
 
@@ -757,8 +755,7 @@ static void finalize_later(struct txn *t, uint32_t attempt, bool abort, bool pre
     *z = (struct finalize){.t = t, .attempt = attempt, .abort = abort, .prepared = prepared};
     note_release(z);
     t->refs++;
-    t->router->background++;
-    fiber_spawn(t->router->loop, FIBER_STACK_SMALL, finalize_fiber, z);
+    task_start(t->router, FIBER_STACK_SMALL, finalize_fiber, z);
 }
 
 static struct status *serialization_failure(void)

@@ -18,7 +18,7 @@ sherd_executable(sherd_sim
   SOURCES main.c child.c sherd_sim.c rows.c cluster.c cluster_loops.c client.c nemesis.c replicas.c rescue.c history.c observer.c
           wl_txn.c wl_list.c wl_bank.c wl_skew.c wl_fork.c wl_count.c wl_till.c wl_unique.c wl_refs.c wl_index.c
           wl_insert.c wl_queue.c wl_gate.c wl_schema.c wl_lock.c wl_backup.c wl_rules.c index_check.c
-          wl_reshard.c wl_join.c wl_view.c wl_stored.c wl_table_locks.c ../lib/sim_net.c ../lib/sim_rpc.c
+          wl_reshard.c wl_join.c wl_view.c wl_stored.c wl_table_locks.c wl_jobs.c ../lib/sim_net.c ../lib/sim_rpc.c
   LINK sherd_node_loops sherd_router sherd_shard sherd_metadata sherd_replication sherd_sql sherd_api sherd_base PkgConfig::RAFT)
 get_target_property(shard_dir sherd_shard SOURCE_DIR)
 get_target_property(router_dir sherd_router SOURCE_DIR)
@@ -50,6 +50,10 @@ sherd_add_test(sherd_sim_reshard COMMAND sherd_sim --seed 1 --seeds 4 --workload
 sherd_add_test(sherd_sim_join COMMAND ${SHERD_PLAIN_BIN}/sherd_sim --seed 1 --seeds 20 --workload join
   PLAIN sherd_sim TIMEOUT 600 LABELS sim)
 sherd_add_test(sherd_sim_stored COMMAND ${SHERD_PLAIN_BIN}/sherd_sim --seed 1 --seeds 30 --workload stored
+  PLAIN sherd_sim TIMEOUT 600 LABELS sim)
+sherd_add_test(sherd_sim_jobs COMMAND ${SHERD_PLAIN_BIN}/sherd_sim --seed 1 --seeds 14 --workload jobs
+  PLAIN sherd_sim TIMEOUT 600 LABELS sim)
+sherd_add_test(sherd_sim_jobs_calm COMMAND ${SHERD_PLAIN_BIN}/sherd_sim --seed 1 --seeds 21 --calm --workload jobs
   PLAIN sherd_sim TIMEOUT 600 LABELS sim)
 sherd_add_test(sherd_sim_backup COMMAND sherd_sim --seed 1 --seeds 6 --workload backup NEEDS sherd_sim TIMEOUT 600 LABELS sim)
 

@@ -68,6 +68,26 @@ static void crash(uint64_t id)
     restart_later(id);
 }
 
+static void crash_now(void *ctx)
+{
+    struct restart *x = ctx;
+    if (world.cluster.nodes[x->node].boots == x->boots && world.healed_ns == 0) {
+        crash(x->node);
+    }
+    mem_free(x);
+}
+
+bool nemesis_crash_soon(uint64_t node_id)
+{
+    for (int i = 1; i <= world.cluster.node_count; i++) {
+        if (!world.cluster.nodes[i].is_up && !world.cluster.nodes[i].is_gone) {
+            return false;
+        }
+    }
+    later(0, crash_now, node_id);
+    return true;
+}
+
 /* Its disk refused a write, or it has been removed: the process ends, as after a kill. */
 void nemesis_disk_failed(struct cluster_node *n, void *ctx)
 {
@@ -253,7 +273,7 @@ static void strike(void *ctx)
     case 10:
         if (n->is_up) {
             cluster_set_clock(n, 0.995 + (double)below(11) / 1000.0,
-                              (int64_t)below(7200000000) - 3600000000);
+                              world.keeps_wall_clock ? 0 : (int64_t)below(7200000000) - 3600000000);
         }
         break;
     case 11:

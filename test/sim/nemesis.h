@@ -9,6 +9,9 @@
 void nemesis_start(void);
 /* Everything works again from here on; nodes that are down start. */
 void nemesis_heal(void);
+/* Crashes the node as soon as the calling fiber parks, and restarts it later. Returns false, and does
+ * nothing, while another node is down. */
+bool nemesis_crash_soon(uint64_t node_id);
 /* cluster.on_failed: a store refused a write, the process ends, as after a kill. */
 void nemesis_disk_failed(struct cluster_node *n, void *ctx);
 

@@ -49,5 +49,6 @@ extern const struct workload workload_reshard; /* wl_reshard.c: rows move beside
 extern const struct workload workload_join;    /* wl_join.c: joins in shards, temporary files */
 extern const struct workload workload_till;    /* wl_till.c: calls that routers save */
 extern const struct workload workload_stored;  /* wl_stored.c: functions, procedures, triggers */
+extern const struct workload workload_jobs;    /* wl_jobs.c: the owners of jobs are killed */
 
 #endif

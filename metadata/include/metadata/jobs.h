@@ -17,6 +17,12 @@
 
 #include "metadata/client.h"
 
+/* Sends a metadata transaction, and waits until this loop's cache has it. CONFLICT means that a compare
+ * has failed. A cancel does not interrupt it, since whoever undoes a change has to know its outcome.
+ * *out_revision (may be NULL) is set if it has committed. */
+struct status *meta_commit(struct fiber *f, struct meta_client *c, Sherd__V1__MetaTxnRequest *txn,
+                           uint64_t *out_revision) STATUS_MUST_CHECK;
+
 /* The value of a job/ key, decoded into the arena; NULL if it is damaged. */
 const Sherd__V1__JobDesc *meta_job_decode(struct slice value, struct arena *a);
 bool meta_job_is_schema(const Sherd__V1__JobDesc *job);

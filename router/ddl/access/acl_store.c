@@ -326,19 +326,19 @@ void acl_follow(struct ddl *d)
     if (d->x == NULL || !ddl_keeps_rights(d)) {
         return;
     }
-    size_t nputs = d->txn.n_puts, ndeletes = d->txn.n_deletes;
+    size_t nputs = d->change.txn.n_puts, ndeletes = d->change.txn.n_deletes;
     struct catalog *next = catalog_overlay(d->catalog);
     for (size_t i = 0; i < nputs; i++) {
-        const Sherd__V1__MetaPut *p = d->txn.puts[i];
+        const Sherd__V1__MetaPut *p = d->change.txn.puts[i];
         catalog_overlay_put(next, slice_make(p->key.data, p->key.len),
                             slice_make(p->value.data, p->value.len));
     }
     for (size_t i = 0; i < nputs; i++) {
-        follow_put(d, next, id_of_key(d, d->txn.puts[i]->key));
+        follow_put(d, next, id_of_key(d, d->change.txn.puts[i]->key));
     }
     catalog_unref(next);
     for (size_t i = 0; i < ndeletes; i++) {
-        struct access_id id = id_of_key(d, d->txn.deletes[i]);
+        struct access_id id = id_of_key(d, d->change.txn.deletes[i]);
         if (id.kind != 0) {
             forget(d, id);
         }

@@ -6,6 +6,7 @@
 
 #include "catalog/extension.h"
 #include "catalog/mentions.h"
+#include "ddl/large/statements.h"
 #include "ddl/routine/routine.h"
 #include "ddl/type/type.h"
 
@@ -376,7 +377,7 @@ static struct status *on_object(const struct granting *g, const PgQuery__Node *n
     case ACL_FUNCTION:
         return on_function(g, n->object_with_args);
     case ACL_LARGE_OBJECT:
-        return ddl_hooks(g->d)->large.change_privileges(g->d, n, on_large_object, (void *)g);
+        return large_change_privileges(g->d, n, on_large_object, (void *)g);
     default:
         TRY(acl_of_name(&g->d->x->env, g->kind, node_str(n), &o));
         return change_object(g, o);

@@ -7,6 +7,7 @@
 #include "catalog/routine_names.h"
 #include "ddl/drop_objects.h"
 #include "ddl/extension.h"
+#include "ddl/large/statements.h"
 #include "ddl/routine/routine.h"
 #include "ddl/table/alter.h"
 #include "ddl/trigger/event_trigger.h"
@@ -221,7 +222,7 @@ static struct status *see_large_objects(struct reasons *r)
 {
     struct database_list all = databases_of(r->d->catalog, r->d->a);
     for (int i = 0; i < all.n && r->text.len < DETAIL_BYTES_MAX; i++) {
-        TRY(ddl_hooks(r->d)->large.each_of_role(r->d, all.v[i]->id, r->role, see_large_object, r));
+        TRY(large_privileges_of_role(r->d, all.v[i]->id, r->role, see_large_object, r));
     }
     return NULL;
 }
@@ -323,7 +324,7 @@ struct status *ddl_reassign_owned(struct ddl *d, const PgQuery__ReassignOwnedStm
     for (size_t i = 0; i < s->n_roles; i++) { /* last: rows leave the statement no second attempt */
         TRY(role_of_spec(d, s->roles[i]->role_spec, &from));
         TRY(role_of_spec(d, s->newrole, &to));
-        TRY(ddl_hooks(d)->large.reassign_owned(d, from->oid, to->oid));
+        TRY(large_reassign_owned(d, from->oid, to->oid));
     }
     return NULL;
 }
@@ -492,7 +493,7 @@ struct status *ddl_drop_owned(struct ddl *d, const PgQuery__DropOwnedStmt *s)
     for (size_t i = 0; i < s->n_roles; i++) { /* last: rows leave the statement no second attempt */
         const Sherd__V1__RoleDesc *r;
         TRY(role_of_spec(d, s->roles[i]->role_spec, &r));
-        TRY(ddl_hooks(d)->large.drop_owned(d, r->oid));
+        TRY(large_drop_owned(d, r->oid));
     }
     return NULL;
 }

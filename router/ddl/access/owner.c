@@ -1,6 +1,7 @@
 /* ALTER ... OWNER TO. permit.c says who may; privileges follow by themselves (acl_follow()). */
 #include "ddl/ddl.h"
 
+#include "ddl/large/statements.h"
 #include "ddl/search/search.h"
 #include "catalog/names.h"
 #include "ddl/routine/routine.h"
@@ -111,7 +112,7 @@ struct status *ddl_alter_owner(struct ddl *d, const PgQuery__AlterOwnerStmt *s)
         d->tag = "ALTER DATABASE";
         return database_owner(d, name, owner);
     case PG_QUERY__OBJECT_TYPE__OBJECT_LARGEOBJECT:
-        return ddl_hooks(d)->large.alter_owner(d, s);
+        return large_ddl_alter_owner(d, s);
     default:
         return status_hint(
             status_new(UNSUPPORTED, "objects of this kind have no owner that could be changed"),

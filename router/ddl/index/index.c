@@ -27,7 +27,7 @@
 #include "index_sharding.h"
 #include "reindex.h"
 #include "router_internal.h"
-#include "schema/held_jobs.h"
+#include "jobs/registry.h"
 #include "schema/table_users.h"
 #include "vector_build.h"
 
@@ -157,13 +157,6 @@ static struct status *take_back(struct ddl *d, const Sherd__V1__JobDesc *job, ui
     return ddl_commit(d);
 }
 
-static bool may_pass(const struct status *st)
-{
-    return st->code == STATUS_UNAVAILABLE || st->code == STATUS_MOVED ||
-           st->code == STATUS_NOT_LEADER || st->code == STATUS_UNKNOWN_OUTCOME ||
-           st->code == STATUS_CONFLICT || st->code == STATUS_TIMEOUT;
-}
-
 /* From here on nobody writes with an older version of the table. A transaction that does is waited
  * for, but not for ever: then it is refused at its commit. Before cluster version 5 the shards
  * refuse readers too. A build that nobody has asked for gives way to the transaction instead. */
@@ -252,7 +245,7 @@ struct status *index_build(struct ddl *d, const Sherd__V1__JobDesc *job, uint64_
     if (st == NULL) {
         return NULL;
     }
-    if (d->x == NULL && may_pass(st)) {
+    if (d->x == NULL && error_is_transient(st)) {
         return st; /* the job is tried again */
     }
     struct status *back = take_back(d, job, revision, t);
@@ -292,7 +285,7 @@ struct status *index_create_online(struct ddl *d, Sherd__V1__TableDesc *t,
     ddl_put_bytes(d, name_key, rel_value(d, 'i', t->id));
     ddl_must_not_exist(d, job_key(d, job.id));
     ddl_put(d, job_key(d, job.id), &job);
-    held_job_take(r, &held, id); /* Nobody else knows the id. */
+    held_job_take(r, &held, JOB_SCHEMA, id); /* Nobody else knows the id. */
     struct status *st = ddl_commit(d);
     if (st == NULL) {
         crash_at(CRASH_INDEX_ADDED);
@@ -308,7 +301,7 @@ struct status *index_create_online(struct ddl *d, Sherd__V1__TableDesc *t,
     }
     held_job_release(r, &held);
     if (st != NULL) { /* if it was not undone yet, that is gone on with */
-        schema_job_later(r, job.id);
+        registry_request(r, JOB_SCHEMA, job.id);
     }
     return st;
 }

@@ -8,10 +8,8 @@
 #include "vector_build.h"
 
 #include "base/log.h"
-#include "base/mem.h"
 
 enum {
-    REQUESTS_MAX = 1024, /* Further ones are dropped. They come again. */
     REST_MS = 200,
     REST_FACTOR = 20, /* After a look in vain, it rests so many times as long as that took. */
     RETRY_MS = 1000,
@@ -19,14 +17,6 @@ enum {
     /* The lock of the swap is given up before the search for deadlocks could choose a user. */
     SWAP_PATIENCE_MS = 40,
     SHRINKAGE_MAX = 8,
-};
-
-/* It exists while its fiber runs. */
-struct vector_tuner {
-    struct router *router;
-    struct fiber *fiber;
-    int n;
-    uint32_t tables[REQUESTS_MAX];
 };
 
 /* ---- which index is due ---- */
@@ -142,96 +132,55 @@ static struct status *tune_table(struct fiber *f, struct router *r, uint32_t tab
     return NULL;
 }
 
-/* ---- the fiber ---- */
+/* ---- the job ---- */
 
-static void enqueue(struct vector_tuner *tuner, uint32_t table_id)
+/* It rests before it ends, so that the next table's turn comes only then. */
+static struct status *run(struct fiber *f, struct active_job *job)
 {
-    for (int i = 0; i < tuner->n; i++) {
-        if (tuner->tables[i] == table_id) {
-            return;
-        }
-    }
-    if (tuner->n < REQUESTS_MAX) {
-        tuner->tables[tuner->n++] = table_id;
-    }
-}
-
-static bool may_pass(const struct status *st)
-{
-    return st->code == STATUS_CONFLICT || st->code == STATUS_UNAVAILABLE ||
-           st->code == STATUS_MOVED || st->code == STATUS_TIMEOUT ||
-           st->code == STATUS_UNKNOWN_OUTCOME || strcmp(st->sqlstate, "55P03") == 0;
-}
-
-/* Returns how long to rest. */
-static uint64_t serve_next(struct fiber *f, struct vector_tuner *tuner)
-{
-    struct router *r = tuner->router;
-    uint32_t table_id = tuner->tables[0];
-    memmove(tuner->tables, tuner->tables + 1, sizeof(table_id) * (size_t)--tuner->n);
+    struct router *r = job->router;
+    uint32_t table_id = (uint32_t)job->held.job_id;
     uint64_t began_ns = loop_clock_ns(r->loop);
     bool has_worked = false;
     struct status *st = tune_table(f, r, table_id, &has_worked);
+    if (st == NULL ? has_worked : error_is_transient(st) || strcmp(st->sqlstate, "55P03") == 0) {
+        job->again_ms = st == NULL ? 1 : RETRY_MS;
+        return st;
+    }
     uint64_t rest_ns = ms_to_ns(REST_MS) + REST_FACTOR * (loop_clock_ns(r->loop) - began_ns);
-    if (st == NULL ? has_worked : may_pass(st)) {
-        enqueue(tuner, table_id);
-        rest_ns = st == NULL ? 0 : ms_to_ns(RETRY_MS);
-    } else if (st != NULL && !r->is_closing) {
+    if (st != NULL && !r->is_closing) {
         LOGW("ddl", "could not train a vector index of table %u: %s", table_id, st->message);
         rest_ns += ms_to_ns(PATIENCE_MS);
     }
-    status_free(st);
-    return rest_ns;
+    status_free(fiber_sleep(f, rest_ns)); /* It fails when the router closes. */
+    return st;
 }
 
-static void tuner_fiber(struct fiber *f, void *arg)
+static bool wants_tuning(struct router *r, const struct job_info *job)
 {
-    struct vector_tuner *tuner = arg;
-    struct router *r = tuner->router;
-    while (tuner->n > 0 && !r->is_closing) {
-        status_consume(fiber_sleep(f, serve_next(f, tuner))); /* It fails when the router closes. */
-    }
-    r->vector_tuner = NULL;
-    mem_free(tuner);
-    r->background--;
-    cond_broadcast(&r->background_done);
-}
-
-static bool wants_tuning(struct router *r, const Sherd__V1__TableDesc *t)
-{
-    bool has_index = false;
-    for (size_t i = 1; i < t->n_indexes; i++) {
-        has_index |= index_is_vector(t->indexes[i]);
-    }
-    if (!has_index || table_is_partitioned(t) || !stats_are_automatic(r, t)) {
-        return false;
-    }
     struct catalog *c = catalog_current(r->catalog);
-    const Sherd__V1__SchemaDesc *schema = catalog_schema_by_id(c, t->schema_id);
-    bool is_shared = schema != NULL && schema->temp_node == 0;
+    const Sherd__V1__TableDesc *t = catalog_table_by_id(c, (uint32_t)job->id);
+    bool wants = false;
+    for (size_t i = 1; t != NULL && i < t->n_indexes; i++) {
+        wants |= index_is_vector(t->indexes[i]);
+    }
+    const Sherd__V1__SchemaDesc *schema = wants ? catalog_schema_by_id(c, t->schema_id) : NULL;
+    wants = schema != NULL && schema->temp_node == 0 && !table_is_partitioned(t) &&
+            stats_are_automatic(r, t);
     catalog_unref(c);
-    return is_shared;
+    return wants;
 }
 
-void vector_tuner_request(struct router *r, const Sherd__V1__TableDesc *t)
+static void decode(struct router *r, struct arena *a, const void *record, struct job_info *out)
 {
-    if (r->is_closing || !wants_tuning(r, t)) {
-        return;
-    }
-    if (r->vector_tuner != NULL) {
-        enqueue(r->vector_tuner, t->id);
-        return;
-    }
-    struct vector_tuner *tuner = r->vector_tuner = MEM_NEW(struct vector_tuner);
-    tuner->router = r;
-    enqueue(tuner, t->id);
-    r->background++;
-    tuner->fiber = fiber_spawn(r->loop, FIBER_STACK_LARGE, tuner_fiber, tuner);
+    (void)r;
+    (void)a;
+    (void)record;
+    out->table_id = (uint32_t)out->id;
 }
 
-void vector_tuner_stop(struct router *r)
-{
-    if (r->vector_tuner != NULL) {
-        fiber_cancel(r->vector_tuner->fiber);
-    }
-}
+const struct job_kind vector_job_kind = {.name = "vector_training",
+                                         .decode = decode,
+                                         .admits = wants_tuning,
+                                         .run = run,
+                                         .is_serial = true,
+                                         .is_restricted = true};

@@ -11,11 +11,9 @@
 #ifndef ROUTER_DDL_INDEX_VECTOR_TUNER_H
 #define ROUTER_DDL_INDEX_VECTOR_TUNER_H
 
-#include "router/env.h"
+#include "jobs/registry.h"
 
-/* Has the table's vector indexes looked at soon, if it has any. It does not park. */
-void vector_tuner_request(struct router *r, const Sherd__V1__TableDesc *t);
-/* Before the router waits for its fibers. */
-void vector_tuner_stop(struct router *r);
+/* The id of a job is that of the table. */
+extern const struct job_kind vector_job_kind;
 
 #endif

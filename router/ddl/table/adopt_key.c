@@ -8,6 +8,7 @@
 #include "alter.h"
 #include "api/archive.h"
 #include "base/scoped.h"
+#include "ddl/copy/copy_job.h"
 #include "ddl/rows.h"
 
 #include "exec/write/hidden_key.h"
@@ -86,10 +87,10 @@ static struct status *check_changes(struct adoption *x, uint64_t *io_ts)
     range.end = archive_bytes(fr.spans[0].end);
     q.close_only = *io_ts == 0;
     q.from = q.close_only ? q.to : *io_ts;
-    q.watch_from = ddl_hooks(d)->archive.oldest_hold(d->router, q.from);
+    q.watch_from = archive_oldest_hold(d->router, q.from);
     for (q.range = &range; q.range != NULL && x->fits;) {
         Sherd__V1__ExportReply *page;
-        TRY(ddl_hooks(d)->archive.export_next(d->f, d->router, &q, of_page, &page));
+        TRY(export_next(d->f, d->router, &q, of_page, &page));
         TRY(page->versions.len > 0 ? check_versions(x, &fr, archive_slice(page->versions)) : NULL);
     }
     *io_ts = q.to;

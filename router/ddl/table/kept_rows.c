@@ -4,17 +4,14 @@
 #include "router/history.h"
 #include "router_internal.h"
 #include "router_shared.h"
-#include "schema/held_jobs.h"
 #include "schema/ranges.h"
 #include "schema/schema_txn.h"
 
 #include "api/pb.h"
 #include "base/log.h"
-#include "base/mem.h"
 #include "metadata/timestamps.h"
 
 #define KEY_TRUNCATED "truncated/"
-#define WIPER_ID UINT64_MAX /* held while this router wipes; no job has it */
 
 enum { TAKE_OVER_MS = 60000 };
 
@@ -116,26 +113,16 @@ static struct status *wipe_due(struct fiber *f, struct router *r, uint64_t water
     return NULL;
 }
 
-struct wiper {
-    struct held_job held;
-    struct router *router;
-    uint64_t watermark;
-};
-
-static void wiper_fiber(struct fiber *f, void *arg)
+static struct status *run_wiper(struct fiber *f, struct active_job *job)
 {
-    struct wiper *w = arg;
-    struct router *r = w->router;
-    struct status *st = wipe_due(f, r, w->watermark);
-    if (st != NULL) { /* the next heartbeat tries again */
+    struct status *st = wipe_due(f, job->router, job->held.job_id);
+    if (st != NULL && !job->router->is_closing) { /* the next heartbeat tries again */
         LOGW("ddl", "deleting the old rows of a truncated table: %s", st->message);
-        status_free(st);
     }
-    held_job_release(r, &w->held);
-    mem_free(w);
-    r->background--;
-    cond_broadcast(&r->background_done);
+    return st;
 }
+
+const struct job_kind truncated_job_kind = {.run = run_wiper, .is_local = true};
 
 static bool see_oldest(void *ctx, struct slice key, struct slice value, uint64_t revision)
 {
@@ -147,19 +134,14 @@ static bool see_oldest(void *ctx, struct slice key, struct slice value, uint64_t
 
 void router_history_collected(struct router *r, uint64_t watermark)
 {
-    if (!router_is_first(r) || job_is_held(r, WIPER_ID)) {
+    if (!router_is_first(r) || registry_count(r, JOB_TRUNCATED) > 0) {
         return;
     }
     uint64_t oldest = 0;
     meta_scan(r->meta, slice_str(KEY_TRUNCATED), see_oldest, &oldest);
     int64_t age_ms = loop_wall_us(r->loop) / 1000 - (int64_t)tso_wall_ms(oldest);
     bool may_be_due = oldest <= watermark || age_ms >= (int64_t)r->config->gc_ttl_s * 1000;
-    if (r->is_closing || oldest == 0 || !may_be_due) {
-        return;
+    if (oldest != 0 && may_be_due) {
+        registry_request(r, JOB_TRUNCATED, watermark);
     }
-    struct wiper *w = MEM_NEW(struct wiper);
-    *w = (struct wiper){.router = r, .watermark = watermark};
-    held_job_take(r, &w->held, WIPER_ID);
-    r->background++;
-    fiber_spawn(r->loop, FIBER_STACK_LARGE, wiper_fiber, w);
 }

@@ -11,10 +11,14 @@
 #define ROUTER_DDL_TABLE_KEPT_ROWS_H
 
 #include "ddl/ddl.h"
+#include "jobs/registry.h"
 
 /* Adds to d's change a record of the committed wipes that have to wait. *out_rest is `change`
  * with the others. */
 struct status *kept_rows_record(struct ddl *d, const Sherd__V1__SchemaChange *change,
                                 const Sherd__V1__SchemaChange **out_rest) STATUS_MUST_CHECK;
+
+/* Wipes the kept rows that have expired. The id of a job is the watermark. */
+extern const struct job_kind truncated_job_kind;
 
 #endif

@@ -11,6 +11,7 @@
  */
 #include "alter.h"
 #include "ddl/access/calls.h"
+#include "ddl/copy/move_plan.h"
 #include "ddl/rows.h"
 
 #include "reshard.h"
@@ -292,7 +293,7 @@ struct status *rekey(struct ddl *d, const Sherd__V1__TableDesc *t, Sherd__V1__In
 {
     Sherd__V1__TableDesc *fresh;
     bool is_beside = false, is_in_place;
-    TRY(ddl_hooks(d)->archive.move_is_possible(d, t) && !sharding_waits_for_key(d, t)
+    TRY(move_is_possible(d, t) && !sharding_waits_for_key(d, t)
             ? is_worth_moving(d, t, &is_beside)
             : NULL);
     TRY(key_is_in_place(d, &t, pk, is_beside, &is_in_place));
@@ -305,8 +306,8 @@ struct status *rekey(struct ddl *d, const Sherd__V1__TableDesc *t, Sherd__V1__In
         }
         return commit_table(d, fresh);
     }
-    return is_beside && ddl_hooks(d)->archive.move_is_possible(d, t)
-               ? ddl_hooks(d)->archive.move_table(d, t, fresh)
+    return is_beside && move_is_possible(d, t)
+               ? move_table(d, t, fresh)
                : rewrite_table(d, t, fresh, NULL, 0);
 }
 

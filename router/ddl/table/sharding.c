@@ -17,6 +17,7 @@
 #include "alter.h"
 #include "analyze/analyze.h"
 #include "catalog/mentions.h"
+#include "ddl/copy/move_plan.h"
 #include "router_internal.h"
 
 #include "catalog/table_set.h"
@@ -222,7 +223,7 @@ static struct status *check_change(struct ddl *d, const Sherd__V1__TableDesc *t,
                 : "Create a new table and copy the rows.");
     }
     TRY(is_shared ? version_need(meta_version(d->router->meta), FEATURE_RESHARD) : NULL);
-    return !is_shared || ddl_hooks(d)->archive.move_is_possible(d, t)
+    return !is_shared || move_is_possible(d, t)
                ? NULL
                : status_hint(
                      status_new(UNSUPPORTED,
@@ -252,13 +253,13 @@ struct status *sharding_alter(struct ddl *d, const Sherd__V1__TableDesc *old,
     TRY(check_change(d, old, &w));
     TRY(take_sharding(t, &w));
     if (is_dry.i != 0) {
-        return ddl_hooks(d)->archive.move_dry_run(d, old, t);
+        return move_dry_run(d, old, t);
     }
     if (t->hash_buckets == old->hash_buckets) {
         return commit_table(d, t);
     }
-    return ddl_hooks(d)->archive.move_is_possible(d, old)
-               ? ddl_hooks(d)->archive.move_table(d, old, t)
+    return move_is_possible(d, old)
+               ? move_table(d, old, t)
                : rewrite_table(d, old, t, NULL, 0);
 }
 

@@ -182,16 +182,13 @@ static void drop_fiber(struct fiber *f, void *arg)
         }
     }
     mem_free(x);
-    r->background--;
-    cond_broadcast(&r->background_done);
 }
 
 void temporary_drop(struct router *r, uint32_t schema_id)
 {
     struct dropping *x = MEM_NEW(struct dropping);
     *x = (struct dropping){r, schema_id};
-    r->background++;
-    fiber_spawn(r->loop, FIBER_STACK_LARGE, drop_fiber, x);
+    task_start(r, FIBER_STACK_LARGE, drop_fiber, x);
 }
 
 static bool sweep_schema(void *ctx, const Sherd__V1__SchemaDesc *s)

@@ -101,11 +101,11 @@ static struct status *note_key(struct ddl *d, ProtobufCBinaryData key)
 
 struct status *ddl_events_note_change(struct ddl *d)
 {
-    for (size_t i = 0; d->events != NULL && i < d->txn.n_puts; i++) {
-        TRY(note_key(d, d->txn.puts[i]->key));
+    for (size_t i = 0; d->events != NULL && i < d->change.txn.n_puts; i++) {
+        TRY(note_key(d, d->change.txn.puts[i]->key));
     }
-    for (size_t i = 0; d->events != NULL && i < d->txn.n_deletes; i++) {
-        TRY(note_key(d, d->txn.deletes[i]));
+    for (size_t i = 0; d->events != NULL && i < d->change.txn.n_deletes; i++) {
+        TRY(note_key(d, d->change.txn.deletes[i]));
     }
     return NULL;
 }

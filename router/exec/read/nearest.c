@@ -19,9 +19,9 @@
 #include "nearest.h"
 
 #include "catalog/vector_index.h"
+#include "jobs/registry.h"
 #include "plan/nearest.h"
 #include "router_internal.h"
-#include "schema/hooks.h"
 #include "stats/usage.h"
 
 #include "base/scoped.h"
@@ -227,8 +227,7 @@ static struct op *give_found(struct nearest_rows *o)
 
 static void ask_for_training(const struct nearest_rows *o)
 {
-    struct router *router = o->r->x->env.router;
-    router->schema_hooks->tune_vector_indexes(router, o->n->scan->table);
+    registry_request(o->r->x->env.router, JOB_VECTOR, o->n->scan->table->id);
 }
 
 static struct status *read_table(struct nearest_rows *o, struct op **out)

@@ -1,6 +1,7 @@
 /* pg_cancel_backend() and pg_terminate_backend(), of a session on any node; pg_reload_conf(). */
 #include "session/session_internal.h"
 
+#include "jobs/registry.h"
 #include "session/identity.h"
 #include "session/peers.h"
 
@@ -60,6 +61,15 @@ static struct status *reload(struct fiber *f, struct session *s)
     return st;
 }
 
+static struct status *cancel_job(struct fiber *f, struct session *s, uint64_t id, bool *out_found)
+{
+    TRY(meta_refresh(f, s->router->meta));
+    if (!identity_is_super(s)) {
+        return status_new(DENIED, "must be superuser to run sherd_cancel_job()");
+    }
+    return registry_cancel(f, s->router, id, out_found);
+}
+
 struct status *signal_function(struct session *s, const struct func_def *fn,
                                const struct datum *args, int nargs, struct datum *out,
                                bool *out_known)
@@ -71,8 +81,7 @@ struct status *signal_function(struct session *s, const struct func_def *fn,
     }
     if (strcmp(fn->name, "sherd_cancel_job") == 0) {
         bool is_done = true;
-        struct status *st =
-            session_hooks(s)->cancel_job(fiber_current(), s, (uint64_t)args[0].i, &is_done);
+        struct status *st = cancel_job(fiber_current(), s, (uint64_t)args[0].i, &is_done);
         session_hooks(s)->admin_call(s, fn->name, (uint64_t)args[0].i, st);
         *out_known = true;
         *out = datum_bool(is_done);

@@ -354,8 +354,6 @@ static void read_fiber(struct fiber *f, void *arg)
     }
     r->shared->listening_loops &= ~loop_bit(loop_index(r->loop));
     v->is_running = false;
-    r->background--;
-    cond_broadcast(&r->background_done);
 }
 
 static struct notify_database *database_of(struct router *r, uint32_t id)
@@ -374,8 +372,7 @@ static void wake(struct router *r)
 {
     if (!r->notify->is_running && !r->is_closing) {
         r->notify->is_running = true;
-        r->background++;
-        fiber_spawn(r->loop, FIBER_STACK_SMALL, read_fiber, r);
+        task_start(r, FIBER_STACK_SMALL, read_fiber, r);
     }
     cond_broadcast(&r->notify->woken);
 }

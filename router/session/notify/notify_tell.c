@@ -69,16 +69,7 @@ static void errand_start(struct router *r, struct notify_database *d,
 {
     struct errand *e = MEM_NEW(struct errand);
     *e = (struct errand){r, d};
-    r->background++;
-    fiber_spawn(r->loop, FIBER_STACK_SMALL, fn, e);
-}
-
-static void errand_end(struct errand *e)
-{
-    struct router *r = e->router;
-    mem_free(e);
-    r->background--;
-    cond_broadcast(&r->background_done);
+    task_start(r, FIBER_STACK_SMALL, fn, e);
 }
 
 /* Calls the other routers that need it, and returns when all have answered or failed. The reply of
@@ -135,7 +126,7 @@ static void tell_fiber(struct fiber *f, void *arg)
         }
     }
     d->is_telling = false;
-    errand_end(e);
+    mem_free(e);
 }
 
 void notify_tell(struct router *r, struct notify_database *d)
@@ -173,7 +164,7 @@ static void announce_fiber(struct fiber *f, void *arg)
     }
     d->announce_ns = loop_now_ns(e->router->loop) + ms_to_ns(ANNOUNCE_AGAIN_MS);
     d->is_announcing = false;
-    errand_end(e);
+    mem_free(e);
 }
 
 void notify_note_listener(struct router *r, struct notify_database *d)

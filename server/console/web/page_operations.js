@@ -106,6 +106,7 @@ export function openOperations() {
     { title: 'About', kind: 'wide wraps', cell: (job) => [job.what, job.error && h('span', { class: 'note below' }, sentence(job.error))] },
     { title: 'Node', cell: (job) => job.node || '–' },
     { title: 'Started', cell: (job) => (job.started_ms ? moment(job.started_ms) : '–') },
+    { title: 'Next run', cell: (job) => (job.next_run_ms ? moment(job.next_run_ms) : '–') },
     { title: 'State', cell: (job) => badge(job.state === 'aborted' ? 'critical' : job.error ? 'warning' : 'accent', job.state) },
     { title: 'Progress', kind: 'number',
       cell: (job) => (job.percent === undefined ? '–' : bar(job.percent / 100, `${job.percent}%, ${bytes(job.bytes ?? 0)}`)) },

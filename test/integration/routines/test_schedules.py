@@ -3,6 +3,7 @@
 
 A job that must stay in its run waits for an advisory lock, which the test holds.
 """
+import json
 import contextlib
 import subprocess
 import sys
@@ -274,6 +275,9 @@ def ttl_deletes(c):
     query(db, "UPDATE visits SET at = now() WHERE site = 'it''s' AND id = 25")
     query(db, "SELECT pg_advisory_unlock(2)")
     expect_text(comes(db, "SELECT error FROM sherd_row_ttl WHERE state = 'failed' AND rows_failed = 1")[0], "orders_site_id_fkey")
+    comes(db, "SELECT 1 FROM sherd_jobs WHERE kind = 'row_ttl' AND tables = '{public.visits}' AND state = 'waiting' "
+              "AND error LIKE '%orders_site_id_fkey%' AND rows IS NOT NULL AND next_run > started")
+    gives(as_role(c, "ann"), "SELECT error FROM sherd_jobs WHERE kind = 'row_ttl'")
     gives(db, "SELECT array_agg(id ORDER BY id), (SELECT count(*) FROM clicks) FROM visits WHERE id < 32", ([1, 17, 25, 31], 13))
     gives(db, "SELECT who, max(n), sum(n) FROM gone GROUP BY 1", ("nologin", 10, 28))
     query(db, "DELETE FROM orders")
@@ -324,7 +328,11 @@ def once_in_the_cluster(c):
     job = schedule(db, "1 second", "SELECT pg_sleep(1000) FROM gate; INSERT INTO ticks "
                    "SELECT runid FROM cron.job_run_details WHERE job_pid = pg_backend_pid() AND status = 'running'")
     comes(db, "SELECT 1 FROM pg_stat_activity WHERE application_name = 'pg_cron' AND wait_event = 'PgSleep'")
-    victim = listed(Api(c.port + 3).login("sherd"), "jobs", lambda entry: entry["kind"] == "pg_cron")["node"]
+    victim = listed(Api(c.port + 3).login("sherd"), "jobs",
+                    lambda entry: (entry["kind"], entry["state"]) == ("pg_cron", "running"))["node"]
+    jobs = json.loads(c.cli("jobs", "--json", "-p", str(c.port + 1)).stdout)
+    shown, = (row for row in jobs if row["kind"] == "cron" and row["job_id"] == job)
+    expect((shown["state"], shown["node_id"]) == ("running", victim) and shown["next_run"] > shown["started"], shown)
     query(db, "DELETE FROM gate")
     c.kill(victim)
     c.start(victim)

@@ -2,7 +2,6 @@
 #include "statements.h"
 
 #include "ddl/access/access.h"
-#include "session/session_internal.h"
 
 #include "base/scoped.h"
 
@@ -35,7 +34,7 @@ struct status *large_ddl_comment(struct ddl *d, const PgQuery__CommentStmt *s)
     struct large_store store;
     struct large_object o;
     TRY(large_named(d, s->object, &store, &o));
-    if (strcmp(session_setting(d->x->env.session, "lo_compat_privileges"), "on") != 0) {
+    if (strcmp(env_setting(&d->x->env, "lo_compat_privileges"), "on") != 0) {
         TRY(large_need_owner(ddl_actor(d), &o));
     }
     return large_set_comment(&store, &o, slice_str(s->comment != NULL ? s->comment : ""));
@@ -148,7 +147,7 @@ static struct status *drop(const struct large_store *s, const struct large_objec
     }
     TRY(lock(l->d, s, seen, &o));
     if (o.owner == l->role) {
-        descriptors_close_object(&l->d->x->env.session->descriptors, o.oid);
+        ddl_hooks(l->d)->session.close_large_object(l->d->x->env.session, o.oid);
         return large_remove(s, &o);
     }
     TRY(grants_take_from(l->d, o.acl, o.owner, l->role));

@@ -15,8 +15,8 @@
  *    and writes it again. So at every level a writer sees all pages that there are.
  *  2 No page has bytes beyond the object's size. What no page has below it reads as zeros.
  */
-#ifndef ROUTER_LARGE_STORE_H
-#define ROUTER_LARGE_STORE_H
+#ifndef ROUTER_DDL_LARGE_STORE_H
+#define ROUTER_DDL_LARGE_STORE_H
 
 #include "catalog/acl.h"
 

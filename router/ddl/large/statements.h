@@ -1,10 +1,17 @@
 /* What the statements of ddl/ do to large objects. They change rows, not descriptors. */
-#ifndef ROUTER_LARGE_STATEMENTS_H
-#define ROUTER_LARGE_STATEMENTS_H
+#ifndef ROUTER_DDL_LARGE_STATEMENTS_H
+#define ROUTER_DDL_LARGE_STATEMENTS_H
 
 #include "store.h"
 
 #include "ddl/ddl.h"
+
+/* The owner and the privileges of one large object. */
+struct large_privileges {
+    uint32_t database, oid, owner;
+    struct acl *acl;
+};
+typedef struct status *(*large_privileges_fn)(void *ctx, const struct large_privileges *o);
 
 struct status *large_ddl_comment(struct ddl *d, const PgQuery__CommentStmt *s) STATUS_MUST_CHECK;
 struct status *large_ddl_alter_owner(struct ddl *d,

@@ -1,8 +1,6 @@
 /* What a stored row becomes under a table's descriptor: its key, and its entries in all indexes. */
-#ifndef ROUTER_ARCHIVE_ENTRIES_H
-#define ROUTER_ARCHIVE_ENTRIES_H
-
-#include "jobs.h"
+#ifndef ROUTER_DDL_COPY_ENTRIES_H
+#define ROUTER_DDL_COPY_ENTRIES_H
 
 #include "ddl/rows.h"
 

@@ -1,5 +1,5 @@
-/* CREATE DATABASE ... TEMPLATE is a restore whose rows come from the shards, not from files. */
-#include "plan.h"
+/* See template.h. */
+#include "template.h"
 
 #include "sql/extension.h"
 
@@ -57,34 +57,40 @@ bool database_is_empty(const struct catalog *c, uint32_t id)
     return x.is_empty;
 }
 
-static struct status *plan_template(struct ddl *d, struct job_run *run,
-                                    const Sherd__V1__DatabaseDesc *from,
-                                    const Sherd__V1__DatabaseDesc *fresh)
+static void free_notices(void *request)
 {
-    Sherd__V1__ArchiveManifest *m;
-    TRY(backup_survey(d->f, run, d->a, NULL, &m));
-    struct target target = {.is.name = from->name, .as.name = fresh->name};
-    struct restore_wish wish = {&d->x->env, LEVEL_DATABASE, &target, 1, fresh, m, "", m->to};
-    return restore_plan(d->f, run, &wish);
+    const struct template_request *x = request;
+    for (int i = 0; i < x->notices.n; i++) {
+        status_free(x->notices.v[i]);
+    }
 }
 
 struct status *database_copy(struct ddl *d, const Sherd__V1__DatabaseDesc *from,
                              const Sherd__V1__DatabaseDesc *fresh)
 {
     SCOPED_CHANGE(own, d->f, d->router);
-    Sherd__V1__ArchiveJob *job;
-    struct job_run *run;
-    uint64_t moment;
-    bool is_found;
-    TRY(job_new(&own, arena_printf(own.a, "CREATE DATABASE %s", fresh->name), "", &job));
-    job->is_restore = true;
-    job->scope = scope_of(own.a, from);
-    hold_put(&own, job->id, job->id);
-    TRY(job_create(&own, job, &run));
-    job_start(run, plan_template(d, run, from, fresh));
-    struct status *st = job_wait(d->f, run, &moment);
+    Sherd__V1__ArchiveJob *record;
+    struct active_job *job;
+    bool is_running, is_found;
+    TRY(job_new(&own, arena_printf(own.a, "CREATE DATABASE %s", fresh->name), "", &record));
+    record->is_restore = true;
+    hold_put(&own, record->id, record->id);
+    TRY(job_create(&own, record, &job));
+    struct template_request *x = job->state = ARENA_NEW(job->arena, struct template_request);
+    arena_on_free(job->arena, free_notices, x);
+    x->env.user = arena_copy(job->arena, d->x->env.user);
+    x->env.database_id = d->x->env.database_id;
+    keep_first(&job->failure, pb_copy(from, job->arena, (void **)&x->from));
+    keep_first(&job->failure, pb_copy(fresh, job->arena, (void **)&x->fresh));
+    registry_start(job);
+    struct status *st = registry_await(d->f, job, &is_running);
+    for (int i = 0; !is_running && i < x->notices.n; i++) {
+        bool is_notice = strcmp(x->notices.v[i]->sqlstate, "00000") == 0;
+        env_notice(&d->x->env, status_copy(x->notices.v[i]), is_notice ? "NOTICE" : "WARNING");
+    }
+    registry_unref(job);
     if (st != NULL) { /* unlike a restore, it ends with its statement */
-        status_free(job_cancel(d->f, d->router, job->id, &is_found));
+        status_free(registry_cancel(d->f, d->router, record->id, &is_found));
     }
     return st;
 }

@@ -1,14 +1,17 @@
-/* How a move (move.h) begins: by a statement, as a dry run, or because buckets have grown. */
-#include "move.h"
+/* How a move (archive/move.h) begins: by a statement, as a dry run, or because buckets have grown. */
+#include "move_plan.h"
 
+#include "analyze/analyze.h"
 #include "entries.h"
-#include "merge.h"
+#include "router_shared.h"
 
 #include "ddl/table/alter.h"
 #include "ddl/table/reshard.h"
 
 #include "base/log.h"
 #include "metadata/buckets.h"
+
+#include <inttypes.h>
 
 enum { GROW_AGAIN_MS = 3600000 }; /* after one that failed or was cancelled */
 
@@ -141,13 +144,15 @@ bool move_is_possible(const struct ddl *d, const Sherd__V1__TableDesc *t)
 }
 
 /* Unlike a restore, it ends with its statement; unless that ends because the server does. */
-static struct status *see_end(struct ddl *d, struct job_run *run)
+static struct status *see_end(struct ddl *d, struct active_job *job)
 {
-    uint64_t id = run->job->id, moment;
-    struct status *st = job_wait(d->f, run, &moment);
-    bool goes_on = router_is_draining(d->router) || d->router->is_closing, is_found = true;
-    if (st != NULL && job_find(d->router, id) != NULL && !goes_on) {
-        goes_on = status_consume(job_cancel(d->f, d->router, id, &is_found)) || !is_found;
+    uint64_t id = job->held.job_id;
+    bool is_running, is_found = true;
+    struct status *st = registry_await(d->f, job, &is_running);
+    registry_unref(job);
+    bool goes_on = router_is_draining(d->router) || d->router->is_closing;
+    if (is_running && !goes_on) {
+        goes_on = status_consume(registry_cancel(d->f, d->router, id, &is_found)) || !is_found;
     }
     if (st != NULL && goes_on) {
         status_free(st);
@@ -167,7 +172,7 @@ struct status *move_table(struct ddl *d, const Sherd__V1__TableDesc *t,
                           const Sherd__V1__TableDesc *wanted)
 {
     Sherd__V1__ArchiveJob *job;
-    struct job_run *run;
+    struct active_job *run;
     struct move m;
     ddl_change_init(d);
     TRY(plan_tables(d, t, wanted, &m));
@@ -180,43 +185,71 @@ struct status *move_table(struct ddl *d, const Sherd__V1__TableDesc *t,
     TRY(plan_job(d, &m, &job));
     job->move->lock_timeout_ms = schema_patience(d->schema);
     TRY(job_create(d, job, &run));
-    job_start(run, NULL);
+    registry_start(run);
     return see_end(d, run);
 }
 
 /* ---- a dry run ---- */
 
+struct census {
+    struct entries *e;
+    uint64_t *buckets; /* bytes of rows */
+    uint64_t rows, entries, bytes;
+};
+
+static struct status *count_page(struct census *x, struct slice versions)
+{
+    enum { BUCKET_AT = 8 }; /* sql/codec.h */
+    struct entries *e = x->e;
+    struct reader page;
+    struct row_version v;
+    for (reader_init(&page, versions); page.pos != page.end;) {
+        if (!row_version_read(&page, &v)) {
+            return status_new(CORRUPT, "damaged rows");
+        }
+        if (v.is_deleted) {
+            continue;
+        }
+        TRY(entries_decode(e, v.row));
+        TRY(entries_make(e));
+        x->buckets[e->t->hash_buckets > 0 ? get_u16(e->key.data + BUCKET_AT) : 0] +=
+            e->key.len + v.row.len;
+        x->rows++;
+        x->bytes += e->key.len + v.row.len;
+        for (int i = 0; i < e->n; i++, x->entries++) {
+            x->bytes += e->v[i].len + e->key.len;
+        }
+    }
+    return NULL;
+}
+
 /* Adds the bytes of its rows to their buckets. */
 static struct status *count_table(struct ddl *d, const struct moving *t, uint64_t *buckets)
 {
-    enum { BUCKET_AT = 8 }; /* sql/codec.h */
     SCOPED_ARENA(a);
-    struct row_source source = {.router = d->router};
-    const struct row_version *v;
-    struct entries *e;
-    struct merge *rows;
-    uint64_t count = 0, entries = 0, bytes = 0;
-    TRY(txn_read_timestamp(d->f, d->x->txn, &source.moment));
-    TRY(entries_open(d, a, t->fresh, &e));
-    TRY(merge_open(d->f, a, &source, t->old, slice_str(""), &rows));
-    for (;; count++) {
-        TRY(merge_next(d->f, rows, &v));
-        if (v == NULL) {
-            break;
-        }
-        TRY(entries_decode(e, v->row));
-        TRY(entries_make(e));
-        buckets[t->fresh->hash_buckets > 0 ? get_u16(e->key.data + BUCKET_AT) : 0] +=
-            e->key.len + v->row.len;
-        bytes += e->key.len + v->row.len;
-        for (int i = 0; i < e->n; i++, entries++) {
-            bytes += e->v[i].len + e->key.len;
+    SCOPED_ARENA(of_page);
+    struct census x = {.buckets = buckets};
+    Sherd__V1__ExportRange range = SHERD__V1__EXPORT_RANGE__INIT;
+    Sherd__V1__ExportRequest q = SHERD__V1__EXPORT_REQUEST__INIT;
+    int nspans;
+    const struct key_span *spans = index_spans(a, t->old, t->old->indexes[0], &nspans);
+    TRY(txn_read_timestamp(d->f, d->x->txn, &q.to));
+    TRY(entries_open(d, a, t->fresh, &x.e));
+    q.from = q.to;
+    q.with_base = true;
+    for (int i = 0; i < nspans; i++) {
+        range.start = archive_bytes(spans[i].start);
+        range.end = archive_bytes(spans[i].end);
+        for (q.range = &range; q.range != NULL;) {
+            Sherd__V1__ExportReply *page;
+            TRY(export_next(d->f, d->router, &q, of_page, &page));
+            TRY(page->versions.len > 0 ? count_page(&x, archive_slice(page->versions)) : NULL);
         }
     }
     ddl_notice(d,
                "table \"%s\": %" PRIu64 " rows and %" PRIu64
                " index entries would be rewritten, %" PRIu64 " kB for each replica",
-               t->old->name, count, entries, (bytes + 1023) / 1024);
+               t->old->name, x.rows, x.entries, (x.bytes + 1023) / 1024);
     return NULL;
 }
 
@@ -274,7 +307,7 @@ struct status *move_grow(struct fiber *f, struct router *r, uint64_t space)
     }
     Sherd__V1__TableDesc wanted = *t;
     Sherd__V1__ArchiveJob *job;
-    struct job_run *run;
+    struct active_job *run;
     struct move m;
     wanted.hash_buckets =
         t->hash_buckets * 2 < META_BUCKETS_MAX ? t->hash_buckets * 2 : META_BUCKETS_MAX;
@@ -287,6 +320,7 @@ struct status *move_grow(struct fiber *f, struct router *r, uint64_t space)
     ddl_put_bytes(&d, key, key_id8(&d, "", now));
     TRY(job_create(&d, job, &run));
     LOGI("ddl", "buckets have outgrown their shards: %s", job->what);
-    job_start(run, NULL);
+    registry_start(run);
+    registry_unref(run);
     return NULL;
 }

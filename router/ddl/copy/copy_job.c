@@ -1,0 +1,165 @@
+/* See copy_job.h. */
+#include "copy_job.h"
+
+#include "ddl/rows.h"
+
+#include "base/buggify.h"
+#include "metadata/timestamps.h"
+
+struct listing {
+    struct arena *a;
+    const ProtobufCMessageDescriptor *type;
+    struct records out;
+};
+
+static bool list_record(void *ctx, struct slice key, struct slice value, uint64_t revision)
+{
+    struct listing *l = ctx;
+    (void)key;
+    (void)revision;
+    if (!status_consume(ARENA_ROOM(l->a, &l->out))) {
+        l->out.n += !status_consume(pb_unpack(l->type, l->a, value, &l->out.v[l->out.n]));
+    }
+    return true;
+}
+
+struct records records_list(struct router *r, struct arena *a, const char *prefix,
+                            const ProtobufCMessageDescriptor *type)
+{
+    struct listing l = {.a = a, .type = type};
+    meta_scan(r->meta, slice_str(prefix), list_record, &l);
+    return l.out;
+}
+
+struct records jobs_list(struct router *r, struct arena *a)
+{
+    return records_list(r, a, KEY_JOB, &sherd__v1__archive_job__descriptor);
+}
+
+struct status *job_new(struct ddl *d, const char *what, const char *url,
+                       Sherd__V1__ArchiveJob **out)
+{
+    Sherd__V1__ArchiveJob *job = *out = ARENA_NEW(d->a, Sherd__V1__ArchiveJob);
+    sherd__v1__archive_job__init(job);
+    job->what = arena_strdup(d->a, what);
+    job->url = arena_strdup(d->a, url);
+    TRY(version_need(meta_version(d->router->meta), FEATURE_BACKUP));
+    return meta_timestamp(d->f, d->router->meta, &job->id);
+}
+
+/* The job is held before its record can be seen, or the registry would adopt it. */
+struct status *job_create(struct ddl *d, Sherd__V1__ArchiveJob *record, struct active_job **out)
+{
+    struct active_job *job = registry_hold(d->router, JOB_COPY, record->id);
+    if (job == NULL) {
+        return status_new(CONFLICT, "the job is already in progress");
+    }
+    record->node_id = d->router->node_id;
+    record->incarnation = d->router->incarnation;
+    struct status *st = pb_copy(record, job->arena, &job->record);
+    if (st == NULL) {
+        ddl_put(d, key_id8(d, KEY_JOB, record->id), record);
+        st = ddl_commit(d);
+    }
+    if (st != NULL) {
+        registry_unref(job);
+        return st;
+    }
+    *out = job;
+    return NULL;
+}
+
+struct status *job_await_end(struct ddl *d, uint64_t id)
+{
+    struct slice key = key_id8(d, KEY_JOB, id), value;
+    uint64_t revision;
+    while (meta_get(d->router->meta, key, &value, &revision)) {
+        TRY(cond_wait(d->f, &d->router->jobs_wake));
+    }
+    return status_new(CONFLICT, "another job came first");
+}
+
+void keep_first(struct status **io, struct status *st)
+{
+    if (*io == NULL) {
+        *io = st;
+    } else {
+        status_free(st);
+    }
+}
+
+/* ---- holds ---- */
+
+void hold_put(struct ddl *d, uint64_t id, uint64_t ts)
+{
+    ddl_put_bytes(d, key_id8(d, KEY_HOLD, id), key_id8(d, "", ts));
+}
+
+static bool see_hold(void *ctx, struct slice key, struct slice value, uint64_t revision)
+{
+    uint64_t *oldest = ctx, ts = value.len == 8 ? get_u64(value.data) : 0;
+    (void)key;
+    (void)revision;
+    *oldest = ts < *oldest ? ts : *oldest;
+    return true;
+}
+
+uint64_t archive_oldest_hold(struct router *r, uint64_t at_most)
+{
+    uint64_t oldest = at_most;
+    meta_scan(r->meta, slice_str(KEY_HOLD), see_hold, &oldest);
+    return oldest;
+}
+
+struct status *archive_wipe(struct ddl *d, const Sherd__V1__SchemaChange *x)
+{
+    if (x->n_wipe_committed == 0 || archive_oldest_hold(d->router, UINT64_MAX) == UINT64_MAX ||
+        bug_on(BUG_BACKUP_WIPE_EARLY)) {
+        return schema_wipe_all(d, x->wipe_committed, x->n_wipe_committed);
+    }
+    /* Not the commit's: a backup above that may have read the catalog before it was decided. */
+    uint64_t now;
+    TRY(meta_timestamp(d->f, d->router->meta, &now));
+    ddl_put(d, key_id8(d, KEY_WIPE, now), x);
+    return NULL;
+}
+
+/* ---- versions of rows ---- */
+
+struct metric *export_reads(bool is_from_notes)
+{
+    return metric_counter("sherd_archive_reads_total",
+                          is_from_notes ? "how=\"notes\"" : "how=\"scan\"",
+                          "pages of changes that were read");
+}
+
+struct status *export_page(struct fiber *f, struct router *r, Sherd__V1__ExportRequest *q,
+                           struct arena *a, Sherd__V1__ExportReply **out)
+{
+    for (struct reroute moved = {0};;) {
+        const struct shard_info *s = shard_map_find(r->meta, archive_slice(q->range->start));
+        q->shard_id = s != NULL ? s->shard_id : 0;
+        struct status *st =
+            shard_call(f, r, q->shard_id, RPC_SHARD_EXPORT, q, true, a, (void **)out, NULL);
+        if (!status_is(st, STATUS_MOVED)) {
+            return st;
+        }
+        status_free(st);
+        TRY(reroute(f, r, &moved));
+    }
+}
+
+struct status *export_next(struct fiber *f, struct router *r, Sherd__V1__ExportRequest *q,
+                           struct arena *a, Sherd__V1__ExportReply **out)
+{
+    SCOPED_ARENA(own);
+    Sherd__V1__ExportRequest next = *q;
+    TRY(pb_copy(q->range, own, (void **)&next.range));
+    arena_reset(a);
+    TRY(export_page(f, r, &next, a, out));
+    q->range = (*out)->left;
+    if (!q->with_base && (*out)->bytes_read > 0) {
+        metric_add(export_reads((*out)->is_from_notes), 1);
+    }
+    return NULL;
+}

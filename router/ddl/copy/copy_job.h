@@ -1,0 +1,55 @@
+/*
+ * A *copy job* is a backup, a restore or a move of rows. This is the part that schema changes need: storing
+ * such a job, the holds that keep old versions for it, and reading those versions. The registry hands the
+ * stored job to archive/, whose jobs.h lists all the keys.
+ */
+#ifndef ROUTER_DDL_COPY_COPY_JOB_H
+#define ROUTER_DDL_COPY_COPY_JOB_H
+
+#include "api/archive.h"
+#include "ddl/ddl.h"
+#include "jobs/registry.h"
+
+#define KEY_JOB "archive/job/"
+#define KEY_WIPE "archive/wipe/"
+#define KEY_HOLD "hold/"
+
+struct records {
+    void **v;
+    int n, cap;
+};
+/* The messages under a prefix in the cache. Damaged ones are left out. */
+struct records records_list(struct router *r, struct arena *a, const char *prefix,
+                            const ProtobufCMessageDescriptor *type);
+struct records jobs_list(struct router *r, struct arena *a);
+
+/* Makes a record with a new id. */
+struct status *job_new(struct ddl *d, const char *what, const char *url,
+                       Sherd__V1__ArchiveJob **out) STATUS_MUST_CHECK;
+/* Commits the change with the record in it. The caller must start the job and drop its reference. */
+struct status *job_create(struct ddl *d, Sherd__V1__ArchiveJob *record,
+                          struct active_job **out) STATUS_MUST_CHECK;
+/* Returns CONFLICT once the job is gone, so that the statement starts over. */
+struct status *job_await_end(struct ddl *d, uint64_t id) STATUS_MUST_CHECK;
+/* Takes st, and keeps it unless there is an earlier error. */
+void keep_first(struct status **io, struct status *st);
+
+/* ---- holds ---- */
+
+void hold_put(struct ddl *d, uint64_t id, uint64_t ts);
+uint64_t archive_oldest_hold(struct router *r, uint64_t at_most);
+/* Wipes what a committed schema change has dropped. If a backup may still need that, it adds a record to
+ * d's change instead, so that it is wiped later. The cache must be as new as the commit. */
+struct status *archive_wipe(struct ddl *d, const Sherd__V1__SchemaChange *x) STATUS_MUST_CHECK;
+
+/* ---- versions of rows ---- */
+
+/* Reads a page from the shard that has the start of q->range. */
+struct status *export_page(struct fiber *f, struct router *r, Sherd__V1__ExportRequest *q,
+                           struct arena *a, Sherd__V1__ExportReply **out) STATUS_MUST_CHECK;
+/* The same for a loop: it frees the previous page, and advances q->range. */
+struct status *export_next(struct fiber *f, struct router *r, Sherd__V1__ExportRequest *q,
+                           struct arena *a, Sherd__V1__ExportReply **out) STATUS_MUST_CHECK;
+struct metric *export_reads(bool is_from_notes);
+
+#endif

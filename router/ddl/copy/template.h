@@ -1,0 +1,24 @@
+/* CREATE DATABASE ... TEMPLATE is a restore whose rows come from the shards, not from files. */
+#ifndef ROUTER_DDL_COPY_TEMPLATE_H
+#define ROUTER_DDL_COPY_TEMPLATE_H
+
+#include "copy_job.h"
+
+/* The state with which such a job starts, in the job's arena. The job makes its plan from it. */
+struct template_request {
+    Sherd__V1__DatabaseDesc *from, *fresh;
+    struct plan_env env; /* only the user and the database */
+    struct {
+        struct status **v; /* of the planning; the statement passes them on to its client */
+        int n, cap;
+    } notices;
+};
+
+/* Whether it has nothing but the schema public. */
+bool database_is_empty(const struct catalog *c, uint32_t id);
+/* CREATE DATABASE ... TEMPLATE: as of one moment, while others write. It commits by itself.
+ * fresh: the descriptor of the copy, but for its id. */
+struct status *database_copy(struct ddl *d, const Sherd__V1__DatabaseDesc *from,
+                             const Sherd__V1__DatabaseDesc *fresh) STATUS_MUST_CHECK;
+
+#endif
