@@ -533,7 +533,7 @@ struct status *session_need_txn(struct session *s, bool is_single_statement, boo
     if (!session_in_block(s)) { /* of a block: BEGIN's */
         if (s->txn_since_ns == 0) {
             txn_clock_starts(s);
-        } else if (!s->replay.is_running) { /* a statement that is alone is run again */
+        } else if (s->replay.first == NULL) { /* a statement that is alone is run again */
             s->txn_now_us = session_wall_us(s);
         }
     }

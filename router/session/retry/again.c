@@ -80,6 +80,7 @@ static struct status *plan_anew(struct fiber *f, struct attempt *a)
     }
     TRY(wait_newer_catalog(f, s, *a->plan));
     TRY(a->plan_anew(f, a));
+    a->start.notices = s->inner.notices.raised; /* No try repeats those of the planner. */
     return write_buffer_enter(&s->deferred, *a->plan);
 }
 
@@ -307,6 +308,7 @@ static struct status *climb(struct fiber *f, struct attempt *a)
         if (rung == AGAIN_REPLAY) {
             TRY(replay_earlier(f, a, st));
         } else {
+            return_to_start(a);
             struct status *no = make(f, a, rung);
             if (status_is(no, STATUS_CONFLICT) && st->code == STATUS_CONFLICT) {
                 status_free(no);
@@ -317,7 +319,6 @@ static struct status *climb(struct fiber *f, struct attempt *a)
                 st = no;
                 continue;
             }
-            return_to_start(a);
         }
         a->is_implicit &= a->s->inner.notices.sent.count == 0; /* They are compared first. */
         if (!a->s->replay.is_running) {

@@ -286,9 +286,8 @@ static enum second_run rule_of_statement(const struct session *s, const struct p
     case PG_QUERY__NODE__NODE_EXECUTE_STMT:
     case PG_QUERY__NODE__NODE_COPY_STMT:
     case PG_QUERY__NODE__NODE_DO_STMT:
-        return READS;
     case PG_QUERY__NODE__NODE_EXPLAIN_STMT:
-        return VARIES;
+        return READS;
     case PG_QUERY__NODE__NODE_STRING: /* BACKUP, RESTORE and their like */
         return ONCE;
     default:

@@ -630,7 +630,6 @@ struct status *replay_run(struct fiber *f, struct session *s, struct status *cau
     struct sql_random random = s->random;
     bool keeps_random = r->under_way == NULL && has_random_moved(s);
     bool differs = false, is_again;
-    r->attempts -= is_forced;
     r->is_running = true;
     if (!r->is_lost) {
         look_for_loss(f, s);
@@ -639,7 +638,8 @@ struct status *replay_run(struct fiber *f, struct session *s, struct status *cau
     do {
         session_drop_txn(f, s);
         status_free(st);
-        uint64_t spread = (uint64_t)PAUSE_NS << ++r->attempts >> 1;
+        uint64_t spread = (uint64_t)PAUSE_NS << r->attempts;
+        r->attempts += !is_forced;
         st = is_forced ? NULL : fiber_sleep(f, 1 + loop_random_below(s->router->loop, spread));
         is_forced = false;
         if (st == NULL) {

@@ -79,7 +79,12 @@ void replay_cursors_end(struct session *s, struct replayed_portals *portals)
     portals_rollback_to(s, portals->newest);
     HASH_CLEAR(hh, s->portals);
     for (size_t i = 0; i < portals->count; i++) {
-        add_portal(s, portals->all[i]);
+        struct portal *p = portals->all[i];
+        add_portal(s, p);
+        if (p->step != NULL) { /* A replay that met a conflict has left it somewhere else. */
+            p->read = p->step->rows;
+            p->run.told.digest = p->step->result;
+        }
     }
 }
 

@@ -609,13 +609,18 @@ void settings_pop(struct session *s, struct saved_settings *list)
 
 static const char absent[] = ""; /* in an image, for a setting that does not exist */
 
+/* The image has two entries for each setting: `value` and `kept`. */
 void settings_save(struct session *s, struct arena *a, struct settings_image *out)
 {
     out->count = 0;
-    out->values = ARENA_ARRAY(a, const char *, HASH_COUNT(s->settings) + 1);
+    out->values = ARENA_ARRAY(a, const char *, HASH_COUNT(s->settings) * 2 + 1);
     for (const struct session_setting *v = s->settings; v != NULL; v = v->hh.next) {
         const char *unset = v->is_absent ? absent : NULL;
-        out->values[out->count++] = v->value != NULL ? arena_strdup(a, v->value) : unset;
+        const char *value = v->value != NULL ? arena_strdup(a, v->value) : NULL;
+        out->values[out->count++] = value != NULL ? value : unset;
+        out->values[out->count++] = is_same(v->kept, value) ? value
+                                    : v->kept != NULL       ? arena_strdup(a, v->kept)
+                                                            : NULL;
     }
 }
 
@@ -623,10 +628,14 @@ void settings_save(struct session *s, struct arena *a, struct settings_image *ou
 void settings_restore(struct session *s, const struct settings_image *image)
 {
     int i = 0;
-    for (struct session_setting *v = s->settings; v != NULL; v = v->hh.next, i++) {
-        const char *value = i < image->count ? image->values[i] : absent;
-        v->is_absent = value == absent;
-        value = v->is_absent ? NULL : value;
+    for (struct session_setting *v = s->settings; v != NULL; v = v->hh.next, i += 2) {
+        v->is_absent = i >= image->count || image->values[i] == absent;
+        const char *value = v->is_absent ? NULL : image->values[i];
+        const char *kept = v->is_absent ? NULL : image->values[i + 1];
+        if (!is_same(v->kept, kept)) {
+            mem_free(v->kept);
+            v->kept = copy_value(kept);
+        }
         if (!is_same(v->value, value)) {
             mem_free(v->value);
             v->value = copy_value(value);

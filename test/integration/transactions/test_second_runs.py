@@ -22,6 +22,7 @@ SETUP = f"""
     CREATE FUNCTION clash() RETURNS void LANGUAGE plpgsql AS $$BEGIN
         PERFORM n FROM counter; PERFORM pg_advisory_xact_lock_shared({GATE}); UPDATE counter SET n = n + 1; END$$;
     CREATE FUNCTION say(what text) RETURNS text STABLE LANGUAGE plpgsql AS $$BEGIN RAISE NOTICE '%', what; RETURN what; END$$;
+    CREATE FUNCTION set_within() RETURNS text LANGUAGE sql SET app.x = 0 AS $$SELECT set_config('app.x', '2', false)$$;
     CREATE FUNCTION number_row() RETURNS trigger LANGUAGE plpgsql AS $$BEGIN
         INSERT INTO log VALUES (NEW.id, say(nextval('ids')::text)); RETURN NULL; END$$;
     CREATE CONSTRAINT TRIGGER numbered AFTER INSERT ON checked INITIALLY DEFERRED FOR EACH ROW EXECUTE FUNCTION number_row()"""
@@ -77,6 +78,7 @@ CASES = {
     "a new setting in a retry": [do("INSERT INTO log VALUES (current_setting('app.x', true)); SET app.x = 1")],
     "a new setting in a replay": [*block("INSERT INTO log VALUES (current_setting('app.x', true))", "RESET ALL",
                                          "INSERT INTO log VALUES (current_setting('app.x', true))", "SET LOCAL app.x = 1"), "COMMIT"],
+    "a setting outlasts a call": [*block("SET app.x = 1", "INSERT INTO log SELECT set_within(), current_setting('app.x')"), "COMMIT"],
     "read only later": [*block("DO $$BEGIN INSERT INTO log VALUES (current_setting('transaction_read_only')); END$$"),
                         "SET TRANSACTION READ ONLY", "SELECT 1", "COMMIT"],
     "transaction id": [*block("INSERT INTO log VALUES ('id', txid_current() > 0)"), "COMMIT", "BEGIN",
@@ -130,13 +132,18 @@ def answer(conn, sql):
         return cursor.statusmessage, cursor.fetchall() if cursor.description else None, [text.splitlines()[0] for text in notices]
 
 
+def await_waiter(watcher, conn, running):
+    """Returns when the session waits for a lock, or its statement has ended."""
+    while not running.done() and not query(watcher, f"SELECT 1 FROM pg_locks WHERE pid = {conn.info.backend_pid} AND NOT granted"):
+        concurrent.futures.wait([running], 0.005)
+
+
 def answer_after_conflict(conn, other, sql):
     """While clash() waits at the gate, the other session changes the counter that it has read."""
     query(other, f"SELECT pg_advisory_lock({GATE})")
     with concurrent.futures.ThreadPoolExecutor(1) as pool:
         running = pool.submit(answer, conn, sql)
-        while not running.done() and not query(other, f"SELECT 1 FROM pg_locks WHERE objid = {GATE} AND NOT granted"):
-            concurrent.futures.wait([running], 0.005)
+        await_waiter(other, conn, running)
         query(other, "UPDATE counter SET n = n + 1")
         query(other, f"SELECT pg_advisory_unlock({GATE})")
         return running.result()
@@ -185,6 +192,29 @@ def check_case(port, postgres_port, name, seeds):
         assert retries >= len(ENDING), f"{name}: no retry was forced"
 
 
+def check_conflict_in_replay(port):
+    """A replay waits for a lock halfway through a cursor's rows and then meets a conflict. The next replay starts from scratch."""
+    conn, other, third = connect(port), connect(port), connect(port)
+    query(other, RESET)
+    for sql in ("BEGIN ISOLATION LEVEL REPEATABLE READ", "DECLARE c CURSOR FOR SELECT id FROM account ORDER BY id FOR UPDATE",
+                "FETCH c", credit(1), "FETCH 2 c"):
+        query(conn, sql)
+    query(other, "UPDATE counter SET n = n + 1")
+    query(other, "BEGIN ISOLATION LEVEL READ COMMITTED")
+    with concurrent.futures.ThreadPoolExecutor(2) as pool:
+        writing = pool.submit(query, other, "UPDATE account SET balance = balance + 10 WHERE id = 3")
+        await_waiter(third, other, writing)
+        replaying = pool.submit(answer, conn, "UPDATE counter SET n = n + 1")
+        writing.result()
+        await_waiter(third, conn, replaying)
+        query(other, "COMMIT")
+        assert replaying.result()[0] == "UPDATE 1", replaying.result()
+    query(conn, credit(2))
+    assert query(conn, "FETCH c") == [(4,)]
+    query(conn, "COMMIT")
+    assert query(conn, "SELECT balance FROM account ORDER BY id") == [(1,), (0,), (12,), (0,)]
+
+
 def main():
     seeds = 20 if "--long" in sys.argv else 2
     names = [name for name in sys.argv[1:] if name != "--long"] or [*CASES, *REFUSED]
@@ -198,6 +228,7 @@ def main():
             except AssertionError as failure:
                 print(failure, flush=True)
                 failures += 1
+        check_conflict_in_replay(cluster.sql_port(1))
     print(f"{len(names)} cases, {failures} failed")
     return 1 if failures else 0
 
