@@ -47,6 +47,15 @@ static uint64_t draw(void *ctx)
     return loop_random(fiber_loop(((struct ddl *)ctx)->f));
 }
 
+static bool is_volatile(const struct rewrite *w)
+{
+    bool is = false;
+    for (int i = 0; i < w->nvalues; i++) {
+        is |= w->values[i].value != NULL && expr_is_volatile(w->values[i].value);
+    }
+    return is;
+}
+
 /* The rows in the new form: their old values, and the computed ones. */
 static struct status *compute(struct rewrite *w, struct arena *a, struct row_copy *rows, int n)
 {
@@ -65,8 +74,9 @@ static struct status *compute(struct rewrite *w, struct arena *a, struct row_cop
     for (size_t c = 0; c < ncols; c++) {
         types[c] = (c < w->old->n_columns ? w->old : w->fresh)->columns[c]->type;
     }
-    for (int first = 0; first < n; first += BATCH_ROWS) {
-        int count = n - first < BATCH_ROWS ? n - first : BATCH_ROWS;
+    int step = is_volatile(w) ? 1 : BATCH_ROWS; /* One call may see what another has done. */
+    for (int first = 0; first < n; first += step) {
+        int count = n - first < step ? n - first : step;
         struct batch *b = batch_create(a, (int)ncols, types, count);
         struct datum *out = ARENA_ARRAY(a, struct datum, count);
         b->nrows = count;
@@ -104,15 +114,6 @@ static struct status *check_not_null(const Sherd__V1__TableDesc *t, const struct
         }
     }
     return NULL;
-}
-
-static bool is_volatile(const struct rewrite *w)
-{
-    bool is = false;
-    for (int i = 0; i < w->nvalues; i++) {
-        is |= w->values[i].value != NULL && expr_is_volatile(w->values[i].value);
-    }
-    return is;
 }
 
 static struct status *change_rows(void *ctx, struct arena *a, struct row_copy *rows, int n)

@@ -44,6 +44,7 @@ create function last_id() returns bigint stable language plpgsql as $$ begin ret
 create view v as select * from t where a = currval('s') with check option; insert into v select n + 6000, nextval('s') from src returning *
 create table p(k int, id serial, twin bigint default currval('p_id_seq')) partition by list (k); create table p0 partition of p for values in (0); create table p1 partition of p for values in (1); insert into p select n % 2 from src returning *
 update p set k = 1 - k, id = nextval('p_id_seq'), twin = default; select count(*), bool_and(id = twin) from p
+create table retyped(a bigint, b bigint); insert into retyped select n, n from src; alter table retyped alter a type numeric using nextval('s'), alter b type numeric using currval('s'); select count(*) from retyped where a = b
 -- Queries
 select nextval('s'), currval('s'), n from src
 select a, currval('s') from (select nextval('s') as a from src) x
