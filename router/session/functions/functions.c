@@ -125,7 +125,10 @@ static struct status *await_unlocked(struct session *s, struct sequence_block *b
                                      .own_job = s->schema != NULL ? schema_job(s->schema) : 0,
                                      .session = s->id,
                                      .lock_timeout_ms = settings_values(s)->lock_timeout_ms};
-        TRY(sequence_await(fiber_current(), r, b->id, &user));
+        b->users++;
+        struct status *st = sequence_await(fiber_current(), r, b->id, &user);
+        b->users--;
+        TRY(st);
     }
     struct catalog *c = catalog_current(r->catalog);
     sequence_block_check(b, c);

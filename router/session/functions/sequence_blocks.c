@@ -9,10 +9,12 @@
 #define BLOCK_LARGE 512u       /* a larger block is fetched ahead */
 #define BLOCKS_IN_RANGE 65536u /* a large block is at most this small a part of all values */
 #define BLOCK_QUICK_MS 200
+#define EXAMINED_BLOCKS 4
 
 struct shared_sequence {
     uint64_t id;
     UT_hash_handle hh; /* under the lock of struct router_shared */
+    int handles;       /* likewise */
     uint32_t size;     /* of the last block; on loop 0 only */
 
     pthread_mutex_t lock; /* guards what follows; no other lock is taken under it */
@@ -42,8 +44,40 @@ static struct shared_sequence *shared_of(struct router_shared *all, uint64_t id)
         pthread_mutex_init(&s->lock, NULL);
         HASH_ADD(hh, all->sequences, id, sizeof(s->id), s);
     }
+    s->handles++;
     pthread_mutex_unlock(&all->lock);
     return s;
+}
+
+/* The block is in no table. */
+static void block_free(struct router_shared *all, struct sequence_block *b)
+{
+    struct shared_sequence *s = b->shared;
+    pthread_mutex_lock(&all->lock);
+    if (--s->handles == 0) {
+        HASH_DEL(all->sequences, s);
+        pthread_mutex_destroy(&s->lock);
+        mem_free(s);
+    }
+    pthread_mutex_unlock(&all->lock);
+    mem_free(b);
+}
+
+/* Examines the oldest blocks. It runs for each new one and takes more than one, so the blocks of
+ * dropped sequences cannot accumulate. */
+static void free_dropped(struct router *r)
+{
+    struct catalog *c = catalog_current(r->catalog);
+    for (int i = 0; i < EXAMINED_BLOCKS && r->sequences != NULL; i++) {
+        struct sequence_block *b = r->sequences;
+        HASH_DEL(r->sequences, b);
+        if (b->users == 0 && catalog_sequence_by_id(c, b->id) == NULL) {
+            block_free(r->shared, b);
+        } else {
+            HASH_ADD(hh, r->sequences, id, sizeof(b->id), b);
+        }
+    }
+    catalog_unref(c);
 }
 
 struct sequence_block *sequence_block_of(struct router *r, uint64_t id)
@@ -51,6 +85,7 @@ struct sequence_block *sequence_block_of(struct router *r, uint64_t id)
     struct sequence_block *b = NULL;
     HASH_FIND(hh, r->sequences, &id, sizeof(id), b);
     if (b == NULL) {
+        free_dropped(r);
         b = MEM_NEW(struct sequence_block);
         b->id = id;
         b->shared = shared_of(r->shared, id);
@@ -66,19 +101,8 @@ void sequence_blocks_free(struct router *r)
     HASH_CLEAR(hh, r->sequences);
     while (b != NULL) {
         struct sequence_block *next = b->hh.next;
-        mem_free(b);
+        block_free(r->shared, b);
         b = next;
-    }
-    if (!router_is_first(r)) {
-        return;
-    }
-    struct shared_sequence *s = r->shared->sequences;
-    HASH_CLEAR(hh, r->shared->sequences);
-    while (s != NULL) {
-        struct shared_sequence *next = s->hh.next;
-        pthread_mutex_destroy(&s->lock);
-        mem_free(s);
-        s = next;
     }
 }
 
@@ -293,10 +317,21 @@ static struct status *fetch_ahead(struct fiber *f, struct router *r, struct shar
     return NULL;
 }
 
+static struct sequence_block *use_block(struct sequence_block *b)
+{
+    b->users++;
+    return b;
+}
+
+static void leave_block(struct sequence_block **b)
+{
+    (*b)->users--;
+}
+
 static struct status *fetch_ahead_on_first(struct fiber *f, struct router *r, void *arg)
 {
     const struct draw *x = arg;
-    struct sequence_block *b = sequence_block_of(r, x->desc->id);
+    struct sequence_block *b SCOPED(leave_block) = use_block(sequence_block_of(r, x->desc->id));
     TRY(fmutex_lock(f, &b->fetching));
     struct status *st = fetch_ahead(f, r, b->shared, x->desc);
     fmutex_unlock(&b->fetching);
@@ -311,7 +346,7 @@ static struct status *fetch_ahead_on_first(struct fiber *f, struct router *r, vo
 static struct status *draw_on_first(struct fiber *f, struct router *r, void *arg)
 {
     struct draw *x = arg;
-    struct sequence_block *b = sequence_block_of(r, x->desc->id);
+    struct sequence_block *b SCOPED(leave_block) = use_block(sequence_block_of(r, x->desc->id));
     TRY(fmutex_lock(f, &b->fetching));
     struct status *st = NULL;
     while (st == NULL && !x->is_done && !take(b->shared, x)) {
@@ -325,7 +360,8 @@ struct status *sequence_block_draw(struct fiber *f, struct router *r, struct seq
                                    const Sherd__V1__SequenceDesc *d, int64_t *out)
 {
     struct draw x = {.desc = d, .since_ns = loop_clock_ns(r->loop)};
-    if (!take(b->shared, &x)) {
+    struct sequence_block *used SCOPED(leave_block) = use_block(b);
+    if (!take(used->shared, &x)) {
         TRY(router_call(f, r, 0, draw_on_first, &x));
     }
     /* The caller waits for it. A request in the background could arrive after its next setval(). */

@@ -17,9 +17,11 @@
 
 #include <uthash.h>
 
-/* A loop's handle of the node's block. It lives as long as the router. */
+/* A loop's handle of the node's block. Once its sequence is dropped, the next sequence_block_of()
+ * may free it, so a fiber that parks while it uses one counts itself in `users`. */
 struct sequence_block {
     uint64_t id;
+    int users;
     uint64_t unlocked_at; /* the revision of the metadata at which nobody had it locked */
     uint64_t revision;    /* the newest of its descriptor that this loop has seen */
     struct shared_sequence *shared;
