@@ -17,7 +17,7 @@ enum { CACHE_SWEEP_BATCH = 64 };
 struct cache_sweep {
     struct timer timer;
     struct router *router;
-    uint64_t revision; /* of the catalog at the last complete pass */
+    uint64_t revision; /* of the catalog at the last complete pass; 0 forces another */
     /* Removes outdated entries and returns their number. It must not park. */
     int (*run)(struct cache_sweep *sweep, struct catalog *c);
 };

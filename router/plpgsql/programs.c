@@ -433,6 +433,7 @@ struct status *pl_program_of(struct fiber *f, struct session *s, const struct pl
         x.source.collation = r->collation;
         TRY(compile(f, &x, false, out));
         cache_add(router->programs, r, table, *out);
+        router->programs->sweep.revision = 0; /* The routine may never be committed. */
         cache_sweep_start(&router->programs->sweep, router);
     }
     (*out)->refs++;
