@@ -17,9 +17,10 @@
 
 /* ---- arguments ---- */
 
-/* `copies`: the arguments may be gone before the frame is. */
+/* With a `caller`, the arguments may be gone before the frame is, unless they are its variables. Those
+ * are copied only for INOUT parameters, whose results are assigned to the variables one by one. */
 static struct status *pass_arguments(struct pl_frame *fr, const struct routine *r,
-                                     const struct datum *args, bool copies)
+                                     const struct datum *args, const struct pl_frame *caller)
 {
     struct pl_program *p = fr->program;
     for (int i = 0; i < r->ninputs; i++) {
@@ -27,7 +28,8 @@ static struct status *pass_arguments(struct pl_frame *fr, const struct routine *
         struct pl_cell *c = &fr->slots[v->slot];
         if (pl_is_record(v)) {
             TRY(pl_assign(fr, &(struct pl_place){.variable = v}, &v->type, args[i]));
-        } else if (copies) {
+        } else if (caller != NULL && (r->desc->params[r->inputs[i]]->mode != PARAM_IN ||
+                                      !pl_is_in_variable(caller, &args[i]))) {
             TRY(pl_cell_set(c, pl_is_inline(v->type.oid), args[i]));
         } else {
             c->value = args[i];
@@ -148,7 +150,7 @@ static struct status *begin_call(struct pl_frame *fr, const struct routine_call 
         return status_new(UNSUPPORTED, "trigger functions can only be called as triggers");
     }
     fr->may_commit = call->may_commit;
-    return storing_failed(fr, pass_arguments(fr, call->routine, call->args, false));
+    return storing_failed(fr, pass_arguments(fr, call->routine, call->args, NULL));
 }
 
 static struct status *run_routine(struct fiber *f, struct session *s, struct routine_call *call)
@@ -436,7 +438,7 @@ static struct status *begin_callee(struct pl_frame *fr, struct plan *plan, const
     }
     TRY(frame_of_routine(fr->f, fr->s, r, NULL, &callee));
     callee->call_plan = plan_ref(plan);
-    struct status *st = storing_failed(callee, pass_arguments(callee, r, args, true));
+    struct status *st = storing_failed(callee, pass_arguments(callee, r, args, fr));
     if (st != NULL) {
         pl_frame_destroy(callee);
         return st;

@@ -82,6 +82,10 @@ struct status *pl_take_first(struct pl_sink *sink, const struct batch *b)
     sink->first = ARENA_ARRAY(a, struct datum, b->ncols + 1);
     for (int c = 0; c < b->ncols; c++) {
         const struct datum *d = &b->cols[c][0];
+        if (sink->wants_arguments && pl_is_in_variable(sink->fr, d)) {
+            sink->first[c] = *d;
+            continue;
+        }
         size_t len = d->is_null || pl_is_inline(b->types[c]) ? 0 : d->len;
         TRY(arena_reserve(a, len));
         pl_charge(sink->fr, len);

@@ -7,15 +7,28 @@
 struct procedure_op {
     struct op op;
     struct op *arguments; /* NULL once the procedure has been called */
-    struct session *s;
+    const struct portal *portal;
     struct routine_call call;
 };
 
-static const struct datum *copy_arguments(struct arena *a, const struct batch *b)
+/* Whether the value is the very bytes of a parameter of the CALL, which outlast the procedure. */
+static bool is_parameter(const struct portal *p, const struct datum *d)
+{
+    for (int i = 0; !d->is_null && d->len > 0 && i < p->nparams; i++) {
+        if (!p->params[i].is_null && p->params[i].p == d->p && p->params[i].len == d->len) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static const struct datum *copy_arguments(const struct portal *p, struct arena *a,
+                                          const struct batch *b)
 {
     struct datum *args = ARENA_ARRAY(a, struct datum, b->ncols + 1);
     for (int i = 0; i < b->ncols; i++) {
-        args[i] = datum_copy(a, b->types[i], &b->cols[i][0]);
+        const struct datum *d = &b->cols[i][0];
+        args[i] = is_parameter(p, d) ? *d : datum_copy(a, b->types[i], d);
     }
     return args;
 }
@@ -56,9 +69,9 @@ static struct status *procedure_next(struct fiber *f, struct op *op, struct batc
         return NULL;
     }
     TRY(op_next(f, o->arguments, &row));
-    o->call.args = copy_arguments(o->call.arena, row);
+    o->call.args = copy_arguments(o->portal, o->call.arena, row);
     procedure_close(op);
-    TRY(routine_run(f, o->s, &o->call));
+    TRY(routine_run(f, o->portal->run.s, &o->call));
     return o->call.suspended != NULL ? NULL : output_row(&o->call, out);
 }
 
@@ -73,7 +86,7 @@ struct op *procedure_open(struct portal *p, struct op *arguments)
     o->op = (struct op){
         .next = procedure_next, .close = procedure_close, .ncols = r->ncolumns, .types = types};
     o->arguments = arguments;
-    o->s = p->run.s;
+    o->portal = p;
     o->call = (struct routine_call){
         .routine = r,
         .arena = p->work,

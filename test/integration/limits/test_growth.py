@@ -5,12 +5,14 @@ data that it does not touch.
 
     test_growth.py [--long] [part of a case's name]
 
---long runs 100,000 rounds of each kind, and 10,000 of each schema change."""
+--long runs 100,000 rounds of each kind, and 10,000 of each schema change. Most of its time goes to fsync unless TMPDIR is in
+memory."""
+import contextlib
 import re
 import sys
 import time
 
-from server import Server, await_that, expect, run_cases
+from server import Failed, Server, await_that, expect, run_cases
 from wire import Wire
 
 IS_LONG = "--long" in sys.argv
@@ -123,6 +125,8 @@ def repeated(node, way, statements, rounds):
                   ("mappings", node.mappings, MAPPINGS_SLACK)]
         before = [measure() for _, measure, _ in limits]
         late = way(node, statements, rounds)
+        with contextlib.suppress(Failed):  # Caches are swept, and pages returned, a little later. The check follows.
+            await_that(lambda: node.status_bytes("RssAnon") <= before[0] + MEMORY_SLACK, "memory is returned")
         growth = [measure() - was for (_, measure, _), was in zip(limits, before)]
         note = f"{early / few * 1e6:.0f} then {late / rounds * 1e6:.0f} us a round, {growth[0] / MB:+.1f} MB"
         for (what, _, slack), grown in zip(limits, growth):
@@ -154,7 +158,8 @@ def exception_blocks_ignore_earlier_locks(node):
 
 def subscripts_ignore_the_length(node, step):
     node.wire.rows("CREATE OR REPLACE FUNCTION element(a int[], i int) RETURNS int LANGUAGE plpgsql AS "
-                   "$$ BEGIN PERFORM 1; RETURN a[i] + a[i - 1] - a[i - 1]; END $$")
+                   "$$ BEGIN PERFORM 1; RETURN a[i] + a[i - 1] - a[i - 1]; END $$;"
+                   "CREATE OR REPLACE PROCEDURE pick(a int[], i int, OUT x int) LANGUAGE plpgsql AS 'BEGIN x := a[i]; END'")
 
     def cost_s(length):
         return node.cost_s(f"DO $$ DECLARE a int[] := ARRAY(SELECT generate_series(1, {length})); x int; BEGIN "
@@ -198,6 +203,9 @@ def main():
         cases += [("many reads, by a procedure", repeated(node, by_procedure, STATEMENTS["read"], 1000)),
                   ("exception blocks", lambda: exception_blocks_ignore_earlier_locks(node)),
                   ("an array as an argument", lambda: subscripts_ignore_the_length(node, "x := element(a, k)")),
+                  ("an array in a CALL", lambda: subscripts_ignore_the_length(node, "CALL pick(a, k, x)")),
+                  ("an array in a CALL that cannot commit", lambda: subscripts_ignore_the_length(
+                      node, "BEGIN CALL pick(a, k, x); EXCEPTION WHEN division_by_zero THEN END")),
                   ("an array in a statement", lambda: subscripts_ignore_the_length(node, "SELECT a[k] INTO x FROM t WHERE id = 1")),
                   ("an array across commits", lambda: subscripts_ignore_the_length(node, "x := a[k]; COMMIT")),
                   ("index builds", lambda: index_builds_ignore_other_indexes(node))]

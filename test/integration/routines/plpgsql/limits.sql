@@ -25,6 +25,8 @@ DO $$ DECLARE statement timestamptz := statement_timestamp(); BEGIN CALL stamps(
 CREATE FUNCTION pick(a text[], i int) RETURNS text LANGUAGE plpgsql AS $$ BEGIN PERFORM 1; RETURN a[i]; END $$
 CREATE FUNCTION changed(a text[], i int) RETURNS text LANGUAGE plpgsql AS $$ DECLARE was text := a[i]; BEGIN a[1] := 'longer than before'; RETURN was || pick(a, i); END $$
 CREATE PROCEDURE grows(INOUT a text[]) LANGUAGE plpgsql AS $$ BEGIN COMMIT; a[2] := a[2] || '+'; COMMIT; END $$
+CREATE PROCEDURE reads(a text[], i int, commits bool, INOUT x text, INOUT b text[], INOUT c text[]) LANGUAGE plpgsql AS $$ BEGIN
+  x := a[i]; IF commits THEN COMMIT; END IF; b[1] := 'b'; a[2] := 'a'; x := concat(x, a[i], b[i], c[i]); END $$
 DO $$ DECLARE a text[] := ARRAY(SELECT nullif(repeat('x', g % 7) || g, '70') FROM generate_series(1, 200) g); seen text := ''; x text; BEGIN
   FOR i IN REVERSE 201..0 BY 3 LOOP
     SELECT a[i] INTO x FROM steps LIMIT 1;
@@ -32,6 +34,10 @@ DO $$ DECLARE a text[] := ARRAY(SELECT nullif(repeat('x', g % 7) || g, '70') FRO
     IF i % 5 = 0 THEN a[3] := repeat('y', i % 4); END IF;
     IF i % 7 = 0 THEN a := a[2:] || a[1]; END IF;
     IF i % 11 = 0 THEN CALL grows(a); END IF;
+    CALL reads(a, i, i % 4 = 0, x, a, a);
+    seen := concat(seen, x);
+    BEGIN CALL reads(a, 201 - i, false, x, a, a); EXCEPTION WHEN division_by_zero THEN END;
+    seen := concat(seen, x);
     IF i % 2 = 0 THEN COMMIT; END IF;
   END LOOP;
   RAISE NOTICE '% %', md5(seen), md5(a::text);
