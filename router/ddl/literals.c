@@ -11,8 +11,10 @@
 #include "analyze/view.h"
 #include "base/scoped.h"
 #include "catalog/definition.h"
+#include "catalog/routine_names.h"
 #include "ddl/routine/routine.h"
 #include "ddl/type/type.h"
+#include "print/print.h"
 #include "router_internal.h"
 #include "sql/array.h"
 
@@ -243,6 +245,48 @@ struct status *literal_bound(void *ctx, const struct literal *x, const char **ou
     return NULL;
 }
 
+/* ---- names inside composite values ---- */
+
+static bool put_qualified(void *ctx, type_oid type, int64_t id, struct buf *out)
+{
+    struct ddl *d = ctx;
+    struct plan_env env = d->x->env;
+    struct relation r;
+    const char *name = NULL;
+    env.search_path_count = 0;
+    if (type == TYPE_REGCLASS &&
+        relation_by_oid(env.catalog, env.database_id, (uint32_t)id, d->a, &r)) {
+        name = relation_text(&env, d->a, &r);
+    } else if (type == TYPE_REGCONFIG || type == TYPE_REGDICTIONARY) {
+        name = search_object_shown(&env, d->a, type, (uint32_t)id);
+    }
+    if (name != NULL) {
+        buf_put_slice(out, slice_str(name));
+        return true;
+    }
+    bool is_routine = type == TYPE_REGPROC || type == TYPE_REGPROCEDURE || type == TYPE_REGOPERATOR;
+    return (type == TYPE_REGTYPE && type_name_put(&env, (type_oid)id, out)) ||
+           (is_routine && routine_name_put(&env, type, (uint32_t)id, out)) ||
+           env.io->names->put(env.io->names_ctx, type, id, out);
+}
+
+static int fields_as_usual(void *ctx, type_oid type, struct arena *a, const struct type_field **out)
+{
+    const struct type_io *io = ((struct ddl *)ctx)->x->env.io;
+    return io->names->fields(io->names_ctx, type, a, out);
+}
+
+struct type_io literal_output_io(struct ddl *d)
+{
+    static const struct type_names names = {.put = put_qualified, .fields = fields_as_usual};
+    struct type_io io = catalog_io(&d->x->env);
+    if (io.names != NULL) {
+        io.names = &names;
+        io.names_ctx = d;
+    }
+    return io;
+}
+
 /* ---- dates and times ---- */
 
 /* Other intervals stay as they are: their unit may stand behind them, as in interval '1' day. */
@@ -267,7 +311,7 @@ struct status *literal_fixed(void *ctx, const struct literal *x, const char **ou
         return NULL;
     }
     TRY(type_input(d->a, d->x->env.io, x->type, -1, x->text, &v));
-    struct type_io plain = catalog_io(&d->x->env);
+    struct type_io plain = literal_output_io(d);
     type_output(&plain, x->type, &v, &b);
     if (!slice_eq(buf_slice(&b), x->text)) {
         *out = quote_literal(d->a, arena_strndup(d->a, b.data, b.len));
@@ -294,6 +338,9 @@ typedef struct status *(*analyze_fn)(struct fiber *f, const struct plan_env *env
 static struct status *literals_in_expr(struct ddl *d, const Sherd__V1__TableDesc *t, type_oid type,
                                        analyze_fn analyze, char **io_sql)
 {
+    /* The literals in ROW(...) get their types from the cast to the column's type. */
+    bool is_row = type_is_row(type) && (**io_sql == '(' || strncmp(*io_sql, "ROW(", 4) == 0);
+    const char *head = is_row ? "CAST(" : "";
     /* Analysis stops at a date that only the session's DateStyle can read: then once more. */
     for (bool goes_on = true; goes_on;) {
         struct literals found = {.a = d->a, .binds_calls = true};
@@ -302,11 +349,13 @@ static struct status *literals_in_expr(struct ddl *d, const Sherd__V1__TableDesc
         struct expr *e = NULL;
         env.literals = &found;
         TRY(arena_reserve(d->a, strlen(was)));
-        TRY(unless_of_text(analyze(d->f, &env, t, was, d->a, &e)));
+        const char *sql = is_row ? arena_printf(d->a, "%s%s AS \"#%u\")", head, was, type) : was;
+        TRY(unless_of_text(analyze(d->f, &env, t, sql, d->a, &e)));
         if (e != NULL) {
             literal_note(&found, e, type);
         }
-        TRY(literals_rewrite(d, &found, (int)strlen("SELECT "), literal_fixed, d, io_sql));
+        TRY(literals_rewrite(d, &found, (int)(strlen("SELECT ") + strlen(head)), literal_fixed, d,
+                             io_sql));
         goes_on = e == NULL && *io_sql != was;
     }
     return NULL;

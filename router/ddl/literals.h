@@ -13,7 +13,9 @@ struct status *literals_rewrite(struct ddl *d, struct literals *found, int shift
 /* Names of relations, types and schemas become their oids. ctx is the struct ddl. */
 struct status *literal_bound(void *ctx, const struct literal *x,
                              const char **out) STATUS_MUST_CHECK;
-/* The same, and dates and times get the value that they have for this session now, in a form that means the same
+/* For writing a value into a stored text. The names inside a composite value get their schemas. */
+struct type_io literal_output_io(struct ddl *d);
+/* As literal_bound(), and dates and times get the value that they have for this session now, in a form that means the same
  * under any time zone and DateStyle. ctx is the struct ddl. */
 struct status *literal_fixed(void *ctx, const struct literal *x,
                              const char **out) STATUS_MUST_CHECK;

@@ -36,7 +36,8 @@ static bool same_field(const ProtobufCFieldDescriptor *f, const ProtobufCMessage
         return *which == *other && (*which != f->id || same_value(f->type, a, b, 0));
     }
     if (f->label != PROTOBUF_C_LABEL_REPEATED) {
-        return strstr(f->name, "location") != NULL || same_value(f->type, a, b, 0);
+        return strstr(f->name, "location") != NULL || strcmp(f->name, "funcformat") == 0 ||
+               same_value(f->type, a, b, 0);
     }
     const size_t *n = member(x, f->quantifier_offset), *m = member(y, f->quantifier_offset);
     bool same = *n == *m;

@@ -6,8 +6,8 @@
 
 #include <stdbool.h>
 
-/* Whether two nodes of one kind say the same, wherever they stand in their texts. False also when they
- * nest too deeply to tell. */
+/* Whether two nodes of one kind say the same, wherever they stand in their texts, and whether a call
+ * has a syntax of its own or not. False also when they nest too deeply to tell. */
 bool same_tree(const ProtobufCMessage *x, const ProtobufCMessage *y);
 
 #endif

@@ -40,7 +40,8 @@ static bool put_fresh(void *ctx, type_oid type, int64_t id, struct buf *out)
             return true;
         }
     }
-    return r->io->names->put(r->io->names_ctx, type, id, out);
+    struct type_io stored = literal_output_io(r->d);
+    return stored.names->put(stored.names_ctx, type, id, out);
 }
 
 static int fresh_fields(void *ctx, type_oid type, struct arena *a, const struct type_field **out)
@@ -78,7 +79,7 @@ static struct status *respelled(void *ctx, const struct literal *x, const char *
     type_output(io, x->type, &v, &was);
     type_output(&fresh, x->type, &v, &is);
     r->io = NULL;
-    if (!slice_eq(buf_slice(&was), buf_slice(&is))) {
+    if (!slice_eq(buf_slice(&was), buf_slice(&is)) && !slice_eq(buf_slice(&is), x->text)) {
         *out = quote_literal(z.a, arena_strndup(z.a, is.data, is.len));
         r->is_changed = true;
     }
