@@ -194,7 +194,6 @@ struct status *analyze_func(struct analyzer *z, struct scope *sc, const PgQuery_
         return at(z, xid_unknown_function(name, st), fc->location);
     }
     TRY(at(z, xid_check_call(z, f, args), fc->location));
-    TRY(params_need_types(z, f, nargs, args));
     routine_uses_right(z->env, f->id);
     struct expr **raw = ARENA_ARRAY(z->a, struct expr *, nargs + 1);
     for (int i = 0; i < nargs; i++) {

@@ -2,7 +2,6 @@
 #include "parameters.h"
 
 #include "analyze/parse/parse_tree.h"
-#include "sql/calls.h"
 
 static void note_domain(struct query *q, int index, type_oid domain)
 {
@@ -82,17 +81,4 @@ bool decides_param_types(const struct analyzer *z, const PgQuery__Node *n)
     /* If the tree is too deep to walk, its analysis will tell. */
     (void)status_consume(tree_each((ProtobufCMessage *)(uintptr_t)&n->base, see_parameter, &x));
     return x.is_found && !x.has_null_test;
-}
-
-struct status *params_need_types(const struct analyzer *z, const struct func_def *f, int nargs,
-                                 struct expr *const *args)
-{
-    for (int i = 0; i < nargs && f->nargs > 0 && !z->has_lifted_literals; i++) {
-        if (args[i]->kind == EXPR_PARAM && args[i]->type == TYPE_UNKNOWN &&
-            f->args[i < f->nargs ? i : f->nargs - 1] == TYPE_ANY && !func_is_hypothetical(f)) {
-            return status_sql(INVALID, "42P18", "could not determine data type of parameter $%d",
-                              args[i]->index + 1);
-        }
-    }
-    return NULL;
 }

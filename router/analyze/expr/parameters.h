@@ -17,8 +17,5 @@ type_oid param_described_type(const struct query *q, int index);
 /* Whether a clause has to be analyzed in PostgreSQL's order, because it decides the type of a parameter.
  * That is not so if it has "$1 IS NULL", which PostgreSQL refuses and which would make it a text. */
 bool decides_param_types(const struct analyzer *z, const PgQuery__Node *n);
-/* 42P18 for a parameter without a type, where the function takes an argument of any type. */
-struct status *params_need_types(const struct analyzer *z, const struct func_def *f, int nargs,
-                                 struct expr *const *args) STATUS_MUST_CHECK;
 
 #endif

@@ -34,12 +34,7 @@ SELECT lower($1), length($2), substr($3, $4), round($5::numeric, $6), date_trunc
 SELECT substring(s FROM $1::int FOR $2::int), trim($3 FROM s), position($4 IN s), overlay(s PLACING $5 FROM $6) FROM t
 SELECT array_append(tags, $1), array_cat(tags, $2), array_position(tags, $3), tags || $4 FROM t
 SELECT twice($1), of_positive($2), twice(n => $3)
-SELECT concat($1, 'a')
-SELECT format('%s', $1)
 SELECT format($1, id), concat_ws($2, id, s) FROM t
-SELECT json_build_object('a', $1)
-SELECT pg_typeof($1)
-SELECT count($1) FROM t
 SELECT $2::int
 SELECT $1 COLLATE "C"
 SELECT $1::int + $1, $1

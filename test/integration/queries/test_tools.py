@@ -12,7 +12,7 @@ from cluster import Cluster
 from postgres import Postgres, expect_as_postgres, report_difference
 from server import expect, run_cases
 from queries.test_queries_beside_pg import columns
-from wire import Wire, fields
+from wire import Wire, fields, row
 
 SCHEMA = """
     DROP SCHEMA IF EXISTS far CASCADE; DROP SCHEMA public CASCADE; CREATE SCHEMA public;
@@ -157,6 +157,12 @@ def described(w, sql, types=()):
 def parameters(ours, theirs):
     lines = (pathlib.Path(__file__).parent / "parameters.sql").read_text().splitlines()
     same(ours, theirs, described, [line for line in lines if not line.startswith("--")])
+
+    # PostgreSQL refuses these. A parameter is a text where any type would do.
+    for sql, result in {"SELECT concat($1, 'b')": "ab", "SELECT format('%s!', $1)": "a!", "SELECT concat_ws('-', $1, 1)": "a-1",
+                        "SELECT json_build_object('k', $1)": '{"k" : "a"}', "SELECT count($1)": "1"}.items():
+        got = [row(body) for kind, body in ours.extended((sql, "a")) if kind == b"D"]
+        expect([list(r) for r in got] == [[result]], f"{sql}: {got}")
 
     def with_domain(w, sql):
         """A client sends back the type that it was told."""
