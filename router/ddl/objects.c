@@ -3,6 +3,7 @@
 
 #include "catalog/names.h"
 #include "ddl/access/access.h"
+#include "ddl/trigger/event_trigger.h"
 #include "ddl/type/type.h"
 #include "rename_schema.h"
 #include "router_internal.h"
@@ -49,7 +50,7 @@ static int element_turn(const PgQuery__Node *n, const PgQuery__RangeVar **out)
         return 4;
     default:
         *out = NULL;
-        return 5;
+        return n->node_case == PG_QUERY__NODE__NODE_CREATE_TRIG_STMT ? 5 : 6;
     }
 }
 
@@ -66,7 +67,7 @@ static struct status *schema_elements(struct ddl *d, const PgQuery__CreateSchema
     env->search_path = path;
     env->search_path_count = n + 1;
     struct status *st = NULL;
-    for (int turn = 1; turn <= 5 && st == NULL; turn++) {
+    for (int turn = 1; turn <= 6 && st == NULL; turn++) {
         for (size_t i = 0; i < s->n_schema_elts && st == NULL; i++) {
             const PgQuery__RangeVar *rv;
             if (element_turn(s->schema_elts[i], &rv) != turn) {
@@ -84,7 +85,7 @@ static struct status *schema_elements(struct ddl *d, const PgQuery__CreateSchema
                                   "CREATE specifies a schema (%s) different from the one being "
                                   "created (%s)",
                                   rv->schemaname, name)
-                     : ddl_run_permitted(d, s->schema_elts[i]);
+                     : ddl_events_run_element(d, s->schema_elts[i]);
         }
     }
     env->search_path = was;

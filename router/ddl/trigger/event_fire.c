@@ -2,6 +2,7 @@
 #include "event_trigger.h"
 
 #include "catalog/routine_call.h"
+#include "ddl/access/access.h"
 
 static bool applies(const struct ddl *d, const Sherd__V1__EventTriggerDesc *trigger,
                     const char *event, const char *tag)
@@ -92,6 +93,22 @@ void ddl_events_try(struct ddl *d)
     }
 }
 
+struct status *ddl_events_run_element(struct ddl *d, const PgQuery__Node *n)
+{
+    struct ddl_events *whole = d->events;
+    if (whole == NULL) {
+        return ddl_run_permitted(d, n);
+    }
+    struct ddl_events element = {.tag = event_tag_of(d->a, n), .before = d->catalog};
+    d->events = &element;
+    struct status *st = ddl_run_permitted(d, n);
+    if (st == NULL && element.tag != NULL) {
+        st = report_commands(d, n, &whole->elements);
+    }
+    d->events = whole;
+    return st;
+}
+
 static struct status *note_key(struct ddl *d, ProtobufCBinaryData key)
 {
     TRY(ARENA_ROOM(d->a, &d->events->keys));
@@ -144,6 +161,10 @@ struct status *ddl_events_end(struct ddl *d, const PgQuery__Node *n)
     struct reported_objects commands = {0};
     ddl_refresh_catalog(d);
     TRY(report_commands(d, n, &commands));
+    for (int i = 0; i < d->events->elements.n; i++) {
+        TRY(ARENA_ROOM(d->a, &commands));
+        commands.v[commands.n++] = d->events->elements.v[i];
+    }
     if (d->events->dropped.n > 0) {
         TRY(fire_within(
             d, (struct event_trigger_data){.event = "sql_drop", .dropped = &d->events->dropped}));

@@ -27,6 +27,7 @@ struct ddl_events {
         int n, cap;
     } keys; /* of the metadata that it has written, in order */
     struct reported_objects dropped;
+    struct reported_objects elements; /* the commands inside CREATE SCHEMA */
 };
 
 /* ---- event_trigger.c: statements ---- */
@@ -57,6 +58,8 @@ struct status *event_trigger_remove(struct ddl *d, uint32_t database,
 struct status *ddl_events_start(struct ddl *d, const PgQuery__Node *n) STATUS_MUST_CHECK;
 /* Before each try. */
 void ddl_events_try(struct ddl *d);
+/* Runs an element of CREATE SCHEMA, which is reported as a command of its own. */
+struct status *ddl_events_run_element(struct ddl *d, const PgQuery__Node *n) STATUS_MUST_CHECK;
 /* Before d->txn is applied. */
 struct status *ddl_events_note_change(struct ddl *d) STATUS_MUST_CHECK;
 /* Before the members are removed. env has the catalog in which they were found. */
