@@ -7,6 +7,7 @@
  * when the plan is made (plan/physical.c); RETURNING is analyzed here.
  */
 #include "dml.h"
+#include "analyze/expr/collate.h"
 #include "analyze/expr/parameters.h"
 #include "analyze/expr/record.h"
 #include "rights.h"
@@ -893,6 +894,7 @@ struct status *analyze_dml(struct analyzer *z, const PgQuery__Node *n)
         const struct expr *e = d->returning[i];
         q->columns[i] = (struct plan_column){
             .name = d->names[i], .type = e->type, .typmod = typmod_outside(e->type, e->typmod)};
+        q->columns[i].collation = collation_of(q, e) & ~EXPR_COLLATE_EXPLICIT;
         if (e->kind == EXPR_COLUMN) {
             q->columns[i].table_oid = q->vars[e->index].table_oid;
             q->columns[i].attnum = q->vars[e->index].attnum;

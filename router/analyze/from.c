@@ -16,6 +16,7 @@
 #include "system_view.h"
 #include "analyze/parse/trace.h"
 #include "analyze/routine/triggers.h"
+#include "unread_columns.h"
 #include "view.h"
 
 #include "catalog/system.h"
@@ -246,6 +247,7 @@ static struct status *from_subselect(struct analyzer *z, struct scope *sc,
     }
     TRY(analyze_select(z, around, rs->subquery->select_stmt, &b, &sub));
     *out_lateral = scope_inherit(z, sc, sub);
+    select_items_in_from(z, &b);
     struct nsitem *it = item_of_block(z, &b, "unnamed_subquery");
     it->is_nameless = rs->alias == NULL;
     TRY(item_alias(z, it, rs->alias, -1));

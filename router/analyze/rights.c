@@ -2,6 +2,7 @@
 #include "rights.h"
 
 #include "catalog/routine_uses.h"
+#include "unread_columns.h"
 #include "catalog/system.h"
 #include "view.h"
 
@@ -38,6 +39,7 @@ struct status *rights_of_schema(struct analyzer *z, uint32_t schema)
 
 void rights_of_functions(struct analyzer *z)
 {
+    select_items_need_rights(z);
     for (const struct routine_right *r = z->env->routines->rights; r != NULL; r = r->next) {
         use_add(z, ACL_FUNCTION, r->oid, RIGHT_EXECUTE);
     }

@@ -6,6 +6,7 @@
  * grouping are rewritten so that they use its results only; what cannot be is PostgreSQL's 42803.
  */
 #include "select.h"
+#include "unread_columns.h"
 #include "analyze.h"
 #include "analyze_limits.h"
 #include "catalog/routine.h"
@@ -504,23 +505,17 @@ static struct status *result_rels(struct select_state *q, int **out_vars)
     return cuts_first ? NULL : limit_rel(q->z, q->sc, q->s, &q->rel);
 }
 
-static struct status *simple(struct analyzer *z, struct scope *sc, const PgQuery__SelectStmt *s,
-                             struct block *out)
+/* All that follows WHERE. */
+static struct status *select_from_rows(struct analyzer *z, struct scope *sc,
+                                       const PgQuery__SelectStmt *s, struct rel *rows,
+                                       struct block *out)
 {
-    struct select_state q = {.z = z, .sc = sc, .s = s};
-    if (s->into_clause != NULL) {
-        return at(z, status_sql(INVALID, "42601", "SELECT ... INTO is not allowed here"),
-                  s->into_clause->rel->location);
-    }
-    TRY(analyze_from(z, sc, s->from_clause, s->n_from_clause, &q.rel));
-    if (s->where_clause != NULL) {
-        struct expr *cond;
-        TRY(analyze_cond(z, sc, s->where_clause, "WHERE", &cond));
-        q.rel = rel_filter(z->q, q.rel, cond);
-    }
+    struct select_state q = {.z = z, .sc = sc, .s = s, .rel = rows};
     sc->shares_selects = true;
     TRY(analyze_windows(z, sc, s->window_clause, s->n_window_clause));
-    TRY(analyze_targets(z, sc, s->target_list, s->n_target_list, &q.t));
+    struct select_item **items = NULL;
+    TRY(select_items_analyze(z, sc, s, &q.t, &items));
+    int nitems = q.t.n;
     TRY(search_pass_on(&q));
     q.visible = q.t.n;
     sc->has_targets = true;
@@ -537,11 +532,47 @@ static struct status *simple(struct analyzer *z, struct scope *sc, const PgQuery
     q.rel = window_rels(z, sc, q.rel);
     int *vars;
     TRY(result_rels(&q, &vars));
+    bool is_plain = s->n_distinct_clause == 0 && s->n_group_clause == 0 && q.having == NULL &&
+                    !sc->has_agg && sc->nwindow_calls == 0 && sc->nsrfs == 0;
+    for (int i = 0; items != NULL && is_plain && i < nitems; i++) {
+        if (items[i] != NULL && !is_key(&q, i)) {
+            select_item_is_output(items[i], vars[i], vars);
+        }
+    }
     out->rel = q.rel;
     out->nouts = q.visible;
     out->outs = vars;
     out->names = q.t.names;
     return NULL;
+}
+
+static struct status *simple(struct analyzer *z, struct scope *sc, const PgQuery__SelectStmt *s,
+                             struct block *out)
+{
+    struct rel *rows = NULL;
+    if (s->into_clause != NULL) {
+        return at(z, status_sql(INVALID, "42601", "SELECT ... INTO is not allowed here"),
+                  s->into_clause->rel->location);
+    }
+    TRY(analyze_from(z, sc, s->from_clause, s->n_from_clause, &rows));
+    if (s->where_clause != NULL) {
+        struct expr *cond;
+        TRY(analyze_cond(z, sc, s->where_clause, "WHERE", &cond));
+        rows = rel_filter(z->q, rows, cond);
+    }
+    /* Grouping sets tell expressions apart by how they are written, which inlining would hide. */
+    const struct plan_env *env = z->env;
+    for (size_t i = 0; i < s->n_group_clause && !z->env->avoids_inlining; i++) {
+        if (s->group_clause[i]->node_case == PG_QUERY__NODE__NODE_GROUPING_SET) {
+            struct plan_env *calling = ARENA_NEW(z->a, struct plan_env);
+            *calling = *env;
+            calling->avoids_inlining = true;
+            z->env = calling;
+        }
+    }
+    struct status *st = select_from_rows(z, sc, s, rows, out);
+    z->env = env;
+    return st;
 }
 
 static struct status *values(struct analyzer *z, struct scope *sc, const PgQuery__SelectStmt *s,

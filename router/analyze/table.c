@@ -6,6 +6,7 @@
 #include "base/turn.h"
 #include "analyze/parse/parse_tree.h"
 #include "catalog/text_rules.h"
+#include "catalog/catalog_names.h"
 #include "catalog/collation.h"
 #include "sql/codec.h"
 #include "sql/sql_json.h"
@@ -178,7 +179,13 @@ struct status *analyze_table_pattern(struct fiber *f, const struct plan_env *env
     plain.io = &io;
     plain.is_legacy_text = table_expr_is_legacy_text(env, table, sql);
     plain.is_stored_text = true;
-    plain.is_key = key_table(env->catalog, table, sql) != NULL;
+    plain.is_key = text_is_key(env->catalog, table, sql);
+    struct type_names unjudged;
+    if (plain.is_key && io.names != NULL) { /* A domain's later constraint must not void a key. */
+        unjudged = *io.names;
+        unjudged.judge = catalog_names.judge;
+        io.names = &unjudged;
+    }
     plain.view = NULL; /* the statement may have reached the table through one */
     struct parsed *p;
     char *text = arena_printf(a, "SELECT %s", sql);

@@ -3,6 +3,7 @@
 
 #include "analyze/expr/record.h"
 #include "rights.h"
+#include "unread_columns.h"
 #include "analyze/parse/trace.h"
 
 #include "catalog/system.h"
@@ -283,6 +284,7 @@ struct status *from_view(struct analyzer *z, struct scope *sc, const PgQuery__Ra
     struct status *st = analyze_select(z, NULL, query, &b, NULL);
     view_leave(z, &outside);
     TRY(st);
+    select_items_in_from(z, &b);
     struct nsitem *it = item_of_view(z, view, &b);
     rights_of_item(z, it);
     *out = rights_barrier(z, view, b.rel);

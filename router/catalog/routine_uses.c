@@ -1,7 +1,6 @@
 /* See routine_uses.h. */
 #include "routine_uses.h"
 
-#include "acl.h"
 #include "search_objects.h"
 
 struct routine_uses *routine_uses_create(const struct plan_env *env, struct arena *a)
@@ -79,6 +78,16 @@ void routine_uses_search(const struct plan_env *env)
     }
 }
 
+bool routine_uses_forbid_inlining(const struct routine_uses *u)
+{
+    for (const struct routine_name *n = u->names; u->has_inlined_reads && n != NULL; n = n->next) {
+        if (strcmp(n->name, "set_config") == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 bool routine_uses_are_current(struct routine_uses *u, const struct catalog *c)
 {
     if (u->uses_search && u->search_stamp != search_book_stamp(c, u->database)) {
@@ -94,13 +103,4 @@ bool routine_uses_are_current(struct routine_uses *u, const struct catalog *c)
     }
     u->stamp = catalog_routines_stamp(c);
     return true;
-}
-
-struct status *routine_uses_check(const struct routine_uses *u, const struct catalog *c,
-                                  uint32_t role)
-{
-    for (const struct routine_right *r = u->rights; r != NULL && role != 0; r = r->next) {
-        TRY(acl_need_on((struct actor){c, u->database, role}, ACL_FUNCTION, r->oid, RIGHT_EXECUTE));
-    }
-    return NULL;
 }

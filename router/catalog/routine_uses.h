@@ -27,9 +27,11 @@ struct routine_uses {
     uint64_t stamp; /* catalog_routines_stamp() of a catalog in which the names mean the same */
     struct routine_name *names;
     struct routine_right *rights; /* not noted for a superuser */
+    struct select_item *items;    /* with more rights: analyze/unread_columns.h */
     bool has_routines;            /* some name is that of a user's routine */
     int ncalls;                   /* calls of routines that were not inlined */
-    bool may_write;   /* one of them is VOLATILE, or has been seen to call one that is */
+    bool may_write;         /* one of them is VOLATILE, or has been seen to call one that is */
+    bool has_inlined_reads; /* an inlined PL/pgSQL body may read a setting */
     bool uses_search; /* it may apply users' text search objects, which then had search_stamp */
     uint64_t search_stamp;
 };
@@ -42,9 +44,9 @@ void routine_uses_right(const struct plan_env *env, uint32_t oid);
 void routine_uses_call(const struct plan_env *env, const Sherd__V1__RoutineDesc *d);
 void routine_uses_search(const struct plan_env *env);
 
+/* Whether the statement may change a setting that an inlined body reads. A call would read it at its own
+ * moment, so the statement has to be analyzed again without inlining. */
+bool routine_uses_forbid_inlining(const struct routine_uses *u);
 bool routine_uses_are_current(struct routine_uses *u, const struct catalog *c);
-/* 42501 unless the role, as in plan_env.role, may execute all of the functions. */
-struct status *routine_uses_check(const struct routine_uses *u, const struct catalog *c,
-                                  uint32_t role) STATUS_MUST_CHECK;
 
 #endif

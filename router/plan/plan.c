@@ -449,6 +449,13 @@ static struct status *plan_node(struct fiber *f, const struct plan_env *session_
         plan_unref(p);
         return st;
     }
+    if (routine_uses_forbid_inlining(p->routines)) {
+        struct plan_env calling = *session_env;
+        calling.avoids_inlining = true;
+        plan_unref(p);
+        TRY(plan_node(f, &calling, sql, n, types, nparams, values, is_cursor, &p));
+        p->avoids_inlining = session_env->avoids_inlining; /* It is a plan for that setting. */
+    }
     *out = p;
     return NULL;
 }

@@ -97,7 +97,9 @@ static struct status *find_variable(const struct plan_variables *hook, struct an
     }
     struct expr *value = use->place.variable != NULL ? x->values[use->place.variable->slot] : NULL;
     if (value != NULL) {
-        *out = inline_value(z, value);
+        const struct pl_variable *v = use->place.variable;
+        *out = v->is_case ? inline_value(z, value)
+                          : inline_variable(z, value, v->type.domain, v->type.collation);
     }
     if (value == NULL ||
         (use->place.field != NULL && !row_field_named(z, *out, use->place.field, out))) {

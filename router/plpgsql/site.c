@@ -4,6 +4,7 @@
  */
 #include "frame.h"
 
+#include "analyze/expr/collate.h"
 #include "analyze/expr/record.h"
 #include "base/mem.h"
 #include "router/trigger.h"
@@ -157,6 +158,31 @@ static int add_input(struct binder *x, struct pl_input in, const char *name)
     return b->ninputs++;
 }
 
+/* The collation that an input has from its row type or its domain. As in PostgreSQL, a variable takes
+ * that of the call's arguments instead, if they have one. */
+static uint32_t declared_collation(const struct pl_frame *fr, struct analyzer *z,
+                                   struct pl_input in, const struct pl_type *type)
+{
+    const struct catalog *c = z->env->catalog;
+    if (in.field != PL_WHOLE) {
+        const struct pl_shape *shape = fr->slots[in.slot].shape;
+        const Sherd__V1__TypeDesc *t =
+            type_is_row(shape->type) ? catalog_type_by_id(c, type_user_id(shape->type)) : NULL;
+        if (t == NULL) {
+            return 0;
+        }
+        query_types(z->q, t);
+        return collation_of_field(c, t, (size_t)shape->fields[in.field].ordinal);
+    }
+    const struct routine *r = fr->call != NULL ? fr->call->routine : NULL;
+    for (int i = 0; r != NULL && i < r->ninputs; i++) {
+        if (type_collation(r->params[r->inputs[i]].type) != 0) {
+            return 0;
+        }
+    }
+    return collation_of_domain(c, type->domain);
+}
+
 static struct status *input_expr(struct binder *x, struct analyzer *z, struct pl_input in,
                                  const char *name, const struct pl_type *type, int location,
                                  struct expr **out)
@@ -172,7 +198,10 @@ static struct status *input_expr(struct binder *x, struct analyzer *z, struct pl
     }
     (*out)->typmod = typmod_outside(type->oid, type->typmod);
     (*out)->domain = type->domain;
-    (*out)->collation = type->collation;
+    *out = collate_variable(z, *out, type->collation);
+    if (type->collation == 0 && type_collation(type->oid) != 0) {
+        *out = collate_declared(z, *out, declared_collation(x->fr, z, in, type));
+    }
     return NULL;
 }
 

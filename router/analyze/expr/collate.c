@@ -124,6 +124,45 @@ struct expr *collate_as(struct analyzer *z, struct expr *e, uint32_t collation)
     return e;
 }
 
+uint32_t collation_of_domain(const struct catalog *c, type_oid domain)
+{
+    const Sherd__V1__TypeDesc *t = domain != 0 ? catalog_type_by_id(c, type_user_id(domain)) : NULL;
+    return t != NULL ? t->collation : 0;
+}
+
+uint32_t collation_of_field(const struct catalog *c, const Sherd__V1__TypeDesc *t, size_t ordinal)
+{
+    const Sherd__V1__TableDesc *table = catalog_table_by_id(c, t->id);
+    if (table != NULL && ordinal < table->n_columns) {
+        return table->columns[ordinal]->collation;
+    }
+    return ordinal < t->n_fields ? collation_of_domain(c, t->fields[ordinal]->domain) : 0;
+}
+
+struct expr *collate_variable(struct analyzer *z, struct expr *e, uint32_t collation)
+{
+    uint32_t of_type = type_collation(e->type), wanted = collation != 0 ? collation : of_type;
+    if (of_type == 0) {
+        return e;
+    }
+    z->q->has_declared_collations |= wanted != of_type;
+    const Sherd__V1__TypeDesc *made =
+        type_is_user(wanted) ? collation_get(z->env, z->a, wanted).made : NULL;
+    if (made != NULL) {
+        query_types(z->q, made);
+    }
+    return collation_of(z->q, e) != wanted ? collate_as(z, e, wanted) : e;
+}
+
+struct expr *collate_declared(struct analyzer *z, struct expr *e, uint32_t collation)
+{
+    if (collation == 0 || z->env->is_key || z->env->is_sealed ||
+        collation_of(z->q, e) == collation) {
+        return e;
+    }
+    return collate_variable(z, e, collation);
+}
+
 struct status *collate_clause(struct analyzer *z, struct scope *sc, const PgQuery__CollateClause *c,
                               struct expr **out)
 {
@@ -362,7 +401,7 @@ static struct status *equality_of(struct analyzer *z, const struct expr *e, cons
 
 struct status *collate_check_search(struct analyzer *z, const struct expr *e)
 {
-    const char *search = search_of(e), *locale = NULL;
+    const char *search = z->q->has_declared_collations ? NULL : search_of(e), *locale = NULL;
     TRY(search != NULL ? equality_of(z, e, &locale) : NULL);
     return locale == NULL
                ? NULL
@@ -458,6 +497,10 @@ struct status *collate_node(struct analyzer *z, struct expr **io)
         return collation_for(z, collation, io);
     }
     if (collation == 0) {
+        return NULL;
+    }
+    if (collation == COLLATION_CONFLICT && z->q->has_declared_collations) {
+        (*io)->collation = type_collation(e->type);
         return NULL;
     }
     bool may_be_nondeterministic = collation == COLLATION_CONFLICT || type_is_user(oid_of(collation));

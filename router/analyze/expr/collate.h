@@ -18,6 +18,18 @@ struct status *collation_sorts_by(const struct plan_env *env, struct arena *a, t
                                   uint32_t collation, const char **out) STATUS_MUST_CHECK;
 /* The same value with that collation. */
 struct expr *collate_as(struct analyzer *z, struct expr *e, uint32_t collation);
+/* The collation of a domain, and that of a field of a composite type; 0: that of the type. */
+uint32_t collation_of_domain(const struct catalog *c, type_oid domain);
+uint32_t collation_of_field(const struct catalog *c, const Sherd__V1__TypeDesc *t, size_t ordinal);
+/* Gives a field, or the value of a domain, the collation that it was declared with; 0 changes nothing.
+ * Releases up to 0.6.0 ignored these collations, which has two consequences:
+ * - Index and partition keys go on ignoring them, because their stored values must not change.
+ * - A statement that has one is not refused for a search under a nondeterministic collation, or for
+ *   two collations in conflict. Those operations use the default collation. */
+struct expr *collate_declared(struct analyzer *z, struct expr *e, uint32_t collation);
+/* Gives the value of a routine's parameter or variable its collation; 0: that of the type. That may
+ * come from a field, so the second rule above applies too. */
+struct expr *collate_variable(struct analyzer *z, struct expr *e, uint32_t collation);
 struct status *collate_clause(struct analyzer *z, struct scope *sc, const PgQuery__CollateClause *c,
                               struct expr **out) STATUS_MUST_CHECK;
 /* Gives a new node the collation of its arguments, and replaces it where that changes its result. */

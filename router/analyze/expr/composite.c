@@ -1,6 +1,7 @@
 /* Values of composite types: made of rows, taken apart, and with another field. */
 #include "analyze/analyze.h"
 #include "catalog/inherit.h"
+#include "collate.h"
 #include "record.h"
 #include "analyze/parse/trace.h"
 #include "analyze/view.h"
@@ -34,7 +35,8 @@ static struct expr *row_call(struct analyzer *z, const struct expr *at_expr, uin
 static struct expr *field_of(struct analyzer *z, struct expr *row, const Sherd__V1__TypeDesc *t,
                              size_t i)
 {
-    return row_field(z, row, (int)i, t->fields[i]->type, t->fields[i]->typmod);
+    struct expr *e = row_field(z, row, (int)i, t->fields[i]->type, t->fields[i]->typmod);
+    return collate_declared(z, e, collation_of_field(z->env->catalog, t, i));
 }
 
 bool composite_fields(struct analyzer *z, struct expr *e, struct target_list *out)

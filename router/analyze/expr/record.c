@@ -10,6 +10,7 @@
 
 #include "analyze/routine/routines.h"
 #include "analyze/parse/trace.h"
+#include "collate.h"
 
 enum { ALL_NULL = 12900 };
 
@@ -17,6 +18,7 @@ struct record_shape {
     struct record_shape *next;
     int32_t number;
     struct target_list fields; /* of the first record that had it: their types count */
+    uint32_t *collations;      /* by field, if all of its records agree on it; else 0 */
 };
 
 struct record { /* ROW(...) */
@@ -35,18 +37,30 @@ static bool is_shape(const struct target_list *l, int n, struct expr **fields, c
     return is_same;
 }
 
+static uint32_t field_collation(const struct query *q, const struct expr *field)
+{
+    uint32_t collation = collation_of(q, field) & ~EXPR_COLLATE_EXPLICIT;
+    return collation != COLLATION_CONFLICT ? collation : 0;
+}
+
 static int32_t shape_number(struct analyzer *z, int n, struct expr **fields, const char **names)
 {
     struct record_shape *s = z->shapes;
     while (s != NULL && !is_shape(&s->fields, n, fields, names)) {
         s = s->next;
     }
-    if (s == NULL) {
+    bool is_new = s == NULL;
+    if (is_new) {
         s = ARENA_NEW(z->a, struct record_shape);
         *s = (struct record_shape){z->shapes,
                                    z->shapes != NULL ? z->shapes->number + 1 : 0,
-                                   {.n = n, .exprs = fields, .names = names}};
+                                   {.n = n, .exprs = fields, .names = names},
+                                   ARENA_ARRAY(z->a, uint32_t, n + 1)};
         z->shapes = s;
+    }
+    for (int i = 0; i < n; i++) {
+        uint32_t collation = field_collation(z->q, fields[i]);
+        s->collations[i] = is_new || s->collations[i] == collation ? collation : 0;
     }
     return s->number;
 }
@@ -176,6 +190,9 @@ bool record_fields(struct analyzer *z, struct expr *e, struct target_list *out)
     out->exprs = ARENA_ARRAY(z->a, struct expr *, out->n + 1);
     for (int i = 0; i < out->n; i++) {
         out->exprs[i] = row_field(z, e, i, s->fields.exprs[i]->type, s->fields.exprs[i]->typmod);
+        if (!is_made_here(e)) {
+            out->exprs[i] = collate_declared(z, out->exprs[i], s->collations[i]);
+        }
     }
     return true;
 }

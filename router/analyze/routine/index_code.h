@@ -46,6 +46,8 @@ struct slice routine_behavior(struct arena *a, const Sherd__V1__RoutineDesc *d);
 /* The table that has this stored text of t as a key. NULL if there is none, or no routine at all. */
 const Sherd__V1__TableDesc *key_table(const struct catalog *c, const Sherd__V1__TableDesc *t,
                                       const char *sql);
+/* Whether this stored text of t is a key or a partition's condition, with or without routines. */
+bool text_is_key(const struct catalog *c, const Sherd__V1__TableDesc *t, const char *sql);
 /* Whether it calls a routine that would run in the session, with the privileges of its user. */
 bool expr_calls_unsealed(const struct expr *e);
 /* Seals the calls in an expression that was analyzed without inlining. */

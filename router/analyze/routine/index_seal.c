@@ -29,12 +29,14 @@ static const Sherd__V1__TableDesc *partitioned_by(const struct catalog *c,
 
 /* The condition of a partition is made of the keys of the tables above it. */
 static const Sherd__V1__TableDesc *bounded_by(const struct catalog *c,
-                                              const Sherd__V1__TableDesc *t, const char *sql)
+                                              const Sherd__V1__TableDesc *t, const char *sql,
+                                              bool needs_routine)
 {
     while ((t = catalog_table_by_id(c, t->parent_id)) != NULL) {
         for (size_t i = 0; t->partition_key != NULL && i < t->partition_key->n_columns; i++) {
             const char *key = t->partition_key->columns[i]->sql;
-            if (text_calls_routine(key) && strstr(sql, key) != NULL) {
+            if ((needs_routine ? text_calls_routine(key) : key[0] != '\0') &&
+                strstr(sql, key) != NULL) {
                 return t;
             }
         }
@@ -42,12 +44,9 @@ static const Sherd__V1__TableDesc *bounded_by(const struct catalog *c,
     return NULL;
 }
 
-const Sherd__V1__TableDesc *key_table(const struct catalog *c, const Sherd__V1__TableDesc *t,
-                                      const char *sql)
+static const Sherd__V1__TableDesc *key_holder(const struct catalog *c,
+                                              const Sherd__V1__TableDesc *t, const char *sql)
 {
-    if (c == NULL || catalog_routines_stamp(c) == 0) {
-        return NULL;
-    }
     bool is_own = false;
     for (size_t i = 0; i < t->n_columns; i++) {
         is_own |= t->columns[i]->is_virtual && strcmp(t->columns[i]->generated_sql, sql) == 0;
@@ -56,7 +55,28 @@ const Sherd__V1__TableDesc *key_table(const struct catalog *c, const Sherd__V1__
         is_own |= strcmp(t->indexes[i]->where_sql, sql) == 0;
     }
     const Sherd__V1__TableDesc *holder = is_own ? t : partitioned_by(c, t, sql);
-    return holder != NULL ? holder : bounded_by(c, t, sql);
+    return holder != NULL ? holder : bounded_by(c, t, sql, true);
+}
+
+const Sherd__V1__TableDesc *key_table(const struct catalog *c, const Sherd__V1__TableDesc *t,
+                                      const char *sql)
+{
+    return c != NULL && catalog_routines_stamp(c) != 0 ? key_holder(c, t, sql) : NULL;
+}
+
+bool text_is_key(const struct catalog *c, const Sherd__V1__TableDesc *t, const char *sql)
+{
+    if (c == NULL || key_holder(c, t, sql) != NULL) {
+        return c != NULL;
+    }
+    bool is_bound = bounded_by(c, t, sql, false) != NULL;
+    for (size_t i = 0; is_bound && i < t->n_constraints; i++) {
+        is_bound = strcmp(t->constraints[i]->check_sql, sql) != 0;
+    }
+    for (size_t i = 0; is_bound && i < t->n_columns; i++) {
+        is_bound = strcmp(t->columns[i]->generated_sql, sql) != 0;
+    }
+    return is_bound;
 }
 
 struct status *index_code_verify(const struct plan_env *env, const Sherd__V1__TableDesc *t)

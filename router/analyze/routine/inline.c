@@ -1,9 +1,12 @@
 /* See inline.h. This file decides whether a call is inlined, and inlines the language SQL. */
 #include "inline.h"
 
+#include "analyze/expr/collate.h"
 #include "analyze/expr/record.h"
 #include "analyze/rights.h"
+#include "catalog/definition.h"
 #include "catalog/routine_uses.h"
+#include "catalog/search_objects.h"
 #include "routines.h"
 #include "sql_body.h"
 
@@ -57,6 +60,36 @@ struct expr *inline_value(struct analyzer *z, struct expr *value)
     return copy;
 }
 
+static void set_domain(struct analyzer *z, struct expr *e, type_oid domain)
+{
+    if (query_domain(z->q, e) != domain) {
+        e->domain = domain != 0 ? domain : e->type;
+    }
+}
+
+struct expr *inline_variable(struct analyzer *z, struct expr *value, type_oid domain,
+                             uint32_t collation)
+{
+    struct expr *e = collate_variable(z, inline_value(z, value), collation);
+    set_domain(z, e, domain);
+    return e;
+}
+
+struct expr *inline_result(struct analyzer *z, const struct expr *body,
+                           const struct type_field *type, uint32_t collation, bool hides)
+{
+    struct expr *e = ARENA_NEW(z->a, struct expr);
+    *e = *body;
+    bool has_other_typmod = e->type != TYPE_RECORD && e->typmod >= 0 && e->typmod != type->typmod;
+    if (hides || has_other_typmod || collation_of(z->q, e) != collation ||
+        (e->kind == EXPR_COLUMN && query_domain(z->q, e) != type->domain)) {
+        e = collate_as(z, e, collation);
+        e->typmod = has_other_typmod ? type->typmod : e->typmod;
+    }
+    set_domain(z, e, type->domain);
+    return e;
+}
+
 /* ---- analyzing a body ---- */
 
 struct outside {
@@ -99,13 +132,9 @@ static struct status *unless_of_body(struct status *st)
     return NULL;
 }
 
-struct status *inline_expr(struct analyzer *z, const PgQuery__Node *node,
-                           const struct plan_variables *variables, struct expr **out)
+static struct status *analyze_body_expr(struct analyzer *z, const PgQuery__Node *node,
+                                        const struct plan_variables *variables, struct expr **out)
 {
-    struct inlining *outer = z->inlining;
-    if (outer == NULL) {
-        z->inlining = ARENA_NEW(z->a, struct inlining);
-    }
     struct scope *sc = scope_new(z, NULL);
     sc->place = sc->srf_place = "an inlined function";
     sc->refuses_sublinks = true;
@@ -115,8 +144,69 @@ struct status *inline_expr(struct analyzer *z, const PgQuery__Node *node,
     if (st != NULL || z->inlining->gives_up) {
         *out = NULL;
     }
-    z->inlining = outer;
     return unless_of_body(st);
+}
+
+/* The session looks these up, by its own search path. Analysis looks up relations itself. */
+static bool names_object_by_path(struct analyzer *z, type_oid type)
+{
+    if (type == TYPE_REGCONFIG || type == TYPE_REGDICTIONARY) {
+        return search_objects_of(z->env->catalog, z->env->database_id, z->a).n > 0;
+    }
+    return type != TYPE_REGCLASS && type_names_object(type);
+}
+
+/* Sets *io to NULL unless the expression is the same under every search path. It is, if it is the same
+ * under an empty one and none of its names is that of a user's routine in any schema. */
+static struct status *need_fixed_names(const struct analyzer *around, const PgQuery__Node *node,
+                                       const struct plan_variables *variables, struct expr **io)
+{
+    struct literals found = {.a = around->a};
+    struct plan_env env = *around->env;
+    struct inlining uses = {0};
+    struct analyzer z = *around;
+    struct expr *without_path = NULL;
+    env.search_path_count = 0;
+    env.temp_schema = 0;
+    env.literals = &found;
+    env.routines = routine_uses_create(&env, z.a);
+    z.env = &env;
+    z.inlining = &uses;
+    z.view_depth = 0;
+    TRY(analyze_body_expr(&z, node, variables, &without_path));
+    bool is_fixed =
+        without_path != NULL && !env.routines->has_routines && expr_equal(without_path, *io);
+    for (int i = 0; is_fixed && i < found.n; i++) {
+        is_fixed = !names_object_by_path(&z, found.v[i].type);
+    }
+    *io = is_fixed ? *io : NULL;
+    return NULL;
+}
+
+/* A body in another language than SQL looks its names up when it runs, and by then the statement may
+ * have changed the search path. PostgreSQL too binds an inlined SQL body when it plans. */
+static bool binds_names_late(const struct routine *r)
+{
+    return r == NULL ||
+           (r->desc->language != LANGUAGE_SQL && routine_volatility(r->desc) != FUNC_IMMUTABLE);
+}
+
+struct status *inline_expr(struct analyzer *z, const PgQuery__Node *node,
+                           const struct plan_variables *variables, struct expr **out)
+{
+    struct inlining *outer = z->inlining;
+    if (outer == NULL) {
+        z->inlining = ARENA_NEW(z->a, struct inlining);
+    }
+    struct status *st = analyze_body_expr(z, node, variables, out);
+    if (st == NULL && *out != NULL && binds_names_late(z->inlining->routine)) {
+        st = need_fixed_names(z, node, variables, out);
+    }
+    if (*out != NULL && z->env->routines != NULL && binds_names_late(z->inlining->routine)) {
+        z->env->routines->has_inlined_reads |= expr_is_stable(*out) || expr_is_volatile(*out);
+    }
+    z->inlining = outer;
+    return st;
 }
 
 /* The body's only statement, if that is a SELECT; else NULL. */
@@ -238,17 +328,21 @@ static bool is_strict_in(const struct inlining *in, const struct expr *e, const 
     return false;
 }
 
-/* Makes the result NULL if an argument is. */
+/* Makes the result NULL if an argument is. A SQL body that gives NULL by itself needs no test. As in
+ * PostgreSQL, the rest of it is then computed too, which no other language does. */
 static struct expr *make_strict(struct analyzer *z, struct inlining *in, struct expr *const *args,
                                 struct expr *body)
 {
     struct expr *all_there = NULL;
+    bool is_sql = in->routine->desc->language == LANGUAGE_SQL;
     for (int i = 0; i < in->routine->ninputs; i++) {
         bool is_constant = args[i]->kind == EXPR_CONST;
         if (is_constant && args[i]->value.is_null) {
             return expr_null(z->a, body->type, body->typmod);
         }
-        if (!is_constant && !is_strict_in(in, body, args[i])) {
+        if (!is_constant && (!is_sql || !is_strict_in(in, body, args[i]))) {
+            /* The test ends at the first NULL, and a call computes all arguments. */
+            in->gives_up |= !is_sql && all_there != NULL && !expr_is_leakproof(args[i]);
             struct expr *arg = inline_value(z, args[i]);
             struct expr *test = expr_bool(z->a, EXPR_IS_NULL, 1, &arg);
             test->negate = true;
@@ -275,6 +369,11 @@ static bool may_inline(const struct analyzer *z, const struct routine *r)
         d->kind != SHERD__V1__ROUTINE_KIND__ROUTINE_FUNCTION || r->result.type == TYPE_VOID) {
         return false;
     }
+    /* A body needs EXECUTE only for the calls that it reaches. */
+    if (z->inlining != NULL && env->role != 0 &&
+        status_consume(acl_need_on(actor_in(env, env->role), ACL_FUNCTION, d->id, RIGHT_EXECUTE))) {
+        return false;
+    }
     for (struct inlining *in = z->inlining; in != NULL; in = in->outer) {
         if (++depth > INLINED_DEPTH_MAX || ++in->nested_calls > INLINED_CALLS_MAX ||
             (in->routine != NULL && in->routine->desc->id == d->id)) {
@@ -289,6 +388,18 @@ static bool has_volatile_argument(const struct routine *r, struct expr *const *a
 {
     for (int i = 0; i < r->ninputs; i++) {
         if (expr_is_volatile(args[i])) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A sub-select or a call of a routine may have effects, so it must not vanish with its parameter. */
+static bool drops_effects(const struct inlining *in, struct expr *const *args)
+{
+    for (int i = 0; i < in->routine->ninputs; i++) {
+        if (count_uses(in, args[i]) == 0 &&
+            (expr_has_kind(args[i], EXPR_SUBPLAN) || expr_calls_routine(args[i]))) {
             return true;
         }
     }
@@ -316,6 +427,9 @@ struct status *inline_routine(struct analyzer *z, const struct routine *r, struc
     }
     if (st == NULL && body != NULL) {
         in.gives_up |= own_volatility(&in, args, body) > routine_volatility(d);
+        in.gives_up |= drops_effects(&in, args);
+        /* Each of its fields that is used would compute the whole row again. */
+        in.gives_up |= type_is_row(body->type) && expr_is_volatile(body);
         body = d->is_strict ? make_strict(z, &in, args, body) : body;
         *out = in.gives_up || expr_weight(body) > INLINED_WEIGHT_MAX ? NULL : body;
     }
@@ -352,9 +466,26 @@ static bool has_fixed_arguments(const struct expr *call)
     return true;
 }
 
-static struct status *analyze_body_query(struct analyzer *z, const struct routine *r,
+/* The columns get the declared types, as those of a call have them. */
+static void declare_columns(struct analyzer *z, const struct expr *call, struct target_list *io)
+{
+    const struct routine *r = routine_of(call->func);
+    struct target_list declared = {0};
+    if (r->columns == NULL) {
+        io->exprs[0] = inline_result(z, io->exprs[0], &r->result, collation_of(z->q, call), false);
+    } else if (record_fields(z, expr_null(z->a, call->type, call->typmod), &declared)) {
+        for (int i = 0; i < io->n && i < declared.n; i++) {
+            const struct expr *field = declared.exprs[i];
+            struct type_field type = {.typmod = field->typmod, .domain = query_domain(z->q, field)};
+            io->exprs[i] = inline_result(z, io->exprs[i], &type, collation_of(z->q, field), false);
+        }
+    }
+}
+
+static struct status *analyze_body_query(struct analyzer *z, const struct expr *call,
                                          const PgQuery__SelectStmt *s, struct block *out)
 {
+    const struct routine *r = routine_of(call->func);
     struct block b;
     bool is_fields = false;
     TRY(analyze_select(z, NULL, s, &b, NULL));
@@ -367,6 +498,7 @@ static struct status *analyze_body_query(struct analyzer *z, const struct routin
         }
         TRY(sql_result_cast(z, r, &columns, &is_fields));
     }
+    declare_columns(z, call, &columns);
     struct rel *project = rel_widen(z->q, b.rel, columns.n);
     *out = (struct block){project, columns.n, ARENA_ARRAY(z->a, int, columns.n + 1), columns.names};
     for (int i = 0; i < columns.n; i++) {
@@ -393,7 +525,7 @@ struct status *inline_query(struct analyzer *z, const struct expr *call, struct 
     struct inlining in = {.outer = z->inlining, .routine = r};
     struct outside outside = body_enter(z, variables);
     z->inlining = &in;
-    struct status *st = analyze_body_query(z, r, s, out);
+    struct status *st = analyze_body_query(z, call, s, out);
     z->inlining = in.outer;
     body_leave(z, outside);
     if (st != NULL) {

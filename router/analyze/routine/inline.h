@@ -13,7 +13,8 @@
 
 /* Analyzes one expression of a body. It sees no column of the calling statement. `variables` answers
  * for its parameters and variables, with inline_value(). *out is NULL, without an error, if the
- * expression has a sub-select, an aggregate, a set-returning call or a mistake. */
+ * expression has a sub-select, an aggregate, a set-returning call or a mistake, or if a change of
+ * the search path during the statement could change it. */
 struct status *inline_expr(struct analyzer *z, const PgQuery__Node *node,
                            const struct plan_variables *variables,
                            struct expr **out) STATUS_MUST_CHECK;
@@ -21,5 +22,8 @@ struct status *inline_expr(struct analyzer *z, const PgQuery__Node *node,
 /* One use of an argument or of a variable's value. A second use of a value that is volatile or costly
  * makes inline_expr() give up. */
 struct expr *inline_value(struct analyzer *z, struct expr *value);
+/* The same, with the domain and collation of the parameter or variable that holds it; 0: none. */
+struct expr *inline_variable(struct analyzer *z, struct expr *value, type_oid domain,
+                             uint32_t collation);
 
 #endif

@@ -3,6 +3,7 @@
 
 #include "inline.h"
 
+#include "analyze/expr/collate.h"
 #include "catalog/partition.h"
 #include "catalog/routine_uses.h"
 #include "catalog/triggers.h"
@@ -42,9 +43,12 @@ struct expr *inlined_read(struct analyzer *z, const struct inlined_rows *rows, b
     }
     struct expr *value = is_new ? rows->assigned[c->ordinal] : NULL;
     if (value == NULL) {
-        return query_column(z->q, rows->dml->old_vars[c->ordinal]);
+        value = query_column(z->q, rows->dml->old_vars[c->ordinal]);
+        return collate_variable(z, value, c->collation);
     }
-    return is_movable(value) && !expr_is_volatile(value) ? inline_value(z, value) : NULL;
+    return is_movable(value) && !expr_is_volatile(value)
+               ? inline_variable(z, value, c->domain, c->collation)
+               : NULL;
 }
 
 /* A value that is replaced is no longer computed, so it must not be one that could fail. */

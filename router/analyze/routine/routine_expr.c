@@ -48,7 +48,11 @@ static struct status *cast_argument(struct analyzer *z, const struct type_field 
     bool is_checked = param->domain == 0 || query_domain(z->q, *io) == param->domain;
     param_takes_domain(z, *io, param->domain);
     TRY(coerce(z, *io, param->type, is_checked ? -1 : param->typmod, CAST_IMPLICIT, io));
-    return is_checked ? NULL : domain_coerce(z, *io, param->domain, io);
+    if (!is_checked) {
+        TRY(domain_coerce(z, *io, param->domain, io));
+        *io = collate_declared(z, *io, collation_of_domain(z->env->catalog, param->domain));
+    }
+    return NULL;
 }
 
 /* The array type of a polymorphic VARIADIC parameter follows from all of the arguments. */
@@ -148,10 +152,27 @@ static int32_t record_typmod(struct analyzer *z, const struct routine *r)
     struct expr **fields = ARENA_ARRAY(z->a, struct expr *, r->ncolumns + 1);
     const char **names = ARENA_ARRAY(z->a, const char *, r->ncolumns + 1);
     for (int i = 0; i < r->ncolumns; i++) {
-        fields[i] = expr_null(z->a, r->columns[i].type, r->columns[i].typmod);
+        fields[i] = collate_declared(z, expr_null(z->a, r->columns[i].type, r->columns[i].typmod),
+                                     collation_of_domain(z->env->catalog, r->columns[i].domain));
         names[i] = r->columns[i].name;
     }
     return record_make(z, r->ncolumns, fields, names, -1)->typmod;
+}
+
+/* That of the arguments, or else that of the result's type. The body has no part in it. */
+static struct status *result_collation(struct analyzer *z, const struct routine *r,
+                                       struct expr *const *args, uint32_t *out)
+{
+    *out = 0;
+    for (int i = 0; i < r->ninputs && type_collation(r->result.type) != 0; i++) {
+        TRY(collation_merge(z, *out, collation_of(z->q, args[i]), out));
+    }
+    if (*out == 0) {
+        struct expr *value = expr_null(z->a, r->result.type, -1);
+        uint32_t of_domain = collation_of_domain(z->env->catalog, r->result.domain);
+        *out = collation_of(z->q, collate_declared(z, value, of_domain));
+    }
+    return NULL;
 }
 
 static struct status *plain_call(struct analyzer *z, const struct routine *r, struct expr **args,
@@ -166,7 +187,7 @@ static struct status *plain_call(struct analyzer *z, const struct routine *r, st
     (*out)->typmod = has_shape ? record_typmod(z, r) : r->result.typmod;
     (*out)->domain = r->result.domain;
     (*out)->location = location;
-    return collate_node(z, out);
+    return result_collation(z, r, args, &(*out)->collation);
 }
 
 struct status *routine_expr(struct analyzer *z, const struct routine *r, struct expr **args,
@@ -177,13 +198,12 @@ struct status *routine_expr(struct analyzer *z, const struct routine *r, struct 
     if (body == NULL) {
         return plain_call(z, r, args, location, out);
     }
-    *out = ARENA_NEW(z->a, struct expr);
-    **out = *body;
+    uint32_t collation = 0;
+    TRY(result_collation(z, r, args, &collation));
+    /* A call is no column, and neither are its fields: a view must not let anybody write them. */
+    bool hides = body->kind == EXPR_COLUMN || type_is_row(body->type);
+    *out = inline_result(z, body, &r->result, collation, hides);
     (*out)->location = location;
-    (*out)->domain = r->result.domain != 0 ? r->result.domain : body->domain;
-    if (r->result.domain == 0 && query_domain(z->q, body) != 0) {
-        (*out)->domain = body->type;
-    }
     return NULL;
 }
 

@@ -78,6 +78,10 @@ struct status *analyze_call(struct analyzer *z, const PgQuery__CallStmt *s) STAT
 /* Leaves *out NULL if the function has to be called. */
 struct status *inline_routine(struct analyzer *z, const struct routine *r, struct expr *const *args,
                               struct expr **out) STATUS_MUST_CHECK;
+/* The value of an inlined body with the type modifier, domain and collation that the call would have.
+ * With `hides`, its top node is never that of the body. */
+struct expr *inline_result(struct analyzer *z, const struct expr *body,
+                           const struct type_field *type, uint32_t collation, bool hides);
 /* The query of a set-returning SQL function, to stand in FROM in place of the call. It has one column
  * for each live field of the result. Leaves out->rel NULL if the function has to be called. */
 struct status *inline_query(struct analyzer *z, const struct expr *call,

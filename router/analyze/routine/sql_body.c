@@ -23,18 +23,16 @@ static struct status *input_value(const struct sql_variables *v, struct analyzer
 {
     const struct type_field *param = &v->routine->params[v->routine->inputs[input]];
     if (v->args != NULL) {
-        *out = inline_value(z, v->args[input]);
-    } else if (v->values != NULL) {
+        *out = inline_variable(z, v->args[input], param->domain, v->routine->collation);
+        return NULL;
+    }
+    if (v->values != NULL) {
         *out = expr_const(z->a, param->type, datum_copy(z->a, param->type, &v->values[input]));
         (*out)->location = location;
     } else {
         TRY(variable_param(z, input, param->type, location, out));
     }
-    uint32_t of_type = type_collation(param->type);
-    uint32_t collation = v->routine->collation != 0 ? v->routine->collation : of_type;
-    if (of_type != 0 && collation_of(z->q, *out) != collation) {
-        *out = collate_as(z, *out, collation);
-    }
+    *out = collate_variable(z, *out, v->routine->collation);
     if (param->domain != 0) {
         (*out)->domain = param->domain;
     }

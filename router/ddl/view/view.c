@@ -186,6 +186,25 @@ static struct status *view_columns(struct ddl *d, const PgQuery__ViewStmt *s, co
     return st;
 }
 
+/* Whether the query of the view gives that column's collation. Up to release 0.6.0, the descriptor
+ * did not get those of fields and of functions' results. */
+static bool derives_collation(struct ddl *d, const Sherd__V1__TableDesc *view,
+                              const Sherd__V1__ColumnDesc *column)
+{
+    struct query q = {.arena = d->a};
+    struct plan_env env = d->x->env;
+    struct analyzer z = {.q = &q, .a = d->a, .f = d->f, .env = &env, .params_fixed = true};
+    struct scope *sc = scope_new(&z, NULL);
+    PgQuery__RangeVar name = PG_QUERY__RANGE_VAR__INIT;
+    struct rel *rows = NULL;
+    name.relname = view->name;
+    env.is_definition = true;
+    env.role = 0;
+    return !status_consume(from_view(&z, sc, &name, view, &rows)) &&
+           (q.vars[sc->items[0]->vars[column->ordinal]].collation & ~EXPR_COLLATE_EXPLICIT) ==
+               column->collation;
+}
+
 /* CREATE OR REPLACE may only add columns at the end. The others keep their defaults. */
 static struct status *check_replacement(struct ddl *d, const Sherd__V1__TableDesc *old,
                                         const Sherd__V1__TableDesc *t)
@@ -209,7 +228,8 @@ static struct status *check_replacement(struct ddl *d, const Sherd__V1__TableDes
                               x->name, type_shown(d->a, d->x->env.io, x->type, x->typmod),
                               type_shown(d->a, d->x->env.io, y->type, y->typmod));
         }
-        if (x->collation != y->collation && old->n_sources > 0) { /* older views have not kept it */
+        /* Older views have not kept it. */
+        if (x->collation != y->collation && old->n_sources > 0 && !derives_collation(d, old, y)) {
             return status_sql(INVALID, "42P16", "cannot change collation of view column \"%s\"",
                               x->name);
         }

@@ -1,0 +1,28 @@
+/*
+ * A statement needs no EXECUTE privilege for the functions in a column of a view or sub-select that it
+ * does not read.
+ *
+ * The functions of each select list item are noted apart from the statement's. At the end they join
+ * those, unless the item is known to be unread: it is nothing but an output of a query in FROM, and
+ * only unread items name it.
+ */
+#ifndef ROUTER_ANALYZE_UNREAD_COLUMNS_H
+#define ROUTER_ANALYZE_UNREAD_COLUMNS_H
+
+#include "analyze.h"
+
+struct select_item;
+
+/* As analyze_targets(). *out_items has an entry for each of the targets, which is NULL where several
+ * come from one call. The array itself is NULL if the statement needs no privileges. */
+struct status *select_items_analyze(struct analyzer *z, struct scope *sc,
+                                    const PgQuery__SelectStmt *s, struct target_list *out,
+                                    struct select_item ***out_items) STATUS_MUST_CHECK;
+/* The item's own query uses it for nothing but `var`, which is one of the block's `outs`. */
+void select_item_is_output(struct select_item *item, int var, const int *outs);
+/* The outputs of the block are read only by their names, as those of an item of FROM are. */
+void select_items_in_from(struct analyzer *z, const struct block *b);
+/* Adds the functions of the items that may be read to z->env->routines->rights. */
+void select_items_need_rights(struct analyzer *z);
+
+#endif
