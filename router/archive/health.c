@@ -1,6 +1,8 @@
 /* See health.h. */
 #include "health.h"
 
+#include "verify_definitions.h"
+
 #include "base/log.h"
 #include "metadata/timestamps.h"
 
@@ -78,6 +80,9 @@ struct status *health_verify(struct fiber *f, struct router *r, const char *url,
     struct status *st = backups_verify_as(f, p, v);
     if (st == NULL && name != NULL) {
         st = find_last(f, r, p, name, v);
+    }
+    if (st == NULL && (!v->is_quick || v->reads_newest)) {
+        st = verify_definitions(f, r, p, v->is_quick);
     }
     bool has_verdict = st == NULL ? !v->is_quick || v->reads_newest : is_damage(st);
     if (name == NULL || !has_verdict) {

@@ -9,6 +9,7 @@
 #include "analyze/index_value.h"
 #include "catalog/catalog_names.h"
 #include "catalog/vector_index.h"
+#include "key_checks.h"
 #include "router_internal.h"
 
 struct index_rows {
@@ -37,11 +38,13 @@ struct status *index_rows_make(struct ddl *d, struct arena *a, const Sherd__V1__
     env.io = env.io != NULL ? env.io : &plain;
     x->router = d->router;
     x->t = t;
+    t = key_drop_privileges(d, a, t);
     x->values = ARENA_ARRAY(a, struct expr *, t->n_columns + 1);
     x->wheres = ARENA_ARRAY(a, struct expr *, t->n_indexes + 1);
     for (size_t i = 0; i < t->n_columns; i++) {
         if (index_has_expr(t, (uint32_t)i)) {
             TRY(analyze_index_value(d->f, &env, t, (uint32_t)i, a, &x->values[i]));
+            key_drop_checks(d, t, t->columns[i]->generated_sql, &x->values[i]);
             x->has_any = true;
         }
     }
@@ -49,6 +52,7 @@ struct status *index_rows_make(struct ddl *d, struct arena *a, const Sherd__V1__
         const char *where = t->indexes[i]->where_sql;
         if (where != NULL && where[0] != '\0') {
             TRY(analyze_table_expr(d->f, &env, t, where, a, &x->wheres[i]));
+            key_drop_checks(d, t, where, &x->wheres[i]);
             x->has_any = true;
         }
     }

@@ -1,0 +1,115 @@
+#!/usr/bin/python3
+"""What PostgreSQL cannot tell about stored code: test_stored_code.py [CASE...]"""
+import sys
+import tempfile
+
+import psycopg2
+
+from cluster import query
+from server import Failed, Server, expect, run_cases
+
+
+def expect_rows(conn, sql, rows):
+    got = query(conn, sql)
+    expect(got == rows, f"{sql}: {got}")
+
+
+def refused(conn, sql, sqlstate):
+    try:
+        query(conn, sql)
+    except psycopg2.Error as e:
+        return expect(e.pgcode == sqlstate, f"{sql}: {e.pgcode} {e}")
+    raise Failed(f"not refused: {sql}")
+
+
+def later_constraints(conn, folder):
+    """A domain in an index key gets constraints that need a session, or that the stored rows fail."""
+    query(conn, """
+        CREATE FUNCTION is_small(n int) RETURNS bool IMMUTABLE LANGUAGE plpgsql AS 'BEGIN PERFORM; RETURN n < 100; END';
+        CREATE FUNCTION twice(n int) RETURNS int IMMUTABLE LANGUAGE plpgsql AS 'BEGIN RETURN 2 * n; END';
+        CREATE DOMAIN called AS int; CREATE DOMAIN failed AS int; CREATE DOMAIN timed AS int;
+        CREATE TABLE keyed (id int PRIMARY KEY, n int); INSERT INTO keyed VALUES (1, 1), (2, -2), (3, NULL);
+        CREATE UNIQUE INDEX ON keyed ((n::called)); CREATE INDEX ON keyed ((n::failed), twice(id));
+        CREATE INDEX ON keyed (id) WHERE n::timed > 0;
+        CREATE DOMAIN inner_one AS int; CREATE TYPE boxed AS (n inner_one); CREATE INDEX ON keyed (id) WHERE n > ('(-5)'::boxed).n""")
+    query(conn, "ALTER DOMAIN inner_one ADD CHECK (VALUE > 0)")
+    query(conn, "ALTER DOMAIN called ADD CHECK (is_small(VALUE))")
+    query(conn, "ALTER DOMAIN failed ADD CHECK (VALUE > 0); ALTER DOMAIN failed SET NOT NULL")
+    query(conn, "ALTER DOMAIN timed ADD CHECK (current_setting('TimeZone') <> '')")
+    for sql in (f"BACKUP DATABASE sherd TO 'file://{folder}/b'", f"VERIFY ARCHIVE 'file://{folder}/b'",
+                f"RESTORE DATABASE sherd AS copied FROM 'file://{folder}/b'", f"RESTORE TABLE keyed AS back FROM 'file://{folder}/b'",
+                "REINDEX TABLE keyed", "REINDEX TABLE CONCURRENTLY keyed", "CREATE INDEX ON keyed (n)"):
+        query(conn, sql)
+    for table in ("keyed", "back"):
+        expect_rows(conn, f"SELECT count(*) FROM {table}", [(3,)])
+        refused(conn, f"INSERT INTO {table} VALUES (4, 1)", "23505")
+        refused(conn, f"INSERT INTO {table} VALUES (4, 100)", "23514")
+    refused(conn, "CREATE INDEX ON keyed (((id - 2)::failed))", "23514")
+
+
+def lost_privileges(conn, folder):
+    """The owner of a table can no longer call a function of its index."""
+    query(conn, """
+        CREATE ROLE keeper; CREATE SCHEMA tools; GRANT USAGE ON SCHEMA tools TO keeper;
+        CREATE FUNCTION tools.half(n int) RETURNS int IMMUTABLE LANGUAGE plpgsql AS 'BEGIN RETURN n / 2; END';
+        CREATE FUNCTION slot(n int) RETURNS int IMMUTABLE LANGUAGE plpgsql AS 'BEGIN RETURN tools.half(n); END';
+        CREATE TABLE kept (n int); ALTER TABLE kept OWNER TO keeper; INSERT INTO kept VALUES (4); CREATE UNIQUE INDEX ON kept (slot(n))""")
+    query(conn, "REVOKE USAGE ON SCHEMA tools FROM keeper")
+    query(conn, f"BACKUP DATABASE sherd TO 'file://{folder}/p'")
+    query(conn, f"RESTORE TABLE kept AS returned FROM 'file://{folder}/p'")
+    refused(conn, "REINDEX TABLE returned", "42501")
+    query(conn, "GRANT USAGE ON SCHEMA tools TO keeper")
+    refused(conn, "INSERT INTO returned VALUES (5)", "23505")
+
+
+def verified_definitions(conn, folder):
+    """VERIFY reports a definition that a restore could not load: a name inside a composite value needs a session."""
+    query(conn, "CREATE TYPE named AS (r regclass); CREATE TABLE refers (id int, n named)")
+    query(conn, "CREATE INDEX ON refers (id) WHERE n = '(refers)'::named")
+    query(conn, f"BACKUP DATABASE sherd TO 'file://{folder}/v'")
+    refused(conn, f"VERIFY ARCHIVE 'file://{folder}/v'", "55000")
+    query(conn, "DROP TABLE refers")
+
+
+def field_collations(conn, _):
+    """Statements that PostgreSQL refuses go on working, and the keys of indexes do not change."""
+    query(conn, """
+        CREATE COLLATION anycase (provider = icu, locale = 'und-u-ks-level2', deterministic = false);
+        CREATE TABLE person (mail text COLLATE anycase, city text COLLATE "tr-x-icu", street text COLLATE "de-x-icu");
+        CREATE FUNCTION has_at(s text) RETURNS bool LANGUAGE plpgsql AS $$BEGIN PERFORM; RETURN s ~ '@'; END$$;
+        CREATE FUNCTION vet() RETURNS trigger LANGUAGE plpgsql AS $$BEGIN
+            ASSERT NEW.mail LIKE '%@%' AND has_at(NEW.mail) AND NEW.city < NEW.street;
+            RETURN NEW;
+        END$$;
+        CREATE TRIGGER vet BEFORE INSERT ON person FOR EACH ROW EXECUTE FUNCTION vet();
+        CREATE FUNCTION people() RETURNS SETOF person STABLE LANGUAGE sql AS 'SELECT * FROM person';
+        CREATE FUNCTION city_key(p person) RETURNS text IMMUTABLE LANGUAGE plpgsql AS 'BEGIN RETURN lower(p.city); END';
+        INSERT INTO person VALUES ('a@b', 'I', 'z')""")
+    expect_rows(conn, "SELECT split_part(mail, '@', 1) FROM people() WHERE mail LIKE 'a%'", [("a",)])
+    for number, key in enumerate(("lower((p).city)", "city_key(p)")):
+        query(conn, f"CREATE TABLE held{number} (p person); CREATE UNIQUE INDEX ON held{number} ({key})")
+        query(conn, f"INSERT INTO held{number} VALUES ('(,I,)')")
+        refused(conn, f"INSERT INTO held{number} VALUES ('(,i,)')", "23505")
+    query(conn, "CREATE FUNCTION is_z(p person) RETURNS bool LANGUAGE plpgsql AS $$BEGIN PERFORM; RETURN p.street = 'Z'; END$$")
+    expect_rows(conn, "SELECT is_z(p) FROM person p", [(False,)])
+    query(conn, "DROP TABLE held0, held1; ALTER TABLE person ALTER street TYPE text COLLATE anycase")
+    expect_rows(conn, "SELECT is_z(p) FROM person p", [(True,)])
+
+
+def unused_arguments(conn, _):
+    """A sub-select is computed whether or not the body of an inlined function uses it."""
+    query(conn, "CREATE SEQUENCE calls; CREATE FUNCTION ignores(n bigint) RETURNS int LANGUAGE sql AS 'SELECT 1'")
+    query(conn, "SELECT ignores((SELECT nextval('calls')))")
+    expect_rows(conn, "SELECT nextval('calls')", [(2,)])
+
+
+def main():
+    with tempfile.TemporaryDirectory(prefix="sherd-test-") as folder, Server(values={"backup.directories": f"[{folder}]"}) as server:
+        conn = server.start().connect()
+        return run_cases([(case.__name__, lambda case=case: case(conn, folder))
+                          for case in (later_constraints, lost_privileges, verified_definitions, field_collations, unused_arguments)
+                          if case.__name__ in sys.argv or len(sys.argv) == 1])
+
+
+if __name__ == "__main__":
+    sys.exit(main())
