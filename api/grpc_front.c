@@ -254,11 +254,6 @@ uint16_t grpc_front_port(const struct grpc_front *g)
     return g->port;
 }
 
-struct grpc_hub *grpc_front_hub(struct grpc_front *g)
-{
-    return g->hub;
-}
-
 static struct method *method_add(struct grpc_front *g, enum method_kind kind, const char *name,
                                  void *ctx)
 {
@@ -607,11 +602,6 @@ struct status *grpc_stream_append(struct fiber *f, struct grpc_stream *s,
 }
 
 /* ---- receiving ---- */
-
-struct grpc_front *grpc_stream_front(struct grpc_stream *s)
-{
-    return s->front;
-}
 
 static void receive_done(struct grpc_tag *t, bool ok)
 {

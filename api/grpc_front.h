@@ -17,8 +17,6 @@ void grpc_front_bidi(struct grpc_front *g, const char *full_method, grpc_bidi_ha
 struct status *grpc_stream_receive(struct fiber *f, struct grpc_stream *s,
                                    const ProtobufCMessageDescriptor *d, struct arena *arena,
                                    void **out_message) STATUS_MUST_CHECK;
-/* The front of a stream: what it serves. */
-struct grpc_front *grpc_stream_front(struct grpc_stream *s);
 
 /* A method whose calls are handed over as they come: accept() owns the call and reports its end,
  * with all operations complete and the call unreferenced, by grpc_front_raw_done(). accept NULL:
@@ -28,7 +26,6 @@ typedef void (*grpc_accept_fn)(void *ctx, grpc_call *call);
 void grpc_front_raw(struct grpc_front *g, const char *full_method, grpc_accept_fn accept,
                     void (*gone)(void *ctx), void *ctx);
 void grpc_front_raw_done(struct grpc_front *g);
-struct grpc_hub *grpc_front_hub(struct grpc_front *g);
 
 /* Names of what is served, "sherd.v1.Sql", each once: i-th, NULL past the end. */
 const char *grpc_front_service(const struct grpc_front *g, size_t i);

@@ -601,11 +601,6 @@ grpc_completion_queue *grpc_hub_queue(struct grpc_hub *h)
     return h->queue;
 }
 
-struct loop *grpc_hub_loop(struct grpc_hub *h)
-{
-    return h->loop;
-}
-
 void grpc_hub_secure(struct grpc_hub *h, struct tls *tls)
 {
     h->tls = tls;

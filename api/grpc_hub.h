@@ -57,7 +57,6 @@ void grpc_hub_put(struct grpc_hub *h);
 /* A guest has got its first stream, or has lost its last one. Without streams it costs nothing. */
 void grpc_hub_set_active(struct grpc_hub *guest, bool is_active);
 grpc_completion_queue *grpc_hub_queue(struct grpc_hub *h);
-struct loop *grpc_hub_loop(struct grpc_hub *h);
 
 /* grpc_init() with quiet logging; paired with grpc_shutdown(). From any thread. */
 void grpc_library_ref(void);

@@ -14,7 +14,6 @@
 #include "grpc_hub.h"
 #include "rpc_wire.h"
 
-#include <pthread.h>
 #include <string.h>
 
 #define CONNECT_TIMEOUT_MS 10000
@@ -26,7 +25,6 @@ struct grpc_sync {
     bool has_tls;
     char *authorization; /* the metadata's value, or NULL */
     struct grpc_sync_stream *running;
-    pthread_mutex_t lock; /* guards `running` against grpc_sync_cancel() of another thread */
 };
 
 struct grpc_sync_stream {
@@ -51,7 +49,6 @@ struct grpc_sync *grpc_sync_create(const char *host, uint16_t port, const struct
     c->channel = grpc_channel_to(host, port, GRPC_CHANNEL_UNARY, pem);
     c->has_tls = pem->ca != NULL;
     c->queue = grpc_completion_queue_create_for_pluck(NULL);
-    pthread_mutex_init(&c->lock, NULL);
     return c;
 }
 
@@ -64,7 +61,6 @@ void grpc_sync_destroy(struct grpc_sync *c)
     grpc_channel_destroy(c->channel);
     grpc_completion_queue_shutdown(c->queue);
     grpc_completion_queue_destroy(c->queue);
-    pthread_mutex_destroy(&c->lock);
     mem_free(c->authorization);
     mem_free(c);
     grpc_library_unref();
@@ -183,9 +179,7 @@ struct grpc_sync_stream *grpc_sync_open(struct grpc_sync *c, const char *full_me
         grpc_slice_unref(authorization.value); /* the batch has its own reference */
     }
 
-    pthread_mutex_lock(&c->lock);
     c->running = s;
-    pthread_mutex_unlock(&c->lock);
     return s;
 }
 
@@ -255,24 +249,13 @@ void grpc_sync_close(struct grpc_sync_stream *s)
     }
     struct grpc_sync *c = s->client;
     ASSERT(c->running == s);
-    pthread_mutex_lock(&c->lock);
     c->running = s->outer;
-    pthread_mutex_unlock(&c->lock);
     grpc_call_unref(s->call);
     grpc_byte_buffer_destroy(s->request);
     grpc_metadata_array_destroy(&s->initial);
     grpc_metadata_array_destroy(&s->trailing);
     grpc_slice_unref(s->text);
     mem_free(s);
-}
-
-void grpc_sync_cancel(struct grpc_sync *c)
-{
-    pthread_mutex_lock(&c->lock);
-    if (c->running != NULL) {
-        (void)grpc_call_cancel(c->running->call, NULL);
-    }
-    pthread_mutex_unlock(&c->lock);
 }
 
 struct status *grpc_sync_unary(struct grpc_sync *c, const char *full_method, const void *request,

@@ -26,11 +26,6 @@ static void pb_free(void *data, void *p)
     (void)p;
 }
 
-ProtobufCAllocator rpc_arena_allocator(struct arena *a)
-{
-    return (ProtobufCAllocator){.alloc = pb_alloc, .free = pb_free, .allocator_data = a};
-}
-
 struct checked_arena {
     struct arena *arena;
     struct buf *room;

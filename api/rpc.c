@@ -90,11 +90,6 @@ const struct rpc_method_info rpc_methods[RPC_METHOD_MAX] = {
 #undef X
 };
 
-const char *rpc_method_name(unsigned method)
-{
-    return method < RPC_METHOD_MAX ? rpc_methods[method].name : NULL;
-}
-
 static void metrics_init(struct rpc_node *n)
 {
     n->m_calls_out = metric_counter("sherd_rpc_calls_total", "side=\"out\"",

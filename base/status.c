@@ -34,7 +34,6 @@ static const struct {
 STATIC_STATUS(status_not_leader, NOT_LEADER, "57P03", "this replica is not the leader");
 STATIC_STATUS(status_cancelled, CANCELLED, "57014", "canceling statement due to user request");
 STATIC_STATUS(status_timeout, TIMEOUT, "57014", "the deadline has passed");
-STATIC_STATUS(status_closed, UNAVAILABLE, "08006", "the connection is closed");
 
 __attribute__((format(printf, 1, 0))) static char *format(const char *fmt, va_list args)
 {

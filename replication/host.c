@@ -197,11 +197,6 @@ void host_fatal(struct group_host *h, struct status *st)
     h->on_fatal(h->on_fatal_ctx, st);
 }
 
-uint64_t group_host_last_sync_us(const struct group_host *h)
-{
-    return log_store_last_sync_us(h->log);
-}
-
 size_t group_host_list(struct group_host *h, uint64_t *out_ids, size_t max)
 {
     return directory_list(siblings_directory(h), h->home, out_ids, max);

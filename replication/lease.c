@@ -281,8 +281,3 @@ out:
     group_leave(g);
     return st;
 }
-
-void group_wake(struct group *g)
-{
-    quiesce_end(g);
-}

@@ -34,7 +34,6 @@ struct log_store {
     uint64_t writes;         /* as the batch, these two are the worker's while a job runs */
     struct buf news;
     uint64_t started_ns;
-    uint64_t last_sync_us;
     uint64_t warn_from_ns;
     struct metric *sync_seconds, *sync_us;
     struct metric *ops;
@@ -97,11 +96,6 @@ void log_store_destroy(struct log_store *ls)
     buf_deinit(&ls->scratch);
     buf_deinit(&ls->news);
     mem_free(ls);
-}
-
-uint64_t log_store_last_sync_us(const struct log_store *ls)
-{
-    return ls->last_sync_us;
 }
 
 void log_store_submit(struct log_store *ls, struct log_op *op)
@@ -413,13 +407,13 @@ static void measure_sync(struct log_store *ls)
 {
     enum { SLOW_MS = 500, WARN_EACH_MS = 10000 };
     uint64_t now = loop_clock_ns(ls->loop);
-    ls->last_sync_us = (now - ls->started_ns) / 1000;
-    metric_observe_us(ls->sync_seconds, ls->last_sync_us);
-    metric_observe_us(ls->sync_us, ls->last_sync_us);
-    if (ls->last_sync_us / 1000 >= SLOW_MS && now >= ls->warn_from_ns) {
+    uint64_t sync_us = (now - ls->started_ns) / 1000;
+    metric_observe_us(ls->sync_seconds, sync_us);
+    metric_observe_us(ls->sync_us, sync_us);
+    if (sync_us / 1000 >= SLOW_MS && now >= ls->warn_from_ns) {
         ls->warn_from_ns = now + ms_to_ns(WARN_EACH_MS);
         LOGW("raft", "slow disk: a synced write of the log took %llu ms",
-             (unsigned long long)(ls->last_sync_us / 1000));
+             (unsigned long long)(sync_us / 1000));
     }
 }
 

@@ -130,7 +130,6 @@ void log_store_set_hooks(struct log_store *ls, const struct log_store_hooks *hoo
 void log_store_set_stamp(struct log_store *ls, struct log_stamp *stamp);
 /* op must stay until done. */
 void log_store_submit(struct log_store *ls, struct log_op *op);
-uint64_t log_store_last_sync_us(const struct log_store *ls);
 /* Simulation: the write that is under way reaches the disk, and the node dies before it hears. */
 void log_store_write_through(struct log_store *ls);
 

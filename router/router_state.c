@@ -6,11 +6,6 @@ struct loop *router_loop(struct router *r)
     return r->loop;
 }
 
-struct rpc_node *router_rpc(struct router *r)
-{
-    return r->rpc;
-}
-
 struct meta_client *router_meta(struct router *r)
 {
     return r->meta;

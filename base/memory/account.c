@@ -34,11 +34,6 @@ void account_unref(struct account *a)
     }
 }
 
-void account_set_limit(struct account *a, size_t limit)
-{
-    a->limit = limit;
-}
-
 void account_survive_defects(void)
 {
     account_survives = true;

@@ -81,19 +81,6 @@ void timestamp_to_fields(int64_t ts, struct datetime_fields *f)
     f->usec = (int)(us % USECS_PER_SEC);
 }
 
-bool timestamp_from_fields(const struct datetime_fields *f, int64_t *out)
-{
-    __int128 date = date_from_ymd(f->year, f->month, f->day);
-    __int128 us = date * USECS_PER_DAY + (__int128)f->hour * USECS_PER_HOUR +
-                  (__int128)f->minute * USECS_PER_MINUTE + (__int128)f->second * USECS_PER_SEC +
-                  f->usec;
-    if (us < TIMESTAMP_MIN || us >= TIMESTAMP_END) {
-        return false;
-    }
-    *out = (int64_t)us;
-    return true;
-}
-
 /* ---- interval datums ---- */
 
 _Static_assert(sizeof(struct interval) == 16, "an interval is sixteen bytes");

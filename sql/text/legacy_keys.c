@@ -158,8 +158,3 @@ const struct func_def *legacy_keys_function(const struct func_def *f)
     }
     return f->scalar == fn_lower ? &of_lower : &of_upper;
 }
-
-bool func_gives_legacy_keys(const struct func_def *f)
-{
-    return f == &of_lower || f == &of_upper;
-}

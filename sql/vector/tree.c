@@ -303,8 +303,3 @@ struct status *vector_tree_decode(struct arena *a, const struct vector_space *s,
     *out = tree;
     return reader_finish(&r, "the centroids of a vector index");
 }
-
-int vector_tree_lists(const struct vector_tree *tree)
-{
-    return tree->lists.n;
-}

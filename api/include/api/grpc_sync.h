@@ -2,9 +2,8 @@
  * A blocking gRPC client for programs without a loop: the SDK and the command line. No thread of
  * ours: the calling thread waits in the library.
  *
- * Thread rule: a client and its stream belong to one thread at a time; grpc_sync_cancel() may come
- * from any, while the client exists. Do not fork after the first use (fork and exec is fine
- * before).
+ * Thread rule: a client and its stream belong to one thread at a time. Do not fork after the first use
+ * (fork and exec is fine before).
  *
  * Errors: the server's own come back whole. Of gRPC's own: UNAVAILABLE 08001 = never connected,
  * UNAVAILABLE 08006 = the connection was lost and the fate of what was sent is unknown; TIMEOUT,
@@ -47,8 +46,5 @@ struct status *grpc_sync_next(struct grpc_sync_stream *s, const ProtobufCMessage
                               struct arena *arena, void **out_message) STATUS_MUST_CHECK;
 /* Cancels what still runs; NULL is fine. */
 void grpc_sync_close(struct grpc_sync_stream *s);
-
-/* Ends the running call, if any, with CANCELLED. From any thread. */
-void grpc_sync_cancel(struct grpc_sync *c);
 
 #endif

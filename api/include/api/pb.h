@@ -18,10 +18,6 @@
 
 #include <protobuf-c/protobuf-c.h>
 
-/* The allocator behind pb_unpack(), for those who call protobuf-c themselves: it returns NULL when
- * the budget is used up, and its free does nothing. */
-ProtobufCAllocator rpc_arena_allocator(struct arena *a);
-
 /* *out_message is of the type that d describes. The bytes are copied, not kept. */
 struct status *pb_unpack(const ProtobufCMessageDescriptor *d, struct arena *a, struct slice bytes,
                          void **out_message) STATUS_MUST_CHECK;

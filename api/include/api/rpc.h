@@ -98,9 +98,6 @@ enum rpc_method {
         RPC_METHOD_MAX = 64
 };
 
-/* "META_TXN"; NULL for a number that is none. */
-const char *rpc_method_name(unsigned method);
-
 /* One message, without its envelope; a larger one is LIMIT 54000. */
 #define RPC_MESSAGE_MAX ((size_t)80 << 20)
 /* Calls to (and from) one node that are under way; one more is UNAVAILABLE. */

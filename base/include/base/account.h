@@ -50,7 +50,6 @@ struct account;
 struct account *account_create(struct account *parent, size_t limit);
 struct account *account_ref(struct account *a);
 void account_unref(struct account *a); /* NULL is fine */
-void account_set_limit(struct account *a, size_t limit);
 
 /* Before it has children. fn is called on the stack of the fiber that failed, and must not park: it
  * spawns a fiber that cleans up. text: file, line, what was violated. */

@@ -114,7 +114,7 @@ bool status_code_retry(enum status_code code);
 enum status_code status_code_from_grpc(int grpc);
 
 /* Common ones, free of cost to make and to free. */
-extern struct status status_not_leader, status_cancelled, status_timeout, status_closed;
+extern struct status status_not_leader, status_cancelled, status_timeout;
 
 #define TRY(expr)                                                                                  \
     do {                                                                                           \

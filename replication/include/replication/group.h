@@ -101,8 +101,6 @@ struct group_replica {
 
 /* Ids of the groups whose home is this host (homes.h), ascending; returns how many there are. */
 size_t group_host_list(struct group_host *h, uint64_t *out_ids, size_t max);
-/* The most recent error or slow event of the log writer, for status pages: microseconds. */
-uint64_t group_host_last_sync_us(const struct group_host *h);
 
 /* ---- state machine ---- */
 
@@ -232,8 +230,6 @@ struct status *group_remove(struct fiber *f, struct group *g,
 /* Drops the lease first. replica_id 0: the one that is furthest. */
 struct status *group_transfer(struct fiber *f, struct group *g,
                               uint64_t replica_id) STATUS_MUST_CHECK;
-/* Wakes a quiesced group. Called by group_propose and reads themselves. */
-void group_wake(struct group *g);
 /* While a group sleeps, its role, term, log and members do not change. */
 bool group_is_asleep(const struct group *g);
 

@@ -59,7 +59,6 @@ void grpc_sql_shutdown(struct fiber *f);
 
 /* For the parts of router/. */
 struct loop *router_loop(struct router *r);
-struct rpc_node *router_rpc(struct router *r);
 struct meta_client *router_meta(struct router *r);
 struct catalog_cache *router_catalog(struct router *r);
 const struct config *router_config(struct router *r);

@@ -47,8 +47,6 @@ struct datetime_fields {
 int64_t date_from_ymd(int year, int month, int day); /* days since 2000-01-01; not checked */
 void date_to_ymd(int64_t date, int *year, int *month, int *day);
 void timestamp_to_fields(int64_t ts, struct datetime_fields *f); /* finite ts */
-/* False when out of timestamp's range. Fields are not checked. */
-bool timestamp_from_fields(const struct datetime_fields *f, int64_t *out);
 bool date_is_valid_ymd(int year, int month, int day);
 
 /* ---- text ---- */

@@ -13,6 +13,5 @@
 /* If f is the Unicode lower() or upper(): a function from a text[] of its results to a text[] of the
  * keys to scan. That returns NULL if there are too many keys. For any other f: NULL. */
 const struct func_def *legacy_keys_function(const struct func_def *f);
-bool func_gives_legacy_keys(const struct func_def *f);
 
 #endif

@@ -71,7 +71,6 @@ struct status *vector_train(struct fiber *f, struct vector_sample *sample, int l
 struct vector_tree;
 struct status *vector_tree_decode(struct arena *a, const struct vector_space *s, struct slice bytes,
                                   const struct vector_tree **out) STATUS_MUST_CHECK;
-int vector_tree_lists(const struct vector_tree *tree);
 
 /* Returns the list of a comparable value, and appends its code and then the code's size as u16. */
 int vector_encode(const struct vector_tree *tree, const struct datum *value, struct buf *out);
