@@ -168,7 +168,8 @@ static inline void pl_set_found(struct pl_frame *fr, bool is_found)
 /* Whether the value is large and is the very bytes of a variable, which last during a CALL. */
 static inline bool pl_is_in_variable(const struct pl_frame *fr, const struct datum *d)
 {
-    for (int i = 0; !d->is_null && d->len >= ARRAY_PINNED_BYTES_MIN && i < fr->program->nslots; i++) {
+    for (int i = 0; !d->is_null && d->len >= ARRAY_PINNED_BYTES_MIN && i < fr->program->nslots;
+         i++) {
         const struct datum *v = &fr->slots[i].value;
         if (!v->is_null && v->p == d->p && v->len == d->len) {
             return true;

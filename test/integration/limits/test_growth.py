@@ -19,8 +19,7 @@ IS_LONG = "--long" in sys.argv
 ROUNDS = 100000 if IS_LONG else 120
 MB = 1 << 20
 MEMORY_SLACK = 32 * MB  # Caches, write buffers and the allocator's free lists fill up.
-ADDRESS_SLACK = 4096 * MB  # A fiber's stack takes at least 17 MB of address space.
-MAPPINGS_SLACK = 200
+STACKS_SLACK = 1000  # Commits of several shards are finalized some milliseconds later, each by a few fibers.
 CPU_SLACK_S = 0.1
 
 SCHEMA = """
@@ -87,7 +86,11 @@ class Node(Server):
 
     def mappings(self):
         with open(f"/proc/{self.process.pid}/maps") as f:
-            return sum(1 for _ in f)
+            return f.readlines()
+
+    def stack_bytes(self):
+        """The address space that a small stack takes."""
+        return 17 * MB * (4 if any("san.so" in line for line in self.mappings()) else 1)
 
     def cost_s(self, sql):
         before = self.cpu_s()
@@ -121,12 +124,12 @@ def repeated(node, way, statements, rounds):
         few = rounds // 5
         early = way(node, statements, few)
         limits = [("memory", lambda: node.status_bytes("RssAnon"), MEMORY_SLACK),
-                  ("address space", lambda: node.status_bytes("VmPeak"), ADDRESS_SLACK),
-                  ("mappings", node.mappings, MAPPINGS_SLACK)]
+                  ("address space", lambda: node.status_bytes("VmPeak"), STACKS_SLACK * node.stack_bytes()),
+                  ("mappings", lambda: len(node.mappings()), 2 * STACKS_SLACK)]
         before = [measure() for _, measure, _ in limits]
         late = way(node, statements, rounds)
-        with contextlib.suppress(Failed):  # Caches are swept, and pages returned, a little later. The check follows.
-            await_that(lambda: node.status_bytes("RssAnon") <= before[0] + MEMORY_SLACK, "memory is returned")
+        with contextlib.suppress(Failed):  # The Raft logs stay in memory until a checkpoint. The check follows.
+            await_that(lambda: node.status_bytes("RssAnon") <= before[0] + MEMORY_SLACK, "memory is returned", 120)
         growth = [measure() - was for (_, measure, _), was in zip(limits, before)]
         note = f"{early / few * 1e6:.0f} then {late / rounds * 1e6:.0f} us a round, {growth[0] / MB:+.1f} MB"
         for (what, _, slack), grown in zip(limits, growth):
@@ -200,7 +203,7 @@ def main():
         cases += [(f"{kind}, {way.__name__.replace('_', ' a ')}", repeated(node, way, statements, rounds))
                   for kinds, rounds in ((STATEMENTS, ROUNDS), (SCHEMA_CHANGES, ROUNDS // 10))
                   for kind, statements in kinds.items() for way in (by_client, by_procedure)]
-        cases += [("many reads, by a procedure", repeated(node, by_procedure, STATEMENTS["read"], 1000)),
+        cases += [("many reads, by a procedure", repeated(node, by_procedure, STATEMENTS["read"], 3000)),
                   ("exception blocks", lambda: exception_blocks_ignore_earlier_locks(node)),
                   ("an array as an argument", lambda: subscripts_ignore_the_length(node, "x := element(a, k)")),
                   ("an array in a CALL", lambda: subscripts_ignore_the_length(node, "CALL pick(a, k, x)")),
