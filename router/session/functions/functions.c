@@ -160,17 +160,24 @@ static struct status *nextval(struct session *s, const struct catalog *c,
     return NULL;
 }
 
-/* No second run takes setval() back. After a value has been drawn, a retry would draw another one,
- * which may leave a gap but must not be one that has been given out. */
-static void limit_retries(struct session *s, const Sherd__V1__SequenceDesc *d, int64_t value,
-                          bool is_called)
+/* No second run takes setval() back, so a nextval() before it gives another value in a retry. That may
+ * leave a gap, but the sequence must not be set back behind that value. */
+static struct status *limit_retries(struct session *s, const Sherd__V1__SequenceDesc *d,
+                                    int64_t value, bool is_called)
 {
     int64_t drawn = 0;
-    if (currval_is_recent(s, d->id) && currval_get(s, d->id, &drawn) &&
-        (value == drawn ? !is_called : (value < drawn) == (d->increment > 0))) {
-        again_forbid(s);
-    }
     replay_forget_drawn(s);
+    if (!currval_is_recent(s, d->id) || !currval_get(s, d->id, &drawn) ||
+        (value == drawn ? is_called : (value > drawn) == (d->increment > 0))) {
+        return NULL;
+    }
+    again_forbid(s);
+    for (const struct attempt *a = s->attempt; a != NULL; a = a->outer) {
+        if (a->tries > 0) {
+            return replay_differs();
+        }
+    }
+    return NULL;
 }
 
 static struct status *setval(struct session *s, const Sherd__V1__SequenceDesc *d,
@@ -187,7 +194,7 @@ static struct status *setval(struct session *s, const Sherd__V1__SequenceDesc *d
     r.set = true;
     r.value = v;
     r.called = nargs < 3 || args[2].i != 0;
-    limit_retries(s, d, v, r.called);
+    TRY(limit_retries(s, d, v, r.called));
     Sherd__V1__SequenceState *own = own_state(s, d->id);
     TRY(own == NULL ? await_unlocked(s, sequence_block_of(s->router, d->id)) : NULL);
     if (own != NULL) {

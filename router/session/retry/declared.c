@@ -203,7 +203,7 @@ static const struct function_rule function_rules[] = {
     {"pg_conf_load_time", VARIES}, {"pg_conversion_is_visible", READS},
     {"pg_current_wal_flush_lsn", VARIES}, {"pg_current_wal_insert_lsn", VARIES},
     {"pg_current_wal_lsn", VARIES}, {"pg_current_xact_id", RESTORED},
-    {"pg_current_xact_id_if_assigned", RESTORED}, {"pg_database_size", VARIES},
+    {"pg_current_xact_id_if_assigned", VARIES}, {"pg_database_size", VARIES},
     {"pg_describe_object", READS}, {"pg_event_trigger_table_rewrite_oid", READS},
     {"pg_event_trigger_table_rewrite_reason", READS}, {"pg_export_snapshot", NO_REPLAY},
     {"pg_filenode_relation", READS}, {"pg_function_is_visible", READS},
@@ -255,7 +255,7 @@ static const struct function_rule function_rules[] = {
     {"to_regoperator", READS}, {"to_regproc", READS}, {"to_regprocedure", READS},
     {"to_regrole", READS}, {"to_regtypemod", READS}, {"tsvector_update_trigger", READS},
     {"tsvector_update_trigger_column", READS}, {"txid_current", RESTORED},
-    {"txid_current_if_assigned", RESTORED}, {"txid_status", READS}, {"user", READS},
+    {"txid_current_if_assigned", VARIES}, {"txid_status", READS}, {"user", READS},
     {"version", READS},
 };
 /* clang-format on */

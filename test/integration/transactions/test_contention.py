@@ -228,7 +228,7 @@ def protected(c):
             cur.copy_expert("COPY (SELECT 1) TO STDOUT", io.StringIO())
 
     for table, make_unrepeatable in (("early", copy_out),
-                                     ("drawn", lambda: query(one, "UPDATE drawn SET v = random() RETURNING v"))):
+                                     ("drawn", lambda: query(one, "UPDATE drawn SET v = ascii(gen_random_uuid()::text) RETURNING v"))):
         query(one, f"CREATE TABLE {table} (id int PRIMARY KEY, v float)")
         query(one, f"BEGIN; INSERT INTO {table} VALUES (1), (9)")
         make_unrepeatable()

@@ -142,8 +142,13 @@ def sequences(c):
     check(query(conn, "SELECT id FROM s WHERE v < 3 ORDER BY id"), first, "the same values again")
     conn.commit()
     check(query(other, "SELECT count(*), count(DISTINCT id) FROM s"), [(3, 3)], "distinct")
-    # What was sent of a volatile function cannot come again.
-    query(conn, "SELECT random(), (SELECT count(v) FROM t)")
+    # random() gives the same again, but a UUID that was sent cannot come again.
+    drawn = query(conn, "INSERT INTO s (v) SELECT random() * 1e9 + (SELECT count(v) FROM t) RETURNING id, v")
+    query(other, "UPDATE t SET v = 0 WHERE id = 5")
+    query(conn, "UPDATE t SET v = v + 1 WHERE id = 5")
+    conn.commit()
+    check(query(other, f"SELECT id, v FROM s WHERE id = {drawn[0][0]}"), drawn, "the same random value")
+    query(conn, "SELECT gen_random_uuid(), (SELECT count(v) FROM t)")
     query(other, "UPDATE t SET v = 0 WHERE id = 5")
     expect(SERIALIZATION_FAILURE, lambda: query(conn, "UPDATE t SET v = v + 1 WHERE id = 5"))
     conn.rollback()
