@@ -204,26 +204,10 @@ const struct job_kind archive_job_kind = {.name = "archive",
 
 /* ---- wipes ---- */
 
-static bool see_first(void *ctx, struct slice key, struct slice value, uint64_t revision)
-{
-    (void)value;
-    (void)revision;
-    *(uint64_t *)ctx = get_u64(key.data + key.len - 8);
-    return false;
-}
-
-/* The number that the first key with the prefix ends in; 0: there is no key. */
-static uint64_t first_of(struct router *r, const char *prefix)
-{
-    uint64_t first = 0;
-    meta_scan(r->meta, slice_str(prefix), see_first, &first);
-    return first;
-}
-
 /* The first one, if it is due; the change deletes it. */
 static struct status *wipe_read(struct ddl *d, Sherd__V1__SchemaChange **out)
 {
-    uint64_t ts = first_of(d->router, KEY_WIPE);
+    uint64_t ts = first_key_id(d->router, KEY_WIPE);
     *out = NULL;
     if (ts == 0 || ts > archive_oldest_hold(d->router, UINT64_MAX)) {
         return NULL;
@@ -267,7 +251,7 @@ static struct status *run_wipes(struct fiber *f, struct active_job *job)
 /* One job wipes all that is due, in order. */
 static bool is_wipe_due(struct router *r, const struct job_info *job)
 {
-    return job->id == first_of(r, KEY_WIPE) && job->id <= archive_oldest_hold(r, UINT64_MAX) &&
+    return job->id == first_key_id(r, KEY_WIPE) && job->id <= archive_oldest_hold(r, UINT64_MAX) &&
            registry_count(r, JOB_WIPE) == 0;
 }
 
@@ -306,10 +290,10 @@ const struct job_kind wipe_job_kind = {.name = "wipe",
 static bool has_work(struct router *r)
 {
     if (!router_is_first(r)) {
-        return first_of(r, KEY_JOB) != 0;
+        return first_key_id(r, KEY_JOB) != 0;
     }
-    return first_of(r, KEY_DESC) != 0 || first_of(r, KEY_JOB) != 0 ||
-           first_of(r, META_PREFIX_GROW) != 0;
+    return first_key_id(r, KEY_DESC) != 0 || first_key_id(r, KEY_JOB) != 0 ||
+           first_key_id(r, META_PREFIX_GROW) != 0;
 }
 
 static bool see_wish(void *ctx, struct slice key, struct slice value, uint64_t revision)

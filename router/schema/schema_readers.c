@@ -11,59 +11,36 @@
  */
 #include "schema_txn_impl.h"
 
-#include "api/pb.h"
-#include "base/scoped.h"
+#include "change.h"
 #include "ranges.h"
 #include "router_internal.h"
 #include "table_users.h"
 
-static ProtobufCBinaryData as_bytes(struct slice s)
-{
-    return (ProtobufCBinaryData){s.len, (uint8_t *)(uintptr_t)s.data};
-}
-
 static struct status *put_marks(struct fiber *f, struct schema_txn *s, uint64_t job,
                                 uint64_t *out_revision)
 {
-    Sherd__V1__MetaTxnRequest q = SHERD__V1__META_TXN_REQUEST__INIT;
-    q.compares = ARENA_ARRAY(s->arena, Sherd__V1__MetaCompare *, s->nlocks);
-    q.puts = ARENA_ARRAY(s->arena, Sherd__V1__MetaPut *, s->nlocks);
+    struct change c;
+    change_init(&c, s->arena);
     struct catalog *now = catalog_current(router_catalog(s->router));
-    bool is_done = false;
     for (int i = 0; i < s->nlocks; i++) {
         const struct schema_lock *l = &s->locks[i];
         const Sherd__V1__TableDesc *t = catalog_table_by_id(now, l->table_id);
-        Sherd__V1__MetaCompare *c = ARENA_NEW(s->arena, Sherd__V1__MetaCompare);
-        SCOPED_BUF(key);
-        meta_key(&key, "table/", l->table_id, 4);
-        sherd__v1__meta_compare__init(c);
-        c->key = as_bytes(arena_copy(s->arena, buf_slice(&key)));
-        c->mod_revision = l->revision;
-        q.compares[q.n_compares++] = c;
+        struct slice key = change_key(s->arena, "table/", l->table_id, 4);
+        change_compare(&c, key, l->revision);
         if (l->had_readers && t != NULL) {
             Sherd__V1__TableDesc next = *t;
             next.version = l->version;
             next.readable_job = job;
-            Sherd__V1__MetaPut *put = ARENA_NEW(s->arena, Sherd__V1__MetaPut);
-            sherd__v1__meta_put__init(put);
-            put->key = c->key;
-            put->value = as_bytes(pb_pack_in(&next, s->arena));
-            q.puts[q.n_puts++] = put;
+            change_put(&c, key, pb_pack_in(&next, s->arena));
         }
     }
     catalog_unref(now);
-    fiber_mask(f);
-    struct status *st = meta_txn(f, s->router->meta, &q, &is_done, out_revision);
-    if (st == NULL && is_done) {
-        for (int i = 0; i < s->nlocks; i++) {
-            s->locks[i].revision = s->locks[i].had_readers ? *out_revision : s->locks[i].revision;
-        }
-        st = meta_wait_revision(f, s->router->meta, *out_revision);
+    *out_revision = 0;
+    struct status *st = meta_commit(f, s->router->meta, &c.txn, out_revision);
+    for (int i = 0; i < s->nlocks && *out_revision != 0; i++) {
+        s->locks[i].revision = s->locks[i].had_readers ? *out_revision : s->locks[i].revision;
     }
-    fiber_unmask(f);
-    return st != NULL || is_done
-               ? st
-               : status_new(CONFLICT, "the schema change was aborted by another router");
+    return st;
 }
 
 struct status *schema_admit_readers(struct fiber *f, struct schema_txn *s)

@@ -7,6 +7,7 @@
 #include "base/scoped.h"
 #include "base/turn.h"
 #include "catalog/partition.h"
+#include "schema/change.h"
 
 #include <math.h>
 #include <stdlib.h>
@@ -77,29 +78,22 @@ static struct status *summarize(struct fiber *f, const struct analysis *x, const
 static struct status *publish(struct fiber *f, const struct stats *s, uint32_t table,
                               struct slice bytes)
 {
-    SCOPED_BUF(table_key);
-    SCOPED_BUF(key);
-    meta_key(&table_key, "table/", table, 4);
-    meta_key(&key, STATS_PREFIX, table, 4);
-    Sherd__V1__MetaCompare same = SHERD__V1__META_COMPARE__INIT, *compares = &same;
-    Sherd__V1__MetaPut put = SHERD__V1__META_PUT__INIT, *puts = &put;
-    Sherd__V1__MetaTxnRequest q = SHERD__V1__META_TXN_REQUEST__INIT;
-    same.key = (ProtobufCBinaryData){table_key.len, table_key.data};
-    put.key = (ProtobufCBinaryData){key.len, key.data};
-    put.value = (ProtobufCBinaryData){bytes.len, (uint8_t *)bytes.data};
-    q.compares = &compares;
-    q.puts = &puts;
-    q.deletes = &put.key;
-    q.n_compares = 1;
-    q.n_puts = bytes.len > 0;
-    q.n_deletes = bytes.len == 0;
     uint64_t revision = 0;
     for (bool is_done = false; !is_done;) {
-        same.mod_revision = known_revision(s, "table/", table);
-        if (same.mod_revision == 0) {
+        SCOPED_ARENA(a);
+        struct change c;
+        uint64_t table_revision = known_revision(s, "table/", table);
+        if (table_revision == 0) {
             return NULL;
         }
-        TRY(meta_txn(f, s->router->meta, &q, &is_done, &revision));
+        change_init(&c, a);
+        change_compare(&c, change_key(a, "table/", table, 4), table_revision);
+        if (bytes.len > 0) {
+            change_put(&c, change_key(a, STATS_PREFIX, table, 4), bytes);
+        } else {
+            change_delete(&c, change_key(a, STATS_PREFIX, table, 4));
+        }
+        TRY(meta_txn(f, s->router->meta, &c.txn, &is_done, &revision));
     }
     return meta_wait_revision(f, s->router->meta, revision);
 }

@@ -13,6 +13,7 @@
 
 #include "base/log.h"
 #include "base/scoped.h"
+#include "schema/change.h"
 #include "txn/txn_internal.h"
 
 #include <math.h>
@@ -193,8 +194,7 @@ struct status *stats_ensure(struct fiber *f, struct router *r, const Sherd__V1__
 
 struct orphans {
     const struct stats *s;
-    struct arena *a;
-    Sherd__V1__MetaTxnRequest q;
+    struct change change;
 };
 
 static bool see_stored(void *ctx, struct slice key, struct slice value, uint64_t revision)
@@ -203,23 +203,22 @@ static bool see_stored(void *ctx, struct slice key, struct slice value, uint64_t
     (void)revision;
     struct orphans *o = ctx;
     if (known_revision(o->s, "table/", get_u32(key.data + key.len - 4)) == 0) {
-        o->q.deletes[o->q.n_deletes++] =
-            (ProtobufCBinaryData){key.len, (uint8_t *)arena_copy(o->a, key).data};
+        change_delete(&o->change, arena_copy(o->change.a, key));
     }
-    return o->q.n_deletes < ORPHANS_MAX;
+    return o->change.txn.n_deletes < ORPHANS_MAX;
 }
 
 /* What fails here is done at the next drop, or the next start. */
 static struct status *delete_orphans(struct fiber *f, struct stats *s)
 {
     SCOPED_ARENA(a);
-    struct orphans o = {s, a, SHERD__V1__META_TXN_REQUEST__INIT};
-    o.q.deletes = ARENA_ARRAY(a, ProtobufCBinaryData, ORPHANS_MAX);
+    struct orphans o = {.s = s};
+    Sherd__V1__MetaTxnRequest *q = &o.change.txn;
+    change_init(&o.change, a);
     meta_scan(s->router->meta, slice_str(STATS_PREFIX), see_stored, &o);
-    s->has_orphans = o.q.n_deletes == ORPHANS_MAX;
+    s->has_orphans = q->n_deletes == ORPHANS_MAX;
     bool is_done;
-    struct status *st =
-        o.q.n_deletes > 0 ? meta_txn(f, s->router->meta, &o.q, &is_done, NULL) : NULL;
+    struct status *st = q->n_deletes > 0 ? meta_txn(f, s->router->meta, q, &is_done, NULL) : NULL;
     if (st != NULL) { /* a refusal would only come again: the next clean-up finds them */
         s->has_orphans = false;
     }

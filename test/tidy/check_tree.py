@@ -6,6 +6,7 @@
   readme    every source folder has a README.md
   size      no source file is longer than 1,200 lines
   marks     no leftover marks of unfinished work, no paths of one person's machine
+  tasks     only router/jobs/task.c counts background fibers, and only it and the front end start them
   symbols   no two of the static libraries libsherd_*.a below --libs define the same global symbol
 
 Each finding is one line, "path:line: what". The exit status is 1 when there is any.
@@ -34,7 +35,7 @@ MAY_INCLUDE = {
 GENERATED = {"sherd/v1": "api", "grpc": "api"}
 # Folders whose README tells of the folders below them too.
 README = list(MAY_INCLUDE) + ["ansible", "config", "docs", "scripts", "router/frontend"] + ["router/" + name for name in (
-    "txn", "catalog", "schema", "ddl", "pg_catalog")] + ["test/" + name for name in (
+    "txn", "jobs", "catalog", "schema", "ddl", "pg_catalog")] + ["test/" + name for name in (
     "bench", "chaos", "clients", "differential", "fuzz", "hosts", "integration", "isolation", "lib", "model", "sim", "sql", "tidy", "unit")]
 LINES_MAX = 1200
 # Text that is not ours to cut, or tables of rows.
@@ -43,6 +44,7 @@ SOURCE = (".c", ".h", ".py", ".sh", ".cmake", ".proto", ".txt", ".md", ".yaml", 
 # Written so that this file does not find itself.
 MARKS = re.compile(r"\b(TO" + r"DO|FIX" + r"ME|X" + r"XX|HA" + r"CK)\b")
 PATHS = re.compile(r"(?<![\w.])/(home/\w+|Users/\w+|ro" + r"ot/|wo" + r"rk/)")
+OWN_TASK = re.compile(r"\bbackground(\+\+|--)|\bfiber_spawn\(")
 INCLUDE = re.compile(r'^\s*#\s*include\s*([<"])([^>"]+)[>"]')
 
 findings = []
@@ -140,6 +142,13 @@ def check_text(path, lines):
         find(path, LINES_MAX, f"{len(lines)} lines; at most {LINES_MAX}: look for the second subject")
 
 
+def check_tasks(path, lines):
+    if path.startswith("router/") and path.endswith(".c") and not path.startswith(("router/jobs/task.c", "router/frontend/")):
+        for number, line in enumerate(lines, 1):
+            if OWN_TASK.search(line):
+                find(path, number, "starts or counts a fiber by hand: use jobs/task.h")
+
+
 def check_readme(root):
     for folder in README:
         if os.path.isdir(os.path.join(root, folder)) and not os.path.exists(os.path.join(root, folder, "README.md")):
@@ -174,6 +183,7 @@ def check(root, libs):
         check_depend(root, path, lines)
         check_link(root, path, lines)
         check_text(path, lines)
+        check_tasks(path, lines)
     check_tests(root, paths)
     check_readme(root)
     if libs is not None:
@@ -193,6 +203,7 @@ def self_test(root):
         ("base/planted_mark.c", "/* TO" + "DO later */\n", "leftover mark"),
         ("docs/planted.md", "see /ho" + "me/somebody/x\n", "path of one machine"),
         ("base/planted_long.c", "\n" * (LINES_MAX + 1), "look for the second subject"),
+        ("router/planted_task.c", "r->background++;\n", "use jobs/task.h"),
         ("base/README.md", None, "no README.md"),
     ]
     clean = set(check(root, None))

@@ -36,6 +36,21 @@ struct records jobs_list(struct router *r, struct arena *a)
     return records_list(r, a, KEY_JOB, &sherd__v1__archive_job__descriptor);
 }
 
+static bool see_first(void *ctx, struct slice key, struct slice value, uint64_t revision)
+{
+    (void)value;
+    (void)revision;
+    *(uint64_t *)ctx = get_u64(key.data + key.len - 8);
+    return false;
+}
+
+uint64_t first_key_id(struct router *r, const char *prefix)
+{
+    uint64_t first = 0;
+    meta_scan(r->meta, slice_str(prefix), see_first, &first);
+    return first;
+}
+
 struct status *job_new(struct ddl *d, const char *what, const char *url,
                        Sherd__V1__ArchiveJob **out)
 {

@@ -1,6 +1,7 @@
 /* See kept_rows.h. */
 #include "kept_rows.h"
 
+#include "ddl/copy/copy_job.h"
 #include "router/history.h"
 #include "router_internal.h"
 #include "router_shared.h"
@@ -124,21 +125,12 @@ static struct status *run_wiper(struct fiber *f, struct active_job *job)
 
 const struct job_kind truncated_job_kind = {.run = run_wiper, .is_local = true};
 
-static bool see_oldest(void *ctx, struct slice key, struct slice value, uint64_t revision)
-{
-    (void)value;
-    (void)revision;
-    *(uint64_t *)ctx = get_u64(key.data + key.len - 8);
-    return false;
-}
-
 void router_history_collected(struct router *r, uint64_t watermark)
 {
     if (!router_is_first(r) || registry_count(r, JOB_TRUNCATED) > 0) {
         return;
     }
-    uint64_t oldest = 0;
-    meta_scan(r->meta, slice_str(KEY_TRUNCATED), see_oldest, &oldest);
+    uint64_t oldest = first_key_id(r, KEY_TRUNCATED);
     int64_t age_ms = loop_wall_us(r->loop) / 1000 - (int64_t)tso_wall_ms(oldest);
     bool may_be_due = oldest <= watermark || age_ms >= (int64_t)r->config->gc_ttl_s * 1000;
     if (oldest != 0 && may_be_due) {

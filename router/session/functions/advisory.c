@@ -134,8 +134,7 @@ static struct status *claim(struct fiber *f, struct router *r)
     if (st == NULL && !v->is_running && !r->is_closing) {
         v->is_running = true;
         v->used_ns = loop_clock_ns(r->loop);
-        r->background++;
-        fiber_spawn(r->loop, FIBER_STACK_SMALL, keep_fiber, r);
+        task_start(r, FIBER_STACK_SMALL, keep_fiber, r);
     }
     return st;
 }
@@ -286,8 +285,6 @@ static void keep_fiber(struct fiber *f, void *arg)
     }
     doubt(r); /* the next lock claims first */
     v->is_running = false;
-    r->background--;
-    cond_broadcast(&r->background_done);
 }
 
 /* ---- waiting ---- */
