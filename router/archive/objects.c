@@ -2,6 +2,8 @@
 #include "objects.h"
 
 #include "base/turn.h"
+#include "catalog/definition.h"
+#include "catalog/acl.h"
 #include "catalog/routine.h"
 
 #include <stdlib.h>
@@ -186,4 +188,31 @@ struct status *objects_at(struct fiber *f, struct arena *a, const Sherd__V1__Arc
         }
     }
     return NULL;
+}
+
+static bool text_lacks_routine(const struct objects *all, const char *sql)
+{
+    struct id_scanner scanner = {.sql = sql};
+    struct id_token token;
+    while (id_scanner_next(&scanner, &token)) {
+        bool lacks = token.class == OBJECT_ROUTINE && token.oid >= OID_FIRST_OF_USERS;
+        for (int i = 0; lacks && i < all->n; i++) {
+            lacks = all->v[i].kind != KIND_ROUTINE || all->v[i].id != token.oid;
+        }
+        if (lacks) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool index_lacks_routine(const struct objects *all, const Sherd__V1__TableDesc *t,
+                         const Sherd__V1__IndexDesc *ix)
+{
+    bool lacks = text_lacks_routine(all, ix->where_sql);
+    for (size_t i = 0; i < ix->n_columns && ix->columns[i]->ordinal < t->n_columns; i++) {
+        const Sherd__V1__ColumnDesc *c = t->columns[ix->columns[i]->ordinal];
+        lacks |= c->is_virtual && text_lacks_routine(all, c->generated_sql);
+    }
+    return lacks;
 }

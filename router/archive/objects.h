@@ -70,6 +70,10 @@ struct status *objects_at(struct fiber *f, struct arena *a, const Sherd__V1__Arc
                           uint64_t moment, struct objects *out) STATUS_MUST_CHECK;
 bool table_stores_rows(const Sherd__V1__TableDesc *t);
 
+/* Whether the index calls a function that is not in the backup, because it was temporary. */
+bool index_lacks_routine(const struct objects *all, const Sherd__V1__TableDesc *t,
+                         const Sherd__V1__IndexDesc *ix);
+
 /* ids.c: calls fn with each id in a descriptor and in its texts, and keeps what it makes of them.
  * is_own: the descriptor, or a part of it, is what has that id. */
 typedef struct status *(*id_visit)(void *ctx, uint32_t *io_id, bool is_own);

@@ -487,6 +487,21 @@ void cut_triggers(struct planning *p, Sherd__V1__TableDesc *t)
     t->n_triggers = n;
 }
 
+static void cut_indexes(struct planning *p, Sherd__V1__TableDesc *t)
+{
+    size_t n = 0;
+    for (size_t i = 0; i < t->n_indexes; i++) {
+        if (!index_lacks_routine(&p->all, t, t->indexes[i])) {
+            t->indexes[n++] = t->indexes[i];
+        } else {
+            archive_notice(p->wish->env->session,
+                           "index \"%s\" of \"%s\" is left out: its function was temporary",
+                           t->indexes[i]->name, t->name);
+        }
+    }
+    t->n_indexes = n;
+}
+
 static struct status *renumber_all(struct planning *p)
 {
     TRY(give_ids(p));
@@ -495,6 +510,7 @@ static struct status *renumber_all(struct planning *p)
         if (o->is_taken && o->kind == KIND_TABLE) {
             cut_inheritance(p, o->table);
             cut_triggers(p, o->table);
+            cut_indexes(p, o->table);
         }
         if (o->is_taken && o->kind == KIND_TABLE && o->table->partition_bound != NULL) {
             TRY(renumber_bound(p, o->table));

@@ -37,15 +37,17 @@ static struct status *load_catalog(struct ddl *d, const Sherd__V1__ArchiveManife
     return NULL;
 }
 
-/* A restore leaves out the indexes that were still being built. */
-static struct status *prepare_indexes(struct ddl *d, Sherd__V1__TableDesc *t)
+/* A restore leaves out the indexes that were still being built, or that call a temporary function. */
+static struct status *prepare_indexes(struct ddl *d, const struct objects *all,
+                                      Sherd__V1__TableDesc *t)
 {
     SCOPED_ARENA(a);
     struct index_rows *keys = NULL;
     size_t n = 0;
     for (size_t i = 0; i < t->n_indexes; i++) {
         t->indexes[n] = t->indexes[i];
-        n += t->indexes[i]->state == SHERD__V1__INDEX_STATE__INDEX_PUBLIC;
+        n += t->indexes[i]->state == SHERD__V1__INDEX_STATE__INDEX_PUBLIC &&
+             !index_lacks_routine(all, t, t->indexes[i]);
     }
     t->n_indexes = n;
     return index_rows_make(d, a, t, &keys);
@@ -58,7 +60,7 @@ static struct status *check_tables(struct ddl *d, const Sherd__V1__ArchiveManife
     TRY(load_catalog(d, m));
     for (const struct object *o = all.v; o < all.v + all.n; o++) {
         bool has_rows = o->kind == KIND_TABLE && table_stores_rows(o->table);
-        struct status *st = has_rows ? prepare_indexes(d, o->table) : NULL;
+        struct status *st = has_rows ? prepare_indexes(d, &all, o->table) : NULL;
         if (st == NULL) {
             continue;
         }

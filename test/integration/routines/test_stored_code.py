@@ -62,6 +62,20 @@ def lost_privileges(conn, folder):
     refused(conn, "INSERT INTO returned VALUES (5)", "23505")
 
 
+def temporary_functions(conn, folder):
+    """An index ends with the session of its temporary function, so a restore leaves it out."""
+    query(conn, """
+        CREATE FUNCTION pg_temp.brief(n int) RETURNS int IMMUTABLE RETURN n;
+        CREATE TABLE lasting (n int); INSERT INTO lasting VALUES (1); CREATE INDEX ON lasting (pg_temp.brief(n));
+        CREATE INDEX ON lasting (n) WHERE pg_temp.brief(n) > 0; CREATE INDEX stays ON lasting (n)""")
+    for sql in (f"BACKUP DATABASE sherd TO 'file://{folder}/t'", f"VERIFY ARCHIVE 'file://{folder}/t'", "DROP TABLE lasting",
+                f"RESTORE DATABASE sherd AS later FROM 'file://{folder}/t'", f"RESTORE TABLE lasting FROM 'file://{folder}/t'",
+                "INSERT INTO lasting VALUES (2)"):
+        query(conn, sql)
+    expect_rows(conn, "SELECT indexname FROM pg_indexes WHERE tablename = 'lasting'", [("stays",)])
+    expect_rows(conn, "SELECT sum(n) FROM lasting", [(3,)])
+
+
 def verified_definitions(conn, folder):
     """VERIFY reports a definition that a restore could not load: a name inside a composite value needs a session."""
     query(conn, "CREATE TYPE named AS (r regclass); CREATE TABLE refers (id int, n named)")
@@ -107,7 +121,8 @@ def main():
     with tempfile.TemporaryDirectory(prefix="sherd-test-") as folder, Server(values={"backup.directories": f"[{folder}]"}) as server:
         conn = server.start().connect()
         return run_cases([(case.__name__, lambda case=case: case(conn, folder))
-                          for case in (later_constraints, lost_privileges, verified_definitions, field_collations, unused_arguments)
+                          for case in (later_constraints, lost_privileges, temporary_functions, verified_definitions,
+                                       field_collations, unused_arguments)
                           if case.__name__ in sys.argv or len(sys.argv) == 1])
 
 
