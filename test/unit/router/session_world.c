@@ -9,6 +9,7 @@
 #include "base/mem.h"
 #include "base/sim.h"
 #include "ddl/table/constraints.h"
+#include "jobs/registry.h"
 #include "pg_catalog/system_internal.h"
 #include "schema/catalog_lease.h"
 #include "schema/schema_txn.h"
@@ -300,6 +301,12 @@ bool schema_hides_indexes(const struct schema_txn *s)
 {
     (void)s;
     return false;
+}
+
+void meta_listen(struct meta_client *c, struct meta_listener *l)
+{
+    (void)c;
+    (void)l;
 }
 
 void meta_catch_up(struct meta_client *c)
@@ -699,6 +706,7 @@ void session_world_destroy(struct session_world *w)
     admission_deinit(w->router.admission);
     mem_free(w->router.admission);
     usage_destroy(w->router.usage);
+    registry_destroy(&w->router);
     router_shared_unref(w->router.shared);
     mem_free(w->router.archiver);
     mem_free(w->router.advisory);
