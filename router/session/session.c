@@ -530,12 +530,8 @@ struct status *session_need_txn(struct session *s, bool is_single_statement, boo
     if (s->replay.is_given_up || s->replay.is_near_limit) {
         txn_cannot_rerun(s->txn);
     }
-    if (!session_in_block(s)) { /* of a block: BEGIN's */
-        if (s->txn_since_ns == 0) {
-            txn_clock_starts(s);
-        } else if (s->replay.first == NULL) { /* a statement that is alone is run again */
-            s->txn_now_us = session_wall_us(s);
-        }
+    if (!session_in_block(s) && s->txn_since_ns == 0) { /* of a block: BEGIN's */
+        txn_clock_starts(s);
     }
     return NULL;
 }

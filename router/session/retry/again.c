@@ -295,6 +295,7 @@ static struct status *try_once(struct fiber *f, struct attempt *a)
 static struct status *climb(struct fiber *f, struct attempt *a)
 {
     TRY(write_buffer_enter(&a->s->deferred, a->plan != NULL ? *a->plan : NULL));
+    int64_t now_us = a->s->txn_now_us; /* The plan and its parameters may have it as 'now'. */
     struct status *st = a->outer == NULL ? force_begin(a) : NULL;
     enum again rung = st != NULL ? AGAIN_NEW_TXN : AGAIN_NO;
     if (st == NULL) {
@@ -319,6 +320,9 @@ static struct status *climb(struct fiber *f, struct attempt *a)
                 st = no;
                 continue;
             }
+        }
+        if (a->s->txn_now_us == 0) { /* A commit that failed has ended the transaction. */
+            a->s->txn_now_us = now_us;
         }
         a->is_implicit &= a->s->inner.notices.sent.count == 0; /* They are compared first. */
         if (!a->s->replay.is_running) {

@@ -84,6 +84,7 @@ CASES = {
     "transaction id": [*block("SELECT txid_current_if_assigned()", "INSERT INTO log VALUES ('id', txid_current() > 0)"), "COMMIT"],
     "current query": [*block("INSERT INTO log VALUES (current_query())"), "COMMIT"],
     "now in one message": ["SELECT now() FROM counter WHERE n >= 0; SELECT clash(); SELECT 1"],
+    "now in a retry": ["SELECT clash(), now() = 'now', now() <= statement_timestamp()"],
     "an unlock": ["SELECT pg_advisory_lock(1), pg_advisory_lock(1)", do("PERFORM pg_advisory_unlock(1)"), is_free(1)],
     "the last unlock": ["SELECT pg_advisory_lock(1)", do("IF pg_advisory_unlock(1) THEN INSERT INTO log VALUES ('had'); END IF"),
                         is_free(1)],
