@@ -21,11 +21,18 @@
 #include "sql/row_list.h"
 #include "exec/read/singly.h"
 #include "exec/trigger/transition.h"
+#include "exec/write/row_trail.h"
+
+enum { CURRENT_OF = 12028 };
 
 static struct status *session_call(void *ctx, const struct func_def *fn, const struct datum *args,
                                    int nargs, struct arena *a, struct datum *out)
 {
     struct run *r = ctx;
+    if (fn->id == CURRENT_OF && r->trail_statement != 0) { /* The session is told who asks. */
+        struct datum all[] = {args[0], args[1], args[2], datum_int((int64_t)r->trail_statement)};
+        return env_call(&r->x->env, fn, all, nargs + 1, a, out);
+    }
     return env_call(&r->x->env, fn, args, nargs, a, out);
 }
 
@@ -66,6 +73,7 @@ struct status *run_create(struct fiber *f, const struct plan *p, struct exec *x,
     r->plan = p;
     r->f = f;
     r->arena = a;
+    row_trail_begin(r);
     r->nparams = q->nparams + q->nslots;
     if (q->nslots == 0) {
         r->params = (struct datum *)x->params; /* never written: there is no slot */

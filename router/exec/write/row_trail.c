@@ -10,7 +10,7 @@
 /* A key is the id of the table as the cursor names it, and then the bytes of its values. */
 struct move {
     uint64_t number;    /* from 1, in the order of time; never used again */
-    uint64_t statement; /* that has made it */
+    uint64_t statement; /* that has made it; numbered together with the moves */
     struct slice from;
     struct slice to; /* empty: the row is deleted, or has gone to another partition */
     int before;      /* the place of the last move from the same key, plus one; or 0 */
@@ -23,7 +23,7 @@ struct row_trail {
     struct key_set last; /* of each key, the place of the last move from it, plus one; or 0 */
     struct move *v;
     int n, cap;
-    uint64_t moves, statements; /* the numbers that were given last */
+    uint64_t moves; /* the number that a move or a statement was given last */
     size_t most_bytes;
 };
 
@@ -110,11 +110,12 @@ static struct move *first_move(const struct row_watch *w, const struct cursor_ke
     return next_move(w->trail, buf_slice(&key), &(struct move){.number = w->seen});
 }
 
-struct cursor_row row_trail_follow(const struct row_watch *w, struct arena *a)
+struct cursor_row row_trail_follow(const struct row_watch *w, uint64_t statement, struct arena *a)
 {
     struct cursor_row now = {.values = w->row->values};
     for (const struct cursor_key *k = w->cursor->keys; k != NULL && w->trail != NULL; k = k->next) {
-        for (const struct move *m = first_move(w, k); m != NULL;
+        for (const struct move *m = first_move(w, k);
+             m != NULL && (statement == 0 || m->number < statement);
              m = next_move(w->trail, m->to, m)) {
             if (now.values == w->row->values) {
                 size_t size = sizeof(*now.values) * (size_t)w->cursor->root->ncols;
@@ -232,7 +233,7 @@ static struct status *add_move(struct run *r, uint32_t table_id, struct stored_r
         return NULL;
     }
     if (r->trail_statement == 0) {
-        r->trail_statement = ++t->statements;
+        r->trail_statement = ++t->moves; /* the trail is younger than the statement */
     }
     TRY(append(t, (struct move){.number = ++t->moves,
                                 .statement = r->trail_statement,
@@ -256,6 +257,12 @@ struct status *row_trail_add(struct run *r, struct stored_row from, struct store
         }
     }
     return NULL;
+}
+
+void row_trail_begin(struct run *r)
+{
+    struct row_trail *t = trail_of(r);
+    r->trail_statement = t != NULL ? ++t->moves : 0;
 }
 
 uint64_t row_trail_mark(const struct row_trail *t)

@@ -25,8 +25,11 @@ bool row_trail_wants(const struct run *r, const Sherd__V1__TableDesc *t);
 /* Records the change of a stored row, if it is a move that a cursor may ask for. */
 struct status *row_trail_add(struct run *r, struct stored_row from,
                              struct stored_row to) STATUS_MUST_CHECK;
-/* The cursor's row with the keys that it has by now; they are NULL where it is gone. */
-struct cursor_row row_trail_follow(const struct row_watch *w, struct arena *a);
+/* Sets r->trail_statement, when the run begins. */
+void row_trail_begin(struct run *r);
+/* The cursor's row with the keys that it had when that statement began, or has now if it is 0. They
+ * are NULL where the row is gone. A statement may ask again after it has moved the row itself. */
+struct cursor_row row_trail_follow(const struct row_watch *w, uint64_t statement, struct arena *a);
 
 /* The trail may be NULL. */
 uint64_t row_trail_mark(const struct row_trail *t);

@@ -24,6 +24,14 @@ create table base(id int primary key, v text); create table heir(primary key (id
 begin; declare c cursor for select id from base for update; fetch c; update heir set id = 7; update base set v = 'base' where current of c returning *; rollback
 do $$ declare c cursor for select id from t where id < 4 order by id for update; begin for r in c loop update t set id = -id where current of c; begin delete from t where current of c; perform 1 / 0; exception when division_by_zero then update t set v = 'kept' where current of c; end; end loop; end $$; select * from t order by id
 update t set id = abs(id), v = 'old'
+-- The statement does not follow its own change to the row that has the new key.
+create table far(id int primary key); insert into far select generate_series(1, 2500); create table near(id int primary key); create table nearer(primary key (id)) inherits (near); insert into near table far; insert into nearer table far
+begin; set local sherd.row_batches = off; set local sherd.pushdown = off; set local sherd.use_indexes = off; declare c cursor for select id from far order by id for update; fetch c; update far set id = 2501 - id where current of c
+rollback
+begin; set local sherd.row_batches = off; set local sherd.pushdown = off; set local sherd.use_indexes = off; declare c cursor for select id from near where id < 3 for update; fetch c; update near set id = 2501 - id where current of c
+rollback
+begin; declare c cursor for select id from far order by id for update; fetch c; update far set id = 2501 - far.id from generate_series(1, 2500) g where current of c
+rollback
 -- A locking cursor skips the rows that its transaction has changed since it was opened.
 begin; declare c cursor for select * from t order by id for update; fetch c; delete from t where id = 2; update t set v = 'new' where id = 3; fetch c; update t set v = 'new' where id = 5; fetch all c; rollback
 begin; declare c cursor for select * from t where v = 'old' for share; fetch 2 c; update t set v = 'new' where id = 3; fetch 2 c; rollback
