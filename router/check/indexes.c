@@ -11,6 +11,7 @@
 #include "base/scoped.h"
 #include "catalog/collation.h"
 #include "catalog/vector_index.h"
+#include "ddl/index/key_checks.h"
 
 struct index_check {
     const Sherd__V1__IndexDesc *ix;
@@ -50,12 +51,13 @@ static const struct expr *expression_of(const struct table_write *rules, uint32_
 }
 
 /* Adds the index to those that are compared, unless its definition is a finding already. */
-static struct status *add_index(struct index_checks *all, const struct table_write *rules,
-                                const struct index_write *index)
+static struct status *prepare_index(struct index_checks *all, const struct table_write *rules,
+                                    const struct index_write *index)
 {
     struct checker *c = all->c;
     const struct slice no_row = {0};
-    struct index_check k = {.ix = index->desc, .where = index->where};
+    struct index_check k = {.ix = index->desc,
+                            .where = key_without_checks(c->table_arena, index->where)};
     struct status *st = index_order_check(k.ix);
     if (st != NULL) {
         struct finding found = about_index(all, &k, PROBLEM_OUTDATED_INDEX, no_row,
@@ -74,7 +76,8 @@ static struct status *add_index(struct index_checks *all, const struct table_wri
     bool is_immutable = k.where == NULL || check_is_immutable(k.where);
     k.expressions = ARENA_ARRAY(c->table_arena, const struct expr *, k.ix->n_columns);
     for (size_t i = 0; i < k.ix->n_columns; i++) {
-        k.expressions[i] = expression_of(rules, k.ix->columns[i]->ordinal);
+        k.expressions[i] =
+            key_without_checks(c->table_arena, expression_of(rules, k.ix->columns[i]->ordinal));
         is_immutable &= k.expressions[i] == NULL || check_is_immutable(k.expressions[i]);
     }
     if (!is_immutable) {
@@ -104,7 +107,7 @@ struct status *index_checks_create(struct checker *c, const struct table_write *
     all->expected = check_sorter_create(c->table_arena);
     for (int i = 1; i < rules->nindexes; i++) {
         if (is_complete_at(rules->indexes[i].desc, c->snapshot)) {
-            TRY(add_index(all, rules, &rules->indexes[i]));
+            TRY(prepare_index(all, rules, &rules->indexes[i]));
         }
     }
     *out = all;

@@ -40,6 +40,7 @@ def later_constraints(conn, folder):
                 f"RESTORE DATABASE sherd AS copied FROM 'file://{folder}/b'", f"RESTORE TABLE keyed AS back FROM 'file://{folder}/b'",
                 "REINDEX TABLE keyed", "REINDEX TABLE CONCURRENTLY keyed", "CREATE INDEX ON keyed (n)"):
         query(conn, sql)
+    expect_rows(conn, "SELECT * FROM sherd_check()", [])
     for table in ("keyed", "back"):
         expect_rows(conn, f"SELECT count(*) FROM {table}", [(3,)])
         refused(conn, f"INSERT INTO {table} VALUES (4, 1)", "23505")
