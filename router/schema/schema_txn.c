@@ -964,6 +964,9 @@ struct status *schema_commit(struct fiber *f, struct schema_txn *s)
     struct status *st = NULL;
     if (s->nops == 0 && s->job_revision == 0) { /* all of it was rolled back to a savepoint */
         st = txn_commit(f, s->txn);
+        if (s->awaits_splits) { /* of an index that a job has built */
+            status_consume(await_splits(f, s->router->meta));
+        }
         schema_free(s);
         return st;
     }

@@ -15,6 +15,7 @@
 #include "router_internal.h"
 
 #include "base/mem.h"
+#include "base/metrics.h"
 #include "catalog/cache_sweep.h"
 #include "catalog/triggers.h"
 #include "schema/catalog_lease.h"
@@ -40,6 +41,7 @@ struct plan_cache {
     struct list lru; /* oldest first */
     int count;
     struct buf scratch;
+    struct metric *misses;
     struct cache_sweep sweep;
 };
 
@@ -76,6 +78,8 @@ struct plan_cache *plan_cache_create(void)
 {
     struct plan_cache *c = MEM_NEW(struct plan_cache);
     list_head_init(&c->lru);
+    c->misses = metric_counter("sherd_plan_cache_misses_total", NULL,
+                               "statements planned because the plan cache had no plan for them");
     c->sweep.run = remove_outdated;
     return c;
 }
@@ -164,6 +168,7 @@ struct plan *plan_cache_get(struct plan_cache *c, const struct plan_env *env, st
 void plan_cache_put(struct plan_cache *c, const struct plan_env *env, struct slice sql,
                     const type_oid *types, int ntypes, struct plan *p)
 {
+    metric_add(c->misses, 1);
     if (!is_cacheable(env, sql) || plan_reads_clock(p)) {
         return;
     }
