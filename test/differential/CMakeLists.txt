@@ -5,10 +5,13 @@ sherd_add_test(differential_17 COMMAND ${SHERD_PYTHON} ${CMAKE_SOURCE_DIR}/test/
   PLAIN sherd sherdd TIMEOUT 1200 LABELS sql ENVIRONMENT SHERD_BIN=${SHERD_PLAIN_BIN} SHERD_ELECTION_MS=3000 PYTHONDONTWRITEBYTECODE=1)
 sherd_add_test(differential_vectors COMMAND ${SHERD_PYTHON} ${CMAKE_SOURCE_DIR}/test/differential/vectors.py
   PLAIN sherd sherdd TIMEOUT 600 LABELS sql ENVIRONMENT SHERD_BIN=${SHERD_PLAIN_BIN} SHERD_ELECTION_MS=3000 PYTHONDONTWRITEBYTECODE=1)
-sherd_add_test(differential_combined_17 COMMAND ${SHERD_PYTHON} ${CMAKE_SOURCE_DIR}/test/differential/combined/run.py --cases 30 --seed 31 --major 17
+sherd_add_test(differential_combined_17 COMMAND ${SHERD_PYTHON} ${CMAKE_SOURCE_DIR}/test/differential/combined/run.py --cases 20 --seed 31 --plays 1 --major 17
   PLAIN sherd sherdd TIMEOUT 600 LABELS sql ENVIRONMENT SHERD_BIN=${SHERD_PLAIN_BIN} PYTHONDONTWRITEBYTECODE=1)
-sherd_add_test(differential_combined COMMAND ${SHERD_PYTHON} ${CMAKE_SOURCE_DIR}/test/differential/combined/run.py --cases 30
+sherd_add_test(differential_combined COMMAND ${SHERD_PYTHON} ${CMAKE_SOURCE_DIR}/test/differential/combined/run.py --cases 30 --plays 3
   PLAIN sherd sherdd TIMEOUT 600 LABELS sql ENVIRONMENT SHERD_BIN=${SHERD_PLAIN_BIN} PYTHONDONTWRITEBYTECODE=1)
+sherd_add_test(differential_switched COMMAND ${SHERD_PYTHON} ${CMAKE_SOURCE_DIR}/test/differential/switched.py --sample 6 --seed 2
+  plpgsql routines triggers writes django crdb
+  PLAIN sherd sherdd TIMEOUT 1200 LABELS sql ENVIRONMENT SHERD_BIN=${SHERD_PLAIN_BIN} PYTHONDONTWRITEBYTECODE=1)
 sherd_add_test(differential_joins COMMAND ${SHERD_PYTHON} ${CMAKE_SOURCE_DIR}/test/differential/joins.py --major 15 17
   NEEDS sherd sherdd TIMEOUT 1200 LABELS sql
   ENVIRONMENT SHERD_BIN=${CMAKE_RUNTIME_OUTPUT_DIRECTORY} SHERD_ELECTION_MS=3000 PYTHONDONTWRITEBYTECODE=1)

@@ -10,6 +10,7 @@ import time
 
 import psycopg2
 
+import switches
 from ports import free_port_range, give_back
 from turns import check_turns
 
@@ -52,6 +53,7 @@ class Cluster:
         begin = time.monotonic()
         try:
             self.cli("local", "up", "--nodes", str(self.nodes), "--dir", self.dir, "--sql-port", str(self.port), *self.flags)
+            switches.apply(self.port)
         except Exception:
             self.__exit__(RuntimeError, None, None)
             raise

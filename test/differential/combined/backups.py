@@ -1,4 +1,5 @@
 """Backs up what a case has left, restores it under another name, and compares the copy with the original."""
+import contextlib
 import difflib
 import os
 import subprocess
@@ -6,6 +7,7 @@ import tempfile
 
 from player import PATIENCE_SECONDS
 from postgres import compared_programs
+from wire import Wire
 
 # Sequences continue after their reserved values, and a dump has a random key.
 VARYING = ("SELECT pg_catalog.setval", "\\restrict", "\\unrestrict")
@@ -23,14 +25,17 @@ def dump(port, database):
     return sorted(x for x in client("pg_dump", port, database, "--schema=s[0-9]*", "--encoding=UTF8") if not x.startswith(VARYING))
 
 
-def restore_differences(sherd, directory):
-    """Returns the lines of a report, which is empty if all is well. The cluster must allow backups below the directory."""
+def restore_differences(sherd, directory, compares_dumps):
+    """Returns the lines of a report, which is empty if all is well. The cluster must allow backups below the directory.
+    compares_dumps: pg_dump compares the definitions and rows too, which takes ten times as long as the rest."""
     with tempfile.TemporaryDirectory(dir=directory) as location:
-        for sql in (f"BACKUP DATABASE sherd TO 'file://{location}/b'", f"RESTORE DATABASE sherd AS again FROM 'file://{location}/b'"):
+        url = f"'file://{location}/b'"
+        for sql in f"BACKUP DATABASE sherd TO {url}", f"VERIFY ARCHIVE {url}", f"RESTORE DATABASE sherd AS again FROM {url}":
             answer = sherd.control.ask(sql)
             if answer.error:
                 return [f"{sql}: {answer}"]
-    lines = list(difflib.unified_diff(dump(sherd.port, "sherd"), dump(sherd.port, "again"), n=0, lineterm=""))
-    lines += client("psql", sherd.port, "again", "-qXAt", "-c", "SET client_min_messages = error; SELECT * FROM sherd_check()")
-    sherd.control.must("DROP DATABASE again")
+    lines = list(difflib.unified_diff(dump(sherd.port, "sherd"), dump(sherd.port, "again"), n=0, lineterm="")) if compares_dumps else []
+    with contextlib.closing(Wire(sherd.port, database="again", timeout=PATIENCE_SECONDS)) as copy:
+        lines += map(str, copy.rows("SELECT * FROM sherd_check()"))
+    sherd.control.must("DROP DATABASE again WITH (FORCE)")
     return lines

@@ -5,14 +5,16 @@ waits. It consists of a schema, first rows and episodes. After an episode no tra
 """
 import random
 
+import session_state
 from changes import DEFINITIONS, Changes
 from model import CODE, ROLE, Model
-from player import AFTER_WRITE, CAUGHT, RELOAD, Step
+from player import AFTER_WRITE, BEGIN_BESIDE, CAUGHT, RELOAD, Step
+from rival import CHANGE_RATE
 from routines import Routines
 from schema import SchemaMaker
 from statements import DUPLICATE, SKIPPED_ROW, Statements
 from terms import Chooser
-from tree import Many, Node
+from tree import Many, Maybe, Node
 from triggers import Triggers
 from wire import row
 
@@ -23,8 +25,9 @@ FEATURES = {"generated": 0.5, "indexes": 0.7, "references": 0.65, "deferred": 0.
             "types": 0.35, "savepoints": 0.6, "cursors": 0.3, "do": 0.3, "prepared": 0.3, "sessions": 0.35, "dump": 0.06,
             "extended": 0.25, "large": 0.02, "domains": 0.2, "search_path": 0.3}
 # Each of these is drawn by itself, so that adding one changes no case that does not use it.
-SEPARATE_FEATURES = {"swaps": 0.3, "twice": 0.3, "functions": 0.4, "writers": 0.35, "triggers": 0.5}
-STORED_CODE = {"functions", "writers", "triggers"}
+SEPARATE_FEATURES = {"swaps": 0.3, "twice": 0.3, "functions": 0.4, "writers": 0.35, "triggers": 0.5, "sequences": 0.25,
+                     "settings": 0.25, "advisory": 0.25, "notices": 0.2, "collations": 0.25, "guards": 0.3}
+STORED_CODE = {"functions", "writers", "triggers", *session_state.FEATURES}  # These need the schema CODE.
 LENGTH = 150  # statements
 
 
@@ -43,7 +46,9 @@ class Case:
         self.choose, self.model = Chooser(rng, self.features), Model("search_path" in self.features)
         self.maker = SchemaMaker(self.choose, self.model, self.run)
         self.make, self.changes = Statements(self.choose, self.model), Changes(self.maker)
-        self.routines = Routines(self.choose, self.model, self.run, self.make)
+        self.state = session_state.SessionState(self.choose, self.model, self.run)
+        self.has_state = bool(self.features & session_state.FEATURES)
+        self.routines = Routines(self.choose, self.model, self.run, self.make, self.state.code if self.has_state else None)
         self.triggers = Triggers(self.routines)
         self.prepared = []
 
@@ -56,6 +61,8 @@ class Case:
         if "functions" in self.features:
             self.routines.make_pure()
         self.maker.make()
+        if self.has_state:
+            self.state.make()
         if c.chance(0.5):
             self.run("SET enable_seqscan = off")
         for table in self.model.tables * 2:
@@ -104,7 +111,7 @@ class Case:
     def read_tables(self, tables):
         m = self.model
         logs = [f"SELECT * FROM {CODE}.log", f"SELECT * FROM {CODE}.tally"] if self.features & STORED_CODE else []
-        if self.probe([*(f"SELECT * FROM {m.name(t)}" for t in tables), *logs]):
+        if self.probe([*(f"SELECT * FROM {m.name(t)}" for t in tables), *logs, *self.state.probes()]):
             for table, (_, rows) in zip(tables, self.postgres.outcome.answers[-1].results):
                 table.rows = [dict(zip(m.columns(table), row(body))) for body in rows]
 
@@ -121,10 +128,12 @@ class Case:
         self.choose.weighted(
             (10, None, self.statement), (0.7, None, self.message), (2.5, None, self.block), (0.5, None, self.change),
             (1, "renames", self.change), (1, "types", self.change), (0.1, None, self.drop_and_undo), (2.5, "policies", self.as_tenant),
-            (1.5, "do", self.do_block), (0.5, "cursors", self.update_by_cursor), (1.5, "prepared", self.execute),
+            (1.5, "do", self.do_block), (1.5, "cursors", self.update_by_cursor), (1.5, "prepared", self.execute),
             (2.5, "sessions", self.two_sessions), (0.02, "sessions", self.restart_sequence),
             (1.5, "swaps", self.swap), (1.5, "twice", self.twice), (1, "functions", self.routines.call), (4, "writers", self.routines.call),
             (0.2, "writers", self.routines.rewrite), (0.3, "triggers", self.triggers.rewrite), (0.3, "triggers", self.triggers.switch),
+            (7 * self.has_state, None, lambda: self.state.step(True)), (1.5 * self.has_state, None, self.block),
+            (0.6, "views", self.write_computed), (0.3, "domains", self.changes.constrain_domain),
             (0.7, "text", lambda: self.run(self.make.match())))()
 
     def statement(self, session=0, near=None):
@@ -134,9 +143,13 @@ class Case:
             return self.run(sql, session, data=data)
         if c.chance(0.03, "truncate"):
             return self.run(make.truncate(near), session)
-        if c.chance(0.1):
+        if c.chance(0.14):
             return self.run(make.read(near), session)
         return self.run(make.write(near), session, avoidable=make.avoidable)
+
+    def write_computed(self):
+        if sql := self.make.write_computed():
+            self.run(sql)
 
     def message(self):
         """Several writes in one message, which is one transaction."""
@@ -209,6 +222,8 @@ class Case:
         c, names = self.choose, self.model.names
         near = c.pick(*self.model.tables)
         may_change = c.chance(0.25)
+        if self.has_state and c.chance(0.12):
+            self.run(CHANGE_RATE)
         self.run("BEGIN" + c.pick("", " ISOLATION LEVEL READ COMMITTED", "" if may_change else " ISOLATION LEVEL REPEATABLE READ"))
         at_begin, savepoints = dict(names), []  # savepoints: (name, the model's names then)
         has_cursor, has_set, is_held = False, False, c.chance(0.2)
@@ -238,6 +253,8 @@ class Case:
                 has_cursor = True
             elif may_change and c.chance(0.4):
                 self.change_schema(near)
+            elif self.has_state and c.chance(0.5):
+                self.state.step(False)
             elif c.chance(0.2, "writers"):
                 self.routines.call()
             elif c.chance(0.1, "do"):
@@ -262,16 +279,30 @@ class Case:
                     self.make.where(relation, probability=0.3), f" ORDER BY {order}")
 
     def update_by_cursor(self):
-        """The cursor is closed after one write, since sherd's FOR UPDATE cursors show later writes of their transaction."""
-        c, m = self.choose, self.model
-        table = c.pick(*m.tables)
-        if table.primary_key not in m.indexes(table) or table.primary_key.is_deferrable:
+        """A locking cursor walks over a table, perhaps joined to itself, while CURRENT OF and other statements change the rows."""
+        c, m, make = self.choose, self.model, self.make
+        if not (tables := self.keyed_tables()):
             return
+        table = c.pick(*tables)
+        name, key = m.name(table), table.primary_key.columns
+        one_row = make.by_key(table, make.stored_row(table)).replace("x.", "y.")
+        source = c.pick(*[f"{name} x"] * 3, f"{name} x JOIN {name} y ON {one_row}", f"{name} y JOIN {name} x ON {one_row}")
         self.run("BEGIN")
-        self.run(f"DECLARE c CURSOR FOR SELECT * FROM {m.name(table)} ORDER BY {m.listed(table.primary_key.columns)} FOR UPDATE")
-        self.run(f"FETCH {c.pick(1, 2, 3)} FROM c")
-        self.run(Node(c.pick(Node(f"UPDATE {m.name(table)} x SET ", self.make.assignments(table)), f"DELETE FROM {m.name(table)} x"),
-                      " WHERE CURRENT OF c RETURNING *"))
+        self.run(Node(f"DECLARE c CURSOR FOR SELECT x.* FROM {source}", make.where(table, probability=0.2),
+                      f" ORDER BY {', '.join(f'x.{m.names[x]}' for x in key)} FOR UPDATE OF x"))
+
+        def fetch():
+            self.run(f"FETCH {c.pick(1, 1, 1, 2)} FROM c")
+
+        def write_current():
+            change = c.pick(*[Node(f"UPDATE {name} x SET ", make.assignments(table))] * 2, f"DELETE FROM {name} x")
+            self.run(Node(change, " WHERE CURRENT OF c", Maybe(c.pick("", " RETURNING *"))))
+
+        actions = [fetch, write_current, *(c.pick(fetch, fetch, write_current, write_current, lambda: self.statement(near=table))
+                                           for _ in range(c.pick(0, 2, 5)))]
+        for action in actions:
+            if self.status() == "T":
+                action()
         self.run("COMMIT")
 
     def do_block(self):
@@ -319,7 +350,7 @@ class Case:
         near = c.pick(*self.model.tables)
         left = [c.pick(1, 2, 3), c.pick(1, 1, 2)]  # statements before the end
         for session in 0, 1:
-            self.run("BEGIN ISOLATION LEVEL READ COMMITTED", session)
+            self.run(BEGIN_BESIDE, session)
         while running := [s for s in (0, 1) if self.status(s) != "I" and s not in self.postgres.waiting]:
             session = c.pick(*(s for s in running for _ in range(1 + 3 * left[s])))
             if left[session] == 0 or self.postgres.waiting or self.status(session) == "E":

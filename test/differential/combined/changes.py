@@ -37,7 +37,8 @@ class Changes:
             (1, "renames", self.set_schema), (8, "types", self.change_type), (1, None, self.add_column), (1, None, self.drop_column),
             (1, "indexes", self.maker.index), (0.5, "indexes", self.reindex), (0.7, None, self.add_check),
             (1, "references", self.add_foreign_key), (1, "partitions", self.reattach), (0.5, "views", self.refresh),
-            (0.3, "sharding", self.reshard))(table)
+            (0.3, "sharding", self.reshard), (1, "guards", self.maker.guarded_index),
+            (0.5, None, lambda table: self.run(f"ANALYZE {self.model.name(table)}")))(table)
 
     def rename(self, prefix, thing, name):
         """prefix(thing): the statement up to the new name."""
@@ -131,6 +132,11 @@ class Changes:
         column = c.pick(*m.columns(table))
         command = c.pick(f"ADD CHECK ({m.text(c.check(column))})", f"ALTER {self.names[column]} SET NOT NULL")
         self.run(f"ALTER TABLE {m.name(table)} {command}")
+
+    def constrain_domain(self):
+        """Every value meets the constraint."""
+        call = self.choose.pick("abs", *(name for name, _ in self.choose.functions))
+        self.run(f"ALTER DOMAIN {self.model.name(self.model.domains[0])} ADD CHECK ({call}(VALUE)::text <> 'never')")
 
     def add_foreign_key(self, table):
         """To any table, so that cycles arise."""

@@ -7,7 +7,7 @@ import itertools
 import re
 
 import postgres
-from judge import CHECK, REFUSED, WAITS, compare, is_fault_of_row, verb
+from judge import CHECK, CONFLICT, INTERNAL, REFUSED, WAITS, compare, is_fault_of_row, verb
 from player import AFTER_WRITE, Step, Stuck
 
 # rearrange() stores the rows of all tables anew: in ascending order (1), in descending order (-1), or in the order of a hash.
@@ -41,11 +41,11 @@ DEFER, CHECK_NOW = (f"CALL tools.with_foreign_keys('SET CONSTRAINTS %2$s.%3$I {m
 
 def excuse(judge, steps, difference):
     """Why the difference that sherd has just shown is none, or None."""
-    if difference.kind in (REFUSED, WAITS):
+    if difference.kind in (REFUSED, WAITS, CONFLICT):
         return f"{difference.kind}: {difference.text}"
     if postgres.compared_major == 17 and difference.ours.error == "55000" and "is not visible through view" in str(difference.ours):
         return "PostgreSQL 17.10 lets an upsert through a view change a hidden row, which sherd refuses as 15.20 does"
-    if difference.kind == CHECK or difference.ours.error and not is_fault_of_row(difference.ours):
+    if difference.kind in (CHECK, INTERNAL) or difference.ours.error and not is_fault_of_row(difference.ours):
         return None
     trial = Trial(judge.postgres, steps, judge.sherd.outcome, difference.at)
     ours, since = trial.ours, trial.since
@@ -92,6 +92,8 @@ class Trial:
         try:
             for n in order:
                 step, prepare = self.steps[n], []
+                if step.is_probe and n < self.since:
+                    continue
                 is_alone = pg.sessions[1 - step.session].status == "I" and pg.sessions[step.session].status != "E" and not pg.waiting
                 if checks_last and self.since < n <= self.at and is_alone and pg.sessions[step.session].status == "I":
                     prepare.append(MAKE_DEFERRABLE)

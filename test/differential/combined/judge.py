@@ -2,8 +2,10 @@
 import collections
 import re
 
+import switches
 from model import CODE
-from player import Stuck
+from player import Conflict, Stuck
+from rival import CONFLICTS
 from wire import row
 
 # A statement whose rows break several rules may report any of them: integrity, a view's or a policy's check, a bad value, a row that is
@@ -17,7 +19,8 @@ UNDO = ["SELECT 'undo'::int"]
 
 # at: the number of the step. kind: the same for differences that look alike. ours and right: the answers of sherd and PostgreSQL.
 Difference = collections.namedtuple("Difference", "at kind text ours right", defaults=[None, None])
-REFUSED, WAITS, CHECK = "refused", "waits", "sherd_check() finds damage"
+REFUSED, WAITS, CONFLICT = "refused", "waits", "conflict"  # These end a case, but are no failure.
+CHECK, INTERNAL = "sherd_check() finds damage", "an internal error"  # These are failures whatever PostgreSQL says.
 
 
 def is_fault_of_row(answer):
@@ -30,6 +33,8 @@ def may_be_accepted(step, right):
     table cannot be changed under a cursor or with deferred checks pending, a row that was waited for cannot have moved to another
     partition, a policy cannot lead back to a table that has any policy with a sub-select, a prepared statement's result cannot
     change its collation, and ON CONFLICT cannot name an index by a function that PostgreSQL reduces to a column."""
+    if right.error is None:
+        return False
     if right.error == "42P10" and f"{CODE}.f" in str(step.sql):
         return True
     return right.error in (*step.avoidable, "55006", "40001") or right.message.startswith(RESTRICTIONS)
@@ -42,6 +47,10 @@ def verb(step):
 
 def compare(at, step, right, ours):
     """The Difference between two answers, or None."""
+    if ours.error is None and right.error is None and right.results == ours.results:
+        return None
+    if ours.error and ours.error.startswith("XX"):
+        return Difference(at, INTERNAL, f"sherd:      {ours}\nPostgreSQL: {right}", ours, right)
     if right.error and ours.error:
         if is_fault_of_row(right) and is_fault_of_row(ours):
             return None
@@ -62,8 +71,6 @@ def compare(at, step, right, ours):
     if right.error or ours.error:
         kind = f"{verb(step)}: {ours.error or 'success'} instead of {right.error or 'success'}"
         return Difference(at, kind, f"sherd:      {ours}\nPostgreSQL: {right}", ours, right)
-    if right.results == ours.results:
-        return None
     for number, (theirs, mine) in enumerate(zip(right.results, ours.results)):
         if theirs != mine:
             only = [[row(r) for r in (collections.Counter(a[1]) - collections.Counter(b[1])).elements()][:6]
@@ -76,8 +83,6 @@ def compare(at, step, right, ours):
 class Judge:
     def __init__(self, postgres, sherd):
         self.postgres, self.sherd = postgres, sherd
-        # Releases before 0.5.0 have neither sherd_check() nor sherd.fast_writes.
-        self.is_old = re.search(r"sherd 0\.[0-4]\.", sherd.control.must("SELECT version()")[0][0]) is not None
 
     def expected(self, steps):
         """PostgreSQL's outcome; None if the steps are no complete script."""
@@ -91,32 +96,41 @@ class Judge:
             outcome = self.postgres.end()
         return outcome if all(a is not None and a.error != "40P01" for a in outcome.answers) else None
 
-    def first_difference(self, steps, right, settings):
-        """Plays the steps on sherd up to the first difference from the outcome right. sherd's own check follows in any case."""
-        self.sherd.begin(settings)
-        difference = self.play(steps, right)
+    def first_difference(self, steps, right, switch="", skipped=()):
+        """Plays the steps on sherd up to the first difference from the outcome right. sherd's own check follows in any case.
+        switch: a combination of switches. skipped: the numbers of probes to leave out."""
+        self.sherd.begin(switches.statements(switch))
+        self.sherd.contest(steps if CONFLICTS in switch else [])
+        difference = self.play(steps, right, skipped)
         self.sherd.end()
         return self.check(len(self.sherd.outcome.answers) - 1) or difference
 
-    def play(self, steps, right):
+    def play(self, steps, right, skipped):
         """After a difference it goes on to the next probe, so that an excuse has to explain the rows too."""
         self.extra_waits = []  # steps that wait only in sherd
         answers, found = self.sherd.outcome.answers, None
         for at, step in enumerate(steps):
+            if at in skipped:
+                self.sherd.skip()
+                continue
             waiting = list(self.sherd.waiting.values())
             try:
                 self.sherd.play(step, UNDO if not found and may_be_accepted(step, right.answers[at]) and step.data is None else ())
             except Stuck:
                 return found or Difference(waiting[0], WAITS, verb(steps[waiting[0]]))
+            except Conflict as conflict:
+                is_out_of_date = found and found.kind != INTERNAL and conflict.args[0] is not None and found.at > conflict.args[0]
+                return found if found and not is_out_of_date else Difference(at, CONFLICT, "the client gets 40001")
             for done in at, *waiting:
-                found = found or answers[done] and compare(done, steps[done], right.answers[done], answers[done])
-            self.extra_waits += [n for n in self.sherd.waiting.values() if n == at and n not in right.resumed]
+                if answers[done] and not (found and found.kind == INTERNAL):
+                    new = compare(done, steps[done], right.answers[done], answers[done])
+                    found = new if not found or new and new.kind == INTERNAL else found
+            if self.sherd.waiting:
+                self.extra_waits += [n for n in self.sherd.waiting.values() if n == at and n not in right.resumed]
             if found and step.is_probe:
                 break
         return found
 
     def check(self, at):
-        if self.is_old:
-            return None
         answer = self.sherd.control.ask("SELECT * FROM sherd_check()")
         return Difference(at, CHECK, str(answer)[:600], answer) if answer.error or answer.results[0][1] else None

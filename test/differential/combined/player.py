@@ -7,11 +7,16 @@ import subprocess
 
 from model import ROLE
 from postgres import compared_programs
+from tree import Many
 from wire import Lost, Wire, fields, row
 
 RELOAD = "-- pg_dump, drop the schemas, load the dump"
 AFTER_WRITE = "GET DIAGNOSTICS done = ROW_COUNT;"  # follows each write in a DO block
 FIRED, CAUGHT = "trigger", "caught"  # how the notices of triggers and of exception handlers begin
+NOTE = "note"  # how the notices begin that count although their level is not INFO
+MEET_RIVAL = "/* rival */"  # a place in a DO block at which rival.py causes a conflict
+BEGIN_BESIDE = "BEGIN ISOLATION LEVEL READ COMMITTED /* beside the other session */"
+READY = (b"Z\0\0\0\5I", b"Z\0\0\0\5T", b"Z\0\0\0\5E")
 ONLY_SHERD = re.compile(r"/\*sherd(.*?)\*/")
 PATIENCE_SECONDS = 120
 
@@ -21,8 +26,17 @@ def only_sherd(text):
     return f"/*sherd{text}*/"
 
 
+def message(text):
+    """Statements that are sent together, and so never by the extended protocol."""
+    return Many(text.split("; "), "; ")
+
+
 class Stuck(Exception):
     """A step is meant for a session that still waits."""
+
+
+class Conflict(Exception):
+    """The client was told of a conflict that the player has caused. args[0]: the step since which answers may have been out of date."""
 
 
 class Step:
@@ -33,9 +47,12 @@ class Step:
         self.sql, self.session, self.data = sql, session, data
         self.is_probe, self.avoidable = is_probe, avoidable
         self.is_extended = False
+        self.texts = {}  # Whoever changes sql must clear this.
 
     def text(self, is_sherd):
-        return ONLY_SHERD.sub(r"\1" if is_sherd else "", str(self.sql))
+        if is_sherd not in self.texts:
+            self.texts[is_sherd] = ONLY_SHERD.sub(r"\1" if is_sherd else "", str(self.sql))
+        return self.texts[is_sherd]
 
 
 class Answer:
@@ -59,9 +76,10 @@ class Outcome:
 
 
 class Session:
-    """A connection whose answer can be awaited for a limited time."""
+    """A connection whose answer can be awaited for a limited time. known: answers by their bytes, which need not be parsed again."""
 
-    def __init__(self, port):
+    def __init__(self, port, known=None):
+        self.known = known
         self.wire = Wire(port, timeout=PATIENCE_SECONDS)
         self.wire.s.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         self.pid = int.from_bytes(self.wire.key[:4], "big")
@@ -71,32 +89,38 @@ class Session:
 
     def send(self, statements, data=None, is_extended=False):
         """In one transaction, unless a block is open."""
-        self.answer, self.rows, self.fired = Answer(), [], []
         if is_extended:
-            self.wire.send(*(message for sql in statements for message in Wire.statement(sql)), (b"S", b""))
+            self.wire.send(*(part for sql in statements for part in Wire.statement(sql)), (b"S", b""))
         else:
             self.wire.send((b"Q", "; ".join(statements).encode() + b"\0"), *([(b"d", str(data).encode()), (b"c", b"")] if data else []))
 
     def receive(self, seconds=None):
         """The answer; None if it is not complete and nothing more has come for so many seconds."""
-        while True:
+        while not self.unread.endswith(READY):
             if seconds is not None and not select.select([self.wire.s], [], [], seconds)[0]:
                 return None
             piece = self.wire.s.recv(1 << 16)
             if not piece:
                 raise Lost
-            data, at = self.unread + piece, 0
-            while at + 5 <= len(data) and (end := at + 1 + int.from_bytes(data[at + 1:at + 5], "big")) <= len(data):
-                kind, body, at = data[at:at + 1], data[at + 5:end], end
-                if kind == b"D":
-                    self.rows.append(body)
-                elif kind == b"Z":
-                    self.take_deferred()
-                    self.status, self.unread = body.decode(), data[at:]
-                    return self.answer
-                else:
-                    self.take(kind, body)
-            self.unread = data[at:]
+            self.unread += piece
+        data, self.status, self.unread = self.unread, chr(self.unread[-1]), b""
+        if self.known is None:
+            return self.parse(data)
+        if data not in self.known:
+            self.known[data] = self.parse(data)
+        return self.known[data]
+
+    def parse(self, data):
+        self.answer, self.rows, self.fired, at = Answer(), [], [], 0
+        while at < len(data):
+            end = at + 1 + int.from_bytes(data[at + 1:at + 5], "big")
+            kind, body, at = data[at:at + 1], data[at + 5:end], end
+            if kind == b"D":
+                self.rows.append(body)
+            else:
+                self.take(kind, body)
+        self.take_deferred()
+        return self.answer
 
     def take(self, kind, body):
         if kind == b"C":
@@ -108,7 +132,7 @@ class Session:
             f = fields(body)
             self.answer.error, self.answer.message = f["C"], f["M"]
             self.fired = []
-        elif kind == b"N" and (f := fields(body))["S"] == "INFO":
+        elif kind == b"N" and ((f := fields(body))["S"] == "INFO" or f["M"].startswith(NOTE)):
             if f["M"].startswith(FIRED):
                 self.fired.append(f["M"])
                 return
@@ -154,12 +178,15 @@ class Player:
         self.control = Session(port)
         self.control.must(f"SET client_min_messages = error; DROP ROLE IF EXISTS {ROLE}; CREATE ROLE {ROLE}")
         self.sessions, self.outcome = [], None
+        self.settings, self.last = (), None  # of the script, and its latest step
         self.waiting = {}  # session: the number of its step
+        self.known = {} if is_sherd else None  # sherd plays a case many times
 
     def begin(self, settings=()):
         self.end()
         self.drop_schemas()
-        self.sessions, self.outcome = [Session(self.port), Session(self.port)], Outcome()
+        self.settings = settings
+        self.sessions, self.outcome = [Session(self.port, self.known), Session(self.port, self.known)], Outcome()
         for session in self.sessions:
             session.must("; ".join(["SET client_min_messages = error", "SET timezone = 'UTC'", *settings]))
 
@@ -169,8 +196,8 @@ class Player:
             session = self.sessions[number]
             if number in self.waiting:
                 session.receive()
-            if session.status != "I":
-                session.must("ROLLBACK")
+            # The end of the connection would release the locks too, but perhaps after the next script has begun.
+            session.must("ROLLBACK; SELECT pg_advisory_unlock_all()")
             session.wire.close()
         self.sessions, self.waiting = [], {}
         return self.outcome
@@ -186,11 +213,15 @@ class Player:
         if step.session in self.waiting or step.sql == RELOAD and any(s.status != "I" for s in self.sessions):
             raise Stuck
         answers.append(None)
+        self.last = step
         if step.sql == RELOAD:
             answers[number] = self.reload()
             return answers[number]
         self.sessions[step.session].send([step.text(self.is_sherd), *more], step.data, step.is_extended)
         answers[number] = self.answer_unless_blocked(step.session)
+        if step.sql == BEGIN_BESIDE and self.is_sherd and answers[number] and not answers[number].error:
+            # A replay gives up its locks and reads anew, so it would meet the other session's writes.
+            self.sessions[step.session].must("SET LOCAL sherd.force_replay = off")
         other = 1 - step.session
         if answers[number] is None:
             self.waiting[step.session] = number
@@ -198,6 +229,10 @@ class Player:
             self.outcome.resumed[self.waiting[other]] = number
             answers[self.waiting.pop(other)] = answer
         return answers[number]
+
+    def skip(self):
+        """In place of play(), for a probe."""
+        self.outcome.answers.append(None)
 
     def answer_unless_blocked(self, number):
         """Waits for one of two events: the answer comes, or the server says that the session waits for the other one. If that one waits

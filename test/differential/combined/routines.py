@@ -1,6 +1,6 @@
 """Random functions and procedures. They live in a schema of their own, which no case renames."""
 from model import CODE, ROLE
-from player import AFTER_WRITE, CAUGHT
+from player import AFTER_WRITE, CAUGHT, message
 from tree import Many, Maybe, Node
 
 TYPES = {"int": "int", "text": "text", "bool": "boolean"}
@@ -24,8 +24,9 @@ class Expressions:
             "int": ("(#int + #int)", "(#int - #int)", "(#int * #int % 97)", "abs(#int)", "coalesce(#int, #int)", "nullif(#int, #int)",
                     "length(#text)", "greatest(#int, #int)", "(CASE WHEN #bool THEN #int ELSE #int END)"),
             "text": ("left(#text || #text, 6)", "lower(#text)", "upper(#text)", "(#int)::text", "coalesce(#text, #text)",
-                     "(CASE WHEN #bool THEN #text END)", "reverse(#text)"),
+                     "(CASE WHEN #bool THEN #text END)", "reverse(#text)", *(("left(upper('i' || #text), 6)",) * 2 if c.collation else ())),
             "bool": ("(#int < #int)", "(#int % 2 = 0)", "(#text = #text)", "(#int IS NULL)", "(#int IN (2, 3, #int))",
+                     *(("(#text < #text)",) * 2 if c.collation else ()),
                      *(("(#bool AND #bool)", "(#bool OR #bool)", "(NOT #bool)") if depth > 0 else ()))}[kind])
         return self.fill(form, depth - 1)
 
@@ -38,10 +39,10 @@ class Expressions:
 
 class Program:
     """A PL/pgSQL body. returns: the forms of its RETURN statements, of which the last ends it. write: makes a statement that writes
-    rows; a program without it is pure: it sends no notices, and lets no error out."""
+    rows; a program without it is pure: it sends no notices, and lets no error out. use_state: makes one that uses the session's state."""
 
-    def __init__(self, choose, returns, write=None):
-        self.choose, self.returns, self.write = choose, returns, write
+    def __init__(self, choose, returns, write=None, use_state=None):
+        self.choose, self.returns, self.write, self.use_state = choose, returns, write, use_state
         self.fill = Expressions(choose, VARIABLES).fill
         self.labels, self.may_fail, self.may_commit = [], write is not None, False
 
@@ -62,6 +63,7 @@ class Program:
             (2 * full, None, self.collection), (2 * nested * full, None, lambda: self.loop(depth - 1)),
             (1.5 * nested * full, None, lambda: self.block(depth - 1)), (2 * bool(self.labels), None, self.jump),
             (0.7 * self.may_fail, None, self.failure), (3 * effects, None, self.effect), (2 * effects, None, self.write),
+            (2 * bool(self.use_state), None, self.use_state),
             (1.5 * self.may_commit, None, lambda: c.pick("COMMIT;", "COMMIT;", "ROLLBACK;")))()
 
     def collection(self):
@@ -113,7 +115,8 @@ class Program:
     def failure(self):
         return self.fill(self.choose.pick(
             "b := 12 / (a % 3);", "b := s;", "IF #bool THEN RAISE EXCEPTION 'no %', #int USING DETAIL = coalesce(#text, '-'); END IF;",
-            "SELECT g INTO STRICT b FROM generate_series(1, #int % 3) g;"))
+            "SELECT g INTO STRICT b FROM generate_series(1, #int % 3) g;",
+            *(["IF #bool THEN RAISE query_canceled; END IF;"] if self.write else [])))
 
     def effect(self):
         return self.fill(self.choose.pick(
@@ -127,26 +130,29 @@ class Routines:
     """The pure functions are offered to the schema and the statements through choose.functions. The others write rows, and are called
     by call()."""
 
-    def __init__(self, choose, model, run, make):
-        self.choose, self.model, self.run, self.make = choose, model, run, make
+    def __init__(self, choose, model, run, make, use_state):
+        self.choose, self.model, self.run, self.make, self.use_state = choose, model, run, make, use_state
         self.writers = {}  # name: kind
 
     def make_schema(self):
-        self.run(f"CREATE SCHEMA {CODE}; CREATE TYPE {CODE}.pair AS (n int, w text); CREATE TABLE {CODE}.log (line text); "
-                 f"CREATE TABLE {CODE}.tally (id int PRIMARY KEY, n int); INSERT INTO {CODE}.tally VALUES (1, 0); "
-                 f"GRANT USAGE ON SCHEMA {CODE} TO {ROLE}; GRANT ALL ON ALL TABLES IN SCHEMA {CODE} TO {ROLE}")
+        self.run(message(
+            f"CREATE SCHEMA {CODE}; CREATE TYPE {CODE}.pair AS (n int, w text); CREATE TABLE {CODE}.log (line text); "
+            f"CREATE TABLE {CODE}.tally (id int PRIMARY KEY, n int); INSERT INTO {CODE}.tally VALUES (1, 0); "
+            f"CREATE TABLE {CODE}.rate (id int PRIMARY KEY, n int); INSERT INTO {CODE}.rate VALUES (1, 0); "
+            f"GRANT USAGE ON SCHEMA {CODE} TO {ROLE}; GRANT ALL ON ALL TABLES IN SCHEMA {CODE} TO {ROLE}"))
 
     def make_pure(self):
         c = self.choose
         for number, kind in enumerate(["int", "text", "bool", c.pick("int", "text")]):
             result = "#int % 17" if kind == "int" else f"#{kind}"
-            fill = Expressions(c, {"int": ["a", "$1"], "text": ["s"]}).fill
-            body = c.pick(lambda: f"LANGUAGE sql AS $f$ SELECT {fill(result)} $f$", lambda: f"RETURN {fill(result)}",
+            fill = Expressions(c, {"int": ["a", "$1"], "text": ["s", "s", '"S"']}).fill
+            body = c.pick(*[lambda: "LANGUAGE sql AS $f$ SELECT s $f$"] * 3 * (kind == "text"),
+                          lambda: f"LANGUAGE sql AS $f$ SELECT {fill(result)} $f$", lambda: f"RETURN {fill(result)}",
                           lambda: f"BEGIN ATOMIC SELECT {fill(result)}; END",
                           *(lambda s=s: Node("LANGUAGE plpgsql AS $f$ ", Program(c, [f"RETURN {result};"]).body(s), " $f$")
                             for s in (True, False, False)))()
             name = f"{CODE}.f{number}"
-            if self.run(Node(f"CREATE FUNCTION {name}({ARGUMENTS} DEFAULT 'b') RETURNS {TYPES[kind]} IMMUTABLE ",
+            if self.run(Node(f"CREATE FUNCTION {name}({ARGUMENTS} DEFAULT 'b', \"S\" text DEFAULT 'z') RETURNS {TYPES[kind]} IMMUTABLE ",
                              Maybe(c.pick("", "STRICT ")), body)):
                 c.functions.append((name, kind))
 
@@ -178,7 +184,7 @@ class Routines:
                 continue
             returns = {"scalar": ["RETURN #int;"], "procedure": ["RETURN;"],
                        "set": ["RETURN QUERY SELECT g FROM unnest(list) g;", "RETURN;", "RETURN NEXT #int;"]}[kind]
-            program = Program(c, returns, self.write)
+            program = Program(c, returns, self.write, self.use_state)
             if kind == "procedure":
                 head, program.may_commit = f"PROCEDURE {name}(INOUT a int, INOUT s text) ", True
             self.run(Node(f"CREATE OR REPLACE {head}LANGUAGE plpgsql AS $f$ ", program.body(), " $f$"))

@@ -1,6 +1,7 @@
 """The schema of a case: a few small tables in which the features meet, with views and policies over them."""
 from model import ROLE, SCHEMA_NAMES, Column, ForeignKey, Index, Relation, Schema, term_of
 from player import only_sherd
+from terms import GUARDED
 from tree import Many, Maybe, Node
 
 TYPES = {"int": "int", "text": "text", "bool": "boolean", "time": "timestamp", "net": "cidr"}
@@ -72,7 +73,8 @@ class SchemaMaker:
         declared = TYPES[kind]
         if kind in ("int", "text") and c.chance(0.25, "domains"):
             declared = self.model.name(self.model.domains[0]) if kind == "int" else "varchar(6)"
-        return Node(f"{name} {declared}", Maybe(rest), Maybe(" NOT NULL" if c.chance(0.05) else ""))
+        collation = c.collation if kind == "text" and name == "w" else ""
+        return Node(f"{name} {declared}", Maybe(collation), Maybe(rest), Maybe(" NOT NULL" if c.chance(0.05) else ""))
 
     def columns(self, table):
         c = self.choose
@@ -173,6 +175,10 @@ class SchemaMaker:
             self.partition(table, f"{name}p{at}", bound)
         for _ in range(c.pick(1, 1, 2, 3) if "indexes" in c.features else 0):
             self.index(table)
+        if c.chance(0.7, "guards"):
+            self.guarded_index(table)
+        if c.chance(0.4, "domains"):  # Its key depends on the domain's constraints.
+            self.run(f"CREATE INDEX {self.new_name('i')} ON {m.name(table)} (((coalesce(n, 1) % 17)::int::{m.name(m.domains[0])}))")
 
     def partition(self, table, name, bound):
         c, m = self.choose, self.model
@@ -204,6 +210,14 @@ class SchemaMaker:
             self.names[index] = name
             table.indexes.append(index)
 
+    def guarded_index(self, table):
+        """Its expression can fail. The model does not know it, since a query need not test its conditions in order."""
+        c, m = self.choose, self.model
+        column = c.pick(*m.columns(table, "int"), *m.columns(table, "text"))
+        expression, condition = (text.format(self.names[column]) for text in c.pick(*GUARDED[column.kind]))
+        is_unique = not table.partition_column and c.chance(0.15)
+        self.run(f"CREATE {'UNIQUE ' * is_unique}INDEX {self.new_name('i')} ON {m.name(table)} (({expression})) WHERE {condition}")
+
     # ---- views and policies ----
 
     def filter(self, relation):
@@ -228,8 +242,8 @@ class SchemaMaker:
             view.columns.append(Column(x.kind, x.is_writable, x.base))
             self.names[view.columns[-1]] = self.new_name("a") if c.chance(0.15) else self.names[x]
             items.append(f"{self.names[x]} AS {self.names[view.columns[-1]]}")
-        if c.chance(0.3):
-            term = c.expression(c.pick(*shown))
+        for _ in range(c.pick(0, 0, 1) + 2 * c.chance(0.6, "functions")):
+            term = c.expression(c.pick(*shown, *(x for x in shown if x.kind == "text")))
             view.columns.append(Column(term.kind, is_writable=False))
             self.names[view.columns[-1]] = self.new_name("e")
             items.append(f"{m.text(term)} AS {self.names[view.columns[-1]]}")

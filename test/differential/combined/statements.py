@@ -306,8 +306,29 @@ class Statements:
     # ---- reads ----
 
     def read(self, near=None):
+        c, m = self.choose, self.model
         relation = self.target(near=near)
-        return Node(f"SELECT * FROM {self.model.name(relation)} x", self.where(relation))
+        rest = Node(f" FROM {m.name(relation)} x", self.where(relation))
+        if c.chance(0.4):
+            return Node("SELECT *", rest)
+        indexed = {x for index in m.indexes(relation) for x in index.columns}
+        column = c.pick(*m.columns(relation), *(x for x in m.columns(relation) * 3 if x.base in indexed))
+        key = f"x.{self.names[column]}"
+        shown = f"{key}::int" if column.kind == "int" else key  # either of 9 and 9.0 may stand for their group
+        if c.chance(0.5):
+            rest = Node(f" FROM {m.name(relation)} x", self.where(relation, f"{key} >= {LOWEST[column.kind]}"))
+        return c.pick(Node(f"SELECT {shown}", rest, f" GROUP BY {key}"), Node(f"SELECT {shown}, count(*)", rest, f" GROUP BY {key}"),
+                      Node(f"SELECT DISTINCT {shown}", rest),
+                      Node(f"SELECT {shown}", rest, f" ORDER BY {key}{c.pick('', ' DESC')} LIMIT 2"))
+
+    def write_computed(self):
+        """To a generated column, or to a column of a view that is an expression. Returns None if there is none."""
+        m = self.model
+        found = [(r, x) for r in m.existing(m.tables + m.views) for x in m.columns(r) if not x.is_writable]
+        if not found:
+            return None
+        relation, column = self.choose.pick(*found)
+        return f"UPDATE {m.name(relation)} SET {self.names[column]} = {literal(column.kind, self.choose.value(column.kind))}"
 
     def match(self):
         """Letters and regular expressions on a constant text."""

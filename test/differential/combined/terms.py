@@ -1,4 +1,4 @@
-"""Values, expressions and conditions. The domains are small, so that rows collide, and no expression can fail."""
+"""Values, expressions and conditions. The domains are small, so that rows collide, and only those of GUARDED can fail."""
 from model import Term
 
 ASCII_WORDS = ["a", "A", "b", "B", "ab", "Ab", "aB", "c d", "C D", "e1", "E1", "zz", "Zz", "x.y", "q", "Q"]
@@ -11,7 +11,7 @@ EXPRESSIONS = {
     "int": [("int", "{0} + 1"), ("int", "{0} * 2"), ("int", "{0} % 7"), ("int", "{0} / 2"), ("int", "abs({0} - 5)"),
             ("int", "coalesce({0}, 0)"), ("int", "nullif({0}, 3)"), ("text", "{0}::text")],
     "text": [("text", "lower({0})"), ("text", "lower({0})"), ("text", "upper({0})"), ("int", "length({0})"), ("text", "{0} || '!'"),
-             ("text", "left({0}, 2)")],
+             ("text", "left({0}, 2)"), ("text", "{0}::pg_catalog.bpchar::text")],
     "bool": [("int", "{0}::int")],
     "time": [("time", "{0}::date"), ("time", "date_trunc('day', {0})")],
     "net": [("text", "abbrev({0})"), ("int", "masklen({0})")],
@@ -25,6 +25,11 @@ CONDITIONS = {
 }
 TEXT_EXPRESSIONS = [("text", "initcap({0})"), ("text", r"regexp_replace({0}, '[\x4e00-\x9fff]|\d', '', 'g')")]
 TEXT_CONDITIONS = ["{0} ILIKE '%ș%'", "{0} NOT ILIKE 'trư%'", "{0} ~* '^[șжԑa]'", r"{0} !~ '[\u0400-\u04FF]'", "{0} ~ '^[[:lower:]]'"]
+# (an expression, a condition): the expression fails for some rows, but for none that meets the condition.
+GUARDED = {
+    "int": [("100 / ({0} - 3)", "{0} <> 3"), ("60 / ({0} % 2)", "{0} % 2 = 1"), ("sqrt({0} - 4)", "{0} > 3")],
+    "text": [("substr({0}, 2)::int", "{0} IN ('e1', 'E1')"), ("12 / (length({0}) - 1)", "length({0}) > 1")],
+}
 # Few rows fail these.
 CHECKS = {
     "int": ["{0} <> 13", "{0} >= 0", "{0} / 2 <> 7", "{0} NOT BETWEEN 28 AND 99"],
@@ -52,6 +57,10 @@ class Chooser:
         self.functions = []  # (name, kind of the result) of the case's immutable functions, which take a number and a text
         self.domains = {"int": [str(n) for n in range(1, 17)], "text": WORDS if "text" in features else ASCII_WORDS, "bool": ["t", "f"],
                         "time": TIMES, "net": NETS}
+        self.collation = ""  # the clause that some text columns have
+        if "collations" in features:
+            self.collation = f' COLLATE "{self.pick("tr-x-icu", "tr-x-icu", "en-x-icu", "C")}"'
+            self.domains["text"] = [*self.domains["text"], "I", "i", "Ii"]
 
     def pick(self, *choices):
         return self.rng.choice(choices)
@@ -76,7 +85,7 @@ class Chooser:
         if not functions or column.kind not in ("int", "text") or not self.chance(0.4):
             return None
         name, kind = self.pick(*functions)
-        return Term(kind, name + ("({0}::int)" if column.kind == "int" else "(3, {0})"), column)
+        return Term(kind, name + ("({0}::int)" if column.kind == "int" else self.pick("(3, {0})", "(3, {0})", '(3, "S" => {0})')), column)
 
     def expression(self, column):
         if call := self.call(column, "int", "text"):

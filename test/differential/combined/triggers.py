@@ -88,6 +88,7 @@ class Triggers:
                 f"NEW.{m.names[column]} := {value};"
 
         return [(3, None, lambda: f"RAISE INFO '{FIRED} %', {line};"), (3, None, lambda: f"INSERT INTO {CODE}.log VALUES ({line});"),
+                (3, "collations", lambda: fill(f"RAISE INFO '{FIRED} % % %', TG_NAME, #text, #bool;", 1)),
                 (1, None, lambda: f"UPDATE {CODE}.tally SET n = (n + 1) % 97;"),
                 (6 * (trigger.timing != "AFTER" and bool(free)), None, assignment),
                 (1.5 * may_skip, None, lambda: fill("IF #int % 5 = 0 THEN RETURN NULL; END IF;", 1)),

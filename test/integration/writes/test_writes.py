@@ -11,6 +11,7 @@ Needs root: PostgreSQL runs as user postgres.
 row_order, changed_under_cursor, queue, many_moves."""
 import argparse
 import contextlib
+import os
 import pathlib
 import random
 import re
@@ -31,8 +32,10 @@ class Trio:
     def __init__(self, sherd_port, postgres_port):
         self.fast, self.plain = self.connect(sherd_port, "fast"), self.connect(sherd_port, "plain")
         self.postgres = self.connect(postgres_port, "plain")
-        self.fast.rows("SET sherd.auto_retry = off")
-        self.plain.rows("SET sherd.auto_retry = off; SET sherd.fast_writes = off")
+        self.plain.rows("SET sherd.fast_writes = off")
+        if "force_" not in os.environ.get("SHERD_SWITCHES", ""):  # These switches need retries.
+            self.fast.rows("SET sherd.auto_retry = off")
+            self.plain.rows("SET sherd.auto_retry = off")
         self.postgres.rows("SET jit = off")
         self.all = (self.fast, self.plain, self.postgres)
         self.sherd_port = sherd_port

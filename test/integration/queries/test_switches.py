@@ -1,0 +1,122 @@
+#!/usr/bin/python3
+"""Each switch of switches.py has its effect, and none without it. test/differential shows that the results stay the same."""
+import contextlib
+import sys
+
+import switches
+from cluster import Cluster
+from server import expect, metric, run_cases
+from wire import Wire
+
+SCHEMA = """CREATE TABLE t (id int PRIMARY KEY, k int, w text); CREATE INDEX ON t (k);
+            INSERT INTO t SELECT g, g % 50, g FROM generate_series(1, 200) g;
+            CREATE FUNCTION next(a int) RETURNS int IMMUTABLE RETURN a + 1"""
+
+
+def plan(wire, sql):
+    return "\n".join(line for line, in wire.rows(f"EXPLAIN (VERBOSE) {sql}"))
+
+
+def growth(wire, name, *statements):
+    """Of a metric, during the statements."""
+    http_port = wire.s.getpeername()[1] + 3
+    before = metric(http_port, name)
+    for sql in statements:
+        wire.rows(sql)
+    return metric(http_port, name) - before
+
+
+def all_or_none(*signs):
+    expect(len(set(signs)) == 1, f"the switch has only some of its effects: {signs}")
+    return signs[0]
+
+
+# ---- Each function returns whether the session behaves as under its switch. ----
+
+
+def force_retry(wire):
+    return growth(wire, "sherd_txn_retries_total", *["UPDATE t SET w = w WHERE id = 1"] * 5) >= 5
+
+
+def force_replay(wire):
+    return growth(wire, "sherd_txn_replays_total", "BEGIN", "UPDATE t SET w = w WHERE id = 1", "SELECT count(*) FROM t", "COMMIT") >= 2
+
+
+def inline_functions(wire):
+    return "next(" in plan(wire, "SELECT next(k) FROM t")
+
+
+def row_batches(wire):
+    """A batch computes the third row, which nobody needs."""
+    return b"E" not in dict(wire.query("SELECT * FROM generate_series(1, 5) g WHERE 6 / (3 - g) > 0 LIMIT 1"))
+
+
+def fast_writes(wire):
+    """An update in the shard takes no read of its own."""
+    return growth(wire, "sherd_shard_reads_total", "UPDATE t SET w = 'x' WHERE id = 2") > 0
+
+
+def pushdown(wire):
+    return all_or_none("Shard Filter" not in plan(wire, "SELECT * FROM t WHERE w = '3'"),
+                       "Shard Aggregate" not in plan(wire, "SELECT count(*) FROM t"),
+                       "Shard " not in plan(wire, "SELECT * FROM t ORDER BY w LIMIT 2"),
+                       "Shard " not in plan(wire, "SELECT * FROM t LIMIT 2"))
+
+
+def plan_cache(wire):
+    statements = ["SELECT w FROM t WHERE id = 3", "SELECT count(*) FROM (SELECT * FROM t) s"]  # found by their shape, and by their text
+    growth(wire, "sherd_plan_cache_misses_total", *statements)
+    return all_or_none(*(growth(wire, "sherd_plan_cache_misses_total", sql) > 0 for sql in statements))
+
+
+def use_indexes(wire):
+    """The prepared statement has a plan from before the switch, if that was made by SET."""
+    return all_or_none(*("Full Scan on t using t_pkey" in plan(wire, sql)
+                         for sql in ("SELECT * FROM t WHERE k = 3", "SELECT * FROM t WHERE id = 3", "EXECUTE earlier")))
+
+
+def split_tables(wire):
+    wire.rows("DROP TABLE IF EXISTS u; CREATE TABLE u (id int PRIMARY KEY, k int); INSERT INTO u SELECT id, k FROM t")
+    wire.rows("CREATE INDEX ON u (k)")
+    scans = [plan(wire, sql) for sql in ("SELECT * FROM u", "SELECT k FROM u WHERE k IN (1, 5, 10)")]
+    expect("u_k_idx" in scans[1], scans[1])
+    return all_or_none(*(len(scan.split("Shards:")[1].split(",")) == 3 for scan in scans))
+
+
+def session(port, **settings):
+    wire = Wire(port, timeout=120, settings=settings)
+    wire.rows("PREPARE earlier AS SELECT * FROM t WHERE k = 3; EXECUTE earlier")
+    return contextlib.closing(wire)
+
+
+def check(port, name):
+    is_in_effect, (statement,) = globals()[name], switches.statements(name)
+    with session(port) as wire:
+        expect(not is_in_effect(wire), "it is in effect by default")
+        wire.rows(statement)
+        expect(is_in_effect(wire), "SET has no effect")
+        wire.rows("RESET ALL")
+        expect(not is_in_effect(wire), "it stays in effect after RESET")
+        for owner in "DATABASE sherd", "ROLE sherd":
+            wire.rows(f"ALTER {owner} {statement}")
+            with session(port) as later:
+                has_effect = is_in_effect(later)
+            wire.rows(f"ALTER {owner} RESET ALL")
+            expect(has_effect, f"ALTER {owner} has no effect")
+    with session(port, options=f"-c sherd.{name}={switches.SWITCHES[name]}") as wire:
+        expect(is_in_effect(wire), "the connection's option has no effect")
+
+
+def whole_cluster(port):
+    switches.apply(port, "pushdown+use_indexes")
+    with session(port) as wire:
+        expect(pushdown(wire) and use_indexes(wire), "switches.apply() has no effect")
+
+
+if __name__ == "__main__":
+    with Cluster(1) as c:
+        with contextlib.closing(Wire(c.port, timeout=120)) as first:
+            first.rows(SCHEMA)
+            first.rows("ANALYZE t")
+        sys.exit(run_cases([*((name, lambda name=name: check(c.port, name)) for name in switches.SWITCHES),
+                            ("whole_cluster", lambda: whole_cluster(c.port))]))

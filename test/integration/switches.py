@@ -1,0 +1,45 @@
+"""The switches: settings that force one of sherd's mechanisms on or off, and must not change any result (docs/QUALITY.md).
+
+With SHERD_SWITCHES=NAME[+NAME...] in the environment, every Cluster of a test runs under these switches.
+"""
+import argparse
+import contextlib
+import os
+
+from wire import Wire
+
+# The name after "sherd.", and the value that is not the default.
+SWITCHES = {"force_retry": "on", "force_replay": "on", "inline_functions": "off", "row_batches": "off", "fast_writes": "off",
+            "pushdown": "off", "plan_cache": "off", "use_indexes": "off", "split_tables": "on"}
+
+
+def combinations(text, known=tuple(SWITCHES)):
+    """Parses a command line's list: "a,b+c" is a, and then b together with c. "each" is every switch by itself."""
+    found = [each for part in text.split(",") if part for each in (known if part == "each" else [part])]
+    if not {name for combination in found for name in combination.split("+")} <= set(known):
+        raise argparse.ArgumentTypeError(f"the switches are: {', '.join(known)}")
+    return found
+
+
+def statements(combination):
+    """The SET statements of the switches that a combination names."""
+    return [f"SET sherd.{name} = {SWITCHES[name]}" for name in combination.split("+") if name in SWITCHES]
+
+
+def missing(port):
+    """The switches that this server does not have. SET would accept them, as it accepts any name with a dot."""
+    with contextlib.closing(Wire(port)) as wire:
+        present = {name for name, in wire.rows("SELECT name FROM pg_settings")}
+    return {name for name in SWITCHES if f"sherd.{name}" not in present}
+
+
+def apply(port, combination=None):
+    """Sets the switches for all later sessions of a cluster. The default is SHERD_SWITCHES."""
+    combination = combination or os.environ.get("SHERD_SWITCHES")
+    if not combination:
+        return
+    if unknown := set(combination.split("+")) - (set(SWITCHES) - missing(port)):
+        raise RuntimeError(f"this server has no switch {', '.join(unknown)}")
+    with contextlib.closing(Wire(port)) as wire:
+        for statement in statements(combination):
+            wire.rows(f"ALTER SYSTEM {statement}")
