@@ -36,6 +36,7 @@ struct status *index_expression(struct ddl *d, Sherd__V1__TableDesc *t, PgQuery_
 {
     struct expr *e;
     char *sql;
+    const char *name = column_name(n); /* before the names of types in n become ids */
     TRY(analyze_part(d, t, n, "index expression", &sql, &e));
     if (e->type == TYPE_UNKNOWN || e->type == TYPE_RECORD) {
         return status_sql(INVALID, "42P16", "column \"%s\" has pseudo-type %s",
@@ -53,7 +54,6 @@ struct status *index_expression(struct ddl *d, Sherd__V1__TableDesc *t, PgQuery_
         }
     }
     c = c != NULL ? c : add_column(d, t);
-    const char *name = column_name(n);
     c->name = arena_strdup(d->a, strcmp(name, "?column?") != 0 ? name : "expr");
     c->generated_sql = sql;
     c->unicode_text = unicode_text;

@@ -50,3 +50,8 @@ SET search_path = ''
 SELECT pg_get_expr(adbin, adrelid) FROM pg_attrdef WHERE adrelid = 'public.refs'::regclass ORDER BY adnum
 INSERT INTO public.refs DEFAULT VALUES RETURNING *
 RESET search_path
+-- An index is named after the type that its expression is cast to.
+CREATE DOMAIN digit AS int
+CREATE TABLE digits (n int)
+CREATE INDEX ON digits (((n % 10)::digit))
+SELECT indexname FROM pg_indexes WHERE tablename = 'digits'
