@@ -21,9 +21,9 @@ from docs_links import heading, prose, slug, tree_files
 
 ROOT = Path(__file__).resolve().parent.parent
 STRING = r'"(?:[^"\\]|\\.)*"'
-# The name and the help text of a metric: in the call that registers it, in a row of a table, or in two variables.
-METRIC = re.compile(rf'(?:metric_(?P<kind>counter|gauge|histogram)\w*\(|[{{=])\s*"(?P<name>sherd_\w+)",\s*'
-                    rf'(?P<labels>NULL,|\w+,|"\w+=(?:[^"\\]|\\.)*",|\*\w+ =)?\s*(?P<help>(?:{STRING}\s*)+)')
+# The name and the help text of a metric: in the call that registers it, or in a row of a table.
+METRIC = re.compile(rf'(?:metric_(?P<kind>counter|gauge|histogram)\w*\(|{{)\s*"(?P<name>sherd_\w+)",\s*'
+                    rf'(?P<labels>(?:{STRING}|[^,"{{}};])+,)?\s*(?P<help>(?:{STRING}\s*)+)')
 LABEL = re.compile(r'(\w+)=\\"')
 SETTINGS = "SELECT name, vartype, boot_val, unit, min_val, max_val, enumvals, context FROM pg_settings"
 COLUMNS = """SELECT nspname, relname, attname, format_type(atttypid, atttypmod)
