@@ -84,11 +84,6 @@ static void schema_free(struct schema_txn *s)
     mem_free(s);
 }
 
-struct txn *schema_of_txn(const struct schema_txn *s)
-{
-    return s->txn;
-}
-
 uint64_t schema_patience(const struct schema_txn *s)
 {
     return s->lock_timeout_ms;

@@ -57,7 +57,6 @@ Sherd__V1__SequenceState *schema_sequence(struct schema_txn *s, uint64_t id);
 
 /* The SCHEMA job of its locks; 0: none yet. */
 uint64_t schema_job(const struct schema_txn *s);
-struct txn *schema_of_txn(const struct schema_txn *s);
 /* Made by this transaction, or changed under ACCESS EXCLUSIVE: nobody else uses it. */
 bool schema_owns(const struct schema_txn *s, uint32_t table_id);
 /* Made by this transaction, or changed under any lock: its version is not raised again. */

@@ -878,17 +878,6 @@ struct status *session_execute(struct fiber *f, struct session *s, struct portal
 
 /* ---- closing them ---- */
 
-void portal_close_cursors(struct session *s)
-{
-    struct portal *p, *tmp;
-    HASH_ITER(hh, s->portals, p, tmp)
-    {
-        if (p->is_cursor) {
-            portal_free(s, p);
-        }
-    }
-}
-
 void portals_free_all(struct session *s)
 {
     struct portal *p, *tmp;

@@ -764,7 +764,6 @@ void portal_free(struct session *s, struct portal *p); /* a named one */
 /* Takes the plan; copies its parameters. */
 struct portal *portal_declare(struct session *s, struct slice name, struct plan *plan,
                               const struct datum *params);
-void portal_close_cursors(struct session *s);
 void portals_free_all(struct session *s);      /* held ones too */
 void session_close_portals(struct session *s); /* all but those that are held */
 /* Reads what is left into memory. */

@@ -54,7 +54,7 @@ static inline uint64_t ms_to_ns(uint64_t ms)
     return ms * 1000000u;
 }
 
-/* Randomness of the loop: seeded from the kernel, or from the simulator's seed. */
+/* Cryptographically secure random numbers; in the simulator, they follow from its seed. */
 uint64_t loop_random(struct loop *l);
 uint64_t loop_random_below(struct loop *l, uint64_t n); /* 0 .. n-1; n > 0 */
 
