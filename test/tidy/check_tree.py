@@ -5,6 +5,7 @@
   tests     every test file is named in some CMakeLists.txt or .cmake file of test/
   readme    every source folder has a README.md
   size      no source file is longer than 1,200 lines
+  folders   no folder has more than 50 modules (a source file with its header, or a script)
   marks     no leftover marks of unfinished work, no paths of one person's machine
   tasks     only router/jobs/task.c counts background fibers, and only it and the front end start them
   symbols   no two of the static libraries libsherd_*.a below --libs define the same global symbol
@@ -38,6 +39,7 @@ README = list(MAY_INCLUDE) + ["ansible", "config", "docs", "scripts", "router/fr
     "txn", "jobs", "catalog", "schema", "ddl", "pg_catalog")] + ["test/" + name for name in (
     "bench", "chaos", "clients", "differential", "fuzz", "hosts", "integration", "isolation", "lib", "model", "sim", "sql", "tidy", "unit")]
 LINES_MAX = 1200
+MODULES_MAX = 50
 # Text that is not ours to cut, or tables of rows.
 LONG_IS_FINE = {"test/data/music.sql"}
 SOURCE = (".c", ".h", ".py", ".sh", ".cmake", ".proto", ".txt", ".md", ".yaml", ".yml")
@@ -149,6 +151,16 @@ def check_tasks(path, lines):
                 find(path, number, "starts or counts a fiber by hand: use jobs/task.h")
 
 
+def check_folders(paths):
+    modules = {}
+    for path in paths:
+        if path.endswith((".c", ".h", ".cc", ".py")):
+            modules.setdefault(os.path.dirname(path), set()).add(os.path.splitext(path)[0])
+    for folder, names in modules.items():
+        if len(names) > MODULES_MAX:
+            find(folder, 1, f"{len(names)} modules; at most {MODULES_MAX}: give a subject its own folder")
+
+
 def check_readme(root):
     for folder in README:
         if os.path.isdir(os.path.join(root, folder)) and not os.path.exists(os.path.join(root, folder, "README.md")):
@@ -185,6 +197,7 @@ def check(root, libs):
         check_text(path, lines)
         check_tasks(path, lines)
     check_tests(root, paths)
+    check_folders(paths)
     check_readme(root)
     if libs is not None:
         check_symbols(libs)
@@ -231,6 +244,11 @@ def self_test(root):
                     f.write(before)
             else:
                 os.unlink(full)
+        findings.clear()
+        check_folders([f"base/m{i}.{ending}" for i in range(MODULES_MAX + 1) for ending in "ch"])
+        if len(findings) != 1:
+            print("the crowded folder was not found")
+            failed += 1
         source = os.path.join(copy, "x.c")
         with open(source, "w", encoding="utf-8") as f:
             f.write("int planted_symbol(void);\nint planted_symbol(void) { return 1; }\n")
@@ -241,7 +259,7 @@ def self_test(root):
         if check_symbols(copy) != 2 or len(findings) != 1:
             print("the symbol defined twice was not found")
             failed += 1
-    print(f"{len(planted) + 1} planted faults, {failed} not found")
+    print(f"{len(planted) + 2} planted faults, {failed} not found")
     return failed
 
 
