@@ -461,7 +461,8 @@ struct status *delete_all_rows(struct ddl *d, const Sherd__V1__TableDesc *t, str
     buf_deinit(&b);
     if (status_is(st, STATUS_LIMIT)) {
         return status_hint(
-            st, "The table is too large for a transactional TRUNCATE: drop it and create it anew.");
+            st,
+            "The table is too large for a transactional TRUNCATE: drop it and create it again.");
     }
     return st;
 }

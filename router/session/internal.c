@@ -207,7 +207,7 @@ static struct status *run(struct fiber *f, struct internal *in, struct internal_
                           struct arena *a)
 {
     if (session_is_lost(in->session)) {
-        return status_new(INTERNAL, "a defect of the server has ended the session");
+        return status_new(INTERNAL, "an internal error has ended the session");
     }
     in->statement = statement;
     in->arena = a;

@@ -210,7 +210,7 @@ static struct status *add_key(struct writer *w, enum check_kind kind,
         }
     }
     if (w->r->x->deferred == NULL) {
-        return status_new(INTERNAL, "nobody would judge the constraint \"%s\"", ix->name);
+        return status_new(INTERNAL, "the constraint \"%s\" would never be checked", ix->name);
     }
     struct deferred_check check = {.kind = kind,
                                    .deferral = kind == CHECK_UNIQUE
