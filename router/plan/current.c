@@ -2,7 +2,8 @@
  * WHERE CURRENT OF. The rows of a cursor carry the primary keys of the tables that they come from,
  * behind the columns that its client sees; the key of the row that it stands on is what UPDATE and DELETE
  * look for. Rows that are no table's (grouped, joined from outside, sorted out) carry none.
- * Where a query reads a table several times, the row is that of the one reference that it locks.
+ * Where a query reads a table several times, the row is that of the last reference that it locks,
+ * or of the last one if it locks none. PostgreSQL refuses all but one locked reference.
  */
 #include "pnode.h"
 
@@ -148,25 +149,14 @@ void plan_take_keys(const struct plan *p, struct batch *io, struct cursor_row *r
     io->ncols = p->q->ncolumns;
 }
 
-static const struct cursor_key *key_of_table(const struct cursor_key *k, uint64_t table)
-{
-    while (k != NULL && k->table->id != table) {
-        k = k->next;
-    }
-    return k;
-}
-
 struct status *plan_row_key(const struct plan *p, const struct cursor_row *row, const char *cursor,
                             uint64_t table, int column, struct datum *out)
 {
-    const struct cursor_key *k = key_of_table(p->keys, table);
-    bool is_ambiguous = k != NULL && key_of_table(k->next, table) != NULL;
-    if (is_ambiguous && p->q->has_locks) {
-        return status_sql(INVALID, "24000",
-                          "cursor \"%s\" has multiple FOR UPDATE/SHARE references to table \"%s\"",
-                          cursor, k->table->name);
+    const struct cursor_key *k = p->keys;
+    while (k != NULL && k->table->id != table) {
+        k = k->next;
     }
-    if (k == NULL || is_ambiguous) {
+    if (k == NULL) {
         const Sherd__V1__TableDesc *t = catalog_table_by_id(p->catalog, (uint32_t)table);
         return status_sql(INVALID, "24000",
                           "cursor \"%s\" is not a simply updatable scan of table \"%s\"", cursor,

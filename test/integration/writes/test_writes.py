@@ -8,7 +8,7 @@ Needs root: PostgreSQL runs as user postgres.
     test_writes.py [--servers SHERD_PORT,POSTGRES_PORT] [--seed N] [--count N] [case ...]
 
 --servers: servers that run already; their databases fast and plain are lost. Cases: scripts, random, bulk, cascades, split,
-row_order, changed_under_cursor, queue, many_moves."""
+row_order, changed_under_cursor, ambiguous_cursor, queue, many_moves."""
 import argparse
 import contextlib
 import os
@@ -117,6 +117,17 @@ def changed_under_cursor(trio, _):
     rows = w.rows("BEGIN; DECLARE c CURSOR FOR SELECT n FROM many WHERE note(n) % 1100 = 1; FETCH c; DROP TABLE many;"
                   "SELECT count(*) FROM log; FETCH c; SELECT count(*) FROM log; COMMIT")
     assert rows == [("1",), ("1",), ("1101",), ("1101",)], rows
+
+
+def ambiguous_cursor(trio, _):
+    """PostgreSQL refuses CURRENT OF on a self-join that locks both sides or neither. sherd takes the side that is named last."""
+    w = trio.fast
+    w.rows("CREATE TABLE crew (id int PRIMARY KEY, boss int); INSERT INTO crew VALUES (1, NULL), (2, 1)")
+    for lock in ("", "FOR UPDATE"):
+        for sides, last in (("crew b, crew e", "2"), ("crew e, crew b", "1")):
+            rows = w.rows(f"BEGIN; DECLARE c CURSOR FOR SELECT 'row' FROM {sides} WHERE b.id = e.boss {lock}; FETCH c;"
+                          "DELETE FROM crew WHERE CURRENT OF c RETURNING id; ROLLBACK")
+            assert rows == [("row",), (last,)], (lock, sides, rows)
 
 
 def queue(trio, _):
@@ -322,7 +333,8 @@ def split(trio, _):
 
 def main():
     cases = {"scripts": scripts, "random": random_statements, "bulk": bulk, "cascades": cascades, "split": split,
-             "row_order": row_order, "changed_under_cursor": changed_under_cursor, "queue": queue, "many_moves": many_moves}
+             "row_order": row_order, "changed_under_cursor": changed_under_cursor, "ambiguous_cursor": ambiguous_cursor,
+             "queue": queue, "many_moves": many_moves}
     parser = argparse.ArgumentParser()
     parser.add_argument("--servers")
     parser.add_argument("--seed", type=int, default=1)

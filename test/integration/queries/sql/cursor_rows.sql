@@ -3,10 +3,6 @@ create table t(id int primary key, boss int, v text); insert into t select i, nu
 begin; declare c cursor for select e.id from t e join t b on b.id = e.boss order by 1 for update of e; fetch c; update t set v = 'e' where current of c returning *; rollback
 begin; declare c cursor for select e.id from t e join t b on b.id = e.boss order by 1 for share of b; fetch c; delete from t where current of c returning *; rollback
 begin; declare c cursor for select e.id from t e left join t b on b.id = e.boss order by 1 for update of e; fetch c; update t set v = 'e' where current of c returning *; rollback
-begin; declare c cursor for select e.id from t e join t b on b.id = e.boss order by 1 for update; fetch c; update t set v = 'e' where current of c
-rollback
-begin; declare c cursor for select e.id from t e join t b on b.id = e.boss order by 1; fetch c; update t set v = 'e' where current of c
-rollback
 -- It follows the row, whichever statement moves it.
 begin; declare c cursor for select id from t order by id for update; fetch c; update t set id = 10 where current of c; update t set id = 11 where current of c; update t set v = 'moved' where current of c returning *; rollback
 begin; declare c cursor for select id from t order by id for update; fetch c; update t set id = 10 where id = 1; update t set id = 1 where id = 2; update t set v = 'moved' where current of c returning *; rollback
