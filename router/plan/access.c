@@ -13,7 +13,7 @@
 #include "index_use.h"
 #include "search.h"
 
-enum { RELABEL = 12002, CURRENT_OF = 12028, TANGLED_LEAVES_MAX = 64, SKIPPED_VALUES_MAX = 256 };
+enum { RELABEL = 12002, TANGLED_LEAVES_MAX = 64, SKIPPED_VALUES_MAX = 256 };
 
 static bool is_int(type_oid t)
 {
@@ -70,26 +70,13 @@ static int tangled_leaves(const struct key_cond *c, bool is_tangled)
     return n;
 }
 
-static bool asks_cursor(const struct expr *e)
-{
-    bool asks = e->kind == EXPR_CALL && e->func->id == CURRENT_OF;
-    for (int i = 0; i < e->nargs && !asks; i++) {
-        asks = asks_cursor(e->args[i]);
-    }
-    return asks;
-}
-
 static struct index_terms terms_of(struct planner *p, const struct access_request *q,
                                    const Sherd__V1__IndexDesc *ix)
 {
     struct index_terms x = {.index = ix, .key = key_of_index(p, q->table, ix)};
     x.key.is_lookup = q->nouter > 0;
     x.terms = ARENA_ARRAY(p->estimates->a, struct key_cond *, q->nconds + 1);
-    for (int i = 0, tangled = 0; i < q->nconds; i++) {
-        /* WHERE CURRENT OF must get its key once, since the statement may change that key. */
-        if (p->env->avoids_indexes && !asks_cursor(q->conds[i])) {
-            continue;
-        }
+    for (int i = 0, tangled = 0; i < q->nconds && !p->env->avoids_indexes; i++) {
         x.terms[i] = key_cond_of(&x.key, q->conds[i]);
         int own = x.terms[i] != NULL ? tangled_leaves(x.terms[i], false) : 0;
         if (tangled + own > TANGLED_LEAVES_MAX) {

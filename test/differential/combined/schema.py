@@ -74,6 +74,8 @@ class SchemaMaker:
         if kind in ("int", "text") and c.chance(0.25, "domains"):
             declared = self.model.name(self.model.domains[0]) if kind == "int" else "varchar(6)"
         collation = c.collation if kind == "text" and name == "w" else ""
+        if collation:
+            self.names[column, "type"] = declared + collation
         return Node(f"{name} {declared}", Maybe(collation), Maybe(rest), Maybe(" NOT NULL" if c.chance(0.05) else ""))
 
     def columns(self, table):
