@@ -45,6 +45,8 @@ def excuse(judge, steps, difference):
         return f"{difference.kind}: {difference.text}"
     if postgres.compared_major == 17 and difference.ours.error == "55000" and "is not visible through view" in str(difference.ours):
         return "PostgreSQL 17.10 lets an upsert through a view change a hidden row, which sherd refuses as 15.20 does"
+    if difference.kind == "COMMIT: 40001 instead of success" and has_stale_cascade(judge, steps, difference.at):
+        return "the other transaction has written a table that a foreign key's action has read, and a replay gives other answers"
     if difference.kind in (CHECK, INTERNAL) or difference.ours.error and not is_fault_of_row(difference.ours):
         return None
     trial = Trial(judge.postgres, steps, judge.sherd.outcome, difference.at)
@@ -74,6 +76,15 @@ def excuse(judge, steps, difference):
     # After a wait that PostgreSQL does not have, the statement has met other rows, and there is nothing to compare with.
     waits = [n for n in judge.extra_waits if since < n <= difference.at]
     return f"{WAITS}: {verb(steps[waits[0]])}" if waits else None
+
+
+def has_stale_cascade(judge, steps, at):
+    """Whether the transaction that commits at this step could not be replayed after the other one, which has committed meanwhile."""
+    trial = Trial(judge.postgres, steps, judge.sherd.outcome, at)
+    episode = sorted(range(trial.since + 1, at), key=lambda n: steps[n].session == steps[at].session)
+    is_overtaken = any(steps[n].sql == "COMMIT" and steps[n].session != steps[at].session for n in episode)
+    has_keys = any("FOREIGN KEY" in step.text(True) for step in steps[:at])
+    return is_overtaken and has_keys and trial.agrees(range(at)) and not trial.agrees([*range(trial.since + 1), *episode])
 
 
 class Trial:

@@ -60,6 +60,8 @@ def compare(at, step, right, ours):
             return Difference(at, f"{verb(step)}: other notices before the error", text, ours, right) if notices[0] != notices[1] else None
         if verb(step) == "EXECUTE" and right.error.startswith(FAULTS_OF_TEXT) and ours.error.startswith(FAULTS_OF_TEXT):
             return None
+        if verb(step) == "ALTER TYPE" and {right.error, ours.error} == {"42P17", "42883"}:  # Two indexes cannot take the new types.
+            return None
         if may_be_accepted(step, right) and not ours.error.startswith(("XX", "40")):
             return None
     if ours.error == "0A000" and not is_fault_of_row(ours):
