@@ -2,7 +2,7 @@
  * The list-append checker classifies hand-made histories. A transaction is written as its steps:
  * "a1:5" appends 5 to key 1, "r1:5,6" reads 5 and 6 there, "r1:" reads nothing.
  */
-#include "cache/history.h"
+#include "history.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
