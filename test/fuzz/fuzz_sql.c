@@ -5,7 +5,7 @@
  * A shape with its literals put back in is the statement again, and it parses when that does.
  */
 #include "fuzz.h"
-#include "parse_depth.h"
+#include "analyze/parse/parse_depth.h"
 #include "router/plan.h"
 #include "session_internal.h"
 
