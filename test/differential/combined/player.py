@@ -220,8 +220,8 @@ class Player:
         self.sessions[step.session].send([step.text(self.is_sherd), *more], step.data, step.is_extended)
         answers[number] = self.answer_unless_blocked(step.session)
         if step.sql == BEGIN_BESIDE and self.is_sherd and answers[number] and not answers[number].error:
-            # A replay gives up its locks and reads anew, so it would meet the other session's writes.
-            self.sessions[step.session].must("SET LOCAL sherd.force_replay = off")
+            # A second run may give up its locks and reads anew, so it would meet the other session's writes.
+            self.sessions[step.session].must("SET LOCAL sherd.force_replay = off; SET LOCAL sherd.force_retry = off")
         other = 1 - step.session
         if answers[number] is None:
             self.waiting[step.session] = number
