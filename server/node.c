@@ -314,6 +314,7 @@ static void heartbeat_fiber(struct fiber *f, void *arg)
             break;
         }
     }
+    n->heartbeat = NULL;
     gate_open(&n->heartbeat_gone);
 }
 
@@ -492,7 +493,9 @@ static struct status *enter(struct fiber *f, struct node *n)
         st = enroll(f, n);
     }
     fiber_mask(f);
-    fiber_cancel(doubt);
+    if (n->refusal == NULL) { /* With a refusal, that fiber has ended. */
+        fiber_cancel(doubt);
+    }
     (void)status_consume(gate_wait(f, &n->doubt_gone));
     fiber_unmask(f);
     if (n->refusal != NULL) {
