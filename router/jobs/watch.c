@@ -89,6 +89,9 @@ static void list_held(struct router *r, struct arena *a, enum job_kind_id kind,
 struct job_list registry_list(struct router *r, struct arena *a, bool with_restricted)
 {
     struct job_list all = {0};
+    if (r->registry == NULL) { /* The console of a node that is still starting knows no jobs. */
+        return all;
+    }
     for (enum job_kind_id i = 0; i < JOB_KIND_COUNT; i++) {
         const struct job_kind *kind = kind_of(r, i);
         struct scan s = {.router = r, .a = a};
