@@ -39,7 +39,8 @@ class Lint(unittest.TestCase):
         shutil.copytree(f"{PROJECT}/test/tidy/web", f"{self.root}/test/tidy/web")
         self.write("base/memory/arena.c", "int  exempt;\n")
         self.write("build/compile_commands.json", json.dumps(
-            [{"directory": self.root, "file": f"{self.root}/base/memory/arena.c", "command": f"cc -DX -I{self.root}/base/include -c arena.c"}]))
+            [{"directory": self.root, "file": f"{self.root}/base/memory/arena.c",
+              "command": f"cc -DX -I{self.root}/base/include -c arena.c"}]))
 
     def write(self, path, text, mode="w"):
         os.makedirs(os.path.dirname(f"{self.root}/{path}"), exist_ok=True)

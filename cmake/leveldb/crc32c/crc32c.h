@@ -3,7 +3,7 @@
 #ifndef CMAKE_LEVELDB_CRC32C_H
 #define CMAKE_LEVELDB_CRC32C_H
 
-#include "ldb_patch.h"
+#include "store/ldb_patch.h"
 
 #ifdef __cplusplus
 namespace crc32c

@@ -82,7 +82,7 @@ struct plan_env {
     bool is_replica;        /* session_replication_role: writes pass foreign keys over */
     bool fires_no_triggers; /* the statement is a part of the server's own work */
     bool is_in_action;      /* of a foreign key, which pg_trigger_depth() counts as a level */
-    bool plain_writes; /* sherd.fast_writes is off. Plans are the same; execution looks at it */
+    bool plain_writes;   /* sherd.fast_writes is off. Plans are the same; execution looks at it */
     bool avoids_batches; /* sherd.row_batches is off; likewise */
     const uint32_t *search_path; /* schema ids; pg_catalog is implied first */
     int search_path_count;

@@ -33,7 +33,7 @@ def by_hand(stack):
     make_table(c)
     conn, old = c.connect(1), c.connect(2)
     query(conn, "CREATE TABLE u (id int PRIMARY KEY)")
-    expect("would be cut before key" in split(c, 2, "table kept (5)", "--dry-run"), "the dry run")
+    expect("would be split before key" in split(c, 2, "table kept (5)", "--dry-run"), "the dry run")
     c.says("shard merge 2", 1, "is the last one")
     split(c, 2, "table kept (5)")
     c.says("shard move 3 --from 2 --to 4 --dry-run", 0, "would be copied to node 4")

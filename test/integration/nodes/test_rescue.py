@@ -145,7 +145,7 @@ def two_of_three(stack):
 
     for n in (2, 3):  # nobody has wiped them: they end, or are a cluster of their own
         c[n].spawn()
-    await_that(lambda: any("ready" in c[n].text() or "as lost" in c[n].text() for n in (2, 3)), "the lost ones are back", 120)
+    await_that(lambda: any("ready" in c[n].text() or "declared lost" in c[n].text() for n in (2, 3)), "the lost ones are back", 120)
     c.kill(1)
     c.start(1)
     c.join(4)

@@ -48,7 +48,7 @@ def splits(w):
     for row, part in (("s", "does not name a row"), ("table s (1, 'x", "does not name a row"), ("table no (1)", "no table"),
                       ("table s (x)", "invalid input"), ("table s (1, 2, 3)", "more values")):
         split_at(w, 2, row, 1, part)
-    expect("would be cut" in w.sherd(1, "shard", "split", 2, "--at", "table s (50)", "--dry-run")[1], "a dry run")
+    expect("would be split" in w.sherd(1, "shard", "split", 2, "--at", "table s (50)", "--dry-run")[1], "a dry run")
     split_at(w, 2, "table s (50)", 0, "shard 3 has its upper part")
     split_at(w, 2, "table s (50)", 1, "begins at this key")
     split_at(w, 2, "table s (70)", 1, "is in shard 3")
