@@ -38,7 +38,7 @@ def by_hand(stack):
     split(c, 2, "table kept (5)")
     c.says("shard move 3 --from 2 --to 4 --dry-run", 0, "would be copied to node 4")
     c.says("shard move 3 --from 2 --to 4", 0, "has moved")
-    c.says("shard merge 2 --dry-run", 0, "would take in shard 3", "1 replica to move")
+    c.says("shard merge 2 --dry-run", 0, "would absorb shard 3", "1 replica to move")
     query(conn, f"CREATE ARCHIVE a TO 'file://{folder}/a'")
     query(conn, "INSERT INTO u VALUES (1)")
     (before,), = query(conn, "SELECT sherd_snapshot()")
