@@ -35,7 +35,7 @@
 
 /* What this binary can be in a cluster with. 1 is the first release. */
 #define VERSION_FROM 1u
-#define VERSION_TO 6u
+#define VERSION_TO 7u
 
 /* name, version that brings it, what a user knows it by ("... needs cluster version 2") */
 #define VERSION_FEATURES(X)                                                                        \
@@ -104,7 +104,9 @@
     X(MORE_COMMENTS, 6, "a comment on this kind of object")                                        \
     X(LOOP_CHANNELS, 6, "calls between the loops of two nodes")                                    \
     X(TIMESTAMP_RELAYS, 6, "relaying of timestamps")                                 \
-    X(WIDE_COMMITS, 6, "the compact format of a commit over many shards")
+    X(WIDE_COMMITS, 6, "the compact format of a commit over many shards")                          \
+    X(DETOURS, 7, "measuring links, and passing messages through a third node")                    \
+    X(RECLAIMING, 7, "reclaiming the fences and ids of dropped objects")
 
 enum version_feature {
 #define X(name, version, text) FEATURE_##name,
