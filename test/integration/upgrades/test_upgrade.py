@@ -21,8 +21,8 @@ from writer import Writer, check_rows, make_table
 
 # commit: its cluster version, and what it says to a data directory after the upgrade
 RELEASES = {"23d42a3": (1, "has format 4, this server knows up to 3"), "d8363f1": (2, "1 to 2"),
-            "85e77cb": (3, "1 to 3"), "e0bc008": (4, "1 to 4"), "c8aabb1": (5, "1 to 5")}
-NEWEST = 6
+            "85e77cb": (3, "1 to 3"), "e0bc008": (4, "1 to 4"), "c8aabb1": (5, "1 to 5"), "b0e992c4": (6, "1 to 6")}
+NEWEST = 7
 SKIPPED = 77
 
 # What routers send to shards, of the one release to the other: a table of each kind, all sorts of plans over it.
@@ -137,7 +137,8 @@ def forth_back_and_finished(old, version, refusal):
         expect_text(upgrade(c, 1, "status")[1], f"is at version {version}", "1 node to upgrade")
         restart(c, 3, SHERDD)
         expect_text(upgrade(c, 2, "status")[1], f"all nodes support {NEWEST}")
-        expect_new_forms_refused(c.connect_retry(3))
+        if version < 6:
+            expect_new_forms_refused(c.connect_retry(3))
         restart(c, 3, old)  # the way back is there until the end
         restart(c, 3, SHERDD)
         w.await_progress("the writer goes on")
