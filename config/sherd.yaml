@@ -56,6 +56,9 @@ node:
   # false turns off polling gRPC's descriptor on the event loop, spinning for replies, and io_submit(). Try it if a
   # kernel, a sandbox or a newer gRPC misbehaves. Calls between nodes then take longer. Default: true.
   low_latency: true
+  # While the link to another node is broken or lossy, its traffic goes through a third node, and calls to a node that
+  # has gone silent end early. With false, this node only measures its links. Default: true.
+  detours: true
 
 ports:
   sql: 7432  # PostgreSQL clients

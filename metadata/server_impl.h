@@ -61,6 +61,8 @@ struct meta_node_seen { /* volatile, from heartbeats to this leader */
     uint64_t room;                     /* bytes; 0: none, or not told */
     uint32_t loop_cpu_us[LOAD_LOOPS_MAX];
     size_t loop_count;
+    Sherd__V1__LinkStatus *links; /* scalars only, as the replicas */
+    size_t link_count;
 };
 
 typedef struct status *(*meta_handler)(struct fiber *f, struct rpc_context *ctx,
@@ -119,6 +121,7 @@ struct meta_server {
     struct meta_node_seen *seen; /* by node id */
     size_t seen_count;
     size_t low_count;        /* of those that have is_low set */
+    uint64_t link_changes;   /* counts the reports in which other links are bad than before */
     size_t watermark_credit; /* nodes that heartbeats may visit for it */
     uint64_t gc_watermark;
     Sherd__V1__ClusterHealth health; /* of the scheduler's last pass */
@@ -225,6 +228,10 @@ bool meta_report_take(struct meta_server *s, struct meta_node_seen *seen,
 /* What the node has last reported about its replica of the shard. NULL: nothing, or seen is NULL. */
 const Sherd__V1__ReplicaStatus *meta_node_replica(const struct meta_node_seen *seen,
                                                   uint64_t shard_id);
+void meta_links_take(struct meta_server *s, struct meta_node_seen *seen,
+                     const Sherd__V1__LinkReport *report);
+/* The links as the nodes that are alive have reported them. Returns their number. */
+size_t meta_links(struct meta_server *s, struct arena *a, Sherd__V1__LinkStatus ***out);
 
 /* ---- leave.c ---- */
 struct status *meta_handle_node(struct fiber *f, struct rpc_context *ctx, const void *request,

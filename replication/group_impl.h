@@ -214,6 +214,9 @@ struct group {
     struct follower followers[ROSTER_MEMBERS_MAX];
     unsigned follower_count;
     struct list held_results; /* rule 2 */
+    struct {
+        uint64_t index, at_ns;
+    } commit_marks[2]; /* repair.c: earlier commit indexes, older first */
 
     /* leases and read barriers */
     uint64_t promise_until_ns; /* no vote and no election of ours before */

@@ -65,6 +65,12 @@ static struct status *parse_low_latency(struct conf *c, struct conf_node *value,
     return parse_bool(c, value, where, &((struct config *)target)->low_latency);
 }
 
+static struct status *parse_detours(struct conf *c, struct conf_node *value, const char *where,
+                                    void *target)
+{
+    return parse_bool(c, value, where, &((struct config *)target)->detours);
+}
+
 static struct status *parse_postgres_version(struct conf *c, struct conf_node *value,
                                              const char *where, void *target)
 {
@@ -126,6 +132,7 @@ static const struct conf_key node_keys[] = {
     UINT32("memory_mb", memory_mb, 1, 1 << 30),
     UINT32("loops", loops, 1, LOOPS_MAX),
     CUSTOM("low_latency", parse_low_latency),
+    CUSTOM("detours", parse_detours),
     END,
 };
 static const struct conf_key ports_keys[] = {
@@ -317,6 +324,7 @@ static struct config *config_new(void)
     cfg->election_ms = 500;
     cfg->node_id = UINT64_MAX; /* not given */
     cfg->low_latency = true;
+    cfg->detours = true;
     cfg->loops = cores_loops_each(1);
     cfg->merge_after_s = 600;
     cfg->replace_after_s = 300;
@@ -835,6 +843,9 @@ static bool is_same_value(const struct conf_key *k, const struct config *a, cons
         if (k->parse == parse_low_latency) {
             return a->low_latency == b->low_latency;
         }
+        if (k->parse == parse_detours) {
+            return a->detours == b->detours;
+        }
         if (k->parse == parse_postgres_version) {
             return a->postgres_version == b->postgres_version;
         }
@@ -885,6 +896,8 @@ static bool put_custom(const struct conf_key *k, const struct config *c, struct 
     if (k->parse == parse_low_latency || k->parse == parse_insecure) {
         bool is_on = k->parse == parse_insecure ? c->insecure : c->low_latency;
         buf_printf(out, "%s", is_on ? "true" : "false");
+    } else if (k->parse == parse_detours) {
+        buf_printf(out, "%s", c->detours ? "true" : "false");
     } else if (k->parse == parse_postgres_version) {
         buf_printf(out, "%u", c->postgres_version);
     } else if (k->parse == parse_roles) {

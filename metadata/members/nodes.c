@@ -289,6 +289,7 @@ void meta_nodes_forget(struct meta_server *s)
 {
     for (size_t i = 0; i < s->seen_count; i++) {
         mem_free(s->seen[i].replicas);
+        mem_free(s->seen[i].links);
     }
     mem_free(s->seen);
     s->seen = NULL;
@@ -484,6 +485,9 @@ struct status *meta_handle_heartbeat(struct fiber *f, struct rpc_context *ctx, c
     s->low_count = s->low_count - seen->is_low + (r->low_on_space != 0);
     seen->is_low = r->low_on_space;
     seen->room = r->room;
+    if (r->links != NULL) {
+        meta_links_take(s, seen, r->links);
+    }
     seen->loop_count = r->n_loop_cpu_us < LOAD_LOOPS_MAX ? r->n_loop_cpu_us : LOAD_LOOPS_MAX;
     for (size_t i = 0; i < seen->loop_count; i++) {
         seen->loop_cpu_us[i] = r->loop_cpu_us[i];
@@ -561,6 +565,7 @@ struct status *meta_handle_status(struct fiber *f, struct rpc_context *ctx, cons
     reply->n_shards = meta_read_all(&s->fsm.map, META_PREFIX_SHARD,
                                     &sherd__v1__shard_desc__descriptor, a, &reply->shards);
     reply->balance_off = !sched_may_balance(s);
+    reply->n_links = meta_links(s, a, &reply->links);
     if (s->sched != NULL) {
         sched_merge_status(s->sched, a, reply);
         sched_load_status(s->sched, a, reply);

@@ -144,3 +144,53 @@ bool meta_report_take(struct meta_server *s, struct meta_node_seen *seen,
     seen->report = is_complete ? q->report : 0;
     return is_complete;
 }
+
+/* ---- links ---- */
+
+static uint64_t hash_bad_links(const struct meta_node_seen *seen)
+{
+    uint64_t hash = 0;
+    for (const Sherd__V1__LinkStatus *x = seen->links;
+         x != NULL && x < seen->links + seen->link_count; x++) {
+        if (x->state != SHERD__V1__LINK_STATE__LINK_STATE_GOOD || x->is_detoured) {
+            hash = hash * 1000003 + (x->to_node << 5 | (uint64_t)x->state << 3 |
+                                     (uint64_t)x->port << 2 | (uint64_t)x->is_detoured << 1 |
+                                     (uint64_t)x->is_reachable);
+        }
+    }
+    return hash;
+}
+
+void meta_links_take(struct meta_server *s, struct meta_node_seen *seen,
+                     const Sherd__V1__LinkReport *report)
+{
+    uint64_t before = hash_bad_links(seen);
+    seen->link_count = report->n_links < 2 * META_NODES_MAX ? report->n_links : 2 * META_NODES_MAX;
+    seen->links = mem_realloc(seen->links, (seen->link_count + 1) * sizeof(*seen->links));
+    for (size_t i = 0; i < seen->link_count; i++) {
+        seen->links[i] = *report->links[i];
+        seen->links[i].base = (ProtobufCMessage){.descriptor = &sherd__v1__link_status__descriptor};
+        seen->links[i].from_node = seen->node_id;
+    }
+    s->link_changes += hash_bad_links(seen) != before;
+}
+
+size_t meta_links(struct meta_server *s, struct arena *a, Sherd__V1__LinkStatus ***out)
+{
+    size_t count = 0;
+    for (size_t i = 0; i < s->seen_count; i++) {
+        count += s->seen[i].link_count;
+    }
+    *out = ARENA_ARRAY(a, Sherd__V1__LinkStatus *, count + 1);
+    Sherd__V1__LinkStatus *copies = ARENA_ARRAY(a, Sherd__V1__LinkStatus, count + 1);
+    count = 0;
+    for (const struct meta_node_seen *seen = s->seen;
+         seen != NULL && seen < s->seen + s->seen_count; seen++) {
+        for (size_t i = 0; i < seen->link_count && meta_node_alive(s, seen->node_id);
+             i++, count++) {
+            copies[count] = seen->links[i];
+            (*out)[count] = &copies[count];
+        }
+    }
+    return count;
+}

@@ -130,6 +130,8 @@ struct rpc_link {
     /* During on_envelope() of a long one: as much resident memory, which may be taken. Else NULL. */
     struct buf *room;
     bool (*is_connected)(struct rpc_link *link, uint64_t to_node);
+    /* Or NULL. Why the last attempt to connect has failed; "" if it has not. */
+    const char *(*last_error)(struct rpc_link *link, uint64_t to_node);
     /* Both are NULL unless the link has further channels (api/channels.h). On loop 0: how many loops
      * that node has, or 0 if it takes no channels. */
     unsigned (*loops_of)(struct rpc_link *link, uint64_t node_id);

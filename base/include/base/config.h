@@ -45,6 +45,7 @@ struct config {
     char *log_dir;      /* default <data_dir>/log */
     char *logger;       /* path of logger.yaml or NULL */
     bool low_latency;   /* see base/low_latency.h */
+    bool detours;       /* see server/links/links.h */
     char *locality;     /* "region=...,zone=..." or "" */
     uint32_t memory_mb; /* what the process may use */
     uint32_t loops;     /* how many event loops it may start */

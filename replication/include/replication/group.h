@@ -40,6 +40,10 @@ struct peer_link {
     bool (*send)(struct peer_link *link, uint64_t to_node, bool bulk, struct slice message);
     /* Also true while a connection is being made to a peer that is not known to be away. */
     bool (*is_connected)(struct peer_link *link, uint64_t to_node);
+    /* Or NULL. Why the last attempt to connect has failed; "" if it has not. */
+    const char *(*last_error)(struct peer_link *link, uint64_t to_node);
+    /* Or NULL. Closes the connections to that node, so that the next message makes a new one. */
+    void (*reset)(struct peer_link *link, uint64_t to_node);
     /* Set by the host: a message arrived (borrowed for the call). */
     void (*on_message)(void *ctx, uint64_t from_node, struct slice message);
     void *ctx;
