@@ -51,6 +51,9 @@
     X(TXN_KEEP_UNDONE, "rolling back to a savepoint leaves its writes")                            \
     X(TXN_READ_COLLECTED, "reads below the garbage collection's watermark are served")             \
     X(TXN_NO_SCHEMA_FENCE, "requests of a fenced schema version are served")                       \
+    X(FENCE_NO_HORIZON, "a shard serves a dropped table again after it has deleted its fence")     \
+    X(FENCE_OLD_CATALOG, "a catalog from before a fence was deleted vouches for its table")        \
+    X(FENCE_NO_HAND_ON, "a split or a merge forgets which fences were deleted")                    \
     X(SCHEMA_NO_USERS, "a schema change does not mind who has used its tables")                    \
     X(CALL_FROM_START, "a conflict behind a procedure's COMMIT runs the call from its start")      \
     X(ROUTINE_NO_WAIT, "a routine is replaced without waiting for the routers that cache it")      \

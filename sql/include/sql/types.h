@@ -61,6 +61,10 @@ struct interval {
  *
  *   01 | kind, 4 bits | id, 26 bits: of the object in the catalog, from 16384 on
  *
+ * A row type has the id of its table, which may need more bits. Its oid then has a second form:
+ *
+ *   1 | id, upper 4 bits | 1 for an array | id, lower 26 bits
+ *
  * type_find() knows the kind, not the type: its names are those of all types of that kind. Who shows
  * a label or a name asks struct type_names.
  */
@@ -80,18 +84,22 @@ enum user_kind {
     USER_SEARCH_DICTIONARY = 14,
     USER_KINDS
 };
-#define USER_TYPE_ID_MAX ((1u << 26) - 1)
+#define USER_TYPE_ID_MAX ((1u << 26) - 1) /* but for USER_ROW and USER_ROW_ARRAY */
+#define OBJECT_ID_MAX ((1u << 30) - 1)    /* higher numbers are the oids of types */
 static inline type_oid type_user(enum user_kind kind, uint32_t id)
 {
+    if (id > USER_TYPE_ID_MAX) {
+        return 1u << 31 | id >> 26 << 27 | ((uint32_t)kind & 1) << 26 | (id & USER_TYPE_ID_MAX);
+    }
     return 1u << 30 | (uint32_t)kind << 26 | id;
 }
 static inline bool type_is_user(type_oid oid)
 {
-    return oid >> 30 == 1;
+    return oid > OBJECT_ID_MAX && oid >> 27 != 16; /* A short id has only the first form. */
 }
 static inline enum user_kind type_user_kind(type_oid oid)
 {
-    return (enum user_kind)(oid >> 26 & 15);
+    return (enum user_kind)(oid >> 31 != 0 ? USER_ROW + (oid >> 26 & 1) : oid >> 26 & 15);
 }
 static inline bool type_is_row(type_oid oid)
 {
@@ -104,7 +112,7 @@ static inline bool type_is_record(type_oid oid)
 }
 static inline uint32_t type_user_id(type_oid oid)
 {
-    return oid & USER_TYPE_ID_MAX;
+    return (oid >> 31 != 0 ? (oid >> 27 & 15) << 26 : 0) | (oid & USER_TYPE_ID_MAX);
 }
 
 struct type_info {
