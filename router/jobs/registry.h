@@ -28,6 +28,7 @@ enum job_kind_id {
 
 /* What all kinds tell about a job. A field that is 0, NULL or empty is unknown or does not apply. */
 struct job_info {
+    enum job_kind_id kind_id;
     uint64_t id;
     uint64_t incarnation; /* of the process that has claimed it */
     uint64_t node_id;     /* on which it runs, or last ran */
@@ -41,6 +42,7 @@ struct job_info {
     bool has_percent, has_rows;
     uint32_t percent;
     uint64_t bytes, rows;
+    uint64_t copy_jobs[2]; /* of an archive: its backups that are under way */
 };
 
 /* The mark that some loop of this node works on a job. Zeroed, it holds nothing. */
@@ -52,7 +54,8 @@ struct held_job {
     /* router_shared.lock guards these: */
     bool is_requested; /* again, since the current run began */
     bool is_running;
-    unsigned loop; /* on which it runs */
+    unsigned loop;           /* on which it runs */
+    struct fiber *statement; /* the fiber of that loop that registry_interrupt() cancels, or NULL */
     int64_t started_ms, due_ms;
     char error[6]; /* the SQLSTATE of the last run; its message may quote rows */
 };
@@ -69,6 +72,11 @@ struct active_job {
     struct status *failure; /* set before the start: the job only cleans up after this error */
     uint64_t again_ms;      /* set by a kind without records: the job runs again after this pause */
     uint64_t result;        /* set by the kind, for whoever waits */
+    bool is_interrupted;    /* registry_interrupt() has cancelled this run */
+    struct {
+        struct status **v; /* for the statement that waits; see job_notice() */
+        int n, cap;
+    } notices;
 
     /* Only registry.c uses the rest. */
     struct router *origin;
@@ -132,9 +140,13 @@ void registry_start(struct active_job *job);
 struct status *registry_await(struct fiber *f, struct active_job *job,
                               bool *out_goes_on) STATUS_MUST_CHECK;
 void registry_unref(struct active_job *job);
+/* Takes a notice (SQLSTATE 00000) or a warning for the statement that awaits the job. */
+void job_notice(struct active_job *job, struct status *notice);
 
 /* For a statement that does its job on its own fiber. False if the job is held already. */
 bool held_job_take(struct router *r, struct held_job *h, enum job_kind_id kind, uint64_t id);
+/* Lets registry_interrupt() cancel the fiber until the job is released. */
+void held_job_runs_on(struct router *r, struct held_job *h, struct fiber *f);
 void held_job_release(struct router *r, struct held_job *h);
 
 /* ---- cancelling and watching ---- */
@@ -142,6 +154,8 @@ void held_job_release(struct router *r, struct held_job *h);
 /* Cancels the job with this id, on whichever node it runs, if its kind allows that. */
 struct status *registry_cancel(struct fiber *f, struct router *r, uint64_t id,
                                bool *out_found) STATUS_MUST_CHECK;
+/* Cancels the current run of the job if it is on this loop, and leaves its record as it is. */
+bool registry_interrupt(struct router *r, enum job_kind_id kind, uint64_t id);
 /* How many jobs of the kind this node holds. */
 int registry_count(struct router *r, enum job_kind_id kind);
 

@@ -1,8 +1,6 @@
 /* See change.h. */
 #include "change.h"
 
-#include "base/scoped.h"
-
 static ProtobufCBinaryData binary(struct slice s)
 {
     return (ProtobufCBinaryData){.len = s.len, .data = (uint8_t *)(uintptr_t)s.data};
@@ -58,4 +56,57 @@ struct slice change_key(struct arena *a, const char *prefix, uint64_t id, int wi
     SCOPED_BUF(key);
     meta_key(&key, prefix, id, width);
     return arena_copy(a, buf_slice(&key));
+}
+
+/* ---- reading the router's cache ---- */
+
+struct status *change_read(struct change *c, struct router *r, struct slice key,
+                           const ProtobufCMessageDescriptor *type, void **out)
+{
+    struct slice value;
+    uint64_t revision = 0;
+    bool is_there = meta_get(r->meta, key, &value, &revision);
+    change_compare(c, key, revision);
+    *out = NULL;
+    return is_there ? pb_unpack(type, c->a, value, out) : NULL;
+}
+
+struct listing {
+    struct arena *a;
+    const ProtobufCMessageDescriptor *type;
+    struct records out;
+};
+
+static bool list_record(void *ctx, struct slice key, struct slice value, uint64_t revision)
+{
+    struct listing *l = ctx;
+    (void)key;
+    (void)revision;
+    if (!status_consume(ARENA_ROOM(l->a, &l->out))) {
+        l->out.n += !status_consume(pb_unpack(l->type, l->a, value, &l->out.v[l->out.n]));
+    }
+    return true;
+}
+
+struct records records_list(struct router *r, struct arena *a, const char *prefix,
+                            const ProtobufCMessageDescriptor *type)
+{
+    struct listing l = {.a = a, .type = type};
+    meta_scan(r->meta, slice_str(prefix), list_record, &l);
+    return l.out;
+}
+
+static bool see_first(void *ctx, struct slice key, struct slice value, uint64_t revision)
+{
+    (void)value;
+    (void)revision;
+    *(uint64_t *)ctx = get_u64(key.data + key.len - 8);
+    return false;
+}
+
+uint64_t first_key_id(struct router *r, const char *prefix)
+{
+    uint64_t first = 0;
+    meta_scan(r->meta, slice_str(prefix), see_first, &first);
+    return first;
 }

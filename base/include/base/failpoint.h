@@ -30,6 +30,7 @@
     X(PLAN_QUERY, "plan.query", "fail", "a resolved query is to be planned")                       \
     X(EXEC_OPEN, "exec.open", "fail", "a plan is to be opened")                                    \
     X(SQL_BATCH, "sql.batch", "fail", "an operator is to give a batch")                            \
+    X(PLPGSQL_CACHE, "plpgsql.cache", "fail", "a program is being added to the shared cache")      \
     X(COORDINATOR_COMMIT, "coordinator.commit", "fail", "a transaction is to be committed")        \
     X(COORDINATOR_SENT, "coordinator.sent", "", "some Prepare is answered, others may be not")     \
     X(COORDINATOR_PREPARED, "coordinator.prepared", "", "all are prepared, nobody is told")        \

@@ -6,49 +6,9 @@
 #include "base/buggify.h"
 #include "metadata/timestamps.h"
 
-struct listing {
-    struct arena *a;
-    const ProtobufCMessageDescriptor *type;
-    struct records out;
-};
-
-static bool list_record(void *ctx, struct slice key, struct slice value, uint64_t revision)
-{
-    struct listing *l = ctx;
-    (void)key;
-    (void)revision;
-    if (!status_consume(ARENA_ROOM(l->a, &l->out))) {
-        l->out.n += !status_consume(pb_unpack(l->type, l->a, value, &l->out.v[l->out.n]));
-    }
-    return true;
-}
-
-struct records records_list(struct router *r, struct arena *a, const char *prefix,
-                            const ProtobufCMessageDescriptor *type)
-{
-    struct listing l = {.a = a, .type = type};
-    meta_scan(r->meta, slice_str(prefix), list_record, &l);
-    return l.out;
-}
-
 struct records jobs_list(struct router *r, struct arena *a)
 {
     return records_list(r, a, KEY_JOB, &sherd__v1__archive_job__descriptor);
-}
-
-static bool see_first(void *ctx, struct slice key, struct slice value, uint64_t revision)
-{
-    (void)value;
-    (void)revision;
-    *(uint64_t *)ctx = get_u64(key.data + key.len - 8);
-    return false;
-}
-
-uint64_t first_key_id(struct router *r, const char *prefix)
-{
-    uint64_t first = 0;
-    meta_scan(r->meta, slice_str(prefix), see_first, &first);
-    return first;
 }
 
 struct status *job_new(struct ddl *d, const char *what, const char *url,

@@ -14,16 +14,7 @@
 #define KEY_WIPE "archive/wipe/"
 #define KEY_HOLD "hold/"
 
-struct records {
-    void **v;
-    int n, cap;
-};
-/* The messages under a prefix in the cache. Damaged ones are left out. */
-struct records records_list(struct router *r, struct arena *a, const char *prefix,
-                            const ProtobufCMessageDescriptor *type);
 struct records jobs_list(struct router *r, struct arena *a);
-/* The last 8 bytes of the first key with the prefix, as a number; 0 if there is no such key. */
-uint64_t first_key_id(struct router *r, const char *prefix);
 
 /* Makes a record with a new id. */
 struct status *job_new(struct ddl *d, const char *what, const char *url,
