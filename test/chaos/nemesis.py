@@ -2,7 +2,10 @@
 leaves behind what it measured in figures. What is still broken at the end heals with the cluster (Cluster.heal).
 """
 import concurrent.futures
+import contextlib
+import dataclasses
 import statistics
+import threading
 import time
 
 import psycopg2
@@ -87,7 +90,7 @@ def pause(x):
 
 # ---- network ----
 
-def _isolate(x, numbers):
+def isolate(x, numbers):
     net, all_nodes = x.cluster.net, [n.number for n in x.cluster.nodes]
     for a in numbers:
         for b in all_nodes:
@@ -95,16 +98,16 @@ def _isolate(x, numbers):
                 net.cut_both(a, b)
 
 
-def _partition(x, kind):
+def split_network(x, kind):
     c, rng = x.cluster, x.rng
     net, storage = c.net, [n.number for n in c.storage]
     everyone = [n.number for n in c.nodes]
     if kind == "isolate one":
-        _isolate(x, [rng.choice(storage)])
+        isolate(x, [rng.choice(storage)])
     elif kind in ("isolate leader", "isolate metadata"):
-        _isolate(x, [c.leader("leader" if kind.endswith("leader") else "metadata", rng) or storage[0]])
+        isolate(x, [c.leader("leader" if kind.endswith("leader") else "metadata", rng) or storage[0]])
     elif kind == "halves":
-        _isolate(x, rng.sample(storage, len(storage) // 2))
+        isolate(x, rng.sample(storage, len(storage) // 2))
     elif kind == "bridge":
         # Two halves that see each other only through one node.
         order = rng.sample(storage, len(storage))
@@ -143,11 +146,153 @@ def partition(x):
         kind = PARTITIONS[x.turn % len(PARTITIONS)]
         x.turn += 1
         x.note(f"partition: {kind}")
-        _partition(x, kind)
+        split_network(x, kind)
         x.count("partitions")
         x.sleep(2, 5)
         x.note("heal")
         x.cluster.net.heal()
+
+
+# ---- partial failures ----
+
+@dataclasses.dataclass
+class Harm:
+    """What a fault of LINK_FAULTS or LEADER_FAULTS has broken. The clients of all other nodes must keep committing."""
+    link: tuple = ()  # two node numbers
+    port: str = ""  # "grpc" or "raft", if the link's other port works
+    lost: int = 0  # the number of a node whose clients may have to wait
+
+
+def _metadata_leader(x):
+    return x.cluster.leader("metadata", x.rng) or x.cluster.storage[0].number
+
+
+def _followers(x):
+    leader = _metadata_leader(x)
+    return [n.number for n in x.cluster.storage if n.number != leader]
+
+
+def _any_link(x):
+    return tuple(x.rng.sample([n.number for n in x.cluster.storage], 2))
+
+
+def _port_of(node, port):
+    return node.grpc_port if port == "grpc" else node.grpc_port + 1
+
+
+def _two_way_cut(x):
+    a, b = x.rng.sample(_followers(x), 2)
+    x.cluster.net.cut_both(a, b)
+    yield Harm((a, b))
+
+
+def _cut_from_metadata_leader(x):
+    leader = _metadata_leader(x)
+    a = x.rng.choice([n.number for n in x.cluster.nodes if n.number != leader])
+    x.cluster.net.cut_both(a, leader)
+    yield Harm((a, leader))
+
+
+def _one_way_cut(x):
+    a, b = _any_link(x)
+    x.cluster.net.cut(a, b, "in")
+    yield Harm((a, b))
+
+
+def _blocked_port(x, port):
+    """In one direction or in both."""
+    a, b = _any_link(x)
+    for number, peer in ((a, b), (b, a))[:x.rng.randint(1, 2)]:
+        x.cluster.net.block_port(number, peer, _port_of(x.cluster.node(number), port))
+    yield Harm((a, b), port)
+
+
+def _flapping(x):
+    a, b = _any_link(x)
+    net, ended = x.cluster.net, threading.Event()
+
+    def flap():
+        while not ended.is_set():
+            net.cut_both(a, b)
+            ended.wait(x.rng.uniform(0.3, 1.5))
+            net.mend(a, b)
+            net.mend(b, a)
+            ended.wait(x.rng.uniform(0.3, 1.5))
+
+    with concurrent.futures.ThreadPoolExecutor(1) as pool:
+        flapper = pool.submit(flap)
+        try:
+            yield Harm((a, b))
+        finally:
+            ended.set()
+            flapper.result()
+
+
+def _packet_loss(x):
+    a, b = _any_link(x)
+    x.cluster.net.lose(a, b, 20)
+    x.cluster.net.lose(b, a, 20)
+    yield Harm((a, b))
+
+
+def _killed_leader(x):
+    node = x.cluster.node(_metadata_leader(x))
+    node.kill()
+    yield Harm(lost=node.number)
+    node.start()
+    x.cluster.wait_ready(60, [node])
+
+
+def _frozen_leader(x):
+    node = x.cluster.node(_metadata_leader(x))
+    node.pause()
+    yield Harm(lost=node.number)
+    node.resume()
+
+
+def _cut_off_leader(x):
+    number = _metadata_leader(x)
+    isolate(x, [number])
+    yield Harm(lost=number)
+
+
+def _closed_port(x, port):
+    """No other node can connect to it."""
+    node = x.cluster.node(_metadata_leader(x))
+    for peer in x.cluster.nodes:
+        if peer is not node:
+            x.cluster.net.block_port(node.number, peer.number, _port_of(node, port))
+    yield Harm(lost=node.number)
+
+
+LINK_FAULTS = {
+    "two-way-cut": _two_way_cut,
+    "metadata-cut": _cut_from_metadata_leader,
+    "one-way-cut": _one_way_cut,
+    "rpc-port": lambda x: _blocked_port(x, "grpc"),
+    "raft-port": lambda x: _blocked_port(x, "raft"),
+    "flapping": _flapping,
+    "loss": _packet_loss,
+}
+LEADER_FAULTS = {
+    "closed-rpc-port": lambda x: _closed_port(x, "grpc"),
+    "closed-raft-port": lambda x: _closed_port(x, "raft"),
+    "killed-leader": _killed_leader,
+    "frozen-leader": _frozen_leader,
+    "cut-leader": _cut_off_leader,
+}
+PARTIAL_FAULTS = {**LINK_FAULTS, **LEADER_FAULTS}
+
+
+@contextlib.contextmanager
+def held(x, name):
+    """The named fault of PARTIAL_FAULTS lasts for the `with` block, which gets its Harm."""
+    with contextlib.contextmanager(PARTIAL_FAULTS[name])(x) as harm:
+        x.note(f"{name}: {harm}")
+        x.count("partial failures")
+        yield harm
+    x.note("heal")
+    x.cluster.net.heal()
 
 
 def swizzle(x):
@@ -158,7 +303,7 @@ def swizzle(x):
         x.count("swizzles")
         for a in some:
             x.note(f"clog {a}")
-            _isolate(x, [a])
+            isolate(x, [a])
             x.sleep(0.3, 1)
         for a in x.rng.sample(some, len(some)):
             x.note(f"unclog {a}")

@@ -89,6 +89,14 @@ class Network:
         self.cuts.setdefault(node, set()).add((direction, address(peer), verdict))
         self._apply(node)
 
+    def block_port(self, node, peer, port):
+        """The peer cannot connect to this port of the node. Connections that the node opens still work."""
+        self.cut(node, peer, "in", f"tcp dport {port} drop")
+
+    def lose(self, node, peer, percent):
+        """The node loses this share of the packets that the peer sends."""
+        self.cut(node, peer, "in", f"numgen random mod 100 < {percent} drop")
+
     def mend(self, node, peer):
         self.cuts[node] = {c for c in self.cuts.get(node, ()) if c[1] != address(peer)}
         self._apply(node)
