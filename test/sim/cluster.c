@@ -361,7 +361,7 @@ void cluster_boot(struct cluster *c, uint64_t node_id)
     must(c, store_mem_open(log_disk, "log", &n->log), "log store");
     must(c, store_mem_open(disk, "state", &n->state), "state store");
     store_hot_enable(n->state, 16 << 10, (uint32_t)(n->id * n->id));
-    n->first_link = sim_net_link(c->net, node_id);
+    n->first_link = c->open_raft_link(c->net, node_id);
     struct group_host_options o = {.loop = n->loop,
                                    .node_id = node_id,
                                    .log = n->log,
@@ -377,11 +377,13 @@ void cluster_boot(struct cluster *c, uint64_t node_id)
     }
     n->host->on_fatal = node_failed;
     n->host->on_fatal_ctx = n;
-    n->link = sim_rpc_link_create(c->net, n->loop, node_id);
+    n->link = c->open_rpc_link(c->net, n->loop, node_id);
     n->rpc = rpc_node_create(n->loop, node_id, n->link);
     /* No disk goes back here, so a refusal fails the run. Lost syncs are for the checkers to find. */
     n->host->opt.version = bug_on(BUG_LOG_SKIP_SYNC) ? NULL : rpc_node_version(n->rpc);
-    if (has_old_release(n)) {
+    if (c->version_max != 0) {
+        rpc_node_version(n->rpc)->to = c->version_max;
+    } else if (has_old_release(n)) {
         rpc_node_version(n->rpc)->to = 1;
     }
     fiber_spawn(n->loop, FIBER_STACK_SMALL, boot_fiber, n);
@@ -421,6 +423,8 @@ void cluster_init(struct cluster *c, uint64_t seed, int nodes)
     c->gc_ttl_s = 600;
     c->sim = sim_create(seed);
     c->net = sim_net_create(c->sim);
+    c->open_raft_link = sim_net_link;
+    c->open_rpc_link = sim_rpc_link_create;
     c->config.cluster_name = name;
     c->config.sql_connections_max = 100;
     c->config.statement_mb = 16;

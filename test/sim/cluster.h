@@ -90,6 +90,10 @@ struct cluster {
     size_t piece_bytes; /* shard_server_options */
     int turn_rows;      /* the same */
     uint64_t replica_check_ms; /* the same */
+    uint32_t version_max; /* the highest cluster version that nodes know; 0: the seed decides */
+    /* Make the links of a node that boots. By default they are those of sim_net.h and sim_rpc.h. */
+    struct peer_link *(*open_raft_link)(struct sim_net *net, uint64_t node_id);
+    struct rpc_link *(*open_rpc_link)(struct sim_net *net, struct loop *l, uint64_t node_id);
     bool has_wrong_row;        /* one was planted, so replicas may be found to differ */
     /* Called on the node's loop (in a fiber) each time a node has booted. */
     void (*on_booted)(struct cluster_node *n, void *ctx);
