@@ -8,13 +8,12 @@
 #include <string.h>
 
 enum {
-    RELAY_TEAM = 8,
-    NODES_MIN = 32, /* The oracle answers so many nodes in less time than a further hop takes. */
-    SLOW_MS = 1,
     USE_MS = 1000, /* Then the node tries the oracle again. */
     CHOOSE_MS = 10000,
     REST_MS = 10000,
 };
+
+struct timestamp_relay_limits timestamp_relay_limits = {.nodes_min = 32, .team = 8, .slow_ms = 1};
 
 static uint64_t choose(const struct meta_client *c)
 {
@@ -32,11 +31,12 @@ static uint64_t choose(const struct meta_client *c)
             nodes[live++] = nodes[i];
         }
     }
-    if (live < NODES_MIN || locality == NULL) {
+    if (live < timestamp_relay_limits.nodes_min || locality == NULL) {
         return 0;
     }
     for (size_t i = 0, place = 0; i < live && nodes[i]->address->node_id <= own_id; i++) {
-        if (strcmp(nodes[i]->locality, locality) == 0 && place++ % RELAY_TEAM == 0) {
+        if (strcmp(nodes[i]->locality, locality) == 0 &&
+            place++ % timestamp_relay_limits.team == 0) {
             relay = nodes[i]->address->node_id;
         }
     }
@@ -54,7 +54,7 @@ void timestamp_relay_note_delay(struct meta_client *c, uint64_t delay_ns)
 {
     struct timestamp_relay *r = &c->ts_relay;
     uint64_t now = loop_now_ns(c->loop);
-    if (delay_ns < ms_to_ns(SLOW_MS) || now < r->rest_until_ns ||
+    if (delay_ns < ms_to_ns(timestamp_relay_limits.slow_ms) || now < r->rest_until_ns ||
         !version_has(meta_version(c), FEATURE_TIMESTAMP_RELAYS)) {
         return;
     }

@@ -87,6 +87,11 @@ bool sim_net_is_known(const struct sim_net *net, uint64_t node_id)
     return net->is_known[node_id];
 }
 
+struct loop *sim_net_loop(const struct sim_net *net, uint64_t node_id)
+{
+    return net->nodes[node_id].loop;
+}
+
 void sim_net_detach(struct sim_net *net, uint64_t node_id)
 {
     memset(&net->nodes[node_id], 0, sizeof net->nodes[node_id]);
@@ -106,15 +111,20 @@ static void message_free(struct net_message *m)
     mem_free(m);
 }
 
+void sim_net_deliver(struct sim_net *net, uint64_t from, uint64_t to, unsigned channel,
+                     struct slice bytes)
+{
+    struct net_node *n = &net->nodes[to];
+    if (n->channels[channel].fn != NULL) {
+        n->channels[channel].fn(n->channels[channel].ctx, from, bytes);
+    }
+}
+
 /* On the receiver's loop. */
 static void hand_over(void *ctx)
 {
     struct net_message *m = ctx;
-    struct net_node *n = &m->net->nodes[m->to];
-    if (n->channels[m->channel].fn != NULL) {
-        n->channels[m->channel].fn(n->channels[m->channel].ctx, m->from,
-                                   slice_make(m->bytes, m->len));
-    }
+    sim_net_deliver(m->net, m->from, m->to, m->channel, slice_make(m->bytes, m->len));
     message_free(m);
 }
 

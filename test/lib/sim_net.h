@@ -38,9 +38,13 @@ void sim_net_attach(struct sim_net *net, uint64_t node_id, struct loop *l);
 void sim_net_detach(struct sim_net *net, uint64_t node_id); /* a crash; idempotent */
 /* It has been attached at some time, it may be down now. */
 bool sim_net_is_known(const struct sim_net *net, uint64_t node_id);
+struct loop *sim_net_loop(const struct sim_net *net, uint64_t node_id); /* NULL: it is down */
 /* Bytes of that channel are handed to fn on the node's loop. */
 void sim_net_listen(struct sim_net *net, uint64_t node_id, unsigned channel, sim_net_receive_fn fn,
                     void *ctx);
+/* On the loop of `to`: hands over bytes that have come another way. */
+void sim_net_deliver(struct sim_net *net, uint64_t from, uint64_t to, unsigned channel,
+                     struct slice bytes);
 /* Copies the bytes. False: the sender can tell that they will not arrive (it cannot always). */
 bool sim_net_send(struct sim_net *net, uint64_t from, uint64_t to, unsigned channel,
                   struct slice bytes);

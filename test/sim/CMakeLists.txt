@@ -17,11 +17,13 @@ sherd_add_test(raft_sim_bugs COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/raft_sim_bugs.s
 file(GLOB workloads CONFIGURE_DEPENDS workloads/*.c)
 sherd_executable(sherd_sim
   SOURCES main.c child.c sherd_sim.c rows.c cluster.c cluster_loops.c client.c nemesis.c replicas.c rescue.c history.c observer.c
-          index_check.c ${workloads} ../lib/sim_net.c ../lib/sim_rpc.c
+          index_check.c partial.c progress.c ${workloads} ../lib/sim_net.c ../lib/sim_rpc.c ../lib/sim_tcp.c
+          ../lib/sim_tcp_links.c
   LINK sherd_node_loops sherd_router sherd_shard sherd_metadata sherd_replication sherd_sql sherd_api sherd_base PkgConfig::RAFT)
 get_target_property(shard_dir sherd_shard SOURCE_DIR)
 get_target_property(router_dir sherd_router SOURCE_DIR)
-target_include_directories(sherd_sim PRIVATE . ${replication_dir} ${shard_dir} ${router_dir})
+target_include_directories(sherd_sim PRIVATE . ${replication_dir} ${shard_dir} ${router_dir}
+  ${CMAKE_SOURCE_DIR}/api ${CMAKE_SOURCE_DIR}/metadata)
 sherd_add_test(sherd_sim COMMAND ${SHERD_PLAIN_BIN}/sherd_sim --seed 1 --seeds 200 PLAIN sherd_sim TIMEOUT 600 LABELS sim)
 sherd_add_test(sherd_sim_checked COMMAND sherd_sim --seed 1000001 --seeds 40 NEEDS sherd_sim TIMEOUT 600 LABELS sim)
 # A rescue meets a shard that was split off while a voter was being removed, and that voter has missed the split.

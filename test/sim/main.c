@@ -3,6 +3,7 @@
  *
  *   sherd_sim --seed N [--seeds COUNT] [--nodes N] [--loops N] [--bug NAME] [--isolation rc|rr]
  *             [--workload NAME] [--expect-failure] [--calm] [--trace]
+ *             [--partial] [--fault NAME] [--cluster-version N]
  *
  * Each seed runs in a process of its own: three nodes (every fourth seed: five) with metadata,
  * shards and routers, the key space cut into three shards, clients on every node, a nemesis that
@@ -13,6 +14,9 @@
  * are there once, one of several inserts of a key has won, money is conserved in every snapshot,
  * replicas are equal, and the cluster made progress after the faults.
  *
+ * --partial: broken links and lost leaders instead (partial.h), during which clients must keep
+ * committing (progress.h). --fault names one of them, and implies --partial.
+ *
  * Exit: 0 fine, 1 a consistency check failed, 3 the cluster did not get on, a signal: an assertion.
  * --expect-failure: success is that some seed fails a check or an assertion; prints how many it
  * took and which. That a run gets stuck does not count. --isolation runs the strictly checked
@@ -20,6 +24,7 @@
  */
 #include "child.h"
 #include "cluster.h"
+#include "partial.h"
 #include "sherd_sim.h"
 
 #include "base/buggify.h"
@@ -70,6 +75,9 @@ int main(int argc, char **argv)
         {"isolation", required_argument, NULL, 'i'},
         {"trace", no_argument, NULL, 't'},
         {"workload", required_argument, NULL, 'w'},
+        {"partial", no_argument, NULL, 'p'},
+        {"fault", required_argument, NULL, 'f'},
+        {"cluster-version", required_argument, NULL, 'V'},
         {NULL, 0, NULL, 0},
     };
     uint64_t seed = 1, seeds = 1;
@@ -117,6 +125,24 @@ int main(int argc, char **argv)
             }
             o.workload = optarg;
             break;
+        case 'p':
+            o.partial = true;
+            break;
+        case 'f':
+            if (!partial_has_fault(optarg)) {
+                fprintf(stderr, "there is no fault \"%s\"\n", optarg);
+                return 2;
+            }
+            o.partial = true;
+            o.fault = optarg;
+            break;
+        case 'V':
+            o.cluster_version = version_parse(slice_str(optarg));
+            if (o.cluster_version < VERSION_FROM || o.cluster_version > VERSION_TO) {
+                fprintf(stderr, "--cluster-version is %u to %u\n", VERSION_FROM, VERSION_TO);
+                return 2;
+            }
+            break;
         case 'e':
             expect_failure = true;
             break;
@@ -130,7 +156,7 @@ int main(int argc, char **argv)
             fprintf(stderr, "usage: sherd_sim --seed N [--seeds COUNT] [--nodes N] [--bug NAME] "
                             "[--isolation rc|rr] [--workload NAME] [--expect-failure] "
                             "[--calm] [--pieces BYTES] "
-                            "[--trace]\n");
+                            "[--partial] [--fault NAME] [--cluster-version N] [--trace]\n");
             return 2;
         }
     }

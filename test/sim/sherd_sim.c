@@ -9,6 +9,8 @@
 #include "loops_impl.h"
 #include "nemesis.h"
 #include "observer.h"
+#include "partial.h"
+#include "progress.h"
 #include "replicas.h"
 #include "rescue.h"
 #include "router_internal.h"
@@ -32,6 +34,7 @@
 #define CUTS_MAX 16
 
 struct world world;
+static bool is_partial; /* Such runs last longer, so they have fewer and slower clients. */
 
 /* ---- workloads ---- */
 
@@ -180,7 +183,7 @@ static void client_fiber(struct fiber *f, struct cluster_node *n, void *arg)
         doing[me].what = w->name;
         act(f, &c, w);
         doing[me].what = "sleep";
-        if (status_consume(fiber_sleep(f, 1000000 + below(30) * 1000000))) {
+        if (status_consume(fiber_sleep(f, 1000000 + below(is_partial ? 300 : 30) * 1000000))) {
             break;
         }
     }
@@ -198,7 +201,7 @@ static void place_client(struct fiber *f, struct cluster_node *n, void *arg)
 static void start_clients(struct cluster_node *n, void *ctx)
 {
     (void)ctx;
-    for (int i = 0; i < WORLD_CLIENTS && !world.is_ending; i++) {
+    for (int i = 0; i < (is_partial ? 1 : WORLD_CLIENTS) && !world.is_ending; i++) {
         world.clients[n->id]++;
         cluster_spawn(n, place_client, NULL);
     }
@@ -638,14 +641,15 @@ static void draw_bounds(void)
     if (world.cluster.seed % 11 >= 8) {
         world.cluster.turn_rows = (int)(world.cluster.seed % 11) - 7; /* scans have many pages */
     }
-    if (world.calm) {
-        world.cluster.follow_ms = 0; /* a leader that moves ends transactions */
+    bool is_still = world.calm || is_partial; /* a leader that moves ends transactions */
+    if (is_still) {
+        world.cluster.follow_ms = 0;
     }
-    if (world.cluster.seed % 17 < 12 && !world.calm) { /* shards are split and moved by load */
+    if (world.cluster.seed % 17 < 12 && !is_still) { /* shards are split and moved by load */
         sim_set_cpu_step(world.cluster.sim, 800000 * (1 + world.cluster.seed % 17));
         world.cluster.is_eager = world.cluster.seed % 17 % 3 != 0;
     }
-    if (world.cluster.seed % 5 < 2 && !world.calm) {
+    if (world.cluster.seed % 5 < 2 && !is_still) {
         world.cluster.merge_after_ms = 1000;
     }
     if (world.cluster.seed % 7 < 3) {
@@ -675,7 +679,7 @@ static void print_waiting(void)
     }
 }
 
-static void run_clients(void)
+static void run_clients(const char *fault)
 {
     struct cluster *c = &world.cluster;
     world.started_ns = now();
@@ -684,10 +688,15 @@ static void run_clients(void)
     for (int i = 1; i <= c->node_count; i++) {
         start_clients(&c->nodes[i], NULL);
     }
-    if (!world.calm) {
-        nemesis_start();
+    if (is_partial) {
+        progress_start();
+        partial_run(fault);
+    } else {
+        if (!world.calm) {
+            nemesis_start();
+        }
+        sim_run(c->sim, now() + WORLD_RUN_NS, NULL, NULL);
     }
-    sim_run(c->sim, now() + WORLD_RUN_NS, NULL, NULL);
     nemesis_heal();
     if (!cluster_wait_booted(c, 20 * SECOND)) {
         cluster_stuck(c, "not all nodes serve 20 s after the faults");
@@ -727,6 +736,7 @@ int sim_run_seed(uint64_t seed, const struct sim_options *options)
     world.isolation = options->isolation;
     world.reserves = seed % 13 < 6;
     world.calm = options->calm;
+    is_partial = options->partial;
     rng_seed(&world.rng, seed ^ 0x5eed);
     /* Calm with three: where there are more, replicas move and leaders with them, which ends
      * transactions. */
@@ -740,6 +750,11 @@ int sim_run_seed(uint64_t seed, const struct sim_options *options)
     c->loops = options->loops != 0 ? options->loops
                                    : loops[(seed * UINT64_C(0x9E3779B97F4A7C15) >> 32) % 6];
     c->trace = options->trace;
+    c->version_max = options->cluster_version;
+    if (is_partial) {
+        c->version_max = c->version_max != 0 ? c->version_max : VERSION_TO;
+        partial_prepare();
+    }
     observer_start(c);
     for (int i = 1; i <= nodes; i++) {
         cluster_boot(c, (uint64_t)i);
@@ -753,11 +768,11 @@ int sim_run_seed(uint64_t seed, const struct sim_options *options)
         cluster_stuck(c, "the tables are not there after 60 s");
     }
     cut_shards();
-    run_clients();
+    run_clients(options->fault);
     check_all();
-    if (seed % 7 == 0 && nodes >= 3 && !options->calm) {
+    if (seed % 7 == 0 && nodes >= 3 && !options->calm && !is_partial) {
         rescue_run();
-    } else if (seed % 7 < 3 && nodes >= 3) {
+    } else if (seed % 7 < 3 && nodes >= 3 && !is_partial) {
         replicas_plant_and_repair();
     }
     if (options->trace || options->calm) {

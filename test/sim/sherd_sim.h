@@ -10,6 +10,9 @@ struct sim_options {
     int nodes;                    /* 0: three, or five every fourth seed */
     enum txn_isolation isolation; /* of the clients whose history must be strict */
     const char *workload;         /* this one alone; NULL: drawn from the seed */
+    const char *fault;            /* of partial.h, this one alone; NULL: drawn from the seed */
+    uint32_t cluster_version;     /* the highest that nodes know; 0: the seed decides */
+    bool partial;                 /* partial failures instead of the nemesis, and their progress */
     bool calm;                    /* no faults */
     bool trace;
 };
