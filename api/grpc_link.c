@@ -725,7 +725,7 @@ static void outbound_end(struct grpc_tag *t, bool ok)
         struct slice text = grpc_view(&s->status_text);
         char what[500];
         (void)snprintf(what, sizeof(what), "cannot connect to %s: %.*s", s->peer->target,
-                       text.len > 120 ? 120 : (int)text.len, (const char *)text.data);
+                       text.len > 200 ? 200 : (int)text.len, (const char *)text.data);
         complain(s->peer, what);
     }
     stream_break(s);
@@ -841,6 +841,11 @@ static bool link_is_connected(struct rpc_link *base, uint64_t node_id)
     return p->out != NULL && p->out->is_ready;
 }
 
+static const char *link_last_error(struct rpc_link *base, uint64_t node_id)
+{
+    return peer_get(link_of(base), node_id)->problem;
+}
+
 static bool send_to(struct rpc_link *base, uint64_t to_node, struct slice envelope, struct buf *own)
 {
     struct grpc_link *l = link_of(base);
@@ -885,6 +890,7 @@ static struct grpc_link *link_create(struct loop *loop, rpc_resolve_fn resolve, 
     l->base.send = link_send;
     l->base.send_take = link_send_take;
     l->base.is_connected = link_is_connected;
+    l->base.last_error = link_last_error;
     l->base.loops_of = link_loops_of;
     l->base.keep_open = link_keep_open;
     l->loop = loop;

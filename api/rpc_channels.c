@@ -46,8 +46,8 @@ bool rpc_channels_are_on(const struct rpc_node *n)
 static void want(struct peer *first, unsigned channel)
 {
     struct rpc_node *n = first->node;
-    rpc_loops_post(n, channel,
-                   (struct parcel_label){PARCEL_CHANNEL_WANTED, first->node_id, channel, n->index});
+    enum parcel_kind kind = channel == 0 ? PARCEL_CHANNEL_WANTED : PARCEL_CHANNEL_KEPT;
+    rpc_loops_post(n, channel, (struct parcel_label){kind, first->node_id, channel, n->index});
 }
 
 static void ask_fire(struct timer *t)
@@ -124,6 +124,14 @@ static unsigned channel_for(const struct peer *first, unsigned caller)
     return 1 + (unsigned)((offset + caller % each) % loops);
 }
 
+void rpc_channels_close(struct rpc_node *first, uint64_t node_id, bool is_broken)
+{
+    enum parcel_kind kind = is_broken ? PARCEL_BROKEN : PARCEL_CHANNEL_CLOSED;
+    for (unsigned i = 1; first->loops != NULL && rpc_channels_are_on(first) && i < LOOPS_MAX; i++) {
+        rpc_loops_post(first, i, (struct parcel_label){kind, node_id, i, 0});
+    }
+}
+
 void rpc_channels_take(struct peer *first, const struct parcel_label *label)
 {
     struct rpc_node *n = first->node;
@@ -134,6 +142,8 @@ void rpc_channels_take(struct peer *first, const struct parcel_label *label)
             timer_is_armed(&first->route.ask)) {
             first->route.open = rpc_peer_by(first, label->channel);
         }
+    } else if (label->kind == PARCEL_CHANNEL_CLOSED) {
+        first->route.open = NULL;
     } else if (n->link == NULL || first->is_shunned) {
         return;
     } else if (n->index == 0) {
@@ -141,7 +151,8 @@ void rpc_channels_take(struct peer *first, const struct parcel_label *label)
         if (next.channel != 0) {
             rpc_loops_post(n, next.channel, next);
         }
-    } else if (n->link->keep_open(n->link, first->node_id)) {
+    } else if (n->link->keep_open(n->link, first->node_id) &&
+               label->kind == PARCEL_CHANNEL_WANTED) {
         next.kind = PARCEL_CHANNEL_OPEN;
         rpc_loops_post(n, label->from, next);
     }

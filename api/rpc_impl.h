@@ -146,6 +146,8 @@ enum parcel_kind {
     PARCEL_CALLER_GONE,
     PARCEL_CHANNEL_WANTED, /* to loop 0, which chooses one, and to the loop of the channel */
     PARCEL_CHANNEL_OPEN,   /* the answer of the latter */
+    PARCEL_CHANNEL_KEPT,   /* to the loop of a channel that is in use; it is not answered */
+    PARCEL_CHANNEL_CLOSED, /* from loop 0: go back to channel 0 */
 };
 
 struct parcel_label {
@@ -179,7 +181,7 @@ struct status *rpc_loops_call_all(struct fiber *f, struct rpc_context *ctx, enum
 
 /* Counts a call to a shard of that node, and returns the channel that it takes. */
 unsigned rpc_channels_choose(struct peer *first);
-/* For the two kinds of parcels about channels. */
+/* For the parcels about channels. */
 void rpc_channels_take(struct peer *first, const struct parcel_label *label);
 /* Whether loop 0 is spared the calls of other loops when they are frequent. */
 bool rpc_channels_are_on(const struct rpc_node *n);

@@ -127,7 +127,7 @@ static void relay(struct peer *p, struct buf *bytes);
 static void deliver(struct rpc_node *n, struct parcel *x)
 {
     const struct parcel_label *label = &x->label;
-    if (label->kind == PARCEL_CHANNEL_WANTED || label->kind == PARCEL_CHANNEL_OPEN) {
+    if (label->kind >= PARCEL_CHANNEL_WANTED) {
         rpc_channels_take(rpc_peer(n, label->node_id), label);
         return;
     }

@@ -1,6 +1,7 @@
 /* The envelope codec of rpc_wire.h. The reader checks every length; see base/buf.h. */
 #include "rpc_wire.h"
 
+#include "api/frames.h"
 #include "api/pb.h"
 #include "api/status_pb.h"
 #include "base/check.h"
@@ -244,4 +245,50 @@ bool rpc_wire_next(struct reader *r, struct rpc_wire_item *out)
         return reader_ok(r);
     }
     return false;
+}
+
+/* ---- api/frames.h ---- */
+
+void rpc_frame_begin(struct buf *out, bool is_back, size_t len)
+{
+    put_head(out, is_back ? RPC_WIRE_BACK_FRAME : RPC_WIRE_FRAME, len);
+}
+
+struct slice rpc_envelope_split(struct slice *rest, struct slice *out_frame)
+{
+    struct slice before = *rest;
+    struct reader r;
+    uint64_t v;
+    reader_init(&r, before);
+    size_t at = 0;
+    for (unsigned field; (field = next_field(&r, &v, out_frame)) != 0;) {
+        if (field == RPC_WIRE_FRAME || field == RPC_WIRE_BACK_FRAME) {
+            *rest = slice_make(r.pos, reader_left(&r));
+            return slice_make(before.data, at);
+        }
+        at = before.len - reader_left(&r);
+    }
+    *rest = *out_frame = slice_make(NULL, 0);
+    return before;
+}
+
+bool rpc_envelope_is_answers(struct slice envelope)
+{
+    return rpc_wire_is_answers(envelope);
+}
+
+bool rpc_envelope_refuse(struct slice calls, uint64_t node_id, struct buf *out)
+{
+    struct status *st =
+        status_new(UNAVAILABLE, "node %llu expects calls by a detour", (unsigned long long)node_id);
+    struct reader r;
+    struct rpc_wire_item item;
+    reader_init(&r, calls);
+    while (rpc_wire_next(&r, &item)) {
+        if (item.kind == RPC_WIRE_CALL && !item.is_cancel) {
+            rpc_wire_put_error(out, item.tag, st);
+        }
+    }
+    status_free(st);
+    return reader_ok(&r);
 }

@@ -18,6 +18,7 @@
 #define RPC_WIRE_ENVELOPE_MAX (((size_t)80 << 20) + 4096)
 
 enum rpc_wire_kind { RPC_WIRE_HELLO = 1, RPC_WIRE_CALL = 2, RPC_WIRE_ANSWER = 3 };
+enum { RPC_WIRE_FRAME = 4, RPC_WIRE_BACK_FRAME = 5 }; /* api/frames.h */
 
 struct rpc_wire_hello {
     uint64_t node_id;
@@ -58,7 +59,8 @@ uint64_t rpc_wire_number(struct slice message, unsigned field);
 /* What an envelope that we made holds, by its first byte. */
 static inline bool rpc_wire_is_answers(struct slice envelope)
 {
-    return envelope.len > 0 && envelope.data[0] == (RPC_WIRE_ANSWER << 3 | 2);
+    return envelope.len > 0 && (envelope.data[0] == (RPC_WIRE_ANSWER << 3 | 2) ||
+                                envelope.data[0] == (RPC_WIRE_BACK_FRAME << 3 | 2));
 }
 
 #endif

@@ -27,6 +27,7 @@
 #include "base/tcp.h"
 
 #include <pthread.h>
+#include <stdio.h>
 #include <uthash.h>
 
 #define MAGIC "sherdrft"
@@ -56,6 +57,7 @@ struct outlet {
     uint64_t not_before_ns; /* of the next attempt */
     uint64_t connected_ns;
     uint64_t hellos; /* of the node, at the last attempt */
+    char error[160]; /* of the last attempt or its handshake */
 };
 
 struct tcp_peer {
@@ -114,6 +116,7 @@ static void outlet_closed(void *ctx, struct status *st)
     struct loop *l = o->link->loop;
     if (status_is(st, STATUS_DENIED)) {
         LOGW("raft", "node %llu: %s", (unsigned long long)o->node_id, st->message);
+        (void)snprintf(o->error, sizeof(o->error), "%s", st->message);
     }
     status_free(st);
     tcp_close(o->stream);
@@ -142,6 +145,7 @@ static void outlet_connected(void *ctx, struct status *st, struct tcp *stream)
     struct outlet *o = ctx;
     o->attempt = NULL;
     o->has_failed = st != NULL;
+    (void)snprintf(o->error, sizeof(o->error), "%s", st != NULL ? st->message : "");
     backoff_grow(o);
     if (st != NULL) {
         LOGD("raft", "connecting to node %llu: %s", (unsigned long long)o->node_id, st->message);
@@ -244,6 +248,22 @@ static bool link_is_connected(struct peer_link *base, uint64_t to_node)
     struct outlet *o = &peer_get(link_of(base), to_node)->outlets[0];
     outlet_connect(o);
     return takes_messages(o);
+}
+
+static const char *link_last_error(struct peer_link *base, uint64_t to_node)
+{
+    return peer_get(link_of(base), to_node)->outlets[0].error;
+}
+
+static void link_reset(struct peer_link *base, uint64_t to_node)
+{
+    struct tcp_peer *p = peer_get(link_of(base), to_node);
+    for (struct outlet *o = p->outlets; o < p->outlets + 2; o++) {
+        if (o->stream != NULL) {
+            outlet_closed(o, NULL);
+            o->not_before_ns = 0;
+        }
+    }
 }
 
 /* ---- incoming ---- */
@@ -440,6 +460,8 @@ static struct link_tcp *link_create(struct loop *loop, uint64_t node_id, uint64_
     struct link_tcp *l = MEM_NEW(struct link_tcp);
     l->base.send = link_send;
     l->base.is_connected = link_is_connected;
+    l->base.last_error = link_last_error;
+    l->base.reset = link_reset;
     l->loop = loop;
     l->node_id = node_id;
     l->cluster_id = cluster_id;

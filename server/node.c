@@ -7,6 +7,7 @@
 #include "base/low_latency.h"
 #include "console/console.h"
 #include "formation.h"
+#include "links/links.h"
 #include "node_stores.h"
 #include "quorum.h"
 #include "security.h"
@@ -273,6 +274,7 @@ static void heartbeat_fiber(struct fiber *f, void *arg)
         q.metadata = meta_seat_report(n->seat, a);
         q.low_on_space = n->is_low;
         meta_report_begin(&reports, meta_version(n->meta), &q);
+        links_report(n->links, a, &q);
         if (status_consume(node_loops_report(f, &n->loops, a, &q))) {
             arena_destroy(a);
             break;
@@ -396,6 +398,20 @@ static struct status *accept_old_disk(struct node *n)
     return group_accept_old_disk(n->log, (uint64_t)loop_wall_ms(n->loop));
 }
 
+static void start_calls(struct node *n)
+{
+    grpc_link_identity(n->grpc_link, n->identity.node_id, n->identity.cluster_id);
+    n->links = links_create(&(struct links_options){.loop = n->loop,
+                                                    .node_id = n->identity.node_id,
+                                                    .direct = n->grpc_link,
+                                                    .election_ms = n->config->election_ms,
+                                                    .takes_detours = n->config->detours});
+    n->link = links_for_calls(n->links);
+    n->rpc = rpc_node_create(n->loop, n->identity.node_id, n->link);
+    version_learn(rpc_node_version(n->rpc), n->identity.version);
+    links_start(n->links, n->rpc);
+}
+
 static struct status *start_groups(struct fiber *f, struct node *n)
 {
     const struct config *c = n->config;
@@ -403,11 +419,12 @@ static struct status *start_groups(struct fiber *f, struct node *n)
               peer_link_tcp_create(n->loop, n->identity.node_id, n->identity.cluster_id, c->listen,
                                    c->raft_port, resolve_raft, n, &n->peers)));
     peer_link_tcp_secure(n->peers, c->tls);
+    n->wrapped_peers = links_raft_open(n->links, n->loop, n->peers);
     struct group_host_options o = {.loop = n->loop,
                                    .node_id = n->identity.node_id,
                                    .log = n->log,
                                    .state = n->state,
-                                   .link = n->peers,
+                                   .link = n->wrapped_peers,
                                    .heartbeat_ms = c->heartbeat_ms,
                                    .election_ms = c->election_ms,
                                    .version = rpc_node_version(n->rpc),
@@ -459,6 +476,7 @@ static struct status *start_metadata(struct fiber *f, struct node *n)
     seeds[count++] = n->identity.node_id;
     n->meta = meta_client_create(n->rpc, seeds, count);
     meta_seat_follow(n->seat, n->meta);
+    links_follow(n->links, n->meta);
     node_loops_add_metadata(f, &n->loops, n->meta);
     return NULL;
 }
@@ -542,7 +560,7 @@ struct status *node_start(struct fiber *f, struct node *n)
     console_serve_admin(n->console);
     grpc_sql_register(n->front, n->loop, &n->router);
     tell_health(n); /* not yet */
-    n->link = grpc_link_create(n->loop, n->front, 0, 0, resolve_grpc, n);
+    n->link = n->grpc_link = grpc_link_create(n->loop, n->front, 0, 0, resolve_grpc, n);
     grpc_front_start(n->front);
     TRY(start_sdk_front(n));
     if (c->join == NULL || n->identity.is_member) {
@@ -552,16 +570,14 @@ struct status *node_start(struct fiber *f, struct node *n)
         TRY(formation_join(f, n->loop, c, &n->identity));
         start_audit(n);
     }
-    grpc_link_identity(n->link, n->identity.node_id, n->identity.cluster_id);
-    n->rpc = rpc_node_create(n->loop, n->identity.node_id, n->link);
-    version_learn(rpc_node_version(n->rpc), n->identity.version);
+    start_calls(n);
     struct node_shards_platform stores = node_stores_platform(n);
     node_loops_init(f, &n->loops, n->rpc, node_shards_loops_needed(&stores, c->loops),
                     &loop_uv_threads);
     console_serve_nodes(n->console);
     TRY(start_groups(f, n));
     TRY(start_metadata(f, n));
-    node_channels_add(f, &n->channels, &n->loops, n->link);
+    node_channels_add(f, &n->channels, &n->loops, n->grpc_link);
     console_follow_metadata(f, n->console);
     if (c->role_shard) {
         struct shard_server_options o = {.rpc = n->rpc,
@@ -575,6 +591,7 @@ struct status *node_start(struct fiber *f, struct node *n)
                                          .workspace_max_bytes = (size_t)c->workspace_mb << 20,
                                          .locks_max = c->transaction_locks};
         struct node_shards_options all = {.platform = stores,
+                                          .node_links = n->links,
                                           .count = c->loops,
                                           .balance_after_ms = c->follow_after_s * UINT64_C(100),
                                           .is_eager = is_eager(),
@@ -635,11 +652,13 @@ void node_stop(struct fiber *f, struct node *n)
     meta_seat_close(f, n->seat);
     node_admin_stop(f, n);
     node_loops_stop_metadata(f, &n->loops);
+    links_unfollow(n->links);
     meta_client_destroy(f, n->meta);
     n->meta = NULL;
     if (n->host != NULL) {
         group_host_destroy(n->host);
     }
+    links_raft_close(n->wrapped_peers);
     if (n->peers != NULL) {
         peer_link_tcp_destroy(n->peers);
     }
@@ -647,14 +666,15 @@ void node_stop(struct fiber *f, struct node *n)
     if (n->front != NULL) {
         grpc_front_destroy(f, n->front);
     }
-    if (n->link != NULL) {
-        grpc_link_destroy(f, n->link);
-    }
+    grpc_link_destroy(f, n->grpc_link);
     node_loops_deinit(f, &n->loops);
     node_shards_deinit(&n->shards);
     if (n->rpc != NULL) {
         rpc_node_destroy(n->rpc);
     }
+    links_destroy(n->links);
+    n->links = NULL;
+    n->link = NULL;
     witness_event(n, "stop");
     audit_destroy(n->audit);
     n->audit = NULL;

@@ -29,9 +29,11 @@ struct node {
     struct store *log, *state;
     struct grpc_front *front;
     struct grpc_front *sdk_front; /* serves Sql alone; or NULL */
-    struct rpc_link *link;
+    struct rpc_link *grpc_link;
+    struct links *links;
+    struct rpc_link *link; /* the gRPC link, and once there are `links`, their wrapper of it */
     struct node_channels channels;
-    struct peer_link *peers;
+    struct peer_link *peers, *wrapped_peers;
     struct rpc_node *rpc;
     struct group_host *host;
     struct meta_seat *seat;

@@ -2,6 +2,7 @@
 #include "node_shards.h"
 
 #include "base/log.h"
+#include "links/links.h"
 #include "replication/homes.h"
 
 unsigned node_shards_loops_needed(const struct node_shards_platform *platform, unsigned count)
@@ -26,6 +27,7 @@ static void close_here(struct fiber *f, struct node_shards *x)
         return;
     }
     group_host_destroy(here->host);
+    links_raft_close(x->wrapped[index]);
     if (x->o.platform.close_link != NULL) {
         x->o.platform.close_link(x->links[index]);
     }
@@ -45,9 +47,10 @@ static struct status *open_here(struct fiber *f, void *ctx)
         TRY(platform->open_store(platform->ctx, index, group_store_is_needed(o.host, index),
                                  &here->state));
         x->links[index] = platform->open_link(platform->ctx, here);
+        x->wrapped[index] = links_raft_open(x->o.node_links, here->loop, x->links[index]);
         struct group_host_options own = {.loop = here->loop,
                                          .state = here->state,
-                                         .link = x->links[index],
+                                         .link = x->wrapped[index],
                                          .version = rpc_node_version(here->rpc)};
         here->host = group_host_create_beside(o.host, &own);
     }

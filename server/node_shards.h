@@ -12,6 +12,8 @@
 #include "shard/loops.h"
 #include "shard/server.h"
 
+struct links;
+
 /* The disks and the network of the loops after the first. */
 struct node_shards_platform {
     bool (*has_store)(void *ctx, unsigned index); /* on any loop */
@@ -24,6 +26,7 @@ struct node_shards_platform {
 
 struct node_shards_options {
     struct node_shards_platform platform;
+    struct links *node_links;  /* wraps the Raft links of the further loops */
     unsigned count;            /* of the loops that get replicas */
     uint64_t balance_after_ms; /* shard_loops_options */
     bool is_eager;             /* likewise */
@@ -37,7 +40,7 @@ struct node_shards { /* begins zeroed */
     struct node_loops *all;
     struct node_shards_options o;
     struct loops_part part;
-    struct peer_link *links[LOOPS_MAX];
+    struct peer_link *links[LOOPS_MAX], *wrapped[LOOPS_MAX];
 };
 
 /* The number of loops that the node must be able to run: `count`, or more while further stores are

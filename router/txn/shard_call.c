@@ -167,6 +167,44 @@ static struct status *answer_for_gone(uint64_t shard_id, enum rpc_method m, stru
     return NULL;
 }
 
+struct leader_search {
+    uint64_t named;       /* as the leader, by the last replica that answered; or 0 */
+    uint64_t unreachable; /* a node whose last call failed; or 0 */
+};
+
+static void note_answer(struct leader_search *s, uint64_t node, const struct status *st)
+{
+    if (st->code == STATUS_NOT_LEADER) {
+        s->named = rpc_leader_hint(st);
+        s->unreachable = s->unreachable == node ? 0 : s->unreachable;
+    } else if (s->unreachable == 0 || s->unreachable != s->named) {
+        s->unreachable = node;
+    }
+}
+
+/* Takes st. Only if all replicas answer is it certain that none of them leads. */
+static struct status *explain_failure(const struct router *r, uint64_t shard_id,
+                                      const struct leader_search *s, struct status *st)
+{
+    unsigned long long shard = shard_id, own = r->node_id, other = s->unreachable;
+    if (st->code != STATUS_NOT_LEADER) {
+        return st;
+    }
+    status_free(st);
+    if (other != 0 && other == s->named) {
+        return status_hint(status_new(UNAVAILABLE,
+                                      "node %llu cannot reach node %llu, which leads shard %llu",
+                                      own, other, shard),
+                           "Check the network between them. See sherd status.");
+    }
+    st = other == 0 ? status_new(UNAVAILABLE, "shard %llu has no leader", shard)
+                    : status_new(UNAVAILABLE,
+                                 "node %llu finds no leader of shard %llu, and cannot reach node %llu",
+                                 own, shard, other);
+    return status_hint(
+        st, "A majority of its replicas must be up and reach each other. See sherd status.");
+}
+
 struct status *shard_call(struct fiber *f, struct router *r, uint64_t shard_id, enum rpc_method m,
                           const void *request, bool retry_unknown, struct arena *a,
                           void **out_reply, uint64_t *out_node)
@@ -180,6 +218,7 @@ struct status *shard_call(struct fiber *f, struct router *r, uint64_t shard_id, 
     struct replica_cursor cursor;
     uint64_t node = first_guess(r, s, &cursor);
     int hints_followed = 0;
+    struct leader_search search = {0};
     for (;;) {
         if (node == 0) {
             return status_new(UNAVAILABLE, "shard %llu has no replicas",
@@ -206,14 +245,9 @@ struct status *shard_call(struct fiber *f, struct router *r, uint64_t shard_id, 
         if (hint == node && names_term) {
             return st; /* it leads, but in another term than the request names */
         }
+        note_answer(&search, node, st);
         if (loop_clock_ns(r->loop) >= give_up) {
-            if (st->code == STATUS_NOT_LEADER) {
-                status_free(st);
-                st = status_hint(status_new(UNAVAILABLE, "shard %llu has no leader",
-                                            (unsigned long long)shard_id),
-                                 "A majority of its replicas must be up. See sherd status.");
-            }
-            return st;
+            return explain_failure(r, shard_id, &search, st);
         }
         status_free(st);
         if (hint != 0 && hint != node && hints_followed < 3) {

@@ -6,6 +6,7 @@
 #include "base/scoped.h"
 #include "base/store_hot.h"
 #include "group_impl.h"
+#include "links/links.h"
 #include "metadata/reports.h"
 #include "router/history.h"
 #include "router_internal.h"
@@ -16,6 +17,7 @@
 #include <stdlib.h>
 
 #define HEARTBEAT_NS (SECOND / 3)
+#define ELECTION_MS 600
 
 static void print_end(struct cluster *c, const char *word, const char *fmt, va_list ap)
 {
@@ -200,6 +202,7 @@ static void heartbeats(struct fiber *f, struct cluster_node *n)
         q.node_id = n->id;
         q.incarnation = n->incarnation;
         meta_report_begin(&reports, meta_version(n->meta), &q);
+        links_report(n->detours, a, &q);
         must(n->cluster, node_loops_report(f, &n->loops, a, &q), "report");
         uint64_t sent_ns = loop_clock_ns(n->loop);
         fiber_set_deadline(f, sent_ns + SECOND);
@@ -285,6 +288,7 @@ static void boot_fiber(struct fiber *f, void *arg)
     }
     n->meta = meta_client_create(n->rpc, seeds, (size_t)c->node_count);
     meta_seat_follow(n->seat, n->meta);
+    links_follow(n->detours, n->meta);
     node_loops_add_metadata(f, &n->loops, n->meta);
     struct shard_server_options so = {.rpc = n->rpc,
                                       .host = n->host,
@@ -362,11 +366,20 @@ void cluster_boot(struct cluster *c, uint64_t node_id)
     must(c, store_mem_open(disk, "state", &n->state), "state store");
     store_hot_enable(n->state, 16 << 10, (uint32_t)(n->id * n->id));
     n->first_link = c->open_raft_link(c->net, node_id);
+    n->link = c->open_rpc_link(c->net, n->loop, node_id);
+    n->detours = links_create(&(struct links_options){.loop = n->loop,
+                                                      .node_id = node_id,
+                                                      .direct = n->link,
+                                                      .election_ms = ELECTION_MS,
+                                                      .takes_detours = true});
+    n->rpc = rpc_node_create(n->loop, node_id, links_for_calls(n->detours));
+    links_start(n->detours, n->rpc);
     struct group_host_options o = {.loop = n->loop,
                                    .node_id = node_id,
                                    .log = n->log,
                                    .state = n->state,
-                                   .link = n->first_link};
+                                   .election_ms = ELECTION_MS,
+                                   .link = links_raft_open(n->detours, n->loop, n->first_link)};
     if (c->seed % 9 == 0) { /* who was away gets over splits and merges by a streamed state */
         o.checkpoint_log_bytes = 16 << 10;
         o.trailing_entries = 24;
@@ -377,8 +390,6 @@ void cluster_boot(struct cluster *c, uint64_t node_id)
     }
     n->host->on_fatal = node_failed;
     n->host->on_fatal_ctx = n;
-    n->link = c->open_rpc_link(c->net, n->loop, node_id);
-    n->rpc = rpc_node_create(n->loop, node_id, n->link);
     /* No disk goes back here, so a refusal fails the run. Lost syncs are for the checkers to find. */
     n->host->opt.version = bug_on(BUG_LOG_SKIP_SYNC) ? NULL : rpc_node_version(n->rpc);
     if (c->version_max != 0) {

@@ -55,6 +55,7 @@ struct cluster_node {
     struct loop *loop;
     struct store *log, *state;
     struct rpc_link *link;
+    struct links *detours; /* around `link` and the Raft links */
     struct rpc_node *rpc;
     struct group_host *host;
     struct meta_seat *seat;

@@ -246,6 +246,7 @@ struct status *cluster_start_shards(struct fiber *f, struct cluster_node *n,
                                     const struct shard_server_options *options)
 {
     struct node_shards_options o = {.platform = platform_of(n),
+                                    .node_links = n->detours,
                                     .count = n->loop_count,
                                     .balance_after_ms = n->cluster->follow_ms / 4,
                                     .server = *options};

@@ -22,5 +22,8 @@ void rpc_node_attach(struct rpc_node *n, struct rpc_link *link);
  * accepts channels. With is_eager, which is for tests, every call to a shard asks for one. */
 void rpc_channels_start(struct rpc_node *first, bool is_eager);
 void grpc_link_accept_channels(struct rpc_link *first);
+/* On loop 0: new calls to that node take channel 0, until its link reports loops there again. With
+ * is_broken, the calls in flight on further channels end as on a broken connection. */
+void rpc_channels_close(struct rpc_node *first, uint64_t node_id, bool is_broken);
 
 #endif
