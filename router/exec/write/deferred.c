@@ -320,8 +320,9 @@ static struct status *lock_values(struct judge *j, struct arena *a, struct defer
     for (int i = 0; i < n; i++) {
         SCOPED_BUF(key);
         TRY(index_prefix_key(t, j->index, (int)j->index->n_columns, c[i]->values, &key));
-        span_add(&values,
-                 (struct key_span){.start = arena_copy(a, buf_slice(&key)), .is_point = true});
+        buf_put_u8(&key, 0);
+        struct slice end = arena_copy(a, buf_slice(&key));
+        span_add(&values, (struct key_span){slice_make(end.data, end.len - 1), end, true});
     }
     spans_sort(&values);
     struct txn_write *ops = ARENA_ARRAY(a, struct txn_write, values.n);

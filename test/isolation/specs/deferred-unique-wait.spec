@@ -13,6 +13,7 @@ setup { BEGIN; }
 step now2 { INSERT INTO t VALUES (2, 1, 2); }
 step later2 { INSERT INTO t VALUES (2, 2, 1); }
 step take2 { INSERT INTO t VALUES (2, 9, 9); }
+step both2 { INSERT INTO t VALUES (2, 9, 2), (3, 3, 3); }
 step c2 { COMMIT; }
 permutation i1 now2 c1 c2
 permutation i1 now2 a1 c2
@@ -21,3 +22,4 @@ permutation i1 later2 c2 a1
 permutation i1 later2 c1 c2
 permutation d1 take2 c1 c2
 permutation d1 take2 a1 c2
+permutation d1 both2 c1 c2
