@@ -1,7 +1,12 @@
 /* See catalog_names.h. */
 #include "catalog_names.h"
 
+#include "base/scoped.h"
+#include "extension.h"
 #include "metadata/catalog.h"
+#include "routine_names.h"
+#include "search_objects.h"
+#include "type_facts.h"
 
 static bool put_label(const struct catalog *c, type_oid type, int64_t number, struct buf *out)
 {
@@ -84,3 +89,131 @@ static struct status *judge_in(void *c, const struct type_field *field, const st
 
 const struct type_names catalog_names = {
     .put = put_in, .find = find_in, .labels = labels_in, .fields = fields_in, .judge = judge_in};
+
+/* ---- the names of objects ---- */
+
+struct status *catalog_find_type(const struct plan_env *env, struct slice text, int64_t *out)
+{
+    SCOPED_ARENA(a);
+    const char *schema = NULL, *name = NULL;
+    bool is_array = false;
+    bool has_brackets =
+        text.len > 2 && text.data[text.len - 1] == ']' && text.data[text.len - 2] == '[';
+    TRY(name_split(a, slice_make(text.data, text.len - (has_brackets ? 2 : 0)), &schema, &name));
+    const Sherd__V1__TypeDesc *t = type_desc_named(env, schema, name, &is_array);
+    type_oid member = extension_type(env, schema, name);
+    if (member != 0) {
+        *out = has_brackets && type_element(member) == 0 ? type_array(member) : member;
+    } else if (t != NULL) {
+        type_oid oid = type_desc_oid(t);
+        *out = is_array || has_brackets ? type_array(oid) : oid;
+    } else {
+        return status_sql(NOT_FOUND, "42704", "type \"%.*s\" does not exist", (int)text.len,
+                          (const char *)text.data);
+    }
+    return NULL;
+}
+
+static bool is_function(type_oid type)
+{
+    return type == TYPE_REGPROC || type == TYPE_REGPROCEDURE || type == TYPE_REGOPERATOR;
+}
+
+/* 0: there is no such object. */
+static uint32_t find_object(const struct plan_env *env, type_oid type, struct slice text)
+{
+    SCOPED_ARENA(a);
+    const char *schema = NULL, *name = NULL;
+    struct relation relation;
+    int64_t named_type = 0;
+    uint32_t oid = 0;
+    if (type == TYPE_REGTYPE) {
+        return status_consume(catalog_find_type(env, text, &named_type)) ? 0 : (uint32_t)named_type;
+    }
+    if (is_function(type)) {
+        char *bare = arena_strndup(a, text.data, text.len);
+        bare[strcspn(bare, "(")] = '\0';
+        oid = type_function_oid(bare);
+        return oid == 0 && status_consume(routine_name_find(env, type, text, &oid)) ? 0 : oid;
+    }
+    if (status_consume(name_split(a, text, &schema, &name))) {
+        return 0;
+    }
+    if (type == TYPE_REGCLASS) {
+        return relation_by_name(env, schema, name, &relation) ? relation_oid(&relation) : 0;
+    }
+    if (type == TYPE_REGROLE) {
+        const Sherd__V1__RoleDesc *role = catalog_role(env->catalog, slice_str(name));
+        return role != NULL ? role->oid : 0;
+    }
+    return type == TYPE_REGNAMESPACE ? schema_oid_named(env, name)
+                                     : search_object_find(env, type, schema, name);
+}
+
+uint32_t schema_oid_named(const struct plan_env *env, const char *name)
+{
+    const Sherd__V1__SchemaDesc *s = plan_env_find(env, slice_str(name));
+    return s != NULL                                 ? s->id
+           : strcmp(name, "pg_catalog") == 0         ? SCHEMA_OID_PG_CATALOG
+           : strcmp(name, "information_schema") == 0 ? SCHEMA_OID_INFORMATION_SCHEMA
+                                                     : 0;
+}
+
+struct status *schema_must_exist(const struct plan_env *env, const char *name)
+{
+    return name == NULL || name[0] == '\0' || schema_oid_named(env, name) != 0
+               ? NULL
+               : status_sql(NOT_FOUND, "3F000", "schema \"%s\" does not exist", name);
+}
+
+static struct catalog *catalog_of(void *env)
+{
+    return ((const struct plan_env *)env)->catalog;
+}
+
+static struct status *find_in_database(void *env, type_oid type, struct slice name, int64_t *out)
+{
+    if (type_is_user(type)) {
+        return find_in(catalog_of(env), type, name, out);
+    }
+    uint32_t oid = find_object(env, type, name);
+    if (oid == 0 && is_function(type) && memchr(name.data, '.', name.len) == NULL) {
+        /* The caller goes on to the built-in functions of later releases. */
+        return status_sql(NOT_FOUND, "42883", "function \"%.*s\" does not exist", (int)name.len,
+                          (const char *)name.data);
+    }
+    *out = oid != 0 ? oid : UINT32_MAX;
+    return NULL;
+}
+
+static bool put_in_database(void *env, type_oid type, int64_t id, struct buf *out)
+{
+    return put_in(catalog_of(env), type, id, out);
+}
+
+static int labels_in_database(void *env, type_oid type, struct arena *a, const int64_t **out)
+{
+    return labels_in(catalog_of(env), type, a, out);
+}
+
+static int fields_in_database(void *env, type_oid type, struct arena *a,
+                              const struct type_field **out)
+{
+    return fields_in(catalog_of(env), type, a, out);
+}
+
+static struct status *recipe_in_database(void *env, uint32_t oid, struct buf *out)
+{
+    const Sherd__V1__TypeDesc *t = search_object(catalog_of(env), oid);
+    if (t != NULL) {
+        search_recipe_put(catalog_of(env), t, out);
+    }
+    return NULL;
+}
+
+const struct type_names database_names = {.put = put_in_database,
+                                          .find = find_in_database,
+                                          .labels = labels_in_database,
+                                          .fields = fields_in_database,
+                                          .judge = judge_in,
+                                          .search_recipe = recipe_in_database};

@@ -6,7 +6,20 @@
 
 extern const struct type_names catalog_names; /* its context is a struct catalog */
 
+/* The same with a struct plan_env as its context, so that it also finds the objects that a literal
+ * names, as in '(public.t)' of a composite type with a regclass field. A name that has lost its
+ * object gets an oid that no value has, so that the rows of its table can still be restored. */
+extern const struct type_names database_names;
+
 struct catalog;
+struct plan_env;
+/* Looks up a type of a user or of an extension by the text of a regtype. 42704. */
+struct status *catalog_find_type(const struct plan_env *env, struct slice text,
+                                 int64_t *out) STATUS_MUST_CHECK;
+/* 0: there is no such schema. */
+uint32_t schema_oid_named(const struct plan_env *env, const char *name);
+/* 3F000 if a name is given and no schema has it. */
+struct status *schema_must_exist(const struct plan_env *env, const char *name) STATUS_MUST_CHECK;
 /* Looks up the stored number of an enum label. */
 bool catalog_find_label(const struct catalog *c, type_oid type, struct slice name, int64_t *out);
 

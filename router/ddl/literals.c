@@ -10,6 +10,7 @@
 #include "analyze/parse/new_words.h"
 #include "analyze/view.h"
 #include "base/scoped.h"
+#include "catalog/catalog_names.h"
 #include "catalog/definition.h"
 #include "catalog/routine_names.h"
 #include "ddl/routine/routine.h"
@@ -191,11 +192,7 @@ static uint32_t object_named(struct ddl *d, type_oid type, struct slice text)
     if (type == TYPE_REGCLASS) {
         return relation_by_name(&d->x->env, schema, name, &r) ? relation_oid(&r) : 0;
     }
-    const Sherd__V1__SchemaDesc *s = plan_env_find(&d->x->env, slice_str(name));
-    return s != NULL && schema == NULL               ? s->id
-           : strcmp(name, "pg_catalog") == 0         ? SCHEMA_OID_PG_CATALOG
-           : strcmp(name, "information_schema") == 0 ? SCHEMA_OID_INFORMATION_SCHEMA
-                                                     : 0;
+    return schema == NULL ? schema_oid_named(&d->x->env, name) : 0;
 }
 
 /* Appends the oids in an array of names; false if one of them names nothing. */

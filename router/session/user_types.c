@@ -8,8 +8,6 @@
 
 #include "analyze/analyze.h"
 #include "catalog/catalog_names.h"
-#include "catalog/extension.h"
-#include "catalog/names.h"
 #include "print/print.h"
 
 /* A newer catalog than c has come; *c is it then. */
@@ -41,40 +39,14 @@ bool user_type_put(struct session *s, type_oid type, int64_t id, struct buf *out
     return is_put;
 }
 
-static struct status *find_named(struct session *s, struct catalog *c, struct slice text,
-                                 int64_t *out)
-{
-    struct plan_env env;
-    struct arena *a = arena_create(0);
-    const char *schema, *name;
-    bool is_array = false;
-    session_env(s, c, &env);
-    bool has_brackets =
-        text.len > 2 && text.data[text.len - 1] == ']' && text.data[text.len - 2] == '[';
-    struct slice plain = slice_make(text.data, text.len - (has_brackets ? 2 : 0));
-    struct status *st = name_split(a, plain, &schema, &name);
-    const Sherd__V1__TypeDesc *t =
-        st == NULL ? type_desc_named(&env, schema, name, &is_array) : NULL;
-    type_oid member = st == NULL ? extension_type(&env, schema, name) : 0;
-    if (member != 0) {
-        *out = has_brackets && type_element(member) == 0 ? type_array(member) : member;
-    } else if (t != NULL) {
-        type_oid oid = type_desc_oid(t);
-        *out = is_array || has_brackets ? type_array(oid) : oid;
-    } else if (st == NULL) {
-        st = status_sql(NOT_FOUND, "42704", "type \"%.*s\" does not exist", (int)text.len,
-                        (const char *)text.data);
-    }
-    arena_destroy(a);
-    return st;
-}
-
 struct status *user_type_find(struct session *s, type_oid type, struct slice name, int64_t *out)
 {
     struct catalog *c = session_catalog(s);
     struct status *st = NULL;
     if (type == TYPE_REGTYPE) {
-        st = find_named(s, c, name, out);
+        struct plan_env env;
+        session_env(s, c, &env);
+        st = catalog_find_type(&env, name, out);
     } else if (!catalog_find_label(c, type, name, out) &&
                !(is_renewed(s, &c) && catalog_find_label(c, type, name, out))) {
         struct arena *a = arena_create(0);

@@ -8,6 +8,7 @@
  */
 #include "analyze/analyze.h"
 #include "parameters.h"
+#include "catalog/catalog_names.h"
 #include "catalog/collation.h"
 #include "collate.h"
 #include "analyze/parse/new_words.h"
@@ -70,14 +71,6 @@ static void params_reserve(struct analyzer *z, int n)
     q->nparams = n > q->nparams ? n : q->nparams;
 }
 
-static struct status *schema_must_exist(struct analyzer *z, const char *schema)
-{
-    bool exists = schema == NULL || strcmp(schema, "pg_catalog") == 0 ||
-                  strcmp(schema, "information_schema") == 0 ||
-                  plan_env_find(z->env, slice_str(schema)) != NULL;
-    return exists ? NULL : status_sql(NOT_FOUND, "3F000", "schema \"%s\" does not exist", schema);
-}
-
 /* 'name'::regclass of a literal is looked up here, as PostgreSQL does when it reads the literal. */
 static struct status *regclass_literal(struct analyzer *z, const struct expr *e, struct expr **out)
 {
@@ -94,7 +87,7 @@ static struct status *regclass_literal(struct analyzer *z, const struct expr *e,
         looks_up(z);
         TRY(at(z, name_split(z->a, text, &schema, &name), e->location));
         if (!relation_by_name(z->env, schema, name, &r)) {
-            TRY(at(z, schema_must_exist(z, schema), e->location));
+            TRY(at(z, schema_must_exist(z->env, schema), e->location));
             return at(z,
                       status_sql(INVALID, "42P01", "relation \"%s%s%s\" does not exist",
                                  schema != NULL ? schema : "", schema != NULL ? "." : "", name),

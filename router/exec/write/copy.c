@@ -9,6 +9,7 @@
 #include "write_scope.h"
 
 #include "analyze/rights.h"
+#include "catalog/catalog_names.h"
 #include "catalog/routine_uses.h"
 #include "exec/read/singly.h"
 #include "plan/copy_options.h"
@@ -105,6 +106,21 @@ static void release_catalog(void *c)
     catalog_unref(c);
 }
 
+/* Unlike a query, COPY reports a missing schema as such. */
+static struct status *find_table(struct analyzer *z, const PgQuery__RangeVar *name,
+                                 const Sherd__V1__TableDesc **out,
+                                 const struct system_table **out_system)
+{
+    struct status *st = relation_find(z, name, out, out_system);
+    bool is_missing = st != NULL && strcmp(st->sqlstate, "42P01") == 0;
+    struct status *of_schema = is_missing ? schema_must_exist(z->env, name->schemaname) : NULL;
+    if (of_schema == NULL) {
+        return st;
+    }
+    status_free(st);
+    return of_schema;
+}
+
 static struct status *copy_from(struct analyzer *z, const PgQuery__CopyStmt *s,
                                 const struct copy_options *o, struct copy_spec *spec,
                                 struct copy_target **out)
@@ -112,7 +128,7 @@ static struct status *copy_from(struct analyzer *z, const PgQuery__CopyStmt *s,
     const Sherd__V1__TableDesc *t;
     const struct system_table *sys;
     arena_on_free(z->a, release_catalog, catalog_ref(z->env->catalog)); /* the descriptors stay */
-    TRY(relation_find(z, s->relation, &t, &sys));
+    TRY(find_table(z, s->relation, &t, &sys));
     if (sys != NULL || (table_has_view(t) && !view_has_instead_trigger(t, PLAN_INSERT))) {
         return status_hint(
             status_sql(INVALID, "42809", "cannot copy to view \"%s\"", s->relation->relname),
@@ -191,7 +207,7 @@ static struct status *copy_to(struct analyzer *z, const struct parsed *p,
     const Sherd__V1__TableDesc *t = NULL;
     const struct system_table *sys = NULL;
     if (n == NULL) {
-        TRY(relation_find(z, s->relation, &t, &sys));
+        TRY(find_table(z, s->relation, &t, &sys));
         bool is_table = t != NULL && !table_has_view(t);
         if (is_table && t->partition_key != NULL) {
             return status_hint(

@@ -1,5 +1,6 @@
 #!/usr/bin/python3
 """What PostgreSQL cannot tell about stored code: test_stored_code.py [CASE...]"""
+import contextlib
 import sys
 import tempfile
 
@@ -77,13 +78,24 @@ def temporary_functions(conn, folder):
     expect_rows(conn, "SELECT sum(n) FROM lasting", [(3,)])
 
 
-def verified_definitions(conn, folder):
-    """VERIFY reports a definition that a restore could not load: a name inside a composite value needs a session."""
-    query(conn, "CREATE TYPE named AS (r regclass); CREATE TABLE refers (id int, n named)")
-    query(conn, "CREATE INDEX ON refers (id) WHERE n = '(refers)'::named")
-    query(conn, f"BACKUP DATABASE sherd TO 'file://{folder}/v'")
-    refused(conn, f"VERIFY ARCHIVE 'file://{folder}/v'", "55000")
-    query(conn, "DROP TABLE refers")
+def names_in_literals(conn, folder):
+    """Jobs have no session to look up the names inside a composite value, and a name may have lost its object."""
+    query(conn, """
+        CREATE SCHEMA aside; CREATE ROLE clerk; CREATE TYPE aside.mood AS ENUM ('calm'); CREATE FUNCTION aside.one() RETURNS int RETURN 1;
+        CREATE TYPE named AS (r regclass, t regtype, s regnamespace, u regrole, f regproc, m aside.mood);
+        CREATE TABLE aside.gone (); CREATE TABLE refers (id int, n named); CREATE TABLE dangles (id int, n named)""")
+    value = "'(refers,aside.mood,aside,clerk,aside.one,calm)'::named"
+    query(conn, f"INSERT INTO refers VALUES (1, {value}), (1, NULL); INSERT INTO dangles SELECT * FROM refers")
+    query(conn, f"CREATE UNIQUE INDEX CONCURRENTLY ON refers (id) WHERE n = {value}")
+    query(conn, "CREATE INDEX ON dangles (id) WHERE n <> '(aside.gone,,,,,)'::named; DROP TABLE aside.gone")
+    for sql in (f"BACKUP DATABASE sherd TO 'file://{folder}/v'", f"VERIFY ARCHIVE 'file://{folder}/v'", "DROP TABLE dangles",
+                f"RESTORE DATABASE sherd AS renamed FROM 'file://{folder}/v'"):
+        query(conn, sql)
+    with contextlib.closing(psycopg2.connect(conn.dsn, dbname="renamed")) as copy:
+        copy.autocommit = True
+        expect_rows(copy, "SELECT count(*) FROM dangles", [(2,)])
+        expect_rows(copy, "SELECT * FROM sherd_check('refers')", [])
+        refused(copy, f"INSERT INTO refers VALUES (1, {value})", "23505")
 
 
 def field_collations(conn, _):
@@ -122,7 +134,7 @@ def main():
     with tempfile.TemporaryDirectory(prefix="sherd-test-") as folder, Server(values={"backup.directories": f"[{folder}]"}) as server:
         conn = server.start().connect()
         return run_cases([(case.__name__, lambda case=case: case(conn, folder))
-                          for case in (later_constraints, lost_privileges, temporary_functions, verified_definitions,
+                          for case in (later_constraints, lost_privileges, temporary_functions, names_in_literals,
                                        field_collations, unused_arguments)
                           if case.__name__ in sys.argv or len(sys.argv) == 1])
 

@@ -130,3 +130,6 @@ BEGIN; SAVEPOINT s; CREATE INDEX ON q (a); ROLLBACK TO s; UPDATE q1 SET b = 4; A
 SELECT * FROM q
 BEGIN; UPDATE offer SET n = n; ALTER TABLE offer ADD id serial, ADD FOREIGN KEY (n) REFERENCES price; COMMIT
 SELECT * FROM offer
+COPY no_such_schema.t FROM STDIN
+COPY no_such_schema.t TO STDOUT
+COPY public.no_such_table TO STDOUT
