@@ -53,7 +53,10 @@ const struct expr *index_expr(struct planner *p, const struct rel *table, const 
     if (!status_consume(analyze_table_pattern(p->f, &env, table->table, sql, p->a, &e))) {
         struct to_vars t = {.a = p->a, .table = table};
         e = expr_map(p->a, e, column_to_var, &t);
-        k->e = t.is_lost ? NULL : e;
+        /* An inlined body shows which collations it uses, but a call does not. */
+        bool may_differ =
+            expr_calls_routine(e) && key_ignores_collations(env.catalog, table->table, sql);
+        k->e = t.is_lost || may_differ ? NULL : e;
     }
     return k->e;
 }

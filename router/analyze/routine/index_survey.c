@@ -2,6 +2,7 @@
 #include "index_code.h"
 
 #include "analyze/analyze.h"
+#include "analyze/expr/collate.h"
 
 #include "api/pb.h"
 #include "base/scoped.h"
@@ -136,6 +137,7 @@ struct survey {
     struct plan_env env; /* for the catalog and the database */
     struct arena *a;
     const Sherd__V1__TableDesc *table;
+    const char *only_key;       /* the text of the one key to start from; NULL: all keys */
     const char *default_config; /* the setting default_text_search_config, or NULL */
     struct buf path;  /* ids of the schemas that a name without a schema may be found in */
     struct buf found; /* ids of routines and types, in the order in which they were reached */
@@ -263,6 +265,18 @@ static struct status *reach_ids_of_key(void *ctx, const struct definition *def)
     return NULL;
 }
 
+/* With the types of the rows that it passes, which a parameter of type record does not tell. */
+static void reach_key(struct survey *s, const char *sql)
+{
+    reach_ids(s, sql);
+    for (size_t i = 0; i < s->table->n_columns; i++) {
+        const Sherd__V1__ColumnDesc *column = s->table->columns[i];
+        if (!column->dropped && strstr(sql, column->name) != NULL) {
+            reach_type(s, column->type);
+        }
+    }
+}
+
 struct slice routine_behavior(struct arena *a, const Sherd__V1__RoutineDesc *d)
 {
     Sherd__V1__RoutineDesc bare = *d;
@@ -354,7 +368,11 @@ static void survey_all(struct survey *s)
 {
     buf_clear(&s->found);
     buf_clear(&s->facts);
-    status_free(definitions_each(&s->table->base, reach_ids_of_key, s));
+    if (s->only_key != NULL) {
+        reach_key(s, s->only_key);
+    } else {
+        status_free(definitions_each(&s->table->base, reach_ids_of_key, s));
+    }
     if (s->default_config != NULL) {
         reach_search_objects(s, s->default_config);
     }
@@ -373,6 +391,23 @@ static void survey_all(struct survey *s)
                                        see_cast, s);
         }
     }
+}
+
+/* A SET clause may widen the path, and then more can be reached. */
+static void survey_along_path(struct survey *s)
+{
+    size_t path_len = 0;
+    do {
+        path_len = s->path.len;
+        survey_all(s);
+    } while (path_len != s->path.len);
+}
+
+static void survey_deinit(struct survey *s)
+{
+    buf_deinit(&s->path);
+    buf_deinit(&s->found);
+    buf_deinit(&s->facts);
 }
 
 static void add_schema(struct survey *s, Sherd__V1__IndexCode *code, const char *name)
@@ -416,10 +451,7 @@ Sherd__V1__IndexCode *index_code_survey(const struct catalog *c, struct arena *a
     }
     add_schema(&s, code, "public");
 
-    for (size_t path_len = SIZE_MAX; path_len != s.path.len;) {
-        path_len = s.path.len;
-        survey_all(&s);
-    }
+    survey_along_path(&s);
     code->routine_id = ARENA_ARRAY(a, uint32_t, s.found.len);
     for (size_t at = 0; at < s.found.len; at += sizeof(uint32_t)) {
         if (catalog_routine_by_id(c, get_u32(s.found.data + at)) != NULL) {
@@ -429,9 +461,7 @@ Sherd__V1__IndexCode *index_code_survey(const struct catalog *c, struct arena *a
     XXH128_canonical_t *hash = ARENA_NEW(a, XXH128_canonical_t);
     XXH128_canonicalFromHash(hash, XXH3_128bits(s.facts.data, s.facts.len));
     code->fingerprint = (ProtobufCBinaryData){sizeof(hash->digest), hash->digest};
-    buf_deinit(&s.path);
-    buf_deinit(&s.found);
-    buf_deinit(&s.facts);
+    survey_deinit(&s);
     return code;
 }
 
@@ -445,6 +475,49 @@ bool index_code_is_current(const struct catalog *c, const Sherd__V1__TableDesc *
     const Sherd__V1__IndexCode *is = index_code_survey(c, a, t, was->settings, was->n_settings);
     return is != NULL && slice_eq(slice_make(is->fingerprint.data, is->fingerprint.len),
                                   slice_make(was->fingerprint.data, was->fingerprint.len));
+}
+
+static bool has_collation(const struct catalog *c, const Sherd__V1__TypeDesc *t)
+{
+    bool has = t->base_type != 0 && t->collation != 0 && t->collation != COLLATION_DEFAULT;
+    for (size_t i = 0; !has && i < t->n_fields; i++) {
+        uint32_t collation = t->fields[i]->dropped ? 0 : collation_of_field(c, t, i);
+        has = collation != 0 && collation != COLLATION_DEFAULT;
+    }
+    return has;
+}
+
+bool key_ignores_collations(const struct catalog *c, const Sherd__V1__TableDesc *t, const char *sql)
+{
+    const Sherd__V1__TableDesc *holder = key_table(c, t, sql);
+    if (holder == NULL || holder->index_code == NULL) {
+        return false;
+    }
+    SCOPED_ARENA(a);
+    const Sherd__V1__IndexCode *code = holder->index_code;
+    struct survey s = {
+        .env = {.catalog = (struct catalog *)(uintptr_t)c, .database_id = t->database_id},
+        .a = a,
+        .table = t,
+        .only_key = sql};
+    for (size_t i = 0; i < code->n_settings; i++) {
+        const char *setting = code->settings[i];
+        const Sherd__V1__SchemaDesc *schema =
+            slice_has_prefix(slice_str(setting), slice_str(INDEX_CODE_SCHEMA))
+                ? catalog_schema(c, t->database_id, slice_str(setting + strlen(INDEX_CODE_SCHEMA)))
+                : NULL;
+        if (schema != NULL) {
+            ids_add(&s.path, schema->id);
+        }
+    }
+    survey_along_path(&s);
+    bool ignores = false;
+    for (size_t at = 0; !ignores && at < s.found.len; at += sizeof(uint32_t)) {
+        const Sherd__V1__TypeDesc *type = catalog_type_by_id(c, get_u32(s.found.data + at));
+        ignores = type != NULL && has_collation(c, type);
+    }
+    survey_deinit(&s);
+    return ignores;
 }
 
 /* ---- what the words of a body give away ---- */

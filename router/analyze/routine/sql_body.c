@@ -22,8 +22,11 @@ static struct status *input_value(const struct sql_variables *v, struct analyzer
                                   int location, struct expr **out)
 {
     const struct type_field *param = &v->routine->params[v->routine->inputs[input]];
+    uint32_t collation = v->routine->desc->fixes_collations
+                             ? collation_of_domain(z->env->catalog, param->domain)
+                             : v->routine->collation;
     if (v->args != NULL) {
-        *out = inline_variable(z, v->args[input], param->domain, v->routine->collation);
+        *out = inline_variable(z, v->args[input], param->domain, collation);
         return NULL;
     }
     if (v->values != NULL) {
@@ -32,7 +35,7 @@ static struct status *input_value(const struct sql_variables *v, struct analyzer
     } else {
         TRY(variable_param(z, input, param->type, location, out));
     }
-    *out = collate_variable(z, *out, v->routine->collation);
+    *out = collate_variable(z, *out, collation);
     if (param->domain != 0) {
         (*out)->domain = param->domain;
     }

@@ -4,6 +4,7 @@
 #include "base/mem.h"
 #include "ddl/access/access.h"
 #include "ddl/type/type.h"
+#include "router_internal.h"
 
 #define MODE(x) PG_QUERY__FUNCTION_PARAMETER_MODE__FUNC_PARAM_##x
 
@@ -399,6 +400,11 @@ struct status *ddl_create_function(struct ddl *d, const PgQuery__CreateFunctionS
 
     const Sherd__V1__RoutineDesc *old = routine_namesake(d, r);
     TRY(old != NULL ? routine_take_place_of(d, s->replace, old, r) : ddl_allocate(d, 1, &r->id));
+    /* A routine that replaces such a body keeps its rule, on which partitions may depend. */
+    r->fixes_collations = r->body_form != BODY_TEXT &&
+                          (old != NULL && old->body_form != BODY_TEXT
+                               ? old->fixes_collations
+                               : version_has(meta_version(d->router->meta), FEATURE_RECLAIMING));
     routine_put(d, old, r);
     TRY(ddl_apply(d));
     return locate_in_statement(d, r,

@@ -61,3 +61,25 @@ CREATE FUNCTION held() RETURNS bool LANGUAGE plpgsql AS $$DECLARE h handle := 'R
 CREATE FUNCTION overruled(s text) RETURNS bool LANGUAGE plpgsql AS $$DECLARE h handle := s; BEGIN RETURN h = 'root'; END$$
 SELECT is_root('ROOT'), is_root_too('ROOT'), is_boss(p), is_boss_too(p), second(city, 'I'), held(), overruled('ROOT') FROM person p
 DO $$DECLARE r record; BEGIN UPDATE person SET id = id WHERE id = 1 RETURNING nick, city INTO r; RAISE NOTICE '% %', r.nick = 'root', lower(r.city); FOR r IN SELECT * FROM people() ORDER BY id LOOP RAISE NOTICE '%', r.nick = 'root'; END LOOP; END$$
+-- A body that is bound when the function is created does not take the collation of the arguments.
+CREATE FUNCTION bound_lower(s text) RETURNS text IMMUTABLE RETURN lower(s)
+CREATE FUNCTION bound_root(s text, h handle) RETURNS text BEGIN ATOMIC SELECT 1; SELECT (s = 'root') || ' ' || (h = 'root'); END
+SELECT bound_lower('I' COLLATE "tr-x-icu"), lower(bound_lower('a' COLLATE "tr-x-icu") || 'I'), bound_root('ROOT' COLLATE anycase, 'ROOT')
+CREATE OR REPLACE FUNCTION bound_lower(s text) RETURNS text IMMUTABLE RETURN lower(s) || ''
+CREATE TABLE town (name text COLLATE "tr-x-icu"); INSERT INTO town VALUES ('I'), ('ı'); CREATE UNIQUE INDEX ON town (bound_lower(name))
+SET enable_seqscan = off
+SELECT name FROM town WHERE bound_lower(name) = 'i'
+-- An index, a predicate or a partition key on a function that compares fields does not change a result.
+CREATE FUNCTION city_key(p person) RETURNS text IMMUTABLE LANGUAGE plpgsql AS 'BEGIN PERFORM; RETURN lower(p.city); END'
+CREATE FUNCTION named_root(b record) RETURNS bool IMMUTABLE LANGUAGE plpgsql AS $$BEGIN PERFORM; RETURN b.h = 'root'; END$$
+CREATE FUNCTION is_chief(n int) RETURNS bool IMMUTABLE LANGUAGE plpgsql AS $$DECLARE h handle := 'Root'; BEGIN RETURN h = 'root' AND n > 0; END$$
+CREATE FUNCTION calls_chief(n int) RETURNS bool IMMUTABLE LANGUAGE plpgsql AS 'BEGIN RETURN is_chief(n); END'
+CREATE TABLE visit (id int, p person, b badge); INSERT INTO visit VALUES (1, '(1,a,I,,)', '(Root,)')
+CREATE INDEX ON visit (city_key(p)); CREATE INDEX ON visit (id) WHERE named_root(b); CREATE INDEX ON visit (calls_chief(id))
+SELECT id FROM visit WHERE city_key(p) = 'ı'
+SELECT id FROM visit WHERE id = 1 AND named_root(b)
+SELECT id FROM visit WHERE calls_chief(id) = true
+CREATE TABLE region (p person) PARTITION BY LIST (city_key(p)); CREATE TABLE dotless PARTITION OF region FOR VALUES IN ('ı'); CREATE TABLE elsewhere PARTITION OF region DEFAULT
+INSERT INTO region SELECT p FROM visit
+SELECT count(*) FROM region WHERE city_key(p) = 'ı'
+RESET enable_seqscan
