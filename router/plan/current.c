@@ -9,6 +9,7 @@
 
 #include "analyze/analyze.h"
 #include "catalog/inherit.h"
+#include "catalog/partition.h"
 
 /* The columns of `below` pass through r. */
 static void pass_on(struct planner *p, struct rel *r)
@@ -149,13 +150,26 @@ void plan_take_keys(const struct plan *p, struct batch *io, struct cursor_row *r
     io->ncols = p->q->ncolumns;
 }
 
+/* The cursor's key of the table, or of a partitioned table above it that has the same key. */
+static const struct cursor_key *key_of_table(const struct plan *p, uint32_t table_id)
+{
+    const Sherd__V1__TableDesc *t = catalog_table_by_id(p->catalog, table_id);
+    for (; t != NULL; t = partition_parent(p->catalog, t)) {
+        bool shares_key =
+            t->id == table_id || !(t->hidden_primary_key || t->indexes[0]->is_incomplete);
+        for (const struct cursor_key *k = p->keys; shares_key && k != NULL; k = k->next) {
+            if (k->table->id == t->id) {
+                return k;
+            }
+        }
+    }
+    return NULL;
+}
+
 struct status *plan_row_key(const struct plan *p, const struct cursor_row *row, const char *cursor,
                             uint64_t table, int column, struct datum *out)
 {
-    const struct cursor_key *k = p->keys;
-    while (k != NULL && k->table->id != table) {
-        k = k->next;
-    }
+    const struct cursor_key *k = key_of_table(p, (uint32_t)table);
     if (k == NULL) {
         const Sherd__V1__TableDesc *t = catalog_table_by_id(p->catalog, (uint32_t)table);
         return status_sql(INVALID, "24000",
