@@ -24,11 +24,12 @@ void pl_context_of(const struct plan_env *env, struct pl_context *out)
         .io_key = type_io_key(env->io),
         .old_snapshot = env->old_snapshot,
         .role = env->role,
-        .flags = (uint32_t)(env->refuses_policies | env->avoids_scans << 1 | env->is_replica << 2 |
-                            env->is_legacy_text << 3 | env->avoids_inlining << 4 |
-                            env->has_new_functions << 5 | env->hides_own_indexes << 6 |
-                            env->is_sealed << 7 | env->is_postgres_17 << 8 |
-                            env->avoids_pushdown << 9 | env->avoids_indexes << 10),
+        .flags =
+            (uint32_t)(env->refuses_policies | env->avoids_scans << 1 | env->is_replica << 2 |
+                       env->is_legacy_text << 3 | env->avoids_inlining << 4 |
+                       env->has_new_functions << 5 | env->hides_own_indexes << 6 |
+                       env->is_sealed << 7 | env->is_postgres_17 << 8 | env->avoids_pushdown << 9 |
+                       env->avoids_indexes << 10 | env->avoids_plan_cache << 11),
         .npath = (uint32_t)env->search_path_count};
     memcpy(out->path, env->search_path, sizeof(*out->path) * out->npath);
 }
@@ -552,7 +553,7 @@ struct status *pl_bind_quietly(struct pl_frame *fr, struct pl_site *site, struct
         b->refs++;
         arena_on_free(fr->scratch, binding_unref, b);
     }
-    if (plan_reads_clock(b->plan)) { /* 'now' is a constant of it */
+    if (fr->env.avoids_plan_cache || plan_reads_clock(b->plan)) { /* 'now' is a constant of it */
         b->refs--;
     } else {
         b->next = site->bindings;

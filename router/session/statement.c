@@ -100,7 +100,8 @@ struct status *prepared_plan(struct fiber *f, struct session *s, struct prepared
     bool is_valid = p->plan != NULL && plan_is_for_role(p->plan, &env) &&
                     plan_has_path(p->plan, env.search_path, env.search_path_count) &&
                     plan_is_valid(p->plan, c) && plan_is_for(p->plan, &s->io) &&
-                    plan_stats_are_current(s->router, p->plan);
+                    plan_stats_are_current(s->router, p->plan) &&
+                    (!env.avoids_plan_cache || plan_reads_clock(p->plan)); /* 'now' must stay */
     catalog_unref(c);
     if (is_valid) {
         return NULL;

@@ -64,7 +64,8 @@ def pushdown(wire):
 
 
 def plan_cache(wire):
-    statements = ["SELECT w FROM t WHERE id = 3", "SELECT count(*) FROM (SELECT * FROM t) s"]  # found by their shape, and by their text
+    """The plans are found by a statement's shape, by its text, and in a prepared statement."""
+    statements = ["SELECT w FROM t WHERE id = 3", "SELECT count(*) FROM (SELECT * FROM t) s", "EXECUTE earlier"]
     growth(wire, "sherd_plan_cache_misses_total", *statements)
     return all_or_none(*(growth(wire, "sherd_plan_cache_misses_total", sql) > 0 for sql in statements))
 
