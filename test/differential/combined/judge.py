@@ -13,7 +13,8 @@ from wire import row
 FAULTS_OF_ROWS = ("21", "22", "23", "27", "44", "42501", "55000")
 # After renames, a prepared statement may be wrong in several places: a name, a type, a literal.
 FAULTS_OF_TEXT = ("42", "22P02", "22007", "55000")
-RESTRICTIONS = ("infinite recursion detected in policy", "cached plan must not change result type")
+RESTRICTIONS = ("infinite recursion detected in policy", "cached plan must not change result type",
+                'cursor "c" does not have a FOR UPDATE/SHARE reference')
 # Follows a statement that sherd may accept although PostgreSQL has refused it, so that both servers go on from the same state.
 UNDO = ["SELECT 'undo'::int"]
 
@@ -32,7 +33,8 @@ def may_be_accepted(step, right):
     """Whether PostgreSQL's error comes from a restriction that sherd does not have (docs/SQL.md): uniqueness is checked row by row, a
     table cannot be changed under a cursor or with deferred checks pending, a row that was waited for cannot have moved to another
     partition, a policy cannot lead back to a table that has any policy with a sub-select, a prepared statement's result cannot
-    change its collation, and ON CONFLICT cannot name an index by a function that PostgreSQL reduces to a column."""
+    change its collation, ON CONFLICT cannot name an index by a function that PostgreSQL reduces to a column, and CURRENT OF cannot
+    follow a cursor whose condition has pruned a partition."""
     if right.error is None:
         return False
     if right.error == "42P10" and f"{CODE}.f" in str(step.sql):

@@ -31,7 +31,8 @@ from wire import Lost  # noqa: E402
 
 ALL_FEATURES = [*FEATURES, *SEPARATE_FEATURES]
 ALL_SWITCHES = (*switches.SWITCHES, CONFLICTS)
-CASES_OF_A_SERVER = 60  # the shards of dropped tables stay, so a server slows down
+CASES_OF_POSTGRES = 60
+CASES_OF_SHERD = 10  # the shards and rows of dropped tables stay for a while, so a server slows down
 CASES_OF_A_DUMP = 8
 PROBE_EVERY, LAST_PROBES = 8, 4  # the probes that are played under a switch
 POSTGRES = ["jit = off", "max_parallel_workers_per_gather = 0", "autovacuum = off", "deadlock_timeout = 50ms", "synchronous_commit = off",
@@ -111,26 +112,36 @@ def unsteady(seed, steps, switch, difference, counts):
     return True
 
 
+def run_on_sherd(postgres, seeds, options, counts):
+    """Takes some of the seeds, and plays them on a new sherd. Returns whether both servers are still usable."""
+    seed, left = None, max(len(seeds) - CASES_OF_SHERD, 0)
+    try:
+        with Cluster(options.nodes, postgres=options.major) as sherd:
+            if lacking := switches.missing(sherd.port) & {name for switch in options.switches for name in switch.split("+")}:
+                sys.exit(f"This server has no switch {', '.join(sorted(lacking))}. Name others with --switches.")
+            judge = Judge(postgres, ContestedPlayer(sherd.sql_port(options.nodes)))
+            while len(seeds) > left and time.monotonic() < options.deadline:
+                seed = seeds.pop(0)
+                run_case(judge, seed, sherd.dir, options, counts)
+                judge.sherd.drop_schemas()
+    except (Lost, OSError, RuntimeError) as e:
+        if seed is None:
+            raise
+        print(f"\n-- seed {seed}: {e!r}", *judge.sherd.settings, judge.sherd.last and judge.sherd.last.text(True), sep="\n", flush=True)
+        counts.update(["failures", ("different", "a server is lost, hangs or cannot drop the schemas")])
+        return False
+    return True
+
+
 def run_cases(seeds, options):
-    """On servers of their own. If sherd is lost, the remaining cases get a new one."""
+    """On servers of their own. After an exception, the remaining cases get new ones."""
     counts, seeds = collections.Counter(), list(seeds)
     while seeds and time.monotonic() < options.deadline:
-        seed = None
-        try:
-            with Postgres(POSTGRES, options.major) as pg, Cluster(options.nodes, postgres=options.major) as sherd:
-                if lacking := switches.missing(sherd.port) & {name for switch in options.switches for name in switch.split("+")}:
-                    sys.exit(f"This server has no switch {', '.join(sorted(lacking))}. Name others with --switches.")
-                judge = Judge(Player(pg.port, False), ContestedPlayer(sherd.sql_port(options.nodes)))
-                judge.postgres.control.must(TOOLS)
-                while seeds and time.monotonic() < options.deadline:
-                    seed = seeds.pop(0)
-                    run_case(judge, seed, sherd.dir, options, counts)
-                    judge.sherd.drop_schemas()
-        except (Lost, OSError, RuntimeError) as e:
-            if seed is None:
-                raise
-            print(f"\n-- seed {seed}: {e!r}", *judge.sherd.settings, judge.sherd.last and judge.sherd.last.text(True), sep="\n", flush=True)
-            counts.update(["failures", ("different", "a server is lost, hangs or cannot drop the schemas")])
+        with Postgres(POSTGRES, options.major) as pg:
+            postgres = Player(pg.port, False)
+            postgres.control.must(TOOLS)
+            while run_on_sherd(postgres, seeds, options, counts) and seeds and time.monotonic() < options.deadline:
+                pass
     return counts
 
 
@@ -173,10 +184,13 @@ def main():
     options.deadline = begin + options.seconds
     with concurrent.futures.ProcessPoolExecutor(options.jobs) as pool:
         while (cases := options.cases or -((least_compared(counts, options) - options.statements) // LENGTH)) > 0:
-            size = min(CASES_OF_A_SERVER, -(-cases // options.jobs))
+            size = min(CASES_OF_POSTGRES, -(-cases // options.jobs))
             parts = [range(first, min(first + size, seed + cases)) for first in range(seed, seed + cases, size)]
             for found in pool.map(run_cases, parts, [options] * len(parts)):
                 counts.update(found)
+                if len(parts) > 1:
+                    print(f"-- {counts['cases']} cases, {least_compared(counts, options)} statements under each switch, "
+                          f"{counts['failures']} failures, {time.monotonic() - begin:.0f} s", flush=True)
             seed += cases
             if options.cases or counts["failures"] or time.monotonic() > options.deadline:
                 break
