@@ -86,3 +86,16 @@ bool rel_has_effects(const struct query *q, const struct rel *r)
     }
     return c.found;
 }
+
+bool expr_is_late(const struct expr *e)
+{
+    if (e->is_late || (e->kind == EXPR_CALL && e->func->routine_id != 0)) {
+        return expr_has_kind(e, EXPR_COLUMN); /* Else it is computed once, before the scan. */
+    }
+    for (int i = 0; i < e->nargs; i++) {
+        if (expr_is_late(e->args[i])) {
+            return true;
+        }
+    }
+    return false;
+}

@@ -422,8 +422,8 @@ static struct late find_late(const struct select_state *q)
         const struct expr *e = q->t.exprs[i];
         if (!is_key(q, i)) {
             l.has_effects |= expr_has_effects(q->z->q, e);
-            l.is_costly |=
-                s->limit_count != NULL && (expr_has_kind(e, EXPR_SUBPLAN) || expr_calls_routine(e));
+            l.is_costly |= s->limit_count != NULL && (expr_has_kind(e, EXPR_SUBPLAN) ||
+                                                      expr_calls_routine(e) || expr_is_late(e));
             continue;
         }
         for (int k = 0; k < q->sc->nsrfs; k++) {

@@ -13,6 +13,7 @@
 #include "order.h"
 #include "physical_join.h"
 #include "row_locks.h"
+#include "simplify.h"
 #include "system_keys.h"
 
 #include "analyze/analyze.h"
@@ -376,7 +377,7 @@ static struct pnode *filter_node(struct planner *p, struct pnode *in, int n, str
         return in;
     }
     struct pnode *f = pnode_new(p, P_FILTER, in);
-    f->filter = pnode_over(p, conds_and(p, n, conds), in);
+    f->filter = pnode_over(p, conds_in_order(p, n, conds), in);
     f->rows = fmax(in->rows * share_of(p, NULL, n, conds), 1);
     return f;
 }

@@ -4,6 +4,7 @@
 #include "append.h"
 #include "estimate.h"
 #include "search.h"
+#include "simplify.h"
 #include "sql/join.h"
 
 int pnode_key_column(struct planner *p, struct pnode **in, struct expr *e, type_oid type)
@@ -65,7 +66,7 @@ static void residual(struct planner *p, struct pnode *j, int n, struct expr **co
     for (int i = 0; i < total; i++) {
         vars[i] = i < l ? j->left->vars[i] : j->right->vars[i - l];
     }
-    j->filter = to_positions(p, conds_and(p, n, conds), total, vars);
+    j->filter = to_positions(p, conds_in_order(p, n, conds), total, vars);
 }
 
 /* The column that a key is, if it compares as the other side's does. */

@@ -10,11 +10,13 @@
 #include "access.h"
 
 #include "analyze/analyze.h"
+#include "analyze/rel_facts.h"
 #include "append.h"
 #include "base/check.h"
 #include "nearest.h"
 #include "order.h"
 #include "search.h"
+#include "simplify.h"
 
 static bool needed_ordinal(const struct planner *p, const struct rel *t, int ordinal)
 {
@@ -130,19 +132,21 @@ static struct pnode *path_node(struct planner *p, struct rel *t, const struct ac
     struct expr **pushed = ARENA_ARRAY(p->a, struct expr *, nconds + 1);
     struct expr **above = ARENA_ARRAY(p->a, struct expr *, nconds + 1);
     int npushed = 0, nabove = 0;
+    bool has_call_above = false; /* It may guard the inlined calls after it. */
     for (int i = 0; i < nconds; i++) {
         if (is_settled(t, s, path->settled[i])) {
             continue;
         }
-        if (is_pushable(p, conds[i])) {
+        if (is_pushable(p, conds[i]) && !(has_call_above && expr_is_late(conds[i]))) {
             pushed[npushed++] = conds[i];
         } else {
+            has_call_above |= expr_is_late(conds[i]);
             above[nabove++] = conds[i];
         }
     }
     struct layout l = scan_columns(p, t, s, npushed, pushed);
     scan_bind_keys(p, t, s, outer);
-    s->filter = to_positions(p, conds_and(p, npushed, pushed), l.n, l.vars);
+    s->filter = to_positions(p, conds_in_order(p, npushed, pushed), l.n, l.vars);
     s->needs_bind = s->filter != NULL && needs_bind(s->filter);
     if (!s->needs_bind) {
         s->fragment.filter = s->filter;
@@ -150,7 +154,7 @@ static struct pnode *path_node(struct planner *p, struct rel *t, const struct ac
     struct pnode *n = scan_node(p, s, l);
     if (nabove > 0) {
         n = pnode_new(p, P_FILTER, n);
-        n->filter = to_positions(p, conds_and(p, nabove, above), l.n, l.vars);
+        n->filter = to_positions(p, conds_in_order(p, nabove, above), l.n, l.vars);
         s->ngrouped = 0; /* the first row of a group may not pass */
     }
     return n;

@@ -6,6 +6,7 @@
 #include "analyze/partition_tree.h"
 #include "estimate.h"
 #include "large_query.h"
+#include "simplify.h"
 
 /* ---- finding the tables ---- */
 
@@ -275,7 +276,8 @@ struct status *row_locks_build(struct planner *p, struct rel *r, struct expr *li
             scan != NULL && r->has_table_columns && version_var(l->rel->col_vars, l->table) < 0;
     }
     if (scan != NULL && r->has_table_columns) {
-        n->filter = to_positions(p, conds_and(p, scan->nconds, scan->conds), in->ncols, in->vars);
+        n->filter =
+            to_positions(p, conds_in_order(p, scan->nconds, scan->conds), in->ncols, in->vars);
     }
     return p->st;
 }

@@ -1,6 +1,7 @@
 /* See simplify.h. */
 #include "simplify.h"
 
+#include "analyze/rel_facts.h"
 #include "estimate.h"
 #include "sql/null_call.h"
 
@@ -97,6 +98,23 @@ struct expr *expr_with_values(struct planner *p, struct expr *e)
 }
 
 /* ---- conditions ---- */
+
+struct expr *conds_in_order(struct planner *p, int n, struct expr **conds)
+{
+    if (n < 2) {
+        return conds_and(p, n, conds);
+    }
+    struct expr **ordered = ARENA_ARRAY(p->estimates->a, struct expr *, n);
+    int count = 0;
+    for (int late = 0; late < 2 && count < n; late++) {
+        for (int i = 0; i < n; i++) {
+            if (expr_is_late(conds[i]) == late) {
+                ordered[count++] = conds[i];
+            }
+        }
+    }
+    return conds_and(p, n, ordered);
+}
 
 static struct expr *simplified(struct planner *p, struct expr *e);
 

@@ -218,6 +218,14 @@ static bool has_only_built_in_types(const struct pl_program *p)
     return true;
 }
 
+static void make_late(struct expr **node, void *ctx)
+{
+    (void)ctx;
+    if ((*node)->nargs > 0) {
+        (*node)->is_late = true;
+    }
+}
+
 static struct status *inline_program(struct analyzer *z, const struct pl_program *p,
                                      const struct routine *r, struct expr *const *args,
                                      struct expr **out)
@@ -240,6 +248,12 @@ static struct status *inline_program(struct analyzer *z, const struct pl_program
     TRY(follow(&x, p->code, out));
     for (int i = 0; i < r->ninputs && *out != NULL; i++) {
         *out = keeps_errors(*out, args[i]) ? *out : NULL;
+    }
+    if (*out != NULL && pl_has_failing_constant(*out)) { /* It would fail before any row is read. */
+        *out = NULL;
+    }
+    if (*out != NULL && may_fail(*out)) { /* Each node, because the planner takes an AND apart. */
+        expr_walk(out, make_late, NULL);
     }
     return NULL;
 }

@@ -98,3 +98,20 @@ ROLLBACK TO s; WITH w AS MATERIALIZED (SELECT id, s FROM mixed) SELECT b.s FROM 
 ROLLBACK TO s; SELECT id FROM (SELECT * FROM sorted LIMIT 1) x
 ROLLBACK TO s; SELECT id FROM distinct_ones
 ROLLBACK
+-- A condition with a call of PL/pgSQL is tested after the others, which may guard it.
+CREATE TABLE entry (id int PRIMARY KEY, s text); INSERT INTO entry VALUES (0, 'none'), (1, '7'), (2, '3')
+CREATE FUNCTION number(s text) RETURNS int IMMUTABLE LANGUAGE plpgsql AS 'BEGIN RETURN s::int; END'
+CREATE FUNCTION divides(n int) RETURNS bool IMMUTABLE LANGUAGE plpgsql AS 'BEGIN RETURN n >= 0 AND 4 / n > 2; END'
+CREATE FUNCTION has_digits(s text) RETURNS bool IMMUTABLE LANGUAGE plpgsql AS $$BEGIN PERFORM; RETURN s ~ '[0-9]'; END$$
+SELECT id FROM entry WHERE number(s) > 5 AND s ~ '^[0-9]+$'
+SELECT id FROM entry WHERE divides(id) AND s <> 'none'
+SELECT id FROM entry WHERE has_digits(s) AND number(s) > 5
+SELECT id FROM (SELECT * FROM entry WHERE number(s) > 5) x WHERE length(s) = 1
+SELECT id FROM entry WHERE number(s) > 5 AND s <> 'none' FOR UPDATE
+SELECT n FROM generate_series(0, 2) n WHERE divides(n) AND n <> 0
+SELECT a.id, b.id FROM entry a JOIN entry b ON divides(abs(a.id - b.id)) AND a.id <> b.id
+SELECT number(s) FROM entry ORDER BY s LIMIT 2
+CREATE FUNCTION fails() RETURNS bool LANGUAGE plpgsql AS 'BEGIN RETURN 1 / 0 > 1; END'
+SELECT id FROM entry WHERE id > 5 AND fails()
+UPDATE entry SET s = s WHERE number(s) > 5 AND s <> 'none'
+SELECT id FROM entry WHERE number(s) > 5 AND s <> 'none' OR id = 2 -- state
