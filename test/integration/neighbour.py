@@ -3,7 +3,7 @@
 
     with Neighbour(server) as n:
         ...what should not disturb it...
-    n.worst_ms, n.count
+    n.worst_ms, n.count, n.slow
 """
 import json
 import subprocess
@@ -14,12 +14,14 @@ import psycopg2
 
 TABLE = "neighbour"
 PAUSE = 0.002
+SLOW_SECONDS = 0.05
 
 
 class Neighbour:
     def __init__(self, port):
         self.port = port
         self.worst_ms = self.count = self.median_ms = None
+        self.slow = []  # when each slow statement began and ended, by time.monotonic()
 
     def __enter__(self):
         self.process = subprocess.Popen([sys.executable, __file__, str(self.port)], stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
@@ -32,6 +34,7 @@ class Neighbour:
         if kind is None:
             said = json.loads(out)
             self.worst_ms, self.count, self.median_ms = said["worst_ms"], said["count"], said["median_ms"]
+            self.slow = said["slow"]
 
 
 def main():
@@ -45,13 +48,16 @@ def main():
     for sql in statements * 5:
         cur.execute(sql)
     print("ready", flush=True)
-    took = []
+    took, slow = [], []
     while not select.select([sys.stdin], [], [], PAUSE)[0]:
         begin = time.monotonic()
         cur.execute(statements[len(took) % 2])
         took.append(time.monotonic() - begin)
+        if took[-1] > SLOW_SECONDS:
+            slow.append((begin, begin + took[-1]))
     took = sorted(took) or [0]
-    print(json.dumps({"worst_ms": round(took[-1] * 1e3, 1), "median_ms": round(took[len(took) // 2] * 1e3, 2), "count": len(took)}))
+    print(json.dumps({"worst_ms": round(took[-1] * 1e3, 1), "median_ms": round(took[len(took) // 2] * 1e3, 2), "count": len(took),
+                      "slow": slow}))
 
 
 if __name__ == "__main__":

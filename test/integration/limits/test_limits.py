@@ -74,7 +74,7 @@ def cancel_in_wait(watcher, pid, run, cancel):
 def statement_and_lock_timeouts(c):
     conn = table(c)
     holder, waiter = c.connect(autocommit=False), c.connect()
-    clock = Stopwatch(c, stall_seconds=0.05)
+    clock = Stopwatch()
     query(holder, "UPDATE t SET v = 0 WHERE id = 1")
     query(waiter, "SET lock_timeout = '200ms'")
     took(clock, 2, "55P03", lambda: query(waiter, "UPDATE t SET v = 1 WHERE id = 1"))
@@ -125,7 +125,7 @@ def idle_timeouts(c):
     ended(c.port, f"SET transaction_timeout = '3s'; {write}", "25P04", 3)
     ended(c.port, f"SET transaction_timeout = '3s'; SET idle_in_transaction_session_timeout = '1h'; {write}", "25P04", 3)
     conn = c.connect()
-    clock = Stopwatch(c, (1,), stall_seconds=0.05)
+    clock = Stopwatch()
     query(conn, "SET transaction_timeout = '300ms'")
     took(clock, 2, "25P04", lambda: query(conn, "SELECT pg_sleep(10)"))
     query(conn, "SELECT 1")

@@ -1,7 +1,7 @@
 #!/usr/bin/python3
-"""Large statements beside a client with small ones. A server whose loop takes a long turn fails the test (turns.py); how long the small
-statements waited at most is printed: on a busy machine that says little. test_neighbours.py [CASE...]; SHERD_LONGEST_TURN_MS=100 suits a
-release build on a quiet machine."""
+"""Large statements beside a client with small ones. The test fails if a server's loop takes a long turn (turns.py), or if a small
+statement waits for long while the machine has not stalled. test_neighbours.py [CASE...]; SHERD_LONGEST_TURN_MS=100 suits a release build
+on a quiet machine."""
 import io
 import sys
 
@@ -10,6 +10,9 @@ import psycopg2
 from neighbour import Neighbour
 from server import Server, expect, run_cases
 from limits.test_survival import MEMORY, NO_FILES, run, sqlstate
+from stopwatch import Stopwatch
+
+LONGEST_WAIT_SECONDS = 10  # A loop that is blocked uses no CPU time, so turns.py does not see it.
 
 
 def beside(prepare, work, values=None):
@@ -19,9 +22,13 @@ def beside(prepare, work, values=None):
             conn = s.connect()
             for sql in prepare:
                 run(conn, sql)
+            clock = Stopwatch()
             with Neighbour(s.ports["sql"]) as n:
                 work(conn)
+            clock.stop()
             expect(n.count > 0, "the neighbour has done nothing")
+            longest = max((clock.between(*wait) for wait in n.slow), default=0)
+            expect(longest < LONGEST_WAIT_SECONDS, f"a small statement waited for {longest:.1f} s")
             return f"{n.worst_ms} ms at most, {n.median_ms} ms as a rule"
     return case
 

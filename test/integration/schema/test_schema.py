@@ -330,7 +330,7 @@ def users(c):
     query(b, "SELECT * FROM used")
     altering = Started(a, "ALTER TABLE used DROP COLUMN z")
     wait_for("it waits for the reader", lambda: waits(d) == 1)
-    clock = Stopwatch(c)
+    clock = Stopwatch()
     state = state_of(lambda: query(b, "SELECT * FROM top"))
     query(b, "ROLLBACK")
     ends = sorted(str(x) for x in (state, altering.done()))
@@ -405,7 +405,7 @@ def deadlocks(c):
     long = threading.Thread(target=query, args=(waiter, "SELECT * FROM held"))
     long.start()
     wait_for("the long wait", lambda: waits(a) == 1)
-    took, clock = [], Stopwatch(c)
+    took, clock = [], Stopwatch()
     for level in ("SERIALIZABLE", "READ COMMITTED"):
         for what, n1, n2, first1, first2, then1, then2 in DEADLOCKS:
             pair = [(c.connect(n1), first1, then1), (c.connect(n2), first2, then2)]
@@ -591,7 +591,7 @@ def alone(c):
     """Without a majority of the metadata group: what needs no newer catalog is answered as ever."""
     a = c.connect(1)
     query(a, "SELECT 1")
-    clock = Stopwatch(c, (1,))
+    clock = Stopwatch()
     c.kill(2)
     c.kill(3)
     wait_for("node 1 leads the metadata group no more", lambda: metric(c.port + 3, "sherd_meta_leader") == 0)

@@ -16,6 +16,7 @@ import psycopg2
 
 from cluster import Cluster, query
 from server import await_that
+from stopwatch import Stopwatch
 
 POOL = ThreadPoolExecutor(16)
 HOLDER_S = 2  # A reservation ends after it has been waited for so long (SHARD_RESERVE_HOLDER_MS).
@@ -133,6 +134,7 @@ def waits(c):
     assert "wait by itself" in error.diag.message_hint
 
     # The second reader waits, and then sees what the first has written although its snapshot was older.
+    clock = Stopwatch()
     for n in (10, 20, 30):
         query(two, "BEGIN; SELECT count(*) FROM page WHERE id = 2")
         query(one, "BEGIN")
@@ -142,7 +144,9 @@ def waits(c):
         query(one, f"UPDATE page SET n = {n} WHERE id = 1; COMMIT")
         if time.monotonic() - begin < HOLDER_S or reader.result() == [(n,)]:
             break
+        assert clock.between(begin, time.monotonic()) < HOLDER_S, "the server has stalled until the reservation ended"
         query(two, "ROLLBACK")  # The machine has stalled until the reservation ended, so this round shows nothing.
+    clock.stop()
     assert reader.result() == [(n,)]
     query(two, f"UPDATE page SET n = {n + 1} WHERE id = 1; COMMIT")
 

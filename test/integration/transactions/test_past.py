@@ -168,7 +168,7 @@ def leader_gone(c):
     The replica's closed timestamp is up to two seconds old, so it can serve them for eight seconds after the kill."""
     leader = c.shard_leader()
     node = next(n for n in (1, 2, 3) if n != leader)
-    r, clock = c.connect(node), Stopwatch(c, (node,), stall_seconds=0.05)
+    r, clock = c.connect(node), Stopwatch()
     query(r, "SET sherd.read_staleness = '10s'")
     query(r, "SET statement_timeout = '20s'")
     await_that(lambda: has_rows(r), "the table and its rows are older than the staleness")
