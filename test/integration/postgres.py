@@ -1,25 +1,21 @@
 """A private PostgreSQL (15 unless a test asks for another) in a temporary folder, to ask for the right answer.
 Needs root: it runs as user postgres.
 
-Minor releases of PostgreSQL change a few answers, and a machine gets whichever release Debian has that day. So every test hands its
-differences to report_difference() or expect_as_postgres(). They fail the test only if the installed release is one of VERIFIED, or if
-sherd's answer is wrong whatever PostgreSQL says. docs/QUALITY.md explains how to add a release. The releases from conda-forge are
-pinned, so a difference from one of them always fails.
+Every test hands its differences to report_difference() or expect_as_postgres(). They fail the test, unless minor_releases.txt lists
+them for the installed release of PostgreSQL 15. SHERD_PG15 names the folder of the programs of another one.
 """
 import functools
 import os
 import re
 import shutil
 import subprocess
-import sys
 import tempfile
 
 import conda
 from ports import free_port_range
 
-PG = "/usr/lib/postgresql/15/bin"
-# The releases with which all tests were seen to pass. SHERD_PG_VERIFIED, a list with commas, replaces it.
-VERIFIED = ("15.20",)
+PG = os.environ.get("SHERD_PG15", "/usr/lib/postgresql/15/bin")
+MINOR_RELEASES = os.path.join(os.path.dirname(os.path.abspath(__file__)), "minor_releases.txt")
 # The SQLSTATEs of internal errors and of damaged data, and the drivers' words for a server that has gone.
 DEFECT = re.compile(r"\bXX00[012]\b|closed the connection|connection already closed")
 
@@ -53,20 +49,28 @@ def version():
     return re.search(r"\(PostgreSQL\) (\S+)", said)[1]
 
 
-def verified_versions():
-    return os.environ["SHERD_PG_VERIFIED"].split(",") if "SHERD_PG_VERIFIED" in os.environ else VERIFIED
+def known_differences():
+    """(name, pattern) of the entries of minor_releases.txt that apply to the installed release."""
+    minor = int(version().split(".")[1])
+    with open(MINOR_RELEASES) as f:
+        entries = [line.rstrip("\n").split(maxsplit=2) for line in f if line.strip() and not line.startswith("#")]
+    found = []
+    for name, releases, pattern in entries:
+        first, last = re.fullmatch(r"15\.(\d+)-(?:15\.(\d+))?", releases).groups()
+        if int(first) <= minor <= int(last or minor):
+            found.append((name, pattern))
+    return found
 
 
 def is_excused(report, ours, is_defect):
-    """Whether a difference may be due to the release of PostgreSQL. Then it is printed as such, and noted in the file SHERD_PG_NOTES."""
-    if is_defect or compared_major != 15 or DEFECT.search(str(ours)) or version() in verified_versions():
+    """Whether the difference is a known one of the installed minor release. Then it is printed with its name."""
+    if is_defect or compared_major != 15 or DEFECT.search(str(ours)):
         return False
-    note = f"PostgreSQL {version()} answers differently, but the tests were verified with {', '.join(verified_versions())}"
-    print(f"{report}\n-- Not counted as a failure: {note}.", flush=True)
-    if "SHERD_PG_NOTES" in os.environ:
-        with open(os.environ["SHERD_PG_NOTES"], "a") as f:
-            f.write(f"{os.path.relpath(sys.argv[0], os.path.dirname(os.path.dirname(os.path.abspath(__file__))))}: {note}\n")
-    return True
+    for name, pattern in known_differences():
+        if re.search(pattern, report, re.S):
+            print(f"{report}\n-- Not counted as a failure: {name} is a known difference of PostgreSQL {version()}.", flush=True)
+            return True
+    return False
 
 
 def report_difference(report, ours, is_defect=False):

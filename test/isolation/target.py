@@ -17,8 +17,8 @@ import psycopg2.extensions
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "integration"))
 from cluster import BIN, Cluster, free_port_range  # noqa: E402
+from postgres import PG  # noqa: E402
 
-PG = "/usr/lib/postgresql/15/bin"
 STEP_SECONDS = 30
 
 

@@ -1,9 +1,8 @@
 #!/usr/bin/python3
-"""Which differences from PostgreSQL fail a test (postgres.py): all of them beside a verified release, and only sherd's own defects
-beside any other. Needs root: PostgreSQL runs as user postgres."""
+"""Which differences from PostgreSQL fail a test (postgres.py): all but those that are listed for the installed minor release.
+Needs root: PostgreSQL runs as user postgres."""
 import contextlib
 import io
-import os
 import pathlib
 import re
 import tempfile
@@ -20,11 +19,12 @@ EXCUSED = "Not counted as a failure"
 
 
 @contextlib.contextmanager
-def verified_with(version):
-    """Yields what is printed, and the file of notes."""
-    with tempfile.NamedTemporaryFile("r") as notes, mock.patch.dict(os.environ, SHERD_PG_VERIFIED=version, SHERD_PG_NOTES=notes.name), \
+def listed(entries):
+    """Replaces minor_releases.txt, and yields what is printed."""
+    with tempfile.NamedTemporaryFile("w") as file, mock.patch.object(postgres, "MINOR_RELEASES", file.name), \
             contextlib.redirect_stdout(io.StringIO()) as printed:
-        yield printed, notes
+        print(entries, file=file, flush=True)
+        yield printed
 
 
 class Versions(unittest.TestCase):
@@ -38,32 +38,32 @@ class Versions(unittest.TestCase):
                 with mock.patch.object(queries, "QUERIES", pathlib.Path(folder)):
                     return queries.compare((c.port,), (pg.port,), [])
 
-            with verified_with(f"15.0,{postgres.version()}") as (printed, notes):
+            with listed(r"own-name 15.0- SELECT version\(\)|RAISE") as printed:
                 self.assertEqual(exit_code("SELECT 1"), 0)
-                self.assertEqual(exit_code("SELECT version()"), 1)
+                self.assertEqual(exit_code("SELECT lower(version())"), 1)
                 self.assertNotIn(EXCUSED, printed.getvalue())
-                self.assertEqual(notes.read(), "")
-            with verified_with("15.0") as (printed, notes):
                 self.assertEqual(exit_code("SELECT version()"), 0)
-                self.assertRegex(printed.getvalue(), rf"(?s)SELECT version\(\).*{EXCUSED}: PostgreSQL {postgres.version()} .* with 15\.0")
-                self.assertIn("integration/queries/test_postgres_versions.py", notes.read())
+                self.assertIn(f"{EXCUSED}: own-name is a known difference of PostgreSQL {postgres.version()}", printed.getvalue())
                 self.assertEqual(exit_code("DO $$ BEGIN RAISE '%', version() USING ERRCODE = 'XX000'; END $$"), 1)
 
-    def test_defects_fail_beside_any_release(self):
-        with verified_with("15.0") as (_, notes):
+    def test_an_entry_applies_to_its_releases_only(self):
+        for release, fails in (("15.8", True), ("15.9", False), ("15.18", False), ("15.19", True), ("15.99", True)):
+            with listed("rounding 15.9-15.18 round"), mock.patch.object(postgres, "version", return_value=release):
+                self.assertEqual(postgres.report_difference("SELECT round(0.5)", "1"), fails, release)
+                self.assertTrue(postgres.report_difference("SELECT trunc(0.5)", "1"), release)
+
+    def test_the_list_excuses_nothing_in_general(self):
+        for release in ("15.0", "15.18", "15.20", "15.99"):
+            with mock.patch.object(postgres, "version", return_value=release):
+                self.assertRaises(AssertionError, postgres.expect_as_postgres, [1], [2], "SELECT 1")
+
+    def test_defects_are_never_excused(self):
+        with listed("everything 15.0- .*"):
             self.assertTrue(postgres.report_difference("", ("XX001", "spans out of order")))
             self.assertTrue(postgres.report_difference("", "server closed the connection unexpectedly"))
             self.assertTrue(postgres.report_difference("an index lacks a row", None, is_defect=True))
             self.assertRaises(AssertionError, postgres.expect_as_postgres, "ERROR XX000", "1")
-            self.assertEqual(notes.read(), "")
-
-    def test_expectations(self):
-        with verified_with(postgres.version()):
-            postgres.expect_as_postgres([1], [1])
-            self.assertRaises(AssertionError, postgres.expect_as_postgres, [1], [2])
-        with verified_with("15.0") as (printed, _):
             postgres.expect_as_postgres([1], "ERROR XX000")  # PostgreSQL's own internal error is no defect of sherd
-            self.assertIn(EXCUSED, printed.getvalue())
 
     def test_every_comparison_uses_the_mechanism(self):
         """Benchmarks compare no answers. The others reach it through another file."""
