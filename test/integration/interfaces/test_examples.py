@@ -38,6 +38,11 @@ def read(name):
         return f.read()
 
 
+def install_node_postgres(folder):
+    subprocess.run(["npm", "install", "--prefix", folder, "--ignore-scripts", "--no-audit", "--no-fund", "--no-update-notifier",
+                    "--prefer-offline", re.search(r"pg@[\d.]+", read("README.md"))[0]], check=True)
+
+
 def prepare(folder):
     """By language: the command, and how far its port is above the SQL port."""
     library = os.path.join(os.path.abspath(BIN), "..", "lib")
@@ -51,8 +56,7 @@ def prepare(folder):
     programs = {"c": (["env", f"LSAN_OPTIONS=suppressions={folder}/leaks", f"{folder}/transfer"], 1),
                 "python": ([f"{EXAMPLES}/transfer.py"], 0)}
     if shutil.which("npm"):
-        subprocess.run(["npm", "install", "--prefix", folder, "--ignore-scripts", "--no-audit", "--no-fund", "--no-update-notifier",
-                        "--prefer-offline", re.search(r"pg@[\d.]+", read("README.md"))[0]], check=True)
+        install_node_postgres(folder)
         programs["node"] = (["env", f"NODE_PATH={folder}/node_modules", "node", f"{EXAMPLES}/transfer.js"], 0)
     elif os.environ.get("CI") == "true":
         sys.exit("npm is not installed")
