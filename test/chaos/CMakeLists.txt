@@ -1,5 +1,5 @@
-# The checkers against hand-made histories; then short runs without a fault and with kills, with the binaries of this
-# build. The other rows are run by hand (docs/CHAOS.md).
+# The checkers against hand-made histories; then short runs without a fault, with kills and at the defaults, with the binaries
+# of this build. The other rows are run by hand (docs/CHAOS.md).
 set(SHERD_PYTHON /usr/bin/python3)
 function(sherd_chaos name script)
   sherd_add_test(${name} COMMAND ${SHERD_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/${script} ${ARGN} NEEDS sherd sherdd TIMEOUT 900
@@ -8,3 +8,4 @@ endfunction()
 sherd_chaos(chaos_checkers test_checkers.py)
 sherd_chaos(chaos_quiet run.py --row 1 --seconds 20)
 sherd_chaos(chaos_kills run.py --row 2 --seconds 20)
+sherd_chaos(chaos_defaults run.py --row 18)

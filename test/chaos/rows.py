@@ -4,6 +4,7 @@ import os
 import pathlib
 import shutil
 
+import defaults
 import nemesis
 import workloads
 from disk import Disk
@@ -91,6 +92,9 @@ ROWS = {r.number: r for r in (
         prepare=lambda n: n.use_failpoints()),
     Row(16, "clocks jump and drift", nemesis.clocks, tools=("faketime",), prepare=lambda n: n.use_clock(),
         judge=_clocks_moved),
+    Row(18, "four loops, schema changes, splits by load", defaults.harm, routers=0, use_namespaces=True, seconds=300,
+        works=("bank", "list-append", "triggers", "schema-changes", "scans"), deadline=15.0, prepare=defaults.prepare,
+        judge=defaults.judge),
     Row(19, "death between prepare and commit", nemesis.dying_coordinator,
         works=("bank", "set", "dirty", "list-append", "monotonic"), seconds=100,
         prepare=lambda n: n.use_failpoints(), judge=_points_reached),

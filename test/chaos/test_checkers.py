@@ -304,6 +304,42 @@ class Indexes(Case):
         self.sees("index", "index-differs", [], self.final(rows, entries=[[1], [2]]))
 
 
+class Triggers(Case):
+    def final(self, orders, journal=None):
+        return {"audit": [2, 2, 2], "orders": orders, "journal": orders if journal is None else journal}
+
+    def test_all(self):
+        order, row = op("order", [7, 0, 1]), [7, 2]
+        self.good("triggers", [order, op("audit", [2, 2, 2]), op("order", [8, 0, 1], kind="info")], self.final([row]))
+        self.sees("triggers", "wrong-total", [op("audit", [2, 2, 0])], self.final([]))
+        self.sees("triggers", "not-once", [order], self.final([row], []))
+        self.sees("triggers", "not-once", [order], self.final([row], [row, row]))
+        self.sees("triggers", "lost", [order], self.final([]))
+        self.sees("triggers", "ghost", [op("order", [7, 0, 1], kind="fail")], self.final([row]))
+
+
+class SchemaChanges(Case):
+    def test_all(self):
+        name, final = "schema-changes", {"change": 3, "rows": [[3, 2, 3]], "problems": []}
+        ops = [op("change", 1, old=0), op("insert", 2), op("change", 3, kind="info", old=1), op("read", [[1, 2, 1]])]
+        self.good(name, ops, final)
+        for row in ([3, 2, 1], [3, 2, 1, 3], [3, 2], [3, 2, None]):
+            self.sees(name, "half-change", ops + [op("read", [row])], final)
+        self.sees(name, "lost", ops + [op("insert", 4)], final)
+        self.sees(name, "lost", ops + [op("change", 4, old=1)], final)
+        self.sees(name, "ghost", [op("change", 3, kind="fail", old=0)], final)
+        self.sees(name, "index-differs", ops, {**final, "problems": [["sc_c3_idx lacks a row"]]})
+        self.sees(name, "no-change", [], final)
+
+
+class Scans(Case):
+    def test_all(self):
+        whole = [[0, 1000, 0]]
+        self.good("scans", [op("scan", whole), op("move", [1, 2])], whole)
+        self.sees("scans", "wrong-total", [op("scan", [[0, 1000, 1]])], whole)
+        self.sees("scans", "wrong-total", [], [[0, 999, 0]])
+
+
 class Dirts(Case):
     def test_all(self):
         ops = [op("write", 1, undo=False), op("write", 2, undo=True), op("write", 3, undo=False, kind="fail")]
