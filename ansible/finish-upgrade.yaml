@@ -16,5 +16,5 @@
         name: sherd
         tasks_from: command
       vars:
-        sherd_command: [upgrade, finish]
+        sherd_command: "{{ ['upgrade', 'finish'] + sherd_force_flag }}"
       when: sherd_is_upgrading

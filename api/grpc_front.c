@@ -42,6 +42,9 @@
 #define SLOTS_CATCH_ALL 4
 #define METHODS_MAX 64
 #define CALLS_MAX 4096            /* under way, of all clients; each has a fiber */
+#define CALLS_RESERVED 256        /* beyond that, for health checks and administration */
+#define OPEN_STREAMS_MAX 2048     /* of health and reflection, which need no login and never end */
+#define HANDSHAKE_MS 10000
 #define CALLS_PER_CONNECTION 1024 /* more wait in the client */
 #define RECEIVE_MEMORY_MAX                                                                         \
     ((size_t)512 << 20)                    /* what the library may hold of all clients' messages */
@@ -125,6 +128,7 @@ struct grpc_front {
     struct method catch_all;
     struct list streams;
     int calls; /* in streams */
+    int open_streams; /* of them: is_open_stream() */
     int slots; /* posted */
     int raw;   /* raw calls that are open */
     bool is_started;
@@ -135,6 +139,26 @@ struct grpc_front {
     struct metric *refused;
     struct grpc_health *health;
 };
+
+static bool is_named(const struct method *m, const char *prefix)
+{
+    return m->name != NULL && slice_has_prefix(slice_str(m->name), slice_str(prefix));
+}
+
+static bool is_open_stream(const struct method *m)
+{
+    return m->kind != METHOD_UNARY && is_named(m, "/grpc.");
+}
+
+/* The new call is counted already. */
+static bool has_room_for(const struct grpc_front *g, const struct method *m)
+{
+    if (is_open_stream(m)) {
+        return g->open_streams <= OPEN_STREAMS_MAX && g->calls <= CALLS_MAX;
+    }
+    return g->calls <= CALLS_MAX || (g->calls <= CALLS_MAX + CALLS_RESERVED &&
+                                     (is_named(m, "/grpc.") || is_named(m, "/sherd.v1.Admin/")));
+}
 
 /* ---- the front's life ---- */
 
@@ -208,6 +232,7 @@ struct status *grpc_front_create_secure(struct loop *l, const char *host, uint16
         /* Node streams ping every second; see grpc_channel_to(). */
         int_arg(GRPC_ARG_HTTP2_MIN_RECV_PING_INTERVAL_WITHOUT_DATA_MS, 200),
         int_arg(GRPC_ARG_HTTP2_MAX_PING_STRIKES, 0),
+        int_arg(GRPC_ARG_SERVER_HANDSHAKE_TIMEOUT_MS, HANDSHAKE_MS),
         /* Clients that were cut off without a word. */
         int_arg(GRPC_ARG_KEEPALIVE_TIME_MS, 30000),
         int_arg(GRPC_ARG_KEEPALIVE_TIMEOUT_MS, 20000),
@@ -412,6 +437,7 @@ static void stream_free(struct grpc_stream *s)
     }
     list_unlink(&s->link);
     g->calls--;
+    g->open_streams -= is_open_stream(s->method);
     grpc_call_unref(s->call);
     status_free(s->outcome);
     arena_destroy(s->arena); /* the stream itself lives in it */
@@ -788,6 +814,7 @@ static struct grpc_stream *stream_create(struct slot *slot)
     s->flush.run = flush_run;
     list_push_back(&g->streams, &s->link);
     g->calls++;
+    g->open_streams += is_open_stream(s->method);
     grpc_op op = {.op = GRPC_OP_RECV_CLOSE_ON_SERVER};
     op.data.recv_close_on_server.cancelled = &s->close_cancelled;
     s->close_tag.done = close_done;
@@ -829,8 +856,8 @@ static void accept_call(struct slot *slot)
     }
     struct grpc_stream *s = stream_create(slot);
     struct status *st = NULL;
-    if (g->calls > CALLS_MAX) {
-        st = status_hint(status_sql(LIMIT, "53300", "the node has %d calls in progress", CALLS_MAX),
+    if (!has_room_for(g, m)) {
+        st = status_hint(status_sql(LIMIT, "53300", "the node has %d calls in progress", g->calls - 1),
                          "Try again, or use another node.");
     } else if (m->request != NULL) {
         st = slot->payload == NULL ? status_new(INVALID, "%s was called without a message", m->name)

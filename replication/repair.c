@@ -8,6 +8,7 @@
 #include <inttypes.h>
 
 #define AWAY_MS 3000u
+#define BEHIND_MS 2000u
 /* Beyond the terms that the lost replicas have had: handles of transactions still name them. */
 #define FORCED_TERMS 1000000u
 
@@ -54,6 +55,25 @@ uint64_t group_lag(struct group *g, bool of_all)
         }
     }
     return lag;
+}
+
+uint64_t group_behind(struct group *g)
+{
+    uint64_t behind = 0, now = loop_now_ns(g->host->loop);
+    if (now - g->commit_marks[1].at_ns >= ms_to_ns(BEHIND_MS)) {
+        g->commit_marks[0] = g->commit_marks[1];
+        g->commit_marks[1].index = group_commit_index(g);
+        g->commit_marks[1].at_ns = now;
+    }
+    struct group_replica members[GROUP_REPLICAS_MAX];
+    size_t count = group_is_leader(g) ? group_config(g, members, GROUP_REPLICAS_MAX) : 0;
+    for (size_t i = 0; i < count && i < GROUP_REPLICAS_MAX; i++) {
+        uint64_t id = members[i].replica_id, match = group_match_index(g, id);
+        if (id != g->replica_id && (match == 0 || match < g->commit_marks[0].index)) {
+            behind |= UINT64_C(1) << (id % 64);
+        }
+    }
+    return behind;
 }
 
 uint64_t group_checkpoint_index(const struct group *g)

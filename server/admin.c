@@ -3,6 +3,7 @@
 #include "node.h"
 
 #include "api/archive.h"
+#include "assess.h"
 #include "base/check.h"
 #include "metadata/by_hand.h"
 #include "metadata/replica_check.h"
@@ -95,6 +96,9 @@ static struct status *cluster_status(struct fiber *f, struct rpc_context *ctx, c
         fiber_set_deadline(f, deadline - margin);
     }
     struct status *st = meta_status(f, n->meta, ctx->arena, &r);
+    if (st == NULL) {
+        assess_status(f, n, ctx->arena, r);
+    }
     fiber_set_deadline(f, deadline);
     TRY(quorum_explain(n, st));
     meta_scan(n->meta, slice_str("archive/desc/"), list_archive,
@@ -190,6 +194,7 @@ static struct status *finish_upgrade(struct fiber *f, struct rpc_context *ctx, c
     if (n->meta == NULL) {
         return starting();
     }
+    TRY(assess_upgrade(f, n, request));
     struct status *st = meta_call(f, n->meta, RPC_META_UPGRADE, request, ctx->arena, out_reply);
     if (status_is(st, STATUS_UNSUPPORTED)) { /* its leader does not know the word */
         status_free(st);
@@ -210,6 +215,7 @@ static struct status *change_node(struct fiber *f, struct rpc_context *ctx, cons
 {
     struct node *n = handler_ctx;
     TRY(may_ask(n, FEATURE_NODE_CHANGES));
+    TRY(assess_node_change(f, n, request));
     return meta_call(f, n->meta, RPC_META_NODE, request, ctx->arena, out_reply);
 }
 

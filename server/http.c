@@ -1,11 +1,15 @@
 /*
  * HTTP for monitoring, on libmicrohttpd's own thread: /metrics in the Prometheus text format,
- * /health and /ready (200 when the node serves, else 503), /live (200). It touches nothing of the
- * loop but atomics. The addresses of the console go to console/gateway.c.
+ * /health, /ready and /live (health.h). It touches nothing of the loop but atomics. The addresses of
+ * the console go to console/gateway.c.
+ *
+ * Every connection that does not wait for the answer to a console call is in a lobby, so slow
+ * clients cannot keep a probe out.
  */
-#include "node.h"
+#include "health.h"
 
 #include "base/buf.h"
+#include "base/lobby.h"
 #include "base/mem.h"
 #include "base/metrics.h"
 #include "base/tcp.h"
@@ -17,7 +21,11 @@
 #include <microhttpd.h>
 #include <stdatomic.h>
 #include <string.h>
+#include <time.h>
 #include <unistd.h>
+
+#define LOBBY_MAX 256U
+#define CONNECTIONS_MAX (LOBBY_MAX + 96U) /* with the console's calls, and those that are closing */
 
 struct http {
     struct MHD_Daemon *daemon;
@@ -27,8 +35,66 @@ struct http {
     struct tls *tls; /* or NULL */
     struct tls_pem pem;
     uint64_t tls_seen;
-    atomic_bool is_ready;
+    struct lobby lobby;
+    _Atomic(const char *) not_ready; /* why; NULL: it is ready */
+    _Atomic uint64_t turned_ms;      /* when all loops were last known to turn; 0: not watched */
 };
+
+struct http_client {
+    struct lobby_seat seat;
+    int fd;
+};
+
+static uint64_t clock_ms(void)
+{
+    struct timespec now;
+    clock_gettime(CLOCK_MONOTONIC, &now);
+    return ((uint64_t)now.tv_sec * 1000) + ((uint64_t)now.tv_nsec / 1000000);
+}
+
+static uint64_t stalled_ms(const struct http *h)
+{
+    uint64_t turned_ms = h->turned_ms;
+    return turned_ms != 0 ? clock_ms() - turned_ms : 0;
+}
+
+/* ---- connections ---- */
+
+static struct http_client *client_of(struct MHD_Connection *c)
+{
+    return MHD_get_connection_info(c, MHD_CONNECTION_INFO_SOCKET_CONTEXT)->socket_context;
+}
+
+static struct slice host_of(struct MHD_Connection *c)
+{
+    const void *address =
+        MHD_get_connection_info(c, MHD_CONNECTION_INFO_CLIENT_ADDRESS)->client_addr;
+    const struct sockaddr_in *v4 = address;
+    const struct sockaddr_in6 *v6 = address;
+    return v4->sin_family == AF_INET ? slice_make(&v4->sin_addr, sizeof(v4->sin_addr))
+                                     : slice_make(&v6->sin6_addr, sizeof(v6->sin6_addr));
+}
+
+static void on_connection(void *cls, struct MHD_Connection *c, void **context,
+                          enum MHD_ConnectionNotificationCode event)
+{
+    struct http *h = cls;
+    struct http_client *client = *context;
+    if (event == MHD_CONNECTION_NOTIFY_CLOSED) {
+        lobby_leave(&client->seat);
+        mem_free(client);
+        return;
+    }
+    while (h->lobby.count >= LOBBY_MAX) { /* The library closes it when it reads the end. */
+        (void)shutdown(CONTAINER_OF(lobby_evict(&h->lobby), struct http_client, seat)->fd,
+                       SHUT_RDWR);
+    }
+    client = *context = MEM_NEW(struct http_client);
+    client->fd = MHD_get_connection_info(c, MHD_CONNECTION_INFO_CONNECTION_FD)->connect_fd;
+    lobby_enter(&h->lobby, &client->seat, host_of(c));
+}
+
+/* ---- requests ---- */
 
 static enum MHD_Result answer(struct MHD_Connection *c, unsigned code, const char *type,
                               struct slice body)
@@ -36,8 +102,22 @@ static enum MHD_Result answer(struct MHD_Connection *c, unsigned code, const cha
     struct MHD_Response *r = MHD_create_response_from_buffer(body.len, (void *)(uintptr_t)body.data,
                                                              MHD_RESPMEM_MUST_COPY);
     MHD_add_response_header(r, MHD_HTTP_HEADER_CONTENT_TYPE, type);
+    if (code == MHD_HTTP_METHOD_NOT_ALLOWED) {
+        MHD_add_response_header(r, MHD_HTTP_HEADER_ALLOW, "GET, HEAD");
+    }
     enum MHD_Result result = MHD_queue_response(c, code, r);
     MHD_destroy_response(r);
+    return result;
+}
+
+/* `why` is NULL if the answer is yes. */
+static enum MHD_Result answer_probe(struct MHD_Connection *c, const char *question, const char *why)
+{
+    char *text = why == NULL ? mem_printf("%s\n", question)
+                             : mem_printf("not %s: %s\n", question, why);
+    enum MHD_Result result = answer(c, why == NULL ? MHD_HTTP_OK : MHD_HTTP_SERVICE_UNAVAILABLE,
+                                    "text/plain", slice_str(text));
+    mem_free(text);
     return result;
 }
 
@@ -47,13 +127,24 @@ static enum MHD_Result handle(void *cls, struct MHD_Connection *c, const char *u
 {
     (void)version;
     struct http *h = cls;
+    struct lobby_seat *seat = &client_of(c)->seat;
+    lobby_enter(&h->lobby, seat, host_of(c));
     if (gateway_serves(url)) {
-        return gateway_handle(h->console, c, url, method, upload, upload_size, state);
+        enum MHD_Result r = gateway_handle(h->console, c, url, method, upload, upload_size, state);
+        if (MHD_get_connection_info(c, MHD_CONNECTION_INFO_CONNECTION_SUSPENDED)->suspended) {
+            lobby_leave(seat);
+        }
+        return r;
     }
-    if (strcmp(method, MHD_HTTP_METHOD_GET) != 0) {
-        return answer(c, MHD_HTTP_METHOD_NOT_ALLOWED, "text/plain", slice_str("only GET\n"));
+    if (strcmp(method, MHD_HTTP_METHOD_GET) != 0 && strcmp(method, MHD_HTTP_METHOD_HEAD) != 0) {
+        return answer(c, MHD_HTTP_METHOD_NOT_ALLOWED, "text/plain",
+                      slice_str("only GET and HEAD\n"));
     }
+    uint64_t stalled = stalled_ms(h);
     if (strcmp(url, "/metrics") == 0) {
+        if (stalled >= HEALTH_STALLED_MS) {
+            metric_set(health_ready_metric(), 0);
+        }
         struct buf b = {0};
         metrics_render(&b);
         enum MHD_Result r = answer(c, MHD_HTTP_OK, "text/plain; version=0.0.4", buf_slice(&b));
@@ -61,17 +152,16 @@ static enum MHD_Result handle(void *cls, struct MHD_Connection *c, const char *u
         return r;
     }
     if (strcmp(url, "/live") == 0) {
-        return answer(c, MHD_HTTP_OK, "text/plain", slice_str("live\n"));
+        return answer_probe(c, "live", stalled >= HEALTH_HUNG_MS ? HEALTH_STALLED : NULL);
     }
     if (strcmp(url, "/health") == 0 || strcmp(url, "/ready") == 0) {
-        return atomic_load(&h->is_ready)
-                   ? answer(c, MHD_HTTP_OK, "text/plain", slice_str("ready\n"))
-                   : answer(c, MHD_HTTP_SERVICE_UNAVAILABLE, "text/plain",
-                            slice_str("not ready\n"));
+        return answer_probe(c, "ready", stalled >= HEALTH_STALLED_MS ? HEALTH_STALLED : h->not_ready);
     }
     return answer(c, MHD_HTTP_NOT_FOUND, "text/plain",
                   slice_str("try /metrics, /health, /ready or /live\n"));
 }
+
+/* ---- life ---- */
 
 /* Sets errno to the reason why the address cannot be bound. The library does not preserve it. */
 static void find_bind_error(const struct http *h)
@@ -113,7 +203,8 @@ static bool listen_anew(struct http *h)
                 (h->address.ss_family == AF_INET6 ? MHD_USE_DUAL_STACK : 0u),
             h->port, NULL, NULL, handle, h, MHD_OPTION_SOCK_ADDR, &h->address,
             MHD_OPTION_NOTIFY_COMPLETED, gateway_completed, NULL,
-            MHD_OPTION_CONNECTION_LIMIT, 256u, MHD_OPTION_CONNECTION_TIMEOUT, 10u,
+            MHD_OPTION_NOTIFY_CONNECTION, on_connection, h,
+            MHD_OPTION_CONNECTION_LIMIT, CONNECTIONS_MAX, MHD_OPTION_CONNECTION_TIMEOUT, 10u,
             MHD_OPTION_CONNECTION_MEMORY_LIMIT, (size_t)32768, MHD_OPTION_ARRAY,
             h->tls != NULL ? secure : &secure[3], MHD_OPTION_END);
     }
@@ -138,6 +229,8 @@ struct status *http_create(const char *host, uint16_t port, struct tls *tls,
     h->port = port;
     h->tls = tls;
     h->console = console;
+    h->not_ready = "this node is starting";
+    lobby_init(&h->lobby);
     if (!listen_anew(h)) {
         int e = errno;
         http_destroy(h);
@@ -150,9 +243,10 @@ struct status *http_create(const char *host, uint16_t port, struct tls *tls,
     return NULL;
 }
 
-void http_set_ready(struct http *h, bool is_ready)
+void http_set_health(struct http *h, const char *not_ready, bool expires, uint64_t stalled_for_ms)
 {
-    atomic_store(&h->is_ready, is_ready);
+    h->not_ready = not_ready;
+    h->turned_ms = expires ? clock_ms() - stalled_for_ms : 0;
 }
 
 void http_destroy(struct http *h)

@@ -7,6 +7,7 @@
 #include "base/low_latency.h"
 #include "console/console.h"
 #include "formation.h"
+#include "health.h"
 #include "links/links.h"
 #include "node_stores.h"
 #include "quorum.h"
@@ -20,7 +21,6 @@
 #include "base/mem.h"
 #include "base/release.h"
 #include "base/store_hot.h"
-#include "base/store_many.h"
 #include "base/zone.h"
 #include "metadata/reports.h"
 #include "replication/homes.h"
@@ -35,7 +35,6 @@
 #define SPACE_LOOK_MS 100
 #define SPACE_LOOK_BYTES ((uint64_t)4 << 20)
 #define WITNESS_WAIT_MS 500  /* less than it takes until the first election */
-#define HEALTH_LOST_MS 10000 /* without an answer to a heartbeat */
 #define DOUBT_AFTER_MS 2000  /* a start that takes longer asks who the others are */
 
 /* ---- addresses ---- */
@@ -200,39 +199,6 @@ static uint64_t watch_space(struct node *n)
     return is_low ? 0 : left - reserve;
 }
 
-/* Load balancers and operators are told by HTTP and gRPC alike. A node that has lost the metadata
- * majority cannot run statements, however well it is. */
-static void tell_health(struct node *n)
-{
-    bool is_serving = n->is_up && !n->is_stopping && !n->is_draining &&
-                      loop_clock_ns(n->loop) - n->heard_ns < ms_to_ns(HEALTH_LOST_MS);
-    metric_set(metric_gauge("sherd_ready", NULL, "1: /ready says 200"), is_serving);
-    metric_set(
-        metric_gauge("sherd_memory_used_bytes", NULL, "Memory that counts against the limit"),
-        (int64_t)mem_used());
-    metric_set(metric_gauge("sherd_memory_limit_bytes", NULL,
-                            "Memory limit, above which statements are refused"),
-               (int64_t)mem_limit());
-    uint64_t cache_bytes = n->state != NULL ? store_cache_bytes(n->state) : 0;
-    for (unsigned i = 1; i < LOOPS_MAX; i++) {
-        cache_bytes += n->cache.used_bytes[i];
-    }
-    metric_set(metric_gauge("sherd_cache_bytes", NULL, "Blocks of the state store in memory"),
-               (int64_t)cache_bytes);
-    if (n->http != NULL) {
-        http_set_ready(n->http, is_serving);
-    }
-    if (n->router != NULL) {
-        router_set_draining(n->router, n->is_draining || n->is_stopping);
-    }
-    grpc_front_set_serving(n->front, "", is_serving);
-    grpc_front_set_serving(n->front, "sherd.v1.Sql", is_serving && n->router != NULL);
-    if (n->sdk_front != NULL) {
-        grpc_front_set_serving(n->sdk_front, "", is_serving);
-        grpc_front_set_serving(n->sdk_front, "sherd.v1.Sql", is_serving);
-    }
-}
-
 /* What the metadata leader knows of others, and what this node knows of itself. */
 static void take_low_nodes(struct node *n, const uint64_t *nodes, size_t count,
                            struct node_news *news)
@@ -247,11 +213,13 @@ static void take_low_nodes(struct node *n, const uint64_t *nodes, size_t count,
     }
 }
 
-/* Ends early while the disk fills fast: a load would use up the reserve between two heartbeats. */
+/* Ends early while the disk fills fast: a load would use up the reserve between two heartbeats. A
+ * node that waits for news to become ready asks more often. */
 static struct status *await_heartbeat(struct fiber *f, struct node *n)
 {
+    int wait_ms = n->has_caught_up && n->unheard_ms < HEARTBEAT_MS ? HEARTBEAT_MS : HEARTBEAT_MS / 4;
     uint64_t before = store_free_bytes(n->state);
-    for (int ms = 0; ms < HEARTBEAT_MS; ms += SPACE_LOOK_MS) {
+    for (int ms = 0; ms < wait_ms; ms += SPACE_LOOK_MS) {
         TRY(fiber_sleep(f, ms_to_ns(SPACE_LOOK_MS)));
         uint64_t left = store_free_bytes(n->state);
         if (left < before && before - left >= SPACE_LOOK_BYTES) {
@@ -273,6 +241,7 @@ static void heartbeat_fiber(struct fiber *f, void *arg)
         q.room = watch_space(n);
         q.metadata = meta_seat_report(n->seat, a);
         q.low_on_space = n->is_low;
+        q.is_catching_up = !n->has_caught_up;
         meta_report_begin(&reports, meta_version(n->meta), &q);
         links_report(n->links, a, &q);
         if (status_consume(node_loops_report(f, &n->loops, a, &q))) {
@@ -296,7 +265,8 @@ static void heartbeat_fiber(struct fiber *f, void *arg)
             }
             status_free(st);
         } else {
-            n->heard_ns = loop_clock_ns(n->loop);
+            n->unheard_ms = 0;
+            n->has_caught_up |= r->replicas_behind == 0;
             n->is_draining = r->draining;
             struct node_news news = {.sent_ns = sent_ns,
                                      .is_confirmed = r->is_confirmed,
@@ -308,7 +278,8 @@ static void heartbeat_fiber(struct fiber *f, void *arg)
                 router_history_collected(n->router, r->gc_watermark);
             }
         }
-        tell_health(n);
+        health_tell(n);
+        gate_open(&n->heartbeat_tried);
         quorum_watch(n);
         node_stores_share_cache(n);
         arena_destroy(a);
@@ -367,7 +338,7 @@ static struct status *start_sdk_front(struct node *n)
         TRY(named("ports.sdk", grpc_front_create_secure(n->loop, c->listen, c->sdk_port, c->tls,
                                                         &n->sdk_front)));
         grpc_sql_serve(n->sdk_front);
-        tell_health(n);
+        health_tell(n);
         grpc_front_start(n->sdk_front);
     }
     return NULL;
@@ -538,6 +509,7 @@ static void start_audit(struct node *n)
 struct status *node_start(struct fiber *f, struct node *n)
 {
     struct config *c = n->config;
+    gate_init(&n->heartbeat_tried);
     gate_init(&n->heartbeat_gone);
     list_head_init(&n->admin_calls);
     cond_init(&n->admin_ended);
@@ -559,7 +531,7 @@ struct status *node_start(struct fiber *f, struct node *n)
     node_admin_register(n);
     console_serve_admin(n->console);
     grpc_sql_register(n->front, n->loop, &n->router);
-    tell_health(n); /* not yet */
+    health_tell(n); /* not yet */
     n->link = n->grpc_link = grpc_link_create(n->loop, n->front, 0, 0, resolve_grpc, n);
     grpc_front_start(n->front);
     TRY(start_sdk_front(n));
@@ -605,6 +577,7 @@ struct status *node_start(struct fiber *f, struct node *n)
     n->m_free = metric_gauge("sherd_disk_free_bytes", NULL, "Free space in the data directory");
     n->m_low = metric_gauge("sherd_low_on_space", NULL, "1: less free than storage.reserve_mb");
     n->heartbeat = fiber_spawn(n->loop, FIBER_STACK_SMALL, heartbeat_fiber, n);
+    TRY(gate_wait(f, &n->heartbeat_tried)); /* Its answer says whether replicas are behind. */
     if (c->role_router) {
         n->routers = (struct node_routers){
             .loops = &n->loops,
@@ -622,8 +595,7 @@ struct status *node_start(struct fiber *f, struct node *n)
     node_channels_start(&n->channels);
     n->is_up = true;
     console_node_is_up(f, n->console);
-    n->heard_ns = loop_clock_ns(n->loop);
-    tell_health(n);
+    health_watch_start(n);
     LOGI("server", "node %llu of cluster \"%s\" is up: sql %u, grpc %u, raft %u",
          (unsigned long long)n->identity.node_id, c->cluster_name, c->sql_port, c->grpc_port,
          c->raft_port);
@@ -633,12 +605,11 @@ struct status *node_start(struct fiber *f, struct node *n)
 void node_stop(struct fiber *f, struct node *n)
 {
     n->is_stopping = true;
-    if (n->front != NULL) {
-        tell_health(n);
-    }
+    health_watch_stop(n);
     console_stop(f, n->console);
-    pgwire_destroy(f, n->pgwire);
+    struct pgwire *pgwire = n->pgwire;
     n->pgwire = NULL;
+    pgwire_destroy(f, pgwire);
     grpc_sql_shutdown(f);
     n->router = NULL;
     node_routers_stop(f, &n->routers);

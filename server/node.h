@@ -55,11 +55,13 @@ struct node {
     bool is_draining;  /* it pauses or leaves */
     bool is_gone;      /* removed from the cluster: the starter is woken */
     bool is_up;        /* all parts have started */
-    uint64_t heard_ns; /* last answer to a heartbeat */
+    bool has_caught_up; /* its replicas have, at some time since the start */
+    uint64_t unheard_ms; /* for which it has run since the last answer to a heartbeat */
+    struct timer health_timer;
     uint64_t lost_logged_ns; /* when quorum.c last logged a lost majority; 0: it is not lost */
     struct metric *m_free, *m_low;
     struct fiber *heartbeat;
-    struct gate heartbeat_gone;
+    struct gate heartbeat_tried, heartbeat_gone;
     struct fiber *starter;  /* in node_start() */
     struct gate doubt_gone; /* of a start that waits for the cluster */
     struct status *refusal; /* why that can never succeed, or NULL */
@@ -95,7 +97,9 @@ struct status *http_create(const char *host, uint16_t port, struct tls *tls,
                            struct gateway *console, struct http **out) STATUS_MUST_CHECK;
 /* Listens anew if the certificates have changed. */
 struct status *http_renew(struct http *h) STATUS_MUST_CHECK;
-void http_set_ready(struct http *h, bool is_ready);
+/* `not_ready` is a constant text that says why, or NULL. If the state expires, the probes fail unless
+ * this is called again soon; `stalled_for_ms` of that time have passed already. */
+void http_set_health(struct http *h, const char *not_ready, bool expires, uint64_t stalled_for_ms);
 void http_destroy(struct http *h);
 
 #endif

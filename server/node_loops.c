@@ -232,6 +232,16 @@ struct status *node_loops_report(struct fiber *f, struct node_loops *all, struct
     return NULL;
 }
 
+uint64_t node_loops_stalled_ms(const struct node_loops *all)
+{
+    uint64_t now_ns = loop_now_ns(all->at[0].loop), since_ns = now_ns;
+    for (unsigned i = 0; i < LOOPS_MAX; i++) {
+        const struct reporter *x = &all->reports->of[i];
+        since_ns = x->is_asked && x->asked_ns < since_ns ? x->asked_ns : since_ns;
+    }
+    return (now_ns - since_ns) / 1000000;
+}
+
 /* ---- what the heartbeat brings back ---- */
 
 struct news_for_loop {

@@ -63,6 +63,9 @@ void node_loops_add_metadata(struct fiber *f, struct node_loops *all, struct met
 struct status *node_loops_report(struct fiber *f, struct node_loops *all, struct arena *a,
                                  Sherd__V1__MetaHeartbeatRequest *q) STATUS_MUST_CHECK;
 
+/* The longest time for which a loop has owed its report. */
+uint64_t node_loops_stalled_ms(const struct node_loops *all);
+
 /* What the answer to a heartbeat means for the parts. */
 struct node_news {
     uint64_t sent_ns;  /* of the heartbeat */

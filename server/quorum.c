@@ -13,9 +13,20 @@
 
 struct census {
     struct node *node;
-    int missing, missing_metadata;
+    const Sherd__V1__MetaMembers *members; /* NULL: every node with the role metadata votes */
+    int missing, voters, missing_voters;
     struct buf names; /* "2, 3" */
 };
+
+static bool votes(const struct census *c, const Sherd__V1__NodeDesc *d)
+{
+    for (size_t i = 0; c->members != NULL && i < c->members->n_replicas; i++) {
+        if (c->members->replicas[i]->node_id == d->address->node_id) {
+            return c->members->replicas[i]->role == SHERD__V1__REPLICA_ROLE__REPLICA_VOTER;
+        }
+    }
+    return c->members == NULL && d->role_metadata;
+}
 
 static bool count_node(void *ctx, struct slice key, struct slice value, uint64_t revision)
 {
@@ -29,6 +40,7 @@ static bool count_node(void *ctx, struct slice key, struct slice value, uint64_t
         return true;
     }
     uint64_t id = d->address->node_id;
+    c->voters += votes(c, d);
     if (id == c->node->identity.node_id || c->node->link->is_connected(c->node->link, id)) {
         return true;
     }
@@ -38,22 +50,58 @@ static bool count_node(void *ctx, struct slice key, struct slice value, uint64_t
         buf_printf(&c->names, " and more");
     }
     c->missing++;
-    c->missing_metadata += d->role_metadata != 0;
+    c->missing_voters += votes(c, d);
     return true;
+}
+
+/* Asking for a connection also opens it. The caller frees `names`. */
+static struct census take_census(struct node *n)
+{
+    SCOPED_ARENA(a);
+    struct census c = {.node = n};
+    struct slice value;
+    uint64_t revision;
+    void *members = NULL;
+    if (meta_get(n->meta, slice_str("members"), &value, &revision) &&
+        !status_consume(pb_unpack(&sherd__v1__meta_members__descriptor, a, value, &members))) {
+        c.members = members;
+    }
+    meta_scan(n->meta, slice_str("node/"), count_node, &c);
+    c.members = NULL;
+    return c;
+}
+
+static bool has_majority(const struct census *c)
+{
+    return 2 * c->missing_voters < c->voters;
+}
+
+bool quorum_is_in_reach(struct node *n)
+{
+    struct census c = take_census(n);
+    buf_deinit(&c.names);
+    return has_majority(&c);
 }
 
 static uint64_t silence_ms(const struct node *n)
 {
-    return n->is_up && !n->is_stopping ? (loop_clock_ns(n->loop) - n->heard_ns) / 1000000 : 0;
+    return n->is_up && !n->is_stopping ? n->unheard_ms : 0;
 }
 
-/* NULL if all metadata nodes can be reached. Asking for a connection also opens it. */
+/* NULL if all voters can be reached. *out_missing is 0 while a majority can. */
 static struct status *diagnose(struct node *n, int *out_missing)
 {
-    struct census c = {.node = n};
+    struct census c = take_census(n);
     struct status *st = NULL;
-    meta_scan(n->meta, slice_str("node/"), count_node, &c);
-    if (c.missing_metadata > 0) {
+    if (c.missing_voters > 0 && has_majority(&c)) {
+        st = status_new(UNAVAILABLE,
+                        "node %" PRIu64 " reaches a majority of the metadata group, but gets no "
+                        "answer from a leader: cannot reach node%s %.*s",
+                        n->identity.node_id, c.missing > 1 ? "s" : "", (int)c.names.len,
+                        (const char *)c.names.data);
+        st = status_hint(st, "The other nodes may be serving. Run \"sherd status\" against one of "
+                             "them, and check this node's links on the gRPC and Raft ports.");
+    } else if (c.missing_voters > 0) {
         st = status_new(UNAVAILABLE,
                         "the metadata group has lost its majority, or node %" PRIu64
                         " is cut off from it: cannot reach node%s %.*s",
@@ -64,7 +112,7 @@ static struct status *diagnose(struct node *n, int *out_missing)
             "Start those nodes or repair the network, and the cluster recovers automatically. If "
             "their disks are permanently lost, follow docs/RESCUE.md (\"sherd help rescue\").");
     }
-    *out_missing = c.missing;
+    *out_missing = has_majority(&c) ? 0 : c.missing;
     buf_deinit(&c.names);
     return st;
 }
@@ -96,15 +144,15 @@ void quorum_watch(struct node *n)
     bool is_lost = st != NULL && silent >= LOST_AFTER_MS;
     metric_set(metric_gauge("sherd_majority_lost", NULL,
                             "1: this node cannot reach a majority of the metadata group"),
-               is_lost);
+               is_lost && missing > 0);
     metric_set(metric_gauge("sherd_nodes_unreachable", NULL,
                             "Nodes that this node cannot reach while the majority is lost"),
                is_lost ? missing : 0);
     if (is_lost && (n->lost_logged_ns == 0 || now - n->lost_logged_ns >= ms_to_ns(LOG_EVERY_MS))) {
         LOGE("server", "%s. %s", st->message, st->hint);
         n->lost_logged_ns = now;
-    } else if (n->lost_logged_ns != 0 && n->heard_ns > n->lost_logged_ns) {
-        LOGI("server", "the metadata group has a majority again");
+    } else if (n->lost_logged_ns != 0 && n->unheard_ms == 0) {
+        LOGI("server", "the metadata group has a majority again, and its leader answers");
         n->lost_logged_ns = 0;
     }
     status_free(st);

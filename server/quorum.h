@@ -1,9 +1,10 @@
 /*
- * Tells an operator when this node has lost contact with the majority of the metadata group.
+ * Tells an operator when this node has lost contact with the leader of the metadata group.
  *
- * Everything else that is known about the cluster comes from the metadata leader. This diagnosis
- * uses only the node's cached list of nodes and its own connections, so it works without one. A node
- * cannot tell whether the others are down or whether it is cut off from them, and says both.
+ * Everything else that is known about the cluster comes from that leader. This diagnosis uses only the
+ * node's cached list of nodes and its own connections, so it works without one. A node that reaches no
+ * majority of the group cannot tell whether the others are down or whether it is cut off from them,
+ * and says both. A node that does reach a majority blames its links.
  */
 #ifndef SERVER_QUORUM_H
 #define SERVER_QUORUM_H
@@ -12,8 +13,10 @@
 
 /* Called after each heartbeat, answered or not. It updates the metrics and the log. */
 void quorum_watch(struct node *n);
-/* NULL unless the majority counts as lost. Otherwise it names the missing nodes and the remedy. */
+/* NULL unless the contact counts as lost. Otherwise it names the missing nodes and the remedy. */
 struct status *quorum_check(struct node *n) STATUS_MUST_CHECK;
+/* This node is connected to a majority of the metadata group. */
+bool quorum_is_in_reach(struct node *n);
 /* Takes the error of a request to the metadata group, and explains it if nodes are missing. */
 struct status *quorum_explain(struct node *n, struct status *st) STATUS_MUST_CHECK;
 

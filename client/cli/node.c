@@ -19,6 +19,7 @@
 #define FAILED_LOOKS_MAX 40
 #define TRANSACTIONS_S 30 /* a drain waits so long for them */
 #define LEADERS_S 120     /* and gives up when leaderships have not moved for so long */
+#define OBSTACLE_S 20     /* or when the node still cannot be stopped so long after they have */
 #define PAUSE_DEFAULT_MS (UINT64_C(30) * 60 * 1000)
 
 #define ACTION(x) SHERD__V1__NODE_ACTION__NODE_ACTION_##x
@@ -37,6 +38,7 @@ struct left { /* on the node */
     int leads;
     int hindered; /* other nodes that are down or low on space */
     bool is_member, has_transactions, is_draining, is_gone;
+    char obstacle[256]; /* to stopping it */
 };
 
 static size_t count_on(Sherd__V1__ReplicaDesc *const *replicas, size_t n, uint64_t node_id)
@@ -77,6 +79,7 @@ static struct left what_is_left(const Sherd__V1__MetaStatusReply *r, uint64_t id
             l.leads += cluster_leads(n);
             l.has_transactions = n->busy;
             l.is_draining = n->draining;
+            (void)snprintf(l.obstacle, sizeof(l.obstacle), "%s", n->obstacle);
             l.is_gone = n->node->state == SHERD__V1__NODE_STATE__NODE_GONE;
         } else if (n->node != NULL && n->node->state != SHERD__V1__NODE_STATE__NODE_GONE) {
             l.hindered += !n->alive || n->low_on_space;
@@ -177,8 +180,20 @@ static struct status *await(struct command *c)
         if (c->request.action != ACTION(DRAIN)) {
             continue;
         }
-        if (now.leads == 0 && (!now.has_transactions || time(NULL) - moved > TRANSACTIONS_S)) {
-            printf("Node %" PRIu64 " is drained and can be stopped%s.\n", id,
+        bool is_unsafe = now.leads == 0 && now.obstacle[0] != '\0' && !c->request.force;
+        if (is_unsafe && time(NULL) - moved > OBSTACLE_S) {
+            return status_hint(
+                status_sql(INVALID, "55000", "it is not safe to stop node %" PRIu64 ": %s", id,
+                           now.obstacle),
+                "Repair that, or go ahead with --force. \"sherd node keep %" PRIu64
+                "\" cancels the drain.",
+                id);
+        }
+        if (now.leads == 0 && !is_unsafe &&
+            (!now.has_transactions || time(NULL) - moved > TRANSACTIONS_S)) {
+            printf("Node %" PRIu64 " is drained%s%s%s.\n", id,
+                   now.obstacle[0] == '\0' ? " and can be stopped" : ", but it is not safe to stop it: ",
+                   now.obstacle,
                    now.has_transactions
                        ? "; clients that stay connected still have transactions there"
                        : "");
@@ -212,8 +227,10 @@ static uint64_t parse_duration_ms(const char *text)
 
 static int parse(int argc, char **argv, struct command *c)
 {
-    static const struct option longs[] = {
-        {"for", required_argument, NULL, 'f'}, {"by", required_argument, NULL, 'b'}, {0}};
+    static const struct option longs[] = {{"for", required_argument, NULL, 'f'},
+                                          {"by", required_argument, NULL, 'b'},
+                                          {"force", no_argument, NULL, 'F'},
+                                          {0}};
     Sherd__V1__MetaNodeRequest *q = &c->request;
     long node;
     opterr = 0;
@@ -232,6 +249,9 @@ static int parse(int argc, char **argv, struct command *c)
             if (q->pause_ms == 0) {
                 return usage_error("node", "\"%s\" is not a time such as 90s, 30m or 2h", optarg);
             }
+            break;
+        case 'F':
+            q->force = true;
             break;
         case 'b':
             if (!parse_number(optarg, 1, INT32_MAX, &node)) {

@@ -1,11 +1,13 @@
 /*
  * sherd status: one Admin.ClusterStatus call, shown as two tables or as JSON. What the tables say
- * is computed here from the replicas' reports; the server tells facts only.
+ * is computed here from the reports of replicas and links.
  */
 #include "api/grpc_sync.h"
+#include "api/link_faults.h"
 #include "base/arena.h"
 #include "base/buf.h"
 #include "base/mem.h"
+#include "base/scoped.h"
 #include "cert.h"
 #include "cli.h"
 #include "cluster.h"
@@ -351,6 +353,37 @@ static void print_lost_majorities(const status_reply *r)
     }
 }
 
+static void print_links(const status_reply *r)
+{
+    enum { SHOWN_MAX = 20 };
+    SCOPED_ARENA(a);
+    struct link_fault *faults = NULL;
+    size_t count = link_faults(r, a, &faults);
+    for (size_t i = 0; i < count && i < SHOWN_MAX; i++) {
+        printf("%sLINK: %s.\n", i == 0 ? "\n" : "", faults[i].message);
+        if (i + 1 == count || i + 1 == SHOWN_MAX || faults[i + 1].hint != faults[i].hint) {
+            printf("      %s\n", faults[i].hint);
+        }
+    }
+    if (count > SHOWN_MAX) {
+        printf("%zu more links do not work; --json lists all.\n", count - SHOWN_MAX);
+    }
+}
+
+/* A server of release 0.6 does not tell. */
+static void print_resilience(const char *before, const Sherd__V1__Resilience *x, const char *after)
+{
+    if (x == NULL) {
+        return;
+    }
+    if (x->failures < 0) {
+        printf("%s has a group without a majority", before);
+    } else {
+        printf("%s can take %d more failure%s", before, x->failures, x->failures == 1 ? "" : "s");
+    }
+    printf("%s%s%s", x->limit[0] != '\0' ? ": " : "", x->limit, after);
+}
+
 static uint32_t groups_in_one_region(const status_reply *r)
 {
     return r->health != NULL ? r->health->groups_in_one_region : 0;
@@ -377,7 +410,9 @@ static void print_tables(const status_reply *r)
     print_nodes(r);
     (void)fputc('\n', stdout);
     cluster_print_shards(r);
+    print_resilience("\nThe cluster", r->resilience, ".\n");
     print_lost_majorities(r);
+    print_links(r);
     if (r->balance_off) {
         printf("\nBalancing is off.\n");
     }
@@ -427,9 +462,14 @@ static int print_check(const status_reply *r)
         damaged += r->archives[i]->damage[0] != '\0';
         unusable += r->archives[i]->needs_full != 0;
     }
+    SCOPED_ARENA(a);
+    struct link_fault *faults = NULL;
+    size_t links = link_faults(r, a, &faults);
+    bool is_weakened = r->resilience != NULL && r->resilience->limit[0] != '\0';
+    bool has_stopped = r->resilience != NULL && r->resilience->failures < 0;
     bool is_rescuing = r->rescue[0] != '\0';
-    size_t warnings = down + low + lacking + damaged + r->n_rescued + r->n_unmet_rules;
-    int code = leaderless + unusable + r->n_differences > 0 || is_rescuing ? CHECK_CRITICAL
+    size_t warnings = links + is_weakened + down + low + lacking + damaged + r->n_rescued + r->n_unmet_rules;
+    int code = has_stopped + leaderless + unusable + r->n_differences > 0 || is_rescuing ? CHECK_CRITICAL
                : warnings > 0                                              ? CHECK_WARNING
                                                                            : CHECK_OK;
     printf(
@@ -444,6 +484,12 @@ static int print_check(const status_reply *r)
     if (r->n_unmet_rules > 0) {
         printf("; placement rules that are not met %zu", r->n_unmet_rules);
     }
+    if (links > 0) {
+        printf("; broken links %zu, such as from node %" PRIu64 " to port %u of node %" PRIu64 " (%s)",
+               links, faults->link->from_node, faults->port_number, faults->link->to_node,
+               faults->cause);
+    }
+    print_resilience("; the cluster", r->resilience, "");
     printf("%s\n", is_rescuing ? "; a rescue is under way" : "");
     return code;
 }
@@ -511,6 +557,8 @@ static void json_node(const status_reply *r, const node_status *n)
     printf(",\"version\":");
     json_string(n->node->version);
     printf(",\"metadata_member\":%s", is_member(r, a->node_id) ? "true" : "false");
+    printf(",\"obstacle\":");
+    json_string(n->obstacle);
     printf(",\"loop_cpu_us\":[");
     for (size_t i = 0; i < n->n_loop_cpu_us; i++) {
         printf("%s%u", i == 0 ? "" : ",", n->loop_cpu_us[i]);
@@ -543,6 +591,25 @@ static void json_shard(const status_reply *r, const shard_desc *s)
     printf("]}");
 }
 
+static void json_links(const status_reply *r)
+{
+    SCOPED_ARENA(a);
+    struct link_fault *faults = NULL;
+    size_t count = link_faults(r, a, &faults);
+    for (size_t i = 0; i < count; i++) {
+        const Sherd__V1__LinkStatus *x = faults[i].link;
+        printf("%s{\"from\":%" PRIu64 ",\"to\":%" PRIu64 ",\"port\":\"%s\",\"port_number\":%u,"
+               "\"state\":\"%s\",\"cause\":\"%s\",\"loss_percent\":%u,\"round_trip_us\":%u,"
+               "\"via\":%" PRIu64 ",\"message\":",
+               i == 0 ? "" : ",", x->from_node, x->to_node, faults[i].port, faults[i].port_number,
+               faults[i].state, faults[i].cause, x->loss_percent, x->round_trip_us, x->via_node);
+        json_string(faults[i].message);
+        printf(",\"hint\":");
+        json_string(faults[i].hint);
+        printf("}");
+    }
+}
+
 static void print_json(const status_reply *r)
 {
     printf("{\"cluster\":");
@@ -563,7 +630,15 @@ static void print_json(const status_reply *r)
         printf("%s", i == 0 ? "" : ",");
         json_shard(r, r->shards[i]);
     }
-    printf("],\"differences\":[");
+    printf("],\"links\":[");
+    json_links(r);
+    if (r->resilience != NULL) {
+        printf("],\"failures_tolerated\":%d,\"failures_limit\":", r->resilience->failures);
+        json_string(r->resilience->limit);
+    } else {
+        printf("],\"failures_tolerated\":null,\"failures_limit\":\"\"");
+    }
+    printf(",\"differences\":[");
     for (size_t i = 0; i < r->n_differences; i++) {
         printf("%s", i == 0 ? "" : ",");
         json_string(r->differences[i]);

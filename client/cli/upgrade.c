@@ -23,7 +23,7 @@ typedef Sherd__V1__NodeStatus node_status;
 struct options {
     const char *host;
     uint16_t port;
-    bool is_json;
+    bool is_json, is_forced;
     uint64_t without[WITHOUT_MAX];
     size_t without_count;
 };
@@ -142,6 +142,7 @@ static int finish(struct options *o)
     Sherd__V1__MetaUpgradeRequest q = SHERD__V1__META_UPGRADE_REQUEST__INIT;
     void *reply = NULL;
     int code = EXIT_OK;
+    q.force = o->is_forced;
     q.without = o->without;
     q.n_without = o->without_count;
     struct status *st =
@@ -159,8 +160,10 @@ static int finish(struct options *o)
 
 int command_upgrade(int argc, char **argv)
 {
-    static const struct option longs[] = {
-        {"json", no_argument, NULL, 'j'}, {"without", required_argument, NULL, 'w'}, {0}};
+    static const struct option longs[] = {{"json", no_argument, NULL, 'j'},
+                                          {"without", required_argument, NULL, 'w'},
+                                          {"force", no_argument, NULL, 'F'},
+                                          {0}};
     struct options o = {.host = HOST_DEFAULT, .port = 7433};
     int option;
     long node;
@@ -177,6 +180,9 @@ int command_upgrade(int argc, char **argv)
             break;
         case 'j':
             o.is_json = true;
+            break;
+        case 'F':
+            o.is_forced = true;
             break;
         case 'w':
             if (!parse_number(optarg, 1, INT32_MAX, &node) || o.without_count == WITHOUT_MAX) {

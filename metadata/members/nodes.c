@@ -493,6 +493,9 @@ struct status *meta_handle_heartbeat(struct fiber *f, struct rpc_context *ctx, c
         seen->loop_cpu_us[i] = r->loop_cpu_us[i];
     }
     seen->metadata = r->metadata != NULL ? *r->metadata : (Sherd__V1__ReplicaStatus){0};
+    if (r->is_catching_up && s->sched != NULL) {
+        reply->replicas_behind = sched_replicas_behind(s->sched, seen, ctx->arena);
+    }
     reply->is_confirmed = group_lease_valid(s->group);
     reply->gc_watermark = watermark_for_heartbeat(s);
     tell_low_nodes(s, ctx->arena, reply);
@@ -526,6 +529,11 @@ static Sherd__V1__NodeStatus *node_status(struct meta_server *s, struct arena *a
         *out->replicas[i] = seen->replicas[i];
     }
     out->n_replicas = seen->replica_count;
+    if (seen->metadata.replica_id != 0) {
+        out->metadata = ARENA_NEW(a, Sherd__V1__ReplicaStatus);
+        *out->metadata = seen->metadata;
+        out->metadata->base = (ProtobufCMessage){.descriptor = seen->metadata.base.descriptor};
+    }
     out->loop_cpu_us = ARENA_ARRAY(a, uint32_t, seen->loop_count + 1);
     for (; out->alive && out->n_loop_cpu_us < seen->loop_count; out->n_loop_cpu_us++) {
         out->loop_cpu_us[out->n_loop_cpu_us] = seen->loop_cpu_us[out->n_loop_cpu_us];

@@ -140,6 +140,7 @@ Sherd__V1__ReplicaStatus *meta_report_group(struct group *g, struct arena *a)
     x->applied = group_applied_index(g);
     x->last = group_last_index(g);
     x->lag = group_lag(g, false);
+    x->behind = group_behind(g);
     x->is_stopped = group_is_stopped(g);
     x->checksum = now.checksum;
     x->checksum_index = now.index;

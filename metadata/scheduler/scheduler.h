@@ -7,6 +7,7 @@
 #include "load.h"
 #include "metadata/by_hand.h"
 #include "metadata/rescue.h"
+#include "metadata/resilience.h"
 #include "sherd/v1/repair.pb-c.h"
 #include "sherd/v1/shard.pb-c.h"
 
@@ -36,6 +37,7 @@ enum sched_work_kind { SCHED_REPAIR, SCHED_MOVE, SCHED_TRANSFER, SCHED_SPLIT, SC
 /* What a shard adds to the cluster's health, and the sums of that. */
 struct sched_health {
     uint32_t leaderless, underreplicated, in_one_region, against_rules;
+    uint32_t tolerating[RESILIENCE_MAX + 2]; /* by the failures that it can take, from -1 */
 };
 
 /* What this leader remembers about a shard; volatile. */
@@ -130,6 +132,7 @@ struct meta_sched {
     size_t batch_count;
     uint32_t good_nodes;
     struct sched_health health;
+    uint64_t picture_hash; /* health.c: of the nodes and links that the sums are based on */
     uint32_t differing; /* groups with a finding of compare.c */
 
     struct list running; /* workers */
@@ -268,6 +271,9 @@ struct status *sched_presplit(struct fiber *f, struct meta_sched *m,
 struct status *sched_members(struct fiber *f, struct meta_sched *m) STATUS_MUST_CHECK;
 struct status *sched_leave(struct fiber *f, struct meta_sched *m) STATUS_MUST_CHECK;
 struct status *sched_health(struct fiber *f, struct meta_sched *m) STATUS_MUST_CHECK;
+/* How many of the node's voters lag, by the reports of their leaders. */
+uint32_t sched_replicas_behind(struct meta_sched *m, const struct meta_node_seen *seen,
+                               struct arena *a);
 /* place.c */
 uint32_t sched_replication_factor(struct meta_server *s);
 struct status *sched_collect(struct fiber *f, struct meta_sched *m) STATUS_MUST_CHECK;

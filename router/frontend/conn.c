@@ -268,6 +268,7 @@ static void take_leave(struct conn *c)
 {
     struct pgwire *pg = c->pg;
     list_unlink(&c->link);
+    lobby_leave(&c->seat);
     pg->conn_count--;
     spread_ended(pg);
     metric_add(pg->m_conns, -1);
@@ -376,12 +377,17 @@ void conn_notified(void *ctx)
 
 /* ---- the beginning ---- */
 
+static struct status *too_many_clients(void)
+{
+    return status_sql(LIMIT, "53300", "sorry, too many clients already");
+}
+
 void conn_refuse(struct pgwire *pg, struct tcp *tcp)
 {
     struct buf out = {0};
     struct status *st =
         pg->is_closing ? status_sql(UNAVAILABLE, "57P03", "the database system is shutting down")
-                       : status_sql(LIMIT, "53300", "sorry, too many clients already");
+                       : too_many_clients();
     put_error(&out, 'E', "FATAL", st);
     status_free(st);
     tcp_write(tcp, buf_slice(&out));
@@ -392,23 +398,37 @@ void conn_refuse(struct pgwire *pg, struct tcp *tcp)
 
 void conn_accept(struct pgwire *pg, struct tcp *tcp)
 {
-    uint32_t most = router_config(pg->router)->sql_connections_max + SOCKETS_BEYOND_SESSIONS;
     metric_add(pg->m_accepted, 1);
-    if (pg->is_closing || spread_count(pg) >= most || tcp_is_scarce(tcp)) {
+    if (pg->is_closing || (tcp_is_scarce(tcp) && pg->lobby.count == 0)) {
         conn_refuse(pg, tcp);
     } else {
         spread_connection(pg, tcp);
     }
 }
 
+/* On a full port, a new connection takes the place of one that has not logged in. */
+static void make_room(struct pgwire *pg, const struct tcp *tcp)
+{
+    bool is_full = pg->lobby.count >= SOCKETS_BEYOND_SESSIONS &&
+                   spread_count(pg) >
+                       router_config(pg->router)->sql_connections_max + SOCKETS_BEYOND_SESSIONS;
+    if (is_full || (pg->lobby.count > 0 && tcp_is_scarce(tcp))) {
+        conn_terminate(CONTAINER_OF(lobby_evict(&pg->lobby), struct conn, seat),
+                       too_many_clients());
+        metric_add(pg->m_refused, 1);
+    }
+}
+
 void conn_start(struct pgwire *pg, struct tcp *tcp)
 {
+    make_room(pg, tcp);
     struct conn *c = MEM_NEW(struct conn);
     c->pg = pg;
     c->tcp = tcp;
     c->timer.fire = on_timer;
     query_init(c);
     list_push_back(&pg->conns, &c->link);
+    lobby_enter(&pg->lobby, &c->seat, lobby_host(tcp_peer(tcp)));
     pg->conn_count++;
     metric_add(pg->m_conns, 1);
     timer_start(pg->loop, &c->timer, ms_to_ns(LOGIN_TIMEOUT_MS));

@@ -12,7 +12,7 @@
 #define OUT_PENDING_MAX ((size_t)1 << 20)   /* not taken by the kernel: then the statement waits */
 #define IDLE_BUFFER_BYTES ((size_t)4 << 10) /* what an idle connection may keep */
 #define MESSAGES_PER_TURN 64                /* then others may run */
-#define SOCKETS_BEYOND_SESSIONS 64u         /* logging in or cancelling, above connections_max */
+#define SOCKETS_BEYOND_SESSIONS 64u         /* of each loop: logging in, above connections_max */
 #define PARAMETERS_MAX 65535
 
 #endif

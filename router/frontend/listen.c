@@ -1,14 +1,15 @@
 /*
  * The listener: accepts connections, finds the one a cancel request means, ends all at shutdown.
  *
- * Sessions are counted by the router (connections_max); sockets that have not logged in yet are
- * bounded here, so that a flood of them cannot take the descriptors of everything else.
+ * Sessions are counted by the router (connections_max). Sockets that have not logged in yet wait in a
+ * lobby, so that a flood of them can neither take all descriptors nor keep others from logging in.
  */
 #include "pgwire.h"
 
 #include "base/log.h"
 #include "base/mem.h"
 #include "frontend_limits.h"
+#include "router/refusal.h"
 
 static void on_accept(void *ctx, struct tcp *tcp)
 {
@@ -57,6 +58,7 @@ struct pgwire *pgwire_new(struct router *r)
         pg->message_limit = MESSAGE_BYTES_MAX;
     }
     list_head_init(&pg->conns);
+    lobby_init(&pg->lobby);
     cond_init(&pg->conn_ended);
     pg->m_conns = metric_gauge("sherd_pg_connections", NULL, "open PostgreSQL connections");
     pg->m_accepted =
@@ -85,6 +87,11 @@ struct status *pgwire_create(struct router *r, const char *host, uint16_t port, 
 uint16_t pgwire_port(const struct pgwire *pg)
 {
     return tcp_listener_port(pg->listener);
+}
+
+void pgwire_set_refusal(struct pgwire *pg, const char *why)
+{
+    pg->refusal = why;
 }
 
 void pgwire_destroy(struct fiber *f, struct pgwire *pg)

@@ -17,6 +17,7 @@
 #define ROUTER_FRONTEND_PGWIRE_H
 
 #include "base/fiber.h"
+#include "base/lobby.h"
 #include "base/metrics.h"
 #include "base/tcp.h"
 #include "catalog/scram.h"
@@ -31,6 +32,8 @@ struct pgwire { /* Each loop with connections has one. That of loop 0 has the li
     struct tcp_listener *listener, *local_listener;
     struct list conns;
     uint32_t conn_count;
+    struct lobby lobby;   /* those that have not logged in */
+    const char *refusal;  /* of router/refusal.h; only loop 0 has one */
     size_t message_limit; /* bytes */
     bool is_closing;
     struct cond conn_ended;
@@ -45,6 +48,7 @@ enum conn_phase {
 
 struct conn {
     struct list link;
+    struct lobby_seat seat;
     struct pgwire *pg;
     struct tcp *tcp;
     struct session *session;

@@ -228,6 +228,7 @@ static void login(struct fiber *f, struct conn *c)
     message_end(&c->out, at);
     put_ready(&c->out, session_txn_status(c->session));
     c->phase = PHASE_READY;
+    lobby_leave(&c->seat);
     timer_stop(&c->timer);
     startup_free(c->startup);
     c->startup = NULL;
@@ -250,12 +251,28 @@ static void ask_password(struct conn *c, const char *verifier)
     c->phase = PHASE_PASSWORD;
 }
 
+/* Drivers try their next host after 57P03. An operator who wants this very node says so. */
+static struct status *check_serving(const struct conn *c)
+{
+    if (c->pg->refusal == NULL || strcmp(tcp_peer(c->tcp), TCP_LOCAL) == 0 ||
+        strcmp(c->startup->application_name, "diagnose") == 0) {
+        return NULL;
+    }
+    return status_hint(status_sql(UNAVAILABLE, "57P03", "%s", c->pg->refusal),
+                       "Connect to another node. To examine this one, run \"sherd status\", or "
+                       "connect as a superuser with application_name=diagnose.");
+}
+
 static void authenticate(struct fiber *f, struct conn *c)
 {
     struct login l = login_of(c);
     char *verifier = NULL;
-    struct status *st =
-        router_config(c->pg->router)->tls != NULL && tcp_tls(c->tcp) == NULL &&
+    struct status *st = check_serving(c);
+    if (st != NULL) {
+        conclude(c, st);
+        return;
+    }
+    st = router_config(c->pg->router)->tls != NULL && tcp_tls(c->tcp) == NULL &&
                 strcmp(l.client, TCP_LOCAL) != 0
             ? status_hint(status_sql(DENIED, "28000", "connections without SSL/TLS are refused"),
                           "Connect with sslmode=verify-full and sslrootcert=ca.crt.")

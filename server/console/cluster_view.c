@@ -7,7 +7,9 @@
  */
 #include "console_internal.h"
 
+#include "api/link_faults.h"
 #include "api/pb.h"
+#include "assess.h"
 #include "base/scoped.h"
 #include "quorum.h"
 #include "router/load.h"
@@ -253,6 +255,9 @@ static struct cluster_view gather(struct fiber *f, struct node *n, struct arena 
         uint64_t outer =
             fiber_set_deadline(f, loop_clock_ns(n->loop) + ms_to_ns(CONSOLE_PATIENCE_MS));
         v.is_from_leader = !status_consume(meta_status(f, n->meta, a, &v.status));
+        if (v.is_from_leader) {
+            assess_status(f, n, a, v.status);
+        }
         fiber_set_deadline(f, outer);
     }
     if (!v.is_from_leader) {
@@ -484,6 +489,28 @@ static void put_shards(struct fiber *f, struct node *n, const struct cluster_vie
     jw_uint(w, "bytes", bytes);
 }
 
+static void put_links(const status_reply *r, struct arena *a, struct json_writer *w)
+{
+    struct link_fault *faults = NULL;
+    size_t count = link_faults(r, a, &faults);
+    jw_array(w, "links");
+    for (size_t i = 0; i < count; i++) {
+        jw_object(w, NULL);
+        jw_uint(w, "from", faults[i].link->from_node);
+        jw_uint(w, "to", faults[i].link->to_node);
+        jw_text(w, "message", faults[i].message);
+        jw_text(w, "hint", faults[i].hint);
+        jw_object_end(w);
+    }
+    jw_array_end(w);
+    if (r->resilience != NULL) {
+        jw_object(w, "resilience");
+        jw_real(w, "failures", r->resilience->failures);
+        jw_text(w, "limit", r->resilience->limit);
+        jw_object_end(w);
+    }
+}
+
 /* What only the metadata leader knows. */
 static void put_findings(const status_reply *r, struct json_writer *w)
 {
@@ -519,6 +546,7 @@ void cluster_put_view(struct fiber *f, struct node *n, bool all_shards, struct a
     jw_uint(w, "node", n->identity.node_id);
     jw_bool(w, "is_from_leader", v.is_from_leader);
     jw_status(w, "lost_majority", problem);
+    jw_bool(w, "reaches_majority", v.is_from_leader || (n->is_up && quorum_is_in_reach(n)));
     status_free(problem);
     jw_text(w, "warning", security_warning(n));
     if (v.status->n_hot_spots > 0 && n->router != NULL) {
@@ -527,6 +555,7 @@ void cluster_put_view(struct fiber *f, struct node *n, bool all_shards, struct a
         catalog_unref(c);
     }
     put_findings(v.status, w);
+    put_links(v.status, a, w);
     jw_array(w, "nodes");
     for (size_t i = 0; i < v.status->n_nodes; i++) {
         if (is_member(v.status->nodes[i]->node)) {

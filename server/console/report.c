@@ -215,6 +215,7 @@ struct status *report_make(struct fiber *f, struct console *c,
     struct growing g = {c->node, a, out};
     out->low_on_space = c->node->is_low;
     if (q->replicas) {
+        out->metadata = c->node->is_up && !c->node->is_stopping ? meta_seat_report(c->node->seat, a) : NULL;
         TRY(on_each_loop(f, add_replicas, &g));
     }
     if (q->settings) {

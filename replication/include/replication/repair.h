@@ -19,6 +19,9 @@ uint64_t group_last_term(const struct group *g);
 /* Of a leader: committed entries that the slowest follower lacks; of_all: also one that is away,
  * and UINT64_MAX if one may have no state. */
 uint64_t group_lag(struct group *g, bool of_all);
+/* Of a leader: a bit, replica id % 64, for each member that has not answered it or lacks entries that
+ * were committed a few seconds ago. The group's reports call this, and so keep the time. */
+uint64_t group_behind(struct group *g);
 
 /* No entry up to this one is applied again after a restart. */
 uint64_t group_checkpoint_index(const struct group *g);

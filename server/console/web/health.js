@@ -7,6 +7,7 @@ import { count, list, nodeList, plural, sentence, span, tableName } from './form
 /** @typedef {{tone: 'critical' | 'warning' | 'plain', what: string, remedy: string, link?: [text: string, href: string]}} Finding */
 
 const BLOCKED_MS = 3000;
+const LINKS_SHOWN = 3; // pairs of nodes
 const SLOW_MS = 10000;
 
 /** @param {Cluster} cluster @param {number} shard */
@@ -46,7 +47,8 @@ function* availability(c) {
   /** @type {[string, string]} */
   const link = ['Show the nodes', route('shards')];
   if (c.lost_majority) {
-    const what = down.length > 0 ? `The cluster has lost its majority: ${nodeList(down)} cannot be reached from node ${c.node}.`
+    const what = down.length > 0 && !c.reaches_majority
+      ? `The cluster has lost its majority: ${nodeList(down)} cannot be reached from node ${c.node}.`
       : sentence(c.lost_majority.message);
     yield { tone: 'critical', what, remedy: `No statement can run on this node. ${c.lost_majority.hint}`, link };
     return;
@@ -67,6 +69,20 @@ function* availability(c) {
   } else if (c.underreplicated > 0) {
     yield { tone: 'warning', what: `A replica is missing from ${plural(c.underreplicated, 'shard')}.`, link,
       remedy: 'The cluster makes new ones by itself if it has enough nodes with free space.' };
+  }
+}
+
+/** @param {Cluster} c @returns {Generator<Finding>} */
+function* network(c) {
+  const pairs = new Map(c.links.map((l) => [[l.from, l.to].sort().join(), l]));
+  for (const { message, hint } of [...pairs.values()].slice(0, LINKS_SHOWN)) {
+    yield { tone: 'warning', what: sentence(message), remedy: hint, link: ['Show the links', route('shards')] };
+  }
+  if (c.resilience?.limit) {
+    const { failures, limit } = c.resilience;
+    const what = failures < 0 ? 'A group of replicas has no majority.'
+      : `The cluster can take ${failures === 0 ? 'no further failure' : plural(failures, 'more failure')}.`;
+    yield { tone: failures < 0 ? 'critical' : 'warning', what, remedy: `${sentence(limit)} Postpone maintenance on other nodes.` };
   }
 }
 
@@ -139,6 +155,6 @@ function* workload(sessions) {
 /** The most severe one comes first. @param {Cluster} cluster @param {Session[]} sessions @param {import('./types').Jobs} jobs */
 export function findings(cluster, sessions, jobs) {
   const tones = ['critical', 'warning', 'plain'];
-  return [...availability(cluster), ...storage(cluster, jobs), ...workload(sessions), ...placement(cluster)]
+  return [...availability(cluster), ...network(cluster), ...storage(cluster, jobs), ...workload(sessions), ...placement(cluster)]
     .sort((a, b) => tones.indexOf(a.tone) - tones.indexOf(b.tone));
 }

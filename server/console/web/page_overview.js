@@ -42,7 +42,8 @@ function tiles(c, { sessions, total }, { archives }) {
   const lags = archives.filter((a) => a.window_end_ms > 0).map((a) => a.lag_ms);
   return [
     tile('Nodes', `${count(up)} of ${count(c.nodes.length)} up`,
-      c.metadata_leader ? `node ${c.metadata_leader} leads the metadata` : 'no metadata leader', route('shards')),
+      c.resilience ? `can take ${plural(Math.max(0, c.resilience.failures), 'more failure')}` : 'no answer from a metadata leader',
+      route('shards')),
     tile('Shards', count(c.shard_count), c.leaderless > 0 ? `${count(c.leaderless)} without a leader` : 'all have a leader',
       route('shards')),
     busiestTile(c),

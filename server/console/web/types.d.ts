@@ -15,7 +15,9 @@ export interface Shard {
 }
 export interface TableName { database: string; schema: string; name: string }
 export interface PlacedTable extends TableName { shards: number[] }
+export interface Link { from: number; to: number; message: string; hint: string }
 export interface Cluster {
+  reaches_majority: boolean; links: Link[]; resilience?: { failures: number; limit: string };
   node: number; is_from_leader: boolean; lost_majority: Status | null; warning: string | null; metadata_leader: number;
   underreplicated: number; in_one_region: number; rescued: number; rescue: string; balance_off: boolean;
   differences: string[]; unmet_rules: string[]; merging: number[]; hot_spots: { shard: number; message: string; hint: string }[];

@@ -62,3 +62,5 @@ sherd_sql_networks: [0.0.0.0/0] # add "::/0" for clients with IPv6
 # How long a node may take to serve, and its replicas to catch up.
 sherd_ready_timeout_s: 120
 sherd_caught_up_timeout_s: 600
+# Restart, drain or remove a node, or finish an upgrade, although voters are down, lag or do not reach each other.
+sherd_force: false

@@ -4,7 +4,7 @@ sherd_problems: what keeps a cluster from being whole, by the JSON of `sherd sta
 
 A list of texts, empty when nothing is amiss: every node that is expected is up, the metadata group has a leader, and
 every shard has a leader and as many voters as there should be, each on a node that is up and reports it, none
-further behind than writes in flight explain, and no replica is being made or moved.
+further behind than writes in flight explain, no replica is being made or moved, and all links work.
 """
 import ipaddress
 import json
@@ -23,6 +23,9 @@ def sherd_problems(status, expected, founders):
             problems.append(f"node {number} is {state}")
     if not status["metadata_leader"]:
         problems.append("the metadata group has no leader")
+    problems += [link["message"] for link in status.get("links", [])]  # Release 0.6 has neither key.
+    if status.get("failures_limit"):
+        problems.append(status["failures_limit"])
     holders = {s["shard"]: {n for n, d in nodes.items() for s2 in d["replicas"] if s2["shard"] == s["shard"]}
                for s in status["shards"]}
     voters_wanted = 3 if founders >= 3 else 1  # fixed when the cluster was formed

@@ -39,6 +39,7 @@ argument_specs:
       sherd_sql_networks: {type: list, description: Who reaches the SQL port}
       sherd_ready_timeout_s: {type: int, description: Time for a node to serve}
       sherd_caught_up_timeout_s: {type: int, description: Time for replicas to catch up}
+      sherd_force: {type: bool, description: Whether to go ahead in a weakened cluster}
   backup:
     short_description: Take a backup
     options:

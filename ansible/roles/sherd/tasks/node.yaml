@@ -7,4 +7,4 @@
 - name: Change the node
   ansible.builtin.import_tasks: command.yaml
   vars:
-    sherd_command: "{{ ['node'] + sherd_action + [hostvars[node].sherd_node] }}"
+    sherd_command: "{{ ['node'] + sherd_action + [hostvars[node].sherd_node] + sherd_force_flag }}"

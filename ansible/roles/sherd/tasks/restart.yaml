@@ -13,6 +13,7 @@
   block:
     - name: Wait until nothing is amiss
       ansible.builtin.include_tasks: healthy.yaml
+      when: not sherd_force | bool
 
     - name: Restart the service
       ansible.builtin.systemd:
@@ -20,4 +21,4 @@
         state: restarted
 
     - name: Wait until the cluster is whole again
-      ansible.builtin.include_tasks: healthy.yaml
+      ansible.builtin.include_tasks: "{{ 'serving.yaml' if sherd_force | bool else 'healthy.yaml' }}"

@@ -41,3 +41,4 @@ sherd_joiners: "{{ sherd_ever | map('extract', hostvars) | selectattr('sherd_joi
 sherd_backup_secrets: "{{ {'key_file': sherd_backup_keys | join('\n'), 'credentials_file': sherd_backup_credentials}
   | dict2items | selectattr('value') }}"
 sherd_scope: "{{ (['--database', database] if database is defined else []) + (['--table', table] if table is defined else []) }}"
+sherd_force_flag: "{{ ['--force'] if sherd_force | bool else [] }}"

@@ -1,0 +1,107 @@
+/* See health.h. */
+#include "health.h"
+
+#include "base/mem.h"
+#include "base/store_many.h"
+#include "router/refusal.h"
+
+#define LOOK_MS 500
+#define CUT_OFF_MS 5000      /* without an answer to a heartbeat, */
+#define CUT_OFF_ELECTIONS 4U /* or so many election time-outs if that is longer */
+
+/* NULL if the node can run statements. */
+static const char *failure_of(const struct node *n, uint64_t stalled_ms)
+{
+    if (stalled_ms >= HEALTH_STALLED_MS) {
+        return HEALTH_STALLED;
+    }
+    bool is_cut_off = n->unheard_ms >= CUT_OFF_MS &&
+                      n->unheard_ms >= (uint64_t)CUT_OFF_ELECTIONS * n->config->election_ms;
+    return is_cut_off ? "this node has no contact to the leader of the metadata group" : NULL;
+}
+
+static const char *pause_of(const struct node *n)
+{
+    if (n->is_stopping) {
+        return "this node is stopping";
+    }
+    if (!n->is_up) {
+        return "this node is starting";
+    }
+    return n->is_draining ? "this node is being drained" : NULL;
+}
+
+static void tell_memory(struct node *n)
+{
+    metric_set(
+        metric_gauge("sherd_memory_used_bytes", NULL, "Memory that counts against the limit"),
+        (int64_t)mem_used());
+    metric_set(metric_gauge("sherd_memory_limit_bytes", NULL,
+                            "Memory limit, above which statements are refused"),
+               (int64_t)mem_limit());
+    uint64_t cache_bytes = n->state != NULL ? store_cache_bytes(n->state) : 0;
+    for (unsigned i = 1; i < LOOPS_MAX; i++) {
+        cache_bytes += n->cache.used_bytes[i];
+    }
+    metric_set(metric_gauge("sherd_cache_bytes", NULL, "Blocks of the state store in memory"),
+               (int64_t)cache_bytes);
+}
+
+struct metric *health_ready_metric(void)
+{
+    return metric_gauge("sherd_ready", NULL, "1: /ready says 200");
+}
+
+void health_tell(struct node *n)
+{
+    /* A start and a stop may block the loop for long, as when a store recovers. */
+    bool is_watched = n->is_up && !n->is_stopping;
+    uint64_t stalled_ms = is_watched ? node_loops_stalled_ms(&n->loops) : 0;
+    const char *failure = is_watched ? failure_of(n, stalled_ms) : NULL;
+    const char *why = failure != NULL ? failure : pause_of(n);
+    bool is_serving = why == NULL;
+    if (is_serving && !n->has_caught_up) {
+        why = "the replicas of this node are catching up";
+    }
+    metric_set(health_ready_metric(), why == NULL);
+    tell_memory(n);
+    if (n->http != NULL) {
+        http_set_health(n->http, why, is_watched, stalled_ms);
+    }
+    if (n->router != NULL) {
+        router_set_draining(n->router, n->is_draining || n->is_stopping);
+    }
+    if (n->pgwire != NULL) {
+        pgwire_set_refusal(n->pgwire, failure);
+    }
+    grpc_front_set_serving(n->front, "", is_serving);
+    grpc_front_set_serving(n->front, "sherd.v1.Sql", is_serving && n->router != NULL);
+    if (n->sdk_front != NULL) {
+        grpc_front_set_serving(n->sdk_front, "", is_serving);
+        grpc_front_set_serving(n->sdk_front, "sherd.v1.Sql", is_serving);
+    }
+}
+
+/* It counts its own periods and not the clock, because a node that was frozen has not asked yet. */
+static void look(struct timer *t)
+{
+    struct node *n = CONTAINER_OF(t, struct node, health_timer);
+    n->unheard_ms += LOOK_MS;
+    health_tell(n);
+    timer_start(n->loop, t, ms_to_ns(LOOK_MS));
+}
+
+void health_watch_start(struct node *n)
+{
+    n->health_timer.fire = look;
+    timer_start(n->loop, &n->health_timer, ms_to_ns(LOOK_MS));
+    health_tell(n);
+}
+
+void health_watch_stop(struct node *n)
+{
+    timer_stop(&n->health_timer);
+    if (n->front != NULL) {
+        health_tell(n);
+    }
+}
