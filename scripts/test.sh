@@ -27,6 +27,7 @@ configure() {
 list_tests() { ctest --test-dir "$build" -N "$@" | sed -n 's/^ *Test *#[0-9]*: \([^ ]*\).*/\1/p' | sort; }
 
 build=build/release
+installer=
 case $mode in
 quick)
     scripts/install-packages.sh --quick-tests
@@ -35,40 +36,57 @@ quick)
     [ -z "$(list_tests "${arguments[@]}" -LE '^quick$')" ] || ! $is_chosen || scripts/install-packages.sh --tests
     ;;
 full | release)
-    scripts/install-packages.sh --tests
-    if [ "$mode" = release ]; then
-        scripts/install-packages.sh --apps --chaos --fuzz --hosts --package
-        arguments+=(-C long)
-    fi
+    scripts/install-packages.sh --quick-tests
     build=build/dev
     configure dev
-    configure release
+    # The programs that only the longer tests need are installed while the compiler works.
+    packages=(--tests)
+    if [ "$mode" = release ]; then
+        packages+=(--apps --chaos --fuzz --hosts --package)
+        arguments+=(-C long)
+    fi
+    scripts/install-packages.sh "${packages[@]}" <&0 &
+    installer=$!
+    trap wait EXIT
+    [ "$(id -u)" = 0 ] || wait "$installer" # sudo may ask for a password.
     ;;
 esac
 
 chosen=$(list_tests "${arguments[@]}")
 [ -n "$chosen" ] || { echo "No test matches these arguments. \"ctest --test-dir $build -N\" lists the tests." >&2; exit 2; }
-# test-needs.txt has a line for each test: its name, then targets; release:X is one of the release build.
+# test-needs.txt has a line for each test: its name, then targets; PRESET:X is one of another build.
 needs=$(awk 'NR == FNR { chosen[$1]; next } $1 in chosen { for (i = 2; i <= NF; i++) print $i }' \
     <(echo "$chosen") $build/test-needs.txt | sort -u)
-mapfile -t own < <(grep -v '^release:\|^$' <<<"$needs")
-mapfile -t plain < <(sed -n 's/^release://p' <<<"$needs")
+mapfile -t own < <(grep -v ':\|^$' <<<"$needs")
 [ "$mode" = quick ] || $is_chosen || own=(all)
 [ ${#own[@]} -eq 0 ] || ninja -C $build "${own[@]}"
-[ ${#plain[@]} -eq 0 ] || ninja -C build/release "${plain[@]}"
+for preset in release tsan; do
+    mapfile -t targets < <(sed -n "s/^$preset://p" <<<"$needs")
+    if [ ${#targets[@]} -gt 0 ]; then
+        configure $preset
+        ninja -C build/$preset "${targets[@]}"
+    fi
+done
+[ -z "$installer" ] || wait "$installer"
 
 # The clients of a PostgreSQL 15 that was unpacked for the tests come before those of the system's newer release.
 [ ! -L /usr/lib/postgresql/15 ] || export PATH=/usr/lib/postgresql/15/bin:$PATH
 export ASAN_OPTIONS=${ASAN_OPTIONS:-detect_stack_use_after_return=0}
-# A test that passes shows no output, so differences from an unverified release of PostgreSQL are collected (docs/QUALITY.md).
-export SHERD_PG_NOTES=$PWD/$build/postgres-notes.txt
-: >"$SHERD_PG_NOTES"
 
+# Tests with real servers mostly wait, so they get one slot more than there are cores. The simulators and linters have slots of
+# their own and a low priority, and use the time that the others leave (cmake/sherd.cmake).
+cores=$(nproc)
+servers=${SHERD_TEST_JOBS:-$((cores + 1))}
+background=$((servers < cores ? servers : cores))
+export SHERD_LINT_JOBS=${SHERD_LINT_JOBS:-$background}
+cat >$build/test-slots.json <<END
+{"version": {"major": 1, "minor": 0},
+ "local": [{"foreground": [{"id": "0", "slots": $servers}], "background": [{"id": "0", "slots": $background}]}]}
+END
 status=0
-# One more than there are cores: many tests mostly wait for elections and leases.
-ctest --test-dir $build --output-on-failure -j "${SHERD_TEST_JOBS:-$(($(nproc) + 1))}" "${arguments[@]}" || status=$?
+ctest --test-dir $build --output-on-failure -j $((servers + background)) --resource-spec-file "$PWD/$build/test-slots.json" \
+    "${arguments[@]}" || status=$?
 
-sort "$SHERD_PG_NOTES" | uniq -c
 comm -23 <(list_tests -C long) <(echo "$chosen") >$build/left-out.txt
 printf '\n%d tests ran, and %s. The command took %d min %d s.\n' "$(wc -l <<<"$chosen")" \
     "$([ $status = 0 ] && echo "none failed" || echo "some FAILED")" $((SECONDS / 60)) $((SECONDS % 60))
@@ -80,6 +98,6 @@ if [ "$mode" = quick ] && ! $is_chosen; then
     echo "                             applications, the browser, upgrades, large data, most faults and most simulator seeds."
 fi
 if [ "$mode" != release ] && ! $is_chosen; then
-    echo "  scripts/test.sh --release  adds hours of seeds, generated statements, chaos, fuzzing, ThreadSanitizer and hosts."
+    echo "  scripts/test.sh --release  adds hours of seeds, generated statements, chaos, fuzzing and hosts."
 fi
 exit $status

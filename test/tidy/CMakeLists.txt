@@ -6,8 +6,6 @@ sherd_add_test(tidy_can_fail COMMAND ${PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/check
   TIMEOUT 300 LABELS tidy)
 sherd_add_test(lint COMMAND ${CMAKE_SOURCE_DIR}/scripts/lint.sh NEEDS sherd sherdd TIMEOUT 1700 LABELS lint
   ENVIRONMENT SHERD_LINT_BUILD=${CMAKE_BINARY_DIR})
-# The linters are one of the longest tests, so they start early.
-set_property(TEST lint PROPERTY COST 200)
 sherd_add_test(lint_can_fail COMMAND ${PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/test_lint.py TIMEOUT 120 LABELS lint)
 # Other releases of the linters format and judge differently.
 if(NOT debian_12)
