@@ -4,7 +4,7 @@ function(sherd_app name)
   string(REGEX MATCH "^app_[a-z]+" script ${name})
   sherd_add_test(${name} COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/${script}.py --nodes 1 ${ARGN}
     PLAIN sherd sherdd TIMEOUT 1200 LABELS apps
-    ENVIRONMENT SHERD_BIN=${SHERD_PLAIN_BIN} SHERD_ELECTION_MS=3000 PYTHONDONTWRITEBYTECODE=1)
+    ENVIRONMENT SHERD_BIN=${SHERD_PLAIN_BIN} PYTHONDONTWRITEBYTECODE=1)
 endfunction()
 sherd_app(app_pgvector --current)
 sherd_app(app_django)
