@@ -8,6 +8,7 @@
  */
 #include "base/log.h"
 #include "rules.h"
+#include "siblings.h"
 
 #include <stdio.h>
 
@@ -417,6 +418,28 @@ static void expire_transfer(struct group *g)
     }
 }
 
+/*
+ * When its election timer expires, a follower stands for election, and a leader that has not heard a
+ * majority steps down. But silence is no evidence while the loop that reads the peer's connection
+ * stalls, so the library is not shown the expiry then. host_raft_ns() leaves out this loop's stalls.
+ */
+static void tick_library(struct group *g)
+{
+    struct raft *r = &g->raft;
+    raft_time now = r->io->time(r->io), start = r->election_timer_start;
+    bool is_excused = now - start >= r->election_timeout &&
+                      now - start < STALL_EXCUSED_TIMEOUTS * (raft_time)r->election_timeout &&
+                      r->state != RAFT_CANDIDATE && r->current_term > 1 &&
+                      raft_voter_count(r) > 1 && siblings_are_late(g->host);
+    if (is_excused) {
+        r->election_timer_start = now;
+    }
+    g->tick(&g->io);
+    if (is_excused) {
+        r->election_timer_start = start;
+    }
+}
+
 void group_tick(struct group *g)
 {
     if (g->state != GROUP_RUNNING) {
@@ -438,7 +461,7 @@ void group_tick(struct group *g)
     hurry_first_election(g);
     repeat_prevote(g);
     rule_rearm_prevote(g);
-    g->tick(&g->io);
+    tick_library(g);
     group_after(g);
     if (!list_is_empty(&g->readers)) { /* a ping may have been lost */
         g->ping_wanted = true;

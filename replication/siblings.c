@@ -31,6 +31,7 @@ struct host_seat {
     struct inbox *inbox;        /* NULL: this loop has no host */
     _Atomic uint64_t ticked_ns; /* 0: the same */
     _Atomic uint64_t log_bytes, trailing_bytes;
+    _Atomic uint64_t resumed_ns; /* the end of its last stall */
 };
 
 struct known_peer {
@@ -305,6 +306,26 @@ static bool stands_still(const struct group_host *h, uint64_t ticked_ns)
     return ticked_ns != 0 && ticked_ns + ms_to_ns(h->opt.election_ms) < loop_now_ns(h->loop);
 }
 
+static bool is_stalling(const struct group_host *h, uint64_t ticked_ns)
+{
+    uint64_t now = loop_now_ns(h->loop);
+    return ticked_ns != 0 && ticked_ns + 2 * ms_to_ns(h->opt.heartbeat_ms) < now &&
+           now < ticked_ns + STALL_EXCUSED_TIMEOUTS * ms_to_ns(h->opt.election_ms);
+}
+
+bool siblings_are_late(const struct group_host *h)
+{
+    for (unsigned i = 0; i < h->siblings->seats_used; i++) {
+        const struct host_seat *seat = &h->siblings->seats[i];
+        if (i != h->home &&
+            (is_stalling(h, seat->ticked_ns) ||
+             loop_now_ns(h->loop) < seat->resumed_ns + ms_to_ns(h->opt.heartbeat_ms))) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void tell_still_loops(struct group_host *h)
 {
     struct wire_message m = {.kind = WIRE_STILL};
@@ -345,6 +366,9 @@ void siblings_tick(struct group_host *h)
         return;
     }
     struct host_seat *own = &h->siblings->seats[h->home];
+    if (is_stalling(h, own->ticked_ns)) {
+        own->resumed_ns = loop_now_ns(h->loop);
+    }
     bool has_stood_still = stands_still(h, atomic_exchange(&own->ticked_ns, loop_now_ns(h->loop)));
     LIST_FOREACH(it, &h->peers)
     {

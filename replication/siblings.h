@@ -11,6 +11,9 @@
  * counts as a beat. So that a beat does not speak for a loop that hangs, the other loops name such a
  * loop in a STILL item, and the sleeping followers of its leaders wake up.
  *
+ * A loop that stalls holds back the envelopes that it reads for the others. For a limited time, they
+ * therefore do not take the silence of a peer for its failure.
+ *
  * Thread rule: each function runs on the loop of the host that it is given.
  */
 #ifndef REPLICATION_SIBLINGS_H
@@ -48,5 +51,9 @@ void siblings_pass_on(struct group_host *h, uint64_t from_node, struct wire_read
 /* At the end of each tick: takes over what other hosts have heard, names the loops that stand
  * still, and adds the sizes of the other hosts' logs to those of this one. */
 void siblings_tick(struct group_host *h);
+
+enum { STALL_EXCUSED_TIMEOUTS = 3 }; /* After so many election timeouts, a loop is taken to hang. */
+/* Whether another loop of this node is stalling, or has not yet caught up after a stall. */
+bool siblings_are_late(const struct group_host *h);
 
 #endif

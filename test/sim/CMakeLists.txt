@@ -94,7 +94,7 @@ sherd_executable(staged_loops
   SOURCES staged_loops.c cluster.c cluster_loops.c client.c ../lib/sim_net.c ../lib/sim_rpc.c
   LINK sherd_node_loops sherd_router sherd_shard sherd_metadata sherd_replication sherd_sql sherd_api sherd_base PkgConfig::RAFT)
 target_include_directories(staged_loops PRIVATE ${replication_dir} ${shard_dir} ${router_dir})
-foreach(schedule even still leader named old_disk)
+foreach(schedule even still deaf leader named old_disk)
   sherd_add_test(staged_loops_${schedule} COMMAND staged_loops ${schedule} NEEDS staged_loops TIMEOUT 120 LABELS sim)
 endforeach()
 

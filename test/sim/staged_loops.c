@@ -3,6 +3,7 @@
  *
  *   even      a node evens out its loops, and then leaves its replicas where they are
  *   still     sleeping followers elect a leader when the loop of theirs hangs on a node that lives
+ *   deaf      a stall of the loop that reads a node's connections causes no election; a hang does
  *   leader    a leader that moves to another loop leads again afterwards
  *   named     a replica that moves remembers a descriptor that its node's map does not have yet
  *   old_disk  an older copy of a disk is refused, although loop 0 has written nothing since
@@ -290,16 +291,46 @@ static void old_disk(void)
     expect(sim_run(c->sim, now() + 2 * SECOND, is_set, &is_refused), "the copy is not refused");
 }
 
+/* ---- deaf ---- */
+
+/* Wakes the group, and stops loop 0 of these nodes for so long. All messages arrive there. */
+static void stall_readers(struct group *leading, int first, int last, uint64_t ms)
+{
+    struct cluster *c = &world.cluster;
+    fiber_spawn(leading->host->loop, FIBER_STACK_SMALL, propose_nothing, leading);
+    pass(1);
+    for (int i = first; i <= last; i++) {
+        expect(group_home(c->nodes[i].host, group_id(leading)) != 0, "the group is on loop 0");
+        sim_loop_pause(c->nodes[i].threads[0], true);
+    }
+    (void)sim_run(c->sim, now() + ms_to_ns(ms), NULL, NULL);
+    for (int i = first; i <= last; i++) {
+        sim_loop_pause(c->nodes[i].threads[0], false);
+    }
+}
+
+static void deaf(void)
+{
+    start(3, 2);
+    const struct group *follower = follower_of_loop(1);
+    struct group *leading = group_on(1, group_id(follower));
+    uint64_t term = group_term(follower), timeout_ms = leading->host->opt.election_ms;
+    for (int last = 1; last <= 3; last += 2) { /* the leader's node, then all three */
+        stall_readers(leading, 1, last, 2 * timeout_ms + timeout_ms / 4);
+        pass(2);
+        expect(group_term(follower) == term && group_is_leader(leading), "a needless election");
+    }
+    stall_readers(leading, 1, 1, 6 * timeout_ms);
+    expect(group_term(follower) > term, "a leader that hears nothing is not replaced");
+}
+
 int main(int argc, char **argv)
 {
     static const struct {
         const char *name;
         void (*run)(void);
-    } schedules[] = {{"even", even},
-                     {"still", still},
-                     {"leader", leader},
-                     {"named", named},
-                     {"old_disk", old_disk}};
+    } schedules[] = {{"even", even},     {"still", still}, {"deaf", deaf},
+                     {"leader", leader}, {"named", named}, {"old_disk", old_disk}};
     log_set_level(LOG_ERROR);
     for (size_t i = 0; argc == 2 && i < sizeof(schedules) / sizeof(schedules[0]); i++) {
         if (strcmp(argv[1], schedules[i].name) == 0) {
@@ -307,6 +338,6 @@ int main(int argc, char **argv)
             _exit(0); /* The cluster is the process's to reclaim. */
         }
     }
-    (void)fprintf(stderr, "usage: staged_loops even|still|leader|named|old_disk\n");
+    (void)fprintf(stderr, "usage: staged_loops even|still|deaf|leader|named|old_disk\n");
     return 2;
 }
