@@ -7,6 +7,7 @@
 #include "frame.h"
 
 #include "base/mem.h"
+#include "plan/pnode.h"
 
 enum { FIRST_FETCH_ROWS = 10, FETCH_ROWS = 50 };
 
@@ -315,6 +316,15 @@ struct status *pl_rows_open(struct pl_frame *fr, const struct pl_instruction *i)
     return open_items(fr, i, loop);
 }
 
+/* As in PostgreSQL, code that may commit fetches each row after the body has run for the one before.
+ * That shows only if the query locks rows or makes stateful calls. */
+static bool fetches_singly(const struct pl_frame *fr, const struct pl_items *items)
+{
+    const struct portal *p =
+        fr->may_commit ? session_portal(fr->s, slice_str(items->cursor)) : NULL;
+    return p != NULL && p->plan != NULL && (p->plan->q->has_locks || p->plan->effects != NULL);
+}
+
 struct status *pl_rows_next(struct pl_frame *fr, const struct pl_instruction *i, bool *out_found)
 {
     struct pl_nested *loop = &fr->nest[fr->nnested - 1];
@@ -324,7 +334,7 @@ struct status *pl_rows_next(struct pl_frame *fr, const struct pl_instruction *i,
         int64_t count = loop->is_found ? FETCH_ROWS : FIRST_FETCH_ROWS;
         spool_deinit(&items->spool);
         loop->at = 0;
-        TRY(fetch_items(fr, items, i->variable != NULL ? 1 : count));
+        TRY(fetch_items(fr, items, i->variable != NULL || fetches_singly(fr, items) ? 1 : count));
     }
     *out_found = loop->at < items->spool.rows;
     if (!*out_found && loop->is_found) {

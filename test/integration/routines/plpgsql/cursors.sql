@@ -48,3 +48,14 @@ ROLLBACK
 DO $$ DECLARE r record; BEGIN FOR r IN SELECT id FROM t, generate_series(1, 20) ORDER BY id LOOP
     IF r.id = 1 THEN EXECUTE format('CREATE TABLE IF NOT EXISTS t%s ()', r.id); SET LOCAL client_min_messages = warning; END IF;
   END LOOP; RAISE WARNING '%', r; END $$
+-- Code that may commit does not fetch ahead of its loop. Other code does.
+CREATE TABLE queue (id int PRIMARY KEY); INSERT INTO queue SELECT generate_series(1, 5); CREATE SEQUENCE drawn
+CREATE PROCEDURE work_off() LANGUAGE plpgsql AS $$ DECLARE r record; BEGIN
+  FOR r IN SELECT nextval('drawn') FROM queue LOOP EXIT; END LOOP;
+  RAISE NOTICE 'drawn %', currval('drawn');
+  FOR r IN SELECT id FROM queue ORDER BY id FOR UPDATE LOOP DELETE FROM queue WHERE id = r.id + 1; RAISE NOTICE '%', r.id; END LOOP;
+  END $$
+BEGIN
+CALL work_off()
+ROLLBACK
+CALL work_off()
