@@ -15,6 +15,7 @@
 #include "exec/read/join.h"
 #include "exec/read/nearest.h"
 #include "plan/append.h"
+#include "plan/effects.h"
 #include "exec/read/row_locks.h"
 #include "exec/read/runs.h"
 #include "sql/datetime.h"
@@ -435,12 +436,25 @@ struct op_root {
     struct op op;
     struct run *r;
     struct op *in;
+    bool opens_later;
 };
+
+static struct status *root_resume(struct fiber *f, struct op_root *o)
+{
+    o->r->f = f;
+    if (o->opens_later) {
+        struct op *in = NULL;
+        TRY(run_open(o->r, o->r->x->arena, o->r->plan->root, &in));
+        o->in = in;
+        o->opens_later = false;
+    }
+    return NULL;
+}
 
 static struct status *root_next(struct fiber *f, struct op *op, struct batch **out)
 {
     struct op_root *o = (struct op_root *)op;
-    o->r->f = f;
+    TRY(root_resume(f, o));
     return op_next(f, o->in, out);
 }
 
@@ -457,9 +471,9 @@ struct status *plan_read_ahead(struct fiber *f, struct op *root)
     if (root->next != root_next) {
         return NULL;
     }
-    struct run *r = CONTAINER_OF(root, struct op_root, op)->r;
-    r->f = f;
-    return inputs_read_ahead(r);
+    struct op_root *o = CONTAINER_OF(root, struct op_root, op);
+    TRY(root_resume(f, o));
+    return inputs_read_ahead(o->r);
 }
 
 struct status *plan_open(struct fiber *f, const struct plan *p, struct exec *x, struct op **out_op)
@@ -477,16 +491,22 @@ struct status *plan_open(struct fiber *f, const struct plan *p, struct exec *x, 
     if (p->is_single_scan) {
         txn_hint_single_scan(x->txn);
     }
-    struct op *in;
+    /* Opening computes the sub-selects of limits and scans. A cursor must not let them have effects
+     * before its first fetch. */
+    bool opens_later = x->rows_wanted == INT64_MAX && p->q->nsubplans > 0 && effects_last(p->effects);
+    struct op *in = NULL;
     r->closes_ctes = true;
-    struct status *st = run_open(r, x->arena, p->root, &in);
+    struct status *st = opens_later ? NULL : run_open(r, x->arena, p->root, &in);
     if (st != NULL) {
         close_ctes(r);
         return st;
     }
     struct op_root *o = ARENA_NEW(x->arena, struct op_root);
-    o->op =
-        (struct op){.next = root_next, .close = root_close, .ncols = in->ncols, .types = in->types};
+    o->op = (struct op){.next = root_next,
+                        .close = root_close,
+                        .ncols = in != NULL ? in->ncols : p->root->ncols,
+                        .types = in != NULL ? in->types : p->root->types};
+    o->opens_later = opens_later;
     o->r = r;
     o->in = in;
     *out_op = &o->op;

@@ -54,6 +54,7 @@ begin; declare c scroll cursor for select note(n) from src; select count(*) from
 begin; declare c cursor for select note(n) from src; fetch 3 c; fetch prior c; select max(n) from log; fetch 2 c; select max(n) from log; rollback
 do $$ declare c scroll cursor for select note(n) from src; x int; begin open c; fetch c into x; fetch c into x; close c; end $$; select count(*) from log
 create table many as select generate_series(1, 1500) as n; truncate log; begin; declare c cursor for select note(n) from many; fetch c; create table another(); select count(*) from log; move 1200 c; fetch c; select count(*) from log; rollback
+begin; truncate log; declare c cursor for select n from src where n = (select note(2)); declare d cursor for select n from src order by n limit (select note(1)); select count(*) from log; delete from src; fetch all c; select count(*) from log; create table one_more(); fetch all d; select count(*) from log; rollback
 begin; declare h scroll cursor with hold for select note(n) from src; fetch 2 h; commit; fetch 2 h; fetch first h; fetch last h; close h
 -- A cursor over a partitioned table stands on a row of a partition too.
 create table whole(id int primary key, v int) partition by range (id); create table low(v int, id int not null); alter table whole attach partition low for values from (0) to (10); create table high partition of whole default; insert into whole values (1, 1), (11, 11)
