@@ -7,9 +7,10 @@ find_library(SNAPPY_LIBRARY snappy REQUIRED) # Files of the first releases have 
 
 set(recipe ${CMAKE_SOURCE_DIR}/cmake/leveldb)
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${recipe}/prepare.sh ${recipe}/edits.txt)
-file(SHA256 ${recipe}/prepare.sh script_hash)
+# The tree's name changes with the edits and with this id. Give it another value when prepare.sh makes a different tree.
+set(script_id 3dfdc8224e12f31f54e433be64b4cfe074c6642e5561867abc5c45e9c25e9153)
 file(SHA256 ${recipe}/edits.txt edits_hash)
-string(SHA256 recipe_hash "${script_hash}${edits_hash}")
+string(SHA256 recipe_hash "${script_id}${edits_hash}")
 string(SUBSTRING ${recipe_hash} 0 12 recipe_hash)
 set(LEVELDB_TREE ${CMAKE_SOURCE_DIR}/build/leveldb/1.23-${recipe_hash} CACHE INTERNAL "the edited source of LevelDB")
 execute_process(COMMAND ${recipe}/prepare.sh ${LEVELDB_TREE} COMMAND_ERROR_IS_FATAL ANY)

@@ -38,7 +38,8 @@ install(DIRECTORY config/ DESTINATION ${CMAKE_INSTALL_DATADIR}/sherd COMPONENT s
 install(DIRECTORY docs examples TYPE DOC COMPONENT server)
 install(FILES README.md CHANGELOG.md CONTRIBUTING.md SECURITY.md TYPE DOC COMPONENT server)
 install(FILES ${LEVELDB_TREE}/LICENSE DESTINATION ${CMAKE_INSTALL_DATADIR}/sherd/licenses RENAME leveldb.txt COMPONENT server)
-install(FILES ${PG_QUERY_TREE}/debian/copyright DESTINATION ${CMAKE_INSTALL_DATADIR}/sherd/licenses RENAME libpg_query.txt COMPONENT server)
+install(FILES ${PG_QUERY_TREE}/LICENSE DESTINATION ${CMAKE_INSTALL_DATADIR}/sherd/licenses RENAME libpg_query-upstream.txt COMPONENT server)
+install(FILES cmake/pg_query/copyright DESTINATION ${CMAKE_INSTALL_DATADIR}/sherd/licenses RENAME libpg_query.txt COMPONENT server)
 
 install(TARGETS sherd COMPONENT client)
 install(FILES ${made}/sherd.1 DESTINATION ${CMAKE_INSTALL_MANDIR}/man1 COMPONENT client)

@@ -1,8 +1,8 @@
 #!/usr/bin/python3
-"""Makes the tarball and the npm package from a release build. scripts/package.sh calls this.
+"""Makes the tarball, the npm package and the archive of their libraries' sources. scripts/package.sh calls this.
 
-Both are the installed tree, and in lib/sherd every shared library that it needs apart from the C library. Each program and
-library finds the others relative to its own place, so the tree runs from any folder.
+The first two are the installed tree, and in lib/sherd every shared library that it needs apart from the C library. Each
+program and library finds the others relative to its own place, so the tree runs from any folder.
 """
 import argparse
 import json
@@ -15,6 +15,7 @@ import subprocess
 import tarfile
 import tempfile
 
+import library_sources
 import notices
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent
@@ -56,7 +57,9 @@ def make_tree(build: pathlib.Path, top: pathlib.Path) -> set[str]:
         run("patchelf", "--set-rpath", search_path, program)
     # npm packages cannot hold links, so they are followed.
     shutil.copytree(ZONES, top / "share/sherd/zoneinfo", ignore=shutil.ignore_patterns("posix", "right", "localtime"))
-    (top / "share/sherd/licenses/bundled.txt").write_text(notices.text_of([*libraries.values(), provider, ZONES / "tzdata.zi"]))
+    (top / "share/sherd/licenses/bundled.txt").write_text(
+        "The sources of the libraries that are under the LGPL are in sherd-VERSION-library-sources.tar,\n"
+        "which is offered in the same place as this package.\n\n" + notices.text_of([*libraries.values(), provider, ZONES / "tzdata.zi"]))
     return of_server
 
 
@@ -101,6 +104,8 @@ def main() -> None:
         if not arguments.trees:
             pack(work / name, out / f"{name}.tar.gz", 6)
             print(out / run("npm", "pack", "--silent", "--pack-destination", out, work / "npm").strip())
+            programs = (arguments.build / part for part in ("bin/sherdd", "bin/sherd", "lib/libsherd.so"))
+            library_sources.pack(notices.packages_of(libraries_of(*programs).values()), out / f"sherd-{version}-library-sources.tar")
 
 
 if __name__ == "__main__":

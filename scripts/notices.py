@@ -17,7 +17,14 @@ class Package(NamedTuple):
     name: str
     version: str
     source: str
-    copyright: pathlib.Path
+    root: pathlib.Path
+
+    def notice(self) -> str:
+        """Debian's copyright file of ICU lacks the notices of its data, such as the dictionaries."""
+        files = [self.root / "usr/share/doc" / self.name / "copyright"]
+        if self.name == "libicu-dev":
+            files.append(self.root / "usr/share/icu" / self.version.partition("-")[0] / "LICENSE")
+        return "\n".join(file.read_text(errors="replace") for file in files)
 
 
 def query(*arguments: str) -> list[str]:
@@ -41,7 +48,7 @@ def installed_packages(files: list[pathlib.Path]) -> set[Package]:
 
 def package_from(line: str, root: pathlib.Path) -> Package:
     name, version, source = line.split()
-    return Package(name, version, source, root / "usr/share/doc" / name / "copyright")
+    return Package(name, version, source, root)
 
 
 def packages_of(files: Iterable[pathlib.Path]) -> list[Package]:
@@ -58,11 +65,11 @@ def packages_of(files: Iterable[pathlib.Path]) -> list[Package]:
 def text_of(files: Iterable[pathlib.Path]) -> str:
     packages = packages_of(files)
     lines = ["This contains parts of the following Debian packages. The third column names the source package, which",
-             "\"apt-get source\" fetches from any Debian mirror.", ""]
+             "\"apt-get source\" fetches from a Debian mirror, and which snapshot.debian.org keeps.", ""]
     lines += [f"  {p.name} {p.version} {p.source}" for p in packages]
     users: dict[str, list[str]] = {}
     for p in packages:
-        users.setdefault(p.copyright.read_text(errors="replace"), []).append(p.name)
+        users.setdefault(p.notice(), []).append(p.name)
     for notice, names in users.items():
         lines += ["", f"======== {', '.join(names)} ========", "", notice]
     # The notices refer to these texts, which other systems do not have.

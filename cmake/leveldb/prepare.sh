@@ -2,6 +2,7 @@
 # Makes the source tree from which LevelDB is compiled. cmake/leveldb.cmake calls this.
 #   prepare.sh TREE
 # The archive is kept in the folder above TREE. A machine without a package mirror needs a copy of it there.
+# A change to what this puts into the tree needs a new script_id in cmake/leveldb.cmake.
 set -euo pipefail
 
 archive_name=leveldb_1.23.orig.tar.gz
@@ -19,53 +20,7 @@ flock 9
 work=$(mktemp -d "$home/work.XXXXXX")
 trap 'rm -rf "$work"' EXIT
 
-has_checksum() {
-    [ -f "$1" ] && [ "$(sha256sum <"$1")" = "$archive_sha256  -" ]
-}
-
-# Prints the mirror and the suite of each configured source that may be the main archive of this Debian release.
-mirrors() {
-    local codename
-    codename=$(sed -n 's/^VERSION_CODENAME=//p' /etc/os-release)
-    # shellcheck disable=SC2016 # apt expands these fields.
-    apt-get indextargets --no-release-info --format '$(REPO_URI) $(RELEASE)' 'Created-By: Packages' 'Component: main' |
-        awk -v codename="$codename" '($2 == codename || $2 ~ /^(old)*stable$/) && !seen[$0]++'
-}
-
-# apt runs with a source list and a state of its own, so this needs no root and changes nothing in the system.
-# The checksum above is what is trusted, so a mirror's signing key does not have to be known.
-download_from() {
-    mkdir -p "$work/lists/partial" "$work/empty"
-    echo "deb-src [trusted=yes] $1 $2 main" >"$work/sources.list"
-    cat >"$work/apt.conf" <<END
-#clear APT::Update;
-Dir::Etc::SourceList "$work/sources.list";
-Dir::Etc::SourceParts "$work/empty";
-Dir::State::Lists "$work/lists";
-Dir::Cache "$work";
-Acquire::Languages "none";
-Acquire::Retries "3";
-APT::Sandbox::User "$(id -un)";
-END
-    apt-get -c "$work/apt.conf" -qq update &&
-        (cd "$work" && apt-get -c "$work/apt.conf" -qq source --download-only --tar-only leveldb) &&
-        has_checksum "$work/$archive_name" &&
-        mv "$work/$archive_name" "$archive"
-}
-
-if ! has_checksum "$archive"; then
-    while read -r mirror suite; do
-        if download_from "$mirror" "$suite" </dev/null; then
-            break
-        fi
-    done < <(mirrors)
-fi
-if ! has_checksum "$archive"; then
-    echo "could not get $archive_name with the SHA-256 checksum $archive_sha256 from the mirrors that apt knows." >&2
-    echo "It is part of Debian's source package leveldb. Put a copy into $home and build again." >&2
-    exit 1
-fi
-
+"$here/../pinned/download.sh" "$archive_sha256" "pool/main/l/leveldb/$archive_name" "$archive"
 mkdir "$work/tree"
 tar -xzf "$archive" -C "$work/tree" --strip-components=1 --no-same-owner --touch
 cd "$work/tree"

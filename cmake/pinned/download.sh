@@ -1,11 +1,14 @@
 #!/usr/bin/env bash
 # Fetches one file of a Debian mirror, unless FILE is there already and has the checksum.
 #   download.sh SHA256 PATH FILE
-# It asks the mirror in SHERD_DEBIAN_MIRROR and then those that apt knows.
+# It asks the mirror in SHERD_DEBIAN_MIRROR, then those that apt knows, and last Debian's snapshot archive, which keeps
+# the files that mirrors drop. SHERD_DEBIAN_SNAPSHOT names another snapshot, or none if it is empty.
 set -euo pipefail
 
 [ $# = 3 ] || { echo "usage: download.sh SHA256 PATH FILE" >&2; exit 2; }
 checksum=$1 path=$2 file=$3
+# A day on which Debian had all pinned files. Move it forward with a new pin.
+snapshot=${SHERD_DEBIAN_SNAPSHOT-http://snapshot.debian.org/archive/debian/20261227T000000Z}
 
 has_checksum() {
     [ -f "$1" ] && [ "$(sha256sum <"$1")" = "$checksum  -" ]
@@ -18,7 +21,8 @@ mirrors() {
     codename=$(sed -n 's/^VERSION_CODENAME=//p' /etc/os-release)
     # shellcheck disable=SC2016 # apt expands these fields.
     apt-get indextargets --no-release-info --format '$(REPO_URI) $(RELEASE)' 'Created-By: Packages' 'Component: main' |
-        awk -v codename="$codename" '($2 == codename || $2 ~ /^(old)*stable$|^testing$/) && !seen[$1]++ { print $1 }'
+        awk -v codename="$codename" '($2 == codename || $2 ~ /^(old)*stable$|^testing$/) && !seen[$1]++ { print $1 }' || true
+    [ -z "$snapshot" ] || echo "$snapshot"
 }
 
 ! has_checksum "$file" || exit 0
@@ -32,6 +36,6 @@ while read -r mirror; do
         exit 0
     fi
 done < <(mirrors)
-echo "could not get $path with the SHA-256 checksum $checksum from the mirrors that apt knows." >&2
+echo "could not get $path with the SHA-256 checksum $checksum from any mirror." >&2
 echo "Name a Debian mirror that has it in SHERD_DEBIAN_MIRROR, or put a copy of the file into $(dirname "$file")." >&2
 exit 1

@@ -37,6 +37,10 @@ def server_of(commit):
     archive = os.path.join(home, "source.tar")
     run("git", "-C", ROOT, "archive", "-o", archive, commit)
     run("tar", "-C", source, "-xf", archive)
+    # An old release would download a file of libpg_query that mirrors may have dropped. It takes a prepared tree as it is.
+    os.makedirs(os.path.join(source, "build"))
+    os.makedirs(os.path.join(ROOT, "build", "pg_query"), exist_ok=True)
+    os.symlink(os.path.join(ROOT, "build", "pg_query"), os.path.join(source, "build", "pg_query"))
     run("cmake", "-S", source, "-B", out, "-G", "Ninja", "-DCMAKE_BUILD_TYPE=Release", "-DCMAKE_C_FLAGS_RELEASE=-O0")
     run("ninja", "-C", out, "sherdd")
     os.rename(os.path.join(out, "bin", "sherdd"), binary)  # there only when it is whole

@@ -75,7 +75,8 @@ def packages(to):
     expect("libssl3" in needs, "the server does not use the system's OpenSSL")
     expect(not re.search("libraft|libpg-query|libicu|libstemmer|libleveldb|libboost", needs), f"a pinned library is not linked in: {needs}")
     notices = sh(to, "dpkg-deb --fsys-tarfile sherd-server_*.deb | tar -xO ./usr/share/sherd/licenses/server.txt")
-    for name in ("libraft-dev 0.15.0", "libicu-dev 72.1", "libstemmer-dev 2.2", "libjemalloc-dev", "GNU LESSER"):
+    for name in ("libraft-dev 0.15.0", "libicu-dev 72.1", "libstemmer-dev 2.2", "libjemalloc-dev", "GNU LESSER",
+                 "Lao Word Break Dictionary"):
         expect(name in notices, f"the notices lack {name}")
     parser = sh(to, "dpkg-deb --fsys-tarfile sherd-server_*.deb | tar -xO ./usr/share/sherd/licenses/libpg_query.txt")
     expect("PostgreSQL Global Development Group" in parser, "the parser's notice is missing")
