@@ -150,6 +150,24 @@ def the_unit_is_sound():
     return None
 
 
+def units_allow_what_the_server_needs():
+    """jemalloc reads /proc/sys, and base/loop/stack.c calls mincore(), which @system-service lacks."""
+    with open(f"{ROOT}/config/package/sherd.service") as packaged:
+        for unit in packaged.read(), RENDERED.read("db1/sherd.service"):
+            expect(not re.search(r"^ProcSubset=pid", unit, re.M), "/proc/sys is hidden")
+            expect(re.search(r"^SystemCallFilter=@system-service .*\bmincore\b", unit, re.M), "mincore() is filtered")
+
+
+def every_installation_has_certificate_authorities():
+    import jinja2  # comes with ansible
+    import yaml
+    with open(f"{ROLE}/tasks/install.yaml") as tasks:
+        names = jinja2.Environment()
+        names.filters["bool"] = bool
+        packages = names.from_string(yaml.safe_load(tasks)[0]["ansible.builtin.apt"]["name"]).render(sherd_tarball="a.tar.gz")
+    expect_text(packages, "ca-certificates")
+
+
 def verify(path):
     """What systemd says of the unit itself (units of this machine may have their own troubles)."""
     r = subprocess.run(["systemd-analyze", "verify", "--man=no", path], capture_output=True, text=True, timeout=60)
@@ -242,6 +260,7 @@ def main():
         return run_cases([(f.__name__.replace("_", " "), f) for f in (
             playbooks_are_well_formed, every_variable_is_specified,
             templates_are_rendered, configurations_are_taken, bad_settings_are_found,
+            units_allow_what_the_server_needs, every_installation_has_certificate_authorities,
             the_unit_is_sound, the_rules_are_sound, packages_are_those_of_the_libraries, what_is_amiss_is_told)])
     finally:
         if RENDERED is not None:

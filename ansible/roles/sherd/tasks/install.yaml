@@ -1,7 +1,7 @@
 - name: Install the libraries
   ansible.builtin.apt:
     name: "{{ ([] if sherd_version or sherd_tarball else sherd_packages + sherd_other_packages[ansible_facts.distribution_major_version])
-      + ['tzdata'] + (['nftables'] if sherd_firewall | bool else []) }}"
+      + ['ca-certificates', 'tzdata'] + (['nftables'] if sherd_firewall | bool else []) }}"
     state: present
     install_recommends: false
     update_cache: true
