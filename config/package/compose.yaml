@@ -6,6 +6,9 @@ name: sherd
 x-environment: &environment
   SHERDD_NODE_ORDINAL_BASE: "1"
   SHERDD_NODE_LISTEN: 0.0.0.0
+  # The nodes share the machine. By default each would plan with all of its cores and half of its memory.
+  SHERDD_NODE_LOOPS: ${SHERD_LOOPS:-1}
+  SHERDD_NODE_MEMORY_MB: ${SHERD_MEMORY_MB:-1024}
   SHERDD_CLUSTER_INITIAL: >-
     [{node: 1, host: sherd-0, grpc_port: 7433, raft_port: 7434},
     {node: 2, host: sherd-1, grpc_port: 7433, raft_port: 7434},

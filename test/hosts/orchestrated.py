@@ -162,7 +162,8 @@ def render(*values):
 
 
 class Pod(Container):
-    def __init__(self, network, statefulset, ordinal):
+    def __init__(self, network, rendered, ordinal):
+        statefulset = rendered["StatefulSet"]
         name = f"{statefulset['metadata']['name']}-{ordinal}"
         pod = statefulset["spec"]["template"]["spec"]
         (self.spec,) = pod["containers"]
@@ -171,9 +172,12 @@ class Pod(Container):
         for variable in self.spec["env"]:
             source = variable.get("valueFrom", {})
             environment[variable["name"]] = (name if "fieldRef" in source else PASSWORD if "secretKeyRef" in source else
+                                             self.spec["resources"]["requests"]["cpu"] if "resourceFieldRef" in source else
                                              re.sub(r"\$\((\w+)\)", lambda m: environment[m[1]], variable["value"]))
-        folders = {"data": network.volume(f"data-{name}")}
-        for volume in pod["volumes"] or ():
+        folders = {"data": network.volume(f"data-{name}"), "node-ids": network.volume("node-ids")}
+        for key, value in (rendered["ConfigMap"]["data"] or {}).items():
+            (folders["node-ids"] / key).write_text(value)
+        for volume in (volume for volume in pod["volumes"] if "secret" in volume):
             folders[volume["name"]] = folder = network.dir / volume["secret"]["secretName"]
             folder.chmod(0o755)
             for file in folder.iterdir():
@@ -218,7 +222,7 @@ def chart_with_tls(image):
         for node, ordinal in ((1, 0), (2, 1), (3, 2), (4, 3), (102, 1)):
             run(*cert, "create-node", node, f"db-{ordinal}.db-nodes.shop.svc.cluster.local", service, "localhost")
         (network.dir / "certs/ca.key").unlink()
-        pods = [Pod(network, rendered["StatefulSet"], ordinal) for ordinal in range(3)]
+        pods = [Pod(network, rendered, ordinal) for ordinal in range(3)]
         for pod in pods:
             pod.await_ready()
         survives_new_addresses(pods)
@@ -227,12 +231,12 @@ def chart_with_tls(image):
             pod.start()
             pod.await_ready()
         network.resolve(service, pods[0].address)
-        pods.append(Pod(network, render(*values, "replicas=4")["StatefulSet"], 3))
+        pods.append(Pod(network, render(*values, "replicas=4"), 3))
         expect(pods[3].sql("TABLE t") == "kept", "the fourth pod")
 
         pods[1].kill()  # Its volume is lost.
         shutil.rmtree(network.dir / "data-db-1")
-        pods[1] = Pod(network, render(*values, "replicas=4", "nodeIds.1=102")["StatefulSet"], 1)
+        pods[1] = Pod(network, render(*values, "replicas=4", "nodeIds.1=102"), 1)
         pods[1].await_ready()
         replaced = pods[0].execute("sherd", "node", "replace", "2", "--by", "102", "-h", service)
         expect_text(replaced.stdout + replaced.stderr, "Node 2 is removed")
@@ -243,7 +247,7 @@ def chart_with_tls(image):
 
 def chart_without_tls(image):
     with Network(image) as network:
-        pod = Pod(network, render("insecure=true,replicas=1,founders=1")["StatefulSet"], 0)
+        pod = Pod(network, render("insecure=true,replicas=1,founders=1"), 0)
         pod.await_ready()
         survives_new_addresses([pod])
 

@@ -22,22 +22,35 @@ tlsSecret: ""
 # true allows a cluster without tlsSecret. Whoever reaches its pods can then read and change all data.
 insecure: false
 
+# With OnDelete, a changed pod waits until restart-pods.sh restarts it. With RollingUpdate, Kubernetes restarts pods by itself,
+# but does so even while another pod is down, which can take the majority away.
+updateStrategy: OnDelete
+
 storage:
+  # An installed StatefulSet keeps the size that it was made with. docs/CONTAINERS.md explains how to enlarge its volumes.
   size: 20Gi
   className: ""
 
-# A node uses up to half of its memory limit, unless settings has node.memory_mb.
+# A node uses up to half of its memory limit, and one event loop for each requested core, unless settings has node.memory_mb
+# or node.loops.
 resources:
   requests: {cpu: "1", memory: 2Gi}
   limits: {memory: 2Gi}
 
 # Any other key of config/sherd.yaml, for example {storage.gc_ttl: 4h, backup.directories: [/backup]}.
 settings: {}
+# More variables of the container, as in a pod's env, for example the AWS_* variables of docs/BACKUP.md.
+extraEnv: []
 extraVolumes: []
 extraVolumeMounts: []
 
 # How long a stopping pod may take to hand its leaderships over and to let transactions end.
 drainSeconds: 45
+
+# The service account to which your platform attaches the credentials for backups.
+serviceAccountName: ""
+# The id of the pod's user and group. Set it to null where the platform assigns one, as OpenShift does.
+userId: 999
 
 clusterDomain: cluster.local
 serviceType: ClusterIP

@@ -28,7 +28,21 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 {{- toJson $founders }}
 {{- end }}
 
-{{/* Shell commands that set SHERDD_NODE_ID for the pods that nodeIds lists. */}}
-{{- define "sherd.newIds" -}}
-{{- range $ordinal, $id := .Values.nodeIds }}[ "${POD_NAME##*-}" != {{ int $ordinal }} ] || export SHERDD_NODE_ID={{ int $id }}; {{ end }}
+{{/* Shell commands that set SHERDD_NODE_ID if nodeIds lists the pod. */}}
+{{- define "sherd.readNodeId" -}}
+id=/etc/sherd/node-ids/${POD_NAME##*-}; [ ! -e "$id" ] || export SHERDD_NODE_ID=$(cat "$id");
+{{- end }}
+
+{{/* Shell commands that set the default of node.loops. Without a request for CPU time, the node counts the cores itself. */}}
+{{- define "sherd.chooseLoops" -}}
+[ "$REQUESTED_CORES" = 0 ] || export SHERD_LOOPS=${SHERD_LOOPS:-$((REQUESTED_CORES < 64 ? REQUESTED_CORES : 64))};
+{{- end }}
+
+{{/* Kubernetes refuses a change to a claim template, so an installed one keeps its size. */}}
+{{- define "sherd.claimSize" -}}
+{{- with lookup "apps/v1" "StatefulSet" .Release.Namespace .Release.Name }}
+{{- (first .spec.volumeClaimTemplates).spec.resources.requests.storage }}
+{{- else }}
+{{- .Values.storage.size }}
+{{- end }}
 {{- end }}

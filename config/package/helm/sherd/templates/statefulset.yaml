@@ -17,8 +17,13 @@ metadata:
 spec:
   serviceName: {{ .Release.Name }}-nodes
   replicas: {{ .Values.replicas }}
-  # No node is ready without a majority, so pods must not wait for each other to start. Updates still go one pod at a time.
+  # No node is ready without a majority, so pods must not wait for each other to start.
   podManagementPolicy: Parallel
+  updateStrategy:
+    type: {{ .Values.updateStrategy | default "OnDelete" }}
+    {{- if ne (toString .Values.updateStrategy) "RollingUpdate" }}
+    rollingUpdate: null # An upgrade must remove the value that Kubernetes has filled in.
+    {{- end }}
   minReadySeconds: 15
   selector:
     matchLabels: {{- include "sherd.selector" . | nindent 6 }}
@@ -28,8 +33,10 @@ spec:
       annotations: {{- toYaml .Values.podAnnotations | nindent 8 }}
     spec:
       terminationGracePeriodSeconds: {{ add .Values.drainSeconds 30 }}
+      {{- with .Values.serviceAccountName }}
+      serviceAccountName: {{ . | quote }}
+      {{- end }}
       automountServiceAccountToken: false
-      # The variables of a Service named "sherdd" would be taken for settings.
       enableServiceLinks: false
       imagePullSecrets: {{- toYaml .Values.image.pullSecrets | nindent 8 }}
       nodeSelector: {{- toYaml .Values.nodeSelector | nindent 8 }}
@@ -50,16 +57,25 @@ spec:
         {{- end }}
       securityContext:
         runAsNonRoot: true
-        runAsUser: 999
-        runAsGroup: 999
-        fsGroup: 999
+        {{- with .Values.userId }}
+        runAsUser: {{ int . }}
+        runAsGroup: {{ int . }}
+        fsGroup: {{ int . }}
+        {{- end }}
         fsGroupChangePolicy: OnRootMismatch
         seccompProfile: {type: RuntimeDefault}
       containers:
         - name: sherd
           image: "{{ required "set image.repository" .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}"
           imagePullPolicy: {{ .Values.image.pullPolicy }}
-          command: [sh, -c, {{ printf "%sexec sherdd \"$@\"" (include "sherd.newIds" .) | quote }}, sherdd]
+          command:
+            - sh
+            - -c
+            - >-
+              {{ include "sherd.readNodeId" . }}
+              {{ include "sherd.chooseLoops" . }}
+              exec sherdd "$@"
+            - sherdd
           args:
             - --set=sql.socket_dir=off
             {{- range $key, $value := .Values.settings }}
@@ -68,6 +84,8 @@ spec:
           env:
             - name: POD_NAME
               valueFrom: {fieldRef: {fieldPath: metadata.name}}
+            - name: REQUESTED_CORES # rounded up
+              valueFrom: {resourceFieldRef: {resource: requests.cpu, divisor: "1"}}
             - {name: SHERDD_NODE_HOST, value: "$(POD_NAME).{{ include "sherd.domain" . }}"}
             - {name: SHERDD_NODE_ORDINAL_BASE, value: "1"}
             - {name: SHERDD_NODE_LISTEN, value: 0.0.0.0}
@@ -87,6 +105,9 @@ spec:
             {{- else }}
             - {name: SHERDD_TLS_DIR, value: /etc/sherd/certs}
             - {name: SHERD_CERTS, value: /etc/sherd/certs}
+            {{- end }}
+            {{- with .Values.extraEnv }}
+            {{- toYaml . | nindent 12 }}
             {{- end }}
           ports:
             - {name: sql, containerPort: 7432}
@@ -108,6 +129,7 @@ spec:
             periodSeconds: 2
             timeoutSeconds: 2
             failureThreshold: 2
+          # The pod stops in any case, so the drain is forced. Release 0.6 does not have that flag, and exits with 2.
           lifecycle:
             preStop:
               exec:
@@ -115,8 +137,10 @@ spec:
                   - sh
                   - -c
                   - >-
-                    {{ include "sherd.newIds" . }}exec timeout {{ .Values.drainSeconds }}
-                    sherd node drain "${SHERDD_NODE_ID:-$((${POD_NAME##*-} + 1))}" -h "$SHERDD_NODE_HOST"
+                    {{ include "sherd.readNodeId" . }}
+                    drain() { timeout {{ .Values.drainSeconds }}
+                    sherd node drain "${SHERDD_NODE_ID:-$((${POD_NAME##*-} + 1))}" -h "$SHERDD_NODE_HOST" "$@"; };
+                    drain --force || { [ $? = 2 ] && drain; }
           resources: {{- toYaml .Values.resources | nindent 12 }}
           securityContext:
             allowPrivilegeEscalation: false
@@ -124,6 +148,7 @@ spec:
             capabilities: {drop: [ALL]}
           volumeMounts:
             - {name: data, mountPath: /var/lib/sherd}
+            - {name: node-ids, mountPath: /etc/sherd/node-ids, readOnly: true}
             {{- if .Values.tlsSecret }}
             - {name: certs, mountPath: /etc/sherd/certs, readOnly: true}
             {{- end }}
@@ -131,6 +156,8 @@ spec:
             {{- toYaml . | nindent 12 }}
             {{- end }}
       volumes:
+        - name: node-ids
+          configMap: {name: {{ .Release.Name }}-node-ids}
         {{- if .Values.tlsSecret }}
         - name: certs
           secret: {secretName: {{ .Values.tlsSecret | quote }}, defaultMode: 288} # 0440: a key that everybody may read is refused
@@ -148,4 +175,4 @@ spec:
         {{- end }}
         resources:
           requests:
-            storage: {{ .Values.storage.size }}
+            storage: {{ include "sherd.claimSize" . }}

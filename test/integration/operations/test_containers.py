@@ -1,0 +1,134 @@
+#!/usr/bin/python3
+"""The Helm chart and the Compose file as their own tools render them, and restart-pods.sh against a model of kubectl.
+
+test/hosts/orchestrated.py, which is run by hand, starts what they describe.
+"""
+import http.server
+import json
+import os
+import pathlib
+import subprocess
+import sys
+import tempfile
+import threading
+
+import yaml
+
+import conda
+from server import expect, expect_text, run_cases
+
+PACKAGE = pathlib.Path(__file__).resolve().parents[3] / "config/package"
+TOOLS = conda.bin_folder("containers")
+
+# The pods are a file. Each look at the StatefulSet is a step of time: an evicted pod terminates, starts, and becomes ready.
+KUBECTL = """#!/bin/bash
+cd "$(dirname "$0")"
+case $* in
+*statefulset/db*) sed -i 's/^\\(.* \\)new,False,$/\\1new,True,/; s/ .*,now$/ new,False,/' pods; echo -n 2,2,new,3 ;;
+get*) sed -n "s|^${4#pod/} ||p" pods ;;
+*/eviction*) pod=$(basename "$(dirname "$3")"); cat >/dev/null
+    grep -v "^$pod " pods | grep -qv ',True,$' && pod_state=" while another is down"
+    echo "$pod$pod_state" >>evicted; sed -i "/^$pod /s/$/now/" pods ;;
+esac
+"""
+
+
+def run(folder, *command, **variables):
+    """With no configuration of the user's, so that no real cluster or engine is asked."""
+    r = subprocess.run(command, capture_output=True, text=True, timeout=120,
+                       env={"PATH": f"{folder}:{TOOLS}:{os.defpath}", "HOME": folder, **variables})
+    expect(r.returncode == 0, f"{command}: {r.stdout}{r.stderr}")
+    return r.stdout
+
+
+def render(folder, *flags):
+    text = run(folder, "helm", "template", "db", PACKAGE / "helm/sherd", "--set=image.repository=x,passwordSecret=p,insecure=true", *flags)
+    return {document["kind"]: document for document in yaml.safe_load_all(text)}
+
+
+def pod_of(rendered):
+    return rendered["StatefulSet"]["spec"]["template"]["spec"]
+
+
+def started_with(folder, rendered, pod_name, cores):
+    """Runs the container's command with a sherdd that prints its id and its loops."""
+    (container,) = pod_of(rendered)["containers"]
+    for key, value in (rendered.get("ConfigMap", {}).get("data") or {}).items():
+        pathlib.Path(folder, key).write_text(value)
+    pathlib.Path(folder, "sherdd").write_text('#!/bin/sh\necho "${SHERDD_NODE_ID:--} ${SHERD_LOOPS:--}"\n')
+    pathlib.Path(folder, "sherdd").chmod(0o755)
+    variables = {v["name"]: cores for v in container["env"] if "requests.cpu" in str(v)}
+    command = [word.replace("/etc/sherd/node-ids", folder) for word in container["command"]]
+    return run(folder, *command, POD_NAME=pod_name, **variables).split()
+
+
+def a_new_node_id_restarts_no_other_pod(folder):
+    before, after = render(folder), render(folder, "--set=nodeIds.1=102")
+    expect(before["StatefulSet"] == after["StatefulSet"], "the StatefulSet changes")
+    ids = [started_with(folder, after, name, "1")[0] for name in ("db-0", "db-1")]
+    expect(ids == ["-", "102"], f"ids: {ids}")
+
+
+def loops_follow_the_request(folder):
+    rendered = render(folder)
+    loops = [started_with(folder, rendered, "db-0", cores)[1] for cores in ("0", "2", "96")]
+    expect(loops == ["-", "2", "64"], f"loops: {loops}")
+
+
+def the_platform_may_choose_the_user(folder):
+    expect(pod_of(render(folder))["securityContext"]["fsGroup"] == 999, "the default")
+    pod = pod_of(render(folder, "--set=userId=null,serviceAccountName=backups,extraEnv[0].name=A,extraEnv[0].value=b"))
+    expect(not {"runAsUser", "runAsGroup", "fsGroup"} & set(pod["securityContext"]), str(pod["securityContext"]))
+    expect(pod["serviceAccountName"] == "backups" and {"name": "A", "value": "b"} in pod["containers"][0]["env"], str(pod))
+
+
+def an_installed_claim_template_keeps_its_size(folder):
+    installed = render(folder)["StatefulSet"]
+    answers = {"/version": {"gitVersion": "v1.30.0"}, "/api": {"versions": ["v1"]},
+               "/apis": {"groups": [{"name": g, "versions": [{"groupVersion": f"{g}/v1", "version": "v1"}]} for g in ("apps", "policy")]},
+               "/apis/apps/v1/namespaces/default/statefulsets/db": installed}
+    for path, kinds in ("/api/v1", "Service ConfigMap"), ("/apis/apps/v1", "StatefulSet"), ("/apis/policy/v1", "PodDisruptionBudget"):
+        answers[path] = {"resources": [{"name": kind.lower() + "s", "kind": kind, "namespaced": True} for kind in kinds.split()]}
+
+    class Api(http.server.BaseHTTPRequestHandler):
+        def log_message(self, *args):
+            pass
+
+        def do_GET(self):
+            answer = answers.get(self.path.partition("?")[0])
+            self.send_response(200 if answer else 404)
+            self.send_header("Content-Type", "application/json")
+            self.end_headers()
+            self.wfile.write(json.dumps(answer or {}).encode())
+
+    with http.server.ThreadingHTTPServer(("127.0.0.1", 0), Api) as api:
+        threading.Thread(target=api.serve_forever, daemon=True).start()
+        upgraded = render(folder, "--set=storage.size=50Gi", "--dry-run=server", "--is-upgrade", "--disable-openapi-validation",
+                          f"--kube-apiserver=http://127.0.0.1:{api.server_port}")
+        api.shutdown()
+    expect(upgraded["StatefulSet"] == installed, str(upgraded["StatefulSet"]["spec"]["volumeClaimTemplates"]))
+    expect_text(str(render(folder, "--set=storage.size=50Gi")), "50Gi")
+
+
+def pods_restart_only_while_the_others_are_ready(folder):
+    expect(render(folder)["StatefulSet"]["spec"].get("updateStrategy", {}).get("type") == "OnDelete", "Kubernetes restarts the pods")
+    pathlib.Path(folder, "kubectl").write_text(KUBECTL)
+    pathlib.Path(folder, "kubectl").chmod(0o755)
+    pathlib.Path(folder, "pods").write_text("db-0 old,True,\ndb-1 old,False,\ndb-2 old,True,\n")
+    expect_text(run(folder, PACKAGE / "helm/restart-pods.sh", "shop", "db"), "waiting for db-1", "up to date and ready")
+    evicted = pathlib.Path(folder, "evicted").read_text()
+    expect(evicted == "db-1\ndb-2\ndb-0\n", evicted)
+
+
+def compose_shares_the_machine(folder):
+    text = run(folder, "docker-compose", "-f", PACKAGE / "compose.yaml", "config", "--format", "json", SHERD_PASSWORD="p", SHERD_LOOPS="2")
+    shares = [(s["environment"].get("SHERDD_NODE_LOOPS"), s["environment"].get("SHERDD_NODE_MEMORY_MB"))
+              for s in json.loads(text)["services"].values()]
+    expect(shares == [("2", "1024")] * 3, str(shares))
+
+
+if __name__ == "__main__":
+    with tempfile.TemporaryDirectory(prefix="sherd-test-") as top:
+        sys.exit(run_cases([(case.__name__.replace("_", " "), lambda case=case: case(tempfile.mkdtemp(dir=top))) for case in (
+            a_new_node_id_restarts_no_other_pod, loops_follow_the_request, the_platform_may_choose_the_user,
+            an_installed_claim_template_keeps_its_size, pods_restart_only_while_the_others_are_ready, compose_shares_the_machine)]))
