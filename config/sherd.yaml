@@ -51,7 +51,7 @@ node:
   memory_mb:
   # The number of event loops, 1 to 64. Each is a thread with its own sessions and shards, and starts when it is first needed.
   # Default: the cores that the process may use, by its affinity and the CPU quota of its container or systemd unit.
-  # The environment variable SHERD_LOOPS replaces that default.
+  # With little memory there are fewer (docs/LOOPS.md). The environment variable SHERD_LOOPS replaces that default.
   loops:
   # false turns off polling gRPC's descriptor on the event loop, spinning for replies, and io_submit(). Try it if a
   # kernel, a sandbox or a newer gRPC misbehaves. Calls between nodes then take longer. Default: true.
@@ -143,6 +143,7 @@ backup:
   # Default: no encryption.
   key_file:
   # A file of credentials for S3-compatible stores: [profile], aws_access_key_id = ..., aws_secret_access_key = ...
+  # Default: the AWS_* variables of the environment (docs/BACKUP.md).
   credentials_file:
   # The certificate authorities of https:// endpoints, in PEM. Default: those of the system (ca-certificates).
   ca_file:

@@ -10,6 +10,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 #include <yaml.h>
 
 #define FILE_BYTES_MAX ((size_t)1 << 20)
@@ -219,6 +220,20 @@ struct status *conf_scalar(struct conf *c, struct conf_node *value, const char *
     }
     *out_text = text;
     return NULL;
+}
+
+struct status *conf_bool(struct conf *c, struct conf_node *value, const char *where, bool *out)
+{
+    static const char *const words[] = {"false", "true", "no", "yes", "off", "on", "0", "1"};
+    const char *text = "";
+    TRY(conf_scalar(c, value, where, &text));
+    for (size_t i = 0; i < sizeof(words) / sizeof(*words); i++) {
+        if (strcasecmp(text, words[i]) == 0) {
+            *out = i % 2 == 1;
+            return NULL;
+        }
+    }
+    return conf_error(c, value, "\"%s\" must be true or false, not \"%.60s\"", where, text);
 }
 
 /* Digits, then one of the suffixes (or none). False when it is no such thing or does not fit. */

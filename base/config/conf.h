@@ -70,6 +70,10 @@ struct status *conf_each_pair(struct conf *c, struct conf_node *map, const char 
 struct status *conf_scalar(struct conf *c, struct conf_node *value, const char *where,
                            const char **out_text) STATUS_MUST_CHECK;
 
+/* true, yes, on or 1, and false, no, off or 0, in any case. */
+struct status *conf_bool(struct conf *c, struct conf_node *value, const char *where,
+                         bool *out) STATUS_MUST_CHECK;
+
 /* node NULL: an error of the file as a whole. */
 struct status *conf_error(const struct conf *c, const struct conf_node *node, const char *fmt, ...)
     __attribute__((format(printf, 3, 4)));

@@ -9,6 +9,7 @@
 #include "base/cgroup.h"
 #include "base/check.h"
 #include "base/cores.h"
+#include "base/log.h"
 #include "base/loops.h"
 #include "base/mem.h"
 #include "base/text_file.h"
@@ -33,6 +34,7 @@
 #define PASSWORD_BYTES 1000
 #define DEFAULT_SQL_PORT 7432
 #define LOG_STORE_MB 40        /* two write buffers, a small cache */
+#define LOOP_STORE_MB 10       /* the least that a further loop's store takes: server/node_stores.c */
 #define UNCACHED_MB 1024       /* of memory_mb: the default cache is a share of the rest */
 #define MEMORY_LEFT_MIN_MB 128 /* beside the stores: less would refuse ordinary statements */
 #define SESSION_MEMORY_MB 1024 /* default, where there is enough */
@@ -42,33 +44,22 @@ static struct status *parse_peers(struct conf *c, struct conf_node *list, const 
 static struct status *parse_roles(struct conf *c, struct conf_node *list, const char *where,
                                   void *target);
 
-static struct status *parse_bool(struct conf *c, struct conf_node *value, const char *where,
-                                 bool *out)
-{
-    const char *text = NULL;
-    TRY(conf_scalar(c, value, where, &text));
-    *out = strcmp(text, "true") == 0;
-    return *out || strcmp(text, "false") == 0
-               ? NULL
-               : conf_error(c, value, "\"%s\" must be true or false, not \"%.60s\"", where, text);
-}
-
 static struct status *parse_insecure(struct conf *c, struct conf_node *value, const char *where,
                                      void *target)
 {
-    return parse_bool(c, value, where, &((struct config *)target)->insecure);
+    return conf_bool(c, value, where, &((struct config *)target)->insecure);
 }
 
 static struct status *parse_low_latency(struct conf *c, struct conf_node *value, const char *where,
                                         void *target)
 {
-    return parse_bool(c, value, where, &((struct config *)target)->low_latency);
+    return conf_bool(c, value, where, &((struct config *)target)->low_latency);
 }
 
 static struct status *parse_detours(struct conf *c, struct conf_node *value, const char *where,
                                     void *target)
 {
-    return parse_bool(c, value, where, &((struct config *)target)->detours);
+    return conf_bool(c, value, where, &((struct config *)target)->detours);
 }
 
 static struct status *parse_postgres_version(struct conf *c, struct conf_node *value,
@@ -307,9 +298,18 @@ static uint32_t stores_mb(const struct config *cfg)
     return config_cache_mb(cfg) + 2 * cfg->write_buffer_mb + LOG_STORE_MB;
 }
 
-uint32_t config_memory_left_mb(const struct config *cfg)
+static uint32_t left_with_one_loop_mb(const struct config *cfg)
 {
     return cfg->memory_mb > stores_mb(cfg) ? cfg->memory_mb - stores_mb(cfg) : 0;
+}
+
+/* Further loops start on demand, so their stores never take what ordinary statements need. */
+uint32_t config_memory_left_mb(const struct config *cfg)
+{
+    uint32_t left = left_with_one_loop_mb(cfg);
+    uint32_t spare = left > MEMORY_LEFT_MIN_MB ? left - MEMORY_LEFT_MIN_MB : 0;
+    uint32_t further = cfg->loops > 1 ? (cfg->loops - 1) * LOOP_STORE_MB : 0;
+    return left - (further < spare ? further : spare);
 }
 
 static struct config *config_new(void)
@@ -325,7 +325,6 @@ static struct config *config_new(void)
     cfg->node_id = UINT64_MAX; /* not given */
     cfg->low_latency = true;
     cfg->detours = true;
-    cfg->loops = cores_loops_each(1);
     cfg->merge_after_s = 600;
     cfg->replace_after_s = 300;
     cfg->follow_after_s = 30;
@@ -381,9 +380,28 @@ static void fill_memory(struct config *cfg)
     }
 }
 
+/* By default, the stores of further loops take at most a quarter of the memory that is left. */
+static void fill_loops(struct config *cfg)
+{
+    uint32_t fitting = 1 + left_with_one_loop_mb(cfg) / 4 / LOOP_STORE_MB;
+    if (cfg->loops == 0) {
+        cfg->loops = cores_loops_of_environment();
+    }
+    if (cfg->loops == 0) {
+        uint32_t cores = cores_loops_each(1);
+        cfg->loops = cores < fitting ? cores : fitting;
+    } else if (cfg->loops > fitting) {
+        LOGW("config",
+             "the stores of %u loops may take %u MB more of node.memory_mb, which is %u: raise it, "
+             "or set node.loops to %u",
+             cfg->loops, (cfg->loops - 1) * LOOP_STORE_MB, cfg->memory_mb, fitting);
+    }
+}
+
 static void fill_defaults(struct config *cfg)
 {
     fill_memory(cfg);
+    fill_loops(cfg);
     if (cfg->superuser_reserved >= cfg->sql_connections_max) {
         cfg->superuser_reserved = cfg->sql_connections_max - 1;
     }
@@ -523,7 +541,7 @@ static struct status *check_together(const struct conf *c, const struct config *
                        "List the servers of the new cluster, or name one of an existing cluster "
                        "in cluster.join.");
     }
-    if (config_memory_left_mb(cfg) < MEMORY_LEFT_MIN_MB) {
+    if (left_with_one_loop_mb(cfg) < MEMORY_LEFT_MIN_MB) {
         return status_hint(conf_error(c, NULL, "\"node.memory_mb\" is %u, the stores alone take %u",
                                       cfg->memory_mb, stores_mb(cfg)),
                            "Give at least %u more than these, or lower storage.cache_mb or "
@@ -569,6 +587,7 @@ static struct status *fill_checked(struct conf *c, const struct config_settings 
     const char *password = NULL;
     TRY(config_settings_apply(settings, c, &password));
     TRY(conf_fill(c, top_keys, cfg));
+    TRY(config_settings_expand_paths(c, cfg));
     if (password != NULL) { /* Messages name the variable where they would name the file. */
         mem_free(cfg->password_file);
         cfg->password_file = mem_strdup("$" CONFIG_PASSWORD_VARIABLE);
@@ -633,6 +652,11 @@ static struct status *check_password(const char *path, const char *text, size_t 
     }
     if (len > PASSWORD_BYTES) {
         return password_error(path, "has a first line of more than 1000 bytes", hint);
+    }
+    if (text[len - 1] == '\r' || text[len - 1] == '\n') {
+        return password_error(path, "ends with a line break",
+                              "Remove it. A file of variables needs Unix line ends, and the file "
+                              "of a Kubernetes Secret no line end at all.");
     }
     for (size_t i = 0; i < len; i++) {
         if (text[i] < ' ' || text[i] > '~') {

@@ -52,15 +52,24 @@ static struct status *either(struct conf *c, struct conf_node *value, const char
                             text);
 }
 
+static struct status *parse_negated(struct conf *c, struct conf_node *value, const char *where,
+                                    bool *out_is_false)
+{
+    bool is_true = false;
+    TRY(conf_bool(c, value, where, &is_true));
+    *out_is_false = !is_true;
+    return NULL;
+}
+
 static struct status *parse_enabled(struct conf *c, struct conf_node *v, const char *where, void *r)
 {
-    return either(c, v, where, "true", "false", &((struct audit_rules *)r)->is_off);
+    return parse_negated(c, v, where, &((struct audit_rules *)r)->is_off);
 }
 
 static struct status *parse_literals(struct conf *c, struct conf_node *v, const char *where,
                                      void *r)
 {
-    return either(c, v, where, "true", "false", &((struct audit_rules *)r)->hides_literals);
+    return parse_negated(c, v, where, &((struct audit_rules *)r)->hides_literals);
 }
 
 static struct status *parse_overload(struct conf *c, struct conf_node *v, const char *where,

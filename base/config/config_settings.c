@@ -1,15 +1,57 @@
 /* See config_settings.h. */
 #include "config_settings.h"
 
+#include "base/log.h"
 #include "base/mem.h"
+#include "base/text_file.h"
 
 #include <ctype.h>
+#include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
+
+/* For a Service whose name begins with sherdd, Kubernetes sets NAME_SERVICE_HOST, NAME_SERVICE_PORT*,
+ * NAME_PORT=tcp://... and NAME_PORT_7432_TCP*. */
+static bool is_service_variable(const char *entry)
+{
+    char *name = mem_strndup(entry, strcspn(entry, "="));
+    const char *port = strstr(name, "_PORT_");
+    bool is_of_service = strstr(name, "_SERVICE_HOST") != NULL ||
+                         strstr(name, "_SERVICE_PORT") != NULL ||
+                         strstr(entry, "_PORT=tcp://") != NULL ||
+                         (port != NULL && isdigit((unsigned char)port[strlen("_PORT_")]));
+    mem_free(name);
+    return is_of_service;
+}
 
 static bool is_variable(const char *entry)
 {
     return strncmp(entry, CONFIG_VARIABLE_PREFIX, strlen(CONFIG_VARIABLE_PREFIX)) == 0 &&
-           strchr(entry, '=') != NULL;
+           strchr(entry, '=') != NULL && !is_service_variable(entry);
+}
+
+/* Drops the line end, blanks and quotes around a value. Earlier releases kept them, so they stay in
+ * the name of an existing file, and the blanks and quotes in the name of a cluster. */
+static struct status *set_value(struct conf *c, const char *origin, const char *key,
+                                const char *value)
+{
+    struct slice bare = strcmp(key, "cluster.name") == 0 ? slice_make(value, strlen(value))
+                                                         : text_file_bare_value(value);
+    while (bare.len > 0 && (bare.data[bare.len - 1] == '\r' || bare.data[bare.len - 1] == '\n')) {
+        bare.len--;
+    }
+    if (bare.len != strlen(value) && access(value, F_OK) == 0) {
+        LOGW(
+            "config",
+            "%s: \"%s\" has a line break, blanks or quotes around it, which stay because a file of "
+            "exactly that name exists",
+            origin, key);
+        return conf_set(c, origin, key, value);
+    }
+    char *text = mem_strndup(bare.data, bare.len);
+    struct status *st = conf_set(c, origin, key, text);
+    mem_free(text);
+    return st;
 }
 
 bool config_settings_are_given(const struct config_settings *s)
@@ -33,7 +75,7 @@ static struct status *set_variable(struct conf *c, const char *name, const char 
     if (underscore != NULL) {
         *underscore = '.';
     }
-    struct status *st = conf_set(c, name, key, value);
+    struct status *st = set_value(c, name, key, value);
     mem_free(key);
     return st;
 }
@@ -47,7 +89,7 @@ static struct status *set_assignments(struct conf *c, const char *const *assignm
                                "Write --set KEY=VALUE, for example --set node.id=1.");
         }
         char *key = mem_strndup(*entry, (size_t)(equals - *entry));
-        struct status *st = conf_set(c, "--set", key, equals + 1);
+        struct status *st = set_value(c, "--set", key, equals + 1);
         mem_free(key);
         TRY(st);
     }
@@ -75,4 +117,38 @@ struct status *config_settings_apply(const struct config_settings *s, struct con
         TRY(st);
     }
     return set_assignments(c, s->flags);
+}
+
+static void expand_home(char **path)
+{
+    const char *home = getenv("HOME"), *text = *path;
+    if (text == NULL || text[0] != '~' || (text[1] != '/' && text[1] != '\0') || home == NULL ||
+        home[0] == '\0' || access(text, F_OK) == 0) {
+        return;
+    }
+    char *expanded = mem_printf("%s%s", home, text + 1);
+    mem_free(*path);
+    *path = expanded;
+}
+
+struct status *config_settings_expand_paths(const struct conf *c, struct config *cfg)
+{
+    struct config_backup *backup = &cfg->backup;
+    char **paths[] = {&cfg->data_dir,    &cfg->log_dir,       &cfg->logger,
+                      &cfg->tls_dir,     &cfg->password_file, &cfg->socket_dir,
+                      &backup->key_file, &backup->ca_file,    &backup->credentials_file};
+    for (size_t i = 0; i < sizeof(paths) / sizeof(*paths); i++) {
+        expand_home(paths[i]);
+    }
+    for (int i = 0; i < backup->directory_count; i++) {
+        expand_home(&backup->directories[i]);
+    }
+    const char *data = cfg->data_dir;
+    if (data != NULL && (data[0] == '~' || data[0] == '$') && access(data, F_OK) != 0) {
+        return status_hint(
+            conf_error(c, NULL, "\"storage.data_dir\" is \"%s\", which no shell has expanded",
+                       data),
+            "Write the whole path. Only \"~/\" is expanded, and only if HOME is set.");
+    }
+    return NULL;
 }

@@ -6,6 +6,7 @@
 
 #include <sched.h>
 #include <stdlib.h>
+#include <string.h>
 #include <unistd.h>
 
 unsigned cores_allowed(void)
@@ -25,17 +26,17 @@ static const char *variable(void)
     return text != NULL ? text : "";
 }
 
-/* 0: it is not set, or not valid. */
-static unsigned loops_of_environment(void)
+unsigned cores_loops_of_environment(void)
 {
     char *end;
     long loops = strtol(variable(), &end, 10);
+    end += strspn(end, " \t\r\n");
     return *end == '\0' && loops >= 1 && loops <= (long)LOOPS_MAX ? (unsigned)loops : 0;
 }
 
 struct status *cores_check_environment(void)
 {
-    if (variable()[0] == '\0' || loops_of_environment() != 0) {
+    if (variable()[0] == '\0' || cores_loops_of_environment() != 0) {
         return NULL;
     }
     return status_hint(status_new(INVALID,
@@ -46,8 +47,8 @@ struct status *cores_check_environment(void)
 
 unsigned cores_loops_each(unsigned nodes)
 {
-    if (loops_of_environment() != 0) {
-        return loops_of_environment();
+    if (cores_loops_of_environment() != 0) {
+        return cores_loops_of_environment();
     }
     unsigned share = cores_allowed() / nodes;
     if (share == 0) {

@@ -435,13 +435,7 @@ static struct status *parse_component(struct conf *c, struct conf_node *key, con
 static struct status *parse_stderr(struct conf *c, struct conf_node *value, const char *where,
                                    void *target)
 {
-    const char *text = NULL;
-    TRY(conf_scalar(c, value, where, &text));
-    struct log_settings *s = target;
-    s->is_copied_to_stderr = strcmp(text, "true") == 0;
-    return s->is_copied_to_stderr || strcmp(text, "false") == 0
-               ? NULL
-               : conf_error(c, value, "\"%s\" must be true or false, not \"%.60s\"", where, text);
+    return conf_bool(c, value, where, &((struct log_settings *)target)->is_copied_to_stderr);
 }
 
 static struct status *parse_components(struct conf *c, struct conf_node *value, const char *where,

@@ -1,7 +1,8 @@
-/* What editors put at the start of a text file. */
+/* What editors put at the start of a text file, and what people put around a value. */
 #ifndef BASE_TEXT_FILE_H
 #define BASE_TEXT_FILE_H
 
+#include "base/slice.h"
 #include "base/status.h"
 
 #include <string.h>
@@ -23,6 +24,20 @@ static inline struct status *text_file_drop_mark(const char *path, char *text, s
         memset(text + *io_len, 0, BYTE_ORDER_MARK_BYTES);
     }
     return NULL;
+}
+
+/* The value without the blanks and line breaks around it, and then without a pair of quotes. Files
+ * of variables pass these on, where a shell would not. */
+static inline struct slice text_file_bare_value(const char *text)
+{
+    static const char blanks[] = " \t\r\n";
+    text += strspn(text, blanks);
+    size_t len = strlen(text);
+    while (len > 0 && strchr(blanks, text[len - 1]) != NULL) {
+        len--;
+    }
+    bool is_quoted = len >= 2 && (text[0] == '"' || text[0] == '\'') && text[len - 1] == text[0];
+    return is_quoted ? slice_make(text + 1, len - 2) : slice_make(text, len);
 }
 
 #endif

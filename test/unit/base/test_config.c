@@ -13,6 +13,15 @@
 #define HEAD "node: {id: 1, host: 127.0.0.1}\nstorage: {data_dir: /d}\n"
 #define PEER "cluster:\n  initial:\n    - {node: 1, host: a, grpc_port: 7433, raft_port: 7434}\n"
 
+static unsigned machine_cores = 2;
+
+/* The linker puts this in the place of cores_loops_each(). */
+unsigned __wrap_cores_loops_each(unsigned nodes); /* NOLINT */
+unsigned __wrap_cores_loops_each(unsigned nodes)  /* NOLINT */
+{
+    return machine_cores / nodes;
+}
+
 static struct config *accept_text(const char *text)
 {
     struct config *c = NULL;
@@ -109,7 +118,7 @@ static void every_key_arrives_in_its_field(void **state)
     assert_int_equal(c->workspace_mb, 11);
     assert_int_equal(c->transaction_locks, 12345);
     assert_int_equal(c->memory_mb, 900);
-    assert_int_equal(config_memory_left_mb(c), 900 - 5 - 2 * 6 - 40);
+    assert_int_equal(config_memory_left_mb(c), 900 - 5 - 2 * 6 - 40 - 10 * (c->loops - 1));
     assert_int_equal(c->session_memory_mb, 88);
     assert_string_equal(c->auth, "scram");
     assert_string_equal(c->password_file, "pf");
@@ -380,6 +389,89 @@ static void refuse_settings(char *const *environment, const char *const *flags, 
     status_free(st);
 }
 
+static struct config *accept_settings(char *const *environment, const char *const *flags)
+{
+    struct config *c = NULL;
+    struct status *st = load_text(HEAD PEER, environment, flags, &c);
+    if (st != NULL) {
+        fail_msg("refused: %s", st->message);
+    }
+    return c;
+}
+
+static void the_stores_of_further_loops_are_counted(void **state)
+{
+    (void)state;
+    unsetenv("SHERD_LOOPS");
+    machine_cores = 64;
+    struct config *c = accept_settings(NULL, FLAGS("node.memory_mb=1024"));
+    assert_int_equal(c->loops, 23);
+    assert_int_equal(config_memory_left_mb(c), 1024 - 32 - 2 * 32 - 40 - 22 * 10);
+    config_free(c);
+    c = accept_settings(NULL, FLAGS("node.memory_mb=8192"));
+    assert_int_equal(c->loops, 64);
+    config_free(c);
+    c = accept_settings(NULL, FLAGS("node.memory_mb=256", "node.loops=64"));
+    assert_int_equal(c->loops, 64);
+    assert_int_equal(config_memory_left_mb(c), 128);
+    config_free(c);
+    setenv("SHERD_LOOPS", "40\r", 1);
+    c = accept_settings(NULL, FLAGS("node.memory_mb=1024"));
+    unsetenv("SHERD_LOOPS");
+    assert_int_equal(c->loops, 40);
+    config_free(c);
+    machine_cores = 2;
+}
+
+static void variables_are_taken_as_people_write_them(void **state)
+{
+    (void)state;
+    setenv("HOME", "/people/ann", 1);
+    struct config *c = accept_settings(
+        VARIABLES("SHERDD_STORAGE_DATA_DIR=data\r", "SHERDD_PORTS_SQL= \"5432\" \r",
+                  "SHERDD_NODE_LOW_LATENCY=False", "SHERDD_INSECURE=TRUE", "SHERDD_LOG_DIR=~/log",
+                  "SHERDD_AUDIT_ENABLED=on", "SHERDD_CLUSTER_NAME='a' \r", "SHERDD_TLS_DIR=\r",
+                  "SHERDD_BACKUP_DIRECTORIES='[~/b]'", "SHERDD_SERVICE_HOST=127.0.0.1",
+                  "SHERDD_SQL_SERVICE_PORT_HTTP=7435", "SHERDD_PORT=tcp://127.0.0.1:7432",
+                  "SHERDD_NODES_PORT_7432_TCP_PROTO=tcp"),
+        FLAGS("node.locality=zone=a\r"));
+    assert_string_equal(c->data_dir, "data");
+    assert_int_equal(c->sql_port, 5432);
+    assert_true(c->insecure && !c->low_latency);
+    assert_string_equal(c->log_dir, "/people/ann/log");
+    assert_string_equal(c->backup.directories[0], "/people/ann/b");
+    assert_string_equal(c->cluster_name, "'a' ");
+    assert_string_equal(c->locality, "zone=a");
+    config_free(c);
+    refuse_settings(VARIABLES("SHERDD_PORT=7432"), NULL, "unknown key \"port\"");
+    refuse_settings(VARIABLES("SHERDD_INSECURE=maybe"), NULL, "must be true or false");
+    refuse_settings(VARIABLES("SHERDD_SQL_PASSWORD=secret\r"), NULL, "ends with a line break");
+    refuse_settings(VARIABLES("SHERDD_STORAGE_DATA_DIR=$HOME/d"), NULL, "no shell has expanded");
+    refuse_settings(VARIABLES("SHERDD_STORAGE_DATA_DIR=~ann/d"), NULL, "no shell has expanded");
+}
+
+/* An earlier release has made such directories, and a node must find its rows there. */
+static void a_data_directory_with_an_odd_name_stays_in_use(void **state)
+{
+    (void)state;
+    char folder[] = "/tmp/sherd-test-XXXXXX", *before = getcwd(NULL, 0);
+    assert_non_null(mkdtemp(folder));
+    assert_int_equal(chdir(folder), 0);
+    static const char *const names[] = {"data\r", "~", "\"d\"", "$HOME"};
+    for (size_t i = 0; i < sizeof(names) / sizeof(*names); i++) {
+        assert_int_equal(mkdir(names[i], 0700), 0);
+        char *variable = mem_printf("SHERDD_STORAGE_DATA_DIR=%s", names[i]);
+        struct config *c = accept_settings(VARIABLES(variable), NULL);
+        assert_string_equal(c->data_dir, names[i]);
+        config_free(c);
+        mem_free(variable);
+        assert_int_equal(rmdir(names[i]), 0);
+    }
+    assert_int_equal(chdir(before), 0);
+    assert_int_equal(rmdir(folder), 0);
+    free(before);
+}
+
 static void a_bad_setting_is_named(void **state)
 {
     (void)state;
@@ -456,6 +548,9 @@ int main(void)
         cmocka_unit_test(the_password_is_read_from_its_file),
         cmocka_unit_test(dev_is_one_node_with_all_roles),
         cmocka_unit_test(flags_override_variables_which_override_the_file),
+        cmocka_unit_test(the_stores_of_further_loops_are_counted),
+        cmocka_unit_test(variables_are_taken_as_people_write_them),
+        cmocka_unit_test(a_data_directory_with_an_odd_name_stays_in_use),
         cmocka_unit_test(a_bad_setting_is_named),
         cmocka_unit_test(the_id_comes_from_the_ordinal),
         cmocka_unit_test(damaged_files_never_crash),
