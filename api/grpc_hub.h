@@ -107,7 +107,11 @@ enum grpc_channel_kind {
     GRPC_CHANNEL_UNARY, /* calls of clients */
     GRPC_CHANNEL_LINK,  /* node streams: a connection of its own, quick reconnects, keepalive */
 };
-/* From any thread. Without pem->ca: in the clear. */
+/* From any thread. Without pem->ca: in the clear. `numeric` is the host's address, or NULL if gRPC
+ * is to look it up. */
+grpc_channel *grpc_channel_open(const char *host, const char *numeric, uint16_t port,
+                                enum grpc_channel_kind kind, const struct tls_pem *pem);
+/* The same for one attempt of a node to reach another, which a slow resolver must not hold up. */
 grpc_channel *grpc_channel_to(const char *host, uint16_t port, enum grpc_channel_kind kind,
                               const struct tls_pem *pem);
 

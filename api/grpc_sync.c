@@ -46,7 +46,7 @@ struct grpc_sync *grpc_sync_create(const char *host, uint16_t port, const struct
     grpc_library_ref();
     struct grpc_sync *c = MEM_NEW(struct grpc_sync);
     grpc_address(c->address, sizeof(c->address), host, port);
-    c->channel = grpc_channel_to(host, port, GRPC_CHANNEL_UNARY, pem);
+    c->channel = grpc_channel_open(host, NULL, port, GRPC_CHANNEL_UNARY, pem);
     c->has_tls = pem->ca != NULL;
     c->queue = grpc_completion_queue_create_for_pluck(NULL);
     return c;

@@ -153,13 +153,21 @@ static grpc_arg int_arg(const char *key, int value)
     return (grpc_arg){.type = GRPC_ARG_INTEGER, .key = (char *)key, .value.integer = value};
 }
 
-grpc_channel *grpc_channel_to(const char *host, uint16_t port, enum grpc_channel_kind kind,
-                              const struct tls_pem *pem)
+grpc_channel *grpc_channel_open(const char *host, const char *numeric, uint16_t port,
+                                enum grpc_channel_kind kind, const struct tls_pem *pem)
 {
-    char address[320];
+    char address[320], target[96];
     grpc_address(address, sizeof(address), host, port);
     grpc_arg args[16];
     size_t n = 0;
+    if (numeric != NULL) {
+        (void)snprintf(target, sizeof(target),
+                       strchr(numeric, ':') != NULL ? "ipv6:[%s]:%u" : "ipv4:%s:%u", numeric, port);
+        /* The peer's certificate is still checked against the name. */
+        args[n++] = (grpc_arg){.type = GRPC_ARG_STRING,
+                               .key = (char *)GRPC_ARG_DEFAULT_AUTHORITY,
+                               .value.string = address};
+    }
     args[n++] = int_arg(GRPC_ARG_ENABLE_RETRIES, 0);
     args[n++] = int_arg(GRPC_ARG_ENABLE_CHANNELZ, 0);
     args[n++] = int_arg("grpc.enable_http_proxy", 0);
@@ -189,7 +197,7 @@ grpc_channel *grpc_channel_to(const char *host, uint16_t port, enum grpc_channel
         pem->ca != NULL
             ? grpc_ssl_credentials_create_ex(pem->ca, pem->key != NULL ? &pair : NULL, NULL, NULL)
             : grpc_insecure_credentials_create();
-    grpc_channel *c = grpc_channel_create(address, creds, &channel_args);
+    grpc_channel *c = grpc_channel_create(numeric != NULL ? target : address, creds, &channel_args);
     grpc_channel_credentials_release(creds);
     return c;
 }

@@ -20,6 +20,7 @@
 #include "base/check.h"
 #include "base/loop_uv.h"
 #include "base/mem.h"
+#include "base/name_lookup.h"
 #include "outbox.h"
 
 #include <arpa/inet.h>
@@ -111,7 +112,7 @@ struct tcp_connect {
     struct loop *loop;
     struct tcp *stream;
     uv_connect_t request;
-    uv_getaddrinfo_t resolve;
+    struct name_wait *name_wait; /* or NULL */
     void (*on_done)(void *ctx, struct status *st, struct tcp *stream);
     void *ctx;
     char *host;
@@ -148,33 +149,17 @@ static bool parse_address(const char *host, uint16_t port, struct sockaddr_stora
     return false;
 }
 
-/* Of a name's addresses, the same one for who listens and for who connects: IPv4 first. */
-static const struct addrinfo *preferred(const struct addrinfo *list)
-{
-    const struct addrinfo *a = list;
-    while (a->ai_family != AF_INET && a->ai_next != NULL) {
-        a = a->ai_next;
-    }
-    return a->ai_family == AF_INET ? a : list;
-}
-
 struct status *tcp_resolve(const char *host, uint16_t port, struct sockaddr_storage *out)
 {
     if (parse_address(host, port, out)) {
         return NULL;
     }
-    char service[8];
-    (void)snprintf(service, sizeof(service), "%u", port);
-    const struct addrinfo hints = {.ai_socktype = SOCK_STREAM};
-    struct addrinfo *list = NULL;
-    int rc = getaddrinfo(host, service, &hints, &list);
+    int rc = name_resolve(host, port, out);
     if (rc != 0) {
         return status_hint(status_new(INVALID, "\"%s\" is not an address to listen on: %s", host,
                                       gai_strerror(rc)),
                            "Give a name or a numeric address of this machine, or 0.0.0.0 for all.");
     }
-    memcpy(out, preferred(list)->ai_addr, preferred(list)->ai_addrlen);
-    freeaddrinfo(list);
     return NULL;
 }
 
@@ -1011,6 +996,9 @@ static void connect_result(struct task *t)
 
 static void connect_to(struct tcp_connect *c, const struct sockaddr *address)
 {
+    if (c->timeout_ns != 0) {
+        timer_start(c->loop, &c->timer, c->timeout_ns);
+    }
     c->stream = stream_make(c->loop, false);
     c->request.data = c;
     int rc = uv_tcp_connect(&c->request, &c->stream->handle, address, connect_cb);
@@ -1021,18 +1009,15 @@ static void connect_to(struct tcp_connect *c, const struct sockaddr *address)
     c->outstanding++;
 }
 
-static void resolve_cb(uv_getaddrinfo_t *request, int rc, struct addrinfo *found)
+static void connect_resolved(void *ctx, int error, const struct sockaddr_storage *address)
 {
-    struct tcp_connect *c = request->data;
-    c->outstanding--;
-    if (c->is_told) {
-        connect_unref(c);
-    } else if (rc != 0) {
-        connect_finish(c, connect_error(rc));
+    struct tcp_connect *c = ctx;
+    c->name_wait = NULL;
+    if (error != 0) {
+        connect_finish(c, status_sql(UNAVAILABLE, "08001", "%s", gai_strerror(error)));
     } else {
-        connect_to(c, preferred(found)->ai_addr);
+        connect_to(c, (const struct sockaddr *)address);
     }
-    uv_freeaddrinfo(found);
 }
 
 static void connect_timeout(struct timer *t)
@@ -1059,23 +1044,11 @@ struct tcp_connect *tcp_connect(struct loop *l, const char *host, uint16_t port,
     c->timeout_ns = timeout_ns;
     c->timer.fire = connect_timeout;
     c->result.run = connect_result;
-    if (timeout_ns != 0) {
-        timer_start(l, &c->timer, timeout_ns);
-    }
     struct sockaddr_storage address;
     if (parse_address(host, port, &address)) {
         connect_to(c, (struct sockaddr *)&address);
-        return c;
-    }
-    char service[8];
-    (void)snprintf(service, sizeof(service), "%u", port);
-    const struct addrinfo hints = {.ai_family = AF_UNSPEC, .ai_socktype = SOCK_STREAM};
-    c->resolve.data = c;
-    int rc = uv_getaddrinfo(uv_loop_of(l), &c->resolve, resolve_cb, host, service, &hints);
-    if (rc != 0) {
-        connect_fail_soon(c, rc);
-    } else {
-        c->outstanding++;
+    } else { /* The timeout begins when the address is known. */
+        c->name_wait = name_wait_start(l, host, port, connect_resolved, c);
     }
     return c;
 }
@@ -1091,9 +1064,8 @@ void tcp_connect_cancel(struct tcp_connect *c)
         tcp_close(c->stream);
         c->stream = NULL;
     }
-    if (c->outstanding == 0) {
-        connect_unref(c);
-    } else if (c->resolve.data != NULL) {
-        (void)uv_cancel((uv_req_t *)&c->resolve);
+    if (c->name_wait != NULL) {
+        name_wait_cancel(c->name_wait);
     }
+    connect_unref(c);
 }
