@@ -49,7 +49,7 @@ const struct place_file *place_files_find(const struct place_files *l, const cha
 struct status *place_aside(struct fiber *f, struct place *p, struct status *(*fn)(void *arg),
                            void *arg) STATUS_MUST_CHECK;
 struct status *place_missing(const struct place *p, const char *name);
-/* Each line of a file of secrets that is neither empty nor a comment, without blanks. */
+/* Each line of a file of secrets that is not empty without its blanks and its comment. */
 struct status *secrets_read(const char *path, struct status *(*fn)(void *ctx, const char *line),
                             void *ctx) STATUS_MUST_CHECK;
 

@@ -1,6 +1,8 @@
 """An S3 store in memory, on loopback, that checks every signature (version 4). It lists three keys at a time, and says
 "slow down" to every `busy`-th request. It demands Content-MD5, as a bucket with Object Lock does. `trouble` is a function
-of the request that may return another answer."""
+of the request that may return another answer.
+
+Some continuation tokens have a plus sign, as AWS's do. A query with one is refused, since libcurl 8.14 to 8.18 signs it wrongly."""
 import base64
 import hashlib
 import hmac
@@ -32,11 +34,12 @@ class Handler(http.server.BaseHTTPRequestHandler):
         return (m[1], m[3], self.headers["x-amz-content-sha256"]) == (f"{KEY_ID}/{scope}", key.hex(), digest) and needed <= set(names)
 
     def listing(self, query):
-        after = base64.b64decode(query.get("continuation-token", "")).decode()
+        after = base64.b64decode(query.get("continuation-token", "").lstrip("+")).decode() or query.get("start-after", "")
         found = sorted((k, len(v)) for k, v in list(self.server.objects.items()) if k.startswith(query["prefix"]) and k > after)
         text = "".join(f"<Contents><Key>{k}</Key><Size>{size}</Size></Contents>" for k, size in found[:3])
         if len(found) > 3:
-            text += f"<NextContinuationToken>{base64.b64encode(found[2][0].encode()).decode()}</NextContinuationToken>"
+            token = "+" * (len(found) % 2) + base64.b64encode(found[2][0].encode()).decode()
+            text += f"<NextContinuationToken>{token}</NextContinuationToken>"
         return f"<ListBucketResult><IsTruncated>{str(len(found) > 3).lower()}</IsTruncated>{text}</ListBucketResult>".encode()
 
     def answer(self):
@@ -46,7 +49,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
         query = dict(urllib.parse.parse_qsl(query))
         bucket, _, name = path[1:].partition("/")
         store.count += 1
-        if not self.is_signed(path, query, body):
+        if not self.is_signed(path, query, body) or "%2B" in self.path:
             return 403, "SignatureDoesNotMatch"
         trouble = store.trouble(self)
         if trouble:
@@ -72,7 +75,8 @@ class Handler(http.server.BaseHTTPRequestHandler):
 
     def do_GET(self):
         code, body = self.answer()
-        body = body if code < 400 else f"<Error><Code>{body}</Code><Message>The store\x1b says {code}.</Message></Error>".encode()
+        if code >= 400 and isinstance(body, str):
+            body = f"<Error><Code>{body}</Code><Message>The store\x1b says {code}.</Message></Error>".encode()
         self.send_response(code)
         self.send_header("Content-Length", str(len(body)))
         self.end_headers()

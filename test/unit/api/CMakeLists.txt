@@ -3,6 +3,7 @@ sherd_test(test_api_status_pb SOURCES test_status_pb.c LINK sherd::api)
 sherd_test(test_api_rpc SOURCES test_rpc.c LINK sherd::api)
 sherd_test(test_api_rpc_loops SOURCES test_rpc_loops.c LINK sherd::api)
 sherd_test(test_api_rpc_gather SOURCES test_rpc_gather.c LINK sherd::api PRIVATE_INCLUDE ${CMAKE_SOURCE_DIR}/api)
+sherd_test(test_api_s3_addresses SOURCES test_s3_addresses.c LINK sherd::archive PRIVATE_INCLUDE ${CMAKE_SOURCE_DIR}/api)
 sherd_test(test_api_grpc SOURCES test_grpc.c LINK sherd::api)
 
 # The runtime against a stock client in another language, where that is installed.
