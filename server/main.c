@@ -128,6 +128,8 @@ struct main {
     bool is_signalled;
     bool is_done;
     struct fiber *fiber;
+    struct timer reload_timer; /* for the next try of a SIGHUP */
+    unsigned reload_tries;
 };
 
 static void print_error(const struct status *st)
@@ -171,6 +173,7 @@ static void main_fiber(struct fiber *f, void *arg)
     fiber_cancel_clear(f);
     node_stop(f, &m->node);
     m->is_done = true;
+    timer_stop(&m->reload_timer);
     loop_uv_stop(m->node.loop);
 }
 
@@ -214,6 +217,10 @@ static void tell_restart(const char *key)
     LOGW("server", "%s has changed in the configuration: that takes effect at the next start", key);
 }
 
+/* Loop 0 waits for the others for much less than an election timeout, and rather tries again. */
+enum { PAUSE_PATIENCE_MS = 100, RELOAD_AGAIN_MS = 1000, RELOAD_TRIES = 60 };
+
+/* TIMEOUT: nothing has changed, since a loop was busy. */
 static struct status *reload(struct main *m)
 {
     struct config *fresh = NULL;
@@ -223,9 +230,13 @@ static struct status *reload(struct main *m)
     if (st == NULL && fresh->logger != NULL) {
         st = log_check(fresh->logger);
     }
+    struct loops_pause *pause = NULL; /* All loops read the configuration. */
+    if (st == NULL) {
+        pause = loops_pause(m->node.loop, PAUSE_PATIENCE_MS);
+        st = pause != NULL ? NULL : status_new(TIMEOUT, "an event loop does not respond");
+    }
     if (st == NULL) {
         witness_event(&m->node, "reload"); /* first: it may switch the audit log off */
-        struct loops_pause *pause = loops_pause(m->node.loop); /* They all read the configuration. */
         config_reload(c, fresh, tell_restart);
         if (m->node.router != NULL) {
             router_take_password(m->node.router, fresh);
@@ -243,6 +254,22 @@ static struct status *reload(struct main *m)
     return st;
 }
 
+static void try_reload(struct timer *t)
+{
+    struct main *m = CONTAINER_OF(t, struct main, reload_timer);
+    struct status *st = reload(m);
+    if (st == NULL) {
+        LOGI("server", "SIGHUP: the configuration was read again");
+    } else if (status_is(st, STATUS_TIMEOUT) && !m->is_done && ++m->reload_tries < RELOAD_TRIES) {
+        LOG_AT("server", m->reload_tries == 1 ? LOG_INFO : LOG_DEBUG,
+               "SIGHUP: waiting to read the configuration again: %s", st->message);
+        timer_start(m->node.loop, t, ms_to_ns(RELOAD_AGAIN_MS));
+    } else {
+        LOGE("server", "SIGHUP: the old configuration stays: %s", st->message);
+    }
+    status_free(st);
+}
+
 /* SIGHUP: what a running server can change is read again. */
 static void on_reload(int signum, void *ctx)
 {
@@ -252,13 +279,10 @@ static void on_reload(int signum, void *ctx)
         LOGI("server", "SIGHUP: there is no configuration file to read again");
         return;
     }
-    struct status *st = reload(m);
-    if (st != NULL) {
-        LOGE("server", "SIGHUP: the old configuration stays: %s", st->message);
-        status_free(st);
-    } else {
-        LOGI("server", "SIGHUP: the configuration was read again");
-    }
+    timer_stop(&m->reload_timer);
+    m->reload_timer.fire = try_reload;
+    m->reload_tries = 0;
+    try_reload(&m->reload_timer);
 }
 
 /* SIGUSR1, for tests: the file of SHERD_FAILPOINT has changed. */

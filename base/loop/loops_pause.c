@@ -7,6 +7,7 @@
 #include "loop_internal.h"
 
 #include <pthread.h>
+#include <time.h>
 
 struct loops_pause {
     pthread_mutex_t lock; /* guards the rest */
@@ -41,7 +42,7 @@ static void stand_still(struct loop *l, void *arg)
     leave(p);
 }
 
-struct loops_pause *loops_pause(struct loop *first)
+struct loops_pause *loops_pause(struct loop *first, unsigned patience_ms)
 {
     ASSERT(loop_index(first) == 0);
     unsigned count = loops_started(first);
@@ -52,11 +53,20 @@ struct loops_pause *loops_pause(struct loop *first)
     for (unsigned i = 1; i < count; i++) {
         loops_send(first, i, stand_still, p);
     }
+    struct timespec end;
+    clock_gettime(CLOCK_MONOTONIC, &end);
+    long ns = end.tv_nsec + ((long)patience_ms * 1000000);
+    end = (struct timespec){end.tv_sec + (ns / 1000000000), ns % 1000000000};
     pthread_mutex_lock(&p->lock);
-    while (p->standing + 1 < count) {
-        pthread_cond_wait(&p->changed, &p->lock);
+    while (p->standing + 1 < count &&
+           pthread_cond_clockwait(&p->changed, &p->lock, CLOCK_MONOTONIC, &end) == 0) {
     }
+    bool all_stand = p->standing + 1 == count;
     pthread_mutex_unlock(&p->lock);
+    if (!all_stand) {
+        loops_resume(p); /* A loop that comes late finds the pause over. */
+        return NULL;
+    }
     return p;
 }
 

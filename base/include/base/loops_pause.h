@@ -10,8 +10,9 @@
 struct loop;
 struct loops_pause;
 
-/* On loop 0. Returns when all other loops stand still. No fiber may park until loops_resume(). */
-struct loops_pause *loops_pause(struct loop *first);
+/* On loop 0. Returns when all other loops stand still. No fiber may park until loops_resume(). If a loop
+ * is still busy after `patience_ms`, all go on, and the result is NULL. */
+struct loops_pause *loops_pause(struct loop *first, unsigned patience_ms);
 void loops_resume(struct loops_pause *p);
 
 #endif

@@ -4,7 +4,9 @@
 #include "base/check.h"
 #include "base/cores.h"
 #include "base/loop_uv.h"
+#include "base/loops_pause.h"
 
+#include <semaphore.h>
 #include <setjmp.h>
 #include <signal.h>
 #include <stdarg.h>
@@ -235,6 +237,44 @@ static void test_the_environment_replaces_the_default(void **state)
     }
 }
 
+/* ---- pauses ---- */
+
+static void block_loop(struct loop *l, void *released)
+{
+    (void)l;
+    while (sem_wait(released) != 0) {
+    }
+}
+
+static struct status *do_nothing(struct fiber *f, void *arg)
+{
+    (void)f;
+    (void)arg;
+    return NULL;
+}
+
+static void pause_beside_a_stuck_loop(struct fiber *f)
+{
+    sem_t released;
+    ASSERT(sem_init(&released, 0, 0) == 0);
+    ASSERT(loops_need(f, LOOPS) == NULL);
+    loops_send(fiber_loop(f), 2, block_loop, &released);
+    ASSERT(loops_pause(fiber_loop(f), 20) == NULL);
+    ASSERT(loops_call(f, 1, do_nothing, NULL) == NULL); /* Those that stood still go on. */
+    ASSERT(sem_post(&released) == 0);
+    struct loops_pause *pause = loops_pause(fiber_loop(f), 600000);
+    ASSERT(pause != NULL);
+    loops_resume(pause);
+    ASSERT(loops_call_all(f, do_nothing, NULL) == NULL);
+    ASSERT(sem_destroy(&released) == 0);
+}
+
+static void test_a_pause_gives_up_on_a_stuck_loop(void **state)
+{
+    (void)state;
+    run(pause_beside_a_stuck_loop);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -242,6 +282,7 @@ int main(void)
         cmocka_unit_test(test_parts_start_in_order_on_loops_that_are_needed),
         cmocka_unit_test(test_all_loops_call_and_send_to_each_other),
         cmocka_unit_test(test_cancel_and_deadline_reach_the_other_loop),
+        cmocka_unit_test(test_a_pause_gives_up_on_a_stuck_loop),
         cmocka_unit_test(test_the_environment_replaces_the_default),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
