@@ -12,7 +12,7 @@
 #include "ddl/table/temporary.h"
 #include "frontend/grpc_sessions.h"
 #include "plpgsql/plpgsql.h"
-#include "catalog/vector_index.h"
+#include "catalog/centroid_cache.h"
 #include "cron/cron.h"
 #include "jobs/registry.h"
 #include "router_hooks.h"
@@ -233,7 +233,7 @@ void router_destroy(struct fiber *f, struct router *r)
     cron_free(r);
     registry_destroy(r);
     stats_free(r);
-    vector_trees_free(r);
+    centroid_cache_clear(&r->vector_trees);
     mem_free(r->ended);
     if (router_is_first(r)) {
         admission_deinit(r->admission);

@@ -5,6 +5,7 @@
  */
 #include "vector_index.h"
 
+#include "centroid_cache.h"
 #include "router_internal.h"
 
 #include "base/check.h"
@@ -17,7 +18,6 @@
 enum {
     CHUNK_BYTES = 16 << 10,
     CHUNKS_A_WRITE = 16,
-    CACHED_TREE_BYTES = 32 << 20, /* of each loop */
 };
 
 bool index_is_ivfflat(const Sherd__V1__IndexDesc *ix)
@@ -281,70 +281,19 @@ struct status *vector_tree_verify(const struct tree_reader *by, const Sherd__V1_
 
 /* ---- the cache ---- */
 
-/* router.vector_trees is a list of these, the one that was used last first. */
-struct cached_tree {
-    struct cached_tree *next;
-    uint64_t hash;
-    int refs;
-    struct arena *arena; /* has this struct too */
-    const struct vector_tree *tree;
-};
-
-static void release_tree(void *cached)
-{
-    struct cached_tree *c = cached;
-    if (--c->refs == 0) {
-        arena_destroy(c->arena);
-    }
-}
-
-/* Drops the trees from this link on. */
-static void drop_trees(struct cached_tree **link)
-{
-    while (*link != NULL) {
-        struct cached_tree *c = *link;
-        *link = c->next;
-        release_tree(c);
-    }
-}
-
-void vector_trees_free(struct router *r)
-{
-    drop_trees(&r->vector_trees);
-}
-
-static bool move_to_front(struct router *r, uint64_t hash)
-{
-    for (struct cached_tree **link = &r->vector_trees; *link != NULL; link = &(*link)->next) {
-        struct cached_tree *c = *link;
-        if (c->hash == hash) {
-            *link = c->next;
-            c->next = r->vector_trees;
-            r->vector_trees = c;
-            return true;
-        }
-    }
-    return false;
-}
-
-static struct status *add_to_front(struct router *r, const struct tree_facts *facts,
+static struct status *add_to_cache(struct router *r, const struct tree_facts *facts,
                                    struct slice bytes)
 {
-    struct arena *a = arena_create(0);
-    arena_set_account(a, NULL);
-    struct cached_tree *c = ARENA_NEW(a, struct cached_tree);
-    *c = (struct cached_tree){.next = r->vector_trees, .hash = facts->hash, .refs = 1, .arena = a};
-    struct status *st = vector_tree_decode(a, &facts->space, bytes, &c->tree);
+    struct arena *memory = arena_create(0);
+    const struct vector_tree *tree = NULL;
+    arena_set_account(memory, NULL);
+    struct status *st = vector_tree_decode(memory, &facts->space, bytes, &tree);
     if (st != NULL) {
-        arena_destroy(a);
+        arena_destroy(memory);
         return st;
     }
-    r->vector_trees = c;
-    size_t kept = arena_used(a);
-    while (c->next != NULL && (kept += arena_used(c->next->arena)) <= CACHED_TREE_BYTES) {
-        c = c->next;
-    }
-    drop_trees(&c->next);
+    centroid_cache_add(&r->vector_trees, r->loop, centroid_cache_limit(r->loop), facts->hash,
+                       memory, tree);
     return NULL;
 }
 
@@ -356,15 +305,16 @@ struct status *vector_tree_get(const struct tree_reader *by, const Sherd__V1__Ta
     struct tree_facts facts = {0};
     bool is_trained = vector_index_facts(t, ix, &facts);
     ASSERT(is_trained);
-    if (!move_to_front(r, facts.hash)) {
-        SCOPED_BUF(bytes);
-        TRY(read_tree(by, t, ix, &facts, &bytes));
-        if (!move_to_front(r, facts.hash)) { /* Another fiber may have read it meanwhile. */
-            TRY(add_to_front(r, &facts, buf_slice(&bytes)));
-        }
+    *out = centroid_cache_find(&r->vector_trees, facts.hash, a);
+    if (*out != NULL) {
+        return NULL;
     }
-    r->vector_trees->refs++;
-    arena_on_free(a, release_tree, r->vector_trees);
-    *out = r->vector_trees->tree;
+    SCOPED_BUF(bytes);
+    TRY(read_tree(by, t, ix, &facts, &bytes));
+    *out = centroid_cache_find(&r->vector_trees, facts.hash, a);
+    if (*out == NULL) { /* Otherwise another fiber has read it meanwhile. */
+        TRY(add_to_cache(r, &facts, buf_slice(&bytes)));
+        *out = centroid_cache_find(&r->vector_trees, facts.hash, a);
+    }
     return NULL;
 }

@@ -66,15 +66,14 @@ struct tree_reader {
 struct status *vector_tree_store(const struct tree_reader *by, const Sherd__V1__TableDesc *t,
                                  const Sherd__V1__IndexDesc *ix, struct slice tree,
                                  uint64_t *out_hash) STATUS_MUST_CHECK;
-/* The tree of a trained index, for as long as the arena lasts. Each loop caches those that it has
- * used last. CONFLICT if the index has been dropped. */
+/* The tree of a trained index, for as long as the arena lasts. Each loop has a cache
+ * (centroid_cache.h). CONFLICT if the index has been dropped. */
 struct status *vector_tree_get(const struct tree_reader *by, const Sherd__V1__TableDesc *t,
                                const Sherd__V1__IndexDesc *ix, struct arena *a,
                                const struct vector_tree **out) STATUS_MUST_CHECK;
 /* CORRUPT if the stored tree is not the one that the descriptor names. It uses no cache. */
 struct status *vector_tree_verify(const struct tree_reader *by, const Sherd__V1__TableDesc *t,
                                   const Sherd__V1__IndexDesc *ix) STATUS_MUST_CHECK;
-void vector_trees_free(struct router *r);
 
 /* As index_term_keys(), for every kind of inverted index. */
 struct status *index_entry_keys(const struct tree_reader *by, const Sherd__V1__TableDesc *t,

@@ -8,6 +8,7 @@
 #include "frame.h"
 #include "plpgsql.h"
 
+#include "base/failpoint.h"
 #include "base/mem.h"
 #include "base/scoped.h"
 #include "catalog/cache_sweep.h"
@@ -412,6 +413,7 @@ static void cache_add(struct pl_programs *cache, const struct routine *r, uint32
                         .version = d->version,
                         .program = p};
     *bucket = e;
+    FAILPOINT_ASSERT(FP_PLPGSQL_CACHE);
     list_push_back(&cache->lru, &e->lru);
     cache->weight += p->nsites + 1;
 }
@@ -432,9 +434,11 @@ struct status *pl_program_of(struct fiber *f, struct session *s, const struct pl
         describe_routine(&x, a, r->desc, r->params, r->result);
         x.source.collation = r->collation;
         TRY(compile(f, &x, false, out));
+        fiber_shared_begin(); /* A defect here would leave the cache broken for all sessions. */
         cache_add(router->programs, r, table, *out);
         router->programs->sweep.revision = 0; /* The routine may never be committed. */
         cache_sweep_start(&router->programs->sweep, router);
+        fiber_shared_end();
     }
     (*out)->refs++;
     return NULL;

@@ -159,6 +159,17 @@ def a_defect_ends_its_session():
         expect(s.wait_end() != 0, "the coordinator's defect was survived")
 
 
+def a_defect_in_a_shared_cache_ends_the_process():
+    with with_failpoints() as s:
+        conn = s.connect()
+        run(conn, "CREATE FUNCTION f() RETURNS int LANGUAGE plpgsql AS 'BEGIN LOOP RETURN 1; END LOOP; END'")
+        plant(s, "plpgsql.cache=fail:1")
+        try:
+            expect(False, f"the call has returned {run(conn, 'SELECT f()')}")
+        except psycopg2.Error:
+            expect(s.wait_end() != 0, "the exit code")
+
+
 def idle_connections_leave_the_stores_their_files():
     s = Server(values={"sql.connections_max": 2000})
     s.prefix = ["prlimit", "--nofile=1024:1024"]
@@ -220,7 +231,7 @@ def main():
     soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
     resource.setrlimit(resource.RLIMIT_NOFILE, (min(4096, hard), hard))
     return run_cases([(f.__name__, f) for f in (
-        statements_beyond_the_memory, many_sort_at_once, a_defect_ends_its_session,
+        statements_beyond_the_memory, many_sort_at_once, a_defect_ends_its_session, a_defect_in_a_shared_cache_ends_the_process,
         idle_connections_leave_the_stores_their_files, hangup_reads_the_configuration_again)
         if len(sys.argv) < 2 or f.__name__ in sys.argv[1:]])
 
