@@ -16,10 +16,10 @@ struct wish {
     struct arena *a;
     const char *command;
     const char *place; /* a URL, or the name of an archive; or NULL */
-    const char *database, *as, *at, *keep;
+    const char *database, *as, *at, *keep, *kind;
     const char *tables; /* as SQL */
     int ntables;
-    bool is_json, is_full, is_quick, is_dry;
+    bool is_json, is_full, is_quick, is_dry, pauses_jobs;
     struct config_backup config;
     char **shell; /* arguments of command_sql() */
     int nshell;
@@ -62,6 +62,8 @@ static bool read_options(struct wish *w, int argc, char **argv)
                                             {"full", no_argument, NULL, 'f'},
                                             {"quick", no_argument, NULL, 'q'},
                                             {"dry-run", no_argument, NULL, 'n'},
+                                            {"pause-jobs", no_argument, NULL, 'P'},
+                                            {"kind", required_argument, NULL, 'K'},
                                             {0}};
     w->shell = ARENA_ARRAY(w->a, char *, 2 * argc + 16);
     w->config.directories = ARENA_ARRAY(w->a, char *, 1);
@@ -89,6 +91,8 @@ static bool read_options(struct wish *w, int argc, char **argv)
         w->is_full |= c == 'f';
         w->is_quick |= c == 'q';
         w->is_dry |= c == 'n';
+        w->pauses_jobs |= c == 'P';
+        w->kind = c == 'K' ? optarg : w->kind;
     }
     w->place = optind < argc ? argv[optind] : NULL;
     return argc - optind <= 1;
@@ -299,6 +303,7 @@ int command_backup(int argc, char **argv)
     const char *verb = argc > 1 ? argv[1] : "";
     bool is_run = strcmp(verb, "run") == 0, is_expire = strcmp(verb, "expire") == 0;
     if (argc < 2 || !read_options(&w, argc - 1, argv + 1) || w.is_dry || w.at != NULL ||
+        w.pauses_jobs || w.kind != NULL ||
         w.as != NULL || (w.keep != NULL && !is_expire) ||
         ((w.database != NULL || w.tables != NULL) && !(is_run && has_url(&w)))) {
         return usage_error(w.command, "wrong arguments");
@@ -331,13 +336,34 @@ int command_backup(int argc, char **argv)
                        : arena_printf(a, "BACKUP %s%s", place_sql(&w), w.is_full ? " FULL" : ""));
 }
 
+/* A job that is not cancelled is an error, so that a script need only look at the exit code. */
+static int cancel_job(struct wish *w)
+{
+    const char *id = w->place;
+    if (id[0] == '\0' || id[strspn(id, "0123456789")] != '\0') {
+        return usage_error(w->command, "the id of a job is a number");
+    }
+    const char *block = arena_printf(
+        w->a,
+        "BEGIN IF NOT pg_catalog.sherd_cancel_job('%s'%s%s) THEN "
+        "RAISE EXCEPTION 'no job with the id %s was cancelled'; END IF; END",
+        id, w->kind != NULL ? ", " : "",
+        w->kind != NULL ? in_quotes(w->a, w->kind, '\'', false) : "", id);
+    pass_on(w, "-q", NULL);
+    return run(w, arena_printf(w->a, "DO %s", in_quotes(w->a, block, '\'', false)));
+}
+
 int command_jobs(int argc, char **argv)
 {
     SCOPED_ARENA(a);
     struct wish w = {.a = a, .command = "jobs"};
-    if (!read_options(&w, argc, argv) || w.place != NULL || w.database != NULL ||
-        w.tables != NULL) {
+    bool cancels = argc > 1 && strcmp(argv[1], "cancel") == 0;
+    if (!read_options(&w, argc - cancels, argv + cancels) || (w.place != NULL) != cancels ||
+        (w.kind != NULL && !cancels) || w.pauses_jobs || w.database != NULL || w.tables != NULL) {
         return usage_error(w.command, "wrong arguments");
+    }
+    if (cancels) {
+        return cancel_job(&w);
     }
     return shell(&w, shown(&w, "SELECT * FROM pg_catalog.sherd_jobs ORDER BY kind, job_id"));
 }
@@ -346,7 +372,7 @@ int command_restore(int argc, char **argv)
 {
     SCOPED_ARENA(a);
     struct wish w = {.a = a, .command = "restore"};
-    if (!read_options(&w, argc, argv) || w.place == NULL) {
+    if (!read_options(&w, argc, argv) || w.place == NULL || w.kind != NULL) {
         return usage_error(w.command, "wrong arguments");
     }
     if (w.as != NULL && (w.ntables > 0 ? w.ntables > 1 : w.database == NULL)) {
@@ -357,7 +383,8 @@ int command_restore(int argc, char **argv)
     }
     const char *as = w.as != NULL ? in_quotes(a, w.as, '"', w.tables != NULL) : "";
     const char *at = w.at != NULL ? in_quotes(a, w.at, '\'', false) : "";
-    return run(&w, arena_printf(a, "RESTORE %s%s%s FROM %s%s%s", scope_sql(&w),
+    return run(&w, arena_printf(a, "RESTORE %s%s%s FROM %s%s%s%s", scope_sql(&w),
                                 w.as != NULL ? " AS " : "", as, place_sql(&w),
-                                w.at != NULL ? " AT " : "", at));
+                                w.at != NULL ? " AT " : "", at,
+                                w.pauses_jobs ? " WITH (pause_jobs = true)" : ""));
 }

@@ -194,17 +194,22 @@ static const struct command {
      "  --help            show this text\n"
      "\n"
      "exit codes: 0 success; 1 nothing was done; 2 no connection or invalid arguments\n"},
-    {"jobs", command_jobs, "list the background jobs",
+    {"jobs", command_jobs, "list or cancel background jobs",
      "usage: sherd jobs [--json]\n"
+     "       sherd jobs cancel [--kind KIND] ID\n"
      "\n"
      "Lists schema changes, backups, restores, reshardings, pg_cron jobs, row TTLs and other\n"
      "background jobs, with their progress, last error and next run.\n"
      "\n"
+     "  cancel   cancel a job, or the current run of a scheduled one; it needs a superuser\n"
+     "\n"
+     "  --kind KIND                 the job's kind, if jobs of several kinds have this id\n"
      "  -h HOST, -p PORT, -U USER   any node (default 127.0.0.1, gRPC port 7433), and a user\n"
      "  --json                      print JSON\n"
      "  --help                      show this text\n"
      "\n"
-     "exit codes: 0 success; 1 the query failed; 2 no connection or invalid arguments\n"},
+     "exit codes: 0 success; 1 the query failed, or nothing was cancelled; 2 no connection or\n"
+     "invalid arguments\n"},
     {"backup", command_backup, "take, list, verify and expire backups",
      "usage: sherd backup run ARCHIVE [--full]\n"
      "       sherd backup run [--database D] [--table T]... URL\n"
@@ -235,7 +240,7 @@ static const struct command {
      "archive; 2 no connection or invalid arguments\n"},
     {"restore", command_restore, "restore a cluster, a database or tables from a backup",
      "usage: sherd restore [--database D] [--table T]... [--as NAME] [--at TIME] [--dry-run]\n"
-     "                     ARCHIVE | URL\n"
+     "                     [--pause-jobs] ARCHIVE | URL\n"
      "\n"
      "Without --database and --table, it restores the whole cluster into an empty one. Tables are\n"
      "restored into the database D. It never overwrites a table. If the command is interrupted,\n"
@@ -244,6 +249,8 @@ static const struct command {
      "  --as NAME     restore the database or table under this name\n"
      "  --at TIME     point in time, such as 2026-12-18 10:05:00+00, or a value of\n"
      "                sherd_snapshot() (default: the newest)\n"
+     "  --pause-jobs  leave the restored pg_cron jobs and row TTLs paused; otherwise they start\n"
+     "                at once\n"
      "  --dry-run     only check that the URL has all files for that time; needs no cluster\n"
      "\n"
      "  -h HOST, -p PORT, -U USER   any node (default 127.0.0.1, gRPC port 7433), and a superuser\n"

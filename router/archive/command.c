@@ -99,7 +99,8 @@ static struct status *take_options(struct cursor_at *c, struct command *x)
         TRY(ARENA_ROOM(c->a, &x->options));
         x->options.v[x->options.n].name = take_name(c);
         expect(c, "=");
-        x->options.v[x->options.n++].value = take_value(c);
+        x->options.v[x->options.n++].value =
+            isalpha(first_letter(c)) ? take_name(c) : take_value(c);
     } while (accept_word(c, ","));
     expect(c, ")");
     return NULL;

@@ -29,6 +29,16 @@ struct status *archive_read(struct ddl *d, const char *name, Sherd__V1__ArchiveD
     return *out != NULL ? NULL : status_new(NOT_FOUND, "archive \"%s\" does not exist", name);
 }
 
+const char *archive_state(const Sherd__V1__ArchiveDesc *x, const char **out_error)
+{
+    *out_error = x->damage[0] != '\0' ? x->damage : x->error[0] != '\0' ? x->error : x->full_error;
+    return x->damage[0] != '\0'  ? "damaged"
+           : x->is_paused        ? "paused"
+           : **out_error != '\0' ? "failing"
+           : x->end == 0         ? "starting"
+                                 : "ok";
+}
+
 bool place_is_restored_from(struct router *r, const char *url)
 {
     SCOPED_ARENA(a);
@@ -214,15 +224,18 @@ static void audit_job(const struct job_run *run)
 static struct status *run_job(struct fiber *f, struct active_job *job)
 {
     struct router *r = job->router;
-    struct job_run run = {
-        .router = r, .job = job->record, .noted_ns = loop_now_ns(r->loop), .st = job->failure};
+    struct job_run run = {.router = r,
+                          .active = job,
+                          .job = job->record,
+                          .noted_ns = loop_now_ns(r->loop),
+                          .st = job->failure};
     job->failure = NULL;
     run.job->waits_for = run.trouble;
     if (run.st == NULL && (run.job->is_cancelled || r->is_closing)) {
         run.st = &status_cancelled;
     }
     if (run.st == NULL && job->state != NULL) {
-        run.st = template_plan(f, &run, job);
+        run.st = template_plan(f, &run);
     }
     for (bool goes_on = run.st == NULL; goes_on; goes_on = job_retries(f, &run, &run.st)) {
         run.st = run.job->move != NULL ? move_run(f, &run)

@@ -50,6 +50,7 @@ struct archiver {
 
 struct job_run { /* a job on this loop */
     struct router *router;
+    struct active_job *active;  /* NULL while a statement makes the plan */
     Sherd__V1__ArchiveJob *job; /* job_note() stores it */
     struct buf key;             /* behind job->key */
     uint64_t noted_ns;
@@ -68,6 +69,8 @@ struct slice archive_key(struct ddl *d, const char *name);
 /* As record_read(), but 42704. */
 struct status *archive_read(struct ddl *d, const char *name,
                             Sherd__V1__ArchiveDesc **out) STATUS_MUST_CHECK;
+/* For people: one word, and the error behind it, which may be empty. */
+const char *archive_state(const Sherd__V1__ArchiveDesc *x, const char **out_error);
 bool place_is_restored_from(struct router *r, const char *url);
 #define archive_notice(s, ...) session_notice(s, status_sql(INVALID, "00000", __VA_ARGS__), "NOTICE")
 

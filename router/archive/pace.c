@@ -107,15 +107,17 @@ struct status *pace_look(struct fiber *f, struct router *r, struct records jobs)
         !version_has(meta_version(r->meta), FEATURE_RESHARD)) {
         return NULL;
     }
-    SCOPED_CHANGE(d, f, r);
-    uint8_t *said = arena_alloc(d.a, 8 + 4);
+    SCOPED_ARENA(a);
+    struct change c;
+    change_init(&c, a);
+    uint8_t said[8 + 4];
     set_u64(said, pace_name(r));
     set_u32(said + 8, rate_kb);
     const Sherd__V1__ArchiveJob *job = jobs.v[0];
-    Sherd__V1__ArchiveJob *now; /* the key goes when it ends */
-    TRY(record_read(&d, key_id8(&d, KEY_JOB, job->id), job->base.descriptor, &now));
-    ddl_put_bytes(&d, slice_str(KEY_BUSY), slice_make(said, 8 + 4));
-    return now != NULL ? ddl_commit(&d) : NULL;
+    void *now = NULL; /* the key goes when it ends */
+    TRY(change_read(&c, r, change_key(a, KEY_JOB, job->id, 8), job->base.descriptor, &now));
+    change_put(&c, slice_str(KEY_BUSY), slice_make(said, sizeof(said)));
+    return now != NULL ? meta_commit(f, r->meta, &c.txn, NULL) : NULL;
 }
 
 const uint64_t *pace_gentle_until(const struct router *r, uint32_t rate_mb)

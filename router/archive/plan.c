@@ -1,5 +1,5 @@
 /* What a restore takes, and under which ids: see plan.h. */
-#include "plan.h"
+#include "restore_schedules.h"
 
 #include "catalog/acl.h"
 #include "analyze/analyze.h"
@@ -607,31 +607,31 @@ struct status *restore_plan(struct fiber *f, struct job_run *run, const struct r
     TRY(choose_rest(&p));
     TRY(renumber_all(&p));
     TRY(wish->level == LEVEL_TABLE ? place_tables(&p) : NULL);
+    if (wish->pauses_jobs) {
+        TRY(schedules_pause(&p));
+    }
     return store(&p, run);
 }
 
 void plan_tell(const struct planning *p, struct status *notice)
 {
-    struct active_job *job = p->wish->template_job;
-    struct template_request *x = job != NULL ? job->state : NULL;
-    if (x == NULL) {
-        session_notice(p->wish->env->session, notice,
-                       strcmp(notice->sqlstate, "00000") == 0 ? "NOTICE" : "WARNING");
-    } else if (status_consume(ARENA_ROOM(job->arena, &x->notices))) {
-        status_free(notice);
+    if (p->wish->template_job != NULL) {
+        job_notice(p->wish->template_job, notice);
     } else {
-        x->notices.v[x->notices.n++] = notice;
+        session_notice(p->wish->env->session, notice, notice_severity(notice));
     }
 }
 
-struct status *template_plan(struct fiber *f, struct job_run *run, struct active_job *job)
+struct status *template_plan(struct fiber *f, struct job_run *run)
 {
     SCOPED_ARENA(a);
+    struct active_job *job = run->active;
     const struct template_request *x = job->state;
     Sherd__V1__ArchiveManifest *m;
     run->job->scope = scope_of(job->arena, x->from);
     TRY(backup_survey(f, run, a, NULL, &m));
     struct target target = {.is.name = x->from->name, .as.name = x->fresh->name};
-    struct restore_wish wish = {&x->env, LEVEL_DATABASE, &target, 1, x->fresh, m, "", m->to, job};
+    struct restore_wish wish = {&x->env, LEVEL_DATABASE, &target, 1,   x->fresh,
+                                m,       "",             m->to,   job, x->pauses_jobs};
     return restore_plan(f, run, &wish);
 }

@@ -21,14 +21,14 @@ struct restore_wish {
     const char *manifest_name;
     uint64_t moment;
     struct active_job *template_job; /* collects the notices if no session asks */
+    bool pauses_jobs;
 };
 
 /* Stores the plan of the job. */
 struct status *restore_plan(struct fiber *f, struct job_run *run,
                             const struct restore_wish *wish) STATUS_MUST_CHECK;
 /* The same for CREATE DATABASE ... TEMPLATE. */
-struct status *template_plan(struct fiber *f, struct job_run *run,
-                             struct active_job *job) STATUS_MUST_CHECK;
+struct status *template_plan(struct fiber *f, struct job_run *run) STATUS_MUST_CHECK;
 
 /* ---- between plan.c, plan_tables.c and plan_change.c ---- */
 

@@ -9,6 +9,7 @@
 #include "restore.h"
 
 #include "analyze/analyze.h"
+#include "restore_schedules.h"
 
 #include "base/buggify.h"
 #include "ddl/binding.h"
@@ -143,6 +144,7 @@ struct status *restore_run(struct fiber *f, struct job_run *run)
     crash_at(CRASH_RESTORE_FENCED);
     run->moment = x.plan->moment;
     TRY(publish(f, &x, run));
+    schedules_announce(f, run, x.plan);
     if (version_has(meta_version(run->router->meta), FEATURE_BOUND_DEFINITIONS)) {
         definitions_convert_later(run->router); /* the backup may be that of an earlier release */
     }

@@ -188,6 +188,8 @@ static void decode_archive(struct router *r, struct arena *a, const void *record
     int64_t full_ms = x->full_error[0] != '\0' ? x->full_tried_ms + RETRY_MS : next_full_ms(x);
     int64_t changes_ms = x->last[0] != '\0' ? x->tried_ms + (int64_t)x->changes_ms : full_ms;
     out->id = x->id;
+    out->copy_jobs[0] = x->job;
+    out->copy_jobs[1] = x->full_job;
     out->state = x->is_paused ? "paused" : "waiting";
     out->statement = arena_printf(a, "BACKUP %s", x->name);
     out->error = x->error[0] != '\0' ? x->error : x->full_error;

@@ -303,7 +303,15 @@ static struct status *restore(struct ddl *d, struct statement *s)
     Sherd__V1__ArchiveJob *job;
     Sherd__V1__ArchiveDesc options = SHERD__V1__ARCHIVE_DESC__INIT;
     options.rate_mb = RATE_MB_DEFAULT;
-    TRY(set_options(&options, c));
+    bool pauses_jobs = false;
+    for (int i = 0; i < c->options.n; i++) {
+        const struct command_option *o = &c->options.v[i];
+        TRY(strcmp(o->name, "pause_jobs") == 0 ? pause_jobs_read(d->a, o->value, &pauses_jobs)
+                                               : set_option(&options, o));
+    }
+    if (pauses_jobs && c->level != LEVEL_TABLE) {
+        TRY(pause_jobs_check_version(d->router));
+    }
     TRY(find_moment(d, s, &at));
     TRY(find_url(d, c, &url));
     TRY(place_open(d->f, d->a, url, &d->router->config->backup, &p));
@@ -317,8 +325,8 @@ static struct status *restore(struct ddl *d, struct statement *s)
         TRY(claim(d, s, job, c->targets.v[i]));
     }
     TRY(job_create(d, job, &s->run));
-    struct restore_wish wish = {&s->env, c->level,   c->targets.v, c->targets.n,
-                                NULL,    chain.v[0], chain.name,   chain.moment, NULL};
+    struct restore_wish wish = {&s->env, c->level,   c->targets.v, c->targets.n, NULL,
+                                chain.v[0], chain.name, chain.moment, NULL, pauses_jobs};
     s->run->failure = restore_plan(d->f, &(struct job_run){.router = d->router, .job = job}, &wish);
     registry_start(s->run);
     return NULL;
@@ -356,6 +364,9 @@ static struct status *see_end(struct fiber *f, struct session *s, struct active_
     bool has_failed = job->failure != NULL, goes_on;
     struct status *st = registry_await(f, job, &goes_on);
     uint64_t moment = st == NULL ? job->result : 0;
+    for (int i = 0; !goes_on && i < job->notices.n; i++) {
+        session_notice(s, status_copy(job->notices.v[i]), notice_severity(job->notices.v[i]));
+    }
     registry_unref(job);
     if (st == NULL) {
         archive_notice(s, "%s as of %s (%" PRIu64 ")", what, archive_time(a, moment), moment);

@@ -43,19 +43,14 @@ FILL(sherd_archives)
         const Sherd__V1__ArchiveDesc *a = l.v[i];
         uint32_t at = a->at_minute - 1;
         uint64_t job = a->full_job != 0 ? a->full_job : a->job;
-        bool is_damaged = a->damage[0] != '\0';
-        const char *error = is_damaged ? a->damage : a->error[0] != '\0' ? a->error : a->full_error;
+        const char *error;
         put_text(&m, a->name);
         put_text(&m, a->scope->text);
         put_text(&m, a->url);
         put_time(&m, tso_wall_ms(a->begin));
         put_time(&m, tso_wall_ms(a->end));
         put_span(&m, (uint64_t)archive_lag_ms(x->env.router, a));
-        put_text(&m, is_damaged         ? "damaged"
-                     : a->is_paused     ? "paused"
-                     : error[0] != '\0' ? "failing"
-                     : a->end == 0      ? "starting"
-                                        : "ok");
+        put_text(&m, archive_state(a, &error));
         put_datum(&m, job != 0 ? datum_int((int64_t)job) : DATUM_NULL);
         put_unless_empty(&m, error);
         put_time(&m, a->verified_ms);

@@ -8,17 +8,19 @@ enum { FILE_BYTES = 16 << 20, TASK_MS = 2000, CALL_MS = 60000, PROBE_MS = 5000 }
 static struct status *cluster_number(struct fiber *f, struct router *r, uint64_t *out)
 {
     for (;;) {
-        SCOPED_CHANGE(d, f, r);
+        SCOPED_ARENA(a);
+        struct change c;
+        change_init(&c, a);
         struct slice key = slice_str("archive/cluster");
         Sherd__V1__ArchiveIdentity *known, fresh = SHERD__V1__ARCHIVE_IDENTITY__INIT;
-        TRY(record_read(&d, key, fresh.base.descriptor, &known));
+        TRY(change_read(&c, r, key, fresh.base.descriptor, (void **)&known));
         if (known != NULL) {
             *out = known->cluster;
             return NULL;
         }
         fresh.cluster = loop_random(r->loop);
-        ddl_put(&d, key, &fresh);
-        struct status *st = ddl_commit(&d);
+        change_put(&c, key, pb_pack_in(&fresh, a));
+        struct status *st = meta_commit(f, r->meta, &c.txn, NULL);
         TRY(status_is(st, STATUS_CONFLICT) ? NULL : st);
         status_free(st);
     }

@@ -22,7 +22,7 @@ struct forms {
 static struct status *find_forms(struct arena *a, const Sherd__V1__ArchiveManifest *m,
                                  const Sherd__V1__ArchiveSpace *s, struct forms *l)
 {
-    struct slice key = key_id4(&(struct ddl){.a = a}, "table/", s->table_id);
+    struct slice key = change_key(a, "table/", s->table_id, 4);
     for (size_t i = m->n_catalog; i-- > 0;) {
         const Sherd__V1__ArchiveEntry *e = m->catalog[i];
         struct object o;

@@ -56,9 +56,10 @@ struct cron_members cron_members_of(const struct catalog *c, uint32_t database_i
     return all;
 }
 
-const char *cron_stored_setting(const struct catalog *c, const char *name)
+const char *cron_stored_setting(const struct catalog *c, uint32_t database_id, const char *name)
 {
-    const Sherd__V1__AccessDesc *all = catalog_access(c, (struct access_id){ACL_SETTINGS, 0, 0, 0});
+    const Sherd__V1__AccessDesc *all =
+        catalog_access(c, (struct access_id){ACL_SETTINGS, 0, 0, database_id});
     size_t len = strlen(name);
     for (size_t i = 0; all != NULL && i < all->n_settings; i++) {
         if (strncasecmp(all->settings[i], name, len) == 0 && all->settings[i][len] == '=') {
@@ -87,7 +88,7 @@ static bool see_database(void *ctx, const Sherd__V1__DatabaseDesc *db)
 
 const Sherd__V1__DatabaseDesc *cron_database(const struct catalog *c)
 {
-    const char *name = cron_stored_setting(c, "cron.database_name");
+    const char *name = cron_stored_setting(c, 0, "cron.database_name");
     if (name != NULL && name[0] != '\0') {
         return catalog_database(c, slice_str(name));
     }

@@ -17,8 +17,12 @@ struct cron_members {
 
 struct cron_members cron_members_of(const struct catalog *c, uint32_t database_id);
 
-/* A setting as ALTER SYSTEM has stored it; NULL if it has not. */
-const char *cron_stored_setting(const struct catalog *c, const char *name);
+/* While it is on in a database, no row TTL runs there, and no job that is listed or would run there. */
+#define PAUSE_JOBS_SETTING "sherd.pause_jobs"
+#define PAUSE_JOBS_VERSION 7U /* the cluster version from which all nodes obey it */
+
+/* A setting as ALTER DATABASE has stored it, or ALTER SYSTEM for database 0; NULL if it has not. */
+const char *cron_stored_setting(const struct catalog *c, uint32_t database_id, const char *name);
 /* The one database whose jobs run: that of cron.database_name, or else the one that has had the
  * extension for longest. NULL if there is none. */
 const Sherd__V1__DatabaseDesc *cron_database(const struct catalog *c);

@@ -49,11 +49,19 @@ bool row_ttl_of(const Sherd__V1__TableDesc *t, struct row_ttl *out)
 void row_ttl_set(Sherd__V1__TableDesc *t, struct arena *a, const char *name, const char *value)
 {
     const char *prefix = arena_printf(a, "%s=", name);
-    for (size_t i = 0; i < t->n_options; i++) {
-        if (strncmp(t->options[i], prefix, strlen(prefix)) == 0) {
-            t->options[i] = arena_printf(a, "%s%s", prefix, value);
-        }
+    size_t at = 0;
+    while (at < t->n_options && strncmp(t->options[at], prefix, strlen(prefix)) != 0) {
+        at++;
     }
+    if (at == t->n_options) {
+        char **options = ARENA_ARRAY(a, char *, at + 1);
+        for (size_t i = 0; i < at; i++) {
+            options[i] = t->options[i];
+        }
+        t->options = options;
+        t->n_options++;
+    }
+    t->options[at] = arena_printf(a, "%s%s", prefix, value);
 }
 
 struct status *row_ttl_visit(const ProtobufCMessage *descriptor, struct arena *a,

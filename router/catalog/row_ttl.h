@@ -28,7 +28,7 @@ struct row_ttl {
 bool row_ttl_is_option(const char *name);
 /* False if the table has no option of a TTL. */
 bool row_ttl_of(const Sherd__V1__TableDesc *t, struct row_ttl *out);
-/* Replaces the value of an option that t, a private copy, has. */
+/* Sets an option of t, which is a private copy. */
 void row_ttl_set(Sherd__V1__TableDesc *t, struct arena *a, const char *name, const char *value);
 /* Visits the expression, if the descriptor is that of a table with one. definitions_each() leaves it
  * out. If fn replaces the text, the option is allocated anew in the arena. */

@@ -195,6 +195,8 @@ static const char *job_label(const char *name, const char *otherwise)
                                             {"reference", "split"},
                                             {"fence", "recovery"},
                                             {"schema", "schema change"},
+                                            {"archive", "next backup"},
+                                            {"wipe", "deletion of dropped rows"},
                                             {"cron", "pg_cron"},
                                             {"row_ttl", "row TTL"},
                                             {"vector_training", "vector index training"},
@@ -223,7 +225,8 @@ static const char *job_subject(const struct catalog *c, struct arena *a, const c
         return arena_printf(a, "%s: %" PRIu64 " rows deleted", table, job->rows);
     }
     if (job->statement != NULL) {
-        return job->has_percent ? job->statement : arena_printf(a, "%s %s", job->statement, table);
+        return job->has_percent || t == NULL ? job->statement
+                                             : arena_printf(a, "%s %s", job->statement, table);
     }
     return job->shard_id != 0 ? arena_printf(a, "shard %" PRIu64, job->shard_id) : table;
 }
@@ -253,18 +256,12 @@ static void put_job(const struct catalog *c, const struct job_info *job, struct 
 
 static void put_archive(struct router *r, const Sherd__V1__ArchiveDesc *x, struct json_writer *w)
 {
-    bool is_damaged = x->damage[0] != '\0';
-    const char *error = is_damaged ? x->damage : x->error[0] != '\0' ? x->error : x->full_error;
+    const char *error;
     jw_object(w, NULL);
     jw_text(w, "name", x->name);
     jw_text(w, "scope", x->scope != NULL ? x->scope->text : "");
     jw_text(w, "url", x->url);
-    jw_text(w, "state",
-            is_damaged         ? "damaged"
-            : x->is_paused     ? "paused"
-            : error[0] != '\0' ? "failing"
-            : x->end == 0      ? "starting"
-                               : "ok");
+    jw_text(w, "state", archive_state(x, &error));
     jw_text(w, "error", error);
     jw_uint(w, "window_start_ms", (uint64_t)tso_wall_ms(x->begin));
     jw_uint(w, "window_end_ms", (uint64_t)tso_wall_ms(x->end));
@@ -282,11 +279,7 @@ void console_put_jobs(struct router *r, struct arena *a, struct json_writer *w)
     struct job_list jobs = registry_list(r, a, true);
     jw_array(w, "jobs");
     for (int i = 0; i < jobs.n; i++) {
-        const char *kind = job_label(jobs.v[i].kind, "other");
-        /* What only waits for an archive is shown by the archive's own entry. */
-        if (strcmp(kind, "archive") != 0 && strcmp(kind, "wipe") != 0) {
-            put_job(c, &jobs.v[i], a, w);
-        }
+        put_job(c, &jobs.v[i], a, w);
     }
     jw_array_end(w);
     jw_array(w, "archives");

@@ -15,6 +15,23 @@ void cron_start(struct router *r);
 void cron_stop(struct router *r);
 void cron_free(struct router *r);
 
+/* A setting in its normal form: that of ALTER SYSTEM, or the default. */
+const char *cron_setting(const struct catalog *c, struct arena *a, const char *name);
+/* Whether sherd.pause_jobs is on in the database. */
+bool cron_is_paused(const struct catalog *c, uint32_t database_id);
+
+/* The active jobs of the cron.job that is in force. */
+struct cron_jobs {
+    struct cron_job {
+        int64_t id;
+        const char *name, *schedule, *database; /* each may be empty */
+        bool is_paused;
+    } * v;
+    size_t count;
+};
+struct status *cron_active_jobs(struct fiber *f, struct router *r, struct arena *a,
+                                struct cron_jobs *out) STATUS_MUST_CHECK;
+
 /* The records in this node's cache, by kind and id. */
 struct cron_records {
     Sherd__V1__Schedule **v;

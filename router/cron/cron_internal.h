@@ -2,8 +2,9 @@
 #ifndef ROUTER_CRON_CRON_INTERNAL_H
 #define ROUTER_CRON_CRON_INTERNAL_H
 
+#include "catalog/row_ttl.h"
 #include "cron.h"
-#include "ddl/ddl.h"
+#include "schema/change.h"
 
 #define CRON_PREFIX "schedule/"
 #define CRON_KEY_CHANGED CRON_PREFIX "changed"
@@ -20,11 +21,10 @@ struct cron_run {
     bool has_begun; /* If it ends before this is set, it is due again soon. */
 };
 
-/* A setting of the scheduler in its normal form: that of ALTER SYSTEM, or the default. */
-const char *cron_setting(const struct catalog *c, struct arena *a, const char *name);
 /* Adds to the change what makes the records of that kind equal to `wanted`, which is sorted by id and
  * has ids and patterns. Returns false if more is to be done than fits into one change. */
-bool records_reconcile(struct ddl *d, Sherd__V1__ScheduleKind kind, struct cron_records wanted);
+bool records_reconcile(struct router *r, const struct catalog *catalog, struct change *c,
+                       Sherd__V1__ScheduleKind kind, struct cron_records wanted);
 /* Publishes the run's progress. CANCELLED if the claim is gone. */
 struct status *run_note(struct fiber *f, struct cron_run *run) STATUS_MUST_CHECK;
 void run_count_deleted(struct cron_run *run, uint64_t rows);
@@ -40,6 +40,8 @@ struct status *jobs_run(struct fiber *f, struct cron_run *run) STATUS_MUST_CHECK
 struct status *jobs_abandon(struct fiber *f, struct cron_run *run,
                             const char *why) STATUS_MUST_CHECK;
 
+/* As row_ttl_of(), but the TTL also counts as paused if its database is. */
+bool ttl_in_force(const struct catalog *c, const Sherd__V1__TableDesc *t, struct row_ttl *out);
 struct status *ttl_synchronize(struct fiber *f, struct router *r) STATUS_MUST_CHECK;
 struct status *ttl_run(struct fiber *f, struct cron_run *run) STATUS_MUST_CHECK;
 

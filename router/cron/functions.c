@@ -2,6 +2,7 @@
 #include "cron_internal.h"
 
 #include "catalog/cron_pattern.h"
+#include "schema/schema_txn.h"
 #include "session/identity.h"
 #include "session/routine/routine_frame.h"
 #include "session/settings/setting_rows.h"
@@ -28,9 +29,11 @@ static struct status *announce_change(struct fiber *f, struct session *s)
     if (s->schema == NULL) {
         s->schema = schema_begin(s->router, s->txn, settings_values(s)->lock_timeout_ms);
     }
-    SCOPED_CHANGE(d, f, s->router);
-    ddl_put_bytes(&d, slice_str(CRON_KEY_CHANGED), slice_str("1"));
-    return schema_add(f, s->schema, &d.change.txn, d.compare_modes, "cron.job");
+    SCOPED_ARENA(a);
+    struct change change;
+    change_init(&change, a);
+    change_put(&change, slice_str(CRON_KEY_CHANGED), slice_str("1"));
+    return schema_add(f, s->schema, &change.txn, NULL, "cron.job");
 }
 
 static struct status *next_time(struct exec *x, const struct datum *args, struct datum *out)

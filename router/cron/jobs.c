@@ -35,13 +35,12 @@
 static struct status *open_own(struct fiber *f, struct router *r, uint32_t table_id,
                                struct internal **out)
 {
-    SCOPED_CHANGE(d, f, r);
-    const Sherd__V1__TableDesc *t = cron_job_table(d.catalog);
+    SCOPED_CATALOG(c, r);
+    const Sherd__V1__TableDesc *t = cron_job_table(c);
     if (t == NULL || t->id != table_id) {
         return status_new(CONFLICT, "the table cron.job has been replaced");
     }
-    struct internal_login login = {t->owner, cron_database(d.catalog)->name, "pg_cron scheduler",
-                                   true};
+    struct internal_login login = {t->owner, cron_database(c)->name, "pg_cron scheduler", true};
     return internal_open(f, r, login, out);
 }
 
@@ -64,110 +63,164 @@ static char *text_of(const struct internal_value *v, struct arena *a)
 
 /* ---- records ---- */
 
-static uint64_t hash_role_names(struct ddl *d)
+/* A job is paused with the database that lists it, and with the one in which it runs. */
+static bool is_paused(const struct catalog *c, const char *database)
 {
-    struct role_list roles = roles_of(d->catalog, d->a);
+    const Sherd__V1__DatabaseDesc *home = cron_database(c);
+    const Sherd__V1__DatabaseDesc *target = catalog_database(c, slice_str(database));
+    return (home != NULL && cron_is_paused(c, home->id)) ||
+           (target != NULL && cron_is_paused(c, target->id));
+}
+
+/* Of the names of all roles and of the paused databases. */
+static uint64_t hash_names(const struct catalog *c, struct arena *a)
+{
+    struct role_list roles = roles_of(c, a);
+    struct database_list databases = databases_of(c, a);
     uint64_t hash = 0;
     for (int i = 0; i < roles.n; i++) {
         hash ^= XXH3_64bits(roles.v[i]->name, strlen(roles.v[i]->name));
+    }
+    for (int i = 0; i < databases.n; i++) {
+        const char *name = databases.v[i]->name;
+        if (cron_is_paused(c, databases.v[i]->id)) {
+            hash ^= XXH3_64bits_withSeed(name, strlen(name), 1);
+        }
     }
     return hash;
 }
 
 /* All that the records are made from. It is empty if no database has the extension. */
-static struct slice source_stamp(struct ddl *d, const Sherd__V1__TableDesc *t)
+static struct slice source_stamp(struct router *r, const struct catalog *c, struct change *change)
 {
+    const Sherd__V1__TableDesc *t = cron_job_table(c);
+    struct arena *a = change->a;
     uint64_t revision = 0;
-    (void)meta_get(d->router->meta, slice_str(CRON_KEY_CHANGED), NULL, &revision);
-    ddl_compare_revision(d, slice_str(CRON_KEY_CHANGED), revision);
+    (void)meta_get(r->meta, slice_str(CRON_KEY_CHANGED), NULL, &revision);
+    change_compare(change, slice_str(CRON_KEY_CHANGED), revision);
     if (t == NULL) {
-        struct database_list all = databases_of(d->catalog, d->a);
+        struct database_list all = databases_of(c, a);
         for (int i = 0; i < all.n; i++) {
-            if (catalog_extension(d->catalog, all.v[i]->id, "pg_cron") != NULL) {
+            if (catalog_extension(c, all.v[i]->id, "pg_cron") != NULL) {
                 return slice_str("dormant");
             }
         }
         return slice_str("");
     }
-    return slice_str(arena_printf(d->a, "%" PRIu32 " %" PRIu64 " %" PRIu64 " %" PRIx64 " %s", t->id,
-                                  t->version, revision, hash_role_names(d),
-                                  cron_setting(d->catalog, d->a, "cron.timezone")));
+    return slice_str(arena_printf(a, "%" PRIu32 " %" PRIu64 " %" PRIu64 " %" PRIx64 " %s", t->id,
+                                  t->version, revision, hash_names(c, a),
+                                  cron_setting(c, a, "cron.timezone")));
 }
 
 #define ROLE_IS_GONE " WHERE active AND username NOT IN (SELECT rolname::text FROM pg_roles)"
 
 /* A job names its role, so it would run as the next role that gets the name of a dropped or renamed one. */
-static struct status *deactivate_ownerless(struct ddl *d, struct internal *own)
+static struct status *deactivate_ownerless(struct fiber *f, struct router *r, struct internal *own)
 {
+    SCOPED_ARENA(a);
     struct internal_result found;
     struct internal_statement any = {.sql = "SELECT 1 FROM cron.job" ROLE_IS_GONE " LIMIT 1"};
-    TRY(internal_run(d->f, own, any, d->a, &found));
+    TRY(internal_run(f, own, any, a, &found));
     if (found.row_count == 0) {
         return NULL; /* An UPDATE of no rows would still announce a change. */
     }
-    TRY(meta_refresh(d->f, d->router->meta)); /* The role may be as new as the job. */
+    TRY(meta_refresh(f, r->meta)); /* The role may be as new as the job. */
     return internal_run(
-        d->f, own,
+        f, own,
         INTERNAL_SQL("WITH j AS (UPDATE cron.job SET active = false" ROLE_IS_GONE
                      " RETURNING *) " LOG_FAILURE "FROM j",
                      internal_text("the job was deactivated because its role no longer exists")),
-        d->a, &found);
+        a, &found);
 }
 
 /* Takes the error of the job's schedule. All routers find it, and the row lock lets one of them log it. */
-static struct status *log_bad_schedule(struct ddl *d, struct internal *own, int64_t id,
+static struct status *log_bad_schedule(struct fiber *f, struct internal *own, int64_t id,
                                        struct status *error)
 {
-    const char *message = arena_printf(d->a, "the job cannot run: %s", error->message);
+    SCOPED_ARENA(a);
+    const char *message = arena_printf(a, "the job cannot run: %s", error->message);
     struct internal_result none;
     status_free(error);
-    TRY(internal_script(d->f, own, "BEGIN"));
+    TRY(internal_script(f, own, "BEGIN"));
     TRY(internal_run(
-        d->f, own,
-        INTERNAL_SQL("SELECT FROM cron.job WHERE jobid = $1 FOR UPDATE", internal_int(id)), d->a,
-        &none));
-    TRY(internal_run(d->f, own,
+        f, own, INTERNAL_SQL("SELECT FROM cron.job WHERE jobid = $1 FOR UPDATE", internal_int(id)),
+        a, &none));
+    TRY(internal_run(f, own,
                      INTERNAL_SQL(LOG_FAILURE "FROM cron.job WHERE jobid = $2 AND NOT EXISTS "
                                               "(SELECT FROM cron.job_run_details "
                                               "WHERE jobid = $2 AND return_message = $1)",
                                   internal_text(message), internal_int(id)),
-                     d->a, &none));
-    return internal_script(d->f, own, "COMMIT");
+                     a, &none));
+    return internal_script(f, own, "COMMIT");
 }
 
-static struct status *read_jobs(struct ddl *d, struct internal *own, uint32_t table_id,
-                                struct cron_records *out)
+static struct status *read_jobs(struct fiber *f, const struct catalog *c, struct internal *own,
+                                struct arena *a, struct cron_jobs *out)
 {
+    enum { COLUMNS = 4 };
     struct internal_result rows;
-    struct internal_statement active = {.sql = "SELECT jobid::bigint, left(schedule, 1000) FROM "
-                                               "cron.job WHERE active ORDER BY jobid < 0, jobid"};
-    TRY(deactivate_ownerless(d, own));
-    TRY(internal_run(d->f, own, active, d->a, &rows));
+    struct internal_statement active = {
+        .sql =
+            "SELECT jobid::bigint, left(jobname, 100), left(schedule, 1000), left(database, 100) "
+            "FROM cron.job WHERE active ORDER BY jobid < 0, jobid"};
+    TRY(internal_run(f, own, active, a, &rows));
     if (rows.is_cut) {
         return status_new(LIMIT, "cron.job has more than %zu active jobs", rows.row_count);
     }
-    out->v = ARENA_ARRAY(d->a, Sherd__V1__Schedule *, rows.row_count + 1);
+    *out = (struct cron_jobs){ARENA_ARRAY(a, struct cron_job, rows.row_count + 1), rows.row_count};
     for (size_t i = 0; i < rows.row_count; i++) {
-        int64_t id = rows.values[2 * i].datum.i;
-        const char *schedule = cron_pattern_trim(text_of(&rows.values[2 * i + 1], d->a), d->a);
+        const struct internal_value *row = &rows.values[COLUMNS * i];
+        out->v[i] = (struct cron_job){.id = row[0].datum.i,
+                                      .name = text_of(&row[1], a),
+                                      .schedule = cron_pattern_trim(text_of(&row[2], a), a),
+                                      .database = text_of(&row[3], a)};
+        out->v[i].is_paused = is_paused(c, out->v[i].database);
+    }
+    return NULL;
+}
+
+struct status *cron_active_jobs(struct fiber *f, struct router *r, struct arena *a,
+                                struct cron_jobs *out)
+{
+    SCOPED_CATALOG(c, r);
+    const Sherd__V1__TableDesc *t = cron_job_table(c);
+    struct internal *own = NULL;
+    *out = (struct cron_jobs){0};
+    if (t == NULL) {
+        return NULL;
+    }
+    TRY(open_own(f, r, t->id, &own));
+    struct status *st = read_jobs(f, c, own, a, out);
+    internal_close(f, own);
+    return st;
+}
+
+static struct status *make_records(struct fiber *f, struct router *r, const struct catalog *c,
+                                   struct internal *own, struct arena *a, struct cron_records *out)
+{
+    struct cron_jobs jobs = {0};
+    TRY(deactivate_ownerless(f, r, own));
+    TRY(read_jobs(f, c, own, a, &jobs));
+    out->v = ARENA_ARRAY(a, Sherd__V1__Schedule *, jobs.count + 1);
+    for (const struct cron_job *job = jobs.v; job < jobs.v + jobs.count; job++) {
         struct cron_pattern pattern;
-        struct status *error = cron_pattern_parse(schedule, &pattern);
-        Sherd__V1__Schedule *x = out->v[out->n++] = ARENA_NEW(d->a, Sherd__V1__Schedule);
+        struct status *error = cron_pattern_parse(job->schedule, &pattern);
+        Sherd__V1__Schedule *x = out->v[out->n++] = ARENA_NEW(a, Sherd__V1__Schedule);
         sherd__v1__schedule__init(x);
-        x->id = (uint64_t)id;
-        x->table_id = table_id;
-        x->pattern = arena_strdup(d->a, error == NULL ? schedule : "");
+        x->id = (uint64_t)job->id;
+        x->table_id = cron_job_table(c)->id;
+        x->pattern = arena_strdup(a, error == NULL && !job->is_paused ? job->schedule : "");
         if (error != NULL) {
-            TRY(log_bad_schedule(d, own, id, error));
+            TRY(log_bad_schedule(f, own, job->id, error));
         }
     }
     return NULL;
 }
 
 /* Release 0.6 copied each schedule into its record as it was, even one that it could not read. */
-static bool has_unreadable_record(struct ddl *d)
+static bool has_unreadable_record(struct router *r, struct arena *a)
 {
-    struct cron_records all = cron_records(d->router, d->a);
+    struct cron_records all = cron_records(r, a);
     struct cron_pattern pattern;
     for (int i = 0; i < all.n; i++) {
         const Sherd__V1__Schedule *x = all.v[i];
@@ -181,31 +234,36 @@ static bool has_unreadable_record(struct ddl *d)
 
 struct status *jobs_synchronize(struct fiber *f, struct router *r)
 {
-    SCOPED_CHANGE(d, f, r);
-    const Sherd__V1__TableDesc *t = cron_job_table(d.catalog);
-    struct slice key = slice_str(CRON_KEY_SYNCED), stamp = source_stamp(&d, t), was = slice_str("");
+    SCOPED_ARENA(a);
+    SCOPED_CATALOG(c, r);
+    struct change change;
+    change_init(&change, a);
+    const Sherd__V1__TableDesc *t = cron_job_table(c);
+    struct slice key = slice_str(CRON_KEY_SYNCED), was = slice_str("");
+    struct slice stamp = source_stamp(r, c, &change);
     uint64_t revision = 0;
     (void)meta_get(r->meta, key, &was, &revision);
-    if (slice_eq(was, stamp) && !has_unreadable_record(&d)) {
+    if (slice_eq(was, stamp) && !has_unreadable_record(r, a)) {
         return NULL;
     }
-    ddl_compare_revision(&d, key, revision);
+    change_compare(&change, key, revision);
     struct cron_records wanted = {0};
     if (t != NULL) {
         struct internal *own = NULL;
         TRY(open_own(f, r, t->id, &own));
-        struct status *st = read_jobs(&d, own, t->id, &wanted);
+        struct status *st = make_records(f, r, c, own, a, &wanted);
         internal_close(f, own);
         TRY(st);
     }
-    bool is_whole = records_reconcile(&d, SHERD__V1__SCHEDULE_KIND__SCHEDULE_JOB, wanted);
+    bool is_whole =
+        records_reconcile(r, c, &change, SHERD__V1__SCHEDULE_KIND__SCHEDULE_JOB, wanted);
     if (is_whole && stamp.len == 0) {
-        ddl_delete(&d, key);
-        ddl_delete(&d, slice_str(CRON_KEY_CHANGED));
+        change_delete(&change, key);
+        change_delete(&change, slice_str(CRON_KEY_CHANGED));
     } else {
-        ddl_put_bytes(&d, key, is_whole ? stamp : slice_str("unfinished"));
+        change_put(&change, key, is_whole ? stamp : slice_str("unfinished"));
     }
-    return ddl_commit(&d);
+    return meta_commit(f, r->meta, &change.txn, NULL);
 }
 
 /* ---- runs ---- */
@@ -215,10 +273,10 @@ struct job_row {
     int64_t run_id;
 };
 
-static bool logs_runs(struct fiber *f, struct router *r)
+static bool logs_runs(const struct cron_run *run)
 {
-    SCOPED_CHANGE(d, f, r);
-    return strcmp(cron_setting(d.catalog, d.a, "cron.log_run"), "on") == 0;
+    SCOPED_CATALOG(c, run->router);
+    return strcmp(cron_setting(c, run->arena, "cron.log_run"), "on") == 0;
 }
 
 /* It tells a run from all others of its job. */
@@ -297,16 +355,29 @@ static struct status *run_command(struct fiber *f, struct internal *session, con
     return NULL;
 }
 
+/* After the job's session has been opened, which may have found a database that was just restored. */
+static bool is_paused_now(struct router *r, const char *database)
+{
+    SCOPED_CATALOG(c, r);
+    return is_paused(c, database);
+}
+
 static struct status *run_logged(struct fiber *f, struct cron_run *run, struct internal *own,
                                  struct job_row *job)
 {
     struct internal *session = NULL;
     struct internal_login login = {job->role, job->database, "pg_cron", false};
     const char *tag = "";
-    bool is_logged = logs_runs(f, run->router);
+    bool is_logged = logs_runs(run);
     struct status *st = internal_open(f, run->router, login, &session);
     if (error_is_transient(st)) {
         return st;
+    }
+    if (is_paused_now(run->router, job->database)) { /* The record will follow shortly. */
+        run->has_begun = true;
+        internal_close(f, session);
+        status_free(st);
+        return NULL;
     }
     struct status *unlogged = is_logged ? log_start(f, run, own, job, session) : NULL;
     run->has_begun = true;
@@ -363,7 +434,7 @@ struct status *jobs_abandon(struct fiber *f, struct cron_run *run, const char *w
         "return_message, start_time, end_time) SELECT jobid, " NEW_RUN_ID ", database, username, "
         "command, 'failed', $1, $3, now() FROM cron.job WHERE jobid = $2 AND NOT EXISTS "
         "(SELECT FROM cron.job_run_details WHERE jobid = $2 AND start_time = $3)";
-    if (!logs_runs(f, run->router)) {
+    if (!logs_runs(run)) {
         return NULL;
     }
     struct internal *own = NULL;

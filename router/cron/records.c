@@ -7,7 +7,6 @@
 #include "catalog/cron_members.h"
 #include "catalog/cron_pattern.h"
 #include "catalog/row_ttl.h"
-#include "ddl/copy/copy_job.h"
 #include "metadata/timestamps.h"
 #include "router_shared.h"
 #include "session/settings/setting_rows.h"
@@ -33,10 +32,10 @@ struct cron {
 
 /* ---- reading ---- */
 
-const char *cron_setting(const struct catalog *c, struct arena *a, const char *name)
+/* `stored` may be NULL. */
+static const char *normal_form(struct arena *a, const char *name, const char *stored)
 {
     const struct setting_def *def = setting_find(name);
-    const char *stored = cron_stored_setting(c, name);
     char *checked = NULL;
     if (stored == NULL || status_consume(setting_check(def, name, stored, def->value, &checked))) {
         return def->value;
@@ -44,6 +43,19 @@ const char *cron_setting(const struct catalog *c, struct arena *a, const char *n
     const char *value = arena_strdup(a, checked);
     mem_free(checked);
     return value;
+}
+
+const char *cron_setting(const struct catalog *c, struct arena *a, const char *name)
+{
+    return normal_form(a, name, cron_stored_setting(c, 0, name));
+}
+
+bool cron_is_paused(const struct catalog *c, uint32_t database_id)
+{
+    SCOPED_ARENA(a);
+    const char *stored = cron_stored_setting(c, database_id, PAUSE_JOBS_SETTING);
+    stored = stored != NULL ? stored : cron_stored_setting(c, 0, PAUSE_JOBS_SETTING);
+    return strcmp(normal_form(a, PAUSE_JOBS_SETTING, stored), "on") == 0;
 }
 
 static struct slice record_key(struct arena *a, Sherd__V1__ScheduleKind kind, uint64_t id)
@@ -55,14 +67,12 @@ static struct slice record_key(struct arena *a, Sherd__V1__ScheduleKind kind, ui
     return arena_copy(a, buf_slice(&key));
 }
 
-/* NULL if there is none. The change then rests on what was read. */
-static record *record_now(struct ddl *d, Sherd__V1__ScheduleKind kind, uint64_t id)
+/* NULL if there is none or it is damaged. The change then rests on what was read. */
+static record *record_now(struct router *r, struct change *c, const record *which)
 {
-    record *x = NULL;
-    struct slice key = record_key(d->a, kind, id);
-    status_free(
-        record_read(d, key, &sherd__v1__schedule__descriptor, &x)); /* A damaged one is replaced. */
-    return x;
+    void *x = NULL;
+    struct slice key = record_key(c->a, which->kind, which->id);
+    return status_consume(change_read(c, r, key, &sherd__v1__schedule__descriptor, &x)) ? NULL : x;
 }
 
 struct cron_records cron_records(struct router *r, struct arena *a)
@@ -102,7 +112,8 @@ static int64_t next_due_ms(const record *x, int64_t after_ms)
 /* ---- keeping them up to date ---- */
 
 /* One of the two may be NULL. Returns whether it has added something to the change. */
-static bool reconcile_one(struct ddl *d, const record *has, const record *wanted, const char *zone)
+static bool reconcile_one(struct router *r, const struct catalog *catalog, struct change *c,
+                          const record *has, const record *wanted, const char *zone)
 {
     if (has != NULL && wanted != NULL && has->table_id == wanted->table_id &&
         strcmp(has->pattern, wanted->pattern) == 0 && strcmp(has->zone, zone) == 0) {
@@ -110,28 +121,29 @@ static bool reconcile_one(struct ddl *d, const record *has, const record *wanted
     }
     const record *which = wanted != NULL ? wanted : has;
     ASSERT(which != NULL);
-    struct slice key = record_key(d->a, which->kind, which->id);
-    const record *old = record_now(d, which->kind, which->id);
+    struct slice key = record_key(c->a, which->kind, which->id);
+    const record *old = record_now(r, c, which);
     if (wanted == NULL) {
-        ddl_delete(d, key);
+        change_delete(c, key);
         return true;
     }
     record x = old != NULL && old->table_id == wanted->table_id ? *old : *wanted;
     x.pattern = wanted->pattern;
-    x.zone = arena_strdup(d->a, zone);
-    x.due_ms = next_due_ms(&x, loop_wall_ms(d->router->loop));
-    ddl_put(d, key, &x);
+    x.zone = arena_strdup(c->a, zone);
+    x.due_ms = next_due_ms(&x, loop_wall_ms(r->loop));
+    change_put(c, key, pb_pack_in(&x, c->a));
     if (x.kind == KIND(TTL)) { /* The table may be gone by now. */
-        struct slice table = key_id4(d, "table/", x.table_id);
-        ddl_compare(d, table);
+        struct slice table = change_key(c->a, "table/", x.table_id, 4);
+        change_compare(c, table, catalog_mod_revision(catalog, table));
     }
     return true;
 }
 
-bool records_reconcile(struct ddl *d, Sherd__V1__ScheduleKind kind, struct cron_records wanted)
+bool records_reconcile(struct router *r, const struct catalog *catalog, struct change *c,
+                       Sherd__V1__ScheduleKind kind, struct cron_records wanted)
 {
-    struct cron_records all = cron_records(d->router, d->a);
-    const char *zone = cron_setting(d->catalog, d->a, "cron.timezone");
+    struct cron_records all = cron_records(r, c->a);
+    const char *zone = cron_setting(catalog, c->a, "cron.timezone");
     int i = 0, k = 0;
     for (int changes = 0; changes < CHANGES_MAX;) {
         while (i < all.n && all.v[i]->kind != kind) {
@@ -143,7 +155,7 @@ bool records_reconcile(struct ddl *d, Sherd__V1__ScheduleKind kind, struct cron_
         }
         bool takes_x = x != NULL && (y == NULL || x->id <= y->id);
         bool takes_y = y != NULL && (x == NULL || y->id <= x->id);
-        changes += reconcile_one(d, takes_x ? x : NULL, takes_y ? y : NULL, zone);
+        changes += reconcile_one(r, catalog, c, takes_x ? x : NULL, takes_y ? y : NULL, zone);
         i += takes_x;
         k += takes_y;
     }
@@ -262,8 +274,10 @@ static struct status *publish(struct fiber *f, struct cron_run *run, bool has_en
     struct retry retry = {0};
     struct status *st;
     do {
-        SCOPED_CHANGE(d, f, run->router);
-        record *x = record_now(&d, run->record->kind, run->record->id);
+        SCOPED_ARENA(a);
+        struct change c;
+        change_init(&c, a);
+        record *x = record_now(run->router, &c, run->record);
         if (!is_own(run->record, x)) {
             return &status_cancelled;
         }
@@ -275,10 +289,10 @@ static struct status *publish(struct fiber *f, struct cron_run *run, bool has_en
             x->ended_ms = loop_wall_ms(run->router->loop);
             /* A run that came due meanwhile has been waiting, and does not count as late. */
             x->due_ms = x->due_ms != 0 && x->due_ms < x->ended_ms ? x->ended_ms : x->due_ms;
-            x->due_ms = run->has_begun ? x->due_ms : x->ended_ms + RETRY_MS;
+            x->due_ms = run->has_begun || x->due_ms == 0 ? x->due_ms : x->ended_ms + RETRY_MS;
         }
-        ddl_put(&d, record_key(d.a, x->kind, x->id), x);
-        st = ddl_commit(&d);
+        change_put(&c, record_key(a, x->kind, x->id), pb_pack_in(x, a));
+        st = meta_commit(f, run->router->meta, &c.txn, NULL);
     } while (retry_transient(f, run->router, &retry, &st));
     return st;
 }
@@ -342,12 +356,13 @@ static struct status *perform(struct fiber *f, struct active_job *job)
     struct status *st = job->is_adopted                 ? abandon(f, &run)
                         : run.record->kind == KIND(JOB) ? jobs_run(f, &run)
                                                         : ttl_run(f, &run);
+    run.has_begun |= job->is_interrupted;
     finish(f, &run, st, job->result != 0);
     job->state = NULL;
     return NULL;
 }
 
-/* Its job was unscheduled or deactivated, or this node was taken for dead. */
+/* Its job was unscheduled or deactivated, this node was taken for dead, or the run is interrupted. */
 static bool must_stop(struct active_job *job, const void *stored)
 {
     struct cron_run *run = job->state;
@@ -365,11 +380,11 @@ static bool has_room(struct router *r, const struct job_info *job, bool is_switc
     if (router_is_draining(r) || job->incarnation != 0) {
         return !router_is_draining(r);
     }
-    SCOPED_CHANGE(d, NULL, r);
-    long most = strtol(cron_setting(d.catalog, d.a, "cron.max_running_jobs"), NULL, 10);
+    SCOPED_ARENA(a);
+    SCOPED_CATALOG(c, r);
+    long most = strtol(cron_setting(c, a, "cron.max_running_jobs"), NULL, 10);
     return registry_count(r, JOB_CRON) + registry_count(r, JOB_TTL) < most &&
-           (!is_switched ||
-            strcmp(cron_setting(d.catalog, d.a, "cron.launch_active_jobs"), "on") == 0);
+           (!is_switched || strcmp(cron_setting(c, a, "cron.launch_active_jobs"), "on") == 0);
 }
 
 static bool admits_job(struct router *r, const struct job_info *job)

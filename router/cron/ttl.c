@@ -3,30 +3,43 @@
 
 #include "catalog/inherit.h"
 #include "catalog/names.h"
-#include "catalog/row_ttl.h"
+#include "catalog/objects.h"
 #include "session/identity.h"
 #include "sql/datetime.h"
+
+bool ttl_in_force(const struct catalog *c, const Sherd__V1__TableDesc *t, struct row_ttl *out)
+{
+    if (!row_ttl_of(t, out)) {
+        return false;
+    }
+    out->is_paused = out->is_paused || cron_is_paused(c, t->database_id);
+    return true;
+}
 
 /* ---- records ---- */
 
 struct status *ttl_synchronize(struct fiber *f, struct router *r)
 {
-    SCOPED_CHANGE(d, f, r);
-    struct table_list all = tables_of(d.catalog, 0, d.a);
-    struct cron_records wanted = {.v = ARENA_ARRAY(d.a, Sherd__V1__Schedule *, all.n + 1)};
+    SCOPED_ARENA(a);
+    SCOPED_CATALOG(c, r);
+    struct table_list all = tables_of(c, 0, a);
+    struct cron_records wanted = {.v = ARENA_ARRAY(a, Sherd__V1__Schedule *, all.n + 1)};
     for (int i = 0; i < all.n; i++) {
         struct row_ttl ttl;
-        if (row_ttl_of(all.v[i], &ttl)) {
-            Sherd__V1__Schedule *x = wanted.v[wanted.n++] = ARENA_NEW(d.a, Sherd__V1__Schedule);
+        if (ttl_in_force(c, all.v[i], &ttl)) {
+            Sherd__V1__Schedule *x = wanted.v[wanted.n++] = ARENA_NEW(a, Sherd__V1__Schedule);
             sherd__v1__schedule__init(x);
             x->kind = SHERD__V1__SCHEDULE_KIND__SCHEDULE_TTL;
             x->id = x->table_id = all.v[i]->id;
-            x->pattern = arena_strdup(d.a, ttl.is_paused ? "" : ttl.schedule);
+            x->pattern = arena_strdup(a, ttl.is_paused ? "" : ttl.schedule);
         }
     }
-    bool is_whole = records_reconcile(&d, SHERD__V1__SCHEDULE_KIND__SCHEDULE_TTL, wanted);
-    if (d.change.txn.n_compares > 0) {
-        TRY(ddl_commit(&d));
+    struct change change;
+    change_init(&change, a);
+    bool is_whole =
+        records_reconcile(r, c, &change, SHERD__V1__SCHEDULE_KIND__SCHEDULE_TTL, wanted);
+    if (change.txn.n_compares > 0) {
+        TRY(meta_commit(f, r->meta, &change.txn, NULL));
     }
     return is_whole ? NULL : status_new(CONFLICT, "more row TTLs have changed");
 }
@@ -73,7 +86,7 @@ FILL(sherd_row_ttl)
         const Sherd__V1__TableDesc *t = tables.v[i];
         const Sherd__V1__Schedule *found = &not_yet;
         struct row_ttl ttl;
-        if (!row_ttl_of(t, &ttl) ||
+        if (!ttl_in_force(m.c, t, &ttl) ||
             !(sees_all || identity_is(x->env.session, role_oid(m.c, t->owner), MEMBER_INHERITS))) {
             continue;
         }

@@ -11,9 +11,8 @@
  */
 #include "cron_internal.h"
 
-#include "base/scoped.h"
-#include "catalog/names.h"
-#include "catalog/row_ttl.h"
+#include "analyze/analyze.h"
+#include "catalog/objects.h"
 #include "session/identity.h"
 #include "session/internal.h"
 
@@ -26,6 +25,7 @@
 
 struct sweep {
     struct cron_run *run;
+    const struct catalog *catalog; /* as it was when the run began */
     const char *condition, *owner;
     uint32_t batch_rows;
     uint64_t noted_ns;
@@ -71,19 +71,30 @@ static void pass_over(struct sweep *x, struct status *st)
     run_set_error(x->run, st->message);
 }
 
+static const char *qualified_name(const struct catalog *c, const Sherd__V1__TableDesc *t,
+                                  struct arena *a)
+{
+    SCOPED_BUF(sql);
+    analyze_put_name(&sql, schema_name(c, t->schema_id));
+    buf_put_u8(&sql, '.');
+    analyze_put_name(&sql, t->name);
+    return arena_strndup(a, sql.data, sql.len);
+}
+
 /* The statements name their table, so they must not go on once that name or the TTL has changed. */
-static bool must_stop(struct fiber *f, const struct pass *p)
+static bool must_stop(const struct pass *p)
 {
     struct sweep *x = p->sweep;
-    SCOPED_CHANGE(d, f, x->run->router);
-    const Sherd__V1__TableDesc *t = catalog_table_by_id(d.catalog, x->run->record->table_id);
-    const Sherd__V1__TableDesc *part = catalog_table_by_id(d.catalog, p->table->id);
+    SCOPED_ARENA(a);
+    SCOPED_CATALOG(c, x->run->router);
+    const Sherd__V1__TableDesc *t = catalog_table_by_id(c, x->run->record->table_id);
+    const Sherd__V1__TableDesc *part = catalog_table_by_id(c, p->table->id);
     struct row_ttl ttl;
-    x->is_over |= t == NULL || part == NULL || !row_ttl_of(t, &ttl) || ttl.is_paused ||
-                  strcmp(row_ttl_condition(&ttl, d.a), x->condition) != 0 ||
+    x->is_over |= t == NULL || part == NULL || !ttl_in_force(c, t, &ttl) || ttl.is_paused ||
+                  strcmp(row_ttl_condition(&ttl, a), x->condition) != 0 ||
                   strcmp(t->owner, x->owner) != 0 || strcmp(part->owner, p->table->owner) != 0 ||
                   part->parent_id != p->table->parent_id ||
-                  strcmp(qualified(&d, part->schema_id, part->name), p->name) != 0;
+                  strcmp(qualified_name(c, part, a), p->name) != 0;
     return x->is_over;
 }
 
@@ -126,12 +137,12 @@ static struct status *delete_once(struct fiber *f, const struct pass *p, struct 
 {
     SCOPED_ARENA(a);
     struct internal_result none;
-    if (must_stop(f, p)) {
+    if (must_stop(p)) {
         return NULL;
     }
     TRY(internal_script(f, p->session, "BEGIN"));
     struct status *st = internal_run(f, p->session, on_expired(p, "DELETE", keys, a), a, &none);
-    if (must_stop(f, p) || st != NULL) {
+    if (must_stop(p) || st != NULL) {
         status_free(internal_script(f, p->session, "ROLLBACK"));
         return p->sweep->is_over && status_consume(st) ? NULL : st;
     }
@@ -156,7 +167,7 @@ static struct status *delete_once(struct fiber *f, const struct pass *p, struct 
 static struct status *delete_expired(struct fiber *f, const struct pass *p, struct keys keys)
 {
     int64_t expired = 1;
-    if (p->lists_all_keys && !must_stop(f, p)) {
+    if (p->lists_all_keys && !must_stop(p)) {
         TRY(count_expired(f, p, keys, &expired));
     }
     return expired > 0 ? delete_once(f, p, keys) : NULL;
@@ -247,7 +258,7 @@ static struct status *sweep_round(struct fiber *f, struct pass *p, struct arena 
     struct internal_result found = {0};
     size_t most = p->sweep->batch_rows * p->width <= PARAMS_MAX ? p->sweep->batch_rows
                                                                 : PARAMS_MAX / p->width;
-    if (!must_stop(f, p)) {
+    if (!must_stop(p)) {
         TRY(find_keys(f, p, *io_cursor, a, &found));
     }
     for (size_t i = 0; i < found.row_count && !p->sweep->is_over; i += most) {
@@ -271,72 +282,76 @@ static struct status *sweep_round(struct fiber *f, struct pass *p, struct arena 
 
 /* Policies may hide rows on purpose, so they are obeyed. But the TTL must not seem to cover those rows.
  * Counting as a superuser calls no code of a user. */
-static struct status *report_hidden_rows(struct ddl *d, const struct pass *p)
+static struct status *report_hidden_rows(struct fiber *f, const struct pass *p)
 {
+    SCOPED_ARENA(a);
     struct session *s = internal_session(p->session);
     struct internal_statement count = {
-        .sql = arena_printf(d->a, "SELECT count(*) FROM ONLY %s", p->name)};
+        .sql = arena_printf(a, "SELECT count(*) FROM ONLY %s", p->name)};
     int64_t all = 0, visible = 0;
-    TRY(internal_script(d->f, p->session, "BEGIN ISOLATION LEVEL REPEATABLE READ"));
+    TRY(internal_script(f, p->session, "BEGIN ISOLATION LEVEL REPEATABLE READ"));
     uint32_t deputy = identity_act_as(s, ROLE_FIRST);
-    struct status *st = count_rows(d->f, p, count, &all);
+    struct status *st = count_rows(f, p, count, &all);
     (void)identity_act_as(s, deputy);
     TRY(st);
-    TRY(count_rows(d->f, p, count, &visible));
+    TRY(count_rows(f, p, count, &visible));
     if (visible < all) {
         pass_over(p->sweep, status_sql(DENIED, "42501",
                                        "row-level security hides %" PRId64 " of the rows of table "
                                        "\"%s\" from the TTL",
                                        all - visible, p->table->name));
     }
-    return internal_script(d->f, p->session, "ROLLBACK");
+    return internal_script(f, p->session, "ROLLBACK");
 }
 
-static struct status *sweep_rounds(struct ddl *d, struct pass *p)
+static struct status *sweep_rounds(struct fiber *f, struct pass *p)
 {
+    SCOPED_ARENA(a);
     struct keys cursor = {0};
-    if (p->has_policies && !must_stop(d->f, p)) {
-        TRY(report_hidden_rows(d, p));
+    if (p->has_policies && !must_stop(p)) {
+        TRY(report_hidden_rows(f, p));
     }
     do {
-        TRY(sweep_round(d->f, p, d->a, &cursor));
+        TRY(sweep_round(f, p, a, &cursor));
     } while (cursor.count > 0);
     return NULL;
 }
 
 /* A partition's owner writes its policies and the conditions of its triggers, so the pass runs as that
  * role. Only a role that the TTL's owner could become may evaluate the TTL's expression, though. */
-static struct status *sweep_table(struct ddl *d, struct sweep *x, const Sherd__V1__TableDesc *t)
+static struct status *sweep_table(struct fiber *f, struct sweep *x, const Sherd__V1__TableDesc *t)
 {
-    struct actor role = {d->catalog, t->database_id, role_of_owner(d->catalog, x->owner)};
-    uint32_t owner = role_of_owner(d->catalog, t->owner);
+    SCOPED_ARENA(a);
+    struct actor role = {x->catalog, t->database_id, role_of_owner(x->catalog, x->owner)};
+    uint32_t owner = role_of_owner(x->catalog, t->owner);
     role.role = actor_is(role, owner, MEMBER_SETS) ? owner : role.role;
     const Sherd__V1__IndexDesc *primary = t->indexes[0];
     struct pass p = {.sweep = x,
                      .table = t,
-                     .name = qualified(d, t->schema_id, t->name),
-                     .key = "",
+                     .name = qualified_name(x->catalog, t, a),
                      .width = primary->n_columns,
                      .has_policies = acl_has_policies(role, t)};
+    SCOPED_BUF(key);
     for (size_t i = 0; i < p.width; i++) {
-        p.key = arena_printf(d->a, "%s%s%s", p.key, i > 0 ? ", " : "",
-                             quoted(d, t->columns[primary->columns[i]->ordinal]->name));
+        buf_printf(&key, "%s", i > 0 ? ", " : "");
+        analyze_put_name(&key, t->columns[primary->columns[i]->ordinal]->name);
     }
-    struct internal_login login = {role_name(d->catalog, role.role),
-                                   catalog_database_by_id(d->catalog, t->database_id)->name,
+    p.key = arena_strndup(a, key.data, key.len);
+    struct internal_login login = {role_name(x->catalog, role.role),
+                                   catalog_database_by_id(x->catalog, t->database_id)->name,
                                    "row TTL", true};
-    TRY(internal_open(d->f, d->router, login, &p.session));
-    struct status *st = sweep_rounds(d, &p);
-    internal_close(d->f, p.session);
+    TRY(internal_open(f, x->run->router, login, &p.session));
+    struct status *st = sweep_rounds(f, &p);
+    internal_close(f, p.session);
     return st;
 }
 
-static struct status *sweep_tree(struct ddl *d, struct sweep *x, const Sherd__V1__TableDesc *t)
+static struct status *sweep_tree(struct fiber *f, struct sweep *x, const Sherd__V1__TableDesc *t)
 {
     for (size_t i = 0; i < t->n_partitions && !x->is_over; i++) {
-        TRY(sweep_tree(d, x, catalog_table_by_id(d->catalog, t->partitions[i])));
+        TRY(sweep_tree(f, x, catalog_table_by_id(x->catalog, t->partitions[i])));
     }
-    struct status *st = t->partition_key == NULL ? sweep_table(d, x, t) : NULL;
+    struct status *st = t->partition_key == NULL ? sweep_table(f, x, t) : NULL;
     if (!can_pass_over(st)) {
         return st;
     }
@@ -346,20 +361,21 @@ static struct status *sweep_tree(struct ddl *d, struct sweep *x, const Sherd__V1
 
 struct status *ttl_run(struct fiber *f, struct cron_run *run)
 {
-    SCOPED_CHANGE(d, f, run->router);
-    const Sherd__V1__TableDesc *t = catalog_table_by_id(d.catalog, run->record->table_id);
+    SCOPED_CATALOG(c, run->router);
+    const Sherd__V1__TableDesc *t = catalog_table_by_id(c, run->record->table_id);
     const Sherd__V1__DatabaseDesc *db =
-        t != NULL ? catalog_database_by_id(d.catalog, t->database_id) : NULL;
+        t != NULL ? catalog_database_by_id(c, t->database_id) : NULL;
     struct row_ttl ttl;
-    if (db == NULL || db->no_connections || !row_ttl_of(t, &ttl) || ttl.is_paused) {
+    if (db == NULL || db->no_connections || !ttl_in_force(c, t, &ttl) || ttl.is_paused) {
         run->has_begun = true;
         return NULL;
     }
     struct sweep x = {.run = run,
-                      .condition = row_ttl_condition(&ttl, d.a),
+                      .catalog = c,
+                      .condition = row_ttl_condition(&ttl, run->arena),
                       .owner = t->owner,
                       .batch_rows = ttl.batch_rows};
-    struct status *st = sweep_tree(&d, &x, t);
+    struct status *st = sweep_tree(f, &x, t);
     run->has_begun = !error_is_transient(st); /* After an election it goes on soon. */
     if (st == NULL) {
         return x.failure;

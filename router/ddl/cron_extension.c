@@ -162,7 +162,7 @@ static const char *const script[] = {
 struct status *cron_extension_check(struct ddl *d, const char *schema)
 {
     const Sherd__V1__DatabaseDesc *home = cron_database(d->catalog);
-    const char *named = cron_stored_setting(d->catalog, "cron.database_name");
+    const char *named = cron_stored_setting(d->catalog, 0, "cron.database_name");
     if (d->role != 0) {
         return status_hint(
             status_sql(DENIED, "42501", "permission denied to create extension \"pg_cron\""),

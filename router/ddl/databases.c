@@ -8,6 +8,7 @@
 #include "alter_database.h"
 #include "ddl.h"
 
+#include "catalog/cron_members.h"
 #include "catalog/names.h"
 #include "ddl/access/access.h"
 #include "ddl/copy/template.h"
@@ -151,8 +152,17 @@ struct status *ddl_create_database(struct ddl *d, const PgQuery__CreatedbStmt *s
         return status_sql(ALREADY_EXISTS, "42P04", "database \"%s\" already exists", s->dbname);
     }
     Sherd__V1__DatabaseDesc *db = database_new(d, s->dbname, d->x->env.user);
+    bool pauses_jobs = false;
     for (size_t i = 0; i < s->n_options; i++) {
-        TRY(database_option(d, s->options[i]->def_elem, db));
+        const PgQuery__DefElem *e = s->options[i]->def_elem;
+        if (strcmp(e->defname, "pause_jobs") == 0 && e->arg != NULL) {
+            TRY(pause_jobs_read(d->a, option_text(d, e), &pauses_jobs));
+        } else {
+            TRY(database_option(d, e, db));
+        }
+    }
+    if (pauses_jobs) {
+        TRY(pause_jobs_check_version(d->router));
     }
     uint32_t id;
     TRY(ddl_allocate(d, 2, &id));
@@ -162,9 +172,16 @@ struct status *ddl_create_database(struct ddl *d, const PgQuery__CreatedbStmt *s
     if (from != NULL) {
         TRY(check_locales(s, from, db->locales));
         db->locales = from->locales;
-        return database_copy(d, from, db);
+        return database_copy(d, from, db, pauses_jobs);
     }
     database_put(d, id, id + 1, db);
+    if (pauses_jobs) {
+        char *setting = arena_strdup(d->a, PAUSE_JOBS_SETTING "=on");
+        Sherd__V1__AccessDesc settings = SHERD__V1__ACCESS_DESC__INIT;
+        settings.settings = &setting;
+        settings.n_settings = 1;
+        access_put(d, (struct access_id){ACL_SETTINGS, 0, 0, id}, &settings);
+    }
     return ddl_apply(d);
 }
 

@@ -44,6 +44,14 @@ bool held_job_take(struct router *r, struct held_job *h, enum job_kind_id kind, 
     return take_hold(r, h, kind, id, false);
 }
 
+void held_job_runs_on(struct router *r, struct held_job *h, struct fiber *f)
+{
+    pthread_mutex_lock(&r->shared->lock);
+    h->statement = f;
+    h->loop = loop_index(r->loop);
+    pthread_mutex_unlock(&r->shared->lock);
+}
+
 /* Under the lock. */
 static void drop_hold(struct held_job *h)
 {
@@ -164,6 +172,31 @@ static void stop_if_asked(struct active_job *job)
     }
 }
 
+bool registry_interrupt(struct router *r, enum job_kind_id kind, uint64_t id)
+{
+    pthread_mutex_lock(&r->shared->lock);
+    const struct held_job *h = find_hold(r, kind, id);
+    struct fiber *statement = h != NULL && h->loop == loop_index(r->loop) ? h->statement : NULL;
+    pthread_mutex_unlock(&r->shared->lock);
+    if (statement != NULL) {
+        fiber_cancel(statement);
+        return true;
+    }
+    LIST_FOREACH(it, &r->registry->running)
+    {
+        struct active_job *job = LIST_ITEM(it, struct active_job, link);
+        if (job->held.kind != kind || job->held.job_id != id || job->unclaimed_revision != 0) {
+            continue;
+        }
+        if (kind_of(r, kind)->must_stop == NULL || kind_of(r, kind)->must_stop(job, NULL)) {
+            job->is_interrupted = true;
+            fiber_cancel(job->fiber);
+        }
+        return true; /* Otherwise it is ending already. */
+    }
+    return false;
+}
+
 static void record_changed(struct meta_listener *l, struct slice key, struct slice value,
                            bool deleted)
 {
@@ -225,6 +258,10 @@ static struct status *run_here(struct fiber *f, struct router *r, void *arg)
         v->has_begun = true;
         st = claim_and_run(f, job);
     }
+    if (!r->is_closing) { /* A cancel ends one run, and the fiber may be needed for the next. */
+        fiber_cancel_clear(f);
+    }
+    job->is_interrupted = false;
     list_unlink(&job->link);
     v->revision = meta_revision(r->meta);
     return st;
@@ -379,9 +416,21 @@ struct status *registry_await(struct fiber *f, struct active_job *job, bool *out
     return st == NULL && job->st != NULL ? status_copy(job->st) : st;
 }
 
+void job_notice(struct active_job *job, struct status *notice)
+{
+    if (status_consume(ARENA_ROOM(job->arena, &job->notices))) {
+        status_free(notice);
+    } else {
+        job->notices.v[job->notices.n++] = notice;
+    }
+}
+
 void registry_unref(struct active_job *job)
 {
     if (--job->refs == 0) {
+        for (int i = 0; i < job->notices.n; i++) {
+            status_free(job->notices.v[i]);
+        }
         held_job_release(job->origin, &job->held);
         status_free(job->st);
         status_free(job->failure);

@@ -51,8 +51,9 @@ static void scan_kind(struct scan *s, enum job_kind_id kind)
 
 /* ---- listing ---- */
 
-static void append(struct job_list *l, struct arena *a, struct job_info info)
+static void append(struct job_list *l, struct arena *a, enum job_kind_id kind, struct job_info info)
 {
+    info.kind_id = kind;
     if (l->n == l->cap) {
         l->cap = (2 * l->n) + 8;
         l->v = arena_grow(a, l->v, (size_t)l->n * sizeof(info), (size_t)l->cap * sizeof(info));
@@ -82,7 +83,7 @@ static void list_held(struct router *r, struct arena *a, enum job_kind_id kind,
         info.started_ms = h.started_ms;
         info.due_ms = h.due_ms;
         info.error = arena_strdup(a, h.error);
-        append(out, a, info);
+        append(out, a, kind, info);
     }
 }
 
@@ -104,7 +105,7 @@ struct job_list registry_list(struct router *r, struct arena *a, bool with_restr
             scan_kind(&s, i);
         }
         for (int k = 0; k < s.found.n; k++) {
-            append(&all, a, s.found.v[k].info);
+            append(&all, a, i, s.found.v[k].info);
         }
     }
     return all;

@@ -303,6 +303,30 @@ static void cancel_here(struct router *r, uint32_t pid, uint32_t key)
     }
 }
 
+/* A pending schema change is cancelled with the statement of its session. If there is no statement, the
+ * reply names the session. */
+static void cancel_job_here(struct router *r, const Sherd__V1__ObserveRequest *q, struct arena *a,
+                            Sherd__V1__ObserveReply *out)
+{
+    LIST_FOREACH(it, &r->sessions)
+    {
+        struct session *s = LIST_ITEM(it, struct session, link);
+        if (q->job_kind != JOB_SCHEMA || s->is_lost || s->schema == NULL ||
+            s->schema->held.job_id != q->job_id) {
+            continue;
+        }
+        out->sessions = ARENA_NEW(a, Sherd__V1__SessionView *);
+        out->sessions[out->n_sessions++] = view_of(a, s);
+        out->has_cancelled = s->running != NULL;
+        if (s->running != NULL) {
+            fiber_cancel(s->running);
+        }
+        return;
+    }
+    out->has_cancelled = q->job_kind < JOB_KIND_COUNT &&
+                         registry_interrupt(r, (enum job_kind_id)q->job_kind, q->job_id);
+}
+
 /* Privileges have been checked by the router that asks. */
 static struct status *answer(struct fiber *f, struct rpc_context *ctx, const void *request,
                              void **out_reply, void *router)
@@ -320,6 +344,8 @@ static struct status *answer(struct fiber *f, struct rpc_context *ctx, const voi
         }
     } else if (q->what == SHERD__V1__OBSERVE__OBSERVE_CANCEL_BY_KEY) {
         cancel_here(router, q->pid, q->key);
+    } else if (q->what == SHERD__V1__OBSERVE__OBSERVE_CANCEL_JOB) {
+        cancel_job_here(router, q, ctx->arena, reply);
     } else {
         usage_answer(router, q, ctx->arena, reply);
     }
@@ -365,6 +391,7 @@ static void add_reply(struct arena *a, void *sum, const void *reply)
     to->statements = joined(a, to->statements, &to->n_statements, x->statements, x->n_statements);
     to->relations = joined(a, to->relations, &to->n_relations, x->relations, x->n_relations);
     to->evicted += x->evicted;
+    to->has_cancelled |= x->has_cancelled;
     to->reset_us = x->reset_us > to->reset_us ? x->reset_us : to->reset_us;
 }
 

@@ -1,6 +1,7 @@
 /* See template.h. */
 #include "template.h"
 
+#include "catalog/cron_members.h"
 #include "sql/extension.h"
 
 struct emptiness {
@@ -57,16 +58,29 @@ bool database_is_empty(const struct catalog *c, uint32_t id)
     return x.is_empty;
 }
 
-static void free_notices(void *request)
+struct status *pause_jobs_read(struct arena *a, const char *value, bool *out)
 {
-    const struct template_request *x = request;
-    for (int i = 0; i < x->notices.n; i++) {
-        status_free(x->notices.v[i]);
+    struct datum v = DATUM_NULL;
+    if (status_consume(type_input(a, NULL, TYPE_BOOL, -1, slice_str(value), &v))) {
+        return status_sql(INVALID, "42601", "pause_jobs requires a Boolean value");
     }
+    *out = v.i != 0;
+    return NULL;
+}
+
+struct status *pause_jobs_check_version(struct router *r)
+{
+    if (meta_version(r->meta)->now >= PAUSE_JOBS_VERSION) {
+        return NULL;
+    }
+    return status_hint(status_new(UNSUPPORTED,
+                                  "pausing the jobs of a database needs cluster version %u",
+                                  PAUSE_JOBS_VERSION),
+                       "Upgrade all nodes, and run \"sherd upgrade finish\".");
 }
 
 struct status *database_copy(struct ddl *d, const Sherd__V1__DatabaseDesc *from,
-                             const Sherd__V1__DatabaseDesc *fresh)
+                             const Sherd__V1__DatabaseDesc *fresh, bool pauses_jobs)
 {
     SCOPED_CHANGE(own, d->f, d->router);
     Sherd__V1__ArchiveJob *record;
@@ -77,16 +91,15 @@ struct status *database_copy(struct ddl *d, const Sherd__V1__DatabaseDesc *from,
     hold_put(&own, record->id, record->id);
     TRY(job_create(&own, record, &job));
     struct template_request *x = job->state = ARENA_NEW(job->arena, struct template_request);
-    arena_on_free(job->arena, free_notices, x);
+    x->pauses_jobs = pauses_jobs;
     x->env.user = arena_copy(job->arena, d->x->env.user);
     x->env.database_id = d->x->env.database_id;
     keep_first(&job->failure, pb_copy(from, job->arena, (void **)&x->from));
     keep_first(&job->failure, pb_copy(fresh, job->arena, (void **)&x->fresh));
     registry_start(job);
     struct status *st = registry_await(d->f, job, &is_running);
-    for (int i = 0; !is_running && i < x->notices.n; i++) {
-        bool is_notice = strcmp(x->notices.v[i]->sqlstate, "00000") == 0;
-        env_notice(&d->x->env, status_copy(x->notices.v[i]), is_notice ? "NOTICE" : "WARNING");
+    for (int i = 0; !is_running && i < job->notices.n; i++) {
+        env_notice(&d->x->env, status_copy(job->notices.v[i]), notice_severity(job->notices.v[i]));
     }
     registry_unref(job);
     if (st != NULL) { /* unlike a restore, it ends with its statement */

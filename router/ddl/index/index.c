@@ -286,6 +286,7 @@ struct status *index_create_online(struct ddl *d, Sherd__V1__TableDesc *t,
     ddl_must_not_exist(d, job_key(d, job.id));
     ddl_put(d, job_key(d, job.id), &job);
     held_job_take(r, &held, JOB_SCHEMA, id); /* Nobody else knows the id. */
+    held_job_runs_on(r, &held, d->f);
     struct status *st = ddl_commit(d);
     if (st == NULL) {
         crash_at(CRASH_INDEX_ADDED);

@@ -150,6 +150,7 @@ static struct status *run(struct fiber *f, struct active_job *job)
     if (st != NULL && !r->is_closing) {
         LOGW("ddl", "could not train a vector index of table %u: %s", table_id, st->message);
         rest_ns += ms_to_ns(PATIENCE_MS);
+        fiber_cancel_clear(f); /* Otherwise the next search would undo a cancel at once. */
     }
     status_free(fiber_sleep(f, rest_ns)); /* It fails when the router closes. */
     return st;

@@ -1,7 +1,8 @@
 /* pg_cancel_backend() and pg_terminate_backend(), of a session on any node; pg_reload_conf(). */
 #include "session/session_internal.h"
 
-#include "jobs/registry.h"
+#include "base/scoped.h"
+#include "cancel_job.h"
 #include "session/identity.h"
 #include "session/peers.h"
 
@@ -61,15 +62,6 @@ static struct status *reload(struct fiber *f, struct session *s)
     return st;
 }
 
-static struct status *cancel_job(struct fiber *f, struct session *s, uint64_t id, bool *out_found)
-{
-    TRY(meta_refresh(f, s->router->meta));
-    if (!identity_is_super(s)) {
-        return status_new(DENIED, "must be superuser to run sherd_cancel_job()");
-    }
-    return registry_cancel(f, s->router, id, out_found);
-}
-
 struct status *signal_function(struct session *s, const struct func_def *fn,
                                const struct datum *args, int nargs, struct datum *out,
                                bool *out_known)
@@ -80,8 +72,10 @@ struct status *signal_function(struct session *s, const struct func_def *fn,
         return reload(fiber_current(), s);
     }
     if (strcmp(fn->name, "sherd_cancel_job") == 0) {
-        bool is_done = true;
-        struct status *st = cancel_job(fiber_current(), s, (uint64_t)args[0].i, &is_done);
+        SCOPED_ARENA(a);
+        bool is_done = false;
+        const char *kind = nargs > 1 ? arena_strndup(a, args[1].p, args[1].len) : NULL;
+        struct status *st = cancel_job(fiber_current(), s, (uint64_t)args[0].i, kind, &is_done);
         session_hooks(s)->admin_call(s, fn->name, (uint64_t)args[0].i, st);
         *out_known = true;
         *out = datum_bool(is_done);

@@ -1,0 +1,238 @@
+/* See restore_schedules.h. */
+#include "restore_schedules.h"
+
+#include "base/log.h"
+#include "catalog/acl.h"
+#include "catalog/cron_members.h"
+#include "catalog/names.h"
+#include "catalog/row_ttl.h"
+#include "cron/cron.h"
+#include "schema/schema_job.h"
+
+#include <strings.h>
+
+enum { PATIENCE_MS = 10000 }; /* for reading cron.job */
+
+/* ---- pausing ---- */
+
+/* The settings that the database will have, as an object that the restore writes. */
+static struct status *settings_of(struct planning *p, uint32_t database_id,
+                                  Sherd__V1__AccessDesc **out)
+{
+    EACH_OBJECT(o, p)
+    {
+        if (o->is_taken && o->kind == KIND_ACCESS && o->access->kind == ACL_SETTINGS &&
+            o->access->object_id == 0 && o->access->database_id == database_id) {
+            *out = o->access;
+            return NULL;
+        }
+    }
+    const Sherd__V1__AccessDesc *here =
+        catalog_access(p->d->catalog, (struct access_id){ACL_SETTINGS, 0, 0, database_id});
+    Sherd__V1__AccessDesc *x = ARENA_NEW(p->d->a, Sherd__V1__AccessDesc);
+    sherd__v1__access_desc__init(x);
+    if (here != NULL) { /* The restore fills an empty database. */
+        *x = *here;
+    }
+    x->kind = ACL_SETTINGS;
+    x->database_id = database_id;
+    *out = x;
+    TRY(ARENA_ROOM(p->d->a, &p->all));
+    p->all.v[p->all.n++] = (struct object){
+        .kind = KIND_ACCESS, .access = x, .name = "", .owner = "", .is_taken = true};
+    return NULL;
+}
+
+static struct status *pause_database(struct planning *p, uint32_t database_id)
+{
+    static const char prefix[] = PAUSE_JOBS_SETTING "=";
+    Sherd__V1__AccessDesc *x = NULL;
+    TRY(settings_of(p, database_id, &x));
+    char **settings = ARENA_ARRAY(p->d->a, char *, x->n_settings + 1);
+    size_t count = 0;
+    for (size_t i = 0; i < x->n_settings; i++) {
+        if (strncasecmp(x->settings[i], prefix, strlen(prefix)) != 0) {
+            settings[count++] = x->settings[i];
+        }
+    }
+    settings[count++] = arena_printf(p->d->a, "%son", prefix);
+    x->settings = settings;
+    x->n_settings = count;
+    return NULL;
+}
+
+/* The database has the id that it has in the backup. */
+static bool has_schedules(const struct planning *p, uint32_t database_id)
+{
+    struct row_ttl ttl;
+    EACH_OBJECT(o, p)
+    {
+        if (o->database_id == database_id &&
+            ((o->kind == KIND_TABLE && row_ttl_of(o->table, &ttl)) ||
+             (o->kind == KIND_EXTENSION && strcmp(o->name, "pg_cron") == 0))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+struct status *schedules_pause(struct planning *p)
+{
+    /* Each paused database must be resumed, so those of a cluster that have nothing to pause are left
+     * out. But the jobs that this cluster has already may run in any of them. */
+    bool pauses_all = p->wish->level == LEVEL_DATABASE || cron_job_table(p->d->catalog) != NULL;
+    struct row_ttl ttl;
+    for (int i = 0; i < p->all.n; i++) { /* The list grows meanwhile. */
+        const struct object *o = &p->all.v[i];
+        if (!o->is_taken) {
+            continue;
+        }
+        if (o->kind == KIND_DATABASE && (pauses_all || has_schedules(p, o->id))) {
+            TRY(pause_database(p, o->database->id));
+        } else if (p->wish->level == LEVEL_TABLE && o->kind == KIND_TABLE &&
+                   row_ttl_of(o->table, &ttl)) {
+            row_ttl_set(o->table, p->d->a, TTL_PAUSE, "true");
+        }
+    }
+    return NULL;
+}
+
+/* ---- naming ---- */
+
+struct announcement {
+    const struct job_run *run;
+    const struct catalog *catalog;
+    struct arena *arena;
+    struct id_map databases; /* the restored ones */
+    int started_ttls, started_jobs;
+};
+
+#define NOTICE(...) status_sql(INVALID, "00000", __VA_ARGS__)
+
+static bool is_copy(const struct announcement *x)
+{
+    return x->run->job->url[0] == '\0';
+}
+
+static void announce_start(const struct announcement *x, struct status *notice)
+{
+    if (x->started_ttls + x->started_jobs == 1) {
+        notice = status_hint(notice, "The option pause_jobs = true of %s prevents this.",
+                             is_copy(x) ? "CREATE DATABASE" : "RESTORE");
+    }
+    job_notice(x->run->active, notice);
+}
+
+static void announce_ttl(struct announcement *x, const Sherd__V1__TableDesc *t)
+{
+    const Sherd__V1__DatabaseDesc *db = catalog_database_by_id(x->catalog, t->database_id);
+    struct row_ttl ttl;
+    if (db == NULL || !row_ttl_of(t, &ttl)) {
+        return;
+    }
+    const char *name =
+        arena_printf(x->arena, "%s.%s", quote_name(x->arena, schema_name(x->catalog, t->schema_id)),
+                     quote_name(x->arena, t->name));
+    if (ttl.is_paused) {
+        job_notice(x->run->active,
+                   status_hint(NOTICE("the row TTL of table %s in database \"%s\" is paused", name,
+                                      db->name),
+                               "To start it, run ALTER TABLE %s RESET (ttl_pause).", name));
+    } else if (!cron_is_paused(x->catalog, db->id)) {
+        x->started_ttls++;
+        announce_start(x, NOTICE("started the row TTL of table %s in database \"%s\", with the "
+                                 "schedule \"%s\"",
+                                 name, db->name, ttl.schedule));
+    }
+}
+
+static void announce_database(const struct announcement *x, const Sherd__V1__DatabaseDesc *db)
+{
+    if (cron_is_paused(x->catalog, db->id)) {
+        bool is_own = cron_stored_setting(x->catalog, db->id, PAUSE_JOBS_SETTING) != NULL;
+        job_notice(
+            x->run->active,
+            status_hint(
+                NOTICE("the scheduled jobs and row TTLs of database \"%s\" are paused", db->name),
+                "To start them, run ALTER %s%s RESET " PAUSE_JOBS_SETTING ".",
+                is_own ? "DATABASE " : "SYSTEM", is_own ? quote_name(x->arena, db->name) : ""));
+    } else if (catalog_extension(x->catalog, db->id, "pg_cron") != NULL &&
+               cron_database(x->catalog) != db) {
+        job_notice(
+            x->run->active,
+            status_detail(NOTICE("the pg_cron jobs of database \"%s\" do not run", db->name),
+                          "They start when cron.database_name names this database. If that is "
+                          "not set, they start when no older database has pg_cron."));
+    }
+}
+
+static bool is_restored(const struct announcement *x, const Sherd__V1__DatabaseDesc *db)
+{
+    return db != NULL && id_map_get(&x->databases, db->id) != 0;
+}
+
+/* The jobs that a restored database lists, and those of the cluster that run in one. */
+static struct status *announce_jobs(struct fiber *f, struct announcement *x)
+{
+    if (strcmp(cron_setting(x->catalog, x->arena, "cron.launch_active_jobs"), "on") != 0) {
+        return NULL;
+    }
+    struct cron_jobs jobs = {0};
+    struct retry retry = {0};
+    struct status *st;
+    do {
+        st = cron_active_jobs(f, x->run->router, x->arena, &jobs);
+    } while (retry_elapsed_ms(f, &retry) < PATIENCE_MS &&
+             retry_transient(f, x->run->router, &retry, &st));
+    TRY(st);
+    bool takes_all = is_restored(x, cron_database(x->catalog));
+    for (size_t i = 0; i < jobs.count; i++) {
+        const struct cron_job *job = &jobs.v[i];
+        if (job->is_paused ||
+            !(takes_all ||
+              is_restored(x, catalog_database(x->catalog, slice_str(job->database))))) {
+            continue;
+        }
+        /* Whoever copies a database may lack the right to read cron.job. */
+        bool is_named = job->name[0] != '\0' && !is_copy(x);
+        x->started_jobs++;
+        announce_start(x,
+                       NOTICE("started pg_cron job %" PRId64 "%s in database \"%s\", with the "
+                              "schedule \"%s\"",
+                              job->id, is_named ? arena_printf(x->arena, " \"%s\"", job->name) : "",
+                              job->database, job->schedule));
+    }
+    return NULL;
+}
+
+void schedules_announce(struct fiber *f, const struct job_run *run,
+                        const Sherd__V1__RestorePlan *plan)
+{
+    SCOPED_ARENA(a);
+    SCOPED_CATALOG(c, run->router);
+    struct announcement x = {.run = run, .catalog = c, .arena = a, .databases.a = a};
+    for (size_t i = 0; i < plan->change->n_puts; i++) {
+        struct slice key = archive_slice(plan->change->puts[i]->key);
+        const Sherd__V1__TableDesc *t = catalog_table_by_id(c, schema_id_in(key, "table/"));
+        const Sherd__V1__DatabaseDesc *db = catalog_database_by_id(c, schema_id_in(key, "db/"));
+        if (t != NULL) {
+            announce_ttl(&x, t);
+        } else if (db != NULL) {
+            id_map_put(&x.databases, db->id, 1);
+            announce_database(&x, db);
+        }
+    }
+    struct status *st = x.databases.count > 0 ? announce_jobs(f, &x) : NULL;
+    if (st != NULL) {
+        job_notice(run->active,
+                   status_hint(status_sql(INVALID, "01000",
+                                          "could not list the pg_cron jobs that have started: %s",
+                                          st->message),
+                               "See the table cron.job."));
+        status_free(st);
+    }
+    if (x.started_ttls + x.started_jobs > 0) { /* The statement may have ended long ago. */
+        LOGI("backup", "%s has started %d pg_cron jobs and %d row TTLs", run->job->what,
+             x.started_jobs, x.started_ttls);
+    }
+}

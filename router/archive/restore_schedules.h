@@ -1,0 +1,18 @@
+/*
+ * The pg_cron jobs and row TTLs of restored objects. They start as soon as the restore is published,
+ * unless the same change of the metadata pauses them.
+ */
+#ifndef ROUTER_ARCHIVE_RESTORE_SCHEDULES_H
+#define ROUTER_ARCHIVE_RESTORE_SCHEDULES_H
+
+#include "plan.h"
+
+/* Sets sherd.pause_jobs for the restored databases, or ttl_pause for the restored tables. The objects
+ * must have their new ids. */
+struct status *schedules_pause(struct planning *p) STATUS_MUST_CHECK;
+
+/* Once the plan is published: tells the job's statement what has started, and what is paused. */
+void schedules_announce(struct fiber *f, const struct job_run *run,
+                        const Sherd__V1__RestorePlan *plan);
+
+#endif
