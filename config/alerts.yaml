@@ -106,6 +106,16 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Over 5 % of the statements on {{ $labels.instance }} fail."
+      - alert: SherdLongTransaction
+        expr: sherd_txn_oldest_seconds > 3600
+        labels: {severity: warning}
+        annotations:
+          summary: "A transaction on {{ $labels.instance }} has been open for over an hour. sherd status names its session."
+      - alert: SherdGarbageCollectionHeldBack
+        expr: max by (job, holder) (sherd_gc_held_back_seconds) > 3600
+        labels: {severity: warning}
+        annotations:
+          summary: "Old row versions are kept {{ $value }} s too long, because of: {{ $labels.holder }}. sherd status names it."
       - alert: SherdUnknownOutcomes
         expr: increase(sherd_txn_unknown_total[15m]) > 0
         labels: {severity: warning}

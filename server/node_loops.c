@@ -4,6 +4,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "router/history.h"
+#include "router/long_running.h"
 #include "router/router.h"
 #include "shard/server.h"
 
@@ -80,6 +81,7 @@ struct report {
     unsigned index;
     struct arena *arena;
     Sherd__V1__MetaHeartbeatRequest part;
+    struct long_running long_running;
 };
 
 struct reporter {
@@ -90,11 +92,13 @@ struct reporter {
     bool has_reported;
     uint64_t replica_count, oldest_snapshot; /* of its last report */
     uint32_t cpu_us;
+    struct long_running long_running;
 };
 
 struct node_reports {
     struct reporter of[LOOPS_MAX];
     struct cond arrived;
+    struct long_running_log logged;
 };
 
 static void report_free(void *report)
@@ -112,6 +116,7 @@ static void report_fill(struct report *r)
     }
     if (here->router != NULL) {
         r->part.oldest_snapshot = router_oldest_snapshot(here->router);
+        long_running_find(here->router, &r->long_running);
     }
 }
 
@@ -124,6 +129,7 @@ static void report_arrive(struct loop *l, void *arg)
                                                       .replica_count = r->part.replica_count,
                                                       .oldest_snapshot = r->part.oldest_snapshot};
     r->all->reports->of[r->index].cpu_us = r->part.n_loop_cpu_us > 0 ? r->part.loop_cpu_us[0] : 0;
+    r->all->reports->of[r->index].long_running = r->long_running;
     cond_broadcast(&r->all->reports->arrived);
 }
 
@@ -146,7 +152,8 @@ static void ask(struct node_loops *all, unsigned index, uint64_t changes_since)
     }
     struct arena *a = arena_create(0);
     struct report *r = ARENA_NEW(a, struct report);
-    *r = (struct report){all, index, a, SHERD__V1__META_HEARTBEAT_REQUEST__INIT};
+    *r = (struct report){
+        .all = all, .index = index, .arena = a, .part = SHERD__V1__META_HEARTBEAT_REQUEST__INIT};
     r->part.changes_since = changes_since;
     x->is_asked = true;
     x->asked_ns = loop_now_ns(all->at[0].loop);
@@ -194,10 +201,23 @@ static struct status *gather(struct fiber *f, struct node_loops *all, uint64_t c
     }
 }
 
+static void report_long_running(struct node_loops *all, struct arena *a,
+                                Sherd__V1__MetaHeartbeatRequest *q)
+{
+    struct long_running sum = {0};
+    for (unsigned i = 0; i < LOOPS_MAX; i++) {
+        long_running_merge(&sum, &all->reports->of[i].long_running);
+    }
+    if (all->at[0].router != NULL) {
+        long_running_report(all->at[0].router, &sum, &all->reports->logged, a, q);
+    }
+}
+
 struct status *node_loops_report(struct fiber *f, struct node_loops *all, struct arena *a,
                                  Sherd__V1__MetaHeartbeatRequest *q)
 {
     TRY(gather(f, all, q->changes_since));
+    report_long_running(all, a, q);
     size_t replicas = 0, removed = 0;
     for (unsigned i = 0; i < LOOPS_MAX; i++) {
         const struct report *r = all->reports->of[i].fresh;

@@ -13,6 +13,7 @@
 #include "read/export.h"
 #include "placement/merge.h"
 #include "read/sample.h"
+#include "sql/fragment_table.h"
 
 struct at {
     struct replica *replica;
@@ -166,6 +167,8 @@ static struct status *on_read(struct fiber *f, struct rpc_context *ctx, const vo
     at.read = q;
     metric_add(s->m_reads, 1);
     callers_count(&at.replica->callers, ctx->from_node, false);
+    table_counts_add(&at.replica->load.tables,
+                     fragment_table_id(slice_make(q->fragment.data, q->fragment.len)), false);
     return leave(&at, run_read(f, at.part, ctx->arena, q, r));
 }
 
@@ -235,6 +238,7 @@ static struct status *on_write(struct fiber *f, struct rpc_context *ctx, const v
     at.write = q;
     metric_add(s->m_writes, 1);
     callers_count(&at.replica->callers, ctx->from_node, true);
+    table_counts_add(&at.replica->load.tables, q->table_id, true);
     struct status *space = check_space(s, at.replica, q);
     if (space != NULL) {
         return leave(&at, space);

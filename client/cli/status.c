@@ -427,6 +427,11 @@ static void print_tables(const status_reply *r)
         cluster_print_escaped(r->unmet_rules[i]);
         printf(".\n");
     }
+    for (size_t i = 0; i < r->n_long_running; i++) {
+        printf("%sWARNING: ", i == 0 ? "\n" : "");
+        cluster_print_escaped(r->long_running[i]);
+        printf(".\n");
+    }
     if (groups_in_one_region(r) > 0) {
         printf("\nThe loss of one region would stop %u groups of replicas.\n",
                groups_in_one_region(r));
@@ -655,6 +660,11 @@ static void print_json(const status_reply *r)
     for (size_t i = 0; i < r->n_rebuilt; i++) {
         printf("%s", i == 0 ? "" : ",");
         json_string(r->rebuilt[i]);
+    }
+    printf("],\"long_running\":[");
+    for (size_t i = 0; i < r->n_long_running; i++) {
+        printf("%s", i == 0 ? "" : ",");
+        json_string(r->long_running[i]);
     }
     printf("],\"unmet_rules\":[");
     for (size_t i = 0; i < r->n_unmet_rules; i++) {

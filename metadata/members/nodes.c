@@ -22,6 +22,7 @@
 #include "base/mem.h"
 #include "scheduler/diverged.h"
 #include "keys.h"
+#include "long_running.h"
 #include "metadata/node_slots.h"
 #include "past.h"
 #include "scheduler/quiet.h"
@@ -289,6 +290,7 @@ void meta_nodes_forget(struct meta_server *s)
 {
     for (size_t i = 0; i < s->seen_count; i++) {
         mem_free(s->seen[i].replicas);
+        buf_deinit(&s->seen[i].long_running);
         mem_free(s->seen[i].links);
     }
     mem_free(s->seen);
@@ -481,6 +483,7 @@ struct status *meta_handle_heartbeat(struct fiber *f, struct rpc_context *ctx, c
     seen->incarnation = r->incarnation;
     seen->heard_ns = loop_now_ns(s->loop);
     seen->oldest_snapshot = r->oldest_snapshot;
+    long_running_take(seen, r);
     seen->drains_ns = !drains ? 0 : seen->drains_ns != 0 ? seen->drains_ns : seen->heard_ns;
     s->low_count = s->low_count - seen->is_low + (r->low_on_space != 0);
     seen->is_low = r->low_on_space;
@@ -573,6 +576,7 @@ struct status *meta_handle_status(struct fiber *f, struct rpc_context *ctx, cons
     reply->n_shards = meta_read_all(&s->fsm.map, META_PREFIX_SHARD,
                                     &sherd__v1__shard_desc__descriptor, a, &reply->shards);
     reply->balance_off = !sched_may_balance(s);
+    long_running_status(s, a, reply);
     reply->n_links = meta_links(s, a, &reply->links);
     if (s->sched != NULL) {
         sched_merge_status(s->sched, a, reply);

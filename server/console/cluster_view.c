@@ -16,6 +16,7 @@
 #include "security.h"
 
 #include <inttypes.h>
+#include <stdio.h>
 #include <stdlib.h>
 
 #define LEADERLESS_SHOWN 10
@@ -319,6 +320,116 @@ struct console_tables cluster_tables(struct fiber *f, struct node *n, struct rou
     return all;
 }
 
+/* ---- the load of tables, for the heat map ---- */
+
+#define COUNTED_SINCE 7U /* the first cluster version whose release counts requests by table */
+
+typedef Sherd__V1__TableLoad table_load;
+
+static bool can_tell(const Sherd__V1__NodeStatus *s)
+{
+    bool has_requests = false;
+    for (size_t i = 0; i < s->n_replicas; i++) {
+        has_requests |= s->replicas[i]->request_rate > 0;
+    }
+    return has_requests && s->alive && s->node != NULL && s->node->address != NULL &&
+           s->node->knows_to >= COUNTED_SINCE;
+}
+
+static int load_order(const void *a, const void *b)
+{
+    uint64_t x = (*(table_load *const *)a)->shard_id;
+    uint64_t y = (*(table_load *const *)b)->shard_id;
+    return (x > y) - (x < y);
+}
+
+/* Asks the nodes that lead a shard with requests. */
+static struct console_answers table_loads_ask(struct fiber *f, struct node *n,
+                                              const status_reply *status, struct arena *a)
+{
+    uint64_t *nodes = ARENA_ARRAY(a, uint64_t, status->n_nodes + 1);
+    size_t count = 0;
+    for (size_t i = 0; i < status->n_nodes; i++) {
+        if (can_tell(status->nodes[i])) {
+            nodes[count++] = status->nodes[i]->node->address->node_id;
+        }
+    }
+    if (count == 0) {
+        return (struct console_answers){0};
+    }
+    Sherd__V1__NodeReportRequest q = SHERD__V1__NODE_REPORT_REQUEST__INIT;
+    q.table_loads = true;
+    struct console_answers all = cluster_ask(f, n, nodes, count, &q, a);
+    for (size_t i = 0; i < count; i++) {
+        Sherd__V1__NodeReport *report = all.replies[i];
+        if (report != NULL && report->n_table_loads > 1) {
+            qsort((void *)report->table_loads, report->n_table_loads, sizeof(void *), load_order);
+        }
+    }
+    return all;
+}
+
+static const Sherd__V1__NodeReport *report_of(const struct console_answers *all, uint64_t node_id)
+{
+    for (size_t i = 0; i < all->count; i++) {
+        if (all->nodes[i] == node_id) {
+            return all->replies[i];
+        }
+    }
+    return NULL;
+}
+
+/* The position of the first load whose shard has at least this id. */
+static size_t lower_bound(const Sherd__V1__NodeReport *report, uint64_t shard_id)
+{
+    size_t low = 0;
+    size_t high = report->n_table_loads;
+    while (low < high) {
+        size_t middle = low + ((high - low) / 2);
+        if (report->table_loads[middle]->shard_id < shard_id) {
+            low = middle + 1;
+        } else {
+            high = middle;
+        }
+    }
+    return low;
+}
+
+/* The shard's rate is from its last heartbeat, so the tables' newer rates only give their shares. */
+static uint64_t share_of(uint64_t rate, uint64_t part, uint64_t whole)
+{
+    return whole == 0 ? 0 : ((rate * part) + whole - 1) / whole;
+}
+
+/* It writes nothing if the leader has not told: it did not answer, or has an older release. */
+static void table_loads_put(const struct console_answers *all, const struct shard_view *shard,
+                            struct json_writer *w)
+{
+    const Sherd__V1__NodeReport *report = report_of(all, shard->leader);
+    if (report == NULL && shard->requests > 0) {
+        return;
+    }
+    size_t first = report != NULL ? lower_bound(report, shard->desc->shard_id) : 0;
+    size_t end = report != NULL ? lower_bound(report, shard->desc->shard_id + 1) : 0;
+    uint64_t requests = 0;
+    uint64_t writes = 0;
+    for (size_t i = first; i < end; i++) {
+        requests += report->table_loads[i]->request_rate;
+        writes += report->table_loads[i]->write_rate;
+    }
+    jw_object(w, "by_table");
+    for (size_t i = first; i < end; i++) {
+        const table_load *x = report->table_loads[i];
+        char id[16];
+        (void)snprintf(id, sizeof(id), "%" PRIu32, x->table_id);
+        jw_object(w, id);
+        jw_uint(w, "requests", share_of(shard->requests, x->request_rate, requests));
+        jw_uint(w, "writes", share_of(shard->writes, x->write_rate, writes));
+        jw_object_end(w);
+    }
+    jw_object_end(w);
+}
+
 /* ---- as JSON ---- */
 
 static const char *node_state(const Sherd__V1__NodeStatus *s)
@@ -380,7 +491,7 @@ static void put_replicas(const Sherd__V1__ShardDesc *d, const char *key,
 }
 
 static void put_shard(const struct shard_view *s, const struct console_tables *tables,
-                      struct json_writer *w)
+                      const struct console_answers *loads, struct json_writer *w)
 {
     const Sherd__V1__ShardDesc *d = s->desc;
     SCOPED_BUF(start);
@@ -399,6 +510,7 @@ static void put_shard(const struct shard_view *s, const struct console_tables *t
     jw_uint(w, "requests", s->requests);
     jw_uint(w, "writes", s->writes);
     jw_uint(w, "cpu_us", s->cpu_us);
+    table_loads_put(loads, s, w);
     jw_object_end(w);
 }
 
@@ -444,6 +556,7 @@ static void put_table(const struct cluster_view *v, const struct console_table *
     }
     if (count > 0) {
         jw_object(w, NULL);
+        jw_uint(w, "id", t->desc->id);
         jw_text(w, "database", t->database);
         jw_text(w, "schema", t->schema);
         jw_text(w, "name", t->desc->name);
@@ -457,6 +570,10 @@ static void put_shards(struct fiber *f, struct node *n, const struct cluster_vie
                        bool all_shards, struct arena *a, struct json_writer *w)
 {
     size_t count = v->status->n_shards, shown = all_shards ? count : choose_notable(v);
+    struct console_answers loads = {0};
+    if (all_shards) {
+        loads = table_loads_ask(f, n, v->status, a);
+    }
     struct console_tables tables = {0};
     if (shown > 0 && console_router(n) != NULL) {
         tables = console_tables(console_router(n), a);
@@ -470,7 +587,7 @@ static void put_shards(struct fiber *f, struct node *n, const struct cluster_vie
         bytes += s->bytes;
         s->is_shown |= all_shards;
         if (s->is_shown) {
-            put_shard(s, &tables, w);
+            put_shard(s, &tables, &loads, w);
         }
         if (all_shards && i % 1024 == 1023) {
             status_free(fiber_yield(f)); /* A cancel can wait for the end. */
@@ -522,6 +639,7 @@ static void put_findings(const status_reply *r, struct json_writer *w)
     jw_bool(w, "balance_off", r->balance_off);
     jw_texts(w, "differences", r->differences, r->n_differences);
     jw_texts(w, "unmet_rules", r->unmet_rules, r->n_unmet_rules);
+    jw_texts(w, "long_running", r->long_running, r->n_long_running);
     jw_array(w, "merging");
     for (size_t i = 0; i < r->n_merges; i++) {
         jw_uint(w, NULL, r->merges[i]->shard_id);

@@ -57,6 +57,16 @@ static struct status *add_replicas(struct fiber *f, void *arg)
     return NULL;
 }
 
+static struct status *add_table_loads(struct fiber *f, void *arg)
+{
+    const struct growing *g = arg;
+    struct shard_server *shards = node_loop_here(&g->node->loops, f)->shards;
+    if (shards != NULL) {
+        shard_server_report_tables(shards, g->arena, g->out);
+    }
+    return NULL;
+}
+
 static struct status *on_each_loop(struct fiber *f, loops_fn fn, void *arg)
 {
     for (unsigned i = 0; i < loops_up(fiber_loop(f)); i++) {
@@ -217,6 +227,9 @@ struct status *report_make(struct fiber *f, struct console *c,
     if (q->replicas) {
         out->metadata = c->node->is_up && !c->node->is_stopping ? meta_seat_report(c->node->seat, a) : NULL;
         TRY(on_each_loop(f, add_replicas, &g));
+    }
+    if (q->table_loads) {
+        TRY(on_each_loop(f, add_table_loads, &g));
     }
     if (q->settings) {
         add_setting(&g, "version", release_version);

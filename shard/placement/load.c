@@ -12,10 +12,17 @@
 #define SAMPLE_EVERY_MS 10u /* of CPU time */
 #define KEYS_LOOKED_AT_MAX 32u
 
-void shard_load_deinit(struct shard_load *l)
+static void drop_samples(struct shard_load *l)
 {
     load_samples_destroy(l->samples);
     l->samples = NULL;
+}
+
+void shard_load_deinit(struct shard_load *l)
+{
+    drop_samples(l);
+    table_counts_clear(&l->tables);
+    table_counts_clear(&l->closed_tables);
 }
 
 /* ---- sampling ---- */
@@ -160,8 +167,12 @@ static void close_period(struct replica *r, uint64_t now_ns)
     uint64_t us = (cpu_sampler_take(&l->requests) + cpu_sampler_take(&l->applies)) / period_ms;
     l->cpu_us = us < CPU_LOOP_US ? (uint32_t)us : CPU_LOOP_US;
     l->period_from_ns = now_ns;
+    table_counts_clear(&l->closed_tables);
+    l->closed_tables = l->tables;
+    l->closed_ms = period_ms;
+    l->tables = (struct table_counts){0};
     if (r->part == NULL || l->cpu_us < COLD_US) {
-        shard_load_deinit(l);
+        drop_samples(l);
     } else if (l->cpu_us >= WARM_US && l->samples == NULL) {
         l->samples = load_samples_create();
     }

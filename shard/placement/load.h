@@ -15,6 +15,7 @@
 #include "base/cpu.h"
 #include "sherd/v1/metadata.pb-c.h"
 #include "sherd/v1/shard.pb-c.h"
+#include "table_counts.h"
 
 struct replica;
 struct load_samples;
@@ -26,6 +27,9 @@ struct shard_load { /* begins zeroed */
     uint32_t cpu_us;              /* a second, in the last whole period */
     uint64_t period_from_ns;      /* of the period that is being counted */
     struct load_samples *samples; /* NULL unless it is warm */
+    /* Of the period that is being counted, and of the last whole one: */
+    struct table_counts tables, closed_tables;
+    uint64_t closed_ms;
 };
 
 void shard_load_deinit(struct shard_load *l);

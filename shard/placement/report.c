@@ -4,6 +4,7 @@
 #include "base/scoped.h"
 #include "map_sync.h"
 #include "metadata/server.h"
+#include "sherd/v1/console.pb-c.h"
 
 #include <xxhash.h>
 
@@ -59,6 +60,40 @@ size_t shard_server_report(struct shard_server *s, struct arena *a, Sherd__V1__R
         }
     }
     return count;
+}
+
+/* Rounded up, so that a table with any request does not look idle. */
+static uint32_t rate_of(uint32_t count, uint64_t period_ms)
+{
+    return (uint32_t)(((uint64_t)count * 1000 + period_ms - 1) / period_ms);
+}
+
+void shard_server_report_tables(struct shard_server *s, struct arena *a, Sherd__V1__NodeReport *out)
+{
+    size_t had = out->n_table_loads, count = had;
+    for (const struct replica *r = s->replicas; r != NULL; r = r->hh.next) {
+        count += r->load.closed_tables.used;
+    }
+    Sherd__V1__TableLoad **all = ARENA_ARRAY(a, Sherd__V1__TableLoad *, count + 1);
+    for (size_t i = 0; i < had; i++) {
+        all[i] = out->table_loads[i];
+    }
+    out->table_loads = all;
+    for (const struct replica *r = s->replicas; r != NULL; r = r->hh.next) {
+        const struct table_counts *tables = &r->load.closed_tables;
+        for (uint32_t i = 0; r->part != NULL && i < tables->cap; i++) {
+            if (tables->slots[i].table_id == 0) {
+                continue;
+            }
+            Sherd__V1__TableLoad *x = all[out->n_table_loads++] =
+                ARENA_NEW(a, Sherd__V1__TableLoad);
+            sherd__v1__table_load__init(x);
+            x->shard_id = r->shard_id;
+            x->table_id = tables->slots[i].table_id;
+            x->request_rate = rate_of(tables->slots[i].requests, r->load.closed_ms);
+            x->write_rate = rate_of(tables->slots[i].writes, r->load.closed_ms);
+        }
+    }
 }
 
 /* ---- changes ---- */

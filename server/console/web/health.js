@@ -103,6 +103,9 @@ function* storage(c, jobs) {
       remedy: 'Free or add space, or add a node. Shards refuse new rows when most of their replicas are low.',
       link: ['Show the nodes', route('shards')] };
   }
+  for (const text of c.long_running) {
+    yield { tone: 'warning', what: sentence(text), remedy: 'Old row versions pile up until it ends. See docs/MONITORING.md.' };
+  }
   for (const archive of jobs.archives.filter((a) => a.state === 'damaged' || a.state === 'failing')) {
     yield { tone: archive.state === 'damaged' ? 'critical' : 'warning', what: `The backup archive "${archive.name}" is ${archive.state}.`,
       remedy: `${sentence(archive.error)} See docs/BACKUP.md.`, link: ['Show the backups', route('operations')] };

@@ -3,7 +3,8 @@ import { empty, h } from './dom.js';
 import { count, list, plural, rate, tableName } from './format.js';
 
 /** @typedef {import('./types').Shard} Shard */
-/** @typedef {{names: string[], database: string, shards: Shard[], load: number}} Row */
+/** @typedef {{names: string[], database: string, shards: Shard[], loadOf: (shard: Shard) => number, load: number}} Row */
+/** @typedef {(load: {requests: number, writes: number}) => number} Measure */
 
 const ROWS_MAX = 12;
 const CELLS_MAX = 96;
@@ -13,18 +14,21 @@ const LEVELS = 6;
 const hottest = (shards, loadOf) => shards.reduce((best, s) => (loadOf(s) > loadOf(best) ? s : best));
 
 /**
- * Load is measured by shard, so tables that have the same shards share a row.
- * @param {import('./types').PlacedTable[]} tables @param {Map<number, Shard>} byId @param {(shard: Shard) => number} loadOf
+ * A table with load has its own row. Idle tables that have the same shards share one. So do the tables of shards whose
+ * leaders do not tell the load by table, and their row shows the whole load of those shards.
+ * @param {import('./types').PlacedTable[]} tables @param {Map<number, Shard>} byId @param {Measure} measure
  */
-function rowsOf(tables, byId, loadOf) {
+function rowsOf(tables, byId, measure) {
   /** @type {Map<string, Row>} */
   const rows = new Map();
   for (const table of tables) {
-    const key = `${table.shards.join()} ${table.database}`;
+    const shards = table.shards.flatMap((id) => byId.get(id) ?? []);
+    /** @param {Shard} s */
+    const loadOf = (s) => measure(s.by_table ? s.by_table[table.id] ?? { requests: 0, writes: 0 } : s);
+    const key = shards.some((s) => s.by_table && loadOf(s) > 0) ? String(table.id) : `${table.shards.join()} ${table.database}`;
     let row = rows.get(key);
     if (row === undefined) {
-      const shards = table.shards.flatMap((id) => byId.get(id) ?? []);
-      row = { names: [], database: table.database, shards, load: shards.reduce((sum, s) => sum + loadOf(s), 0) };
+      row = { names: [], database: table.database, shards, loadOf, load: shards.reduce((sum, s) => sum + loadOf(s), 0) };
       rows.set(key, row);
     }
     row.names.push(tableName(table));
@@ -44,19 +48,19 @@ function moveFocus(event) {
 
 /**
  * @param {import('./types').PlacedTable[]} tables @param {Map<number, Shard>} byId
- * @param {{loadOf: (shard: Shard) => number, chosen: number, choose: (id: number) => void}} options
+ * @param {{measure: Measure, chosen: number, choose: (id: number) => void}} options
  */
-export function heatMap(tables, byId, { loadOf, chosen, choose }) {
-  const rows = rowsOf(tables, byId, loadOf);
+export function heatMap(tables, byId, { measure, chosen, choose }) {
+  const rows = rowsOf(tables, byId, measure);
   if (rows.length === 0) {
     return [empty('No table to show.')];
   }
   // An even load is not drawn as hot.
   const all = [...byId.values()];
-  const highest = Math.max(loadOf(hottest(all, loadOf)), 3 * all.reduce((sum, s) => sum + loadOf(s), 0) / all.length);
+  const highest = Math.max(measure(hottest(all, measure)), 3 * all.reduce((sum, s) => sum + measure(s), 0) / all.length);
 
   /** A cell stands for neighbouring shards, and shows the hottest of them. @param {Row} row */
-  function cells({ shards }) {
+  function cells({ shards, loadOf }) {
     const size = Math.ceil(shards.length / CELLS_MAX), peak = hottest(shards, loadOf);
     return Array.from({ length: Math.ceil(shards.length / size) }, (_, i) => {
       const part = shards.slice(i * size, (i + 1) * size), shard = hottest(part, loadOf), load = loadOf(shard);

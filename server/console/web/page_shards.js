@@ -123,7 +123,7 @@ export function openShards(_viewer, params) {
     update(source, !c.is_from_leader && h('p', { class: 'message warning' },
       `The metadata leader does not answer. This page shows the last map that node ${c.node} knows, and the nodes that it can reach.`));
     update(map, byLocality(c.nodes, 0, (node) => nodeBox(node, c, shard)));
-    update(heat, heatMap(tables, byId, { loadOf: (s) => (isWrites ? s.writes : s.requests), chosen, choose }));
+    update(heat, heatMap(tables, byId, { measure: (load) => (isWrites ? load.writes : load.requests), chosen, choose }));
     update(details, shard && shardDetails(shard, c, tablesOf.get(shard.id) ?? []));
     update(moving, moves(c, link));
     highest = c.shards.reduce((most, s) => Math.max(most, s.requests), 1);
@@ -142,7 +142,7 @@ export function openShards(_viewer, params) {
     content: [
       source,
       card('Nodes', { id: 'nodes', note: 'By locality. Lag counts the log entries that the slowest follower of a leader lacks.' }, map),
-      card('Load by table and key', { id: 'heat', note: 'Each cell is a shard, in key order. Choose one to see its keys and nodes.',
+      card('Load by table and key', { id: 'heat', note: 'A cell is the load of a table in one shard. Choose one for details.',
         tools: [search, kinds] }, heat, details),
       card('Moves under way', { id: 'moves' }, moving),
       card('Shards', { id: 'shards', note: 'A filled number is the leader, and a dashed one is a learner.' }, table.root),

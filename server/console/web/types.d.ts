@@ -12,14 +12,16 @@ export interface ClusterNode {
 export interface Shard {
   id: number; start: string; leader: number; voters: number[]; learners: number[]; is_reference: boolean;
   lag: number; bytes: number; requests: number; writes: number; cpu_us: number;
+  by_table?: Record<number, { requests: number; writes: number } | undefined>;
 }
 export interface TableName { database: string; schema: string; name: string }
-export interface PlacedTable extends TableName { shards: number[] }
 export interface Link { from: number; to: number; message: string; hint: string }
+export interface PlacedTable extends TableName { id: number; shards: number[] }
 export interface Cluster {
   reaches_majority: boolean; links: Link[]; resilience?: { failures: number; limit: string };
   node: number; is_from_leader: boolean; lost_majority: Status | null; warning: string | null; metadata_leader: number;
   underreplicated: number; in_one_region: number; rescued: number; rescue: string; balance_off: boolean;
+  long_running: string[];
   differences: string[]; unmet_rules: string[]; merging: number[]; hot_spots: { shard: number; message: string; hint: string }[];
   nodes: ClusterNode[]; shards: Shard[]; tables: PlacedTable[]; shard_count: number; leaderless: number; requests: number; bytes: number;
 }

@@ -19,6 +19,7 @@
 
 struct shard_loops;
 struct shard_server;
+struct Sherd__V1__NodeReport;
 
 struct shard_server_options {
     struct rpc_node *rpc;
@@ -54,6 +55,9 @@ void shard_server_report_changes(struct shard_server *s, struct arena *a,
 /* One entry per replica here, in the arena. */
 size_t shard_server_report(struct shard_server *s, struct arena *a,
                            Sherd__V1__ReplicaStatus ***out);
+/* Appends to out->table_loads the tables that had requests in the last second or so. */
+void shard_server_report_tables(struct shard_server *s, struct arena *a,
+                                struct Sherd__V1__NodeReport *out);
 /* The nodes that are low on space (at most SHARD_LOW_NODES_MAX are kept). Where a majority of a
  * shard's voters is among them, statements that add rows get 53100; all else goes on. */
 #define SHARD_LOW_NODES_MAX NODE_LIST_MAX

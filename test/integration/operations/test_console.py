@@ -179,6 +179,9 @@ def hot_shard(c, b):
         b.see(f".heat-cells[aria-label*=counters] .heat-6[aria-pressed=true][aria-label^='Shard {shard}']")
         b.see(".place .node", f"leader of shard {shard}")
         b.see("#shards tr", "counters, bucket 2")
+    with under_load(db, "SELECT balance FROM accounts WHERE id = 1", 0.01):  # "<script>" lies in the same shard.
+        b.see(".heat-cells[aria-label=accounts] button:not(.heat-0)")
+        b.see(".heat-cells[aria-label*='<script>'] .heat-0")
 
 
 def names_stay_text(c, b):
@@ -276,7 +279,7 @@ def ten_thousand_shards(c, b):
             const response = await realFetch(url, options);
             if (url !== 'api/cluster') return response;
             const cluster = await response.json(), ids = Array.from({length: 10000}, (_, i) => i + 100);
-            cluster.shards = ids.map((id) => ({...cluster.shards[0], id, requests: id === 7777 ? 900 : id % 7}));
+            cluster.shards = ids.map((id) => ({...cluster.shards[0], id, by_table: undefined, requests: id === 7777 ? 900 : id % 7}));
             cluster.tables = [{database: 'd', schema: 'public', name: 'wide', shards: ids},
                 ...ids.slice(0, 2000).map((id) => ({database: 'd', schema: 'public', name: `t${id}`, shards: [id]}))];
             return Response.json(cluster);
