@@ -210,12 +210,18 @@ static struct status *step(struct ddl *d, uint64_t job_id, bool *out_done)
     bool is_committed;
     uint32_t attempt;
     uint64_t commit;
-    TRY(meta_refresh_own(d->f, r->meta));
+    fiber_mask(d->f); /* A cancel must reach index_build(), which takes the index back. */
+    struct status *st = meta_refresh_own(d->f, r->meta);
+    fiber_unmask(d->f);
+    TRY(st);
     ddl_refresh_catalog(d);
     const Sherd__V1__JobDesc *job = meta_job_get(r->meta, job_id, d->a, &revision);
     *out_done = job == NULL || job->schema->incarnation != r->incarnation;
     if (*out_done) {
         return NULL;
+    }
+    if (job->schema->state != STATE(BUILDING)) { /* Nothing else can be given up. */
+        fiber_cancel_clear(d->f);
     }
     switch (job->schema->state) {
     case STATE(PENDING):
@@ -250,7 +256,10 @@ static struct status *run(struct fiber *f, struct active_job *job)
             LOGW("ddl", "job %" PRIu64 ": %s", job->held.job_id, st->message);
         }
         status_free(st);
-        TRY(retry_pause(f, &retry));
+        fiber_mask(f); /* The next step sees a cancel. */
+        st = retry_pause(f, &retry);
+        fiber_unmask(f);
+        TRY(st);
     }
     return NULL;
 }
@@ -301,7 +310,7 @@ static void decode(struct router *r, struct arena *a, const void *record, struct
     out->statement = x->what;
 }
 
-/* A cancel would take back an index that the next owner could complete. */
+/* A router that closes must not take back an index that the next owner could complete. */
 const struct job_kind schema_job_kind = {.name = "schema",
                                          .prefix = JOB_PREFIX("job/"),
                                          .type = &sherd__v1__job_desc__descriptor,

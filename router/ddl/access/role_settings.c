@@ -1,6 +1,8 @@
 /* ALTER SYSTEM, ROLE and DATABASE ... SET: what new sessions begin with (identity_begin()). */
 #include "access.h"
 
+#include "catalog/cron_members.h"
+#include "ddl/copy/template.h"
 #include "ddl/table/placement.h"
 
 #include <strings.h>
@@ -30,6 +32,9 @@ static struct status *change(struct ddl *d, uint32_t role, const char *database,
     TRY(ddl_hooks(d)->session.check_setting(d->x->env.session, set, d->a, &fresh));
     if (fresh != NULL) {
         TRY(placement_check_setting(d, role, db.id.object, &fresh));
+    }
+    if (fresh != NULL && strcasecmp(set->name, PAUSE_JOBS_SETTING) == 0) {
+        TRY(pause_jobs_check_version(d->router));
     }
     struct access_id id = {ACL_SETTINGS, role, 0, db.id.object};
     const Sherd__V1__AccessDesc *old = catalog_access(d->catalog, id);

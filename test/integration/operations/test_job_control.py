@@ -234,8 +234,23 @@ def cancel_work_of_archives(c):
     expect({"archive", "wipe"} <= {job["kind"] for job in listed}, f"{listed}")
 
 
+def cancel_adopted_build(c):
+    db, writer, worker = c.connect(1), c.connect(2), c.connect(3)
+    query(db, "CREATE TABLE adopted (id int PRIMARY KEY, v int); INSERT INTO adopted VALUES (1, 1)")
+    with ThreadPoolExecutor() as pool, contextlib.closing(writer):
+        query(writer, "BEGIN; INSERT INTO adopted VALUES (2, 2)")
+        build = pool.submit(query, worker, "CREATE INDEX CONCURRENTLY ON adopted (v)")
+        job = job_of(db, "schema", "state = 'building'")
+        c.kill(3)
+        expect(build.exception(PATIENCE_S), "the statement has outlived its node")
+        c.start(3)
+        await_cancel(db, job)
+        comes(db, f"SELECT 1 WHERE NOT EXISTS (SELECT FROM sherd_jobs WHERE job_id = {job})")
+    gives(db, "SELECT indexname FROM pg_indexes WHERE tablename = 'adopted'", ("adopted_pkey",))
+
+
 CASES = [set_up, rehearsal, database_beside_its_original, tables, copies, cancel_runs, cancel_schema_changes, cancel_training,
-         cancel_work_of_archives]
+         cancel_work_of_archives, cancel_adopted_build]
 
 if __name__ == "__main__":
     chosen = [case for case in CASES if case is set_up or case.__name__ in sys.argv[1:] or len(sys.argv) == 1]
