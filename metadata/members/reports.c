@@ -147,6 +147,8 @@ bool meta_report_take(struct meta_server *s, struct meta_node_seen *seen,
 
 /* ---- links ---- */
 
+#define LINKS_MAX ((size_t)2 * META_NODES_MAX) /* of one node */
+
 static uint64_t hash_bad_links(const struct meta_node_seen *seen)
 {
     uint64_t hash = 0;
@@ -165,7 +167,7 @@ void meta_links_take(struct meta_server *s, struct meta_node_seen *seen,
                      const Sherd__V1__LinkReport *report)
 {
     uint64_t before = hash_bad_links(seen);
-    seen->link_count = report->n_links < 2 * META_NODES_MAX ? report->n_links : 2 * META_NODES_MAX;
+    seen->link_count = report->n_links < LINKS_MAX ? report->n_links : LINKS_MAX;
     seen->links = mem_realloc(seen->links, (seen->link_count + 1) * sizeof(*seen->links));
     for (size_t i = 0; i < seen->link_count; i++) {
         seen->links[i] = *report->links[i];

@@ -141,13 +141,18 @@ static bool take_member(void *ctx, struct slice key, struct slice value, uint64_
     SCOPED_ARENA(a);
     Sherd__V1__NodeDesc *d = NULL;
     if (status_consume(pb_unpack(&sherd__v1__node_desc__descriptor, a, value, (void **)&d)) ||
-        d->address == NULL || d->address->node_id == l->o.node_id) {
+        d->address == NULL) {
+        return true;
+    }
+    if (d->address->node_id == l->o.node_id) {
+        l->has_replicas = d->role_metadata || d->role_shard;
         return true;
     }
     struct link_peer *p = links_peer(l, &l->index, d->address->node_id);
     l->member_count -= p->is_member;
     p->is_gone = d->state == SHERD__V1__NODE_STATE__NODE_GONE;
     p->is_member = !p->is_gone;
+    p->has_replicas = d->role_metadata || d->role_shard;
     l->member_count += p->is_member;
     return true;
 }
@@ -226,6 +231,9 @@ bool links_receive(struct links *l, struct route by, struct slice bytes)
     if (!frame_read(bytes, &f) || f.from == l->o.node_id ||
         (f.to != l->o.node_id && f.from != by.via)) {
         return false;
+    }
+    if ((f.from != by.via || f.to != l->o.node_id) && links_peer(l, &l->index, by.via)->is_gone) {
+        return true; /* A removed node is no relay, and gets none. */
     }
     l->has_got_frames = true;
     if (f.to != l->o.node_id) {

@@ -45,6 +45,7 @@ struct link {
     uint32_t losses; /* a bit for each of the last probes, newest lowest */
     unsigned allowance;
     uint64_t allowance_end;
+    uint64_t kept_until; /* Its connections are not reset before. */
     uint64_t bad_since, last_bad, returned;
     unsigned calm; /* the rounds without a fault after which a detour ends */
     struct metric *m_bad;
@@ -77,6 +78,7 @@ struct link_peer {
     struct links *owner;
     uint64_t node_id;
     bool is_member, is_gone;
+    bool has_replicas; /* by its roles; a router alone needs no Raft links */
     struct link links[PORTS];
     uint64_t alive;       /* the last round in which anything came from it */
     uint64_t alert_until; /* until then, both ports and the routes are probed in each round */
@@ -112,6 +114,7 @@ struct links {
     uint64_t last_heard; /* the last round in which anything came from any peer */
     struct meta_listener listener;
     bool is_following;
+    bool has_replicas;
     unsigned quiet_reports; /* heartbeats since the last one that had the view */
     size_t reported_count;
     bool has_reported_bad;

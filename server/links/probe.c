@@ -11,6 +11,7 @@
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <string.h>
 
 /* In rounds. */
 #define IDLE_INTERVAL 10 /* between probes; these two grow with the number of peers */
@@ -34,6 +35,7 @@
 #define LOSSY_EPISODES 3 /* among the last 32 probes */
 #define LONG_MESSAGE_BYTES ((size_t)256 << 10)
 #define SLOW_BYTES_A_MS 10000 /* the lowest bandwidth that is allowed for */
+#define NARROW_FACTOR 50      /* A link may be that much slower without being reset. */
 #define PEERS_AT_FULL_RATE 32
 
 static const char *const port_names[PORTS] = {"grpc", "raft"};
@@ -101,11 +103,14 @@ Sherd__V1__LinkState probe_state(const struct link_peer *p, unsigned port)
 
 bool probe_is_reachable(const struct link_peer *p)
 {
-    if (is_starting(p, PORT_GRPC) || is_starting(p, PORT_RAFT)) {
-        return false;
+    bool answers = p->has_route;
+    for (unsigned port = 0; port < PORTS; port++) {
+        if (probe_is_watched(p, port) && is_starting(p, port)) {
+            return false;
+        }
+        answers |= probe_is_watched(p, port) && probe_overdue(p, port) < DETOUR_AFTER;
     }
-    return p->has_route || probe_overdue(p, PORT_GRPC) < DETOUR_AFTER ||
-           probe_overdue(p, PORT_RAFT) < DETOUR_AFTER;
+    return answers;
 }
 
 bool probe_is_watched(const struct link_peer *p, unsigned port)
@@ -114,7 +119,8 @@ bool probe_is_watched(const struct link_peer *p, unsigned port)
     if (p->is_gone || p->node_id == l->o.node_id) {
         return false;
     }
-    return (p->is_member && l->member_count < SMALL_CLUSTER_MAX) || p->links[port].is_detoured ||
+    bool is_needed = p->is_member && (port == PORT_GRPC || (p->has_replicas && l->has_replicas));
+    return (is_needed && l->member_count < SMALL_CLUSTER_MAX) || p->links[port].is_detoured ||
            l->round - p->links[port].used < UNUSED_AFTER ||
            (port == PORT_GRPC && p->caller.state != PATH_DIRECT);
 }
@@ -228,7 +234,7 @@ static bool is_probe_due(const struct link_peer *p, unsigned port, uint64_t scal
     if (!probe_is_watched(p, port) || k->probes.waiting != 0) {
         return false;
     }
-    if (age >= IDLE_INTERVAL * scale || k->is_missed) {
+    if (age >= IDLE_INTERVAL * scale + p->node_id % scale || k->is_missed) { /* not all at once */
         return true;
     }
     if (port == PORT_RAFT) { /* The beats of a peer that was heard regularly have stopped. */
@@ -269,8 +275,11 @@ static void ask(struct link_peer *p, uint64_t scale)
             }
         }
     } else if (!may_skip_round(p, scale)) {
-        probe_send(p, PORT_GRPC);
-        probe_send(p, PORT_RAFT);
+        for (unsigned port = 0; port < PORTS; port++) {
+            if (probe_is_watched(p, port)) {
+                probe_send(p, port);
+            }
+        }
         scout(p);
     }
 }
@@ -293,6 +302,13 @@ static bool flag_take(_Atomic bool *flag)
     return was_raised;
 }
 
+static void keep(const struct link_peer *p, struct link *k, uint64_t rounds)
+{
+    if (k->kept_until < p->owner->round + rounds) {
+        k->kept_until = p->owner->round + rounds;
+    }
+}
+
 static void take_traffic(struct link_peer *p, struct link *k)
 {
     uint64_t round = p->owner->round;
@@ -307,6 +323,7 @@ static void take_traffic(struct link_peer *p, struct link *k)
         k->long_rounds = 0;
         k->allowance = rounds > k->allowance ? rounds : k->allowance;
         k->allowance_end = round + k->allowance;
+        keep(p, k, k->is_detoured ? 0 : (uint64_t)rounds * NARROW_FACTOR);
     } else if (k->probes.answered > k->allowance_end || round > k->allowance_end + SETTLED_AFTER) {
         k->allowance = 0;
     }
@@ -374,19 +391,23 @@ static void steer(struct link_peer *p, unsigned port)
     } else if (!p->has_route || (late == 0 && !is_lossy(k) && round - k->last_bad >= k->calm)) {
         k->is_detoured = false;
         k->returned = round;
+        k->stale_loops = ~UINT64_C(1); /* Only the connection of loop 0 has been measured. */
         LOGI("link", "node %" PRIu64 ": the detour to its %s port has ended%s", p->node_id,
              port_names[port], p->has_route ? "" : ", because no route answers");
     }
 }
 
-/* TCP retransmits ever more rarely, so an old connection would notice the repair of a link late. */
+/* TCP retransmits ever more rarely, so an old connection would notice the repair of a link late. A
+ * narrow link that still delivers must keep its queue, though. */
 static void reset_raft(struct link_peer *p)
 {
     struct peer_link *raft = p->owner->raft;
-    if (probe_overdue(p, PORT_RAFT) % RESET_EVERY == BROKEN_AFTER && raft != NULL &&
-        raft->reset != NULL && p->owner->o.takes_detours) {
+    struct link *k = &p->links[PORT_RAFT];
+    if (probe_overdue(p, PORT_RAFT) >= BROKEN_AFTER && p->owner->round >= k->kept_until &&
+        raft != NULL && raft->reset != NULL && p->owner->o.takes_detours) {
         raft->reset(raft, p->node_id);
-        p->links[PORT_RAFT].stale_loops = ~UINT64_C(1);
+        k->stale_loops = ~UINT64_C(1);
+        keep(p, k, RESET_EVERY);
     }
 }
 
@@ -423,14 +444,28 @@ static void show(struct link_peer *p, unsigned port)
     }
 }
 
+static void forget_link(struct link *k)
+{
+    if (k->probes.asked != 0) {
+        k->is_detoured = false;
+        k->probes = (struct asking){0};
+        k->losses = 0;
+        memset(k->races, 0, sizeof(k->races));
+    }
+}
+
 static void watch(struct link_peer *p, uint64_t scale)
 {
     if (p->has_route && scout_overdue(p) >= SILENT_AFTER) {
         p->has_route = false;
     }
     for (unsigned port = 0; port < PORTS; port++) {
-        count_loss(p, &p->links[port]);
-        steer(p, port);
+        if (probe_is_watched(p, port)) {
+            count_loss(p, &p->links[port]);
+            steer(p, port);
+        } else {
+            forget_link(&p->links[port]);
+        }
     }
     if (p->caller.state != PATH_DIRECT) {
         alert(p, ALERT);
@@ -442,11 +477,8 @@ static void watch(struct link_peer *p, uint64_t scale)
 static void forget(struct link_peer *p)
 {
     p->has_route = false;
-    for (struct link *k = p->links; k < p->links + PORTS; k++) {
-        k->is_detoured = false;
-        k->probes = (struct asking){0};
-        k->losses = 0;
-    }
+    forget_link(&p->links[PORT_GRPC]);
+    forget_link(&p->links[PORT_RAFT]);
 }
 
 void probe_round(struct links *l)
@@ -516,6 +548,7 @@ static void take_probe_reply(struct link_peer *p, const struct frame *f)
     }
     note_answered(&k->probes, f->number);
     k->owed = 0;
+    keep(p, k, BROKEN_AFTER);
     if (port == PORT_GRPC) {
         calls_take_reply(p, f);
     }

@@ -5,6 +5,7 @@
 #include "links/links.h"
 
 #include "../../lib/sim_rpc.h"
+#include "api/frames.h"
 #include "base/log.h"
 #include "base/scoped.h"
 #include "links/stream.h"
@@ -532,6 +533,89 @@ static void random_faults_end_well(void **state)
     }
 }
 
+/* One node among many, whose peers are stand-ins that answer each probe in the next 100 ms. */
+struct crowd {
+    struct rpc_link grpc;
+    struct peer_link raft;
+    struct buf frames; /* each with its length */
+};
+
+static bool crowd_send_grpc(struct rpc_link *link, uint64_t to_node, struct slice envelope)
+{
+    (void)to_node;
+    struct slice frame;
+    assert_int_equal(rpc_envelope_split(&envelope, &frame).len, 0);
+    buf_put_bytes(&CONTAINER_OF(link, struct crowd, grpc)->frames, frame);
+    return true;
+}
+
+static bool crowd_is_connected(struct rpc_link *link, uint64_t to_node)
+{
+    (void)link;
+    return to_node != 0;
+}
+
+static bool crowd_send_raft(struct peer_link *link, uint64_t to_node, bool bulk, struct slice bytes)
+{
+    (void)to_node;
+    (void)bulk;
+    if (frame_is_marked(bytes)) {
+        buf_put_bytes(&CONTAINER_OF(link, struct crowd, raft)->frames, bytes);
+    }
+    return true;
+}
+
+static unsigned crowd_answer(struct crowd *c)
+{
+    unsigned count = 0;
+    struct reader r;
+    for (reader_init(&r, buf_slice(&c->frames)); reader_left(&r) > 0; count++) {
+        SCOPED_BUF(reply);
+        struct frame f = {0};
+        assert_true(frame_read(read_bytes(&r), &f));
+        assert_int_equal(f.kind, FRAME_PROBE);
+        f.kind = FRAME_PROBE_REPLY;
+        f.from = f.to;
+        f.to = 1;
+        frame_put(&reply, &f);
+        c->raft.on_message(c->raft.ctx, f.from, buf_slice(&reply));
+    }
+    buf_clear(&c->frames);
+    return count;
+}
+
+static void a_large_cluster_is_probed_slowly(void **state)
+{
+    (void)state;
+    struct crowd c = {.grpc = {.send = crowd_send_grpc, .is_connected = crowd_is_connected},
+                      .raft = {.send = crowd_send_raft}};
+    struct sim *sim = sim_create(1);
+    struct loop *loop = sim_loop_create(sim, "node");
+    struct links *l = links_create(&(struct links_options){loop, 1, &c.grpc, 500, true});
+    struct rpc_link *calls = links_for_calls(l);
+    struct rpc_node *rpc = rpc_node_create(loop, 1, calls);
+    struct peer_link *raft = links_raft_open(l, loop, &c.raft);
+    version_learn(rpc_node_version(rpc), version_of(FEATURE_DETOURS));
+    links_start(l, rpc);
+    unsigned probes = 0;
+    for (unsigned round = 1; round <= 400; round++) { /* All 998 links are in constant use. */
+        for (uint64_t id = 2; id <= 500; id++) {
+            assert_true(calls->is_connected(calls, id));
+            assert_true(raft->send(raft, id, false, slice_str("\1beat")));
+            c.raft.on_message(c.raft.ctx, id, slice_str("\1beat"));
+        }
+        (void)sim_run(sim, ms_to_ns((uint64_t)round * 100 + 1), NULL, NULL);
+        unsigned count = crowd_answer(&c);
+        probes += round > 100 ? count : 0;
+    }
+    assert_in_range(probes / 30, 50, 150); /* a second */
+    links_raft_close(raft);
+    rpc_node_destroy(rpc);
+    links_destroy(l);
+    buf_deinit(&c.frames);
+    sim_destroy(sim);
+}
+
 static void damaged_frames_are_refused(void **state)
 {
     (void)state;
@@ -565,6 +649,7 @@ int main(void)
         cmocka_unit_test(a_stall_is_no_fault_of_a_link),
         cmocka_unit_test(calls_to_a_frozen_node_end_soon),
         cmocka_unit_test(idle_links_are_probed_once_a_second),
+        cmocka_unit_test(a_large_cluster_is_probed_slowly),
         cmocka_unit_test(random_faults_end_well),
         cmocka_unit_test(damaged_frames_are_refused),
     };
