@@ -13,6 +13,7 @@
 #include <stdlib.h>
 
 #define FIELDS_MAX 8
+#define FIELD_BYTES_MAX ((size_t)1 << 20)
 #define NAME_BYTES 255
 #define CALL_LIMIT_MS 30000
 #define SQL_LIMIT_MS 600000 /* A closed browser is not noticed while its statement runs. */
@@ -52,6 +53,10 @@ static struct status *parse_form(struct call *x, struct slice form)
         size_t len = MHD_http_unescape(value);
         if (len != strlen(value)) {
             return status_new(INVALID, "the form has a zero byte");
+        }
+        if (len > FIELD_BYTES_MAX) {
+            return status_hint(status_new(INVALID, "the text is longer than 1 MB"),
+                               "Run longer scripts with psql or sherd sql.");
         }
         TRY(type_check_text(slice_make(value, len)));
         x->names[x->field_count] = name;

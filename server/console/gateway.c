@@ -22,7 +22,7 @@
 
 #define API_PREFIX "/api/"
 #define ASSET_PREFIX "/console/"
-#define BODY_MAX ((size_t)1 << 20)
+#define BODY_MAX (((size_t)3 << 20) + BODY_SHORT) /* a field of 1 MB, each byte escaped as %XX */
 #define BODY_SHORT ((size_t)8 << 10)
 #define LONG_BODIES_MAX 16 /* at a time: a body is read before anybody has logged in */
 #define CALLS_MAX 64

@@ -380,7 +380,9 @@ def without_passwords(c, b):
                 expect(node.request(method, path, **headers)[0] == 200, f"{path} with {headers}")
         expect(node.request("POST", "/api/login", Sec_Fetch_Site="cross-site")[0] == 403, "a call from another site")
         expect(node.request("GET", "/api/login")[0] == 405, "a call by GET")
-        expect(node.request("POST", "/api/sql", Content_Length=str(2 << 20))[0] == 413, "a long call")
+        expect(node.request("POST", "/api/sql", Content_Length=str(4 << 20))[0] == 413, "a long call")
+        expect_text(str(node.call("sql", sql=f"SELECT length('{'я' * 200000}')")), "200000")
+        expect_text(str(node.call("sql", 400, sql=" " * (1 << 20) + "SELECT 1")), "longer than 1 MB")
         for form in "sql=%00", "sql=%ff", "sql", "a=1&" * 20:
             expect(node.request("POST", "/api/sql", form)[0] == 400, form)
         for path in "/metrics", "/live", "/ready":
