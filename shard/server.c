@@ -180,6 +180,9 @@ static void make_metrics(struct shard_server *s)
         .locks = metric_gauge("sherd_shard_locks", NULL, "Row locks that these transactions hold"),
         .bytes = metric_gauge("sherd_shard_workspace_bytes", NULL,
                               "Memory of the writes and read spans of open transactions"),
+        .fences = metric_gauge("sherd_shard_fences", NULL,
+                               "Records of old table versions and old routers in the shards that "
+                               "this node leads"),
     };
     s->m_follower_reads = metric_counter("sherd_shard_follower_reads_total", NULL,
                                          "Historical reads served by a follower");

@@ -227,6 +227,8 @@ struct status *gc_pass(struct fiber *f, struct part *p, uint64_t *out_removed) S
 struct status *gc_wipe(struct fiber *f, struct part *p, struct slice start,
                        struct slice end) STATUS_MUST_CHECK;
 void gc_start(struct replica *r);
+/* Runs fences_reclaim() in the background. */
+void gc_start_fences(struct replica *r);
 void undo_start(struct replica *r);
 /* Entries were applied: what they have removed may be worth a compaction. */
 void sweep_consider(struct replica *r);

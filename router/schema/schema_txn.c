@@ -18,6 +18,7 @@
 #include "base/mem.h"
 #include "base/scoped.h"
 #include "metadata/jobs.h"
+#include "metadata/table_ids.h"
 
 #include "sherd/v1/shard.pb-c.h"
 
@@ -626,7 +627,7 @@ static struct status *finish_table(struct schema_txn *s, struct slice value, uin
     const struct schema_lock *l = schema_lock_of(s, t->id);
     table_stamp_change(s, t, commit);
     t->readable_job = 0;
-    t->version += l != NULL && l->had_readers;
+    t->version += t->version == TABLE_VERSION_UNPUBLISHED || (l != NULL && l->had_readers);
     t->next_index_id = next_index_id(s, t);
     for (size_t i = 0; i < t->n_indexes; i++) {
         if (t->indexes[i]->usable_from == INDEX_USABLE_BY_MAKER) {

@@ -91,8 +91,8 @@ static struct status *flight_start(struct fiber *f, struct part *p, struct work 
     for (;;) {
         st = p->is_dead ? p->env->not_leader(p->env->ctx)
                         : p->env->propose(p->env->ctx, entry, &fl->proposal);
-        if (!status_is(st, STATUS_LIMIT)) {
-            break;
+        if (!status_is(st, STATUS_LIMIT) || entry.len > SHARD_ENTRY_BYTES_MAX) {
+            break; /* Waiting does not help an entry that is too large. */
         }
         status_free(st);
         if (copy.len == 0) {

@@ -5,6 +5,7 @@
 #include "base/buggify.h"
 #include "base/check.h"
 #include "bounds.h"
+#include "fences.h"
 #include "piece.h"
 
 #define TICK_NS ms_to_ns(250)
@@ -90,6 +91,7 @@ void part_serve(struct part *p, uint64_t low)
     p->newest_move = low > p->newest_move ? low : p->newest_move;
     p->is_serving = true;
     part_drop_stale(p);
+    fences_show(p);
     part_tidy(p);
     gate_open(&p->serving);
 }
@@ -126,6 +128,7 @@ void part_unref(struct part *p)
     mem_free(p->forgets);
     recent_deinit(&p->recent);
     conflicts_deinit(&p->conflicts);
+    fences_deinit(p);
     mem_free(p);
 }
 
@@ -196,6 +199,7 @@ void part_end(struct part *p)
         detach(p, LIST_ITEM(p->works.next, struct work, link));
     }
     show(p, 0, 0, 0);
+    fences_show(p);
     gate_open(&p->serving);
     cond_broadcast(&p->thawed);
     cond_broadcast(&p->landed);
@@ -549,15 +553,6 @@ void part_handle(const struct part *p, const struct work *w, struct arena *a,
     h->term = w->term;
     h->number = w->number;
     *out = h;
-}
-
-struct status *part_check_table(const struct part *p, uint32_t table_id, uint64_t version)
-{
-    if (p->state->fences != NULL && version < state_fence(p->state, table_id)) {
-        return status_hint(status_new(MOVED, "table version"),
-                           "The statement has to be planned again.");
-    }
-    return NULL;
 }
 
 /* What the key holds, now that nobody else can change it (KEY SHARE: can only delete it no more).

@@ -4,8 +4,8 @@
  *
  * A part begins when its group is leader and ready (L1) and ends with the term. First it has the
  * locks of the PREPARED records only and answers Query and Finalize; once it has fetched `low` it
- * serves everything. It knows nothing of Raft, of RPC or of the metadata group: those are behind
- * `part_env`, so tests run it with fakes.
+ * serves everything. It knows nothing of Raft or of RPC, and only fences.c asks the metadata: those
+ * are behind `part_env`, so tests run it with fakes.
  *
  * Everything here runs on the node's loop. Functions that take a fiber may park; after a park they
  * look at part->is_dead and at the workspace's state again.
@@ -24,6 +24,7 @@
 
 #include "sherd/v1/shard.pb-c.h"
 
+struct meta_client;
 struct part;
 
 struct part_env {
@@ -53,11 +54,12 @@ struct part_env {
     size_t piece_bytes;         /* 0 = SHARD_PIECE_BYTES */
     struct part_gauges *gauges; /* of the node; NULL: not counted */
     const struct version *version;
+    struct meta_client *meta; /* may be NULL if no fence is ever deleted */
     struct ahead_pool *ahead; /* NULL: scans do not read ahead */
 };
 
 struct part_gauges {
-    struct metric *works, *locks, *bytes;
+    struct metric *works, *locks, *bytes, *fences;
 };
 
 /* Before cluster version 3, a commit with more bytes than this is staged in parts; tests make it small. */
@@ -66,6 +68,14 @@ extern size_t part_stage_bytes;
 struct poisoned {
     UT_hash_handle hh;
     struct txn_id id;
+};
+
+struct part_fences { /* fences.c */
+    struct listed_id *in_use; /* table ids that the metadata has vouched for */
+    uint64_t in_use_at;       /* the state's horizon_revision for which that holds */
+    size_t left;              /* by the last fences_reclaim() */
+    int64_t shown;            /* this part's share of the gauge */
+    bool is_reclaiming;       /* in the background */
 };
 
 struct part {
@@ -80,6 +90,7 @@ struct part {
     struct rtc rtc;
     struct recent recent;
     struct conflicts conflicts;
+    struct part_fences fences;
     uint64_t high;         /* H: highest timestamp of any version or pending lock, or low */
     uint64_t newest_write; /* the same without reads: nothing above it has been written, or is on
                               its way; from low on */
@@ -199,9 +210,6 @@ struct status *part_gone(void);
 struct status *part_check_open(const struct part *p, const struct work *w) STATUS_MUST_CHECK;
 /* Pieces may have died, or their records be needed no more. */
 void part_tidy(struct part *p);
-/* P2's catalog part: the error, or NULL. */
-struct status *part_check_table(const struct part *p, uint32_t table_id,
-                                uint64_t version) STATUS_MUST_CHECK;
 
 /* A wait for a lock may begin: the search for deadlocks across shards has to know. */
 void part_note_waiting(struct part *p);

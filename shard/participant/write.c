@@ -13,6 +13,7 @@
 #include "base/scoped.h"
 #include "base/turn.h"
 #include "bounds.h"
+#include "fences.h"
 #include "piece.h"
 #include "read/read.h"
 #include "storage/run.h"
@@ -506,7 +507,6 @@ static struct status *write_in_order(struct fiber *f, struct part *p, struct wor
                           (unsigned long long)seq, (unsigned long long)w->seq);
     }
     struct writing wr = {.f = f, .p = p, .w = w, .arena = a, .req = req, .fr = d->fr, .seq = seq};
-    work_use_table(w, req->table_id, req->schema_version);
     struct work_table written = written_table(req, d);
     work_use_table(w, written.table_id, written.version);
     struct status *st = d->run != NULL ? put_run(&wr, d->run, d->run_count) : run_ops(&wr);
@@ -604,13 +604,18 @@ struct status *part_write(struct fiber *f, struct part *p, struct arena *a,
     bool is_first = req->txn->handle == NULL || req->txn->handle->number == 0;
     bool is_auto = req->commit && is_first;
     bool is_done = false;
+    struct outcome known;
+    if (fences_doubt_table(p, req->table_id, req->schema_version) &&
+        state_outcome(p->state, txn_id_from(req->txn->id), &known) != OUTCOME_COMMITTED) {
+        TRY(fences_look_up(f, p, req->table_id, req->schema_version));
+    }
     if (req->commit) {
         TRY(check_commit(p, req, is_first, reply, &is_done));
         if (is_done) {
             return NULL;
         }
     }
-    TRY(part_check_table(p, req->table_id, req->schema_version));
+    TRY(fences_check(p, req->table_id, req->schema_version));
     if (req->txn->start != 0 && req->txn->start < p->state->watermark) {
         return status_sql(CONFLICT, "40001",
                           "transaction is older than the shard's history"); /* W2 */
@@ -619,9 +624,10 @@ struct status *part_write(struct fiber *f, struct part *p, struct arena *a,
     struct decoded d = {0};
     TRY(decode(p, a, req, &d));
     struct work_table written = written_table(req, &d);
-    TRY(part_check_table(p, written.table_id, written.version));
+    TRY(fences_check(p, written.table_id, written.version));
     struct work *w = NULL;
     TRY(part_workspace(p, req->txn, true, &w));
+    work_use_table(w, req->table_id, req->schema_version); /* Its fence stays from here on. */
     work_ref(w);
     struct status *st = fmutex_lock(f, &w->busy);
     if (st == NULL) {

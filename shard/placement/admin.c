@@ -7,6 +7,7 @@
 #include "base/log.h"
 #include "loops_impl.h"
 #include "merge.h"
+#include "participant/fences.h"
 
 #define FORGET_PORTION 1000u /* outcomes an entry */
 
@@ -313,15 +314,11 @@ static Sherd__V1__FenceRequest fence_of_router(const Sherd__V1__FenceRequest *q,
 static struct status *log_router_fences(struct fiber *f, struct part *p,
                                         const Sherd__V1__FenceRequest *q)
 {
-    SCOPED_BUF(key);
     SCOPED_BUF(entry);
     entry_begin(&entry);
     for (size_t i = 0; i <= q->n_more_incarnations; i++) {
         Sherd__V1__FenceRequest one = fence_of_router(q, i);
-        uint8_t value[8];
-        set_u64(value, one.version);
-        state_key_u64(&key, p->env->shard_id, 'R', one.version);
-        entry_put(&entry, buf_slice(&key), slice_make(value, sizeof(value)));
+        state_put_routers(&entry, p->env->shard_id, one.version, one.version);
         drop_doomed(p, &one);
     }
     return part_propose(f, p, buf_slice(&entry));
@@ -350,12 +347,11 @@ static struct status *fence(struct fiber *f, struct part *p, const Sherd__V1__Fe
     }
     struct buf key = {0};
     state_key_u32(&key, p->env->shard_id, 'F', q->table_id);
-    if (state_fence(p->state, q->table_id) < q->version) {
-        state_fence_put(p->state, q->table_id, q->version);
-    }
+    /* A late request must not lower the stored fence. */
+    uint64_t version = state_fence_put(p->state, q->table_id, q->version);
     take_along(p, q);
     drop_doomed(p, q);
-    struct status *st = propose_number(f, p, &key, q->version);
+    struct status *st = propose_number(f, p, &key, version);
     buf_deinit(&key);
     TRY(st);
     return decide_older(f, p, q);
@@ -371,7 +367,12 @@ static struct status *on_fence(struct fiber *f, struct rpc_context *ctx, const v
     *out_reply = &empty;
     q.table_id = q.only_writes ? state_writes_of(q.table_id) : q.table_id;
     TRY(led(f, handler_ctx, q.shard_id, &r, &p));
-    return done(r, p, fence(f, p, &q));
+    struct status *st = fence(f, p, &q);
+    fences_show(p);
+    if (st == NULL && fences_are_many(p)) {
+        gc_start_fences(r);
+    }
+    return done(r, p, st);
 }
 
 static struct status *raise_watermark(struct fiber *f, struct part *p, uint64_t watermark)
@@ -403,6 +404,7 @@ static struct status *on_gc(struct fiber *f, struct rpc_context *ctx, const void
     struct status *st = raise_watermark(f, p, q->watermark);
     if (st == NULL) {
         gc_start(r);
+        gc_start_fences(r);
     }
     return done(r, p, st);
 }

@@ -24,6 +24,7 @@
 #include "base/log.h"
 #include "base/scoped.h"
 #include "loops_impl.h"
+#include "participant/fences.h"
 #include "participant/piece.h"
 #include "replication/repair.h"
 
@@ -136,6 +137,7 @@ static struct status *end(struct fiber *f, struct replica *r, struct part *p,
     if (group_lag(r->group, true) > LAG_MAX) {
         return not_now(r, "has a replica that is behind");
     }
+    TRY(fences_reclaim(f, p)); /* The entry of ABSORB carries all that are left. */
     TRY(part_spare(f, p, slice_make(NULL, 0), SHARD_SPARE_MS));
     if (r->ending != ENDING_NONE) {
         return not_now(r, "is ending already");

@@ -27,6 +27,7 @@
 #include "base/log.h"
 #include "base/scoped.h"
 #include "loops_impl.h"
+#include "participant/fences.h"
 #include "participant/piece.h"
 #include "replication/pace.h"
 #include "server_impl.h"
@@ -390,6 +391,12 @@ void split_hand_on(struct buf *entry, const struct shard_state *from, struct sli
         state_key(&key, to, 'W');
         put_number(entry, &key, from->watermark);
     }
+    if (from->horizon != 0 && !bug_on(BUG_FENCE_NO_HAND_ON)) { /* Applying never lowers these. */
+        state_key(&key, to, 'H');
+        put_number(entry, &key, from->horizon);
+        state_key(&key, to, 'V');
+        put_number(entry, &key, from->horizon_revision);
+    }
     for (const struct table_fence *t = from->fences; t != NULL; t = t->hh.next) {
         if (has == NULL || state_fence(has, t->table_id) < t->version) {
             state_key_u32(&key, to, 'F', t->table_id);
@@ -397,9 +404,8 @@ void split_hand_on(struct buf *entry, const struct shard_state *from, struct sli
         }
     }
     for (const struct router_fence *x = from->routers; x != NULL; x = x->hh.next) {
-        if (has == NULL || !state_is_fenced(has, x->incarnation)) {
-            state_key_u64(&key, to, 'R', x->incarnation);
-            put_number(entry, &key, 0);
+        if (has == NULL || x->last > x->incarnation || !state_is_fenced(has, x->incarnation)) {
+            state_put_routers(entry, to, x->incarnation, x->last);
         }
     }
     /* B17. No live owner has pieces among these keys by now. */
@@ -482,6 +488,7 @@ struct status *split_prepare(struct fiber *f, struct replica *r, struct part *p,
     if (!state_holds(p->state, key)) {
         return NULL; /* done before, or to be refused */
     }
+    TRY(fences_reclaim(f, p)); /* The split's entry carries all that are left. */
     TRY(announce(f, r, p));
     return part_spare(f, p, key, SHARD_SPARE_MS);
 }

@@ -31,6 +31,7 @@
 #include "base/turn.h"
 #include "bounds.h"
 #include "join.h"
+#include "participant/fences.h"
 #include "participant/long_row.h"
 #include "observe.h"
 #include "participant/piece.h"
@@ -1057,9 +1058,10 @@ struct status *part_read(struct fiber *f, struct part *p, struct arena *a,
     if (rd.fr->joins != NULL) {
         return part_read_joined(f, p, a, req, rd.fr, reply);
     }
+    TRY(fences_look_up(f, p, rd.fr->table_id, rd.fr->schema_version));
     TRY(check_spans(p, rd.fr));
     rd.epoch = p->state->epoch;
-    TRY(part_check_table(p, rd.fr->table_id, rd.fr->schema_version));
+    TRY(fences_check(p, rd.fr->table_id, rd.fr->schema_version));
     rd.eval.arena = a;
     prepare_types(&rd);
     struct batch *b = NULL;
@@ -1098,7 +1100,7 @@ struct status *part_change_decode(struct part *p, struct arena *a,
         return status_new(INVALID, "a write request with a fragment that changes nothing");
     }
     TRY(check_spans(p, fr));
-    TRY(part_check_table(p, fr->table_id, fr->schema_version));
+    TRY(fences_check(p, fr->table_id, fr->schema_version));
     *out = fr;
     return NULL;
 }

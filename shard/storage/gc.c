@@ -13,6 +13,7 @@
 #include "base/buggify.h"
 #include "base/check.h"
 #include "base/scoped.h"
+#include "participant/fences.h"
 #include "participant/long_row.h"
 #include "participant/piece.h"
 #include "server_impl.h"
@@ -238,6 +239,23 @@ struct gc_task {
     struct part *part;
 };
 
+static void task_start(struct replica *r,
+                       void (*run)(struct fiber *f, struct shard_server *s, void *arg))
+{
+    struct gc_task *t = MEM_NEW(struct gc_task);
+    t->replica = r;
+    t->part = part_ref(r->part);
+    replica_enter(r);
+    server_spawn(r->server, run, t);
+}
+
+static void task_end(struct gc_task *t)
+{
+    part_unref(t->part);
+    replica_leave(t->replica);
+    mem_free(t);
+}
+
 static void gc_run(struct fiber *f, struct shard_server *s, void *arg)
 {
     (void)s;
@@ -246,9 +264,7 @@ static void gc_run(struct fiber *f, struct shard_server *s, void *arg)
     status_free(gc_pass(f, t->part, &removed)); /* what is left stays for the next watermark */
     t->replica->is_collecting = false;
     part_tidy(t->part);
-    part_unref(t->part);
-    replica_leave(t->replica);
-    mem_free(t);
+    task_end(t);
 }
 
 void gc_start(struct replica *r)
@@ -257,9 +273,22 @@ void gc_start(struct replica *r)
         return;
     }
     r->is_collecting = true;
-    struct gc_task *t = MEM_NEW(struct gc_task);
-    t->replica = r;
-    t->part = part_ref(r->part);
-    replica_enter(r);
-    server_spawn(r->server, gc_run, t);
+    task_start(r, gc_run);
+}
+
+static void fences_run(struct fiber *f, struct shard_server *s, void *arg)
+{
+    (void)s;
+    struct gc_task *t = arg;
+    status_free(fences_reclaim(f, t->part)); /* What is left stays for the next watermark. */
+    t->part->fences.is_reclaiming = false;
+    task_end(t);
+}
+
+void gc_start_fences(struct replica *r)
+{
+    if (r->part != NULL && !r->part->fences.is_reclaiming) {
+        r->part->fences.is_reclaiming = true;
+        task_start(r, fences_run);
+    }
 }

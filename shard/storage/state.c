@@ -135,6 +135,16 @@ static bool lost_put(struct shard_state *st, uint64_t incarnation, uint64_t coun
     return true;
 }
 
+static void lost_delete(struct shard_state *st, uint64_t incarnation)
+{
+    struct outcome_lost *l = NULL;
+    HASH_FIND(hh, st->lost, &incarnation, sizeof(incarnation), l);
+    if (l != NULL) {
+        HASH_DEL(st->lost, l);
+        mem_free(l);
+    }
+}
+
 enum outcome_answer state_outcome(const struct shard_state *st, struct txn_id id,
                                   struct outcome *out)
 {
@@ -145,12 +155,13 @@ enum outcome_answer state_outcome(const struct shard_state *st, struct txn_id id
     }
     struct outcome_lost *l = NULL;
     HASH_FIND(hh, st->lost, &id.incarnation, sizeof(id.incarnation), l);
-    return l != NULL && id.counter <= l->counter_max ? OUTCOME_LOST : OUTCOME_NONE;
+    bool is_lost = l != NULL && id.counter <= l->counter_max;
+    return is_lost || state_is_long_fenced(st, id.incarnation) ? OUTCOME_LOST : OUTCOME_NONE;
 }
 
 /* ---- fences ---- */
 
-void state_fence_put(struct shard_state *st, uint32_t table_id, uint64_t version)
+uint64_t state_fence_put(struct shard_state *st, uint32_t table_id, uint64_t version)
 {
     struct table_fence *x = NULL;
     HASH_FIND(hh, st->fences, &table_id, sizeof(table_id), x);
@@ -162,6 +173,7 @@ void state_fence_put(struct shard_state *st, uint32_t table_id, uint64_t version
     if (version > x->version) {
         x->version = version;
     }
+    return x->version;
 }
 
 uint64_t state_fence(const struct shard_state *st, uint32_t table_id)
@@ -173,24 +185,84 @@ uint64_t state_fence(const struct shard_state *st, uint32_t table_id)
     return x == NULL ? 0 : x->version;
 }
 
-static void router_put(struct shard_state *st, uint64_t incarnation)
+static void fence_delete(struct shard_state *st, uint32_t table_id)
+{
+    struct table_fence *x = NULL;
+    HASH_FIND(hh, st->fences, &table_id, sizeof(table_id), x);
+    if (x != NULL) {
+        HASH_DEL(st->fences, x);
+        mem_free(x);
+    }
+}
+
+static struct router_fence *router_find(const struct shard_state *st, uint64_t incarnation)
 {
     struct router_fence *x = NULL;
     HASH_FIND(hh, st->routers, &incarnation, sizeof(incarnation), x);
+    return x;
+}
+
+static void router_put(struct shard_state *st, uint64_t incarnation, uint64_t last)
+{
+    struct router_fence *x = router_find(st, incarnation);
     if (x == NULL) {
         x = MEM_NEW(struct router_fence);
-        x->incarnation = incarnation;
+        x->incarnation = x->last = incarnation;
         HASH_ADD(hh, st->routers, incarnation, sizeof(x->incarnation), x);
     }
+    if (last > x->last && x->last == incarnation) {
+        x->next_joined = st->joined_routers;
+        st->joined_routers = x;
+    }
+    x->last = last > x->last ? last : x->last;
+}
+
+/* False: it stays, because no other record covers it. A merge may have extended it meanwhile. */
+static bool router_delete(struct shard_state *st, uint64_t incarnation)
+{
+    struct router_fence *x = router_find(st, incarnation), **link = NULL;
+    if (x == NULL) {
+        return true;
+    }
+    bool is_covered = false;
+    for (struct router_fence **it = &st->joined_routers; *it != NULL; it = &(*it)->next_joined) {
+        is_covered |= (*it)->incarnation < incarnation && (*it)->last >= x->last;
+        link = *it == x ? it : link;
+    }
+    if (!is_covered) {
+        return false;
+    }
+    if (link != NULL) {
+        *link = x->next_joined;
+    }
+    HASH_DEL(st->routers, x);
+    mem_free(x);
+    return true;
+}
+
+bool state_is_long_fenced(const struct shard_state *st, uint64_t incarnation)
+{
+    const struct router_fence *x = st->joined_routers;
+    while (x != NULL && (incarnation < x->incarnation || incarnation > x->last)) {
+        x = x->next_joined;
+    }
+    return x != NULL;
 }
 
 bool state_is_fenced(const struct shard_state *st, uint64_t incarnation)
 {
-    struct router_fence *x = NULL;
-    if (st->routers != NULL) {
-        HASH_FIND(hh, st->routers, &incarnation, sizeof(incarnation), x);
-    }
-    return x != NULL;
+    return st->routers != NULL &&
+           (router_find(st, incarnation) != NULL || state_is_long_fenced(st, incarnation));
+}
+
+void state_put_routers(struct buf *entry, uint64_t group_id, uint64_t first, uint64_t last)
+{
+    struct buf key = {0};
+    uint8_t value[8];
+    state_key_u64(&key, group_id, 'R', first);
+    set_u64(value, last);
+    entry_put(entry, buf_slice(&key), slice_make(value, sizeof(value)));
+    buf_deinit(&key);
 }
 
 /* ---- range ---- */
@@ -267,8 +339,14 @@ static bool load_one(struct shard_state *st, struct slice rest, struct slice val
     case 'F':
         state_fence_put(st, read_u32(&k), read_u64(&v));
         break;
+    case 'H':
+        st->horizon = read_u64(&v);
+        break;
+    case 'V':
+        st->horizon_revision = read_u64(&v);
+        break;
     case 'R':
-        router_put(st, read_u64(&k));
+        router_put(st, read_u64(&k), value.len > 0 ? read_u64(&v) : 0);
         break;
     case 'L':
         lost_put(st, read_u64(&k), read_u64(&v));
@@ -331,6 +409,8 @@ static void forget_all(struct shard_state *st)
         HASH_DEL(st->routers, r);
         mem_free(r);
     }
+    st->joined_routers = NULL;
+    st->horizon = st->horizon_revision = 0;
     notes_drop(&st->notes);
     gaps_clear(&st->gaps);
     st->meanings++;
@@ -547,11 +627,31 @@ static struct status *apply_merge(struct applying *a, const struct entry_op *op)
     return err == NULL && !is_valid ? impossible(op) : err;
 }
 
-/* A mark that is applied again after a later split's, or a watermark that a merge's has overtaken. */
-static bool is_outdated(const struct shard_state *st, uint8_t kind, struct slice value)
+/* The numbers that never fall, although an entry is applied again or a merge has overtaken it. */
+static uint64_t number_so_far(const struct shard_state *st, struct slice rest)
 {
-    return value.len >= 8 && ((kind == 'K' && get_u64(value.data) < st->split_epoch) ||
-                              (kind == 'W' && get_u64(value.data) < st->watermark));
+    switch (rest.data[0]) {
+    case 'K':
+        return st->split_epoch;
+    case 'W':
+        return st->watermark;
+    case 'H':
+        return st->horizon;
+    case 'V':
+        return st->horizon_revision;
+    case 'R': {
+        const struct router_fence *x =
+            rest.len == 9 ? router_find(st, get_u64(rest.data + 1)) : NULL;
+        return x != NULL ? x->last : 0;
+    }
+    default:
+        return 0;
+    }
+}
+
+static bool is_outdated(const struct shard_state *st, struct slice rest, struct slice value)
+{
+    return value.len >= 8 && get_u64(value.data) < number_so_far(st, rest);
 }
 
 static struct status *apply_pieces(struct applying *a, const struct entry_op *op,
@@ -596,7 +696,7 @@ static struct status *apply_group_key(struct applying *a, const struct entry_op 
         TRY(apply_pieces(a, op, slice_make(rest.data + 1, rest.len - 1)));
     } else if (op->kind == 'P' && rest.data[0] == 'T') {
         return apply_part(a, op);
-    } else if (op->kind == 'P' && is_outdated(st, rest.data[0], op->value)) {
+    } else if (op->kind == 'P' && is_outdated(st, rest, op->value)) {
         return NULL;
     } else if (op->kind == 'P') {
         if (rest.data[0] == 'D') {
@@ -617,6 +717,14 @@ static struct status *apply_group_key(struct applying *a, const struct entry_op 
         }
     } else if (rest.data[0] == 'Q') {
         st->is_split_announced = true;
+    } else if (rest.data[0] == 'F' && rest.len == 5) {
+        fence_delete(st, get_u32(rest.data + 1));
+    } else if (rest.data[0] == 'L' && rest.len == 9) {
+        lost_delete(st, get_u64(rest.data + 1));
+    } else if (rest.data[0] == 'R' && rest.len == 9) {
+        if (!router_delete(st, get_u64(rest.data + 1))) {
+            return NULL;
+        }
     } else if (rest.data[0] == 'C' && rest.len == 17) {
         struct txn_id id = {get_u64(rest.data + 1), get_u64(rest.data + 9)};
         struct outcome *o = outcome_find(st, id);

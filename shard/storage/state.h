@@ -7,7 +7,10 @@
  *   'D'                   ShardDesc (protobuf): range and epoch as of the applied entries
  *   'W'                   u64 GC watermark: no read below it
  *   'F' u32 table         u64 smallest schema version that requests may carry
- *   'R' u64 incarnation   (empty) this router's transactions are fenced (F5)
+ *   'H'                   u64 horizon: the highest table id whose fence was deleted (fences.c)
+ *   'V'                   u64 metadata revision at which all those tables were out of use
+ *   'R' u64 incarnation   u64 last: the transactions of the routers from this one to that one are
+ *                         fenced (F5); a lower number stands for this router alone
  *   'P' u64 u64 txn id    PREPARED record: prepared.c
  *   'C' u64 u64 txn id    COMMITTED: u32 attempt | u64 commit ts; until Forget (F4)
  *   'A' u16 slot          outcome of a one-shard commit: u64 u64 txn id | u32 attempt | u64 ts |
@@ -66,7 +69,8 @@ struct table_fence {
 
 struct router_fence {
     UT_hash_handle hh;
-    uint64_t incarnation;
+    uint64_t incarnation, last;
+    struct router_fence *next_joined;
 };
 
 struct removed_keys { /* since they were last compacted: sweep.c */
@@ -96,7 +100,9 @@ struct shard_state {
     size_t slot_count, slots_used;
     struct outcome_lost *lost;
     struct table_fence *fences;
+    uint64_t horizon, horizon_revision;
     struct router_fence *routers;
+    struct router_fence *joined_routers; /* those of them that cover several incarnations */
     struct notes *notes; /* notes.h */
     struct pieces *pieces;
     struct removed_keys removed[3]; /* in each of MVCC_SPACES */
@@ -128,10 +134,18 @@ static inline uint32_t state_writes_of(uint32_t table_id)
 {
     return table_id != 0 ? table_id | UINT32_C(1) << 31 : 0;
 }
+static inline uint32_t state_table_of(uint32_t fence_id)
+{
+    return fence_id & ~(UINT32_C(1) << 31);
+}
 uint64_t state_fence(const struct shard_state *st, uint32_t table_id);
-/* A leader fences from its proposal on. */
-void state_fence_put(struct shard_state *st, uint32_t table_id, uint64_t version);
+/* A leader fences from its proposal on. Returns the fence, which never falls. */
+uint64_t state_fence_put(struct shard_state *st, uint32_t table_id, uint64_t version);
 bool state_is_fenced(const struct shard_state *st, uint64_t incarnation);
+/* Its fence has been joined with others. Which of its outcomes were lost is not kept. */
+bool state_is_long_fenced(const struct shard_state *st, uint64_t incarnation);
+/* Adds an 'R' record to the entry. */
+void state_put_routers(struct buf *entry, uint64_t group_id, uint64_t first, uint64_t last);
 
 enum outcome_answer { OUTCOME_COMMITTED, OUTCOME_NONE, OUTCOME_LOST };
 /* COMMITTED: *out is filled. NONE: certainly never committed here. LOST: cannot tell any more. */

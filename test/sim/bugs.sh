@@ -57,6 +57,9 @@ expect 300 --workload count --bug READ_AFTER_LEASE
 expect 100 --workload count --bug TXN_MOVED_UNSEEN
 expect 100 --workload join --bug TXN_GAPS_UNSEEN
 expect 100 --workload schema --bug SCHEMA_NO_USERS
+for bug in NO_HORIZON OLD_CATALOG NO_HAND_ON; do
+    expect 40 --workload fences --bug FENCE_$bug
+done
 expect 500 --workload index --bug FILL_NO_MARK
 expect 500 --workload index --bug FILL_NO_COUNT
 for bug in NO_CLOSE NO_HOLD NO_BASE NO_PAST WIPE_EARLY NOTES_EARLY; do

@@ -43,10 +43,10 @@ static const struct workload *const all_workloads[] = {
     &workload_count, &workload_unique,  &workload_refs,   &workload_index, &workload_insert,
     &workload_queue, &workload_gate,    &workload_schema, &workload_lock,  &workload_backup,
     &workload_view,  &workload_rules,   &workload_reshard, &workload_join, &workload_till,
-    &workload_stored, &workload_table_locks, &workload_jobs,
+    &workload_stored, &workload_table_locks, &workload_jobs, &workload_fences,
 };
 enum { WORKLOADS = sizeof(all_workloads) / sizeof(all_workloads[0]) };
-enum { WORKLOADS_MIXED = WORKLOADS - 7 }; /* the last ones run only when they are asked for */
+enum { WORKLOADS_MIXED = WORKLOADS - 8 }; /* the last ones run only when they are asked for */
 
 static const struct workload *chosen[WORKLOADS];
 static int chosen_count, weights;

@@ -50,5 +50,6 @@ extern const struct workload workload_join;    /* wl_join.c: joins in shards, te
 extern const struct workload workload_till;    /* wl_till.c: calls that routers save */
 extern const struct workload workload_stored;  /* wl_stored.c: functions, procedures, triggers */
 extern const struct workload workload_jobs;    /* wl_jobs.c: the owners of jobs are killed */
+extern const struct workload workload_fences;  /* wl_fences.c: late requests for dropped tables */
 
 #endif

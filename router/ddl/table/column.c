@@ -184,9 +184,9 @@ static struct status *column_constraint(struct ddl *d, Sherd__V1__TableDesc *t,
     return refuse_mixture(t, col, g);
 }
 
-static struct status *refuse_exists(const Sherd__V1__TableDesc *t, const char *name)
+static struct status *refuse_exists(struct ddl *d, const Sherd__V1__TableDesc *t, const char *name)
 {
-    return t->version == 0
+    return catalog_table_by_id(d->catalog, t->id) == NULL
                ? status_sql(ALREADY_EXISTS, "42701", "column \"%s\" specified more than once", name)
                : status_sql(ALREADY_EXISTS, "42701",
                             "column \"%s\" of relation \"%s\" already exists", name, t->name);
@@ -265,7 +265,7 @@ struct status *column_with_options(struct ddl *d, Sherd__V1__TableDesc *t,
     for (size_t i = 0; i < element; i++) {
         if (s->table_elts[i]->node_case == PG_QUERY__NODE__NODE_COLUMN_DEF &&
             strcmp(s->table_elts[i]->column_def->colname, c->name) == 0) {
-            return refuse_exists(t, c->name);
+            return refuse_exists(d, t, c->name);
         }
     }
     for (size_t i = 0; i < def->n_constraints; i++) {
@@ -336,7 +336,7 @@ struct status *column_from_def(struct ddl *d, Sherd__V1__TableDesc *t,
 {
     TRY(check_column_name(d, t, def->colname));
     if (find_column(t, def->colname) != NULL) {
-        return refuse_exists(t, def->colname);
+        return refuse_exists(d, t, def->colname);
     }
     if (t->n_columns >= TABLE_COLUMNS_MAX) {
         return status_sql(LIMIT, "54011", "tables can have at most %d columns", TABLE_COLUMNS_MAX);

@@ -14,6 +14,7 @@
 #include "plan/pnode.h"
 #include "ddl/index/index_sharding.h"
 #include "metadata/placement.h"
+#include "metadata/table_ids.h"
 #include "placement.h"
 #include "ttl.h"
 #include "tuning.h"
@@ -713,7 +714,7 @@ struct status *ddl_create_table(struct ddl *d, const PgQuery__CreateStmt *s)
     TRY(check_expressions(d, t));
     TRY(ttl_take_options(d, t));
     TRY(s->partspec != NULL ? partition_key_from_def(d, t, s->partspec) : NULL);
-    t->version = 1;
+    t->version = TABLE_VERSION_UNPUBLISHED;
     ddl_put(d, key_id4(d, "table/", t->id), t);
     sharding_request(d, t, ids + 1);
     TRY(ddl_apply(d));

@@ -12,6 +12,7 @@
 
 #include "base/check.h"
 #include "catalog/system.h"
+#include "metadata/table_ids.h"
 #include "ddl/binding.h"
 #include "ddl/extension.h"
 #include "ddl/type/collations.h"
@@ -289,7 +290,7 @@ struct status *ddl_create_view(struct ddl *d, const PgQuery__ViewStmt *s)
     t->id = id;
     t->database_id = d->x->env.database_id;
     t->owner = is_view ? old->owner : t->owner;
-    t->version = is_view ? old->version : 1;
+    t->version = is_view ? old->version : TABLE_VERSION_UNPUBLISHED;
     if (is_view) {
         t->n_triggers = old->n_triggers;
         t->triggers = old->triggers;

@@ -1,0 +1,76 @@
+/* The fences of routers that have restarted many times take few records, and refuse the same. */
+#include "cmocka_all.h"
+
+#include "base/scoped.h"
+#include "part_world.h"
+#include "participant/fences.h"
+
+enum { RESTARTS = 5000, ALIVE = 40 };
+
+static void fence_routers(struct fiber *f, void *arg)
+{
+    struct world *w = arg;
+    SCOPED_BUF(entry);
+    SCOPED_BUF(key);
+    uint8_t counter[8] = {[7] = 1};
+    entry_begin(&entry);
+    for (uint64_t incarnation = 1; incarnation <= RESTARTS; incarnation++) {
+        if (incarnation != ALIVE) {
+            state_put_routers(&entry, w->env.shard_id, incarnation, incarnation);
+            state_key_u64(&key, w->env.shard_id, 'L', incarnation);
+            entry_put(&entry, buf_slice(&key), slice_make(counter, sizeof(counter)));
+        }
+    }
+    assert_null(part_propose(f, w->part, buf_slice(&entry)));
+}
+
+static void reclaim(struct fiber *f, void *arg)
+{
+    assert_null(fences_reclaim(f, ((struct world *)arg)->part));
+}
+
+static void expect_few_records_and_same_answers(const struct shard_state *state)
+{
+    struct outcome o;
+    assert_in_range(HASH_COUNT(state->routers), 2, 20);
+    assert_in_range(HASH_COUNT(state->lost), 1, 20);
+    for (uint64_t incarnation = 1; incarnation <= RESTARTS + 1; incarnation++) {
+        bool is_gone = incarnation != ALIVE && incarnation <= RESTARTS;
+        assert_int_equal(state_is_fenced(state, incarnation), is_gone);
+        assert_int_equal(state_outcome(state, (struct txn_id){incarnation, 1}, &o),
+                         is_gone ? OUTCOME_LOST : OUTCOME_NONE);
+    }
+    assert_int_equal(state_outcome(state, (struct txn_id){RESTARTS, 2}, &o), OUTCOME_NONE);
+}
+
+static void fences_of_old_routers_are_joined(void **state)
+{
+    struct world *w = *state;
+    world_run(w, fence_routers, w);
+    assert_true(fences_are_many(w->part));
+    world_run(w, reclaim, w);
+    expect_few_records_and_same_answers(w->state);
+
+    world_run(w, fence_routers, w); /* The same requests arrive again, late. */
+    world_run(w, reclaim, w);
+    assert_null(state_reload(w->state));
+    expect_few_records_and_same_answers(w->state);
+}
+
+static void nothing_is_joined_before_the_upgrade_is_finished(void **state)
+{
+    struct world *w = *state;
+    w->version.now = version_of(FEATURE_RECLAIMING) - 1;
+    world_run(w, fence_routers, w);
+    world_run(w, reclaim, w);
+    assert_int_equal(HASH_COUNT(w->state->routers), RESTARTS - 1);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        WORLD_TEST(fences_of_old_routers_are_joined),
+        WORLD_TEST(nothing_is_joined_before_the_upgrade_is_finished),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
