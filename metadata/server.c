@@ -25,6 +25,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/metrics.h"
+#include "keys.h"
 #include "members/detector.h"
 #include "scheduler/load.h"
 #include "past.h"
@@ -397,11 +398,21 @@ static void on_role(struct meta_fsm *fsm, enum group_role role, uint64_t term)
     server_wake_all(s);
 }
 
+static void show_size(const struct omap *map)
+{
+    const struct omap_entry *ids = omap_get(map, slice_str(meta_counter_name(META_ID_OBJECT)));
+    metric_set(metric_gauge("sherd_meta_keys", NULL, "Records in this node's replica of the metadata"),
+               (int64_t)map->count);
+    metric_set(metric_gauge("sherd_object_ids_used", NULL, "Object ids given out, of 1,073,741,823"),
+               ids != NULL && ids->value_len == 8 ? (int64_t)get_u64(omap_entry_value(ids).data) : 0);
+}
+
 static void on_applied(struct meta_fsm *fsm)
 {
     struct meta_server *s = from_fsm(fsm);
     cond_broadcast(&s->role_cond);
     quiet_applied(s);
+    show_size(&fsm->map);
     if (s->queue_count > 0 && s->flight == NULL) {
         loop_defer(s->loop, &s->flush_task);
     }

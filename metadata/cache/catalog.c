@@ -112,9 +112,6 @@ static void desc_free(void *object)
     protobuf_c_message_free_unpacked(object, &desc_allocator);
 }
 
-/* The oid of a type has so much room for an id (sql/types.h). */
-#define TYPED_ID_MAX ((1u << 26) - 1)
-
 /* A table with the composite type of its rows, which is stored nowhere. */
 struct typed_table {
     Sherd__V1__TableDesc table; /* a copy of *unpacked, which owns all that they point to */
@@ -621,8 +618,7 @@ const Sherd__V1__TypeDesc *catalog_type(const struct catalog *c, uint32_t schema
 const Sherd__V1__TypeDesc *catalog_type_by_id(const struct catalog *c, uint32_t id)
 {
     const Sherd__V1__TypeDesc *t = by_id(c, META_PREFIX_TYPE, id, 4);
-    const struct typed_table *x =
-        t == NULL && id <= TYPED_ID_MAX ? by_id(c, META_PREFIX_TABLE, id, 4) : NULL;
+    const struct typed_table *x = t == NULL ? by_id(c, META_PREFIX_TABLE, id, 4) : NULL;
     return x != NULL ? &x->type : t;
 }
 

@@ -3,13 +3,10 @@
 
 #include "metadata/catalog.h"
 #include "sql/extension.h"
+#include "sql/types.h"
 
 #include <ctype.h>
 #include <string.h>
-
-/* The oid of a user's type has this bit, and the id of its descriptor in the lowest 26 bits. */
-#define USER_TYPE_BIT (UINT64_C(1) << 30)
-#define USER_TYPE_ID_MASK ((UINT64_C(1) << 26) - 1)
 
 #define TTL_OPTION "ttl_expiration_expression="
 
@@ -29,7 +26,7 @@ static void see_number(struct mention_walk *w, uint64_t n)
         return;
     }
     w->last = n;
-    w->fn(w->ctx, (uint32_t)(n >> 30 == USER_TYPE_BIT >> 30 ? n & USER_TYPE_ID_MASK : n));
+    w->fn(w->ctx, type_is_user((type_oid)n) ? type_user_id((type_oid)n) : (uint32_t)n);
 }
 
 /* In old texts, operators may stand side by side without a space. */

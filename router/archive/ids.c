@@ -35,12 +35,9 @@ static bool ends_with(const char *text, size_t len, const char *end)
 
 static struct status *visit_oid(const struct walk *w, uint32_t *io, bool is_own)
 {
-    uint32_t id = id_of_oid(*io), kind = *io - id;
+    uint32_t id = id_of_oid(*io);
     TRY(id != 0 ? w->fn(w->ctx, &id, is_own) : NULL);
-    if (kind != 0 && id > USER_TYPE_ID_MAX) {
-        return status_sql(LIMIT, "54000", "no more ids of types");
-    }
-    *io = kind + id;
+    *io = oid_with_id(*io, id);
     return NULL;
 }
 

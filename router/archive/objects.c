@@ -46,10 +46,15 @@ uint32_t id_of_oid(uint32_t oid)
     return type_is_user(oid) ? type_user_id(oid) : oid;
 }
 
+uint32_t oid_with_id(uint32_t oid, uint32_t id)
+{
+    return type_is_user(oid) ? type_user(type_user_kind(oid), id) : id;
+}
+
 uint32_t id_map_oid(const void *map, uint32_t oid)
 {
     uint32_t id = id_map_get(map, id_of_oid(oid));
-    return id == 0 ? oid : oid - id_of_oid(oid) + id;
+    return id == 0 ? oid : oid_with_id(oid, id);
 }
 
 /* ---- descriptors ---- */

@@ -19,6 +19,8 @@ uint32_t id_map_get(const struct id_map *m, uint32_t key); /* 0: none */
 uint32_t id_map_oid(const void *map, uint32_t oid);
 /* The id in the oid of a user's type; any other oid is its own. */
 uint32_t id_of_oid(uint32_t oid);
+/* The oid of the same kind for another id. */
+uint32_t oid_with_id(uint32_t oid, uint32_t id);
 
 enum object_kind {
     KIND_DATABASE,

@@ -7,6 +7,7 @@
 #include "base/turn.h"
 #include "catalog/inherit.h"
 #include "ddl/index/index_sharding.h"
+#include "ddl/type/type_ids.h"
 #include "sql/codec.h"
 #include "sql/collator.h"
 #include "sql/search.h"
@@ -374,13 +375,23 @@ static struct status *give_ids(struct planning *p)
     }
     qsort(old, n, sizeof(*old), by_number);
     TRY(ddl_allocate(p->d, wanted, &next));
+    bool types_fit = next + wanted <= USER_TYPE_ID_MAX;
     for (uint32_t i = 0; i < n; i++) {
-        if (is_range(object_with(p, old[i]))) {
-            next = with_code_of(old[i], next) + RANGE_CODES;
-            id_map_put(&p->ids, old[i], next - RANGE_CODES);
-            id_map_put(&p->ids, old[i] + RANGE_CODES, next++);
-        } else if (id_map_get(&p->ids, old[i]) == 0) {
-            id_map_put(&p->ids, old[i], next++);
+        const struct object *o = object_with(p, old[i]);
+        if (id_map_get(&p->ids, old[i]) != 0) {
+            continue; /* a multirange, or what the cluster has already */
+        }
+        uint32_t low_id = 0, *from = &next;
+        if (!types_fit && o->kind == KIND_TYPE && o->id == old[i]) {
+            TRY(type_ids_take(p->d, is_range(o) ? 2 * RANGE_CODES : 1, &low_id));
+            from = &low_id;
+        }
+        if (is_range(o)) {
+            *from = with_code_of(old[i], *from) + RANGE_CODES;
+            id_map_put(&p->ids, old[i], *from - RANGE_CODES);
+            id_map_put(&p->ids, old[i] + RANGE_CODES, (*from)++);
+        } else {
+            id_map_put(&p->ids, old[i], (*from)++);
         }
     }
     return NULL;
@@ -400,7 +411,7 @@ static struct status *renumber(void *ctx, uint32_t *io_id, bool is_own)
         plan_tell(p, status_sql(INVALID, "01000",
                                 "%s \"%s\" refers to object %u, which did not exist at that time",
                                 p->at->message->descriptor->short_name, p->at->name, *io_id));
-        TRY(p->spare_ids == 0 ? ddl_allocate(p->d, RANGE_CODES, &p->spare_ids) : NULL);
+        TRY(p->spare_ids == 0 ? type_ids_take(p->d, RANGE_CODES, &p->spare_ids) : NULL);
         *io_id = with_code_of(*io_id, p->spare_ids);
     }
     return NULL;

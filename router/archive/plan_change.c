@@ -54,6 +54,7 @@ static void put_names(struct ddl *d, const struct object *o, uint32_t id, struct
     case KIND_TYPE:
         put_name(d, type_name_key(d, o->type), key_id4(d, "", id));
         meta_key(key, "type/", id, 4);
+        ddl_must_not_exist(d, key_id4(d, "type/", id));
         break;
     case KIND_EXTENSION:
         catalog_extension_key(key, o->extension->database_id, o->name);

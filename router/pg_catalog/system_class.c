@@ -165,7 +165,7 @@ static void class_of_table(struct row_maker *m, const Sherd__V1__TableDesc *t, c
                                                             : 'r',
                           .is_unfilled = t->materialized == 1,
                           .natts = visible_columns(t),
-                          .type = t->id <= USER_TYPE_ID_MAX ? type_user(USER_ROW, t->id) : 0,
+                          .type = type_user(USER_ROW, t->id),
                           .has_rules = table_is_view(t) || t->materialized != 0,
                           .has_triggers = t->n_triggers > 0,
                           .options_of = t};

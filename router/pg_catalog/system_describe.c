@@ -60,6 +60,17 @@ static const char *constraint_words(struct call *q, uint32_t oid)
                                               relation_words(q, t->id, 0));
 }
 
+/* The oid of a default has only the lower bits of its table's id. */
+static const char *default_words(struct call *q, uint32_t oid)
+{
+    const char *words = NULL;
+    for (uint32_t id = oid / ATTRDEF_SPACING; words == NULL && id <= OBJECT_ID_MAX;
+         id += UINT32_MAX / ATTRDEF_SPACING + 1) {
+        words = relation_words(q, id, oid % ATTRDEF_SPACING);
+    }
+    return words;
+}
+
 static const char *trigger_words(struct call *q, uint32_t oid)
 {
     const Sherd__V1__TableDesc *t = NULL;
@@ -143,8 +154,7 @@ struct status *call_describe_object(struct call *q)
         say(q, constraint_words(q, oid));
         return NULL;
     case CLASS_PG_ATTRDEF:
-        say(q, behind(q, "default value for",
-                      relation_words(q, oid / ATTRDEF_SPACING, oid % ATTRDEF_SPACING)));
+        say(q, behind(q, "default value for", default_words(q, oid)));
         return NULL;
     case CLASS_PG_REWRITE:
         say(q, behind(q, "rule _RETURN on", relation_words(q, oid, 0)));

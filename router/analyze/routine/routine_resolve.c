@@ -40,7 +40,7 @@ uint32_t routine_token(const char *schema)
     char *end = NULL;
     unsigned long long oid =
         schema != NULL && schema[0] == '#' ? strtoull(schema + 1, &end, 10) : 0;
-    return oid != 0 && *end == '\0' && oid <= USER_TYPE_ID_MAX ? (uint32_t)oid : 0;
+    return oid != 0 && *end == '\0' && oid <= OBJECT_ID_MAX ? (uint32_t)oid : 0;
 }
 
 const char *call_signature(struct analyzer *z, const struct call_args *c)

@@ -27,6 +27,9 @@ struct status *row_type_use(struct ddl *d, type_oid type)
         return NULL;
     }
     TRY(version_need(meta_version(d->router->meta), FEATURE_USER_TYPES));
+    if (t->id > USER_TYPE_ID_MAX) {
+        TRY(version_need(meta_version(d->router->meta), FEATURE_RECLAIMING));
+    }
     return schema_owns(d->schema, t->id) ? NULL : ddl_use_tables(d, &t, 1);
 }
 

@@ -14,6 +14,7 @@
 #include "base/version.h"
 #include "collations.h"
 #include "ddl/extension.h"
+#include "type_ids.h"
 
 #define LABEL_STEP (INT64_C(1) << 40)
 #define LABEL_GAP_CROWDED (INT64_C(1) << 32)
@@ -127,10 +128,7 @@ struct status *type_begin(struct ddl *d, struct type_ref r, Sherd__V1__TypeKind 
     if (is_taken(d, schema, r.name)) {
         return taken(r.name);
     }
-    TRY(ddl_allocate(d, nids, &id));
-    if (id + nids > USER_TYPE_ID_MAX) {
-        return status_sql(LIMIT, "54000", "no more ids of types");
-    }
+    TRY(type_ids_take(d, nids, &id));
     Sherd__V1__TypeDesc *t = ARENA_NEW(d->a, Sherd__V1__TypeDesc);
     sherd__v1__type_desc__init(t);
     t->id = id;
@@ -146,6 +144,7 @@ struct status *type_begin(struct ddl *d, struct type_ref r, Sherd__V1__TypeKind 
 void type_put_new(struct ddl *d, const Sherd__V1__TypeDesc *t)
 {
     put_name(d, t);
+    ddl_must_not_exist(d, key_id4(d, "type/", t->id));
     ddl_put(d, key_id4(d, "type/", t->id), t);
     ddl_compare(d, key_id4(d, "schema/", t->schema_id));
 }
