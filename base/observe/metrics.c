@@ -1,7 +1,7 @@
 /*
  * The metrics registry of base/metrics.h. Families (one name, one help, one type) hold the metrics
- * that differ by labels, because the text format wants them together. Nothing is ever removed, so a
- * metric is used without a lock; the mutex guards registration and the walk of rendering.
+ * that differ by labels, because the text format wants them together. Only transient gauges are removed, so
+ * any other metric is used without a lock; the mutex guards registration and the walk of rendering.
  *
  * Each thread adds to a cell of its own, in a cache line of its own, and a reader sums the cells.
  * Beyond CELLS threads some share a cell, which is slower but still correct.
@@ -11,6 +11,7 @@
 #include "base/check.h"
 #include "base/list.h"
 #include "base/mem.h"
+#include "base/metrics_transient.h"
 
 #include <inttypes.h>
 #include <pthread.h>
@@ -73,29 +74,60 @@ static struct family *family_of(const char *name, const char *help, enum metric_
     return f;
 }
 
+static struct metric *find_series(struct family *f, const char *labels)
+{
+    LIST_FOREACH(it, &f->metrics)
+    {
+        struct metric *m = LIST_ITEM(it, struct metric, link);
+        if (strcmp(m->labels, labels) == 0) {
+            return m;
+        }
+    }
+    return NULL;
+}
+
+static struct metric *series_of(struct family *f, const char *labels)
+{
+    struct metric *m = find_series(f, labels);
+    if (m == NULL) {
+        m = MEM_NEW(struct metric);
+        m->kind = f->kind;
+        m->labels = mem_strdup(labels);
+        list_push_back(&f->metrics, &m->link);
+    }
+    return m;
+}
+
 static struct metric *register_metric(const char *name, const char *labels, const char *help,
                                       enum metric_kind kind)
 {
-    const char *wanted = labels == NULL ? "" : labels;
     pthread_mutex_lock(&lock);
-    struct family *f = family_of(name, help, kind);
-    struct metric *m = NULL;
-    LIST_FOREACH(it, &f->metrics)
-    {
-        struct metric *old = LIST_ITEM(it, struct metric, link);
-        if (strcmp(old->labels, wanted) == 0) {
-            m = old;
-            break;
-        }
-    }
-    if (m == NULL) {
-        m = MEM_NEW(struct metric);
-        m->kind = kind;
-        m->labels = mem_strdup(wanted);
-        list_push_back(&f->metrics, &m->link);
-    }
+    struct metric *m = series_of(family_of(name, help, kind), labels == NULL ? "" : labels);
     pthread_mutex_unlock(&lock);
     return m;
+}
+
+void metric_publish(const char *name, const char *labels, const char *help, int64_t v)
+{
+    pthread_mutex_lock(&lock);
+    metric_set(series_of(family_of(name, help, METRIC_GAUGE), labels), v);
+    pthread_mutex_unlock(&lock);
+}
+
+void metric_withdraw(const char *name, const char *labels)
+{
+    pthread_mutex_lock(&lock);
+    LIST_FOREACH(it, &families)
+    {
+        struct family *f = LIST_ITEM(it, struct family, link);
+        struct metric *m = strcmp(f->name, name) == 0 ? find_series(f, labels) : NULL;
+        if (m != NULL) { /* It has no cells, because nothing was added to it. */
+            list_unlink(&m->link);
+            mem_free(m->labels);
+            mem_free(m);
+        }
+    }
+    pthread_mutex_unlock(&lock);
 }
 
 struct metric *metric_counter(const char *name, const char *labels, const char *help)

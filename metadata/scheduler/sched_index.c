@@ -41,6 +41,7 @@ struct sched_shard *sched_shard_get(struct meta_sched *m, uint64_t shard_id)
         }
         HASH_ADD(hh, m->shards, shard_id, sizeof(ss->shard_id), ss);
     }
+    ss->is_gone = false;
     return ss;
 }
 
@@ -349,6 +350,12 @@ void sched_index_init(struct meta_sched *m)
     sched_view_refresh(m);
 }
 
+static void shard_free(struct sched_shard *ss)
+{
+    buf_deinit(&ss->heat.hot_key);
+    mem_free(ss);
+}
+
 void sched_index_deinit(struct meta_sched *m)
 {
     for (struct sched_shard *ss = m->shards; ss != NULL; ss = ss->hh.next) {
@@ -362,8 +369,7 @@ void sched_index_deinit(struct meta_sched *m)
     HASH_CLEAR(hh, m->shards);
     while (ss != NULL) {
         struct sched_shard *next = ss->hh.next;
-        buf_deinit(&ss->heat.hot_key);
-        mem_free(ss);
+        shard_free(ss);
         ss = next;
     }
     struct sched_node_state *n = m->nodes;
@@ -435,6 +441,37 @@ static void make_batch(struct meta_sched *m)
           compare_ids); /* decisions do not depend on who is first */
 }
 
+static bool is_unused(const struct sched_shard *ss)
+{
+    bool is_listed = !list_is_empty(&ss->due_link);
+    for (size_t i = 0; i < SCHED_WORK_KINDS; i++) {
+        is_listed |= !list_is_empty(&ss->backlog_links[i]);
+    }
+    return ss->desc == NULL && ss->shard_id != META_GROUP_ID && !ss->is_busy && !is_listed &&
+           !ss->sums.is_told;
+}
+
+/* Frees the entries of shards that have left the map. The batch must be empty. */
+static void sweep_gone_shards(struct meta_sched *m)
+{
+    enum { SWEEP_EACH_MS = 10000 };
+    uint64_t now = loop_now_ns(m->server->loop);
+    if (HASH_COUNT(m->shards) <= HASH_CNT(by_key, m->shards_by_key) + 1 ||
+        now - m->gone_swept_ns < ms_to_ns(SWEEP_EACH_MS)) {
+        return;
+    }
+    m->gone_swept_ns = now;
+    for (struct sched_shard *ss = m->shards, *next = NULL; ss != NULL; ss = next) {
+        next = ss->hh.next;
+        bool was_gone = ss->is_gone;
+        ss->is_gone = is_unused(ss);
+        if (was_gone && ss->is_gone) {
+            HASH_DEL(m->shards, ss);
+            shard_free(ss);
+        }
+    }
+}
+
 static void take_leader_report(struct meta_sched *m, struct sched_shard *ss,
                                const Sherd__V1__ReplicaStatus *r)
 {
@@ -494,6 +531,8 @@ struct status *sched_begin_pass(struct fiber *f, struct meta_sched *m)
 {
     m->pass++;
     note_nodes(m);
+    m->batch_count = 0;
+    sweep_gone_shards(m);
     make_batch(m);
     return sched_each(f, m, read_reports);
 }

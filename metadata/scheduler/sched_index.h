@@ -23,7 +23,7 @@ void sched_index_sync(struct meta_sched *m);
 /* Brings m->view up to date. Only the place fiber calls it, when it holds nothing of the old view. */
 void sched_view_refresh(struct meta_sched *m);
 
-/* Like sched_shard_get(), it creates the entry if it is missing. Entries live as long as the scheduler. */
+/* Like sched_shard_get(), it creates the entry if it is missing. These live as long as the scheduler. */
 struct sched_node_state *sched_node_get(struct meta_sched *m, uint64_t node_id);
 /* The shard whose range has the key, or NULL. */
 struct sched_shard *sched_shard_at(struct meta_sched *m, struct slice key);

@@ -56,6 +56,7 @@ struct sched_shard {
     uint64_t believed_until_ns; /* not 0: leader_node is newer than the reports */
     struct sched_health health;
     struct shard_heat heat;
+    bool is_gone;          /* it was not in the map at the last sweep, nor looked up since */
     bool is_busy;          /* a fiber changes its range or its replicas */
     uint64_t moved_ns;     /* its leadership was last moved by us */
     uint64_t split_ns;     /* its size was last asked for */
@@ -128,6 +129,7 @@ struct meta_sched {
     struct list due;
     bool are_all_due;
     size_t sweep_at;
+    uint64_t gone_swept_ns;
     struct sched_shard **batch; /* of this pass, by id */
     size_t batch_count;
     uint32_t good_nodes;
@@ -206,6 +208,7 @@ struct sched_jobs sched_jobs_read(struct meta_sched *m, struct arena *a);
 bool sched_is_spoken_for(struct meta_sched *m, uint64_t shard_id);
 /* The shard's descriptor now, in the arena; NULL when there is none. */
 Sherd__V1__ShardDesc *sched_shard_desc(struct meta_server *s, struct arena *a, uint64_t shard_id);
+/* The entry of a shard that has left the map is freed some seconds later, unless it is busy. */
 struct sched_shard *sched_shard_get(struct meta_sched *m, uint64_t shard_id);
 /* No fiber holds the shard, and no split or merge of it has begun. */
 bool sched_is_free(struct meta_sched *m, const struct sched_shard *ss);

@@ -10,6 +10,7 @@
 
 #include "base/log.h"
 #include "base/mem.h"
+#include "base/metrics_transient.h"
 #include "metadata/buckets.h"
 #include "metadata/rescue.h"
 #include "metadata/timestamps.h"
@@ -60,12 +61,20 @@ static void measure(struct router *r, struct slice name, const Sherd__V1__Archiv
         ms[4] = now - (x->last_full_ms != 0 ? x->last_full_ms : tso_wall_ms(x->id));
         ms[5] = now - (x->verified_ms != 0 ? x->verified_ms : tso_wall_ms(x->id));
     }
+    static const char damaged[] = "sherd_archive_damaged";
     char *label = mem_printf("archive=\"%.*s\"", (int)name.len, (const char *)name.data);
     for (size_t i = 0; i < sizeof(gauges) / sizeof(*gauges); i++) {
-        metric_set(metric_gauge(gauges[i][0], label, gauges[i][1]), ms[i] > 0 ? ms[i] / 1000 : 0);
+        if (x != NULL) {
+            metric_publish(gauges[i][0], label, gauges[i][1], ms[i] > 0 ? ms[i] / 1000 : 0);
+        } else {
+            metric_withdraw(gauges[i][0], label);
+        }
     }
-    metric_set(metric_gauge("sherd_archive_damaged", label, "1: verification has found damage"),
-               x != NULL && x->damage[0] != '\0');
+    if (x != NULL) {
+        metric_publish(damaged, label, "1: verification has found damage", x->damage[0] != '\0');
+    } else {
+        metric_withdraw(damaged, label);
+    }
     mem_free(label);
 }
 

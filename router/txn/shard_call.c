@@ -36,6 +36,21 @@ uint64_t shard_term_get(const struct router *r, uint64_t shard_id)
     return t != NULL ? t->term : 0;
 }
 
+/* Examines the oldest terms. It runs for each new one and takes more than one, so those of shards
+ * that were merged away cannot accumulate. */
+static void forget_gone_shards(struct router *r)
+{
+    for (int i = 0; i < 4 && r->terms != NULL; i++) {
+        struct shard_term *t = r->terms;
+        HASH_DEL(r->terms, t);
+        if (shard_map_by_id(r->meta, t->shard_id) == NULL) {
+            mem_free(t);
+        } else {
+            HASH_ADD(hh, r->terms, shard_id, sizeof(t->shard_id), t);
+        }
+    }
+}
+
 void shard_term_set(struct router *r, uint64_t shard_id, uint64_t term)
 {
     struct shard_term *t = NULL;
@@ -44,6 +59,7 @@ void shard_term_set(struct router *r, uint64_t shard_id, uint64_t term)
         if (term == 0) {
             return;
         }
+        forget_gone_shards(r);
         t = MEM_NEW(struct shard_term);
         t->shard_id = shard_id;
         HASH_ADD(hh, r->terms, shard_id, sizeof(t->shard_id), t);

@@ -330,6 +330,25 @@ static bool has_news(const struct router *r)
     return false;
 }
 
+static void database_free(struct router *r, struct notify_database *d)
+{
+    HASH_DEL(r->notify->databases, d);
+    mem_free(d->deaf.ids);
+    mem_free(d->unannounced.ids);
+    mem_free(d);
+}
+
+/* For a database that is at rest. */
+static void free_if_dropped(struct router *r, struct notify_database *d)
+{
+    struct catalog *c = catalog_current(r->catalog);
+    if (catalog_database_by_id(c, d->id) == NULL && !d->has_news && !d->is_telling &&
+        !d->is_announcing) {
+        database_free(r, d);
+    }
+    catalog_unref(c);
+}
+
 static void read_fiber(struct fiber *f, void *arg)
 {
     struct router *r = arg;
@@ -338,11 +357,15 @@ static void read_fiber(struct fiber *f, void *arg)
     while (next != 0 && !r->is_closing) {
         next = 0;
         v->passes_begun++;
-        /* Databases are added at the end and never taken away while this runs. */
-        for (struct notify_database *d = v->databases; d != NULL && !r->is_closing;
-             d = d->hh.next) {
+        /* Databases are added at the end, and only this fiber takes them away. */
+        for (struct notify_database *d = v->databases; d != NULL && !r->is_closing;) {
             uint64_t due = work_on(f, r, d);
             next = due != 0 && (next == 0 || due < next) ? due : next;
+            struct notify_database *following = d->hh.next;
+            if (due == 0) {
+                free_if_dropped(r, d);
+            }
+            d = following;
         }
         v->passes_done = v->passes_begun;
         cond_broadcast(&v->passed);
@@ -463,9 +486,6 @@ void notify_stop(struct router *r)
     struct notify_database *d, *tmp;
     HASH_ITER(hh, r->notify->databases, d, tmp)
     {
-        HASH_DEL(r->notify->databases, d);
-        mem_free(d->deaf.ids);
-        mem_free(d->unannounced.ids);
-        mem_free(d);
+        database_free(r, d);
     }
 }

@@ -1,0 +1,148 @@
+#!/usr/bin/python3
+"""Ordinary churn leaves nothing behind. The days of a development server pass in compressed time, and in the end the server must
+come back to the size that it had after the first quarter of them: in metadata, fences, shards, metrics, files, memory, logs and disk.
+
+    test_soak.py [--long]
+
+A day has 2 copies of a database with 20 tables, 20 connections with a temporary table each, a role, a hash-sharded table whose shards
+are merged again, and an incremental backup. Each week, an archive is created, restored from and dropped. --long runs a year of 364 such
+days; CI runs 4, and each of them ends a week. Time is compressed by running the days without pauses, and by keeping history, backups
+and empty shards for seconds."""
+import contextlib
+import itertools
+import os
+import pathlib
+import re
+import sys
+import time
+import urllib.request
+
+from cluster import query
+from server import Server, expect, run_cases
+
+IS_LONG = "--long" in sys.argv
+DAYS_A_QUARTER, DAYS_A_WEEK = (91, 7) if IS_LONG else (1, 1)
+COPIES, TABLES, CONNECTIONS = (2, 20, 20) if IS_LONG else (1, 2, 3)
+MB = 1 << 20
+
+TEMPLATE = """
+CREATE EXTENSION citext;
+CREATE TYPE mood AS ENUM ('low', 'high');
+CREATE DOMAIN amount AS int CHECK (VALUE >= 0);
+CREATE FUNCTION unchanged() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NEW; END';
+""" + "".join(f"""
+CREATE TABLE t{n} (id serial PRIMARY KEY, name citext UNIQUE, mood mood, amount amount, parent int REFERENCES t0);
+CREATE TRIGGER unchanged BEFORE INSERT ON t{n} FOR EACH ROW EXECUTE FUNCTION unchanged();
+COMMENT ON TABLE t{n} IS 'of the application';
+INSERT INTO t{n} (name) VALUES ('first');""" for n in range(TABLES))
+
+TEST_RUN = [
+    "ALTER TABLE t0 ADD extra mood", "CREATE INDEX ON t1 (amount)", "CREATE VIEW v AS SELECT t0, name FROM t0",
+    "CREATE FUNCTION twice(amount) RETURNS int IMMUTABLE RETURN 2 * $1", "CREATE INDEX ON t0 (twice(amount))",
+    "GRANT SELECT ON ALL TABLES IN SCHEMA public TO {role}", "ALTER DEFAULT PRIVILEGES GRANT SELECT ON TABLES TO {role}",
+    "INSERT INTO t1 (name, amount) SELECT 'row ' || g, g FROM generate_series(1, 200) g", "ANALYZE t1", "TRUNCATE t1",
+    "LISTEN news", "NOTIFY news", "SELECT lo_from_bytea(0, 'large')", "SELECT pg_advisory_lock(1)",
+]
+
+
+class Soak(Server):
+    def __init__(self):
+        super().__init__(values={"node.loops": 1, "storage.cache_mb": 1, "storage.write_buffer_mb": 1, "storage.gc_ttl": "1s",
+                                 "cluster.merge_after": "1s", "audit.size": "1MB", "audit.keep": 1})
+        self.values["backup.directories"] = f"[{self.dir}]"
+        self.values["log.config"] = os.path.join(self.dir, "logger.yaml")
+        pathlib.Path(self.values["log.config"]).write_text("rotate: {size: 16kB, keep: 1}\n")
+        self.environment["ASAN_OPTIONS"] = self.environment.get("ASAN_OPTIONS", "") + ":quarantine_size_mb=1"
+        self.numbers = itertools.count()
+
+    def run(self, *statements, database="sherd"):
+        with contextlib.closing(self.connect(database)) as conn:
+            return [query(conn, sql) for sql in statements][-1]
+
+    def name(self, kind):
+        return f"{kind}_{next(self.numbers)}"
+
+    def prepare(self):
+        self.run("CREATE DATABASE application", "CREATE TABLE visits (id int PRIMARY KEY, count int)",
+                 "INSERT INTO visits VALUES (1, 0)", "ANALYZE visits",
+                 f"CREATE ARCHIVE daily TO 'file://{self.dir}/daily' FOR DATABASE sherd WITH (changes = '1s')")
+        self.run(TEMPLATE, database="application")
+
+    def day(self):
+        role = self.name("role")
+        self.run(f"CREATE ROLE {role} LOGIN", f"ALTER ROLE {role} SET work_mem = '8MB'", f"COMMENT ON ROLE {role} IS 'a tester'")
+        for _ in range(COPIES):
+            copy = self.name("run")
+            self.run(f"CREATE DATABASE {copy} TEMPLATE application", f"ALTER DATABASE {copy} SET timezone = 'UTC'",
+                     f"ALTER ROLE {role} IN DATABASE {copy} SET work_mem = '4MB'", f"GRANT CONNECT ON DATABASE {copy} TO {role}")
+            self.run(*(sql.format(role=role) for sql in TEST_RUN), database=copy)
+            self.run(f"DROP DATABASE {copy} WITH (FORCE)")
+        self.run(f"DROP ROLE {role}")
+        for _ in range(CONNECTIONS):
+            self.run("CREATE TEMP TABLE scratch (id serial PRIMARY KEY)", "INSERT INTO scratch DEFAULT VALUES",
+                     "UPDATE visits SET count = count + 1")
+        self.run("CREATE TABLE spread (id int PRIMARY KEY) WITH (sharding = 'hash', shards = 2)",
+                 "INSERT INTO spread SELECT generate_series(1, 100)", "DROP TABLE spread", "BACKUP daily")
+
+    def week(self):
+        archive = self.name("archive")
+        self.run(f"CREATE ARCHIVE {archive} TO 'file://{self.dir}/{archive}' FOR DATABASE application",
+                 f"RESTORE DATABASE application AS rehearsal FROM {archive}", "DROP DATABASE rehearsal",
+                 f"DROP ARCHIVE {archive} WITH FILES")
+
+    def quarter(self):
+        for day in range(1, DAYS_A_QUARTER + 1):
+            self.day()
+            if day % DAYS_A_WEEK == 0:
+                self.week()
+
+    def bytes_in(self, folder):
+        total = 0
+        for path in pathlib.Path(folder).rglob("*"):
+            with contextlib.suppress(FileNotFoundError):  # Compactions delete files meanwhile.
+                total += path.stat().st_blocks * 512
+        return total
+
+    def sizes(self):
+        with urllib.request.urlopen(f"http://127.0.0.1:{self.ports['http']}/metrics", timeout=30) as r:
+            series = re.findall(r"^(\w+)(\{.*\})? (\S+)$", r.read().decode(), re.M)
+        value = {name: float(number) for name, _, number in series}
+        process = pathlib.Path(f"/proc/{self.process.pid}")
+        resident = re.search(r"^RssAnon:\s+(\d+) kB", (process / "status").read_text(), re.M)
+        return {"jobs": self.run("SELECT count(*) FROM sherd_jobs")[0][0],
+                "metadata records": value["sherd_meta_keys"], "fences": value["sherd_shard_fences"],
+                "replicas": value["sherd_shard_replicas"], "labeled metrics": sum(bool(labels) for _, labels, _ in series),
+                "sockets": sum(p.is_socket() for p in (process / "fd").iterdir()),
+                "allocated memory": value["sherd_memory_used_bytes"], "resident memory": int(resident.group(1)) << 10,
+                "Raft log": self.bytes_in(os.path.join(self.data, "raft")), "rows": self.bytes_in(os.path.join(self.data, "state")),
+                "data directory": self.bytes_in(self.data), "log files": self.bytes_in(self.values["log.dir"])}
+
+
+AT_REST = {"jobs": 1, "replicas": 1, "fences": 0}  # The job is the archive's schedule.
+# What is counted must come back exactly. Bytes vary with the moments of checkpoints and compactions.
+SLACK = {"allocated memory": 4 * MB, "resident memory": 32 * MB, "Raft log": 8 * MB, "rows": 8 * MB, "data directory": 16 * MB,
+         "log files": 2 * MB + 65536}
+
+
+def await_sizes(server, excess):
+    """Fences are deleted with the next garbage collection, which may be 30 seconds away. Returns the sizes that have no excess."""
+    end = time.monotonic() + 150
+    while over := excess(sizes := server.sizes()):
+        expect(time.monotonic() < end, f"too large: {over}")
+        time.sleep(0.5)
+    return sizes
+
+
+def nothing_grows():
+    with Soak() as server:
+        server.start().prepare()
+        server.quarter()
+        first = await_sizes(server, lambda sizes: {k: sizes[k] for k, most in AT_REST.items() if sizes[k] > most})
+        for _ in range(3):
+            server.quarter()
+        last = await_sizes(server, lambda sizes: {k: f"{first[k]}, then {v}" for k, v in sizes.items() if v > first[k] + SLACK.get(k, 0)})
+        return ", ".join(f"{what} {first[what]:.0f} to {last[what]:.0f}" for what in first)
+
+
+if __name__ == "__main__":
+    sys.exit(run_cases([(f"{4 * DAYS_A_QUARTER} days", nothing_grows)]))
