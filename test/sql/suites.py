@@ -33,6 +33,12 @@ def run_suites(options, switch=None):
         return r.returncode == 0, json.load(out) if os.path.getsize(out.name) else {}
 
 
+def depends_on_time(switch, failure):
+    """Without indexes some queries take quadratic time. DISCARD drops tables in the background, and the file guc looks for them."""
+    is_slow = "use_indexes" in switch and failure["why"].startswith("QueryTimeout")
+    return is_slow or failure["file"] == "guc" and "from pg_class where relname" in failure.get("sql", "").lower()
+
+
 def is_same_under(switch, options, plain):
     print(f"under {switch}:", flush=True)
     is_same, found = run_suites(options, switch)
@@ -40,7 +46,7 @@ def is_same_under(switch, options, plain):
         known = collections.Counter((f["file"], f.get("sql")) for f in plain[name]["failures"])
         for failure in result["failures"]:
             known[failure["file"], failure.get("sql")] -= 1
-            if known[failure["file"], failure.get("sql")] < 0:
+            if known[failure["file"], failure.get("sql")] < 0 and not depends_on_time(switch, failure):
                 print(f"{name}/{failure['file']}: {failure.get('sql')}\n  only under {switch}: {failure['why']}", flush=True)
                 is_same = False
     return is_same

@@ -52,8 +52,9 @@ def excuse(judge, steps, difference):
     trial = Trial(judge.postgres, steps, judge.sherd.outcome, difference.at)
     ours, since = trial.ours, trial.since
     order = list(range(len(ours.answers)))
-    completed = sorted((n for n in order if ours.answers[n]), key=lambda n: ours.resumed[n] + 0.5 if n in ours.resumed else n)
-    if any(n > since for n in ours.resumed) and trial.agrees(completed):
+    resumed = {n: by for n, by in ours.resumed.items() if n > since}  # Earlier waits have ended as in PostgreSQL.
+    completed = sorted((n for n in order if ours.answers[n]), key=lambda n: resumed[n] + 0.5 if n in resumed else n)
+    if resumed and trial.agrees(completed):
         return "a statement that waited has run again, after the other transaction"
     if "23505" in (difference.right.error, difference.ours.error) and any(steps[n].session for n in order[since:]):
         for first, defers in itertools.product((0, 1), (False, True)):
