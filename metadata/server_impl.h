@@ -64,6 +64,7 @@ struct meta_node_seen { /* volatile, from heartbeats to this leader */
     struct buf long_running; /* texts, each with its zero byte */
     Sherd__V1__LinkStatus *links; /* scalars only, as the replicas */
     size_t link_count;
+    uint64_t lossy_until_ns; /* meta_node_is_lossy() */
 };
 
 typedef struct status *(*meta_handler)(struct fiber *f, struct rpc_context *ctx,
@@ -233,6 +234,8 @@ void meta_links_take(struct meta_server *s, struct meta_node_seen *seen,
                      const Sherd__V1__LinkReport *report);
 /* The links as the nodes that are alive have reported them. Returns their number. */
 size_t meta_links(struct meta_server *s, struct arena *a, Sherd__V1__LinkStatus ***out);
+/* It has lately lost packets on most of its links, which no detour helps: no place for leaders. */
+bool meta_node_is_lossy(struct meta_server *s, uint64_t node_id);
 
 /* ---- leave.c ---- */
 struct status *meta_handle_node(struct fiber *f, struct rpc_context *ctx, const void *request,

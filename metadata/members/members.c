@@ -237,6 +237,7 @@ static bool is_oracle_to_move(const struct change *c)
 {
     return c->heir != NULL && !rule_may_lead_metadata(c->m, c->s->options.node_id) &&
            rule_may_lead_metadata(c->m, c->heir->node_id) &&
+           !meta_node_is_lossy(c->s, c->heir->node_id) &&
            loop_now_ns(c->s->loop) >= c->m->oracle_rests_until_ns &&
            group_match_index(c->s->group, c->heir->replica_id) + ORACLE_BEHIND_ENTRIES >=
                group_last_index(c->s->group);
@@ -337,6 +338,12 @@ static struct status *step(struct fiber *f, struct change *c)
     take_stock(c);
     const Sherd__V1__NodeDesc *own = sched_node(c->m->view, c->s->options.node_id);
     if (own != NULL && meta_node_drains(c->s, own) && c->heir != NULL) {
+        return hand_over(f, c);
+    }
+    if (c->heir != NULL && meta_node_is_lossy(c->s, c->s->options.node_id) &&
+        !meta_node_is_lossy(c->s, c->heir->node_id)) {
+        LOGW("scheduler", "node %" PRIu64 " will lead the metadata group: this node loses packets",
+             c->heir->node_id);
         return hand_over(f, c);
     }
     if (is_oracle_to_move(c)) {

@@ -148,6 +148,8 @@ bool meta_report_take(struct meta_server *s, struct meta_node_seen *seen,
 /* ---- links ---- */
 
 #define LINKS_MAX ((size_t)2 * META_NODES_MAX) /* of one node */
+#define LOSSY_FOR_MS 60000 /* after the last such report, so that leaders do not swing */
+#define LOSSY_PEERS_ENOUGH 8
 
 static uint64_t hash_bad_links(const struct meta_node_seen *seen)
 {
@@ -163,6 +165,36 @@ static uint64_t hash_bad_links(const struct meta_node_seen *seen)
     return hash;
 }
 
+/* Both ports must be affected, which a busy thread does not bring about. A report has the links to
+ * one peer side by side. */
+static size_t count_lossy_peers(const struct meta_node_seen *seen)
+{
+    size_t count = 0;
+    for (size_t i = 1; i < seen->link_count; i++) {
+        const Sherd__V1__LinkStatus *x = &seen->links[i - 1];
+        const Sherd__V1__LinkStatus *y = &seen->links[i];
+        count += x->to_node == y->to_node && x->is_detoured && y->is_detoured &&
+                 (x->state == SHERD__V1__LINK_STATE__LINK_STATE_LOSSY ||
+                  y->state == SHERD__V1__LINK_STATE__LINK_STATE_LOSSY);
+    }
+    return count;
+}
+
+/* If half of the nodes are lossy, the fault is the network's, and no place is better. */
+bool meta_node_is_lossy(struct meta_server *s, uint64_t node_id)
+{
+    const struct meta_node_seen *seen = meta_node_seen(s, node_id);
+    uint64_t now = loop_now_ns(s->loop);
+    if (seen == NULL || seen->lossy_until_ns <= now) {
+        return false;
+    }
+    size_t count = 0;
+    for (size_t i = 0; i < s->seen_count; i++) {
+        count += s->seen[i].lossy_until_ns > now;
+    }
+    return 2 * count < s->seen_count;
+}
+
 void meta_links_take(struct meta_server *s, struct meta_node_seen *seen,
                      const Sherd__V1__LinkReport *report)
 {
@@ -175,6 +207,10 @@ void meta_links_take(struct meta_server *s, struct meta_node_seen *seen,
         seen->links[i].from_node = seen->node_id;
     }
     s->link_changes += hash_bad_links(seen) != before;
+    size_t lossy = count_lossy_peers(seen);
+    if (lossy >= LOSSY_PEERS_ENOUGH || (lossy >= 2 && 2 * lossy >= s->seen_count)) {
+        seen->lossy_until_ns = loop_now_ns(s->loop) + ms_to_ns(LOSSY_FOR_MS);
+    }
 }
 
 size_t meta_links(struct meta_server *s, struct arena *a, Sherd__V1__LinkStatus ***out)

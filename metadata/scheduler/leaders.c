@@ -2,7 +2,7 @@
  * Which leaderships move, and where to. Transfers run side by side, a few for each node.
  *
  * A leadership moves for one of these reasons, in this order:
- *  1. Its node is drained or low on space, or the shard's placement rule does not let it lead.
+ *  1. Its node is drained, low on space or lossy, or the shard's placement rule does not let it lead.
  *  2. An operator has named the leader.
  *  3. The shard's requests pull it to another node (follow.c).
  *  4. Its node leads at least two shards more than the node of another voter.

@@ -84,7 +84,8 @@ bool place_node_is_good(struct meta_sched *m, uint64_t node_id)
 bool place_node_is_spared(struct meta_sched *m, uint64_t node_id)
 {
     const Sherd__V1__NodeDesc *n = sched_node(m->view, node_id);
-    return meta_node_low(m->server, node_id) || (n != NULL && meta_node_drains(m->server, n));
+    return meta_node_low(m->server, node_id) || meta_node_is_lossy(m->server, node_id) ||
+           (n != NULL && meta_node_drains(m->server, n));
 }
 
 bool place_node_is_ready(struct meta_sched *m, uint64_t node_id)

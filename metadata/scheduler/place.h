@@ -15,7 +15,7 @@
 bool place_node_is_good(struct meta_sched *m, uint64_t node_id);
 /* It is good, and alive by its heartbeats. */
 bool place_node_is_ready(struct meta_sched *m, uint64_t node_id);
-/* It is low on space, or it drains: it gets nothing new, and its leaderships go. */
+/* It is low on space or lossy, or it drains: it gets nothing new, and its leaderships go. */
 bool place_node_is_spared(struct meta_sched *m, uint64_t node_id);
 /* It may get a replica or a leadership. */
 bool place_node_takes(struct meta_sched *m, uint64_t node_id);

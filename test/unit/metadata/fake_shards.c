@@ -322,6 +322,24 @@ static struct status *handle_fence(struct fiber *f, struct rpc_context *ctx, con
 uint64_t low_node;
 size_t low_heard[NODES + 1];
 
+unsigned lossy_nodes;
+
+static Sherd__V1__LinkReport *report_loss(struct arena *a, uint64_t from)
+{
+    Sherd__V1__LinkReport *r = ARENA_NEW(a, Sherd__V1__LinkReport);
+    sherd__v1__link_report__init(r);
+    r->links = ARENA_ARRAY(a, Sherd__V1__LinkStatus *, 4);
+    for (; (lossy_nodes >> from & 1) != 0 && r->n_links < 4; r->n_links++) {
+        Sherd__V1__LinkStatus *x = r->links[r->n_links] = ARENA_NEW(a, Sherd__V1__LinkStatus);
+        sherd__v1__link_status__init(x);
+        x->to_node = (from + r->n_links / 2) % 3 + 1;
+        x->port = (Sherd__V1__LinkPort)(r->n_links % 2);
+        x->state = SHERD__V1__LINK_STATE__LINK_STATE_LOSSY;
+        x->is_reachable = x->is_detoured = true;
+    }
+    return r;
+}
+
 static void beat_once(struct fiber *f, struct world_node *n)
 {
     Sherd__V1__MetaHeartbeatRequest r = SHERD__V1__META_HEARTBEAT_REQUEST__INIT;
@@ -331,6 +349,7 @@ static void beat_once(struct fiber *f, struct world_node *n)
     r.node_id = n->id;
     r.incarnation = 1000000;
     r.low_on_space = low_node == n->id;
+    r.links = report_loss(a, n->id);
     r.replicas = ARENA_ARRAY(a, Sherd__V1__ReplicaStatus *, fake_count + 1);
     for (size_t i = 0; i < fake_count; i++) {
         struct fake *k = &fakes[i];

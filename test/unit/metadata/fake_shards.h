@@ -46,6 +46,7 @@ extern bool refuse_splits, refuse_removals;
 extern uint64_t copy_ms;   /* a learner takes to catch up */
 extern size_t copies_most; /* that were on their way to one node at a time */
 extern uint64_t low_node; /* says that it is low on space; 0 = none */
+extern unsigned lossy_nodes; /* as bits: those that report loss on the links to all others */
 extern size_t low_heard[NODES + 1];
 extern uint64_t observer;
 extern size_t shard_count;

@@ -437,6 +437,39 @@ static void a_node_low_on_space_leads_nothing(void **state)
     end();
 }
 
+static void a_lossy_node_leads_nothing(void **state)
+{
+    (void)state;
+    begin(11, 3, 3);
+    observer = 1;
+    world_advance(&w, 2 * SECOND);
+    put_presplit(900, 20000, 9);
+    world_advance(&w, 20 * SECOND);
+    uint64_t lossy = world_leader(&w);
+    lossy_nodes = 1U << lossy;
+    world_advance(&w, 15 * SECOND);
+    lossy_nodes = 0;
+    for (int i = 0; i < 2; i++) { /* The leaders do not return at once. */
+        look();
+        assert_int_equal(leads[lossy], 0);
+        assert_int_not_equal(world_leader(&w), lossy);
+        world_advance(&w, 50 * SECOND);
+    }
+    look();
+    assert_true(leads[lossy] > 0);
+
+    /* If all lose packets, no place is better. */
+    lossy_nodes = 1U << 1 | 1U << 2 | 1U << 3;
+    world_advance(&w, 60 * SECOND);
+    uint64_t leader = world_leader(&w);
+    world_advance(&w, 30 * SECOND);
+    lossy_nodes = 0;
+    look();
+    assert_int_equal(world_leader(&w), leader);
+    assert_true(leads[1] > 0 && leads[2] > 0 && leads[3] > 0);
+    end();
+}
+
 static uint64_t joined[3];
 
 static void join_run(struct fiber *f, struct world_node *n)
@@ -686,6 +719,7 @@ int main(void)
         cmocka_unit_test(one_node_grows_to_three),
         cmocka_unit_test(leaders_are_spread),
         cmocka_unit_test(a_node_low_on_space_leads_nothing),
+        cmocka_unit_test(a_lossy_node_leads_nothing),
         cmocka_unit_test(former_incarnations_are_fenced_in_every_shard),
         cmocka_unit_test(a_large_shard_is_split),
         cmocka_unit_test(a_reference_table_is_on_every_node),
