@@ -512,6 +512,8 @@ void quiesce_tick(struct group *g);
 void quiesce_tick_sleepers(struct group_host *h);
 void quiesce_receive(struct group *g, uint64_t node_id, const struct wire_message *m);
 void quiesce_end(struct group *g);
+/* Nothing has come from that node for an election timeout. */
+bool quiesce_is_silent(const struct group_host *h, const struct peer *p);
 /* Wakes the groups whose sleep depends on that peer. */
 void quiesce_wake_for_peer(struct group_host *h, const struct peer *p);
 /* Wakes the followers whose leader is on one of these loops of that peer. */

@@ -244,7 +244,13 @@ static void transfer_done(struct raft_transfer *t)
     fiber_wake(w->fiber);
 }
 
-/* The voter that has acknowledged most; 0 = there is none. */
+static bool has_fallen_silent(const struct group *g, uint64_t replica_id)
+{
+    const struct peer *p = host_peer(g->host, group_node_of(g, replica_id));
+    return p->heard_ns != 0 && quiesce_is_silent(g->host, p);
+}
+
+/* The voter that has acknowledged most, a silent one counting least; 0 = there is none. */
 static uint64_t furthest_voter(const struct group *g)
 {
     const struct raft *r = &g->raft;
@@ -252,8 +258,11 @@ static uint64_t furthest_voter(const struct group *g)
     uint64_t best_match = 0;
     for (unsigned i = 0; i < r->configuration.n; i++) {
         const struct raft_server *s = &r->configuration.servers[i];
-        uint64_t match = r->leader_state.progress[i].match_index;
-        if (s->id != r->id && s->role == RAFT_VOTER && (best == 0 || match > best_match)) {
+        if (s->id == r->id || s->role != RAFT_VOTER) {
+            continue;
+        }
+        uint64_t match = has_fallen_silent(g, s->id) ? 0 : r->leader_state.progress[i].match_index;
+        if (best == 0 || match > best_match) {
             best = s->id;
             best_match = match;
         }
@@ -272,6 +281,10 @@ static struct status *transfer_run(struct fiber *f, struct group *g, uint64_t re
     }
     if (target == g->replica_id) {
         return NULL;
+    }
+    if (has_fallen_silent(g, target)) { /* The attempt would stop all writes until it times out. */
+        return status_new(UNAVAILABLE, "replica %llu of group %llu does not answer",
+                          (unsigned long long)target, (unsigned long long)g->id);
     }
     quiesce_end(g);
     lease_drop(g); /* the target may win while our promises hold */

@@ -111,7 +111,7 @@ void quiesce_wake_leaders(struct group_host *h)
 }
 
 /* By the library's clock: a stall of this loop must not wake all groups, which would add to it. */
-static bool is_silent(const struct group_host *h, const struct peer *p)
+bool quiesce_is_silent(const struct group_host *h, const struct peer *p)
 {
     return h->raft_ns - p->heard_raft_ns > ms_to_ns(h->opt.election_ms);
 }
@@ -139,7 +139,7 @@ static bool all_matched(const struct group *g)
         if (s->role == RAFT_SPARE || !roster_address_parse(s->address, &node_id) ||
             r->leader_state.progress[i].match_index != raft_log_last(r) ||
             !g->host->opt.link->is_connected(g->host->opt.link, node_id) ||
-            is_silent(g->host, host_peer(g->host, node_id))) {
+            quiesce_is_silent(g->host, host_peer(g->host, node_id))) {
             return false;
         }
     }
@@ -183,7 +183,7 @@ void quiesce_tick_sleepers(struct group_host *h)
     LIST_FOREACH(it, &h->peers)
     {
         const struct peer *p = LIST_ITEM(it, struct peer, link);
-        if (p->sleepers > 0 && is_silent(h, p)) {
+        if (p->sleepers > 0 && quiesce_is_silent(h, p)) {
             quiesce_wake_for_peer(h, p);
         }
     }

@@ -484,6 +484,33 @@ static void transfer_under_load_is_quick(void **state)
     cluster_stop(&c);
 }
 
+static void transfer_past_the_lost(struct fiber *f, struct node *n)
+{
+    struct status *st = group_transfer(f, n->group, n->c->nodes[n->id == 1 ? 2 : 1].replica_id);
+    assert_true(status_is(st, STATUS_UNAVAILABLE));
+    status_free(st);
+    assert_true(group_lease_valid(n->group));
+    assert_ok(group_transfer(f, n->group, 0));
+}
+
+/* A leader takes no writes while it hands over, so it must not wait for a node that is lost. */
+static void no_transfer_to_a_silent_node(void **state)
+{
+    (void)state;
+    struct cluster c = {0};
+    cluster_start(&c, 3, 3);
+    struct node *old = wait_leader(&c);
+    write_many(old, 3);
+    pass(&c, 200);
+    halt(&c.nodes[old->id == 1 ? 2 : 1], -1);
+    pass(&c, 1000);
+    uint64_t start = sim_now_ns(c.sim);
+    on(old, transfer_past_the_lost);
+    assert_true(wait_leader(&c) != old);
+    assert_true(sim_now_ns(c.sim) - start < 100 * MS);
+    cluster_stop(&c);
+}
+
 static void note_transfer_ended(struct raft_transfer *t)
 {
     *(bool *)t->data = true;
@@ -841,6 +868,7 @@ int main(void)
         cmocka_unit_test(two_voters_are_not_made_one),
         cmocka_unit_test(transfer_is_quick),
         cmocka_unit_test(transfer_under_load_is_quick),
+        cmocka_unit_test(no_transfer_to_a_silent_node),
         cmocka_unit_test(a_transfer_ends_under_a_third_leader),
         cmocka_unit_test(a_long_sleep_is_no_election),
         cmocka_unit_test(a_new_group_has_its_leader_at_once),
