@@ -33,6 +33,13 @@ sherd_add_test(sherd_sim_update_across_split COMMAND ${SHERD_PLAIN_BIN}/sherd_si
 # A node makes a replica from its stale shard map while the scheduler asks it for that replica's successor.
 sherd_add_test(sherd_sim_stale_new_replica COMMAND ${SHERD_PLAIN_BIN}/sherd_sim --seed 5595 --loops 3 PLAIN sherd_sim TIMEOUT 60 LABELS sim)
 
+# Broken links and lost leaders: clients keep committing. Before cluster version 7 there are no detours, which the check must notice.
+sherd_add_test(sherd_sim_partial COMMAND ${SHERD_PLAIN_BIN}/sherd_sim --partial --seeds 65 PLAIN sherd_sim TIMEOUT 600 LABELS sim)
+sherd_add_test(sherd_sim_partial_checked COMMAND sherd_sim --partial --seed 1000001 --seeds 13 NEEDS sherd_sim TIMEOUT 600 LABELS sim)
+sherd_add_test(sherd_sim_partial_without_detours
+  COMMAND ${SHERD_PLAIN_BIN}/sherd_sim --fault two-way-cut --cluster-version 6 --seeds 10 --expect-failure PLAIN sherd_sim TIMEOUT 60 LABELS sim)
+set_property(TEST sherd_sim_partial_without_detours PROPERTY PASS_REGULAR_EXPRESSION "caught by seed .* no progress on node")
+
 # The checker of list-append histories, on hand-made ones.
 sherd_test(test_sim_history
   SOURCES ${CMAKE_SOURCE_DIR}/test/unit/sim/test_history.c history.c

@@ -17,7 +17,6 @@
 #include <stdlib.h>
 
 #define HEARTBEAT_NS (SECOND / 3)
-#define ELECTION_MS 600
 
 static void print_end(struct cluster *c, const char *word, const char *fmt, va_list ap)
 {
@@ -370,7 +369,7 @@ void cluster_boot(struct cluster *c, uint64_t node_id)
     n->detours = links_create(&(struct links_options){.loop = n->loop,
                                                       .node_id = node_id,
                                                       .direct = n->link,
-                                                      .election_ms = ELECTION_MS,
+                                                      .election_ms = c->election_ms,
                                                       .takes_detours = true});
     n->rpc = rpc_node_create(n->loop, node_id, links_for_calls(n->detours));
     links_start(n->detours, n->rpc);
@@ -378,7 +377,7 @@ void cluster_boot(struct cluster *c, uint64_t node_id)
                                    .node_id = node_id,
                                    .log = n->log,
                                    .state = n->state,
-                                   .election_ms = ELECTION_MS,
+                                   .election_ms = c->election_ms,
                                    .link = links_raft_open(n->detours, n->loop, n->first_link)};
     if (c->seed % 9 == 0) { /* who was away gets over splits and merges by a streamed state */
         o.checkpoint_log_bytes = 16 << 10;
@@ -429,6 +428,7 @@ void cluster_init(struct cluster *c, uint64_t seed, int nodes)
     static char name[] = "sim";
     ASSERT(nodes <= CLUSTER_NODES_MAX);
     c->follow_ms = 2000;
+    c->election_ms = 600;
     c->seed = seed;
     c->node_count = nodes;
     c->gc_ttl_s = 600;

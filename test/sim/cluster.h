@@ -82,6 +82,7 @@ struct cluster {
     struct cluster_node nodes[CLUSTER_NODES_MAX + 1]; /* by id, from 1 */
     char localities[CLUSTER_NODES_MAX + 1][32];       /* likewise; set before the first boot */
     struct config config;
+    uint32_t election_ms;
     uint32_t gc_ttl_s;
     uint64_t merge_after_ms;
     int run_keys;       /* struct router */

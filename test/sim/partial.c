@@ -13,6 +13,7 @@ enum {
     FAULT_MS = 3500, /* at least; longer than clients may wait */
     FLAPPING_MS = 7000,
     LOSS_PERCENT = 20,
+    ELECTION_MS = 500, /* the default of a server, for which the bound is promised */
 };
 
 /* `a` leads a shard or the metadata group, and `b` is another node. A fault lasts until it returns. */
@@ -62,6 +63,19 @@ static void drop_both_ways(uint64_t a, uint64_t b, unsigned percent)
 {
     drop_one_way(a, b, percent);
     drop_one_way(b, a, percent);
+}
+
+/* The timers of real nodes drift apart. If they ticked in step, votes would split again and again. */
+static void set_clock_rate(uint64_t node_id)
+{
+    uint64_t step = (node_id + world.cluster.seed) % node_count();
+    cluster_set_clock(&world.cluster.nodes[node_id], 0.995 + 0.002 * (double)step, 0);
+}
+
+static void start_node(uint64_t node_id)
+{
+    cluster_boot(&world.cluster, node_id);
+    set_clock_rate(node_id);
 }
 
 static void kill_node(uint64_t node_id)
@@ -135,10 +149,11 @@ static void loss(uint64_t a, uint64_t b)
 static void restart_in_cut(uint64_t a, uint64_t b)
 {
     two_way_cut(a, b);
+    progress_check_leaders();
     progress_note_fault("restart-in-cut");
     kill_node(b);
     pass(200 + below(500));
-    cluster_boot(&world.cluster, b);
+    start_node(b);
     hold();
 }
 
@@ -194,7 +209,7 @@ static void killed_leader(uint64_t a, uint64_t b)
     (void)b;
     kill_node(a);
     hold();
-    cluster_boot(&world.cluster, a);
+    start_node(a);
 }
 
 /* ---- the run ---- */
@@ -234,6 +249,7 @@ bool partial_has_fault(const char *name)
 void partial_prepare(void)
 {
     struct cluster *c = &world.cluster;
+    c->election_ms = ELECTION_MS;
     sim_tcp_start(c->sim);
     c->open_raft_link = sim_tcp_raft_link;
     c->open_rpc_link = sim_tcp_rpc_link;
@@ -249,6 +265,7 @@ static void run_fault(const struct fault *fault)
     printf("%.3f %s, nodes %d and %d\n", (double)now() / 1e9, fault->name, (int)a, (int)b);
     progress_note_fault(fault->name);
     fault->run(a, b);
+    progress_check_leaders();
     printf("%.3f healed; the longest pause so far took %.3f s\n", (double)now() / 1e9,
            (double)progress_longest_pause_ns() / 1e9);
     sim_tcp_heal();
@@ -257,6 +274,9 @@ static void run_fault(const struct fault *fault)
 
 void partial_run(const char *only)
 {
+    for (uint64_t id = 1; id <= node_count(); id++) {
+        set_clock_rate(id);
+    }
     pass(500 + below(1000));
     run_fault(only != NULL ? find_fault(only) : &faults[world.cluster.seed % FAULT_COUNT]);
     if (below(4) ==

@@ -25,7 +25,8 @@ struct writer {
 struct leadership {
     uint64_t node_id, term;
     unsigned former_nodes; /* a bit for each node that has lost it during this fault */
-    int returns;           /* to one of those nodes */
+    int returns;           /* to one of those nodes, less those that moves between loops explain */
+    uint32_t loops[CLUSTER_NODES_MAX + 1]; /* of its replicas, plus one; 0: not seen yet */
 };
 
 static struct {
@@ -113,11 +114,17 @@ static void look_at_writer(struct cluster_node *n)
 
 static void see_replica(uint64_t node_id, uint64_t group_id, const Sherd__V1__ReplicaStatus *r)
 {
-    if (r == NULL || r->role != GROUP_LEADER_READY || group_id >= GROUPS_MAX ||
-        r->term <= state.groups[group_id].term) {
+    if (r == NULL || group_id >= GROUPS_MAX) {
         return;
     }
     struct leadership *g = &state.groups[group_id];
+    if (g->loops[node_id] != 0 && g->loops[node_id] != r->loop + 1) {
+        g->returns -= 2; /* A leader that moves hands its leadership over, and takes it back. */
+    }
+    g->loops[node_id] = r->loop + 1;
+    if (r->role != GROUP_LEADER_READY || r->term <= g->term) {
+        return;
+    }
     if (world.cluster.trace) {
         printf("%.3f node %d leads group %d in term %d\n", (double)now() / 1e9, (int)node_id,
                (int)group_id, (int)r->term);
@@ -126,9 +133,15 @@ static void see_replica(uint64_t node_id, uint64_t group_id, const Sherd__V1__Re
     g->returns += (g->former_nodes >> node_id & 1U) != 0;
     g->node_id = node_id;
     g->term = r->term;
-    if (g->returns > RETURNS_MAX) {
-        cluster_fail(&world.cluster, "%s: the leadership of group %d swings, back to node %d",
-                     state.fault, (int)group_id, (int)node_id);
+}
+
+void progress_check_leaders(void)
+{
+    for (int id = 0; id < GROUPS_MAX; id++) {
+        if (state.groups[id].returns > RETURNS_MAX) {
+            cluster_fail(&world.cluster, "%s: the leadership of group %d has swung back %d times",
+                         state.fault, id, state.groups[id].returns);
+        }
     }
 }
 

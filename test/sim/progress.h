@@ -14,6 +14,8 @@ void progress_start(void);
 void progress_note_fault(const char *name);
 /* This node's client may wait from now on, because the fault leaves it no way out. 0: nobody may. */
 void progress_excuse(uint64_t node_id);
+/* At the end of a fault: no leadership has swung since it began. */
+void progress_check_leaders(void);
 /* The node that leads this group, or 0. */
 uint64_t progress_leader(uint64_t group_id);
 /* The node that leads one of the table's shards, or 0. */

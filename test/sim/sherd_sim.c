@@ -183,7 +183,7 @@ static void client_fiber(struct fiber *f, struct cluster_node *n, void *arg)
         doing[me].what = w->name;
         act(f, &c, w);
         doing[me].what = "sleep";
-        if (status_consume(fiber_sleep(f, 1000000 + below(is_partial ? 300 : 30) * 1000000))) {
+        if (status_consume(fiber_sleep(f, 1000000 + below(is_partial ? 500 : 30) * 1000000))) {
             break;
         }
     }
@@ -471,6 +471,7 @@ struct reports {
         bool is_prepared;
     } items[REPORTS_MAX];
     int count;
+    uint64_t looked_ns;
     bool is_behind;
     char why[100]; /* the last thing that was found */
 };
@@ -588,7 +589,10 @@ static bool are_applied(void *ctx)
     struct cluster *c = &world.cluster;
     struct meta_client *meta = c->nodes[1].meta;
     struct reports *all = ctx;
-    *all = (struct reports){.count = 0};
+    if (is_partial && now() < all->looked_ns + ms_to_ns(10)) {
+        return false; /* Looking after every event would take a fifth of such a run's time. */
+    }
+    *all = (struct reports){.looked_ns = now()};
     meta_scan(meta, slice_str("job/"), has_job, all);
     if (!all->is_behind) {
         meta_scan(meta, slice_str("node/"), has_left, all);
