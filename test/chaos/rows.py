@@ -6,12 +6,14 @@ import shutil
 
 import defaults
 import nemesis
+import partial
 import workloads
 from disk import Disk
 from nodes import BIN
 
 LOCKS_CLEAR_LIMIT = 5  # seconds, as docs/SQL.md promises; the rows are locked one after the other, which takes its time
 EVERYTHING = tuple(w.name for w in workloads.ALL)
+BESIDE_PARTIAL = ("set", "bank", "list-append", "monotonic")
 
 
 class Row:
@@ -81,6 +83,9 @@ ROWS = {r.number: r for r in (
     Row(4, "pauses of 1-30 s", nemesis.pause, works=("register", "list-append", "monotonic", "set"), seconds=60),
     Row(5, "partitions", nemesis.partition, nodes=5, use_namespaces=True, seconds=60),
     Row(6, "swizzle-clog", nemesis.swizzle, nodes=5, use_namespaces=True, seconds=60),
+    Row(7, "partial failures, three nodes", partial.in_turn, use_namespaces=True, works=BESIDE_PARTIAL, seconds=150, judge=partial.judge),
+    Row(8, "partial failures, five nodes", partial.in_turn, nodes=5, use_namespaces=True, works=BESIDE_PARTIAL, seconds=150,
+        judge=partial.judge),
     Row(9, "narrow line of a follower", nemesis.slow_follower, use_namespaces=True, tools=("tc",),
         works=("set", "monotonic"), seconds=60),
     Row(10, "power loss of one and of all", nemesis.power_loss, routers=0, disk_mb=256,
