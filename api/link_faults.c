@@ -70,7 +70,8 @@ static void find_cause(const Sherd__V1__MetaStatusReply *r, const Sherd__V1__Nod
         blame(fault, "name lookup", "The host name cannot be resolved. Check DNS.");
     } else if (count_broken_ports(r, x->from_node, x->to_node) == 1) {
         blame(fault, "firewall", "The other port answers, so a firewall rule is the likely cause.");
-    } else if (to->silent_ms < HEARD_MS && count_broken_ports(r, x->to_node, x->from_node) == 0) {
+    } else if (to->alive && to->silent_ms < HEARD_MS &&
+               count_broken_ports(r, x->to_node, x->from_node) == 0) {
         blame(fault, "one direction",
               "Connections in the other direction work. Check firewall rules and NAT.");
     } else {
@@ -97,8 +98,9 @@ static const char *detour_text(const Sherd__V1__LinkStatus *x, struct arena *a)
                : arena_printf(a, "; the traffic goes through node %" PRIu64, x->via_node);
 }
 
-static struct link_fault explain(const Sherd__V1__MetaStatusReply *r, const Sherd__V1__LinkStatus *x,
-                                 const Sherd__V1__NodeStatus *to, struct arena *a)
+static struct link_fault explain(const Sherd__V1__MetaStatusReply *r,
+                                 const Sherd__V1__LinkStatus *x, const Sherd__V1__NodeStatus *to,
+                                 struct arena *a)
 {
     const Sherd__V1__NodeAddress *address = to->node->address;
     bool is_raft = x->port == SHERD__V1__LINK_PORT__LINK_PORT_RAFT;
@@ -109,10 +111,9 @@ static struct link_fault explain(const Sherd__V1__MetaStatusReply *r, const Sher
     if (x->state == STATE(GOOD)) {
         fault.state = "unstable";
     }
-    fault.message =
-        arena_printf(a, "node %" PRIu64 " %s node %" PRIu64 " (%s) on the %s port %u%s",
-                     x->from_node, what_fails(x, a), x->to_node, address->host,
-                     is_raft ? "Raft" : "gRPC", fault.port_number, detour_text(x, a));
+    fault.message = arena_printf(a, "node %" PRIu64 " %s node %" PRIu64 " (%s) on the %s port %u%s",
+                                 x->from_node, what_fails(x, a), x->to_node, address->host,
+                                 is_raft ? "Raft" : "gRPC", fault.port_number, detour_text(x, a));
     find_cause(r, to, &fault);
     return fault;
 }

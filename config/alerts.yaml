@@ -7,7 +7,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} is down, draining or cut off. See sherd status and its error.log."
+          summary: "{{ $labels.instance }} is down, draining, catching up or cut off. See its /ready, sherd status and its error.log."
       - alert: SherdNoMetadataLeader
         expr: max by (job) (sherd_meta_leader) == 0
         for: 30s
@@ -38,6 +38,18 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $value }} nodes send no heartbeats. Start them, or use sherd node remove."
+      - alert: SherdLinksBroken
+        expr: max by (job) (max_over_time(sherd_links_broken[1m])) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value }} connections between nodes do not work. sherd status names the nodes, the ports and the likely cause."
+      - alert: SherdNoFailureTolerated
+        expr: min by (job) (sherd_failures_tolerated and sherd_meta_leader == 1) < 1 and count by (job) (up{job="sherd"}) >= 3
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "One more failed node can stop a group of replicas. sherd status says why. Postpone maintenance."
       - alert: SherdShardsUnderreplicated
         expr: max by (job) (sherd_shards_underreplicated) > 0
         for: 15m

@@ -20,6 +20,7 @@
 #include "replication/homes.h"
 
 #include "base/check.h"
+#include "base/lobby.h"
 #include "base/log.h"
 #include "base/loops.h"
 #include "base/mem.h"
@@ -41,6 +42,7 @@
 #define CONNECT_TIMEOUT_MS 2000u
 #define HELLO_TIMEOUT_MS 5000u
 #define ACCEPTED_MAX 1024u
+#define LOBBY_MAX 256u /* of them, without a hello */
 
 struct link_tcp;
 
@@ -73,6 +75,7 @@ struct inlet {
     struct link_tcp *owner;
     struct tcp *stream;
     struct timer hello_timer;
+    struct lobby_seat seat;
     bool has_hello;
     uint64_t node_id;
     struct buf in;
@@ -96,6 +99,7 @@ struct link_tcp {
     struct list peers;
     struct tcp_peer *peers_by_id;
     struct list inlets;
+    struct lobby lobby;
     struct link_family *family;   /* belongs to the link of loop 0 */
     _Atomic unsigned inlet_count; /* with those that are on the way */
     _Atomic unsigned arriving;    /* a link that is destroyed is freed by the last of them */
@@ -273,6 +277,7 @@ static void inlet_close(struct inlet *in)
     timer_stop(&in->hello_timer);
     tcp_close(in->stream);
     list_unlink(&in->link);
+    lobby_leave(&in->seat);
     in->owner->inlet_count--;
     buf_deinit(&in->in);
     mem_free(in);
@@ -323,6 +328,7 @@ static bool take_hello(struct inlet *in, struct reader *r)
         return false;
     }
     in->has_hello = true;
+    lobby_leave(&in->seat);
     in->node_id = from;
     timer_stop(&in->hello_timer);
     l->family->hellos += loops_max(l->loop) > 1;
@@ -377,7 +383,12 @@ static void inlet_read(void *ctx, struct slice bytes)
 /* The connection is counted already. */
 static void inlet_open(struct link_tcp *l, struct tcp *stream)
 {
+    if (l->lobby.count >= LOBBY_MAX) {
+        metric_add(l->refused, 1);
+        inlet_close(CONTAINER_OF(lobby_evict(&l->lobby), struct inlet, seat));
+    }
     struct inlet *in = MEM_NEW(struct inlet);
+    lobby_enter(&l->lobby, &in->seat, lobby_host(tcp_peer(stream)));
     in->owner = l;
     in->stream = stream;
     in->hello_timer.fire = hello_late;
@@ -469,6 +480,7 @@ static struct link_tcp *link_create(struct loop *loop, uint64_t node_id, uint64_
     l->resolve_ctx = resolve_ctx;
     list_head_init(&l->peers);
     list_head_init(&l->inlets);
+    lobby_init(&l->lobby);
     l->refused = metric_counter("sherd_raft_refused_total", NULL, "Raft connections refused");
     l->dropped = metric_counter(
         "sherd_raft_dropped_total", NULL,

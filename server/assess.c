@@ -10,8 +10,8 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
-#define OVERDUE_MS 1500U  /* since a heartbeat: the node may have died */
-#define SILENT_MS 3000U   /* and it is not counted on, unless it answers directly */
+#define OVERDUE_MS 1500U /* since a heartbeat: the node may have died */
+#define SILENT_MS 3000U  /* and it is not counted on, unless it answers directly */
 #define ANSWER_MS 1000U
 #define ELECTION_MS 1000U /* A status waits so long for a group that can elect a leader. */
 #define ELECTION_STEP_MS 100U
@@ -55,9 +55,9 @@ static const replica_status *report_of(void *ctx, uint64_t node_id, uint64_t gro
         return group_id == META_GROUP_ID ? s->metadata : NULL;
     }
     const replica_status *key = &(replica_status){.shard_id = group_id};
-    replica_status *const *found = (replica_status *const *)bsearch(
-        (const void *)&key, (const void *)s->replicas, s->n_replicas, sizeof(void *),
-        compare_shard_ids);
+    replica_status *const *found =
+        (replica_status *const *)bsearch((const void *)&key, (const void *)s->replicas,
+                                         s->n_replicas, sizeof(void *), compare_shard_ids);
     return found != NULL ? *found : NULL;
 }
 
@@ -76,9 +76,8 @@ static void draw(struct assessment *x)
         if (s->node != NULL && s->node->address != NULL &&
             s->node->state != SHERD__V1__NODE_STATE__NODE_GONE) {
             x->members[p->node_count] = s;
-            p->nodes[p->node_count++] =
-                (struct picture_node){.id = s->node->address->node_id,
-                                      .is_up = s->alive && s->silent_ms < SILENT_MS};
+            p->nodes[p->node_count++] = (struct picture_node){
+                .id = s->node->address->node_id, .is_up = s->alive && s->silent_ms < SILENT_MS};
         }
     }
     picture_set_links(p, r->links, r->n_links, x->arena);
@@ -214,7 +213,8 @@ static Sherd__V1__Resilience *measure(struct fiber *f, const struct assessment *
     for (size_t i = 0; i < group_count(x); i++) {
         struct picture_group g = group_at(f, x, i);
         int failures = resilience_of(&x->picture, &g);
-        if (failures < least->failures || (failures == least->failures && least->limit[0] == '\0')) {
+        if (failures < least->failures ||
+            (failures == least->failures && least->limit[0] == '\0')) {
             char *flaw = resilience_flaw(&x->picture, &g, x->arena);
             sherd__v1__resilience__init(least);
             least->failures = failures;

@@ -4,6 +4,7 @@
 #include "api/pb.h"
 #include "base/log.h"
 #include "base/scoped.h"
+#include "links/links.h"
 
 #include <inttypes.h>
 
@@ -88,6 +89,25 @@ static uint64_t silence_ms(const struct node *n)
     return n->is_up && !n->is_stopping ? n->unheard_ms : 0;
 }
 
+/* Other nodes take this one for dead, so nobody else can tell these two causes. */
+static struct status *add_cause(const struct node *n, struct status *st)
+{
+    SCOPED_ARENA(a);
+    Sherd__V1__LinkStatus **links = NULL;
+    size_t count = st != NULL ? links_view(n->links, a, &links) : 0;
+    for (size_t i = 0; i < count; i++) {
+        if (links[i]->cause == SHERD__V1__LINK_CAUSE__LINK_CAUSE_CERTIFICATE) {
+            return status_detail(st, "The TLS handshake with node %" PRIu64 " fails.",
+                                 links[i]->to_node);
+        }
+        if (links[i]->cause == SHERD__V1__LINK_CAUSE__LINK_CAUSE_NAME_LOOKUP) {
+            return status_detail(st, "The host name of node %" PRIu64 " cannot be resolved.",
+                                 links[i]->to_node);
+        }
+    }
+    return st;
+}
+
 /* NULL if all voters can be reached. *out_missing is 0 while a majority can. */
 static struct status *diagnose(struct node *n, int *out_missing)
 {
@@ -114,7 +134,7 @@ static struct status *diagnose(struct node *n, int *out_missing)
     }
     *out_missing = has_majority(&c) ? 0 : c.missing;
     buf_deinit(&c.names);
-    return st;
+    return add_cause(n, st);
 }
 
 struct status *quorum_check(struct node *n)

@@ -128,9 +128,9 @@ static const struct command {
      "\n"
      "exit codes: 0 success; 1 the command failed; 2 invalid arguments\n"},
     {"node", command_node, "drain, remove or replace a node",
-     "usage: sherd node drain N [--for TIME] [-h HOST] [-p PORT]\n"
-     "       sherd node remove N [-h HOST] [-p PORT]\n"
-     "       sherd node replace N [--by M] [-h HOST] [-p PORT]\n"
+     "usage: sherd node drain N [--for TIME] [--force] [-h HOST] [-p PORT]\n"
+     "       sherd node remove N [--force] [-h HOST] [-p PORT]\n"
+     "       sherd node replace N [--by M] [--force] [-h HOST] [-p PORT]\n"
      "       sherd node keep N [-h HOST] [-p PORT]\n"
      "       sherd node members 3|5 [-h HOST] [-p PORT]\n"
      "\n"
@@ -144,6 +144,8 @@ static const struct command {
      "\n"
      "  --for TIME        end the drain after this time (default 30m); a restart ends it too\n"
      "  --by M            node that receives the replicas\n"
+     "  --force           go ahead although the remaining voters of a group are down, lag or do\n"
+     "                    not reach each other\n"
      "  -h HOST, -p PORT  any node (default 127.0.0.1, gRPC port 7433)\n"
      "  --certs DIR       connect with TLS; see \"sherd help cert\"\n"
      "  --help            show this text\n"
@@ -262,7 +264,7 @@ static const struct command {
      "arguments\n"},
     {"upgrade", command_upgrade, "show the progress of a rolling upgrade, or finish it",
      "usage: sherd upgrade status [-h HOST] [-p PORT] [--json]\n"
-     "       sherd upgrade finish [-h HOST] [-p PORT] [--without NODE]...\n"
+     "       sherd upgrade finish [-h HOST] [-p PORT] [--without NODE]... [--force]\n"
      "\n"
      "Servers are upgraded one at a time. Until the upgrade is finished, each of them can be\n"
      "rolled back to the old release, and new storage and message formats are not used.\n"
@@ -272,6 +274,7 @@ static const struct command {
      "\n"
      "  --without NODE    leave out a node that is down and still has the old release; it will\n"
      "                    have to start with the new one\n"
+     "  --force           finish although voters are down, lag or do not reach each other\n"
      "  --json            print the status as JSON\n"
      "  -h HOST, -p PORT  any node (default 127.0.0.1, gRPC port 7433)\n"
      "  --certs DIR       connect with TLS; see \"sherd help cert\"\n"

@@ -258,7 +258,8 @@ static char *voter_flaw(const struct picture_group *g, const struct picture_vote
                         v->is_up ? "has not caught up" : "is down");
 }
 
-static char *link_flaw(const struct picture_group *g, const struct picture_cut *cut, struct arena *a)
+static char *link_flaw(const struct picture_group *g, const struct picture_cut *cut,
+                       struct arena *a)
 {
     return arena_printf(
         a, "the link between nodes %" PRIu64 " and %" PRIu64 ", both voters of %s, does not work",
@@ -337,8 +338,9 @@ struct obstacle resilience_obstacle(const struct picture *p, const struct pictur
     }
     if (2 * remaining <= g->count && excused != 0) {
         return (struct obstacle){
-            .text = arena_printf(a, "%s would lose its majority, since node %" PRIu64
-                                    " is out of service too", name_of(g, a), excused)};
+            .text = arena_printf(
+                a, "%s would lose its majority, since node %" PRIu64 " is out of service too",
+                name_of(g, a), excused)};
     }
     if (2 * remaining <= g->count) {
         return (struct obstacle){.text = resilience_flaw(p, g, a), .will_pass = true};

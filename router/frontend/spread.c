@@ -69,7 +69,8 @@ static void await_loop(struct fiber *f, void *arg)
 
 void spread_connection(struct pgwire *pg, struct tcp *tcp)
 {
-    if (pg->refusal != NULL) { /* It stays here, since another loop may be the one that has stopped. */
+    if (pg->refusal !=
+        NULL) { /* It stays here, since another loop may be the one that has stopped. */
         pg->router->shared->placed[0]++;
         hand_on(pg, tcp, 0);
         return;

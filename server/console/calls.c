@@ -82,17 +82,20 @@ static uint64_t number_field(const struct call *x, const char *name)
 
 /* ---- before the login ---- */
 
-/* These calls can take long, and must leave room for the others at the gateway. */
+/* These calls can take long, and must leave room for the others at the gateway. A login displaces the
+ * oldest one, so that the delays after wrong passwords cannot keep an administrator out. */
 static struct status *count_as(struct call *x, enum work_kind kind, const char *what)
 {
     size_t count = 0;
-    LIST_FOREACH(it, &x->console->work)
-    {
-        count += LIST_ITEM(it, struct console_work, link)->kind == kind;
+    for (struct list *it = x->console->work.prev; it != &x->console->work; it = it->prev) {
+        struct console_work *work = LIST_ITEM(it, struct console_work, link);
+        if (work->kind == kind && ++count == SLOW_CALLS_MAX && kind == WORK_LOGIN) {
+            fiber_cancel(work->fiber);
+        }
     }
-    if (count >= SLOW_CALLS_MAX) {
+    if (count >= (kind == WORK_LOGIN ? 2 * SLOW_CALLS_MAX : SLOW_CALLS_MAX)) {
         return status_hint(
-            status_new(LIMIT, "this node's console is busy with %d %s", SLOW_CALLS_MAX, what),
+            status_new(LIMIT, "this node's console is busy with %zu %s", count, what),
             "Try again when one has ended, or use the console of another node.");
     }
     x->work->kind = kind;

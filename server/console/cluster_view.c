@@ -156,6 +156,16 @@ struct console_answers cluster_ask(struct fiber *f, struct node *n, const uint64
 
 /* ---- gathering ---- */
 
+static void add_links(status_reply *r, const Sherd__V1__NodeReport *report, struct arena *a)
+{
+    size_t size = r->n_links * sizeof(void *), added = report->n_links * sizeof(void *);
+    if (added > 0) {
+        r->links = arena_grow(a, r->links, size, size + added);
+        memcpy(r->links + r->n_links, report->links, added);
+        r->n_links += report->n_links;
+    }
+}
+
 static status_reply *status_without_leader(struct fiber *f, struct node *n, struct arena *a)
 {
     status_reply *r = ARENA_NEW(a, status_reply);
@@ -187,6 +197,7 @@ static status_reply *status_without_leader(struct fiber *f, struct node *n, stru
             r->nodes[i]->replicas = report->replicas;
             r->nodes[i]->n_replicas = report->n_replicas;
             r->nodes[i]->low_on_space = report->low_on_space;
+            add_links(r, report, a);
         }
     }
     return r;

@@ -7,6 +7,7 @@
 #include "base/release.h"
 #include "base/scoped.h"
 #include "base/stack_dump.h"
+#include "links/links.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -225,7 +226,9 @@ struct status *report_make(struct fiber *f, struct console *c,
     struct growing g = {c->node, a, out};
     out->low_on_space = c->node->is_low;
     if (q->replicas) {
-        out->metadata = c->node->is_up && !c->node->is_stopping ? meta_seat_report(c->node->seat, a) : NULL;
+        out->metadata =
+            c->node->is_up && !c->node->is_stopping ? meta_seat_report(c->node->seat, a) : NULL;
+        out->n_links = links_view(c->node->links, a, &out->links);
         TRY(on_each_loop(f, add_replicas, &g));
     }
     if (q->table_loads) {

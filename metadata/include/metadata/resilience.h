@@ -59,7 +59,7 @@ int resilience_of(const struct picture *p, const struct picture_group *g);
 char *resilience_flaw(const struct picture *p, const struct picture_group *g, struct arena *a);
 
 struct obstacle {
-    char *text;      /* NULL: there is none */
+    char *text;     /* NULL: there is none */
     bool will_pass; /* an election, or a replica that catches up */
 };
 /* What keeps the voters that remain without the node from being connected and caught up. With node 0,

@@ -42,9 +42,10 @@ function tiles(c, { sessions, total }, { archives }) {
   const lags = archives.filter((a) => a.window_end_ms > 0).map((a) => a.lag_ms);
   return [
     tile('Nodes', `${count(up)} of ${count(c.nodes.length)} up`,
-      c.resilience ? `can take ${plural(Math.max(0, c.resilience.failures), 'more failure')}` : 'no answer from a metadata leader',
+      c.resilience ? `can take ${plural(Math.max(0, c.resilience.failures), 'more failure')}` : 'no leader answers',
       route('shards')),
-    tile('Shards', count(c.shard_count), c.leaderless > 0 ? `${count(c.leaderless)} without a leader` : 'all have a leader',
+    tile('Shards', count(c.shard_count),
+      c.leaderless > 0 ? `${count(c.leaderless)} without a ${c.is_from_leader ? '' : 'known '}leader` : 'all have a leader',
       route('shards')),
     busiestTile(c),
     tile('Sessions', count(total), `${count(running - blocked)} running, ${count(blocked)} blocked`, route('sessions')),

@@ -26,6 +26,7 @@ function nodeBox(node, cluster, chosen) {
         h('span', { style: `width: ${100 * (node.replicas - node.leaders) / most}%` })),
       facts([['Leaders', count(node.leaders)], ['Replicas', count(node.replicas)], ['Size', bytes(node.bytes)],
         ['Requests', `${rate(node.requests)}/s`], ['CPU', `${Math.round(node.cpu_us / 1e4)}%`], ['Lag', count(node.lag)]]),
+      ...cluster.links.filter((l) => l.from === node.id).map((l) => h('p', { class: 'silent', title: l.hint }, sentence(l.message))),
     ]);
 }
 

@@ -81,7 +81,7 @@ def held_connections(node):
     resource.setrlimit(resource.RLIMIT_NOFILE, (limit, limit))
     with contextlib.ExitStack() as stack:
         slow = stack.enter_context(socket.create_connection(("127.0.0.1", node.ports["http"]), 30))
-        for port, count in ("http", 600), ("sql", 300), ("grpc", 300):
+        for port, count in ("http", 600), ("sql", 300), ("grpc", 300), ("raft", 600):
             for _ in range(count):
                 stack.enter_context(socket.create_connection(("127.0.0.1", node.ports[port]), 30, ("127.0.0.2", 0)))
             if port == "http":
@@ -91,6 +91,26 @@ def held_connections(node):
         expect(connect(node) == node.ports["sql"], "the administrator cannot log in")
         await_that(lambda: node.metric("sherd_pg_connections") <= 20 + 3 * 64, "silent connections are ended")
         expect_text(admin(node, "status", "--check"), "OK")
+        await_that(lambda: node.metric("sherd_raft_refused_total") > 0, "the Raft port makes room before its time-out", 3)
+
+
+def wrong_passwords():
+    """Their answers are delayed for up to ten seconds."""
+
+    def log_in(user, password):
+        c = stack.enter_context(contextlib.closing(http.client.HTTPConnection("127.0.0.1", node.ports["http"], timeout=30)))
+        c.request("POST", "/api/login", f"user={user}&password={password}")
+        return c
+
+    with Server(values={"sql.auth": "scram"}) as node, contextlib.ExitStack() as stack:
+        node.values["sql.password_file"] = f"{node.dir}/password"
+        with open(os.open(f"{node.dir}/password", os.O_WRONLY | os.O_CREAT, 0o600), "w") as f:
+            f.write("secret")
+        node.start()
+        for i in range(50):
+            log_in(f"guess{i % 5}", "wrong")
+            await_that(lambda i=i: node.metric("sherd_logins_refused_total") > i, "the password has been checked")
+        expect(log_in("sherd", "secret").getresponse().status == 200, "the administrator cannot log in to the console")
 
 
 def stopped_loop(node, number):
@@ -136,6 +156,7 @@ def second_drain(nodes):
 def dead_node(nodes):
     nodes[2].stop(signal.SIGKILL)
     expect_text(admin(nodes[0], "node", "drain", 2, code=1), "on node 3 is down", "--force")
+    await_status(nodes[0], lambda s: all(x["leader"] in {1, 2} for x in s["shards"]), "others lead")
     expect_text(admin(nodes[0], "status", "--check", code=1), "can take 0 more failures", "on node 3 is down")
     await_metric(nodes[:2], "sherd_failures_tolerated", 0)
     expect_text(admin(nodes[0], "node", "drain", 2, "--force"), "is drained, but it is not safe to stop it")
@@ -200,6 +221,7 @@ def main():
         node.environment.update(SHERD_LOOPS="2", SHERD_LOOPS_SPREAD="1")
         node.start()
         cases = [(f.__name__, lambda f=f: f(node)) for f in (head_requests, held_connections)]
+        cases.append(("wrong_passwords", wrong_passwords))
         failed = run_cases(cases + [(f"stopped_loop_{i}", lambda i=i: stopped_loop(node, i)) for i in (0, 1)])
     if subprocess.run(["unshare", "--net", "sh", "-c", "nft list ruleset"], capture_output=True, check=False).returncode != 0:
         print("skipped: blocking ports needs root and nftables")

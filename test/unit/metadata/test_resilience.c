@@ -49,6 +49,7 @@ static struct world *world_of(struct arena *a, size_t nodes, size_t voters)
         w->replicas[i]->role = i < voters ? SHERD__V1__REPLICA_ROLE__REPLICA_VOTER
                                           : SHERD__V1__REPLICA_ROLE__REPLICA_LEARNER;
         Sherd__V1__NodeStatus *s = w->status.nodes[i] = ARENA_NEW(a, Sherd__V1__NodeStatus);
+        s->alive = true;
         s->node = ARENA_NEW(a, Sherd__V1__NodeDesc);
         s->node->address = ARENA_NEW(a, Sherd__V1__NodeAddress);
         *s->node->address = (Sherd__V1__NodeAddress){
