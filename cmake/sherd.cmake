@@ -2,6 +2,7 @@
 # There are no global flags; every target of ours links sherd_flags PRIVATE.
 
 include(CheckCCompilerFlag)
+include(CheckLinkerFlag)
 find_package(PkgConfig REQUIRED)
 find_package(Threads REQUIRED)
 
@@ -34,6 +35,21 @@ if(CCACHE_PROGRAM)
   endif()
   set(CMAKE_C_COMPILER_LAUNCHER ${launcher})
   set(CMAKE_CXX_COMPILER_LAUNCHER ${launcher})
+endif()
+
+# Each of the test programs links most of the product, which mold does in a third of the time, and a thin archive copies no objects.
+# What is shipped keeps the system's linker and whole archives, which libraries.ld needs; there, only the tests use mold.
+check_linker_flag(C -fuse-ld=mold SHERD_HAS_MOLD)
+if(SHERD_HAS_MOLD AND NOT SHERD_FUZZ)
+  set(SHERD_FAST_LINKER " -fuse-ld=mold -Wl,--no-threads")
+endif()
+if(NOT CMAKE_BUILD_TYPE STREQUAL "Release")
+  string(APPEND CMAKE_EXE_LINKER_FLAGS "${SHERD_FAST_LINKER}")
+  foreach(language C CXX)
+    set(CMAKE_${language}_ARCHIVE_CREATE "<CMAKE_AR> qcT <TARGET> <OBJECTS>")
+    set(CMAKE_${language}_ARCHIVE_APPEND "<CMAKE_AR> qT <TARGET> <OBJECTS>")
+    set(CMAKE_${language}_ARCHIVE_FINISH "")
+  endforeach()
 endif()
 
 # What depends on the processor. Nodes must compute the same bytes everywhere, so on others than x86-64 a char is signed too, and

@@ -7,7 +7,7 @@
 # Needs root, or a user with sudo. Does nothing when all are there.
 set -euo pipefail
 
-build=(build-essential cmake ninja-build pkg-config ccache file protobuf-compiler protobuf-c-compiler
+build=(build-essential cmake ninja-build pkg-config ccache mold file protobuf-compiler protobuf-c-compiler
        libgrpc-dev libprotobuf-c-dev libuv1-dev libleveldb-dev libsnappy-dev
        libboost-context-dev libyaml-dev libssl-dev openssl libgmp-dev libpcre2-dev libmicrohttpd-dev
        zlib1g-dev libzstd-dev libcurl4-openssl-dev libcrypt-dev libexpat1-dev

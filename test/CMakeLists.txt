@@ -4,11 +4,8 @@ set(SHERD_PYTHON /usr/bin/python3) # Debian's own interpreter: the packaged psyc
 file(STRINGS quick.txt SHERD_QUICK_TESTS REGEX "^[a-z]")
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS quick.txt)
 set(SHERD_LONGEST_TESTS lint sherd_sim_bugs test_compat test_upgrade differential_combined isolation sql_suites tsan_chaos)
-# Each test program links most of the product, which gold does in about half the time.
-include(CheckLinkerFlag)
-check_linker_flag(C -fuse-ld=gold SHERD_HAS_GOLD)
-if(SHERD_HAS_GOLD AND NOT SHERD_FUZZ)
-  add_link_options(-fuse-ld=gold)
+if(CMAKE_BUILD_TYPE STREQUAL "Release") # In other builds all programs are linked so (cmake/sherd.cmake).
+  string(APPEND CMAKE_EXE_LINKER_FLAGS "${SHERD_FAST_LINKER}")
 endif()
 file(GLOB SHERD_TEST_LISTS CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR}
   ${CMAKE_CURRENT_SOURCE_DIR}/unit/*/CMakeLists.txt
