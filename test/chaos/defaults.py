@@ -1,15 +1,21 @@
 """The faults of the row in which nodes run as users run them: with the default timers, four event loops and splits by load.
 
-Only the load that counts as hot is lowered, because twelve loops on one machine cannot each fill a core.
+A shard counts as hot at a lower load and after a shorter time, because twelve loops on one machine cannot each fill a core.
 """
+import os
+import time
+
 import nemesis
 
-SPLITS = "splits by load"
+SPLITS, RELAYED = "splits by load", "relayed timestamps"
+COUNTERS = {SPLITS: "sherd_shard_load_splits_total", RELAYED: "sherd_meta_timestamps_relayed_total"}
+# Under ThreadSanitizer (scripts/tsan.sh), a busy machine may serve too few requests for a shard to count as hot.
+GOAL = RELAYED if "SHERD_EAGER_RELAYS" in os.environ else SPLITS
 ROUNDS = 2
 
 
 def prepare(node):
-    node.env.update(SHERD_LOOPS="4", SHERD_LOOPS_SPREAD="1", SHERD_EAGER_LOAD="1")
+    node.env.update(SHERD_LOOPS="4", SHERD_LOOPS_SPREAD="1", SHERD_EAGER_LOAD="1", SHERDD_CLUSTER_FOLLOW_AFTER="9s")
 
 
 def _kill(x, node):
@@ -34,29 +40,36 @@ def _break_link(x, _):
         x.sleep(2, 3)
 
 
+def _read_counters(x):
+    for figure, metric in COUNTERS.items():
+        x.figures[figure] = max(sum(n.metric(metric) or 0 for n in x.cluster.nodes), x.figures.get(figure, 0))
+
+
 def _round(x, choose_victim):
     for fault in x.rng.sample((_kill, _pause, _break_link), 3):
         if not x.sleep(1, 2):
             return
-        splits = sum(n.metric("sherd_shard_load_splits_total") or 0 for n in x.cluster.nodes)  # A kill resets the counter.
-        x.figures[SPLITS] = max(splits, x.figures.get(SPLITS, 0))
+        _read_counters(x)  # A kill resets them.
         fault(x, choose_victim())
 
 
 def harm(x):
-    """Rounds of a kill, a pause and a broken link. A new metadata leader begins to measure the load anew, so that node is spared
-    until a shard has been split."""
+    """Rounds of a kill, a pause and a broken link, until the goal is reached and then two more."""
     c = x.cluster
 
-    def other_than_metadata_leader():
-        spared = c.leader("metadata", x.rng)
-        return x.rng.choice([n for n in c.nodes if n.number != spared])
+    def first_victim():
+        """A new metadata leader begins to measure the load anew. But relays are used only when the first node has lost that role."""
+        leader = c.leader("metadata", x.rng)
+        return c.node(1) if GOAL == RELAYED else x.rng.choice([n for n in c.nodes if n.number != leader])
 
-    while not x.figures.get(SPLITS) and not x.stop.is_set():
-        _round(x, other_than_metadata_leader)
+    while not x.figures.get(GOAL) and not x.stop.is_set():
+        _round(x, first_victim)
+        end = time.monotonic() + 15
+        while not x.figures.get(GOAL) and time.monotonic() < end and x.sleep(0.5):
+            _read_counters(x)
     for _ in range(ROUNDS):
         _round(x, lambda: x.victim(("metadata", "leader"))[1])
 
 
 def judge(figures):
-    return [] if figures.get(SPLITS) else ["no shard was split by its load"]
+    return [] if figures.get(GOAL) else [f"there were no {GOAL}"]

@@ -79,6 +79,13 @@ class Verdict:
         self.figures.append(text)
 
 
+def await_progress(run, chosen, since):
+    """Gives slow servers the time for a whole operation of each workload. Whether one has succeeded is judged later."""
+    end = time.monotonic() + run.deadline * 4
+    while time.monotonic() < end and not all(any(o["type"] == "ok" and o["t0"] > since for o in run.history.of(w.name)) for w in chosen):
+        time.sleep(0.2)
+
+
 def settle(run, verdict):
     """After the faults: no prepared transaction is left, replicas of a shard are equal."""
     begin, left = time.monotonic(), None
@@ -133,7 +140,7 @@ def run_row(row, args):
         begin = time.monotonic()
         for w in workers:
             w.start()
-        quiet = max(2.0, args.seconds * 0.15)
+        quiet = min(max(2.0, args.seconds * 0.15), 6.0)
         time.sleep(quiet)
         fault_begin = time.monotonic()
         figures, stop = {}, threading.Event()
@@ -162,6 +169,7 @@ def run_row(row, args):
         try:
             cluster.wait_ready(60)
             time.sleep(quiet)
+            await_progress(run, chosen, fault_end)
         except RuntimeError as e:
             verdict.fail(str(e))
         end = time.monotonic()

@@ -334,10 +334,10 @@ class SchemaChanges(Case):
 
 class Scans(Case):
     def test_all(self):
-        whole = [[0, 1000, 0]]
+        whole = [[0, 500, 0]]
         self.good("scans", [op("scan", whole), op("move", [1, 2])], whole)
-        self.sees("scans", "wrong-total", [op("scan", [[0, 1000, 1]])], whole)
-        self.sees("scans", "wrong-total", [], [[0, 999, 0]])
+        self.sees("scans", "wrong-total", [op("scan", [[0, 500, 1]])], whole)
+        self.sees("scans", "wrong-total", [], [[0, 499, 0]])
 
 
 class Dirts(Case):

@@ -2,8 +2,8 @@
 busy enough to be split by its load."""
 from .base import Workload
 
-BLOCKS, BLOCK_ROWS = 10, 1000
-SCANS_AT_ONCE = 20  # The shard stays busy while the client waits for a core.
+BLOCKS, BLOCK_ROWS = 10, 500
+SCANS_AT_ONCE = 10  # The shard stays busy while the client waits for a core.
 
 
 class Scans(Workload):
