@@ -22,6 +22,7 @@
 #include "base/release.h"
 #include "base/store_hot.h"
 #include "base/zone.h"
+#include "metadata/eager_relays.h"
 #include "metadata/reports.h"
 #include "replication/homes.h"
 #include "router/history.h"
@@ -445,6 +446,9 @@ static struct status *start_metadata(struct fiber *f, struct node *n)
         seeds[count++] = n->identity.peers[i].node_id;
     }
     seeds[count++] = n->identity.node_id;
+    if (getenv("SHERD_EAGER_RELAYS") != NULL) {
+        timestamp_relay_make_eager();
+    }
     n->meta = meta_client_create(n->rpc, seeds, count);
     meta_seat_follow(n->seat, n->meta);
     links_follow(n->links, n->meta);

@@ -4,6 +4,7 @@
 #include "base/scoped.h"
 #include "cache/client_impl.h"
 #include "keys.h"
+#include "metadata/eager_relays.h"
 
 #include <string.h>
 
@@ -14,6 +15,12 @@ enum {
 };
 
 struct timestamp_relay_limits timestamp_relay_limits = {.nodes_min = 32, .team = 8, .slow_ms = 1};
+
+void timestamp_relay_make_eager(void)
+{
+    timestamp_relay_limits.nodes_min = 0;
+    timestamp_relay_limits.slow_ms = 0;
+}
 
 static uint64_t choose(const struct meta_client *c)
 {

@@ -1,0 +1,9 @@
+# The short pass of ThreadSanitizer: only the server is built with it, and runs the tests in which its loops meet most.
+function(sherd_tsan name)
+  sherd_add_test(tsan_${name} COMMAND ${CMAKE_SOURCE_DIR}/scripts/tsan.sh ${ARGN} NEEDS tsan:sherdd PLAIN sherd TIMEOUT 1200
+    LABELS tsan ENVIRONMENT SHERD_BIN=${SHERD_PLAIN_BIN})
+endfunction()
+sherd_tsan(control --control)
+sherd_tsan(sessions --run test/integration/run test_loop_sessions)
+sherd_tsan(jobs --run test/integration/run test_ttl)
+sherd_tsan(chaos --run test/chaos/run.py --row 18)
