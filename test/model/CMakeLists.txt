@@ -7,6 +7,8 @@ sherd_executable(explore
   SOURCES explore.c run.c scenario.c ../sim/child.c ../sim/cluster.c ../sim/cluster_loops.c ../sim/history.c ../sim/rows.c ../lib/sim_net.c ../lib/sim_rpc.c
   LINK sherd_node_loops sherd_router sherd_shard sherd_metadata sherd_replication sherd_sql sherd_api sherd_base PkgConfig::RAFT)
 target_include_directories(explore PRIVATE ${replication_dir} ${shard_dir} ${api_dir} ${router_dir})
+# The catalog does not have this table. With the id of a user's table, the shards would delete its fence.
+target_compile_definitions(explore PRIVATE ROWS_TABLE=3000u)
 
 # Every schedule with one deviation; one in twelve of them with sanitizers and slow assertions.
 sherd_add_test(explore COMMAND ${SHERD_PLAIN_BIN}/explore --depth 1 PLAIN explore TIMEOUT 600 LABELS sim)

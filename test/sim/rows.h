@@ -6,7 +6,9 @@
 
 #include "router/txn.h"
 
+#ifndef ROWS_TABLE
 #define ROWS_TABLE 30000u
+#endif
 #define ROWS_READ_MAX 8
 
 /* Keys that begin with this byte: a shard of the world has one. */
