@@ -33,6 +33,7 @@ struct entry {
     uint8_t *key;
     size_t key_len;
     struct plan *plan;
+    uint32_t database_id, role, temp_schema; /* of the key */
     struct entry *next; /* in its bucket */
 };
 
@@ -59,6 +60,14 @@ static void entry_remove(struct plan_cache *c, struct entry *e)
     c->count--;
 }
 
+/* No session will have its key again, although the plan may be valid. */
+static bool is_orphaned(const struct entry *e, const struct catalog *c)
+{
+    return catalog_database_by_id(c, e->database_id) == NULL ||
+           (e->role >= CATALOG_FIRST_ID && catalog_role_by_id(c, e->role) == NULL) ||
+           (e->temp_schema != 0 && catalog_schema_by_id(c, e->temp_schema) == NULL);
+}
+
 static int remove_outdated(struct cache_sweep *sweep, struct catalog *catalog)
 {
     struct plan_cache *c = CONTAINER_OF(sweep, struct plan_cache, sweep);
@@ -66,7 +75,7 @@ static int remove_outdated(struct cache_sweep *sweep, struct catalog *catalog)
     for (struct list *it = c->lru.next; it != &c->lru && removed < CACHE_SWEEP_BATCH;) {
         struct entry *e = LIST_ITEM(it, struct entry, lru);
         it = it->next;
-        if (!plan_is_valid(e->plan, catalog)) {
+        if (!plan_is_valid(e->plan, catalog) || is_orphaned(e, catalog)) {
             entry_remove(c, e);
             removed++;
         }
@@ -189,6 +198,9 @@ void plan_cache_put(struct plan_cache *c, const struct plan_env *env, struct sli
     e->key = mem_alloc(e->key_len);
     memcpy(e->key, c->scratch.data, e->key_len);
     e->plan = plan_ref(p);
+    e->database_id = env->database_id;
+    e->role = env->role;
+    e->temp_schema = env->temp_schema;
     e->next = c->buckets[hash % PLANS_MAX];
     c->buckets[hash % PLANS_MAX] = e;
     list_push_back(&c->lru, &e->lru);

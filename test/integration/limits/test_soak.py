@@ -16,13 +16,14 @@ import re
 import sys
 import time
 import urllib.request
+from concurrent.futures import ThreadPoolExecutor
 
 from cluster import query
 from server import Server, expect, run_cases
 
 IS_LONG = "--long" in sys.argv
 DAYS_A_QUARTER, DAYS_A_WEEK = (91, 7) if IS_LONG else (1, 1)
-COPIES, TABLES, CONNECTIONS = (2, 20, 20) if IS_LONG else (1, 2, 3)
+COPIES, TABLES, CONNECTIONS = (2, 20, 20) if IS_LONG else (1, 2, 10)
 MB = 1 << 20
 
 TEMPLATE = """
@@ -64,11 +65,10 @@ class Soak(Server):
 
     def prepare(self):
         self.run("CREATE DATABASE application", "CREATE TABLE visits (id int PRIMARY KEY, count int)",
-                 "INSERT INTO visits VALUES (1, 0)", "ANALYZE visits",
-                 f"CREATE ARCHIVE daily TO 'file://{self.dir}/daily' FOR DATABASE sherd WITH (changes = '1s')")
+                 "INSERT INTO visits VALUES (1, 0)", "ANALYZE visits")
         self.run(TEMPLATE, database="application")
 
-    def day(self):
+    def test_runs(self):
         role = self.name("role")
         self.run(f"CREATE ROLE {role} LOGIN", f"ALTER ROLE {role} SET work_mem = '8MB'", f"COMMENT ON ROLE {role} IS 'a tester'")
         for _ in range(COPIES):
@@ -78,9 +78,13 @@ class Soak(Server):
             self.run(*(sql.format(role=role) for sql in TEST_RUN), database=copy)
             self.run(f"DROP DATABASE {copy} WITH (FORCE)")
         self.run(f"DROP ROLE {role}")
+
+    def connections(self):
         for _ in range(CONNECTIONS):
             self.run("CREATE TEMP TABLE scratch (id serial PRIMARY KEY)", "INSERT INTO scratch DEFAULT VALUES",
-                     "UPDATE visits SET count = count + 1")
+                     "UPDATE visits SET count = count + 1", *(f"SELECT count AS report_{n} FROM visits" for n in range(8)))
+
+    def shards_and_backup(self):
         self.run("CREATE TABLE spread (id int PRIMARY KEY) WITH (sharding = 'hash', shards = 2)",
                  "INSERT INTO spread SELECT generate_series(1, 100)", "DROP TABLE spread", "BACKUP daily")
 
@@ -91,10 +95,14 @@ class Soak(Server):
                  f"DROP ARCHIVE {archive} WITH FILES")
 
     def quarter(self):
-        for day in range(1, DAYS_A_QUARTER + 1):
-            self.day()
-            if day % DAYS_A_WEEK == 0:
-                self.week()
+        self.run(f"CREATE ARCHIVE daily TO 'file://{self.dir}/daily' FOR DATABASE sherd WITH (changes = '1s')")
+        with ThreadPoolExecutor() as pool:
+            for day in range(1, DAYS_A_QUARTER + 1):
+                for work in [pool.submit(f) for f in (self.test_runs, self.connections, self.shards_and_backup)]:
+                    work.result()
+                if day % DAYS_A_WEEK == 0:
+                    self.week()
+        self.run("DROP ARCHIVE daily WITH FILES")  # The server can come to rest.
 
     def bytes_in(self, folder):
         total = 0
@@ -118,17 +126,20 @@ class Soak(Server):
                 "data directory": self.bytes_in(self.data), "log files": self.bytes_in(self.values["log.dir"])}
 
 
-AT_REST = {"jobs": 1, "replicas": 1, "fences": 0}  # The job is the archive's schedule.
+AT_REST = {"jobs": 0, "replicas": 1, "fences": 0}
 # What is counted must come back exactly. Bytes vary with the moments of checkpoints and compactions.
-SLACK = {"allocated memory": 4 * MB, "resident memory": 32 * MB, "Raft log": 8 * MB, "rows": 8 * MB, "data directory": 16 * MB,
-         "log files": 2 * MB + 65536}
+LOG_SLACK = 64 * MB if IS_LONG else 4 * MB
+SLACK = {"allocated memory": 16 * MB if IS_LONG else 6 * MB, "resident memory": LOG_SLACK + 28 * MB, "Raft log": LOG_SLACK,
+         "rows": 4 * MB, "data directory": LOG_SLACK + 4 * MB, "log files": 2 * MB + 65536}
 
 
 def await_sizes(server, excess):
     """Fences are deleted with the next garbage collection, which may be 30 seconds away. Returns the sizes that have no excess."""
-    end = time.monotonic() + 150
+    end = time.monotonic() + 120
     while over := excess(sizes := server.sizes()):
         expect(time.monotonic() < end, f"too large: {over}")
+        if "fences" in over:  # Garbage collection follows the timestamps, of which an idle server takes none.
+            server.run("BEGIN; SELECT count FROM visits; COMMIT")
         time.sleep(0.5)
     return sizes
 
