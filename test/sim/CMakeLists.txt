@@ -63,6 +63,8 @@ sherd_add_test(sherd_sim_jobs COMMAND ${SHERD_PLAIN_BIN}/sherd_sim --seed 1 --se
   PLAIN sherd_sim TIMEOUT 600 LABELS sim)
 sherd_add_test(sherd_sim_jobs_calm COMMAND ${SHERD_PLAIN_BIN}/sherd_sim --seed 1 --seeds 21 --calm --workload jobs
   PLAIN sherd_sim TIMEOUT 600 LABELS sim)
+sherd_add_test(sherd_sim_fences COMMAND ${SHERD_PLAIN_BIN}/sherd_sim --seed 1 --seeds 20 --workload fences
+  PLAIN sherd_sim TIMEOUT 600 LABELS sim)
 sherd_add_test(sherd_sim_backup COMMAND sherd_sim --seed 1 --seeds 6 --workload backup NEEDS sherd_sim TIMEOUT 600 LABELS sim)
 
 # Three regions: the round trips that they cost, and placement rules under faults.
