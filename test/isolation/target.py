@@ -140,7 +140,7 @@ class Dev(Sherd):
         self.dir = tempfile.mkdtemp(prefix="sherd-isolation-", dir="/dev/shm" if os.path.isdir("/dev/shm") else None)
         self.port = free_port_range(1)
         self.log = open(os.path.join(self.dir, "out"), "w+")
-        # The same order of events needs one loop, and a shard that no load moves or splits under open transactions.
+        # The same order of events needs a shard that no load moves or splits under open transactions.
         environment = {"SHERD_LOOPS": "1", "SHERDD_CLUSTER_FOLLOW_AFTER": "0s", **os.environ}
         self.process = subprocess.Popen(
             [os.path.join(BIN, "sherdd"), "--dev", "--data", os.path.join(self.dir, "data"), "--sql-port", str(self.port)],
