@@ -85,7 +85,8 @@ def has_stale_cascade(judge, steps, at):
     episode = sorted(range(trial.since + 1, at), key=lambda n: steps[n].session == steps[at].session)
     is_overtaken = any(steps[n].sql == "COMMIT" and steps[n].session != steps[at].session for n in episode)
     has_keys = any("FOREIGN KEY" in step.text(True) for step in steps[:at])
-    return is_overtaken and has_keys and trial.agrees(range(at)) and not trial.agrees([*range(trial.since + 1), *episode])
+    serial = [*range(trial.since + 1), *episode]
+    return is_overtaken and has_keys and trial.agrees(range(at)) and not all(trial.agrees(serial, way) for way in (None, 1, -1))
 
 
 class Trial:
