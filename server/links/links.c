@@ -217,6 +217,18 @@ void links_send_back(struct link_peer *p, struct frame *f)
     (void)send_hop(p->owner, p->node_id, PORT_GRPC, true, f);
 }
 
+/* A frame leaves by the port on which it came, unless one end has no Raft port, as a node that is
+ * only a router. Such a node could otherwise not reach a peer whose gRPC port is closed. */
+static unsigned port_onward(struct links *l, unsigned port, const struct frame *f)
+{
+    const struct link *from = links_peer(l, &l->index, f->from)->links;
+    const struct link *to = links_peer(l, &l->index, f->to)->links;
+    if (to[PORT_RAFT].probes.answered == 0) {
+        return PORT_GRPC;
+    }
+    return from[PORT_RAFT].probes.answered == 0 && to[PORT_GRPC].is_detoured ? PORT_RAFT : port;
+}
+
 static void forward(struct links *l, unsigned port, const struct frame *f)
 {
     probe_note_size(l, &links_peer(l, &l->index, f->to)->links[port], f->payload.len);
@@ -237,7 +249,7 @@ bool links_receive(struct links *l, struct route by, struct slice bytes)
     }
     l->has_got_frames = true;
     if (f.to != l->o.node_id) {
-        forward(l, by.port, &f);
+        forward(l, port_onward(l, by.port, &f), &f);
         return true;
     }
     struct link_peer *p = links_peer(l, &l->index, f.from);

@@ -81,10 +81,10 @@ def main():
         return SKIPPED
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))  # so that what was made is removed
     figures = {}
-    with Cluster(args.nodes, use_namespaces=True) as cluster:
+    with Cluster(args.nodes, routers=1, use_namespaces=True) as cluster:
         cluster.start()
         suffer_each(nemesis.Faults(cluster, client.History(), threading.Event(), random.Random(args.seed), figures), names * args.rounds)
-    print(f"{args.nodes} nodes, seed {args.seed}, load average {os.getloadavg()[0]:.1f}")
+    print(f"{args.nodes} nodes and a router, seed {args.seed}, load average {os.getloadavg()[0]:.1f}")
     for name in names:
         pauses = ", ".join(f"{seconds:.2f}" for seconds in figures[f"pause s, {name}"])
         print(f"    {name:17} longest pause {pauses} s; at most {max(figures[f'elections a group, {name}']):.1f} elections a group")
