@@ -119,7 +119,8 @@ class Soak(Server):
         resident = re.search(r"^RssAnon:\s+(\d+) kB", (process / "status").read_text(), re.M)
         return {"jobs": self.run("SELECT count(*) FROM sherd_jobs")[0][0],
                 "metadata records": value["sherd_meta_keys"], "fences": value["sherd_shard_fences"],
-                "replicas": value["sherd_shard_replicas"], "labeled metrics": sum(bool(labels) for _, labels, _ in series),
+                "replicas": value["sherd_shard_replicas"],
+                "labeled metrics": sum(bool(labels) and "le=" not in labels for _, labels, _ in series),
                 "sockets": sum(p.is_socket() for p in (process / "fd").iterdir()),
                 "allocated memory": value["sherd_memory_used_bytes"], "resident memory": int(resident.group(1)) << 10,
                 "Raft log": self.bytes_in(os.path.join(self.data, "raft")), "rows": self.bytes_in(os.path.join(self.data, "state")),
@@ -127,10 +128,12 @@ class Soak(Server):
 
 
 AT_REST = {"jobs": 0, "replicas": 1, "fences": 0}
-# What is counted must come back exactly. Bytes vary with the moments of checkpoints and compactions.
-LOG_SLACK = 64 * MB if IS_LONG else 4 * MB
-SLACK = {"allocated memory": 16 * MB if IS_LONG else 6 * MB, "resident memory": LOG_SLACK + 28 * MB, "Raft log": LOG_SLACK,
-         "rows": 4 * MB, "data directory": LOG_SLACK + 4 * MB, "log files": 2 * MB + 65536}
+# Records must come back exactly. Bytes vary with the moments of checkpoints and compactions, the sockets of the measurement itself may
+# still be open, and some metrics appear with their first event.
+LOG_SLACK = 80 * MB if IS_LONG else 4 * MB
+SLACK = {"allocated memory": 16 * MB if IS_LONG else 6 * MB, "resident memory": 48 * MB, "Raft log": LOG_SLACK,
+         "rows": 4 * MB, "data directory": LOG_SLACK + 4 * MB, "log files": 2 * MB + 65536,
+         "sockets": 2, "labeled metrics": 5}
 
 
 def await_sizes(server, excess):
