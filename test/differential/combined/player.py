@@ -83,7 +83,7 @@ class Session:
         self.wire = Wire(port, timeout=PATIENCE_SECONDS)
         self.wire.s.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         self.pid = int.from_bytes(self.wire.key[:4], "big")
-        self.status, self.unread, self.answer, self.rows = "I", b"", None, []
+        self.status, self.unread, self.answer, self.rows = "I", bytearray(), None, []
         self.fired = []  # the notices of triggers since the last other result
         self.last_fired = []  # those before the last command tag
 
@@ -103,7 +103,7 @@ class Session:
             if not piece:
                 raise Lost
             self.unread += piece
-        data, self.status, self.unread = self.unread, chr(self.unread[-1]), b""
+        data, self.status, self.unread = bytes(self.unread), chr(self.unread[-1]), bytearray()
         if self.known is None:
             return self.parse(data)
         if data not in self.known:
