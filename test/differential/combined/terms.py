@@ -97,7 +97,11 @@ class Chooser:
         if call := self.call(column, "bool"):
             return call
         is_special = column.kind == "text" and self.chance(0.4, "text")
-        return Term("bool", self.pick(*(TEXT_CONDITIONS if is_special else CONDITIONS[column.kind])), column)
+        template = self.pick(*(TEXT_CONDITIONS if is_special else CONDITIONS[column.kind]))
+        # A column may have or get the collation "C", under which only sherd's regular expressions know all letters.
+        if '"C"' in self.collation or "types" in self.features:
+            template = template.replace("{0} ~", '{0} COLLATE "default" ~')
+        return Term("bool", template, column)
 
     def check(self, column):
         if call := self.call(column, "int"):
