@@ -154,6 +154,25 @@ static struct replay_step *add_step(struct session *s, enum replay_kind kind)
     return x;
 }
 
+/* The end of a schema change, even of one that was rolled back, gives its tables new versions. The
+ * test switches must not count on a replay of such a plan. */
+static bool may_become_invalid(struct session *s, const struct plan *plan)
+{
+    const struct session_values *values = settings_values(s);
+    if (!values->force_retry && !values->force_replay) {
+        return false;
+    }
+    struct catalog *c = session_catalog(s);
+    const struct plan_dep *deps = NULL;
+    bool may = !plan_is_valid(plan, c);
+    for (int i = plan_deps(plan, &deps) - 1; i >= 0; i--) {
+        const Sherd__V1__TableDesc *t = catalog_table_by_id(c, deps[i].id);
+        may |= t != NULL && t->changing_job != 0;
+    }
+    catalog_unref(c);
+    return may;
+}
+
 struct replay_step *replay_plan(struct session *s, struct plan *plan, const struct datum *params,
                                 int nparams, int64_t now_us)
 {
@@ -173,6 +192,7 @@ struct replay_step *replay_plan(struct session *s, struct plan *plan, const stru
     x->plan = plan_ref(plan);
     x->now_us = now_us;
     s->replay.may_differ |= plan_tag(plan) == PLAN_EXPLAIN; /* It shows times and estimates. */
+    s->replay.may_differ |= may_become_invalid(s, plan);
     if (bytes > BYTES_MAX) {
         replay_give_up(s);
         return NULL;

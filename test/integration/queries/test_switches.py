@@ -108,6 +108,16 @@ def check(port, name):
         expect(is_in_effect(wire), "the connection's option has no effect")
 
 
+def beside_schema_change(port):
+    """No replay is forced of a plan that the end of a schema change will make invalid."""
+    with session(port) as changer, session(port, options="-c sherd.force_replay=on") as reader:
+        changer.rows("BEGIN; CREATE INDEX ON t (w)")
+        reader.rows("BEGIN; SELECT count(*) FROM t")
+        changer.rows("ROLLBACK")
+        changer.rows("UPDATE t SET w = w WHERE id = 1")  # waits until the lock is released
+        reader.rows("SELECT 1; COMMIT")
+
+
 def whole_cluster(port):
     switches.apply(port, "pushdown+use_indexes")
     with session(port) as wire:
@@ -120,4 +130,5 @@ if __name__ == "__main__":
             first.rows(SCHEMA)
             first.rows("ANALYZE t")
         sys.exit(run_cases([*((name, lambda name=name: check(c.port, name)) for name in switches.SWITCHES),
+                            ("beside_schema_change", lambda: beside_schema_change(c.port)),
                             ("whole_cluster", lambda: whole_cluster(c.port))]))
