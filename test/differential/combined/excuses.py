@@ -33,7 +33,8 @@ BEGIN
         EXECUTE format(command, k.conrelid::regclass, k.connamespace::regnamespace, k.conname);
     END LOOP;
 END $$"""
-ARRANGEMENTS = (1, -1, *range(2, 14))
+BY_LOOPS = 14  # In this arrangement joins are nested loops, so that MERGE takes its rows in the order of the source.
+ARRANGEMENTS = (1, -1, *range(2, 14), BY_LOOPS)
 FIRST_COMMIT = "of two transactions with the same deferrable key, the first to commit has won"
 MAKE_DEFERRABLE = "CALL tools.with_foreign_keys('ALTER TABLE %s ALTER CONSTRAINT %3$I DEFERRABLE')"
 DEFER, CHECK_NOW = (f"CALL tools.with_foreign_keys('SET CONSTRAINTS %2$s.%3$I {mode}')" for mode in ("DEFERRED", "IMMEDIATE"))
@@ -112,6 +113,7 @@ class Trial:
                     prepare.append(MAKE_DEFERRABLE)
                 if way is not None and n > self.since and is_alone and not step.is_probe:
                     prepare += ["SET enable_indexscan = off", "SET enable_bitmapscan = off", f"CALL tools.rearrange({way})"]
+                    prepare += ["SET enable_hashjoin = off", "SET enable_mergejoin = off"] * (way == BY_LOOPS)
                 if prepare:
                     pg.play(Step("; ".join(prepare), step.session))
                 if checks_last and n == self.at:
