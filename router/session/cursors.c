@@ -16,6 +16,7 @@
 
 #include "exec/exec.h"
 #include "plan/effects.h"
+#include "session/retry/declared.h"
 
 #include "base/mem.h"
 
@@ -181,6 +182,7 @@ static struct status *declare(struct fiber *f, struct session *s, struct parsed 
     if (session_portal(s, name) != NULL) {
         return status_sql(ALREADY_EXISTS, "42P03", "cursor \"%s\" already exists", x->portalname);
     }
+    TRY(is_hold || (is_scroll && s->inner.depth == 0) ? declared_last_replay(s) : NULL);
     struct plan *plan = NULL;
     TRY(plan_query(f, s, p, i, bound != NULL ? bound->prepared->param_types : NULL,
                    bound != NULL ? bound->nparams : 0, &plan));

@@ -300,7 +300,35 @@ static enum second_run rule_of_statement(const struct session *s, const struct p
     return kind == STMT_DDL ? NO_REPLAY : ONCE;
 }
 
-static struct status *apply(struct session *s, enum second_run rule)
+static struct status *protect_txn(struct fiber *f, struct session *s)
+{
+    if (s->txn == NULL) {
+        return NULL;
+    }
+    txn_cannot_rerun(s->txn);
+    return txn_protect(f, s->txn);
+}
+
+static struct status *protect_step(struct fiber *f, struct attempt *a)
+{
+    attempt_try(a, NULL);
+    return protect_txn(f, a->s);
+}
+
+struct status *declared_last_replay(struct session *s)
+{
+    if (s->replay.count == 0 || s->replay.is_given_up) {
+        return NULL;
+    }
+    if (s->attempt != NULL || s->inner.depth > 0) {
+        return protect_txn(fiber_current(), s);
+    }
+    struct attempt own = {.s = s, .step = protect_step, .rungs = 1U << AGAIN_REPLAY};
+    return again_run(fiber_current(), &own);
+}
+
+/* may_replay_here: the caller holds nothing of the transaction that a replay would free. */
+static struct status *apply(struct session *s, enum second_run rule, bool may_replay_here)
 {
     if (rule == VARIES) {
         force_exempt(s);
@@ -312,6 +340,7 @@ static struct status *apply(struct session *s, enum second_run rule)
         replay_give_up(s);
         return replay_differs();
     }
+    TRY(may_replay_here || s->attempt != NULL ? declared_last_replay(s) : NULL);
     if (rule == ONCE) {
         again_forbid(s);
     } else if (s->replay.first != NULL || s->attempt == NULL) {
@@ -330,10 +359,10 @@ struct status *declared_function(struct session *s, const char *name)
     const struct function_rule *found =
         bsearch(name, function_rules, sizeof(function_rules) / sizeof(function_rules[0]),
                 sizeof(function_rules[0]), by_name);
-    return apply(s, found != NULL ? found->rule : ONCE);
+    return apply(s, found != NULL ? found->rule : ONCE, false);
 }
 
 struct status *declared_statement(struct session *s, const struct parsed *p, int i)
 {
-    return apply(s, rule_of_statement(s, p, i));
+    return apply(s, rule_of_statement(s, p, i), true);
 }

@@ -11,5 +11,8 @@ struct session;
 struct status *declared_function(struct session *s, const char *name) STATUS_MUST_CHECK;
 struct status *declared_statement(struct session *s, const struct parsed *p,
                                   int i) STATUS_MUST_CHECK;
+/* Call this before something that rules out a replay. A split or a merge may have ended a workspace of
+ * the transaction, and this is the last moment at which a replay can make up for that. */
+struct status *declared_last_replay(struct session *s) STATUS_MUST_CHECK;
 
 #endif

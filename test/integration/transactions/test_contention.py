@@ -244,6 +244,21 @@ def protected(c):
         assert query(two, f"SELECT count(*) FROM {table}") == [(2,)]
 
 
+def lost_before(c):
+    """A workspace that a split has ended is made up for before the transaction does something that rules out a replay."""
+    one, two = c.connect(1), c.connect(2)
+    for number, last in enumerate(("SELECT pg_advisory_unlock_all()", "CREATE TABLE made_late ()", "DECLARE c SCROLL CURSOR FOR SELECT 1",
+                                   "DO $$BEGIN PREPARE once AS SELECT 1; END$$")):
+        table = f"lost{number}"
+        query(one, f"CREATE TABLE {table} (id int PRIMARY KEY)")
+        query(one, f"BEGIN; INSERT INTO {table} VALUES (1), (9)")
+        shard = query(two, f"SELECT shard_id FROM sherd_table_shards WHERE tablename = '{table}'")[0][0]
+        c.cli("shard", "split", str(shard), "--at", f"table {table} (5)", "-p", str(c.sql_port(2) + 1))
+        query(one, last)
+        query(one, "COMMIT")
+        assert query(two, f"SELECT count(*) FROM {table}") == [(2,)]
+
+
 def rates(c, seconds):
     for transaction in (increment, transfer, append):
         begin = time.monotonic()
@@ -253,7 +268,7 @@ def rates(c, seconds):
               f"after the first 3 s, {late.count(False)} of {len(late)}", flush=True)
 
 
-CASES = (explained, columns, duplicates, waits, learning, protected)
+CASES = (explained, columns, duplicates, waits, learning, protected, lost_before)
 
 
 def main():
