@@ -320,6 +320,7 @@ struct group_host {
     void (*on_fatal)(void *ctx, struct status *st);
     void *on_fatal_ctx;
     struct metric *m_elections, *m_proposals, *m_malformed, *m_installs, *m_checkpoints, *m_asleep;
+    struct metric *m_log_memory;
 };
 
 /* ---- small helpers ---- */

@@ -85,6 +85,8 @@ static struct group_host *host_create(struct group_host_options o, struct siblin
     h->m_checkpoints = metric_counter("sherd_raft_checkpoints_total", NULL, "Checkpoints taken");
     h->m_asleep =
         metric_gauge("sherd_raft_groups_asleep", NULL, "Idle groups that send no heartbeats");
+    h->m_log_memory = metric_gauge("sherd_raft_log_memory_bytes", NULL,
+                                   "Memory of the Raft log entries that no checkpoint has released");
     o.link->on_message = host_receive;
     o.link->ctx = h;
     h->raft_ns = h->raft_seen_ns = loop_now_ns(h->loop);
@@ -499,5 +501,6 @@ static void host_tick(struct timer *t)
     h->trailing_bytes = trailing_bytes + h->asleep.trailing_bytes;
     metric_set_share(h->m_asleep, &h->asleep_share, (int64_t)h->asleep.count);
     siblings_tick(h);
+    metric_set(h->m_log_memory, (int64_t)(h->log_bytes + h->trailing_bytes));
     send_beats(h);
 }

@@ -25,6 +25,7 @@ IS_LONG = "--long" in sys.argv
 DAYS_A_QUARTER, DAYS_A_WEEK = (91, 7) if IS_LONG else (1, 1)
 COPIES, TABLES, CONNECTIONS = (2, 20, 20) if IS_LONG else (1, 2, 10)
 MB = 1 << 20
+LOG_MEMORY_MAX = 128 * MB
 
 TEMPLATE = """
 CREATE EXTENSION citext;
@@ -117,12 +118,15 @@ class Soak(Server):
         value = {name: float(number) for name, _, number in series}
         process = pathlib.Path(f"/proc/{self.process.pid}")
         resident = re.search(r"^RssAnon:\s+(\d+) kB", (process / "status").read_text(), re.M)
+        # The Raft logs in memory grow up to a bound of their own, and shrink at each checkpoint.
+        logs = value["sherd_raft_log_memory_bytes"]
+        expect(logs < LOG_MEMORY_MAX, f"the Raft logs have {logs:.0f} bytes of memory")
         return {"jobs": self.run("SELECT count(*) FROM sherd_jobs")[0][0],
                 "metadata records": value["sherd_meta_keys"], "fences": value["sherd_shard_fences"],
                 "replicas": value["sherd_shard_replicas"],
                 "labeled metrics": sum(bool(labels) and "le=" not in labels for _, labels, _ in series),
                 "sockets": sum(p.is_socket() for p in (process / "fd").iterdir()),
-                "allocated memory": value["sherd_memory_used_bytes"], "resident memory": int(resident.group(1)) << 10,
+                "allocated memory": value["sherd_memory_used_bytes"] - logs, "resident memory": int(resident.group(1)) << 10,
                 "Raft log": self.bytes_in(os.path.join(self.data, "raft")), "rows": self.bytes_in(os.path.join(self.data, "state")),
                 "data directory": self.bytes_in(self.data), "log files": self.bytes_in(self.values["log.dir"])}
 
