@@ -70,13 +70,26 @@ static int tangled_leaves(const struct key_cond *c, bool is_tangled)
     return n;
 }
 
+/* As a key it is computed even if the table is empty, and so reports a cursor that is on no row. */
+static bool is_current_of(const struct expr *e)
+{
+    bool is = e->kind == EXPR_CALL && strcmp(e->func->name, "sherd_current_of") == 0;
+    for (int i = 0; i < e->nargs && !is; i++) {
+        is = is_current_of(e->args[i]);
+    }
+    return is;
+}
+
 static struct index_terms terms_of(struct planner *p, const struct access_request *q,
                                    const Sherd__V1__IndexDesc *ix)
 {
     struct index_terms x = {.index = ix, .key = key_of_index(p, q->table, ix)};
     x.key.is_lookup = q->nouter > 0;
     x.terms = ARENA_ARRAY(p->estimates->a, struct key_cond *, q->nconds + 1);
-    for (int i = 0, tangled = 0; i < q->nconds && !p->env->avoids_indexes; i++) {
+    for (int i = 0, tangled = 0; i < q->nconds; i++) {
+        if (p->env->avoids_indexes && !is_current_of(q->conds[i])) {
+            continue;
+        }
         x.terms[i] = key_cond_of(&x.key, q->conds[i]);
         int own = x.terms[i] != NULL ? tangled_leaves(x.terms[i], false) : 0;
         if (tangled + own > TANGLED_LEAVES_MAX) {

@@ -154,9 +154,10 @@ static struct replay_step *add_step(struct session *s, enum replay_kind kind)
     return x;
 }
 
-/* The end of a schema change, even of one that was rolled back, gives its tables new versions. The
- * test switches must not count on a replay of such a plan. */
-static bool may_become_invalid(struct session *s, const struct plan *plan)
+/* Whether the test switches must not count on a replay of the plan. The end of a schema change, even
+ * of one that was rolled back, gives its tables new versions. Rows that are inserted again get new
+ * hidden keys, which puts them into another order if the table is hash-sharded. */
+static bool has_unsteady_table(struct session *s, const struct plan *plan)
 {
     const struct session_values *values = settings_values(s);
     if (!values->force_retry && !values->force_replay) {
@@ -167,7 +168,9 @@ static bool may_become_invalid(struct session *s, const struct plan *plan)
     bool may = !plan_is_valid(plan, c);
     for (int i = plan_deps(plan, &deps) - 1; i >= 0; i--) {
         const Sherd__V1__TableDesc *t = catalog_table_by_id(c, deps[i].id);
-        may |= t != NULL && t->changing_job != 0;
+        may |= t != NULL &&
+               (t->changing_job != 0 ||
+                (t->hidden_primary_key && t->sharding == SHERD__V1__SHARDING__SHARDING_HASH));
     }
     catalog_unref(c);
     return may;
@@ -192,7 +195,7 @@ struct replay_step *replay_plan(struct session *s, struct plan *plan, const stru
     x->plan = plan_ref(plan);
     x->now_us = now_us;
     s->replay.may_differ |= plan_tag(plan) == PLAN_EXPLAIN; /* It shows times and estimates. */
-    s->replay.may_differ |= may_become_invalid(s, plan);
+    s->replay.may_differ |= has_unsteady_table(s, plan);
     if (bytes > BYTES_MAX) {
         replay_give_up(s);
         return NULL;

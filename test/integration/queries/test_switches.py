@@ -118,6 +118,15 @@ def beside_schema_change(port):
         reader.rows("SELECT 1; COMMIT")
 
 
+def same_outcomes(port):
+    """A replay would put rows with hidden keys into other buckets, and a filter is never tested on an empty table."""
+    with session(port, options="-c sherd.force_replay=on -c sherd.use_indexes=off") as wire:
+        wire.rows("CREATE TABLE unkeyed (n int) WITH (sharding = 'hash', shards = 2); CREATE TABLE empty (id int PRIMARY KEY)")
+        wire.rows("BEGIN; INSERT INTO unkeyed SELECT generate_series(1, 40); SELECT * FROM unkeyed; SELECT 1; COMMIT")
+        answer = dict(wire.query("BEGIN; DECLARE c CURSOR FOR SELECT * FROM empty; DELETE FROM empty WHERE CURRENT OF c"))
+        expect(b"C24000" in answer.get(b"E", b""), str(answer))
+
+
 def whole_cluster(port):
     switches.apply(port, "pushdown+use_indexes")
     with session(port) as wire:
@@ -131,4 +140,5 @@ if __name__ == "__main__":
             first.rows("ANALYZE t")
         sys.exit(run_cases([*((name, lambda name=name: check(c.port, name)) for name in switches.SWITCHES),
                             ("beside_schema_change", lambda: beside_schema_change(c.port)),
+                            ("same_outcomes", lambda: same_outcomes(c.port)),
                             ("whole_cluster", lambda: whole_cluster(c.port))]))
