@@ -33,8 +33,9 @@ BEGIN
         EXECUTE format(command, k.conrelid::regclass, k.connamespace::regnamespace, k.conname);
     END LOOP;
 END $$"""
-BY_LOOPS = 14  # In this arrangement joins are nested loops, so that MERGE takes its rows in the order of the source.
-ARRANGEMENTS = (1, -1, *range(2, 14), BY_LOOPS)
+# The methods that some arrangements turn off. MERGE then takes its rows in the order of the source, and groups are sorted.
+WITHOUT_METHODS = {14: ("hashjoin", "mergejoin"), 16: ("hashjoin", "mergejoin", "hashagg")}
+ARRANGEMENTS = (1, -1, *range(2, 14), *WITHOUT_METHODS)
 FIRST_COMMIT = "of two transactions with the same deferrable key, the first to commit has won"
 MAKE_DEFERRABLE = "CALL tools.with_foreign_keys('ALTER TABLE %s ALTER CONSTRAINT %3$I DEFERRABLE')"
 DEFER, CHECK_NOW = (f"CALL tools.with_foreign_keys('SET CONSTRAINTS %2$s.%3$I {mode}')" for mode in ("DEFERRED", "IMMEDIATE"))
@@ -113,7 +114,8 @@ class Trial:
                     prepare.append(MAKE_DEFERRABLE)
                 if way is not None and n > self.since and is_alone and not step.is_probe:
                     prepare += ["SET enable_indexscan = off", "SET enable_bitmapscan = off", f"CALL tools.rearrange({way})"]
-                    prepare += ["SET enable_hashjoin = off", "SET enable_mergejoin = off"] * (way == BY_LOOPS)
+                    if way in WITHOUT_METHODS:  # With no way left to scan a table, the planner would ignore these.
+                        prepare += ["SET enable_seqscan = on", *(f"SET enable_{method} = off" for method in WITHOUT_METHODS[way])]
                 if prepare:
                     pg.play(Step("; ".join(prepare), step.session))
                 if checks_last and n == self.at:
