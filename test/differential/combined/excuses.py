@@ -129,7 +129,7 @@ class Trial:
             return False
         finally:
             answers = pg.end().answers
-        for answer in filter(None, answers):
+        if checks_last and self.at in places and (answer := answers[places[self.at]]):  # Its calls of the tools do not count.
             answer.results = [result for result in answer.results if result[0] != "CALL"]
         return all(self.is_same(n, answers[at], defers) for n, at in places.items() if self.ours.answers[n] is not None)
 
