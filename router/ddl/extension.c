@@ -138,7 +138,6 @@ static struct status *move_row_type(struct ddl *d, const Sherd__V1__TypeDesc *ol
     Sherd__V1__TypeDesc *t;
     TRY(pb_copy(old, d->a, (void **)&t));
     ddl_delete(d, type_name_key(d, t));
-    ddl_compare(d, key_id4(d, "type/", t->id));
     t->schema_id = schema;
     type_put_new(d, t);
     return NULL;

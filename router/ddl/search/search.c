@@ -133,7 +133,6 @@ static struct status *put_moved(struct ddl *d, struct slice old, const Sherd__V1
                           schema_name(d->catalog, t->schema_id));
     }
     ddl_delete(d, old);
-    ddl_compare(d, key_id4(d, "type/", t->id));
     type_put_new(d, t);
     return apply(d);
 }

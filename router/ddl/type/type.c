@@ -144,7 +144,7 @@ struct status *type_begin(struct ddl *d, struct type_ref r, Sherd__V1__TypeKind 
 void type_put_new(struct ddl *d, const Sherd__V1__TypeDesc *t)
 {
     put_name(d, t);
-    ddl_must_not_exist(d, key_id4(d, "type/", t->id));
+    ddl_compare(d, key_id4(d, "type/", t->id)); /* It is new, or has moved to another schema. */
     ddl_put(d, key_id4(d, "type/", t->id), t);
     ddl_compare(d, key_id4(d, "schema/", t->schema_id));
 }
