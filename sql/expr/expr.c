@@ -99,6 +99,16 @@ static bool is_same_function(const struct func_def *f, const struct func_def *g)
            (f != NULL && g != NULL && f->routine_id != 0 && f->routine_id == g->routine_id);
 }
 
+/* An argument is the same with and without a cast from its column's domain to the base type. pg_dump
+ * writes that cast into the keys of indexes, and statements leave it out. */
+static const struct expr *without_base_cast(const struct expr *e)
+{
+    bool is_base_cast = e->kind == EXPR_CALL && e->domain == e->type &&
+                        e->func->id == FUNC_ID_RELABEL && e->args[0]->kind == EXPR_COLUMN &&
+                        e->args[0]->type == e->type && (e->collation & EXPR_COLLATE_EXPLICIT) == 0;
+    return is_base_cast ? e->args[0] : e;
+}
+
 bool expr_equal(const struct expr *a, const struct expr *b)
 {
     if (a == b) {
@@ -118,7 +128,7 @@ bool expr_equal(const struct expr *a, const struct expr *b)
         return false;
     }
     for (int i = 0; i < a->nargs; i++) {
-        if (!expr_equal(a->args[i], b->args[i])) {
+        if (!expr_equal(without_base_cast(a->args[i]), without_base_cast(b->args[i]))) {
             return false;
         }
     }

@@ -133,3 +133,9 @@ SELECT * FROM offer
 COPY no_such_schema.t FROM STDIN
 COPY no_such_schema.t TO STDOUT
 COPY public.no_such_table TO STDOUT
+-- pg_dump casts a column of a domain to its base type in the key of an index, and statements do not.
+CREATE DOMAIN slot AS int; CREATE DOMAIN mail AS text; CREATE TABLE dumped (n slot, m mail); INSERT INTO dumped VALUES (1, 'a')
+CREATE UNIQUE INDEX ON dumped (((n)::integer % 7)); CREATE UNIQUE INDEX ON dumped (lower((m)::text)) WHERE (n)::integer > 0
+INSERT INTO dumped VALUES (8, 'b') ON CONFLICT ((n % 7)) DO NOTHING
+INSERT INTO dumped VALUES (2, 'A') ON CONFLICT (lower(m)) WHERE n > 0 DO NOTHING
+SELECT n::int + 1, pg_typeof(n::int), pg_typeof(n) FROM dumped GROUP BY n
