@@ -11,7 +11,12 @@ _kept = {}  # by first port, the locks of this process
 
 def _lock(base):
     """Whether no other test has this range."""
-    f = open(os.path.join(LOCKS, f"sherd-test-ports-{base}"), "w")  # noqa: SIM115
+    path = os.path.join(LOCKS, f"sherd-test-ports-{base}")
+    try:
+        f = open(path, "x")  # noqa: SIM115
+        os.fchmod(f.fileno(), 0o644)
+    except FileExistsError:  # It may belong to another user, and a lock needs no right to write.
+        f = open(path)  # noqa: SIM115
     try:
         fcntl.flock(f, fcntl.LOCK_EX | fcntl.LOCK_NB)
     except OSError:
