@@ -15,7 +15,7 @@
 enum { TIMEOUT_MS = 1000, HANG_S = 20, ATTEMPTS = 8 };
 
 static struct {
-    sem_t release, has_begun;
+    sem_t release, has_begun, has_left;
     atomic_bool hangs, fails, has_moved;
     atomic_int hung, given_up; /* lookups that have begun to hang, and that nobody has released */
 } resolver;
@@ -37,6 +37,7 @@ int getaddrinfo(const char *name, const char *service, const struct addrinfo *re
         sem_post(&resolver.has_begun);
         struct timespec end = {.tv_sec = time(NULL) + HANG_S};
         resolver.given_up += sem_timedwait(&resolver.release, &end) != 0;
+        sem_post(&resolver.has_left);
     }
     if (resolver.fails) {
         return EAI_AGAIN;
@@ -108,6 +109,13 @@ static int set_up(void **state)
     return 0;
 }
 
+/* Waits for the lookup, so that no later one takes its place. */
+static void release_one(void)
+{
+    sem_post(&resolver.release);
+    sem_wait(&resolver.has_left);
+}
+
 /* The loop ends while lookups still hang. */
 static int tear_down(void **state)
 {
@@ -116,7 +124,7 @@ static int tear_down(void **state)
     loop_uv_destroy(world.loop);
     assert_int_equal(resolver.given_up, 0);
     for (int i = 0; i < resolver.hung; i++) {
-        sem_post(&resolver.release);
+        release_one();
     }
     return 0;
 }
@@ -126,7 +134,7 @@ static void release_lookup(struct timer *t)
     (void)t;
     sem_wait(&resolver.has_begun);
     assert_int_equal(resolver.hung--, 1);
-    sem_post(&resolver.release);
+    release_one();
 }
 
 static void attempts_share_a_lookup_that_outlasts_their_timeout(void **state)
@@ -187,6 +195,7 @@ int main(void)
 {
     sem_init(&resolver.release, 0, 0);
     sem_init(&resolver.has_begun, 0, 0);
+    sem_init(&resolver.has_left, 0, 0);
     const struct CMUnitTest tests[] = {
         T(attempts_share_a_lookup_that_outlasts_their_timeout),
         T(the_last_address_serves_while_the_resolver_is_out),
