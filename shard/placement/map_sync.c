@@ -134,7 +134,9 @@ static void find_work(struct shard_server *s, struct map_work *m)
 static void destroy_replica(struct fiber *f, struct shard_server *s, uint64_t shard_id)
 {
     struct replica *r = server_replica(s, shard_id);
-    if (r == NULL) {
+    /* The rows of a right half that is not made yet would stay behind with no owner. Another round
+     * follows when the halves are made. */
+    if (r == NULL || r->is_splitting) {
         return;
     }
     LOGI("shard", "shard %" PRIu64 " is not on this node any more", shard_id);
