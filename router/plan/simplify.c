@@ -2,6 +2,7 @@
 #include "simplify.h"
 
 #include "analyze/rel_facts.h"
+#include "analyze/rights.h"
 #include "estimate.h"
 #include "sql/null_call.h"
 
@@ -99,19 +100,48 @@ struct expr *expr_with_values(struct planner *p, struct expr *e)
 
 /* ---- conditions ---- */
 
+/* LIKE, a regular expression or their negations, with a pattern that is the same for all rows. */
+static bool is_fixed_match(const struct expr *e)
+{
+    const char *op = e->func->op;
+    return op != NULL && op[op[0] == '!'] == '~' && e->nargs == 2 && e->args[1]->type == TYPE_TEXT &&
+           !expr_has_kind(e->args[1], EXPR_COLUMN);
+}
+
+/* No value of a column makes it fail. */
+static bool needs_no_guard(const struct expr *e)
+{
+    if (!expr_has_kind(e, EXPR_COLUMN)) {
+        return expr_is_leakproof(e);
+    }
+    bool is_safe = e->kind != EXPR_DOMAIN && e->kind != EXPR_SUBPLAN && e->kind != EXPR_ARRAY;
+    if (e->kind == EXPR_CALL || e->kind == EXPR_ANY_ARRAY) {
+        is_safe = e->func->routine_id == 0 &&
+                  (call_cannot_fail(e) || is_fixed_match(e) ||
+                   (e->nargs == 1 && strcmp(e->func->name, "length") == 0));
+    }
+    for (int i = 0; i < e->nargs && is_safe; i++) {
+        is_safe = needs_no_guard(e->args[i]);
+    }
+    return is_safe;
+}
+
 struct expr *conds_in_order(struct planner *p, int n, struct expr **conds)
 {
     if (n < 2) {
         return conds_and(p, n, conds);
     }
     struct expr **ordered = ARENA_ARRAY(p->estimates->a, struct expr *, n);
-    int count = 0;
-    for (int late = 0; late < 2 && count < n; late++) {
-        for (int i = 0; i < n; i++) {
-            if (expr_is_late(conds[i]) == late) {
-                ordered[count++] = conds[i];
-            }
+    int early = 0;
+    for (int i = 0; i < n; i++) {
+        int at = i;
+        if (!expr_is_late(conds[i]) && (early == i || needs_no_guard(conds[i]))) {
+            at = early++;
         }
+        for (int k = i; k > at; k--) {
+            ordered[k] = ordered[k - 1];
+        }
+        ordered[at] = conds[i];
     }
     return conds_and(p, n, ordered);
 }

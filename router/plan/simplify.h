@@ -11,7 +11,8 @@
 
 /* A condition that is true for the same rows. */
 struct expr *cond_simplify(struct planner *p, struct expr *e);
-/* The AND of a filter's conditions, with the late ones (expr_is_late()) last; NULL if there is none. */
+/* The AND of a filter's conditions, with the late ones (expr_is_late()) last; NULL if there is none.
+ * A condition that can fail stays behind those written before it, which may guard it. */
 struct expr *conds_in_order(struct planner *p, int n, struct expr **conds);
 /* In a custom plan: e with the values of its parameters, and with the calls of constants done. */
 struct expr *expr_with_values(struct planner *p, struct expr *e);

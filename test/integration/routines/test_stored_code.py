@@ -130,12 +130,21 @@ def unused_arguments(conn, _):
     expect_rows(conn, "SELECT nextval('calls')", [(2,)])
 
 
+def calls_guard_casts(conn, _):
+    """PostgreSQL tries the cast first, and fails. Every release of sherd has kept the written order."""
+    query(conn, """CREATE TABLE texts (id int PRIMARY KEY, s text); INSERT INTO texts VALUES (1, '7'), (2, 'x');
+                   CREATE FUNCTION is_number(s text) RETURNS bool IMMUTABLE LANGUAGE plpgsql AS $$BEGIN RETURN s ~ '^[0-9]+$'; END$$""")
+    expect_rows(conn, "SELECT id FROM texts WHERE is_number(s) AND s::int > 5", [(1,)])
+    expect_rows(conn, "SELECT id FROM texts WHERE is_number(s) AND 10 / (2 - id) > 5 AND s <> '' FOR UPDATE", [(1,)])
+    expect_rows(conn, "SELECT s FROM unnest(ARRAY['7', 'x']) s WHERE is_number(s) AND s::int > 5", [("7",)])
+
+
 def main():
     with tempfile.TemporaryDirectory(prefix="sherd-test-") as folder, Server(values={"backup.directories": f"[{folder}]"}) as server:
         conn = server.start().connect()
         return run_cases([(case.__name__, lambda case=case: case(conn, folder))
                           for case in (later_constraints, lost_privileges, temporary_functions, names_in_literals,
-                                       field_collations, unused_arguments)
+                                       field_collations, unused_arguments, calls_guard_casts)
                           if case.__name__ in sys.argv or len(sys.argv) == 1])
 
 
