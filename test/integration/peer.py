@@ -4,12 +4,16 @@ import queue
 
 import grpc
 
-from server import expect
+from server import Failed, expect
 
 META_ALLOCATE, SHARD_FENCE = 4, 33  # api/rpc.h
 IDS_A_CALL = 1000000
 CALLS_AT_ONCE = 2000
 OWN_NODE_ID = 999
+
+
+class NotLeader(Failed):
+    pass
 
 
 def varint(n):
@@ -53,6 +57,8 @@ def call(grpc_port, method, requests):
                 envelopes.put(encode(*((2, encode((1, first + i + 1), (2, method), (3, q))) for i, q in enumerate(some))))
                 while len(replies) < first + len(some):
                     for answer in (dict(decode(v)) for k, v in decode(next(stream)) if k == 3):
+                        if b"not the leader" in answer.get(3, b""):
+                            raise NotLeader(f"the node at port {grpc_port} does not lead")
                         expect(3 not in answer, f"method {method} has failed: {answer.get(3)}")
                         replies.append(dict(decode(answer.get(2, b""))))
         finally:

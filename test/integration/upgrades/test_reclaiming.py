@@ -1,6 +1,7 @@
 #!/usr/bin/python3
 """A cluster that has made tens of thousands of databases goes on: with ids above those that the oid of a type has room for, and after
 release 0.6.0 has piled up the fences of dropped tables. With --long there are more fences than the log entry of a split can carry."""
+import contextlib
 import subprocess
 import sys
 
@@ -104,14 +105,19 @@ def old_cluster_recovers():
         def shard_of(table):
             return query(conn, "SELECT shard_id FROM sherd_table_shards WHERE tablename = %s", (table,))[0][0]
 
-        def metadata_port():
-            return next((c.sql_port(n) + 1 for n in nodes if metric(c.sql_port(n) + 3, "sherd_meta_leader") == 1), None)
+        def at_leader(call, *arguments):
+            """Leaders still change after the start, and each of these calls may be repeated."""
+            def tried():
+                for n in nodes:
+                    with contextlib.suppress(peer.NotLeader):
+                        return [call(c.sql_port(n) + 1, *arguments)]
+                return None
+            return await_that(tried, "a node leads the group")[0]
         query(conn, "CREATE TABLE kept (id int PRIMARY KEY); INSERT INTO kept VALUES (1), (9)")
-        port = await_that(metadata_port, "the metadata group has a leader")
-        first = peer.take_ids(port, FENCES)
-        peer.skip_ids(port, LOW_IDS)
+        first = at_leader(peer.take_ids, FENCES)
+        at_leader(peer.skip_ids, LOW_IDS)
         shard = shard_of("kept")
-        peer.leave_fences(c.sql_port(c.shard_leader(shard)) + 1, shard, range(first, first + FENCES))
+        at_leader(peer.leave_fences, shard, range(first, first + FENCES))
         try:
             query(conn, "CREATE TYPE span AS RANGE (subtype = float8)")
             raise Failed("an id is used again before the upgrade is finished")
