@@ -104,8 +104,8 @@ struct expr *expr_with_values(struct planner *p, struct expr *e)
 static bool is_fixed_match(const struct expr *e)
 {
     const char *op = e->func->op;
-    return op != NULL && op[op[0] == '!'] == '~' && e->nargs == 2 && e->args[1]->type == TYPE_TEXT &&
-           !expr_has_kind(e->args[1], EXPR_COLUMN);
+    return op != NULL && op[op[0] == '!'] == '~' && e->nargs == 2 &&
+           e->args[1]->type == TYPE_TEXT && !expr_has_kind(e->args[1], EXPR_COLUMN);
 }
 
 /* No value of a column makes it fail. */
@@ -116,9 +116,9 @@ static bool needs_no_guard(const struct expr *e)
     }
     bool is_safe = e->kind != EXPR_DOMAIN && e->kind != EXPR_SUBPLAN && e->kind != EXPR_ARRAY;
     if (e->kind == EXPR_CALL || e->kind == EXPR_ANY_ARRAY) {
-        is_safe = e->func->routine_id == 0 &&
-                  (call_cannot_fail(e) || is_fixed_match(e) ||
-                   (e->nargs == 1 && strcmp(e->func->name, "length") == 0));
+        is_safe =
+            e->func->routine_id == 0 && (call_cannot_fail(e) || is_fixed_match(e) ||
+                                         (e->nargs == 1 && strcmp(e->func->name, "length") == 0));
     }
     for (int i = 0; i < e->nargs && is_safe; i++) {
         is_safe = needs_no_guard(e->args[i]);
