@@ -113,7 +113,8 @@ def old_cluster_recovers():
                         return [call(c.sql_port(n) + 1, *arguments)]
                 return None
             return await_that(tried, "a node leads the group")[0]
-        query(conn, "CREATE TABLE kept (id int PRIMARY KEY); INSERT INTO kept VALUES (1), (9)")
+        query(conn, "CREATE TABLE kept (id int PRIMARY KEY)")
+        query(conn, "INSERT INTO kept VALUES (1), (9)")  # Apart from the schema change, it is retried if its leader changes.
         first = at_leader(peer.take_ids, FENCES)
         at_leader(peer.skip_ids, LOW_IDS)
         shard = shard_of("kept")
