@@ -169,6 +169,16 @@ static void act(struct fiber *f, struct client *c, const struct workload *w)
     a->run(f, c);
 }
 
+static void start_clients(struct cluster_node *n, void *ctx);
+
+static void restart_client(void *ctx)
+{
+    struct cluster_node *n = ctx;
+    if (n->is_booted) {
+        start_clients(n, NULL);
+    }
+}
+
 static void client_fiber(struct fiber *f, struct cluster_node *n, void *arg)
 {
     (void)arg;
@@ -184,6 +194,10 @@ static void client_fiber(struct fiber *f, struct cluster_node *n, void *arg)
         act(f, &c, w);
         doing[me].what = "sleep";
         if (status_consume(fiber_sleep(f, 1000000 + below(is_partial ? 500 : 30) * 1000000))) {
+            /* The end of its session has cancelled this fiber. The node's only client comes back. */
+            if (is_partial && world.cluster.nodes[n->id].is_booted) {
+                sim_at(world.cluster.sim, now(), restart_client, &world.cluster.nodes[n->id]);
+            }
             break;
         }
     }
