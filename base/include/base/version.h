@@ -35,7 +35,7 @@
 
 /* What this binary can be in a cluster with. 1 is the first release. */
 #define VERSION_FROM 1u
-#define VERSION_TO 7u
+#define VERSION_TO 8u
 
 /* name, version that brings it, what a user knows it by ("... needs cluster version 2") */
 #define VERSION_FEATURES(X)                                                                        \
@@ -106,7 +106,15 @@
     X(TIMESTAMP_RELAYS, 6, "relaying of timestamps")                                 \
     X(WIDE_COMMITS, 6, "the compact format of a commit over many shards")                          \
     X(DETOURS, 7, "measuring links, and passing messages through a third node")                    \
-    X(RECLAIMING, 7, "reclaiming the fences and ids of dropped objects")
+    X(RECLAIMING, 7, "reclaiming the fences and ids of dropped objects")                           \
+    X(SHARED_RESERVATIONS, 8, "sharing which statements reserve their reads")                      \
+    X(CLAIMS, 8, "a read that skips locked rows without validating them")                          \
+    X(ROW_ADDRESSES, 8, "the type tid")                                                            \
+    X(TOOL_FUNCTIONS, 8, "this function or object")                                                \
+    X(COMPRESSION, 8, "compressed table files")                                                    \
+    X(WHOLE_FILES, 8, "moving and dropping whole table files")                                     \
+    X(ENCRYPTION, 8, "encryption at rest")                                                         \
+    X(DISK_HEALTH, 8, "reporting the size and the health of disks")
 
 enum version_feature {
 #define X(name, version, text) FEATURE_##name,
