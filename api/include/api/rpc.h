@@ -52,6 +52,7 @@ enum rpc_place {
     X(META_MERGE, 17, meta_merge_request, meta_merge_reply, FIRST)                                 \
     X(META_RESCUE, 18, meta_rescue_request, meta_rescue_reply, FIRST)                              \
     X(META_PAST, 19, meta_past_request, meta_past_reply, FIRST)                                    \
+    X(META_GC_LIMIT, 16, meta_gc_limit_request, meta_gc_limit_reply, FIRST)                        \
     X(META_WAITS, 58, waits_request, waits_reply, FIRST)                                           \
     X(META_TIMESTAMP_RELAY, 59, meta_timestamp_request, meta_timestamp_reply, FIRST)               \
     X(SHARD_READ, 20, read_request, read_reply, SHARD)                                             \
@@ -77,6 +78,7 @@ enum rpc_place {
     X(SHARD_LOOKUP, 41, query_request, outcome_reply, SHARD)                                       \
     X(SHARD_CHANGES, 42, changes_request, changes_reply, SHARD)                                    \
     X(SHARD_EXPORT, 43, export_request, export_reply, SHARD)                                       \
+    X(SHARD_VACUUM, 44, vacuum_request, vacuum_reply, SHARD)                                       \
     X(SHARD_RESERVE, 45, reserve_request, reserve_reply, SHARD)                                    \
     X(SHARD_CHECKSUM, 46, checksum_request, checksum_reply, SHARD)                                 \
     X(SHARD_MERGE, 47, merge_request, merge_reply, SHARD)                                          \

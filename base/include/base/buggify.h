@@ -79,6 +79,13 @@
     X(LOCAL_MOVE_OLD_COPY, "a replica moves to a copy that its log does not reach back to")        \
     X(LOCAL_MOVE_OVER_SPLIT, "a replica moves to a copy from before a split")                      \
     X(LOCAL_MOVE_NO_GATHER, "shards in different stores of a node are merged")                     \
+    X(RANGE_OVER_SPLIT, "a range deletion that is applied again reaches beyond a split")           \
+    X(RANGE_DROP_EARLY, "the files of a deleted range go before its record is durable")            \
+    X(RANGE_DROP_REUSED, "whole files of a deleted range go although it was written again")        \
+    X(RANGE_FORGET_EARLY, "the record of a deleted range goes before its keys do")                 \
+    X(INGEST_UNDER_RECORD, "tables are ingested while a record says that their range is deleted")  \
+    X(INSTALL_NO_SYNC, "an install is marked before its tables are durable")                       \
+    X(INSTALL_REMOVE_EARLY, "the tables of an install go before its final record is durable")      \
     X(RESCUE_NO_JUMP, "rescued metadata goes on with the timestamps and ids that it has")          \
     X(TSO_BACKWARD, "a new metadata leader may repeat timestamps")
 
@@ -115,6 +122,11 @@ const char *bug_text(enum bug b);
     X(LOCAL_COPIED, "a replica is copied to another store, and the copy is not durable")           \
     X(LOCAL_CLOSED, "the copy is durable and the replica is closed")                               \
     X(LOCAL_SWITCHED, "it has its new home, and the old copy is still there")                      \
+    X(RANGE_DROPPED, "the whole files of a deleted range are gone, and others still have its keys")\
+    X(RANGE_TRIMMED, "a file has been rewritten without the keys of a deleted range")              \
+    X(INGEST_LINKED, "tables have their names in a store, and its manifest does not list them")    \
+    X(INSTALL_MARKED, "an install has its durable mark, and the old state is still there")         \
+    X(INSTALL_REPLACED, "the state is replaced, and the log is not")                               \
     X(MOVE_NOTED, "a move of rows to new keys has noted how far it is")                            \
     X(MOVE_LOCKED, "its copy is complete and its tables are locked")                               \
     X(RESTORE_NOTED, "a restore has noted how far it is")                                          \
