@@ -158,8 +158,8 @@ struct func_def {
      * that uses them has a twin with this flag, which still gives those. The twins serve a cluster
      * before FEATURE_UNICODE_CASE, and the indexes and generated columns that were made then. */
     bool is_legacy_text;
-    /* The version of PostgreSQL that added it, or 0 up to 15. Such a function needs
-     * FEATURE_POSTGRES_17, and a user's routine that fits a call goes before it. */
+    /* Not 0: a user's routine that fits a call goes before it. 16 to 18 is the PostgreSQL that added
+     * it (FEATURE_POSTGRES_17); 15 marks an older one that sherd added later (FEATURE_TOOL_FUNCTIONS). */
     uint8_t since;
     uint8_t reads;      /* IO_ bits, whatever its arguments' types */
     type_oid result;    /* TYPE_..., or polymorphic: func_resolve() tells the real one */
