@@ -81,6 +81,8 @@ struct peer {
     size_t sleepers;          /* groups that sleep for as long as this node is heard */
     uint64_t incarnation;     /* of its process */
     uint64_t behind_until_ns; /* pace.c */
+    uint64_t pressure_ns;     /* pressure.c: when it reported this: */
+    unsigned pressure;
     struct shared_peer *shared;
 };
 
@@ -148,7 +150,9 @@ struct checkpoint {
         CHECKPOINT_FLUSHING,
         CHECKPOINT_WRITING
     } step;
-    struct list link; /* host->checkpoints_waiting or ->checkpoints_flushing */
+    struct list link;    /* host->checkpoints_patient, ->checkpoints_waiting or ->checkpoints_flushing */
+    bool is_awaited;     /* this one, or the next one while IDLE, forces a flush */
+    uint64_t flush_mark; /* while it waits for an ordinary flush; else 0 */
     struct raft_io_snapshot_put *request;
     raft_io_snapshot_put_cb cb;
     unsigned trailing;
@@ -230,6 +234,8 @@ struct group {
     /* proposals */
     struct list dirty_link; /* host->dirty: has new proposals or a ping to send */
     bool is_dirty;
+    bool is_delayed;      /* pressure.c: its proposals wait for host->pressure.timer */
+    uint64_t answered_ns; /* pressure.c: when it last answered entries that it ignored */
     struct list proposed; /* not yet in the log */
     struct raft_buffer *proposed_bufs;
     size_t proposed_count, proposed_capacity;
@@ -298,7 +304,10 @@ struct group_host {
     struct wire_entry *wire_entries; /* of the message that is delivered */
     size_t wire_entry_capacity;
     struct buf item; /* scratch: the item being encoded */
-    struct list checkpoints_waiting, checkpoints_flushing;
+    struct list checkpoints_patient, checkpoints_waiting, checkpoints_flushing;
+    struct { /* checkpoint.c: what the groups of this loop have logged since then */
+        uint64_t bytes, since_ns;
+    } logged;
     struct job flush_job;
     struct status *flush_result;
     uint64_t log_bytes, trailing_bytes; /* of all groups of the node, at the last tick */
@@ -308,6 +317,11 @@ struct group_host {
         struct timer timer;
         uint64_t since_ns, told_ns;
     } behind;
+    struct { /* pressure.c */
+        struct timer timer;
+        uint64_t free_ns, told_ns; /* proposals wait until the first */
+        bool is_releasing;
+    } pressure;
     struct group_probe probe;
     /* The simulator makes these small, so that what is rare becomes common. */
     unsigned envelope_items_max; /* 1 lets messages overtake each other; 0 = no limit */
@@ -320,7 +334,7 @@ struct group_host {
     void (*on_fatal)(void *ctx, struct status *st);
     void *on_fatal_ctx;
     struct metric *m_elections, *m_proposals, *m_malformed, *m_installs, *m_checkpoints, *m_asleep;
-    struct metric *m_log_memory;
+    struct metric *m_log_memory, *m_delayed;
 };
 
 /* ---- small helpers ---- */

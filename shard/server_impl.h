@@ -59,6 +59,7 @@ struct replica {
     uint64_t named_epoch; /* of the newest descriptor that names this replica */
     uint64_t bytes;       /* approximate, refreshed now and then */
     uint64_t bytes_at_ns;
+    uint64_t bytes_at_index, written_ns; /* report.c: applied by then, and when that last rose */
     struct list report_link; /* server.active or server.resting */
     bool is_active;
     uint64_t reported_hash, reported_ns; /* of the status that was sent last; 0: none was */

@@ -12,6 +12,8 @@
 #define BUGS(X)                                                                                    \
     X(RAFT_ACK_BEFORE_QUORUM, "a leader reports commit before a quorum has the entry")             \
     X(LOG_SKIP_SYNC, "the log writer does not sync")                                               \
+    X(CHECKPOINT_NO_WAIT, "a checkpoint lets the log go before the next flush of its store")       \
+    X(LEVELS_TWO_EDITS, "files leave their levels in one edit and enter the next ones in another") \
     X(RAFT_VOTE_TWICE, "a node forgets its vote at restart")                                       \
     X(READ_AFTER_LEASE, "a leader serves reads without a valid lease")                             \
     X(APPLY_OUT_OF_ORDER, "two entries of a batch are applied in the wrong order")                 \

@@ -82,6 +82,9 @@ struct config {
     uint32_t session_memory_mb;                       /* a share of memory_mb */
     uint32_t session_temp_mb;                         /* 0: no temporary files */
     uint32_t cache_mb, write_buffer_mb;
+    struct { /* derived at the start: of state/, of each state.N/, and of raft/ */
+        size_t first, further, log;
+    } memtable_bytes;
     uint32_t statement_mb; /* largest SQL text */
     uint32_t workspace_mb; /* largest write set of a transaction */
     uint32_t transaction_locks;

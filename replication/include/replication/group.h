@@ -76,6 +76,8 @@ struct group_host_options {
     uint32_t heartbeat_ms;         /* 0 = 100 */
     uint32_t election_ms;          /* 0 = 600 */
     uint64_t checkpoint_log_bytes; /* a group's log above this starts a checkpoint; 0 = 64 MB */
+    uint64_t memtable_bytes;       /* of all state stores: the logs may take twice as much */
+    uint64_t urgent_group;         /* back-pressure does not apply to this group; 0 = none */
     uint64_t trailing_entries;     /* kept behind a checkpoint for slow followers; 0 = 1024 */
     uint32_t quiesce_after_ms;     /* idle this long: stop ticking; 0 = 5000 */
     double clock_drift_max;        /* lease margin, rate; 0 = 0.01 */
