@@ -244,6 +244,7 @@ struct attempt { /* of anything that the session runs */
     int tries;
     int excused_tries; /* not counted, because the metadata had changed */
     uint64_t revision; /* of the metadata, after the last failed try */
+    struct progress *progress; /* retry/progress.h; NULL until a try has met a conflict */
     struct attempt_start start;
     struct told told;
 };
@@ -285,6 +286,7 @@ struct portal {
     bool wants_columns;
     bool is_checked;       /* its plan: parameters, rights, own writes before it */
     bool is_in_pieces;     /* by fetch size or FETCH */
+    int64_t most;          /* the row limit of an Execute that Sync follows; or 0 */
     int64_t left;          /* rows that the call under way still wants */
     uint64_t told_now;     /* in pieces: rows of the call under way */
     int64_t read;          /* in pieces: where the client stands */

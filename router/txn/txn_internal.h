@@ -113,6 +113,8 @@ struct txn {
     struct txn_old_index *old_indexes;
     int old_index_count;
     struct reserving *reserving; /* reserve.c; NULL if the transaction does not reserve */
+    int claim_advances;          /* claim.c: how often a claim has tried to advance the snapshot */
+    uint64_t claim_advance_ns;   /* and when the next one may try */
     struct txn_stats stats;
     struct txn_decision decision; /* decide NULL: the prepares decide */
     uint32_t *written;            /* tables with rows written */

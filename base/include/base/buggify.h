@@ -48,6 +48,8 @@
     X(CLOSE_NO_WAIT, "a timestamp is closed over what is in flight or prepared")                   \
     X(TXN_MOVED_UNSEEN, "a row that has got another key is taken for deleted")                     \
     X(TXN_GAPS_UNSEEN, "of what was read, ranges are not validated, only keys")                    \
+    X(CLAIM_TAKES_STALE, "SKIP LOCKED returns a row that has changed since the snapshot")          \
+    X(CLAIM_UNCHECKED, "the subqueries of a claim are not validated for the claimed rows")         \
     X(TXN_COLUMN_UNSEEN, "of the columns that were read, the last one is not validated")           \
     X(TXN_LOCK_ONLY_UNCHECKED, "keys that were only locked are not validated at commit")           \
     X(TXN_KEEP_UNDONE, "rolling back to a savepoint leaves its writes")                            \
