@@ -38,6 +38,7 @@ struct var {
     int ordinal;                 /* in that table */
     int slot;                    /* -1, or its correlation slot */
     int reads;                   /* calls of query_column(): privileges go by them */
+    bool is_ctid;                /* analyze/expr/row_address.h */
     const struct expr *computed; /* no rel has it: of a view that is written to; or NULL */
 };
 
@@ -277,6 +278,7 @@ struct query {
     type_oid *param_types;
     int nparam_domains;
     type_oid *param_domains; /* by parameter: the domain that the client is told, or 0 */
+    type_oid ctid_key_type;  /* of the key whose ctid is compared with a parameter; or 0 */
     struct rights *rights; /* NULL: it needs none */
     uint32_t role;         /* of its struct plan_env, and so is the next */
     bool refuses_policies;
@@ -310,6 +312,8 @@ int query_var_of(struct query *q, const char *name, const struct expr *e);
 int query_var_column(struct query *q, const Sherd__V1__ColumnDesc *c);
 /* The domain of its values, or 0. */
 type_oid query_domain(const struct query *q, const struct expr *e);
+/* Whether e is a ctid that is still the key of its row (analyze/expr/row_address.h). */
+bool query_is_ctid(const struct query *q, const struct expr *e);
 struct expr *query_column(struct query *q, int var);
 /* The slot of an outer var: made at first use. */
 int query_slot(struct query *q, int var);

@@ -37,6 +37,7 @@ enum object_class {
     OBJECT_TRIGGER,       /* part: its oid; its definition is WHEN, over old.x and new.x */
     OBJECT_RULE,          /* the query of a view */
     OBJECT_TTL,           /* the row TTL of a table (row_ttl.h) */
+    OBJECT_STATISTICS,    /* a statistics object on expressions; part: its oid */
 };
 
 struct object_ref {

@@ -19,7 +19,8 @@ type_oid type_token(const char *name);
 
 /* With quotes when PostgreSQL would put them (keywords, upper case, odd characters). */
 const char *quote_name(struct arena *a, const char *name);
-/* The same, but a session of PostgreSQL 17 also gets quotes around that version's new keywords. */
+/* The same as the session sees it: with quote_all_identifiers always, and as PostgreSQL 17 also
+ * around that version's new keywords. */
 const char *quote_name_in(const struct plan_env *env, struct arena *a, const char *name);
 const char *quote_literal(struct arena *a, const char *text);
 /* Qualified unless visible. */

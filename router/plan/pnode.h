@@ -237,6 +237,8 @@ struct plan {
     bool avoids_inlining;          /* likewise */
     bool avoids_pushdown;          /* likewise */
     bool avoids_indexes;           /* likewise */
+    bool avoids_catalog_shortcuts; /* likewise */
+    bool is_ctid_key;              /* likewise */
     bool is_postgres_17;           /* likewise */
     bool is_legacy_text;           /* as in the plan_env that it was made with */
     uint64_t io_key;               /* type_io_key() of whom it was made for */

@@ -361,6 +361,7 @@ struct session_values { /* settings that each statement looks at, as they are me
     bool is_known;      /* else they are to be read again */
     bool auto_retry, is_past, is_replica, avoids_scans, plain_writes, avoids_inlining;
     bool avoids_pushdown, avoids_indexes, avoids_plan_cache, avoids_batches, is_postgres_17;
+    bool avoids_catalog_shortcuts, is_ctid_key;
     bool force_retry, force_replay;
     uint64_t staleness_ms;         /* sherd.read_staleness */
     enum reserve_reads reserve_reads;
@@ -431,6 +432,7 @@ struct session {
     struct type_io io;         /* time zone and formats, and the time of 'now' */
     struct zone zone;          /* that io points at */
     struct sql_random random;  /* of random(); a rollback does not restore it */
+    struct address_book *addresses; /* functions/row_addresses.c; NULL until it is needed */
     struct encoding *encoding; /* of its client; NULL: UTF-8 */
     const char *encoding_name;
     struct setting_undo *undo;

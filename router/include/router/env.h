@@ -111,6 +111,8 @@ struct plan_env {
     bool avoids_pushdown;          /* sherd.pushdown is off */
     bool avoids_indexes;           /* sherd.use_indexes is off */
     bool avoids_plan_cache;        /* sherd.plan_cache is off */
+    bool avoids_catalog_shortcuts; /* sherd.catalog_shortcuts is off */
+    bool is_ctid_key;              /* ctid is never a tid: analyze/expr/row_address.h */
     bool is_postgres_17;           /* the session's sherd.postgres_version is 17, not 15 */
     struct transition_tables *transitions; /* of the trigger whose statement this is; or NULL */
 };
