@@ -90,6 +90,9 @@
     X(INGEST_UNDER_RECORD, "tables are ingested while a record says that their range is deleted")  \
     X(INSTALL_NO_SYNC, "an install is marked before its tables are durable")                       \
     X(INSTALL_REMOVE_EARLY, "the tables of an install go before its final record is durable")      \
+    X(KEYS_NO_SYNC, "a data key is used before the file that holds it is durable")                 \
+    X(KEYS_NO_SYNC_AT_START, "a start uses data keys whose file a crash has left unsynced")        \
+    X(CONVERT_NO_SYNC, "a converted file replaces the old one before it is durable")               \
     X(RESCUE_NO_JUMP, "rescued metadata goes on with the timestamps and ids that it has")          \
     X(TSO_BACKWARD, "a new metadata leader may repeat timestamps")
 
