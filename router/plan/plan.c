@@ -564,7 +564,12 @@ void plan_unref(struct plan *p)
 
 uint64_t plan_shape(const struct plan *p)
 {
-    return p->query_id;
+    return p->shape != 0 ? p->shape : p->query_id;
+}
+
+void plan_set_shape(struct plan *p, uint64_t shape)
+{
+    p->shape = shape;
 }
 
 uint64_t *plan_query_id(struct plan *p)

@@ -247,7 +247,7 @@ struct plan {
     struct routine_uses *routines; /* catalog/routine_uses.h */
     struct plan *inner; /* EXPLAIN */
     struct explain_options *explain;
-    uint64_t query_id;
+    uint64_t query_id, shape;
     int nnodes;
     int ndeps;
     struct plan_dep *deps;

@@ -60,7 +60,9 @@ int plan_deps(const struct plan *p, const struct plan_dep **out);
 const char *plan_changed_after(const struct plan *p, uint64_t timestamp, bool allows_additions);
 /* Where who runs it first notes its id in pg_stat_statements; 0 until then. */
 uint64_t *plan_query_id(struct plan *p);
-uint64_t plan_shape(const struct plan *p); /* the same, or 0 before its first execution */
+/* Its fingerprint without the lengths of lists; 0 until it has run in a transaction of several statements. */
+uint64_t plan_shape(const struct plan *p);
+void plan_set_shape(struct plan *p, uint64_t shape);
 /* As EXPLAIN, but for what depends on parameters. The details hold constants. */
 void plan_describe(const struct plan *p, const struct type_io *io, bool with_details,
                    struct buf *out);

@@ -27,6 +27,9 @@ struct txn_lost_read {
     uint64_t shape; /* of its statement; 0: there is no such read, or nothing is to be learned */
     uint32_t table_id;
     bool was_reserved;
+    bool has_expired;     /* The transaction has lost a reservation because it was too slow. */
+    uint64_t first_shape; /* the earliest access at which a gate may help */
+    uint32_t first_table;
 };
 
 /* The last conflict that a shard has explained. It begins zeroed; the owner frees the key. */
@@ -37,6 +40,7 @@ struct txn_conflict {
     uint64_t commit;
     uint64_t winner_incarnation, winner_counter, winner_node; /* 0 if they are not known */
     struct txn_lost_read lost;
+    uint64_t wait_us, gate_us; /* spent on reserving, and of that at gates; the owner resets them */
 };
 
 struct txn_options {
@@ -49,7 +53,8 @@ struct txn_options {
     uint64_t snapshot;   /* not 0: that of a transaction that was lost, and is run again */
     bool keeps_snapshot; /* `snapshot` is another transaction's: it never moves (W4) */
     bool may_follow;     /* as_of: replicas on this node may serve it that do not lead */
-    bool reserves;       /* statements reserve what they read if they have caused failures before */
+    bool reserves;       /* statements reserve what they read, as far as it has been learned */
+    bool is_cautious;    /* so do statements that are not known yet */
     uint64_t lock_timeout_ms;
     struct txn_conflict *conflict; /* is kept up to date until the transaction ends; or NULL */
 };
@@ -110,6 +115,8 @@ uint64_t txn_use_snapshot(struct txn *t, uint64_t snapshot);
 struct status *txn_statement_begin(struct fiber *f, struct txn *t) STATUS_MUST_CHECK;
 /* After txn_statement_begin() of a client's statement: the fingerprint of its text, or 0. */
 void txn_statement_shape(struct txn *t, uint64_t shape);
+/* A client's statement has ended, and the transaction waits for the next one. */
+void txn_statement_end(struct txn *t);
 /* The lost read has caused a 40001 for a client. Its statement reserves from now on (section 13). */
 void txn_learn_from(struct router *r, struct txn_lost_read lost);
 /* Begins a statement inside the running one. It sees all writes so far, has no view in force, and
