@@ -83,6 +83,8 @@ storage:
   replica_check_interval: 1d
   # A shard larger than this is split, in megabytes.
   shard_max_mb: 256
+  # Whether large key ranges are deleted and received as whole table files. With false, this is done key by key.
+  whole_files: true
   # With less free space than this in data_dir, in megabytes, the node transfers its leaderships to other nodes. A shard
   # with a majority of such nodes accepts no new rows (SQLSTATE 53100). With 0, this happens only when the disk is full.
   reserve_mb: 128

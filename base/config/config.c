@@ -62,6 +62,12 @@ static struct status *parse_detours(struct conf *c, struct conf_node *value, con
     return conf_bool(c, value, where, &((struct config *)target)->detours);
 }
 
+static struct status *parse_whole_files(struct conf *c, struct conf_node *value, const char *where,
+                                        void *target)
+{
+    return conf_bool(c, value, where, &((struct config *)target)->whole_files);
+}
+
 static struct status *parse_postgres_version(struct conf *c, struct conf_node *value,
                                              const char *where, void *target)
 {
@@ -138,6 +144,7 @@ static const struct conf_key storage_keys[] = {
      NULL},
     {"gc_ttl", CONF_SECONDS, AT(gc_ttl_s), 1, UINT64_C(365) * 86400, NULL, NULL},
     UINT32("shard_max_mb", shard_max_mb, 1, 1 << 20),
+    CUSTOM("whole_files", parse_whole_files),
     UINT32("reserve_mb", reserve_mb, 0, 1 << 20),
     END,
 };
@@ -329,6 +336,7 @@ static struct config *config_new(void)
     cfg->replace_after_s = 300;
     cfg->follow_after_s = 30;
     cfg->gc_ttl_s = 3600;
+    cfg->whole_files = true;
     cfg->replica_check_s = 86400;
     cfg->shard_max_mb = 256;
     cfg->sql_connections_max = 1000;

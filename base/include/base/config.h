@@ -73,6 +73,7 @@ struct config {
     uint32_t replace_after_s; /* a node dead so long: its replicas are made anew elsewhere */
     uint32_t follow_after_s;  /* leaderships follow a load that has lasted so long; 0: never */
     uint32_t gc_ttl_s;
+    bool whole_files;         /* see base/store_range.h */
     uint32_t replica_check_s; /* 0: replicas are not compared in the background */
     uint32_t shard_max_mb;                            /* split above this size */
     uint32_t reserve_mb;                              /* less free disk space: no new rows */
