@@ -39,7 +39,7 @@ const char *bug_text(enum bug b)
     return bugs[b].text;
 }
 
-_Atomic uint32_t crash_left[CRASH_COUNT];
+uint32_t crash_left[CRASH_COUNT];
 
 void crash_now(void)
 {

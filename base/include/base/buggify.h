@@ -148,11 +148,12 @@ enum crash_point {
         CRASH_COUNT
 };
 
-extern _Atomic uint32_t crash_left[CRASH_COUNT]; /* 0: not armed */
+extern uint32_t crash_left[CRASH_COUNT]; /* atomic, by builtins that C++ has too; 0: not armed */
 void crash_now(void);
 static inline void crash_at(enum crash_point p)
 {
-    if (__builtin_expect(crash_left[p] != 0, 0) && --crash_left[p] == 0) {
+    if (__builtin_expect(__atomic_load_n(&crash_left[p], __ATOMIC_RELAXED) != 0, 0) &&
+        __atomic_sub_fetch(&crash_left[p], 1, __ATOMIC_RELAXED) == 0) {
         crash_now();
     }
 }
