@@ -58,6 +58,7 @@ struct expr {
     bool has_else;
     uint8_t subkind;
     bool is_late; /* part of an inlined call that filters test after other conditions; not encoded */
+    bool is_kept; /* an inlined volatile call, computed even if nobody reads it; not encoded */
     struct datum value; /* EXPR_CONST */
     const struct func_def
         *func; /* EXPR_CALL, EXPR_ANY_ARRAY, and the comparison of EXPR_IN/ANY subplans */
