@@ -119,6 +119,7 @@ struct analyzer {
     struct cte *open_cte;                  /* the innermost WITH query being analyzed */
     struct cte *union_of;      /* its UNION at the top comes next: the one that may be recursive */
     const struct place *place; /* the innermost one */
+    const PgQuery__SelectStmt *exists; /* the subquery of the innermost EXISTS; or NULL */
     struct inlining *inlining; /* the innermost function whose body is being inlined */
     const PgQuery__FuncCall *from_call; /* the item of FROM that is being analyzed */
     int ntables;

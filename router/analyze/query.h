@@ -108,7 +108,6 @@ struct cte {
 struct place {
     const char *name; /* "a subquery" */
     const struct place *around;
-    const PgQuery__SelectStmt *exists; /* the subquery, if it is that of an EXISTS; else NULL */
 };
 
 struct pnode;
