@@ -12,6 +12,7 @@
 #include "node_stores.h"
 #include "quorum.h"
 #include "security.h"
+#include "sockets.h"
 
 #include "base/audit.h"
 #include "base/check.h"
@@ -338,6 +339,7 @@ static struct status *start_sdk_front(struct node *n)
     if (c->sdk_port != 0 && c->role_router) {
         TRY(named("ports.sdk", grpc_front_create_secure(n->loop, c->listen, c->sdk_port, c->tls,
                                                         &n->sdk_front)));
+        sockets_limit_port(grpc_front_port(n->sdk_front));
         grpc_sql_serve(n->sdk_front);
         health_tell(n);
         grpc_front_start(n->sdk_front);
@@ -530,6 +532,7 @@ struct status *node_start(struct fiber *f, struct node *n)
     }
     TRY(named("ports.grpc",
               grpc_front_create_secure(n->loop, c->listen, c->grpc_port, c->tls, &n->front)));
+    sockets_limit_port(grpc_front_port(n->front));
     TRY(security_start(n));
     formation_serve(n->front, &n->identity, c);
     node_admin_register(n);

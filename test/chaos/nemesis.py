@@ -235,6 +235,15 @@ def _packet_loss(x):
     yield Harm((a, b))
 
 
+def _lossy_node(x):
+    number = _metadata_leader(x)
+    for peer in x.cluster.nodes:
+        if peer.number != number:
+            x.cluster.net.lose(number, peer.number, 20)
+            x.cluster.net.lose(peer.number, number, 20)
+    yield Harm()
+
+
 def _killed_leader(x):
     node = x.cluster.node(_metadata_leader(x))
     node.kill()
@@ -277,6 +286,7 @@ LINK_FAULTS = {
 LEADER_FAULTS = {
     "closed-rpc-port": lambda x: _closed_port(x, "grpc"),
     "closed-raft-port": lambda x: _closed_port(x, "raft"),
+    "lossy-node": _lossy_node,
     "killed-leader": _killed_leader,
     "frozen-leader": _frozen_leader,
     "cut-leader": _cut_off_leader,

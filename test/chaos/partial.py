@@ -37,7 +37,7 @@ def suffer(x, name, writers, clock):
     before = {n.number: elections([n]) for n in x.cluster.nodes}
     begin = time.monotonic()
     with nemesis.held(x, name) as harm:
-        x.sleep(HOLD_SECONDS * (2 if name in ("flapping", "loss") else 1))
+        x.sleep(HOLD_SECONDS * (2 if name in ("flapping", "loss", "lossy-node") else 1))
         others = [n for n in x.cluster.nodes if n.number != harm.lost]
         won = elections(others) - sum(before[n.number] for n in others)
     x.sleep(AFTER_SECONDS)

@@ -63,8 +63,9 @@ class Writers:
         for writer in self.by_node.values():
             writer.join()
 
-    def wait_until_settled(self, seconds=60):
-        """Until every writer commits and every storage node leads a shard, so that the next fault matters wherever it strikes."""
+    def wait_until_settled(self, seconds=120):
+        """Until every writer commits and every storage node leads a shard, so that the next fault matters wherever it strikes.
+        A node that has lost packets leads nothing for a minute."""
         begin = time.monotonic()
         while True:
             shards = (self.cluster.status() or {"shards": []})["shards"]

@@ -1,6 +1,7 @@
 #!/usr/bin/python3
 """What one client can do to a server, and that the others do not notice: statements beyond the memory, defects in the
 server's own code, more connections than there are descriptors, SIGHUP."""
+import contextlib
 import os
 import resource
 import signal
@@ -200,6 +201,22 @@ def idle_connections_leave_the_stores_their_files():
             c.close()
 
 
+def connections_to_grpc_leave_room_for_logins():
+    """Every second one begins to speak HTTP/2, after which no timeout ends it."""
+    preface = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" + b"\0\0\0\4\0\0\0\0\0"
+    s = Server()
+    s.prefix = ["prlimit", "--nofile=1024:1024"]
+    with s.start(), contextlib.ExitStack() as stack:
+        for i in range(1, 3001):
+            c = stack.enter_context(socket.create_connection(("127.0.0.1", s.ports["grpc"]), timeout=20))
+            with contextlib.suppress(ConnectionError):  # It was refused.
+                c.sendall(preface * (i % 2))
+            if i % 1000 == 0:
+                expect(run(s.connect(), "SELECT 1") == [(1,)], "a login")
+        status = [os.path.join(BIN, "sherd"), "status", "--check", "-h", "127.0.0.1", "-p", str(s.ports["grpc"])]
+        await_that(lambda: subprocess.run(status, capture_output=True, timeout=60).returncode == 0, "the gRPC port answers", 5)
+
+
 def try_connect(s):
     try:
         return s.connect()
@@ -232,7 +249,7 @@ def main():
     resource.setrlimit(resource.RLIMIT_NOFILE, (min(4096, hard), hard))
     return run_cases([(f.__name__, f) for f in (
         statements_beyond_the_memory, many_sort_at_once, a_defect_ends_its_session, a_defect_in_a_shared_cache_ends_the_process,
-        idle_connections_leave_the_stores_their_files, hangup_reads_the_configuration_again)
+        idle_connections_leave_the_stores_their_files, connections_to_grpc_leave_room_for_logins, hangup_reads_the_configuration_again)
         if len(sys.argv) < 2 or f.__name__ in sys.argv[1:]])
 
 
