@@ -95,6 +95,7 @@ static struct status *take_snapshot(struct fiber *f, struct part *p, struct aren
     } else {
         TRY(p->env->timestamp(f, p->env->ctx, ts));
     }
+    TRY(part_admit(f, p, *txn)); /* A transfer may have begun meanwhile. */
     TRY(part_enter(f, p));
     if (*txn == NULL) {
         return NULL;

@@ -99,3 +99,12 @@ bool expr_is_late(const struct expr *e)
     }
     return false;
 }
+
+bool expr_is_kept(const struct expr *e)
+{
+    bool is = e->is_kept;
+    for (int i = 0; i < e->nargs && !is; i++) {
+        is = expr_is_kept(e->args[i]);
+    }
+    return is;
+}

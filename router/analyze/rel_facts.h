@@ -14,5 +14,8 @@ bool rel_has_effects(const struct query *q, const struct rel *r);
  * cannot fail. PostgreSQL takes such a call for costly, and makes it after other conditions and after a
  * LIMIT. Applications rely on that to keep it from rows for which it would fail. */
 bool expr_is_late(const struct expr *e);
+/* Whether it has an inlined call of a VOLATILE function that can fail. PostgreSQL makes such a call even
+ * in a column that nobody reads. */
+bool expr_is_kept(const struct expr *e);
 
 #endif

@@ -15,6 +15,7 @@
 #include "exec/read/join.h"
 #include "exec/read/nearest.h"
 #include "plan/append.h"
+#include "plan/claims.h"
 #include "plan/effects.h"
 #include "exec/read/row_locks.h"
 #include "exec/read/runs.h"
@@ -23,6 +24,7 @@
 #include "exec/read/singly.h"
 #include "exec/trigger/transition.h"
 #include "exec/write/row_trail.h"
+#include "txn/claim.h"
 
 enum { CURRENT_OF = 12028 };
 
@@ -383,8 +385,6 @@ static struct status *open_over(struct run *r, struct arena *a, const struct pno
     case P_LOOKUP:
         *out = op_lookup(r, a, n, in);
         return NULL;
-    case P_LOCK:
-        return row_locks_open(r, a, n, in, out);
     case P_APPLY:
         *out = op_apply(r, a, n, in);
         return NULL;
@@ -406,6 +406,8 @@ struct status *run_open(struct run *r, struct arena *a, const struct pnode *n, s
         TRY(open_setop(r, a, n, out));
     } else if (n->kind == P_LIMIT) {
         TRY(open_limit(r, a, n, out));
+    } else if (n->kind == P_LOCK) {
+        TRY(row_locks_open(r, a, n, out));
     } else if (n->kind == P_RECURSE) {
         TRY(open_recursion(r, a, n, out));
     } else if (n->kind == P_SORT && n->nearest != NULL) {
@@ -485,6 +487,9 @@ struct status *plan_open(struct fiber *f, const struct plan *p, struct exec *x, 
     struct run *r;
     TRY(run_create(f, p, x, &r));
     *out_op = NULL;
+    if (x->txn != NULL && txn_start(x->txn) != 0 && query_has_claims(p->q)) {
+        TRY(txn_before_claim(f, x->txn));
+    }
     if (plan_writes(p)) {
         return run_write(r, out_op);
     }

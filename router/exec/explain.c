@@ -699,7 +699,7 @@ static void details(struct explain *x, const struct pnode *n, const struct pnode
     }
     struct explain_item *all_locks =
         n->row_locks != NULL ? explain_group(step, EXPLAIN_LIST, "Locks") : NULL;
-    for (const struct row_lock *l = n->row_locks; l != NULL; l = l->next) {
+    for (const struct row_lock *l = n->row_locks; l != NULL && l->mode != LOCK_NONE; l = l->next) {
         const char *text = arena_printf(x->a, "FOR %s OF %s", locks[l->mode], l->rel->alias);
         explain_show(explain_string(all_locks, "Item", text), "Lock: %s", text);
     }

@@ -164,6 +164,20 @@ uint8_t input_peek(const struct input *in)
     return in->tail.len > 0 ? in->tail.data[0] : 0;
 }
 
+bool input_has_sync_next(const struct input *in)
+{
+    uint8_t type = input_peek(in);
+    for (size_t at = in->start; (type == 'C' || type == 'H') && in->head.len - at >= 5;) {
+        size_t len = get_u32(in->head.data + at + 1);
+        if (len < 4 || len >= in->head.len - at - 1) {
+            return false;
+        }
+        at += 1 + len;
+        type = in->head.data[at];
+    }
+    return type == 'S';
+}
+
 void input_detach(struct input *in, struct buf *out_held)
 {
     struct buf rest = {0};

@@ -44,6 +44,8 @@ enum input_result input_next(struct input *in, size_t limit, struct message *out
 bool input_is_ready(struct input *in, size_t limit);
 /* Type of the next message whose header is there, 0 = not yet. */
 uint8_t input_peek(const struct input *in);
+/* Whether Sync has arrived, with nothing before it but Close and Flush. */
+bool input_has_sync_next(const struct input *in);
 size_t input_waiting(const struct input *in); /* bytes not taken */
 /* Keeps the memory that the taken message borrows from: hands it out (mem_free), the rest of the
  * queue is copied. For a message that is needed while others are taken (the COPY statement). */

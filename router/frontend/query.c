@@ -607,7 +607,7 @@ static struct status *execute_message(struct fiber *f, struct conn *c, struct sl
     }
     c->nformats = portal_formats(p, &c->formats);
     c->is_extended = true;
-    if (input_peek(&c->in) == 'S') {
+    if (input_has_sync_next(&c->in)) {
         session_expect_sync(c->session);
     }
     bool is_suspended = false;

@@ -13,6 +13,7 @@
 #include "base/check.h"
 #include "base/scoped.h"
 #include "base/turn.h"
+#include "claims.h"
 #include "nearest.h"
 #include "order.h"
 #include "search.h"
@@ -20,7 +21,8 @@
 
 enum { EXACT_MAX = 9, TIES_MAX = 64, REMEMBERED_MAX = 8 };
 
-/* A scan locks rows that do not join, too: a lookup is taken wherever there is one. */
+/* A scan locks rows that do not join, too. Beside a claim, it would validate the rows that the claim has
+ * passed over. So a lookup is taken wherever there is one. */
 #define COST_LOCKING_SCAN 1e12
 #define LATE_ROWS 4.0 /* those that have partners may not be spread evenly: so many more are read */
 
@@ -500,11 +502,16 @@ struct rel *join_search(struct join_graph *g)
         .g = g, .a = a, .met = ARENA_ARRAY(a, struct join_cond *, g->nconds + 1)};
     const struct tree **trees = ARENA_ARRAY(a, const struct tree *, g->n);
     struct tree *leaves = ARENA_ARRAY(a, struct tree, g->n);
+    bool has_claim = false;
+    for (int i = 0; g->p->q->has_locks && i < g->n; i++) {
+        has_claim |= claims_are_below(g->inputs[i].rel);
+    }
     for (int i = 0; i < g->n; i++) {
         struct tree *leaf = &leaves[i];
         const struct rel *table = rel_table(g->inputs[i].rel);
         *leaf = (struct tree){.input = &g->inputs[i], .x = *estimate_of(g->p, g->inputs[i].rel)};
-        leaf->x.cost += table != NULL && table->lock != LOCK_NONE ? COST_LOCKING_SCAN : 0;
+        leaf->x.cost +=
+            table != NULL && (has_claim || table->lock != LOCK_NONE) ? COST_LOCKING_SCAN : 0;
         set_add(&leaf->inputs, i);
         trees[i] = leaf;
     }

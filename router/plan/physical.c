@@ -92,7 +92,8 @@ static void need_rel(struct planner *p, struct rel *r)
         }
     }
     for (int i = 0; r->kind == REL_PROJECT && i < r->nexprs; i++) {
-        if (is_needed(p, r->vars[i]) || expr_has_effects(p->q, r->exprs[i])) {
+        if (is_needed(p, r->vars[i]) || expr_has_effects(p->q, r->exprs[i]) ||
+            expr_is_kept(r->exprs[i])) {
             need_var(p, r->vars[i]);
             need_expr(p, r->exprs[i]);
         }

@@ -4,6 +4,7 @@
 #include "analyze/analyze.h"
 #include "analyze/analyze_limits.h"
 #include "analyze/partition_tree.h"
+#include "claims.h"
 #include "estimate.h"
 #include "large_query.h"
 #include "simplify.h"
@@ -30,6 +31,13 @@ static void add_primary_key(struct planner *p, struct rel *lock, const struct re
     }
 }
 
+/* For a claim, the scan then only finds candidates (claims.h). */
+static void take_from_scan(const struct row_lock *l)
+{
+    l->rel->lock = LOCK_NONE;
+    l->rel->lock_wait = l->wait == LOCK_SKIP || l->mode == LOCK_NONE ? LOCK_SKIP : LOCK_WAIT;
+}
+
 /* Moves the table's lock from its scan to the REL_LOCK. */
 static void take_over(struct planner *p, struct rel *lock, struct rel *table)
 {
@@ -41,8 +49,7 @@ static void take_over(struct planner *p, struct rel *lock, struct rel *table)
         end = &(*end)->next;
     }
     *end = l;
-    table->lock = LOCK_NONE;
-    table->lock_wait = LOCK_WAIT;
+    take_from_scan(l);
 }
 
 static void give_back(const struct row_lock *l)
@@ -89,6 +96,13 @@ struct path {
     const struct path *above;
 };
 
+static void pass_up(struct planner *p, const struct rel *r, const struct path *above)
+{
+    for (const struct path *at = above; at != NULL; at = at->above) {
+        pass_columns(p, at->rel, r);
+    }
+}
+
 static void find_tables(struct planner *p, struct rel *lock, struct rel *r,
                         const struct path *above)
 {
@@ -97,13 +111,85 @@ static void find_tables(struct planner *p, struct rel *lock, struct rel *r,
     }
     if (r->kind == REL_TABLE && r->lock != LOCK_NONE) {
         take_over(p, lock, r);
-        for (const struct path *at = above; at != NULL; at = at->above) {
-            pass_columns(p, at->rel, r);
-        }
+        pass_up(p, r, above);
     } else if (passes_rows(r)) {
         find_tables(p, lock, r->left, &(struct path){r, above});
         find_tables(p, lock, r->right, &(struct path){r, above});
     }
+}
+
+/* ---- claims ---- */
+
+static bool is_claim(const struct rel *lock)
+{
+    const struct row_lock *l = lock->row_locks;
+    while (l != NULL && l->wait != LOCK_SKIP) {
+        l = l->next;
+    }
+    return l != NULL;
+}
+
+/* Adds the tables without a lock of which each result has exactly one row. */
+static void find_joined(struct planner *p, struct rel *lock, struct rel *r, const struct path *above)
+{
+    if (r == NULL || planner_step(p) != NULL) {
+        return;
+    }
+    if (r->kind == REL_TABLE) {
+        const struct row_lock *l = lock->row_locks;
+        while (l != NULL && l->rel != r) {
+            l = l->next;
+        }
+        if (l == NULL && r->lock_wait == LOCK_WAIT && version_var(r->col_vars, r->table) < 0) {
+            take_over(p, lock, r);
+            pass_up(p, r, above);
+        }
+    } else if (passes_rows(r)) {
+        bool is_inner = r->kind != REL_JOIN || r->join == JOIN_INNER;
+        find_joined(p, lock, is_inner || r->join == JOIN_LEFT ? r->left : NULL,
+                    &(struct path){r, above});
+        find_joined(p, lock, is_inner ? r->right : NULL, &(struct path){r, above});
+    }
+}
+
+struct key_need {
+    struct planner *p;
+    struct rel *lock;
+};
+
+static void need_tested(void *ctx, int var)
+{
+    struct key_need *k = ctx;
+    if (rel_has_var(k->lock->left, var)) { /* Others belong to an outer query. */
+        add_key(k->p, k->lock, var);
+    }
+}
+
+/* Finds the WHERE clause, and has the lock repeat its correlated subqueries. */
+static void find_tests(struct planner *p, struct rel *lock, struct rel *r, const struct path *above)
+{
+    if (r->kind == REL_SORT || r->kind == REL_PROJECT) {
+        if (planner_step(p) == NULL) {
+            find_tests(p, lock, r->left, &(struct path){r, above});
+        }
+        return;
+    }
+    struct expr *test = r->kind == REL_FILTER ? claims_copy_tests(p, r) : NULL;
+    if (test != NULL) {
+        lock->row_locks->claim_test = test;
+        pass_up(p, r, above);
+        expr_vars(test, need_tested, &(struct key_need){p, lock});
+    }
+}
+
+static const bool *read_columns(struct planner *p, const struct row_lock *l)
+{
+    bool *is_read = ARENA_ARRAY(p->a, bool, l->table->n_columns + 1);
+    for (size_t i = 0; i < l->table->n_columns; i++) {
+        int var = l->rel->col_vars[i];
+        is_read[i] = var >= 0 && (var >= p->nneeded || p->needed[var]);
+    }
+    return is_read;
 }
 
 static struct status *need_keys(struct planner *p, struct rel *lock, struct row_lock *l)
@@ -148,6 +234,10 @@ struct rel *row_locks_push(struct planner *p, struct rel *r, int nconds, struct 
     if (is_new) {
         find_tables(p, r, r->left, NULL);
     }
+    if (is_new && is_claim(r)) {
+        find_joined(p, r, r->left, NULL);
+        find_tests(p, r, r->left, NULL);
+    }
     r->left = rel_push(p, r->left, nconds, conds);
     if (r->row_locks == NULL) {
         return r->left;
@@ -186,8 +276,7 @@ static struct status *lock_in_scan(struct planner *p, struct rel *r, struct expr
     give_back(l);
     struct status *st = r->left->kind == REL_SORT ? physical_sort(p, r->left, limit, offset, out)
                                                   : physical_node(p, r->left, out);
-    l->rel->lock = LOCK_NONE;
-    l->rel->lock_wait = LOCK_WAIT;
+    take_from_scan(l);
     TRY(st);
     const struct pnode *n = below_projections(*out);
     if (r == p->cursor_lock ? !can_lock_on_demand(n) : n->kind != P_SCAN && n->kind != P_APPEND) {
@@ -212,8 +301,8 @@ static bool is_in_primary_key(const struct rel *table, int var)
 static bool lock_in_lookup(const struct row_lock *l, struct pnode *in)
 {
     const struct pnode *join = below_projections(in);
-    if (l->next != NULL || l->tree != NULL || join->kind != P_LOOKUP || join->join != JOIN_INNER ||
-        join->filter != NULL || join->right->kind != P_SCAN) {
+    if (l->next != NULL || l->tree != NULL || l->claim_test != NULL || join->kind != P_LOOKUP ||
+        join->join != JOIN_INNER || join->filter != NULL || join->right->kind != P_SCAN) {
         return false;
     }
     const struct pnode *inner = join->right;
@@ -270,7 +359,9 @@ struct status *row_locks_build(struct planner *p, struct rel *r, struct expr *li
     n->offset = offset;
     for (struct row_lock *l = n->row_locks; l != NULL; l = l->next) {
         find_columns(p, l, in);
-        l->is_ordered = is_sorted && l->wait == LOCK_WAIT;
+        l->is_read = is_claim(r) ? read_columns(p, l) : NULL;
+        l->claim_test = to_positions(p, l->claim_test, in->ncols, in->vars);
+        l->is_ordered = is_sorted && l->wait == LOCK_WAIT && l->mode != LOCK_NONE;
         /* A recheck does not read xmin again, so there a changed row has the statement run again. */
         l->rechecks =
             scan != NULL && r->has_table_columns && version_var(l->rel->col_vars, l->table) < 0;

@@ -35,6 +35,7 @@
 #define KEPT_BYTES ((size_t)1 << 20) /* of locked rows, in a block */
 
 static struct status *portal_step(struct fiber *f, struct attempt *a);
+static struct status *spool_rest(struct fiber *f, struct portal *p);
 
 void portal_init(struct portal *p, struct session *s, struct plan *plan, const struct datum *params,
                  int nparams)
@@ -301,6 +302,11 @@ static struct status *finish(struct fiber *f, struct portal *p)
         TRY(end_transaction(f, p));
     }
     TRY(tell_kept(f, p));
+    for (bool is_end = !p->run.is_alone || !spool_is_on(&p->spool); !is_end;) {
+        struct batch b;
+        TRY(next_rows(f, p, INT64_MAX, &b, &is_end));
+        TRY(is_end ? NULL : tell(f, p, &b));
+    }
     TRY(told_end(&p->run.told));
     p->state = PORTAL_DONE;
     return NULL;
@@ -355,20 +361,25 @@ static struct status *portal_try(struct fiber *f, struct portal *p)
     bool may_be_write = is_write || (!p->run.is_inner && plan_routine_calls(p->plan) != NULL);
     bool keeps =
         !p->is_in_pieces && may_be_write && (p->run.is_alone || plan_tag(p->plan) == PLAN_SELECT);
-    while (p->left > 0) {
+    for (int64_t taken = 0; p->left > 0;) {
         struct batch b;
-        bool is_end;
-        TRY(next_rows(f, p, p->left, &b, &is_end));
+        bool is_end = p->most > 0 && taken == p->most;
+        TRY(is_end ? NULL : next_rows(f, p, p->most > 0 ? p->most - taken : p->left, &b, &is_end));
         if (is_end) {
             p->row.values = NULL;
             return finish(f, p);
         }
+        taken += b.nrows;
         TRY(spool_is_on(&p->passed) ? cursor_passes(f, p, &b) : NULL);
         plan_take_keys(p->plan, &b, &p->row);
         if (keeps) {
             TRY(keep(p, &b));
-            if ((p->run.is_alone && is_write) || p->kept.bytes < KEPT_BYTES) {
+            if ((p->run.is_alone && is_write) || p->most > 0 || p->kept.bytes < KEPT_BYTES) {
                 continue;
+            }
+            if (p->run.is_alone && txn_has_writes(p->exec.txn)) { /* The commit may still fail. */
+                TRY(spool_rest(f, p));
+                return finish(f, p);
             }
             keeps = false;
             TRY(tell_kept(f, p));
@@ -399,6 +410,9 @@ static struct status *portal_step(struct fiber *f, struct attempt *a)
     if (st != NULL) { /* a replay opens it again if it is read in pieces */
         portal_shut(p);
         p->state = PORTAL_READY;
+    }
+    if (a->is_alone && spool_is_on(&p->spool)) {
+        spool_deinit(&p->spool);
     }
     return st;
 }
@@ -815,6 +829,14 @@ static struct slice portal_text(const struct portal *p)
                                : slice_str(p->declared != NULL ? p->declared : "");
 }
 
+/* Whether it may write and is all that its transaction has. No fetch can follow its first, so it can
+ * commit before it sends its rows, and run again as often as that takes. */
+static bool ends_at_sync(const struct portal *p)
+{
+    return p->run.s->state == STATE_ONE && p->state == PORTAL_READY && !p->is_checked &&
+           !portal_only_reads(p->plan) && plan_procedure(p->plan) == NULL;
+}
+
 static struct status *execute_portal(struct fiber *f, struct session *s, struct portal *p,
                                      int64_t max_rows, struct sink *sink, bool *out_suspended)
 {
@@ -853,9 +875,15 @@ static struct status *execute_portal(struct fiber *f, struct session *s, struct 
     session_hooks(s)->statement_begin(s, &w, portal_text(p));
     w.is_continued = goes_on;
     p->is_active = true; /* Code that it runs may close it, or end the transaction. */
+    if (max_rows > 0 && ends_at_sync(p)) {
+        p->most = max_rows;
+        p->exec.rows_wanted = plan_writes(p->plan) ? 0 : max_rows;
+        max_rows = 0;
+    }
     struct status *st = portal_run(f, p, max_rows > 0 ? max_rows : goes_on ? INT64_MAX : -1, sink);
     st = session_hooks(s)->statement_end(s, st);
-    *out_suspended = st == NULL && p->state != PORTAL_DONE;
+    bool is_cut = p->most > 0 && p->run.told.rows == (uint64_t)p->most;
+    *out_suspended = st == NULL && (p->state != PORTAL_DONE || is_cut);
     if (st == NULL && !*out_suspended) {
         st = complete(f, p, sink);
     }

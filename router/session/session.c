@@ -5,6 +5,7 @@
  */
 #include "exec/write/write_buffer.h"
 #include "identity.h"
+#include "session/retry/progress.h"
 #include "session/routine/routine_frame.h"
 #include "savepoint.h"
 #include "session_internal.h"
@@ -422,10 +423,21 @@ static void note_unrepeatable(struct session *s)
     }
 }
 
+/* A replay takes them like the values of a sequence, whose id no real one has. */
+static int64_t hidden_keys(struct session *s, int n, int64_t drawn)
+{
+    uint64_t sequence = UINT64_C(1) << 63 | (uint64_t)n;
+    if (!replay_draw(s, sequence, &drawn)) {
+        replay_drawn(s, sequence, drawn);
+    }
+    return drawn;
+}
+
 static const struct env_hooks env_hooks = {.function = session_function_as_user,
                                            .notice = session_notice,
                                            .setting = session_setting,
                                            .unrepeatable = note_unrepeatable,
+                                           .hidden_keys = hidden_keys,
                                            .run_routine = routine_run_permitted,
                                            .inline_routine = routine_inline,
                                            .run_trigger = session_run_trigger,
@@ -533,7 +545,7 @@ struct status *session_need_txn(struct session *s, bool is_single_statement, boo
     if (!session_in_block(s) && s->txn_since_ns == 0) { /* of a block: BEGIN's */
         txn_clock_starts(s);
     }
-    return NULL;
+    return progress_txn_begins(s);
 }
 
 struct status *session_admit(struct fiber *f, struct session *s)
@@ -568,6 +580,7 @@ static void txn_is_over(struct session *s, bool committed)
 
 void session_drop_txn(struct fiber *f, struct session *s)
 {
+    progress_txn_ends(s);
     if (s->schema != NULL) {
         struct schema_txn *x = s->schema;
         s->schema = NULL;
@@ -599,6 +612,7 @@ static struct status *commit_step(struct fiber *f, struct attempt *a)
     if (x != NULL && s->identity.takes_rights && schema_announce(x)) {
         s->identity.takes_rights = false; /* No router can use them after the commit. */
     }
+    progress_txn_ends(s);
     s->txn = NULL;
     s->schema = NULL;
     struct status *st = x != NULL ? schema_commit(f, x) : txn_commit(f, t);

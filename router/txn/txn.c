@@ -623,7 +623,7 @@ struct finalize {
     uint32_t attempt;
     bool abort;
     bool prepared; /* something was prepared: Finalize, else just drop the workspaces */
-    bool is_awaited; /* It is in router.releasing until the locks on this node are gone. */
+    bool is_awaited; /* It is in router.releasing until the awaited locks are gone. */
     const struct fiber *client; /* that ended the transaction */
     struct finalize *next;
 };
@@ -641,19 +641,23 @@ static void drop_workspace(struct fiber *f, struct txn *t, struct participant *p
     p->has_handle = p->may_exist = false;
 }
 
-static bool has_locks_here(const struct finalize *z, const struct participant *p)
+/* A session that has heard of the end could still meet the locks, and fail with NOWAIT or skip their
+ * rows. So the client is told after their release. On one loop, that comes before any other statement
+ * anyway. The locks of foreign key checks on other nodes are not worth a round trip. */
+static bool has_awaited_locks(const struct finalize *z, const struct participant *p)
 {
-    return (p->has_locks || p->has_writes || p->may_hold || p->may_exist) && is_to_drop(z, p) &&
-           is_led_here(z->t, p);
+    if (!(p->has_locks || p->has_writes || p->may_hold || p->may_exist) || !is_to_drop(z, p)) {
+        return false;
+    }
+    return is_led_here(z->t, p) ? loops_up(z->t->router->loop) > 1
+                                : p->has_handle && (p->has_row_locks || p->has_writes);
 }
 
-/* On one loop, the locks are gone before any other statement runs. With several, a session that has
- * heard of the end could still meet them, and fail with NOWAIT. So the client is told afterwards. */
 static void note_release(struct finalize *z)
 {
     struct router *r = z->t->router;
-    for (int i = 0; !z->prepared && loops_up(r->loop) > 1 && i < z->t->part_count; i++) {
-        if (has_locks_here(z, &z->t->parts[i])) {
+    for (int i = 0; !z->prepared && i < z->t->part_count; i++) {
+        if (has_awaited_locks(z, &z->t->parts[i])) {
             z->is_awaited = true;
             z->client = fiber_current();
             z->next = r->releasing;
@@ -663,11 +667,11 @@ static void note_release(struct finalize *z)
     }
 }
 
-static void release_here(struct fiber *f, struct finalize *z)
+static void release_awaited(struct fiber *f, struct finalize *z)
 {
     struct router *r = z->t->router;
     for (int i = 0; i < z->t->part_count; i++) {
-        if (has_locks_here(z, &z->t->parts[i])) {
+        if (has_awaited_locks(z, &z->t->parts[i])) {
             drop_workspace(f, z->t, &z->t->parts[i]);
         }
     }
@@ -709,7 +713,7 @@ static void finalize_fiber(struct fiber *f, void *arg)
     struct txn *t = z->t;
     struct router *r = t->router;
     if (z->is_awaited) {
-        release_here(f, z);
+        release_awaited(f, z);
     }
     if (z->prepared) {
         failpoint(FP_COORDINATOR_TOLD);

@@ -26,6 +26,7 @@ struct participant {
     uint64_t stmt_seq;            /* seq at the begin of the statement: W4 undoes to it */
     bool has_writes;
     bool has_locks; /* lock-only keys: validated at every level */
+    bool has_row_locks; /* a query has locked rows there */
     bool is_protected; /* it knows txn.cannot_rerun */
     bool has_spans; /* read spans are recorded there (R4) */
     bool may_exist; /* a first contact was given up: there may be a workspace whose handle is not

@@ -153,7 +153,9 @@ static struct status *take_snapshot(struct fiber *f, struct scan *sc)
         return status_new(CONFLICT,
                           "could not serialize access: the index is newer than the snapshot");
     }
-    sc->snapshot = t->options.isolation == TXN_READ_COMMITTED ? snapshot : 0;
+    /* R6: nothing would notice that an index entry is older than its row. */
+    bool stays = t->options.isolation == TXN_READ_COMMITTED || sc->fr.lock_wait == LOCK_SKIP;
+    sc->snapshot = stays ? snapshot : 0;
     return NULL;
 }
 
@@ -385,6 +387,7 @@ static struct status *fetch_read(struct fiber *f, struct scan *sc, struct scan_p
     if (has_ref) {
         known = txn_part(t, p->shard_id);
         known->has_locks |= sc->fr.lock != LOCK_NONE || sc->is_current;
+        known->has_row_locks |= sc->fr.lock != LOCK_NONE && sc->fr.lock_wait != LOCK_WAIT_WRITERS;
         known->has_spans |= t->options.isolation == TXN_SERIALIZABLE;
         txn_fill_ref(t, known, &ref);
         q.txn = &ref.ref;

@@ -440,6 +440,47 @@ struct status *lock_await_writers(struct fiber *f, struct lock_table *t, struct 
     return wait_optionally(f, t, l, o, timeout_ms);
 }
 
+struct status *lock_reserve_guard(struct fiber *f, struct lock_table *t, struct lock_owner *o,
+                                  struct slice key, uint64_t until_ns)
+{
+    struct lock *l = lock_get_in(&t->reservations, key, true);
+    if (list_is_empty(&l->holds) || hold_in(l, o) != NULL) {
+        (void)grant(l, o, LOCK_UPDATE);
+        return NULL;
+    }
+    struct lock_wait_item w = {.lock = l,
+                               .owner = o,
+                               .mode = LOCK_UPDATE,
+                               .state = LOCK_WAITING,
+                               .number = t->next_wait++,
+                               .since_ns = loop_now_ns(fiber_loop(f)),
+                               .fiber = f,
+                               .is_optional = o->guard_until_ns == 0};
+    list_push_back(&l->queue, &w.of_lock);
+    list_push_back(&o->waits, &w.of_owner);
+    t->wait_count++;
+    deadlock_check(t, &w);
+    struct status *st = NULL;
+    while (w.state == LOCK_WAITING && st == NULL) {
+        struct lock_hold *h = LIST_ITEM(l->holds.next, struct lock_hold, of_lock);
+        uint64_t now = loop_clock_ns(fiber_loop(f));
+        uint64_t next = now + ms_to_ns(1000); /* The holder may change without waking this one. */
+        if (until_ns != 0 && now >= until_ns) {
+            break;
+        }
+        if (h->owner->guard_until_ns != 0 && now >= h->owner->guard_until_ns) {
+            lock_release(t, h);
+        } else {
+            st = park_until(f, until_ns != 0 && until_ns < next ? until_ns : next);
+        }
+    }
+    count_wait(f, &w);
+    if (w.state == LOCK_WAITING) {
+        lock_wait_fail(t, &w, LOCK_DROPPED);
+    }
+    return st;
+}
+
 void lock_unreserve(struct lock_table *t, const struct lock_owner *o, struct slice key)
 {
     const struct lock *l = lock_of(keymap_find(&t->reservations, key));

@@ -40,6 +40,7 @@ struct lock_owner {
     struct list holds;       /* struct lock_hold.of_owner, in the order of their last change */
     struct list waits;       /* struct lock_wait.of_owner */
     struct list reservations; /* struct lock_hold.of_owner; they do not count as holds */
+    uint64_t guard_until_ns;  /* its guards (guard.h) expire then; 0 if it has none */
     size_t hold_count;
     uint32_t newest_since; /* the highest `since` that any of its holds has had */
     struct cond changed; /* pending, closing or existence changed */
@@ -159,6 +160,10 @@ struct status *lock_reserve(struct fiber *f, struct lock_table *t, struct lock_o
 struct status *lock_await_writers(struct fiber *f, struct lock_table *t, struct lock_owner *o,
                                   struct slice key, uint64_t timeout_ms,
                                   bool *out_waited) STATUS_MUST_CHECK;
+/* Like lock_reserve(), but for a guard (guard.h): it waits until the holder ends or its guards expire,
+ * and at most until until_ns unless that is 0. In a deadlock, owners without guards give way first. */
+struct status *lock_reserve_guard(struct fiber *f, struct lock_table *t, struct lock_owner *o,
+                                  struct slice key, uint64_t until_ns) STATUS_MUST_CHECK;
 void lock_unreserve(struct lock_table *t, const struct lock_owner *o, struct slice key);
 
 bool lock_conflicts(enum lock_mode a, enum lock_mode b);

@@ -349,8 +349,10 @@ static struct work *find_irreplaceable(struct part *p, struct slice from)
     {
         struct work *w = LIST_ITEM(it, struct work, link);
         bool is_costly = w->pieces != NULL && large_of(w->pieces)->bytes > SHARD_PIECES_COSTLY;
-        if ((is_costly || w->cannot_rerun) && w->state == WORK_OPEN &&
-            (from.len == 0 || part_touches(w, from))) {
+        /* A commit that has begun may not have reached the log yet, or may need another attempt. */
+        bool is_at_risk = w->state == WORK_OPEN || w->state == WORK_IN_FLIGHT ||
+                          (w->state == WORK_PREPARED && !w->is_handle_dead);
+        if ((is_costly || w->cannot_rerun) && is_at_risk && (from.len == 0 || part_touches(w, from))) {
             return w;
         }
     }
@@ -396,7 +398,12 @@ struct status *part_spare(struct fiber *f, struct part *p, struct slice from, ui
 
 struct status *part_admit(struct fiber *f, struct part *p, const Sherd__V1__TxnRef *ref)
 {
-    if (p->keeping_out == 0 || ref == NULL || !ref->cannot_rerun || ref->handle != NULL) {
+    if (p->keeping_out == 0 || ref == NULL || !ref->cannot_rerun) {
+        return NULL;
+    }
+    /* A workspace that gets its flag only now may be lost, and its router must learn of that. */
+    const struct work *w = ref->handle != NULL ? part_find_by_id(p, txn_id_from(ref->id)) : NULL;
+    if (ref->handle != NULL && (w == NULL || w->cannot_rerun)) {
         return NULL;
     }
     uint64_t give_up = loop_clock_ns(p->env->loop) + ms_to_ns(2 * SHARD_SPARE_MS);

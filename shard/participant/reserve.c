@@ -4,7 +4,7 @@
  * changed since its snapshot. It records nothing that a commit looks at.
  */
 #include "bounds.h"
-#include "part.h"
+#include "guard.h"
 
 static struct status *reserve_key(struct fiber *f, struct part *p, struct work *w, struct slice key,
                                   uint64_t timeout_ms, bool *out_waited)
@@ -28,6 +28,8 @@ static struct status *reserve_all(struct fiber *f, struct part *p, struct work *
 {
     bool waited = false;
     TRY(part_check_open(p, w));
+    TRY(guard_take(f, w, req));
+    TRY(guard_enter(f, w, req->table_id, req->txn->lock_timeout_ms));
     for (size_t i = 0; i < req->n_spans; i++) {
         const Sherd__V1__ReservedSpan *s = req->spans[i];
         struct key_span span = {.start = slice_make(s->key.data, s->key.len),

@@ -83,6 +83,7 @@ static void free_rest(struct work *w)
     buf_deinit(&w->room);
     mem_free(w->spans);
     mem_free(w->tables);
+    mem_free(w->entered);
     mem_free(w->participants);
     mem_free(w->answer.skipped);
     buf_deinit(&w->answer.change);

@@ -140,6 +140,8 @@ struct work {
         epoch; /* the shard's when it began: a split since then may have taken what it touched */
     struct work_table *tables;
     size_t table_count;
+    uint32_t *entered; /* guard.h: the tables in which it may have locks or reservations */
+    size_t entered_count;
 
     enum work_state state;
     uint32_t attempt; /* prepared: this attempt at this timestamp */

@@ -14,6 +14,7 @@
 #include "base/turn.h"
 #include "bounds.h"
 #include "fences.h"
+#include "guard.h"
 #include "piece.h"
 #include "read/read.h"
 #include "storage/run.h"
@@ -493,6 +494,17 @@ static struct work_table written_table(const Sherd__V1__WriteRequest *req, const
     return (struct work_table){writes ? state_writes_of(req->table_id) : 0, req->schema_version};
 }
 
+/* Whether it does no more than check foreign keys, which a guard does not hold up. */
+static bool only_checks(const Sherd__V1__WriteRequest *req)
+{
+    bool does = req->change == NULL && req->run.len == 0;
+    for (size_t i = 0; i < req->n_ops && does; i++) {
+        does = req->ops[i]->kind == SHERD__V1__OP_KIND__OP_EXISTS ||
+               req->ops[i]->kind == SHERD__V1__OP_KIND__OP_ABSENT;
+    }
+    return does;
+}
+
 /* The operations of one request, at their place in the order (W1). */
 static struct status *write_in_order(struct fiber *f, struct part *p, struct work *w,
                                      struct arena *a, const Sherd__V1__WriteRequest *req,
@@ -509,7 +521,11 @@ static struct status *write_in_order(struct fiber *f, struct part *p, struct wor
     struct writing wr = {.f = f, .p = p, .w = w, .arena = a, .req = req, .fr = d->fr, .seq = seq};
     struct work_table written = written_table(req, d);
     work_use_table(w, written.table_id, written.version);
-    struct status *st = d->run != NULL ? put_run(&wr, d->run, d->run_count) : run_ops(&wr);
+    struct status *st =
+        only_checks(req) ? NULL : guard_enter(f, w, req->table_id, req->txn->lock_timeout_ms);
+    if (st == NULL) {
+        st = d->run != NULL ? put_run(&wr, d->run, d->run_count) : run_ops(&wr);
+    }
     buf_deinit(&w->room);
     if (st == NULL && !wr.answer.failed && !wr.answer.conflict) {
         st = piece_relieve(f, p, w, req->txn);

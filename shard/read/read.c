@@ -17,6 +17,8 @@
  * snapshot, which has it. With ts = 0 nothing of the statement has been seen by anybody, so the
  * snapshot moves up and the page is read again.
  *
+ * A claim (SKIP LOCKED, R6) records only the rows that it locks, and skips a row that would be a conflict.
+ *
  * A change (UPDATE, DELETE) is a locking read that is part of a Write request: the rows under the
  * locks are computed anew and put into the workspace. It waits for the lock of a single row before
  * it chooses a timestamp, so that writers of a hot row queue once and then read it as it is. A
@@ -32,6 +34,7 @@
 #include "bounds.h"
 #include "join.h"
 #include "participant/fences.h"
+#include "participant/guard.h"
 #include "participant/long_row.h"
 #include "observe.h"
 #include "participant/piece.h"
@@ -50,6 +53,7 @@ struct reading {
     struct fragment *fr;
     struct work *work; /* or NULL */
     bool is_recording; /* R4 */
+    bool is_claim;     /* R6 */
     bool is_latest;    /* read at H: nothing may be missed (R2) */
     uint64_t ts;
     uint64_t epoch; /* of the range that the spans were checked against */
@@ -410,6 +414,25 @@ static enum lock_wait wait_for_row(const struct reading *rd, struct slice pk)
                : LOCK_SKIP;
 }
 
+/* R6: the row has changed since the snapshot, so it was locked until a moment ago. */
+static struct status *claim_changed(struct fiber *f, struct reading *rd, struct batch *b, int at,
+                                    bool *out_keep)
+{
+    bool is_lost = rd->work->isolation != SHERD__V1__ISOLATION__READ_COMMITTED || rd->fr->is_joined;
+    TRY(is_lost ? NULL : has_moved(rd, rd->chunk.pks[at], &is_lost));
+    *out_keep = is_lost && bug_on(BUG_CLAIM_TAKES_STALE);
+    return is_lost ? NULL : judge_again(f, rd, b, at, out_keep);
+}
+
+/* R6: the lock alone would not do, because ROLLBACK TO releases it. */
+static void record_claimed(struct reading *rd)
+{
+    for (int i = 0; rd->work->isolation == SHERD__V1__ISOLATION__SERIALIZABLE && i < rd->nsel; i++) {
+        struct key_span row = {.start = rd->chunk.pks[rd->sel[i]], .is_point = true};
+        work_read_rows(rd->work, &row, rd->ts, false, reading_of(rd, true));
+    }
+}
+
 static struct status *lock_rows(struct fiber *f, struct reading *rd, struct batch *b)
 {
     bool is_committed = rd->work->isolation == SHERD__V1__ISOLATION__READ_COMMITTED;
@@ -436,7 +459,14 @@ static struct status *lock_rows(struct fiber *f, struct reading *rd, struct batc
             rd->is_refused = true; /* V3 */
             return NULL;
         }
-        if (keep && work_find(rd->work, rd->chunk.pks[at]) == NULL && h->newest_ts > rd->ts) {
+        bool is_newer =
+            keep && work_find(rd->work, rd->chunk.pks[at]) == NULL && h->newest_ts > rd->ts;
+        if (is_newer && rd->is_claim) {
+            TRY(claim_changed(f, rd, b, at, &keep));
+            if (!keep) {
+                lock_undo_one(&rd->p->locks, h, seq - 1);
+            }
+        } else if (is_newer) {
             bool is_conflict = !is_committed;
             if (is_committed) {
                 TRY(has_moved(rd, rd->chunk.pks[at], &is_conflict));
@@ -622,6 +652,9 @@ static struct status *next_chunk(struct fiber *f, struct reading *rd, int want, 
         TRY(lock_rows(f, rd, b));
         if (rd->newest != 0 || rd->is_refused) {
             return NULL;
+        }
+        if (rd->is_claim) {
+            record_claimed(rd);
         }
     }
     return rd->fr->change != NULL ? change_rows(f, rd, b, out) : project(f, rd, b, out);
@@ -1015,6 +1048,9 @@ static struct status *read_in_work(struct fiber *f, struct reading *rd, struct b
         TRY(fmutex_lock(f, &w->busy));
     }
     struct status *st = w->state != WORK_OPEN ? part_gone() : is_locking ? take_seq(rd) : NULL;
+    if (st == NULL && rd->fr->lock > LOCK_KEY_SHARE) {
+        st = guard_enter(f, w, rd->fr->table_id, rd->lock_timeout_ms);
+    }
     if (st == NULL) {
         st = rd->req->ts != 0 ? run_given(f, rd, out) : run_latest(f, rd, out);
     }
@@ -1072,7 +1108,9 @@ struct status *part_read(struct fiber *f, struct part *p, struct arena *a,
         rd.lock_timeout_ms = req->txn->lock_timeout_ms;
         work_use_table(rd.work, rd.fr->table_id, rd.fr->schema_version);
         rd.is_recording = rd.work->isolation == SHERD__V1__ISOLATION__SERIALIZABLE || req->current;
-        rd.is_recording &= !req->unrecorded;
+        rd.is_claim = rd.fr->lock_wait == LOCK_SKIP && !req->current &&
+                      version_has(p->env->version, FEATURE_CLAIMS);
+        rd.is_recording &= !req->unrecorded && !rd.is_claim;
         st = read_in_work(f, &rd, &b);
     } else if (rd.fr->lock != LOCK_NONE) {
         st = status_new(INVALID, "a locking read needs a transaction");

@@ -31,6 +31,9 @@ for bug in TXN_SKIP_VALIDATE TXN_NO_RTC TXN_ACK_FIRST_PREPARE TXN_IN_FLIGHT_INVI
     expect 100 --bug "$bug"
 done
 expect 20 --workload skew --bug TXN_COLUMN_UNSEEN
+for bug in TAKES_STALE UNCHECKED; do
+    expect 20 --workload queue --bug CLAIM_$bug
+done
 for bug in TRIGGER_KEEP_UNDONE CALL_FROM_START ROUTINE_NO_WAIT; do
     expect 100 --workload stored --bug $bug
 done

@@ -1,16 +1,19 @@
 /*
  * See row_locks.h. The rows of a batch are locked by a locking read of their primary keys, one
  * request for each table or partition and shard. A row that this read does not return has been
- * deleted or, with SKIP LOCKED, is locked by another transaction.
+ * deleted or, with SKIP LOCKED, is locked by another transaction or has changed (plan/claims.h).
  */
 #include "row_locks.h"
 
 #include "analyze/analyze.h"
 #include "analyze/partition_tree.h"
+#include "base/buggify.h"
 #include "base/scoped.h"
 #include "exec/write/writer.h"
 #include "plan/row_locks.h"
+#include "singly.h"
 #include "sql/operator_impl.h"
+#include "txn/claim.h"
 
 enum row_state { ROW_WANTED, ROW_LOCKED, ROW_DROPPED };
 
@@ -22,6 +25,7 @@ struct locking {
     struct batch *rows;
     enum row_state *states; /* by row */
     bool *has_changed;      /* by row: it has got new values */
+    uint64_t snapshot;      /* of a claim that is validated: no candidate was read before it; else 0 */
 };
 
 /* The table itself, or one of its partitions. */
@@ -76,7 +80,16 @@ static struct status *point_of(const struct locking *k, struct stored_table t, i
     return NULL;
 }
 
-/* The read gives the columns that a recheck needs, and then the key. */
+static bool is_decoded(const struct locking *k, struct stored_table t, int ordinal)
+{
+    int root = t.from_root != NULL ? t.from_root[ordinal] : ordinal;
+    if (k->l->rechecks) {
+        return batch_column(k, t, ordinal) >= 0;
+    }
+    return k->snapshot != 0 && root >= 0 && k->l->is_read[root];
+}
+
+/* The read gives the columns that a recheck needs or that a claim validates, and then the key. */
 static struct fragment *locking_read(const struct locking *k, struct stored_table t,
                                      enum lock_wait wait, const struct span_list *spans)
 {
@@ -93,10 +106,10 @@ static struct fragment *locking_read(const struct locking *k, struct stored_tabl
                             .limit = -1,
                             .lock = k->l->mode,
                             .lock_wait = wait,
-                            .is_joined = !k->l->rechecks};
+                            .is_joined = !k->l->rechecks && k->l->mode != LOCK_NONE};
     fr->row_columns = table_row_columns(k->a, t.desc, &fr->nrow_columns);
-    for (int c = 0; k->l->rechecks && c < (int)t.desc->n_columns; c++) {
-        if (batch_column(k, t, c) >= 0) {
+    for (int c = 0; c < (int)t.desc->n_columns; c++) {
+        if (is_decoded(k, t, c)) {
             fr->columns[fr->ncolumns++] = c;
         }
     }
@@ -115,7 +128,7 @@ static struct status *take_values(const struct locking *k, struct stored_table t
                                   const struct fragment *fr, const struct batch *locked, int from,
                                   int row)
 {
-    for (int c = 0; c < fr->ncolumns; c++) {
+    for (int c = 0; k->l->rechecks && c < fr->ncolumns; c++) {
         struct datum *have = &k->rows->cols[batch_column(k, t, fr->columns[c])][row];
         const struct datum *now = &locked->cols[c][from];
         if (!is_same_value(locked->types[c], have, now)) {
@@ -154,6 +167,9 @@ static struct status *lock_stored(const struct locking *k, int first, int end, e
     spans_sort(&spans);
     const struct fragment *fr = locking_read(k, t, wait, &spans);
     struct op *op = txn_scan(k->a, k->r->x->txn, fr, true);
+    if (k->snapshot != 0 && (wait == LOCK_SKIP || k->l->mode == LOCK_NONE) && !k->l->is_ordered) {
+        txn_scan_at(op, k->snapshot);
+    }
     struct batch *b = NULL;
     struct status *st = op_next(k->r->f, op, &b);
     while (st == NULL && b != NULL) {
@@ -256,15 +272,16 @@ struct locker {
     struct batch *input;
     int at;          /* the first row of the input that has not been looked at */
     int64_t wanted;  /* the rows that LIMIT and OFFSET still take, or -1 without a limit */
+    uint64_t snapshot; /* as in struct locking */
     bool is_fetched; /* its rows are the result of a portal that is read in pieces */
 };
 
-static struct status *recheck(const struct locker *o, const struct locking *k, int row, bool *out)
+static struct status *recheck(const struct locking *k, const struct expr *test, int row, bool *out)
 {
-    struct eval_ctx eval = o->r->eval;
+    struct eval_ctx eval = k->r->eval;
     struct datum passes;
     eval.arena = k->a;
-    TRY(expr_eval(&eval, o->n->filter, k->rows, &row, 1, &passes));
+    TRY(expr_eval(&eval, test, k->rows, &row, 1, &passes));
     *out = !passes.is_null && passes.i != 0;
     return NULL;
 }
@@ -281,17 +298,30 @@ static struct status *lock_next(struct locker *o, int count, struct batch **out)
     }
     TRY(batch_select(a, o->input, sel, count, &rows));
     struct locking k = locking_make(o->r, a, rows);
+    k.snapshot = o->snapshot;
+    bool has_joined = false;
     for (k.l = o->n->row_locks; k.l != NULL; k.l = k.l->next) {
+        if (k.l->mode == LOCK_NONE && k.snapshot == 0) {
+            break;
+        }
+        has_joined |= k.l->mode == LOCK_NONE;
         for (int row = 0; row < count; row++) {
             k.states[row] = k.states[row] == ROW_DROPPED ? ROW_DROPPED : ROW_WANTED;
         }
         TRY(k.l->is_ordered ? lock_in_order(&k, 0, count) : lock_range(&k, 0, count, k.l->wait));
     }
+    if (has_joined && txn_start(o->r->x->txn) != k.snapshot) { /* They were read too late for W12. */
+        TRY(txn_check_reads(o->r->f, o->r->x->txn));
+    }
+    const struct expr *claim_test = k.snapshot != 0 ? o->n->row_locks->claim_test : NULL;
     int kept = 0;
     for (int row = 0; row < count; row++) {
         bool passes = k.states[row] == ROW_LOCKED;
         if (passes && k.has_changed[row] && o->n->filter != NULL) {
-            TRY(recheck(o, &k, row, &passes));
+            TRY(recheck(&k, o->n->filter, row, &passes));
+        }
+        if (passes && claim_test != NULL && !bug_on(BUG_CLAIM_UNCHECKED)) {
+            TRY(recheck(&k, claim_test, row, &passes));
         }
         if (passes) {
             sel[kept++] = row;
@@ -342,8 +372,7 @@ bool locks_on_demand(const struct run *r, const struct pnode *lock)
     return n == lock;
 }
 
-struct status *row_locks_open(struct run *r, struct arena *a, const struct pnode *n, struct op *in,
-                              struct op **out)
+struct status *row_locks_open(struct run *r, struct arena *a, const struct pnode *n, struct op **out)
 {
     int64_t limit;
     int64_t offset;
@@ -352,11 +381,19 @@ struct status *row_locks_open(struct run *r, struct arena *a, const struct pnode
     if (limit >= 0 && offset > 0) {
         limit = limit > INT64_MAX - offset ? -1 : limit + offset;
     }
+    uint64_t snapshot = 0;
+    if (n->row_locks->is_read != NULL && txn_isolation(r->x->txn) == TXN_SERIALIZABLE) {
+        TRY(txn_read_timestamp(r->f, r->x->txn, &snapshot));
+    }
+    struct op *in = NULL;
+    TRY(run_open(r, a, n->left, &in));
+    in = input_in_order(r, a, n, in);
     struct locker *o = op_alloc(a, sizeof(*o), in->ncols, in->types, locker_run);
     o->base.inputs[0] = in;
     o->r = r;
     o->n = n;
     o->wanted = limit;
+    o->snapshot = snapshot;
     o->is_fetched = locks_on_demand(r, n);
     *out = &o->base.op;
     return NULL;

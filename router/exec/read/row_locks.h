@@ -5,7 +5,7 @@
 #include "exec/exec.h"
 
 /* The operator of a P_LOCK. */
-struct status *row_locks_open(struct run *r, struct arena *a, const struct pnode *n, struct op *in,
+struct status *row_locks_open(struct run *r, struct arena *a, const struct pnode *n,
                               struct op **out) STATUS_MUST_CHECK;
 /* Locks the target rows of these input rows of a MERGE. It is a conflict if one of them has been
  * changed or deleted since the snapshot, because another WHEN clause may then apply. */

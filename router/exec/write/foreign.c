@@ -426,7 +426,12 @@ static struct status *scan_children(struct writer *w, const struct foreign_key *
     struct expr *on_router = NULL;
     TRY(filter_by_keys(w, fk, key, nkeys, &fr, &on_router));
     fr.limit = on_router != NULL && fk->child_index == NULL ? -1 : limit;
-    struct op *op = txn_scan_current(w->a, w->r->x->txn, &fr);
+    /* The lock on the parent keeps new children out, so only SERIALIZABLE has to validate a scan of the
+     * whole table. But a child may move between partitions, which are read at different times. */
+    struct txn *txn = w->r->x->txn;
+    bool is_validated =
+        fk->child_index != NULL || t->parent_id != 0 || txn_isolation(txn) == TXN_SERIALIZABLE;
+    struct op *op = is_validated ? txn_scan_current(w->a, txn, &fr) : txn_scan_newest(w->a, txn, &fr);
     if (on_router != NULL) {
         op = op_filter(w->a, &w->r->eval, op, on_router);
     }

@@ -27,6 +27,16 @@ int64_t rowids_take(struct fiber *f, const struct router *router, int n)
     return (int64_t)((head * COUNTS + first % COUNTS) & INT64_MAX);
 }
 
+int64_t hidden_keys_draw(const struct run *r, const Sherd__V1__TableDesc *t, int n)
+{
+    const struct plan_env *env = &r->x->env;
+    int64_t first = rowids_take(r->f, env->router, n);
+    bool decides_order = t->sharding == SHERD__V1__SHARDING__SHARDING_HASH;
+    return decides_order && env->hooks != NULL && env->hooks->hidden_keys != NULL
+               ? env->hooks->hidden_keys(env->session, n, first)
+               : first;
+}
+
 int hidden_key_source(const Sherd__V1__TableDesc *t)
 {
     if (!t->hidden_primary_key || t->partition_key != NULL || t->colocate_with != 0 ||

@@ -14,6 +14,9 @@
 
 #include "writer.h"
 
+/* The first of n consecutive keys for new rows. In a hash-sharded table they decide the order of the
+ * rows, so a replay gets the same ones again. */
+int64_t hidden_keys_draw(const struct run *r, const Sherd__V1__TableDesc *t, int n);
 /* The ordinal of that column; -1 when the table has none, or keys of another kind. */
 int hidden_key_source(const Sherd__V1__TableDesc *t);
 /* For each batch of complete rows of an insert: may replace their hidden keys. */

@@ -9,6 +9,8 @@
  * The lowest rung that may help is taken; one that does not hold leads to the next. Once the client
  * has been told something of the statement only REPLAY is left, which leaves out what it knows.
  *
+ * A statement that is alone and keeps failing takes only NEW_TXN, and guards its tables (progress.h).
+ *
  * An inner statement (inner.h) takes only PLAN and SAME_TXN. What those do not mend goes to the
  * client's statement, which then runs again with all its inner statements.
  *
@@ -18,6 +20,7 @@
 
 #include "conflict_report.h"
 #include "exec/write/write_buffer.h"
+#include "progress.h"
 #include "schema/schema_waits.h"
 
 #include "base/check.h"
@@ -125,7 +128,7 @@ static bool may_take(const struct attempt *a, const struct status *st, enum agai
     case AGAIN_PLAN:
         return is_free && st->code == STATUS_MOVED;
     case AGAIN_SAME_TXN: /* a deadlock ends only when the locks of the statements before go */
-        return is_free && is_conflict && a->has_begun && s->txn != NULL &&
+        return is_free && is_conflict && a->has_begun && s->txn != NULL && !progress_guards(a) &&
                strcmp(st->sqlstate, "40P01") != 0;
     case AGAIN_NEW_TXN:
         return is_free && is_conflict && a->is_alone;
@@ -288,7 +291,11 @@ static struct status *try_once(struct fiber *f, struct attempt *a)
 {
     a->start.deferred = deferred_mark(&a->s->deferred);
     a->running = NULL;
-    TRY(a->step(f, a));
+    struct status *st = a->step(f, a);
+    if (status_is(st, STATUS_CONFLICT) && !a->s->forced.is_pending) {
+        progress_conflict(a);
+    }
+    TRY(st);
     return a->outer == NULL ? notices_check(a->s) : NULL;
 }
 
@@ -398,6 +405,7 @@ static struct status *run_tries(struct fiber *f, struct attempt *a)
         s->inner.needs_writable_txn = false;
     }
     restore_point_deinit(&a->start.point);
+    progress_free(a);
     s->told = outer;
     return st;
 }

@@ -5,8 +5,9 @@
 
 #include "base/mem.h"
 #include "base/scoped.h"
+#include "txn/claim.h"
 
-enum { HELD_BYTES_MAX = 64 << 10, HELD_MS_MAX = 1000 };
+enum { HELD_BYTES_MAX = 64 << 10, ALONE_HELD_BYTES_MAX = 8 << 20, HELD_MS_MAX = 1000 };
 
 struct held_notice {
     struct status *st;
@@ -120,8 +121,16 @@ struct status *notices_send_due(struct fiber *f, struct session *s, uint64_t wai
     }
     bool is_old =
         loop_clock_ns(s->router->loop) - held->since_ns + wait_ns >= ms_to_ns(HELD_MS_MAX);
-    if (!is_old && held->bytes < HELD_BYTES_MAX) {
+    /* The first notices that are sent bind all further tries of a statement that is alone. So it
+     * holds more of them, and all once it has met a conflict. A try that must fail does so first. */
+    const struct attempt *a = s->attempt != NULL ? again_outermost(s) : NULL;
+    bool is_free = a != NULL && a->is_alone && held->sent.count == 0 && !s->inner.is_unrepeatable;
+    bool is_many = held->bytes >= (is_free ? ALONE_HELD_BYTES_MAX : HELD_BYTES_MAX);
+    if (!is_many && (!is_old || (is_free && a->progress != NULL))) {
         return NULL;
+    }
+    if (is_free && s->txn != NULL && txn_has_writes(s->txn)) {
+        TRY(txn_check_reads(f, s->txn));
     }
     notices_release(s);
     return s->sink->flush_notices != NULL ? s->sink->flush_notices(f, s->sink) : NULL;

@@ -1,0 +1,79 @@
+/* See progress.h. */
+#include "progress.h"
+
+#include "session/session_internal.h"
+
+#include "base/mem.h"
+#include "txn/guard.h"
+
+enum {
+    CONFLICTS_UNGUARDED = 4, /* so many tries may fail before one guards its tables */
+    SLOW_TRY_MS = 500,       /* but only two, if the second one took so long */
+    GUARD_MS = 10000,
+    DRAIN_MS = 20,
+    DOUBLINGS_MAX = 16,
+};
+
+struct progress {
+    struct txn_guards guards;
+    int conflicts;
+    int guarded_tries;   /* including the next one; 0 while the tries do not guard */
+    uint64_t since_ns;   /* when the last try failed */
+    uint64_t longest_ms; /* of the tries up to the first guarded one, apart from the very first */
+};
+
+void progress_conflict(struct attempt *a)
+{
+    if (!a->is_alone || a->is_schema_change) {
+        return;
+    }
+    uint64_t now = loop_clock_ns(a->s->router->loop);
+    if (a->progress == NULL) {
+        a->progress = MEM_NEW(struct progress);
+        a->progress->since_ns = now;
+    }
+    struct progress *p = a->progress;
+    uint64_t took_ms = (now - p->since_ns) / 1000000;
+    p->since_ns = now;
+    p->conflicts++;
+    if (p->guarded_tries == 0 && took_ms > p->longest_ms) {
+        p->longest_ms = took_ms;
+    }
+    if (p->conflicts < CONFLICTS_UNGUARDED && p->longest_ms < SLOW_TRY_MS) {
+        return;
+    }
+    int doublings = p->guarded_tries < DOUBLINGS_MAX ? p->guarded_tries : DOUBLINGS_MAX;
+    p->guarded_tries++;
+    p->guards.guard_ms = (GUARD_MS + 4 * p->longest_ms) << doublings;
+    p->guards.drain_ms = (uint64_t)DRAIN_MS << doublings;
+    p->guards.drain_ms += p->longest_ms < 1000 ? p->longest_ms : 1000; /* A rerun costs more. */
+    a->is_implicit = false;
+}
+
+bool progress_guards(const struct attempt *a)
+{
+    return a->progress != NULL && a->progress->guarded_tries > 0;
+}
+
+struct status *progress_txn_begins(struct session *s)
+{
+    const struct attempt *a = s->attempt != NULL ? again_outermost(s) : NULL;
+    return a != NULL && progress_guards(a) ? txn_guard(fiber_current(), s->txn, &a->progress->guards) : NULL;
+}
+
+void progress_txn_ends(struct session *s)
+{
+    struct progress *p = s->attempt != NULL ? again_outermost(s)->progress : NULL;
+    if (p != NULL && s->txn != NULL) {
+        txn_guards_add(&p->guards, s->txn);
+    }
+}
+
+void progress_free(struct attempt *a)
+{
+    if (a->progress != NULL) {
+        mem_free(a->progress->guards.tables);
+        mem_free(a->progress);
+        a->progress = NULL;
+    }
+}

@@ -1,0 +1,21 @@
+/* Table guards, which keep other transactions from writing (docs/PROTOCOL.md, section 14). */
+#ifndef ROUTER_TXN_GUARD_H
+#define ROUTER_TXN_GUARD_H
+
+#include "router/txn.h"
+
+/* It begins zeroed, and its owner frees `tables`. */
+struct txn_guards {
+    uint32_t *tables; /* ascending */
+    int count;
+    uint64_t guard_ms; /* how long others wait for it at most */
+    uint64_t drain_ms; /* how long it waits for those that have locks in a table already */
+};
+
+/* Adds the tables that the transaction has used. */
+void txn_guards_add(struct txn_guards *g, const struct txn *t);
+/* Guards the tables until the transaction ends. It must not have read or written anything. */
+struct status *txn_guard(struct fiber *f, struct txn *t,
+                         const struct txn_guards *g) STATUS_MUST_CHECK;
+
+#endif

@@ -1,0 +1,188 @@
+#!/usr/bin/python3
+"""What a query with SKIP LOCKED validates and what it does not (docs/ISOLATION.md), on three nodes.
+
+    test_claims.py [CASE...]
+"""
+import sys
+import time
+from concurrent.futures import ThreadPoolExecutor
+
+import psycopg2
+
+from cluster import Cluster, query
+from server import await_that
+
+LEVELS = ("SERIALIZABLE", "REPEATABLE READ", "READ COMMITTED")
+COLUMNS = "(id int PRIMARY KEY, state text DEFAULT 'new', due timestamptz DEFAULT '2020-01-01', lane int)"
+FREE = "SELECT id FROM {t} j WHERE state = 'new' {more} LIMIT 1 FOR UPDATE SKIP LOCKED"
+TAKE = "UPDATE {t} SET state = 'taken' "
+CLAIMS = [claim.replace("{free}", FREE).replace("{more}", more) for claim, more in (
+    ("{free}", ""),
+    ("{free}", "ORDER BY id"),
+    ("{free}", "ORDER BY due, -id DESC"),
+    (TAKE + "WHERE id IN ({free}) RETURNING id", "ORDER BY due"),
+    (TAKE + "WHERE id = ({free}) RETURNING id", "ORDER BY id"),
+    (TAKE + "WHERE id = ANY (ARRAY({free})) RETURNING id", "ORDER BY id"),
+    ("WITH f AS ({free}) " + TAKE + "FROM f WHERE {t}.id = f.id RETURNING {t}.id", "AND due <= clock_timestamp() ORDER BY id"),
+    ("WITH f AS MATERIALIZED ({free}), u AS (" + TAKE + "FROM f WHERE {t}.id = f.id RETURNING {t}.id) SELECT id FROM u", "ORDER BY id"),
+    ("DELETE FROM {t} USING ({free}) f WHERE {t}.id = f.id RETURNING f.id", "ORDER BY id"),
+    ("{free}", "AND NOT EXISTS (SELECT FROM {t} o WHERE o.lane = j.lane AND o.state = 'taken') ORDER BY id"),
+    ("{free}", "AND (lane < 0 OR (SELECT count(*) FROM {t} o WHERE o.lane = j.lane AND o.state = 'taken') < 1) ORDER BY id"),
+    ("SELECT j.id FROM {t} j JOIN payload p ON p.job = j.id WHERE state = 'new' AND p.size > 0 ORDER BY size, j.id LIMIT 1 "
+     "FOR UPDATE OF j SKIP LOCKED", ""),
+    ("SELECT * FROM take_{t}()", ""))]
+TABLES = ("plain", "hashed", "parted")
+
+
+def fails(conn, sql):
+    try:
+        query(conn, sql)
+    except psycopg2.errors.SerializationFailure:
+        return True
+    return False
+
+
+def create(c):
+    conn = c.connect()
+    query(conn, f"""CREATE TABLE plain {COLUMNS};
+                    CREATE TABLE hashed {COLUMNS} WITH (sharding = 'hash', shards = 2);
+                    CREATE TABLE parted {COLUMNS} PARTITION BY HASH (id);
+                    CREATE TABLE parted0 PARTITION OF parted FOR VALUES WITH (MODULUS 2, REMAINDER 0);
+                    CREATE TABLE parted1 PARTITION OF parted FOR VALUES WITH (MODULUS 2, REMAINDER 1);
+                    CREATE TABLE payload (job int PRIMARY KEY, size int, note text);
+                    CREATE TABLE done (id int)""")
+    for t in TABLES:
+        query(conn, f"""CREATE INDEX ON {t} (state, due); CREATE INDEX ON {t} (lane);
+                        CREATE FUNCTION take_{t}() RETURNS SETOF int LANGUAGE plpgsql AS $$
+                        DECLARE found_id int;
+                        BEGIN
+                            FOR found_id IN {FREE.format(t=t, more='ORDER BY id')} LOOP
+                                {TAKE.format(t=t)} WHERE id = found_id;
+                                RETURN NEXT found_id;
+                            END LOOP;
+                        END $$""")
+    await_that(lambda: not query(conn, "TABLE sherd_jobs"), "the buckets have their shards", 120)
+
+
+def fill(conn, t, rows):
+    query(conn, f"""DELETE FROM {t}; DELETE FROM payload; INSERT INTO {t} (id, lane) SELECT i, i FROM generate_series(1, {rows}) i;
+                    INSERT INTO payload SELECT i, 1 FROM generate_series(1, {rows}) i""")
+
+
+def passed_over(c):
+    """Without retries, so that only the validation decides."""
+    one, two, other = c.connect(1), c.connect(2), c.connect(3)
+    for conn in (one, two):
+        query(conn, "SET sherd.auto_retry = off")
+    for t in TABLES:
+        for claim in (claim.format(t=t) for claim in CLAIMS):
+            fill(other, t, 6)
+            query(one, "BEGIN")
+            [(first,)] = query(one, claim)
+            query(two, "BEGIN")
+            [(second,)] = query(two, claim)
+            assert first != second, claim
+            query(one, f"DELETE FROM {t} WHERE id = {first}; DELETE FROM payload WHERE job = {first}")
+            assert not fails(one, "COMMIT"), claim
+            query(other, f"""INSERT INTO {t} (id, lane) VALUES (0, 0); INSERT INTO payload VALUES (0, 1);
+                             UPDATE {t} SET due = '2019-01-01' WHERE id NOT IN ({second}, 0)""")
+            assert not fails(two, f"DELETE FROM {t} WHERE id = {second}; COMMIT"), claim
+
+
+def claimed(c):
+    """What has made a row qualify is validated."""
+    one, two = c.connect(1), c.connect(2)
+    query(one, "SET sherd.auto_retry = off")
+    exists, counts, joins = CLAIMS[9:12]
+    for t in TABLES:
+        for claim, write, conflicts in (
+                (exists, f"INSERT INTO {t} (id, state, lane) VALUES (9, 'taken', 1)", True),
+                (counts, f"INSERT INTO {t} (id, state, lane) VALUES (9, 'taken', 1)", True),
+                (joins, "UPDATE payload SET size = 0 WHERE job = 1", True),
+                (joins, "DELETE FROM payload WHERE job = 1", True),
+                (joins, "UPDATE payload SET note = 'unread' WHERE job = 1", False),
+                (f"SAVEPOINT s; {CLAIMS[1]}; ROLLBACK TO s", f"UPDATE {t} SET state = 'taken' WHERE id = 1", True),
+                (f"SAVEPOINT s; {CLAIMS[2]}; ROLLBACK TO s", f"UPDATE {t} SET state = 'taken' WHERE id = 1", True)):
+            fill(two, t, 3)
+            query(one, f"BEGIN; {claim.format(t=t)}; INSERT INTO done VALUES (1)")
+            query(two, write)
+            assert fails(one, "COMMIT") == conflicts, (t, claim, write)
+
+
+def changed_rows(c):
+    """A row that has changed since the snapshot is skipped and stays free, unless the snapshot can advance."""
+    one, two = c.connect(1), c.connect(2)
+    query(one, "SET sherd.auto_retry = off")
+    for claim in (CLAIMS[1].format(t="hashed"), CLAIMS[2].format(t="hashed")):
+        for level, read, expected in (("SERIALIZABLE", "SELECT FROM payload", 1), ("SERIALIZABLE", "TABLE hashed", 2),
+                                      ("REPEATABLE READ", "SELECT FROM payload", 2), ("READ COMMITTED", "TABLE hashed", 1)):
+            fill(two, "hashed", 3)
+            query(one, f"BEGIN ISOLATION LEVEL {level}; {read}")
+            query(two, "UPDATE hashed SET lane = 0 WHERE id = 1")
+            assert query(one, claim) == [(expected,)], (level, read, claim)
+            assert query(two, claim) == [(3 - expected,)], (level, read, claim)
+            query(one, "ROLLBACK")
+
+    # The candidates of a cursor are older than a snapshot that has advanced since.
+    fill(two, "hashed", 3)
+    query(one, "BEGIN; DECLARE jobs CURSOR FOR SELECT j.id FROM hashed j JOIN payload ON job = id WHERE state = 'new' "
+               "ORDER BY -id DESC FOR UPDATE OF j SKIP LOCKED")
+    assert query(one, "FETCH jobs") == [(1,)]
+    query(two, "UPDATE hashed SET state = 'taken' WHERE id = 2")
+    assert query(one, "SELECT id FROM hashed WHERE state = 'taken' FOR UPDATE SKIP LOCKED") == [(2,)]
+    assert query(one, "FETCH ALL jobs") == [(3,)]
+    query(one, "COMMIT")
+
+
+def released(c):
+    """When a transaction has been answered, its row locks are gone on all nodes."""
+    conns = [c.connect(node) for node in (1, 2, 3)]
+    fill(conns[0], "plain", 1)
+    for i in range(150):
+        end = "COMMIT" if i % 2 else "UPDATE plain SET lane = 0; ROLLBACK"
+        query(conns[i % 3], f"BEGIN; SELECT FROM plain FOR UPDATE NOWAIT; {end}")
+
+
+def workers(c):
+    """Six workers empty a queue. Each job is done once, and nobody gets an error."""
+    conns = [c.connect(i % 3 + 1) for i in range(6)]
+    for t, claim, level in (("plain", 6, None), ("hashed", 3, None), ("parted", 12, None), ("hashed", 9, LEVELS[0]),
+                            ("plain", 11, LEVELS[1]), ("hashed", 11, LEVELS[2])):
+        fill(conns[0], t, 60)
+
+        def work(conn, t=t, claim=claim, level=level):
+            mine = []
+            while True:
+                if level:
+                    query(conn, f"BEGIN ISOLATION LEVEL {level}")
+                jobs = query(conn, CLAIMS[claim].format(t=t))
+                for (job,) in jobs:
+                    query(conn, f"DELETE FROM {t} WHERE id = {job}")
+                    mine.append(job)
+                if level:
+                    query(conn, "COMMIT")
+                if not jobs:
+                    return mine
+
+        with ThreadPoolExecutor(len(conns)) as pool:
+            done = sorted(job for jobs in pool.map(work, conns) for job in jobs)
+        assert done == list(range(1, 61)), (t, claim, level, done)
+
+
+CASES = (passed_over, claimed, changed_rows, released, workers)
+
+
+def main():
+    with Cluster() as c:
+        c.cli("shard", "balance", "off", "-p", str(c.port + 1))  # A new leader ends the transactions that do not retry.
+        create(c)
+        for case in CASES:
+            if len(sys.argv) == 1 or case.__name__ in sys.argv:
+                begin = time.monotonic()
+                case(c)
+                print(f"{case.__name__}: {time.monotonic() - begin:.1f} s", flush=True)
+    return 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())

@@ -1,0 +1,186 @@
+#!/usr/bin/python3
+"""A statement outside a transaction block ends however often others write, and transactions without a real conflict do not
+get 40001 (docs/ISOLATION.md). On three nodes.
+
+    test_progress.py [CASE...]
+"""
+import contextlib
+import sys
+import threading
+import time
+from concurrent.futures import ThreadPoolExecutor
+
+from cluster import Cluster, query
+from server import await_that
+from wire import Wire, row
+
+POOL = ThreadPoolExecutor(8)
+
+
+def create(c):
+    conn = c.connect()
+    query(conn, """CREATE TABLE account (id int PRIMARY KEY, n int) WITH (sharding = 'hash', shards = 2);
+                   CREATE TABLE entry (account int, id serial, PRIMARY KEY (account, id)) WITH (colocate_with = 'account');
+                   CREATE TABLE report (total bigint);
+                   CREATE FUNCTION summarize(seconds float) RETURNS bigint LANGUAGE plpgsql AS $$
+                   DECLARE total bigint := (SELECT sum(n) FROM account) + (SELECT count(*) FROM entry);
+                   BEGIN
+                       PERFORM pg_sleep(seconds);
+                       INSERT INTO report VALUES (total);
+                       RETURN total;
+                   END $$;
+                   CREATE PROCEDURE summarize_twice() LANGUAGE plpgsql AS $$
+                   BEGIN PERFORM summarize(0.05); COMMIT; DELETE FROM report; PERFORM summarize(0.05); END $$""")
+    await_that(lambda: not query(conn, "TABLE sherd_jobs"), "the buckets have their shards", 120)
+    query(conn, "INSERT INTO account SELECT i, 0 FROM generate_series(0, 9) i")
+
+
+@contextlib.contextmanager
+def writers(c):
+    """Short transactions that change what summarize() reads, without a pause between those of the three."""
+    stop = threading.Event()
+
+    def write(node, statements):
+        conn = c.connect(node)
+        while not stop.wait(0.01):
+            for sql in statements:
+                query(conn, sql)
+
+    running = [POOL.submit(write, 1, ["UPDATE account SET n = n + 1 WHERE id = 0"]),
+               POOL.submit(write, 2, ["INSERT INTO entry VALUES (1)"]),
+               POOL.submit(write, 3, ["BEGIN", "SELECT FROM account WHERE id = 2 FOR UPDATE", "UPDATE account SET n = n + 1 WHERE id = 7",
+                                      "INSERT INTO entry VALUES (3)", "COMMIT"])]
+    try:
+        yield
+    finally:
+        stop.set()
+        for future in running:
+            future.result()
+
+
+def reported(conn):
+    [(total,)] = query(conn, "DELETE FROM report RETURNING total")
+    return total
+
+
+def beside_writers(c):
+    conn = c.connect(2)
+    with writers(c):
+        assert query(conn, "SELECT summarize(0.05)") == [(reported(conn),)]
+        query(conn, "DO $$BEGIN PERFORM summarize(0.05); END$$")
+        reported(conn)
+        query(conn, "CALL summarize_twice()")
+        reported(conn)
+        assert query(conn, """WITH s AS MATERIALIZED (SELECT sum(n) AS total FROM account),
+                              i AS (INSERT INTO report SELECT total FROM s, pg_sleep(0.05 + total * 0) RETURNING total)
+                              TABLE i""") == [(reported(conn),)]
+        query(conn, "SET default_transaction_isolation = 'repeatable read'")
+        query(conn, "DO $$BEGIN PERFORM FROM account; PERFORM pg_sleep(0.05); UPDATE account SET n = n + 1 WHERE id = 0; END$$")
+
+
+def large_results(c):
+    """Nothing is sent before the commit, so the client has the rows and notices of the run that has committed."""
+    conn = c.connect(1)
+    with writers(c):
+        rows = query(conn, "SELECT total, repeat('x', 2000 + i % 2) FROM summarize(0.05) total, generate_series(1, 1500) i")
+        assert len(rows) == 1500 and {total for total, _ in rows} == {reported(conn)}
+        for more in ("PERFORM pg_sleep(1)", "FOR i IN 1..40 LOOP RAISE NOTICE '%', repeat('x', 2000); END LOOP"):
+            conn.notices.clear()
+            query(conn, f"DO $$BEGIN RAISE NOTICE '%', summarize(0.1); {more}; END$$")
+            assert conn.notices[0] == f"NOTICE:  {reported(conn)}\n", conn.notices[0]
+
+
+def extended(c):
+    """Execute with a row limit, and with messages between it and Sync."""
+    conn, wire = c.connect(1), Wire(c.sql_port(3), timeout=120)
+    with writers(c):
+        for sql, limit, between, end in (("SELECT summarize(0.05)", 0, [(b"C", b"P\0"), (b"H", b"")], b"C"),
+                                         ("SELECT summarize(0.05)", 2, [], b"C"),
+                                         ("SELECT summarize(0.05) FROM generate_series(1, 3)", 1, [], b"s"),
+                                         ("INSERT INTO report SELECT sum(n) FROM account HAVING pg_sleep(0.05 + 0 * sum(n)) IS NOT NULL "
+                                          "RETURNING total", 1, [], b"s")):
+            wire.send(*Wire.statement(sql, rows=limit, describe=False), *between, (b"S", b""))
+            got = wire.until(b"Z")
+            assert [kind for kind, _ in got[:4]] == [b"1", b"2", b"D", end], (sql, got)
+            assert int(row(got[2][1])[0]) == reported(conn), (sql, got)
+
+
+def idle_holder(c):
+    """A transaction that has locks in the table and does nothing holds up neither the statement nor the writers."""
+    conn, idle = c.connect(1), c.connect(2)
+    query(idle, "BEGIN; UPDATE account SET n = n + 1 WHERE id = 9")
+    with writers(c):
+        assert query(conn, "SELECT summarize(0.05)") == [(reported(conn),)]
+    query(idle, "COMMIT")
+
+
+def migrations(c):
+    """Transactions that cannot be replayed, while their shard changes its leader again and again."""
+    conn = c.connect(1)
+    query(conn, "CREATE TABLE applied (id int PRIMARY KEY)")
+    shard = query(conn, "SELECT shard_id FROM sherd_table_shards WHERE tablename = 'applied'")[0][0]
+
+    def move():
+        for i in range(12):
+            c.cli("shard", "lead", str(shard), "--node", str(i % 3 + 1), "-p", str(c.port + 1), check=False)
+
+    insert, change = "INSERT INTO applied VALUES ({id})", "CREATE TYPE made{id} AS ENUM ()"
+    forms = ((insert, change), (change, insert), ("SELECT pg_advisory_unlock_all()", insert))
+    moving, count = POOL.submit(move), 0
+    while not moving.done():
+        count += 1
+        for sql in ("BEGIN", *forms[count % 3], "COMMIT"):
+            query(conn, sql.format(id=count))
+    moving.result()
+    assert query(conn, "SELECT count(*) FROM applied") == [(count,)]
+
+
+def hidden_keys(c):
+    """A replay puts the rows of a hash-sharded table without a primary key in the same order."""
+    conn = c.connect(1)
+    query(conn, """CREATE TABLE heap (n int) WITH (sharding = 'hash', shards = 2);
+                   CREATE TABLE heaps (n int) PARTITION BY RANGE (n);
+                   CREATE TABLE heap1 PARTITION OF heaps DEFAULT WITH (sharding = 'hash', shards = 2);
+                   CREATE TABLE flag (id int PRIMARY KEY, n int); INSERT INTO flag VALUES (1, 0)""")
+    await_that(lambda: not query(conn, "TABLE sherd_jobs"), "the buckets have their shards", 120)
+    for table in ("heap", "heaps"):
+        query(conn, f"BEGIN ISOLATION LEVEL SERIALIZABLE; SELECT n >= 0 FROM flag; INSERT INTO {table} SELECT generate_series(1, 30)")
+        seen = query(conn, f"TABLE {table}")
+        query(c.connect(2), "UPDATE flag SET n = n + 1")
+        query(conn, "COMMIT")
+        assert query(conn, f"TABLE {table}") == seen
+
+
+def cascades(c):
+    """Below SERIALIZABLE, the search for children without an index does not depend on the table's other rows."""
+    one, two = c.connect(1), c.connect(2)
+    query(one, "SET sherd.auto_retry = off; CREATE TABLE parent (id int PRIMARY KEY)")
+    for number, action in enumerate(("CASCADE", "SET NULL", "NO ACTION")):
+        child = f"child{number}"
+        query(one, f"CREATE TABLE {child} (id int PRIMARY KEY, parent int REFERENCES parent ON DELETE {action})")
+        for level in ("READ COMMITTED", "REPEATABLE READ"):
+            query(one, f"DELETE FROM {child}; INSERT INTO parent VALUES (1), (2) ON CONFLICT DO NOTHING")
+            query(one, f"INSERT INTO {child} VALUES (1, {2 if action == 'NO ACTION' else 1})")
+            query(one, f"BEGIN ISOLATION LEVEL {level}; DELETE FROM parent WHERE id = 1")
+            query(two, f"INSERT INTO {child} VALUES (2, 2)")
+            query(one, "COMMIT")
+            assert query(two, f"SELECT count(*) FROM {child} WHERE parent = 1") == [(0,)]
+
+
+CASES = (beside_writers, large_results, extended, idle_holder, hidden_keys, cascades, migrations)
+
+
+def main():
+    with Cluster() as c:
+        c.cli("shard", "balance", "off", "-p", str(c.port + 1))
+        create(c)
+        for case in CASES:
+            if len(sys.argv) == 1 or case.__name__ in sys.argv:
+                begin = time.monotonic()
+                case(c)
+                print(f"{case.__name__}: {time.monotonic() - begin:.1f} s", flush=True)
+    return 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())
