@@ -3,8 +3,9 @@
  *
  * A try that meets a conflict is undone, and the client should not see what it had to say. So a
  * notice that is raised while code runs is *held* until the client's statement sends rows or ends.
- * It waits at most until 64 kB or one second have gathered. A later try has to raise the notices that
- * were sent by then again, in the same order. They are compared by a hash, and not sent twice.
+ * It waits until 64 kB or one second have gathered, and longer if the statement is alone. A later try
+ * has to raise the notices that were sent by then again, in the same order. They are compared by a hash,
+ * and not sent twice.
  */
 #ifndef ROUTER_SESSION_NOTICES_H
 #define ROUTER_SESSION_NOTICES_H
