@@ -18,33 +18,10 @@
 enum { FORMAT = 1, LEVEL = 1, SALT = 16, TAG = 16, STEP_BYTES = 64 << 10 };
 enum { AT_FORMAT = 8, AT_KEY = 12, AT_SALT = 20, AT_STORED = 36, AT_PLAIN = 40 };
 
-struct status *block_keys_add(struct block_keys *keys, const char *text)
+struct status *block_keys_find(const struct secret_keys *keys, uint64_t id,
+                               const struct secret_key **out)
 {
-    static const unsigned char label[] = "sherd key";
-    if (keys->n == BLOCK_KEYS_MAX) {
-        return status_new(INVALID, "more than %d keys", BLOCK_KEYS_MAX);
-    }
-    struct block_key *k = &keys->v[keys->n];
-    uint8_t digest[SHA256_DIGEST_LENGTH];
-    size_t len = 0;
-    if (OPENSSL_hexstr2buf_ex(k->secret, sizeof(k->secret), &len, text, '\0') != 1 ||
-        len != sizeof(k->secret) ||
-        HMAC(EVP_sha256(), k->secret, (int)len, label, sizeof(label) - 1, digest, NULL) == NULL) {
-        return status_hint(status_new(INVALID, "a key is 64 hexadecimal digits"),
-                           "\"openssl rand -hex 32\" makes one.");
-    }
-    k->id = get_u64(digest) | 1;
-    keys->n++;
-    return NULL;
-}
-
-struct status *block_keys_find(const struct block_keys *keys, uint64_t id,
-                               const struct block_key **out)
-{
-    *out = NULL;
-    for (int i = 0; i < keys->n; i++) {
-        *out = keys->v[i].id == id ? &keys->v[i] : *out;
-    }
+    *out = secret_keys_find(keys, id);
     if (id == 0 || *out != NULL) {
         return NULL;
     }
@@ -79,7 +56,7 @@ static void sum(struct slice context, struct slice data, uint8_t *out_tag)
 }
 
 /* In place; the tag lies behind the data. */
-static bool cipher(const struct block_key *key, struct slice context, uint8_t *data, size_t len,
+static bool cipher(const struct secret_key *key, struct slice context, uint8_t *data, size_t len,
                    bool is_sealing)
 {
     static const uint8_t nonce[12];
@@ -121,7 +98,7 @@ static size_t compress_in_steps(struct slice plain, uint8_t *to, size_t room)
     return is_good ? out.pos : 0;
 }
 
-struct status *block_seal(const struct block_key *key, const char *name, struct slice plain,
+struct status *block_seal(const struct secret_key *key, const char *name, struct slice plain,
                           struct buf *file)
 {
     SCOPED_BUF(context);
@@ -157,7 +134,7 @@ size_t block_size(struct slice bytes)
                                   : BLOCK_HEAD + (size_t)get_u32(bytes.data + AT_STORED) + TAG;
 }
 
-static bool unseal(const struct block_key *key, struct slice context, struct slice block,
+static bool unseal(const struct secret_key *key, struct slice context, struct slice block,
                    struct buf *out)
 {
     SCOPED_BUF(copy);
@@ -179,12 +156,12 @@ static bool unseal(const struct block_key *key, struct slice context, struct sli
            ZSTD_decompress(buf_extend(out, len), len, data.data, data.len) == len;
 }
 
-struct status *block_open(const struct block_keys *keys, const char *name, uint64_t offset,
+struct status *block_open(const struct secret_keys *keys, const char *name, uint64_t offset,
                           struct slice block, struct buf *out)
 {
     SCOPED_BUF(context);
     char where[48];
-    const struct block_key *key;
+    const struct secret_key *key;
     (void)snprintf(where, sizeof(where), "the block at byte %" PRIu64, offset);
     if (block.len != block_size(block) || memcmp(block.data, MAGIC, AT_FORMAT) != 0) {
         return block_damaged(name, where);

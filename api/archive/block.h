@@ -12,31 +12,20 @@
 #define API_ARCHIVE_BLOCK_H
 
 #include "base/buf.h"
+#include "base/disk/secrets.h"
 
-enum { BLOCK_HEAD = 44, BLOCK_BYTES_MAX = 128 << 20, BLOCK_KEYS_MAX = 64 };
+enum { BLOCK_HEAD = 44, BLOCK_BYTES_MAX = 128 << 20 };
 
-struct block_key {
-    uint64_t id;
-    uint8_t secret[32];
-};
-
-struct block_keys {
-    struct block_key v[BLOCK_KEYS_MAX];
-    int n;
-};
-
-/* 64 hexadecimal digits. */
-struct status *block_keys_add(struct block_keys *keys, const char *text) STATUS_MUST_CHECK;
 /* 28000 when it is not there. Of id 0: NULL. */
-struct status *block_keys_find(const struct block_keys *keys, uint64_t id,
-                               const struct block_key **out) STATUS_MUST_CHECK;
+struct status *block_keys_find(const struct secret_keys *keys, uint64_t id,
+                               const struct secret_key **out) STATUS_MUST_CHECK;
 
 /* Appends a block to the file's bytes. key may be NULL. */
-struct status *block_seal(const struct block_key *key, const char *name, struct slice plain,
+struct status *block_seal(const struct secret_key *key, const char *name, struct slice plain,
                           struct buf *file) STATUS_MUST_CHECK;
 /* The length of the block that these bytes begin; BLOCK_HEAD while they do not tell. */
 size_t block_size(struct slice bytes);
-struct status *block_open(const struct block_keys *keys, const char *name, uint64_t offset,
+struct status *block_open(const struct secret_keys *keys, const char *name, uint64_t offset,
                           struct slice block, struct buf *out) STATUS_MUST_CHECK;
 struct status *block_damaged(const char *name, const char *what);
 

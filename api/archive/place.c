@@ -3,16 +3,13 @@
 
 #include "base/mem.h"
 #include "base/scoped.h"
-#include "base/text_file.h"
 
-#include <ctype.h>
 #include <errno.h>
 #include <pthread.h>
 #include <sched.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/resource.h>
-#include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -22,8 +19,6 @@ enum {
     PATIENCE_SHORT_MS = 10000,
     PATIENCE_LONG_MS = 300000
 };
-
-#define SECRETS_BYTES_MAX (1 << 20)
 
 struct aside {
     struct status *(*fn)(void *arg);
@@ -129,91 +124,11 @@ struct status *place_missing(const struct place *p, const char *name)
 
 /* ---- opening ---- */
 
-/* Removes the blanks from a line, no-break spaces too, and a comment that follows a blank. */
-static void drop_blanks(char *line)
-{
-    size_t len = 0;
-    bool follows_blank = true;
-    for (const char *c = line; *c != '\0' && !(follows_blank && (*c == '#' || *c == ';')); c++) {
-        bool is_no_break_space = c[0] == '\xc2' && c[1] == '\xa0';
-        bool is_blank = is_no_break_space || isspace((unsigned char)*c);
-        c += is_no_break_space;
-        /* A value may begin with the sign of a comment. */
-        follows_blank = is_blank && (len == 0 || line[len - 1] != '=');
-        if (!is_blank) {
-            line[len++] = *c;
-        }
-    }
-    line[len] = '\0';
-}
-
-static struct status *each_secret(const char *path, char *text, size_t len,
-                                  struct status *(*fn)(void *ctx, const char *line), void *ctx)
-{
-    TRY(text_file_drop_mark(path, text, &len));
-    if (len > 1 && (text[0] == '\0' || text[1] == '\0')) {
-        return status_hint(status_new(INVALID, "\"%s\" has zero bytes, like a file in UTF-16", path),
-                           "Save the file as UTF-8 or ASCII.");
-    }
-    for (char *zero = text; (zero = memchr(zero, 0, len - (size_t)(zero - text))) != NULL;) {
-        *zero = ' '; /* It would hide the rest of the file. */
-    }
-    for (int number = 1; *text != '\0'; number++) {
-        char *line = text, *end = text + strcspn(text, "\r\n");
-        text = end + (end[0] != '\0') + (end[0] == '\r' && end[1] == '\n');
-        *end = '\0';
-        drop_blanks(line);
-        if (line[0] != '\0') {
-            TRY(status_wrap(fn(ctx, line), "%s:%d", path, number));
-        }
-    }
-    return NULL;
-}
-
-struct status *secrets_read(const char *path, struct status *(*fn)(void *ctx, const char *line),
-                            void *ctx)
-{
-    FILE *file = fopen(path, "re");
-    if (file == NULL) {
-        return status_new(IO, "could not read \"%s\": %s", path, strerror(errno));
-    }
-    struct stat s;
-    struct status *st = NULL;
-    if (fstat(fileno(file), &s) != 0 || (s.st_mode & S_IRWXO) != 0) {
-        st = status_hint(
-            status_new(DENIED, "\"%s\" is accessible to all users of the machine", path),
-            "Remove their access with chmod o-rwx.");
-    }
-    char *text = mem_alloc(SECRETS_BYTES_MAX + 1);
-    size_t len = st == NULL ? fread(text, 1, SECRETS_BYTES_MAX + 1, file) : 0;
-    if (ferror(file)) {
-        st = status_new(IO, "could not read \"%s\": %s", path, strerror(errno));
-    } else if (len > SECRETS_BYTES_MAX) {
-        st = status_new(
-            LIMIT, "\"%s\" is larger than 1 MB, the limit for a file of keys or credentials", path);
-    } else if (st == NULL) {
-        text[len] = '\0';
-        st = each_secret(path, text, len, fn, ctx);
-    }
-    explicit_bzero(text, len);
-    mem_free(text);
-    (void)fclose(file);
-    return st;
-}
-
-static struct status *take_key(void *keys, const char *line)
-{
-    return block_keys_add(keys, line);
-}
-
 static struct status *open_now(void *arg)
 {
     struct place *p = arg;
     if (p->config->key_file != NULL) {
-        TRY(secrets_read(p->config->key_file, take_key, &p->keys));
-        if (p->keys.n == 0) {
-            return status_new(INVALID, "\"%s\" holds no key", p->config->key_file);
-        }
+        TRY(secret_keys_read(p->config->key_file, &p->keys));
         p->key = &p->keys.v[0];
     }
     return p->ops->open(p, strstr(p->url, "://") + 3);

@@ -26,8 +26,8 @@ struct place {
     void *state;
     struct worker *worker;
     struct place_threads *threads; /* or NULL */
-    struct block_keys keys;
-    const struct block_key *key; /* that writes */
+    struct secret_keys keys;
+    const struct secret_key *key; /* that writes */
     bool has_answered;           /* a remote store has, at least once */
 };
 
@@ -49,8 +49,5 @@ const struct place_file *place_files_find(const struct place_files *l, const cha
 struct status *place_aside(struct fiber *f, struct place *p, struct status *(*fn)(void *arg),
                            void *arg) STATUS_MUST_CHECK;
 struct status *place_missing(const struct place *p, const char *name);
-/* Each line of a file of secrets that is not empty without its blanks and its comment. */
-struct status *secrets_read(const char *path, struct status *(*fn)(void *ctx, const char *line),
-                            void *ctx) STATUS_MUST_CHECK;
 
 #endif

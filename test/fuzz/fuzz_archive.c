@@ -10,7 +10,7 @@ static void as_block(struct slice bytes, uint8_t choice)
 {
     SCOPED_BUF(file);
     SCOPED_BUF(plain);
-    struct block_keys keys = {.v = {{.id = 1}}, .n = 1};
+    struct secret_keys keys = {.v = {{.id = 1}}, .n = 1};
     (void)fuzz_refused(block_open(&keys, "a", 0, bytes, &plain));
     bool is_refused = fuzz_refused(block_seal(choice % 2 ? keys.v : NULL, "a", bytes, &file)) ||
                       fuzz_refused(block_open(&keys, "a", 0, buf_slice(&file), &plain));
