@@ -100,6 +100,12 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "At this rate the disk of {{ $labels.instance }} is full within a day."
+      - alert: SherdDiskStalls
+        expr: max_over_time(sherd_disk_health[1m]) >= 2
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "The disk of {{ $labels.instance }} is very slow or has stalled. See DISK in sherd status."
       - alert: SherdSlowDisk
         expr: histogram_quantile(0.99, rate(sherd_raft_log_sync_seconds_bucket[5m])) > 0.1
         for: 10m

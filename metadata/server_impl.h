@@ -65,6 +65,7 @@ struct meta_node_seen { /* volatile, from heartbeats to this leader */
     Sherd__V1__LinkStatus *links; /* scalars only, as the replicas */
     size_t link_count;
     uint64_t lossy_until_ns; /* meta_node_is_lossy() */
+    struct meta_disk *disk;  /* members/disks.h; or NULL */
 };
 
 typedef struct status *(*meta_handler)(struct fiber *f, struct rpc_context *ctx,

@@ -20,6 +20,7 @@ sherd_library(replication
     roster.c
     rules.c
     siblings.c
+    stall.c
     transport_tcp.c
     wire.c
   LINK sherd_base

@@ -9,6 +9,7 @@
 #include "base/log.h"
 #include "rules.h"
 #include "siblings.h"
+#include "stall.h"
 
 #include <stdio.h>
 
@@ -451,6 +452,7 @@ void group_tick(struct group *g)
     }
     install_send_tick(g);
     install_recv_tick(g);
+    stall_tick(g);
     if (g->state != GROUP_RUNNING) {
         return;
     }

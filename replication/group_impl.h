@@ -161,6 +161,15 @@ struct checkpoint {
     struct log_op op;
 };
 
+/* stall.c: a leader watches one entry until it has stored it. */
+struct stall {
+    uint64_t appended_ns;  /* when the log writer was given the last entry */
+    uint64_t stored_index; /* the last entry that it has reported as durable */
+    uint64_t index, began_ns;
+    uint64_t others_ns; /* when a majority of the others had stored it; 0: not yet */
+    uint64_t transfer_term;
+};
+
 struct group {
     struct group_host *host;
     struct group *hash_next;
@@ -195,6 +204,7 @@ struct group {
     unsigned appends_in_flight, metas_in_flight;
     struct list held;  /* rule 5: durable appends that the library has not been told */
     struct list gated; /* rule 12: messages that wait for a durable term */
+    struct stall stall;
     bool wants_reload;
     struct checkpoint checkpoint;
     bool checkpoint_wanted;
@@ -462,6 +472,10 @@ void propose_match(struct group *g, struct group_entry *e, struct list *done);
 
 /* ---- pace.c ---- */
 void pace_receive(struct group_host *h, uint64_t node_id, bool is_on);
+
+/* ---- membership.c ---- */
+/* To the voter that is furthest; nobody waits for the result. False: it could not be begun. */
+bool membership_begin_transfer(struct group *g);
 
 /* ---- lease.c ---- */
 struct read_wait {

@@ -171,6 +171,7 @@ static void append_done(struct log_op *op)
 {
     struct append_op *a = CONTAINER_OF(op, struct append_op, op);
     struct group *g = a->g;
+    g->stall.stored_index = a->end;
     if (op->is_failed) {
         io_fire_append(g, a, RAFT_IOERR);
     } else if (!list_is_empty(&g->held) || rule_hold_append(g, a)) {
@@ -232,6 +233,7 @@ static int io_append(struct raft_io *io, struct raft_io_append *req,
     }
     g->next_index += n;
     g->appends_in_flight++;
+    g->stall.appended_ns = loop_now_ns(g->host->loop);
     log_store_submit(g->host->log, &a->op);
     return 0;
 }

@@ -26,6 +26,7 @@ struct log_store {
     struct task kick;
     bool is_busy;
     bool has_run; /* the active job's run() has happened */
+    _Atomic bool is_written; /* and has got its answer from the disk */
     struct store_batch *batch;
     struct buf scratch;
     struct status *failure; /* of the active batch */
@@ -106,6 +107,11 @@ void log_store_submit(struct log_store *ls, struct log_op *op)
     }
 }
 
+uint64_t log_store_waited_ns(const struct log_store *ls)
+{
+    return ls->is_busy && !ls->is_written ? loop_clock_ns(ls->loop) - ls->started_ns : 0;
+}
+
 static size_t op_bytes(const struct log_op *op)
 {
     size_t n = 64;
@@ -132,7 +138,7 @@ static void writer_kick(struct log_store *ls)
         ls->stamp->news(ls->stamp, &ls->news);
     }
     ls->is_busy = true;
-    ls->has_run = false;
+    ls->has_run = ls->is_written = false;
     ls->started_ns = loop_clock_ns(ls->loop);
     if (ls->worker != NULL) {
         worker_submit(ls->worker, &ls->job);
@@ -375,6 +381,7 @@ static void job_run(struct job *j)
         st = batch_write(ls);
     }
     ls->failure = st;
+    ls->is_written = true;
     if (st == NULL && ls->hooks.durable != NULL) {
         for (struct list *it = ls->active.next; it != &ls->active; it = it->next) {
             ls->hooks.durable(ls->hooks.ctx, LIST_ITEM(it, struct log_op, link));

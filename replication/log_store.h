@@ -125,6 +125,8 @@ struct log_stamp {
 struct log_store *log_store_create(struct loop *l, struct store *s);
 /* Finishes everything that was submitted, done() included. */
 void log_store_destroy(struct log_store *ls);
+/* For how long the batch that is being written has been waiting for the disk; 0: there is none. */
+uint64_t log_store_waited_ns(const struct log_store *ls);
 void log_store_set_hooks(struct log_store *ls, const struct log_store_hooks *hooks);
 /* Before the first operation; borrowed. */
 void log_store_set_stamp(struct log_store *ls, struct log_stamp *stamp);

@@ -270,6 +270,22 @@ static uint64_t furthest_voter(const struct group *g)
     return best;
 }
 
+bool membership_begin_transfer(struct group *g)
+{
+    uint64_t target = rule_may_change(g) ? furthest_voter(g) : 0;
+    if (target == 0) {
+        return false;
+    }
+    lease_drop(g);
+    struct transfer_wait *w = MEM_NEW(struct transfer_wait);
+    w->transfer.data = w;
+    if (raft_transfer(&g->raft, &w->transfer, target, transfer_done) != 0) {
+        mem_free(w);
+        return false;
+    }
+    return true;
+}
+
 static struct status *transfer_run(struct fiber *f, struct group *g, uint64_t replica_id)
 {
     if (!rule_may_change(g)) {

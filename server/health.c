@@ -3,6 +3,7 @@
 
 #include "base/mem.h"
 #include "base/store_many.h"
+#include "node_disk.h"
 #include "router/refusal.h"
 
 #define LOOK_MS 500
@@ -60,7 +61,9 @@ void health_tell(struct node *n)
     const char *failure = is_watched ? failure_of(n, stalled_ms) : NULL;
     const char *why = failure != NULL ? failure : pause_of(n);
     bool is_serving = why == NULL;
-    if (is_serving && !n->has_caught_up) {
+    if (is_serving && node_disk_is_avoided(n)) {
+        why = "the disk of this node's data directory is slow or has stalled";
+    } else if (is_serving && !n->has_caught_up) {
         why = "the replicas of this node are catching up";
     }
     metric_set(health_ready_metric(), why == NULL);

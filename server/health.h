@@ -6,6 +6,7 @@
  *   gets no answers to its heartbeats        200     503     not serving   57P03
  *   a loop has stopped turning               503     503     not serving   57P03
  *   its replicas catch up after the start    200     503     serving       accepted
+ *   its disk is slow, and others are not     200     503     serving       accepted
  *
  * A timer on loop 0 looks twice a second. The other loops are not woken for it: each already answers
  * a question for every heartbeat. If loop 0 itself stops, what http.c was told expires.

@@ -13,7 +13,8 @@
  *   end 8c01...          checksum of all before it; format 1 had none
  *
  * Format 4 is written from cluster version 2 on: until then a node may go back to a binary that
- * reads up to 3.
+ * reads up to 3. Format 5 has the same lines. It marks a directory that was encrypted before it knew its
+ * cluster's version, so that releases without encryption refuse it.
  */
 #include "identity.h"
 
@@ -125,6 +126,7 @@ static struct status *parse(const char *path, char *text, struct identity *out)
             if (sscanf(l, "sherd-identity %u", &version) != 1) {
                 break;
             }
+            out->is_born_encrypted = version == IDENTITY_FORMAT;
             if (version > IDENTITY_FORMAT) {
                 return status_hint(
                     status_new(INVALID,
@@ -171,10 +173,11 @@ struct status *identity_save(const char *data_dir, const struct identity *id)
     struct status *st = NULL;
     int fd = -1, dir = -1;
     bool is_new = id->version >= version_of(FEATURE_IDENTITY_4);
+    int format = is_new ? 4 : 3;
     buf_printf(&b,
                "sherd-identity %d\nnode %" PRIu64 "\nnonce %" PRIx64 "\ncluster %" PRIx64
                " %s\nmember %d\n",
-               is_new ? IDENTITY_FORMAT : 3, id->node_id, id->nonce, id->cluster_id,
+               id->is_born_encrypted ? IDENTITY_FORMAT : format, id->node_id, id->nonce, id->cluster_id,
                id->cluster_name, id->is_member);
     if (is_new) {
         buf_printf(&b, "version %" PRIu32 "\n", id->version);

@@ -11,7 +11,7 @@
 
 #include <stdint.h>
 
-#define IDENTITY_FORMAT 4
+#define IDENTITY_FORMAT 5
 
 struct identity {
     uint64_t node_id;
@@ -19,6 +19,7 @@ struct identity {
     uint64_t cluster_id; /* 0: no cluster yet */
     bool is_member;      /* first content is written: never form again */
     uint32_t version;    /* of the cluster, as last heard (base/version.h); 0: not at 2 yet */
+    bool is_born_encrypted;
     char cluster_name[64];
     int formed_count; /* the disks that formed the cluster, when this one was among them */
     struct {

@@ -9,6 +9,7 @@
  */
 #include "formation.h"
 #include "node.h"
+#include "node_encryption.h"
 
 #include "base/log.h"
 #include "base/mem.h"
@@ -78,6 +79,7 @@ static struct status *keep(struct fiber *f, struct identity_keeper *k, struct sa
     fiber_run_on(f, k->worker, save_run, s);
     TRY(s->st);
     if (s->identity.version > n->identity.version) {
+        node_encryption_wake(n);
         LOGI("server",
              "the cluster is at version %u: releases before it cannot use \"%s\" any more",
              s->identity.version, s->data_dir);

@@ -12,6 +12,7 @@
  * standard error), 2 wrong usage, 3 the node has been removed from its cluster.
  */
 #include "node.h"
+#include "node_encryption.h"
 #include "node_stores.h"
 
 #include "base/account.h"
@@ -22,6 +23,7 @@
 #include "base/loops_pause.h"
 #include "base/mem.h"
 #include "base/release.h"
+#include "base/disk/secrets.h"
 #include "base/stack.h"
 #include "base/store_many.h"
 #include "base/tcp.h"
@@ -275,6 +277,7 @@ static void on_reload(int signum, void *ctx)
 {
     (void)signum;
     struct main *m = ctx;
+    node_encryption_wake(&m->node);
     if (m->is_dev) {
         LOGI("server", "SIGHUP: there is no configuration file to read again");
         return;
@@ -330,6 +333,10 @@ static int check_config(const char *path, const struct config_settings *settings
     }
     if (st == NULL) {
         st = log_check(c->logger);
+    }
+    if (st == NULL && c->key_file != NULL) {
+        struct secret_keys keys;
+        st = status_wrap(secret_keys_read(c->key_file, &keys), "storage.key_file");
     }
     config_free(c);
     if (st != NULL) {

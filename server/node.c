@@ -9,6 +9,8 @@
 #include "formation.h"
 #include "health.h"
 #include "links/links.h"
+#include "node_disk.h"
+#include "node_encryption.h"
 #include "node_stores.h"
 #include "quorum.h"
 #include "security.h"
@@ -17,6 +19,9 @@
 #include "base/audit.h"
 #include "base/check.h"
 #include "base/cores.h"
+#include "base/disk_sync.h"
+#include "base/disk/watch.h"
+#include "base/disk/encryption.h"
 #include "base/log.h"
 #include "base/loop_uv.h"
 #include "base/mem.h"
@@ -215,16 +220,18 @@ static void take_low_nodes(struct node *n, const uint64_t *nodes, size_t count,
     }
 }
 
-/* Ends early while the disk fills fast: a load would use up the reserve between two heartbeats. A
- * node that waits for news to become ready asks more often. */
+/* Ends early while the disk fills fast: a load would use up the reserve between two heartbeats. It
+ * also does when the disk's state changes. A node that waits for news to become ready asks more often. */
 static struct status *await_heartbeat(struct fiber *f, struct node *n)
 {
     int wait_ms = n->has_caught_up && n->unheard_ms < HEARTBEAT_MS ? HEARTBEAT_MS : HEARTBEAT_MS / 4;
     uint64_t before = store_free_bytes(n->state);
+    enum disk_state disk = disk_watch_health().state;
     for (int ms = 0; ms < wait_ms; ms += SPACE_LOOK_MS) {
         TRY(fiber_sleep(f, ms_to_ns(SPACE_LOOK_MS)));
         uint64_t left = store_free_bytes(n->state);
-        if (left < before && before - left >= SPACE_LOOK_BYTES) {
+        if ((left < before && before - left >= SPACE_LOOK_BYTES) ||
+            disk_watch_health().state != disk) {
             break;
         }
     }
@@ -246,6 +253,7 @@ static void heartbeat_fiber(struct fiber *f, void *arg)
         q.is_catching_up = !n->has_caught_up;
         meta_report_begin(&reports, meta_version(n->meta), &q);
         links_report(n->links, a, &q);
+        q.disk = node_disk_report(n, a);
         if (status_consume(node_loops_report(f, &n->loops, a, &q))) {
             arena_destroy(a);
             break;
@@ -270,6 +278,7 @@ static void heartbeat_fiber(struct fiber *f, void *arg)
             n->unheard_ms = 0;
             n->has_caught_up |= r->replicas_behind == 0;
             n->is_draining = r->draining;
+            n->is_disk_avoided = r->is_disk_avoided;
             struct node_news news = {.sent_ns = sent_ns,
                                      .is_confirmed = r->is_confirmed,
                                      .revision = r->revision,
@@ -304,6 +313,7 @@ static struct status *named(const char *key, struct status *st)
 struct status *node_open_stores(struct node *n)
 {
     const struct config *c = n->config;
+    TRY(encryption_open(c->data_dir, c->key_file));
     char *log_path = mem_printf("%s/raft", c->data_dir);
     char *state_path = mem_printf("%s/state", c->data_dir);
     struct store_options log_options = {
@@ -331,6 +341,13 @@ struct status *node_open_stores(struct node *n)
     mem_free(log_path);
     mem_free(state_path);
     return st;
+}
+
+void node_close_stores(struct node *n)
+{
+    store_close(n->log);
+    store_close(n->state);
+    encryption_close();
 }
 
 static struct status *start_sdk_front(struct node *n)
@@ -524,6 +541,10 @@ struct status *node_start(struct fiber *f, struct node *n)
     TRY(security_check_start(c));
     TRY(identity_load(c->data_dir, loop_random(n->loop), &n->identity));
     TRY(node_open_stores(n));
+    TRY(node_encryption_start(n));
+    if (disk_sync_is_on()) {
+        disk_watch_start(c->data_dir, c->election_ms);
+    }
     start_audit(n); /* the stores keep a twin out */
     n->console = console_create(n);
     if (c->http_port != 0) {
@@ -656,8 +677,9 @@ void node_stop(struct fiber *f, struct node *n)
     witness_event(n, "stop");
     audit_destroy(n->audit);
     n->audit = NULL;
-    store_close(n->log);
-    store_close(n->state);
+    node_encryption_stop(f, n);
+    node_close_stores(n);
+    disk_watch_stop();
     http_destroy(n->http);
     n->http = NULL;
     console_destroy(n->console);

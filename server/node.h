@@ -51,6 +51,8 @@ struct node {
     struct audit *audit;
     uint64_t incarnation;
     struct identity_keeper *keeper;
+    struct node_encryption *encryption; /* or NULL */
+    bool is_disk_avoided;               /* as the metadata leader last said */
     bool is_low;       /* on space */
     bool is_draining;  /* it pauses or leaves */
     bool is_gone;      /* removed from the cluster: the starter is woken */
@@ -77,6 +79,7 @@ struct status *node_start(struct fiber *f, struct node *n) STATUS_MUST_CHECK;
 void node_stop(struct fiber *f, struct node *n);
 
 struct status *node_open_stores(struct node *n) STATUS_MUST_CHECK;
+void node_close_stores(struct node *n);
 
 /* rescue.c: sherdd --rescue-metadata, instead of a start and a stop. */
 struct status *node_rescue_metadata(struct fiber *f, struct node *n,

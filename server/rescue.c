@@ -69,7 +69,6 @@ struct status *node_rescue_metadata(struct fiber *f, struct node *n, bool only_s
         return status_new(INVALID, "data directory \"%s\" belongs to no cluster", dir);
     }
     struct status *st = rescue(f, n, only_show);
-    store_close(n->log);
-    store_close(n->state);
+    node_close_stores(n);
     return st;
 }

@@ -146,6 +146,8 @@ static const struct conf_key storage_keys[] = {
     UINT32("shard_max_mb", shard_max_mb, 1, 1 << 20),
     CUSTOM("whole_files", parse_whole_files),
     UINT32("reserve_mb", reserve_mb, 0, 1 << 20),
+    UINT32("disk_mb_per_s", disk_mb_per_s, 1, 1 << 20),
+    STRING("key_file", key_file, PATH_BYTES),
     END,
 };
 static const struct conf_key raft_keys[] = {
@@ -342,6 +344,7 @@ static struct config *config_new(void)
     cfg->sql_connections_max = 1000;
     cfg->superuser_reserved = 3;
     cfg->reserve_mb = 128;
+    cfg->disk_mb_per_s = 125;
     cfg->session_temp_mb = 16384;
     cfg->statement_mb = 16;
     cfg->workspace_mb = 256;
@@ -798,6 +801,7 @@ void config_free(struct config *cfg)
     mem_free(cfg->host);
     mem_free(cfg->listen);
     mem_free(cfg->data_dir);
+    mem_free(cfg->key_file);
     mem_free(cfg->log_dir);
     mem_free(cfg->logger);
     mem_free(cfg->locality);

@@ -136,7 +136,8 @@ struct status *config_settings_expand_paths(const struct conf *c, struct config 
     struct config_backup *backup = &cfg->backup;
     char **paths[] = {&cfg->data_dir,    &cfg->log_dir,       &cfg->logger,
                       &cfg->tls_dir,     &cfg->password_file, &cfg->socket_dir,
-                      &backup->key_file, &backup->ca_file,    &backup->credentials_file};
+                      &backup->key_file, &backup->ca_file,    &backup->credentials_file,
+                      &cfg->key_file};
     for (size_t i = 0; i < sizeof(paths) / sizeof(*paths); i++) {
         expand_home(paths[i]);
     }

@@ -1,9 +1,11 @@
 /* See fs.h. */
 #include "fs.h"
 
+#include "base/disk_sync.h"
 #include "base/mem.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -31,6 +33,23 @@ struct status *fs_make_dirs(const char *path)
     }
     mem_free(part);
     return st;
+}
+
+bool fs_sync(int fd)
+{
+    return !disk_sync_is_on() || fdatasync(fd) == 0;
+}
+
+bool fs_sync_dir(const char *path)
+{
+    int fd = open(path, O_RDONLY | O_CLOEXEC);
+    if (fd < 0) {
+        return false;
+    }
+    int error = fs_sync(fd) ? 0 : errno;
+    close(fd);
+    errno = error;
+    return error == 0;
 }
 
 bool fs_write_all(int fd, const uint8_t *data, size_t len)

@@ -9,7 +9,9 @@
 
 /* Makes the directory and those above it; existing ones are fine. */
 struct status *fs_make_dirs(const char *path) STATUS_MUST_CHECK;
-/* These two say why not in errno. */
+/* These say why not in errno. The syncs obey base/disk_sync.h. */
+bool fs_sync(int fd);
+bool fs_sync_dir(const char *path);
 bool fs_write_all(int fd, const uint8_t *data, size_t len);
 /* path.keep is dropped, path.1 .. path.keep-1 move up by one, path becomes path.1. */
 bool fs_rotate(const char *path, uint32_t keep);

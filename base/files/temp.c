@@ -1,6 +1,9 @@
 /*
  * See base/temp.h. All calls to the file system run on the space's one worker, also close(), which
  * takes long for a large file. So all files can be made under one name, which is removed at once.
+ *
+ * With encryption at rest, each file has a random key that is never stored. A write that has failed
+ * may be followed by another at the same offset, so the checksum of an extent serves as its nonce.
  */
 #include "base/temp.h"
 
@@ -9,6 +12,7 @@
 #include "base/loops.h"
 #include "base/mem.h"
 #include "base/metrics.h"
+#include "keyring.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -44,6 +48,7 @@ struct temp_file {
     struct account *owner;
     uint64_t size;
     int fd; /* -1 before the first write */
+    struct cipher_key key;
     struct job closing;
     struct buf content; /* simulated */
 };
@@ -53,6 +58,9 @@ struct temp_file {
 static int disk_make_room(struct temp_file *t, size_t size)
 {
     if (t->fd < 0) {
+        if (keyring_is_wanted()) {
+            cipher_random(&t->key, sizeof(t->key));
+        }
         t->fd = open(t->space->path, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
         if (t->fd < 0 || unlink(t->space->path) != 0) {
             return errno;
@@ -65,20 +73,41 @@ static int disk_make_room(struct temp_file *t, size_t size)
     return (uint64_t)fs.f_bavail * fs.f_frsize < t->space->spare_bytes + size ? ENOSPC : 0;
 }
 
-static void disk_transfer_run(void *arg)
+static void copy_extent(struct transfer *x, const uint8_t *from)
 {
-    struct transfer *x = arg;
-    x->error = x->to == NULL ? disk_make_room(x->file, x->extent.size) : 0;
     for (size_t done = 0; x->error == 0 && done < x->extent.size;) {
         size_t left = x->extent.size - done;
         off_t at = (off_t)(x->extent.offset + done);
-        ssize_t n = x->to == NULL ? pwrite(x->file->fd, x->from + done, left, at)
+        ssize_t n = x->to == NULL ? pwrite(x->file->fd, from + done, left, at)
                                   : pread(x->file->fd, x->to + done, left, at);
         if (n > 0) {
             done += (size_t)n;
         } else if (n == 0 || errno != EINTR) {
             x->error = n == 0 ? EIO : errno;
         }
+    }
+}
+
+static void apply_cipher(const struct transfer *x, const uint8_t *in, uint8_t *out)
+{
+    cipher_stream(&x->file->key, x->extent.checksum, x->extent.offset,
+                  slice_make(in, x->extent.size), out);
+}
+
+static void disk_transfer_run(void *arg)
+{
+    struct transfer *x = arg;
+    x->error = x->to == NULL ? disk_make_room(x->file, x->extent.size) : 0;
+    if (!keyring_is_wanted()) {
+        copy_extent(x, x->from);
+    } else if (x->to != NULL) {
+        copy_extent(x, NULL);
+        apply_cipher(x, x->to, x->to);
+    } else {
+        uint8_t *encrypted = mem_alloc(x->extent.size);
+        apply_cipher(x, x->from, encrypted);
+        copy_extent(x, encrypted);
+        mem_free(encrypted);
     }
 }
 

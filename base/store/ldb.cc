@@ -4,6 +4,7 @@
 #include "ldb_reader.h"
 #include "util/hash.h"
 
+#include <algorithm>
 #include <cstring>
 #include <leveldb/db.h>
 #include <leveldb/env.h>
@@ -20,6 +21,8 @@ extern "C" {
 #include "base/buf.h"
 #include "base/mem.h"
 #include "base/store_bounds.h"
+#include "files/disk_file.h"
+#include "files/keyring.h"
 #include "ldb_batch.h"
 #include "ldb_block.h"
 #include "ldb_env.h"
@@ -40,6 +43,9 @@ char *text_of(const Status &s)
 
 Status status_of(const std::string &path, int error)
 {
+    if (error == EBADMSG) {
+        return Status::Corruption(path, "it is cut off, or its header fails its checksum");
+    }
     return error == 0 ? Status::OK() : Status::IOError(path, strerror(error));
 }
 
@@ -60,6 +66,31 @@ struct Table : leveldb::RandomAccessFile {
             return Status::Corruption(path, "a block is cut off or fails its checksum");
         }
         return status_of(path, error);
+    }
+};
+
+/* A log, a manifest, or the file CURRENT. */
+struct Input : leveldb::SequentialFile {
+    std::string path;
+    disk_file *file = nullptr;
+    uint64_t at = 0;
+
+    ~Input() override
+    {
+        disk_file_close(file);
+    }
+    Status Read(size_t n, Slice *result, char *scratch) override
+    {
+        n = std::min<uint64_t>(n, disk_file_size(file) - at);
+        int error = disk_file_read(file, at, n, reinterpret_cast<uint8_t *>(scratch));
+        *result = Slice(scratch, error == 0 ? n : 0);
+        at += result->size();
+        return status_of(path, error);
+    }
+    Status Skip(uint64_t n) override
+    {
+        at += std::min(n, disk_file_size(file) - at);
+        return Status::OK();
     }
 };
 
@@ -103,6 +134,10 @@ struct InfoLog : leveldb::Logger {
     void Logv(const char *format, std::va_list arguments) override
     {
         std::lock_guard<std::mutex> guard(mutex);
+        if (keyring_newest() != 0) { /* It quotes keys. */
+            file.reset();
+            return;
+        }
         leveldb::Env *system = leveldb::Env::Default();
         std::string path = leveldb::InfoLogFileName(dir);
         uint64_t bytes = 0;
@@ -129,6 +164,20 @@ struct Env : leveldb::EnvWrapper {
     void Schedule(void (*function)(void *), void *arg) override
     {
         ldb_env_schedule(env, function, arg);
+    }
+    Status NewSequentialFile(const std::string &path, leveldb::SequentialFile **out) override
+    {
+        disk_file *file = nullptr;
+        int error = disk_file_open(path.c_str(), &file);
+        *out = nullptr;
+        if (error != 0) {
+            return error == ENOENT ? Status::NotFound(path, strerror(error)) : status_of(path, error);
+        }
+        auto *input = new Input;
+        input->path = path;
+        input->file = file;
+        *out = input;
+        return Status::OK();
     }
     Status NewRandomAccessFile(const std::string &path, leveldb::RandomAccessFile **out) override
     {

@@ -12,6 +12,7 @@
 #include "base/list.h"
 #include "base/mem.h"
 #include "base/metrics.h"
+#include "files/disk_file.h"
 #include "files/fs.h"
 #include "ldb.h"
 #include "ldb_batch.h"
@@ -93,7 +94,7 @@ enum file_kind { FILE_LOG, FILE_MANIFEST, FILE_TABLE };
 struct ldb_file {
     struct ldb_env *env;
     enum file_kind kind;
-    int fd;
+    struct disk_file *file;
     struct buf unwritten;
     struct buf unsynced;          /* of a manifest */
     uint64_t written, sent_bytes; /* to the kernel; to the disk */
@@ -502,14 +503,15 @@ int ldb_file_create(struct ldb_env *e, const char *path, struct ldb_file **out)
     if (e->rename_error != 0) {
         return e->rename_error;
     }
-    int fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0644);
-    if (fd < 0) {
-        return errno;
-    }
     const char *name = strrchr(path, '/');
+    struct disk_file *file = NULL;
+    int error = disk_file_create(path, e->options.is_synced && strstr(name, ".log") != NULL, &file);
+    if (error != 0) {
+        return error;
+    }
     struct ldb_file *f = *out = MEM_NEW(struct ldb_file);
     f->env = e;
-    f->fd = fd;
+    f->file = file;
     f->kind = strstr(name, ".log") != NULL         ? FILE_LOG
               : strstr(name, "/MANIFEST-") != NULL ? FILE_MANIFEST
                                                    : FILE_TABLE;
@@ -528,8 +530,8 @@ static int write_out(struct ldb_file *f)
 {
     /* LevelDB would append the batch of the next writer in its queue behind a torn record. */
     int error = f->kind == FILE_LOG ? f->env->log_error : 0;
-    if (error == 0 && !fs_write_all(f->fd, f->unwritten.data, f->unwritten.len)) {
-        error = errno;
+    if (error == 0) {
+        error = disk_file_append(f->file, f->unwritten.data, f->unwritten.len);
     }
     if (error != 0 && f->kind == FILE_LOG) {
         f->env->log_error = error;
@@ -551,7 +553,7 @@ static int write_behind(struct ldb_file *f)
         return 0;
     }
     f->sent_bytes = f->written;
-    int rc = sync_file_range(f->fd, 0, 0, SYNC_FILE_RANGE_WAIT_BEFORE | SYNC_FILE_RANGE_WRITE);
+    int rc = sync_file_range(disk_file_fd(f->file), 0, 0, SYNC_FILE_RANGE_WAIT_BEFORE | SYNC_FILE_RANGE_WRITE);
     /* The kernel tells of a failed write once, so the sync would not. */
     return rc == 0 || errno == ENOSYS || errno == EINVAL || errno == EPERM ? 0 : errno;
 }
@@ -584,22 +586,16 @@ int ldb_file_flush(struct ldb_file *f)
 
 static int sync_names(const struct ldb_env *e)
 {
-    if (!disk_sync_is_on()) {
-        return 0;
-    }
-    int fd = open(e->dir, O_RDONLY | O_CLOEXEC), error = fd >= 0 && fdatasync(fd) == 0 ? 0 : errno;
-    if (fd >= 0) {
-        close(fd);
-    }
-    return error;
+    return fs_sync_dir(e->dir) ? 0 : errno;
 }
 
 int ldb_env_rename(struct ldb_env *e, const char *from, const char *to)
 {
-    if (rename(from, to) != 0) {
-        return errno;
+    int error = disk_file_rename(from, to);
+    if (error != 0) {
+        return error;
     }
-    int error = sync_names(e);
+    error = sync_names(e);
     if (error != 0) {
         e->rename_error = error;
     }
@@ -608,7 +604,8 @@ int ldb_env_rename(struct ldb_env *e, const char *from, const char *to)
 
 bool ldb_file_is_long_manifest(const struct ldb_file *f)
 {
-    return f->written > 2 * f->first_sync_bytes + MANIFEST_GROWTH_BYTES;
+    return f->written > 2 * f->first_sync_bytes + MANIFEST_GROWTH_BYTES ||
+           disk_file_is_outdated(f->file);
 }
 
 int ldb_file_sync(struct ldb_file *f)
@@ -619,7 +616,7 @@ int ldb_file_sync(struct ldb_file *f)
     }
     int error = f->kind == FILE_MANIFEST ? sync_names(f->env) : 0; /* of the tables that it lists */
     error = error != 0 ? error : write_out(f);
-    error = error != 0 || !disk_sync_is_on() || fdatasync(f->fd) == 0 ? error : errno;
+    error = error != 0 || fs_sync(disk_file_fd(f->file)) ? error : errno;
     if (error == 0 && f->kind == FILE_MANIFEST) {
         store_map_manifest(f->env->map, f->written - f->unsynced.len, buf_slice(&f->unsynced));
         buf_deinit(&f->unsynced);
@@ -631,7 +628,8 @@ int ldb_file_sync(struct ldb_file *f)
 int ldb_file_close(struct ldb_file *f)
 {
     int error = write_out(f);
-    error = close(f->fd) == 0 || error != 0 ? error : errno;
+    int closing_error = disk_file_close(f->file);
+    error = error != 0 ? error : closing_error;
     buf_deinit(&f->unwritten);
     buf_deinit(&f->unsynced);
     mem_free(f);

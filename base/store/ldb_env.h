@@ -21,6 +21,7 @@ struct store_table;
 struct ldb_env_options {
     size_t write_buffer_bytes;
     bool has_spare_descriptors;             /* LDB_ENV_DESCRIPTORS of them */
+    bool is_synced;                         /* every batch is */
     struct metric *log_bytes, *table_bytes; /* written to files; may be NULL */
 };
 
@@ -61,7 +62,8 @@ int ldb_file_create(struct ldb_env *e, const char *path, struct ldb_file **out);
 int ldb_file_append(struct ldb_file *f, struct slice bytes);
 int ldb_file_flush(struct ldb_file *f);
 int ldb_file_sync(struct ldb_file *f);
-/* Whether a manifest has grown so much that a new one, which lists only the live files, is due. */
+/* Whether a manifest has grown so much that a new one, which lists only the live files, is due.
+ * So it is when there is a newer data key. */
 bool ldb_file_is_long_manifest(const struct ldb_file *f);
 /* Frees it. */
 int ldb_file_close(struct ldb_file *f);

@@ -10,6 +10,7 @@
  * same way: who keeps a replica in it learns so at the next write, and must not go on as one.
  */
 #include "base/check.h"
+#include "base/disk/watch.h"
 #include "base/failpoint.h"
 #include "base/log.h"
 #include "base/mem.h"
@@ -18,6 +19,7 @@
 #include "ldb.h"
 #include "ldb_batch.h"
 #include "ldb_env.h"
+#include "store_conversion.h"
 #include "store_internal.h"
 
 #include <errno.h>
@@ -38,6 +40,7 @@ struct store_ldb {
     struct ldb *db;
     struct ldb_env *env;
     char *path;
+    struct conversion_entry conversion;
     bool is_replayed;
     struct metric *given_bytes; /* or NULL */
     struct status *failure;     /* atomic: of the first failed write, or NULL */
@@ -171,6 +174,7 @@ static char *open_anew(struct store_ldb *s, const struct store_options *o,
     struct ldb_env_options env = {.write_buffer_bytes = options.write_buffer_bytes,
                                   .has_spare_descriptors =
                                       descriptors(o) >= OPEN_FILES_MAX + LDB_ENV_DESCRIPTORS,
+                                  .is_synced = o->synced,
                                   .log_bytes = counter(o, "log"),
                                   .table_bytes = counter(o, "tables")};
     ldb_env_close(s->env, s->db);
@@ -245,12 +249,14 @@ struct status *store_leveldb_open(const char *path, const struct store_options *
     }
     s->base.map = ldb_env_map(s->env);
     s->base.cache = ldb_cache_of(s->db);
+    conversion_add_store(&s->conversion, &s->base);
     *out_store = &s->base;
     return NULL;
 }
 
 static void ldb_close(struct store *base)
 {
+    conversion_remove_store(&of(base)->conversion);
     free_parts(of(base));
 }
 
@@ -325,7 +331,9 @@ static struct status *ldb_write(struct store *base, struct store_batch *batch, b
 {
     struct store_ldb *s = of(base);
     TRY(earlier_failure(s));
+    struct disk_wait wait;
     if (sync) {
+        disk_wait_begin(&wait, batch->bytes);
         failpoint_delay(FP_DISK_SYNC);
     } else if (s->is_replayed && batch->bytes >= UNLOGGED_BYTES) {
         ldb_env_expect_large(s->env, batch->bytes);
@@ -333,7 +341,11 @@ static struct status *ldb_write(struct store *base, struct store_batch *batch, b
     if (s->given_bytes != NULL) {
         metric_add(s->given_bytes, (int64_t)batch->bytes);
     }
-    return written(s, ldb_env_write(s->env, s->db, &((struct ldb_batch *)batch)->changes, sync));
+    char *err = ldb_env_write(s->env, s->db, &((struct ldb_batch *)batch)->changes, sync);
+    if (sync) {
+        disk_wait_end(&wait);
+    }
+    return written(s, err);
 }
 
 static struct status *ldb_flush(struct store *base)

@@ -15,12 +15,18 @@
  * opened (replication/group.c), and what a checkpoint promised is in table files, not here.
  * Damage of any other kind is left for LevelDB to refuse.
  *
+ * In an encrypted file, holes are sought in the stored bytes, and records in the decrypted ones.
+ * Zeros at the end of a manifest, which LevelDB passes over, decrypt to noise, so they are cut too.
+ *
  * The file: blocks of 32 kB; in them fragments, none across a border:
  *     crc u32 LE, masked, of type and data | length u16 LE | type u8: 1 whole, 2 first, 3 middle,
  *     4 last | data                           fewer than 7 bytes left in a block: zeros
  */
 #include "base/check.h"
 #include "base/mem.h"
+#include "base/scoped.h"
+#include "files/disk_file.h"
+#include "files/keyring.h"
 #include "store_internal.h"
 #include "store_table.h"
 
@@ -145,36 +151,82 @@ static struct status *read_all(int fd, const char *path, struct buf *out)
     return NULL;
 }
 
-/* Looks at one log; cuts it when asked to. *out_cut: bytes taken off. */
-static struct status *look(const char *path, bool is_synced, bool may_cut, uint64_t *out_cut)
+/* *out_header: its bytes, which out_stored includes. If there are none, out_content stays empty. */
+static struct status *read_both(int fd, const char *path, struct buf *out_stored,
+                                struct buf *out_content, size_t *out_header)
 {
-    struct buf bytes = {0};
-    struct status *st = NULL;
-    int fd = open(path, (may_cut ? O_RDWR : O_RDONLY) | O_CLOEXEC);
-    if (fd < 0) {
-        return io_error("read", path);
+    struct disk_file *f = NULL;
+    int error = disk_file_open(path, &f);
+    *out_header = f != NULL ? disk_file_start(f) : 0;
+    if (*out_header > 0) {
+        size_t size = disk_file_size(f);
+        error = disk_file_read(f, 0, size, buf_extend(out_content, size));
     }
-    TRY_GOTO(read_all(fd, path, &bytes), out);
-    struct wal w = {bytes.data, bytes.len};
+    if (f != NULL) {
+        (void)disk_file_close(f);
+    }
+    if (error == EBADMSG) {
+        return status_new(CORRUPT, "damaged data: the header of \"%s\" fails its checksum", path);
+    }
+    errno = error;
+    return error != 0 ? io_error("read", path) : read_all(fd, path, out_stored);
+}
+
+static struct status *lost_records(const char *path, size_t at)
+{
+    return status_new(
+        CORRUPT, "damaged data: \"%s\" has zeros where synced records were, from byte %zu on", path,
+        at);
+}
+
+enum log_kind { LOG_UNSYNCED, LOG_SYNCED, LOG_MANIFEST };
+
+static struct status *look_in(int fd, const char *path, enum log_kind kind, uint64_t *out_cut)
+{
+    SCOPED_BUF(bytes);
+    SCOPED_BUF(content);
+    size_t header = 0;
+    TRY(read_both(fd, path, &bytes, &content, &header));
+    if (header == 0 ? kind == LOG_MANIFEST : bytes.len < header + content.len) {
+        return NULL;
+    }
+    struct wal w = {bytes.data, bytes.len}, stored = w;
+    if (header > 0) {
+        w = (struct wal){content.data, content.len};
+        stored = (struct wal){bytes.data + header, content.len};
+    }
+    /* The header of a synced log is durable before anything follows it. */
+    if (kind == LOG_SYNCED && header == 0 && keyring_newest() != 0 && w.len > PAGE &&
+        has_hole(&(struct wal){w.data, PAGE}, 0)) {
+        return lost_records(path, 0);
+    }
     size_t bad = first_bad(&w);
-    if (bad == w.len || !has_hole(&w, bad)) {
-        goto out;
+    if (bad == w.len || !has_hole(&stored, bad)) {
+        return NULL;
     }
-    if (is_synced && is_followed(&w, bad)) {
-        st = status_new(
-            CORRUPT, "damaged data: \"%s\" has zeros where synced records were, from byte %zu on",
-            path, bad);
-        goto out;
+    if (kind != LOG_UNSYNCED && is_followed(&w, bad)) {
+        /* A manifest may be one that was never finished, and that LevelDB will not read. */
+        return kind == LOG_SYNCED ? lost_records(path, header + bad) : NULL;
     }
-    if (may_cut) {
-        if (ftruncate(fd, (off_t)bad) != 0 || fsync(fd) != 0) {
-            st = io_error("cut", path);
-            goto out;
+    if (out_cut != NULL) {
+        if (ftruncate(fd, (off_t)(header + bad)) != 0 || fsync(fd) != 0) {
+            return io_error("cut", path);
         }
         *out_cut += w.len - bad;
     }
-out:
-    buf_deinit(&bytes);
+    return NULL;
+}
+
+/* Looks at one file. With out_cut it also cuts it, and adds the bytes that it has taken off. */
+static struct status *look(const char *dir, const char *name, enum log_kind kind, uint64_t *out_cut)
+{
+    SCOPED_ARENA(a);
+    const char *path = arena_printf(a, "%s/%s", dir, name);
+    int fd = open(path, (out_cut != NULL ? O_RDWR : O_RDONLY) | O_CLOEXEC);
+    if (fd < 0) {
+        return io_error("read", path);
+    }
+    struct status *st = look_in(fd, path, kind, out_cut);
     close(fd);
     return st;
 }
@@ -187,7 +239,7 @@ static unsigned long long log_number(const char *name)
     return strcmp(end, ".log") == 0 ? n : 0;
 }
 
-static struct status *look_at_all(const char *dir, bool is_synced, bool may_cut, uint64_t *out_cut)
+static struct status *look_at_all(const char *dir, enum log_kind kind, uint64_t *out_cut)
 {
     DIR *d = opendir(dir);
     if (d == NULL) {
@@ -198,29 +250,29 @@ static struct status *look_at_all(const char *dir, bool is_synced, bool may_cut,
     for (const struct dirent *e = readdir(d); st == NULL && e != NULL; e = readdir(d)) {
         unsigned long long n = log_number(e->d_name);
         newest = n > newest ? n : newest;
-        if (n != 0 && may_cut) {
-            char *path = mem_printf("%s/%s", dir, e->d_name);
-            st = look(path, is_synced, true, out_cut);
-            mem_free(path);
+        if (n != 0 && out_cut != NULL) {
+            st = look(dir, e->d_name, kind, out_cut);
+        } else if (out_cut != NULL && keyring_newest() != 0 &&
+                   slice_has_prefix(slice_str(e->d_name), slice_str("MANIFEST-"))) {
+            st = look(dir, e->d_name, LOG_MANIFEST, out_cut);
         }
     }
     closedir(d);
-    if (newest != 0 && !may_cut) { /* older ones may be left over, and damaged as they like */
-        char *path = mem_printf("%s/%06llu.log", dir, newest);
-        st = look(path, is_synced, false, out_cut);
-        mem_free(path);
+    if (newest != 0 && out_cut == NULL) { /* older ones may be left over, and damaged as they like */
+        char *name = mem_printf("%06llu.log", newest);
+        st = look(dir, name, kind, NULL);
+        mem_free(name);
     }
     return st;
 }
 
 struct status *store_log_judge(const char *dir)
 {
-    uint64_t cut = 0;
-    return look_at_all(dir, true, false, &cut);
+    return look_at_all(dir, LOG_SYNCED, NULL);
 }
 
 struct status *store_log_mend(const char *dir, bool is_synced, uint64_t *out_cut)
 {
     *out_cut = 0;
-    return look_at_all(dir, is_synced, true, out_cut);
+    return look_at_all(dir, is_synced ? LOG_SYNCED : LOG_UNSYNCED, out_cut);
 }

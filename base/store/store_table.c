@@ -8,6 +8,7 @@
 #include "store_table.h"
 
 #include "base/mem.h"
+#include "files/disk_file.h"
 #include "ldb_patch.h"
 
 #include <endian.h>
@@ -68,18 +69,13 @@ void store_tables_destroy(struct store_tables *ts)
 
 int store_table_open(struct store_tables *ts, const char *path, struct store_table *out)
 {
-    struct stat info;
-    int fd = open(path, O_RDONLY | O_CLOEXEC);
-    if (fd < 0) {
-        return errno;
-    }
-    if (fstat(fd, &info) != 0) {
-        int error = errno;
-        close(fd);
+    struct disk_file *file = NULL;
+    int error = disk_file_open(path, &file);
+    if (error != 0) {
         return error;
     }
     pthread_mutex_lock(&ts->mutex);
-    *out = (struct store_table){ts, fd, ++ts->clock, (uint64_t)info.st_size};
+    *out = (struct store_table){ts, file, ++ts->clock, disk_file_size(file)};
     pthread_mutex_unlock(&ts->mutex);
     return 0;
 }
@@ -87,24 +83,14 @@ int store_table_open(struct store_tables *ts, const char *path, struct store_tab
 void store_table_close(struct store_table *t)
 {
     if (t->tables != NULL) {
-        close(t->fd);
+        (void)disk_file_close(t->file);
         t->tables = NULL;
     }
 }
 
 static int read_exactly(const struct store_table *t, uint64_t offset, size_t len, uint8_t *out)
 {
-    for (size_t at = 0; at < len;) {
-        ssize_t n = pread(t->fd, out + at, len - at, (off_t)(offset + at));
-        if (n == 0) {
-            return EBADMSG;
-        }
-        if (n < 0 && errno != EINTR) {
-            return errno;
-        }
-        at += n > 0 ? (size_t)n : 0;
-    }
-    return 0;
+    return disk_file_read(t->file, offset, len, out);
 }
 
 /* Notes the read. Returns its stream, taken, if that is long enough to read ahead for. */

@@ -17,7 +17,7 @@ struct store_tables; /* what the tables of one store share */
 
 struct store_table {
     struct store_tables *tables; /* NULL: not open */
-    int fd;
+    struct disk_file *file;
     uint64_t id, size;
 };
 

@@ -3,6 +3,7 @@
  * is computed here from the reports of replicas and links.
  */
 #include "api/grpc_sync.h"
+#include "api/disk_text.h"
 #include "api/link_faults.h"
 #include "base/arena.h"
 #include "base/buf.h"
@@ -80,6 +81,9 @@ static const char *node_state(const node_status *n)
     }
     if (n->node != NULL && n->node->state == SHERD__V1__NODE_STATE__NODE_DRAINING) {
         return "draining";
+    }
+    if (!n->draining && disk_node_state(n) != NULL) {
+        return disk_node_state(n);
     }
     return n->draining ? "paused" : n->low_on_space ? "low on space" : "up";
 }
@@ -230,9 +234,10 @@ static void print_nodes(const status_reply *r)
     static const struct table_format format = {0};
     struct table *t = table_create(&format, stdout);
     static const char *titles[] = {"node",   "state", "host",   "sql",   "grpc", "raft",
-                                   "silent", "roles", "shards", "leads", "size", "version"};
+                                   "silent", "roles", "shards", "leads", "size", "on disk",
+                                   "version"};
     for (size_t i = 0; i < sizeof(titles) / sizeof(titles[0]); i++) {
-        table_column(t, titles[i], i == 0 || (i >= 3 && i != 7 && i != 11));
+        table_column(t, titles[i], i == 0 || (i >= 3 && i != 7 && i != 12));
     }
     for (size_t i = 0; i < r->n_nodes; i++) {
         const node_status *n = r->nodes[i];
@@ -241,9 +246,10 @@ static void print_nodes(const status_reply *r)
         }
         const Sherd__V1__NodeAddress *a = n->node->address;
         char text[64];
-        uint64_t bytes = 0;
+        uint64_t bytes = 0, disk_bytes = 0;
         for (size_t k = 0; k < n->n_replicas; k++) {
             bytes += n->replicas[k]->bytes;
+            disk_bytes += disk_bytes_of(n->replicas[k]);
         }
         cell_number(t, a->node_id);
         cell_text(t, node_state(n));
@@ -257,6 +263,7 @@ static void print_nodes(const status_reply *r)
         cell_number(t, n->n_replicas);
         cell_number(t, (uint64_t)cluster_leads(n));
         cell_text(t, cluster_bytes_text(bytes, text, sizeof(text)));
+        cell_text(t, cluster_bytes_text(disk_bytes, text, sizeof(text)));
         cell_text(t, n->node->version);
     }
     table_finish(t, false);
@@ -370,6 +377,49 @@ static void print_links(const status_reply *r)
     }
 }
 
+static void print_disks(const status_reply *r)
+{
+    SCOPED_ARENA(a);
+    const char *gap = "\n";
+    for (size_t i = 0; i < r->n_nodes; i++) {
+        const char *fault = disk_fault_text(r->nodes[i], a);
+        if (fault != NULL) {
+            printf("%sDISK: ", gap);
+            cluster_print_escaped(fault);
+            printf(".\n");
+            gap = "";
+        }
+    }
+}
+
+/* Nothing if no node has a key. */
+static void print_encryption(const status_reply *r)
+{
+    bool is_used = false;
+    for (size_t i = 0; i < r->n_nodes; i++) {
+        is_used |= r->nodes[i]->disk != NULL && r->nodes[i]->disk->encryption != 0;
+    }
+    printf("%s", is_used ? "\n" : "");
+    for (size_t i = 0; is_used && i < r->n_nodes; i++) {
+        const Sherd__V1__DiskStatus *d = r->nodes[i]->disk;
+        char text[32];
+        if (d == NULL) {
+            continue;
+        }
+        printf("ENCRYPTION: node %" PRIu64 " ", cluster_node_id(r->nodes[i]));
+        if (d->encryption == SHERD__V1__ENCRYPTION_STATE__ENCRYPTION_STATE_OFF) {
+            printf("has no storage.key_file.\n");
+        } else if (d->encryption == SHERD__V1__ENCRYPTION_STATE__ENCRYPTION_STATE_WAITING) {
+            printf("begins when the upgrade is finished.\n");
+        } else if (d->encryption == SHERD__V1__ENCRYPTION_STATE__ENCRYPTION_STATE_CONVERTING) {
+            printf("uses key %s, and has %s left to rewrite.\n", d->key_id,
+                   cluster_bytes_text(d->unconverted_bytes, text, sizeof(text)));
+        } else {
+            printf("uses key %s for all files.\n", d->key_id);
+        }
+    }
+}
+
 /* A server of release 0.6 does not tell. */
 static void print_resilience(const char *before, const Sherd__V1__Resilience *x, const char *after)
 {
@@ -413,6 +463,8 @@ static void print_tables(const status_reply *r)
     print_resilience("\nThe cluster", r->resilience, ".\n");
     print_lost_majorities(r);
     print_links(r);
+    print_disks(r);
+    print_encryption(r);
     if (r->balance_off) {
         printf("\nBalancing is off.\n");
     }
@@ -470,10 +522,17 @@ static int print_check(const status_reply *r)
     SCOPED_ARENA(a);
     struct link_fault *faults = NULL;
     size_t links = link_faults(r, a, &faults);
+    size_t disks = 0;
+    const char *disk_fault = NULL;
+    for (size_t i = 0; i < r->n_nodes; i++) {
+        const char *fault = disk_fault_text(r->nodes[i], a);
+        disks += fault != NULL;
+        disk_fault = disk_fault != NULL ? disk_fault : fault;
+    }
     bool is_weakened = r->resilience != NULL && r->resilience->limit[0] != '\0';
     bool has_stopped = r->resilience != NULL && r->resilience->failures < 0;
     bool is_rescuing = r->rescue[0] != '\0';
-    size_t warnings = links + is_weakened + down + low + lacking + damaged + r->n_rescued + r->n_unmet_rules;
+    size_t warnings = disks + links + is_weakened + down + low + lacking + damaged + r->n_rescued + r->n_unmet_rules;
     int code = has_stopped + leaderless + unusable + r->n_differences > 0 || is_rescuing ? CHECK_CRITICAL
                : warnings > 0                                              ? CHECK_WARNING
                                                                            : CHECK_OK;
@@ -493,6 +552,11 @@ static int print_check(const status_reply *r)
         printf("; broken links %zu, such as from node %" PRIu64 " to port %u of node %" PRIu64 " (%s)",
                links, faults->link->from_node, faults->port_number, faults->link->to_node,
                faults->cause);
+    }
+    if (disks > 0) {
+        printf("; slow disks %zu (", disks);
+        cluster_print_escaped(disk_fault);
+        printf(")");
     }
     print_resilience("; the cluster", r->resilience, "");
     printf("%s\n", is_rescuing ? "; a rescue is under way" : "");
@@ -531,10 +595,10 @@ static void json_replica(const replica_status *p)
     printf("{\"shard\":%" PRIu64 ",\"replica\":%" PRIu64 ",\"leader\":%s,\"term\":%" PRIu64
            ",\"applied\":%" PRIu64 ",\"last\":%" PRIu64 ",\"epoch\":%" PRIu64 ",\"bytes\":%" PRIu64
            ",\"prepared\":%u,\"checksum\":\"%016" PRIx64 "\",\"checksum_index\":%" PRIu64
-           ",\"requests_per_second\":%u,\"cpu_us\":%u,\"loop\":%u}",
+           ",\"requests_per_second\":%u,\"cpu_us\":%u,\"loop\":%u,\"disk_bytes\":%" PRIu64 "}",
            p->shard_id, p->replica_id, p->role == ROLE_LEADER_READY ? "true" : "false", p->term,
            p->applied, p->last, p->epoch, p->bytes, p->prepared, p->checksum, p->checksum_index,
-           p->request_rate, p->cpu_us, p->loop);
+           p->request_rate, p->cpu_us, p->loop, disk_bytes_of(p));
 }
 
 static bool is_member(const status_reply *r, uint64_t node_id)
@@ -545,6 +609,22 @@ static bool is_member(const status_reply *r, uint64_t node_id)
         }
     }
     return false;
+}
+
+static void json_disk(const Sherd__V1__DiskStatus *d)
+{
+    if (d == NULL) {
+        printf("null");
+        return;
+    }
+    printf("{\"path\":");
+    json_string(d->path);
+    printf(",\"state\":\"%s\",\"slow_sync_ms\":%" PRIu64 ",\"bad_for_ms\":%" PRIu64
+           ",\"encryption\":\"%s\",\"unconverted_bytes\":%" PRIu64 ",\"key_id\":",
+           disk_state_name(d), d->sync_ms, d->bad_for_ms, disk_encryption_name(d),
+           d->unconverted_bytes);
+    json_string(d->key_id);
+    printf("}");
 }
 
 static void json_node(const status_reply *r, const node_status *n)
@@ -564,6 +644,8 @@ static void json_node(const status_reply *r, const node_status *n)
     printf(",\"metadata_member\":%s", is_member(r, a->node_id) ? "true" : "false");
     printf(",\"obstacle\":");
     json_string(n->obstacle);
+    printf(",\"disk\":");
+    json_disk(n->disk);
     printf(",\"loop_cpu_us\":[");
     for (size_t i = 0; i < n->n_loop_cpu_us; i++) {
         printf("%s%u", i == 0 ? "" : ",", n->loop_cpu_us[i]);

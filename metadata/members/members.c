@@ -22,6 +22,7 @@
 #include "base/log.h"
 #include "keys.h"
 #include "scheduler/rules.h"
+#include "members/disks.h"
 
 #include <inttypes.h>
 
@@ -116,6 +117,7 @@ static void take_stock(struct change *c)
             c->lost = r;
         }
         if (is_ready(c, r->node_id) && r->node_id != c->s->options.node_id &&
+            !meta_disk_is_suspect(c->s, r->node_id) &&
             (c->heir == NULL || rule_may_lead_metadata(c->m, r->node_id) ||
              !rule_may_lead_metadata(c->m, c->heir->node_id))) {
             c->heir = r;
@@ -343,6 +345,11 @@ static struct status *step(struct fiber *f, struct change *c)
     if (c->heir != NULL && meta_node_is_lossy(c->s, c->s->options.node_id) &&
         !meta_node_is_lossy(c->s, c->heir->node_id)) {
         LOGW("scheduler", "node %" PRIu64 " will lead the metadata group: this node loses packets",
+             c->heir->node_id);
+        return hand_over(f, c);
+    }
+    if (c->heir != NULL && meta_disk_is_avoided(c->s, c->s->options.node_id)) {
+        LOGW("scheduler", "node %" PRIu64 " will lead the metadata group: this node's disk is slow",
              c->heir->node_id);
         return hand_over(f, c);
     }

@@ -27,6 +27,7 @@
 #include "past.h"
 #include "scheduler/quiet.h"
 #include "scheduler/rule_steps.h"
+#include "members/disks.h"
 
 #include <inttypes.h>
 
@@ -292,6 +293,7 @@ void meta_nodes_forget(struct meta_server *s)
         mem_free(s->seen[i].replicas);
         buf_deinit(&s->seen[i].long_running);
         mem_free(s->seen[i].links);
+        meta_disk_forget(&s->seen[i]);
     }
     mem_free(s->seen);
     s->seen = NULL;
@@ -496,6 +498,8 @@ struct status *meta_handle_heartbeat(struct fiber *f, struct rpc_context *ctx, c
         seen->loop_cpu_us[i] = r->loop_cpu_us[i];
     }
     seen->metadata = r->metadata != NULL ? *r->metadata : (Sherd__V1__ReplicaStatus){0};
+    meta_disk_take(s, seen, r->disk);
+    reply->is_disk_avoided = meta_disk_is_avoided(s, r->node_id);
     if (r->is_catching_up && s->sched != NULL) {
         reply->replicas_behind = sched_replicas_behind(s->sched, seen, ctx->arena);
     }
@@ -520,6 +524,7 @@ static Sherd__V1__NodeStatus *node_status(struct meta_server *s, struct arena *a
         n->state != SHERD__V1__NODE_STATE__NODE_GONE && meta_node_alive(s, n->address->node_id);
     out->silent_ms = meta_node_silent_ms(s, n->address->node_id);
     const struct meta_node_seen *seen = meta_node_seen(s, n->address->node_id);
+    out->disk = n->state != SHERD__V1__NODE_STATE__NODE_GONE ? meta_disk_status(seen, a) : NULL;
     out->draining = meta_node_drains(s, n);
     out->busy = out->draining && out->alive &&
                 (seen == NULL || seen->drains_ns == 0 || seen->oldest_snapshot != 0);

@@ -21,6 +21,7 @@
 
 #include "base/log.h"
 #include "base/mem.h"
+#include "members/disks.h"
 
 #include <inttypes.h>
 
@@ -194,7 +195,7 @@ static uint64_t choose_heir(const struct pass *p)
     if (node_id == 0 || node_id == p->s->options.node_id || !is_ripe(p, &p->m->pull) ||
         !is_most(p->loads[at].led, p->total_rate) || is_resting(p, META_GROUP_ID) ||
         !meta_node_heard(p->s, node_id) || meta_node_low(p->s, node_id) ||
-        meta_node_is_lossy(p->s, node_id) ||
+        meta_node_is_lossy(p->s, node_id) || meta_disk_is_suspect(p->s, node_id) ||
         meta_node_drains(p->s, v->nodes[at]) || !rule_may_lead_metadata(p->m, node_id)) {
         return 0;
     }

@@ -11,6 +11,7 @@
 #include "place.h"
 
 #include "base/scoped.h"
+#include "members/disks.h"
 #include "rules.h"
 
 #include <stdlib.h>
@@ -31,7 +32,7 @@ static bool can_take_over(struct meta_sched *m, const Sherd__V1__ShardDesc *d, u
 {
     const Sherd__V1__ReplicaDesc *r = sched_replica_on(d, node_id);
     return r != NULL && r->role == SHERD__V1__REPLICA_ROLE__REPLICA_VOTER &&
-           place_node_takes(m, node_id);
+           place_node_takes(m, node_id) && !meta_disk_is_suspect(m->server, node_id);
 }
 
 static bool is_heard(struct meta_sched *m, uint64_t node_id)

@@ -39,6 +39,7 @@
 #include "keys.h"
 #include "metadata/by_hand.h"
 #include "rules.h"
+#include "members/disks.h"
 
 #include <inttypes.h>
 
@@ -85,6 +86,7 @@ bool place_node_is_spared(struct meta_sched *m, uint64_t node_id)
 {
     const Sherd__V1__NodeDesc *n = sched_node(m->view, node_id);
     return meta_node_low(m->server, node_id) || meta_node_is_lossy(m->server, node_id) ||
+           meta_disk_is_avoided(m->server, node_id) ||
            (n != NULL && meta_node_drains(m->server, n));
 }
 

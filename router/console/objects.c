@@ -122,6 +122,7 @@ static void put_table(const struct console_table *t, const struct console_relati
     jw_text(w, "name", desc->name);
     jw_real(w, "rows", t->rows);
     jw_uint(w, "bytes", t->bytes);
+    jw_uint(w, "disk_bytes", t->disk_bytes);
     jw_uint(w, "shards", t->shard_count);
     jw_uint(w, "full_scans", own.scans);
     jw_uint(w, "written", own.inserted + own.updated + own.deleted);

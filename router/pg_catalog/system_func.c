@@ -21,6 +21,7 @@
 
 #include "ddl/table/statistics.h"
 
+#include "api/disk_text.h"
 #include "base/check.h"
 #include "base/loop.h"
 #include "ddl/extension.h"
@@ -562,17 +563,19 @@ struct sizes {
     struct key_span **ranges; /* of each table */
     int *nranges;             /* 0: a view */
     uint32_t table, db;       /* whose size: that of all if both are 0 */
+    bool is_logical;          /* before compression, and not on disk */
     double bytes;
 };
 
-static double shard_bytes(const Sherd__V1__MetaStatusReply *s, uint64_t shard_id)
+static double shard_bytes(const Sherd__V1__MetaStatusReply *s, uint64_t shard_id, bool is_logical)
 {
     uint64_t most = 0;
     for (size_t n = 0; n < s->n_nodes; n++) {
         for (size_t i = 0; i < s->nodes[n]->n_replicas; i++) {
             const Sherd__V1__ReplicaStatus *r = s->nodes[n]->replicas[i];
-            if (r->shard_id == shard_id && r->bytes > most) {
-                most = r->bytes;
+            uint64_t bytes = is_logical ? r->bytes : disk_bytes_of(r);
+            if (r->shard_id == shard_id && bytes > most) {
+                most = bytes;
             }
         }
     }
@@ -597,14 +600,15 @@ static bool add_shard(void *ctx, const struct shard_info *s)
         }
     }
     if (wanted > 0) {
-        z->bytes += shard_bytes(z->status, s->shard_id) * wanted / here;
+        z->bytes += shard_bytes(z->status, s->shard_id, z->is_logical) * wanted / here;
     }
     return true;
 }
 
-static struct status *size_of(struct call *q, uint32_t table, uint32_t db)
+static struct status *size_of(struct call *q, uint32_t table, uint32_t db, bool is_logical)
 {
-    struct sizes z = {.table = table, .db = db, .tables = tables_of(q->c, 0, q->a)};
+    struct sizes z = {
+        .table = table, .db = db, .is_logical = is_logical, .tables = tables_of(q->c, 0, q->a)};
     Sherd__V1__MetaStatusReply *status;
     z.ranges = ARENA_ARRAY(q->a, struct key_span *, z.tables.n + 1);
     z.nranges = ARENA_ARRAY(q->a, int, z.tables.n + 1);
@@ -633,7 +637,8 @@ static struct status *fn_relation_size(struct call *q)
             datum_int(0); /* an index is counted with its table; the rest has no rows of its own */
         return NULL;
     }
-    return size_of(q, r.table->id, 0);
+    bool is_logical = q->nargs > 1 && slice_eq(datum_slice(&q->args[1]), slice_str("logical"));
+    return size_of(q, r.table->id, 0, is_logical);
 }
 
 static struct status *fn_database_size(struct call *q)
@@ -644,7 +649,7 @@ static struct status *fn_database_size(struct call *q)
                          ? l.v[i]->id == oid_arg(q, 0)
                          : slice_eq(slice_str(l.v[i]->name), datum_slice(&q->args[0]));
         if (is_it) {
-            return size_of(q, 0, l.v[i]->id);
+            return size_of(q, 0, l.v[i]->id, false);
         }
     }
     if (takes(q, 0, TYPE_OID)) {
@@ -665,7 +670,7 @@ static struct status *fn_tablespace_size(struct call *q)
         return name == NULL ? NULL : fn_zero(q);
     }
     TRY(check_tablespace(name));
-    return size_of(q, 0, 0);
+    return size_of(q, 0, 0, false);
 }
 
 /* ---- sessions ---- */

@@ -7,6 +7,7 @@
  */
 #include "console_internal.h"
 
+#include "api/disk_text.h"
 #include "api/link_faults.h"
 #include "api/pb.h"
 #include "assess.h"
@@ -28,7 +29,7 @@ typedef Sherd__V1__MetaStatusReply status_reply;
 struct shard_view {
     const Sherd__V1__ShardDesc *desc;
     uint64_t leader, term; /* leader: a node; 0 if no living node reports that it leads */
-    uint64_t bytes, lag, requests, writes, cpu_us;
+    uint64_t bytes, disk_bytes, lag, requests, writes, cpu_us;
     double weight; /* the estimated bytes of all tables in it */
     bool is_shown;
 };
@@ -197,6 +198,7 @@ static status_reply *status_without_leader(struct fiber *f, struct node *n, stru
             r->nodes[i]->replicas = report->replicas;
             r->nodes[i]->n_replicas = report->n_replicas;
             r->nodes[i]->low_on_space = report->low_on_space;
+            r->nodes[i]->disk = report->disk;
             add_links(r, report, a);
         }
     }
@@ -228,11 +230,13 @@ static void add_replica(struct shard_view *s, uint64_t node_id, const Sherd__V1_
         s->leader = node_id;
         s->term = r->term;
         s->bytes = r->bytes;
+        s->disk_bytes = disk_bytes_of(r);
         s->requests = r->request_rate;
         s->writes = r->write_rate;
         s->cpu_us = r->cpu_us;
     } else if (s->leader == 0 && r->bytes > s->bytes) {
         s->bytes = r->bytes;
+        s->disk_bytes = disk_bytes_of(r);
     }
 }
 
@@ -324,6 +328,7 @@ struct console_tables cluster_tables(struct fiber *f, struct node *n, struct rou
                 } else if (s != NULL) {
                     double share = (double)s->bytes * weight / s->weight;
                     t->bytes += (uint64_t)(s->bytes > 0 ? share : weight - 1);
+                    t->disk_bytes += (uint64_t)((double)s->disk_bytes * weight / s->weight);
                 }
             }
         }
@@ -451,17 +456,24 @@ static const char *node_state(const Sherd__V1__NodeStatus *s)
     if (s->node->state == SHERD__V1__NODE_STATE__NODE_DRAINING) {
         return "leaving";
     }
+    if (disk_node_state(s) != NULL) {
+        return disk_node_state(s);
+    }
     return s->low_on_space ? "low on space" : s->draining ? "drained" : "up";
 }
 
 static void put_node(const struct cluster_view *v, const Sherd__V1__NodeStatus *s,
                      struct json_writer *w)
 {
+    SCOPED_ARENA(a);
     const Sherd__V1__NodeDesc *d = s->node;
+    const char *disk_fault = disk_fault_text(s, a);
+    uint64_t disk_bytes = 0;
     uint64_t id = d->address->node_id, leaders = 0, bytes = 0, requests = 0, lag = 0, cpu_us = 0;
     for (size_t i = 0; i < s->n_replicas; i++) {
         const struct shard_view *shard = find_shard(v, s->replicas[i]->shard_id);
         bytes += s->replicas[i]->bytes;
+        disk_bytes += disk_bytes_of(s->replicas[i]);
         if (shard != NULL && shard->leader == id) {
             leaders++;
             requests += shard->requests;
@@ -483,6 +495,10 @@ static void put_node(const struct cluster_view *v, const Sherd__V1__NodeStatus *
     jw_uint(w, "replicas", s->n_replicas);
     jw_uint(w, "leaders", leaders);
     jw_uint(w, "bytes", bytes);
+    jw_uint(w, "disk_bytes", disk_bytes);
+    jw_text(w, "disk_fault", disk_fault != NULL ? disk_fault : "");
+    jw_text(w, "encryption", disk_encryption_name(s->disk));
+    jw_uint(w, "unconverted_bytes", s->disk != NULL ? s->disk->unconverted_bytes : 0);
     jw_uint(w, "requests", requests);
     jw_uint(w, "cpu_us", cpu_us);
     jw_uint(w, "lag", lag);
@@ -518,6 +534,7 @@ static void put_shard(const struct shard_view *s, const struct console_tables *t
     jw_bool(w, "is_reference", d->placement == SHERD__V1__PLACEMENT__PLACEMENT_REFERENCE);
     jw_uint(w, "lag", s->lag);
     jw_uint(w, "bytes", s->bytes);
+    jw_uint(w, "disk_bytes", s->disk_bytes);
     jw_uint(w, "requests", s->requests);
     jw_uint(w, "writes", s->writes);
     jw_uint(w, "cpu_us", s->cpu_us);

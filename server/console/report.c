@@ -8,6 +8,7 @@
 #include "base/scoped.h"
 #include "base/stack_dump.h"
 #include "links/links.h"
+#include "node_disk.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -228,6 +229,7 @@ struct status *report_make(struct fiber *f, struct console *c,
     if (q->replicas) {
         out->metadata =
             c->node->is_up && !c->node->is_stopping ? meta_seat_report(c->node->seat, a) : NULL;
+        out->disk = node_disk_report(c->node, a);
         out->n_links = links_view(c->node->links, a, &out->links);
         TRY(on_each_loop(f, add_replicas, &g));
     }

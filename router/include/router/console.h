@@ -94,8 +94,8 @@ struct console_table {
     const char *database, *schema;
     uint64_t *shards; /* those that may hold its keys, in key order */
     size_t shard_count;
-    double rows, row_bytes; /* by the planner's statistics; rows < 0: there are none */
-    uint64_t bytes;         /* for the caller to fill in */
+    double rows, row_bytes;     /* by the planner's statistics; rows < 0: there are none */
+    uint64_t bytes, disk_bytes; /* for the caller to fill in */
 };
 struct console_tables {
     struct catalog *catalog;

@@ -97,6 +97,10 @@ function* storage(c, jobs) {
     yield { tone: 'warning', what: `${plural(c.rescued, 'shard')} may have lost commits in a rescue.`,
       remedy: 'Check the tables that the view sherd_rescued_shards lists, then acknowledge the rescue: see "sherd help rescue".' };
   }
+  for (const node of c.nodes.filter((n) => n.disk_fault)) {
+    yield { tone: 'warning', what: sentence(node.disk_fault), link: ['Show the nodes', route('shards')],
+      remedy: 'Check the device, its limits and what else uses it. If it does not recover, replace the node: see "sherd help node".' };
+  }
   const low = c.nodes.filter((n) => n.state === 'low on space').map((n) => n.id);
   if (low.length > 0) {
     yield { tone: 'warning', what: sentence(`${nodeList(low)} ${low.length > 1 ? 'are' : 'is'} low on disk space`),

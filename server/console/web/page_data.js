@@ -27,6 +27,7 @@ function createTables(database) {
     numbers('Rows written', (t) => t.written),
     { title: 'Size', kind: 'number', sort: (t) => t.bytes,
       cell: (t) => bar(t.bytes / largest, t.bytes > 0 || t.rows >= 0 ? bytes(t.bytes) : '–') },
+    { title: 'On disk', kind: 'number', sort: (t) => t.disk_bytes, cell: (t) => (t.disk_bytes > 0 ? bytes(t.disk_bytes) : '–') },
   ], { none: 'No table to show.', sortBy: 'Size', pageSize: 15 });
   /** @type {DataTable<{table: Table, name: string}>} */
   const unused = new DataTable([

@@ -19,15 +19,18 @@ function nodeBox(node, cluster, chosen) {
   return h('article', { class: `node${isDown ? ' down' : ''}${part ? ' holds' : ''}`, 'aria-label': `Node ${node.id}` },
     h('header', {}, h('strong', {}, `Node ${node.id}`), badge(isDown ? 'critical' : node.state === 'up' ? 'good' : 'warning', node.state),
       part && badge('accent', `${part} of shard ${chosen.id}`)),
-    h('p', { class: 'note' }, [`${host}:${node.sql_port}`, node.version, node.id === cluster.metadata_leader && 'metadata leader']
+    h('p', { class: 'note' }, [`${host}:${node.sql_port}`, node.version, node.id === cluster.metadata_leader && 'metadata leader',
+      node.encryption === 'complete' && 'encrypted',
+      node.encryption === 'converting' && `${bytes(node.unconverted_bytes)} left to encrypt`]
       .filter(Boolean).join(' · ')),
     isDown ? h('p', { class: 'silent' }, node.silent_ms > 0 ? `No heartbeat for ${span(node.silent_ms)}.` : 'It cannot be reached.') : [
       h('div', { class: 'replicas', 'aria-hidden': 'true' }, h('span', { class: 'leading', style: `width: ${100 * node.leaders / most}%` }),
         h('span', { style: `width: ${100 * (node.replicas - node.leaders) / most}%` })),
       facts([['Leaders', count(node.leaders)], ['Replicas', count(node.replicas)], ['Size', bytes(node.bytes)],
-        ['Requests', `${rate(node.requests)}/s`], ['CPU', `${Math.round(node.cpu_us / 1e4)}%`], ['Lag', count(node.lag)]]),
+        ['On disk', bytes(node.disk_bytes)], ['Requests', `${rate(node.requests)}/s`], ['CPU', `${Math.round(node.cpu_us / 1e4)}%`], ['Lag', count(node.lag)]]),
       ...cluster.links.filter((l) => l.from === node.id).map((l) => h('p', { class: 'silent', title: l.hint }, sentence(l.message))),
-    ]);
+    ],
+    node.disk_fault !== '' && h('p', { class: 'silent' }, sentence(node.disk_fault)));
 }
 
 /**
@@ -71,6 +74,7 @@ function shardDetails(shard, cluster, tables) {
       ['Writes', `${rate(shard.writes)}/s`],
       ['CPU', `${Math.round(shard.cpu_us / 1e4)}%`],
       ['Size', bytes(shard.bytes)],
+      ['On disk', bytes(shard.disk_bytes)],
     ]),
     spot && h('p', { class: 'message warning' }, h('strong', {}, sentence(spot.message)), ` ${spot.hint}`));
 }

@@ -5,13 +5,14 @@ export interface Hello { cluster: string; node: number; is_up: boolean; is_open:
 export interface Viewer { user: string; database: string; is_monitor: boolean; version: string }
 
 export interface ClusterNode {
-  id: number; state: 'up' | 'down' | 'leaving' | 'drained' | 'low on space'; host: string; sql_port: number; http_port: number;
+  id: number; state: 'up' | 'down' | 'leaving' | 'drained' | 'low on space' | 'slow disk'; host: string; sql_port: number; http_port: number;
   locality: string; version: string; silent_ms: number; replicas: number; leaders: number; bytes: number; requests: number;
-  cpu_us: number; lag: number;
+  cpu_us: number; lag: number; disk_bytes: number; disk_fault: string;
+  encryption: 'off' | 'waiting' | 'converting' | 'complete'; unconverted_bytes: number;
 }
 export interface Shard {
   id: number; start: string; leader: number; voters: number[]; learners: number[]; is_reference: boolean;
-  lag: number; bytes: number; requests: number; writes: number; cpu_us: number;
+  lag: number; bytes: number; disk_bytes: number; requests: number; writes: number; cpu_us: number;
   by_table?: Record<number, { requests: number; writes: number } | undefined>;
 }
 export interface TableName { database: string; schema: string; name: string }
@@ -49,7 +50,8 @@ export interface Statements { missing: number[]; total_us: number; statements: S
 
 export interface Index { name: string; enforces: boolean; scans: number }
 export interface Table {
-  schema: string; name: string; rows: number; bytes: number; shards: number; full_scans: number; written: number; indexes: Index[];
+  schema: string; name: string; rows: number; bytes: number; disk_bytes: number; shards: number; full_scans: number; written: number;
+  indexes: Index[];
 }
 export interface Data { missing: number[]; databases: { name: string; tables: number; bytes: number }[]; tables: Table[] }
 

@@ -2,6 +2,7 @@
  * LevelDB on files that are not as it left them: tables that do not open, flipped bits, and what a
  * power cut leaves of its log.
  */
+#include "base/disk/encryption.h"
 #include "base/mem.h"
 #include "base/store.h"
 
@@ -432,6 +433,68 @@ static void no_removed_file_outlives_its_store(void **state)
     assert_int_equal(open_descriptors(), before);
 }
 
+/* ---- encrypted files ---- */
+
+static void an_encrypted_log_without_its_header_is_refused(void **state)
+{
+    struct fixture *f = *state;
+    struct store *s = NULL;
+    for (int i = 0; i < 20; i++) {
+        write_value(f->store, i, 500, true);
+    }
+    store_close(f->store);
+    f->store = NULL;
+    make_hole(f->dir, 3, 1);
+    fails(store_leveldb_open(f->dir, &log_options, &s), STATUS_CORRUPT, "XX001");
+    fails(store_leveldb_open(f->dir, &state_options, &s), STATUS_CORRUPT, "XX001");
+    make_hole(f->dir, 0, 4096);
+    fails(store_leveldb_open(f->dir, &log_options, &s), STATUS_CORRUPT, "XX001");
+    assert_ok(store_leveldb_open(f->dir, &state_options, &f->store)); /* It was never synced. */
+}
+
+/* The size of a file can reach the disk before its bytes. */
+static void zeros_behind_a_manifest_and_a_log_are_passed_over(void **state)
+{
+    struct fixture *f = *state;
+    struct status *st = NULL;
+    for (int i = 0; i < 20; i++) {
+        write_value(f->store, i, 500, true);
+    }
+    store_close(f->store);
+    char *command = mem_printf("cd '%s' && truncate -s +40000 MANIFEST-* *.log", f->dir);
+    assert_int_equal(system(command), 0);
+    mem_free(command);
+    assert_ok(store_leveldb_open(f->dir, &log_options, &f->store));
+    assert_int_equal(walk(f->store, false, &st), 20);
+    assert_null(st);
+}
+
+static char keys_dir[] = "/tmp/sherd-test-keys-XXXXXX";
+
+static int begin_encryption(void **state)
+{
+    (void)state;
+    assert_non_null(mkdtemp(keys_dir));
+    char *path = mem_printf("%s/key_file", keys_dir);
+    char *command = mem_printf("umask 077 && printf %%064d 1 > '%s'", path);
+    assert_int_equal(system(command), 0);
+    assert_ok(encryption_open(keys_dir, path));
+    assert_ok(encryption_rotate());
+    mem_free(command);
+    mem_free(path);
+    return 0;
+}
+
+static int end_encryption(void **state)
+{
+    (void)state;
+    char *command = mem_printf("rm -rf '%s'", keys_dir);
+    encryption_close();
+    assert_int_equal(system(command), 0);
+    mem_free(command);
+    return 0;
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -447,6 +510,16 @@ int main(void)
         TEST(a_flush_among_writers_is_not_left_out),
         TEST(a_hurried_flush_holds_large_writers_and_leaves_a_short_one),
         TEST(no_removed_file_outlives_its_store),
+        TEST(zeros_behind_a_manifest_and_a_log_are_passed_over),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    const struct CMUnitTest encrypted[] = {
+        TEST(leveldb_takes_no_writes_after_damage_was_read),
+        TEST(leveldb_goes_on_before_a_hole_in_what_was_not_synced),
+        TEST(leveldb_drops_a_synced_write_that_was_on_its_way),
+        TEST(leveldb_refuses_a_log_that_has_lost_synced_writes),
+        TEST(an_encrypted_log_without_its_header_is_refused),
+        TEST(zeros_behind_a_manifest_and_a_log_are_passed_over),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL) +
+           cmocka_run_group_tests(encrypted, begin_encryption, end_encryption);
 }

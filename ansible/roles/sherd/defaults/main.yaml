@@ -45,6 +45,8 @@ sherd_tarball: ""
 # The keys that encrypt backups, and the text of the credentials file for S3-compatible stores (docs/BACKUP.md).
 sherd_backup_keys: []
 sherd_backup_credentials: ""
+# The keys that encrypt the data directory; the first one is used (docs/ENCRYPTION.md).
+sherd_storage_keys: []
 
 sherd_bin_dir: "{{ '/usr/bin' if sherd_version else '/usr/local/bin' }}"
 sherd_config_dir: /etc/sherd

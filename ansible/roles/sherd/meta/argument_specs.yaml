@@ -28,6 +28,7 @@ argument_specs:
       sherd_tarball: {type: str, description: Local path of the tarball}
       sherd_backup_keys: {type: list, no_log: true, description: Keys that encrypt backups}
       sherd_backup_credentials: {type: str, no_log: true, description: Credentials for S3-compatible stores}
+      sherd_storage_keys: {type: list, no_log: true, description: Keys that encrypt the data directory}
       sherd_bin_dir: {type: str, description: Folder of the binaries}
       sherd_config_dir: {type: str, description: Folder of the configuration}
       sherd_data_dir: {type: str, description: Folder of the data}

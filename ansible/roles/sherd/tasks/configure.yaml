@@ -22,6 +22,16 @@
   loop: "{{ sherd_backup_secrets }}"
   no_log: true
 
+- name: Write the keys of the data directory
+  ansible.builtin.copy:
+    content: "{{ sherd_storage_keys | join('\n') }}\n"
+    dest: "{{ sherd_config_dir }}/storage.keys"
+    owner: sherd
+    group: sherd
+    mode: "0400"
+  when: sherd_storage_keys | length > 0
+  no_log: true
+
 # The first release, to which an upgrade may go back, refuses the key "insecure".
 - name: Ask whether the release has TLS
   ansible.builtin.command:

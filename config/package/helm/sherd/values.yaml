@@ -21,6 +21,8 @@ passwordSecret: ""
 tlsSecret: ""
 # true allows a cluster without tlsSecret. Whoever reaches its pods can then read and change all data.
 insecure: false
+# The Secret whose key "keys" holds the keys that encrypt the volumes' data (docs/ENCRYPTION.md).
+storageKeySecret: ""
 
 # With OnDelete, a changed pod waits until restart-pods.sh restarts it. With RollingUpdate, Kubernetes restarts pods by itself,
 # but does so even while another pod is down, which can take the majority away.

@@ -106,6 +106,9 @@ spec:
             - {name: SHERDD_TLS_DIR, value: /etc/sherd/certs}
             - {name: SHERD_CERTS, value: /etc/sherd/certs}
             {{- end }}
+            {{- if .Values.storageKeySecret }}
+            - {name: SHERDD_STORAGE_KEY_FILE, value: /etc/sherd/storage/keys}
+            {{- end }}
             {{- with .Values.extraEnv }}
             {{- toYaml . | nindent 12 }}
             {{- end }}
@@ -152,6 +155,9 @@ spec:
             {{- if .Values.tlsSecret }}
             - {name: certs, mountPath: /etc/sherd/certs, readOnly: true}
             {{- end }}
+            {{- if .Values.storageKeySecret }}
+            - {name: storage-keys, mountPath: /etc/sherd/storage, readOnly: true}
+            {{- end }}
             {{- with .Values.extraVolumeMounts }}
             {{- toYaml . | nindent 12 }}
             {{- end }}
@@ -161,6 +167,10 @@ spec:
         {{- if .Values.tlsSecret }}
         - name: certs
           secret: {secretName: {{ .Values.tlsSecret | quote }}, defaultMode: 288} # 0440: a key that everybody may read is refused
+        {{- end }}
+        {{- with .Values.storageKeySecret }}
+        - name: storage-keys
+          secret: {secretName: {{ . | quote }}, defaultMode: 288}
         {{- end }}
         {{- with .Values.extraVolumes }}
         {{- toYaml . | nindent 8 }}

@@ -1,0 +1,348 @@
+/*
+ * See disk_file.h. An encrypted file begins with a header of one page, so that the pages of its content
+ * are pages of the disk:
+ *
+ *   "sherd encrypted\n" | id of the data key u64 | salt 16 | XXH3 of all before it u64 | zeros
+ *
+ * The content follows under AES-256-CTR, with the key HMAC-SHA256(data key, salt). It has no tags; the
+ * checksums of LevelDB, which lie inside, notice damage.
+ *
+ * All open files are listed, so that conversion can leave those alone that are being written, and can
+ * move readers to a copy. A reader that stayed would keep the old file on the disk.
+ *
+ * The order of locks is `names`, `open_files`, then the lock of a file.
+ */
+#include "disk_file.h"
+
+#include "base/buf.h"
+#include "base/list.h"
+#include "base/mem.h"
+#include "fs.h"
+#include "keyring.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <pthread.h>
+#include <stdatomic.h>
+#include <stdio.h>
+#include <sys/stat.h>
+#include <unistd.h>
+#include <xxhash.h>
+
+#define MAGIC "sherd encrypted\n"
+enum { AT_KEY = 16, AT_SALT = 24, AT_CHECKSUM = 40, HEAD = 48, HEADER = 4096 };
+enum { MAGIC_DAMAGE_MAX = 2, BUSY_READER_US = 200 };
+
+struct disk_file {
+    struct list link;
+    dev_t device; /* these two are guarded like the list */
+    ino_t inode;
+    int fd;
+    uint64_t size;
+    bool is_writer, syncs_header;
+    int error;               /* of a writer */
+    bool has_content;        /* a writer sets it and chooses its key under the list's mutex */
+    pthread_rwlock_t lock;   /* readers share it; guards the key and the file behind `fd` */
+    _Atomic uint64_t key_id; /* 0: not encrypted */
+    struct cipher_key key;
+};
+
+/* Shared from looking a name up until its file is listed; exclusive while a name is replaced. */
+static pthread_rwlock_t names = PTHREAD_RWLOCK_INITIALIZER;
+
+static struct {
+    pthread_mutex_t mutex;
+    struct list all;
+} open_files = {PTHREAD_MUTEX_INITIALIZER, {&open_files.all, &open_files.all}};
+
+/* ---- opening and closing ---- */
+
+static int read_exactly(int fd, uint64_t offset, size_t len, uint8_t *out)
+{
+    for (size_t at = 0; at < len;) {
+        ssize_t n = pread(fd, out + at, len - at, (off_t)(offset + at));
+        if (n == 0) {
+            return EBADMSG;
+        }
+        if (n < 0 && errno != EINTR) {
+            return errno;
+        }
+        at += n > 0 ? (size_t)n : 0;
+    }
+    return 0;
+}
+
+/* A header with a few wrong bytes must not pass for the start of a file without one. */
+static bool looks_like_header(const uint8_t *head)
+{
+    int wrong = 0;
+    for (int i = 0; i < AT_KEY; i++) {
+        wrong += head[i] != (uint8_t)MAGIC[i];
+    }
+    return wrong <= MAGIC_DAMAGE_MAX;
+}
+
+static int read_header(struct disk_file *f, const char *path)
+{
+    uint8_t head[HEAD];
+    /* Without data keys, a table is not worth this read: its store's other files have been checked. */
+    const char *suffix = strrchr(path, '.');
+    if (f->size < HEAD ||
+        (keyring_newest() == 0 && suffix != NULL && strcmp(suffix, ".ldb") == 0)) {
+        return 0;
+    }
+    int error = read_exactly(f->fd, 0, HEAD, head);
+    if (error != 0 || !looks_like_header(head)) {
+        return error;
+    }
+    if (get_u64(head + AT_CHECKSUM) != XXH3_64bits(head, AT_CHECKSUM)) {
+        return EBADMSG;
+    }
+    f->key_id = get_u64(head + AT_KEY);
+    f->size = f->size > HEADER ? f->size - HEADER : 0;
+    return keyring_derive(f->key_id, head + AT_SALT, &f->key) ? 0 : ENOKEY;
+}
+
+/* Takes the descriptor, which may be -1 with errno. */
+static int adopt(int fd, bool is_writer, struct disk_file **out)
+{
+    struct stat info;
+    if (fd < 0 || fstat(fd, &info) != 0) {
+        int error = errno;
+        if (fd >= 0) {
+            close(fd);
+        }
+        return error;
+    }
+    struct disk_file *f = *out = MEM_NEW(struct disk_file);
+    f->device = info.st_dev;
+    f->inode = info.st_ino;
+    f->fd = fd;
+    f->size = (uint64_t)info.st_size;
+    f->has_content = f->size > 0;
+    f->is_writer = is_writer;
+    pthread_rwlock_init(&f->lock, NULL);
+    pthread_mutex_lock(&open_files.mutex);
+    list_push_back(&open_files.all, &f->link);
+    pthread_mutex_unlock(&open_files.mutex);
+    return 0;
+}
+
+static int open_reader(const char *path, struct disk_file **out)
+{
+    struct disk_file *f = NULL;
+    int error = adopt(open(path, O_RDONLY | O_CLOEXEC), false, &f);
+    if (f == NULL) {
+        return error;
+    }
+    error = read_header(f, path);
+    if (error != 0) {
+        (void)disk_file_close(f);
+        return error;
+    }
+    *out = f;
+    return 0;
+}
+
+int disk_file_open(const char *path, struct disk_file **out)
+{
+    pthread_rwlock_rdlock(&names);
+    int error = open_reader(path, out);
+    pthread_rwlock_unlock(&names);
+    return error;
+}
+
+/* A file of that name is not truncated but removed, so that an inode has one content in its life. */
+int disk_file_create(const char *path, bool syncs_header, struct disk_file **out)
+{
+    const int flags = O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC;
+    pthread_rwlock_rdlock(&names);
+    int fd = open(path, flags, 0644);
+    if (fd < 0 && errno == EEXIST && unlink(path) == 0) {
+        fd = open(path, flags, 0644);
+    }
+    struct disk_file *f = NULL;
+    int error = adopt(fd, true, &f);
+    pthread_rwlock_unlock(&names);
+    if (f != NULL) {
+        f->syncs_header = syncs_header;
+        *out = f;
+    }
+    return error;
+}
+
+int disk_file_rename(const char *from, const char *to)
+{
+    pthread_rwlock_rdlock(&names);
+    int error = rename(from, to) == 0 ? 0 : errno;
+    pthread_rwlock_unlock(&names);
+    return error;
+}
+
+int disk_file_close(struct disk_file *f)
+{
+    pthread_mutex_lock(&open_files.mutex);
+    list_unlink(&f->link);
+    pthread_mutex_unlock(&open_files.mutex);
+    int error = close(f->fd) == 0 ? 0 : errno;
+    pthread_rwlock_destroy(&f->lock);
+    explicit_bzero(&f->key, sizeof(f->key));
+    mem_free(f);
+    return error;
+}
+
+/* ---- content ---- */
+
+uint64_t disk_file_size(const struct disk_file *f)
+{
+    return f->size;
+}
+
+int disk_file_fd(const struct disk_file *f)
+{
+    return f->fd;
+}
+
+uint64_t disk_file_start(const struct disk_file *f)
+{
+    return f->key_id != 0 ? HEADER : 0;
+}
+
+int disk_file_read(struct disk_file *f, uint64_t offset, size_t len, uint8_t *out)
+{
+    pthread_rwlock_rdlock(&f->lock);
+    int error = read_exactly(f->fd, disk_file_start(f) + offset, len, out);
+    if (error == 0 && f->key_id != 0) {
+        cipher_stream(&f->key, 0, offset, slice_make(out, len), out);
+    }
+    pthread_rwlock_unlock(&f->lock);
+    return error;
+}
+
+static int begin_content(struct disk_file *f)
+{
+    pthread_mutex_lock(&open_files.mutex);
+    f->key_id = keyring_newest();
+    f->has_content = true;
+    pthread_mutex_unlock(&open_files.mutex);
+    if (f->key_id == 0) {
+        return 0;
+    }
+    uint8_t header[HEADER] = MAGIC;
+    set_u64(header + AT_KEY, f->key_id);
+    cipher_random(header + AT_SALT, CIPHER_SALT_BYTES);
+    set_u64(header + AT_CHECKSUM, XXH3_64bits(header, AT_CHECKSUM));
+    if (!keyring_derive(f->key_id, header + AT_SALT, &f->key)) {
+        return ENOKEY;
+    }
+    return fs_write_all(f->fd, header, HEADER) && (!f->syncs_header || fs_sync(f->fd)) ? 0 : errno;
+}
+
+int disk_file_append(struct disk_file *f, uint8_t *data, size_t len)
+{
+    if (!f->has_content && len > 0) {
+        f->error = begin_content(f);
+    }
+    if (f->error != 0 || len == 0) {
+        return f->error;
+    }
+    if (f->key_id != 0) {
+        cipher_stream(&f->key, 0, f->size, slice_make(data, len), data);
+    }
+    f->size += len;
+    f->error = fs_write_all(f->fd, data, len) ? 0 : errno;
+    return f->error;
+}
+
+/* ---- conversion ---- */
+
+bool disk_file_is_outdated(const struct disk_file *f)
+{
+    return f->has_content && f->key_id != keyring_newest();
+}
+
+bool disk_files_write_outdated(void)
+{
+    bool is_found = false;
+    pthread_mutex_lock(&open_files.mutex);
+    LIST_FOREACH(it, &open_files.all)
+    {
+        const struct disk_file *f = LIST_ITEM(it, struct disk_file, link);
+        is_found |= f->is_writer && disk_file_is_outdated(f);
+    }
+    pthread_mutex_unlock(&open_files.mutex);
+    return is_found;
+}
+
+static bool is_same_file(const struct disk_file *a, const struct disk_file *b)
+{
+    return a->inode == b->inode && a->device == b->device;
+}
+
+/* The size is compared afterwards, because its writer may have finished it since it was opened. */
+bool disk_file_may_be_replaced(const struct disk_file *f)
+{
+    bool has_writer = false;
+    pthread_mutex_lock(&open_files.mutex);
+    LIST_FOREACH(it, &open_files.all)
+    {
+        const struct disk_file *other = LIST_ITEM(it, struct disk_file, link);
+        has_writer |= other->is_writer && is_same_file(other, f);
+    }
+    pthread_mutex_unlock(&open_files.mutex);
+    struct stat info;
+    return !has_writer && fstat(f->fd, &info) == 0 && info.st_nlink == 1 &&
+           (uint64_t)info.st_size == disk_file_start(f) + f->size;
+}
+
+/* False: some reader was in the middle of a read, and has not been moved. */
+static bool move_readers(const struct disk_file *from, const struct disk_file *to)
+{
+    bool has_all = true;
+    pthread_mutex_lock(&open_files.mutex);
+    LIST_FOREACH(it, &open_files.all)
+    {
+        struct disk_file *f = LIST_ITEM(it, struct disk_file, link);
+        if (f == from || !is_same_file(f, from)) {
+            continue;
+        }
+        if (pthread_rwlock_trywrlock(&f->lock) != 0) {
+            has_all = false;
+            continue;
+        }
+        if (dup3(to->fd, f->fd, O_CLOEXEC) >= 0) { /* Otherwise it goes on with the old file. */
+            f->device = to->device;
+            f->inode = to->inode;
+            f->key_id = to->key_id;
+            f->key = to->key;
+        }
+        pthread_rwlock_unlock(&f->lock);
+    }
+    pthread_mutex_unlock(&open_files.mutex);
+    return has_all;
+}
+
+int disk_file_replace(struct disk_file *old, const char *path, const char *copy_path)
+{
+    struct disk_file *copy = NULL;
+    int error = disk_file_open(copy_path, &copy);
+    if (copy == NULL) {
+        return error;
+    }
+    struct stat info;
+    pthread_rwlock_wrlock(&names);
+    if (stat(path, &info) != 0 || info.st_dev != old->device || info.st_ino != old->inode ||
+        !disk_file_may_be_replaced(old)) {
+        error = ENOENT;
+    } else if (rename(copy_path, path) != 0) {
+        error = errno;
+    }
+    pthread_rwlock_unlock(&names);
+    /* If the old file has got another name at the last moment, its readers belong to that name. */
+    bool is_gone = error == 0 && fstat(old->fd, &info) == 0 && info.st_nlink == 0;
+    while (is_gone && !move_readers(old, copy)) {
+        (void)usleep(BUSY_READER_US);
+    }
+    (void)disk_file_close(copy);
+    return error;
+}

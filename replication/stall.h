@@ -1,0 +1,10 @@
+/* A leader whose log is not being written gives its leadership away. */
+#ifndef REPLICATION_STALL_H
+#define REPLICATION_STALL_H
+
+#include "group_impl.h"
+
+/* Once a tick, before the library's tick. */
+void stall_tick(struct group *g);
+
+#endif

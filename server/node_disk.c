@@ -1,0 +1,30 @@
+/* See node_disk.h. */
+#include "node_disk.h"
+
+#include "base/disk/watch.h"
+#include "node_encryption.h"
+
+Sherd__V1__DiskStatus *node_disk_report(const struct node *n, struct arena *a)
+{
+    static const Sherd__V1__DiskState states[] = {
+        [DISK_GOOD] = SHERD__V1__DISK_STATE__DISK_STATE_GOOD,
+        [DISK_SLOW] = SHERD__V1__DISK_STATE__DISK_STATE_SLOW,
+        [DISK_STALLED] = SHERD__V1__DISK_STATE__DISK_STATE_STALLED,
+        [DISK_RECOVERING] = SHERD__V1__DISK_STATE__DISK_STATE_RECOVERING};
+    struct disk_health health = disk_watch_health();
+    Sherd__V1__DiskStatus *d = ARENA_NEW(a, Sherd__V1__DiskStatus);
+    sherd__v1__disk_status__init(d);
+    d->path = arena_strdup(a, n->config->data_dir);
+    d->state = states[health.state];
+    d->sync_ms = health.sync_ms;
+    d->bad_for_ms = health.bad_for_ms;
+    d->fast_ago_ms = health.fast_ago_ms;
+    d->is_avoided = n->is_disk_avoided && health.state != DISK_GOOD;
+    node_encryption_report(n, a, d);
+    return d;
+}
+
+bool node_disk_is_avoided(const struct node *n)
+{
+    return n->is_disk_avoided && disk_watch_health().state != DISK_GOOD;
+}

@@ -1,0 +1,11 @@
+/* What a node reports of its data directory. */
+#ifndef SERVER_NODE_DISK_H
+#define SERVER_NODE_DISK_H
+
+#include "node.h"
+
+Sherd__V1__DiskStatus *node_disk_report(const struct node *n, struct arena *a);
+/* Whether the disk is bad, and the metadata leader has found that other nodes have better ones. */
+bool node_disk_is_avoided(const struct node *n);
+
+#endif

@@ -1,0 +1,180 @@
+#!/usr/bin/python3
+"""Encryption at rest on a real server: a new node, conversion, rotation, refusals, and the offline rescue.
+
+usage: test_encryption.py [part of the names of the cases]
+"""
+import json
+import os
+import pathlib
+import re
+import signal
+import subprocess
+import sys
+
+from cluster import BIN, query
+from server import Server, await_that, expect, expect_text, run_cases
+
+PLANTED = "PlantedSecret"
+ROWS = 3000
+VALUES = {"node.loops": 2, "sql.session_memory_mb": 16}
+KEYS = ["11" * 32, "2b" * 32, "3c" * 32]
+
+
+def write_keys(s, text):
+    path = pathlib.Path(s.dir, "storage.keys")
+    path.write_bytes(text if isinstance(text, bytes) else text.encode())
+    path.chmod(0o600)
+    s.values["storage.key_file"] = str(path)
+
+
+def load(s):
+    """The text is in keys and in values, and one row is too short for any compression."""
+    conn = s.connect()
+    query(conn, "CREATE TABLE t (k text PRIMARY KEY, v text) WITH (sharding = 'hash', shards = 4)")
+    query(conn, f"INSERT INTO t SELECT i || '{PLANTED}', '{PLANTED}' || repeat(md5(i::text), 10) FROM generate_series(2, {ROWS}) i")
+    query(conn, f"INSERT INTO t VALUES ('1', '{PLANTED}')")
+    conn.close()
+
+
+def expect_rows(s):
+    conn = s.connect()
+    expect(query(conn, f"SELECT count(*) FROM t WHERE v LIKE '{PLANTED}%%'") == [(ROWS,)], "rows are missing")
+    conn.close()
+
+
+def contents(paths):
+    found = {}
+    for path in paths:
+        try:
+            if path.is_file():
+                found[path] = path.read_bytes()
+        except FileNotFoundError:  # The server has removed it meanwhile.
+            pass
+    return found
+
+
+def open_files(s, part):
+    """They include those that have no name."""
+    links = pathlib.Path(f"/proc/{s.process.pid}/fd").iterdir()
+    return contents(link for link in links if os.path.realpath(link).startswith(f"{os.path.realpath(s.data)}/{part}"))
+
+
+def readable(s):
+    files = {**contents(pathlib.Path(s.data).rglob("*")), **open_files(s, "")}
+    return [str(path) for path, data in files.items() if PLANTED.encode() in data]
+
+
+def status(s, *flags):
+    r = subprocess.run([os.path.join(BIN, "sherd"), "status", "-p", str(s.ports["grpc"]), *flags], capture_output=True, text=True)
+    expect(r.returncode == 0, r.stderr)
+    return r.stdout
+
+
+def await_disk(s, state, other_key=""):
+    def look():
+        disk = json.loads(status(s, "--json"))["nodes"][0]["disk"]
+        return disk and disk["encryption"] == state and disk["key_id"] != other_key and disk
+    return await_that(look, f"the encryption is {state}", 60)
+
+
+def spilled(s):
+    """The temporary files of a sort, while its cursor is open."""
+    conn = s.connect()
+    query(conn, "BEGIN; DECLARE c CURSOR FOR SELECT k, repeat(v, 10) FROM t ORDER BY 2, k || ''")
+    first = query(conn, "FETCH 1 FROM c")
+    data = b"".join(open_files(s, "temp").values())
+    rows = first + query(conn, "FETCH ALL FROM c")
+    conn.close()
+    expect(len(rows) == ROWS and all(v.startswith(PLANTED) for _, v in rows), "the sort has lost rows")
+    expect(len(data) > 10000, "the sort has used no temporary file")
+    return data
+
+
+def new_node():
+    with Server(values=VALUES) as s:
+        write_keys(s, KEYS[0])
+        s.start()
+        load(s)
+        expect(not readable(s), f"the text is in {readable(s)}")
+        expect(PLANTED.encode() not in spilled(s), "the text is in a temporary file")
+        expect(pathlib.Path(s.data, "identity").read_text().startswith("sherd-identity 5\n"), "older releases would open it")
+        key_id = await_disk(s, "complete")["key_id"]
+        expect_text(status(s), f"ENCRYPTION: node 1 uses key {key_id} for all files.")
+        s.stop(signal.SIGKILL)
+        refusals(s, key_id)
+        rescue = subprocess.run([s.binary, "--config", s.config(), "--rescue-metadata", "--show"], capture_output=True, text=True)
+        expect_text(rescue.stdout + rescue.stderr, 'node 1 of cluster "one": last term')
+        s.start()
+        expect_rows(s)
+        expect(s.stop() == 0, s.text())
+
+
+def refusals(s, key_id):
+    def refuses(*parts):
+        before = contents(pathlib.Path(s.data).rglob("*"))
+        s.refuses(*parts)
+        expect(contents(pathlib.Path(s.data).rglob("*")) == before, f"the refusal with {parts} has changed files")
+
+    s.values["storage.key_file"] = None
+    refuses("is encrypted, and storage.key_file is not set", key_id)
+    s.values["storage.key_file"] = f"{s.dir}/absent"
+    refuses("storage.key_file", "absent", "No such file")
+    for text, message in ((KEYS[1], "is encrypted with a key that is not in"), ("# none\n", "holds no key"),
+                          (KEYS[0][1:], ":1: a key is 64 hexadecimal digits"), (KEYS[0].encode("utf-16"), "UTF-16")):
+        write_keys(s, text)
+        refuses(message)
+    write_keys(s, f"\ufeff# the first key\r\n\r\n  {KEYS[0]}  # of May\r\n")
+    keys = pathlib.Path(s.data, "keys")
+    whole = keys.read_bytes()
+    keys.write_bytes(whole[:-1])
+    refuses('keys" is damaged')
+    keys.unlink()
+    refuses("is encrypted, and its data key is not in")
+    keys.write_bytes(whole)
+
+
+def conversion_and_rotation():
+    with Server(values=VALUES) as s:
+        s.start()
+        load(s)
+        expect(readable(s) and PLANTED.encode() in spilled(s), "the search does not find the text")
+        s.stop()
+        write_keys(s, KEYS[0])
+        s.values["storage.disk_mb_per_s"] = 1
+        s.start()
+        await_that(lambda: s.metric("sherd_encryption_pending_bytes") > 0, "the conversion tells how much is left")
+        expect_rows(s)
+        s.stop(signal.SIGKILL)
+        s.values["storage.disk_mb_per_s"] = None
+        s.start()
+        first = await_disk(s, "complete")["key_id"]
+        expect(not readable(s), f"the text is in {readable(s)}")
+        expect(s.metric("sherd_encrypted") == 1, "the metric does not say so")
+
+        write_keys(s, "half a key")
+        s.process.send_signal(signal.SIGHUP)
+        await_that(lambda: "could not rotate the key" in pathlib.Path(s.dir, "log", "error.log").read_text(), "the error")
+        before = set(contents(pathlib.Path(s.data).glob("*/*.ldb")).values())
+        write_keys(s, f"{KEYS[1]}\n{KEYS[0]}\n")
+        s.process.send_signal(signal.SIGHUP)
+        second = await_disk(s, "complete", first)["key_id"]
+        expect(not before & set(contents(pathlib.Path(s.data).glob("*/*.ldb")).values()), "a table has kept its key")
+        expect_rows(s)
+        s.stop(signal.SIGKILL)
+        write_keys(s, KEYS[0])
+        s.refuses("with a key that is not in", second)
+        write_keys(s, f"{KEYS[2]}\n{KEYS[1]}\n")  # A start rotates too.
+        s.start()
+        await_disk(s, "complete", second)
+        s.stop()
+        write_keys(s, KEYS[2])
+        s.start()
+        expect_rows(s)
+        expect(s.stop() == 0, s.text())
+        log = pathlib.Path(s.dir, "log", "system.log").read_text()
+        expect(not re.search("|".join(KEYS), log), "a key is in the log")
+
+
+if __name__ == "__main__":
+    part = sys.argv[1] if len(sys.argv) > 1 else ""
+    sys.exit(run_cases([(f.__name__, f) for f in (new_node, conversion_and_rotation) if part in f.__name__]))
