@@ -17,6 +17,7 @@
 #include "base/buf.h"
 #include "base/list.h"
 #include "base/mem.h"
+#include "disk_read.h"
 #include "fs.h"
 #include "keyring.h"
 
@@ -57,21 +58,6 @@ static struct {
 
 /* ---- opening and closing ---- */
 
-static int read_exactly(int fd, uint64_t offset, size_t len, uint8_t *out)
-{
-    for (size_t at = 0; at < len;) {
-        ssize_t n = pread(fd, out + at, len - at, (off_t)(offset + at));
-        if (n == 0) {
-            return EBADMSG;
-        }
-        if (n < 0 && errno != EINTR) {
-            return errno;
-        }
-        at += n > 0 ? (size_t)n : 0;
-    }
-    return 0;
-}
-
 /* A header with a few wrong bytes must not pass for the start of a file without one. */
 static bool looks_like_header(const uint8_t *head)
 {
@@ -91,7 +77,7 @@ static int read_header(struct disk_file *f, const char *path)
         (keyring_newest() == 0 && suffix != NULL && strcmp(suffix, ".ldb") == 0)) {
         return 0;
     }
-    int error = read_exactly(f->fd, 0, HEAD, head);
+    int error = disk_read(f->fd, 0, HEAD, head);
     if (error != 0 || !looks_like_header(head)) {
         return error;
     }
@@ -211,7 +197,7 @@ uint64_t disk_file_start(const struct disk_file *f)
 int disk_file_read(struct disk_file *f, uint64_t offset, size_t len, uint8_t *out)
 {
     pthread_rwlock_rdlock(&f->lock);
-    int error = read_exactly(f->fd, disk_file_start(f) + offset, len, out);
+    int error = disk_read(f->fd, disk_file_start(f) + offset, len, out);
     if (error == 0 && f->key_id != 0) {
         cipher_stream(&f->key, 0, offset, slice_make(out, len), out);
     }

@@ -3,13 +3,15 @@
  * needed and keeps them, because some libraries take a resource for each thread that they never give
  * back: libpg_query takes a pthread key, of which a process has 1,024.
  */
+#include "aside.h"
+
 #include "base/mem.h"
 #include "base/turn.h"
 #include "loop_internal.h"
 #include "memory/account_internal.h"
 #include "stack_internal.h"
 
-#define THREADS_MAX 16
+enum { COMPUTING_THREADS = 16, DISK_THREADS = 32, THREADS_MAX = COMPUTING_THREADS + DISK_THREADS };
 
 struct aside_thread {
     struct worker *worker; /* NULL until it is first needed */
@@ -36,17 +38,17 @@ void aside_pool_destroy(struct loop *l)
     l->aside = NULL;
 }
 
-static struct aside_thread *least_busy(struct loop *l)
+static struct aside_thread *least_busy(struct loop *l, int first, int count, const char *name)
 {
     if (l->aside == NULL) {
         l->aside = MEM_NEW(struct aside_pool);
     }
-    struct aside_thread *best = l->aside->threads;
-    for (int i = 1; i < THREADS_MAX; i++) {
+    struct aside_thread *best = &l->aside->threads[first];
+    for (int i = first + 1; i < first + count; i++) {
         best = l->aside->threads[i].jobs < best->jobs ? &l->aside->threads[i] : best;
     }
     if (best->worker == NULL) {
-        best->worker = worker_create(l, "aside");
+        best->worker = worker_create(l, name);
     }
     return best;
 }
@@ -72,9 +74,17 @@ void turn_on_thread(struct fiber *f, void (*fn)(void *arg), void *arg)
         on_new_worker(f, fn, arg);
         return;
     }
-    struct aside_thread *t = least_busy(l);
+    struct aside_thread *t = least_busy(l, 0, COMPUTING_THREADS, "aside");
     t->jobs++;
     fiber_run_on(f, t->worker, run_job, &(struct aside_job){fn, arg});
+    t->jobs--;
+}
+
+void aside_wait_for_disk(struct fiber *f, void (*fn)(void *arg), void *arg)
+{
+    struct aside_thread *t = least_busy(fiber_loop(f), COMPUTING_THREADS, DISK_THREADS, "warm");
+    t->jobs++;
+    fiber_run_on(f, t->worker, fn, arg);
     t->jobs--;
 }
 

@@ -406,6 +406,11 @@ char *ldb_read_many(ldb *db, const slice *keys, size_t count, store_found_fn fou
     return text_of(ldb_look_up_many(db->db.get(), keys, count, found, ctx));
 }
 
+void ldb_read_early(ldb *db, const store_need *need, disk_mode pass)
+{
+    ldb_warm_tables(db->db.get(), need, pass);
+}
+
 ldb_cache *ldb_cache_of(ldb *db)
 {
     return db->cache.get();

@@ -9,12 +9,14 @@
 
 #include "base/slice.h"
 #include "base/store_many.h"
+#include "files/disk_read.h"
 
 struct buf;
 struct ldb;
 struct ldb_changes;
 struct ldb_cursor;
 struct store_bounds;
+struct store_need;
 struct store_snapshot;
 
 struct ldb_options {
@@ -31,6 +33,8 @@ char *ldb_read(struct ldb *db, const struct store_snapshot *snap, struct slice k
                bool *out_found);
 char *ldb_read_many(struct ldb *db, const struct slice *keys, size_t count, store_found_fn found,
                     void *ctx);
+/* One pass of store_warm.c. */
+void ldb_read_early(struct ldb *db, const struct store_need *need, enum disk_mode pass);
 struct ldb_cache *ldb_cache_of(struct ldb *db);
 
 /* Without changes it asks for a new memtable. */

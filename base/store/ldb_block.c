@@ -14,6 +14,8 @@ enum {
     DIRECTORY_LINES = 8,
     LONG_BLOCK_BYTES = 250 << 10, /* such as a chunk of a long row */
     LONG_RING_BYTES = 32 << 20,
+    BYTES_A_MISS =
+        32 << 10, /* The cache remembers one refused block for so much of its capacity. */
 };
 
 struct block_ring {
@@ -26,6 +28,8 @@ struct ldb_cache {
     pthread_mutex_t mutex; /* guards all of this, the slots, and the links of the blocks */
     size_t capacity;
     struct block_ring usual, longer;
+    uint16_t *misses; /* hashes of the slots that were refused last, or NULL */
+    size_t miss_count;
 };
 
 /* ---- decoding ---- */
@@ -97,18 +101,35 @@ static void fill_heads(struct ldb_block *b, struct ldb_entry *entries)
     }
 }
 
+static uint32_t le32_at(const uint8_t *p)
+{
+    uint32_t v;
+    memcpy(&v, p, sizeof(v));
+    return le32toh(v);
+}
+
+/* The entries are followed by the offsets of those with a whole key (the restarts), and by the count
+ * of these. Returns NULL if there is no room for so many. */
+static const uint8_t *end_of_entries(struct slice bytes, uint32_t *out_restarts)
+{
+    const size_t word = sizeof(uint32_t);
+    if (bytes.len < word) {
+        return NULL;
+    }
+    *out_restarts = le32_at(bytes.data + bytes.len - word);
+    return *out_restarts < bytes.len / word
+               ? bytes.data + bytes.len - word * ((size_t)*out_restarts + 1)
+               : NULL;
+}
+
 struct ldb_block *ldb_block_decode(struct slice bytes)
 {
     uint32_t restarts = 0;
-    if (bytes.len < sizeof(restarts)) {
-        return NULL;
-    }
-    memcpy(&restarts, bytes.data + bytes.len - sizeof(restarts), sizeof(restarts));
-    if (le32toh(restarts) >= bytes.len / sizeof(restarts)) {
-        return NULL;
-    }
     const uint8_t *at = bytes.data;
-    const uint8_t *end = at + bytes.len - sizeof(restarts) * ((size_t)le32toh(restarts) + 1);
+    const uint8_t *end = end_of_entries(bytes, &restarts);
+    if (end == NULL) {
+        return NULL;
+    }
     uint32_t count = 0;
     uint64_t size = sizeof(struct ldb_block) + sizeof(struct ldb_entry);
     if (!measure(at, end, &count, &size)) {
@@ -191,6 +212,57 @@ uint32_t ldb_block_seek(const struct ldb_block *b, struct slice key)
     return ldb_block_seek_end(b, key, ldb_block_seek_begin(b, key));
 }
 
+/* Reads the entry at *io_at. io->key is the key before it. */
+static inline bool next_stored(const uint8_t **io_at, const uint8_t *end, struct ldb_found *io)
+{
+    struct stored_entry e = read_entry(io_at, end);
+    uint64_t key_len = e.shared + e.own;
+    if (e.shared > io->key.len || e.own + e.value > (size_t)(end - *io_at) ||
+        key_len < STORE_KEY_TAG || key_len > sizeof(io->key_bytes)) {
+        return false;
+    }
+    memcpy(io->key_bytes + e.shared, *io_at, e.own);
+    io->key = slice_make(io->key_bytes, key_len);
+    io->value = slice_make(*io_at + e.own, e.value);
+    *io_at += e.own + e.value;
+    return true;
+}
+
+bool ldb_stored_seek(struct slice bytes, struct slice key, struct ldb_found *out)
+{
+    uint32_t restarts = 0;
+    const uint8_t *from = bytes.data;
+    const uint8_t *end = end_of_entries(bytes, &restarts);
+    if (end == NULL) {
+        return false;
+    }
+    for (uint32_t low = 0, high = restarts; high - low > 1;) {
+        uint32_t middle = low + (high - low) / 2;
+        uint32_t offset = le32_at(end + sizeof(uint32_t) * middle);
+        const uint8_t *at = offset < (size_t)(end - bytes.data) ? bytes.data + offset : end;
+        out->key.len = 0;
+        if (!next_stored(&at, end, out)) {
+            return false;
+        }
+        if (ldb_compare(out->key, key) < 0) {
+            low = middle;
+            from = bytes.data + offset;
+        } else {
+            high = middle;
+        }
+    }
+    for (out->key.len = 0; from < end;) {
+        if (!next_stored(&from, end, out)) {
+            return false;
+        }
+        if (ldb_compare(out->key, key) >= 0) {
+            return true;
+        }
+    }
+    out->key.len = 0;
+    return true;
+}
+
 /* ---- the cache ---- */
 
 static size_t size_of(const struct ldb_block *b)
@@ -245,6 +317,7 @@ void ldb_cache_destroy(struct ldb_cache *c)
 {
     ASSERT(c->usual.bytes + c->longer.bytes == 0);
     pthread_mutex_destroy(&c->mutex);
+    mem_free(c->misses);
     mem_free(c);
 }
 
@@ -283,6 +356,31 @@ struct ldb_block *ldb_cache_get(struct ldb_cache *c, struct ldb_block *const *sl
     }
     pthread_mutex_unlock(&c->mutex);
     return b;
+}
+
+/* Notes a miss, and returns whether it was noted before. */
+static bool repeats_miss(struct ldb_cache *c, struct ldb_block *const *slot)
+{
+    size_t count = c->capacity / BYTES_A_MISS + 1;
+    if (count > 2 * c->miss_count || 2 * count < c->miss_count) {
+        mem_free(c->misses);
+        c->misses = mem_zalloc(count * sizeof(*c->misses));
+        c->miss_count = count;
+    }
+    uint64_t hash = (uintptr_t)slot * UINT64_C(0x9E3779B97F4A7C15);
+    uint16_t *noted = &c->misses[(hash >> 32) * c->miss_count >> 32];
+    uint16_t before = *noted;
+    *noted = (uint16_t)(hash >> 16 | 1);
+    return before == *noted;
+}
+
+bool ldb_cache_admits(struct ldb_cache *c, struct ldb_block *const *slot)
+{
+    pthread_mutex_lock(&c->mutex);
+    bool admits =
+        c->usual.bytes + c->longer.bytes < c->capacity - c->capacity / 64 || repeats_miss(c, slot);
+    pthread_mutex_unlock(&c->mutex);
+    return admits;
 }
 
 void ldb_cache_put(struct ldb_cache *c, struct ldb_block **slot, struct ldb_block *b)

@@ -9,6 +9,9 @@
  * empties them when it closes, so the cache never holds more than the live data. When it is full, the
  * clock algorithm chooses the blocks that go. Like the library's own memory, blocks come from malloc().
  *
+ * Decoding a block and evicting another costs more than one search. So when the cache is full, a
+ * lookup searches a missing block as it is stored, and decodes it only if it is soon needed again.
+ *
  * Keys have their tags (ldb_key.h). For any thread.
  */
 #ifndef BASE_LDB_BLOCK_H
@@ -16,7 +19,7 @@
 
 #include "base/slice.h"
 
-enum { LDB_PREFIX_MAX = 48 };
+enum { LDB_PREFIX_MAX = 48, LDB_FOUND_KEY_MAX = 256 };
 
 struct ldb_cache;
 
@@ -62,6 +65,16 @@ uint32_t ldb_block_seek(const struct ldb_block *b, struct slice key);
 uint32_t ldb_block_seek_begin(const struct ldb_block *b, struct slice key);
 uint32_t ldb_block_seek_end(const struct ldb_block *b, struct slice key, uint32_t begun);
 
+struct ldb_found {
+    struct slice key,
+        value; /* The key is empty if the block has none at or above the wanted one. */
+    uint8_t key_bytes[LDB_FOUND_KEY_MAX];
+};
+
+/* As ldb_block_seek(), in a block as a file has it. False: the block has to be decoded, because it
+ * has a long key or is malformed. */
+bool ldb_stored_seek(struct slice bytes, struct slice key, struct ldb_found *out);
+
 struct ldb_cache *ldb_cache_create(size_t capacity_bytes);
 void ldb_cache_destroy(struct ldb_cache *c); /* all slots must be empty */
 void ldb_cache_resize(struct ldb_cache *c, size_t capacity_bytes);
@@ -70,6 +83,8 @@ size_t ldb_cache_bytes(struct ldb_cache *c);
 bool ldb_cache_peek(struct ldb_block *const *slot);
 /* A new reference to the slot's block, or NULL. */
 struct ldb_block *ldb_cache_get(struct ldb_cache *c, struct ldb_block *const *slot);
+/* Whether a lookup should put the block into its empty slot: there is room, or it was asked lately. */
+bool ldb_cache_admits(struct ldb_cache *c, struct ldb_block *const *slot);
 /* Keeps a reference in the slot, unless another thread has filled that. */
 void ldb_cache_put(struct ldb_cache *c, struct ldb_block **slot, struct ldb_block *b);
 void ldb_cache_empty(struct ldb_cache *c, struct ldb_block **slots, size_t count);

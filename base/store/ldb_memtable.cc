@@ -7,6 +7,9 @@
  *
  *   record in a memtable   varint length | key and tag | varint length | value
  *
+ * Most lookups are for keys that a memtable does not have, so it has a Bloom filter. Its final size is
+ * not known, so the filter is a chain of parts, each four times as large as the one before.
+ *
  * One thread writes at a time, beside any number of readers. A node is complete before a store with
  * release order links it into a level.
  */
@@ -15,13 +18,56 @@
 #include "ldb_patch.h"
 
 #include <new>
+#include <xxhash.h>
 
 extern "C" {
+#include "base/store/warm.h"
 #include "ldb_batch.h"
 }
 
 namespace leveldb
 {
+
+/* A key sets four bits of one word, so it costs one access to memory. */
+struct MemTableFilter {
+    static constexpr size_t FIRST_WORDS = 256, GROWTH = 4, KEYS_A_WORD = 4;
+
+    const MemTableFilter *older;
+    size_t word_count, room;
+    std::atomic<uint64_t> *words;
+
+    static MemTableFilter *create(Arena *arena, const MemTableFilter *older)
+    {
+        size_t count = older != nullptr ? older->word_count * GROWTH : FIRST_WORDS;
+        void *memory =
+            memset(arena->AllocateAligned(count * sizeof(uint64_t)), 0, count * sizeof(uint64_t));
+        auto *words = static_cast<std::atomic<uint64_t> *>(memory);
+        return new (arena->AllocateAligned(sizeof(MemTableFilter)))
+            MemTableFilter{older, count, count * KEYS_A_WORD, words};
+    }
+    static uint64_t bits_of(uint64_t hash)
+    {
+        const uint64_t one = 1;
+        return one << (hash & 63) | one << (hash >> 6 & 63) | one << (hash >> 12 & 63) |
+               one << (hash >> 18 & 63);
+    }
+    std::atomic<uint64_t> &word_of(uint64_t hash) const
+    {
+        return words[hash >> 24 & (word_count - 1)];
+    }
+};
+
+bool MemTable::MayHave(const Slice &user_key) const
+{
+    uint64_t hash = XXH3_64bits(user_key.data(), user_key.size());
+    uint64_t bits = MemTableFilter::bits_of(hash);
+    bool may_have = !store_has_lookup_shortcuts();
+    for (const MemTableFilter *f = filter_.load(std::memory_order_acquire); f != nullptr;
+         f = f->older) {
+        may_have |= (f->word_of(hash).load(std::memory_order_relaxed) & bits) == bits;
+    }
+    return may_have;
+}
 
 class MemTableAccess
 {
@@ -67,6 +113,7 @@ class MemTableAccess
         Finger fingers[FINGERS];
         ldb_change change;
         for (unsigned made = 0; sequence < end && ldb_read_change(&r, &change); sequence++) {
+            add_to_filter(memtable, change.key);
             int height = height_of(sequence);
             Node *node = make_node(list, height, sequence, change);
             slice key = key_of(node->key);
@@ -92,6 +139,20 @@ class MemTableAccess
     struct Finger {
         Node *before[LEVELS];
     };
+
+    static void add_to_filter(MemTable *memtable, slice key)
+    {
+        MemTableFilter *f = memtable->filter_.load(std::memory_order_relaxed);
+        if (f == nullptr || f->room == 0) {
+            f = MemTableFilter::create(&memtable->arena_, f);
+            memtable->filter_.store(f, std::memory_order_release);
+        }
+        uint64_t hash = XXH3_64bits(key.data, key.len);
+        std::atomic<uint64_t> &word = f->word_of(hash);
+        word.store(word.load(std::memory_order_relaxed) | MemTableFilter::bits_of(hash),
+                   std::memory_order_relaxed);
+        f->room--;
+    }
 
     static bool is_below(const Node *x, slice key)
     {

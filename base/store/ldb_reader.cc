@@ -5,6 +5,9 @@
  * A lookup of many keys sorts them, and then passes once through each memtable and level, from the
  * newest to the oldest, with the keys that are still open. Within a file it works on groups of keys
  * in stages, each of which prefetches for the next, because most of its time is the wait for memory.
+ *
+ * Warming (store_warm.c) is such a lookup whose values nobody wants. For a range, it visits the blocks
+ * of each level that an iterator would read.
  */
 #include "db/db_impl.h"
 #include "db/memtable.h"
@@ -123,6 +126,32 @@ struct TableFile {
                                             : Status::Corruption("bad block handle");
         if (s.ok() && fills_cache) {
             ldb_cache_put(cache, &slots[number], out->get());
+        }
+        return s;
+    }
+
+    /* Loads a block for the lookup of one key. If it is not worth caching, it is searched as stored
+     * instead: *out stays null, and `found` gets the first entry at or above the key, if there is one. */
+    template <class Found>
+    Status load_or_search(uint32_t number, slice key, bool fills_cache, BlockRef *out, Found found)
+    {
+        out->reset(ldb_cache_get(cache, &slots[number]));
+        if (*out != nullptr) {
+            return Status::OK();
+        }
+        BlockHandle place;
+        if (!store_has_lookup_shortcuts() || !place_of(number, &place) ||
+            (fills_cache && ldb_cache_admits(cache, &slots[number]))) {
+            return load(number, fills_cache, out);
+        }
+        StoredBlock stored;
+        ldb_found entry;
+        Status s = stored.read(file, place);
+        if (s.ok() && !ldb_stored_seek(ours(stored.contents.data), key, &entry)) {
+            return load(number, fills_cache, out);
+        }
+        if (s.ok() && entry.key.len != 0) {
+            found(entry.key, entry.value);
         }
         return s;
     }
@@ -280,12 +309,13 @@ Status Table::InternalGet(const ReadOptions &options, const Slice &key, void *ar
 {
     uint32_t number = ldb_block_seek(rep_->index.get(), ours(key));
     BlockRef b;
-    Status s =
-        rep_->may_have(number, ours(key)) ? rep_->load(number, options.fill_cache, &b) : Status();
+    auto found = [=](slice at, slice value) { handle_result(arg, theirs(at), theirs(value)); };
+    Status s = rep_->may_have(number, ours(key))
+                   ? rep_->load_or_search(number, ours(key), options.fill_cache, &b, found)
+                   : Status();
     uint32_t entry = b != nullptr ? ldb_block_seek(b.get(), ours(key)) : 0;
     if (b != nullptr && entry < b->count) {
-        handle_result(arg, theirs(ldb_block_key(b.get(), entry)),
-                      theirs(ldb_block_value(b.get(), entry)));
+        found(ldb_block_key(b.get(), entry), ldb_block_value(b.get(), entry));
     }
     return s;
 }
@@ -348,8 +378,25 @@ class ManyLookup
         return status_;
     }
 
+    void warm(const store_need &need, disk_mode pass)
+    {
+        pass_ = pass;
+        fills_cache_ = pass == DISK_PROBE;
+        if (need.key_count > 0) {
+            run(need.keys, need.key_count);
+        }
+        size_t left = need.entries;
+        for (size_t i = 0; i < need.range_count && left > 0 && !is_ended_; i++) {
+            Walk walk = {first_of(need.bounds[2 * i]), first_of(need.bounds[2 * i + 1]), left,
+                         need.is_reverse};
+            left -= std::min(left, warm_range(&walk));
+        }
+    }
+
   private:
     static constexpr size_t GROUP = 16;
+    static constexpr int NEAR_STEPS = 2; /* in a memtable, before a search from the top */
+    static constexpr uint64_t WALK_BYTES_MAX = 4 << 20, FETCH_BYTES_MAX = 1 << 20;
 
     struct Wanted {
         uint64_t head; /* eight bytes from where the keys begin to differ */
@@ -427,7 +474,19 @@ class ManyLookup
         std::unique_ptr<Iterator> it(memtable->NewIterator());
         Wanted *end = open_.data() + open_.size();
         for (Wanted *w = open_.data(); w != end && !is_ended_;) {
-            it->Seek(theirs(w->key));
+            if (!memtable->MayHave(theirs(ldb_untagged(w->key)))) {
+                w++;
+                continue;
+            }
+            auto is_before = [&] {
+                return it->Valid() && ldb_compare(ours(it->key()), w->key) < 0;
+            };
+            for (int i = 0; i < NEAR_STEPS && is_before(); i++) {
+                it->Next();
+            }
+            if (!it->Valid() || is_before()) {
+                it->Seek(theirs(w->key));
+            }
             if (!it->Valid()) {
                 break;
             }
@@ -458,17 +517,40 @@ class ManyLookup
         drop_settled();
     }
 
-    void search_file(const FileMetaData &file, Wanted *from, const Wanted *to)
+    /* The file stays open as long as *out_pin lives. Returns null after a failure. */
+    TableFile *open_file(const FileMetaData &file, std::unique_ptr<Iterator> *out_pin)
     {
         Table *table = nullptr;
-        std::unique_ptr<Iterator> pin(
+        out_pin->reset(
             db_->table_cache_->NewIterator(ReadOptions(), file.number, file.file_size, &table));
         if (table == nullptr) {
-            fail(pin->status());
+            fail((*out_pin)->status());
+            return nullptr;
         }
+        return static_cast<TableIterator *>(out_pin->get())->table();
+    }
+
+    /* Runs the read of a data block. Returns false if it has failed, or has only been started. The
+     * pass that prefetches does wait for the opening of a file. */
+    template <class Read> bool read_data(Read read)
+    {
+        if (pass_ != DISK_PREFETCH) {
+            fail(read());
+            return !is_ended_;
+        }
+        disk_reader.mode = DISK_PREFETCH;
+        bool is_read = read().ok();
+        disk_reader.mode = DISK_WAIT;
+        return is_read;
+    }
+
+    void search_file(const FileMetaData &file, Wanted *from, const Wanted *to)
+    {
+        std::unique_ptr<Iterator> pin;
+        TableFile *table = open_file(file, &pin);
         while (from != to && !is_ended_) {
             size_t count = std::min(static_cast<size_t>(to - from), GROUP);
-            search_group(static_cast<TableIterator *>(pin.get())->table(), from, count);
+            search_group(table, from, count);
             from += count;
         }
     }
@@ -487,10 +569,22 @@ class ManyLookup
             numbers[i] = is_same ? numbers[i - 1] : ldb_block_seek(index, wanted[i].key);
             numbers[i] = is_same || table->may_have(numbers[i], wanted[i].key) ? numbers[i] : NONE;
         }
-        for (size_t i = 0; i < count; i++) {
+        bool is_there = true;
+        for (size_t i = 0; i < count && !is_ended_; i++) {
             bool is_same = i > 0 && numbers[i] == numbers[i - 1];
-            if (!is_same && numbers[i] != NONE) {
-                fail(table->load(numbers[i], true, &held[i]));
+            bool is_shared = i + 1 < count && numbers[i] == numbers[i + 1];
+            auto found = [&](slice key, slice value) { judge(&wanted[i], key, value); };
+            if (!is_same) {
+                is_there = numbers[i] == NONE || read_data([&] {
+                               return is_shared
+                                          ? table->load(numbers[i], fills_cache_, &held[i])
+                                          : table->load_or_search(numbers[i], wanted[i].key,
+                                                                  fills_cache_, &held[i], found);
+                           });
+            }
+            if (!is_there) { /* The key is probably in that block, so deeper levels are spared. */
+                wanted[i].key.len = 0;
+                has_settled_ = true;
             }
             blocks[i] = is_same ? blocks[i - 1] : held[i].get();
             entries[i] = blocks[i] != nullptr ? ldb_block_seek_begin(blocks[i], wanted[i].key) : 0;
@@ -502,6 +596,100 @@ class ManyLookup
                 judge(&wanted[i], ldb_block_key(b, entry), ldb_block_value(b, entry));
             }
         }
+    }
+
+    /* ---- warming a range ---- */
+
+    struct Walk {
+        std::string start, end; /* with tags */
+        size_t entries;
+        bool is_reverse;
+        size_t taken = 0; /* These two are of the present level. */
+        uint64_t bytes = 0;
+    };
+
+    static std::string first_of(slice key)
+    {
+        uint64_t tag = htole64(LDB_FIRST_TAG);
+        return theirs(key).ToString().append(reinterpret_cast<const char *>(&tag), sizeof(tag));
+    }
+
+    /* Returns the entries of the level that has the most. That is usually the deepest one. It goes
+     * first, and where its entries suffice, the range ends for the others, too. */
+    size_t warm_range(Walk *walk)
+    {
+        size_t most = 0;
+        for (int level = config::kNumLevels - 1; level >= 0; level--) {
+            const std::vector<FileMetaData *> &files = version_->files_[level];
+            size_t count = level > 0 ? files.size() : 1;
+            for (size_t first = 0; first < files.size() && !is_ended_; first += count) {
+                warm_level(&files[first], count, walk);
+                most = std::max(most, walk->taken);
+            }
+        }
+        return most;
+    }
+
+    void warm_level(FileMetaData *const *files, size_t count, Walk *walk)
+    {
+        slice from = ours(walk->is_reverse ? walk->end : walk->start);
+        auto is_below = [from](const FileMetaData *f) {
+            return ldb_compare(ours(f->largest.Encode()), from) < 0;
+        };
+        auto at = static_cast<size_t>(std::partition_point(files, files + count, is_below) - files);
+        walk->taken = walk->bytes = 0;
+        at = walk->is_reverse ? std::min(at, count - 1) : at;
+        while (at < count && warm_file(*files[at], walk)) {
+            at = walk->is_reverse ? at - 1 : at + 1;
+        }
+    }
+
+    /* Returns whether the walk goes on in the next file. */
+    bool warm_file(const FileMetaData &file, Walk *walk)
+    {
+        std::unique_ptr<Iterator> pin;
+        TableFile *table = open_file(file, &pin);
+        if (table == nullptr || table->index->count == 0) {
+            return false;
+        }
+        uint32_t count = table->index->count;
+        uint32_t first = ldb_block_seek(table->index.get(), ours(walk->start));
+        uint32_t last = std::min(ldb_block_seek(table->index.get(), ours(walk->end)), count - 1);
+        bool goes_on = true;
+        for (uint32_t n = walk->is_reverse ? last : first; goes_on && n < count;
+             n = walk->is_reverse ? n - 1 : n + 1) {
+            BlockRef b;
+            BlockHandle place;
+            goes_on = read_data([&] { return table->load(n, fills_cache_, &b); }) &&
+                      table->place_of(n, &place) && take_block(b.get(), place.size(), walk);
+            if (goes_on && pass_ != DISK_PROBE) { /* One disk read fetches the rest of the walk. */
+                uint64_t blocks =
+                    walk->is_reverse ? n - std::min(n, first) : last - std::min(n, last);
+                blocks = std::min<uint64_t>(blocks, (walk->entries - walk->taken) / b->count + 1);
+                auto bytes = static_cast<int64_t>(std::min(blocks * place.size(), FETCH_BYTES_MAX));
+                disk_reader.more_bytes = walk->is_reverse ? -bytes : bytes;
+            }
+        }
+        disk_reader.more_bytes = 0;
+        return goes_on;
+    }
+
+    /* Returns whether the walk needs a further block. */
+    static bool take_block(const ldb_block *b, uint64_t bytes, Walk *walk)
+    {
+        uint32_t from = ldb_block_seek(b, ours(walk->start));
+        uint32_t to = ldb_block_seek(b, ours(walk->end));
+        walk->taken += to - std::min(from, to);
+        walk->bytes += bytes;
+        if (b->count == 0 || (walk->is_reverse ? from > 0 : to < b->count)) {
+            return false;
+        }
+        if (walk->taken <= walk->entries && walk->bytes < WALK_BYTES_MAX) {
+            return true;
+        }
+        slice reached = ldb_block_key(b, walk->is_reverse ? 0 : b->count - 1);
+        (walk->is_reverse ? walk->start : walk->end) = theirs(reached).ToString();
+        return false;
     }
 
     /* An older file must not answer for a key whose newer one cannot be read. */
@@ -521,11 +709,19 @@ class ManyLookup
     std::vector<MemTable *> memtables_; /* the newer one first */
     std::vector<uint8_t> tagged_;
     std::vector<Wanted> open_; /* in key order */
-    bool has_settled_ = false, is_ended_ = false;
+    bool has_settled_ = false, is_ended_ = false, fills_cache_ = true;
+    disk_mode pass_ = DISK_WAIT;
     Status status_;
 };
 
 } // namespace leveldb
+
+void ldb_warm_tables(leveldb::DB *db, const store_need *need, disk_mode pass)
+{
+    leveldb::ManyLookup(
+        db, [](void *, size_t, slice) { return true; }, nullptr)
+        .warm(*need, pass);
+}
 
 leveldb::Status ldb_look_up_many(leveldb::DB *db, const slice *keys, size_t count,
                                  store_found_fn found, void *ctx)

@@ -5,7 +5,9 @@
 #include <leveldb/db.h>
 
 extern "C" {
+#include "base/store/warm.h"
 #include "base/store_many.h"
+#include "files/disk_read.h"
 }
 
 static inline leveldb::Slice theirs(slice s)
@@ -22,5 +24,7 @@ static inline slice ours(leveldb::Slice s)
 /* As store_get_many(). */
 leveldb::Status ldb_look_up_many(leveldb::DB *db, const slice *keys, size_t count,
                                  store_found_fn found, void *ctx);
+/* As ldb_read_early(). */
+void ldb_warm_tables(leveldb::DB *db, const store_need *need, disk_mode pass);
 
 #endif

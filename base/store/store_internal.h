@@ -5,6 +5,9 @@
 #include "base/store.h"
 #include "base/store_many.h"
 #include "base/store_walk.h"
+#include "files/disk_read.h"
+
+struct store_need;
 
 /* One change of a batch; value NULL: a delete. */
 typedef void (*store_change_fn)(void *ctx, struct slice key, const struct slice *value);
@@ -15,6 +18,8 @@ struct store_ops {
                           struct buf *out, bool *out_found);
     struct status *(*get_many)(struct store *s, const struct slice *keys, size_t count,
                                store_found_fn found, void *ctx); /* may be NULL */
+    /* One pass of store_warm.c; may be NULL. */
+    void (*warm)(struct store *s, const struct store_need *need, enum disk_mode pass);
     struct store_batch *(*batch_create)(struct store *s);
     void (*batch_destroy)(struct store_batch *b);
     void (*batch_clear)(struct store_batch *b);
@@ -43,6 +48,7 @@ struct store_ops {
 
 struct store {
     const struct store_ops *ops;
+    bool warms_at_random;
     struct store_map *map; /* or NULL */
     struct store_hot *hot; /* or NULL */
     struct ldb_cache *cache; /* or NULL */

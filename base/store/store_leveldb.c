@@ -275,6 +275,11 @@ static struct status *ldb_get_many(struct store *base, const struct slice *keys,
     return err == NULL ? NULL : read_failed(of(base), err);
 }
 
+static void ldb_warm(struct store *base, const struct store_need *need, enum disk_mode pass)
+{
+    ldb_read_early(of(base)->db, need, pass);
+}
+
 static struct store_batch *ldb_batch_create(struct store *base)
 {
     (void)base;
@@ -448,6 +453,7 @@ static const struct store_ops ldb_ops = {
     .close = ldb_close,
     .get = ldb_get,
     .get_many = ldb_get_many,
+    .warm = ldb_warm,
     .batch_create = ldb_batch_create,
     .batch_destroy = ldb_batch_destroy,
     .batch_clear = ldb_batch_clear,

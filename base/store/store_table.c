@@ -9,6 +9,7 @@
 
 #include "base/mem.h"
 #include "files/disk_file.h"
+#include "files/disk_read.h"
 #include "ldb_patch.h"
 
 #include <endian.h>
@@ -70,7 +71,7 @@ void store_tables_destroy(struct store_tables *ts)
 int store_table_open(struct store_tables *ts, const char *path, struct store_table *out)
 {
     struct disk_file *file = NULL;
-    int error = disk_file_open(path, &file);
+    int error = disk_read_refuses() ? EAGAIN : disk_file_open(path, &file);
     if (error != 0) {
         return error;
     }
@@ -144,7 +145,7 @@ static int read_ahead(const struct store_table *t, struct stream *s, uint64_t of
 int store_table_read(const struct store_table *t, uint64_t offset, size_t len, uint8_t *out)
 {
     bool may_follow = len <= WINDOW_BYTES / 4 && offset < t->size && len <= t->size - offset;
-    struct stream *s = may_follow ? follow(t, offset, len) : NULL;
+    struct stream *s = may_follow && !disk_read_is_sparing() ? follow(t, offset, len) : NULL;
     int error = s != NULL ? read_ahead(t, s, offset, len, out) : read_exactly(t, offset, len, out);
     if (error != 0 || (len == FOOTER && offset + len == t->size)) {
         return error == EINVAL ? EBADMSG : error; /* an offset that no file has */

@@ -2,6 +2,7 @@
 #include "long_row.h"
 
 #include "base/scoped.h"
+#include "base/store/warm.h"
 #include "base/turn.h"
 #include "bounds.h"
 #include "storage/entry.h"
@@ -57,6 +58,12 @@ size_t long_row_size(struct slice ref)
     return ref.len >= 4 ? get_u32(ref.data) : 0;
 }
 
+static struct status *check_part(const struct part *p, struct slice key)
+{
+    TRY(p->is_dead ? p->env->not_leader(p->env->ctx) : NULL);
+    return state_holds(p->state, key) ? NULL : status_new(MOVED, "keys of another shard");
+}
+
 /* Fills `row`, of r->len bytes. Without a part it does not park. */
 static struct status *read_chunks(struct fiber *f, const struct part *p, struct store *s,
                                   struct slice key, const struct ref *r, uint8_t *row)
@@ -67,6 +74,12 @@ static struct status *read_chunks(struct fiber *f, const struct part *p, struct 
     for (uint32_t i = 0; i < r->count; i++) {
         bool found = false;
         long_row_chunk_key(&chunk_key, key, r->stamp, i);
+        if (p != NULL) {
+            bool parked = false;
+            struct slice wanted = buf_slice(&chunk_key);
+            TRY(store_warm(f, s, &(struct store_need){.keys = &wanted, .key_count = 1}, &parked));
+            TRY(parked ? check_part(p, key) : NULL);
+        }
         TRY(store_get(s, NULL, buf_slice(&chunk_key), &chunk, &found));
         len += found ? chunk.len : 0;
         if (!found || chunk.len == 0 || len > r->len) {
@@ -75,8 +88,7 @@ static struct status *read_chunks(struct fiber *f, const struct part *p, struct 
         memcpy(row + len - chunk.len, chunk.data, chunk.len);
         if (p != NULL) {
             TRY(turn_share(f));
-            TRY(p->is_dead ? p->env->not_leader(p->env->ctx) : NULL);
-            TRY(state_holds(p->state, key) ? NULL : status_new(MOVED, "keys of another shard"));
+            TRY(check_part(p, key));
         }
     }
     return len == r->len

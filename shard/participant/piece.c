@@ -14,12 +14,15 @@
 #include "base/scoped.h"
 #include "base/turn.h"
 #include "long_row.h"
+#include "look_ahead.h"
+#include "storage/lookups.h"
+#include "storage/warm.h"
 
 enum {
     CHUNK_BYTES_MIN = 16,
     PROBE_STEPS = 4,  /* to the next key, before a seek is cheaper */
     PROBE_SEEKS = 2,  /* in a row: the keys are scattered, and lookups cheaper */
-    PROBE_GETS = 128, /* then, before a walk is tried again */
+    PROBE_GETS = LOOKUPS_MAX, /* then, before a walk is tried again */
 };
 
 size_t piece_threshold(const struct part *p)
@@ -355,6 +358,8 @@ static struct status *probe_key(struct probe *pr, struct slice key, enum key_sta
 struct run {
     struct piece_row *rows;
     size_t at, count;
+    size_t warmed;     /* the rows before this one */
+    bool is_scattered; /* They were warmed for lookups, not for a walk. */
     uint64_t seq;
     bool passes_locks;
     bool deletes;
@@ -367,9 +372,59 @@ static bool is_same_index(struct slice a, struct slice b)
            memcmp(a.data, b.data, HULL_INDEX_BYTES) == 0;
 }
 
+/* Looks up the next keys of the run, and returns where they end. */
+static size_t look_up_rows(const struct piece_flight *fl, const struct run *r)
+{
+    struct slice keys[LOOKUPS_MAX];
+    size_t count = 0;
+    for (; count < LOOKUPS_MAX && r->at + count < r->warmed; count++) {
+        keys[count] = r->rows[r->at + count].key;
+    }
+    look_ahead_keys(fl->part, fl->work, keys, count);
+    return r->at + count;
+}
+
+/* Whether the store may have a key from the first of these rows to the last. */
+static bool meets_stored(struct store *store, struct slice first, struct slice last)
+{
+    SCOPED_BUF(start);
+    SCOPED_BUF(end);
+    mvcc_data_key(&start, first);
+    mvcc_data_key(&end, last);
+    buf_put_u8(&end, 0);
+    struct store_iter *it = store_iter_create(store, NULL);
+    store_iter_end_at(it, buf_slice(&end));
+    store_iter_seek(it, buf_slice(&start));
+    bool meets = store_iter_valid(it) && slice_cmp(store_iter_key(it), buf_slice(&end)) < 0;
+    return status_consume(store_iter_close(it, NULL)) || meets;
+}
+
+/* Rows that are appended need one seek, and others a lookup each. */
+static struct status *warm_run(struct fiber *f, struct part *p, struct run *r)
+{
+    struct store *store = p->state->store;
+    if (r->is_scattered && r->at < r->warmed) {
+        return NULL;
+    }
+    r->warmed = r->count - r->at > SHARD_PIECE_KEYS ? r->at + SHARD_PIECE_KEYS : r->count;
+    r->is_scattered = store_is_cold(store);
+    struct slice first = r->rows[r->at].key, last = r->rows[r->warmed - 1].key;
+    struct warming w = {.entries = 1};
+    if (r->is_scattered && !r->deletes) {
+        warming_add_range(&w, 'd', first, last);
+        TRY(warming_run(f, store, &w, NULL));
+        r->is_scattered = meets_stored(store, first, last);
+    }
+    for (size_t i = r->at; r->is_scattered && i < r->warmed; i++) {
+        warming_add_key(&w, 'd', r->rows[i].key);
+    }
+    return r->is_scattered ? warming_run(f, store, &w, NULL) : NULL;
+}
+
 /* One entry's worth of the run, in one turn. */
 static struct status *fill_flight(struct piece_flight *fl, struct run *r)
 {
+    STORE_READS_FOR(STORE_FOR_WRITE);
     struct part *p = fl->part;
     struct hull *hull = &fl->work->pieces->hull;
     struct probe pr = {.p = p, .w = fl->work, .last = r->rows[r->count - 1].key};
@@ -379,11 +434,15 @@ static struct status *fill_flight(struct piece_flight *fl, struct run *r)
                                   .ts = place_above(fl->work, 0),
                                   .stamp = buf_slice(&stamp),
                                   .is_run = version_has(p->env->version, FEATURE_ENTRY_RUNS)};
-    size_t full = entry_bytes(p), end = r->at + SHARD_PIECE_KEYS;
+    size_t full = entry_bytes(p), looked_up = 0;
+    pr.gets = r->is_scattered ? SHARD_PIECE_KEYS : 0;
     struct slice first = {0}, last = {0}; /* not in the hull yet */
     struct status *st = NULL;
     entry_begin(&r->entry);
-    while (r->at < r->count && r->at < end && r->entry.len + rows.saved < full) {
+    while (r->at < r->warmed && r->entry.len + rows.saved < full) {
+        if (r->at >= looked_up && (r->deletes || pr.gets > 0)) {
+            looked_up = look_up_rows(fl, r);
+        }
         struct piece_row *row = &r->rows[r->at++];
         enum key_state state;
         struct mvcc_top top = {0};
@@ -431,7 +490,8 @@ static struct status *send_run(struct fiber *f, struct part *p, struct work *w, 
         return NULL;
     }
     struct status *st = check_space(p, w);
-    while (st == NULL && r.at < count && (st = wait_turn(f, p, w, rows[count - 1].key)) == NULL) {
+    while (st == NULL && r.at < count && (st = warm_run(f, p, &r)) == NULL &&
+           (st = wait_turn(f, p, w, rows[count - 1].key)) == NULL) {
         struct piece_flight *fl = flight_create(p, w);
         st = fill_flight(fl, &r);
         if (st == NULL && fl->keys.len != 0) {

@@ -11,6 +11,7 @@
 #include "long_row.h"
 #include "piece.h"
 #include "server_impl.h"
+#include "storage/warm.h"
 
 enum {
     PAUSE_MIN_MS = 20,
@@ -168,6 +169,8 @@ static struct status *undo_span(struct fiber *f, struct undoing *u, uint8_t spac
     mvcc_bound(&u->end, space, is_beyond ? own_end : end, true);
     for (u->is_end = false; !u->is_end;) {
         TRY(give_way(f, u));
+        TRY(warm_walk(f, u->p->state->store, buf_slice(&u->pos), buf_slice(&u->end),
+                      SHARD_SCAN_TURN));
         TRY(piece_wait_room(f, u->p));
         struct status *st = undo_turn(u);
         if (st == NULL && u->entry.len > 1) {

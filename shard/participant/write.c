@@ -15,6 +15,7 @@
 #include "bounds.h"
 #include "fences.h"
 #include "guard.h"
+#include "look_ahead.h"
 #include "piece.h"
 #include "read/read.h"
 #include "storage/run.h"
@@ -430,7 +431,7 @@ static struct status *run_ops(struct writing *wr)
     if (goes_straight(wr)) {
         TRY(put_straight(wr, &is_done));
     }
-    for (size_t i = 0, looked_at = 0; i < wr->req->n_ops; i++) {
+    for (size_t i = 0, looked_at = 0, ahead = 0; i < wr->req->n_ops; i++) {
         if (is_done != NULL && is_done[i]) {
             continue;
         }
@@ -440,6 +441,10 @@ static struct status *run_ops(struct writing *wr)
             if (wr->w->state != WORK_OPEN) {
                 return part_gone();
             }
+        }
+        if (i >= ahead) {
+            ahead = i;
+            TRY(look_ahead_ops(wr->f, wr->p, wr->w, wr->req, is_done, &ahead));
         }
         size_t size = wr->req->ops[i]->value.len;
         TRY(size >= LONG_BYTES ? work_reserve(wr->f, wr->w, size) : NULL);

@@ -5,6 +5,7 @@
  */
 #include "bounds.h"
 #include "read.h"
+#include "storage/warm.h"
 
 static Sherd__V1__Change *pb_change(struct arena *a, struct slice key, const struct mvcc_version *v)
 {
@@ -53,6 +54,7 @@ struct status *part_changes(struct fiber *f, struct part *p, struct arena *a,
 {
     struct key_span span = {.start = slice_make(q->start.data, q->start.len),
                             .end = slice_make(q->end.data, q->end.len)};
+    TRY(warm_rows(f, p->state->store, span.start, span.end, SHARD_SCAN_TURN));
     if (!state_holds_range(p->state, span.start, span.end)) {
         return status_new(MOVED, "keys of another shard");
     }

@@ -11,6 +11,7 @@
 #include "base/scoped.h"
 #include "participant/long_row.h"
 #include "storage/notes.h"
+#include "storage/warm.h"
 
 enum { PAGE_BYTES = 256 << 10, TURN_STEPS = 256, STEP_BYTES = 512, LOOKUP_STEPS = 8 };
 
@@ -86,6 +87,7 @@ static struct status *take_key(struct page *x, const struct mvcc_version *newest
 
 static struct status *notes_turn(struct page *x, struct notes *notes)
 {
+    STORE_READS_FOR(STORE_FOR_BACKUP);
     SCOPED_BUF(seek);
     struct mvcc_scratch scratch = {0};
     struct store_iter *history = store_iter_create(x->view.store, NULL);
@@ -119,6 +121,7 @@ static struct status *notes_turn(struct page *x, struct notes *notes)
 
 static struct status *scan_turn(struct page *x)
 {
+    STORE_READS_FOR(STORE_FOR_BACKUP);
     SCOPED_BUF(seek);
     struct mvcc_iter it;
     struct store_iter *history = store_iter_create(x->view.store, NULL);
@@ -172,10 +175,36 @@ static uint64_t size_of(struct store *store, struct slice start, struct slice en
     return store_approximate_size(store, buf_slice(&low), buf_slice(&high));
 }
 
+/* What the next turn reads. A changed key that has been noted also has its history read. */
+static struct status *warm_turn(struct fiber *f, struct part *p, const struct page *x)
+{
+    struct store *store = p->state->store;
+    if (p->is_dead || !store_is_cold(store)) {
+        return NULL;
+    }
+    struct notes *notes =
+        x->is_from_notes ? notes_covering(p->state->notes, buf_slice(x->key), x->end, x->q->from)
+                         : NULL;
+    if (notes == NULL) {
+        return warm_rows(f, store, buf_slice(x->key), x->end, TURN_STEPS);
+    }
+    SCOPED_BUF(key);
+    struct warming w = {.entries = TURN_STEPS, .is_bulk = true};
+    buf_put_slice(&key, buf_slice(x->key));
+    while (w.key_count < TURN_STEPS / LOOKUP_STEPS &&
+           notes_next(notes, &key, x->end, x->q->from, 0) == NOTES_KEY) {
+        warming_add_key(&w, 'd', buf_slice(&key));
+        warming_add_history(&w, buf_slice(&key));
+        buf_put_u8(&key, 0);
+    }
+    return warming_run(f, store, &w, NULL);
+}
+
 static struct status *read_page(struct fiber *f, struct part *p, struct page *x)
 {
     x->is_from_notes = !x->q->with_base && !meets_pieces(p, x);
     for (int turn = 0; turn < SHARD_SCAN_PAGE / TURN_STEPS; turn++) {
+        TRY(warm_turn(f, p, x));
         if (p->is_dead) {
             return p->env->not_leader(p->env->ctx);
         }

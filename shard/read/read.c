@@ -36,6 +36,7 @@
 #include "participant/fences.h"
 #include "participant/guard.h"
 #include "participant/long_row.h"
+#include "participant/look_ahead.h"
 #include "observe.h"
 #include "participant/piece.h"
 #include "scan.h"
@@ -43,6 +44,7 @@
 #include "sql/fragment_join.h"
 #include "sql/fragment_rows.h"
 #include "sql/operator_impl.h"
+#include "storage/warm.h"
 
 struct reading {
     struct op source; /* first: the input of the operators */
@@ -303,6 +305,9 @@ static struct status *lookup_rows(struct fiber *f, struct reading *rd)
     struct slice *keys = c->rows; /* the entries' values are in c->pks, too */
     int *entries = rd->sel;       /* not in use before the filter */
     int here = 0;
+    bool parked = false;
+    TRY(warm_keys(f, rd->p->state->store, c->pks, (size_t)c->count, &parked));
+    TRY(parked ? check_reader(f, rd) : NULL);
     TRY(settle_rows(f, rd, keys, entries, &here));
     int fetched = here;
     TRY(here > 0 ? scan_fetch(&rd->scan, rd->scratch, keys, &fetched, c->fetched) : NULL);
@@ -438,7 +443,10 @@ static struct status *lock_rows(struct fiber *f, struct reading *rd, struct batc
     bool is_committed = rd->work->isolation == SHERD__V1__ISOLATION__READ_COMMITTED;
     uint64_t changed = 0; /* the newest version of rows that change what is joined */
     int kept = 0;
-    for (int i = 0; i < rd->nsel; i++) {
+    for (int i = 0, ahead = 0; i < rd->nsel; i++) {
+        if (i == ahead) {
+            ahead += look_ahead_rows(rd->p, rd->work, rd->chunk.pks, rd->sel + i, rd->nsel - i);
+        }
         int at = rd->sel[i];
         struct lock_hold *h = NULL;
         uint64_t seq = rd->fr->change != NULL ? rd->seq : rd->work->seq;
@@ -630,6 +638,9 @@ static struct status *next_chunk(struct fiber *f, struct reading *rd, int want, 
         }
         arena_destroy(rd->longest);
         rd->longest = NULL;
+        bool parked = false;
+        TRY(scan_warm(f, &rd->scan, want, &parked));
+        TRY(parked ? check_reader(f, rd) : NULL);
         TRY(scan_gather(&rd->scan, rd->scratch, want, &rd->chunk));
         TRY(rd->chunk.ends_long ? load_last(f, rd) : NULL);
         if (rd->fr->is_lookup && rd->chunk.count != 0) {

@@ -10,6 +10,7 @@
 #include "base/scoped.h"
 #include "base/turn.h"
 #include "participant/long_row.h"
+#include "storage/warm.h"
 
 enum {
     PAGE_KEYS = 4096,
@@ -154,6 +155,7 @@ struct status *part_sample(struct fiber *f, struct part *p, struct arena *a,
     if (fr->nspans != 1 || fr->spans[0].is_point || fr->spans[0].end.len == 0) {
         return status_new(INVALID, "a sample is taken of one range of keys");
     }
+    TRY(warm_rows(f, p->state->store, fr->spans[0].start, fr->spans[0].end, PAGE_KEYS));
     TRY(await_commits(f, p, &fr->spans[0]));
     struct slice start = fr->spans[0].start, end = fr->spans[0].end;
     if (!state_holds(p->state, start)) {

@@ -12,7 +12,9 @@
 #include "ahead.h"
 #include "base/check.h"
 #include "base/scoped.h"
+#include "base/store_hot.h"
 #include "bounds.h"
+#include "storage/warm.h"
 
 /* All that another page must have in common with the one that ended here. */
 static void put_name(const struct scan *s, struct buf *out)
@@ -207,6 +209,7 @@ static struct status *fetch_one(struct scan *s, struct arena *a, struct slice ke
 struct status *scan_fetch(struct scan *s, struct arena *a, const struct slice *keys, int *io_n,
                           struct mvcc_row *out)
 {
+    STORE_READS_FOR(STORE_FOR_READ);
     out[0].state = MVCC_ROW_UNKNOWN;
     if (*io_n > 1) {
         TRY(mvcc_get_many(scan_view(s), keys, *io_n, s->ts, s->is_bare ? NULL : a,
@@ -460,6 +463,7 @@ static struct status *gather_ahead(struct scan *s, struct arena *a, int want, st
         }
         used++;
     }
+    s->needs_history = it.history != NULL;
     TRY(mvcc_iter_close(&it, st));
     s->seen += used;
     if (used != 0) {
@@ -474,8 +478,48 @@ static struct status *gather_ahead(struct scan *s, struct arena *a, int want, st
     return NULL;
 }
 
+static bool is_hot(struct store *store, const struct key_span *k)
+{
+    SCOPED_BUF(start);
+    SCOPED_BUF(end);
+    mvcc_bound(&start, 'd', k->start, false);
+    mvcc_bound(&end, 'd', k->end, true);
+    struct store_iter *it = store_hot_iter(store, buf_slice(&start), buf_slice(&end));
+    bool has_range = it != NULL;
+    status_free(store_iter_close(it, NULL)); /* memory does not fail */
+    return has_range;
+}
+
+/* The next spans in one space of the store. Each of them may have a candidate. */
+static struct status *warm_spans(struct fiber *f, const struct scan *s, uint8_t space, int want,
+                                 bool *io_parked)
+{
+    struct store *store = s->part->state->store;
+    struct warming w = {.entries = (size_t)want, .is_reverse = s->fr->is_reverse};
+    struct key_span k;
+    for (int i = s->span, n = 0; i >= 0 && i < s->fr->nspans && n < want && scan_rest(s, i, &k);
+         i += s->fr->is_reverse ? -1 : 1, n++) {
+        if (k.is_point && space == 'd') {
+            warming_add_key(&w, space, k.start);
+        } else if (!k.is_point && (space != 'd' || !is_hot(store, &k))) {
+            warming_add_range(&w, space, k.start, k.end);
+        }
+    }
+    return warming_run(f, store, &w, io_parked);
+}
+
+struct status *scan_warm(struct fiber *f, const struct scan *s, int want, bool *io_parked)
+{
+    if (!store_is_cold(s->part->state->store)) {
+        return NULL;
+    }
+    TRY(s->ahead == NULL ? warm_spans(f, s, 'd', want, io_parked) : NULL);
+    return s->needs_history ? warm_spans(f, s, 'h', want, io_parked) : NULL;
+}
+
 struct status *scan_gather(struct scan *s, struct arena *a, int want, struct scan_chunk *out)
 {
+    STORE_READS_FOR(STORE_FOR_READ);
     out->count = 0;
     out->ends_long = false;
     want = want < out->cap ? want : out->cap;
@@ -496,5 +540,6 @@ struct status *scan_gather(struct scan *s, struct arena *a, int want, struct sca
         st = s->fr->spans[s->span].is_point ? gather_points(s, a, want, limit - s->seen, out)
                                             : gather_range(s, &it, a, want, out, &is_full);
     }
+    s->needs_history = it.history != NULL;
     return it.view.store != NULL ? mvcc_iter_close(&it, st) : st;
 }

@@ -33,6 +33,7 @@ struct scan {
     struct ahead *ahead; /* or NULL */
     bool may_read_ahead;
     bool is_first_page;
+    bool needs_history;      /* the last chunk did */
     uint64_t meanings;       /* the state's, when that began */
     struct buf streak_start; /* from this key to pos the span had */
     uint64_t streak;         /* so many rows, and no long run of dead ones */
@@ -46,6 +47,9 @@ struct status *scan_init(struct scan *s, struct part *p, const struct work *w,
 void scan_pause(struct scan *s);
 void scan_deinit(struct scan *s);
 bool scan_is_done(const struct scan *s);
+/* Warms what scan_gather() will read for so many candidates. Sets *io_parked if it has parked. */
+struct status *scan_warm(struct fiber *f, const struct scan *s, int want,
+                         bool *io_parked) STATUS_MUST_CHECK;
 /* Fills the chunk (at most `want` candidates; fewer or none does not mean the end). Bytes live
  * as long as the arena. Does not park. */
 struct status *scan_gather(struct scan *s, struct arena *a, int want,

@@ -3,6 +3,7 @@
  * are known before a client meets them. Where it finds rows instead, it gives up soon.
  */
 #include "server_impl.h"
+#include "storage/warm.h"
 
 enum { DELETES_MIN = 10000 };
 
@@ -47,6 +48,9 @@ static void scout_run(struct fiber *f, struct shard_server *s, void *arg)
                                state_holds_range(p->state, buf_slice(&pos), buf_slice(&end));) {
             st = scout_turn(p, &pos, buf_slice(&end), &more);
             st = st != NULL ? st : fiber_yield(f);
+            if (st == NULL && more) {
+                st = warm_rows(f, p->state->store, buf_slice(&pos), buf_slice(&end), SHARD_SCAN_TURN);
+            }
         }
     }
     status_free(st); /* who reads there meets the same */

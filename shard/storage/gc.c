@@ -17,6 +17,7 @@
 #include "participant/long_row.h"
 #include "participant/piece.h"
 #include "server_impl.h"
+#include "warm.h"
 
 #define PAUSE_NS ms_to_ns(5)
 
@@ -27,6 +28,8 @@ struct collecting {
     size_t count; /* operations in the entry */
     struct lock_owner owner;
     struct buf pos; /* 'h' key to go on at */
+    struct buf warmed; /* 'h' key at which warming has ended; empty: it sets no limit */
+    bool is_warm;
     bool is_end;
 };
 
@@ -88,9 +91,50 @@ static struct status *collect_key(struct collecting *c, struct store_iter *it)
     }
 }
 
+/* The history from c->pos on, and then the newest versions of its keys. A turn often ends before
+ * these do, so c->warmed remembers how far they go. */
+static struct status *warm_history(struct fiber *f, struct collecting *c)
+{
+    struct store *store = c->p->state->store;
+    SCOPED_BUF(end);
+    SCOPED_BUF(key);
+    mvcc_bound(&end, 'h', buf_slice(&c->p->state->end), true);
+    TRY(warm_walk(f, store, buf_slice(&c->pos), buf_slice(&end), SHARD_SCAN_TURN));
+    struct warming w = {.is_bulk = true};
+    struct store_iter *it = store_iter_create_bulk(store, NULL);
+    store_iter_end_at(it, buf_slice(&end));
+    store_iter_seek(it, buf_slice(&c->pos));
+    buf_clear(&c->warmed);
+    for (size_t n = 0, bytes = 0; store_iter_valid(it); store_iter_next(it), n++) {
+        struct slice at = store_iter_key(it);
+        if (slice_cmp(at, buf_slice(&end)) >= 0 || at.len < 10) {
+            break;
+        }
+        if (n == SHARD_SCAN_TURN || bytes >= SHARD_SCAN_BYTES) {
+            buf_put_slice(&c->warmed, at);
+            break;
+        }
+        bytes += store_iter_value(it).len;
+        at = slice_make(at.data + 1, at.len - 9);
+        if (!slice_eq(at, buf_slice(&key))) {
+            buf_clear(&key);
+            buf_put_slice(&key, at);
+            warming_add_key(&w, 'd', at);
+        }
+    }
+    status_free(store_iter_close(it, NULL)); /* The turn meets the same error. */
+    return warming_run(f, store, &w, NULL);
+}
+
+static bool is_beyond_warmed(const struct collecting *c, struct slice key)
+{
+    return c->warmed.len != 0 && slice_cmp(key, buf_slice(&c->warmed)) >= 0;
+}
+
 /* One turn's share: fills the entry. */
 static struct status *collect_turn(struct collecting *c)
 {
+    STORE_READS_FOR(STORE_FOR_GC);
     struct buf end = {0};
     mvcc_bound(&end, 'h', buf_slice(&c->p->state->end), true);
     struct store_iter *it = store_iter_create_bulk(c->p->state->store, NULL);
@@ -102,6 +146,9 @@ static struct status *collect_turn(struct collecting *c)
            (c->count == 0 || c->entry.len < SHARD_PIECE_BYTES) && keys++ < SHARD_SCAN_TURN) {
         if (!store_iter_valid(it) || slice_cmp(store_iter_key(it), buf_slice(&end)) >= 0) {
             c->is_end = true;
+            break;
+        }
+        if (is_beyond_warmed(c, store_iter_key(it))) {
             break;
         }
         if (store_iter_key(it).len < 10) {
@@ -135,6 +182,15 @@ struct status *gc_pass(struct fiber *f, struct part *p, uint64_t *out_removed)
             st = p->is_dead ? p->env->not_leader(p->env->ctx) : cond_wait(f, &p->thawed);
             continue;
         }
+        if (is_beyond_warmed(&c, buf_slice(&c.pos))) {
+            buf_clear(&c.warmed);
+            c.is_warm = false;
+        }
+        if (!c.is_warm && store_is_cold(p->state->store)) {
+            st = warm_history(f, &c);
+            c.is_warm = true;
+            continue;
+        }
         st = collect_turn(&c);
         if (st == NULL && c.count != 0) {
             fiber_mask(f); /* the locks are given back when the entry's fate is known */
@@ -151,6 +207,7 @@ struct status *gc_pass(struct fiber *f, struct part *p, uint64_t *out_removed)
     lock_release_all(&p->locks, &c.owner);
     buf_deinit(&c.entry);
     buf_deinit(&c.pos);
+    buf_deinit(&c.warmed);
     return st;
 }
 

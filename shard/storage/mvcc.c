@@ -7,7 +7,9 @@
 #include "base/mem.h"
 #include "base/store_hot.h"
 #include "base/store_many.h"
+#include "base/store/warm.h"
 #include "bounds.h"
+#include "lookups.h"
 #include "participant/long_row.h"
 
 enum {
@@ -188,6 +190,8 @@ void mvcc_cursor_close(struct mvcc_cursor *c)
     status_free(
         store_iter_close(c->data, store_iter_close(c->history, NULL))); /* each use has asked */
     c->data = c->history = NULL;
+    lookups_destroy(c->lookups);
+    c->lookups = NULL;
 }
 
 /* The value of scratch->key. */
@@ -196,10 +200,15 @@ static struct status *get_data(const struct mvcc_view *view, struct mvcc_scratch
 {
     struct mvcc_cursor *c = view->cursor;
     struct slice key = buf_slice(&scratch->key);
-    if (c == NULL || c->streak < CURSOR_STREAK) {
+    if (c != NULL && c->lookups != NULL &&
+        lookups_get(c->lookups, key, &scratch->value, out_found)) {
+        return NULL;
+    }
+    /* An iterator reads a block of every level, and only those of a lookup have been warmed. */
+    if (c == NULL || c->streak < CURSOR_STREAK || (c->data == NULL && store_is_cold(view->store))) {
         TRY(store_get(view->store, NULL, key, &scratch->value, out_found));
         if (c != NULL) {
-            c->streak = *out_found || c->streak < 0 ? c->streak + 1 : 0;
+            c->streak = *out_found || c->streak < 0 ? c->streak + (c->streak < CURSOR_STREAK) : 0;
         }
         return NULL;
     }
@@ -224,6 +233,7 @@ static struct status *find_older(const struct mvcc_view *view, struct store_iter
                                  struct slice key, uint64_t ts, struct buf *seek,
                                  struct mvcc_top *top)
 {
+    STORE_READS_FOR(STORE_FOR_HISTORY);
     mvcc_history_key(seek, key, view->own != NULL ? UINT64_MAX : ts);
     store_iter_end_behind(it, slice_make(seek->data, 1 + key.len));
     for (seek_near(it, buf_slice(seek));; store_iter_next(it)) {
@@ -292,6 +302,7 @@ static struct status *load(const struct mvcc_view *view, struct slice key, struc
 struct status *mvcc_top(struct mvcc_view view, struct slice key, struct mvcc_scratch *scratch,
                         struct mvcc_top *out)
 {
+    STORE_READS_FOR(store_caller != STORE_FOR_OTHER ? store_caller : STORE_FOR_WRITE);
     return find(&view, key, UINT64_MAX, scratch, out);
 }
 

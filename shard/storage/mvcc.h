@@ -59,6 +59,7 @@ void mvcc_bound(struct buf *out, uint8_t space, struct slice key, bool is_end);
  * before the store changes, and may be used again afterwards. */
 struct mvcc_cursor {
     struct store_iter *data, *history;
+    struct lookups *lookups; /* or NULL; its answers come first */
     int streak; /* keys found in a row; negative after keys that were no neighbours */
     int seeks;  /* in a row */
 };

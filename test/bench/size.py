@@ -49,16 +49,13 @@ def rows_of(a, full):
 def inserts(a, make):
     """Random keys into three indexes, and then reads that miss the server's cache but not the kernel's."""
     rows = rows_of(a, 2_000_000)
-    cache_mb = max(int(340 * a.scale), 4)
-    s = make(cache_mb)
+    s = make(max(int(340 * a.scale), 4))
     s.sql(EVENTS)
     empty = s.stored_bytes()
     load = run_clients(s, INSERT_EVENTS, 4, "-t", rows // 400)
     s.sql("VACUUM ANALYZE ev" if not s.is_sherd else "ANALYZE ev")
     s.settle()
-    written = s.written_bytes()
-    s.restart(cache_mb)
-    stored = s.stored_bytes() - empty
+    written, stored = s.written_bytes(), s.stored_bytes() - empty
     yield "inserts with random keys: rows a second", load.rate() * 100
     yield "inserts: longest statement, ms", max(load.ms)
     yield "inserts: bytes written for each byte stored", written / stored
@@ -87,7 +84,9 @@ def make_cold(s, data_bytes):
     """Restarts the server with small caches on the slow disk."""
     cache_mb = max(round(data_bytes / 40 / 2**20), 1)
     s.settle()
-    s.restart(cache_mb)
+    s.stop()
+    s.start(cache_mb)
+    s.settle()
     s.disk.set(**CLOUD, cache_mb=cache_mb)
     return cache_mb
 
@@ -173,7 +172,7 @@ def text(a, make):
     s.sql(*(f"INSERT INTO notes SELECT {first} + p, now(), 'user' || p * 7919 % 1000 || '@example.com', words FROM phrases ORDER BY p"
             for first in range(0, rows, 5000)))
     s.settle()
-    s.restart(16)
+    s.stop()
     yield "rows of text: MB stored", (s.stored_bytes() - before) / 1e6
 
 

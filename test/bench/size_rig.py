@@ -58,18 +58,12 @@ class System:
         return total
 
     def stored_bytes(self):
-        """Of tables and indexes, without the logs."""
+        """Of tables and indexes. For sherd, the write-ahead log of the state store stands for the rows in the memtable."""
         total = 0
         for path in glob.glob(f"{self.data}/{self.stored_files}"):
             with contextlib.suppress(FileNotFoundError):
                 total += os.path.getsize(path)
         return total
-
-    def restart(self, cache_mb):
-        """Afterwards all rows are in table files."""
-        self.stop()
-        self.start(cache_mb)
-        self.settle()
 
     def settle(self, seconds=60):
         """Waits until the background work of a load is done."""
@@ -113,7 +107,7 @@ class PostgresNode(System):
 
 
 class SherdNode(System):
-    is_sherd, stored_files = True, "state*/*.ldb"
+    is_sherd, stored_files = True, "state*/[0-9]*"
 
     def __init__(self, stack, folder, cache_mb, is_slow=False, binaries=None, values=None):
         super().__init__(stack, folder, is_slow)

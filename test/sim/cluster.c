@@ -5,6 +5,7 @@
 #include "base/mem.h"
 #include "base/scoped.h"
 #include "base/store_hot.h"
+#include "base/store/warm.h"
 #include "group_impl.h"
 #include "links/links.h"
 #include "metadata/reports.h"
@@ -364,6 +365,9 @@ void cluster_boot(struct cluster *c, uint64_t node_id)
     must(c, store_mem_open(log_disk, "log", &n->log), "log store");
     must(c, store_mem_open(disk, "state", &n->state), "state store");
     store_hot_enable(n->state, 16 << 10, (uint32_t)(n->id * n->id));
+    if (c->is_cold) {
+        store_warm_at_random(n->state);
+    }
     n->first_link = c->open_raft_link(c->net, node_id);
     n->link = c->open_rpc_link(c->net, n->loop, node_id);
     n->detours = links_create(&(struct links_options){.loop = n->loop,

@@ -8,6 +8,7 @@
 #include "cluster.h"
 
 #include "base/mem.h"
+#include "base/store/warm.h"
 #include "base/store_hot.h"
 #include "replication/homes.h"
 #include "router_internal.h"
@@ -154,6 +155,9 @@ static struct status *open_store(void *ctx, unsigned index, bool must_exist, str
     TRY(store_mem_open(n->disk, name, out));
     n->stores[index].exists = true;
     store_hot_enable(*out, 16 << 10, (uint32_t)(n->id * n->id));
+    if (n->cluster->is_cold) {
+        store_warm_at_random(*out);
+    }
     return NULL;
 }
 

@@ -659,6 +659,7 @@ static void draw_bounds(void)
     if (world.cluster.seed % 11 >= 8) {
         world.cluster.turn_rows = (int)(world.cluster.seed % 11) - 7; /* scans have many pages */
     }
+    world.cluster.is_cold = world.cluster.seed % 13 >= 9;
     bool is_still = world.calm || is_partial; /* a leader that moves ends transactions */
     if (is_still) {
         world.cluster.follow_ms = 0;

@@ -211,6 +211,29 @@ static void the_cache_follows_the_data(void **state)
     assert_in_range(store_cache_bytes(f->store), first / 5, first / 4);
 }
 
+/* An iterator decodes each block, and asks no filter. A lookup beside a full cache does neither. */
+static void lookups_beside_a_full_cache_agree_with_the_iterator(void **state)
+{
+    struct fixture *f = *state;
+    store_cache_resize(f->store, 0);
+    for (uint64_t step = 2; step <= 7; step++) {
+        change(f, step, KEYS, step, step % 2 != 0);
+    }
+    struct store_iter *it = store_iter_create(f->store, NULL);
+    for (uint64_t n = 0; n < KEYS; n++) {
+        struct slice key = key_of(&f->key, n * 997 % KEYS);
+        bool found = false;
+        assert_ok(store_get(f->store, NULL, key, &f->end, &found));
+        store_iter_seek(it, key);
+        assert_int_equal(found, store_iter_valid(it) && slice_eq(store_iter_key(it), key));
+        assert_true(!found || slice_eq(buf_slice(&f->end), store_iter_value(it)));
+    }
+    assert_ok(store_iter_close(it, NULL));
+    for (int round = 0; round < 20; round++) {
+        compare_many(f, 0, KEYS);
+    }
+}
+
 static void damage_is_told(void **state)
 {
     struct fixture *f = *state;
@@ -236,6 +259,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(walks_agree_with_the_iterator, set_up, tear_down),
         cmocka_unit_test_setup_teardown(the_cache_follows_the_data, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(lookups_beside_a_full_cache_agree_with_the_iterator, set_up,
+                                        tear_down),
         cmocka_unit_test_setup_teardown(damage_is_told, set_up, tear_down),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

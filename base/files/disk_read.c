@@ -1,0 +1,119 @@
+/* See disk_read.h. */
+#include "disk_read.h"
+
+#include "base/metrics.h"
+#include "base/store/warm.h"
+#include "loop/loop_internal.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdatomic.h>
+#include <stdio.h>
+#include <sys/uio.h>
+#include <time.h>
+#include <unistd.h>
+
+#define NS_PER_S UINT64_C(1000000000)
+#define COLD_NS (10 * NS_PER_S)
+#define SLOW_READ_NS 250000 /* Copying a block from the page cache takes a few microseconds. */
+
+__thread struct disk_reader disk_reader;
+__thread enum store_caller store_caller;
+
+static _Atomic uint64_t cold_until_ns;
+static atomic_bool lacks_nowait;
+
+static uint64_t clock_ns(clockid_t clock)
+{
+    struct timespec t;
+    clock_gettime(clock, &t);
+    return (uint64_t)t.tv_sec * NS_PER_S + (uint64_t)t.tv_nsec;
+}
+
+bool disk_is_read(void)
+{
+    uint64_t until = cold_until_ns;
+    if (until != 0 && until < clock_ns(CLOCK_MONOTONIC_COARSE)) {
+        atomic_compare_exchange_strong(&cold_until_ns, &until, 0); /* It spares the clock. */
+        return false;
+    }
+    return until != 0;
+}
+
+bool disk_read_is_sparing(void)
+{
+    return loop_running != NULL && disk_is_read();
+}
+
+bool disk_read_refuses(void)
+{
+    disk_reader.was_refused |= disk_reader.mode != DISK_WAIT;
+    return disk_reader.mode != DISK_WAIT;
+}
+
+/* The lookup of a metric takes a lock, which is little beside a disk read. */
+static void note_disk_read(void)
+{
+    static const char *const callers[] = {
+        [STORE_FOR_OTHER] = "other", [STORE_FOR_READ] = "read",     [STORE_FOR_WRITE] = "write",
+        [STORE_FOR_GC] = "gc",       [STORE_FOR_BACKUP] = "backup", [STORE_FOR_HISTORY] = "history",
+    };
+    cold_until_ns = clock_ns(CLOCK_MONOTONIC_COARSE) + COLD_NS;
+    if (loop_running != NULL) {
+        char labels[32];
+        (void)snprintf(labels, sizeof(labels), "caller=\"%s\"", callers[store_caller]);
+        struct metric *m = metric_counter("sherd_store_blocking_reads_total", labels,
+                                          "Reads for which an event loop has waited for the disk");
+        metric_add(m, 1);
+    }
+}
+
+/* Returns how many of the bytes the page cache has given. Errors are left to the read that waits. */
+static size_t read_cached(int fd, uint64_t offset, size_t len, void *out)
+{
+    ssize_t n =
+        lacks_nowait ? 0 : preadv2(fd, &(struct iovec){out, len}, 1, (off_t)offset, RWF_NOWAIT);
+    if (n < 0 && (errno == EOPNOTSUPP || errno == ENOSYS || errno == EPERM)) {
+        lacks_nowait = true;
+    }
+    return n > 0 ? (size_t)n : 0;
+}
+
+/* Some kernels start a read that they refuse, and others do not. */
+static void prefetch(int fd, uint64_t offset, size_t len)
+{
+    int64_t more = disk_reader.more_bytes;
+    uint64_t before = more >= 0 ? 0 : (uint64_t)-more < offset ? (uint64_t)-more : offset;
+    uint64_t behind = more >= 0 ? (uint64_t)more : 0;
+    (void)posix_fadvise(fd, (off_t)(offset - before), (off_t)(before + len + behind),
+                        POSIX_FADV_WILLNEED);
+}
+
+int disk_read(int fd, uint64_t offset, size_t len, uint8_t *out)
+{
+    size_t at = read_cached(fd, offset, len, out);
+    if (at == len) {
+        return 0;
+    }
+    if (disk_reader.mode == DISK_PREFETCH || disk_reader.more_bytes != 0) {
+        prefetch(fd, offset, len);
+    }
+    if (disk_read_refuses()) {
+        if (!lacks_nowait) {
+            cold_until_ns = clock_ns(CLOCK_MONOTONIC_COARSE) + COLD_NS;
+        }
+        return EAGAIN;
+    }
+    uint64_t begun_ns = clock_ns(CLOCK_MONOTONIC);
+    while (at < len) {
+        ssize_t n = pread(fd, out + at, len - at, (off_t)(offset + at));
+        if (n == 0 || (n < 0 && errno != EINTR)) {
+            return n == 0 ? EBADMSG : errno;
+        }
+        at += n > 0 ? (size_t)n : 0;
+    }
+    if (!lacks_nowait || clock_ns(CLOCK_MONOTONIC) - begun_ns > SLOW_READ_NS + len) {
+        note_disk_read();
+    }
+    return 0;
+}

@@ -1,0 +1,24 @@
+/*
+ * Looking at the keys of a request before their turn. On a cold store they are warmed (storage/warm.h),
+ * and many of them are looked up in one batch (storage/lookups.h). Neither changes any result.
+ */
+#ifndef SHARD_LOOK_AHEAD_H
+#define SHARD_LOOK_AHEAD_H
+
+#include "part.h"
+
+/* Looks up at most LOOKUPS_MAX keys, which are then asked of part_walk_view() in this order. The
+ * answers are dropped when the store changes or the turn ends. It does nothing for a workspace
+ * with few locks. */
+void look_ahead_keys(struct part *p, const struct work *w, const struct slice *keys, size_t count);
+/* The same for the selected keys that the workspace is about to lock. Returns how many of `selected`
+ * it has covered. */
+int look_ahead_rows(struct part *p, const struct work *w, const struct slice *keys,
+                    const int *selected, int count);
+/* Both steps for a group of operations from *io_next on, which it moves behind them. is_done (by
+ * operation) may be NULL. It parks as a wait for the first lock would. */
+struct status *look_ahead_ops(struct fiber *f, struct part *p, const struct work *w,
+                              const Sherd__V1__WriteRequest *req, const bool *is_done,
+                              size_t *io_next) STATUS_MUST_CHECK;
+
+#endif

@@ -1,0 +1,145 @@
+#!/usr/bin/python3
+"""Rows that are in no cache, on the slow disk: the loops do not wait for them, and their reads overlap.
+
+Each statement runs on two servers with the same rows. One has warming and the lookup shortcuts, and the other has neither. The results
+must be equal, and the second server is the control: its loop must be seen to wait. With --long, three nodes with the default timers
+also show that cold reads cause no election, and that they do without warming.
+"""
+import concurrent.futures
+import contextlib
+import sys
+
+import psycopg2
+
+from cluster import free_port_range, query
+from server import Server, await_that, expect, run_cases
+from slow_disk import SlowDisk
+
+ROWS = 12000
+LOOP_THREADS = ("sherdd", "loop-")
+SWITCHED_OFF = {"SHERD_WARMING": "off", "SHERD_LOOKUP_SHORTCUTS": "off"}
+SMALL = {"storage.cache_mb": 1, "storage.write_buffer_mb": 1, "node.loops": 1}
+SCHEMA = f"""
+CREATE TABLE hot (id int PRIMARY KEY); INSERT INTO hot VALUES (1);
+CREATE TABLE t (id int PRIMARY KEY, k int UNIQUE, body text);
+CREATE TABLE child (id int PRIMARY KEY, t int REFERENCES t ON DELETE CASCADE, body text); CREATE INDEX ON child (t);
+INSERT INTO t SELECT 2 * i, i * 7919 % {ROWS}, sha512(i::text::bytea)::text || sha512((-i)::text::bytea) FROM generate_series(1, {ROWS}) i;
+INSERT INTO child SELECT i, 2 * (i * 31 % {ROWS} + 1), sha512(i::text::bytea) FROM generate_series(1, {ROWS // 4}) i;
+CREATE TABLE filler AS SELECT sha512(i::text::bytea)::text || sha512((-i)::text::bytea) FROM generate_series(1, {ROWS // 2}) i"""
+SCATTERED = f"SELECT 2 * (i * 397 % {ROWS}) FROM generate_series(1, 100) i"
+STATEMENTS = {
+    "a list of keys": f"SELECT id, md5(body) FROM t WHERE id = ANY (ARRAY({SCATTERED})) ORDER BY id",
+    "rows through an index": "SELECT id, md5(body) FROM t WHERE k >= 5000 ORDER BY k LIMIT 200",
+    "a range": "SELECT md5(string_agg(body, '' ORDER BY id)) FROM t WHERE id BETWEEN 2000 AND 9000",
+    "a range backward": "SELECT id, md5(body) FROM t WHERE id < 16000 ORDER BY id DESC LIMIT 2500",
+    "an update": "UPDATE t SET body = upper(body) WHERE k BETWEEN 100 AND 200 RETURNING id, md5(body)",
+    "inserts between old rows": f"INSERT INTO t SELECT n + n / 2 % 2, -n FROM ({SCATTERED}) s (n) ON CONFLICT DO NOTHING RETURNING id",
+    "inserts with a foreign key": f"INSERT INTO child SELECT -n, n FROM ({SCATTERED}) s (n) RETURNING id",
+    "a cascade": "DELETE FROM t WHERE k BETWEEN 7000 AND 7100 RETURNING id",
+    "a large delete": "WITH d AS (DELETE FROM t WHERE id > 6000 RETURNING k) SELECT count(*), sum(k) FROM d",
+    "what is left": "SELECT count(*), md5(string_agg(t::text, '' ORDER BY id)), (SELECT sum(id * t) FROM child) FROM t",
+}
+
+
+class Node:
+    def __init__(self, stack, environment, **arguments):
+        self.server = stack.enter_context(Server(**arguments))
+        self.disk = stack.enter_context(SlowDisk(self.server.data, cache_mb=64))
+        self.server.environment.update(self.disk.environment, **environment)
+
+    def ask(self, sql):
+        with contextlib.closing(self.server.connect()) as db:
+            return query(db, sql)
+
+    def evict(self):
+        """Empties the page cache. The scan displaces the block cache, and tells the server that the disk is in use."""
+        self.disk.set(read_us=0)
+        self.disk.evict()
+        self.ask("SELECT count(*) FROM filler")
+
+
+def results_are_equal_and_only_the_control_blocks(on, off):
+    def run(node, sql):
+        node.evict()
+        node.disk.set(read_us=500)
+        before, on_loop = node.disk.counts(), node.disk.counts(LOOP_THREADS)
+        rows = sorted(node.ask(sql))
+        return rows, (node.disk.counts() - before)["reads"], (node.disk.counts(LOOP_THREADS) - on_loop)["read_waits"]
+
+    notes, all_waits, all_other_waits = [], 0, 0
+    for name, sql in STATEMENTS.items():
+        (rows, reads, waits), (other_rows, _, other_waits) = run(on, sql), run(off, sql)
+        expect(rows and rows == other_rows, f"{name}: {rows[:5]} with warming, and {other_rows[:5]} without")
+        notes.append(f"{name}: {waits} of {reads} reads block, and {other_waits} without warming")
+        expect(waits <= 3 + other_waits // 8, notes[-1])  # The node's own background work reads a little, too.
+        all_waits, all_other_waits = all_waits + waits, all_other_waits + other_waits
+    expect(all_other_waits > 500 and all_waits <= all_other_waits // 30, f"{all_waits} reads block, and {all_other_waits} in the control")
+    counted = off.server.metric("sherd_store_blocking_reads_total")
+    expect(0.9 <= counted / off.disk.counts(LOOP_THREADS, ["table"])["read_waits"] <= 1.1, f"the metric has counted {counted} reads")
+    return "".join(f"\n          {note}" for note in notes)
+
+
+def reads_of_one_statement_overlap(on, _):
+    on.evict()
+    on.disk.set(read_us=100000)
+    before = on.disk.counts()
+    on.ask(STATEMENTS["rows through an index"])
+    seen = on.disk.counts() - before
+    expect(seen["reads"] >= 100 and seen["read_waits"] * 2 <= seen["reads"], f"{seen['read_waits']} waits for {seen['reads']} reads")
+    return f"{seen['read_waits']} waits for {seen['reads']} reads"
+
+
+def a_cached_row_is_read_while_others_wait(on, _):
+    on.evict()
+    with contextlib.closing(on.server.connect()) as db, concurrent.futures.ThreadPoolExecutor(8) as pool:
+        query(db, "SELECT * FROM hot WHERE id = 1")
+        on.disk.set(read_us=3000000)
+        before = on.disk.counts("warm")
+        cold = [pool.submit(on.ask, f"SELECT k FROM t WHERE id = {id}") for id in range(1000, 23000, 3000)]
+        await_that(lambda: (on.disk.counts("warm") - before)["read_waits"] >= 8, "eight reads are under way", 60)
+        expect(query(db, "SELECT * FROM hot WHERE id = 1") == [(1,)], "the cached row is wrong")
+        expect(sum(not future.done() for future in cold) >= 2, "the cached row has waited for the others")
+        on.disk.set(read_us=0)
+        expect(all(len(future.result()) == 1 for future in cold), "a cold row is missing")
+
+
+def elections_during_cold_reads(environment):
+    with contextlib.ExitStack() as stack:
+        first = free_port_range(3)
+        initial = ", ".join(f"{{node: {n + 1}, host: 127.0.0.1, grpc_port: {first + 10 * n + 1}, raft_port: {first + 10 * n + 2}}}"
+                            for n in range(3))
+        nodes = [Node(stack, environment, port=first + 10 * n, values={**SMALL, "node.id": n + 1, "cluster.initial": f"[{initial}]"})
+                 for n in range(3)]
+        for node in nodes:
+            node.server.spawn()
+        await_that(lambda: all("sherdd: ready" in node.server.text() for node in nodes), "the nodes start", 60)
+        nodes[0].ask(SCHEMA)
+        for node in nodes:
+            node.evict()
+        for node in nodes:
+            node.disk.set(read_us=5000, iops=300)
+        before = sum(node.server.metric("sherd_raft_elections_won_total") for node in nodes)
+        with contextlib.suppress(*[psycopg2.Error] * bool(environment)):
+            nodes[0].ask("SET enable_seqscan = off; SET statement_timeout = '20s'; SELECT max(body) FROM t WHERE k < 1000")
+        return sum(node.server.metric("sherd_raft_elections_won_total") for node in nodes) - before
+
+
+def only_the_control_has_elections(*_):
+    with_warming, without = elections_during_cold_reads({}), elections_during_cold_reads(SWITCHED_OFF)
+    expect(with_warming == 0 and without > 0, f"{with_warming} elections with warming, and {without} without")
+    return f"{without:.0f} elections"
+
+
+def main():
+    with contextlib.ExitStack() as stack:
+        nodes = [Node(stack, environment, values=SMALL) for environment in ({}, SWITCHED_OFF)]
+        for node in nodes:
+            node.server.start()
+            node.ask(SCHEMA)
+        cases = [reads_of_one_statement_overlap, a_cached_row_is_read_while_others_wait, results_are_equal_and_only_the_control_blocks,
+                 *[only_the_control_has_elections] * ("--long" in sys.argv)]
+        return run_cases([(f.__name__.replace("_", " "), lambda f=f: f(*nodes)) for f in cases])
+
+
+if __name__ == "__main__":
+    sys.exit(main())
