@@ -28,7 +28,7 @@ static bool is_catalog(struct slice key)
         META_PREFIX_HOLD,     META_PREFIX_PAST, "archive/",          "name/",
         "typeuse/",           "stats/",         META_KEY_RESCUE,     META_PREFIX_RESCUED,
         META_PREFIX_DIVERGED, META_KEY_EARLY,   "truncated/",
-        "schedule/"};
+        "schedule/",          "lesson/"};
     for (size_t i = 0; i < sizeof(others) / sizeof(*others); i++) {
         if (meta_key_has(key, others[i])) {
             return false;

@@ -25,6 +25,7 @@
 #include "session/functions/sequence_blocks.h"
 #include "session/session_internal.h"
 #include "stats/stats.h"
+#include "txn/lesson_store.h"
 
 static bool has_passwords(const struct config *c)
 {
@@ -239,7 +240,7 @@ void router_destroy(struct fiber *f, struct router *r)
         admission_deinit(r->admission);
         mem_free(r->admission);
     }
-    mem_free(r->learned);
+    lesson_store_destroy(r);
     plan_cache_destroy(r->plans);
     usage_destroy(r->usage);
     sequence_blocks_free(r);

@@ -57,8 +57,10 @@ enum {
     SHARD_SPARE_MS = 2000,      /* and a transfer, too, for workspaces that must not be lost */
     SHARD_SPARE_ALL_MS = 60000, /* if delaying new ones has not helped, it is not tried for so long */
     SHARD_LOCK_PASSES = 16,     /* later requests that may get a row lock before one that waits */
-    SHARD_RESERVE_HOLDER_MS = 2000, /* an optional wait behind one holder (locks.h) */
-    SHARD_RESERVE_QUEUE_MS = 30000, /* and behind all of them */
+    SHARD_RESERVE_ASK_MS = 25,      /* after an optional wait of so long, the holder's router is asked */
+    SHARD_RESERVE_RECHECK_MS = 250, /* a waiter sees so often whether the holder has changed */
+    SHARD_RESERVE_HOLDER_MS = 2000, /* an optional wait behind a holder whose router cannot be asked */
+    SHARD_RESERVE_QUEUE_MS = 30000, /* and behind all holders */
     SHARD_SPARE_END_MS = 5000,  /* the longest wait for such workspaces when the node ends */
 };
 

@@ -340,6 +340,7 @@ static struct status *open_locked(struct fiber *f, struct shard_server *s, uint6
                                .orphan = env_orphan,
                                .idle = env_idle,
                                .waiting = env_waiting,
+                               .ask_holder = recovery_ask_holder,
                                .pace = env_pace,
                                .check_space = env_check_space,
                                .tidy = env_tidy,

@@ -182,6 +182,9 @@ struct status *server_call(struct fiber *f, struct shard_server *s, uint64_t sha
 
 void recovery_orphan(struct replica *r, struct work *w);
 void recovery_idle(struct replica *r, struct work *w);
+/* part_env.ask_holder; ctx is the replica. */
+uint32_t recovery_ask_holder(struct fiber *f, void *ctx, const struct work *w,
+                             Sherd__V1__CoordinatorQuery *q);
 void waits_begun(struct shard_server *s);
 struct status *waits_handle(struct fiber *f, struct rpc_context *ctx, const void *request,
                             void **out_reply, void *handler_ctx);

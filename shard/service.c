@@ -11,6 +11,7 @@
 #include "base/failpoint.h"
 #include "base/log.h"
 #include "read/export.h"
+#include "participant/reserve.h"
 #include "placement/merge.h"
 #include "read/sample.h"
 #include "sql/fragment_table.h"
@@ -119,6 +120,9 @@ static struct status *run_read(struct fiber *f, struct part *p, struct arena *a,
         copy = *q;
         q = &copy;
         TRY(take_snapshot(f, p, a, &copy.txn, &copy.ts));
+    }
+    if (q->reserve != SHERD__V1__RESERVING__RESERVING_NONE) {
+        return part_read_reserving(f, p, a, q, part_read, r);
     }
     TRY(part_read(f, p, a, q, r));
     if (r->newer != SHERD__V1__NEWER__NEWER_NONE && q->txn != NULL) {

@@ -154,6 +154,9 @@ void watch_portal(const struct portal *p)
     if (*id == 0) {
         *id = query_id_of(p->plan, w->plan_text);
     }
+    if (session_in_block(p->run.s) && plan_shape(p->plan) == *id) {
+        plan_set_shape(p->plan, redact_shape(w->plan_text));
+    }
     w->query_id = *id;
     a->query_id = w->outer == NULL ? *id : a->query_id;
 }

@@ -531,6 +531,7 @@ struct status *session_need_txn(struct session *s, bool is_single_statement, boo
     enum reserve_reads reserve = settings_values(s)->reserve_reads;
     o.reserves = settings_values(s)->auto_retry &&
                  (reserve == RESERVE_ON || (reserve == RESERVE_AUTO && !m.is_level_chosen));
+    o.is_cautious = session_in_block(s);
     o.snapshot =
         s->replay.is_running && s->replay.is_lost ? s->replay.snapshot : s->imported_snapshot;
     o.keeps_snapshot = s->imported_snapshot != 0;

@@ -226,3 +226,84 @@ uint64_t redact_fingerprint(struct slice sql, uint64_t seed)
     }
     return h != 0 ? h : 1;
 }
+
+/* ---- shapes ---- */
+
+enum { SHAPE_DEPTH_MAX = 16 };
+
+/* The text within one pair of brackets, which is a list of items between commas. */
+struct level {
+    uint64_t list;          /* the items that are complete */
+    uint64_t item, earlier; /* the present one, and the one before it */
+    uint64_t group;         /* the brackets that the last item ended with; or 0 */
+    bool is_after_comma;    /* and nothing but a comma has followed them */
+};
+
+static uint64_t mix(uint64_t h, uint64_t value)
+{
+    h = (h ^ value) * FNV_PRIME;
+    return h ^ h >> 32;
+}
+
+static uint64_t token_hash(const struct lexer *x)
+{
+    uint64_t h = FNV_BASIS;
+    bool is_value = x->kind >= TOKEN_CONSTANT || word_is(x->token, "null") ||
+                    word_is(x->token, "true") || word_is(x->token, "false") ||
+                    word_is(x->token, "default");
+    for (size_t i = 0; !is_value && i < x->token.len; i++) {
+        h = (h ^ (x->kind == TOKEN_WORD ? lower(x->token.data[i]) : x->token.data[i])) * FNV_PRIME;
+    }
+    return h;
+}
+
+static void end_item(struct level *l)
+{
+    l->list = l->item != l->earlier ? mix(l->list, l->item) : l->list;
+    l->earlier = l->item;
+    l->item = FNV_BASIS;
+    l->is_after_comma = false;
+}
+
+/* Adds a token, or with is_group a pair of brackets and what is in them. */
+static void add_to_item(struct level *l, uint64_t hash, bool is_group)
+{
+    if (l->is_after_comma && is_group && hash == l->group) { /* another row like the last */
+        l->is_after_comma = false;
+        return;
+    }
+    if (l->is_after_comma) {
+        end_item(l);
+    }
+    l->item = mix(l->item, hash);
+    l->group = is_group ? hash : 0;
+}
+
+uint64_t redact_shape(struct slice sql)
+{
+    struct level levels[SHAPE_DEPTH_MAX] = {{.item = FNV_BASIS}};
+    struct level *l = levels;
+    size_t beyond = 0; /* open brackets that have no level */
+    for (struct lexer x = {.sql = sql}; next_token(&x);) {
+        uint8_t sign = x.kind == TOKEN_SIGN ? x.token.data[0] : 0;
+        bool opens = sign == '(' || sign == '[', closes = sign == ')' || sign == ']';
+        if (opens && l < &levels[SHAPE_DEPTH_MAX - 1]) {
+            *++l = (struct level){.item = FNV_BASIS};
+        } else if (closes && beyond == 0 && l > levels) {
+            end_item(l);
+            l--;
+            add_to_item(l, l[1].list, true);
+        } else if (sign == ',') {
+            l->is_after_comma = true;
+        } else {
+            beyond = opens ? beyond + 1 : beyond - (closes && beyond > 0);
+            add_to_item(l, token_hash(&x), false);
+        }
+    }
+    uint64_t h = FNV_BASIS;
+    for (struct level *open = levels; open <= l; open++) {
+        end_item(open);
+        h = mix(h, open->list);
+    }
+    return h != 0 ? h : 1;
+}

@@ -13,5 +13,8 @@ bool redact_is_needed(struct slice sql);
 void redact(struct slice sql, size_t most, struct buf *out);
 /* The same for texts that differ only in constants, parameters, comments, spaces and case. Not 0. */
 uint64_t redact_fingerprint(struct slice sql, uint64_t seed);
+/* The same, and also for texts that differ in how often an item is repeated in a list within brackets, or
+ * in the number of rows of a VALUES list. */
+uint64_t redact_shape(struct slice sql);
 
 #endif

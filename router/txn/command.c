@@ -449,7 +449,7 @@ struct status *txn_advance(struct fiber *f, struct txn *t, bool *out_advanced)
     TRY(meta_timestamp(f, t->router->meta, &to));
     for (int i = 0; i < t->part_count; i++) {
         const struct participant *p = &t->parts[i];
-        if (!p->has_handle) {
+        if (!p->has_handle || txn_only_reserves(p)) {
             continue;
         }
         bool is_changed = false;

@@ -1,78 +1,311 @@
 /* See learned.h. */
 #include "learned.h"
 
-#include <stddef.h>
-
-#define MINUTE_NS (UINT64_C(60) * 1000 * 1000 * 1000)
-#define UNNEEDED_NS (60 * MINUTE_NS) /* a lesson that meets no other transaction for so long goes */
-#define TABLE_NS (10 * MINUTE_NS)    /* then reserving keys is tried again */
+#include "base/mem.h"
 
 enum {
-    FAILURES_TO_ESCALATE = 3,
-    RUNS_PER_FAILURE = 1000, /* one failure in so many runs is tolerated */
-    TABLE_RUNS = 20000,      /* the same as TABLE_NS, for a busy statement */
-    IDLE_RUNS_MAX = 32,
+    UNKNOWN_RUNS = 3, /* at the gates, for a statement whose transactions have not written */
+    YOUNG_RUNS = 8,   /* and for one whose transactions use several tables */
+
+    /* A run costs 1, and more if anybody has waited. */
+    COST_OF_WAIT = 4,
+    MS_PER_COST = 25,
+    IDLENESS_MAX_NEW = 10, /* if its transactions have never written */
+    IDLENESS_MAX = 128,
+
+    CARE_AT_FIRST = 64,
+    CARE_AFTER_CONTENTION = 1024,
+
+    /* Deadlocks are rare while fewer than one in HEAT_OF_WAIT transactions wait with reservations. */
+    HEAT_OF_WAIT = 32,
+    HEAT_MAX = 48,
+    CREDIT_PROBING = 64,
+    CREDIT_FULL = 256,
+    CREDIT_OF_WAIT = 8, /* at a gate that was not needed */
+    GATE_TERM = 2000,   /* Each try without gates may cost a failure, so tries are so far apart. */
+    STRIKES_MAX = 5,
+
+    FAILURES_TO_ESCALATE = 2,
+    RUNS_PER_FAILURE = 2000, /* One failure in so many runs is tolerated. */
 };
 
-struct lesson *learned_find(struct learned *l, uint64_t shape, uint32_t table_id, uint64_t now_ns)
+static uint32_t larger(uint32_t a, uint32_t b)
 {
-    for (int i = 0; l != NULL && shape != 0 && i < l->count; i++) {
-        struct lesson *x = &l->lessons[i];
-        if (x->shape != shape || x->table_id != table_id) {
-            continue;
-        }
-        if (now_ns - x->needed_ns <= UNNEEDED_NS) {
-            return x;
-        }
-        *x = (struct lesson){0};
-    }
-    return NULL;
+    return a > b ? a : b;
 }
 
-/* A free entry, or else the one that has not been needed for the longest time. */
-static struct lesson *room_for_lesson(struct learned *l)
+static uint32_t less_by(uint32_t a, uint32_t b)
 {
-    struct lesson *oldest = NULL;
-    for (int i = 0; i < l->count; i++) {
-        struct lesson *x = &l->lessons[i];
-        if (x->shape == 0) {
-            return x;
-        }
-        if (oldest == NULL || x->needed_ns < oldest->needed_ns) {
-            oldest = x;
-        }
-    }
-    return l->count < LESSONS_MAX ? &l->lessons[l->count++] : oldest;
+    return a > b ? a - b : 0;
 }
 
-void learned_failure(struct learned *l, uint64_t shape, uint32_t table_id, bool was_reserved,
-                     uint64_t now_ns)
+/* ---- the table ---- */
+
+static void forget(struct learned *l, struct lesson *x)
 {
-    struct lesson *x = learned_find(l, shape, table_id, now_ns);
-    if (x == NULL) {
-        x = room_for_lesson(l);
-        *x = (struct lesson){.shape = shape, .table_id = table_id};
-    } else if (was_reserved && !x->reserves_table && ++x->failures >= FAILURES_TO_ESCALATE) {
-        x->reserves_table = true;
-        x->escalated_ns = now_ns;
-        x->runs = 0;
-    }
-    x->idle_runs = 0;
-    x->needed_ns = now_ns;
+    HASH_DEL(l->lessons, x);
+    mem_free(x);
 }
 
-void learned_run(struct lesson *x, bool has_written, uint64_t now_ns)
+void learned_deinit(struct learned *l)
 {
-    x->runs++;
-    x->idle_runs = has_written ? 0 : x->idle_runs + 1;
-    if (x->idle_runs >= IDLE_RUNS_MAX) { /* readers would only wait for each other */
-        *x = (struct lesson){0};
-    } else if (x->reserves_table &&
-               (x->runs >= TABLE_RUNS || now_ns - x->escalated_ns > TABLE_NS)) {
-        x->reserves_table = false;
-        x->failures = FAILURES_TO_ESCALATE - 1;
-        x->runs = 0;
-    } else if (!x->reserves_table && x->runs % RUNS_PER_FAILURE == 0 && x->failures > 0) {
-        x->failures--;
+    while (l->lessons != NULL) {
+        forget(l, l->lessons);
     }
+}
+
+struct lesson *learned_find(struct learned *l, struct lesson_key key)
+{
+    struct lesson *x = NULL;
+    HASH_FIND(hh, l->lessons, &key, sizeof(key), x);
+    if (x != NULL) {
+        x->is_used = true;
+    }
+    return x;
+}
+
+/* The oldest lesson goes, unless it has been used since it was last the oldest. */
+static void evict(struct learned *l)
+{
+    while (l->lessons->is_used) {
+        struct lesson *x = l->lessons;
+        x->is_used = false;
+        HASH_DEL(l->lessons, x);
+        HASH_ADD(hh, l->lessons, facts.key, sizeof(x->facts.key), x);
+    }
+    forget(l, l->lessons);
+}
+
+struct lesson *learned_get(struct learned *l, struct lesson_key key)
+{
+    struct lesson *x = learned_find(l, key);
+    if (x != NULL) {
+        return x;
+    }
+    if (HASH_COUNT(l->lessons) >= LESSONS_MAX) {
+        evict(l);
+    }
+    x = MEM_NEW(struct lesson);
+    x->facts.key = key;
+    x->facts.mode = RESERVING(EXCLUSIVE);
+    x->care = CARE_AT_FIRST;
+    HASH_ADD(hh, l->lessons, facts.key, sizeof(key), x);
+    return x;
+}
+
+bool learned_drop_table(struct learned *l, uint32_t table_id)
+{
+    bool had_some = false;
+    for (struct lesson *x = l->lessons, *next = NULL; x != NULL; x = next) {
+        next = x->hh.next;
+        if (x->facts.key.table_id == table_id) {
+            forget(l, x);
+            had_some = true;
+        }
+    }
+    return had_some;
+}
+
+/* ---- gates ---- */
+
+unsigned lesson_first_gates(const struct lesson *x)
+{
+    const struct lesson_facts *k = &x->facts;
+    if (k->has_written) {
+        return k->followers[0] != 0 && x->runs < YOUNG_RUNS ? GATE_DATABASE : 0;
+    }
+    return k->mode == RESERVING(EXCLUSIVE) && x->runs < UNKNOWN_RUNS ? GATE_DATABASE | GATE_TABLE
+                                                                     : 0;
+}
+
+bool lesson_probes(const struct lesson *x)
+{
+    return x->facts.is_gated && x->gate_credit <= CREDIT_PROBING;
+}
+
+static void use_gates(struct lesson *x, uint32_t credit)
+{
+    x->gate_term = larger(x->facts.is_gated ? x->gate_term : GATE_TERM, credit);
+    x->gate_credit = larger(x->facts.is_gated ? x->gate_credit : 0, credit);
+    x->facts.is_gated = true;
+    x->heat = 0;
+}
+
+/* A gate that may be needed is used until it is seen not to be. */
+static void add_gate(struct lesson *x, unsigned gate)
+{
+    if ((x->facts.gates & gate) != gate) {
+        x->facts.gates |= (uint8_t)gate;
+        use_gates(x, CREDIT_PROBING);
+    }
+}
+
+static void review_gates(struct lesson *x, const struct lesson_run *run)
+{
+    if (!x->facts.is_gated) {
+        bool is_risky = x->facts.gates != 0 && !x->is_on_trial && run->wrote;
+        x->heat = is_risky && run->waited_holding ? x->heat + HEAT_OF_WAIT : less_by(x->heat, 1);
+        if (x->heat > HEAT_MAX) {
+            use_gates(x, CREDIT_FULL);
+        }
+        return;
+    }
+    if (run->wrote && run->overlapped) {
+        x->gate_credit = larger(x->gate_credit, CREDIT_FULL);
+    }
+    x->gate_credit =
+        less_by(x->gate_credit, run->probed && run->waited_at_gate ? CREDIT_OF_WAIT : 1);
+    x->gate_term = less_by(x->gate_term, 1);
+    x->is_on_trial |= x->gate_term == 0;
+    x->facts.is_gated = x->gate_credit > 0 && x->gate_term > 0;
+}
+
+/* ---- the order of tables ---- */
+
+/* The index of the follower, or else of a free entry; -1 if there is neither. */
+static int follower_at(const struct lesson_facts *k, uint64_t table_id)
+{
+    for (int i = 0; i < FOLLOWERS_MAX; i++) {
+        if (k->followers[i] == table_id || k->followers[i] == 0) {
+            return i;
+        }
+    }
+    return -1;
+}
+
+static bool writes_follower(const struct lesson_facts *k, int at)
+{
+    return (k->written_followers >> at & 1) != 0;
+}
+
+/* Transactions that use two tables in opposite orders can deadlock if each table is written by one. */
+static void find_opposites(struct learned *l, struct lesson *x, int at)
+{
+    const struct lesson_facts *k = &x->facts;
+    for (struct lesson *y = l->lessons; y != NULL; y = y->hh.next) {
+        const struct lesson_facts *other = &y->facts;
+        int back =
+            other->key.table_id == k->followers[at] ? follower_at(other, k->key.table_id) : -1;
+        if (back >= 0 && other->followers[back] != 0 &&
+            (k->mode == RESERVING(EXCLUSIVE) || writes_follower(other, back)) &&
+            (other->mode == RESERVING(EXCLUSIVE) || writes_follower(k, at))) {
+            add_gate(x, GATE_DATABASE);
+            add_gate(y, GATE_DATABASE);
+        }
+    }
+}
+
+void lesson_followed(struct learned *l, struct lesson *x, uint32_t table_id, bool is_written)
+{
+    struct lesson_facts *k = &x->facts;
+    int at = follower_at(k, table_id);
+    if (at >= 0 && (k->followers[at] == 0 || (is_written && !writes_follower(k, at)))) {
+        k->followers[at] = table_id;
+        k->written_followers |= (uint8_t)((unsigned)is_written << at);
+        find_opposites(l, x, at);
+    }
+}
+
+/* ---- modes ---- */
+
+static void note_writer(struct lesson *x, unsigned mode)
+{
+    struct lesson_facts *k = &x->facts;
+    if (!k->has_written || mode > k->mode) {
+        k->mode = (uint8_t)mode;
+        x->unwritten = 0;
+    }
+    k->has_written = true;
+    x->idleness = 0;
+}
+
+static void review_mode(struct lesson *x, const struct lesson_run *run)
+{
+    struct lesson_facts *k = &x->facts;
+    uint32_t cost = (run->was_contended ? COST_OF_WAIT : 0) + run->delay_ms / MS_PER_COST;
+    x->unwritten = run->wrote_table ? 0 : x->unwritten + cost + 1;
+    if (run->wrote) {
+        note_writer(x, run->wrote_table ? RESERVING(EXCLUSIVE) : RESERVING(SHARED));
+        k->mode = x->unwritten >= IDLENESS_MAX ? RESERVING(SHARED) : k->mode;
+        return;
+    }
+    /* A statement may find its row for days, and then insert one. Until then IF_EMPTY is free. */
+    bool is_last_resort = k->mode == RESERVING(IF_EMPTY);
+    x->idleness += cost + !is_last_resort;
+    uint32_t most = k->has_written && !is_last_resort ? IDLENESS_MAX : IDLENESS_MAX_NEW;
+    if (k->mode != RESERVING(NONE) && x->idleness >= most) {
+        k->mode = is_last_resort ? RESERVING(NONE) : RESERVING(IF_EMPTY);
+        k->is_gated = false;
+        x->idleness = 0;
+    }
+}
+
+void lesson_ran(struct lesson *x, const struct lesson_run *run)
+{
+    struct lesson_facts *k = &x->facts;
+    x->runs += x->runs < UINT32_MAX;
+    x->care = run->was_contended ? CARE_AFTER_CONTENTION : less_by(x->care, 1);
+    x->failures = less_by(x->failures, x->runs % RUNS_PER_FAILURE == 0);
+    k->may_insert |= run->inserted;
+    uint32_t patience_ms = run->was_blocked ? 0 : larger(k->patience_ms, run->patience_ms);
+    k->patience_ms = (uint16_t)(patience_ms < PATIENCE_MAX_MS ? patience_ms : PATIENCE_MAX_MS);
+    review_gates(x, run);
+    review_mode(x, run);
+    if (run->revisited) {
+        add_gate(x, GATE_TABLE);
+    }
+}
+
+static void gate_after_failure(struct lesson *x)
+{
+    if (x->is_on_trial && !x->facts.is_gated && x->strikes < STRIKES_MAX) {
+        x->strikes++;
+    }
+    use_gates(x, (uint32_t)GATE_TERM << x->strikes);
+}
+
+void lesson_failed(struct lesson *x, struct lesson *first)
+{
+    note_writer(x, x->facts.has_written ? RESERVING(SHARED) : RESERVING(EXCLUSIVE));
+    x->facts.may_insert = true;
+    x->care = CARE_AFTER_CONTENTION;
+    if (first == NULL) {
+        return;
+    }
+    if (first->facts.gates != 0 && !first->facts.is_gated) {
+        gate_after_failure(first);
+    } else if (++x->failures >= FAILURES_TO_ESCALATE) {
+        bool has_tried_table = (x->facts.gates & GATE_TABLE) != 0 && x->facts.is_gated;
+        struct lesson *gated = has_tried_table ? first : x;
+        gated->facts.gates |= has_tried_table ? GATE_DATABASE : GATE_TABLE;
+        gate_after_failure(gated);
+        x->failures = 0;
+    }
+}
+
+struct lesson *learned_merge(struct learned *l, const struct lesson_facts *facts, bool is_old)
+{
+    struct lesson *x = learned_get(l, facts->key);
+    struct lesson_facts *k = &x->facts;
+    if (facts->has_written && (!k->has_written || facts->mode > k->mode)) {
+        note_writer(x, facts->mode);
+    } else if (!k->has_written && facts->mode < k->mode) {
+        k->mode = facts->mode;
+    }
+    k->may_insert |= facts->may_insert;
+    k->patience_ms = (uint16_t)larger(k->patience_ms, facts->patience_ms);
+    k->gates |= facts->gates;
+    if (facts->is_gated && !k->is_gated) {
+        use_gates(x, CREDIT_PROBING);
+    }
+    for (int i = 0; i < FOLLOWERS_MAX && facts->followers[i] != 0; i++) {
+        if (is_old) { /* Its opposites were found when it was stored. */
+            k->followers[i] = facts->followers[i];
+            k->written_followers = facts->written_followers;
+        } else {
+            lesson_followed(l, x, facts->followers[i], writes_follower(facts, i));
+        }
+    }
+    x->runs = is_old ? larger(x->runs, YOUNG_RUNS) : x->runs;
+    return x;
 }

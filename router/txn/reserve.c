@@ -1,170 +1,110 @@
-/*
- * Reservations, which turn conflicts into waits (docs/PROTOCOL.md, section 13).
- *
- * Before a scan that has caused serialization failures (learned.h), the transaction reserves the keys
- * that it is about to read, and advances its snapshot if they have changed. The scan then runs as any
- * other. Nothing here is needed for correctness, so whatever cannot be done is left out.
- */
-#include "txn_internal.h"
+/* See reserve.h. */
+#include "reserve.h"
 
-#include "base/mem.h"
+#include "accesses.h"
 #include "base/scoped.h"
-#include "learned.h"
-#include "router_shared.h"
 #include "sql/fragment_join.h"
 
-#include <stdlib.h>
-
 enum {
-    POINTS_MAX = 64, /* a scan with more points or ranges reserves its table instead */
-    RANGES_MAX = 8,
-    ROWS_MAX = 32,      /* of a range with more rows, only the range is reserved */
-    REQUESTS_MAX = 256, /* in one transaction */
-    STATEMENTS_MAX = 10000,
+    SPANS_MAX = 64,     /* of a scan that sends Reserve */
+    REQUESTS_MAX = 256, /* of that kind in one transaction */
+    PAGES_MAX = 16, /* that a scan reserves in each shard; of a statement that may only read, one */
+    ADVANCES_MAX = 8, /* of the snapshot, for one scan */
+
+    /* A statement that may only read waits in short steps, since that may be learned meanwhile. */
+    UNSURE_STEP_MS = 250,
+    UNSURE_WAIT_MS = 4000,
+    SURE_STEP_MS = 10000,
+
+    /* Programs that never run a statement twice must not queue at the gates for ever. */
+    FIRST_GATE_BURST = 256,
+    FIRST_GATE_INTERVAL_MS = 1000,
+    GATE_ANSWER_MS = 1000,
+    GATELESS_MS = 10000,
 };
 
-/* A client's statement. Its reads carry the command numbers from `command` to that of the next. */
-struct shaped_statement {
-    uint64_t command, shape;
-    bool has_reserved;
-};
-
-struct reserving {
-    struct shaped_statement *statements;
-    int statement_count, statement_cap;
-    uint64_t shape; /* of the running statement */
-    int requests;
-    bool uses_lessons;
-    uint8_t used[LESSONS_MAX / 8];        /* a bit for each lesson */
-    uint8_t holds_table[LESSONS_MAX / 8]; /* the same */
-    /* If the snapshot could not advance, the earlier read that had changed. A failure is its fault. */
-    struct txn_lost_read obstacle;
-};
-
-static bool test_and_set(uint8_t *bits, ptrdiff_t index)
+static uint64_t now_ns(const struct txn *t)
 {
-    uint8_t mask = (uint8_t)(1U << (index % 8));
-    bool was_set = (bits[index / 8] & mask) != 0;
-    bits[index / 8] |= mask;
-    return was_set;
+    return loop_clock_ns(t->router->loop);
 }
 
-static uint64_t now_ns(const struct router *r)
+static bool has_read_reserving(const struct txn *t)
 {
-    return loop_now_ns(r->loop);
+    return version_has(meta_version(t->router->meta), FEATURE_SHARED_RESERVATIONS);
 }
 
-/* ---- statements and their failures ---- */
-
-void txn_statement_shape(struct txn *t, uint64_t shape)
+static bool may_reserve(const struct txn *t)
 {
-    if (!t->options.reserves || t->options.implicit || !txn_may_advance(t)) {
-        return;
-    }
-    if (t->reserving == NULL) {
-        t->reserving = MEM_NEW(struct reserving);
-    }
-    struct reserving *x = t->reserving;
-    x->shape = shape;
-    if (x->statement_count == x->statement_cap && x->statement_cap < STATEMENTS_MAX) {
-        x->statement_cap = x->statement_cap * 2 + 8;
-        x->statements =
-            mem_realloc(x->statements, sizeof(*x->statements) * (size_t)x->statement_cap);
-    }
-    if (x->statement_count < x->statement_cap) {
-        x->statements[x->statement_count++] = (struct shaped_statement){t->statement, shape, false};
-    } else { /* later reads are not attributed */
-        x->statements[x->statement_count - 1].shape = 0;
-    }
+    return t->reserving != NULL && !t->reserving->is_stuck && txn_may_advance(t);
 }
 
-void txn_reserving_end(struct txn *t)
+/* ---- waiting ---- */
+
+/* How long the access's next request may wait; 0 when its time is up. Half of what statement_timeout
+ * leaves is kept for the statement itself. */
+static uint32_t next_wait_ms(struct fiber *f, struct txn *t, int access)
 {
     struct reserving *x = t->reserving;
-    if (x == NULL) {
+    struct access *a = &x->accesses[access];
+    bool is_sure = access_lesson(x, access)->facts.has_written;
+    uint64_t now = x->asked_ns = now_ns(t), deadline = fiber_deadline(f);
+    if (a->give_up_ns == 0) {
+        uint64_t lock_timeout_ms = t->options.lock_timeout_ms;
+        bool has_timeout = lock_timeout_ms != 0 && lock_timeout_ms < PATIENCE_MAX_MS;
+        uint64_t most = ms_to_ns(has_timeout ? lock_timeout_ms : PATIENCE_MAX_MS);
+        a->give_up_ns =
+            now + (deadline > now && (deadline - now) / 2 < most ? (deadline - now) / 2 : most);
+    }
+    uint64_t left_ms = a->give_up_ns > now ? (a->give_up_ns - now) / ms_to_ns(1) : 0;
+    uint64_t step_ms = is_sure                                      ? SURE_STEP_MS
+                       : a->waited_ms + a->gate_ms < UNSURE_WAIT_MS ? UNSURE_STEP_MS
+                                                                    : 0;
+    return (uint32_t)(left_ms < step_ms ? left_ms : step_ms);
+}
+
+static void note_answer(struct txn *t, int access, const Sherd__V1__ReserveReply *reply,
+                        bool is_gate)
+{
+    struct reserving *x = t->reserving;
+    struct access *a = &x->accesses[access];
+    a->was_contended |= !is_gate && (reply->waited || reply->is_newer || reply->timed_out);
+    if (!reply->waited) {
         return;
     }
-    for (int i = 0; x->uses_lessons && i < LESSONS_MAX; i++) {
-        struct lesson *lesson = &t->router->learned->lessons[i];
-        if (test_and_set(x->used, i) && lesson->shape != 0) {
-            learned_run(lesson, t->written_count > 0, now_ns(t->router));
-        }
+    uint64_t us = (now_ns(t) - x->asked_ns) / 1000 + 1;
+    *(is_gate ? &a->gate_ms : &a->waited_ms) += (uint32_t)(us / 1000);
+    x->waited_at_gate |= is_gate;
+    x->waited_holding |= !is_gate && (access > 0 || a->is_repeated);
+    metric_add(t->router->m_reservation_waits, 1);
+    if (t->options.conflict != NULL) {
+        t->options.conflict->wait_us += us;
+        t->options.conflict->gate_us += is_gate ? us : 0;
     }
-    mem_free(x->statements);
-    mem_free(x);
-    t->reserving = NULL;
 }
 
-static struct txn_lost_read lost_read_of(const struct txn *t, const Sherd__V1__Conflict *c)
+static struct status *advance(struct fiber *f, struct txn *t)
 {
-    const struct reserving *x = t->reserving;
-    if (x == NULL || c->statement == 0 || c->table_id == 0) {
-        return (struct txn_lost_read){0};
+    bool is_advanced = false;
+    TRY(txn_advance(f, t, &is_advanced));
+    t->reserving->is_stuck = !is_advanced;
+    if (!is_advanced && t->options.conflict != NULL) {
+        t->reserving->obstacle = t->options.conflict->lost;
     }
-    int at = x->statement_count - 1;
-    while (at >= 0 && x->statements[at].command > c->statement) {
-        at--;
-    }
-    if (at < 0) {
-        return (struct txn_lost_read){0};
-    }
-    return (struct txn_lost_read){x->statements[at].shape, c->table_id,
-                                  x->statements[at].has_reserved};
+    return NULL;
 }
 
-void txn_note_conflict(struct txn *t, const Sherd__V1__Conflict *c)
-{
-    struct txn_conflict *out = t->options.conflict;
-    if (c == NULL || out == NULL) {
-        return;
-    }
-    buf_clear(&out->key);
-    buf_put(&out->key, c->key.data, c->key.len);
-    out->table_id = c->table_id;
-    out->was_read = c->statement != 0;
-    out->commit = c->commit;
-    out->winner_incarnation = c->winner != NULL ? c->winner->incarnation : 0;
-    out->winner_counter = c->winner != NULL ? c->winner->counter : 0;
-    out->winner_node = c->winner_node;
-    struct txn_lost_read lost = lost_read_of(t, c);
-    if (lost.shape != 0) {
-        out->lost = t->reserving->obstacle.shape != 0 ? t->reserving->obstacle : lost;
-    }
-}
+/* ---- the Reserve request ---- */
 
-static void learn(struct router *r, void *data)
-{
-    const struct txn_lost_read *lost = data;
-    if (r == NULL) {
-        return;
-    }
-    if (r->learned == NULL) {
-        r->learned = MEM_NEW(struct learned);
-    }
-    learned_failure(r->learned, lost->shape, lost->table_id, lost->was_reserved, now_ns(r));
-}
-
-/* Reservations help only if the sessions of all loops make them. */
-void txn_learn_from(struct router *r, struct txn_lost_read lost)
-{
-    for (unsigned i = 0; lost.shape != 0 && i < loops_up(r->loop); i++) {
-        if (i == loop_index(r->loop)) {
-            learn(r, &lost);
-        } else {
-            router_send(r, i, learn, &lost, sizeof(lost));
-        }
-    }
-}
-
-/* ---- reserving ---- */
-
-/* What the shards have said about the reservations of one scan. */
-struct outcome {
-    bool waited, is_newer;
+struct request {
+    int access;
+    Sherd__V1__Reserving mode;
+    uint32_t table_id; /* 0 for a gate */
+    uint32_t wait_ms;
+    Sherd__V1__ReserveReply answer; /* without its handle */
 };
 
 static struct status *send_reserve(struct fiber *f, struct txn *t, uint64_t shard_id,
-                                   const struct key_span *spans, int n, struct outcome *out)
+                                   const struct key_span *spans, int n, struct request *r)
 {
     SCOPED_ARENA(a);
     Sherd__V1__ReserveRequest q = SHERD__V1__RESERVE_REQUEST__INIT;
@@ -180,172 +120,256 @@ static struct status *send_reserve(struct fiber *f, struct txn *t, uint64_t shar
     }
     struct txn_ref ref;
     txn_fill_ref(t, txn_part(t, shard_id), &ref);
+    ref.ref.lock_timeout_ms = r->wait_ms;
     q.shard_id = shard_id;
     q.txn = &ref.ref;
+    q.mode = has_read_reserving(t) ? r->mode : RESERVING(NONE);
+    q.table_id = has_read_reserving(t) ? r->table_id : 0;
     t->stats.rpcs++;
     t->reserving->requests++;
+    r->answer = (Sherd__V1__ReserveReply)SHERD__V1__RESERVE_REPLY__INIT;
     Sherd__V1__ReserveReply *reply = NULL;
     struct status *st =
         shard_call(f, t->router, shard_id, RPC_SHARD_RESERVE, &q, true, a, (void **)&reply, NULL);
-    if (status_is(st, STATUS_MOVED)) {
-        status_free(st);
-        return NULL;
+    struct participant *p = txn_part(t, shard_id);
+    if (st == NULL) {
+        r->answer = *reply;
+        r->answer.handle = NULL;
+        note_answer(t, r->access, reply, r->table_id == 0);
+        return txn_learn_handle(t, p, reply->handle);
     }
-    if (st != NULL) {
-        txn_note_lost(txn_part(t, shard_id), st);
-        return st;
-    }
-    out->waited |= reply->waited;
-    out->is_newer |= reply->is_newer;
-    return txn_learn_handle(t, txn_part(t, shard_id), reply->handle);
-}
-
-static uint64_t shard_of(const struct txn *t, struct slice key)
-{
-    const struct shard_info *s = shard_map_find(t->router->meta, key);
-    return s != NULL ? s->shard_id : 0;
-}
-
-/* The spans are in key order, and so are the reservations, so that scans do not deadlock. A range is
- * reserved by its first key, which makes readers of the same range wait for each other. */
-static struct status *reserve_spans(struct fiber *f, struct txn *t, const struct key_span *spans,
-                                    int n, struct outcome *out)
-{
-    for (int first = 0; first < n;) {
-        uint64_t shard_id = shard_of(t, spans[first].start);
-        int end = first + 1;
-        while (end < n && shard_of(t, spans[end].start) == shard_id) {
-            end++;
-        }
-        if (shard_id != 0) {
-            TRY(send_reserve(f, t, shard_id, spans + first, end - first, out));
-        }
-        first = end;
-    }
-    for (int i = 0; i < n; i++) { /* a range may go on in other shards, which were not asked */
-        out->is_newer |= !spans[i].is_point;
-    }
-    return NULL;
-}
-
-static struct status *reserve_table(struct fiber *f, struct txn *t, ptrdiff_t lesson,
-                                    uint32_t table_id, struct outcome *out)
-{
-    if (test_and_set(t->reserving->holds_table, lesson)) {
-        return NULL;
-    }
-    uint8_t key[4];
-    set_u32(key, table_id);
-    out->is_newer = true;
-    return reserve_spans(f, t, &(struct key_span){.start = slice_make(key, 4), .is_point = true}, 1,
-                         out);
-}
-
-static int compare_spans(const void *a, const void *b)
-{
-    return slice_cmp(((const struct key_span *)a)->start, ((const struct key_span *)b)->start);
-}
-
-/* Finds the keys of the rows that the scan would give now, at most ROWS_MAX + 1 of them. */
-static struct status *find_rows(struct fiber *f, struct txn *t, struct arena *a,
-                                const struct fragment *scan, struct key_span *out, int *out_n)
-{
-    struct fragment fr = scan->joins != NULL ? fragment_outer(scan) : *scan;
-    bool takes_first =
-        fr.limit >= 0 && fr.limit <= ROWS_MAX && fr.nsort + fr.naggs + fr.ngroups == 0;
-    fr.limit = takes_first ? fr.limit : ROWS_MAX + 1;
-    fr.nprojections = fr.ngroups = fr.naggs = fr.nsort = 0;
-    fr.change = NULL;
-    fr.lock = LOCK_NONE;
-    fr.is_joined = false;
-    fr.with_key = true;
-    struct op *op = txn_scan_newest(a, t, &fr);
-    struct batch *b = NULL;
-    struct status *st = op_next(f, op, &b);
-    while (st == NULL && b != NULL && *out_n <= ROWS_MAX) {
-        for (int i = 0; i < b->nrows && *out_n <= ROWS_MAX; i++) {
-            struct slice key = arena_copy(a, datum_slice(&b->cols[b->ncols - 1][i]));
-            out[(*out_n)++] = (struct key_span){.start = key, .is_point = true};
-        }
-        st = op_next(f, op, &b);
-    }
-    op_close(op);
-    if (status_is(st, STATUS_INVALID)) { /* the filter has failed on a row that is too new */
+    bool is_lost = st->code == STATUS_CONFLICT && txn_only_reserves(p);
+    p->has_handle &= !is_lost;
+    txn_note_lost(p, st);
+    if (is_lost || st->code == STATUS_MOVED) {
         status_free(st);
         return NULL;
     }
     return st;
 }
 
-static struct status *reserve_rows(struct fiber *f, struct txn *t, const struct fragment *fr,
-                                   struct outcome *out)
+/* Reserves the spans in key order, so that scans do not deadlock. A range that goes on in further
+ * shards is sent to each of them. */
+static struct status *reserve_spans(struct fiber *f, struct txn *t, const struct fragment *fr,
+                                    int access, bool *out_is_newer)
 {
     SCOPED_ARENA(a);
-    struct key_span rows[ROWS_MAX + 1];
-    int n = 0;
-    TRY(find_rows(f, t, a, fr, rows, &n));
-    if (n == 0 || n > ROWS_MAX) {
-        return NULL;
+    int n = fr->nspans < SPANS_MAX ? fr->nspans : SPANS_MAX;
+    struct key_span *spans = ARENA_ARRAY(a, struct key_span, n + 1);
+    for (int i = 0; i < n; i++) {
+        spans[i] = fr->spans[i];
     }
-    qsort(rows, (size_t)n, sizeof(*rows), compare_spans);
-    return reserve_spans(f, t, rows, n, out);
-}
-
-/* Reserves what the fragment reads, if its table has a lesson. is_inner: it is the inner side of a
- * join in the shards, whose keys are not known here. */
-static struct status *reserve_scan(struct fiber *f, struct txn *t, const struct fragment *fr,
-                                   bool is_inner, struct outcome *out)
-{
-    struct reserving *x = t->reserving;
-    struct router *r = t->router;
-    struct lesson *lesson = learned_find(r->learned, x->shape, fr->table_id, now_ns(r));
-    if (lesson == NULL) {
-        return NULL;
-    }
-    ptrdiff_t index = lesson - r->learned->lessons;
-    x->uses_lessons = true;
-    (void)test_and_set(x->used, index);
-    x->statements[x->statement_count - 1].has_reserved = true;
-    int ranges = 0;
-    for (int i = 0; i < fr->nspans; i++) {
-        ranges += !fr->spans[i].is_point;
-    }
-    bool has_keys = !is_inner && fr->nspans <= POINTS_MAX && ranges <= RANGES_MAX;
-    if (lesson->reserves_table || !has_keys) {
-        TRY(reserve_table(f, t, index, fr->table_id, out));
-    }
-    if (has_keys) {
-        TRY(reserve_spans(f, t, fr->spans, fr->nspans, out));
-    }
-    if (!is_inner && (ranges > 0 || fr->is_lookup) && fr->entry == NULL && !fr->is_keys_only) {
-        TRY(reserve_rows(f, t, fr, out));
-    }
-    if (out->waited) {
-        lesson->needed_ns = now_ns(r);
-        metric_add(r->m_reservation_waits, 1);
+    for (int first = 0; first < n && t->reserving->requests < REQUESTS_MAX;) {
+        const struct shard_info *s = shard_map_find(t->router->meta, spans[first].start);
+        struct request r = {.access = access,
+                            .mode = access_lesson(t->reserving, access)->facts.mode,
+                            .table_id = fr->table_id,
+                            .wait_ms = next_wait_ms(f, t, access)};
+        if (s == NULL || r.mode < RESERVING(SHARED) || r.wait_ms == 0) {
+            return NULL;
+        }
+        struct slice limit = arena_copy(a, s->end);
+        int end = first + 1;
+        while (end < n && (limit.len == 0 || slice_cmp(spans[end].start, limit) < 0)) {
+            end++;
+        }
+        TRY(send_reserve(f, t, s->shard_id, spans + first, end - first, &r));
+        *out_is_newer |= r.answer.is_newer;
+        struct key_span *last = &spans[end - 1];
+        bool goes_on = !last->is_point && limit.len != 0 && slice_cmp(last->end, limit) > 0;
+        if (!r.answer.timed_out) {
+            last->start = goes_on ? limit : last->start;
+            first = end - goes_on;
+        }
     }
     return NULL;
 }
 
-struct status *txn_reserve(struct fiber *f, struct txn *t, const struct fragment *fr)
+/* ---- gates ---- */
+
+static unsigned gates_wanted(struct txn *t, int access)
 {
-    struct reserving *x = t->reserving;
-    if (x == NULL || t->router->learned == NULL || fr->lock_wait != LOCK_WAIT ||
-        x->requests >= REQUESTS_MAX || x->obstacle.shape != 0 || !txn_may_advance(t)) {
+    struct lesson_store *s = t->reserving->store;
+    const struct lesson *lesson = access_lesson(t->reserving, access);
+    unsigned lasting = lesson->facts.is_gated ? lesson->facts.gates : 0;
+    unsigned first = t->options.is_cautious ? lesson_first_gates(lesson) : 0;
+    if ((first | lasting) == 0 || now_ns(t) < s->gateless_until_ns) {
+        return 0;
+    }
+    bool may_be_cautious =
+        !t->patience.has_lost_gate && allowance_has_room(&s->first_gate_waits, now_ns(t),
+                                                         FIRST_GATE_INTERVAL_MS, FIRST_GATE_BURST);
+    t->patience.has_lasting_gate |= lasting != 0;
+    return lasting | (may_be_cautious ? first : 0);
+}
+
+/* The gate's shard may have none of the transaction's rows, so it must not fail the transaction. */
+static struct status *ask_at_gate(struct fiber *f, struct txn *t, uint32_t id, struct request *r)
+{
+    uint8_t bytes[4];
+    set_u32(bytes, id);
+    struct key_span key = {.start = slice_make(bytes, sizeof(bytes)), .is_point = true};
+    const struct shard_info *s = shard_map_find(t->router->meta, key.start);
+    if (s == NULL) {
         return NULL;
     }
-    struct outcome outcome = {0};
-    TRY(reserve_scan(f, t, fr, false, &outcome));
+    uint64_t outer = fiber_deadline(f);
+    uint64_t limit = now_ns(t) + ms_to_ns(2 * (uint64_t)r->wait_ms + GATE_ANSWER_MS);
+    bool is_ours = outer == 0 || limit < outer;
+    fiber_set_deadline(f, is_ours ? limit : outer);
+    struct status *st = send_reserve(f, t, s->shard_id, &key, 1, r);
+    fiber_set_deadline(f, outer);
+    if (status_is(st, STATUS_UNAVAILABLE) || status_is(st, STATUS_UNKNOWN_OUTCOME) ||
+        (is_ours && status_is(st, STATUS_TIMEOUT))) {
+        t->reserving->store->gateless_until_ns = now_ns(t) + ms_to_ns(GATELESS_MS);
+        status_free(st);
+        return NULL;
+    }
+    return st;
+}
+
+static struct status *pass_gate(struct fiber *f, struct txn *t, int access, unsigned gate,
+                                uint32_t id)
+{
+    struct reserving *x = t->reserving;
+    for (int i = 0; i < x->gate_count; i++) {
+        if (x->gates[i] == id) {
+            return NULL;
+        }
+    }
+    if (id == 0 || x->gate_count == GATES_MAX) {
+        return NULL;
+    }
+    if (t->start == 0 && lesson_probes(access_lesson(x, access))) {
+        TRY(txn_snapshot(f, t));
+    }
+    x->has_probed |= t->start != 0;
+    bool is_first = !access_lesson(x, access)->facts.is_gated, has_waited = false;
+    struct request r = {.access = access, .mode = RESERVING(EXCLUSIVE)};
+    do {
+        r.answer.timed_out = false;
+        r.wait_ms = next_wait_ms(f, t, access);
+        if (r.wait_ms == 0 || (gates_wanted(t, access) & gate) == 0) {
+            return NULL;
+        }
+        TRY(ask_at_gate(f, t, id, &r));
+        if (is_first && r.answer.waited && !has_waited) {
+            allowance_spend(&x->store->first_gate_waits, now_ns(t), FIRST_GATE_INTERVAL_MS);
+        }
+        has_waited |= r.answer.waited;
+    } while (r.answer.timed_out);
+    x->gates[x->gate_count++] = id;
+    return NULL;
+}
+
+/* Takes the gates of the access, and notes what its lesson says of the transaction. */
+static struct status *begin_access(struct fiber *f, struct txn *t, int access)
+{
+    struct reserving *x = t->reserving;
+    uint32_t table_id = (uint32_t)x->accesses[access].key.table_id;
+    if ((gates_wanted(t, access) & GATE_DATABASE) != 0) {
+        TRY(pass_gate(f, t, access, GATE_DATABASE, access_database(t, table_id)));
+    }
+    if ((gates_wanted(t, access) & GATE_TABLE) != 0) {
+        TRY(pass_gate(f, t, access, GATE_TABLE, table_id));
+    }
+    const struct lesson_facts *k = &access_lesson(x, access)->facts;
+    struct patience *p = &t->patience;
+    p->will_write |= k->has_written && k->mode >= RESERVING(SHARED);
+    p->asked_ms = k->patience_ms > p->asked_ms ? k->patience_ms : p->asked_ms;
+    return NULL;
+}
+
+struct status *txn_reserve_write(struct fiber *f, struct txn *t, const struct txn_write *ops,
+                                 int nops, uint32_t table_id)
+{
+    int access = t->reserving != NULL ? access_of_write(t, ops, nops, table_id) : -1;
+    return access >= 0 && may_reserve(t) ? begin_access(f, t, access) : NULL;
+}
+
+/* ---- scans ---- */
+
+/* Whether a Reserve request is worth its round trip. The lock of a row that is named by a key is all
+ * the reservation that it needs, unless the row may be absent. */
+static bool needs_request(const struct lesson *lesson, const struct fragment *fr)
+{
+    bool needs = fr->lock == LOCK_NONE || lesson->facts.may_insert || lesson->runs == 0;
+    for (int i = 0; i < fr->nspans && !needs; i++) {
+        needs = !fr->spans[i].is_point;
+    }
+    return needs && lesson->care > 0 && lesson->facts.mode >= RESERVING(SHARED);
+}
+
+/* Makes the scan's requests reserve in the table of the access too. */
+static void add_table(struct reserving *x, int access, struct read_reserving *r)
+{
+    const struct lesson *lesson = access_lesson(x, access);
+    Sherd__V1__Reserving mode = lesson->facts.mode;
+    if (mode > r->mode) {
+        r->mode = mode;
+        r->access = access;
+        r->pages_max = lesson->facts.has_written ? PAGES_MAX : 1;
+        r->is_careful = lesson->care > 0 && mode >= RESERVING(SHARED);
+    }
+    if (mode == RESERVING(SHARED) && r->shared_count < SHARED_TABLES_MAX) {
+        r->shared_tables[r->shared_count++] = (uint32_t)x->accesses[access].key.table_id;
+    }
+}
+
+struct status *txn_reserve(struct fiber *f, struct txn *t, const struct fragment *fr,
+                           bool is_overlapped, struct read_reserving *out)
+{
+    struct reserving *x = t->reserving;
+    int access = fr->lock_wait == LOCK_WAIT ? access_of_scan(t, fr, false) : -1;
+    if (access < 0 || !may_reserve(t)) {
+        return NULL;
+    }
+    struct read_reserving r = {.tries_left = ADVANCES_MAX, .may_wait = !is_overlapped};
+    TRY(begin_access(f, t, access));
+    add_table(x, access, &r);
     for (const struct fragment_join *j = fr->joins; j != NULL; j = j->next) {
-        TRY(reserve_scan(f, t, j->inner, true, &outcome));
+        int inner = access_of_scan(t, j->inner, true);
+        if (inner >= 0) {
+            TRY(begin_access(f, t, inner));
+            add_table(x, inner, &r);
+        }
     }
-    if (!outcome.is_newer || t->start == 0) {
+    x->statements[x->statement_count - 1].has_reserved |= r.is_careful;
+    bool is_in_read = fr->lock == LOCK_NONE && has_read_reserving(t), is_newer = false;
+    if (is_in_read) {
+        r.shared_count = r.mode == RESERVING(EXCLUSIVE) ? r.shared_count : 0;
+        *out = r;
+    }
+    if ((!is_in_read || is_overlapped) && needs_request(access_lesson(x, access), fr)) {
+        TRY(reserve_spans(f, t, fr, access, &is_newer));
+    }
+    return is_newer && t->start != 0 && may_reserve(t) ? advance(f, t) : NULL;
+}
+
+void txn_reserve_page(struct fiber *f, struct txn *t, struct read_reserving *r, bool is_alone,
+                      Sherd__V1__ReadRequest *q)
+{
+    if (!may_reserve(t)) {
+        return;
+    }
+    q->reserve = r->mode;
+    q->shared_tables = r->shared_tables;
+    q->n_shared_tables = r->shared_count;
+    q->reserve_wait_ms = r->may_wait && is_alone ? next_wait_ms(f, t, r->access) : 0;
+}
+
+struct status *txn_page_reserved(struct fiber *f, struct txn *t, struct read_reserving *r,
+                                 const Sherd__V1__ReadReply *page)
+{
+    note_answer(t, r->access, page->reserved, false);
+    if (!page->is_withheld) {
         return NULL;
     }
-    bool is_advanced = false;
-    TRY(txn_advance(f, t, &is_advanced));
-    if (!is_advanced && t->options.conflict != NULL) {
-        x->obstacle = t->options.conflict->lost;
+    Sherd__V1__Reserving learned = access_lesson(t->reserving, r->access)->facts.mode;
+    r->mode = learned < r->mode ? learned : r->mode;
+    if (!page->reserved->is_newer) {
+        return NULL;
     }
-    return NULL;
+    r->may_wait = --r->tries_left > 0;
+    return may_reserve(t) ? advance(f, t) : NULL;
 }

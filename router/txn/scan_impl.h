@@ -2,7 +2,7 @@
 #ifndef ROUTER_TXN_SCAN_IMPL_H
 #define ROUTER_TXN_SCAN_IMPL_H
 
-#include "txn_internal.h"
+#include "reserve.h"
 
 struct scan_part {
     struct list link;
@@ -20,7 +20,8 @@ struct scan_part {
     struct status *error;
     uint64_t latest_ts; /* of the first page of a LATEST lookup */
     unsigned pages;     /* consumed, or fetched in a round */
-    bool is_page_only;  /* it stands for one page that was fetched ahead, and has no spans */
+    int reserved_pages;
+    bool is_page_only; /* it stands for one page that was fetched ahead, and has no spans */
 };
 
 /* See scan_window.c. */
@@ -57,6 +58,7 @@ struct scan {
     int64_t rows_left;     /* of the limit; -1 = no limit */
     uint32_t pace;         /* rows that the next page has at most; 0: as usual */
     const int64_t *wanted; /* txn_scan_on_demand(); or NULL */
+    struct read_reserving reserving;
     struct reroute reroute;
     struct list parts;
     struct scan_window window;

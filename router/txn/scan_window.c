@@ -219,9 +219,15 @@ static void run_round(struct fiber *f, struct scan *sc)
         r.is_full && shards_reduce(sc) && sc->t->options.implicit && !sc->is_ordered;
 }
 
+/* A scan that has read more is no longer worth slowing down for its reservations. */
+enum { CAREFUL_KEYS = 1024 };
+
 static bool wants_round(const struct scan *sc, const struct scan_part *first)
 {
     if (sc->pace != 0 || first->link.next == &sc->parts || sc->is_latest || sc->takes_snapshot) {
+        return false;
+    }
+    if (sc->reserving.is_careful && sc->reserving.may_wait && sc->window.keys_read < CAREFUL_KEYS) {
         return false;
     }
     if (sc->is_ordered || sc->rows_left >= 0) { /* it may well end early */
@@ -270,7 +276,7 @@ struct status *txn_scans_prepare(struct fiber *f, int count, struct op *const *s
         ASSERT(!sc->is_cut && !takes_locks(sc));
         if (sc->may_reserve) {
             sc->may_reserve = false;
-            TRY(txn_reserve(f, sc->t, &sc->fr));
+            TRY(txn_reserve(f, sc->t, &sc->fr, true, &sc->reserving));
         }
     }
     return txn_snapshot(f, CONTAINER_OF(scans[0], struct scan, op)->t);

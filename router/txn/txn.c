@@ -26,6 +26,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "metadata/timestamps.h"
+#include "reserve.h"
 #include "router_shared.h"
 #include "wide_commit.h"
 
@@ -1107,6 +1108,8 @@ static struct status *outcome_handler(struct fiber *f, struct rpc_context *ctx, 
             }
             if (t->state == TXN_ACTIVE || t->state == TXN_COMMITTING || t->state == TXN_FAILED) {
                 reply->answer = ANSWER(BUSY);
+                reply->keep_ms =
+                    q->awaited != SHERD__V1__AWAITED__AWAITED_NOTHING ? patience_left(t, q) : 0;
             } else if (t->state == TXN_COMMITTED) {
                 reply->answer = ANSWER(COMMITTED);
                 reply->commit = t->commit_ts;

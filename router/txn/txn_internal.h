@@ -2,6 +2,7 @@
 #ifndef ROUTER_TXN_INTERNAL_H
 #define ROUTER_TXN_INTERNAL_H
 
+#include "patience.h"
 #include "router_internal.h"
 #include "shard_index.h"
 
@@ -113,7 +114,8 @@ struct txn {
     } changed; /* W9 */
     struct txn_old_index *old_indexes;
     int old_index_count;
-    struct reserving *reserving; /* reserve.c; NULL if the transaction does not reserve */
+    struct reserving *reserving; /* accesses.h; NULL if the transaction does not reserve */
+    struct patience patience;
     int claim_advances;          /* claim.c: how often a claim has tried to advance the snapshot */
     uint64_t claim_advance_ns;   /* and when the next one may try */
     struct txn_stats stats;
@@ -202,12 +204,14 @@ bool txn_may_advance(const struct txn *t);
  * otherwise the transaction goes on in its old snapshot. No other request may be under way. */
 struct status *txn_advance(struct fiber *f, struct txn *t, bool *out_advanced) STATUS_MUST_CHECK;
 
-/* ---- reserve.c ---- */
+/* Whether its workspace has nothing that a commit or a refresh would look at. */
+static inline bool txn_only_reserves(const struct participant *p)
+{
+    return p->seq == 0 && !p->has_spans && !p->has_locks && !p->has_writes && !p->may_hold;
+}
 
-/* Before a scan takes its snapshot and sends its first request. */
-struct status *txn_reserve(struct fiber *f, struct txn *t,
-                           const struct fragment *fr) STATUS_MUST_CHECK;
-void txn_reserving_end(struct txn *t);
+/* ---- accesses.c ---- */
+
 /* c is what a reply says about a conflict, or NULL. */
 void txn_note_conflict(struct txn *t, const Sherd__V1__Conflict *c);
 

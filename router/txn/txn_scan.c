@@ -401,6 +401,9 @@ static struct status *fetch_read(struct fiber *f, struct scan *sc, struct scan_p
     }
     struct buf bytes = {0};
     fill_read(sc, p, &bytes, &q);
+    if (sc->reserving.mode != 0 && has_ref && p->reserved_pages < sc->reserving.pages_max) {
+        txn_reserve_page(f, t, &sc->reserving, sc->window.page_bytes == 0, &q);
+    }
     t->stats.reads++;
     Sherd__V1__ReadReply *reply = NULL;
     struct status *st = NULL;
@@ -609,9 +612,8 @@ static bool goes_on_unrecorded(struct scan *sc, const struct scan_part *p, const
            (sc->is_under_way || !list_is_empty(&t->views));
 }
 
-struct status *scan_part_fetch(struct fiber *f, struct scan *sc, struct scan_part *p)
+static struct status *fetch_once(struct fiber *f, struct scan *sc, struct scan_part *p)
 {
-    p->page_arena = arena_create(0);
     uint64_t version = sc->fr.schema_version;
     struct status *st = fetch_page(f, sc, p);
     if (st != NULL && goes_on_unrecorded(sc, p, st)) {
@@ -629,9 +631,20 @@ struct status *scan_part_fetch(struct fiber *f, struct scan *sc, struct scan_par
         status_free(st);
         st = fetch_with_handle(f, sc, p);
     }
-    if (sc->takes_snapshot) {
-        st = learn_snapshot(f, sc, p, st);
-    }
+    return sc->takes_snapshot ? learn_snapshot(f, sc, p, st) : st;
+}
+
+struct status *scan_part_fetch(struct fiber *f, struct scan *sc, struct scan_part *p)
+{
+    p->page_arena = arena_create(0);
+    struct status *st = NULL;
+    do {
+        st = fetch_once(f, sc, p);
+        if (st == NULL && p->page->reserved != NULL && sc->t->reserving != NULL) {
+            st = txn_page_reserved(f, sc->t, &sc->reserving, p->page);
+        }
+    } while (st == NULL && p->page->is_withheld);
+    p->reserved_pages++;
     if (st != NULL) {
         arena_destroy(p->page_arena);
         p->page_arena = NULL;
@@ -740,6 +753,7 @@ static struct op *scan_within(struct arena *a, const struct scan *sc, const stru
     part->view = sc->view;
     part->snapshot = sc->snapshot;
     part->is_pinned = sc->is_pinned;
+    part->reserving = sc->reserving;
     part->is_under_way = sc->is_under_way;
     return &part->op;
 }
@@ -955,7 +969,7 @@ static struct status *scan_start(struct fiber *f, struct scan *sc)
     struct txn *t = sc->t;
     sc->is_cut = true;
     if (sc->may_reserve) {
-        TRY(txn_reserve(f, t, &sc->fr));
+        TRY(txn_reserve(f, t, &sc->fr, false, &sc->reserving));
     }
     if (!sc->is_current && txn_has_row(t, &sc->fr) && !txn_view_hides(t, sc->view)) {
         return txn_read_row(t, &sc->fr, sc->a, &sc->rest);

@@ -9,6 +9,7 @@
 
 #include "base/check.h"
 #include "base/mem.h"
+#include "reserve.h"
 
 #include <stdlib.h>
 
@@ -483,6 +484,7 @@ struct status *txn_write(struct fiber *f, struct txn *t, struct arena *a,
     if (nops == 0) {
         return NULL;
     }
+    TRY(txn_reserve_write(f, t, ops, nops, table_id));
     txn_note_written(t, table_id);
     struct write_call c = {
         .t = t, .a = a, .ops = ops, .table_id = table_id, .schema_version = schema_version};

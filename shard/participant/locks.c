@@ -35,6 +35,7 @@ void lock_table_init(struct lock_table *t)
     *t = (struct lock_table){.next_wait = 1};
     keymap_init(&t->locks);
     keymap_init(&t->reservations);
+    list_head_init(&t->ranges);
 }
 
 void lock_table_deinit(struct lock_table *t)
@@ -59,7 +60,8 @@ static struct lock *lock_get_in(struct keymap *map, struct slice key, bool is_re
         l = mem_alloc(sizeof(*l) + key.len);
         memcpy(l->key, key.data, key.len);
         l->node.key = slice_make(l->key, key.len);
-        l->awaited_ns = 0;
+        l->awaited_ns = l->keep_ms = 0;
+        l->is_overdue = false;
         l->is_reservation = is_reservation;
         list_head_init(&l->holds);
         list_head_init(&l->queue);
@@ -81,7 +83,7 @@ static void lock_tidy(struct lock_table *t, struct lock *l)
     }
 }
 
-static struct lock_hold *hold_in(const struct lock *l, const struct lock_owner *o)
+struct lock_hold *lock_hold_in(const struct lock *l, const struct lock_owner *o)
 {
     LIST_FOREACH(it, &l->holds)
     {
@@ -96,7 +98,7 @@ static struct lock_hold *hold_in(const struct lock *l, const struct lock_owner *
 struct lock_hold *lock_hold_of(struct lock_table *t, const struct lock_owner *o, struct slice key)
 {
     struct lock *l = lock_of(keymap_find(&t->locks, key));
-    return l == NULL ? NULL : hold_in(l, o);
+    return l == NULL ? NULL : lock_hold_in(l, o);
 }
 
 bool lock_is_wanted(const struct lock_table *t, struct slice key)
@@ -154,9 +156,10 @@ void lock_note(struct lock_hold *h, enum lock_mode mode, uint64_t seq)
 /* Gives the lock: a new hold, or the stronger mode for the one there is. */
 static struct lock_hold *grant(struct lock *l, struct lock_owner *o, enum lock_mode mode)
 {
-    struct lock_hold *h = hold_in(l, o);
-    if (mode >= LOCK_NO_KEY_UPDATE) {
-        l->awaited_ns = 0;
+    struct lock_hold *h = lock_hold_in(l, o);
+    if (l->is_reservation ? h == NULL : mode >= LOCK_NO_KEY_UPDATE) {
+        l->awaited_ns = l->keep_ms = 0;
+        l->is_overdue = false;
     }
     if (h == NULL) {
         h = MEM_NEW(struct lock_hold);
@@ -221,7 +224,7 @@ void lock_wait_fail(struct lock_table *t, struct lock_wait_item *w, enum lock_wa
     pump(t, l); /* who came behind may go on */
 }
 
-static void count_wait(struct fiber *f, const struct lock_wait_item *w)
+void lock_count_wait(struct fiber *f, const struct lock_wait_item *w)
 {
     static _Thread_local struct metric *waits;
     if (waits == NULL) {
@@ -244,7 +247,7 @@ static struct status *wait_here(struct fiber *f, struct lock_table *t, struct lo
     while (w->state == LOCK_WAITING && st == NULL) {
         st = fiber_park(f);
     }
-    count_wait(f, w);
+    lock_count_wait(f, w);
     if (is_ours) {
         fiber_set_deadline(f, outer);
     }
@@ -274,7 +277,7 @@ struct lock_hold *lock_try(struct lock_table *t, struct lock_owner *o, struct sl
 {
     struct lock *l = lock_of(keymap_find(&t->locks, key));
     if (l != NULL) {
-        struct lock_hold *h = hold_in(l, o);
+        struct lock_hold *h = lock_hold_in(l, o);
         if (h != NULL && h->mode >= mode && !h->is_imposed) {
             return h;
         }
@@ -310,6 +313,23 @@ struct status *lock_not_available(void)
     return status_sql(TIMEOUT, "55P03", "could not obtain lock on row");
 }
 
+void lock_enqueue(struct fiber *f, struct lock_table *t, struct lock *l, struct lock_wait_item *w)
+{
+    w->lock = l;
+    w->state = LOCK_WAITING;
+    w->number = t->next_wait++;
+    w->since_ns = loop_now_ns(fiber_loop(f));
+    w->fiber = f;
+    if (lock_hold_in(l, w->owner) != NULL) {
+        list_push_front(&l->queue, &w->of_lock);
+    } else {
+        list_push_back(&l->queue, &w->of_lock);
+    }
+    list_push_back(&w->owner->waits, &w->of_owner);
+    t->wait_count++;
+    deadlock_check(t, w);
+}
+
 struct status *lock_acquire(struct fiber *f, struct lock_table *t, struct lock_owner *o,
                             struct slice key, enum lock_mode mode, enum lock_wait wait,
                             uint64_t timeout_ms, struct lock_hold **out_hold)
@@ -326,22 +346,8 @@ struct status *lock_acquire(struct fiber *f, struct lock_table *t, struct lock_o
     if (wait == LOCK_NOWAIT) {
         return lock_not_available();
     }
-    struct lock *l = lock_get(t, key);
-    struct lock_wait_item w = {.lock = l,
-                               .owner = o,
-                               .mode = mode,
-                               .state = LOCK_WAITING,
-                               .number = t->next_wait++,
-                               .since_ns = loop_now_ns(fiber_loop(f)),
-                               .fiber = f};
-    if (hold_in(l, o) != NULL) {
-        list_push_front(&l->queue, &w.of_lock);
-    } else {
-        list_push_back(&l->queue, &w.of_lock);
-    }
-    list_push_back(&o->waits, &w.of_owner);
-    t->wait_count++;
-    deadlock_check(t, &w);
+    struct lock_wait_item w = {.owner = o, .mode = mode};
+    lock_enqueue(f, t, lock_get(t, key), &w);
     TRY(wait_here(f, t, &w, timeout_ms));
     *out_hold = w.hold;
     return NULL;
@@ -349,8 +355,7 @@ struct status *lock_acquire(struct fiber *f, struct lock_table *t, struct lock_o
 
 /* ---- reservations ---- */
 
-/* Parks until the wait ends, until `until_ns`, or until the fiber's own deadline, which is an error. */
-static struct status *park_until(struct fiber *f, uint64_t until_ns)
+struct status *lock_park_until(struct fiber *f, uint64_t until_ns)
 {
     uint64_t outer = fiber_deadline(f);
     bool is_ours = outer == 0 || until_ns < outer;
@@ -364,87 +369,36 @@ static struct status *park_until(struct fiber *f, uint64_t until_ns)
     return st;
 }
 
-/* A holder that has been waited for too long loses its reservation. If it holds a row lock, optional
- * waits for that lock end at once from then on. */
-static struct status *wait_optionally(struct fiber *f, struct lock_table *t, struct lock *l,
-                                      struct lock_owner *o, uint64_t timeout_ms)
-{
-    struct loop *loop = fiber_loop(f);
-    struct lock_wait_item w = {.lock = l,
-                               .owner = o,
-                               .mode = l->is_reservation ? LOCK_UPDATE : LOCK_SHARE,
-                               .state = LOCK_WAITING,
-                               .number = t->next_wait++,
-                               .since_ns = loop_now_ns(loop),
-                               .fiber = f,
-                               .is_optional = true};
-    bool has_timeout = timeout_ms != 0 && timeout_ms < SHARD_RESERVE_QUEUE_MS;
-    uint64_t limit = w.since_ns + ms_to_ns(has_timeout ? timeout_ms : SHARD_RESERVE_QUEUE_MS);
-    list_push_back(&l->queue, &w.of_lock);
-    list_push_back(&o->waits, &w.of_owner);
-    t->wait_count++;
-    deadlock_check(t, &w);
-    struct status *st = NULL;
-    while (w.state == LOCK_WAITING && st == NULL) {
-        uint64_t now = loop_clock_ns(loop);
-        l->awaited_ns = l->awaited_ns != 0 ? l->awaited_ns : now;
-        uint64_t overdue = l->awaited_ns + ms_to_ns(SHARD_RESERVE_HOLDER_MS);
-        if (now >= limit || (now >= overdue && !l->is_reservation)) {
-            break;
-        }
-        if (now >= overdue) {
-            ASSERT(!list_is_empty(&l->holds));
-            lock_release(t, LIST_ITEM(l->holds.next, struct lock_hold, of_lock));
-        } else {
-            st = park_until(f, overdue < limit ? overdue : limit);
-        }
-    }
-    count_wait(f, &w);
-    if (w.state == LOCK_WAITING) {
-        lock_wait_fail(t, &w, LOCK_DROPPED);
-    }
-    return st;
-}
-
 bool lock_is_reserved(const struct lock_table *t, const struct lock_owner *o, struct slice key)
 {
     if (keymap_is_empty(&t->reservations)) {
         return false;
     }
     const struct lock *l = lock_of(keymap_find(&t->reservations, key));
-    return l != NULL && hold_in(l, o) == NULL;
+    return l != NULL && lock_hold_in(l, o) == NULL;
 }
 
-struct status *lock_reserve(struct fiber *f, struct lock_table *t, struct lock_owner *o,
-                            struct slice key, uint64_t timeout_ms, bool *out_waited)
+struct lock_hold *lock_grant_reservation(struct lock_table *t, struct lock_owner *o,
+                                         struct slice key, enum lock_mode mode)
 {
-    struct lock *l = lock_get_in(&t->reservations, key, true);
-    if (list_is_empty(&l->holds)) {
-        (void)grant(l, o, LOCK_UPDATE);
-    }
-    if (hold_in(l, o) != NULL) {
-        return NULL;
-    }
-    *out_waited = true;
-    return wait_optionally(f, t, l, o, timeout_ms);
+    return grant(lock_get_in(&t->reservations, key, true), o, mode);
 }
 
-struct status *lock_await_writers(struct fiber *f, struct lock_table *t, struct lock_owner *o,
-                                  struct slice key, uint64_t timeout_ms, bool *out_waited)
+void lock_drop_range(struct lock_table *t, struct lock_hold *h)
 {
-    struct lock *l = lock_of(keymap_find(&t->locks, key));
-    if (l == NULL || !blocked_by_holds(l, o, LOCK_SHARE)) {
-        return NULL;
+    if (h->range != NULL) {
+        list_unlink(&h->range->link);
+        t->range_count--;
+        mem_free(h->range);
+        h->range = NULL;
     }
-    *out_waited = true;
-    return wait_optionally(f, t, l, o, timeout_ms);
 }
 
 struct status *lock_reserve_guard(struct fiber *f, struct lock_table *t, struct lock_owner *o,
                                   struct slice key, uint64_t until_ns)
 {
     struct lock *l = lock_get_in(&t->reservations, key, true);
-    if (list_is_empty(&l->holds) || hold_in(l, o) != NULL) {
+    if (list_is_empty(&l->holds) || lock_hold_in(l, o) != NULL) {
         (void)grant(l, o, LOCK_UPDATE);
         return NULL;
     }
@@ -471,10 +425,10 @@ struct status *lock_reserve_guard(struct fiber *f, struct lock_table *t, struct 
         if (h->owner->guard_until_ns != 0 && now >= h->owner->guard_until_ns) {
             lock_release(t, h);
         } else {
-            st = park_until(f, until_ns != 0 && until_ns < next ? until_ns : next);
+            st = lock_park_until(f, until_ns != 0 && until_ns < next ? until_ns : next);
         }
     }
-    count_wait(f, &w);
+    lock_count_wait(f, &w);
     if (w.state == LOCK_WAITING) {
         lock_wait_fail(t, &w, LOCK_DROPPED);
     }
@@ -484,7 +438,7 @@ struct status *lock_reserve_guard(struct fiber *f, struct lock_table *t, struct 
 void lock_unreserve(struct lock_table *t, const struct lock_owner *o, struct slice key)
 {
     const struct lock *l = lock_of(keymap_find(&t->reservations, key));
-    struct lock_hold *h = l != NULL ? hold_in(l, o) : NULL;
+    struct lock_hold *h = l != NULL ? lock_hold_in(l, o) : NULL;
     if (h != NULL) {
         lock_release(t, h);
     }
@@ -517,6 +471,10 @@ void lock_release(struct lock_table *t, struct lock_hold *h)
     ASSERT(!h->is_write);
     struct lock *l = h->lock;
     h->owner->hold_count -= !l->is_reservation;
+    h->owner->reserved_count -= h->is_taken;
+    if (l->is_reservation) {
+        lock_drop_range(t, h);
+    }
     list_unlink(&h->of_lock);
     list_unlink(&h->of_owner);
     mem_free(h->row);
@@ -585,7 +543,7 @@ void lock_leave(struct lock_table *t, struct lock_owner *o)
     while (!list_is_empty(&o->reservations)) {
         lock_release(t, LIST_ITEM(o->reservations.next, struct lock_hold, of_owner));
     }
-    o->is_gone = true;
+    o->is_gone = o->has_left = true;
     o->is_known_committed = false; /* its writes are in the store */
 }
 

@@ -15,9 +15,7 @@
  * Waits end by grant, by the owner's deadline or cancel, by lock_timeout (55P03), by being the
  * victim of a deadlock (40P01), or when the owner is dropped.
  *
- * A reservation (PROTOCOL section 13) is an exclusive lock in a second map of keys. It guarantees
- * nothing. A wait for one, and a reserver's wait for a writer, is *optional*: where another wait
- * would fail, it ends without an error, and it never lasts long behind one holder.
+ * Reservations are locks in a second map of keys, with their own rules (reservations.h).
  */
 #ifndef SHARD_LOCKS_H
 #define SHARD_LOCKS_H
@@ -37,14 +35,24 @@ struct lock_owner {
     bool is_closing;  /* P6: refused once; new reads wait for its next attempt */
     bool is_known_committed; /* F3: prepared, and Finalize(commit) has come */
     bool is_gone;            /* what it holds counts for nothing, see lock_leave() */
+    bool has_left;           /* lock_leave() has been called, so it may reserve no more */
     struct list holds;       /* struct lock_hold.of_owner, in the order of their last change */
     struct list waits;       /* struct lock_wait.of_owner */
     struct list reservations; /* struct lock_hold.of_owner; they do not count as holds */
     uint64_t guard_until_ns;  /* its guards (guard.h) expire then; 0 if it has none */
     size_t hold_count;
+    size_t reserved_count; /* its reservations with is_taken */
     uint32_t newest_since; /* the highest `since` that any of its holds has had */
     struct cond changed; /* pending, closing or existence changed */
     uint64_t mark;       /* private: deadlock search */
+};
+
+/* The end of a range that is reserved by a hold on its first key. */
+struct lock_range {
+    struct list link; /* lock_table.ranges */
+    struct lock_hold *hold;
+    size_t end_len; /* 0: it has no end */
+    uint8_t end[];
 };
 
 struct lock_hold {
@@ -57,18 +65,26 @@ struct lock_hold {
         since[LOCK_UPDATE + 1]; /* by mode: the request (W1) that asked for it first; 0 = none */
     uint32_t changed_at; /* the owner's newest_since at its last change */
     bool is_write;
+    bool is_taken;      /* a reservation that is more than a place in the queue */
     bool is_imposed;    /* lock_impose(): others may hold the key in a mode that conflicts */
     bool is_buried;     /* the newest version is in the history, under a void piece */
     bool is_judged;     /* newest_* are filled: the state of the key under the lock */
     bool newest_live;   /* there is a version and it is no tombstone */
     bool newest_moved;  /* MVCC_MOVED */
     uint64_t newest_ts; /* 0 = never written */
-    uint8_t *row; /* its bytes when live and small: a commit need not read them again; or NULL */
+    union {
+        uint8_t *row; /* its bytes when live and small: a commit need not read them again; or NULL */
+        struct lock_range *range; /* of a reservation; or NULL */
+    };
     uint32_t row_len;
     uint32_t newest_len; /* as stored: what a write displaces */
 };
 
 enum lock_wait_state { LOCK_WAITING, LOCK_GRANTED, LOCK_DEADLOCK, LOCK_DROPPED };
+
+/* In a deadlock, the optional wait with the highest value gives way. A sharer that does can still commit,
+ * ahead of the writer that it has waited for. A reader that is going to write could not. */
+enum lock_yield { YIELDS_LAST, YIELDS_AS_WRITER, YIELDS_AS_SHARER, YIELDS_AT_GATE };
 
 struct lock_wait_item {
     struct list of_lock;
@@ -83,6 +99,7 @@ struct lock_wait_item {
     struct lock_hold *hold; /* when granted */
     int passed;             /* by so many later requests */
     bool is_optional;       /* an optional wait for a row lock ends without taking it */
+    enum lock_yield yields; /* of an optional wait */
 };
 
 struct lock {
@@ -90,6 +107,8 @@ struct lock {
     struct list holds;
     struct list queue;
     uint64_t awaited_ns; /* since when optional waits have been waiting for its holder; or 0 */
+    uint32_t keep_ms;    /* how long after that the holder is reviewed next; 0 = not yet known */
+    bool is_overdue;     /* optional waits no longer wait for this row lock's holder */
     bool is_reservation;
     uint8_t key[];
 };
@@ -97,6 +116,8 @@ struct lock {
 struct lock_table {
     struct keymap locks;
     struct keymap reservations;
+    struct list ranges; /* struct lock_range.link */
+    size_t range_count;
     size_t write_count;   /* holds with is_write */
     size_t pending_count; /* owners pending or closing */
     size_t wait_count;
@@ -151,20 +172,24 @@ bool lock_release_some(struct lock_table *t, struct lock_owner *o, size_t max);
 
 /* Whether another owner has reserved the key. */
 bool lock_is_reserved(const struct lock_table *t, const struct lock_owner *o, struct slice key);
-/* Reserves the key until the owner ends, unless the wait is given up. These two set *out_waited if
- * they had to wait, and fail only if the fiber is cancelled or its deadline passes. */
-struct status *lock_reserve(struct fiber *f, struct lock_table *t, struct lock_owner *o,
-                            struct slice key, uint64_t timeout_ms,
-                            bool *out_waited) STATUS_MUST_CHECK;
-/* Waits until no other owner has a lock that allows it to write the key. */
-struct status *lock_await_writers(struct fiber *f, struct lock_table *t, struct lock_owner *o,
-                                  struct slice key, uint64_t timeout_ms,
-                                  bool *out_waited) STATUS_MUST_CHECK;
-/* Like lock_reserve(), but for a guard (guard.h): it waits until the holder ends or its guards expire,
+/* Reserves the key of a guard (guard.h). It waits until the holder ends or its guards expire,
  * and at most until until_ns unless that is 0. In a deadlock, owners without guards give way first. */
 struct status *lock_reserve_guard(struct fiber *f, struct lock_table *t, struct lock_owner *o,
                                   struct slice key, uint64_t until_ns) STATUS_MUST_CHECK;
 void lock_unreserve(struct lock_table *t, const struct lock_owner *o, struct slice key);
+
+/* ---- for reservations.c ---- */
+
+struct lock_hold *lock_hold_in(const struct lock *l, const struct lock_owner *o);
+/* Whoever else holds it. */
+struct lock_hold *lock_grant_reservation(struct lock_table *t, struct lock_owner *o,
+                                         struct slice key, enum lock_mode mode);
+void lock_drop_range(struct lock_table *t, struct lock_hold *h);
+/* Begins a wait that has its owner and mode. It may end at once, as the victim of a deadlock. */
+void lock_enqueue(struct fiber *f, struct lock_table *t, struct lock *l, struct lock_wait_item *w);
+/* Parks until a wake, until `until_ns`, or until the fiber's own deadline, which is an error. */
+struct status *lock_park_until(struct fiber *f, uint64_t until_ns) STATUS_MUST_CHECK;
+void lock_count_wait(struct fiber *f, const struct lock_wait_item *w);
 
 bool lock_conflicts(enum lock_mode a, enum lock_mode b);
 
@@ -209,10 +234,10 @@ bool deadlock_kill(struct lock_table *t, struct txn_id waiter, uint64_t number);
 /* Ends a wait without a grant: DROPPED or DEADLOCK. */
 void lock_wait_fail(struct lock_table *t, struct lock_wait_item *w, enum lock_wait_state state);
 /* The `start` by which a victim is chosen. An optional wait goes before all others. */
-#define DEADLOCK_START_OPTIONAL UINT64_MAX
+#define DEADLOCK_START_OPTIONAL (UINT64_MAX - YIELDS_AT_GATE)
 static inline uint64_t deadlock_start(const struct lock_wait_item *w)
 {
-    return w->is_optional ? DEADLOCK_START_OPTIONAL : w->owner->start;
+    return w->is_optional ? DEADLOCK_START_OPTIONAL + w->yields : w->owner->start;
 }
 /* Which of two is the victim: the younger. */
 bool deadlock_younger(uint64_t start_a, struct txn_id a, uint64_t start_b, struct txn_id b);

@@ -7,6 +7,7 @@
 #include "bounds.h"
 #include "fences.h"
 #include "piece.h"
+#include "reserve.h"
 
 #define TICK_NS ms_to_ns(250)
 
@@ -614,29 +615,13 @@ void part_note_waiting(struct part *p)
     }
 }
 
-/* Section 13: who may write a key lets those go first that have reserved it. */
-static bool must_queue(struct work *w, struct slice key, enum lock_mode mode, enum lock_wait wait)
-{
-    struct lock_table *locks = &w->part->locks;
-    if (mode < LOCK_NO_KEY_UPDATE || wait != LOCK_WAIT || !lock_is_reserved(locks, &w->owner, key)) {
-        return false;
-    }
-    const struct lock_hold *own = lock_hold_of(locks, &w->owner, key);
-    return own == NULL || own->mode < LOCK_SHARE;
-}
-
 static struct status *take_lock(struct fiber *f, struct work *w, struct slice key,
                                 enum lock_mode mode, enum lock_wait wait, uint64_t timeout_ms,
                                 struct lock_hold **out)
 {
     struct part *p = w->part;
-    if (must_queue(w, key, mode, wait)) {
-        bool waited = false;
-        part_note_waiting(p);
-        struct status *st = lock_reserve(f, &p->locks, &w->owner, key, timeout_ms, &waited);
-        lock_unreserve(&p->locks, &w->owner, key); /* the next one runs after the lock is asked for */
-        TRY(st);
-        TRY(part_check_open(p, w));
+    if (mode >= LOCK_NO_KEY_UPDATE && wait == LOCK_WAIT) {
+        TRY(part_await_readers(f, w, key, timeout_ms));
     }
     *out = lock_try(&p->locks, &w->owner, key, mode);
     while (*out == NULL && wait != LOCK_WAIT) {

@@ -42,6 +42,9 @@ struct part_env {
     void (*idle)(void *ctx, struct work *w);
     /* The locks' queue has got a wait: for the search across shards. May be NULL. */
     void (*waiting)(void *ctx);
+    /* Q4: asks the coordinator how many more ms the workspace is to be waited for. May be NULL. */
+    uint32_t (*ask_holder)(struct fiber *f, void *ctx, const struct work *w,
+                           Sherd__V1__CoordinatorQuery *q);
     /* Each may be NULL. group_pace(); 53100 when a replica's disk is low; undo_pass() is due. */
     struct status *(*pace)(struct fiber *f, void *ctx);
     struct status *(*check_space)(void *ctx);
@@ -236,6 +239,9 @@ struct status *part_write(struct fiber *f, struct part *p, struct arena *a,
 struct status *part_reserve(struct fiber *f, struct part *p, struct arena *a,
                             const Sherd__V1__ReserveRequest *req,
                             Sherd__V1__ReserveReply *reply) STATUS_MUST_CHECK;
+/* Whether the read would give something else now. It promises nothing about later writes. */
+struct status *part_is_stale(struct fiber *f, struct work *w, const struct work_span *s,
+                             bool *out) STATUS_MUST_CHECK;
 struct status *part_refresh(struct fiber *f, struct part *p, const Sherd__V1__RefreshRequest *req,
                             Sherd__V1__OutcomeReply *reply) STATUS_MUST_CHECK;
 struct status *part_validate(struct fiber *f, struct part *p, const Sherd__V1__ValidateRequest *req,

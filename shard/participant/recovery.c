@@ -82,6 +82,34 @@ static enum decision ask_coordinator(struct fiber *f, struct shard_server *s, co
     return d;
 }
 
+uint32_t recovery_ask_holder(struct fiber *f, void *ctx, const struct work *w,
+                             Sherd__V1__CoordinatorQuery *q)
+{
+    const struct shard_server *s = ((const struct replica *)ctx)->server;
+    uint32_t keep_ms =
+        q->awaited_ms < SHARD_RESERVE_HOLDER_MS ? SHARD_RESERVE_HOLDER_MS - q->awaited_ms : 0;
+    if (w->coordinator_node == 0 || w->state != WORK_OPEN) {
+        return keep_ms;
+    }
+    Sherd__V1__TxnId id;
+    fill_id(w, &id);
+    q->txn = &id;
+    struct arena *a = arena_create(0);
+    Sherd__V1__OutcomeReply *reply = NULL;
+    uint64_t outer = fiber_deadline(f);
+    uint64_t limit = loop_clock_ns(s->loop) + ms_to_ns(SHARD_RESERVE_RECHECK_MS);
+    fiber_set_deadline(f, outer != 0 && outer < limit ? outer : limit);
+    struct status *st =
+        rpc_call(f, s->o.rpc, w->coordinator_node, RPC_COORDINATOR_OUTCOME, q, a, (void **)&reply);
+    fiber_set_deadline(f, outer);
+    if (!status_consume(st) && reply->answer == SHERD__V1__ANSWER__ANSWER_BUSY) {
+        keep_ms = reply->keep_ms;
+    }
+    q->txn = NULL;
+    arena_destroy(a);
+    return keep_ms;
+}
+
 /* C7: the record names the anchor, and not this shard. */
 static bool has_only_anchor(const struct recovering *r)
 {

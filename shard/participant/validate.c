@@ -152,6 +152,16 @@ static bool may_have_changed(struct part *p, const struct work *w, const struct 
            recent_may_hold(&p->recent, &k, s->from, w->number, most);
 }
 
+struct status *part_is_stale(struct fiber *f, struct work *w, const struct work_span *s, bool *out)
+{
+    struct part *p = w->part;
+    struct comparison c = {p, s->from, p->newest_write, s->what.columns, NULL, false};
+    struct key_span k = work_span_key(s);
+    struct status *st = may_have_changed(p, w, s, c.to) ? compare_span(f, &c, &k) : NULL;
+    *out = c.has_changed;
+    return st;
+}
+
 /* Asked again after a validation: while it was parked, tombstones may have been collected. */
 static bool has_its_past(const struct part *p, const struct work *w)
 {

@@ -320,7 +320,7 @@ static void kill_wait(struct fiber *f, struct shard_server *s,
                       const Sherd__V1__WaitsReply *suspects, const struct edge *e)
 {
     struct replica *r = server_replica(s, e->shard_id);
-    metric_add(s->m_deadlocks, e->start != DEADLOCK_START_OPTIONAL);
+    metric_add(s->m_deadlocks, e->start < DEADLOCK_START_OPTIONAL);
     if (r != NULL && r->part != NULL && deadlock_kill(&r->part->locks, e->waiter, e->wait)) {
         return;
     }

@@ -29,6 +29,8 @@ struct work *work_create(struct part *p, struct txn_id id, uint64_t start)
 struct work *work_ref(struct work *w)
 {
     w->refs++;
+    w->visitors += w->visitor != fiber_current();
+    w->visitor = fiber_current();
     return w;
 }
 
@@ -232,6 +234,7 @@ static void join_spans(struct work *w)
         span_free(w, &w->spans[i]);
     }
     w->span_count = 0;
+    w->visitors++;
     uint32_t statement = w->statement;
     w->statement = all.statement;
     struct key_span k = {.start = buf_slice(&start),

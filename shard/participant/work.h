@@ -108,6 +108,8 @@ struct work {
     UT_hash_handle by_id;
     struct list link; /* part.works */
     int refs;
+    const struct fiber *visitor; /* the last that has taken a reference */
+    uint64_t visitors;           /* rises when that changes, and when the spans are joined */
 
     struct txn_id id;
     uint64_t term, number; /* handle */

@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """Isolation suite: see README.md.
 
-    test/isolation/run.py [--on dev,raw,cluster] [--only SPEC,...] [--level rc,rr,ser] [--record] [--show] [--verbose]
+    test/isolation/run.py [--on dev,raw,unnamed,cluster] [--only SPEC,...] [--level rc,rr,ser] [--record] [--show] [--verbose]
 
 Runs every spec at every level on sherd, beside a private PostgreSQL 15 when that is installed, else against its recorded
 outcomes (expected/). SERIALIZABLE is judged from the outcomes, too. Exit 1: an anomaly, or a difference that
@@ -23,7 +23,7 @@ import expected  # noqa: E402
 import judge  # noqa: E402
 import spec as specs  # noqa: E402
 from runner import Stage  # noqa: E402
-from target import Dev, Nodes, Postgres, Raw, Stuck  # noqa: E402
+from target import Dev, Nodes, Postgres, Raw, Stuck, Unnamed  # noqa: E402
 from postgres import report_difference  # noqa: E402
 
 
@@ -136,7 +136,7 @@ class Suite:
                 kind = judge.difference(p, o)
                 if self.args.verbose:
                     print(f"{where} {' '.join(s.name for s in order)}: {kind}\n  {o.text()}")
-                if kind is None:
+                if kind is None or not target.names_level:
                     continue
                 if level != "ser" and judge.projection(o) not in allowed and \
                         ("noserial" in spec.options or not judge.is_serial(stage, o, True)):
@@ -154,7 +154,8 @@ class Suite:
             try:
                 pg = self.postgres(spec, level)
                 for target in self.targets:
-                    self.sherd(target, spec, level, pg)
+                    if target.names_level or level == "ser":
+                        self.sherd(target, spec, level, pg)
             except Stuck as e:
                 self.failures.append(f"{spec.name} {level}")
                 print(f"FAIL {spec.name} {level}: {e}")
@@ -175,7 +176,7 @@ class Suite:
                 self.pg = Postgres().__enter__()
                 open_targets.append(self.pg)
             for name in self.args.on:
-                self.targets.append({"dev": Dev, "raw": Raw, "cluster": Nodes}[name]().__enter__())
+                self.targets.append({"dev": Dev, "raw": Raw, "unnamed": Unnamed, "cluster": Nodes}[name]().__enter__())
                 open_targets.append(self.targets[-1])
             for spec in chosen:
                 self.run(spec)
@@ -217,7 +218,7 @@ class Suite:
 
 def main():
     ap = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    ap.add_argument("--on", default="dev", help="targets: dev, raw (no automatic retry), cluster")
+    ap.add_argument("--on", default="dev", help="targets: dev, raw (no automatic retry), unnamed (no level is named), cluster")
     ap.add_argument("--only", default="", help="specs (wildcards)")
     ap.add_argument("--level", default="", help="rc, rr, ser")
     ap.add_argument("--record", action="store_true", help="write PostgreSQL's outcomes to expected/")

@@ -63,7 +63,8 @@ class Player:
         self.cur = self.conn.cursor()
         self.step = self.result = self.txn = None
         self.finish(f"SET search_path = {schema}")
-        self.finish(f"SET default_transaction_isolation = '{level}'")
+        if target.names_level:
+            self.finish(f"SET default_transaction_isolation = '{level}'")
         self.finish("SET client_min_messages = 'warning'")
         for setting in target.settings:
             self.finish(setting)
@@ -221,15 +222,14 @@ class Stage:
         active, waiting, left = [], set(), list(order)
         while left or active:
             step = next((s for s in left if self.players[s.session.name].step is None), None)
-            if step is None:
-                raise Stuck("all wait: " + ", ".join(p.step.name for p in active))
-            left.remove(step)
-            p = self.players[step.session.name]
-            self.begin_step(p, step)
-            active.append(p)
+            if step is not None:
+                left.remove(step)
+                p = self.players[step.session.name]
+                self.begin_step(p, step)
+                active.append(p)
+            elif self.target.names_level or not select.select([p.conn for p in active], [], [], STEP_SECONDS)[0]:  # Reservations expire.
+                raise Stuck(("all wait: " if left else "waiting at the end: ") + ", ".join(p.step.name for p in active))
             self.settle(active, waiting)
-            if not left and active:
-                raise Stuck("waiting at the end: " + ", ".join(p.step.name for p in active))
         for p in self.players.values():
             if not p.is_idle():
                 p.finish("ROLLBACK")

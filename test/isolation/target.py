@@ -47,6 +47,7 @@ class Target:
     of those that wait."""
     sharded = ""
     settings = []  # statements of each session
+    names_level = True
 
     def key(self, _, pid):
         return pid
@@ -179,6 +180,12 @@ class Raw(Dev):
     """No statement and no transaction is run again: each conflict is seen."""
     name = "raw"
     settings = ["SET sherd.auto_retry = off"]
+
+
+class Unnamed(Dev):
+    """Sessions name no level, so reads reserve. Steps then wait where PostgreSQL's do not, so only anomalies count."""
+    name = "unnamed"
+    names_level = False
 
 
 class Nodes(Sherd):

@@ -18,7 +18,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-enum { NODES = 7, EU = 1, US = 4, AP = 7, ROUND_TRIP_MS = 40, SAMPLES = 5 };
+enum { NODES = 7, EU = 1, US = 4, AP = 7, ROUND_TRIP_MS = 40, SAMPLES = 17 };
 
 struct world world;
 
@@ -166,7 +166,7 @@ static int round_trips_since(uint64_t begin_ns)
     return (int)((now() - begin_ns + ms_to_ns(ROUND_TRIP_MS) / 2) / ms_to_ns(ROUND_TRIP_MS));
 }
 
-/* The median, since the first runs have to find the leaders. */
+/* The median, since the first runs have to find the leaders, and pass gates. */
 static int round_trips_of(struct fiber *f, struct client *c, const char *const *statements)
 {
     int samples[SAMPLES];

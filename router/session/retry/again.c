@@ -398,6 +398,9 @@ static struct status *run_tries(struct fiber *f, struct attempt *a)
         if (st == NULL && s->txn != NULL) { /* a loss comes to light again at the next request */
             (void)status_consume(txn_protect(f, s->txn));
         }
+        if (s->txn != NULL) {
+            txn_statement_end(s->txn);
+        }
         advisory_tried(f, s);
         replay_statement_ends(s);
         force_end(s);

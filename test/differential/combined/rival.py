@@ -30,6 +30,9 @@ class ContestedPlayer(Player):
         self.control.must(CONTESTED)
         self.contest([])
 
+    def begin(self, settings=()):
+        super().begin((*settings, "SET sherd.reserve_reads = off"))  # The rival would wait instead of causing a second run.
+
     def contest(self, steps):
         """Chooses the blocks of the script that is played next, by the numbers of their first and last steps."""
         self.is_contesting, self.begins, self.commits, begin = bool(steps), set(), set(), None

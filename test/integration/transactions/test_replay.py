@@ -431,6 +431,7 @@ def leader_lost_in_copy():
 
 def main():
     with Cluster(1) as c:
+        query(c.connect(), "ALTER SYSTEM SET sherd.reserve_reads = off")  # Writers would wait instead of causing a replay.
         for test in (same_results, other_results, switched_off, savepoints, sequences, own_effects, copies, portals, cursors, locked_rows, over_grpc):
             test(c)
             print(f"{test.__name__}: ok", flush=True)

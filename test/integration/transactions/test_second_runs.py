@@ -153,6 +153,8 @@ def answer_after_conflict(conn, other, sql):
 def run(port, statements, options="", with_conflict=False):
     conn, other = connect(port, options), connect(port)
     query(other, RESET)
+    if with_conflict:
+        query(conn, "SET sherd.reserve_reads = off")  # The other session would wait instead of causing the conflict.
     answers = []
     for sql in statements:
         if sql.startswith("other:"):

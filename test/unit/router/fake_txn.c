@@ -250,6 +250,11 @@ void txn_statement_shape(struct txn *t, uint64_t shape)
     (void)shape;
 }
 
+void txn_statement_end(struct txn *t)
+{
+    (void)t;
+}
+
 void txn_may_not_repeat(struct txn *t)
 {
     (void)t;

@@ -3,7 +3,7 @@
 
 #include "base/sim.h"
 #include "bounds.h"
-#include "participant/locks.h"
+#include "participant/reservations.h"
 
 static struct sim *sim;
 static struct loop *loop;
@@ -12,6 +12,7 @@ static struct lock_table table;
 struct asker {
     struct lock_owner owner;
     const char *key;
+    const char *end; /* of a range to reserve */
     enum lock_mode mode;
     enum lock_wait wait;
     uint64_t timeout_ms;
@@ -369,20 +370,75 @@ static void locks_after_a_savepoint_are_given_back(void **state)
 static void reserve_fiber(struct fiber *f, void *arg)
 {
     struct asker *a = arg;
-    bool waited = false;
-    a->st = lock_reserve(f, &table, &a->owner, slice_str(a->key), 0, &waited);
-    if (a->st == NULL) {
-        a->st = lock_await_writers(f, &table, &a->owner, slice_str(a->key), 0, &waited);
-    }
+    struct optional_wait wait = {0};
+    struct key_span span = {slice_str(a->key), slice_str(a->end), a->end[0] == '\0'};
+    a->st = a->mode == LOCK_NONE ? reservation_pass(f, &table, &a->owner, span.start, &wait)
+                                 : reservation_take(f, &table, &a->owner, &span, 1, a->mode, &wait);
     a->is_done = true;
+}
+
+/* With LOCK_NONE it only waits, as a writer does. */
+static void reserve_span(struct asker *a, const char *key, const char *end, enum lock_mode mode)
+{
+    a->key = key;
+    a->end = end;
+    a->mode = mode;
+    a->is_done = false;
+    fiber_spawn(loop, FIBER_STACK_SMALL, reserve_fiber, a);
+    settle();
 }
 
 static void reserve(struct asker *a, const char *key)
 {
-    a->key = key;
-    a->is_done = false;
-    fiber_spawn(loop, FIBER_STACK_SMALL, reserve_fiber, a);
-    settle();
+    reserve_span(a, key, "", LOCK_UPDATE);
+}
+
+static void sharers_of_a_range_keep_out_only_writers_within_it(void **state)
+{
+    (void)state;
+    struct asker a[4];
+    for (int i = 0; i < 4; i++) {
+        owner(&a[i], (uint64_t)i + 1);
+    }
+    reserve_span(&a[0], "b", "f", LOCK_SHARE);
+    reserve_span(&a[1], "d", "h", LOCK_SHARE);
+    reserve_span(&a[2], "h", "", LOCK_NONE);
+    reserve_span(&a[3], "e", "", LOCK_NONE);
+    assert_true(a[0].is_done && a[1].is_done && a[2].is_done && !a[3].is_done);
+    release(&a[0]);
+    assert_false(a[3].is_done);
+    release(&a[1]);
+    assert_true(a[3].is_done && keymap_is_empty(&table.reservations) && table.range_count == 0);
+}
+
+static void a_range_holds_nothing_while_it_waits_for_a_key_within_it(void **state)
+{
+    (void)state;
+    struct asker point, range;
+    owner(&point, 1);
+    owner(&range, 2);
+    reserve(&point, "c");
+    reserve_span(&range, "a", "z", LOCK_UPDATE);
+    assert_false(range.is_done || reservation_stops_writer(&table, &point.owner, slice_str("d")));
+    release(&point);
+    assert_true(range.is_done && reservation_stops_writer(&table, &point.owner, slice_str("d")));
+    release(&range);
+}
+
+static void a_sharer_gives_way_before_the_writer_that_waits_for_it(void **state)
+{
+    (void)state;
+    struct asker sharer, writer;
+    owner(&sharer, 1);
+    owner(&writer, 2);
+    reserve_span(&sharer, "a", "", LOCK_SHARE);
+    ask(&writer, "b", LOCK_UPDATE);
+    reserve_span(&sharer, "b", "", LOCK_SHARE);
+    reserve_span(&writer, "a", "", LOCK_NONE);
+    assert_true(sharer.is_done && !writer.is_done);
+    release(&sharer);
+    assert_true(writer.is_done);
+    release(&writer);
 }
 
 static void wait_out_a_holder(void)
@@ -451,6 +507,9 @@ int main(void)
         T(sharers_do_not_starve_a_waiting_writer),
         T(a_slow_holder_loses_its_reservation_to_the_next_in_line),
         T(a_slow_writer_is_waited_for_once),
+        T(sharers_of_a_range_keep_out_only_writers_within_it),
+        T(a_range_holds_nothing_while_it_waits_for_a_key_within_it),
+        T(a_sharer_gives_way_before_the_writer_that_waits_for_it),
         T(an_optional_wait_gives_way_in_a_deadlock),
         T(sharers_at_the_head_are_served_together),
         T(an_upgrade_goes_before_who_waits),
