@@ -6,7 +6,7 @@ import grpc
 
 from server import Failed, expect
 
-META_ALLOCATE, SHARD_FENCE = 4, 33  # api/rpc.h
+META_ALLOCATE, SHARD_CHANGE_REPLICA, SHARD_FENCE = 4, 31, 33  # api/rpc.h
 IDS_A_CALL = 1000000
 CALLS_AT_ONCE = 2000
 OWN_NODE_ID = 999
@@ -64,6 +64,11 @@ def call(grpc_port, method, requests):
         finally:
             envelopes.put(None)
     return replies
+
+
+def hand_over(grpc_port, shard):
+    """Makes another replica lead the shard at once, without the scheduler."""
+    call(grpc_port, SHARD_CHANGE_REPLICA, [encode((1, shard), (2, 4))])
 
 
 def take_ids(grpc_port, count):

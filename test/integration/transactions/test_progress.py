@@ -10,8 +10,9 @@ import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
 
+import peer
 from cluster import Cluster, query
-from server import await_that
+from server import Failed, await_that
 from wire import Wire, row
 
 POOL = ThreadPoolExecutor(8)
@@ -120,9 +121,17 @@ def migrations(c):
     query(conn, "CREATE TABLE applied (id int PRIMARY KEY)")
     shard = query(conn, "SELECT shard_id FROM sherd_table_shards WHERE tablename = 'applied'")[0][0]
 
+    def hands_over(node):
+        try:
+            peer.hand_over(c.sql_port(node) + 1, shard)
+        except Failed:  # It does not lead, or the transfer has to be asked for again.
+            return False
+        return True
+
     def move():
-        for i in range(12):
-            c.cli("shard", "lead", str(shard), "--node", str(i % 3 + 1), "-p", str(c.port + 1), check=False)
+        for _ in range(20):
+            await_that(lambda: any(hands_over(node) for node in (1, 2, 3)), "the shard gets another leader", 120)
+            query(c.connect(2), "SELECT count(*) FROM applied")  # The new leader serves.
 
     insert, change = "INSERT INTO applied VALUES ({id})", "CREATE TYPE made{id} AS ENUM ()"
     forms = ((insert, change), (change, insert), ("SELECT pg_advisory_unlock_all()", insert))

@@ -25,7 +25,7 @@ static void setup(struct fiber *f, struct client *c)
 {
     sql_must(f, c, NULL, "CREATE TABLE job (id int PRIMARY KEY, taker int)");
     sql_must(f, c, NULL, "CREATE TABLE task (id int PRIMARY KEY, lane int, runs bool)");
-    sql_must(f, c, NULL, "CREATE INDEX ON task (lane) WHERE runs");
+    sql_must(f, c, NULL, "CREATE INDEX ON task (lane, runs)");
     sql_must(f, c, NULL,
              "INSERT INTO task SELECT i, i %% %d, false FROM generate_series(0, 11) i "
              "ON CONFLICT DO NOTHING",
