@@ -100,7 +100,7 @@ CASES = {
 }
 
 # After a real conflict no second run of these is the same, so the client has to get 40001.
-MANY_NOTICES = "PERFORM say(repeat('.', 40000)) FROM generate_series(1, 2); RAISE NOTICE 'sent'"
+MANY_NOTICES = "PERFORM say(repeat('.', 40000)) FROM generate_series(1, 220); RAISE NOTICE 'sent'"  # above 8 MB
 REFUSED = {
     "another notice": block("DO $$BEGIN RAISE NOTICE '%', (SELECT n FROM counter); END$$"),
     "another detail": block("DO $$BEGIN RAISE NOTICE 'n' USING DETAIL = (SELECT n FROM counter); END$$"),
