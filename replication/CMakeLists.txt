@@ -15,6 +15,7 @@ sherd_library(replication
     membership.c
     move.c
     pace.c repair.c
+    pressure.c
     propose.c
     quiesce.c
     roster.c

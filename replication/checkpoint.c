@@ -8,7 +8,8 @@
  *   WAITS_APPLY            the library has called snapshot_put from inside its apply; the entries
  *                          are given to the state machine right after that call, which fixes the
  *                          checksum
- *   WAITS_FLUSH, FLUSHING  store_flush() on a worker; one flush serves every group that waits
+ *   WAITS_FLUSH            for the store's next ordinary flush. The group may sleep meanwhile
+ *   FLUSHING               only if that is forced: store_flush() on a worker, for all that wait
  *   WRITING                one log operation: the snapshot record, and the entries before the
  *                          trailing ones go
  *   IDLE                   the library is told and drops them from memory
@@ -16,13 +17,19 @@
  * The library has the whole log in memory. So the groups of a node also share a bound, and a group
  * that falls idle with a long log takes a checkpoint that keeps next to nothing.
  *
+ * A forced flush makes a small file, which costs as much compaction as a full one. So a flush is forced
+ * only if somebody waits for the checkpoint, the store is idle, or the logs have reached their bound.
+ *
  * A crash anywhere leaves the earlier checkpoint and the whole log behind it.
  */
 #include "rules.h"
 
 #include "base/log.h"
+#include "base/store/pressure.h"
 
 #define RESTING_TRAILING_BYTES ((uint64_t)32 << 10)
+#define IDLE_NS ms_to_ns(1000)
+#define IDLE_PARTS 1024 /* An idle store gets less than this part of a long log in IDLE_NS. */
 
 static uint64_t entry_memory(const struct group *g, uint64_t index)
 {
@@ -32,6 +39,14 @@ static uint64_t entry_memory(const struct group *g, uint64_t index)
 static size_t groups_of_node(const struct group_host *h)
 {
     return h->group_count + h->groups_elsewhere;
+}
+
+/* A checkpoint covers the log up to its start and ends with the next flush, so a log that is released
+ * by ordinary flushes holds the entries of up to two memtables. */
+static uint64_t node_bytes_max(const struct group_host *h)
+{
+    uint64_t least = h->opt.checkpoint_log_bytes / 2 * 3;
+    return 2 * h->opt.memtable_bytes > least ? 2 * h->opt.memtable_bytes : least;
 }
 
 /* What an idle group may hold. */
@@ -56,12 +71,24 @@ static bool is_heavy(const struct group *g)
     return g->log_bytes + g->trailing_bytes > resting_bytes(g->host);
 }
 
+/* The library asks for a checkpoint after applying an entry; a leader without one makes it. A follower
+ * takes its checkpoint with the next entry that comes. */
+static void want(struct group *g)
+{
+    g->checkpoint_wanted = true;
+    if (group_is_leader(g) && g->is_ready) {
+        quiesce_end(g);
+        host_schedule(g->host, g);
+    }
+}
+
 bool checkpoint_before_rest(struct group *g)
 {
     if (!is_heavy(g) || is_nudged(g)) {
         return false;
     }
-    group_checkpoint(g);
+    checkpoint_make_way(g);
+    want(g);
     return true;
 }
 
@@ -73,7 +100,7 @@ bool checkpoint_is_due(struct group *g)
     }
     const struct group_host *h = g->host;
     uint64_t limit = h->opt.checkpoint_log_bytes;
-    bool is_crowded = h->log_bytes / 3 >= limit / 2 && g->log_bytes >= limit / groups_of_node(h);
+    bool is_crowded = h->log_bytes >= node_bytes_max(h) / 2 && g->log_bytes >= limit / 2 / groups_of_node(h);
     return g->checkpoint_wanted || g->log_bytes >= limit || is_crowded ||
            (is_heavy(g) && is_nudged(g));
 }
@@ -150,6 +177,7 @@ static void finish(struct group *g, int status)
 {
     struct checkpoint *c = &g->checkpoint;
     c->step = CHECKPOINT_IDLE;
+    c->is_awaited &= g->checkpoint_wanted;
     list_unlink(&c->link);
     c->cb(c->request, status);
     cond_broadcast(&g->changed);
@@ -170,6 +198,23 @@ static void flush_kick(struct group_host *h)
             CONTAINER_OF(it, struct group, checkpoint.link)->checkpoint.step = CHECKPOINT_FLUSHING;
         }
         worker_submit(h->checkpoint_worker, &h->flush_job);
+    }
+}
+
+/* The flush serves the patient ones too. They see that at the next tick. */
+static void force_flush(struct group *g)
+{
+    g->checkpoint.flush_mark = 0;
+    list_unlink(&g->checkpoint.link);
+    list_push_back(&g->host->checkpoints_waiting, &g->checkpoint.link);
+    flush_kick(g->host);
+}
+
+void checkpoint_hurry(struct group *g)
+{
+    g->checkpoint.is_awaited |= g->checkpoint.step != CHECKPOINT_IDLE;
+    if (g->checkpoint.flush_mark != 0) {
+        force_flush(g);
     }
 }
 
@@ -207,8 +252,15 @@ void checkpoint_applied(struct group *g)
         return;
     }
     c->step = CHECKPOINT_WAITS_FLUSH;
-    list_push_back(&h->checkpoints_waiting, &c->link);
-    flush_kick(h);
+    if (list_is_empty(&h->checkpoints_patient)) {
+        h->logged.bytes = 0;
+        h->logged.since_ns = loop_now_ns(h->loop);
+    }
+    c->flush_mark = store_flush_mark(h->opt.state);
+    list_push_back(&h->checkpoints_patient, &c->link);
+    if (c->is_awaited) {
+        force_flush(g);
+    }
 }
 
 void checkpoint_flush_run(struct job *j)
@@ -229,6 +281,7 @@ static void written(struct log_op *op)
             g->trailing_bytes += entry_memory(g, i);
         }
     }
+    quiesce_recount(g);
     roster_history_trim(&g->history, c->snapshot.index);
     metric_add(g->host->m_checkpoints, 1);
     LOGD("raft", "group %llu: checkpoint at entry %llu", (unsigned long long)g->id,
@@ -240,6 +293,7 @@ static void write_record(struct group *g)
 {
     struct checkpoint *c = &g->checkpoint;
     c->step = CHECKPOINT_WRITING;
+    c->flush_mark = 0;
     c->op = (struct log_op){
         .kind = LOG_SNAPSHOT, .group = g->id, .done = written, .ctx = g, .snapshot = &c->snapshot};
     if (c->snapshot.index > c->trailing) {
@@ -272,13 +326,65 @@ void checkpoint_flush_done(struct job *j)
     flush_kick(h);
 }
 
+static bool is_store_idle(struct group_host *h)
+{
+    uint64_t now = loop_now_ns(h->loop);
+    if (now - h->logged.since_ns < IDLE_NS) {
+        return false;
+    }
+    bool is_idle = h->logged.bytes <= h->opt.checkpoint_log_bytes / IDLE_PARTS;
+    h->logged.bytes = 0;
+    h->logged.since_ns = now;
+    return is_idle;
+}
+
+/* The logs of other loops and of resting groups count towards the bound, but this flush does not
+ * release them. So it must also be worth its cost. */
+static bool is_memory_short(const struct group_host *h)
+{
+    if (h->log_bytes < node_bytes_max(h)) {
+        return false;
+    }
+    uint64_t bytes = 0;
+    LIST_FOREACH(it, &h->checkpoints_patient)
+    {
+        bytes += CONTAINER_OF(it, struct group, checkpoint.link)->log_bytes;
+    }
+    return bytes >= node_bytes_max(h) / 4 * h->group_count / groups_of_node(h);
+}
+
+void checkpoint_tick(struct group_host *h)
+{
+    while (!list_is_empty(&h->checkpoints_patient)) { /* Their marks rise. */
+        struct group *g = CONTAINER_OF(h->checkpoints_patient.next, struct group, checkpoint.link);
+        if (store_has_flushed(h->opt.state, g->checkpoint.flush_mark) ||
+            bug_on(BUG_CHECKPOINT_NO_WAIT)) {
+            list_unlink(&g->checkpoint.link);
+            write_record(g);
+            continue;
+        }
+        if (list_is_empty(&h->checkpoints_flushing) && (is_store_idle(h) || is_memory_short(h))) {
+            force_flush(g);
+        }
+        return;
+    }
+}
+
 void checkpoint_stop(struct group *g)
 {
     struct checkpoint *c = &g->checkpoint;
     if (c->step == CHECKPOINT_WAITS_APPLY || c->step == CHECKPOINT_WAITS_FLUSH) {
         c->step = CHECKPOINT_IDLE;
+        c->flush_mark = 0;
         list_unlink(&c->link);
         c->cb(c->request, RAFT_CANCELED);
+    }
+}
+
+void checkpoint_make_way(struct group *g)
+{
+    if (g->checkpoint.flush_mark != 0) {
+        checkpoint_stop(g);
     }
 }
 
@@ -303,11 +409,7 @@ void checkpoint_nudge(struct group *g)
 
 void group_checkpoint(struct group *g)
 {
-    g->checkpoint_wanted = true;
-    /* The library asks for one after applying an entry; a leader without one makes it. A follower
-     * takes its checkpoint with the next entry that comes. */
-    if (group_is_leader(g) && g->is_ready) {
-        quiesce_end(g);
-        host_schedule(g->host, g);
-    }
+    g->checkpoint.is_awaited = true;
+    checkpoint_hurry(g);
+    want(g);
 }

@@ -127,7 +127,8 @@ static void deliver_append(struct group *g, uint64_t node_id, const struct wire_
     }
     wire_entries_read(g->host, a);
     const struct wire_entry *entries = g->host->wire_entries;
-    unsigned count = a->entry_count;
+    bool is_silent = false;
+    unsigned count = a->entry_count > 0 && pressure_ignores_entries(g, &is_silent) ? 0 : a->entry_count;
     out->term = a->term;
     out->prev_log_index = a->prev_index;
     out->prev_log_term = a->prev_term;
@@ -153,10 +154,13 @@ static void deliver_append(struct group *g, uint64_t node_id, const struct wire_
             return;
         }
     }
+    if (count > 0 && entries[count - 1].type == RAFT_BARRIER) {
+        checkpoint_make_way(g);
+    }
     out->n_entries = count;
     out->entries = count ? entries_make(entries, count) : NULL;
     g->call = (struct group_call){
-        .is_delivery = true, .clamp = out->prev_log_index + count, .echo_ns = a->stamp_ns};
+        .is_delivery = true, .swallow = is_silent, .clamp = out->prev_log_index + count, .echo_ns = a->stamp_ns};
     lease_promise(g, m->from, a->term);
     recv_message(g, node_id, m->from, &rm);
     group_after(g);

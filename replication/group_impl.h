@@ -244,7 +244,7 @@ struct group {
     /* proposals */
     struct list dirty_link; /* host->dirty: has new proposals or a ping to send */
     bool is_dirty;
-    bool is_delayed;      /* pressure.c: its proposals wait for host->pressure.timer */
+    enum { DELAY_NONE, DELAY_WAITS, DELAY_OVER } delay; /* of `proposed`: pressure.c */
     uint64_t answered_ns; /* pressure.c: when it last answered entries that it ignored */
     struct list proposed; /* not yet in the log */
     struct raft_buffer *proposed_bufs;
@@ -330,7 +330,7 @@ struct group_host {
     struct { /* pressure.c */
         struct timer timer;
         uint64_t free_ns, told_ns; /* proposals wait until the first */
-        bool is_releasing;
+        uint64_t believed_until_ns; /* what any peer has reported */
     } pressure;
     struct group_probe probe;
     /* The simulator makes these small, so that what is rare becomes common. */
@@ -473,6 +473,14 @@ void propose_match(struct group *g, struct group_entry *e, struct list *done);
 /* ---- pace.c ---- */
 void pace_receive(struct group_host *h, uint64_t node_id, bool is_on);
 
+/* ---- pressure.c ---- */
+/* Whether the new proposals must wait. If so, the group is scheduled again. */
+bool pressure_delays(struct group *g);
+/* Whether a follower drops the entries of an AppendEntries, and if so, also its answer. */
+bool pressure_ignores_entries(struct group *g, bool *out_is_silent);
+void pressure_tick(struct group_host *h);
+void pressure_receive(struct group_host *h, struct peer *p, unsigned pressure);
+
 /* ---- membership.c ---- */
 /* To the voter that is furthest; nobody waits for the result. False: it could not be begun. */
 bool membership_begin_transfer(struct group *g);
@@ -502,6 +510,12 @@ void checkpoint_applying(struct group *g, uint64_t index);
 void checkpoint_applied(struct group *g);
 /* Gives up one that has not reached the disk yet. */
 void checkpoint_stop(struct group *g);
+/* Somebody waits for the checkpoint under way, if there is one, so it forces its flush. */
+void checkpoint_hurry(struct group *g);
+/* A barrier may call for a checkpoint of the whole log. One that waits for an ordinary flush is given
+ * up for that, which loses no time, as both end with the same flush. */
+void checkpoint_make_way(struct group *g);
+void checkpoint_tick(struct group_host *h);
 /* Somebody wants one and there is nothing to apply: an entry is made. */
 void checkpoint_nudge(struct group *g);
 /* Of an idle leader whose members have all entries: true if it begins one to free their memory. */
@@ -541,6 +555,8 @@ void quiesce_tick(struct group *g);
 void quiesce_tick_sleepers(struct group_host *h);
 void quiesce_receive(struct group *g, uint64_t node_id, const struct wire_message *m);
 void quiesce_end(struct group *g);
+/* A checkpoint has shortened the log of a group that may be asleep. */
+void quiesce_recount(struct group *g);
 /* Nothing has come from that node for an election timeout. */
 bool quiesce_is_silent(const struct group_host *h, const struct peer *p);
 /* Wakes the groups whose sleep depends on that peer. */

@@ -65,6 +65,7 @@ static struct group_host *host_create(struct group_host_options o, struct siblin
     list_head_init(&h->peers);
     list_head_init(&h->posted);
     list_head_init(&h->dirty);
+    list_head_init(&h->checkpoints_patient);
     list_head_init(&h->checkpoints_waiting);
     list_head_init(&h->checkpoints_flushing);
     h->flush_job.run = checkpoint_flush_run;
@@ -79,6 +80,8 @@ static struct group_host *host_create(struct group_host_options o, struct siblin
     h->entries = mem_zalloc(APPLY_CHUNK_ENTRIES * sizeof(struct group_entry));
     h->m_elections = metric_counter("sherd_raft_elections_won_total", NULL, "Elections won");
     h->m_proposals = metric_counter("sherd_raft_proposals_total", NULL, "Entries proposed");
+    h->m_delayed = metric_counter("sherd_raft_delays_total", NULL,
+                                  "Batches of proposals that were delayed by back-pressure");
     h->m_malformed =
         metric_counter("sherd_raft_malformed_total", NULL, "Damaged messages from other nodes");
     h->m_installs = metric_counter("sherd_raft_installs_total", NULL, "Snapshots installed");
@@ -149,6 +152,7 @@ void group_host_destroy(struct group_host *h)
     siblings_leave(h);
     timer_stop(&h->tick_timer);
     timer_stop(&h->behind.timer);
+    timer_stop(&h->pressure.timer);
     loop_defer_cancel(&h->flush_task);
     LIST_FOREACH(it, &h->groups)
     {
@@ -424,7 +428,9 @@ void host_take_items(struct group_host *h, uint64_t from_node, struct wire_reade
         if (st != NULL || !more) {
             break;
         }
-        if (m.kind == WIRE_BEHIND) {
+        if (m.kind == WIRE_BEHIND && m.pressure != 0) {
+            pressure_receive(h, p, m.pressure);
+        } else if (m.kind == WIRE_BEHIND) {
             pace_receive(h, from_node, m.is_behind);
         } else if (m.kind == WIRE_STILL) {
             quiesce_wake_for_loops(h, p, m.still_loops);
@@ -502,5 +508,7 @@ static void host_tick(struct timer *t)
     metric_set_share(h->m_asleep, &h->asleep_share, (int64_t)h->asleep.count);
     siblings_tick(h);
     metric_set(h->m_log_memory, (int64_t)(h->log_bytes + h->trailing_bytes));
+    checkpoint_tick(h);
+    pressure_tick(h);
     send_beats(h);
 }

@@ -229,7 +229,9 @@ static int io_append(struct raft_io *io, struct raft_io_append *req,
         if (e->type == RAFT_CHANGE && roster_decode(slice_make(e->buf.base, e->buf.len), &conf)) {
             roster_history_push(&g->history, g->next_index + i, &conf);
         }
-        g->log_bytes += entry_plain_size(e) + ENTRY_OVERHEAD_BYTES;
+        size_t bytes = entry_plain_size(e) + ENTRY_OVERHEAD_BYTES;
+        g->log_bytes += bytes;
+        g->host->logged.bytes += bytes;
     }
     g->next_index += n;
     g->appends_in_flight++;

@@ -106,7 +106,7 @@ static void apply_ignored(struct raft_apply *req, int status, void *result)
 
 void propose_flush(struct group *g)
 {
-    if (g->proposed_count == 0) {
+    if (g->proposed_count == 0 || pressure_delays(g)) {
         return;
     }
     unsigned n = (unsigned)g->proposed_count;
@@ -178,6 +178,7 @@ void propose_fail_all(struct group *g)
         raft_free(g->proposed_bufs[i].base);
     }
     g->proposed_count = 0;
+    g->delay = DELAY_NONE;
     list_splice_back(&lost, &g->proposed);
     tell(g, &lost, make_not_leader);
 }

@@ -44,6 +44,17 @@ static void sleep_in(struct group *g, struct list *sleepers)
     list_push_back(sleepers, &g->tick_link);
 }
 
+void quiesce_recount(struct group *g)
+{
+    struct group_host *h = g->host;
+    if (g->is_quiet) {
+        h->asleep.log_bytes += g->log_bytes - g->slept_log_bytes;
+        h->asleep.trailing_bytes += g->trailing_bytes - g->slept_trailing_bytes;
+        g->slept_log_bytes = g->log_bytes;
+        g->slept_trailing_bytes = g->trailing_bytes;
+    }
+}
+
 void quiesce_end(struct group *g)
 {
     struct group_host *h = g->host;
@@ -122,7 +133,8 @@ static bool is_calm(const struct group *g)
            g->metas_in_flight == 0 && g->proposed_count == 0 && list_is_empty(&g->inflight) &&
            list_is_empty(&g->readers) && list_is_empty(&g->held_results) &&
            list_is_empty(&g->installs_out) && g->install_in == NULL &&
-           g->checkpoint.step == CHECKPOINT_IDLE && !g->is_changing && !g->checkpoint_wanted &&
+           (g->checkpoint.step == CHECKPOINT_IDLE || g->checkpoint.flush_mark != 0) &&
+           !g->is_changing && !g->checkpoint_wanted &&
            g->raft.transfer == NULL && g->raft.configuration_uncommitted_index == 0 &&
            g->raft.commit_index == raft_log_last(&g->raft);
 }

@@ -90,6 +90,7 @@ struct status *group_await_checkpoint(struct fiber *f, struct group *g, uint64_t
     uint64_t until = loop_now_ns(g->host->loop) + ms_to_ns(wait_ms), outer = fiber_deadline(f);
     struct status *st = NULL;
     while (st == NULL && !g->is_closing && group_checkpoint_index(g) < index) {
+        checkpoint_hurry(g);
         bool is_idle = g->checkpoint.step == CHECKPOINT_IDLE;
         if (is_idle && loop_now_ns(g->host->loop) >= until) {
             break;

@@ -343,8 +343,9 @@ bool rule_bump_sole_voter(const struct group *g, const struct log_image *image)
  * flight: the leader repeats. With the rule off it does not wait, and does what makes the library's
  * path unsafe: it answers as soon as the state has come.
  */
-bool rule_install_must_wait(const struct group *g)
+bool rule_install_must_wait(struct group *g)
 {
+    checkpoint_hurry(g);
     return rule_on(19) && (g->appends_in_flight > 0 || g->checkpoint.step != CHECKPOINT_IDLE);
 }
 

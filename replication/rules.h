@@ -54,7 +54,7 @@ bool rule_rebase(const struct group *g, uint64_t prev_index, unsigned count, uns
 /* 18 */
 bool rule_bump_sole_voter(const struct group *g, const struct log_image *image);
 /* 19 */
-bool rule_install_must_wait(const struct group *g);
+bool rule_install_must_wait(struct group *g);
 bool rule_install_answers_at_once(void);
 /* 21 */
 uint64_t rule_trailing(uint64_t wanted);

@@ -110,7 +110,7 @@ static void put_body(struct buf *b, const struct wire_message *m, const struct r
         buf_put_u8(b, m->install_ack.verdict);
         break;
     case WIRE_BEHIND:
-        buf_put_u8(b, m->is_behind);
+        buf_put_u8(b, m->pressure != 0 ? (uint8_t)(1 + m->pressure) : m->is_behind);
         break;
     case WIRE_STILL:
         buf_put_u64(b, m->still_loops);
@@ -328,7 +328,8 @@ static bool read_body(struct reader *r, struct wire_message *m)
     case WIRE_BEHIND: {
         uint8_t flag = read_u8(r);
         m->is_behind = flag == 1;
-        return flag <= 1;
+        m->pressure = flag > 1 ? flag - 1 : 0;
+        return true;
     }
     case WIRE_STILL:
         m->still_loops = read_u64(r);

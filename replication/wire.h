@@ -6,7 +6,8 @@
  *   note       began u64 | writes u64 | your incarnation u64 | your writes u64 | asks u8 | sum u64
  *   item       kind u8 | body length u32 | body
  *   body       group u64 | from replica u64 | to replica u64 | fields of the kind
- *              BEAT: empty. BEHIND (from cluster version 3): u8 0 or 1
+ *              BEAT: empty. BEHIND (from cluster version 3): u8 0 or 1, or from version 8 on
+ *              1 + a pressure (pressure.c)
  *              STILL (from cluster version 5): u64 with a bit for each loop that stands still
  *              QUIESCE ends with the leader's loop as a u8, unless that is loop 0
  *   entry      term u64 | type u8 | payload length u32 | payload
@@ -132,7 +133,10 @@ struct wire_message {
         struct wire_install_begin install_begin;
         struct wire_install_chunk install_chunk;
         struct wire_install_ack install_ack;
-        bool is_behind;
+        struct {
+            bool is_behind;
+            uint8_t pressure; /* not 0: the item tells this instead */
+        };
         uint64_t still_loops;
     };
 };

@@ -46,6 +46,13 @@ static void tell_memory(struct node *n)
     }
     metric_set(metric_gauge("sherd_cache_bytes", NULL, "Blocks of the state store in memory"),
                (int64_t)cache_bytes);
+    uint64_t index_bytes = 0;
+    for (unsigned i = 0; i < LOOPS_MAX; i++) {
+        index_bytes += n->cache.index_bytes[i];
+    }
+    metric_set(metric_gauge("sherd_store_index_bytes", NULL,
+                            "Memory of the indexes and filters of the state stores' table files"),
+               (int64_t)index_bytes);
 }
 
 struct metric *health_ready_metric(void)

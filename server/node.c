@@ -27,6 +27,7 @@
 #include "base/mem.h"
 #include "base/release.h"
 #include "base/store_hot.h"
+#include "base/store/sizes.h"
 #include "base/zone.h"
 #include "metadata/eager_relays.h"
 #include "metadata/reports.h"
@@ -318,13 +319,13 @@ struct status *node_open_stores(struct node *n)
     char *state_path = mem_printf("%s/state", c->data_dir);
     struct store_options log_options = {
         .name = "raft",
-        .write_buffer_bytes = (size_t)16 << 20,
+        .write_buffer_bytes = c->memtable_bytes.log,
         .cache_bytes = (size_t)1 << 20,
         .paranoid = true,
         .synced = true,
         .must_exist = n->identity.is_member}; /* a member without its votes must not vote */
     struct store_options state_options = {.name = "state",
-                                          .write_buffer_bytes = (size_t)c->write_buffer_mb << 20,
+                                          .write_buffer_bytes = c->memtable_bytes.first,
                                           .cache_bytes = (size_t)config_cache_mb(c) << 20,
                                           .paranoid = true,
                                           .bloom = true,
@@ -337,6 +338,8 @@ struct status *node_open_stores(struct node *n)
     if (st == NULL) {
         size_t cache_mb = c->cache_mb != 0 ? c->cache_mb : CONFIG_CACHE_MB;
         store_hot_enable(n->state, (cache_mb << 20) / 2, NODE_HOT_EVERY);
+        /* Most entries are deleted again before level 0 is compacted. */
+        store_set_sizes(n->log, &(struct store_sizes){.level0_bytes = 2 * node_stores_memtable_bytes(c)});
     }
     mem_free(log_path);
     mem_free(state_path);
@@ -418,6 +421,8 @@ static struct status *start_groups(struct fiber *f, struct node *n)
                                    .link = n->wrapped_peers,
                                    .heartbeat_ms = c->heartbeat_ms,
                                    .election_ms = c->election_ms,
+                                   .memtable_bytes = node_stores_memtable_bytes(c),
+                                   .urgent_group = META_GROUP_ID,
                                    .version = rpc_node_version(n->rpc),
                                    .witness_wait_ms = WITNESS_WAIT_MS,
                                    .on_old_disk = on_old_disk,

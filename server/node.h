@@ -40,8 +40,8 @@ struct node {
     struct meta_client *meta;
     struct node_shards shards;
     struct { /* node_stores.c */
-        _Atomic size_t total_bytes;
-        _Atomic uint64_t data_bytes[LOOPS_MAX], used_bytes[LOOPS_MAX];
+        _Atomic size_t total_bytes, memory_bytes;
+        _Atomic uint64_t data_bytes[LOOPS_MAX], used_bytes[LOOPS_MAX], index_bytes[LOOPS_MAX];
     } cache;
     struct node_routers routers;
     struct router *router;

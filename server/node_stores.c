@@ -6,6 +6,7 @@
 #include "base/scoped.h"
 #include "base/store_hot.h"
 #include "base/store_many.h"
+#include "base/store/sizes.h"
 #include "node.h"
 #include "replication/homes.h"
 
@@ -17,7 +18,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define WRITE_BUFFER_MIN ((size_t)4 << 20)
+#define INDEX_PARTS 6 /* Indexes and filters get this part of node.memory_mb. */
 #define CACHE_MIN ((size_t)2 << 20)
 #define SIZE_FLOOR ((uint64_t)8 << 20) /* A small store may have many rows in its memtable. */
 
@@ -92,8 +93,7 @@ static struct status *open_store(void *ctx, unsigned index, bool must_exist, str
     const struct config *c = n->config;
     SCOPED_ARENA(a);
     struct store_options o = {.name = "state",
-                              .write_buffer_bytes = at_least(
-                                  ((size_t)c->write_buffer_mb << 20) / c->loops, WRITE_BUFFER_MIN),
+                              .write_buffer_bytes = c->memtable_bytes.further,
                               .cache_bytes = at_least(n->cache.total_bytes / c->loops, CACHE_MIN),
                               .file_sharers = c->loops,
                               .paranoid = true,
@@ -145,7 +145,12 @@ struct node_shards_platform node_stores_platform(struct node *n)
                                          .ctx = n};
 }
 
-/* ---- the cache ---- */
+/* ---- memory ---- */
+
+uint64_t node_stores_memtable_bytes(const struct config *c)
+{
+    return c->memtable_bytes.first + (c->loops - 1) * c->memtable_bytes.further;
+}
 
 static void take_share(struct loop *l, void *arg)
 {
@@ -153,27 +158,34 @@ static void take_share(struct loop *l, void *arg)
     unsigned index = loop_index(l);
     struct store *store = index == 0 ? n->state : n->loops.at[index].state;
     if (store == NULL) {
-        n->cache.data_bytes[index] = n->cache.used_bytes[index] = 0;
+        n->cache.data_bytes[index] = n->cache.used_bytes[index] = n->cache.index_bytes[index] = 0;
         return;
     }
-    uint64_t own = SIZE_FLOOR;
-    if (loops_up(l) > 1) {
-        own += store_approximate_size(store, slice_str("a"), slice_str("z"));
-    }
+    struct store_stats stats = store_get_stats(store);
+    uint64_t own = SIZE_FLOOR + stats.bytes;
     n->cache.data_bytes[index] = own;
     uint64_t all = 0;
     for (unsigned i = 0; i < LOOPS_MAX; i++) {
         all += n->cache.data_bytes[i];
     }
-    double share = (double)n->cache.total_bytes * (double)own / (double)all;
+    double part = (double)own / (double)all;
+    /* By default the node has half of the machine's memory, and the page cache the other half. */
+    uint64_t memory = (uint64_t)((double)n->cache.memory_bytes * part) + 1;
+    store_set_sizes(store, &(struct store_sizes){.plain_bytes = memory,
+                                                 .index_bytes = memory / INDEX_PARTS + 1});
+    size_t share = own == all ? n->cache.total_bytes
+                              : at_least((size_t)((double)n->cache.total_bytes * part), CACHE_MIN);
+    /* Indexes and filters displace up to half of the cached blocks. */
     store_cache_resize(store,
-                       own == all ? n->cache.total_bytes : at_least((size_t)share, CACHE_MIN));
+                       stats.index_bytes < share / 2 ? share - stats.index_bytes : share / 2);
+    n->cache.index_bytes[index] = stats.index_bytes;
     n->cache.used_bytes[index] = store_cache_bytes(store);
 }
 
 void node_stores_share_cache(struct node *n)
 {
     n->cache.total_bytes = (size_t)config_cache_mb(n->config) << 20;
+    n->cache.memory_bytes = (size_t)n->config->memory_mb << 20;
     take_share(n->loop, n);
     for (unsigned i = 1; i < loops_up(n->loop); i++) {
         loops_send(n->loop, i, take_share, n);

@@ -7,10 +7,13 @@
 
 #include "node_shards.h"
 
+struct config;
 struct node;
 
 struct node_shards_platform node_stores_platform(struct node *n);
 /* On loop 0, now and then: divides the cache among the stores by the size of their data. */
 void node_stores_share_cache(struct node *n);
+/* The size of one memtable of each state store. */
+uint64_t node_stores_memtable_bytes(const struct config *c);
 
 #endif

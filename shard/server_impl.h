@@ -58,6 +58,7 @@ struct replica {
     struct cond applied;  /* an entry was applied */
     uint64_t named_epoch; /* of the newest descriptor that names this replica */
     uint64_t bytes;       /* approximate, refreshed now and then */
+    uint64_t disk_bytes; /* the same after compression */
     uint64_t bytes_at_ns;
     uint64_t bytes_at_index, written_ns; /* report.c: applied by then, and when that last rose */
     struct list report_link; /* server.active or server.resting */

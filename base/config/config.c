@@ -33,8 +33,9 @@
 #define PATH_BYTES 1024
 #define PASSWORD_BYTES 1000
 #define DEFAULT_SQL_PORT 7432
-#define LOG_STORE_MB 40        /* two write buffers, a small cache */
-#define LOOP_STORE_MB 10       /* the least that a further loop's store takes: server/node_stores.c */
+#define LOG_STORE_MB 8         /* beside its two memtables */
+#define LOOP_STORE_MB 10       /* the least that a further loop's store takes */
+#define MEMTABLE_MB_MAX 64
 #define UNCACHED_MB 1024       /* of memory_mb: the default cache is a share of the rest */
 #define MEMORY_LEFT_MIN_MB 128 /* beside the stores: less would refuse ordinary statements */
 #define SESSION_MEMORY_MB 1024 /* default, where there is enough */
@@ -304,7 +305,8 @@ uint32_t config_cache_mb(const struct config *cfg)
 /* The state store: its cache, a buffer that fills and one that is written. The log's has its own. */
 static uint32_t stores_mb(const struct config *cfg)
 {
-    return config_cache_mb(cfg) + 2 * cfg->write_buffer_mb + LOG_STORE_MB;
+    size_t memtables = cfg->memtable_bytes.first + cfg->memtable_bytes.log;
+    return config_cache_mb(cfg) + 2 * (uint32_t)(memtables >> 20) + LOG_STORE_MB;
 }
 
 static uint32_t left_with_one_loop_mb(const struct config *cfg)
@@ -317,7 +319,8 @@ uint32_t config_memory_left_mb(const struct config *cfg)
 {
     uint32_t left = left_with_one_loop_mb(cfg);
     uint32_t spare = left > MEMORY_LEFT_MIN_MB ? left - MEMORY_LEFT_MIN_MB : 0;
-    uint32_t further = cfg->loops > 1 ? (cfg->loops - 1) * LOOP_STORE_MB : 0;
+    uint32_t each = 2 * (uint32_t)(cfg->memtable_bytes.further >> 20) + 2; /* with a small cache */
+    uint32_t further = cfg->loops > 1 ? (cfg->loops - 1) * each : 0;
     return left - (further < spare ? further : spare);
 }
 
@@ -379,6 +382,8 @@ static void fill_memory(struct config *cfg)
         uint64_t memory_mb = cfg->memory_mb != 0 ? cfg->memory_mb : half;
         cfg->write_buffer_mb = memory_mb >= (uint64_t)config_cache_mb(cfg) + 512 ? 32 : 16;
     }
+    cfg->memtable_bytes.first = (size_t)cfg->write_buffer_mb << 20;
+    cfg->memtable_bytes.log = (size_t)16 << 20;
     if (cfg->memory_mb == 0) {
         uint32_t least = MEMORY_LEFT_MIN_MB + stores_mb(cfg);
         cfg->memory_mb = half > UINT32_MAX ? UINT32_MAX : half < least ? least : (uint32_t)half;
@@ -409,10 +414,30 @@ static void fill_loops(struct config *cfg)
     }
 }
 
+static size_t at_least(size_t bytes, size_t least)
+{
+    return bytes > least ? bytes : least;
+}
+
+/* The memtables of a large node grow to 1/32 of its memory, unless their size is given. */
+static void grow_memtables(struct config *cfg, bool is_given)
+{
+    size_t first = cfg->memtable_bytes.first, most = (size_t)MEMTABLE_MB_MAX << 20;
+    size_t share = is_given ? 0 : (size_t)(cfg->memory_mb / 32 / cfg->loops) << 20;
+    share = share < most ? share : most;
+    cfg->memtable_bytes.first = at_least(share, first);
+    cfg->memtable_bytes.further = at_least(share, at_least(first / cfg->loops, (size_t)4 << 20));
+    /* Level 0 of the log store takes twice their sum in at most 16 files. */
+    size_t log = share * cfg->loops / 8;
+    cfg->memtable_bytes.log = at_least(log < most ? log : most, cfg->memtable_bytes.log);
+}
+
 static void fill_defaults(struct config *cfg)
 {
+    bool has_write_buffer = cfg->write_buffer_mb != 0;
     fill_memory(cfg);
     fill_loops(cfg);
+    grow_memtables(cfg, has_write_buffer);
     if (cfg->superuser_reserved >= cfg->sql_connections_max) {
         cfg->superuser_reserved = cfg->sql_connections_max - 1;
     }

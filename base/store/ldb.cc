@@ -49,9 +49,8 @@ Status status_of(const std::string &path, int error)
     return error == 0 ? Status::OK() : Status::IOError(path, strerror(error));
 }
 
-struct Table : leveldb::RandomAccessFile {
+struct Table : StoredTable {
     std::string path;
-    store_table file = {};
 
     ~Table() override
     {
@@ -183,6 +182,7 @@ struct Env : leveldb::EnvWrapper {
     {
         auto table = std::make_unique<Table>();
         table->path = path;
+        table->number = strtoull(path.c_str() + path.rfind('/') + 1, nullptr, 10);
         int error = ldb_env_open_table(env, path.c_str(), &table->file);
         *out = error == 0 ? table.release() : nullptr;
         return status_of(path, error);
@@ -318,6 +318,9 @@ TableBuilder::TableBuilder(const Options &options, WritableFile *file)
     : rep_(new Rep{static_cast<Output *>(file), nullptr})
 {
     rep_->table = ldb_table_create(rep_->output->file, options.filter_policy != nullptr);
+    if (options.compression == kSnappyCompression) {
+        ldb_table_compress(rep_->table);
+    }
 }
 
 TableBuilder::~TableBuilder()
@@ -376,6 +379,8 @@ char *ldb_open(const char *path, const ldb_options *o, ldb **out)
     options.env = &db->env;
     options.decoded_blocks = db->cache.get();
     options.filter_policy = o->bloom ? db->filter.get() : nullptr;
+    options.shape = ldb_env_shape(o->env);
+    options.compression = leveldb::kNoCompression; /* unless the shape asks for it */
     options.create_if_missing = o->create;
     options.paranoid_checks = o->paranoid;
     options.write_buffer_size = o->write_buffer_bytes;
@@ -385,6 +390,11 @@ char *ldb_open(const char *path, const ldb_options *o, ldb **out)
     db->db.reset(opened);
     *out = s.ok() ? db.release() : nullptr;
     return text_of(s);
+}
+
+leveldb::DB *ldb_database(ldb *db)
+{
+    return db->db.get();
 }
 
 void ldb_free(ldb *db)
@@ -513,12 +523,4 @@ char *ldb_cursor_error(ldb_cursor *c)
 uint32_t ldb_hash(slice key, uint32_t seed)
 {
     return leveldb::Hash(reinterpret_cast<const char *>(key.data), key.len, seed);
-}
-
-uint64_t ldb_range_bytes(ldb *db, slice start, slice end)
-{
-    leveldb::Range range(theirs(start), theirs(end));
-    uint64_t bytes = 0;
-    db->db->GetApproximateSizes(&range, 1, &bytes);
-    return bytes;
 }

@@ -58,7 +58,6 @@ char *ldb_cursor_error(struct ldb_cursor *c);
 /* The hash function of LevelDB's Bloom filters. */
 uint32_t ldb_hash(struct slice key, uint32_t seed);
 
-uint64_t ldb_range_bytes(struct ldb *db, struct slice start, struct slice end);
 /* An empty bound is none. */
 void ldb_compact_range(struct ldb *db, struct slice start, struct slice end);
 

@@ -12,11 +12,14 @@
 #include "base/list.h"
 #include "base/mem.h"
 #include "base/metrics.h"
+#include "base/store/pressure.h"
 #include "files/disk_file.h"
 #include "files/fs.h"
 #include "ldb.h"
 #include "ldb_batch.h"
+#include "ldb_shape.h"
 #include "store_map.h"
+#include "store_table.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -30,8 +33,10 @@
 #include <unistd.h>
 
 enum {
-    LEVEL0_BEHIND = 7,  /* LevelDB delays every write from 8 files on */
-    LEVEL0_HURRIED = 9, /* and stops them at 12 */
+    LEVEL0_BEHIND = LDB_LEVEL0_FIRST - 1, /* bulk work pauses before commits are delayed */
+    LEVEL0_HURRIED = 24,
+    LEVEL0_FULL = LDB_LEVEL0_STOP - 4,
+    MEMTABLE_FULL_PERCENT = 85, /* beyond its size; at 100 writes block until the flush ends */
     SHORT_TABLE_BYTES = 1 << 20,
     BURST_MEMTABLES = 12,
     BURST_PAUSE_US = 300000,     /* without a large batch: the burst is over */
@@ -45,7 +50,8 @@ enum {
     COMMIT_BYTES = 4096,
     WINDOW_COMMITS = 8, /* fewer batches of that size are the cluster's own */
     PACE_MB = 16,       /* a second, at least */
-    PACE_INTAKES = 3,
+    PACE_INTAKES = 3,   /* at least */
+    AMPLIFICATION_MEMTABLES = 32, /* of intake, after which older counts weigh half */
     MANIFEST_GROWTH_BYTES = 1 << 20, /* beyond twice its first size */
 };
 
@@ -64,6 +70,7 @@ struct ldb_env {
     char *dir;
     struct store_tables *tables;
     struct store_map *map;
+    struct ldb_shape *shape;
     pthread_t background, remover;
     atomic_bool has_log_ended; /* it stays a prefix of its records, as after a crash */
     _Atomic uint64_t syncs_left_out;
@@ -82,6 +89,7 @@ struct ldb_env {
     uint64_t burst_ends_us;
     uint64_t window; /* its number */
     struct intake intake, last_intake;
+    uint64_t taken_bytes, table_bytes; /* their ratio is the recent write amplification */
     uint64_t step_us;                 /* when the background's last step ended */
     int removed[LDB_ENV_DESCRIPTORS]; /* of files without a name */
     unsigned removed_count;
@@ -96,7 +104,6 @@ struct ldb_file {
     enum file_kind kind;
     struct disk_file *file;
     struct buf unwritten;
-    struct buf unsynced;          /* of a manifest */
     uint64_t written, sent_bytes; /* to the kernel; to the disk */
     uint64_t first_sync_bytes;    /* of a manifest */
 };
@@ -122,12 +129,12 @@ static bool would_stall(const struct ldb_env *e, bool is_filling, unsigned level
 {
     bool has_full = e->full_log_path != NULL;
     return !list_is_empty(&e->work) &&
-           ((is_filling && has_full) || store_map_level0(e->map) + has_full >= level0_max);
+           ((is_filling && has_full) || ldb_shape_level0(e->shape) + has_full >= level0_max);
 }
 
 static bool lags(const struct ldb_env *e)
 {
-    return e->hurries > 0 ||
+    return e->hurries > 0 || (!list_is_empty(&e->work) && ldb_shape_backlog(e->shape) >= LDB_LEVEL0_FIRST) ||
            would_stall(e, e->memtable_bytes > e->options.write_buffer_bytes / 2, LEVEL0_BEHIND);
 }
 
@@ -148,7 +155,9 @@ static uint64_t pace(struct ldb_env *e)
     if (e->last_intake.commits < WINDOW_COMMITS || lags(e)) {
         return 0;
     }
-    uint64_t needed = e->last_intake.bytes * PACE_INTAKES / WINDOW_US;
+    /* Twice what it has needed so far, so that a pace that is too low corrects itself. */
+    uint64_t intakes = 2 * e->table_bytes / (e->taken_bytes + e->options.write_buffer_bytes);
+    uint64_t needed = e->last_intake.bytes * (intakes > PACE_INTAKES ? intakes : PACE_INTAKES) / WINDOW_US;
     return needed > PACE_MB ? needed : PACE_MB;
 }
 
@@ -158,7 +167,7 @@ static bool may_compact_later(struct ldb_env *e)
 {
     return pace(e) == 0 && e->full_log_path == NULL && now_us() < e->burst_ends_us &&
            e->memtables - e->burst_began < BURST_MEMTABLES &&
-           store_map_level0(e->map) < LEVEL0_BEHIND - 1;
+           ldb_shape_level0(e->shape) < LEVEL0_BEHIND - 1;
 }
 
 /* ---- the background ---- */
@@ -241,7 +250,7 @@ void ldb_env_between_keys(void)
 static void shrink_in_steps(struct ldb_env *e, int fd)
 {
     struct stat info;
-    if (fstat(fd, &info) != 0 || info.st_nlink != 0 || store_map_reads_removed(e->map)) {
+    if (fstat(fd, &info) != 0 || info.st_nlink != 0) {
         return;
     }
     off_t size = info.st_size;
@@ -277,7 +286,8 @@ struct ldb_env *ldb_env_create(const char *dir, const struct ldb_env_options *o)
     e->options = *o;
     e->dir = mem_strdup(dir);
     e->tables = store_tables_create();
-    e->map = store_map_create(dir, e->tables);
+    e->map = store_map_create();
+    e->shape = ldb_shape_create(dir, o->write_buffer_bytes, o->open_files);
     list_head_init(&e->work);
     pthread_mutex_init(&e->switching, NULL);
     pthread_mutex_init(&e->mutex, NULL);
@@ -314,6 +324,7 @@ void ldb_env_close(struct ldb_env *e, struct ldb *db)
     pthread_join(e->background, NULL);
     pthread_join(e->remover, NULL);
     store_map_destroy(e->map);
+    ldb_shape_destroy(e->shape);
     store_tables_destroy(e->tables);
     pthread_cond_destroy(&e->changed);
     pthread_mutex_destroy(&e->mutex);
@@ -327,6 +338,11 @@ void ldb_env_close(struct ldb_env *e, struct ldb *db)
 struct store_map *ldb_env_map(struct ldb_env *e)
 {
     return e->map;
+}
+
+struct ldb_shape *ldb_env_shape(struct ldb_env *e)
+{
+    return e->shape;
 }
 
 /* ---- writing to the database ---- */
@@ -376,6 +392,11 @@ char *ldb_env_write(struct ldb_env *e, struct ldb *db, const struct ldb_changes 
     e->memtable_bytes += bytes + (size_t)c->count * MEMTABLE_RECORD_BYTES;
     turn_window(e);
     e->intake.bytes += bytes;
+    e->taken_bytes += bytes;
+    if (e->taken_bytes > AMPLIFICATION_MEMTABLES * e->options.write_buffer_bytes) {
+        e->taken_bytes /= 2;
+        e->table_bytes /= 2;
+    }
     e->intake.commits += bytes <= COMMIT_BYTES;
     pthread_mutex_unlock(&e->mutex);
     return error == NULL && sync && e->syncs_left_out != left_out ? ldb_env_make_table(e, db)
@@ -432,10 +453,53 @@ bool ldb_env_lags(struct ldb_env *e)
     return is_behind;
 }
 
+unsigned ldb_env_pressure(struct ldb_env *e)
+{
+    size_t of_levels = 0, of_memtable = 0, size = e->options.write_buffer_bytes;
+    unsigned backlog = ldb_shape_backlog(e->shape);
+    pthread_mutex_lock(&e->mutex);
+    if (!list_is_empty(&e->work) && backlog > LEVEL0_BEHIND) {
+        of_levels = (backlog - LEVEL0_BEHIND) * STORE_PRESSURE_FULL / (LEVEL0_FULL - LEVEL0_BEHIND);
+    }
+    size_t used = ldb_shape_memtable_used(e->shape); /* exact, but without the last write */
+    used = used > e->memtable_bytes ? used : e->memtable_bytes;
+    if (!list_is_empty(&e->work) && e->full_log_path != NULL && used > size) {
+        of_memtable = (used - size) * STORE_PRESSURE_FULL / (size * MEMTABLE_FULL_PERCENT / 100);
+    }
+    pthread_mutex_unlock(&e->mutex);
+    size_t pressure = of_levels > of_memtable ? of_levels : of_memtable;
+    return pressure < STORE_PRESSURE_FULL ? (unsigned)pressure : STORE_PRESSURE_FULL;
+}
+
+uint64_t ldb_env_memtable(struct ldb_env *e)
+{
+    pthread_mutex_lock(&e->mutex);
+    uint64_t number = e->memtables;
+    pthread_mutex_unlock(&e->mutex);
+    return number;
+}
+
+bool ldb_env_is_table(struct ldb_env *e, uint64_t memtable)
+{
+    pthread_mutex_lock(&e->mutex);
+    bool is_table = e->memtables_gone >= memtable;
+    pthread_mutex_unlock(&e->mutex);
+    return is_table;
+}
+
 void ldb_env_await_room(struct ldb_env *e)
 {
     pthread_mutex_lock(&e->mutex);
     while (would_stall(e, true, LEVEL0_BEHIND)) {
+        pthread_cond_wait(&e->changed, &e->mutex);
+    }
+    pthread_mutex_unlock(&e->mutex);
+}
+
+void ldb_env_await_idle(struct ldb_env *e)
+{
+    pthread_mutex_lock(&e->mutex);
+    while (!list_is_empty(&e->work)) {
         pthread_cond_wait(&e->changed, &e->mutex);
     }
     pthread_mutex_unlock(&e->mutex);
@@ -563,9 +627,6 @@ int ldb_file_append(struct ldb_file *f, struct slice bytes)
     if (has_ended(f)) {
         return 0;
     }
-    if (f->kind == FILE_MANIFEST) {
-        buf_put_slice(&f->unsynced, bytes);
-    }
     int error = 0;
     for (size_t at = 0, len; at < bytes.len && error == 0; at += len) {
         size_t room = BUFFER_BYTES - f->unwritten.len;
@@ -618,8 +679,6 @@ int ldb_file_sync(struct ldb_file *f)
     error = error != 0 ? error : write_out(f);
     error = error != 0 || fs_sync(disk_file_fd(f->file)) ? error : errno;
     if (error == 0 && f->kind == FILE_MANIFEST) {
-        store_map_manifest(f->env->map, f->written - f->unsynced.len, buf_slice(&f->unsynced));
-        buf_deinit(&f->unsynced);
         f->first_sync_bytes = f->first_sync_bytes != 0 ? f->first_sync_bytes : f->written;
     }
     return error;
@@ -631,7 +690,11 @@ int ldb_file_close(struct ldb_file *f)
     int closing_error = disk_file_close(f->file);
     error = error != 0 ? error : closing_error;
     buf_deinit(&f->unwritten);
-    buf_deinit(&f->unsynced);
+    if (f->kind == FILE_TABLE) {
+        pthread_mutex_lock(&f->env->mutex);
+        f->env->table_bytes += f->written;
+        pthread_mutex_unlock(&f->env->mutex);
+    }
     mem_free(f);
     return error;
 }

@@ -19,7 +19,7 @@ struct store_table;
 #define LDB_ENV_DESCRIPTORS 128 /* of removed files whose space is yet to be freed */
 
 struct ldb_env_options {
-    size_t write_buffer_bytes;
+    size_t write_buffer_bytes, open_files;
     bool has_spare_descriptors;             /* LDB_ENV_DESCRIPTORS of them */
     bool is_synced;                         /* every batch is */
     struct metric *log_bytes, *table_bytes; /* written to files; may be NULL */
@@ -28,6 +28,7 @@ struct ldb_env_options {
 /* For one opening of a database, which it outlives. */
 struct ldb_env *ldb_env_create(const char *dir, const struct ldb_env_options *o);
 struct store_map *ldb_env_map(struct ldb_env *e);
+struct ldb_shape *ldb_env_shape(struct ldb_env *e);
 
 /* ---- for the store; results as in ldb.h ---- */
 
@@ -41,8 +42,13 @@ char *ldb_env_make_table(struct ldb_env *e, struct ldb *db);
 bool ldb_env_table_is_long(struct ldb_env *e);
 void ldb_env_hurry(struct ldb_env *e, bool is_on);
 bool ldb_env_lags(struct ldb_env *e);
+/* As base/store/pressure.h. The mark is the number of the present memtable. */
+unsigned ldb_env_pressure(struct ldb_env *e);
+uint64_t ldb_env_memtable(struct ldb_env *e);
+bool ldb_env_is_table(struct ldb_env *e, uint64_t memtable);
 /* Until a new memtable would hold up no writer. */
 void ldb_env_await_room(struct ldb_env *e);
+void ldb_env_await_idle(struct ldb_env *e);
 /* Closes the database, if there is one, and destroys e. */
 void ldb_env_close(struct ldb_env *e, struct ldb *db);
 

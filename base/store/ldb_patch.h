@@ -8,6 +8,7 @@ extern "C" {
 
 #include "base/slice.h"
 #include "ldb_key.h"
+#include "ldb_shape.h"
 
 /* Continues a CRC-32C. */
 uint32_t ldb_crc(uint32_t crc, const uint8_t *data, size_t len);

@@ -17,6 +17,7 @@
 #include "table/block.h"
 #include "table/filter_block.h"
 #include "table/format.h"
+#include "util/coding.h"
 #include "util/mutexlock.h"
 
 #include <algorithm>
@@ -27,6 +28,7 @@
 
 extern "C" {
 #include "ldb_block.h"
+#include "ldb_table.h"
 }
 
 #include "ldb_reader.h"
@@ -76,7 +78,9 @@ Status read_block(RandomAccessFile *file, const BlockHandle &place, BlockRef *ou
 struct TableFile {
     RandomAccessFile *file = nullptr;
     ldb_cache *cache = nullptr;
+    ldb_shape *shape = nullptr;
     uint64_t data_end = 0;
+    double expansion = 1; /* as in store_file */
     BlockRef index;
     std::vector<ldb_block *> slots;
     StoredBlock filter_bytes;
@@ -88,22 +92,40 @@ struct TableFile {
         return out->DecodeFrom(&bytes).ok();
     }
 
-    /* A file can be read without its filters, so an error is no failure. */
-    void read_filter(const FilterPolicy *policy, const BlockHandle &names_place)
+    /* Reads the block of names, and the filters if there is a policy. A file can be read without either,
+     * so damage is no failure here. Any other error may pass, and the next open tries again. */
+    Status read_names(const FilterPolicy *policy, const BlockHandle &names_place)
     {
         BlockContents contents;
-        if (!ReadBlock(file, ReadOptions(), names_place, &contents).ok()) {
-            return;
+        Status s = ReadBlock(file, ReadOptions(), names_place, &contents);
+        if (!s.ok()) {
+            return s.IsCorruption() ? Status() : s;
         }
         Block names(contents);
         std::unique_ptr<Iterator> it(names.NewIterator(BytewiseComparator()));
-        std::string name = std::string("filter.") + policy->Name();
-        it->Seek(name);
-        Slice bytes = it->Valid() && it->key() == name ? it->value() : Slice();
+        auto value_of = [&it](const std::string &name) {
+            it->Seek(name);
+            return it->Valid() && it->key() == name ? it->value() : Slice();
+        };
+        Slice bytes = value_of(LDB_PLAIN_NAME);
+        uint64_t plain_bytes = 0;
+        if (GetVarint64(&bytes, &plain_bytes) && data_end != 0) {
+            expansion =
+                std::max(1.0, static_cast<double>(plain_bytes) / static_cast<double>(data_end));
+        }
+        bytes = policy != nullptr ? value_of(std::string("filter.") + policy->Name()) : Slice();
         BlockHandle place;
-        if (place.DecodeFrom(&bytes).ok() && filter_bytes.read(file, place).ok()) {
+        if (place.DecodeFrom(&bytes).ok() && (s = filter_bytes.read(file, place)).ok()) {
             filter = std::make_unique<FilterBlockReader>(policy, filter_bytes.contents.data);
         }
+        return s.IsCorruption() ? Status() : s;
+    }
+
+    int64_t memory_bytes() const
+    {
+        return static_cast<int64_t>(ldb_block_entries(index.get())[index->count].key_at +
+                                    index->count * sizeof(void *) +
+                                    filter_bytes.contents.data.size());
     }
 
     /* Whether the key may be in that block. Searching a cached block is cheaper than the filter. */
@@ -286,16 +308,21 @@ Status Table::Open(const Options &options, RandomAccessFile *file, uint64_t file
     rep->cache = static_cast<ldb_cache *>(options.decoded_blocks);
     rep->data_end = footer.metaindex_handle().offset();
     rep->slots.resize(rep->index->count);
-    if (options.filter_policy != nullptr) {
-        rep->read_filter(options.filter_policy, footer.metaindex_handle());
+    rep->shape = options.shape;
+    bool has_filters =
+        ldb_shape_wants_filters(rep->shape, static_cast<StoredTable *>(file)->number);
+    s = rep->read_names(has_filters ? options.filter_policy : nullptr, footer.metaindex_handle());
+    if (s.ok()) {
+        ldb_shape_count_index(rep->shape, rep->memory_bytes());
+        *table = new Table(rep.release());
     }
-    *table = new Table(rep.release());
     return s;
 }
 
 Table::~Table()
 {
     ldb_cache_empty(rep_->cache, rep_->slots.data(), rep_->slots.size());
+    ldb_shape_count_index(rep_->shape, -rep_->memory_bytes());
     delete rep_;
 }
 
@@ -721,6 +748,12 @@ void ldb_warm_tables(leveldb::DB *db, const store_need *need, disk_mode pass)
     leveldb::ManyLookup(
         db, [](void *, size_t, slice) { return true; }, nullptr)
         .warm(*need, pass);
+}
+
+store_file ldb_file_of(leveldb::Iterator *table_iterator)
+{
+    const leveldb::TableFile *t = static_cast<leveldb::TableIterator *>(table_iterator)->table();
+    return {&static_cast<StoredTable *>(t->file)->file, t->index.get(), t->expansion};
 }
 
 leveldb::Status ldb_look_up_many(leveldb::DB *db, const slice *keys, size_t count,

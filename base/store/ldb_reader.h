@@ -3,12 +3,26 @@
 #define BASE_LDB_READER_H
 
 #include <leveldb/db.h>
+#include <leveldb/env.h>
 
 extern "C" {
 #include "base/store/warm.h"
 #include "base/store_many.h"
 #include "files/disk_read.h"
+#include "store_table.h"
 }
+
+struct ldb;
+
+/* Every file that the library opens for reading at random is one of these. */
+struct StoredTable : leveldb::RandomAccessFile {
+    store_table file = {};
+    uint64_t number = 0;
+};
+
+leveldb::DB *ldb_database(ldb *db);
+/* The file behind an iterator of the library's TableCache that has opened. */
+store_file ldb_file_of(leveldb::Iterator *table_iterator);
 
 static inline leveldb::Slice theirs(slice s)
 {

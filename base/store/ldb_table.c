@@ -8,10 +8,14 @@
 #include "ldb_env.h"
 #include "ldb_key.h"
 
+#include <snappy-c.h>
+
 enum {
     BLOCK_BYTES = 4096,
     RESTART_EACH = 16, /* entries of a data block: one shares nothing with the key before */
     FILTER_SHIFT = 11,
+    COMPRESSED_BLOCK_BYTES = 16384,
+    COMPRESSED_FILTER_SHIFT = 14,
     FILTER_PROBES = 6,
     FOOTER_PLACES_BYTES = 40,
 };
@@ -34,6 +38,11 @@ struct ldb_table {
     bool has_filters;
     struct buf hashes; /* u32: of the keys that are in no filter yet */
     struct block filters;
+    size_t block_bytes;
+    uint8_t filter_shift;
+    bool is_compressed;
+    struct buf packed;    /* scratch */
+    uint64_t saved_bytes; /* by compression */
 };
 
 static void put_le32(struct buf *b, size_t v)
@@ -72,12 +81,29 @@ static void append(struct ldb_table *t, struct slice bytes)
     t->bytes += bytes.len;
 }
 
+/* Unpacking costs every read, so a block that shrinks by less than an eighth stays as it is. */
+static bool compress_block(struct ldb_table *t, struct block *b)
+{
+    size_t len = snappy_max_compressed_length(b->bytes.len);
+    buf_clear(&t->packed);
+    if (snappy_compress((const char *)b->bytes.data, b->bytes.len,
+                        (char *)buf_extend(&t->packed, len), &len) != SNAPPY_OK ||
+        len > b->bytes.len - b->bytes.len / 8) {
+        return false;
+    }
+    t->saved_bytes += b->bytes.len - len;
+    buf_clear(&b->bytes);
+    buf_put(&b->bytes, t->packed.data, len);
+    return true;
+}
+
 /* Empties it, and appends its place to `place`. */
 static void write_checked(struct ldb_table *t, struct block *b, struct buf *place)
 {
+    bool is_packed = t->is_compressed && b == &t->data && compress_block(t, b);
     buf_put_varint(place, t->bytes);
     buf_put_varint(place, b->bytes.len);
-    buf_put_u8(&b->bytes, 0);
+    buf_put_u8(&b->bytes, is_packed ? STORE_BLOCK_SNAPPY : STORE_BLOCK_PLAIN);
     put_le32(&b->bytes, store_crc_masked(b->bytes.data, b->bytes.len));
     append(t, buf_slice(&b->bytes));
     buf_clear(&b->bytes);
@@ -132,7 +158,7 @@ static void write_filters(struct ldb_table *t, struct block *names)
     size_t end = t->filters.bytes.len;
     buf_put_slice(&t->filters.bytes, buf_slice(&t->filters.restarts));
     put_le32(&t->filters.bytes, end);
-    buf_put_u8(&t->filters.bytes, FILTER_SHIFT);
+    buf_put_u8(&t->filters.bytes, t->filter_shift);
     write_checked(t, &t->filters, &place);
     block_add_whole(names, slice_str(FILTER_NAME), buf_slice(&place));
     buf_deinit(&place);
@@ -145,7 +171,17 @@ struct ldb_table *ldb_table_create(struct ldb_file *file, bool has_filters)
     struct ldb_table *t = MEM_NEW(struct ldb_table);
     t->file = file;
     t->has_filters = has_filters;
+    t->block_bytes = BLOCK_BYTES;
+    t->filter_shift = FILTER_SHIFT;
     return t;
+}
+
+void ldb_table_compress(struct ldb_table *t)
+{
+    ASSERT(t->keys == 0);
+    t->is_compressed = true;
+    t->block_bytes = COMPRESSED_BLOCK_BYTES;
+    t->filter_shift = COMPRESSED_FILTER_SHIFT;
 }
 
 void ldb_table_destroy(struct ldb_table *t)
@@ -156,13 +192,14 @@ void ldb_table_destroy(struct ldb_table *t)
     buf_deinit(&t->last);
     buf_deinit(&t->place);
     buf_deinit(&t->hashes);
+    buf_deinit(&t->packed);
     mem_free(t);
 }
 
 static void end_data_block(struct ldb_table *t)
 {
     write_block(t, &t->data, &t->place);
-    while (t->has_filters && t->filters.count < t->bytes >> FILTER_SHIFT) {
+    while (t->has_filters && t->filters.count < t->bytes >> t->filter_shift) {
         add_filter(t);
     }
 }
@@ -201,7 +238,7 @@ void ldb_table_add(struct ldb_table *t, struct slice key, struct slice value)
     buf_clear(&t->last);
     slice_copy(buf_extend(&t->last, key.len), key);
     t->keys++;
-    if (t->data.bytes.len + t->data.restarts.len >= BLOCK_BYTES) {
+    if (t->data.bytes.len + t->data.restarts.len >= t->block_bytes) {
         end_data_block(t);
     }
 }
@@ -216,8 +253,13 @@ int ldb_table_finish(struct ldb_table *t)
     if (t->place.len != 0) {
         index_block(t, slice_make(NULL, 0));
     }
+    uint8_t plain[VARINT_BYTES_MAX];
+    size_t plain_len = (size_t)(set_varint(plain, t->bytes + t->saved_bytes) - plain);
     if (t->has_filters) {
         write_filters(t, &names);
+    }
+    if (t->saved_bytes != 0) {
+        block_add_whole(&names, slice_str(LDB_PLAIN_NAME), slice_make(plain, plain_len));
     }
     write_block(t, &names, &footer);
     write_block(t, &t->index, &footer);

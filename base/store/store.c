@@ -3,6 +3,7 @@
 
 #include "base/check.h"
 #include "ldb_block.h"
+#include "ldb_shape.h"
 #include "store_internal.h"
 
 #define RECORD_HEAD_BYTES 8
@@ -129,6 +130,21 @@ bool store_is_behind(struct store *s)
     return s->ops->is_behind(s);
 }
 
+unsigned store_pressure(struct store *s)
+{
+    return s->ops->pressure(s);
+}
+
+uint64_t store_flush_mark(struct store *s)
+{
+    return s->ops->flush_mark(s);
+}
+
+bool store_has_flushed(struct store *s, uint64_t mark)
+{
+    return s->ops->has_flushed(s, mark);
+}
+
 struct store_snapshot *store_snapshot_create(struct store *s)
 {
     return s->ops->snapshot_create(s);
@@ -220,7 +236,7 @@ struct status *store_walk(struct store *s, struct slice start, struct slice end,
     struct store_iter *it = NULL;
     struct buf pos = {0};
     buf_put_slice(&pos, start);
-    if (s->map == NULL || !store_merge_walk(s->map, &pos, end, fn, ctx)) {
+    if (s->map == NULL || !store_merge_walk(s, &pos, end, fn, ctx)) {
         it = store_iter_create_bulk(s, NULL);
         store_iter_end_at(it, end);
         store_iter_seek(it, buf_slice(&pos));
@@ -239,7 +255,24 @@ uint64_t store_free_bytes(struct store *s)
 
 uint64_t store_approximate_size(struct store *s, struct slice start, struct slice end)
 {
-    return s->ops->approximate_size(s, start, end);
+    return s->ops->approximate_size(s, start, end, false);
+}
+
+uint64_t store_disk_size(struct store *s, struct slice start, struct slice end)
+{
+    return s->ops->approximate_size(s, start, end, true);
+}
+
+void store_set_sizes(struct store *s, const struct store_sizes *sizes)
+{
+    if (s->shape != NULL) {
+        ldb_shape_set(s->shape, sizes);
+    }
+}
+
+struct store_stats store_get_stats(struct store *s)
+{
+    return s->shape != NULL ? ldb_shape_stats(s->shape) : (struct store_stats){0};
 }
 
 void store_compact(struct store *s, struct slice start, struct slice end)

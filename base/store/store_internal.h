@@ -4,6 +4,7 @@
 
 #include "base/store.h"
 #include "base/store_many.h"
+#include "base/store/pressure.h"
 #include "base/store_walk.h"
 #include "files/disk_read.h"
 
@@ -31,6 +32,9 @@ struct store_ops {
     bool (*flush_is_long)(struct store *s);
     void (*hurry)(struct store *s, bool is_on); /* may be NULL */
     bool (*is_behind)(struct store *s);
+    unsigned (*pressure)(struct store *s);
+    uint64_t (*flush_mark)(struct store *s);
+    bool (*has_flushed)(struct store *s, uint64_t mark);
     struct store_snapshot *(*snapshot_create)(struct store *s);
     void (*snapshot_destroy)(struct store *s, struct store_snapshot *snap);
     struct store_iter *(*iter_create)(struct store *s, const struct store_snapshot *snap,
@@ -42,7 +46,8 @@ struct store_ops {
     void (*iter_prev)(struct store_iter *it);
     struct status *(*iter_status)(struct store_iter *it);
     uint64_t (*free_bytes)(struct store *s);
-    uint64_t (*approximate_size)(struct store *s, struct slice start, struct slice end);
+    uint64_t (*approximate_size)(struct store *s, struct slice start, struct slice end,
+                                 bool is_on_disk);
     void (*compact)(struct store *s, struct slice start, struct slice end);
 };
 
@@ -50,6 +55,8 @@ struct store {
     const struct store_ops *ops;
     bool warms_at_random;
     struct store_map *map; /* or NULL */
+    struct ldb *db; /* or NULL */
+    struct ldb_shape *shape; /* or NULL */
     struct store_hot *hot; /* or NULL */
     struct ldb_cache *cache; /* or NULL */
 };
@@ -57,7 +64,7 @@ struct store {
 /* ---- store_merge.c ---- */
 
 /* store_walk() as far as table files alone can do it. False: the rest, from pos on, is left. */
-bool store_merge_walk(struct store_map *map, struct buf *pos, struct slice end, store_walk_fn fn,
+bool store_merge_walk(struct store *s, struct buf *pos, struct slice end, store_walk_fn fn,
                       void *ctx);
 
 /* ---- store_hot.c ---- */

@@ -15,10 +15,12 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/metrics.h"
+#include "base/store/sizes.h"
 #include "files/fs.h"
 #include "ldb.h"
 #include "ldb_batch.h"
 #include "ldb_env.h"
+#include "ldb_levels.h"
 #include "store_conversion.h"
 #include "store_internal.h"
 
@@ -33,7 +35,8 @@
 #define WRITE_BUFFER_DEFAULT ((size_t)16 << 20)
 #define CACHE_DEFAULT ((size_t)32 << 20)
 #define UNLOGGED_BYTES ((size_t)128 << 10)
-#define OPEN_FILES_MAX 1000 /* the index and the filter of each are in memory */
+#define OPEN_FILES_AMPLE 1000 /* with fewer, none are spared for the removal of files */
+#define OPEN_FILES_MAX (1 << 24)
 
 struct store_ldb {
     struct store base;
@@ -153,7 +156,13 @@ static size_t descriptors(const struct store_options *o)
 {
     struct rlimit r;
     size_t parts = o->file_sharers > 1 ? 10 * (size_t)o->file_sharers : 10;
-    return getrlimit(RLIMIT_NOFILE, &r) == 0 ? r.rlim_cur / parts : OPEN_FILES_MAX;
+    size_t count = getrlimit(RLIMIT_NOFILE, &r) == 0 ? r.rlim_cur / parts : OPEN_FILES_AMPLE;
+    return count < OPEN_FILES_MAX ? count : OPEN_FILES_MAX;
+}
+
+static size_t spare_descriptors(const struct store_options *o)
+{
+    return descriptors(o) >= OPEN_FILES_AMPLE + LDB_ENV_DESCRIPTORS ? LDB_ENV_DESCRIPTORS : 0;
 }
 
 static struct ldb_options options_of(const struct store_options *o)
@@ -161,7 +170,7 @@ static struct ldb_options options_of(const struct store_options *o)
     return (struct ldb_options){
         .write_buffer_bytes = o->write_buffer_bytes ? o->write_buffer_bytes : WRITE_BUFFER_DEFAULT,
         .cache_bytes = o->cache_bytes ? o->cache_bytes : CACHE_DEFAULT,
-        .open_files = descriptors(o) < OPEN_FILES_MAX ? (int)descriptors(o) : OPEN_FILES_MAX,
+        .open_files = (int)(descriptors(o) - spare_descriptors(o)),
         .bloom = o->bloom,
         .create = !o->must_exist,
         .paranoid = o->paranoid,
@@ -172,8 +181,8 @@ static char *open_anew(struct store_ldb *s, const struct store_options *o,
                        struct ldb_options options)
 {
     struct ldb_env_options env = {.write_buffer_bytes = options.write_buffer_bytes,
-                                  .has_spare_descriptors =
-                                      descriptors(o) >= OPEN_FILES_MAX + LDB_ENV_DESCRIPTORS,
+                                  .open_files = (size_t)options.open_files,
+                                  .has_spare_descriptors = spare_descriptors(o) != 0,
                                   .is_synced = o->synced,
                                   .log_bytes = counter(o, "log"),
                                   .table_bytes = counter(o, "tables")};
@@ -248,6 +257,8 @@ struct status *store_leveldb_open(const char *path, const struct store_options *
         return st;
     }
     s->base.map = ldb_env_map(s->env);
+    s->base.db = s->db;
+    s->base.shape = ldb_env_shape(s->env);
     s->base.cache = ldb_cache_of(s->db);
     conversion_add_store(&s->conversion, &s->base);
     *out_store = &s->base;
@@ -376,6 +387,29 @@ static bool ldb_is_behind(struct store *base)
     return ldb_env_lags(of(base)->env);
 }
 
+void store_await_idle(struct store *s)
+{
+    if (s->ops == &ldb_ops) {
+        ldb_env_await_idle(of(s)->env);
+    }
+}
+
+static unsigned ldb_pressure(struct store *base)
+{
+    return ldb_env_pressure(of(base)->env);
+}
+
+static uint64_t ldb_flush_mark(struct store *base)
+{
+    return ldb_env_memtable(of(base)->env);
+}
+
+static bool ldb_has_flushed(struct store *base, uint64_t mark)
+{
+    return ldb_env_is_table(of(base)->env, mark) &&
+           __atomic_load_n(&of(base)->failure, __ATOMIC_ACQUIRE) == NULL;
+}
+
 static struct store_snapshot *ldb_snapshot_create(struct store *base)
 {
     return ldb_pin(of(base)->db);
@@ -436,11 +470,13 @@ static uint64_t ldb_free_bytes(struct store *base)
                                                : UINT64_MAX;
 }
 
-static uint64_t ldb_approximate_size(struct store *base, struct slice start, struct slice end)
+static uint64_t ldb_approximate_size(struct store *base, struct slice start, struct slice end,
+                                     bool is_on_disk)
 {
     /* LevelDB has no word for "to the last key": a key above all that are in use. */
     static const uint8_t above[32] = {[0 ... 31] = 0xff};
-    return ldb_range_bytes(of(base)->db, start, end.len ? end : slice_make(above, sizeof(above)));
+    return ldb_range_bytes(of(base)->db, start, end.len ? end : slice_make(above, sizeof(above)),
+                           is_on_disk);
 }
 
 static void ldb_compact(struct store *base, struct slice start, struct slice end)
@@ -465,6 +501,9 @@ static const struct store_ops ldb_ops = {
     .flush_is_long = ldb_flush_is_long,
     .hurry = ldb_hurry,
     .is_behind = ldb_is_behind,
+    .pressure = ldb_pressure,
+    .flush_mark = ldb_flush_mark,
+    .has_flushed = ldb_has_flushed,
     .snapshot_create = ldb_snapshot_create,
     .snapshot_destroy = ldb_snapshot_destroy,
     .iter_create = ldb_iter_create,

@@ -65,6 +65,8 @@ struct mem_data { /* what is on the disk under one name */
     struct rng rng;    /* heights */
     uint64_t last;
     uint64_t durable;
+    uint64_t flushes;
+    unsigned writes_to_flush; /* of an ordinary flush that somebody looks out for; 0: none */
     size_t superseded; /* nodes with an older version or a tombstone */
     size_t sweep_at;   /* a sweep is due when there are more of them */
     struct list later; /* batches above durable */
@@ -78,6 +80,7 @@ struct mem_disk {
     struct list stores;
     enum status_code fail_writes; /* STATUS_OK = none */
     bool skip_sync, is_behind;
+    unsigned pressure; /* atomic */
     struct buf unreadable; /* prefix of the keys that cannot be read; empty: none */
 };
 
@@ -462,6 +465,8 @@ static void drop_later(struct later *u)
 static void make_durable(struct mem_data *d)
 {
     d->durable = d->last;
+    d->flushes++;
+    d->writes_to_flush = 0;
     struct later *u;
     while ((u = first_later(d)) != NULL) {
         struct reader r;
@@ -516,6 +521,9 @@ static struct status *mem_write(struct store *base, struct store_batch *batch, b
             keep_later(d, records, number)->is_synced = is_synced;
         }
         apply(d, records, number);
+        if (d->writes_to_flush > 0 && --d->writes_to_flush == 0 && !d->disk->skip_sync) {
+            make_durable(d);
+        }
         if (d->superseded > d->sweep_at) {
             sweep(d);
         }
@@ -706,8 +714,10 @@ static uint64_t mem_free_bytes(struct store *base)
     return UINT64_MAX;
 }
 
-static uint64_t mem_approximate_size(struct store *base, struct slice start, struct slice end)
+static uint64_t mem_approximate_size(struct store *base, struct slice start, struct slice end,
+                                     bool is_on_disk)
 {
+    (void)is_on_disk; /* Nothing is compressed here. */
     struct mem_store *s = of(base);
     uint64_t size = 0;
     pthread_mutex_lock(&s->disk->mutex);
@@ -963,6 +973,41 @@ static bool mem_flush_is_long(struct store *base)
     return true;
 }
 
+void mem_disk_set_pressure(struct mem_disk *disk, unsigned pressure)
+{
+    __atomic_store_n(&disk->pressure, pressure, __ATOMIC_RELAXED);
+}
+
+static unsigned mem_pressure(struct store *base)
+{
+    return __atomic_load_n(&of(base)->disk->pressure, __ATOMIC_RELAXED);
+}
+
+/* As if a memtable were full some writes later. Without a mark there is no such flush, so that a crash
+ * loses as much as it may. */
+static uint64_t mem_flush_mark(struct store *base)
+{
+    enum { WRITES_TO_FLUSH = 12 };
+    struct mem_store *s = of(base);
+    pthread_mutex_lock(&s->disk->mutex);
+    struct mem_data *d = s->data;
+    uint64_t mark = d != NULL ? d->flushes + 1 : UINT64_MAX;
+    if (d != NULL && d->writes_to_flush == 0) {
+        d->writes_to_flush = WRITES_TO_FLUSH;
+    }
+    pthread_mutex_unlock(&s->disk->mutex);
+    return mark;
+}
+
+static bool mem_has_flushed(struct store *base, uint64_t mark)
+{
+    struct mem_store *s = of(base);
+    pthread_mutex_lock(&s->disk->mutex);
+    bool has = s->data != NULL && s->failure == NULL && s->data->flushes >= mark;
+    pthread_mutex_unlock(&s->disk->mutex);
+    return has;
+}
+
 static bool mem_is_behind(struct store *base)
 {
     return __atomic_load_n(&of(base)->disk->is_behind, __ATOMIC_RELAXED);
@@ -981,6 +1026,9 @@ static const struct store_ops mem_ops = {
     .flush = mem_flush,
     .flush_is_long = mem_flush_is_long,
     .is_behind = mem_is_behind,
+    .pressure = mem_pressure,
+    .flush_mark = mem_flush_mark,
+    .has_flushed = mem_has_flushed,
     .snapshot_create = mem_snapshot_create,
     .snapshot_destroy = mem_snapshot_destroy,
     .iter_create = mem_iter_create,

@@ -3,7 +3,7 @@
  *
  * LevelDB's iterator compares the heads of all its sources for each key, through five layers of
  * virtual calls. But keys come in long runs from one file, and within a run a key costs no comparison.
- * Whatever is not as expected here (damage, compression) ends this way, and LevelDB is asked.
+ * Whatever is not as expected here (damage) ends this way, and LevelDB is asked.
  *
  *   block    entry ... | offset u32 LE of each entry that shares nothing ... | their count u32 LE
  *   entry    bytes shared with the key before | bytes of its own | bytes of the value (varints) |
@@ -11,7 +11,9 @@
  *   key      ours | u64 LE: sequence number << 8 | 1 for a value, 0 for a deletion; the newest first
  *   index    a block; for each block of data a key at or above its last, and its place
  */
+#include "ldb_block.h"
 #include "ldb_key.h"
+#include "ldb_levels.h"
 #include "store_internal.h"
 #include "store_map.h"
 
@@ -28,7 +30,8 @@ struct block {
 
 struct cursor {
     const struct store_file *file;
-    struct block index, data;
+    uint32_t next; /* the block to come, by its entry in the index */
+    struct block data;
     struct buf bytes;
     bool is_valid, has_failed;
 };
@@ -107,41 +110,14 @@ static inline __attribute__((always_inline)) bool block_step(struct block *b)
     return true;
 }
 
-/* Before the first block that may hold keys from `start` on. */
-static bool index_seek(struct block *b, struct slice bytes, struct slice start)
-{
-    if (!block_open(b, bytes)) {
-        return false;
-    }
-    const uint8_t *found = bytes.data;
-    for (size_t from = 0, to = get_le32(bytes.data + bytes.len - 4); from < to;) {
-        size_t i = (from + to) / 2, offset = get_le32(b->end + 4 * i);
-        b->at = offset < (size_t)(b->end - bytes.data) ? bytes.data + offset : b->end;
-        b->key.len = 0;
-        if (!block_step(b)) {
-            return false;
-        }
-        if (slice_cmp(key_of(b), start) < 0) {
-            found = b->at; /* an index shares nothing */
-            from = i + 1;
-        } else {
-            to = i;
-        }
-    }
-    b->at = found;
-    b->key.len = 0;
-    return true;
-}
-
 /* ---- the newest entry of each key of a file ---- */
 
 static bool cursor_next_block(struct cursor *c)
 {
-    if (c->index.at == c->index.end) {
+    if (c->next == c->file->index->count) {
         return false;
     }
-    c->has_failed = !block_step(&c->index) ||
-                    !store_table_block(&c->file->table, c->index.value, &c->bytes) ||
+    c->has_failed = !store_table_block(c->file->table, ldb_block_value(c->file->index, c->next++), &c->bytes) ||
                     !block_open(&c->data, buf_slice(&c->bytes));
     return !c->has_failed;
 }
@@ -160,9 +136,10 @@ static inline __attribute__((always_inline)) void cursor_next(struct cursor *c)
 static bool cursor_seek(struct cursor *c, const struct store_file *file, struct slice start)
 {
     c->file = file;
-    if (!index_seek(&c->index, buf_slice(&file->index), start)) {
-        return false;
-    }
+    uint64_t tag = htole64(LDB_FIRST_TAG);
+    buf_put_slice(&c->bytes, start);
+    buf_put(&c->bytes, &tag, sizeof(tag));
+    c->next = ldb_block_seek(file->index, buf_slice(&c->bytes));
     do {
         cursor_next(c);
     } while (c->is_valid && slice_cmp(key_of(&c->data), start) < 0);
@@ -174,7 +151,7 @@ static bool cursor_seek(struct cursor *c, const struct store_file *file, struct 
 enum outcome { GOES_ON, ENDED, FAILED };
 
 struct merge {
-    struct cursor cursors[STORE_FILES_MAX];
+    struct cursor cursors[LDB_FILES_MAX];
     size_t count;
     struct buf *pos;
     store_walk_fn fn;
@@ -194,7 +171,7 @@ static enum outcome fail_at(struct merge *m, const struct cursor *c, bool is_sho
 /* The cursor's key, and those that follow it below the limit. */
 static enum outcome show_run(struct merge *m, struct cursor *c, struct slice limit)
 {
-    const uint8_t *judged = NULL; /* the block, by its place in the index, */
+    uint32_t judged = 0; /* the block, by the number of the next, */
     bool is_below = false;        /* and whether all of it is */
     do {
         if ((tag_of(&c->data) & 0xff) != LDB_DELETE &&
@@ -202,9 +179,9 @@ static enum outcome show_run(struct merge *m, struct cursor *c, struct slice lim
             return ENDED;
         }
         cursor_next(c);
-        if (judged != c->index.at) {
-            judged = c->index.at;
-            is_below = slice_cmp(key_of(&c->index), limit) < 0;
+        if (judged != c->next) {
+            judged = c->next;
+            is_below = slice_cmp(ldb_untagged(ldb_block_key(c->file->index, judged - 1)), limit) < 0;
         }
     } while (c->is_valid && (is_below || slice_cmp(key_of(&c->data), limit) < 0));
     return c->has_failed ? fail_at(m, c, true) : GOES_ON;
@@ -248,35 +225,39 @@ static enum outcome show_all(struct merge *m, struct slice end)
     return outcome;
 }
 
-static enum outcome show_files(struct merge *m, const struct store_files *files, struct slice end)
+static enum outcome show_files(struct merge *m, const struct ldb_files *files, struct slice end)
 {
     bool ok = true;
     for (; ok && m->count < files->count; m->count++) {
-        ok = cursor_seek(&m->cursors[m->count], files->at[m->count], buf_slice(m->pos));
+        ok = cursor_seek(&m->cursors[m->count], &files->at[m->count], buf_slice(m->pos));
     }
     enum outcome outcome = ok ? show_all(m, end) : FAILED;
     for (struct cursor *c = m->cursors; c < m->cursors + m->count; c++) {
-        buf_deinit(&c->index.key);
         buf_deinit(&c->data.key);
         buf_deinit(&c->bytes);
     }
     return outcome;
 }
 
-bool store_merge_walk(struct store_map *map, struct buf *pos, struct slice end, store_walk_fn fn,
-                      void *ctx)
+bool store_merge_walk(struct store *s, struct buf *pos, struct slice end, store_walk_fn fn, void *ctx)
 {
     enum outcome outcome = GOES_ON;
+    struct buf until = {0};
     while (outcome == GOES_ON && slice_cmp(buf_slice(pos), end) < 0) {
-        struct merge m = {.pos = pos, .fn = fn, .ctx = ctx};
-        struct store_files files;
-        struct buf until = {0};
+        buf_clear(&until);
         buf_put_slice(&until, end);
-        outcome = store_map_take(map, buf_slice(pos), &until, &files)
-                      ? show_files(&m, &files, buf_slice(&until))
-                      : FAILED;
-        store_map_give_back(map, &files);
-        buf_deinit(&until);
+        /* The memtables are asked first, because keys move from there to files. */
+        store_map_end_before_memtables(s->map, buf_slice(pos), &until);
+        outcome = FAILED;
+        if (slice_cmp(buf_slice(pos), buf_slice(&until)) < 0) {
+            struct merge m = {.pos = pos, .fn = fn, .ctx = ctx};
+            struct ldb_files files;
+            if (ldb_files_take(s->db, buf_slice(pos), &until, &files)) {
+                outcome = show_files(&m, &files, buf_slice(&until));
+            }
+            ldb_files_give_back(&files);
+        }
     }
+    buf_deinit(&until);
     return outcome != FAILED;
 }

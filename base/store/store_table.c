@@ -16,6 +16,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <pthread.h>
+#include <snappy-c.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -153,6 +154,22 @@ int store_table_read(const struct store_table *t, uint64_t offset, size_t len, u
     return len > CRC && store_crc_holds(out, len - CRC, out + len - CRC) ? 0 : EBADMSG;
 }
 
+static bool uncompress_block(struct buf *b)
+{
+    enum { EXPANSION_MAX = 22 }; /* Snappy's longest copy takes 3 bytes and gives 64. */
+    const char *packed = (const char *)b->data;
+    size_t len = 0;
+    if (snappy_uncompressed_length(packed, b->len, &len) != SNAPPY_OK || len == 0 ||
+        len > b->len * EXPANSION_MAX) {
+        return false;
+    }
+    struct buf plain = {0};
+    bool ok = snappy_uncompress(packed, b->len, (char *)buf_extend(&plain, len), &len) == SNAPPY_OK;
+    buf_deinit(b);
+    *b = plain;
+    return ok;
+}
+
 bool store_table_block(const struct store_table *t, struct slice place, struct buf *out)
 {
     struct reader r;
@@ -164,18 +181,6 @@ bool store_table_block(const struct store_table *t, struct slice place, struct b
     buf_clear(out);
     int error = store_table_read(t, offset, len + 1 + CRC, buf_extend(out, len + 1 + CRC));
     out->len = len;
-    return error == 0 && out->data[len] == 0;
-}
-
-bool store_table_index(const struct store_table *t, struct buf *out)
-{
-    uint8_t footer[FOOTER];
-    if (t->size < FOOTER || read_exactly(t, t->size - FOOTER, FOOTER, footer) != 0) {
-        return false;
-    }
-    struct reader r;
-    reader_init(&r, slice_make(footer, FOOTER));
-    read_varint(&r);
-    read_varint(&r);
-    return store_table_block(t, read_raw(&r, reader_left(&r)), out);
+    return error == 0 && (out->data[len] == STORE_BLOCK_PLAIN ||
+                          (out->data[len] == STORE_BLOCK_SNAPPY && uncompress_block(out)));
 }

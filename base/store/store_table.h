@@ -12,6 +12,7 @@
 #include "base/buf.h"
 
 #define STORE_KEY_TAG 8 /* bytes that LevelDB puts behind each key */
+enum { STORE_BLOCK_PLAIN = 0, STORE_BLOCK_SNAPPY = 1 };
 
 struct store_tables; /* what the tables of one store share */
 
@@ -28,10 +29,15 @@ int store_table_open(struct store_tables *ts, const char *path, struct store_tab
 void store_table_close(struct store_table *t);
 /* One block with its trailer, or the footer: LevelDB asks for nothing else. */
 int store_table_read(const struct store_table *t, uint64_t offset, size_t len, uint8_t *out);
-/* The data of a block, by its place as an index gives it, and of the index. False: it cannot be read,
- * or is compressed. */
+/* The uncompressed data of a block, by its place as an index gives it. False: it cannot be read. */
 bool store_table_block(const struct store_table *t, struct slice place, struct buf *out);
-bool store_table_index(const struct store_table *t, struct buf *out);
+
+/* A table as ldb_reader.cc keeps it open. */
+struct store_file {
+    const struct store_table *table;
+    const struct ldb_block *index;
+    double expansion; /* its uncompressed size, divided by its size */
+};
 
 /* A checksum as LevelDB's files keep it. */
 uint32_t store_crc_masked(const uint8_t *data, size_t len);

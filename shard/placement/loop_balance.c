@@ -5,6 +5,8 @@
  * - A loop beyond `node.loops`, which runs only because its store was on the disk, gives up its
  *   replicas. Then its store is deleted.
  * - A busy loop gives a replica to the least busy one, once the gap between them has lasted.
+ * - A loop with 1.5 times its share of the bytes gives a quiet replica to the one with the fewest, because
+ *   each store has only one thread for compactions.
  *
  * Load does not swing back and forth. A move must leave at most 60 % of the gap, in either direction,
  * and the replica then rests for a minute.
@@ -27,17 +29,22 @@ enum {
     WEIGHT_MIN_US = 5000,
     REST_MS = 60000,
     RETRY_MS = 3000, /* after a failed move out of a loop that is being emptied */
+    SIZE_ROUNDS = 10,
+    LARGE_MB = 4096, /* A smaller store gives nothing away. */
+    EAGER_LARGE_MB = 8,
 };
 
 struct loop_balance {
     struct shard_loops *all;
     struct cpu_rate rates[LOOPS_MAX]; /* each is used by its loop */
     uint64_t uneven_since_ns;         /* 0: the loops are even */
+    unsigned rounds_to_sizes;
 };
 
 struct move_choice {
     unsigned to;
     uint32_t gap_us;
+    uint64_t gap_bytes;
     bool is_tried, has_moved, is_empty;
 };
 
@@ -192,6 +199,62 @@ static void even_out(struct fiber *f, struct shard_server *first, struct loop_ba
     }
 }
 
+/* ---- by size ---- */
+
+static struct status *add_up_bytes(struct fiber *f, struct shard_server *s, void *arg)
+{
+    (void)f;
+    for (const struct replica *r = s->replicas; r != NULL; r = r->hh.next) {
+        *(uint64_t *)arg += r->bytes;
+    }
+    return NULL;
+}
+
+static struct status *give_largest(struct fiber *f, struct shard_server *s, void *arg)
+{
+    struct move_choice *c = arg;
+    const struct replica *best = NULL;
+    for (const struct replica *r = s->replicas; r != NULL; r = r->hh.next) {
+        if (r->bytes > (best != NULL ? best->bytes : 0) && r->bytes <= c->gap_bytes / 2 &&
+            shard_load_cpu_us(r) < WEIGHT_MIN_US && has_rested(r, REST_MS) && r->move == NULL &&
+            !checksum_is_running(r) && local_move_obstacle(r) == NULL) {
+            best = r;
+        }
+    }
+    if (best != NULL) {
+        LOGI("shard",
+             "loop %u has more than its share of the data, and gives shard %" PRIu64 " away",
+             s->index, best->shard_id);
+        try_move(f, s, best->shard_id, c);
+    }
+    return NULL;
+}
+
+/* Returns whether a replica has moved. */
+static bool even_sizes(struct fiber *f, struct shard_server *first)
+{
+    struct shard_loops *all = first->loops;
+    struct move_choice c = {0};
+    uint64_t bytes[LOOPS_MAX] = {0}, sum = 0;
+    unsigned from = 0;
+    for (unsigned i = 0; i < all->o.count; i++) {
+        if (all->at[i].has_server &&
+            status_consume(server_visit(f, all, i, add_up_bytes, &bytes[i]))) {
+            return false;
+        }
+        sum += bytes[i];
+        from = bytes[i] > bytes[from] ? i : from;
+        c.to = bytes[i] < bytes[c.to] ? i : c.to;
+    }
+    if (bytes[from] >> 20 >= (all->o.is_eager ? EAGER_LARGE_MB : LARGE_MB) &&
+        2 * bytes[from] * all->o.count >= 3 * sum && all->moves == 0 &&
+        !shard_balance_is_off(first->o.meta)) {
+        c.gap_bytes = bytes[from] - bytes[c.to];
+        status_free(server_visit(f, all, from, give_largest, &c)); /* Only a stop makes it fail. */
+    }
+    return c.has_moved;
+}
+
 void loop_balance_run(struct fiber *f, struct shard_server *first, void *arg)
 {
     (void)arg;
@@ -204,6 +267,9 @@ void loop_balance_run(struct fiber *f, struct shard_server *first, void *arg)
         if (server_has_loops(first) && all->o.balance_after_ms != 0) {
             status_free(loops_call_all(f, measure_here, &b)); /* It cannot fail. */
             even_out(f, first, &b);
+            if (b.rounds_to_sizes-- == 0) {
+                b.rounds_to_sizes = even_sizes(f, first) ? 1 : SIZE_ROUNDS;
+            }
         }
     }
     all->balancer = NULL;

@@ -2,6 +2,7 @@
 #include "report.h"
 
 #include "base/scoped.h"
+#include "base/store/sizes.h"
 #include "map_sync.h"
 #include "metadata/server.h"
 #include "sherd/v1/console.pb-c.h"
@@ -10,8 +11,9 @@
 
 enum {
     SIZE_REFRESH_MS = 10000,
-    REPEAT_MS = 60000,     /* an unchanged status is sent again after this long */
-    RESTING_ROUND = 60,    /* reports in which every resting replica is examined once */
+    REPEAT_MS = 60000,  /* an unchanged status is sent again after this long */
+    RESTING_ROUND = 60, /* reports in which every resting replica is examined once */
+    SIZE_SETTLED_MS = 300000,
     RESTING_AT_LEAST = 64, /* examined in each report */
 };
 
@@ -26,7 +28,13 @@ void report_forget(struct replica *r)
 
 static void refresh_size(struct replica *r, uint64_t now_ns)
 {
-    if (r->bytes_at_ns != 0 && now_ns - r->bytes_at_ns <= ms_to_ns(SIZE_REFRESH_MS)) {
+    uint64_t applied = group_applied_index(r->group);
+    r->written_ns = applied != r->bytes_at_index ? now_ns : r->written_ns;
+    r->bytes_at_index = applied;
+    /* Flushes and compactions change the size some time after the writes. */
+    bool is_settled = now_ns - r->written_ns > ms_to_ns(SIZE_SETTLED_MS);
+    if (r->bytes_at_ns != 0 &&
+        now_ns - r->bytes_at_ns <= ms_to_ns(is_settled ? SIZE_SETTLED_MS : SIZE_REFRESH_MS)) {
         return;
     }
     SCOPED_BUF(start);
@@ -34,6 +42,7 @@ static void refresh_size(struct replica *r, uint64_t now_ns)
     mvcc_bound(&start, 'd', buf_slice(&r->state->start), false);
     mvcc_bound(&end, 'd', buf_slice(&r->state->end), true);
     r->bytes = store_approximate_size(r->server->o.state, buf_slice(&start), buf_slice(&end));
+    r->disk_bytes = store_disk_size(r->server->o.state, buf_slice(&start), buf_slice(&end));
     r->bytes_at_ns = now_ns;
 }
 
@@ -44,6 +53,7 @@ static Sherd__V1__ReplicaStatus *status_of(struct replica *r, struct arena *a)
     Sherd__V1__ReplicaStatus *x = meta_report_group(r->group, a);
     x->epoch = r->state->epoch;
     x->bytes = r->bytes;
+    x->disk_bytes = r->disk_bytes != r->bytes ? r->disk_bytes : 0;
     x->newest_commit = r->state->newest_commit;
     x->prepared = r->part != NULL ? r->part->prepared_count : 0;
     shard_load_report(r, now_ns, x);

@@ -1,7 +1,11 @@
 /*
  * The costs of the store on LevelDB, one workload at a time. docs/STORAGE.md has the figures.
  *
- *   store_bench DIRECTORY load|update|get|scan|mixed|backup|append
+ *   store_bench DIRECTORY load|update|get|scan|mixed|backup|append|splits
+ *   store_bench DIRECTORY random|text MEGABYTES
+ *
+ * `random` and `text` store rows with random keys and two indexes, with all sizes divided by 64: the
+ * memtable stands for one of 32 MB, and the node has 2 GB of memory. Only `text` can be compressed.
  *
  * The directory must not exist. The program prints the bytes that were written to table files. For
  * instructions, run it under `valgrind --tool=callgrind`; the difference to `load` is the workload's.
@@ -10,11 +14,13 @@
 #include "base/metrics.h"
 #include "base/rng.h"
 #include "base/store.h"
+#include "base/store/sizes.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
-enum { ROWS = 200000, BATCH_ROWS = 1000, ROW_BYTES = 100, STREAMS = 8 };
+enum { ROWS = 200000, BATCH_ROWS = 1000, ROW_BYTES = 100, STREAMS = 8, SCALE = 64 };
 
 struct bench {
     struct store *store;
@@ -97,6 +103,44 @@ static void scan(struct bench *b, bool is_bulk)
     ASSERT(count >= ROWS);
 }
 
+static void put_random(struct bench *b, uint8_t index, size_t key_bytes, size_t value_bytes,
+                       bool is_text)
+{
+    static const char *const words[] = {"order ",    "shipped ", "customer ", "the ",
+                                        "returned ", "of ",      "invoice ",  "warehouse ",
+                                        "paid ",     "pending ", "with ",     "item "};
+    key_of(b, 'd', index, rng_next(&b->rng));
+    while (b->key.len < key_bytes) {
+        buf_put_u64(&b->key, rng_next(&b->rng));
+    }
+    for (buf_clear(&b->value); b->value.len < value_bytes;) {
+        if (is_text) {
+            buf_put_slice(&b->value,
+                          slice_str(words[rng_below(&b->rng, sizeof(words) / sizeof(*words))]));
+        } else {
+            buf_put_u64(&b->value, rng_next(&b->rng));
+        }
+    }
+    store_batch_put(b->batch, buf_slice(&b->key), buf_slice(&b->value));
+}
+
+/* The background keeps up, as on a node that is not overloaded. */
+static void insert(struct bench *b, uint64_t megabytes, bool is_text)
+{
+    store_set_sizes(b->store, &(struct store_sizes){.plain_bytes = (2048 / SCALE) << 20,
+                                                    .file_divisor = SCALE});
+    for (uint64_t bytes = 0; bytes < megabytes * 1000000;) {
+        for (int row = 0; row < 20; row++) {
+            put_random(b, 1, 27, 448, is_text);
+            put_random(b, 2, 43, 24, false);
+            put_random(b, 3, 43, 8, false);
+        }
+        bytes += store_batch_bytes(b->batch);
+        commit(b);
+        store_await_idle(b->store);
+    }
+}
+
 static bool run(struct bench *b, const char *workload)
 {
     append_rows(b, 1, 0, ROWS);
@@ -126,6 +170,12 @@ static bool run(struct bench *b, const char *workload)
                 append_rows(b, table, first, ROWS / 20);
             }
         }
+    } else if (strcmp(workload, "splits") == 0) {
+        for (int round = 0; round < 200; round++) {
+            update(b, round < 8 ? 10000 : 20);
+            must(store_flush(b->store));
+            store_await_idle(b->store);
+        }
     } else if (strcmp(workload, "load") != 0) {
         return false;
     }
@@ -137,24 +187,39 @@ int main(int argc, char **argv)
 {
     struct bench b = {0};
     struct store_options options = {.name = "bench", .bloom = true, .write_buffer_bytes = 4 << 20};
-    bool is_known = argc == 3;
+    bool is_text = argc == 4 && strcmp(argv[2], "text") == 0;
+    bool is_scaled = is_text || (argc == 4 && strcmp(argv[2], "random") == 0);
+    bool is_known = argc == 3 || is_scaled;
+    options.write_buffer_bytes = is_scaled ? (32 << 20) / SCALE : options.write_buffer_bytes;
+    struct store_stats stats = {0};
     if (is_known) {
         rng_seed(&b.rng, 1);
         must(store_leveldb_open(argv[1], &options, &b.store));
         b.batch = store_batch_create(b.store);
-        is_known = run(&b, argv[2]);
+        if (is_scaled) {
+            insert(&b, strtoull(argv[3], NULL, 10), is_text);
+        } else {
+            is_known = run(&b, argv[2]);
+        }
+        store_await_idle(b.store);
+        stats = store_get_stats(b.store);
         store_batch_destroy(b.batch);
         store_close(b.store);
         buf_deinit(&b.key);
         buf_deinit(&b.value);
     }
     if (!is_known) {
-        (void)fputs("usage: store_bench DIRECTORY load|update|get|scan|mixed|backup|append\n",
+        (void)fputs("usage: store_bench DIRECTORY load|update|get|scan|mixed|backup|append|splits\n"
+                    "       store_bench DIRECTORY random|text MEGABYTES\n",
                     stderr);
         return 2;
     }
     struct metric *written =
         metric_counter("sherd_store_written_bytes_total", "store=\"bench\",to=\"tables\"", "");
     printf("%s: %.1f MB written to tables\n", argv[2], (double)metric_value(written) / 1e6);
+    printf(
+        "%.1f MB stored in %llu files down to level %u, by %llu edits, with %.2f MB of indexes\n",
+        (double)stats.bytes / 1e6, (unsigned long long)stats.files, stats.last_level,
+        (unsigned long long)stats.edits, (double)stats.index_bytes / 1e6);
     return 0;
 }

@@ -1,10 +1,10 @@
 /*
- * LevelDB's table files and manifest, as store_walk() reads them. The input is a history of writes,
+ * LevelDB's table files, as store_walk() reads them. The input is a history of writes,
  * from which sound files are made, and damage that is done to them.
  *
- *   input    flags | start | end | keys wanted | room in the manifest's block | count of patches |
+ *   input    flags | start | end | keys wanted | where a file is cut | count of patches |
  *            patch ... | write ...
- *   patch    part (the manifest, its fields, then blocks and footers) | offset | new byte
+ *   patch    part (from 2 on: blocks and footers) | offset | new byte
  *   write    key | file | shape
  *
  * Sound files give the newest value of each key. Damage that a checksum sees gives the same up to
@@ -14,6 +14,8 @@
 
 #include "base/mem.h"
 #include "base/scoped.h"
+#include "store/ldb_block.h"
+#include "store/ldb_levels.h"
 #include "store/store_internal.h"
 #include "store/store_map.h"
 
@@ -22,11 +24,10 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-enum { KEYS = 256, WRITES = 200, PATCHES = 16, FILES = STORE_FILES_MAX + 2, MEMTABLE = FILES };
-enum { FOOTER = 48, LOG_BLOCK = 32768, LOG_HEAD = 7 };
+enum { KEYS = 256, WRITES = 200, PATCHES = 16, FILES = LDB_FILES_MAX + 2, MEMTABLE = FILES };
+enum { FOOTER = 48, PART_TABLES = 2 };
 enum { SEALS_DAMAGE = 1, DELETES_FILE = 2, CUTS_FILE = 4, FILLS_MEMTABLE = 8 }; /* flags */
 enum { DELETION = 1, ENDS_BLOCK = 2, RESTARTS = 4, SIZE_SHIFT = 3 };            /* a shape */
-enum { PART_MANIFEST, PART_FIELDS, PART_TABLES };
 
 struct write {
     uint8_t key, file, shape, sequence;
@@ -42,6 +43,10 @@ struct input {
     const struct write *newest[KEYS];
     unsigned next; /* of the walk: keys below were shown */
     bool has_stopped;
+    struct store_tables *shared;
+    struct store_table tables[FILES];
+    struct ldb_block *indexes[FILES];
+    size_t file_count;
 };
 
 /* The files stay open from one input to the next. */
@@ -170,12 +175,12 @@ static void block_end(struct input *in, struct block *b, struct buf *file, struc
     *b = (struct block){0};
 }
 
-static void write_table(struct input *in, const struct write *first, const struct write *last)
+static void write_table(struct input *in, const struct write *first, const struct write *last,
+                        struct buf *footer)
 {
     SCOPED_BUF(file);
     SCOPED_BUF(key);
     SCOPED_BUF(value);
-    SCOPED_BUF(footer);
     struct block data = {0}, index = {0};
     for (const struct write *w = first; w <= last; w++) {
         if (w->file != first->file) {
@@ -188,13 +193,13 @@ static void write_table(struct input *in, const struct write *first, const struc
             block_add(&index, buf_slice(&key), buf_slice(&place), true);
         }
     }
-    buf_put_u16(&footer, 0); /* no filters */
-    block_end(in, &index, &file, &footer);
-    while (footer.len < FOOTER) {
-        buf_put_u8(&footer, 0);
+    buf_put_u16(footer, 0); /* no filters */
+    block_end(in, &index, &file, footer);
+    while (footer->len < FOOTER) {
+        buf_put_u8(footer, 0);
     }
-    patch_bare(in, in->part++, &footer);
-    buf_put_slice(&file, buf_slice(&footer));
+    patch_bare(in, in->part++, footer);
+    buf_put_slice(&file, buf_slice(footer));
     if (in->flags & CUTS_FILE && in->flags & SEALS_DAMAGE && first->file == 1) {
         file.len = 1 + in->room % file.len;
         in->is_damaged = true;
@@ -204,9 +209,19 @@ static void write_table(struct input *in, const struct write *first, const struc
     ASSERT(is_written);
 }
 
-static void add_file(struct input *in, uint8_t number, struct buf *fields)
+/* As the library opens it. Without an index it cannot be read. */
+static void open_table(struct input *in, uint8_t number, struct slice index_place)
 {
-    SCOPED_BUF(key);
+    SCOPED_BUF(index);
+    struct store_table *t = &in->tables[in->file_count];
+    ASSERT(store_table_open(in->shared, paths[number], t) == 0);
+    in->indexes[in->file_count++] =
+        store_table_block(t, index_place, &index) ? ldb_block_decode(buf_slice(&index)) : NULL;
+}
+
+static void add_file(struct input *in, uint8_t number)
+{
+    SCOPED_BUF(footer);
     const struct write *first = NULL, *last = NULL;
     for (const struct write *w = in->writes; w < in->writes + in->count; w++) {
         if (w->file == number) {
@@ -214,37 +229,29 @@ static void add_file(struct input *in, uint8_t number, struct buf *fields)
             last = w;
         }
     }
-    if (first == NULL) {
-        return;
+    if (first != NULL) {
+        write_table(in, first, last, &footer);
     }
-    write_table(in, first, last);
-    buf_put(fields, (uint8_t[]){7, number % 3, number, 0}, 4);
-    buf_put_bytes(fields, make_tagged(&key, first));
-    buf_put_bytes(fields, make_tagged(&key, last));
-    if (number == 0 && in->flags & DELETES_FILE) {
-        buf_put(fields, "\6\0\0", 3);
+    if (first != NULL && !(number == 0 && in->flags & DELETES_FILE)) {
+        open_table(in, number, slice_make(footer.data + 2, footer.len - 2));
     }
 }
 
-static void write_all(struct input *in, struct store_map *map)
+/* In place of a database's list of files. */
+bool __wrap_ldb_files_take(struct ldb *db, struct slice start, struct buf *end, struct ldb_files *out);
+bool __wrap_ldb_files_take(struct ldb *db, struct slice start, struct buf *end, struct ldb_files *out)
 {
-    SCOPED_BUF(fields);
-    SCOPED_BUF(log);
-    buf_put_slice(&fields, slice_str("\1\1c\2\1\3\1\4\1\11\1\5\1\1k"));
-    for (uint8_t number = 0; number < FILES; number++) {
-        add_file(in, number, &fields);
+    (void)start;
+    (void)end;
+    const struct input *in = (const struct input *)(void *)db;
+    *out = (struct ldb_files){0};
+    for (size_t i = 0; i < in->file_count; i++) {
+        if (i == LDB_FILES_MAX || in->indexes[i] == NULL) {
+            return false;
+        }
+        out->at[out->count++] = (struct store_file){&in->tables[i], in->indexes[i], 1};
     }
-    patch_bare(in, PART_FIELDS, &fields);
-    for (size_t at = 0, room = in->room; at < fields.len; room = LOG_BLOCK) {
-        size_t len = room < LOG_HEAD ? 0 : room - LOG_HEAD;
-        len = len < fields.len - at ? len : fields.len - at;
-        uint8_t head[LOG_HEAD] = {[4] = (uint8_t)len, (uint8_t)(len >> 8)};
-        buf_put(&log, head, room < LOG_HEAD ? room : LOG_HEAD);
-        buf_put(&log, fields.data + at, len);
-        at += len;
-    }
-    patch_bare(in, PART_MANIFEST, &log);
-    store_map_manifest(map, (uint64_t)(LOG_BLOCK - in->room), buf_slice(&log));
+    return true;
 }
 
 /* ---- reading ---- */
@@ -290,7 +297,7 @@ static void walk(struct input *in, struct store_map *map)
     in->next = in->start;
     in->has_stopped = false;
     make_key(&pos, in->start);
-    bool is_done = store_merge_walk(map, &pos, make_key(&key, in->end), see, in);
+    bool is_done = store_merge_walk(&(struct store){.map = map, .db = (struct ldb *)(void *)in}, &pos, make_key(&key, in->end), see, in);
     ASSERT(is_done || in->is_damaged || in->may_give_up);
     if (may_lie(in) || in->has_stopped) {
         return;
@@ -325,7 +332,7 @@ static void read_writes(struct input *in, struct reader *r, struct store_hulls *
         if (w->file == MEMTABLE) {
             store_hulls_add(memtable, make_key(&key, w->key));
         }
-        in->may_give_up |= w->file >= STORE_FILES_MAX;
+        in->may_give_up |= w->file >= LDB_FILES_MAX;
     }
 }
 
@@ -343,17 +350,22 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     reader_init(&r, slice_make(data + 6, size - 6));
     in.patches = read_raw(&r, (size_t)(data[5] % PATCHES) * 3);
     read_writes(&in, &r, &memtable);
-    struct store_tables *tables = store_tables_create();
-    struct store_map *map = store_map_create(folder, tables);
-    write_all(&in, map);
+    in.shared = store_tables_create();
+    struct store_map *map = store_map_create();
+    for (uint8_t number = 0; number < FILES; number++) {
+        add_file(&in, number);
+    }
     store_map_written(map, &memtable);
     if (in.flags & FILLS_MEMTABLE) {
         store_map_memtable_full(map);
     }
     walk(&in, map);
-    walk(&in, map); /* finds files open */
+    for (size_t i = 0; i < in.file_count; i++) {
+        ldb_block_unref(in.indexes[i]);
+        store_table_close(&in.tables[i]);
+    }
     store_map_destroy(map);
-    store_tables_destroy(tables);
+    store_tables_destroy(in.shared);
     store_hulls_deinit(&memtable);
     return 0;
 }

@@ -277,7 +277,7 @@ class Life:
         self.playbook("deploy.yaml")
         expect(all(self.recap.get(h.name, 0) > 0 for h in self.hosts.hosts.values()), f"changed: {self.recap}")
         unit = self.hosts[1].ssh("systemctl show sherd -p User -p LimitNOFILE -p UnitFileState")
-        expect("User=sherd" in unit and "LimitNOFILE=65536" in unit and "UnitFileState=enabled" in unit, unit)
+        expect("User=sherd" in unit and "LimitNOFILE=524288" in unit and "UnitFileState=enabled" in unit, unit)
 
     def log_in(self):
         self.hosts[1].ssh(f"test -S /var/run/postgresql/.s.PGSQL.{SQL}")

@@ -14,6 +14,8 @@
  */
 #include "raft_world.h"
 
+#include "base/store/pressure.h"
+
 #include <stdio.h>
 
 #define NS_PER_US UINT64_C(1000)
@@ -360,8 +362,24 @@ static void checkpoint_event(void *ctx)
     }
 }
 
+/* Leaders delay their proposals, and followers ignore entries. */
+static void pressure_event(void *ctx)
+{
+    struct world *w = ctx;
+    for (unsigned i = 1; i <= w->node_count; i++) {
+        uint64_t pressure = w->is_healed || world_chance(w, 500) ? 0 : world_between(w, 100, 170);
+        mem_disk_set_pressure(w->nodes[i].disk, (unsigned)pressure);
+    }
+    if (!w->is_healed) {
+        world_later(w, 20000, 300000, pressure_event, w);
+    }
+}
+
 void clients_start(struct world *w)
 {
+    if (w->profile == PROFILE_MIXED && world_chance(w, 500)) {
+        world_later(w, 300000, 600000, pressure_event, w);
+    }
     world_later(w, 0, 1000, client_event, w);
     world_later(w, 0, 20000, read_event, w);
     if (w->has_membership && w->profile != PROFILE_VOTES) {

@@ -42,7 +42,7 @@ else
     expect 400 --profile leader --off 26
 fi
 for bug in RAFT_ACK_BEFORE_QUORUM LOG_SKIP_SYNC RAFT_VOTE_TWICE READ_AFTER_LEASE \
-    APPLY_OUT_OF_ORDER; do
+    APPLY_OUT_OF_ORDER CHECKPOINT_NO_WAIT; do
     expect 1500 --bug "$bug"
 done
 exit $failed

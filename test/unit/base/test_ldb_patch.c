@@ -390,7 +390,6 @@ static void the_manifest_and_the_log_of_compactions_stay_small(void **state)
     assert_in_range(bytes_of_files(f, "LOG.old"), 1 << 20, 2 << 20);
     buf_deinit(&long_key);
 
-    /* This walk reads the table files that the manifests have listed, without LevelDB. */
     size_t count = 0;
     assert_null(store_walk(f->store, slice_str(""), key_of(f, KEYS), count_key, &count));
     assert_int_equal(count, ROUNDS);

@@ -52,7 +52,7 @@ sherd_bin_dir: "{{ '/usr/bin' if sherd_version else '/usr/local/bin' }}"
 sherd_config_dir: /etc/sherd
 sherd_data_dir: /var/lib/sherd
 sherd_log_dir: /var/log/sherd
-sherd_open_files: 65536
+sherd_open_files: 524288
 # A stop gives leaderships away and waits for transactions; after this it is killed (which loses nothing).
 sherd_stop_timeout_s: 30
 

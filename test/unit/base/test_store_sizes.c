@@ -1,0 +1,402 @@
+/*
+ * The shape of a store as it grows, at a small scale: levels, files, compression, filters and pressure.
+ * The test stands between the store and fdatasync(), to see each state that a power cut can leave, and
+ * to hold the background up.
+ */
+#include "base/buggify.h"
+#include "base/mem.h"
+#include "base/metrics.h"
+#include "base/rng.h"
+#include "base/store/sizes.h"
+#include "store/store_internal.h"
+
+#include "cmocka_all.h"
+
+#include <dlfcn.h>
+#include <glob.h>
+#include <leveldb/c.h>
+#include <pthread.h>
+#include <stdatomic.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/resource.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#define STOCK(name) ((__typeof__(name) *)dlsym(library, #name))
+
+enum {
+    MEMTABLE = 64 << 10,
+    ROW_BYTES = 500,
+    MEMTABLE_ROWS = MEMTABLE / ROW_BYTES,
+    IMAGES_MAX = 16
+};
+
+struct image {
+    unsigned rows; /* that were durable */
+    off_t manifest_bytes;
+};
+
+static struct fixture {
+    struct store *store;
+    char top[64], dir[80];
+    unsigned rows;
+    _Atomic unsigned durable_rows;
+    bool is_ordered;
+    /* of the thread that syncs */
+    atomic_bool takes_images;
+    unsigned last_level, image_count;
+    struct image images[IMAGES_MAX];
+    pthread_mutex_t disk; /* Table files are synced under it. */
+} world;
+
+static void shell(char *command)
+{
+    ASSERT(system(command) == 0); // NOLINT(cert-env33-c): the commands are this file's own.
+    mem_free(command);
+}
+
+/* The next record of the manifest is written, and moves the last level. */
+static void take_image(struct fixture *f, int manifest)
+{
+    unsigned level = store_get_stats(f->store).last_level;
+    if (level != f->last_level && f->image_count < IMAGES_MAX) {
+        struct stat info;
+        ASSERT(fstat(manifest, &info) == 0);
+        char *command =
+            mem_printf("cd %s && mkdir %u && cp store/*.ldb store/CURRENT store/MANIFEST-* %u",
+                       f->top, f->image_count, f->image_count);
+        shell(command);
+        f->images[f->image_count++] = (struct image){f->durable_rows, info.st_size};
+    }
+    f->last_level = level;
+}
+
+int __wrap_fdatasync(int fd);
+int __wrap_fdatasync(int fd)
+{
+    char link[64], path[256] = "";
+    (void)snprintf(link, sizeof(link), "/proc/self/fd/%d", fd);
+    ASSERT(readlink(link, path, sizeof(path) - 1) > 0);
+    if (strstr(path, "/store/MANIFEST-") != NULL && world.takes_images) {
+        take_image(&world, fd);
+    } else if (strstr(path, ".ldb") != NULL) {
+        pthread_mutex_lock(&world.disk);
+        pthread_mutex_unlock(&world.disk);
+    }
+    return 0;
+}
+
+static void open_store(struct fixture *f, struct store_sizes sizes)
+{
+    struct store_options o = {.name = "test", .bloom = true, .write_buffer_bytes = MEMTABLE};
+    store_close(f->store);
+    assert_ok(store_leveldb_open(f->dir, &o, &f->store));
+    sizes.file_divisor = 64;
+    store_set_sizes(f->store, &sizes);
+}
+
+static int set_up(void **state)
+{
+    *state = &world;
+    world =
+        (struct fixture){.top = "/tmp/sherd-test-sizes-XXXXXX", .disk = PTHREAD_MUTEX_INITIALIZER};
+    assert_non_null(mkdtemp(world.top));
+    (void)snprintf(world.dir, sizeof(world.dir), "%s/store", world.top);
+    open_store(&world, (struct store_sizes){0});
+    return 0;
+}
+
+static int tear_down(void **state)
+{
+    struct fixture *f = *state;
+    store_close(f->store);
+    shell(mem_printf("rm -rf '%s'", f->top));
+    return 0;
+}
+
+struct row {
+    uint8_t key[4], value[ROW_BYTES];
+};
+
+/* A quarter of the value does not compress. */
+static struct row row_of(const struct fixture *f, uint32_t n)
+{
+    struct row r = {0};
+    struct rng rng;
+    rng_seed(&rng, n);
+    set_u32(r.key, f->is_ordered ? n : n * 2654435761U);
+    for (size_t at = 0; at < ROW_BYTES / 4; at += 8) {
+        set_u64(r.value + at, rng_next(&rng));
+    }
+    return r;
+}
+
+static void write_rows(struct fixture *f, unsigned count)
+{
+    struct store_batch *b = store_batch_create(f->store);
+    for (unsigned i = 0; i < count; i++) {
+        struct row r = row_of(f, f->rows++);
+        store_batch_put(b, slice_make(r.key, sizeof(r.key)), slice_make(r.value, ROW_BYTES));
+    }
+    assert_ok(store_write(f->store, b, false));
+    store_batch_destroy(b);
+}
+
+static void flush_rows(struct fixture *f, unsigned count)
+{
+    write_rows(f, count);
+    assert_ok(store_flush(f->store));
+    f->durable_rows = f->rows;
+    store_await_idle(f->store);
+}
+
+static void load(struct fixture *f, unsigned memtables)
+{
+    for (unsigned i = 0; i < memtables; i++) {
+        flush_rows(f, MEMTABLE_ROWS);
+    }
+}
+
+static int64_t table_bytes_written(void)
+{
+    return metric_value(
+        metric_counter("sherd_store_written_bytes_total", "store=\"test\",to=\"tables\"", ""));
+}
+
+static bool count_row(void *count, struct slice key, struct slice value)
+{
+    (void)key;
+    *(unsigned *)count += value.len == ROW_BYTES;
+    return true;
+}
+
+static void check_rows(struct fixture *f)
+{
+    struct buf b = {0};
+    for (uint32_t n = 0; n < f->rows; n++) {
+        struct row r = row_of(f, n);
+        bool is_found = false;
+        assert_ok(store_get(f->store, NULL, slice_make(r.key, sizeof(r.key)), &b, &is_found));
+        assert_true(is_found && slice_eq(buf_slice(&b), slice_make(r.value, ROW_BYTES)));
+    }
+    unsigned count = 0;
+    buf_clear(&b);
+    assert_true(
+        store_merge_walk(f->store, &b, slice_str("\xff\xff\xff\xff\xff"), count_row, &count));
+    assert_int_equal(count, f->rows);
+    buf_deinit(&b);
+}
+
+/* How many of the first rows Debian's unmodified library misses in a directory. */
+static unsigned rows_missing(const struct fixture *f, const char *dir, unsigned rows)
+{
+    /* Its background thread never ends, so it must stay loaded. */
+    void *library = dlopen("libleveldb.so", RTLD_NOW | RTLD_LOCAL | RTLD_NODELETE);
+    assert_non_null(library);
+    leveldb_options_t *o = STOCK(leveldb_options_create)();
+    leveldb_filterpolicy_t *bloom = STOCK(leveldb_filterpolicy_create_bloom)(10);
+    leveldb_readoptions_t *reading = STOCK(leveldb_readoptions_create)();
+    STOCK(leveldb_options_set_filter_policy)(o, bloom);
+    STOCK(leveldb_readoptions_set_verify_checksums)(reading, 1);
+    char *error = NULL;
+    leveldb_t *db = STOCK(leveldb_open)(o, dir, &error);
+    assert_null(error);
+    unsigned missing = 0;
+    for (uint32_t n = 0; n < rows; n++) {
+        struct row r = row_of(f, n);
+        size_t len = 0;
+        char *value = STOCK(leveldb_get)(db, reading, (char *)r.key, sizeof(r.key), &len, &error);
+        assert_null(error);
+        missing += len != ROW_BYTES || memcmp(value, r.value, len) != 0;
+        STOCK(leveldb_free)(value);
+    }
+    STOCK(leveldb_close)(db);
+    STOCK(leveldb_readoptions_destroy)(reading);
+    STOCK(leveldb_filterpolicy_destroy)(bloom);
+    STOCK(leveldb_options_destroy)(o);
+    dlclose(library);
+    return missing;
+}
+
+/* Each image is opened with its last record whole, and with that record torn. */
+static unsigned rows_lost_by_power_cuts(struct fixture *f)
+{
+    f->takes_images = true;
+    load(f, 50);
+    f->takes_images = false;
+    assert_int_equal(store_get_stats(f->store).last_level, 3);
+    unsigned lost = 0;
+    for (unsigned i = 0; i < f->image_count; i++) {
+        shell(mem_printf("cd %s && cp -r %u torn%u && truncate -s %lld torn%u/MANIFEST-*", f->top,
+                         i, i, (long long)f->images[i].manifest_bytes - 9, i));
+        for (int is_torn = 0; is_torn < 2; is_torn++) {
+            char *dir = mem_printf("%s/%s%u", f->top, is_torn ? "torn" : "", i);
+            lost += rows_missing(f, dir, f->images[i].rows);
+            mem_free(dir);
+        }
+    }
+    return lost;
+}
+
+static void a_power_cut_while_levels_move_down_loses_nothing(void **state)
+{
+    assert_int_equal(rows_lost_by_power_cuts(*state), 0);
+    check_rows(*state);
+}
+
+static void moving_levels_in_two_edits_is_noticed(void **state)
+{
+    assert_true(bug_set("LEVELS_TWO_EDITS", true));
+    unsigned lost = rows_lost_by_power_cuts(*state);
+    assert_true(bug_set("LEVELS_TWO_EDITS", false));
+    assert_true(lost > 0);
+}
+
+static void small_flushes_do_not_have_level_1_rewritten(void **state)
+{
+    struct fixture *f = *state;
+    load(f, 2); /* into levels 2 and 1 */
+    int64_t before = table_bytes_written();
+    for (int i = 0; i < 12; i++) {
+        flush_rows(f, 2);
+    }
+    assert_in_range(table_bytes_written() - before, 1, MEMTABLE);
+    check_rows(f);
+    open_store(f, (struct store_sizes){0});
+    check_rows(f);
+}
+
+static void level_0_collects_what_it_is_told_to(void **state)
+{
+    struct fixture *f = *state;
+    open_store(f, (struct store_sizes){.level0_bytes = (uint64_t)16 * MEMTABLE});
+    int64_t before = table_bytes_written();
+    load(f, 16);
+    assert_int_equal(table_bytes_written() - before, store_get_stats(f->store).bytes);
+    assert_int_equal(store_pressure(f->store), 0);
+    assert_false(store_is_behind(f->store));
+}
+
+static void check_compression(struct fixture *f)
+{
+    struct slice none = slice_str("");
+    open_store(f, (struct store_sizes){.plain_bytes = (uint64_t)4 * MEMTABLE});
+    load(f, 4);
+    assert_int_equal(store_disk_size(f->store, none, none),
+                     store_approximate_size(f->store, none, none));
+    load(f, 60);
+    uint64_t plain = (uint64_t)f->rows * ROW_BYTES;
+    assert_in_range(store_disk_size(f->store, none, none), plain / 4, plain / 2);
+    struct row middle = {.key = {0x80}};
+    middle = f->is_ordered ? row_of(f, f->rows / 2) : middle;
+    assert_in_range(
+        store_approximate_size(f->store, slice_make(middle.key, sizeof(middle.key)), none),
+        plain * 4 / 10, plain * 6 / 10);
+    check_rows(f);
+    store_close(f->store);
+    f->store = NULL;
+    assert_int_equal(rows_missing(f, f->dir, f->rows), 0);
+}
+
+static void data_beyond_memory_is_compressed(void **state)
+{
+    check_compression(*state);
+}
+
+static void so_are_files_that_could_move_down_as_they_are(void **state)
+{
+    world.is_ordered = true;
+    check_compression(*state);
+}
+
+static uint64_t index_bytes_after_reading(struct fixture *f, uint64_t budget)
+{
+    open_store(f, (struct store_sizes){.index_bytes = budget});
+    check_rows(f);
+    return store_get_stats(f->store).index_bytes;
+}
+
+static void beyond_the_budget_the_last_level_has_no_filters(void **state)
+{
+    struct fixture *f = *state;
+    load(f, 30);
+    uint64_t with = index_bytes_after_reading(f, 0), without = index_bytes_after_reading(f, 1);
+    assert_in_range(with - without, f->rows,
+                    (uint64_t)4 * f->rows); /* ten bits a key, and offsets */
+}
+
+static size_t open_tables(void)
+{
+    glob_t found;
+    size_t count = 0;
+    assert_int_equal(glob("/proc/self/fd/*", 0, NULL, &found), 0);
+    for (size_t i = 0; i < found.gl_pathc; i++) {
+        char path[256] = "";
+        count +=
+            readlink(found.gl_pathv[i], path, sizeof(path) - 1) > 0 && strstr(path, ".ldb") != NULL;
+    }
+    globfree(&found);
+    return count;
+}
+
+static void files_stay_open_as_far_as_the_limit_allows(void **state)
+{
+    struct fixture *f = *state;
+    struct rlimit usual;
+    assert_int_equal(getrlimit(RLIMIT_NOFILE, &usual), 0);
+    f->is_ordered = true;
+    for (int i = 0; i < 150; i++) {
+        flush_rows(f, 2);
+    }
+    assert_int_equal(setrlimit(RLIMIT_NOFILE, &(struct rlimit){128, usual.rlim_max}), 0);
+    open_store(f, (struct store_sizes){0});
+    check_rows(f);
+    assert_in_range(open_tables(), 1, 64);
+    assert_int_equal(setrlimit(RLIMIT_NOFILE, &(struct rlimit){usual.rlim_max, usual.rlim_max}), 0);
+    open_store(f, (struct store_sizes){0});
+    check_rows(f);
+    assert_int_equal(open_tables(), 150);
+    assert_int_equal(setrlimit(RLIMIT_NOFILE, &usual), 0);
+}
+
+/* The test would hang if a write blocked. */
+static void pressure_rises_to_the_full_before_a_write_blocks(void **state)
+{
+    struct fixture *f = *state;
+    uint64_t mark = store_flush_mark(f->store);
+    unsigned steps = 0;
+    pthread_mutex_lock(&f->disk);
+    for (unsigned pressure = 0; pressure < STORE_PRESSURE_FULL;) {
+        write_rows(f, 1);
+        assert_in_range(store_pressure(f->store), pressure,
+                        pressure + 12); /* Its memory grows by 4 kB. */
+        steps += store_pressure(f->store) > pressure;
+        pressure = store_pressure(f->store);
+    }
+    assert_true(steps > 10);
+    assert_false(store_has_flushed(f->store, mark));
+    pthread_mutex_unlock(&f->disk);
+    store_await_idle(f->store);
+    assert_int_equal(store_pressure(f->store), 0);
+    assert_true(store_has_flushed(f->store, mark));
+    assert_false(store_has_flushed(f->store, store_flush_mark(f->store)));
+}
+
+#define CASE(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        CASE(a_power_cut_while_levels_move_down_loses_nothing),
+        CASE(moving_levels_in_two_edits_is_noticed),
+        CASE(small_flushes_do_not_have_level_1_rewritten),
+        CASE(level_0_collects_what_it_is_told_to),
+        CASE(data_beyond_memory_is_compressed),
+        CASE(so_are_files_that_could_move_down_as_they_are),
+        CASE(beyond_the_budget_the_last_level_has_no_filters),
+        CASE(files_stay_open_as_far_as_the_limit_allows),
+        CASE(pressure_rises_to_the_full_before_a_write_blocks),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
