@@ -1,8 +1,12 @@
 /* The lessons of txn/learned.h, and the shapes by which they know statements. */
-#include "cmocka_all.h"
-
 #include "stats/redact.h"
 #include "txn/learned.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+
+#include <cmocka.h>
 
 static uint64_t shape(const char *sql)
 {
