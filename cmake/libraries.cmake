@@ -93,6 +93,14 @@ sherd_pinned_library(PkgConfig::ICU unicode/ucol.h LIBRARIES icui18n icuuc icuda
 sherd_pinned_library(sherd_ext_stemmer libstemmer.h LIBRARIES stemmer)
 add_subdirectory(${CMAKE_SOURCE_DIR}/cmake/pg_query pg_query)
 
+# Debian 12's shared libxml2 would load a second ICU, of 33 MB, so it is linked in there. That of other systems may need another
+# version of ICU than the pinned one.
+pkg_check_modules(XML REQUIRED IMPORTED_TARGET libxml-2.0>=2.9.14)
+if(debian_12)
+  sherd_pinned_library(sherd_ext_xml libxml2/libxml/xpath.h LIBRARIES xml2 lzma NEEDS PkgConfig::ICU PkgConfig::ZLIB m)
+  set_property(TARGET PkgConfig::XML PROPERTY INTERFACE_LINK_LIBRARIES sherd_ext_xml)
+endif()
+
 # What gRPC's security depends on (OpenSSL, c-ares, zlib) stays shared, so that the system's updates reach it. The archives of
 # other systems need libraries that grpc.pc does not name, and a build there is for that system only, so it keeps the shared forms.
 set(grpc_items)

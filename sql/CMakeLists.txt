@@ -5,7 +5,7 @@ sherd_library(sql
   SOURCES ${SQL_SOURCES}
   LINK sherd::base
   PRIVATE_LINK PkgConfig::EXPAT PkgConfig::GMP PkgConfig::XXHASH PkgConfig::PCRE2 PkgConfig::OPENSSL m
-               PkgConfig::ZLIB PkgConfig::CRYPT sherd_ext_stemmer PkgConfig::ICU
+               PkgConfig::ZLIB PkgConfig::CRYPT PkgConfig::XML sherd_ext_stemmer PkgConfig::ICU
 )
 target_compile_definitions(sherd_sql PRIVATE SHERD_CLIENT_CODE=1) # docs/FAULTS.md, "A defect"
 

@@ -12,7 +12,9 @@
 #include "analyze/expr/record.h"
 #include "rel_facts.h"
 #include "rights.h"
+#include "analyze/expr/late_call.h"
 #include "analyze/expr/sql_json.h"
+#include "analyze/expr/xml.h"
 #include "system_view.h"
 #include "analyze/parse/trace.h"
 #include "analyze/routine/triggers.h"
@@ -199,6 +201,9 @@ static struct status *from_table(struct analyzer *z, struct scope *sc, const PgQ
     }
     if (sys != NULL && sys->is_of_17 && z->env->trace != NULL) {
         z->env->trace->reads_17 = true;
+    }
+    if (sys != NULL && sys->is_late) {
+        TRY(at(z, need_tool_functions(z), rv->location));
     }
     if (sys != NULL && sys->query != NULL) {
         struct nsitem *view = NULL;
@@ -503,6 +508,10 @@ static struct status *from_item(struct analyzer *z, struct scope *sc, const PgQu
         break;
     case PG_QUERY__NODE__NODE_JSON_TABLE:
         TRY(from_json_table(z, sc, n->json_table, out));
+        lateral = true;
+        break;
+    case PG_QUERY__NODE__NODE_RANGE_TABLE_FUNC:
+        TRY(from_xml_table(z, sc, n->range_table_func, out));
         lateral = true;
         break;
     case PG_QUERY__NODE__NODE_JOIN_EXPR:

@@ -11,6 +11,7 @@
 #include "analyze/expr/record.h"
 #include "analyze/routine/routines.h"
 #include "sql/calls.h"
+#include "sql/func_query.h"
 #include "analyze/parse/trace.h"
 #include "view.h"
 
@@ -216,6 +217,7 @@ static struct status *add_call(struct functions *fs, const PgQuery__Node *n,
     bool has_columns =
         e->kind == EXPR_CALL && e->func->id == RECORD_MAKE && record_fields(z, e, &fields);
     bool has_shape = set != NULL && e->type == TYPE_RECORD && set->e->typmod >= 0; /* crosstab2() */
+    has_shape |= e->kind == EXPR_CALL && e->type == TYPE_RECORD && func_query(e->func) != NULL;
     const char *flaw = list_flaw(e->type, has_columns || has_shape, defs != NULL);
     if (flaw != NULL) {
         return at(z, status_sql(INVALID, "42601", "a column definition list is %s", flaw),
@@ -393,6 +395,25 @@ static bool names_routine(struct analyzer *z, const PgQuery__FuncCall *fc)
             routines_named(z->env, z->a, s->id, name_last(fc->funcname, fc->n_funcname)).n > 0);
 }
 
+/* The functions behind the two views of extensions lack the third column, which tells what is installed.
+ * It stays within reach of its name. A view of an earlier release may have it as a part of `*`. */
+static void hide_installed(const struct analyzer *z, struct nsitem *it, const PgQuery__Alias *alias)
+{
+    enum { INSTALLED = 2 };
+    int named = alias != NULL ? (int)alias->n_colnames : 0;
+    bool is_in_view = (z->env->view != NULL || z->env->is_definition) && z->env->variables == NULL;
+    if (named == it->ncols || (named == 0 && is_in_view)) {
+        return;
+    }
+    int *vars = ARENA_ARRAY(z->a, int, it->ncols);
+    for (int i = 0; i < it->ncols; i++) {
+        vars[i] = it->vars[i < INSTALLED ? i : i < it->ncols - 1 ? i + 1 : INSTALLED];
+        it->cols[i] = i < named ? it->cols[i] : z->q->vars[vars[i]].name;
+    }
+    it->vars = vars;
+    it->nhidden = 1;
+}
+
 static struct status *from_system_function(struct analyzer *z, struct scope *sc,
                                            const PgQuery__RangeFunction *rf, bool *out_lateral,
                                            struct rel **out)
@@ -415,6 +436,9 @@ static struct status *from_system_function(struct analyzer *z, struct scope *sc,
     *out_lateral = search.found;
     scope_inherit(z, sc, inner);
     TRY(from_system(z, sc, sys, rf->alias, node_location(n), out));
+    if (slice_has_prefix(slice_str(sys->name), slice_str("pg_available_extension"))) {
+        hide_installed(z, sc->items[sc->nitems - 1], rf->alias);
+    }
     (*out)->nexprs = (int)call->n_args;
     (*out)->exprs = args;
     return NULL;

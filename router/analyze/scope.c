@@ -6,6 +6,7 @@
  * an outer block makes the inner one correlated: each block in between notes the var (scope_outer).
  */
 #include "analyze.h"
+#include "catalog/unsupported.h"
 #include "analyze_limits.h"
 #include "analyze/expr/record.h"
 #include "rights.h"
@@ -404,7 +405,8 @@ static struct status *no_relation(struct analyzer *z, const PgQuery__RangeVar *r
     } else {
         st = status_sql(INVALID, "42P01", "relation \"%s\" does not exist", rv->relname);
     }
-    return at(z, st, rv->location);
+    const char *reason = unsupported_reason(UNSUPPORTED_RELATION, rv->relname);
+    return at(z, reason != NULL ? status_hint(st, "%s", reason) : st, rv->location);
 }
 
 static struct status *not_a_table(struct analyzer *z, const PgQuery__RangeVar *rv,
@@ -485,7 +487,7 @@ struct status *relation_find(struct analyzer *z, const PgQuery__RangeVar *rv,
         }
         return *out == NULL && *out_system == NULL ? no_relation(z, rv) : NULL;
     }
-    *out_system = system_table_in(z->env, slice_str("pg_catalog"), name);
+    *out_system = system_table_unqualified(z->env, name);
     if (*out_system != NULL) {
         return NULL;
     }

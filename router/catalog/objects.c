@@ -208,7 +208,8 @@ bool relation_by_name(const struct plan_env *env, const char *schema, const char
 {
     *out = (struct relation){0};
     struct slice n = slice_str(name);
-    out->system = system_table_in(env, slice_str(schema != NULL ? schema : "pg_catalog"), n);
+    out->system = schema != NULL ? system_table_in(env, slice_str(schema), n)
+                                 : system_table_unqualified(env, n);
     if (out->system != NULL) {
         return true;
     }

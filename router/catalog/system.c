@@ -9,8 +9,8 @@
 #include "system.h"
 
 #include "objects.h"
+#include "system_late_views.h"
 #include "system_tables.h"
-#include "system_views.h"
 
 #include "base/check.h"
 #include "sql/array.h"
@@ -22,6 +22,7 @@ SYSTEM_TABLES(COLUMNS)
 #define X(name, type, value) C(name, type)
 #define VIEW(schema, name, oid, from, ...) COLUMNS(schema, name, oid, 'v', , __VA_ARGS__)
 SYSTEM_VIEWS(VIEW)
+SYSTEM_LATE_VIEWS(VIEW)
 #undef VIEW
 #undef X
 #undef COLUMNS
@@ -35,7 +36,14 @@ SYSTEM_VIEWS(VIEW)
 #define X(name, type, value) "(" value ")::pg_catalog." #type " AS " #name ", "
 #define VIEW(schema, name, oid, from, columns)                                                     \
     {HEAD(schema, name, oid), .query = "SELECT " columns "1 FROM " from},
-static const struct system_table tables[] = {SYSTEM_TABLES(ROW) SYSTEM_VIEWS(VIEW)};
+#define LATE_VIEW(schema, name, oid, from, columns)                                                \
+    {HEAD(schema, name, oid), .query = "SELECT " columns "1 FROM " from, .is_late = true},
+#define EMPTY_COPY(name, oid, other)                                                               \
+    {"pg_catalog", #name, oid, sizeof(columns_pg_catalog_##other) / sizeof(struct system_column),  \
+     columns_pg_catalog_##other, .query = "SELECT *, 1 FROM pg_catalog." #other " WHERE false",    \
+     .is_late = true},
+static const struct system_table tables[] = {
+    SYSTEM_TABLES(ROW) SYSTEM_VIEWS(VIEW) SYSTEM_LATE_VIEWS(LATE_VIEW) SYSTEM_EMPTY_COPIES(EMPTY_COPY)};
 
 static const char kinds[] = {
 #define KIND(schema, name, oid, kind, fill, ...) kind,
@@ -95,6 +103,19 @@ const struct system_table *system_table_find(struct slice schema, struct slice n
     return NULL;
 }
 
+const struct system_table *system_table_unqualified(const struct plan_env *env, struct slice name)
+{
+    const struct system_table *t = system_table_in(env, slice_str("pg_catalog"), name);
+    for (int i = 0; t != NULL && t->is_late && i < env->search_path_count; i++) {
+        if (catalog_table(env->catalog, env->search_path[i], name) != NULL ||
+            catalog_sequence(env->catalog, env->search_path[i], name) != NULL ||
+            catalog_index(env->catalog, env->search_path[i], name, NULL) != NULL) {
+            return NULL;
+        }
+    }
+    return t;
+}
+
 int system_table_count(void)
 {
     return TABLE_COUNT;
@@ -147,6 +168,8 @@ static const struct {
     {"pg_enum", "enumtypid", SYSTEM_KEY_OID},
     {"pg_index", "indexrelid", SYSTEM_KEY_OID},
     {"pg_index", "indrelid", SYSTEM_KEY_OID},
+    {"pg_stat_all_indexes", "indexrelid", SYSTEM_KEY_OID},
+    {"pg_stat_all_tables", "relid", SYSTEM_KEY_OID},
     {"pg_statistic_ext", "stxrelid", SYSTEM_KEY_OID},
     {"pg_indexes", "indexname", SYSTEM_KEY_NAME},
     {"pg_indexes", "tablename", SYSTEM_KEY_NAME},

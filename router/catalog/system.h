@@ -53,6 +53,7 @@ struct system_table {
     enum system_source source;
     type_oid argument_type; /* of a function that takes any number of arguments; else 0 */
     bool is_of_17;          /* PostgreSQL 15 lacks the relation, or has other columns in it */
+    bool is_late;           /* see system_late_views.h */
     const struct system_table *base;     /* 15's shape in the latter case; else NULL */
     const struct system_origin *origins; /* for each column, if there is a base */
 };
@@ -91,6 +92,8 @@ const struct system_table *system_table_in(const struct plan_env *env, struct sl
 const struct system_table *system_table_shaped(const struct plan_env *env,
                                                const struct system_table *t); /* t may be NULL */
 const struct system_table *system_table_listed(const struct plan_env *env, int i); /* ends by NULL */
+/* The relation of pg_catalog that a name without a schema means, or NULL. */
+const struct system_table *system_table_unqualified(const struct plan_env *env, struct slice name);
 /* A relation that 15 lacks, or NULL. */
 const struct system_table *system_table_of_17_by_oid(uint32_t oid);
 struct datum system_origin_value(struct system_origin origin, const struct datum *base_row);

@@ -240,6 +240,15 @@
       C(last_autovacuum, TIMESTAMPTZ) C(last_analyze, TIMESTAMPTZ) \
       C(last_autoanalyze, TIMESTAMPTZ) C(vacuum_count, INT8) C(autovacuum_count, INT8) \
       C(analyze_count, INT8) C(autoanalyze_count, INT8)) \
+    T(pg_catalog, pg_stat_database, 12266, 'v', pg_stat_database, \
+      C(datid, OID) C(datname, NAME) C(numbackends, INT4) C(xact_commit, INT8) \
+      C(xact_rollback, INT8) C(blks_read, INT8) C(blks_hit, INT8) C(tup_returned, INT8) \
+      C(tup_fetched, INT8) C(tup_inserted, INT8) C(tup_updated, INT8) C(tup_deleted, INT8) \
+      C(conflicts, INT8) C(temp_files, INT8) C(temp_bytes, INT8) C(deadlocks, INT8) \
+      C(checksum_failures, INT8) C(checksum_last_failure, TIMESTAMPTZ) C(blk_read_time, FLOAT8) \
+      C(blk_write_time, FLOAT8) C(session_time, FLOAT8) C(active_time, FLOAT8) \
+      C(idle_in_transaction_time, FLOAT8) C(sessions, INT8) C(sessions_abandoned, INT8) \
+      C(sessions_fatal, INT8) C(sessions_killed, INT8) C(stats_reset, TIMESTAMPTZ)) \
     T(pg_catalog, pg_stat_replication, 12227, 'v', nothing, \
       C(pid, INT4) C(usesysid, OID) C(usename, NAME) C(application_name, TEXT) \
       C(client_addr, INET) C(client_hostname, TEXT) C(client_port, INT4) \

@@ -332,19 +332,6 @@
       X(trigger_name, NAME, "g.tgname") X(event_object_catalog, NAME, DB) \
       X(event_object_schema, NAME, SCHEMA("c.relnamespace")) \
       X(event_object_table, NAME, "c.relname") X(event_object_column, NAME, "a.attname")) \
-    V(pg_catalog, pg_stat_database, 12266, \
-      "pg_catalog.pg_database d ", \
-      X(datid, OID, "oid") SAME(datname, NAME) \
-      X(numbackends, INT4, "SELECT count(*) FROM pg_catalog.pg_stat_activity WHERE datid = d.oid") \
-      NONE(xact_commit, INT8) NONE(xact_rollback, INT8) NONE(blks_read, INT8) \
-      NONE(blks_hit, INT8) NONE(tup_returned, INT8) NONE(tup_fetched, INT8) \
-      NONE(tup_inserted, INT8) NONE(tup_updated, INT8) NONE(tup_deleted, INT8) \
-      ZERO(conflicts, INT8) NONE(temp_files, INT8) NONE(temp_bytes, INT8) NONE(deadlocks, INT8) \
-      NONE(checksum_failures, INT8) NONE(checksum_last_failure, TIMESTAMPTZ) \
-      NONE(blk_read_time, FLOAT8) NONE(blk_write_time, FLOAT8) NONE(session_time, FLOAT8) \
-      NONE(active_time, FLOAT8) NONE(idle_in_transaction_time, FLOAT8) NONE(sessions, INT8) \
-      NONE(sessions_abandoned, INT8) NONE(sessions_fatal, INT8) NONE(sessions_killed, INT8) \
-      NONE(stats_reset, TIMESTAMPTZ)) \
     V(pg_catalog, pg_stat_database_conflicts, 12271, \
       "pg_catalog.pg_database ", \
       X(datid, OID, "oid") SAME(datname, NAME) ZERO(confl_tablespace, INT8) \

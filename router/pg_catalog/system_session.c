@@ -4,6 +4,7 @@
 
 #include "session/identity.h"
 #include "session/session_internal.h"
+#include "session/settings/node_settings.h"
 #include "session/settings/setting_rows.h"
 
 #include "base/tcp.h"
@@ -273,7 +274,7 @@ static void setting_row(struct row_maker *m, const struct setting_def *d, const 
                 : setting_needs_superuser(d->name) ? "superuser"
                                                    : "user");
     put_text(m, d->kind == SETTING_FIXED && value != NULL && strcmp(d->name, "server_version") != 0
-                    ? preset_type(value)
+                    ? (d->unit != NULL ? "integer" : preset_type(value))
                 : is_integer              ? "integer"
                 : is_number               ? "real"
                 : d->kind == SETTING_BOOL ? "bool"
@@ -296,7 +297,8 @@ FILL(pg_settings)
     struct row_maker m;
     rows_begin(&m, x, rows, "pg_catalog", "pg_settings");
     for (size_t i = 0; x->env.session != NULL && setting_at(i) != NULL; i++) {
-        if (setting_is_listed(setting_at(i), x->env.is_postgres_17)) {
+        if (setting_is_listed(setting_at(i), x->env.is_postgres_17) &&
+            !setting_is_hidden(x->env.session, setting_at(i)->name)) {
             setting_row(&m, setting_at(i), session_setting(x->env.session, setting_at(i)->name));
         }
     }

@@ -18,13 +18,15 @@ static struct status *ask(struct fiber *f, struct exec *x, Sherd__V1__Observe wh
     return peers_ask(f, x->env.session, &q, x->arena, out);
 }
 
-/* pg_stat_reset(), pg_stat_statements_reset(role, database, query). */
+/* pg_stat_reset(), pg_stat_reset_single_table_counters(oid), pg_stat_statements_reset(role, database, query). */
 struct status *call_reset_usage(struct call *c)
 {
     struct session *s = c->x->env.session;
     Sherd__V1__ObserveRequest q = SHERD__V1__OBSERVE_REQUEST__INIT;
     Sherd__V1__ObserveReply reply;
-    if (c->fn->nargs == 0) {
+    if (c->fn->nargs <= 1) {
+        /* No relation has the oid 0, which stands for all in the request. */
+        q.table = c->nargs == 0 ? 0 : oid_arg(c, 0) != 0 ? oid_arg(c, 0) : UINT32_MAX;
         q.what = SHERD__V1__OBSERVE__OBSERVE_RELATIONS_RESET;
         q.database = s->database_id;
     } else {
@@ -140,13 +142,28 @@ static int by_oid(const void *a, const void *b)
                  (*(Sherd__V1__RelationUsage *const *)b)->oid);
 }
 
-static struct status *ask_relations(struct fiber *f, struct exec *x, Sherd__V1__ObserveReply *out)
+static struct status *ask_counters(struct fiber *f, struct exec *x, Sherd__V1__Observe what,
+                                   uint32_t table, Sherd__V1__ObserveReply *out)
 {
-    TRY(ask(f, x, SHERD__V1__OBSERVE__OBSERVE_RELATIONS, out));
+    Sherd__V1__ObserveRequest q = SHERD__V1__OBSERVE_REQUEST__INIT;
+    q.what = what;
+    q.database = x->env.database_id;
+    q.table = table;
+    TRY(peers_ask(f, x->env.session, &q, x->arena, out));
     if (out->n_relations > 0) {
         qsort(out->relations, out->n_relations, sizeof(void *), by_oid);
     }
     return NULL;
+}
+
+/* A function such as pg_stat_get_numscans() asks about one table at a time. */
+static struct status *ask_relations(struct fiber *f, struct exec *x, struct table_list l,
+                                    Sherd__V1__ObserveReply *out)
+{
+    sherd__v1__observe_reply__init(out);
+    return l.n > 0 ? ask_counters(f, x, SHERD__V1__OBSERVE__OBSERVE_RELATIONS,
+                                  l.n == 1 ? l.v[0]->id : 0, out)
+                   : NULL;
 }
 
 static Sherd__V1__RelationUsage sum_of(const Sherd__V1__ObserveReply *all, uint32_t oid)
@@ -166,6 +183,10 @@ static Sherd__V1__RelationUsage sum_of(const Sherd__V1__ObserveReply *all, uint3
         sum.inserted += all->relations[at]->inserted;
         sum.updated += all->relations[at]->updated;
         sum.deleted += all->relations[at]->deleted;
+        sum.commits += all->relations[at]->commits;
+        sum.rollbacks += all->relations[at]->rollbacks;
+        sum.sessions += all->relations[at]->sessions;
+        sum.deadlocks += all->relations[at]->deadlocks;
     }
     return sum;
 }
@@ -194,9 +215,8 @@ static void put_counters(struct row_maker *m, const Sherd__V1__ObserveReply *all
 }
 
 /* all NULL: none of its counters is known. */
-static void put_tables(struct row_maker *m, const Sherd__V1__ObserveReply *all)
+static void put_tables(struct row_maker *m, struct table_list l, const Sherd__V1__ObserveReply *all)
 {
-    struct table_list l = tables_of(m->c, m->db, m->a);
     for (int i = 0; i < l.n; i++) {
         if (!table_has_view(l.v[i])) {
             put_oid(m, l.v[i]->id);
@@ -216,8 +236,9 @@ FILL(stat_tables)
     struct row_maker m;
     Sherd__V1__ObserveReply all;
     rows_begin(&m, x, rows, "pg_catalog", "pg_stat_user_tables");
-    TRY(ask_relations(f, x, &all));
-    put_tables(&m, &all);
+    struct table_list l = tables_wanted(&m);
+    TRY(ask_relations(f, x, l, &all));
+    put_tables(&m, l, &all);
     return NULL;
 }
 
@@ -226,7 +247,7 @@ FILL(statio_tables)
     FILL_UNUSED(f);
     struct row_maker m;
     rows_begin(&m, x, rows, "pg_catalog", "pg_statio_user_tables");
-    put_tables(&m, NULL);
+    put_tables(&m, tables_wanted(&m), NULL);
     return NULL;
 }
 
@@ -235,8 +256,8 @@ FILL(stat_indexes)
     struct row_maker m;
     Sherd__V1__ObserveReply all;
     rows_begin(&m, x, rows, "pg_catalog", "pg_stat_user_indexes");
-    TRY(ask_relations(f, x, &all));
-    struct table_list l = tables_of(m.c, m.db, m.a);
+    struct table_list l = tables_wanted(&m);
+    TRY(ask_relations(f, x, l, &all));
     for (int i = 0; i < l.n; i++) {
         const Sherd__V1__TableDesc *t = l.v[i];
         for (size_t k = 0; k < t->n_indexes; k++) {
@@ -251,6 +272,43 @@ FILL(stat_indexes)
                 row_end(&m);
             }
         }
+    }
+    return NULL;
+}
+
+/* ---- databases ---- */
+
+FILL(pg_stat_database)
+{
+    struct row_maker m;
+    Sherd__V1__ObserveReply all, connected;
+    rows_begin(&m, x, rows, "pg_catalog", "pg_stat_database");
+    Sherd__V1__ObserveRequest sessions = SHERD__V1__OBSERVE_REQUEST__INIT;
+    TRY(peers_ask(f, x->env.session, &sessions, m.a, &connected));
+    TRY(ask_counters(f, x, SHERD__V1__OBSERVE__OBSERVE_DATABASES, 0, &all));
+    struct database_list l = databases_of(m.c, m.a);
+    for (int i = 0; i < l.n; i++) {
+        Sherd__V1__RelationUsage sum = sum_of(&all, l.v[i]->id);
+        int64_t backends = 0;
+        for (size_t k = 0; k < connected.n_sessions; k++) {
+            backends += connected.sessions[k]->database == l.v[i]->id;
+        }
+        put_oid(&m, l.v[i]->id);
+        put_text(&m, l.v[i]->name);
+        put_int(&m, backends);
+        put_int(&m, (int64_t)sum.commits);
+        put_int(&m, (int64_t)sum.rollbacks);
+        put_nulls(&m, 4); /* blocks, and rows that were read */
+        put_int(&m, (int64_t)sum.inserted);
+        put_int(&m, (int64_t)sum.updated);
+        put_int(&m, (int64_t)sum.deleted);
+        put_int(&m, 0); /* conflicts with recovery */
+        put_nulls(&m, 2);
+        put_int(&m, (int64_t)sum.deadlocks);
+        put_nulls(&m, 7);
+        put_int(&m, (int64_t)sum.sessions);
+        put_nulls(&m, 4);
+        row_end(&m);
     }
     return NULL;
 }

@@ -331,6 +331,10 @@ FILL(pg_locks)
     TRY(doings_read(f, x, &d));
     for (size_t i = 0; i < d.all.n_sessions; i++) {
         put_session_locks(&m, &d, d.all.sessions[i]);
+        /* As in PostgreSQL, its reader is listed. check_postgres takes an empty view for a fault. */
+        if (d.all.sessions[i]->pid == x->env.session->id) {
+            put_lock(&m, d.all.sessions[i], m.table->oid, DATUM_NULL, "AccessShareLock", true);
+        }
     }
     const Sherd__V1__MetaAdvisoryReply *all;
     TRY(advisory_list(f, x->env.router, m.a, &all));

@@ -165,6 +165,7 @@ static const struct {
     {"pg_collation_for", 1, "COLLATION FOR (0)"},
     {"overlay", 3, "OVERLAY(0 PLACING 1 FROM 2)"},
     {"overlay", 4, "OVERLAY(0 PLACING 1 FROM 2 FOR 3)"},
+    {"xmlexists", 2, "XMLEXISTS((0) PASSING (1))"},
     {"position", 2, "POSITION((1) IN (0))"},
     {"substring", 2, "SUBSTRING(0 FROM 1)"},
     {"substring", 3, "SUBSTRING(0 FROM 1 FOR 2)"},

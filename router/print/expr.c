@@ -426,6 +426,9 @@ static struct term noted(struct printer *p, const PgQuery__Node *n, const struct
         return value_function(p, n, type);
     case PG_QUERY__NODE__NODE_COLLATE_CLAUSE:
         return collate(p, n->collate_clause);
+    case PG_QUERY__NODE__NODE_XML_EXPR:
+    case PG_QUERY__NODE__NODE_XML_SERIALIZE:
+        return print_xml(p, n, type);
     default:
         return print_sql_json(p, n, note);
     }

@@ -118,13 +118,19 @@ static const char *functions(struct printer *p, const struct from_entry *e,
                                    : column_aliases(p, e, true));
 }
 
-static const char *json_table(struct printer *p, const struct from_entry *e)
+/* JSON_TABLE or XMLTABLE. */
+static const char *table_function(struct printer *p, const struct from_entry *e)
 {
+    const PgQuery__Node *n = e->node;
+    bool is_json = n->node_case == PG_QUERY__NODE__NODE_JSON_TABLE;
     int before = p->ncolumns;
-    const char *text = print_json_table(p, e->node->json_table);
+    const char *text =
+        is_json ? print_json_table(p, n->json_table) : print_xml_table(p, n->range_table_func);
     const char *columns = column_aliases(p, e, has_column_aliases(e));
-    bool is_lateral = e->node->json_table->lateral || (p->ncolumns > before && e != p->first_item);
-    bool has_alias = e->alias != NULL || columns[0] != '\0' || strcmp(e->shown, "json_table") != 0;
+    bool is_lateral = (is_json ? n->json_table->lateral : n->range_table_func->lateral) ||
+                      (p->ncolumns > before && e != p->first_item);
+    bool has_alias = e->alias != NULL || columns[0] != '\0' ||
+                     strcmp(e->shown, is_json ? "json_table" : "xmltable") != 0;
     return put(p, "%s%s%s", is_lateral ? "LATERAL " : "", text,
                has_alias ? put(p, " %s%s", put_name(p, e->shown), columns) : "");
 }
@@ -171,7 +177,8 @@ static const char *item(struct printer *p, const struct from_entry *e)
     case PG_QUERY__NODE__NODE_RANGE_FUNCTION:
         return functions(p, e, n->range_function);
     case PG_QUERY__NODE__NODE_JSON_TABLE:
-        return json_table(p, e);
+    case PG_QUERY__NODE__NODE_RANGE_TABLE_FUNC:
+        return table_function(p, e);
     case PG_QUERY__NODE__NODE_JOIN_EXPR:
         return join(p, e, n->join_expr);
     default:

@@ -113,6 +113,10 @@ const char *print_key(struct printer *p, struct term t, const PgQuery__SortBy *s
 struct term print_sql_json(struct printer *p, const PgQuery__Node *n, const struct trace_note *note);
 const char *print_json_table(struct printer *p, const PgQuery__JsonTable *jt);
 
+/* ---- xml.c ---- */
+struct term print_xml(struct printer *p, const PgQuery__Node *n, type_oid type);
+const char *print_xml_table(struct printer *p, const PgQuery__RangeTableFunc *t);
+
 /* ---- select.c ---- */
 struct result_form {
     const char *const *names; /* of a view's columns; or NULL */

@@ -3,6 +3,7 @@
  * schema changes go to ddl/, the rest is the session's own work.
  */
 #include "session_internal.h"
+#include "stats/usage.h"
 
 #include "catalog/table.h"
 
@@ -551,6 +552,9 @@ struct status *execute_leave(struct fiber *f, struct session *s, struct status *
     s->sink = NULL;
     fiber_set_deadline(f, s->outer_deadline);
     session_finish_error(s, st);
+    if (st != NULL && strcmp(st->sqlstate, "40P01") == 0) {
+        usage_of_database(s->router, s->database_id)->deadlocks++;
+    }
     if (status_is(st, STATUS_MOVED)) {
         return execute_changed_table(st);
     }

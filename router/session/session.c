@@ -9,6 +9,7 @@
 #include "session/routine/routine_frame.h"
 #include "savepoint.h"
 #include "session_internal.h"
+#include "stats/usage.h"
 #include "session/routine/triggers.h"
 #include "unattended.h"
 
@@ -136,6 +137,7 @@ static struct status *open_session(struct fiber *f, struct router *r,
     }
     list_push_back(&r->sessions, &s->link);
     r->session_count++;
+    usage_of_database(r, db->id)->sessions += is_client;
     identity_begin(s, c, role);
     if (o->application_name.len > 0) {
         status_consume(session_set(s, slice_str("application_name"), o->application_name));
@@ -564,6 +566,8 @@ struct status *session_admit(struct fiber *f, struct session *s)
 static void txn_is_over(struct session *s, bool committed)
 {
     session_hooks(s)->txn_end(s, "rolled back"); /* a commit has told already */
+    Sherd__V1__RelationUsage *counters = usage_of_database(s->router, s->database_id);
+    *(committed ? &counters->commits : &counters->rollbacks) += 1;
     s->activity.txn_number++;
     s->exported_snapshot = 0;
     s->block_has_query = false;

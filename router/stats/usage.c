@@ -19,10 +19,10 @@ struct statement {
     uint64_t calls_seen; /* when it was last spared */
 };
 
-struct counted { /* a table or an index */
+struct counted { /* a table, an index or a database */
     struct counted *next;
     Sherd__V1__RelationUsage v;
-    uint32_t table, database;
+    uint32_t table, database; /* table is 0 for a database */
 };
 
 struct usage {
@@ -137,13 +137,21 @@ static void statements_tell(struct usage *u, struct arena *a, Sherd__V1__Observe
 
 /* ---- tables and indexes ---- */
 
-/* Those of the database, and those that the catalog lacks: without one, all. */
-static void relations_forget(struct usage *u, const struct catalog *c, uint32_t database)
+static bool exists(const struct catalog *c, const struct counted *e)
+{
+    return e->table != 0 ? catalog_table_by_id(c, e->table) != NULL
+                         : catalog_database_by_id(c, e->database) != NULL;
+}
+
+/* Those of the database, or only its relation `oid`; and those that the catalog lacks: without one, all. */
+static void relations_forget(struct usage *u, const struct catalog *c, uint32_t database,
+                             uint32_t oid)
 {
     for (size_t i = 0; i < BUCKETS; i++) {
         for (struct counted **at = &u->relations[i]; *at != NULL;) {
             struct counted *e = *at;
-            if (c != NULL && e->database != database && catalog_table_by_id(c, e->table) != NULL) {
+            bool is_named = e->database == database && (oid == 0 || e->v.oid == oid);
+            if (c != NULL && !is_named && exists(c, e)) {
                 at = &e->next;
             } else {
                 *at = e->next;
@@ -155,14 +163,14 @@ static void relations_forget(struct usage *u, const struct catalog *c, uint32_t 
     u->sweep_at = 2 * u->relation_count + BUCKETS;
 }
 
-static void relations_sweep(struct router *r, uint32_t database)
+static void relations_sweep(struct router *r, uint32_t database, uint32_t oid)
 {
     struct catalog *c = catalog_current(r->catalog);
-    relations_forget(r->usage, c, database);
+    relations_forget(r->usage, c, database, oid);
     catalog_unref(c);
 }
 
-static Sherd__V1__RelationUsage *relation_of(struct router *r, const Sherd__V1__TableDesc *t,
+static Sherd__V1__RelationUsage *counters_of(struct router *r, uint32_t database, uint32_t table,
                                              uint32_t oid)
 {
     struct usage *u = r->usage;
@@ -173,14 +181,30 @@ static Sherd__V1__RelationUsage *relation_of(struct router *r, const Sherd__V1__
         }
     }
     if (u->relation_count >= u->sweep_at) {
-        relations_sweep(r, 0);
+        relations_sweep(r, 0, 0);
     }
     struct counted *e = MEM_NEW(struct counted);
-    *e = (struct counted){*bucket, SHERD__V1__RELATION_USAGE__INIT, t->id, t->database_id};
+    *e = (struct counted){*bucket, SHERD__V1__RELATION_USAGE__INIT, table, database};
     e->v.oid = oid;
     *bucket = e;
     u->relation_count++;
     return &e->v;
+}
+
+static Sherd__V1__RelationUsage *relation_of(struct router *r, const Sherd__V1__TableDesc *t,
+                                             uint32_t oid)
+{
+    return counters_of(r, t->database_id, t->id, oid);
+}
+
+Sherd__V1__RelationUsage *usage_of_database(struct router *r, uint32_t database)
+{
+    return counters_of(r, database, 0, database);
+}
+
+static void count_rows(Sherd__V1__RelationUsage *v, enum plan_tag how, uint64_t rows)
+{
+    *(how == PLAN_INSERT ? &v->inserted : how == PLAN_UPDATE ? &v->updated : &v->deleted) += rows;
 }
 
 void usage_scan(struct router *r, const Sherd__V1__TableDesc *t, const Sherd__V1__IndexDesc *ix)
@@ -193,10 +217,8 @@ void usage_scan(struct router *r, const Sherd__V1__TableDesc *t, const Sherd__V1
 void usage_write(struct router *r, const Sherd__V1__TableDesc *t, enum plan_tag how, uint64_t rows)
 {
     if (r != NULL) {
-        Sherd__V1__RelationUsage *v = relation_of(r, t, t->id);
-        *(how == PLAN_INSERT   ? &v->inserted
-          : how == PLAN_UPDATE ? &v->updated
-                               : &v->deleted) += rows;
+        count_rows(relation_of(r, t, t->id), how, rows);
+        count_rows(usage_of_database(r, t->database_id), how, rows);
         stats_count(r, t, how, rows);
     }
 }
@@ -207,13 +229,22 @@ void usage_conflict(struct router *r, const Sherd__V1__TableDesc *t, bool is_ret
     *(is_retried ? &v->retries : &v->failures) += 1;
 }
 
-static void relations_tell(const struct usage *u, uint32_t database, struct arena *a,
+static bool is_asked_for(const Sherd__V1__ObserveRequest *q, const struct counted *e)
+{
+    if (q->what == SHERD__V1__OBSERVE__OBSERVE_DATABASES) {
+        return e->table == 0;
+    }
+    return e->table != 0 && (q->database == 0 || e->database == q->database) &&
+           (q->table == 0 || e->table == q->table);
+}
+
+static void relations_tell(const struct usage *u, const Sherd__V1__ObserveRequest *q, struct arena *a,
                            Sherd__V1__ObserveReply *out)
 {
     out->relations = ARENA_ARRAY(a, Sherd__V1__RelationUsage *, u->relation_count + 1);
     for (size_t i = 0; i < BUCKETS; i++) {
         for (const struct counted *e = u->relations[i]; e != NULL; e = e->next) {
-            if (database == 0 || e->database == database) {
+            if (is_asked_for(q, e)) {
                 out->relations[out->n_relations] = ARENA_NEW(a, Sherd__V1__RelationUsage);
                 *out->relations[out->n_relations++] = e->v;
             }
@@ -249,7 +280,7 @@ void usage_destroy(struct usage *u)
 {
     if (u != NULL) {
         statements_forget(u, &(struct usage_key){0});
-        relations_forget(u, NULL, 0);
+        relations_forget(u, NULL, 0, 0);
         mem_free(u);
     }
 }
@@ -260,10 +291,11 @@ void usage_answer(struct router *r, const Sherd__V1__ObserveRequest *q, struct a
     struct usage *u = r->usage;
     if (q->what == SHERD__V1__OBSERVE__OBSERVE_STATEMENTS) {
         statements_tell(u, a, out);
-    } else if (q->what == SHERD__V1__OBSERVE__OBSERVE_RELATIONS) {
-        relations_tell(u, q->database, a, out);
+    } else if (q->what == SHERD__V1__OBSERVE__OBSERVE_RELATIONS ||
+               q->what == SHERD__V1__OBSERVE__OBSERVE_DATABASES) {
+        relations_tell(u, q, a, out);
     } else if (q->what == SHERD__V1__OBSERVE__OBSERVE_RELATIONS_RESET) {
-        relations_sweep(r, q->database);
+        relations_sweep(r, q->database, q->table);
     } else if (q->what == SHERD__V1__OBSERVE__OBSERVE_STATEMENTS_RESET) {
         statements_forget(u, &(struct usage_key){q->query_id, q->role, q->database, false});
         if (u->statement_count == 0) {

@@ -46,7 +46,10 @@ void usage_write(struct router *r, const Sherd__V1__TableDesc *t, enum plan_tag 
 /* A conflict on one of its rows, after which the statement ran again or failed. */
 void usage_conflict(struct router *r, const Sherd__V1__TableDesc *t, bool is_retried);
 
-/* OBSERVE_STATEMENTS and OBSERVE_RELATIONS with their variants. */
+/* The counters of a database. The pointer is valid until the next call of this header. */
+Sherd__V1__RelationUsage *usage_of_database(struct router *r, uint32_t database);
+
+/* OBSERVE_DATABASES, and OBSERVE_STATEMENTS and OBSERVE_RELATIONS with their variants. */
 void usage_answer(struct router *r, const Sherd__V1__ObserveRequest *q, struct arena *a,
                   Sherd__V1__ObserveReply *out);
 

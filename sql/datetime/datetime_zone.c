@@ -4,6 +4,9 @@
  */
 #include "datetime_internal.h"
 
+#include "functions/func_rows_tools.h"
+#include "sql/array.h"
+
 #include "base/zone.h"
 
 /* Minutes east of UTC of abbreviations that mean the same at all times: PostgreSQL's default set.
@@ -174,6 +177,61 @@ int64_t named_zone_offset_us(const struct named_zone *n, int64_t ts, bool is_loc
         return named.offset_s * USECS_PER_SEC;
     }
     return span.offset_s * USECS_PER_SEC;
+}
+
+/* ---- pg_timezone_abbrevs() ---- */
+
+static const char daylight_words[] =
+    "acdt acsst adt aedt aesst akdt almst awsst azost bdst brst bst cadt cdt cest cetdst chadt "
+    "clst edt eest eetdst egst fjst fnst idt kdt kgst mdt mest mesz metdst msd must ndt nzdt pdt "
+    "pkst pmdt pyst sadt ulast uyst uzst wadt wdt wetdst wgst yekst";
+
+/* Adds one of the three columns. A word whose zone this system lacks has no row. */
+static void add_abbreviation(struct eval_ctx *ctx, struct slice word, int64_t column,
+                             struct datum *rows, int *io_count)
+{
+    struct named_zone n;
+    if (!zone_abbreviation(word, &n)) {
+        return;
+    }
+    int64_t now = unix_seconds(ctx->txn_now_us);
+    struct zone_span span = zone_at(&n.zone, now);
+    struct zone_span named;
+    if (n.abbreviation == NULL) {
+        span.is_dst = has_word(daylight_words, word);
+    } else if (zone_by_abbreviation(&n.zone, n.abbreviation, now, &named)) {
+        span = named;
+    }
+    uint8_t *upper = arena_alloc(ctx->arena, word.len);
+    for (size_t i = 0; i < word.len; i++) {
+        upper[i] = (uint8_t)(word.data[i] - 'a' + 'A');
+    }
+    const struct datum row[] = {
+        datum_bytes(slice_make(upper, word.len)),
+        interval_datum(ctx->arena, &(struct interval){.us = span.offset_s * USECS_PER_SEC}),
+        datum_bool(span.is_dst)};
+    rows[(*io_count)++] = row[column];
+}
+
+FUNC(fn_timezone_abbrevs)
+{
+    enum { WORDS_MAX = 256 };
+    static const type_oid types[] = {TYPE_TEXT, TYPE_INTERVAL, TYPE_BOOL};
+    struct datum *rows = ARENA_ARRAY(ctx->arena, struct datum, WORDS_MAX);
+    int64_t column = nargs > 0 ? args[0].i % 3 : 0;
+    int count = 0;
+    for (size_t i = 0; i < sizeof fixed_words / sizeof *fixed_words; i++) {
+        for (const char *at = fixed_words[i].words; *at != '\0'; at += *at == ' ') {
+            struct slice word = slice_make(at, strcspn(at, " "));
+            add_abbreviation(ctx, word, column, rows, &count);
+            at += word.len;
+        }
+    }
+    for (size_t i = 0; i < sizeof zone_words / sizeof *zone_words; i++) {
+        add_abbreviation(ctx, slice_str(zone_words[i].word), column, rows, &count);
+    }
+    *out = array_build(ctx->arena, types[column], rows, count);
+    return NULL;
 }
 
 /* ---- there and back ---- */

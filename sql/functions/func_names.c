@@ -11,6 +11,11 @@ static const struct func_names named[] = {
     {2023, .names = {"target", "path", "vars", "silent"}, .defaults = {"{}", "false"}}, /* jsonb_path_query_first_tz */
     {2030, .names = {"target", "path", "vars", "silent"}, .defaults = {"{}", "false"}}, /* jsonb_path_match_tz */
     {2096, .names = {"pid", "timeout"}, .defaults = {"0"}}, /* pg_terminate_backend */
+    {2923, .names = {"tbl", "nulls", "tableforest", "targetns"}}, /* table_to_xml */
+    {2924, .names = {"query", "nulls", "tableforest", "targetns"}}, /* query_to_xml */
+    {2925, .names = {"cursor", "count", "nulls", "tableforest", "targetns"}}, /* cursor_to_xml */
+    {2933, .names = {"schema", "nulls", "tableforest", "targetns"}}, /* schema_to_xml */
+    {2936, .names = {"nulls", "tableforest", "targetns"}}, /* database_to_xml */
     {3214, .names = {"from_json", "field_name"}}, /* jsonb_object_field_text */
     {3215, .names = {"from_json", "element_index"}}, /* jsonb_array_element */
     {3216, .names = {"from_json", "element_index"}}, /* jsonb_array_element_text */

@@ -8,11 +8,14 @@
 #include "scalars/func_rows_collated.h"
 #include "func_rows_large.h"
 #include "func_rows_stats.h"
+#include "func_rows_tools.h"
 
 #include "base/check.h"
 #include "extension/func_rows_contrib.h"
 #include "json/json.h"
 #include "vector/func_rows_vector.h"
+#include "xml/func_rows_xml.h"
+#include "sql/func_query.h"
 #include "sql/search_recipe.h"
 
 #include <stdlib.h>
@@ -20,6 +23,7 @@
 enum { NS = 1, STRICT = 2, VARIADIC = 4, CAST = 8, NEW = 16, TZ = 32, NOW = 64, NAMES = 128 };
 enum { SLOW = 1 << 15 }; /* may wait for a worker: the router computes it */
 enum { PG16 = 16 << 16, PG17 = 17 << 16, PG18 = 18 << 16 }; /* func_def.since */
+enum { LATE = FUNC_SINCE_LATE << 16 };
 
 #define T(name) TYPE_##name
 #define ARGS(...)                                                                                  \
@@ -43,6 +47,17 @@ enum { PG16 = 16 << 16, PG17 = 17 << 16, PG18 = 18 << 16 }; /* func_def.since */
      .ndefaults = (defs_),                                                                         \
      args_,                                                                                        \
      .scalar = (impl_)},
+#define QUERY_ROW(id_, name_, class_, vol_, res_, args_, query_)                                   \
+    {.id = (id_),                                                                                  \
+     .name = (name_),                                                                              \
+     .class = FUNC_##class_,                                                                       \
+     .volatility = FUNC_##vol_,                                                                    \
+     .is_strict = true,                                                                            \
+     .needs_session = true,                                                                        \
+     .since = FUNC_SINCE_LATE,                                                                     \
+     .result = (res_),                                                                             \
+     args_,                                                                                        \
+     .scalar = fn_none},
 #define AGG_HEAD(id_, name_, res_)                                                                 \
     .id = (id_), .name = (name_), .class = FUNC_AGGREGATE, .volatility = FUNC_IMMUTABLE,           \
     .result = (res_)
@@ -78,6 +93,10 @@ static const struct func_def rows[] = {
     FUNC_ROWS_CRON(FUNC_ROW)
     FUNC_ROWS_COLLATED_KEYS(FUNC_ROW)
     FUNC_ROWS_STATS(FUNC_ROW)
+    FUNC_ROWS_TOOLS(FUNC_ROW)
+    FUNC_QUERIES(QUERY_ROW)
+    FUNC_ROWS_XML_QUERY(FUNC_ROW)
+    FUNC_ROWS_XML_AGG(AGG_ROW_SINCE)
     FUNC_ROWS_CAST(FUNC_ROW)
     FUNC_ROWS_WINDOW(FUNC_ROW)
     FUNC_ROWS_RANDOM(FUNC_ROW)
@@ -264,6 +283,8 @@ const struct func_column *func_columns(const struct func_def *f)
           {"detail", TYPE_TEXT},
           {"hint", TYPE_TEXT},
           {"sql_error_code", TYPE_TEXT}}},
+        /* pg_timezone_abbrevs */
+        {2599, {{"abbrev", TYPE_TEXT}, {"utc_offset", TYPE_INTERVAL}, {"is_dst", TYPE_BOOL}}},
         /* unnest(tsvector) */
         {3322,
          {{"lexeme", TYPE_TEXT}, {"positions", TYPE_INT2_ARRAY}, {"weights", TYPE_TEXT_ARRAY}}},

@@ -7,6 +7,7 @@
 #include "base/turn.h"
 #include "base/scoped.h"
 #include "text/pace.h"
+#include "xml/text.h"
 
 #include <expat.h>
 
@@ -122,22 +123,38 @@ static struct slice declared(struct slice head, const char *word)
     return close != NULL ? slice_make(at + 1, (size_t)(close - at - 1)) : slice_str("");
 }
 
+struct xml_declaration xml_take_declaration(struct slice *io_text)
+{
+    struct slice head = slice_make(io_text->data, declaration_size(*io_text));
+    if (head.len == 0) {
+        return (struct xml_declaration){0};
+    }
+    *io_text = slice_make(head.data + head.len, io_text->len - head.len);
+    return (struct xml_declaration){declared(head, "version"), declared(head, "standalone")};
+}
+
+bool xml_put_declaration(struct buf *out, struct xml_declaration d)
+{
+    struct slice usual = slice_str("1.0"), version = d.version.len > 0 ? d.version : usual;
+    if (d.standalone.len == 0 && slice_eq(version, usual)) {
+        return false;
+    }
+    buf_printf(out, "<?xml version=\"%.*s\"", (int)version.len, (const char *)version.data);
+    if (d.standalone.len > 0) {
+        buf_printf(out, " standalone=\"%.*s\"", (int)d.standalone.len,
+                   (const char *)d.standalone.data);
+    }
+    buf_printf(out, "?>");
+    return true;
+}
+
 /* A declaration loses its encoding, which is the client's now, and goes if it says nothing else. */
 FORM_WRITE(output)
 {
-    struct slice rest = datum_slice(d), head = slice_make(d->p, declaration_size(rest));
-    if (head.len > 0) {
-        struct slice version = declared(head, "version"), alone = declared(head, "standalone");
-        rest = slice_make(d->p + head.len, d->len - head.len);
-        if (alone.len > 0 || !slice_eq(version, slice_str("1.0"))) {
-            buf_printf(out, "<?xml version=\"%.*s%s%.*s\"?>", (int)version.len,
-                       (const char *)version.data, alone.len > 0 ? "\" standalone=\"" : "",
-                       (int)alone.len, (const char *)alone.data);
-            buf_put_slice(out, rest);
-            return;
-        }
+    struct slice rest = datum_slice(d);
+    if (!xml_put_declaration(out, xml_take_declaration(&rest))) {
+        form_take(&rest, '\n');
     }
-    form_take(&rest, '\n');
     buf_put_slice(out, rest);
 }
 

@@ -253,6 +253,18 @@ struct expr *fold(struct analyzer *z, struct expr *e)
 
 /* ---- calls ---- */
 
+/* oidvector and int2vector use the operators of arrays, but a literal beside one is written as '1 2'. */
+static struct status *vector_literal(struct analyzer *z, const struct expr *other, struct expr **io)
+{
+    const struct datum *text = &(*io)->value;
+    if ((other->type != TYPE_OIDVECTOR && other->type != TYPE_INT2VECTOR) ||
+        (*io)->type != TYPE_UNKNOWN || (*io)->kind != EXPR_CONST || text->is_null ||
+        (text->len > 0 && memchr(text->p, '{', text->len) != NULL)) {
+        return NULL;
+    }
+    return coerce(z, *io, other->type, -1, CAST_IMPLICIT, io);
+}
+
 struct status *make_op(struct analyzer *z, const char *op, struct expr *left, struct expr *right,
                        int location, struct expr **out)
 {
@@ -270,6 +282,8 @@ struct status *make_op(struct analyzer *z, const char *op, struct expr *left, st
     op = operator_symbol(op);
     if (left != NULL) {
         TRY(composite_meet(z, &left, &right));
+        TRY(vector_literal(z, left, &right));
+        TRY(vector_literal(z, right, &left));
     }
     struct status *st = resolve_op(z, slice_str(op), left == NULL ? 0 : left->type, right->type, &f,
                                    &lt, &rt, &result);

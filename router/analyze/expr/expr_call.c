@@ -25,6 +25,8 @@
 #include "transaction_ids.h"
 #include "type_call.h"
 #include "user_operators.h"
+#include "late_call.h"
+#include "xml.h"
 
 #define FUNC_PG_TYPEOF 1619
 #define FUNC_ACLDEFAULT 3943
@@ -191,7 +193,7 @@ struct status *analyze_func(struct analyzer *z, struct scope *sc, const PgQuery_
             return coerce(z, args[0], type, -1, CAST_EXPLICIT, out);
         }
         looks_up(z); /* a newer catalog may have such a routine */
-        return at(z, xid_unknown_function(name, st), fc->location);
+        return at(z, explain_unknown_function(&c, st), fc->location);
     }
     TRY(at(z, xid_check_call(z, f, args), fc->location));
     routine_uses_right(z->env, f->id);
@@ -241,6 +243,7 @@ struct status *analyze_func(struct analyzer *z, struct scope *sc, const PgQuery_
     }
     search_call_bind(z, e);
     table_call_prepare(z, e);
+    TRY(late_call_prepare(z, e));
     if (func_columns(f) != NULL) {
         return record_call(z, sc, e, func_columns(f), out);
     }
@@ -498,7 +501,7 @@ static const char *name_of(const PgQuery__Node *n, int *strength)
     case PG_QUERY__NODE__NODE_GROUPING_FUNC:
         return "grouping";
     case PG_QUERY__NODE__NODE_XML_EXPR:
-        return n->xml_expr->op == PG_QUERY__XML_EXPR_OP__IS_XMLPARSE ? "xmlparse" : NULL;
+        return xml_expr_name(n->xml_expr);
     case PG_QUERY__NODE__NODE_XML_SERIALIZE:
         return "xmlserialize";
     case PG_QUERY__NODE__NODE_SQLVALUE_FUNCTION: {

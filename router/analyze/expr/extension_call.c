@@ -4,6 +4,8 @@
 #include "analyze/analyze.h"
 #include "analyze/parse/new_words.h"
 #include "analyze/routine/index_code.h"
+#include "late_call.h"
+#include "sql/func_query.h"
 
 void extension_needed(struct analyzer *z, uint32_t member)
 {
@@ -31,7 +33,9 @@ struct status *extension_resolve(struct analyzer *z, const char *schema, struct 
         st = func_resolve_in(set | more, name, args, nargs, star, out, out_args, out_result);
     }
     TRY(st);
-    TRY((*out)->since != 0 ? need_new_syntax(z) : NULL);
+    if ((*out)->since != 0) {
+        TRY((*out)->since == FUNC_SINCE_LATE ? need_tool_functions(z) : need_new_syntax(z));
+    }
     TRY(z->env->is_sealed ? sealed_check_function(*out) : NULL);
     extension_needed(z, (*out)->id);
     *out = func_with_text_rules(*out, z->env->is_legacy_text);

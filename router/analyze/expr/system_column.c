@@ -12,6 +12,7 @@
 #include "system_column.h"
 
 #include "catalog/system.h"
+#include "late_call.h"
 #include "record.h"
 #include "router/router.h"
 
@@ -151,6 +152,9 @@ struct status *system_column(struct analyzer *z, struct scope *sc, struct scope 
         *out = row_key(z, sc, owner, it);
     } else if (strcmp(name, "xmin") == 0 && t != NULL) {
         TRY(at(z, row_version_of(z, sc, owner, it, out), location));
+    } else if (strcmp(name, "xmin") == 0 && system_table_by_oid(it->rel->system->oid) != NULL &&
+               system_table_kind(it->rel->system) == 'r') {
+        TRY(at(z, catalog_row_version(z, sc, owner, it, out), location));
     } else if (strcmp(name, "xmax") == 0 && owner->inserted != NULL) {
         *out = was_updated(z, sc, owner);
     } else {

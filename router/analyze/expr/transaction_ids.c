@@ -1,6 +1,7 @@
 /* See transaction_ids.h. */
 #include "transaction_ids.h"
 
+#include "late_call.h"
 #include "router/router.h"
 
 struct status *xid_need_upgrade(const struct analyzer *z, const char *what)
@@ -44,22 +45,12 @@ struct status *xid_check_call(const struct analyzer *z, const struct func_def *f
     }
     const struct var *v =
         f->args[0] == TYPE_XID && args[0]->kind == EXPR_COLUMN ? &z->q->vars[args[0]->index] : NULL;
-    if (v != NULL && v->table != NULL && v->table->table != NULL &&
-        version_var(v->table->col_vars, v->table->table) == args[0]->index) {
+    if ((v != NULL && v->table != NULL && v->table->table != NULL &&
+         version_var(v->table->col_vars, v->table->table) == args[0]->index) ||
+        (f->args[0] == TYPE_XID && is_catalog_row_version(args[0]))) {
         return status_hint(status_new(UNSUPPORTED, "the system column \"xmin\" has no age"),
                            "It only tells whether a row has changed. To find recent rows, store "
                            "pg_current_xact_id() or now() in a column.");
     }
     return xid_need_upgrade(z, arena_printf(z->a, "function %s()", f->name));
-}
-
-struct status *xid_unknown_function(const char *name, struct status *st)
-{
-    if (strcmp(name, "pg_current_snapshot") != 0 && strcmp(name, "txid_current_snapshot") != 0) {
-        return st;
-    }
-    status_free(st);
-    return status_hint(status_new(UNSUPPORTED, "function %s() is not supported", name),
-                       "A snapshot is a timestamp, and has no list of running transactions. "
-                       "sherd_snapshot() returns it.");
 }

@@ -9,8 +9,5 @@ struct status *xid_need_upgrade(const struct analyzer *z, const char *what) STAT
 struct status *xid_check_type(const struct analyzer *z, type_oid type) STATUS_MUST_CHECK;
 struct status *xid_check_call(const struct analyzer *z, const struct func_def *f,
                               struct expr *const *args) STATUS_MUST_CHECK;
-/* Takes the error of a function that does not exist. If the function is one of those for snapshots,
- * the result tells why and what to do instead. */
-struct status *xid_unknown_function(const char *name, struct status *st);
 
 #endif

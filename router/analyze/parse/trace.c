@@ -233,6 +233,7 @@ void trace_from(struct analyzer *z, const struct scope *sc, const PgQuery__Node 
                : n->node_case == PG_QUERY__NODE__NODE_RANGE_VAR      ? n->range_var->alias
                : n->node_case == PG_QUERY__NODE__NODE_RANGE_FUNCTION ? n->range_function->alias
                : n->node_case == PG_QUERY__NODE__NODE_JSON_TABLE     ? n->json_table->alias
+               : n->node_case == PG_QUERY__NODE__NODE_RANGE_TABLE_FUNC ? n->range_table_func->alias
                                                                      : n->range_subselect->alias;
     if (n->node_case == PG_QUERY__NODE__NODE_JOIN_EXPR) {
         e->item = e->alias != NULL ? e->item : NULL;

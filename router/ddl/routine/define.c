@@ -8,6 +8,7 @@
 #include "ddl/search/search.h"
 #include "ddl/type/collations.h"
 #include "sql/calls.h"
+#include "sql/func_query.h"
 
 struct status *ddl_define(struct ddl *d, const PgQuery__DefineStmt *s)
 {
@@ -212,7 +213,9 @@ static void consider_built_ins(struct worker_search *s, struct type_ref name, bo
     const struct func_def *f = NULL;
     while ((f = func_overload(slice_str(name.name), f)) != NULL) {
         enum extension e = extension_of(f->id);
-        if ((f->since != 0) != are_newer) {
+        if ((f->since != 0) != are_newer ||
+            (f->since == FUNC_SINCE_LATE &&
+             !version_has(meta_version(s->d->router->meta), FEATURE_TOOL_FUNCTIONS))) {
             continue;
         }
         if (e != EXTENSION_NONE ? extension_is_in(env, e, name.schema)

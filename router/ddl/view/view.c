@@ -89,8 +89,11 @@ static struct status *qualify_table(ProtobufCMessage *m, void *ctx)
         }
     }
     const struct plan_env *env = &q->d->x->env;
-    const struct system_table *sys =
-        system_table_in(env, slice_str("pg_catalog"), slice_str(rv->relname));
+    const struct system_table *sys = system_table_unqualified(env, slice_str(rv->relname));
+    if (sys != NULL && sys->is_late) { /* A table that gets this name later must not take its place. */
+        rv->schemaname = arena_strdup(q->d->a, "pg_catalog");
+        return NULL;
+    }
     if (sys != NULL && sys->is_of_17) {
         return NULL; /* A user's table of this name is hidden. */
     }

@@ -7,6 +7,10 @@
 
 #include "search_names.h"
 #include "sql/extension.h"
+#include "sql/func_query.h"
+#include "catalog/unsupported.h"
+#include "session/routine/query_functions.h"
+#include "session/settings/node_settings.h"
 #include "session/routine/table_functions.h"
 #include "analyze/large_use.h"
 #include "exec/write/row_trail.h"
@@ -605,8 +609,9 @@ static struct status *setting_function(const struct session_call *c)
             *c->out = DATUM_NULL;
             return NULL;
         }
-        return status_sql(NOT_FOUND, "42704", "unrecognized configuration parameter \"%s\"", name);
+        return unrecognized_setting(name);
     }
+    TRY(setting_may_read(c->s, name));
     *c->out = text_datum(c->a, v);
     return NULL;
 }
@@ -671,12 +676,17 @@ struct status *session_function(struct session *s, const struct plan_env *env,
     if (s->seal != NULL) {
         return sealed_check_function(func);
     }
-    TRY(declared_function(s, func->name));
+    if (func_query(func) == NULL) { /* A query declares itself. */
+        TRY(declared_function(s, func->name));
+    }
     const struct session_function *own =
         bsearch(func->name, functions, sizeof(functions) / sizeof(functions[0]),
                 sizeof(functions[0]), by_name);
     if (own != NULL) {
         return own->run(&(struct session_call){s, env, func, args, nargs, a, out});
+    }
+    if (is_query_function(func)) {
+        return query_function(s, func, args, a, out);
     }
     if (extension_of(func->id) == EXTENSION_TABLEFUNC) {
         return table_function(s, func, args, nargs, a, out);

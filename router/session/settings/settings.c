@@ -6,6 +6,7 @@
 #include "session/session_internal.h"
 
 #include "session/identity.h"
+#include "node_settings.h"
 #include "setting_rows.h"
 
 #include "base/audit.h"
@@ -13,6 +14,7 @@
 #include "base/mem.h"
 #include "base/release.h"
 #include "catalog/placement_rule.h"
+#include "catalog/unsupported.h"
 #include "session/functions/search_names.h"
 #include "sql/search.h"
 
@@ -140,15 +142,6 @@ const char *session_setting(struct session *s, const char *name)
                : strcasecmp(name + 12, "deferrable") == 0 ? (m.deferrable ? "on" : "off")
                                                           : NULL;
     }
-    bool is_port = strcasecmp(name, "port") == 0;
-    if (is_port || strcasecmp(name, "max_connections") == 0) {
-        snprintf(s->shown_number, sizeof(s->shown_number), "%u",
-                 is_port ? s->router->config->sql_port : s->router->config->sql_connections_max);
-        return s->shown_number;
-    }
-    if (strcasecmp(name, "ssl") == 0) {
-        return s->router->config->tls != NULL ? "on" : "off";
-    }
     if (strcasecmp(name, "is_superuser") == 0) {
         return identity_is_super(s) ? "on" : "off";
     }
@@ -169,6 +162,9 @@ const char *session_setting(struct session *s, const char *name)
         return s->user;
     }
     const struct setting_def *d = setting_find(name);
+    if (d != NULL && d->kind == SETTING_FIXED) {
+        return node_setting(s, d);
+    }
     /* One of the client's own that was reset, or whose SET was undone, is empty from then on. */
     return d != NULL ? d->value : v != NULL && !v->is_absent ? "" : NULL;
 }
@@ -395,17 +391,12 @@ static void remember(struct session *s, struct session_setting *v)
 
 enum set_scope { SET_AT_ONCE, SET_IN_TXN, SET_LOCAL_TO_TXN };
 
-static struct status *unrecognized(const char *name)
-{
-    return status_sql(NOT_FOUND, "42704", "unrecognized configuration parameter \"%s\"", name);
-}
-
 /* A name with a dot belongs to the client. */
 static struct status *check_name(const char *name)
 {
     const char *dot = strchr(name, '.');
     if (dot == NULL) {
-        return unrecognized(name);
+        return unrecognized_setting(name);
     }
     bool is_start = true, is_good = strlen(name) < 64;
     for (const char *c = name; *c != '\0' && is_good; c++) {
@@ -750,7 +741,7 @@ struct status *settings_assignment(struct session *s, const void *set, struct ar
         return NULL;
     }
     char *checked = NULL;
-    TRY(value == NULL ? unrecognized(x->name)
+    TRY(value == NULL ? unrecognized_setting(x->name)
         : d != NULL   ? setting_check(d, x->name, value, now, &checked)
                       : NULL);
     mem_free(checked);

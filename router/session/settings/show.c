@@ -1,6 +1,9 @@
 /* SHOW of one setting, and SHOW ALL. */
 #include "session/session_internal.h"
+#include "node_settings.h"
 #include "setting_rows.h"
+
+#include "catalog/unsupported.h"
 
 #include <pg_query/pg_query.pb-c.h>
 
@@ -31,7 +34,8 @@ static struct status *show_all(struct fiber *f, struct session *s, struct sink *
     b->nrows = 1;
     b->cols[2][0] = DATUM_NULL;
     for (size_t i = 0; setting_at(i) != NULL && st == NULL; i++) {
-        if (!setting_is_listed(setting_at(i), session_is_postgres_17(s))) {
+        if (!setting_is_listed(setting_at(i), session_is_postgres_17(s)) ||
+            setting_is_hidden(s, setting_at(i)->name)) {
             continue;
         }
         b->cols[0][0] = datum_bytes(slice_str(setting_at(i)->name));
@@ -52,9 +56,9 @@ struct status *show_statement(struct fiber *f, struct session *s, const void *no
     } else {
         const char *value = session_setting(s, cols[0].name);
         if (value == NULL) {
-            return status_sql(NOT_FOUND, "42704", "unrecognized configuration parameter \"%s\"",
-                              cols[0].name);
+            return unrecognized_setting(cols[0].name);
         }
+        TRY(setting_may_read(s, cols[0].name));
         TRY(send_text_row(f, sink, cols[0].name, value));
     }
     return sink->complete(f, sink, "SHOW");

@@ -118,6 +118,13 @@ def expect_new_forms_refused(conn):
         except psycopg2.errors.FeatureNotSupported as e:
             expect_text(str(e), "needs cluster version 6")
         query(conn, "ROLLBACK")
+    for sql in ("SELECT xpath('/a', '<a/>')", "SELECT xmlelement(NAME a)", "SELECT FROM xmltable('/a' PASSING '<a/>' COLUMNS v text)",
+                "SELECT FROM pg_ls_tmpdir()", "TABLE pg_shdepend", "SELECT xmin FROM pg_class"):
+        try:
+            query(conn, sql)
+            expect(False, f"{sql} succeeded")
+        except psycopg2.errors.FeatureNotSupported as e:
+            expect_text(str(e), "needs cluster version 8")
     conn.close()
 
 

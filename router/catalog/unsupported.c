@@ -1,0 +1,49 @@
+/* See unsupported.h. */
+#include "unsupported.h"
+
+#include <ctype.h>
+#include <string.h>
+
+/* The pattern ends with a blank or with its text. Names of settings may be in any case. */
+static bool matches(const char *pattern, const char *name)
+{
+    if (*pattern == '*') {
+        return matches(pattern + 1, name) || (*name != '\0' && matches(pattern, name + 1));
+    }
+    if (*pattern == ' ' || *pattern == '\0') {
+        return *name == '\0';
+    }
+    return *pattern == tolower((unsigned char)*name) && matches(pattern + 1, name + 1);
+}
+
+const char *unsupported_reason(enum unsupported_kind kind, const char *name)
+{
+    enum { NAME_BYTES_MAX = 63 };
+    static const struct {
+        const char *names[3]; /* by kind */
+        const char *reason;
+    } groups[] = {
+#define GROUP(functions, settings, relations, reason) {{functions, settings, relations}, reason},
+        UNSUPPORTED_NAMES(GROUP)};
+    /* A name with a dot is a setting of the application. */
+    if (strlen(name) > NAME_BYTES_MAX || strchr(name, '.') != NULL) {
+        return NULL;
+    }
+    for (size_t i = 0; i < sizeof(groups) / sizeof(*groups); i++) {
+        for (const char *at = groups[i].names[kind]; *at != '\0'; at += *at == ' ') {
+            if (matches(at, name)) {
+                return groups[i].reason;
+            }
+            at += strcspn(at, " ");
+        }
+    }
+    return NULL;
+}
+
+struct status *unrecognized_setting(const char *name)
+{
+    const char *reason = unsupported_reason(UNSUPPORTED_SETTING, name);
+    struct status *st =
+        status_sql(NOT_FOUND, "42704", "unrecognized configuration parameter \"%s\"", name);
+    return reason != NULL ? status_hint(st, "%s", reason) : st;
+}

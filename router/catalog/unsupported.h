@@ -1,0 +1,105 @@
+/*
+ * The functions, settings and system relations of PostgreSQL 17 that sherd does not have, with the
+ * reasons. This is the only list of them. Errors quote it, the view sherd_unsupported shows it, and
+ * test/integration/schema/test_unsupported.py fails unless it has exactly what is missing.
+ *
+ * The functions behind types, operators, casts, aggregates and indexes are left out as a class.
+ *
+ *   U(functions, settings, relations, reason)
+ *
+ * Blanks separate the names, and a `*` in one stands for any text. A reason has no single quote.
+ */
+#ifndef ROUTER_CATALOG_UNSUPPORTED_H
+#define ROUTER_CATALOG_UNSUPPORTED_H
+
+#include "base/status.h"
+
+/* clang-format off */
+#define UNSUPPORTED_NAMES(U) \
+    U("pg_*replication_slot* pg_*replication_origin* pg_logical_* pg_ls_logical* pg_ls_replslotdir " \
+      "pg_get_publication_tables pg_stat_*subscription* pg_stat_get_wal_receiver pg_stat_get_wal_senders " \
+      "pg_promote pg_log_standby_snapshot pg_wal_replay_* pg_get_wal_replay_pause_state " \
+      "pg_stat_get_recovery_prefetch", \
+      "debug_logical_replication_streaming hot_standby_feedback log_recovery_conflict_waits " \
+      "log_replication_commands max_*_per_subscription max_slot_wal_keep_size max_standby_* primary_slot_name " \
+      "sync_replication_slots synchronized_standby_slots wal_receiver_* wal_retrieve_retry_interval", "", \
+      "Shards are replicated by Raft, and there are no standbys, slots, publications or subscriptions. " \
+      "The views sherd_nodes and sherd_shards show the replicas.") \
+    U("pg_backup_start pg_backup_stop pg_create_restore_point", \
+      "archive_cleanup_command archive_library recovery_* restore_command", "", \
+      "Use BACKUP and RESTORE, which can restore to a point in time.") \
+    U("pg_switch_wal pg_*walfile_name* pg_*wal_summar* pg_get_wal_resource_managers pg_control_* pg_stat_get_wal", \
+      "bgwriter_* checkpoint_* full_page_writes log_checkpoints m*_wal_size wal_block_size wal_buffers " \
+      "wal_consistency_checking wal_decode_buffer_size wal_init_zero wal_keep_size wal_log_hints wal_recycle " \
+      "wal_segment_size wal_summary_keep_time wal_sync_method wal_writer_*", "", \
+      "Each shard has a Raft log, and there are no WAL files and no control file. " \
+      "The metrics of a node describe its log and its checkpoints.") \
+    U("pg_current_snapshot pg_snapshot_* pg_visible_in_snapshot txid_*snapshot*", "", "", \
+      "A snapshot is a timestamp, and has no list of running transactions. sherd_snapshot() returns it.") \
+    U("pg_last_committed_xact pg_xact_commit_timestamp* pg_get_multixact_members", "", "", \
+      "Rows do not store the IDs of transactions. Keep now() or pg_current_xact_id() in a column.") \
+    U("pg_safe_snapshot_blocking_pids", "max_locks_per_transaction max_pred_locks_*", "", \
+      "There are no predicate locks and no lock table of a fixed size. pg_blocking_pids() tells who holds up a session.") \
+    U("brin_*summarize_* gin_clean_pending_list currtid2 pg_column_toast_chunk_id pg_indexam_progress_phasename", \
+      "allow_in_place_tablespaces autovacuum_vacuum_cost_* autovacuum_vacuum_insert_* autovacuum_work_mem " \
+      "data_sync_retry file_extend_method ignore_* log_autovacuum_min_duration segment_size zero_damaged_pages", "", \
+      "Rows and index entries are stored in a key-value store, which has no pages, no TOAST and no vacuum.") \
+    U("pg_ls_dir pg_ls_logdir pg_read_file pg_read_binary_file pg_stat_file pg_rotate_logfile", "", "", \
+      "SQL cannot read the files of a node. The console shows its log.") \
+    U("pg_config pg_hba_file_rules pg_ident_file_mappings pg_show_all_file_settings", \
+      "authentication_timeout config_file data_directory_mode external_pid_file hba_file ident_file " \
+      "ssl_c* ssl_dh_params_file ssl_ecdh_curve ssl_key_file ssl_p* unix_socket_group unix_socket_permissions", \
+      "pg_config pg_file_settings pg_hba_file_rules pg_ident_file_mappings", \
+      "A node is configured by sherd.yaml, which also has the rules for logins and the folder of certificates.") \
+    U("", "bonjour* gss_accept_delegation krb_*", "", "Bonjour, GSSAPI and Kerberos are not supported.") \
+    U("", "event_source log_connections log_destination log_disconnections log_file* log_hostname log_line_prefix " \
+      "log_rotation_* log_startup_progress_interval log_truncate_on_rotation syslog_*", "", \
+      "The log of a node is configured by logger.yaml, and logins are recorded in the audit log.") \
+    U("pg_get_shmem_allocations pg_*_backend_memory_contexts pg_stat_*_slru", \
+      "commit_timestamp_buffers dynamic_shared_memory_type huge_page* max_files_per_process max_notify_queue_pages " \
+      "min_dynamic_shared_memory multixact_*_buffers notify_buffers remove_temp_files_after_crash restart_after_crash " \
+      "send_abort_* serializable_buffers shared_memory_* *transaction_buffers", \
+      "pg_backend_memory_contexts pg_shmem_allocations", \
+      "A node is one process without shared memory. The view sherd_session_memory shows what its sessions use.") \
+    U("", "dynamic_library_path jit_*_support jit_dump_bitcode jit_provider", "", \
+      "A node loads no libraries and compiles no queries. pg_available_extensions lists what is built in.") \
+    U("pg_stat_get_activity pg_stat_get_backend_subxact pg_stat_get_bgwriter_* pg_stat_get_buf_alloc " \
+      "pg_stat_get_checkpointer_* pg_stat_get_db_conflict_logicalslot pg_stat_get_io pg_get_wait_events " \
+      "pg_prepared_statement pg_prepared_xact", "", "", \
+      "Read the system view that PostgreSQL builds on this function, such as pg_stat_activity.") \
+    U("pg_stat_get_blocks_* pg_stat_get_db_blk_* pg_stat_get_db_active_time pg_stat_get_db_idle_in_transaction_time " \
+      "pg_stat_get_db_session_time pg_stat_get_db_checksum_last_failure pg_stat_get_db_sessions_* " \
+      "pg_stat_get_function_* pg_stat_get_lastscan pg_stat_get_tuples_newpage_updated pg_stat_get_xact_* " \
+      "pg_stat_have_stats pg_stat_reset_shared pg_stat_reset_single_function_counters", "", "", \
+      "These figures are not collected. See pg_stat_statements and the metrics of the nodes.") \
+    U("pg_mcv_list_items pg_get_statisticsobjdef_expressions", "", "", \
+      "Extended statistics are defined but not collected. pg_get_statisticsobjdef() prints the definition.") \
+    U("pg_identify_object* pg_get_object_address", "", "", \
+      "This is not implemented. Use pg_describe_object(), or a cast such as regclass or regprocedure.") \
+    U("to_regcollation to_regoper", "", "", \
+      "The types regcollation and regoper are not implemented. Use pg_collation and to_regoperator().") \
+    U("*_to_xmlschema *_to_xml_and_xmlschema", "", "", \
+      "XML Schema documents are not generated. table_to_xml() and query_to_xml() give the data.") \
+    U("", "restrict_nonsystem_relation_kind", "", "This restriction is not implemented.") \
+    U("pg_lsn", "", "", "Add the number to the pg_lsn 0/0.") \
+    U("pg_import_system_collations", "", "", "The collations come from ICU, and not from the operating system.") \
+    U("pg_extension_config_dump", "", "", "Extensions are built in, so no script of one runs.") \
+    U("pg_get_catalog_foreign_keys pg_settings_get_flags", "", "sql_features sql_implementation_info sql_parts sql_sizing", \
+      "This describes PostgreSQL itself. The manual says which SQL sherd supports.") \
+    U("aclinsert aclremove to_ascii xmlvalidate", "", "", \
+      "In a UTF8 database, PostgreSQL also only raises an error for this. The extension unaccent removes accents.") \
+    U("fmgr_*_validator plpgsql_validator postgresql_fdw_validator amvalidate " \
+      "int4inc int8_sum nameconcatoid pg_nextoid pg_stop_making_pinned_objects", \
+      "allow_system_table_mods backtrace_functions debug_assertions debug_discard_caches debug_io_direct " \
+      "p*_auth_delay trace_connection_negotiation", "_pg_foreign_* _pg_user_mappings data_type_privileges", \
+      "It serves the internals of PostgreSQL or its developers.")
+/* clang-format on */
+
+enum unsupported_kind { UNSUPPORTED_FUNCTION, UNSUPPORTED_SETTING, UNSUPPORTED_RELATION };
+
+/* For a name that was not found. NULL if the list does not have it. */
+const char *unsupported_reason(enum unsupported_kind kind, const char *name);
+/* 42704, with the reason if there is one. */
+struct status *unrecognized_setting(const char *name);
+
+#endif

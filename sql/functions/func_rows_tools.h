@@ -1,0 +1,150 @@
+/*
+ * Functions that monitoring and administration tools call. func_rows.h explains the rows F. A row Q
+ * is a strict function that a query defines (sql/func_query.h):
+ *
+ *   Q(id, name, class, volatility, result, argument types, query)
+ *
+ * The query names relations with their schema, and reads only columns that PostgreSQL 15 and 17 share.
+ */
+#ifndef SQL_FUNCTIONS_FUNC_ROWS_TOOLS_H
+#define SQL_FUNCTIONS_FUNC_ROWS_TOOLS_H
+
+#include "funcs.h"
+
+/* clang-format off */
+#define TABLE_COUNTER(column) "SELECT " column " FROM pg_catalog.pg_stat_all_tables WHERE relid = $1"
+#define OF_TABLE(Q, id, name, type, column) \
+    Q(id, "pg_stat_get_" name, SCALAR, STABLE, T(type), ARGS(T(OID)), TABLE_COUNTER(column))
+#define OF_DATABASE(Q, id, name, type, column) \
+    Q(id, "pg_stat_get_db_" name, SCALAR, STABLE, T(type), ARGS(T(OID)), \
+      "SELECT " column " FROM pg_catalog.pg_stat_database WHERE datid = $1")
+#define OF_CONFLICTS(Q, id, name, column) \
+    Q(id, "pg_stat_get_db_conflict_" name, SCALAR, STABLE, T(INT8), ARGS(T(OID)), \
+      "SELECT " column " FROM pg_catalog.pg_stat_database_conflicts WHERE datid = $1")
+/* The number of a backend is its pid. */
+#define OF_BACKEND(Q, id, name, type, column) \
+    Q(id, "pg_stat_get_backend_" name, SCALAR, STABLE, T(type), ARGS(T(INT4)), \
+      "SELECT " column " FROM pg_catalog.pg_stat_activity WHERE pid = $1")
+/* Temporary files have no names, so those of a session count as one. */
+#define TEMPORARY_FILES \
+    "SELECT 'pgsql_tmp' || pid AS name, temp_bytes AS size, NULL::timestamptz AS modification " \
+    "FROM pg_catalog.sherd_session_memory WHERE temp_bytes > 0"
+
+#define FUNC_QUERIES(Q) \
+    OF_TABLE(Q, 3056, "analyze_count", INT8, "analyze_count") \
+    OF_TABLE(Q, 3057, "autoanalyze_count", INT8, "autoanalyze_count") \
+    OF_TABLE(Q, 3055, "autovacuum_count", INT8, "autovacuum_count") \
+    OF_TABLE(Q, 3054, "vacuum_count", INT8, "vacuum_count") \
+    OF_TABLE(Q, 5053, "ins_since_vacuum", INT8, "n_ins_since_vacuum") \
+    OF_TABLE(Q, 3177, "mod_since_analyze", INT8, "n_mod_since_analyze") \
+    OF_TABLE(Q, 1933, "tuples_deleted", INT8, "n_tup_del") \
+    OF_TABLE(Q, 1930, "tuples_fetched", INT8, "idx_tup_fetch") \
+    OF_TABLE(Q, 1972, "tuples_hot_updated", INT8, "n_tup_hot_upd") \
+    OF_TABLE(Q, 1931, "tuples_inserted", INT8, "n_tup_ins") \
+    OF_TABLE(Q, 1929, "tuples_returned", INT8, "seq_tup_read") \
+    OF_TABLE(Q, 1932, "tuples_updated", INT8, "n_tup_upd") \
+    OF_TABLE(Q, 2783, "last_analyze_time", TIMESTAMPTZ, "last_analyze") \
+    OF_TABLE(Q, 2784, "last_autoanalyze_time", TIMESTAMPTZ, "last_autoanalyze") \
+    OF_TABLE(Q, 2782, "last_autovacuum_time", TIMESTAMPTZ, "last_autovacuum") \
+    OF_TABLE(Q, 2781, "last_vacuum_time", TIMESTAMPTZ, "last_vacuum") \
+    OF_DATABASE(Q, 1944, "blocks_fetched", INT8, "blks_read + blks_hit") \
+    OF_DATABASE(Q, 1945, "blocks_hit", INT8, "blks_hit") \
+    OF_DATABASE(Q, 3426, "checksum_failures", INT8, "checksum_failures") \
+    OF_DATABASE(Q, 3070, "conflict_all", INT8, "conflicts") \
+    OF_DATABASE(Q, 3152, "deadlocks", INT8, "deadlocks") \
+    OF_DATABASE(Q, 6188, "sessions", INT8, "sessions") \
+    OF_DATABASE(Q, 3151, "temp_bytes", INT8, "temp_bytes") \
+    OF_DATABASE(Q, 3150, "temp_files", INT8, "temp_files") \
+    OF_DATABASE(Q, 2762, "tuples_deleted", INT8, "tup_deleted") \
+    OF_DATABASE(Q, 2759, "tuples_fetched", INT8, "tup_fetched") \
+    OF_DATABASE(Q, 2760, "tuples_inserted", INT8, "tup_inserted") \
+    OF_DATABASE(Q, 2758, "tuples_returned", INT8, "tup_returned") \
+    OF_DATABASE(Q, 2761, "tuples_updated", INT8, "tup_updated") \
+    OF_DATABASE(Q, 1942, "xact_commit", INT8, "xact_commit") \
+    OF_DATABASE(Q, 1943, "xact_rollback", INT8, "xact_rollback") \
+    OF_DATABASE(Q, 1941, "numbackends", INT4, "numbackends") \
+    OF_DATABASE(Q, 3074, "stat_reset_time", TIMESTAMPTZ, "stats_reset") \
+    OF_CONFLICTS(Q, 3065, "tablespace", "confl_tablespace") \
+    OF_CONFLICTS(Q, 3066, "lock", "confl_lock") \
+    OF_CONFLICTS(Q, 3067, "snapshot", "confl_snapshot") \
+    OF_CONFLICTS(Q, 3068, "bufferpin", "confl_bufferpin") \
+    OF_CONFLICTS(Q, 3069, "startup_deadlock", "confl_deadlock") \
+    OF_BACKEND(Q, 1937, "pid", INT4, "pid") \
+    OF_BACKEND(Q, 1938, "dbid", OID, "datid") \
+    OF_BACKEND(Q, 1939, "userid", OID, "usesysid") \
+    OF_BACKEND(Q, 1940, "activity", TEXT, "query") \
+    OF_BACKEND(Q, 2788, "wait_event_type", TEXT, "wait_event_type") \
+    OF_BACKEND(Q, 2853, "wait_event", TEXT, "wait_event") \
+    OF_BACKEND(Q, 2094, "activity_start", TIMESTAMPTZ, "query_start") \
+    OF_BACKEND(Q, 2857, "xact_start", TIMESTAMPTZ, "xact_start") \
+    OF_BACKEND(Q, 1391, "start", TIMESTAMPTZ, "backend_start") \
+    OF_BACKEND(Q, 1392, "client_addr", INET, "client_addr") \
+    OF_BACKEND(Q, 1393, "client_port", INT4, "client_port") \
+    Q(1936, "pg_stat_get_backend_idset", SET, STABLE, T(INT4), ARGS(), "SELECT pid FROM pg_catalog.pg_stat_activity") \
+    Q(2511, "pg_cursor", SET, STABLE, T(RECORD), ARGS(), "TABLE pg_catalog.pg_cursors") \
+    Q(1371, "pg_lock_status", SET, VOLATILE, T(RECORD), ARGS(), "TABLE pg_catalog.pg_locks") \
+    Q(2856, "pg_timezone_names", SET, STABLE, T(RECORD), ARGS(), "TABLE pg_catalog.pg_timezone_names") \
+    Q(3195, "pg_stat_get_archiver", SCALAR, STABLE, T(RECORD), ARGS(), "TABLE pg_catalog.pg_stat_archiver") \
+    Q(5029, "pg_ls_tmpdir", SET, VOLATILE, T(RECORD), ARGS(), TEMPORARY_FILES) \
+    Q(5030, "pg_ls_tmpdir", SET, VOLATILE, T(RECORD), ARGS(T(OID)), TEMPORARY_FILES " AND $1 = 1663") \
+    Q(5031, "pg_ls_archive_statusdir", SET, VOLATILE, T(RECORD), ARGS(), "SELECT * FROM pg_catalog.pg_ls_waldir()") \
+    Q(2556, "pg_tablespace_databases", SET, STABLE, T(OID), ARGS(T(OID)), \
+      "SELECT oid FROM pg_catalog.pg_database WHERE dattablespace = $1") \
+    Q(3084, "pg_extension_update_paths", SET, STABLE, T(RECORD), ARGS(T(NAME)), \
+      "SELECT a.version AS source, b.version AS target, NULL::text AS path " \
+      "FROM pg_catalog.pg_available_extension_versions a JOIN pg_catalog.pg_available_extension_versions b " \
+      "USING (name) WHERE name = $1 AND a.version <> b.version") \
+    Q(3078, "pg_sequence_parameters", SCALAR, STABLE, T(RECORD), ARGS(T(OID)), \
+      "SELECT seqstart AS start_value, seqmin AS minimum_value, seqmax AS maximum_value, seqincrement AS increment, " \
+      "seqcycle AS cycle_option, seqcache AS cache_size, seqtypid AS data_type FROM pg_catalog.pg_sequence WHERE seqrelid = $1") \
+    Q(6120, "pg_get_replica_identity_index", SCALAR, STABLE, T(REGCLASS), ARGS(T(REGCLASS)), \
+      "SELECT indexrelid::regclass FROM pg_catalog.pg_index JOIN pg_catalog.pg_class ON oid = indrelid " \
+      "WHERE indrelid = $1::oid AND (indisreplident OR indisprimary AND indimmediate AND relreplident = 'd')") \
+    Q(3448, "pg_collation_actual_version", SCALAR, VOLATILE, T(TEXT), ARGS(T(OID)), \
+      "SELECT collversion FROM pg_catalog.pg_collation WHERE oid = $1") \
+    Q(6249, "pg_database_collation_actual_version", SCALAR, VOLATILE, T(TEXT), ARGS(T(OID)), \
+      "SELECT datcollversion FROM pg_catalog.pg_database WHERE oid = $1") \
+    Q(710, "getpgusername", SCALAR, STABLE, T(NAME), ARGS(), "SELECT current_user") \
+    Q(1813, "convert", SCALAR, STABLE, T(BYTEA), ARGS(T(BYTEA), T(NAME), T(NAME)), \
+      "SELECT pg_catalog.convert_to(pg_catalog.convert_from($1, $2), $3)") \
+    Q(1713, "length", SCALAR, STABLE, T(INT4), ARGS(T(BYTEA), T(NAME)), \
+      "SELECT pg_catalog.length(pg_catalog.convert_from($1, $2))")
+
+/* The queries of functions that have their rows in other files. */
+#define FUNC_QUERIES_BY_ID(Q) \
+    Q(2878, TABLE_COUNTER("n_live_tup")) /* pg_stat_get_live_tuples */ \
+    Q(1928, TABLE_COUNTER("seq_scan") /* pg_stat_get_numscans */ \
+            " UNION ALL SELECT idx_scan FROM pg_catalog.pg_stat_all_indexes WHERE indexrelid = $1")
+
+/* There are no foreign servers and no foreign-data wrappers. */
+#define NO_SUCH_OBJECT(F, first, name, fn) \
+    F(first, name, NULL, SCALAR, STABLE, LATE | STRICT, 0, T(BOOL), ARGS(T(NAME), T(TEXT), T(TEXT)), fn) \
+    F((first) + 1, name, NULL, SCALAR, STABLE, LATE | STRICT, 0, T(BOOL), ARGS(T(NAME), T(OID), T(TEXT)), fn) \
+    F((first) + 2, name, NULL, SCALAR, STABLE, LATE | STRICT, 0, T(BOOL), ARGS(T(OID), T(TEXT), T(TEXT)), fn) \
+    F((first) + 3, name, NULL, SCALAR, STABLE, LATE | STRICT, 0, T(BOOL), ARGS(T(OID), T(OID), T(TEXT)), fn) \
+    F((first) + 4, name, NULL, SCALAR, STABLE, LATE | STRICT, 0, T(BOOL), ARGS(T(TEXT), T(TEXT)), fn) \
+    F((first) + 5, name, NULL, SCALAR, STABLE, LATE | STRICT, 0, T(BOOL), ARGS(T(OID), T(TEXT)), fn)
+
+#define FUNC_ROWS_TOOLS(F) \
+    NO_SUCH_OBJECT(F, 3000, "has_foreign_data_wrapper_privilege", fn_foreign_privilege) \
+    NO_SUCH_OBJECT(F, 3006, "has_server_privilege", fn_foreign_privilege) \
+    F(1623, "similar_escape", NULL, SCALAR, IMMUTABLE, LATE, 0, T(TEXT), ARGS(T(TEXT), T(TEXT)), fn_old_similar_escape) \
+    F(2319, "pg_encoding_max_length", NULL, SCALAR, IMMUTABLE, LATE | STRICT, 0, T(INT4), ARGS(T(INT4)), fn_encoding_max_length) \
+    F(2599, "pg_timezone_abbrevs", NULL, SET, STABLE, LATE | NOW | STRICT, 0, T(RECORD), ARGS(), fn_timezone_abbrevs) \
+    F(2121, "pg_column_compression", NULL, SCALAR, STABLE, LATE | STRICT, 0, T(TEXT), ARGS(T(ANY)), fn_nothing) \
+    F(3800, "pg_current_logfile", NULL, SCALAR, VOLATILE, LATE, 0, T(TEXT), ARGS(), fn_nothing) \
+    F(3801, "pg_current_logfile", NULL, SCALAR, VOLATILE, LATE, 0, T(TEXT), ARGS(T(TEXT)), fn_nothing) \
+    F(3788, "pg_stat_get_snapshot_timestamp", NULL, SCALAR, STABLE, LATE, 0, T(TIMESTAMPTZ), ARGS(), fn_nothing) \
+    F(2137, "pg_stat_force_next_flush", NULL, SCALAR, VOLATILE, LATE | NS, 0, T(VOID), ARGS(), fn_none) \
+    F(3776, "pg_stat_reset_single_table_counters", NULL, SCALAR, VOLATILE, LATE | NS | STRICT, 0, T(VOID), ARGS(T(OID)), fn_none) \
+    F(2923, "table_to_xml", NULL, SCALAR, STABLE, LATE | NS | STRICT, 0, T(XML), ARGS(T(REGCLASS), T(BOOL), T(BOOL), T(TEXT)), fn_none) \
+    F(2924, "query_to_xml", NULL, SCALAR, VOLATILE, LATE | NS | STRICT, 0, T(XML), ARGS(T(TEXT), T(BOOL), T(BOOL), T(TEXT)), fn_none) \
+    F(2925, "cursor_to_xml", NULL, SCALAR, VOLATILE, LATE | NS | STRICT, 0, T(XML), ARGS(T(REFCURSOR), T(INT4), T(BOOL), T(BOOL), T(TEXT)), fn_none) \
+    F(2933, "schema_to_xml", NULL, SCALAR, STABLE, LATE | NS | STRICT, 0, T(XML), ARGS(T(NAME), T(BOOL), T(BOOL), T(TEXT)), fn_none) \
+    F(2936, "database_to_xml", NULL, SCALAR, STABLE, LATE | NS | STRICT, 0, T(XML), ARGS(T(BOOL), T(BOOL), T(TEXT)), fn_none) \
+    F(13108, "XMIN", NULL, SCALAR, IMMUTABLE, LATE | STRICT, 0, T(XID), ARGS(T(RECORD)), fn_catalog_row_version)
+/* clang-format on */
+
+FUNC_ROWS_TOOLS(FUNC_DECLARE)
+
+#endif

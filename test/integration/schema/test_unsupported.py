@@ -1,0 +1,168 @@
+#!/usr/bin/python3
+"""Each function, setting, system relation and column of PostgreSQL 17 is either in sherd or in router/catalog/unsupported.h. The
+other cases are about what was added for tools and cannot be compared with PostgreSQL. Needs root: PostgreSQL runs as user postgres."""
+import contextlib
+import fnmatch
+import os
+import pathlib
+import select
+import socket
+import sys
+import tempfile
+
+from cluster import Cluster
+from postgres import Postgres
+from server import expect, run_cases
+from wire import Wire, fields
+
+IN_SYSTEM_SCHEMA = "IN ('pg_catalog'::regnamespace, 'information_schema'::regnamespace)"
+FUNCTIONS = f"SELECT proname, pronargs FROM pg_proc p WHERE pronamespace {IN_SYSTEM_SCHEMA}"
+# Without the functions behind types, operators, casts, aggregates, indexes and constraints, and those of pg_upgrade.
+CALLED_BY_USERS = """
+    AND NOT proargtypes::oid[] && '{internal, cstring, cstring[]}'::regtype[]::oid[]
+    AND prorettype::regtype::text !~ '^(internal|cstring|trigger|.*_handler)$' AND proname !~ '^binary_upgrade_|_?send$'
+    AND NOT EXISTS (SELECT FROM pg_operator WHERE oprcode = p.oid AND obj_description(p.oid) ~ '^(implementation of|deprecated)')
+    AND p.oid NOT IN (SELECT amproc FROM pg_amproc
+                      UNION SELECT unnest(ARRAY[rngcanonical, rngsubdiff]) FROM pg_range
+                      UNION SELECT unnest(ARRAY[aggtransfn, aggfinalfn, aggcombinefn, aggmtransfn, aggminvtransfn, aggmfinalfn])
+                      FROM pg_aggregate)
+    AND NOT (p.oid IN (SELECT castfunc FROM pg_cast) AND proname IN (SELECT typname FROM pg_type))"""
+COLUMNS = ("SELECT relname, attname FROM pg_class c JOIN pg_attribute ON attrelid = c.oid "
+           f"WHERE attnum > 0 AND relkind IN ('r', 'v') AND relnamespace {IN_SYSTEM_SCHEMA}")
+# These can be called only in FROM, and pg_proc does not list them.
+ONLY_IN_FROM = {"pg_available_extension_versions": "", "pg_available_extensions": "", "pg_event_trigger_ddl_commands": "",
+                "pg_event_trigger_dropped_objects": "", "pg_get_keywords": "", "pg_ls_waldir": "", "pg_show_all_settings": "",
+                "pg_stat_get_progress_info": "'VACUUM'"}
+
+
+def session(port, **options):
+    return contextlib.closing(Wire(port, timeout=300, **options))
+
+
+def error_of(w, sql):
+    return next((fields(body) for kind, body in w.query(sql) if kind == b"E"), {"C": None})
+
+
+def value(w, sql):
+    return w.rows(sql)[0][0]
+
+
+def same(got, wanted):
+    expect(got == wanted, f"{got!r} instead of {wanted!r}")
+
+
+def the_list_is_exact(c):
+    with Postgres(major=17) as pg, session(pg.port) as theirs, session(c.port, settings={"sherd.postgres_version": 17}) as ours:
+        for name, arguments in ONLY_IN_FROM.items():
+            ours.rows(f"EXPLAIN SELECT FROM {name}({arguments})")
+        listed = ours.rows("TABLE sherd_unsupported")
+        settings = "SELECT name FROM pg_settings"
+        from_only = {(name, "1" if arguments else "0") for name, arguments in ONLY_IN_FROM.items()}
+        kinds = {"function": (set(theirs.rows(FUNCTIONS + CALLED_BY_USERS)), set(ours.rows(FUNCTIONS)) | from_only, "SELECT {}()"),
+                 "setting": (set(theirs.rows(settings)), set(ours.rows(settings)), "SHOW {}"),
+                 "relation": (set(theirs.rows(COLUMNS)), set(ours.rows(COLUMNS)), "TABLE {}")}
+        wrong = []
+        for kind, (wanted, present, use) in kinds.items():
+            reasons = {pattern: reason for of, pattern, reason in listed if of == kind}
+            missing, names = {item[0] for item in wanted - present}, {item[0] for item in present}
+            wrong += [f"{kind} {item} is missing" for item in wanted - present if item[0] in names]
+            for pattern in reasons:
+                wrong += [f"{pattern} is listed, but {kind} {name} exists" for name in fnmatch.filter(names, pattern)]
+                wrong += [] if fnmatch.filter(missing, pattern) else [f"{pattern} is no {kind} that is missing"]
+            for name in sorted(missing - names):
+                reason = next((reasons[pattern] for pattern in reasons if fnmatch.fnmatch(name, pattern)), None)
+                if reason is None:
+                    wrong.append(f"{kind} {name} is missing and not listed")
+                elif error_of(ours, use.format(name)).get("H") != reason:
+                    wrong.append(f"the error for {kind} {name} does not give the reason")
+        expect(not wrong, "\n".join(wrong))
+
+
+def names_of_users_go_first(c):
+    with session(c.port) as w:
+        w.rows("CREATE VIEW of_system AS SELECT count(*) > 100 AS has_many FROM pg_timezone_abbrevs")
+        w.rows("CREATE FUNCTION xpath(text, xml) RETURNS text RETURN 'mine'; "
+               "CREATE FUNCTION pg_switch_wal() RETURNS text RETURN 'mine'; "
+               "CREATE FUNCTION pg_ls_tmpdir(oid) RETURNS SETOF text RETURN 'mine'; "
+               "CREATE TABLE pg_timezone_abbrevs AS SELECT 'mine' AS v; "
+               "CREATE VIEW of_user AS SELECT v, xpath('/a', '<a/>') FROM pg_timezone_abbrevs")
+        for sql in ("SELECT xpath('/a', '<a/>')", "SELECT pg_switch_wal()", "SELECT * FROM pg_ls_tmpdir(1663)", "TABLE pg_timezone_abbrevs",
+                    "SELECT v FROM of_user", "SELECT xpath FROM of_user"):
+            same(w.rows(sql), [("mine",)])
+        same(w.rows("SELECT pg_catalog.xpath('/a', '<a/>'), has_many, 'pg_timezone_abbrevs'::regclass::oid >= 16384, "
+                    "'pg_catalog.pg_timezone_abbrevs'::regclass FROM of_system"), [("{<a/>}", "t", "t", "pg_catalog.pg_timezone_abbrevs")])
+        same(value(w, "SELECT installed_version FROM pg_available_extensions() WHERE name = 'plpgsql'"), "1.0")
+        w.rows("DROP VIEW of_user; DROP TABLE pg_timezone_abbrevs; DROP FUNCTION xpath(text, xml), pg_switch_wal(), pg_ls_tmpdir(oid)")
+
+
+def databases_count_what_happens(c):
+    counters = ("SELECT xact_commit, xact_rollback, tup_inserted, tup_updated, tup_deleted, sessions, numbackends "
+                "FROM pg_stat_database WHERE datname = 'counted'")
+    with session(c.port) as watcher:
+        watcher.rows("CREATE DATABASE counted")
+        with session(c.port, database="counted") as w:
+            for sql in ("CREATE TABLE t (n int PRIMARY KEY)", "CREATE TABLE u (n int)", "INSERT INTO t VALUES (1), (2), (3)",
+                        "INSERT INTO u VALUES (1)", "BEGIN", "UPDATE t SET n = n + 10 WHERE n < 3", "DELETE FROM t WHERE n = 3",
+                        "COMMIT", "BEGIN", "ROLLBACK"):
+                w.rows(sql)
+            same(error_of(w, "SELECT 1 / 0")["C"], "22012")
+            same(watcher.rows(counters), [("5", "2", "4", "2", "1", "1", "1")])
+            of_tables = "SELECT pg_stat_get_tuples_inserted('t'::regclass), pg_stat_get_tuples_inserted('u'::regclass)"
+            same(w.rows(of_tables), [("3", "1")])
+            same(w.rows("SELECT pg_stat_get_live_tuples('t'::regclass), pg_stat_get_numscans('t_pkey'::regclass) > 0"), [("2", "t")])
+            w.rows("SELECT pg_stat_reset_single_table_counters('t'::regclass), pg_stat_reset_single_table_counters(0)")
+            same(w.rows(of_tables), [("0", "1")])
+            w.rows("SELECT pg_stat_reset()")
+            same(watcher.rows(counters), [("1", "0", "0", "0", "0", "0", "1")])
+
+
+def privileges_are_the_callers(c):
+    with session(c.port) as w:
+        w.rows("CREATE ROLE plain LOGIN; CREATE ROLE monitor LOGIN IN ROLE pg_monitor; CREATE TABLE secret (n int)")
+        folder = value(w, "SHOW data_directory")
+        expect(os.path.exists(f"{folder}/identity"), folder)
+    with session(c.port, user="monitor") as w:
+        same(value(w, "SELECT setting FROM pg_settings WHERE name = 'data_directory'"), folder)
+    with session(c.port, user="plain") as w:
+        for sql in ("SHOW data_directory", "SELECT current_setting('DATA_directory', true)", "SELECT xmin FROM pg_authid",
+                    "SELECT table_to_xml('secret', true, true, '')", "SELECT query_to_xml('TABLE secret', true, true, '')",
+                    "SELECT pg_stat_reset_single_table_counters('secret'::regclass)"):
+            same(error_of(w, sql)["C"], "42501")
+        expect(folder not in str(w.rows("SHOW ALL") + w.rows("TABLE pg_settings")), "a path is shown")
+        same(error_of(w, "SELECT age(xmin) FROM pg_class")["C"], "0A000")
+
+
+def xml_reads_nothing_else(c):
+    with session(c.port) as w, tempfile.TemporaryDirectory() as folder, socket.create_server(("127.0.0.1", 0)) as listener:
+        pathlib.Path(folder, "text").write_text("private")
+        pathlib.Path(folder, "dtd").write_text('<!ENTITY e "private">')
+        for place in (f"file://{folder}", f"http://127.0.0.1:{listener.getsockname()[1]}"):
+            for doctype in (f'[<!ENTITY e SYSTEM "{place}/text">]', f'SYSTEM "{place}/dtd"', f'[<!ENTITY % p SYSTEM "{place}/dtd"> %p;]'):
+                said = w.query(f"SELECT xpath('string(/)', '<!DOCTYPE a {doctype}><a>&e;</a>')")
+                expect(b"private" not in b"".join(body for _, body in said), said)
+        same(select.select([listener], [], [], 0)[0], [])
+
+
+def xml_is_bounded(c):
+    siblings = "('<a>' || repeat('<b/>', 300) || '</a>')::xml"
+    with session(c.port) as w:
+        for path in ("'//['", "'nothing()'", "'//p:a'", "repeat('(', 100000) || '1' || repeat(')', 100000)", "repeat('(', 900) || '1'"):
+            same(error_of(w, f"SELECT xpath({path}, '<a/>')")["C"], "10608")
+        # The first allowance of steps is too small for this.
+        same(value(w, f"SELECT xpath('count(//b[count(//b) = 300])', {siblings})"), "{300}")
+        w.rows("SET statement_timeout = '100ms'")
+        same(error_of(w, f"SELECT xpath('//b[count(//b[count(//b[count(//b) > 0]) > 0]) > 0]', {siblings})")["C"], "57014")
+        w.rows("RESET statement_timeout")
+        # Each of 250 nested elements is written with the megabyte that is inside of it.
+        nested = "(repeat('<a>', 250) || repeat('x', 1000000) || repeat('</a>', 250))::xml"
+        same(error_of(w, f"SELECT xpath('//a', {nested})")["C"], "53200")
+
+
+CASES = (the_list_is_exact, names_of_users_go_first, databases_count_what_happens, privileges_are_the_callers, xml_reads_nothing_else,
+         xml_is_bounded)
+
+if __name__ == "__main__":
+    os.environ["SHERDD_SQL_SESSION_MEMORY_MB"] = "48"
+    with Cluster(1) as cluster:
+        code = run_cases([(f.__name__, lambda f=f: f(cluster)) for f in CASES if f.__name__ in (sys.argv[1:] or [f.__name__])])
+    sys.exit(code)
