@@ -423,7 +423,7 @@ class ManyLookup
   private:
     static constexpr size_t GROUP = 16;
     static constexpr int NEAR_STEPS = 2; /* in a memtable, before a search from the top */
-    static constexpr uint64_t WALK_BYTES_MAX = 4 << 20, FETCH_BYTES_MAX = 1 << 20;
+    static constexpr uint64_t FETCH_BYTES_MAX = 1 << 20;
 
     struct Wanted {
         uint64_t head; /* eight bytes from where the keys begin to differ */
@@ -711,7 +711,7 @@ class ManyLookup
         if (b->count == 0 || (walk->is_reverse ? from > 0 : to < b->count)) {
             return false;
         }
-        if (walk->taken <= walk->entries && walk->bytes < WALK_BYTES_MAX) {
+        if (walk->taken <= walk->entries && walk->bytes < STORE_WARM_BYTES) {
             return true;
         }
         slice reached = ldb_block_key(b, walk->is_reverse ? 0 : b->count - 1);

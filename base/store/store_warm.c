@@ -5,6 +5,9 @@
  *   DISK_PREFETCH   on a thread. It starts the first missing read of each key and level.
  *   DISK_WAIT       on that thread. It waits for these, and for the reads that depend on them.
  *
+ * These passes count the entries of each level, and cannot tell which of them are deleted. So the
+ * thread finally walks the ranges with an iterator, which reads whatever else the caller's will.
+ *
  * The thread fills only the page cache. Blocks that it allocated would lie in its own heap, where the
  * loop could not reuse their memory.
  */
@@ -54,6 +57,27 @@ struct warm_job {
     const struct store_need *need;
 };
 
+static void walk_ranges(struct store *s, const struct store_need *need)
+{
+    struct store_iter *it = store_iter_create_bulk(s, NULL);
+    size_t left = need->entries;
+    for (size_t i = 0; i < need->range_count && left > 0; i++) {
+        struct slice start = need->bounds[2 * i];
+        struct slice end = need->bounds[2 * i + 1];
+        store_iter_begin_at(it, start);
+        store_iter_end_at(it, end);
+        need->is_reverse ? store_iter_seek_prev(it, end) : store_iter_seek(it, start);
+        for (size_t bytes = 0;
+             left > 0 && bytes < STORE_WARM_BYTES && store_iter_valid(it) &&
+             slice_cmp(store_iter_key(it), start) >= 0 && slice_cmp(store_iter_key(it), end) < 0;
+             left--) {
+            bytes += store_iter_value(it).len;
+            need->is_reverse ? store_iter_prev(it) : store_iter_next(it);
+        }
+    }
+    status_free(store_iter_close(it, NULL)); /* The caller's own walk meets the same error. */
+}
+
 static void wait_for_disk(void *arg)
 {
     const struct warm_job *job = arg;
@@ -61,6 +85,9 @@ static void wait_for_disk(void *arg)
         job->store->ops->warm(job->store, job->need, DISK_PREFETCH);
     }
     job->store->ops->warm(job->store, job->need, DISK_WAIT);
+    if (job->need->range_count > 0) {
+        walk_ranges(job->store, job->need);
+    }
 }
 
 static bool is_in_memory(struct store *s, const struct store_need *need)

@@ -160,6 +160,20 @@ static struct status *give_way(struct fiber *f, struct undoing *u)
     return NULL;
 }
 
+/* Current versions are put back from the history of the same keys. */
+static struct status *warm_turn(struct fiber *f, const struct undoing *u)
+{
+    struct store *store = u->p->state->store;
+    TRY(warm_walk(f, store, buf_slice(&u->pos), buf_slice(&u->end), SHARD_SCAN_TURN));
+    if (u->pos.data[0] != 'd' || !store_is_cold(store)) {
+        return NULL;
+    }
+    struct warming w = {.entries = SHARD_SCAN_TURN, .is_bulk = true};
+    warming_add_range(&w, 'h', slice_make(u->pos.data + 1, u->pos.len - 1),
+                      slice_make(u->end.data + 1, u->end.len - 1));
+    return warming_run(f, store, &w, NULL);
+}
+
 static struct status *undo_span(struct fiber *f, struct undoing *u, uint8_t space,
                                 struct slice start, struct slice end)
 {
@@ -169,8 +183,7 @@ static struct status *undo_span(struct fiber *f, struct undoing *u, uint8_t spac
     mvcc_bound(&u->end, space, is_beyond ? own_end : end, true);
     for (u->is_end = false; !u->is_end;) {
         TRY(give_way(f, u));
-        TRY(warm_walk(f, u->p->state->store, buf_slice(&u->pos), buf_slice(&u->end),
-                      SHARD_SCAN_TURN));
+        TRY(warm_turn(f, u));
         TRY(piece_wait_room(f, u->p));
         struct status *st = undo_turn(u);
         if (st == NULL && u->entry.len > 1) {

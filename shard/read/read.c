@@ -44,7 +44,6 @@
 #include "sql/fragment_join.h"
 #include "sql/fragment_rows.h"
 #include "sql/operator_impl.h"
-#include "storage/warm.h"
 
 struct reading {
     struct op source; /* first: the input of the operators */
@@ -306,7 +305,7 @@ static struct status *lookup_rows(struct fiber *f, struct reading *rd)
     int *entries = rd->sel;       /* not in use before the filter */
     int here = 0;
     bool parked = false;
-    TRY(warm_keys(f, rd->p->state->store, c->pks, (size_t)c->count, &parked));
+    TRY(scan_warm_keys(f, &rd->scan, c->pks, c->count, &parked));
     TRY(parked ? check_reader(f, rd) : NULL);
     TRY(settle_rows(f, rd, keys, entries, &here));
     int fetched = here;

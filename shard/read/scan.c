@@ -16,6 +16,8 @@
 #include "bounds.h"
 #include "storage/warm.h"
 
+enum { VERSIONS_WARMED = 4 }; /* of a key's history, on average */
+
 /* All that another page must have in common with the one that ended here. */
 static void put_name(const struct scan *s, struct buf *out)
 {
@@ -490,31 +492,71 @@ static bool is_hot(struct store *store, const struct key_span *k)
     return has_range;
 }
 
-/* The next spans in one space of the store. Each of them may have a candidate. */
-static struct status *warm_spans(struct fiber *f, const struct scan *s, uint8_t space, int want,
-                                 bool *io_parked)
+/* Adds the history of the keys whose newest version the scan does not see. */
+static struct status *add_histories(const struct scan *s, const struct slice *keys, int n,
+                                    struct warming *w)
 {
-    struct store *store = s->part->state->store;
-    struct warming w = {.entries = (size_t)want, .is_reverse = s->fr->is_reverse};
-    struct key_span k;
-    for (int i = s->span, n = 0; i >= 0 && i < s->fr->nspans && n < want && scan_rest(s, i, &k);
-         i += s->fr->is_reverse ? -1 : 1, n++) {
-        if (k.is_point && space == 'd') {
-            warming_add_key(&w, space, k.start);
-        } else if (!k.is_point && (space != 'd' || !is_hot(store, &k))) {
-            warming_add_range(&w, space, k.start, k.end);
+    STORE_READS_FOR(STORE_FOR_READ);
+    struct mvcc_row *rows = mem_alloc((size_t)n * sizeof(*rows));
+    struct status *st = mvcc_get_many(scan_view(s), keys, n, s->ts, NULL, SIZE_MAX, rows);
+    for (int i = 0; st == NULL && i < n; i++) {
+        if (rows[i].state == MVCC_ROW_UNKNOWN) {
+            warming_add_history(w, keys[i]);
+            w->entries += VERSIONS_WARMED;
         }
     }
+    mem_free(rows);
+    return st;
+}
+
+struct status *scan_warm_keys(struct fiber *f, const struct scan *s, const struct slice *keys, int n,
+                              bool *io_parked)
+{
+    const struct part *p = s->part;
+    struct store *store = p->state->store;
+    if (n == 0 || !store_is_cold(store)) {
+        return NULL;
+    }
+    struct warming w = {0};
+    for (int i = 0; i < n; i++) {
+        warming_add_key(&w, 'd', keys[i]);
+    }
+    TRY(warming_run(f, store, &w, io_parked));
+    if (p->is_dead || (p->newest_write != 0 && p->newest_write <= s->ts)) { /* A follower has 0. */
+        return NULL;
+    }
+    status_free(add_histories(s, keys, n, &w)); /* The read meets the same error. */
     return warming_run(f, store, &w, io_parked);
 }
 
 struct status *scan_warm(struct fiber *f, const struct scan *s, int want, bool *io_parked)
 {
-    if (!store_is_cold(s->part->state->store)) {
+    struct store *store = s->part->state->store;
+    if (!store_is_cold(store)) {
         return NULL;
     }
-    TRY(s->ahead == NULL ? warm_spans(f, s, 'd', want, io_parked) : NULL);
-    return s->needs_history ? warm_spans(f, s, 'h', want, io_parked) : NULL;
+    SCOPED_BUF(points);
+    struct warming rows = {.entries = (size_t)want, .is_reverse = s->fr->is_reverse};
+    struct warming history = rows;
+    struct key_span k;
+    /* Each of the next spans may have a candidate. */
+    for (int i = s->span, n = 0; i >= 0 && i < s->fr->nspans && n < want && scan_rest(s, i, &k);
+         i += s->fr->is_reverse ? -1 : 1, n++) {
+        if (k.is_point) {
+            buf_put(&points, &k.start, sizeof(k.start));
+            continue;
+        }
+        if (s->ahead == NULL && !is_hot(store, &k)) {
+            warming_add_range(&rows, 'd', k.start, k.end);
+        }
+        if (s->needs_history) {
+            warming_add_range(&history, 'h', k.start, k.end);
+        }
+    }
+    status_free(warming_run(f, store, &history, io_parked)); /* A cancel or a deadline lasts. */
+    TRY(warming_run(f, store, &rows, io_parked));
+    return scan_warm_keys(f, s, (const struct slice *)(const void *)points.data,
+                          (int)(points.len / sizeof(k.start)), io_parked);
 }
 
 struct status *scan_gather(struct scan *s, struct arena *a, int want, struct scan_chunk *out)

@@ -50,6 +50,9 @@ bool scan_is_done(const struct scan *s);
 /* Warms what scan_gather() will read for so many candidates. Sets *io_parked if it has parked. */
 struct status *scan_warm(struct fiber *f, const struct scan *s, int want,
                          bool *io_parked) STATUS_MUST_CHECK;
+/* The same for scan_fetch(). The keys must stay where they are while it parks. */
+struct status *scan_warm_keys(struct fiber *f, const struct scan *s, const struct slice *keys, int n,
+                              bool *io_parked) STATUS_MUST_CHECK;
 /* Fills the chunk (at most `want` candidates; fewer or none does not mean the end). Bytes live
  * as long as the arena. Does not park. */
 struct status *scan_gather(struct scan *s, struct arena *a, int want,

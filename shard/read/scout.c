@@ -35,6 +35,12 @@ static struct status *scout_turn(struct part *p, struct buf *pos, struct slice e
     return mvcc_iter_close(&it, st);
 }
 
+static struct status *warm_turn(struct fiber *f, const struct part *p, const struct buf *pos,
+                                const struct buf *end)
+{
+    return warm_rows(f, p->state->store, buf_slice(pos), buf_slice(end), SHARD_SCAN_TURN);
+}
+
 static void scout_run(struct fiber *f, struct shard_server *s, void *arg)
 {
     (void)s;
@@ -44,13 +50,12 @@ static void scout_run(struct fiber *f, struct shard_server *s, void *arg)
     struct status *st = NULL;
     for (size_t i = 0; i < x->where.count; i++) {
         hull_bounds(&x->where, i, &pos, &end);
+        st = st != NULL ? st : warm_turn(f, p, &pos, &end);
         for (bool more = true; more && st == NULL && !p->is_dead &&
                                state_holds_range(p->state, buf_slice(&pos), buf_slice(&end));) {
             st = scout_turn(p, &pos, buf_slice(&end), &more);
             st = st != NULL ? st : fiber_yield(f);
-            if (st == NULL && more) {
-                st = warm_rows(f, p->state->store, buf_slice(&pos), buf_slice(&end), SHARD_SCAN_TURN);
-            }
+            st = st != NULL || !more ? st : warm_turn(f, p, &pos, &end);
         }
     }
     status_free(st); /* who reads there meets the same */

@@ -63,19 +63,6 @@ struct status *warming_run(struct fiber *f, struct store *s, struct warming *w, 
     return st;
 }
 
-struct status *warm_keys(struct fiber *f, struct store *s, const struct slice *keys, size_t count,
-                         bool *io_parked)
-{
-    if (!store_is_cold(s)) {
-        return NULL;
-    }
-    struct warming w = {0};
-    for (size_t i = 0; i < count; i++) {
-        warming_add_key(&w, 'd', keys[i]);
-    }
-    return warming_run(f, s, &w, io_parked);
-}
-
 struct status *warm_walk(struct fiber *f, struct store *s, struct slice start, struct slice end,
                          size_t entries)
 {

@@ -31,10 +31,8 @@ void warming_add_history(struct warming *w, struct slice key);
 struct status *warming_run(struct fiber *f, struct store *s, struct warming *w,
                            bool *io_parked) STATUS_MUST_CHECK;
 
-/* All of that for current rows by their keys, if the store is cold. */
-struct status *warm_keys(struct fiber *f, struct store *s, const struct slice *keys, size_t count,
-                         bool *io_parked) STATUS_MUST_CHECK;
-/* The same for a forward walk in the background over one range of the store's own keys. */
+/* All of that for a forward walk in the background over one range of the store's own keys, if the
+ * store is cold. */
 struct status *warm_walk(struct fiber *f, struct store *s, struct slice start, struct slice end,
                          size_t entries) STATUS_MUST_CHECK;
 /* The same for a range of current rows. */

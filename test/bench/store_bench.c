@@ -1,7 +1,7 @@
 /*
  * The costs of the store on LevelDB, one workload at a time. docs/STORAGE.md has the figures.
  *
- *   store_bench DIRECTORY load|update|get|scan|mixed|backup|append|splits
+ *   store_bench DIRECTORY load|update|get|spill|scan|mixed|backup|append|splits
  *   store_bench DIRECTORY random|text MEGABYTES
  *
  * `random` and `text` store rows with random keys and two indexes, with all sizes divided by 64: the
@@ -15,6 +15,7 @@
 #include "base/rng.h"
 #include "base/store.h"
 #include "base/store/sizes.h"
+#include "base/store_many.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -150,6 +151,9 @@ static bool run(struct bench *b, const char *workload)
     } else if (strcmp(workload, "get") == 0) {
         update(b, 2000);
         get(b, 50000);
+    } else if (strcmp(workload, "spill") == 0) { /* The cache has a tenth of the rows. */
+        store_cache_resize(b->store, (size_t)ROWS * ROW_BYTES / 10);
+        get(b, 50000);
     } else if (strcmp(workload, "scan") == 0) {
         scan(b, false);
         scan(b, false);
@@ -209,7 +213,8 @@ int main(int argc, char **argv)
         buf_deinit(&b.value);
     }
     if (!is_known) {
-        (void)fputs("usage: store_bench DIRECTORY load|update|get|scan|mixed|backup|append|splits\n"
+        (void)fputs("usage: store_bench DIRECTORY "
+                    "load|update|get|spill|scan|mixed|backup|append|splits\n"
                     "       store_bench DIRECTORY random|text MEGABYTES\n",
                     stderr);
         return 2;

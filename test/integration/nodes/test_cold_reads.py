@@ -79,6 +79,20 @@ def results_are_equal_and_only_the_control_blocks(on, off):
     return "".join(f"\n          {note}" for note in notes)
 
 
+def old_versions_are_warmed_too(on, _):
+    with contextlib.closing(on.server.connect()) as db:
+        sql = STATEMENTS["a list of keys"]
+        query(db, "BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY")
+        rows = query(db, sql)
+        on.ask("UPDATE t SET body = body")
+        on.evict()
+        before, on_loop = on.disk.counts(), on.disk.counts(LOOP_THREADS)
+        expect(query(db, sql) == rows, "the snapshot has changed")
+        reads, waits = (on.disk.counts() - before)["reads"], (on.disk.counts(LOOP_THREADS) - on_loop)["read_waits"]
+        expect(reads > 100 and waits <= reads // 10, f"{waits} of {reads} reads block")
+        return f"{waits} of {reads} reads block"
+
+
 def reads_of_one_statement_overlap(on, _):
     on.evict()
     on.disk.set(read_us=100000)
@@ -117,10 +131,10 @@ def elections_during_cold_reads(environment):
         for node in nodes:
             node.evict()
         for node in nodes:
-            node.disk.set(read_us=5000, iops=300)
+            node.disk.set(read_us=20000, iops=100)
         before = sum(node.server.metric("sherd_raft_elections_won_total") for node in nodes)
         with contextlib.suppress(*[psycopg2.Error] * bool(environment)):
-            nodes[0].ask("SET enable_seqscan = off; SET statement_timeout = '20s'; SELECT max(body) FROM t WHERE k < 1000")
+            nodes[0].ask("SET statement_timeout = '20s'; " + STATEMENTS["rows through an index"])
         return sum(node.server.metric("sherd_raft_elections_won_total") for node in nodes) - before
 
 
@@ -136,8 +150,8 @@ def main():
         for node in nodes:
             node.server.start()
             node.ask(SCHEMA)
-        cases = [reads_of_one_statement_overlap, a_cached_row_is_read_while_others_wait, results_are_equal_and_only_the_control_blocks,
-                 *[only_the_control_has_elections] * ("--long" in sys.argv)]
+        cases = [reads_of_one_statement_overlap, a_cached_row_is_read_while_others_wait, old_versions_are_warmed_too,
+                 results_are_equal_and_only_the_control_blocks, *[only_the_control_has_elections] * ("--long" in sys.argv)]
         return run_cases([(f.__name__.replace("_", " "), lambda f=f: f(*nodes)) for f in cases])
 
 

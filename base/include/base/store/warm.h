@@ -14,12 +14,14 @@
 struct fiber;
 struct store;
 
+enum { STORE_WARM_BYTES = 4 << 20 }; /* of one range */
+
 struct store_need {
     const struct slice *keys; /* for store_get() or store_get_many() */
     size_t key_count;
     const struct slice *bounds; /* the start and the end of each range that an iterator will walk */
     size_t range_count;
-    size_t entries; /* The walk ends after so many keys of all ranges, or after 4 MB of one. */
+    size_t entries; /* The walk ends after so many keys of all ranges. */
     bool is_reverse;
     bool is_bulk; /* The walk bypasses the block cache. */
 };
