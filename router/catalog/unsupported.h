@@ -74,8 +74,8 @@
       "These figures are not collected. See pg_stat_statements and the metrics of the nodes.") \
     U("pg_mcv_list_items pg_get_statisticsobjdef_expressions", "", "", \
       "Extended statistics are defined but not collected. pg_get_statisticsobjdef() prints the definition.") \
-    U("pg_identify_object* pg_get_object_address", "", "", \
-      "This is not implemented. Use pg_describe_object(), or a cast such as regclass or regprocedure.") \
+    U("pg_get_object_address", "", "", \
+      "This is not implemented. Use a cast such as regclass or regprocedure.") \
     U("to_regcollation to_regoper", "", "", \
       "The types regcollation and regoper are not implemented. Use pg_collation and to_regoperator().") \
     U("*_to_xmlschema *_to_xml_and_xmlschema", "", "", \

@@ -756,6 +756,8 @@ static const struct {
     {"pg_get_userbyid", fn_userbyid},
     {"pg_get_viewdef", fn_viewdef},
     {"pg_has_role", fn_privilege},
+    {"pg_identify_object", call_identify_object},
+    {"pg_identify_object_as_address", call_identify_object},
     {"pg_index_column_has_property", call_index_property},
     {"pg_index_has_property", call_index_property},
     {"pg_indexam_has_property", call_method_property},

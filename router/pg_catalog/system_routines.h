@@ -25,4 +25,7 @@ const Sherd__V1__TriggerDesc *trigger_find(const struct plan_env *env, uint32_t 
                                            const Sherd__V1__TableDesc **out_table);
 struct status *call_trigger_definition(struct call *q);
 
+/* system_identify.c */
+struct status *call_identify_object(struct call *q);
+
 #endif

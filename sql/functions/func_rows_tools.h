@@ -137,6 +137,8 @@
     F(3788, "pg_stat_get_snapshot_timestamp", NULL, SCALAR, STABLE, LATE, 0, T(TIMESTAMPTZ), ARGS(), fn_nothing) \
     F(2137, "pg_stat_force_next_flush", NULL, SCALAR, VOLATILE, LATE | NS, 0, T(VOID), ARGS(), fn_none) \
     F(3776, "pg_stat_reset_single_table_counters", NULL, SCALAR, VOLATILE, LATE | NS | STRICT, 0, T(VOID), ARGS(T(OID)), fn_none) \
+    F(3839, "pg_identify_object", NULL, SCALAR, STABLE, LATE | NS | STRICT, 0, T(RECORD), ARGS(T(OID), T(OID), T(INT4)), fn_none) \
+    F(3382, "pg_identify_object_as_address", NULL, SCALAR, STABLE, LATE | NS | STRICT, 0, T(RECORD), ARGS(T(OID), T(OID), T(INT4)), fn_none) \
     F(2923, "table_to_xml", NULL, SCALAR, STABLE, LATE | NS | STRICT, 0, T(XML), ARGS(T(REGCLASS), T(BOOL), T(BOOL), T(TEXT)), fn_none) \
     F(2924, "query_to_xml", NULL, SCALAR, VOLATILE, LATE | NS | STRICT, 0, T(XML), ARGS(T(TEXT), T(BOOL), T(BOOL), T(TEXT)), fn_none) \
     F(2925, "cursor_to_xml", NULL, SCALAR, VOLATILE, LATE | NS | STRICT, 0, T(XML), ARGS(T(REFCURSOR), T(INT4), T(BOOL), T(BOOL), T(TEXT)), fn_none) \

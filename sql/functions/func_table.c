@@ -283,6 +283,11 @@ const struct func_column *func_columns(const struct func_def *f)
           {"detail", TYPE_TEXT},
           {"hint", TYPE_TEXT},
           {"sql_error_code", TYPE_TEXT}}},
+        /* pg_identify_object, pg_identify_object_as_address */
+        {3839,
+         {{"type", TYPE_TEXT}, {"schema", TYPE_TEXT}, {"name", TYPE_TEXT}, {"identity", TYPE_TEXT}}},
+        {3382,
+         {{"type", TYPE_TEXT}, {"object_names", TYPE_TEXT_ARRAY}, {"object_args", TYPE_TEXT_ARRAY}}},
         /* pg_timezone_abbrevs */
         {2599, {{"abbrev", TYPE_TEXT}, {"utc_offset", TYPE_INTERVAL}, {"is_dst", TYPE_BOOL}}},
         /* unnest(tsvector) */

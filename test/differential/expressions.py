@@ -20,6 +20,7 @@ CHOICES = {
     ("encode", 1): ["hex", "base64", "escape"], ("decode", 0): ["6162", "YWI=", "00ff"], ("decode", 1): ["hex", "base64", "escape"],
     ("like", 1): PATTERNS, ("notlike", 1): PATTERNS, ("to_number", 0): ["12.5", "-3", "1,234", "5-", "<7>"], ("regexp_replace", 3): ["g", "i", "gi", ""],
     ("regexp_match", 2): ["i", ""], ("regexp_split_to_array", 2): ["i", ""], ("convert_to", 1): ["UTF8"], ("convert_from", 1): ["UTF8"],
+    ("convert", 1): ["UTF8"], ("convert", 2): ["UTF8"], ("length", 1): ["UTF8"],
     ("normalize", 1): ["NFC"], ("make_timestamptz", 6): ["UTC"], **{(r, 2): ["[]", "[)", "(]", "()"] for r in RANGES},
 }
 # As words of the grammar they are something else than the functions in the catalog.

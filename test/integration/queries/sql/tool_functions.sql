@@ -46,6 +46,10 @@ grant select on watched to tool_reader; grant update (a) on watched to tool_read
 select dbid > 0, classid::regclass, case when deptype <> 'r' then pg_describe_object(classid, objid, objsubid) end, refclassid::regclass, refobjid::regrole, deptype from pg_shdepend where refobjid in ('tool_owner'::regrole, 'tool_reader'::regrole)
 select grantor, grantee, privilege_type, is_grantable from information_schema.udt_privileges where udt_name = 'pair'
 select grantee from information_schema.role_udt_grants where udt_name = 'pair'
+create domain "Small" as int check (value < 9); create view above as select a from watched; create index by_a on watched (a)
+select i.*, a.* from (select distinct classid, objid from pg_depend where refobjid in ('watched'::regclass, '"Small"'::regtype, 'public'::regnamespace) and classid <> 'pg_attrdef'::regclass union select tableoid, oid from pg_policy union select tableoid, oid from pg_attrdef union select tableoid, oid from pg_namespace where nspname = 'public') o, pg_identify_object(classid, objid, 0) i, pg_identify_object_as_address(classid, objid, 0) a
+select * from pg_identify_object('pg_class'::regclass, 'watched'::regclass, 2)
+drop view above
 drop owned by tool_owner, tool_reader; drop role tool_owner, tool_reader
 select count(*) from pg_proc where proname = 'lower' and proargtypes = '25'
 select count(*) from pg_index where indrelid = 'seen'::regclass and '1 2' <> indkey
