@@ -88,7 +88,8 @@ storage:
   # With less free space than this in data_dir, in megabytes, the node transfers its leaderships to other nodes. A shard
   # with a majority of such nodes accepts no new rows (SQLSTATE 53100). With 0, this happens only when the disk is full.
   reserve_mb: 128
-  # What the disk can read and write, in megabytes a second. Encrypting existing files takes at most a quarter of it.
+  # What the disk can read and write, in megabytes a second. Background work shares a quarter of it: comparing replicas,
+  # encrypting existing files, and, while there are clients, backups and copying replicas. Raise it for a local SSD.
   disk_mb_per_s: 125
   # A file of keys, one to a line, from "openssl rand -hex 32". With it, the stores and temporary files are encrypted, and
   # the node cannot start without it. To rotate, put a new key on the first line and send SIGHUP (docs/ENCRYPTION.md).

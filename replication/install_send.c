@@ -17,6 +17,7 @@
  */
 #include "rules.h"
 
+#include "base/disk/budget.h"
 #include "base/log.h"
 
 struct sent_chunk {
@@ -43,6 +44,7 @@ struct install_send {
     struct buf next_key;
     bool at_end;
     struct buf chunk;
+    uint64_t read_from_ns; /* the next chunk waits until then for the disk budget */
     struct status *st;
     /* sending */
     uint64_t sequence, acked;
@@ -308,9 +310,22 @@ static struct sent_chunk *free_slot(struct install_send *s)
 static void pump(struct install_send *s)
 {
     if (!s->is_busy && !s->at_end && s->is_accepted && free_slot(s) != NULL &&
-        s->host->install_worker != NULL) {
+        s->host->install_worker != NULL && loop_now_ns(s->host->loop) >= s->read_from_ns) {
         s->is_busy = true;
         worker_submit(s->host->install_worker, &s->job);
+    }
+}
+
+/* The transfer gives way to clients, but not so much that it times out, or that the log outgrows what
+ * is kept for the receiver. */
+static void charge_chunk(struct install_send *s)
+{
+    const struct group *g = s->g;
+    if (disk_budget_has_clients() &&
+        g->log_bytes + g->trailing_bytes < INSTALL_TRAILING_BYTES_MAX / 2) {
+        uint64_t now = loop_now_ns(s->host->loop), most = ms_to_ns(s->host->opt.election_ms);
+        uint64_t pause = disk_budget_charge(now, s->chunk.len);
+        s->read_from_ns = now + (pause < most ? pause : most);
     }
 }
 
@@ -331,6 +346,7 @@ static void read_done(struct job *j)
         session_end(s, false);
         return;
     }
+    charge_chunk(s);
     struct sent_chunk *c = free_slot(s);
     struct buf empty = c->pairs;
     c->sequence = ++s->sequence;
@@ -390,6 +406,9 @@ void install_send_tick(struct group *g)
             now - s->progress_ns > 10 * timeout) {
             session_end(s, false);
             continue;
+        }
+        if (s->read_from_ns != 0) {
+            pump(s);
         }
         if (now - s->sent_ns < timeout / 2) {
             continue;

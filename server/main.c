@@ -23,6 +23,7 @@
 #include "base/loops_pause.h"
 #include "base/mem.h"
 #include "base/release.h"
+#include "base/disk/budget.h"
 #include "base/disk/secrets.h"
 #include "base/stack.h"
 #include "base/store_many.h"
@@ -247,6 +248,7 @@ static struct status *reload(struct main *m)
         loops_resume(pause);
         security_reloaded(&m->node);
         set_memory_limit(c);
+        disk_budget_set(c->disk_mb_per_s);
         if (m->node.state != NULL) {
             node_stores_share_cache(&m->node);
         }

@@ -20,6 +20,7 @@
 #include "base/check.h"
 #include "base/cores.h"
 #include "base/disk_sync.h"
+#include "base/disk/budget.h"
 #include "base/disk/watch.h"
 #include "base/disk/encryption.h"
 #include "base/log.h"
@@ -259,6 +260,7 @@ static void heartbeat_fiber(struct fiber *f, void *arg)
             arena_destroy(a);
             break;
         }
+        node_disk_note_load(&q);
         Sherd__V1__MetaHeartbeatReply *r = NULL;
         uint64_t sent_ns = loop_clock_ns(n->loop);
         fiber_set_deadline(f, sent_ns + ms_to_ns(HEARTBEAT_MS * 3));
@@ -542,6 +544,7 @@ struct status *node_start(struct fiber *f, struct node *n)
     list_head_init(&n->admin_calls);
     cond_init(&n->admin_ended);
     low_latency_set(c->low_latency);
+    disk_budget_set(c->disk_mb_per_s);
     TRY(cores_check_environment());
     TRY(security_check_start(c));
     TRY(identity_load(c->data_dir, loop_random(n->loop), &n->identity));

@@ -1,6 +1,7 @@
 /* See node_disk.h. */
 #include "node_disk.h"
 
+#include "base/disk/budget.h"
 #include "base/disk/watch.h"
 #include "node_encryption.h"
 
@@ -22,6 +23,17 @@ Sherd__V1__DiskStatus *node_disk_report(const struct node *n, struct arena *a)
     d->is_avoided = n->is_disk_avoided && health.state != DISK_GOOD;
     node_encryption_report(n, a, d);
     return d;
+}
+
+/* A heartbeat leaves out only replicas whose figures have not changed. */
+void node_disk_note_load(const Sherd__V1__MetaHeartbeatRequest *q)
+{
+    enum { BUSY_REQUESTS_A_SECOND = 30 };
+    uint64_t requests = 0;
+    for (size_t i = 0; i < q->n_replicas; i++) {
+        requests += q->replicas[i]->request_rate;
+    }
+    disk_budget_set_clients(requests >= BUSY_REQUESTS_A_SECOND);
 }
 
 bool node_disk_is_avoided(const struct node *n)

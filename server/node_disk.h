@@ -5,6 +5,8 @@
 #include "node.h"
 
 Sherd__V1__DiskStatus *node_disk_report(const struct node *n, struct arena *a);
+/* Tells the disk budget whether the shards that this node leads have clients. */
+void node_disk_note_load(const Sherd__V1__MetaHeartbeatRequest *q);
 /* Whether the disk is bad, and the metadata leader has found that other nodes have better ones. */
 bool node_disk_is_avoided(const struct node *n);
 

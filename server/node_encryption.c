@@ -7,13 +7,14 @@
  */
 #include "node_encryption.h"
 
+#include "base/disk/budget.h"
 #include "base/disk/encryption.h"
 #include "base/log.h"
 #include "base/mem.h"
 
 #include <inttypes.h>
 
-enum { RETRY_MS = 10000, BUSY_FILES_MS = 500, DISK_SHARE_DIVISOR = 4 };
+enum { RETRY_MS = 10000, BUSY_FILES_MS = 500 };
 
 struct node_encryption {
     struct node *node;
@@ -126,10 +127,9 @@ static uint64_t convert(struct fiber *f, struct node_encryption *e)
         LOGI("server", "all files have the newest data key; %" PRIu64 " MB were rewritten",
              e->copied_bytes >> 20);
     }
-    /* A megabyte a second is a byte a microsecond. */
-    return e->progress.is_waiting ? ms_to_ns(BUSY_FILES_MS)
-                                  : e->progress.disk_bytes * 1000 * DISK_SHARE_DIVISOR /
-                                        e->node->config->disk_mb_per_s;
+    return e->progress.is_waiting
+               ? ms_to_ns(BUSY_FILES_MS)
+               : disk_budget_charge(loop_clock_ns(e->node->loop), e->progress.disk_bytes);
 }
 
 static void encryption_fiber(struct fiber *f, void *arg)

@@ -852,7 +852,7 @@ static bool is_reloadable(const char *key)
 {
     static const char *const keys[] = {"node.memory_mb", "sql.connections_max",
                                        "sql.superuser_reserved_connections",
-                                       "sql.session_memory_mb"};
+                                       "sql.session_memory_mb", "storage.disk_mb_per_s"};
     for (size_t i = 0; i < sizeof(keys) / sizeof(*keys); i++) {
         if (strcmp(keys[i], key) == 0) {
             return true;

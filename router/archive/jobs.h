@@ -142,6 +142,9 @@ void pace_start(struct router *r);
 /* After so many bytes: all tasks of a node share the rate. 0: there is none. */
 struct status *pace_after(struct fiber *f, struct router *r, uint64_t bytes, uint32_t rate_mb,
                           bool is_restore) STATUS_MUST_CHECK;
+/* The same for bytes that were read from shards. Beside clients they also count against the disk. */
+struct status *pace_after_export(struct fiber *f, struct router *r, uint64_t bytes,
+                                 uint32_t rate_mb) STATUS_MUST_CHECK;
 /* Until when a job of this rate gives way to clients; NULL: it never does. */
 const uint64_t *pace_gentle_until(const struct router *r, uint32_t rate_mb);
 void pace_see_key(struct router *r, struct slice key, struct slice value); /* that was put */

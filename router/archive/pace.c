@@ -7,6 +7,8 @@
  */
 #include "jobs.h"
 
+#include "base/disk/budget.h"
+
 enum {
     CREDIT_MS = 50,         /* so much of a pause is made up for */
     CATCH_UP_PERCENT = 125, /* of the rate: a burst on all nodes at once is what clients feel */
@@ -144,4 +146,15 @@ struct status *pace_after(struct fiber *f, struct router *r, uint64_t bytes, uin
     due = due > x->paced_ns ? due : x->paced_ns;
     x->step_ns = due > now ? due : now;
     return due > now + ms_to_ns(1) ? fiber_sleep(f, due - now) : fiber_yield(f);
+}
+
+struct status *pace_after_export(struct fiber *f, struct router *r, uint64_t bytes,
+                                 uint32_t rate_mb)
+{
+    uint64_t now = loop_clock_ns(r->loop);
+    bool gives_way = pace_gentle_until(r, rate_mb) != NULL && is_gentle(r, 0);
+    uint64_t due = now + (gives_way ? disk_budget_charge(now, bytes) : 0);
+    TRY(pace_after(f, r, bytes, rate_mb, false));
+    now = loop_clock_ns(r->loop);
+    return due > now ? fiber_sleep(f, due - now) : NULL;
 }

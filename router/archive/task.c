@@ -169,7 +169,7 @@ static struct status *task_do(struct fiber *f, struct router *r, const Sherd__V1
             TRY(rows_writer_add(f, w, archive_slice(page->versions)));
             bytes += page->versions.len;
         }
-        TRY(pace_after(f, r, page->bytes_read, task->rate_mb, false));
+        TRY(pace_after_export(f, r, page->bytes_read, task->rate_mb));
     }
     if (w != NULL) {
         TRY(rows_writer_finish(f, w, &file));

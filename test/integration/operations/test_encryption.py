@@ -1,7 +1,8 @@
 #!/usr/bin/python3
 """Encryption at rest on a real server: a new node, conversion, rotation, refusals, and the offline rescue.
 
-usage: test_encryption.py [part of the names of the cases]
+usage: test_encryption.py [part of the names of the cases | --upgrade COMMIT]
+The second form builds the server of that release.
 """
 import json
 import os
@@ -12,7 +13,8 @@ import subprocess
 import sys
 
 from cluster import BIN, query
-from server import Server, await_that, expect, expect_text, run_cases
+from release import server_of
+from server import SHERDD, Server, await_that, expect, expect_text, run_cases
 
 PLANTED = "PlantedSecret"
 ROWS = 3000
@@ -109,27 +111,28 @@ def new_node():
         expect(s.stop() == 0, s.text())
 
 
-def refusals(s, key_id):
-    def refuses(*parts):
-        before = contents(pathlib.Path(s.data).rglob("*"))
-        s.refuses(*parts)
-        expect(contents(pathlib.Path(s.data).rglob("*")) == before, f"the refusal with {parts} has changed files")
+def refuses_untouched(s, *parts):
+    before = contents(pathlib.Path(s.data).rglob("*"))
+    s.refuses(*parts)
+    expect(contents(pathlib.Path(s.data).rglob("*")) == before, f"the refusal with {parts} has changed files")
 
+
+def refusals(s, key_id):
     s.values["storage.key_file"] = None
-    refuses("is encrypted, and storage.key_file is not set", key_id)
+    refuses_untouched(s, "is encrypted, and storage.key_file is not set", key_id)
     s.values["storage.key_file"] = f"{s.dir}/absent"
-    refuses("storage.key_file", "absent", "No such file")
+    refuses_untouched(s, "storage.key_file", "absent", "No such file")
     for text, message in ((KEYS[1], "is encrypted with a key that is not in"), ("# none\n", "holds no key"),
                           (KEYS[0][1:], ":1: a key is 64 hexadecimal digits"), (KEYS[0].encode("utf-16"), "UTF-16")):
         write_keys(s, text)
-        refuses(message)
+        refuses_untouched(s, message)
     write_keys(s, f"\ufeff# the first key\r\n\r\n  {KEYS[0]}  # of May\r\n")
     keys = pathlib.Path(s.data, "keys")
     whole = keys.read_bytes()
     keys.write_bytes(whole[:-1])
-    refuses('keys" is damaged')
+    refuses_untouched(s, 'keys" is damaged')
     keys.unlink()
-    refuses("is encrypted, and its data key is not in")
+    refuses_untouched(s, "is encrypted, and its data key is not in")
     keys.write_bytes(whole)
 
 
@@ -143,6 +146,7 @@ def conversion_and_rotation():
         s.values["storage.disk_mb_per_s"] = 1
         s.start()
         await_that(lambda: s.metric("sherd_encryption_pending_bytes") > 0, "the conversion tells how much is left")
+        await_that(lambda: s.metric("sherd_disk_background_bytes_total") > 0, "the conversion counts against the budget")
         expect_rows(s)
         s.stop(signal.SIGKILL)
         s.values["storage.disk_mb_per_s"] = None
@@ -175,6 +179,30 @@ def conversion_and_rotation():
         expect(not re.search("|".join(KEYS), log), "a key is in the log")
 
 
+def upgrade(old):
+    """The way back is open until the upgrade is finished. From then on, the old release touches nothing."""
+    with Server() as s:
+        def use(binary):
+            s.stop()
+            s.binary = binary
+            write_keys(s, KEYS[0])
+            if binary == old:
+                del s.values["storage.key_file"]
+            return s
+
+        load(use(old).start())
+        await_disk(use(SHERDD).start(), "waiting", None)
+        expect_rows(use(old).start())
+        use(SHERDD).start()
+        subprocess.run([os.path.join(BIN, "sherd"), "upgrade", "finish", "-p", str(s.ports["grpc"])], check=True)
+        await_disk(s, "complete")
+        expect(not readable(s), f"the text is in {readable(s)}")
+        expect_rows(s)
+        refuses_untouched(use(old), "Start the newer version")
+
+
 if __name__ == "__main__":
+    if sys.argv[1:2] == ["--upgrade"]:
+        sys.exit(run_cases([("upgrade", lambda: upgrade(server_of(sys.argv[2])))]))
     part = sys.argv[1] if len(sys.argv) > 1 else ""
     sys.exit(run_cases([(f.__name__, f) for f in (new_node, conversion_and_rotation) if part in f.__name__]))
