@@ -120,7 +120,7 @@ static struct status *check_wanted(struct fiber *f, struct shard_server *s,
     return fiber_check(f);
 }
 
-static uint64_t read_bytes(const struct checksum_session *x)
+static uint64_t bytes_so_far(const struct checksum_session *x)
 {
     uint64_t bytes = 0;
     for (size_t i = 0; i <= CHECKSUM_TRANSACTIONS; i++) {
@@ -134,11 +134,11 @@ static struct status *read_all(struct fiber *f, struct shard_server *s, struct c
     struct worker *worker = worker_create(s->loop, "checksum");
     struct status *st = NULL;
     while (st == NULL && x->range < RANGES) {
-        uint64_t before = read_bytes(x);
+        uint64_t before = bytes_so_far(x);
         fiber_run_on(f, worker, read_step, x);
         st = x->read_error;
         if (st == NULL && x->is_paced) {
-            uint64_t pause_ns = disk_budget_charge(loop_clock_ns(s->loop), read_bytes(x) - before);
+            uint64_t pause_ns = disk_budget_charge(loop_clock_ns(s->loop), bytes_so_far(x) - before);
             st = fiber_sleep(f, pause_ns > ms_to_ns(STEP_PAUSE_MS) ? pause_ns : ms_to_ns(STEP_PAUSE_MS));
         }
         if (st == NULL) {
