@@ -11,8 +11,13 @@
 
 enum { AES_BLOCK = 16, UPDATE_BYTES_MAX = 1 << 30 };
 
-/* Making a context costs more than encrypting a block of a table, so each thread keeps one. */
-static _Thread_local EVP_CIPHER_CTX *stream_context;
+/* Setting a context up costs more than encrypting a commit. So each thread keeps one, and leaves it as
+ * it is when a call continues where the last one ended. */
+static _Thread_local struct {
+    EVP_CIPHER_CTX *context;
+    struct cipher_key key;
+    uint64_t nonce, offset;
+} stream;
 
 static void must(bool has_worked)
 {
@@ -32,31 +37,44 @@ void cipher_derive(const struct secret_key *key, const uint8_t *salt, struct cip
               NULL) != NULL);
 }
 
-static void free_stream_context(void)
+static void free_stream(void)
 {
-    EVP_CIPHER_CTX_free(stream_context);
-    stream_context = NULL;
+    EVP_CIPHER_CTX_free(stream.context);
+    explicit_bzero(&stream, sizeof(stream));
 }
 
-void cipher_stream(const struct cipher_key *key, uint64_t nonce, uint64_t offset, struct slice in,
-                   uint8_t *out)
+static void seek_stream(const struct cipher_key *key, uint64_t nonce, uint64_t offset)
 {
     const EVP_CIPHER *first_use = NULL;
-    if (stream_context == NULL) {
-        stream_context = EVP_CIPHER_CTX_new();
-        must(stream_context != NULL);
-        thread_on_exit(free_stream_context);
+    if (stream.context == NULL) {
+        stream.context = EVP_CIPHER_CTX_new();
+        must(stream.context != NULL);
+        thread_on_exit(free_stream);
         first_use = EVP_aes_256_ctr();
+    }
+    bool has_key = first_use == NULL && memcmp(key, &stream.key, sizeof(*key)) == 0;
+    if (has_key && nonce == stream.nonce && offset == stream.offset) {
+        return;
     }
     uint8_t counter[AES_BLOCK], skipped[AES_BLOCK] = {0};
     set_u64(counter, nonce);
     set_u64(counter + 8, offset / AES_BLOCK);
     int n = 0;
-    must(EVP_EncryptInit_ex(stream_context, first_use, NULL, key->bytes, counter) == 1 &&
-         EVP_EncryptUpdate(stream_context, skipped, &n, skipped, (int)(offset % AES_BLOCK)) == 1);
+    must(EVP_EncryptInit_ex(stream.context, first_use, NULL, has_key ? NULL : key->bytes, counter) == 1 &&
+         EVP_EncryptUpdate(stream.context, skipped, &n, skipped, (int)(offset % AES_BLOCK)) == 1);
+    stream.key = *key;
+    stream.nonce = nonce;
+}
+
+void cipher_stream(const struct cipher_key *key, uint64_t nonce, uint64_t offset, struct slice in,
+                   uint8_t *out)
+{
+    seek_stream(key, nonce, offset);
+    stream.offset = offset + in.len;
+    int n = 0;
     for (size_t at = 0; at < in.len; at += (size_t)n) {
         int len = in.len - at < UPDATE_BYTES_MAX ? (int)(in.len - at) : UPDATE_BYTES_MAX;
-        must(EVP_EncryptUpdate(stream_context, out + at, &n, in.data + at, len) == 1);
+        must(EVP_EncryptUpdate(stream.context, out + at, &n, in.data + at, len) == 1);
     }
 }
 

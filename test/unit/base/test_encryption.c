@@ -10,6 +10,7 @@
 #include "base/mem.h"
 #include "base/scoped.h"
 #include "base/store.h"
+#include "files/cipher.h"
 
 #include "cmocka_all.h"
 
@@ -312,6 +313,30 @@ static int tear_down(void **state)
 
 /* ---- tests ---- */
 
+/* AES-256 turns a block of zeros into this under a key of zeros. */
+static void a_stream_is_the_same_from_any_offset(void **state)
+{
+    (void)state;
+    enum { BYTES = 100 };
+    static const uint8_t zeros[BYTES], first_block[] = {0xdc, 0x95, 0xc0, 0x78, 0xa2, 0x40, 0x89, 0x89};
+    const struct cipher_key keys[] = {{{0}}, {{1}}};
+    uint8_t whole[3][BYTES], part[BYTES];
+    for (unsigned i = 0; i < 3; i++) {
+        cipher_stream(&keys[i % 2], i / 2, 0, slice_make(zeros, BYTES), whole[i]);
+    }
+    assert_memory_equal(whole[0], first_block, sizeof(first_block));
+    assert_memory_not_equal(whole[0], whole[1], BYTES);
+    assert_memory_not_equal(whole[0], whole[2], BYTES);
+    for (unsigned step = 0, at = 0; step < 1000; step++) {
+        unsigned i = step / 5 % 3;
+        size_t len = step % 19;
+        at = step % 3 == 0 || at + len > BYTES ? step % 80 : at;
+        cipher_stream(&keys[i % 2], i / 2, at, slice_make(zeros, len), part);
+        assert_memory_equal(part, whole[i] + at, len);
+        at += (unsigned)len;
+    }
+}
+
 static void *read_until_over(void *io_has_failed)
 {
     while (!w.is_over) {
@@ -445,6 +470,7 @@ static void a_planted_bug_is_found(void **bug)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_stream_is_the_same_from_any_offset),
         TEST(conversion_leaves_no_text_in_any_file_or_descriptor),
         TEST(a_store_that_is_not_open_is_converted),
         TEST(no_power_cut_loses_a_row),

@@ -1,6 +1,7 @@
 /* Large entries: their pace, their compression, and the memory of the log. */
 #include "cmocka_all.h"
 
+#include "base/disk/budget.h"
 #include "group_world.h"
 #include "replication/pace.h"
 
@@ -117,9 +118,37 @@ static void the_stored_form_of_a_compressed_entry(void **state)
     assert_false(entry_unpack(data, plain, 65));
 }
 
+/* 2 MB at a quarter of 4 MB a second. */
+static void a_snapshot_keeps_to_the_disk_budget_beside_clients(void **state)
+{
+    (void)state;
+    for (int has_clients = 0; has_clients < 2; has_clients++) {
+        struct cluster c = {.options = {.trailing_entries = 1}};
+        cluster_start(&c, 3, 3);
+        struct node *l = wait_leader(&c), *away = &c.nodes[l->id % 3 + 1];
+        halt(away, 0);
+        for (int i = 0; i < 8; i++) {
+            on(l, write_large);
+        }
+        group_checkpoint(l->group);
+        pass(&c, 500);
+        disk_budget_set(4);
+        disk_budget_set_clients(has_clients);
+        boot(away);
+        on(away, open_group);
+        pass(&c, 1200);
+        assert_int_equal(away->fsm.reloaded, !has_clients);
+        pass(&c, 2000);
+        assert_int_equal(away->fsm.reloaded, 1);
+        disk_budget_set(0);
+        cluster_stop(&c);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_snapshot_keeps_to_the_disk_budget_beside_clients),
         cmocka_unit_test(large_writers_wait_for_every_store_and_small_ones_do_not),
         cmocka_unit_test(new_forms_wait_for_the_cluster_and_survive_a_power_cut),
         cmocka_unit_test(an_idle_group_lets_its_log_go_once),
