@@ -60,7 +60,8 @@ static void seek_stream(const struct cipher_key *key, uint64_t nonce, uint64_t o
     set_u64(counter, nonce);
     set_u64(counter + 8, offset / AES_BLOCK);
     int n = 0;
-    must(EVP_EncryptInit_ex(stream.context, first_use, NULL, has_key ? NULL : key->bytes, counter) == 1 &&
+    must(EVP_EncryptInit_ex(stream.context, first_use, NULL, has_key ? NULL : key->bytes,
+                            counter) == 1 &&
          EVP_EncryptUpdate(stream.context, skipped, &n, skipped, (int)(offset % AES_BLOCK)) == 1);
     stream.key = *key;
     stream.nonce = nonce;

@@ -138,8 +138,10 @@ static struct status *read_all(struct fiber *f, struct shard_server *s, struct c
         fiber_run_on(f, worker, read_step, x);
         st = x->read_error;
         if (st == NULL && x->is_paced) {
-            uint64_t pause_ns = disk_budget_charge(loop_clock_ns(s->loop), bytes_so_far(x) - before);
-            st = fiber_sleep(f, pause_ns > ms_to_ns(STEP_PAUSE_MS) ? pause_ns : ms_to_ns(STEP_PAUSE_MS));
+            uint64_t pause_ns =
+                disk_budget_charge(loop_clock_ns(s->loop), bytes_so_far(x) - before);
+            st = fiber_sleep(f, pause_ns > ms_to_ns(STEP_PAUSE_MS) ? pause_ns
+                                                                   : ms_to_ns(STEP_PAUSE_MS));
         }
         if (st == NULL) {
             st = check_wanted(f, s, x);

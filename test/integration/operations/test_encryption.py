@@ -1,8 +1,8 @@
 #!/usr/bin/python3
 """Encryption at rest on a real server: a new node, conversion, rotation, refusals, and the offline rescue.
 
-usage: test_encryption.py [part of the names of the cases | --upgrade COMMIT]
-The second form builds the server of that release.
+usage: test_encryption.py [part of the names of the cases | --long | --upgrade COMMIT]
+The last form builds the server of that release.
 """
 import json
 import os
@@ -179,6 +179,33 @@ def conversion_and_rotation():
         expect(not re.search("|".join(KEYS), log), "a key is in the log")
 
 
+def beyond_memory():
+    """A rotation beside a load and its compactions. The last files are compressed, so the table has two sizes."""
+    with Server(values={"node.loops": 1, "node.memory_mb": 200, "storage.cache_mb": 8, "storage.write_buffer_mb": 8,
+                        "storage.disk_mb_per_s": 1000}) as s:
+        write_keys(s, KEYS[0])
+        conn = s.start().connect()
+        key_id = await_disk(s, "complete")["key_id"]
+        query(conn, "CREATE TABLE big (k int PRIMARY KEY, v text)")
+        for part in range(100):
+            query(conn, f"INSERT INTO big SELECT i * 100 + {part}, repeat('{PLANTED}' || i, 120) FROM generate_series(1, 2000) i")
+            if part == 70:
+                write_keys(s, KEYS[1])
+                s.process.send_signal(signal.SIGHUP)
+        await_disk(s, "complete", key_id)
+
+        def sizes():
+            on_disk, logical = query(conn, "SELECT pg_total_relation_size('big'), pg_relation_size('big', 'logical')")[0]
+            return logical > 300e6 and on_disk < logical * 0.95 and f"{logical >> 20} MB, and {on_disk >> 20} MB on disk"
+        note = await_that(sizes, "the table is smaller on disk", 120)
+        replicas = json.loads(status(s, "--json"))["nodes"][0]["replicas"]
+        expect(sum(r["disk_bytes"] for r in replicas) < sum(r["bytes"] for r in replicas), f"the status has {replicas}")
+        s.stop(signal.SIGKILL)
+        expect(query(s.start().connect(), f"SELECT count(*) FROM big WHERE v LIKE '{PLANTED}%%'") == [(200000,)], "rows are missing")
+        expect(not readable(s), "the text is in a file")
+        return note
+
+
 def upgrade(old):
     """The way back is open until the upgrade is finished. From then on, the old release touches nothing."""
     with Server() as s:
@@ -204,5 +231,7 @@ def upgrade(old):
 if __name__ == "__main__":
     if sys.argv[1:2] == ["--upgrade"]:
         sys.exit(run_cases([("upgrade", lambda: upgrade(server_of(sys.argv[2])))]))
+    if sys.argv[1:] == ["--long"]:
+        sys.exit(run_cases([("beyond memory", beyond_memory)]))
     part = sys.argv[1] if len(sys.argv) > 1 else ""
     sys.exit(run_cases([(f.__name__, f) for f in (new_node, conversion_and_rotation) if part in f.__name__]))

@@ -318,7 +318,8 @@ static void a_stream_is_the_same_from_any_offset(void **state)
 {
     (void)state;
     enum { BYTES = 100 };
-    static const uint8_t zeros[BYTES], first_block[] = {0xdc, 0x95, 0xc0, 0x78, 0xa2, 0x40, 0x89, 0x89};
+    static const uint8_t zeros[BYTES],
+        first_block[] = {0xdc, 0x95, 0xc0, 0x78, 0xa2, 0x40, 0x89, 0x89};
     const struct cipher_key keys[] = {{{0}}, {{1}}};
     uint8_t whole[3][BYTES], part[BYTES];
     for (unsigned i = 0; i < 3; i++) {
