@@ -12,7 +12,7 @@
 
 #include <stdlib.h>
 
-static void add_table(struct txn_guards *g, uint32_t id)
+void txn_guards_add_table(struct txn_guards *g, uint32_t id)
 {
     int at = g->count;
     while (at > 0 && g->tables[at - 1] > id) {
@@ -28,10 +28,10 @@ static void add_table(struct txn_guards *g, uint32_t id)
 void txn_guards_add(struct txn_guards *g, const struct txn *t)
 {
     for (int i = 0; i < t->use_count; i++) {
-        add_table(g, t->uses[i].id);
+        txn_guards_add_table(g, t->uses[i].id);
     }
     for (int i = 0; i < t->written_count; i++) {
-        add_table(g, t->written[i]);
+        txn_guards_add_table(g, t->written[i]);
     }
 }
 

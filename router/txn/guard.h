@@ -12,6 +12,7 @@ struct txn_guards {
     uint64_t drain_ms; /* how long it waits for those that have locks in a table already */
 };
 
+void txn_guards_add_table(struct txn_guards *g, uint32_t id);
 /* Adds the tables that the transaction has used. */
 void txn_guards_add(struct txn_guards *g, const struct txn *t);
 /* Guards the tables until the transaction ends. It must not have read or written anything. */

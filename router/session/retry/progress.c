@@ -24,7 +24,9 @@ struct progress {
 
 void progress_conflict(struct attempt *a)
 {
-    if (!a->is_alone || a->is_schema_change) {
+    const struct txn_conflict *cause = &a->s->conflict;
+    bool is_of_read = cause->key.len > 0 && cause->was_read && cause->table_id != 0;
+    if (!a->is_alone || (a->is_schema_change && !is_of_read)) {
         return;
     }
     uint64_t now = loop_clock_ns(a->s->router->loop);
@@ -36,6 +38,9 @@ void progress_conflict(struct attempt *a)
     uint64_t took_ms = (now - p->since_ns) / 1000000;
     p->since_ns = now;
     p->conflicts++;
+    if (is_of_read) {
+        txn_guards_add_table(&p->guards, cause->table_id);
+    }
     if (p->guarded_tries == 0 && took_ms > p->longest_ms) {
         p->longest_ms = took_ms;
     }
@@ -63,9 +68,9 @@ struct status *progress_txn_begins(struct session *s)
 
 void progress_txn_ends(struct session *s)
 {
-    struct progress *p = s->attempt != NULL ? again_outermost(s)->progress : NULL;
-    if (p != NULL && s->txn != NULL) {
-        txn_guards_add(&p->guards, s->txn);
+    const struct attempt *a = s->attempt != NULL ? again_outermost(s) : NULL;
+    if (a != NULL && a->progress != NULL && !a->is_schema_change && s->txn != NULL) {
+        txn_guards_add(&a->progress->guards, s->txn);
     }
 }
 

@@ -4,6 +4,9 @@
  * After a few conflicts, each further try is a new transaction that first guards all tables that the
  * earlier tries have used (docs/PROTOCOL.md, section 14). Such a try can still fail, if it uses another
  * table or outlasts one of its waits. So each failure adds its tables, and doubles the waits.
+ *
+ * A schema change, such as CREATE TABLE AS, guards only the tables in which its reads have failed. It
+ * has table locks for the others, and further transactions of its own write to them.
  */
 #ifndef ROUTER_SESSION_PROGRESS_H
 #define ROUTER_SESSION_PROGRESS_H

@@ -75,6 +75,13 @@ def beside_writers(c):
         assert query(conn, """WITH s AS MATERIALIZED (SELECT sum(n) AS total FROM account),
                               i AS (INSERT INTO report SELECT total FROM s, pg_sleep(0.05 + total * 0) RETURNING total)
                               TABLE i""") == [(reported(conn),)]
+        slow_sum = "SELECT sum(n) AS total FROM account HAVING pg_sleep(0.05 + 0 * sum(n)) IS NOT NULL"
+        query(conn, f"CREATE TABLE copied AS {slow_sum}")
+        query(conn, f"CREATE MATERIALIZED VIEW summed AS {slow_sum}")
+        query(conn, "CREATE UNIQUE INDEX ON summed (total)")
+        query(conn, "REFRESH MATERIALIZED VIEW summed")
+        query(conn, "REFRESH MATERIALIZED VIEW CONCURRENTLY summed")
+        assert query(conn, "SELECT s.total >= c.total FROM summed s, copied c") == [(True,)]
         query(conn, "SET default_transaction_isolation = 'repeatable read'")
         query(conn, "DO $$BEGIN PERFORM FROM account; PERFORM pg_sleep(0.05); UPDATE account SET n = n + 1 WHERE id = 0; END$$")
 
