@@ -505,6 +505,26 @@ static struct status *result_rels(struct select_state *q, int **out_vars)
     return cuts_first ? NULL : limit_rel(q->z, q->sc, q->s, &q->rel);
 }
 
+/* As in PostgreSQL, EXISTS computes only FROM, WHERE and LIMIT if nothing else can change whether there
+ * is a row. The planner leaves the rest out by itself, unless it has effects. */
+static bool exists_drops_effects(const struct select_state *q)
+{
+    const PgQuery__SelectStmt *s = q->s;
+    bool may = s == q->z->exists && !q->sc->has_agg && s->having_clause == NULL &&
+               q->sc->nwindow_calls == 0 && q->sc->nsrfs == 0 && s->limit_offset == NULL &&
+               s->limit_option != PG_QUERY__LIMIT_OPTION__LIMIT_OPTION_WITH_TIES &&
+               s->n_locking_clause == 0;
+    for (size_t i = 0; may && i < s->n_group_clause; i++) {
+        may = s->group_clause[i]->node_case != PG_QUERY__NODE__NODE_GROUPING_SET;
+    }
+    for (int i = 0; may && i < q->t.n; i++) {
+        if (expr_has_effects(q->z->q, q->t.exprs[i]) || expr_is_kept(q->t.exprs[i])) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* All that follows WHERE. */
 static struct status *select_from_rows(struct analyzer *z, struct scope *sc,
                                        const PgQuery__SelectStmt *s, struct rel *rows,
@@ -527,7 +547,12 @@ static struct status *select_from_rows(struct analyzer *z, struct scope *sc,
         TRY(analyze_cond(z, sc, s->having_clause, "HAVING", &q.having));
     }
     TRY(no_aggregate_of_work(&q));
+    bool is_bare = exists_drops_effects(&q);
     TRY(group_rels(&q));
+    if (is_bare) {
+        *out = (struct block){.rel = rows};
+        return limit_rel(z, sc, s, &out->rel);
+    }
     TRY(locking_clauses(&q));
     q.rel = window_rels(z, sc, q.rel);
     int *vars;

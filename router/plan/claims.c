@@ -25,8 +25,8 @@ static bool can_copy(const struct rel *r, int depth)
     bool is_plain = r->kind == REL_TABLE || r->kind == REL_FILTER || r->kind == REL_PROJECT ||
                     r->kind == REL_JOIN || r->kind == REL_AGG || r->kind == REL_SORT ||
                     r->kind == REL_LIMIT;
-    return is_plain && !has_subplan && !r->is_lateral && r->lock == LOCK_NONE && depth < DEPTH_MAX &&
-           can_copy(r->left, depth + 1) && can_copy(r->right, depth + 1);
+    return is_plain && !has_subplan && !r->is_lateral && r->lock == LOCK_NONE &&
+           depth < DEPTH_MAX && can_copy(r->left, depth + 1) && can_copy(r->right, depth + 1);
 }
 
 /* An uncorrelated subquery would read the same again, so it stays an ordinary read. */

@@ -130,7 +130,8 @@ static bool is_claim(const struct rel *lock)
 }
 
 /* Adds the tables without a lock of which each result has exactly one row. */
-static void find_joined(struct planner *p, struct rel *lock, struct rel *r, const struct path *above)
+static void find_joined(struct planner *p, struct rel *lock, struct rel *r,
+                        const struct path *above)
 {
     if (r == NULL || planner_step(p) != NULL) {
         return;

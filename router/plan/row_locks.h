@@ -22,10 +22,11 @@ struct row_lock {
     struct rel *rel; /* only for the planner; NULL in a MERGE */
     const Sherd__V1__TableDesc *table;
     const struct partition_tree *tree; /* NULL unless the table has partitions or heirs */
-    enum lock_mode mode; /* LOCK_NONE: the rows are joined with claimed ones, and only read (claims.h) */
+    enum lock_mode
+        mode; /* LOCK_NONE: the rows are joined with claimed ones, and only read (claims.h) */
     enum lock_wait wait;
-    const int *columns; /* the batch's column for each ordinal of the table, or -1 */
-    const bool *is_read; /* of a claim, by ordinal: the statement uses the column; else NULL */
+    const int *columns;      /* the batch's column for each ordinal of the table, or -1 */
+    const bool *is_read;     /* of a claim, by ordinal: the statement uses the column; else NULL */
     struct expr *claim_test; /* of the first table: claims_copy_tests(), over the batch; or NULL */
     bool rechecks;
     bool is_ordered; /* the locks must be waited for in the order of the rows */

@@ -100,7 +100,8 @@ static struct status *send_guard(struct fiber *f, struct txn *t, Sherd__V1__Rese
     struct status *st =
         shard_call(f, t->router, q->shard_id, RPC_SHARD_RESERVE, q, true, a, (void **)&reply, NULL);
     q->txn = NULL;
-    if (status_is(st, STATUS_MOVED)) { /* The shard has been merged. A further try finds the new one. */
+    if (status_is(st,
+                  STATUS_MOVED)) { /* The shard has been merged. A further try finds the new one. */
         status_free(st);
         return NULL;
     }

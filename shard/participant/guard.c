@@ -45,7 +45,8 @@ static void note_entered(struct work *w, uint32_t table_id)
 }
 
 /* Has the key afterwards, unless the wait was given up. until_ns is 0 for no limit. */
-static struct status *queue_for(struct fiber *f, struct work *w, struct slice key, uint64_t until_ns)
+static struct status *queue_for(struct fiber *f, struct work *w, struct slice key,
+                                uint64_t until_ns)
 {
     TRY(part_check_open(w->part, w));
     part_note_waiting(w->part);
@@ -81,7 +82,8 @@ static struct work *find_active(const struct work *w, uint32_t table_id, uint64_
     LIST_FOREACH(it, &w->part->works)
     {
         struct work *other = LIST_ITEM(it, struct work, link);
-        bool is_active = other->refs > 1 || other->state != WORK_OPEN || other->last_used_ns > idle_ns;
+        bool is_active =
+            other->refs > 1 || other->state != WORK_OPEN || other->last_used_ns > idle_ns;
         if (other != w && is_active && has_entered(other, table_id)) {
             return other;
         }

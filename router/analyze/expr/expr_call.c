@@ -357,8 +357,11 @@ static struct status *sublink_select(struct analyzer *z, struct scope *sc,
                                      struct scope **out_scope)
 {
     struct place here = {"a subquery", z->place};
+    const PgQuery__SelectStmt *s = sl->subselect->select_stmt, *exists = z->exists;
     z->place = &here;
-    struct status *st = analyze_select(z, sc, sl->subselect->select_stmt, out, out_scope);
+    z->exists = sl->sub_link_type == PG_QUERY__SUB_LINK_TYPE__EXISTS_SUBLINK ? s : NULL;
+    struct status *st = analyze_select(z, sc, s, out, out_scope);
+    z->exists = exists;
     z->place = here.around;
     return st;
 }

@@ -6,6 +6,7 @@
 #include "analyze/expr/collate.h"
 #include "analyze/expr/record.h"
 #include "analyze/parse/trace.h"
+#include "analyze/rights.h"
 #include "analyze/view.h"
 #include "base/check.h"
 #include "catalog/routine_uses.h"
@@ -204,6 +205,7 @@ struct status *routine_expr(struct analyzer *z, const struct routine *r, struct 
     bool hides = body->kind == EXPR_COLUMN || type_is_row(body->type);
     *out = inline_result(z, body, &r->result, collation, hides);
     (*out)->location = location;
+    (*out)->is_kept |= routine_volatility(r->desc) == FUNC_VOLATILE && !expr_is_leakproof(body);
     return NULL;
 }
 

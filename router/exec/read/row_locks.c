@@ -25,7 +25,7 @@ struct locking {
     struct batch *rows;
     enum row_state *states; /* by row */
     bool *has_changed;      /* by row: it has got new values */
-    uint64_t snapshot;      /* of a claim that is validated: no candidate was read before it; else 0 */
+    uint64_t snapshot; /* of a claim that is validated: no candidate was read before it; else 0 */
 };
 
 /* The table itself, or one of its partitions. */
@@ -270,10 +270,10 @@ struct locker {
     struct run *r;
     const struct pnode *n;
     struct batch *input;
-    int at;          /* the first row of the input that has not been looked at */
-    int64_t wanted;  /* the rows that LIMIT and OFFSET still take, or -1 without a limit */
+    int at;            /* the first row of the input that has not been looked at */
+    int64_t wanted;    /* the rows that LIMIT and OFFSET still take, or -1 without a limit */
     uint64_t snapshot; /* as in struct locking */
-    bool is_fetched; /* its rows are the result of a portal that is read in pieces */
+    bool is_fetched;   /* its rows are the result of a portal that is read in pieces */
 };
 
 static struct status *recheck(const struct locking *k, const struct expr *test, int row, bool *out)
@@ -310,7 +310,8 @@ static struct status *lock_next(struct locker *o, int count, struct batch **out)
         }
         TRY(k.l->is_ordered ? lock_in_order(&k, 0, count) : lock_range(&k, 0, count, k.l->wait));
     }
-    if (has_joined && txn_start(o->r->x->txn) != k.snapshot) { /* They were read too late for W12. */
+    if (has_joined &&
+        txn_start(o->r->x->txn) != k.snapshot) { /* They were read too late for W12. */
         TRY(txn_check_reads(o->r->f, o->r->x->txn));
     }
     const struct expr *claim_test = k.snapshot != 0 ? o->n->row_locks->claim_test : NULL;
@@ -372,7 +373,8 @@ bool locks_on_demand(const struct run *r, const struct pnode *lock)
     return n == lock;
 }
 
-struct status *row_locks_open(struct run *r, struct arena *a, const struct pnode *n, struct op **out)
+struct status *row_locks_open(struct run *r, struct arena *a, const struct pnode *n,
+                              struct op **out)
 {
     int64_t limit;
     int64_t offset;

@@ -63,7 +63,9 @@ bool progress_guards(const struct attempt *a)
 struct status *progress_txn_begins(struct session *s)
 {
     const struct attempt *a = s->attempt != NULL ? again_outermost(s) : NULL;
-    return a != NULL && progress_guards(a) ? txn_guard(fiber_current(), s->txn, &a->progress->guards) : NULL;
+    return a != NULL && progress_guards(a)
+               ? txn_guard(fiber_current(), s->txn, &a->progress->guards)
+               : NULL;
 }
 
 void progress_txn_ends(struct session *s)

@@ -115,3 +115,29 @@ CREATE FUNCTION fails() RETURNS bool LANGUAGE plpgsql AS 'BEGIN RETURN 1 / 0 > 1
 SELECT id FROM entry WHERE id > 5 AND fails()
 UPDATE entry SET s = s WHERE number(s) > 5 AND s <> 'none'
 SELECT id FROM entry WHERE number(s) > 5 AND s <> 'none' OR id = 2 -- state
+CREATE TABLE divisor (id int PRIMARY KEY, n int)
+INSERT INTO divisor VALUES (1, 1), (2, 0), (3, 5)
+CREATE FUNCTION tenth_pl(n int) RETURNS int LANGUAGE plpgsql AS 'BEGIN RETURN 10 / n; END'
+CREATE FUNCTION tenth_sql(n int) RETURNS int LANGUAGE sql AS 'SELECT 10 / n'
+CREATE FUNCTION tenth_stable(n int) RETURNS int STABLE LANGUAGE plpgsql AS 'BEGIN RETURN 10 / n; END'
+CREATE VIEW tenths AS SELECT id, n, tenth_pl(n) AS tenth FROM divisor
+SELECT count(*) FROM (SELECT tenth_pl(n) FROM divisor) s -- state
+SELECT id FROM (SELECT id, tenth_sql(n) + 1 FROM divisor) s -- state
+SELECT count(*) FROM (SELECT tenth_stable(n) FROM divisor) s
+WITH w AS (SELECT id, tenth_pl(n) FROM divisor) SELECT id FROM w -- state
+SELECT sum(id) FROM tenths -- state
+SELECT id FROM tenths WHERE n > 0
+SELECT d.id FROM divisor d JOIN tenths t ON t.id = d.id -- state
+SELECT id FROM (SELECT id, tenth_pl(n) FROM divisor ORDER BY id LIMIT 1) s
+SELECT count(*) FROM (SELECT tenth_pl(n) FROM divisor UNION ALL SELECT 1) s -- state
+UPDATE tenths SET n = n WHERE id = 2
+CREATE SEQUENCE drawn
+SELECT EXISTS (SELECT nextval('drawn') FROM divisor), EXISTS (SELECT tenth_pl(n) FROM divisor WHERE id = 2)
+SELECT id FROM divisor d WHERE EXISTS (SELECT DISTINCT nextval('drawn') FROM divisor e WHERE e.n = d.id ORDER BY 1 LIMIT 1)
+SELECT id FROM divisor d WHERE NOT EXISTS (SELECT (SELECT nextval('drawn')) FROM divisor e WHERE e.n = d.id GROUP BY e.id)
+SELECT EXISTS (SELECT FROM divisor ORDER BY nextval('drawn')), EXISTS (SELECT nextval('drawn')), EXISTS (SELECT random() LIMIT 0)
+SELECT nextval('drawn')
+SELECT EXISTS (SELECT nextval('drawn'), count(*) FROM divisor), EXISTS (SELECT nextval('drawn') FROM divisor OFFSET 1)
+SELECT EXISTS (SELECT random() FROM (SELECT nextval('drawn') FROM divisor LIMIT 1) s)
+SELECT nextval('drawn')
+SELECT EXISTS (SELECT random(), n FROM divisor GROUP BY id + 1) -- state
