@@ -668,14 +668,29 @@ static void note_release(struct finalize *z)
     }
 }
 
+static void drop_workspace_fiber(struct fiber *f, void *arg)
+{
+    const struct broadcast *b = arg;
+    drop_workspace(f, b->t, b->p);
+}
+
 static void release_awaited(struct fiber *f, struct finalize *z)
 {
-    struct router *r = z->t->router;
-    for (int i = 0; i < z->t->part_count; i++) {
-        if (has_awaited_locks(z, &z->t->parts[i])) {
-            drop_workspace(f, z->t, &z->t->parts[i]);
+    struct txn *t = z->t;
+    struct router *r = t->router;
+    struct broadcast *all = mem_zalloc(sizeof(*all) * (size_t)t->part_count);
+    struct fan fan;
+    fan_init(&fan);
+    for (int i = 0; i < t->part_count; i++) {
+        all[i] = (struct broadcast){.t = t, .p = &t->parts[i]};
+        if (has_awaited_locks(z, all[i].p) && t->part_count == 1) {
+            drop_workspace(f, t, all[i].p);
+        } else if (has_awaited_locks(z, all[i].p)) {
+            fan_spawn(f, &fan, FIBER_STACK_SMALL, drop_workspace_fiber, &all[i]);
         }
     }
+    fan_wait(f, &fan);
+    mem_free(all);
     struct finalize **at = &r->releasing;
     while (*at != z) {
         at = &(*at)->next;

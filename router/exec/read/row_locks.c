@@ -273,7 +273,8 @@ struct locker {
     int at;            /* the first row of the input that has not been looked at */
     int64_t wanted;    /* the rows that LIMIT and OFFSET still take, or -1 without a limit */
     uint64_t snapshot; /* as in struct locking */
-    bool is_fetched;   /* its rows are the result of a portal that is read in pieces */
+    const struct expr *claim_test; /* NULL unless it is to be validated */
+    bool is_fetched;               /* its rows are the result of a portal that is read in pieces */
 };
 
 static struct status *recheck(const struct locking *k, const struct expr *test, int row, bool *out)
@@ -314,15 +315,14 @@ static struct status *lock_next(struct locker *o, int count, struct batch **out)
         txn_start(o->r->x->txn) != k.snapshot) { /* They were read too late for W12. */
         TRY(txn_check_reads(o->r->f, o->r->x->txn));
     }
-    const struct expr *claim_test = k.snapshot != 0 ? o->n->row_locks->claim_test : NULL;
     int kept = 0;
     for (int row = 0; row < count; row++) {
         bool passes = k.states[row] == ROW_LOCKED;
         if (passes && k.has_changed[row] && o->n->filter != NULL) {
             TRY(recheck(&k, o->n->filter, row, &passes));
         }
-        if (passes && claim_test != NULL && !bug_on(BUG_CLAIM_UNCHECKED)) {
-            TRY(recheck(&k, claim_test, row, &passes));
+        if (passes && o->claim_test != NULL && !bug_on(BUG_CLAIM_UNCHECKED)) {
+            TRY(recheck(&k, o->claim_test, row, &passes));
         }
         if (passes) {
             sel[kept++] = row;
@@ -396,6 +396,7 @@ struct status *row_locks_open(struct run *r, struct arena *a, const struct pnode
     o->n = n;
     o->wanted = limit;
     o->snapshot = snapshot;
+    o->claim_test = snapshot != 0 ? n->row_locks->claim_test : NULL;
     o->is_fetched = locks_on_demand(r, n);
     *out = &o->base.op;
     return NULL;

@@ -155,7 +155,8 @@ static struct replay_step *add_step(struct session *s, enum replay_kind kind)
 }
 
 /* Whether the test switches must not count on a replay of the plan. The end of a schema change, even
- * of one that was rolled back, gives its tables new versions. */
+ * of one that was rolled back, gives its tables new versions. Rows that are inserted again in other
+ * batches, as after a split, get new hidden keys, which reorders them if the table is hash-sharded. */
 static bool has_unsteady_table(struct session *s, const struct plan *plan)
 {
     const struct session_values *values = settings_values(s);
@@ -167,7 +168,9 @@ static bool has_unsteady_table(struct session *s, const struct plan *plan)
     bool may = !plan_is_valid(plan, c);
     for (int i = plan_deps(plan, &deps) - 1; i >= 0; i--) {
         const Sherd__V1__TableDesc *t = catalog_table_by_id(c, deps[i].id);
-        may |= t != NULL && t->changing_job != 0;
+        may |= t != NULL &&
+               (t->changing_job != 0 ||
+                (t->hidden_primary_key && t->sharding == SHERD__V1__SHARDING__SHARDING_HASH));
     }
     catalog_unref(c);
     return may;

@@ -144,7 +144,7 @@ class Case:
         if c.chance(0.03, "truncate"):
             return self.run(make.truncate(near), session)
         if c.chance(0.14):
-            return self.run(make.read(near), session)
+            return self.run(make.read(near, may_lock=near is None and session == 0), session)
         return self.run(make.write(near), session, avoidable=make.avoidable)
 
     def write_computed(self):

@@ -305,12 +305,12 @@ class Statements:
 
     # ---- reads ----
 
-    def read(self, near=None):
+    def read(self, near=None, may_lock=False):
         c, m = self.choose, self.model
         relation = self.target(near=near)
         rest = Node(f" FROM {m.name(relation)} x", self.where(relation))
         if c.chance(0.4):
-            return Node("SELECT *", rest)
+            return self.claim(relation, rest) if may_lock and relation is relation.table else Node("SELECT *", rest)
         indexed = {x for index in m.indexes(relation) for x in index.columns}
         column = c.pick(*m.columns(relation), *(x for x in m.columns(relation) * 3 if x.base in indexed))
         key = f"x.{self.names[column]}"
@@ -320,6 +320,13 @@ class Statements:
         return c.pick(Node(f"SELECT {shown}", rest, f" GROUP BY {key}"), Node(f"SELECT {shown}, count(*)", rest, f" GROUP BY {key}"),
                       Node(f"SELECT DISTINCT {shown}", rest),
                       Node(f"SELECT {shown}", rest, f" ORDER BY {key}{c.pick('', ' DESC')} LIMIT 2"))
+
+    def claim(self, table, rest):
+        """Nobody else has locks, so SKIP LOCKED gives all rows, also when a join or a subquery chooses them."""
+        name, column = self.model.name(table), self.names[self.model.columns(table, "int")[0]]
+        forms = ("", f" JOIN {name} z ON z.{column} = x.{column} + 1",
+                 f" WHERE NOT EXISTS (SELECT FROM {name} z WHERE z.{column} = x.{column} + 1)")
+        return Node("SELECT x.* FROM (SELECT *", rest, f") x{forms[len(table.rows) % 3]} FOR UPDATE OF x SKIP LOCKED")
 
     def write_computed(self):
         """To a generated column, or to a column of a view that is an expression. Returns None if there is none."""

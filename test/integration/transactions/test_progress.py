@@ -111,6 +111,11 @@ def extended(c):
             got = wire.until(b"Z")
             assert [kind for kind, _ in got[:4]] == [b"1", b"2", b"D", end], (sql, got)
             assert int(row(got[2][1])[0]) == reported(conn), (sql, got)
+    for sql, kinds in (("INSERT INTO report SELECT generate_series(1, 3000) RETURNING total", b"12DsZ"),
+                       ("UPDATE report SET total = 0 WHERE total = 1", b"12CZ")):
+        wire.send(*Wire.statement(sql, rows=1, describe=False), (b"S", b""))
+        assert b"".join(kind for kind, _ in wire.until(b"Z")) == kinds, sql
+    assert query(conn, "WITH gone AS (DELETE FROM report RETURNING total) SELECT count(*), min(total) FROM gone") == [(3000, 0)]
 
 
 def idle_holder(c):
