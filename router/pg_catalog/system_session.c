@@ -273,7 +273,8 @@ static void setting_row(struct row_maker *m, const struct setting_def *d, const 
     put_text(m, d->kind == SETTING_FIXED          ? "internal"
                 : setting_needs_superuser(d->name) ? "superuser"
                                                    : "user");
-    put_text(m, d->kind == SETTING_FIXED && value != NULL && strcmp(d->name, "server_version") != 0
+    put_text(m, d->kind == SETTING_FIXED && value != NULL && strcmp(d->name, "server_version") != 0 &&
+                        !node_setting_is_text(d->name)
                     ? (d->unit != NULL ? "integer" : preset_type(value))
                 : is_integer              ? "integer"
                 : is_number               ? "real"

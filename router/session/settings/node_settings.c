@@ -24,6 +24,12 @@ static const char *absolute(const char *path)
     return path[0] != '/' && realpath(path, whole) != NULL ? whole : path;
 }
 
+bool node_setting_is_text(const char *name)
+{
+    return is_path(name) || strcmp(name, "cluster_name") == 0 ||
+           strcmp(name, "listen_addresses") == 0;
+}
+
 const char *node_setting(struct session *s, const struct setting_def *d)
 {
     const struct config *c = s->router->config;
@@ -39,7 +45,7 @@ const char *node_setting(struct session *s, const struct setting_def *d)
         {"log_directory", .text = c->log_dir},
         {"max_connections", .number = c->sql_connections_max, .unit = ""},
         {"port", .number = c->sql_port, .unit = ""},
-        {"shared_buffers", .number = c->cache_mb, .unit = "MB"},
+        {"shared_buffers", .number = config_cache_mb(c), .unit = "MB"},
         {"ssl", .text = c->tls != NULL ? "on" : "off"},
         {"superuser_reserved_connections", .number = c->superuser_reserved, .unit = ""},
         {"temp_file_limit", .number = c->session_temp_mb, .unit = "MB"},

@@ -61,4 +61,6 @@ select * from pg_timezone_abbrevs where abbrev in ('UTC', 'CEST', 'EST', 'MSK', 
 select name, utc_offset from pg_timezone_names() where name = 'UTC'
 set log_min_duration_sample = -1; set vacuum_cost_page_hit = 2; set log_parameter_max_length = '1kB'
 select name, setting, unit, vartype from pg_settings where name in ('log_min_duration_sample', 'vacuum_cost_page_hit', 'log_parameter_max_length', 'autovacuum_analyze_threshold')
-select setting::bigint * 8192 = pg_size_bytes(current_setting(name)), unit, vartype from pg_settings where name = 'shared_buffers'
+select name, vartype from pg_settings where name in ('listen_addresses', 'cluster_name', 'data_directory', 'superuser_reserved_connections')
+select count(setting::float8) > 0 from pg_settings where vartype in ('integer', 'real')
+select setting::bigint > 0, setting::bigint * 8192 = pg_size_bytes(current_setting(name)), unit, vartype from pg_settings where name = 'shared_buffers'
