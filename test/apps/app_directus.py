@@ -9,6 +9,7 @@ import urllib.error
 import urllib.request
 
 from harness import await_that, cached, expect, free_port_range, is_listening, main, npm_install, run
+from together import REQUESTS, together
 
 TOKEN = "of-a-test"
 CLI = "node_modules/@directus/api/dist/cli/run.js"  # what the command `directus` runs after asking npm for updates
@@ -67,6 +68,12 @@ def use(port):
     expect((fields["title"]["max_length"], fields["likes"]["default_value"], fields["author"]["foreign_key_table"],
             fields["id"]["has_auto_increment"], fields["name"]["is_unique"]) == (80, 2, "authors", True, True), fields)
     expect(call("POST", "schema/diff", snapshot) is None, "the schema differs from its snapshot")
+
+    def publish(_, client, turn):
+        call("PATCH", "items/authors/1", {"name": f"ann {turn}", "posts": {"create": [{"title": f"by {client}"}]}})
+
+    together([port], publish)
+    check("items/posts?aggregate[sum]=likes", [{"sum": {"likes": str(7 + 2 * REQUESTS)}}])
     call("DELETE", "items/authors/1")
     check("items/posts", [])
     call("DELETE", "collections/posts")

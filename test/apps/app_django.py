@@ -25,6 +25,8 @@ def django(servers):
     manage("test", "--noinput")
     manage("migrate")
     manage("shell", "-c", "import shop.tests; shop.tests.fill()")
+    ours.run(sys.executable, "-B", "-m", "django", "shell", "-c", "import shop.concurrent; shop.concurrent.run()", "--settings=settings",
+             cwd=site, env={"PYTHONPATH": str(HERE)})
     models = site / "shop/models.py"
     for old, new in CHANGES:
         expect(old in models.read_text(), old)

@@ -4,11 +4,13 @@ its web API. Triggers keep the search vectors. PHP may open no URL, and MediaWik
 import json
 import os
 import shutil
+import signal
 import subprocess
 import urllib.parse
 import urllib.request
 
 from harness import await_that, debian_files, expect, free_port_range, is_listening, main, run
+from together import CLIENTS, together
 
 PHP = ("php", "-d", "allow_url_fopen=0", "-d", "disable_functions=curl_init,curl_multi_init,mail")
 PASSWORD = "password-of-a-test"
@@ -57,6 +59,12 @@ def use(url, run_jobs):
     call("undelete", title="Pottery", token=token)
     expect(len(call("query", list="recentchanges")["recentchanges"]) >= 4, "recent changes are missing")
 
+    def edit(_, client, turn):
+        same(call("edit", title=f"Trench {client}", text=f"Day {turn}. [[Category:Trenches]]", token=token)["result"], "Success")
+
+    together([url], edit)
+    same(len(call("query", list="categorymembers", cmtitle="Category:Trenches")["categorymembers"]), CLIENTS)
+
 
 def mediawiki(servers):
     folder, db, port = servers.folder(), servers.sherd("wiki"), free_port_range(1)
@@ -66,18 +74,18 @@ def mediawiki(servers):
         return run(*PHP, f"maintenance/{name}.php", *arguments, cwd=folder)
 
     unpack(folder)
-    db.psql(f"ALTER DATABASE {db.name} SET default_transaction_isolation = 'read committed'")
     script("install", "--dbtype=postgres", "--dbserver=127.0.0.1", f"--dbport={db.port}", f"--dbname={db.name}", "--dbuser=sherd",
            "--dbpass=unused", f"--server={url}", "--scriptpath=", f"--pass={PASSWORD}", "Finds", "Admin")
     with open(folder / "LocalSettings.php", "a") as settings:
         settings.write("\n$wgPingback = $wgEnableEmail = $wgUseInstantCommons = false;\n$wgShowExceptionDetails = true;\n")
     script("update", "--quick")
-    with subprocess.Popen([*PHP, "-d", "opcache.enable_cli=1", "-q", "-S", f"127.0.0.1:{port}"], cwd=folder) as server:
+    with subprocess.Popen([*PHP, "-d", "opcache.enable_cli=1", "-q", "-S", f"127.0.0.1:{port}"], cwd=folder,
+                          env={**os.environ, "PHP_CLI_SERVER_WORKERS": str(CLIENTS)}, start_new_session=True) as server:
         try:
             await_that(lambda: server.poll() is not None or is_listening(port), "PHP listens", 60)
             use(url, lambda: script("runJobs"))
         finally:
-            server.terminate()
+            os.killpg(server.pid, signal.SIGTERM)
     return f"{db.query('SELECT count(*) FROM mediawiki.revision')[0][0]} revisions"
 
 

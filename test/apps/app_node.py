@@ -45,5 +45,9 @@ def drizzle(servers):
         expect(part in pulled, f"{part} is not in:\n{pulled}")
 
 
+def concurrent(servers):
+    servers.sherd("concurrent").run("node", "concurrent.mjs", cwd=project(servers))
+
+
 if __name__ == "__main__":
-    main(*map(program, ("sequelize", "typeorm", "knex", "node_pg_migrate", "kysely", "mikro_orm")), drizzle)
+    main(*map(program, ("sequelize", "typeorm", "knex", "node_pg_migrate", "kysely", "mikro_orm")), drizzle, concurrent)

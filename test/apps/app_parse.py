@@ -8,6 +8,7 @@ import urllib.parse
 import urllib.request
 
 from harness import await_that, cached, expect, free_port_range, is_listening, main, npm_install
+from together import REQUESTS, together
 
 KEY = "of-a-test"
 
@@ -46,6 +47,14 @@ def use(url):
     same(titles(tags={"$all": [{"$regex": "^\\Qc\\E"}]}), ["one", "two"])
     same(titles(readers=author), ["one"])
     same(call("GET", "aggregate/Post", pipeline=[{"$group": {"_id": None, "all": {"$sum": "$likes"}}}])["results"][0]["all"], 8)
+
+    def like(_, client, turn):
+        said = call("PUT", path, {"likes": {"__op": "Increment", "amount": 1}, "tags": {"__op": "AddUnique", "objects": [str(client)]},
+                                  "readers": {"__op": "AddRelation" if turn % 2 else "RemoveRelation", "objects": [author]}})
+        expect("updatedAt" in said, said)
+
+    together([url], like)
+    same(call("GET", path)["likes"], 3 + REQUESTS)
     call("DELETE", path)
     same(titles(), ["two"])
 

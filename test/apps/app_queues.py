@@ -14,7 +14,7 @@ def queue(name):
         packages = cached("queues", lambda folder: npm_install(folder, PACKAGES))
         folder = shutil.copytree(HERE / "node", servers.folder(packages), dirs_exist_ok=True)
         db = servers.sherd(name)
-        db.psql(f"ALTER DATABASE {db.name} SET default_transaction_isolation = 'read committed'; CREATE TABLE done (job int, worker int)")
+        db.psql("CREATE TABLE done (job int, worker int)")
         db.run("node", f"{name}.mjs", str(JOBS), *servers.urls(db), cwd=folder)
         (rows, jobs, workers), = db.query("SELECT count(*), count(DISTINCT job), count(DISTINCT worker) FROM done")
         expect((rows, jobs) == (JOBS, JOBS), f"{JOBS} jobs were sent; {jobs} were done, in {rows} runs")

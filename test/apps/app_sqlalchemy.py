@@ -12,6 +12,7 @@ from sqlalchemy import orm
 from sqlalchemy.dialects import postgresql as pg
 
 from harness import expect, expect_same, main
+from together import REQUESTS, together
 
 Base = orm.declarative_base()
 Role = enum.Enum("Role", "reader writer")
@@ -89,6 +90,20 @@ def sqlalchemy(servers):
     expect_same(life(servers.postgres("sqlalchemy")), life(servers.sherd("sqlalchemy")))
 
 
+def concurrent(servers):
+    def publish(engine, client, turn):
+        with orm.Session(engine) as s, s.begin():
+            author = s.query(Author).filter_by(name=str(turn % 2)).one_or_none() or Author(name=str(turn % 2))
+            author.posts.append(Post(title=str(len(author.posts))))
+            s.add(author)
+
+    db = servers.sherd("concurrent")
+    engines = [sa.create_engine(url, poolclass=sa.pool.NullPool, future=True) for url in servers.urls(db)]
+    Base.metadata.create_all(engines[0])
+    together(engines, publish)
+    expect(db.query("SELECT count(DISTINCT (author, title)) FROM post") == [(REQUESTS,)], "two posts have one number")
+
+
 def reflection_seconds(db, new_tables):
     db.psql("".join(f"CREATE TABLE t{i} (id serial PRIMARY KEY, name text UNIQUE, n int DEFAULT 1 CHECK (n > 0), up int REFERENCES t{i});"
                     f"COMMENT ON TABLE t{i} IS 'one of many';" for i in new_tables))
@@ -111,4 +126,4 @@ def reflection_cost(servers):
 
 
 if __name__ == "__main__":
-    main(sqlalchemy, reflection_cost)
+    main(sqlalchemy, concurrent, reflection_cost)

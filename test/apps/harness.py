@@ -92,7 +92,10 @@ class Servers(contextlib.ExitStack):
 
     def sherd(self, name):
         self.port = self.port or self.enter_context(Cluster(self.nodes, postgres=self.major)).port
-        return Database(self.port, f"app_{name}", self.clients)
+        db = Database(self.port, f"app_{name}", self.clients)
+        db.env["NODE_URLS"] = " ".join(self.urls(db))
+        db.env["IS_SERIALIZABLE"] = "yes" * (db.query("SHOW default_transaction_isolation") == [("serializable",)])
+        return db
 
     def urls(self, db):
         """Of a database of sherd, at each node. With --port, only that one is known."""

@@ -62,6 +62,22 @@ check bob, Author.create_or_find_by!(name: 'bob')
 check 1, Post.first.then { |post| post.with_lock { post.update!(title: 'two') } && post.lock_version }
 check ActiveRecord::InvalidForeignKey, (Post.create!(author_id: 99, title: '') rescue $!.class)
 ActiveRecord::SchemaDumper.dump(db)
+if ENV['IS_SERIALIZABLE'] == 'yes' # Concurrent requests, none of which may fail.
+  ActiveRecord::Base.connection_pool.checkout_timeout = 60
+  Array.new(8) do
+    Thread.new do
+      6.times do |turn|
+        Author.transaction do
+          author = Author.find_or_create_by!(name: "author #{turn % 2}")
+          author.update!(balance: author.balance + 1)
+          author.posts.create!(title: author.posts.count.to_s)
+        end
+        ActiveRecord::Base.connection_pool.release_connection
+      end
+    end
+  end.each(&:join)
+  check [22.5, 22.5], Author.where("name LIKE 'author%'").pluck(:balance)
+end
 db.truncate_tables('authors', 'posts')
 db.reset!
 migrate(db, :down)

@@ -1,0 +1,29 @@
+#!/usr/bin/python3
+"""Prisma, Mastra, Unleash and Vendure from npm, with concurrent requests at the default isolation level, none of which may fail.
+Needs Node.js 22.18 or later."""
+import shutil
+
+from harness import HERE, cached, free_port_range, main, npm_install
+
+# Otherwise they report their use or look for updates, and Prisma downloads an engine that only its migrations need.
+OFFLINE = {"CHECKPOINT_DISABLE": "1", "PRISMA_SCHEMA_ENGINE_BINARY": "/bin/false", "MASTRA_TELEMETRY_DISABLED": "1",
+           "SEND_TELEMETRY": "false", "CHECK_VERSION": "false", "VENDURE_DISABLE_TELEMETRY": "true"}
+
+
+def service(name, *packages, prepare=()):
+    def case(servers):
+        installed = cached(name, lambda folder: npm_install(folder, packages))
+        folder = shutil.copytree(HERE / "node", servers.folder(installed), dirs_exist_ok=True)
+        db = servers.sherd(name)
+        if prepare:
+            db.run("node", *prepare, cwd=folder, env=OFFLINE)
+        db.run("node", f"{name}.mjs", cwd=folder, env={**OFFLINE, "PORT": str(free_port_range(1))})
+    case.__name__ = name
+    return case
+
+
+if __name__ == "__main__":
+    main(service("prisma", "prisma@7", "@prisma/client@7", "@prisma/adapter-pg@7", prepare=("../node_modules/prisma/build/index.js", "generate")),
+         service("mastra", "@mastra/pg@1", "@mastra/core@1"),
+         service("unleash", "unleash-server@8"),
+         service("vendure", "@vendure/core@3", "pg@8"))
