@@ -9,7 +9,8 @@ sherd_library(base
     sherd_ext_leveldb sherd_ext_fcontext)
 target_sources(sherd_base PRIVATE $<TARGET_OBJECTS:sherd_leveldb>)
 # Programs are linked as C, without the sanitizers' parts for C++.
-set_source_files_properties(store/ldb.cc store/ldb_levels.cc store/ldb_memtable.cc store/ldb_merger.cc store/ldb_reader.cc PROPERTIES COMPILE_OPTIONS
+file(GLOB BASE_CXX_SOURCES store/*.cc)
+set_source_files_properties(${BASE_CXX_SOURCES} PROPERTIES COMPILE_OPTIONS
   "-fno-exceptions;-fno-sanitize=vptr;$<$<CXX_COMPILER_ID:Clang>:-fno-sanitize=function>")
 
 set(release ${CMAKE_CURRENT_BINARY_DIR}/release.c)

@@ -28,6 +28,7 @@
 #include "keys.h"
 #include "members/detector.h"
 #include "scheduler/load.h"
+#include "gc_limit.h"
 #include "past.h"
 #include "scheduler/quiet.h"
 
@@ -462,6 +463,7 @@ static const struct {
     {RPC_META_NODE, meta_handle_node, false},
     {RPC_META_MERGE, meta_handle_merge, false},
     {RPC_META_RESCUE, meta_handle_rescue, false},
+    {RPC_META_GC_LIMIT, meta_handle_gc_limit, false},
     {RPC_META_PAST, meta_handle_past, false},
     {RPC_META_ADVISORY, meta_handle_advisory, false},
     {RPC_META_WAITS, meta_handle_waits, false},

@@ -8,6 +8,7 @@ sherd_library(replication
     host.c
     install_recv.c
     install_send.c
+    intake.c
     io.c
     lease.c
     log_store.c

@@ -758,6 +758,7 @@ static struct status *open_image(struct fiber *f, struct group *g)
             g->fsm->reloaded(g->fsm);
         }
     }
+    TRY(install_clean(f, g));
     TRY(read_applied(g));
     if (g->image.has_snapshot && g->stored_applied < g->image.snapshot.index) {
         struct status *st = status_new(

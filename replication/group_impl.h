@@ -546,6 +546,8 @@ void install_recv_drained(struct group *g);
 bool install_is_replacing(const struct group *g);
 /* At start-up: completes an install that a crash interrupted. Parks. */
 struct status *install_recover(struct fiber *f, struct group *g) STATUS_MUST_CHECK;
+/* Removes the tables that an install of the last process has left. There must be no mark. */
+struct status *install_clean(struct fiber *f, struct group *g) STATUS_MUST_CHECK;
 struct status *install_wipe_replica(struct fiber *f, struct group *g) STATUS_MUST_CHECK;
 
 /* ---- quiesce.c ---- */

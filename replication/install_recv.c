@@ -2,31 +2,41 @@
  * The receiving side of an install (rule 19).
  *
  * The state is streamed into a staging range of the store, beside the live state, while the replica
- * goes on as the follower it is: it votes and hears heartbeats. Only when all of it is there and
- * durable is the live state replaced:
+ * goes on as the follower it is: it votes and hears heartbeats. Most of a large state goes into staged
+ * tables instead (intake.h). Only when all of it is there and durable is the live state replaced:
  *
  *   WIPING     what an earlier session left in staging goes
  *   STAGING    chunks are written in order, each acknowledged
  *   FLUSHING   staging becomes durable
  *   READY      waits until no append and no checkpoint is in flight (rule 19), then freezes
  *   MARKING    a durable mark with the new snapshot: from here on a crash starts again at REPLACING
- *   REPLACING  live ranges are wiped, staging is copied over, the store is flushed
+ *   REPLACING  live ranges are wiped, tables are ingested, staging is copied, the store is flushed
  *   INSTALLING log and snapshot record are replaced and the mark goes, in one log operation
  *   CLEANING   staging goes; then the replica is loaded again and a success is sent in R's name
  *
  * Up to READY everything can be dropped at any time (another session, another term, a close); from
  * MARKING on it runs to its end. The ranges that are wiped are those of our state machine and those
- * that the leader named. Keys of staging: 'r' group u64 's' key.
+ * that the leader named. Keys of staging: 'r' group u64 's' key. The key 'r' group u64 't' has the
+ * number of staged tables, if there are any. They stay until CLEANING, since REPLACING may be repeated.
  */
 #include "rules.h"
 
 #include "base/log.h"
+#include "base/scoped.h"
+#include "intake.h"
 
 #define STAGING_PREFIX 10
 #define WIPE_BATCH_KEYS 2000u
 #define COPY_BATCH_BYTES ((size_t)512 << 10)
 
 enum install_step { WIPING, STAGING, FLUSHING, READY, MARKING, REPLACING, INSTALLING, CLEANING };
+
+/* What a worker needs to know to change the state of a group. */
+struct target {
+    struct store *store;
+    uint64_t group_id;
+    bool has_whole_files;
+};
 
 struct pending_chunk {
     uint64_t sequence; /* 0 = free */
@@ -37,7 +47,9 @@ struct pending_chunk {
 struct install_recv {
     struct group *g; /* NULL: dropped while a job was out */
     struct group_host *host;
-    uint64_t group_id;
+    struct target target;
+    struct intake *intake;
+    bool is_discarded; /* a discard job owns the intake */
     uint64_t from, node_id, session, term;
     enum install_step step;
     bool is_busy;    /* a job is out */
@@ -60,6 +72,18 @@ static void go_on(struct install_recv *r);
 
 /* ---- work on the store ---- */
 
+static struct target target_of(const struct group *g)
+{
+    return (struct target){g->host->opt.state, g->id, intake_has_whole_files(g->host)};
+}
+
+static void tables_key(struct buf *out, uint64_t group_id)
+{
+    buf_put_u8(out, 'r');
+    buf_put_u64(out, group_id);
+    buf_put_u8(out, 't');
+}
+
 static void staging_key(struct buf *out, uint64_t group_id, struct slice key)
 {
     buf_clear(out);
@@ -69,8 +93,16 @@ static void staging_key(struct buf *out, uint64_t group_id, struct slice key)
     buf_put_slice(out, key);
 }
 
-static struct status *wipe_range(struct store *s, struct slice start, struct slice end)
+static struct status *wipe_range(const struct target *t, struct slice start, struct slice end)
 {
+    struct store *s = t->store;
+    bool is_deleted = false;
+    if (t->has_whole_files) {
+        TRY(intake_delete_if_large(s, start, end, &is_deleted));
+    }
+    if (is_deleted) {
+        return NULL;
+    }
     struct store_batch *batch = store_batch_create(s);
     struct store_iter *it = store_iter_create(s, NULL);
     struct status *st = NULL;
@@ -96,50 +128,87 @@ static struct status *wipe_range(struct store *s, struct slice start, struct sli
     return st;
 }
 
-static struct status *wipe_staging(struct store *s, uint64_t group_id)
+static struct status *wipe_staging(const struct target *t)
 {
-    struct buf start = {NULL, 0, 0};
-    struct buf end = {NULL, 0, 0};
-    staging_key(&start, group_id, slice_make(NULL, 0));
-    staging_key(&end, group_id, slice_make(NULL, 0));
-    end.data[STAGING_PREFIX - 1] = 's' + 1;
-    struct status *st = wipe_range(s, buf_slice(&start), buf_slice(&end));
-    buf_deinit(&start);
-    buf_deinit(&end);
-    return st;
+    SCOPED_BUF(start);
+    SCOPED_BUF(end);
+    staging_key(&start, t->group_id, slice_make(NULL, 0));
+    tables_key(&end, t->group_id);
+    buf_put_u8(&end, 0);
+    TRY(wipe_range(t, buf_slice(&start), buf_slice(&end)));
+    return store_stage_remove(t->store, t->group_id);
 }
 
-static struct status *wipe_pairs(struct store *s, struct slice pairs)
+static struct status *wipe_pairs(const struct target *t, struct slice pairs)
 {
     struct reader r;
     struct slice start;
     struct slice end;
     reader_init(&r, pairs);
     while (wire_pair_next(&r, &start, &end)) {
-        TRY(wipe_range(s, start, end));
+        TRY(wipe_range(t, start, end));
     }
     return reader_finish(&r, "ranges of an install");
 }
 
-static struct status *stage_pairs(struct store *s, uint64_t group_id, struct slice pairs)
+static struct status *stage_pairs(const struct target *t, struct intake *in, struct slice pairs)
 {
-    struct store_batch *batch = store_batch_create(s);
-    struct buf key = {NULL, 0, 0};
+    SCOPED_BUF(key);
+    struct store_batch *batch = store_batch_create(t->store);
+    struct status *st = NULL;
     struct reader r;
     struct slice k;
     struct slice v;
     reader_init(&r, pairs);
-    while (wire_pair_next(&r, &k, &v)) {
-        staging_key(&key, group_id, k);
-        store_batch_put(batch, buf_slice(&key), v);
+    while (st == NULL && wire_pair_next(&r, &k, &v)) {
+        bool is_taken = false;
+        st = intake_offer(in, k, v, &is_taken);
+        if (!is_taken) {
+            staging_key(&key, t->group_id, k);
+            store_batch_put(batch, buf_slice(&key), v);
+        }
     }
-    struct status *st = NULL;
-    if (store_batch_count(batch) > 0) {
-        st = store_write(s, batch, false);
+    if (st == NULL && store_batch_count(batch) > 0) {
+        st = store_write(t->store, batch, false);
     }
-    buf_deinit(&key);
     store_batch_destroy(batch);
     return st;
+}
+
+static struct status *put_number(struct store *s, struct slice key, uint64_t number)
+{
+    uint8_t value[8];
+    set_u64(value, number);
+    struct store_batch *batch = store_batch_create(s);
+    store_batch_put(batch, key, slice_make(value, sizeof value));
+    struct status *st = store_write(s, batch, false);
+    store_batch_destroy(batch);
+    return st;
+}
+
+static struct status *flush_staging(const struct target *t, struct intake *in)
+{
+    SCOPED_BUF(key);
+    uint32_t tables = 0;
+    TRY(intake_finish(in, &tables));
+    if (tables > 0) {
+        tables_key(&key, t->group_id);
+        TRY(put_number(t->store, buf_slice(&key), tables));
+    }
+    return store_flush(t->store);
+}
+
+static struct status *ingest_tables(const struct target *t)
+{
+    SCOPED_BUF(key);
+    SCOPED_BUF(value);
+    bool is_found = false;
+    tables_key(&key, t->group_id);
+    TRY(store_get(t->store, NULL, buf_slice(&key), &value, &is_found));
+    if (is_found && value.len != 8) {
+        return status_new(CORRUPT, "damaged record of the tables of a snapshot");
+    }
+    return is_found ? store_ingest(t->store, t->group_id, (uint32_t)get_u64(value.data)) : NULL;
 }
 
 static struct status *copy_staging(struct store *s, uint64_t group_id)
@@ -176,41 +245,37 @@ static struct status *copy_staging(struct store *s, uint64_t group_id)
 }
 
 /* Can be repeated from its beginning. */
-static struct status *replace_state(struct store *s, uint64_t group_id, struct slice ranges,
-                                    uint64_t index)
+static struct status *replace_state(const struct target *t, struct slice ranges, uint64_t index)
 {
-    TRY(wipe_pairs(s, ranges));
-    TRY(copy_staging(s, group_id));
+    TRY(wipe_pairs(t, ranges));
+    TRY(ingest_tables(t));
+    TRY(copy_staging(t->store, t->group_id));
     uint8_t key[24];
-    uint8_t value[8];
     size_t key_len;
-    host_applied_key(key, &key_len, group_id);
-    set_u64(value, index);
-    struct store_batch *batch = store_batch_create(s);
-    store_batch_put(batch, slice_make(key, key_len), slice_make(value, sizeof value));
-    struct status *st = store_write(s, batch, false);
-    store_batch_destroy(batch);
-    TRY(st);
-    return store_flush(s);
+    host_applied_key(key, &key_len, t->group_id);
+    TRY(put_number(t->store, slice_make(key, key_len), index));
+    TRY(store_flush(t->store));
+    return bug_on(BUG_INSTALL_REMOVE_EARLY) ? store_stage_remove(t->store, t->group_id) : NULL;
 }
 
 static void job_run(struct job *j)
 {
     struct install_recv *r = CONTAINER_OF(j, struct install_recv, job);
-    struct store *s = r->host->opt.state;
     switch (r->step) {
     case WIPING:
     case CLEANING:
-        r->st = wipe_staging(s, r->group_id);
+        r->st = wipe_staging(&r->target);
         break;
     case STAGING:
-        r->st = stage_pairs(s, r->group_id, buf_slice(&r->pairs));
+        r->st = stage_pairs(&r->target, r->intake, buf_slice(&r->pairs));
         break;
     case FLUSHING:
-        r->st = store_flush(s);
+        r->st = flush_staging(&r->target, r->intake);
         break;
     case REPLACING:
-        r->st = replace_state(s, r->group_id, buf_slice(&r->ranges), r->snapshot.index);
+        crash_at(CRASH_INSTALL_MARKED);
+        r->st = replace_state(&r->target, buf_slice(&r->ranges), r->snapshot.index);
+        crash_at(CRASH_INSTALL_REPLACED);
         break;
     case READY:
     case MARKING:
@@ -228,7 +293,46 @@ static void session_free(struct install_recv *r)
     }
     buf_deinit(&r->ranges);
     buf_deinit(&r->pairs);
+    if (!r->is_discarded) {
+        intake_destroy(r->intake);
+    }
     mem_free(r);
+}
+
+struct discard {
+    struct job job;
+    struct target target;
+    struct intake *intake;
+    struct status *st;
+};
+
+static void discard_run(struct job *j)
+{
+    struct discard *d = CONTAINER_OF(j, struct discard, job);
+    intake_destroy(d->intake);
+    d->st = store_stage_remove(d->target.store, d->target.group_id);
+}
+
+static void discard_done(struct job *j)
+{
+    struct discard *d = CONTAINER_OF(j, struct discard, job);
+    if (d->st != NULL) { /* The next session or start tries again. */
+        LOGW("raft", "the tables of an unfinished snapshot were not removed: %s", d->st->message);
+        status_free(d->st);
+    }
+    mem_free(d);
+}
+
+/* The worker runs this after the job of the session, and before any job of the next one. */
+static void discard_tables(struct install_recv *r)
+{
+    struct discard *d = MEM_NEW(struct discard);
+    d->job.run = discard_run;
+    d->job.done = discard_done;
+    d->target = r->target;
+    d->intake = r->intake;
+    r->is_discarded = true;
+    worker_submit(r->host->install_worker, &d->job);
 }
 
 bool install_is_replacing(const struct group *g)
@@ -244,6 +348,9 @@ void install_recv_stop(struct group *g)
     }
     g->install_in = NULL;
     r->g = NULL;
+    if (r->target.has_whole_files && r->step != WIPING && !g->host->is_closing) {
+        discard_tables(r);
+    }
     if (!r->is_busy && !r->is_writing) {
         session_free(r);
     }
@@ -335,7 +442,8 @@ void install_begin(struct group *g, uint64_t node_id, const struct wire_message 
     r = MEM_NEW(struct install_recv);
     r->g = g;
     r->host = g->host;
-    r->group_id = g->id;
+    r->target = target_of(g);
+    r->intake = intake_create(g->host, r->target.store, g->id, b->ranges);
     r->from = m->from;
     r->node_id = node_id;
     r->session = b->session;
@@ -451,7 +559,7 @@ static void op_done(struct log_op *op)
 
 static void submit_op(struct install_recv *r, enum log_op_kind kind)
 {
-    r->op = (struct log_op){.kind = kind, .group = r->group_id, .done = op_done, .ctx = r};
+    r->op = (struct log_op){.kind = kind, .group = r->target.group_id, .done = op_done, .ctx = r};
     r->op.snapshot = &r->snapshot;
     r->op.ranges = buf_slice(&r->ranges);
     r->is_writing = true;
@@ -544,7 +652,8 @@ static void job_done(struct job *j)
     r->is_busy = false;
     if (r->st != NULL) {
         host_fatal(r->host,
-                   status_wrap(r->st, "install of group %llu", (unsigned long long)r->group_id));
+                   status_wrap(r->st, "install of group %llu",
+                               (unsigned long long)r->target.group_id));
         return;
     }
     go_on(r);
@@ -575,8 +684,8 @@ void install_recv_tick(struct group *g)
 /* ---- start-up and removal ---- */
 
 struct store_work {
-    struct store *store;
-    uint64_t group_id, index;
+    struct target target;
+    uint64_t index;
     struct slice ranges;
     struct status *st;
 };
@@ -584,26 +693,34 @@ struct store_work {
 static void work_replace(void *arg)
 {
     struct store_work *w = arg;
-    w->st = replace_state(w->store, w->group_id, w->ranges, w->index);
+    w->st = replace_state(&w->target, w->ranges, w->index);
+}
+
+static void work_clean(void *arg)
+{
+    struct store_work *w = arg;
+    w->st = wipe_staging(&w->target);
+}
+
+static struct status *remove_state(const struct target *t, struct slice ranges)
+{
+    uint8_t start[STAGING_PREFIX];
+    uint8_t end[STAGING_PREFIX];
+    TRY(wipe_pairs(t, ranges));
+    start[0] = end[0] = 'r';
+    set_u64(start + 1, t->group_id);
+    set_u64(end + 1, t->group_id);
+    start[9] = 0;
+    end[9] = 0xFF;
+    TRY(wipe_range(t, slice_make(start, sizeof start), slice_make(end, sizeof end)));
+    TRY(store_stage_remove(t->store, t->group_id));
+    return store_flush(t->store);
 }
 
 static void work_remove(void *arg)
 {
     struct store_work *w = arg;
-    uint8_t start[STAGING_PREFIX];
-    uint8_t end[STAGING_PREFIX];
-    w->st = wipe_pairs(w->store, w->ranges);
-    start[0] = end[0] = 'r';
-    set_u64(start + 1, w->group_id);
-    set_u64(end + 1, w->group_id);
-    start[9] = 0;
-    end[9] = 0xFF;
-    if (w->st == NULL) {
-        w->st = wipe_range(w->store, slice_make(start, sizeof start), slice_make(end, sizeof end));
-    }
-    if (w->st == NULL) {
-        w->st = store_flush(w->store);
-    }
+    w->st = remove_state(&w->target, w->ranges);
 }
 
 struct recover_wait {
@@ -635,8 +752,7 @@ struct status *install_recover(struct fiber *f, struct group *g)
     struct log_image *image = &g->image;
     struct buf ranges = {NULL, 0, 0};
     collect_ranges(g, buf_slice(&image->mark_ranges), &ranges);
-    struct store_work work = {g->host->opt.state, g->id, image->mark.index, buf_slice(&ranges),
-                              NULL};
+    struct store_work work = {target_of(g), image->mark.index, buf_slice(&ranges), NULL};
     fiber_run_on(f, g->host->install_worker, work_replace, &work);
     buf_deinit(&ranges);
     TRY(work.st);
@@ -654,11 +770,20 @@ struct status *install_recover(struct fiber *f, struct group *g)
     return load.op.st;
 }
 
+struct status *install_clean(struct fiber *f, struct group *g)
+{
+    struct store_work work = {.target = target_of(g)};
+    if (store_has_stage(work.target.store, g->id)) {
+        fiber_run_on(f, g->host->install_worker, work_clean, &work);
+    }
+    return work.st;
+}
+
 struct status *install_wipe_replica(struct fiber *f, struct group *g)
 {
     struct buf ranges = {NULL, 0, 0};
     collect_ranges(g, slice_make(NULL, 0), &ranges);
-    struct store_work work = {g->host->opt.state, g->id, 0, buf_slice(&ranges), NULL};
+    struct store_work work = {target_of(g), 0, buf_slice(&ranges), NULL};
     fiber_run_on(f, g->host->install_worker, work_remove, &work);
     buf_deinit(&ranges);
     return work.st;

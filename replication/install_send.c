@@ -288,7 +288,7 @@ static void read_range(struct install_send *s, struct store_iter *it)
 static void read_run(struct job *j)
 {
     struct install_send *s = CONTAINER_OF(j, struct install_send, job);
-    struct store_iter *it = store_iter_create(s->host->opt.state, s->view);
+    struct store_iter *it = store_iter_create_bulk(s->host->opt.state, s->view);
     buf_clear(&s->chunk);
     while (s->at_range < s->range_count && s->chunk.len < s->host->chunk_bytes) {
         read_range(s, it);

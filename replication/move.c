@@ -7,10 +7,12 @@
  *    So the copy and the log together have every entry, as the old store and the log had.
  *  3 The same record turns the leftover record from the target store to the source store. So the keys
  *    that a start deletes are never those in the home.
- *  4 The leftover record goes only after the deletions are durable.
+ *  4 The leftover record goes only after the deletions are durable. It also covers the staged tables
+ *    of a large copy (intake.h), which are ingested before the home changes.
  */
 #include "directory.h"
 #include "group_impl.h"
+#include "intake.h"
 #include "siblings.h"
 
 #include "base/log.h"
@@ -27,62 +29,120 @@ enum {
 struct key_walk {
     struct store *from, *to;
     const struct store_snapshot *snapshot; /* of `from`; NULL deletes */
+    struct intake *intake;                 /* while it copies */
+    uint64_t group_id;
+    bool has_whole_files;
     struct slice ranges;
     struct reader rest;
     struct buf next; /* the key at which the current range goes on */
     struct slice end;
     bool is_in_range, is_done;
-    size_t step_bytes;
+    size_t step_bytes, staged_bytes; /* the second: in this step */
     struct store_batch *batch;
     unsigned unsynced_steps;
     bool must_flush;
     struct status *st;
 };
 
+static struct status *take_key(struct key_walk *w, struct slice key, struct slice value)
+{
+    bool is_taken = false;
+    if (w->snapshot == NULL) {
+        store_batch_delete(w->batch, key);
+        return NULL;
+    }
+    TRY(intake_offer(w->intake, key, value, &is_taken));
+    if (is_taken) {
+        w->staged_bytes += key.len + value.len;
+    } else {
+        store_batch_put(w->batch, key, value);
+    }
+    return NULL;
+}
+
 static struct status *walk_range(struct key_walk *w)
 {
     struct store_iter *it = store_iter_create_bulk(w->from, w->snapshot);
+    struct status *st = NULL;
     store_iter_end_at(it, w->end);
     store_iter_seek(it, buf_slice(&w->next));
     w->is_in_range = false;
-    for (; store_iter_valid(it) && slice_cmp(store_iter_key(it), w->end) < 0; store_iter_next(it)) {
-        if (store_batch_bytes(w->batch) >= w->step_bytes) {
+    while (st == NULL && store_iter_valid(it) && slice_cmp(store_iter_key(it), w->end) < 0) {
+        if (store_batch_bytes(w->batch) + w->staged_bytes >= w->step_bytes) {
             buf_clear(&w->next);
             buf_put_slice(&w->next, store_iter_key(it));
             w->is_in_range = true;
             break;
         }
-        if (w->snapshot != NULL) {
-            store_batch_put(w->batch, store_iter_key(it), store_iter_value(it));
-        } else {
-            store_batch_delete(w->batch, store_iter_key(it));
-        }
+        st = take_key(w, store_iter_key(it), store_iter_value(it));
+        store_iter_next(it);
     }
-    return store_iter_close(it, NULL);
+    return store_iter_close(it, st);
+}
+
+static struct status *begin_range(struct key_walk *w, struct slice start)
+{
+    bool is_deleted = false;
+    if (w->snapshot == NULL && w->has_whole_files) {
+        TRY(intake_delete_if_large(w->to, start, w->end, &is_deleted));
+        w->must_flush |= is_deleted;
+    }
+    buf_clear(&w->next);
+    buf_put_slice(&w->next, start);
+    return is_deleted ? NULL : walk_range(w);
 }
 
 /* Runs on the worker. A batch that is not full stays for whatever comes next. */
 static void walk_step(void *arg)
 {
     struct key_walk *w = arg;
+    w->staged_bytes = 0;
     do {
         struct slice start;
-        if (!w->is_in_range) {
-            w->is_done = !wire_pair_next(&w->rest, &start, &w->end);
-            if (w->is_done) {
-                w->st = reader_finish(&w->rest, "ranges of a local move");
-                return;
-            }
-            buf_clear(&w->next);
-            buf_put_slice(&w->next, start);
+        if (w->is_in_range) {
+            w->st = walk_range(w);
+        } else if (wire_pair_next(&w->rest, &start, &w->end)) {
+            w->st = begin_range(w, start);
+        } else {
+            w->is_done = true;
+            w->st = reader_finish(&w->rest, "ranges of a local move");
+            return;
         }
-        w->st = walk_range(w);
     } while (w->st == NULL && !w->is_in_range);
-    if (w->st == NULL) {
+    if (w->st == NULL && store_batch_count(w->batch) > 0) {
         w->st = store_write(w->to, w->batch, false);
         store_batch_clear(w->batch);
         w->unsynced_steps++;
     }
+}
+
+/* The batch is written first, since it may delete keys that the tables have. */
+static struct status *ingest_tables(struct key_walk *w)
+{
+    uint32_t tables = 0;
+    TRY(intake_finish(w->intake, &tables));
+    if (tables == 0) {
+        return NULL;
+    }
+    w->must_flush = true;
+    TRY(store_write(w->to, w->batch, false));
+    store_batch_clear(w->batch);
+    TRY(store_ingest(w->to, w->group_id, tables));
+    return store_stage_remove(w->to, w->group_id);
+}
+
+/* Runs on the worker. */
+static void walk_ingest(void *arg)
+{
+    struct key_walk *w = arg;
+    w->st = ingest_tables(w);
+}
+
+/* Runs on the worker. */
+static void walk_remove_stage(void *arg)
+{
+    struct key_walk *w = arg;
+    w->st = store_stage_remove(w->to, w->group_id);
 }
 
 /* Runs on the worker. If everything fits in one batch, a synced write saves the flush. */
@@ -131,6 +191,7 @@ static struct status *walk(struct fiber *f, struct group_host *h, struct key_wal
 {
     w->from = from;
     w->snapshot = snapshot;
+    w->is_done = false;
     reader_init(&w->rest, w->ranges);
     TRY(run_step(f, h, w, walk_step));
     while (!w->is_done) {
@@ -142,14 +203,20 @@ static struct status *walk(struct fiber *f, struct group_host *h, struct key_wal
     return NULL;
 }
 
-static struct key_walk walk_init(const struct group_host *h, struct store *to, struct slice ranges)
+static struct key_walk walk_init(const struct group_host *h, struct store *to, uint64_t group_id,
+                                 struct slice ranges)
 {
-    return (struct key_walk){
-        .to = to, .ranges = ranges, .step_bytes = h->chunk_bytes, .batch = store_batch_create(to)};
+    return (struct key_walk){.to = to,
+                             .group_id = group_id,
+                             .has_whole_files = intake_has_whole_files(h),
+                             .ranges = ranges,
+                             .step_bytes = h->chunk_bytes,
+                             .batch = store_batch_create(to)};
 }
 
 static void walk_deinit(struct key_walk *w)
 {
+    intake_destroy(w->intake);
     store_batch_destroy(w->batch);
     buf_deinit(&w->next);
 }
@@ -166,6 +233,9 @@ static struct status *note_leftover(struct fiber *f, struct group_host *h, uint6
 static struct status *wipe(struct fiber *f, struct group_host *h, uint64_t group_id, unsigned home,
                            struct key_walk *w)
 {
+    if (store_has_stage(w->to, group_id)) {
+        TRY(run_step(f, h, w, walk_remove_stage));
+    }
     TRY(walk(f, h, w, w->to, NULL));
     TRY(run_step(f, h, w, walk_make_durable));
     return note_leftover(f, h, group_id, home, slice_make(NULL, 0));
@@ -176,7 +246,7 @@ struct status *group_host_wipe_leftovers(struct fiber *f, struct group_host *h)
     SCOPED_BUF(ranges);
     uint64_t group_id = 0;
     while (siblings_take_leftover(h, &group_id, &ranges)) {
-        struct key_walk w = walk_init(h, h->opt.state, buf_slice(&ranges));
+        struct key_walk w = walk_init(h, h->opt.state, group_id, buf_slice(&ranges));
         w.must_flush = true; /* deletions of the last process may be readable and not durable */
         w.step_bytes *= 16;  /* no client is served yet */
         struct status *st = wipe(f, h, group_id, h->home, &w);
@@ -241,6 +311,7 @@ static struct status *copy(struct fiber *f, struct group_move *m, struct key_wal
     struct status *st = walk(f, h, w, h->opt.state, snapshot);
     store_snapshot_destroy(h->opt.state, snapshot);
     TRY(st);
+    TRY(run_step(f, h, w, walk_ingest));
     crash_at(CRASH_LOCAL_COPIED);
     if (bug_on(BUG_LOCAL_MOVE_NO_FLUSH)) {
         return store_write(m->target, w->batch, false);
@@ -258,7 +329,8 @@ struct status *group_move_copy(struct fiber *f, struct group_move *m, unsigned t
     m->target = target;
     TRY(note_leftover(f, h, m->group_id, to, buf_slice(&m->ranges)));
     m->leftover = to;
-    struct key_walk w = walk_init(h, target, buf_slice(&m->ranges));
+    struct key_walk w = walk_init(h, target, m->group_id, buf_slice(&m->ranges));
+    w.intake = intake_create(h, target, m->group_id, w.ranges);
     struct status *st = copy(f, m, &w);
     walk_deinit(&w);
     return st;
@@ -299,7 +371,7 @@ struct status *group_move_finish(struct fiber *f, struct group_move *m)
     if (m->leftover != GROUP_NO_HOME) {
         bool has_moved = m->leftover == h->home;
         struct key_walk w =
-            walk_init(h, has_moved ? h->opt.state : m->target, buf_slice(&m->ranges));
+            walk_init(h, has_moved ? h->opt.state : m->target, m->group_id, buf_slice(&m->ranges));
         /* A deletion by the replica that is not durable could bring back a key that is not seen now. */
         w.must_flush = has_moved && m->was_open;
         st = wipe(f, h, m->group_id, m->leftover, &w);

@@ -28,6 +28,7 @@
 #include "base/mem.h"
 #include "base/release.h"
 #include "base/store_hot.h"
+#include "base/store/range.h"
 #include "base/store/sizes.h"
 #include "base/zone.h"
 #include "metadata/eager_relays.h"
@@ -342,6 +343,9 @@ struct status *node_open_stores(struct node *n)
         store_hot_enable(n->state, (cache_mb << 20) / 2, NODE_HOT_EVERY);
         /* Most entries are deleted again before level 0 is compacted. */
         store_set_sizes(n->log, &(struct store_sizes){.level0_bytes = 2 * node_stores_memtable_bytes(c)});
+    }
+    if (st == NULL && !c->whole_files) {
+        store_set_whole_files_bytes(n->state, STORE_WHOLE_FILES_NEVER);
     }
     mem_free(log_path);
     mem_free(state_path);

@@ -4,9 +4,10 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/scoped.h"
+#include "base/store/range.h"
+#include "base/store/sizes.h"
 #include "base/store_hot.h"
 #include "base/store_many.h"
-#include "base/store/sizes.h"
 #include "node.h"
 #include "replication/homes.h"
 
@@ -107,6 +108,9 @@ static struct status *open_store(void *ctx, unsigned index, bool must_exist, str
     if (st != NULL) {
         store_close(store);
         return st;
+    }
+    if (!c->whole_files) {
+        store_set_whole_files_bytes(store, STORE_WHOLE_FILES_NEVER);
     }
     store_hot_enable(store, ((size_t)CONFIG_CACHE_MB << 20) / 2 / c->loops, NODE_HOT_EVERY);
     *out = store;

@@ -13,7 +13,7 @@
  *   rescue.c    after the loss of a majority
  *   checksum.c  comparing the rows of replicas; quarantine.c stops one that differs
  *   gc.c        collection of old versions, wiping of dropped tables
- *   sweep.c     compaction of what these have removed
+ *   sweep.c     compaction of what these have removed; vacuum.c asks for both at once
  *   loops.c     the servers of the other loops: loops_impl.h
  *   recovery.c  orphaned transactions
  *   waits.c     deadlocks across shards
@@ -72,7 +72,7 @@ struct replica {
     uint64_t moved_ns;                         /* when the last one ended; 0: there was none */
     bool is_diverged;                          /* it serves nothing any more: quarantine.h */
     bool is_closing;
-    bool is_collecting;
+    bool is_collecting, must_collect_again;
     bool is_splitting;
     enum { ENDING_NONE, ENDING_DRAINS, ENDING_LOGS } ending; /* before its state says so: merge.c */
 };
@@ -110,6 +110,7 @@ struct shard_server {
     struct list active, resting;       /* all replicas: report.c */
     struct buf removed_shards;         /* ids of reported replicas that have been closed since */
     bool is_sweeping;
+    uint64_t swept_shard; /* whose range is being compacted, or 0 */
     bool is_stopping;
     int destroying, forcing; /* replicas that have left the table, and not the disk */
     struct list fibers;
@@ -229,6 +230,13 @@ struct status *split_point(struct replica *r, struct arena *a,
 
 /* Removes versions that nobody may read any more, as the leader, paced. */
 struct status *gc_pass(struct fiber *f, struct part *p, uint64_t *out_removed) STATUS_MUST_CHECK;
+struct gc_result {
+    uint64_t removed_versions;
+    uint64_t kept_bytes; /* of the old versions that stay */
+};
+/* The same for one range, after a pass that is under way. */
+struct status *gc_collect_now(struct fiber *f, struct replica *r, struct part *p, struct slice start,
+                              struct slice end, struct gc_result *out) STATUS_MUST_CHECK;
 struct status *gc_wipe(struct fiber *f, struct part *p, struct slice start,
                        struct slice end) STATUS_MUST_CHECK;
 void gc_start(struct replica *r);
@@ -237,6 +245,8 @@ void gc_start_fences(struct replica *r);
 void undo_start(struct replica *r);
 /* Entries were applied: what they have removed may be worth a compaction. */
 void sweep_consider(struct replica *r);
+/* Until no compaction of this replica runs, or waits for VACUUM. */
+struct status *sweep_await(struct fiber *f, struct replica *r) STATUS_MUST_CHECK;
 /* scout.c: after each apply. */
 void scout_consider(struct replica *r);
 /* Removed versions of this replica wait for their compaction. */

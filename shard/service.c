@@ -478,5 +478,6 @@ void service_unregister(struct shard_server *s)
     rpc_register(s->o.rpc, RPC_SHARD_LOOKUP, NULL, NULL, false);
     rpc_register(s->o.rpc, RPC_SHARD_CHANGES, NULL, NULL, false);
     rpc_register(s->o.rpc, RPC_SHARD_EXPORT, NULL, NULL, false);
+    rpc_register(s->o.rpc, RPC_SHARD_VACUUM, NULL, NULL, false);
     rpc_register(s->o.rpc, RPC_SHARD_RESERVE, NULL, NULL, false);
 }

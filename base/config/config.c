@@ -904,6 +904,9 @@ static bool is_same_value(const struct conf_key *k, const struct config *a, cons
         if (k->parse == parse_low_latency) {
             return a->low_latency == b->low_latency;
         }
+        if (k->parse == parse_whole_files) {
+            return a->whole_files == b->whole_files;
+        }
         if (k->parse == parse_detours) {
             return a->detours == b->detours;
         }
@@ -957,6 +960,8 @@ static bool put_custom(const struct conf_key *k, const struct config *c, struct 
     if (k->parse == parse_low_latency || k->parse == parse_insecure) {
         bool is_on = k->parse == parse_insecure ? c->insecure : c->low_latency;
         buf_printf(out, "%s", is_on ? "true" : "false");
+    } else if (k->parse == parse_whole_files) {
+        buf_printf(out, "%s", c->whole_files ? "true" : "false");
     } else if (k->parse == parse_detours) {
         buf_printf(out, "%s", c->detours ? "true" : "false");
     } else if (k->parse == parse_postgres_version) {

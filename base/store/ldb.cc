@@ -1,6 +1,7 @@
 /* LevelDB for C: see ldb.h. It decides nothing and only passes calls on. */
 #include "db/filename.h"
 #include "db/write_batch_internal.h"
+#include "ldb_files.h"
 #include "ldb_reader.h"
 #include "util/hash.h"
 
@@ -27,6 +28,7 @@ extern "C" {
 #include "ldb_block.h"
 #include "ldb_env.h"
 #include "ldb_key.h"
+#include "ldb_stage.h"
 #include "ldb_table.h"
 }
 
@@ -220,7 +222,8 @@ struct Env : leveldb::EnvWrapper {
 struct Entries final : leveldb::Iterator {
     std::unique_ptr<Iterator> all;
     const store_bounds *bounds = nullptr;
-    slice below = {}; /* for SeekToLast() */
+    std::unique_ptr<leveldb::DeadFilter> dead; /* null unless a range is deleted */
+    slice below = {};                          /* for SeekToLast() */
     Slice current;    /* empty: none */
     Slice current_value;
 
@@ -231,6 +234,10 @@ struct Entries final : leveldb::Iterator {
     }
     void look_ahead()
     {
+        if (dead != nullptr && !dead->pass_forward(all.get(), bounds)) {
+            current.clear();
+            return;
+        }
         look();
         if (Valid() && (ldb_tag(ours(current)) & 0xFF) == LDB_DELETE &&
             store_bounds_end_before(bounds, ldb_untagged(ours(current)))) {
@@ -239,6 +246,10 @@ struct Entries final : leveldb::Iterator {
     }
     void look_back()
     {
+        if (dead != nullptr && !dead->pass_backward(all.get(), bounds)) {
+            current.clear();
+            return;
+        }
         look();
         if (Valid() && store_bounds_begin_behind(bounds, ldb_untagged(ours(current)))) {
             current.clear();
@@ -292,15 +303,6 @@ struct Entries final : leveldb::Iterator {
         return all->status();
     }
 };
-
-/* Blocks are checked where they are read: store_table.h. */
-leveldb::ReadOptions reading(const store_snapshot *snap, bool fills_cache)
-{
-    leveldb::ReadOptions o;
-    o.fill_cache = fills_cache;
-    o.snapshot = reinterpret_cast<const leveldb::Snapshot *>(snap);
-    return o;
-}
 
 } // namespace
 
@@ -362,7 +364,8 @@ struct ldb {
     std::unique_ptr<ldb_cache, void (*)(ldb_cache *)> cache{nullptr, ldb_cache_destroy};
     std::unique_ptr<const leveldb::FilterPolicy> filter{
         leveldb::NewBloomFilterPolicy(LDB_FILTER_BITS)};
-    std::unique_ptr<leveldb::DB> db; /* last: it goes first */
+    std::unique_ptr<leveldb::DB> db; /* It goes before the above. */
+    std::unique_ptr<leveldb::WholeFiles> files;
 };
 
 struct ldb_cursor {
@@ -388,6 +391,10 @@ char *ldb_open(const char *path, const ldb_options *o, ldb **out)
     leveldb::DB *opened = nullptr;
     Status s = leveldb::DB::Open(options, path, &opened);
     db->db.reset(opened);
+    if (s.ok()) {
+        db->files = std::make_unique<leveldb::WholeFiles>(db.get(), o->env, opened);
+        s = db->files->recover();
+    }
     *out = s.ok() ? db.release() : nullptr;
     return text_of(s);
 }
@@ -399,13 +406,55 @@ leveldb::DB *ldb_database(ldb *db)
 
 void ldb_free(ldb *db)
 {
+    if (db != nullptr) {
+        db->files->stop_reclaimer(); /* It writes through this object. */
+    }
     delete db;
+}
+
+/* Only a cursor knows deleted ranges, and the files that a snapshot keeps. */
+static char *read_by_cursor(ldb *db, const store_snapshot *snap, slice key, buf *out,
+                            bool *out_found)
+{
+    store_bounds bounds = {};
+    buf_put_slice(&bounds.high, key);
+    buf_put_u8(&bounds.high, 0);
+    ldb_cursor *c = ldb_cursor_create(db, snap, true, &bounds);
+    slice found = {};
+    slice value = {};
+    *out_found = ldb_cursor_seek(c, key, &found, &value) && slice_eq(found, key);
+    char *error = ldb_cursor_error(c);
+    *out_found &= error == nullptr;
+    if (*out_found) {
+        buf_put_slice(out, value);
+    }
+    ldb_cursor_destroy(c);
+    buf_deinit(&bounds.high);
+    return error;
+}
+
+static char *read_each(ldb *db, const slice *keys, size_t count, store_found_fn found, void *ctx)
+{
+    buf value = {};
+    char *error = nullptr;
+    bool goes_on = true;
+    for (size_t i = 0; i < count && goes_on && error == nullptr; i++) {
+        bool is_there = false;
+        buf_clear(&value);
+        error = ldb_read(db, nullptr, keys[i], &value, &is_there);
+        goes_on = !is_there || found(ctx, i, buf_slice(&value));
+    }
+    buf_deinit(&value);
+    return error;
 }
 
 char *ldb_read(ldb *db, const store_snapshot *snap, slice key, buf *out, bool *out_found)
 {
+    if (snap != nullptr || db->files->hides(theirs(key), theirs(key))) {
+        return read_by_cursor(db, snap, key, out, out_found);
+    }
     std::string value;
-    Status s = db->db->Get(reading(snap, true), theirs(key), &value);
+    Status s = db->db->Get(leveldb::ReadOptions(), theirs(key), &value);
     *out_found = s.ok();
     buf_put_slice(out, ours(value));
     return s.IsNotFound() ? nullptr : text_of(s);
@@ -413,6 +462,13 @@ char *ldb_read(ldb *db, const store_snapshot *snap, slice key, buf *out, bool *o
 
 char *ldb_read_many(ldb *db, const slice *keys, size_t count, store_found_fn found, void *ctx)
 {
+    if (db->files->has_ranges() && count > 0) {
+        auto [first, last] = std::minmax_element(
+            keys, keys + count, [](slice a, slice b) { return slice_cmp(a, b) < 0; });
+        if (db->files->hides(theirs(*first), theirs(*last))) {
+            return read_each(db, keys, count, found, ctx);
+        }
+    }
     return text_of(ldb_look_up_many(db->db.get(), keys, count, found, ctx));
 }
 
@@ -431,6 +487,9 @@ char *ldb_apply(ldb *db, const ldb_changes *c, bool sync)
     leveldb::WriteOptions o;
     leveldb::WriteBatch batch;
     o.sync = sync;
+    if (c != nullptr && db->files->has_ranges()) {
+        db->files->note_write(c);
+    }
     if (c != nullptr) {
         std::string *bytes = leveldb::WriteBatchInternal::MutableContents(&batch);
         bytes->append(theirs(buf_slice(&c->bytes)).data(), c->bytes.len);
@@ -445,33 +504,59 @@ void ldb_compact_range(ldb *db, slice start, slice end)
     db->db->CompactRange(from.empty() ? nullptr : &from, to.empty() ? nullptr : &to);
 }
 
+/* ---- whole files ---- */
+
+char *ldb_delete_range(ldb *db, slice start, slice end)
+{
+    return text_of(db->files->delete_range(theirs(start), theirs(end)));
+}
+
+bool ldb_hides(ldb *db, slice first, slice last)
+{
+    return db->files->hides(theirs(first), theirs(last));
+}
+
+char *ldb_reclaim(ldb *db)
+{
+    return text_of(db->files->await_reclaimed());
+}
+
+char *ldb_ingest(ldb *db, const char *store, uint64_t id, uint32_t count)
+{
+    std::vector<std::string> paths;
+    for (uint32_t number = 0; number < count; number++) {
+        char *path = ldb_stage_path(store, id, number);
+        paths.emplace_back(path);
+        mem_free(path);
+    }
+    return text_of(db->files->ingest(paths));
+}
+
 /* ---- reading in order ---- */
 
 store_snapshot *ldb_pin(ldb *db)
 {
-    return reinterpret_cast<store_snapshot *>(
-        const_cast<leveldb::Snapshot *>(db->db->GetSnapshot()));
+    return reinterpret_cast<store_snapshot *>(db->files->create_snapshot());
 }
 
 void ldb_unpin(ldb *db, store_snapshot *snap)
 {
-    db->db->ReleaseSnapshot(reinterpret_cast<leveldb::Snapshot *>(snap));
+    db->files->destroy_snapshot(reinterpret_cast<store_snapshot_ldb *>(snap));
 }
 
 ldb_cursor *ldb_cursor_create(ldb *db, const store_snapshot *snap, bool fills_cache,
                               const store_bounds *bounds)
 {
+    leveldb::WholeFiles::Reading reading =
+        db->files->begin_reading(reinterpret_cast<const store_snapshot_ldb *>(snap), fills_cache);
     auto *c = new ldb_cursor;
     c->entries = new Entries;
     c->entries->bounds = bounds;
-    leveldb::ReadOptions options = reading(snap, fills_cache);
-    options.wrap_context = c->entries;
-    options.wrap_entries = [](void *context, leveldb::Iterator *all) -> leveldb::Iterator * {
-        auto *entries = static_cast<Entries *>(context);
-        entries->all.reset(all);
-        return entries;
-    };
-    c->it.reset(db->db->NewIterator(options));
+    c->entries->all.reset(reading.entries);
+    if (reading.deleted != nullptr) {
+        c->entries->dead = std::make_unique<leveldb::DeadFilter>(reading.deleted);
+    }
+    c->it.reset(db->files->show_current(reading, c->entries, fills_cache));
     return c;
 }
 

@@ -55,6 +55,12 @@ bool ldb_cursor_next(struct ldb_cursor *c, struct slice *key, struct slice *valu
 bool ldb_cursor_prev(struct ldb_cursor *c, struct slice *key, struct slice *value);
 char *ldb_cursor_error(struct ldb_cursor *c);
 
+/* As in base/store/range.h. ldb_hides() includes both keys. */
+char *ldb_delete_range(struct ldb *db, struct slice start, struct slice end);
+bool ldb_hides(struct ldb *db, struct slice first, struct slice last);
+char *ldb_reclaim(struct ldb *db);
+char *ldb_ingest(struct ldb *db, const char *store, uint64_t id, uint32_t count);
+
 /* The hash function of LevelDB's Bloom filters. */
 uint32_t ldb_hash(struct slice key, uint32_t seed);
 

@@ -487,6 +487,14 @@ bool ldb_env_is_table(struct ldb_env *e, uint64_t memtable)
     return is_table;
 }
 
+void ldb_env_has_staged(struct ldb_env *e, size_t bytes)
+{
+    pthread_mutex_lock(&e->mutex);
+    turn_window(e);
+    e->intake.bytes += bytes;
+    pthread_mutex_unlock(&e->mutex);
+}
+
 void ldb_env_await_room(struct ldb_env *e)
 {
     pthread_mutex_lock(&e->mutex);

@@ -236,7 +236,7 @@ struct status *store_walk(struct store *s, struct slice start, struct slice end,
     struct store_iter *it = NULL;
     struct buf pos = {0};
     buf_put_slice(&pos, start);
-    if (s->map == NULL || !store_merge_walk(s, &pos, end, fn, ctx)) {
+    if (s->map == NULL || store_hides(s, start, end) || !store_merge_walk(s, &pos, end, fn, ctx)) {
         it = store_iter_create_bulk(s, NULL);
         store_iter_end_at(it, end);
         store_iter_seek(it, buf_slice(&pos));

@@ -49,6 +49,7 @@ struct store_ops {
     uint64_t (*approximate_size)(struct store *s, struct slice start, struct slice end,
                                  bool is_on_disk);
     void (*compact)(struct store *s, struct slice start, struct slice end);
+    const struct store_range_ops *ranges;
 };
 
 struct store {
@@ -59,6 +60,7 @@ struct store {
     struct ldb_shape *shape; /* or NULL */
     struct store_hot *hot; /* or NULL */
     struct ldb_cache *cache; /* or NULL */
+    uint64_t whole_files_bytes; /* base/store/range.h; 0: the default */
 };
 
 /* ---- store_merge.c ---- */
@@ -66,6 +68,11 @@ struct store {
 /* store_walk() as far as table files alone can do it. False: the rest, from pos on, is left. */
 bool store_merge_walk(struct store *s, struct buf *pos, struct slice end, store_walk_fn fn,
                       void *ctx);
+
+/* ---- store_range.c ---- */
+
+/* Whether table files may have keys of the range that a range deletion hides. */
+bool store_hides(struct store *s, struct slice start, struct slice end);
 
 /* ---- store_hot.c ---- */
 

@@ -21,13 +21,16 @@
 #include "ldb_batch.h"
 #include "ldb_env.h"
 #include "ldb_levels.h"
+#include "ldb_stage.h"
 #include "store_conversion.h"
 #include "store_internal.h"
+#include "store_range_ops.h"
 
 #include <errno.h>
 #include <string.h>
 #include <sys/resource.h>
 #include <sys/statvfs.h>
+#include <unistd.h>
 
 #define REBUILD_HINT                                                                               \
     "Restore the directory, or stop the node, and let it join with an empty directory and an "     \
@@ -44,7 +47,7 @@ struct store_ldb {
     struct ldb_env *env;
     char *path;
     struct conversion_entry conversion;
-    bool is_replayed;
+    bool is_replayed, has_filters;
     struct metric *given_bytes; /* or NULL */
     struct status *failure;     /* atomic: of the first failed write, or NULL */
 };
@@ -250,6 +253,7 @@ struct status *store_leveldb_open(const char *path, const struct store_options *
     s->base.ops = &ldb_ops;
     s->path = mem_strdup(path);
     s->is_replayed = o->replayed;
+    s->has_filters = o->bloom;
     s->given_bytes = counter(o, "store");
     struct status *st = open_db(s, o);
     if (st != NULL) {
@@ -485,6 +489,98 @@ static void ldb_compact(struct store *base, struct slice start, struct slice end
     ldb_compact_range(of(base)->db, start, end);
 }
 
+/* ---- base/store/range.h ---- */
+
+static struct status *range_delete(struct store *base, struct slice start, struct slice end)
+{
+    TRY(earlier_failure(of(base)));
+    return written(of(base), ldb_delete_range(of(base)->db, start, end));
+}
+
+static bool range_is_hidden(struct store *base, struct slice start, struct slice end)
+{
+    return ldb_hides(of(base)->db, start, end);
+}
+
+static struct status *range_reclaim(struct store *base)
+{
+    return written(of(base), ldb_reclaim(of(base)->db));
+}
+
+static struct status *stage_status(struct store *base, int error)
+{
+    return error == 0
+               ? NULL
+               : status_take(of(base)->path, mem_printf("a staged table: %s", strerror(error)));
+}
+
+static struct status *stage_table_begin(struct store_stage *stage)
+{
+    struct store_ldb *s = of(stage->store);
+    struct ldb_staged_table *table = NULL;
+    int error = ldb_stage_begin(s->env, s->path, stage->id, stage->count, s->has_filters, &table);
+    stage->table = table;
+    return stage_status(stage->store, error);
+}
+
+/* A write that fails is reported when the table is finished. */
+static struct status *stage_table_add(struct store_stage *stage, struct slice key,
+                                      struct slice value)
+{
+    ldb_stage_add(stage->table, key, value);
+    return NULL;
+}
+
+static struct status *stage_table_finish(struct store_stage *stage)
+{
+    return stage_status(stage->store, ldb_stage_finish(stage->table));
+}
+
+static void stage_table_close(struct store_stage *stage)
+{
+    ldb_stage_close(stage->table);
+    stage->table = NULL;
+}
+
+static struct status *stage_sync(struct store_stage *stage)
+{
+    return stage_status(stage->store, ldb_stage_sync_names(of(stage->store)->path, stage->id));
+}
+
+static struct status *stage_ingest(struct store *base, uint64_t id, uint32_t count)
+{
+    struct store_ldb *s = of(base);
+    TRY(earlier_failure(s));
+    return written(s, ldb_ingest(s->db, s->path, id, count));
+}
+
+static bool stage_exists(struct store *base, uint64_t id)
+{
+    char *folder = ldb_stage_folder(of(base)->path, id);
+    bool exists = access(folder, F_OK) == 0;
+    mem_free(folder);
+    return exists;
+}
+
+static struct status *stage_remove(struct store *base, uint64_t id)
+{
+    return stage_status(base, ldb_stage_remove(of(base)->path, id));
+}
+
+static const struct store_range_ops range_ops = {
+    .delete_range = range_delete,
+    .hides = range_is_hidden,
+    .reclaim = range_reclaim,
+    .table_begin = stage_table_begin,
+    .table_add = stage_table_add,
+    .table_finish = stage_table_finish,
+    .table_close = stage_table_close,
+    .stage_sync = stage_sync,
+    .ingest = stage_ingest,
+    .has_stage = stage_exists,
+    .stage_remove = stage_remove,
+};
+
 static const struct store_ops ldb_ops = {
     .close = ldb_close,
     .get = ldb_get,
@@ -516,4 +612,5 @@ static const struct store_ops ldb_ops = {
     .free_bytes = ldb_free_bytes,
     .approximate_size = ldb_approximate_size,
     .compact = ldb_compact,
+    .ranges = &range_ops,
 };

@@ -26,6 +26,7 @@
 #include "base/mem.h"
 #include "base/rng.h"
 #include "store_internal.h"
+#include "store_range_ops.h"
 
 #include <pthread.h>
 
@@ -89,6 +90,7 @@ struct mem_store {
     struct mem_data *data; /* NULL after a crash */
     struct mem_disk *disk;
     struct status *failure; /* of the first failed write */
+    struct store *annex;    /* NULL in an annex */
 };
 
 struct mem_batch {
@@ -744,7 +746,7 @@ static void mem_compact(struct store *base, struct slice start, struct slice end
 
 /* ---- life of a handle ---- */
 
-static struct mem_data *data_of(struct mem_disk *disk, const char *name)
+static struct mem_data *data_of(struct mem_disk *disk, const char *name, bool is_annex)
 {
     LIST_FOREACH(it, &disk->stores)
     {
@@ -758,35 +760,51 @@ static struct mem_data *data_of(struct mem_disk *disk, const char *name)
     d->name = mem_strdup(name);
     d->sweep_at = SWEEP_MIN;
     d->head = node_make(slice_make(NULL, 0), HEIGHT_MAX);
-    rng_seed(&d->rng, rng_next(&disk->rng));
+    rng_seed(&d->rng, is_annex ? 1 : rng_next(&disk->rng));
     list_head_init(&d->later);
     list_head_init(&d->pins);
     list_push_back(&disk->stores, &d->link);
     return d;
 }
 
+/* Under the mutex. */
+static struct mem_store *open_data(struct mem_data *d)
+{
+    struct mem_store *s = MEM_NEW(struct mem_store);
+    s->base.ops = &mem_ops;
+    s->data = d;
+    s->disk = d->disk;
+    d->open = s;
+    return s;
+}
+
 struct status *store_mem_open(struct mem_disk *disk, const char *name, struct store **out_store)
 {
     struct status *st = NULL;
     pthread_mutex_lock(&disk->mutex);
-    struct mem_data *d = data_of(disk, name);
+    struct mem_data *d = data_of(disk, name, false);
     if (d->open != NULL) {
         st = status_sql(INVALID, "55006", "the store \"%s\" is in use", name);
     } else {
-        struct mem_store *s = MEM_NEW(struct mem_store);
-        s->base.ops = &mem_ops;
-        s->data = d;
-        s->disk = disk;
-        d->open = s;
+        char *annex_name = mem_printf("%s/incoming", name);
+        struct mem_store *s = open_data(d);
+        s->annex = &open_data(data_of(disk, annex_name, true))->base;
+        mem_free(annex_name);
         *out_store = &s->base;
     }
     pthread_mutex_unlock(&disk->mutex);
     return st;
 }
 
+struct store *store_mem_annex(struct store *s)
+{
+    return of(s)->annex;
+}
+
 static void mem_close(struct store *base)
 {
     struct mem_store *s = of(base);
+    store_close(s->annex);
     pthread_mutex_lock(&s->disk->mutex);
     if (s->data != NULL) {
         ASSERT_MSG(list_is_empty(&s->data->pins), "store \"%s\" is closed under an iterator",
@@ -1041,4 +1059,5 @@ static const struct store_ops mem_ops = {
     .free_bytes = mem_free_bytes,
     .approximate_size = mem_approximate_size,
     .compact = mem_compact,
+    .ranges = &store_mem_range_ops,
 };

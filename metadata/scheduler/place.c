@@ -36,6 +36,7 @@
 #include "base/mem.h"
 #include "diverged.h"
 #include "cache/history.h"
+#include "gc_limit.h"
 #include "keys.h"
 #include "metadata/by_hand.h"
 #include "rules.h"
@@ -728,7 +729,7 @@ static void activity_note(struct meta_sched *m, struct sched_shard *ss)
 }
 
 static struct status *collect_in(struct fiber *f, struct meta_sched *m, struct arena *a,
-                                 const Sherd__V1__ShardDesc *d, uint32_t ttl_s)
+                                 const Sherd__V1__ShardDesc *d, uint32_t ttl_s, bool *io_is_stale)
 {
     struct meta_server *s = m->server;
     struct sched_shard *ss = sched_shard_get(m, d->shard_id);
@@ -736,6 +737,10 @@ static struct status *collect_in(struct fiber *f, struct meta_sched *m, struct a
     uint64_t watermark = is_early ? meta_gc_watermark_for(s, ttl_s) : s->gc_watermark;
     uint64_t step_ms = (uint64_t)ttl_s * 100;
     uint64_t step = tso_of_wall((int64_t)(step_ms < GC_STEP_MS_MIN ? GC_STEP_MS_MIN : step_ms));
+    uint64_t now_ts = tso_of_wall(loop_wall_ms(s->loop));
+    /* By the clock a pass is due, but nobody has asked for a timestamp lately. */
+    *io_is_stale |= ss->gc_watermark < ss->active_ts && now_ts > s->tso.last + step / 4 &&
+                    now_ts > ss->gc_watermark + step + tso_of_wall((int64_t)ttl_s * 1000);
     if (watermark <= ss->gc_watermark + step || ss->gc_watermark >= ss->active_ts || ss->is_busy) {
         return NULL;
     }
@@ -764,6 +769,7 @@ struct status *sched_collect(struct fiber *f, struct meta_sched *m)
     struct arena *a = arena_create(0);
     const struct table_history *tables = history_of_tables(s, a);
     struct status *first = NULL;
+    bool is_stale = false;
     /* The sweep comes back to those that are left out. */
     uint64_t until = loop_now_ns(s->loop) + ms_to_ns(GC_PASS_MS);
     for (size_t i = 0; i < m->batch_count && !m->is_cancelled && loop_now_ns(s->loop) < until; i++) {
@@ -773,7 +779,7 @@ struct status *sched_collect(struct fiber *f, struct meta_sched *m)
             continue;
         }
         activity_note(m, ss);
-        struct status *st = collect_in(f, m, a, d, history_ttl_s(s, tables, d));
+        struct status *st = collect_in(f, m, a, d, history_ttl_s(s, tables, d), &is_stale);
         if (first == NULL) {
             first = st;
         } else {
@@ -781,5 +787,5 @@ struct status *sched_collect(struct fiber *f, struct meta_sched *m)
         }
     }
     arena_destroy(a);
-    return first;
+    return first == NULL && is_stale ? gc_limit_advance(f, s) : first;
 }

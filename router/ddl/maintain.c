@@ -1,8 +1,7 @@
 /*
- * VACUUM, REINDEX, CLUSTER. What VACUUM and CLUSTER do for PostgreSQL's files is done here by itself,
- * or has no place in a store that keeps its keys in order. So nothing follows, but what they name must
- * be there. REINDEX rebuilds indexes (index/reindex.c). ANALYZE takes
- * statistics (stats/stats.h), and is no change of the schema.
+ * VACUUM, REINDEX, CLUSTER. VACUUM frees space (vacuum.h). CLUSTER has no place in a store that keeps
+ * its keys in order, but what it names must be there. REINDEX rebuilds indexes (index/reindex.c).
+ * ANALYZE takes statistics (stats/stats.h), and is no change of the schema.
  */
 #include "ddl.h"
 
@@ -15,6 +14,7 @@
 #include "ddl/index/reindex.h"
 #include "ddl/table/tuning.h"
 #include "stats/stats.h"
+#include "vacuum.h"
 
 static struct status *check_words(const char *what, size_t n, PgQuery__Node **options,
                                   const char *const *known)
@@ -86,10 +86,15 @@ static struct status *named_columns(struct ddl *d, const Sherd__V1__TableDesc *t
     return NULL;
 }
 
+static bool analyzes(const PgQuery__VacuumStmt *s)
+{
+    return !s->is_vacuumcmd || is_on(s->n_options, s->options, "analyze");
+}
+
 /* With its partitions, these first. v: how the statement names it; or NULL. */
-static struct status *analyze_family(struct ddl *d, const PgQuery__VacuumStmt *s,
-                                     const Sherd__V1__TableDesc *root,
-                                     const PgQuery__VacuumRelation *v)
+static struct status *maintain_family(struct ddl *d, const PgQuery__VacuumStmt *s,
+                                      struct vacuum *vacuum, const Sherd__V1__TableDesc *root,
+                                      const PgQuery__VacuumRelation *v)
 {
     int n;
     const Sherd__V1__TableDesc **family = partition_family(d->catalog, d->a, root, &n);
@@ -107,7 +112,13 @@ static struct status *analyze_family(struct ddl *d, const PgQuery__VacuumStmt *s
         }
         TRY(named_columns(d, root, v, &columns)); /* errors name the table that was asked for */
         TRY(named_columns(d, t, v, &columns));
-        if (is_on(s->n_options, s->options, "verbose")) {
+        if (s->is_vacuumcmd) {
+            TRY(vacuum_table(d, vacuum, t));
+        }
+        if (!analyzes(s)) {
+            continue;
+        }
+        if (vacuum->is_verbose) {
             env_notice(&d->x->env,
                        status_sql(INVALID, "00000", "analyzing \"%s.%s\"",
                                   schema_name(d->catalog, t->schema_id), t->name),
@@ -118,14 +129,15 @@ static struct status *analyze_family(struct ddl *d, const PgQuery__VacuumStmt *s
     return NULL;
 }
 
-static struct status *analyze_database(struct ddl *d, const PgQuery__VacuumStmt *s)
+static struct status *maintain_database(struct ddl *d, const PgQuery__VacuumStmt *s,
+                                        struct vacuum *vacuum)
 {
     struct table_list l = tables_of(d->catalog, d->x->env.database_id, d->a);
     for (int i = 0; i < l.n; i++) {
         const Sherd__V1__SchemaDesc *in = catalog_schema_by_id(d->catalog, l.v[i]->schema_id);
         if (!table_has_view(l.v[i]) && l.v[i]->parent_id == 0 && in != NULL &&
             (in->temp_node == 0 || in->id == d->x->env.temp_schema)) {
-            TRY(analyze_family(d, s, l.v[i], NULL));
+            TRY(maintain_family(d, s, vacuum, l.v[i], NULL));
         }
     }
     return NULL;
@@ -141,8 +153,10 @@ struct status *ddl_vacuum(struct ddl *d, const PgQuery__VacuumStmt *s)
     const char *what = s->is_vacuumcmd ? "VACUUM" : "ANALYZE";
     d->tag = what;
     TRY(check_words(what, s->n_options, s->options, s->is_vacuumcmd ? of_vacuum : of_analyze));
-    bool analyzes = !s->is_vacuumcmd || is_on(s->n_options, s->options, "analyze");
-    if (is_on(s->n_options, s->options, "only_database_stats") && (s->n_rels > 0 || analyzes)) {
+    struct vacuum vacuum = {.is_full = is_on(s->n_options, s->options, "full"),
+                            .is_verbose = is_on(s->n_options, s->options, "verbose")};
+    bool does_nothing = is_on(s->n_options, s->options, "only_database_stats");
+    if (does_nothing && (s->n_rels > 0 || analyzes(s))) {
         return status_new(UNSUPPORTED, "ONLY_DATABASE_STATS cannot be specified with %s",
                           s->n_rels > 0 ? "a list of tables" : "other VACUUM options");
     }
@@ -150,7 +164,7 @@ struct status *ddl_vacuum(struct ddl *d, const PgQuery__VacuumStmt *s)
         const PgQuery__VacuumRelation *v = s->rels[i]->vacuum_relation;
         struct relation r;
         TRY(find(d, v->relation, &r));
-        if (v->n_va_cols > 0 && !analyzes) {
+        if (v->n_va_cols > 0 && !analyzes(s)) {
             return status_new(UNSUPPORTED, "ANALYZE option must be specified when a column list is "
                                            "provided");
         }
@@ -163,9 +177,9 @@ struct status *ddl_vacuum(struct ddl *d, const PgQuery__VacuumStmt *s)
                        "WARNING");
             continue;
         }
-        TRY(analyzes && r.table != NULL ? analyze_family(d, s, r.table, v) : NULL);
+        TRY(r.table != NULL ? maintain_family(d, s, &vacuum, r.table, v) : NULL);
     }
-    return analyzes && s->n_rels == 0 ? analyze_database(d, s) : NULL;
+    return s->n_rels == 0 && !does_nothing ? maintain_database(d, s, &vacuum) : NULL;
 }
 
 /* ---- REINDEX ---- */

@@ -60,7 +60,9 @@ struct part_calls {
     struct status *(*call)(struct fiber *f, struct part_calls *c, const struct shard_part *x);
     uint32_t table_id; /* of a fence */
     uint64_t version;
-    uint64_t watermark; /* of a wipe */
+    uint64_t watermark; /* of a wipe or a vacuum */
+    bool is_full;
+    Sherd__V1__VacuumReply *sum;
     Sherd__V1__TxnId *own;
     size_t next;
     struct status *st; /* the first error: what has not begun does not begin */
@@ -99,6 +101,9 @@ static struct status *call_ranges(struct part_calls *c, const struct key_span *r
     for (;;) {
         c->parts = shards_of(c->d, ranges, n);
         c->next = 0;
+        if (c->sum != NULL) {
+            c->sum->kept_bytes = 0; /* All shards report theirs again. */
+        }
         c->st = NULL;
         struct status *st = call_parts(c);
         if (!status_is(st, STATUS_MOVED)) {
@@ -157,6 +162,32 @@ struct status *ranges_wipe_history(const struct range_caller *d, const struct ke
 {
     struct part_calls c = {.d = d, .call = call_wipe, .watermark = watermark};
     return call_ranges(&c, range, 1);
+}
+
+static struct status *call_vacuum(struct fiber *f, struct part_calls *c, const struct shard_part *x)
+{
+    Sherd__V1__KeyRange range;
+    Sherd__V1__VacuumRequest q = SHERD__V1__VACUUM_REQUEST__INIT;
+    Sherd__V1__VacuumReply *reply = NULL;
+    fill_range(&range, x);
+    q.shard_id = x->shard_id;
+    q.range = &range;
+    q.watermark = c->watermark;
+    q.is_full = c->is_full;
+    TRY(shard_call(f, c->d->router, q.shard_id, RPC_SHARD_VACUUM, &q, true, c->d->a,
+                   (void **)&reply, NULL));
+    c->sum->removed_versions += reply->removed_versions;
+    c->sum->freed_bytes += reply->freed_bytes;
+    c->sum->kept_bytes += reply->kept_bytes;
+    return NULL;
+}
+
+struct status *ranges_vacuum(const struct range_caller *d, const struct key_span *ranges, int n,
+                             uint64_t watermark, bool is_full, Sherd__V1__VacuumReply *sum)
+{
+    struct part_calls c = {
+        .d = d, .call = call_vacuum, .watermark = watermark, .is_full = is_full, .sum = sum};
+    return call_ranges(&c, ranges, n);
 }
 
 struct status *ranges_fence_table(const struct range_caller *d, const Sherd__V1__TableDesc *t,

@@ -3,6 +3,7 @@
 #define ROUTER_SCHEMA_RANGES_H
 
 #include "router/env.h"
+#include "sherd/v1/vacuum.pb-c.h"
 
 struct range_caller {
     struct fiber *f;
@@ -26,5 +27,10 @@ struct status *ranges_wipe(const struct range_caller *d, const struct key_span *
  * passed. The shards refuse such reads first. */
 struct status *ranges_wipe_history(const struct range_caller *d, const struct key_span *range,
                                    uint64_t watermark) STATUS_MUST_CHECK;
+/* Collects the garbage of the ranges below the cluster's GC watermark, compacts them, and adds up the
+ * replies. It needs FEATURE_WHOLE_FILES. */
+struct status *ranges_vacuum(const struct range_caller *d, const struct key_span *ranges, int n,
+                             uint64_t watermark, bool is_full,
+                             Sherd__V1__VacuumReply *sum) STATUS_MUST_CHECK;
 
 #endif

@@ -1,13 +1,14 @@
 /*
  * The RPC handlers of replicas and ranges, for the metadata leader's scheduler and for schema
- * changes: CreateReplica, ChangeReplica, Split, Fence, Gc, Wipe, SplitPoint. All of them may come
- * twice.
+ * changes: CreateReplica, ChangeReplica, Split, Fence, Gc, Vacuum, Wipe, SplitPoint. All of them
+ * may come twice.
  */
 #include "base/scoped.h"
 #include "base/log.h"
 #include "loops_impl.h"
 #include "merge.h"
 #include "participant/fences.h"
+#include "storage/vacuum.h"
 
 #define FORGET_PORTION 1000u /* outcomes an entry */
 
@@ -409,6 +410,33 @@ static struct status *on_gc(struct fiber *f, struct rpc_context *ctx, const void
     return done(r, p, st);
 }
 
+static struct status *vacuum(struct fiber *f, struct replica *r, struct part *p,
+                             const Sherd__V1__VacuumRequest *q, Sherd__V1__VacuumReply *reply)
+{
+    bool has_history = false;
+    if (q->range == NULL) {
+        return status_new(INVALID, "a vacuum needs a range");
+    }
+    TRY(check_range(p, q->range));
+    TRY(vacuum_has_history(p, q->range, &has_history));
+    if (has_history) {
+        TRY(raise_watermark(f, p, q->watermark));
+    }
+    return vacuum_run(f, r, p, q, reply);
+}
+
+static struct status *on_vacuum(struct fiber *f, struct rpc_context *ctx, const void *request,
+                                void **out_reply, void *handler_ctx)
+{
+    const Sherd__V1__VacuumRequest *q = request;
+    struct replica *r;
+    struct part *p;
+    Sherd__V1__VacuumReply *reply = *out_reply = ARENA_NEW(ctx->arena, Sherd__V1__VacuumReply);
+    sherd__v1__vacuum_reply__init(reply);
+    TRY(led(f, handler_ctx, q->shard_id, &r, &p));
+    return done(r, p, vacuum(f, r, p, q, reply));
+}
+
 static struct status *on_wipe(struct fiber *f, struct rpc_context *ctx, const void *request,
                               void **out_reply, void *handler_ctx)
 {
@@ -459,6 +487,7 @@ void admin_register(struct shard_server *s)
     rpc_register(n, RPC_SHARD_RESCUE, rescue_handle, s, false);
     rpc_register(n, RPC_SHARD_FENCE, on_fence, s, false);
     rpc_register(n, RPC_SHARD_GC, on_gc, s, false);
+    rpc_register(n, RPC_SHARD_VACUUM, on_vacuum, s, false);
     rpc_register(n, RPC_SHARD_WIPE, on_wipe, s, false);
     rpc_register(n, RPC_SHARD_SPLIT_POINT, on_split_point, s, false);
 }

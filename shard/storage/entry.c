@@ -89,6 +89,29 @@ void entry_delete(struct buf *out, struct slice state_key)
     buf_put_bytes(out, state_key);
 }
 
+static void put_range(struct buf *out, uint8_t kind, struct slice start, struct slice end)
+{
+    buf_put_u8(out, kind);
+    buf_put_bytes(out, start);
+    buf_put_bytes(out, end);
+}
+
+void entry_delete_range(struct buf *out, struct slice start, struct slice end)
+{
+    put_range(out, 'E', start, end);
+}
+
+void entry_compact(struct buf *out, struct slice start, struct slice end)
+{
+    put_range(out, 'C', start, end);
+}
+
+void entry_put_garbage(struct buf *out, uint64_t bytes)
+{
+    buf_put_u8(out, 'G');
+    buf_put_u64(out, bytes);
+}
+
 void entry_put_outcome(struct buf *out, struct txn_id id, uint32_t attempt, uint64_t ts)
 {
     buf_put_u8(out, 'A');
@@ -185,6 +208,15 @@ struct status *entry_next(struct entry_reader *er, struct entry_op *out, bool *o
     case 'D':
         out->key = read_bytes(r);
         is_valid = out->key.len > 0;
+        break;
+    case 'E':
+    case 'C':
+        out->key = read_bytes(r);
+        out->value = read_bytes(r);
+        is_valid = out->key.len > 0 && out->value.len > 0;
+        break;
+    case 'G':
+        out->ts = read_u64(r);
         break;
     case 'A':
         out->id.incarnation = read_u64(r);

@@ -10,6 +10,10 @@
  *       row: twice, for key and row: u8 bytes shared with the one before | bytes of the rest
  *   'P' state key bytes | value bytes                  put, for keys of the group and for chunks
  *   'D' state key bytes                                delete
+ *   'E' state key bytes | state key bytes              delete the keys from the first up to the second
+ *   'C' state key bytes | state key bytes              advice: compact those keys now
+ *   'G' u64 bytes                                      advice: the size of the rows that this entry deletes
+ *                                                      (these three: FEATURE_WHOLE_FILES)
  *   'A' incarnation u64 | counter u64 | attempt u32 | ts u64
  *                                                      outcome of a one-shard commit: state.h
  *   'M' incarnation u64 | counter u64 | count u32 | ts u64
@@ -63,6 +67,10 @@ void entry_put_new_row(struct entry_new_rows *n, struct slice key, struct slice 
 
 void entry_put(struct buf *out, struct slice state_key, struct slice value);
 void entry_delete(struct buf *out, struct slice state_key);
+/* Both keys begin with the same one of MVCC_SPACES, or the second is the end of that space. */
+void entry_delete_range(struct buf *out, struct slice start, struct slice end);
+void entry_compact(struct buf *out, struct slice start, struct slice end);
+void entry_put_garbage(struct buf *out, uint64_t bytes);
 /* The versions of a transaction's first `count` staged parts, see state.h. */
 void entry_put_merge(struct buf *out, struct txn_id id, uint32_t count, uint64_t ts);
 /* Those of one part. After a restart many such entries are applied in one batch, which does not see
@@ -73,10 +81,10 @@ void entry_append(struct buf *out, struct slice entry);
 void entry_put_outcome(struct buf *out, struct txn_id id, uint32_t attempt, uint64_t ts);
 
 struct entry_op {
-    uint8_t kind;       /* 'V', 'U', 'R', 'P', 'D', 'A', 'M', 'N' */
+    uint8_t kind;       /* 'V', 'U', 'R', 'P', 'D', 'E', 'C', 'G', 'A', 'M', 'N' */
     struct slice key;   /* data key for V and U, the stamp for R, else the state key */
-    struct slice value; /* R: its rows */
-    uint64_t ts;
+    struct slice value; /* R: its rows; E, C: the end of the range */
+    uint64_t ts;        /* G: the bytes */
     bool is_tombstone, is_moved;
     uint8_t form;
     struct mvcc_version displaced; /* U */

@@ -13,6 +13,7 @@
 #include "base/buggify.h"
 #include "base/check.h"
 #include "base/scoped.h"
+#include "base/store/range.h"
 #include "participant/fences.h"
 #include "participant/long_row.h"
 #include "participant/piece.h"
@@ -20,6 +21,8 @@
 #include "warm.h"
 
 #define PAUSE_NS ms_to_ns(5)
+
+enum { HEAVY_ROW_BYTES = 2048 };
 
 struct collecting {
     struct part *p;
@@ -30,8 +33,24 @@ struct collecting {
     struct buf pos; /* 'h' key to go on at */
     struct buf warmed; /* 'h' key at which warming has ended; empty: it sets no limit */
     bool is_warm;
+    struct slice end; /* of the data keys; empty: that of the shard */
     bool is_end;
+    uint64_t row_bytes; /* that the entry removes */
+    struct gc_result result;
 };
+
+static bool has_whole_files(const struct part *p)
+{
+    return version_has(p->env->version, FEATURE_WHOLE_FILES);
+}
+
+/* Replicas count the keys that an entry removes, and need to be told if their rows are large. */
+static void tell_weight(const struct part *p, struct buf *entry, size_t keys, uint64_t bytes)
+{
+    if (bytes >= keys * HEAVY_ROW_BYTES && has_whole_files(p)) {
+        entry_put_garbage(entry, bytes);
+    }
+}
 
 /* Between two entries. */
 static struct status *give_way(struct fiber *f, struct part *p)
@@ -79,16 +98,29 @@ static struct status *collect_key(struct collecting *c, struct store_iter *it)
         if (!found) {
             return NULL;
         }
+        size_t bytes = store_iter_key(it).len + store_iter_value(it).len;
         if (is_kept || v.fate == MVCC_VOID) { /* void ones are undo.c's */
+            c->result.kept_bytes += bytes;
             continue;
         }
         /* A tombstone that stays under the plain key needs a history to be found by. */
         if (is_covered || (v.ts <= c->watermark && v.is_tombstone && !top.version.is_tombstone)) {
             remove_key(c, store_iter_key(it));
             TRY(v.form & MVCC_LONG ? long_row_delete(&c->entry, buf_slice(&key), v.row) : NULL);
+            c->row_bytes += bytes;
+            c->result.removed_versions++;
+        } else {
+            c->result.kept_bytes += bytes;
         }
         is_covered = is_covered || v.ts <= c->watermark;
     }
+}
+
+static void history_end(const struct collecting *c, struct buf *out)
+{
+    struct slice own_end = buf_slice(&c->p->state->end);
+    bool ends_early = c->end.len != 0 && (own_end.len == 0 || slice_cmp(c->end, own_end) < 0);
+    mvcc_bound(out, 'h', ends_early ? c->end : own_end, true);
 }
 
 /* The history from c->pos on, and then the newest versions of its keys. A turn often ends before
@@ -98,7 +130,7 @@ static struct status *warm_history(struct fiber *f, struct collecting *c)
     struct store *store = c->p->state->store;
     SCOPED_BUF(end);
     SCOPED_BUF(key);
-    mvcc_bound(&end, 'h', buf_slice(&c->p->state->end), true);
+    history_end(c, &end);
     TRY(warm_walk(f, store, buf_slice(&c->pos), buf_slice(&end), SHARD_SCAN_TURN));
     struct warming w = {.is_bulk = true};
     struct store_iter *it = store_iter_create_bulk(store, NULL);
@@ -136,7 +168,7 @@ static struct status *collect_turn(struct collecting *c)
 {
     STORE_READS_FOR(STORE_FOR_GC);
     struct buf end = {0};
-    mvcc_bound(&end, 'h', buf_slice(&c->p->state->end), true);
+    history_end(c, &end);
     struct store_iter *it = store_iter_create_bulk(c->p->state->store, NULL);
     store_iter_end_at(it, buf_slice(&end));
     store_iter_seek(it, buf_slice(&c->pos));
@@ -167,14 +199,15 @@ static struct status *collect_turn(struct collecting *c)
     return store_iter_close(it, st);
 }
 
-struct status *gc_pass(struct fiber *f, struct part *p, uint64_t *out_removed)
+static struct status *collect_range(struct fiber *f, struct part *p, struct slice start,
+                                    struct slice end, uint64_t *out_removed, struct gc_result *out)
 {
-    struct collecting c = {.p = p, .watermark = p->state->watermark};
+    struct collecting c = {.p = p, .watermark = p->state->watermark, .end = end};
     if (bug_on(BUG_TXN_GC_EARLY)) {
         c.watermark = p->high;
     }
     lock_owner_init(&c.owner, (struct txn_id){0, 0}, 0);
-    mvcc_bound(&c.pos, 'h', buf_slice(&p->state->start), false);
+    mvcc_bound(&c.pos, 'h', start, false);
     struct status *st = NULL;
     *out_removed = 0;
     while (st == NULL && !c.is_end) {
@@ -193,6 +226,8 @@ struct status *gc_pass(struct fiber *f, struct part *p, uint64_t *out_removed)
         }
         st = collect_turn(&c);
         if (st == NULL && c.count != 0) {
+            tell_weight(p, &c.entry, c.count, c.row_bytes);
+            c.row_bytes = 0;
             fiber_mask(f); /* the locks are given back when the entry's fate is known */
             st = part_propose(f, p, buf_slice(&c.entry));
             fiber_unmask(f);
@@ -208,7 +243,15 @@ struct status *gc_pass(struct fiber *f, struct part *p, uint64_t *out_removed)
     buf_deinit(&c.entry);
     buf_deinit(&c.pos);
     buf_deinit(&c.warmed);
+    *out = c.result;
     return st;
+}
+
+struct status *gc_pass(struct fiber *f, struct part *p, uint64_t *out_removed)
+{
+    struct gc_result result;
+    return collect_range(f, p, buf_slice(&p->state->start), slice_make(NULL, 0), out_removed,
+                         &result);
 }
 
 /* Behind a split's entry, only some of the replicas would still remove keys of the right half. */
@@ -220,7 +263,7 @@ static struct status *await_range(struct fiber *f, struct part *p, struct slice 
                                                    : status_new(MOVED, "the shard was split");
 }
 
-/* Everything below start..end in one of the spaces, in batches. */
+/* Everything below start..end in one of the spaces: in batches, or in one step if it is large. */
 static struct status *wipe_space(struct fiber *f, struct part *p, uint8_t space, struct slice start,
                                  struct slice end)
 {
@@ -237,7 +280,14 @@ static struct status *wipe_space(struct fiber *f, struct part *p, uint8_t space,
             break;
         }
         entry_begin(&entry);
+        if (has_whole_files(p) &&
+            store_range_is_large(p->state->store, buf_slice(&pos), buf_slice(&limit))) {
+            entry_delete_range(&entry, buf_slice(&pos), buf_slice(&limit));
+            st = part_propose(f, p, buf_slice(&entry));
+            break;
+        }
         size_t count = 0;
+        uint64_t bytes = 0;
         struct store_iter *it = store_iter_create_bulk(p->state->store, NULL);
         store_iter_end_at(it, buf_slice(&limit));
         store_iter_seek(it, buf_slice(&pos));
@@ -248,11 +298,13 @@ static struct status *wipe_space(struct fiber *f, struct part *p, uint8_t space,
             buf_put_slice(&pos, store_iter_key(it));
             buf_put_u8(&pos, 0);
             count++;
+            bytes += store_iter_value(it).len;
             store_iter_next(it);
         }
         st = store_iter_close(it, NULL);
         more = count == batch;
         if (st == NULL && count != 0) {
+            tell_weight(p, &entry, count, bytes);
             st = part_propose(f, p, buf_slice(&entry));
         }
         if (st == NULL && more) {
@@ -313,19 +365,46 @@ static void task_end(struct gc_task *t)
     mem_free(t);
 }
 
+static void end_pass(struct replica *r, struct part *p)
+{
+    r->is_collecting = false;
+    cond_broadcast(&r->server->quiet);
+    part_tidy(p);
+    if (r->must_collect_again && !r->is_closing && !r->server->is_stopping) {
+        gc_start(r);
+    }
+}
+
+struct status *gc_collect_now(struct fiber *f, struct replica *r, struct part *p, struct slice start,
+                              struct slice end, struct gc_result *out)
+{
+    while (r->is_collecting) {
+        TRY(cond_wait(f, &r->server->quiet));
+    }
+    TRY(await_range(f, p, start, end));
+    if (r->is_collecting) {
+        return status_new(UNAVAILABLE, "the shard has begun another garbage collection");
+    }
+    uint64_t removed = 0;
+    r->is_collecting = true;
+    struct status *st = collect_range(f, p, start, end, &removed, out);
+    end_pass(r, p);
+    return st;
+}
+
 static void gc_run(struct fiber *f, struct shard_server *s, void *arg)
 {
     (void)s;
     struct gc_task *t = arg;
     uint64_t removed = 0;
     status_free(gc_pass(f, t->part, &removed)); /* what is left stays for the next watermark */
-    t->replica->is_collecting = false;
-    part_tidy(t->part);
+    end_pass(t->replica, t->part);
     task_end(t);
 }
 
 void gc_start(struct replica *r)
 {
+    r->must_collect_again = r->is_collecting; /* The watermark may never rise again. */
     if (r->is_collecting || r->part == NULL) {
         return;
     }

@@ -8,6 +8,8 @@
 #include "base/buggify.h"
 #include "base/check.h"
 #include "base/mem.h"
+#include "base/scoped.h"
+#include "base/store/range.h"
 #include "notes.h"
 #include "observe.h"
 #include "sherd/v1/catalog.pb-c.h"
@@ -481,6 +483,8 @@ void state_free(struct shard_state *st)
     for (int space = 0; space < 3; space++) {
         buf_deinit(&st->removed[space].low);
         buf_deinit(&st->removed[space].high);
+        buf_deinit(&st->removed[space].wanted.start);
+        buf_deinit(&st->removed[space].wanted.end);
     }
     mem_free(st);
 }
@@ -654,6 +658,14 @@ static bool is_outdated(const struct shard_state *st, struct slice rest, struct 
     return value.len >= 8 && get_u64(value.data) < number_so_far(st, rest);
 }
 
+/* Few removed keys may have been a lot of the disk. */
+static void weigh_removed(struct shard_state *st, uint64_t bytes)
+{
+    for (int i = 0; MVCC_SPACES[i] != '\0'; i++) {
+        st->removed[i].count += st->removed[i].count != 0 ? bytes / KEY_WEIGHT_BYTES : 0;
+    }
+}
+
 static struct status *apply_pieces(struct applying *a, const struct entry_op *op,
                                    struct slice owner)
 {
@@ -661,11 +673,8 @@ static struct status *apply_pieces(struct applying *a, const struct entry_op *op
     struct pieces *x = pieces_find_key(st->pieces, owner);
     if (x != NULL && op->kind == 'P') {
         x->applied_bytes += a->entry_bytes;
-    } else if (x != NULL && x->commit == 0) { /* undone: few rows may have been a lot of the disk */
-        for (int i = 0; MVCC_SPACES[i] != '\0'; i++) {
-            st->removed[i].count +=
-                st->removed[i].count != 0 ? x->applied_bytes / KEY_WEIGHT_BYTES : 0;
-        }
+    } else if (x != NULL && x->commit == 0) { /* undone */
+        weigh_removed(st, x->applied_bytes);
     }
     st->meanings++;
     return pieces_apply(&st->pieces, owner, op->kind == 'P' ? &op->value : NULL) ? NULL
@@ -752,6 +761,48 @@ static void note_removed(struct removed_keys *k, struct slice key)
     }
 }
 
+/* The batch is written first, since it may put keys of the range. */
+static struct status *apply_delete_range(struct applying *a, const struct entry_op *op)
+{
+    struct shard_state *st = a->st;
+    SCOPED_BUF(low);
+    SCOPED_BUF(high);
+    bool is_split = st->split_epoch != 0 && !bug_on(BUG_RANGE_OVER_SPLIT); /* see is_foreign() */
+    struct slice none = {0};
+    mvcc_bound(&low, op->key.data[0], is_split ? buf_slice(&st->split_start) : none, false);
+    mvcc_bound(&high, op->key.data[0], is_split ? buf_slice(&st->split_end) : none, true);
+    if (store_batch_count(a->batch) > 0) {
+        TRY(store_write(st->store, a->batch, false));
+        store_batch_clear(a->batch);
+    }
+    return store_delete_range(
+        st->store, slice_cmp(op->key, buf_slice(&low)) > 0 ? op->key : buf_slice(&low),
+        slice_cmp(op->value, buf_slice(&high)) < 0 ? op->value : buf_slice(&high));
+}
+
+static void widen(struct key_range *range, struct slice start, struct slice end)
+{
+    if (range->start.len == 0 || slice_cmp(start, buf_slice(&range->start)) < 0) {
+        set_buf(&range->start, start.data, start.len);
+    }
+    if (slice_cmp(end, buf_slice(&range->end)) > 0) {
+        set_buf(&range->end, end.data, end.len);
+    }
+}
+
+static struct status *apply_range(struct applying *a, const struct entry_op *op)
+{
+    const char *space = memchr(MVCC_SPACES, op->key.data[0], strlen(MVCC_SPACES));
+    if (space == NULL) {
+        return impossible(op);
+    }
+    if (op->kind == 'E') {
+        return apply_delete_range(a, op);
+    }
+    widen(&a->st->removed[*space == 'b' ? 2 : *space == 'h'].wanted, op->key, op->value);
+    return NULL;
+}
+
 static struct status *apply_op(struct applying *a, const struct entry_op *op)
 {
     switch (op->kind) {
@@ -767,6 +818,12 @@ static struct status *apply_op(struct applying *a, const struct entry_op *op)
     case 'M':
     case 'N':
         return apply_merge(a, op);
+    case 'E':
+    case 'C':
+        return apply_range(a, op);
+    case 'G':
+        weigh_removed(a->st, op->ts);
+        return NULL;
     default:
         break;
     }

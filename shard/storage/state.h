@@ -76,6 +76,7 @@ struct router_fence {
 struct removed_keys { /* since they were last compacted: sweep.c */
     uint64_t count;
     struct buf low, high;
+    struct key_range wanted; /* what VACUUM has asked to compact; empty keys: nothing */
 };
 
 struct shard_state {

@@ -4,10 +4,13 @@
  * LevelDB keeps a removed key, and a marker for it, until writes nearby happen to compact them, which
  * in a dropped table they never do. The disk stays full, and a scan of the neighbouring table steps
  * over all of them in one call. So each replica notes where keys were removed (state.h), and has that
- * range compacted once they are a fair share of it.
+ * range compacted once they are a fair share of it, or when VACUUM asks for it.
  */
 #include "base/log.h"
 #include "server_impl.h"
+
+/* A sweep also rewrites the upper levels, so sweeps get only a tenth of the time. */
+enum { REST_FACTOR = 9, REST_MS_MAX = 60000 };
 
 struct compaction {
     struct store *store;
@@ -20,6 +23,11 @@ struct compaction {
 static void compact(void *arg)
 {
     struct compaction *c = arg;
+    if (c->keys.wanted.start.len != 0) {
+        c->st = store_flush(c->store);
+        store_compact(c->store, buf_slice(&c->keys.wanted.start), buf_slice(&c->keys.wanted.end));
+        return;
+    }
     buf_put_slice(&c->keys.low, slice_make("\0swept", 6));
     buf_put_slice(&c->keys.high, slice_make("\0swept", 6));
     struct slice low = buf_slice(&c->keys.low), high = buf_slice(&c->keys.high);
@@ -48,17 +56,45 @@ bool sweep_is_due(const struct shard_state *st)
     return is_due(st->store, &st->removed[0]) || is_due(st->store, &st->removed[1]);
 }
 
-/* Takes the range with the most removed keys from its replica. */
+static struct removed_keys *find_wanted(const struct replica *r)
+{
+    for (int space = 0; r->state != NULL && space < 3; space++) {
+        if (r->state->removed[space].wanted.start.len != 0) {
+            return &r->state->removed[space];
+        }
+    }
+    return NULL;
+}
+
+/* Removed keys outside of the wanted range stay noted. */
+static void take_wanted(struct removed_keys *k, struct removed_keys *out)
+{
+    *out = (struct removed_keys){.wanted = k->wanted};
+    k->wanted = (struct key_range){0};
+    if (slice_cmp(buf_slice(&out->wanted.start), buf_slice(&k->low)) <= 0 &&
+        slice_cmp(buf_slice(&k->high), buf_slice(&out->wanted.end)) <= 0) {
+        k->count = 0;
+        buf_clear(&k->high);
+    }
+}
+
+/* Takes a range that VACUUM waits for from its replica, or else that with the most removed keys. */
 static bool take_due(struct shard_server *s, struct removed_keys *out)
 {
     struct removed_keys *most = NULL;
     struct replica *r, *tmp;
     HASH_ITER(hh, s->replicas, r, tmp)
     {
+        if (find_wanted(r) != NULL) {
+            take_wanted(find_wanted(r), out);
+            s->swept_shard = r->shard_id;
+            return true;
+        }
         for (int space = 0; r->state != NULL && space < 3; space++) {
             struct removed_keys *k = &r->state->removed[space];
             if ((most == NULL || k->count > most->count) && is_due(s->o.state, k)) {
                 most = k;
+                s->swept_shard = r->shard_id;
             }
         }
     }
@@ -69,16 +105,42 @@ static bool take_due(struct shard_server *s, struct removed_keys *out)
     return most != NULL;
 }
 
+static bool is_awaited(const struct shard_server *s)
+{
+    const struct replica *r = s->replicas;
+    while (r != NULL && find_wanted(r) == NULL) {
+        r = r->hh.next;
+    }
+    return r != NULL;
+}
+
+/* It ends early if VACUUM waits. */
+static struct status *rest(struct fiber *f, struct shard_server *s, uint64_t ms)
+{
+    for (uint64_t slept_ms = 0; slept_ms < ms && !is_awaited(s); slept_ms += SHARD_SWEEP_MS) {
+        TRY(fiber_sleep(f, ms_to_ns(SHARD_SWEEP_MS)));
+    }
+    return fiber_check(f);
+}
+
 static void sweep(struct fiber *f, struct shard_server *s, void *arg)
 {
     (void)arg;
     struct compaction c = {.store = s->o.state};
-    while (!status_consume(fiber_sleep(f, ms_to_ns(SHARD_SWEEP_MS))) && take_due(s, &c.keys)) {
+    uint64_t rest_ms = SHARD_SWEEP_MS;
+    while (!status_consume(rest(f, s, rest_ms)) && take_due(s, &c.keys)) {
+        uint64_t began_ns = loop_clock_ns(s->loop);
         struct worker *w = worker_create(s->loop, "sweep"); /* splits wait for the server's */
         fiber_run_on(f, w, compact, &c);
         worker_destroy(w);
+        rest_ms = SHARD_SWEEP_MS + REST_FACTOR * (loop_clock_ns(s->loop) - began_ns) / ms_to_ns(1);
+        rest_ms = rest_ms < REST_MS_MAX ? rest_ms : REST_MS_MAX;
         buf_deinit(&c.keys.low);
         buf_deinit(&c.keys.high);
+        buf_deinit(&c.keys.wanted.start);
+        buf_deinit(&c.keys.wanted.end);
+        s->swept_shard = 0;
+        cond_broadcast(&s->quiet);
         if (c.st != NULL) { /* the store tells its next writer the same, who ends the node */
             LOGW("shard", "removed rows were not compacted: %s", c.st->message);
             status_free(c.st);
@@ -93,8 +155,17 @@ void sweep_consider(struct replica *r)
     const struct removed_keys *k = r->state->removed;
     if (!s->is_sweeping && !s->is_stopping &&
         (k[0].count >= SHARD_SWEEP_KEYS || k[1].count >= SHARD_SWEEP_KEYS ||
-         k[2].count >= SHARD_SWEEP_KEYS)) {
+         k[2].count >= SHARD_SWEEP_KEYS || find_wanted(r) != NULL)) {
         s->is_sweeping = true;
         server_spawn(s, sweep, NULL);
     }
+}
+
+struct status *sweep_await(struct fiber *f, struct replica *r)
+{
+    struct shard_server *s = r->server;
+    while (s->is_sweeping && (find_wanted(r) != NULL || s->swept_shard == r->shard_id)) {
+        TRY(r->is_closing ? replica_not_leader(r) : cond_wait(f, &s->quiet));
+    }
+    return NULL;
 }

@@ -69,6 +69,15 @@ static bool write_again(struct slice data, struct buf *out)
         case 'D':
             entry_delete(out, op.key);
             break;
+        case 'E':
+            entry_delete_range(out, op.key, op.value);
+            break;
+        case 'C':
+            entry_compact(out, op.key, op.value);
+            break;
+        case 'G':
+            entry_put_garbage(out, op.ts);
+            break;
         case 'A':
             entry_put_outcome(out, op.id, op.attempt, op.ts);
             break;

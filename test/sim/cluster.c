@@ -5,6 +5,7 @@
 #include "base/mem.h"
 #include "base/scoped.h"
 #include "base/store_hot.h"
+#include "base/store/range.h"
 #include "base/store/warm.h"
 #include "group_impl.h"
 #include "links/links.h"
@@ -364,6 +365,7 @@ void cluster_boot(struct cluster *c, uint64_t node_id)
     sim_net_attach(c->net, node_id, n->loop);
     must(c, store_mem_open(log_disk, "log", &n->log), "log store");
     must(c, store_mem_open(disk, "state", &n->state), "state store");
+    store_set_whole_files_bytes(n->state, cluster_whole_files_bytes(c));
     store_hot_enable(n->state, 16 << 10, (uint32_t)(n->id * n->id));
     if (c->is_cold) {
         store_warm_at_random(n->state);

@@ -161,4 +161,10 @@ _Noreturn void cluster_fail(struct cluster *c, const char *fmt, ...)
 _Noreturn void cluster_stuck(struct cluster *c, const char *fmt, ...)
     __attribute__((format(printf, 2, 3)));
 
+/* In four seeds of five, wipes delete ranges, and installs and local moves go through staged tables. */
+static inline uint64_t cluster_whole_files_bytes(const struct cluster *c)
+{
+    return c->seed % 5 == 0 ? UINT64_MAX : UINT64_C(1) << 2 * (c->seed % 5);
+}
+
 #endif

@@ -8,6 +8,7 @@
 #include "cluster.h"
 
 #include "base/mem.h"
+#include "base/store/range.h"
 #include "base/store/warm.h"
 #include "base/store_hot.h"
 #include "replication/homes.h"
@@ -153,6 +154,7 @@ static struct status *open_store(void *ctx, unsigned index, bool must_exist, str
     char name[32];
     (void)snprintf(name, sizeof(name), "state.%u.%u", index, n->stores[index].removals);
     TRY(store_mem_open(n->disk, name, out));
+    store_set_whole_files_bytes(*out, cluster_whole_files_bytes(n->cluster));
     n->stores[index].exists = true;
     store_hot_enable(*out, 16 << 10, (uint32_t)(n->id * n->id));
     if (n->cluster->is_cold) {

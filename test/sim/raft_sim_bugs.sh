@@ -45,4 +45,7 @@ for bug in RAFT_ACK_BEFORE_QUORUM LOG_SKIP_SYNC RAFT_VOTE_TWICE READ_AFTER_LEASE
     APPLY_OUT_OF_ORDER CHECKPOINT_NO_WAIT; do
     expect 1500 --bug "$bug"
 done
+for bug in INSTALL_NO_SYNC INSTALL_REMOVE_EARLY; do
+    expect 1500 --bug "$bug"
+done
 exit $failed

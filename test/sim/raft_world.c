@@ -7,6 +7,8 @@
  */
 #include "raft_world.h"
 
+#include "base/store/range.h"
+
 #include <stdio.h>
 
 #define NS_PER_MS UINT64_C(1000000)
@@ -215,6 +217,9 @@ void node_start(struct node *n)
     sim_loop_clock(n->loop, n->rate, 0);
     check_status(w, store_mem_open(n->disk, "log", &n->log), "open the log store");
     check_status(w, store_mem_open(n->disk, "state", &n->state), "open the state store");
+    if (w->chunk_bytes < 1000) { /* installs go through staged tables, and wipes delete ranges */
+        store_set_whole_files_bytes(n->state, 12);
+    }
     sim_net_attach(w->net, n->id, n->loop);
     struct group_host_options o = w->options;
     o.loop = n->loop;

@@ -2,7 +2,9 @@
  * applying the log again gives the same state. Wiping of dropped tables. */
 #include "cmocka_all.h"
 
+#include "base/buggify.h"
 #include "base/rng.h"
+#include "base/store/range.h"
 #include "part_world.h"
 #include "server_impl.h"
 
@@ -210,14 +212,46 @@ static void a_validation_that_the_watermark_overtakes_fails(void **state)
 static void a_wipe_removes_a_range_with_its_history(void **state)
 {
     (void)state;
+    for (int in_one_step = 0; in_one_step < 2; in_one_step++) {
+        struct world w;
+        world_init(&w);
+        store_set_whole_files_bytes(w.store, in_one_step ? 1 : STORE_WHOLE_FILES_NEVER);
+        put(&w, "+k0=0 +k1=1 +k2=2 +k3=3");
+        put(&w, "k0=0 k1=1 k2=2 k3=3");
+        world_run(&w, wipe, &w);
+        assert_string_equal(read_at(&w, 0, "k", "l"), "k0=0 k3=3");
+        assert_int_equal(count_keys(&w, 'h'), 2);
+        put(&w, "+k2=5");
+        again_after_a_crash(&w);
+        assert_string_equal(read_at(&w, 0, "k", "l"), "k0=0 k2=5 k3=3");
+        world_deinit(&w);
+    }
+}
+
+/* The right half of a split has written k2 since, and the left one applies its old wipe again. */
+static size_t keys_after_split_and_crash(void)
+{
     struct world w;
     world_init(&w);
-    put(&w, "+k0=0 +k1=1 +k2=2 +k3=3");
-    put(&w, "k0=0 k1=1 k2=2 k3=3");
+    store_set_whole_files_bytes(w.store, 1);
+    put(&w, "+k1=1 +k2=2");
     world_run(&w, wipe, &w);
-    assert_string_equal(read_at(&w, 0, "k", "l"), "k0=0 k3=3");
-    assert_int_equal(count_keys(&w, 'h'), 2);
+    put(&w, "+k2=5");
+    w.state->split_epoch = w.state->epoch;
+    buf_put_slice(&w.state->split_end, slice_str("k2"));
+    again_after_a_crash(&w);
+    size_t count = count_keys(&w, 'd');
     world_deinit(&w);
+    return count;
+}
+
+static void a_wipe_that_is_applied_again_ends_at_a_split(void **state)
+{
+    (void)state;
+    assert_int_equal(keys_after_split_and_crash(), 1);
+    assert_true(bug_set("RANGE_OVER_SPLIT", true));
+    assert_int_equal(keys_after_split_and_crash(), 0);
+    assert_true(bug_set("RANGE_OVER_SPLIT", false));
 }
 
 int main(void)
@@ -229,6 +263,7 @@ int main(void)
         WORLD_TEST(a_tombstone_over_a_tombstone_is_collected),
         WORLD_TEST(a_validation_that_the_watermark_overtakes_fails),
         cmocka_unit_test(a_wipe_removes_a_range_with_its_history),
+        cmocka_unit_test(a_wipe_that_is_applied_again_ends_at_a_split),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,0 +1,265 @@
+/* What readers and writers see of ldb_files.h: snapshots, iterators and the records of deleted ranges. */
+#include "ldb_files.h"
+
+#include "db/db_impl.h"
+#include "db/db_iter.h"
+#include "db/memtable.h"
+#include "db/version_set.h"
+#include "ldb_reader.h"
+#include "table/merger.h"
+#include "util/coding.h"
+#include "util/mutexlock.h"
+
+#include <algorithm>
+
+extern "C" {
+#include "base/mem.h"
+#include "ldb_batch.h"
+#include "ldb_env.h"
+#include "ldb_key.h"
+}
+
+namespace leveldb
+{
+
+static Slice record_prefix()
+{
+    return {LDB_RANGE_PREFIX, sizeof(LDB_RANGE_PREFIX)};
+}
+
+WholeFiles::WholeFiles(ldb *owner, ldb_env *env, DB *db)
+    : owner_(owner), env_(env), db_(static_cast<DBImpl *>(db))
+{
+}
+
+/* ---- snapshots and iterators ---- */
+
+Sources WholeFiles::hold_sources(Sources sources)
+{
+    sources.filling->Ref();
+    if (sources.full != nullptr) {
+        sources.full->Ref();
+    }
+    sources.files->Ref();
+    return sources;
+}
+
+void WholeFiles::release_sources(const Sources &sources)
+{
+    if (sources.files != nullptr) {
+        sources.filling->Unref();
+        if (sources.full != nullptr) {
+            sources.full->Unref();
+        }
+        sources.files->Unref();
+    }
+}
+
+store_snapshot_ldb *WholeFiles::create_snapshot()
+{
+    auto *snapshot = new store_snapshot_ldb;
+    MutexLock lock(&db_->mutex_);
+    snapshot->sequence = db_->snapshots_.New(db_->versions_->LastSequence());
+    snapshot->deleted = ranges_;
+    snapshot->ranges_known = ranges_known_;
+    snapshots_.insert(snapshot);
+    return snapshot;
+}
+
+void WholeFiles::destroy_snapshot(store_snapshot_ldb *snapshot)
+{
+    std::unique_ptr<store_snapshot_ldb> owned(snapshot);
+    db_->ReleaseSnapshot(snapshot->sequence);
+    MutexLock lock(&db_->mutex_);
+    snapshots_.erase(snapshot);
+    release_sources(snapshot->kept);
+}
+
+WholeFiles::Reading WholeFiles::begin_reading(const store_snapshot_ldb *snapshot, bool fills_cache)
+{
+    MutexLock lock(&db_->mutex_);
+    bool is_kept = snapshot != nullptr && snapshot->kept.files != nullptr;
+    Sources sources = hold_sources(
+        is_kept ? snapshot->kept : Sources{db_->mem_, db_->imm_, db_->versions_->current()});
+    ReadOptions options;
+    options.fill_cache = fills_cache;
+    std::vector<Iterator *> parts = {sources.filling->NewIterator()};
+    if (sources.full != nullptr) {
+        parts.push_back(sources.full->NewIterator());
+    }
+    sources.files->AddIterators(options, &parts);
+    Reading reading = {
+        NewMergingIterator(&db_->internal_comparator_, parts.data(),
+                           static_cast<int>(parts.size())),
+        snapshot != nullptr ? snapshot->deleted : ranges_,
+        snapshot != nullptr
+            ? static_cast<const SnapshotImpl *>(snapshot->sequence)->sequence_number()
+            : db_->versions_->LastSequence(),
+        ++db_->seed_};
+    reading.entries->RegisterCleanup(
+        [](void *mutex, void *held) {
+            std::unique_ptr<Sources> owned(static_cast<Sources *>(held));
+            MutexLock guard(static_cast<port::Mutex *>(mutex));
+            release_sources(*owned);
+        },
+        &db_->mutex_, new Sources(sources));
+    return reading;
+}
+
+/* A bulk scan passes each file once, so it must not cause compactions. It reports to no database. */
+Iterator *WholeFiles::show_current(const Reading &reading, Iterator *entries, bool fills_cache)
+{
+    return NewDBIterator(fills_cache ? db_ : nullptr, db_->user_comparator(), entries,
+                         reading.sequence, reading.seed);
+}
+
+/* ---- deleted ranges ---- */
+
+SharedRanges WholeFiles::ranges()
+{
+    MutexLock lock(&db_->mutex_);
+    return ranges_;
+}
+
+void WholeFiles::set_ranges(RangeList ranges)
+{
+    ranges_ = ranges.empty() ? nullptr : std::make_shared<const RangeList>(std::move(ranges));
+    has_ranges_.store(ranges_ != nullptr, std::memory_order_release);
+}
+
+void WholeFiles::add_range(std::shared_ptr<DeletedRange> range)
+{
+    MutexLock lock(&db_->mutex_);
+    RangeList list = ranges_ != nullptr ? *ranges_ : RangeList();
+    range->number = ++ranges_known_;
+    list.push_back(std::move(range));
+    set_ranges(std::move(list));
+}
+
+bool WholeFiles::hides(Slice first, Slice last)
+{
+    SharedRanges list = has_ranges() ? ranges() : nullptr;
+    return list != nullptr && std::any_of(list->begin(), list->end(), [&](const auto &range) {
+               return range->meets(first, last);
+           });
+}
+
+void WholeFiles::note_write(const ldb_changes *changes)
+{
+    SharedRanges list = ranges();
+    if (list == nullptr) {
+        return;
+    }
+    /* A deletion has nothing to hide in a range without live values. */
+    auto note = [](void *context, slice key, const slice *value) {
+        for (const auto &range : **static_cast<SharedRanges *>(context)) {
+            if (value != nullptr && range->holds(theirs(key))) {
+                range->is_reused = true;
+            }
+        }
+    };
+    ldb_changes_walk(changes, note, &list);
+}
+
+Status WholeFiles::delete_range(Slice start, Slice end)
+{
+    auto range = std::make_shared<DeletedRange>();
+    uint8_t id[sizeof(uint64_t)];
+    set_u64(id, next_id_++);
+    range->record_key = record_prefix().ToString().append(reinterpret_cast<char *>(id), sizeof(id));
+    range->start = start.ToString();
+    range->end = end.ToString();
+    std::string value;
+    PutLengthPrefixedSlice(&value, start);
+    PutLengthPrefixedSlice(&value, end);
+    ldb_changes changes = {};
+    ldb_changes_put(&changes, ours(range->record_key), ours(value));
+    Status s = write(&changes, false);
+    if (!s.ok()) {
+        return s;
+    }
+    /* Only the record itself tells which sequence number it has got. */
+    std::unique_ptr<Iterator> entries(begin_reading(nullptr, true).entries);
+    ldb_seek_entries(entries.get(), range->record_key);
+    if (!entries->Valid() || ExtractUserKey(entries->key()) != range->record_key) {
+        ASSERT(!entries->status().ok());
+        return entries->status();
+    }
+    range->sequence = ldb_tag(ours(entries->key())) >> 8;
+    add_range(std::move(range));
+    wake_reclaimer();
+    return s;
+}
+
+/* Takes the changes. */
+Status WholeFiles::write(ldb_changes *changes, bool sync)
+{
+    char *error = ldb_env_write(env_, owner_, changes, sync);
+    ldb_changes_deinit(changes);
+    return status_of_text(error);
+}
+
+Status WholeFiles::status_of_text(char *error)
+{
+    Status s;
+    if (error != nullptr) {
+        s = Slice(error).starts_with("Corruption") ? Status::Corruption(error)
+                                                   : Status::IOError(error);
+    }
+    mem_free(error);
+    return s;
+}
+
+/* The memtables of a database that has just been opened are empty. */
+bool WholeFiles::may_have_records()
+{
+    std::string above = record_prefix().ToString() + '\xFF';
+    Slice first = record_prefix();
+    Slice last = above;
+    MutexLock lock(&db_->mutex_);
+    bool overlaps = false;
+    for (int level = 0; level < config::kNumLevels; level++) {
+        overlaps |= db_->versions_->current()->OverlapInLevel(level, &first, &last);
+    }
+    return overlaps;
+}
+
+Status WholeFiles::recover()
+{
+    if (!may_have_records()) {
+        return {};
+    }
+    std::unique_ptr<Iterator> entries(begin_reading(nullptr, false).entries);
+    std::string previous;
+    ldb_seek_entries(entries.get(), record_prefix());
+    for (; entries->Valid() && entries->key().starts_with(record_prefix()); entries->Next()) {
+        Slice key = ExtractUserKey(entries->key());
+        uint64_t tag = ldb_tag(ours(entries->key()));
+        bool is_newest = key != previous;
+        previous = key.ToString();
+        if (!is_newest || (tag & 0xFF) == LDB_DELETE) {
+            continue;
+        }
+        Slice value = entries->value();
+        Slice start;
+        Slice end;
+        if (key.size() != record_prefix().size() + sizeof(uint64_t) ||
+            !GetLengthPrefixedSlice(&value, &start) || !GetLengthPrefixedSlice(&value, &end)) {
+            return Status::Corruption("the record of a deleted range cannot be read");
+        }
+        auto range = std::make_shared<DeletedRange>();
+        range->record_key = previous;
+        range->start = start.ToString();
+        range->end = end.ToString();
+        range->sequence = tag >> 8;
+        range->is_reused = true; /* invariant 2 */
+        next_id_ = get_u64(ours(key).data + record_prefix().size()) + 1;
+        add_range(std::move(range));
+    }
+    if (entries->status().ok() && has_ranges()) {
+        wake_reclaimer();
+    }
+    return entries->status();
+}
+
+} // namespace leveldb
