@@ -9,13 +9,14 @@
 #include <fcntl.h>
 #include <stdatomic.h>
 #include <stdio.h>
+#include <sys/resource.h>
 #include <sys/uio.h>
 #include <time.h>
 #include <unistd.h>
 
 #define NS_PER_S UINT64_C(1000000000)
 #define COLD_NS (10 * NS_PER_S)
-#define SLOW_READ_NS 250000 /* Copying a block from the page cache takes a few microseconds. */
+#define SLOW_READ_NS 50000 /* Copying a block from the page cache takes a few microseconds. */
 
 __thread struct disk_reader disk_reader;
 __thread enum store_caller store_caller;
@@ -89,6 +90,16 @@ static void prefetch(int fd, uint64_t offset, size_t len)
                         POSIX_FADV_WILLNEED);
 }
 
+/* A read may also be slow because its thread has lost the processor. */
+static bool has_read_more_blocks(void)
+{
+    static __thread long known_blocks;
+    struct rusage usage;
+    long before = known_blocks;
+    known_blocks = getrusage(RUSAGE_THREAD, &usage) == 0 ? usage.ru_inblock : before;
+    return known_blocks != before;
+}
+
 int disk_read(int fd, uint64_t offset, size_t len, uint8_t *out)
 {
     size_t at = read_cached(fd, offset, len, out);
@@ -112,7 +123,8 @@ int disk_read(int fd, uint64_t offset, size_t len, uint8_t *out)
         }
         at += n > 0 ? (size_t)n : 0;
     }
-    if (!lacks_nowait || clock_ns(CLOCK_MONOTONIC) - begun_ns > SLOW_READ_NS + len) {
+    if (!lacks_nowait ||
+        (clock_ns(CLOCK_MONOTONIC) - begun_ns > SLOW_READ_NS && has_read_more_blocks())) {
         note_disk_read();
     }
     return 0;

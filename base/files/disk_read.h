@@ -2,7 +2,8 @@
  * Reading a store's file, and noticing when that has to wait for the disk.
  *
  * Each read first asks the page cache alone (RWF_NOWAIT). What happens if that lacks the bytes depends
- * on the thread's mode. On a file system without RWF_NOWAIT, a slow read is taken for a disk read.
+ * on the thread's mode. On a file system without RWF_NOWAIT, the kernel's count of read blocks tells
+ * afterwards whether a slow read has come from the disk.
  */
 #ifndef BASE_DISK_READ_H
 #define BASE_DISK_READ_H

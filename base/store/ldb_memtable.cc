@@ -111,9 +111,10 @@ class MemTableAccess
         reader r;
         reader_init(&r, slice_make(bytes.data() + LDB_BATCH_HEAD, bytes.size() - LDB_BATCH_HEAD));
         Finger fingers[FINGERS];
+        FilterWriter filter(memtable);
         ldb_change change;
         for (unsigned made = 0; sequence < end && ldb_read_change(&r, &change); sequence++) {
-            add_to_filter(memtable, change.key);
+            filter.add(change.key);
             int height = height_of(sequence);
             Node *node = make_node(list, height, sequence, change);
             slice key = key_of(node->key);
@@ -140,19 +141,57 @@ class MemTableAccess
         Node *before[LEVELS];
     };
 
-    static void add_to_filter(MemTable *memtable, slice key)
+    /* A key's word is prefetched, and set a few keys later or at the end of the batch. No reader
+     * sees the batch before that. */
+    class FilterWriter
     {
-        MemTableFilter *f = memtable->filter_.load(std::memory_order_relaxed);
-        if (f == nullptr || f->room == 0) {
-            f = MemTableFilter::create(&memtable->arena_, f);
-            memtable->filter_.store(f, std::memory_order_release);
+      public:
+        explicit FilterWriter(MemTable *memtable) : memtable_(memtable)
+        {
         }
-        uint64_t hash = XXH3_64bits(key.data, key.len);
-        std::atomic<uint64_t> &word = f->word_of(hash);
-        word.store(word.load(std::memory_order_relaxed) | MemTableFilter::bits_of(hash),
-                   std::memory_order_relaxed);
-        f->room--;
-    }
+        FilterWriter(const FilterWriter &) = delete;
+        FilterWriter &operator=(const FilterWriter &) = delete;
+        ~FilterWriter()
+        {
+            for (const Pending &p : pending_) {
+                set(p);
+            }
+        }
+        void add(slice key)
+        {
+            MemTableFilter *f = memtable_->filter_.load(std::memory_order_relaxed);
+            if (f == nullptr || f->room == 0) {
+                f = MemTableFilter::create(&memtable_->arena_, f);
+                memtable_->filter_.store(f, std::memory_order_release);
+            }
+            f->room--;
+            uint64_t hash = XXH3_64bits(key.data, key.len);
+            Pending &oldest = pending_[added_++ % DELAY];
+            set(oldest);
+            oldest = {&f->word_of(hash), MemTableFilter::bits_of(hash)};
+            __builtin_prefetch(oldest.word, 1);
+        }
+
+      private:
+        static constexpr unsigned DELAY = 8;
+
+        struct Pending {
+            std::atomic<uint64_t> *word;
+            uint64_t bits;
+        };
+
+        static void set(const Pending &p)
+        {
+            if (p.word != nullptr) {
+                p.word->store(p.word->load(std::memory_order_relaxed) | p.bits,
+                              std::memory_order_relaxed);
+            }
+        }
+
+        MemTable *memtable_;
+        Pending pending_[DELAY] = {};
+        unsigned added_ = 0;
+    };
 
     static bool is_below(const Node *x, slice key)
     {

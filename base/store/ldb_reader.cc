@@ -499,9 +499,11 @@ class ManyLookup
     void search_memtable(MemTable *memtable)
     {
         std::unique_ptr<Iterator> it(memtable->NewIterator());
+        bool has_last =
+            false; /* Then it probably has the next key too, so the filter is not asked. */
         Wanted *end = open_.data() + open_.size();
         for (Wanted *w = open_.data(); w != end && !is_ended_;) {
-            if (!memtable->MayHave(theirs(ldb_untagged(w->key)))) {
+            if (!has_last && !memtable->MayHave(theirs(ldb_untagged(w->key)))) {
                 w++;
                 continue;
             }
@@ -518,6 +520,7 @@ class ManyLookup
                 break;
             }
             judge(w, ours(it->key()), ours(it->value()));
+            has_last = w->key.len == 0;
             w = first_from(w + 1, end, ours(it->key()));
         }
         drop_settled();
