@@ -19,9 +19,11 @@
 #include <leveldb/env.h>
 #include <leveldb/table.h>
 #include <memory>
+#include <utility>
 #include <vector>
 
 extern "C" {
+#include "files/disk_read.h"
 #include "ldb_levels.h"
 }
 
@@ -327,7 +329,7 @@ namespace
 {
 
 struct RangeSize {
-    static constexpr size_t SAMPLES = 3;
+    static constexpr size_t SAMPLES = 3, LOOKS_MAX = 256;
     Levels &levels;
     slice start, end;
     bool is_on_disk;
@@ -355,7 +357,16 @@ struct RangeSize {
         return to > from ? static_cast<double>(to - from) * expansion(file) : 0;
     }
 
-    /* Only a few of the files are opened. Each stands for its neighbors. */
+    /* Leaves `out` as it is unless the file is open already. */
+    void look_at(const FileMetaData &f, store_file *out)
+    {
+        struct disk_reader before = std::exchange(disk_reader, {DISK_PROBE, false, 0});
+        levels.open(f, out);
+        disk_reader = before;
+    }
+
+    /* Only a few of the files are opened. Each stands for those of its neighbors that are not open.
+     * While a level is being compressed, neighbors can differ widely. */
     double all_of(const leveldb::Files &files, bool may_be_compressed)
     {
         double bytes = 0;
@@ -365,7 +376,11 @@ struct RangeSize {
             if (may_be_compressed && !is_on_disk && i % step == 0) {
                 levels.open(*files[std::min(i + step / 2, files.size() - 1)], &sample);
             }
-            bytes += static_cast<double>(files[i]->file_size) * expansion(sample);
+            store_file file = sample;
+            if (may_be_compressed && !is_on_disk && files.size() <= LOOKS_MAX) {
+                look_at(*files[i], &file);
+            }
+            bytes += static_cast<double>(files[i]->file_size) * expansion(file);
         }
         return bytes;
     }

@@ -196,8 +196,8 @@ def beyond_memory():
 
         def sizes():
             on_disk, logical = query(conn, "SELECT pg_total_relation_size('big'), pg_relation_size('big', 'logical')")[0]
-            return logical > 300e6 and on_disk < logical * 0.95 and f"{logical >> 20} MB, and {on_disk >> 20} MB on disk"
-        note = await_that(sizes, "the table is smaller on disk", 120)
+            return 350e6 < logical < 450e6 and on_disk < logical * 0.95 and f"{logical >> 20} MB, and {on_disk >> 20} MB on disk"
+        note = await_that(sizes, "the table has about 400 MB, and less on disk", 60)
         replicas = json.loads(status(s, "--json"))["nodes"][0]["replicas"]
         expect(sum(r["disk_bytes"] for r in replicas) < sum(r["bytes"] for r in replicas), f"the status has {replicas}")
         s.stop(signal.SIGKILL)
