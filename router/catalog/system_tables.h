@@ -557,6 +557,9 @@
     T(pg_catalog, sherd_lock_waits, 13903, 'v', sherd_lock_waits, \
       C(shard_id, INT8) C(wait, INT8) C(waiter, TEXT) C(holder, TEXT) C(waiter_pid, INT4) \
       C(holder_pid, INT4) C(job_id, INT8)) \
+    T(pg_catalog, sherd_contention, 13953, 'v', sherd_contention, \
+      C(userid, OID) C(dbid, OID) C(queryid, INT8) C(query, TEXT) C(calls, INT8) C(waits, INT8) \
+      C(wait_ms, FLOAT8) C(gate_ms, FLOAT8) C(failures, INT8) C(remedy, TEXT)) \
     T(pg_catalog, sherd_session_memory, 13947, 'v', sherd_session_memory, \
       C(pid, INT4) C(memory_bytes, INT8) C(temp_bytes, INT8) C(temp_written_bytes, INT8) \
       C(temp_read_bytes, INT8) C(loop, INT4)) \

@@ -7,6 +7,7 @@
 #include "catalog/objects.h"
 #include "session/session_internal.h"
 #include "sql/datetime.h"
+#include "stats/contention.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -309,7 +310,8 @@ static struct seen_statement *sum_statements(const struct console_viewer *viewer
     for (size_t i = 0; i < all->count; i++) {
         const Sherd__V1__ObserveReply *reply = all->replies[i];
         for (size_t k = 0; reply != NULL && k < reply->n_statements; k++) {
-            if (console_may_watch(viewer, c, reply->statements[k]->role)) {
+            if (reply->statements[k]->calls > 0 &&
+                console_may_watch(viewer, c, reply->statements[k]->role)) {
                 v[total++] = (struct seen_statement){*reply->statements[k], all->nodes[i], false};
             }
         }
@@ -380,6 +382,40 @@ static void put_conflicts(const struct console_viewer *v, const struct catalog *
     jw_array_end(w);
 }
 
+static void put_contention(const struct console_viewer *viewer, const struct catalog *c,
+                           const struct console_answers *all, struct arena *a,
+                           struct json_writer *w)
+{
+    size_t count = 0;
+    for (size_t i = 0; i < all->count; i++) {
+        const Sherd__V1__ObserveReply *reply = all->replies[i];
+        count += reply != NULL ? reply->n_statements : 0;
+    }
+    Sherd__V1__StatementUsage *v = ARENA_ARRAY(a, Sherd__V1__StatementUsage, count + 1);
+    count = 0;
+    for (size_t i = 0; i < all->count; i++) {
+        const Sherd__V1__ObserveReply *reply = all->replies[i];
+        for (size_t k = 0; reply != NULL && k < reply->n_statements; k++) {
+            v[count] = *reply->statements[k];
+            count += console_may_watch(viewer, c, v[count].role);
+        }
+    }
+    count = contention_sum(v, count);
+    jw_array(w, "contention");
+    for (size_t i = 0; i < count && i < CONFLICTS_SHOWN; i++) {
+        const Sherd__V1__DatabaseDesc *db = catalog_database_by_id(c, v[i].database);
+        jw_object(w, NULL);
+        jw_text(w, "database", db != NULL ? db->name : "");
+        jw_text(w, "query", v[i].query);
+        jw_uint(w, "waits", v[i].waits);
+        jw_uint(w, "wait_us", v[i].wait_us);
+        jw_uint(w, "failures", v[i].failures);
+        jw_text(w, "remedy", contention_remedy(&v[i]));
+        jw_object_end(w);
+    }
+    jw_array_end(w);
+}
+
 void console_put_statements(struct fiber *f, const struct console_viewer *v, struct arena *a,
                             struct json_writer *w)
 {
@@ -410,4 +446,5 @@ void console_put_statements(struct fiber *f, const struct console_viewer *v, str
     jw_array_end(w);
     jw_uint(w, "total_us", total_us);
     put_conflicts(v, c, console_relations(&relations, a), w);
+    put_contention(v, c, &all, a, w);
 }

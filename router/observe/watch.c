@@ -176,7 +176,7 @@ struct status *watch_tables(struct session *s, const struct plan *p)
 
 /* ---- the end ---- */
 
-static void count(struct session *s, const struct watch *w)
+static Sherd__V1__StatementUsage *usage_of(struct session *s, const struct watch *w)
 {
     struct usage *u = s->router->usage;
     struct usage_key key = {w->query_id, s->identity.current, s->database_id, w->outer != NULL};
@@ -185,6 +185,35 @@ static void count(struct session *s, const struct watch *w)
     }
     Sherd__V1__StatementUsage *v = usage_find(u, &key);
     v = v != NULL ? v : usage_add(u, &key, counted_text(w->plan_text));
+    v->shape = w->plan != NULL && !w->is_utility ? plan_shape(w->plan) : 0;
+    return v;
+}
+
+/* A failure counts for the statement whose read has caused it, if that is known. */
+static void count_contention(struct session *s, const struct watch *w, const struct status *st)
+{
+    struct txn_conflict *x = &s->conflict;
+    if (x->wait_us != 0) {
+        Sherd__V1__StatementUsage *v = usage_of(s, w);
+        v->waits++;
+        v->wait_us += x->wait_us;
+        v->gate_us += x->gate_us;
+        x->wait_us = x->gate_us = 0;
+    }
+    if (st != NULL && strcmp(st->sqlstate, "40001") == 0) {
+        struct usage_key owner = {.role = s->identity.current, .database = s->database_id};
+        Sherd__V1__StatementUsage *v =
+            x->lost.shape != 0 ? usage_find_shape(s->router->usage, &owner, x->lost.shape) : NULL;
+        v = v != NULL ? v : usage_of(s, w);
+        v->failures++;
+        v->slow_failures += x->lost.has_expired;
+        v->unreserved_failures += x->lost.shape == 0 && x->key.len != 0;
+    }
+}
+
+static void count(struct session *s, const struct watch *w)
+{
+    Sherd__V1__StatementUsage *v = usage_of(s, w);
     uint64_t us = w->duration_us;
     v->calls += !w->is_continued || v->calls == 0;
     v->rows += w->rows;
@@ -216,6 +245,7 @@ struct status *watch_end(struct session *s, struct status *st)
     if (w->outer == NULL) {
         usage_latency(s->router->usage, w->latency, w->duration_us);
         archive_note_statement(s->router, w->duration_us);
+        count_contention(s, w, st);
     }
     if (st == NULL && (w->is_utility || w->plan != NULL)) { /* PREPARE counts when it is executed */
         count(s, w);

@@ -4,6 +4,7 @@
 #include "observe/watch.h"
 #include "session/identity.h"
 #include "session/peers.h"
+#include "stats/contention.h"
 #include "system_stats.h"
 
 #include <math.h>
@@ -117,7 +118,39 @@ FILL(pg_stat_statements)
             sum.min_us = v[i]->min_us < sum.min_us ? v[i]->min_us : sum.min_us;
             sum.max_us = v[i]->max_us > sum.max_us ? v[i]->max_us : sum.max_us;
         }
-        put_statement(&m, &sum, sees_all || sum.role == x->env.session->identity.current);
+        if (sum.calls > 0) { /* Others have only failed. */
+            put_statement(&m, &sum, sees_all || sum.role == x->env.session->identity.current);
+        }
+    }
+    return NULL;
+}
+
+FILL(sherd_contention)
+{
+    struct row_maker m;
+    Sherd__V1__ObserveReply all;
+    rows_begin(&m, x, rows, "pg_catalog", "sherd_contention");
+    TRY(ask(f, x, SHERD__V1__OBSERVE__OBSERVE_STATEMENTS, &all));
+    Sherd__V1__StatementUsage *v =
+        ARENA_ARRAY(x->arena, Sherd__V1__StatementUsage, all.n_statements + 1);
+    for (size_t i = 0; i < all.n_statements; i++) {
+        v[i] = *all.statements[i];
+    }
+    size_t count = contention_sum(v, all.n_statements);
+    bool sees_all = identity_is(x->env.session, ROLE_READ_ALL_STATS, MEMBER_INHERITS);
+    for (size_t i = 0; i < count; i++) {
+        bool is_shown = sees_all || v[i].role == x->env.session->identity.current;
+        put_oid(&m, v[i].role);
+        put_oid(&m, v[i].database);
+        put_datum(&m, is_shown ? datum_int((int64_t)v[i].query_id) : DATUM_NULL);
+        put_text(&m, is_shown ? v[i].query : "<insufficient privilege>");
+        put_int(&m, (int64_t)v[i].calls);
+        put_int(&m, (int64_t)v[i].waits);
+        put_float(&m, (double)v[i].wait_us / 1000);
+        put_float(&m, (double)v[i].gate_us / 1000);
+        put_int(&m, (int64_t)v[i].failures);
+        put_text(&m, contention_remedy(&v[i]));
+        row_end(&m);
     }
     return NULL;
 }

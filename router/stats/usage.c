@@ -58,6 +58,19 @@ Sherd__V1__StatementUsage *usage_find(struct usage *u, const struct usage_key *k
     return NULL;
 }
 
+Sherd__V1__StatementUsage *usage_find_shape(struct usage *u, const struct usage_key *k,
+                                            uint64_t shape)
+{
+    LIST_FOREACH(it, &u->ring)
+    {
+        Sherd__V1__StatementUsage *v = &LIST_ITEM(it, struct statement, link)->v;
+        if (v->shape == shape && v->role == k->role && v->database == k->database) {
+            return v;
+        }
+    }
+    return NULL;
+}
+
 static void statement_remove(struct usage *u, struct statement *e)
 {
     struct statement **at = bucket_of(u, e->v.query_id, e->v.role);

@@ -37,6 +37,9 @@ struct usage_key {
 };
 /* NULL: it has none. */
 Sherd__V1__StatementUsage *usage_find(struct usage *u, const struct usage_key *k);
+/* The same for any text of that shape; k->query_id does not matter. It looks at all entries. */
+Sherd__V1__StatementUsage *usage_find_shape(struct usage *u, const struct usage_key *k,
+                                            uint64_t shape);
 /* A new entry; another may have to go for it. */
 Sherd__V1__StatementUsage *usage_add(struct usage *u, const struct usage_key *k, struct slice sql);
 

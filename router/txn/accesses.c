@@ -24,6 +24,7 @@ void txn_statement_shape(struct txn *t, uint64_t shape)
     }
     struct reserving *x = t->reserving;
     x->shape = shape;
+    x->has_cursor = !list_is_empty(&t->views);
     if (x->statement_count == x->statement_cap && x->statement_cap < STATEMENTS_MAX) {
         x->statement_cap = x->statement_cap * 2 + 8;
         x->statements =
@@ -33,6 +34,14 @@ void txn_statement_shape(struct txn *t, uint64_t shape)
         x->statements[x->statement_count++] = (struct shaped_statement){t->statement, shape, false};
     } else { /* later reads are not attributed */
         x->statements[x->statement_count - 1].shape = 0;
+    }
+}
+
+void txn_statement_end(struct txn *t)
+{
+    t->patience.silent_since_ns = loop_now_ns(t->router->loop);
+    if (t->reserving != NULL) {
+        t->reserving->has_cursor = !list_is_empty(&t->views);
     }
 }
 
@@ -211,6 +220,8 @@ void txn_reserving_end(struct txn *t)
     struct lesson_run run = {.wrote = t->written_count > 0,
                              .waited_holding = x->waited_holding,
                              .waited_at_gate = x->waited_at_gate,
+                             .asked_at_gate = x->has_asked_at_gate,
+                             .now_ns = loop_now_ns(t->router->loop),
                              .probed = x->has_probed,
                              .overlapped = t->stats.refreshes > 0 || x->waited_holding,
                              .delay_ms = t->patience.awaited_ms,

@@ -38,9 +38,11 @@ struct reserving {
     uint32_t gates[GATES_MAX]; /* that it has asked for */
     int gate_count;
     int requests;
-    uint64_t asked_ns; /* when the last request that may wait was sent */
+    uint64_t asked_ns;      /* when the last request that may wait was sent */
+    bool has_asked_at_gate; /* in a request of its own */
     bool waited_holding, waited_at_gate, has_probed;
-    bool is_stuck; /* The snapshot could not advance, so waiting is of no use. */
+    bool has_cursor; /* It must not see later commits, so the snapshot stays and nothing waits. */
+    bool is_stuck;   /* The snapshot could not advance, so waiting is of no use. */
     /* Then this is the earlier read that had changed, if that is known. A failure is its fault. */
     struct txn_lost_read obstacle;
 };

@@ -24,6 +24,7 @@ enum {
     CREDIT_OF_WAIT = 8, /* at a gate that was not needed */
     GATE_TERM = 2000,   /* Each try without gates may cost a failure, so tries are so far apart. */
     STRIKES_MAX = 5,
+    BUSY_MS = 100, /* between the runs of a statement whose round trips matter */
 
     FAILURES_TO_ESCALATE = 2,
     RUNS_PER_FAILURE = 2000, /* One failure in so many runs is tolerated. */
@@ -150,6 +151,11 @@ static void review_gates(struct lesson *x, const struct lesson_run *run)
         }
         return;
     }
+    /* A gate that costs next to nothing stays, so that it is there when a quiet time ends. */
+    bool is_busy = run->now_ns - x->last_run_ns < (uint64_t)BUSY_MS * 1000 * 1000;
+    if (!run->waited_at_gate && !(run->asked_at_gate && is_busy)) {
+        return;
+    }
     if (run->wrote && run->overlapped) {
         x->gate_credit = larger(x->gate_credit, CREDIT_FULL);
     }
@@ -250,6 +256,7 @@ void lesson_ran(struct lesson *x, const struct lesson_run *run)
     uint32_t patience_ms = run->was_blocked ? 0 : larger(k->patience_ms, run->patience_ms);
     k->patience_ms = (uint16_t)(patience_ms < PATIENCE_MAX_MS ? patience_ms : PATIENCE_MAX_MS);
     review_gates(x, run);
+    x->last_run_ns = run->now_ns;
     review_mode(x, run);
     if (run->revisited) {
         add_gate(x, GATE_TABLE);

@@ -63,10 +63,11 @@ struct lesson {
     uint32_t heat;        /* of recent waits by transactions that held other reservations */
     uint32_t gate_credit; /* runs until the gates are found needless */
     uint32_t gate_term;   /* runs until going without them is tried in any case */
-    uint8_t strikes;      /* such tries that have ended in a failure */
-    bool is_on_trial;     /* only a failure brings the gates back */
-    bool is_used;         /* since eviction last came by */
-    bool is_unsaved;      /* lesson_store.c */
+    uint64_t last_run_ns;
+    uint8_t strikes;  /* such tries that have ended in a failure */
+    bool is_on_trial; /* only a failure brings the gates back */
+    bool is_used;     /* since eviction last came by */
+    bool is_unsaved;  /* lesson_store.c */
 };
 
 /* What one transaction shows about one of its lessons. */
@@ -75,7 +76,9 @@ struct lesson_run {
     bool revisited;      /* it came back to the table for other keys, and has written there */
     bool was_contended;  /* this access met another transaction */
     bool waited_holding; /* some access waited while the transaction held others */
+    bool asked_at_gate;  /* in a request of its own */
     bool waited_at_gate;
+    uint64_t now_ns;
     bool probed, overlapped; /* see lesson_probes() */
     uint32_t delay_ms;       /* for which it waited, or kept others waiting */
     uint32_t patience_ms;    /* that its client needs; or 0 */

@@ -5,12 +5,12 @@
 #include "txn_internal.h"
 
 enum {
-    AT_ONCE_MS = 250,       /* after an expiry */
-    IMPATIENT_MS = 60000,   /* after the first harmless one */
-    EXPIRIES_MAX = 3,       /* Each divides the patience by four. */
-    EXPIRIES_ELSEWHERE = 1, /* at most so many of other tables count */
-    UNSURE_MAX_MS = 4000,   /* for a busy transaction that may never write */
-    FIRST_GATE_SHARE = 4,   /* A gate for first runs holds up unrelated work, so it gets less. */
+    AT_ONCE_MS = 250,        /* after an expiry */
+    IMPATIENT_MS = 60000,    /* after the first harmless one */
+    EXPIRIES_MAX = 3,        /* Each divides the patience by four. */
+    EXPIRIES_ELSEWHERE = 1,  /* at most so many of other tables count */
+    UNSURE_MAX_MS = 4000,    /* for a busy transaction that may never write */
+    DOUBTFUL_GATE_SHARE = 4, /* Such a gate may hold up unrelated work, so it gets less. */
     ASK_AGAIN_MS = 1000,
 };
 
@@ -47,20 +47,16 @@ static void count_harmless(const struct txn *t, bool was_blocked)
     }
 }
 
-static uint32_t usual_patience(const struct txn *t, uint32_t id, bool is_sure, bool is_first_gate)
+static uint32_t usual_patience(const struct txn *t, uint32_t id, bool is_sure,
+                               bool is_doubtful_gate)
 {
     struct impatience *m = &lesson_store_of(t->router)->impatience;
     const struct expiries *all = current(t, &m->all, 0);
     const struct expiries *own = current(t, &m->by_id[id % IMPATIENCE_SLOTS], id);
     uint32_t elsewhere = smaller(all->blocked + (is_sure ? 0U : all->idle),
-                                 is_first_gate ? EXPIRIES_MAX : EXPIRIES_ELSEWHERE);
+                                 is_doubtful_gate ? EXPIRIES_MAX : EXPIRIES_ELSEWHERE);
     uint32_t here = smaller(own->blocked + (is_sure ? 0U : own->idle), EXPIRIES_MAX);
     return (uint32_t)PATIENCE_MS >> 2 * (here > elsewhere ? here : elsewhere);
-}
-
-void txn_statement_end(struct txn *t)
-{
-    t->patience.silent_since_ns = loop_now_ns(t->router->loop);
 }
 
 void patience_resume(struct txn *t)
@@ -98,13 +94,13 @@ uint32_t patience_left(struct txn *t, const Sherd__V1__CoordinatorQuery *q)
 {
     struct patience *p = &t->patience;
     bool is_gate = q->awaited == SHERD__V1__AWAITED__AWAITED_GATE;
-    bool is_first_gate = is_gate && !p->has_lasting_gate;
-    bool is_sure = !is_first_gate && (p->will_write || t->written_count > 0);
-    uint32_t most = is_first_gate ? PATIENCE_MS : is_sure ? PATIENCE_MAX_MS : UNSURE_MAX_MS;
-    uint32_t patience = p->asked_ms != 0 && !is_first_gate
+    bool is_doubtful_gate = is_gate && !p->has_lasting_gate;
+    bool is_sure = !is_doubtful_gate && (p->will_write || t->written_count > 0);
+    uint32_t most = is_doubtful_gate ? PATIENCE_MS : is_sure ? PATIENCE_MAX_MS : UNSURE_MAX_MS;
+    uint32_t patience = p->asked_ms != 0 && !is_doubtful_gate
                             ? p->asked_ms
-                            : usual_patience(t, q->awaited_id, is_sure, is_first_gate);
-    uint32_t allowed = is_first_gate ? patience / FIRST_GATE_SHARE : patience;
+                            : usual_patience(t, q->awaited_id, is_sure, is_doubtful_gate);
+    uint32_t allowed = is_doubtful_gate ? patience / DOUBTFUL_GATE_SHARE : patience;
     bool is_silent = p->silent_since_ns != 0 && t->state != TXN_COMMITTING;
     uint32_t silence = is_silent ? smaller(ms_since(t, p->silent_since_ns), q->awaited_ms) : 0;
     bool is_lost = is_gate ? p->has_lost_gate : p->has_lost_rows && p->expired_ns != 0;

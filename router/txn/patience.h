@@ -33,7 +33,7 @@ struct impatience { /* of a loop; it begins zeroed */
 struct patience {          /* of a transaction; it begins zeroed */
     uint32_t asked_ms;     /* by its lessons; or 0 */
     bool will_write;       /* as one of its lessons says */
-    bool has_lasting_gate; /* one that is not only for a lesson's first runs */
+    bool has_lasting_gate; /* one that is known to be needed */
 
     uint64_t silent_since_ns; /* 0 while a statement runs */
     uint64_t expired_ns;      /* within the present silence; or 0 */

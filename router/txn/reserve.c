@@ -46,6 +46,9 @@ static uint32_t next_wait_ms(struct fiber *f, struct txn *t, int access)
 {
     struct reserving *x = t->reserving;
     struct access *a = &x->accesses[access];
+    if (x->has_cursor) {
+        return 0;
+    }
     bool is_sure = access_lesson(x, access)->facts.has_written;
     uint64_t now = x->asked_ns = now_ns(t), deadline = fiber_deadline(f);
     if (a->give_up_ns == 0) {
@@ -199,7 +202,7 @@ static unsigned gates_wanted(struct txn *t, int access)
     bool may_be_cautious =
         !t->patience.has_lost_gate && allowance_has_room(&s->first_gate_waits, now_ns(t),
                                                          FIRST_GATE_INTERVAL_MS, FIRST_GATE_BURST);
-    t->patience.has_lasting_gate |= lasting != 0;
+    t->patience.has_lasting_gate |= lasting != 0 && !lesson_probes(lesson);
     return lasting | (may_be_cautious ? first : 0);
 }
 
@@ -228,18 +231,46 @@ static struct status *ask_at_gate(struct fiber *f, struct txn *t, uint32_t id, s
     return st;
 }
 
+/* Whether the scan's first request can take the gate. It has a snapshot by then, so that is a probe. */
+static bool is_on_the_way(struct txn *t, int access, const struct fragment *fr, uint32_t id)
+{
+    const struct lesson *lesson = access_lesson(t->reserving, access);
+    if (fr == NULL || fr->nspans == 0 || fr->joins != NULL || !lesson_probes(lesson) ||
+        lesson->facts.mode < RESERVING(SHARED) || lesson_first_gates(lesson) != 0) {
+        return false;
+    }
+    uint8_t key[4];
+    set_u32(key, id);
+    const struct shard_info *s = shard_map_find(t->router->meta, slice_make(key, sizeof(key)));
+    return s != NULL && s == shard_map_find(t->router->meta, fr->spans[0].start) &&
+           s == shard_map_find(t->router->meta, fr->spans[fr->nspans - 1].start);
+}
+
+/* Asks for the gate, or leaves that to the first request of `read`, which may be NULL. */
 static struct status *pass_gate(struct fiber *f, struct txn *t, int access, unsigned gate,
-                                uint32_t id)
+                                const struct fragment *read, struct read_reserving *out)
 {
     struct reserving *x = t->reserving;
+    uint32_t table_id = (uint32_t)x->accesses[access].key.table_id;
+    if ((gates_wanted(t, access) & gate) == 0 || x->gate_count == GATES_MAX) {
+        return NULL;
+    }
+    uint32_t id = gate == GATE_TABLE ? table_id : access_database(t, table_id);
     for (int i = 0; i < x->gate_count; i++) {
         if (x->gates[i] == id) {
             return NULL;
         }
     }
-    if (id == 0 || x->gate_count == GATES_MAX) {
+    if (id == 0) {
         return NULL;
     }
+    if (is_on_the_way(t, access, read, id) &&
+        (gate == GATE_TABLE || is_on_the_way(t, access, read, table_id))) {
+        out->gates[out->gate_count++] = x->gates[x->gate_count++] = id;
+        x->has_probed = true;
+        return NULL;
+    }
+    x->has_asked_at_gate = true;
     if (t->start == 0 && lesson_probes(access_lesson(x, access))) {
         TRY(txn_snapshot(f, t));
     }
@@ -263,16 +294,12 @@ static struct status *pass_gate(struct fiber *f, struct txn *t, int access, unsi
 }
 
 /* Takes the gates of the access, and notes what its lesson says of the transaction. */
-static struct status *begin_access(struct fiber *f, struct txn *t, int access)
+static struct status *begin_access(struct fiber *f, struct txn *t, int access,
+                                   const struct fragment *read, struct read_reserving *out)
 {
     struct reserving *x = t->reserving;
-    uint32_t table_id = (uint32_t)x->accesses[access].key.table_id;
-    if ((gates_wanted(t, access) & GATE_DATABASE) != 0) {
-        TRY(pass_gate(f, t, access, GATE_DATABASE, access_database(t, table_id)));
-    }
-    if ((gates_wanted(t, access) & GATE_TABLE) != 0) {
-        TRY(pass_gate(f, t, access, GATE_TABLE, table_id));
-    }
+    TRY(pass_gate(f, t, access, GATE_DATABASE, read, out));
+    TRY(pass_gate(f, t, access, GATE_TABLE, read, out));
     const struct lesson_facts *k = &access_lesson(x, access)->facts;
     struct patience *p = &t->patience;
     p->will_write |= k->has_written && k->mode >= RESERVING(SHARED);
@@ -284,7 +311,7 @@ struct status *txn_reserve_write(struct fiber *f, struct txn *t, const struct tx
                                  int nops, uint32_t table_id)
 {
     int access = t->reserving != NULL ? access_of_write(t, ops, nops, table_id) : -1;
-    return access >= 0 && may_reserve(t) ? begin_access(f, t, access) : NULL;
+    return access >= 0 && may_reserve(t) ? begin_access(f, t, access, NULL, NULL) : NULL;
 }
 
 /* ---- scans ---- */
@@ -325,17 +352,17 @@ struct status *txn_reserve(struct fiber *f, struct txn *t, const struct fragment
         return NULL;
     }
     struct read_reserving r = {.tries_left = ADVANCES_MAX, .may_wait = !is_overlapped};
-    TRY(begin_access(f, t, access));
+    bool is_in_read = fr->lock == LOCK_NONE && has_read_reserving(t), is_newer = false;
+    TRY(begin_access(f, t, access, is_in_read && !is_overlapped ? fr : NULL, &r));
     add_table(x, access, &r);
     for (const struct fragment_join *j = fr->joins; j != NULL; j = j->next) {
         int inner = access_of_scan(t, j->inner, true);
         if (inner >= 0) {
-            TRY(begin_access(f, t, inner));
+            TRY(begin_access(f, t, inner, NULL, NULL));
             add_table(x, inner, &r);
         }
     }
     x->statements[x->statement_count - 1].has_reserved |= r.is_careful;
-    bool is_in_read = fr->lock == LOCK_NONE && has_read_reserving(t), is_newer = false;
     if (is_in_read) {
         r.shared_count = r.mode == RESERVING(EXCLUSIVE) ? r.shared_count : 0;
         *out = r;
@@ -355,13 +382,15 @@ void txn_reserve_page(struct fiber *f, struct txn *t, struct read_reserving *r, 
     q->reserve = r->mode;
     q->shared_tables = r->shared_tables;
     q->n_shared_tables = r->shared_count;
+    q->gates = r->gates;
+    q->n_gates = r->gate_count;
     q->reserve_wait_ms = r->may_wait && is_alone ? next_wait_ms(f, t, r->access) : 0;
 }
 
 struct status *txn_page_reserved(struct fiber *f, struct txn *t, struct read_reserving *r,
                                  const Sherd__V1__ReadReply *page)
 {
-    note_answer(t, r->access, page->reserved, false);
+    note_answer(t, r->access, page->reserved, page->waited_at_gate);
     if (!page->is_withheld) {
         return NULL;
     }

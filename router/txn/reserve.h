@@ -20,6 +20,8 @@ struct read_reserving {
     int access; /* its index in the transaction */
     uint32_t shared_tables[SHARED_TABLES_MAX];
     size_t shared_count;
+    uint32_t gates[2]; /* that its first request takes */
+    size_t gate_count;
     int pages_max, tries_left;
     bool may_wait;
     bool is_careful; /* It reads one shard at a time, because only then can it wait. */

@@ -645,6 +645,7 @@ struct status *scan_part_fetch(struct fiber *f, struct scan *sc, struct scan_par
         }
     } while (st == NULL && p->page->is_withheld);
     p->reserved_pages++;
+    sc->reserving.gate_count = 0;
     if (st != NULL) {
         arena_destroy(p->page_arena);
         p->page_arena = NULL;

@@ -174,12 +174,21 @@ static struct status *reserve_page(struct fiber *f, struct work *w, struct arena
     struct recorded r = copy_recorded(w, before, req, a);
     Sherd__V1__ReserveReply told = SHERD__V1__RESERVE_REPLY__INIT;
     uint64_t wait_ms = req->reserve_wait_ms;
+    for (size_t i = 0; i < req->n_gates && wait_ms != 0 && !told.timed_out; i++) {
+        uint8_t key[GATE_KEY_BYTES];
+        set_u32(key, req->gates[i]);
+        struct key_span gate = {.start = slice_make(key, sizeof(key)), .is_point = true};
+        TRY(take_spans(f, w, &gate, 1, LOCK_UPDATE, wait_ms, &told));
+        reply->waited_at_gate = told.waited;
+    }
     if (wait_ms != 0) {
         TRY(guard_enter(f, w, fragment_table_id(slice_make(req->fragment.data, req->fragment.len)),
                         wait_ms));
         TRY(part_check_open(w->part, w));
     }
-    TRY(take_spans(f, w, r.spans, r.exclusive, LOCK_UPDATE, wait_ms, &told));
+    if (!told.timed_out) {
+        TRY(take_spans(f, w, r.spans, r.exclusive, LOCK_UPDATE, wait_ms, &told));
+    }
     TRY(take_spans(f, w, r.spans + r.exclusive, r.count - r.exclusive, LOCK_SHARE,
                    told.timed_out ? 0 : wait_ms, &told));
     if (wait_ms != 0) {

@@ -15,6 +15,8 @@ sherd_long(sim_bugs 4 ${tests}/sim/bugs.sh ${SHERD_PLAIN_BIN}/sherd_sim --long)
 sherd_add_test(long_store_range COMMAND ${CMAKE_RUNTIME_OUTPUT_DIRECTORY}/test_base_store_range --long
   NEEDS test_base_store_range TIMEOUT 3600 LABELS long)
 sherd_long(isolation_cluster 2 ${tests}/isolation/run.py --on cluster)
+sherd_long(isolation_unnamed 4 ${tests}/isolation/run.py --on unnamed --level ser)
+sherd_long(orm_shapes 2 env SHERD_ELECTION_MS=3000 SHERDD_CLUSTER_FOLLOW_AFTER=0s ${tests}/integration/run test_orm_shapes --long)
 sherd_long(isolation_raw 2 ${tests}/isolation/run.py --on raw)
 sherd_long(differential 8 env SHERD_ELECTION_MS=5000 ${tests}/differential/run.py --statements 200000 --jobs 2)
 sherd_long(differential_combined 8 ${tests}/differential/combined/run.py --statements 200000 --jobs 2)

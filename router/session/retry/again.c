@@ -480,7 +480,8 @@ struct status *attempt_begin(struct fiber *f, struct attempt *a, const struct pl
     descriptors_statement_begin(&s->descriptors);
     TRY(plan != NULL ? session_statement_begin(f, s, plan) : txn_statement_begin(f, s->txn));
     if (!a->is_inner) {
-        txn_statement_shape(s->txn, plan != NULL ? plan_shape(plan) : s->activity.query_id);
+        uint64_t shape = plan != NULL ? plan_shape(plan) : s->activity.query_id;
+        txn_statement_shape(s->txn, s->exported_snapshot == 0 ? shape : 0); /* Reserving moves it. */
     }
     s->block_has_query = true;
     a->running = plan;

@@ -130,6 +130,7 @@ struct status *conflict_report(struct session *s, struct status *st)
                        "Run the transaction again. To wait for other transactions instead, read "
                        "such rows with FOR UPDATE, or use READ COMMITTED "
                        "(default_transaction_isolation).%s",
-                       x->lost.shape != 0 ? " The statement that read it will now wait by itself."
-                                          : "");
+                       x->lost.shape != 0 && !x->lost.was_reserved
+                           ? " The statement that read it will now wait by itself."
+                           : "");
 }

@@ -71,6 +71,14 @@ export function openStatements(viewer) {
     numbers('Retried', (t) => t.retries),
     numbers('Failed', (t) => t.failures),
   ], { none: 'No statement has met a conflict.', pageSize: 6 });
+  /** @type {DataTable<import('./types').Contention>} */
+  const contention = new DataTable([
+    { title: 'Statement', kind: 'wide', cell: (s) => h('div', {}, h('code', {}, s.query), h('p', { class: 'note' }, s.remedy)) },
+    texts('Database', (s) => s.database),
+    numbers('Waits', (s) => s.waits),
+    numbers('Waited', (s) => s.wait_us, micros),
+    numbers('Failed', (s) => s.failures),
+  ], { none: 'No statement has waited for a reservation or failed.', pageSize: 6 });
   const waits = new TimeChart('Time spent waiting, per second', [
     { label: 'Locks', color: 'amber', value: (p) => 1e6 * p.lock_wait },
     { label: 'Disk', color: 'teal', value: (p) => 1e6 * p.disk_wait },
@@ -92,6 +100,7 @@ export function openStatements(viewer) {
     answer = await call('statements');
     update(missing, missingNote(answer.missing));
     conflicts.show(answer.conflicts);
+    contention.show(answer.contention);
     draw();
   }
 
@@ -109,6 +118,8 @@ export function openStatements(viewer) {
       details,
       h('div', { class: 'columns' }, viewer.is_monitor && waits.root,
         card('Conflicts by table', { id: 'conflicts', note: 'Retried by the server, or failed with SQLSTATE 40001.' }, conflicts.root)),
+      card('Statements that wait or fail most', { id: 'contention', note: 'A failure counts for the statement whose read caused it.' },
+        contention.root),
     ],
     refresh: async () => void await Promise.all([showStatements(), showWaits()]),
     close() {

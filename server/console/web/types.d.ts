@@ -46,7 +46,8 @@ export interface Statement {
   calls: number; rows: number; total_us: number; max_us: number;
 }
 export interface Conflicts extends TableName { retries: number; failures: number }
-export interface Statements { missing: number[]; total_us: number; statements: Statement[]; conflicts: Conflicts[] }
+export interface Contention { database: string; query: string; waits: number; wait_us: number; failures: number; remedy: string }
+export interface Statements { missing: number[]; total_us: number; statements: Statement[]; conflicts: Conflicts[]; contention: Contention[] }
 
 export interface Index { name: string; enforces: boolean; scans: number }
 export interface Table {

@@ -84,7 +84,7 @@ def errors_are_reads(c):
                                    ("DELETE FROM duty WHERE id = 2", "23503", "DELETE FROM badge")):
         for before in ("SELECT 1", "SELECT FROM duty WHERE id = 9"):
             query(one, "DELETE FROM badge; DELETE FROM duty; INSERT INTO duty VALUES (1, 0), (2, 0), (4, 0); INSERT INTO badge VALUES (2)")
-            query(one, f"BEGIN; {before}; SAVEPOINT s")
+            query(one, f"BEGIN ISOLATION LEVEL SERIALIZABLE; {before}; SAVEPOINT s")
             expect(state_of(one, failing) == state, f"{failing} does not fail")
             query(one, "ROLLBACK TO s")
             query(other, f"SELECT away FROM duty WHERE id = 1; {change}")

@@ -129,7 +129,7 @@ def conflicts(p):
     """Both transactions read the greatest value from all buckets, and add a greater one."""
     first, second = p.server.connect(), p.server.connect()
     for conn in (first, second):
-        query(conn, "BEGIN; SELECT max(at) FROM ev")
+        query(conn, "BEGIN ISOLATION LEVEL SERIALIZABLE; SELECT max(at) FROM ev")
     query(first, "INSERT INTO ev (id, at) VALUES (20001, 5001); COMMIT")
     got = outcome(second, "INSERT INTO ev (id, at) VALUES (20002, 5002); COMMIT")
     expect(got is not None and got[0] == "40001", got)

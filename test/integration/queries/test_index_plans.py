@@ -94,7 +94,7 @@ def phantoms():
             ("SELECT DISTINCT kind FROM post", "3, 0, 1, NULL"), ("SELECT body FROM post WHERE day IS NULL", "0, 0, 1, NULL"),
             ("SELECT body FROM post WHERE author = 777 OR day = '2030-01-01'", "0, 0, 1, '2030-01-01'"),
             ("SELECT score FROM post WHERE kind IN (0, 1) ORDER BY score DESC LIMIT 1", "1, 5000, 1, '2021-01-01'"))):
-        query(ours, f"BEGIN; {read}")
+        query(ours, f"BEGIN ISOLATION LEVEL SERIALIZABLE; {read}")
         query(other, f"BEGIN; SELECT FROM mark WHERE n = {number};"
                      f"INSERT INTO post (id, kind, score, author, day) VALUES ({9000 + number}, {row}); COMMIT")
         try:

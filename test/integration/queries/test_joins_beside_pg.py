@@ -102,7 +102,8 @@ def plans_show_it(conn):
 def inner_reads_are_validated(one, other):
     """Write skew: each misses the row that the other adds to the inner side."""
     for n, conn in enumerate((one, other)):
-        run(conn, f"BEGIN; SELECT sum(a.d + b.d) FROM {JOINED}; INSERT INTO line (k, n, d) VALUES (12, {20 + n}, 1)")
+        run(conn, "BEGIN ISOLATION LEVEL SERIALIZABLE")
+        run(conn, f"SELECT sum(a.d + b.d) FROM {JOINED}; INSERT INTO line (k, n, d) VALUES (12, {20 + n}, 1)")
     states = [sqlstate(conn, "COMMIT") for conn in (one, other)]
     assert states == ["00000", "40001"], states
 

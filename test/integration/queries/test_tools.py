@@ -343,7 +343,7 @@ def optimistic_locking(one, other):
         expect((b"C", b"UPDATE 0\0") in other.until(b"Z"), "both updates succeeded")
         other.rows("COMMIT")
         expect(one.rows("SELECT xmin FROM doc") == first != [], "the first update is lost")
-    one.rows("BEGIN; SELECT xmin FROM doc")
+    one.rows("BEGIN ISOLATION LEVEL SERIALIZABLE; SELECT xmin FROM doc")
     other.rows("BEGIN; SELECT count(*) FROM note; UPDATE doc SET n = n; COMMIT")
     refuses(one, "INSERT INTO note VALUES (1); COMMIT", "40001")
     one.query("ROLLBACK")

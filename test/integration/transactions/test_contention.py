@@ -19,7 +19,7 @@ from server import await_that
 from stopwatch import Stopwatch
 
 POOL = ThreadPoolExecutor(16)
-HOLDER_S = 2  # A reservation ends after it has been waited for so long (SHARD_RESERVE_HOLDER_MS).
+HOLDER_S = 2  # A silent client's reservation ends after it has been waited for so long (PATIENCE_MS).
 
 
 def error_of(conn, sql):
@@ -130,6 +130,8 @@ def waits(c):
     one, two, other, control = c.connect(1), c.connect(1), c.connect(2), c.connect(3)
     first = pid_of(one)
     query(one, "CREATE TABLE page (id int PRIMARY KEY, slug text UNIQUE, n int); INSERT INTO page VALUES (1, 'a', 0), (2, 'b', 0)")
+    for _ in range(10):  # The statement stops reserving, because its transactions only read.
+        query(one, "BEGIN; SELECT n FROM page WHERE slug = 'b'; COMMIT")
     error = lose_update(one, other, "SELECT n FROM page WHERE slug = 'b'", "UPDATE page SET n = n + 1 WHERE id = 2")
     assert "wait by itself" in error.diag.message_hint
 

@@ -223,20 +223,19 @@ def stored_code(node):
 
 
 def learned_reservations(node):
-    watcher, loser, a, b = node.apart()
+    _, teacher, a, b = node.apart()
     query(a, "CREATE TABLE page (k int PRIMARY KEY, n int); INSERT INTO page VALUES (1, 0)")
-    read, write = "SELECT n FROM page WHERE k = 1", "UPDATE page SET n = n + 1 WHERE k = 1"
-    query(loser, "BEGIN")
-    query(loser, read)
-    query(watcher, write)
-    fails("40001", query, loser, write)
-    query(loser, "ROLLBACK; SELECT FROM sherd_session_memory")  # The call follows the lesson to each loop.
-    for db in a, b:
-        query(db, "BEGIN")
-    query(a, read)
-    waits = node.metric("sherd_txn_reservation_waits_total")
-    query(b, read)  # It gives up after two seconds.
-    expect(node.metric("sherd_txn_reservation_waits_total") > waits, "the second reader has not waited for the first")
+    read = "BEGIN; SELECT n FROM page WHERE k = 1"
+    for last, do_wait in (("", False), ("UPDATE page SET n = n + 1 WHERE k = 1", True)):
+        for _ in range(10):
+            query(teacher, f"{read}; {last}; COMMIT")
+        query(teacher, "SELECT FROM sherd_session_memory")  # The call follows the lesson to each loop.
+        waits = node.metric("sherd_txn_reservation_waits_total")
+        for db in a, b:
+            query(db, read)  # The second gives up after two seconds.
+        expect((node.metric("sherd_txn_reservation_waits_total") > waits) == do_wait, f"the second reader, after: {last}")
+        for db in a, b:
+            query(db, "COMMIT")
 
 
 def notifications(node):

@@ -20,7 +20,6 @@ from server import await_that
 from wire import Wire, fields, row
 
 CLIENTS = 8
-FAILURES_PER_TRANSACTION = 0.001
 COUNTERS = "CREATE TABLE {a} (id int PRIMARY KEY, n int, version int DEFAULT 0); INSERT INTO {a} VALUES (0, 0), (1, 0), (2, 0);"
 SPREAD_COUNTERS = COUNTERS.replace("0);", "0) WITH (sharding = 'hash', shards = 3);", 1)
 CHILDREN = COUNTERS + "CREATE TABLE {b} (id serial PRIMARY KEY, parent int REFERENCES {a}, n int); CREATE INDEX ON {b} (parent, n);"
@@ -388,7 +387,7 @@ def main():
             for name, seconds in strict.seconds.items():
                 print(f"  {name:32} {seconds:6.2f} s against {weak.seconds[name]:6.2f} s")
             assert strict.seconds.total() <= 2 * weak.seconds.total()
-        assert len(strict.failures) <= max(total * FAILURES_PER_TRANSACTION, 1)
+        assert len(strict.failures) < total * (0.001 if is_long else 0.01)  # The short run consists of first runs.
     return 0
 
 

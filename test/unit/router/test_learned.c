@@ -75,6 +75,8 @@ static void a_gate_stays_while_rows_overlap_and_returns_after_a_failure(void **s
                              .waited_at_gate = true};
     repeat(x, 1, run);
     assert_true(x->facts.is_gated && x->facts.gates == GATE_TABLE);
+    repeat(x, 5000, (struct lesson_run){.wrote = true, .wrote_table = true});
+    assert_true(x->facts.is_gated);
     repeat(x, 8, run);
     assert_false(x->facts.is_gated);
     run.waited_holding = run.overlapped = true;
