@@ -10,6 +10,7 @@
 #include "analyze/expr/collate.h"
 #include "analyze/expr/parameters.h"
 #include "analyze/expr/record.h"
+#include "analyze/expr/row_address.h"
 #include "rights.h"
 #include "select.h"
 #include "analyze/routine/triggers.h"
@@ -885,6 +886,7 @@ struct status *analyze_dml(struct analyzer *z, const PgQuery__Node *n)
 {
     struct query *q = z->q;
     TRY(analyze_write(z, NULL, n, &q->dml));
+    ctid_give_returning(z, q->dml);
     const struct dml *d = q->dml;
     q->tag = d->tag;
     q->block = d->block;

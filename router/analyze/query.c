@@ -32,13 +32,24 @@ int query_var(struct query *q, const char *name, type_oid type, int32_t typmod)
 
 type_oid query_domain(const struct query *q, const struct expr *e)
 {
-    if (e->domain != 0) {
+    if (e->domain != 0 && (e->domain != TYPE_TID || e->type == TYPE_TID)) { /* That is the mark of a ctid. */
         return e->domain != e->type ? e->domain : 0;
     }
     if (e->kind == EXPR_SUBPLAN && e->subkind == SUBPLAN_SCALAR) {
         return q->vars[q->subplans[e->index]->outs[0]].domain;
     }
     return e->kind == EXPR_COLUMN ? q->vars[e->index].domain : 0;
+}
+
+bool query_is_ctid(const struct query *q, const struct expr *e)
+{
+    if (e->domain != 0) {
+        return e->domain == TYPE_TID && e->type != TYPE_TID;
+    }
+    if (e->kind == EXPR_SUBPLAN && e->subkind == SUBPLAN_SCALAR) {
+        return q->vars[q->subplans[e->index]->outs[0]].is_ctid;
+    }
+    return e->kind == EXPR_COLUMN && q->vars[e->index].is_ctid;
 }
 
 int query_var_of(struct query *q, const char *name, const struct expr *e)

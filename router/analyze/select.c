@@ -12,6 +12,7 @@
 #include "catalog/routine.h"
 #include "analyze/expr/collate.h"
 #include "analyze/expr/record.h"
+#include "analyze/expr/row_address.h"
 #include "rel_facts.h"
 #include "analyze/parse/trace.h"
 
@@ -538,6 +539,10 @@ static struct status *select_from_rows(struct analyzer *z, struct scope *sc,
     int nitems = q.t.n;
     TRY(search_pass_on(&q));
     q.visible = q.t.n;
+    bool *is_ctid = ARENA_ARRAY(z->a, bool, q.visible + 1);
+    for (int i = 0; i < q.visible; i++) {
+        is_ctid[i] = query_is_ctid(z->q, q.t.exprs[i]);
+    }
     sc->has_targets = true;
     TRY(order_by(&q));
     TRY(distinct_on(&q));
@@ -568,6 +573,7 @@ static struct status *select_from_rows(struct analyzer *z, struct scope *sc,
     out->nouts = q.visible;
     out->outs = vars;
     out->names = q.t.names;
+    ctid_mark_results(z, out, is_ctid);
     return NULL;
 }
 
@@ -1027,6 +1033,7 @@ struct status *analyze_query(struct analyzer *z, const PgQuery__SelectStmt *s)
     for (int i = 0; z->env->variables == NULL && top->kind == REL_PROJECT && i < top->nexprs; i++) {
         row_untype_literals(z, top->exprs[i]);
     }
+    ctid_give_results(z, &q->block);
     q->tag = s->n_values_lists > 0 ? PLAN_VALUES : PLAN_SELECT;
     q->ncolumns = q->block.nouts;
     q->columns = ARENA_ARRAY(z->a, struct plan_column, q->ncolumns + 1);

@@ -235,11 +235,11 @@ struct collation collation_get(const struct plan_env *env, struct arena *a, uint
 const char *collation_shown(const struct plan_env *env, struct arena *a, uint32_t oid)
 {
     struct collation c = collation_get(env, a, oid);
-    const char *name = quote_name(a, c.name != NULL ? c.name : "???");
+    const char *name = quote_name_in(env, a, c.name != NULL ? c.name : "???");
     return c.made == NULL || visible_named(env, c.made->name) == oid
                ? name
                : arena_printf(a, "%s.%s",
-                              quote_name(a, schema_name(env->catalog, c.made->schema_id)), name);
+                              quote_name_in(env, a, schema_name(env->catalog, c.made->schema_id)), name);
 }
 
 /* ---- what they do ---- */

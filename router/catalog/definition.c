@@ -103,6 +103,12 @@ static struct status *visit_table(const struct visit *v, Sherd__V1__TableDesc *t
         Sherd__V1__TriggerDesc *trigger = t->triggers[i];
         TRY(visit_text(v, OBJECT_TRIGGER, trigger->oid, &trigger->when_sql, TYPE_BOOL));
     }
+    for (size_t i = 0; i < t->n_statistics; i++) {
+        Sherd__V1__StatisticsDesc *s = t->statistics[i];
+        for (size_t k = 0; k < s->n_expression_sql; k++) {
+            TRY(visit_text(v, OBJECT_STATISTICS, s->oid, &s->expression_sql[k], 0));
+        }
+    }
     return NULL;
 }
 

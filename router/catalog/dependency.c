@@ -89,13 +89,14 @@ static void see_use(void *ctx, struct object_ref object)
     }
     buf_put(&u->seen, &object, sizeof(object));
 
-    if (is_own_column && (owner.class == OBJECT_INDEX || owner.class == OBJECT_CONSTRAINT)) {
+    bool goes_with_column = owner.class == OBJECT_INDEX || owner.class == OBJECT_STATISTICS;
+    if (is_own_column && (goes_with_column || owner.class == OBJECT_CONSTRAINT)) {
         emit(u->w, owner, object, DEPENDS_AUTO);
     }
     bool is_partition_key = owner.class == OBJECT_RELATION;
     if (is_own_column && (is_partition_key || owner.class == OBJECT_TTL)) {
         emit(u->w, owner, object, DEPENDS_UNLISTED);
-    } else if (!is_own_column || owner.class != OBJECT_INDEX) {
+    } else if (!is_own_column || !goes_with_column) {
         emit(u->w, owner, object, DEPENDS_NORMAL);
     }
 }
@@ -384,6 +385,13 @@ static void of_table(const struct dependency_walk *w, const Sherd__V1__TableDesc
     }
     for (size_t i = 0; i < t->n_policies; i++) {
         emit(w, (struct object_ref){OBJECT_POLICY, t->id, t->policies[i]->oid}, self, DEPENDS_AUTO);
+    }
+    for (size_t i = 0; i < t->n_statistics; i++) {
+        const Sherd__V1__StatisticsDesc *s = t->statistics[i];
+        for (size_t k = 0; s->n_expression_sql > 0 && k < s->n_ordinals; k++) {
+            emit(w, (struct object_ref){OBJECT_STATISTICS, t->id, s->oid},
+                 column_ref(t->id, s->ordinals[k]), DEPENDS_AUTO);
+        }
     }
     for (size_t i = 0; t->partition_key != NULL && i < t->partition_key->n_columns; i++) {
         const Sherd__V1__PartitionColumn *key = t->partition_key->columns[i];

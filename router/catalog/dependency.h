@@ -108,6 +108,7 @@ const char *object_description(const struct plan_env *env, struct arena *a,
                                struct object_ref object);
 
 /* The parts that references name; NULL when there is none. */
+Sherd__V1__StatisticsDesc *statistics_with_oid(const Sherd__V1__TableDesc *t, uint32_t oid);
 Sherd__V1__IndexDesc *index_with_oid(const Sherd__V1__TableDesc *t, uint32_t oid);
 Sherd__V1__ConstraintDesc *constraint_with_oid(Sherd__V1__ConstraintDesc *const *constraints,
                                                size_t n, uint32_t oid);

@@ -18,6 +18,16 @@
 
 #include <stdlib.h>
 
+Sherd__V1__StatisticsDesc *statistics_with_oid(const Sherd__V1__TableDesc *t, uint32_t oid)
+{
+    for (size_t i = 0; i < t->n_statistics; i++) {
+        if (t->statistics[i]->oid == oid) {
+            return t->statistics[i];
+        }
+    }
+    return NULL;
+}
+
 Sherd__V1__IndexDesc *index_with_oid(const Sherd__V1__TableDesc *t, uint32_t oid)
 {
     for (size_t i = 0; i < t->n_indexes; i++) {
@@ -324,6 +334,8 @@ static const char *describe_part(const struct plan_env *env, struct arena *a,
                             table);
     case OBJECT_TRIGGER:
         return arena_printf(a, "trigger %s on %s", trigger_with_oid(t, o.part)->name, table);
+    case OBJECT_STATISTICS:
+        return arena_printf(a, "statistics object %s", statistics_with_oid(t, o.part)->name);
     case OBJECT_TTL:
         return arena_printf(a, "row TTL of %s", table);
     case OBJECT_POLICY:

@@ -93,7 +93,7 @@ const char *extension_prefix(const struct plan_env *env, struct arena *a, uint32
     const Sherd__V1__ExtensionDesc *x = extension_desc(env, e);
     return x == NULL || extension_is_in(env, e, NULL)
                ? ""
-               : arena_printf(a, "%s.", quote_name(a, schema_name(env->catalog, x->schema_id)));
+               : arena_printf(a, "%s.", quote_name_in(env, a, schema_name(env->catalog, x->schema_id)));
 }
 
 const char *extensions_shown(const struct plan_env *env, struct arena *a, const char *sql)

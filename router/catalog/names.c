@@ -99,6 +99,10 @@ const char *quote_name_in(const struct plan_env *env, struct arena *a, const cha
                                            "json_exists", "json_object", "json_objectagg",
                                            "json_query",  "json_scalar", "json_serialize",
                                            "json_table",  "json_value",  "merge_action"};
+    if (env->io != NULL && env->io->quotes_all) {
+        const char *quoted = quote_name(a, name);
+        return quoted[0] == '"' ? quoted : arena_printf(a, "\"%s\"", name);
+    }
     for (size_t i = 0; env->is_postgres_17 && i < sizeof(keywords) / sizeof(*keywords); i++) {
         if (strcmp(name, keywords[i]) == 0) {
             return arena_printf(a, "\"%s\"", name);
@@ -125,12 +129,12 @@ const char *quote_literal(struct arena *a, const char *text)
 
 const char *relation_text(const struct plan_env *env, struct arena *a, const struct relation *r)
 {
-    const char *name = quote_name(a, relation_name(r));
+    const char *name = quote_name_in(env, a, relation_name(r));
     if (relation_is_visible(env, r)) {
         return name;
     }
-    return arena_printf(a, "%s.%s", quote_name(a, schema_name(env->catalog, relation_schema(r))),
-                        name);
+    return arena_printf(a, "%s.%s",
+                        quote_name_in(env, a, schema_name(env->catalog, relation_schema(r))), name);
 }
 
 const char *table_text(const struct plan_env *env, struct arena *a, const Sherd__V1__TableDesc *t)

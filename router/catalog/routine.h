@@ -33,6 +33,12 @@ enum {
 /* RoutineDesc.body_form */
 enum { BODY_TEXT, BODY_RETURN, BODY_ATOMIC };
 
+/* Such a function has a body in SQL that calls the built-in one (ddl/routine/built_in.h). */
+static inline bool routine_names_built_in(const Sherd__V1__RoutineDesc *d)
+{
+    return d->aggregate == NULL && (d->language == LANGUAGE_C || d->language == LANGUAGE_INTERNAL);
+}
+
 /* ---- descriptors ---- */
 
 static inline bool param_is_input(const Sherd__V1__RoutineParam *p)

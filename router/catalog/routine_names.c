@@ -121,7 +121,7 @@ const char *function_name_text(const struct plan_env *env, struct arena *a, uint
     }
     if (built_in != NULL) {
         return arena_printf(a, "%s%s", extension_prefix(env, a, oid),
-                            quote_name(a, built_in->name));
+                            quote_name_in(env, a, built_in->name));
     }
     return support != NULL ? support->name : NULL;
 }
@@ -149,10 +149,10 @@ static const char *regproc_text(const struct plan_env *env, struct arena *a,
     struct routine_list found = candidates(env, a, 0, d->name, CLASS_PG_PROC);
     const struct func_def *built_in = func_overload(slice_str(d->name), NULL); /* the oldest */
     if (found.n == 1 && found.v[0]->id == d->id && (built_in == NULL || built_in->since != 0)) {
-        return quote_name(a, d->name);
+        return quote_name_in(env, a, d->name);
     }
-    return arena_printf(a, "%s.%s", quote_name(a, schema_name(env->catalog, d->schema_id)),
-                        quote_name(a, d->name));
+    return arena_printf(a, "%s.%s", quote_name_in(env, a, schema_name(env->catalog, d->schema_id)),
+                        quote_name_in(env, a, d->name));
 }
 
 bool routine_name_put(const struct plan_env *env, type_oid type, uint32_t oid, struct buf *out)
@@ -170,7 +170,7 @@ bool routine_name_put(const struct plan_env *env, type_oid type, uint32_t oid, s
         buf_printf(out, "%s",
                    type == TYPE_REGPROC ? regproc_text(env, a, d) : signature_text(env, a, d));
     } else if (support != NULL) {
-        buf_printf(out, "%s%s", support->name,
+        buf_printf(out, "%s%s", quote_name_in(env, a, support->name),
                    type == TYPE_REGPROC ? "" : arguments[support->kind]);
     }
     return d != NULL || support != NULL;

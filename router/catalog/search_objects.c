@@ -126,11 +126,11 @@ const char *search_object_shown(const struct plan_env *env, struct arena *a, typ
     if (t == NULL) {
         return NULL;
     }
-    const char *name = quote_name(a, search_object_name(t));
+    const char *name = quote_name_in(env, a, search_object_name(t));
     if (search_object_find(env, type, NULL, search_object_name(t)) == oid) {
         return name;
     }
-    return arena_printf(a, "%s.%s", quote_name(a, schema_name(env->catalog, t->schema_id)), name);
+    return arena_printf(a, "%s.%s", quote_name_in(env, a, schema_name(env->catalog, t->schema_id)), name);
 }
 
 /* ---- all of a database ---- */

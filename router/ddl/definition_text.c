@@ -37,21 +37,23 @@ const char *default_text(const struct plan_env *env, struct arena *a, const Sher
     }
     uint64_t sequence = default_sequence(c);
     if (sequence != 0) { /* older descriptors have its name of then */
-        return expr_shown(env, a, default_of_sequence(a, sequence));
+        const char *call = default_of_sequence(a, sequence);
+        return env->io != NULL && env->io->quotes_all ? print_expr(env, a, NULL, call, form)
+                                                      : expr_shown(env, a, call);
     }
     return print_expr(env, a, NULL, c->default_sql, form);
 }
 
 /* ---- indexes ---- */
 
-/* A column, or an expression as it has to stand there. */
+/* A column, or an expression as it has to stand there. *out_collation: what it has without COLLATE. */
 static const char *key_text(const struct plan_env *env, struct arena *a,
                             const Sherd__V1__TableDesc *t, const Sherd__V1__ColumnDesc *c,
-                            bool is_pretty)
+                            bool is_pretty, uint32_t *out_collation)
 {
-    return c->is_virtual ? print_expr(env, a, t, c->generated_sql,
-                                      (struct print_form){.is_pretty = is_pretty, .is_key = true})
-                         : quote_name(a, c->name);
+    struct print_form form = {.is_pretty = is_pretty, .is_key = true, .out_collation = out_collation};
+    *out_collation = c->collation;
+    return c->is_virtual ? print_expr(env, a, t, c->generated_sql, form) : quote_name_in(env, a, c->name);
 }
 
 const char *index_key_text(const struct plan_env *env, struct arena *a,
@@ -59,20 +61,21 @@ const char *index_key_text(const struct plan_env *env, struct arena *a,
                            bool is_pretty)
 {
     if (n > (int)ix->n_columns && n <= (int)(ix->n_columns + ix->n_included)) {
-        return quote_name(a, t->columns[ix->included[(size_t)n - ix->n_columns - 1]]->name);
+        return quote_name_in(env, a, t->columns[ix->included[(size_t)n - ix->n_columns - 1]]->name);
     }
+    uint32_t collation = 0;
     return n < 1 || (size_t)n > ix->n_columns
                ? ""
                : key_text(env, a, t, t->columns[index_as_declared(a, ix)->columns[n - 1]->ordinal],
-                          is_pretty);
+                          is_pretty, &collation);
 }
 
-static void put_included(struct buf *b, struct arena *a, const Sherd__V1__TableDesc *t,
-                         const Sherd__V1__IndexDesc *ix)
+static void put_included(struct buf *b, const struct plan_env *env, struct arena *a,
+                         const Sherd__V1__TableDesc *t, const Sherd__V1__IndexDesc *ix)
 {
     for (size_t i = 0; i < ix->n_included; i++) {
         buf_printf(b, "%s%s", i == 0 ? " INCLUDE (" : ", ",
-                   quote_name(a, t->columns[ix->included[i]]->name));
+                   quote_name_in(env, a, t->columns[ix->included[i]]->name));
     }
     buf_printf(b, "%s", ix->n_included > 0 ? ")" : "");
 }
@@ -95,21 +98,22 @@ static const char *using_text(const struct plan_env *env, struct arena *a,
 {
     struct buf b = {0};
     ix = index_as_declared(a, ix);
-    buf_printf(&b, "USING %s (", access_method_find(ix->method)->name);
+    buf_printf(&b, "USING %s (", quote_name_in(env, a, access_method_find(ix->method)->name));
     for (size_t i = 0; i < ix->n_columns; i++) {
         const Sherd__V1__IndexColumn *c = ix->columns[i];
         const char *order = c->desc && c->nulls_first    ? " DESC"
                             : c->desc                    ? " DESC NULLS LAST"
                             : !c->desc && c->nulls_first ? " NULLS FIRST"
                                                          : "";
-        buf_printf(&b, "%s%s", i > 0 ? ", " : "",
-                   key_text(env, a, t, t->columns[c->ordinal], is_pretty));
-        if (c->collation != 0 && c->collation != t->columns[c->ordinal]->collation) {
-            buf_printf(&b, " COLLATE %s", collation_shown(env, a, c->collation));
+        const Sherd__V1__ColumnDesc *column = t->columns[c->ordinal];
+        uint32_t own = 0, collation = c->collation != 0 ? c->collation : column->collation;
+        buf_printf(&b, "%s%s", i > 0 ? ", " : "", key_text(env, a, t, column, is_pretty, &own));
+        if (collation != 0 && collation != (own != 0 ? own : type_collation(column->type))) {
+            buf_printf(&b, " COLLATE %s", collation_shown(env, a, collation));
         }
         if (c->opclass[0] != '\0') {
             uint32_t member = extension_def(extension_of_class(t, ix, i))->first;
-            buf_printf(&b, " %s%s", extension_prefix(env, a, member), c->opclass);
+            buf_printf(&b, " %s%s", extension_prefix(env, a, member), quote_name_in(env, a, c->opclass));
         }
         if (c->opclass_options[0] != '\0') {
             buf_printf(&b, " (%s)", c->opclass_options);
@@ -120,7 +124,7 @@ static const char *using_text(const struct plan_env *env, struct arena *a,
         }
     }
     buf_put_u8(&b, ')');
-    put_included(&b, a, t, ix);
+    put_included(&b, env, a, t, ix);
     buf_printf(&b, "%s", ix->nulls_not_distinct ? " NULLS NOT DISTINCT" : "");
     put_options(&b, a, ix);
     if (ix->where_sql != NULL && ix->where_sql[0] != '\0') {
@@ -135,22 +139,22 @@ const char *index_text(const struct plan_env *env, struct arena *a, const Sherd_
 {
     const char *table =
         is_pretty ? table_text(env, a, t)
-                  : arena_printf(a, "%s.%s", quote_name(a, schema_name(env->catalog, t->schema_id)),
-                                 quote_name(a, t->name));
+                  : arena_printf(a, "%s.%s", quote_name_in(env, a, schema_name(env->catalog, t->schema_id)),
+                                 quote_name_in(env, a, t->name));
     table = t->partition_key != NULL ? arena_printf(a, "ONLY %s", table) : table;
     return arena_printf(a, "CREATE %sINDEX %s ON %s %s", index_is_unique(ix) ? "UNIQUE " : "",
-                        quote_name(a, ix->name), table,
+                        quote_name_in(env, a, ix->name), table,
                         using_text(env, a, t, ix, is_pretty, false));
 }
 
 /* ---- constraints ---- */
 
-static void put_columns(struct buf *b, struct arena *a, const Sherd__V1__TableDesc *t,
-                        const uint32_t *ordinals, size_t n)
+static void put_columns(struct buf *b, const struct plan_env *env, struct arena *a,
+                        const Sherd__V1__TableDesc *t, const uint32_t *ordinals, size_t n)
 {
     buf_put_u8(b, '(');
     for (size_t i = 0; i < n; i++) {
-        buf_printf(b, "%s%s", i > 0 ? ", " : "", quote_name(a, t->columns[ordinals[i]]->name));
+        buf_printf(b, "%s%s", i > 0 ? ", " : "", quote_name_in(env, a, t->columns[ordinals[i]]->name));
     }
     buf_put_u8(b, ')');
 }
@@ -168,10 +172,10 @@ const char *key_constraint_text(const struct plan_env *env, struct arena *a,
                ix->nulls_not_distinct ? " NULLS NOT DISTINCT" : "");
     for (size_t i = 0; i < ix->n_columns; i++) {
         buf_printf(&b, "%s%s", i > 0 ? ", " : "",
-                   quote_name(a, t->columns[ix->columns[i]->ordinal]->name));
+                   quote_name_in(env, a, t->columns[ix->columns[i]->ordinal]->name));
     }
     buf_put_u8(&b, ')');
-    put_included(&b, a, t, ix);
+    put_included(&b, env, a, t, ix);
     buf_printf(&b, "%s", deferral_text(ix->deferral));
     return finish(a, &b);
 }
@@ -208,9 +212,9 @@ const char *constraint_text(const struct plan_env *env, struct arena *a,
     }
     struct buf b = {0};
     buf_printf(&b, "FOREIGN KEY ");
-    put_columns(&b, a, t, k->ordinals, k->n_ordinals);
+    put_columns(&b, env, a, t, k->ordinals, k->n_ordinals);
     buf_printf(&b, " REFERENCES %s", table_text(env, a, ref));
-    put_columns(&b, a, ref, k->ref_ordinals, k->n_ref_ordinals);
+    put_columns(&b, env, a, ref, k->ref_ordinals, k->n_ref_ordinals);
     buf_printf(&b, "%s", k->match_full ? " MATCH FULL" : "");
     const char *on_update = action_text(k->on_update), *on_delete = action_text(k->on_delete);
     if (on_update != NULL) {
@@ -220,7 +224,7 @@ const char *constraint_text(const struct plan_env *env, struct arena *a,
         buf_printf(&b, " ON DELETE %s", on_delete);
         if (k->n_set_ordinals > 0) {
             buf_put_u8(&b, ' ');
-            put_columns(&b, a, t, k->set_ordinals, k->n_set_ordinals);
+            put_columns(&b, env, a, t, k->set_ordinals, k->n_set_ordinals);
         }
     }
     buf_printf(&b, "%s%s", deferral_text(k->deferral), not_valid);

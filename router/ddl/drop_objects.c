@@ -17,6 +17,7 @@
 #include "routine/define.h"
 #include "search/search.h"
 #include "table/constraints.h"
+#include "table/statistics.h"
 #include "table/ttl.h"
 #include "trigger/event_trigger.h"
 #include "trigger/trigger.h"
@@ -211,6 +212,9 @@ static struct status *remove_table_part(struct ddl *d, struct object_ref o)
         return remove_policy(d, t, o.part);
     case OBJECT_TRIGGER:
         return trigger_remove(d, t, o.part);
+    case OBJECT_STATISTICS:
+        statistics_remove(d, t, o.part);
+        return commit_table(d, t);
     case OBJECT_TTL:
         return ttl_remove(d, t);
     case OBJECT_DEFAULT:

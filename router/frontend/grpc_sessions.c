@@ -312,8 +312,8 @@ static struct status *execute_prepared(struct fiber *f, struct session *s,
         const Sherd__V1__Value *value = q->params[i];
         switch (value->kind_case) {
         case SHERD__V1__VALUE__KIND_TEXT:
-            TRY(type_input(a, session_io(s), types[i], -1, arena_copy(a, slice_str(value->text)),
-                           &params[i]));
+            TRY(prepared_param_input(s, p, a, types[i], arena_copy(a, slice_str(value->text)),
+                                     &params[i]));
             break;
         case SHERD__V1__VALUE__KIND_BINARY:
             TRY(type_recv(a, session_io(s), types[i], -1,

@@ -6,6 +6,7 @@
  * A view's rule has the oid of the view, and the constraint of a key that of its index; their classes tell them apart.
  */
 #include "ddl/ddl.h"
+#include "ddl/table/statistics.h"
 #include "system_internal.h"
 #include "system_view_tree.h"
 
@@ -59,6 +60,8 @@ static struct object_address address_of(const struct row_maker *m, struct object
         return (struct object_address){CLASS_PG_CONSTRAINT, o.part, 0};
     case OBJECT_TRIGGER:
         return (struct object_address){CLASS_PG_TRIGGER, o.part, 0};
+    case OBJECT_STATISTICS:
+        return (struct object_address){CLASS_PG_STATISTIC_EXT, o.part, 0};
     case OBJECT_POLICY:
         return (struct object_address){CLASS_PG_POLICY, o.part, 0};
     case OBJECT_RULE:

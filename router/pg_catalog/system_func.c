@@ -51,6 +51,12 @@ static struct status *fn_statistics(struct call *q)
     return NULL;
 }
 
+static struct status *fn_statistics_expressions(struct call *q)
+{
+    *q->out = statistics_expressions(&q->x->env, q->a, oid_arg(q, 0));
+    return NULL;
+}
+
 static struct status *fn_partition(struct call *q)
 {
     return partition_function(q->x, q->fn, q->args, q->nargs, q->out);
@@ -308,6 +314,16 @@ static struct status *fn_expr(struct call *q)
     const char *tree = arena_strndup(q->a, q->args[0].p, q->args[0].len);
     say(q, node_tree_text(&q->x->env, q->a, tree, q->nargs > 2 && q->args[2].i != 0));
     return NULL;
+}
+
+/* The address of the newest version of a row, which is that of all its versions. */
+static struct status *fn_current_address(struct call *q)
+{
+    struct relation r;
+    bool found;
+    TRY(find_text(q, 0, &r, &found));
+    *q->out = q->args[1];
+    return found ? NULL : no_relation(q, 0);
 }
 
 static struct status *fn_serial_sequence(struct call *q)
@@ -706,6 +722,7 @@ static const struct {
     {"_pg_index_position", call_index_position},
     {"_pg_schema_name", call_schema_name},
     {"col_description", fn_col_description},
+    {"currtid2", fn_current_address},
     {"getdatabaseencoding", fn_utf8},
     {"has_any_column_privilege", fn_privilege},
     {"has_column_privilege", fn_privilege},
@@ -752,6 +769,7 @@ static const struct {
     {"pg_get_serial_sequence", fn_serial_sequence},
     {"pg_get_statisticsobjdef", fn_statistics},
     {"pg_get_statisticsobjdef_columns", fn_statistics},
+    {"pg_get_statisticsobjdef_expressions", fn_statistics_expressions},
     {"pg_get_triggerdef", call_trigger_definition},
     {"pg_get_userbyid", fn_userbyid},
     {"pg_get_viewdef", fn_viewdef},

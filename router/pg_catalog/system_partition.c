@@ -48,8 +48,7 @@ static const char *key_definition(const struct plan_env *env, struct arena *a,
         const Sherd__V1__PartitionColumn *c = t->partition_key->columns[i];
         text = arena_printf(
             a, "%s%s%s", text, i == 0 ? " (" : ", ",
-            c->attnum != 0 ? c->sql
-                           : print_expr(env, a, t, c->sql, (struct print_form){.is_key = true}));
+            print_expr(env, a, t, c->sql, (struct print_form){.is_key = true}));
         if (c->collation != 0) {
             text = arena_printf(a, "%s COLLATE %s", text, collation_shown(env, a, c->collation));
         }

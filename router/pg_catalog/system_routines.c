@@ -134,8 +134,9 @@ static void proc_row(struct row_maker *m, const Sherd__V1__RoutineDesc *d)
     put_text(m, defaults_text(m, d));
     put_null(m); /* protrftypes */
     put_text(m, d->body);
-    put_null(m); /* probin */
-    put_text(m, d->body_form != BODY_TEXT ? arena_printf(m->a, "{BODY %u}", d->id) : NULL);
+    put_text(m, d->language == LANGUAGE_C ? d->library : NULL);
+    bool has_sql_body = d->body_form != BODY_TEXT && !routine_names_built_in(d);
+    put_text(m, has_sql_body ? arena_printf(m->a, "{BODY %u}", d->id) : NULL);
     if (d->n_settings > 0) {
         put_texts(m, (const char *const *)d->settings, (int)d->n_settings);
     } else {

@@ -357,6 +357,8 @@ static struct plan *plan_new(const struct plan_env *env)
     p->avoids_inlining = env->avoids_inlining;
     p->avoids_pushdown = env->avoids_pushdown;
     p->avoids_indexes = env->avoids_indexes;
+    p->avoids_catalog_shortcuts = env->avoids_catalog_shortcuts;
+    p->is_ctid_key = env->is_ctid_key;
     p->is_postgres_17 = env->is_postgres_17;
     p->avoids_scans = env->avoids_scans;
     p->old_snapshot = env->old_snapshot;

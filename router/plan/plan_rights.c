@@ -8,6 +8,8 @@ bool plan_is_for_role(const struct plan *p, const struct plan_env *env)
            p->is_replica == env->is_replica && p->avoids_scans == env->avoids_scans &&
            p->is_legacy_text == env->is_legacy_text && p->avoids_inlining == env->avoids_inlining &&
            p->avoids_pushdown == env->avoids_pushdown && p->avoids_indexes == env->avoids_indexes &&
+           p->avoids_catalog_shortcuts == env->avoids_catalog_shortcuts &&
+           p->is_ctid_key == env->is_ctid_key &&
            p->old_snapshot == env->old_snapshot && p->is_postgres_17 == env->is_postgres_17;
 }
 

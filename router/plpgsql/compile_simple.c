@@ -2,6 +2,7 @@
 #include "compiler.h"
 
 #include "base/check.h"
+#include "catalog/names.h"
 
 /* ---- assignment ---- */
 
@@ -169,6 +170,20 @@ static struct status *no_parameter(const struct compiler *c, const char *message
     return pl_at(c, c->token, status_sql(INVALID, "42804", "%s", message));
 }
 
+/* A variable by itself is that variable, even if its name is a keyword of SQL, such as user. */
+static struct status *returned_value(struct compiler *c, struct pl_site **out)
+{
+    struct pl_place place;
+    const struct slice *first = c->token, *end = pl_peek_place(c, &place);
+    if (place.variable == NULL || end != first + 1 || !pl_token_is(end, ";") ||
+        first->data[0] == '$') {
+        return pl_read(c, ";", PL_EXPRESSION, out);
+    }
+    c->token = end;
+    const char *name = quote_name(c->a, pl_token_name(c, first));
+    return pl_site_of(c, first, "SELECT ", name, PL_EXPRESSION, out);
+}
+
 static struct status *return_rows(struct compiler *c)
 {
     bool is_query = pl_token_is(c->token++, "query");
@@ -182,7 +197,7 @@ static struct status *return_rows(struct compiler *c)
     if (is_query) {
         TRY(pl_read_query(c, ";", &i.query));
     } else if (c->program->noutputs == 0) {
-        TRY(pl_read(c, ";", PL_EXPRESSION, &i.sql));
+        TRY(returned_value(c, &i.sql));
     } else if (!pl_token_is(c->token, ";")) {
         return no_parameter(c,
                             "RETURN NEXT cannot have a parameter in function with OUT parameters");
@@ -197,11 +212,12 @@ static struct status *return_statement(struct compiler *c)
     struct pl_instruction i = {.op = PL_RETURN};
     struct pl_place place;
     pl_peek_place(c, &place);
-    if (pl_token_is(c->token, "next query") && place.variable == NULL) {
+    bool is_variable = place.variable != NULL && (!p->returns_set || pl_token_is(c->token + 1, "."));
+    if (pl_token_is(c->token, "next query") && !is_variable) {
         return return_rows(c);
     }
     if (!p->returns_set && p->result.oid != TYPE_VOID && p->noutputs == 0) {
-        TRY(pl_read(c, ";", PL_EXPRESSION, &i.sql));
+        TRY(returned_value(c, &i.sql));
     } else if (pl_token_is(c->token, ";")) {
         i.sql = NULL;
     } else if (p->returns_set) {
@@ -492,11 +508,14 @@ static struct status *fetch_direction(struct compiler *c, struct pl_instruction 
 {
     struct pl_place cursor;
     bool has_count = false;
-    pl_peek_place(c, &cursor);
+    const struct slice *behind = pl_peek_place(c, &cursor);
+    bool is_direction = pl_token_is(c->token, "next prior first last absolute relative forward "
+                                              "backward") &&
+                        !pl_token_is(behind, "into ;");
     i->direction = PG_QUERY__FETCH_DIRECTION__FETCH_FORWARD;
     i->count = 1;
     *out_is_many = false;
-    if (cursor.variable != NULL || pl_take(c, "from in")) {
+    if ((cursor.variable != NULL && !is_direction) || pl_take(c, "from in")) {
         return NULL;
     }
     if (pl_take(c, "prior")) {

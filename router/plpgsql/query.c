@@ -235,7 +235,7 @@ static struct status *run_utility(struct statement *x)
                                 .types = sink->types,
                                 .values = sink->params};
     if (x->cursor != NULL && x->out_is_open == NULL) {
-        return status_sql(INVALID, "42P11", "cannot open non-SELECT query as cursor");
+        return inner_cursor_fill(fr->f, fr->s, &q, x->cursor);
     }
     if (x->site != NULL && x->site->nuses > 0 && has_query(x->parsed)) {
         q.variables = pl_values_hook(fr, x->site);

@@ -6,6 +6,7 @@
 
 #include "analyze/expr/collate.h"
 #include "analyze/expr/record.h"
+#include "analyze/expr/row_address.h"
 #include "base/mem.h"
 #include "router/trigger.h"
 
@@ -29,7 +30,8 @@ void pl_context_of(const struct plan_env *env, struct pl_context *out)
                        env->is_legacy_text << 3 | env->avoids_inlining << 4 |
                        env->has_new_functions << 5 | env->hides_own_indexes << 6 |
                        env->is_sealed << 7 | env->is_postgres_17 << 8 | env->avoids_pushdown << 9 |
-                       env->avoids_indexes << 10 | env->avoids_plan_cache << 11),
+                       env->avoids_indexes << 10 | env->avoids_plan_cache << 11 |
+                       env->is_ctid_key << 12 | env->avoids_catalog_shortcuts << 13),
         .npath = (uint32_t)env->search_path_count};
     memcpy(out->path, env->search_path, sizeof(*out->path) * out->npath);
 }
@@ -283,6 +285,7 @@ struct status *pl_coerce(struct analyzer *z, struct expr *e, const struct pl_typ
     struct status *st = coerce(z, e, to->oid, typmod, CAST_ASSIGNMENT, out);
     if (is_missing_cast(st, e)) {
         status_free(st);
+        e = e->type == TYPE_TID ? address_key_text(z, e) : e; /* a ctid into a variable for its key */
         st = coerce(z, by_text(z, e, to->oid), to->oid, typmod, CAST_ASSIGNMENT, out);
     }
     TRY(st);

@@ -3,6 +3,7 @@
 
 #include "printer.h"
 
+#include "analyze/expr/collate.h"
 #include "analyze/view.h"
 #include "catalog/definition.h"
 #include "analyze/routine/sql_body.h"
@@ -75,8 +76,15 @@ const char *print_expr(const struct plan_env *env, struct arena *a, const Sherd_
     x.io = catalog_io(env);
     x.env.io = &x.io;
     x.p.table = t != NULL ? t : &none;
+    while (n != NULL && form.out_collation != NULL &&
+           n->node_case == PG_QUERY__NODE__NODE_COLLATE_CLAUSE) {
+        n = n->collate_clause->arg;
+    }
     if (n != NULL &&
         !status_consume(analyze_table_node(x.z.f, &x.env, x.p.table, n, "definition", x.p.a, &e))) {
+        if (form.out_collation != NULL) {
+            *form.out_collation = collation_over_table(x.p.a, x.p.table, e);
+        }
         bool is_implied =
             type_is_row(form.type) && strncmp(sql, "CAST(", 5) == 0 &&
             n->node_case == PG_QUERY__NODE__NODE_TYPE_CAST &&

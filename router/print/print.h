@@ -14,6 +14,8 @@ struct print_form {
     bool is_key;   /* of an index: in parentheses, unless it looks like a call */
     type_oid type; /* of a literal that stands alone; 0: text */
     int32_t typmod;
+    /* Not NULL: COLLATE around all of it is left out, and this gets the collation of the rest. */
+    uint32_t *out_collation;
 };
 
 /* An expression over the table's columns; t may be NULL. */

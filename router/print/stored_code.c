@@ -56,7 +56,7 @@ static const char *param_list(const struct plan_env *env, struct arena *a,
         }
         buf_printf(&b, "%s%s", b.len > 0 ? ", " : "", mode_text(d, p->mode));
         if (p->name[0] != '\0') {
-            buf_printf(&b, "%s ", quote_name(a, p->name));
+            buf_printf(&b, "%s ", quote_name_in(env, a, p->name));
         }
         buf_printf(&b, "%s", type_shown(a, env->io, param_declared_type(p), -1));
         if (with_defaults && p->default_sql[0] != '\0') {
@@ -108,7 +108,7 @@ const char *language_name(uint32_t oid)
 const char *print_routine_body(const struct plan_env *env, struct arena *a,
                                const Sherd__V1__RoutineDesc *d)
 {
-    if (d->body_form == BODY_TEXT) {
+    if (d->body_form == BODY_TEXT || routine_names_built_in(d)) {
         return NULL;
     }
     if (d->body_form == BODY_RETURN) {
@@ -137,7 +137,7 @@ static void put_attributes(struct buf *b, const Sherd__V1__RoutineDesc *d)
     buf_printf(b, "%s%s%s", d->is_strict ? " STRICT" : "",
                d->is_security_definer ? " SECURITY DEFINER" : "",
                d->is_leakproof ? " LEAKPROOF" : "");
-    if (d->cost != (d->language == LANGUAGE_INTERNAL ? 1 : USUAL_COST)) {
+    if (d->cost != (d->language == LANGUAGE_INTERNAL || d->language == LANGUAGE_C ? 1 : USUAL_COST)) {
         buf_printf(b, " COST %g", (double)d->cost);
     }
     if (d->rows > 0 && d->rows != USUAL_ROWS) {
@@ -169,12 +169,13 @@ static void put_names_as_literals(struct buf *b, struct arena *a, const char *li
     }
 }
 
-static void put_setting(struct buf *b, struct arena *a, const char *setting)
+static void put_setting(struct buf *b, const struct plan_env *env,
+                        struct arena *a, const char *setting)
 {
     size_t len = strcspn(setting, "=");
     const char *name = arena_strndup(a, setting, len);
     const char *value = setting + len + (setting[len] == '=');
-    buf_printf(b, " SET %s TO ", quote_name(a, name));
+    buf_printf(b, " SET %s TO ", quote_name_in(env, a, name));
     if (strcasecmp(name, "search_path") == 0 || strcasecmp(name, "temp_tablespaces") == 0) {
         put_names_as_literals(b, a, value);
     } else {
@@ -189,7 +190,11 @@ static void put_quoted_body(struct buf *b, struct arena *a, const Sherd__V1__Rou
     while (strstr(d->body, tag) != NULL) {
         tag = arena_printf(a, "%sx", tag);
     }
-    buf_printf(b, "AS %s$%s%s$", tag, d->body, tag);
+    buf_printf(b, "AS ");
+    if (d->language == LANGUAGE_C) {
+        buf_printf(b, "%s, ", quote_literal(a, d->library));
+    }
+    buf_printf(b, "%s$%s%s$", tag, d->body, tag);
 }
 
 const char *print_routine(const struct plan_env *env, struct arena *a,
@@ -199,17 +204,17 @@ const char *print_routine(const struct plan_env *env, struct arena *a,
     bool is_temporary = d->schema_id == env->temp_schema;
     buf_printf(&b, "CREATE OR REPLACE %s %s.%s(%s)\n",
                routine_is_procedure(d) ? "PROCEDURE" : "FUNCTION",
-               is_temporary ? "pg_temp" : quote_name(a, schema_name(env->catalog, d->schema_id)),
-               quote_name(a, d->name), print_routine_params(env, a, d, true));
+               is_temporary ? "pg_temp" : quote_name_in(env, a, schema_name(env->catalog, d->schema_id)),
+               quote_name_in(env, a, d->name), print_routine_params(env, a, d, true));
     if (!routine_is_procedure(d)) {
         buf_printf(&b, " RETURNS %s\n", print_routine_result(env, a, d));
     }
     buf_printf(&b, " LANGUAGE %s\n", language_name(d->language));
     put_attributes(&b, d);
     for (size_t i = 0; i < d->n_settings; i++) {
-        put_setting(&b, a, d->settings[i]);
+        put_setting(&b, env, a, d->settings[i]);
     }
-    if (d->body_form == BODY_TEXT) {
+    if (d->body_form == BODY_TEXT || routine_names_built_in(d)) {
         put_quoted_body(&b, a, d);
     } else {
         buf_printf(&b, "%s", print_routine_body(env, a, d));
@@ -233,7 +238,8 @@ const char *print_trigger_action(const struct plan_env *env, struct arena *a,
     return text_of(a, &b);
 }
 
-static void put_events(struct buf *b, struct arena *a, const Sherd__V1__TableDesc *t,
+static void put_events(struct buf *b, const struct plan_env *env,
+                       struct arena *a, const Sherd__V1__TableDesc *t,
                        const Sherd__V1__TriggerDesc *trigger)
 {
     const char *separator = " ";
@@ -245,7 +251,7 @@ static void put_events(struct buf *b, struct arena *a, const Sherd__V1__TableDes
         separator = " OR ";
         for (size_t i = 0; event == TRIGGER_UPDATE && i < trigger->n_ordinals; i++) {
             buf_printf(b, "%s%s", i > 0 ? ", " : " OF ",
-                       quote_name(a, t->columns[trigger->ordinals[i]]->name));
+                       quote_name_in(env, a, t->columns[trigger->ordinals[i]]->name));
         }
     }
 }
@@ -263,16 +269,17 @@ static void put_constraint_clauses(struct buf *b, const struct plan_env *env, st
                                                                            : "IMMEDIATE");
 }
 
-static void put_referencing(struct buf *b, struct arena *a, const Sherd__V1__TriggerDesc *trigger)
+static void put_referencing(struct buf *b, const struct plan_env *env,
+                            struct arena *a, const Sherd__V1__TriggerDesc *trigger)
 {
     if (trigger->old_table[0] != '\0' || trigger->new_table[0] != '\0') {
         buf_printf(b, "REFERENCING ");
     }
     if (trigger->old_table[0] != '\0') {
-        buf_printf(b, "OLD TABLE AS %s ", quote_name(a, trigger->old_table));
+        buf_printf(b, "OLD TABLE AS %s ", quote_name_in(env, a, trigger->old_table));
     }
     if (trigger->new_table[0] != '\0') {
-        buf_printf(b, "NEW TABLE AS %s ", quote_name(a, trigger->new_table));
+        buf_printf(b, "NEW TABLE AS %s ", quote_name_in(env, a, trigger->new_table));
     }
 }
 
@@ -284,13 +291,13 @@ const char *print_trigger(const struct plan_env *env, struct arena *a,
     struct plan_env for_table = *env;
     for_table.search_path_count = is_pretty ? env->search_path_count : 0;
     buf_printf(&b, "CREATE %sTRIGGER %s %s", trigger->constraint_oid != 0 ? "CONSTRAINT " : "",
-               quote_name(a, trigger->name), trigger_timing_name(trigger->flags));
-    put_events(&b, a, t, trigger);
+               quote_name_in(env, a, trigger->name), trigger_timing_name(trigger->flags));
+    put_events(&b, env, a, t, trigger);
     buf_printf(&b, " ON %s ", table_text(&for_table, a, t));
     if (trigger->constraint_oid != 0) {
         put_constraint_clauses(&b, env, a, trigger);
     }
-    put_referencing(&b, a, trigger);
+    put_referencing(&b, env, a, trigger);
     buf_printf(&b, "FOR EACH %s ", trigger_level_name(trigger->flags));
     if (trigger->when_sql[0] != '\0') {
         buf_printf(&b, "WHEN (%s) ", print_trigger_when(env, a, t, trigger->when_sql, is_pretty));

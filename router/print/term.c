@@ -62,7 +62,9 @@ const char *put_type(struct printer *p, type_oid type, int32_t typmod)
         return put(p, "%s%s", one == TYPE_BIT ? "\"bit\"" : "bpchar", one != type ? "[]" : "");
     }
     static const struct type_names names = {.put = put_type_name};
-    struct type_io io = {.names = &names, .names_ctx = (void *)p->env};
+    struct type_io io = {.names = &names,
+                         .names_ctx = (void *)p->env,
+                         .quotes_all = p->env->io != NULL && p->env->io->quotes_all};
     return type_shown(p->a, &io, type, typmod);
 }
 

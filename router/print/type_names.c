@@ -31,9 +31,9 @@ bool type_name_put(const struct plan_env *env, type_oid type, struct buf *out)
     }
     if (type_desc_named(env, NULL, t->name, &is_array) != t || is_array ||
         type_find_name(slice_str(t->name)) != NULL) {
-        buf_printf(out, "%s.", quote_name(a, schema_name(env->catalog, t->schema_id)));
+        buf_printf(out, "%s.", quote_name_in(env, a, schema_name(env->catalog, t->schema_id)));
     }
-    buf_printf(out, "%s", quote_name(a, t->name));
+    buf_printf(out, "%s", quote_name_in(env, a, t->name));
     arena_destroy(a);
     if (type_element(type) != 0) {
         buf_put_slice(out, slice_str("[]"));
@@ -64,8 +64,8 @@ const char *types_shown(const struct plan_env *env, struct arena *a, const char 
         const Sherd__V1__RoutineDesc *d = end[1] == '.' ? catalog_routine_by_id(env->catalog, oid) : NULL;
         if (d != NULL) {
             buf_put(&b, from, (size_t)(p - from));
-            buf_printf(&b, "%s.%s", quote_name(a, schema_name(env->catalog, d->schema_id)),
-                       routine_is_in_pg_proc(d) ? quote_name(a, d->name) : d->name);
+            buf_printf(&b, "%s.%s", quote_name_in(env, a, schema_name(env->catalog, d->schema_id)),
+                       routine_is_in_pg_proc(d) ? quote_name_in(env, a, d->name) : d->name);
             from = name_end(end + 2, routine_is_in_pg_proc(d) ? '(' : ')');
             continue;
         }

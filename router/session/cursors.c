@@ -19,6 +19,8 @@
 #include "session/retry/declared.h"
 
 #include "base/mem.h"
+#include "base/scoped.h"
+#include "catalog/names.h"
 
 #include <pg_query/pg_query.pb-c.h>
 
@@ -506,6 +508,101 @@ struct status *inner_cursor_open(struct fiber *f, struct session *s, struct inne
     s->inner.depth++;
     return end_inner(s, open_cursor(f, s, slice_str(name), q->text, plan_ref(q->plan), q->params,
                                     options, &declaration));
+}
+
+/* Keeps the result of a statement, and a query without rows that has the same columns. */
+struct kept_result {
+    struct sink sink;
+    struct arena *a;
+    struct buf query;
+    type_oid *types;
+    int ncolumns; /* -1: it has given none */
+    struct spool rows;
+};
+
+static struct status *keep_columns(struct fiber *f, struct sink *sink,
+                                   const struct plan_column *columns, int n)
+{
+    struct kept_result *k = CONTAINER_OF(sink, struct kept_result, sink);
+    (void)f;
+    k->ncolumns = n;
+    k->types = ARENA_ARRAY(k->a, type_oid, n + 1);
+    buf_clear(&k->query);
+    buf_printf(&k->query, "SELECT");
+    for (int i = 0; i < n; i++) {
+        k->types[i] = columns[i].type;
+        buf_printf(&k->query, "%s $%d AS %s", i > 0 ? "," : "", i + 1,
+                   quote_name(k->a, columns[i].name));
+    }
+    buf_printf(&k->query, " LIMIT 0");
+    return NULL;
+}
+
+static struct status *keep_rows(struct fiber *f, struct sink *sink, const struct batch *b)
+{
+    return spool_put(f, &CONTAINER_OF(sink, struct kept_result, sink)->rows, b);
+}
+
+static struct status *keep_no_tag(struct fiber *f, struct sink *sink, const char *tag)
+{
+    (void)f;
+    (void)sink;
+    (void)tag;
+    return NULL;
+}
+
+static struct status *open_on_result(struct fiber *f, struct session *s, struct kept_result *k,
+                                     struct slice text, const char *name)
+{
+    struct datum *nulls = ARENA_ARRAY(k->a, struct datum, k->ncolumns + 1);
+    for (int i = 0; i < k->ncolumns; i++) {
+        nulls[i] = DATUM_NULL;
+    }
+    struct inner_statement empty = {.nparams = k->ncolumns, .types = k->types, .values = nulls};
+    struct inner_plan q = {.params = nulls, .text = text};
+    TRY(parse_sql(f, buf_slice(&k->query), &empty.parsed));
+    struct status *st = inner_plan_text(f, s, &empty, &q.plan);
+    parsed_free(empty.parsed);
+    TRY(st);
+    st = inner_cursor_open(f, s, &q, name, OPT_SCROLL);
+    plan_unref(q.plan);
+    TRY(st);
+    struct portal *p = session_portal(s, slice_str(name));
+    spool_deinit(&p->spool);
+    p->spool = k->rows;
+    k->rows = (struct spool){0};
+    return NULL;
+}
+
+static struct status *gives_no_rows(void)
+{
+    return status_sql(INVALID, "42P11", "cannot open non-SELECT query as cursor");
+}
+
+struct status *inner_cursor_fill(struct fiber *f, struct session *s, const struct inner_statement *q,
+                                 const char *name)
+{
+    const PgQuery__Node *n = parsed_node(q->parsed, q->index);
+    if (n->node_case != PG_QUERY__NODE__NODE_EXECUTE_STMT &&
+        n->node_case != PG_QUERY__NODE__NODE_EXPLAIN_STMT &&
+        n->node_case != PG_QUERY__NODE__NODE_VARIABLE_SHOW_STMT &&
+        n->node_case != PG_QUERY__NODE__NODE_FETCH_STMT) {
+        return gives_no_rows();
+    }
+    SCOPED_ARENA(a);
+    struct kept_result k = {
+        .sink = {.columns = keep_columns, .rows = keep_rows, .complete = keep_no_tag},
+        .a = a,
+        .ncolumns = -1};
+    spool_init(&k.rows);
+    struct status *st = inner_run(f, s, q, &k.sink);
+    if (st == NULL) {
+        st = k.ncolumns < 0 ? gives_no_rows()
+                            : open_on_result(f, s, &k, parsed_text(q->parsed, q->index), name);
+    }
+    spool_deinit(&k.rows);
+    buf_deinit(&k.query);
+    return st;
 }
 
 struct status *inner_cursor_fetch(struct fiber *f, struct session *s, const struct inner_fetch *x,

@@ -116,7 +116,8 @@ static void make_key(struct buf *b, const struct plan_env *env, struct slice sql
     buf_put_u64(b, env->old_snapshot);
     buf_put_u8(b, (uint8_t)(env->avoids_scans | env->avoids_inlining << 1 | env->is_sealed << 2));
     buf_put_u8(b, (uint8_t)(env->is_legacy_text | env->is_postgres_17 << 1 |
-                            env->avoids_pushdown << 2 | env->avoids_indexes << 3));
+                            env->avoids_pushdown << 2 | env->avoids_indexes << 3 |
+                            env->avoids_catalog_shortcuts << 4 | env->is_ctid_key << 5));
     buf_put_u64(b, type_io_key(env->io));
     buf_put_u16(b, (uint16_t)env->search_path_count);
     for (int i = 0; i < env->search_path_count; i++) {

@@ -6,6 +6,7 @@
 #include "session_internal.h"
 
 #include "custom_plan.h"
+#include "session/functions/row_addresses.h"
 #include "base/mem.h"
 #include "plan/explain_options.h"
 #include "stats/stats.h"
@@ -288,6 +289,25 @@ static struct status *run_prepared(struct fiber *f, struct session *s, struct pr
     return portal_run_all(f, &p, sink);
 }
 
+/* The arguments that are compared with ctid may be keys instead of tids. */
+static struct status *keys_as_arguments(struct fiber *f, const struct exec *x, struct parsed *p,
+                                        const PgQuery__Node *n, const struct prepared *q,
+                                        struct datum *out)
+{
+    type_oid *types = ARENA_ARRAY(x->arena, type_oid, q->nparams);
+    for (int i = 0; i < q->nparams; i++) {
+        type_oid key = address_param_key(q, q->param_types[i]);
+        types[i] = key != 0 ? key : q->param_types[i];
+    }
+    TRY(plan_arguments(f, x, p, n, q->is_inner ? parsed_node(q->parsed, 0) : NULL, types, out));
+    for (int i = 0; i < q->nparams; i++) {
+        if (types[i] != q->param_types[i]) {
+            TRY(address_param_of_key(x->env.session, q, q->param_types[i], x->arena, &out[i]));
+        }
+    }
+    return NULL;
+}
+
 static struct status *execute_arguments(struct fiber *f, struct session *s, struct parsed *p,
                                         const PgQuery__Node *n, const struct prepared *q,
                                         struct arena *a, struct datum **out)
@@ -307,8 +327,13 @@ static struct status *execute_arguments(struct fiber *f, struct session *s, stru
     session_env(s, c, &x.env);
     x.txn_now_us = s->txn_now_us;
     *out = ARENA_ARRAY(a, struct datum, given + 1);
-    struct status *st = plan_arguments(f, &x, p, n, q->is_inner ? parsed_node(q->parsed, 0) : NULL,
-                                       q->param_types, *out);
+    const void *prepare = q->is_inner ? parsed_node(q->parsed, 0) : NULL;
+    struct status *st = plan_arguments(f, &x, p, n, prepare, q->param_types, *out);
+    if (status_is(st, STATUS_INVALID) && address_param_key(q, TYPE_TID) != 0 &&
+        !status_consume(keys_as_arguments(f, &x, p, n, q, *out))) {
+        status_free(st);
+        st = NULL;
+    }
     catalog_unref(c);
     return st;
 }

@@ -19,6 +19,7 @@ struct candidate {
     const struct func_def *f; /* or NULL */
     struct signature signature;
     int index; /* among the caller's, without f */
+    uint8_t domains; /* as in signature_choose_domains() */
 };
 
 type_oid func_arg_type(const struct func_def *f, int i)
@@ -288,6 +289,11 @@ static bool is_reachable(struct signature s, const type_oid *args, int nargs)
     return true;
 }
 
+static bool is_domain(const struct candidate *c, int i)
+{
+    return i < 8 && (c->domains >> i & 1) != 0;
+}
+
 /* Keeps the candidates that score best. */
 static int keep_best(struct candidate *c, int n, const int *score)
 {
@@ -318,14 +324,15 @@ static int keep_by_category(struct candidate *c, int n, const type_oid *args, in
         for (int k = 0; k < n; k++) {
             type_oid t = declared_type(c[k].signature, i);
             char cat = category_of(t);
+            bool prefers = is_preferred(t) && !is_domain(&c[k], i);
             if (category[i] == 0) {
                 category[i] = cat;
-                has_preferred[i] = is_preferred(t);
+                has_preferred[i] = prefers;
             } else if (cat == category[i]) {
-                has_preferred[i] |= is_preferred(t);
+                has_preferred[i] |= prefers;
             } else if (cat == 'S') {
                 category[i] = 'S';
-                has_preferred[i] = is_preferred(t);
+                has_preferred[i] = prefers;
             } else {
                 conflict = true;
             }
@@ -341,7 +348,8 @@ static int keep_by_category(struct candidate *c, int n, const type_oid *args, in
         for (int i = 0; i < nargs && keep; i++) {
             if (args[i] == TYPE_UNKNOWN) {
                 type_oid t = declared_type(c[k].signature, i);
-                keep = category_of(t) == category[i] && (!has_preferred[i] || is_preferred(t));
+                keep = category_of(t) == category[i] &&
+                       (!has_preferred[i] || (is_preferred(t) && !is_domain(&c[k], i)));
             }
         }
         if (keep) {
@@ -402,7 +410,8 @@ static int select_candidate(struct candidate *c, int n, const type_oid *args, in
     for (int k = 0; k < n; k++) {
         score[k] = 0;
         for (int i = 0; i < nargs; i++) {
-            score[k] += args[i] != TYPE_UNKNOWN && args[i] == declared_type(c[k].signature, i);
+            score[k] += args[i] != TYPE_UNKNOWN && args[i] == declared_type(c[k].signature, i) &&
+                        !is_domain(&c[k], i);
         }
     }
     n = keep_best(c, n, score);
@@ -413,7 +422,7 @@ static int select_candidate(struct candidate *c, int n, const type_oid *args, in
         score[k] = 0;
         for (int i = 0; i < nargs; i++) {
             type_oid t = declared_type(c[k].signature, i);
-            if (args[i] != TYPE_UNKNOWN) {
+            if (args[i] != TYPE_UNKNOWN && !is_domain(&c[k], i)) {
                 score[k] +=
                     args[i] == t || (is_preferred(t) && category_of(t) == category_of(args[i]));
             }
@@ -430,6 +439,12 @@ static int select_candidate(struct candidate *c, int n, const type_oid *args, in
 int signature_choose(const struct signature *candidates, int count, const type_oid *args, int nargs,
                      int *out_index)
 {
+    return signature_choose_domains(candidates, NULL, count, args, nargs, out_index);
+}
+
+int signature_choose_domains(const struct signature *candidates, const uint8_t *domains, int count,
+                             const type_oid *args, int nargs, int *out_index)
+{
     struct candidate c[CANDIDATES_MAX];
     int n = 0;
     for (int k = 0; k < count; k++) {
@@ -437,7 +452,8 @@ int signature_choose(const struct signature *candidates, int count, const type_o
             if (n == CANDIDATES_MAX) {
                 return n;
             }
-            c[n++] = (struct candidate){.signature = candidates[k], .index = k};
+            c[n++] = (struct candidate){
+                .signature = candidates[k], .index = k, .domains = domains != NULL ? domains[k] : 0};
         }
     }
     n = n > 1 ? select_candidate(c, n, args, nargs) : n;

@@ -165,7 +165,7 @@ OUTPUT(reg)
 {
     if (d->i == 0) {
         buf_put_u8(out, t->oid == TYPE_REGOPERATOR ? '0' : '-');
-    } else if ((!is_function(t) || !function_output(t->oid, d->i, out)) &&
+    } else if ((!is_function(t) || !function_output(io, t->oid, d->i, out)) &&
                (io->names == NULL || !io->names->put(io->names_ctx, t->oid, d->i, out))) {
         int_output(d->i, out);
     }
@@ -179,7 +179,11 @@ OUTPUT(regtype)
         io->names->put(io->names_ctx, TYPE_REGTYPE, d->i, out)) {
         return;
     }
-    if (named != NULL && d->i < EXTENSION_FIRST_NUMBER) { /* else the catalog has no such type */
+    if (named != NULL && d->i < EXTENSION_FIRST_NUMBER && io->quotes_all) {
+        struct arena *a = arena_create(0);
+        buf_put_slice(out, slice_str(type_shown(a, io, named->oid, -1)));
+        arena_destroy(a);
+    } else if (named != NULL && d->i < EXTENSION_FIRST_NUMBER) { /* else there is no such type */
         buf_put(out, named->sql_name, strlen(named->sql_name));
     } else if (pseudo_type_name((type_oid)d->i) != NULL) {
         buf_put_slice(out, slice_str(pseudo_type_name((type_oid)d->i)));

@@ -38,7 +38,8 @@ const struct type_info *type_whole(type_oid oid, struct type_info *space);
 /* regproc and regprocedure (type_reg.c): "lower", "lower(text)". 42883, 42725. It looks either among
  * the functions with a func_def.since, or among the others. */
 struct status *function_input(type_oid type, struct slice name, bool is_newer, int64_t *out);
-bool function_output(type_oid type, int64_t id, struct buf *out); /* false: there is none */
+/* false: there is none */
+bool function_output(const struct type_io *io, type_oid type, int64_t id, struct buf *out);
 
 /* type_mods.c */
 /* Types of arguments only, as format_type() calls them: "anyelement". NULL, 0: it is none. */

@@ -9,8 +9,8 @@
 
 static struct slice without_schema(struct slice name)
 {
-    static const char schema[] = "pg_catalog.";
-    size_t n = sizeof schema - 1;
+    const char *schema = name.len > 0 && name.data[0] == '"' ? "\"pg_catalog\"." : "pg_catalog.";
+    size_t n = strlen(schema);
     return slice_has_prefix(name, slice_str(schema)) ? slice_make(name.data + n, name.len - n)
                                                      : name;
 }
@@ -18,7 +18,9 @@ static struct slice without_schema(struct slice name)
 /* Rows of operators and functions share names with nothing else: each is in the table once. */
 static const struct func_def *first_named(struct slice name)
 {
-    const struct func_def *f = func_first(name, false);
+    bool is_quoted = name.len > 2 && name.data[0] == '"' && name.data[name.len - 1] == '"';
+    const struct func_def *f =
+        func_first(is_quoted ? slice_make(name.data + 1, name.len - 2) : name, false);
     while (f != NULL && f->id >= 12000) { /* no function of PostgreSQL's */
         f = func_next(f, false);
     }
@@ -117,7 +119,7 @@ struct status *function_input(type_oid type, struct slice name, bool is_newer, i
     return NULL;
 }
 
-bool function_output(type_oid type, int64_t id, struct buf *out)
+bool function_output(const struct type_io *io, type_oid type, int64_t id, struct buf *out)
 {
     const struct func_def *f = id > 0 ? func_by_id((uint32_t)id) : NULL;
     bool is_operator = type == TYPE_REGOPERATOR; /* it has the oid of its function */
@@ -127,7 +129,11 @@ bool function_output(type_oid type, int64_t id, struct buf *out)
     const struct func_def *first = first_named(slice_str(f->name));
     bool is_ambiguous = type == TYPE_REGPROC && first != NULL &&
                         of_age(func_next(first, false), f->since != 0) != NULL;
-    buf_printf(out, "%s%s", is_ambiguous ? "pg_catalog." : "", is_operator ? f->op : f->name);
+    const char *quote = io->quotes_all && !is_operator ? "\"" : "";
+    if (is_ambiguous) {
+        buf_printf(out, "%spg_catalog%s.", quote, quote);
+    }
+    buf_printf(out, "%s%s%s", quote, is_operator ? f->op : f->name, quote);
     if (type != TYPE_REGPROC) {
         struct arena *a = arena_create(0);
         for (int i = 0; i < f->nargs; i++) {
@@ -135,7 +141,7 @@ bool function_output(type_oid type, int64_t id, struct buf *out)
                        i > 0                          ? ","
                        : is_operator && f->nargs == 1 ? "(NONE,"
                                                       : "(",
-                       type_format(a, f->args[i], -1));
+                       type_shown(a, &(struct type_io){.quotes_all = io->quotes_all}, f->args[i], -1));
         }
         buf_put_slice(out, slice_str(f->nargs > 0 ? ")" : "()"));
         arena_destroy(a);

@@ -108,6 +108,19 @@ const struct type_info *type_whole(type_oid oid, struct type_info *space)
     return space;
 }
 
+/* For quote_all_identifiers. The names that are keywords of SQL, such as integer, stay as they are. */
+static const char *quoted_name(struct arena *a, type_oid oid, const char *shown)
+{
+    const struct type_info *t = type_find(oid);
+    type_oid base = t != NULL && t->sql_name[strlen(t->sql_name) - 1] == ']' ? type_element(oid) : oid;
+    const struct type_info *element = type_find(base);
+    size_t len = strcspn(shown, "([");
+    bool is_keyword = shown[0] == '"' || base == TYPE_NUMERIC || base == TYPE_INTERVAL ||
+                      base == TYPE_BIT ||
+                      (element != NULL && strcmp(element->name, element->sql_name) != 0);
+    return is_keyword ? shown : arena_printf(a, "\"%.*s\"%s", (int)len, shown, shown + len);
+}
+
 const char *type_shown(struct arena *a, const struct type_io *io, type_oid oid, int32_t typmod)
 {
     struct buf b = {0};
@@ -115,12 +128,17 @@ const char *type_shown(struct arena *a, const struct type_io *io, type_oid oid, 
     if (!has_schema || io == NULL || io->names == NULL ||
         !io->names->put(io->names_ctx, TYPE_REGTYPE, oid, &b)) {
         buf_deinit(&b);
-        return type_is_user(oid) && type_find(oid) == NULL ? "???" : type_format(a, oid, typmod);
+        if (type_is_user(oid) && type_find(oid) == NULL) {
+            return "???";
+        }
+        const char *name = type_format(a, oid, typmod);
+        return io != NULL && io->quotes_all ? quoted_name(a, oid, name) : name;
     }
     const struct type_info *t = type_is_user(oid) ? NULL : type_find(oid);
-    if (t != NULL && typmod >= 0 && b.len >= strlen(t->sql_name)) { /* Its schema stays. */
-        b.len -= strlen(t->sql_name);
-        buf_put_slice(&b, slice_str(type_format(a, oid, typmod)));
+    if (t != NULL && (typmod >= 0 || io->quotes_all) && b.len >= strlen(t->sql_name)) {
+        const char *own = type_format(a, oid, typmod);
+        b.len -= strlen(t->sql_name); /* Its schema stays. */
+        buf_put_slice(&b, slice_str(io->quotes_all ? quoted_name(a, oid, own) : own));
     }
     const char *name = arena_strndup(a, b.data, b.len);
     buf_deinit(&b);

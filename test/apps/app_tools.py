@@ -178,6 +178,15 @@ def statistics(servers):
     expect("rows=3000" in plan, plan)
 
 
+def quoted_dump(servers):
+    def lines(db):
+        said = db.contents("--quote-all-identifiers", "--schema-only")
+        return sorted(line.replace('\'"english"\'', "'english'") for line in said)  # a built-in configuration gets no quotes
+    theirs, ours = both(servers)
+    expect_same(lines(theirs), lines(ours))
+    expect_same(ours.contents(), filled(servers.sherd("between"), ours.dump("--quote-all-identifiers")).contents())
+
+
 def pgbouncer(servers):
     """Eight clients over two connections, shared by transaction and by session."""
     db, folder, port = servers.sherd("pool"), servers.folder(), free_port_range(1)
@@ -226,4 +235,5 @@ def exporter(servers):
 
 
 if __name__ == "__main__":
-    main(everything, northwind, chinook, pg_dumpall, psql, catalogs, catalog_keys, jdbc, libpq_18, statistics, pgbouncer, exporter)
+    main(everything, northwind, chinook, pg_dumpall, quoted_dump, psql, catalogs, catalog_keys, jdbc, libpq_18, statistics,
+         pgbouncer, exporter)

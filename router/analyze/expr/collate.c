@@ -124,6 +124,15 @@ struct expr *collate_as(struct analyzer *z, struct expr *e, uint32_t collation)
     return e;
 }
 
+uint32_t collation_over_table(struct arena *a, const Sherd__V1__TableDesc *t, const struct expr *e)
+{
+    struct query q = {.arena = a};
+    for (size_t i = 0; i < t->n_columns; i++) {
+        query_var_column(&q, t->columns[i]);
+    }
+    return collation_of(&q, e) & ~EXPR_COLLATE_EXPLICIT;
+}
+
 uint32_t collation_of_domain(const struct catalog *c, type_oid domain)
 {
     const Sherd__V1__TypeDesc *t = domain != 0 ? catalog_type_by_id(c, type_user_id(domain)) : NULL;

@@ -45,4 +45,7 @@ struct status *collate_check_search(struct analyzer *z, const struct expr *e) ST
 /* If e is x < y, x = ANY (y) or their like in the order of the locale: gives x and y. */
 bool collated_operands(const struct expr *e, const char *locale, struct expr **out);
 
+/* The collation of an expression over the table's columns (analyze_table_node()). */
+uint32_t collation_over_table(struct arena *a, const Sherd__V1__TableDesc *t, const struct expr *e);
+
 #endif

@@ -7,12 +7,14 @@
  * for execution, where it fails only if it is reached.
  */
 #include "analyze/analyze.h"
+#include "any.h"
 #include "parameters.h"
 #include "catalog/catalog_names.h"
 #include "catalog/collation.h"
 #include "collate.h"
 #include "analyze/parse/new_words.h"
 #include "record.h"
+#include "row_address.h"
 #include "sql_json.h"
 #include "analyze/parse/trace.h"
 #include "analyze/routine/variable.h"
@@ -105,6 +107,7 @@ static struct status *regclass_literal(struct analyzer *z, const struct expr *e,
 struct status *coerce(struct analyzer *z, struct expr *e, type_oid to, int32_t typmod,
                       enum cast_context cc, struct expr **out)
 {
+    e = query_is_ctid(z->q, e) ? ctid_for_cast(z, e, to, cc) : e;
     if (e->kind == EXPR_PARAM && e->type == TYPE_UNKNOWN && to != TYPE_UNKNOWN) {
         param_resolve(z, e->index, to);
         /* '3' is minutes for an interval minute, and seconds for others */
@@ -159,6 +162,7 @@ struct status *coerce_unknown(struct analyzer *z, struct expr **e)
 struct status *coerce_column(struct analyzer *z, struct expr *e, const Sherd__V1__ColumnDesc *col,
                              struct expr **out)
 {
+    e = ctid_for_cast(z, e, col->type, CAST_ASSIGNMENT);
     type_oid from = e->type;
     if (from != TYPE_UNKNOWN && from != col->type &&
         !can_cast(z->env, from, col->type, CAST_ASSIGNMENT)) {
@@ -273,10 +277,13 @@ struct status *make_op(struct analyzer *z, const char *op, struct expr *left, st
     if (strcmp(op, "!=") == 0) {
         op = "<>";
     }
-    struct expr *by_user = NULL;
-    TRY(user_operator(z, op, left, right, location, &by_user));
-    if (by_user != NULL) {
-        *out = by_user;
+    struct expr *special = NULL;
+    TRY(ctid_op(z, op, left, right, location, &special));
+    if (special == NULL) {
+        TRY(user_operator(z, op, left, right, location, &special));
+    }
+    if (special != NULL) {
+        *out = special;
         return NULL;
     }
     op = operator_symbol(op);
@@ -549,6 +556,10 @@ static struct status *node_in(struct analyzer *z, struct scope *sc, const PgQuer
     if (n == 1) {
         return make_op(z, negate ? "<>" : "=", args[0], args[1], a->location, out);
     }
+    TRY(ctid_in(z, (int)n + 1, args, negate, a->location, out));
+    if (*out != NULL) {
+        return NULL;
+    }
     type_oid *types = ARENA_ARRAY(z->a, type_oid, n + 1);
     for (size_t i = 0; i <= n; i++) {
         types[i] = args[i]->type;
@@ -589,49 +600,7 @@ static struct status *node_any(struct analyzer *z, struct scope *sc, const PgQue
     struct expr *left, *right;
     TRY(analyze_expr(z, sc, a->lexpr, &left));
     TRY(analyze_expr(z, sc, a->rexpr, &right));
-    type_oid element = TYPE_UNKNOWN;
-    if (right->type != TYPE_UNKNOWN) {
-        element = type_element(right->type);
-        if (element == 0) {
-            return at(
-                z, status_sql(INVALID, "42809", "op ANY/ALL (array) requires array on right side"),
-                a->location);
-        }
-    } else if (left->type != TYPE_UNKNOWN) {
-        element = type_compared_as(left->type);
-    }
-    const char *op = operator_name(z, a->name, a->n_name);
-    struct expr *by_user = NULL;
-    TRY(user_operator_any(z, op, left, right, all, a->location, &by_user));
-    if (by_user != NULL) {
-        *out = by_user;
-        return NULL;
-    }
-    op = operator_symbol(op);
-    const struct func_def *f;
-    type_oid lt, rt, result;
-    TRY(at(z,
-           resolve_op(z, slice_str(strcmp(op, "!=") == 0 ? "<>" : op), left->type, element, &f, &lt,
-                      &rt, &result),
-           a->location));
-    if (result != TYPE_BOOL) {
-        return at(
-            z,
-            status_sql(INVALID, "42809", "op ANY/ALL (array) requires operator to yield boolean"),
-            a->location);
-    }
-    TRY(coerce(z, left, lt, -1, CAST_IMPLICIT, &left));
-    const struct type_info *et = type_find(rt);
-    if (et == NULL || et->array_oid == 0) {
-        return unsupported(z, a->location, "arrays of type %s", type_text(z, rt, -1));
-    }
-    TRY(coerce(z, right, type_array(rt), -1, CAST_IMPLICIT, &right));
-    struct expr *e = expr_bool(z->a, EXPR_ANY_ARRAY, 2, (struct expr *[]){left, right});
-    e->func = f;
-    e->negate = all;
-    e->location = a->location;
-    *out = e;
-    return collate_node(z, out);
+    return make_any(z, operator_name(z, a->name, a->n_name), left, right, all, a->location, out);
 }
 
 static bool is_null_literal(const struct expr *e)

@@ -18,6 +18,7 @@
 #include "parameters.h"
 #include "query_argument.h"
 #include "analyze/routine/routines.h"
+#include "row_address.h"
 #include "search_call.h"
 #include "sql/calls.h"
 #include "sql_json.h"
@@ -28,6 +29,7 @@
 #include "late_call.h"
 #include "xml.h"
 
+#define FUNC_QUOTE_IDENT 1282
 #define FUNC_PG_TYPEOF 1619
 #define FUNC_ACLDEFAULT 3943
 
@@ -125,6 +127,40 @@ static bool may_be_built_in(const struct analyzer *z, const struct call_args *c)
            extension_type(z->env, schema, c->name) != 0;
 }
 
+/* A user's routine that takes a tid where the call has a ctid. */
+static struct status *resolve_with_addresses(struct analyzer *z, struct call_args *io,
+                                             struct routine_match *out)
+{
+    struct call_args c = *io;
+    for (int i = 0; i < c.n; i++) {
+        if (!query_is_ctid(z->q, c.args[i])) {
+            continue;
+        }
+        if (c.args == io->args) {
+            c.args = memcpy(ARENA_ARRAY(z->a, struct expr *, c.n), io->args,
+                            sizeof(struct expr *) * (size_t)c.n);
+            c.types = memcpy(ARENA_ARRAY(z->a, type_oid, c.n), io->types,
+                             sizeof(type_oid) * (size_t)c.n);
+        }
+        c.args[i] = ctid_as_address(z, c.args[i]);
+        c.types[i] = TYPE_TID;
+    }
+    TRY(c.args != io->args ? routine_resolve(z, &c, false, out) : NULL);
+    *io = out->desc != NULL ? c : *io;
+    return NULL;
+}
+
+/* quote_ident() is immutable and may be in an index, so only a statement's own call can depend on
+ * quote_all_identifiers. */
+static struct status *quote_always(struct analyzer *z, struct expr *name, struct expr **out)
+{
+    struct expr *quote = expr_const(z->a, TYPE_TEXT, datum_bytes(slice_str("\"")));
+    struct expr *doubled = expr_const(z->a, TYPE_TEXT, datum_bytes(slice_str("\"\"")));
+    TRY(make_call(z, "replace", 3, (struct expr *[]){name, quote, doubled}, -1, out));
+    TRY(make_op(z, "||", quote, *out, -1, out));
+    return make_op(z, "||", *out, quote, -1, out);
+}
+
 struct status *analyze_func(struct analyzer *z, struct scope *sc, const PgQuery__FuncCall *fc,
                             struct expr **out)
 {
@@ -153,6 +189,9 @@ struct status *analyze_func(struct analyzer *z, struct scope *sc, const PgQuery_
     }
     struct routine_match match;
     TRY(at(z, routine_resolve(z, &c, false, &match), fc->location));
+    if (match.desc == NULL) {
+        TRY(at(z, resolve_with_addresses(z, &c, &match), fc->location));
+    }
     if (match.desc == NULL && user_casts_help(z, &c, fc->agg_star)) {
         TRY(at(z, routine_resolve(z, &c, false, &match), fc->location));
     }
@@ -224,9 +263,19 @@ struct status *analyze_func(struct analyzer *z, struct scope *sc, const PgQuery_
         return unsupported(z, fc->location, "VARIADIC arguments of an aggregate");
     }
     if (f->class == FUNC_AGGREGATE) {
-        return aggregate_call(z, sc, fc, f, result, nargs, args, raw, outer, out);
+        bool gives_ctid = nargs == 1 && query_is_ctid(z->q, raw[0]) && result == raw[0]->type &&
+                          (strcmp(name, "min") == 0 || strcmp(name, "max") == 0);
+        TRY(aggregate_call(z, sc, fc, f, result, nargs, args, raw, outer, out));
+        if (gives_ctid) {
+            ctid_mark(z, *out);
+        }
+        return NULL;
     }
     TRY(no_such_aggregate_use(z, fc, name));
+    if (f->id == FUNC_QUOTE_IDENT && z->env->io != NULL && z->env->io->quotes_all &&
+        z->env->trace == NULL) {
+        return quote_always(z, args[0], out);
+    }
     TRY(query_argument(z, sc, f, args));
     struct expr *e = expr_call(z->a, f, result, nargs, args);
     e->negate = c.is_spread;
@@ -251,7 +300,9 @@ struct status *analyze_func(struct analyzer *z, struct scope *sc, const PgQuery_
         TRY(collate_check_search(z, e));
         return srf_call(z, sc, e, arena_strdup(z->a, name), out);
     }
-    if (f->id == FUNC_PG_TYPEOF && query_domain(z->q, args[0]) != 0) {
+    if (f->id == FUNC_PG_TYPEOF && query_is_ctid(z->q, raw[0])) {
+        e = expr_const(z->a, TYPE_REGTYPE, datum_int(TYPE_TID));
+    } else if (f->id == FUNC_PG_TYPEOF && query_domain(z->q, args[0]) != 0) {
         e = expr_const(z->a, TYPE_REGTYPE, datum_int(query_domain(z->q, args[0])));
     }
     TRY(collate_node(z, &e));
@@ -338,6 +389,7 @@ static struct status *sublink_test(struct analyzer *z, struct scope *sc, const P
         sp->lhs_vars[i] = query_var_of(z->q, "?", lhs[i]);
         left[i] = query_column(z->q, sp->lhs_vars[i]);
         left[i]->collation = collation_of(z->q, lhs[i]);
+        z->q->vars[sp->lhs_vars[i]].is_ctid = query_is_ctid(z->q, lhs[i]);
         right[i] = query_column(z->q, b->outs[i]);
     }
     const char *op = sl->n_oper_name == 0 ? "=" : operator_name(z, sl->oper_name, sl->n_oper_name);

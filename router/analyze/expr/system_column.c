@@ -3,7 +3,8 @@
  * applications ask them for:
  *
  *   tableoid  the table
- *   ctid      what tells the row from all others of its table: the primary key, declared or hidden
+ *   ctid      what tells the row from all others of its table: the primary key, declared or hidden.
+ *             row_address.h makes a tid of it
  *   xmin      the version of the row: a hash of its stored bytes (row_version() in sql/codec.h)
  *   xmax      in RETURNING of an INSERT: 0, unless ON CONFLICT has updated the row
  *
@@ -11,10 +12,12 @@
  */
 #include "system_column.h"
 
+#include "catalog/inherit.h"
 #include "catalog/system.h"
 #include "late_call.h"
 #include "record.h"
 #include "router/router.h"
+#include "row_address.h"
 
 bool has_system_column(const struct nsitem *it, const char *name)
 {
@@ -84,6 +87,13 @@ static struct expr *key_column(struct analyzer *z, struct scope *sc, struct scop
     return query_column(z->q, var);
 }
 
+/* The rows of different partitions or heirs may have the same key, unless the parent declares it. */
+static bool has_row_key(const Sherd__V1__TableDesc *t)
+{
+    return t->partition_key == NULL ||
+           (family_of(t) == NULL && !t->hidden_primary_key && !t->indexes[0]->is_incomplete);
+}
+
 static struct expr *row_key(struct analyzer *z, struct scope *sc, struct scope *owner,
                             const struct nsitem *it)
 {
@@ -148,8 +158,9 @@ struct status *system_column(struct analyzer *z, struct scope *sc, struct scope 
         *out =
             of_row(z, key_column(z, sc, owner, it, 0),
                    expr_const(z->a, TYPE_OID, datum_int(t != NULL ? t->id : it->rel->system->oid)));
-    } else if (strcmp(name, "ctid") == 0 && t != NULL && t->partition_key == NULL) {
+    } else if (strcmp(name, "ctid") == 0 && t != NULL && has_row_key(t)) {
         *out = row_key(z, sc, owner, it);
+        ctid_mark(z, *out);
     } else if (strcmp(name, "xmin") == 0 && t != NULL) {
         TRY(at(z, row_version_of(z, sc, owner, it, out), location));
     } else if (strcmp(name, "xmin") == 0 && system_table_by_oid(it->rel->system->oid) != NULL &&

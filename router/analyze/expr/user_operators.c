@@ -182,6 +182,7 @@ static struct status *choose(struct analyzer *z, const char *schema, const char 
         return NULL;
     }
     struct signature *candidates = ARENA_ARRAY(z->a, struct signature, viable.n + 1);
+    uint8_t *domains = ARENA_ARRAY(z->a, uint8_t, viable.n + 1);
     int n = 0;
     for (; n < viable.n; n++) {
         if (is_exact(o, viable.v[n])) {
@@ -189,12 +190,18 @@ static struct status *choose(struct analyzer *z, const char *schema, const char 
             return NULL;
         }
         candidates[n] = signature_of(z->a, viable.v[n]);
+        for (int i = 0; i < o->n; i++) {
+            domains[n] |= (uint8_t)((viable.v[n]->params[i]->domain != 0) << i);
+        }
     }
     if (built_in != NULL) {
         candidates[n++] = (struct signature){built_in->args, o->n};
     }
     int best = 0;
-    int remaining = signature_choose(candidates, n, o->types, o->n, &best);
+    int remaining = signature_choose_domains(candidates, domains, n, o->types, o->n, &best);
+    if (remaining > 1) { /* Earlier releases chose by the base types. */
+        remaining = signature_choose(candidates, n, o->types, o->n, &best);
+    }
     if (remaining > 1) {
         return func_unknown_op(z->env->io, slice_str(symbol), left, o->types[o->n - 1], true);
     }

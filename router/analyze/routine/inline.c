@@ -3,6 +3,7 @@
 
 #include "analyze/expr/collate.h"
 #include "analyze/expr/record.h"
+#include "analyze/expr/row_address.h"
 #include "analyze/rights.h"
 #include "catalog/definition.h"
 #include "catalog/routine_uses.h"
@@ -50,7 +51,7 @@ struct expr *inline_value(struct analyzer *z, struct expr *value)
 {
     struct expr *copy = ARENA_NEW(z->a, struct expr);
     struct inlining *in = z->inlining;
-    *copy = *value;
+    *copy = *ctid_as_key(z, value);
     if (in != NULL) {
         struct value_use *use = ARENA_NEW(z->a, struct value_use);
         in->gives_up |= !may_repeat(value) && count_uses(in, value) > 0;
@@ -188,7 +189,7 @@ static struct status *need_fixed_names(const struct analyzer *around, const PgQu
 static bool binds_names_late(const struct routine *r)
 {
     return r == NULL ||
-           (r->desc->language != LANGUAGE_SQL && routine_volatility(r->desc) != FUNC_IMMUTABLE);
+           (r->desc->language == LANGUAGE_PLPGSQL && routine_volatility(r->desc) != FUNC_IMMUTABLE);
 }
 
 struct status *inline_expr(struct analyzer *z, const PgQuery__Node *node,
@@ -334,7 +335,7 @@ static struct expr *make_strict(struct analyzer *z, struct inlining *in, struct 
                                 struct expr *body)
 {
     struct expr *all_there = NULL;
-    bool is_sql = in->routine->desc->language == LANGUAGE_SQL;
+    bool is_sql = in->routine->desc->language != LANGUAGE_PLPGSQL;
     for (int i = 0; i < in->routine->ninputs; i++) {
         bool is_constant = args[i]->kind == EXPR_CONST;
         if (is_constant && args[i]->value.is_null) {
@@ -420,7 +421,7 @@ struct status *inline_routine(struct analyzer *z, const struct routine *r, struc
     struct expr *body = NULL;
     struct status *st = NULL;
     z->inlining = &in;
-    if (d->language == LANGUAGE_SQL) {
+    if (d->language != LANGUAGE_PLPGSQL) {
         st = inline_sql(z, r, args, &body);
     } else if (z->env->hooks != NULL && z->env->hooks->inline_routine != NULL) {
         st = z->env->hooks->inline_routine(z, r, args, &body);
@@ -503,6 +504,7 @@ static struct status *analyze_body_query(struct analyzer *z, const struct expr *
     *out = (struct block){project, columns.n, ARENA_ARRAY(z->a, int, columns.n + 1), columns.names};
     for (int i = 0; i < columns.n; i++) {
         out->outs[i] = rel_add_column(z->q, project, columns.names[i], columns.exprs[i]);
+        z->q->vars[out->outs[i]].is_ctid = false; /* It has its declared type. */
     }
     return NULL;
 }

@@ -3,6 +3,7 @@
 
 #include "analyze/expr/collate.h"
 #include "analyze/expr/record.h"
+#include "analyze/expr/row_address.h"
 #include "catalog/definition.h"
 #include "inline.h"
 
@@ -122,6 +123,7 @@ static struct status *cast_scalar(struct analyzer *z, const struct routine *r,
     if (io->n != 1) {
         return mismatch(z->env->io, r, "Final statement must return exactly one column.");
     }
+    io->exprs[0] = ctid_for_cast(z, io->exprs[0], r->result.type, CAST_ASSIGNMENT);
     if (!cast_exists(io->exprs[0]->type, r->result.type, CAST_ASSIGNMENT)) {
         return mismatch(
             z->env->io, r,
@@ -142,6 +144,7 @@ static struct status *cast_fields(struct analyzer *z, const struct routine *r,
         if (used == io->n) {
             return mismatch(z->env->io, r, "Final statement returns too few columns.");
         }
+        io->exprs[used] = ctid_for_cast(z, io->exprs[used], field->type, CAST_ASSIGNMENT);
         type_oid type = io->exprs[used]->type;
         if (!cast_exists(type, field->type, CAST_ASSIGNMENT)) {
             return mismatch(

@@ -17,7 +17,9 @@ static struct status *analyze_part(struct ddl *d, const Sherd__V1__TableDesc *t,
     TRY(version_need(meta_version(d->router->meta), FEATURE_INDEX_FORMS));
     TRY(analyze_table_node(d->f, &d->x->env, t, n, what, d->a, out));
     json_make_immutable(out);
-    if (expr_is_volatile(*out) || expr_is_stable(*out)) {
+    bool is_immutable = false;
+    TRY(key_is_immutable(d, t, n, *out, &is_immutable));
+    if (!is_immutable) {
         return status_sql(INVALID, "42P17", "functions in %s must be marked IMMUTABLE", what);
     }
     TRY(permit_calls(d, *out));

@@ -7,8 +7,10 @@
 #include "analyze/routine/index_code.h"
 #include "catalog/mentions.h"
 #include "catalog/partition.h"
+#include "catalog/routine_uses.h"
 #include "ddl/routine/routine.h"
 #include "ddl/search/search.h"
+#include "sql/sql_json.h"
 
 /* ---- new keys ---- */
 
@@ -66,6 +68,26 @@ static struct status *refuse_user_casts(struct ddl *d, const Sherd__V1__TableDes
                      status_new(UNSUPPORTED,
                                 "a user's cast cannot be used in an index or a partition key"),
                      "Call the function of the cast instead.");
+}
+
+struct status *key_is_immutable(struct ddl *d, const Sherd__V1__TableDesc *table,
+                                const PgQuery__Node *key, const struct expr *e, bool *out)
+{
+    *out = !expr_is_volatile(e) && !expr_is_stable(e);
+    if (*out || !expr_calls_routine(e)) {
+        return NULL;
+    }
+    struct plan_env env = d->x->env;
+    struct env_hooks only_sql = env.hooks != NULL ? *env.hooks : (struct env_hooks){0};
+    struct expr *inlined = NULL;
+    only_sql.inline_routine = NULL;
+    env.hooks = env.hooks != NULL ? &only_sql : NULL;
+    env.avoids_inlining = false;
+    env.routines = routine_uses_create(&env, d->a);
+    TRY(analyze_table_node(d->f, &env, table, key, "index expression", d->a, &inlined));
+    json_make_immutable(&inlined);
+    *out = !expr_is_volatile(inlined) && !expr_is_stable(inlined);
+    return NULL;
 }
 
 struct status *index_routines_check(struct ddl *d, const Sherd__V1__TableDesc *table,

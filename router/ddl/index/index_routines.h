@@ -8,6 +8,12 @@
 struct status *index_routines_check(struct ddl *d, const Sherd__V1__TableDesc *table,
                                     const PgQuery__Node *key, const char *sql) STATUS_MUST_CHECK;
 
+/* Whether a new key, analyzed as e, is immutable. As in PostgreSQL, a simple SQL function is judged by
+ * its body. */
+struct status *key_is_immutable(struct ddl *d, const Sherd__V1__TableDesc *table,
+                                const PgQuery__Node *key, const struct expr *e,
+                                bool *out) STATUS_MUST_CHECK;
+
 /* Brings t->index_code up to date if keys with functions were added or dropped. ddl_put() calls this
  * for every table, so no statement can forget it. */
 void index_routines_record(struct ddl *d, Sherd__V1__TableDesc *t);

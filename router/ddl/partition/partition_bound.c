@@ -41,7 +41,7 @@ static struct status *key_expression(struct ddl *d, const Sherd__V1__TableDesc *
 }
 
 static struct status *check_key_expression(struct ddl *d, const Sherd__V1__TableDesc *t,
-                                           const struct expr *e, const char *sql)
+                                           const struct expr *e, const char *sql, bool is_immutable)
 {
     bool *used;
     if (e->type == TYPE_UNKNOWN || e->type == TYPE_RECORD || e->type == TYPE_VOID) {
@@ -60,7 +60,7 @@ static struct status *check_key_expression(struct ddl *d, const Sherd__V1__Table
                               "partition key expressions cannot contain system column references");
         }
     }
-    if (expr_is_volatile(e) || expr_is_stable(e)) {
+    if (!is_immutable) {
         return status_sql(INVALID, "42P17",
                           "functions in partition key expression must be marked IMMUTABLE");
     }
@@ -96,7 +96,9 @@ static struct status *add_key_column(struct ddl *d, Sherd__V1__TableDesc *t,
     Sherd__V1__ColumnDesc as = SHERD__V1__COLUMN_DESC__INIT;
     struct expr *e = NULL;
     sherd__v1__partition_column__init(c);
+    bool is_immutable = false;
     TRY(key_expression(d, t, def, &e));
+    TRY(key_is_immutable(d, t, def->expr, e, &is_immutable));
     if (e->kind == EXPR_COLUMN) {
         as = *t->columns[e->index];
         c->attnum = as.attnum;
@@ -107,7 +109,7 @@ static struct status *add_key_column(struct ddl *d, Sherd__V1__TableDesc *t,
         TRY(index_routines_check(d, t, def->expr, c->sql));
     }
     c->unicode_text = !d->x->env.is_legacy_text;
-    TRY(check_key_expression(d, t, e, c->sql));
+    TRY(check_key_expression(d, t, e, c->sql, is_immutable));
     c->type = as.type = e->type;
     c->typmod = e->typmod;
     TRY(key_class(d, key, &as, def, c));

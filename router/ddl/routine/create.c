@@ -2,6 +2,7 @@
 #include "define.h"
 
 #include "base/mem.h"
+#include "built_in.h"
 #include "ddl/access/access.h"
 #include "ddl/type/type.h"
 #include "router_internal.h"
@@ -35,8 +36,11 @@ static struct status *read_language(struct ddl *d, const PgQuery__CreateFunction
     const char *name = e != NULL ? node_str(e->arg) : "sql";
     const char *hint = "Functions and procedures can be written in SQL and in PL/pgSQL.";
     if (strcmp(name, "c") == 0 || strcmp(name, "internal") == 0) {
-        return status_hint(status_new(UNSUPPORTED, "language \"%s\" is not supported", name), "%s",
-                           hint);
+        r->language = strcmp(name, "c") == 0 ? LANGUAGE_C : LANGUAGE_INTERNAL;
+        r->cost = 1;
+        return actor_is_super(ddl_actor(d))
+                   ? NULL
+                   : status_sql(DENIED, "42501", "permission denied for language %s", name);
     }
     struct acl_object language;
     struct status *st = acl_of_name(&d->x->env, ACL_LANGUAGE, name, &language);
@@ -260,6 +264,9 @@ static struct status *read_body(struct ddl *d, const PgQuery__CreateFunctionStmt
                                     "polymorphic arguments")
                    : routine_bind_body(d, r, s->sql_body);
     }
+    if (routine_names_built_in(r)) {
+        return routine_bind_built_in(d, r, as->arg->list);
+    }
     if (as->arg->list->n_items != 1) {
         return bad_definition("only one AS item needed for language \"%s\"",
                               r->language == LANGUAGE_SQL ? "sql" : "plpgsql");
@@ -395,7 +402,7 @@ struct status *ddl_create_function(struct ddl *d, const PgQuery__CreateFunctionS
     }
     TRY(read_result(d, s, r));
     TRY(routine_options(d, r, s->options, s->n_options));
-    TRY(check_pseudo_types(d, r));
+    TRY(routine_names_built_in(r) ? NULL : check_pseudo_types(d, r));
     TRY(read_body(d, s, r));
 
     const Sherd__V1__RoutineDesc *old = routine_namesake(d, r);

@@ -85,12 +85,14 @@ static struct status *fill_from_tree(struct ddl *d, uint32_t schema, const PgQue
 
 /* Column definitions for what the query gives. */
 static struct status *columns_of_query(struct ddl *d, const struct query_source *query,
-                                       size_t nnames, PgQuery__Node *const *names, char **out)
+                                       bool is_view, size_t nnames, PgQuery__Node *const *names,
+                                       char **out)
 {
     struct plan *plan = NULL;
     struct buf b = {0};
     struct plan_env env = d->x->env;
     env.is_definition = true;
+    env.is_ctid_key |= is_view;
     struct status *st = plan_source(d->f, &env, query, &plan);
     const struct plan_column *cols = NULL;
     int n = st == NULL ? plan_columns(plan, &cols) : 0;
@@ -141,7 +143,7 @@ struct status *ddl_create_table_as(struct ddl *d, const PgQuery__CreateTableAsSt
         return NULL;
     }
     char *sql = NULL, *columns;
-    TRY(columns_of_query(d, &query, into->n_col_names, into->col_names, &columns));
+    TRY(columns_of_query(d, &query, is_view, into->n_col_names, into->col_names, &columns));
     TRY(is_view ? view_text_of(d, s->query, &sql) : NULL);
     struct parsed *p;
     TRY(parse_sql(d->f, slice_str(arena_printf(d->a, "CREATE TABLE t (%s)", columns)), &p));

@@ -59,7 +59,8 @@ struct status *retype_find_users(struct ddl *d, const Sherd__V1__TableDesc *old,
     for (int i = 0; i < all.n; i++) {
         struct object_ref user = all.v[i].dependent;
         const Sherd__V1__ConstraintDesc *k = constraint_of(d, user);
-        bool is_index = user.class == OBJECT_INDEX || user.class == OBJECT_KEY;
+        bool is_index = user.class == OBJECT_INDEX || user.class == OBJECT_KEY ||
+                        user.class == OBJECT_STATISTICS; /* Its expressions follow in the same way. */
         if (k != NULL ? k->ref_table_id != 0 || user.id == old->id
                       : is_index && user.id == old->id) {
             io_users->v[io_users->n++] = all.v[i];
@@ -177,6 +178,9 @@ static struct status *rebind(void *ctx, const struct definition *def)
         TRY(spell_out_casts(d, r->old, r->fresh, (struct print_form){.type = def->type}, def->sql));
     }
     TRY(analyze_table_expr(d->f, &d->x->env, r->fresh, *def->sql, d->a, &e));
+    if (def->owner.class == OBJECT_STATISTICS) {
+        return NULL;
+    }
     if (def->owner.class == OBJECT_CONSTRAINT) {
         return check_boolean(d, e, "CHECK");
     }
@@ -257,7 +261,9 @@ static struct status *validate_user(struct ddl *d, struct object_ref user)
     if (user.class == OBJECT_CONSTRAINT) {
         return k != NULL && k->validated ? validate_constraint(d, t, k) : NULL;
     }
-    return check_no_duplicates(d, t, index_with_oid(t, user.part));
+    return user.class == OBJECT_STATISTICS
+               ? NULL
+               : check_no_duplicates(d, t, index_with_oid(t, user.part));
 }
 
 struct status *retype_validate(struct ddl *d, const Sherd__V1__TableDesc *old,

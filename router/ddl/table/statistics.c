@@ -8,11 +8,15 @@
 #include "analyze/analyze.h"
 #include "catalog/mentions.h"
 #include "catalog/names.h"
+#include "ddl/literals.h"
+#include "print/print.h"
+#include "router_internal.h"
+#include "sql/array.h"
 #include "tuning.h"
 
 #define STATISTICS PG_QUERY__OBJECT_TYPE__OBJECT_STATISTIC_EXT
 
-enum { CLASS_STATISTICS = 3381, COLUMNS_MAX = 8, TARGET_MAX = 10000, KINDS = 3 };
+enum { COLUMNS_MAX = 8, TARGET_MAX = 10000, KINDS = 3 };
 static const char kind_letters[] = "dfm";
 static const char *const kind_names[KINDS] = {"ndistinct", "dependencies", "mcv"};
 
@@ -76,6 +80,40 @@ static struct found find_named(struct ddl *d, size_t n, PgQuery__Node *const *na
 
 /* ---- CREATE ---- */
 
+/* A column in parentheses is a column. Returns NULL for an expression. */
+static const char *column_named(const PgQuery__StatsElem *e)
+{
+    if (e->expr == NULL) {
+        return e->name;
+    }
+    bool is_name = e->expr->node_case == PG_QUERY__NODE__NODE_COLUMN_REF;
+    return is_name ? name_last(e->expr->column_ref->fields, e->expr->column_ref->n_fields) : NULL;
+}
+
+static struct status *read_expression(struct ddl *d, const Sherd__V1__TableDesc *t, PgQuery__Node *n,
+                                      bool is_alone, Sherd__V1__StatisticsDesc *s)
+{
+    struct expr *e = NULL;
+    char *sql = NULL;
+    TRY(version_need(meta_version(d->router->meta), FEATURE_TOOL_FUNCTIONS));
+    TRY(analyze_table_node(d->f, &d->x->env, t, n, "statistics expression", d->a, &e));
+    if (!is_alone && !type_has_order(e->type)) {
+        return status_new(UNSUPPORTED,
+                          "expression cannot be used in multivariate statistics because its type %s "
+                          "has no default btree operator class",
+                          type_shown(d->a, d->x->env.io, e->type, -1));
+    }
+    TRY(expr_text(d, t->name, n, &sql));
+    TRY(literals_fix(d, t, e->type, &sql));
+    for (size_t i = 0; i < s->n_expression_sql; i++) {
+        if (strcmp(s->expression_sql[i], sql) == 0) {
+            return status_sql(INVALID, "42701", "duplicate expression in statistics definition");
+        }
+    }
+    s->expression_sql[s->n_expression_sql++] = sql;
+    return NULL;
+}
+
 static struct status *read_columns(struct ddl *d, const Sherd__V1__TableDesc *t,
                                    const PgQuery__CreateStatsStmt *c, Sherd__V1__StatisticsDesc *s)
 {
@@ -84,16 +122,16 @@ static struct status *read_columns(struct ddl *d, const Sherd__V1__TableDesc *t,
         return status_sql(LIMIT, "54011", "cannot have more than %d columns in statistics",
                           COLUMNS_MAX);
     }
+    s->expression_sql = ARENA_ARRAY(d->a, char *, COLUMNS_MAX);
     for (size_t i = 0; i < c->n_exprs; i++) {
-        const PgQuery__StatsElem *e = c->exprs[i]->stats_elem;
-        if (e->expr != NULL) {
-            return status_hint(
-                status_new(UNSUPPORTED, "CREATE STATISTICS on expressions is not supported"),
-                "Leave it out: statistics change no plan here.");
+        const char *name = column_named(c->exprs[i]->stats_elem);
+        if (name == NULL) {
+            TRY(read_expression(d, t, c->exprs[i]->stats_elem->expr, c->n_exprs == 1, s));
+            continue;
         }
-        const Sherd__V1__ColumnDesc *column = find_column(t, e->name);
+        const Sherd__V1__ColumnDesc *column = find_column(t, name);
         if (column == NULL || !column_is_visible(t, column)) {
-            return status_sql(NOT_FOUND, "42703", "column \"%s\" does not exist", e->name);
+            return status_sql(NOT_FOUND, "42703", "column \"%s\" does not exist", name);
         }
         if (is_named[column->ordinal]) {
             return status_sql(INVALID, "42701", "duplicate column name in statistics definition");
@@ -106,7 +144,7 @@ static struct status *read_columns(struct ddl *d, const Sherd__V1__TableDesc *t,
             s->ordinals[s->n_ordinals++] = i;
         }
     }
-    return s->n_ordinals > 1
+    return s->n_ordinals > 1 || s->n_expression_sql > 0
                ? NULL
                : status_sql(INVALID, "42P17", "extended statistics require at least 2 columns");
 }
@@ -114,6 +152,10 @@ static struct status *read_columns(struct ddl *d, const Sherd__V1__TableDesc *t,
 static struct status *read_kinds(struct ddl *d, const PgQuery__CreateStatsStmt *c, char **out)
 {
     bool is_named[KINDS] = {false};
+    if (c->n_exprs == 1 && c->n_stat_types > 0) {
+        return status_new(UNSUPPORTED, "when building statistics on a single expression, statistics "
+                                       "kinds may not be specified");
+    }
     for (size_t i = 0; i < c->n_stat_types; i++) {
         int k = 0;
         while (k < KINDS && strcmp(kind_names[k], node_str(c->stat_types[i])) != 0) {
@@ -127,7 +169,7 @@ static struct status *read_kinds(struct ddl *d, const PgQuery__CreateStatsStmt *
     }
     char *next = *out = ARENA_ARRAY(d->a, char, KINDS + 1);
     for (int k = 0; k < KINDS; k++) {
-        if (is_named[k] || c->n_stat_types == 0) {
+        if (is_named[k] || (c->n_stat_types == 0 && c->n_exprs > 1)) {
             *next++ = kind_letters[k];
         }
     }
@@ -138,9 +180,11 @@ static struct status *read_kinds(struct ddl *d, const PgQuery__CreateStatsStmt *
 static char *default_name(struct ddl *d, const Sherd__V1__TableDesc *t,
                           const PgQuery__CreateStatsStmt *c)
 {
-    const char *columns = c->exprs[0]->stats_elem->name;
-    for (size_t i = 1; i < c->n_exprs; i++) {
-        columns = arena_printf(d->a, "%s_%s", columns, c->exprs[i]->stats_elem->name);
+    const char *columns = "";
+    for (size_t i = 0; i < c->n_exprs; i++) {
+        const PgQuery__StatsElem *e = c->exprs[i]->stats_elem;
+        columns = arena_printf(d->a, "%s%s%s", columns, i > 0 ? "_" : "",
+                               e->expr != NULL ? "expr" : e->name);
     }
     char *name = choose_name(d, t->schema_id, t->name, columns, "stat");
     for (int i = 1; find(&d->x->env, d->a, t->schema_id, name).table != NULL; i++) {
@@ -167,8 +211,6 @@ static struct status *create(struct ddl *d, const PgQuery__CreateStatsStmt *c)
     TRY(c->n_defnames > 0 ? find_creation_schema(d, &name, &s->schema_id) : NULL);
     TRY(find_table(d, from->schemaname, from->relname, false, &old));
     if (c->n_defnames == 0) {
-        TRY(read_columns(d, old, c, s));
-        s->n_ordinals = 0;
         s->schema_id = old->schema_id;
         s->name = default_name(d, old, c);
     }
@@ -208,6 +250,16 @@ static struct status *move(struct ddl *d, Sherd__V1__StatisticsDesc *s, const ch
                             schema);
 }
 
+void statistics_remove(struct ddl *d, Sherd__V1__TableDesc *t, uint32_t oid)
+{
+    for (size_t i = 0; i < t->n_statistics; i++) {
+        if (t->statistics[i]->oid == oid) {
+            t->statistics[i] = t->statistics[--t->n_statistics];
+        }
+    }
+    comments_forget(d, CLASS_PG_STATISTIC_EXT, oid, 0);
+}
+
 static struct status *change(struct ddl *d, const PgQuery__Node *n, Sherd__V1__TableDesc *t,
                              size_t at)
 {
@@ -234,16 +286,15 @@ static struct status *change(struct ddl *d, const PgQuery__Node *n, Sherd__V1__T
                    : status_sql(INVALID, "22023", "statistics target %d is too low", s->target);
     case PG_QUERY__NODE__NODE_COMMENT_STMT:
         if (n->comment_stmt->comment[0] != '\0') {
-            comment_put(d, t->database_id, CLASS_STATISTICS, s->oid, n->comment_stmt->comment);
+            comment_put(d, t->database_id, CLASS_PG_STATISTIC_EXT, s->oid, n->comment_stmt->comment);
             return NULL;
         }
-        break;
+        comments_forget(d, CLASS_PG_STATISTIC_EXT, s->oid, 0);
+        return NULL;
     default:
-        t->statistics[at] = t->statistics[--t->n_statistics];
-        break;
+        statistics_remove(d, t, s->oid);
+        return NULL;
     }
-    comments_forget(d, CLASS_STATISTICS, s->oid, 0);
-    return NULL;
 }
 
 static struct status *change_named(struct ddl *d, const PgQuery__Node *n, size_t nnames,
@@ -333,7 +384,12 @@ const char *statistics_text(const struct plan_env *env, struct arena *a, uint32_
     const char *columns = "", *kinds = "";
     for (size_t i = 0; i < s->n_ordinals; i++) {
         columns = arena_printf(a, "%s%s%s", columns, i > 0 ? ", " : "",
-                               quote_name(a, x.table->columns[s->ordinals[i]]->name));
+                               quote_name_in(env, a, x.table->columns[s->ordinals[i]]->name));
+    }
+    for (size_t i = 0; i < s->n_expression_sql; i++) {
+        struct print_form form = {.is_key = true, .is_pretty = true};
+        columns = arena_printf(a, "%s%s%s", columns, columns[0] != '\0' ? ", " : "",
+                               print_expr(env, a, x.table, s->expression_sql[i], form));
     }
     for (int k = 0; k < KINDS && strlen(s->kinds) < KINDS; k++) {
         if (strchr(s->kinds, kind_letters[k]) != NULL) {
@@ -343,9 +399,22 @@ const char *statistics_text(const struct plan_env *env, struct arena *a, uint32_
     return !is_whole
                ? columns
                : arena_printf(a, "CREATE STATISTICS %s.%s%s%s ON %s FROM %s",
-                              quote_name(a, schema_name(env->catalog, s->schema_id)),
-                              quote_name(a, s->name), kinds, kinds[0] != '\0' ? ")" : "", columns,
+                              quote_name_in(env, a, schema_name(env->catalog, s->schema_id)),
+                              quote_name_in(env, a, s->name), kinds, kinds[0] != '\0' ? ")" : "", columns,
                               relation_text(env, a, &(struct relation){.table = x.table}));
+}
+
+struct datum statistics_expressions(const struct plan_env *env, struct arena *a, uint32_t oid)
+{
+    struct found x = find(env, a, oid, NULL);
+    const Sherd__V1__StatisticsDesc *s = x.table != NULL ? x.table->statistics[x.at] : NULL;
+    struct datum texts[COLUMNS_MAX];
+    int n = 0;
+    for (; s != NULL && n < COLUMNS_MAX && (size_t)n < s->n_expression_sql; n++) {
+        texts[n] = datum_bytes(
+            slice_str(print_expr(env, a, x.table, s->expression_sql[n], (struct print_form){0})));
+    }
+    return n > 0 ? array_build(a, TYPE_TEXT, texts, n) : DATUM_NULL;
 }
 
 static void put_statistics(struct row_maker *m, const Sherd__V1__TableDesc *t,
@@ -366,8 +435,16 @@ static void put_statistics(struct row_maker *m, const Sherd__V1__TableDesc *t,
     for (n = 0; n < KINDS && s->kinds[n] != '\0'; n++) {
         values[n] = (uint8_t)s->kinds[n];
     }
+    if (s->n_expression_sql > 0) {
+        values[n++] = 'e';
+    }
     put_ints(m, values, n);
-    put_null(m);
+    const char *expressions = NULL;
+    for (size_t i = 0; i < s->n_expression_sql; i++) {
+        const char *one = print_expr(&m->x->env, m->a, t, s->expression_sql[i], (struct print_form){0});
+        expressions = i > 0 ? arena_printf(m->a, "%s, %s", expressions, one) : one;
+    }
+    put_text(m, expressions);
     row_end(m);
 }
 

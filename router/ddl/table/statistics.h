@@ -5,13 +5,19 @@
 #include "ddl/ddl.h"
 #include "exec/read/system_rows.h"
 
+#define CLASS_PG_STATISTIC_EXT 3381
+
 bool is_about_statistics(const PgQuery__Node *statement);
 struct status *ddl_statistics(struct ddl *d, const PgQuery__Node *statement) STATUS_MUST_CHECK;
 /* The table that it is on, whose owner it has; 0: there is none of this name. */
 uint32_t statistics_table(struct ddl *d, size_t n, PgQuery__Node *const *names);
+/* Takes it out of a copy of its table. */
+void statistics_remove(struct ddl *d, Sherd__V1__TableDesc *t, uint32_t oid);
 /* The statement that makes it, or its columns alone; NULL: there is none of this oid. */
 const char *statistics_text(const struct plan_env *env, struct arena *a, uint32_t oid,
                             bool is_whole);
+/* Its expressions as text[]; NULL if it has none. */
+struct datum statistics_expressions(const struct plan_env *env, struct arena *a, uint32_t oid);
 
 FILL(pg_statistic_ext);
 

@@ -1,6 +1,7 @@
 /* Describes objects for event triggers, in the words of PostgreSQL's pg_identify_object(). */
 #include "event_trigger.h"
 
+#include "ddl/table/statistics.h"
 #include "catalog/names.h"
 #include "catalog/routine.h"
 #include "catalog/search_objects.h"
@@ -211,6 +212,10 @@ static void describe_part(const struct describer *x, const Sherd__V1__TableDesc 
     case OBJECT_TRIGGER:
         set_address(x, CLASS_PG_TRIGGER, o.part, "trigger");
         set_part(x, t, trigger_with_oid(t, o.part)->name);
+        break;
+    case OBJECT_STATISTICS:
+        set_address(x, CLASS_PG_STATISTIC_EXT, o.part, "statistics object");
+        set_name(x, statistics_with_oid(t, o.part)->schema_id, statistics_with_oid(t, o.part)->name);
         break;
     case OBJECT_TTL:
         set_address(x, CLASS_PG_CLASS, t->id, "row TTL");

@@ -327,9 +327,5 @@ struct status *collation_settle(struct ddl *d, PgQuery__CollateClause *c)
 
 uint32_t collation_over(struct ddl *d, const Sherd__V1__TableDesc *t, const struct expr *e)
 {
-    struct query q = {.arena = d->a};
-    for (size_t i = 0; i < t->n_columns; i++) {
-        query_var_column(&q, t->columns[i]);
-    }
-    return collation_of(&q, e) & ~EXPR_COLLATE_EXPLICIT;
+    return collation_over_table(d->a, t, e);
 }

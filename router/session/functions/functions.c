@@ -5,6 +5,7 @@
 #include "session/session_internal.h"
 #include "transaction_ids.h"
 
+#include "row_addresses.h"
 #include "search_names.h"
 #include "sql/extension.h"
 #include "sql/func_query.h"
@@ -675,6 +676,9 @@ struct status *session_function(struct session *s, const struct plan_env *env,
     }
     if (s->seal != NULL) {
         return sealed_check_function(func);
+    }
+    if (address_function_of(func) != ADDRESS_FUNCTIONS) {
+        return address_call(s, address_function_of(func), args, nargs, a, out);
     }
     if (func_query(func) == NULL) { /* A query declares itself. */
         TRY(declared_function(s, func->name));

@@ -15,7 +15,7 @@
 static const struct routine_language *language_of(const struct session *s,
                                                   const Sherd__V1__RoutineDesc *d)
 {
-    return d->language == LANGUAGE_SQL ? &sql_language : session_hooks(s)->plpgsql;
+    return d->language == LANGUAGE_PLPGSQL ? session_hooks(s)->plpgsql : &sql_language;
 }
 
 /* ---- frames ---- */

@@ -255,6 +255,7 @@ const struct session_values *settings_values(struct session *s)
             .avoids_indexes = !is_on(s, "sherd.use_indexes"),
             .avoids_batches = !is_on(s, "sherd.row_batches"),
             .avoids_plan_cache = !is_on(s, "sherd.plan_cache"),
+            .is_ctid_key = strcmp(session_setting(s, "sherd.ctid_type"), "key") == 0,
             .is_postgres_17 = strcmp(session_setting(s, "sherd.postgres_version"), "17") == 0,
             .plain_writes = !is_on(s, "sherd.fast_writes"),
             .is_past = session_setting(s, "sherd.as_of")[0] != '\0',
@@ -318,6 +319,7 @@ static void read_io(struct session *s)
     }
     int digits = atoi(session_setting(s, "extra_float_digits"));
     io->float_cut = digits < 1 ? (uint8_t)(1 - digits) : 0;
+    io->quotes_all = is_on(s, "quote_all_identifiers");
     io->is_bytea_escaped = strcmp(session_setting(s, "bytea_output"), "escape") == 0;
     read_search(s);
 }

@@ -21,6 +21,11 @@ bool type_is_polymorphic(type_oid type);
 int signature_choose(const struct signature *candidates, int count, const type_oid *args, int nargs,
                      int *out_index);
 
+/* The same where arguments may be declared as domains over the types in the signatures: bit i of
+ * domains[k] says so for argument i of candidate k. A domain is neither an exact nor a preferred match. */
+int signature_choose_domains(const struct signature *candidates, const uint8_t *domains, int count,
+                             const type_oid *args, int nargs, int *out_index);
+
 /* The type that the polymorphic type `declared` stands for in a call with s->nargs arguments of these
  * types. 42804 if they do not determine it. */
 struct status *signature_bind(const struct type_io *io, const struct signature *s,

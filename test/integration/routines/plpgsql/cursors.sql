@@ -59,3 +59,30 @@ BEGIN
 CALL work_off()
 ROLLBACK
 CALL work_off()
+-- Cursors on statements that are no queries.
+PREPARE rows_from(int) AS SELECT i AS "Number", 'x' || i AS x FROM generate_series($1, 3) i
+PREPARE no_rows AS DELETE FROM t WHERE false
+DO $$ DECLARE c refcursor; d refcursor := 'other'; r record; command text;
+  BEGIN
+    OPEN d FOR SELECT generate_series(1, 5) AS n;
+    FOREACH command IN ARRAY ARRAY['EXECUTE rows_from(2)', 'EXECUTE rows_from(9)', 'SHOW enable_seqscan', 'FETCH 2 FROM other'] LOOP
+      OPEN c SCROLL FOR EXECUTE command;
+      LOOP FETCH c INTO r; EXIT WHEN NOT FOUND; RAISE NOTICE '%', to_json(r); END LOOP;
+      FETCH FIRST FROM c INTO r; RAISE NOTICE '% %', r, found;
+      CLOSE c;
+    END LOOP;
+    OPEN c FOR SHOW enable_seqscan; FETCH c INTO command; RAISE NOTICE '%', command; CLOSE c;
+    BEGIN OPEN c FOR EXECUTE 'EXECUTE no_rows'; EXCEPTION WHEN invalid_cursor_definition THEN RAISE NOTICE 'no rows'; END;
+  END $$
+-- Variables that have the names of keywords.
+CREATE FUNCTION worded(query text, next int) RETURNS SETOF int LANGUAGE plpgsql AS $$
+  DECLARE first int; last int; forward int := 1; prior refcursor; user int := 8;
+  BEGIN
+    RETURN NEXT user;
+    RETURN QUERY EXECUTE query; RETURN QUERY SELECT length(query); RETURN NEXT next;
+    OPEN prior SCROLL FOR SELECT generate_series(1, 5);
+    FETCH LAST FROM prior INTO last; FETCH FIRST IN prior INTO first; MOVE FORWARD forward FROM prior; FETCH NEXT FROM prior INTO next;
+    RETURN NEXT first; RETURN NEXT last; RETURN NEXT next;
+    FETCH PRIOR FROM prior INTO next; RETURN NEXT next;
+  END $$
+SELECT worded('SELECT 7', 9)

@@ -1,0 +1,64 @@
+-- ANY with an untyped array, where the operator's sides have different types.
+CREATE TABLE notes (id int PRIMARY KEY, j jsonb, name varchar(9))
+INSERT INTO notes VALUES (1, '{"red": 1}', 'oak'), (2, '{"blue": 1, "red": 2}', 'elm'), (3, '{}', 'Ash')
+SELECT id, j ? ANY ('{blue,green}'), j ? ALL ('{blue,red}'), j @? ANY ('{$.blue}'), to_tsvector('simple', name) @@ ANY ('{elm,ash}') FROM notes
+SELECT id FROM notes WHERE name LIKE ANY ('{o%,A%}') AND name::name ~ ALL ('{.}') AND NOT j ? ANY (NULL)
+PREPARE keyed AS SELECT id FROM notes WHERE j ? ANY ($1)
+EXECUTE keyed('{blue}')
+SELECT j - ANY ('{a}') FROM notes
+SELECT id ? ANY ('{a}') FROM notes
+CREATE VIEW blue AS SELECT id FROM notes WHERE j ? ANY ('{blue}')
+SELECT *, pg_get_viewdef('blue') FROM blue
+-- An operator on a domain is chosen only for values of the domain.
+CREATE DOMAIN word AS text
+CREATE DOMAIN label AS varchar
+CREATE FUNCTION same(word, word) RETURNS boolean LANGUAGE sql IMMUTABLE AS 'SELECT lower($1) = lower($2)'
+CREATE FUNCTION never(label, label) RETURNS boolean LANGUAGE sql IMMUTABLE AS 'SELECT false'
+CREATE OPERATOR = (LEFTARG = word, RIGHTARG = word, FUNCTION = same)
+CREATE OPERATOR = (LEFTARG = label, RIGHTARG = label, FUNCTION = never)
+CREATE OPERATOR ==== (LEFTARG = word, RIGHTARG = word, FUNCTION = same)
+SELECT 'a'::varchar = 'a'::varchar, 'a'::varchar = 'A', 'a' = 'A', 'r'::"char" = 'r'::char, 'a'::name = 'a'::varchar
+SELECT 'a'::word = 'A'::word, 'a'::word = 'A'::text, 'a'::label = 'a'::label, 'a'::label = 'a'::varchar, 'a'::varchar ==== 'A'
+SELECT id FROM notes WHERE name = ANY ('{oak,ash}'::varchar[]) OR name IN ('ELM'::varchar)
+-- A simple SQL function in a key is judged by its body.
+CREATE FUNCTION folded(text) RETURNS text LANGUAGE sql AS 'SELECT upper($1)'
+CREATE FUNCTION twice(text) RETURNS text LANGUAGE sql AS 'SELECT folded($1) || $1'
+CREATE FUNCTION dated(text) RETURNS text LANGUAGE sql AS 'SELECT $1 || now()'
+CREATE FUNCTION looked_up(text) RETURNS text LANGUAGE sql AS 'SELECT max(name) FROM notes'
+CREATE FUNCTION scripted(text) RETURNS text LANGUAGE plpgsql AS 'BEGIN RETURN upper($1); END'
+CREATE UNIQUE INDEX folded_name ON notes (folded(name))
+CREATE INDEX ON notes (twice(name)) WHERE folded(name) <> 'X'
+CREATE INDEX ON notes (dated(name))
+CREATE INDEX ON notes (looked_up(name))
+CREATE INDEX ON notes (scripted(name))
+INSERT INTO notes VALUES (4, NULL, 'OAK')
+INSERT INTO notes VALUES (4, NULL, 'OAK') ON CONFLICT (folded(name)) DO UPDATE SET j = '1' RETURNING id
+SELECT id, pg_get_indexdef('folded_name'::regclass) FROM notes WHERE folded(name) = 'ASH'
+CREATE TABLE parted (w text) PARTITION BY LIST (folded(w))
+CREATE TABLE parted_a PARTITION OF parted FOR VALUES IN ('A')
+INSERT INTO parted VALUES ('a') RETURNING tableoid::regclass::text
+INSERT INTO parted VALUES ('b')
+-- Other names for built-in functions.
+CREATE EXTENSION unaccent
+CREATE FUNCTION bare(regdictionary, text) RETURNS text LANGUAGE c IMMUTABLE PARALLEL SAFE STRICT AS '$libdir/unaccent', 'unaccent_dict'
+CREATE FUNCTION plain(text) RETURNS text LANGUAGE sql IMMUTABLE STRICT RETURN bare('public.unaccent', $1)
+CREATE FUNCTION plus(int, int) RETURNS int LANGUAGE internal IMMUTABLE STRICT AS 'int4pl'
+CREATE UNIQUE INDEX plain_name ON notes (plain(name), plus(0, 0))
+INSERT INTO notes VALUES (5, NULL, 'élm')
+SELECT id, bare('unaccent', 'Dvořák'), plus(id, 2), plus(id, NULL) FROM notes WHERE plain(name) = plain('óak')
+SELECT prosrc, probin, prosqlbody IS NULL, procost, pg_get_functiondef(oid), pg_get_function_sqlbody(oid) FROM pg_proc WHERE proname IN ('bare', 'plus')
+CREATE FUNCTION two_items(int) RETURNS int LANGUAGE internal AS 'a', 'b'
+-- The collation of an index is printed where it is not that of the key.
+CREATE TABLE sorted (a text COLLATE "C", b text, n name)
+CREATE INDEX sorted_1 ON sorted (a COLLATE "C", b COLLATE "C", b COLLATE "default", n COLLATE "C", a COLLATE "default")
+CREATE INDEX sorted_2 ON sorted ((b COLLATE "C"), (lower(b) COLLATE "C") DESC, ((a || b) COLLATE "POSIX"), (lower(a) COLLATE "C"))
+CREATE INDEX sorted_3 ON sorted (lower(b COLLATE "C"), lower(a) COLLATE "C", (lower(b) COLLATE "C") COLLATE "POSIX")
+SELECT pg_get_indexdef(indexrelid), pg_get_indexdef(indexrelid, 2, true) FROM pg_index WHERE indrelid = 'sorted'::regclass
+-- quote_all_identifiers
+SET quote_all_identifiers = on
+SELECT quote_ident('a'), quote_ident('a"b'), 'notes'::regclass::text, pg_get_viewdef('blue'), pg_get_indexdef('sorted_2'::regclass)
+SELECT format_type(t, NULL), format_type(t, 9) FROM unnest('{varchar,bpchar,numeric,timestamptz}'::regtype[]) t
+SELECT format_type(t, NULL), t::text FROM unnest('{text,text[],int4,int4[],date,interval,oidvector,word,word[],bit,json}'::regtype[]) t
+SELECT 'int4pl'::regproc::text::regproc, 'lower(text)'::regprocedure::text::regprocedure, 870::regproc::text, 'text[]'::regtype::text::regtype
+RESET quote_all_identifiers
+SELECT quote_ident('a'), 'notes'::regclass::text
