@@ -8,6 +8,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "catalog/scram.h"
+#include "exec/read/system_cache.h"
 #include "ddl/binding.h"
 #include "ddl/table/temporary.h"
 #include "frontend/grpc_sessions.h"
@@ -235,6 +236,8 @@ void router_destroy(struct fiber *f, struct router *r)
     registry_destroy(r);
     stats_free(r);
     centroid_cache_clear(&r->vector_trees);
+    system_cache_destroy(r->system_cache);
+    mem_free(r->table_sizes);
     mem_free(r->ended);
     if (router_is_first(r)) {
         admission_deinit(r->admission);

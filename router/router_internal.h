@@ -53,6 +53,8 @@ struct router {
     struct archiver *archiver;
     struct cron *cron;
     struct cached_tree *vector_trees;  /* catalog/vector_index.h */
+    struct system_cache *system_cache; /* exec/read/system_cache.h; NULL until it is needed */
+    struct table_sizes *table_sizes;   /* pg_catalog/system_sizes.c; likewise */
     struct admission *admission; /* the same for all loops; the first router owns it */
     struct learned *learned; /* txn/learned.h; NULL until the first lesson */
     struct router_advisory *advisory;

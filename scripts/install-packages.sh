@@ -16,7 +16,7 @@ quick_tests=(postgresql-client python3-psycopg2 python3-psycopg python3-grpcio p
 docs=(mkdocs python3-psycopg2)
 tests=(ansible-core iproute2 nftables python3-asyncpg sysbench zsh
        python3-sqlalchemy python3-alembic python3-django libpostgresql-jdbc-java patchelf chromium fonts-dejavu-core)
-apps=(ruby-activerecord ruby-pg php-cli php-intl php-mbstring php-pgsql php-xml)
+apps=(ruby-activerecord ruby-pg php-cli php-intl php-mbstring php-pgsql php-xml odbc-postgresql libodbc2)
 lint=(clang-format clang-tidy cppcheck flake8 mypy shellcheck ansible-lint)
 package=(patchelf)
 command -v npm >/dev/null || { lint+=(npm); package+=(npm); } # A Node.js from elsewhere brings its own.

@@ -166,7 +166,8 @@ const char *routine_name_text(const struct plan_env *env, struct arena *a,
     if (d->schema_id == 0 || routine_is_visible(env, d)) {
         return name;
     }
-    return arena_printf(a, "%s.%s", quote_name_in(env, a, schema_name(env->catalog, d->schema_id)), name);
+    return arena_printf(a, "%s.%s", quote_name_in(env, a, schema_name(env->catalog, d->schema_id)),
+                        name);
 }
 
 const char *routine_signature(const struct plan_env *env, struct arena *a,

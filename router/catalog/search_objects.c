@@ -130,7 +130,8 @@ const char *search_object_shown(const struct plan_env *env, struct arena *a, typ
     if (search_object_find(env, type, NULL, search_object_name(t)) == oid) {
         return name;
     }
-    return arena_printf(a, "%s.%s", quote_name_in(env, a, schema_name(env->catalog, t->schema_id)), name);
+    return arena_printf(a, "%s.%s", quote_name_in(env, a, schema_name(env->catalog, t->schema_id)),
+                        name);
 }
 
 /* ---- all of a database ---- */

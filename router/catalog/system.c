@@ -83,6 +83,20 @@ bool system_table_shows_catalog(const struct system_table *t)
     return !is_other;
 }
 
+bool system_table_is_of_snapshot(const struct system_table *t)
+{
+    static const char *const names[] = {
+        "pg_attrdef",  "pg_attribute", "pg_cast",    "pg_class",    "pg_collation", "pg_constraint",
+        "pg_depend",   "pg_enum",      "pg_index",   "pg_inherits", "pg_namespace", "pg_opclass",
+        "pg_operator", "pg_policy",    "pg_proc",    "pg_rewrite",  "pg_sequence",
+        "pg_trigger",  "pg_type",      "columns",    "tables"};
+    bool is = false;
+    for (size_t i = 0; !is && i < sizeof(names) / sizeof(names[0]); i++) {
+        is = strcmp(t->name, names[i]) == 0;
+    }
+    return is && t->source == SYSTEM_SOURCE_REGISTRY;
+}
+
 const struct system_table *system_table_find(struct slice schema, struct slice name)
 {
     bool is_pg = slice_eq(schema, slice_str("pg_catalog"));
@@ -178,6 +192,8 @@ static const struct {
     {"pg_largeobject", "loid", SYSTEM_KEY_OID},
     {"pg_largeobject_metadata", "oid", SYSTEM_KEY_OID},
     {"pg_partitioned_table", "partrelid", SYSTEM_KEY_OID},
+    {"pg_policies", "tablename", SYSTEM_KEY_NAME},
+    {"pg_policy", "polrelid", SYSTEM_KEY_OID},
     {"pg_proc", "oid", SYSTEM_KEY_OID},
     {"pg_proc", "proname", SYSTEM_KEY_NAME},
     {"pg_trigger", "tgrelid", SYSTEM_KEY_OID},

@@ -69,6 +69,7 @@ enum system_key {
 enum system_key system_key(const struct system_table *t, int column);
 struct system_wanted {
     enum system_key key;
+    int column;     /* of the relation */
     bool is_prefix; /* names begin with one of the values */
     int n;
     const struct datum *values;       /* none NULL, each once */
@@ -103,6 +104,9 @@ const char *system_view_query(struct arena *a, const struct system_table *view);
 /* What clients have made or changed. The others are the same for ever or tell how things are now,
  * also while the metadata group cannot be reached. */
 bool system_table_shows_catalog(const struct system_table *t);
+/* Whether it is one of the large relations whose rows are made from the catalog snapshot, and so stay
+ * the same during a statement. */
+bool system_table_is_of_snapshot(const struct system_table *t);
 
 /* All system relations, in order of schema and name. */
 int system_table_count(void);

@@ -40,7 +40,7 @@
       "Rows do not store the IDs of transactions. Keep now() or pg_current_xact_id() in a column.") \
     U("pg_safe_snapshot_blocking_pids", "max_locks_per_transaction max_pred_locks_*", "", \
       "There are no predicate locks and no lock table of a fixed size. pg_blocking_pids() tells who holds up a session.") \
-    U("brin_*summarize_* gin_clean_pending_list currtid2 pg_column_toast_chunk_id pg_indexam_progress_phasename", \
+    U("brin_*summarize_* gin_clean_pending_list pg_column_toast_chunk_id pg_indexam_progress_phasename", \
       "allow_in_place_tablespaces autovacuum_vacuum_cost_* autovacuum_vacuum_insert_* autovacuum_work_mem " \
       "data_sync_retry file_extend_method ignore_* log_autovacuum_min_duration segment_size zero_damaged_pages", "", \
       "Rows and index entries are stored in a key-value store, which has no pages, no TOAST and no vacuum.") \
@@ -72,7 +72,7 @@
       "pg_stat_get_function_* pg_stat_get_lastscan pg_stat_get_tuples_newpage_updated pg_stat_get_xact_* " \
       "pg_stat_have_stats pg_stat_reset_shared pg_stat_reset_single_function_counters", "", "", \
       "These figures are not collected. See pg_stat_statements and the metrics of the nodes.") \
-    U("pg_mcv_list_items pg_get_statisticsobjdef_expressions", "", "", \
+    U("pg_mcv_list_items", "", "", \
       "Extended statistics are defined but not collected. pg_get_statisticsobjdef() prints the definition.") \
     U("pg_get_object_address", "", "", \
       "This is not implemented. Use a cast such as regclass or regprocedure.") \

@@ -5,6 +5,7 @@
  * fragment is copied from the plan's template and only the key is encoded.
  */
 #include "exec.h"
+#include "exec/read/system_reuse.h"
 
 #include "analyze/analyze.h"
 #include "base/check.h"
@@ -399,6 +400,14 @@ struct status *run_open(struct run *r, struct arena *a, const struct pnode *n, s
     TRY(stack_check());
     if (r->plan->nnodes > SMALL_PLAN_NODES) {
         TRY(turn_share(r->f));
+    }
+    const struct query *q = r->plan->q;
+    if (q->shows_catalog && q->nslots > 0 && !r->x->env.avoids_catalog_shortcuts) {
+        TRY(system_reuse(r, a, n, out));
+        if (*out != NULL) {
+            *out = r->x->env.avoids_batches ? op_singly(a, *out) : *out;
+            return NULL;
+        }
     }
     if (n->kind == P_JOIN) {
         TRY(join_open(r, a, n, out));

@@ -5,6 +5,7 @@
  * One table from name to handler; a name that is not there is answered by *out_known = false.
  */
 #include "ddl/access/access.h"
+#include "system_sizes.h"
 #include "analyze/view.h"
 #include "ddl/ddl.h"
 #include "print/print.h"
@@ -570,75 +571,12 @@ static struct status *fn_relation_filenode(struct call *q)
     return NULL;
 }
 
-/* ---- sizes: of shards by the last heartbeats, shared evenly by the tables that a shard holds ----
- */
-
-struct sizes {
-    const Sherd__V1__MetaStatusReply *status;
-    struct table_list tables;
-    struct key_span **ranges; /* of each table */
-    int *nranges;             /* 0: a view */
-    uint32_t table, db;       /* whose size: that of all if both are 0 */
-    bool is_logical;          /* before compression, and not on disk */
-    double bytes;
-};
-
-static double shard_bytes(const Sherd__V1__MetaStatusReply *s, uint64_t shard_id, bool is_logical)
-{
-    uint64_t most = 0;
-    for (size_t n = 0; n < s->n_nodes; n++) {
-        for (size_t i = 0; i < s->nodes[n]->n_replicas; i++) {
-            const Sherd__V1__ReplicaStatus *r = s->nodes[n]->replicas[i];
-            uint64_t bytes = is_logical ? r->bytes : disk_bytes_of(r);
-            if (r->shard_id == shard_id && bytes > most) {
-                most = bytes;
-            }
-        }
-    }
-    return (double)most;
-}
-
-static bool add_shard(void *ctx, const struct shard_info *s)
-{
-    struct sizes *z = ctx;
-    int here = 0, wanted = 0;
-    for (int i = 0; i < z->tables.n; i++) {
-        const Sherd__V1__TableDesc *t = z->tables.v[i];
-        bool is_here = false;
-        for (int k = 0; k < z->nranges[i] && !is_here; k++) {
-            const struct key_span *r = &z->ranges[i][k];
-            is_here = slice_cmp(s->start, r->end) < 0 &&
-                      (s->end.len == 0 || slice_cmp(s->end, r->start) > 0);
-        }
-        if (is_here) {
-            here++;
-            wanted += t->id == z->table || t->database_id == z->db || z->table + z->db == 0;
-        }
-    }
-    if (wanted > 0) {
-        z->bytes += shard_bytes(z->status, s->shard_id, z->is_logical) * wanted / here;
-    }
-    return true;
-}
+/* ---- sizes ---- */
 
 static struct status *size_of(struct call *q, uint32_t table, uint32_t db, bool is_logical)
 {
-    struct sizes z = {
-        .table = table, .db = db, .is_logical = is_logical, .tables = tables_of(q->c, 0, q->a)};
-    Sherd__V1__MetaStatusReply *status;
-    z.ranges = ARENA_ARRAY(q->a, struct key_span *, z.tables.n + 1);
-    z.nranges = ARENA_ARRAY(q->a, int, z.tables.n + 1);
-    for (int i = 0; i < z.tables.n; i++) {
-        if (!table_is_view(z.tables.v[i])) {
-            z.ranges[i] = table_ranges(q->a, z.tables.v[i], &z.nranges[i]);
-        }
-    }
-    TRY(meta_status(q->f, router_meta(q->x->env.router), q->a, &status));
-    z.status = status;
-    shard_map_scan(router_meta(q->x->env.router), slice_make(NULL, 0), slice_make(NULL, 0),
-                   add_shard, &z);
-    *q->out = datum_int((int64_t)z.bytes);
-    return NULL;
+    *q->out = datum_int(0);
+    return stored_bytes(q->f, &q->x->env, table, db, is_logical, &q->out->i);
 }
 
 static struct status *fn_relation_size(struct call *q)

@@ -904,11 +904,16 @@ static struct status *build_system(struct planner *p, struct rel *r, struct pnod
     for (int i = 0; i < r->nexprs; i++) {
         n->args[i] = pnode_over(p, r->exprs[i], NULL);
     }
-    n->ncols = r->nvars;
-    n->vars = r->vars;
+    bool prunes = !p->env->avoids_catalog_shortcuts && system_table_is_of_snapshot(r->system);
+    n->vars = ARENA_ARRAY(p->a, int, r->nvars + 1);
+    n->system_cols = ARENA_ARRAY(p->a, int, r->nvars + 1);
     n->types = ARENA_ARRAY(p->a, type_oid, r->nvars + 1);
     for (int i = 0; i < r->nvars; i++) {
-        n->types[i] = p->q->vars[r->vars[i]].type;
+        if (!prunes || i == 0 || is_needed(p, r->vars[i])) {
+            n->vars[n->ncols] = r->vars[i];
+            n->system_cols[n->ncols] = i;
+            n->types[n->ncols++] = p->q->vars[r->vars[i]].type;
+        }
     }
     n->rows = estimate_rel(p, r);
     *out = n;

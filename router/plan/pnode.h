@@ -88,7 +88,7 @@ struct pnode {
     const struct system_table *system;
     int nargs; /* SYSTEM that is a function */
     struct expr **args;
-    int *system_cols;
+    int *system_cols; /* SYSTEM: which column of the relation each of the node's is */
     int nrows;
     struct expr ***values;
     int nexprs;

@@ -112,7 +112,8 @@ static bool add_condition(struct key_search *s, struct expr *e, int depth)
 void system_keys(const struct planner *p, struct pnode *n, struct expr *condition)
 {
     for (int col = 0; col < n->ncols && n->nkeys == 0; col++) {
-        struct key_search s = {.p = p, .column = col, .key = system_key(n->system, col)};
+        struct key_search s = {
+            .p = p, .column = col, .key = system_key(n->system, n->system_cols[col])};
         if (s.key != SYSTEM_KEY_NONE && add_condition(&s, condition, 0)) {
             n->nkeys = 1;
             n->left_keys = ARENA_ARRAY(p->a, int, 1);

@@ -212,7 +212,8 @@ static struct status *return_statement(struct compiler *c)
     struct pl_instruction i = {.op = PL_RETURN};
     struct pl_place place;
     pl_peek_place(c, &place);
-    bool is_variable = place.variable != NULL && (!p->returns_set || pl_token_is(c->token + 1, "."));
+    bool is_variable =
+        place.variable != NULL && (!p->returns_set || pl_token_is(c->token + 1, "."));
     if (pl_token_is(c->token, "next query") && !is_variable) {
         return return_rows(c);
     }

@@ -137,7 +137,8 @@ static void put_attributes(struct buf *b, const Sherd__V1__RoutineDesc *d)
     buf_printf(b, "%s%s%s", d->is_strict ? " STRICT" : "",
                d->is_security_definer ? " SECURITY DEFINER" : "",
                d->is_leakproof ? " LEAKPROOF" : "");
-    if (d->cost != (d->language == LANGUAGE_INTERNAL || d->language == LANGUAGE_C ? 1 : USUAL_COST)) {
+    if (d->cost !=
+        (d->language == LANGUAGE_INTERNAL || d->language == LANGUAGE_C ? 1 : USUAL_COST)) {
         buf_printf(b, " COST %g", (double)d->cost);
     }
     if (d->rows > 0 && d->rows != USUAL_ROWS) {
@@ -169,8 +170,8 @@ static void put_names_as_literals(struct buf *b, struct arena *a, const char *li
     }
 }
 
-static void put_setting(struct buf *b, const struct plan_env *env,
-                        struct arena *a, const char *setting)
+static void put_setting(struct buf *b, const struct plan_env *env, struct arena *a,
+                        const char *setting)
 {
     size_t len = strcspn(setting, "=");
     const char *name = arena_strndup(a, setting, len);
@@ -202,10 +203,10 @@ const char *print_routine(const struct plan_env *env, struct arena *a,
 {
     SCOPED_BUF(b);
     bool is_temporary = d->schema_id == env->temp_schema;
-    buf_printf(&b, "CREATE OR REPLACE %s %s.%s(%s)\n",
-               routine_is_procedure(d) ? "PROCEDURE" : "FUNCTION",
-               is_temporary ? "pg_temp" : quote_name_in(env, a, schema_name(env->catalog, d->schema_id)),
-               quote_name_in(env, a, d->name), print_routine_params(env, a, d, true));
+    buf_printf(
+        &b, "CREATE OR REPLACE %s %s.%s(%s)\n", routine_is_procedure(d) ? "PROCEDURE" : "FUNCTION",
+        is_temporary ? "pg_temp" : quote_name_in(env, a, schema_name(env->catalog, d->schema_id)),
+        quote_name_in(env, a, d->name), print_routine_params(env, a, d, true));
     if (!routine_is_procedure(d)) {
         buf_printf(&b, " RETURNS %s\n", print_routine_result(env, a, d));
     }
@@ -238,9 +239,8 @@ const char *print_trigger_action(const struct plan_env *env, struct arena *a,
     return text_of(a, &b);
 }
 
-static void put_events(struct buf *b, const struct plan_env *env,
-                       struct arena *a, const Sherd__V1__TableDesc *t,
-                       const Sherd__V1__TriggerDesc *trigger)
+static void put_events(struct buf *b, const struct plan_env *env, struct arena *a,
+                       const Sherd__V1__TableDesc *t, const Sherd__V1__TriggerDesc *trigger)
 {
     const char *separator = " ";
     for (uint32_t event = TRIGGER_INSERT; event <= TRIGGER_TRUNCATE; event <<= 1) {
@@ -269,8 +269,8 @@ static void put_constraint_clauses(struct buf *b, const struct plan_env *env, st
                                                                            : "IMMEDIATE");
 }
 
-static void put_referencing(struct buf *b, const struct plan_env *env,
-                            struct arena *a, const Sherd__V1__TriggerDesc *trigger)
+static void put_referencing(struct buf *b, const struct plan_env *env, struct arena *a,
+                            const Sherd__V1__TriggerDesc *trigger)
 {
     if (trigger->old_table[0] != '\0' || trigger->new_table[0] != '\0') {
         buf_printf(b, "REFERENCING ");

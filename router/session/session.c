@@ -10,6 +10,7 @@
 #include "savepoint.h"
 #include "session_internal.h"
 #include "stats/usage.h"
+#include "session/functions/row_addresses.h"
 #include "session/routine/triggers.h"
 #include "unattended.h"
 
@@ -195,6 +196,7 @@ void session_free(struct session *s)
     settings_txn_end(s, false);
     settings_deinit(s);
     replay_deinit(s);
+    address_book_free(s->addresses);
     buf_deinit(&s->conflict.key);
     for (int i = 0; i < s->savepoint_count; i++) {
         mem_free(s->savepoints[i].name);
@@ -478,6 +480,9 @@ void session_env(struct session *s, struct catalog *c, struct plan_env *out)
         .avoids_indexes = values->avoids_indexes,
         .avoids_plan_cache = values->avoids_plan_cache,
         .avoids_batches = values->avoids_batches,
+        .avoids_catalog_shortcuts = values->avoids_catalog_shortcuts,
+        .is_ctid_key = values->is_ctid_key ||
+                       !version_has(meta_version(s->router->meta), FEATURE_ROW_ADDRESSES),
         .is_postgres_17 = values->is_postgres_17,
         .is_sealed = s->seal != NULL,
         .plain_writes = values->plain_writes,

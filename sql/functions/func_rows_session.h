@@ -12,7 +12,7 @@
     F(2077, "current_setting", NULL, SCALAR, STABLE, NS | STRICT, 0, T(TEXT), ARGS(T(TEXT)), fn_none) \
     F(3294, "current_setting", NULL, SCALAR, STABLE, NS | STRICT, 0, T(TEXT), ARGS(T(TEXT), T(BOOL)), fn_none) \
     F(745, "current_user", NULL, SCALAR, STABLE, NS | STRICT, 0, T(NAME), ARGS(), fn_none) \
-    F(1294, "currtid2", NULL, SCALAR, VOLATILE, NS | STRICT, 0, T(TID), ARGS(T(TEXT), T(TID)), fn_none) \
+    F(1294, "currtid2", NULL, SCALAR, VOLATILE, NS | STRICT | LATE, 0, T(TID), ARGS(T(TEXT), T(TID)), fn_none) \
     F(1575, "currval", NULL, SCALAR, VOLATILE, NS | STRICT, 0, T(INT8), ARGS(T(REGCLASS)), fn_none) \
     F(1039, "getdatabaseencoding", NULL, SCALAR, STABLE, NS | STRICT, 0, T(NAME), ARGS(), fn_none) \
     F(3024, "has_any_column_privilege", NULL, SCALAR, STABLE, NS | STRICT, 0, T(BOOL), ARGS(T(NAME), T(TEXT), T(TEXT)), fn_none) \
@@ -127,7 +127,7 @@
     F(1573, "pg_get_ruledef", NULL, SCALAR, STABLE, NS | STRICT, 0, T(TEXT), ARGS(T(OID)), fn_none) \
     F(2504, "pg_get_ruledef", NULL, SCALAR, STABLE, NS | STRICT, 0, T(TEXT), ARGS(T(OID), T(BOOL)), fn_none) \
     F(1665, "pg_get_serial_sequence", NULL, SCALAR, STABLE, NS | STRICT, 0, T(TEXT), ARGS(T(TEXT), T(TEXT)), fn_none) \
-    F(6173, "pg_get_statisticsobjdef_expressions", NULL, SCALAR, STABLE, NS | STRICT, 0, T(TEXT_ARRAY), ARGS(T(OID)), fn_none) \
+    F(6173, "pg_get_statisticsobjdef_expressions", NULL, SCALAR, STABLE, NS | STRICT | LATE, 0, T(TEXT_ARRAY), ARGS(T(OID)), fn_none) \
     F(6174, "pg_get_statisticsobjdef_columns", NULL, SCALAR, STABLE, NS | STRICT, 0, T(TEXT), ARGS(T(OID)), fn_none) \
     F(1662, "pg_get_triggerdef", NULL, SCALAR, STABLE, NS | STRICT, 0, T(TEXT), ARGS(T(OID)), fn_none) \
     F(2730, "pg_get_triggerdef", NULL, SCALAR, STABLE, NS | STRICT, 0, T(TEXT), ARGS(T(OID), T(BOOL)), fn_none) \

@@ -134,6 +134,24 @@ def catalog_keys(servers):
     expect(len(keys) > 30, "the keys are not found")
 
 
+def catalog_shortcuts(servers):
+    """Kept and reused rows are those that a scan makes, also after a schema change and for another search path."""
+    db = filled(servers.sherd("tools"))
+    lines = [line for line in (HERE / "catalogs.sql").read_text().splitlines() if not line.startswith("--")]
+    lines += [f"TABLE {name}" for name in ("pg_depend", "pg_constraint", "pg_rewrite", "pg_policy", "information_schema.columns")]
+    lines += ["""SELECT relname, (SELECT count(*) FROM pg_depend WHERE refobjid = c.oid),
+                        (SELECT max(attname) FROM pg_attribute a JOIN pg_index ON indexrelid = attrelid WHERE indrelid < c.oid)
+                 FROM pg_class c WHERE oid >= 16384""",
+              "SELECT proname, proargdefaults FROM pg_proc WHERE oid >= 16384"]
+
+    def rows(state, before):
+        script = "".join(f"{line.rstrip(';')};\n" for line in [before, f"SET sherd.catalog_shortcuts = {state}", *lines])
+        return sorted(db.psql(script, "-At").splitlines())
+    for before in ("RESET ALL", 'SET search_path = "Back Office", public',
+                   "CREATE TABLE IF NOT EXISTS more (n serial CHECK (n > 0))", "BEGIN; ALTER TABLE more DROP n"):
+        expect_same(rows("on", before), rows("off", before))
+
+
 def jdbc(servers):
     expect_same(*(run("java", "-XX:TieredStopAtLevel=1", "-cp", "/usr/share/java/postgresql.jar", HERE / "Metadata.java",
                       f"jdbc:postgresql://127.0.0.1:{db.port}/{db.name}").splitlines() for db in both(servers)))
@@ -184,7 +202,7 @@ def quoted_dump(servers):
         return sorted(line.replace('\'"english"\'', "'english'") for line in said)  # a built-in configuration gets no quotes
     theirs, ours = both(servers)
     expect_same(lines(theirs), lines(ours))
-    expect_same(ours.contents(), filled(servers.sherd("between"), ours.dump("--quote-all-identifiers")).contents())
+    expect_same(*(filled(servers.sherd("between"), ours.dump(*options)).contents() for options in ([], ["--quote-all-identifiers"])))
 
 
 def pgbouncer(servers):
@@ -235,5 +253,5 @@ def exporter(servers):
 
 
 if __name__ == "__main__":
-    main(everything, northwind, chinook, pg_dumpall, quoted_dump, psql, catalogs, catalog_keys, jdbc, libpq_18, statistics,
-         pgbouncer, exporter)
+    main(everything, northwind, chinook, pg_dumpall, quoted_dump, psql, catalogs, catalog_keys, catalog_shortcuts, jdbc,
+         libpq_18, statistics, pgbouncer, exporter)

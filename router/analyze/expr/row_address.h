@@ -16,11 +16,11 @@
 
 /* The session computes these. They are in no catalog, so a statement cannot name them. */
 enum address_function {
-    ADDRESS_GIVE,     /* (key): its address, which the session remembers */
-    ADDRESS_PEEK,     /* (key): the same without remembering it */
-    ADDRESS_FOUND,    /* (test, key): the test; an error if a second key passes with that address */
-    ADDRESS_KEY,      /* (tid, NULL of the key's type): the key, or NULL if no key has such a tid */
-    ADDRESS_KEYS,     /* (tid[], NULL of a type, field or -1): that part of each key; NULL: unknown */
+    ADDRESS_GIVE,  /* (key): its address, which the session remembers */
+    ADDRESS_PEEK,  /* (key): the same without remembering it */
+    ADDRESS_FOUND, /* (test, key): the test; an error if a second key passes with that address */
+    ADDRESS_KEY,   /* (tid, NULL of the key's type): the key, or NULL if no key has such a tid */
+    ADDRESS_KEYS,  /* (tid[], NULL of a type, field or -1): that part of each key; NULL: unknown */
     ADDRESS_KEY_TEXT, /* (tid or text): the key as text; text that is no address stays as it is */
     ADDRESS_FUNCTIONS
 };

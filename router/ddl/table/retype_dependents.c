@@ -59,8 +59,9 @@ struct status *retype_find_users(struct ddl *d, const Sherd__V1__TableDesc *old,
     for (int i = 0; i < all.n; i++) {
         struct object_ref user = all.v[i].dependent;
         const Sherd__V1__ConstraintDesc *k = constraint_of(d, user);
-        bool is_index = user.class == OBJECT_INDEX || user.class == OBJECT_KEY ||
-                        user.class == OBJECT_STATISTICS; /* Its expressions follow in the same way. */
+        bool is_index =
+            user.class == OBJECT_INDEX || user.class == OBJECT_KEY ||
+            user.class == OBJECT_STATISTICS; /* Its expressions follow in the same way. */
         if (k != NULL ? k->ref_table_id != 0 || user.id == old->id
                       : is_index && user.id == old->id) {
             io_users->v[io_users->n++] = all.v[i];

@@ -1,12 +1,12 @@
 /* Describes objects for event triggers, in the words of PostgreSQL's pg_identify_object(). */
 #include "event_trigger.h"
 
-#include "ddl/table/statistics.h"
 #include "catalog/names.h"
 #include "catalog/routine.h"
 #include "catalog/search_objects.h"
 #include "ddl/access/access.h"
 #include "ddl/extension.h"
+#include "ddl/table/statistics.h"
 #include "ddl/type/collations.h"
 
 struct describer {
@@ -215,7 +215,8 @@ static void describe_part(const struct describer *x, const Sherd__V1__TableDesc 
         break;
     case OBJECT_STATISTICS:
         set_address(x, CLASS_PG_STATISTIC_EXT, o.part, "statistics object");
-        set_name(x, statistics_with_oid(t, o.part)->schema_id, statistics_with_oid(t, o.part)->name);
+        set_name(x, statistics_with_oid(t, o.part)->schema_id,
+                 statistics_with_oid(t, o.part)->name);
         break;
     case OBJECT_TTL:
         set_address(x, CLASS_PG_CLASS, t->id, "row TTL");

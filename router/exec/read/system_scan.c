@@ -11,6 +11,7 @@
 
 #include "plan/system_keys.h"
 #include "sql/array.h"
+#include "system_cache.h"
 #include "system_rows.h"
 
 #include <stdlib.h>
@@ -20,6 +21,9 @@ enum { WANTED_MAX = 1000, ROWS_MAX = 20000 }; /* different values, and all among
 struct system_rows {
     struct arena *a;
     const struct pnode *n;
+    int ncols; /* these three tell which columns are kept */
+    const int *columns;
+    const type_oid *types;
     struct batch_list list;
     struct batch *b;
     struct op *op; /* in the place of the list; or NULL */
@@ -61,13 +65,13 @@ int system_rows_arguments(const struct system_rows *rows, const struct datum **o
 void system_row(struct system_rows *rows, const struct datum *values)
 {
     if (rows->b == NULL || rows->b->nrows == rows->b->cap) {
-        rows->b = batch_create(rows->a, rows->n->ncols, rows->n->types,
-                               rows->b == NULL ? 64 : BATCH_ROWS);
+        rows->b = batch_create(rows->a, rows->ncols, rows->types, rows->b == NULL ? 64 : BATCH_ROWS);
         batch_list_add(rows->a, &rows->list, rows->b);
     }
     const struct system_origin *origins = rows->n->system->origins;
-    for (int c = 0; c < rows->n->ncols; c++) {
-        rows->b->cols[c][rows->b->nrows] = origins == NULL ? values[c]
+    for (int i = 0; i < rows->ncols; i++) {
+        int c = rows->columns[i];
+        rows->b->cols[i][rows->b->nrows] = origins == NULL ? values[c]
                                            : (rows->given >> c & 1) != 0
                                                ? rows->extra[c]
                                                : system_origin_value(origins[c], values);
@@ -175,7 +179,8 @@ static struct status *wanted_by_conditions(struct run *r, struct arena *a, const
     struct status *st = NULL;
     bool is_all = false;
     ev.arena = a;
-    w->key = system_key(n->system, n->left_keys[0]);
+    w->column = n->system_cols[n->left_keys[0]];
+    w->key = system_key(n->system, w->column);
     for (int i = 0; i < n->nexprs && st == NULL; i++) {
         w->is_prefix |= system_key_test(n->exprs[i]) == KEY_TEST_LIKE;
         st = add_compared(&ev, n->exprs[i], &values, &is_all);
@@ -194,9 +199,66 @@ static const struct system_wanted *wanted_by_joins(const struct run *r, const st
     return w;
 }
 
+/* ---- the scan ---- */
+
+static struct status *fill(struct run *r, struct exec *x, struct system_rows *rows)
+{
+    return x->env.hooks->system_rows(r->f, x, rows);
+}
+
+static void keep_all_columns(struct system_rows *rows)
+{
+    const struct system_table *t = rows->n->system;
+    int *columns = ARENA_ARRAY(rows->a, int, t->ncols);
+    type_oid *types = ARENA_ARRAY(rows->a, type_oid, t->ncols);
+    for (int c = 0; c < t->ncols; c++) {
+        columns[c] = c;
+        types[c] = t->cols[c].type;
+    }
+    rows->ncols = t->ncols;
+    rows->columns = columns;
+    rows->types = types;
+}
+
+static void narrow_to_scan(struct arena *a, const struct pnode *n, struct batch *b)
+{
+    struct datum **cols = ARENA_ARRAY(a, struct datum *, n->ncols + 1);
+    for (int i = 0; i < n->ncols; i++) {
+        cols[i] = b->cols[n->system_cols[i]];
+    }
+    b->cols = cols;
+    b->ncols = n->ncols;
+    b->types = n->types;
+}
+
+/* A fill function that cannot use what is wanted sets x->wanted to NULL, and makes all rows. */
+static struct status *fill_by_cache(struct run *r, struct exec *x, struct system_rows *rows)
+{
+    const struct pnode *n = rows->n;
+    const struct system_wanted *w = x->wanted;
+    if (w != NULL && w->key != SYSTEM_KEY_OID && w->key != SYSTEM_KEY_REFERRED) {
+        return fill(r, x, rows);
+    }
+    struct cached_relation *c = system_cache_find(&x->env, n->system, rows->a);
+    if (c == NULL) {
+        keep_all_columns(rows);
+        TRY(fill(r, x, rows));
+        c = x->wanted == NULL ? system_cache_add(&x->env, n->system, &rows->list, rows->a) : NULL;
+    }
+    if (c != NULL) {
+        rows->list = (struct batch_list){0};
+        return system_cache_read(c, n, w, rows->a, &rows->list);
+    }
+    for (int i = 0; i < rows->list.n; i++) {
+        narrow_to_scan(rows->a, n, rows->list.b[i]);
+    }
+    return NULL;
+}
+
 struct status *op_system(struct run *r, struct arena *a, const struct pnode *n, struct op **out)
 {
-    struct system_rows rows = {.a = a, .n = n};
+    struct system_rows rows = {
+        .a = a, .n = n, .ncols = n->ncols, .columns = n->system_cols, .types = n->types};
     struct exec *x = ARENA_NEW(a, struct exec);
     *x = *r->x;
     x->wanted = NULL;
@@ -210,7 +272,7 @@ struct status *op_system(struct run *r, struct arena *a, const struct pnode *n, 
     if (x->wanted == NULL) {
         x->wanted = wanted_by_joins(r, n);
     }
-    TRY(x->env.hooks->system_rows(r->f, x, &rows));
+    TRY(system_cache_takes(&x->env, n) ? fill_by_cache(r, x, &rows) : fill(r, x, &rows));
     if (rows.op != NULL && large_use_of_plan(r->plan) != LARGE_USE_WRITES) {
         *out = rows.op;
         return NULL;
@@ -266,11 +328,13 @@ static void want_below(struct run *r, struct arena *a, const struct pnode *n, in
         }
         n = n->kind == P_SETOP ? n->left : passed_from(n, &col);
     }
-    if (n == NULL || system_key(n->system, col) == SYSTEM_KEY_NONE) {
+    int column = n != NULL ? n->system_cols[col] : 0;
+    if (n == NULL || system_key(n->system, column) == SYSTEM_KEY_NONE) {
         return;
     }
     struct system_wanted *w = ARENA_NEW(a, struct system_wanted);
-    *w = (struct system_wanted){.key = system_key(n->system, col), .scan = n, .next = r->wanted};
+    *w = (struct system_wanted){
+        .key = system_key(n->system, column), .column = column, .scan = n, .next = r->wanted};
     const struct system_wanted *known = wanted_by_joins(r, n);
     if (set_values(a, w, values) && (known == NULL || w->n < known->n)) {
         r->wanted = w;
@@ -287,7 +351,7 @@ static bool is_limited(const struct run *r, const struct pnode *n)
 {
     switch (n->kind) {
     case P_SYSTEM:
-        return n->nkeys > 0 || wanted_by_joins(r, n) != NULL;
+        return n->nkeys > 0 || n->system->is_empty || wanted_by_joins(r, n) != NULL;
     case P_ONE:
     case P_VALUES:
         return true;

@@ -277,8 +277,8 @@ static struct status *key_at(struct session *s, uint64_t number, type_oid type, 
     if (field >= 0) {
         struct composite fields;
         TRY(composite_read(a, &e->key.value, &fields));
-        key = field < fields.n ? (struct key){fields.types[field], fields.v[field]}
-                               : (struct key){0};
+        key =
+            field < fields.n ? (struct key){fields.types[field], fields.v[field]} : (struct key){0};
     }
     if (key.type == type) {
         *out = datum_copy(a, type, &key.value);

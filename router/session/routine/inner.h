@@ -107,7 +107,8 @@ const char *inner_cursor_name(struct session *s, struct arena *a);
 struct status *inner_cursor_open(struct fiber *f, struct session *s, struct inner_plan *q,
                                  const char *name, unsigned options) STATUS_MUST_CHECK;
 /* A cursor on a statement that has no plan, such as EXECUTE or SHOW. It runs at once. */
-struct status *inner_cursor_fill(struct fiber *f, struct session *s, const struct inner_statement *q,
+struct status *inner_cursor_fill(struct fiber *f, struct session *s,
+                                 const struct inner_statement *q,
                                  const char *name) STATUS_MUST_CHECK;
 struct status *inner_cursor_fetch(struct fiber *f, struct session *s, const struct inner_fetch *x,
                                   struct sink *sink) STATUS_MUST_CHECK;

@@ -271,6 +271,7 @@ static const struct setting_def defs[] = {
     FIXED("shared_preload_libraries", ""),
     OTHER("sherd.as_of", "", SETTING_PAST),
     BOOL("sherd.auto_retry", "on"),
+    BOOL("sherd.catalog_shortcuts", "on"),
     BOOL("sherd.check_placement", "on"),
     MEMORY("sherd.check_rate", "32MB", "kB", 0),
     ENUM("sherd.ctid_type", "tid", "tid|key"),

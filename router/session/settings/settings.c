@@ -255,6 +255,7 @@ const struct session_values *settings_values(struct session *s)
             .avoids_indexes = !is_on(s, "sherd.use_indexes"),
             .avoids_batches = !is_on(s, "sherd.row_batches"),
             .avoids_plan_cache = !is_on(s, "sherd.plan_cache"),
+            .avoids_catalog_shortcuts = !is_on(s, "sherd.catalog_shortcuts"),
             .is_ctid_key = strcmp(session_setting(s, "sherd.ctid_type"), "key") == 0,
             .is_postgres_17 = strcmp(session_setting(s, "sherd.postgres_version"), "17") == 0,
             .plain_writes = !is_on(s, "sherd.fast_writes"),

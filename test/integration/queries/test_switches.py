@@ -76,6 +76,13 @@ def use_indexes(wire):
                          for sql in ("SELECT * FROM t WHERE k = 3", "SELECT * FROM t WHERE id = 3", "EXECUTE earlier")))
 
 
+def catalog_shortcuts(wire):
+    """The part of a correlated sub-select that reads only system relations runs twice, or for each outer row."""
+    said = "\n".join(line for line, in wire.rows("""EXPLAIN ANALYZE SELECT (SELECT count(*) FROM pg_cast WHERE castsource < i)
+                                                    FROM generate_series(1, 9) i"""))
+    return "loops=9)" in said.split("System Scan on pg_cast")[1].splitlines()[0]
+
+
 def split_tables(wire):
     wire.rows("DROP TABLE IF EXISTS u; CREATE TABLE u (id int PRIMARY KEY, k int); INSERT INTO u SELECT id, k FROM t")
     wire.rows("CREATE INDEX ON u (k)")

@@ -1,0 +1,134 @@
+/* See system_sizes.h. */
+#include "system_sizes.h"
+
+#include "api/disk_text.h"
+#include "base/mem.h"
+#include "base/scoped.h"
+#include "router_internal.h"
+#include "system_internal.h"
+
+#include <math.h>
+#include <stdlib.h>
+
+enum { KEPT_MS = 100 };
+
+struct table_size {
+    uint32_t id, database_id;
+    double on_disk, logical;
+};
+
+struct table_sizes {
+    uint64_t revision, until_ns;
+    size_t n;
+    struct table_size v[]; /* by id */
+};
+
+struct survey {
+    const Sherd__V1__MetaStatusReply *status;
+    struct key_span **ranges; /* of each table */
+    int *nranges;             /* 0: a view */
+    size_t *here;             /* room for the tables of one shard */
+    struct table_sizes *sizes;
+};
+
+static double shard_bytes(const Sherd__V1__MetaStatusReply *s, uint64_t shard_id, bool is_logical)
+{
+    uint64_t most = 0;
+    for (size_t n = 0; n < s->n_nodes; n++) {
+        for (size_t i = 0; i < s->nodes[n]->n_replicas; i++) {
+            const Sherd__V1__ReplicaStatus *r = s->nodes[n]->replicas[i];
+            uint64_t bytes = is_logical ? r->bytes : disk_bytes_of(r);
+            if (r->shard_id == shard_id && bytes > most) {
+                most = bytes;
+            }
+        }
+    }
+    return (double)most;
+}
+
+static bool add_shard(void *ctx, const struct shard_info *s)
+{
+    struct survey *z = ctx;
+    size_t count = 0;
+    for (size_t i = 0; i < z->sizes->n; i++) {
+        bool is_here = false;
+        for (int k = 0; k < z->nranges[i] && !is_here; k++) {
+            const struct key_span *r = &z->ranges[i][k];
+            is_here = slice_cmp(s->start, r->end) < 0 &&
+                      (s->end.len == 0 || slice_cmp(s->end, r->start) > 0);
+        }
+        if (is_here) {
+            z->here[count++] = i;
+        }
+    }
+    double on_disk = shard_bytes(z->status, s->shard_id, false);
+    double logical = shard_bytes(z->status, s->shard_id, true);
+    for (size_t i = 0; i < count; i++) {
+        z->sizes->v[z->here[i]].on_disk += on_disk / (double)count;
+        z->sizes->v[z->here[i]].logical += logical / (double)count;
+    }
+    return true;
+}
+
+static int by_id(const void *x, const void *y)
+{
+    uint32_t a = ((const struct table_size *)x)->id, b = ((const struct table_size *)y)->id;
+    return (a > b) - (a < b);
+}
+
+static struct status *renew(struct fiber *f, const struct plan_env *env)
+{
+    SCOPED_ARENA(a);
+    struct router *r = env->router;
+    Sherd__V1__MetaStatusReply *status = NULL;
+    TRY(meta_status(f, r->meta, a, &status));
+    struct table_list tables = tables_of(env->catalog, 0, a);
+    size_t n = (size_t)tables.n;
+    struct survey z = {.status = status,
+                       .ranges = ARENA_ARRAY(a, struct key_span *, n + 1),
+                       .nranges = ARENA_ARRAY(a, int, n + 1),
+                       .here = ARENA_ARRAY(a, size_t, n + 1),
+                       .sizes = mem_alloc(sizeof(*z.sizes) + sizeof(*z.sizes->v) * n)};
+    z.sizes->n = n;
+    for (size_t i = 0; i < n; i++) {
+        const Sherd__V1__TableDesc *t = tables.v[i];
+        z.sizes->v[i] = (struct table_size){.id = t->id, .database_id = t->database_id};
+        if (!table_is_view(t)) {
+            z.ranges[i] = table_ranges(a, t, &z.nranges[i]);
+        }
+    }
+    shard_map_scan(r->meta, slice_make(NULL, 0), slice_make(NULL, 0), add_shard, &z);
+    qsort(z.sizes->v, n, sizeof(*z.sizes->v), by_id);
+    z.sizes->revision = catalog_revision(env->catalog);
+    z.sizes->until_ns = loop_clock_ns(r->loop) + ms_to_ns(KEPT_MS);
+    mem_free(r->table_sizes);
+    r->table_sizes = z.sizes;
+    return NULL;
+}
+
+static double bytes_of(const struct table_size *t, bool is_logical)
+{
+    return is_logical ? t->logical : t->on_disk;
+}
+
+struct status *stored_bytes(struct fiber *f, const struct plan_env *env, uint32_t table_id,
+                            uint32_t database_id, bool is_logical, int64_t *out)
+{
+    const struct table_sizes *s = env->router->table_sizes;
+    if (s == NULL || env->avoids_catalog_shortcuts ||
+        s->revision != catalog_revision(env->catalog) ||
+        loop_clock_ns(env->router->loop) > s->until_ns) {
+        TRY(renew(f, env));
+        s = env->router->table_sizes;
+    }
+    const struct table_size *one =
+        bsearch(&(struct table_size){.id = table_id}, s->v, s->n, sizeof(*s->v), by_id);
+    double bytes = one != NULL ? bytes_of(one, is_logical) : 0;
+    for (size_t i = 0; table_id == 0 && i < s->n; i++) {
+        bytes += database_id == 0 || s->v[i].database_id == database_id
+                     ? bytes_of(&s->v[i], is_logical)
+                     : 0;
+    }
+    *out = llround(bytes);
+    return NULL;
+}

@@ -1,0 +1,16 @@
+/*
+ * The sizes of tables: those of the shards by their last heartbeats, shared evenly among the tables
+ * that a shard holds. They are computed for all tables at once, so a loop keeps them for 100 ms,
+ * unless sherd.catalog_shortcuts is off.
+ */
+#ifndef ROUTER_PG_CATALOG_SYSTEM_SIZES_H
+#define ROUTER_PG_CATALOG_SYSTEM_SIZES_H
+
+#include "router/env.h"
+
+/* Of a table, of a database if table_id is 0, or of all databases if both are 0. The logical size is
+ * that before compression. */
+struct status *stored_bytes(struct fiber *f, const struct plan_env *env, uint32_t table_id,
+                            uint32_t database_id, bool is_logical, int64_t *out) STATUS_MUST_CHECK;
+
+#endif
