@@ -156,9 +156,44 @@ class Levels
         return s;
     }
 
+    static uint64_t bytes_beside(Version *v, int level, const FileMetaData &f)
+    {
+        Files beside;
+        uint64_t bytes = 0;
+        v->GetOverlappingInputs(level, &f.smallest, &f.largest, &beside);
+        for (const FileMetaData *other : beside) {
+            bytes += other->file_size;
+        }
+        return bytes;
+    }
+
+    /* Level 0 spans all tables that rows are appended to, so its compaction would rewrite what has been
+     * appended before. Such files can leave level 1 for free first. Returns whether there are any. */
+    static bool spare_level1(Version *v, const ldb_shape *shape, VersionEdit *edit)
+    {
+        constexpr uint64_t FILES_BELOW_MAX = 10; /* as for the library's own moves */
+        const Files &files = v->files_[1];
+        uint64_t file_bytes = ldb_shape_file_bytes(shape);
+        bool has_any = false;
+        for (size_t i = 0; i < files.size() && !ldb_shape_compresses(shape, 2); i++) {
+            const FileMetaData &f = *files[i];
+            Slice first = f.smallest.user_key();
+            Slice last = f.largest.user_key();
+            /* Older entries of its last key must not stay above it. */
+            bool is_cut = i + 1 < files.size() && files[i + 1]->smallest.user_key() == last;
+            if (!is_cut && f.file_size >= file_bytes / 4 && !v->OverlapInLevel(2, &first, &last) &&
+                bytes_beside(v, 3, f) <= FILES_BELOW_MAX * file_bytes) {
+                edit->RemoveFile(1, f.number);
+                edit->AddFile(2, f.number, f.file_size, f.smallest, f.largest);
+                has_any = true;
+            }
+        }
+        return has_any;
+    }
+
     static bool rearrange(DBImpl *db, Status *out)
     {
-        const Version *v = db->versions_->current();
+        Version *v = db->versions_->current();
         if (v->compaction_score_ < 1) {
             return false;
         }
@@ -172,9 +207,14 @@ class Levels
         for (const FileMetaData *f : files) {
             largest = std::max(largest, f->file_size);
         }
-        bool merges = ldb_shape_merges_level0(db->options_.shape, largest);
-        *out = merges ? merge_level0(db, files) : Status();
-        return merges;
+        if (ldb_shape_merges_level0(db->options_.shape, largest)) {
+            *out = merge_level0(db, files);
+            return true;
+        }
+        VersionEdit edit;
+        bool spares = spare_level1(v, db->options_.shape, &edit);
+        *out = spares ? db->versions_->LogAndApply(&edit, &db->mutex_) : Status();
+        return spares;
     }
 
   private:

@@ -172,6 +172,7 @@ static bool run(struct bench *b, const char *workload)
         for (uint64_t first = 0; first < ROWS; first += ROWS / 20) {
             for (uint32_t table = 2; table < 2 + STREAMS; table++) {
                 append_rows(b, table, first, ROWS / 20);
+                store_await_idle(b->store);
             }
         }
     } else if (strcmp(workload, "splits") == 0) {

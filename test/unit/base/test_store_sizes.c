@@ -267,6 +267,31 @@ static void small_flushes_do_not_have_level_1_rewritten(void **state)
     check_rows(f);
 }
 
+/* Under a snapshot, most files end between two values of one key. Row 0 keeps each flush in level 0. */
+static void files_that_leave_level_1_early_uncover_no_old_values(void **state)
+{
+    enum { OLD_VALUES = 20 };
+    struct fixture *f = *state;
+    struct store_snapshot *snapshot = store_snapshot_create(f->store);
+    struct store_batch *b = store_batch_create(f->store);
+    f->is_ordered = true;
+    for (unsigned round = 0; round < 60; round++) {
+        unsigned count = 1 + round % 5;
+        struct row zero = row_of(f, 0);
+        store_batch_put(b, slice_make(zero.key, sizeof(zero.key)), slice_make(zero.value, ROW_BYTES));
+        for (unsigned i = 0; i < count * OLD_VALUES; i++) {
+            struct row r = row_of(f, f->rows + i % count);
+            store_batch_put(b, slice_make(r.key, sizeof(r.key)), slice_make(r.value, ROW_BYTES - 1));
+        }
+        assert_ok(store_write(f->store, b, false));
+        store_batch_clear(b);
+        flush_rows(f, count);
+        check_rows(f);
+    }
+    store_batch_destroy(b);
+    store_snapshot_destroy(f->store, snapshot);
+}
+
 static void level_0_collects_what_it_is_told_to(void **state)
 {
     struct fixture *f = *state;
@@ -391,6 +416,7 @@ int main(void)
         CASE(a_power_cut_while_levels_move_down_loses_nothing),
         CASE(moving_levels_in_two_edits_is_noticed),
         CASE(small_flushes_do_not_have_level_1_rewritten),
+        CASE(files_that_leave_level_1_early_uncover_no_old_values),
         CASE(level_0_collects_what_it_is_told_to),
         CASE(data_beyond_memory_is_compressed),
         CASE(so_are_files_that_could_move_down_as_they_are),
