@@ -167,28 +167,33 @@ class Levels
         return bytes;
     }
 
-    /* Level 0 spans all tables that rows are appended to, so its compaction would rewrite what has been
-     * appended before. Such files can leave level 1 for free first. Returns whether there are any. */
-    static bool spare_level1(Version *v, const ldb_shape *shape, VersionEdit *edit)
+    /*
+     * Level 0 spans all tables that rows are appended to, so its compaction would rewrite what has been
+     * appended before. Such files can leave level 1 for free first. But then level 1 never fills, and
+     * its deletions never move down. So this ends when the other files cover too much of level 2.
+     */
+    static bool spare_level1(Version *v, ldb_shape *shape, VersionEdit *edit)
     {
         constexpr uint64_t FILES_BELOW_MAX = 10; /* as for the library's own moves */
         const Files &files = v->files_[1];
         uint64_t file_bytes = ldb_shape_file_bytes(shape);
+        uint64_t covered = 0;
         bool has_any = false;
-        for (size_t i = 0; i < files.size() && !ldb_shape_compresses(shape, 2); i++) {
+        for (size_t i = 0; i < files.size() && ldb_shape_spares_level1(shape, covered); i++) {
             const FileMetaData &f = *files[i];
-            Slice first = f.smallest.user_key();
-            Slice last = f.largest.user_key();
+            uint64_t below = bytes_beside(v, 2, f);
+            covered += below;
             /* Older entries of its last key must not stay above it. */
-            bool is_cut = i + 1 < files.size() && files[i + 1]->smallest.user_key() == last;
-            if (!is_cut && f.file_size >= file_bytes / 4 && !v->OverlapInLevel(2, &first, &last) &&
+            bool is_cut =
+                i + 1 < files.size() && files[i + 1]->smallest.user_key() == f.largest.user_key();
+            if (!is_cut && below == 0 && f.file_size >= file_bytes / 4 &&
                 bytes_beside(v, 3, f) <= FILES_BELOW_MAX * file_bytes) {
                 edit->RemoveFile(1, f.number);
                 edit->AddFile(2, f.number, f.file_size, f.smallest, f.largest);
                 has_any = true;
             }
         }
-        return has_any;
+        return has_any && ldb_shape_spares_level1(shape, covered);
     }
 
     static bool rearrange(DBImpl *db, Status *out)
@@ -204,10 +209,12 @@ class Levels
         }
         Files files = v->files_[0];
         uint64_t largest = 0;
+        uint64_t below = 0;
         for (const FileMetaData *f : files) {
             largest = std::max(largest, f->file_size);
+            below = std::max(below, bytes_beside(v, 1, *f));
         }
-        if (ldb_shape_merges_level0(db->options_.shape, largest)) {
+        if (ldb_shape_merges_level0(db->options_.shape, largest, below)) {
             *out = merge_level0(db, files);
             return true;
         }

@@ -168,14 +168,24 @@ struct ldb_choice ldb_shape_choose(struct ldb_shape *s, const struct ldb_level l
  * rewritten. Merging them costs what level 0 has gathered so far, each time. The two costs are in
  * balance when its square is twice the product of level 1 and the new files.
  */
-bool ldb_shape_merges_level0(struct ldb_shape *s, uint64_t largest_file_bytes)
+bool ldb_shape_merges_level0(struct ldb_shape *s, uint64_t largest_file_bytes, uint64_t below_bytes)
 {
     pthread_mutex_lock(&s->mutex);
     double all = (double)s->levels[0].bytes, fresh = all - (double)largest_file_bytes;
     bool merges = s->levels[0].files > 1 && all < (double)s->memtable_bytes &&
-                  all * all < 2 * fresh * (double)s->levels[1].bytes;
+                  all * all < 2 * fresh * (double)below_bytes;
     pthread_mutex_unlock(&s->mutex);
     return merges;
+}
+
+/* A store that collects more in level 0 expects its data to be deleted before it gets further down. */
+bool ldb_shape_spares_level1(struct ldb_shape *s, uint64_t covered_bytes)
+{
+    pthread_mutex_lock(&s->mutex);
+    bool spares = s->sizes.level0_bytes == 0 && !ldb_shape_compresses(s, 2) &&
+                  covered_bytes <= LDB_LEVEL0_DUE * s->memtable_bytes;
+    pthread_mutex_unlock(&s->mutex);
+    return spares;
 }
 
 bool ldb_shape_moves_in_two_edits(void)

@@ -34,8 +34,12 @@ struct ldb_choice {
 };
 /* Takes note of a new list of files. */
 struct ldb_choice ldb_shape_choose(struct ldb_shape *s, const struct ldb_level levels[LDB_LEVELS]);
-/* Whether level 0 is better merged into one file of its own than into level 1. */
-bool ldb_shape_merges_level0(struct ldb_shape *s, uint64_t largest_file_bytes);
+/* Whether level 0 is better merged into one file of its own than into level 1, of which it overlaps
+ * `below_bytes`. */
+bool ldb_shape_merges_level0(struct ldb_shape *s, uint64_t largest_file_bytes,
+                             uint64_t below_bytes);
+/* Whether files may leave level 1 early, while those that stay overlap so much of level 2. */
+bool ldb_shape_spares_level1(struct ldb_shape *s, uint64_t covered_bytes);
 /* The planted bug LEVELS_TWO_EDITS. */
 bool ldb_shape_moves_in_two_edits(void);
 

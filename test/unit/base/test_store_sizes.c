@@ -278,10 +278,12 @@ static void files_that_leave_level_1_early_uncover_no_old_values(void **state)
     for (unsigned round = 0; round < 60; round++) {
         unsigned count = 1 + round % 5;
         struct row zero = row_of(f, 0);
-        store_batch_put(b, slice_make(zero.key, sizeof(zero.key)), slice_make(zero.value, ROW_BYTES));
+        store_batch_put(b, slice_make(zero.key, sizeof(zero.key)),
+                        slice_make(zero.value, ROW_BYTES));
         for (unsigned i = 0; i < count * OLD_VALUES; i++) {
             struct row r = row_of(f, f->rows + i % count);
-            store_batch_put(b, slice_make(r.key, sizeof(r.key)), slice_make(r.value, ROW_BYTES - 1));
+            store_batch_put(b, slice_make(r.key, sizeof(r.key)),
+                            slice_make(r.value, ROW_BYTES - 1));
         }
         assert_ok(store_write(f->store, b, false));
         store_batch_clear(b);
@@ -290,6 +292,27 @@ static void files_that_leave_level_1_early_uncover_no_old_values(void **state)
     }
     store_batch_destroy(b);
     store_snapshot_destroy(f->store, snapshot);
+}
+
+/* As in a queue or a Raft log. */
+static void rows_that_are_appended_and_deleted_do_not_pile_up(void **state)
+{
+    enum { KEPT_MEMTABLES = 6, ROUNDS = 80 };
+    struct fixture *f = *state;
+    struct store_batch *b = store_batch_create(f->store);
+    f->is_ordered = true;
+    for (unsigned round = 0, gone = 0; round < ROUNDS; round++) {
+        for (; gone + KEPT_MEMTABLES * MEMTABLE_ROWS / 2 < f->rows; gone++) {
+            struct row r = row_of(f, gone);
+            store_batch_delete(b, slice_make(r.key, sizeof(r.key)));
+        }
+        assert_ok(store_write(f->store, b, false));
+        store_batch_clear(b);
+        flush_rows(f, MEMTABLE_ROWS / 2);
+    }
+    store_batch_destroy(b);
+    assert_in_range(store_get_stats(f->store).bytes, 1,
+                    20 * MEMTABLE); /* of 40 that were written */
 }
 
 static void level_0_collects_what_it_is_told_to(void **state)
@@ -417,6 +440,7 @@ int main(void)
         CASE(moving_levels_in_two_edits_is_noticed),
         CASE(small_flushes_do_not_have_level_1_rewritten),
         CASE(files_that_leave_level_1_early_uncover_no_old_values),
+        CASE(rows_that_are_appended_and_deleted_do_not_pile_up),
         CASE(level_0_collects_what_it_is_told_to),
         CASE(data_beyond_memory_is_compressed),
         CASE(so_are_files_that_could_move_down_as_they_are),
