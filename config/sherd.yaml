@@ -75,7 +75,7 @@ storage:
   # caches short key ranges that are read often.
   # cache_mb: 512
   # The size of the memtable, which buffers writes until they are flushed, in megabytes. Default: 32, or 16 where node.memory_mb
-  # leaves less than 512 beside the cache.
+  # leaves less than 512 beside the cache. On a large node it is node.memory_mb / (32 * node.loops), up to 64.
   # write_buffer_mb: 32
   # How long old row versions are kept for historical reads, such as 90s, 15m, 25h, 7d.
   gc_ttl: 1h
