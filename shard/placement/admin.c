@@ -422,7 +422,7 @@ static struct status *vacuum(struct fiber *f, struct replica *r, struct part *p,
     if (has_history) {
         TRY(raise_watermark(f, p, q->watermark));
     }
-    return vacuum_run(f, r, p, q, reply);
+    return vacuum_run(f, r, p, q, has_history, reply);
 }
 
 static struct status *on_vacuum(struct fiber *f, struct rpc_context *ctx, const void *request,

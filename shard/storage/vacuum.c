@@ -94,12 +94,15 @@ static struct status *compact(struct fiber *f, struct replica *r, struct part *p
 }
 
 struct status *vacuum_run(struct fiber *f, struct replica *r, struct part *p,
-                          const Sherd__V1__VacuumRequest *q, Sherd__V1__VacuumReply *reply)
+                          const Sherd__V1__VacuumRequest *q, bool has_history,
+                          Sherd__V1__VacuumReply *reply)
 {
     struct gc_result result = {0};
     uint64_t before = bytes_in(p, MVCC_SPACES, q->range);
-    TRY(gc_collect_now(f, r, p, slice_make(q->range->start.data, q->range->start.len),
-                       slice_make(q->range->end.data, q->range->end.len), &result));
+    if (has_history) {
+        TRY(gc_collect_now(f, r, p, slice_make(q->range->start.data, q->range->start.len),
+                           slice_make(q->range->end.data, q->range->end.len), &result));
+    }
     TRY(compact(f, r, p, q));
     uint64_t after = bytes_in(p, MVCC_SPACES, q->range);
     reply->removed_versions = result.removed_versions;

@@ -10,7 +10,7 @@ struct status *vacuum_has_history(const struct part *p, const Sherd__V1__KeyRang
                                   bool *out) STATUS_MUST_CHECK;
 /* On the leader. Returns when its own store is compacted; the other replicas follow by themselves. */
 struct status *vacuum_run(struct fiber *f, struct replica *r, struct part *p,
-                          const Sherd__V1__VacuumRequest *q,
+                          const Sherd__V1__VacuumRequest *q, bool has_history,
                           Sherd__V1__VacuumReply *reply) STATUS_MUST_CHECK;
 
 #endif
