@@ -40,6 +40,8 @@ sherd_long(reclaiming 1 env SHERD_ELECTION_MS=3000 ${tests}/integration/run test
 sherd_long(upgrade_from_0_6 1 env SHERD_ELECTION_MS=3000 ${tests}/integration/run test_upgrade b0e992c4)
 sherd_long(encryption 1 ${tests}/integration/run test_encryption --long)
 sherd_long(encryption_from_0_6 1 ${tests}/integration/run test_encryption --upgrade b0e992c4)
+sherd_long(slow_disk 1 ${tests}/integration/run test_slow_disk --long)
+sherd_long(cold_reads 1 ${tests}/integration/run test_cold_reads --long)
 sherd_long(ttl 1 ${tests}/integration/run test_ttl --long several_rounds)
 sherd_long(deparse 1 ${tests}/integration/run test_deparse 12000 7)
 sherd_long(second_runs 1 ${tests}/integration/run test_second_runs --long)

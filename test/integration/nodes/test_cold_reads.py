@@ -85,6 +85,7 @@ def old_versions_are_warmed_too(on, _):
         query(db, "BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY")
         rows = query(db, sql)
         on.ask("UPDATE t SET body = body")
+        on.ask("CREATE TABLE flushing AS TABLE filler UNION ALL TABLE filler")  # It pushes the versions out of the memtables.
         on.evict()
         before, on_loop = on.disk.counts(), on.disk.counts(LOOP_THREADS)
         expect(query(db, sql) == rows, "the snapshot has changed")
