@@ -172,7 +172,7 @@ def newer_format():
             was = f.read()
         with open(path, "w") as f:
             f.write(was.replace("sherd-identity 4", "sherd-identity 9"))
-        s.refuses(s.data, "format 9", "up to 4", "hint", "newer version")
+        s.refuses(s.data, "format 9", "up to 5", "hint", "newer version")
         with open(path, "w") as f:
             f.write(was)
         expect_rows(s)
