@@ -23,7 +23,8 @@ def service(name, *packages, prepare=()):
 
 
 if __name__ == "__main__":
-    main(service("prisma", "prisma@7", "@prisma/client@7", "@prisma/adapter-pg@7", prepare=("../node_modules/prisma/build/index.js", "generate")),
+    main(service("prisma", "prisma@7", "@prisma/client@7", "@prisma/adapter-pg@7",
+                 prepare=("../node_modules/prisma/build/index.js", "generate")),
          service("mastra", "@mastra/pg@1", "@mastra/core@1"),
          service("unleash", "unleash-server@8"),
          service("vendure", "@vendure/core@3", "pg@8"))
