@@ -111,7 +111,6 @@
     X(CLAIMS, 8, "a read that skips locked rows without validating them")                          \
     X(ROW_ADDRESSES, 8, "the type tid")                                                            \
     X(TOOL_FUNCTIONS, 8, "this function or object")                                                \
-    X(COMPRESSION, 8, "compressed table files")                                                    \
     X(WHOLE_FILES, 8, "moving and dropping whole table files")                                     \
     X(ENCRYPTION, 8, "encryption at rest")                                                         \
     X(DISK_HEALTH, 8, "reporting the size and the health of disks")
