@@ -113,7 +113,9 @@
     X(TOOL_FUNCTIONS, 8, "this function or object")                                                \
     X(WHOLE_FILES, 8, "moving and dropping whole table files")                                     \
     X(ENCRYPTION, 8, "encryption at rest")                                                         \
-    X(DISK_HEALTH, 8, "reporting the size and the health of disks")
+    X(DISK_HEALTH, 8, "reporting the size and the health of disks")                                \
+    X(CHANGE_STREAMS, 8, "a publication or a replication slot")                                    \
+    X(SUBSCRIPTIONS, 8, "a subscription")
 
 enum version_feature {
 #define X(name, version, text) FEATURE_##name,
