@@ -47,7 +47,7 @@
     U("pg_ls_dir pg_ls_logdir pg_read_file pg_read_binary_file pg_stat_file pg_rotate_logfile", "", "", \
       "SQL cannot read the files of a node. The console shows its log.") \
     U("pg_config pg_hba_file_rules pg_ident_file_mappings pg_show_all_file_settings", \
-      "authentication_timeout config_file data_directory_mode external_pid_file hba_file ident_file " \
+      "authentication_timeout config_file external_pid_file hba_file ident_file " \
       "ssl_c* ssl_dh_params_file ssl_ecdh_curve ssl_key_file ssl_p* unix_socket_group unix_socket_permissions", \
       "pg_config pg_file_settings pg_hba_file_rules pg_ident_file_mappings", \
       "A node is configured by sherd.yaml, which also has the rules for logins and the folder of certificates.") \

@@ -404,6 +404,7 @@ struct session_activity { /* for observe/ */
     bool is_txn_audited; /* the audit log is to hear how its transaction ends */
     bool is_txn_notable; /* and that is no routine line */
     bool is_asleep;
+    const Sherd__V1__SenderView *sender; /* of a replication connection; or NULL */
     char query[1024]; /* how it begins */
 };
 
