@@ -447,6 +447,7 @@ struct session {
     struct session_advisory advisory;
     struct session_notify notify;
     struct descriptors descriptors; /* of large objects */
+    struct slot *slots;             /* the replication slots that it holds */
     struct session_events events;
     struct session_activity activity;
     struct status *ended; /* what its client has been told; NULL: it has not ended */

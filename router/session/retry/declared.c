@@ -80,6 +80,7 @@ FIELD(session, portal_serial, UNSEEN, "")
 FIELD(session, advisory, RESTORED, "advisory.c; locks of the session are compared in a replay")
 FIELD(session, notify, COMPARED, "notify_undo_to()")
 FIELD(session, descriptors, RESTORED, "descriptors.c")
+FIELD(session, slots, FIXED, "")
 
 FIELD(session, txn, RESTORED, "a rollback, or the undo of the statement")
 FIELD(session, schema, FORBIDS, "a schema change is undone only with its whole transaction")
