@@ -49,6 +49,8 @@ struct session_hooks {
                        const struct status *st);
     void (*txn_end)(struct session *s, const char *outcome);
     void (*logout)(struct session *s);
+    /* A session that holds replication slots ends. */
+    void (*end_slots)(struct fiber *f, struct session *s);
 
     /* Statements that a service runs. */
     struct status *(*run_do)(struct fiber *f, struct session *s, const struct parsed *p, int i,
@@ -61,6 +63,9 @@ struct session_hooks {
     /* Functions and relations that a service provides. */
     struct status *(*large_function)(struct session *s, const struct func_def *fn,
                                      const struct datum *args, struct arena *a, struct datum *out);
+    struct status *(*slot_function)(struct session *s, const struct func_def *fn,
+                                    const struct datum *args, int nargs, struct arena *a,
+                                    struct datum *out);
     struct status *(*catalog_function)(struct fiber *f, struct exec *x, const struct func_def *fn,
                                        const struct datum *args, int nargs, struct datum *out,
                                        bool *out_known);
