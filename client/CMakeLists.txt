@@ -40,6 +40,11 @@ target_include_directories(sherd PRIVATE ${CMAKE_CURRENT_SOURCE_DIR}/cli)
 sherd_link_in(sherd)
 target_sources(sherd PRIVATE cli/debug.c)
 target_link_libraries(sherd PRIVATE PkgConfig::ZLIB)
+target_sources(sherd PRIVATE
+  cli/migrate/check.c cli/migrate/command.c cli/migrate/dump.c cli/migrate/end.c cli/migrate/fence.c cli/migrate/findings.c
+  cli/migrate/output.c cli/migrate/roles.c cli/migrate/schema.c cli/migrate/server.c cli/migrate/start.c cli/migrate/state.c
+  cli/migrate/stream.c cli/migrate/switch.c cli/migrate/verify.c)
+target_link_libraries(sherd PRIVATE PkgConfig::PQ)
 
 # The example program. Its test compiles it as a user would; this target gives the linters its flags.
 add_executable(example_transfer EXCLUDE_FROM_ALL ${CMAKE_SOURCE_DIR}/examples/transfer.c)

@@ -13,6 +13,7 @@ sherd_packages:
   - libmicrohttpd12
   - libpcre2-8-0
   - libexpat1
+  - libpq5
   - libprotobuf-c1
   - libsnappy1v5
   - libssl3

@@ -1,0 +1,201 @@
+/*
+ * Runs pg_dump, and divides its script into steps, one for each object.
+ *
+ * pg_dump's post-data section runs after the rows are copied, except for primary keys and replica
+ * identities: tables are stored in key order, and the subscription finds rows by those indexes.
+ * No shell is involved, and the password is passed in the environment.
+ */
+#include "migrate.h"
+
+#include "cli.h"
+
+#include <ctype.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <spawn.h>
+#include <stdlib.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#define HEADER "\n-- Name: "
+
+static char **child_environment(struct migration *m)
+{
+    const char *password = server_get(&m->source, "password");
+    size_t count = 0;
+    while (environ[count] != NULL) {
+        count++;
+    }
+    char **variables = ARENA_ARRAY(m->a, char *, count + 2);
+    memcpy(variables, environ, count * sizeof(*variables));
+    variables[count] = password != NULL ? arena_printf(m->a, "PGPASSWORD=%s", password) : NULL;
+    return variables;
+}
+
+static void read_all(int fd, struct buf *out)
+{
+    for (ssize_t n = 1; n > 0 || (n < 0 && errno == EINTR);) {
+        buf_reserve(out, 65536);
+        n = read(fd, out->data + out->len, 65536);
+        out->len += n > 0 ? (size_t)n : 0;
+    }
+    buf_put_u8(out, 0);
+}
+
+/* Its standard output goes to `out`, with a NUL. Its errors go to ours. */
+static struct status *run_pg_dump(struct migration *m, const char *const *arguments,
+                                  struct buf *out)
+{
+    char *argv[16] = {arena_strdup(m->a, m->pg_dump)};
+    for (int i = 0; arguments[i] != NULL; i++) {
+        argv[i + 1] = arena_strdup(m->a, arguments[i]);
+    }
+    int ends[2], outcome = 0;
+    pid_t pid;
+    posix_spawn_file_actions_t actions;
+    if (pipe2(ends, O_CLOEXEC) != 0) {
+        return status_new(IO, "could not create a pipe: %s", strerror(errno));
+    }
+    (void)posix_spawn_file_actions_init(&actions);
+    (void)posix_spawn_file_actions_adddup2(&actions, ends[1], STDOUT_FILENO);
+    int error = posix_spawnp(&pid, argv[0], &actions, NULL, argv, child_environment(m));
+    (void)posix_spawn_file_actions_destroy(&actions);
+    (void)close(ends[1]);
+    read_all(ends[0], out);
+    (void)close(ends[0]);
+    if (error != 0) {
+        return status_new(IO, "could not run %s: %s", m->pg_dump, strerror(error));
+    }
+    if (waitpid(pid, &outcome, 0) != pid || !WIFEXITED(outcome) || WEXITSTATUS(outcome) != 0) {
+        return status_new(IO, "%s has failed", m->pg_dump);
+    }
+    return NULL;
+}
+
+struct status *dump_check_program(struct migration *m)
+{
+    SCOPED_BUF(said);
+    TRY(run_pg_dump(m, (const char *const[]){"--version", NULL}, &said));
+    const char *text = (const char *)said.data;
+    long major = strtol(text + strcspn(text, "0123456789"), NULL, 10);
+    if (major < server_major(&m->source)) {
+        return status_new(INVALID, "%s has version %ld, which is too old for the source",
+                          m->pg_dump, major);
+    }
+    return NULL;
+}
+
+/* ---- the script ---- */
+
+static bool starts_with(const char *text, const char *start)
+{
+    return strncmp(text, start, strlen(start)) == 0;
+}
+
+/* "NAME; Type: TYPE; Schema: SCHEMA; Owner: OWNER" becomes "TYPE SCHEMA.NAME". */
+static const char *label_of(struct arena *a, const char *header)
+{
+    char *name = arena_strndup(a, header, strcspn(header, "\n"));
+    char *type = strstr(name, "; Type: ");
+    char *schema = type != NULL ? strstr(type, "; Schema: ") : NULL;
+    if (schema == NULL) {
+        return name;
+    }
+    *type = *schema = '\0';
+    type += strlen("; Type: ");
+    schema += strlen("; Schema: ");
+    schema[strcspn(schema, ";")] = '\0';
+    return strcmp(schema, "-") == 0 ? arena_printf(a, "%s %s", type, name)
+                                    : arena_printf(a, "%s %s.%s", type, schema, name);
+}
+
+/* Whether the words occur outside of quoted names and strings. */
+static bool has_words(const char *sql, const char *words)
+{
+    for (char quote = '\0'; *sql != '\0'; sql++) {
+        if (quote == '\0' && starts_with(sql, words)) {
+            return true;
+        }
+        if (quote == '\0' ? *sql == '"' || *sql == '\'' : *sql == quote) {
+            quote = quote == '\0' ? *sql : '\0';
+        }
+    }
+    return false;
+}
+
+static size_t statement_length(const char *text, size_t length)
+{
+    struct splitter splitter = {0};
+    for (size_t end = 0;;) {
+        size_t step = split_statement(&splitter, text + end, length - end);
+        end += step;
+        if (step == 0 || text[end - 1] == ';') {
+            return step == 0 ? length : end;
+        }
+    }
+}
+
+/* pg_dump's settings for its own session. Ours has those that matter. */
+static bool is_session_setting(const char *sql)
+{
+    return (starts_with(sql, "SET ") && islower((unsigned char)sql[4])) ||
+           starts_with(sql, "SELECT pg_catalog.set_config(");
+}
+
+static struct status *add_script(struct arena *a, const char *script, bool is_post_data,
+                                 struct steps *steps)
+{
+    const char *end = script + strlen(script), *label = "the script of pg_dump";
+    struct step *step = NULL;
+    for (const char *at = script; at < end;) {
+        if (starts_with(at, HEADER)) {
+            label = label_of(a, at + strlen(HEADER));
+            step = NULL;
+        }
+        /* Between statements there are comments, and commands for psql, which are not run. */
+        if (isspace((unsigned char)*at) || starts_with(at, "--") || *at == '\\') {
+            at += isspace((unsigned char)*at) ? 1 : strcspn(at, "\n");
+            continue;
+        }
+        size_t length = statement_length(at, (size_t)(end - at));
+        TRY(arena_reserve(a, 4 * length));
+        const char *sql = arena_strndup(a, at, length);
+        at += length;
+        if (is_session_setting(sql)) {
+            continue;
+        }
+        if (step == NULL) {
+            TRY(ARENA_ROOM(a, steps));
+            step = &steps->v[steps->n++];
+            *step = (struct step){.label = label, .sql = sql, .is_late = is_post_data};
+        } else {
+            step->sql = arena_printf(a, "%s\n%s", step->sql, sql);
+        }
+        if (has_words(sql, " PRIMARY KEY (") || has_words(sql, " REPLICA IDENTITY USING INDEX ")) {
+            step->is_late = false;
+        }
+    }
+    return NULL;
+}
+
+struct status *dump_add_steps(struct migration *m, struct steps *steps)
+{
+    for (int is_post_data = 0; is_post_data <= 1; is_post_data++) {
+        SCOPED_BUF(script);
+        const char *const arguments[] = {
+            is_post_data ? "--section=post-data" : "--section=pre-data",
+            "--schema-only",
+            "--no-publications",
+            "--no-subscriptions",
+            "--no-tablespaces",
+            "--exclude-schema=sherd_migrate",
+            "--encoding=UTF8",
+            "--no-password",
+            arena_printf(m->a, "--dbname=%s options='-c standard_conforming_strings=on'",
+                         server_public_options(&m->source)),
+            NULL};
+        TRY(run_pg_dump(m, arguments, &script));
+        TRY(add_script(m->a, (const char *)script.data, is_post_data, steps));
+    }
+    return NULL;
+}

@@ -1,0 +1,127 @@
+/*
+ * What pg_dump leaves out: roles, memberships, the database's owner and privileges, and settings.
+ * The source writes the statements with format(), which quotes all names and values.
+ *
+ * A role that exists in the cluster is not altered. Settings are stored for the one database only,
+ * in the order of their precedence, so that a later one replaces an earlier one.
+ */
+#include "migrate.h"
+
+/* The server-wide settings that change what an application sees. */
+#define CARRIED_SETTINGS                                                                           \
+    "'DateStyle', 'IntervalStyle', 'search_path', 'statement_timeout', 'lock_timeout',"            \
+    "'idle_in_transaction_session_timeout', 'idle_session_timeout', 'transaction_timeout',"        \
+    "'bytea_output', 'extra_float_digits', 'default_text_search_config', 'lc_monetary',"           \
+    "'lc_numeric', 'lc_time', 'xmloption', 'xmlbinary', 'array_nulls', 'transform_null_equals',"   \
+    "'standard_conforming_strings', 'client_min_messages'"
+
+/* Each of these queries returns labels and statements. They may use the table `given`. */
+static const char roles_query[] =
+    "SELECT 'ROLE ' || rolname, format('CREATE ROLE %I %sSUPERUSER %sINHERIT %sCREATEROLE"
+    " %sCREATEDB %sLOGIN %sBYPASSRLS %s CONNECTION LIMIT %s %s %s', rolname,"
+    " CASE WHEN NOT rolsuper THEN 'NO' END, CASE WHEN NOT rolinherit THEN 'NO' END,"
+    " CASE WHEN NOT rolcreaterole THEN 'NO' END, CASE WHEN NOT rolcreatedb THEN 'NO' END,"
+    " CASE WHEN NOT rolcanlogin THEN 'NO' END, CASE WHEN NOT rolbypassrls THEN 'NO' END,"
+    " CASE WHEN rolreplication THEN 'REPLICATION' END, rolconnlimit,"
+    " 'VALID UNTIL ' || quote_literal(rolvaliduntil),"
+    " 'PASSWORD ' || quote_literal(substring(rolpassword FROM '^SCRAM-SHA-256[$].*')))"
+    " FROM roles, given WHERE rolname !~ '^pg_' AND rolname <> ALL (existing) ORDER BY rolname";
+
+static const char memberships_query[] =
+    "SELECT format('MEMBERSHIP of %s in %s', member::regrole, roleid::regrole),"
+    " format('GRANT %s TO %s WITH ADMIN %s%s%s', roleid::regrole, member::regrole,"
+    " bool_or(admin_option)::text, ', INHERIT ' || bool_or((j ->> 'inherit_option')::bool),"
+    " ', SET ' || bool_or((j ->> 'set_option')::bool))"
+    " FROM pg_auth_members m JOIN pg_roles r ON r.oid = member, to_jsonb(m) j, given"
+    " WHERE rolname !~ '^pg_' AND rolname <> ALL (existing) GROUP BY member, roleid ORDER BY 1";
+
+static const char database_query[] =
+    "SELECT 'the owner and privileges of the database',"
+    " format('ALTER DATABASE %I OWNER TO %s;', target, datdba::regrole)"
+    " || CASE WHEN datacl IS NULL THEN '' ELSE format('REVOKE ALL ON DATABASE %I FROM PUBLIC;%s',"
+    " target, (SELECT string_agg(format('GRANT %s ON DATABASE %I TO %s %s;', privilege_type, "
+    "target,"
+    " CASE grantee WHEN 0 THEN 'PUBLIC' ELSE grantee::regrole::text END,"
+    " CASE WHEN is_grantable THEN 'WITH GRANT OPTION' END), '') FROM aclexplode(datacl))) END"
+    " FROM pg_database, given WHERE datname = current_database()";
+
+/* reset_val is the server's value unless our own role overrides it. A list such as search_path
+ * would become one element if it were written as a string. */
+static const char settings_query[] =
+    ", stored AS (SELECT setrole, setdatabase, split_part(c, '=', 1) AS name,"
+    " substr(c, strpos(c, '=') + 1) AS value FROM pg_db_role_setting, unnest(setconfig) c"
+    " WHERE setdatabase = 0"
+    " OR setdatabase = (SELECT oid FROM pg_database WHERE datname = current_database())),"
+    " server AS (SELECT name, boot_val, CASE WHEN name IN (SELECT name FROM stored"
+    " JOIN pg_roles ON oid = setrole WHERE rolname = session_user) THEN boot_val ELSE reset_val END"
+    " AS value FROM pg_settings),"
+    " carried AS (SELECT 0::oid AS setrole, -1::bigint AS rank, name, value FROM server"
+    " WHERE name IN ('default_transaction_isolation', 'TimeZone')"
+    " OR name IN (" CARRIED_SETTINGS ") AND value <> boot_val AND value !~ '^C([.]|$)'"
+    " UNION ALL SELECT 0, -1, 'sherd.postgres_version', '17'"
+    " WHERE current_setting('server_version_num')::int >= 160000"
+    " UNION ALL SELECT setrole, setdatabase::bigint, name, value FROM stored)"
+    " SELECT format('SETTING %s%s', name, ' of ' || nullif(setrole, 0)::regrole),"
+    " CASE name WHEN 'search_path' THEN format('SELECT set_config(%L, %L, true);"
+    " ALTER %s SET search_path FROM CURRENT; SET search_path = %L', name, value, whose, '')"
+    " ELSE format('ALTER %s SET %I = %L', whose, name, value) END"
+    " FROM carried, given, coalesce('ROLE ' || nullif(setrole, 0)::regrole || ' IN ', '') whom,"
+    " format('%sDATABASE %I', whom, target) whose ORDER BY rank, setrole, name";
+
+static struct status *add_steps(struct migration *m, const char *given, const char *query,
+                                bool is_optional, struct steps *steps)
+{
+    SCOPED_ROWS(r);
+    TRY(sql_rows(&m->source, &r, "%s %s", given, query));
+    for (int i = 0; i < r.count; i++) {
+        TRY(ARENA_ROOM(m->a, steps));
+        steps->v[steps->n++] = (struct step){.label = arena_strdup(m->a, rows_text(&r, i, 0)),
+                                             .sql = arena_strdup(m->a, rows_text(&r, i, 1)),
+                                             .is_optional = is_optional};
+    }
+    return NULL;
+}
+
+/* The start of a query: what the source must know of the cluster, and the roles with as much of
+ * their passwords as we may read. */
+static struct status *make_given(struct migration *m, const char **out)
+{
+    const char *existing;
+    bool sees_passwords;
+    TRY(sql_text(&m->cluster, &existing, "SELECT array_agg(rolname::text) FROM pg_roles"));
+    TRY(sql_any(&m->source, &sees_passwords,
+                "SELECT WHERE has_table_privilege('pg_authid', 'SELECT')"));
+    *out = arena_printf(m->a,
+                        "WITH given AS (SELECT %s::text AS target, %s::text[] AS existing),"
+                        " roles AS (SELECT * FROM %s)",
+                        sql_literal(m->a, server_get(&m->cluster, "dbname")),
+                        sql_literal(m->a, existing), sees_passwords ? "pg_authid" : "pg_roles");
+    return NULL;
+}
+
+struct status *roles_add_steps(struct migration *m, struct steps *steps, struct findings *f)
+{
+    const char *given;
+    SCOPED_ROWS(lacking);
+    TRY(make_given(m, &given));
+    TRY(sql_rows(&m->source, &lacking,
+                 "%s SELECT rolname FROM roles, given WHERE rolcanlogin"
+                 " AND rolname <> ALL (existing) AND rolpassword !~ '^SCRAM' ORDER BY 1",
+                 given));
+    if (lacking.count > 0) {
+        findings_add(f, SEVERITY_NOTE,
+                     "The passwords of these roles are not carried, because they are MD5 hashes or "
+                     "only a superuser may read them.",
+                     &lacking, "Before the cutover, run ALTER ROLE ... PASSWORD in the cluster.");
+    }
+    TRY(add_steps(m, given, roles_query, false, steps));
+    TRY(add_steps(m, given, memberships_query, false, steps));
+    return add_steps(m, given, database_query, false, steps);
+}
+
+struct status *settings_add_steps(struct migration *m, struct steps *steps)
+{
+    const char *given;
+    TRY(make_given(m, &given));
+    return add_steps(m, given, settings_query, true, steps);
+}

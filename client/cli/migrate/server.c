@@ -1,0 +1,427 @@
+/* See server.h. */
+#include "server.h"
+
+#include "sql.h"
+
+#include <libpq-fe.h>
+#include <poll.h>
+#include <signal.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define TICK_MS 50
+
+static const char session_settings[] =
+    "SET search_path = ''; SET standard_conforming_strings = on; SET statement_timeout = 0;"
+    "SET lock_timeout = 0; SET idle_in_transaction_session_timeout = 0; SET row_security = off;"
+    "SET default_transaction_read_only = off; SET default_transaction_isolation = 'read committed';"
+    "SET synchronous_commit = on; SET check_function_bodies = off; SET xmloption = content;"
+    "SET TimeZone = 'UTC'; SET DateStyle = 'ISO, MDY'; SET IntervalStyle = postgres;"
+    "SET extra_float_digits = 3; SET bytea_output = hex; SET lc_monetary = 'C';"
+    "SET quote_all_identifiers = off;"
+    "SELECT set_config(name, '0', false) FROM pg_settings"
+    " WHERE name IN ('idle_session_timeout', 'transaction_timeout');"
+    /* The application's event triggers are not meant for the statements of a migration. */
+    "SELECT set_config('session_replication_role', 'replica', false)"
+    " WHERE current_setting('is_superuser') = 'on'";
+
+/* ---- interruption ---- */
+
+static volatile sig_atomic_t is_interrupted;
+static bool are_interrupts_held;
+
+static void on_signal(int number)
+{
+    (void)number;
+    is_interrupted = 1;
+}
+
+void interrupts_catch(void)
+{
+    const struct sigaction action = {.sa_handler = on_signal,
+                                     .sa_flags = (int)(SA_RESETHAND | SA_RESTART)};
+    (void)sigaction(SIGINT, &action, NULL);
+    (void)sigaction(SIGTERM, &action, NULL);
+}
+
+void interrupts_hold(bool is_held)
+{
+    are_interrupts_held = is_held;
+}
+
+static struct status *take_interrupt(void)
+{
+    if (!is_interrupted || are_interrupts_held) {
+        return NULL;
+    }
+    is_interrupted = 0;
+    return status_hint(status_new(CANCELLED, "interrupted"), "Run the command again to continue.");
+}
+
+struct status *interruptible_pause(int duration_ms)
+{
+    (void)poll(NULL, 0, duration_ms);
+    return take_interrupt();
+}
+
+/* ---- options ---- */
+
+static int option_index(const struct server *s, const char *key)
+{
+    int i = 0;
+    while (s->keys[i] != NULL && strcmp(s->keys[i], key) != 0) {
+        i++;
+    }
+    return i;
+}
+
+void server_set(struct server *s, const char *key, const char *value)
+{
+    int i = option_index(s, key);
+    if (i < SERVER_OPTIONS_MAX) { /* libpq has fewer options than that. */
+        s->keys[i] = key;
+        s->values[i] = value;
+    }
+}
+
+const char *server_get(const struct server *s, const char *key)
+{
+    return s->values[option_index(s, key)];
+}
+
+struct status *server_parse(struct server *s, const char *url)
+{
+    /* libpq's own message is not shown, because it may quote the password. */
+    PQconninfoOption *options = url[0] != '\0' ? PQconninfoParse(url, NULL) : NULL;
+    bool is_valid = options != NULL;
+    for (const PQconninfoOption *o = options; is_valid && o->keyword != NULL; o++) {
+        if (o->val == NULL || o->val[0] == '\0') {
+            continue;
+        }
+        /* A password with an unencoded @ or / spills into these parts, which messages show. */
+        is_valid = !(strstr(url, "://") != NULL && strchr(o->val, '@') != NULL &&
+                     (strcmp(o->keyword, "host") == 0 || strcmp(o->keyword, "port") == 0 ||
+                      (strcmp(o->keyword, "dbname") == 0 && strstr(url, o->val) != NULL)));
+        server_set(s, arena_strdup(s->a, o->keyword), arena_strdup(s->a, o->val));
+    }
+    PQconninfoFree(options);
+    if (!is_valid) {
+        return status_hint(status_new(INVALID, "the URL of %s is not valid", s->title),
+                           "Write it as postgresql://USER@HOST:PORT/DATABASE, with special "
+                           "characters percent-encoded.");
+    }
+    return NULL;
+}
+
+static const char *options_text(const struct server *s, bool with_secrets)
+{
+    SCOPED_BUF(b);
+    for (int i = 0; s->keys[i] != NULL; i++) {
+        bool is_secret = strstr(s->keys[i], "password") != NULL ||
+                         strstr(s->keys[i], "secret") != NULL ||
+                         strncmp(s->keys[i], "scram_", 6) == 0;
+        if (s->values[i] == NULL || (is_secret && !with_secrets)) {
+            continue;
+        }
+        buf_printf(&b, "%s%s='", b.len > 0 ? " " : "", s->keys[i]);
+        for (const char *c = s->values[i]; *c != '\0'; c++) {
+            buf_printf(&b, "%s%c", *c == '\'' || *c == '\\' ? "\\" : "", *c);
+        }
+        buf_put_u8(&b, '\'');
+    }
+    buf_put_u8(&b, 0);
+    return arena_strdup(s->a, (const char *)b.data);
+}
+
+const char *server_public_options(const struct server *s)
+{
+    return options_text(s, false);
+}
+
+struct status *server_peer_options(const struct server *s, const char *address, const char **out)
+{
+    static const char *const keys[] = {"host", "port", "dbname", "user", "password", "sslmode"};
+    struct server peer = {.a = s->a, .title = s->title};
+    for (size_t i = 0; i < sizeof(keys) / sizeof(keys[0]); i++) {
+        server_set(&peer, keys[i], server_get(s, keys[i]));
+    }
+    if (address != NULL) {
+        TRY(server_parse(&peer, address));
+    }
+    *out = options_text(&peer, true);
+    return NULL;
+}
+
+/* ---- connections ---- */
+
+struct server server_copy(const struct server *s)
+{
+    struct server copy = *s;
+    copy.conn = NULL;
+    return copy;
+}
+
+void server_close(struct server *s)
+{
+    PQfinish(s->conn);
+    s->conn = NULL;
+}
+
+static void ignore_notice(void *ctx, const char *message)
+{
+    (void)ctx;
+    (void)message;
+}
+
+static struct status *connection_error(const struct server *s, const char *what)
+{
+    const char *message = s->conn != NULL ? PQerrorMessage(s->conn) : "";
+    return status_detail(status_sql(UNAVAILABLE, "08001", "%s %s", what, s->title), "%.*s",
+                         (int)strcspn(message, "\n"), message);
+}
+
+/* Keeps what libpq has taken from the environment and its files, for pg_dump and the other server. */
+static void keep_defaults(struct server *s)
+{
+    const char *const found[][2] = {{"host", PQhost(s->conn)},
+                                    {"port", PQport(s->conn)},
+                                    {"user", PQuser(s->conn)},
+                                    {"password", PQpass(s->conn)},
+                                    {"sslmode", getenv("PGSSLMODE")}};
+    for (size_t i = 0; i < sizeof(found) / sizeof(found[0]); i++) {
+        if (server_get(s, found[i][0]) == NULL && found[i][1] != NULL && found[i][1][0] != '\0') {
+            server_set(s, found[i][0], arena_strdup(s->a, found[i][1]));
+        }
+    }
+}
+
+struct status *server_connect(struct server *s)
+{
+    server_close(s);
+    s->conn = PQconnectdbParams(s->keys, s->values, 0);
+    if (PQstatus(s->conn) != CONNECTION_OK && PQconnectionNeedsPassword(s->conn)) {
+        char *typed = password_ask(arena_printf(s->a, "%s of %s", PQuser(s->conn), s->title));
+        bool is_typed = typed != NULL && typed[0] != '\0';
+        if (is_typed) {
+            server_set(s, "password", arena_strdup(s->a, typed));
+        }
+        password_forget(typed);
+        if (is_typed) {
+            return server_connect(s);
+        }
+    }
+    if (PQstatus(s->conn) != CONNECTION_OK) {
+        return connection_error(s, "could not connect to");
+    }
+    keep_defaults(s);
+    (void)PQsetNoticeProcessor(s->conn, ignore_notice, NULL);
+    return sql_run(s, "%s", session_settings);
+}
+
+struct status *server_recover(struct server *s)
+{
+    bool is_usable =
+        PQtransactionStatus(s->conn) == PQTRANS_IDLE && !status_consume(sql_run(s, "SELECT"));
+    return is_usable ? NULL : server_connect(s);
+}
+
+int server_major(const struct server *s)
+{
+    return PQserverVersion(s->conn) / 10000;
+}
+
+int server_pid(const struct server *s)
+{
+    return PQbackendPID(s->conn);
+}
+
+struct status *server_verifier(struct server *s, const char *password, const char **out)
+{
+    char *verifier = PQencryptPasswordConn(s->conn, password, "", "scram-sha-256");
+    if (verifier == NULL) {
+        return connection_error(s, "could not hash a password for");
+    }
+    *out = arena_strdup(s->a, verifier);
+    PQfreemem(verifier);
+    return NULL;
+}
+
+/* ---- statements ---- */
+
+static bool is_transient(const char *sqlstate)
+{
+    return strncmp(sqlstate, "08", 2) == 0 || strncmp(sqlstate, "40", 2) == 0 ||
+           strncmp(sqlstate, "57P0", 4) == 0 || strcmp(sqlstate, "55006") == 0;
+}
+
+static struct status *result_error(const struct server *s, const PGresult *result)
+{
+    const char *sqlstate = PQresultErrorField(result, PG_DIAG_SQLSTATE);
+    const char *message = PQresultErrorField(result, PG_DIAG_MESSAGE_PRIMARY);
+    const char *detail = PQresultErrorField(result, PG_DIAG_MESSAGE_DETAIL);
+    const char *hint = PQresultErrorField(result, PG_DIAG_MESSAGE_HINT);
+    if (sqlstate == NULL || strlen(sqlstate) != 5 || message == NULL) {
+        return connection_error(s, "lost the connection to");
+    }
+    struct status *st = is_transient(sqlstate)
+                            ? status_sql(UNAVAILABLE, sqlstate, "%s: %s", s->title, message)
+                            : status_sql(INVALID, sqlstate, "%s: %s", s->title, message);
+    st = detail != NULL ? status_detail(st, "%s", detail) : st;
+    return hint != NULL ? status_hint(st, "%s", hint) : st;
+}
+
+struct status *sql_send(struct server *s, const char *sql)
+{
+    TRY(take_interrupt());
+    return PQsendQuery(s->conn, sql) ? NULL : connection_error(s, "lost the connection to");
+}
+
+static void cancel_statement(struct server *s)
+{
+    char problem[256];
+    PGcancel *cancel = PQgetCancel(s->conn);
+    if (cancel != NULL) {
+        (void)PQcancel(cancel, problem,
+                       sizeof(problem)); /* If it fails, the statement is awaited. */
+        PQfreeCancel(cancel);
+    }
+}
+
+struct status *sql_wait(struct server *s, struct rows *out, void (*tick)(void *ctx), void *ctx)
+{
+    struct status *st = NULL;
+    SCOPED_ROWS(last);
+    for (;;) {
+        while (PQisBusy(s->conn)) {
+            struct pollfd socket = {.fd = PQsocket(s->conn), .events = POLLIN};
+            if (poll(&socket, 1, TICK_MS) == 0 && tick != NULL) {
+                tick(ctx);
+            }
+            if (st == NULL && (st = take_interrupt()) != NULL) {
+                cancel_statement(s);
+            }
+            if (!PQconsumeInput(s->conn)) {
+                return st != NULL ? st : connection_error(s, "lost the connection to");
+            }
+        }
+        PGresult *result = PQgetResult(s->conn);
+        if (result == NULL) {
+            break;
+        }
+        if (PQresultStatus(result) == PGRES_TUPLES_OK) {
+            rows_free(&last);
+            last = (struct rows){result, PQntuples(result)};
+            continue;
+        }
+        if (st == NULL && PQresultStatus(result) != PGRES_COMMAND_OK) {
+            st = result_error(s, result);
+        }
+        PQclear(result);
+    }
+    if (st == NULL && out != NULL) {
+        rows_free(out);
+        *out = last;
+        last.result = NULL;
+    }
+    return st;
+}
+
+__attribute__((format(printf, 3, 0))) static struct status *
+execute(struct server *s, struct rows *out, const char *fmt, va_list args)
+{
+    char *sql;
+    if (vasprintf(&sql, fmt, args) < 0) {
+        return status_new(LIMIT, "out of memory");
+    }
+    struct status *st = sql_send(s, sql);
+    free(sql);
+    return st != NULL ? st : sql_wait(s, out, NULL, NULL);
+}
+
+struct status *sql_run(struct server *s, const char *fmt, ...)
+{
+    va_list args;
+    va_start(args, fmt);
+    struct status *st = execute(s, NULL, fmt, args);
+    va_end(args);
+    return st;
+}
+
+struct status *sql_rows(struct server *s, struct rows *out, const char *fmt, ...)
+{
+    va_list args;
+    va_start(args, fmt);
+    struct status *st = execute(s, out, fmt, args);
+    va_end(args);
+    return st;
+}
+
+struct status *sql_text(struct server *s, const char **out, const char *fmt, ...)
+{
+    SCOPED_ROWS(r);
+    va_list args;
+    va_start(args, fmt);
+    struct status *st = execute(s, &r, fmt, args);
+    va_end(args);
+    const char *text = r.count > 0 ? rows_text(&r, 0, 0) : NULL;
+    *out = text != NULL ? arena_strdup(s->a, text) : NULL;
+    return st;
+}
+
+struct status *sql_any(struct server *s, bool *out, const char *fmt, ...)
+{
+    SCOPED_ROWS(r);
+    va_list args;
+    va_start(args, fmt);
+    struct status *st = execute(s, &r, fmt, args);
+    va_end(args);
+    *out = r.count > 0;
+    return st;
+}
+
+const char *rows_text(const struct rows *r, int row, int column)
+{
+    return PQgetisnull(r->result, row, column) ? NULL : PQgetvalue(r->result, row, column);
+}
+
+double rows_number(const struct rows *r, int row, int column)
+{
+    return strtod(PQgetvalue(r->result, row, column), NULL);
+}
+
+bool rows_true(const struct rows *r, int row, int column)
+{
+    return PQgetvalue(r->result, row, column)[0] == 't';
+}
+
+void rows_free(struct rows *r)
+{
+    PQclear(r->result);
+    *r = (struct rows){0};
+}
+
+/* This is enough because sessions use UTF-8 and standard conforming strings. */
+static const char *quoted(struct arena *a, const char *text, char quote)
+{
+    char *result = arena_alloc(a, 2 * strlen(text) + 3), *to = result;
+    *to++ = quote;
+    for (; *text != '\0'; text++) {
+        if (*text == quote) {
+            *to++ = quote;
+        }
+        *to++ = *text;
+    }
+    *to++ = quote;
+    *to = '\0';
+    return result;
+}
+
+const char *sql_literal(struct arena *a, const char *text)
+{
+    return text != NULL ? quoted(a, text, '\'') : "NULL";
+}
+
+const char *sql_name(struct arena *a, const char *name)
+{
+    return quoted(a, name, '"');
+}

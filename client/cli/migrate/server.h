@@ -1,0 +1,94 @@
+/*
+ * A connection to a server of PostgreSQL's protocol: the source or the cluster. This is the wrapper
+ * of libpq.
+ *
+ * Every session has the same fixed settings, so that both servers write values and names alike, and
+ * its search path is empty. An error holds the server's message, but never the statement, which may
+ * contain a password. An error after which a new connection may succeed is UNAVAILABLE.
+ */
+#ifndef CLIENT_MIGRATE_SERVER_H
+#define CLIENT_MIGRATE_SERVER_H
+
+#include "base/scoped.h"
+
+#define SERVER_OPTIONS_MAX 64
+
+/* A copy without `conn` is another connection to the same server. */
+struct server {
+    struct arena *a;
+    const char *title; /* as in messages: "the source" */
+    bool is_sherd;
+    const char *keys[SERVER_OPTIONS_MAX + 1], *values[SERVER_OPTIONS_MAX + 1]; /* libpq's options */
+    struct pg_conn *conn;
+};
+
+struct rows {
+    struct pg_result *result;
+    int count;
+};
+
+#define SCOPED_ROWS(name) struct rows name SCOPED(rows_free) = {0}
+#define SCOPED_COPY(name, of) struct server name SCOPED(server_close) = server_copy(of)
+#define FORMAT(n) __attribute__((format(printf, n, (n) + 1))) STATUS_MUST_CHECK
+
+/* ---- options ---- */
+
+/* Sets the options that a URL or a connection string names. */
+struct status *server_parse(struct server *s, const char *url) STATUS_MUST_CHECK;
+/* The value is borrowed. NULL removes the option. */
+void server_set(struct server *s, const char *key, const char *value);
+const char *server_get(const struct server *s, const char *key);
+/* The options as a connection string, without secrets. */
+const char *server_public_options(const struct server *s);
+/* A connection string, with the password, by which another server connects in the same way. It
+ * names no files of this machine. The options of `address`, which may be NULL, override. */
+struct status *server_peer_options(const struct server *s, const char *address,
+                                   const char **out) STATUS_MUST_CHECK;
+
+/* ---- connections ---- */
+
+struct server server_copy(const struct server *s);
+/* Replaces the connection. It asks at the terminal for a password that is needed. */
+struct status *server_connect(struct server *s) STATUS_MUST_CHECK;
+/* Connects again unless the connection works and is outside a transaction. */
+struct status *server_recover(struct server *s) STATUS_MUST_CHECK;
+void server_close(struct server *s);
+int server_major(const struct server *s);
+int server_pid(const struct server *s);
+/* The SCRAM verifier of a password. */
+struct status *server_verifier(struct server *s, const char *password,
+                               const char **out) STATUS_MUST_CHECK;
+
+/* ---- statements: several in one text are one transaction, and the last rows are the result ---- */
+
+struct status *sql_run(struct server *s, const char *fmt, ...) FORMAT(2);
+struct status *sql_rows(struct server *s, struct rows *out, const char *fmt, ...) FORMAT(3);
+/* The first value, in the server's arena; NULL if it is NULL or there is no row. */
+struct status *sql_text(struct server *s, const char **out, const char *fmt, ...) FORMAT(3);
+/* Whether the query returns a row. */
+struct status *sql_any(struct server *s, bool *out, const char *fmt, ...) FORMAT(3);
+
+/* The two halves of sql_rows(). While it waits, sql_wait() calls tick() 20 times a second. `out`
+ * and `tick` may be NULL. */
+struct status *sql_send(struct server *s, const char *sql) STATUS_MUST_CHECK;
+struct status *sql_wait(struct server *s, struct rows *out, void (*tick)(void *ctx),
+                        void *ctx) STATUS_MUST_CHECK;
+
+const char *rows_text(const struct rows *r, int row, int column); /* NULL is SQL's NULL */
+double rows_number(const struct rows *r, int row, int column);    /* 0 for NULL */
+bool rows_true(const struct rows *r, int row, int column);
+void rows_free(struct rows *r);
+
+const char *sql_literal(struct arena *a, const char *text); /* of NULL, NULL */
+const char *sql_name(struct arena *a, const char *name);
+
+/* ---- interruption ---- */
+
+/* The first SIGINT or SIGTERM makes the current or the next wait fail with CANCELLED, once. The
+ * second ends the program. */
+void interrupts_catch(void);
+/* While they are held, waits go on. */
+void interrupts_hold(bool is_held);
+struct status *interruptible_pause(int duration_ms) STATUS_MUST_CHECK;
+
+#endif

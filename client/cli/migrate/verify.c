@@ -1,0 +1,280 @@
+/*
+ * sherd migrate verify: takes a snapshot on each server at the same position of the stream, and
+ * compares the rows of the two while writers go on.
+ *
+ * A group of rows is compared by its count and the sum of its rows' hashes, so no order is needed,
+ * and no rows are sent. A table is one group at first. If it differs, the groups are the buckets of
+ * its keys' hashes, and then the keys of some buckets that differ.
+ */
+#include "migrate.h"
+
+#include <stdlib.h>
+
+#define KEYS_SHOWN_MAX 20
+#define POLL_MS 20
+
+/* ---- snapshots ---- */
+
+#define BEGIN_SNAPSHOT "BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY;"
+
+/* A new slot has a snapshot at a known position, and the cluster applies exactly up to there. */
+static struct status *snapshots_of_source(struct migration *m)
+{
+    struct progress progress = {.label = "Waiting for the snapshot"};
+    SCOPED_COPY(replication, &m->source);
+    SCOPED_ROWS(slot);
+    server_set(&replication, "replication", "database");
+    TRY(server_connect(&replication));
+    TRY(sql_run(&m->cluster, "ALTER SUBSCRIPTION %s SET (stop_at = '0/1')", m->name));
+    TRY(sql_rows(&replication, &slot,
+                 "CREATE_REPLICATION_SLOT %s_%s TEMPORARY LOGICAL pgoutput EXPORT_SNAPSHOT",
+                 m->name, m->turn));
+    const char *position = sql_literal(m->a, rows_text(&slot, 0, 1));
+    TRY(sql_run(&m->source, BEGIN_SNAPSHOT "SET TRANSACTION SNAPSHOT %s",
+                sql_literal(m->a, rows_text(&slot, 0, 2))));
+    server_close(&replication);
+    TRY(sql_run(&m->cluster, "ALTER SUBSCRIPTION %s SET (stop_at = %s)", m->name, position));
+    for (;;) {
+        bool is_there;
+        TRY(sql_any(&m->cluster, &is_there,
+                    "SELECT FROM sherd_subscriptions"
+                    " WHERE name = '%s' AND state = 'paused' AND applied_lsn >= %s",
+                    m->name, position));
+        if (is_there) {
+            return sql_run(&m->cluster, BEGIN_SNAPSHOT "SELECT FROM sherd_migrate.mark_in");
+        }
+        TRY(stream_check(m, &m->source));
+        progress_show(&progress, 0, "");
+        TRY(interruptible_pause(POLL_MS));
+    }
+}
+
+/* PostgreSQL cannot stop at a given position. But it tells where it has stopped, and a position of
+ * the cluster is a timestamp at which the cluster can read. */
+static struct status *snapshots_of_cluster(struct migration *m)
+{
+    const char *timestamp;
+    TRY(stream_disable(m, &m->cluster));
+    for (bool is_running = true; is_running;) {
+        TRY(interruptible_pause(POLL_MS));
+        TRY(sql_any(&m->source, &is_running,
+                    "SELECT FROM pg_stat_subscription WHERE subname = '%s' AND pid IS NOT NULL",
+                    m->name));
+    }
+    struct status *st =
+        sql_text(&m->source, &timestamp,
+                 BEGIN_SNAPSHOT "SELECT remote_lsn - '0/0' FROM pg_replication_origin_status"
+                                " JOIN pg_subscription s ON external_id = 'pg_' || s.oid"
+                                " WHERE subname = '%s'",
+                 m->name);
+    if (st != NULL && strcmp(st->sqlstate, "42501") == 0) {
+        return status_hint(st, "Grant the role SELECT on pg_replication_origin_status, and EXECUTE "
+                               "on pg_show_replication_origin_status().");
+    }
+    TRY(st);
+    return sql_run(&m->cluster,
+                   BEGIN_SNAPSHOT "SET LOCAL sherd.as_of = %s; SELECT FROM sherd_migrate.mark_out",
+                   sql_literal(m->a, timestamp));
+}
+
+static struct status *resume_beside(struct migration *m, bool is_from_cluster)
+{
+    struct migration beside = *m;
+    beside.source = server_copy(&m->source);
+    beside.cluster = server_copy(&m->cluster);
+    struct server *from = is_from_cluster ? &beside.cluster : &beside.source;
+    struct server *to = other_server(&beside, from);
+    struct status *st = server_connect(to);
+    st = st != NULL ? st : stream_resume(&beside, from);
+    server_close(to);
+    return st;
+}
+
+static struct status *take_snapshots(struct migration *m, struct server *from)
+{
+    TRY(stream_resume(m, from));
+    TRY(stream_drain(m, from, 0));
+    struct status *st = from->is_sherd ? snapshots_of_cluster(m) : snapshots_of_source(m);
+    struct status *resume_st = resume_beside(m, from->is_sherd);
+    if (st == NULL) {
+        return resume_st;
+    }
+    status_free(resume_st); /* Every later command resumes the stream too. */
+    return st;
+}
+
+/* ---- comparing ---- */
+
+struct comparison {
+    struct migration *m;
+    const char *table, *columns, *key; /* as SQL; without a primary key, the key is all columns */
+    struct progress progress;
+    double fraction;
+    double rows; /* on the source, in the groups that were compared last */
+};
+
+struct group {
+    const char *name;
+    const char *summary[2]; /* on the source and in the cluster; NULL if it has no rows there */
+};
+
+struct groups {
+    struct group *v;
+    int n, cap;
+};
+
+static const char *hash_of(struct arena *a, const char *columns, int digits)
+{
+    return arena_printf(a, "substr(md5(convert_to(ROW(%s)::text, 'UTF8')), 1, %d)", columns,
+                        digits);
+}
+
+static void show_progress(void *ctx)
+{
+    struct comparison *c = ctx;
+    progress_show(&c->progress, c->fraction, c->table);
+}
+
+static int by_name(const void *x, const void *y)
+{
+    return strcmp(((const struct group *)x)->name, ((const struct group *)y)->name);
+}
+
+/* Leaves one entry for each group that differs. */
+static void keep_differences(struct groups *g)
+{
+    int kept = 0;
+    if (g->n > 1) {
+        qsort(g->v, (size_t)g->n, sizeof(*g->v), by_name);
+    }
+    for (int i = 0; i < g->n; i++) {
+        struct group group = g->v[i];
+        if (i + 1 < g->n && by_name(&group, &g->v[i + 1]) == 0) {
+            int side = group.summary[0] != NULL;
+            group.summary[side] = g->v[++i].summary[side];
+        }
+        if (group.summary[0] == NULL || group.summary[1] == NULL ||
+            strcmp(group.summary[0], group.summary[1]) != 0) {
+            g->v[kept++] = group;
+        }
+    }
+    g->n = kept;
+}
+
+/* `name` is the expression by which rows are grouped, or NULL for one group. */
+static struct status *compare_groups(struct comparison *c, struct arena *a, const char *name,
+                                     const char *condition, struct groups *out)
+{
+    struct server *const servers[] = {&c->m->source, &c->m->cluster};
+    const char *query =
+        arena_printf(a,
+                     "SELECT %s, count(*) || ' ' || coalesce(sum(('x' || %s)::bit(60)::bigint), 0)"
+                     " FROM ONLY %s WHERE %s %s",
+                     name != NULL ? name : "''", hash_of(a, c->columns, 15), c->table, condition,
+                     name != NULL ? "GROUP BY 1" : "");
+    TRY(sql_send(servers[0], query));
+    TRY(sql_send(servers[1], query));
+    c->rows = 0;
+    for (int side = 0; side < 2; side++) {
+        SCOPED_ROWS(r);
+        TRY(status_wrap(sql_wait(servers[side], &r, show_progress, c), "%s", c->table));
+        for (int i = 0; i < r.count; i++) {
+            TRY(ARENA_ROOM(a, out));
+            TRY(arena_reserve(a, strlen(rows_text(&r, i, 0))));
+            struct group *group = &out->v[out->n++];
+            *group = (struct group){.name = arena_strdup(a, rows_text(&r, i, 0))};
+            group->summary[side] = arena_strdup(a, rows_text(&r, i, 1));
+            c->rows += side == 0 ? rows_number(&r, i, 1) : 0;
+        }
+    }
+    keep_differences(out);
+    return NULL;
+}
+
+static struct status *print_keys(struct comparison *c, const struct group *table)
+{
+    SCOPED_ARENA(a);
+    SCOPED_BUF(chosen);
+    struct groups buckets = {0}, keys = {0};
+    double counts[] = {strtod(table->summary[0], NULL), strtod(table->summary[1], NULL)};
+    say("%s differs: %.0f rows on the source, %.0f in the cluster.", c->table, counts[0],
+        counts[1]);
+    const char *bucket = hash_of(a, c->key, counts[0] + counts[1] > 1e6 ? 4 : 3);
+    TRY(compare_groups(c, a, bucket, "true", &buckets));
+    buf_printf(&chosen, "%s IN (''", bucket);
+    for (int i = 0; i < buckets.n && i < KEYS_SHOWN_MAX; i++) {
+        buf_printf(&chosen, ", %s", sql_literal(a, buckets.v[i].name));
+    }
+    buf_put_cstr(&chosen, ")");
+    TRY(compare_groups(c, a, arena_printf(a, "ROW(%s)::text", c->key), (const char *)chosen.data,
+                       &keys));
+    for (int i = 0; i < keys.n && i < KEYS_SHOWN_MAX; i++) {
+        say("  (%s)=%.200s %s", c->key, keys.v[i].name,
+            keys.v[i].summary[0] == NULL   ? "is only in the cluster"
+            : keys.v[i].summary[1] == NULL ? "is only on the source"
+                                           : "differs");
+    }
+    if (keys.n > KEYS_SHOWN_MAX || buckets.n > KEYS_SHOWN_MAX) {
+        say("  More keys differ.");
+    }
+    return NULL;
+}
+
+static struct status *compare_tables(struct migration *m)
+{
+    struct comparison c = {.m = m, .progress.label = "Comparing"};
+    double rows = 0;
+    int different = 0;
+    SCOPED_ROWS(tables);
+    TRY(sql_rows(&m->source, &tables,
+                 "SELECT name, columns, coalesce(key, columns), size / sum(size) OVER () FROM"
+                 " (SELECT name, pg_table_size(r.oid) + 8192.0 AS size,"
+                 " coalesce(string_agg(quote_ident(attname), ', ' ORDER BY attnum), '') AS columns,"
+                 " string_agg(quote_ident(attname), ', ' ORDER BY attnum)"
+                 " FILTER (WHERE attnum = ANY (conkey)) AS key FROM " RELATIONS
+                 " LEFT JOIN pg_attribute ON attrelid = r.oid AND attnum > 0 AND NOT attisdropped"
+                 " LEFT JOIN pg_constraint ON conrelid = r.oid AND contype = 'p'"
+                 " WHERE " IS_STREAMED " GROUP BY name, r.oid) t ORDER BY size, name"));
+    for (int i = 0; i < tables.count; i++) {
+        SCOPED_ARENA(a);
+        struct groups whole = {0};
+        c.table = rows_text(&tables, i, 0);
+        c.columns = rows_text(&tables, i, 1);
+        c.key = rows_text(&tables, i, 2);
+        show_progress(&c);
+        TRY(compare_groups(&c, a, NULL, "true", &whole));
+        rows += c.rows;
+        if (whole.n > 0) {
+            different++;
+            TRY(print_keys(&c, &whole.v[0]));
+        }
+        c.fraction += rows_number(&tables, i, 3);
+    }
+    if (different > 0) {
+        return status_hint(
+            status_new(INVALID, "%d of %d tables differ", different, tables.count),
+            "Do not switch writes to the copy. Find out what has changed these rows.");
+    }
+    say("All %.0f rows of %d tables are equal.", rows, tables.count);
+    return NULL;
+}
+
+struct status *migrate_verify(struct migration *m)
+{
+    if (m->stage != STAGE_FOLLOWING && !(m->stage == STAGE_MOVED && m->has_way_back)) {
+        return state_refusal(m);
+    }
+    struct server *from = m->stage == STAGE_MOVED ? &m->cluster : &m->source;
+    if (!from->is_sherd) {
+        TRY(schema_check_source(m));
+    }
+    TRY(schema_check_tables(m, from));
+    TRY(take_snapshots(m, from));
+    TRY(compare_tables(m));
+    if (from->is_sherd) {
+        state_print_next(m);
+    } else {
+        say("Next: run \"sherd migrate cutover\", and point the application at the cluster.");
+    }
+    return NULL;
+}
