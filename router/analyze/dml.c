@@ -738,7 +738,7 @@ static struct status *set_value(struct analyzer *z, struct scope *sc, struct dml
         const Sherd__V1__TableDesc *named = d->view != NULL ? d->view->view : d->table;
         return column_default(z, named, named_column(z, named, rt->name), out);
     }
-    if (is_generated(c) || c->identity == 1) {
+    if (is_generated(c) || (c->identity == 1 && !z->env->is_replica)) { /* It has the source's value. */
         return status_detail(
             status_sql(INVALID, "428C9", "column \"%s\" can only be updated to DEFAULT", c->name),
             is_generated(c) ? "Column \"%s\" is a generated column."

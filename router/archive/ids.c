@@ -76,6 +76,9 @@ static struct status *visit_number(const struct walk *w, const ProtobufCMessage 
                                 "colocate_index moving_to rights options ";
     static const char others[] =
         " colocate_with partitions inherits heirs referenced_by owner_table grantee grantor roles ";
+    if (strcmp(name, "read_only_for") == 0) { /* No backup or template has the subscription. */
+        *io = 0;
+    }
     if (*io == 0 || is_among(name, plain)) {
         return NULL;
     }

@@ -27,6 +27,7 @@ struct internal {
     struct arena *arena; /* of its result; NULL if the rows are discarded */
     struct buf values;   /* of struct internal_value */
     size_t bytes;
+    struct slice input; /* of COPY FROM, as far as it has not been read */
     struct internal_result result;
 };
 
@@ -70,6 +71,22 @@ static struct status *on_complete(struct fiber *f, struct sink *s, const char *t
 static struct status *on_empty(struct fiber *f, struct sink *s)
 {
     return on_complete(f, s, "");
+}
+
+static struct status *on_copy_in(struct fiber *f, struct sink *s, const struct copy_spec *spec)
+{
+    (void)f;
+    (void)s;
+    (void)spec;
+    return NULL;
+}
+
+static struct status *on_copy_read(struct fiber *f, struct sink *s, struct slice *out)
+{
+    struct internal *in = CONTAINER_OF(s, struct internal, sink);
+    *out = in->input;
+    in->input.len = 0;
+    return fiber_check(f);
 }
 
 static void on_parameter(struct sink *s, const char *name, const char *value)
@@ -234,6 +251,17 @@ struct status *internal_run(struct fiber *f, struct internal *in,
 struct status *internal_script(struct fiber *f, struct internal *in, const char *sql)
 {
     return run(f, in, (struct internal_statement){.sql = sql}, NULL);
+}
+
+struct status *internal_copy(struct fiber *f, struct internal *in, const char *sql,
+                             struct slice data)
+{
+    in->input = data;
+    in->sink.copy_in = on_copy_in;
+    in->sink.copy_read = on_copy_read;
+    struct status *st = internal_script(f, in, sql);
+    in->sink.copy_in = NULL;
+    return st;
 }
 
 const char *internal_tag(const struct internal *in)

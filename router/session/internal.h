@@ -68,6 +68,9 @@ struct status *internal_run(struct fiber *f, struct internal *in,
 /* Runs any number of statements as a simple query, and discards their rows. */
 struct status *internal_script(struct fiber *f, struct internal *in,
                                const char *sql) STATUS_MUST_CHECK;
+/* Runs a COPY FROM STDIN with this data. */
+struct status *internal_copy(struct fiber *f, struct internal *in, const char *sql,
+                             struct slice data) STATUS_MUST_CHECK;
 /* The command tag of the last statement that has completed. It is valid until the next one runs. */
 const char *internal_tag(const struct internal *in);
 
