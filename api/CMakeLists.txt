@@ -11,7 +11,7 @@ set(PROTOS
   sherd/v1/common.proto sherd/v1/catalog.proto sherd/v1/metadata.proto sherd/v1/shard.proto
   sherd/v1/node.proto sherd/v1/sql.proto sherd/v1/admin.proto sherd/v1/archive.proto
   sherd/v1/observe.proto sherd/v1/repair.proto sherd/v1/stats.proto sherd/v1/console.proto
-  sherd/v1/schedule.proto sherd/v1/vacuum.proto
+  sherd/v1/schedule.proto sherd/v1/vacuum.proto sherd/v1/subscription.proto
   grpc/health/v1/health.proto grpc/reflection/v1/reflection.proto
   grpc/reflection/v1alpha/reflection.proto)
 file(MAKE_DIRECTORY ${PROTO_OUT})
@@ -51,7 +51,7 @@ target_link_libraries(sherd_api_proto PUBLIC PkgConfig::PROTOBUFC)
 
 sherd_library(api
   SOURCES
-    status_pb.c pb.c rpc.c rpc_loops.c rpc_channels.c rpc_gather.c rpc_wire.c
+    status_pb.c pb.c journal.c rpc.c rpc_loops.c rpc_channels.c rpc_gather.c rpc_wire.c
     grpc_hub.c grpc_util.c grpc_front.c grpc_health.c grpc_reflection.c grpc_link.c grpc_client.c grpc_sync.c
     grpc_epoll.c grpc_names.c grpc_tls.c link_faults.c disk_text.c
   LINK sherd::base sherd::api_proto

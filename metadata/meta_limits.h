@@ -26,7 +26,7 @@
 #define META_WATCH_CONDS 512u /* nodes whose ids are equal modulo this wake each other's watch */
 #define META_ALLOCATE_MAX 1000000u
 #define META_SEQUENCE_SLOTS 256u     /* sequences that share one wait for the other's blocks */
-#define META_TIMESTAMPS_MAX 1000000u /* of one request */
+#define META_TIMESTAMPS_MAX (1u << 30) /* of one request: about a second of the clock (N1) */
 
 /* The oracle: how far the committed limit is ahead, when it is moved, when it is left alone. */
 #define TSO_WINDOW_MS 3000u

@@ -62,6 +62,7 @@ enum {
     SHARD_RESERVE_HOLDER_MS = 2000, /* an optional wait behind a holder whose router cannot be asked */
     SHARD_RESERVE_QUEUE_MS = 30000, /* and behind all holders */
     SHARD_SPARE_END_MS = 5000,  /* the longest wait for such workspaces when the node ends */
+    SHARD_JOURNAL_REST_MS = 30000, /* K3: a journal without logged writes for so long rests */
 };
 
 enum { /* large transactions and rows: piece.h */

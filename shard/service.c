@@ -10,6 +10,7 @@
 #include "base/buggify.h"
 #include "base/failpoint.h"
 #include "base/log.h"
+#include "journal/journal.h"
 #include "read/export.h"
 #include "participant/reserve.h"
 #include "placement/merge.h"
@@ -444,6 +445,30 @@ static struct status *on_export(struct fiber *f, struct rpc_context *ctx, const 
     return leave(&at, part_export(f, at.part, &s->notes_bytes, ctx->arena, q, r));
 }
 
+static struct status *on_journal_read(struct fiber *f, struct rpc_context *ctx, const void *request,
+                                      void **out_reply, void *handler_ctx)
+{
+    const Sherd__V1__JournalReadRequest *q = request;
+    Sherd__V1__JournalReadReply *r = ARENA_NEW(ctx->arena, Sherd__V1__JournalReadReply);
+    sherd__v1__journal_read_reply__init(r);
+    *out_reply = r;
+    struct at at;
+    TRY(enter(f, handler_ctx, q->shard_id, ROWS, &at));
+    return leave(&at, journal_read(f, at.part, ctx->arena, q, r));
+}
+
+static struct status *on_journal_trim(struct fiber *f, struct rpc_context *ctx, const void *request,
+                                      void **out_reply, void *handler_ctx)
+{
+    const Sherd__V1__JournalTrimRequest *q = request;
+    Sherd__V1__JournalTrimReply *r = ARENA_NEW(ctx->arena, Sherd__V1__JournalTrimReply);
+    sherd__v1__journal_trim_reply__init(r);
+    *out_reply = r;
+    struct at at;
+    TRY(enter(f, handler_ctx, q->shard_id, ROWS, &at));
+    return leave(&at, journal_trim_shard(f, at.part, q, r));
+}
+
 void service_register(struct shard_server *s)
 {
     struct rpc_node *n = s->o.rpc;
@@ -464,6 +489,8 @@ void service_register(struct shard_server *s)
     rpc_register(n, RPC_SHARD_CHANGES, on_changes, s, false);
     rpc_register(n, RPC_SHARD_EXPORT, on_export, s, false);
     rpc_register(n, RPC_SHARD_RESERVE, on_reserve, s, false);
+    rpc_register(n, RPC_SHARD_JOURNAL_READ, on_journal_read, s, false);
+    rpc_register(n, RPC_SHARD_JOURNAL_TRIM, on_journal_trim, s, false);
 }
 
 void service_unregister(struct shard_server *s)
@@ -480,4 +507,6 @@ void service_unregister(struct shard_server *s)
     rpc_register(s->o.rpc, RPC_SHARD_EXPORT, NULL, NULL, false);
     rpc_register(s->o.rpc, RPC_SHARD_VACUUM, NULL, NULL, false);
     rpc_register(s->o.rpc, RPC_SHARD_RESERVE, NULL, NULL, false);
+    rpc_register(s->o.rpc, RPC_SHARD_JOURNAL_READ, NULL, NULL, false);
+    rpc_register(s->o.rpc, RPC_SHARD_JOURNAL_TRIM, NULL, NULL, false);
 }

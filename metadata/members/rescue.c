@@ -15,6 +15,7 @@
 #include "base/buggify.h"
 #include "base/log.h"
 #include "base/scoped.h"
+#include "journals_impl.h"
 #include "keys.h"
 #include "replication/repair.h"
 
@@ -36,6 +37,14 @@ static void put_stage(struct meta_batch *b, enum rescue_stage stage)
 {
     uint8_t value = (uint8_t)stage;
     meta_batch_put(b, slice_str(META_KEY_RESCUE), slice_make(&value, 1));
+}
+
+/* No stream may pass over commits that are lost. */
+static void end_streams(struct meta_batch *b, uint64_t ts)
+{
+    if (upgrade_version(&b->work) >= version_of(FEATURE_CHANGE_STREAMS)) {
+        journals_give_up(b, ts);
+    }
 }
 
 /* ---- the list of losses ---- */
@@ -157,6 +166,7 @@ static void make_entry(struct meta_fsm *fsm, struct group_replica own, uint32_t 
     loss.last_commit = written_at(fsm);
     loss.rescued_at_ms = (uint64_t)wall_ms;
     rescue_put_loss(&b, &loss);
+    end_streams(&b, b.tso_limit);
     put_stage(&b, RESCUE_METADATA);
     meta_batch_encode(&b, out);
     meta_batch_deinit(&b);
@@ -353,6 +363,7 @@ static struct status *give_up(struct meta_batch *b, const struct order *o,
                        pb_pack_in(n, o->a));
         LOGW("metadata", "rescue: node %" PRIu64 " is declared lost; wipe its disk", o->q->lost[i]);
     }
+    end_streams(b, o->s->tso.last + 1);
     put_stage(b, stage == RESCUE_METADATA || stage == RESCUE_ALL ? RESCUE_ALL : RESCUE_SHARDS);
     return NULL;
 }

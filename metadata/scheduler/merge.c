@@ -23,6 +23,7 @@
 #include "base/metrics.h"
 #include "base/scoped.h"
 #include "cache/history.h"
+#include "journals_impl.h"
 #include "keys.h"
 #include "rule_steps.h"
 
@@ -172,6 +173,12 @@ static struct status *check(const struct pair *p)
     if (history_is_short(p->m->server, p->left) || history_is_short(p->m->server, p->right)) {
         return status_hint(REFUSE("a table in it has a shorter gc_ttl than the others"),
                            "Reset its gc_ttl, and wait for storage.gc_ttl to pass.");
+    }
+    if (journals_in_map(&p->m->server->fsm.map, p->right->shard_id) && !bug_on(BUG_JOURNAL_MERGED)) {
+        return status_hint(
+            REFUSE("shard %" PRIu64 " has changes that a replication slot may need",
+                   p->right->shard_id),
+            "It can be merged when it has been idle for 30 s, and all slots have passed its changes.");
     }
     TRY(check_nodes(p, p->left));
     return check_nodes(p, p->right);

@@ -19,10 +19,12 @@
  */
 #include "cache/client_impl.h"
 
+#include "base/buggify.h"
 #include "base/check.h"
 #include "base/loops.h"
 #include "base/mem.h"
 #include "base/metrics.h"
+#include "metadata/journals.h"
 
 #define SLOW_TRIP_MS 4 /* a leader that never answers sooner is far away */
 #define SLOW_REQUESTS_MAX 4
@@ -308,4 +310,22 @@ struct status *meta_timestamp(struct fiber *f, struct meta_client *c, uint64_t *
         return NULL;
     }
     return ts_take(f, c, 1, out_ts);
+}
+
+struct status *meta_commit_timestamp(struct fiber *f, struct meta_client *c, uint64_t logged,
+                                     uint64_t *out_ts)
+{
+    const unsigned most = (META_TIMESTAMPS_MAX - 3) / 2;
+    if (logged == 0 || bug_on(BUG_JOURNAL_NO_ROOM)) {
+        return meta_timestamp(f, c, out_ts);
+    }
+    if (logged > most) {
+        return status_hint(
+            status_sql(LIMIT, "54000", "transaction changes more than %u replicated rows", most),
+            "Commit in smaller steps.");
+    }
+    uint64_t first = 0;
+    TRY(ts_take(f, c, (uint32_t)(2 * logged + 3), &first));
+    *out_ts = first + 2 * logged + 1;
+    return NULL;
 }

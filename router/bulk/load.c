@@ -116,7 +116,8 @@ static struct status *step_in(struct fiber *f, const struct step *s, struct txn 
     struct arena *a = arena_create(0);
     struct status *st =
         s->is_run ? txn_write_run(f, txn, a, b->items, b->n, b->lane->table_id,
-                                  b->lane->schema_version, b->load->o.txn == NULL, b->is_put)
+                                  b->lane->schema_version, b->lane->log,
+                                  b->load->o.txn == NULL, b->is_put)
                   : b->lane->write(f, b->lane, txn, a, b->items + s->first, s->n);
     arena_destroy(a);
     return st;

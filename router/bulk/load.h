@@ -18,6 +18,7 @@ struct load;
 struct load_lane {
     uint32_t table_id;
     uint64_t schema_version;
+    struct txn_log log; /* of its keys, if they are rows */
     uint8_t order; /* lanes leave by this, then in the order of their making */
     bool is_new;   /* its keys are put, and are expected not to be there */
     /* In a transaction that is not the caller's it is called again after a conflict. */

@@ -78,7 +78,8 @@ static struct status *send_next(struct fiber *f, struct run_call *c, Sherd__V1__
 
 struct status *txn_write_run(struct fiber *f, struct txn *t, struct arena *a,
                              const struct sorted *items, int n, uint32_t table_id,
-                             uint64_t schema_version, bool passes_locks, bool *out_is_put)
+                             uint64_t schema_version, struct txn_log log, bool passes_locks,
+                             bool *out_is_put)
 {
     TRY(txn_may_write(t));
     TRY(txn_snapshot(f, t));
@@ -90,6 +91,8 @@ struct status *txn_write_run(struct fiber *f, struct txn *t, struct arena *a,
     q.nowait = passes_locks ? LOCK_SKIP : LOCK_WAIT;
     q.table_id = table_id;
     q.schema_version = schema_version;
+    Sherd__V1__Logging logging;
+    TRY(txn_log_request(t, log, &logging, &q));
     struct reroute again = {0};
     struct status *st = NULL;
     while (c.first < n && st == NULL) {

@@ -14,7 +14,7 @@ int txn_run_least(struct router *r);
  * does not pass locks, so that it takes its keys in order. out_is_put: by item. */
 struct status *txn_write_run(struct fiber *f, struct txn *t, struct arena *a,
                              const struct sorted *items, int n, uint32_t table_id,
-                             uint64_t schema_version, bool passes_locks,
+                             uint64_t schema_version, struct txn_log log, bool passes_locks,
                              bool *out_is_put) STATUS_MUST_CHECK;
 /* Locks the key until the end of the transaction, if that can be done at once. */
 struct status *txn_try_lock(struct fiber *f, struct txn *t, struct arena *a, struct slice key,

@@ -58,6 +58,7 @@ struct scan {
     int64_t rows_left;     /* of the limit; -1 = no limit */
     uint32_t pace;         /* rows that the next page has at most; 0: as usual */
     const int64_t *wanted; /* txn_scan_on_demand(); or NULL */
+    struct txn_log log;    /* of a change */
     struct read_reserving reserving;
     struct reroute reroute;
     struct list parts;

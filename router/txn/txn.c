@@ -25,6 +25,7 @@
 #include "base/failpoint.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "metadata/journals.h"
 #include "metadata/timestamps.h"
 #include "reserve.h"
 #include "router_shared.h"
@@ -474,6 +475,7 @@ static struct status *send_one(struct fiber *f, struct broadcast *b)
         q.prepare.commit = b->commit;
         q.prepare.coordinator_node = t->router->node_id;
         q.prepare.decision_job = t->decision.job_id;
+        q.prepare.logged = t->logged.count;
         if (b->list != NULL) {
             bool gets_all = !b->list->has_anchor || b->list->items[0].shard_id == p->shard_id;
             q.prepare.n_participants = gets_all ? b->list->count : 1;
@@ -807,7 +809,7 @@ static struct status *commit_timestamp(struct fiber *f, struct txn *t, uint32_t 
         *out = t->start + 1;
         return NULL;
     }
-    return meta_timestamp(f, t->router->meta, out);
+    return meta_commit_timestamp(f, t->router->meta, t->logged.count, out);
 }
 
 /* C2 at all read participants. NULL: all that was read holds at `commit`. Else the transaction is

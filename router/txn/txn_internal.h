@@ -25,6 +25,7 @@ struct participant {
     uint64_t group, term, number; /* the handle */
     uint64_t seq;                 /* the last write or lock request sent (W1) */
     uint64_t stmt_seq;            /* seq at the begin of the statement: W4 undoes to it */
+    uint64_t logged;              /* N1: its workspace has at most so many logged writes */
     bool has_writes;
     bool has_locks; /* lock-only keys: validated at every level */
     bool has_row_locks; /* a query has locked rows there */
@@ -122,6 +123,13 @@ struct txn {
     struct txn_decision decision; /* decide NULL: the prepares decide */
     uint32_t *written;            /* tables with rows written */
     int written_count;
+    struct {
+        uint32_t database_id; /* 0: it has sent no logged write */
+        uint32_t origin;
+        uint64_t count;                    /* N1: the sum over its participants */
+        uint64_t command;                  /* of the last one, in the journal */
+        uint64_t at_command, at_statement; /* V1's numbers at that time */
+    } logged; /* txn_log.c */
     struct table_use *uses; /* ddl/table_users.c */
     int use_count, use_cap;
     uint64_t uses_revision;         /* of the catalog in which they were looked at */
@@ -176,6 +184,13 @@ struct status *txn_send_write(struct fiber *f, struct txn *t, uint64_t shard_id,
 struct status *txn_send_numbered(struct fiber *f, struct txn *t, uint64_t shard_id,
                                  Sherd__V1__WriteRequest *q, struct arena *a,
                                  Sherd__V1__WriteReply **out) STATUS_MUST_CHECK;
+
+/* ---- txn_log.c ---- */
+
+/* Makes a write request one with logged writes, unless `log` is zeroed.
+ * `storage` must last as long as the request. */
+struct status *txn_log_request(struct txn *t, struct txn_log log, Sherd__V1__Logging *storage,
+                               Sherd__V1__WriteRequest *q) STATUS_MUST_CHECK;
 
 /* ---- command.c ---- */
 

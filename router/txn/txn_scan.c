@@ -504,6 +504,8 @@ static struct status *fetch_change(struct fiber *f, struct scan *sc, struct scan
     known->has_writes = known->has_locks = true;
     known->has_spans |= t->options.isolation == TXN_SERIALIZABLE;
     Sherd__V1__WriteRequest q = SHERD__V1__WRITE_REQUEST__INIT;
+    Sherd__V1__Logging logging;
+    TRY(txn_log_request(t, sc->log, &logging, &q));
     struct buf bytes = {0};
     fill_fragment(sc, p, &bytes, &change);
     change.ts = sc->snapshot != 0 ? sc->snapshot : t->start;
@@ -1177,6 +1179,11 @@ struct op *txn_change(struct arena *a, struct txn *t, const struct fragment *fra
     struct op *op = txn_scan(a, t, fragment, false);
     CONTAINER_OF(op, struct scan, op)->is_last = is_last;
     return op;
+}
+
+void txn_change_log(struct op *op, struct txn_log log)
+{
+    CONTAINER_OF(op, struct scan, op)->log = log;
 }
 
 bool txn_change_refused(const struct op *op)

@@ -194,6 +194,8 @@ struct status *txn_send_numbered(struct fiber *f, struct txn *t, uint64_t shard_
         p->seq = 0;
         p->has_writes = p->has_locks = p->has_spans = false;
     }
+    t->logged.count += reply->logged - p->logged;
+    p->logged = reply->logged;
     TRY(txn_learn_handle(t, p, reply->handle));
     if (reply->conflict) {
         txn_note_conflict(t, reply->cause);
@@ -225,6 +227,7 @@ static struct status *send_chunk(struct fiber *f, struct write_call *c, struct w
     struct participant *p = txn_part(t, g->shard_id);
     bool had_locks = p->has_locks, had_writes = p->has_writes;
     bool is_sure = c->ngroups == 1, is_checked = false;
+    struct txn_log log = {0};
     for (int i = 0; i < count; i++) {
         const struct txn_write *w = &c->ops[g->ops[first + i]];
         Sherd__V1__KeyOp *k = &items[i];
@@ -245,6 +248,11 @@ static struct status *send_chunk(struct fiber *f, struct write_call *c, struct w
         k->moved = w->is_moved;
         k->if_unchanged = w->if_unchanged;
         is_checked |= w->if_unchanged;
+        if (w->log.database_id != 0) {
+            k->is_logged = true;
+            k->keeps_old = w->log.keeps_old;
+            log = (struct txn_log){.database_id = w->log.database_id, .key_head = w->log.key_head};
+        }
         pointers[i] = k;
         is_sure &= w->is_sure;
         switch (k->kind) {
@@ -265,7 +273,11 @@ static struct status *send_chunk(struct fiber *f, struct write_call *c, struct w
     q.nowait = c->ops[0].skips_locked ? LOCK_SKIP : LOCK_WAIT;
     q.table_id = c->table_id;
     q.schema_version = c->schema_version;
-    struct status *st = is_checked ? txn_rewritten_from(t, p, &q.hidden_from) : NULL;
+    Sherd__V1__Logging logging;
+    struct status *st = txn_log_request(t, log, &logging, &q);
+    if (st == NULL && is_checked) {
+        st = txn_rewritten_from(t, p, &q.hidden_from);
+    }
     if (st != NULL || (is_sure && !is_checked && txn_hold(t, g->shard_id, &q))) {
         arena_destroy(a);
         return st;

@@ -12,6 +12,8 @@
 #include "base/log.h"
 #include "base/turn.h"
 #include "bounds.h"
+#include "journal/logged.h"
+#include "metadata/journals.h"
 #include "piece.h"
 
 #define ANSWER(r, name, attempt, commit)                                                           \
@@ -222,7 +224,7 @@ static struct status *check_commit(struct fiber *f, struct part *p, struct work 
         *out = VERDICT_NEVER;
         return NULL;
     }
-    if (!is_above_reads(p, w, commit)) {
+    if (!logged_may_commit(w, commit) || !is_above_reads(p, w, commit)) {
         set_closing(p, w);
         *out = VERDICT_REFUSED;
         return NULL;
@@ -553,6 +555,14 @@ static void one_applied(struct part *p, struct work *w)
     }
 }
 
+static struct status *start_commit(struct fiber *f, struct work *w, uint64_t commit,
+                                   struct buf *entry, bool is_last, struct flight **out)
+{
+    logged_seal(w, entry);
+    logged_put_record(w, commit, entry);
+    return flight_start(f, w->part, w, buf_slice(entry), is_last ? one_applied : NULL, out);
+}
+
 /* Builds the commit's entry and proposes it. *out_steps: parts to be merged once it is applied. */
 static struct status *propose_commit(struct fiber *f, struct part *p, struct work *w,
                                      uint32_t attempt, uint64_t commit, struct flight **out,
@@ -564,8 +574,7 @@ static struct status *propose_commit(struct fiber *f, struct part *p, struct wor
         entry_put_outcome(&p->entry, w->id, attempt, commit);
         struct status *small = put_versions(p, w, commit, &p->entry);
         if (!status_is(small, STATUS_LIMIT) || work_has_pieces(w)) {
-            return small != NULL ? small
-                                 : flight_start(f, p, w, buf_slice(&p->entry), one_applied, out);
+            return small != NULL ? small : start_commit(f, w, commit, &p->entry, true, out);
         }
         status_free(small); /* what is displaced makes it large */
     }
@@ -585,7 +594,7 @@ static struct status *propose_commit(struct fiber *f, struct part *p, struct wor
             entry_put_merge(&entry, w->id, s.count, commit);
         }
         entry_append(&entry, buf_slice(&last));
-        st = flight_start(f, p, w, buf_slice(&entry), *out_steps == 0 ? one_applied : NULL, out);
+        st = start_commit(f, w, commit, &entry, *out_steps == 0, out);
     }
     if (st != NULL && s.count != 0 && !p->is_dead) {
         struct buf prefix = {0};
@@ -634,6 +643,15 @@ static struct status *commit_at(struct fiber *f, struct part *p, struct work *w,
     return NULL;
 }
 
+/* T3: every lock has been granted. N1: all logged writes of the transaction are in this shard. */
+static struct status *draw_timestamp(struct fiber *f, struct part *p, struct work *w, uint64_t *out)
+{
+    uint64_t logged = logged_count(w);
+    logged_set_room(w, logged);
+    return logged != 0 ? meta_commit_timestamp(f, p->env->meta, logged, out)
+                       : p->env->timestamp(f, p->env->ctx, out);
+}
+
 struct status *part_commit_one(struct fiber *f, struct part *p, struct work *w, uint32_t attempt,
                                uint64_t commit, Sherd__V1__OutcomeReply *reply)
 {
@@ -641,7 +659,7 @@ struct status *part_commit_one(struct fiber *f, struct part *p, struct work *w, 
     for (int tries = 0; tries < SHARD_COMMIT_TRIES; tries++) {
         uint64_t ts = commit;
         if (ts == 0) {
-            TRY(p->env->timestamp(f, p->env->ctx, &ts)); /* T3: every lock has been granted */
+            TRY(draw_timestamp(f, p, w, &ts));
             if (p->is_dead) {
                 return p->env->not_leader(p->env->ctx);
             }
@@ -726,8 +744,9 @@ static struct status *prepare_at(struct fiber *f, struct part *p, struct work *w
     }
     struct buf key = {0}, value = {0};
     state_key_txn(&key, p->env->shard_id, 'P', w->id);
-    prepared_encode(&value, w, req->attempt, req->commit);
     entry_begin(&p->entry);
+    logged_seal(w, &p->entry);
+    prepared_encode(&value, w, req->attempt, req->commit);
     piece_put_record(p, w, 0, &p->entry);
     entry_put(&p->entry, buf_slice(&key), buf_slice(&value));
     buf_deinit(&key);
@@ -810,7 +829,9 @@ static struct status *prepare_masked(struct fiber *f, struct part *p,
         ANSWER(reply, REFUSED, req->attempt, 0);
         return NULL;
     }
-    if (req->seq != w->seq || w->busy.is_held) { /* P2: a write is missing */
+    /* P2: a write is missing. N1: the coordinator has not heard of one. */
+    if (req->seq != w->seq || w->busy.is_held ||
+        (req->commit != 0 && !logged_set_room(w, req->logged))) {
         part_drop(p, w);
         ANSWER(reply, NEVER, req->attempt, 0);
         return NULL;
@@ -998,6 +1019,7 @@ struct status *part_decide(struct fiber *f, struct part *p, struct work *w, uint
     struct status *st = NULL;
     if (!is_abort) {
         st = put_versions(p, w, w->commit_ts, &p->entry);
+        logged_put_record(w, w->commit_ts, &p->entry);
         if (!bug_on(BUG_TXN_FORGET_EARLY)) {
             state_key_txn(&key, p->env->shard_id, 'C', w->id);
             state_committed_value(&value, w->attempt, w->commit_ts);

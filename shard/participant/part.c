@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "bounds.h"
 #include "fences.h"
+#include "journal/journal.h"
 #include "piece.h"
 #include "reserve.h"
 
@@ -48,6 +49,7 @@ static struct part *part_create(const struct part_env *env, struct shard_state *
     list_head_init(&p->works);
     list_head_init(&p->large);
     list_head_init(&p->flights);
+    list_head_init(&p->journals);
     cond_init(&p->landed);
     lock_table_init(&p->locks);
     rtc_init(&p->rtc, 0);
@@ -130,6 +132,7 @@ void part_unref(struct part *p)
     recent_deinit(&p->recent);
     conflicts_deinit(&p->conflicts);
     fences_deinit(p);
+    journal_free_all(p);
     mem_free(p);
 }
 

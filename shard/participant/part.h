@@ -4,8 +4,8 @@
  *
  * A part begins when its group is leader and ready (L1) and ends with the term. First it has the
  * locks of the PREPARED records only and answers Query and Finalize; once it has fetched `low` it
- * serves everything. It knows nothing of Raft or of RPC, and only fences.c asks the metadata: those
- * are behind `part_env`, so tests run it with fakes.
+ * serves everything. It knows nothing of Raft or of RPC, and only fences and journals ask the
+ * metadata: those are behind `part_env`, so tests run it with fakes.
  *
  * Everything here runs on the node's loop. Functions that take a fiber may park; after a park they
  * look at part->is_dead and at the workspace's state again.
@@ -119,6 +119,7 @@ struct part {
     struct list large;                       /* struct pieces.link of live owners: piece.h */
     struct list flights;                     /* their entries under way, and those of undo.c */
     struct cond landed;
+    struct list journals;      /* journal/journal.h */
     struct mvcc_cursor cursor; /* part_walk_view() */
     size_t cursor_applied;     /* state.bytes_applied that it shows */
     struct task cursor_end;
@@ -290,7 +291,7 @@ struct status *part_check_reads(struct fiber *f, struct part *p, struct work *w,
  * read is in this workspace. */
 struct status *part_move(struct fiber *f, struct part *p, struct work *w, uint64_t to,
                          bool *out_ok) STATUS_MUST_CHECK;
-/* Records a write under its lock, within the bounds of a row and of a workspace (54000). */
+/* Records a write of a change under its lock, within the bounds of a row and of a workspace (54000). */
 struct status *part_put(struct part *p, struct work *w, struct lock_hold *h, uint64_t seq,
                         enum work_kind kind, struct slice row) STATUS_MUST_CHECK;
 /* Whether a version of another in (from, to] is in the span. */

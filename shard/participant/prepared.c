@@ -6,19 +6,21 @@
  *   count varint, participants: shard u64 | term u64 | number u64
  *   count varint, writes: key bytes | flags u8 (mvcc.h) | lock mode u8 | row bytes
  *                         MVCC_MOVED from version 3 on
+ *   version 4 is that of a transaction with logged writes, and ends with them (journal/logged.h)
  *
  * A new leader reads them all before it answers anything (L1) and has their locks again.
  */
 #include "base/buggify.h"
 #include "base/check.h"
+#include "journal/logged.h"
 #include "piece.h"
 
-enum { PREPARED_VERSION = 3 };
+enum { PREPARED_VERSION = 3, PREPARED_LOGGED = 4 };
 
 void prepared_encode(struct buf *out, const struct work *w, uint32_t attempt, uint64_t commit)
 {
     buf_clear(out);
-    buf_put_u8(out, PREPARED_VERSION);
+    buf_put_u8(out, logged_has_record(w) ? PREPARED_LOGGED : PREPARED_VERSION);
     buf_put_u32(out, attempt);
     buf_put_u64(out, commit);
     buf_put_u64(out, w->coordinator_node);
@@ -40,6 +42,9 @@ void prepared_encode(struct buf *out, const struct work *w, uint32_t attempt, ui
         buf_put_u8(out, (uint8_t)ww->hold->mode);
         buf_put_bytes(out, slice_make(ww->value->row, ww->value->len));
     }
+    if (logged_has_record(w)) {
+        logged_encode(w, out);
+    }
 }
 
 bool prepared_read_head(struct reader *r, struct prepared_head *out)
@@ -53,7 +58,7 @@ bool prepared_read_head(struct reader *r, struct prepared_head *out)
     out->number = read_u64(r);
     out->decision_job = version >= 2 ? read_u64(r) : 0;
     out->participant_count = read_count(r, 24);
-    return reader_ok(r) && version >= 1 && version <= PREPARED_VERSION && out->attempt != 0;
+    return reader_ok(r) && version >= 1 && version <= PREPARED_LOGGED && out->attempt != 0;
 }
 
 static struct status *decode(struct part *p, struct txn_id id, struct slice bytes)
@@ -96,7 +101,8 @@ static struct status *decode(struct part *p, struct txn_id id, struct slice byte
                            row);
         }
     }
-    struct status *st = reader_finish(&r, "prepared transaction");
+    struct status *st = is_valid && bytes.data[0] == PREPARED_LOGGED ? logged_decode(w, &r) : NULL;
+    st = st != NULL ? st : reader_finish(&r, "prepared transaction");
     if (st == NULL && !is_valid) {
         st = status_new(CORRUPT, "damaged prepared transaction");
     }

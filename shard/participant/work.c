@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "base/long_bytes.h"
 #include "bounds.h"
+#include "journal/logged.h"
 #include "piece.h"
 
 struct work *work_create(struct part *p, struct txn_id id, uint64_t start)
@@ -107,6 +108,7 @@ void work_unref(struct work *w)
         return;
     }
     ASSERT(list_is_empty(&w->owner.holds) && list_is_empty(&w->owner.waits));
+    logged_free(w);
     if (free_writes(w)) {
         free_rest(w);
     } else {
@@ -186,6 +188,7 @@ void work_undo(struct work *w, struct lock_table *t, uint64_t to_seq)
         return;
     }
     piece_undo(w, to_seq);
+    logged_undo(w, to_seq);
     while (!list_is_empty(&w->log)) {
         struct work_value *v = LIST_ITEM(w->log.prev, struct work_value, link);
         if (v->seq <= to_seq) {

@@ -131,6 +131,7 @@ struct work {
     size_t unshed_bytes;   /* written and displaced since the last piece */
     struct buf room;       /* for the next long value */
     struct pieces *pieces; /* of a large transaction (piece.h), or NULL */
+    struct logged *logged; /* its writes for a journal (journal/logged.h), or NULL */
     uint64_t watermark;    /* the shard's when it began */
     uint64_t newest_seen;  /* the highest timestamp of a version under one of its locks */
     struct work_span *spans;

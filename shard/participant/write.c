@@ -15,6 +15,7 @@
 #include "bounds.h"
 #include "fences.h"
 #include "guard.h"
+#include "journal/logged.h"
 #include "look_ahead.h"
 #include "piece.h"
 #include "read/read.h"
@@ -182,6 +183,14 @@ static uint64_t release_before_upgrade(struct writing *wr, struct lock_hold *h, 
     return seen;
 }
 
+static struct status *write_op(struct writing *wr, const Sherd__V1__KeyOp *op, struct lock_hold *h)
+{
+    struct slice row = slice_make(op->value.data, op->value.len);
+    TRY(op->is_logged ? logged_row(wr->w, h, write_kind(op), row, op->keeps_old) : NULL);
+    work_write_put(wr->w, &wr->p->locks, h, wr->seq, write_kind(op), row);
+    return op->is_logged ? logged_relieve(wr->f, wr->w) : NULL;
+}
+
 static struct status *do_op(struct writing *wr, const Sherd__V1__KeyOp *op, uint32_t index)
 {
     struct part *p = wr->p;
@@ -217,7 +226,6 @@ static struct status *do_op(struct writing *wr, const Sherd__V1__KeyOp *op, uint
         }
         return NULL;
     }
-    struct slice row = slice_make(op->value.data, op->value.len);
     switch (op->kind) {
     case SHERD__V1__OP_KIND__OP_INSERT:
         if (is_live(w, h)) {
@@ -233,7 +241,7 @@ static struct status *do_op(struct writing *wr, const Sherd__V1__KeyOp *op, uint
         } else if (part_is_conflict(w, h)) {
             conflict_op(wr, index, h); /* W2: a tombstone newer than the snapshot */
         } else {
-            work_write_put(w, &p->locks, h, wr->seq, WORK_PUT, row);
+            return write_op(wr, op, h);
         }
         return NULL;
     case SHERD__V1__OP_KIND__OP_EXISTS:
@@ -248,7 +256,7 @@ static struct status *do_op(struct writing *wr, const Sherd__V1__KeyOp *op, uint
         if (part_is_conflict(w, h)) {
             conflict_op(wr, index, h); /* W2 */
         } else if (op->kind != SHERD__V1__OP_KIND__OP_LOCK) {
-            work_write_put(w, &p->locks, h, wr->seq, write_kind(op), row);
+            return write_op(wr, op, h);
         }
         return NULL;
     default:
@@ -282,6 +290,7 @@ struct status *part_put(struct part *p, struct work *w, struct lock_hold *h, uin
                         enum work_kind kind, struct slice row)
 {
     TRY(check_row(p, row.len));
+    TRY(logged_row(w, h, kind, row, false));
     work_write_put(w, &p->locks, h, seq, kind, row);
     return check_budget(p, w);
 }
@@ -295,8 +304,11 @@ static struct status *check_sizes(const struct part *p, const Sherd__V1__WriteRe
                               op->key.len, SHARD_KEY_BYTES_MAX);
         }
         TRY(check_row(p, op->value.len));
+        if (op->is_logged && req->logging == NULL) {
+            return status_new(INVALID, "a logged write must name its journal");
+        }
     }
-    return NULL;
+    return req->logging != NULL ? check_row(p, req->logging->note.len) : NULL;
 }
 
 static struct status *run_change(struct writing *wr)
@@ -328,9 +340,10 @@ static bool adds_row(const Sherd__V1__KeyOp *op)
     return op->kind == SHERD__V1__OP_KIND__OP_INSERT || op->kind == SHERD__V1__OP_KIND__OP_PUT;
 }
 
+/* A logged delete needs the old row, which it reads under a lock (J2). */
 static bool deletes_row(const Sherd__V1__KeyOp *op)
 {
-    return op->kind == SHERD__V1__OP_KIND__OP_DELETE && !op->moved;
+    return op->kind == SHERD__V1__OP_KIND__OP_DELETE && !op->moved && !op->is_logged;
 }
 
 static bool goes_straight(const struct writing *wr)
@@ -369,8 +382,11 @@ static struct status *put_kind(struct writing *wr, const struct sorted_op *ops, 
     }
     for (size_t i = 0; i < count; i++) {
         io_done[indexes[i]] = rows[i].is_put;
+        if (rows[i].is_put && wr->req->ops[indexes[i]]->is_logged) {
+            logged_new_row(wr->w, rows[i].key, rows[i].row);
+        }
     }
-    return NULL;
+    return logged_relieve(wr->f, wr->w);
 }
 
 /* An operation that is alone on its key may go first. *out_done: by operation. */
@@ -402,9 +418,11 @@ static struct status *put_run(struct writing *wr, struct piece_row *rows, size_t
     for (size_t i = 0; i < count; i++) {
         if (!rows[i].is_put) {
             skip_op(wr, (uint32_t)i);
+        } else {
+            logged_new_row(wr->w, rows[i].key, rows[i].row);
         }
     }
-    return NULL;
+    return logged_relieve(wr->f, wr->w);
 }
 
 /* ---- the request ---- */
@@ -466,6 +484,7 @@ static struct status *fill_reply(struct part *p, struct work *w, struct arena *a
     reply->conflict_op = an->conflict_op;
     reply->newest = an->newest;
     reply->deleted = an->is_deleted;
+    reply->logged = logged_count(w);
     if (an->skipped_count != 0) {
         reply->n_skipped = an->skipped_count;
         reply->skipped = ARENA_ARRAY(a, uint32_t, an->skipped_count);
@@ -526,8 +545,10 @@ static struct status *write_in_order(struct fiber *f, struct part *p, struct wor
     struct writing wr = {.f = f, .p = p, .w = w, .arena = a, .req = req, .fr = d->fr, .seq = seq};
     struct work_table written = written_table(req, d);
     work_use_table(w, written.table_id, written.version);
-    struct status *st =
-        only_checks(req) ? NULL : guard_enter(f, w, req->table_id, req->txn->lock_timeout_ms);
+    struct status *st = logged_begin(f, w, req, seq);
+    if (st == NULL && !only_checks(req)) {
+        st = guard_enter(f, w, req->table_id, req->txn->lock_timeout_ms);
+    }
     if (st == NULL) {
         st = d->run != NULL ? put_run(&wr, d->run, d->run_count) : run_ops(&wr);
     }

@@ -300,7 +300,9 @@ static struct status *check_space(const struct local_move *m)
     struct store *store = m->server->o.state;
     SCOPED_BUF(start);
     SCOPED_BUF(end);
-    uint64_t bytes = 0;
+    state_key(&start, m->shard_id, STATE_JOURNALS);
+    state_key(&end, m->shard_id, STATE_JOURNALS + 1);
+    uint64_t bytes = store_approximate_size(store, buf_slice(&start), buf_slice(&end));
     for (const char *space = MVCC_SPACES; *space != '\0'; space++) {
         mvcc_bound(&start, (uint8_t)*space, buf_slice(&m->start), false);
         mvcc_bound(&end, (uint8_t)*space, buf_slice(&m->end), true);

@@ -23,6 +23,7 @@
 #include "base/buggify.h"
 #include "base/log.h"
 #include "base/scoped.h"
+#include "journal/journal.h"
 #include "loops_impl.h"
 #include "participant/fences.h"
 #include "participant/piece.h"
@@ -145,6 +146,7 @@ static struct status *end(struct fiber *f, struct replica *r, struct part *p,
     r->ending = ENDING_DRAINS;
     p->keeping_out++;
     struct status *st = drain(f, r, p);
+    st = st != NULL ? st : journal_check_none(f, p);
     if (st == NULL) {
         r->ending = ENDING_LOGS;
         st = log_end(f, r, q->epoch - 1, q->other);

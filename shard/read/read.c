@@ -33,6 +33,7 @@
 #include "base/turn.h"
 #include "bounds.h"
 #include "join.h"
+#include "journal/logged.h"
 #include "participant/fences.h"
 #include "participant/guard.h"
 #include "participant/long_row.h"
@@ -551,6 +552,7 @@ static struct status *change_rows(struct fiber *f, struct reading *rd, struct ba
         }
         st = part_put(rd->p, w, rd->holds[i], rd->seq,
                       fr->change->is_delete ? WORK_DELETE : WORK_PUT, buf_slice(&bytes));
+        st = st != NULL ? st : logged_relieve(f, w);
     }
     if (rd->req->wants_row && bytes.len <= SHARD_ROW_KEPT) {
         rd->changed = arena_copy(rd->arena, buf_slice(&bytes));

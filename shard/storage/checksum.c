@@ -28,11 +28,11 @@
 #define STEP(x) SHERD__V1__CHECKSUM_STEP__CHECKSUM_STEP_##x
 
 /*
- * The group's own records that are compared: committed and prepared transactions, and those that say
- * whether the rows of a large transaction count. Other records, such as the split mark, depend on
- * the history of the replica.
+ * The group's own records that are compared: committed and prepared transactions, those that say
+ * whether the rows of a large transaction count, and the journals. Other records, such as the split
+ * mark, depend on the history of the replica.
  */
-#define COMPARED_RECORDS "CPX"
+#define COMPARED_RECORDS "CPXj"
 
 enum {
     RANGES = sizeof(MVCC_SPACES) - 1 + sizeof(COMPARED_RECORDS) - 1,

@@ -48,6 +48,9 @@ static inline bool txn_id_is_none(struct txn_id a)
     return a.incarnation == 0 && a.counter == 0;
 }
 
+/* The kind of a group's keys that are its journals (journal/record.h). It is the last kind. */
+enum { STATE_JOURNALS = 'j' };
+
 void entry_begin(struct buf *out);
 /* A stamp is part of the row here. displaced: the newest version so far, or NULL. */
 void entry_put_version(struct buf *out, struct slice key, uint64_t ts, uint8_t flags,
@@ -67,7 +70,8 @@ void entry_put_new_row(struct entry_new_rows *n, struct slice key, struct slice 
 
 void entry_put(struct buf *out, struct slice state_key, struct slice value);
 void entry_delete(struct buf *out, struct slice state_key);
-/* Both keys begin with the same one of MVCC_SPACES, or the second is the end of that space. */
+/* Both keys begin with the same one of MVCC_SPACES, or the second is the end of that space. A range
+ * in the group's journals may be deleted too. */
 void entry_delete_range(struct buf *out, struct slice start, struct slice end);
 void entry_compact(struct buf *out, struct slice start, struct slice end);
 void entry_put_garbage(struct buf *out, uint64_t bytes);

@@ -437,11 +437,13 @@ struct status *state_reload(struct shard_state *st)
     buf_put_u64(&prefix, st->group_id);
     struct store_iter *it = store_iter_create(st->store, NULL);
     struct status *err = NULL;
-    store_iter_end_behind(it, buf_slice(&prefix));
+    SCOPED_BUF(end);
+    state_key(&end, st->group_id, STATE_JOURNALS);
+    store_iter_end_at(it, buf_slice(&end));
     for (store_iter_seek(it, buf_slice(&prefix)); err == NULL && store_iter_valid(it);
          store_iter_next(it)) {
         struct slice key = store_iter_key(it);
-        if (!slice_has_prefix(key, buf_slice(&prefix))) {
+        if (slice_cmp(key, buf_slice(&end)) >= 0) {
             break;
         }
         struct slice rest = slice_make(key.data + prefix.len, key.len - prefix.len);
@@ -762,6 +764,15 @@ static void note_removed(struct removed_keys *k, struct slice key)
 }
 
 /* The batch is written first, since it may put keys of the range. */
+static struct status *delete_range(struct applying *a, struct slice start, struct slice end)
+{
+    if (store_batch_count(a->batch) > 0) {
+        TRY(store_write(a->st->store, a->batch, false));
+        store_batch_clear(a->batch);
+    }
+    return store_delete_range(a->st->store, start, end);
+}
+
 static struct status *apply_delete_range(struct applying *a, const struct entry_op *op)
 {
     struct shard_state *st = a->st;
@@ -771,13 +782,8 @@ static struct status *apply_delete_range(struct applying *a, const struct entry_
     struct slice none = {0};
     mvcc_bound(&low, op->key.data[0], is_split ? buf_slice(&st->split_start) : none, false);
     mvcc_bound(&high, op->key.data[0], is_split ? buf_slice(&st->split_end) : none, true);
-    if (store_batch_count(a->batch) > 0) {
-        TRY(store_write(st->store, a->batch, false));
-        store_batch_clear(a->batch);
-    }
-    return store_delete_range(
-        st->store, slice_cmp(op->key, buf_slice(&low)) > 0 ? op->key : buf_slice(&low),
-        slice_cmp(op->value, buf_slice(&high)) < 0 ? op->value : buf_slice(&high));
+    return delete_range(a, slice_cmp(op->key, buf_slice(&low)) > 0 ? op->key : buf_slice(&low),
+                        slice_cmp(op->value, buf_slice(&high)) < 0 ? op->value : buf_slice(&high));
 }
 
 static void widen(struct key_range *range, struct slice start, struct slice end)
@@ -792,6 +798,11 @@ static void widen(struct key_range *range, struct slice start, struct slice end)
 
 static struct status *apply_range(struct applying *a, const struct entry_op *op)
 {
+    state_key(&a->key, a->st->group_id, STATE_JOURNALS);
+    if (op->kind == 'E' && slice_has_prefix(op->key, buf_slice(&a->key)) &&
+        slice_has_prefix(op->value, buf_slice(&a->key))) {
+        return delete_range(a, op->key, op->value);
+    }
     const char *space = memchr(MVCC_SPACES, op->key.data[0], strlen(MVCC_SPACES));
     if (space == NULL) {
         return impossible(op);

@@ -93,6 +93,25 @@
     X(KEYS_NO_SYNC, "a data key is used before the file that holds it is durable")                 \
     X(KEYS_NO_SYNC_AT_START, "a start uses data keys whose file a crash has left unsynced")        \
     X(CONVERT_NO_SYNC, "a converted file replaces the old one before it is durable")               \
+    X(JOURNAL_KEEP_UNDONE, "rolling back to a savepoint leaves its logged writes")                 \
+    X(JOURNAL_LOSE_PREPARED, "a new leader forgets the logged writes of a prepared transaction")   \
+    X(JOURNAL_NO_FLOOR, "a journal takes commits at or below where it was closed")                 \
+    X(JOURNAL_NO_WAIT, "a journal is closed over what is in flight or prepared")                   \
+    X(JOURNAL_NO_CONFIRM, "a deposed leader closes a journal")                                     \
+    X(JOURNAL_NO_WAKE, "a resting journal takes logged writes")                                    \
+    X(JOURNAL_REST_BUSY, "a journal rests although a workspace has logged writes")                 \
+    X(JOURNAL_OLD_LIST, "a reader uses a list of journals that is older than its timestamp")       \
+    X(JOURNAL_SKIP_RESTING, "a reader leaves out the resting journals")                            \
+    X(JOURNAL_MERGED, "a shard with a listed journal is merged away")                              \
+    X(JOURNAL_NO_ROOM, "a commit draws no timestamps for its messages")                            \
+    X(JOURNAL_BELOW_FLOOR, "a reader starts below the trim floor")                                 \
+    X(JOURNAL_READ_TRIMMED, "a shard serves a read below what it has trimmed")                     \
+    X(STREAM_SHARED_LSN, "the changes of a transaction share one LSN")                             \
+    X(STREAM_END_AT_COMMIT, "the end of a transaction is its commit's LSN")                        \
+    X(STREAM_AHEAD, "a stream names the next tick before it has read it")                          \
+    X(STREAM_NO_HANDOVER, "a unique value is taken before it is given up")                         \
+    X(STREAM_TRIM_AHEAD, "journals are trimmed beyond a slot")                                     \
+    X(STREAM_PRESENT_CATALOG, "rows are decoded by the present catalog")                           \
     X(RESCUE_NO_JUMP, "rescued metadata goes on with the timestamps and ids that it has")          \
     X(TSO_BACKWARD, "a new metadata leader may repeat timestamps")
 

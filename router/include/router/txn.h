@@ -182,6 +182,22 @@ void txn_read_old_index(struct txn *t, const struct txn_old_index *index);
  * was refused by one shard may have been done by another. */
 struct status *txn_undo_statement(struct fiber *f, struct txn *t) STATUS_MUST_CHECK;
 
+/* J3: how writes of a table's rows get into the shards' journals of changes (txn/journal.h). Zeroed,
+ * they do not. All logged writes of a transaction are of one database. They need cluster version 8. */
+struct txn_log {
+    uint32_t database_id;
+    uint8_t key_head; /* the bytes of a row's key that precede its columns: index_head() */
+    bool keeps_old;   /* J2: an update keeps the old row too, as a delete always does */
+};
+/* J5: a logged write that changes no row. It has a command number to itself, is undone like any other
+ * write, and reaches a reader as JOURNAL_NOTE. It needs no lock and is not checked against fences. */
+struct status *txn_log_note(struct fiber *f, struct txn *t, uint32_t database_id,
+                            struct slice content) STATUS_MUST_CHECK;
+/* Whether it has sent a logged write, which may have been undone since. */
+bool txn_has_logged(const struct txn *t);
+/* The subscription whose changes it applies. Must be set before the first logged write. */
+void txn_set_origin(struct txn *t, uint32_t origin);
+
 /* A scan of the fragment's spans (which may cross shards). The fragment's bytes are borrowed until
  * close. Ordered: batches come in key order (or reverse), else shards are read side by side. table
  * is for messages. */
@@ -201,6 +217,8 @@ void txn_read_newest(struct txn *t, bool is_on);
  */
 struct op *txn_change(struct arena *a, struct txn *t, const struct fragment *fragment,
                       bool is_last);
+/* Before its first row is asked for: the change is logged. */
+void txn_change_log(struct op *op, struct txn_log log);
 /* After the end: a row would break a constraint, or was written after the view. What was changed is to be undone
  * (txn_undo_statement()) and the statement run row by row, which tells what is wrong. */
 bool txn_change_refused(const struct op *op);
@@ -217,6 +235,9 @@ struct txn_write {
     /* V3, for OP_PUT, OP_DELETE and OP_LOCK. The op's condition is that the transaction has not
      * written the key after the view in force, or without one since the statement began. */
     bool if_unchanged;
+    /* Of an OP_INSERT, OP_PUT or OP_DELETE of a row, not of an index entry. The logged ops of a call
+     * have the same database_id and key_head. */
+    struct txn_log log;
 };
 struct txn_write_result {
     bool failed;     /* an op's condition was not met; nothing of the call was done */

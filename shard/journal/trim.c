@@ -1,0 +1,205 @@
+/*
+ * S2: removing the records below a floor, and the chunks that no record will name: see journal.h.
+ *
+ * The journal is closed at the floor first, so no record comes below it afterwards. The entry that
+ * removes records also raises 't'. An owner's key goes only with the last of its chunks.
+ */
+#include "journal.h"
+
+#include "base/scoped.h"
+#include "base/store/range.h"
+#include "logged.h"
+#include "participant/piece.h"
+
+struct removal { /* of the keys in [at, end) */
+    struct buf at, end;
+    bool is_done;
+};
+
+/* Adds the deletion of the next keys to the entry, and moves on behind them. */
+static struct status *remove_some(struct part *p, struct removal *x, struct buf *entry,
+                                  size_t *out_count)
+{
+    struct store *store = p->state->store;
+    struct slice end = buf_slice(&x->end);
+    x->is_done = true;
+    if (version_has(p->env->version, FEATURE_WHOLE_FILES) &&
+        store_range_is_large(store, buf_slice(&x->at), end)) {
+        entry_delete_range(entry, buf_slice(&x->at), end);
+        *out_count = 1;
+        return NULL;
+    }
+    size_t count = 0, bytes = 0;
+    struct store_iter *it = store_iter_create_bulk(store, NULL);
+    store_iter_end_at(it, end);
+    for (store_iter_seek(it, buf_slice(&x->at));
+         store_iter_valid(it) && slice_cmp(store_iter_key(it), end) < 0; store_iter_next(it)) {
+        if (count == SHARD_WIPE_BATCH || bytes >= SHARD_SCAN_BYTES) {
+            x->is_done = false;
+            buf_clear(&x->at);
+            buf_put_slice(&x->at, store_iter_key(it));
+            break;
+        }
+        entry_delete(entry, store_iter_key(it));
+        count++;
+        bytes += store_iter_key(it).len + store_iter_value(it).len;
+    }
+    *out_count = count;
+    return store_iter_close(it, NULL);
+}
+
+static void removal_deinit(struct removal *x)
+{
+    buf_deinit(&x->at);
+    buf_deinit(&x->end);
+}
+
+static struct status *trim_records(struct fiber *f, struct journal *j, uint64_t floor,
+                                   uint64_t *io_trimmed)
+{
+    SCOPED_BUF(entry);
+    SCOPED_BUF(key);
+    struct removal x SCOPED(removal_deinit) = {.is_done = *io_trimmed >= floor};
+    journal_key(&key, j->id, JOURNAL_TRIM_MARK);
+    journal_record_key(&x.at, j->id, *io_trimmed);
+    journal_record_key(&x.end, j->id, floor);
+    TRY(x.is_done ? NULL : journal_close_at(f, j, floor - 1));
+    while (!x.is_done) {
+        size_t count = 0;
+        TRY(piece_wait_room(f, j->part));
+        entry_begin(&entry);
+        TRY(remove_some(j->part, &x, &entry, &count));
+        if (count == 0) {
+            break;
+        }
+        const struct buf *next = x.is_done ? &x.end : &x.at;
+        struct slice trimmed = slice_make(next->data + next->len - 8, 8);
+        entry_put(&entry, buf_slice(&key), trimmed);
+        TRY(piece_propose(f, j->part, buf_slice(&entry)));
+        *io_trimmed = get_u64(trimmed.data);
+    }
+    return NULL;
+}
+
+/* ---- chunks ---- */
+
+static bool is_member(const struct journal *j, struct journal_owner owner)
+{
+    LIST_FOREACH(it, &j->members)
+    {
+        const struct logged *l = LIST_ITEM(it, struct logged, link);
+        if (l->owner.term == owner.term && l->owner.number == owner.number) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Looks at some owners from *io_next on, whose term is 0 at the end. *out_dead: one whose chunks
+ * nobody needs; or term 0. */
+static struct status *find_dead(const struct journal *j, uint64_t trimmed,
+                                struct journal_owner *io_next, struct journal_owner *out_dead)
+{
+    SCOPED_BUF(key);
+    journal_owner_key(&key, j->id, JOURNAL_OWNERS, *io_next);
+    struct slice prefix = slice_make(key.data, key.len - 16);
+    struct store_iter *it = store_iter_create(j->part->state->store, NULL);
+    struct status *st = NULL;
+    size_t count = 0;
+    *io_next = *out_dead = (struct journal_owner){0, 0};
+    store_iter_end_behind(it, prefix);
+    for (store_iter_seek(it, buf_slice(&key));
+         store_iter_valid(it) && slice_has_prefix(store_iter_key(it), prefix); store_iter_next(it)) {
+        if (store_iter_key(it).len != key.len || store_iter_value(it).len != 8) {
+            st = journal_damaged(j->id);
+            break;
+        }
+        const uint8_t *rest = store_iter_key(it).data + prefix.len;
+        struct journal_owner owner = {get_u64(rest), get_u64(rest + 8)};
+        uint64_t commit = get_u64(store_iter_value(it).data);
+        if (out_dead->term != 0 || count++ == SHARD_SCAN_TURN) {
+            *io_next = owner;
+            break;
+        }
+        if (commit != 0 ? commit < trimmed : !is_member(j, owner)) {
+            *out_dead = owner;
+        }
+    }
+    return store_iter_close(it, st);
+}
+
+static struct status *remove_chunks(struct fiber *f, struct journal *j, struct journal_owner owner)
+{
+    SCOPED_BUF(entry);
+    SCOPED_BUF(key);
+    struct removal x SCOPED(removal_deinit) = {0};
+    journal_owner_key(&key, j->id, JOURNAL_OWNERS, owner);
+    journal_owner_key(&x.at, j->id, JOURNAL_CHUNKS, owner);
+    owner.number++;
+    journal_owner_key(&x.end, j->id, JOURNAL_CHUNKS, owner);
+    while (!x.is_done) {
+        size_t count = 0;
+        TRY(piece_wait_room(f, j->part));
+        entry_begin(&entry);
+        TRY(remove_some(j->part, &x, &entry, &count));
+        if (x.is_done) {
+            entry_delete(&entry, buf_slice(&key));
+        }
+        TRY(piece_propose(f, j->part, buf_slice(&entry)));
+    }
+    return NULL;
+}
+
+static struct status *trim_chunks(struct fiber *f, struct journal *j, uint64_t trimmed)
+{
+    struct journal_owner next = {0, 0}, dead;
+    do {
+        TRY(part_enter(f, j->part));
+        TRY(find_dead(j, trimmed, &next, &dead));
+        TRY(dead.term != 0 ? remove_chunks(f, j, dead) : fiber_yield(f));
+    } while (next.term != 0);
+    return NULL;
+}
+
+/* ---- the request ---- */
+
+/* What the store's files have of it, without the records that wait for a compaction. */
+static uint64_t size_of(const struct journal *j, uint64_t trimmed)
+{
+    SCOPED_BUF(low);
+    SCOPED_BUF(high);
+    struct store *store = j->part->state->store;
+    journal_key(&low, j->id, JOURNAL_CHUNKS);
+    journal_key(&high, j->id, JOURNAL_OWNERS);
+    uint64_t bytes = store_approximate_size(store, buf_slice(&low), buf_slice(&high));
+    journal_record_key(&low, j->id, trimmed);
+    journal_record_key(&high, j->id, UINT64_MAX);
+    return bytes + store_approximate_size(store, buf_slice(&low), buf_slice(&high));
+}
+
+static struct status *trim(struct fiber *f, struct journal *j, uint64_t floor, uint64_t *io_trimmed)
+{
+    TRY(trim_records(f, j, floor, io_trimmed));
+    TRY(trim_chunks(f, j, *io_trimmed));
+    return journal_rest(f, j, size_of(j, *io_trimmed));
+}
+
+struct status *journal_trim_shard(struct fiber *f, struct part *p,
+                                  const Sherd__V1__JournalTrimRequest *req,
+                                  Sherd__V1__JournalTrimReply *reply)
+{
+    if (req->database_id == 0) {
+        return status_new(INVALID, "a trim of a journal needs a database");
+    }
+    struct journal *j = journal_of(p, req->database_id);
+    uint64_t trimmed = 0;
+    TRY(journal_trimmed(p->state->store, j->id, &trimmed));
+    if (!j->is_trimming) {
+        j->is_trimming = true;
+        struct status *st = trim(f, j, req->floor, &trimmed);
+        j->is_trimming = false;
+        TRY(st);
+    }
+    reply->bytes = size_of(j, trimmed);
+    return NULL;
+}
