@@ -276,6 +276,9 @@ static void each_term(struct terms *t, const void *desc)
                 }
             }
         }
+        for (size_t i = 0; i < d->n_published; i++) {
+            term(t, NAME_OID, d->published[i]->oid, "");
+        }
         for (size_t i = 0; i < d->n_statistics; i++) {
             object_terms(t, d->statistics[i]->oid, d->statistics[i]->name);
         }

@@ -1,6 +1,8 @@
 /* See large_use.h. */
 #include "large_use.h"
 
+enum { FUNC_EMIT_TEXT = 3577, FUNC_EMIT_BYTES = 3578 }; /* pg_logical_emit_message() */
+
 enum large_use large_use_of_function(const struct func_def *fn)
 {
     switch (fn->id) {
@@ -26,6 +28,8 @@ enum large_use large_use_of_function(const struct func_def *fn)
     case FUNC_LO_TRUNCATE:
     case FUNC_LO_TRUNCATE64:
     case FUNC_LO_UNLINK:
+    case FUNC_EMIT_TEXT: /* A message is written beside the plan in the same way. */
+    case FUNC_EMIT_BYTES:
         return LARGE_USE_WRITES;
     default:
         return LARGE_USE_NONE;

@@ -31,6 +31,7 @@ enum schema_change_flag {
     X(ALTER_OPERATOR, alter_operator_stmt, "ALTER OPERATOR", ddl_alter_operator, permit_later, 0) \
     X(ALTER_OWNER, alter_owner_stmt, "ALTER", ddl_alter_owner, permit_alter_owner, 0) \
     X(ALTER_POLICY, alter_policy_stmt, "ALTER POLICY", ddl_alter_policy, permit_alter_policy, 0) \
+    X(ALTER_PUBLICATION, alter_publication_stmt, "ALTER PUBLICATION", ddl_alter_publication, permit_later, 0) \
     X(ALTER_ROLE_SET, alter_role_set_stmt, "ALTER ROLE", ddl_alter_role_set, permit_later, 0) \
     X(ALTER_ROLE, alter_role_stmt, "ALTER ROLE", ddl_alter_role, permit_later, DDL_REVOKES) \
     X(ALTER_SEQ, alter_seq_stmt, "ALTER SEQUENCE", ddl_alter_sequence, permit_alter_sequence, 0) \
@@ -50,6 +51,7 @@ enum schema_change_flag {
     X(CREATE_EXTENSION, create_extension_stmt, "CREATE EXTENSION", ddl_create_extension, permit_create_extension, 0) \
     X(CREATE_FUNCTION, create_function_stmt, "CREATE FUNCTION", ddl_create_function, permit_later, 0) \
     X(CREATE_POLICY, create_policy_stmt, "CREATE POLICY", ddl_create_policy, permit_create_policy, 0) \
+    X(CREATE_PUBLICATION, create_publication_stmt, "CREATE PUBLICATION", ddl_create_publication, permit_later, 0) \
     X(CREATE_RANGE, create_range_stmt, "CREATE TYPE", ddl_create_range, permit_later, 0) \
     X(CREATE_ROLE, create_role_stmt, "CREATE ROLE", ddl_create_role, permit_later, 0) \
     X(CREATE_SCHEMA, create_schema_stmt, "CREATE SCHEMA", ddl_create_schema, permit_create_schema, 0) \

@@ -183,6 +183,8 @@ static struct status *take_database(struct planning *p, struct object *db, char 
         db->database->id = db->id;
         db->database->event_triggers = original->event_triggers;
         db->database->n_event_triggers = original->n_event_triggers;
+        db->database->publications = original->publications;
+        db->database->n_publications = original->n_publications;
         db->owner = db->database->owner;
     }
     db->database->name = name;
@@ -336,6 +338,10 @@ static struct status *choose_rest(struct planning *p)
         for (size_t i = 0;
              o->is_taken && o->kind == KIND_DATABASE && i < o->database->n_event_triggers; i++) {
             need_role(p, object_named(p, KIND_ROLE, 0, o->database->event_triggers[i]->owner));
+        }
+        for (size_t i = 0;
+             o->is_taken && o->kind == KIND_DATABASE && i < o->database->n_publications; i++) {
+            need_role(p, object_named(p, KIND_ROLE, 0, o->database->publications[i]->owner));
         }
         TRY(o->is_taken ? visit(p, o, see_role) : NULL);
     }
@@ -543,7 +549,7 @@ static struct status *old_form(struct arena *a, const struct object *o, Protobuf
     Sherd__V1__TableDesc *t;
     TRY(pb_unpack(o->message->descriptor, scratch, o->bytes, (void **)&t));
     t->n_indexes = 1;
-    t->n_constraints = t->n_policies = t->n_sources = t->n_triggers = 0;
+    t->n_constraints = t->n_policies = t->n_sources = t->n_triggers = t->n_published = 0;
     t->index_code = NULL;
     for (size_t i = 0; i < t->n_columns; i++) {
         Sherd__V1__ColumnDesc bare = SHERD__V1__COLUMN_DESC__INIT;

@@ -131,6 +131,10 @@ static void cut_loose(struct planning *p, Sherd__V1__TableDesc *t)
         plan_notice(p, "table \"%s\" is no longer co-located", t->name);
         t->colocate_with = t->colocate_index = t->hash_columns = 0;
     }
+    if (t->n_published > 0) {
+        plan_notice(p, "table \"%s\" is left out of the publications that named it", t->name);
+        t->n_published = 0;
+    }
     for (; t->n_statistics > 0; t->n_statistics--) {
         plan_notice(p, "statistics object \"%s\" is left out",
                        t->statistics[t->n_statistics - 1]->name);

@@ -13,6 +13,7 @@
 
 #include "base/buggify.h"
 #include "ddl/binding.h"
+#include "schema/logging.h"
 
 const Sherd__V1__TableDesc *restore_fresh_table(const struct restore *x, size_t i)
 {
@@ -109,10 +110,25 @@ static struct status *check_ground(struct ddl *d, const Sherd__V1__RestorePlan *
     return NULL;
 }
 
+/* A database with a slot logs all restored tables, so that a publication which is being created has
+ * them too. The next change of its slots or of the table corrects that. */
+static bool is_to_be_logged(struct ddl *d, const struct catalog *restored,
+                            const Sherd__V1__TableDesc *t, uint32_t *io_database)
+{
+    uint64_t revision = 0;
+    enum logging_scope scope = logging_scope_of(d->router, t->database_id, &revision);
+    if (*io_database != t->database_id) {
+        *io_database = t->database_id;
+        ddl_compare_revision(d, logging_key(d->a, t->database_id), revision);
+    }
+    return scope != LOGGING_OFF && table_needs_logging(restored, t, LOGGING_ALL);
+}
+
 static struct status *publish(struct fiber *f, const struct restore *x, struct job_run *run)
 {
     SCOPED_CHANGE(d, f, run->router);
     const Sherd__V1__MetaTxnRequest *change = x->plan->change;
+    uint32_t database = 0;
     TRY(job_own(&d, run));
     TRY(check_ground(&d, x->plan));
     TRY(meta_timestamp(f, d.router->meta, &d.change.txn.commit));
@@ -125,6 +141,7 @@ static struct status *publish(struct fiber *f, const struct restore *x, struct j
         Sherd__V1__TableDesc t = *catalog_table_by_id(x->d->catalog, get_u32(key.data + 6));
         t.version = VERSION_VISIBLE;
         t.changed_at = d.change.txn.commit;
+        t.is_logged = is_to_be_logged(&d, x->d->catalog, &t, &database);
         ddl_put_bytes(&d, key, pb_pack_in(&t, d.a)); /* d.catalog lacks the functions of its indexes */
     }
     return job_end(&d, run);

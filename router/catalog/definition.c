@@ -103,6 +103,10 @@ static struct status *visit_table(const struct visit *v, Sherd__V1__TableDesc *t
         Sherd__V1__TriggerDesc *trigger = t->triggers[i];
         TRY(visit_text(v, OBJECT_TRIGGER, trigger->oid, &trigger->when_sql, TYPE_BOOL));
     }
+    for (size_t i = 0; i < t->n_published; i++) {
+        Sherd__V1__PublishedTable *entry = t->published[i];
+        TRY(visit_text(v, OBJECT_PUBLISHED, entry->oid, &entry->filter_sql, TYPE_BOOL));
+    }
     for (size_t i = 0; i < t->n_statistics; i++) {
         Sherd__V1__StatisticsDesc *s = t->statistics[i];
         for (size_t k = 0; k < s->n_expression_sql; k++) {

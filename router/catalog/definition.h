@@ -27,6 +27,7 @@ enum object_class {
     OBJECT_RELATION,      /* a table, view or sequence */
     OBJECT_ROUTINE,       /* a function or procedure, or what is stored as one */
     OBJECT_EVENT_TRIGGER, /* id: its oid */
+    OBJECT_PUBLICATION,   /* likewise */
     OBJECT_TYPE,          /* or a collation; part: its oid, which may be that of its array type */
     OBJECT_COLUMN,        /* or a field of a composite type; part: its ordinal */
     OBJECT_DEFAULT,       /* or a generation expression; part: the ordinal of the column */
@@ -38,6 +39,7 @@ enum object_class {
     OBJECT_RULE,          /* the query of a view */
     OBJECT_TTL,           /* the row TTL of a table (row_ttl.h) */
     OBJECT_STATISTICS,    /* a statistics object on expressions; part: its oid */
+    OBJECT_PUBLISHED,     /* the table in a publication, with its row filter; part: its oid */
 };
 
 struct object_ref {

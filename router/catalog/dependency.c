@@ -332,6 +332,18 @@ static void of_trigger(const struct dependency_walk *w, const Sherd__V1__TableDe
     }
 }
 
+/* The columns of the row filter come with its definition. */
+static void of_published(const struct dependency_walk *w, const Sherd__V1__TableDesc *t,
+                         const Sherd__V1__PublishedTable *entry)
+{
+    struct object_ref self = {OBJECT_PUBLISHED, t->id, entry->oid};
+    emit(w, self, (struct object_ref){OBJECT_PUBLICATION, entry->publication_oid, 0}, DEPENDS_AUTO);
+    emit(w, self, relation_ref(t->id), DEPENDS_AUTO);
+    for (size_t i = 0; i < entry->n_ordinals; i++) {
+        emit(w, self, column_ref(t->id, entry->ordinals[i]), DEPENDS_NORMAL);
+    }
+}
+
 /* A foreign key to a partitioned table depends on the rows of each partition. */
 static void on_partition(const struct dependency_walk *w, const Sherd__V1__TableDesc *partition)
 {
@@ -382,6 +394,9 @@ static void of_table(const struct dependency_walk *w, const Sherd__V1__TableDesc
     }
     for (size_t i = 0; i < t->n_triggers; i++) {
         of_trigger(w, t, t->triggers[i]);
+    }
+    for (size_t i = 0; i < t->n_published; i++) {
+        of_published(w, t, t->published[i]);
     }
     for (size_t i = 0; i < t->n_policies; i++) {
         emit(w, (struct object_ref){OBJECT_POLICY, t->id, t->policies[i]->oid}, self, DEPENDS_AUTO);

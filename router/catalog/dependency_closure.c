@@ -9,6 +9,7 @@
 #include "collation.h"
 #include "extension.h"
 #include "names.h"
+#include "publication.h"
 #include "routine_names.h"
 #include "search_objects.h"
 #include "triggers.h"
@@ -336,6 +337,9 @@ static const char *describe_part(const struct plan_env *env, struct arena *a,
         return arena_printf(a, "trigger %s on %s", trigger_with_oid(t, o.part)->name, table);
     case OBJECT_STATISTICS:
         return arena_printf(a, "statistics object %s", statistics_with_oid(t, o.part)->name);
+    case OBJECT_PUBLISHED:
+        return arena_printf(a, "publication of %s in publication %s", table,
+                            publication_name_of(env->catalog, t, o.part));
     case OBJECT_TTL:
         return arena_printf(a, "row TTL of %s", table);
     case OBJECT_POLICY:
@@ -364,6 +368,9 @@ const char *object_description(const struct plan_env *env, struct arena *a,
         return routine_description(env, a, catalog_routine_by_id(env->catalog, object.id));
     case OBJECT_EVENT_TRIGGER:
         return arena_printf(a, "event trigger %s", event_trigger_with_oid(env, object.id)->name);
+    case OBJECT_PUBLICATION:
+        return arena_printf(a, "publication %s",
+                            publication_with_oid(env->catalog, env->database_id, object.id)->name);
     case OBJECT_TYPE:
         return describe_type(env, a, object.part);
     default:

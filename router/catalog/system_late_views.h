@@ -41,7 +41,8 @@
     OWNED("2613", "pg_largeobject_metadata", "lomowner", "lomacl") OWNED("3456", "pg_collation", "collowner", "NULL") \
     OWNED("2617", "pg_operator", "oprowner", "NULL") OWNED("3079", "pg_extension", "extowner", "NULL") \
     OWNED("3466", "pg_event_trigger", "evtowner", "NULL") OWNED("3381", "pg_statistic_ext", "stxowner", "NULL") \
-    OWNED("3602", "pg_ts_config", "cfgowner", "NULL") OWNED("3600", "pg_ts_dict", "dictowner", "NULL")
+    OWNED("3602", "pg_ts_config", "cfgowner", "NULL") OWNED("3600", "pg_ts_dict", "dictowner", "NULL") \
+    OWNED("6104", "pg_publication", "pubowner", "NULL")
 
 #define SYSTEM_LATE_VIEWS(V) \
     V(pg_catalog, sherd_unsupported, 13970, \

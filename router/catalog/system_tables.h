@@ -7,7 +7,7 @@
  *   T(schema, name, oid, kind ('r' table, 'v' view), fill, columns)     columns: C(name, type) ...
  *
  * fill names system_fill_<fill>(); "nothing" is a relation that is truly empty here (there are no
- * rules, no publications ...). What exists but is not known (statistics of the buffer cache) has no relation at all: an error tells more than a wrong answer.
+ * rules, no foreign servers ...). What exists but is not known (statistics of the buffer cache) has no relation at all: an error tells more than a wrong answer.
  */
 #ifndef ROUTER_DDL_SYSTEM_TABLES_H
 #define ROUTER_DDL_SYSTEM_TABLES_H
@@ -172,14 +172,14 @@
       C(proallargtypes, OID_ARRAY) C(proargmodes, CHAR_ARRAY) C(proargnames, TEXT_ARRAY) \
       C(proargdefaults, TEXT) C(protrftypes, OID_ARRAY) C(prosrc, TEXT) C(probin, TEXT) \
       C(prosqlbody, TEXT) C(proconfig, TEXT_ARRAY) C(proacl, ACLITEM_ARRAY)) \
-    T(pg_catalog, pg_publication, 6104, 'r', nothing, \
+    T(pg_catalog, pg_publication, 6104, 'r', pg_publication, \
       C(oid, OID) C(pubname, NAME) C(pubowner, OID) C(puballtables, BOOL) C(pubinsert, BOOL) \
       C(pubupdate, BOOL) C(pubdelete, BOOL) C(pubtruncate, BOOL) C(pubviaroot, BOOL)) \
-    T(pg_catalog, pg_publication_namespace, 6237, 'r', nothing, \
+    T(pg_catalog, pg_publication_namespace, 6237, 'r', pg_publication_namespace, \
       C(oid, OID) C(pnpubid, OID) C(pnnspid, OID)) \
-    T(pg_catalog, pg_publication_rel, 6106, 'r', nothing, \
+    T(pg_catalog, pg_publication_rel, 6106, 'r', pg_publication_rel, \
       C(oid, OID) C(prpubid, OID) C(prrelid, OID) C(prqual, TEXT) C(prattrs, INT2VECTOR)) \
-    T(pg_catalog, pg_publication_tables, 12068, 'v', nothing, \
+    T(pg_catalog, pg_publication_tables, 12068, 'v', pg_publication_tables, \
       C(pubname, NAME) C(schemaname, NAME) C(tablename, NAME) C(attnames, NAME_ARRAY) \
       C(rowfilter, TEXT)) \
     T(pg_catalog, pg_range, 3541, 'r', pg_range, \

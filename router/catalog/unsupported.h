@@ -16,14 +16,14 @@
 
 /* clang-format off */
 #define UNSUPPORTED_NAMES(U) \
-    U("pg_*replication_slot* pg_*replication_origin* pg_logical_* pg_ls_logical* pg_ls_replslotdir " \
-      "pg_get_publication_tables pg_stat_*subscription* pg_stat_get_wal_receiver pg_stat_get_wal_senders " \
+    U("pg_*replication_slot* pg_*replication_origin* pg_logical_slot_* pg_ls_logical* pg_ls_replslotdir " \
+      "pg_stat_*subscription* pg_stat_get_wal_receiver pg_stat_get_wal_senders " \
       "pg_promote pg_log_standby_snapshot pg_wal_replay_* pg_get_wal_replay_pause_state " \
       "pg_stat_get_recovery_prefetch", \
       "debug_logical_replication_streaming hot_standby_feedback log_recovery_conflict_waits " \
       "log_replication_commands max_*_per_subscription max_slot_wal_keep_size max_standby_* primary_slot_name " \
       "sync_replication_slots synchronized_standby_slots wal_receiver_* wal_retrieve_retry_interval", "", \
-      "Shards are replicated by Raft, and there are no standbys, slots, publications or subscriptions. " \
+      "Shards are replicated by Raft, and there are no standbys, slots or subscriptions. " \
       "The views sherd_nodes and sherd_shards show the replicas.") \
     U("pg_backup_start pg_backup_stop pg_create_restore_point", \
       "archive_cleanup_command archive_library recovery_* restore_command", "", \

@@ -7,6 +7,7 @@
 #include "comment_kinds.h"
 #include "ddl/access/access.h"
 #include "ddl/routine/define.h"
+#include "ddl/publication/publication.h"
 #include "ddl/trigger/event_trigger.h"
 #include "ddl/trigger/trigger.h"
 #include "ddl/type/collations.h"
@@ -186,6 +187,12 @@ static struct status *find_object(struct ddl *d, const PgQuery__CommentStmt *s, 
     case PG_QUERY__OBJECT_TYPE__OBJECT_EVENT_TRIGGER:
         *out = (struct comment_target){.class_id = CLASS_PG_EVENT_TRIGGER};
         return event_trigger_oid(d, node_str(s->object), &out->id);
+    case PG_QUERY__OBJECT_TYPE__OBJECT_PUBLICATION: {
+        const Sherd__V1__PublicationDesc *x = NULL;
+        TRY(publication_owned(d, name, &x));
+        *out = (struct comment_target){CLASS_PG_PUBLICATION, x->oid, 0};
+        return NULL;
+    }
     case PG_QUERY__OBJECT_TYPE__OBJECT_TRIGGER:
         *out = (struct comment_target){.class_id = CLASS_PG_TRIGGER};
         return trigger_oid(d, s->object->list, &out->id);

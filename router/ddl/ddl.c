@@ -4,6 +4,7 @@
 #include "ddl/access/access.h"
 #include "ddl/index/index_routines.h"
 #include "ddl/index/index_sharding.h"
+#include "ddl/publication/publication.h"
 #include "ddl/routine/routine.h"
 #include "ddl/table/statistics.h"
 #include "ddl/table/temporary.h"
@@ -624,7 +625,9 @@ static struct status *run_with_events(struct ddl *d, bool is_first, int *io_mark
         *io_mark = d->events != NULL ? schema_mark(d->schema) : *io_mark;
     }
     ddl_events_try(d);
+    const struct catalog *before = d->catalog;
     TRY(ddl_run_permitted(d, n));
+    TRY(logging_follow(d, before, *io_mark, !d->x->is_last || d->events != NULL));
     return ddl_events_end(d, n);
 }
 

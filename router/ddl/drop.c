@@ -13,6 +13,7 @@
 #include "base/log.h"
 #include "ddl/partition/inherit.h"
 #include "ddl/partition/partition.h"
+#include "ddl/publication/publication.h"
 #include "ddl/trigger/event_trigger.h"
 #include "ddl/trigger/trigger.h"
 #include "ddl/type/collations.h"
@@ -200,6 +201,7 @@ struct status *ddl_drop_database(struct ddl *d, const PgQuery__DropdbStmt *s)
     ddl_delete(d, key_id4(d, "db/", db->id));
     ddl_delete(d, key_db_name(d, db->name));
     comments_forget(d, CLASS_PG_DATABASE, db->id, 0);
+    logging_forget_database(d, db);
     return ddl_apply(d);
 }
 
@@ -221,6 +223,8 @@ struct status *ddl_drop(struct ddl *d, const PgQuery__DropStmt *s)
         return trigger_drop(d, s);
     case PG_QUERY__OBJECT_TYPE__OBJECT_EVENT_TRIGGER:
         return event_trigger_drop(d, s);
+    case PG_QUERY__OBJECT_TYPE__OBJECT_PUBLICATION:
+        return publication_drop(d, s);
     case PG_QUERY__OBJECT_TYPE__OBJECT_POLICY:
         return policy_drop(d, s);
     case PG_QUERY__OBJECT_TYPE__OBJECT_INDEX:

@@ -14,6 +14,7 @@
 #include "extension.h"
 #include "partition/inherit.h"
 #include "partition/partition.h"
+#include "publication/publication.h"
 #include "routine/define.h"
 #include "search/search.h"
 #include "table/constraints.h"
@@ -214,6 +215,9 @@ static struct status *remove_table_part(struct ddl *d, struct object_ref o)
         return trigger_remove(d, t, o.part);
     case OBJECT_STATISTICS:
         statistics_remove(d, t, o.part);
+        return commit_table(d, t);
+    case OBJECT_PUBLISHED:
+        published_table_remove(t, o.part);
         return commit_table(d, t);
     case OBJECT_TTL:
         return ttl_remove(d, t);

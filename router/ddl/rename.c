@@ -9,6 +9,7 @@
 #include "ddl/access/access.h"
 #include "ddl/partition/inherit.h"
 #include "ddl/partition/partition.h"
+#include "ddl/publication/publication.h"
 #include "ddl/trigger/event_trigger.h"
 #include "ddl/trigger/trigger.h"
 #include "ddl/type/type.h"
@@ -338,6 +339,9 @@ struct status *ddl_rename(struct ddl *d, const PgQuery__RenameStmt *s)
     }
     if (s->rename_type == PG_QUERY__OBJECT_TYPE__OBJECT_EVENT_TRIGGER) {
         return event_trigger_rename(d, s);
+    }
+    if (s->rename_type == PG_QUERY__OBJECT_TYPE__OBJECT_PUBLICATION) {
+        return publication_rename(d, s);
     }
     if (s->rename_type == PG_QUERY__OBJECT_TYPE__OBJECT_POLICY) {
         return policy_rename(d, s);

@@ -5,6 +5,7 @@
 #include "ddl.h"
 #include "ddl/search/search.h"
 #include "extension.h"
+#include "publication/publication.h"
 #include "routine/define.h"
 #include "table/statistics.h"
 #include "trigger/event_trigger.h"

@@ -8,6 +8,7 @@
 #include "ddl/ddl.h"
 #include "ddl/table/statistics.h"
 #include "system_internal.h"
+#include "system_publications.h"
 #include "system_view_tree.h"
 
 #include "analyze/analyze.h"
@@ -46,6 +47,10 @@ static struct object_address address_of(const struct row_maker *m, struct object
         return (struct object_address){routine_class(catalog_routine_by_id(m->c, o.id)), o.id, 0};
     case OBJECT_EVENT_TRIGGER:
         return (struct object_address){CLASS_PG_EVENT_TRIGGER, o.id, 0};
+    case OBJECT_PUBLICATION:
+        return (struct object_address){CLASS_PG_PUBLICATION, o.id, 0};
+    case OBJECT_PUBLISHED:
+        return (struct object_address){CLASS_PG_PUBLICATION_REL, o.part, 0};
     case OBJECT_TYPE:
         return type_address(o.part);
     case OBJECT_COLUMN:
@@ -182,6 +187,7 @@ FILL(pg_depend)
     }
     each_type_wanted(&m, see_type);
     extension_dependencies(&m);
+    published_schema_dependencies(&m);
     put_languages(&m);
     return NULL;
 }

@@ -1,4 +1,5 @@
 /* Functions that describe objects: by words, and the properties of indexes. */
+#include "system_publications.h"
 #include "system_routines.h"
 
 #include "analyze/analyze.h"
@@ -143,6 +144,11 @@ struct status *call_describe_object(struct call *q)
         return NULL;
     case CLASS_PG_EVENT_TRIGGER:
         say(q, event_trigger_words(q, oid));
+        return NULL;
+    case CLASS_PG_PUBLICATION:
+    case CLASS_PG_PUBLICATION_NAMESPACE:
+    case CLASS_PG_PUBLICATION_REL:
+        say(q, publication_words(q, oid_arg(q, 0), oid));
         return NULL;
     case CLASS_PG_LANGUAGE:
         say(q, behind(q, "language", language_name(oid)));

@@ -7,6 +7,7 @@
 #include "system_internal.h"
 
 #include "analyze/analyze.h"
+#include "catalog/publication.h"
 #include "print/print.h"
 
 #include <stdlib.h>
@@ -14,7 +15,8 @@
 static const char *const heads[] = {[NODE_DEFAULT] = "{DEFAULT ",
                                     [NODE_CHECK] = "{CHECK ",
                                     [NODE_KEYS] = "{KEYS ",
-                                    [NODE_PREDICATE] = "{PREDICATE "};
+                                    [NODE_PREDICATE] = "{PREDICATE ",
+                                    [NODE_ROW_FILTER] = "{FILTER "};
 
 const char *node_tree(struct arena *a, enum node_tree_kind kind, uint32_t number, uint32_t table_id)
 {
@@ -44,6 +46,10 @@ static const char *tree_text(const struct plan_env *env, struct arena *a,
     if (kind == NODE_DEFAULT) {
         return number < t->n_columns ? default_text(env, a, t, t->columns[number], is_pretty)
                                      : NULL;
+    }
+    if (kind == NODE_ROW_FILTER) {
+        const Sherd__V1__PublishedTable *entry = published_table_with_oid(t, number);
+        return entry != NULL ? print_test(env, a, t, entry->filter_sql, is_pretty) : NULL;
     }
     for (size_t i = 0; kind == NODE_CHECK && i < t->n_constraints; i++) {
         if (t->constraints[i]->oid == number) {

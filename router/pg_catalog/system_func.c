@@ -11,6 +11,7 @@
 #include "print/print.h"
 #include "print/stored_code.h"
 #include "system_events.h"
+#include "system_publications.h"
 #include "system_routines.h"
 
 #include "cron/cron.h"
@@ -362,7 +363,7 @@ static struct status *fn_description(struct call *q)
     static const uint32_t classes[] = {CLASS_PG_CLASS,    CLASS_PG_CONSTRAINT, CLASS_PG_NAMESPACE,
                                        CLASS_PG_DATABASE, CLASS_PG_AUTHID,     CLASS_PG_TYPE,
                                        CLASS_PG_EXTENSION, CLASS_PG_PROC, CLASS_PG_OPERATOR, CLASS_PG_CAST,
-                                       CLASS_PG_TRIGGER, CLASS_PG_EVENT_TRIGGER};
+                                       CLASS_PG_TRIGGER, CLASS_PG_EVENT_TRIGGER, CLASS_PG_PUBLICATION};
     const struct system_table *class =
         q->nargs > 1 ? system_table_find(slice_str("pg_catalog"), datum_slice(&q->args[1])) : NULL;
     for (size_t i = 0; i < sizeof(classes) / sizeof(classes[0]) && q->out->is_null; i++) {
@@ -703,6 +704,7 @@ static const struct {
     {"pg_get_indexdef", fn_indexdef},
     {"pg_get_partition_constraintdef", fn_partition},
     {"pg_get_partkeydef", fn_partition},
+    {"pg_get_publication_tables", call_publication_tables},
     {"pg_get_ruledef", fn_ruledef},
     {"pg_get_serial_sequence", fn_serial_sequence},
     {"pg_get_statisticsobjdef", fn_statistics},
@@ -734,7 +736,7 @@ static const struct {
     {"pg_postmaster_start_time", call_start_time},
     {"pg_relation_filenode", fn_relation_filenode},
     {"pg_relation_filepath", fn_null},
-    {"pg_relation_is_publishable", fn_false},
+    {"pg_relation_is_publishable", call_is_publishable},
     {"pg_relation_is_updatable", fn_relation_is_updatable},
     {"pg_relation_size", fn_relation_size},
     {"pg_restore_attribute_stats", call_restore_attribute_stats},

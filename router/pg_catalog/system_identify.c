@@ -3,6 +3,7 @@
 
 #include "catalog/dependency.h"
 #include "catalog/names.h"
+#include "catalog/publication.h"
 #include "catalog/routine_names.h"
 #include "catalog/search_objects.h"
 #include "catalog/triggers.h"
@@ -57,6 +58,9 @@ static void find_part(struct lookup *l, const Sherd__V1__TableDesc *t)
              OBJECT_CONSTRAINT, t->id, l->oid);
     found_if(l, l->class_id == CLASS_PG_TRIGGER && trigger_with_oid(t, l->oid) != NULL,
              OBJECT_TRIGGER, t->id, l->oid);
+    found_if(l,
+             l->class_id == CLASS_PG_PUBLICATION_REL && published_table_with_oid(t, l->oid) != NULL,
+             OBJECT_PUBLISHED, t->id, l->oid);
     found_if(l, l->class_id == CLASS_PG_REWRITE && t->id == l->oid && t->view_sql[0] != '\0',
              OBJECT_RULE, t->id, 0);
     for (size_t i = 0; l->class_id == CLASS_PG_POLICY && i < t->n_policies; i++) {
@@ -93,6 +97,10 @@ static void find_object(struct lookup *l)
              OBJECT_SCHEMA, l->oid, 0);
     found_if(l, l->class_id == CLASS_PG_EXTENSION && extension_with_id(env, l->oid) != NULL,
              OBJECT_EXTENSION, l->oid, 0);
+    found_if(l,
+             l->class_id == CLASS_PG_PUBLICATION &&
+                 publication_with_oid(c, env->database_id, l->oid) != NULL,
+             OBJECT_PUBLICATION, l->oid, 0);
     found_if(l, routine_in_class(env, l->class_id, l->oid) != NULL, OBJECT_ROUTINE, l->oid, 0);
     if (type != NULL && type->database_id == env->database_id) {
         found_if(l, type_desc_class(l->oid) == l->class_id, OBJECT_TYPE, type->id, l->oid);

@@ -26,7 +26,7 @@ void depend_row(struct row_maker *m, struct object_address object, struct object
 
 /* What stands for an expression in the catalogs, by the ordinal of its column, the oid of its check or the id of its
  * index; and pg_get_expr() of that (system_expr.c). */
-enum node_tree_kind { NODE_DEFAULT, NODE_CHECK, NODE_KEYS, NODE_PREDICATE };
+enum node_tree_kind { NODE_DEFAULT, NODE_CHECK, NODE_KEYS, NODE_PREDICATE, NODE_ROW_FILTER };
 const char *node_tree(struct arena *a, enum node_tree_kind kind, uint32_t number,
                       uint32_t table_id);
 const char *node_tree_text(const struct plan_env *env, struct arena *a, const char *tree,

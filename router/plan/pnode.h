@@ -165,6 +165,8 @@ struct table_write {
     int nleaves;
     struct table_write *leaves;
     const struct table_write *root; /* of one of those */
+    struct txn_log log;             /* for the operations on its rows */
+    unsigned refused_actions;       /* enum publish_action: replica_identity_check() fails */
     const struct table_triggers *triggers; /* triggers.h: of a table that stores rows; or NULL */
 };
 

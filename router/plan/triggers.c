@@ -233,6 +233,16 @@ static bool has_late_keys(const struct table_write *t)
     return false;
 }
 
+/* A stream has the rows of a statement after those of the statements before it. */
+static bool has_logged_rows(const struct table_write *t)
+{
+    bool has = t->table->is_logged;
+    for (int i = 0; i < t->nleaves && !has; i++) {
+        has = t->leaves[i].table->is_logged;
+    }
+    return has;
+}
+
 void plan_choose_write_mode(struct plan *p)
 {
     const struct plan_write *w = p->write;
@@ -244,8 +254,9 @@ void plan_choose_write_mode(struct plan *p)
     if (w != NULL || p->nparts > 0) {
         p->write_mode = write_mode_with_calls(p->write_mode, p->routines);
     }
-    p->is_bufferable =
-        w != NULL && p->nparts == 0 && p->routines->ncalls == 0 && w->dml->tag == PLAN_INSERT &&
-        w->dml->conflict == CONFLICT_ERROR && w->triggers == NULL && p->q->nsubplans == 0 &&
-        p->q->large_use == LARGE_USE_NONE && reads_nothing(w->input) && !has_late_keys(&w->t);
+    p->is_bufferable = w != NULL && p->nparts == 0 && p->routines->ncalls == 0 &&
+                       w->dml->tag == PLAN_INSERT && w->dml->conflict == CONFLICT_ERROR &&
+                       w->triggers == NULL && p->q->nsubplans == 0 &&
+                       p->q->large_use == LARGE_USE_NONE && reads_nothing(w->input) &&
+                       !has_late_keys(&w->t) && !has_logged_rows(&w->t);
 }

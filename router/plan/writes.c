@@ -16,6 +16,8 @@
 #include "analyze/view.h"
 #include "catalog/partition.h"
 #include "analyze/routine/index_code.h"
+#include "base/scoped.h"
+#include "catalog/publication.h"
 #include "sql/collator.h"
 #include "triggers.h"
 
@@ -192,6 +194,23 @@ static struct status *check_domain(struct fiber *f, const struct plan_env *env, 
     return NULL;
 }
 
+/* A change of either answer raises the table's version. */
+static void take_logging(const struct catalog *c, struct table_write *w)
+{
+    const Sherd__V1__TableDesc *t = w->table;
+    for (unsigned action = PUBLISH_UPDATE; action <= PUBLISH_DELETE; action <<= 1) {
+        w->refused_actions |= status_consume(replica_identity_check(c, t, action)) ? action : 0;
+    }
+    if (t->is_logged) {
+        SCOPED_BUF(head);
+        char identity = replica_identity_kind(t);
+        index_head(t, t->indexes[0], slice_str(""), &head);
+        w->log = (struct txn_log){.database_id = t->database_id,
+                                  .key_head = (uint8_t)head.len,
+                                  .keeps_old = identity == 'f' || identity == 'i'};
+    }
+}
+
 struct status *table_write_make(struct fiber *f, const struct plan_env *env, struct arena *a,
                                 const Sherd__V1__TableDesc *t, const struct dml *d,
                                 struct table_write *w)
@@ -209,6 +228,7 @@ struct status *table_write_make(struct fiber *f, const struct plan_env *env, str
         return status_new(INTERNAL, "table \"%s\" has no primary index", t->name);
     }
     TRY(index_code_verify(env, t));
+    take_logging(env->catalog, w);
     w->generated = ARENA_ARRAY(a, struct set_item, t->n_columns + 1);
     for (size_t i = 0; i < t->n_columns; i++) {
         const Sherd__V1__ColumnDesc *c = t->columns[i];

@@ -4,6 +4,7 @@
 #include "api/pb.h"
 #include "catalog/table.h"
 #include "catalog_lease.h"
+#include "logging.h"
 #include "router_internal.h"
 #include "schema_job.h"
 #include "schema_waits.h"
@@ -244,6 +245,18 @@ static struct schema_op *log_key(struct schema_txn *s, enum schema_op_kind kind,
 int schema_mark(const struct schema_txn *s)
 {
     return s->nops;
+}
+
+void schema_each_put_table(const struct schema_txn *s, int mark, void (*fn)(void *ctx, uint32_t id),
+                           void *ctx)
+{
+    for (int i = mark; i < s->nops; i++) {
+        const struct schema_op *op = &s->ops[i];
+        if (op->kind == SCHEMA_PUT && op->logged->last_op == i &&
+            schema_id_in(op->key, "table/") != 0) {
+            fn(ctx, schema_id_in(op->key, "table/"));
+        }
+    }
 }
 
 void schema_rollback_to(struct schema_txn *s, int mark)
@@ -572,7 +585,8 @@ struct status *schema_add(struct fiber *f, struct schema_txn *s, const Sherd__V1
     for (size_t i = 0; i < x->n_compares; i++) {
         struct slice key = bytes_of(x->compares[i]->key);
         uint32_t table = schema_id_in(key, "table/");
-        if ((table != 0 && schema_has_changed(s, table)) || log_has(s, key)) {
+        bool is_shared = slice_has_prefix(key, slice_str(META_PREFIX_TABLE_USE)); /* put blindly */
+        if ((table != 0 && schema_has_changed(s, table)) || (log_has(s, key) && !is_shared)) {
             continue; /* nobody else can change it */
         }
         struct schema_op *op = log_add(s, SCHEMA_COMPARE);
@@ -881,7 +895,7 @@ static bool writes_new_only(const struct schema_txn *s)
 
 /* Rows that nobody can see before the catalog has their tables need not wait for it prepared: they
  * are committed first, so that they may be as many as in any transaction. If the catalog's change
- * does not come, the job wipes them. */
+ * does not come, the job wipes them. A journal would keep them, so logged rows never go this way. */
 static struct status *commit_rows_first(struct fiber *f, struct schema_txn *s)
 {
     const uint32_t *tables;
@@ -976,7 +990,8 @@ struct status *schema_commit(struct fiber *f, struct schema_txn *s)
     if (st != NULL) {
         txn_rollback(f, s->txn);
     } else {
-        st = writes_new_only(s) ? commit_rows_first(f, s) : commit_together(f, s);
+        st = writes_new_only(s) && !txn_has_logged(s->txn) ? commit_rows_first(f, s)
+                                                           : commit_together(f, s);
     }
     ASSERT(st != NULL || s->has_decided);
     if (s->has_decided) {

@@ -33,6 +33,8 @@ static const struct func_names named[] = {
     {3579, .names = {"jsonb_in", "path", "replacement", "insert_after"}, .defaults = {"false"}}, /* jsonb_insert */
     {3846, .names = {"year", "month", "day"}}, /* make_date */
     {3847, .names = {"hour", "min", "sec"}}, /* make_time */
+    {3577, .names = {"transactional", "prefix", "message", "flush"}, .defaults = {"false"}}, /* pg_logical_emit_message */
+    {3578, .names = {"transactional", "prefix", "message", "flush"}, .defaults = {"false"}}, /* pg_logical_emit_message */
     {3940, .names = {"from_json", "path_elems"}, .is_packed = true}, /* jsonb_extract_path_text */
     {3947, .names = {"from_json", "field_name"}}, /* json_object_field */
     {3948, .names = {"from_json", "field_name"}}, /* json_object_field_text */
@@ -61,6 +63,7 @@ static const struct func_names named[] = {
     {12132, .names = {"target", "strip_in_arrays"}}, /* jsonb_strip_nulls */
     {12307, .names = {"namespace", "name"}}, /* uuid_generate_v3 */
     {12309, .names = {"namespace", "name"}}, /* uuid_generate_v5 */
+    {13120, .names = {"pubname"}, .is_packed = true}, /* pg_get_publication_tables */
     {13400, .names = {"userid", "dbid", "queryid"}, .defaults = {"0", "0", "0"}}, /* pg_stat_statements_reset */
     /* clang-format on */
 };

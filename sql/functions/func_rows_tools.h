@@ -137,6 +137,10 @@
     F(3788, "pg_stat_get_snapshot_timestamp", NULL, SCALAR, STABLE, LATE, 0, T(TIMESTAMPTZ), ARGS(), fn_nothing) \
     F(2137, "pg_stat_force_next_flush", NULL, SCALAR, VOLATILE, LATE | NS, 0, T(VOID), ARGS(), fn_none) \
     F(3776, "pg_stat_reset_single_table_counters", NULL, SCALAR, VOLATILE, LATE | NS | STRICT, 0, T(VOID), ARGS(T(OID)), fn_none) \
+    F(6119, "pg_get_publication_tables", NULL, SET, STABLE, LATE | NS | STRICT, 0, T(RECORD), ARGS(T(TEXT)), fn_none) \
+    F(13120, "pg_get_publication_tables", NULL, SET, STABLE, PG16 | NS | STRICT, 0, T(RECORD), ARGS(T(TEXT_ARRAY)), fn_none) \
+    F(3577, "pg_logical_emit_message", NULL, SCALAR, VOLATILE, LATE | NS | STRICT, 1, T(PG_LSN), ARGS(T(BOOL), T(TEXT), T(TEXT), T(BOOL)), fn_none) \
+    F(3578, "pg_logical_emit_message", NULL, SCALAR, VOLATILE, LATE | NS | STRICT, 1, T(PG_LSN), ARGS(T(BOOL), T(TEXT), T(BYTEA), T(BOOL)), fn_none) \
     F(3839, "pg_identify_object", NULL, SCALAR, STABLE, LATE | NS | STRICT, 0, T(RECORD), ARGS(T(OID), T(OID), T(INT4)), fn_none) \
     F(3382, "pg_identify_object_as_address", NULL, SCALAR, STABLE, LATE | NS | STRICT, 0, T(RECORD), ARGS(T(OID), T(OID), T(INT4)), fn_none) \
     F(2923, "table_to_xml", NULL, SCALAR, STABLE, LATE | NS | STRICT, 0, T(XML), ARGS(T(REGCLASS), T(BOOL), T(BOOL), T(TEXT)), fn_none) \

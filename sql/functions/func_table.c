@@ -288,6 +288,10 @@ const struct func_column *func_columns(const struct func_def *f)
          {{"type", TYPE_TEXT}, {"schema", TYPE_TEXT}, {"name", TYPE_TEXT}, {"identity", TYPE_TEXT}}},
         {3382,
          {{"type", TYPE_TEXT}, {"object_names", TYPE_TEXT_ARRAY}, {"object_args", TYPE_TEXT_ARRAY}}},
+        /* pg_get_publication_tables, as in PostgreSQL 15 and from 16 on */
+        {6119, {{"relid", TYPE_OID}, {"attrs", TYPE_INT2VECTOR}, {"qual", TYPE_TEXT}}},
+        {13120,
+         {{"pubid", TYPE_OID}, {"relid", TYPE_OID}, {"attrs", TYPE_INT2VECTOR}, {"qual", TYPE_TEXT}}},
         /* pg_timezone_abbrevs */
         {2599, {{"abbrev", TYPE_TEXT}, {"utc_offset", TYPE_INTERVAL}, {"is_dst", TYPE_BOOL}}},
         /* unnest(tsvector) */

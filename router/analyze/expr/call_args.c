@@ -8,6 +8,7 @@
 
 #include "analyze/routine/routines.h"
 #include "sql/calls.h"
+#include "sql/func_query.h"
 
 static struct status *no_function(struct analyzer *z, const struct call_args *c)
 {
@@ -224,7 +225,10 @@ struct status *call_resolve(struct analyzer *z, struct call_args *c, bool star,
         TRY(resolve_names(z, c));
     }
     const struct func_def *packing = packing_function(c);
-    if (packing != NULL) {
+    /* In PostgreSQL 15, pg_get_publication_tables() takes one name and has another result. */
+    bool is_too_new = packing != NULL && packing->since > FUNC_SINCE_LATE &&
+                      !z->env->is_postgres_17 && !c->is_spread && c->n == 1;
+    if (packing != NULL && !is_too_new) {
         TRY(c->is_spread ? NULL : pack(z, packing, c));
         c->is_spread = false;
     }

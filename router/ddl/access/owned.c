@@ -8,6 +8,7 @@
 #include "ddl/drop_objects.h"
 #include "ddl/extension.h"
 #include "ddl/large/statements.h"
+#include "ddl/publication/publication.h"
 #include "ddl/routine/routine.h"
 #include "ddl/table/alter.h"
 #include "ddl/trigger/event_trigger.h"
@@ -207,6 +208,19 @@ static bool see_event_triggers(void *ctx, const Sherd__V1__DatabaseDesc *db)
     return true;
 }
 
+static bool see_publications(void *ctx, const Sherd__V1__DatabaseDesc *db)
+{
+    struct reasons *r = ctx;
+    for (size_t i = 0; i < db->n_publications; i++) {
+        const Sherd__V1__PublicationDesc *p = db->publications[i];
+        if (role_of_owner(r->d->catalog, p->owner) == r->role) {
+            reason(r, "owner of",
+                   &(struct acl_object){.id.database = db->id, .noun = "publication", .name = p->name});
+        }
+    }
+    return true;
+}
+
 static struct status *see_large_object(void *ctx, const struct large_privileges *o)
 {
     struct reasons *r = ctx;
@@ -252,6 +266,7 @@ struct status *owned_refuse_drop(struct ddl *d, const Sherd__V1__RoleDesc *r)
     }
     each_table_mentioning(d->catalog, r->oid, false, see_policies, &why);
     catalog_each_database(d->catalog, see_event_triggers, &why);
+    catalog_each_database(d->catalog, see_publications, &why);
     struct status *st = see_large_objects(&why);
     st = st != NULL || why.text.len == 0
              ? st
@@ -320,6 +335,7 @@ struct status *ddl_reassign_owned(struct ddl *d, const PgQuery__ReassignOwnedStm
         TRY(role_of_spec(d, s->roles[i]->role_spec, &from));
         TRY(role_of_spec(d, s->newrole, &to));
         TRY(event_triggers_reassign(d, from, to));
+        TRY(publications_reassign(d, from, to));
     }
     for (size_t i = 0; i < s->n_roles; i++) { /* last: rows leave the statement no second attempt */
         TRY(role_of_spec(d, s->roles[i]->role_spec, &from));
@@ -485,6 +501,7 @@ struct status *ddl_drop_owned(struct ddl *d, const PgQuery__DropOwnedStmt *s)
         const Sherd__V1__RoleDesc *r = roles[i];
         TRY(lose_rights(d, r->oid));
         TRY(event_triggers_drop_owned(d, r));
+        TRY(publications_drop_owned(d, r));
         TRY(drop_all(d, owned_by(d, db, r->name)));
     }
     for (size_t i = 0; i < s->n_roles; i++) {

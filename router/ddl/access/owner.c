@@ -6,6 +6,7 @@
 #include "catalog/names.h"
 #include "ddl/routine/routine.h"
 #include "ddl/table/alter.h"
+#include "ddl/publication/publication.h"
 #include "ddl/trigger/event_trigger.h"
 #include "ddl/type/type.h"
 #include "router_internal.h"
@@ -102,6 +103,9 @@ struct status *ddl_alter_owner(struct ddl *d, const PgQuery__AlterOwnerStmt *s)
     }
     if (s->object_type == PG_QUERY__OBJECT_TYPE__OBJECT_EVENT_TRIGGER) {
         return event_trigger_set_owner(d, s);
+    }
+    if (s->object_type == PG_QUERY__OBJECT_TYPE__OBJECT_PUBLICATION) {
+        return publication_set_owner(d, s);
     }
     TRY(role_named(d, s->newowner, &owner));
     switch (s->object_type) {

@@ -231,6 +231,7 @@ static struct status *own_object(struct ddl *d, PgQuery__ObjectType type, const 
     case O(AGGREGATE):
     case O(OPERATOR):
     case O(CAST):
+    case O(PUBLICATION):
         return NULL;
     default:
         return superusers_only("change objects of this kind");

@@ -1,6 +1,7 @@
 /* CREATE, ALTER and DROP ROLE. A password is kept as its SCRAM verifier only. */
 #include "access.h"
 
+#include "ddl/publication/publication.h"
 #include "ddl/trigger/event_trigger.h"
 #include "catalog/scram.h"
 #include "router_shared.h"
@@ -315,6 +316,7 @@ struct status *role_rename(struct ddl *d, const PgQuery__RenameStmt *s)
     TRY(members_follow(d, old->name, r.name));
     TRY(owned_pass(d, 0, old->name, r.name));
     TRY(ddl_apply(d));
+    TRY(publications_follow_rename(d, old->name, r.name));
     return event_triggers_follow_rename(d, old->name, &r);
 }
 

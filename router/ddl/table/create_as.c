@@ -9,6 +9,7 @@
 #include "analyze/rights.h"
 #include "catalog/collation.h"
 #include "ddl/access/access.h"
+#include "ddl/publication/publication.h"
 #include "ddl/type/type.h"
 #include "router_internal.h"
 
@@ -154,6 +155,8 @@ struct status *ddl_create_table_as(struct ddl *d, const PgQuery__CreateTableAsSt
     create.oncommit = into->on_commit;
     create.tablespacename = into->table_space_name;
     create.access_method = into->access_method;
+    const struct catalog *before = d->catalog;
+    int mark = schema_mark(d->schema);
     struct status *st = ddl_create_table(d, &create);
     parsed_free(p);
     TRY(st);
@@ -165,6 +168,7 @@ struct status *ddl_create_table_as(struct ddl *d, const PgQuery__CreateTableAsSt
     if (into->skip_data) {
         return NULL;
     }
+    TRY(logging_follow(d, before, mark, true));
     uint64_t n = 0;
     TRY(fill_from_tree(d, schema, into->rel, query, &n));
     d->tag = "SELECT";

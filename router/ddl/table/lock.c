@@ -99,10 +99,19 @@ enum table_mode statement_lock_mode(struct ddl *d, const PgQuery__Node *n)
     case PG_QUERY__NODE__NODE_INDEX_STMT:
         return n->index_stmt->concurrent ? TABLE_SHARE_UPDATE_EXCLUSIVE : TABLE_SHARE;
     case PG_QUERY__NODE__NODE_CREATE_TRIG_STMT:
+    case PG_QUERY__NODE__NODE_CREATE_PUBLICATION_STMT:
+    case PG_QUERY__NODE__NODE_ALTER_PUBLICATION_STMT:
         return TABLE_SHARE_ROW_EXCLUSIVE;
+    case PG_QUERY__NODE__NODE_DROP_STMT:
+        return n->drop_stmt->remove_type == PG_QUERY__OBJECT_TYPE__OBJECT_PUBLICATION
+                   ? TABLE_SHARE_ROW_EXCLUSIVE
+                   : TABLE_ACCESS_EXCLUSIVE;
     case PG_QUERY__NODE__NODE_REFRESH_MAT_VIEW_STMT:
         return n->refresh_mat_view_stmt->concurrent ? TABLE_EXCLUSIVE : TABLE_ACCESS_EXCLUSIVE;
     case PG_QUERY__NODE__NODE_RENAME_STMT:
+        if (n->rename_stmt->rename_type == PG_QUERY__OBJECT_TYPE__OBJECT_PUBLICATION) {
+            return TABLE_SHARE_ROW_EXCLUSIVE;
+        }
         return renames_index(d, n->rename_stmt) ? TABLE_SHARE_UPDATE_EXCLUSIVE
                                                 : TABLE_ACCESS_EXCLUSIVE;
     case PG_QUERY__NODE__NODE_CREATE_STATS_STMT:

@@ -33,6 +33,8 @@ static struct status *refuse_user(struct ddl *d, const Sherd__V1__TableDesc *t,
         use = "in a policy definition";
     } else if (user.class == OBJECT_TRIGGER) {
         use = "in a trigger definition";
+    } else if (user.class == OBJECT_PUBLISHED) {
+        use = "by a publication WHERE clause";
     }
     return status_detail(status_new(UNSUPPORTED, "cannot alter type of a column used %s", use),
                          "%s depends on column \"%s\"", object_description(&d->x->env, d->a, user),

@@ -15,6 +15,7 @@
 #include "ddl/access/access.h"
 #include "ddl/partition/inherit.h"
 #include "ddl/partition/partition.h"
+#include "ddl/publication/publication.h"
 #include "ddl/rows.h"
 #include "router/router.h"
 #include "stats/stats.h"
@@ -213,5 +214,6 @@ struct status *ddl_truncate(struct ddl *d, const PgQuery__TruncateStmt *s)
         TRY(has_old_snapshot(d, left.tables[i]) ? check_no_newer_rows(d, left.tables[i]) : NULL);
     }
     TRY(s->restart_seqs ? restart_identities(d, &x) : NULL);
+    TRY(logging_note_truncate(d, &x, s));
     return fire_triggers(d, &x, false);
 }

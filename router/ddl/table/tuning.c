@@ -237,6 +237,13 @@ static struct status *set_unlogged(struct ddl *d, Sherd__V1__TableDesc *t, bool 
                           "cannot change logged status of table \"%s\" because it is temporary",
                           t->name);
     }
+    if (on && t->n_published > 0) {
+        return status_detail(status_sql(INVALID, "55000",
+                                        "cannot change table \"%s\" to unlogged because it is part "
+                                        "of a publication",
+                                        t->name),
+                             "Unlogged relations cannot be replicated.");
+    }
     for (size_t i = 0; i < (on ? t->n_referenced_by : t->n_constraints); i++) {
         const Sherd__V1__TableDesc *other = catalog_table_by_id(
             d->catalog, on ? t->referenced_by[i] : t->constraints[i]->ref_table_id);

@@ -1,7 +1,7 @@
 /*
  * What PostgreSQL's storage and planner are tuned with: storage parameters, UNLOGGED, CLUSTER ON,
- * REPLICA IDENTITY, and a column's statistics target, storage and compression. None of it has an
- * effect here. It is checked and kept, so that the catalogs and a dump say what the schema said.
+ * REPLICA IDENTITY, and a column's statistics target, storage and compression. Only change streams
+ * look at any of it. It is checked and kept, so that the catalogs and a dump say what the schema said.
  */
 #ifndef ROUTER_DDL_TUNING_H
 #define ROUTER_DDL_TUNING_H

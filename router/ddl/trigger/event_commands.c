@@ -5,6 +5,7 @@
 #include "event_trigger.h"
 
 #include "catalog/names.h"
+#include "catalog/publication.h"
 #include "catalog/routine.h"
 #include "catalog/search_objects.h"
 #include "ddl/access/access.h"
@@ -166,6 +167,8 @@ static struct object_ref commented(struct ddl *d, struct slice key)
                                  : no_object;
     case CLASS_PG_NAMESPACE:
         return (struct object_ref){OBJECT_SCHEMA, oid, 0};
+    case CLASS_PG_PUBLICATION:
+        return (struct object_ref){OBJECT_PUBLICATION, oid, 0};
     case CLASS_PG_EXTENSION:
         return extension_with_id(&d->x->env, oid) != NULL
                    ? (struct object_ref){OBJECT_EXTENSION, oid, 0}
@@ -251,9 +254,24 @@ static struct status *add_created(struct ddl *d, const PgQuery__RangeVar *rv,
     return add_new_sequences(d, "ALTER SEQUENCE", list);
 }
 
+static struct object_ref publication_ref(struct ddl *d, const char *name)
+{
+    const Sherd__V1__PublicationDesc *p =
+        publication_named(d->catalog, d->x->env.database_id, name);
+    return p != NULL ? (struct object_ref){OBJECT_PUBLICATION, p->oid, 0} : no_object;
+}
+
 static struct object_ref main_object(struct ddl *d, const PgQuery__Node *n)
 {
     switch (n->node_case) {
+    case N(CREATE_PUBLICATION):
+        return publication_ref(d, n->create_publication_stmt->pubname);
+    case N(ALTER_PUBLICATION):
+        return publication_ref(d, n->alter_publication_stmt->pubname);
+    case N(ALTER_OWNER):
+        return n->alter_owner_stmt->object_type == O(PUBLICATION)
+                   ? publication_ref(d, node_str(n->alter_owner_stmt->object))
+                   : first_written(d);
     case N(ALTER_TABLE):
         return n->alter_table_stmt->objtype == O(TYPE)
                    ? first_written(d)
@@ -273,6 +291,9 @@ static struct object_ref main_object(struct ddl *d, const PgQuery__Node *n)
                           n->alter_policy_stmt->policy_name);
     case N(RENAME): {
         const PgQuery__RenameStmt *s = n->rename_stmt;
+        if (s->rename_type == O(PUBLICATION)) {
+            return publication_ref(d, s->newname);
+        }
         if (s->relation == NULL || s->rename_type == O(ATTRIBUTE)) {
             return first_written(d);
         }

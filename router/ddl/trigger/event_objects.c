@@ -2,6 +2,7 @@
 #include "event_trigger.h"
 
 #include "catalog/names.h"
+#include "catalog/publication.h"
 #include "catalog/routine.h"
 #include "catalog/search_objects.h"
 #include "ddl/access/access.h"
@@ -193,6 +194,20 @@ static void describe_domain_check(const struct describer *x, struct object_ref o
     out->identity = arena_printf(x->a, "%s on %s", quote_name(x->a, out->args[0]), domain);
 }
 
+static void describe_published(const struct describer *x, const Sherd__V1__TableDesc *t,
+                               uint32_t oid)
+{
+    struct reported_object *out = x->out;
+    set_address(x, CLASS_PG_PUBLICATION_REL, oid, "publication relation");
+    add_name(x, schema_shown(x, t->schema_id));
+    add_name(x, t->name);
+    out->nargs = 1;
+    out->args = ARENA_ARRAY(x->a, const char *, 1);
+    out->args[0] = publication_name_of(x->env->catalog, t, oid);
+    out->identity = arena_printf(x->a, "%s in publication %s",
+                                 qualified_name(x, t->schema_id, t->name), out->args[0]);
+}
+
 static void describe_part(const struct describer *x, const Sherd__V1__TableDesc *t,
                           struct object_ref o)
 {
@@ -217,6 +232,9 @@ static void describe_part(const struct describer *x, const Sherd__V1__TableDesc 
         set_address(x, CLASS_PG_STATISTIC_EXT, o.part, "statistics object");
         set_name(x, statistics_with_oid(t, o.part)->schema_id,
                  statistics_with_oid(t, o.part)->name);
+        break;
+    case OBJECT_PUBLISHED:
+        describe_published(x, t, o.part);
         break;
     case OBJECT_TTL:
         set_address(x, CLASS_PG_CLASS, t->id, "row TTL");
@@ -253,6 +271,10 @@ struct status *report_object(const struct plan_env *env, struct arena *a, struct
     case OBJECT_EXTENSION:
         set_address(&x, CLASS_PG_EXTENSION, object.id, "extension");
         set_plain_name(&x, extension_with_id(env, object.id)->name);
+        break;
+    case OBJECT_PUBLICATION:
+        set_address(&x, CLASS_PG_PUBLICATION, object.id, "publication");
+        set_plain_name(&x, publication_with_oid(env->catalog, env->database_id, object.id)->name);
         break;
     case OBJECT_ROUTINE:
         describe_routine(&x, catalog_routine_by_id(env->catalog, object.id));
@@ -322,6 +344,9 @@ static struct status *add_table_parts(const struct dropping *x, const Sherd__V1_
     }
     for (size_t i = 0; i < t->n_policies; i++) {
         TRY(add_part(x, OBJECT_POLICY, t->id, t->policies[i]->oid));
+    }
+    for (size_t i = 0; i < t->n_published; i++) {
+        TRY(add_part(x, OBJECT_PUBLISHED, t->id, t->published[i]->oid));
     }
     return NULL;
 }

@@ -166,6 +166,7 @@ struct status *change_in_shards(struct run *r, const struct plan_write *pw,
     }
     struct batch_list rows = {0};
     struct op *op = txn_change(a, r->x->txn, fr, r->x->is_last && !returning_can_fail(pw));
+    txn_change_log(op, pw->t.log);
     TRY(materialize(r, a, op, &rows));
     if (txn_change_refused(op)) {
         *out_done = false;

@@ -397,9 +397,24 @@ static bool may_change_in_shards(const struct run *r)
            !(pw->dml->tag == PLAN_DELETE && row_trail_wants(r, pw->t.table));
 }
 
+/* As in PostgreSQL, a statement is refused even if it finds no row. Partitions, heirs and the actions
+ * of MERGE are checked row by row. */
+static struct status *check_identity(const struct run *r, const struct plan_write *pw)
+{
+    if (pw == NULL || pw->t.refused_actions == 0 || pw->t.tree != NULL) {
+        return NULL;
+    }
+    bool is_update = pw->dml->tag == PLAN_UPDATE || pw->dml->conflict == CONFLICT_UPDATE;
+    return is_update || pw->dml->tag == PLAN_DELETE ? identity_need(r, &pw->t, is_update) : NULL;
+}
+
 struct status *run_write(struct run *r, struct op **out)
 {
     const struct plan_write *pw = r->plan->write;
+    TRY(check_identity(r, pw));
+    for (int i = 0; i < r->plan->nparts; i++) {
+        TRY(check_identity(r, r->plan->parts[i]));
+    }
     if (may_change_in_shards(r)) {
         struct batch_list returned = {0};
         bool is_done = false;

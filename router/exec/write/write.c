@@ -11,6 +11,7 @@
 #include "base/check.h"
 #include "base/long_bytes.h"
 #include "base/turn.h"
+#include "catalog/publication.h"
 #include "catalog/vector_index.h"
 #include "exclusion.h"
 #include "foreign.h"
@@ -380,6 +381,7 @@ static struct status *insert_ops(struct writer *w, struct datum *row)
     op->index = &t->indexes[0];
     op->row = row;
     op->op.lock = LOCK_UPDATE;
+    op->op.log = t->log;
     op->op.is_sure = t->rowid >= 0 && run_is_fast(w->r);
     for (int i = 1; i < t->nindexes; i++) {
         if (!is_written_first(w, &t->indexes[i])) {
@@ -414,6 +416,7 @@ static struct status *delete_ops(struct writer *w, struct datum *old, bool is_mo
         op->index = i == 0 ? t->indexes : NULL;
         op->op.is_moved = i == 0 && is_moved;
         op->op.if_unchanged = i == 0 && w->checks_unchanged;
+        op->op.log = i == 0 ? t->log : (struct txn_log){0};
     }
     usage_write(w->r->x->env.router, t->table, PLAN_DELETE, 1);
     return NULL;
@@ -456,6 +459,10 @@ static struct status *update_entry(struct writer *w, const struct index_write *i
         }
         return NULL;
     }
+    if (ix->desc->unique || ix->desc->deferral != SHERD__V1__DEFERRAL__DEFERRAL_NEVER ||
+        index_is_exclusion(ix->desc)) { /* Another row may take the old values (N5). */
+        row_op->log.keeps_old = row_op->log.database_id != 0;
+    }
     if (is_row_key(w, ix)) {
         row_op->lock = LOCK_UPDATE;
     }
@@ -487,6 +494,7 @@ static struct status *update_ops(struct writer *w, struct datum *old, struct dat
             writer_add(w, PHASE_DELETE, SHERD__V1__OP_KIND__OP_DELETE, old_pk, slice_make(NULL, 0));
         op->op.lock = LOCK_UPDATE;
         op->op.is_moved = true;
+        op->op.log = t->log;
         op->op.if_unchanged = w->checks_unchanged;
         op->index = &t->indexes[0];
         op = writer_add(w, PHASE_PUT, SHERD__V1__OP_KIND__OP_INSERT, pk, value);
@@ -499,6 +507,7 @@ static struct status *update_ops(struct writer *w, struct datum *old, struct dat
         op->op.lock = LOCK_NO_KEY_UPDATE;
         op->op.if_unchanged = w->checks_unchanged;
     }
+    op->op.log = t->log;
     for (int i = 1; i < t->nindexes; i++) {
         if (moves || t->indexes[i].is_key_changed ||
             t->indexes[i].desc->state != SHERD__V1__INDEX_STATE__INDEX_PUBLIC) {
@@ -526,10 +535,21 @@ static struct status *row_ops(struct writer *w, struct stored_row from, struct s
     return NULL;
 }
 
+struct status *identity_need(const struct run *r, const struct table_write *t, bool is_update)
+{
+    enum publish_action action = is_update ? PUBLISH_UPDATE : PUBLISH_DELETE;
+    return (t->refused_actions & action) != 0
+               ? replica_identity_check(run_catalog(r), t->table, action)
+               : NULL;
+}
+
 struct status *write_row(struct writer *w, struct stored_row from, struct stored_row to)
 {
     const struct table_write *named = w->t;
     ASSERT(from.t != NULL || to.t != NULL);
+    if (from.t != NULL && from.t->refused_actions != 0) {
+        TRY(identity_need(w->r, from.t, to.t != NULL));
+    }
     TRY(row_trail_add(w->r, from, to));
     w->in_update = from.t != NULL && to.t != NULL;
     struct status *st = row_ops(w, from, to);

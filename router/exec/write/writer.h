@@ -83,6 +83,9 @@ struct writer {
 };
 
 void writer_init(struct writer *w, struct run *r, const struct table_write *t, struct arena *a);
+/* Fails if the table publishes its updates or deletes, and a subscriber could not find their rows. */
+struct status *identity_need(const struct run *r, const struct table_write *t,
+                             bool is_update) STATUS_MUST_CHECK;
 /* Gathers the operations that turn one row into the other, in the table and in all its indexes. */
 struct status *write_row(struct writer *w, struct stored_row from,
                          struct stored_row to) STATUS_MUST_CHECK;

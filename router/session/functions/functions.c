@@ -5,6 +5,7 @@
 #include "session/session_internal.h"
 #include "transaction_ids.h"
 
+#include "emit_message.h"
 #include "row_addresses.h"
 #include "search_names.h"
 #include "sql/extension.h"
@@ -623,6 +624,11 @@ static struct status *set_seed(const struct session_call *c)
     return sql_random_set_seed(&c->s->random, c->args[0].f);
 }
 
+static struct status *logical_message(const struct session_call *c)
+{
+    return emit_message(c->s, c->args, c->a, c->out);
+}
+
 struct session_function {
     const char *name;
     struct status *(*run)(const struct session_call *c);
@@ -647,6 +653,7 @@ static const struct session_function functions[] = {
     {"pg_input_error_info", of_type_name},
     {"pg_input_is_valid", of_type_name},
     {"pg_is_other_temp_schema", is_other_temp_schema},
+    {"pg_logical_emit_message", logical_message},
     {"pg_my_temp_schema", my_temp_schema},
     {"session_user", user_name},
     {"set_config", setting_function},

@@ -215,6 +215,7 @@ static const struct function_rule function_rules[] = {
     {"pg_get_function_result", READS}, {"pg_get_function_sqlbody", READS},
     {"pg_get_functiondef", READS}, {"pg_get_indexdef", READS},
     {"pg_get_partition_constraintdef", READS}, {"pg_get_partkeydef", READS},
+    {"pg_get_publication_tables", READS},
     {"pg_get_ruledef", READS}, {"pg_get_serial_sequence", READS},
     {"pg_get_statisticsobjdef", READS}, {"pg_get_statisticsobjdef_columns", READS},
     {"pg_get_statisticsobjdef_expressions", READS},
@@ -227,7 +228,8 @@ static const struct function_rule function_rules[] = {
     {"pg_is_wal_replay_paused", READS}, {"pg_isolation_test_session_is_blocked", VARIES},
     {"pg_jit_available", READS}, {"pg_last_wal_receive_lsn", READS},
     {"pg_last_wal_replay_lsn", READS}, {"pg_last_xact_replay_timestamp", READS},
-    {"pg_listening_channels", READS}, {"pg_my_temp_schema", READS},
+    {"pg_listening_channels", READS}, {"pg_logical_emit_message", VARIES},
+    {"pg_my_temp_schema", READS},
     {"pg_notification_queue_usage", VARIES}, {"pg_notify", COMPARED},
     {"pg_opclass_is_visible", READS}, {"pg_operator_is_visible", READS},
     {"pg_opfamily_is_visible", READS}, {"pg_partition_ancestors", READS},
@@ -369,6 +371,11 @@ struct status *declared_function(struct session *s, const char *name)
         bsearch(name, function_rules, sizeof(function_rules) / sizeof(function_rules[0]),
                 sizeof(function_rules[0]), by_name);
     return apply(s, found != NULL ? found->rule : ONCE, false);
+}
+
+struct status *declared_once(struct session *s)
+{
+    return apply(s, ONCE, false);
 }
 
 struct status *declared_statement(struct session *s, const struct parsed *p, int i)

@@ -62,3 +62,5 @@ CREATE CAST (varchar AS zoo.mood) WITH INOUT AS ASSIGNMENT;
 INSERT INTO zoo.sign VALUES ('in'), ('out');
 ALTER FUNCTION zoo.shout OWNER TO keeper; REVOKE EXECUTE ON FUNCTION zoo.farms FROM PUBLIC;
 COMMENT ON FUNCTION zoo.label IS 'f'; COMMENT ON TRIGGER stamp ON zoo.sign IS 'g'; COMMENT ON EVENT TRIGGER heard IS 'e';
+CREATE PUBLICATION signs FOR TABLE zoo.sign (s) WHERE (s <> '') WITH (publish = 'insert'); ALTER PUBLICATION signs OWNER TO keeper;
+CREATE PUBLICATION zoo FOR TABLES IN SCHEMA zoo WITH (publish = 'truncate'); COMMENT ON PUBLICATION zoo IS 'p';

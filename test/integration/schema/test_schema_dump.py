@@ -64,6 +64,9 @@ CREATE INDEX ON branch USING gin (to_tsvector('plain', name), floors gin__int_op
 CREATE VIEW by_floor AS SELECT * FROM crosstab('SELECT 1, 2, 3') AS t (a int, b int), crosstab2('SELECT name, 2, name FROM branch');
 INSERT INTO branch VALUES ('a.b', 'a.*{1,}', '(2,1),(1,2)', ll_to_earth(0, 0), '{1}', '1 & !2', 'Cafés');
 CREATE SEQUENCE extra START 7;
+CREATE PUBLICATION everything FOR ALL TABLES WITH (publish = 'insert, truncate');
+CREATE PUBLICATION lent FOR TABLE loan (id, day) WHERE (day > '2020-01-05'), ONLY shelf WITH (publish_via_partition_root);
+CREATE PUBLICATION tooled FOR TABLES IN SCHEMA tools, TABLE author WHERE (id > 1); COMMENT ON PUBLICATION tooled IS 'a schema';
 COMMENT ON TABLE book IS 'all of them';
 COMMENT ON COLUMN book.price IS 'in EUR';
 INSERT INTO author (name, born, email) VALUES ('A', '1970-01-02', 'a@x'), ('B', NULL, NULL);
@@ -91,7 +94,7 @@ def dump(port, user, database):
 
 
 def main():
-    with Cluster(1) as c, Postgres() as pg:
+    with Cluster(1) as c, Postgres(["wal_level = logical"]) as pg:
         load(pg.port, "sherd", "postgres", "CREATE DATABASE one; CREATE DATABASE two;")
         load(pg.port, "sherd", "one", SCHEMA)
         first = dump(pg.port, "sherd", "one")
