@@ -160,6 +160,17 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "A backup, restore or verification on {{ $labels.instance }} failed or was cancelled."
+      - alert: SherdSlotBehind
+        expr: max by (job, slot) (sherd_slot_lag_seconds) > 3600
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "Replication slot {{ $labels.slot }} is more than an hour behind. Check its consumer, or drop it."
+      - alert: SherdSlotLost
+        expr: max by (job, slot) (sherd_slot_lost) == 1
+        labels: {severity: critical}
+        annotations:
+          summary: "Replication slot {{ $labels.slot }} is lost, and its consumer gets no changes. sherd status says why."
       - alert: SherdCertificateEndsSoon
         expr: sherd_certificate_expiry_timestamp_seconds - time() < 30 * 86400
         labels: {severity: warning}

@@ -5,10 +5,12 @@
 #include "server_impl.h"
 
 uint64_t meta_oldest_hold(const struct omap *map); /* UINT64_MAX: there is none */
+/* Marks all replication slots as lost. The reason follows the word "because". */
+void meta_lose_slots(struct meta_batch *b, const char *reason);
 /* Before the key is changed; before a change is made; after it. */
 void meta_past_note_key(const struct meta_server *s, struct meta_batch *b, struct slice key);
 void meta_past_note(const struct meta_server *s, struct meta_batch *b,
-                    const Sherd__V1__MetaTxnRequest *r);
+                    const Sherd__V1__MetaTxnRequest *r, bool is_temporary);
 void meta_past_forget(struct meta_batch *b, const Sherd__V1__MetaTxnRequest *r);
 struct status *meta_handle_past(struct fiber *f, struct rpc_context *ctx, const void *request,
                                 void **out_reply, struct meta_server *s);

@@ -26,6 +26,7 @@
 #include "session/functions/sequence_blocks.h"
 #include "session/session_internal.h"
 #include "stats/stats.h"
+#include "stream/upkeep.h"
 #include "txn/lesson_store.h"
 
 static bool has_passwords(const struct config *c)
@@ -189,6 +190,7 @@ struct status *router_create(struct fiber *f, const struct router_options *o, st
     r->shared->at[loop_index(r->loop)] = r;
     if (router_is_first(r)) {
         registry_watch(r);
+        slots_upkeep_start(r);
         databases_start(f, r);
         temporary_sweep(r);
         definitions_convert_later(r);

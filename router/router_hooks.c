@@ -16,6 +16,7 @@
 #include "session/routine/routine_frame.h"
 #include "session/routine/sealed.h"
 #include "session/routine/triggers.h"
+#include "stream/slots.h"
 
 static const struct job_kind *const job_kinds[JOB_KIND_COUNT] = {
     [JOB_SCHEMA] = &schema_job_kind,       [JOB_COPY] = &copy_job_kind,
@@ -58,6 +59,7 @@ static const struct session_hooks for_sessions = {
     .admin_call = trail_call,
     .txn_end = trail_txn_end,
     .logout = trail_logout,
+    .end_slots = slots_end_session,
     .run_do = pl_do,
     .plpgsql = &pl_language,
     .run_archive = archive_statement,

@@ -1,9 +1,11 @@
 /* See assess.h. */
 #include "assess.h"
 
+#include "api/pb.h"
 #include "base/scoped.h"
 #include "base/turn.h"
 #include "metadata/resilience.h"
+#include "metadata/slots.h"
 #include "quorum.h"
 #include "sherd/v1/console.pb-c.h"
 
@@ -243,8 +245,43 @@ static void add_obstacle(const struct assessment *x, const struct picture_group 
     }
 }
 
+struct slot_listing {
+    struct arena *a;
+    Sherd__V1__MetaStatusReply *reply;
+    int64_t wall_ms;
+};
+
+static bool list_slot(void *ctx, struct slice key, struct slice value, uint64_t revision)
+{
+    (void)key;
+    (void)revision;
+    const struct slot_listing *l = ctx;
+    Sherd__V1__MetaStatusReply *r = l->reply;
+    Sherd__V1__SlotDesc *d = NULL;
+    if (status_consume(pb_unpack(&sherd__v1__slot_desc__descriptor, l->a, value, (void **)&d))) {
+        return true;
+    }
+    Sherd__V1__SlotStatus *s = ARENA_NEW(l->a, Sherd__V1__SlotStatus);
+    sherd__v1__slot_status__init(s);
+    s->name = d->name;
+    s->lag_ms = slot_is_lost(d) ? 0 : slot_lag_ms(d, l->wall_ms);
+    s->holder_node = d->holder_node;
+    s->lost_reason = d->lost_reason;
+    size_t size = r->n_slots * sizeof(void *);
+    r->slots = arena_grow(l->a, r->slots, size, size + sizeof(void *));
+    r->slots[r->n_slots++] = s;
+    return true;
+}
+
+static void list_slots(struct node *n, struct arena *a, Sherd__V1__MetaStatusReply *r)
+{
+    struct slot_listing l = {a, r, loop_wall_ms(n->loop)};
+    meta_scan(n->meta, slice_str(META_PREFIX_SLOT), list_slot, &l);
+}
+
 void assess_status(struct fiber *f, struct node *n, struct arena *a, Sherd__V1__MetaStatusReply *r)
 {
+    list_slots(n, a, r);
     struct assessment x = {.node = n, .arena = a, .status = r};
     draw(&x);
     refresh(f, &x);

@@ -11,7 +11,7 @@
 
 #include "node.h"
 
-/* Updates the reports, and adds `resilience` and each node's `obstacle`. */
+/* Updates the reports, and adds `resilience`, `slots` and each node's `obstacle`. */
 void assess_status(struct fiber *f, struct node *n, struct arena *a, Sherd__V1__MetaStatusReply *r);
 
 /* These fail unless the remaining voters of every group are connected and caught up. They wait some

@@ -5,6 +5,8 @@
 #include "base/disk/watch.h"
 #include "node_encryption.h"
 
+#include <sys/statvfs.h>
+
 Sherd__V1__DiskStatus *node_disk_report(const struct node *n, struct arena *a)
 {
     static const Sherd__V1__DiskState states[] = {
@@ -21,6 +23,8 @@ Sherd__V1__DiskStatus *node_disk_report(const struct node *n, struct arena *a)
     d->bad_for_ms = health.bad_for_ms;
     d->fast_ago_ms = health.fast_ago_ms;
     d->is_avoided = n->is_disk_avoided && health.state != DISK_GOOD;
+    struct statvfs fs;
+    d->size_bytes = statvfs(d->path, &fs) == 0 ? (uint64_t)fs.f_blocks * fs.f_frsize : 0;
     node_encryption_report(n, a, d);
     return d;
 }

@@ -439,6 +439,20 @@ static uint32_t groups_in_one_region(const status_reply *r)
     return r->health != NULL ? r->health->groups_in_one_region : 0;
 }
 
+static void print_slots(const status_reply *r)
+{
+    for (size_t i = 0; i < r->n_slots; i++) {
+        const Sherd__V1__SlotStatus *s = r->slots[i];
+        printf("%s", i == 0 ? "\n" : "");
+        if (s->lost_reason[0] != '\0') {
+            printf("LOST: replication slot \"%s\", because %s.\n", s->name, s->lost_reason);
+        } else {
+            printf("Replication slot \"%s\" is %s, and %" PRIu64 " s behind.\n", s->name,
+                   s->holder_node != 0 ? "active" : "inactive", s->lag_ms / 1000);
+        }
+    }
+}
+
 static void print_tables(const status_reply *r)
 {
     size_t up = 0, nodes = 0;
@@ -465,6 +479,7 @@ static void print_tables(const status_reply *r)
     print_links(r);
     print_disks(r);
     print_encryption(r);
+    print_slots(r);
     if (r->balance_off) {
         printf("\nBalancing is off.\n");
     }
@@ -519,6 +534,10 @@ static int print_check(const status_reply *r)
         damaged += r->archives[i]->damage[0] != '\0';
         unusable += r->archives[i]->needs_full != 0;
     }
+    size_t lost_slots = 0;
+    for (size_t i = 0; i < r->n_slots; i++) {
+        lost_slots += r->slots[i]->lost_reason[0] != '\0';
+    }
     SCOPED_ARENA(a);
     struct link_fault *faults = NULL;
     size_t links = link_faults(r, a, &faults);
@@ -532,7 +551,8 @@ static int print_check(const status_reply *r)
     bool is_weakened = r->resilience != NULL && r->resilience->limit[0] != '\0';
     bool has_stopped = r->resilience != NULL && r->resilience->failures < 0;
     bool is_rescuing = r->rescue[0] != '\0';
-    size_t warnings = disks + links + is_weakened + down + low + lacking + damaged + r->n_rescued + r->n_unmet_rules;
+    size_t warnings = disks + links + is_weakened + down + low + lacking + damaged + r->n_rescued + r->n_unmet_rules +
+                      lost_slots;
     int code = has_stopped + leaderless + unusable + r->n_differences > 0 || is_rescuing ? CHECK_CRITICAL
                : warnings > 0                                              ? CHECK_WARNING
                                                                            : CHECK_OK;
@@ -544,6 +564,9 @@ static int print_check(const status_reply *r)
     }
     if (damaged > 0) {
         printf("; damaged archives %zu", damaged);
+    }
+    if (lost_slots > 0) {
+        printf("; lost replication slots %zu", lost_slots);
     }
     if (r->n_unmet_rules > 0) {
         printf("; placement rules that are not met %zu", r->n_unmet_rules);
@@ -747,6 +770,15 @@ static void print_json(const status_reply *r)
     for (size_t i = 0; i < r->n_long_running; i++) {
         printf("%s", i == 0 ? "" : ",");
         json_string(r->long_running[i]);
+    }
+    printf("],\"slots\":[");
+    for (size_t i = 0; i < r->n_slots; i++) {
+        printf("%s{\"name\":", i == 0 ? "" : ",");
+        json_string(r->slots[i]->name);
+        printf(",\"lag_ms\":%" PRIu64 ",\"node\":%" PRIu64 ",\"lost_reason\":", r->slots[i]->lag_ms,
+               r->slots[i]->holder_node);
+        json_string(r->slots[i]->lost_reason);
+        printf("}");
     }
     printf("],\"unmet_rules\":[");
     for (size_t i = 0; i < r->n_unmet_rules; i++) {

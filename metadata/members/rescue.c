@@ -17,6 +17,7 @@
 #include "base/scoped.h"
 #include "journals_impl.h"
 #include "keys.h"
+#include "past.h"
 #include "replication/repair.h"
 
 #include <inttypes.h>
@@ -44,6 +45,7 @@ static void end_streams(struct meta_batch *b, uint64_t ts)
 {
     if (upgrade_version(&b->work) >= version_of(FEATURE_CHANGE_STREAMS)) {
         journals_give_up(b, ts);
+        meta_lose_slots(b, "a rescue may have lost commits");
     }
 }
 

@@ -187,7 +187,7 @@
       C(rngsubopc, OID) C(rngcanonical, REGPROC) C(rngsubdiff, REGPROC)) \
     T(pg_catalog, pg_replication_origin, 6000, 'r', nothing, \
       C(roident, OID) C(roname, TEXT)) \
-    T(pg_catalog, pg_replication_slots, 12257, 'v', nothing, \
+    T(pg_catalog, pg_replication_slots, 12257, 'v', pg_replication_slots, \
       C(slot_name, NAME) C(plugin, NAME) C(slot_type, TEXT) C(datoid, OID) C(database, NAME) \
       C(temporary, BOOL) C(active, BOOL) C(active_pid, INT4) C(xmin, XID) C(catalog_xmin, XID) \
       C(restart_lsn, PG_LSN) C(confirmed_flush_lsn, PG_LSN) C(wal_status, TEXT) \
@@ -588,6 +588,10 @@
       C(job_id, INT8) C(kind, TEXT) C(state, TEXT) C(statement, TEXT) C(node_id, INT8) \
       C(tables, TEXT_ARRAY) C(shard_id, INT8) C(error, TEXT) C(started, TIMESTAMPTZ) \
       C(percent, INT4) C(bytes, INT8) C(rows, INT8) C(next_run, TIMESTAMPTZ)) \
+    T(pg_catalog, sherd_slots, 13973, 'v', sherd_slots, \
+      C(slot_name, NAME) C(database, NAME) C(plugin, NAME) C(state, TEXT) C(lag_seconds, FLOAT8) \
+      C(confirmed_lsn, PG_LSN) C(node_id, INT8) C(pid, INT4) C(inactive_since, TIMESTAMPTZ) \
+      C(lost_reason, TEXT)) \
     T(pg_catalog, sherd_row_ttl, 13934, 'v', sherd_row_ttl, \
       C(schemaname, NAME) C(tablename, NAME) C(condition, TEXT) C(schedule, TEXT) C(state, TEXT) \
       C(next_run, TIMESTAMPTZ) C(node_id, INT8) C(started, TIMESTAMPTZ) C(ended, TIMESTAMPTZ) \

@@ -21,7 +21,7 @@
       "pg_promote pg_log_standby_snapshot pg_wal_replay_* pg_get_wal_replay_pause_state " \
       "pg_stat_get_recovery_prefetch", \
       "debug_logical_replication_streaming hot_standby_feedback log_recovery_conflict_waits " \
-      "log_replication_commands max_*_per_subscription max_slot_wal_keep_size max_standby_* primary_slot_name " \
+      "log_replication_commands max_*_per_subscription max_standby_* primary_slot_name " \
       "sync_replication_slots synchronized_standby_slots wal_receiver_* wal_retrieve_retry_interval", "", \
       "Shards are replicated by Raft, and there are no standbys, slots or subscriptions. " \
       "The views sherd_nodes and sherd_shards show the replicas.") \

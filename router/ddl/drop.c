@@ -20,6 +20,7 @@
 #include "drop_objects.h"
 #include "extension.h"
 #include "routine/define.h"
+#include "metadata/slots.h"
 
 /* As DROP calls them. */
 static const char *const kinds[] = {"table", "view", "materialized view"};
@@ -177,6 +178,26 @@ static struct status *drop_schemas(struct ddl *d, const PgQuery__DropStmt *s)
     return drop_objects(d, targets, n, s->behavior);
 }
 
+/* A stream that FORCE has not ended yet fails when it finds its slot gone. */
+static struct status *drop_slots(struct ddl *d, const Sherd__V1__DatabaseDesc *db, bool is_forced)
+{
+    struct records slots =
+        records_list(d->router, d->a, META_PREFIX_SLOT, &sherd__v1__slot_desc__descriptor);
+    for (int i = 0; i < slots.n; i++) {
+        const Sherd__V1__SlotDesc *slot = slots.v[i];
+        if (slot->database_id != db->id) {
+            continue;
+        }
+        if (slot->holder_token != 0 && !is_forced) {
+            return status_sql(INVALID, "55006",
+                              "database \"%s\" is used by an active logical replication slot",
+                              db->name);
+        }
+        ddl_delete(d, slice_str(arena_printf(d->a, META_PREFIX_SLOT "%s", slot->name)));
+    }
+    return NULL;
+}
+
 struct status *ddl_drop_database(struct ddl *d, const PgQuery__DropdbStmt *s)
 {
     d->tag = "DROP DATABASE";
@@ -196,6 +217,7 @@ struct status *ddl_drop_database(struct ddl *d, const PgQuery__DropdbStmt *s)
     }
     TRY(s->n_options > 0 ? ddl_hooks(d)->session.end_sessions(d->f, d->x->env.session, db->id, d->a)
                          : NULL); /* FORCE is the only one */
+    TRY(drop_slots(d, db, s->n_options > 0));
     TRY(drop_database_contents(d, db->id));
     ddl_compare(d, key_id4(d, "db/", db->id));
     ddl_delete(d, key_id4(d, "db/", db->id));

@@ -169,6 +169,7 @@ void session_close(struct fiber *f, struct session *s)
     session_hooks(s)->logout(s);
     portals_free_all(s);
     session_drop_txn(f, s);
+    session_hooks(s)->end_slots(f, s);
     advisory_close(f, s);
     notify_close(s);
     temporary_forget(s);

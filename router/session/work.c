@@ -58,6 +58,7 @@ static struct status *give_back(struct fiber *f, struct session *s)
         txn_rollback(f, t);
         st = is_sent ? outcome_told(f, r, incarnation, counter) : NULL;
     }
+    session_hooks(s)->end_slots(f, s);
     admission_leave(r->admission, &s->ticket, false);
     list_unlink(&s->link);
     r->session_count--;

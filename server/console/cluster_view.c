@@ -668,6 +668,16 @@ static void put_findings(const status_reply *r, struct json_writer *w)
     jw_texts(w, "differences", r->differences, r->n_differences);
     jw_texts(w, "unmet_rules", r->unmet_rules, r->n_unmet_rules);
     jw_texts(w, "long_running", r->long_running, r->n_long_running);
+    jw_array(w, "slots");
+    for (size_t i = 0; i < r->n_slots; i++) {
+        jw_object(w, NULL);
+        jw_text(w, "name", r->slots[i]->name);
+        jw_uint(w, "lag_ms", r->slots[i]->lag_ms);
+        jw_uint(w, "node", r->slots[i]->holder_node);
+        jw_text(w, "lost_reason", r->slots[i]->lost_reason);
+        jw_object_end(w);
+    }
+    jw_array_end(w);
     jw_array(w, "merging");
     for (size_t i = 0; i < r->n_merges; i++) {
         jw_uint(w, NULL, r->merges[i]->shard_id);

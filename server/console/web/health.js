@@ -9,6 +9,7 @@ import { count, list, nodeList, plural, sentence, span, tableName } from './form
 const BLOCKED_MS = 3000;
 const LINKS_SHOWN = 3; // pairs of nodes
 const SLOW_MS = 10000;
+const SLOT_BEHIND_MS = 3600000;
 
 /** @param {Cluster} cluster @param {number} shard */
 export const tablesIn = (cluster, shard) => cluster.tables.filter((t) => t.shards.includes(shard)).map(tableName);
@@ -109,6 +110,13 @@ function* storage(c, jobs) {
   }
   for (const text of c.long_running) {
     yield { tone: 'warning', what: sentence(text), remedy: 'Old row versions pile up until it ends. See docs/MONITORING.md.' };
+  }
+  for (const slot of c.slots.filter((s) => s.lost_reason || s.lag_ms > SLOT_BEHIND_MS)) {
+    const state = slot.lost_reason ? `lost because ${slot.lost_reason}` : `${span(slot.lag_ms)} behind`;
+    yield { tone: slot.lost_reason ? 'critical' : 'warning', link: ['Show the slots', route('operations')],
+      what: `The replication slot "${slot.name}" is ${state}.`,
+      remedy: slot.lost_reason ? 'Drop it. Its consumer needs a new slot and a new copy of the tables: see docs/REPLICATION.md.'
+        : 'Check its consumer, or drop the slot if it is not needed: see docs/REPLICATION.md.' };
   }
   for (const archive of jobs.archives.filter((a) => a.state === 'damaged' || a.state === 'failing')) {
     yield { tone: archive.state === 'damaged' ? 'critical' : 'warning', what: `The backup archive "${archive.name}" is ${archive.state}.`,

@@ -1,4 +1,4 @@
-// Backups, jobs, the timeline of the cluster's events, and the settings in force.
+// Backups, jobs, replication slots, the timeline of the cluster's events, and the settings in force.
 import { call } from './api.js';
 import { badge, bar, card, choice, empty, facts, filterBox, h, missingNote, update } from './dom.js';
 import { bytes, moment, nodeList, sentence, span } from './format.js';
@@ -111,15 +111,26 @@ export function openOperations() {
     { title: 'Progress', kind: 'number',
       cell: (job) => (job.percent === undefined ? '–' : bar(job.percent / 100, `${job.percent}%, ${bytes(job.bytes ?? 0)}`)) },
   ], { none: 'No job is running.', pageSize: 10 });
+  /** @type {DataTable<import('./types').Slot>} */
+  const slots = new DataTable([
+    { title: 'Slot', kind: 'wide wraps',
+      cell: (slot) => [slot.name, slot.lost_reason && h('span', { class: 'note below' }, sentence(slot.lost_reason))] },
+    { title: 'Node', cell: (slot) => slot.node || '–' },
+    { title: 'State',
+      cell: (slot) => (slot.lost_reason ? badge('critical', 'lost') : slot.node ? badge('good', 'active') : badge('plain', 'inactive')) },
+    { title: 'Lag', kind: 'number', cell: (slot) => (slot.lag_ms > 0 ? span(slot.lag_ms) : '–') },
+  ], { none: 'There is no replication slot.', pageSize: 10 });
   const events = createEvents(), settings = createSettings();
   return {
-    content: [missing, card('Backups', { id: 'backups' }, archives), card('Jobs', { id: 'jobs' }, jobs.root), events.root, settings.root],
+    content: [missing, card('Backups', { id: 'backups' }, archives), card('Jobs', { id: 'jobs' }, jobs.root),
+      card('Replication slots', { id: 'slots' }, slots.root), events.root, settings.root],
     async refresh() {
-      const [work, timeline, values] = await Promise.all([call('jobs'), call('events'), call('settings')]);
+      const [work, timeline, values, cluster] = await Promise.all([call('jobs'), call('events'), call('settings'), call('cluster')]);
       update(missing, missingNote(timeline.missing));
       update(archives, work.archives.length > 0 ? work.archives.map(archiveView)
         : empty('No archive is set up, so nothing is backed up continuously. CREATE ARCHIVE starts one: see docs/BACKUP.md.'));
       jobs.show(work.jobs);
+      slots.show(cluster.slots);
       events.show(timeline.events);
       settings.show(values);
     },

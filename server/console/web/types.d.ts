@@ -18,11 +18,12 @@ export interface Shard {
 export interface TableName { database: string; schema: string; name: string }
 export interface Link { from: number; to: number; message: string; hint: string }
 export interface PlacedTable extends TableName { id: number; shards: number[] }
+export interface Slot { name: string; lag_ms: number; node: number; lost_reason: string }
 export interface Cluster {
   reaches_majority: boolean; links: Link[]; resilience?: { failures: number; limit: string };
   node: number; is_from_leader: boolean; lost_majority: Status | null; warning: string | null; metadata_leader: number;
   underreplicated: number; in_one_region: number; rescued: number; rescue: string; balance_off: boolean;
-  long_running: string[];
+  long_running: string[]; slots: Slot[];
   differences: string[]; unmet_rules: string[]; merging: number[]; hot_spots: { shard: number; message: string; hint: string }[];
   nodes: ClusterNode[]; shards: Shard[]; tables: PlacedTable[]; shard_count: number; leaderless: number; requests: number; bytes: number;
 }

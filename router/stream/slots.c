@@ -1,0 +1,589 @@
+/*
+ * See slots.h. Correctness does not rest on there being one holder: each holder has a token, and only
+ * the one whose token is stored can move the slot. So a slot is taken from a holder that does not
+ * answer, and that one's stream fails when it learns of it.
+ */
+#include "slots_impl.h"
+
+#include "base/mem.h"
+#include "catalog/publication.h"
+#include "jobs/retry.h"
+#include "schema/logging.h"
+#include "session/identity.h"
+#include "session/peers.h"
+
+enum {
+    SLOTS_MAX = 256, /* max_replication_slots */
+    NAME_BYTES_MAX = 63,
+    STORE_EVERY_MS = 1000,
+    STORE_PATIENCE_MS = 3000,
+    DROP_LOOK_MS = 50,
+};
+
+/* ---- the stored records ---- */
+
+static struct slice slot_key(struct arena *a, const char *name)
+{
+    return slice_str(arena_printf(a, META_PREFIX_SLOT "%s", name));
+}
+
+static struct status *slot_read(struct change *c, struct router *r, const char *name,
+                                slot_desc **out)
+{
+    return change_read(c, r, slot_key(c->a, name), &sherd__v1__slot_desc__descriptor, (void **)out);
+}
+
+static void slot_put(struct change *c, const slot_desc *d)
+{
+    change_put(c, slot_key(c->a, d->name), pb_pack_in(d, c->a));
+}
+
+struct status *slots_commit(struct fiber *f, struct router *r, struct change *c)
+{
+    bool is_done = false;
+    uint64_t revision = 0;
+    TRY(meta_txn(f, r->meta, &c->txn, &is_done, &revision));
+    if (!is_done) {
+        return status_new(CONFLICT, "a replication slot was changed by another session");
+    }
+    return meta_wait_revision(f, r->meta, revision);
+}
+
+/* Frees a CONFLICT, after which the cache has what was changed. */
+static bool must_repeat(struct status *st)
+{
+    return status_is(st, STATUS_CONFLICT) && status_consume(st);
+}
+
+struct status *slot_update(struct fiber *f, struct router *r, const char *name, slot_edit_fn edit,
+                           const void *ctx, bool *out_changed)
+{
+    struct status *st = NULL;
+    enum slot_edit what = SLOT_KEEP;
+    do {
+        SCOPED_ARENA(a);
+        struct change c;
+        slot_desc *d = NULL;
+        change_init(&c, a);
+        TRY(slot_read(&c, r, name, &d));
+        what = d != NULL ? edit(d, ctx) : SLOT_KEEP;
+        if (what == SLOT_PUT) {
+            slot_put(&c, d);
+        } else if (what == SLOT_DELETE) {
+            change_delete(&c, slot_key(a, name));
+        }
+        st = what != SLOT_KEEP ? slots_commit(f, r, &c) : NULL;
+    } while (must_repeat(st));
+    if (out_changed != NULL) {
+        *out_changed = st == NULL && what != SLOT_KEEP;
+    }
+    return st;
+}
+
+enum slot_edit slot_vacate(slot_desc *d, const struct router *r)
+{
+    d->holder_node = d->holder_incarnation = d->holder_token = 0;
+    d->holder_pid = 0;
+    d->inactive_since_ms = loop_wall_ms(r->loop);
+    return d->is_temporary || !d->is_ready ? SLOT_DELETE : SLOT_PUT;
+}
+
+uint64_t slot_hold_read(struct change *c, struct router *r)
+{
+    struct slice value;
+    uint64_t revision = 0;
+    bool is_there = meta_get(r->meta, slice_str(META_KEY_SLOT_HOLD), &value, &revision);
+    change_compare(c, slice_str(META_KEY_SLOT_HOLD), revision);
+    return is_there && value.len == 8 ? get_u64(value.data) : 0;
+}
+
+void slot_hold_put(struct change *c, uint64_t ts)
+{
+    uint8_t *value = arena_alloc(c->a, 8);
+    set_u64(value, ts);
+    change_put(c, slice_str(META_KEY_SLOT_HOLD), slice_make(value, 8));
+}
+
+uint64_t deadline_narrow(struct fiber *f, uint64_t ms)
+{
+    uint64_t outer = fiber_deadline(f), own = loop_now_ns(fiber_loop(f)) + ms_to_ns(ms);
+    fiber_set_deadline(f, outer != 0 && outer < own ? outer : own);
+    return outer;
+}
+
+/* ---- errors ---- */
+
+static struct status *no_such_slot(const char *name)
+{
+    return status_new(NOT_FOUND, "replication slot \"%s\" does not exist", name);
+}
+
+static struct status *slot_is_active(const char *name, uint32_t pid)
+{
+    return status_sql(INVALID, "55006", "replication slot \"%s\" is active for PID %u", name, pid);
+}
+
+static struct status *lost(const slot_desc *d)
+{
+    struct status *st = status_sql(
+        INVALID, "55000", "can no longer get changes from replication slot \"%s\"", d->name);
+    return status_hint(status_detail(st, "The slot was lost because %s.", d->lost_reason),
+                       "Drop the slot, create a new one, and copy the tables again.");
+}
+
+static struct status *check_name(const char *name)
+{
+    size_t len = strlen(name);
+    if (len == 0) {
+        return status_sql(INVALID, "42602", "replication slot name \"\" is too short");
+    }
+    if (len > NAME_BYTES_MAX) {
+        return status_sql(INVALID, "42622", "replication slot name \"%s\" is too long", name);
+    }
+    if (strspn(name, "abcdefghijklmnopqrstuvwxyz0123456789_") != len) {
+        return status_hint(status_sql(INVALID, "42602",
+                                      "replication slot name \"%s\" contains invalid character",
+                                      name),
+                           "Replication slot names may only contain lower case letters, numbers, "
+                           "and the underscore character.");
+    }
+    return NULL;
+}
+
+static struct status *judge_right(struct session *s, const struct catalog *c, const void *what)
+{
+    (void)what;
+    if (identity_is_super(s) ||
+        role_may_replicate(catalog_role_by_id(c, identity_of(s, c)->current))) {
+        return NULL;
+    }
+    return status_new(DENIED, "must be superuser or replication role to use replication slots");
+}
+
+struct status *slots_check_right(struct session *s)
+{
+    return identity_judge(s, judge_right, NULL);
+}
+
+/* ---- the keeper ---- */
+
+static void slot_unref(struct slot *slot)
+{
+    if (--slot->refs == 0) {
+        status_free(slot->failure);
+        arena_destroy(slot->arena);
+        mem_free(slot);
+    }
+}
+
+static enum slot_edit write_state(slot_desc *d, const void *ctx)
+{
+    const struct slot *slot = ctx;
+    if (d->holder_token != slot->token) {
+        return SLOT_KEEP;
+    }
+    if (slot->is_dropped) {
+        return SLOT_DELETE;
+    }
+    if (slot->info.confirmed > d->confirmed && !slot_is_lost(d)) {
+        d->confirmed = slot->info.confirmed;
+    }
+    return slot->is_let_go ? slot_vacate(d, slot->router) : SLOT_PUT;
+}
+
+static struct status *store(struct fiber *f, struct slot *slot)
+{
+    uint64_t confirmed = slot->info.confirmed, outer = deadline_narrow(f, STORE_PATIENCE_MS);
+    struct status *st = slot_update(f, slot->router, slot->info.name, write_state, slot, NULL);
+    fiber_set_deadline(f, outer);
+    if (st == NULL && confirmed > slot->stored) {
+        slot->stored = confirmed;
+    }
+    return st;
+}
+
+static void keep(struct fiber *f, void *arg)
+{
+    struct slot *slot = arg;
+    struct router *r = slot->router;
+    while (!slot->is_let_go && !r->is_closing) {
+        deadline_narrow(f, STORE_EVERY_MS);
+        status_free(cond_wait(f, &slot->wake)); /* The deadline is the usual way out. */
+        fiber_set_deadline(f, 0);
+        if (!slot->is_let_go && slot->info.confirmed > slot->stored) {
+            status_free(store(f, slot)); /* The next round tries again. */
+        }
+    }
+    struct status *st = store(f, slot);
+    slot->failure = st != NULL ? status_copy(st) : NULL;
+    gate_open(&slot->settled);
+    struct retry retry = {0};
+    while (retry_transient(f, r, &retry, &st)) {
+        st = store(f, slot);
+    }
+    status_free(st); /* The router closes, and the others will find the holder gone. */
+    slot_unref(slot);
+}
+
+/* The session has it from here on, so that even a claim with an unknown outcome is given back. */
+static struct slot *slot_new(struct session *s, const char *name, uint64_t token)
+{
+    struct slot *slot = MEM_NEW(struct slot);
+    *slot = (struct slot){.next = s->slots,
+                          .session = s,
+                          .router = s->router,
+                          .arena = arena_create(0),
+                          .token = token,
+                          .is_in_use = true,
+                          .refs = 2};
+    arena_set_account(slot->arena, NULL); /* It may outlive the session. */
+    slot->info.name = arena_strdup(slot->arena, name);
+    cond_init(&slot->wake);
+    gate_init(&slot->settled);
+    s->slots = slot;
+    task_start_cancellable(s->router, keep, slot);
+    return slot;
+}
+
+static struct status *let_go(struct fiber *f, struct slot *slot)
+{
+    struct slot **link = &slot->session->slots;
+    while (*link != slot) {
+        link = &(*link)->next;
+    }
+    *link = slot->next;
+    slot->is_let_go = true;
+    cond_broadcast(&slot->wake);
+    fiber_mask(f);
+    struct status *st = gate_wait(f, &slot->settled);
+    fiber_unmask(f);
+    if (st == NULL && slot->failure != NULL) {
+        st = status_wrap(status_copy(slot->failure), "could not store replication slot \"%s\"",
+                         slot->info.name);
+    }
+    slot_unref(slot);
+    return st;
+}
+
+/* ---- taking a slot ---- */
+
+static void take_record(struct slot *slot, slot_desc *d)
+{
+    d->holder_node = slot->router->node_id;
+    d->holder_incarnation = slot->router->incarnation;
+    d->holder_pid = slot->session->id;
+    d->holder_token = slot->token;
+    d->inactive_since_ms = 0;
+    slot->info.plugin = arena_strdup(slot->arena, d->plugin);
+    slot->info.database_id = d->database_id;
+    slot->info.is_temporary = d->is_temporary;
+    slot->info.confirmed = slot->stored = slot->reached = d->confirmed;
+    slot->needed_from = d->needed_from;
+}
+
+static struct slot *find_held(const struct session *s, const char *name)
+{
+    struct slot *slot = s->slots;
+    while (slot != NULL && strcmp(slot->info.name, name) != 0) {
+        slot = slot->next;
+    }
+    return slot;
+}
+
+/* 55006 if the holder's router answers that its session is still there. */
+static struct status *check_vacant(struct fiber *f, struct session *s, const slot_desc *d)
+{
+    SCOPED_ARENA(a);
+    struct change c;
+    Sherd__V1__NodeDesc *node = NULL;
+    if (d->holder_token == 0 ||
+        (d->holder_incarnation == s->router->incarnation && d->holder_pid == s->id)) {
+        return NULL;
+    }
+    change_init(&c, a);
+    TRY(change_read(&c, s->router, change_key(a, "node/", d->holder_node, 8),
+                    &sherd__v1__node_desc__descriptor, (void **)&node));
+    if (node == NULL || node->incarnation != d->holder_incarnation) {
+        return NULL;
+    }
+    Sherd__V1__ObserveRequest q = SHERD__V1__OBSERVE_REQUEST__INIT;
+    Sherd__V1__ObserveReply reply;
+    q.pid = d->holder_pid;
+    if (status_consume(peers_ask(f, s, &q, a, &reply))) {
+        return fiber_check(f);
+    }
+    return reply.n_sessions > 0 ? slot_is_active(d->name, d->holder_pid) : NULL;
+}
+
+enum purpose { TO_READ, TO_DROP };
+
+static struct status *try_claim(struct fiber *f, struct slot *slot, enum purpose purpose)
+{
+    SCOPED_ARENA(a);
+    struct session *s = slot->session;
+    struct change c;
+    slot_desc *d = NULL;
+    change_init(&c, a);
+    TRY(slot_read(&c, s->router, slot->info.name, &d));
+    if (d != NULL) {
+        TRY(check_vacant(f, s, d));
+    }
+    if (d == NULL || (purpose == TO_READ && (d->is_temporary || !d->is_ready))) {
+        return no_such_slot(slot->info.name);
+    }
+    if (purpose == TO_READ && d->database_id != s->database_id) {
+        return status_sql(INVALID, "55000",
+                          "replication slot \"%s\" was not created in this database", d->name);
+    }
+    if (purpose == TO_READ && slot_is_lost(d)) {
+        return lost(d);
+    }
+    take_record(slot, d);
+    slot_put(&c, d);
+    return slots_commit(f, s->router, &c);
+}
+
+/* Lets go of a temporary slot of the session that no longer exists, so that its name is free. */
+static struct status *forget_if_gone(struct fiber *f, struct session *s, const char *name)
+{
+    SCOPED_ARENA(a);
+    struct slot *own = find_held(s, name);
+    struct change c;
+    slot_desc *d = NULL;
+    TRY(meta_refresh(f, s->router->meta));
+    change_init(&c, a);
+    TRY(slot_read(&c, s->router, name, &d));
+    if (own != NULL && !own->is_in_use && (d == NULL || d->holder_token != own->token)) {
+        return let_go(f, own);
+    }
+    return NULL;
+}
+
+static struct status *claim(struct fiber *f, struct session *s, const char *name,
+                            enum purpose purpose, struct slot **out)
+{
+    uint64_t token = 0;
+    TRY(forget_if_gone(f, s, name));
+    struct slot *slot = find_held(s, name);
+    if (slot != NULL) {
+        if (slot->is_in_use) {
+            return slot_is_active(name, s->id);
+        }
+        TRY(purpose == TO_READ ? slot_check(slot) : NULL);
+        slot->is_in_use = true;
+        *out = slot;
+        return NULL;
+    }
+    TRY(meta_timestamp(f, s->router->meta, &token));
+    slot = slot_new(s, name, token);
+    struct status *st;
+    do {
+        st = try_claim(f, slot, purpose);
+    } while (must_repeat(st));
+    if (st != NULL) {
+        status_free(let_go(f, slot));
+        return st;
+    }
+    *out = slot;
+    return NULL;
+}
+
+struct status *slot_acquire(struct fiber *f, struct session *s, const char *name, struct slot **out)
+{
+    return claim(f, s, name, TO_READ, out);
+}
+
+/* ---- making a slot ---- */
+
+/* The token is a timestamp below the start, so it holds up trimming until the start is known. The
+ * hold is written even if it is there, so that whoever is about to remove it fails. */
+static struct status *try_store_new(struct fiber *f, struct slot *slot,
+                                    const struct slot_options *o)
+{
+    SCOPED_ARENA(a);
+    struct router *r = slot->router;
+    struct change c;
+    slot_desc d = SHERD__V1__SLOT_DESC__INIT, *old = NULL;
+    change_init(&c, a);
+    TRY(slot_read(&c, r, o->name, &old));
+    if (old != NULL) {
+        return status_new(ALREADY_EXISTS, "replication slot \"%s\" already exists", o->name);
+    }
+    if (records_list(r, a, META_PREFIX_SLOT, &sherd__v1__slot_desc__descriptor).n >= SLOTS_MAX) {
+        return status_hint(status_sql(LIMIT, "53400", "all replication slots are in use"),
+                           "A cluster has at most %d. Drop one that is not needed.", SLOTS_MAX);
+    }
+    d.name = arena_strdup(a, o->name);
+    d.plugin = arena_strdup(a, o->plugin);
+    d.database_id = slot->session->database_id;
+    d.confirmed = slot->token;
+    d.is_temporary = o->is_temporary;
+    d.has_failover = o->has_failover;
+    d.needs_all_tables = o->needs_all_tables;
+    take_record(slot, &d);
+    slot_put(&c, &d);
+    uint64_t hold = slot_hold_read(&c, r);
+    slot_hold_put(&c, hold != 0 ? hold : slot->token);
+    return slots_commit(f, r, &c);
+}
+
+static enum slot_edit make_ready(slot_desc *d, const void *ctx)
+{
+    const struct slot *slot = ctx;
+    if (d->holder_token != slot->token) {
+        return SLOT_KEEP;
+    }
+    d->confirmed = slot->reached;
+    d->is_ready = true;
+    return SLOT_PUT;
+}
+
+static struct status *use_snapshot(struct session *s, uint64_t ts)
+{
+    replay_give_up(s);
+    s->imported_snapshot = ts;
+    struct status *st = session_need_txn(s, false, false);
+    s->imported_snapshot = 0;
+    s->block_has_query = true;
+    return st;
+}
+
+/* S1 and J3: the slot is stored, then all writers are logged, and only then is the start drawn. */
+static struct status *start_slot(struct fiber *f, struct slot *slot, const struct slot_options *o)
+{
+    struct session *s = slot->session;
+    struct router *r = s->router;
+    uint64_t snapshot = 0;
+    struct status *st;
+    do {
+        st = try_store_new(f, slot, o);
+    } while (must_repeat(st));
+    TRY(st);
+    TRY(logging_follow_slots(f, r, s->database_id, s->txn, settings_values(s)->lock_timeout_ms));
+    TRY(meta_timestamp(f, r->meta, &snapshot));
+    slot->reached = snapshot + 1;
+    TRY(slot_update(f, r, o->name, make_ready, slot, NULL));
+    slot->info.confirmed = slot->stored = slot->reached;
+    TRY(slot_check(slot));
+    return o->sets_snapshot ? use_snapshot(s, snapshot) : NULL;
+}
+
+struct status *slot_create(struct fiber *f, struct session *s, const struct slot_options *options,
+                           struct slot **out)
+{
+    uint64_t token = 0;
+    TRY(version_need(meta_version(s->router->meta), FEATURE_CHANGE_STREAMS));
+    TRY(check_name(options->name));
+    if (s->schema != NULL || (s->txn != NULL && txn_stats(s->txn)->writes > 0)) {
+        return status_sql(INVALID, "25001",
+                          "cannot create logical replication slot in transaction that has "
+                          "performed writes");
+    }
+    if (options->sets_snapshot && s->txn != NULL) {
+        return status_sql(INVALID, "25001",
+                          "a replication slot must set the snapshot before any query");
+    }
+    TRY(forget_if_gone(f, s, options->name));
+    TRY(meta_timestamp(f, s->router->meta, &token));
+    struct slot *slot = slot_new(s, options->name, token);
+    struct status *st = start_slot(f, slot, options);
+    if (st != NULL) {
+        slot->is_dropped = true;
+        status_free(let_go(f, slot));
+        return st;
+    }
+    *out = slot;
+    return NULL;
+}
+
+/* ---- using a slot ---- */
+
+const struct slot_info *slot_info(const struct slot *slot)
+{
+    return &slot->info;
+}
+
+struct status *slot_check(struct slot *slot)
+{
+    uint64_t revision = meta_revision(slot->router->meta);
+    if (revision == slot->checked_revision) {
+        return NULL;
+    }
+    SCOPED_ARENA(a);
+    struct change c;
+    slot_desc *d = NULL;
+    change_init(&c, a);
+    TRY(slot_read(&c, slot->router, slot->info.name, &d));
+    if (d != NULL && slot_is_lost(d)) {
+        return lost(d);
+    }
+    if (d == NULL || d->holder_token != slot->token) {
+        return status_detail(status_sql(INVALID, "55000",
+                                        "this session no longer holds replication slot \"%s\"",
+                                        slot->info.name),
+                             "Its node was unreachable, or its database was dropped.");
+    }
+    slot->needed_from = d->needed_from;
+    slot->checked_revision = revision;
+    return NULL;
+}
+
+void slot_confirm(struct slot *slot, uint64_t lsn)
+{
+    lsn = lsn < slot->reached ? lsn : slot->reached;
+    if (lsn > slot->info.confirmed) {
+        slot->info.confirmed = lsn;
+    }
+}
+
+void slot_skip_to(struct slot *slot, uint64_t lsn)
+{
+    slot->reached = lsn > slot->reached ? lsn : slot->reached;
+    slot_confirm(slot, lsn);
+}
+
+static enum slot_edit write_failover(slot_desc *d, const void *ctx)
+{
+    d->has_failover = *(const bool *)ctx;
+    return SLOT_PUT;
+}
+
+struct status *slot_set_failover(struct fiber *f, struct slot *slot, bool has_failover)
+{
+    return slot_update(f, slot->router, slot->info.name, write_failover, &has_failover, NULL);
+}
+
+struct status *slot_release(struct fiber *f, struct slot *slot)
+{
+    if (!slot->info.is_temporary) {
+        return let_go(f, slot);
+    }
+    slot->is_in_use = false;
+    return slot->info.confirmed > slot->stored ? store(f, slot) : NULL;
+}
+
+void slots_end_session(struct fiber *f, struct session *s)
+{
+    while (s->slots != NULL) {
+        status_free(let_go(f, s->slots)); /* Its keeper goes on trying. */
+    }
+}
+
+struct status *slot_drop(struct fiber *f, struct session *s, const char *name, bool waits)
+{
+    struct slot *slot = NULL;
+    struct status *st = claim(f, s, name, TO_DROP, &slot);
+    while (waits && st != NULL && strcmp(st->sqlstate, "55006") == 0) {
+        status_free(st);
+        TRY(fiber_sleep(f, ms_to_ns(DROP_LOOK_MS)));
+        st = claim(f, s, name, TO_DROP, &slot);
+    }
+    TRY(st);
+    slot->is_dropped = true;
+    return let_go(f, slot);
+}
+
+struct status *slots_current_lsn(struct fiber *f, struct router *r, uint64_t *out)
+{
+    return meta_timestamp(f, r->meta, out);
+}

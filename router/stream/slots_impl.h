@@ -1,0 +1,55 @@
+/* What the files of this folder share about slots. */
+#ifndef ROUTER_STREAM_SLOTS_IMPL_H
+#define ROUTER_STREAM_SLOTS_IMPL_H
+
+#include "metadata/slots.h"
+#include "schema/change.h"
+#include "slots.h"
+
+typedef Sherd__V1__SlotDesc slot_desc;
+
+/* The session and a task, the slot's *keeper*, share it. The keeper stores the position. */
+struct slot {
+    struct slot *next; /* of its session */
+    struct session *session;
+    struct router *router;
+    struct arena *arena;
+    struct slot_info info;
+    uint64_t token;            /* the stored holder_token, for as long as the session holds it */
+    uint64_t stored;           /* the confirmed position that the metadata group has */
+    uint64_t reached;          /* no higher position can be confirmed */
+    uint64_t needed_from;      /* as stored, at the last slot_check() */
+    uint64_t checked_revision; /* of the metadata at that time */
+    bool is_in_use;            /* only a temporary slot is held without being in use */
+    bool is_let_go, is_dropped;
+    struct cond wake;
+    struct gate settled;    /* the keeper has tried to store that it was let go */
+    struct status *failure; /* of that try */
+    int refs;
+};
+
+/* 55000 if the slot is lost, or is no longer the session's, as far as the cache knows. */
+struct status *slot_check(struct slot *slot) STATUS_MUST_CHECK;
+
+/* ---- the stored records ---- */
+
+enum slot_edit { SLOT_KEEP, SLOT_PUT, SLOT_DELETE };
+typedef enum slot_edit (*slot_edit_fn)(slot_desc *d, const void *ctx);
+/* Lets `edit` change the slot's record, again if somebody else has changed it meanwhile. It does
+ * nothing if there is no such slot. After an error the change may still be made. *out_changed may be
+ * NULL. */
+struct status *slot_update(struct fiber *f, struct router *r, const char *name, slot_edit_fn edit,
+                           const void *ctx, bool *out_changed) STATUS_MUST_CHECK;
+/* As meta_commit(), but a cancel or the deadline interrupts it. */
+struct status *slots_commit(struct fiber *f, struct router *r, struct change *c) STATUS_MUST_CHECK;
+/* Takes the holder out of the record. A temporary or unfinished slot goes with its holder. */
+enum slot_edit slot_vacate(slot_desc *d, const struct router *r);
+
+/* Reads META_KEY_SLOT_HOLD, and compares it. Returns 0 if there is none. */
+uint64_t slot_hold_read(struct change *c, struct router *r);
+void slot_hold_put(struct change *c, uint64_t ts);
+
+/* Brings the fiber's deadline forward to at most `ms` from now. Returns the one to put back. */
+uint64_t deadline_narrow(struct fiber *f, uint64_t ms);
+
+#endif
