@@ -65,6 +65,10 @@ sherd_add_test(sherd_sim_jobs_calm COMMAND ${SHERD_PLAIN_BIN}/sherd_sim --seed 1
   PLAIN sherd_sim TIMEOUT 600 LABELS sim)
 sherd_add_test(sherd_sim_fences COMMAND ${SHERD_PLAIN_BIN}/sherd_sim --seed 1 --seeds 20 --workload fences
   PLAIN sherd_sim TIMEOUT 600 LABELS sim)
+sherd_add_test(sherd_sim_journal COMMAND ${SHERD_PLAIN_BIN}/sherd_sim --seed 1 --seeds 30 --workload journal
+  PLAIN sherd_sim TIMEOUT 600 LABELS sim)
+sherd_add_test(sherd_sim_journal_checked COMMAND sherd_sim --seed 1000001 --seeds 3 --workload journal
+  NEEDS sherd_sim TIMEOUT 600 LABELS sim)
 sherd_add_test(sherd_sim_backup COMMAND sherd_sim --seed 1 --seeds 6 --workload backup NEEDS sherd_sim TIMEOUT 600 LABELS sim)
 
 # Three regions: the round trips that they cost, and placement rules under faults.

@@ -63,6 +63,10 @@ expect 100 --workload schema --bug SCHEMA_NO_USERS
 for bug in NO_HORIZON OLD_CATALOG NO_HAND_ON; do
     expect 40 --workload fences --bug FENCE_$bug
 done
+for bug in KEEP_UNDONE LOSE_PREPARED NO_FLOOR NO_WAIT NO_CONFIRM NO_WAKE REST_BUSY OLD_LIST \
+    SKIP_RESTING MERGED NO_ROOM BELOW_FLOOR READ_TRIMMED; do
+    expect 300 --workload journal --bug JOURNAL_$bug
+done
 expect 500 --workload index --bug FILL_NO_MARK
 expect 500 --workload index --bug FILL_NO_COUNT
 for bug in NO_CLOSE NO_HOLD NO_BASE NO_PAST WIPE_EARLY NOTES_EARLY; do

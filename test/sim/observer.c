@@ -101,6 +101,12 @@ static struct observed_txn *txn_of(struct txn_id id)
     return t;
 }
 
+uint64_t observer_commit_of(uint64_t incarnation, uint64_t counter)
+{
+    const struct observed_txn *t = txn_of((struct txn_id){incarnation, counter});
+    return t->one_attempt != 0 ? t->one_commit : t->complete_commit;
+}
+
 static struct observed_key *key_of(struct slice key)
 {
     struct observed_key *k = NULL;

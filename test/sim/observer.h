@@ -24,6 +24,9 @@ void observer_start(struct cluster *c);
 /* After the last transaction: what was told aborted has not been committed. */
 void observer_finish(void);
 
+/* The timestamp at which a transaction without a schema change has committed by now; or 0. */
+uint64_t observer_commit_of(uint64_t incarnation, uint64_t counter);
+
 struct observer_stats {
     uint64_t entries, versions, prepares, reads, told;
 };

@@ -12,6 +12,7 @@
 #include "router_internal.h"
 
 #include "base/scoped.h"
+#include "metadata/journals.h"
 #include "metadata/rescue.h"
 #include "sherd/v1/repair.pb-c.h"
 
@@ -204,6 +205,11 @@ static void write_again(struct fiber *f, struct cluster_node *n, void *arg)
     must(meta_timestamp(f, n->meta, &next), "a timestamp");
     if (next <= run.timestamp) {
         cluster_fail(n->cluster, "timestamps go back after a rescue");
+    }
+    must(meta_refresh(f, n->meta), "a refresh");
+    if (version_has(meta_version(n->meta), FEATURE_CHANGE_STREAMS) &&
+        journals_floor(n->meta, 1) <= run.timestamp) {
+        cluster_fail(n->cluster, "a stream could go on over the commits that a rescue has lost");
     }
     client_init(&c, n);
     for (int i = 0; i < run.columns; i++) { /* rows may have columns that the metadata has lost */

@@ -97,6 +97,13 @@ struct status *append_in_shard(struct fiber *f, struct arena *a, struct txn *t, 
                                uint32_t element, bool is_last, struct slice *out_row,
                                bool *out_changed)
 {
+    return append_logged(f, a, t, (struct txn_log){0}, key, element, is_last, out_row, out_changed);
+}
+
+struct status *append_logged(struct fiber *f, struct arena *a, struct txn *t, struct txn_log log,
+                             struct slice key, uint32_t element, bool is_last,
+                             struct slice *out_row, bool *out_changed)
+{
     const struct func_def *concat;
     type_oid args[2], result;
     TRY(func_resolve_op(slice_str("||"), TYPE_BYTEA, TYPE_BYTEA, &concat, &args[0], &args[1],
@@ -114,6 +121,7 @@ struct status *append_in_shard(struct fiber *f, struct arena *a, struct txn *t, 
     *out_row = (struct slice){0};
     *out_changed = false;
     struct op *op = txn_change(a, t, &fr, is_last);
+    txn_change_log(op, log);
     struct status *st;
     for (;;) {
         struct batch *b;

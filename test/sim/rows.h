@@ -33,6 +33,10 @@ struct status *read_keys(struct fiber *f, struct arena *a, struct txn *t, struct
 struct status *append_in_shard(struct fiber *f, struct arena *a, struct txn *t, struct slice key,
                                uint32_t element, bool is_last, struct slice *out_row,
                                bool *out_changed) STATUS_MUST_CHECK;
+/* The same as a logged write. */
+struct status *append_logged(struct fiber *f, struct arena *a, struct txn *t, struct txn_log log,
+                             struct slice key, uint32_t element, bool is_last,
+                             struct slice *out_row, bool *out_changed) STATUS_MUST_CHECK;
 struct status *write_one(struct fiber *f, struct arena *a, struct txn *t, struct slice key,
                          struct slice bytes, Sherd__V1__OpKind kind, bool is_last,
                          struct txn_write_result *out) STATUS_MUST_CHECK;

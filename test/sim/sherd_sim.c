@@ -6,7 +6,9 @@
 
 #include "base/metrics.h"
 #include "base/scoped.h"
+#include "journal/record.h"
 #include "loops_impl.h"
+#include "metadata/journals.h"
 #include "nemesis.h"
 #include "observer.h"
 #include "partial.h"
@@ -44,9 +46,10 @@ static const struct workload *const all_workloads[] = {
     &workload_queue, &workload_gate,    &workload_schema, &workload_lock,  &workload_backup,
     &workload_view,  &workload_rules,   &workload_reshard, &workload_join, &workload_till,
     &workload_stored, &workload_table_locks, &workload_jobs, &workload_fences,
+    &workload_journal,
 };
 enum { WORKLOADS = sizeof(all_workloads) / sizeof(all_workloads[0]) };
-enum { WORKLOADS_MIXED = WORKLOADS - 8 }; /* the last ones run only when they are asked for */
+enum { WORKLOADS_MIXED = WORKLOADS - 9 }; /* the last ones run only when they are asked for */
 
 static const struct workload *chosen[WORKLOADS];
 static int chosen_count, weights;
@@ -293,7 +296,8 @@ static void cut_shards(void)
     struct catalog *cat = catalog_current(router_catalog(c->nodes[1].router));
     catalog_each_table(cat, cut_table, &x);
     catalog_unref(cat);
-    bool has_own_keys = chosen[0] == &workload_txn || chosen[0] == &workload_view;
+    bool has_own_keys = chosen[0] == &workload_txn || chosen[0] == &workload_view ||
+                        chosen[0] == &workload_journal;
     for (int i = 1; i < WORLD_SHARDS && has_own_keys; i++) {
         x.keys[x.count++] = rows_key(x.arena, (uint8_t)i, slice_str(""));
     }
@@ -458,11 +462,33 @@ static void look_for_leftovers(const struct shard_info *s, uint8_t space)
     catalog_unref(cat);
 }
 
+/* K5: of a journal that has left the list, only the mark of its trimming stays. */
+static void look_for_unlisted_journals(const struct shard_info *s, uint64_t node_id)
+{
+    SCOPED_BUF(prefix);
+    state_key(&prefix, s->shard_id, STATE_JOURNALS);
+    struct store_iter *it = store_iter_create(store_of(s, node_id), NULL);
+    for (store_iter_seek(it, buf_slice(&prefix));
+         store_iter_valid(it) && slice_has_prefix(store_iter_key(it), buf_slice(&prefix));
+         store_iter_next(it)) {
+        const uint8_t *rest = store_iter_key(it).data + prefix.len;
+        if (rest[4] != JOURNAL_TRIM_MARK &&
+            journals_find(world.cluster.nodes[1].meta, get_u32(rest), s->shard_id).revision == 0) {
+            cluster_fail(&world.cluster, "shard %d has keys '%c' of a journal that is not listed",
+                         (int)s->shard_id, rest[4]);
+        }
+    }
+    if (status_consume(store_iter_close(it, NULL))) {
+        cluster_fail(&world.cluster, "a store cannot be read");
+    }
+}
+
 static bool compare_shard(void *ctx, const struct shard_info *s)
 {
     (void)ctx;
     for (size_t i = 0; i < s->replica_count; i++) {
         look_for_old_copies(s, s->replicas[i].node_id);
+        look_for_unlisted_journals(s, s->replicas[i].node_id);
     }
     for (const char *space = MVCC_SPACES; *space != '\0'; space++) {
         look_for_leftovers(s, (uint8_t)*space);

@@ -51,5 +51,6 @@ extern const struct workload workload_till;    /* wl_till.c: calls that routers 
 extern const struct workload workload_stored;  /* wl_stored.c: functions, procedures, triggers */
 extern const struct workload workload_jobs;    /* wl_jobs.c: the owners of jobs are killed */
 extern const struct workload workload_fences;  /* wl_fences.c: late requests for dropped tables */
+extern const struct workload workload_journal; /* wl_journal.c: journals equal the history */
 
 #endif
