@@ -83,5 +83,6 @@ uint32_t journal_slice_of(struct slice key, uint32_t slices)
 
 struct status *journal_trimmed_error(void)
 {
-    return status_sql(INVALID, JOURNAL_TRIMMED, "the changes at this position are no longer retained");
+    return status_sql(INVALID, JOURNAL_TRIMMED,
+                      "the changes at this position are no longer retained");
 }

@@ -12,11 +12,11 @@
 #include "router_internal.h"
 
 enum {
-    CALLS_MAX = 256,              /* under way at a time */
-    PAGES_BYTES = 16 << 20,       /* of all sources of a reader */
-    PAGE_BYTES_MIN = 32 << 10,    /* of one source */
-    PAGE_BYTES_MAX = 1 << 20,     /* likewise */
-    TRIM_MS = 5000,               /* A shard that takes longer goes on at the next call. */
+    CALLS_MAX = 256,           /* under way at a time */
+    PAGES_BYTES = 16 << 20,    /* of all sources of a reader */
+    PAGE_BYTES_MIN = 32 << 10, /* of one source */
+    PAGE_BYTES_MAX = 1 << 20,  /* likewise */
+    TRIM_MS = 5000,            /* A shard that takes longer goes on at the next call. */
 };
 
 /* ---- calls side by side ---- */
@@ -86,7 +86,9 @@ struct journal_reader {
 static uint32_t page_bytes(const struct journal_reader *reader)
 {
     size_t bytes = PAGES_BYTES / reader->count;
-    bytes = bytes < PAGE_BYTES_MIN ? PAGE_BYTES_MIN : bytes > PAGE_BYTES_MAX ? PAGE_BYTES_MAX : bytes;
+    bytes = bytes < PAGE_BYTES_MIN   ? PAGE_BYTES_MIN
+            : bytes > PAGE_BYTES_MAX ? PAGE_BYTES_MAX
+                                     : bytes;
     return reader->query.page_bytes != 0 ? reader->query.page_bytes : (uint32_t)bytes;
 }
 
@@ -164,7 +166,8 @@ static struct status *consume(struct source *s)
     return NULL;
 }
 
-static struct status *advance(struct fiber *f, const struct journal_reader *reader, struct source *s)
+static struct status *advance(struct fiber *f, const struct journal_reader *reader,
+                              struct source *s)
 {
     while (s->state == SOURCE_DUE) {
         if (s->page != NULL && s->part < s->page->n_parts) {

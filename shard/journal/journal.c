@@ -156,7 +156,8 @@ static struct status *list_as_resting(struct fiber *f, struct journal *j, uint64
     if (!may_rest(j, &l)) {
         return NULL;
     }
-    j->opened_at = 0; /* Whoever comes from here on lists it anew, whatever becomes of this request. */
+    j->opened_at =
+        0; /* Whoever comes from here on lists it anew, whatever becomes of this request. */
     TRY(find_last(j, &l.last, &is_empty));
     if (is_empty) {
         return journals_remove(f, meta, &l);
@@ -192,11 +193,13 @@ struct status *journal_check_none(struct fiber *f, struct part *p)
     struct store_iter *it = store_iter_create(p->state->store, NULL);
     store_iter_end_behind(it, buf_slice(&prefix));
     store_iter_seek(it, buf_slice(&prefix));
-    bool has_keys = store_iter_valid(it) && slice_has_prefix(store_iter_key(it), buf_slice(&prefix));
+    bool has_keys =
+        store_iter_valid(it) && slice_has_prefix(store_iter_key(it), buf_slice(&prefix));
     TRY(store_iter_close(it, NULL));
     TRY(has_keys ? meta_refresh(f, p->env->meta) : NULL);
     if (has_keys && journals_have_shard(p->env->meta, p->env->shard_id)) {
-        return status_new(CONFLICT, "shard %" PRIu64 " has changes that a replication slot may need",
+        return status_new(CONFLICT,
+                          "shard %" PRIu64 " has changes that a replication slot may need",
                           p->env->shard_id);
     }
     return NULL;

@@ -110,7 +110,8 @@ static struct status *find_old(struct work *w, const struct lock_hold *h,
     }
     struct mvcc_version v;
     bool is_found = false;
-    TRY(mvcc_newest(part_walk_view(w->part, w), h->lock->node.key, &w->part->scratch, &v, &is_found));
+    TRY(mvcc_newest(part_walk_view(w->part, w), h->lock->node.key, &w->part->scratch, &v,
+                    &is_found));
     *out = v.row;
     return is_found && !v.is_tombstone ? NULL
                                        : status_new(INTERNAL, "a row has vanished under its lock");

@@ -11,7 +11,7 @@
 
 #include "journal.h"
 
-struct logged { /* work.logged */
+struct logged {              /* work.logged */
     struct list link;        /* journal.members */
     struct journal *journal; /* NULL once the part is gone */
     struct work *work;

@@ -88,7 +88,8 @@ static struct status *take_chunks(struct paging *g, uint64_t commit, const struc
     for (store_iter_seek(it, buf_slice(&key));
          st == NULL && store_iter_valid(it) && slice_has_prefix(store_iter_key(it), prefix);
          store_iter_next(it)) {
-        struct slice place = slice_make(store_iter_key(it).data + head, store_iter_key(it).len - head);
+        struct slice place =
+            slice_make(store_iter_key(it).data + head, store_iter_key(it).len - head);
         if (g->spent >= g->budget) {
             g->reply->next_from = commit;
             g->reply->next_position = copy_bytes(g->a, place);

@@ -109,7 +109,8 @@ static struct status *find_dead(const struct journal *j, uint64_t trimmed,
     *io_next = *out_dead = (struct journal_owner){0, 0};
     store_iter_end_behind(it, prefix);
     for (store_iter_seek(it, buf_slice(&key));
-         store_iter_valid(it) && slice_has_prefix(store_iter_key(it), prefix); store_iter_next(it)) {
+         store_iter_valid(it) && slice_has_prefix(store_iter_key(it), prefix);
+         store_iter_next(it)) {
         if (store_iter_key(it).len != key.len || store_iter_value(it).len != 8) {
             st = journal_damaged(j->id);
             break;

@@ -74,7 +74,7 @@ static struct {
     int read_count;
     struct answer answers[READS_MAX];
     int answer_count;
-    uint64_t tick; /* the newest end of an interval */
+    uint64_t tick;    /* the newest end of an interval */
     struct buf rooms; /* u64 commit | u64 count, for each transaction of each read */
     uint32_t next_key, next_tag;
     uint64_t positions[POSITIONS], floor; /* the highest that anybody has asked for */
@@ -163,7 +163,8 @@ static struct status *write_ops(struct fiber *f, struct txn *t, struct logged_tx
 
 static int compare_keys(const void *a, const void *b)
 {
-    return slice_cmp(key_of(((const struct write *)a)->key), key_of(((const struct write *)b)->key));
+    return slice_cmp(key_of(((const struct write *)a)->key),
+                     key_of(((const struct write *)b)->key));
 }
 
 static struct status *write_run(struct fiber *f, struct txn *t, struct logged_txn *x)
@@ -178,7 +179,8 @@ static struct status *write_run(struct fiber *f, struct txn *t, struct logged_tx
     }
     qsort(first, (size_t)count, sizeof(*first), compare_keys);
     for (int i = 0; i < count; i++) {
-        items[i] = (struct sorted){.key = key_of(first[i].key), .value = rows_value(a, first[i].value)};
+        items[i] =
+            (struct sorted){.key = key_of(first[i].key), .value = rows_value(a, first[i].value)};
     }
     TRY(txn_write_run(f, t, a, items, count, ROWS_TABLE, 0, log_of(NULL), true, is_put));
     x->count -= count;
@@ -189,7 +191,8 @@ static struct status *write_run(struct fiber *f, struct txn *t, struct logged_tx
     return NULL;
 }
 
-static struct status *write_append(struct fiber *f, struct txn *t, struct logged_txn *x, bool is_last)
+static struct status *write_append(struct fiber *f, struct txn *t, struct logged_txn *x,
+                                   bool is_last)
 {
     SCOPED_ARENA(a);
     const struct write *w = add_write(x, APPEND, hot_key());
@@ -245,7 +248,8 @@ static struct status *run_statement(struct fiber *f, struct txn *t, struct logge
 static struct status *run_block(struct fiber *f, struct txn *t, struct logged_txn *x)
 {
     SCOPED_ARENA(a);
-    struct read_many m = {.count = 1, .keys = {world_row_key(a, 'x', (uint32_t)below(WORLD_SHARDS))}};
+    struct read_many m = {.count = 1,
+                          .keys = {world_row_key(a, 'x', (uint32_t)below(WORLD_SHARDS))}};
     TRY(below(3) == 0 ? read_keys(f, a, t, &m, LOCK_NONE) : NULL);
     for (uint64_t n = 1 + below(2) * below(5); n > 0; n--) {
         TRY(run_statement(f, t, x));
@@ -565,7 +569,8 @@ static void check_answer(const struct answer *x, const struct expected *history,
             is_missing = x->page->parts[i]->commit != e->txn->commit;
         }
         if (is_missing) {
-            cluster_fail(&world.cluster, "journal: a replica of shard %d answers without commit %llu",
+            cluster_fail(&world.cluster,
+                         "journal: a replica of shard %d answers without commit %llu",
                          (int)x->shard_id, (unsigned long long)e->txn->commit);
         }
     }
@@ -654,4 +659,8 @@ static void finish(struct fiber *f, struct client *c)
 }
 
 const struct workload workload_journal = {
-    "journal", 2, setup, {{5, write_txn}, {5, write_and_follow}, {3, follow}, {3, ask_own_node}, {2, trim}}, finish};
+    "journal",
+    2,
+    setup,
+    {{5, write_txn}, {5, write_and_follow}, {3, follow}, {3, ask_own_node}, {2, trim}},
+    finish};
