@@ -19,6 +19,7 @@
 #include "metadata/journals.h"
 #include "metadata/timestamps.h"
 #include "sql/codec.h"
+#include "stream/upkeep.h"
 #include "txn/journal.h"
 
 #include <stdlib.h>
@@ -622,6 +623,7 @@ static void setup(struct fiber *f, struct client *c)
     all.arena = arena_create(0);
     all.next_key = HOT_KEYS;
     all.busy_shards = 1;
+    slots_untrimmed_database = DATABASE;
     journal_rest_ms = below(2) * below(300);
 }
 
