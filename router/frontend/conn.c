@@ -10,6 +10,7 @@
 #include "base/mem.h"
 #include "frontend_limits.h"
 #include "sql/datetime.h"
+#include "wal_sender.h"
 
 static void conn_run(struct fiber *f, void *arg);
 
@@ -188,6 +189,17 @@ struct status *conn_read(struct fiber *f, struct conn *c, struct message *out, b
     }
 }
 
+bool conn_poll(struct conn *c, struct message *out)
+{
+    enum input_result r = input_next(&c->in, conn_limit(c), out);
+    if (r == INPUT_MORE) {
+        read_on(c);
+    } else if (r != INPUT_MESSAGE) {
+        conn_fatal(c, status_sql(INVALID, "08P01", "invalid message length"));
+    }
+    return r == INPUT_MESSAGE;
+}
+
 /* ---- the fiber ---- */
 
 static void handle(struct fiber *f, struct conn *c, const struct message *m, bool is_too_large)
@@ -201,6 +213,9 @@ static void handle(struct fiber *f, struct conn *c, const struct message *m, boo
         return;
     }
     FAILPOINT_ASSERT(FP_FRONTEND_MESSAGE);
+    if (c->sender != NULL) {
+        wal_sender_before_message(f, c->sender);
+    }
     if (is_too_large) {
         query_too_large(f, c, m);
     } else {
@@ -300,6 +315,7 @@ static void finish(struct fiber *f, struct conn *c)
     send_out(c);
     tcp_close(c->tcp);
     startup_free(c->startup);
+    wal_sender_destroy(c->sender);
     input_deinit(&c->in);
     buf_deinit(&c->out);
     buf_deinit(&c->held);

@@ -73,6 +73,7 @@ struct conn {
     const int16_t *formats; /* of the result being sent */
     int nformats;
     struct startup *startup; /* while logging in */
+    struct wal_sender *sender; /* of a replication connection; or NULL */
 };
 
 /* ---- conn.c ---- */
@@ -96,6 +97,8 @@ struct status *conn_flush_some(struct fiber *f, struct conn *c) STATUS_MUST_CHEC
 /* The next message, waiting for it. CANCELLED when the peer has gone. */
 struct status *conn_read(struct fiber *f, struct conn *c, struct message *out,
                          bool *out_too_large) STATUS_MUST_CHECK;
+/* The next message if it has arrived. One that is malformed or too large ends the connection. */
+bool conn_poll(struct conn *c, struct message *out);
 /* An error or notice, as the client reads it. */
 void conn_put_error(struct conn *c, char type, const char *severity, const struct status *st);
 /* Sends st (consumed) as FATAL; the connection ends after it. */

@@ -15,6 +15,7 @@
 #include "base/scoped.h"
 #include "frontend_limits.h"
 #include "sql/long_value.h"
+#include "wal_sender.h"
 
 static struct conn *conn_of(struct sink *s)
 {
@@ -37,7 +38,8 @@ static void ready(struct conn *c)
 {
     if (!c->is_ending) {
         conn_put_notifications(c);
-        put_ready(&c->out, session_txn_status(c->session));
+        put_ready(&c->out, c->sender != NULL ? wal_sender_txn_status(c->sender)
+                                             : session_txn_status(c->session));
     }
 }
 
@@ -366,7 +368,8 @@ static void simple_query(struct fiber *f, struct conn *c, struct slice body)
     struct status *st = read_text(c, slice_make(sql, body.len - 1), &own, &text);
     if (st == NULL) {
         session_close_portal(f, c->session, slice_str(""));
-        st = session_simple(f, c->session, text, &c->sink);
+        st = c->sender != NULL ? wal_sender_query(f, c->sender, text)
+                               : session_simple(f, c->session, text, &c->sink);
     }
     if (st != NULL) {
         report(f, c, st);

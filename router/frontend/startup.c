@@ -18,7 +18,9 @@
 #include "login.h"
 #include "base/mem.h"
 #include "base/release.h"
+#include "decoding/command_parse.h"
 #include "frontend_limits.h"
+#include "wal_sender.h"
 
 #include <strings.h>
 
@@ -46,6 +48,7 @@ struct startup {
         const char *value;
     } settings[SETTINGS_MAX];
     int setting_count;
+    bool is_replication;
     struct scram *scram;
     bool has_first;         /* client-first-message was read */
     struct status *warning; /* to be sent once the client listens to notices, or NULL */
@@ -191,6 +194,9 @@ static struct status *open_session(struct fiber *f, struct conn *c)
     o.login_method = login_method_shown(c->pg->router, &l);
     TRY(session_open(f, c->pg->router, &o, &c->session));
     session_on_lost(c->session, conn_lost, c);
+    if (s->is_replication) {
+        TRY(wal_sender_create(c));
+    }
     if (s->options != NULL) {
         TRY(apply_options(c->session, s->options));
     }
@@ -373,8 +379,9 @@ static struct status *take_pair(struct startup *s, const char *name, const char 
     } else if (strcmp(name, "replication") == 0) {
         bool is_off = strcasecmp(value, "false") == 0 || strcasecmp(value, "off") == 0 ||
                       strcasecmp(value, "no") == 0 || strcmp(value, "0") == 0;
-        if (!is_off) {
-            return status_sql(UNSUPPORTED, "0A000", "replication connections are not supported");
+        s->is_replication = strcmp(value, "database") == 0;
+        if (!is_off && !s->is_replication) {
+            return replication_refuse_physical();
         }
     } else if (s->setting_count < SETTINGS_MAX) {
         s->settings[s->setting_count].name = name;

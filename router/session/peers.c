@@ -257,6 +257,10 @@ static Sherd__V1__SessionView *view_of(struct arena *a, struct session *s)
     v->node_id = s->router->node_id;
     v->incarnation = s->router->incarnation;
     v->txn_number = doing->txn_number;
+    if (doing->sender != NULL) {
+        v->sender = ARENA_NEW(a, Sherd__V1__SenderView);
+        *v->sender = *doing->sender;
+    }
     if (s->txn != NULL) {
         view_txn(a, s->txn, v);
         view_table_locks(a, s, v);
