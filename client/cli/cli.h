@@ -34,6 +34,7 @@ int command_backup(int argc, char **argv);
 int command_jobs(int argc, char **argv);
 int command_restore(int argc, char **argv);
 int command_upgrade(int argc, char **argv);
+int command_watch(int argc, char **argv);
 
 /* The manual of a command; false when there is none. */
 bool help_print(FILE *out, const char *command);

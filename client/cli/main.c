@@ -93,6 +93,24 @@ static const struct command {
      "\n"
      "exit codes: 0 no corruption; 1 corruption was found; 2 none was found, but the check is\n"
      "incomplete, there is no connection, or the arguments are invalid\n"},
+    {"watch", command_watch, "print the changes of tables as JSON lines",
+     "usage: sherd watch [options] [TABLE...]\n"
+     "\n"
+     "Prints each change that commits from now on as one line of JSON, in the order of the\n"
+     "commits. Without a TABLE it prints those of the whole database. A TABLE is written as in\n"
+     "SQL. The role must be a superuser or have the REPLICATION attribute. Nothing is left behind\n"
+     "when the command ends.\n"
+     "\n"
+     "  -d DATABASE       database to watch (default sherd)\n"
+     "  -n COUNT          exit after this many changes\n"
+     "  -q                do not announce the start on standard error\n"
+     "  -U USER           role to log in as (default $SHERD_USER or sherd), with $SHERD_PASSWORD\n"
+     "  -h HOST, -p PORT  any node (default 127.0.0.1, gRPC port 7433)\n"
+     "  --certs DIR       connect with TLS; see \"sherd help cert\"\n"
+     "  --help            show this text\n"
+     "\n"
+     "exit codes: 0 it was stopped, or has printed COUNT changes; 1 the command failed or lost its\n"
+     "node; 2 no connection or invalid arguments\n"},
     {"local", command_local, "run a cluster on this machine, for development",
      "usage: sherd local up [--nodes N] [--dir DIR] [--sql-port P] [--secure] [--postgres V]\n"
      "       sherd local status [--dir DIR]\n"
