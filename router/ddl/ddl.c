@@ -658,6 +658,10 @@ struct status *ddl_execute(struct fiber *f, struct exec *x, const struct parsed 
         st = run_with_events(&d, attempt == 0, &mark);
         arena_on_free(d.a, release_catalog, d.catalog);
         x->env.catalog = given;
+        if (status_is(st, STATUS_MOVED)) { /* It has read a table that another change has fenced. */
+            status_free(st);
+            st = status_new(CONFLICT, "the schema was changed by another session");
+        }
         if (st == NULL || st->code != STATUS_CONFLICT || d.has_rows ||
             strcmp(st->sqlstate, "40P01") == 0) { /* ends only when this one's locks go */
             break;

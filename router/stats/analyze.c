@@ -8,6 +8,7 @@
 #include "base/turn.h"
 #include "catalog/partition.h"
 #include "schema/change.h"
+#include "schema/schema_txn.h"
 
 #include <math.h>
 #include <stdlib.h>
@@ -178,7 +179,8 @@ static bool is_changed_by(const struct exec *x, const Sherd__V1__TableDesc *t)
     bool is_own = catalog_is_overlay(catalog_revision(x->env.catalog)), is_changed = false;
     for (int i = 0; i < n; i++) {
         is_changed |= (x->txn != NULL && txn_has_written(x->txn, family[i]->id)) ||
-                      (is_own && catalog_table_by_id(committed, family[i]->id) != family[i]);
+                      (is_own && catalog_table_by_id(committed, family[i]->id) != family[i] &&
+                       (x->schema == NULL || schema_has_changed(x->schema, family[i]->id)));
     }
     catalog_unref(committed);
     return is_changed;

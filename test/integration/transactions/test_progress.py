@@ -188,7 +188,22 @@ def cascades(c):
             assert query(two, f"SELECT count(*) FROM {child} WHERE parent = 1") == [(0,)]
 
 
-CASES = (beside_writers, large_results, extended, idle_holder, hidden_keys, cascades, migrations)
+def analyze_beside_changes(c):
+    """The second table changes while the first one is sampled."""
+    conn, other = c.connect(), c.connect()
+    query(conn, "CREATE TABLE sampled AS SELECT i, md5(i::text) FROM generate_series(1, 3000) i; CREATE TABLE altered AS SELECT 1 AS i")
+
+    def alter():
+        for i in range(10):
+            query(other, f"ALTER TABLE altered ADD COLUMN c{i} int")
+
+    altering = POOL.submit(alter)
+    while not altering.done():
+        query(conn, "ANALYZE sampled, altered")
+    altering.result()
+
+
+CASES = (beside_writers, large_results, extended, idle_holder, hidden_keys, cascades, migrations, analyze_beside_changes)
 
 
 def main():
