@@ -188,7 +188,7 @@ static bool is_revisited(const struct reserving *x, int at)
     return is_revisited && is_read && a->is_written;
 }
 
-static void learn_from_access(struct txn *t, int at, struct lesson_run run)
+static void learn_from_access(struct txn *t, int at, struct lesson_run run, bool has_read)
 {
     struct reserving *x = t->reserving;
     const struct access *a = &x->accesses[at];
@@ -200,6 +200,9 @@ static void learn_from_access(struct txn *t, int at, struct lesson_run run)
     run.was_contended = a->was_contended || run.delay_ms > 0;
     run.delay_ms += a->waited_ms;
     lesson_ran(lesson, &run);
+    if (run.wrote && has_read) {
+        lesson_read(&x->store->learned, lesson);
+    }
     for (int i = at + 1; run.wrote && a->is_new && at < LEADERS_MAX && i < x->access_count; i++) {
         const struct access *next = &x->accesses[i];
         if (next->is_new && next->key.table_id != a->key.table_id) {
@@ -227,8 +230,12 @@ void txn_reserving_end(struct txn *t)
                              .delay_ms = t->patience.awaited_ms,
                              .patience_ms = patience_ms,
                              .was_blocked = t->patience.was_blocked};
+    bool has_read = false;
     for (int i = 0; i < x->access_count; i++) {
-        learn_from_access(t, i, run);
+        has_read |= x->accesses[i].is_read;
+    }
+    for (int i = 0; i < x->access_count; i++) {
+        learn_from_access(t, i, run, has_read);
     }
     mem_free(x->accesses);
     mem_free(x->statements);

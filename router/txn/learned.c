@@ -184,7 +184,8 @@ static bool writes_follower(const struct lesson_facts *k, int at)
     return (k->written_followers >> at & 1) != 0;
 }
 
-/* Transactions that use two tables in opposite orders can deadlock if each table is written by one. */
+/* Transactions that use two tables in opposite orders can deadlock if each table is written by one.
+ * If both only lock rows, they do so in PostgreSQL too, and a replay hides it more cheaply than a gate. */
 static void find_opposites(struct learned *l, struct lesson *x, int at)
 {
     const struct lesson_facts *k = &x->facts;
@@ -192,12 +193,21 @@ static void find_opposites(struct learned *l, struct lesson *x, int at)
         const struct lesson_facts *other = &y->facts;
         int back =
             other->key.table_id == k->followers[at] ? follower_at(other, k->key.table_id) : -1;
-        if (back >= 0 && other->followers[back] != 0 &&
+        if (back >= 0 && other->followers[back] != 0 && (k->has_read || other->has_read) &&
             (k->mode == RESERVING(EXCLUSIVE) || writes_follower(other, back)) &&
             (other->mode == RESERVING(EXCLUSIVE) || writes_follower(k, at))) {
             add_gate(x, GATE_DATABASE);
             add_gate(y, GATE_DATABASE);
         }
+    }
+}
+
+void lesson_read(struct learned *l, struct lesson *x)
+{
+    bool is_news = !x->facts.has_read;
+    x->facts.has_read = true;
+    for (int i = 0; is_news && i < FOLLOWERS_MAX && x->facts.followers[i] != 0; i++) {
+        find_opposites(l, x, i);
     }
 }
 
@@ -304,6 +314,9 @@ struct lesson *learned_merge(struct learned *l, const struct lesson_facts *facts
     k->gates |= facts->gates;
     if (facts->is_gated && !k->is_gated) {
         use_gates(x, CREDIT_PROBING);
+    }
+    if (facts->has_read) {
+        lesson_read(l, x);
     }
     for (int i = 0; i < FOLLOWERS_MAX && facts->followers[i] != 0; i++) {
         if (is_old) { /* Its opposites were found when it was stored. */

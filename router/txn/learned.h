@@ -50,6 +50,8 @@ struct lesson_facts {
     bool is_gated;                     /* it takes them at present */
     bool has_written;                  /* one of its transactions has written, anywhere */
     bool may_insert;                   /* one has inserted into this table afterwards */
+    bool has_read;                     /* one has read rows that it did not lock, anywhere */
+    uint8_t unused[7];
 };
 
 struct lesson {
@@ -105,6 +107,8 @@ unsigned lesson_first_gates(const struct lesson *x);
 bool lesson_probes(const struct lesson *x);
 
 void lesson_ran(struct lesson *x, const struct lesson_run *run);
+/* After lesson_ran(): the transaction has read rows that it did not lock. */
+void lesson_read(struct learned *l, struct lesson *x);
 /* After lesson_ran(): the transaction has gone on to another table. */
 void lesson_followed(struct learned *l, struct lesson *x, uint32_t table_id, bool is_written);
 /* Its read has caused a serialization failure. `first` is the transaction's earliest lesson that a gate

@@ -102,6 +102,8 @@ static void opposite_orders_of_tables_are_found_across_nodes(void **state)
     lesson_followed(&here, x, 20, true);
     lesson_followed(&there, y, 10, true);
     assert_false(x->facts.is_gated || y->facts.is_gated);
+    assert_int_equal(learned_merge(&here, &y->facts, false)->facts.gates, 0); /* Both only lock. */
+    lesson_read(&there, y);
     assert_int_equal(learned_merge(&here, &y->facts, false)->facts.gates, GATE_DATABASE);
     assert_true(x->facts.is_gated && x->facts.gates == GATE_DATABASE);
     learned_deinit(&here);
