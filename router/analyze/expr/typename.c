@@ -166,7 +166,7 @@ static struct status *find_declared(struct analyzer *z, const PgQuery__TypeName 
         *out_typmod = t->typemod > 0 ? t->typemod : -1;
         return NULL;
     }
-    type_oid type;
+    type_oid type = 0;
     TRY(find_type(z, t, &type));
     if (t->n_typmods > 0 && type_is_user(type)) {
         return at(z,
