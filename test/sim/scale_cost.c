@@ -88,9 +88,9 @@ static struct store_iter *metered_iter_create(struct store *s,
 }
 
 /* The in-memory store walks the keys for this, where LevelDB looks at its list of files. */
-static uint64_t metered_size(struct store *s, struct slice start, struct slice end)
+static uint64_t metered_size(struct store *s, struct slice start, struct slice end, bool is_on_disk)
 {
-    uint64_t before = blocks, bytes = plain->approximate_size(s, start, end);
+    uint64_t before = blocks, bytes = plain->approximate_size(s, start, end, is_on_disk);
     charge_instead(before, s, scale_prices.get_ns);
     return bytes;
 }
