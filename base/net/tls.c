@@ -6,10 +6,12 @@
 
 #include "base/check.h"
 #include "base/mem.h"
+#include "base/tls/client.h"
 #include "tls_openssl.h"
 
 #include <openssl/err.h>
 #include <openssl/ssl.h>
+#include <openssl/x509v3.h>
 
 #include <inttypes.h>
 #include <pthread.h>
@@ -23,6 +25,8 @@ struct tls {
     pthread_mutex_t lock; /* guards the next two against gRPC's threads */
     struct tls_pem pem;
     uint64_t generation;
+    bool accepts_any;  /* of tls_for_client(), as the next: no certificate is verified */
+    char *server_name; /* for SNI; or NULL */
 };
 
 struct tls_stream {
@@ -196,6 +200,7 @@ void tls_destroy(struct tls *t)
     if (t != NULL) {
         SSL_CTX_free(t->context);
         tls_pem_deinit(&t->pem);
+        mem_free(t->server_name);
         pthread_mutex_destroy(&t->lock);
         mem_free(t);
     }
@@ -237,6 +242,77 @@ bool tls_copy_pem(struct tls *t, uint64_t *io_seen, struct tls_pem *out)
 int64_t tls_expires_s(const struct tls *t)
 {
     return t->expires_s;
+}
+
+/* ---- a client of another server ---- */
+
+static struct status *trust(struct tls *t, const char *ca_path)
+{
+    if (t->pem.ca == NULL) {
+        return t->accepts_any || SSL_CTX_set_default_verify_paths(t->context) == 1
+                   ? NULL
+                   : status_new(INVALID, "the system's certificates cannot be read: %s",
+                                tls_reason());
+    }
+    STACK_OF(X509) *trusted = tls_parse_certificates(t->pem.ca);
+    int count = sk_X509_num(trusted);
+    for (int i = 0; i < count; i++) {
+        X509_STORE_add_cert(SSL_CTX_get_cert_store(t->context), sk_X509_value(trusted, i));
+    }
+    sk_X509_pop_free(trusted, X509_free);
+    return count > 0 ? NULL : status_new(INVALID, "file \"%s\" has no certificate", ca_path);
+}
+
+static struct status *show_own(struct tls *t)
+{
+    STACK_OF(X509) *between = tls_parse_certificates(t->pem.cert);
+    X509 *own = sk_X509_shift(between);
+    EVP_PKEY *key = t->pem.key != NULL ? tls_parse_key(t->pem.key) : NULL;
+    bool is_usable = own != NULL && key != NULL &&
+                     SSL_CTX_use_cert_and_key(t->context, own, key, between, 1) == 1;
+    EVP_PKEY_free(key);
+    X509_free(own);
+    sk_X509_pop_free(between, X509_free);
+    return is_usable ? NULL
+                     : status_new(INVALID, "the client certificate and its key cannot be used: %s",
+                                  tls_reason());
+}
+
+static struct status *make_client_context(struct tls *t, const struct tls_client_options *o)
+{
+    bool has_file = o->ca_path != NULL && strcmp(o->ca_path, "system") != 0;
+    TRY(tls_pem_read(has_file ? o->ca_path : NULL, o->cert_path, o->key_path, &t->pem));
+    SSL_CTX *c = t->context = SSL_CTX_new(TLS_client_method());
+    if (c == NULL || SSL_CTX_set_min_proto_version(c, TLS1_2_VERSION) != 1) {
+        return status_new(INTERNAL, "TLS cannot be set up: %s", tls_reason());
+    }
+    SSL_CTX_set_options(c, SSL_OP_NO_TICKET | SSL_OP_NO_RENEGOTIATION | SSL_OP_NO_COMPRESSION);
+    SSL_CTX_set_read_ahead(c, 1);
+    ASN1_OCTET_STRING *address = a2i_IPADDRESS(o->host);
+    t->server_name = address == NULL ? mem_strdup(o->host) : NULL;
+    ASN1_OCTET_STRING_free(address);
+    X509_VERIFY_PARAM *rules = SSL_CTX_get0_param(c);
+    if (o->checks_host &&
+        (t->server_name != NULL ? X509_VERIFY_PARAM_set1_host(rules, o->host, 0)
+                                : X509_VERIFY_PARAM_set1_ip_asc(rules, o->host)) != 1) {
+        return status_new(INVALID, "no certificate can name the host \"%s\"", o->host);
+    }
+    TRY(trust(t, o->ca_path));
+    return t->pem.cert != NULL ? show_own(t) : NULL;
+}
+
+struct status *tls_for_client(const struct tls_client_options *o, struct tls **out)
+{
+    struct tls *t = MEM_NEW(struct tls);
+    pthread_mutex_init(&t->lock, NULL);
+    t->accepts_any = o->ca_path == NULL;
+    struct status *st = make_client_context(t, o);
+    if (st != NULL) {
+        tls_destroy(t);
+        return st;
+    }
+    *out = t;
+    return NULL;
 }
 
 /* ---- streams ---- */
@@ -295,6 +371,12 @@ struct tls_stream *tls_stream_create(struct tls *t, enum tls_side side, uint64_t
     SSL_set_verify(s->ssl,
                    SSL_VERIFY_PEER | (side == TLS_FOR_NODES ? SSL_VERIFY_FAIL_IF_NO_PEER_CERT : 0),
                    NULL);
+    if (t->accepts_any) {
+        SSL_set_verify(s->ssl, SSL_VERIFY_NONE, NULL);
+    }
+    if (t->server_name != NULL) {
+        (void)SSL_set_tlsext_host_name(s->ssl, t->server_name); /* It is only a hint. */
+    }
     (side == TLS_TO_NODE ? SSL_set_connect_state : SSL_set_accept_state)(s->ssl);
     return s;
 }
@@ -339,11 +421,14 @@ static struct status *become_ready(struct tls_stream *s)
     f->version = SSL_get_version(s->ssl);
     f->cipher = SSL_get_cipher_name(s->ssl);
     f->bits = SSL_get_cipher_bits(s->ssl, NULL);
-    X509 *own = SSL_get_certificate(s->ssl);
+    X509 *server =
+        SSL_is_server(s->ssl) ? SSL_get_certificate(s->ssl) : SSL_get0_peer_certificate(s->ssl);
     int hash = NID_undef;
-    X509_get_signature_info(own, &hash, NULL, NULL, NULL);
+    if (server != NULL) {
+        X509_get_signature_info(server, &hash, NULL, NULL, NULL);
+    }
     const EVP_MD *digest = EVP_get_digestbynid(hash == NID_sha1 ? NID_sha256 : hash);
-    if (digest == NULL || X509_digest(own, digest, f->binding, &f->binding_len) != 1) {
+    if (digest == NULL || X509_digest(server, digest, f->binding, &f->binding_len) != 1) {
         f->binding_len = 0; /* a signature without a hash has none */
     }
     s->is_ready = true;

@@ -96,20 +96,28 @@ static struct slice prepared(struct slice password, char space[PREPARED_MAX])
     return password;
 }
 
-/* StoredKey and ServerKey of a password. */
-static void derive(struct slice password, const uint8_t *salt, size_t salt_len, int iterations,
-                   uint8_t stored_key[KEY_LEN], uint8_t server_key[KEY_LEN])
+/* ClientKey and ServerKey of a password. */
+static void derive_keys(struct slice password, const uint8_t *salt, size_t salt_len, int iterations,
+                        uint8_t client_key[KEY_LEN], uint8_t server_key[KEY_LEN])
 {
-    uint8_t salted[KEY_LEN], client_key[KEY_LEN];
+    uint8_t salted[KEY_LEN];
     char space[PREPARED_MAX];
     password = prepared(password, space);
     ASSERT(PKCS5_PBKDF2_HMAC((const char *)password.data, (int)password.len, salt, (int)salt_len,
                              iterations, EVP_sha256(), KEY_LEN, salted) == 1);
     hmac(salted, KEY_LEN, slice_str("Client Key"), client_key);
-    SHA256(client_key, KEY_LEN, stored_key);
     hmac(salted, KEY_LEN, slice_str("Server Key"), server_key);
     OPENSSL_cleanse(space, sizeof space);
     OPENSSL_cleanse(salted, sizeof salted);
+}
+
+/* StoredKey and ServerKey of a password. */
+static void derive(struct slice password, const uint8_t *salt, size_t salt_len, int iterations,
+                   uint8_t stored_key[KEY_LEN], uint8_t server_key[KEY_LEN])
+{
+    uint8_t client_key[KEY_LEN];
+    derive_keys(password, salt, salt_len, iterations, client_key, server_key);
+    SHA256(client_key, KEY_LEN, stored_key);
     OPENSSL_cleanse(client_key, sizeof client_key);
 }
 
@@ -156,21 +164,23 @@ static bool cut(struct slice *s, uint8_t end, struct slice *out)
     return true;
 }
 
+static bool parse_iterations(struct scram *s, struct slice digits)
+{
+    s->iterations = 0;
+    for (size_t i = 0; i < digits.len; i++) {
+        if (digits.data[i] < '0' || digits.data[i] > '9' || s->iterations > ITERATIONS_MAX) {
+            return false;
+        }
+        s->iterations = (s->iterations * 10) + (digits.data[i] - '0');
+    }
+    return s->iterations != 0;
+}
+
 static bool parse_verifier(struct scram *s, const char *verifier)
 {
     struct slice rest = slice_str(verifier), part;
     if (!cut(&rest, '$', &part) || !slice_eq(part, slice_str("SCRAM-SHA-256")) ||
-        !cut(&rest, ':', &part)) {
-        return false;
-    }
-    s->iterations = 0;
-    for (size_t i = 0; i < part.len; i++) {
-        if (part.data[i] < '0' || part.data[i] > '9' || s->iterations > ITERATIONS_MAX) {
-            return false;
-        }
-        s->iterations = s->iterations * 10 + (part.data[i] - '0');
-    }
-    if (s->iterations == 0 || !cut(&rest, '$', &part)) {
+        !cut(&rest, ':', &part) || !parse_iterations(s, part) || !cut(&rest, '$', &part)) {
         return false;
     }
     int n = get_base64(part, s->salt, sizeof s->salt);
@@ -350,4 +360,69 @@ struct status *scram_final(struct scram *s, struct slice message, struct buf *ou
         put_base64(out, signature, KEY_LEN);
     }
     return NULL;
+}
+
+/* ---- the client's side ---- */
+
+struct scram *scram_client_first(struct slice binding, bool is_bound, struct buf *out)
+{
+    struct scram *s = MEM_NEW(struct scram);
+    uint8_t raw[NONCE_RAW];
+    random_bytes(raw, sizeof raw);
+    put_base64(&s->nonce, raw, sizeof raw);
+    const char *unbound = binding.len > 0 ? "y" : "n";
+    buf_printf(&s->gs2, "%s,,", is_bound ? "p=tls-server-end-point" : unbound);
+    buf_printf(&s->auth_message, "n=,r=%.*s", (int)s->nonce.len, (const char *)s->nonce.data);
+    buf_put_slice(out, buf_slice(&s->gs2));
+    buf_put_slice(out, buf_slice(&s->auth_message));
+    if (is_bound) {
+        buf_put_slice(&s->gs2, binding);
+    }
+    return s;
+}
+
+struct status *scram_client_final(struct scram *s, struct slice password, struct slice message,
+                                  struct buf *out)
+{
+    struct slice rest = message, nonce, salt, iterations;
+    if (!attribute(&rest, 'r', &nonce) || !attribute(&rest, 's', &salt) ||
+        !attribute(&rest, 'i', &iterations) || !parse_iterations(s, iterations)) {
+        return malformed("Nonce, salt or iteration count is missing.");
+    }
+    int salt_len = get_base64(salt, s->salt, sizeof s->salt);
+    if (salt_len <= 0 || !slice_has_prefix(nonce, buf_slice(&s->nonce))) {
+        return malformed("The salt is damaged, or the nonce does not match.");
+    }
+    uint8_t proof[KEY_LEN], signature[KEY_LEN];
+    derive_keys(password, s->salt, (size_t)salt_len, s->iterations, proof, s->server_key);
+    SHA256(proof, KEY_LEN, s->stored_key);
+    size_t start = out->len;
+    buf_put(out, "c=", 2);
+    put_base64(out, s->gs2.data, s->gs2.len);
+    buf_put(out, ",r=", 3);
+    buf_put_slice(out, nonce);
+    buf_put_u8(&s->auth_message, ',');
+    buf_put_slice(&s->auth_message, message);
+    buf_put_u8(&s->auth_message, ',');
+    buf_put(&s->auth_message, out->data + start, out->len - start);
+    hmac(s->stored_key, KEY_LEN, buf_slice(&s->auth_message), signature);
+    for (int i = 0; i < KEY_LEN; i++) {
+        proof[i] ^= signature[i]; /* It was the client key. */
+    }
+    buf_put(out, ",p=", 3);
+    put_base64(out, proof, KEY_LEN);
+    s->is_real = true;
+    return NULL;
+}
+
+bool scram_client_accepts(const struct scram *s, struct slice message)
+{
+    struct slice text;
+    uint8_t given[KEY_LEN], expected[KEY_LEN];
+    if (!s->is_real || !attribute(&message, 'v', &text) ||
+        get_base64(text, given, KEY_LEN) != KEY_LEN) {
+        return false;
+    }
+    hmac(s->server_key, KEY_LEN, buf_slice(&s->auth_message), expected);
+    return CRYPTO_memcmp(given, expected, KEY_LEN) == 0;
 }

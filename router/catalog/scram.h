@@ -1,5 +1,5 @@
 /*
- * SCRAM-SHA-256 (RFC 5802, RFC 7677), the server's side, with channel binding over TLS.
+ * SCRAM-SHA-256 (RFC 5802, RFC 7677), both sides, with channel binding over TLS.
  *
  * Verifier, as PostgreSQL stores it:
  *   SCRAM-SHA-256$<iterations>:<salt, base64>$<StoredKey, base64>:<ServerKey, base64>
@@ -34,5 +34,16 @@ void scram_make_decoy(struct slice secret, struct slice user, struct buf *out);
 bool scram_is_verifier(const char *text);
 /* Whether the verifier is this password's. Costs its thousands of hashes: not on a loop. */
 bool scram_check_password(const char *verifier, struct slice password);
+
+/* ---- the client's side ---- */
+
+/* Appends the client-first-message. `binding` is the hash of the server's certificate, or empty.
+ * is_bound: the mechanism is SCRAM-SHA-256-PLUS. scram_destroy() frees the result. */
+struct scram *scram_client_first(struct slice binding, bool is_bound, struct buf *out);
+/* server-first-message in, client-final-message out. It costs thousands of hashes. */
+struct status *scram_client_final(struct scram *s, struct slice password, struct slice message,
+                                  struct buf *out) STATUS_MUST_CHECK;
+/* Whether the server-final-message proves that the server has the password's verifier. */
+bool scram_client_accepts(const struct scram *s, struct slice message);
 
 #endif
