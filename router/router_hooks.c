@@ -17,13 +17,20 @@
 #include "session/routine/sealed.h"
 #include "session/routine/triggers.h"
 #include "stream/slots.h"
+#include "subscription/subscription.h"
 
 static const struct job_kind *const job_kinds[JOB_KIND_COUNT] = {
-    [JOB_SCHEMA] = &schema_job_kind,       [JOB_COPY] = &copy_job_kind,
-    [JOB_ARCHIVE] = &archive_job_kind,     [JOB_VERIFY] = &verify_job_kind,
-    [JOB_WIPE] = &wipe_job_kind,           [JOB_TRUNCATED] = &truncated_job_kind,
-    [JOB_CRON] = &cron_job_kind,           [JOB_TTL] = &ttl_job_kind,
-    [JOB_RECONCILE] = &reconcile_job_kind, [JOB_VECTOR] = &vector_job_kind,
+    [JOB_SCHEMA] = &schema_job_kind,
+    [JOB_COPY] = &copy_job_kind,
+    [JOB_ARCHIVE] = &archive_job_kind,
+    [JOB_VERIFY] = &verify_job_kind,
+    [JOB_WIPE] = &wipe_job_kind,
+    [JOB_TRUNCATED] = &truncated_job_kind,
+    [JOB_CRON] = &cron_job_kind,
+    [JOB_TTL] = &ttl_job_kind,
+    [JOB_RECONCILE] = &reconcile_job_kind,
+    [JOB_VECTOR] = &vector_job_kind,
+    [JOB_SUBSCRIPTION] = &subscription_job_kind,
 };
 
 static void close_large_object(struct session *s, uint32_t oid)
@@ -75,4 +82,5 @@ void router_set_hooks(struct router *r)
     r->session_hooks = &for_sessions;
     r->seal_hooks = &sealed_hooks;
     registry_create(r, job_kinds);
+    (void)subscription_metrics();
 }

@@ -36,6 +36,7 @@ enum schema_change_flag {
     X(ALTER_ROLE, alter_role_stmt, "ALTER ROLE", ddl_alter_role, permit_later, DDL_REVOKES) \
     X(ALTER_SEQ, alter_seq_stmt, "ALTER SEQUENCE", ddl_alter_sequence, permit_alter_sequence, 0) \
     X(ALTER_STATS, alter_stats_stmt, "ALTER STATISTICS", run_statistics, permit_alter_statistics, 0) \
+    X(ALTER_SUBSCRIPTION, alter_subscription_stmt, "ALTER SUBSCRIPTION", run_subscription, permit_superusers, 0) \
     X(ALTER_SYSTEM, alter_system_stmt, "ALTER SYSTEM", ddl_alter_system, permit_superusers, 0) \
     X(ALTER_TABLE, alter_table_stmt, "ALTER TABLE", run_alter_table, permit_alter_table, 0) \
     X(ALTER_TSCONFIGURATION, alter_tsconfiguration_stmt, "ALTER TEXT SEARCH CONFIGURATION", ddl_alter_search_config, permit_later, 0) \
@@ -58,6 +59,7 @@ enum schema_change_flag {
     X(CREATE_SEQ, create_seq_stmt, "CREATE SEQUENCE", ddl_create_sequence, permit_later, 0) \
     X(CREATE_STATS, create_stats_stmt, "CREATE STATISTICS", run_statistics, permit_create_statistics, 0) \
     X(CREATE, create_stmt, "CREATE TABLE", ddl_create_table, permit_create_table, 0) \
+    X(CREATE_SUBSCRIPTION, create_subscription_stmt, "CREATE SUBSCRIPTION", run_subscription, permit_superusers, 0) \
     X(CREATE_TABLE_AS, create_table_as_stmt, "CREATE TABLE AS", ddl_create_table_as, permit_later, 0) \
     X(CREATE_TRIG, create_trig_stmt, "CREATE TRIGGER", ddl_create_trigger, permit_later, 0) \
     X(DEFINE, define_stmt, "CREATE", ddl_define, permit_later, 0) \
@@ -65,6 +67,7 @@ enum schema_change_flag {
     X(DROP_OWNED, drop_owned_stmt, "DROP OWNED", ddl_drop_owned, permit_later, DDL_REVOKES) \
     X(DROP_ROLE, drop_role_stmt, "DROP ROLE", ddl_drop_role, permit_later, DDL_REVOKES) \
     X(DROP, drop_stmt, "DROP", ddl_drop, permit_drop, 0) \
+    X(DROP_SUBSCRIPTION, drop_subscription_stmt, "DROP SUBSCRIPTION", run_subscription, permit_superusers, 0) \
     X(GRANT_ROLE, grant_role_stmt, "GRANT ROLE", ddl_grant_role, permit_later, DDL_REVOKES) \
     X(GRANT, grant_stmt, "GRANT", ddl_grant, permit_later, 0) \
     X(INDEX, index_stmt, "CREATE INDEX", ddl_create_index, permit_create_index, 0) \

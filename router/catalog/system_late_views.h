@@ -70,9 +70,6 @@
     V(pg_catalog, pg_stat_slru, 12232, NO_ROWS, \
       NONE(name, TEXT) NONE(blks_zeroed, INT8) NONE(blks_hit, INT8) NONE(blks_read, INT8) NONE(blks_written, INT8) \
       NONE(blks_exists, INT8) NONE(flushes, INT8) NONE(truncates, INT8) NONE(stats_reset, TIMESTAMPTZ)) \
-    V(pg_catalog, pg_stat_subscription_stats, 12336, NO_ROWS, \
-      NONE(subid, OID) NONE(subname, NAME) NONE(apply_error_count, INT8) NONE(sync_error_count, INT8) \
-      NONE(stats_reset, TIMESTAMPTZ)) \
     V(pg_catalog, pg_stat_progress_basebackup, 12317, NO_ROWS, \
       NONE(pid, INT4) NONE(phase, TEXT) NONE(backup_total, INT8) NONE(backup_streamed, INT8) \
       NONE(tablespaces_total, INT8) NONE(tablespaces_streamed, INT8)) \

@@ -318,12 +318,12 @@
       C(exprs, TEXT_ARRAY) C(kinds, CHAR_ARRAY) C(inherited, BOOL) C(n_distinct, TEXT) \
       C(dependencies, TEXT) C(most_common_vals, TEXT_ARRAY) C(most_common_val_nulls, BOOL_ARRAY) \
       C(most_common_freqs, FLOAT8_ARRAY) C(most_common_base_freqs, FLOAT8_ARRAY)) \
-    T(pg_catalog, pg_subscription, 6100, 'r', nothing, \
+    T(pg_catalog, pg_subscription, 6100, 'r', pg_subscription, \
       C(oid, OID) C(subdbid, OID) C(subskiplsn, PG_LSN) C(subname, NAME) C(subowner, OID) \
       C(subenabled, BOOL) C(subbinary, BOOL) C(substream, BOOL) C(subtwophasestate, CHAR) \
       C(subdisableonerr, BOOL) C(subconninfo, TEXT) C(subslotname, NAME) C(subsynccommit, TEXT) \
       C(subpublications, TEXT_ARRAY)) \
-    T(pg_catalog, pg_subscription_rel, 6102, 'r', nothing, \
+    T(pg_catalog, pg_subscription_rel, 6102, 'r', pg_subscription_rel, \
       C(srsubid, OID) C(srrelid, OID) C(srsubstate, CHAR) C(srsublsn, PG_LSN)) \
     T(pg_catalog, pg_tablespace, 1213, 'r', pg_tablespace, \
       C(oid, OID) C(spcname, NAME) C(spcowner, OID) C(spcacl, ACLITEM_ARRAY) \
@@ -519,10 +519,13 @@
     T(pg_catalog, pg_stat_ssl, 12249, 'v', pg_stat_ssl, \
       C(pid, INT4) C(ssl, BOOL) C(version, TEXT) C(cipher, TEXT) C(bits, INT4) C(client_dn, TEXT) \
       C(client_serial, NUMERIC) C(issuer_dn, TEXT)) \
-    T(pg_catalog, pg_stat_subscription, 12244, 'v', nothing, \
+    T(pg_catalog, pg_stat_subscription, 12244, 'v', pg_stat_subscription, \
       C(subid, OID) C(subname, NAME) C(pid, INT4) C(relid, OID) C(received_lsn, PG_LSN) \
       C(last_msg_send_time, TIMESTAMPTZ) C(last_msg_receipt_time, TIMESTAMPTZ) \
       C(latest_end_lsn, PG_LSN) C(latest_end_time, TIMESTAMPTZ)) \
+    T(pg_catalog, pg_stat_subscription_stats, 12336, 'v', pg_stat_subscription_stats, \
+      C(subid, OID) C(subname, NAME) C(apply_error_count, INT8) C(sync_error_count, INT8) \
+      C(stats_reset, TIMESTAMPTZ)) \
     T(pg_catalog, pg_stat_user_functions, 12275, 'v', nothing, \
       C(funcid, OID) C(schemaname, NAME) C(funcname, NAME) C(calls, INT8) C(total_time, FLOAT8) \
       C(self_time, FLOAT8)) \
@@ -596,6 +599,15 @@
       C(schemaname, NAME) C(tablename, NAME) C(condition, TEXT) C(schedule, TEXT) C(state, TEXT) \
       C(next_run, TIMESTAMPTZ) C(node_id, INT8) C(started, TIMESTAMPTZ) C(ended, TIMESTAMPTZ) \
       C(rows_deleted, INT8) C(rows_failed, INT8) C(error, TEXT)) \
+    T(pg_catalog, sherd_subscriptions, 13957, 'v', sherd_subscriptions, \
+      C(name, TEXT) C(state, TEXT) C(applied_lsn, PG_LSN) C(received_lsn, PG_LSN) C(stop_at, PG_LSN) \
+      C(lag_seconds, FLOAT8) C(read_only, BOOL) C(tables, INT4) C(tables_copied, INT4) \
+      C(transactions, INT8) C(changes, INT8) C(node_id, INT8) C(error_code, TEXT) C(error, TEXT) \
+      C(error_detail, TEXT) C(error_hint, TEXT) C(error_lsn, PG_LSN)) \
+    T(pg_catalog, sherd_subscription_tables, 13958, 'v', sherd_subscription_tables, \
+      C(subscription, TEXT) C(schema_name, TEXT) C(table_name, TEXT) C(state, TEXT) \
+      C(rows_copied, INT8) C(bytes_copied, INT8) C(rows_estimated, INT8) C(percent, INT4) \
+      C(snapshot_lsn, PG_LSN)) \
     T(pg_catalog, sherd_archives, 13931, 'v', sherd_archives, \
       C(archive, TEXT) C(scope, TEXT) C(url, TEXT) C(window_start, TIMESTAMPTZ) \
       C(window_end, TIMESTAMPTZ) C(lag, INTERVAL) C(state, TEXT) C(job_id, INT8) C(error, TEXT) \

@@ -26,7 +26,6 @@ static const struct {
     {N(CREATE_OP_CLASS_STMT), "CREATE OPERATOR CLASS", TYPES},
     {N(CREATE_OP_FAMILY_STMT), "CREATE OPERATOR FAMILY", TYPES},
     {N(CREATE_PLANG_STMT), "CREATE LANGUAGE", "Functions can be written in SQL and in PL/pgSQL."},
-    {N(CREATE_SUBSCRIPTION_STMT), "CREATE SUBSCRIPTION", "There is no logical replication."},
     {N(CREATE_TABLE_SPACE_STMT), "CREATE TABLESPACE",
      "All data lies in the nodes' data directories."},
     {N(CREATE_USER_MAPPING_STMT), "CREATE USER MAPPING", ELSEWHERE},

@@ -167,7 +167,6 @@ static struct status *find_fixed(const PgQuery__CommentStmt *s, struct comment_t
         {.kind = KIND(CONVERSION), .noun = "conversion"},
         {.kind = KIND(FDW), .noun = "foreign-data wrapper"},
         {.kind = KIND(FOREIGN_SERVER), .noun = "server"},
-        {.kind = KIND(SUBSCRIPTION), .noun = "subscription"},
     };
     for (size_t k = 0; k < sizeof(kinds) / sizeof(*kinds); k++) {
         if (kinds[k].kind != s->objtype) {

@@ -2,6 +2,7 @@
 #include "alter_database.h"
 #include "ddl.h"
 #include "ddl/access/access.h"
+#include "ddl/subscription/statements.h"
 #include "ddl/table/constraints.h"
 
 #include "ddl/search/search.h"
@@ -215,6 +216,7 @@ struct status *ddl_drop_database(struct ddl *d, const PgQuery__DropdbStmt *s)
     if (db->is_template || strcmp(db->name, "template1") == 0) {
         return status_sql(INVALID, "42809", "cannot drop a template database");
     }
+    TRY(subscriptions_refuse_drop(d, db));
     TRY(s->n_options > 0 ? ddl_hooks(d)->session.end_sessions(d->f, d->x->env.session, db->id, d->a)
                          : NULL); /* FORCE is the only one */
     TRY(drop_slots(d, db, s->n_options > 0));

@@ -1,4 +1,5 @@
 /* Runs a schema change, and answers questions about one, by its row in analyze/schema_changes.h. */
+#include "subscription/statements.h"
 #include "access/access.h"
 #include "alter_database.h"
 #include "analyze/schema_changes.h"
@@ -28,7 +29,11 @@ static struct status *run_by_kind(struct ddl *d, const PgQuery__Node *n)
     if (is_about_statistics(n)) {
         return ddl_statistics(d, n);
     }
-/* These two take the whole node. */
+    if (is_about_subscription(n)) {
+        return ddl_subscription(d, n);
+    }
+/* These take the whole node. */
+#define run_subscription(d, s) ddl_subscription(d, n)
 #define run_statistics(d, s) ddl_statistics(d, n)
 #define run_select_into(d, s) ddl_select_into(d, (PgQuery__Node *)n)
     switch (n->node_case) {

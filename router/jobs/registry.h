@@ -23,6 +23,7 @@ enum job_kind_id {
     JOB_TTL,       /* the row TTL of a table */
     JOB_RECONCILE, /* brings the records of the two kinds above up to date */
     JOB_VECTOR,    /* trains the vector indexes of a table */
+    JOB_SUBSCRIPTION,
     JOB_KIND_COUNT
 };
 

@@ -5,6 +5,7 @@
 #include "check/check.h"
 #include "cron/cron.h"
 #include "large/catalogs.h"
+#include "subscription/subscription.h"
 #include "system_events.h"
 #include "system_internal.h"
 

@@ -15,6 +15,7 @@
 #include "analyze/rights.h"
 #include "analyze/view.h"
 #include "catalog/partition.h"
+#include "catalog/read_only.h"
 #include "analyze/routine/index_code.h"
 #include "base/scoped.h"
 #include "catalog/publication.h"
@@ -227,6 +228,7 @@ struct status *table_write_make(struct fiber *f, const struct plan_env *env, str
     if (t->n_indexes == 0) {
         return status_new(INTERNAL, "table \"%s\" has no primary index", t->name);
     }
+    TRY(table_check_writable(env, t));
     TRY(index_code_verify(env, t));
     take_logging(env->catalog, w);
     w->generated = ARENA_ARRAY(a, struct set_item, t->n_columns + 1);

@@ -7,6 +7,7 @@
 #include "logging.h"
 #include "router_internal.h"
 #include "schema_job.h"
+#include "schema_log.h"
 #include "schema_waits.h"
 #include "sequence_locks.h"
 #include "table_changes.h"
@@ -221,6 +222,16 @@ static bool log_has(const struct schema_txn *s, struct slice key)
 {
     const struct logged_key *k = log_find(s, key);
     return k != NULL && k->last_op >= 0;
+}
+
+bool schema_logged_value(const struct schema_txn *s, struct slice key, struct slice *out)
+{
+    if (!log_has(s, key)) {
+        return false;
+    }
+    const struct schema_op *op = &s->ops[log_find(s, key)->last_op];
+    *out = op->kind == SCHEMA_PUT ? op->value : slice_str("");
+    return true;
 }
 
 /* A PUT or DELETE. */

@@ -10,6 +10,7 @@
 #include "ddl/large/statements.h"
 #include "ddl/publication/publication.h"
 #include "ddl/routine/routine.h"
+#include "ddl/subscription/record.h"
 #include "ddl/table/alter.h"
 #include "ddl/trigger/event_trigger.h"
 
@@ -241,6 +242,18 @@ static struct status *see_large_objects(struct reasons *r)
     return NULL;
 }
 
+static void see_subscriptions(struct reasons *r)
+{
+    struct subscription_list all = subscriptions_all(r->d->router, r->d->a);
+    for (int i = 0; i < all.n; i++) {
+        struct acl_object o = {
+            .id.database = all.v[i]->database_id, .noun = "subscription", .name = all.v[i]->name};
+        if (all.v[i]->owner == r->role) {
+            reason(r, "owner of", &o);
+        }
+    }
+}
+
 struct status *owned_refuse_drop(struct ddl *d, const Sherd__V1__RoleDesc *r)
 {
     struct reasons why = {.d = d, .role = r->oid};
@@ -267,6 +280,7 @@ struct status *owned_refuse_drop(struct ddl *d, const Sherd__V1__RoleDesc *r)
     each_table_mentioning(d->catalog, r->oid, false, see_policies, &why);
     catalog_each_database(d->catalog, see_event_triggers, &why);
     catalog_each_database(d->catalog, see_publications, &why);
+    see_subscriptions(&why);
     struct status *st = see_large_objects(&why);
     st = st != NULL || why.text.len == 0
              ? st

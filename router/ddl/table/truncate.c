@@ -9,6 +9,7 @@
  * large COPY is common.
  */
 #include "alter.h"
+#include "catalog/read_only.h"
 #include "catalog/table_set.h"
 #include "catalog/triggers.h"
 #include "constraints.h"
@@ -198,6 +199,7 @@ struct status *ddl_truncate(struct ddl *d, const PgQuery__TruncateStmt *s)
     for (int i = 0; i < x.count; i++) {
         TRY(add_referrers(d, &x, x.tables[i],
                           s->behavior == PG_QUERY__DROP_BEHAVIOR__DROP_CASCADE));
+        TRY(table_check_writable(&d->x->env, x.tables[i]));
         TRY(check_nothing_pending(d, x.tables[i], "TRUNCATE"));
         stats_count(d->router, x.tables[i], PLAN_DELETE,
                     (uint64_t)stats_of(d->router, x.tables[i], d->a).rows);

@@ -1,0 +1,31 @@
+/* The options of CREATE SUBSCRIPTION and ALTER SUBSCRIPTION. */
+#ifndef ROUTER_DDL_SUBSCRIPTION_OPTIONS_H
+#define ROUTER_DDL_SUBSCRIPTION_OPTIONS_H
+
+#include "record.h"
+
+#include "ddl/ddl.h"
+
+/* The forms of the statements, which accept different options. */
+enum subscription_form {
+    FORM_CREATE = 1,
+    FORM_SET = 2,
+    FORM_PUBLICATION = 4,
+    FORM_REFRESH = 8,
+    FORM_ENABLE = 16,
+    FORM_SKIP = 32,
+};
+
+/* The options that only say what the statement does. */
+struct subscription_steps {
+    protobuf_c_boolean connects, creates_slot, copies, refreshes;
+};
+
+/* A subscription with the default of each option. */
+Sherd__V1__Subscription *subscription_defaults(struct ddl *d, char *name);
+/* Stores the options in `sub`, and checks how they go together. */
+struct status *subscription_options(struct ddl *d, enum subscription_form form, size_t count,
+                                    PgQuery__Node **options, Sherd__V1__Subscription *sub,
+                                    struct subscription_steps *out) STATUS_MUST_CHECK;
+
+#endif

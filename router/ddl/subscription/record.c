@@ -1,0 +1,44 @@
+/* See record.h. */
+#include "record.h"
+
+#include "sql/types.h"
+
+struct subscription_list subscriptions_all(struct router *r, struct arena *a)
+{
+    struct records all =
+        records_list(r, a, SUBSCRIPTION_PREFIX, &sherd__v1__subscription__descriptor);
+    return (struct subscription_list){(Sherd__V1__Subscription **)all.v, all.n};
+}
+
+Sherd__V1__SubscribedTable *subscription_table(const Sherd__V1__Subscription *sub,
+                                               uint32_t table_id)
+{
+    for (size_t i = 0; i < sub->n_tables; i++) {
+        if (sub->tables[i]->table_id == table_id) {
+            return sub->tables[i];
+        }
+    }
+    return NULL;
+}
+
+void subscription_restart(Sherd__V1__Subscription *sub)
+{
+    sub->epoch++;
+    sub->incarnation = sub->node_id = 0;
+    sub->is_due = sub->enabled;
+    sub->error = sub->enabled ? NULL : sub->error;
+}
+
+const char *source_lsn_text(struct arena *a, uint64_t lsn)
+{
+    return arena_printf(a, "%X/%X", (unsigned)(lsn >> 32), (unsigned)lsn);
+}
+
+struct status *source_lsn_parse(const char *text, uint64_t *out)
+{
+    SCOPED_ARENA(a);
+    struct datum d;
+    TRY(type_input(a, NULL, TYPE_PG_LSN, -1, slice_str(text), &d));
+    *out = get_u64(d.p);
+    return NULL;
+}

@@ -1,0 +1,487 @@
+/*
+ * See statements.h. Each statement stores the record with a higher epoch, and writes that epoch into
+ * the fence (progress_table.h). Both commit together, so once the statement has committed, a job with
+ * the former options commits nothing.
+ *
+ * What cannot be undone, which is making or dropping the source's slot, is done as late as possible.
+ */
+#include "statements.h"
+
+#include "conninfo.h"
+#include "options.h"
+#include "progress_table.h"
+#include "upstream_catalog.h"
+
+#include "base/check.h"
+#include "base/version.h"
+#include "catalog/partition.h"
+#include "ddl/access/access.h"
+#include "schema/schema_log.h"
+
+#include <stdlib.h>
+
+#define N(x) PG_QUERY__NODE__NODE_##x##_STMT
+#define ALTER(x) PG_QUERY__ALTER_SUBSCRIPTION_TYPE__ALTER_SUBSCRIPTION_##x
+#define OBJECT PG_QUERY__OBJECT_TYPE__OBJECT_SUBSCRIPTION
+
+typedef Sherd__V1__Subscription subscription;
+
+/* ---- records ---- */
+
+static struct slice name_key(struct ddl *d, const char *name)
+{
+    return slice_str(arena_printf(d->a, "name/subscription/%u/%s", d->x->env.database_id, name));
+}
+
+/* The value as the transaction sees it, which the change then rests on. It is empty if there is none. */
+static struct slice read_key(struct ddl *d, struct slice key)
+{
+    struct slice value = {0};
+    uint64_t revision = 0;
+    if (!schema_logged_value(d->schema, key, &value)) {
+        bool is_there = meta_get(d->router->meta, key, &value, &revision);
+        value = is_there ? value : slice_str("");
+        ddl_compare_revision(d, key, is_there ? revision : 0);
+    }
+    return arena_copy(d->a, value);
+}
+
+static struct status *find(struct ddl *d, const char *name, subscription **out)
+{
+    struct slice id = read_key(d, name_key(d, name));
+    if (id.len != sizeof(uint32_t)) {
+        struct status *st =
+            status_sql(NOT_FOUND, "42704", "subscription \"%s\" does not exist", name);
+        ASSERT(st != NULL);
+        return st;
+    }
+    void *sub = NULL;
+    struct slice record = read_key(d, subscription_key(d->a, get_u32(id.data)));
+    TRY(pb_unpack(&sherd__v1__subscription__descriptor, d->a, record, &sub));
+    ASSERT(sub != NULL);
+    *out = sub;
+    return NULL;
+}
+
+static struct status *take_name(struct ddl *d, const subscription *sub)
+{
+    struct slice key = name_key(d, sub->name);
+    if (read_key(d, key).len > 0) {
+        return status_sql(ALREADY_EXISTS, "42710", "subscription \"%s\" already exists", sub->name);
+    }
+    uint8_t *id = arena_alloc(d->a, sizeof(uint32_t));
+    set_u32(id, sub->id);
+    ddl_put_bytes(d, key, slice_make(id, sizeof(uint32_t)));
+    return NULL;
+}
+
+static struct progress_table progress_of(struct ddl *d, const subscription *sub)
+{
+    d->has_rows = true;
+    return (struct progress_table){d->f, d->x->txn, d->a, sub->id};
+}
+
+/* ---- tables ---- */
+
+static bool is_subscribed(const struct catalog *c, const subscription *sub,
+                          const Sherd__V1__TableDesc *t)
+{
+    while (t != NULL && subscription_table(sub, t->id) == NULL) {
+        t = partition_parent(c, t);
+    }
+    return t != NULL;
+}
+
+/* Makes read_only_for of all tables agree with the subscription. */
+static struct status *mark_tables(struct ddl *d, const subscription *sub)
+{
+    struct table_list all = tables_of(d->catalog, sub->database_id, d->a);
+    (void)ddl_lock_in(d, TABLE_SHARE_ROW_EXCLUSIVE);
+    for (int i = 0; i < all.n; i++) {
+        const Sherd__V1__TableDesc *t = all.v[i];
+        bool is_wanted = sub->read_only && is_subscribed(d->catalog, sub, t);
+        if (is_wanted == (t->read_only_for == sub->id)) {
+            continue;
+        }
+        if (is_wanted && t->read_only_for != 0) {
+            return status_sql(INVALID, "55000",
+                              "table \"%s\" is read-only for another subscription", t->name);
+        }
+        Sherd__V1__TableDesc *copy = NULL;
+        TRY(copy_table(d, t, &copy));
+        copy->read_only_for = is_wanted ? sub->id : 0;
+        ddl_put_descriptor(d, &copy->base);
+    }
+    return NULL;
+}
+
+static struct status *store(struct ddl *d, subscription *sub)
+{
+    subscription_restart(sub);
+    TRY(mark_tables(d, sub));
+    ddl_put(d, subscription_key(d->a, sub->id), sub);
+    TRY(ddl_apply(d));
+    Sherd__V1__SubscriptionFence fence = SHERD__V1__SUBSCRIPTION_FENCE__INIT;
+    fence.epoch = sub->epoch;
+    struct progress_table rows = progress_of(d, sub);
+    return progress_table_put(&rows, PROGRESS_FENCE, &fence);
+}
+
+static int by_table_id(const void *a, const void *b)
+{
+    uint32_t x = (*(Sherd__V1__SubscribedTable *const *)a)->table_id;
+    uint32_t y = (*(Sherd__V1__SubscribedTable *const *)b)->table_id;
+    return (x > y) - (x < y);
+}
+
+static struct status *subscribe_table(struct ddl *d, const subscription *sub,
+                                      const struct published_table *p, bool copies,
+                                      Sherd__V1__SubscribedTable **out)
+{
+    const Sherd__V1__TableDesc *t = NULL;
+    struct status *st = find_table(d, p->schema, p->name, false, &t);
+    if (st != NULL) {
+        return status_hint(st, "The source publishes this table. Create it here first.");
+    }
+    if (t->materialized != 0) {
+        return status_sql(INVALID, "42809", "\"%s\" is not a table", t->name);
+    }
+    Sherd__V1__SubscribedTable *old = *out = subscription_table(sub, t->id);
+    if (old != NULL && old->source_oid == p->oid) {
+        return NULL;
+    }
+    Sherd__V1__SubscribedTable *x = *out = ARENA_NEW(d->a, Sherd__V1__SubscribedTable);
+    sherd__v1__subscribed_table__init(x);
+    x->table_id = t->id;
+    x->source_oid = p->oid;
+    x->added_in = sub->epoch + 1;
+    x->wants_copy = copies;
+    if (old == NULL || !copies) {
+        return NULL;
+    }
+    /* The source has another table under this name, so the rows of the former one must go. */
+    Sherd__V1__TableProgress stale = SHERD__V1__TABLE_PROGRESS__INIT;
+    stale.added_in = x->added_in;
+    stale.state = COPY_STATE(PARTIAL);
+    struct progress_table rows = progress_of(d, sub);
+    return progress_table_put(&rows, t->id, &stale);
+}
+
+static struct status *list_tables(struct ddl *d, struct upstream *source, subscription *sub,
+                                  bool copies)
+{
+    struct upstream_rows missing;
+    struct published_tables published;
+    TRY(upstream_missing_publications(d->f, source, d->a, sub, &missing));
+    for (int i = 0; i < missing.n; i++) {
+        env_notice(&d->x->env,
+                   status_sql(NOT_FOUND, "42704",
+                              "publication \"%s\" does not exist on the publisher",
+                              missing.v[i][0]),
+                   "WARNING");
+    }
+    TRY(upstream_tables(d->f, source, d->a, sub, &published));
+    Sherd__V1__SubscribedTable **tables =
+        ARENA_ARRAY(d->a, Sherd__V1__SubscribedTable *, published.n + 1);
+    for (int i = 0; i < published.n; i++) {
+        TRY(subscribe_table(d, sub, &published.v[i], copies, &tables[i]));
+    }
+    qsort((void *)tables, (size_t)published.n, sizeof(*tables), by_table_id);
+    sub->tables = tables;
+    sub->n_tables = (size_t)published.n;
+    return upstream_position(d->f, source, &sub->listed_lsn);
+}
+
+/* ---- what several statements have ---- */
+
+static struct status *need_no_block(const struct ddl *d, const char *what)
+{
+    return d->x->is_last
+               ? NULL
+               : status_sql(INVALID, "25001", "%s cannot run inside a transaction block", what);
+}
+
+static struct status *open_source(struct ddl *d, const subscription *sub, struct upstream **out)
+{
+    return upstream_open(d->f, sub->conninfo, sub->name, UPSTREAM_REPLICATION, out);
+}
+
+static struct status *set_conninfo(struct ddl *d, subscription *sub, char *text)
+{
+    struct conninfo checked;
+    sub->conninfo = text;
+    return conninfo_parse(d->a, text, &checked);
+}
+
+static struct status *change_publications(struct ddl *d, subscription *sub, size_t count,
+                                          PgQuery__Node **names, bool adds)
+{
+    char **list = ARENA_ARRAY(d->a, char *, sub->n_publications + count);
+    for (size_t i = 0; i < sub->n_publications; i++) {
+        list[i] = sub->publications[i];
+    }
+    sub->publications = list;
+    for (size_t i = 0; i < count; i++) {
+        char *name = names[i]->string->sval;
+        size_t at = 0;
+        while (at < sub->n_publications && strcmp(list[at], name) != 0) {
+            at++;
+        }
+        if (adds == (at < sub->n_publications)) {
+            return status_sql(INVALID, adds ? "42710" : "42P17",
+                              "publication \"%s\" is %s in subscription \"%s\"", name,
+                              adds ? "already" : "not", sub->name);
+        }
+        if (adds) {
+            list[sub->n_publications++] = name;
+        } else {
+            memmove((void *)(list + at), (void *)(list + at + 1),
+                    (--sub->n_publications - at) * sizeof(*list));
+        }
+    }
+    return sub->n_publications > 0
+               ? NULL
+               : status_sql(INVALID, "42P17",
+                            "cannot drop all the publications from a subscription");
+}
+
+/* ---- CREATE ---- */
+
+static struct status *create_slot(struct ddl *d, struct upstream *source, const subscription *sub)
+{
+    Sherd__V1__SubscriptionProgress start = SHERD__V1__SUBSCRIPTION_PROGRESS__INIT;
+    struct progress_table rows = progress_of(d, sub);
+    TRY(upstream_create_slot(d->f, source, sub, &start.position));
+    ddl_notice(d, "created replication slot \"%s\" on publisher", sub->slot_name);
+    return progress_table_put(&rows, PROGRESS_POSITION, &start);
+}
+
+static struct status *create(struct ddl *d, const PgQuery__CreateSubscriptionStmt *s)
+{
+    SCOPED_UPSTREAM(source);
+    subscription *sub = subscription_defaults(d, s->subname);
+    struct subscription_steps steps;
+    TRY(version_need(meta_version(d->router->meta), FEATURE_SUBSCRIPTIONS));
+    TRY(subscription_options(d, FORM_CREATE, s->n_options, s->options, sub, &steps));
+    if (steps.creates_slot) {
+        TRY(need_no_block(d, "CREATE SUBSCRIPTION ... WITH (create_slot = true)"));
+    }
+    TRY(set_conninfo(d, sub, s->conninfo));
+    TRY(change_publications(d, sub, s->n_publication, s->publication, true));
+    TRY(ddl_allocate(d, 1, &sub->id));
+    TRY(take_name(d, sub));
+    sub->database_id = d->x->env.database_id;
+    sub->owner = catalog_role(d->catalog, d->x->env.user)->oid;
+    ddl_compare(d, key_id4(d, "db/", sub->database_id));
+    if (!steps.connects) {
+        struct status *warning = status_hint(
+            status_sql(INVALID, "01000", "subscription was created, but is not connected"),
+            "To begin, create its slot on the source, and run ALTER SUBSCRIPTION with REFRESH "
+            "PUBLICATION and with ENABLE.");
+        env_notice(&d->x->env, warning, "WARNING");
+        return store(d, sub);
+    }
+    TRY(open_source(d, sub, &source));
+    TRY(list_tables(d, source, sub, steps.copies));
+    TRY(store(d, sub));
+    return steps.creates_slot ? create_slot(d, source, sub) : NULL;
+}
+
+/* ---- ALTER ---- */
+
+static struct status *refresh(struct ddl *d, subscription *sub, bool copies)
+{
+    SCOPED_UPSTREAM(source);
+    TRY(need_no_block(d, "ALTER SUBSCRIPTION ... REFRESH"));
+    TRY(open_source(d, sub, &source));
+    return list_tables(d, source, sub, copies);
+}
+
+/* ENABLE says that the operator has dealt with what has stopped the subscription. */
+static void accept_error(subscription *sub)
+{
+    Sherd__V1__SubscribedTable *changed = subscription_table(sub, sub->error->changed_table_id);
+    if (changed != NULL) {
+        changed->accepted_lsn = sub->error->lsn;
+    }
+    sub->accepts_gap |= sub->error->is_gap;
+}
+
+static struct status *check_skip(struct ddl *d, const subscription *sub)
+{
+    struct progress_rows rows;
+    TRY(progress_table_peek(d->f, d->router, d->a, sub, &rows));
+    if (sub->skip_lsn != 0 && sub->skip_lsn < rows.position->position) {
+        return status_sql(
+            INVALID, "22023", "skip WAL location (LSN %s) must be greater than origin LSN %s",
+            source_lsn_text(d->a, sub->skip_lsn), source_lsn_text(d->a, rows.position->position));
+    }
+    return NULL;
+}
+
+static struct status *change(struct ddl *d, const PgQuery__AlterSubscriptionStmt *s,
+                             subscription *sub)
+{
+    struct subscription_steps steps;
+    switch (s->kind) {
+    case ALTER(CONNECTION):
+        return set_conninfo(d, sub, s->conninfo);
+    case ALTER(OPTIONS):
+        return subscription_options(d, FORM_SET, s->n_options, s->options, sub, &steps);
+    case ALTER(ENABLED):
+        TRY(subscription_options(d, FORM_ENABLE, s->n_options, s->options, sub, &steps));
+        if (sub->enabled && sub->error != NULL) {
+            accept_error(sub);
+        }
+        return NULL;
+    case ALTER(SKIP):
+        TRY(subscription_options(d, FORM_SKIP, s->n_options, s->options, sub, &steps));
+        return check_skip(d, sub);
+    case ALTER(REFRESH):
+        TRY(subscription_options(d, FORM_REFRESH, s->n_options, s->options, sub, &steps));
+        return refresh(d, sub, steps.copies);
+    default:
+        TRY(subscription_options(d, FORM_PUBLICATION, s->n_options, s->options, sub, &steps));
+        sub->n_publications = s->kind == ALTER(SET_PUBLICATION) ? 0 : sub->n_publications;
+        TRY(change_publications(d, sub, s->n_publication, s->publication,
+                                s->kind != ALTER(DROP_PUBLICATION)));
+        return steps.refreshes ? refresh(d, sub, steps.copies) : NULL;
+    }
+}
+
+static struct status *set_owner(struct ddl *d, subscription *sub, const PgQuery__RoleSpec *spec)
+{
+    const Sherd__V1__RoleDesc *role = NULL;
+    TRY(role_of_spec(d, spec, &role));
+    if (!role_is_super(role)) {
+        return status_hint(status_sql(DENIED, "42501",
+                                      "permission denied to change owner of subscription \"%s\"",
+                                      sub->name),
+                           "The owner of a subscription must be a superuser.");
+    }
+    sub->owner = role->oid;
+    return NULL;
+}
+
+static struct status *alter(struct ddl *d, const PgQuery__Node *n)
+{
+    subscription *sub = NULL;
+    d->tag = "ALTER SUBSCRIPTION";
+    if (n->node_case == N(ALTER_SUBSCRIPTION)) {
+        TRY(find(d, n->alter_subscription_stmt->subname, &sub));
+        TRY(change(d, n->alter_subscription_stmt, sub));
+    } else if (n->node_case == N(ALTER_OWNER)) {
+        TRY(find(d, node_str(n->alter_owner_stmt->object), &sub));
+        TRY(set_owner(d, sub, n->alter_owner_stmt->newowner));
+    } else {
+        TRY(find(d, node_str(n->rename_stmt->object), &sub));
+        struct slice old_name = name_key(d, sub->name);
+        sub->name = n->rename_stmt->newname;
+        TRY(take_name(d, sub));
+        ddl_delete(d, old_name);
+    }
+    return store(d, sub);
+}
+
+/* ---- DROP ---- */
+
+/* The source keeps a slot while it is read. So the subscription is disabled first, for good. */
+static struct status *drop_slot(struct ddl *d, subscription *sub)
+{
+    SCOPED_UPSTREAM(source);
+    TRY(need_no_block(d, "DROP SUBSCRIPTION"));
+    struct status *st = open_source(d, sub, &source);
+    if (st != NULL) {
+        return status_hint(st, "To leave the slot on the source, run ALTER SUBSCRIPTION with "
+                               "DISABLE and with SET (slot_name = NONE) first.");
+    }
+    sub->enabled = false;
+    subscription_restart(sub);
+    ddl_put(d, subscription_key(d->a, sub->id), sub);
+    TRY(ddl_commit(d));
+    const char *sql =
+        arena_printf(d->a, "DROP_REPLICATION_SLOT %s WAIT", name_in_quotes(d->a, sub->slot_name));
+    st = upstream_query(d->f, source, d->a, sql, 0, NULL);
+    if (st != NULL && strcmp(st->sqlstate, "42704") != 0) {
+        return status_wrap(st, "could not drop replication slot \"%s\"", sub->slot_name);
+    }
+    ddl_notice(d,
+               status_consume(st) ? "replication slot \"%s\" does not exist on publisher, skipping"
+                                  : "dropped replication slot \"%s\" on publisher",
+               sub->slot_name);
+    return NULL;
+}
+
+static struct status *drop(struct ddl *d, const PgQuery__DropSubscriptionStmt *s)
+{
+    subscription *sub = NULL;
+    struct status *st = find(d, s->subname, &sub);
+    if (status_is(st, STATUS_NOT_FOUND) && s->missing_ok) {
+        ddl_notice(d, "%s, skipping", st->message);
+        status_free(st);
+        return NULL;
+    }
+    TRY(st);
+    if (sub->slot_name[0] != '\0') {
+        TRY(drop_slot(d, sub));
+        TRY(find(d, s->subname, &sub));
+    }
+    sub->read_only = false;
+    TRY(mark_tables(d, sub));
+    ddl_delete(d, name_key(d, sub->name));
+    ddl_delete(d, subscription_key(d->a, sub->id));
+    TRY(ddl_apply(d));
+    struct progress_table rows = progress_of(d, sub);
+    return progress_table_clear(&rows);
+}
+
+/* ---- for the rest of ddl/ ---- */
+
+bool is_about_subscription(const PgQuery__Node *n)
+{
+    switch (n->node_case) {
+    case N(CREATE_SUBSCRIPTION):
+    case N(ALTER_SUBSCRIPTION):
+    case N(DROP_SUBSCRIPTION):
+        return true;
+    case N(RENAME):
+        return n->rename_stmt->rename_type == OBJECT;
+    case N(ALTER_OWNER):
+        return n->alter_owner_stmt->object_type == OBJECT;
+    case N(COMMENT):
+        return n->comment_stmt->objtype == OBJECT;
+    default:
+        return false;
+    }
+}
+
+struct status *ddl_subscription(struct ddl *d, const PgQuery__Node *n)
+{
+    subscription *sub = NULL;
+    switch (n->node_case) {
+    case N(CREATE_SUBSCRIPTION):
+        return create(d, n->create_subscription_stmt);
+    case N(DROP_SUBSCRIPTION):
+        return drop(d, n->drop_subscription_stmt);
+    case N(COMMENT):
+        TRY(find(d, node_str(n->comment_stmt->object), &sub));
+        return status_new(UNSUPPORTED, "COMMENT ON SUBSCRIPTION is not supported");
+    default:
+        return alter(d, n);
+    }
+}
+
+struct status *subscriptions_refuse_drop(struct ddl *d, const Sherd__V1__DatabaseDesc *db)
+{
+    struct subscription_list all = subscriptions_all(d->router, d->a);
+    for (int i = 0; i < all.n; i++) {
+        if (all.v[i]->database_id == db->id) {
+            return status_hint(
+                status_sql(INVALID, "55006",
+                           "database \"%s\" is being used by logical replication subscription",
+                           db->name),
+                "Drop its subscription \"%s\" first.", all.v[i]->name);
+        }
+    }
+    return NULL;
+}

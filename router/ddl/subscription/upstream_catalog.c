@@ -1,0 +1,161 @@
+/* See upstream_catalog.h. */
+#include "upstream_catalog.h"
+
+#include "analyze/analyze.h"
+#include "catalog/names.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+
+const char *name_in_quotes(struct arena *a, const char *name)
+{
+    SCOPED_BUF(text);
+    analyze_put_name(&text, name);
+    return arena_strndup(a, text.data, text.len);
+}
+
+const char *names_in_quotes(struct arena *a, const char *schema, const char *name)
+{
+    return arena_printf(a, "%s.%s", name_in_quotes(a, schema), name_in_quotes(a, name));
+}
+
+/* ---- slots ---- */
+
+struct status *upstream_position(struct fiber *f, struct upstream *u, uint64_t *out)
+{
+    SCOPED_ARENA(a);
+    const char **row = NULL;
+    TRY(upstream_row(f, u, a, "IDENTIFY_SYSTEM", 3, &row));
+    return source_lsn_parse(row[2], out);
+}
+
+struct status *upstream_create_slot(struct fiber *f, struct upstream *u,
+                                    const Sherd__V1__Subscription *sub, uint64_t *out_lsn)
+{
+    SCOPED_ARENA(a);
+    const char **row = NULL;
+    const char *sql = arena_printf(
+        a, "CREATE_REPLICATION_SLOT %s LOGICAL pgoutput %s", name_in_quotes(a, sub->slot_name),
+        sub->failover ? "(SNAPSHOT 'nothing', FAILOVER)" : "NOEXPORT_SNAPSHOT");
+    TRY(status_wrap(upstream_row(f, u, a, sql, 2, &row), "could not create replication slot \"%s\"",
+                    sub->slot_name));
+    return source_lsn_parse(row[1], out_lsn);
+}
+
+struct status *upstream_export_snapshot(struct fiber *f, struct upstream *u, struct arena *a,
+                                        const char **out_name, uint64_t *out_lsn)
+{
+    const char **row = NULL;
+    const char *sql = arena_printf(a,
+                                   "CREATE_REPLICATION_SLOT sherd_copy_%016" PRIx64
+                                   " TEMPORARY LOGICAL pgoutput EXPORT_SNAPSHOT",
+                                   loop_random(fiber_loop(f)));
+    TRY(status_wrap(upstream_row(f, u, a, sql, 3, &row),
+                    "could not create a temporary slot for the first copy"));
+    *out_name = row[2];
+    return source_lsn_parse(row[1], out_lsn);
+}
+
+/* ---- publications ---- */
+
+/* 'a', 'b' */
+static const char *publication_literals(struct arena *a, const Sherd__V1__Subscription *sub)
+{
+    SCOPED_BUF(list);
+    for (size_t i = 0; i < sub->n_publications; i++) {
+        buf_printf(&list, "%s%s", i > 0 ? ", " : "", quote_literal(a, sub->publications[i]));
+    }
+    return arena_strndup(a, list.data, list.len);
+}
+
+/* The WITH query p, with one row for each table of each publication. */
+static const char *published(struct arena *a, const struct upstream *u,
+                             const Sherd__V1__Subscription *sub)
+{
+    return arena_printf(
+        a,
+        "WITH p AS (SELECT c.oid, n.nspname, c.relname, c.relkind, %s FROM pg_publication_tables t "
+        "JOIN pg_namespace n ON n.nspname = t.schemaname "
+        "JOIN pg_class c ON c.relnamespace = n.oid AND c.relname = t.tablename "
+        "WHERE t.pubname IN (%s))",
+        upstream_version(u) >= 15 ? "t.attnames, t.rowfilter"
+                                  : "NULL::name[] AS attnames, NULL::text AS rowfilter",
+        publication_literals(a, sub));
+}
+
+static uint32_t oid_of(const char *text)
+{
+    return (uint32_t)strtoul(text, NULL, 10);
+}
+
+/* Takes the rows of the table from *io_at on. Both lists are ordered by oid. */
+static void take_columns(struct arena *a, const struct upstream_rows *rows, int *io_at,
+                         struct published_table *t)
+{
+    while (*io_at < rows->n && oid_of(rows->v[*io_at][0]) < t->oid) {
+        ++*io_at;
+    }
+    int first = *io_at;
+    while (*io_at < rows->n && oid_of(rows->v[*io_at][0]) == t->oid) {
+        ++*io_at;
+    }
+    t->columns = ARENA_ARRAY(a, Sherd__V1__SourceColumn *, *io_at - first + 1);
+    for (int i = first; i < *io_at; i++) {
+        Sherd__V1__SourceColumn *c = ARENA_NEW(a, Sherd__V1__SourceColumn);
+        sherd__v1__source_column__init(c);
+        c->name = arena_strdup(a, rows->v[i][2]);
+        c->type = oid_of(rows->v[i][3]);
+        c->typmod = (int32_t)strtol(rows->v[i][4], NULL, 10);
+        t->columns[t->column_count++] = c;
+    }
+}
+
+/* If one publication has a partitioned table and another its partitions, the changes name the former.
+ * Before version 18 generated columns are listed but not sent. */
+struct status *upstream_tables(struct fiber *f, struct upstream *u, struct arena *a,
+                               const Sherd__V1__Subscription *sub, struct published_tables *out)
+{
+    struct upstream_rows tables, columns;
+    const char *with = published(a, u, sub);
+    const char *sql = arena_printf(
+        a,
+        "%s SELECT oid, nspname, relname, relkind, CASE WHEN NOT bool_or(rowfilter IS NULL) "
+        "THEN string_agg('(' || rowfilter || ')', ' OR ') END FROM p WHERE oid NOT IN "
+        "(SELECT x.relid::oid FROM p r, pg_partition_tree(r.oid) x WHERE r.relkind = 'p' "
+        "AND x.level > 0) GROUP BY 1, 2, 3, 4 ORDER BY 1",
+        with);
+    TRY(upstream_query(f, u, a, sql, 5, &tables));
+    sql =
+        arena_printf(a,
+                     "%s SELECT DISTINCT a.attrelid, a.attnum, a.attname, a.atttypid, a.atttypmod "
+                     "FROM p JOIN pg_attribute a ON a.attrelid = p.oid WHERE a.attnum > 0 "
+                     "AND NOT a.attisdropped AND %s ORDER BY 1, 2",
+                     with,
+                     upstream_version(u) >= 18
+                         ? "a.attname = ANY (p.attnames)"
+                         : "a.attgenerated = '' AND coalesce(a.attname = ANY (p.attnames), true)");
+    TRY(upstream_query(f, u, a, sql, 5, &columns));
+    *out =
+        (struct published_tables){ARENA_ARRAY(a, struct published_table, tables.n + 1), tables.n};
+    for (int i = 0, at = 0; i < tables.n; i++) {
+        const char **row = tables.v[i];
+        out->v[i] = (struct published_table){.oid = oid_of(row[0]),
+                                             .schema = row[1],
+                                             .name = row[2],
+                                             .is_partitioned = row[3][0] == 'p',
+                                             .filter = row[4]};
+        take_columns(a, &columns, &at, &out->v[i]);
+    }
+    return NULL;
+}
+
+struct status *upstream_missing_publications(struct fiber *f, struct upstream *u, struct arena *a,
+                                             const Sherd__V1__Subscription *sub,
+                                             struct upstream_rows *out)
+{
+    const char *sql = arena_printf(a,
+                                   "SELECT x FROM unnest(ARRAY[%s]::name[]) x WHERE x NOT IN "
+                                   "(SELECT pubname FROM pg_publication)",
+                                   publication_literals(a, sub));
+    return upstream_query(f, u, a, sql, 1, out);
+}

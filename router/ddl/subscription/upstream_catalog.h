@@ -1,0 +1,48 @@
+/* What subscriptions ask the source about its slots and publications, in the SQL of its version. */
+#ifndef ROUTER_DDL_SUBSCRIPTION_UPSTREAM_CATALOG_H
+#define ROUTER_DDL_SUBSCRIPTION_UPSTREAM_CATALOG_H
+
+#include "record.h"
+#include "upstream.h"
+
+/* An identifier in double quotes, and schema.name. They are right whichever words a server reserves. */
+const char *name_in_quotes(struct arena *a, const char *name);
+const char *names_in_quotes(struct arena *a, const char *schema, const char *name);
+
+/* ---- over a replication connection ---- */
+
+/* How far the source has written its log. */
+struct status *upstream_position(struct fiber *f, struct upstream *u,
+                                 uint64_t *out) STATUS_MUST_CHECK;
+/* *out_lsn: the slot has the commits from there on. */
+struct status *upstream_create_slot(struct fiber *f, struct upstream *u,
+                                    const Sherd__V1__Subscription *sub,
+                                    uint64_t *out_lsn) STATUS_MUST_CHECK;
+/* Makes a temporary slot. Its snapshot sees the commits below *out_lsn, and can be imported for as
+ * long as the connection is open and is not used. */
+struct status *upstream_export_snapshot(struct fiber *f, struct upstream *u, struct arena *a,
+                                        const char **out_name, uint64_t *out_lsn) STATUS_MUST_CHECK;
+
+/* ---- over any connection ---- */
+
+struct published_table {
+    uint32_t oid;
+    const char *schema, *name;
+    bool is_partitioned;
+    const char *filter; /* the condition that its published rows meet; "" if all are published */
+    Sherd__V1__SourceColumn **columns; /* that are published */
+    size_t column_count;
+};
+struct published_tables {
+    struct published_table *v; /* by oid */
+    int n;
+};
+struct status *upstream_tables(struct fiber *f, struct upstream *u, struct arena *a,
+                               const Sherd__V1__Subscription *sub,
+                               struct published_tables *out) STATUS_MUST_CHECK;
+/* The names of the subscription's publications that the source does not have, each as a row. */
+struct status *upstream_missing_publications(struct fiber *f, struct upstream *u, struct arena *a,
+                                             const Sherd__V1__Subscription *sub,
+                                             struct upstream_rows *out) STATUS_MUST_CHECK;
+
+#endif

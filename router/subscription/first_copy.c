@@ -1,0 +1,505 @@
+/*
+ * See first_copy.h. A large table is cut into *parts*, by ranges of its pages or of an integer key.
+ * *Workers*, each with a connection and on one of the node's loops, take the parts in turn. A worker
+ * loads a part in *chunks*, each one transaction that also counts its rows.
+ *
+ * That holds for a table that is empty at the start, because an interrupted copy is repeated after
+ * emptying it. A table that has rows of its own, or is filled by another subscription as well, is
+ * copied *whole*: in one transaction, as PostgreSQL does, and it is never emptied.
+ */
+#include "first_copy.h"
+
+#include "base/loops.h"
+#include "base/turn.h"
+#include "catalog/names.h"
+#include "ddl/subscription/upstream_catalog.h"
+#include "router_shared.h"
+
+#include <inttypes.h>
+#include <stdatomic.h>
+#include <stdlib.h>
+
+enum { CHUNK_BYTES = 16 << 20, PART_BYTES_MIN = 2 << 20 };
+
+struct copied_table {
+    const struct published_table *source;
+    const Sherd__V1__TableDesc *local;
+    uint32_t id;
+    Sherd__V1__TableProgress *progress;
+    const char *from;    /* its name for the source's FROM clause */
+    const char *columns; /* the list of those that are copied */
+    const char *load;    /* the COPY statement here */
+    const char *name;    /* for messages */
+    bool is_whole;
+};
+
+struct copied_part {
+    const struct copied_table *table;
+    const char *range; /* a condition */
+    int64_t bytes;
+};
+
+/* Workers on other loops only read it, except for `next`. */
+struct copy_plan {
+    struct subscription_run *run;
+    struct arena *a;
+    struct catalog *catalog;
+    const char *snapshot;
+    uint64_t snapshot_lsn;
+    struct {
+        struct copied_table *v;
+        int n;
+    } tables;
+    struct {
+        struct copied_part *v;
+        int n, cap;
+    } parts;
+    atomic_int next; /* the first part that nobody has taken */
+    struct copy_worker *workers;
+    int worker_count;
+    struct status *failure; /* the first of any worker */
+};
+
+struct copy_worker {
+    struct copy_plan *plan;
+    unsigned loop;
+    struct fiber *fiber; /* on the run's loop; NULL unless it is running */
+    struct upstream *source;
+    struct local_txn local;
+    struct buf chunk;
+    uint64_t rows, bytes; /* that the transaction under way loads */
+    bool is_at_end;       /* of the part */
+};
+
+bool first_copy_is_due(const struct subscription_run *run)
+{
+    for (size_t i = 0; i < run->sub->n_tables; i++) {
+        if (run->rows.tables[i]->state != COPY_STATE(READY)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static struct status *open_in_snapshot(struct fiber *f, const struct copy_plan *p,
+                                       struct upstream **out)
+{
+    SCOPED_ARENA(a);
+    TRY(upstream_open(f, p->run->sub->conninfo, p->run->sub->name, UPSTREAM_SQL, out));
+    TRY(upstream_query(f, *out, a, "BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY", 0, NULL));
+    struct status *st = upstream_query(
+        f, *out, a, arena_printf(a, "SET TRANSACTION SNAPSHOT %s", quote_literal(a, p->snapshot)),
+        0, NULL);
+    if (st != NULL && !status_is(st, STATUS_CANCELLED)) { /* Its exporter has been disconnected. */
+        st->code = STATUS_UNAVAILABLE;
+    }
+    return st;
+}
+
+/* ---- a worker ---- */
+
+/* PostgreSQL shows an old snapshot no rows in a table that was rewritten since. The query has locked
+ * the table, so what is true now was true while it read. */
+static struct status *check_not_rewritten(struct fiber *f, struct copy_worker *w,
+                                          const struct copied_table *t)
+{
+    SCOPED_ARENA(a);
+    const char **row = NULL;
+    const char *name = quote_literal(a, names_in_quotes(a, t->source->schema, t->source->name));
+    const char *sql = arena_printf(
+        a,
+        "SELECT %s::regclass::oid = %u AND NOT EXISTS (SELECT FROM pg_class WHERE (oid = %u OR oid "
+        "IN (SELECT relid FROM pg_partition_tree(%u))) AND relfilenode <> "
+        "pg_relation_filenode(oid))",
+        name, t->source->oid, t->source->oid, t->source->oid);
+    TRY(upstream_row(f, w->source, a, sql, 1, &row));
+    return row[0][0] == 't'
+               ? NULL
+               : status_new(UNAVAILABLE, "it has been rewritten on the source meanwhile");
+}
+
+/* Each message is one row. */
+static struct status *read_chunk(struct fiber *f, struct copy_worker *w,
+                                 const struct copied_table *t)
+{
+    buf_clear(&w->chunk);
+    while (w->chunk.len < CHUNK_BYTES && !w->is_at_end) {
+        struct slice row;
+        TRY(upstream_copy_read(f, w->source, &row));
+        w->is_at_end = row.data == NULL;
+        w->rows += !w->is_at_end;
+        w->bytes += row.len;
+        buf_put_slice(&w->chunk, row);
+        TRY(w->rows % TURN_LOOK_EACH == 0 ? turn_share(f) : NULL);
+    }
+    return w->is_at_end && !upstream_is_sherd(w->source) ? check_not_rewritten(f, w, t) : NULL;
+}
+
+static struct status *count_rows(struct fiber *f, struct copy_worker *w,
+                                 const struct copied_table *t)
+{
+    SCOPED_ARENA(a);
+    struct progress_table table;
+    Sherd__V1__TableProgress *x = NULL;
+    TRY(local_fence(f, &w->local, a, &table));
+    TRY(progress_table_lock(&table, t->id, (void *)&x));
+    if (x == NULL) {
+        return status_new(INTERNAL, "the progress of the first copy is missing");
+    }
+    x->rows += w->rows;
+    x->bytes += w->bytes;
+    x->parts_done += w->is_at_end;
+    x->state = x->parts_done == x->parts ? COPY_STATE(READY) : x->state;
+    return progress_table_put(&table, t->id, x);
+}
+
+static struct status *load_chunk(struct fiber *f, struct copy_worker *w,
+                                 const struct copied_table *t)
+{
+    TRY(local_begin(f, &w->local));
+    TRY(internal_copy(f, w->local.session, t->load, buf_slice(&w->chunk)));
+    while (t->is_whole && !w->is_at_end) {
+        TRY(read_chunk(f, w, t));
+        TRY(internal_copy(f, w->local.session, t->load, buf_slice(&w->chunk)));
+    }
+    return count_rows(f, w, t);
+}
+
+static struct status *copy_part(struct fiber *f, struct copy_worker *w,
+                                const struct copied_part *part)
+{
+    SCOPED_ARENA(a);
+    const struct copied_table *t = part->table;
+    const char *filter = t->source->filter[0] != '\0' ? t->source->filter : "true";
+    TRY(upstream_copy_begin(f, w->source,
+                            arena_printf(a, "COPY (SELECT %s FROM %s WHERE %s AND (%s)) TO STDOUT",
+                                         t->columns, t->from, part->range, filter)));
+    for (w->is_at_end = false; !w->is_at_end;) {
+        struct retry retry = {0};
+        struct status *st = NULL;
+        w->rows = w->bytes = 0;
+        TRY(read_chunk(f, w, t));
+        do {
+            st = local_end(f, &w->local, load_chunk(f, w, t));
+        } while (!t->is_whole && local_may_repeat(f, &retry, &st));
+        TRY(st);
+    }
+    return NULL;
+}
+
+static struct status *about_table(struct status *st, const struct copy_plan *p,
+                                  const struct copied_table *t)
+{
+    if (status_is(st, STATUS_CONSTRAINT)) {
+        st = with_remedy(st, p->run->sub,
+                         t->is_whole
+                             ? "Empty the table here, or delete the rows that conflict"
+                             : "Correct the row on the source, or the table's definition here",
+                         "ENABLE");
+    }
+    return status_wrap(st, "could not copy table \"%s\"", t->name);
+}
+
+static struct status *copy_parts(struct fiber *f, struct router *r, struct copy_worker *w)
+{
+    struct copy_plan *p = w->plan;
+    TRY(meta_refresh(f, r->meta));
+    TRY(local_open(f, r, p->run, &w->local));
+    TRY(open_in_snapshot(f, p, &w->source));
+    for (int i = atomic_fetch_add(&p->next, 1); i < p->parts.n; i = atomic_fetch_add(&p->next, 1)) {
+        TRY(about_table(copy_part(f, w, &p->parts.v[i]), p, p->parts.v[i].table));
+    }
+    return NULL;
+}
+
+static struct status *work_here(struct fiber *f, struct router *r, void *arg)
+{
+    struct copy_worker *w = arg;
+    struct status *st = copy_parts(f, r, w);
+    upstream_close(w->source);
+    local_close(f, &w->local);
+    buf_deinit(&w->chunk);
+    return st;
+}
+
+static void work(struct fiber *f, void *arg)
+{
+    struct copy_worker *w = arg;
+    struct copy_plan *p = w->plan;
+    w->fiber = f;
+    struct status *st =
+        p->failure == NULL ? router_call(f, p->run->router, w->loop, work_here, w) : NULL;
+    w->fiber = NULL;
+    if (st == NULL || p->failure != NULL) {
+        status_free(st);
+        return;
+    }
+    p->failure = st;
+    for (int i = 0; i < p->worker_count; i++) {
+        if (p->workers[i].fiber != NULL) {
+            fiber_cancel(p->workers[i].fiber);
+        }
+    }
+}
+
+static int larger_first(const void *a, const void *b)
+{
+    const struct copied_part *x = a, *y = b;
+    return (x->bytes < y->bytes) - (x->bytes > y->bytes);
+}
+
+/* Like jobs, workers stay off loop 0. Further loops are started only for much work. */
+static struct status *run_workers(struct fiber *f, struct copy_plan *p)
+{
+    struct router *r = p->run->router;
+    int most = (int)p->run->sub->copy_workers;
+    unsigned others = router_loop_count(r) - 1, own = loop_index(r->loop);
+    qsort(p->parts.v, (size_t)p->parts.n, sizeof(*p->parts.v), larger_first);
+    p->worker_count = p->parts.n < most ? p->parts.n : most;
+    p->workers = ARENA_ARRAY(p->a, struct copy_worker, p->worker_count);
+    for (int i = 0; i < p->worker_count; i++) {
+        bool moves = own > 0 && others > 0 && p->parts.v[i].bytes >= PART_BYTES_MIN;
+        unsigned loop = moves ? 1 + ((own - 1 + (unsigned)i) % others) : own;
+        p->workers[i].plan = p;
+        p->workers[i].loop =
+            loop < loops_up(r->loop) || !status_consume(loops_need(f, loop + 1)) ? loop : own;
+    }
+    struct fan fan;
+    fan_init(&fan);
+    for (int i = 0; i < p->worker_count; i++) {
+        fan_spawn(f, &fan, FIBER_STACK_LARGE, work, &p->workers[i]);
+    }
+    fan_wait(f, &fan);
+    return p->failure;
+}
+
+/* ---- the tables here ---- */
+
+static bool has_other_subscription(const struct copy_plan *p, uint32_t table_id)
+{
+    SCOPED_ARENA(a);
+    struct subscription_list all = subscriptions_all(p->run->router, a);
+    for (int i = 0; i < all.n; i++) {
+        if (all.v[i]->id != p->run->sub->id && subscription_table(all.v[i], table_id) != NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* TRUNCATE refuses a table that a foreign key refers to. */
+static struct status *empty_table(struct fiber *f, struct local_txn *l, const struct copy_plan *p,
+                                  const struct copied_table *t)
+{
+    SCOPED_ARENA(a);
+    struct progress_table table;
+    bool is_plain =
+        t->local->n_referenced_by == 0 && t->local->parent_id == 0 && t->local->n_partitions == 0;
+    TRY(local_begin(f, l));
+    TRY(internal_script(f, l->session,
+                        arena_printf(a, "%s %s", is_plain ? "TRUNCATE" : "DELETE FROM",
+                                     local_only(a, p->catalog, t->local))));
+    return local_fence(f, l, a, &table);
+}
+
+static struct status *make_room(struct fiber *f, struct local_txn *l, const struct copy_plan *p,
+                                struct copied_table *t)
+{
+    SCOPED_ARENA(a);
+    struct internal_result any;
+    const char *sql =
+        arena_printf(a, "SELECT 1 FROM %s LIMIT 1", local_only(a, p->catalog, t->local));
+    TRY(internal_run(f, l->session, (struct internal_statement){.sql = sql}, a, &any));
+    bool is_shared = has_other_subscription(p, t->id);
+    if (any.row_count == 0 || t->progress->state != COPY_STATE(PARTIAL)) {
+        t->is_whole = any.row_count > 0 || is_shared;
+        return NULL;
+    }
+    if (is_shared) {
+        return with_remedy(status_sql(INVALID, "55000",
+                                      "it has a part of an earlier copy, and another subscription "
+                                      "fills it too"),
+                           p->run->sub, "Drop the other subscription, or empty the table",
+                           "ENABLE");
+    }
+    return local_end(f, l, empty_table(f, l, p, t));
+}
+
+static struct status *note_start(struct fiber *f, struct local_txn *l, const struct copy_plan *p)
+{
+    SCOPED_ARENA(a);
+    struct progress_table table;
+    TRY(local_begin(f, l));
+    TRY(local_fence(f, l, a, &table));
+    for (int i = 0; i < p->tables.n; i++) {
+        TRY(progress_table_put(&table, p->tables.v[i].id, p->tables.v[i].progress));
+    }
+    return NULL;
+}
+
+/* ---- planning ---- */
+
+/* A column that is generated here is computed, not copied. */
+static struct status *name_columns(const struct copy_plan *p, struct copied_table *t)
+{
+    SCOPED_BUF(list);
+    for (size_t i = 0; i < t->source->column_count; i++) {
+        const Sherd__V1__ColumnDesc *c = NULL;
+        TRY(local_column(p->run, t->local, t->source->columns[i]->name, &c));
+        if (c->generated_sql[0] == '\0') {
+            buf_printf(&list, "%s%s", list.len > 0 ? ", " : "", name_in_quotes(p->a, c->name));
+        }
+    }
+    if (list.len == 0) {
+        return status_new(UNSUPPORTED, "a table without columns cannot be copied");
+    }
+    t->columns = arena_strndup(p->a, list.data, list.len);
+    t->load = arena_printf(p->a, "COPY %s (%s) FROM STDIN", local_name(p->a, p->catalog, t->local),
+                           t->columns);
+    return NULL;
+}
+
+/* The values from `low` up to `high` of a column or of ctid, by which a table is cut. */
+struct cut_range {
+    const char *column; /* NULL: it cannot be cut */
+    bool is_page;
+    int64_t low, high;
+};
+
+static struct status *find_key_range(struct fiber *f, struct upstream *u, struct arena *a,
+                                     const struct copied_table *t, struct cut_range *out)
+{
+    struct upstream_rows keys;
+    const char **row = NULL;
+    const char *sql = arena_printf(
+        a,
+        "SELECT a.attname FROM pg_index i JOIN pg_attribute a ON a.attrelid = i.indrelid AND "
+        "a.attnum "
+        "= i.indkey[0] WHERE i.indrelid = %u AND i.indisprimary AND a.atttypid IN (%d, %d, %d)",
+        t->source->oid, TYPE_INT2, TYPE_INT4, TYPE_INT8);
+    TRY(upstream_query(f, u, a, sql, 1, &keys));
+    if (keys.n == 0) {
+        return NULL;
+    }
+    const char *key = name_in_quotes(a, keys.v[0][0]);
+    TRY(upstream_row(f, u, a, arena_printf(a, "SELECT min(%s), max(%s) FROM %s", key, key, t->from),
+                     2, &row));
+    *out = (struct cut_range){key, false, strtoll(row[0], NULL, 10), strtoll(row[1], NULL, 10)};
+    return NULL;
+}
+
+static const char *bound_text(struct arena *a, const struct cut_range *r, uint32_t part,
+                              uint32_t count)
+{
+    uint64_t step = ((uint64_t)r->high - (uint64_t)r->low) / count;
+    int64_t value = (int64_t)((uint64_t)r->low + (step * part));
+    return r->is_page ? arena_printf(a, "'(%" PRId64 ",0)'::tid", value)
+                      : arena_printf(a, "'%" PRId64 "'::int8", value);
+}
+
+/* The first and the last range are open, so that a wrong estimate loses no row. */
+static struct status *add_parts(struct copy_plan *p, const struct copied_table *t,
+                                const struct cut_range *r, int64_t bytes)
+{
+    uint32_t count = t->progress->parts;
+    for (uint32_t i = 0; i < count; i++) {
+        const char *low = "true", *high = "true";
+        if (i > 0) {
+            low = arena_printf(p->a, "%s >= %s", r->column, bound_text(p->a, r, i, count));
+        }
+        if (i + 1 < count) {
+            high = arena_printf(p->a, "%s < %s", r->column, bound_text(p->a, r, i + 1, count));
+        }
+        TRY(ARENA_ROOM(p->a, &p->parts));
+        p->parts.v[p->parts.n++] =
+            (struct copied_part){t, arena_printf(p->a, "%s AND %s", low, high), bytes / count};
+    }
+    return NULL;
+}
+
+/* PostgreSQL can scan a range of pages from version 14 on. */
+static struct status *cut_table(struct fiber *f, struct upstream *u, struct copy_plan *p,
+                                struct copied_table *t)
+{
+    const char **row = NULL;
+    const char *sql = arena_printf(
+        p->a,
+        "SELECT sum(pg_relation_size(oid))::int8, sum(greatest(reltuples, 0)::int8), "
+        "max(pg_relation_size(oid)) / current_setting('block_size')::int FROM pg_class WHERE "
+        "relkind "
+        "= 'r' AND oid IN (SELECT %u::oid UNION SELECT relid::oid FROM pg_partition_tree(%u))",
+        t->source->oid, t->source->oid);
+    TRY(upstream_row(f, u, p->a, sql, 3, &row));
+    int64_t bytes = strtoll(row[0], NULL, 10), count = t->is_whole ? 1 : bytes / PART_BYTES_MIN;
+    count = count < p->run->sub->copy_workers ? count : p->run->sub->copy_workers;
+    struct cut_range range = {0};
+    if (count > 1 && upstream_version(u) >= 14 && !upstream_is_sherd(u)) {
+        range = (struct cut_range){"ctid", true, 0, strtoll(row[2], NULL, 10)};
+    } else if (count > 1) {
+        TRY(find_key_range(f, u, p->a, t, &range));
+    }
+    Sherd__V1__TableProgress *x = t->progress;
+    x->state = t->is_whole ? COPY_STATE(WAITING) : COPY_STATE(PARTIAL);
+    x->snapshot_lsn = p->snapshot_lsn;
+    x->columns = t->source->columns;
+    x->n_columns = t->source->column_count;
+    x->rows = x->bytes = x->parts_done = 0;
+    x->rows_estimated = strtoll(row[1], NULL, 10);
+    x->parts = range.column != NULL ? (uint32_t)count : 1;
+    return add_parts(p, t, &range, bytes);
+}
+
+static struct status *find_tables(struct copy_plan *p, const struct published_tables *published,
+                                  const Sherd__V1__SubscribedTable *wanted, struct copied_table *t)
+{
+    for (int i = 0; i < published->n; i++) {
+        t->source = published->v[i].oid == wanted->source_oid ? &published->v[i] : t->source;
+    }
+    if (t->source == NULL) {
+        const Sherd__V1__TableDesc *here = catalog_table_by_id(p->catalog, wanted->table_id);
+        return with_remedy(status_sql(INVALID, "55000",
+                                      "table \"%s\" has left the publication before it was copied",
+                                      here != NULL ? here->name : "?"),
+                           p->run->sub, "Check the publication on the source",
+                           "REFRESH PUBLICATION");
+    }
+    t->id = wanted->table_id;
+    t->name = arena_printf(p->a, "%s.%s", t->source->schema, t->source->name);
+    t->from = arena_printf(p->a, "%s%s", t->source->is_partitioned ? "" : "ONLY ",
+                           names_in_quotes(p->a, t->source->schema, t->source->name));
+    return local_table(p->run, p->catalog, t->id, t->name, &t->local);
+}
+
+static struct status *plan_copies(struct fiber *f, struct local_txn *l, struct copy_plan *p)
+{
+    SCOPED_UPSTREAM(u);
+    const Sherd__V1__Subscription *sub = p->run->sub;
+    struct published_tables published;
+    TRY(open_in_snapshot(f, p, &u));
+    TRY(upstream_tables(f, u, p->a, sub, &published));
+    p->tables.v = ARENA_ARRAY(p->a, struct copied_table, sub->n_tables);
+    for (size_t i = 0; i < sub->n_tables; i++) {
+        if (p->run->rows.tables[i]->state == COPY_STATE(READY)) {
+            continue;
+        }
+        struct copied_table *t = &p->tables.v[p->tables.n++];
+        t->progress = p->run->rows.tables[i];
+        TRY(find_tables(p, &published, sub->tables[i], t));
+        TRY(name_columns(p, t));
+        TRY(about_table(make_room(f, l, p, t), p, t));
+        TRY(about_table(cut_table(f, u, p, t), p, t));
+    }
+    return local_end(f, l, note_start(f, l, p));
+}
+
+struct status *first_copy(struct fiber *f, struct subscription_run *run, struct local_txn *local,
+                          struct upstream *source)
+{
+    struct copy_plan p = {.run = run, .a = run->arena};
+    TRY(upstream_export_snapshot(f, source, p.a, &p.snapshot, &p.snapshot_lsn));
+    TRY(meta_refresh(f, run->router->meta));
+    SCOPED_CATALOG(catalog, run->router);
+    p.catalog = catalog;
+    TRY(plan_copies(f, local, &p));
+    return run_workers(f, &p);
+}

@@ -1,0 +1,15 @@
+/* The first copy of subscribed tables (U5). */
+#ifndef ROUTER_SUBSCRIPTION_FIRST_COPY_H
+#define ROUTER_SUBSCRIPTION_FIRST_COPY_H
+
+#include "local_txn.h"
+
+#include "ddl/subscription/upstream.h"
+
+bool first_copy_is_due(const struct subscription_run *run);
+/* Copies the tables that are not ready, all from one snapshot. `source` is a replication connection,
+ * which is good for nothing else afterwards. run->rows is out of date afterwards. */
+struct status *first_copy(struct fiber *f, struct subscription_run *run, struct local_txn *local,
+                          struct upstream *source) STATUS_MUST_CHECK;
+
+#endif

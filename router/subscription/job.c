@@ -1,0 +1,246 @@
+/* The job of a subscription (U1): one run after the other, until it is paused, stopped or altered. */
+#include "subscription.h"
+
+#include "first_copy.h"
+#include "follow.h"
+
+#include "base/log.h"
+#include "router_shared.h"
+
+enum { QUIET_RETRY_MS = 1000, PAUSE_MAX_MS = 5000, PAUSE_MIN_MS = 50, TEXT_BYTES_MAX = 2000 };
+
+typedef Sherd__V1__Subscription subscription;
+
+struct subscription_job {
+    struct active_job *job;
+    struct retry failures; /* since it has last made progress */
+    bool shows_error;      /* in its record */
+};
+
+struct subscription_metrics subscription_metrics(void)
+{
+    return (struct subscription_metrics){
+        metric_counter("sherd_subscription_changes_total", NULL,
+                       "Inserts, updates and deletes that subscriptions have applied"),
+        metric_counter("sherd_subscription_repeated_batches_total", NULL,
+                       "Batches of subscriptions that have failed, and were repeated row by row"),
+        metric_counter("sherd_subscription_stops_total", NULL,
+                       "Times that an error has stopped a subscription")};
+}
+
+static bool is_own(const subscription *claimed, const subscription *stored)
+{
+    return stored != NULL && stored->epoch == claimed->epoch;
+}
+
+/* ---- the record ---- */
+
+enum verdict { VERDICT_GOES_ON, VERDICT_PAUSED, VERDICT_STOPPED };
+
+static char *bounded(struct arena *a, const char *text)
+{
+    size_t len = text != NULL ? strnlen(text, TEXT_BYTES_MAX) : 0;
+    while (len > 0 && ((uint8_t)text[len] & 0xC0) == 0x80) {
+        len--;
+    }
+    return arena_strndup(a, text != NULL ? text : "", len);
+}
+
+static Sherd__V1__SubscriptionError *error_of(struct arena *a, const struct subscription_run *run,
+                                              const struct status *st)
+{
+    Sherd__V1__SubscriptionError *e = ARENA_NEW(a, Sherd__V1__SubscriptionError);
+    sherd__v1__subscription_error__init(e);
+    e->sqlstate = bounded(a, st->sqlstate);
+    e->message = bounded(a, st->message);
+    e->detail = bounded(a, st->detail);
+    e->hint = bounded(a, st->hint);
+    e->lsn = run->failed_lsn;
+    e->changed_table_id = run->changed_table_id;
+    e->is_gap = run->has_gap;
+    return e;
+}
+
+/* Returns whether the record has changed. run is NULL after progress. */
+static bool note_in(struct arena *a, subscription *x, enum verdict verdict,
+                    const struct subscription_run *run, const struct status *error)
+{
+    Sherd__V1__SubscriptionError *old = x->error;
+    x->error = error != NULL ? error_of(a, run, error) : NULL;
+    x->accepts_gap &= run != NULL;
+    if (verdict == VERDICT_GOES_ON) {
+        return old == NULL || x->error == NULL || strcmp(old->message, x->error->message) != 0;
+    }
+    x->is_due = false;
+    x->incarnation = x->node_id = 0;
+    if (verdict == VERDICT_STOPPED) {
+        x->enabled &= !x->disable_on_error;
+        ++*(run->is_copying ? &x->copy_errors : &x->apply_errors);
+    }
+    return true;
+}
+
+static struct status *note(struct fiber *f, struct subscription_job *j, enum verdict verdict,
+                           const struct subscription_run *run, const struct status *error)
+{
+    struct router *r = j->job->router;
+    const subscription *sub = j->job->record;
+    struct retry retry = {0};
+    struct status *st = NULL;
+    do {
+        SCOPED_ARENA(a);
+        struct change c;
+        subscription *x = NULL;
+        struct slice key = subscription_key(a, sub->id);
+        change_init(&c, a);
+        TRY(change_read(&c, r, key, &sherd__v1__subscription__descriptor, (void **)&x));
+        if (!is_own(sub, x)) {
+            return &status_cancelled;
+        }
+        if (!note_in(a, x, verdict, run, error)) {
+            return NULL;
+        }
+        change_put(&c, key, pb_pack_in(x, a));
+        st = meta_commit(f, r->meta, &c.txn, NULL);
+    } while (retry_transient(f, r, &retry, &st));
+    j->shows_error = error != NULL;
+    return st;
+}
+
+static struct status *on_progress(struct fiber *f, void *ctx)
+{
+    struct subscription_job *j = ctx;
+    subscription *sub = j->job->record;
+    bool is_outdated = j->shows_error || sub->accepts_gap;
+    j->failures = (struct retry){0};
+    sub->accepts_gap = false;
+    return is_outdated ? note(f, j, VERDICT_GOES_ON, NULL, NULL) : NULL;
+}
+
+/* ---- runs ---- */
+
+/* *out_is_paused false: it has copied tables, and the next run goes on from there. */
+static struct status *work(struct fiber *f, struct subscription_job *j,
+                           struct subscription_run *run, struct local_txn *local,
+                           bool *out_is_paused)
+{
+    SCOPED_UPSTREAM(source);
+    const subscription *sub = run->sub;
+    TRY(local_open(f, run->router, run, local));
+    TRY(run_begin(f, run));
+    run->is_copying = first_copy_is_due(run);
+    *out_is_paused = !run->is_copying;
+    if (!run->is_copying && sub->stop_at != 0 && run->rows.position->position >= sub->stop_at) {
+        return NULL;
+    }
+    TRY(upstream_open(f, sub->conninfo, sub->name, UPSTREAM_REPLICATION, &source));
+    TRY(follow_check_slot(f, run, source));
+    if (run->is_copying) {
+        return first_copy(f, run, local, source);
+    }
+    TRY(follow_begin(f, run, source));
+    return follow(f, run, local, source, on_progress, j);
+}
+
+/* Messages can quote rows, so the log gets only the SQLSTATE. */
+static struct status *stop(struct fiber *f, struct subscription_job *j,
+                           const struct subscription_run *run, const struct status *error)
+{
+    TRY(note(f, j, VERDICT_STOPPED, run, error));
+    LOGE("subscription", "subscription \"%s\" has stopped with %s: see sherd_subscriptions",
+         run->sub->name, error->sqlstate);
+    metric_add(run->metrics.stops, 1);
+    return NULL;
+}
+
+/* A failure that is over within a second, such as a slot that its last reader still has, is not shown. */
+static struct status *pause_after(struct fiber *f, struct subscription_job *j,
+                                  const struct subscription_run *run, const struct status *error)
+{
+    uint64_t ms = retry_elapsed_ms(f, &j->failures);
+    if (ms >= QUIET_RETRY_MS) {
+        LOG_AT("subscription", j->shows_error ? LOG_DEBUG : LOG_WARN,
+               "subscription \"%s\" tries again after %s: see sherd_subscriptions", run->sub->name,
+               error->sqlstate);
+        TRY(note(f, j, VERDICT_GOES_ON, run, error));
+    }
+    ms = PAUSE_MIN_MS + (ms / 2);
+    return fiber_sleep(f, ms_to_ns(ms < PAUSE_MAX_MS ? ms : PAUSE_MAX_MS));
+}
+
+static struct status *one_run(struct fiber *f, struct subscription_job *j, bool *out_is_over)
+{
+    SCOPED_ARENA(a);
+    struct subscription_run run = {.router = j->job->router, .sub = j->job->record, .arena = a};
+    struct local_txn local = {0};
+    run.metrics = subscription_metrics();
+    struct status *error = work(f, j, &run, &local, out_is_over);
+    local_close(f, &local);
+    if (error == NULL) {
+        return *out_is_over ? note(f, j, VERDICT_PAUSED, &run, NULL) : NULL;
+    }
+    if (fiber_is_cancelled(f) || run.router->is_closing) {
+        return error;
+    }
+    *out_is_over = !run_error_passes(error);
+    struct status *st = *out_is_over ? stop(f, j, &run, error) : pause_after(f, j, &run, error);
+    status_free(error);
+    return st;
+}
+
+/* ---- the kind ---- */
+
+static struct status *perform(struct fiber *f, struct active_job *job)
+{
+    const subscription *sub = job->record;
+    struct subscription_job j = {.job = job, .shows_error = sub->error != NULL};
+    for (bool is_over = false; !is_over;) {
+        TRY(one_run(f, &j, &is_over));
+    }
+    return NULL;
+}
+
+static struct status *claim(struct fiber *f, struct active_job *job)
+{
+    (void)f;
+    subscription *x = job->record;
+    x->epoch++;
+    x->incarnation = job->router->incarnation;
+    x->node_id = job->router->node_id;
+    return NULL;
+}
+
+static bool must_stop(struct active_job *job, const void *stored)
+{
+    return !is_own(job->record, stored);
+}
+
+static bool admits(struct router *r, const struct job_info *info)
+{
+    (void)info;
+    return !router_is_draining(r);
+}
+
+static void decode(struct router *r, struct arena *a, const void *stored, struct job_info *out)
+{
+    (void)r;
+    (void)a;
+    const subscription *x = stored;
+    out->incarnation = x->incarnation;
+    out->node_id = x->node_id;
+    out->due_ms = x->is_due && x->incarnation == 0 ? 1 : 0; /* at once */
+    out->state = x->is_due ? "waiting" : "paused";
+    out->state = x->incarnation != 0 ? "running" : out->state;
+    out->statement = x->name;
+    out->error = x->error != NULL ? x->error->sqlstate : NULL;
+}
+
+const struct job_kind subscription_job_kind = {.name = "subscription",
+                                               .prefix = JOB_PREFIX(SUBSCRIPTION_PREFIX),
+                                               .type = &sherd__v1__subscription__descriptor,
+                                               .decode = decode,
+                                               .admits = admits,
+                                               .claim = claim,
+                                               .run = perform,
+                                               .must_stop = must_stop,
+                                               .is_restricted = true};

@@ -1,0 +1,69 @@
+/*
+ * The transactions in which a subscription writes: SQL in a session of the server's own, and rows of the
+ * progress table beside it. The session never replays one, since a replay would leave those rows out.
+ */
+#ifndef ROUTER_SUBSCRIPTION_LOCAL_TXN_H
+#define ROUTER_SUBSCRIPTION_LOCAL_TXN_H
+
+#include "subscription.h"
+
+#include "ddl/subscription/progress_table.h"
+#include "jobs/retry.h"
+#include "session/internal.h"
+
+/* One attempt of a job to make progress. It ends at the first error. */
+struct subscription_run {
+    struct router *router;
+    const Sherd__V1__Subscription *sub;
+    struct arena *arena;
+    struct subscription_metrics metrics;
+    uint64_t id;               /* SubscriptionFence.run */
+    struct progress_rows rows; /* as they are committed */
+    /* What an error has been about, for SubscriptionError: */
+    uint64_t failed_lsn;
+    uint32_t changed_table_id;
+    bool has_gap, is_copying;
+};
+
+/* It belongs to one loop, which need not be that of the run. */
+struct local_txn {
+    const struct subscription_run *run;
+    struct internal *session;
+    uint64_t counter; /* of the transaction under way */
+};
+
+struct status *local_open(struct fiber *f, struct router *r, const struct subscription_run *run,
+                          struct local_txn *out) STATUS_MUST_CHECK;
+void local_close(struct fiber *f, struct local_txn *l);
+
+/* local_end() must follow, also after an error. */
+struct status *local_begin(struct fiber *f, struct local_txn *l) STATUS_MUST_CHECK;
+/* After the last statement: locks the fence, and fails unless it names the run. */
+struct status *local_fence(struct fiber *f, struct local_txn *l, struct arena *a,
+                           struct progress_table *out) STATUS_MUST_CHECK;
+/* Commits if st is NULL, and otherwise rolls back and returns st. */
+struct status *local_end(struct fiber *f, struct local_txn *l, struct status *st) STATUS_MUST_CHECK;
+/* As retry_transient(), but only if the transaction has certainly not committed, and for a few
+ * seconds. After any other error only a new run knows where it stands. */
+bool local_may_repeat(struct fiber *f, struct retry *x, struct status **io);
+
+/* Takes the fence for a new run, and reads its rows. */
+struct status *run_begin(struct fiber *f, struct subscription_run *run) STATUS_MUST_CHECK;
+/* Whether the error passes by itself, so that another run is worth trying. */
+bool run_error_passes(const struct status *st);
+
+/* The subscribed table here, or an error that stops the subscription. */
+struct status *local_table(const struct subscription_run *run, const struct catalog *c,
+                           uint32_t table_id, const char *source_name,
+                           const Sherd__V1__TableDesc **out) STATUS_MUST_CHECK;
+/* Likewise its column of that name. */
+struct status *local_column(const struct subscription_run *run, const Sherd__V1__TableDesc *t,
+                            const char *name, const Sherd__V1__ColumnDesc **out) STATUS_MUST_CHECK;
+/* "schema"."name", and the same after ONLY unless the table is partitioned. */
+const char *local_name(struct arena *a, const struct catalog *c, const Sherd__V1__TableDesc *t);
+const char *local_only(struct arena *a, const struct catalog *c, const Sherd__V1__TableDesc *t);
+/* Adds a hint: the remedy, followed by ", and run ALTER SUBSCRIPTION name" and the action. */
+struct status *with_remedy(struct status *st, const Sherd__V1__Subscription *sub,
+                           const char *remedy, const char *action);
+
+#endif

@@ -1,0 +1,391 @@
+/* See target.h. */
+#include "target.h"
+
+#include "catalog/names.h"
+#include "catalog/partition.h"
+#include "catalog/table.h"
+#include "catalog/triggers.h"
+#include "ddl/subscription/upstream_catalog.h"
+#include "print/print.h"
+#include "sql/array.h"
+
+#include <stdlib.h>
+
+enum { SHOWN_BYTES_MAX = 64 };
+
+/* ---- resolving ---- */
+
+/* Without a length, so that a value that is too long is refused by the assignment and not cut. */
+static const char *type_text(const struct plan_env *env, struct arena *a, type_oid type)
+{
+    SCOPED_BUF(text);
+    if (type_name_put(env, type, &text)) {
+        return arena_strndup(a, text.data, text.len);
+    }
+    return names_in_quotes(a, "pg_catalog", type_find(type)->name);
+}
+
+static int source_column(const struct source_table *s, const Sherd__V1__TableDesc *t,
+                         uint32_t ordinal)
+{
+    for (size_t i = 0; i < s->column_count; i++) {
+        if (strcmp(s->columns[i]->name, t->columns[ordinal]->name) == 0) {
+            return (int)i;
+        }
+    }
+    return -1;
+}
+
+static bool is_whole_index(const Sherd__V1__IndexDesc *ix)
+{
+    return ix->state == SHERD__V1__INDEX_STATE__INDEX_PUBLIC && !ix->inverted &&
+           !index_is_partial(ix) && ix->n_columns > 0;
+}
+
+/* Whether the index tells rows apart at any moment, by columns of the source's replica identity. */
+static bool identifies_rows(const struct source_table *s, const Sherd__V1__TableDesc *t,
+                            const Sherd__V1__IndexDesc *ix)
+{
+    bool does =
+        is_whole_index(ix) && ix->unique && ix->deferral == SHERD__V1__DEFERRAL__DEFERRAL_NEVER;
+    for (size_t k = 0; does && k < ix->n_columns; k++) {
+        uint32_t ordinal = ix->columns[k]->ordinal;
+        int i = source_column(s, t, ordinal);
+        does = i >= 0 && (s->is_identity_full ? t->columns[ordinal]->not_null != 0 : s->is_key[i]);
+    }
+    return does;
+}
+
+static void choose_key(struct target *x, const Sherd__V1__TableDesc *t)
+{
+    const struct source_table *s = x->source;
+    const Sherd__V1__IndexDesc *unique = NULL;
+    for (size_t i = 0; i < t->n_indexes; i++) {
+        const Sherd__V1__IndexDesc *ix = t->indexes[i];
+        int leader = is_whole_index(ix) ? source_column(s, t, ix->columns[0]->ordinal) : -1;
+        if (leader >= 0) {
+            x->columns[leader].leads_index = true;
+        }
+        unique = unique == NULL && identifies_rows(s, t, ix) ? ix : unique;
+    }
+    x->has_unique_key = unique != NULL;
+    x->has_no_key = s->is_identity_full && unique == NULL;
+    for (size_t i = 0; i < s->column_count; i++) {
+        x->columns[i].is_key = s->is_identity_full ? x->has_no_key : s->is_key[i];
+    }
+    for (size_t k = 0; unique != NULL && k < unique->n_columns; k++) {
+        x->columns[source_column(s, t, unique->columns[k]->ordinal)].is_key = true;
+    }
+}
+
+static void note_family(struct target *x, const struct plan_env *env, const Sherd__V1__TableDesc *t)
+{
+    SCOPED_ARENA(a);
+    int count = 0;
+    const Sherd__V1__TableDesc **family = partition_family(env->catalog, a, t, &count);
+    for (int i = 0; i < count; i++) {
+        x->is_logged |= family[i]->is_logged != 0;
+        for (size_t k = 0; k < family[i]->n_triggers; k++) {
+            x->has_triggers |= trigger_is_enabled(env, family[i]->triggers[k]->enabled);
+        }
+    }
+}
+
+static struct status *check_name(const struct subscription_run *run, const struct catalog *c,
+                                 const struct source_table *s, const Sherd__V1__TableDesc *t)
+{
+    const char *schema = schema_name(c, t->schema_id);
+    if (strcmp(schema, s->schema) == 0 && strcmp(t->name, s->name) == 0) {
+        return NULL;
+    }
+    return with_remedy(status_sql(INVALID, "55000",
+                                  "table \"%s.%s\" is called \"%s.%s\" on the source", schema,
+                                  t->name, s->schema, s->name),
+                       run->sub, "Give it that name here", "ENABLE");
+}
+
+static struct status *describe(const struct subscription_run *run, struct catalog *c,
+                               struct arena *a, struct target *x)
+{
+    const struct source_table *s = x->source;
+    const Sherd__V1__TableDesc *t = NULL;
+    struct plan_env env = {.catalog = c, .database_id = run->sub->database_id, .is_replica = true};
+    TRY(local_table(run, c, run->sub->tables[s->member]->table_id, s->name, &t));
+    TRY(check_name(run, c, s, t));
+    x->name = local_name(a, c, t);
+    x->only = local_only(a, c, t);
+    x->is_partitioned = table_is_partitioned(t);
+    x->columns = ARENA_ARRAY(a, struct target_column, s->column_count + 1);
+    for (size_t i = 0; i < s->column_count; i++) {
+        const Sherd__V1__ColumnDesc *column = NULL;
+        TRY(local_column(run, t, s->columns[i]->name, &column));
+        x->columns[i] = (struct target_column){.name = name_in_quotes(a, column->name),
+                                               .type = type_text(&env, a, column->type),
+                                               .is_written = column->generated_sql[0] == '\0'};
+    }
+    for (size_t i = 0; i < t->n_columns; i++) {
+        const Sherd__V1__ColumnDesc *column = t->columns[i];
+        x->has_own_columns |= !column->dropped && !table_is_hidden(t, column) &&
+                              column->generated_sql[0] == '\0' &&
+                              source_column(s, t, (uint32_t)i) < 0;
+    }
+    choose_key(x, t);
+    note_family(x, &env, t);
+    return NULL;
+}
+
+struct status *target_resolve(const struct subscription_run *run, struct catalog *c,
+                              struct source_table *t)
+{
+    if (t->target != NULL && t->target->revision == catalog_revision(c)) {
+        return NULL;
+    }
+    t->target = NULL;
+    arena_reset(t->target_arena);
+    struct target *x = ARENA_NEW(t->target_arena, struct target);
+    *x = (struct target){.revision = catalog_revision(c), .source = t};
+    TRY(describe(run, c, t->target_arena, x));
+    t->target = x;
+    return NULL;
+}
+
+/* ---- statements ---- */
+
+/* One row is written with plain parameters, and several with an array for each column. */
+struct statement_text {
+    struct arena *a;
+    const struct target *t;
+    struct target_rows rows;
+    struct buf sql;
+    struct internal_value *params;
+    size_t param_count;
+};
+
+/* What the rows have in column i as the next parameter; with is_flag, whether that is unchanged. */
+static const char *add_parameter(struct statement_text *s, const struct source_value **rows,
+                                 size_t i, bool is_flag)
+{
+    struct datum *values = ARENA_ARRAY(s->a, struct datum, s->rows.n);
+    for (int k = 0; k < s->rows.n; k++) {
+        struct source_value v = rows[k][i];
+        bool is_there = v.kind == (is_flag ? SOURCE_UNCHANGED : SOURCE_TEXT);
+        values[k] = is_there ? datum_bytes(slice_make(v.data, v.len)) : DATUM_NULL;
+    }
+    struct internal_value *p = &s->params[s->param_count++];
+    if (s->rows.n == 1) {
+        *p = (struct internal_value){TYPE_TEXT, values[0]};
+        return arena_printf(s->a, "$%zu", s->param_count);
+    }
+    *p = (struct internal_value){TYPE_TEXT_ARRAY, array_build(s->a, TYPE_TEXT, values, s->rows.n)};
+    return arena_printf(s->a, "v.c%zu", s->param_count);
+}
+
+static const char *add_value(struct statement_text *s, const struct source_value **rows, size_t i)
+{
+    return arena_printf(s->a, "%s::%s", add_parameter(s, rows, i, false), s->t->columns[i].type);
+}
+
+static int count_unchanged(const struct statement_text *s, const struct source_value **rows,
+                           size_t i)
+{
+    int count = 0;
+    for (int k = 0; k < s->rows.n; k++) {
+        count += rows[k][i].kind == SOURCE_UNCHANGED;
+    }
+    return count;
+}
+
+/* After all parameters have been added. */
+static void put_arrays(struct statement_text *s, const char *keyword)
+{
+    if (s->rows.n == 1) {
+        return;
+    }
+    buf_printf(&s->sql, " %s ROWS FROM (", keyword);
+    for (size_t i = 1; i <= s->param_count; i++) {
+        buf_printf(&s->sql, "%sunnest($%zu)", i > 1 ? ", " : "", i);
+    }
+    buf_printf(&s->sql, ") v (");
+    for (size_t i = 1; i <= s->param_count; i++) {
+        buf_printf(&s->sql, "%sc%zu", i > 1 ? ", " : "", i);
+    }
+    buf_printf(&s->sql, ")");
+}
+
+/* Without a key the values are compared as text, since not every type has an equality, and some call
+ * values equal that differ. */
+static void put_key_column(struct statement_text *s, size_t i, struct buf *out)
+{
+    const struct target_column *c = &s->t->columns[i];
+    if (s->t->has_no_key && s->rows.keys[0][i].kind == SOURCE_NULL) {
+        buf_printf(out, " AND t.%s::text IS NULL", c->name);
+        return;
+    }
+    const char *value = add_value(s, s->rows.keys, i);
+    if (!s->t->has_no_key || c->leads_index) {
+        buf_printf(out, " AND t.%s = %s", c->name, value);
+    }
+    if (s->t->has_no_key) {
+        buf_printf(out, " AND t.%s::text COLLATE \"C\" = %s::text", c->name, value);
+    }
+}
+
+static struct status *make_condition(struct statement_text *s, const char **out)
+{
+    SCOPED_BUF(terms);
+    const struct target *t = s->t;
+    for (size_t i = 0; i < t->source->column_count; i++) {
+        if (t->columns[i].is_key && count_unchanged(s, s->rows.keys, i) > 0) {
+            return upstream_garbled("a change without the value of its key");
+        }
+        if (t->columns[i].is_key) {
+            put_key_column(s, i, &terms);
+        }
+    }
+    if (terms.len == 0) {
+        return upstream_garbled("a change of a table that has no replica identity");
+    }
+    *out = arena_strndup(s->a, terms.data + strlen(" AND "), terms.len - strlen(" AND "));
+    if (t->has_no_key) {
+        const char *place = t->is_partitioned ? "t.tableoid, t.ctid" : "t.ctid";
+        *out = arena_printf(s->a, "(%s) = (SELECT %s FROM %s t WHERE %s LIMIT 1)", place, place,
+                            t->only, *out);
+    }
+    return NULL;
+}
+
+static struct status *make_insert(struct statement_text *s)
+{
+    SCOPED_BUF(names);
+    SCOPED_BUF(values);
+    for (size_t i = 0; i < s->t->source->column_count; i++) {
+        if (!s->t->columns[i].is_written) {
+            continue;
+        }
+        if (count_unchanged(s, s->rows.values, i) > 0) {
+            /* PostgreSQL sends this when an update moves a row with a long value into a row filter. */
+            return status_sql(CONSTRAINT, "55000", "the source has not sent the value of column %s",
+                              s->t->columns[i].name);
+        }
+        buf_printf(&names, "%s%s", names.len > 0 ? ", " : "", s->t->columns[i].name);
+        buf_printf(&values, "%s%s", values.len > 0 ? ", " : "", add_value(s, s->rows.values, i));
+    }
+    if (names.len == 0) {
+        buf_printf(&s->sql, "INSERT INTO %s SELECT FROM generate_series(1, %d)", s->t->name,
+                   s->rows.n);
+        return NULL;
+    }
+    buf_printf(&s->sql, "INSERT INTO %s (%.*s) OVERRIDING SYSTEM VALUE SELECT %.*s", s->t->name,
+               (int)names.len, (const char *)names.data, (int)values.len,
+               (const char *)values.data);
+    put_arrays(s, "FROM");
+    return NULL;
+}
+
+static void put_assignments(struct statement_text *s)
+{
+    const char *separator = " SET ";
+    for (size_t i = 0; i < s->t->source->column_count; i++) {
+        const char *name = s->t->columns[i].name;
+        if (!s->t->columns[i].is_written) {
+            continue;
+        }
+        int unchanged = count_unchanged(s, s->rows.values, i);
+        buf_printf(&s->sql, "%s%s = ", separator, name);
+        separator = ", ";
+        if (unchanged == s->rows.n) {
+            buf_printf(&s->sql, "t.%s", name);
+        } else if (unchanged == 0) {
+            buf_printf(&s->sql, "%s", add_value(s, s->rows.values, i));
+        } else {
+            const char *flag = add_parameter(s, s->rows.values, i, true);
+            buf_printf(&s->sql, "CASE WHEN %s IS NULL THEN %s ELSE t.%s END", flag,
+                       add_value(s, s->rows.values, i), name);
+        }
+    }
+}
+
+static struct status *make_change(struct statement_text *s)
+{
+    const char *condition = NULL;
+    bool is_update = s->rows.event == SOURCE_UPDATE;
+    TRY(make_condition(s, &condition));
+    buf_printf(&s->sql, "%s %s t", is_update ? "UPDATE" : "DELETE FROM", s->t->only);
+    if (is_update) {
+        put_assignments(s);
+    }
+    put_arrays(s, is_update ? "FROM" : "USING");
+    buf_printf(&s->sql, " WHERE %s", condition);
+    return NULL;
+}
+
+static void statement_init(struct statement_text *s, struct arena *a, const struct target *t,
+                           struct target_rows rows)
+{
+    *s = (struct statement_text){.a = a, .t = t, .rows = rows};
+    s->params = ARENA_ARRAY(a, struct internal_value, (3 * t->source->column_count) + 1);
+}
+
+/* Takes st, the error of making the text. */
+static struct status *execute(struct fiber *f, struct local_txn *l, struct statement_text *s,
+                              struct status *st, struct internal_result *out)
+{
+    struct internal_statement statement = {arena_strndup(s->a, s->sql.data, s->sql.len), s->params,
+                                           s->param_count};
+    buf_deinit(&s->sql);
+    return st != NULL ? st : internal_run(f, l->session, statement, s->a, out);
+}
+
+struct status *target_write(struct fiber *f, struct local_txn *l, const struct target *t,
+                            struct target_rows rows, int64_t *out_count)
+{
+    SCOPED_ARENA(a);
+    struct statement_text s;
+    struct internal_result result;
+    statement_init(&s, a, t, rows);
+    TRY(execute(f, l, &s, rows.event == SOURCE_INSERT ? make_insert(&s) : make_change(&s),
+                &result));
+    const char *count = strrchr(internal_tag(l->session), ' ');
+    *out_count = count != NULL ? strtoll(count, NULL, 10) : 0;
+    return NULL;
+}
+
+struct status *target_has_row(struct fiber *f, struct local_txn *l, const struct target *t,
+                              const struct source_value *key, bool *out)
+{
+    SCOPED_ARENA(a);
+    struct statement_text s;
+    struct internal_result result = {0};
+    const char *condition = "";
+    statement_init(&s, a, t, (struct target_rows){.keys = &key, .n = 1});
+    struct status *st = make_condition(&s, &condition);
+    buf_printf(&s.sql, "SELECT 1 FROM %s t WHERE %s", t->only, condition);
+    TRY(execute(f, l, &s, st, &result));
+    *out = result.row_count > 0;
+    return NULL;
+}
+
+const char *target_key_text(struct arena *a, const struct target *t, const struct source_value *row)
+{
+    SCOPED_BUF(names);
+    SCOPED_BUF(values);
+    bool has_key = false;
+    for (size_t i = 0; i < t->source->column_count; i++) {
+        has_key |= t->columns[i].is_key;
+    }
+    for (size_t i = 0; i < t->source->column_count; i++) {
+        if (has_key && !t->columns[i].is_key) {
+            continue;
+        }
+        size_t len = row[i].len < SHOWN_BYTES_MAX ? row[i].len : SHOWN_BYTES_MAX;
+        while (len > 0 && len < row[i].len && (row[i].data[len] & 0xC0) == 0x80) {
+            len--; /* not within a character */
+        }
+        const char *separator = names.len > 0 ? ", " : "";
+        buf_printf(&names, "%s%s", separator, quote_name(a, t->source->columns[i]->name));
+        buf_printf(&values, "%s%.*s%s%s", separator, (int)len, (const char *)row[i].data,
+                   len < row[i].len ? "..." : "", row[i].kind == SOURCE_NULL ? "null" : "");
+    }
+    return arena_printf(a, "(%s)=(%s)", arena_strndup(a, names.data, names.len),
+                        arena_strndup(a, values.data, values.len));
+}

@@ -1,0 +1,153 @@
+#!/usr/bin/python3
+"""A subscription applies each transaction once while nodes on both sides are killed, frozen and resharded.
+
+Writers move money between accounts and log each move in a table without a key, where a doubled transaction would show. A
+reader on the subscriber checks that the accounts always add up. With --long there are more rounds.
+"""
+import contextlib
+import os
+import random
+import signal
+import sys
+import threading
+
+import psycopg2
+
+from cluster import Cluster, query
+from routines.test_schedules import gives
+from server import await_that, expect, run_cases
+from subscriptions import PATIENCE_S, Pair, Source
+
+ROUNDS = 8 if "--long" in sys.argv else 1
+SCHEMA = "CREATE TABLE accounts (id int PRIMARY KEY, balance int); CREATE TABLE moves (account int, amount int)"
+
+
+class Load:
+    """One writer on the source, and one reader on node `reader_node`."""
+
+    def __init__(self, source, pair):
+        self.source, self.pair = source, pair
+        self.reader_node, self.totals, self.is_over = 1, set(), threading.Event()
+        self.threads = [threading.Thread(target=self.repeat, args=step) for step in
+                        ((lambda: source.connect(database=pair.name), self.move, 0.01),
+                         (lambda: pair.cluster.connect(self.reader_node, pair.name), self.add_up, 0.1))]
+
+    def repeat(self, connect, step, pause_s):
+        while not self.is_over.wait(pause_s):
+            with contextlib.suppress(psycopg2.Error), contextlib.closing(connect()) as db:
+                while not self.is_over.wait(pause_s):
+                    step(db)
+
+    @staticmethod
+    def move(db):
+        query(db, "UPDATE accounts SET balance = balance + %(amount)s WHERE id = %(to)s; "
+                  "UPDATE accounts SET balance = balance - %(amount)s WHERE id = %(to)s + 10; "
+                  "INSERT INTO moves VALUES (%(to)s, %(amount)s)",
+              {"to": random.randint(1, 10), "amount": random.randint(1, 99)})
+
+    def add_up(self, db):
+        self.totals.add(query(db, "SELECT sum(balance), sum(balance) FILTER (WHERE id <= 10) - "
+                                  "(SELECT coalesce(sum(amount), 0) FROM moves) FROM accounts")[0])
+
+    def __enter__(self):
+        for thread in self.threads:
+            thread.start()
+        return self
+
+    def __exit__(self, *_):
+        self.is_over.set()
+        for thread in self.threads:
+            thread.join()
+
+
+def bank(source, cluster, name):
+    pair = Pair(source, cluster, name, SCHEMA)
+    query(pair.there, "INSERT INTO accounts SELECT g, 0 FROM generate_series(1, 20) g")
+    return pair
+
+
+def goes_on(pair):
+    before = pair.reaches("following")["transactions"]
+    await_that(lambda: pair.reaches("following")["transactions"] > before + 5, "more transactions", PATIENCE_S)
+
+
+def away_from_owner(pair, load=None):
+    """Returns the node that runs the subscription, after moving the test's connections to another one."""
+    owner = await_that(lambda: pair.status()["node_id"], "a claim", PATIENCE_S)
+    pair.here = pair.cluster.connect_retry(owner % 3 + 1, database=pair.name)
+    if load:
+        load.reader_node = owner % 3 + 1
+    return owner
+
+
+def await_adoption(pair, owner):
+    await_that(lambda: pair.status()["node_id"] not in (owner, None), "another node", PATIENCE_S)
+
+
+def kills_on_both_sides(source, cluster):
+    pair = bank(source, cluster, "bank").subscribe()
+    pair.catch_up()
+    with Load(source, pair) as load:
+        for i in range(ROUNDS):
+            goes_on(pair)
+            owner = away_from_owner(pair, load)
+            cluster.kill(owner)
+            await_adoption(pair, owner)
+            cluster.start(owner)
+            goes_on(pair)
+
+            source.control("-m", "fast" if i % 2 else "immediate", "restart")
+            pair.there = source.connect(database=pair.name)
+            goes_on(pair)
+
+            owner = away_from_owner(pair, load)
+            os.kill(cluster.pid(owner), signal.SIGSTOP)
+            try:
+                await_adoption(pair, owner)
+                query(pair.there, "SELECT pg_terminate_backend(active_pid) FROM pg_replication_slots WHERE active")
+                goes_on(pair)
+            finally:
+                os.kill(cluster.pid(owner), signal.SIGCONT)
+            query(pair.here, f"ALTER TABLE accounts SET (sharding = 'hash', shards = {2 + i % 2})")
+            goes_on(pair)
+    pair.same("accounts", "moves")
+    expect(load.totals == {(0, 0)}, f"a reader has seen {load.totals}")
+    pair.drop()
+    return f"{query(pair.here, 'SELECT count(*) FROM moves')[0][0]} transactions"
+
+
+def interrupted_copy(source, cluster):
+    """A trigger holds the last rows of the table back, so that its node dies after the first part has committed."""
+    pair = bank(source, cluster, "copied")
+    pair.both("CREATE TABLE wide (id int, v text)")
+    query(pair.there, "INSERT INTO wide SELECT g, repeat('x', 1900) FROM generate_series(1, 2400) g")
+    query(pair.here, """CREATE FUNCTION hold() RETURNS trigger LANGUAGE plpgsql AS
+            $$ BEGIN PERFORM pg_advisory_xact_lock(1); RETURN NULL; END $$;
+        CREATE TRIGGER hold AFTER INSERT ON wide FOR EACH ROW WHEN (NEW.id = 2400) EXECUTE FUNCTION hold();
+        ALTER TABLE wide ENABLE REPLICA TRIGGER hold""")
+    holders = {node: cluster.connect_retry(node, database=pair.name) for node in (1, 2, 3)}
+    for holder in holders.values():
+        query(holder, "SELECT pg_advisory_lock_shared(1)")
+    with Load(source, pair):
+        pair.subscribe()
+        owner = away_from_owner(pair)
+        progress = "SELECT 1 FROM sherd_subscription_tables WHERE table_name = 'wide' AND state = 'copying' AND rows_copied > 0"
+        await_that(lambda: query(pair.here, progress), "a part of the copy", PATIENCE_S)
+        expect(pair.status()["state"] == "copying", str(pair.status()))
+        cluster.kill(owner)
+        query(pair.there, "INSERT INTO wide VALUES (0)")
+        for holder in holders.values():
+            holder.close()
+        cluster.start(owner)
+        goes_on(pair)
+    pair.same("accounts", "moves", "(SELECT id FROM wide)")
+    gives(pair.here, "SELECT count(DISTINCT snapshot_lsn) FROM sherd_subscription_tables WHERE table_name IN ('wide', 'accounts')", (2,))
+    pair.drop()
+
+
+if __name__ == "__main__":
+    CASES = [kills_on_both_sides, interrupted_copy]
+    chosen = [case for case in CASES if case.__name__ in sys.argv] or CASES
+    with Source() as publisher, Cluster(nodes=3) as subscriber:
+        if run_cases([(f.__name__, lambda f=f: f(publisher, subscriber)) for f in chosen]):
+            sys.exit(1)  # Leaving the cluster this way prints its logs.
