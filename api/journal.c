@@ -78,7 +78,8 @@ uint32_t journal_slice_of(struct slice key, uint32_t slices)
     for (size_t i = 0; i < key.len; i++) {
         hash = (hash ^ key.data[i]) * prime;
     }
-    return (uint32_t)((hash ^ hash >> 40) % slices);
+    /* The last byte has changed few bits so far, and it is all that rising keys differ in. */
+    return (uint32_t)((hash * UINT64_C(0x9E3779B97F4A7C15) >> 32) * slices >> 32);
 }
 
 struct status *journal_trimmed_error(void)

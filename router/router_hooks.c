@@ -7,6 +7,7 @@
 #include "ddl/index/vector_tuner.h"
 #include "ddl/jobs.h"
 #include "ddl/table/kept_rows.h"
+#include "decoding/slot_functions.h"
 #include "large/functions.h"
 #include "observe/watch.h"
 #include "pg_catalog/system_fill.h"
@@ -71,6 +72,7 @@ static const struct session_hooks for_sessions = {
     .plpgsql = &pl_language,
     .run_archive = archive_statement,
     .large_function = large_function,
+    .slot_function = slot_function,
     .catalog_function = system_function,
     .system_rows = system_fill,
 };

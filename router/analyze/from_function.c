@@ -12,6 +12,7 @@
 #include "analyze/routine/routines.h"
 #include "sql/calls.h"
 #include "sql/func_query.h"
+#include "sql/slot_functions.h"
 #include "analyze/parse/trace.h"
 #include "view.h"
 
@@ -217,7 +218,8 @@ static struct status *add_call(struct functions *fs, const PgQuery__Node *n,
     bool has_columns =
         e->kind == EXPR_CALL && e->func->id == RECORD_MAKE && record_fields(z, e, &fields);
     bool has_shape = set != NULL && e->type == TYPE_RECORD && set->e->typmod >= 0; /* crosstab2() */
-    has_shape |= e->kind == EXPR_CALL && e->type == TYPE_RECORD && func_query(e->func) != NULL;
+    has_shape |= e->kind == EXPR_CALL && e->type == TYPE_RECORD &&
+                 (func_query(e->func) != NULL || is_slot_function(e->func));
     const char *flaw = list_flaw(e->type, has_columns || has_shape, defs != NULL);
     if (flaw != NULL) {
         return at(z, status_sql(INVALID, "42601", "a column definition list is %s", flaw),

@@ -16,14 +16,17 @@
 
 /* clang-format off */
 #define UNSUPPORTED_NAMES(U) \
-    U("pg_*replication_slot* pg_*replication_origin* pg_logical_slot_* pg_ls_logical* pg_ls_replslotdir " \
+    U("pg_copy_logical_replication_slot pg_get_replication_slots pg_stat_*_replication_slot pg_ls_logical* " \
+      "pg_ls_replslotdir", "", "", \
+      "Slots are not copied, and have no files or counters. The views pg_replication_slots and sherd_slots show them.") \
+    U("pg_*physical_replication_slot pg_sync_replication_slots pg_*replication_origin* " \
       "pg_stat_*subscription* pg_stat_get_wal_receiver pg_stat_get_wal_senders " \
       "pg_promote pg_log_standby_snapshot pg_wal_replay_* pg_get_wal_replay_pause_state " \
       "pg_stat_get_recovery_prefetch", \
       "debug_logical_replication_streaming hot_standby_feedback log_recovery_conflict_waits " \
       "log_replication_commands max_*_per_subscription max_standby_* primary_slot_name " \
       "sync_replication_slots synchronized_standby_slots wal_receiver_* wal_retrieve_retry_interval", "", \
-      "Shards are replicated by Raft, and there are no standbys, slots or subscriptions. " \
+      "Shards are replicated by Raft, and there are no standbys, physical slots or subscriptions. " \
       "The views sherd_nodes and sherd_shards show the replicas.") \
     U("pg_backup_start pg_backup_stop pg_create_restore_point", \
       "archive_cleanup_command archive_library recovery_* restore_command", "", \

@@ -10,6 +10,7 @@
 
 #include "base/buggify.h"
 #include "base/log.h"
+#include "base/mem.h"
 #include "base/metrics_transient.h"
 #include "catalog/cron_members.h"
 #include "catalog/objects.h"
@@ -201,8 +202,13 @@ static double limit_of(struct router *r, const char *name)
     SCOPED_CATALOG(c, r);
     const struct setting_def *def = setting_find(name);
     const char *stored = cron_stored_setting(c, 0, name);
+    char *normal = NULL;
     double value = 0;
-    return setting_in_unit(def, stored != NULL ? stored : def->value, &value) ? value : 0;
+    bool is_set =
+        stored != NULL && !status_consume(setting_check(def, name, stored, def->value, &normal));
+    (void)setting_in_unit(def, is_set ? normal : def->value, &value); /* Both have a unit. */
+    mem_free(normal);
+    return value;
 }
 
 static enum slot_edit mark_lost(slot_desc *d, const void *ctx)

@@ -31,10 +31,16 @@ static const struct func_names named[] = {
 {3465, .names = {"from_json"}, .result = "value"}, /* jsonb_array_elements_text */
     {3478, .names = {"from_json", "field_name"}}, /* jsonb_object_field */
     {3579, .names = {"jsonb_in", "path", "replacement", "insert_after"}, .defaults = {"false"}}, /* jsonb_insert */
+    {3782, .names = {"slot_name", "upto_lsn", "upto_nchanges", "options"}, .defaults = {"{}"}, .is_packed = true}, /* pg_logical_slot_get_changes */
+    {3783, .names = {"slot_name", "upto_lsn", "upto_nchanges", "options"}, .defaults = {"{}"}, .is_packed = true}, /* pg_logical_slot_get_binary_changes */
+    {3784, .names = {"slot_name", "upto_lsn", "upto_nchanges", "options"}, .defaults = {"{}"}, .is_packed = true}, /* pg_logical_slot_peek_changes */
+    {3785, .names = {"slot_name", "upto_lsn", "upto_nchanges", "options"}, .defaults = {"{}"}, .is_packed = true}, /* pg_logical_slot_peek_binary_changes */
+    {3786, .names = {"slot_name", "plugin", "temporary", "twophase"}, .defaults = {"false", "false"}}, /* pg_create_logical_replication_slot */
     {3846, .names = {"year", "month", "day"}}, /* make_date */
     {3847, .names = {"hour", "min", "sec"}}, /* make_time */
     {3577, .names = {"transactional", "prefix", "message", "flush"}, .defaults = {"false"}}, /* pg_logical_emit_message */
     {3578, .names = {"transactional", "prefix", "message", "flush"}, .defaults = {"false"}}, /* pg_logical_emit_message */
+    {3878, .names = {"slot_name", "upto_lsn"}}, /* pg_replication_slot_advance */
     {3940, .names = {"from_json", "path_elems"}, .is_packed = true}, /* jsonb_extract_path_text */
     {3947, .names = {"from_json", "field_name"}}, /* json_object_field */
     {3948, .names = {"from_json", "field_name"}}, /* json_object_field_text */
@@ -65,6 +71,7 @@ static const struct func_names named[] = {
     {12309, .names = {"namespace", "name"}}, /* uuid_generate_v5 */
     {13120, .names = {"pubname"}, .is_packed = true}, /* pg_get_publication_tables */
     {13400, .names = {"userid", "dbid", "queryid"}, .defaults = {"0", "0", "0"}}, /* pg_stat_statements_reset */
+    {13786, .names = {"slot_name", "plugin", "temporary", "twophase", "failover"}}, /* pg_create_logical_replication_slot */
     /* clang-format on */
 };
 

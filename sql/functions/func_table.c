@@ -7,6 +7,7 @@
 #include "extension/func_rows_cron.h"
 #include "scalars/func_rows_collated.h"
 #include "func_rows_large.h"
+#include "func_rows_slots.h"
 #include "func_rows_stats.h"
 #include "func_rows_tools.h"
 
@@ -17,6 +18,7 @@
 #include "xml/func_rows_xml.h"
 #include "sql/func_query.h"
 #include "sql/search_recipe.h"
+#include "sql/slot_functions.h"
 
 #include <stdlib.h>
 
@@ -92,6 +94,7 @@ static const struct func_def rows[] = {
     FUNC_ROWS_LARGE(FUNC_ROW)
     FUNC_ROWS_CRON(FUNC_ROW)
     FUNC_ROWS_COLLATED_KEYS(FUNC_ROW)
+    FUNC_ROWS_SLOTS(FUNC_ROW)
     FUNC_ROWS_STATS(FUNC_ROW)
     FUNC_ROWS_TOOLS(FUNC_ROW)
     FUNC_QUERIES(QUERY_ROW)

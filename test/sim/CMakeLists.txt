@@ -67,6 +67,10 @@ sherd_add_test(sherd_sim_fences COMMAND ${SHERD_PLAIN_BIN}/sherd_sim --seed 1 --
   PLAIN sherd_sim TIMEOUT 600 LABELS sim)
 sherd_add_test(sherd_sim_journal COMMAND ${SHERD_PLAIN_BIN}/sherd_sim --seed 1 --seeds 30 --workload journal
   PLAIN sherd_sim TIMEOUT 600 LABELS sim)
+sherd_add_test(sherd_sim_slots COMMAND ${SHERD_PLAIN_BIN}/sherd_sim --seed 1 --seeds 20 --workload slots
+  PLAIN sherd_sim TIMEOUT 600 LABELS sim)
+sherd_add_test(sherd_sim_slots_checked COMMAND sherd_sim --seed 1000001 --seeds 3 --workload slots
+  NEEDS sherd_sim TIMEOUT 600 LABELS sim)
 sherd_add_test(sherd_sim_journal_checked COMMAND sherd_sim --seed 1000001 --seeds 3 --workload journal
   NEEDS sherd_sim TIMEOUT 600 LABELS sim)
 sherd_add_test(sherd_sim_backup COMMAND sherd_sim --seed 1 --seeds 6 --workload backup NEEDS sherd_sim TIMEOUT 600 LABELS sim)

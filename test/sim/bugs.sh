@@ -67,6 +67,9 @@ for bug in KEEP_UNDONE LOSE_PREPARED NO_FLOOR NO_WAIT NO_CONFIRM NO_WAKE REST_BU
     SKIP_RESTING MERGED NO_ROOM BELOW_FLOOR READ_TRIMMED; do
     expect 300 --workload journal --bug JOURNAL_$bug
 done
+for bug in SHARED_LSN END_AT_COMMIT AHEAD NO_HANDOVER TRIM_AHEAD PRESENT_CATALOG; do
+    expect 100 --workload slots --bug STREAM_$bug
+done
 expect 500 --workload index --bug FILL_NO_MARK
 expect 500 --workload index --bug FILL_NO_COUNT
 for bug in NO_CLOSE NO_HOLD NO_BASE NO_PAST WIPE_EARLY NOTES_EARLY; do

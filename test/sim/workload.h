@@ -52,5 +52,6 @@ extern const struct workload workload_stored;  /* wl_stored.c: functions, proced
 extern const struct workload workload_jobs;    /* wl_jobs.c: the owners of jobs are killed */
 extern const struct workload workload_fences;  /* wl_fences.c: late requests for dropped tables */
 extern const struct workload workload_journal; /* wl_journal.c: journals equal the history */
+extern const struct workload workload_slots;   /* wl_slots.c: so do the streams of slots */
 
 #endif

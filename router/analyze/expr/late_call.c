@@ -11,6 +11,7 @@
 #include "router/router.h"
 #include "sql/calls.h"
 #include "sql/func_query.h"
+#include "sql/slot_functions.h"
 
 enum { FUNC_ID_CATALOG_ROW_VERSION = 13108 };
 
@@ -81,9 +82,30 @@ static struct status *columns_of_query(struct analyzer *z, const struct func_def
     return NULL;
 }
 
+static struct expr *record_of_columns(struct analyzer *z, const struct func_column *columns)
+{
+    int n = 0;
+    while (columns[n].name != NULL) {
+        n++;
+    }
+    struct expr **fields = ARENA_ARRAY(z->a, struct expr *, n);
+    const char **names = ARENA_ARRAY(z->a, const char *, n);
+    for (int i = 0; i < n; i++) {
+        fields[i] = expr_null(z->a, columns[i].type, -1);
+        names[i] = columns[i].name;
+    }
+    return record_make(z, n, fields, names, -1);
+}
+
 struct status *late_call_prepare(struct analyzer *z, struct expr *call)
 {
     const struct func_def *f = call->func;
+    if (is_slot_function(f) && z->env->router != NULL) {
+        TRY(version_need(meta_version(router_meta(z->env->router)), FEATURE_CHANGE_STREAMS));
+    }
+    if (slot_function_columns(f) != NULL) {
+        call->typmod = record_of_columns(z, slot_function_columns(f))->typmod;
+    }
     if (!f->needs_session || (func_query(f) == NULL && f->result != TYPE_XML)) {
         return NULL;
     }

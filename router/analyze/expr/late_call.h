@@ -11,7 +11,7 @@ struct status *need_tool_functions(const struct analyzer *z) STATUS_MUST_CHECK;
 struct status *explain_unknown_function(const struct call_args *c, struct status *st);
 
 /* If the function runs queries, the plan allows for them, and a record that it gives gets their
- * columns. Does nothing for any other function. */
+ * columns. The record of a replication slot's function gets its own. */
 struct status *late_call_prepare(struct analyzer *z, struct expr *call) STATUS_MUST_CHECK;
 
 /* xmin of a row of a system catalog: a hash of its columns, so it changes when they do. */

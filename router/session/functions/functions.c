@@ -10,6 +10,7 @@
 #include "search_names.h"
 #include "sql/extension.h"
 #include "sql/func_query.h"
+#include "sql/slot_functions.h"
 #include "catalog/unsupported.h"
 #include "session/routine/query_functions.h"
 #include "session/settings/node_settings.h"
@@ -704,6 +705,9 @@ struct status *session_function(struct session *s, const struct plan_env *env,
     }
     if (large_use_of_function(func) != LARGE_USE_NONE) {
         return session_hooks(s)->large_function(s, func, args, a, out);
+    }
+    if (is_slot_function(func)) {
+        return session_hooks(s)->slot_function(s, func, args, nargs, a, out);
     }
     bool is_known = false;
     TRY(advisory_function(s, func, args, nargs, out, &is_known));

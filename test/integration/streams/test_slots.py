@@ -1,0 +1,249 @@
+#!/usr/bin/python3
+"""docs/REPLICATION.md: the SQL functions of slots beside PostgreSQL, the order and the LSNs of changes, and the limits of a slot."""
+import contextlib
+import json
+import os
+import pathlib
+import subprocess
+import sys
+
+import psycopg2
+
+from cluster import BIN, query
+from postgres import Postgres
+from server import Server, await_that, expect, expect_text, run_cases
+from operations.test_console import Api
+from routines.test_schedules import PATIENCE_S, refused
+
+CHANGES = "SELECT data FROM pg_logical_slot_get_changes('s', NULL, NULL, 'include-xids', '0', 'skip-empty-xacts', '1')"
+SLOTS = "SELECT slot_name, plugin, slot_type, database, temporary, active, wal_status, two_phase FROM pg_replication_slots ORDER BY 1"
+BESIDE_POSTGRES = f"""
+CREATE TYPE mood AS ENUM ('sad', 'fine')
+CREATE TABLE t (id int PRIMARY KEY, m mood, v text); INSERT INTO t VALUES (0, 'sad', 'before the slot')
+SELECT slot_name, lsn <= pg_current_wal_lsn() FROM pg_create_logical_replication_slot('s', 'test_decoding')
+SELECT pg_create_logical_replication_slot('s', 'test_decoding')
+SELECT pg_create_logical_replication_slot('S', 'test_decoding')
+SELECT pg_create_logical_replication_slot('', 'test_decoding')
+SELECT pg_create_logical_replication_slot(NULL, 'test_decoding')
+INSERT INTO t VALUES (9); SELECT pg_create_logical_replication_slot('x', 'test_decoding')
+SELECT (pg_create_logical_replication_slot('brief', 'pgoutput', temporary => true)).slot_name
+{SLOTS}
+SELECT pg_drop_replication_slot('brief')
+SELECT pg_drop_replication_slot('brief')
+CREATE PUBLICATION p
+SELECT slot_name FROM pg_create_logical_replication_slot('binary', 'pgoutput')
+SELECT * FROM pg_logical_slot_get_changes('binary', NULL, NULL, 'proto_version', '1', 'publication_names', 'p')
+SELECT pg_drop_replication_slot('binary')
+SELECT * FROM pg_logical_slot_peek_changes('brief', NULL, NULL)
+SELECT * FROM pg_logical_slot_peek_changes(NULL, NULL, NULL)
+SELECT * FROM pg_logical_slot_peek_changes('s', NULL, NULL, 'include-xids')
+SELECT * FROM pg_logical_slot_peek_changes('s', NULL, NULL, 'include-xids', NULL)
+SELECT * FROM pg_logical_slot_peek_changes('s', NULL, NULL, VARIADIC NULL)
+SELECT pg_replication_slot_advance('s', '0/1')
+INSERT INTO t VALUES (1, 'fine', 'a'), (2, NULL, 'b'); UPDATE t SET v = 'c' WHERE id = 1; DELETE FROM t WHERE id = 2
+INSERT INTO t VALUES (3); DELETE FROM t WHERE id = 3
+INSERT INTO t VALUES (4); SELECT 1 / 0
+SELECT count(*), count(DISTINCT xid::text) FROM pg_logical_slot_peek_changes('s', NULL, NULL, 'skip-empty-xacts', '1')
+SELECT count(*) FROM pg_logical_slot_peek_changes('s', NULL, 1, 'skip-empty-xacts', '1')
+SELECT count(*) FROM generate_series(1, 3), pg_logical_slot_get_changes('s', NULL, 1, 'skip-empty-xacts', '1')
+SELECT convert_from(data, 'UTF8') FROM pg_logical_slot_peek_binary_changes('s', NULL, NULL, VARIADIC '{{include-xids, 0}}')
+{CHANGES}
+{CHANGES}
+INSERT INTO t VALUES (5)
+SELECT slot_name, end_lsn <= pg_current_wal_lsn() FROM pg_replication_slot_advance('s', 'FFFFFFFF/0')
+INSERT INTO t VALUES (6, 'sad', '6')
+ALTER TYPE mood RENAME VALUE 'sad' TO 'blue'
+ALTER TABLE t ADD w int DEFAULT 7
+UPDATE t SET v = '66' WHERE id = 6
+UPDATE t SET v = '1'; ALTER TABLE t ALTER v TYPE int USING v::int; UPDATE t SET v = v + 1; ALTER TABLE t DROP w; UPDATE t SET v = 3
+ALTER TABLE t RENAME TO u; INSERT INTO u VALUES (7, 'blue', 7)
+CREATE TABLE brief (m mood); INSERT INTO brief VALUES ('fine'); TRUNCATE brief; DROP TABLE brief
+INSERT INTO u VALUES (8, 'fine', 8); DROP TABLE u; DROP TYPE mood
+SELECT data FROM ({CHANGES}) c ORDER BY data COLLATE "C"
+CREATE ROLE plain; CREATE ROLE copier REPLICATION
+SET ROLE plain
+{CHANGES}
+SELECT pg_drop_replication_slot('s')
+SET ROLE copier
+SELECT pg_drop_replication_slot('s')
+RESET ROLE
+{SLOTS}
+"""
+
+
+def same(got, wanted):
+    expect(got == wanted, f"{got!r} instead of {wanted!r}")
+
+
+def outcome(db, sql):
+    try:
+        return query(db, sql)
+    except psycopg2.Error as e:
+        return e.pgcode
+
+
+@contextlib.contextmanager
+def slot(db, name="s"):
+    query(db, "SELECT pg_create_logical_replication_slot(%s, 'test_decoding')", [name])
+    try:
+        yield
+    finally:
+        query(db, "SELECT pg_drop_replication_slot(%s)", [name])
+
+
+def changes(db):
+    return [data.removeprefix("table public.") for (data,) in query(db, CHANGES) if data.startswith("table")]
+
+
+def beside_postgres(_, db):
+    with Postgres(["wal_level = logical"]) as pg:
+        theirs = psycopg2.connect(host="127.0.0.1", port=pg.port, user="sherd", dbname="sherd")
+        theirs.autocommit = True
+        results = [(sql, outcome(db, sql), outcome(theirs, sql)) for sql in BESIDE_POSTGRES.strip().splitlines()]
+    wrong = [f"{sql}\n  {ours}\n  PostgreSQL: {wanted}" for sql, ours, wanted in results if ours != wanted]
+    expect(not wrong, "\n".join(wrong))
+
+
+def lsns(_, db):
+    query(db, "CREATE TABLE l (id int PRIMARY KEY) WITH (sharding = 'hash', shards = 3)")
+    peek = "SELECT lsn - '0/0', xid::text, data FROM pg_logical_slot_peek_changes(%s, '0/0'::pg_lsn + %s, NULL)"
+    with slot(db), slot(db, "other"):
+        for first in 1, 11, 21:
+            query(db, f"INSERT INTO l SELECT generate_series({first + 4}, {first}, -1)")
+        rows = query(db, peek, ["s", None])
+        same(query(db, peek, ["other", None]), rows)
+        same([data.split(":")[-1] for _, _, data in rows[1:6]], ["1", "2", "3", "4", "5"])
+        same([row[0] for row in rows], sorted({row[0] for row in rows}))
+        expect(query(db, "SELECT pg_current_wal_lsn() - '0/0'")[0][0] >= rows[-1][0], "the current LSN is below a commit's end")
+        same(query(db, peek, ["s", rows[13][0]]), rows[:14])
+        same(query(db, peek, ["s", rows[12][0]]), rows[:7])
+        for inside, rest in (9, 7), (13, 14):  # A position inside a transaction leaves it whole.
+            query(db, "SELECT pg_replication_slot_advance('s', '0/0'::pg_lsn + %s)", [rows[inside][0]])
+            same(query(db, peek, ["s", None]), rows[rest:])
+        sliced = "SELECT data FROM pg_logical_slot_peek_changes('other', NULL, NULL, 'slice', %s) WHERE data LIKE 'table%%'"
+        parts = [query(db, sliced, [f"{i}/2"]) for i in (1, 2)]
+        expect(all(parts), "a slice is empty")
+        same(sorted(parts[0] + parts[1]), sorted((data,) for _, _, data in rows if data.startswith("table")))
+        for text in "0/2", "3/2", "2", "1/2x", "":
+            refused(db, sliced.replace("%s", f"'{text}'"), "22023", "slice")
+
+
+def unique_values(_, db):
+    query(db, "CREATE TABLE h (id int PRIMARY KEY, u int UNIQUE, e text); CREATE UNIQUE INDEX ON h (lower(e)) WHERE id < 9")
+    query(db, "INSERT INTO h VALUES (1, 1, 'a'), (2, 2, 'b'), (3, 3, 'c'), (9, 9, 'a')")
+
+    def kinds(sql):
+        query(db, sql)
+        return " ".join(change.split()[1][0] + change.split("id[integer]:")[1].split()[0] for change in changes(db))
+
+    with slot(db):
+        same(kinds("UPDATE h SET u = u + 10, e = e || 'x'"), "U1 U2 U3 U9")
+        same(kinds("UPDATE h SET u = u + 1"), "D2 D3 U1 I2 I3 U9")
+        same(kinds("UPDATE h SET e = CASE id WHEN 1 THEN 'BX' WHEN 2 THEN 'AX' WHEN 3 THEN 'CX' ELSE 'cx' END"), "D1 D2 I1 I2 U3 U9")
+        same(kinds("UPDATE h SET u = 25 - u, e = CASE id WHEN 1 THEN 'ax' ELSE 'bx' END WHERE id < 3"), "D1 D2 I1 I2")
+        same(kinds("WITH w AS (UPDATE h SET u = NULL WHERE id = 3 RETURNING 14 u) INSERT INTO h SELECT 0, u FROM w"), "D3 I0 I3")
+
+
+def large_transaction(_, db):
+    """It is written in pieces, read in several pages, and sorted in temporary files."""
+    rows = 6000
+    query(db, "CREATE TABLE big (id int PRIMARY KEY, u int UNIQUE, v text) WITH (sharding = 'hash', shards = 2)")
+    query(db, f"INSERT INTO big SELECT i, i, repeat('x', 1000) FROM generate_series(1, {rows}) i")
+    with slot(db):
+        query(db, "UPDATE big SET u = u + 1")
+        counts = query(db, "SELECT split_part(data, ' ', 3), count(*), min(n), max(n) FROM pg_logical_slot_get_changes('s', NULL, NULL) "
+                           "WITH ORDINALITY c (lsn, xid, data, n) WHERE data LIKE 'table%' GROUP BY 1 ORDER BY 3")
+    same(counts, [("DELETE:", rows - 1, 2, rows), ("UPDATE:", 1, rows + 1, rows + 1), ("INSERT:", rows - 1, rows + 2, 2 * rows)])
+
+
+def is_never_retried(_, db):
+    query(db, "CREATE TABLE r (id int PRIMARY KEY); CREATE TEMP TABLE taken (data text)")
+    with slot(db):
+        query(db, "INSERT INTO r VALUES (1)")
+        query(db, "SET sherd.force_retry = on")
+        query(db, f"INSERT INTO taken {CHANGES}")
+        query(db, "RESET sherd.force_retry")
+        same(query(db, "SELECT count(*) FROM taken"), [(3,)])
+
+
+def holders(s, db):
+    query(db, "CREATE DATABASE other")
+    with contextlib.closing(s.connect("other")) as other:
+        query(other, "SELECT pg_create_logical_replication_slot('lasting', 'test_decoding')")
+        query(other, "SELECT pg_create_logical_replication_slot('brief', 'test_decoding', true)")
+        query(other, "CREATE TABLE t (id int); INSERT INTO t VALUES (1)")
+        same(query(other, "SELECT count(*) FROM pg_logical_slot_get_changes('brief', NULL, NULL)"), [(3,)])
+        same(query(other, "SELECT count(*) FROM pg_logical_slot_get_changes('brief', NULL, NULL)"), [(0,)])
+        same(query(db, "SELECT slot_name, database, state, pid FROM sherd_slots"),
+             [("brief", "other", "active", other.get_backend_pid()), ("lasting", "other", "inactive", None)])
+        refused(db, "SELECT pg_create_logical_replication_slot('x', 'nothing')", "58P01")
+        refused(db, "SELECT pg_replication_slot_advance('lasting', '0/0')", "22023")
+        refused(db, "SELECT pg_drop_replication_slot('brief')", "55006", f"active for PID {other.get_backend_pid()}")
+        refused(db, "SELECT pg_logical_slot_get_changes('lasting', NULL, NULL)", "55000", "not created in this database")
+        refused(db, "DROP DATABASE other", "55006", "active logical replication slot")
+    await_that(lambda: query(db, "SELECT slot_name FROM sherd_slots") == [("lasting",)], "the temporary slot goes", PATIENCE_S)
+    query(db, "DROP DATABASE other")
+    same(query(db, SLOTS), [])
+
+
+def status(s, *flags):
+    return subprocess.run([os.path.join(BIN, "sherd"), "status", "-p", str(s.ports["grpc"]), *flags], check=False, text=True,
+                          stdout=subprocess.PIPE)
+
+
+def await_loss(s, db, name, reason):
+    lost = "SELECT lost_reason FROM sherd_slots WHERE slot_name = %s AND state = 'lost'"
+    text = await_that(lambda: query(db, lost, [name]), f"slot {name} is lost", PATIENCE_S)[0][0]
+    expect_text(text, reason)
+    refused(db, f"SELECT pg_logical_slot_peek_changes('{name}', NULL, NULL)", "55000", "can no longer get changes", text)
+    same(query(db, "SELECT wal_status, restart_lsn FROM pg_replication_slots WHERE slot_name = %s", [name]), [("lost", None)])
+    expect_text(status(s).stdout, f'LOST: replication slot "{name}", because {text}.')
+    same(status(s, "--check").returncode, 1)
+    for slots in json.loads(status(s, "--json").stdout)["slots"], Api(s.ports["http"]).login("sherd").call("cluster")["slots"]:
+        same({x["name"]: x["lost_reason"] for x in slots}[name], text)
+    log = pathlib.Path(s.dir, "log", "system.log")
+    await_that(lambda: f'replication slot "{name}" is lost because {text}' in log.read_text(), "the log line", PATIENCE_S)
+    await_that(lambda: s.metric("sherd_slot_lost") == 1, "the metric", PATIENCE_S)
+
+
+def is_lost_by_age(s, db):
+    """The slot of an idle database is as old, and is kept although it is never confirmed."""
+    query(db, "CREATE DATABASE idle")
+    query(db, "CREATE TABLE a (id int PRIMARY KEY)")
+    with contextlib.closing(s.connect("idle")) as idle, slot(idle), slot(db, "forgotten"):
+        query(db, "INSERT INTO a VALUES (1)")
+        await_that(lambda: query(db, "SELECT 1 FROM sherd_slots WHERE slot_name = 'forgotten' AND lag_seconds > 1"), "it lags", PATIENCE_S)
+        await_that(lambda: s.metric("sherd_slot_lag_seconds") >= 1, "the metric of lag", PATIENCE_S)
+        query(db, "ALTER SYSTEM SET sherd.max_slot_lag = '1s'")
+        await_loss(s, db, "forgotten", "sherd.max_slot_lag")
+        query(db, "ALTER SYSTEM RESET sherd.max_slot_lag")
+        query(db, "INSERT INTO a VALUES (2)")
+        query(idle, "CREATE TABLE a (id int PRIMARY KEY); INSERT INTO a VALUES (3)")
+        same(changes(idle), ["a: INSERT: id[integer]:3"])
+
+
+def is_lost_by_size(s, db):
+    query(db, "CREATE TABLE z (v text)")
+    with slot(db, "forgotten"):
+        query(db, "INSERT INTO z SELECT encode(sha512(i::text::bytea), 'hex') || repeat(md5(i::text), 30) FROM generate_series(1, 3000) i")
+        with slot(db):
+            query(db, "INSERT INTO z VALUES ('later')")
+            same(changes(db), ["z: INSERT: v[text]:'later'"])
+            query(db, "ALTER SYSTEM SET max_slot_wal_keep_size = '1 MB'")
+            await_loss(s, db, "forgotten", "1 MB (max_slot_wal_keep_size)")
+            await_that(lambda: s.metric("sherd_journal_bytes") < 1 << 20, "the journals are trimmed", PATIENCE_S)
+            query(db, "INSERT INTO z VALUES ('last')")
+            same(changes(db), ["z: INSERT: v[text]:'last'"])
+    query(db, "ALTER SYSTEM RESET max_slot_wal_keep_size")
+
+
+def main():
+    with Server() as s:
+        db = s.start().connect()
+        cases = beside_postgres, lsns, unique_values, large_transaction, is_never_retried, holders, is_lost_by_age, is_lost_by_size
+        chosen = [case for case in cases if not sys.argv[1:] or case.__name__ in sys.argv]
+        return run_cases([(case.__name__, lambda case=case: case(s, db)) for case in chosen])
+
+
+if __name__ == "__main__":
+    sys.exit(main())
