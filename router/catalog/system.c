@@ -63,6 +63,7 @@ bool system_table_shows_catalog(const struct system_table *t)
         "pg_opclass",
         "pg_settings",
         "pg_stat_activity",
+        "pg_stat_replication",
         "sherd_nodes",
         "sherd_shards",
         "sherd_lock_waits",

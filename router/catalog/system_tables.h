@@ -249,7 +249,7 @@
       C(blk_write_time, FLOAT8) C(session_time, FLOAT8) C(active_time, FLOAT8) \
       C(idle_in_transaction_time, FLOAT8) C(sessions, INT8) C(sessions_abandoned, INT8) \
       C(sessions_fatal, INT8) C(sessions_killed, INT8) C(stats_reset, TIMESTAMPTZ)) \
-    T(pg_catalog, pg_stat_replication, 12227, 'v', nothing, \
+    T(pg_catalog, pg_stat_replication, 12227, 'v', pg_stat_replication, \
       C(pid, INT4) C(usesysid, OID) C(usename, NAME) C(application_name, TEXT) \
       C(client_addr, INET) C(client_hostname, TEXT) C(client_port, INT4) \
       C(backend_start, TIMESTAMPTZ) C(backend_xmin, XID) C(state, TEXT) C(sent_lsn, PG_LSN) \

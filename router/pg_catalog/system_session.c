@@ -152,7 +152,70 @@ FILL(pg_stat_activity)
             put_nulls(&m, 13);
             put_text(&m, "<insufficient privilege>");
         }
-        put_text(&m, "client backend");
+        put_text(&m, s->sender != NULL ? "walsender" : "client backend");
+        row_end(&m);
+    }
+    return NULL;
+}
+
+/* ---- pg_stat_replication ---- */
+
+static void put_position(struct row_maker *m, uint64_t lsn)
+{
+    uint8_t bytes[8];
+    set_u64(bytes, lsn);
+    put_datum(m, lsn != 0 ? datum_bytes(arena_copy(m->a, slice_make(bytes, 8))) : DATUM_NULL);
+}
+
+static void put_lag(struct row_maker *m, uint64_t us)
+{
+    put_datum(m, us != 0 ? interval_datum(m->a, &(struct interval){.us = (int64_t)us}) : DATUM_NULL);
+}
+
+static void put_sender(struct row_maker *m, const Sherd__V1__SessionView *s)
+{
+    const Sherd__V1__SenderView *sender = s->sender;
+    struct address client = address_of(m->a, s->client);
+    put_datum(m, client.host);
+    put_null(m);
+    put_datum(m, client.port);
+    put_time(m, s->connected_us);
+    put_null(m);
+    put_text(m, sender->state == SHERD__V1__SENDER_VIEW__STATE__STREAMING ? "streaming"
+                : sender->state == SHERD__V1__SENDER_VIEW__STATE__CATCHUP ? "catchup"
+                                                                          : "startup");
+    put_position(m, sender->sent_lsn);
+    put_position(m, sender->write_lsn);
+    put_position(m, sender->flush_lsn);
+    put_position(m, sender->replay_lsn);
+    put_lag(m, sender->write_lag_us);
+    put_lag(m, sender->flush_lag_us);
+    put_lag(m, sender->replay_lag_us);
+    put_int(m, 0);
+    put_text(m, "async");
+    put_time(m, sender->reply_us);
+}
+
+FILL(pg_stat_replication)
+{
+    struct row_maker m;
+    Sherd__V1__ObserveRequest q = SHERD__V1__OBSERVE_REQUEST__INIT;
+    Sherd__V1__ObserveReply all;
+    rows_begin(&m, x, rows, "pg_catalog", "pg_stat_replication");
+    TRY(peers_ask(f, x->env.session, &q, m.a, &all));
+    for (size_t i = 0; i < all.n_sessions; i++) {
+        const Sherd__V1__SessionView *s = all.sessions[i];
+        if (s->sender == NULL) {
+            continue;
+        }
+        put_int(&m, s->pid);
+        put_oid(&m, s->role);
+        put_text(&m, s->user);
+        put_text(&m, s->application);
+        if (identity_may_watch(x->env.session, s->role)) {
+            put_sender(&m, s);
+        }
+        put_nulls(&m, m.table->ncols - m.n);
         row_end(&m);
     }
     return NULL;
