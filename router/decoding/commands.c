@@ -322,7 +322,8 @@ struct status *replication_run(struct fiber *f, struct replication_link *link, s
     meta_catch_up(s->router->meta);
     execute_enter(f, s, link->sink);
     execute_shows(s, text.data, text.len);
-    fiber_set_deadline(f, s->outer_deadline); /* statement_timeout is for SQL only. */
+    s->statement_deadline = 0; /* statement_timeout is for SQL only. */
+    fiber_set_deadline(f, s->outer_deadline);
     struct status *st = run_text(f, link, text);
     if (st != NULL) {
         replication_end_export(f, link);
