@@ -29,7 +29,7 @@ hosts=(ansible-core buildah systemd-container debootstrap openssh-client iproute
 if grep -qx VERSION_CODENAME=bookworm /etc/os-release; then
     build+=(libraft-dev libstemmer-dev libicu-dev)
     tests+=(libpg-query-dev) # The upgrade tests build earlier releases.
-    tests+=(postgresql-client-15 postgresql-contrib postgresql-15 openjdk-17-jdk-headless)
+    tests+=(postgresql-client-15 postgresql-contrib postgresql-15 postgresql-15-wal2json openjdk-17-jdk-headless)
     apps+=(libevent-2.1-7 libc-ares2)
     fuzz+=(libclang-rt-14-dev)
 else
