@@ -145,16 +145,6 @@ struct status *check_may_subscribe(struct migration *m, bool *out)
                    " 'azure_pg_admin') AND pg_has_role(oid, 'USAGE')");
 }
 
-/* Turns the error into a finding. */
-static void add_error(struct migration *m, struct findings *f, struct status *st,
-                      const char *remedy)
-{
-    findings_add(f, SEVERITY_BLOCKS,
-                 arena_printf(m->a, "%s. %s", st->message, st->detail != NULL ? st->detail : ""),
-                 NULL, remedy);
-    status_free(st);
-}
-
 static struct status *check_access(struct migration *m, struct findings *f)
 {
     SCOPED_COPY(replication, &m->source);
@@ -162,15 +152,7 @@ static struct status *check_access(struct migration *m, struct findings *f)
     replication.title = "the source for replication";
     struct status *st = server_connect(&replication);
     if (st != NULL) {
-        add_error(m, f, st, "Give the role REPLICATION, and connect without a connection pooler.");
-    }
-    st = dump_check_program(m);
-    if (st != NULL) {
-        add_error(m, f, st,
-                  arena_printf(m->a,
-                               "Install the client programs of PostgreSQL %d or later, or name "
-                               "their pg_dump with --pg-dump.",
-                               server_major(&m->source)));
+        findings_add_error(f, st, "Give the role REPLICATION, and connect without a connection pooler.");
     }
     bool may_subscribe;
     TRY(check_may_subscribe(m, &may_subscribe));

@@ -72,7 +72,7 @@ static struct status *run_pg_dump(struct migration *m, const char *const *argume
     return NULL;
 }
 
-struct status *dump_check_program(struct migration *m)
+static struct status *check_version(struct migration *m)
 {
     SCOPED_BUF(said);
     TRY(run_pg_dump(m, (const char *const[]){"--version", NULL}, &said));
@@ -180,6 +180,7 @@ static struct status *add_script(struct arena *a, const char *script, bool is_po
 
 struct status *dump_add_steps(struct migration *m, struct steps *steps)
 {
+    TRY(check_version(m));
     for (int is_post_data = 0; is_post_data <= 1; is_post_data++) {
         SCOPED_BUF(script);
         const char *const arguments[] = {

@@ -109,9 +109,10 @@ struct status *fence_lift(struct migration *m, struct server *s)
     if (!is_raised) {
         return NULL;
     }
-    TRY(run_past_writers(m, s, "DROP FUNCTION sherd_migrate.refuse_write() CASCADE"));
-    /* Sessions that began behind the fence have the read-only default. */
-    return m->sets_read_only ? fence_end_sessions(s) : NULL;
+    if (m->sets_read_only) { /* Sessions that began behind the fence have that default. */
+        TRY(fence_end_sessions(s));
+    }
+    return run_past_writers(m, s, "DROP FUNCTION sherd_migrate.refuse_write() CASCADE");
 }
 
 struct status *fence_end_sessions(struct server *s)

@@ -30,6 +30,14 @@ void findings_add(struct findings *f, enum severity severity, const char *text,
     put_paragraph(b, "    Remedy:", remedy);
 }
 
+void findings_add_error(struct findings *f, struct status *st, const char *remedy)
+{
+    SCOPED_ARENA(a);
+    char *text = arena_printf(a, "%s. %s", st->message, st->detail != NULL ? st->detail : "");
+    findings_add(f, SEVERITY_BLOCKS, text, NULL, remedy);
+    status_free(st);
+}
+
 void findings_print(const struct findings *f)
 {
     static const char *const titles[SEVERITY_COUNT] = {

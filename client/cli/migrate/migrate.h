@@ -96,6 +96,8 @@ struct findings {
 /* `subjects` has a line in its first column for each object, and may be NULL. */
 void findings_add(struct findings *f, enum severity severity, const char *text,
                   const struct rows *subjects, const char *remedy);
+/* One that blocks the start. Frees st. */
+void findings_add_error(struct findings *f, struct status *st, const char *remedy);
 void findings_print(const struct findings *f);
 /* An error if they do not allow the migration to start. */
 struct status *findings_verdict(const struct findings *f, bool is_partial) STATUS_MUST_CHECK;
@@ -122,7 +124,6 @@ struct steps {
     int n, cap;
 };
 
-struct status *dump_check_program(struct migration *m) STATUS_MUST_CHECK;
 struct status *dump_add_steps(struct migration *m, struct steps *steps) STATUS_MUST_CHECK;
 /* The roles and their memberships come before the schema, and the settings after it. */
 struct status *roles_add_steps(struct migration *m, struct steps *steps,

@@ -151,7 +151,8 @@ struct status *schema_check_tables(struct migration *m, struct server *from)
 
 static struct status *try_step(struct migration *m, struct step *step, struct findings *f)
 {
-    struct status *st = sql_run(&m->cluster, "SAVEPOINT step; %s; RELEASE step", step->sql);
+    TRY(sql_run(&m->cluster, "SAVEPOINT step")); /* A syntax error would keep it from running. */
+    struct status *st = sql_run(&m->cluster, "%s; RELEASE step", step->sql);
     if (!status_is(st, STATUS_INVALID)) {
         return st;
     }
@@ -188,10 +189,12 @@ struct status *schema_load(struct migration *m, struct findings *f)
     TRY(roles_add_steps(m, &steps, f));
     struct status *st = dump_add_steps(m, &steps);
     if (st != NULL) {
-        findings_add(f, SEVERITY_BLOCKS,
-                     arena_printf(m->a, "The schema was not tried: %s.", st->message), NULL,
-                     "Make pg_dump --schema-only work with this URL.");
-        status_free(st);
+        findings_add_error(f, status_wrap(st, "The schema could not be read"),
+                           arena_printf(m->a,
+                                        "Install the client programs of PostgreSQL %d or later, or "
+                                        "name their pg_dump with --pg-dump. If it has run, see its "
+                                        "message above.",
+                                        server_major(&m->source)));
         return NULL;
     }
     TRY(settings_add_steps(m, &steps));

@@ -240,7 +240,7 @@ static struct status *print_stream_out(struct migration *m)
     const char *text;
     TRY(stream_check(m, &m->cluster));
     TRY(sql_text(&m->cluster, &text,
-                 "SELECT concat(CASE WHEN active THEN 'the source follows' ELSE 'the source is not"
+                 "SELECT concat(CASE state WHEN 'active' THEN 'the source follows' ELSE 'the source is not"
                  " connected (see its log)' END, ', ' || round(lag_seconds::numeric, 1)"
                  " || ' s behind') FROM sherd_slots WHERE slot_name = '%s'",
                  m->name));

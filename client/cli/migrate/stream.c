@@ -20,11 +20,6 @@ static const char *mark_table(const struct server *from)
     return from->is_sherd ? "sherd_migrate.mark_out" : "sherd_migrate.mark_in";
 }
 
-static struct status *has_slot(struct migration *m, struct server *from, bool *out)
-{
-    return sql_any(from, out, "SELECT FROM pg_replication_slots WHERE slot_name = '%s'", m->name);
-}
-
 static struct status *has_subscription(struct migration *m, struct server *to, bool *out)
 {
     return sql_any(to, out, "SELECT FROM pg_subscription WHERE subname = '%s'", m->name);
@@ -44,13 +39,33 @@ struct status *stream_publish(struct migration *m, struct server *from)
     return sql_run(from, "CREATE PUBLICATION %s FOR TABLE %s%s", m->name, mark_table(from), tables);
 }
 
+static struct status *drop_slot(struct migration *m, struct server *from)
+{
+    /* Its sender ends when it notices that the subscriber has gone. */
+    for (double end_s = clock_seconds() + 10;;) {
+        struct status *st = sql_run(from,
+                                    "SELECT pg_drop_replication_slot(slot_name)"
+                                    " FROM pg_replication_slots WHERE slot_name = '%s'",
+                                    m->name);
+        if (st == NULL || strcmp(st->sqlstate, "55006") != 0 || clock_seconds() > end_s) {
+            return st;
+        }
+        status_free(st);
+        TRY(interruptible_pause(5 * POLL_MS));
+    }
+}
+
 struct status *stream_create_slot(struct migration *m, struct server *from)
 {
     bool exists;
-    TRY(has_slot(m, from, &exists));
+    TRY(sql_any(from, &exists,
+                "SELECT FROM pg_replication_slots"
+                " WHERE slot_name = '%s' AND confirmed_flush_lsn IS NOT NULL",
+                m->name));
     if (exists) {
         return NULL;
     }
+    TRY(drop_slot(m, from)); /* One without a position is left from a node that died. */
     return sql_run(from, "SELECT pg_create_logical_replication_slot('%s', 'pgoutput')", m->name);
 }
 
@@ -109,22 +124,6 @@ struct status *stream_unsubscribe(struct migration *m, struct server *from)
     TRY(sql_run(to, "ALTER SUBSCRIPTION %s DISABLE", m->name));
     TRY(sql_run(to, "ALTER SUBSCRIPTION %s SET (slot_name = NONE)", m->name));
     return sql_run(to, "DROP SUBSCRIPTION %s", m->name);
-}
-
-static struct status *drop_slot(struct migration *m, struct server *from)
-{
-    /* Its sender ends when it notices that the subscriber has gone. */
-    for (double end_s = clock_seconds() + 10;;) {
-        struct status *st = sql_run(from,
-                                    "SELECT pg_drop_replication_slot(slot_name)"
-                                    " FROM pg_replication_slots WHERE slot_name = '%s'",
-                                    m->name);
-        if (st == NULL || strcmp(st->sqlstate, "55006") != 0 || clock_seconds() > end_s) {
-            return st;
-        }
-        status_free(st);
-        TRY(interruptible_pause(5 * POLL_MS));
-    }
 }
 
 struct status *stream_unpublish(struct migration *m, struct server *from)
