@@ -77,16 +77,19 @@ static struct status *snapshots_of_cluster(struct migration *m)
                    sql_literal(m->a, timestamp));
 }
 
+/* On other connections, because the first two hold the snapshots. */
 static struct status *resume_beside(struct migration *m, bool is_from_cluster)
 {
     struct migration beside = *m;
     beside.source = server_copy(&m->source);
     beside.cluster = server_copy(&m->cluster);
-    struct server *from = is_from_cluster ? &beside.cluster : &beside.source;
-    struct server *to = other_server(&beside, from);
-    struct status *st = server_connect(to);
-    st = st != NULL ? st : stream_resume(&beside, from);
-    server_close(to);
+    struct status *st = NULL;
+    TRY_GOTO(server_connect(&beside.source), out);
+    TRY_GOTO(server_connect(&beside.cluster), out);
+    st = stream_resume(&beside, is_from_cluster ? &beside.cluster : &beside.source);
+out:
+    server_close(&beside.source);
+    server_close(&beside.cluster);
     return st;
 }
 
