@@ -152,7 +152,8 @@ static struct status *check_access(struct migration *m, struct findings *f)
     replication.title = "the source for replication";
     struct status *st = server_connect(&replication);
     if (st != NULL) {
-        findings_add_error(f, st, "Give the role REPLICATION, and connect without a connection pooler.");
+        findings_add_error(f, st,
+                           "Give the role REPLICATION, and connect without a connection pooler.");
     }
     bool may_subscribe;
     TRY(check_may_subscribe(m, &may_subscribe));

@@ -239,11 +239,12 @@ static struct status *print_stream_out(struct migration *m)
 {
     const char *text;
     TRY(stream_check(m, &m->cluster));
-    TRY(sql_text(&m->cluster, &text,
-                 "SELECT concat(CASE state WHEN 'active' THEN 'the source follows' ELSE 'the source is not"
-                 " connected (see its log)' END, ', ' || round(lag_seconds::numeric, 1)"
-                 " || ' s behind') FROM sherd_slots WHERE slot_name = '%s'",
-                 m->name));
+    TRY(sql_text(
+        &m->cluster, &text,
+        "SELECT concat(CASE state WHEN 'active' THEN 'the source follows' ELSE 'the source is not"
+        " connected (see its log)' END, ', ' || round(lag_seconds::numeric, 1)"
+        " || ' s behind') FROM sherd_slots WHERE slot_name = '%s'",
+        m->name));
     say("Stream:  %s", text != NULL ? text : "the slot is missing");
     return m->is_without_source ? NULL : schema_check_tables(m, &m->cluster);
 }
