@@ -94,6 +94,7 @@ def two_of_three(stack):
     fill(c.connect(1))
     query(c.connect(1), 'CREATE TABLE "odd\x1b\nname" ()')
     query(c.connect(1), f"CREATE ARCHIVE a TO 'file://{folder}/a'")
+    query(c.connect(1), "SELECT pg_create_logical_replication_slot('feed', 'test_decoding')")
     c.await_equal()
     c.says("rescue --lost 2,3 --cluster one --accept-loss", 1, "node 2 is up")
     rescue_metadata(c[1], 1, "sherdd: ")  # it runs
@@ -128,6 +129,8 @@ def two_of_three(stack):
     expect(query(conn, "SELECT n > 101 FROM t WHERE id = 101") == [(True,)], "a value of a sequence comes twice")
     losses = query(conn, "SELECT shard_id, node_id FROM sherd_rescued_shards WHERE last_commit <= rescued_at ORDER BY 1")
     expect(losses == [(1, 1), (2, 1), (3, 1)], f"losses: {losses}")
+    expect(query(conn, "SELECT lost_reason FROM sherd_slots") == [("a rescue may have lost commits",)], "a slot outlives the rescue")
+    query(conn, "SELECT pg_drop_replication_slot('feed')")
     await_that(lambda: c[1].metric("sherd_rescued_shards") == 3, "the metric", 60)
     await_that(lambda: query(conn, "SELECT count(*) FROM sherd_backups WHERE kind = 'full'") == [(2,)], "a new full backup", 120)
     c.says(f"restore --table t --as t_lost --at {moment} a", 0)

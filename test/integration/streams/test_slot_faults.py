@@ -2,16 +2,19 @@
 """docs/REPLICATION.md: a slot has no gap, whatever happens to nodes, shards and tables. Writers on three nodes count up
 tickets and swap unique values. A consumer that changes its node all the time applies the slot's changes to a copy."""
 import contextlib
+import os
 import random
 import re
+import signal
 import sys
 import threading
 import time
 
 import psycopg2
+import psycopg2.extras
 
 from cluster import Cluster, query
-from server import await_that, expect, run_cases
+from server import await_that, expect, expect_text, run_cases
 
 PATIENCE_S = 120
 ROWS = 200
@@ -129,6 +132,31 @@ def loses_nodes(c, consumer, writers):
         await_that(lambda: query(db, "SELECT slot_name FROM pg_replication_slots") == [("feed",)], "the temporary slot goes", PATIENCE_S)
 
 
+def error_of(action):
+    try:
+        action()
+    except psycopg2.Error as e:
+        return str(e)
+    return None
+
+
+def holder_freezes(c, consumer, writers):
+    """The slot is taken from a holder whose node does not answer, and that holder's stream ends when its node is back."""
+    with contextlib.closing(psycopg2.connect(host="127.0.0.1", port=c.sql_port(4), user="sherd", dbname="sherd",
+                                             connection_factory=psycopg2.extras.LogicalReplicationConnection)) as link:
+        stream = link.cursor()
+        stream.start_replication("feed")
+        with contextlib.closing(c.connect()) as db:
+            expect_text(error_of(lambda: query(db, "SELECT pg_drop_replication_slot('feed')")), "is active for PID")
+        os.kill(c.pid(4), signal.SIGSTOP)
+        try:
+            consumer.passes(writers)
+        finally:
+            os.kill(c.pid(4), signal.SIGCONT)
+        expect_text(await_that(lambda: error_of(stream.read_message), "the old stream ends", PATIENCE_S), "no longer holds")
+    consumer.passes(writers)
+
+
 def ends_equal(c, consumer, writers):
     for w in writers:
         w.stops.set()
@@ -151,7 +179,8 @@ def main():
         consumer.passes(writers)
         cases = [(case.__name__, lambda case=case: case(c, db) or consumer.passes(writers))
                  for case in (splits, merges, changes_leader, moves, reshards, changes_schema)]
-        return run_cases(cases + [(case.__name__, lambda case=case: case(c, consumer, writers)) for case in (loses_nodes, ends_equal)])
+        cases += [(case.__name__, lambda case=case: case(c, consumer, writers)) for case in (loses_nodes, holder_freezes, ends_equal)]
+        return run_cases(cases)
 
 
 if __name__ == "__main__":

@@ -6,6 +6,7 @@ import os
 import pathlib
 import subprocess
 import sys
+from concurrent.futures import ThreadPoolExecutor
 
 import psycopg2
 
@@ -186,6 +187,25 @@ def holders(s, db):
     same(query(db, SLOTS), [])
 
 
+def creation_waits(s, db):
+    """For a writer that is not logged. A creation that gives up leaves nothing."""
+    query(db, "CREATE DATABASE busy")
+    with contextlib.closing(s.connect("busy")) as writer, contextlib.closing(s.connect("busy")) as maker, ThreadPoolExecutor(1) as pool:
+        create = "SELECT pg_create_logical_replication_slot('s', 'test_decoding')"
+        query(writer, "CREATE TABLE t (id int PRIMARY KEY)")
+        query(writer, "BEGIN; INSERT INTO t VALUES (1)")
+        for setting, state in ("lock_timeout", "55P03"), ("statement_timeout", "57014"):
+            refused(maker, f"SET LOCAL {setting} = '300ms'; {create}", state)
+            same(query(db, SLOTS), [])
+        made = pool.submit(query, maker, create)
+        await_that(lambda: query(db, "SELECT state FROM sherd_slots") == [("starting",)], "the slot is stored", PATIENCE_S)
+        query(writer, "INSERT INTO t VALUES (2); COMMIT")
+        made.result(PATIENCE_S)
+        query(writer, "INSERT INTO t VALUES (3)")
+        same(changes(maker), ["t: INSERT: id[integer]:3"])
+    query(db, "DROP DATABASE busy")
+
+
 def status(s, *flags):
     return subprocess.run([os.path.join(BIN, "sherd"), "status", "-p", str(s.ports["grpc"]), *flags], check=False, text=True,
                           stdout=subprocess.PIPE)
@@ -240,7 +260,8 @@ def is_lost_by_size(s, db):
 def main():
     with Server() as s:
         db = s.start().connect()
-        cases = beside_postgres, lsns, unique_values, large_transaction, is_never_retried, holders, is_lost_by_age, is_lost_by_size
+        cases = (beside_postgres, lsns, unique_values, large_transaction, is_never_retried, holders, creation_waits, is_lost_by_age,
+                 is_lost_by_size)
         chosen = [case for case in cases if not sys.argv[1:] or case.__name__ in sys.argv]
         return run_cases([(case.__name__, lambda case=case: case(s, db)) for case in chosen])
 

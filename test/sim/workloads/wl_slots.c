@@ -171,6 +171,9 @@ static void take_event(struct connection *x, const struct stream_event *e)
 {
     bool is_change =
         e->kind == STREAM_INSERT || e->kind == STREAM_UPDATE || e->kind == STREAM_DELETE;
+    if (e->kind == STREAM_WAITING) { /* It may name the start, which may lie in a transaction. */
+        return;
+    }
     if (e->lsn < x->last_lsn + is_change) {
         FAIL("LSN %" PRIu64 " follows %" PRIu64, e->lsn, x->last_lsn);
     }
@@ -319,7 +322,9 @@ static void finish(struct fiber *f, struct client *c)
             }
         }
     }
-    sql_must(f, c, NULL, "SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots");
+    if (version_has(meta_version(c->node->meta), FEATURE_CHANGE_STREAMS)) {
+        sql_must(f, c, NULL, "SELECT pg_drop_replication_slot(slot_name) FROM sherd_slots");
+    }
 }
 
 const struct workload workload_slots = {
