@@ -3,6 +3,7 @@ import collections
 import re
 
 import switches
+from consumer import STREAM, Consumer
 from model import CODE
 from player import Conflict, Stuck
 from rival import CONFLICTS
@@ -21,7 +22,8 @@ UNDO = ["SELECT 'undo'::int"]
 # at: the number of the step. kind: the same for differences that look alike. ours and right: the answers of sherd and PostgreSQL.
 Difference = collections.namedtuple("Difference", "at kind text ours right", defaults=[None, None])
 REFUSED, WAITS, CONFLICT = "refused", "waits", "conflict"  # These end a case, but are no failure.
-CHECK, INTERNAL = "sherd_check() finds damage", "an internal error"  # These are failures whatever PostgreSQL says.
+# These are failures whatever PostgreSQL says.
+CHECK, INTERNAL = "sherd_check() or the consumer of the stream finds damage", "an internal error"
 
 
 def is_fault_of_row(answer):
@@ -86,7 +88,7 @@ def compare(at, step, right, ours):
 
 class Judge:
     def __init__(self, postgres, sherd):
-        self.postgres, self.sherd = postgres, sherd
+        self.postgres, self.sherd, self.consumer = postgres, sherd, Consumer(sherd)
 
     def expected(self, steps):
         """PostgreSQL's outcome; None if the steps are no complete script."""
@@ -105,8 +107,10 @@ class Judge:
         switch: a combination of switches. skipped: the numbers of probes to leave out."""
         self.sherd.begin(switches.statements(switch))
         self.sherd.contest(steps if CONFLICTS in switch else [])
+        self.consumer.begin(STREAM in switch)
         difference = self.play(steps, right, skipped)
         self.sherd.end()
+        self.consumer.end()
         return self.check(len(self.sherd.outcome.answers) - 1) or difference
 
     def play(self, steps, right, skipped):
@@ -118,6 +122,7 @@ class Judge:
                 self.sherd.skip()
                 continue
             waiting = list(self.sherd.waiting.values())
+            self.consumer.before(step)
             try:
                 self.sherd.play(step, UNDO if not found and may_be_accepted(step, right.answers[at]) and step.data is None else ())
             except Stuck:
@@ -136,5 +141,7 @@ class Judge:
         return found
 
     def check(self, at):
+        if self.consumer.fault:
+            return Difference(at, CHECK, self.consumer.fault[:600], self.consumer.fault)
         answer = self.sherd.control.ask("SELECT * FROM sherd_check()")
         return Difference(at, CHECK, str(answer)[:600], answer) if answer.error or answer.results[0][1] else None

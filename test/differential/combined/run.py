@@ -21,6 +21,7 @@ import switches  # noqa: E402
 from backups import restore_differences  # noqa: E402
 from case import FEATURES, LENGTH, SEPARATE_FEATURES, Case  # noqa: E402
 from cluster import Cluster  # noqa: E402
+from consumer import STREAM  # noqa: E402
 from excuses import TOOLS, excuse  # noqa: E402
 from judge import CHECK, CONFLICT, INTERNAL, WAITS, Judge  # noqa: E402
 from player import Player  # noqa: E402
@@ -101,7 +102,7 @@ def run_case(judge, seed, directory, options, counts):
                 return
         compared = sum(not step.is_probe for step in steps[:difference.at if difference else None])
         counts.update({("compared", member): compared for member in group})
-        counts["conflicts"] += judge.sherd.conflicts
+        counts.update(conflicts=judge.sherd.conflicts, changes=judge.consumer.changes)
 
 
 def unsteady(seed, steps, switch, difference, counts):
@@ -155,6 +156,10 @@ def features(text):
     return text.split(",")
 
 
+def switch_combinations(text):
+    return switches.combinations(text.replace("each", ",".join(ALL_SWITCHES)), (*ALL_SWITCHES, STREAM))
+
+
 def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--seed", type=int, default=1, help="of the first case")
@@ -165,8 +170,9 @@ def main():
     parser.add_argument("--nodes", type=int, default=1, help="of sherd; the sessions connect to the last one")
     parser.add_argument("--features", type=features, default=[], help=f"these in every case, with commas: {' '.join(ALL_FEATURES)}")
     parser.add_argument("--without", type=features, default=[], metavar="FEATURES", help="these in no case")
-    parser.add_argument("--switches", type=lambda text: switches.combinations(text, ALL_SWITCHES), default="each",
-                        help=f"sherd plays each case under each of these too, with commas; a+b is two at once: {' '.join(ALL_SWITCHES)}")
+    parser.add_argument("--switches", type=switch_combinations, default="each",
+                        help=f"sherd plays each case under each of these too, with commas; a+b is two at once: {' '.join(ALL_SWITCHES)}; "
+                             f"and {STREAM}, which is not among each")
     parser.add_argument("--plays", type=int, default=len(ALL_SWITCHES),
                         help="at most so many for the switches of a case, which then share plays at random")
     parser.add_argument("--reduce", type=float, default=60, metavar="SECONDS", help="the time for reducing one difference")
@@ -195,8 +201,8 @@ def main():
             if options.cases or counts["failures"] or time.monotonic() > options.deadline:
                 break
     print(f"\n{counts['cases']} cases, {counts['statements']} statements, of which {counts['errors']} fail and "
-          f"{counts['waits']} wait in PostgreSQL; {counts['conflicts']} conflicts caused; {counts['failures']} failures; "
-          f"{time.monotonic() - begin:.0f} s")
+          f"{counts['waits']} wait in PostgreSQL; {counts['conflicts']} conflicts caused; {counts['changes']} changes streamed; "
+          f"{counts['failures']} failures; {time.monotonic() - begin:.0f} s")
     for (title, text), count in sorted((key, n) for key, n in counts.items() if isinstance(key, tuple) and n):
         print(f"{title:12} {count:6} {text}")
     return int(counts["failures"] > 0)
