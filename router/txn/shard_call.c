@@ -152,11 +152,12 @@ static struct status *call_node(struct fiber *f, struct router *r, uint64_t node
     return st;
 }
 
-/* No client waits for the messages that follow a commit. */
+/* No statement waits for the messages that follow a commit, or for those about journals. */
 static void count_remote_wait(struct router *r, uint64_t node, enum rpc_method m, uint64_t began_ns)
 {
     static _Thread_local struct metric *waits;
-    if (node == r->node_id || m == RPC_SHARD_FINALIZE || m == RPC_SHARD_FORGET) {
+    if (node == r->node_id || m == RPC_SHARD_FINALIZE || m == RPC_SHARD_FORGET ||
+        m == RPC_SHARD_JOURNAL_READ || m == RPC_SHARD_JOURNAL_TRIM) {
         return;
     }
     if (waits == NULL) {
