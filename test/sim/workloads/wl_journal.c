@@ -18,6 +18,7 @@
 #include "journal/journal.h"
 #include "metadata/journals.h"
 #include "metadata/timestamps.h"
+#include "server_impl.h"
 #include "sql/codec.h"
 #include "stream/upkeep.h"
 #include "txn/journal.h"
@@ -627,11 +628,52 @@ static void setup(struct fiber *f, struct client *c)
     journal_rest_ms = below(2) * below(300);
 }
 
-static bool is_listed(const struct client *c)
+static bool is_listed(const struct client *c, bool as_open)
 {
     SCOPED_ARENA(a);
     struct journal_listing *listings;
-    return journals_list(c->node->meta, a, DATABASE, &listings) != 0;
+    size_t count = journals_list(c->node->meta, a, DATABASE, &listings);
+    while (count > 0 && as_open && !listings[count - 1].is_open) {
+        count--;
+    }
+    return count > 0;
+}
+
+/* Until all journals rest, and with is_emptied until they have left the list. */
+static void await_rest(struct fiber *f, struct client *c, bool is_emptied)
+{
+    uint64_t bytes;
+    for (int tries = 0; is_listed(c, !is_emptied); tries++) {
+        status_free(is_emptied ? trim_to(f, c, false)
+                               : journal_trim(f, c->node->router, DATABASE, 0, &bytes));
+        if (tries == 300 || status_consume(fiber_sleep(f, ms_to_ns(200)))) {
+            cluster_stuck(&world.cluster, "a journal does not rest, or does not leave the list");
+        }
+    }
+}
+
+static bool check_unasked(void *ctx, const struct shard_info *s)
+{
+    const uint64_t *tick = ctx;
+    for (size_t i = 0; i < s->replica_count; i++) {
+        const struct cluster_node *n = &world.cluster.nodes[s->replicas[i].node_id];
+        struct shard_server *server = n->is_booted ? cluster_home(n, s->shard_id)->shards : NULL;
+        const struct replica *r = server != NULL ? server_replica(server, s->shard_id) : NULL;
+        if (r != NULL && r->part != NULL && journal_of(r->part, DATABASE)->floor >= *tick) {
+            cluster_fail(&world.cluster, "journal: idle shard %d is asked", (int)s->shard_id);
+        }
+    }
+    return true;
+}
+
+/* K4: a reader that has passed the resting journals asks no shard. */
+static void check_sleep(struct fiber *f, struct client *c)
+{
+    struct slice none = {0};
+    await_rest(f, c, false);
+    if (has_journals(c) && !status_consume(read_from(f, c, &all.positions[0]))) {
+        shard_map_scan(c->node->meta, none, none, check_unasked, &all.tick);
+    }
 }
 
 static void finish(struct fiber *f, struct client *c)
@@ -642,6 +684,7 @@ static void finish(struct fiber *f, struct client *c)
             cluster_stuck(&world.cluster, "the journals cannot be read");
         }
     }
+    check_sleep(f, c);
     struct expected *history;
     size_t count = run_model(&history);
     for (int i = 0; i < all.read_count; i++) {
@@ -651,12 +694,8 @@ static void finish(struct fiber *f, struct client *c)
         check_answer(&all.answers[i], history, count);
     }
     check_rooms(history, count);
-    /* In the other seeds the journals stay, and the replicas compare them. */
-    for (int tries = 0; world.cluster.seed % 2 == 0 && is_listed(c); tries++) {
-        status_free(trim_to(f, c, false));
-        if (tries == 300 || status_consume(fiber_sleep(f, ms_to_ns(200)))) {
-            cluster_stuck(&world.cluster, "a journal does not leave the list");
-        }
+    if (world.cluster.seed % 2 == 0) { /* Otherwise they stay, and the replicas compare them. */
+        await_rest(f, c, true);
     }
 }
 
