@@ -95,7 +95,7 @@ struct status *past_choose(struct session *s, struct txn_options *o)
     if (v->is_past) {
         TRY(parse(session_setting(s, "sherd.as_of"), &form, &n));
     }
-    uint64_t staleness_ms = v->staleness_ms;
+    uint64_t staleness_ms = o->keeps_snapshot ? 0 : v->staleness_ms; /* An imported one stands. */
     switch (form) {
     case PAST_NONE:
         o->as_of = o->read_only && staleness_ms > 0 ? ago(s, staleness_ms) : 0;
