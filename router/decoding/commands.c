@@ -126,6 +126,9 @@ void replication_end_export(struct fiber *f, struct replication_link *link)
 /* NULL if the session may create a slot with this use of its snapshot. */
 static const char *broken_rule(struct session *s, enum snapshot_use snapshot)
 {
+    if (snapshot != SNAPSHOT_NOTHING && settings_values(s)->is_past) {
+        return "must not be called while sherd.as_of is set";
+    }
     if (snapshot != SNAPSHOT_USE) {
         bool is_refused = snapshot == SNAPSHOT_EXPORT && session_in_block(s);
         return is_refused ? "must not be called inside a transaction" : NULL;

@@ -147,7 +147,10 @@ static void use_catalog(struct decoder *d, struct catalog *c)
         return;
     }
     forget_catalog(d);
-    session_env(d->session, catalog_ref(c), &d->env);
+    struct catalog *present = session_catalog(d->session);
+    session_env(d->session, present, &d->env); /* The session must not act on earlier rights. */
+    catalog_unref(present);
+    d->env.catalog = catalog_ref(c);
     d->env.role = 0; /* The REPLICATION right covers all tables. */
     uint32_t *path = ARENA_ARRAY(d->table_arena, uint32_t, SEARCH_PATH_MAX);
     memcpy(path, d->env.search_path, sizeof *path * (size_t)d->env.search_path_count);

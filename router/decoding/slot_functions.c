@@ -126,6 +126,12 @@ static struct status *end_row(struct fiber *f, struct decoder_target *t, uint64_
     set_u64(lsn_bytes, lsn);
     struct datum values[] = {datum_bytes(slice_make(lsn_bytes, 8)), datum_int(xid),
                              datum_bytes(buf_slice(t->out))};
+    bool is_text = slot_function_columns(x->call->fn)[2].type == TYPE_TEXT;
+    struct status *st = is_text ? type_check_text(buf_slice(t->out)) : NULL;
+    if (st != NULL) {
+        return status_hint(st,
+                           "A logical message is not text. Use the function for binary changes.");
+    }
     TRY(ARENA_ROOM(x->arena, &x->rows));
     TRY(arena_reserve(x->arena, t->out->len + RECORD_OVERHEAD));
     x->bytes += t->out->len + RECORD_OVERHEAD;

@@ -137,6 +137,25 @@ static struct status *listen_to_consumer(struct wal_sender *w)
 
 /* ---- to the consumer ---- */
 
+static void put_keepalive(struct wal_sender *w, bool wants_reply)
+{
+    struct buf *out = &w->conn->out;
+    size_t at = message_begin(out, 'd');
+    buf_put_u8(out, 'k');
+    buf_put_u64(out, w->link.view.sent_lsn);
+    buf_put_u64(out, (uint64_t)w->now_us);
+    buf_put_u8(out, wants_reply);
+    message_end(out, at);
+    w->keepalive_ns = now_ns(w);
+    w->has_asked |= wants_reply;
+    w->is_reply_wanted = false;
+}
+
+static bool must_ask(const struct wal_sender *w)
+{
+    return w->timeout_ns != 0 && !w->has_asked && now_ns(w) - w->heard_ns >= w->timeout_ns / 2;
+}
+
 /* Waits for a consumer that reads slowly, but not for one that has fallen silent. */
 static struct status *flush(struct fiber *f, struct wal_sender *w)
 {
@@ -152,21 +171,10 @@ static struct status *flush(struct fiber *f, struct wal_sender *w)
         if (w->is_done) {
             return NULL;
         }
+        if (must_ask(w)) {
+            put_keepalive(w, true);
+        }
     }
-}
-
-static void put_keepalive(struct wal_sender *w, bool wants_reply)
-{
-    struct buf *out = &w->conn->out;
-    size_t at = message_begin(out, 'd');
-    buf_put_u8(out, 'k');
-    buf_put_u64(out, w->link.view.sent_lsn);
-    buf_put_u64(out, (uint64_t)w->now_us);
-    buf_put_u8(out, wants_reply);
-    message_end(out, at);
-    w->keepalive_ns = now_ns(w);
-    w->has_asked |= wants_reply;
-    w->is_reply_wanted = false;
 }
 
 static void begin_data(struct decoder_target *target, uint64_t lsn)
@@ -214,10 +222,9 @@ static struct status *exchange(struct fiber *f, struct wal_sender *w)
 {
     w->now_us = wall_us(w);
     TRY(listen_to_consumer(w));
-    uint64_t now = now_ns(w);
-    bool wants_reply =
-        w->timeout_ns != 0 && !w->has_asked && now - w->heard_ns >= w->timeout_ns / 2;
-    if (wants_reply || w->is_reply_wanted || now - w->keepalive_ns >= ms_to_ns(KEEPALIVE_MS)) {
+    bool wants_reply = must_ask(w);
+    if (wants_reply || w->is_reply_wanted ||
+        now_ns(w) - w->keepalive_ns >= ms_to_ns(KEEPALIVE_MS)) {
         put_keepalive(w, wants_reply);
     }
     return flush(f, w);

@@ -242,7 +242,7 @@ static Sherd__V1__SessionView *view_of(struct arena *a, struct session *s)
     }
     v->client = arena_strdup(a, s->client);
     v->connected_us = doing->connected_us;
-    v->txn_us = !is_idle || session_in_block(s) ? s->txn_now_us : 0;
+    v->txn_us = (!is_idle && doing->sender == NULL) || session_in_block(s) ? s->txn_now_us : 0;
     v->query_us = doing->began_us;
     v->changed_us = is_idle ? doing->ended_us : doing->began_us;
     v->state = arena_strdup(a, !is_idle               ? "active"

@@ -3,6 +3,7 @@
 
 usage: test_replication_protocol.py [CASE...]
 """
+import socket
 import struct
 import sys
 
@@ -95,14 +96,15 @@ def logins(c, conn):
 
 
 def snapshots(c, conn):
-    """Each row is either in the slot's snapshot or in its stream."""
-    w, reader = Consumer(c.port), Wire(c.sql_port(2))
+    """Each row is either in the slot's snapshot or in its stream, also for sessions that allow stale reads."""
+    stale = {"sherd.read_staleness": "200ms"}
+    w, reader = Consumer(c.port, stale), Wire(c.sql_port(2), settings=stale)
     query(conn, "INSERT INTO t VALUES (1)")
     answer = w.query("CREATE_REPLICATION_SLOT exported TEMPORARY LOGICAL pgoutput")
     same(answer[-1], (b"Z", b"I"))
     name = next(body for kind, body in answer if kind == b"D").split(b"\0\0\0")[3][1:].decode()
     query(conn, "INSERT INTO t VALUES (2)")
-    take = f"BEGIN ISOLATION LEVEL REPEATABLE READ; SET TRANSACTION SNAPSHOT '{name}'"
+    take = f"BEGIN READ ONLY ISOLATION LEVEL REPEATABLE READ; SET TRANSACTION SNAPSHOT '{name}'"
     reader.rows(take)
     same(inserted_keys(w.start("exported", PGOUTPUT).data_to(now(conn))), [2])
     same(reader.rows("SELECT id FROM t; COMMIT"), [("1",)])
@@ -114,6 +116,9 @@ def snapshots(c, conn):
         w.rows(begin)
         same((w.state_of(use), w.state_of("IDENTIFY_SYSTEM")), ("25001", "25P02"))
         w.rows("ROLLBACK")
+    w.rows("SET sherd.as_of = '-1s'")
+    same(w.state_of("CREATE_REPLICATION_SLOT past LOGICAL pgoutput"), "25001")
+    w.rows("RESET sherd.as_of")
     w.rows("BEGIN READ ONLY ISOLATION LEVEL REPEATABLE READ")
     w.rows(use)
     query(conn, "INSERT INTO t VALUES (3)")
@@ -150,7 +155,7 @@ def positions(c, conn):
     again = Consumer(c.sql_port(2)).start("kept", PGOUTPUT)
     same(again.data_to(end), data)
     again.confirm(first_end)
-    again.close()
+    again.s.shutdown(socket.SHUT_WR)
     await_that(lambda: query(conn, "SELECT NOT active FROM pg_replication_slots WHERE slot_name = 'kept'")[0][0], "the slot is free")
     same(confirmed(conn, "kept"), first_end)
     same(w.start("kept", PGOUTPUT, start).frame().lsn, first_end)
@@ -176,7 +181,7 @@ def slices(c, conn):
 def monitoring(c, conn):
     w = Consumer(c.sql_port(2), {"application_name": "watched", "statement_timeout": "1"})
     view = ("SELECT state, sent_lsn >= flush_lsn, write_lsn, replay_lsn, flush_lag < '10 min', sync_state, backend_type "
-            "FROM pg_stat_replication JOIN (SELECT pid, backend_type FROM pg_stat_activity) a USING (pid) "
+            "FROM pg_stat_replication JOIN (SELECT pid, backend_type FROM pg_stat_activity WHERE xact_start IS NULL) a USING (pid) "
             "WHERE application_name = 'watched'")
     same(query(conn, view), [("startup", None, None, None, None, "async", "walsender")])
     w.rows("CREATE_REPLICATION_SLOT watched TEMPORARY LOGICAL pgoutput")
@@ -224,6 +229,36 @@ def silent_consumers(c, conn):
     w.send((b"d", b"r too short"))
     same(state_at_end(w), "08P01")
     Consumer(c.port).rows("DROP_REPLICATION_SLOT silent WAIT")
+
+
+def binary_messages(c, conn):
+    query(conn, "SELECT pg_create_logical_replication_slot('bytes', 'test_decoding', true)")
+    query(conn, r"SELECT pg_logical_emit_message(false, 'p', '\xff00'::bytea)")
+    try:
+        same(query(conn, "SELECT data FROM pg_logical_slot_get_changes('bytes', NULL, NULL)"), "an error")
+    except psycopg2.Error as e:
+        same(e.pgcode, "22021")
+    same(bytes(query(conn, "SELECT data FROM pg_logical_slot_get_binary_changes('bytes', NULL, NULL)")[0][0])[-3:], b":\xff\0")
+    query(conn, "SELECT pg_drop_replication_slot('bytes')")
+
+
+def origins(c, conn):
+    """What a subscription has written is marked, and a consumer can leave it out."""
+    query(conn, "CREATE DATABASE source")
+    source = c.connect(1, "source")
+    query(source, "CREATE TABLE t (id int PRIMARY KEY, v text); CREATE PUBLICATION p FOR TABLE t")
+    w = Consumer(c.port)
+    w.rows("CREATE_REPLICATION_SLOT marked TEMPORARY LOGICAL pgoutput")
+    query(conn, f"CREATE SUBSCRIPTION s CONNECTION 'host=127.0.0.1 port={c.port} user=sherd dbname=source' PUBLICATION p "
+                "WITH (copy_data = false)")
+    query(source, "INSERT INTO t VALUES (1)")
+    await_that(lambda: query(conn, "SELECT 1 FROM t"), "the row is applied", 60)
+    query(conn, "DROP SUBSCRIPTION s")
+    query(conn, "INSERT INTO t VALUES (2)")
+    said = Pgoutput().all(f.data for f in w.start("marked", PGOUTPUT).data_to(now(conn)))
+    same("".join(s[0] for s in said), "BOICBIC")
+    w.stop()
+    same(inserted_keys(w.start("marked", PGOUTPUT[:-1] + ", origin 'none')").data_to(now(conn))), [2])
 
 
 def as_debezium(c, conn):
@@ -283,7 +318,7 @@ def as_zero(c, conn):
 
 
 def main():
-    cases = commands, logins, snapshots, positions, slices, monitoring, silent_consumers, as_debezium, as_zero
+    cases = commands, logins, snapshots, positions, slices, monitoring, silent_consumers, binary_messages, origins, as_debezium, as_zero
     with Cluster(nodes=2) as c:
         conn = c.connect(1)
         query(conn, "CREATE TABLE t (id int PRIMARY KEY, v text) WITH (sharding = 'hash', shards = 2)")
