@@ -104,6 +104,7 @@ def settings_and_slow_statements(c):
 
 def named_metrics_exist(c):
     query(c.login(), f"CREATE ARCHIVE a TO 'file://{c.dir}/archive' FOR DATABASE sherd")
+    query(c.login(), "SELECT pg_create_logical_replication_slot('feed', 'pgoutput')")
     panels = json.loads(read(f"{ROOT}/config/grafana.json"))["panels"]
     text = read(f"{ROOT}/config/alerts.yaml") + str(panels) + read(f"{ROOT}/docs/MONITORING.md").split("## Metrics")[1].split("\n## ")[0]
     missing = set(re.findall(r"\bsherd_\w+", text))
