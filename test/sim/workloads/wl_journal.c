@@ -642,11 +642,12 @@ static bool is_listed(const struct client *c, bool as_open)
 /* Until all journals rest, and with is_emptied until they have left the list. */
 static void await_rest(struct fiber *f, struct client *c, bool is_emptied)
 {
-    uint64_t bytes;
-    for (int tries = 0; is_listed(c, !is_emptied); tries++) {
+    /* A workspace whose router has left the cluster keeps its journal open until it is discarded. */
+    uint64_t give_up_ns = now() + ms_to_ns(SHARD_IDLE_MS + SHARD_SILENT_MS) + 20 * SECOND, bytes;
+    while (is_listed(c, !is_emptied)) {
         status_free(is_emptied ? trim_to(f, c, false)
                                : journal_trim(f, c->node->router, DATABASE, 0, &bytes));
-        if (tries == 300 || status_consume(fiber_sleep(f, ms_to_ns(200)))) {
+        if (now() > give_up_ns || status_consume(fiber_sleep(f, ms_to_ns(200)))) {
             cluster_stuck(&world.cluster, "a journal does not rest, or does not leave the list");
         }
     }
