@@ -3,7 +3,10 @@
 
 #include "login.h"
 #include "pgwire.h"
+#include "wal_sender.h"
 #include "base/mem.h"
+#include "base/scoped.h"
+#include "decoding/command_parse.h"
 #include "router/router.h"
 
 #include <stdio.h>
@@ -655,4 +658,44 @@ const char *login_method_shown(struct router *r, const struct login *l)
     (void)r;
     (void)l;
     return NULL;
+}
+
+/* ---- replication connections: there are no slots, so a command is only parsed ---- */
+
+struct wal_sender {
+    struct conn *conn;
+};
+
+struct status *wal_sender_create(struct conn *c)
+{
+    c->sender = MEM_NEW(struct wal_sender);
+    c->sender->conn = c;
+    return NULL;
+}
+
+void wal_sender_destroy(struct wal_sender *w)
+{
+    mem_free(w);
+}
+
+void wal_sender_before_message(struct fiber *f, struct wal_sender *w)
+{
+    (void)f, (void)w;
+}
+
+struct status *wal_sender_query(struct fiber *f, struct wal_sender *w, struct slice text)
+{
+    struct sink *sink = &w->conn->sink;
+    if (!replication_is_command(text)) {
+        return session_simple(f, w->conn->session, text, sink);
+    }
+    SCOPED_ARENA(a);
+    struct replication_command command = {0};
+    TRY(replication_parse(a, text, &command));
+    return sink->complete(f, sink, command.tag);
+}
+
+char wal_sender_txn_status(const struct wal_sender *w)
+{
+    return session_txn_status(w->conn->session);
 }
