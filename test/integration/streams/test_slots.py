@@ -11,7 +11,7 @@ from concurrent.futures import ThreadPoolExecutor
 import psycopg2
 
 from cluster import BIN, query
-from postgres import Postgres
+from postgres import Postgres, expect_as_postgres
 from server import Server, await_that, expect, expect_text, run_cases
 from operations.test_console import Api
 from routines.test_schedules import PATIENCE_S, refused
@@ -100,9 +100,8 @@ def beside_postgres(_, db):
     with Postgres(["wal_level = logical"]) as pg:
         theirs = psycopg2.connect(host="127.0.0.1", port=pg.port, user="sherd", dbname="sherd")
         theirs.autocommit = True
-        results = [(sql, outcome(db, sql), outcome(theirs, sql)) for sql in BESIDE_POSTGRES.strip().splitlines()]
-    wrong = [f"{sql}\n  {ours}\n  PostgreSQL: {wanted}" for sql, ours, wanted in results if ours != wanted]
-    expect(not wrong, "\n".join(wrong))
+        for sql in BESIDE_POSTGRES.strip().splitlines():
+            expect_as_postgres(outcome(db, sql), outcome(theirs, sql), sql)
 
 
 def lsns(_, db):
