@@ -9,7 +9,7 @@ struct status *table_check_writable(const struct plan_env *env, const Sherd__V1_
     while (marked != NULL && marked->read_only_for == 0) {
         marked = partition_parent(env->catalog, marked);
     }
-    if (marked == NULL || env->is_replica) {
+    if (marked == NULL || env->is_replica || env->is_definition) {
         return NULL;
     }
     return status_hint(status_sql(INVALID, "25006",

@@ -204,12 +204,18 @@ static struct status *write_changes(struct fiber *f, struct applier *ap, int fir
 
 /* ---- transactions ---- */
 
+/* The comparison keeps a batch from being repeated whose commit has succeeded in spite of an error. */
 static struct status *store_progress(struct fiber *f, struct applier *ap,
                                      Sherd__V1__SubscriptionProgress *x)
 {
     SCOPED_ARENA(a);
     struct progress_table table;
+    Sherd__V1__SubscriptionProgress *stored = NULL;
     TRY(local_fence(f, ap->local, a, &table));
+    TRY(progress_table_lock(&table, PROGRESS_POSITION, (void *)&stored));
+    if ((stored != NULL ? stored->position : 0) != ap->run->rows.position->position) {
+        return status_new(UNAVAILABLE, "the position of the subscription has moved");
+    }
     for (size_t i = 0; i < ap->run->sub->n_tables; i++) {
         if (ap->tables[i].pending != NULL) {
             TRY(progress_table_put(&table, ap->run->sub->tables[i]->table_id,

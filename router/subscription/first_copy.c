@@ -44,6 +44,7 @@ struct copy_plan {
     struct subscription_run *run;
     struct arena *a;
     struct catalog *catalog;
+    struct subscription_list subscriptions;
     const char *snapshot;
     uint64_t snapshot_lsn;
     struct {
@@ -277,8 +278,7 @@ static struct status *run_workers(struct fiber *f, struct copy_plan *p)
 
 static bool has_other_subscription(const struct copy_plan *p, uint32_t table_id)
 {
-    SCOPED_ARENA(a);
-    struct subscription_list all = subscriptions_all(p->run->router, a);
+    struct subscription_list all = p->subscriptions;
     for (int i = 0; i < all.n; i++) {
         if (all.v[i]->id != p->run->sub->id && subscription_table(all.v[i], table_id) != NULL) {
             return true;
@@ -500,6 +500,8 @@ struct status *first_copy(struct fiber *f, struct subscription_run *run, struct 
     TRY(meta_refresh(f, run->router->meta));
     SCOPED_CATALOG(catalog, run->router);
     p.catalog = catalog;
+    p.subscriptions = subscriptions_all(run->router, p.a);
     TRY(plan_copies(f, local, &p));
+    TRY(run->on_progress(f, run));
     return run_workers(f, &p);
 }

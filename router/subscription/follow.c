@@ -39,7 +39,6 @@ struct follower {
 
 /* ---- starting ---- */
 
-/* A slot of sherd may report the present while nothing is pending, so its position tells nothing. */
 struct status *follow_check_slot(struct fiber *f, struct subscription_run *run,
                                  struct upstream *source)
 {
@@ -61,6 +60,10 @@ struct status *follow_check_slot(struct fiber *f, struct subscription_run *run,
                            "create it again.");
     }
     TRY(source_lsn_parse(slots.v[0][0], &confirmed));
+    if (confirmed == 0) {
+        return status_new(UNAVAILABLE, "replication slot \"%s\" is still being created",
+                          sub->slot_name);
+    }
     TRY(upstream_position(f, source, &written));
     if (written < position) {
         return status_hint(status_sql(INVALID, "55000",
@@ -69,8 +72,7 @@ struct status *follow_check_slot(struct fiber *f, struct subscription_run *run,
                            "It is another server, or it has lost transactions. Correct the "
                            "connection string, or create the subscription again.");
     }
-    run->has_gap =
-        position != 0 && confirmed > position && !upstream_is_sherd(source) && !sub->accepts_gap;
+    run->has_gap = position != 0 && confirmed > position && !sub->accepts_gap;
     if (!run->has_gap) {
         return NULL;
     }
@@ -236,8 +238,7 @@ static struct status *next_batch(struct fiber *f, struct follower *x)
 }
 
 struct status *follow(struct fiber *f, struct subscription_run *run, struct local_txn *local,
-                      struct upstream *source,
-                      struct status *(*on_progress)(struct fiber *f, void *ctx), void *ctx)
+                      struct upstream *source)
 {
     struct follower x = {.run = run, .source = source, .loop = fiber_loop(f), .idle_ms = BATCH_MS};
     x.stop_at = run->sub->stop_at != 0 ? run->sub->stop_at : UINT64_MAX;
@@ -246,11 +247,11 @@ struct status *follow(struct fiber *f, struct subscription_run *run, struct loca
     applier_init(&x.applier, run, local, &x.window);
     on_status_timer(&x.status_timer);
     struct status *st = NULL;
-    while (st == NULL && run->rows.position->position < x.stop_at) {
+    for (bool is_first = true; st == NULL && run->rows.position->position < x.stop_at;
+         is_first = false) {
         st = next_batch(f, &x);
-        if (st == NULL && on_progress != NULL && !x.applier.is_open) {
-            st = on_progress(f, ctx);
-            on_progress = NULL;
+        if (st == NULL && is_first) {
+            st = run->on_progress(f, run);
         }
     }
     timer_stop(&x.status_timer);

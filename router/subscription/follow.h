@@ -12,11 +12,9 @@ struct status *follow_check_slot(struct fiber *f, struct subscription_run *run,
 /* Starts the stream at the stored position. */
 struct status *follow_begin(struct fiber *f, struct subscription_run *run,
                             struct upstream *source) STATUS_MUST_CHECK;
-/* Applies it. It returns NULL only when the position has reached stop_at. `on_progress` is called once,
- * after the first commit. run->rows must not be used afterwards. */
+/* Applies it. It returns NULL only when the position has reached stop_at. run->rows must not be used
+ * afterwards. */
 struct status *follow(struct fiber *f, struct subscription_run *run, struct local_txn *local,
-                      struct upstream *source,
-                      struct status *(*on_progress)(struct fiber *f, void *ctx),
-                      void *ctx) STATUS_MUST_CHECK;
+                      struct upstream *source) STATUS_MUST_CHECK;
 
 #endif

@@ -13,7 +13,8 @@ typedef Sherd__V1__Subscription subscription;
 
 struct subscription_job {
     struct active_job *job;
-    struct retry failures; /* since it has last made progress */
+    struct retry failures; /* since a run has last worked for a while */
+    uint64_t flowing_ns;   /* when the present run began to get rows; 0 if it has not */
     bool shows_error;      /* in its record */
 };
 
@@ -61,13 +62,13 @@ static Sherd__V1__SubscriptionError *error_of(struct arena *a, const struct subs
     return e;
 }
 
-/* Returns whether the record has changed. run is NULL after progress. */
+/* Returns whether the record has changed. */
 static bool note_in(struct arena *a, subscription *x, enum verdict verdict,
                     const struct subscription_run *run, const struct status *error)
 {
     Sherd__V1__SubscriptionError *old = x->error;
     x->error = error != NULL ? error_of(a, run, error) : NULL;
-    x->accepts_gap &= run != NULL;
+    x->accepts_gap &= run->sub->accepts_gap;
     if (verdict == VERDICT_GOES_ON) {
         return old == NULL || x->error == NULL || strcmp(old->message, x->error->message) != 0;
     }
@@ -107,21 +108,20 @@ static struct status *note(struct fiber *f, struct subscription_job *j, enum ver
     return st;
 }
 
-static struct status *on_progress(struct fiber *f, void *ctx)
+static struct status *on_progress(struct fiber *f, struct subscription_run *run)
 {
-    struct subscription_job *j = ctx;
+    struct subscription_job *j = run->job;
     subscription *sub = j->job->record;
-    bool is_outdated = j->shows_error || sub->accepts_gap;
-    j->failures = (struct retry){0};
-    sub->accepts_gap = false;
-    return is_outdated ? note(f, j, VERDICT_GOES_ON, NULL, NULL) : NULL;
+    bool closes_gap = sub->accepts_gap && !run->is_copying;
+    j->flowing_ns = loop_clock_ns(fiber_loop(f));
+    sub->accepts_gap &= !closes_gap;
+    return j->shows_error || closes_gap ? note(f, j, VERDICT_GOES_ON, run, NULL) : NULL;
 }
 
 /* ---- runs ---- */
 
 /* *out_is_paused false: it has copied tables, and the next run goes on from there. */
-static struct status *work(struct fiber *f, struct subscription_job *j,
-                           struct subscription_run *run, struct local_txn *local,
+static struct status *work(struct fiber *f, struct subscription_run *run, struct local_txn *local,
                            bool *out_is_paused)
 {
     SCOPED_UPSTREAM(source);
@@ -139,7 +139,7 @@ static struct status *work(struct fiber *f, struct subscription_job *j,
         return first_copy(f, run, local, source);
     }
     TRY(follow_begin(f, run, source));
-    return follow(f, run, local, source, on_progress, j);
+    return follow(f, run, local, source);
 }
 
 /* Messages can quote rows, so the log gets only the SQLSTATE. */
@@ -157,6 +157,12 @@ static struct status *stop(struct fiber *f, struct subscription_job *j,
 static struct status *pause_after(struct fiber *f, struct subscription_job *j,
                                   const struct subscription_run *run, const struct status *error)
 {
+    if (j->flowing_ns != 0 &&
+        loop_clock_ns(fiber_loop(f)) >= j->flowing_ns + ms_to_ns(PAUSE_MAX_MS)) {
+        LOGI("subscription", "subscription \"%s\" has been interrupted by %s", run->sub->name,
+             error->sqlstate);
+        j->failures = (struct retry){0};
+    }
     uint64_t ms = retry_elapsed_ms(f, &j->failures);
     if (ms >= QUIET_RETRY_MS) {
         LOG_AT("subscription", j->shows_error ? LOG_DEBUG : LOG_WARN,
@@ -174,7 +180,10 @@ static struct status *one_run(struct fiber *f, struct subscription_job *j, bool 
     struct subscription_run run = {.router = j->job->router, .sub = j->job->record, .arena = a};
     struct local_txn local = {0};
     run.metrics = subscription_metrics();
-    struct status *error = work(f, j, &run, &local, out_is_over);
+    run.on_progress = on_progress;
+    run.job = j;
+    j->flowing_ns = 0;
+    struct status *error = work(f, &run, &local, out_is_over);
     local_close(f, &local);
     if (error == NULL) {
         return *out_is_over ? note(f, j, VERDICT_PAUSED, &run, NULL) : NULL;

@@ -19,6 +19,9 @@ struct subscription_run {
     struct subscription_metrics metrics;
     uint64_t id;               /* SubscriptionFence.run */
     struct progress_rows rows; /* as they are committed */
+    /* Called once, when rows begin to flow: the job then withdraws the error that it shows. */
+    struct status *(*on_progress)(struct fiber *f, struct subscription_run *run);
+    void *job;
     /* What an error has been about, for SubscriptionError: */
     uint64_t failed_lsn;
     uint32_t changed_table_id;

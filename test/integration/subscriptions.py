@@ -44,6 +44,13 @@ class Pair:
             self.both(schema)
         query(self.there, f"CREATE PUBLICATION p {publication}")
 
+    @classmethod
+    def of(cls, name, here, there, conninfo):
+        """For databases that exist."""
+        pair = cls.__new__(cls)
+        pair.name, pair.here, pair.there, pair.conninfo = name, here, there, conninfo
+        return pair
+
     def both(self, sql):
         query(self.here, sql)
         query(self.there, sql)

@@ -13,12 +13,16 @@ struct subscription_list subscriptions_all(struct router *r, struct arena *a)
 Sherd__V1__SubscribedTable *subscription_table(const Sherd__V1__Subscription *sub,
                                                uint32_t table_id)
 {
-    for (size_t i = 0; i < sub->n_tables; i++) {
-        if (sub->tables[i]->table_id == table_id) {
-            return sub->tables[i];
+    size_t low = 0, high = sub->n_tables;
+    while (low < high) {
+        size_t middle = low + ((high - low) / 2);
+        if (sub->tables[middle]->table_id < table_id) {
+            low = middle + 1;
+        } else {
+            high = middle;
         }
     }
-    return NULL;
+    return low < sub->n_tables && sub->tables[low]->table_id == table_id ? sub->tables[low] : NULL;
 }
 
 void subscription_restart(Sherd__V1__Subscription *sub)

@@ -16,6 +16,7 @@
 #include "base/version.h"
 #include "catalog/partition.h"
 #include "ddl/access/access.h"
+#include "ddl/trigger/event_trigger.h"
 #include "schema/schema_log.h"
 
 #include <stdlib.h>
@@ -196,7 +197,8 @@ static struct status *list_tables(struct ddl *d, struct upstream *source, subscr
 
 static struct status *need_no_block(const struct ddl *d, const char *what)
 {
-    return d->x->is_last
+    bool is_alone = d->events != NULL ? d->events->was_last : d->x->is_last;
+    return is_alone
                ? NULL
                : status_sql(INVALID, "25001", "%s cannot run inside a transaction block", what);
 }
@@ -271,7 +273,11 @@ static struct status *create(struct ddl *d, const PgQuery__CreateSubscriptionStm
     TRY(ddl_allocate(d, 1, &sub->id));
     TRY(take_name(d, sub));
     sub->database_id = d->x->env.database_id;
-    sub->owner = catalog_role(d->catalog, d->x->env.user)->oid;
+    const Sherd__V1__RoleDesc *owner = catalog_role(d->catalog, d->x->env.user);
+    if (owner == NULL) {
+        return status_sql(DENIED, "42501", "permission denied: the session has lost its role");
+    }
+    sub->owner = owner->oid;
     ddl_compare(d, key_id4(d, "db/", sub->database_id));
     if (!steps.connects) {
         struct status *warning = status_hint(

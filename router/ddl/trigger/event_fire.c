@@ -78,6 +78,7 @@ struct status *ddl_events_start(struct ddl *d, const PgQuery__Node *n)
     }
     d->events = ARENA_NEW(d->a, struct ddl_events);
     d->events->tag = tag;
+    d->events->was_last = d->x->is_last;
     /* A trigger's error has to undo the change, so that is no job with commits of its own. Only
      * CONCURRENTLY stays one, if no trigger has taken locks before it. */
     if (!ddl_forbids_block(d->parsed, d->index) || has_triggers(d, "ddl_command_start", tag)) {
@@ -89,7 +90,8 @@ struct status *ddl_events_start(struct ddl *d, const PgQuery__Node *n)
 void ddl_events_try(struct ddl *d)
 {
     if (d->events != NULL) {
-        *d->events = (struct ddl_events){.tag = d->events->tag, .before = d->catalog};
+        *d->events = (struct ddl_events){
+            .tag = d->events->tag, .was_last = d->events->was_last, .before = d->catalog};
     }
 }
 

@@ -21,6 +21,7 @@
 /* What is noted of a statement that may fire event triggers. For all others ddl.events is NULL. */
 struct ddl_events {
     const char *tag;
+    bool was_last;          /* exec.is_last, before the triggers have cleared it */
     struct catalog *before; /* of the statement */
     struct {
         struct slice *v;

@@ -2,7 +2,8 @@
 """A subscription applies each transaction once while nodes on both sides are killed, frozen and resharded.
 
 Writers move money between accounts and log each move in a table without a key, where a doubled transaction would show. A
-reader on the subscriber checks that the accounts always add up. With --long there are more rounds.
+reader on the subscriber checks that the accounts always add up. With --long there are more rounds, and with --sherd the
+source is another cluster.
 """
 import contextlib
 import os
@@ -18,7 +19,7 @@ from routines.test_schedules import gives
 from server import await_that, expect, run_cases
 from subscriptions import PATIENCE_S, Pair, Source
 
-ROUNDS = 8 if "--long" in sys.argv else 1
+ROUNDS, WRITER_PAUSE_S = (8, 0.002) if "--long" in sys.argv else (1, 0.04)
 SCHEMA = "CREATE TABLE accounts (id int PRIMARY KEY, balance int); CREATE TABLE moves (account int, amount int)"
 
 
@@ -29,8 +30,8 @@ class Load:
         self.source, self.pair = source, pair
         self.reader_node, self.totals, self.is_over = 1, set(), threading.Event()
         self.threads = [threading.Thread(target=self.repeat, args=step) for step in
-                        ((lambda: source.connect(database=pair.name), self.move, 0.01),
-                         (lambda: pair.cluster.connect(self.reader_node, pair.name), self.add_up, 0.1))]
+                        ((lambda: source.connect(database=pair.name), self.move, WRITER_PAUSE_S),
+                         (lambda: pair.cluster.connect(self.reader_node, pair.name), self.add_up, 0.25))]
 
     def repeat(self, connect, step, pause_s):
         while not self.is_over.wait(pause_s):
@@ -62,8 +63,20 @@ class Load:
 
 def bank(source, cluster, name):
     pair = Pair(source, cluster, name, SCHEMA)
+    if isinstance(source, Cluster):
+        pair.conninfo += f" host=127.0.0.1,127.0.0.1 port={source.sql_port(1)},{source.sql_port(2)}"
     query(pair.there, "INSERT INTO accounts SELECT g, 0 FROM generate_series(1, 20) g")
     return pair
+
+
+def restart(source, pair, is_clean):
+    if isinstance(source, Cluster):
+        source.kill(1)
+        source.start(1)
+        pair.there = source.connect_retry(database=pair.name)
+    else:
+        source.control("-m", "fast" if is_clean else "immediate", "restart")
+        pair.there = source.connect(database=pair.name)
 
 
 def goes_on(pair):
@@ -96,8 +109,7 @@ def kills_on_both_sides(source, cluster):
             cluster.start(owner)
             goes_on(pair)
 
-            source.control("-m", "fast" if i % 2 else "immediate", "restart")
-            pair.there = source.connect(database=pair.name)
+            restart(source, pair, is_clean=i % 2 == 1)
             goes_on(pair)
 
             owner = away_from_owner(pair, load)
@@ -146,8 +158,8 @@ def interrupted_copy(source, cluster):
 
 
 if __name__ == "__main__":
-    CASES = [kills_on_both_sides, interrupted_copy]
+    CASES = [kills_on_both_sides] if "--sherd" in sys.argv else [kills_on_both_sides, interrupted_copy]
     chosen = [case for case in CASES if case.__name__ in sys.argv] or CASES
-    with Source() as publisher, Cluster(nodes=3) as subscriber:
+    with Cluster(nodes=3) if "--sherd" in sys.argv else Source() as publisher, Cluster(nodes=3) as subscriber:
         if run_cases([(f.__name__, lambda f=f: f(publisher, subscriber)) for f in chosen]):
             sys.exit(1)  # Leaving the cluster this way prints its logs.

@@ -1,9 +1,9 @@
 #!/usr/bin/python3
 """docs/SUBSCRIPTIONS.md on one node, with PostgreSQL as the source.
 
-    test_subscriptions.py [CASE...] [--postgres 17 | --programs FOLDER] [--long]
+    test_subscriptions.py [CASE...] [--postgres 17 | --programs FOLDER | --sherd] [--long]
 
-With --long, a transaction of millions of rows is added, and the random workload is longer.
+With --sherd, another cluster is the source. With --long, a transaction of millions of rows is added, and the random workload is longer.
 """
 import argparse
 import os
@@ -103,8 +103,7 @@ def batching_on_and_off(source, cluster):
     """Both ways give the source's rows. Batching needs fewer statements, and never has to fall back."""
     pair = Pair(source, cluster, "folded", RANDOM_SCHEMA, "FOR ALL TABLES WITH (publish_via_partition_root)")
     query(pair.here, "CREATE DATABASE unfolded")
-    plain = Pair.__new__(Pair)
-    plain.__dict__.update(vars(pair), name="unfolded", here=cluster.connect(database="unfolded"))
+    plain = Pair.of("unfolded", cluster.connect(database="unfolded"), pair.there, pair.conninfo)
     query(plain.here, RANDOM_SCHEMA)
     pair.subscribe().catch_up()
     plain.subscribe("batching = false").catch_up()
@@ -251,7 +250,8 @@ def pausing_and_read_only(source, cluster):
         CREATE TABLE t1 PARTITION OF t FOR VALUES FROM (0) TO (100)""", "FOR TABLE t WITH (publish_via_partition_root)")
     pair.subscribe("read_only").catch_up()
     query(pair.here, "CREATE TABLE t2 PARTITION OF t FOR VALUES FROM (100) TO (200); CREATE INDEX ON t (id DESC)")
-    for sql in ("INSERT INTO t VALUES (1)", "UPDATE t1 SET id = 2", "DELETE FROM t2", "TRUNCATE t",
+    query(pair.here, "CREATE PROCEDURE fill() BEGIN ATOMIC INSERT INTO t VALUES (1); END")
+    for sql in ("INSERT INTO t VALUES (1)", "UPDATE t1 SET id = 2", "DELETE FROM t2", "TRUNCATE t", "CALL fill()",
                 "MERGE INTO t USING (SELECT 1) s ON false WHEN NOT MATCHED THEN INSERT VALUES (1)"):
         refused(pair.here, sql, "25006", "subscription")
     pair.alter("SET (stop_at = '0/1')")
@@ -264,6 +264,7 @@ def pausing_and_read_only(source, cluster):
     gives(pair.here, "TABLE t", (1,))
     pair.alter("SET (stop_at = NONE)")
     pair.same("t")
+    gives(pair.here, "SELECT count(*) FROM sherd_check()", (0,))
     query(pair.here, f"BACKUP DATABASE pausing TO 'file://{cluster.dir}/paused'")
     query(pair.here, f"RESTORE DATABASE pausing AS restored FROM 'file://{cluster.dir}/paused'")
     query(cluster.connect(database="restored"), "INSERT INTO t VALUES (3)")
@@ -305,7 +306,9 @@ def client(cluster, program, user, *args, major=15):
 def statements(source, cluster):
     pair = Pair(source, cluster, "statements", "CREATE TABLE t (id int PRIMARY KEY)")
     here, create = pair.here, f"CREATE SUBSCRIPTION s CONNECTION '{pair.conninfo}' PUBLICATION p"
-    query(here, "CREATE USER plain; CREATE USER boss SUPERUSER")
+    query(here, """CREATE USER plain; CREATE USER boss SUPERUSER; CREATE TABLE tags (tag text);
+        CREATE FUNCTION note() RETURNS event_trigger LANGUAGE plpgsql AS $$ BEGIN INSERT INTO public.tags VALUES (TG_TAG); END $$;
+        CREATE EVENT TRIGGER note ON ddl_command_end WHEN TAG IN ('CREATE SUBSCRIPTION', 'DROP SUBSCRIPTION') EXECUTE FUNCTION note()""")
     for options, code, text in [("nonsense", "42601", "unrecognized"), ("enabled, enabled", "42601", "redundant"),
                                 ("connect = false, copy_data", "42601", "mutually exclusive"), ("slot_name = NONE", "42601", "also set"),
                                 ("slot_name = 'A b'", "42602", "not valid"), ("two_phase", "0A000", "two_phase"),
@@ -345,12 +348,14 @@ def statements(source, cluster):
     reloaded = cluster.connect(database="reloaded")
     gives(reloaded, "SELECT state FROM sherd_subscriptions", ("disabled",))
     query(reloaded, "ALTER SUBSCRIPTION statements SET (slot_name = NONE); DROP SUBSCRIPTION statements")
-    query(pair.there, "SELECT pg_replication_origin_create('elsewhere'), pg_replication_origin_session_setup('elsewhere')")
+    query(pair.there, "SELECT pg_replication_origin_create('elsewhere')")
+    query(pair.there, "SELECT pg_replication_origin_session_setup('elsewhere')")
     query(pair.there, "SELECT pg_replication_origin_xact_setup('0/1', now()); INSERT INTO t VALUES (1)")
-    query(source.connect("statements"), "INSERT INTO t VALUES (2)")
+    query(source.connect(database="statements"), "INSERT INTO t VALUES (2)")
     pair.catch_up()
     gives(here, "TABLE t", (2,))
     pair.drop()
+    gives(here, "SELECT DISTINCT tag FROM tags ORDER BY 1", ("CREATE SUBSCRIPTION",), ("DROP SUBSCRIPTION",))
     gives(pair.there, "SELECT count(*) FROM pg_replication_slots WHERE database = 'statements'", (0,))
 
 
@@ -434,14 +439,16 @@ def peak_memory_mb(cluster):
 
 def large_copy_and_transaction(source, cluster):
     """The table is copied in parts. The transaction fills several windows, and a conflict in its last one undoes all of it."""
-    rows, width = (5_000_000, 20) if OPTIONS.long else (3_000, 1900)
+    rows, width = (5_000_000, 1) if OPTIONS.long else (3_000, 59)
     pair = Pair(source, cluster, "large", "CREATE TABLE t (id int PRIMARY KEY, v text)")
-    fill = f"INSERT INTO t SELECT g, repeat('x', {width}) FROM generate_series(%s, %s) g"
+    fill = f"INSERT INTO t SELECT g, (SELECT string_agg(md5(g || '-' || i), '') FROM generate_series(1, {width}) i) " \
+           "FROM generate_series(%s, %s) g"
     query(pair.there, fill + "; ANALYZE t", (1, min(rows, 500_000)))
     copied = query(pair.there, "SELECT count(*) FROM t")[0][0]
     pair.subscribe("copy_workers = 2").catch_up()
     gives(pair.here, "SELECT state, rows_copied, rows_estimated > 0, percent FROM sherd_subscription_tables", ("ready", copied, True, 100))
-    gives(pair.here, "SELECT sum(calls) >= 2 FROM pg_stat_statements WHERE query LIKE 'COPY \"public\".\"t\" (\"id\", \"v\")%'", (True,))
+    if not OPTIONS.sherd:  # sherd knows the size of so small a table only roughly.
+        gives(pair.here, """SELECT sum(calls) >= 2 FROM pg_stat_statements WHERE query LIKE 'COPY "public"."t" ("id", "v")%'""", (True,))
     last = copied + rows
     if not OPTIONS.long:
         query(pair.here, f"INSERT INTO t VALUES ({last})")
@@ -452,14 +459,40 @@ def large_copy_and_transaction(source, cluster):
         query(pair.here, f"DELETE FROM t WHERE id = {last}")
         pair.alter("ENABLE")
     await_that(lambda: pair.reaches("following")["changes"] > rows, "the large transaction", 10 * PATIENCE_S)
-    pair.same("(SELECT count(*), sum(id), sum(length(v)) FROM t)")
+    totals = "(SELECT count(*), sum(id), sum(length(v)) FROM t)"
+    pair.same(totals)
+    query(pair.there, f"INSERT INTO t VALUES (0); TRUNCATE t; {fill}", (1, 2_500))
+    pair.same(totals)
     pair.drop()
     expect(not OPTIONS.long or peak_memory_mb(cluster) < 1000, f"{peak_memory_mb(cluster)} MB")
     return f"at most {peak_memory_mb(cluster)} MB"
 
 
-CASES = [every_kind_of_column, batching_on_and_off, conflicts, schema_changes, publications, triggers_and_deferred_keys,
-         pausing_and_read_only, slot_trouble, statements, large_copy_and_transaction, passwords_and_tls]
+def both_ways_within_sherd(_, cluster):
+    """Two databases of the cluster subscribe to each other. What a subscription has applied has an origin, and does not return."""
+    query(cluster.connect(), "CREATE DATABASE east")
+    query(cluster.connect(), "CREATE DATABASE west")
+    east, west = cluster.connect(database="east"), cluster.connect(database="west")
+    for db in east, west:
+        query(db, "CREATE TABLE t (id int PRIMARY KEY, u int UNIQUE); CREATE PUBLICATION p FOR TABLE t")
+    query(east, "INSERT INTO t VALUES (1, 1), (2, 2)")
+    pairs = [Pair.of(name, here, there, f"host=127.0.0.1 port={cluster.port} user=sherd dbname={there.info.dbname}")
+             for name, here, there in (("to_east", east, west), ("to_west", west, east))]
+    pairs[0].subscribe("origin = none, copy_data = false")
+    pairs[1].subscribe("origin = none").catch_up()
+    query(east, "UPDATE t SET u = 3 - u; INSERT INTO t VALUES (3, 3)")
+    query(west, "INSERT INTO t VALUES (4, 4)")
+    for pair in *pairs, *pairs:
+        pair.catch_up()
+    for db in east, west:
+        gives(db, "TABLE t ORDER BY id", (1, 2), (2, 1), (3, 3), (4, 4))
+    for pair in pairs:
+        pair.drop()
+
+
+FROM_ANY = [every_kind_of_column, batching_on_and_off, conflicts, schema_changes, publications, triggers_and_deferred_keys,
+            pausing_and_read_only, slot_trouble, large_copy_and_transaction]
+CASES = [*FROM_ANY, statements, passwords_and_tls, both_ways_within_sherd]
 
 
 def run(case, source, cluster):
@@ -479,9 +512,10 @@ if __name__ == "__main__":
     parser.add_argument("--postgres", type=int, default=15)
     parser.add_argument("--programs")
     parser.add_argument("--seed", type=int, default=1)
+    parser.add_argument("--sherd", action="store_true")
     parser.add_argument("--long", action="store_true")
     OPTIONS = parser.parse_args()
-    chosen = [case for case in CASES if case.__name__ in OPTIONS.cases] or CASES
-    with Source(OPTIONS.postgres, OPTIONS.programs) as publisher, Cluster(nodes=1) as subscriber:
+    chosen = [case for case in CASES if case.__name__ in OPTIONS.cases] or (FROM_ANY if OPTIONS.sherd else CASES)
+    with Cluster(nodes=1) if OPTIONS.sherd else Source(OPTIONS.postgres, OPTIONS.programs) as publisher, Cluster(nodes=1) as subscriber:
         if run_cases([(f.__name__, lambda f=f: run(f, publisher, subscriber)) for f in chosen]):
             sys.exit(1)  # Leaving the cluster this way prints its logs.
