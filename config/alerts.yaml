@@ -171,6 +171,11 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "Replication slot {{ $labels.slot }} is lost, and its consumer gets no changes. sherd status says why."
+      - alert: SherdSubscriptionStopped
+        expr: increase(sherd_subscription_stops_total[1h]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "A subscription on {{ $labels.instance }} has stopped, and its source keeps its log. sherd_subscriptions says why."
       - alert: SherdCertificateEndsSoon
         expr: sherd_certificate_expiry_timestamp_seconds - time() < 30 * 86400
         labels: {severity: warning}
