@@ -175,7 +175,7 @@ groups:
         expr: increase(sherd_subscription_stops_total[1h]) > 0
         labels: {severity: warning}
         annotations:
-          summary: "A subscription on {{ $labels.instance }} has stopped, and its source keeps its log. sherd_subscriptions says why."
+          summary: "A subscription on {{ $labels.instance }} has stopped, and its source keeps its log. Its state has the remedy."
       - alert: SherdCertificateEndsSoon
         expr: sherd_certificate_expiry_timestamp_seconds - time() < 30 * 86400
         labels: {severity: warning}

@@ -109,8 +109,9 @@ def kills_on_both_sides(source, cluster):
             cluster.start(owner)
             goes_on(pair)
 
-            restart(source, pair, is_clean=i % 2 == 1)
-            goes_on(pair)
+            for is_clean in False, True:
+                restart(source, pair, is_clean)
+                goes_on(pair)
 
             owner = away_from_owner(pair, load)
             os.kill(cluster.pid(owner), signal.SIGSTOP)
