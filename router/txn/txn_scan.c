@@ -758,6 +758,7 @@ static struct op *scan_within(struct arena *a, const struct scan *sc, const stru
     part->is_pinned = sc->is_pinned;
     part->reserving = sc->reserving;
     part->is_under_way = sc->is_under_way;
+    part->log = sc->log; /* A change reaches rows whose index entries lie in another shard. */
     return &part->op;
 }
 

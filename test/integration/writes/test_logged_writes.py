@@ -33,6 +33,7 @@ CREATE TABLE watched (id int PRIMARY KEY, n int); CREATE VIEW small AS SELECT * 
 CREATE FUNCTION audit() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN INSERT INTO heap VALUES (NEW.id, TG_WHEN); RETURN NEW; END';
 CREATE TRIGGER early BEFORE INSERT OR UPDATE ON watched FOR EACH ROW EXECUTE FUNCTION audit();
 CREATE TRIGGER late AFTER INSERT ON watched FOR EACH ROW EXECUTE FUNCTION audit();
+CREATE TABLE apart (id int PRIMARY KEY, k int, n int) /*hash*/; CREATE INDEX ON apart (k);
 CREATE UNLOGGED TABLE scrap (a int)
 """
 WRITES = """
@@ -40,6 +41,8 @@ INSERT INTO item VALUES (1, 'a')
 INSERT INTO item SELECT g, 'c' || g FROM generate_series(2, 6) g; INSERT INTO plain SELECT g, g FROM generate_series(1, 9) g
 UPDATE plain SET n = n + 1 WHERE id = 1
 UPDATE plain SET n = -n RETURNING id
+INSERT INTO apart SELECT g, g, 0 FROM generate_series(1, 9) g
+SET LOCAL enable_seqscan = off; UPDATE apart SET n = 1 WHERE k > 3; UPDATE apart SET n = 2 WHERE k = 1
 UPDATE item SET code = upper(code) WHERE id < 3
 DELETE FROM plain WHERE id = 9; UPDATE small SET n = 0
 INSERT INTO item VALUES (1, 'x'), (7, 'y') ON CONFLICT (id) DO UPDATE SET n = 5
