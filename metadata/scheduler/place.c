@@ -735,7 +735,7 @@ static struct status *collect_in(struct fiber *f, struct meta_sched *m, struct a
     struct sched_shard *ss = sched_shard_get(m, d->shard_id);
     bool is_early = ttl_s < s->options.gc_ttl_s;
     uint64_t watermark = is_early ? meta_gc_watermark_for(s, ttl_s) : s->gc_watermark;
-    uint64_t step_ms = (uint64_t)ttl_s * 100;
+    uint64_t step_ms = (uint64_t)ttl_s * 1000 / 2; /* A pass looks up each row that has history. */
     uint64_t step = tso_of_wall((int64_t)(step_ms < GC_STEP_MS_MIN ? GC_STEP_MS_MIN : step_ms));
     uint64_t now_ts = tso_of_wall(loop_wall_ms(s->loop));
     /* By the clock a pass is due, but nobody has asked for a timestamp lately. */

@@ -7,10 +7,12 @@
 #include "base/log.h"
 #include "loops_impl.h"
 #include "merge.h"
+#include "metadata/timestamps.h"
 #include "participant/fences.h"
 #include "storage/vacuum.h"
 
 #define FORGET_PORTION 1000u /* outcomes an entry */
+#define OUTCOME_TTL_S 600
 
 static Sherd__V1__Empty empty = SHERD__V1__EMPTY__INIT;
 
@@ -376,21 +378,32 @@ static struct status *on_fence(struct fiber *f, struct rpc_context *ctx, const v
     return done(r, p, st);
 }
 
-static struct status *raise_watermark(struct fiber *f, struct part *p, uint64_t watermark)
+/* Old outcomes go in the same entry, so that a shard which is rarely written loads few at a start. */
+static struct status *raise_watermark(struct fiber *f, const struct shard_server *s, struct part *p,
+                                      uint64_t watermark)
 {
-    struct status *st = NULL;
+    SCOPED_BUF(key);
+    SCOPED_BUF(entry);
     if (watermark > p->high) {
         /* Reads at H would be below it. */
         part_raise_high(p, watermark);
         rtc_raise_floor(&p->rtc, watermark);
     }
-    if (watermark > p->state->watermark) {
-        struct buf key = {0};
-        state_key(&key, p->env->shard_id, 'W');
-        st = propose_number(f, p, &key, watermark);
-        buf_deinit(&key);
+    if (watermark <= p->state->watermark) {
+        return NULL;
     }
-    return st;
+    uint8_t value[8];
+    set_u64(value, watermark);
+    state_key(&key, p->env->shard_id, 'W');
+    entry_begin(&entry);
+    entry_put(&entry, buf_slice(&key), slice_make(value, sizeof(value)));
+    int64_t ttl_s = s->o.outcome_ttl_s != 0 ? s->o.outcome_ttl_s : OUTCOME_TTL_S;
+    int64_t old_ms = loop_wall_ms(s->loop) - ttl_s * 1000;
+    if (version_has(p->env->version, FEATURE_WHOLE_FILES) && old_ms > 0) {
+        uint64_t old = tso_of_wall(old_ms);
+        state_retire_outcomes(p->state, old < watermark ? old : watermark, &entry);
+    }
+    return part_propose(f, p, buf_slice(&entry));
 }
 
 static struct status *on_gc(struct fiber *f, struct rpc_context *ctx, const void *request,
@@ -402,7 +415,7 @@ static struct status *on_gc(struct fiber *f, struct rpc_context *ctx, const void
     (void)ctx;
     *out_reply = &empty;
     TRY(led(f, handler_ctx, q->shard_id, &r, &p));
-    struct status *st = raise_watermark(f, p, q->watermark);
+    struct status *st = raise_watermark(f, r->server, p, q->watermark);
     if (st == NULL) {
         gc_start(r);
         gc_start_fences(r);
@@ -420,7 +433,7 @@ static struct status *vacuum(struct fiber *f, struct replica *r, struct part *p,
     TRY(check_range(p, q->range));
     TRY(vacuum_has_history(p, q->range, &has_history));
     if (has_history) {
-        TRY(raise_watermark(f, p, q->watermark));
+        TRY(raise_watermark(f, r->server, p, q->watermark));
     }
     return vacuum_run(f, r, p, q, has_history, reply);
 }
@@ -446,7 +459,7 @@ static struct status *on_wipe(struct fiber *f, struct rpc_context *ctx, const vo
     (void)ctx;
     *out_reply = &empty;
     TRY(led(f, handler_ctx, q->shard_id, &r, &p));
-    struct status *st = raise_watermark(f, p, q->watermark);
+    struct status *st = raise_watermark(f, r->server, p, q->watermark);
     for (size_t i = 0; i < q->n_ranges && st == NULL; i++) {
         st = check_range(p, q->ranges[i]);
         if (st != NULL) {

@@ -7,7 +7,9 @@
 
 #include <uthash.h>
 
-enum { HEAD = 8, NODE_BYTES_MAX = 64 << 20, STEPS_MAX = 128 };
+enum { HEAD = 8, STEPS_MAX = 128 };
+/* The notes of a loop may take this part of the node's memory, and in any case so many bytes. */
+enum { MEMORY_PARTS = 128, BYTES_ALLOWED = 64 << 20 };
 
 struct note {
     struct keymap_node node;
@@ -107,7 +109,7 @@ void notes_add(struct notes **all, struct slice key, uint64_t ts)
     struct keymap_node *node = keymap_find(&n->keys, key);
     if (node != NULL) {
         lift(&CONTAINER_OF(node, struct note, node)->ts, ts);
-    } else if (*n->node_bytes >= NODE_BYTES_MAX) {
+    } else if (*n->node_bytes >= BYTES_ALLOWED && *n->node_bytes >= mem_limit() / MEMORY_PARTS) {
         drop(all, n);
     } else {
         struct note *x = mem_alloc(sizeof(*x) + key.len);

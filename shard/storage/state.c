@@ -121,15 +121,21 @@ static void outcome_put(struct shard_state *st, struct txn_id id, uint32_t attem
     }
 }
 
-/* Returns whether it is news. */
-static bool lost_put(struct shard_state *st, uint64_t incarnation, uint64_t counter_max)
+static struct outcome_lost *lost_find(struct outcome_lost *all, uint64_t incarnation)
 {
     struct outcome_lost *l = NULL;
-    HASH_FIND(hh, st->lost, &incarnation, sizeof(incarnation), l);
+    HASH_FIND(hh, all, &incarnation, sizeof(incarnation), l);
+    return l;
+}
+
+/* Returns whether it is news. */
+static bool lost_put(struct outcome_lost **all, uint64_t incarnation, uint64_t counter_max)
+{
+    struct outcome_lost *l = lost_find(*all, incarnation);
     if (l == NULL) {
         l = MEM_NEW(struct outcome_lost);
         l->incarnation = incarnation;
-        HASH_ADD(hh, st->lost, incarnation, sizeof(l->incarnation), l);
+        HASH_ADD(hh, *all, incarnation, sizeof(l->incarnation), l);
     } else if (l->counter_max >= counter_max) {
         return false;
     }
@@ -139,8 +145,7 @@ static bool lost_put(struct shard_state *st, uint64_t incarnation, uint64_t coun
 
 static void lost_delete(struct shard_state *st, uint64_t incarnation)
 {
-    struct outcome_lost *l = NULL;
-    HASH_FIND(hh, st->lost, &incarnation, sizeof(incarnation), l);
+    struct outcome_lost *l = lost_find(st->lost, incarnation);
     if (l != NULL) {
         HASH_DEL(st->lost, l);
         mem_free(l);
@@ -155,10 +160,56 @@ enum outcome_answer state_outcome(const struct shard_state *st, struct txn_id id
         *out = *o;
         return OUTCOME_COMMITTED;
     }
-    struct outcome_lost *l = NULL;
-    HASH_FIND(hh, st->lost, &id.incarnation, sizeof(id.incarnation), l);
+    const struct outcome_lost *l = lost_find(st->lost, id.incarnation);
     bool is_lost = l != NULL && id.counter <= l->counter_max;
     return is_lost || state_is_long_fenced(st, id.incarnation) ? OUTCOME_LOST : OUTCOME_NONE;
+}
+
+/* The newest outcome stays, because a start learns newest_commit from it. */
+static uint64_t first_kept_index(const struct shard_state *st, uint64_t ts)
+{
+    uint64_t index = UINT64_MAX;
+    const struct outcome *newest = NULL;
+    for (const struct outcome *o = st->outcomes; o != NULL; o = o->hh.next) {
+        if (o->slot >= 0) {
+            index = o->ts > ts && o->index < index ? o->index : index;
+            newest = newest == NULL || o->ts > newest->ts ? o : newest;
+        }
+    }
+    return newest != NULL && newest->index < index ? newest->index : index;
+}
+
+/* The entry repeats all 'L' records. After a crash, an earlier entry that is applied again may find its
+ * slot empty, and then does not note what it had pushed out. */
+void state_retire_outcomes(const struct shard_state *st, uint64_t ts, struct buf *entry)
+{
+    SCOPED_BUF(key);
+    struct outcome_lost *marks = NULL, *l, *next;
+    uint64_t index = first_kept_index(st, ts);
+    for (const struct outcome *o = st->outcomes; o != NULL; o = o->hh.next) {
+        if (o->slot >= 0 && o->index < index) {
+            lost_put(&marks, o->id.incarnation, o->id.counter);
+        }
+    }
+    if (marks == NULL) {
+        return;
+    }
+    for (l = st->lost; l != NULL; l = l->hh.next) {
+        lost_put(&marks, l->incarnation, l->counter_max);
+    }
+    HASH_ITER(hh, marks, l, next)
+    {
+        uint8_t value[8];
+        set_u64(value, l->counter_max);
+        state_key_u64(&key, st->group_id, 'L', l->incarnation);
+        if (!state_is_long_fenced(st, l->incarnation)) {
+            entry_put(entry, buf_slice(&key), slice_make(value, sizeof(value)));
+        }
+        HASH_DEL(marks, l);
+        mem_free(l);
+    }
+    state_key_u64(&key, st->group_id, 'A', index);
+    entry_delete(entry, buf_slice(&key));
 }
 
 /* ---- fences ---- */
@@ -351,7 +402,7 @@ static bool load_one(struct shard_state *st, struct slice rest, struct slice val
         router_put(st, read_u64(&k), value.len > 0 ? read_u64(&v) : 0);
         break;
     case 'L':
-        lost_put(st, read_u64(&k), read_u64(&v));
+        lost_put(&st->lost, read_u64(&k), read_u64(&v));
         break;
     case 'C': {
         struct txn_id id = {read_u64(&k), 0};
@@ -561,7 +612,7 @@ static void apply_outcome(struct applying *a, const struct entry_op *op)
     }
     if (old != NULL && !txn_id_eq(old->id, op->id)) {
         uint64_t lost = old->id.counter | LOST_ROUND;
-        if (lost_put(st, old->id.incarnation, lost)) {
+        if (lost_put(&st->lost, old->id.incarnation, lost)) {
             state_key_u64(&a->key, st->group_id, 'L', old->id.incarnation);
             buf_clear(&a->value);
             buf_put_u64(&a->value, lost);
@@ -579,6 +630,19 @@ static void apply_outcome(struct applying *a, const struct entry_op *op)
     buf_put_u64(&a->value, op->ts);
     buf_put_u64(&a->value, a->index);
     store_batch_put(a->batch, buf_slice(&a->key), buf_slice(&a->value));
+}
+
+static void apply_retirement(struct applying *a, uint64_t first_kept)
+{
+    struct shard_state *st = a->st;
+    for (size_t slot = 0; slot < st->slot_count; slot++) {
+        if (st->slots[slot] != NULL && st->slots[slot]->index < first_kept) {
+            outcome_drop(st, st->slots[slot]);
+            state_key(&a->key, st->group_id, 'A');
+            buf_put_u16(&a->key, (uint16_t)slot);
+            store_batch_delete(a->batch, buf_slice(&a->key));
+        }
+    }
 }
 
 /* A part is written at once and not with the batch: the entry that merges it may be in the same
@@ -647,6 +711,11 @@ static uint64_t number_so_far(const struct shard_state *st, struct slice rest)
         const struct router_fence *x =
             rest.len == 9 ? router_find(st, get_u64(rest.data + 1)) : NULL;
         return x != NULL ? x->last : 0;
+    }
+    case 'L': {
+        const struct outcome_lost *l =
+            rest.len == 9 ? lost_find(st->lost, get_u64(rest.data + 1)) : NULL;
+        return l != NULL ? l->counter_max : 0;
     }
     default:
         return 0;
@@ -726,6 +795,9 @@ static struct status *apply_group_key(struct applying *a, const struct entry_op 
         }
     } else if (rest.data[0] == 'Q') {
         st->is_split_announced = true;
+    } else if (rest.data[0] == 'A' && rest.len == 9) {
+        apply_retirement(a, get_u64(rest.data + 1));
+        return NULL;
     } else if (rest.data[0] == 'F' && rest.len == 5) {
         fence_delete(st, get_u32(rest.data + 1));
     } else if (rest.data[0] == 'L' && rest.len == 9) {

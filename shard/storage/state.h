@@ -15,6 +15,7 @@
  *   'C' u64 u64 txn id    COMMITTED: u32 attempt | u64 commit ts; until Forget (F4)
  *   'A' u16 slot          outcome of a one-shard commit: u64 u64 txn id | u32 attempt | u64 ts |
  *                         u64 index of the log entry; slot = index modulo SHARD_OUTCOMES: a ring
+ *   'A' u64 index         never stored: its deletion empties the slots of the entries below that index
  *   'L' u64 incarnation   u64 highest counter (rounded up) of this router that the ring has lost
  *   'T' u64 u64 txn id | u64 ts | u32 part
  *                         an entry with versions: part of a commit too large for one log entry
@@ -23,8 +24,8 @@
  *   'Q'                   never stored: its deletion announces a split
  *   'K'                   split mark: u64 epoch | start bytes | end bytes, see split.c; a merge widens it
  *
- * Who asks for the outcome of a one-shard commit after its slot was used again hears "unknown",
- * never "aborted": that is what 'L' is for.
+ * Who asks for the outcome of a one-shard commit after its slot was used again or emptied hears
+ * "unknown", never "aborted": that is what 'L' is for.
  *
  * Parts are invisible until an entry says 'M': then the versions of the first n parts are put and
  * the parts deleted, in one batch. That is the commit's own entry; or, from cluster version 2 on,
@@ -152,6 +153,9 @@ enum outcome_answer { OUTCOME_COMMITTED, OUTCOME_NONE, OUTCOME_LOST };
 /* COMMITTED: *out is filled. NONE: certainly never committed here. LOST: cannot tell any more. */
 enum outcome_answer state_outcome(const struct shard_state *st, struct txn_id id,
                                   struct outcome *out);
+/* Adds to the entry what empties the ring of the outcomes up to that timestamp, except for the newest.
+ * Replicas before cluster version 8 would keep them. */
+void state_retire_outcomes(const struct shard_state *st, uint64_t ts, struct buf *entry);
 
 /* Keys: appended to a cleared buf. */
 void state_key(struct buf *out, uint64_t group_id, uint8_t kind);

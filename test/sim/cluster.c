@@ -300,7 +300,8 @@ static void boot_fiber(struct fiber *f, void *arg)
                                       .replica_check_ms = c->replica_check_ms,
                                       .ahead_rows = 2,
                                       .turn_rows = c->turn_rows,
-                                      .gc_ttl_s = c->gc_ttl_s};
+                                      .gc_ttl_s = c->gc_ttl_s,
+                                      .outcome_ttl_s = c->gc_ttl_s};
     if (!node_must(n, cluster_start_shards(f, n, &so), "shards") ||
         !node_must(n, meta_wait_ready(f, n->meta), "metadata client")) {
         return;

@@ -29,6 +29,7 @@ struct shard_server_options {
     struct shard_loops *loops; /* shard/loops.h; NULL: this is the only server of the node */
     uint64_t node_id;
     uint32_t gc_ttl_s;
+    uint32_t outcome_ttl_s;     /* GC leaves the outcomes of commits at least so long; 0 = 10 minutes */
     uint64_t replica_check_ms;  /* between comparisons of a shard's replicas; 0 = only on request */
     const char *data_dir;       /* gets the copies of diverged replicas; NULL = none are kept */
     size_t workspace_max_bytes; /* 0 = 64 MB: 54000 beyond */

@@ -1,9 +1,9 @@
-# One program per file of shard/, named after it (change, moved: what read.c and write.c do together; damage: all that walks the store; staging: large commits); part_world.c is a participant alone in a simulated world.
+# One program per file of shard/, named after it (change, moved: what read.c and write.c do together; damage: all that walks the store; staging: large commits; outcomes: their ring in state.c); part_world.c is a participant alone in a simulated world.
 set(private ${CMAKE_CURRENT_LIST_DIR}/../../../shard ${CMAKE_CURRENT_LIST_DIR}/../base)
 foreach(subject mvcc entry rtc recent locks load_samples)
   sherd_test(test_shard_${subject} SOURCES test_${subject}.c LINK sherd::shard PRIVATE_INCLUDE ${private})
 endforeach()
-foreach(subject part read scan change moved gc damage staging piece fences)
+foreach(subject part read scan change moved gc damage staging piece fences outcomes)
   sherd_test(test_shard_${subject} SOURCES test_${subject}.c part_world.c LINK sherd::shard
              PRIVATE_INCLUDE ${private})
 endforeach()

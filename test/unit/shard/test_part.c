@@ -809,40 +809,6 @@ static void an_outcome_lost_by_the_ring_is_unknown_not_never(void **state)
     assert_int_equal(q.out.answer, A(UNKNOWN));
 }
 
-static void apply_outcomes(struct world *w, uint64_t from, uint64_t count)
-{
-    struct buf entry = {0};
-    for (uint64_t i = from; i < from + count; i++) {
-        entry_begin(&entry);
-        entry_put_outcome(&entry, (struct txn_id){i / SHARD_OUTCOMES + 2, i + 1}, 1, i);
-        struct store_batch *b = store_batch_create(w->store);
-        assert_null(state_apply(w->state, i, buf_slice(&entry), b, NULL, NULL));
-        assert_null(store_write(w->store, b, false));
-        store_batch_destroy(b);
-    }
-    buf_deinit(&entry);
-}
-
-/* A node that starts applies entries again which the ring has gone round since. What is newer must
- * not count as lost. */
-static void outcomes_applied_again_push_none_out(void **state)
-{
-    struct world *w = *state;
-    uint64_t n = SHARD_OUTCOMES;
-    apply_outcomes(w, n, 2 * n);
-    for (int again = 0; again < 2; again++) {
-        struct outcome o;
-        assert_int_equal(state_outcome(w->state, (struct txn_id){4, 2 * n + 1}, &o),
-                         OUTCOME_COMMITTED);
-        assert_int_equal(state_outcome(w->state, (struct txn_id){4, 9 * n}, &o), OUTCOME_NONE);
-        assert_int_equal(state_outcome(w->state, (struct txn_id){4, 100}, &o), OUTCOME_NONE);
-        assert_int_equal(state_outcome(w->state, (struct txn_id){3, n + 1}, &o), OUTCOME_LOST);
-        assert_null(state_reload(w->state));
-        apply_outcomes(w, n, 2 * n);
-    }
-    w->index = 3 * n;
-}
-
 /* Of a transaction over several shards a shard knows what it has to, whatever the ring has lost. */
 static void the_ring_does_not_matter_to_a_recovery(void **state)
 {
@@ -1141,7 +1107,6 @@ int main(void)
         WORLD_TEST(a_poisoned_autocommit_is_refused_when_it_comes_late),
         WORLD_TEST(the_same_autocommit_twice_commits_once),
         WORLD_TEST(an_outcome_lost_by_the_ring_is_unknown_not_never),
-        WORLD_TEST(outcomes_applied_again_push_none_out),
         WORLD_TEST(the_ring_does_not_matter_to_a_recovery),
         WORLD_TEST(a_locking_read_at_latest_sees_what_it_waited_for),
         WORLD_TEST(a_locking_read_at_a_snapshot_meets_a_conflict),
