@@ -131,6 +131,8 @@ static bool is_folder(const struct dirent *e, const char *path)
     return e->d_type != DT_REG && stat(path, &info) == 0 && S_ISDIR(info.st_mode);
 }
 
+/* The folders come before the files. A staged table gets its name in the store before it loses that in
+ * its stage, so in this order the walk meets at least one of the two. */
 /* NOLINTNEXTLINE(misc-no-recursion): FOLDER_DEPTH_MAX ends it. */
 static struct status *walk(const char *dir, int depth, visit_fn visit, void *ctx)
 {
@@ -139,18 +141,21 @@ static struct status *walk(const char *dir, int depth, visit_fn visit, void *ctx
         return errno == ENOENT ? NULL : file_error("read", dir, errno);
     }
     struct status *st = NULL;
-    for (const struct dirent *e = readdir(d); e != NULL && st == NULL; e = readdir(d)) {
-        if (e->d_name[0] == '.' || strcmp(e->d_name, "lost+found") == 0 ||
-            (depth == 0 && !is_folder_of_stores(e->d_name))) {
-            continue;
+    for (int takes_files = 0; takes_files < 2; takes_files++) {
+        rewinddir(d);
+        for (const struct dirent *e = readdir(d); e != NULL && st == NULL; e = readdir(d)) {
+            if (e->d_name[0] == '.' || strcmp(e->d_name, "lost+found") == 0 ||
+                (depth == 0 && !is_folder_of_stores(e->d_name))) {
+                continue;
+            }
+            char *path = mem_printf("%s/%s", dir, e->d_name);
+            if (!is_folder(e, path)) {
+                st = takes_files ? visit(ctx, dir, e->d_name, path) : NULL;
+            } else if (!takes_files && depth < FOLDER_DEPTH_MAX) {
+                st = walk(path, depth + 1, visit, ctx);
+            }
+            mem_free(path);
         }
-        char *path = mem_printf("%s/%s", dir, e->d_name);
-        if (!is_folder(e, path)) {
-            st = visit(ctx, dir, e->d_name, path);
-        } else if (depth < FOLDER_DEPTH_MAX) {
-            st = walk(path, depth + 1, visit, ctx);
-        }
-        mem_free(path);
     }
     closedir(d);
     return st;

@@ -10,6 +10,7 @@
 #include "base/mem.h"
 #include "base/scoped.h"
 #include "base/store.h"
+#include "base/store/range.h"
 #include "files/cipher.h"
 
 #include "cmocka_all.h"
@@ -25,7 +26,7 @@
 #include <unistd.h>
 
 #define PLANTED "a planted text"
-enum { FILES_MAX = 256, CUTS_MAX = 512, PATH_BYTES = 128 };
+enum { FILES_MAX = 256, CUTS_MAX = 512, PATH_BYTES = 128, STAGE = 7 };
 
 static struct world {
     char root[PATH_BYTES], data[PATH_BYTES], key_file[PATH_BYTES];
@@ -399,6 +400,66 @@ static void a_store_that_is_not_open_is_converted(void **state)
     assert_true(has_rows(w.rows, 1));
 }
 
+/* Returns the number of tables. Their rows count once they are ingested. */
+static uint32_t stage_rows(int count)
+{
+    SCOPED_BUF(key);
+    SCOPED_BUF(value);
+    struct store_stage *stage = store_stage_create(w.store, STAGE);
+    for (int i = 0; i < count; i++) {
+        make_row(w.rows + i, &key, &value);
+        assert_ok(store_stage_add(stage, buf_slice(&key), buf_slice(&value)));
+    }
+    assert_ok(store_stage_cut(stage));
+    assert_ok(store_stage_sync(stage));
+    uint32_t tables = store_stage_count(stage);
+    store_stage_destroy(stage);
+    return tables;
+}
+
+/* Tables are staged under one key, and ingested twice, as after a crash, while the next one comes. */
+static void ingestion_may_come_at_any_step_of_a_conversion(void **state)
+{
+    (void)state;
+    enum { ROWS = 400 };
+    SCOPED_ARENA(a);
+    struct conversion_progress progress = {0};
+    for (int steps = 0; !progress.is_complete; steps++) {
+        stop();
+        /* NOLINTNEXTLINE(cert-env33-c) */
+        assert_int_equal(system(arena_printf(a, "rm -r '%s'", w.data)), 0);
+        memset(w.synced, 0, sizeof(w.synced));
+        w.rows = 0;
+        assert_ok(start(w.data, false));
+        store_set_whole_files_bytes(w.store, 4 << 10);
+        uint32_t tables = stage_rows(ROWS);
+        assert_true(tables > 1);
+        assert_ok(encryption_rotate());
+        struct conversion *c = conversion_create(w.data);
+        for (int i = 0; i < steps && !progress.is_complete; i++) {
+            assert_ok(conversion_step(c, &progress));
+        }
+        for (int again = 0; again < 2; again++) {
+            struct conversion_progress later = {0};
+            assert_ok(store_ingest(w.store, STAGE, tables));
+            assert_ok(conversion_step(c, &later));
+            assert_true(!later.is_complete ||
+                        files_with(arena_printf(a, "%s/raft/*", w.data), PLANTED) == 0);
+            assert_true(has_rows(ROWS, 7));
+        }
+        conversion_destroy(c);
+        assert_ok(store_stage_remove(w.store, STAGE));
+        w.rows = ROWS;
+        assert_ok(store_ingest(w.store, STAGE, stage_rows(ROWS))); /* These are born encrypted. */
+        assert_int_equal(files_with(arena_printf(a, "%s/raft/*/*", w.data), PLANTED), 0);
+        (void)convert(w.data, 0);
+        assert_int_equal(files_with(arena_printf(a, "%s/raft/*", w.data), PLANTED), 0);
+        stop();
+        assert_ok(start(w.data, true));
+        assert_true(has_rows(2 * ROWS, 1));
+    }
+}
+
 /* The first key, a rotation, and a rotation whose process ends before the new name is durable. */
 static void rotate_three_times(void)
 {
@@ -474,6 +535,7 @@ int main(void)
         cmocka_unit_test(a_stream_is_the_same_from_any_offset),
         TEST(conversion_leaves_no_text_in_any_file_or_descriptor),
         TEST(a_store_that_is_not_open_is_converted),
+        TEST(ingestion_may_come_at_any_step_of_a_conversion),
         TEST(no_power_cut_loses_a_row),
         PLANT(KEYS_NO_SYNC),
         PLANT(KEYS_NO_SYNC_AT_START),
