@@ -23,15 +23,18 @@
 
 enum { FOOTER = 48, CRC = 4, STREAMS = 16, WINDOW_BYTES = 64 << 10 };
 enum { STREAK_MIN = 3, STREAK_MAX = 64 };
+enum { FETCH_BYTES = 256 << 10 }; /* Two of these cover the latency of a cloud disk. */
 
 /* Reads that follow each other in a file. LevelDB does not say who reads, so they are known by that. */
 struct stream {
     uint64_t table, next;
     uint64_t worth; /* the lowest is replaced: time of last use, and more for a long one */
     unsigned streak;
+    bool is_from_start; /* of the file */
     bool is_taken; /* by a thread, whose is then: */
     uint8_t *window;
     uint64_t start, end; /* of the window, in the file */
+    uint64_t fetched;    /* The kernel has been asked for the file up to here. */
 };
 
 struct store_tables {
@@ -95,7 +98,8 @@ static int read_exactly(const struct store_table *t, uint64_t offset, size_t len
     return disk_file_read(t->file, offset, len, out);
 }
 
-/* Notes the read. Returns its stream, taken, if that is long enough to read ahead for. */
+/* Notes the read. Returns its stream, taken, if that is long enough to read ahead for. A walk in steps
+ * begins each with the block at which the last one ended, so that continues a stream too. */
 static struct stream *follow(const struct store_table *t, uint64_t offset, size_t len)
 {
     struct store_tables *ts = t->tables;
@@ -104,16 +108,19 @@ static struct stream *follow(const struct store_table *t, uint64_t offset, size_
     pthread_mutex_lock(&ts->mutex);
     for (struct stream *x = ts->streams; x < ts->streams + STREAMS && !is_found; x++) {
         if (!x->is_taken) {
-            is_found = x->table == t->id && x->next == offset;
+            is_found = x->table == t->id && (x->next == offset || x->next == offset + len);
             s = is_found || s == NULL || x->worth < s->worth ? x : s;
         }
     }
     if (s != NULL) {
         if (!is_found) {
-            *s = (struct stream){.table = t->id, .window = s->window};
+            *s = (struct stream){.table = t->id, .is_from_start = offset == 0, .window = s->window};
+        }
+        s->streak += s->streak < STREAK_MAX && s->next != offset + len;
+        if (is_found && s->is_from_start && s->next != offset + len) {
+            s->streak = STREAK_MAX; /* Its reader has probably come through the file before. */
         }
         s->next = offset + len;
-        s->streak += s->streak < STREAK_MAX;
         s->worth = ++ts->clock + s->streak;
         s->is_taken = s->streak > STREAK_MIN;
         s = s->is_taken ? s : NULL;
@@ -122,11 +129,23 @@ static struct stream *follow(const struct store_table *t, uint64_t offset, size_
     return s;
 }
 
+/* Keeps the disk busy while a long stream's reader works on its window. */
+static void fetch_ahead(const struct store_table *t, struct stream *s, uint64_t offset)
+{
+    if (s->streak == STREAK_MAX && s->fetched < offset + FETCH_BYTES && disk_is_read()) {
+        uint64_t from = s->fetched > offset ? s->fetched : offset;
+        s->fetched = from + FETCH_BYTES;
+        (void)posix_fadvise(disk_file_fd(t->file), (off_t)(disk_file_start(t->file) + from),
+                            FETCH_BYTES, POSIX_FADV_WILLNEED);
+    }
+}
+
 static int read_ahead(const struct store_table *t, struct stream *s, uint64_t offset, size_t len,
                       uint8_t *out)
 {
     int error = 0;
-    if (offset + len > s->end) {
+    if (offset < s->start || offset + len > s->end) {
+        fetch_ahead(t, s, offset);
         size_t ahead = len * s->streak < WINDOW_BYTES ? len * s->streak : WINDOW_BYTES;
         ahead = ahead < t->size - offset ? ahead : t->size - offset;
         s->window = s->window != NULL ? s->window : mem_alloc(WINDOW_BYTES);

@@ -24,7 +24,7 @@ import time
 from size_rig import PostgresNode, SherdNode, clients, fill_pgbench, run_clients
 from systems import in_turn
 
-from cluster import BIN
+from cluster import BIN, query
 from server import Failed, await_that
 from slow_disk import CLOUD
 
@@ -143,22 +143,27 @@ def tpcb(a, make):
 
 
 def rebuild(a, make):
-    """Two nodes join a node with data. All three have slow disks, and the first to get all replicas counts."""
-    s = make(256, is_slow=True, **small_memtable(a))
-    cache_mb = make_cold(s, fill_big(a, s) * ROW_BYTES)
-    stored, took = s.stored_bytes(), []
-
-    def join():
+    """Two nodes join a node with data, once beside clients and once alone. All three have slow disks."""
+    def join(s, cache_mb, took):
         for node in (2, 3):
             other = s.another(cache_mb, True, **{"node.id": node, "cluster.initial": None, "cluster.join": f"127.0.0.1:{s.port + 1}"})
             other.disk.set(**CLOUD, cache_mb=cache_mb)
         begin = time.monotonic()
-        await_that(lambda: time.sleep(0.1) or s.sql("SELECT min(cardinality(replicas)) FROM sherd_shards")[0][0] == 3,
-                   "each shard has three replicas", 3600)
+        with s.connect() as db:  # New sessions would count as clients.
+            await_that(lambda: time.sleep(0.25) or query(db, "SELECT min(cardinality(replicas)) FROM sherd_shards") == [(3,)],
+                       "each shard has three replicas", 3600)
         took.append(time.monotonic() - begin)
 
-    yield "p99 of cached reads beside a rebuild, ms", hot_p99(s, join)
-    yield "rebuilding replicas: % of the sender's bandwidth", 100 * 2 * stored / took[0] / (CLOUD["mb_per_s"] * 1e6)
+    for how in "beside clients", "alone":
+        s = make(256, is_slow=True, **small_memtable(a))
+        cache_mb = make_cold(s, fill_big(a, s) * ROW_BYTES)
+        stored, took = s.stored_bytes(), []
+        if how == "alone":
+            join(s, cache_mb, took)
+        else:
+            yield "p99 of cached reads beside a rebuild, ms", hot_p99(s, functools.partial(join, s, cache_mb, took))
+        yield f"rebuilding replicas {how}: % of the sender's bandwidth", 100 * 2 * stored / took[0] / (CLOUD["mb_per_s"] * 1e6)
+        s.stop()
 
 
 def text(a, make):
@@ -255,7 +260,7 @@ def encryption(a, make):
 
 # The function, whether PostgreSQL takes part, and the GB of disk that it needs at scale 1.
 CASES = {f.__name__: (f, has_peer, gb) for f, has_peer, gb in (
-    (inserts, True, 8), (cold, True, 5), (tpcb, True, 5), (text, True, 3), (statements, True, 2), (rebuild, False, 9),
+    (inserts, True, 8), (cold, True, 5), (tpcb, True, 5), (text, True, 3), (statements, True, 2), (rebuild, False, 15),
     (shards, False, 1), (encryption, False, 3))}
 
 
