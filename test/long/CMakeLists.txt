@@ -38,6 +38,7 @@ sherd_long(growth 3 env TMPDIR=/dev/shm ${tests}/integration/run test_growth --l
 sherd_long(soak 1 env TMPDIR=/dev/shm ${tests}/integration/run test_soak --long)
 sherd_long(reclaiming 1 env SHERD_ELECTION_MS=3000 ${tests}/integration/run test_reclaiming --long)
 sherd_long(upgrade_from_0_6 1 env SHERD_ELECTION_MS=3000 ${tests}/integration/run test_upgrade b0e992c4)
+sherd_long(upgrade_from_0_7 1 env SHERD_ELECTION_MS=3000 ${tests}/integration/run test_upgrade 9e3f0c75)
 sherd_long(encryption 1 ${tests}/integration/run test_encryption --long)
 sherd_long(encryption_from_0_6 1 ${tests}/integration/run test_encryption --upgrade b0e992c4)
 sherd_long(slow_disk 1 ${tests}/integration/run test_slow_disk --long)

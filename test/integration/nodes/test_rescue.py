@@ -20,14 +20,14 @@ PATIENT = {"raft.election_ms": os.environ.get("SHERD_ELECTION_MS", 500)}
 class Nodes(dict):
     """Servers by number, with `values` in their configurations."""
 
-    def __init__(self, stack, founders, values=None):
+    def __init__(self, stack, founders, values=None, binary=SHERDD):
         super().__init__()
         self.stack, self.common, self.port = stack, {**PATIENT, **(values or {})}, free_port_range(6)
         numbers = range(1, founders + 1)
         initial = ", ".join(f"{{node: {n}, host: 127.0.0.1, grpc_port: {self.port + 10 * n - 9}, "
                             f"raft_port: {self.port + 10 * n - 8}}}" for n in numbers)
         for n in numbers:
-            self.add(n, {"cluster.initial": f"[{initial}]"})
+            self.add(n, {"cluster.initial": f"[{initial}]"}).binary = binary
         self.start(*numbers)
 
     def add(self, n, values):

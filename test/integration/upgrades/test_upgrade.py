@@ -3,10 +3,12 @@
 forth again, finished. Meanwhile each understands the other; afterwards the old one is refused.
 
 Its binary is built from the project's history (release.py); where that cannot be, the test is skipped and says so.
-An argument names the commit of another release to begin with.
+An argument names the commit of another release to begin with. From 0.6.0 on, a second case has stores beyond memory.
 """
+import contextlib
 import json
 import os
+import pathlib
 import re
 import select
 import signal
@@ -15,14 +17,16 @@ import sys
 import psycopg2.errors
 
 from cluster import Cluster, query
+from nodes.test_rescue import Nodes
 from release import Missing, server_of
 from server import SHERDD, await_that, expect, expect_text, run_cases
 from writer import Writer, check_rows, make_table
 
 # commit: its cluster version, and what it says to a data directory after the upgrade
 RELEASES = {"23d42a3": (1, "has format 4, this server knows up to 3"), "d8363f1": (2, "1 to 2"),
-            "85e77cb": (3, "1 to 3"), "e0bc008": (4, "1 to 4"), "c8aabb1": (5, "1 to 5"), "b0e992c4": (6, "1 to 6")}
-NEWEST = 7
+            "85e77cb": (3, "1 to 3"), "e0bc008": (4, "1 to 4"), "c8aabb1": (5, "1 to 5"), "b0e992c4": (6, "1 to 6"),
+            "9e3f0c75": (7, "1 to 7")}
+NEWEST = 8
 SKIPPED = 77
 
 # What routers send to shards, of the one release to the other: a table of each kind, all sorts of plans over it.
@@ -168,6 +172,64 @@ def forth_back_and_finished(old, version, refusal):
         return f"{rows} rows written meanwhile, errors {w.states}"
 
 
+def await_equal_replicas(c, where):
+    def are_equal():
+        code, text = c.sherd("check --replicas")
+        expect(code != 1 or "shards with equal" not in text, f"{where}: {text}")  # Otherwise not all could be compared yet.
+        return code == 0
+    await_that(are_equal, f"{where}: all replicas are compared", 300)
+
+
+def stores_beyond_memory(old):
+    """Node 1 compresses its files and moves its levels down, and the old release takes them over. The other nodes are the oracle."""
+    rows, parts = 2000, 100
+    summary = "SELECT count(*), sum(hashtext(v)), min(k) FROM big"
+    with contextlib.ExitStack() as stack:
+        c = Nodes(stack, 3, {"node.loops": 1, "node.memory_mb": 180, "storage.cache_mb": 4, "storage.write_buffer_mb": 1}, old)
+
+        def switch(node, binary):
+            c[node].stop(signal.SIGKILL if binary == old else signal.SIGTERM, 60)
+            c[node].binary = binary
+            c.start(node)
+            writer.await_progress("the writer goes on")
+            await_equal_replicas(c, f"after node {node} has got {binary}")
+
+        def load(first, end):
+            with contextlib.closing(c.connect(2)) as conn:
+                for part in range(first, end):
+                    query(conn, f"INSERT INTO big SELECT i * 200 + {part}, repeat(md5(i || '.{part}'), 40) FROM generate_series(1, {rows}) i")
+                query(conn, f"DELETE FROM big WHERE k % 7 = {first % 7} AND k < 50000")
+                return query(conn, summary)
+
+        make_table(c)
+        query(c.connect(1), "CREATE TABLE big (k int PRIMARY KEY, v text)")
+        writer = Writer(c)
+        stack.callback(writer.end)
+        switch(1, SHERDD)
+        want = load(0, parts)
+        tables = pathlib.Path(c[1].data, "state")
+
+        def is_compressed():
+            with contextlib.suppress(FileNotFoundError):
+                return any(b"sherd.plain" in path.read_bytes() for path in tables.glob("*.ldb"))
+        await_that(is_compressed, "node 1 has compressed files", 120)
+        switch(1, old)
+        for shard in json.loads(c.sherd("status --json")[1])["shards"]:  # Its scans and lookups are to answer.
+            await_that(lambda s=shard["shard"]: c.sherd(f"shard lead {s} --node 1")[0] == 0, "node 1 leads", 120)
+        expect(query(c.connect(1), summary) == want, "the old release scans other rows")
+        keys = "SELECT i * 200 + i % 50 FROM generate_series(600, 1999) i"
+        expect(query(c.connect(1), f"SELECT count(v) FROM big WHERE k = ANY (ARRAY({keys}))") == [(1400,)], "the old release misses rows")
+        want = load(parts, parts + 3)
+        for node in 1, 2, 3:
+            switch(node, SHERDD)
+        await_that(lambda: c.sherd("upgrade finish")[0] == 0, "the upgrade is finished", 120)
+        expect(query(c.connect(3), summary) == want, "the rows after the upgrade")
+        query(c.connect(3), "DROP TABLE big")
+        await_equal_replicas(c, "after a DROP")
+        writer.end()
+        return f"{check_rows(c.connect(2), writer)} rows written meanwhile, errors {writer.states}"
+
+
 if __name__ == "__main__":
     OLD = sys.argv[1] if len(sys.argv) > 1 else "23d42a3"
     try:
@@ -175,4 +237,7 @@ if __name__ == "__main__":
     except Missing as e:
         print(f"skipped: the server of {OLD} cannot be built here: {e}")
         sys.exit(SKIPPED)
-    sys.exit(run_cases([("forth, back and finished", lambda: forth_back_and_finished(OLD_SERVER, *RELEASES[OLD]))]))
+    CASES = [("forth, back and finished", lambda: forth_back_and_finished(OLD_SERVER, *RELEASES[OLD]))]
+    if RELEASES[OLD][0] >= 6:
+        CASES.append(("stores beyond memory", lambda: stores_beyond_memory(server_of(OLD))))
+    sys.exit(run_cases(CASES))
