@@ -15,6 +15,7 @@
 #include "intake.h"
 #include "siblings.h"
 
+#include "base/disk/budget.h"
 #include "base/log.h"
 #include "base/scoped.h"
 
@@ -31,6 +32,7 @@ struct key_walk {
     const struct store_snapshot *snapshot; /* of `from`; NULL deletes */
     struct intake *intake;                 /* while it copies */
     uint64_t group_id;
+    uint64_t applied_index; /* of the replica, when the copy began */
     bool has_whole_files;
     struct slice ranges;
     struct reader rest;
@@ -186,6 +188,19 @@ static struct status *run_step(struct fiber *f, struct group_host *h, struct key
     return w->st;
 }
 
+/* A copy counts against the disk budget while there are clients. It waits for the budget only as long
+ * as its replica is not written, because a checkpoint would make the node give the move up. */
+static uint64_t pause_ns(struct group_host *h, const struct key_walk *w)
+{
+    uint64_t ns = 0;
+    if (w->snapshot != NULL && disk_budget_has_clients()) {
+        const struct group *g = host_find(h, w->group_id);
+        uint64_t due_ns = disk_budget_charge(loop_clock_ns(h->loop), 2 * w->step_bytes);
+        ns = g == NULL || g->applied_index == w->applied_index ? due_ns : 0;
+    }
+    return ns > ms_to_ns(STEP_PAUSE_MS) ? ns : ms_to_ns(STEP_PAUSE_MS);
+}
+
 static struct status *walk(struct fiber *f, struct group_host *h, struct key_walk *w,
                            struct store *from, const struct store_snapshot *snapshot)
 {
@@ -195,9 +210,10 @@ static struct status *walk(struct fiber *f, struct group_host *h, struct key_wal
     reader_init(&w->rest, w->ranges);
     TRY(run_step(f, h, w, walk_step));
     while (!w->is_done) {
-        do {
+        TRY(fiber_sleep(f, pause_ns(h, w)));
+        while (store_is_behind(w->to)) {
             TRY(fiber_sleep(f, ms_to_ns(STEP_PAUSE_MS)));
-        } while (store_is_behind(w->to));
+        }
         TRY(run_step(f, h, w, walk_step));
     }
     return NULL;
@@ -307,6 +323,7 @@ static struct status *copy(struct fiber *f, struct group_move *m, struct key_wal
     struct group_host *h = m->host;
     TRY(walk(f, h, w, m->target, NULL)); /* a replica that has gone may have left rows there */
     TRY(find_index(m, w->batch));
+    w->applied_index = m->was_open ? host_find(h, m->group_id)->applied_index : 0;
     struct store_snapshot *snapshot = store_snapshot_create(h->opt.state);
     struct status *st = walk(f, h, w, h->opt.state, snapshot);
     store_snapshot_destroy(h->opt.state, snapshot);

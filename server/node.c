@@ -9,6 +9,7 @@
 #include "formation.h"
 #include "health.h"
 #include "links/links.h"
+#include "log_sweep.h"
 #include "node_disk.h"
 #include "node_encryption.h"
 #include "node_stores.h"
@@ -297,6 +298,7 @@ static void heartbeat_fiber(struct fiber *f, void *arg)
         gate_open(&n->heartbeat_tried);
         quorum_watch(n);
         node_stores_share_cache(n);
+        log_sweep_consider(n);
         arena_destroy(a);
         if (status_consume(await_heartbeat(f, n))) {
             break;
@@ -690,6 +692,7 @@ void node_stop(struct fiber *f, struct node *n)
     audit_destroy(n->audit);
     n->audit = NULL;
     node_encryption_stop(f, n);
+    log_sweep_stop(n);
     node_close_stores(n);
     disk_watch_stop();
     http_destroy(n->http);

@@ -52,6 +52,7 @@ struct node {
     uint64_t incarnation;
     struct identity_keeper *keeper;
     struct node_encryption *encryption; /* or NULL */
+    struct log_sweep *log_sweep;        /* or NULL */
     bool is_disk_avoided;               /* as the metadata leader last said */
     bool is_low;       /* on space */
     bool is_draining;  /* it pauses or leaves */

@@ -4,6 +4,7 @@ import concurrent.futures
 import contextlib
 import glob
 import os
+import pathlib
 import signal
 import sys
 
@@ -19,9 +20,9 @@ SETTINGS = {"cluster.follow_after": "0s", "storage.write_buffer_mb": 4, "node.lo
 SUMMARY = "SELECT count(*), sum(hashtext(md5(pad))) FROM {}"
 
 
-def table_bytes(server):
+def table_bytes(server, stores="state*"):
     total = 0
-    for path in glob.glob(f"{server.data}/state*/**/*.ldb", recursive=True):
+    for path in glob.glob(f"{server.data}/{stores}/**/*.ldb", recursive=True):
         with contextlib.suppress(FileNotFoundError):
             total += os.path.getsize(path)
     return total
@@ -61,6 +62,8 @@ def drop_and_truncate(stack):
             load(conn, "t")
         query(conn, "DROP TABLE t")
         await_free(server, "a dropped table")
+        if whole_files == "true":  # Its two loads have filled two files of the log store.
+            await_that(lambda s=server: table_bytes(s, "raft") < LOADED // 4, "the space of the truncated log is free", PATIENCE)
         server.stop(signal.SIGKILL)
         server.start(PATIENCE)
         found = query(server.connect(), "SELECT sum(n) FROM below UNION ALL SELECT sum(n) FROM above")
@@ -100,12 +103,26 @@ def crash(server, point):
     del server.environment["SHERD_CRASH_AT"]
 
 
+def encrypt(server):
+    path = pathlib.Path(server.dir, "storage.keys")
+    path.write_text("5a" * 32)
+    path.chmod(0o600)
+    server.values["storage.key_file"] = str(path)
+
+
+def await_encrypted(server):
+    await_that(lambda: server.metric("sherd_encrypted") == 1, "the conversion is complete", PATIENCE)
+    for path in glob.glob(f"{server.data}/state*/**/*.ldb", recursive=True):
+        with contextlib.suppress(FileNotFoundError), open(path, "rb") as table:
+            expect(table.read(16) in (b"sherd encrypted\n", b""), f"{path} is not encrypted")
+
+
 def await_no_stage(server):
     await_that(lambda: not glob.glob(f"{server.data}/state*/incoming-*"), "the staged tables are removed", PATIENCE)
 
 
 def install(stack):
-    """A replica moves to node 4, which is killed at each step. Then it moves back, key by key."""
+    """A replica moves to node 4, which is killed at each step and gets a key in between. Then it moves back, key by key."""
     c = Nodes(stack, 3, SETTINGS)
     rows = load(c.connect(1), "t")
     for n in 1, 2, 3:
@@ -115,11 +132,13 @@ def install(stack):
     with concurrent.futures.ThreadPoolExecutor() as pool:
         pool.submit(c.sherd, "shard move 2 --from 3 --to 4")  # It may give up while the node is down.
         expect(c[4].wait_end(PATIENCE) == -signal.SIGKILL, f"no crash:\n{c[4].text()}")
+        encrypt(c[4])
         for point in "INGEST_LINKED", "RANGE_DROPPED":
             crash(c[4], point)
         c.start(4)
     await_free(c[3], "a removed replica", MB)
     await_no_stage(c[4])
+    await_encrypted(c[4])
 
     def are_equal():
         code, text = c.sherd("check --replicas")
@@ -147,11 +166,13 @@ def local_move(stack):
     rows = load(conn, "t")
     expect(server.stop(seconds=PATIENCE) == 0, server.text())
     server.values["node.loops"] = 1
+    encrypt(server)  # The copy is encrypted from the start, while its source is being converted.
     for point in "INGEST_LINKED", "LOCAL_COPIED", "LOCAL_SWITCHED":
         crash(server, point)
     server.start(PATIENCE)
     await_that(lambda: not glob.glob(f"{server.data}/state.*"), "the second store is gone", PATIENCE)
     await_no_stage(server)
+    await_encrypted(server)
     await_free(server, "the abandoned copies", LOADED * 3 // 2)
     expect(query(server.connect(), SUMMARY.format("t")) == rows, "the rows")
     expect(server.stop(seconds=PATIENCE) == 0, server.text())
