@@ -52,20 +52,29 @@ bool disk_read_refuses(void)
     return disk_reader.mode != DISK_WAIT;
 }
 
-/* The lookup of a metric takes a lock, which is little beside a disk read. */
-static void note_disk_read(void)
+static struct metric *blocking_reads(enum store_caller caller)
 {
     static const char *const callers[] = {
         [STORE_FOR_OTHER] = "other", [STORE_FOR_READ] = "read",     [STORE_FOR_WRITE] = "write",
         [STORE_FOR_GC] = "gc",       [STORE_FOR_BACKUP] = "backup", [STORE_FOR_HISTORY] = "history",
     };
+    char labels[32];
+    (void)snprintf(labels, sizeof(labels), "caller=\"%s\"", callers[caller]);
+    return metric_counter("sherd_store_blocking_reads_total", labels,
+                          "Reads for which an event loop has waited for the disk");
+}
+
+void disk_read_add_metrics(void)
+{
+    (void)blocking_reads(STORE_FOR_READ);
+}
+
+/* The lookup of a metric takes a lock, which is little beside a disk read. */
+static void note_disk_read(void)
+{
     cold_until_ns = clock_ns(CLOCK_MONOTONIC_COARSE) + COLD_NS;
     if (loop_running != NULL) {
-        char labels[32];
-        (void)snprintf(labels, sizeof(labels), "caller=\"%s\"", callers[store_caller]);
-        struct metric *m = metric_counter("sherd_store_blocking_reads_total", labels,
-                                          "Reads for which an event loop has waited for the disk");
-        metric_add(m, 1);
+        metric_add(blocking_reads(store_caller), 1);
     }
 }
 

@@ -26,6 +26,8 @@ struct disk_reader {
 
 extern __thread struct disk_reader disk_reader;
 
+/* Makes the count of blocking reads appear among the metrics before the first such read. */
+void disk_read_add_metrics(void);
 /* Returns 0 or an errno. Less than `len` bytes is EBADMSG. */
 int disk_read(int fd, uint64_t offset, size_t len, uint8_t *out);
 /* Returns true, and notes a refusal, if this thread must not do what may wait for the disk. */

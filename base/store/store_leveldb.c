@@ -16,6 +16,7 @@
 #include "base/mem.h"
 #include "base/metrics.h"
 #include "base/store/sizes.h"
+#include "files/disk_read.h"
 #include "files/fs.h"
 #include "ldb.h"
 #include "ldb_batch.h"
@@ -255,6 +256,7 @@ struct status *store_leveldb_open(const char *path, const struct store_options *
     s->is_replayed = o->replayed;
     s->has_filters = o->bloom;
     s->given_bytes = counter(o, "store");
+    disk_read_add_metrics();
     struct status *st = open_db(s, o);
     if (st != NULL) {
         free_parts(s);

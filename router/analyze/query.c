@@ -323,7 +323,9 @@ struct expr *expr_bool(struct arena *a, enum expr_kind kind, int nargs, struct e
     e->typmod = -1;
     e->nargs = nargs;
     e->args = ARENA_ARRAY(a, struct expr *, nargs);
-    memcpy(e->args, args, sizeof(*args) * (size_t)nargs);
+    for (int i = 0; i < nargs; i++) {
+        e->args[i] = args[i];
+    }
     e->location = -1;
     return e;
 }

@@ -120,6 +120,7 @@ struct status *stored_bytes(struct fiber *f, const struct plan_env *env, uint32_
         loop_clock_ns(env->router->loop) > s->until_ns) {
         TRY(renew(f, env));
         s = env->router->table_sizes;
+        CHECK(s != NULL);
     }
     const struct table_size *one =
         bsearch(&(struct table_size){.id = table_id}, s->v, s->n, sizeof(*s->v), by_id);

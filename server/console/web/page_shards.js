@@ -27,7 +27,8 @@ function nodeBox(node, cluster, chosen) {
       h('div', { class: 'replicas', 'aria-hidden': 'true' }, h('span', { class: 'leading', style: `width: ${100 * node.leaders / most}%` }),
         h('span', { style: `width: ${100 * (node.replicas - node.leaders) / most}%` })),
       facts([['Leaders', count(node.leaders)], ['Replicas', count(node.replicas)], ['Size', bytes(node.bytes)],
-        ['On disk', bytes(node.disk_bytes)], ['Requests', `${rate(node.requests)}/s`], ['CPU', `${Math.round(node.cpu_us / 1e4)}%`], ['Lag', count(node.lag)]]),
+        ['On disk', bytes(node.disk_bytes)], ['Requests', `${rate(node.requests)}/s`],
+        ['CPU', `${Math.round(node.cpu_us / 1e4)}%`], ['Lag', count(node.lag)]]),
       ...cluster.links.filter((l) => l.from === node.id).map((l) => h('p', { class: 'silent', title: l.hint }, sentence(l.message))),
     ],
     node.disk_fault !== '' && h('p', { class: 'silent' }, sentence(node.disk_fault)));

@@ -212,7 +212,7 @@ class SchemaMaker:
             self.names[index] = name
             table.indexes.append(index)
             if len(table.indexes) == 1 and not terms[0].is_column:
-                self.run(Node(f"CREATE STATISTICS ON ({m.text(terms[0])}) FROM {m.name(table)}"))
+                self.run(Node(f"CREATE STATISTICS {name}_stats ON ({m.text(terms[0])}) FROM {m.name(table)}"))
 
     def guarded_index(self, table):
         """Its expression can fail. The model does not know it, since a query need not test its conditions in order."""

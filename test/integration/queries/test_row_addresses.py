@@ -78,7 +78,8 @@ def partitions(c):
 def found_by_the_index(c):
     conn = c.connect()
     for table, key in (("many_numbers", "(n)"), ("many_words", "(k)"), ("many_pairs", "(k, n)")):
-        query(conn, f"CREATE TABLE {table} (k varchar, n int, PRIMARY KEY {key}); INSERT INTO {table} SELECT i, i FROM generate_series(1, 500) i")
+        query(conn, f"CREATE TABLE {table} (k varchar, n int, PRIMARY KEY {key}); "
+                    f"INSERT INTO {table} SELECT i, i FROM generate_series(1, 500) i")
         (one,), (other,) = query(conn, f"SELECT ctid FROM {table} WHERE n IN (7, 9)")
         same(rows_read(conn, f"SELECT * FROM {table} WHERE ctid = '{one}'"), 1)
         expect(rows_read(conn, f"SELECT * FROM {table} WHERE ctid IN ('{one}', '{other}', '(0,0)')") <= 2, table)
@@ -146,13 +147,15 @@ def postgres_fdw(c):
             changed = query(near, f"UPDATE {table} SET n = -n, part = 1 WHERE n % 2 = 0 AND random() < 2 RETURNING n")
             same(sorted(changed), [(n,) for n in range(-120, 0, 2)])
             query(near, f"DELETE FROM {table} t USING doomed WHERE t.n = doomed.n")
-            same(query(conn, f"SELECT k::int, n FROM {table} ORDER BY 1"), [(i, i if i % 2 else -i) for i in range(1, 121) if i % 2 or i > 60])
+            same(query(conn, f"SELECT k::int, n FROM {table} ORDER BY 1"),
+                 [(i, i if i % 2 else -i) for i in range(1, 121) if i % 2 or i > 60])
         near.close()
 
 
 if __name__ == "__main__":
     with Cluster(1) as cluster:
         code = run_cases([(f.__name__, lambda f=f: f(cluster))
-                          for f in (every_kind_of_key, partitions, found_by_the_index, two_keys_of_one_address, taken_for_the_key, postgres_fdw)
+                          for f in (every_kind_of_key, partitions, found_by_the_index, two_keys_of_one_address,
+                                    taken_for_the_key, postgres_fdw)
                           if f.__name__ in sys.argv or len(sys.argv) == 1])
     sys.exit(code)

@@ -11,7 +11,7 @@ import sys
 import tempfile
 
 from cluster import Cluster
-from postgres import Postgres
+from postgres import Postgres, expect_as_postgres
 from server import expect, run_cases
 from wire import Wire, fields
 
@@ -75,7 +75,7 @@ def the_list_is_exact(c):
                     wrong.append(f"{kind} {name} is missing and not listed")
                 elif error_of(ours, use.format(name)).get("H") != reason:
                     wrong.append(f"the error for {kind} {name} does not give the reason")
-        expect(not wrong, "\n".join(wrong))
+        expect_as_postgres(wrong, [], "sherd_unsupported")
 
 
 def names_of_users_go_first(c):

@@ -284,7 +284,7 @@ static void status_shows_nodes_and_shards(void **state)
 {
     (void)state;
     expect_part("$S status -p $P", 0, "1 of 1 nodes up, 1 shard (0 without a leader)");
-    assert_non_null(strstr(output, "|      1 |     1 | 1.5 kB | fake \"1\""));
+    assert_non_null(strstr(output, "|      1 |     1 | 1.5 kB |  1.5 kB | fake \"1\""));
     assert_non_null(
         strstr(output, "     2 | min   | 4001 |     4 |      1 | 1     |   3 | 1.5 kB"));
     expect_part("$S status -p $P --json", 0, "\"shard\":2,\"start\":\"\",\"end\":\"4001\"");
