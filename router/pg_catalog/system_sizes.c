@@ -2,6 +2,7 @@
 #include "system_sizes.h"
 
 #include "api/disk_text.h"
+#include "base/check.h"
 #include "base/mem.h"
 #include "base/scoped.h"
 #include "router_internal.h"
@@ -120,7 +121,7 @@ struct status *stored_bytes(struct fiber *f, const struct plan_env *env, uint32_
         loop_clock_ns(env->router->loop) > s->until_ns) {
         TRY(renew(f, env));
         s = env->router->table_sizes;
-        CHECK(s != NULL);
+        ASSERT(s != NULL);
     }
     const struct table_size *one =
         bsearch(&(struct table_size){.id = table_id}, s->v, s->n, sizeof(*s->v), by_id);
