@@ -106,6 +106,10 @@
     X(JOURNAL_NO_ROOM, "a commit draws no timestamps for its messages")                            \
     X(JOURNAL_BELOW_FLOOR, "a reader starts below the trim floor")                                 \
     X(JOURNAL_READ_TRIMMED, "a shard serves a read below what it has trimmed")                     \
+    X(JOURNAL_BY_SHARD, "the changes of a transaction are read shard by shard")                    \
+    X(JOURNAL_IMPATIENT, "a journal is closed further before a refused commit comes again")        \
+    X(STREAM_NO_FENCE, "a slot starts while writers that are not logged are open")                 \
+    X(STREAM_OLD_START, "a stream names the start that was requested, not its true one")           \
     X(STREAM_SHARED_LSN, "the changes of a transaction share one LSN")                             \
     X(STREAM_END_AT_COMMIT, "the end of a transaction is its commit's LSN")                        \
     X(STREAM_AHEAD, "a stream names the next tick before it has read it")                          \
