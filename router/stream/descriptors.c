@@ -5,6 +5,7 @@
 #include "base/buggify.h"
 #include "base/mem.h"
 #include "catalog/table.h"
+#include "handover.h"
 #include "schema/change.h"
 
 #include "sherd/v1/archive.pb-c.h"
@@ -217,7 +218,7 @@ static struct known_table *learn_table(struct stream_descriptors *d,
         t->table.ordinals[i] = i;
     }
     for (size_t i = 1; i < source->n_indexes; i++) {
-        t->table.has_unique_index |= source->indexes[i]->unique != 0;
+        t->table.needs_handover |= index_needs_handover(source->indexes[i]);
     }
     HASH_ADD(hh, d->tables, id, sizeof(t->id), t);
     return t;

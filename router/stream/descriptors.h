@@ -20,7 +20,7 @@ struct stream_descriptors;
 
 struct stream_table {
     Sherd__V1__TableDesc desc; /* with a version that no other has in this stream */
-    bool has_unique_index;     /* other than the primary one */
+    bool needs_handover;       /* for one of its secondary indexes (N5) */
     struct row_column *layout;
     int *ordinals;
 };

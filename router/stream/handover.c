@@ -3,7 +3,7 @@
  * through three sorters. Any other is given back from the first.
  *
  *   arrived   number of the change                      the change
- *   claims    unique value | TAKES or GIVES             for GIVES: number, and the change as a DELETE
+ *   claims    unique value | TAKES or GIVES             number; for GIVES also the change as a DELETE
  *   leaving   DELETES: number                           the change as a DELETE
  *             REST: number | IS_SPLIT or IS_CHANGE      for IS_CHANGE: the change
  */
@@ -13,6 +13,7 @@
 #include "bulk/sorter.h"
 #include "catalog/table.h"
 #include "ddl/rows.h"
+#include "exec/write/exclusion.h"
 
 enum phase { PHASE_ADD, PHASE_PASS_ON, PHASE_CLAIM, PHASE_MATCH, PHASE_LEAVE };
 enum { TAKES, GIVES };
@@ -30,11 +31,18 @@ struct handover {
     struct arena *run_arena, *row_arena;
     struct index_rows *expressions; /* NULL if they could not be analyzed */
     struct buf previous;            /* the last row's key, or the last value that was taken */
+    uint64_t taker;                 /* the number of the change that takes it; 0: several do */
     uint64_t last_number;           /* of the last DELETE or IS_SPLIT that has left; 0: none */
     bool has_left_deletes;
     struct buf key, value, old_entry, new_entry;
     struct journal_change change;
 };
+
+bool index_needs_handover(const Sherd__V1__IndexDesc *ix)
+{
+    return ix->unique ||
+           (index_is_exclusion(ix) && ix->deferral == SHERD__V1__DEFERRAL__DEFERRAL_NEVER);
+}
 
 struct handover *handover_create(struct router *r)
 {
@@ -116,12 +124,43 @@ static struct status *split(struct fiber *f, struct handover *h, uint64_t number
 static struct status *unique_entry(struct handover *h, const Sherd__V1__IndexDesc *ix,
                                    struct datum *row, struct buf *out)
 {
-    bool is_in_index = row != NULL && index_excludes(ix, row);
+    bool is_in_index = row != NULL && index_needs_handover(ix);
+    for (size_t i = 0; is_in_index && !ix->nulls_not_distinct && i < ix->n_columns; i++) {
+        is_in_index = !row[ix->columns[i]->ordinal].is_null;
+    }
     buf_clear(out);
     if (is_in_index) {
         TRY(index_rows_has(h->expressions, h->row_arena, ix, row, &is_in_index));
     }
     return is_in_index ? index_own_key(&h->table->desc, ix, row, out) : NULL;
+}
+
+/* Cuts the row's entry in an exclusion constraint down to the columns that are compared by =. */
+static struct status *narrow_to_group(struct handover *h, const Sherd__V1__IndexDesc *ix,
+                                      const struct datum *row, struct buf *entry)
+{
+    struct datum *values = ARENA_ARRAY(h->row_arena, struct datum, ix->n_columns);
+    size_t count = 0;
+    for (; count < ix->n_columns && strcmp(ix->columns[count]->exclude_op, "=") == 0; count++) {
+        values[count] = row[ix->columns[count]->ordinal];
+    }
+    buf_clear(entry);
+    return index_prefix_key(&h->table->desc, ix, (int)count, values, entry);
+}
+
+/* `claim` has the note and the value. */
+static struct status *add_claim(struct fiber *f, struct handover *h, const Sherd__V1__IndexDesc *ix,
+                                const struct datum *row, struct buf *entry, struct sorted claim)
+{
+    if (entry->len == 0) {
+        return NULL;
+    }
+    if (index_is_exclusion(ix)) {
+        TRY(narrow_to_group(h, ix, row, entry));
+    }
+    buf_put_u8(entry, claim.value.len > 0 ? GIVES : TAKES);
+    claim.key = buf_slice(entry);
+    return sorter_add(f, h->claims, &claim);
 }
 
 /* *out stays NULL without bytes. */
@@ -135,9 +174,10 @@ static struct status *row_with_expressions(struct handover *h, struct slice byte
     return index_rows_fill(h->expressions, h->row_arena, *out);
 }
 
-/* `giver` has the number and the DELETE of a change that may be split; else it is NULL. */
+/* `as_delete` is empty if the change may not be split. */
 static struct status *add_claims(struct fiber *f, struct handover *h,
-                                 const struct journal_change *change, const struct sorted *giver)
+                                 const struct journal_change *change, struct slice number,
+                                 struct slice as_delete)
 {
     const Sherd__V1__TableDesc *t = &h->table->desc;
     struct datum *old_row = NULL, *new_row = NULL;
@@ -150,15 +190,11 @@ static struct status *add_claims(struct fiber *f, struct handover *h,
         if (slice_eq(buf_slice(&h->old_entry), buf_slice(&h->new_entry))) {
             continue;
         }
-        if (h->new_entry.len > 0) {
-            buf_put_u8(&h->new_entry, TAKES);
-            TRY(sorter_add(f, h->claims, &(struct sorted){.key = buf_slice(&h->new_entry)}));
-        }
-        if (h->old_entry.len > 0 && giver != NULL) {
-            struct sorted item = *giver;
-            buf_put_u8(&h->old_entry, GIVES);
-            item.key = buf_slice(&h->old_entry);
-            TRY(sorter_add(f, h->claims, &item));
+        TRY(add_claim(f, h, t->indexes[i], new_row, &h->new_entry,
+                      (struct sorted){.note = number}));
+        if (as_delete.len > 0) {
+            TRY(add_claim(f, h, t->indexes[i], old_row, &h->old_entry,
+                          (struct sorted){.note = number, .value = as_delete}));
         }
     }
     return NULL;
@@ -181,26 +217,25 @@ static struct status *claim_step(struct fiber *f, struct handover *h, const stru
     struct journal_change as_delete = change;
     as_delete.kind = JOURNAL_DELETE;
     as_delete.row = slice_make(NULL, 0);
-    struct sorted giver = {.note = item->key, .value = packed(h, &as_delete)};
-    may_give &= is_first;
+    struct slice given = may_give && is_first ? packed(h, &as_delete) : slice_make(NULL, 0);
     if (h->expressions == NULL) {
-        return may_give ? split(f, h, number, giver.value) : NULL;
+        return given.len > 0 ? split(f, h, number, given) : NULL;
     }
-    return add_claims(f, h, &change, may_give ? &giver : NULL);
+    return add_claims(f, h, &change, item->key, given);
 }
 
 static struct status *match_step(struct fiber *f, struct handover *h, const struct sorted *item)
 {
     struct slice entry = slice_make(item->key.data, item->key.len - 1);
+    uint64_t number = get_u64(item->note.data);
+    bool is_taken = slice_eq(entry, buf_slice(&h->previous));
     if (item->key.data[entry.len] == TAKES) {
+        h->taker = is_taken ? 0 : number;
         buf_clear(&h->previous);
         buf_put_slice(&h->previous, entry);
         return NULL;
     }
-    if (!slice_eq(entry, buf_slice(&h->previous))) {
-        return NULL;
-    }
-    return split(f, h, get_u64(item->note.data), item->value);
+    return is_taken && h->taker != number ? split(f, h, number, item->value) : NULL;
 }
 
 /* A row that gives up several values has been split once for each. */

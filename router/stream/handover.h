@@ -1,7 +1,8 @@
 /*
  * N5: one statement may swap unique values among rows, but a consumer applies one row at a time. So
  * the UPDATE of a row whose old unique value another row of the command takes becomes a DELETE, which
- * comes before the other changes, and an INSERT in the UPDATE's place.
+ * comes before the other changes, and an INSERT in the UPDATE's place. For an exclusion constraint,
+ * the value is the row's group (exec/write/exclusion.h), since any two rows of a group may conflict.
  *
  * This works on a *run*: the changes of one command to one table, after its early deletes. A run is
  * held in sorters, which spill to temporary files, so it may have any size.
@@ -13,6 +14,9 @@
 #include "descriptors.h"
 
 struct handover;
+
+/* Whether a consumer checks each row against the others by this index. */
+bool index_needs_handover(const Sherd__V1__IndexDesc *ix);
 
 struct handover *handover_create(struct router *r);
 void handover_destroy(struct handover *h);

@@ -89,10 +89,9 @@ struct stream *stream_open(struct slot *slot, const struct stream_options *optio
     s->slot = slot;
     s->router = slot->router;
     s->options = *options;
-    if (s->options.start < slot->info.confirmed) {
-        s->options.start = slot->info.confirmed;
-    }
-    s->position = s->last_lsn = s->options.start;
+    s->position = options->start > slot->info.confirmed ? options->start : slot->info.confirmed;
+    s->last_lsn = s->position;
+    s->options.start = bug_on(BUG_STREAM_OLD_START) ? options->start : s->position;
     s->next_tick = options->first_tick;
     s->patience_ms = WAITING_MS;
     s->descriptors = stream_descriptors_create(s->router);
@@ -382,7 +381,7 @@ static struct status *take_change(struct fiber *f, struct stream *s, const struc
         return take_note(s, c->row, out);
     }
     TRY(stream_descriptors_table(s->descriptors, c->table_id, &t));
-    if (c->is_early || !t->has_unique_index || bug_on(BUG_STREAM_NO_HANDOVER)) {
+    if (c->is_early || !t->needs_handover || bug_on(BUG_STREAM_NO_HANDOVER)) {
         return give_row(s, t, c, out);
     }
     if (s->run_state == RUN_NONE) {

@@ -1,6 +1,7 @@
 #!/usr/bin/python3
 """docs/REPLICATION.md: the SQL functions of slots beside PostgreSQL, the order and the LSNs of changes, and the limits of a slot."""
 import contextlib
+import functools
 import json
 import os
 import pathlib
@@ -128,20 +129,37 @@ def lsns(_, db):
             refused(db, sliced.replace("%s", f"'{text}'"), "22023", "slice")
 
 
+def kinds_of(db, sql):
+    query(db, sql)
+    return " ".join(change.split()[1][0] + change.split("id[integer]:")[1].split()[0] for change in changes(db))
+
+
 def unique_values(_, db):
     query(db, "CREATE TABLE h (id int PRIMARY KEY, u int UNIQUE, e text); CREATE UNIQUE INDEX ON h (lower(e)) WHERE id < 9")
     query(db, "INSERT INTO h VALUES (1, 1, 'a'), (2, 2, 'b'), (3, 3, 'c'), (9, 9, 'a')")
-
-    def kinds(sql):
-        query(db, sql)
-        return " ".join(change.split()[1][0] + change.split("id[integer]:")[1].split()[0] for change in changes(db))
-
+    kinds = functools.partial(kinds_of, db)
     with slot(db):
         same(kinds("UPDATE h SET u = u + 10, e = e || 'x'"), "U1 U2 U3 U9")
         same(kinds("UPDATE h SET u = u + 1"), "D2 D3 U1 I2 I3 U9")
         same(kinds("UPDATE h SET e = CASE id WHEN 1 THEN 'BX' WHEN 2 THEN 'AX' WHEN 3 THEN 'CX' ELSE 'cx' END"), "D1 D2 I1 I2 U3 U9")
         same(kinds("UPDATE h SET u = 25 - u, e = CASE id WHEN 1 THEN 'ax' ELSE 'bx' END WHERE id < 3"), "D1 D2 I1 I2")
         same(kinds("WITH w AS (UPDATE h SET u = NULL WHERE id = 3 RETURNING 14 u) INSERT INTO h SELECT 0, u FROM w"), "D3 I0 I3")
+
+
+def exclusion_constraints(_, db):
+    query(db, """CREATE EXTENSION btree_gist;
+                 CREATE TABLE x (id int PRIMARY KEY, room int, at int, EXCLUDE USING gist (int4range(at, at + 5) WITH &&, room WITH =));
+                 CREATE TABLE y (id int PRIMARY KEY, r int4range, EXCLUDE USING gist (r WITH &&) WHERE (id < 3));
+                 CREATE TABLE later (id int PRIMARY KEY, r int4range, EXCLUDE USING gist (r WITH &&) DEFERRABLE);
+                 INSERT INTO x VALUES (1, 1, 0), (2, 1, 5), (3, 2, 0), (4, NULL, 0);
+                 INSERT INTO y VALUES (1, '[0,5)'), (2, '[5,9)'), (3, '[0,9)'); INSERT INTO later SELECT * FROM y WHERE id < 3""")
+    kinds = functools.partial(kinds_of, db)
+    with slot(db):
+        same(kinds("UPDATE x SET at = at + 3"), "D1 D2 I1 I2 U3 U4")
+        same(kinds("UPDATE x SET at = at + (id = 2)::int"), "U1 U2 U3 U4")
+        same(kinds("UPDATE x SET room = room + 1 WHERE id <> 2"), "D3 U1 I3 U4")
+        same(kinds("UPDATE y SET r = int4range(lower(r) + 1, upper(r) + 1)"), "D1 D2 I1 I2 U3")
+        same(kinds("UPDATE later SET r = int4range(lower(r) + 1, upper(r) + 1)"), "U1 U2")
 
 
 def large_transaction(_, db):
@@ -259,8 +277,8 @@ def is_lost_by_size(s, db):
 def main():
     with Server() as s:
         db = s.start().connect()
-        cases = (beside_postgres, lsns, unique_values, large_transaction, is_never_retried, holders, creation_waits, is_lost_by_age,
-                 is_lost_by_size)
+        cases = (beside_postgres, lsns, unique_values, exclusion_constraints, large_transaction, is_never_retried, holders,
+                 creation_waits, is_lost_by_age, is_lost_by_size)
         chosen = [case for case in cases if not sys.argv[1:] or case.__name__ in sys.argv]
         return run_cases([(case.__name__, lambda case=case: case(s, db)) for case in chosen])
 
