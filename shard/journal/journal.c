@@ -50,7 +50,8 @@ static struct work *find_unsettled(const struct journal *j, uint64_t ts)
         struct work *w = l->work;
         bool is_pending = (w->state == WORK_IN_FLIGHT && w->flying_ts <= ts) ||
                           (w->attempt != 0 && w->commit_ts <= ts);
-        if (w->state != WORK_GONE && (is_pending || (l->is_refused && w->owner.is_closing))) {
+        bool comes_again = l->is_refused && w->owner.is_closing && !bug_on(BUG_JOURNAL_IMPATIENT);
+        if (w->state != WORK_GONE && (is_pending || comes_again)) {
             return w;
         }
     }

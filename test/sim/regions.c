@@ -2,14 +2,16 @@
  * A cluster in three regions, with 40 ms for a round trip between any two of them.
  *
  *   sim_regions costs       counts the round trips between regions that statements take, and those of
- *                         scans over many shards; prints them
+ *                         scans over many shards and of writers beside a replication slot; prints them
  *   sim_regions faults FIRST COUNT
  *                         for each seed, changes placement rules beside writers while nodes crash, and
  *                         then loses a region
  */
 #include "client.h"
 
+#include "base/buggify.h"
 #include "base/log.h"
+#include "stream/stream.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -233,6 +235,90 @@ static void transaction_costs(void)
     }
 }
 
+/* ---- round trips beside a replication slot ---- */
+
+static struct {
+    bool is_stopped;
+    int commits;
+} feed;
+
+static void read_feed(struct fiber *f, struct client *c, const void *arg)
+{
+    (void)arg;
+    struct slot *slot = NULL;
+    sql_must(f, c, NULL, "SELECT 1"); /* opens the session */
+    struct status *st = slot_acquire(f, c->session, "feed", &slot);
+    struct stream *stream = st == NULL ? stream_open(slot, &(struct stream_options){0}) : NULL;
+    while (st == NULL && !feed.is_stopped) {
+        const struct stream_event *e = NULL;
+        st = stream_next(f, stream, &e);
+        feed.commits += st == NULL && e->kind == STREAM_COMMIT;
+    }
+    stream_close(stream);
+    st = st != NULL ? st : slot_release(f, slot);
+    if (st != NULL) {
+        cluster_fail(&world.cluster, "the stream has failed: %s", st->message);
+    }
+}
+
+/* The round trips of the COMMIT of a transaction that has read another shard, or 0 if that fails. From
+ * another region, its timestamp is three ticks old when it reaches the shard that it writes. */
+static int slow_commit(struct fiber *f, struct client *c, const char *table)
+{
+    pause_ms(f, 300);
+    client_begin(f, c);
+    sql_must(f, c, NULL, "BEGIN; SELECT count(*) FROM two; UPDATE %s SET v = v + 1", table);
+    uint64_t begin_ns = now();
+    return status_consume(sql(f, c, NULL, "COMMIT")) ? 0 : round_trips_since(begin_ns);
+}
+
+/* Rule K2: the journal refuses such a commit once, and not at all if it has no logged writes. */
+static void count_slow_commits(struct fiber *f, struct client *c, const void *arg)
+{
+    int plain = *(const int *)arg;
+    int unlogged = slow_commit(f, c, "unpublished"), logged = slow_commit(f, c, "one");
+    bug_set("JOURNAL_IMPATIENT", true);
+    int impatient = slow_commit(f, c, "one");
+    bug_set("JOURNAL_IMPATIENT", false);
+    printf("a slow commit: %d, beside a slot %d, logged %d\n", plain, unlogged, logged);
+    if (plain == 0 || unlogged != plain || logged <= plain || logged > 2 * plain) {
+        cluster_fail(&world.cluster, "a slow commit is not refused exactly once");
+    }
+    if (impatient != 0 && impatient <= 2 * plain) {
+        cluster_fail(&world.cluster, "the planted bug is not noticed");
+    }
+}
+
+static void count_plain_commit(struct fiber *f, struct client *c, const void *arg)
+{
+    *(int *)(uintptr_t)arg = slow_commit(f, c, "one");
+}
+
+/* A slot that is read adds no round trip for writers in the region of the leaders and the oracle. */
+static void slot_costs(void)
+{
+    struct step reader = {.fn = read_feed};
+    struct layout layout = layouts[0];
+    int plain = 0;
+    layout.name = "all there, beside a slot";
+    run_on(EU, execute,
+           "CREATE TABLE unpublished (id int PRIMARY KEY, v int) WITH (regions = 'eu');"
+           "INSERT INTO unpublished VALUES (1, 0); CREATE PUBLICATION p FOR TABLE one, two");
+    run_on(EU, set_rule, layout.rule);
+    await_rules(EU);
+    run_on(US, count_plain_commit, &plain);
+    run_on(EU, execute, "SELECT pg_create_logical_replication_slot('feed', 'pgoutput')");
+    cluster_spawn(&world.cluster.nodes[EU], step_fiber, &reader);
+    run_on(EU, count_transactions, &layout);
+    run_on(US, count_slow_commits, &plain);
+    feed.is_stopped = true;
+    if (!sim_run(world.cluster.sim, now() + 60 * SECOND, step_is_done, &reader) ||
+        feed.commits <= (KINDS - 1) * SAMPLES) {
+        cluster_fail(&world.cluster, "the stream has had %d commits", feed.commits);
+    }
+    run_on(EU, execute, "SELECT pg_drop_replication_slot('feed')");
+}
+
 /* ---- round trips of scans ---- */
 
 enum { BUCKETS = 32, PAGED_READS = 4 * BUCKETS, SCAN_ROWS = 6400 };
@@ -332,6 +418,7 @@ static void costs(void)
     run_on(EU, execute, "ALTER SYSTEM SET sherd.oracle_region = 'eu'");
     transaction_costs();
     scan_costs();
+    slot_costs();
 }
 
 /* ---- rules under faults ---- */
