@@ -5,6 +5,7 @@
 #include "ranges.h"
 #include "table_users.h"
 
+#include "base/buggify.h"
 #include "catalog/objects.h"
 #include "catalog/partition.h"
 #include "catalog/publication.h"
@@ -239,7 +240,7 @@ static struct status *take_step(struct switching *x, bool *out_done)
     }
     TRY(x->state.revision != 0 ? switch_tables(x) : NULL);
     if (x->state.ready < needed) {
-        TRY(fence_writers(x));
+        TRY(bug_on(BUG_STREAM_NO_FENCE) ? NULL : fence_writers(x));
         TRY(put_state(x, needed, needed));
     }
     *out_done = true;

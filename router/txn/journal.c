@@ -190,7 +190,8 @@ static bool precedes(const struct source *a, const struct source *b)
     if (a->item.commit != b->item.commit) {
         return a->item.commit < b->item.commit;
     }
-    int order = journal_change_compare(&a->item.change, &b->item.change);
+    int order =
+        bug_on(BUG_JOURNAL_BY_SHARD) ? 0 : journal_change_compare(&a->item.change, &b->item.change);
     return order != 0 ? order < 0 : a->shard_id < b->shard_id;
 }
 

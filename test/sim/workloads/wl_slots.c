@@ -144,9 +144,15 @@ static void apply_change(struct replica *r, const struct stream_event *e)
     }
 }
 
-/* A transaction is the same in all slots. */
-static void compare_with_others(uint64_t lsn, uint64_t digest)
+/* A transaction is the same in all slots, and none has one that commits from `expected` up to it. */
+static void compare_with_others(uint64_t expected, uint64_t lsn, uint64_t digest)
 {
+    for (int i = 0; i < commit_count; i++) {
+        if (expected <= commits[i].lsn && commits[i].lsn < lsn) {
+            FAIL("a stream at %" PRIu64 " leaves out the transaction at %" PRIu64, expected,
+                 commits[i].lsn);
+        }
+    }
     for (int i = commit_count - 1; i >= 0; i--) {
         if (commits[i].lsn == lsn) {
             if (commits[i].digest != digest) {
@@ -165,6 +171,7 @@ struct connection {
     struct consumer *consumer;
     struct replica replica; /* with the open transaction */
     uint64_t last_lsn, digest;
+    uint64_t expected; /* the start that the stream has named (N6), or the end of the last commit */
 };
 
 static void take_event(struct connection *x, const struct stream_event *e)
@@ -185,9 +192,9 @@ static void take_event(struct connection *x, const struct stream_event *e)
         x->digest = (x->digest * 31) + (e->lsn ^ (uint64_t)row[0].i << 8 ^ e->kind);
         apply_change(&x->replica, e);
     } else if (e->kind == STREAM_COMMIT) {
-        compare_with_others(e->txn->commit_lsn, x->digest);
+        compare_with_others(x->expected, e->txn->commit_lsn, x->digest);
         x->consumer->replica = x->replica;
-        x->consumer->origin = e->lsn;
+        x->consumer->origin = x->expected = e->lsn;
     }
 }
 
@@ -196,8 +203,8 @@ static struct status *follow(struct fiber *f, struct consumer *k, struct slot *s
                              uint64_t events, uint64_t until)
 {
     int number = ++k->connection;
-    struct connection x = {.consumer = k, .replica = k->replica};
     struct stream *stream = stream_open(slot, &(struct stream_options){.start = k->origin});
+    struct connection x = {.consumer = k, .replica = k->replica, .expected = stream_start(stream)};
     struct status *st = NULL;
     for (; st == NULL && events > 0 && x.last_lsn < until; events--) {
         const struct stream_event *e = NULL;
