@@ -1,6 +1,7 @@
 #!/usr/bin/python3
-"""PostgreSQL 15 and 18 subscribe to three nodes. They copy the tables beside writers, and follow while a table is resharded and
-the node that sends to them is killed. In the end they have the same rows, and have never had a half of a transfer.
+"""PostgreSQL 15 and 18 subscribe to three nodes. They copy the tables beside writers, and follow while a table is resharded, the
+nodes are restarted as in an upgrade, and the node that sends to them is killed. In the end they have the same rows, and have never
+had a half of a transfer.
 
 usage: test_postgres_subscribers.py [--long]    --long adds PostgreSQL 17, kills each node, and does not slow the writers down
 """
@@ -13,7 +14,8 @@ import psycopg2
 
 from cluster import Cluster, query
 from postgres import Postgres, split_seeds
-from server import await_that, expect
+from server import SHERDD, await_that, expect
+from upgrades.test_upgrade import restart
 
 IS_LONG = "--long" in sys.argv
 ACCOUNTS = 200
@@ -27,10 +29,12 @@ CREATE TABLE events (id int, kind int, secret text, PRIMARY KEY (id, kind)) PART
 CREATE TABLE odd PARTITION OF events FOR VALUES IN (1);
 CREATE TABLE even PARTITION OF events DEFAULT;
 CREATE TABLE late (id int PRIMARY KEY, n int);
+CREATE TABLE stays (id int PRIMARY KEY, days int4range, EXCLUDE USING gist (days WITH &&));
 """
-PUBLICATION = "CREATE PUBLICATION shop FOR TABLE accounts, history, events (id, kind) WHERE (id % 3 <> 0) WITH (publish_via_partition_root)"
+PUBLICATION = """CREATE PUBLICATION shop FOR TABLE accounts, history, stays, events (id, kind) WHERE (id % 3 <> 0)
+                 WITH (publish_via_partition_root)"""
 # What the source and a subscriber are asked.
-CONTENTS = [(f"SELECT t::text FROM {table} t ORDER BY 1",) * 2 for table in ("accounts", "history", "late")] + [
+CONTENTS = [(f"SELECT t::text FROM {table} t ORDER BY 1",) * 2 for table in ("accounts", "history", "late", "stays")] + [
     ("SELECT id, kind, NULL FROM events WHERE id % 3 <> 0 ORDER BY 1, 2", "SELECT * FROM events ORDER BY 1, 2")]
 
 
@@ -121,13 +125,20 @@ def main():
         for s in subscribers:
             s.await_copy()
         query(conn, "UPDATE accounts SET seat = (seat + 1) % 20 WHERE seat < 20")  # Each row takes the unique value of another one.
+        query(conn, "INSERT INTO stays SELECT i, int4range(2 * i, 2 * i + 2) FROM generate_series(1, 3) i")
+        query(conn, "UPDATE stays SET days = int4range(lower(days) + 1, upper(days) + 1)")
         query(conn, "ALTER TABLE accounts SET (sharding = 'hash', shards = 3)")
         query(conn, "ALTER PUBLICATION shop ADD TABLE late")
         for s in subscribers:
             query(s.conn, f"ALTER SUBSCRIPTION {s.name} REFRESH PUBLICATION")
         for s in subscribers:
             s.await_copy()
-        for node in (1, 2, 3) if IS_LONG else (1,):
+        for node in 1, 2, 3:
+            restart(c, node, SHERDD)
+            loads[0].await_commits()
+            conn = c.connect_retry(node)
+            await_all(conn, subscribers)
+        for node in (1, 2, 3) if IS_LONG else query(conn, "SELECT min(node_id) FROM sherd_slots")[0]:
             c.kill(node)
             loads[0].await_commits()
             conn = c.connect_retry(node % 3 + 1)

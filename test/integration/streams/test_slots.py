@@ -5,18 +5,26 @@ import functools
 import json
 import os
 import pathlib
+import re
 import subprocess
 import sys
+import urllib.request
 from concurrent.futures import ThreadPoolExecutor
 
 import psycopg2
 
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "chaos"))
+from disk import Disk
+
 from cluster import BIN, query
+from consumer import Consumer, lsn_number
 from postgres import Postgres, expect_as_postgres
 from server import Server, await_that, expect, expect_text, run_cases
 from operations.test_console import Api
 from routines.test_schedules import PATIENCE_S, refused
+from streams.test_replication_protocol import state_at_end
 
+ALERTS = pathlib.Path(__file__).resolve().parents[3] / "config" / "alerts.yaml"
 CHANGES = "SELECT data FROM pg_logical_slot_get_changes('s', NULL, NULL, 'include-xids', '0', 'skip-empty-xacts', '1')"
 SLOTS = "SELECT slot_name, plugin, slot_type, database, temporary, active, wal_status, two_phase FROM pg_replication_slots ORDER BY 1"
 BESIDE_POSTGRES = f"""
@@ -241,6 +249,9 @@ def await_loss(s, db, name, reason):
     log = pathlib.Path(s.dir, "log", "system.log")
     await_that(lambda: f'replication slot "{name}" is lost because {text}' in log.read_text(), "the log line", PATIENCE_S)
     await_that(lambda: s.metric("sherd_slot_lost") == 1, "the metric", PATIENCE_S)
+    alert = re.search(r"alert: SherdSlotLost\s+expr: max by \(job, (\w+)\) \((\w+)\) == (\d+)", ALERTS.read_text())
+    with urllib.request.urlopen(f"http://127.0.0.1:{s.ports['http']}/metrics", timeout=PATIENCE_S) as metrics:
+        expect_text(metrics.read().decode(), f'\n{alert[2]}{{{alert[1]}="{name}"}} {alert[3]}\n')
 
 
 def is_lost_by_age(s, db):
@@ -274,11 +285,39 @@ def is_lost_by_size(s, db):
     query(db, "ALTER SYSTEM RESET max_slot_wal_keep_size")
 
 
+def outgrows_disk(is_filled):
+    """The consumer is connected, and never confirms. The disk is either ten times the kept changes, or has room for them but is filled."""
+    with Server(values={"storage.reserve_mb": 32, "storage.write_buffer_mb": 1}) as s, contextlib.ExitStack() as stack:
+        disk = Disk(s.data, size_mb=320 if is_filled else 160)
+        stack.callback(disk.destroy)
+        stack.callback(s.stop)
+        db = s.start().connect()
+        query(db, "CREATE EXTENSION pgcrypto; CREATE TABLE z (v bytea); CREATE PUBLICATION p FOR TABLE z")
+        query(db, "SELECT pg_create_logical_replication_slot('forgotten', 'pgoutput')")
+        for _ in range(20):
+            query(db, "INSERT INTO z SELECT string_agg(gen_random_bytes(1024), '') FROM generate_series(1, 1024) i GROUP BY i % 32")
+        end = lsn_number(query(db, "SELECT pg_current_wal_lsn()")[0][0])
+        consumer = Consumer(s.ports["sql"], {"wal_sender_timeout": "0"}).start("forgotten", "(proto_version '1', publication_names 'p')", end)
+        if is_filled:
+            disk.fill(24 << 20)
+        await_that(lambda: query(db, "SELECT state, pid FROM sherd_slots") == [("lost", None)], "the stream ends", PATIENCE_S)
+        same(state_at_end(consumer), "55000")
+        await_loss(s, db, "forgotten", "node 1 was low on space" if is_filled else "a tenth of the disk of node 1")
+        disk.free()
+        await_that(lambda: outcome(db, "INSERT INTO z VALUES ('')") is None, "writers go on", PATIENCE_S)
+        same(s.stop(), 0)
+
+
+def is_lost_for_disk_space(*_):
+    with ThreadPoolExecutor() as pool:
+        list(pool.map(outgrows_disk, (False, True)))
+
+
 def main():
     with Server() as s:
         db = s.start().connect()
         cases = (beside_postgres, lsns, unique_values, exclusion_constraints, large_transaction, is_never_retried, holders,
-                 creation_waits, is_lost_by_age, is_lost_by_size)
+                 creation_waits, is_lost_by_age, is_lost_by_size, is_lost_for_disk_space)
         chosen = [case for case in cases if not sys.argv[1:] or case.__name__ in sys.argv]
         return run_cases([(case.__name__, lambda case=case: case(s, db)) for case in chosen])
 
