@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #define TIMEOUT_DEFAULT_S 30
+#define LAG_MAX_DEFAULT_S 1
 #define RETRY_PAUSE_MS 500
 #define RETRY_FOR_S 60
 
@@ -19,10 +20,10 @@ static const struct verb {
     bool takes_turn;
     const char *options; /* those that it accepts, by the letters of read_options() */
 } verbs[] = {
-    {"check", migrate_check, false, "tpds"},    {"start", migrate_start, true, "tpds"},
-    {"status", migrate_status, false, "tw"},    {"verify", migrate_verify, true, "t"},
-    {"cutover", migrate_cutover, true, "tcoT"}, {"back", migrate_back, true, "tsT"},
-    {"abort", migrate_abort, true, "tw"},       {"finish", migrate_finish, true, "tw"},
+    {"check", migrate_check, false, "tpds"},     {"start", migrate_start, true, "tpds"},
+    {"status", migrate_status, false, "tw"},     {"verify", migrate_verify, true, "t"},
+    {"cutover", migrate_cutover, true, "tcoTl"}, {"back", migrate_back, true, "tsTl"},
+    {"abort", migrate_abort, true, "tw"},        {"finish", migrate_finish, true, "tw"},
 };
 
 /* The list of processes shows arguments, so one with a password is overwritten. */
@@ -56,6 +57,10 @@ static struct status *take_option(struct migration *m, int letter)
         return parse_number(optarg, 1, 86400, &m->timeout_s)
                    ? NULL
                    : status_new(INVALID, "--timeout is a number of seconds");
+    case 'l':
+        return parse_number(optarg, 1, 86400, &m->lag_max_s)
+                   ? NULL
+                   : status_new(INVALID, "--max-lag is a number of seconds");
     default:
         m->pg_dump = letter == 'd' ? optarg : m->pg_dump;
         m->is_partial |= letter == 'p';
@@ -75,6 +80,7 @@ static struct status *read_options(struct migration *m, const struct verb *verb,
                                             {"cluster-address", required_argument, NULL, 'c'},
                                             {"one-way", no_argument, NULL, 'o'},
                                             {"timeout", required_argument, NULL, 'T'},
+                                            {"max-lag", required_argument, NULL, 'l'},
                                             {"without-source", no_argument, NULL, 'w'},
                                             {0}};
     opterr = 0; /* getopt would quote the argument, which may hold a password. */
@@ -207,7 +213,8 @@ int command_migrate(int argc, char **argv)
                           .source = {.a = a, .title = "the source"},
                           .cluster = {.a = a, .title = "the cluster", .is_sherd = true},
                           .pg_dump = "pg_dump",
-                          .timeout_s = TIMEOUT_DEFAULT_S};
+                          .timeout_s = TIMEOUT_DEFAULT_S,
+                          .lag_max_s = LAG_MAX_DEFAULT_S};
     struct status *st = read_options(&m, verb, argc - 1, argv + 1);
     if (st != NULL) {
         return report(st->hint != NULL ? st : status_hint(st, "See \"sherd migrate --help\"."),

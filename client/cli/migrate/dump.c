@@ -76,7 +76,7 @@ static struct status *check_version(struct migration *m)
 {
     SCOPED_BUF(said);
     TRY(run_pg_dump(m, (const char *const[]){"--version", NULL}, &said));
-    const char *text = (const char *)said.data;
+    const char *text = said.data != NULL ? (const char *)said.data : "";
     long major = strtol(text + strcspn(text, "0123456789"), NULL, 10);
     if (major < server_major(&m->source)) {
         return status_new(INVALID, "%s has version %ld, which is too old for the source",

@@ -31,7 +31,7 @@ struct migration {
     const char *pg_dump;
     const char *source_address, *cluster_address; /* as the other server sees it, or NULL */
     bool is_partial, is_one_way, is_without_source;
-    long timeout_s;
+    long timeout_s, lag_max_s;
 
     /* The stored state. */
     enum stage stage;

@@ -15,17 +15,25 @@
  */
 #include "migrate.h"
 
-/* The fence goes up when a mark has arrived this quickly, or when the lag stops shrinking. */
-#define LAG_GOAL_S 0.3
-
 struct move {
     struct migration *m;
     struct server *from, *to;
     enum stage before, fencing, opening, after;
     const char *sequences; /* as they were last copied, in JSON */
+    double lag_s;          /* the time that the last mark has taken */
     double fenced_s;       /* when this command began to raise the fence, or 0 */
+    double lap_s;          /* when the last step of the pause ended */
+    const char *laps;      /* the steps with their durations */
     bool is_fenced;
 };
+
+static void end_lap(struct move *v, const char *step)
+{
+    double now_s = clock_seconds();
+    v->laps = arena_printf(v->m->a, "%s%s%s %.2f", v->laps, v->laps[0] != '\0' ? ", " : "", step,
+                           now_s - v->lap_s);
+    v->lap_s = now_s;
+}
 
 /* Copies those that have changed since the last call. A router of the cluster reports a value that
  * no node has passed. */
@@ -110,14 +118,22 @@ static struct status *check_source_writers(struct migration *m)
     return NULL;
 }
 
+/* The pause of writes would last as long as the lag, so it begins only when that is short. */
 static struct status *catch_up(struct move *v)
 {
-    for (double lag_s = 1e9;;) {
-        double start_s = clock_seconds(), earlier_s = lag_s;
-        TRY(stream_drain(v->m, v->from, v->m->timeout_s));
-        lag_s = clock_seconds() - start_s;
-        if (lag_s < LAG_GOAL_S || lag_s > earlier_s) {
+    struct migration *m = v->m;
+    for (double end_s = clock_seconds() + (double)m->timeout_s;;) {
+        double start_s = clock_seconds();
+        TRY(stream_drain(m, v->from, m->timeout_s));
+        v->lag_s = clock_seconds() - start_s;
+        if (v->lag_s <= (double)m->lag_max_s) {
             return NULL;
+        }
+        if (clock_seconds() > end_s) {
+            return status_hint(
+                status_new(TIMEOUT, "%s is still %.1f s behind", v->to->title, v->lag_s),
+                "Try again under less load, or raise --timeout, or accept a pause "
+                "of that length with --max-lag.");
         }
     }
 }
@@ -132,32 +148,39 @@ static struct status *prepare(struct move *v)
         TRY(stream_publish(m, v->to));
         TRY(stream_subscribe(m, v->to, "copy_data = false, enabled = false"));
     }
-    if (m->has_way_back && v->to->is_sherd) {
-        /* Only a database's first slot is slow to make. This one ends with the session. */
-        TRY(sql_run(v->to, "SELECT pg_create_logical_replication_slot('%s_%s', 'pgoutput', true)",
-                    m->name, m->turn));
-    }
     TRY(copy_sequences(v));
+    TRY(catch_up(v));
+    if (!m->has_way_back || !v->to->is_sherd) {
+        return NULL;
+    }
+    /* Only a database's first slot is slow to make, so one is made before the pause. It comes last,
+     * because it slows the subscription down. It ends with the session. */
+    TRY(sql_run(v->to, "SELECT pg_create_logical_replication_slot('%s_%s', 'pgoutput', true)",
+                m->name, m->turn));
     return catch_up(v);
 }
 
 static struct status *close_old_side(struct move *v)
 {
     struct migration *m = v->m;
-    say("Stopping writes to %s.", v->from->title);
-    v->fenced_s = clock_seconds();
+    say("Stopping writes to %s. The lag is %.2f s.", v->from->title, v->lag_s);
+    v->fenced_s = v->lap_s = clock_seconds();
     v->is_fenced = true;
     TRY(fence_raise(m, v->from));
     TRY(fence_end_sessions(v->from));
+    end_lap(v, "fence");
     if (!v->from->is_sherd) {
         TRY(check_source_writers(m));
     }
     TRY(check_schemas(v));
-    TRY(stream_drain(m, v->from, m->timeout_s));
-    TRY(copy_sequences(v));
     if (v->from->is_sherd) {
         TRY(schema_describe(m));
     }
+    end_lap(v, "schema");
+    TRY(stream_drain(m, v->from, m->timeout_s));
+    end_lap(v, "last commits");
+    TRY(copy_sequences(v));
+    end_lap(v, "sequences");
     return stream_disable(m, v->from);
 }
 
@@ -205,9 +228,11 @@ static struct status *open_new_side(struct move *v)
     if (m->has_way_back) {
         TRY(stream_create_slot(m, v->to));
     }
+    end_lap(v, "streams");
     TRY(fence_lift(m, v->to));
+    end_lap(v, "opening");
     if (v->fenced_s > 0) {
-        say("Writes were paused for %.2f s.", clock_seconds() - v->fenced_s);
+        say("Writes were paused for %.2f s (%s).", v->lap_s - v->fenced_s, v->laps);
     }
     say("Writes go to %s.", v->to->title);
     if (m->has_way_back) {
@@ -222,6 +247,7 @@ static struct status *run(struct move *v, bool has_way_back)
 {
     struct migration *m = v->m;
     v->sequences = "'[]'";
+    v->laps = "";
     if (m->stage == v->fencing) {
         TRY(undo(v));
     }

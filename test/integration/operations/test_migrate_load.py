@@ -152,15 +152,16 @@ class Trip:
         self.await_commits()
         times = sorted(t for shop in self.shops for t in shop.times[:])
         gap = max(later - earlier for earlier, later in zip(times, times[1:]) if later > begin)
-        pause = re.search(r"paused for (\S+) s", said)
-        print(f"{verb}: writes were paused for {pause[1] if pause else 'an unknown number of'} s; "
+        pause = re.search(r"paused for (.*?\))", said)
+        print(f"{verb}: writes were paused for {pause[1] if pause else 'an unknown time'}; "
               f"the application's longest wait between commits was {gap:.2f} s", flush=True)
 
     def start(self):
         expect_text(self.m.run("check"), "public.report", "nothing stands in the way")
         self.m.kill_at("Creating a replication slot", "start")
         process = self.m.begin("start")
-        await_that(lambda: query(self.m.in_cluster(), "SELECT 1 FROM sherd_subscription_tables WHERE state = 'ready'"), "the copy runs", 300)
+        copied = "SELECT 1 FROM sherd_subscription_tables WHERE state = 'ready'"
+        await_that(lambda: query(self.m.in_cluster(), copied), "the copy runs", 300)
         self.kill_source()
         self.kill_node(1)
         expect_text(self.m.end(process), "The cluster follows the source")
