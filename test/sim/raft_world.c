@@ -7,6 +7,7 @@
  */
 #include "raft_world.h"
 
+#include "base/store/pressure.h"
 #include "base/store/range.h"
 
 #include <stdio.h>
@@ -486,6 +487,7 @@ void world_heal(struct world *w)
     for (unsigned i = 1; i <= w->node_count; i++) {
         struct node *n = &w->nodes[i];
         n->fails_writes = false;
+        mem_disk_set_pressure(n->disk, 0);
         if (n->is_up) {
             sim_loop_pause(n->loop, false);
             sim_loop_disk(n->loop, 100000, 300000);

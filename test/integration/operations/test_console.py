@@ -160,7 +160,9 @@ def waits_and_conflicts(c, b):
     query(loser, "BEGIN; SELECT balance FROM accounts WHERE id = 2")
     query(winner, "UPDATE accounts SET balance = 5 WHERE id = 2")
     fails("could not serialize", query, loser, "UPDATE accounts SET balance = 6 WHERE id = 2; COMMIT")
-    query(loser, "ROLLBACK; BEGIN; SELECT balance FROM accounts WHERE id = 4")
+    query(loser, "ROLLBACK")
+    query(loser, "SET sherd.reserve_reads = off")  # A statement that reserves advances its snapshot and needs no retry.
+    query(loser, "BEGIN; SELECT balance FROM accounts WHERE id = 4")
     query(winner, "UPDATE accounts SET balance = 5 WHERE id = 3")
     query(loser, "UPDATE accounts SET balance = balance + 1 WHERE id = 3; COMMIT")
     b.click("nav a", "Statements")

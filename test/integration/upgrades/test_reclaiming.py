@@ -11,6 +11,7 @@ import peer
 from cluster import Cluster, query
 from server import Failed, await_that, expect, expect_text, metric, run_cases
 from upgrades.test_compat import Stored, nothing_is_damaged
+from upgrades.test_upgrade import NEWEST
 
 FENCES = 700000 if "--long" in sys.argv else 2500
 LOW_IDS, ALL_IDS = 1 << 26, 1 << 30
@@ -127,7 +128,7 @@ def old_cluster_recovers():
         await_that(lambda: fences() >= FENCES, "the fences stay until the upgrade is finished")
 
         c.cli("upgrade", "finish", "-p", str(c.port + 1))
-        await_that(lambda: all(metric(c.sql_port(n) + 3, "sherd_cluster_version") == 7 for n in nodes), "all nodes know it")
+        await_that(lambda: all(metric(c.sql_port(n) + 3, "sherd_cluster_version") == NEWEST for n in nodes), "all nodes know it")
         c.cli("shard", "split", str(shard), "--at", "table kept (5)", "-p", str(c.port + 1), timeout=600)
         await_that(lambda: fences() < 500, "the fences are deleted", 60)
         query(conn, "CREATE TYPE span AS RANGE (subtype = float8); ALTER TABLE kept ADD hours span DEFAULT '[1,2)'")

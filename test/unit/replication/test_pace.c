@@ -126,7 +126,7 @@ static void a_snapshot_keeps_to_the_disk_budget_beside_clients(void **state)
         struct cluster c = {.options = {.trailing_entries = 1}};
         cluster_start(&c, 3, 3);
         struct node *l = wait_leader(&c), *away = &c.nodes[l->id % 3 + 1];
-        halt(away, 0);
+        halt(away, -1);
         for (int i = 0; i < 8; i++) {
             on(l, write_large);
         }
