@@ -7,6 +7,7 @@ import subprocess
 import sys
 import tarfile
 import tempfile
+from unittest import mock
 
 from google.protobuf import descriptor_pb2
 
@@ -18,7 +19,8 @@ from server import expect, run_cases
 ROOT = os.path.abspath(os.path.join(os.path.dirname(__file__), "..", "..", ".."))
 COMPAT = os.path.join(ROOT, "test", "compat")
 FIRST = "23d42a3"
-RELEASES = [FIRST, "d8363f1", "85e77cb", "c6b0b39", "e0bc008", "87fa256", "532768d", "2b402de", "77299c8", "b0e992c4", "9e3f0c75"]
+RELEASES = [FIRST, "d8363f1", "85e77cb", "c6b0b39", "e0bc008", "87fa256", "532768d", "2b402de", "77299c8", "b0e992c4", "9e3f0c75",
+            "01a3210f"]
 SHOPS = RELEASES[4:]  # their tables are in the schema "shop"
 
 
@@ -33,9 +35,9 @@ def run(*command):
 class Stored(Cluster):
     """A cluster that begins with a release's data."""
 
-    def __init__(self, release):
-        super().__init__(3)
-        with tarfile.open(os.path.join(COMPAT, release, "three-nodes.tar.xz")) as t:
+    def __init__(self, release, archive="three-nodes.tar.xz", nodes=3):
+        super().__init__(nodes)
+        with tarfile.open(os.path.join(COMPAT, release, archive)) as t:
             for m in t.getmembers():
                 m.name = os.path.relpath(m.name, "three")
                 t.extract(m, self.dir)
@@ -171,6 +173,14 @@ def stored(release):
     return case
 
 
+def encrypted_data():
+    stored = Stored("01a3210f", "encrypted-node.tar.xz", nodes=1)
+    with mock.patch.dict(os.environ, SHERDD_STORAGE_KEY_FILE=f"{stored.dir}/keys"), stored as c:
+        conn = c.connect_retry(1)
+        expect(query(conn, "SELECT count(*) FROM secrets WHERE v = 'secret ' || id") == [(1001,)], "the rows of tables and log")
+        nothing_is_damaged(conn)
+
+
 # ---- the SDK's header ----
 
 def strip_comments(text):
@@ -256,4 +266,5 @@ if __name__ == "__main__":
     wanted = sys.argv[1] if len(sys.argv) > 1 else ""
     cases = [(f"{what} of {r}", make(r)) for r in RELEASES
              for what, make in (("the header", header), ("the gRPC contract", contract), ("the data", stored))]
+    cases.append(("the encrypted data of 01a3210f", encrypted_data))
     sys.exit(run_cases([c for c in cases if wanted in c[0]]))
