@@ -234,6 +234,21 @@ bool schema_logged_value(const struct schema_txn *s, struct slice key, struct sl
     return true;
 }
 
+bool schema_next_logged(const struct schema_txn *s, struct slice prefix, int *io_at,
+                        struct slice *out)
+{
+    while (*io_at < s->nops) {
+        int at = (*io_at)++;
+        const struct schema_op *op = &s->ops[at];
+        if (op->kind == SCHEMA_PUT && op->logged->last_op == at &&
+            slice_has_prefix(op->key, prefix)) {
+            *out = op->value;
+            return true;
+        }
+    }
+    return false;
+}
+
 /* A PUT or DELETE. */
 static struct schema_op *log_key(struct schema_txn *s, enum schema_op_kind kind, struct slice key)
 {

@@ -10,7 +10,7 @@
 #include "ddl/large/statements.h"
 #include "ddl/publication/publication.h"
 #include "ddl/routine/routine.h"
-#include "ddl/subscription/record.h"
+#include "ddl/subscription/statements.h"
 #include "ddl/table/alter.h"
 #include "ddl/trigger/event_trigger.h"
 
@@ -242,16 +242,17 @@ static struct status *see_large_objects(struct reasons *r)
     return NULL;
 }
 
-static void see_subscriptions(struct reasons *r)
+static struct status *see_subscriptions(struct reasons *r)
 {
-    struct subscription_list all = subscriptions_all(r->d->router, r->d->a);
-    for (int i = 0; i < all.n; i++) {
-        struct acl_object o = {
-            .id.database = all.v[i]->database_id, .noun = "subscription", .name = all.v[i]->name};
-        if (all.v[i]->owner == r->role) {
-            reason(r, "owner of", &o);
-        }
+    struct subscription_list owned;
+    TRY(subscriptions_of_owner(r->d, r->role, &owned));
+    for (int i = 0; i < owned.n; i++) {
+        reason(r, "owner of",
+               &(struct acl_object){.id.database = owned.v[i]->database_id,
+                                    .noun = "subscription",
+                                    .name = owned.v[i]->name});
     }
+    return NULL;
 }
 
 struct status *owned_refuse_drop(struct ddl *d, const Sherd__V1__RoleDesc *r)
@@ -280,8 +281,8 @@ struct status *owned_refuse_drop(struct ddl *d, const Sherd__V1__RoleDesc *r)
     each_table_mentioning(d->catalog, r->oid, false, see_policies, &why);
     catalog_each_database(d->catalog, see_event_triggers, &why);
     catalog_each_database(d->catalog, see_publications, &why);
-    see_subscriptions(&why);
-    struct status *st = see_large_objects(&why);
+    struct status *st = see_subscriptions(&why);
+    st = st != NULL ? st : see_large_objects(&why);
     st = st != NULL || why.text.len == 0
              ? st
              : status_detail(
@@ -354,7 +355,9 @@ struct status *ddl_reassign_owned(struct ddl *d, const PgQuery__ReassignOwnedStm
     for (size_t i = 0; i < s->n_roles; i++) { /* last: rows leave the statement no second attempt */
         TRY(role_of_spec(d, s->roles[i]->role_spec, &from));
         TRY(role_of_spec(d, s->newrole, &to));
-        TRY(large_reassign_owned(d, from->oid, to->oid));
+        uint32_t from_id = from->oid, to_id = to->oid;
+        TRY(subscriptions_reassign(d, from_id, s->newrole));
+        TRY(large_reassign_owned(d, from_id, to_id));
     }
     return NULL;
 }

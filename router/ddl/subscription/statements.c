@@ -477,6 +477,46 @@ struct status *ddl_subscription(struct ddl *d, const PgQuery__Node *n)
     }
 }
 
+struct status *subscriptions_of_owner(struct ddl *d, uint32_t role, struct subscription_list *out)
+{
+    struct subscription_list cached = subscriptions_all(d->router, d->a);
+    struct slice prefix = slice_str(SUBSCRIPTION_PREFIX), value;
+    int capacity = cached.n;
+    for (int at = 0; schema_next_logged(d->schema, prefix, &at, &value);) {
+        capacity++;
+    }
+    *out = (struct subscription_list){.v = ARENA_ARRAY(d->a, subscription *, capacity)};
+    for (int i = 0; i < cached.n; i++) {
+        if (cached.v[i]->owner == role &&
+            !schema_logged_value(d->schema, subscription_key(d->a, cached.v[i]->id), &value)) {
+            out->v[out->n++] = cached.v[i];
+        }
+    }
+    for (int at = 0; schema_next_logged(d->schema, prefix, &at, &value);) {
+        void *sub = NULL;
+        TRY(pb_unpack(&sherd__v1__subscription__descriptor, d->a, value, &sub));
+        if (((subscription *)sub)->owner == role) {
+            out->v[out->n++] = sub;
+        }
+    }
+    return NULL;
+}
+
+struct status *subscriptions_reassign(struct ddl *d, uint32_t from, const PgQuery__RoleSpec *to)
+{
+    struct subscription_list owned;
+    TRY(subscriptions_of_owner(d, from, &owned));
+    for (int i = 0; i < owned.n; i++) {
+        subscription *sub = NULL;
+        if (owned.v[i]->database_id == d->x->env.database_id) {
+            TRY(find(d, owned.v[i]->name, &sub));
+            TRY(set_owner(d, sub, to));
+            TRY(store(d, sub));
+        }
+    }
+    return NULL;
+}
+
 struct status *subscriptions_refuse_drop(struct ddl *d, const Sherd__V1__DatabaseDesc *db)
 {
     struct subscription_list all = subscriptions_all(d->router, d->a);

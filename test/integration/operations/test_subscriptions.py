@@ -329,7 +329,10 @@ def statements(source, cluster):
     refused(here, "ALTER SUBSCRIPTION statements SET (slot_name = NONE)", "55000", "enabled subscription")
     refused(here, "ALTER SUBSCRIPTION statements DROP PUBLICATION p", "42P17", "all the publications")
     refused(here, "ALTER SUBSCRIPTION statements OWNER TO plain", "42501", "superuser")
-    pair.alter("OWNER TO boss")
+    refused(here, "ALTER SUBSCRIPTION statements OWNER TO boss; DROP ROLE boss", "2BP01", "owner of subscription statements")
+    query(here, "CREATE ROLE leaver SUPERUSER; ALTER SUBSCRIPTION statements OWNER TO leaver")
+    refused(here, "REASSIGN OWNED BY leaver TO plain", "42501", "superuser")
+    query(here, "REASSIGN OWNED BY leaver TO boss; DROP ROLE leaver")
     refused(here, "DROP ROLE boss", "2BP01", "owner of subscription statements")
     refused(cluster.connect(), "DROP DATABASE statements", "55006", "subscription")
     for sql in (create, "ALTER SUBSCRIPTION statements DISABLE", "ALTER SUBSCRIPTION statements RENAME TO x",
