@@ -137,6 +137,8 @@ struct status *schema_load(struct migration *m, struct findings *f) STATUS_MUST_
 struct status *schema_describe(struct migration *m) STATUS_MUST_CHECK;
 /* An error if the source's schema differs from m->objects. */
 struct status *schema_check_source(struct migration *m) STATUS_MUST_CHECK;
+/* The same for only those changes that can alter rows. It applies while the source follows. */
+struct status *schema_check_source_rows(struct migration *m) STATUS_MUST_CHECK;
 /* An error if the tables of the two servers differ, or if the stream from `from` lacks one. */
 struct status *schema_check_tables(struct migration *m, struct server *from) STATUS_MUST_CHECK;
 

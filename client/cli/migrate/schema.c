@@ -53,6 +53,8 @@ static const char objects_query[] =
     " JOIN pg_namespace n ON n.oid = pronamespace WHERE " IS_USER_SCHEMA
     " UNION ALL SELECT 'type ' || t.oid::regtype, ROW(typnotnull, typdefault)::text FROM " TYPES
     " WHERE typtype IN ('d', 'e', 'r')"
+    " UNION ALL SELECT 'label ' || t.oid::regtype::text || '.' || enumlabel, e.xmin::text"
+    " FROM " TYPES " JOIN pg_enum e ON enumtypid = t.oid"
     " UNION ALL SELECT 'schema ' || nspname, n::text FROM pg_namespace n WHERE " IS_USER_SCHEMA
     " UNION ALL SELECT 'large objects', '' WHERE EXISTS (SELECT FROM pg_largeobject_metadata)"
     ") o GROUP BY key"
@@ -67,21 +69,21 @@ static struct status *describe(struct server *s, const char *query, const char *
                     query);
 }
 
-/* Lines that say how the source differs from the description. */
+/* Lines that say how the source differs from the description, for the keys that match. */
 static struct status *compare(struct migration *m, const char *query, const char *description,
-                              const char *const words[3], struct rows *out)
+                              const char *key_pattern, const char *const words[3], struct rows *out)
 {
     SCOPED_ARENA(a);
     return sql_rows(&m->source, out,
                     "SELECT key || ' ' || CASE WHEN theirs.value IS NULL THEN '%s'"
                     " WHEN ours.value IS NULL THEN '%s' ELSE '%s' END"
                     " FROM (%s) ours FULL JOIN json_each_text(%s) theirs USING (key)"
-                    " WHERE CASE WHEN key ~ '^values of ' THEN"
+                    " WHERE key ~ '%s' AND CASE WHEN key ~ '^values of ' THEN"
                     " split_part(ours.value, '/', 1) <> split_part(theirs.value, '/', 1)"
                     " AND split_part(ours.value, '/', 2) <> split_part(theirs.value, '/', 2)"
                     " ELSE ours.value IS DISTINCT FROM theirs.value END"
                     " ORDER BY key ~ '^column ', key LIMIT %d",
-                    words[0], words[1], words[2], query, sql_literal(a, description),
+                    words[0], words[1], words[2], query, sql_literal(a, description), key_pattern,
                     CHANGES_SHOWN_MAX);
 }
 
@@ -91,7 +93,7 @@ static struct status *compare_tables(struct migration *m, struct rows *out)
                                         "differs"};
     const char *description;
     TRY(describe(&m->cluster, tables_query, &description));
-    return compare(m, tables_query, description, words, out);
+    return compare(m, tables_query, description, "", words, out);
 }
 
 static struct status *with_lines(struct status *st, const struct rows *lines)
@@ -108,18 +110,32 @@ struct status *schema_describe(struct migration *m)
     return describe(&m->source, objects_query, &m->objects);
 }
 
-struct status *schema_check_source(struct migration *m)
+static struct status *check_unchanged(struct migration *m, const char *key_pattern,
+                                      const char *remedy)
 {
     static const char *const words[] = {"is new", "is gone", "has changed"};
     SCOPED_ROWS(changes);
-    TRY(compare(m, objects_query, m->objects, words, &changes));
+    TRY(compare(m, objects_query, m->objects, key_pattern, words, &changes));
     if (changes.count == 0) {
         return NULL;
     }
     return status_hint(
         with_lines(status_new(INVALID, "the schema of the source has changed during the migration"),
                    &changes),
-        "Undo the change, or run \"sherd migrate abort\" and start again.");
+        "%s", remedy);
+}
+
+struct status *schema_check_source(struct migration *m)
+{
+    return check_unchanged(m, "",
+                           "Undo the change, or run \"sherd migrate abort\" and start again.");
+}
+
+struct status *schema_check_source_rows(struct migration *m)
+{
+    return check_unchanged(m, "^(column|values of|label) ",
+                           "Such a change can alter rows. \"sherd migrate verify\" accepts it if "
+                           "both servers still have the same rows.");
 }
 
 struct status *schema_check_tables(struct migration *m, struct server *from)
@@ -130,11 +146,14 @@ struct status *schema_check_tables(struct migration *m, struct server *from)
     if (changes.count == 0) {
         TRY(sql_text(&m->source, &streamed,
                      "SELECT array_agg(name) FROM " RELATIONS " WHERE " IS_STREAMED));
+        /* One statement has made the publication, so another xmin means that it was altered. */
         TRY(sql_rows(from, &changes,
-                     "SELECT 'table ' || t || ' is not published' FROM unnest(%s::text[]) t"
-                     " WHERE t::regclass::oid NOT IN (SELECT prrelid FROM pg_publication_rel"
-                     " JOIN pg_publication p ON p.oid = prpubid WHERE pubname = '%s') LIMIT %d",
-                     sql_literal(m->a, streamed), m->name, CHANGES_SHOWN_MAX));
+                     "SELECT 'table ' || t || ' has not been published all the time'"
+                     " FROM unnest(%s::text[]) t"
+                     " WHERE t::regclass::oid NOT IN (SELECT prrelid FROM pg_publication_rel r"
+                     " JOIN pg_publication p ON p.oid = prpubid WHERE pubname = '%s'%s) LIMIT %d",
+                     sql_literal(m->a, streamed), m->name,
+                     from->is_sherd ? "" : " AND r.xmin = p.xmin", CHANGES_SHOWN_MAX));
     }
     if (changes.count == 0) {
         return NULL;

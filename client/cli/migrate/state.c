@@ -246,7 +246,11 @@ static struct status *print_stream_out(struct migration *m)
         " || ' s behind') FROM sherd_slots WHERE slot_name = '%s'",
         m->name));
     say("Stream:  %s", text != NULL ? text : "the slot is missing");
-    return m->is_without_source ? NULL : schema_check_tables(m, &m->cluster);
+    if (m->is_without_source) {
+        return NULL;
+    }
+    TRY(schema_check_tables(m, &m->cluster));
+    return schema_check_source_rows(m);
 }
 
 struct status *migrate_status(struct migration *m)

@@ -94,9 +94,11 @@ static struct status *refresh_views(struct move *v)
 
 static struct status *check_schemas(struct move *v)
 {
-    if (!v->from->is_sherd) {
-        TRY(schema_check_source(v->m));
+    if (v->from->is_sherd) {
+        TRY(schema_check_tables(v->m, v->from));
+        return schema_check_source_rows(v->m);
     }
+    TRY(schema_check_source(v->m));
     return schema_check_tables(v->m, v->from);
 }
 

@@ -268,13 +268,13 @@ struct status *migrate_verify(struct migration *m)
         return state_refusal(m);
     }
     struct server *from = m->stage == STAGE_MOVED ? &m->cluster : &m->source;
-    if (!from->is_sherd) {
-        TRY(schema_check_source(m));
-    }
+    TRY(from->is_sherd ? schema_describe(m) : schema_check_source(m));
     TRY(schema_check_tables(m, from));
     TRY(take_snapshots(m, from));
     TRY(compare_tables(m));
     if (from->is_sherd) {
+        TRY(sql_run(&m->cluster, "COMMIT"));
+        TRY(state_save(m, m->stage)); /* The rows are equal, so the source's schema is accepted. */
         state_print_next(m);
     } else {
         say("Next: run \"sherd migrate cutover\", and point the application at the cluster.");

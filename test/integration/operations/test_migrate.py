@@ -161,6 +161,33 @@ def schema_changes(pg, cluster):
     m.run("abort")
 
 
+def changes_that_leave_the_same_definition(pg, cluster):
+    schema = "CREATE TYPE e AS ENUM ('x', 'y'); CREATE TABLE t (a int PRIMARY KEY, e e, b int); INSERT INTO t VALUES (1, 'x', 1)"
+    swap = "; ".join(f"ALTER TYPE e RENAME VALUE '{old}' TO '{new}'" for old, new in ("xz", "yx", "zy"))
+    gap = "ALTER PUBLICATION {0} DROP TABLE t; UPDATE t SET b = 2; ALTER PUBLICATION {0} ADD TABLE t"
+    for i, (change, message) in enumerate([(swap, "label public.e.x has changed"), (gap, "has not been published all the time"),
+                                           ("ALTER TABLE t DROP b; ALTER TABLE t ADD b int", "column public.t.b has changed")]):
+        m = source_with(pg, cluster, f"same{i}", schema)
+        m.run("start")
+        source = m.on_source()
+        query(source, change.format(one(source, "SELECT pubname FROM pg_publication")))
+        for verb in "verify", "cutover":
+            expect_text(m.run(verb, code=1), message)
+        m.run("abort")
+
+    m = source_with(pg, cluster, "same_later", schema)
+    m.run("start")
+    m.run("cutover")
+    query(m.on_source(options="-c default_transaction_read_only=off"), "ALTER TABLE t ALTER b TYPE int USING b + 1")
+    expect_text(m.run("verify", code=1), "(a)=(1) differs")
+    for verb in "status", "back":
+        expect_text(m.run(verb, code=1), "values of column public.t.b has changed", "sherd migrate verify")
+    query(m.in_cluster(), "UPDATE t SET b = 5")
+    m.run("verify")
+    m.run("back")
+    m.run("abort")
+
+
 def interrupted_cutover(pg, cluster):
     m = source_with(pg, cluster, "switching", "CREATE TABLE t (a serial PRIMARY KEY)")
     m.run("start")
@@ -212,7 +239,8 @@ def is_alive(conn):
 
 
 def main():
-    cases = [check, bad_arguments, without_superuser, differences, schema_changes, interrupted_cutover]
+    cases = [check, bad_arguments, without_superuser, differences, schema_changes, changes_that_leave_the_same_definition,
+             interrupted_cutover]
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--postgres", type=int, default=15)
     parser.add_argument("cases", nargs="*")
