@@ -328,9 +328,14 @@ bool disks_admit(struct group_host *h, uint64_t from_node, const struct wire_rea
     return is_sound;
 }
 
+bool disks_are_asking(const struct disks *d)
+{
+    return d->asks_left > 0;
+}
+
 bool disks_hold(struct disks *d, const struct group *g)
 {
-    if (d->asks_left == 0) {
+    if (!disks_are_asking(d)) {
         return false;
     }
     struct group_replica replicas[GROUP_REPLICAS_MAX];

@@ -43,5 +43,7 @@ void disks_seal(struct group_host *h, uint64_t to_node, struct buf *envelope);
 bool disks_admit(struct group_host *h, uint64_t from_node, const struct wire_reader *envelope);
 /* Invariant 4. */
 bool disks_hold(struct disks *d, const struct group *g);
+/* The short time of invariant 4 has not passed yet. */
+bool disks_are_asking(const struct disks *d);
 
 #endif

@@ -529,6 +529,8 @@ void checkpoint_flush_run(struct job *j);
 void install_get(struct group *g, struct raft_io_snapshot_get *request, raft_io_snapshot_get_cb cb);
 void install_offer(struct group *g, uint64_t node_id, uint64_t replica_id,
                    const struct raft_install_snapshot *m);
+/* As if the library had decided that the replica needs a snapshot. */
+void install_offer_unasked(struct group *g, uint64_t node_id, uint64_t replica_id);
 void install_run_gets(struct group *g);
 void install_ack(struct group *g, const struct wire_message *m);
 void install_send_tick(struct group *g);

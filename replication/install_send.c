@@ -20,6 +20,8 @@
 #include "base/disk/budget.h"
 #include "base/log.h"
 
+enum { PROGRESS_PROBE = 0, PROGRESS_SNAPSHOT = 2 }; /* the library's values of raft_progress.state */
+
 struct sent_chunk {
     uint64_t sequence; /* 0 = free */
     bool is_last;
@@ -159,10 +161,10 @@ static void progress_to_probe(struct install_send *s, bool installed)
     }
     for (unsigned i = 0; i < r->configuration.n; i++) {
         struct raft_progress *p = &r->leader_state.progress[i];
-        if (r->configuration.servers[i].id != s->replica_id || p->state != 2) {
-            continue; /* 2: PROGRESS__SNAPSHOT */
+        if (r->configuration.servers[i].id != s->replica_id || p->state != PROGRESS_SNAPSHOT) {
+            continue;
         }
-        p->state = 0; /* PROGRESS__PROBE */
+        p->state = PROGRESS_PROBE;
         p->snapshot_index = 0;
         if (installed && p->next_index <= s->snapshot.index) {
             p->next_index = s->snapshot.index + 1;
@@ -259,6 +261,32 @@ void install_offer(struct group *g, uint64_t node_id, uint64_t replica_id,
          (unsigned long long)g->id, (unsigned long long)replica_id,
          (unsigned long long)s->snapshot.index);
     send_begin(s);
+}
+
+void install_offer_unasked(struct group *g, uint64_t node_id, uint64_t replica_id)
+{
+    struct raft *r = &g->raft;
+    struct raft_snapshot *s = g->fsm->withholds_state ? NULL : snapshot_now(g);
+    if (s == NULL) {
+        return;
+    }
+    for (unsigned i = 0; i < r->configuration.n; i++) {
+        if (r->configuration.servers[i].id == replica_id) {
+            struct raft_progress *p = &r->leader_state.progress[i];
+            p->state = PROGRESS_SNAPSHOT; /* It gets heartbeats, whose answers keep the leader in office. */
+            p->snapshot_index = s->index;
+            p->snapshot_last_send = r->io->time(r->io);
+        }
+    }
+    install_offer(g, node_id, replica_id,
+                  &(struct raft_install_snapshot){.last_index = s->index,
+                                                  .last_term = s->term,
+                                                  .conf_index = s->configuration_index,
+                                                  .conf = s->configuration});
+    raft_configuration_close(&s->configuration);
+    raft_free(s->bufs[0].base);
+    raft_free(s->bufs);
+    raft_free(s);
 }
 
 /* ---- reading, on the worker ---- */

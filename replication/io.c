@@ -422,7 +422,7 @@ static int io_send(struct raft_io *io, struct raft_io_send *req, const struct ra
     if (rv != 0) {
         return rv;
     }
-    swallow = swallow || rule_install_newcomer(g, m) || rule_withhold_timeout_now(g, m);
+    swallow = swallow || rule_install_newcomer(g, node_id, m) || rule_withhold_timeout_now(g, m);
     if (cb != NULL) { /* TimeoutNow has none, and its request is not to be touched */
         if (g->send_count == g->send_capacity) {
             g->send_capacity = g->send_capacity ? g->send_capacity * 2 : 16;

@@ -14,6 +14,8 @@
  */
 #include "rules.h"
 
+#include "disks.h"
+
 static void barrier_done(struct raft_barrier *b, int status)
 {
     struct group *g = b->data;
@@ -214,15 +216,18 @@ int rule_send_status(const struct group *g, const struct raft_message *m, uint64
  * descriptor, the rows of a shard that was split off) is in the state store only. Founders have it,
  * and entry 1. Who is sent entry 1 is a newcomer, and must get the state by an install, however
  * short the log is: the entries are withheld, and a checkpoint makes the library send a snapshot.
+ * A checkpoint needs a commit. A leader that has none yet may need this very newcomer for it.
  */
-bool rule_install_newcomer(struct group *g, const struct raft_message *m)
+bool rule_install_newcomer(struct group *g, uint64_t node_id, const struct raft_message *m)
 {
     if (m->type != RAFT_IO_APPEND_ENTRIES || m->append_entries.prev_log_index != 0 ||
         m->append_entries.n_entries == 0) {
         return false;
     }
-    if (g->raft.log.snapshot.last_index == 0) {
+    if (g->raft.log.snapshot.last_index == 0 && g->is_ready) {
         group_checkpoint(g);
+    } else if (g->raft.log.snapshot.last_index == 0) {
+        install_offer_unasked(g, node_id, m->server_id);
     }
     return true;
 }
@@ -372,11 +377,16 @@ uint64_t rule_trailing(uint64_t wanted)
  * block a group for ever although a majority is up. Who counts is decided by the candidate. For the
  * time of the delivery the configuration says that this node is a voter; and because a non-voter
  * never forgets its leader, that is done here when its timeout has passed.
+ *
+ * An empty replica votes too, because it can be a voter whose node has missed the split that made the
+ * group. It has forgotten nothing, since replica ids are never reused (rule 21). It does not know the
+ * other members, so after a start it waits for the whole time of invariant 4 in disks.h.
  */
 void rule_vote_as_member(struct group *g, struct vote_patch *p)
 {
     struct raft *r = &g->raft;
-    p->is_on = rule_on(22) && raft_log_last(r) > 0 && !raft_is_voter(r, r->id);
+    p->is_on = rule_on(22) && !raft_is_voter(r, r->id) &&
+               (raft_log_last(r) > 0 || !disks_are_asking(g->host->disks));
     if (!p->is_on) {
         return;
     }

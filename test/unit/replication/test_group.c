@@ -384,6 +384,33 @@ static void a_newcomer_gets_what_is_not_in_the_log(void **state)
     cluster_stop(&c);
 }
 
+static void create_empty(struct fiber *f, struct node *n)
+{
+    assert_ok(group_bootstrap(f, n->host, GROUP, n->id, NULL, 0));
+    open_group(f, n);
+}
+
+/* A node that got over a split by a snapshot has an empty replica of the right half, which is a voter. */
+static void an_empty_voter_votes(void **state)
+{
+    (void)state;
+    struct cluster c = {0};
+    cluster_start(&c, 1, 3);
+    put_before(&c.nodes[1]);
+    c.nodes[1].host->chunk_bytes = 1; /* The transfer takes longer than an election timeout. */
+    sim_net_latency(c.net, 1, 2, 250000);
+    struct node *late = &c.nodes[2];
+    *late = (struct node){.c = &c, .id = 2, .disk = mem_disk_create(2)};
+    boot(late);
+    on(late, create_empty);
+    assert_int_equal(wait_leader(&c)->id, 1);
+    assert_int_equal(group_term(leader(&c)->group), 2);
+    write_many(leader(&c), 3);
+    settle(&c);
+    assert_true(state_keys(late) >= 23);
+    cluster_stop(&c);
+}
+
 /* A replica moves: learner, voter, the old one removed and destroyed; its id is dead. */
 static void a_replica_moves_to_another_node(void **state)
 {
@@ -855,6 +882,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_single_voter_leads_and_restarts),
         cmocka_unit_test(the_first_leader_comes_soon),
+        cmocka_unit_test(an_empty_voter_votes),
         cmocka_unit_test(a_dead_leader_is_replaced),
         cmocka_unit_test(acknowledged_entries_survive_a_power_cut),
         cmocka_unit_test(bootstrap_and_open_check_what_is_there),
