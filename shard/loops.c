@@ -315,9 +315,7 @@ static struct status *create_here(struct fiber *f, struct shard_server *s, void 
         return still_held();
     }
     r->named_epoch = x->epoch > r->named_epoch ? x->epoch : r->named_epoch;
-    r->is_expected = true; /* The state that it gets may be from before a split that comes now. */
-    buf_put_slice(&r->expected_start, x->start);
-    buf_put_slice(&r->expected_end, x->end);
+    replica_expect(r, x->start, x->end);
     return NULL;
 }
 

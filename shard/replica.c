@@ -425,6 +425,15 @@ struct status *replica_open_all(struct fiber *f, struct shard_server *s, const u
     return w.st;
 }
 
+void replica_expect(struct replica *r, struct slice start, struct slice end)
+{
+    r->is_expected = true;
+    buf_clear(&r->expected_start);
+    buf_put_slice(&r->expected_start, start);
+    buf_clear(&r->expected_end);
+    buf_put_slice(&r->expected_end, end);
+}
+
 /* Its rows are another replica's, or will be. Without a descriptor it has none, also when a crash
  * interrupts its removal. */
 static struct status *give_up_rows(struct fiber *f, struct replica *r)

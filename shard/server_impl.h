@@ -155,6 +155,8 @@ struct status *replica_open(struct fiber *f, struct shard_server *s, uint64_t sh
 /* The same for many groups, side by side. One whose removal had begun is removed and left out. */
 struct status *replica_open_all(struct fiber *f, struct shard_server *s, const uint64_t *shard_ids,
                                 size_t count) STATUS_MUST_CHECK;
+/* An empty replica holds these keys, since the state that it gets may be from before a later split. */
+void replica_expect(struct replica *r, struct slice start, struct slice end);
 /* Waits for who is inside, closes the group. With destroy: removes log and state. */
 struct status *replica_close(struct fiber *f, struct replica *r, bool destroy) STATUS_MUST_CHECK;
 /* From now on it does not lead, answers no read, and sends its state to nobody. */

@@ -93,6 +93,10 @@ static bool look_at_replica(struct replica *r, const struct shard_info *info, st
         return false;
     }
     quarantine_consider(r);
+    if (r->state->epoch == 0 &&
+        !r->is_expected) { /* It was made before a restart or on another loop. */
+        replica_expect(r, info->start, info->end);
+    }
     if (named_replica(r->server, info) == group_replica_id(r->group)) {
         r->named_epoch = info->epoch > r->named_epoch ? info->epoch : r->named_epoch;
         return true;
