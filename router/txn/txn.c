@@ -865,7 +865,8 @@ static struct status *commit_one(struct fiber *f, struct txn *t, bool has_reader
                 p = &t->parts[i];
             }
         }
-        while (p->answer == ANSWER(UNKNOWN) || p->answer == ANSWER(BUSY)) {
+        /* A shard that itself answers Unknown has forgotten the outcome, so asking again is of no use. */
+        while (st != NULL || p->answer == ANSWER(BUSY)) {
             if (loop_clock_ns(r->loop) >= give_up) {
                 return unknown_outcome(t, st);
             }
@@ -876,7 +877,6 @@ static struct status *commit_one(struct fiber *f, struct txn *t, bool has_reader
             }
             st = broadcast(f, t, TO_WRITERS, RPC_SHARD_QUERY, attempt, commit, false, NULL);
         }
-        status_free(st);
         switch (p->answer) {
         case ANSWER(COMMITTED):
             t->state = TXN_COMMITTED;
