@@ -89,23 +89,18 @@ static struct census take_census(void)
     return x;
 }
 
-/* Until the scheduler has had nothing to do for so long. */
-static struct census await_rest_of(uint64_t seconds)
+/* Until the scheduler has had nothing to do for half a minute. */
+static struct census await_rest(void)
 {
     for (struct census before = take_census();;) {
-        scale_advance(seconds * SCALE_SECOND);
+        scale_advance(30 * SCALE_SECOND);
         struct census now = take_census();
         if (now.entries == before.entries && now.replicas == before.replicas) {
             return now;
         }
-        CHECK(sim_now_ns(scale.sim) < 3000 * SCALE_SECOND);
+        CHECK(sim_now_ns(scale.sim) < 1800 * SCALE_SECOND);
         before = now;
     }
-}
-
-static struct census await_rest(void)
-{
-    return await_rest_of(30);
 }
 
 static void idle_shards_are_reported_once_a_minute_and_stay_asleep(void)
@@ -520,7 +515,7 @@ static bool count_key(void *ctx, struct slice key, struct slice value, uint64_t 
 
 static void restarts_are_fenced_together(void)
 {
-    struct census before = await_rest_of(330); /* A pass of GC comes every 300 s until all is old. */
+    struct census before = await_rest();
     for (int i = 0; i <= RESTARTS; i++) {
         scale_run(bystander, join_again, NULL);
     }
@@ -529,7 +524,8 @@ static void restarts_are_fenced_together(void)
     meta_scan(bystander->meta, slice_str("job/"), count_key, &jobs);
     uint64_t entries = take_census().entries - before.entries;
     CHECK(jobs == 0);
-    CHECK(entries >= before.replicas && entries <= 2 * before.replicas); /* one batch or two */
+    /* One batch or two, the outcomes that are forgotten, and the GC watermark that follows a change. */
+    CHECK(entries >= before.replicas && entries <= 4 * before.replicas);
 }
 
 int main(void)

@@ -26,6 +26,7 @@ static struct {
     uint64_t timestamp, ids[META_ID_INCARNATION + 1]; /* the last ones before the loss */
     uint64_t lost[CLUSTER_NODES_MAX];
     size_t lost_count;
+    bool is_rescued; /* false if every group has kept its majority */
     bool has_hole; /* a shard is listed without a copy */
     bool is_done;
 } run;
@@ -181,6 +182,7 @@ static void check_map(struct fiber *f, struct cluster_node *n)
                          (int)r->shards[i]->shard_id);
         }
     }
+    run.is_rescued |= r->n_rescued > 0;
     for (size_t i = 0; i < r->n_rescued; i++) {
         run.has_hole |= r->rescued[i]->node_id == 0;
     }
@@ -207,7 +209,7 @@ static void write_again(struct fiber *f, struct cluster_node *n, void *arg)
         cluster_fail(n->cluster, "timestamps go back after a rescue");
     }
     must(meta_refresh(f, n->meta), "a refresh");
-    if (version_has(meta_version(n->meta), FEATURE_CHANGE_STREAMS) &&
+    if (run.is_rescued && version_has(meta_version(n->meta), FEATURE_CHANGE_STREAMS) &&
         journals_floor(n->meta, 1) <= run.timestamp) {
         cluster_fail(n->cluster, "a stream could go on over the commits that a rescue has lost");
     }

@@ -137,6 +137,22 @@ struct slice world_row_key(struct arena *a, char kind, uint32_t number)
     return rows_key(a, (uint8_t)(number % WORLD_SHARDS), slice_make(rest, sizeof(rest)));
 }
 
+static bool is_key_there(void *ctx, struct slice key, struct slice value, uint64_t revision)
+{
+    (void)value;
+    (void)revision;
+    *(bool *)ctx |= !slice_eq(key, slice_str("archive/cluster"));
+    return true;
+}
+
+void world_await_none(struct fiber *f, const struct client *c, const char *prefix)
+{
+    for (bool is_any = true; is_any; status_free(fiber_sleep(f, SECOND / 10))) {
+        is_any = status_consume(meta_refresh(f, c->node->meta));
+        meta_scan(c->node->meta, slice_str(prefix), is_key_there, &is_any);
+    }
+}
+
 struct slice world_table_key(struct arena *a, uint32_t table_id, int id)
 {
     struct buf b = {0};

@@ -60,4 +60,7 @@ enum told world_outcome(struct status *st);
 struct slice world_row_key(struct arena *a, char kind, uint32_t number);
 /* The key of a row by its integer primary key. */
 struct slice world_table_key(struct arena *a, uint32_t table_id, int id);
+struct client;
+/* Waits until the metadata has no key with that prefix: jobs, their plans and claims, and wipes all end. */
+void world_await_none(struct fiber *f, const struct client *c, const char *prefix);
 #endif

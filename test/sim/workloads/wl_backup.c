@@ -144,23 +144,6 @@ static void compare(struct fiber *f, struct client *c, int n, const struct sight
     status_free(index_check(f, c, arena_printf(c->arena, "purse_%d", n), 0));
 }
 
-static bool is_key_there(void *ctx, struct slice key, struct slice value, uint64_t revision)
-{
-    (void)value;
-    (void)revision;
-    *(bool *)ctx |= !slice_eq(key, slice_str("archive/cluster"));
-    return true;
-}
-
-/* Jobs, their plans and claims, and wipes that have waited all end. */
-static void wait_for_none(struct fiber *f, const struct client *c, const char *prefix)
-{
-    for (bool is_any = true; is_any; status_free(fiber_sleep(f, SECOND / 10))) {
-        is_any = false;
-        meta_scan(c->node->meta, slice_str(prefix), is_key_there, &is_any);
-    }
-}
-
 static void finish(struct fiber *f, struct client *c)
 {
     if (folder[0] == '\0') {
@@ -169,7 +152,7 @@ static void finish(struct fiber *f, struct client *c)
     sql_must(f, c, NULL, "ALTER ARCHIVE a PAUSE");
     sql_must(f, c, NULL, "BACKUP a");
     sql_must(f, c, NULL, "VERIFY ARCHIVE a");
-    wait_for_none(f, c, "archive/job/");
+    world_await_none(f, c, "archive/job/");
     for (int n = 0; n < restore_count + sight_count; n += n < restore_count ? 1 : 3) {
         const struct sight *s = n < restore_count ? asked[n] : &sights[n - restore_count];
         struct status *st = restore(f, c, n, s);
@@ -180,8 +163,8 @@ static void finish(struct fiber *f, struct client *c)
         compare(f, c, n, s);
     }
     sql_must(f, c, NULL, "DROP ARCHIVE a WITH FILES");
-    wait_for_none(f, c, "archive/");
-    wait_for_none(f, c, "hold/");
+    world_await_none(f, c, "archive/");
+    world_await_none(f, c, "hold/");
     rmdir(arena_printf(c->arena, "%s/d", folder));
     rmdir(arena_printf(c->arena, "%s/m", folder));
     rmdir(folder);

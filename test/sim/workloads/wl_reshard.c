@@ -114,25 +114,12 @@ static void look(struct fiber *f, struct client *c)
     }
 }
 
-static bool see_any(void *ctx, struct slice key, struct slice value, uint64_t revision)
-{
-    (void)key;
-    (void)value;
-    (void)revision;
-    *(bool *)ctx = true;
-    return false;
-}
-
-/* Every job comes to an end, and so do the wipes that have waited for another job's hold. */
 static void finish(struct fiber *f, struct client *c)
 {
-    for (;; status_free(fiber_sleep(f, SECOND / 10))) {
-        bool is_any = status_consume(meta_refresh(f, c->node->meta));
-        meta_scan(c->node->meta, slice_str("archive/"), see_any, &is_any);
-        meta_scan(c->node->meta, slice_str("hold/"), see_any, &is_any);
-        if (!is_any && !status_consume(compare(f, c))) {
-            return;
-        }
+    world_await_none(f, c, "archive/");
+    world_await_none(f, c, "hold/");
+    while (status_consume(compare(f, c))) {
+        status_free(fiber_sleep(f, SECOND / 10));
     }
 }
 
