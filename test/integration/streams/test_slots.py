@@ -13,9 +13,6 @@ from concurrent.futures import ThreadPoolExecutor
 
 import psycopg2
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "chaos"))
-from disk import Disk
-
 from cluster import BIN, query
 from consumer import Consumer, lsn_number
 from postgres import Postgres, expect_as_postgres
@@ -23,6 +20,9 @@ from server import Server, await_that, expect, expect_text, run_cases
 from operations.test_console import Api
 from routines.test_schedules import PATIENCE_S, refused
 from streams.test_replication_protocol import state_at_end
+
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "chaos"))
+from disk import Disk  # noqa: E402
 
 ALERTS = pathlib.Path(__file__).resolve().parents[3] / "config" / "alerts.yaml"
 CHANGES = "SELECT data FROM pg_logical_slot_get_changes('s', NULL, NULL, 'include-xids', '0', 'skip-empty-xacts', '1')"
@@ -297,7 +297,8 @@ def outgrows_disk(is_filled):
         for _ in range(20):
             query(db, "INSERT INTO z SELECT string_agg(gen_random_bytes(1024), '') FROM generate_series(1, 1024) i GROUP BY i % 32")
         end = lsn_number(query(db, "SELECT pg_current_wal_lsn()")[0][0])
-        consumer = Consumer(s.ports["sql"], {"wal_sender_timeout": "0"}).start("forgotten", "(proto_version '1', publication_names 'p')", end)
+        consumer = Consumer(s.ports["sql"], {"wal_sender_timeout": "0"})
+        consumer = consumer.start("forgotten", "(proto_version '1', publication_names 'p')", end)
         if is_filled:
             disk.fill(24 << 20)
         await_that(lambda: query(db, "SELECT state, pid FROM sherd_slots") == [("lost", None)], "the stream ends", PATIENCE_S)

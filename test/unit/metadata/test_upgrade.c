@@ -99,7 +99,7 @@ static void a_new_one(struct fiber *f, struct world_node *n)
     assert_int_equal(meta_version(n->client)->now, VERSION_TO);
     OK(start(f, n, 1, VERSION_FROM, VERSION_TO));
     fails(start(f, n, 2, 0, 0), "42501", "supports cluster versions 1 to 1, the cluster is at 8");
-    fails(start(f, n, 2, 8, 9), "42501", "supports cluster versions 8 to 9, the cluster is at 8");
+    fails(start(f, n, 2, 9, 10), "42501", "supports cluster versions 9 to 10, the cluster is at 8");
     OK(start(f, n, 2, VERSION_FROM, VERSION_TO));
     OK(finish(f, n, 0, &version)); /* nothing to do */
     assert_int_equal(version, VERSION_TO);

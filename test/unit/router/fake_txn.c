@@ -717,11 +717,22 @@ struct op *txn_scan_current(struct arena *a, struct txn *t, const struct fragmen
     return op;
 }
 
+struct op *txn_scan_newest(struct arena *a, struct txn *t, const struct fragment *fragment)
+{
+    return txn_scan_current(a, t, fragment);
+}
+
 struct op *txn_change(struct arena *a, struct txn *t, const struct fragment *fragment, bool is_last)
 {
     (void)is_last;
     ASSERT(fragment->change != NULL);
     return txn_scan(a, t, fragment, false);
+}
+
+void txn_change_log(struct op *op, struct txn_log log)
+{
+    (void)op;
+    ASSERT(log.database_id == 0); /* No database of these tests has a slot. */
 }
 
 bool txn_change_refused(const struct op *op)
