@@ -312,6 +312,14 @@ void store_hot_written(struct store_hot *h, struct store_batch *b)
     pthread_mutex_unlock(&h->lock);
 }
 
+bool store_hot_covers(struct store_hot *h, struct slice key)
+{
+    pthread_mutex_lock(&h->lock);
+    bool is_here = begins_by(h, runs_seek(h->runs, h->count, key), key);
+    pthread_mutex_unlock(&h->lock);
+    return is_here;
+}
+
 bool store_hot_get(struct store_hot *h, struct slice key, struct buf *out, bool *out_found)
 {
     pthread_mutex_lock(&h->lock);

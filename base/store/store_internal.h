@@ -79,6 +79,7 @@ bool store_hides(struct store *s, struct slice start, struct slice end);
 void store_hot_destroy(struct store_hot *h);
 /* After each write. b NULL: it is not known what has changed. */
 void store_hot_written(struct store_hot *h, struct store_batch *b);
+bool store_hot_covers(struct store_hot *h, struct slice key);
 /* As store_get(). False: the key is in no hot range. */
 bool store_hot_get(struct store_hot *h, struct slice key, struct buf *out, bool *out_found);
 

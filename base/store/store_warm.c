@@ -92,6 +92,10 @@ static void wait_for_disk(void *arg)
 
 static bool is_in_memory(struct store *s, const struct store_need *need)
 {
+    bool is_one_key = need->key_count == 1 && need->range_count == 0;
+    if (is_one_key && s->hot != NULL && store_hot_covers(s->hot, need->keys[0])) {
+        return true; /* store_get() will not look at the files. */
+    }
     disk_reader = (struct disk_reader){.mode = DISK_PROBE};
     s->ops->warm(s, need, DISK_PROBE);
     disk_reader.mode = DISK_WAIT;
