@@ -7,7 +7,8 @@
 enum {
     STATEMENTS_MAX = 10000,
     KEYS_PER_ACCESS = 8, /* that are compared with earlier ones */
-    LEADERS_MAX = 24,    /* accesses whose followers are learned */
+    READERS_GONE_MS = 500,
+    LEADERS_MAX = 24, /* accesses whose followers are learned */
 };
 
 /* ---- statements and their accesses ---- */
@@ -234,6 +235,10 @@ void txn_reserving_end(struct txn *t)
     for (int i = 0; i < x->access_count; i++) {
         has_read |= x->accesses[i].is_read;
     }
+    if (has_read && run.wrote) {
+        x->store->reader_ns = run.now_ns;
+    }
+    run.is_without_readers = run.now_ns - x->store->reader_ns > ms_to_ns(READERS_GONE_MS);
     for (int i = 0; i < x->access_count; i++) {
         learn_from_access(t, i, run, has_read);
     }

@@ -12,6 +12,7 @@ enum {
     MS_PER_COST = 25,
     IDLENESS_MAX_NEW = 10, /* if its transactions have never written */
     IDLENESS_MAX = 128,
+    NEWS_MS = 1000,
 
     CARE_AT_FIRST = 64,
     CARE_AFTER_CONTENTION = 1024,
@@ -23,6 +24,7 @@ enum {
     CREDIT_FULL = 256,
     CREDIT_OF_WAIT = 8, /* at a gate that was not needed */
     GATE_TERM = 2000,   /* Each try without gates may cost a failure, so tries are so far apart. */
+    TERM_WITHOUT_READERS = 32, /* what a run counts when a try can cost nobody here a failure */
     STRIKES_MAX = 5,
     BUSY_MS = 100, /* between the runs of a statement whose round trips matter */
 
@@ -42,6 +44,17 @@ static uint32_t less_by(uint32_t a, uint32_t b)
 
 /* ---- the table ---- */
 
+/* A shape is a hash already. */
+static unsigned hash_of(struct lesson_key key)
+{
+    return (unsigned)(key.shape + key.table_id);
+}
+
+static void add(struct learned *l, struct lesson *x)
+{
+    HASH_ADD_BYHASHVALUE(hh, l->lessons, facts.key, sizeof(x->facts.key), hash_of(x->facts.key), x);
+}
+
 static void forget(struct learned *l, struct lesson *x)
 {
     HASH_DEL(l->lessons, x);
@@ -58,7 +71,7 @@ void learned_deinit(struct learned *l)
 struct lesson *learned_find(struct learned *l, struct lesson_key key)
 {
     struct lesson *x = NULL;
-    HASH_FIND(hh, l->lessons, &key, sizeof(key), x);
+    HASH_FIND_BYHASHVALUE(hh, l->lessons, &key, sizeof(key), hash_of(key), x);
     if (x != NULL) {
         x->is_used = true;
     }
@@ -72,7 +85,7 @@ static void evict(struct learned *l)
         struct lesson *x = l->lessons;
         x->is_used = false;
         HASH_DEL(l->lessons, x);
-        HASH_ADD(hh, l->lessons, facts.key, sizeof(x->facts.key), x);
+        add(l, x);
     }
     forget(l, l->lessons);
 }
@@ -90,7 +103,7 @@ struct lesson *learned_get(struct learned *l, struct lesson_key key)
     x->facts.key = key;
     x->facts.mode = RESERVING(EXCLUSIVE);
     x->care = CARE_AT_FIRST;
-    HASH_ADD(hh, l->lessons, facts.key, sizeof(key), x);
+    add(l, x);
     return x;
 }
 
@@ -161,7 +174,7 @@ static void review_gates(struct lesson *x, const struct lesson_run *run)
     }
     x->gate_credit =
         less_by(x->gate_credit, run->probed && run->waited_at_gate ? CREDIT_OF_WAIT : 1);
-    x->gate_term = less_by(x->gate_term, 1);
+    x->gate_term = less_by(x->gate_term, run->is_without_readers ? TERM_WITHOUT_READERS : 1);
     x->is_on_trial |= x->gate_term == 0;
     x->facts.is_gated = x->gate_credit > 0 && x->gate_term > 0;
 }
@@ -249,7 +262,10 @@ static void review_mode(struct lesson *x, const struct lesson_run *run)
     bool is_last_resort = k->mode == RESERVING(IF_EMPTY);
     x->idleness += cost + !is_last_resort;
     uint32_t most = k->has_written && !is_last_resort ? IDLENESS_MAX : IDLENESS_MAX_NEW;
-    if (k->mode != RESERVING(NONE) && x->idleness >= most) {
+    /* Its transactions here may have lost each race so far, and the winners' news takes some time. */
+    bool is_too_soon =
+        is_last_resort && run->now_ns - x->first_run_ns < (uint64_t)NEWS_MS * 1000 * 1000;
+    if (k->mode != RESERVING(NONE) && x->idleness >= most && !is_too_soon) {
         k->mode = is_last_resort ? RESERVING(NONE) : RESERVING(IF_EMPTY);
         k->is_gated = false;
         x->idleness = 0;
@@ -259,6 +275,7 @@ static void review_mode(struct lesson *x, const struct lesson_run *run)
 void lesson_ran(struct lesson *x, const struct lesson_run *run)
 {
     struct lesson_facts *k = &x->facts;
+    x->first_run_ns = x->first_run_ns != 0 ? x->first_run_ns : run->now_ns;
     x->runs += x->runs < UINT32_MAX;
     x->care = run->was_contended ? CARE_AFTER_CONTENTION : less_by(x->care, 1);
     x->failures = less_by(x->failures, x->runs % RUNS_PER_FAILURE == 0);

@@ -65,7 +65,7 @@ struct lesson {
     uint32_t heat;        /* of recent waits by transactions that held other reservations */
     uint32_t gate_credit; /* runs until the gates are found needless */
     uint32_t gate_term;   /* runs until going without them is tried in any case */
-    uint64_t last_run_ns;
+    uint64_t first_run_ns, last_run_ns;
     uint8_t strikes;  /* such tries that have ended in a failure */
     bool is_on_trial; /* only a failure brings the gates back */
     bool is_used;     /* since eviction last came by */
@@ -80,6 +80,7 @@ struct lesson_run {
     bool waited_holding; /* some access waited while the transaction held others */
     bool asked_at_gate;  /* in a request of its own */
     bool waited_at_gate;
+    bool is_without_readers; /* lately, the writers of this loop have locked all that they read */
     uint64_t now_ns;
     bool probed, overlapped; /* see lesson_probes() */
     uint32_t delay_ms;       /* for which it waited, or kept others waiting */

@@ -26,6 +26,7 @@ struct lesson_store {
     struct router *router;
     struct impatience impatience;
     struct allowance first_gate_waits, saves;
+    uint64_t reader_ns; /* when a transaction last ended that had read without locks, and written */
     uint64_t gateless_until_ns; /* after the shard of a gate was unavailable */
     struct meta_listener of_lessons, of_tables;
     bool is_saving;   /* a task will store what is unsaved */

@@ -52,7 +52,9 @@ static void the_mode_follows_what_is_written(void **state)
     assert_int_equal(lesson_first_gates(x), GATE_DATABASE | GATE_TABLE);
     repeat(x, 1000, (struct lesson_run){0});
     assert_true(x->facts.mode == RESERVING(IF_EMPTY) && lesson_first_gates(x) == 0);
-    repeat(x, 3, (struct lesson_run){.was_contended = true});
+    repeat(x, 3, (struct lesson_run){.was_contended = true, .now_ns = 1});
+    assert_int_equal(x->facts.mode, RESERVING(IF_EMPTY)); /* Another node may have seen it write. */
+    repeat(x, 1, (struct lesson_run){.was_contended = true, .now_ns = 2000000000});
     assert_int_equal(x->facts.mode, RESERVING(NONE));
     repeat(x, 1, (struct lesson_run){.wrote = true});
     assert_int_equal(x->facts.mode, RESERVING(SHARED));
@@ -87,6 +89,21 @@ static void a_gate_stays_while_rows_overlap_and_returns_after_a_failure(void **s
     lesson_failed(x, x);
     repeat(x, 3999, run);
     assert_true(x->facts.is_gated);
+    learned_deinit(&l);
+}
+
+static void a_gate_soon_goes_when_the_readers_have_gone(void **state)
+{
+    (void)state;
+    struct learned l = {0};
+    struct lesson *x = learned_get(&l, (struct lesson_key){1, 1});
+    struct lesson_run run = {.wrote = true, .revisited = true, .waited_at_gate = true};
+    run.waited_holding = run.overlapped = true;
+    repeat(x, 100, run);
+    assert_true(x->facts.is_gated);
+    run.is_without_readers = true;
+    repeat(x, 100, run);
+    assert_false(x->facts.is_gated);
     learned_deinit(&l);
 }
 
@@ -132,6 +149,7 @@ int main(void)
         cmocka_unit_test(constants_and_lengths_of_lists_do_not_change_a_shape),
         cmocka_unit_test(the_mode_follows_what_is_written),
         cmocka_unit_test(a_gate_stays_while_rows_overlap_and_returns_after_a_failure),
+        cmocka_unit_test(a_gate_soon_goes_when_the_readers_have_gone),
         cmocka_unit_test(opposite_orders_of_tables_are_found_across_nodes),
         cmocka_unit_test(lessons_in_use_outlast_a_flood_of_others),
     };
