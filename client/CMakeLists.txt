@@ -24,7 +24,7 @@ add_custom_command(
           --whole-archive $<TARGET_FILE:sherd_client> --no-whole-archive
           --start-group $<TARGET_FILE:sherd_api> $<TARGET_FILE:sherd_api_proto>
           $<TARGET_FILE:sherd_base> --end-group
-  COMMAND ${CMAKE_OBJCOPY} --localize-hidden ${CMAKE_CURRENT_BINARY_DIR}/sherd_all.o
+  COMMAND ${CMAKE_OBJCOPY} --localize-hidden -R .gnu.lto_* -R .gnu.debuglto_* ${CMAKE_CURRENT_BINARY_DIR}/sherd_all.o
   COMMAND ${CMAKE_COMMAND} -E rm -f ${CMAKE_BINARY_DIR}/lib/libsherd.a
   COMMAND ${CMAKE_AR} rcs ${CMAKE_BINARY_DIR}/lib/libsherd.a ${CMAKE_CURRENT_BINARY_DIR}/sherd_all.o
   DEPENDS sherd_client sherd_api sherd_api_proto sherd_base VERBATIM)

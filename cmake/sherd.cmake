@@ -8,6 +8,7 @@ find_package(Threads REQUIRED)
 
 option(SHERD_TESTS "build the tests" ON)
 option(SHERD_WERROR "warnings are errors" OFF)
+option(SHERD_LTO "link the release build of sherdd with link-time optimization, which takes a minute" ON)
 option(SHERD_FUZZ "build the libFuzzer targets (needs clang)" OFF)
 option(SHERD_COVERAGE "instrument for gcov" OFF)
 option(SHERD_COUNT_BLOCKS "count basic blocks, for the cost model; only scale_sim links then" OFF)
@@ -90,6 +91,13 @@ else()
     -fstack-protector-strong -fstack-clash-protection ${SHERD_BRANCH_PROTECTION}
     $<$<CONFIG:Release,RelWithDebInfo>:-U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=2>)
   target_link_options(sherd_flags INTERFACE -Wl,-z,relro,-z,now,-z,noexecstack)
+endif()
+# A small statement runs through hundreds of short functions, and inlining across files makes it a tenth cheaper. The objects also
+# have ordinary code, with which all other programs are linked. So a change of SHERD_LTO only links sherdd again.
+if(CMAKE_BUILD_TYPE STREQUAL "Release" AND CMAKE_C_COMPILER_ID STREQUAL "GNU" AND NOT SHERD_SANITIZE AND NOT SHERD_COUNT_BLOCKS)
+  target_compile_options(sherd_flags INTERFACE -flto -ffat-lto-objects)
+  set(has_lto $<AND:$<BOOL:${SHERD_LTO}>,$<STREQUAL:$<TARGET_PROPERTY:NAME>,sherdd>>)
+  target_link_options(sherd_flags INTERFACE $<IF:${has_lto},-flto=auto,-fno-lto>)
 endif()
 if(SHERD_COVERAGE)
   target_compile_options(sherd_flags INTERFACE --coverage)

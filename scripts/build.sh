@@ -5,7 +5,7 @@ set -euo pipefail
 cd "$(dirname "$0")/.."
 preset=${1:-release}
 scripts/install-packages.sh
-[ -f "build/$preset/build.ninja" ] || cmake --preset "$preset" >"/tmp/sherd-cmake.$$" 2>&1 ||
+cmake --preset "$preset" -DSHERD_LTO=ON >"/tmp/sherd-cmake.$$" 2>&1 ||
     { cat "/tmp/sherd-cmake.$$"; rm -f "/tmp/sherd-cmake.$$"; exit 1; }
 rm -f "/tmp/sherd-cmake.$$"
 if [ "$preset" = release ] && [ "${SHERD_BUILD_ALL:-}" != 1 ]; then

@@ -19,9 +19,13 @@ for argument in "$@"; do
     arguments+=("$argument")
 done
 
+# Link-time optimization would add a minute to each run after an edit.
+lto=ON
+[ "${CI:-}" = true ] || { [ "$mode" != quick ] && ! $is_chosen; } || lto=OFF
+
 configure() {
     local log
-    log=$(cmake --preset "$1" 2>&1) || { echo "$log"; exit 1; }
+    log=$(cmake --preset "$1" -DSHERD_LTO=$lto 2>&1) || { echo "$log"; exit 1; }
 }
 # The names of the tests that ctest would run with these arguments.
 list_tests() { ctest --test-dir "$build" -N "$@" | sed -n 's/^ *Test *#[0-9]*: \([^ ]*\).*/\1/p' | sort; }

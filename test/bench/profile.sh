@@ -81,7 +81,8 @@ echo "Node $leader leads the shard, the clients are at node $node."
 grep -E '^tps|^done in|transactions:|ignored errors:' "$dir/output" | tr -s ' '
 count=$(sed -nE 's/^(number of transactions actually processed| *transactions): *([0-9]+).*/\2/p' "$dir/output")
 
-(cd "$bin/.." && find . -name '*.o' -not -path './test/*' -not -path './client/*' -exec nm -A --defined-only {} +) \
+# Without its plugin, nm reads the ordinary code of an object, which has the static functions too.
+(cd "$bin/.." && find . -name '*.o' -not -path './test/*' -not -path './client/*' -exec nm -A --defined-only --plugin /dev/null {} +) \
     >"$dir/functions" 2>/dev/null
 perf script -i "$samples" -F pid,period,ip,sym,dso | awk -v pids="$pids" -v count="${count:-1}" '
     function table(title, sums, most,    name, sorted) {
