@@ -1,5 +1,5 @@
 # sql: what router and shard must agree on byte for byte.
-file(GLOB_RECURSE SQL_SOURCES CONFIGURE_DEPENDS *.c)
+file(GLOB_RECURSE SQL_SOURCES CONFIGURE_DEPENDS *.c *.cc)
 
 sherd_library(sql
   SOURCES ${SQL_SOURCES}

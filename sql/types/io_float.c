@@ -3,12 +3,10 @@
  * layout of PostgreSQL 12 and later: plain up to 15 (float4: 6) integer digits and down to 1e-04,
  * scientific with at least two exponent digits beyond.
  *
- * The shortest digits are found by trying: a decimal of 15 (6) digits always survives the way
- * through the type, so when the 15-digit form reads back it is the shortest once its trailing zeros
- * are gone; otherwise 16 and 17 are tried. Where the value is a power of two its lower neighbour is
- * nearer than the upper one, so that the correctly rounded 16 digits may miss while the next
- * decimal above hits: that one is tried too. Subnormals try every length.
+ * The digits come from the C++ library. Where they lie half way between two values of the type,
+ * longer decimals are tried. Indexes hold this text, so it must never change.
  */
+#include "float_digits.h"
 #include "value.h"
 
 #include <errno.h>
@@ -152,80 +150,21 @@ static bool is_tie(const char *text, bool is_float)
     return bits == (is_float ? FLT_MANT_DIG : DBL_MANT_DIG) + 1;
 }
 
-/* Adds one unit to the last digit of "d.ddde..." in place. False when it carries out of the front.
- */
-static bool bump_last_digit(char *text)
-{
-    char *e = strchr(text, 'e');
-    for (char *p = e - 1; p >= text; p--) {
-        if (*p == '.') {
-            continue;
-        }
-        if (*p != '9') {
-            (*p)++;
-            return true;
-        }
-        *p = '0';
-    }
-    return false;
-}
-
 /* text: "d.ddde+xx" of the positive finite v with as few digits as read back. */
 static void shortest(double v, bool is_float, char *text, size_t size)
 {
-    int sure = is_float ? FLT_DIG : DBL_DIG, most = is_float ? 9 : 17;
-    bool is_subnormal = v < (is_float ? (double)FLT_MIN : DBL_MIN);
-    int exp2;
-    bool is_power_of_two = frexp(v, &exp2) == 0.5;
-    for (int digits = is_subnormal ? 1 : sure; digits < most; digits++) {
+    float_digits(v, is_float, text, size);
+    if (!is_tie(text, is_float)) {
+        return;
+    }
+    int most = is_float ? 9 : 17;
+    for (int digits = is_float ? FLT_DIG : DBL_DIG; digits < most; digits++) {
         snprintf(text, size, "%.*e", digits - 1, v);
         if (read_back(text, is_float) == v && !is_tie(text, is_float)) {
             return;
         }
-        if (is_power_of_two && bump_last_digit(text) && read_back(text, is_float) == v &&
-            !is_tie(text, is_float)) {
-            return;
-        }
     }
     snprintf(text, size, "%.*e", most - 1, v);
-}
-
-/*
- * shortest() for the usual float4, ten times as fast: a vector has hundreds of them. A double has so
- * many more digits that it can tell whether a decimal reads back as v. False where it is a close call.
- */
-static bool shortest_float4(double v, char *text)
-{
-    static const double tens[] = {1e0,  1e1,  1e2,  1e3,  1e4,  1e5,  1e6,  1e7,  1e8, 1e9,
-                                  1e10, 1e11, 1e12, 1e13, 1e14, 1e15, 1e16, 1e17, 1e18};
-    const double margin = 1e-5;
-    int exp2;
-    if (v < 1e-9 || v >= 1e6 || frexp(v, &exp2) == 0.5) {
-        return false;
-    }
-    int scale = 0; /* v * 10^scale has `digits` digits before the point */
-    while (v * tens[scale] < tens[FLT_DIG - 1]) {
-        scale++;
-    }
-    for (int digits = FLT_DIG; digits <= 9; digits++, scale++) {
-        double scaled = v * tens[scale];
-        uint32_t nearest = (uint32_t)(scaled + 0.5);
-        double off = fabs(scaled - nearest);
-        double half_gap = ldexp(tens[scale], exp2 - FLT_MANT_DIG - 1);
-        if (fabs(off - half_gap) < margin || off > 0.5 - margin || nearest >= tens[digits]) {
-            return false;
-        }
-        if (off < half_gap) {
-            int exp10 = digits - 1 - scale; /* one digit */
-            memcpy(text + digits, (char[]){'e', exp10 < 0 ? '-' : '+', (char)('0' + abs(exp10)), 0},
-                   4);
-            for (; digits > 0; nearest /= 10) {
-                text[--digits] = (char)('0' + nearest % 10);
-            }
-            return true;
-        }
-    }
-    return false;
 }
 
 static void float_output(double v, bool is_float, struct buf *out)
@@ -248,9 +187,7 @@ static void float_output(double v, bool is_float, struct buf *out)
         return;
     }
     char text[40];
-    if (!is_float || !shortest_float4(v, text)) {
-        shortest(v, is_float, text, sizeof text);
-    }
+    shortest(v, is_float, text, sizeof text);
     char digits[20];
     int n = 0;
     const char *p = text;
