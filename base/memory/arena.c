@@ -348,7 +348,9 @@ struct status *arena_reserve(struct arena *a, size_t size)
                              "It may use %zu bytes, %zu are in use and %zu more were requested.",
                              a->budget, a->used, size);
     }
-    if (size == 0 || size != a->granted) { /* each call of a function asks for the same room */
+    /* Each call of a function asks for the same room, and then for parts of it. */
+    bool is_granted = size == a->granted || (size < a->granted && a->granted < ACCOUNT_SMALL);
+    if (size == 0 || !is_granted) {
         TRY(account_check(a->account, size));
         a->granted = size;
     }
