@@ -1,6 +1,7 @@
 /* to_char() of timestamps and intervals: formatting by picture. */
 #include "datetime_picture.h"
 #include "text/pace.h"
+#include "types/value.h"
 
 #include <stdlib.h>
 
@@ -21,11 +22,7 @@ static void put_ordinal(struct buf *out, int64_t v, int ordinal)
 
 static void put_number(struct buf *out, const struct step *s, int64_t v, int width)
 {
-    if (s->fill_mode) {
-        buf_printf(out, "%lld", (long long)v);
-    } else {
-        buf_printf(out, "%0*lld", v < 0 ? width + 1 : width, (long long)v);
-    }
+    int_output_padded(v, s->fill_mode ? 0 : v < 0 ? width + 1 : width, out);
     put_ordinal(out, v, s->ordinal);
 }
 
@@ -62,7 +59,7 @@ static void put_text(struct buf *out, const char *text)
 /* Behind a decimal point FM drops nothing. */
 static void put_digits(struct buf *out, const struct step *s, int v, int width)
 {
-    buf_printf(out, "%0*d", width, v);
+    int_output_padded(v, width, out);
     put_ordinal(out, v, s->ordinal);
 }
 

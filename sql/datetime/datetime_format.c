@@ -8,25 +8,6 @@
 
 #include <stdlib.h>
 
-/* At least `width` digits. */
-static void put_padded(struct buf *out, int64_t v, int width)
-{
-    char tmp[24];
-    int n = 0;
-    uint64_t u = (uint64_t)v;
-    do {
-        tmp[n++] = (char)('0' + u % 10);
-        u /= 10;
-    } while (u > 0);
-    while (n < width) {
-        tmp[n++] = '0';
-    }
-    uint8_t *p = buf_extend(out, (size_t)n);
-    while (n > 0) {
-        *p++ = (uint8_t)tmp[--n];
-    }
-}
-
 static void put_str(struct buf *out, const char *s)
 {
     buf_put(out, s, strlen(s));
@@ -38,7 +19,7 @@ static void put_fraction(struct buf *out, int64_t usec)
         return;
     }
     buf_put_u8(out, '.');
-    put_padded(out, usec, 6);
+    int_output_padded(usec, 6, out);
     while (out->data[out->len - 1] == '0') {
         out->len--;
     }
@@ -46,11 +27,11 @@ static void put_fraction(struct buf *out, int64_t usec)
 
 static void put_time(struct buf *out, int64_t us)
 {
-    put_padded(out, us / USECS_PER_HOUR, 2);
+    int_output_padded(us / USECS_PER_HOUR, 2, out);
     buf_put_u8(out, ':');
-    put_padded(out, us / USECS_PER_MINUTE % 60, 2);
+    int_output_padded(us / USECS_PER_MINUTE % 60, 2, out);
     buf_put_u8(out, ':');
-    put_padded(out, us / USECS_PER_SEC % 60, 2);
+    int_output_padded(us / USECS_PER_SEC % 60, 2, out);
     put_fraction(out, us % USECS_PER_SEC);
 }
 
@@ -64,11 +45,11 @@ static int64_t shown_year(int year)
 /* Three parts joined by a sign, the year last. */
 static void put_parts(struct buf *out, int a, int b, int64_t year, uint8_t sign)
 {
-    put_padded(out, a, 2);
+    int_output_padded(a, 2, out);
     buf_put_u8(out, sign);
-    put_padded(out, b, 2);
+    int_output_padded(b, 2, out);
     buf_put_u8(out, sign);
-    put_padded(out, year, 4);
+    int_output_padded(year, 4, out);
 }
 
 static void put_date(const struct type_io *io, struct buf *out, int year, int month, int day)
@@ -86,11 +67,11 @@ static void put_date(const struct type_io *io, struct buf *out, int year, int mo
         put_parts(out, a, b, shown_year(year), '-');
         break;
     default:
-        put_padded(out, shown_year(year), 4);
+        int_output_padded(shown_year(year), 4, out);
         buf_put_u8(out, '-');
-        put_padded(out, month, 2);
+        int_output_padded(month, 2, out);
         buf_put_u8(out, '-');
-        put_padded(out, day, 2);
+        int_output_padded(day, 2, out);
         break;
     }
 }
@@ -119,14 +100,14 @@ void offset_format(int32_t offset_s, struct buf *out)
 {
     int s = abs(offset_s);
     buf_put_u8(out, offset_s < 0 ? '-' : '+');
-    put_padded(out, s / 3600, 2);
+    int_output_padded(s / 3600, 2, out);
     if (s % 3600 != 0) {
         buf_put_u8(out, ':');
-        put_padded(out, s / 60 % 60, 2);
+        int_output_padded(s / 60 % 60, 2, out);
     }
     if (s % 60 != 0) {
         buf_put_u8(out, ':');
-        put_padded(out, s % 60, 2);
+        int_output_padded(s % 60, 2, out);
     }
 }
 
@@ -153,7 +134,7 @@ void timestamp_format(const struct type_io *io, int64_t ts, bool with_zone, stru
         }
         put_time(out, floor_mod(ts, USECS_PER_DAY));
         buf_put_u8(out, ' ');
-        put_padded(out, shown_year(y), 4);
+        int_output_padded(shown_year(y), 4, out);
     } else {
         put_date(io, out, y, m, day);
         buf_put_u8(out, ' ');
@@ -194,15 +175,15 @@ static struct parts interval_parts(const struct interval *iv)
 
 static void put_seconds(struct buf *out, const struct parts *p, int width)
 {
-    put_padded(out, abs(p->seconds), width);
+    int_output_padded(abs(p->seconds), width, out);
     put_fraction(out, abs(p->usec));
 }
 
 static void put_clock(struct buf *out, const struct parts *p, int width)
 {
-    put_padded(out, llabs(p->hours), width);
+    int_output_padded(llabs(p->hours), width, out);
     buf_put_u8(out, ':');
-    put_padded(out, abs(p->minutes), 2);
+    int_output_padded(abs(p->minutes), 2, out);
     buf_put_u8(out, ':');
     put_seconds(out, p, 2);
 }

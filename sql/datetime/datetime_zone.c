@@ -110,18 +110,18 @@ static const struct {
     {"yekt", "Asia/Yekaterinburg"},
 };
 
+enum { ABBREVIATION_MAX = 6 }; /* the longest word of the two tables */
+
 static bool has_word(const char *words, struct slice word)
 {
     while (*words != '\0') {
-        size_t n = strcspn(words, " ");
-        if (n == word.len) {
-            size_t i = 0;
-            while (i < n && ascii_lower(word.data[i]) == (uint8_t)words[i]) {
-                i++;
-            }
-            if (i == n) {
-                return true;
-            }
+        size_t n = 0;
+        bool is_same = true;
+        for (; words[n] > ' '; n++) {
+            is_same = is_same && n < word.len && ascii_lower(word.data[n]) == (uint8_t)words[n];
+        }
+        if (is_same && n == word.len) {
+            return true;
         }
         words += n + (words[n] == ' ');
     }
@@ -131,7 +131,7 @@ static bool has_word(const char *words, struct slice word)
 bool zone_abbreviation(struct slice word, struct named_zone *out)
 {
     *out = (struct named_zone){0};
-    if (word.len == 0 || word.len > 10) {
+    if (word.len == 0 || word.len > ABBREVIATION_MAX) {
         return false;
     }
     for (size_t i = 0; i < sizeof fixed_words / sizeof *fixed_words; i++) {

@@ -3,6 +3,7 @@
  * orders and the infinities.
  */
 #include "datetime_internal.h"
+#include "functions/parsed.h"
 #include "functions/funcs.h"
 
 #include "base/scoped.h"
@@ -428,10 +429,21 @@ FUNC(fn_date_trunc_iv)
     return put_interval(ctx, &r, out);
 }
 
+static struct status *parse_zone(UNUSED struct arena *a, struct slice name, void *out)
+{
+    return datetime_zone(name, out);
+}
+
+static struct status *named_zone_of(struct eval_ctx *ctx, const struct datum *name,
+                                    struct named_zone *out)
+{
+    return func_parse(ctx, ctx->arena, parse_zone, datum_slice(name), out, sizeof(*out));
+}
+
 FUNC(fn_date_trunc_zone)
 {
     struct named_zone z;
-    TRY(datetime_zone(datum_slice(&args[2]), &z));
+    TRY(named_zone_of(ctx, &args[2], &z));
     return timestamptz_trunc(&z.zone, datum_slice(&args[0]), args[1].i, &out->i);
 }
 
@@ -455,7 +467,7 @@ FUNC(fn_timezone_at_name)
         *out = args[1];
         return NULL;
     }
-    TRY(datetime_zone(datum_slice(&args[0]), &z));
+    TRY(named_zone_of(ctx, &args[0], &z));
     return shift(args[1].i, named_zone_offset_us(&z, args[1].i, false), &out->i);
 }
 
@@ -467,7 +479,7 @@ FUNC(fn_timezone_to_name)
         *out = args[1];
         return NULL;
     }
-    TRY(datetime_zone(datum_slice(&args[0]), &z));
+    TRY(named_zone_of(ctx, &args[0], &z));
     return shift(args[1].i, -named_zone_offset_us(&z, args[1].i, true), &out->i);
 }
 
@@ -711,7 +723,7 @@ FUNC(fn_date_add)
     struct interval by = interval_get(&args[1]);
     struct named_zone named = {0};
     if (nargs > 2) {
-        TRY(datetime_zone(datum_slice(&args[2]), &named));
+        TRY(named_zone_of(ctx, &args[2], &named));
     }
     return timestamptz_add(nargs > 2 ? &named.zone : func_zone(ctx), args[0].i, &by, &out->i);
 }
@@ -721,7 +733,7 @@ FUNC(fn_date_subtract)
     struct interval by = interval_get(&args[1]);
     struct named_zone named = {0};
     if (nargs > 2) {
-        TRY(datetime_zone(datum_slice(&args[2]), &named));
+        TRY(named_zone_of(ctx, &args[2], &named));
     }
     return timestamptz_sub(nargs > 2 ? &named.zone : func_zone(ctx), args[0].i, &by, &out->i);
 }

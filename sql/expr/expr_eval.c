@@ -243,7 +243,9 @@ static struct status *eval_call(struct eval_ctx *ctx, const struct expr *e, cons
         return eval_subscripts(ctx, ops[0], ops[1], nsel, out);
     }
     const struct expr *saved = ctx->call;
+    struct call_memo saved_memo = ctx->memo;
     ctx->call = e;
+    ctx->memo = (struct call_memo){.call = e, .arena = nsel > 1 && varies ? ctx->arena : NULL};
     struct status *st = NULL;
     for (int k = 0; k < nsel && st == NULL; k++) {
         if (k > 0 && !varies) {
@@ -259,6 +261,7 @@ static struct status *eval_call(struct eval_ctx *ctx, const struct expr *e, cons
         }
     }
     ctx->call = saved;
+    ctx->memo = saved_memo;
     struct status *deferred = stack_check(); /* the function's output may have been cut */
     if (deferred == NULL) {
         return st;

@@ -40,7 +40,7 @@ static const uint8_t *word_at(struct slice v, size_t i)
     return v.data + 1 + i * (size_t)(v.data[0] >> 4);
 }
 
-static uint32_t word(struct slice v, size_t i)
+static inline uint32_t word(struct slice v, size_t i)
 {
     const uint8_t *p = word_at(v, i);
     int width = v.data[0] >> 4;

@@ -160,7 +160,7 @@ struct path_variables {
 };
 
 /* Appends the items of a path, given as text, to *io. They live in `a` or in the arguments. */
-struct status *path_find(const struct eval_ctx *ctx, struct arena *a, struct slice document,
+struct status *path_find(struct eval_ctx *ctx, struct arena *a, struct slice document,
                          struct slice path, const struct path_variables *variables,
                          struct path_items *io) STATUS_MUST_CHECK;
 

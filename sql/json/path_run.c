@@ -5,6 +5,7 @@
  * Errors of the data (class 22) make a predicate unknown, and are not raised by a silent call.
  */
 #include "path.h"
+#include "functions/parsed.h"
 
 #include "base/scoped.h"
 #include "sql/numeric.h"
@@ -405,14 +406,19 @@ static struct status *feed(struct run *r, const struct path *p, struct path_item
     return NULL;
 }
 
-struct status *path_find(const struct eval_ctx *ctx, struct arena *a, struct slice document,
+static struct status *parse_path(struct arena *a, struct slice text, void *out)
+{
+    return jsonpath_parse(a, text, out);
+}
+
+struct status *path_find(struct eval_ctx *ctx, struct arena *a, struct slice document,
                          struct slice path, const struct path_variables *variables,
                          struct path_items *io)
 {
-    struct run r = {.ctx = *ctx, .root = document, .current.v = document, .variables = variables};
     struct jsonpath parsed;
+    TRY(func_parse(ctx, a, parse_path, path, &parsed, sizeof(parsed)));
+    struct run r = {.ctx = *ctx, .root = document, .current.v = document, .variables = variables};
     r.ctx.arena = a;
-    TRY(jsonpath_parse(a, path, &parsed));
     r.is_lax = r.forgives = !parsed.is_strict;
     io->wants_one &= r.is_lax; /* strict mode looks for errors in all */
     return feed(&r, parsed.root, r.current, io);

@@ -7,6 +7,7 @@
  * picture has behind them is not written. C locale: D is '.', G is ',', L is blank.
  */
 #include "functions/funcs.h"
+#include "functions/parsed.h"
 #include "text/pace.h"
 
 #include "base/mem.h"
@@ -64,7 +65,7 @@ struct picture {
 
 /* Longest first where one begins with another. All upper or all lower case. */
 static const struct {
-    const char *upper, *lower;
+    char upper[5], lower[5];
     enum item_kind kind;
 } words[] = {
     {"EEEE", "eeee", ITEM_EXPONENT}, {"FM", "fm", ITEM_FILL},    {"MI", "mi", ITEM_MINUS},
@@ -210,6 +211,9 @@ static struct status *parse_picture(struct slice f, struct picture *p)
         const char *at = (const char *)f.data + i;
         size_t left = f.len - i, w = 0, nwords = sizeof(words) / sizeof(words[0]), n = 0;
         for (; w < nwords; w++) {
+            if (*at != words[w].upper[0] && *at != words[w].lower[0]) {
+                continue;
+            }
             n = strlen(words[w].upper);
             if (n <= left &&
                 (memcmp(at, words[w].upper, n) == 0 || memcmp(at, words[w].lower, n) == 0)) {
@@ -579,13 +583,19 @@ static struct status *plain_number(struct arena *a, struct picture *p, const str
     return st;
 }
 
+static struct status *make_picture(struct arena *a, struct slice format, void *out)
+{
+    struct picture *p = out;
+    TRY(arena_reserve(a, sizeof(struct item) * format.len));
+    *p = (struct picture){.items = arena_alloc(a, sizeof(struct item) * format.len)};
+    return parse_picture(format, p);
+}
+
 static struct status *get_picture(struct eval_ctx *ctx, const struct datum *format,
                                   struct picture **out)
 {
-    TRY(arena_reserve(ctx->arena, sizeof(**out) + sizeof(struct item) * format->len));
     *out = ARENA_NEW(ctx->arena, struct picture);
-    (*out)->items = arena_alloc(ctx->arena, sizeof(struct item) * format->len);
-    return parse_picture(datum_slice(format), *out);
+    return func_parse(ctx, ctx->arena, make_picture, datum_slice(format), *out, sizeof(**out));
 }
 
 static struct status *format_number(struct eval_ctx *ctx, const struct datum *number,

@@ -183,3 +183,23 @@ struct status *bool_input(struct slice s, int64_t *out)
     }
     return input_syntax_error("boolean", s);
 }
+
+void int_output_padded(int64_t v, int width, struct buf *out)
+{
+    char text[20];
+    int at = sizeof(text);
+    for (uint64_t rest = v < 0 ? -(uint64_t)v : (uint64_t)v; rest != 0 || at == sizeof(text); rest /= 10) {
+        text[--at] = (char)('0' + rest % 10);
+    }
+    int len = (v < 0) + (int)sizeof(text) - at;
+    uint8_t *p = buf_extend(out, (size_t)(len < width ? width : len));
+    if (v < 0) {
+        *p++ = '-';
+    }
+    for (; len < width; len++) {
+        *p++ = '0';
+    }
+    while (at < (int)sizeof(text)) {
+        *p++ = (uint8_t)text[at++];
+    }
+}

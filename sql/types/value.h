@@ -66,6 +66,8 @@ bool slice_is_word(struct slice s, const char *word);
 /* ---- per family (io_int.c, io_float.c, io_text.c, json/json_parse.c) ---- */
 struct status *json_check(struct slice s) STATUS_MUST_CHECK; /* 22P02 unless it is one JSON value */
 struct status *int_input(type_oid type, struct slice s, int64_t *out) STATUS_MUST_CHECK;
+/* As printf()'s %0*d: the width includes a minus sign. */
+void int_output_padded(int64_t v, int width, struct buf *out);
 void int_output(int64_t v, struct buf *out);
 struct status *bool_input(struct slice s, int64_t *out) STATUS_MUST_CHECK;
 struct status *oid_input(type_oid type, struct slice s, int64_t *out) STATUS_MUST_CHECK;

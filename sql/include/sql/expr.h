@@ -95,6 +95,15 @@ int expr_weight(const struct expr *e);
  * does not keep it busy: BATCH_ROWS, or less down to one. */
 int expr_rows_a_turn(int weight);
 
+/* What func_parse() keeps for the further rows of a batch. Only expr_eval() sets it up. */
+struct call_memo {
+    const struct expr *call;
+    struct arena *arena; /* NULL: nothing more is kept */
+    struct status *(*parse)(struct arena *a, struct slice text, void *out);
+    struct slice text;
+    const void *value;
+};
+
 /* What evaluation needs from its surroundings. */
 struct eval_ctx {
     struct arena *arena;      /* results live here */
@@ -116,6 +125,7 @@ struct eval_ctx {
     /* Set by expr_eval() around each call: where functions that take any type find the types of
      * their arguments and of the result. */
     const struct expr *call;
+    struct call_memo memo;
 };
 
 /* Evaluates over rows sel[0..nsel-1] of the batch (sel NULL: rows 0..nsel-1). out[k] is the result
