@@ -646,20 +646,21 @@ static void drop_workspace(struct fiber *f, struct txn *t, struct participant *p
 
 /* A session that has heard of the end could still meet the locks, and fail with NOWAIT or skip their
  * rows. So the client is told after their release. On one loop, that comes before any other statement
- * anyway. The locks of foreign key checks on other nodes are not worth a round trip. */
+ * anyway, unless Finalize goes first. The locks of foreign key checks on other nodes are not worth a
+ * round trip. */
 static bool has_awaited_locks(const struct finalize *z, const struct participant *p)
 {
     if (!(p->has_locks || p->has_writes || p->may_hold || p->may_exist) || !is_to_drop(z, p)) {
         return false;
     }
-    return is_led_here(z->t, p) ? loops_up(z->t->router->loop) > 1
+    return is_led_here(z->t, p) ? z->prepared || loops_up(z->t->router->loop) > 1
                                 : p->has_handle && (p->has_row_locks || p->has_writes);
 }
 
 static void note_release(struct finalize *z)
 {
     struct router *r = z->t->router;
-    for (int i = 0; !z->prepared && i < z->t->part_count; i++) {
+    for (int i = 0; i < z->t->part_count; i++) {
         if (has_awaited_locks(z, &z->t->parts[i])) {
             z->is_awaited = true;
             z->client = fiber_current();

@@ -141,6 +141,12 @@ def released(c):
     for i in range(150):
         end = "COMMIT" if i % 2 else "UPDATE plain SET lane = 0; ROLLBACK"
         query(conns[i % 3], f"BEGIN; SELECT FROM plain FOR UPDATE NOWAIT; {end}")
+    query(conns[0], f"CREATE TABLE wide {COLUMNS} WITH (sharding = 'hash', shards = 4)")
+    await_that(lambda: not query(conns[0], "TABLE sherd_jobs"), "the buckets have their shards", 120)
+    fill(conns[0], "wide", 20)
+    for i in range(150):  # Mostly two other shards are written. All are prepared before the answer, and finalized after it.
+        query(conns[i % 3], "BEGIN; SELECT FROM wide WHERE id = 1 FOR UPDATE NOWAIT; "
+                            f"UPDATE wide SET lane = 0 WHERE id IN ({2 + i % 9}, {11 + i % 7}); COMMIT")
 
 
 def workers(c):
