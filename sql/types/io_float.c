@@ -153,9 +153,11 @@ static bool is_tie(const char *text, bool is_float)
 /* text: "d.ddde+xx" of the positive finite v with as few digits as read back. */
 static void shortest(double v, bool is_float, char *text, size_t size)
 {
-    float_digits(v, is_float, text, size);
-    if (!is_tie(text, is_float)) {
-        return;
+    if (!is_float || (v <= (double)FLT_MAX && (double)(float)v == v)) { /* A damaged key may hold any double. */
+        float_digits(v, is_float, text, size);
+        if (!is_tie(text, is_float)) {
+            return;
+        }
     }
     int most = is_float ? 9 : 17;
     for (int digits = is_float ? FLT_DIG : DBL_DIG; digits < most; digits++) {
