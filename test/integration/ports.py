@@ -4,9 +4,11 @@ import fcntl
 import os
 import socket
 import tempfile
+import threading
 
 LOCKS = tempfile.gettempdir()  # also for a test that then keeps its own files elsewhere
 _kept = {}  # by first port, the locks of this process
+_choosing = threading.Lock()
 
 
 def _lock(base):
@@ -33,19 +35,28 @@ def give_back(base):
         lock.close()
 
 
+def _are_free(ports):
+    with contextlib.ExitStack() as stack:
+        try:
+            for p in ports:
+                stack.enter_context(socket.socket()).bind(("127.0.0.1", p))
+        except OSError:
+            return False
+    return True
+
+
 def free_port_range(nodes):
     """A SQL port P such that P + 10 i + 0..3 are free now, and no other test takes them. Below the range that the kernel gives to
     clients. What this process had before comes again when there is nothing else."""
     first = 21000 + os.getpid() % 100 * 100
-    for base in [b for b in (*range(first, 32000, 100), *range(21000, first, 100)) if b not in _kept] + list(_kept):
-        ports = [base + 10 * i + k for i in range(nodes) for k in range(4)]
-        with contextlib.ExitStack() as stack:
-            try:
-                for p in ports:
-                    s = stack.enter_context(socket.socket())
-                    s.bind(("127.0.0.1", p))
-            except OSError:
+    with _choosing:
+        earlier = list(_kept)
+        for base in [b for b in (*range(first, 32000, 100), *range(21000, first, 100)) if b not in earlier] + earlier:
+            # The lock comes first, because trying a port takes it from a server that is just starting.
+            if base not in earlier and not _lock(base):
                 continue
-        if base in _kept or _lock(base):
-            return base
+            if _are_free(base + 10 * i + k for i in range(nodes) for k in range(4)):
+                return base
+            if base not in earlier:
+                give_back(base)
     raise RuntimeError("no free ports")
