@@ -299,9 +299,13 @@ def outgrows_disk(is_filled):
         end = lsn_number(query(db, "SELECT pg_current_wal_lsn()")[0][0])
         consumer = Consumer(s.ports["sql"], {"wal_sender_timeout": "0"})
         consumer = consumer.start("forgotten", "(proto_version '1', publication_names 'p')", end)
-        if is_filled:
-            disk.fill(24 << 20)
-        await_that(lambda: query(db, "SELECT state, pid FROM sherd_slots") == [("lost", None)], "the stream ends", PATIENCE_S)
+
+        def has_ended():
+            if is_filled:
+                disk.fill(24 << 20)  # Again and again, because the node frees space when it shortens its logs.
+            return query(db, "SELECT state, pid FROM sherd_slots") == [("lost", None)]
+
+        await_that(has_ended, "the stream ends", PATIENCE_S)
         same(state_at_end(consumer), "55000")
         await_loss(s, db, "forgotten", "node 1 was low on space" if is_filled else "a tenth of the disk of node 1")
         disk.free()
