@@ -9,7 +9,6 @@ import fcntl
 import os
 import struct
 import subprocess
-import time
 
 EXT4_IOC_SHUTDOWN = 0x8004587D
 NO_LOG_FLUSH = 2
@@ -58,20 +57,13 @@ class Disk:
             os.close(fd)
 
     def power_on(self):
-        """After power_cut() and the end of the process. A mount namespace that somebody else makes meanwhile (ip netns
-        exec) has a copy of the mount and keeps the dead file system: then it is mounted again when that has ended."""
-        end = time.monotonic() + 30
-        while True:
-            self.unmount()
-            self.mount()
-            try:
-                with open(self.filler, "ab"):
-                    pass
-                return self.free()
-            except OSError:
-                if time.monotonic() > end:
-                    raise
-                time.sleep(0.1)
+        """After power_cut() and the end of the process. A mount namespace that another test has made meanwhile (ip netns exec) has a
+        copy of the mount, which keeps the dead file system. Removing the mount point detaches such copies."""
+        self.unmount()
+        os.rmdir(self.path)
+        os.mkdir(self.path)
+        self.mount()
+        self.free()
 
     def freeze(self):
         sh("fsfreeze", "--freeze", self.path)
