@@ -107,14 +107,16 @@ def reads_of_one_statement_overlap(on, _):
 def a_cached_row_is_read_while_others_wait(on, _):
     on.evict()
     with contextlib.closing(on.server.connect()) as db, concurrent.futures.ThreadPoolExecutor(8) as pool:
-        query(db, "SELECT * FROM hot WHERE id = 1")
+        query(db, "UPDATE hot SET id = 1; SELECT * FROM hot WHERE id = 1")  # In the memtable, no compaction can make it cold.
         on.disk.set(read_us=3000000)
         before = on.disk.counts("warm")
         cold = [pool.submit(on.ask, f"SELECT k FROM t WHERE id = {id}") for id in range(1000, 23000, 3000)]
-        await_that(lambda: (on.disk.counts("warm") - before)["read_waits"] >= 8, "eight reads are under way", 60)
-        expect(query(db, "SELECT * FROM hot WHERE id = 1") == [(1,)], "the cached row is wrong")
-        expect(sum(not future.done() for future in cold) >= 2, "the cached row has waited for the others")
-        on.disk.set(read_us=0)
+        try:  # Not all eight need be cold, because a compaction may have read some of them since the eviction.
+            await_that(lambda: (on.disk.counts("warm") - before)["read_waits"] >= 4, "four reads are under way", 60)
+            expect(query(db, "SELECT * FROM hot WHERE id = 1") == [(1,)], "the cached row is wrong")
+            expect(sum(not future.done() for future in cold) >= 2, "the cached row has waited for the others")
+        finally:
+            on.disk.set(read_us=0)
         expect(all(len(future.result()) == 1 for future in cold), "a cold row is missing")
 
 
