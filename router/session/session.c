@@ -548,7 +548,7 @@ struct status *session_need_txn(struct session *s, bool is_single_statement, boo
     if (s->advisory.holds != NULL) {
         txn_valid_until(s->txn, &s->router->advisory->until_ns);
     }
-    if (s->replay.is_given_up || s->replay.is_near_limit) {
+    if (s->replay.is_given_up || s->replay.is_near_limit || !settings_values(s)->auto_retry) {
         txn_cannot_rerun(s->txn);
     }
     if (!session_in_block(s) && s->txn_since_ns == 0) { /* of a block: BEGIN's */

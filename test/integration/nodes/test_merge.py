@@ -4,11 +4,12 @@ import os
 import sys
 import tempfile
 import time
+from concurrent.futures import ThreadPoolExecutor, wait
 
 import psycopg2
 
 from cluster import query
-from server import expect
+from server import await_that, expect
 from nodes.test_rescue import Nodes, run
 from wire import Wire, row
 from writer import Writer, check_rows, make_table
@@ -84,6 +85,23 @@ def own_writes(stack):
     changes[0]()
     expect(query(conn, "SELECT count(*) FROM t") == [(2,)], "one whose keys have stayed goes on")
     query(conn, "COMMIT")
+
+
+def statement_without_retries(stack):
+    """With sherd.auto_retry off, a split waits for a single statement as it does for a transaction block."""
+    c = Nodes(stack, 1)
+    conn, holder = c.connect(1), c.connect(1)
+    query(holder, "CREATE TABLE t (id int PRIMARY KEY); INSERT INTO t VALUES (7); SELECT pg_advisory_lock(1)")
+    query(conn, "SET sherd.auto_retry = off")
+    with ThreadPoolExecutor(2) as pool:
+        deleting = pool.submit(query, conn, "DO $$ BEGIN DELETE FROM t; PERFORM count(*) FROM t; PERFORM pg_advisory_xact_lock(1); END $$")
+        await_that(lambda: query(holder, "SELECT 1 FROM pg_locks WHERE NOT granted"), "the statement waits")
+        splitting = pool.submit(split, c, 2, "table t (5)")
+        wait([splitting], timeout=1)  # A split that does not wait is over by then.
+        query(holder, "SELECT pg_advisory_unlock(1)")
+        deleting.result()
+        splitting.result()
+    expect(not query(conn, "TABLE t"), "the row is still there")
 
 
 def lookups(stack):
@@ -164,4 +182,4 @@ def by_themselves(stack):
 
 
 if __name__ == "__main__":
-    sys.exit(run((by_hand, own_writes, lookups, reads_across_a_split, by_themselves)))
+    sys.exit(run((by_hand, own_writes, statement_without_retries, lookups, reads_across_a_split, by_themselves)))
