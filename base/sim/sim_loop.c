@@ -380,6 +380,11 @@ void sim_loop_crash(struct loop *base)
     l->held_len = 0;
 }
 
+bool sim_loop_is_dead(struct loop *base)
+{
+    return of(base)->is_dead;
+}
+
 void sim_loop_pause(struct loop *base, bool on)
 {
     struct sim_loop *l = of(base);

@@ -7,6 +7,7 @@
 
 #include "fold.h"
 
+#include "base/buggify.h"
 #include "base/turn.h"
 #include "catalog/names.h"
 #include "sql/datetime.h"
@@ -101,7 +102,8 @@ static struct status *admit_change(struct applier *ap, struct catalog *c,
                                              "subscription has listed its tables."),
                            ap->run->sub, "Create it here if it is missing", "REFRESH PUBLICATION");
     }
-    change->is_wanted = t->member >= 0 && lsn >= ap->run->rows.tables[t->member]->snapshot_lsn;
+    change->is_wanted = t->member >= 0 && (lsn >= ap->run->rows.tables[t->member]->snapshot_lsn ||
+                                           bug_on(BUG_SUBSCRIPTION_BELOW_SNAPSHOT));
     if (!change->is_wanted || t->admitted_in == ap->pass) {
         return NULL;
     }
@@ -211,9 +213,14 @@ static struct status *store_progress(struct fiber *f, struct applier *ap,
     SCOPED_ARENA(a);
     struct progress_table table;
     Sherd__V1__SubscriptionProgress *stored = NULL;
+    if (bug_on(BUG_SUBSCRIPTION_POSITION_APART)) {
+        TRY(local_end(f, ap->local, NULL));
+        TRY(local_begin(f, ap->local));
+    }
     TRY(local_fence(f, ap->local, a, &table));
     TRY(progress_table_lock(&table, PROGRESS_POSITION, (void *)&stored));
-    if ((stored != NULL ? stored->position : 0) != ap->run->rows.position->position) {
+    if ((stored != NULL ? stored->position : 0) != ap->run->rows.position->position &&
+        !bug_on(BUG_SUBSCRIPTION_NO_FENCE)) {
         return status_new(UNAVAILABLE, "the position of the subscription has moved");
     }
     for (size_t i = 0; i < ap->run->sub->n_tables; i++) {

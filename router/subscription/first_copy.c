@@ -9,6 +9,7 @@
  */
 #include "first_copy.h"
 
+#include "base/buggify.h"
 #include "base/loops.h"
 #include "base/turn.h"
 #include "catalog/names.h"
@@ -19,7 +20,9 @@
 #include <stdatomic.h>
 #include <stdlib.h>
 
-enum { CHUNK_BYTES = 16 << 20, PART_BYTES_MIN = 2 << 20 };
+enum { PART_BYTES_MIN = 2 << 20 };
+
+size_t first_copy_chunk_bytes = 16 << 20;
 
 struct copied_table {
     const struct published_table *source;
@@ -88,6 +91,9 @@ static struct status *open_in_snapshot(struct fiber *f, const struct copy_plan *
     SCOPED_ARENA(a);
     TRY(upstream_open(f, p->run->sub->conninfo, p->run->sub->name, UPSTREAM_SQL, out));
     TRY(upstream_query(f, *out, a, "BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY", 0, NULL));
+    if (bug_on(BUG_SUBSCRIPTION_OWN_SNAPSHOT)) {
+        return NULL;
+    }
     struct status *st = upstream_query(
         f, *out, a, arena_printf(a, "SET TRANSACTION SNAPSHOT %s", quote_literal(a, p->snapshot)),
         0, NULL);
@@ -124,7 +130,7 @@ static struct status *read_chunk(struct fiber *f, struct copy_worker *w,
                                  const struct copied_table *t)
 {
     buf_clear(&w->chunk);
-    while (w->chunk.len < CHUNK_BYTES && !w->is_at_end) {
+    while (w->chunk.len < first_copy_chunk_bytes && !w->is_at_end) {
         struct slice row;
         TRY(upstream_copy_read(f, w->source, &row));
         w->is_at_end = row.data == NULL;
@@ -322,7 +328,7 @@ static struct status *make_room(struct fiber *f, struct local_txn *l, const stru
                            p->run->sub, "Drop the other subscription, or empty the table",
                            "ENABLE");
     }
-    return local_end(f, l, empty_table(f, l, p, t));
+    return bug_on(BUG_SUBSCRIPTION_KEEP_PARTIAL) ? NULL : local_end(f, l, empty_table(f, l, p, t));
 }
 
 static struct status *note_start(struct fiber *f, struct local_txn *l, const struct copy_plan *p)

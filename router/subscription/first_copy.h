@@ -6,6 +6,9 @@
 
 #include "ddl/subscription/upstream.h"
 
+/* What one transaction of a copy loads. Only the simulator changes it. */
+extern size_t first_copy_chunk_bytes;
+
 bool first_copy_is_due(const struct subscription_run *run);
 /* Copies the tables that are not ready, all from one snapshot. `source` is a replication connection,
  * which is good for nothing else afterwards. run->rows is out of date afterwards. */

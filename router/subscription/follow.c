@@ -9,6 +9,7 @@
 
 #include "apply.h"
 
+#include "base/buggify.h"
 #include "base/turn.h"
 #include "catalog/names.h"
 #include "ddl/subscription/upstream_catalog.h"
@@ -106,9 +107,11 @@ struct status *follow_begin(struct fiber *f, struct subscription_run *run, struc
 static void send_status(struct follower *x, bool wants_reply)
 {
     SCOPED_BUF(m);
+    uint64_t position = bug_on(BUG_SUBSCRIPTION_CONFIRM_EARLY) ? x->applier.next.position
+                                                               : x->run->rows.position->position;
     buf_put_u8(&m, 'r');
     for (int i = 0; i < 3; i++) { /* written, flushed and applied */
-        buf_put_u64(&m, x->run->rows.position->position);
+        buf_put_u64(&m, position);
     }
     buf_put_u64(&m, (uint64_t)(loop_wall_us(x->loop) - EPOCH_2000_US));
     buf_put_u8(&m, wants_reply);

@@ -4,6 +4,7 @@
 #include "first_copy.h"
 #include "follow.h"
 
+#include "base/buggify.h"
 #include "base/log.h"
 #include "router_shared.h"
 
@@ -221,7 +222,8 @@ static struct status *claim(struct fiber *f, struct active_job *job)
 
 static bool must_stop(struct active_job *job, const void *stored)
 {
-    return !is_own(job->record, stored);
+    const subscription *x = stored;
+    return !is_own(job->record, x) && !(bug_on(BUG_SUBSCRIPTION_DEAF) && x != NULL && x->enabled);
 }
 
 static bool admits(struct router *r, const struct job_info *info)

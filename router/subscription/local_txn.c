@@ -1,6 +1,7 @@
 /* See local_txn.h. */
 #include "local_txn.h"
 
+#include "base/buggify.h"
 #include "catalog/names.h"
 #include "catalog/partition.h"
 #include "catalog/table.h"
@@ -92,7 +93,8 @@ struct status *local_fence(struct fiber *f, struct local_txn *l, struct arena *a
     *out = (struct progress_table){f, txn, a, l->run->sub->id};
     TRY(txn_statement_begin(f, txn));
     TRY(progress_table_lock(out, PROGRESS_FENCE, (void *)&fence));
-    return fence != NULL && fence->run == l->run->id ? NULL : superseded();
+    bool is_own = fence != NULL && fence->run == l->run->id;
+    return is_own || bug_on(BUG_SUBSCRIPTION_NO_FENCE) ? NULL : superseded();
 }
 
 struct status *local_end(struct fiber *f, struct local_txn *l, struct status *st)

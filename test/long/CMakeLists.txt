@@ -12,6 +12,7 @@ set(scripts ${CMAKE_SOURCE_DIR}/scripts)
 sherd_long(sim 8 ${SHERD_PLAIN_BIN}/sherd_sim --seed 1 --seeds 10000)
 sherd_long(sim_partial 4 ${SHERD_PLAIN_BIN}/sherd_sim --partial --seed 1 --seeds 10000)
 sherd_long(sim_journal 4 ${SHERD_PLAIN_BIN}/sherd_sim --workload journal --seed 1 --seeds 10000)
+sherd_long(sim_subscription 4 ${SHERD_PLAIN_BIN}/sherd_sim --workload subscription --seed 1 --seeds 10000)
 sherd_long(sim_slots 4 ${SHERD_PLAIN_BIN}/sherd_sim --workload slots --seed 1 --seeds 10000)
 sherd_long(sim_bugs 4 ${tests}/sim/bugs.sh ${SHERD_PLAIN_BIN}/sherd_sim --long)
 sherd_add_test(long_store_range COMMAND ${CMAKE_RUNTIME_OUTPUT_DIRECTORY}/test_base_store_range --long

@@ -18,7 +18,7 @@ file(GLOB workloads CONFIGURE_DEPENDS workloads/*.c)
 sherd_executable(sherd_sim
   SOURCES main.c child.c sherd_sim.c rows.c cluster.c cluster_loops.c client.c nemesis.c replicas.c rescue.c history.c observer.c
           index_check.c partial.c progress.c ${workloads} ../lib/sim_net.c ../lib/sim_rpc.c ../lib/sim_tcp.c
-          ../lib/sim_tcp_links.c
+          ../lib/sim_tcp_links.c ../lib/sim_streams.c
   LINK sherd_node_loops sherd_router sherd_shard sherd_metadata sherd_replication sherd_sql sherd_api sherd_base PkgConfig::RAFT)
 get_target_property(shard_dir sherd_shard SOURCE_DIR)
 get_target_property(router_dir sherd_router SOURCE_DIR)
@@ -70,6 +70,12 @@ sherd_add_test(sherd_sim_journal COMMAND ${SHERD_PLAIN_BIN}/sherd_sim --seed 1 -
 sherd_add_test(sherd_sim_slots COMMAND ${SHERD_PLAIN_BIN}/sherd_sim --seed 1 --seeds 20 --workload slots
   PLAIN sherd_sim TIMEOUT 600 LABELS sim)
 sherd_add_test(sherd_sim_slots_checked COMMAND sherd_sim --seed 1000001 --seeds 3 --workload slots
+  NEEDS sherd_sim TIMEOUT 600 LABELS sim)
+sherd_add_test(sherd_sim_subscription COMMAND ${SHERD_PLAIN_BIN}/sherd_sim --seed 1 --seeds 20 --workload subscription
+  PLAIN sherd_sim TIMEOUT 600 LABELS sim)
+sherd_add_test(sherd_sim_subscription_calm COMMAND ${SHERD_PLAIN_BIN}/sherd_sim --seed 1 --seeds 5 --calm --workload subscription
+  PLAIN sherd_sim TIMEOUT 600 LABELS sim)
+sherd_add_test(sherd_sim_subscription_checked COMMAND sherd_sim --seed 1000001 --seeds 2 --workload subscription
   NEEDS sherd_sim TIMEOUT 600 LABELS sim)
 sherd_add_test(sherd_sim_journal_checked COMMAND sherd_sim --seed 1000001 --seeds 3 --workload journal
   NEEDS sherd_sim TIMEOUT 600 LABELS sim)

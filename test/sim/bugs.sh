@@ -70,6 +70,10 @@ done
 for bug in SHARED_LSN END_AT_COMMIT AHEAD NO_HANDOVER TRIM_AHEAD PRESENT_CATALOG NO_FENCE OLD_START; do
     expect 100 --workload slots --bug STREAM_$bug
 done
+for bug in POSITION_APART CONFIRM_EARLY OWN_SNAPSHOT BELOW_SNAPSHOT KEEP_PARTIAL; do
+    expect 100 --workload subscription --bug SUBSCRIPTION_$bug
+done
+expect 100 --calm --workload subscription --bug SUBSCRIPTION_NO_FENCE
 expect 500 --workload index --bug FILL_NO_MARK
 expect 500 --workload index --bug FILL_NO_COUNT
 for bug in NO_CLOSE NO_HOLD NO_BASE NO_PAST WIPE_EARLY NOTES_EARLY; do

@@ -116,7 +116,7 @@ int sql_affected(const struct sql_result *r)
 
 void client_init(struct client *c, struct cluster_node *n)
 {
-    *c = (struct client){.node = n, .arena = arena_create(0)};
+    *c = (struct client){.node = n, .database = "sherd", .arena = arena_create(0)};
     c->sink = (struct sink){.columns = take_columns,
                             .rows = take_rows,
                             .complete = take_complete,
@@ -137,7 +137,7 @@ static struct status *run(struct fiber *f, struct client *c, struct sql_result *
                           struct slice text)
 {
     if (c->session == NULL) {
-        struct session_options o = {.user = slice_str("sherd"), .database = slice_str("sherd")};
+        struct session_options o = {.user = slice_str("sherd"), .database = slice_str(c->database)};
         TRY(session_open(f, c->node->router, &o, &c->session));
         if (world.reserves) { /* also where a transaction names its level */
             c->result = &(struct sql_result){0};

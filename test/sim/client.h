@@ -11,6 +11,7 @@
 
 struct client {
     struct cluster_node *node;
+    const char *database;    /* of the session */
     struct session *session; /* opened at the first statement */
     struct arena *arena;     /* results; emptied by client_begin() */
     struct sink sink;

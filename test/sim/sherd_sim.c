@@ -46,10 +46,10 @@ static const struct workload *const all_workloads[] = {
     &workload_queue, &workload_gate,    &workload_schema, &workload_lock,  &workload_backup,
     &workload_view,  &workload_rules,   &workload_reshard, &workload_join, &workload_till,
     &workload_stored, &workload_table_locks, &workload_jobs, &workload_fences,
-    &workload_journal, &workload_slots,
+    &workload_journal, &workload_slots, &workload_subscription,
 };
 enum { WORKLOADS = sizeof(all_workloads) / sizeof(all_workloads[0]) };
-enum { WORKLOADS_MIXED = WORKLOADS - 10 }; /* the last ones run only when they are asked for */
+enum { WORKLOADS_MIXED = WORKLOADS - 11 }; /* the last ones run only when they are asked for */
 
 static const struct workload *chosen[WORKLOADS];
 static int chosen_count, weights;
@@ -463,7 +463,7 @@ static void look_for_leftovers(const struct shard_info *s, uint8_t space)
         ASSERT(k.len >= 9);
         uint32_t table_id = get_u32(k.data + 1), index_id = get_u32(k.data + 5);
         const Sherd__V1__TableDesc *t = catalog_table_by_id(cat, table_id);
-        if (table_id != ROWS_TABLE && !has_index(t, index_id) &&
+        if (table_id != ROWS_TABLE && table_id != world.emptied_table && !has_index(t, index_id) &&
             !(t != NULL && is_kept(table_id, index_id))) {
             print_key((int)s->replicas[0].node_id, true, it);
             cluster_fail(c, "shard %d has keys of index %u of table %u, which is not there",

@@ -53,5 +53,6 @@ extern const struct workload workload_jobs;    /* wl_jobs.c: the owners of jobs 
 extern const struct workload workload_fences;  /* wl_fences.c: late requests for dropped tables */
 extern const struct workload workload_journal; /* wl_journal.c: journals equal the history */
 extern const struct workload workload_slots;   /* wl_slots.c: so do the streams of slots */
+extern const struct workload workload_subscription; /* wl_subscription.c: a copy follows */
 
 #endif

@@ -22,6 +22,7 @@ struct world {
     uint64_t started_ns;                /* begin of the faults */
     uint64_t healed_ns;                 /* end of the faults; 0 = not yet */
     int clients[CLUSTER_NODES_MAX + 1]; /* that run, by node */
+    uint32_t emptied_table; /* has no descriptor, and its deleted rows wait for garbage collection */
     uint64_t shards;                    /* at the start of the faults */
     int committed, aborted, unknown, commits_after_heal;
 };

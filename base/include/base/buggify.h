@@ -116,6 +116,13 @@
     X(STREAM_NO_HANDOVER, "a unique value is taken before it is given up")                         \
     X(STREAM_TRIM_AHEAD, "journals are trimmed beyond a slot")                                     \
     X(STREAM_PRESENT_CATALOG, "rows are decoded by the present catalog")                           \
+    X(SUBSCRIPTION_POSITION_APART, "a subscription commits its rows before its position")          \
+    X(SUBSCRIPTION_DEAF, "a job is not told of its successor, which must be harmless")             \
+    X(SUBSCRIPTION_NO_FENCE, "a run of a subscription commits after another has begun")            \
+    X(SUBSCRIPTION_CONFIRM_EARLY, "a subscription confirms what it has not committed")             \
+    X(SUBSCRIPTION_OWN_SNAPSHOT, "a first copy does not read from its slot's snapshot")            \
+    X(SUBSCRIPTION_BELOW_SNAPSHOT, "a table takes commits that its first copy has had")            \
+    X(SUBSCRIPTION_KEEP_PARTIAL, "an interrupted first copy leaves its rows")                      \
     X(RESCUE_NO_JUMP, "rescued metadata goes on with the timestamps and ids that it has")          \
     X(TSO_BACKWARD, "a new metadata leader may repeat timestamps")
 

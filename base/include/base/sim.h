@@ -31,6 +31,7 @@ void sim_loop_delay_posts(struct loop *l, bool on);
 /* A dead loop runs nothing any more: its tasks, timers, jobs and fibers are dropped as they are
  * (their memory is the process's to reclaim: a simulation run is a process of its own). */
 void sim_loop_crash(struct loop *l);
+bool sim_loop_is_dead(struct loop *l);
 /* A paused loop (SIGSTOP) keeps everything and runs it late. */
 void sim_loop_pause(struct loop *l, bool on);
 
