@@ -14,6 +14,9 @@ import tempfile
 
 import notices
 
+# Its notice names the LGPL only for a fuzzer's source file, which is no part of the library.
+NOT_UNDER_THE_LGPL = {"p11-kit"}
+
 
 def source_lines() -> set[str]:
     """One for each suite of this Debian release that apt takes packages from."""
@@ -25,25 +28,30 @@ def source_lines() -> set[str]:
 
 def pack(packages: list[notices.Package], target: pathlib.Path) -> None:
     """Warns and makes no archive if a source is missing: the packages are still good for one's own use."""
-    names = [package.name for package in packages if re.search(r"LGPL|(Lesser|Library)\s+General", package.notice())]
+    names = [package.name for package in packages
+             if package.source not in NOT_UNDER_THE_LGPL and re.search(r"LGPL|(Lesser|Library)\s+General", package.notice())]
     sources = sorted(set(notices.query("--show", "--showformat=${source:Package}=${source:Version}\n", *names)))
     with tempfile.TemporaryDirectory(dir=target.parent) as scratch:
         work = pathlib.Path(scratch)
         for folder in "lists/partial", "empty", "sources":
             (work / folder).mkdir(parents=True)
-        (work / "sources.list").write_text("".join(source_lines()))
         (work / "apt.conf").write_text(f"""#clear APT::Update;
             Dir::Etc::SourceList "{work}/sources.list"; Dir::Etc::SourceParts "{work}/empty";
             Dir::State::Lists "{work}/lists"; Dir::Cache "{work}";
             Acquire::Languages "none"; Acquire::Retries "3"; APT::Sandbox::User "{getpass.getuser()}";\n""")
         apt = ["apt-get", "-c", str(work / "apt.conf"), "-qq"]
-        subprocess.run([*apt, "update"])  # If it fails, all sources are missing.
-        missing = [source for source in sources
-                   if subprocess.run([*apt, "source", "--download-only", "--only-source", source], cwd=work / "sources").returncode != 0]
+        missing, said = sources, ""
+        for line in sorted(source_lines()):  # apt tries only the first suite that lists a version, which may have dropped its files.
+            (work / "sources.list").write_text(line)
+            subprocess.run([*apt, "update"])  # If it fails, this suite has no source.
+            tries = {source: subprocess.run([*apt, "source", "--download-only", "--only-source", source], cwd=work / "sources",
+                                            stderr=subprocess.PIPE, text=True) for source in missing}
+            missing = [source for source, result in tries.items() if result.returncode != 0]
+            said += "".join(result.stderr for result in tries.values())
         if missing:
             target.unlink(missing_ok=True)
-            print(f"warning: {target.name} was not made, so do not distribute the tarball or the npm package. The mirrors lack the "
-                  f"sources of {', '.join(missing)}. Run apt upgrade, and make the packages again.", file=sys.stderr)
+            print(f"{said}warning: {target.name} was not made, so do not distribute the tarball or the npm package. The mirrors "
+                  f"lack the sources of {', '.join(missing)}. Run apt upgrade, and make the packages again.", file=sys.stderr)
             return
         with tarfile.open(target, "w") as archive:
             archive.add(work / "sources", target.stem)

@@ -60,7 +60,9 @@ def the_sources_of_the_installed_versions_are_packed(folder):
     digest = run(folder, "sha256sum", folder / "mirror/gmp.dsc").split()[0]
     for version, words in ("99:1", f"lack the sources of gmp={installed}"), (installed, "sources.tar"):
         index.write_text(f"Package: gmp\nBinary: libgmp10\nVersion: {version}\nDirectory: .\nChecksums-Sha256:\n {digest} 6 gmp.dsc\n")
-        said = run(folder, sys.executable, "-c", PACK, folder / "sources.tar", sources=f"deb copy:{folder}/mirror {codename} main\n")
+        shutil.copytree(folder / "mirror/dists", folder / "emptied/dists", dirs_exist_ok=True)  # It lists files that it has dropped.
+        said = run(folder, sys.executable, "-c", PACK, folder / "sources.tar",
+                   sources="".join(f"deb copy:{folder}/{mirror} {codename} main\n" for mirror in ("emptied", "mirror")))
         expect(words in said and (folder / "sources.tar").exists() == (version == installed), said)
     with tarfile.open(folder / "sources.tar") as archive:
         expect(archive.extractfile("sources/gmp.dsc").read() == b"source", str(archive.getnames()))
