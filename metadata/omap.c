@@ -11,10 +11,15 @@
  */
 #include "omap.h"
 
+#include "base/buf.h"
 #include "base/check.h"
 #include "base/mem.h"
 
 #include <string.h>
+
+struct key_head { /* The first 16 bytes of a key, filled up with zeros. */
+    uint64_t high, low;
+};
 
 struct omap_node {
     uint32_t refs;
@@ -22,7 +27,29 @@ struct omap_node {
     struct omap_node *left;
     struct omap_node *right;
     struct omap_entry *entry;
+    struct key_head head; /* of the entry's key */
 };
+
+static struct key_head head_of(struct slice key)
+{
+    uint8_t bytes[16] = {0};
+    if (key.len > 0) {
+        memcpy(bytes, key.data, key.len < sizeof(bytes) ? key.len : sizeof(bytes));
+    }
+    return (struct key_head){get_u64(bytes), get_u64(bytes + 8)};
+}
+
+/* As slice_cmp() of the key and the node's. Most comparisons need not look at the entry. */
+static int compare_with(struct slice key, struct key_head head, const struct omap_node *n)
+{
+    if (head.high != n->head.high) {
+        return head.high < n->head.high ? -1 : 1;
+    }
+    if (head.low != n->head.low) {
+        return head.low < n->head.low ? -1 : 1;
+    }
+    return slice_cmp(key, omap_entry_key(n->entry));
+}
 
 static void count_up(uint32_t *refs)
 {
@@ -111,6 +138,7 @@ static struct omap_node *node_own(struct omap_node *n)
     c->left = node_ref(n->left);
     c->right = node_ref(n->right);
     c->entry = omap_entry_ref(n->entry);
+    c->head = n->head;
     node_unref(n); /* Another loop may have dropped its reference meanwhile. */
     return c;
 }
@@ -183,6 +211,7 @@ static struct omap_node *node_put(struct omap_node *t, struct omap_entry *e, uin
     n->refs = 1;
     n->priority = priority;
     n->entry = e;
+    n->head = head_of(omap_entry_key(e));
     node_split(t, omap_entry_key(e), &n->left, &equal, &n->right);
     if (equal != NULL) {
         *out_replaced = true;
@@ -240,8 +269,9 @@ void omap_copy(struct omap *to, const struct omap *from)
 struct omap_entry *omap_get(const struct omap *m, struct slice key)
 {
     const struct omap_node *n = m->root;
+    struct key_head head = head_of(key);
     while (n != NULL) {
-        int c = slice_cmp(key, omap_entry_key(n->entry));
+        int c = compare_with(key, head, n);
         if (c == 0) {
             return n->entry;
         }

@@ -5,13 +5,35 @@
  * A shape with its literals put back in is the statement again, and it parses when that does.
  */
 #include "fuzz.h"
+#include "analyze/analyze.h"
 #include "analyze/parse/parse_depth.h"
 #include "router/plan.h"
 #include "session_internal.h"
 
+#include "api/pb.h"
+#include "base/scoped.h"
+
+#include <pg_query/pg_query.pb-c.h>
+#include <pg_query/token_filter.h>
+
 #include <ctype.h>
 
 enum { NESTING = 500, CHAIN = 2000, TEXT_MAX = 4096 };
+
+/* The tree that was copied from the library equals the one that the library packs. */
+static void compare_with_packed(const struct parsed *p)
+{
+    SCOPED_ARENA(a);
+    PgQueryProtobufParseResult r = token_filter_parse((const char *)parsed_sql(p).data, false);
+    PgQuery__ParseResult *packed =
+        pg_query__parse_result__unpack(NULL, r.parse_tree.len, (const uint8_t *)r.parse_tree.data);
+    ASSERT(r.error != NULL || (int)packed->n_stmts == parsed_count(p)); /* BACKUP is an error there. */
+    for (size_t i = 0; i < packed->n_stmts; i++) {
+        ASSERT(slice_eq(pb_pack_in(packed->stmts[i]->stmt, a), pb_pack_in(parsed_node(p, (int)i), a)));
+    }
+    pg_query__parse_result__free_unpacked(packed, NULL);
+    pg_query_free_protobuf_parse_result(r);
+}
 
 static bool parses(struct slice sql)
 {
@@ -19,6 +41,7 @@ static bool parses(struct slice sql)
     if (fuzz_refused(parse_sql(NULL, sql, &p))) {
         return false;
     }
+    compare_with_packed(p);
     parsed_free(p);
     return true;
 }

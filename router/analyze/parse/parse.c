@@ -3,20 +3,20 @@
  *
  * The library recurses with the height of the tree and does not look at its stack. So a scanner bounds
  * the height first (parse_depth.c), and a high tree or a long text is parsed on a thread, whose
- * stack has room for that bound while the loop goes on. The tree is unpacked into an arena: a bump
- * of a pointer per node, freed all at once. Fields of a newer library are not kept. Nothing of
- * libpg_query's memory survives the call.
+ * stack has room for that bound while the loop goes on. The tree is copied into an arena: a bump
+ * of a pointer per node, freed all at once. Nothing of libpg_query's memory survives the call.
  */
 #include "analyze/analyze.h"
 #include "analyze/analyze_limits.h"
 #include "parse_depth.h"
+#include "parse_tree.h"
 #include "analyze/schema_changes.h"
 #include "token.h"
 
 #include "base/stack.h"
 #include "base/turn.h"
 
-#include <pg_query/token_filter.h>
+#include <pg_query/handover.h>
 
 #include <strings.h>
 
@@ -113,18 +113,23 @@ static struct status *syntax_error(const PgQueryError *e)
     return e->cursorpos > 0 ? status_at(st, e->cursorpos) : st;
 }
 
+static void take_tree(void *ctx, const PgQuery__ParseResult *tree)
+{
+    struct parse_job *job = ctx;
+    void *copy = (void *)(uintptr_t)tree;
+    job->st = tree_own(job->out->arena, &copy);
+    job->out->tree = job->st == NULL ? copy : NULL;
+}
+
 static void parse_run(struct parse_job *job)
 {
     struct parsed *p = job->out;
-    PgQueryProtobufParseResult r = token_filter_parse((const char *)p->sql.data, job->is_17);
+    PgQueryProtobufParseResult r =
+        handover_parse((const char *)p->sql.data, job->is_17, take_tree, job);
     if (r.error != NULL) {
+        status_free(job->st);
         job->st = syntax_error(r.error);
-    } else {
-        struct unpacking u = {.arena = p->arena};
-        ProtobufCAllocator alloc = {unpack_alloc, unpack_free, &u};
-        p->tree = pg_query__parse_result__unpack(&alloc, r.parse_tree.len,
-                                                 (const uint8_t *)r.parse_tree.data);
-        job->st = p->tree == NULL ? unpack_error(&u) : NULL;
+        p->tree = NULL;
     }
     pg_query_free_protobuf_parse_result(r);
 }

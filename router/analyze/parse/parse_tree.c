@@ -3,36 +3,107 @@
 
 #include "analyze/analyze.h"
 
+#include "base/check.h"
+#include "base/stack.h"
+
+struct field_range {
+    const ProtobufCFieldDescriptor *at, *end;
+};
+
+/* A Node has hundreds of fields, of which only one is set. */
+static struct field_range fields_of(const ProtobufCMessage *m)
+{
+    const ProtobufCMessageDescriptor *desc = m->descriptor;
+    if (desc != &pg_query__node__descriptor) {
+        return (struct field_range){desc->fields, desc->fields + desc->n_fields};
+    }
+    const ProtobufCFieldDescriptor *f =
+        protobuf_c_message_descriptor_get_field(desc, ((const PgQuery__Node *)m)->node_case);
+    return (struct field_range){f, f != NULL ? f + 1 : NULL};
+}
+
+static void *member(ProtobufCMessage *m, unsigned offset)
+{
+    return (char *)m + offset;
+}
+
+static bool is_left_out(ProtobufCMessage *m, const ProtobufCFieldDescriptor *f)
+{
+    return (f->flags & PROTOBUF_C_FIELD_FLAG_ONEOF) != 0 &&
+           *(uint32_t *)member(m, f->quantifier_offset) != f->id;
+}
+
 struct status *tree_each(ProtobufCMessage *m, tree_visit fn, void *ctx)
 {
     TRY(analyze_stack_check());
     TRY(fn(m, ctx));
-    const ProtobufCMessageDescriptor *desc = m->descriptor;
-    char *base = (char *)m;
-    for (unsigned i = 0; i < desc->n_fields; i++) {
-        const ProtobufCFieldDescriptor *f = &desc->fields[i];
-        if (f->type != PROTOBUF_C_TYPE_MESSAGE) {
+    for (struct field_range r = fields_of(m); r.at != r.end; r.at++) {
+        const ProtobufCFieldDescriptor *f = r.at;
+        if (f->type != PROTOBUF_C_TYPE_MESSAGE || is_left_out(m, f)) {
             continue;
         }
         if (f->label == PROTOBUF_C_LABEL_REPEATED) {
-            size_t n;
-            ProtobufCMessage **items = *(ProtobufCMessage ***)(void *)(base + f->offset);
-            memcpy(&n, base + f->quantifier_offset, sizeof(n));
+            ProtobufCMessage **items = *(ProtobufCMessage ***)member(m, f->offset);
+            size_t n = *(size_t *)member(m, f->quantifier_offset);
             for (size_t k = 0; k < n; k++) {
                 TRY(tree_each(items[k], fn, ctx));
             }
             continue;
         }
-        if ((f->flags & PROTOBUF_C_FIELD_FLAG_ONEOF) != 0) {
-            uint32_t which;
-            memcpy(&which, base + f->quantifier_offset, sizeof(which));
-            if (which != f->id) {
-                continue;
-            }
-        }
-        ProtobufCMessage *one = *(ProtobufCMessage **)(void *)(base + f->offset);
+        ProtobufCMessage *one = *(ProtobufCMessage **)member(m, f->offset);
         if (one != NULL) {
             TRY(tree_each(one, fn, ctx));
+        }
+    }
+    return NULL;
+}
+
+/* Makes *io point to a copy of so many of its bytes. */
+static struct status *own_bytes(struct arena *a, void **io, size_t size)
+{
+    TRY(arena_reserve(a, size));
+    *io = size > 0 ? memcpy(arena_alloc(a, size), *io, size) : NULL;
+    return NULL;
+}
+
+static struct status *own_list(struct arena *a, ProtobufCMessage *m,
+                               const ProtobufCFieldDescriptor *f)
+{
+    size_t n = *(size_t *)member(m, f->quantifier_offset);
+    void **list = (void **)member(m, f->offset);
+    ASSERT(n == 0 || f->type == PROTOBUF_C_TYPE_MESSAGE); /* Only analyzed trees have others. */
+    TRY(own_bytes(a, list, n * sizeof(void *)));
+    for (size_t k = 0; k < n; k++) {
+        TRY(tree_own(a, (void **)*list + k));
+    }
+    return NULL;
+}
+
+static struct status *own_text(struct arena *a, const char **io)
+{
+    if (*io == NULL || **io == '\0') {
+        *io = protobuf_c_empty_string;
+        return NULL;
+    }
+    return own_bytes(a, (void **)io, strlen(*io) + 1);
+}
+
+struct status *tree_own(struct arena *a, void **io_tree)
+{
+    if (*io_tree == NULL) {
+        return NULL;
+    }
+    TRY(stack_check());
+    TRY(own_bytes(a, io_tree, ((ProtobufCMessage *)*io_tree)->descriptor->sizeof_message));
+    ProtobufCMessage *m = *io_tree;
+    for (struct field_range r = fields_of(m); r.at != r.end; r.at++) {
+        const ProtobufCFieldDescriptor *f = r.at;
+        if (f->label == PROTOBUF_C_LABEL_REPEATED) {
+            TRY(own_list(a, m, f));
+        } else if (f->type == PROTOBUF_C_TYPE_MESSAGE && !is_left_out(m, f)) {
+            TRY(tree_own(a, (void **)member(m, f->offset)));
+        } else if (f->type == PROTOBUF_C_TYPE_STRING && !is_left_out(m, f)) {
+            TRY(own_text(a, (const char **)member(m, f->offset)));
         }
     }
     return NULL;
