@@ -170,6 +170,7 @@ CREATE TABLE coded (code int REFERENCES top (code) ON UPDATE CASCADE ON DELETE C
 CREATE VIEW shown AS SELECT * FROM leaf WHERE v < 8 WITH CHECK OPTION
 """
 TABLES = ("top", "mid", "low", "tree", "leaf")
+EMPTY = "DELETE FROM leaf; DELETE FROM tree; DELETE FROM top; DELETE FROM mid;"
 REFILL = ("INSERT INTO top SELECT g, 0, g FROM generate_series(1, 8) g ON CONFLICT DO NOTHING;"
           "INSERT INTO mid SELECT id, id, id FROM top WHERE id % 4 > 0 ON CONFLICT DO NOTHING;"
           "INSERT INTO low SELECT id, ref, 0 FROM mid ON CONFLICT DO NOTHING;"
@@ -259,6 +260,7 @@ def random_step(trio, sql):
         trio.differ(sql, (ours[0], contents[0]), (ours[1], contents[1]), theirs, True)
     elif refused and errors[0] is None and error_of(theirs) not in BY_ORDER or not refused and ours[0] != theirs:
         trio.differ(sql, *ours, theirs, False)
+        trio.same(EMPTY + REFILL)  # A known difference of this minor release may have left other rows.
     elif not refused and contents[0] != (expected := answer(trio.postgres.query(CONTENTS), False)):
         extra, missing = ([x for x in a[1] if x not in b[1]] for a, b in ((contents[0], expected), (expected, contents[0])))
         trio.differ(f"the rows after {sql}", extra, extra, missing, False)
@@ -272,7 +274,7 @@ def random_statements(trio, options):
     statements, accepted = Statements(options.seed), 0
     for i in range(options.count):
         if i % 8 == 0:
-            trio.same(("DELETE FROM leaf; DELETE FROM tree; DELETE FROM top; DELETE FROM mid;" if i % 32 == 0 else "") + REFILL)
+            trio.same((EMPTY if i % 32 == 0 else "") + REFILL)
         accepted += random_step(trio, statements.next()) is None
         if trio.wrong:
             print(f"seed {options.seed}, statement {i}")
