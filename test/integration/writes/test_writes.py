@@ -260,7 +260,8 @@ def random_step(trio, sql):
         trio.differ(sql, (ours[0], contents[0]), (ours[1], contents[1]), theirs, True)
     elif refused and errors[0] is None and error_of(theirs) not in BY_ORDER or not refused and ours[0] != theirs:
         trio.differ(sql, *ours, theirs, False)
-        trio.same(EMPTY + REFILL)  # A known difference of this minor release may have left other rows.
+        for w in trio.all:  # A known difference of this minor release may have left other rows.
+            w.rows(EMPTY + REFILL)
     elif not refused and contents[0] != (expected := answer(trio.postgres.query(CONTENTS), False)):
         extra, missing = ([x for x in a[1] if x not in b[1]] for a, b in ((contents[0], expected), (expected, contents[0])))
         trio.differ(f"the rows after {sql}", extra, extra, missing, False)
