@@ -25,7 +25,9 @@
 #include "session/peers.h"
 #include "session/functions/sequence_blocks.h"
 #include "session/session_internal.h"
+#include "session/tenant/statement_queue.h"
 #include "stats/stats.h"
+#include "stats/tenant_usage.h"
 #include "stream/upkeep.h"
 #include "txn/lesson_store.h"
 
@@ -112,6 +114,7 @@ static void inherit(struct router *r, const struct heritage *h)
 static void begin_first(struct router *r)
 {
     r->shared = router_shared_create();
+    r->shared->statements = statement_queue_create();
     r->admission = MEM_NEW(struct admission);
     admission_init(r->admission, r->loop);
     r->started_us = loop_wall_us(r->loop);
@@ -244,10 +247,12 @@ void router_destroy(struct fiber *f, struct router *r)
     if (router_is_first(r)) {
         admission_deinit(r->admission);
         mem_free(r->admission);
+        statement_queue_destroy(r->shared->statements);
     }
     lesson_store_destroy(r);
     plan_cache_destroy(r->plans);
     usage_destroy(r->usage);
+    tenant_usage_destroy(r);
     sequence_blocks_free(r);
     pl_programs_destroy(r->programs);
     shard_terms_free(r);

@@ -46,6 +46,8 @@ struct router {
     struct plan_cache *plans;
     struct pl_programs *programs;     /* plpgsql/programs.c; NULL until the first call */
     struct usage *usage;              /* observe/usage.h */
+    struct tenant_counters *tenants;  /* stats/tenant_usage.h */
+    unsigned tenants_sweep_at;
     struct stats *stats;              /* stats/stats.h */
     struct audit *audit;              /* or NULL */
     struct shard_term *terms;         /* shard_call.c: the last term heard of each shard's leader */

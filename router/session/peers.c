@@ -10,6 +10,7 @@
 #include "schema/schema_txn_impl.h"
 #include "schema/schema_waits.h"
 #include "session_internal.h"
+#include "session/tenant/tenant.h"
 #include "stats/redact.h"
 #include "txn/txn_internal.h"
 
@@ -251,6 +252,10 @@ static Sherd__V1__SessionView *view_of(struct arena *a, struct session *s)
                                                       : "idle");
     v->wait_type = arena_strdup(a, is_idle ? "Client" : doing->is_asleep ? "Timeout" : "");
     v->wait = arena_strdup(a, is_idle ? "ClientRead" : doing->is_asleep ? "PgSleep" : "");
+    if (tenant_is_queued(s)) {
+        v->wait_type = arena_strdup(a, "IPC");
+        v->wait = arena_strdup(a, "StatementQueue");
+    }
     v->query_id = doing->query_id;
     v->query = query_shown(a, doing->query);
     v->exported = s->exported_snapshot != 0 ? s->exported_snapshot : UINT64_MAX;
@@ -350,6 +355,8 @@ static struct status *answer(struct fiber *f, struct rpc_context *ctx, const voi
         cancel_here(router, q->pid, q->key);
     } else if (q->what == SHERD__V1__OBSERVE__OBSERVE_CANCEL_JOB) {
         cancel_job_here(router, q, ctx->arena, reply);
+    } else if (q->what == SHERD__V1__OBSERVE__OBSERVE_TENANTS) {
+        tenants_answer(router, ctx->arena, reply);
     } else {
         usage_answer(router, q, ctx->arena, reply);
     }
@@ -394,6 +401,7 @@ static void add_reply(struct arena *a, void *sum, const void *reply)
     to->sessions = joined(a, to->sessions, &to->n_sessions, x->sessions, x->n_sessions);
     to->statements = joined(a, to->statements, &to->n_statements, x->statements, x->n_statements);
     to->relations = joined(a, to->relations, &to->n_relations, x->relations, x->n_relations);
+    to->tenants = joined(a, to->tenants, &to->n_tenants, x->tenants, x->n_tenants);
     to->evicted += x->evicted;
     to->has_cancelled |= x->has_cancelled;
     to->reset_us = x->reset_us > to->reset_us ? x->reset_us : to->reset_us;

@@ -24,6 +24,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "peers.h"
+#include "session/tenant/tenant.h"
 #include "router_shared.h"
 #include "sql/datetime.h"
 
@@ -140,6 +141,7 @@ static struct status *open_session(struct fiber *f, struct router *r,
     r->session_count++;
     usage_of_database(r, db->id)->sessions += is_client;
     identity_begin(s, c, role);
+    tenant_open(s);
     if (o->application_name.len > 0) {
         status_consume(session_set(s, slice_str("application_name"), o->application_name));
     }
@@ -174,6 +176,7 @@ void session_close(struct fiber *f, struct session *s)
     notify_close(s);
     temporary_forget(s);
     admission_leave(s->router->admission, &s->ticket, false);
+    tenant_close(s);
     list_unlink(&s->link);
     s->router->session_count--;
     seat_leave(s->router, s->seat);
@@ -535,6 +538,7 @@ struct status *session_need_txn(struct session *s, bool is_single_statement, boo
     };
     o.lock_timeout_ms = settings_values(s)->lock_timeout_ms;
     o.conflict = &s->conflict;
+    o.reading = tenant_reading(s);
     /* Who asks for SERIALIZABLE expects 40001, and that reads never wait. */
     enum reserve_reads reserve = settings_values(s)->reserve_reads;
     o.reserves = settings_values(s)->auto_retry &&

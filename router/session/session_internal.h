@@ -482,6 +482,7 @@ struct session {
     uint64_t restore_serial; /* of the newest restore point */
     struct forced_conflicts forced;
     struct admission_ticket ticket;
+    struct tenant *tenant; /* tenant/tenant.h; NULL in a private session */
 
     struct fiber *running;       /* what a cancel ends */
     uint64_t outer_deadline;     /* of the front end's call, kept during a statement */

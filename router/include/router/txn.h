@@ -43,6 +43,12 @@ struct txn_conflict {
     uint64_t wait_us, gate_us; /* spent on reserving, and of that at gates; the owner resets them */
 };
 
+/* What shards have read for a session. Its owner resets it. */
+struct txn_reading {
+    uint64_t rows, bytes;  /* rows and index entries that they looked at; bytes that they sent */
+    uint64_t of_try, most; /* A read fails with 53400 if of_try exceeds `most`, unless that is 0. */
+};
+
 struct txn_options {
     enum txn_isolation isolation;
     bool read_only;
@@ -57,6 +63,7 @@ struct txn_options {
     bool is_cautious;    /* so do statements that are not known yet */
     uint64_t lock_timeout_ms;
     struct txn_conflict *conflict; /* is kept up to date until the transaction ends; or NULL */
+    struct txn_reading *reading;   /* the same */
 };
 
 struct txn *txn_begin(struct router *r, const struct txn_options *options);

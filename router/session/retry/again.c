@@ -17,6 +17,7 @@
  * Each try begins with the session as the first one found it (return_to_start(), declared.c).
  */
 #include "session/session_internal.h"
+#include "session/tenant/tenant.h"
 
 #include "conflict_report.h"
 #include "exec/write/write_buffer.h"
@@ -287,10 +288,11 @@ static struct status *replay_earlier(struct fiber *f, struct attempt *a, struct 
     return a->is_commit ? session_need_txn(s, false, false) : NULL;
 }
 
-static struct status *try_once(struct fiber *f, struct attempt *a)
+static struct status *try_once(struct fiber *f, struct attempt *a, uint64_t rows_read)
 {
     a->start.deferred = deferred_mark(&a->s->deferred);
     a->running = NULL;
+    tenant_try(a->s, rows_read);
     struct status *st = a->step(f, a);
     if (status_is(st, STATUS_CONFLICT) && !a->s->forced.is_pending) {
         progress_conflict(a);
@@ -303,10 +305,11 @@ static struct status *climb(struct fiber *f, struct attempt *a)
 {
     TRY(write_buffer_enter(&a->s->deferred, a->plan != NULL ? *a->plan : NULL));
     int64_t now_us = a->s->txn_now_us; /* The plan and its parameters may have it as 'now'. */
+    uint64_t rows_read = tenant_rows_read(a->s);
     struct status *st = a->outer == NULL ? force_begin(a) : NULL;
     enum again rung = st != NULL ? AGAIN_NEW_TXN : AGAIN_NO;
     if (st == NULL) {
-        st = try_once(f, a);
+        st = try_once(f, a, rows_read);
     }
     while (st != NULL && (rung = next_rung(a, st, rung)) != AGAIN_NO) {
         if (a->s->portal_serial != a->start.portals) {
@@ -336,7 +339,7 @@ static struct status *climb(struct fiber *f, struct attempt *a)
             a->s->forced.is_pending = false;
             conflict_resolved(a->s);
         }
-        st = try_once(f, a);
+        st = try_once(f, a, rows_read);
         rung = AGAIN_NO;
     }
     return st;
@@ -413,7 +416,7 @@ static struct status *run_tries(struct fiber *f, struct attempt *a)
     return st;
 }
 
-struct status *again_run(struct fiber *f, struct attempt *a)
+static struct status *run_admitted(struct fiber *f, struct attempt *a)
 {
     struct session *s = a->s;
     bool is_outermost = s->told == NULL;
@@ -433,6 +436,18 @@ struct status *again_run(struct fiber *f, struct attempt *a)
         notices_release(s);
         s->inner.notices = (struct held_notices){0};
     }
+    return st;
+}
+
+struct status *again_run(struct fiber *f, struct attempt *a)
+{
+    struct session *s = a->s;
+    if (s->told != NULL || s->tenant == NULL) {
+        return run_admitted(f, a);
+    }
+    struct status *st = tenant_begin(f, s, a->is_commit);
+    st = st != NULL ? st : run_admitted(f, a);
+    tenant_end(s);
     return st;
 }
 

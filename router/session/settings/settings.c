@@ -16,6 +16,7 @@
 #include "catalog/placement_rule.h"
 #include "catalog/unsupported.h"
 #include "session/functions/search_names.h"
+#include "session/tenant/tenant.h"
 #include "sql/search.h"
 
 #include <pg_query/pg_query.pb-c.h>
@@ -31,7 +32,7 @@ bool setting_needs_superuser(const char *name)
     return strcasecmp(name, "session_replication_role") == 0 ||
            strcasecmp(name, "event_triggers") == 0 ||
            strcasecmp(name, "lo_compat_privileges") == 0 ||
-           strcasecmp(name, "sherd.past_reads") == 0 ||
+           strcasecmp(name, "sherd.past_reads") == 0 || tenant_is_limit(name) ||
            strcasecmp(name, "log_statement") == 0 ||
            strcasecmp(name, "log_min_duration_statement") == 0;
 }
@@ -425,6 +426,15 @@ static struct status *apply_seed(struct session *s, const struct setting_def *d,
     return sql_random_set_seed(&s->random, strtod(value, NULL));
 }
 
+static struct status *refuse_limit(const char *name)
+{
+    return !tenant_is_limit(name)
+               ? NULL
+               : status_hint(status_sql(INVALID, "55P02",
+                                        "parameter \"%s\" cannot be set for a session", name),
+                             "A superuser sets it with ALTER ROLE, ALTER DATABASE or ALTER SYSTEM.");
+}
+
 /* value NULL: what the connection began with. */
 static struct status *set_value(struct session *s, const char *name, const char *value,
                                 enum set_scope scope)
@@ -450,6 +460,7 @@ static struct status *set_value(struct session *s, const char *name, const char 
                 ? set_value(s, "role", value != NULL ? "none" : NULL, scope)
                 : NULL);
     }
+    TRY(value != NULL ? refuse_limit(name) : NULL);
     TRY(value != NULL ? may_set(s, name) : NULL);
     char *checked = NULL;
     if (value != NULL && d != NULL) {
@@ -569,6 +580,7 @@ struct status *settings_push(struct session *s, struct arena *a, const char *set
     const char *name = arena_strndup(a, setting, (size_t)(value - setting) - 1);
     const struct setting_def *d = setting_find(name);
     char *checked = NULL;
+    TRY(refuse_limit(name));
     TRY(may_set(s, name));
     if (d != NULL) {
         TRY(d->kind == SETTING_ROLE ? identity_may_become(s, d->name, value) : NULL);

@@ -1,0 +1,34 @@
+/*
+ * What the sessions of a role in a database may use, and what they have used (docs/TENANTS.md).
+ *
+ * The limits are stored settings. They are read from the catalog and not from the session's values,
+ * so a change reaches open sessions, and no statement of a session can raise them.
+ */
+#ifndef ROUTER_SESSION_TENANT_TENANT_H
+#define ROUTER_SESSION_TENANT_TENANT_H
+
+#include "session/session_internal.h"
+
+#include "sherd/v1/observe.pb-c.h"
+
+bool tenant_is_limit(const char *setting);
+
+/* When the session has its login role, and when it ends or is lost. */
+void tenant_open(struct session *s);
+void tenant_close(struct session *s);
+
+/* Around the outermost attempt of a session that was opened. The beginning waits for a place, and
+ * the end must follow also after an error. */
+struct status *tenant_begin(struct fiber *f, struct session *s, bool is_commit) STATUS_MUST_CHECK;
+void tenant_end(struct session *s);
+/* Each try of an attempt goes back to the count from before the first, so no row counts twice. */
+uint64_t tenant_rows_read(const struct session *s);
+void tenant_try(struct session *s, uint64_t rows_read);
+/* For the session's transactions; or NULL. */
+struct txn_reading *tenant_reading(struct session *s);
+bool tenant_is_queued(const struct session *s);
+
+/* OBSERVE_TENANTS: the counters of this loop. */
+void tenants_answer(struct router *r, struct arena *a, Sherd__V1__ObserveReply *out);
+
+#endif

@@ -1,0 +1,190 @@
+#!/usr/bin/python3
+"""docs/TENANTS.md: the limits of roles and databases, and sherd_usage. Sessions are spread over four loops."""
+import contextlib
+import itertools
+import sys
+from concurrent.futures import ThreadPoolExecutor
+
+import psycopg2
+
+from cluster import query
+from routines.test_schedules import PATIENCE_S, refused
+from server import Server, await_that, expect, run_cases
+
+ROWS = 3000
+GATE = "SELECT pg_advisory_xact_lock_shared(1)"  # It runs until the test opens the gate.
+NUMBERS = itertools.count()
+
+
+class World:
+    """Roles a and b, and a database with the table t. `admin` is a superuser's session there."""
+
+    def __init__(self, server, stack):
+        self.server, self.stack = server, stack
+        self.name, self.a, self.b = (f"{prefix}{next(NUMBERS)}" for prefix in "dab")
+        self.pool = stack.enter_context(ThreadPoolExecutor(16))
+        first = self.connect("sherd", "sherd")
+        query(first, f"CREATE ROLE {self.a} LOGIN; CREATE ROLE {self.b} LOGIN")
+        query(first, f"CREATE DATABASE {self.name} OWNER {self.a}")
+        self.admin = self.connect("sherd")
+        query(self.admin, f"""CREATE TABLE t (id int PRIMARY KEY, k int, v int); CREATE INDEX ON t (k); GRANT ALL ON t TO PUBLIC;
+                              INSERT INTO t SELECT i, i, 0 FROM generate_series(1, {ROWS}) i; ANALYZE t; SELECT pg_advisory_lock(1)""")
+
+    def connect(self, role, database=None):
+        db = psycopg2.connect(host="127.0.0.1", port=self.server.ports["sql"], user=role, dbname=database or self.name)
+        db.autocommit = True
+        return self.stack.enter_context(contextlib.closing(db))
+
+    def open_gate(self):
+        query(self.admin, "SELECT pg_advisory_unlock_all()")
+
+    def start(self, role, sql=GATE):
+        return self.pool.submit(query, self.connect(role), sql)
+
+    def await_counts(self, role, active, queued):
+        sql = "SELECT active, queued FROM sherd_usage WHERE role = %s AND database = current_database()"
+        await_that(lambda: query(self.admin, sql, [role]) == [(active, queued)], f"{active} run and {queued} wait", PATIENCE_S)
+
+
+def further_statements_queue_in_order(w):
+    query(w.admin, f"CREATE SEQUENCE s; GRANT ALL ON s TO PUBLIC; ALTER ROLE {w.a} SET sherd.max_active_statements = 1")
+    first, waiting = w.start(w.a), []
+    w.await_counts(w.a, 1, 0)
+    for count in range(1, 6):
+        waiting.append(w.start(w.a, "SELECT nextval('s')"))
+        w.await_counts(w.a, 1, count)
+    expect(query(w.connect(w.b), "SELECT 1") == [(1,)], "another role is held up")
+    expect(query(w.admin, "SELECT count(*) FROM pg_stat_activity WHERE wait_event = 'StatementQueue'") == [(5,)], "no wait event")
+    expect(w.server.metric("sherd_statements_queued") == 5, "the metric")
+    w.open_gate()
+    first.result(PATIENCE_S)
+    numbers = [future.result(PATIENCE_S)[0][0] for future in waiting]
+    expect(numbers == [1, 2, 3, 4, 5], f"they have run in the order {numbers}")
+    expect(w.server.metric("sherd_statements_queued") == 0, "the metric stays up")
+
+
+def all_limits_apply_together(w):
+    query(w.admin, f"ALTER DATABASE {w.name} SET sherd.max_active_statements = 3; ALTER ROLE {w.a} SET sherd.max_active_statements = 2")
+    running = [w.start(w.a) for _ in range(3)]
+    w.await_counts(w.a, 2, 1)
+    running += [w.start(w.b) for _ in range(2)]
+    w.await_counts(w.b, 1, 1)  # The superuser who looks is exempt.
+    expect(query(w.connect(w.b, "sherd"), "SELECT 1") == [(1,)], "another database is held up")
+    w.open_gate()
+    for future in running:
+        future.result(PATIENCE_S)
+
+
+def a_wait_can_be_ended(w):
+    query(w.admin, f"ALTER ROLE {w.a} SET sherd.max_active_statements = 1")
+    first, db = w.start(w.a), w.connect(w.a)
+    w.await_counts(w.a, 1, 0)
+    query(db, "SET statement_timeout = '50ms'")
+    refused(db, "SELECT 1", "57014", "statement timeout")
+    query(db, "RESET statement_timeout")
+    for function, error in ("pg_cancel_backend", psycopg2.errors.QueryCanceled), ("pg_terminate_backend", psycopg2.OperationalError):
+        waiting = w.pool.submit(query, db, "SELECT 1")
+        w.await_counts(w.a, 1, 1)
+        query(w.admin, f"SELECT {function}(%s)", [db.get_backend_pid()])
+        expect(isinstance(waiting.exception(PATIENCE_S), error), f"{function} gives {waiting.exception()!r}")
+        w.await_counts(w.a, 1, 0)
+    w.open_gate()
+    first.result(PATIENCE_S)
+    expect(w.start(w.a, "SELECT 1").result(PATIENCE_S) == [(1,)], "a place has been lost")
+
+
+def holders_of_locks_pass(w):
+    """The only place is taken by a statement that waits for the holder."""
+    query(w.admin, f"ALTER ROLE {w.a} SET sherd.max_active_statements = 1")
+    update, holder = "UPDATE t SET v = v + 1 WHERE id = 1", w.connect(w.a)
+    for take, wait, give in ((f"BEGIN; {update}", update, f"{update}; COMMIT"), ("BEGIN; LOCK t", update, f"{update}; COMMIT"),
+                             ("SELECT pg_advisory_lock(2)", "SELECT pg_advisory_xact_lock(2)", "SELECT pg_advisory_unlock(2)")):
+        query(holder, take)
+        waiting = w.start(w.a, wait)
+        w.await_counts(w.a, 1, 0)
+        w.pool.submit(query, holder, give).result(PATIENCE_S)
+        waiting.result(PATIENCE_S)
+
+
+def the_limit_holds_under_load(w):
+    query(w.admin, f"""ALTER ROLE {w.a} SET sherd.max_active_statements = 2; CREATE FUNCTION take_one() RETURNS bool LANGUAGE plpgsql AS $$
+        DECLARE n int := CASE WHEN pg_try_advisory_lock(11) THEN 11 WHEN pg_try_advisory_lock(12) THEN 12 END;
+        BEGIN RETURN pg_advisory_unlock(n); END $$""")
+
+    def work(db):
+        return all(query(db, "SELECT take_one()") == [(True,)] for _ in range(40))
+
+    expect(all(w.pool.map(work, [w.connect(w.a) for _ in range(8)])), "three statements have run at the same time")
+
+
+def rows_read_are_limited(w):
+    db = w.connect(w.a)
+    query(w.admin, """CREATE FUNCTION part(int) RETURNS bigint LANGUAGE plpgsql AS
+                      $$ BEGIN RETURN (SELECT sum(v) FROM t WHERE id BETWEEN $1 AND $1 + 399); END $$""")
+    query(db, "SELECT count(*) FROM t")
+    query(w.admin, f"ALTER DATABASE {w.name} SET sherd.max_rows_read = 1000")
+    for sql in ("SELECT count(*) FROM t", "SELECT * FROM t WHERE v = 1", "SELECT sum(v) FROM t WHERE k < 1100", "UPDATE t SET v = 1",
+                "DELETE FROM t WHERE v = 0", "SELECT count(*) FROM t a JOIN t b ON a.k = b.id WHERE a.id < 900",
+                "CREATE TABLE copied AS TABLE t", "SELECT part(1), part(2), part(3)", "DO $$ BEGIN PERFORM sum(v) FROM t; END $$"):
+        refused(db, sql, "53400", "more than 1000 rows (sherd.max_rows_read)")
+    expect(query(w.admin, "SELECT count(*), sum(v) FROM t") == [(ROWS, 0)], "a refused statement has changed rows")
+    for switch in "sherd.force_retry = off", "sherd.force_retry = on", "sherd.force_replay = on":
+        query(db, f"SET {switch}")
+        query(db, "SELECT part(1), part(2)")
+        query(db, "BEGIN; SELECT part(1), part(2); SELECT part(1), part(2); UPDATE t SET v = 0 WHERE id <= 600; COMMIT")
+    query(w.admin, f"ALTER ROLE {w.a} IN DATABASE {w.name} SET sherd.max_rows_read = 0")
+    expect(query(db, "SELECT count(*) FROM t") == [(ROWS,)], "the more specific setting does not apply")
+    refused(w.connect(w.b), "SELECT count(*) FROM t", "53400")
+
+
+def subjects_cannot_raise_them(w):
+    db = w.connect(w.a)
+    query(w.admin, f"GRANT {w.b} TO {w.a}")
+    for name in "sherd.max_rows_read", "sherd.max_active_statements":
+        for subject in f"ROLE {w.a}", f"DATABASE {w.name}":
+            query(w.admin, f"ALTER {subject} SET {name} = 10")
+            for change in f"SET {name} = 0", f"RESET {name}", "RESET ALL":
+                refused(db, f"ALTER {subject} {change}", "42501")
+        for sql in f"SET {name} = 0", f"SELECT set_config('{name}', '0', true)":
+            refused(db, sql, "55P02", "ALTER ROLE")
+        refused(db, f"CREATE FUNCTION f() RETURNS int LANGUAGE sql SET {name} = 0 AS 'SELECT 1'", "42501")
+        refused(w.admin, f"ALTER ROLE {w.a} SET {name} = -1", "22023")
+    query(w.admin, f"ALTER DATABASE {w.name} RESET ALL")
+    for sql in "RESET ALL", "DISCARD ALL", f"SET ROLE {w.b}":
+        query(db, sql)
+        refused(db, "SELECT count(*) FROM t", "53400")
+
+
+def usage_names_the_culprit(w):
+    sessions = [w.connect(w.a) for _ in range(3)]
+    for db in sessions:
+        query(db, "TABLE t")
+    running = w.start(w.b)
+    w.await_counts(w.b, 1, 0)
+    rows = query(w.admin, f"""SELECT role, sessions, statements, rows_read / {ROWS}, bytes_read > 0, active_ms > 0 FROM sherd_usage
+                              WHERE role IN ('{w.a}', '{w.b}') ORDER BY 1""")
+    expect(rows == [(w.a, 3, 3, 3, True, True), (w.b, 1, 1, 0, False, True)], str(rows))
+    expect(query(sessions[0], "SELECT role FROM sherd_usage") == [(w.a,)], "a role sees the others")
+    w.open_gate()
+    running.result(PATIENCE_S)
+
+
+def main():
+    def run(case):
+        with contextlib.ExitStack() as stack:
+            world = World(server, stack)
+            try:
+                case(world)
+            finally:  # A connection cannot be closed while its statement waits.
+                world.open_gate()
+
+    cases = (further_statements_queue_in_order, all_limits_apply_together, a_wait_can_be_ended, holders_of_locks_pass,
+             the_limit_holds_under_load, rows_read_are_limited, subjects_cannot_raise_them, usage_names_the_culprit)
+    with Server(values={"node.loops": 4}) as server:
+        server.environment["SHERD_LOOPS_SPREAD"] = "1"
+        server.start()
+        return run_cases([(case.__name__.replace("_", " "), lambda case=case: run(case)) for case in cases])
+
+
+if __name__ == "__main__":
+    sys.exit(main())
