@@ -26,6 +26,7 @@
  * the answer is lost (section 7).
  */
 #include "scan_impl.h"
+#include "reading.h"
 
 #include "base/check.h"
 #include "base/mem.h"
@@ -688,24 +689,6 @@ void scan_part_advance(const struct scan *sc, struct scan_part *p,
                  (gives_rows(sc) && sc->rows_left == 0);
 }
 
-static struct status *count_page(struct txn_reading *r, const Sherd__V1__ReadReply *page)
-{
-    if (r == NULL) {
-        return NULL;
-    }
-    r->rows += page->rows_scanned;
-    r->of_try += page->rows_scanned;
-    r->bytes += page->batch.len;
-    if (r->most == 0 || r->of_try <= r->most) {
-        return NULL;
-    }
-    return status_hint(status_sql(LIMIT, "53400",
-                                  "statement has read more than %llu rows (sherd.max_rows_read)",
-                                  (unsigned long long)r->most),
-                       "Add a condition that an index can serve, or ask an administrator to raise "
-                       "the limit.");
-}
-
 /* Turns a fetched page into a batch; NULL when it has no rows. */
 static struct status *consume(struct scan *sc, struct scan_part *p, struct batch **out)
 {
@@ -719,7 +702,7 @@ static struct status *consume(struct scan *sc, struct scan_part *p, struct batch
     p->page = NULL;
     sc->t->stats.scanned += page->rows_scanned;
     sc->window.keys_read += page->rows_scanned;
-    TRY(count_page(sc->t->options.reading, page));
+    TRY(reading_add(sc->t->options.reading, page->rows_scanned, page->batch.len));
     sc->pace = sc->pace < BATCH_ROWS / 4 ? sc->pace * 4 : 0;
     struct batch *b = NULL;
     if (page->batch.len > 0) {

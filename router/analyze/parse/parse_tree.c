@@ -62,7 +62,9 @@ struct status *tree_each(ProtobufCMessage *m, tree_visit fn, void *ctx)
 static struct status *own_bytes(struct arena *a, void **io, size_t size)
 {
     TRY(arena_reserve(a, size));
-    *io = size > 0 ? memcpy(arena_alloc(a, size), *io, size) : NULL;
+    void *copy = arena_alloc(a, size);
+    memcpy(copy, *io, size);
+    *io = copy;
     return NULL;
 }
 
@@ -71,7 +73,11 @@ static struct status *own_list(struct arena *a, ProtobufCMessage *m,
 {
     size_t n = *(size_t *)member(m, f->quantifier_offset);
     void **list = (void **)member(m, f->offset);
-    ASSERT(n == 0 || f->type == PROTOBUF_C_TYPE_MESSAGE); /* Only analyzed trees have others. */
+    if (n == 0) {
+        *list = NULL;
+        return NULL;
+    }
+    ASSERT(f->type == PROTOBUF_C_TYPE_MESSAGE); /* Only analyzed trees have others. */
     TRY(own_bytes(a, list, n * sizeof(void *)));
     for (size_t k = 0; k < n; k++) {
         TRY(tree_own(a, (void **)*list + k));
