@@ -309,9 +309,10 @@ static void every_command_has_help(void **state)
 /* ---- sherd local ---- */
 
 /* The first of 10 * nodes ports, below those that the kernel gives to clients. */
+/* Below the ports that test/integration/ports.py gives to the tests that run beside this one. */
 static int free_ports(void)
 {
-    return 20000 + getpid() % 400 * 30;
+    return 12000 + getpid() % 300 * 30;
 }
 
 static void local_up_down_kill_start(void **state)
