@@ -308,8 +308,7 @@ static void every_command_has_help(void **state)
 
 /* ---- sherd local ---- */
 
-/* The first of 10 * nodes ports, below those that the kernel gives to clients. */
-/* Below the ports that test/integration/ports.py gives to the tests that run beside this one. */
+/* The first of 10 * nodes ports, below those of test/integration/ports.py and of the kernel's clients. */
 static int free_ports(void)
 {
     return 12000 + getpid() % 300 * 30;
