@@ -331,6 +331,7 @@ def statements(source, cluster):
     refused(here, "ALTER SUBSCRIPTION statements OWNER TO plain", "42501", "superuser")
     refused(here, "ALTER SUBSCRIPTION statements OWNER TO boss; DROP ROLE boss", "2BP01", "owner of subscription statements")
     query(here, "CREATE ROLE leaver SUPERUSER; ALTER SUBSCRIPTION statements OWNER TO leaver")
+    await_that(lambda: pair.status()["node_id"], "a node claims it again", PATIENCE_S)  # The claim would conflict with the next change.
     refused(here, "REASSIGN OWNED BY leaver TO plain", "42501", "superuser")
     query(here, "REASSIGN OWNED BY leaver TO boss; DROP ROLE leaver")
     refused(here, "DROP ROLE boss", "2BP01", "owner of subscription statements")
