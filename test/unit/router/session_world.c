@@ -17,6 +17,7 @@
 #include "schema/table_users.h"
 #include "session/session_internal.h"
 #include "stats/usage.h"
+#include "stats/tenant_usage.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -706,6 +707,7 @@ void session_world_destroy(struct session_world *w)
     admission_deinit(w->router.admission);
     mem_free(w->router.admission);
     usage_destroy(w->router.usage);
+    tenant_usage_destroy(&w->router);
     registry_destroy(&w->router);
     router_shared_unref(w->router.shared);
     mem_free(w->router.archiver);
