@@ -344,7 +344,7 @@ struct status *node_open_stores(struct node *n)
         size_t cache_mb = c->cache_mb != 0 ? c->cache_mb : CONFIG_CACHE_MB;
         store_hot_enable(n->state, (cache_mb << 20) / 2, NODE_HOT_EVERY);
         /* Most entries are deleted again before level 0 is compacted. */
-        store_set_sizes(n->log, &(struct store_sizes){.level0_bytes = 2 * node_stores_memtable_bytes(c)});
+        store_set_sizes(n->log, &(struct store_sizes){.level0_bytes = 4 * node_stores_memtable_bytes(c)});
     }
     if (st == NULL && !c->whole_files) {
         store_set_whole_files_bytes(n->state, STORE_WHOLE_FILES_NEVER);

@@ -427,7 +427,7 @@ static void grow_memtables(struct config *cfg, bool is_given)
     share = share < most ? share : most;
     cfg->memtable_bytes.first = at_least(share, first);
     cfg->memtable_bytes.further = at_least(share, at_least(first / cfg->loops, (size_t)4 << 20));
-    /* Level 0 of the log store takes twice their sum in at most 16 files. */
+    /* Level 0 of the log store takes up to four times their sum, in at most 16 files. */
     size_t log = share * cfg->loops / 8;
     cfg->memtable_bytes.log = at_least(log < most ? log : most, cfg->memtable_bytes.log);
 }

@@ -3,7 +3,6 @@
 #include "db/write_batch_internal.h"
 #include "ldb_files.h"
 #include "ldb_reader.h"
-#include "util/hash.h"
 
 #include <algorithm>
 #include <cstring>
@@ -27,6 +26,7 @@ extern "C" {
 #include "ldb_batch.h"
 #include "ldb_block.h"
 #include "ldb_env.h"
+#include "ldb_filter.h"
 #include "ldb_key.h"
 #include "ldb_stage.h"
 #include "ldb_table.h"
@@ -319,7 +319,8 @@ struct TableBuilder::Rep {
 TableBuilder::TableBuilder(const Options &options, WritableFile *file)
     : rep_(new Rep{static_cast<Output *>(file), nullptr})
 {
-    rep_->table = ldb_table_create(rep_->output->file, options.filter_policy != nullptr);
+    unsigned bits = options.is_last_level ? LDB_FILTER_BITS : LDB_FILTER_UPPER_BITS;
+    rep_->table = ldb_table_create(rep_->output->file, options.filter_policy != nullptr ? bits : 0);
     if (options.compression == kSnappyCompression) {
         ldb_table_compress(rep_->table);
     }
@@ -603,9 +604,4 @@ bool ldb_cursor_prev(ldb_cursor *c, slice *key, slice *value)
 char *ldb_cursor_error(ldb_cursor *c)
 {
     return text_of(c->it->status());
-}
-
-uint32_t ldb_hash(slice key, uint32_t seed)
-{
-    return leveldb::Hash(reinterpret_cast<const char *>(key.data), key.len, seed);
 }

@@ -61,9 +61,6 @@ bool ldb_hides(struct ldb *db, struct slice first, struct slice last);
 char *ldb_reclaim(struct ldb *db);
 char *ldb_ingest(struct ldb *db, const char *store, uint64_t id, uint32_t count);
 
-/* The hash function of LevelDB's Bloom filters. */
-uint32_t ldb_hash(struct slice key, uint32_t seed);
-
 /* An empty bound is none. */
 void ldb_compact_range(struct ldb *db, struct slice start, struct slice end);
 

@@ -38,6 +38,8 @@ enum {
     LEVEL0_FULL = LDB_LEVEL0_STOP - 4,
     MEMTABLE_FULL_PERCENT = 85, /* beyond its size; at 100 writes block until the flush ends */
     SHORT_TABLE_BYTES = 1 << 20,
+    LARGE_BATCH_BYTES = 128 << 10,
+    HEAVY_WINDOW_BYTES = 1 << 20, /* From this intake on, every batch counts as large. */
     BURST_MEMTABLES = 12,
     BURST_PAUSE_US = 300000,     /* without a large batch: the burst is over */
     LOG_AGAIN_US = 1000000,      /* after that */
@@ -347,9 +349,8 @@ struct ldb_shape *ldb_env_shape(struct ldb_env *e)
 
 /* ---- writing to the database ---- */
 
-void ldb_env_expect_large(struct ldb_env *e, size_t bytes)
+static void extend_burst(struct ldb_env *e, size_t bytes)
 {
-    pthread_mutex_lock(&e->mutex);
     uint64_t now = now_us();
     if (now > e->burst_ends_us) {
         e->burst_began = e->memtables;
@@ -359,6 +360,14 @@ void ldb_env_expect_large(struct ldb_env *e, size_t bytes)
     e->burst_bytes += bytes;
     if (e->burst_bytes >= e->options.write_buffer_bytes / 4) {
         e->has_log_ended = true;
+    }
+}
+
+void ldb_env_expect_replayed(struct ldb_env *e, size_t bytes)
+{
+    pthread_mutex_lock(&e->mutex);
+    if (bytes >= LARGE_BATCH_BYTES || e->last_intake.bytes >= HEAVY_WINDOW_BYTES) {
+        extend_burst(e, bytes);
     }
     pthread_mutex_unlock(&e->mutex);
 }

@@ -32,10 +32,11 @@ struct ldb_shape *ldb_env_shape(struct ldb_env *e);
 
 /* ---- for the store; results as in ldb.h ---- */
 
-/* Before a large batch. Compactions give way to a burst of them, and from a quarter of the write buffer
- * on, the log of the present memtable ends: what is written until the next one begins reaches the disk
- * only as a table. A synced write and ldb_env_close() make that table. */
-void ldb_env_expect_large(struct ldb_env *e, size_t bytes);
+/* Before a batch that a crash may lose. Large batches, and all batches while the store gets 5 MB a second,
+ * form a burst. Compactions give way to it, and from a quarter of the write buffer on, the log of the
+ * present memtable ends: what is written until the next one begins reaches the disk only as a table. A
+ * synced write and ldb_env_close() make that table. */
+void ldb_env_expect_replayed(struct ldb_env *e, size_t bytes);
 char *ldb_env_write(struct ldb_env *e, struct ldb *db, const struct ldb_changes *c, bool sync);
 /* Returns when all that was written before is in synced tables. */
 char *ldb_env_make_table(struct ldb_env *e, struct ldb *db);

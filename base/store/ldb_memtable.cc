@@ -18,11 +18,11 @@
 #include "ldb_patch.h"
 
 #include <new>
-#include <xxhash.h>
 
 extern "C" {
 #include "base/store/warm.h"
 #include "ldb_batch.h"
+#include "ldb_filter.h"
 }
 
 namespace leveldb
@@ -59,7 +59,7 @@ struct MemTableFilter {
 
 bool MemTable::MayHave(const Slice &user_key) const
 {
-    uint64_t hash = XXH3_64bits(user_key.data(), user_key.size());
+    uint64_t hash = ldb_filter_hash(slice_make(user_key.data(), user_key.size()));
     uint64_t bits = MemTableFilter::bits_of(hash);
     bool may_have = !store_has_lookup_shortcuts();
     for (const MemTableFilter *f = filter_.load(std::memory_order_acquire); f != nullptr;
@@ -165,7 +165,7 @@ class MemTableAccess
                 memtable_->filter_.store(f, std::memory_order_release);
             }
             f->room--;
-            uint64_t hash = XXH3_64bits(key.data, key.len);
+            uint64_t hash = ldb_filter_hash(key);
             Pending &oldest = pending_[added_++ % DELAY];
             set(oldest);
             oldest = {&f->word_of(hash), MemTableFilter::bits_of(hash)};

@@ -17,6 +17,12 @@ bool ldb_charges_miss(void);
 /* Whether a compaction ends its output file before this key. Either answer is always correct. */
 bool ldb_ends_file(struct slice key);
 
+/* Whether an entry hides the next one from every reader whose sequence number is at least this one. */
+static inline bool ldb_hides_older(struct slice key, struct slice next, uint64_t oldest_read)
+{
+    return slice_eq(ldb_untagged(key), ldb_untagged(next)) && ldb_tag(key) >> 8 <= oldest_read;
+}
+
 #ifdef __cplusplus
 }
 #endif

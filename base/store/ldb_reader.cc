@@ -28,6 +28,7 @@
 
 extern "C" {
 #include "ldb_block.h"
+#include "ldb_filter.h"
 #include "ldb_table.h"
 }
 
@@ -84,7 +85,8 @@ struct TableFile {
     BlockRef index;
     std::vector<ldb_block *> slots;
     StoredBlock filter_bytes;
-    std::unique_ptr<FilterBlockReader> filter; /* or null */
+    slice filter = {};                               /* of the whole file, or empty */
+    std::unique_ptr<FilterBlockReader> block_filter; /* which earlier releases wrote instead */
 
     bool place_of(uint32_t number, BlockHandle *out) const
     {
@@ -113,10 +115,19 @@ struct TableFile {
             expansion =
                 std::max(1.0, static_cast<double>(plain_bytes) / static_cast<double>(data_end));
         }
-        bytes = policy != nullptr ? value_of(std::string("filter.") + policy->Name()) : Slice();
+        if (policy == nullptr) {
+            return s;
+        }
+        bool is_of_blocks = value_of(LDB_FILTER_NAME).empty();
+        bytes = value_of(is_of_blocks ? std::string("filter.") + policy->Name() : LDB_FILTER_NAME);
         BlockHandle place;
         if (place.DecodeFrom(&bytes).ok() && (s = filter_bytes.read(file, place)).ok()) {
-            filter = std::make_unique<FilterBlockReader>(policy, filter_bytes.contents.data);
+            const Slice &data = filter_bytes.contents.data;
+            if (is_of_blocks) {
+                block_filter = std::make_unique<FilterBlockReader>(policy, data);
+            } else if (data.size() >= LDB_FILTER_BUCKET && store_has_lookup_shortcuts()) {
+                filter = ours(data);
+            }
         }
         return s.IsCorruption() ? Status() : s;
     }
@@ -128,13 +139,18 @@ struct TableFile {
                                     filter_bytes.contents.data.size());
     }
 
+    bool rejects(uint64_t hash) const
+    {
+        return filter.len != 0 && !ldb_filter_may_have(filter, hash);
+    }
+
     /* Whether the key may be in that block. Searching a cached block is cheaper than the filter. */
     bool may_have(uint32_t number, slice key) const
     {
         BlockHandle place;
         return number < index->count &&
-               (ldb_cache_peek(&slots[number]) || filter == nullptr || !place_of(number, &place) ||
-                filter->KeyMayMatch(place.offset(), theirs(key)));
+               (block_filter == nullptr || ldb_cache_peek(&slots[number]) ||
+                !place_of(number, &place) || block_filter->KeyMayMatch(place.offset(), theirs(key)));
     }
 
     Status load(uint32_t number, bool fills_cache, BlockRef *out)
@@ -334,6 +350,9 @@ Iterator *Table::NewIterator(const ReadOptions &options) const
 Status Table::InternalGet(const ReadOptions &options, const Slice &key, void *arg,
                           void (*handle_result)(void *, const Slice &, const Slice &))
 {
+    if (rep_->rejects(ldb_filter_hash(ldb_untagged(ours(key))))) {
+        return Status::OK();
+    }
     uint32_t number = ldb_block_seek(rep_->index.get(), ours(key));
     BlockRef b;
     auto found = [=](slice at, slice value) { handle_result(arg, theirs(at), theirs(value)); };
@@ -429,6 +448,7 @@ class ManyLookup
         uint64_t head; /* eight bytes from where the keys begin to differ */
         slice key;     /* with the tag of the sequence; empty once it is settled */
         size_t index;
+        uint64_t hash; /* for the filters of files */
     };
 
     void sort_keys(const slice *keys, size_t count)
@@ -446,7 +466,7 @@ class ManyLookup
         for (size_t i = 0; i < count; i++) {
             memset(slice_copy(at, keys[i]), 0, STORE_KEY_TAG);
             slice key = slice_make(at, keys[i].len + STORE_KEY_TAG);
-            open_.push_back({be64toh(ldb_word(at + prefix.len)), key, i});
+            open_.push_back({be64toh(ldb_word(at + prefix.len)), key, i, ldb_filter_hash(keys[i])});
             memcpy(at + keys[i].len, &tag, sizeof(tag));
             at += key.len;
         }
@@ -578,14 +598,24 @@ class ManyLookup
     {
         std::unique_ptr<Iterator> pin;
         TableFile *table = open_file(file, &pin);
+        if (table == nullptr) {
+            return;
+        }
+        for (const Wanted *w = from; w != to && table->filter.len != 0; w++) {
+            __builtin_prefetch(table->filter.data + ldb_filter_bucket(table->filter.len, w->hash));
+        }
         while (from != to && !is_ended_) {
-            size_t count = std::min(static_cast<size_t>(to - from), GROUP);
-            search_group(table, from, count);
-            from += count;
+            Wanted *group[GROUP];
+            size_t count = 0;
+            for (; from != to && count < GROUP; from++) {
+                group[count] = from;
+                count += table->rejects(from->hash) ? 0 : 1;
+            }
+            search_group(table, group, count);
         }
     }
 
-    void search_group(TableFile *table, Wanted *wanted, size_t count)
+    void search_group(TableFile *table, Wanted *const *wanted, size_t count)
     {
         constexpr uint32_t NONE = UINT32_MAX;
         const ldb_block *index = table->index.get();
@@ -595,35 +625,35 @@ class ManyLookup
         BlockRef held[GROUP];
         for (size_t i = 0; i < count; i++) {
             bool is_same = i > 0 && numbers[i - 1] != NONE &&
-                           ldb_compare(wanted[i].key, ldb_block_key(index, numbers[i - 1])) <= 0;
-            numbers[i] = is_same ? numbers[i - 1] : ldb_block_seek(index, wanted[i].key);
-            numbers[i] = is_same || table->may_have(numbers[i], wanted[i].key) ? numbers[i] : NONE;
+                           ldb_compare(wanted[i]->key, ldb_block_key(index, numbers[i - 1])) <= 0;
+            numbers[i] = is_same ? numbers[i - 1] : ldb_block_seek(index, wanted[i]->key);
+            numbers[i] = is_same || table->may_have(numbers[i], wanted[i]->key) ? numbers[i] : NONE;
         }
         bool is_there = true;
         for (size_t i = 0; i < count && !is_ended_; i++) {
             bool is_same = i > 0 && numbers[i] == numbers[i - 1];
             bool is_shared = i + 1 < count && numbers[i] == numbers[i + 1];
-            auto found = [&](slice key, slice value) { judge(&wanted[i], key, value); };
+            auto found = [&](slice key, slice value) { judge(wanted[i], key, value); };
             if (!is_same) {
                 is_there = numbers[i] == NONE || read_data([&] {
                                return is_shared
                                           ? table->load(numbers[i], fills_cache_, &held[i])
-                                          : table->load_or_search(numbers[i], wanted[i].key,
+                                          : table->load_or_search(numbers[i], wanted[i]->key,
                                                                   fills_cache_, &held[i], found);
                            });
             }
             if (!is_there) { /* The key is probably in that block, so deeper levels are spared. */
-                wanted[i].key.len = 0;
+                wanted[i]->key.len = 0;
                 has_settled_ = true;
             }
             blocks[i] = is_same ? blocks[i - 1] : held[i].get();
-            entries[i] = blocks[i] != nullptr ? ldb_block_seek_begin(blocks[i], wanted[i].key) : 0;
+            entries[i] = blocks[i] != nullptr ? ldb_block_seek_begin(blocks[i], wanted[i]->key) : 0;
         }
         for (size_t i = 0; i < count; i++) {
             const ldb_block *b = blocks[i];
-            uint32_t entry = b != nullptr ? ldb_block_seek_end(b, wanted[i].key, entries[i]) : 0;
+            uint32_t entry = b != nullptr ? ldb_block_seek_end(b, wanted[i]->key, entries[i]) : 0;
             if (b != nullptr && entry < b->count) {
-                judge(&wanted[i], ldb_block_key(b, entry), ldb_block_value(b, entry));
+                judge(wanted[i], ldb_block_key(b, entry), ldb_block_value(b, entry));
             }
         }
     }

@@ -249,6 +249,7 @@ Status WholeFiles::copy_part(Iterator *entries, DeadFilter *filter, const std::s
         return s;
     }
     Options options = db_->options_;
+    options.is_last_level = ldb_shape_is_last(options.shape, level);
     if (ldb_shape_begin_table(options.shape, part->number, level)) {
         options.compression = kSnappyCompression;
     }

@@ -20,6 +20,7 @@ enum {
     FILE_BYTES_MAX = 32 << 20,
     LEVEL0_EXTRA_MAX = 12, /* Each file there costs every seek a block. */
     DEBT_FILES_MAX = 20,
+    LEVEL0_LIGHT_DUE = 6, /* files, if they are much smaller than their memtables */
 };
 
 struct numbers {
@@ -142,6 +143,16 @@ static bool is_last_full(const struct ldb_shape *s, double first_bytes)
     return last >= 1 && last < LDB_LEVELS - 1 && (double)s->levels[last].bytes > capacity;
 }
 
+/* Each compaction of level 0 rewrites level 1, so it waits for more files if they have little. A level 0
+ * that has less than one memtable is cheap to merge by itself. */
+static unsigned files_for_level1(const struct ldb_shape *s)
+{
+    uint64_t bytes = s->levels[0].bytes;
+    bool is_light = bytes >= s->memtable_bytes && bytes < (LDB_LEVEL0_DUE - 1) * s->memtable_bytes &&
+                    bytes < s->levels[1].bytes;
+    return is_light ? LEVEL0_LIGHT_DUE : LDB_LEVEL0_DUE;
+}
+
 struct ldb_choice ldb_shape_choose(struct ldb_shape *s, const struct ldb_level levels[LDB_LEVELS])
 {
     pthread_mutex_lock(&s->mutex);
@@ -156,8 +167,8 @@ struct ldb_choice ldb_shape_choose(struct ldb_shape *s, const struct ldb_level l
     s->backlog = debt > level0 ? debt : level0;
     if (is_last_full(s, first_bytes)) {
         choice = (struct ldb_choice){(int)s->stats.last_level, 1};
-    } else if (level0 >= LDB_LEVEL0_FIRST || level0 > choice.score * LDB_LEVEL0_DUE) {
-        choice = (struct ldb_choice){0, (double)level0 / LDB_LEVEL0_DUE};
+    } else if (level0 >= LDB_LEVEL0_FIRST || level0 > choice.score * files_for_level1(s)) {
+        choice = (struct ldb_choice){0, (double)level0 / files_for_level1(s)};
     }
     pthread_mutex_unlock(&s->mutex);
     return choice;
@@ -247,10 +258,16 @@ static bool is_over_budget(const struct ldb_shape *s)
     return s->sizes.index_bytes != 0 && s->index_bytes > s->sizes.index_bytes;
 }
 
+bool ldb_shape_is_last(struct ldb_shape *s, int level)
+{
+    return level > 0 && level >= (int)ldb_shape_stats(s).last_level;
+}
+
 bool ldb_shape_begin_table(struct ldb_shape *s, uint64_t number, int level)
 {
+    bool is_upper = !ldb_shape_is_last(s, level);
     pthread_mutex_lock(&s->mutex);
-    if (level == 0 || level < (int)s->stats.last_level) { /* Numbers only rise. */
+    if (is_upper) { /* Numbers only rise. */
         s->upper.at = mem_realloc(s->upper.at, (s->upper.count + 1) * sizeof(number));
         s->upper.at[s->upper.count++] = number;
     }

@@ -59,6 +59,7 @@ bool ldb_shape_compresses(const struct ldb_shape *s, int level);
 /* ---- the memory of indexes and filters ---- */
 
 void ldb_shape_count_index(struct ldb_shape *s, int64_t bytes);
+bool ldb_shape_is_last(struct ldb_shape *s, int level);
 /* A table is about to be written for that level. Returns whether it is compressed. */
 bool ldb_shape_begin_table(struct ldb_shape *s, uint64_t number, int level);
 /* Whether a file that is being opened should keep its filters in memory. */

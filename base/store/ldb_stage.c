@@ -5,6 +5,7 @@
 #include "base/mem.h"
 #include "files/fs.h"
 #include "ldb_env.h"
+#include "ldb_filter.h"
 #include "ldb_key.h"
 #include "ldb_shape.h"
 #include "ldb_table.h"
@@ -50,7 +51,7 @@ int ldb_stage_begin(struct ldb_env *e, const char *store, uint64_t id, uint32_t 
         *out = MEM_NEW(struct ldb_staged_table);
         (*out)->env = e;
         (*out)->file = file;
-        (*out)->table = ldb_table_create(file, has_filters);
+        (*out)->table = ldb_table_create(file, has_filters ? LDB_FILTER_BITS : 0);
         if (ldb_shape_compresses(ldb_env_shape(e), LDB_LEVELS - 1)) {
             ldb_table_compress((*out)->table);
         }

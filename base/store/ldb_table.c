@@ -4,8 +4,8 @@
 #include "base/buf.h"
 #include "base/check.h"
 #include "base/mem.h"
-#include "ldb.h"
 #include "ldb_env.h"
+#include "ldb_filter.h"
 #include "ldb_key.h"
 
 #include <snappy-c.h>
@@ -13,14 +13,9 @@
 enum {
     BLOCK_BYTES = 4096,
     RESTART_EACH = 16, /* entries of a data block: one shares nothing with the key before */
-    FILTER_SHIFT = 11,
     COMPRESSED_BLOCK_BYTES = 16384,
-    COMPRESSED_FILTER_SHIFT = 14,
-    FILTER_PROBES = 6,
     FOOTER_PLACES_BYTES = 40,
 };
-#define FILTER_NAME "filter.leveldb.BuiltinBloomFilter2"
-#define FILTER_SEED 0xbc9f1d34
 #define MAGIC 0xdb4775248b80fb57
 
 struct block {
@@ -35,11 +30,9 @@ struct ldb_table {
     struct block data, index;
     struct buf last;  /* key */
     struct buf place; /* of the block that ends with it, until the index has that */
-    bool has_filters;
-    struct buf hashes; /* u32: of the keys that are in no filter yet */
-    struct block filters;
+    unsigned filter_bits;
+    struct buf hashes; /* u64: of all keys */
     size_t block_bytes;
-    uint8_t filter_shift;
     bool is_compressed;
     struct buf packed;    /* scratch */
     uint64_t saved_bytes; /* by compression */
@@ -121,58 +114,29 @@ static void write_block(struct ldb_table *t, struct block *b, struct buf *place)
     write_checked(t, b, place);
 }
 
-/* ---- filters ---- */
-
-/* Of the keys since the last one; empty without any. */
-static void add_filter(struct ldb_table *t)
+static void write_filter(struct ldb_table *t, struct block *names)
 {
-    size_t count = t->hashes.len / sizeof(uint32_t), size = (count * LDB_FILTER_BITS + 7) / 8;
-    put_le32(&t->filters.restarts, t->filters.bytes.len);
-    t->filters.count++;
-    if (count == 0) {
-        return;
-    }
-    size = size > 8 ? size : 8;
-    uint8_t *out = memset(buf_extend(&t->filters.bytes, size + 1), 0, size);
-    uint64_t bits = 8 * size, inverse = UINT64_MAX / bits + 1;
-    out[size] = FILTER_PROBES;
-    for (size_t i = 0; i < count; i++) {
-        uint32_t hash;
-        memcpy(&hash, t->hashes.data + i * sizeof(hash), sizeof(hash));
-        uint32_t stride = hash >> 17 | hash << 15;
-        for (int probe = 0; probe < FILTER_PROBES; probe++, hash += stride) {
-            size_t bit =
-                (size_t)((unsigned __int128)(inverse * hash) * bits >> 64); /* hash % bits */
-            out[bit / 8] |= (uint8_t)(1 << bit % 8);
-        }
-    }
-    buf_clear(&t->hashes);
-}
-
-static void write_filters(struct ldb_table *t, struct block *names)
-{
+    struct block filter = {0};
     struct buf place = {0};
-    if (t->hashes.len != 0) {
-        add_filter(t);
+    size_t count = t->hashes.len / sizeof(uint64_t), bytes = ldb_filter_bytes(count, t->filter_bits);
+    memset(buf_extend(&filter.bytes, bytes), 0, bytes);
+    for (size_t i = 0; i < count; i++) {
+        ldb_filter_add(filter.bytes.data, bytes, ldb_word(t->hashes.data + i * sizeof(uint64_t)));
     }
-    size_t end = t->filters.bytes.len;
-    buf_put_slice(&t->filters.bytes, buf_slice(&t->filters.restarts));
-    put_le32(&t->filters.bytes, end);
-    buf_put_u8(&t->filters.bytes, t->filter_shift);
-    write_checked(t, &t->filters, &place);
-    block_add_whole(names, slice_str(FILTER_NAME), buf_slice(&place));
+    write_checked(t, &filter, &place);
+    block_add_whole(names, slice_str(LDB_FILTER_NAME), buf_slice(&place));
+    block_deinit(&filter);
     buf_deinit(&place);
 }
 
 /* ---- the table ---- */
 
-struct ldb_table *ldb_table_create(struct ldb_file *file, bool has_filters)
+struct ldb_table *ldb_table_create(struct ldb_file *file, unsigned filter_bits)
 {
     struct ldb_table *t = MEM_NEW(struct ldb_table);
     t->file = file;
-    t->has_filters = has_filters;
+    t->filter_bits = filter_bits;
     t->block_bytes = BLOCK_BYTES;
-    t->filter_shift = FILTER_SHIFT;
     return t;
 }
 
@@ -181,27 +145,17 @@ void ldb_table_compress(struct ldb_table *t)
     ASSERT(t->keys == 0);
     t->is_compressed = true;
     t->block_bytes = COMPRESSED_BLOCK_BYTES;
-    t->filter_shift = COMPRESSED_FILTER_SHIFT;
 }
 
 void ldb_table_destroy(struct ldb_table *t)
 {
     block_deinit(&t->data);
     block_deinit(&t->index);
-    block_deinit(&t->filters);
     buf_deinit(&t->last);
     buf_deinit(&t->place);
     buf_deinit(&t->hashes);
     buf_deinit(&t->packed);
     mem_free(t);
-}
-
-static void end_data_block(struct ldb_table *t)
-{
-    write_block(t, &t->data, &t->place);
-    while (t->has_filters && t->filters.count < t->bytes >> t->filter_shift) {
-        add_filter(t);
-    }
 }
 
 /* An index stays in memory, so it gets a short key between the block's last and `next` if there is
@@ -231,15 +185,15 @@ void ldb_table_add(struct ldb_table *t, struct slice key, struct slice value)
     } else {
         block_add(&t->data, slice_shared(buf_slice(&t->last), key), key, value);
     }
-    if (t->has_filters) {
-        uint32_t hash = ldb_hash(ldb_untagged(key), FILTER_SEED);
+    if (t->filter_bits != 0) {
+        uint64_t hash = ldb_filter_hash(ldb_untagged(key));
         buf_put(&t->hashes, &hash, sizeof(hash));
     }
     buf_clear(&t->last);
     slice_copy(buf_extend(&t->last, key.len), key);
     t->keys++;
     if (t->data.bytes.len + t->data.restarts.len >= t->block_bytes) {
-        end_data_block(t);
+        write_block(t, &t->data, &t->place);
     }
 }
 
@@ -248,15 +202,15 @@ int ldb_table_finish(struct ldb_table *t)
     struct block names = {0};
     struct buf footer = {0};
     if (t->data.count != 0) {
-        end_data_block(t);
+        write_block(t, &t->data, &t->place);
     }
     if (t->place.len != 0) {
         index_block(t, slice_make(NULL, 0));
     }
     uint8_t plain[VARINT_BYTES_MAX];
     size_t plain_len = (size_t)(set_varint(plain, t->bytes + t->saved_bytes) - plain);
-    if (t->has_filters) {
-        write_filters(t, &names);
+    if (t->filter_bits != 0) {
+        write_filter(t, &names);
     }
     if (t->saved_bytes != 0) {
         block_add_whole(&names, slice_str(LDB_PLAIN_NAME), slice_make(plain, plain_len));

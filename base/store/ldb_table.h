@@ -2,13 +2,11 @@
  * Writing LevelDB's table files, behind its class TableBuilder. The library's own copies each key four
  * times, with a call for each part. store_merge.c has the format of blocks.
  *
- *   table    data block ... | filters | a block that names them | index block | footer
+ *   table    data block ... | filter (ldb_filter.h) | a block of names | index block | footer
  *   block    its bytes | 0, or 1 for Snappy | masked CRC-32C u32 LE
- *   filters  one for the blocks that begin in each 2 kB of the file | u32 LE where each begins |
- *            u32 LE where these numbers begin | 11
  *
- * A compressed table has larger blocks and one filter for each 16 kB. Its block of names also has
- * LDB_PLAIN_NAME, which the library ignores.
+ * A compressed table has larger blocks. The library ignores the names below, and so reads these files
+ * without a filter.
  *
  * An `int` result is 0 or the errno of the first write that failed.
  */
@@ -17,14 +15,15 @@
 
 #include "base/slice.h"
 
-#define LDB_FILTER_BITS 10 /* a key, in the library's Bloom filter */
+#define LDB_FILTER_NAME "sherd.filter" /* its place */
 #define LDB_PLAIN_NAME "sherd.plain" /* a varint: what the data blocks take uncompressed */
 
 struct ldb_file;
 struct ldb_table;
 
-/* The file is borrowed, and is neither synced nor closed here. */
-struct ldb_table *ldb_table_create(struct ldb_file *file, bool has_filters);
+/* The file is borrowed, and is neither synced nor closed here. filter_bits is for each key; with 0 the
+ * table has no filter. */
+struct ldb_table *ldb_table_create(struct ldb_file *file, unsigned filter_bits);
 /* Before the first key. */
 void ldb_table_compress(struct ldb_table *t);
 void ldb_table_destroy(struct ldb_table *t);

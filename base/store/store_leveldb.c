@@ -1,8 +1,8 @@
 /*
  * The store on LevelDB, by ldb.h; its error texts stop here.
  *
- * In a store that is replayed, a burst of large batches goes without the write-ahead log: Raft's log
- * holds the same bytes. Small batches keep it, so that a process that is killed starts where it was.
+ * In a store that is replayed, a burst of writes goes without the write-ahead log: Raft's log
+ * holds the same bytes. Light writes keep it, so that a process that is killed starts where it was.
  *
  * The first write that fails closes the store to writing: the tail of the write-ahead log is
  * unknown then, and LevelDB itself would append behind it (only a failed sync stops it). Every
@@ -38,7 +38,6 @@
     "unused node.id (cluster.join): its replicas are rebuilt from the others."
 #define WRITE_BUFFER_DEFAULT ((size_t)16 << 20)
 #define CACHE_DEFAULT ((size_t)32 << 20)
-#define UNLOGGED_BYTES ((size_t)128 << 10)
 #define OPEN_FILES_AMPLE 1000 /* with fewer, none are spared for the removal of files */
 #define OPEN_FILES_MAX (1 << 24)
 
@@ -131,7 +130,7 @@ static struct status *read_failed(struct store_ldb *s, char *err)
 
 static struct status *open_error(const char *path, char *err)
 {
-    if (strstr(err, "LOCK") != NULL || strstr(err, "lock ") != NULL) {
+    if (strstr(err, "IO error: lock ") == err) {
         if (strstr(err, strerror(EACCES)) == NULL && strstr(err, strerror(ENOSPC)) == NULL) {
             mem_free(err);
             return status_hint(status_sql(INVALID, "55006", "the directory \"%s\" is in use", path),
@@ -357,8 +356,8 @@ static struct status *ldb_write(struct store *base, struct store_batch *batch, b
     if (sync) {
         disk_wait_begin(&wait, batch->bytes);
         failpoint_delay(FP_DISK_SYNC);
-    } else if (s->is_replayed && batch->bytes >= UNLOGGED_BYTES) {
-        ldb_env_expect_large(s->env, batch->bytes);
+    } else if (s->is_replayed) {
+        ldb_env_expect_replayed(s->env, batch->bytes);
     }
     if (s->given_bytes != NULL) {
         metric_add(s->given_bytes, (int64_t)batch->bytes);

@@ -14,6 +14,7 @@
 #include "base/store/warm.h"
 
 #include "base/fiber.h"
+#include "base/store_many.h"
 #include "files/disk_read.h"
 #include "loop/aside.h"
 #include "store_internal.h"
@@ -50,6 +51,18 @@ bool store_is_cold(const struct store *s)
 void store_warm_at_random(struct store *s)
 {
     s->warms_at_random = true;
+}
+
+struct status *store_probe_many(struct store *s, const struct slice *keys, size_t count,
+                                store_found_fn found, void *ctx)
+{
+    if (are_shortcuts_off || (s->warms_at_random && count % 2 == 0)) {
+        return status_new(UNAVAILABLE, "the keys must be warmed first");
+    }
+    disk_reader = (struct disk_reader){.mode = DISK_PROBE};
+    struct status *st = store_get_many(s, keys, count, found, ctx);
+    disk_reader.mode = DISK_WAIT;
+    return st;
 }
 
 struct warm_job {

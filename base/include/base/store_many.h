@@ -16,6 +16,12 @@ typedef bool (*store_found_fn)(void *ctx, size_t index, struct slice value);
 struct status *store_get_many(struct store *s, const struct slice *keys, size_t count,
                               store_found_fn found, void *ctx) STATUS_MUST_CHECK;
 
+/* The same, but it fails where it would wait for the disk, perhaps after some calls of `found`. The
+ * caller then warms the keys (base/store/warm.h) and reads them again. So keys that are in memory are
+ * looked up only once. */
+struct status *store_probe_many(struct store *s, const struct slice *keys, size_t count,
+                                store_found_fn found, void *ctx) STATUS_MUST_CHECK;
+
 /* Changes the limit that store_options.cache_bytes has set. */
 void store_cache_resize(struct store *s, size_t bytes);
 /* What the cache holds now. */

@@ -1,12 +1,13 @@
 /*
  * What stands in for parts of LevelDB. The judge is the shared library, which has none of it: it reads
- * the files that the store has written, with checksums and filters.
+ * the files that the store has written, with their checksums.
  */
 #include "base/mem.h"
 #include "base/metrics.h"
 #include "base/rng.h"
 #include "base/store.h"
 #include "base/store_walk.h"
+#include "store/ldb_filter.h"
 
 #include "cmocka_all.h"
 
@@ -349,6 +350,32 @@ static void keys_that_are_flushed_beside_a_compaction_hide_no_others(void **stat
     buf_deinit(&value);
 }
 
+/* Each compaction of level 0 rewrites level 1, and lasts long enough for the next flush. */
+static void a_compaction_of_a_range_ends_although_flushes_go_on(void **state)
+{
+    enum { COUNT = 100000, FLUSHES_MAX = 1000 };
+    struct fixture *f = *state;
+    for (int level = 2; level >= 0; level--) { /* A flush stays above the files that it overlaps. */
+        for (uint32_t n = 0; n < COUNT; n += level == 1 ? 1 : COUNT - 1) {
+            store_batch_put(f->batch, number_key(f, n), slice_str("a value"));
+        }
+        write_batch(f);
+        assert_null(store_flush(f->store));
+    }
+    struct compactor c = {.store = f->store};
+    pthread_t thread;
+    assert_int_equal(pthread_create(&thread, NULL, compact_everything, &c), 0);
+    for (int flushes = 0; !c.is_done && flushes < FLUSHES_MAX; flushes++) {
+        store_batch_put(f->batch, number_key(f, 0), slice_str(""));
+        store_batch_put(f->batch, number_key(f, COUNT), slice_str(""));
+        write_batch(f);
+        assert_null(store_flush(f->store));
+    }
+    bool has_ended = c.is_done;
+    assert_int_equal(pthread_join(thread, NULL), 0);
+    assert_true(has_ended);
+}
+
 static size_t bytes_of_files(const struct fixture *f, const char *pattern)
 {
     char *path = mem_printf("%s/%s", f->dir, pattern);
@@ -362,6 +389,70 @@ static size_t bytes_of_files(const struct fixture *f, const char *pattern)
     globfree(&found);
     mem_free(path);
     return bytes;
+}
+
+static void a_flush_keeps_only_the_values_that_can_still_be_read(void **state)
+{
+    enum { VALUE_BYTES = 1000, ROUNDS = 200, SEEN = 77 };
+    struct fixture *f = *state;
+    struct store_snapshot *snapshot = NULL;
+    struct buf value = {0};
+    for (uint32_t round = 0; round < 2 * ROUNDS; round++) {
+        uint8_t bytes[VALUE_BYTES] = {(uint8_t)round};
+        store_batch_put(f->batch, number_key(f, round / ROUNDS), slice_make(bytes, sizeof(bytes)));
+        write_batch(f);
+        if (round == ROUNDS - 1) {
+            assert_null(store_flush(f->store));
+            assert_in_range(bytes_of_files(f, "*.ldb"), VALUE_BYTES, 2 * VALUE_BYTES);
+        }
+        snapshot = round == ROUNDS + SEEN ? store_snapshot_create(f->store) : snapshot;
+    }
+    assert_null(store_flush(f->store));
+    const struct {
+        const struct store_snapshot *at;
+        uint32_t key, round;
+    } reads[] = {{NULL, 0, ROUNDS - 1}, {NULL, 1, 2 * ROUNDS - 1}, {snapshot, 1, ROUNDS + SEEN}};
+    for (size_t i = 0; i < sizeof(reads) / sizeof(reads[0]); i++) {
+        bool is_found = false;
+        assert_null(store_get(f->store, reads[i].at, number_key(f, reads[i].key), &value, &is_found));
+        assert_true(is_found);
+        assert_int_equal(value.data[0], (uint8_t)reads[i].round);
+    }
+    store_snapshot_destroy(f->store, snapshot);
+    buf_deinit(&value);
+}
+
+static void the_filter_of_a_file_passes_its_keys_and_few_others(void **state)
+{
+    struct fixture *f = *state;
+    const struct {
+        unsigned bits, passed_max;
+    } sizes[] = {{LDB_FILTER_BITS, KEYS * 16 / 1000}, {LDB_FILTER_UPPER_BITS, KEYS * 2 / 1000}};
+    for (size_t i = 0; i < sizeof(sizes) / sizeof(sizes[0]); i++) {
+        size_t bytes = ldb_filter_bytes(KEYS, sizes[i].bits), passed[2] = {0};
+        uint8_t *filter = mem_zalloc(bytes);
+        for (uint32_t n = 0; n < KEYS; n++) {
+            ldb_filter_add(filter, bytes, ldb_filter_hash(number_key(f, 2 * n)));
+        }
+        for (uint32_t n = 0; n < 2 * KEYS; n++) {
+            passed[n % 2] +=
+                ldb_filter_may_have(slice_make(filter, bytes), ldb_filter_hash(number_key(f, n)));
+        }
+        assert_int_equal(passed[0], KEYS);
+        assert_in_range(passed[1], 0, sizes[i].passed_max);
+        mem_free(filter);
+    }
+}
+
+/* Stored filters would lose keys if another xxHash or a changed formula chose other bits. */
+static void the_bits_of_a_key_in_a_filter_never_change(void **state)
+{
+    (void)state;
+    uint64_t hash = ldb_filter_hash(slice_str("a stored key"));
+    assert_int_equal(hash, UINT64_C(0x366a7ccbdd8671cc));
+    assert_int_equal(ldb_filter_bucket(1000 * LDB_FILTER_BUCKET, hash), 6784);
+    assert_int_equal(ldb_filter_bit(hash, 0), 4);
+    assert_int_equal(ldb_filter_bit(hash, 7), 231);
 }
 
 static bool count_key(void *count, struct slice key, struct slice value)
@@ -408,6 +499,10 @@ int main(void)
         TEST(lookups_that_pass_a_file_do_not_have_it_compacted),
         TEST(deleted_keys_stay_deleted_when_a_file_ends_behind_their_deletion),
         TEST(keys_that_are_flushed_beside_a_compaction_hide_no_others),
+        TEST(a_compaction_of_a_range_ends_although_flushes_go_on),
+        TEST(a_flush_keeps_only_the_values_that_can_still_be_read),
+        TEST(the_filter_of_a_file_passes_its_keys_and_few_others),
+        TEST(the_bits_of_a_key_in_a_filter_never_change),
         TEST(the_manifest_and_the_log_of_compactions_stay_small),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

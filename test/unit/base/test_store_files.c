@@ -4,6 +4,7 @@
  */
 #include "base/disk/encryption.h"
 #include "base/mem.h"
+#include "base/metrics.h"
 #include "base/store.h"
 
 #include "cmocka_all.h"
@@ -330,6 +331,40 @@ static void large_batches_go_without_the_log_and_promises_hold(void **state)
     assert_int_equal(keys_after_a_kill(f), 7);
 }
 
+static void many_small_batches_go_without_the_log_too(void **state)
+{
+    struct fixture *f = *state;
+    enum { SMALL = 20000, WRITES_MAX = 100000 };
+    store_close(f->store);
+    assert_null(store_leveldb_open(
+        f->dir, &(struct store_options){.replayed = true, .name = "heavy"}, &f->store));
+    const struct metric *logged =
+        metric_counter("sherd_store_written_bytes_total", "store=\"heavy\",to=\"log\"", "");
+    int writes = 0;
+    for (int64_t before = -1; metric_value(logged) > before; writes++) {
+        assert_true(writes < WRITES_MAX);
+        before = metric_value(logged);
+        write_value(f->store, writes % 100, SMALL, false);
+    }
+    assert_true(writes > 100);
+    write_value(f->store, 100, 10, true);
+    assert_int_equal(keys_after_a_kill(f), 101);
+}
+
+static void damage_is_not_taken_for_another_server(void **state)
+{
+    struct fixture *f = *state;
+    struct store *s = NULL;
+    char *dir = mem_printf("%s/block device", f->dir);
+    assert_null(store_leveldb_open(dir, NULL, &s));
+    store_close(s);
+    char *current = mem_printf("%s/CURRENT", dir);
+    damage(current);
+    fails(store_leveldb_open(dir, NULL, &s), STATUS_CORRUPT, "XX001");
+    mem_free(current);
+    mem_free(dir);
+}
+
 /* Tables of every release have one order, whatever the length of keys and where they differ. */
 static void keys_are_in_the_order_of_their_bytes(void **state)
 {
@@ -506,6 +541,8 @@ int main(void)
         TEST(leveldb_drops_a_synced_write_that_was_on_its_way),
         TEST(leveldb_refuses_a_log_that_has_lost_synced_writes),
         TEST(large_batches_go_without_the_log_and_promises_hold),
+        TEST(many_small_batches_go_without_the_log_too),
+        TEST(damage_is_not_taken_for_another_server),
         TEST(keys_are_in_the_order_of_their_bytes),
         TEST(a_flush_among_writers_is_not_left_out),
         TEST(a_hurried_flush_holds_large_writers_and_leaves_a_short_one),

@@ -36,7 +36,7 @@ struct status *store_warm(struct fiber *f, struct store *s, const struct store_n
 void store_warm_at_random(struct store *s);
 
 /* False with SHERD_LOOKUP_SHORTCUTS=off. Then a write looks its keys up one by one, the filters of
- * memtables are not asked, and each block is decoded. */
+ * memtables and whole files are not asked, store_probe_many() always fails, and each block is decoded. */
 bool store_has_lookup_shortcuts(void);
 
 /* To whom a read that blocks the loop is attributed. */
