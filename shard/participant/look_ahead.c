@@ -1,27 +1,32 @@
 /* See look_ahead.h. */
 #include "look_ahead.h"
 
-#include "bounds.h"
 #include "storage/lookups.h"
 #include "storage/warm.h"
 
 enum { ABSENT_ENTRIES = 16 }; /* for each range that is expected to have only tombstones */
 
-void look_ahead_keys(struct part *p, const struct work *w, const struct slice *keys, size_t count)
+static bool look_up(struct part *p, const struct slice *keys, size_t count, bool is_probe)
 {
-    struct mvcc_cursor *c = count >= LOOKUPS_MIN ? part_walk_view(p, w).cursor : NULL;
-    if (c != NULL && store_has_lookup_shortcuts()) {
-        STORE_READS_FOR(STORE_FOR_WRITE);
-        lookups_destroy(c->lookups);
-        c->lookups = lookups_create(p->state->store, keys, count);
+    bool is_worth_it = count >= LOOKUPS_MIN && store_has_lookup_shortcuts();
+    struct mvcc_cursor *c = is_worth_it ? part_walk_view(p, NULL).cursor : NULL;
+    if (c == NULL) {
+        return false;
     }
+    STORE_READS_FOR(STORE_FOR_WRITE);
+    lookups_destroy(c->lookups);
+    c->lookups = lookups_create(p->state->store, keys, count, is_probe);
+    return c->lookups != NULL;
 }
 
-/* A workspace with few locks has no cursor, so its first group ends where it gets one. */
-static size_t group_size(const struct work *w)
+void look_ahead_keys(struct part *p, const struct slice *keys, size_t count)
 {
-    bool is_small = w->pieces == NULL && w->owner.hold_count < SHARD_WALK_LOCKS;
-    return is_small ? SHARD_WALK_LOCKS : LOOKUPS_MAX;
+    (void)look_up(p, keys, count, false);
+}
+
+bool look_ahead_probe(struct part *p, const struct slice *keys, size_t count)
+{
+    return look_up(p, keys, count, true);
 }
 
 /* A key is looked up when it is first locked. */
@@ -39,11 +44,11 @@ int look_ahead_rows(struct part *p, const struct work *w, const struct slice *ke
     struct slice unseen[LOOKUPS_MAX];
     size_t n = 0;
     int covered = 0;
-    for (; covered < count && n < group_size(w); covered++) {
+    for (; covered < count && n < LOOKUPS_MAX; covered++) {
         unseen[n] = keys[selected[covered]];
         n += is_unseen(p, w, unseen[n]);
     }
-    look_ahead_keys(p, w, unseen, n);
+    look_ahead_keys(p, unseen, n);
     return covered;
 }
 
@@ -59,7 +64,7 @@ struct status *look_ahead_ops(struct fiber *f, struct part *p, const struct work
     struct slice keys[LOOKUPS_MAX];
     struct warming warming = {0};
     size_t count = 0;
-    for (; *io_next < req->n_ops && count + warming.range_count < group_size(w); ++*io_next) {
+    for (; *io_next < req->n_ops && count + warming.range_count < LOOKUPS_MAX; ++*io_next) {
         const Sherd__V1__KeyOp *op = req->ops[*io_next];
         struct slice key = slice_make(op->key.data, op->key.len);
         if (op->kind != SHERD__V1__OP_KIND__OP_ABSENT) {
@@ -70,6 +75,9 @@ struct status *look_ahead_ops(struct fiber *f, struct part *p, const struct work
             warming.entries += ABSENT_ENTRIES;
         }
     }
+    if (is_cold && warming.range_count == 0 && look_ahead_probe(p, keys, count)) {
+        return NULL;
+    }
     if (is_cold) {
         for (size_t i = 0; i < count; i++) {
             warming_add_key(&warming, 'd', keys[i]);
@@ -77,6 +85,6 @@ struct status *look_ahead_ops(struct fiber *f, struct part *p, const struct work
         TRY(warming_run(f, p->state->store, &warming, NULL));
         TRY(part_check_open(p, w));
     }
-    look_ahead_keys(p, w, keys, count);
+    look_ahead_keys(p, keys, count);
     return NULL;
 }

@@ -8,10 +8,11 @@
 #include "part.h"
 
 /* Looks up at most LOOKUPS_MAX keys, which are then asked of part_walk_view() in this order. The
- * answers are dropped when the store changes or the turn ends. It does nothing for a workspace
- * with few locks. */
-void look_ahead_keys(struct part *p, const struct work *w, const struct slice *keys, size_t count);
-/* The same for the selected keys that the workspace is about to lock. Returns how many of `selected`
+ * answers are dropped when the store changes or the turn ends. It does nothing for a few keys. */
+void look_ahead_keys(struct part *p, const struct slice *keys, size_t count);
+/* The same without waiting for the disk. False means that the keys must be warmed. */
+bool look_ahead_probe(struct part *p, const struct slice *keys, size_t count);
+/* Looks up the selected keys that the workspace is about to lock. Returns how many of `selected`
  * it has covered. */
 int look_ahead_rows(struct part *p, const struct work *w, const struct slice *keys,
                     const int *selected, int count);

@@ -23,7 +23,8 @@ static void end_cursor(struct task *t)
 struct mvcc_view part_walk_view(struct part *p, const struct work *w)
 {
     struct mvcc_view view = part_view(p, w);
-    if (p->is_dead || (w != NULL && w->pieces == NULL && w->owner.hold_count < SHARD_WALK_LOCKS)) {
+    bool is_small = w != NULL && w->pieces == NULL && w->owner.hold_count < SHARD_WALK_LOCKS;
+    if (p->is_dead || (is_small && p->cursor.lookups == NULL)) {
         return view;
     }
     if (p->cursor_applied != p->state->bytes_applied) {

@@ -360,6 +360,7 @@ struct run {
     size_t at, count;
     size_t warmed;     /* the rows before this one */
     bool is_scattered; /* They were warmed for lookups, not for a walk. */
+    bool has_missed;   /* a block. Until then, a probe stands in for the warming of lookups. */
     uint64_t seq;
     bool passes_locks;
     bool deletes;
@@ -372,15 +373,21 @@ static bool is_same_index(struct slice a, struct slice b)
            memcmp(a.data, b.data, HULL_INDEX_BYTES) == 0;
 }
 
-/* Looks up the next keys of the run, and returns where they end. */
-static size_t look_up_rows(const struct piece_flight *fl, const struct run *r)
+/* Looks up the next keys of the run, and returns where they end. It may find them not warmed. */
+static size_t look_up_rows(const struct piece_flight *fl, struct run *r)
 {
     struct slice keys[LOOKUPS_MAX];
     size_t count = 0;
     for (; count < LOOKUPS_MAX && r->at + count < r->warmed; count++) {
         keys[count] = r->rows[r->at + count].key;
     }
-    look_ahead_keys(fl->part, fl->work, keys, count);
+    if (!r->is_scattered || r->has_missed) {
+        look_ahead_keys(fl->part, keys, count);
+    } else if (!look_ahead_probe(fl->part, keys, count)) {
+        r->has_missed = true;
+        r->warmed = r->at;
+        return r->at;
+    }
     return r->at + count;
 }
 
@@ -415,7 +422,7 @@ static struct status *warm_run(struct fiber *f, struct part *p, struct run *r)
         TRY(warming_run(f, store, &w, NULL));
         r->is_scattered = meets_stored(store, first, last);
     }
-    for (size_t i = r->at; r->is_scattered && i < r->warmed; i++) {
+    for (size_t i = r->at; r->is_scattered && r->has_missed && i < r->warmed; i++) {
         warming_add_key(&w, 'd', r->rows[i].key);
     }
     return r->is_scattered ? warming_run(f, store, &w, NULL) : NULL;
@@ -442,6 +449,7 @@ static struct status *fill_flight(struct piece_flight *fl, struct run *r)
     while (r->at < r->warmed && r->entry.len + rows.saved < full) {
         if (r->at >= looked_up && (r->deletes || pr.gets > 0)) {
             looked_up = look_up_rows(fl, r);
+            continue;
         }
         struct piece_row *row = &r->rows[r->at++];
         enum key_state state;

@@ -40,50 +40,11 @@
 #include "participant/look_ahead.h"
 #include "observe.h"
 #include "participant/piece.h"
-#include "scan.h"
+#include "reading.h"
 #include "sql/entry_form.h"
 #include "sql/fragment_join.h"
 #include "sql/fragment_rows.h"
 #include "sql/operator_impl.h"
-
-struct reading {
-    struct op source; /* first: the input of the operators */
-    struct part *p;
-    struct arena *arena;
-    const Sherd__V1__ReadRequest *req;
-    Sherd__V1__ReadReply *reply;
-    struct fragment *fr;
-    struct work *work; /* or NULL */
-    bool is_recording; /* R4 */
-    bool is_claim;     /* R6 */
-    bool is_latest;    /* read at H: nothing may be missed (R2) */
-    uint64_t ts;
-    uint64_t epoch; /* of the range that the spans were checked against */
-    struct scan scan;
-    struct scan_chunk chunk;
-    struct eval_ctx eval;
-    int ncols; /* decoded, with the key */
-    uint32_t *types;
-    int nout; /* of the source's batches */
-    uint32_t *out_types;
-    int *sel;
-    int nsel;
-    struct lock_hold **holds; /* of the selected rows of a locking read */
-    struct slice *missed;
-    size_t missed_count, missed_cap;
-    size_t *missed_before; /* of a lookup, by row of the chunk: missed_count when it was found */
-    uint64_t lock_timeout_ms;
-    uint64_t seq;            /* of the Write request that the change belongs to */
-    bool is_refused;         /* the change breaks a constraint */
-    struct slice changed;    /* its row, where the router wants it (W9) */
-    uint64_t page_end;       /* scan.seen at which the page ends */
-    uint64_t newest;         /* a version newer than the snapshot was met under a lock */
-    bool is_deleted;         /* and it is a tombstone */
-    struct arena *scratch;   /* of one chunk; = arena for the first of a plain page */
-    struct arena *filtering; /* of one evaluation of the filter */
-    struct arena *longest;   /* the chunk's rows of LONG_BYTES and more; or NULL */
-    struct buf *encoded;     /* of the reply */
-};
 
 /* ---- spans ---- */
 
@@ -210,7 +171,7 @@ static struct status *settle(struct fiber *f, struct reading *rd)
 }
 
 /* R5: of rows, only the decoded columns are validated. Index entries are validated whole. */
-static struct work_reading reading_of(const struct reading *rd, bool has_rows)
+struct work_reading reading_use(const struct reading *rd, bool has_rows)
 {
     bool by_columns =
         has_rows && !rd->req->current && version_has(rd->p->env->version, FEATURE_COLUMN_READS);
@@ -220,22 +181,22 @@ static struct work_reading reading_of(const struct reading *rd, bool has_rows)
 
 /* ---- long rows ---- */
 
-static struct status *check_reader(struct fiber *f, struct reading *rd)
+struct status *reading_check(struct fiber *f, struct reading *rd)
 {
     TRY(part_confirm(f, rd->p));
     TRY(rd->work != NULL ? part_check_open(rd->p, rd->work) : NULL);
     return check_watermark(rd);
 }
 
-static struct status *load_long(struct fiber *f, struct reading *rd, struct slice key,
-                                struct slice *io_row)
+struct status *reading_load_long(struct fiber *f, struct reading *rd, struct slice key,
+                                 struct slice *io_row)
 {
     struct arena *a = rd->scratch;
     if (long_row_size(*io_row) >= LONG_BYTES) {
         a = rd->longest = rd->longest != NULL ? rd->longest : arena_create(0);
     }
     struct status *st = long_row_read(f, rd->p, a, key, io_row);
-    struct status *cause = st == NULL || st->code == STATUS_CORRUPT ? check_reader(f, rd) : NULL;
+    struct status *cause = st == NULL || st->code == STATUS_CORRUPT ? reading_check(f, rd) : NULL;
     if (cause != NULL) {
         status_free(st);
         return cause;
@@ -247,103 +208,8 @@ static struct status *load_last(struct fiber *f, struct reading *rd)
 {
     struct scan_chunk *c = &rd->chunk;
     int at = c->count - 1;
-    TRY(load_long(f, rd, c->keys[at], &c->rows[at]));
+    TRY(reading_load_long(f, rd, c->keys[at], &c->rows[at]));
     c->pks[at] = rd->fr->is_lookup || rd->fr->is_keys_only ? c->rows[at] : c->keys[at];
-    return NULL;
-}
-
-/* ---- rows of index entries ---- */
-
-static void miss(struct reading *rd, struct slice pk)
-{
-    if (rd->missed_count == rd->missed_cap) {
-        size_t cap = rd->missed_cap == 0 ? 16 : rd->missed_cap * 2;
-        struct slice *grown = ARENA_ARRAY(rd->arena, struct slice, cap);
-        if (rd->missed_count != 0) {
-            memcpy(grown, rd->missed, rd->missed_count * sizeof(*grown));
-        }
-        rd->missed = grown;
-        rd->missed_cap = cap;
-    }
-    rd->missed[rd->missed_count++] = arena_copy(rd->arena, pk);
-}
-
-static bool is_row_here(const struct reading *rd, int i)
-{
-    const struct scan_chunk *c = &rd->chunk;
-    return state_holds(rd->p->state, c->pks[i]) &&
-           !(part_may_have_grown(rd->p, rd->req) && slice_cmp(c->pks[i], c->keys[i]) > 0);
-}
-
-/* Each looked-up row is a point read of its own: R1 for it, too. Gives the keys of the rows that are
- * here, and the entries that they belong to. */
-static struct status *settle_rows(struct fiber *f, struct reading *rd, struct slice *out_keys,
-                                  int *out_entries, int *out_n)
-{
-    struct part *p = rd->p;
-    uint64_t epoch;
-    do { /* a wait may have let the shard split */
-        epoch = p->state->epoch;
-        *out_n = 0;
-        for (int i = 0; i < rd->chunk.count; i++) {
-            if (is_row_here(rd, i)) {
-                struct key_span point = {.start = rd->chunk.pks[i], .is_point = true};
-                part_raise(p, &point, rd->ts);
-                TRY(part_wait_pending(f, p, &point, rd->ts, rd->work, PENDING_READ));
-                out_keys[*out_n] = point.start;
-                out_entries[(*out_n)++] = i;
-            }
-        }
-    } while (epoch != p->state->epoch);
-    return NULL;
-}
-
-/* Replaces the chunk's entries by their rows. Rows that are gone or elsewhere leave the chunk. */
-static struct status *lookup_rows(struct fiber *f, struct reading *rd)
-{
-    struct scan_chunk *c = &rd->chunk;
-    struct slice *keys = c->rows; /* the entries' values are in c->pks, too */
-    int *entries = rd->sel;       /* not in use before the filter */
-    int here = 0;
-    bool parked = false;
-    TRY(scan_warm_keys(f, &rd->scan, c->pks, c->count, &parked));
-    TRY(parked ? check_reader(f, rd) : NULL);
-    TRY(settle_rows(f, rd, keys, entries, &here));
-    int fetched = here;
-    TRY(here > 0 ? scan_fetch(&rd->scan, rd->scratch, keys, &fetched, c->fetched) : NULL);
-    int kept = 0;
-    size_t bytes = 0;
-    for (int i = 0, k = 0; i < c->count; i++) {
-        if (bytes >= SHARD_SCAN_BYTES) {
-            scan_cut(&rd->scan, c, kept - 1);
-            break;
-        }
-        struct slice pk = c->pks[i];
-        if (k == here || entries[k] != i) {
-            miss(rd, pk);
-            continue;
-        }
-        ASSERT(k < fetched);
-        struct mvcc_row *row = &c->fetched[k++];
-        if (rd->is_recording) {
-            work_read_rows(rd->work, &(struct key_span){.start = pk, .is_point = true}, rd->ts,
-                           rd->req->current, reading_of(rd, true));
-        }
-        if (row->state == MVCC_ROW_NONE) {
-            continue;
-        }
-        bytes += row->bytes.len;
-        if (row->state == MVCC_ROW_LONG) {
-            TRY(load_long(f, rd, pk, &row->bytes));
-            bytes += row->bytes.len;
-        }
-        c->keys[kept] = c->keys[i];
-        c->pks[kept] = pk;
-        c->spans[kept] = c->spans[i];
-        rd->missed_before[kept] = rd->missed_count;
-        c->rows[kept++] = row->bytes;
-    }
-    c->count = kept;
     return NULL;
 }
 
@@ -353,7 +219,7 @@ static struct status *lookup_rows(struct fiber *f, struct reading *rd)
 /* A slow function lets other fibers run, after which the read may have lost its right to go on. */
 static struct status *end_evaluation(struct fiber *f, struct reading *rd, struct status *st)
 {
-    return turn_evaluation_end() && st == NULL ? check_reader(f, rd) : st;
+    return turn_evaluation_end() && st == NULL ? reading_check(f, rd) : st;
 }
 
 static struct status *select_rows(struct fiber *f, struct reading *rd, const struct slice *rows,
@@ -387,7 +253,7 @@ static struct status *judge_again(struct fiber *f, struct reading *rd, struct ba
         return NULL;
     }
     struct slice row = arena_copy(rd->scratch, v.row);
-    TRY((v.form & MVCC_LONG) != 0 ? load_long(f, rd, pk, &row) : NULL);
+    TRY((v.form & MVCC_LONG) != 0 ? reading_load_long(f, rd, pk, &row) : NULL);
     struct batch *one = NULL;
     int sel = 0, n = 0;
     TRY(select_rows(f, rd, &row, &pk, 1, &one, &sel, &n));
@@ -434,7 +300,7 @@ static void record_claimed(struct reading *rd)
 {
     for (int i = 0; rd->work->isolation == SHERD__V1__ISOLATION__SERIALIZABLE && i < rd->nsel; i++) {
         struct key_span row = {.start = rd->chunk.pks[rd->sel[i]], .is_point = true};
-        work_read_rows(rd->work, &row, rd->ts, false, reading_of(rd, true));
+        work_read_rows(rd->work, &row, rd->ts, false, reading_use(rd, true));
     }
 }
 
@@ -641,11 +507,11 @@ static struct status *next_chunk(struct fiber *f, struct reading *rd, int want, 
         rd->longest = NULL;
         bool parked = false;
         TRY(scan_warm(f, &rd->scan, want, &parked));
-        TRY(parked ? check_reader(f, rd) : NULL);
+        TRY(parked ? reading_check(f, rd) : NULL);
         TRY(scan_gather(&rd->scan, rd->scratch, want, &rd->chunk));
         TRY(rd->chunk.ends_long ? load_last(f, rd) : NULL);
         if (rd->fr->is_lookup && rd->chunk.count != 0) {
-            TRY(lookup_rows(f, rd));
+            TRY(reading_look_up_rows(f, rd));
         } else if (rd->fr->entry != NULL) {
             TRY(entry_form_rows(rd->scratch, rd->fr, rd->chunk.count, rd->chunk.keys,
                                 rd->chunk.rows));
@@ -834,7 +700,7 @@ static void record_page(struct reading *rd, const struct key_span *begun, const 
             }
             k.is_point = false;
         }
-        work_read_rows(rd->work, &k, rd->ts, rd->req->current, reading_of(rd, !rd->fr->is_lookup));
+        work_read_rows(rd->work, &k, rd->ts, rd->req->current, reading_use(rd, !rd->fr->is_lookup));
     }
     buf_deinit(&scratch);
 }
@@ -852,7 +718,7 @@ static struct status *reserve_reply(struct fiber *f, struct reading *rd, const s
     }
     size_t size = batch_reply_bytes(b);
     TRY(long_reserve(f, rd->encoded, size));
-    return size >= LONG_BYTES ? check_reader(f, rd) : NULL;
+    return size >= LONG_BYTES ? reading_check(f, rd) : NULL;
 }
 
 static struct status *run_page(struct fiber *f, struct reading *rd, struct batch **out)

@@ -208,6 +208,19 @@ static struct status *fetch_one(struct scan *s, struct arena *a, struct slice ke
     return NULL;
 }
 
+static struct status *complete_rows(struct scan *s, struct arena *a, const struct slice *keys,
+                                    int *io_n, struct mvcc_row *io_rows)
+{
+    size_t bytes = 0;
+    int n = 0;
+    for (; n < *io_n && bytes < SHARD_SCAN_BYTES; n++) {
+        TRY(fetch_one(s, a, keys[n], &io_rows[n]));
+        bytes += io_rows[n].bytes.len;
+    }
+    *io_n = n;
+    return NULL;
+}
+
 struct status *scan_fetch(struct scan *s, struct arena *a, const struct slice *keys, int *io_n,
                           struct mvcc_row *out)
 {
@@ -217,14 +230,20 @@ struct status *scan_fetch(struct scan *s, struct arena *a, const struct slice *k
         TRY(mvcc_get_many(scan_view(s), keys, *io_n, s->ts, s->is_bare ? NULL : a,
                           SHARD_SCAN_BYTES, out));
     }
-    size_t bytes = 0;
-    int n = 0;
-    for (; n < *io_n && bytes < SHARD_SCAN_BYTES; n++) {
-        TRY(fetch_one(s, a, keys[n], &out[n]));
-        bytes += out[n].bytes.len;
+    return complete_rows(s, a, keys, io_n, out);
+}
+
+bool scan_probe(struct scan *s, struct arena *a, const struct slice *keys, int *io_n,
+                struct mvcc_row *out)
+{
+    struct mvcc_view view = scan_view(s);
+    view.is_probe = true;
+    bool has_all = !status_consume(
+        mvcc_get_many(view, keys, *io_n, s->ts, s->is_bare ? NULL : a, SHARD_SCAN_BYTES, out));
+    for (int i = 0; has_all && i < *io_n; i++) {
+        has_all = out[i].state != MVCC_ROW_UNKNOWN;
     }
-    *io_n = n;
-    return NULL;
+    return has_all && !status_consume(complete_rows(s, a, keys, io_n, out));
 }
 
 /* The point spans that follow each other from the present one on, at most `most` of them. */

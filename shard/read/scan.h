@@ -64,6 +64,9 @@ struct status *scan_yield(struct fiber *f, struct scan *s, uint64_t seen_max) ST
  * if they are too many bytes for one turn. Bytes live as long as the arena. Does not park. */
 struct status *scan_fetch(struct scan *s, struct arena *a, const struct slice *keys, int *io_n,
                           struct mvcc_row *out) STATUS_MUST_CHECK;
+/* The same for keys that have not been warmed. Returns false unless all that it needs is in memory. */
+bool scan_probe(struct scan *s, struct arena *a, const struct slice *keys, int *io_n,
+                struct mvcc_row *out);
 /* Goes back to just behind this candidate of the last chunk. */
 void scan_cut(struct scan *s, const struct scan_chunk *c, int index);
 /* What is left of span i at the present position; false: nothing. */

@@ -33,7 +33,8 @@ static bool keep_value(void *ctx, size_t index, struct slice value)
     return !l->is_cut;
 }
 
-struct lookups *lookups_create(struct store *s, const struct slice *keys, size_t count)
+struct lookups *lookups_create(struct store *s, const struct slice *keys, size_t count,
+                               bool is_probe)
 {
     ASSERT(count <= LOOKUPS_MAX);
     size_t size = sizeof(struct lookups) + count * (sizeof(struct looked_up) + sizeof(*keys) + 1);
@@ -49,7 +50,9 @@ struct lookups *lookups_create(struct store *s, const struct slice *keys, size_t
         *at = 'd';
         at = slice_copy(at + 1, keys[i]);
     }
-    if (status_consume(store_get_many(s, l->keys, count, keep_value, l))) {
+    struct status *st = is_probe ? store_probe_many(s, l->keys, count, keep_value, l)
+                                 : store_get_many(s, l->keys, count, keep_value, l);
+    if (status_consume(st) || (is_probe && l->is_cut)) {
         lookups_destroy(l);
         return NULL;
     }

@@ -12,8 +12,9 @@ enum { LOOKUPS_MIN = 8, LOOKUPS_MAX = 256 };
 struct lookups;
 
 /* Takes data keys, at most LOOKUPS_MAX. Returns NULL if the store cannot be read; the lookups of the
- * single keys then report that. */
-struct lookups *lookups_create(struct store *s, const struct slice *keys, size_t count);
+ * single keys then report that. A probe also returns NULL unless it gets all answers from memory. */
+struct lookups *lookups_create(struct store *s, const struct slice *keys, size_t count,
+                               bool is_probe);
 void lookups_destroy(struct lookups *l);
 /* As store_get(). Returns false if it has no answer. Keys must be asked for in the order in which they
  * were given, but one may be repeated, and some may be left out. */

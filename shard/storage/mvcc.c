@@ -370,7 +370,8 @@ struct status *mvcc_get_many(struct mvcc_view view, const struct slice *keys, in
     }
     struct row_gathering g = {
         .view = view, .ts = ts, .arena = a, .bytes_max = bytes_max, .rows = out};
-    struct status *st = store_get_many(view.store, data_keys, (size_t)n, gather_row, &g);
+    struct status *st = (view.is_probe ? store_probe_many : store_get_many)(
+        view.store, data_keys, (size_t)n, gather_row, &g);
     mem_free(data_keys);
     for (int i = 0; i < n && g.bytes >= bytes_max; i++) {
         out[i].state = out[i].state == MVCC_ROW_NONE ? MVCC_ROW_UNKNOWN : out[i].state;

@@ -75,6 +75,7 @@ struct mvcc_view {
     struct mvcc_cursor *cursor; /* or NULL */
     bool is_bare;               /* long rows are not loaded */
     bool is_bulk;               /* a walk displaces nothing from the cache */
+    bool is_probe;              /* mvcc_get_many() fails instead of waiting for the disk */
 };
 
 enum mvcc_fate { MVCC_COUNTS, MVCC_OWN, MVCC_VOID }; /* B1 */

@@ -1,0 +1,58 @@
+/* The state of one Read request, for read.c and entry_rows.c. */
+#ifndef SHARD_READING_H
+#define SHARD_READING_H
+
+#include "read.h"
+#include "scan.h"
+#include "sql/operator_impl.h"
+
+struct reading {
+    struct op source; /* first: the input of the operators */
+    struct part *p;
+    struct arena *arena;
+    const Sherd__V1__ReadRequest *req;
+    Sherd__V1__ReadReply *reply;
+    struct fragment *fr;
+    struct work *work; /* or NULL */
+    bool is_recording; /* R4 */
+    bool is_claim;     /* R6 */
+    bool is_latest;    /* read at H: nothing may be missed (R2) */
+    uint64_t ts;
+    uint64_t epoch; /* of the range that the spans were checked against */
+    struct scan scan;
+    struct scan_chunk chunk;
+    struct eval_ctx eval;
+    int ncols; /* decoded, with the key */
+    uint32_t *types;
+    int nout; /* of the source's batches */
+    uint32_t *out_types;
+    int *sel;
+    int nsel;
+    struct lock_hold **holds; /* of the selected rows of a locking read */
+    struct slice *missed;
+    size_t missed_count, missed_cap;
+    size_t *missed_before; /* of a lookup, by row of the chunk: missed_count when it was found */
+    uint64_t lock_timeout_ms;
+    uint64_t seq;            /* of the Write request that the change belongs to */
+    bool is_refused;         /* the change breaks a constraint */
+    struct slice changed;    /* its row, where the router wants it (W9) */
+    uint64_t page_end;       /* scan.seen at which the page ends */
+    uint64_t newest;         /* a version newer than the snapshot was met under a lock */
+    bool is_deleted;         /* and it is a tombstone */
+    struct arena *scratch;   /* of one chunk; = arena for the first of a plain page */
+    struct arena *filtering; /* of one evaluation of the filter */
+    struct arena *longest;   /* the chunk's rows of LONG_BYTES and more; or NULL */
+    struct buf *encoded;     /* of the reply */
+};
+
+/* Whether the request may go on after it has parked. */
+struct status *reading_check(struct fiber *f, struct reading *rd) STATUS_MUST_CHECK;
+/* Replaces the reference of a long row by its bytes. */
+struct status *reading_load_long(struct fiber *f, struct reading *rd, struct slice key,
+                                 struct slice *io_row) STATUS_MUST_CHECK;
+/* What the workspace records about a read of this request (R5). */
+struct work_reading reading_use(const struct reading *rd, bool has_rows);
+/* Replaces the chunk's entries by their rows. Rows that are gone or elsewhere leave the chunk. */
+struct status *reading_look_up_rows(struct fiber *f, struct reading *rd) STATUS_MUST_CHECK;
+
+#endif
