@@ -31,6 +31,7 @@ struct key_walk {
     struct store *from, *to;
     const struct store_snapshot *snapshot; /* of `from`; NULL deletes */
     struct intake *intake;                 /* while it copies */
+    const struct group_move *move;         /* the same */
     uint64_t group_id;
     uint64_t applied_index; /* of the replica, when the copy began */
     bool has_whole_files;
@@ -210,6 +211,10 @@ static struct status *walk(struct fiber *f, struct group_host *h, struct key_wal
     reader_init(&w->rest, w->ranges);
     TRY(run_step(f, h, w, walk_step));
     while (!w->is_done) {
+        const struct group *g = snapshot != NULL ? host_find(h, w->group_id) : NULL;
+        if (g != NULL && !group_move_is_current(w->move, g)) {
+            return status_new(CONFLICT, "it has taken a checkpoint meanwhile");
+        }
         TRY(fiber_sleep(f, pause_ns(h, w)));
         while (store_is_behind(w->to)) {
             TRY(fiber_sleep(f, ms_to_ns(STEP_PAUSE_MS)));
@@ -348,6 +353,7 @@ struct status *group_move_copy(struct fiber *f, struct group_move *m, unsigned t
     m->leftover = to;
     struct key_walk w = walk_init(h, target, m->group_id, buf_slice(&m->ranges));
     w.intake = intake_create(h, target, m->group_id, w.ranges);
+    w.move = m;
     struct status *st = copy(f, m, &w);
     walk_deinit(&w);
     return st;
