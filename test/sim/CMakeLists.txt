@@ -132,3 +132,11 @@ sherd_add_test(spread_scatter COMMAND ${SHERD_PLAIN_BIN}/spread scatter 24 1000 
 sherd_add_test(spread_scatter_checked COMMAND spread scatter 5 70 NEEDS spread TIMEOUT 300 LABELS sim)
 sherd_add_test(spread_grow COMMAND ${SHERD_PLAIN_BIN}/spread grow PLAIN spread TIMEOUT 300 LABELS sim)
 sherd_add_test(spread_hot COMMAND spread hot NEEDS spread TIMEOUT 300 LABELS sim)
+
+# One real store on a disk that loses power: dropped files, ingestion and key rotation.
+sherd_executable(store_sim SOURCES store_sim.c store_disk.c child.c LINK sherd_base)
+target_link_options(store_sim PRIVATE -Wl,--wrap=fdatasync,--wrap=rename,--wrap=unlink)
+sherd_add_test(store_sim COMMAND store_sim 1 20 NEEDS store_sim TIMEOUT 300 LABELS sim)
+foreach(bug RANGE_DROP_EARLY RANGE_DROP_REUSED RANGE_FORGET_EARLY INGEST_UNDER_RECORD KEYS_NO_SYNC KEYS_NO_SYNC_AT_START CONVERT_NO_SYNC)
+  sherd_add_test(store_sim_${bug} COMMAND ${SHERD_PLAIN_BIN}/store_sim 1 400 ${bug} PLAIN store_sim TIMEOUT 600 LABELS sim)
+endforeach()
