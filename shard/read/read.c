@@ -505,10 +505,12 @@ static struct status *next_chunk(struct fiber *f, struct reading *rd, int want, 
         }
         arena_destroy(rd->longest);
         rd->longest = NULL;
-        bool parked = false;
-        TRY(scan_warm(f, &rd->scan, want, &parked));
-        TRY(parked ? reading_check(f, rd) : NULL);
-        TRY(scan_gather(&rd->scan, rd->scratch, want, &rd->chunk));
+        if (!scan_probe_points(&rd->scan, rd->scratch, want, &rd->chunk)) {
+            bool parked = false;
+            TRY(scan_warm(f, &rd->scan, want, &parked));
+            TRY(parked ? reading_check(f, rd) : NULL);
+            TRY(scan_gather(&rd->scan, rd->scratch, want, &rd->chunk));
+        }
         TRY(rd->chunk.ends_long ? load_last(f, rd) : NULL);
         if (rd->fr->is_lookup && rd->chunk.count != 0) {
             TRY(reading_look_up_rows(f, rd));

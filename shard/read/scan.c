@@ -246,18 +246,23 @@ bool scan_probe(struct scan *s, struct arena *a, const struct slice *keys, int *
     return has_all && !status_consume(complete_rows(s, a, keys, io_n, out));
 }
 
-/* The point spans that follow each other from the present one on, at most `most` of them. */
-static struct status *gather_points(struct scan *s, struct arena *a, int want, uint64_t most,
-                                    struct scan_chunk *c)
+/* Lists at most `most` point spans that follow each other from the present one on, behind the keys of
+ * the chunk. Each is read before a row takes its place. */
+static int list_points(const struct scan *s, int want, uint64_t most, struct scan_chunk *c)
 {
-    struct slice *keys = c->keys + c->count; /* each is read before a row takes its place */
+    struct slice *keys = c->keys + c->count;
     int step = s->fr->is_reverse ? -1 : 1, n = 0;
     for (int i = s->span; i >= 0 && i < s->fr->nspans && s->fr->spans[i].is_point &&
                           n < want - c->count && (uint64_t)n < most;
          i += step) {
         keys[n++] = s->fr->spans[i].start;
     }
-    TRY(scan_fetch(s, a, keys, &n, c->fetched));
+    return n;
+}
+
+static void take_points(struct scan *s, int n, int want, struct scan_chunk *c)
+{
+    const struct slice *keys = c->keys + c->count;
     for (int i = 0; i < n && has_room(s, c, want); i++) {
         const struct mvcc_row *row = &c->fetched[i];
         if (row->state != MVCC_ROW_NONE) {
@@ -268,6 +273,14 @@ static struct status *gather_points(struct scan *s, struct arena *a, int want, u
         s->seen++;
         next_span(s);
     }
+}
+
+static struct status *gather_points(struct scan *s, struct arena *a, int want, uint64_t most,
+                                    struct scan_chunk *c)
+{
+    int n = list_points(s, want, most, c);
+    TRY(scan_fetch(s, a, c->keys + c->count, &n, c->fetched));
+    take_points(s, n, want, c);
     return NULL;
 }
 
@@ -578,13 +591,34 @@ struct status *scan_warm(struct fiber *f, const struct scan *s, int want, bool *
                           (int)(points.len / sizeof(k.start)), io_parked);
 }
 
+/* Returns how many candidates the chunk may get. */
+static int begin_chunk(struct scan *s, int want, struct scan_chunk *c)
+{
+    c->count = 0;
+    c->ends_long = false;
+    s->bytes = 0;
+    return want < c->cap ? want : c->cap;
+}
+
+bool scan_probe_points(struct scan *s, struct arena *a, int want, struct scan_chunk *out)
+{
+    if (s->ahead != NULL || !store_is_cold(s->part->state->store)) {
+        return false;
+    }
+    STORE_READS_FOR(STORE_FOR_READ);
+    want = begin_chunk(s, want, out);
+    int n = list_points(s, want, SHARD_POINTS_TURN, out);
+    if (n < 2 || !scan_probe(s, a, out->keys, &n, out->fetched)) {
+        return false;
+    }
+    take_points(s, n, want, out);
+    return true;
+}
+
 struct status *scan_gather(struct scan *s, struct arena *a, int want, struct scan_chunk *out)
 {
     STORE_READS_FOR(STORE_FOR_READ);
-    out->count = 0;
-    out->ends_long = false;
-    want = want < out->cap ? want : out->cap;
-    s->bytes = 0;
+    want = begin_chunk(s, want, out);
     if (s->ahead != NULL && (s->meanings != s->part->state->meanings || has_own_writes(s))) {
         give_up_ahead(s);
     }

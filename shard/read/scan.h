@@ -67,6 +67,9 @@ struct status *scan_fetch(struct scan *s, struct arena *a, const struct slice *k
 /* The same for keys that have not been warmed. Returns false unless all that it needs is in memory. */
 bool scan_probe(struct scan *s, struct arena *a, const struct slice *keys, int *io_n,
                 struct mvcc_row *out);
+/* In place of scan_warm() and scan_gather(), if the next spans are keys whose rows are all in memory. They are
+ * then looked up only once. Returns false, and leaves the position as it is, otherwise. */
+bool scan_probe_points(struct scan *s, struct arena *a, int want, struct scan_chunk *out);
 /* Goes back to just behind this candidate of the last chunk. */
 void scan_cut(struct scan *s, const struct scan_chunk *c, int index);
 /* What is left of span i at the present position; false: nothing. */

@@ -109,8 +109,10 @@ size_t text_char_count(struct slice s)
     size_t count = 0;
     for (size_t i = 0; i < s.len;) {
         size_t end = s.len - i > piece ? i + piece : s.len;
-        for (; i < end; count++) {
-            i += utf8_char_len(s.data + i, s.len - i);
+        while (i < end) {
+            bool is_ascii = end - i >= 8 && (get_u64(s.data + i) & 0x8080808080808080u) == 0;
+            i += is_ascii ? 8 : utf8_char_len(s.data + i, s.len - i);
+            count += is_ascii ? 8 : 1;
         }
         if (i < s.len) {
             (void)status_consume(turn_share_here()); /* a cancel is seen by the next look */
