@@ -26,6 +26,7 @@
 #include "session/functions/sequence_blocks.h"
 #include "session/session_internal.h"
 #include "session/tenant/statement_queue.h"
+#include "session/tenant/tenant.h"
 #include "stats/stats.h"
 #include "stats/tenant_usage.h"
 #include "stream/upkeep.h"
@@ -190,6 +191,7 @@ struct status *router_create(struct fiber *f, const struct router_options *o, st
     archiver_start(r);
     cron_start(r);
     stats_start(r);
+    tenant_metrics_start(r);
     r->shared->at[loop_index(r->loop)] = r;
     if (router_is_first(r)) {
         registry_watch(r);

@@ -8,6 +8,7 @@
  * has changed.
  */
 #include "base/buggify.h"
+#include "base/cpu.h"
 #include "base/failpoint.h"
 #include "base/log.h"
 #include "journal/journal.h"
@@ -145,8 +146,8 @@ static struct status *run_write(struct fiber *f, struct part *p, struct arena *a
     return part_write(f, p, a, &copy, r);
 }
 
-static struct status *on_read(struct fiber *f, struct rpc_context *ctx, const void *request,
-                              void **out_reply, void *handler_ctx)
+static struct status *serve_read(struct fiber *f, struct rpc_context *ctx, const void *request,
+                                 void **out_reply, void *handler_ctx)
 {
     struct shard_server *s = handler_ctx;
     const Sherd__V1__ReadRequest *q = request;
@@ -231,8 +232,8 @@ static struct status *check_space(const struct shard_server *s, const struct rep
     return st;
 }
 
-static struct status *on_write(struct fiber *f, struct rpc_context *ctx, const void *request,
-                               void **out_reply, void *handler_ctx)
+static struct status *serve_write(struct fiber *f, struct rpc_context *ctx, const void *request,
+                                  void **out_reply, void *handler_ctx)
 {
     struct shard_server *s = handler_ctx;
     const Sherd__V1__WriteRequest *q = request;
@@ -264,6 +265,26 @@ static struct status *on_write(struct fiber *f, struct rpc_context *ctx, const v
         r->cause = conflicts_take(&at.part->conflicts, txn_id_from(q->txn->id), ctx->arena);
     }
     return answered(FP_SHARD_WRITE, leave(&at, st));
+}
+
+static struct status *on_read(struct fiber *f, struct rpc_context *ctx, const void *request,
+                              void **out_reply, void *handler_ctx)
+{
+    const Sherd__V1__ReadRequest *q = request;
+    struct cpu_share former = fiber_set_share(f, (struct cpu_share){q->tenant, q->cpu_weight});
+    struct status *st = serve_read(f, ctx, request, out_reply, handler_ctx);
+    (void)fiber_set_share(f, former);
+    return st;
+}
+
+static struct status *on_write(struct fiber *f, struct rpc_context *ctx, const void *request,
+                               void **out_reply, void *handler_ctx)
+{
+    const Sherd__V1__WriteRequest *q = request;
+    struct cpu_share former = fiber_set_share(f, (struct cpu_share){q->tenant, q->cpu_weight});
+    struct status *st = serve_write(f, ctx, request, out_reply, handler_ctx);
+    (void)fiber_set_share(f, former);
+    return st;
 }
 
 static struct status *on_reserve(struct fiber *f, struct rpc_context *ctx, const void *request,

@@ -36,6 +36,7 @@
 #include "base/mem.h"
 #include "base/slice.h"
 #include "base/turn.h"
+#include "cpu_share.h"
 #include "fiber_frames.h"
 #include "loop_internal.h"
 #include "stack_internal.h"
@@ -90,6 +91,9 @@ struct fiber {
     bool is_ended;
     bool is_metered;
     uint64_t metered_ns; /* its CPU time so far; while it runs, less the loop's CPU clock */
+    struct cpu_share share;
+    struct share_queue *queue; /* of the share, or NULL */
+    bool waits_for_share;
     bool evaluates;           /* see turn_evaluation_begin() */
     uint64_t evaluates_since; /* sched->resumed then */
     enum fiber_stack wanted;
@@ -110,6 +114,7 @@ struct fiber_sched {
     struct list fibers;
     struct list stackless; /* fibers that wait for a stack, by wait_link */
     struct timer stack_retry;
+    struct cpu_shares *shares;
     uint64_t next_warning_ns;
     fcontext_t main_context; /* of the loop's stack, while a fiber runs */
     uint64_t resumed;        /* how often a fiber was */
@@ -181,9 +186,19 @@ static void free_memory(struct fiber *f)
     mem_free(f);
 }
 
+static void join_share(struct fiber *f, struct cpu_share share)
+{
+    if (f->queue != NULL) {
+        shares_leave(f->queue);
+    }
+    f->share = share;
+    f->queue = share.weight != 0 ? shares_join(f->sched->shares, share) : NULL;
+}
+
 static void free_fiber(struct fiber *f)
 {
     struct fiber_sched *sched = f->sched;
+    join_share(f, (struct cpu_share){0});
     timer_stop(&f->timer);
     list_unlink(&f->link);
     account_unref(f->account);
@@ -198,6 +213,10 @@ static void resume(struct fiber *f)
     ASSERT(current_fiber == NULL);
     ASSERT(f->state == FIBER_READY);
     f->state = FIBER_RUNNING;
+    f->waits_for_share = false;
+    if (f->queue != NULL) {
+        shares_begin(sched->shares, f->queue);
+    }
     sched->resumed++;
     current_fiber = f;
     stack_switch(&f->stack);
@@ -214,7 +233,9 @@ static void resume(struct fiber *f)
 #ifdef SHERD_ASAN
     __sanitizer_finish_switch_fiber(sched->main_fake_stack, NULL, NULL);
 #endif
-    (void)sched;
+    if (f->queue != NULL) {
+        shares_end(sched->shares, f->queue);
+    }
     current_fiber = NULL;
     stack_switch(NULL);
     account_running = NULL;
@@ -266,6 +287,32 @@ uint64_t fiber_meter_stop(struct fiber *f)
     return f->metered_ns + loop_cpu_ns(f->loop);
 }
 
+struct cpu_share fiber_set_share(struct fiber *f, struct cpu_share share)
+{
+    ASSERT(f == current_fiber);
+    struct cpu_share former = f->share;
+    if (share.key != former.key || share.weight != former.weight) {
+        if (f->queue != NULL) {
+            shares_end(f->sched->shares, f->queue);
+        }
+        join_share(f, share);
+        if (f->queue != NULL) {
+            shares_begin(f->sched->shares, f->queue);
+        }
+    }
+    return former;
+}
+
+struct cpu_share fiber_share(const struct fiber *f)
+{
+    return f != NULL ? f->share : (struct cpu_share){0};
+}
+
+struct status *fiber_await_share(struct fiber *f)
+{
+    return f->queue != NULL && shares_is_ahead(f->sched->shares, f->queue) ? fiber_yield(f) : NULL;
+}
+
 static void entry(struct transfer t)
 {
     struct fiber *f = t.data;
@@ -305,6 +352,7 @@ static struct fiber_sched *sched_of(struct loop *l)
     if (*slot == NULL) {
         struct fiber_sched *sched = MEM_NEW(struct fiber_sched);
         sched->loop = l;
+        sched->shares = shares_create(l);
         list_head_init(&sched->fibers);
         list_head_init(&sched->stackless);
         sched->stack_retry.fire = stack_retry_fire;
@@ -326,7 +374,13 @@ void fiber_sched_destroy(struct fiber_sched *sched)
             free_memory(f);
         }
     }
+    shares_destroy(sched->shares);
     mem_free(sched);
+}
+
+void loop_each_share(struct loop *l, cpu_used_fn fn, void *ctx)
+{
+    shares_each(sched_of(l)->shares, fn, ctx);
 }
 
 void fiber_each_stopped(struct loop *l, void (*fn)(void *ctx, void *const *frame, const void *top),
@@ -577,6 +631,11 @@ void fiber_cancel(struct fiber *f)
         return;
     }
     f->is_cancelled = true;
+    if (f->waits_for_share && !f->is_lost) {
+        f->waits_for_share = false;
+        loop_defer_cancel(&f->task);
+        loop_defer_next_turn(f->loop, &f->task);
+    }
     if (!f->is_hard) {
         make_ready(f);
     }
@@ -616,7 +675,13 @@ struct status *fiber_yield(struct fiber *f)
     ASSERT(f == current_fiber);
     TRY(fiber_check(f));
     f->state = FIBER_READY;
-    loop_defer_next_turn(f->loop, &f->task);
+    /* A masked fiber commits, and others wait for its locks. */
+    f->waits_for_share = f->queue != NULL && f->mask_depth == 0 && shares_compete(f->sched->shares);
+    if (f->waits_for_share) {
+        shares_enqueue(f->sched->shares, f->queue, &f->task);
+    } else {
+        loop_defer_next_turn(f->loop, &f->task);
+    }
     leave(f);
     return fiber_check(f);
 }
@@ -643,7 +708,9 @@ struct status *turn_share(struct fiber *f)
         s->share_of = s->resumed;
         s->share_ns = now;
     }
-    return now - s->share_ns >= ms_to_ns(TURN_SHARE_MS) ? fiber_yield(f) : fiber_check(f);
+    bool competes = f->queue != NULL && shares_compete(s->shares);
+    uint64_t slice_ns = competes ? SHARES_SLICE_NS : ms_to_ns(TURN_SHARE_MS);
+    return now - s->share_ns >= slice_ns ? fiber_yield(f) : fiber_check(f);
 }
 
 struct status *turn_share_here(void)
@@ -854,6 +921,7 @@ void fan_spawn(struct fiber *parent, struct fan *fan, enum fiber_stack stack,
     child->deadline_ns = parent->deadline_ns;
     child->is_cancelled = parent->is_cancelled;
     fiber_set_account(child, parent->shared_depth > 0 ? NULL : parent->account);
+    join_share(child, parent->share);
     child->fan = fan;
     list_push_back(&fan->children, &child->child_link);
     fan_add(fan);

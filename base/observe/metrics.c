@@ -135,6 +135,24 @@ struct metric *metric_counter(const char *name, const char *labels, const char *
     return register_metric(name, labels, help, METRIC_COUNTER);
 }
 
+struct metric *metric_counter_bounded(const char *name, const char *labels, const char *help,
+                                      size_t most)
+{
+    pthread_mutex_lock(&lock);
+    struct family *f = family_of(name, help, METRIC_COUNTER);
+    struct metric *m = find_series(f, labels);
+    if (m == NULL) {
+        size_t count = 0;
+        LIST_FOREACH(it, &f->metrics)
+        {
+            count++;
+        }
+        m = series_of(f, count < most ? labels : "");
+    }
+    pthread_mutex_unlock(&lock);
+    return m;
+}
+
 struct metric *metric_gauge(const char *name, const char *labels, const char *help)
 {
     return register_metric(name, labels, help, METRIC_GAUGE);

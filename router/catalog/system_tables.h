@@ -566,7 +566,7 @@
     T(pg_catalog, sherd_usage, 13959, 'v', sherd_usage, \
       C(database, TEXT) C(role, TEXT) C(sessions, INT4) C(active, INT4) C(queued, INT4) \
       C(statements, INT8) C(active_ms, FLOAT8) C(queued_ms, FLOAT8) C(rows_read, INT8) \
-      C(bytes_read, INT8)) \
+      C(bytes_read, INT8) C(cpu_ms, FLOAT8)) \
     T(pg_catalog, sherd_session_memory, 13947, 'v', sherd_session_memory, \
       C(pid, INT4) C(memory_bytes, INT8) C(temp_bytes, INT8) C(temp_written_bytes, INT8) \
       C(temp_read_bytes, INT8) C(loop, INT4)) \

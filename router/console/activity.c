@@ -8,6 +8,7 @@
 #include "session/session_internal.h"
 #include "sql/datetime.h"
 #include "stats/contention.h"
+#include "stats/tenant_usage.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -416,6 +417,43 @@ static void put_contention(const struct console_viewer *viewer, const struct cat
     jw_array_end(w);
 }
 
+static void put_usage(const struct console_viewer *viewer, const struct catalog *c,
+                      const struct console_answers *all, struct arena *a, struct json_writer *w)
+{
+    size_t count = 0;
+    for (size_t i = 0; i < all->count; i++) {
+        const Sherd__V1__ObserveReply *reply = all->replies[i];
+        count += reply != NULL ? reply->n_tenants : 0;
+    }
+    Sherd__V1__TenantUsage **v = ARENA_ARRAY(a, Sherd__V1__TenantUsage *, count + 1);
+    count = 0;
+    for (size_t i = 0; i < all->count; i++) {
+        const Sherd__V1__ObserveReply *reply = all->replies[i];
+        for (size_t k = 0; reply != NULL && k < reply->n_tenants; k++) {
+            v[count++] = reply->tenants[k];
+        }
+    }
+    count = tenant_usage_sum(v, count);
+    jw_array(w, "usage");
+    for (size_t i = 0; i < count; i++) {
+        const Sherd__V1__RoleDesc *role = catalog_role_by_id(c, v[i]->role);
+        const Sherd__V1__DatabaseDesc *db = catalog_database_by_id(c, v[i]->database);
+        if (role != NULL && db != NULL && console_may_watch(viewer, c, v[i]->role)) {
+            jw_object(w, NULL);
+            jw_text(w, "user", role->name);
+            jw_text(w, "database", db->name);
+            jw_uint(w, "active", v[i]->active);
+            jw_uint(w, "statements", v[i]->statements);
+            jw_uint(w, "rows_read", v[i]->rows_read);
+            jw_uint(w, "bytes_read", v[i]->bytes_read);
+            jw_uint(w, "queued_us", v[i]->queued_ns / 1000);
+            jw_uint(w, "cpu_us", v[i]->cpu_ns / 1000);
+            jw_object_end(w);
+        }
+    }
+    jw_array_end(w);
+}
+
 void console_put_statements(struct fiber *f, const struct console_viewer *v, struct arena *a,
                             struct json_writer *w)
 {
@@ -425,6 +463,8 @@ void console_put_statements(struct fiber *f, const struct console_viewer *v, str
         console_observe(f, v->router, SHERD__V1__OBSERVE__OBSERVE_STATEMENTS, 0, a);
     struct console_answers relations =
         console_observe(f, v->router, SHERD__V1__OBSERVE__OBSERVE_RELATIONS, 0, a);
+    struct console_answers tenants =
+        console_observe(f, v->router, SHERD__V1__OBSERVE__OBSERVE_TENANTS, 0, a);
     const struct catalog *c = console_catalog(v->router, a);
     size_t count = 0;
     struct seen_statement *s = sum_statements(v, c, &all, a, &count);
@@ -447,4 +487,5 @@ void console_put_statements(struct fiber *f, const struct console_viewer *v, str
     jw_uint(w, "total_us", total_us);
     put_conflicts(v, c, console_relations(&relations, a), w);
     put_contention(v, c, &all, a, w);
+    put_usage(v, c, &tenants, a, w);
 }

@@ -4,6 +4,7 @@
 #include "base/mem.h"
 #include "base/scoped.h"
 #include "metadata/jobs.h"
+#include "txn/tenant_share.h"
 
 #include <stdio.h>
 
@@ -256,7 +257,13 @@ static struct status *run_here(struct fiber *f, struct router *r, void *arg)
     if (!r->is_closing) { /* If the job was cancelled meanwhile, it has to clean up. */
         status_free(st);
         v->has_begun = true;
+        /* The changes of a subscription must keep up, as those of a client. */
+        struct cpu_share share = job->held.kind == JOB_SUBSCRIPTION
+                                     ? tenant_share(0, 0, TENANT_WEIGHT_DEFAULT)
+                                     : tenant_background((struct cpu_share){0});
+        struct cpu_share former = fiber_set_share(f, share);
         st = claim_and_run(f, job);
+        (void)fiber_set_share(f, former);
     }
     if (!r->is_closing) { /* A cancel ends one run, and the fiber may be needed for the next. */
         fiber_cancel_clear(f);

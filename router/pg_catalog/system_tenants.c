@@ -3,33 +3,11 @@
 
 #include "session/identity.h"
 #include "session/peers.h"
-
-#include <stdlib.h>
+#include "stats/tenant_usage.h"
 
 #define NS_PER_MS 1e6
 
-typedef Sherd__V1__TenantUsage tenant_usage;
-
-static int by_tenant(const void *a, const void *b)
-{
-    const tenant_usage *x = *(tenant_usage *const *)a, *y = *(tenant_usage *const *)b;
-    return x->database != y->database ? (x->database > y->database) - (x->database < y->database)
-                                      : (x->role > y->role) - (x->role < y->role);
-}
-
-static void add(tenant_usage *sum, const tenant_usage *v)
-{
-    sum->sessions += v->sessions;
-    sum->active += v->active;
-    sum->queued += v->queued;
-    sum->statements += v->statements;
-    sum->active_ns += v->active_ns;
-    sum->queued_ns += v->queued_ns;
-    sum->rows_read += v->rows_read;
-    sum->bytes_read += v->bytes_read;
-}
-
-static void put_tenant(struct row_maker *m, const tenant_usage *v)
+static void put_tenant(struct row_maker *m, const Sherd__V1__TenantUsage *v)
 {
     const Sherd__V1__RoleDesc *role = catalog_role_by_id(m->c, v->role);
     const Sherd__V1__DatabaseDesc *db = catalog_database_by_id(m->c, v->database);
@@ -46,6 +24,7 @@ static void put_tenant(struct row_maker *m, const tenant_usage *v)
     put_float(m, (double)v->queued_ns / NS_PER_MS);
     put_int(m, (int64_t)v->rows_read);
     put_int(m, (int64_t)v->bytes_read);
+    put_float(m, (double)v->cpu_ns / NS_PER_MS);
     row_end(m);
 }
 
@@ -57,16 +36,9 @@ FILL(sherd_usage)
     q.what = SHERD__V1__OBSERVE__OBSERVE_TENANTS;
     rows_begin(&m, x, rows, "pg_catalog", "sherd_usage");
     TRY(peers_ask(f, x->env.session, &q, x->arena, &all));
-    tenant_usage **v = all.tenants;
-    if (all.n_tenants > 0) {
-        qsort((void *)v, all.n_tenants, sizeof(*v), by_tenant);
-    }
-    for (size_t i = 0; i < all.n_tenants;) {
-        tenant_usage sum = *v[i];
-        while (++i < all.n_tenants && by_tenant(&v[i - 1], &v[i]) == 0) {
-            add(&sum, v[i]);
-        }
-        put_tenant(&m, &sum);
+    size_t count = tenant_usage_sum(all.tenants, all.n_tenants);
+    for (size_t i = 0; i < count; i++) {
+        put_tenant(&m, all.tenants[i]);
     }
     return NULL;
 }

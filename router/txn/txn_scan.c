@@ -29,6 +29,7 @@
 #include "reading.h"
 
 #include "base/check.h"
+#include "base/cpu.h"
 #include "base/mem.h"
 #include "base/scoped.h"
 #include "base/turn.h"
@@ -339,6 +340,9 @@ static void fill_read(struct scan *sc, struct scan_part *p, struct buf *bytes,
         q->current = sc->is_current;
         q->unrecorded = sc->is_unrecorded;
     }
+    struct cpu_share share = fiber_share(fiber_current());
+    q->tenant = share.key;
+    q->cpu_weight = share.weight;
     fill_fragment(sc, p, bytes, q);
 }
 

@@ -8,6 +8,7 @@
 #include "txn_internal.h"
 
 #include "base/check.h"
+#include "base/cpu.h"
 #include "base/mem.h"
 #include "reserve.h"
 
@@ -170,6 +171,8 @@ struct status *txn_send_numbered(struct fiber *f, struct txn *t, uint64_t shard_
     q->shard_id = shard_id;
     q->txn = &ref.ref;
     q->seq = ++p->seq;
+    q->tenant = fiber_share(f).key;
+    q->cpu_weight = fiber_share(f).weight;
     if (q->commit && !p->has_handle) {
         q->expect_term = shard_term_get(t->router, shard_id);
     }

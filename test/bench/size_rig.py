@@ -20,7 +20,7 @@ from slow_disk import SlowDisk
 class System:
     """A server in a directory of its own. cache_mb is the size of its own cache. With is_slow it runs on self.disk, which has no
     delays until a case sets some."""
-    user = None
+    user, role = None, "sherd"
 
     def __init__(self, stack, folder, is_slow):
         self.stack, self.folder = stack, folder
@@ -44,7 +44,7 @@ class System:
             return cursor.fetchall() if cursor.description else None
 
     def address(self):
-        return ["-h", "127.0.0.1", "-p", str(self.port), "-U", "sherd", "postgres"]
+        return ["-h", "127.0.0.1", "-p", str(self.port), "-U", self.role, "postgres"]
 
     def cpu_seconds(self):
         return cpu_ticks(self.pids()) / os.sysconf("SC_CLK_TCK")

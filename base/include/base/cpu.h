@@ -34,6 +34,23 @@ bool fiber_meter_start(struct fiber *f);
 /* Returns the nanoseconds for which the fiber has run since. */
 uint64_t fiber_meter_stop(struct fiber *f);
 
+/* Those who compete for a loop get its time in proportion to their weights, however many fibers each has.
+ * Time that one does not use is free for the others. Fibers without a share take turns with all of them. */
+struct cpu_share {
+    uint64_t key;    /* who it is */
+    uint32_t weight; /* 0: no share */
+};
+
+/* Of the running fiber, and of the children that it spawns meanwhile. Returns the former one. */
+struct cpu_share fiber_set_share(struct fiber *f, struct cpu_share share);
+/* f may be NULL. */
+struct cpu_share fiber_share(const struct fiber *f);
+/* Before new work: gives way if the fiber's share has had more than its part. */
+struct status *fiber_await_share(struct fiber *f) STATUS_MUST_CHECK;
+/* Tells for how long the fibers of each share have run on this loop, by the monotonic clock. */
+typedef void (*cpu_used_fn)(void *ctx, uint64_t key, uint64_t used_ns);
+void loop_each_share(struct loop *l, cpu_used_fn fn, void *ctx);
+
 /* Estimates the CPU time of many pieces of work by timing a random part of them. The cheaper they
  * are, the smaller that part is. */
 struct cpu_sampler {   /* begins zeroed */

@@ -15,6 +15,9 @@ struct metric;
 
 /* labels: "role=\"leader\",x=\"y\"" or NULL. */
 struct metric *metric_counter(const char *name, const char *labels, const char *help);
+/* For labels that users choose. Once the name has `most` series, all further ones are that without labels. */
+struct metric *metric_counter_bounded(const char *name, const char *labels, const char *help,
+                                      size_t most);
 struct metric *metric_gauge(const char *name, const char *labels, const char *help);
 /* Set in milliseconds, shown in seconds. */
 struct metric *metric_gauge_ms(const char *name, const char *help);

@@ -20,6 +20,7 @@
  * (IndexDesc.usable_from).
  */
 #include "ddl/table/constraints.h"
+#include "txn/tenant_share.h"
 #include "ddl/ddl.h"
 #include "ddl/rows.h"
 
@@ -236,7 +237,9 @@ struct status *index_build(struct ddl *d, const Sherd__V1__JobDesc *job, uint64_
         st = fence_version(d, t, index_id);
     }
     if (st == NULL) {
+        struct cpu_share own = fiber_set_share(d->f, tenant_background(fiber_share(d->f)));
         st = backfill(d, t, &index_id, 1, NULL);
+        (void)fiber_set_share(d->f, own);
     }
     crash_at(CRASH_INDEX_FILLED);
     if (st == NULL) {

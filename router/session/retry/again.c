@@ -18,6 +18,7 @@
  */
 #include "session/session_internal.h"
 #include "session/tenant/tenant.h"
+#include "txn/tenant_share.h"
 
 #include "conflict_report.h"
 #include "exec/write/write_buffer.h"
@@ -445,9 +446,11 @@ struct status *again_run(struct fiber *f, struct attempt *a)
     if (s->told != NULL || s->tenant == NULL) {
         return run_admitted(f, a);
     }
+    struct cpu_share former = fiber_share(f);
     struct status *st = tenant_begin(f, s, a->is_commit);
     st = st != NULL ? st : run_admitted(f, a);
     tenant_end(s);
+    (void)fiber_set_share(f, former);
     return st;
 }
 

@@ -283,6 +283,7 @@ static const struct setting_def defs[] = {
     INT("sherd.force_seed", "0", 0, INT_END),
     BOOL("sherd.inline_functions", "on"),
     TIME("sherd.long_running_warning", "15min", "ms"),
+    INT("sherd.cpu_weight", "100", 1, 1000),
     INT("sherd.max_active_statements", "0", 0, INT_END),
     INT("sherd.max_rows_read", "0", 0, INT_END),
     TIME("sherd.max_slot_lag", "1d", "s"),

@@ -7,12 +7,14 @@
 #include "session/settings/setting_rows.h"
 #include "statement_queue.h"
 #include "stats/tenant_usage.h"
+#include "txn/tenant_share.h"
 
 #include "base/mem.h"
 
 #include <stdlib.h>
 #include <strings.h>
 
+#define CPU_WEIGHT "sherd.cpu_weight"
 #define MAX_ACTIVE "sherd.max_active_statements"
 #define MAX_ROWS "sherd.max_rows_read"
 
@@ -20,6 +22,7 @@ struct tenant {
     Sherd__V1__TenantUsage *usage;
     uint64_t revision; /* of the metadata from which the limits were read */
     uint64_t max_rows; /* 0: no limit */
+    struct cpu_share share;
     struct queue_place place;
     struct txn_reading reading;
     uint64_t asked_ns, began_ns; /* of the statement under way; began_ns is 0 while it waits */
@@ -28,7 +31,8 @@ struct tenant {
 
 bool tenant_is_limit(const char *setting)
 {
-    return strcasecmp(setting, MAX_ACTIVE) == 0 || strcasecmp(setting, MAX_ROWS) == 0;
+    return strcasecmp(setting, MAX_ACTIVE) == 0 || strcasecmp(setting, MAX_ROWS) == 0 ||
+           strcasecmp(setting, CPU_WEIGHT) == 0;
 }
 
 /* ---- the limits ---- */
@@ -56,7 +60,12 @@ static void read_limits(struct session *s)
     SCOPED_CATALOG(c, s->router);
     t->revision = meta_revision(s->router->meta);
     t->max_rows = t->place.count = 0;
-    if (role_is_super(catalog_role_by_id(c, identity_login(s))) || internal_is_fixed(s)) {
+    t->share = (struct cpu_share){0};
+    if (internal_is_fixed(s)) {
+        return;
+    }
+    t->share = tenant_share(identity_login(s), s->database_id, TENANT_WEIGHT_DEFAULT);
+    if (role_is_super(catalog_role_by_id(c, identity_login(s)))) {
         return;
     }
     for (int k = 0; k < PLACE_POOLS_MAX; k++) { /* the most particular last */
@@ -66,6 +75,7 @@ static void read_limits(struct session *s)
             catalog_access(c, (struct access_id){ACL_SETTINGS, limit.role, 0, limit.database});
         uint32_t rows = 0;
         t->max_rows = find_limit(d, MAX_ROWS, &rows) ? rows : t->max_rows;
+        (void)find_limit(d, CPU_WEIGHT, &t->share.weight);
         if (find_limit(d, MAX_ACTIVE, &limit.most) && limit.most > 0) {
             t->place.limits[t->place.count++] = limit;
         }
@@ -100,13 +110,16 @@ struct status *tenant_begin(struct fiber *f, struct session *s, bool is_commit)
     t->is_busy = true;
     t->usage->statements += !is_commit;
     t->began_ns = t->asked_ns = loop_clock_ns(s->router->loop);
+    bool must_pass = is_commit || s->txn != NULL || s->advisory.holds != NULL;
     if (t->place.count > 0) {
         t->began_ns = 0;
-        TRY(queue_enter(f, s->router, &t->place,
-                        is_commit || s->txn != NULL || s->advisory.holds != NULL));
+        TRY(queue_enter(f, s->router, &t->place, must_pass));
         t->began_ns = loop_clock_ns(s->router->loop);
     }
-    return NULL;
+    if (t->share.weight != 0) {
+        (void)fiber_set_share(f, t->share);
+    }
+    return must_pass ? NULL : fiber_await_share(f);
 }
 
 uint64_t tenant_rows_read(const struct session *s)

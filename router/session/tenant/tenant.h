@@ -18,7 +18,7 @@ void tenant_open(struct session *s);
 void tenant_close(struct session *s);
 
 /* Around the outermost attempt of a session that was opened. The beginning waits for a place, and
- * the end must follow also after an error. */
+ * gives the fiber the tenant's share of the processor. The end must follow also after an error. */
 struct status *tenant_begin(struct fiber *f, struct session *s, bool is_commit) STATUS_MUST_CHECK;
 void tenant_end(struct session *s);
 /* Each try of an attempt goes back to the count from before the first, so no row counts twice. */
@@ -30,5 +30,8 @@ bool tenant_is_queued(const struct session *s);
 
 /* OBSERVE_TENANTS: the counters of this loop. */
 void tenants_answer(struct router *r, struct arena *a, Sherd__V1__ObserveReply *out);
+
+/* Starts the task that keeps the metrics sherd_usage_* of this loop. */
+void tenant_metrics_start(struct router *r);
 
 #endif

@@ -1,9 +1,9 @@
-// The most expensive statements and their plans, what statements wait for, and the tables on which they conflict.
+// The most expensive statements and their plans, who runs them, what statements wait for, and the tables on which they conflict.
 import { call, CallError } from './api.js';
 import { chosenSpan, spanChoice, TimeChart } from './charts.js';
 import { bar, card, empty, facts, failure, filterBox, h, missingNote, route, update } from './dom.js';
 import { keepDraft } from './editor.js';
-import { count, micros, tableName } from './format.js';
+import { bytes, count, micros, tableName } from './format.js';
 import { planTree } from './plan.js';
 import { DataTable, numbers, texts } from './table.js';
 
@@ -79,6 +79,17 @@ export function openStatements(viewer) {
     numbers('Waited', (s) => s.wait_us, micros),
     numbers('Failed', (s) => s.failures),
   ], { none: 'No statement has waited for a reservation or failed.', pageSize: 6 });
+  /** @type {DataTable<import('./types').Usage>} */
+  const usage = new DataTable([
+    texts('Role', (u) => u.user, 'wide'),
+    texts('Database', (u) => u.database),
+    numbers('Running', (u) => u.active),
+    numbers('Statements', (u) => u.statements),
+    numbers('Rows read', (u) => u.rows_read),
+    numbers('Returned', (u) => u.bytes_read, bytes),
+    numbers('Queued', (u) => u.queued_us, micros),
+    numbers('Processor time', (u) => u.cpu_us, micros),
+  ], { none: 'No role has run a statement.', sortBy: 'Processor time', pageSize: 6 });
   const waits = new TimeChart('Time spent waiting, per second', [
     { label: 'Locks', color: 'amber', value: (p) => 1e6 * p.lock_wait },
     { label: 'Disk', color: 'teal', value: (p) => 1e6 * p.disk_wait },
@@ -101,6 +112,7 @@ export function openStatements(viewer) {
     update(missing, missingNote(answer.missing));
     conflicts.show(answer.conflicts);
     contention.show(answer.contention);
+    usage.show(answer.usage);
     draw();
   }
 
@@ -116,6 +128,7 @@ export function openStatements(viewer) {
       card('Most expensive statements', { id: 'statements', note: 'Since each node started. Choose one to see its plan.', tools: [search] },
         statements.root),
       details,
+      card('Usage by role and database', { id: 'usage', note: 'Since each node started, with the statements that are running.' }, usage.root),
       h('div', { class: 'columns' }, viewer.is_monitor && waits.root,
         card('Conflicts by table', { id: 'conflicts', note: 'Retried by the server, or failed with SQLSTATE 40001.' }, conflicts.root)),
       card('Statements that wait or fail most', { id: 'contention', note: 'A failure counts for the statement whose read caused it.' },

@@ -48,7 +48,12 @@ export interface Statement {
 }
 export interface Conflicts extends TableName { retries: number; failures: number }
 export interface Contention { database: string; query: string; waits: number; wait_us: number; failures: number; remedy: string }
-export interface Statements { missing: number[]; total_us: number; statements: Statement[]; conflicts: Conflicts[]; contention: Contention[] }
+export interface Usage {
+  user: string; database: string; active: number; statements: number; rows_read: number; bytes_read: number; queued_us: number; cpu_us: number;
+}
+export interface Statements {
+  missing: number[]; total_us: number; statements: Statement[]; conflicts: Conflicts[]; contention: Contention[]; usage: Usage[];
+}
 
 export interface Index { name: string; enforces: boolean; scans: number }
 export interface Table {

@@ -168,6 +168,7 @@ def waits_and_conflicts(c, b):
     b.click("nav a", "Statements")
     b.wait("{ const cells = find('#conflicts tr', 'accounts')?.cells; return cells?.[2].textContent > 0 && cells[3].textContent > 0; }")
     b.wait("find('#contention tr', 'SELECT balance FROM accounts')?.textContent.includes('FOR UPDATE')")
+    b.wait("find('#usage tbody tr')?.cells[7].textContent.endsWith('s')")
     b.wait("Chart.getChart(find('.chart canvas'))?.data.datasets.filter((d) => d.data.some((point) => point.y > 0)).length === 3")
 
 

@@ -3,6 +3,9 @@
 import contextlib
 import itertools
 import sys
+import threading
+import time
+import urllib.request
 from concurrent.futures import ThreadPoolExecutor
 
 import psycopg2
@@ -140,14 +143,14 @@ def rows_read_are_limited(w):
 def subjects_cannot_raise_them(w):
     db = w.connect(w.a)
     query(w.admin, f"GRANT {w.b} TO {w.a}")
-    for name in "sherd.max_rows_read", "sherd.max_active_statements":
+    for name in "sherd.max_rows_read", "sherd.max_active_statements", "sherd.cpu_weight":
         for subject in f"ROLE {w.a}", f"DATABASE {w.name}":
             query(w.admin, f"ALTER {subject} SET {name} = 10")
-            for change in f"SET {name} = 0", f"RESET {name}", "RESET ALL":
+            for change in f"SET {name} = 999", f"RESET {name}", "RESET ALL":
                 refused(db, f"ALTER {subject} {change}", "42501")
-        for sql in f"SET {name} = 0", f"SELECT set_config('{name}', '0', true)":
+        for sql in f"SET {name} = 999", f"SELECT set_config('{name}', '999', true)":
             refused(db, sql, "55P02", "ALTER ROLE")
-        refused(db, f"CREATE FUNCTION f() RETURNS int LANGUAGE sql SET {name} = 0 AS 'SELECT 1'", "42501")
+        refused(db, f"CREATE FUNCTION f() RETURNS int LANGUAGE sql SET {name} = 999 AS 'SELECT 1'", "42501")
         refused(w.admin, f"ALTER ROLE {w.a} SET {name} = -1", "22023")
     query(w.admin, f"ALTER DATABASE {w.name} RESET ALL")
     for sql in "RESET ALL", "DISCARD ALL", f"SET ROLE {w.b}":
@@ -169,8 +172,77 @@ def usage_names_the_culprit(w):
     running.result(PATIENCE_S)
 
 
+def usage_is_in_the_metrics(w):
+    query(w.admin, 'CREATE ROLE "a ""quoted"" \\ name" LOGIN')
+    query(w.connect('a "quoted" \\ name'), "TABLE t")
+    labels = f'{{database="{w.name}",role="a \\"quoted\\" \\\\ name"}} '
+
+    def values():
+        with urllib.request.urlopen(f"http://127.0.0.1:{w.server.ports['http']}/metrics") as page:
+            pairs = (line.split(labels) for line in page.read().decode().splitlines() if labels in line)
+            return {name: int(value) for name, value in pairs}
+
+    await_that(lambda: values().get("sherd_usage_rows_read_total", 0) > 0 and values()["sherd_usage_cpu_microseconds_total"] > 0,
+               "the metrics have the role", PATIENCE_S)
+    expect(values()["sherd_usage_statements_total"] == 1 and values()["sherd_usage_rows_read_total"] // ROWS == 1, str(values()))
+
+
+@contextlib.contextmanager
+def busy(w, role, count, sql):
+    """So many sessions repeat the statement."""
+    def repeat(db):
+        with contextlib.suppress(psycopg2.errors.QueryCanceled):
+            while not is_over.is_set():
+                query(db, sql)
+
+    is_over, sessions = threading.Event(), [w.connect(role) for _ in range(count)]
+    running = [w.pool.submit(repeat, db) for db in sessions]
+    try:
+        yield
+    finally:
+        is_over.set()
+        for db, future in zip(sessions, running):
+            await_that(lambda db=db, future=future: db.cancel() or future.done(), "the statement is cancelled", PATIENCE_S)
+            future.result()
+
+
+def time_ratio(w):
+    """That of the roles a and b on the event loops, while they use a second together."""
+    def used():
+        return dict(query(w.admin, "SELECT role, cpu_ms FROM sherd_usage WHERE role IN (%s, %s)", [w.a, w.b]))
+
+    await_that(lambda: min(used().values()) > 0, "both roles run", PATIENCE_S)
+    before = used()
+    await_that(lambda: time.sleep(0.1) or sum(used().values()) > sum(before.values()) + 1000, "they use a second", PATIENCE_S)
+    after = used()
+    return (after[w.a] - before[w.a]) / (after[w.b] - before[w.b])
+
+
+def weights_divide_a_loop(w):
+    """However many sessions a role has, and a change reaches open sessions."""
+    endless = "DO $$ BEGIN LOOP END LOOP; END $$"
+    for weight in 100, 400, 25:
+        query(w.admin, f"ALTER ROLE {w.a} SET sherd.cpu_weight = {weight}")
+        with busy(w, w.a, 1, endless), busy(w, w.b, 6, endless):
+            ratio = time_ratio(w)
+        expect(0.75 < ratio * 100 / weight < 1.33, f"with a weight of {weight}, the role gets {ratio:.2f} times the other's time")
+
+
+def weights_reach_the_shards(w):
+    """The sessions are on a node that only routes their statements."""
+    values = {"node.id": 2, "node.roles": "[router]", "cluster.initial": None, "cluster.join": f"127.0.0.1:{w.server.ports['grpc']}"}
+    with Server(values=values) as router:
+        router.start()
+        w.server = router
+        query(w.admin, f"ALTER ROLE {w.a} SET sherd.cpu_weight = 400")
+        costly = "SELECT count(*) FROM t WHERE md5(repeat(k::text, 20000)) = ''"
+        with busy(w, w.a, 3, costly), busy(w, w.b, 6, costly):
+            ratio = time_ratio(w)
+        expect(2.5 < ratio < 5.5, f"with four times the weight, the role gets {ratio:.2f} times the other's time")
+
+
 def main():
-    def run(case):
+    def run(case, server):
         with contextlib.ExitStack() as stack:
             world = World(server, stack)
             try:
@@ -178,12 +250,16 @@ def main():
             finally:  # A connection cannot be closed while its statement waits.
                 world.open_gate()
 
-    cases = (further_statements_queue_in_order, all_limits_apply_together, a_wait_can_be_ended, holders_of_locks_pass,
-             the_limit_holds_under_load, rows_read_are_limited, subjects_cannot_raise_them, usage_names_the_culprit)
-    with Server(values={"node.loops": 4}) as server:
-        server.environment["SHERD_LOOPS_SPREAD"] = "1"
+    def on(server, *cases):
         server.start()
-        return run_cases([(case.__name__.replace("_", " "), lambda case=case: run(case)) for case in cases])
+        return [(case.__name__.replace("_", " "), lambda case=case: run(case, server)) for case in cases]
+
+    with Server(values={"node.loops": 4}) as spread, Server(values={"node.loops": 1}) as single:
+        spread.environment["SHERD_LOOPS_SPREAD"] = "1"
+        return run_cases(on(spread, further_statements_queue_in_order, all_limits_apply_together, a_wait_can_be_ended,
+                            holders_of_locks_pass, the_limit_holds_under_load, rows_read_are_limited, subjects_cannot_raise_them,
+                            usage_names_the_culprit, usage_is_in_the_metrics) +
+                         on(single, weights_divide_a_loop, weights_reach_the_shards))
 
 
 if __name__ == "__main__":
