@@ -41,6 +41,7 @@ def measure(binaries, seconds):
 
         yield "p99 of the quiet role alone, ms", quiet_p99()
         for name, (script, count) in FLOODS.items():
+            time.sleep(2.1)  # Until then the roles count as competing.
             with clients(as_role(node, "loud"), script, count) as alone:
                 time.sleep(seconds)
             with clients(as_role(node, "loud"), script, count) as beside:
