@@ -150,7 +150,8 @@ struct TableFile {
         BlockHandle place;
         return number < index->count &&
                (block_filter == nullptr || ldb_cache_peek(&slots[number]) ||
-                !place_of(number, &place) || block_filter->KeyMayMatch(place.offset(), theirs(key)));
+                !place_of(number, &place) ||
+                block_filter->KeyMayMatch(place.offset(), theirs(key)));
     }
 
     Status load(uint32_t number, bool fills_cache, BlockRef *out)

@@ -148,8 +148,8 @@ static bool is_last_full(const struct ldb_shape *s, double first_bytes)
 static unsigned files_for_level1(const struct ldb_shape *s)
 {
     uint64_t bytes = s->levels[0].bytes;
-    bool is_light = bytes >= s->memtable_bytes && bytes < (LDB_LEVEL0_DUE - 1) * s->memtable_bytes &&
-                    bytes < s->levels[1].bytes;
+    bool is_light = bytes >= s->memtable_bytes &&
+                    bytes < (LDB_LEVEL0_DUE - 1) * s->memtable_bytes && bytes < s->levels[1].bytes;
     return is_light ? LEVEL0_LIGHT_DUE : LDB_LEVEL0_DUE;
 }
 

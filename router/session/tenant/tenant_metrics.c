@@ -12,6 +12,19 @@
 
 enum { LOOK_EACH_MS = 2000, SERIES_MAX = 200 };
 
+static const char *escaped(struct arena *a, const char *text)
+{
+    char *out = arena_alloc(a, 2 * strlen(text) + 1), *at = out;
+    for (; *text != '\0'; text++) {
+        if (strchr("\\\"\n", *text) != NULL) {
+            *at++ = '\\';
+        }
+        *at++ = (char)(*text == '\n' ? 'n' : *text);
+    }
+    *at = '\0';
+    return out;
+}
+
 static const struct {
     const char *name, *help;
     size_t offset;
@@ -29,6 +42,11 @@ static const struct {
      offsetof(Sherd__V1__TenantUsage, bytes_read), 1},
 };
 
+static const char *labels_of(struct arena *a, const char *database, const char *role)
+{
+    return arena_printf(a, "database=\"%s\",role=\"%s\"", escaped(a, database), escaped(a, role));
+}
+
 static uint64_t value_of(const Sherd__V1__TenantUsage *v, size_t counter)
 {
     uint64_t value = 0;
@@ -38,34 +56,22 @@ static uint64_t value_of(const Sherd__V1__TenantUsage *v, size_t counter)
     return value / counters[counter].divisor;
 }
 
-static void put_label(struct buf *labels, const char *label, const char *text)
-{
-    buf_printf(labels, "%s=\"", label);
-    for (; *text != '\0'; text++) {
-        buf_printf(labels, "%s%c", strchr("\\\"\n", *text) != NULL ? "\\" : "",
-                   *text == '\n' ? 'n' : *text);
-    }
-    buf_put_u8(labels, '"');
-}
-
 /* `before` is NULL for a new tenant. */
 static void publish(const struct catalog *c, const Sherd__V1__TenantUsage *now,
                     const Sherd__V1__TenantUsage *before)
 {
-    SCOPED_BUF(labels);
+    SCOPED_ARENA(a);
     const Sherd__V1__RoleDesc *role = catalog_role_by_id(c, now->role);
     const Sherd__V1__DatabaseDesc *db = catalog_database_by_id(c, now->database);
     if (role == NULL || db == NULL) {
         return;
     }
-    put_label(&labels, "database", db->name);
-    put_label(&labels, ",role", role->name);
-    buf_put_u8(&labels, 0);
+    const char *labels = labels_of(a, db->name, role->name);
     for (size_t i = 0; i < sizeof(counters) / sizeof(counters[0]); i++) {
         if (before == NULL || value_of(now, i) > value_of(before, i)) {
-            metric_add(metric_counter_bounded(counters[i].name, (const char *)labels.data,
-                                              counters[i].help, SERIES_MAX),
-                       (int64_t)(value_of(now, i) - value_of(before, i)));
+            metric_add(
+                metric_counter_bounded(counters[i].name, labels, counters[i].help, SERIES_MAX),
+                (int64_t)(value_of(now, i) - value_of(before, i)));
         }
     }
 }
