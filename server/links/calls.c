@@ -263,15 +263,15 @@ static void callee_enter(struct link_peer *p, uint64_t epoch, bool has_stream)
     stream_destroy(c->stream);
     c->stream = has_stream ? stream_create() : NULL;
     c->epoch = epoch;
-    c->has_route = c->has_overflowed = false;
+    c->has_route = c->has_overflowed = c->is_epoch_unsure = false;
     c->heard = p->owner->round;
 }
 
 /* A caller in a detour's epoch is refused until it has cut. */
-static void callee_forget(struct link_peer *p, uint64_t epoch)
+static void callee_forget(struct link_peer *p, uint64_t epoch, bool drops)
 {
     struct callee *c = &p->callee;
-    c->has_dropped = is_detour(c->epoch);
+    c->has_dropped = drops;
     c->token = loop_random(p->owner->o.loop) | 1;
     callee_enter(p, epoch, false);
     if (c->has_dropped) {
@@ -284,7 +284,10 @@ void calls_take_probe(struct link_peer *p, const struct frame *f, struct frame *
     struct callee *c = &p->callee;
     if (f->incarnation != c->incarnation) {
         c->incarnation = f->incarnation;
-        callee_forget(p, f->epoch);
+        callee_forget(p, f->epoch, is_detour(c->epoch));
+        c->is_epoch_unsure = f->kind == FRAME_SCOUT;
+    } else if (f->kind == FRAME_PROBE && f->epoch > c->epoch && c->is_epoch_unsure) {
+        callee_forget(p, f->epoch, true); /* The calls in flight may be of either epoch. */
     } else if (f->kind == FRAME_PROBE && f->epoch > c->epoch) {
         bool is_cut = f->epoch > c->epoch + 1;
         callee_enter(p, f->epoch, is_detour(f->epoch));
@@ -321,7 +324,7 @@ static void take_calls(struct link_peer *p, struct route route, const struct fra
     pump_later(p);
     for (struct slice record; is_detour(c->epoch) && stream_read(c->stream, &record);) {
         if (record.len > 0 ? !deliver(p, record) : !stream_write(c->stream, end_of_path)) {
-            callee_forget(p, c->epoch);
+            callee_forget(p, c->epoch, true);
             return;
         }
         c->epoch += record.len == 0;
@@ -348,7 +351,7 @@ void calls_round(struct link_peer *p, bool is_silent)
         stream_tick(c->stream);
         pump_later(p);
     } else if (is_detour(c->epoch)) {
-        callee_forget(p, c->epoch);
+        callee_forget(p, c->epoch, true);
     } else {
         callee_enter(p, c->epoch, false);
     }

@@ -67,6 +67,7 @@ struct caller {
 struct callee {
     uint64_t incarnation, epoch, token;
     bool has_dropped, has_overflowed;
+    bool is_epoch_unsure; /* It is that of a scout, which may have been on its way for long. */
     struct stream *stream;
     struct route route; /* of the last frame */
     bool has_route;

@@ -34,7 +34,7 @@ struct node {
     struct rpc_link *direct;
     struct links *links;
     struct rpc_node *rpc;
-    struct peer_link *raft;
+    struct peer_link *raft, *direct_raft;
     struct fiber *client;
     struct timer beat;
     uint32_t called, served; /* the last numbers */
@@ -50,6 +50,7 @@ struct world {
     bool takes_detours, is_idle;
     unsigned channels[NODES_MAX + 1][NODES_MAX + 1]; /* as bits: those that lose messages */
     unsigned loss_percent;
+    struct buf first_scout; /* of node 1 to the Raft port of node 2 */
 };
 
 static void note(struct world *w, struct pause_watch *x)
@@ -140,8 +141,12 @@ static void beat(struct timer *t)
 
 static bool drops(void *ctx, uint64_t from, uint64_t to, unsigned channel, struct slice bytes)
 {
-    (void)bytes;
     struct world *w = ctx;
+    struct frame f = {0};
+    if (w->first_scout.len == 0 && from == 1 && to == 2 && channel == SIM_NET_RAFT &&
+        frame_is_marked(bytes) && frame_read(bytes, &f) && f.kind == FRAME_SCOUT && f.to == 2) {
+        buf_put_slice(&w->first_scout, bytes);
+    }
     return (w->channels[from][to] >> channel & 1) != 0 &&
            sim_random_below(w->sim, 100) < w->loss_percent;
 }
@@ -160,7 +165,8 @@ static void start(struct world *w, uint64_t id)
     n->rpc = rpc_node_create(n->loop, id, links_for_calls(n->links));
     version_learn(rpc_node_version(n->rpc), version_of(FEATURE_DETOURS));
     links_start(n->links, n->rpc);
-    n->raft = links_raft_open(n->links, n->loop, sim_net_link(w->net, id));
+    n->direct_raft = sim_net_link(w->net, id);
+    n->raft = links_raft_open(n->links, n->loop, n->direct_raft);
     n->raft->on_message = take_raft;
     n->raft->ctx = n;
     rpc_register(n->rpc, RPC_META_TIMESTAMP, serve, n, false);
@@ -219,6 +225,7 @@ static void world_stop(struct world *w)
     for (uint64_t id = 1; id <= w->count; id++) {
         stop(w, id);
     }
+    buf_deinit(&w->first_scout);
     sim_net_destroy(w->net);
     sim_destroy(w->sim);
 }
@@ -446,6 +453,41 @@ static void a_node_restarts_behind_a_cut(void **state)
     world_stop(&w);
 }
 
+static void repeat_first_scout(struct world *w, uint64_t incarnation_change)
+{
+    SCOPED_BUF(bytes);
+    struct frame f = {0};
+    assert_true(frame_read(buf_slice(&w->first_scout), &f));
+    f.incarnation += incarnation_change;
+    frame_put(&bytes, &f);
+    w->nodes[2].direct_raft->on_message(w->nodes[2].direct_raft->ctx, 1, buf_slice(&bytes));
+}
+
+/* A callee that knows nothing of the caller's process, as after a restart, hears of it first by a
+ * scout whose epoch the caller has left long ago. */
+static void an_old_scout_leaves_no_call_waiting(void **state)
+{
+    (void)state;
+    for (uint64_t seed = 0; seed < 4; seed++) {
+        struct world w;
+        struct single_call slow;
+        world_start(&w, seed, 3, true);
+        cut(&w, 1, 2, GRPC);
+        run(&w, 3000);
+        cut(&w, 1, 2, 0);
+        run(&w, 8000);
+        expect_all_direct(&w);
+        single_start(&w, &slow, 0);
+        run(&w, 100);
+        repeat_first_scout(&w, 1);
+        repeat_first_scout(&w, 0);
+        run(&w, 6000);
+        assert_true(slow.is_done);
+        expect_all_direct(&w);
+        world_stop(&w);
+    }
+}
+
 static void a_stall_is_no_fault_of_a_link(void **state)
 {
     (void)state;
@@ -646,6 +688,7 @@ int main(void)
         cmocka_unit_test(a_lossy_link_is_avoided),
         cmocka_unit_test(calls_outlive_their_relay),
         cmocka_unit_test(a_node_restarts_behind_a_cut),
+        cmocka_unit_test(an_old_scout_leaves_no_call_waiting),
         cmocka_unit_test(a_stall_is_no_fault_of_a_link),
         cmocka_unit_test(calls_to_a_frozen_node_end_soon),
         cmocka_unit_test(idle_links_are_probed_once_a_second),
