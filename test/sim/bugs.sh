@@ -63,10 +63,11 @@ expect 100 --workload schema --bug SCHEMA_NO_USERS
 for bug in NO_HORIZON OLD_CATALOG NO_HAND_ON; do
     expect 40 --workload fences --bug FENCE_$bug
 done
-for bug in KEEP_UNDONE LOSE_PREPARED NO_FLOOR NO_WAIT NO_CONFIRM NO_WAKE REST_BUSY OLD_LIST \
+for bug in KEEP_UNDONE LOSE_PREPARED NO_FLOOR NO_WAIT NO_CONFIRM NO_WAKE REST_BUSY \
     SKIP_RESTING MERGED NO_ROOM BELOW_FLOOR READ_TRIMMED BY_SHARD; do
     expect 300 --workload journal --bug JOURNAL_$bug
 done
+expect 600 --loops 3 --workload journal --bug JOURNAL_OLD_LIST # The cache of a further loop lags.
 for bug in SHARED_LSN END_AT_COMMIT AHEAD NO_HANDOVER TRIM_AHEAD PRESENT_CATALOG NO_FENCE OLD_START; do
     expect 100 --workload slots --bug STREAM_$bug
 done

@@ -385,11 +385,86 @@ static struct status *read_from(struct fiber *f, struct client *c, uint64_t *io_
     return st;
 }
 
+/* A request of another router reaches this node, which may be cut off and still believe that it leads. */
+static void ask_node(struct fiber *f, struct cluster_node *n, uint64_t shard_id)
+{
+    Sherd__V1__JournalReadRequest q = SHERD__V1__JOURNAL_READ_REQUEST__INIT;
+    q.shard_id = shard_id;
+    q.database_id = DATABASE;
+    q.from = all.tick - tso_of_wall(PHASE_MS);
+    q.from = q.from > all.floor ? q.from : all.floor;
+    q.to = all.tick;
+    q.max_bytes = UINT32_MAX;
+    struct answer x = {.shard_id = q.shard_id, .from = q.from, .to = q.to};
+    fiber_set_deadline(f, loop_clock_ns(n->loop) + ms_to_ns(100));
+    bool has_failed = status_consume(
+        rpc_call(f, n->rpc, n->id, RPC_SHARD_JOURNAL_READ, &q, all.arena, (void **)&x.page));
+    fiber_set_deadline(f, 0);
+    if (!has_failed && all.answer_count < READS_MAX) {
+        all.answers[all.answer_count++] = x;
+    }
+}
+
+static void ask_own_node(struct fiber *f, struct client *c)
+{
+    const struct shard_info *s = shard_map_find(c->node->meta, key_of(hot_key()));
+    if (s != NULL && has_journals(c) && all.tick != 0) {
+        ask_node(f, c->node, s->shard_id);
+    }
+}
+
+static const struct replica *leader_on(const struct cluster_node *n, uint64_t shard_id)
+{
+    struct shard_server *server = n->is_booted ? cluster_home(n, shard_id)->shards : NULL;
+    const struct replica *r = server != NULL ? server_replica(server, shard_id) : NULL;
+    return r != NULL && r->part != NULL ? r : NULL;
+}
+
+struct rival {
+    struct cluster_node *node;
+    uint64_t shard_id;
+};
+
+static void ask_rival(struct fiber *f, struct cluster_node *n, void *rival)
+{
+    ask_node(f, n, ((struct rival *)rival)->shard_id);
+}
+
+static void start_asking(void *rival)
+{
+    struct cluster_node *n = ((struct rival *)rival)->node;
+    if (n->is_booted) {
+        cluster_spawn(n, ask_rival, rival);
+    }
+}
+
+/* Two nodes seldom believe that they lead the same shard, so both are asked whenever they do. */
+static bool ask_rivals(void *ctx, const struct shard_info *s)
+{
+    (void)ctx;
+    size_t leaders = 0;
+    for (size_t i = 0; i < s->replica_count; i++) {
+        leaders += leader_on(&world.cluster.nodes[s->replicas[i].node_id], s->shard_id) != NULL;
+    }
+    for (size_t i = 0; leaders > 1 && i < s->replica_count; i++) {
+        struct cluster_node *n = &world.cluster.nodes[s->replicas[i].node_id];
+        if (leader_on(n, s->shard_id) != NULL) {
+            struct rival *r = ARENA_NEW(all.arena, struct rival);
+            *r = (struct rival){n, s->shard_id};
+            sim_at(world.cluster.sim, now(), start_asking, r);
+        }
+    }
+    return true;
+}
+
 /* The last position lags. */
 static void follow(struct fiber *f, struct client *c)
 {
     if (has_journals(c) && world_may(all.read_count, READS_MAX / 2)) {
         status_free(read_from(f, c, &all.positions[below(12) == 0 ? POSITIONS - 1 : 0]));
+        if (all.tick != 0) {
+            shard_map_scan(c->node->meta, (struct slice){0}, (struct slice){0}, ask_rivals, NULL);
+        }
     }
 }
 
@@ -398,30 +473,6 @@ static void write_and_follow(struct fiber *f, struct client *c)
 {
     write_txn(f, c);
     follow(f, c);
-}
-
-/* A request of another router reaches this node, which may be cut off and still believe that it leads. */
-static void ask_own_node(struct fiber *f, struct client *c)
-{
-    const struct shard_info *s = shard_map_find(c->node->meta, key_of(hot_key()));
-    if (s == NULL || !has_journals(c) || all.tick == 0) {
-        return;
-    }
-    Sherd__V1__JournalReadRequest q = SHERD__V1__JOURNAL_READ_REQUEST__INIT;
-    q.shard_id = s->shard_id;
-    q.database_id = DATABASE;
-    q.from = all.tick - tso_of_wall(PHASE_MS);
-    q.from = q.from > all.floor ? q.from : all.floor;
-    q.to = all.tick;
-    q.max_bytes = UINT32_MAX;
-    struct answer x = {.shard_id = q.shard_id, .from = q.from, .to = q.to};
-    fiber_set_deadline(f, loop_clock_ns(c->node->loop) + ms_to_ns(100));
-    bool has_failed = status_consume(rpc_call(f, c->node->rpc, c->node->id, RPC_SHARD_JOURNAL_READ,
-                                              &q, all.arena, (void **)&x.page));
-    fiber_set_deadline(f, 0);
-    if (!has_failed && all.answer_count < READS_MAX) {
-        all.answers[all.answer_count++] = x;
-    }
 }
 
 static struct status *trim_to(struct fiber *f, struct client *c, bool minds_positions)
@@ -657,10 +708,9 @@ static bool check_unasked(void *ctx, const struct shard_info *s)
 {
     const uint64_t *tick = ctx;
     for (size_t i = 0; i < s->replica_count; i++) {
-        const struct cluster_node *n = &world.cluster.nodes[s->replicas[i].node_id];
-        struct shard_server *server = n->is_booted ? cluster_home(n, s->shard_id)->shards : NULL;
-        const struct replica *r = server != NULL ? server_replica(server, s->shard_id) : NULL;
-        if (r != NULL && r->part != NULL && journal_of(r->part, DATABASE)->floor >= *tick) {
+        const struct replica *r =
+            leader_on(&world.cluster.nodes[s->replicas[i].node_id], s->shard_id);
+        if (r != NULL && journal_of(r->part, DATABASE)->floor >= *tick) {
             cluster_fail(&world.cluster, "journal: idle shard %d is asked", (int)s->shard_id);
         }
     }
