@@ -15,7 +15,7 @@
 enum { NODES = 5, SHARDS = 40, TEMPORARY_TABLES = 10, REFRESHERS = 50, RESTARTS = 20 };
 enum { NOTIFIES = 30, NARROW = 25, WIDE = 100 };
 
-static struct scale_node *bystander; /* has no session of the tests */
+static struct scale_node *bystander; /* has no session of the tests, and leads none of their rows */
 static size_t bystander_calls;
 static size_t churning, wakes;
 
@@ -63,6 +63,15 @@ static void make_tables(struct fiber *f, void *arg)
                "CREATE TABLE");
     must(f, arg, "INSERT INTO t SELECT g, 0 FROM generate_series(1, 100) g");
     must(f, arg, "CREATE TABLE u (id int PRIMARY KEY, v int); INSERT INTO u VALUES (1, 0)");
+}
+
+/* Temporary tables share the last shard with u. */
+static void choose_bystander(struct fiber *f, void *arg)
+{
+    struct scale_client *c = arg;
+    must(f, c, "SELECT count(*) FROM u");
+    must(f, c, "SELECT leader_node FROM sherd_table_shards WHERE tablename = 'u'");
+    bystander = &scale.nodes[(uint64_t)c->number == NODES ? NODES - 2 : NODES - 1];
 }
 
 /* ---- idle shards ---- */
@@ -382,10 +391,11 @@ static void flood_with_names(struct fiber *f, void *arg)
 
 static void caches_agree_after_temporary_tables(void)
 {
-    for (size_t i = 0; i < NODES - 1; i++) {
-        churning += 2;
-        fiber_spawn(scale.nodes[i].loop, FIBER_STACK_LARGE, churn, scale.nodes);
-        fiber_spawn(scale.nodes[i].loop, FIBER_STACK_LARGE, churn, scale.nodes);
+    for (struct scale_node *n = scale.nodes; n < scale.nodes + NODES; n++) {
+        for (int i = 0; i < 2 && n != bystander; i++) {
+            churning++;
+            fiber_spawn(n->loop, FIBER_STACK_LARGE, churn, scale.nodes);
+        }
     }
     scale_await_zero(&churning);
     scale_advance(21 * SCALE_SECOND);
@@ -532,12 +542,12 @@ int main(void)
 {
     log_set_level(LOG_WARN);
     scale_start(&(struct scale_options){.seed = 1, .data_nodes = NODES});
-    bystander = &scale.nodes[NODES - 1];
-    take_envelope = bystander->rpc_link.on_envelope;
-    bystander->rpc_link.on_envelope = count_envelope;
     struct scale_client c = {.node = &scale.nodes[0]};
     scale_run(c.node, make_tables, &c);
     idle_shards_are_reported_once_a_minute_and_stay_asleep();
+    scale_run(c.node, choose_bystander, &c);
+    take_envelope = bystander->rpc_link.on_envelope;
+    bystander->rpc_link.on_envelope = count_envelope;
     deadlocks_are_found_without_asking_other_nodes();
     temporary_tables_cost_other_nodes_nothing();
     caches_agree_after_temporary_tables();
