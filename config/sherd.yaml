@@ -100,6 +100,9 @@ raft:
   heartbeat_ms: 100
   # The election timeout, in milliseconds. It must be at least twice heartbeat_ms.
   election_ms: 500
+  # If the connection to a leader's node is lost too, as when its process has died, an election begins after 60 % of
+  # election_ms. With false, this node waits for the whole timeout. Default: true.
+  early_elections: true
 
 sql:
   # The version of PostgreSQL that clients see, 15 or 17. Give all nodes the same one. The setting sherd.postgres_version

@@ -4,6 +4,7 @@ sherd_library(replication
     deliver.c
     directory.c
     disks.c
+    early_election.c
     group.c
     host.c
     install_recv.c

@@ -240,6 +240,7 @@ static void deliver_vote(struct group *g, uint64_t node_id, const struct wire_me
 {
     struct raft *r = &g->raft;
     const struct wire_vote *v = &m->vote;
+    early_check_leader(g);
     if (lease_forbids_vote(g, v) || rule_drop_second_vote(g, m->from, v)) {
         return;
     }
@@ -460,6 +461,7 @@ void group_tick(struct group *g)
     if (g->state != GROUP_RUNNING) {
         return;
     }
+    early_tick(g);
     if (rule_no_tick(g) || lease_forbids_tick(g)) {
         expire_transfer(g);
         return;

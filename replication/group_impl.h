@@ -235,6 +235,7 @@ struct group {
     /* leases and read barriers */
     uint64_t promise_until_ns; /* no vote and no election of ours before */
     uint64_t promise_term;
+    uint64_t stand_ns; /* early_election.c: when this follower is to stand for election; or 0 */
     uint64_t no_lease_term; /* a transfer was begun in this term */
     uint64_t *lease_copy;   /* of group_lease_copy(), or NULL */
     uint64_t ping_sequence;
@@ -497,6 +498,15 @@ void lease_at_start(struct group *g, bool is_fresh);
 bool lease_forbids_vote(struct group *g, const struct wire_vote *m);
 bool lease_forbids_tick(struct group *g);
 void lease_drop(struct group *g);
+/* How long a leader relies on a promise. That is less than the promise lasts. */
+uint64_t lease_length_ns(const struct group_host *h);
+
+/* ---- early_election.c ---- */
+/* Whether a node that has been silent for this long, and cannot be connected to, is given up. */
+bool early_gives_up(struct group_host *h, uint64_t node_id, uint64_t silent_ns);
+/* Before a follower judges a request for its vote. */
+void early_check_leader(struct group *g);
+void early_tick(struct group *g);
 void ping_flush(struct group *g);
 void ping_receive(struct group *g, uint64_t node_id, const struct wire_message *m);
 void pong_receive(struct group *g, const struct wire_message *m);

@@ -3,7 +3,8 @@
  *
  * Lease. A leader stamps every AppendEntries (and ping) with its clock; a follower that accepts it
  * promises not to vote and not to stand for election for one election timeout, and echoes the
- * stamp. Until (the quorum-th newest echoed stamp) + election timeout, less a margin for the rates
+ * stamp. It may take back the end of that promise (early_election.c), but not the first
+ * lease_length_ns(). Until (the quorum-th newest echoed stamp) + that length, less a margin for the rates
  * of the two clocks, no other leader can have been elected. What makes that sound: L1 the promise
  * begins before the echo leaves, by the follower's clock read at that moment; L2 the stamp is not
  * later than the sending (the time of the turn's start); L3 the guard drops votes and pre-votes and
@@ -29,6 +30,11 @@ static uint64_t election_ns(const struct group *g)
     return ms_to_ns(g->host->opt.election_ms);
 }
 
+uint64_t lease_length_ns(const struct group_host *h)
+{
+    return ms_to_ns(h->opt.election_ms) / 5 * 3;
+}
+
 void lease_promise(struct group *g, uint64_t from, uint64_t term)
 {
     (void)from;
@@ -37,6 +43,7 @@ void lease_promise(struct group *g, uint64_t from, uint64_t term)
     }
     g->promise_until_ns = loop_clock_ns(g->host->loop) + election_ns(g);
     g->promise_term = term;
+    g->stand_ns = 0;
 }
 
 void lease_at_start(struct group *g, bool is_fresh)
@@ -129,7 +136,7 @@ static uint64_t lease_end(struct group *g, uint64_t *out_now)
     g->idle_since_ns = loop_now_ns(g->host->loop); /* a group that is read is not idle */
     *out_now = loop_clock_ns(g->host->loop);
     uint64_t stamp = quorum_value(g, *out_now, false);
-    uint64_t timeout = election_ns(g);
+    uint64_t timeout = bug_on(BUG_LEASE_TOO_LONG) ? election_ns(g) : lease_length_ns(g->host);
     /* Both clocks may be off by the rate; one millisecond for the library's rounding. */
     uint64_t margin = (uint64_t)((double)timeout * 2 * g->host->opt.clock_drift_max) + 1000000;
     return stamp != 0 && timeout > margin ? stamp + timeout - margin : 0;

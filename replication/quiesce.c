@@ -195,7 +195,8 @@ void quiesce_tick_sleepers(struct group_host *h)
     LIST_FOREACH(it, &h->peers)
     {
         const struct peer *p = LIST_ITEM(it, struct peer, link);
-        if (p->sleepers > 0 && quiesce_is_silent(h, p)) {
+        if (p->sleepers > 0 && (quiesce_is_silent(h, p) ||
+                                early_gives_up(h, p->node_id, h->raft_ns - p->heard_raft_ns))) {
             quiesce_wake_for_peer(h, p);
         }
     }

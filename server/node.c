@@ -429,6 +429,7 @@ static struct status *start_groups(struct fiber *f, struct node *n)
                                    .link = n->wrapped_peers,
                                    .heartbeat_ms = c->heartbeat_ms,
                                    .election_ms = c->election_ms,
+                                   .avoids_early_elections = !c->early_elections,
                                    .memtable_bytes = node_stores_memtable_bytes(c),
                                    .urgent_group = META_GROUP_ID,
                                    .version = rpc_node_version(n->rpc),

@@ -335,6 +335,8 @@ static struct status *fill_one(struct conf *c, struct conf_node *value, const ch
         return conf_fill_map(c, value, where, key->children, target);
     case CONF_STRING:
         return fill_string(c, value, where, key, target);
+    case CONF_BOOL:
+        return conf_bool(c, value, where, (bool *)target + key->offset);
     case CONF_CUSTOM:
         return key->parse(c, value, where, target);
     default:

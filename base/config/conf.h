@@ -25,6 +25,7 @@ enum conf_kind {
     CONF_UINT64,  /* uint64_t */
     CONF_SECONDS, /* uint32_t, from "90", "90s", "15m", "25h", "7d" */
     CONF_BYTES,   /* uint64_t, from "4096", "64kB", "64MB", "1GB" */
+    CONF_BOOL,    /* bool, as conf_bool() reads it */
     CONF_CUSTOM,  /* parse() */
 };
 

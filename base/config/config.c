@@ -45,30 +45,6 @@ static struct status *parse_peers(struct conf *c, struct conf_node *list, const 
 static struct status *parse_roles(struct conf *c, struct conf_node *list, const char *where,
                                   void *target);
 
-static struct status *parse_insecure(struct conf *c, struct conf_node *value, const char *where,
-                                     void *target)
-{
-    return conf_bool(c, value, where, &((struct config *)target)->insecure);
-}
-
-static struct status *parse_low_latency(struct conf *c, struct conf_node *value, const char *where,
-                                        void *target)
-{
-    return conf_bool(c, value, where, &((struct config *)target)->low_latency);
-}
-
-static struct status *parse_detours(struct conf *c, struct conf_node *value, const char *where,
-                                    void *target)
-{
-    return conf_bool(c, value, where, &((struct config *)target)->detours);
-}
-
-static struct status *parse_whole_files(struct conf *c, struct conf_node *value, const char *where,
-                                        void *target)
-{
-    return conf_bool(c, value, where, &((struct config *)target)->whole_files);
-}
-
 static struct status *parse_postgres_version(struct conf *c, struct conf_node *value,
                                              const char *where, void *target)
 {
@@ -96,6 +72,10 @@ static struct status *parse_directories(struct conf *c, struct conf_node *list, 
 #define UINT32(name, field, min, max)                                                              \
     {                                                                                              \
         name, CONF_UINT32, AT(field), min, max, NULL, NULL                                         \
+    }
+#define FLAG(name, field)                                                                          \
+    {                                                                                              \
+        name, CONF_BOOL, AT(field), 0, 0, NULL, NULL                                               \
     }
 #define SECTION(name, keys)                                                                        \
     {                                                                                              \
@@ -129,8 +109,8 @@ static const struct conf_key node_keys[] = {
     STRING("locality", locality, HOST_BYTES),
     UINT32("memory_mb", memory_mb, 1, 1 << 30),
     UINT32("loops", loops, 1, LOOPS_MAX),
-    CUSTOM("low_latency", parse_low_latency),
-    CUSTOM("detours", parse_detours),
+    FLAG("low_latency", low_latency),
+    FLAG("detours", detours),
     END,
 };
 static const struct conf_key ports_keys[] = {
@@ -145,7 +125,7 @@ static const struct conf_key storage_keys[] = {
      NULL},
     {"gc_ttl", CONF_SECONDS, AT(gc_ttl_s), 1, UINT64_C(365) * 86400, NULL, NULL},
     UINT32("shard_max_mb", shard_max_mb, 1, 1 << 20),
-    CUSTOM("whole_files", parse_whole_files),
+    FLAG("whole_files", whole_files),
     UINT32("reserve_mb", reserve_mb, 0, 1 << 20),
     UINT32("disk_mb_per_s", disk_mb_per_s, 1, 1 << 20),
     STRING("key_file", key_file, PATH_BYTES),
@@ -153,6 +133,7 @@ static const struct conf_key storage_keys[] = {
 };
 static const struct conf_key raft_keys[] = {
     UINT32("heartbeat_ms", heartbeat_ms, 10, 60000),
+    FLAG("early_elections", early_elections),
     UINT32("election_ms", election_ms, 50, 600000),
     END,
 };
@@ -193,7 +174,7 @@ static const struct conf_key top_keys[] = {
     SECTION("raft", raft_keys),         SECTION("sql", sql_keys),
     SECTION("log", log_keys),           SECTION("backup", backup_keys),
     SECTION("tls", tls_keys),           CUSTOM("audit", config_audit_parse),
-    CUSTOM("insecure", parse_insecure), END,
+    FLAG("insecure", insecure), END,
 };
 
 /* ---- lists ---- */
@@ -337,6 +318,7 @@ static struct config *config_new(void)
     cfg->node_id = UINT64_MAX; /* not given */
     cfg->low_latency = true;
     cfg->detours = true;
+    cfg->early_elections = true;
     cfg->merge_after_s = 600;
     cfg->replace_after_s = 300;
     cfg->follow_after_s = 30;
@@ -900,16 +882,9 @@ static bool is_same_value(const struct conf_key *k, const struct config *a, cons
     case CONF_UINT64:
     case CONF_BYTES:
         return memcmp(x, y, sizeof(uint64_t)) == 0;
+    case CONF_BOOL:
+        return memcmp(x, y, sizeof(bool)) == 0;
     case CONF_CUSTOM:
-        if (k->parse == parse_low_latency) {
-            return a->low_latency == b->low_latency;
-        }
-        if (k->parse == parse_whole_files) {
-            return a->whole_files == b->whole_files;
-        }
-        if (k->parse == parse_detours) {
-            return a->detours == b->detours;
-        }
         if (k->parse == parse_postgres_version) {
             return a->postgres_version == b->postgres_version;
         }
@@ -957,14 +932,7 @@ void config_reload(struct config *running, const struct config *fresh,
 /* False for a key that has no text form here. */
 static bool put_custom(const struct conf_key *k, const struct config *c, struct buf *out)
 {
-    if (k->parse == parse_low_latency || k->parse == parse_insecure) {
-        bool is_on = k->parse == parse_insecure ? c->insecure : c->low_latency;
-        buf_printf(out, "%s", is_on ? "true" : "false");
-    } else if (k->parse == parse_whole_files) {
-        buf_printf(out, "%s", c->whole_files ? "true" : "false");
-    } else if (k->parse == parse_detours) {
-        buf_printf(out, "%s", c->detours ? "true" : "false");
-    } else if (k->parse == parse_postgres_version) {
+    if (k->parse == parse_postgres_version) {
         buf_printf(out, "%u", c->postgres_version);
     } else if (k->parse == parse_roles) {
         buf_printf(out, "%s%s%s", c->role_metadata ? "metadata " : "",
@@ -992,6 +960,8 @@ static bool put_value(const struct conf_key *k, const struct config *c, struct b
     if (k->kind == CONF_STRING) {
         const char *text = *(char *const *)at;
         buf_printf(out, "%s", text != NULL ? text : "");
+    } else if (k->kind == CONF_BOOL) {
+        buf_printf(out, "%s", *(const bool *)at ? "true" : "false");
     } else if (k->kind == CONF_UINT16) {
         buf_printf(out, "%u", *(const uint16_t *)at);
     } else if (k->kind == CONF_UINT32 || k->kind == CONF_SECONDS) {

@@ -82,6 +82,8 @@
     X(LOCAL_MOVE_NO_FLUSH, "a replica gets another home before its copy there is durable")         \
     X(LOCAL_MOVE_OLD_COPY, "a replica moves to a copy that its log does not reach back to")        \
     X(LOCAL_MOVE_OVER_SPLIT, "a replica moves to a copy from before a split")                      \
+    X(LEASE_TOO_LONG, "a lease outlasts the promise of a follower that has lost its connection")   \
+    X(SEQUENCE_NO_RECALL, "setval() does not wait until all nodes have given up their values")     \
     X(LOCAL_MOVE_NO_GATHER, "shards in different stores of a node are merged")                     \
     X(RANGE_OVER_SPLIT, "a range deletion that is applied again reaches beyond a split")           \
     X(RANGE_DROP_EARLY, "the files of a deleted range go before its record is durable")            \

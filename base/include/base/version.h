@@ -35,7 +35,7 @@
 
 /* What this binary can be in a cluster with. 1 is the first release. */
 #define VERSION_FROM 1u
-#define VERSION_TO 8u
+#define VERSION_TO 9u
 
 /* name, version that brings it, what a user knows it by ("... needs cluster version 2") */
 #define VERSION_FEATURES(X)                                                                        \
@@ -115,7 +115,9 @@
     X(ENCRYPTION, 8, "encryption at rest")                                                         \
     X(DISK_HEALTH, 8, "reporting the size and the health of disks")                                \
     X(CHANGE_STREAMS, 8, "a publication or a replication slot")                                    \
-    X(SUBSCRIPTIONS, 8, "a subscription")
+    X(SUBSCRIPTIONS, 8, "a subscription")                                                          \
+    X(SHORT_LEASES, 9, "an early election after the loss of a leader's process")                   \
+    X(KEPT_BLOCKS, 9, "keeping values of a sequence in each region")
 
 enum version_feature {
 #define X(name, version, text) FEATURE_##name,

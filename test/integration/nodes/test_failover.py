@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """kill -9 of the leader under load: writes go on, no acknowledged row is missing, none is there twice.
 
-usage: test_failover.py [--kills N]     (SHERD_BIN names the directory of the binaries)
+usage: test_failover.py [--kills N] [--rest SECONDS]     (SHERD_BIN names the directory of the binaries)
 """
 import argparse
 import sys
@@ -53,6 +53,7 @@ class Writer(threading.Thread):
 def main():
     ap = argparse.ArgumentParser()
     ap.add_argument("--kills", type=int, default=4)
+    ap.add_argument("--rest", type=float, default=0, help="before each kill; a node that has just restarted delays an election")
     args = ap.parse_args()
     with Cluster() as c:
         conn = c.connect()
@@ -64,6 +65,7 @@ def main():
         await_that(lambda: all(len(w.acknowledged) >= 20 for w in writers), "every writer is at work")
         gaps = []
         for k in range(args.kills):
+            time.sleep(args.rest)
             leader = c.reported_leader() or 1 + k % 3
             at = time.monotonic()
             c.kill(leader)
