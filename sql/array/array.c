@@ -56,7 +56,11 @@ static bool read_head(struct reader *r, type_oid *out_element, struct array_shap
     *out_element = read_u32(r);
     if (*out_element != 0) {
         uint64_t count = read_varint(r);
-        *s = array_line(count <= ARRAY_ELEMENTS_MAX ? (int)count : 0, 1);
+        /* In place: copying array_line()'s result stalls the processor, for each element read. */
+        memset(s, 0, sizeof(*s));
+        s->len[0] = count <= ARRAY_ELEMENTS_MAX ? (int)count : 0;
+        s->ndim = s->len[0] > 0;
+        s->lower[0] = 1;
         return reader_ok(r) && count <= ARRAY_ELEMENTS_MAX;
     }
     *out_element = read_u32(r);

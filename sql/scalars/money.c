@@ -64,15 +64,19 @@ FORM_READ(input)
 
 FORM_WRITE(output)
 {
-    uint64_t whole = magnitude(d->i) / 100, unit = 1;
-    while (whole / unit >= 1000) {
-        unit *= 1000;
+    char text[32], *end = text + sizeof(text), *at = end;
+    uint64_t rest = magnitude(d->i);
+    for (int digits = 0; rest > 0 || digits < 3; digits++, rest /= 10) {
+        if (digits % 3 == 2) {
+            *--at = digits == 2 ? '.' : ',';
+        }
+        *--at = (char)('0' + rest % 10);
     }
-    buf_printf(out, "%s$%" PRIu64, d->i < 0 ? "-" : "", whole / unit);
-    for (unit /= 1000; unit > 0; unit /= 1000) {
-        buf_printf(out, ",%03" PRIu64, whole / unit % 1000);
+    *--at = '$';
+    if (d->i < 0) {
+        *--at = '-';
     }
-    buf_printf(out, ".%02" PRIu64, magnitude(d->i) % 100);
+    buf_put(out, at, (size_t)(end - at));
 }
 
 FORM_READ(receive)

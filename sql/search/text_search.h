@@ -87,6 +87,8 @@ int ts_vector_seek(const struct ts_vector *v, struct slice text);
 /* A document under construction: lexemes in any order, with repeats. Begins as {.a = ...}. */
 struct ts_builder {
     struct arena *a;
+    struct ts_entry **few; /* sorted; once there are too many, all are in `entries` instead */
+    int few_count;
     struct ts_entry *entries;
     size_t bytes;
     bool is_of_text; /* to_tsvector() keeps one place less than fits */

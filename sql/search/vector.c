@@ -101,21 +101,59 @@ static struct status *add_place(const struct ts_builder *b, struct ts_entry *e, 
     return NULL;
 }
 
+enum { FEW_MAX = 48 };
+
+/* Without a match, *out_at is the text's place among the few. Edits add their lexemes in order. */
+static struct ts_entry *find_entry(const struct ts_builder *b, struct slice text, int *out_at)
+{
+    struct ts_entry *e = NULL;
+    HASH_FIND(hh, b->entries, text.data, (unsigned)text.len, e);
+    int low = 0, high = b->few_count;
+    for (int at = high - 1; low < high; at = (low + high) / 2) {
+        int order = slice_cmp(text, b->few[at]->text);
+        if (order == 0) {
+            return b->few[at];
+        }
+        *(order < 0 ? &high : &low) = at + (order > 0);
+    }
+    *out_at = low;
+    return e;
+}
+
+static void hash_entry(struct ts_builder *b, struct ts_entry *e)
+{
+    HASH_ADD_KEYPTR(hh, b->entries, e->text.data, (unsigned)e->text.len, e);
+}
+
+static void add_entry(struct ts_builder *b, struct ts_entry *e, int at)
+{
+    if (b->entries == NULL && b->few_count < FEW_MAX) {
+        b->few = b->few != NULL ? b->few : arena_alloc(b->a, FEW_MAX * sizeof(void *));
+        memmove(b->few + at + 1, b->few + at, (size_t)(b->few_count++ - at) * sizeof(void *));
+        b->few[at] = e;
+        return;
+    }
+    while (b->few_count > 0) {
+        hash_entry(b, b->few[--b->few_count]);
+    }
+    hash_entry(b, e);
+}
+
 struct status *ts_builder_add(struct ts_builder *b, struct slice text, int position, int weight)
 {
-    struct ts_entry *e;
     if (text.len > TS_LEXEME_MAX) {
         return status_sql(LIMIT, "54000", "word is too long (%zu bytes, max %d bytes)", text.len,
                           TS_LEXEME_MAX);
     }
-    HASH_FIND(hh, b->entries, text.data, (unsigned)text.len, e);
+    int at = 0;
+    struct ts_entry *e = find_entry(b, text, &at);
     if (e == NULL) {
         b->bytes += text.len;
         TRY(check_size(b->bytes));
         TRY(arena_reserve(b->a, sizeof(*e) + text.len));
         e = ARENA_NEW(b->a, struct ts_entry);
         e->text = slice_make(arena_strndup(b->a, text.data, text.len), text.len);
-        HASH_ADD_KEYPTR(hh, b->entries, e->text.data, (unsigned)text.len, e);
+        add_entry(b, e, at);
     }
     return position == 0
                ? NULL
@@ -147,10 +185,12 @@ struct status *ts_builder_finish(struct ts_builder *b, struct arena *into, struc
 {
     SCOPED_BUF(bytes);
     size_t size = 0;
-    uint32_t count = HASH_COUNT(b->entries);
+    uint32_t count = HASH_COUNT(b->entries) + (uint32_t)b->few_count;
     HASH_SORT(b->entries, by_text);
     buf_put_u64(&bytes, count);
-    for (const struct ts_entry *e = b->entries; e != NULL; e = e->hh.next) {
+    const struct ts_entry *e = NULL;
+    for (uint32_t k = 0; k < count; k++) {
+        e = b->few_count > 0 ? b->few[k] : k == 0 ? b->entries : e->hh.next;
         buf_put_u8(&bytes, e->n == 0);
         buf_put(&bytes, e->text.data, e->text.len + 1);
         size += e->text.len;

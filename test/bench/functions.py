@@ -4,6 +4,7 @@
 Each function that both have, that is not volatile and whose argument types have samples here, is called once for each row of a
 table. Its first argument is a column, and the others are constants. Casts from and to text are included. The time is that of the
 whole statement, the better of two runs in alternating order. It prints the geometric mean of the ratios, and the slowest calls.
+For comparison it also times statements that only read each column.
 """
 import argparse
 import contextlib
@@ -135,11 +136,14 @@ def main() -> None:
             fill(system, arguments.rows)
         calls = [pair for pair in all_calls(systems[0]) if any(word in pair[1] for word in arguments.only.split(","))]
         results = [(costs[0] / costs[1], costs, pair) for pair in calls if (costs := measure(systems, *pair))]
+        scans = [costs for table in sorted({table for table, _ in calls}) if (costs := measure(systems, table, "v"))]
     print("| v | call | sherd, ns a row | PostgreSQL | ratio |\n|---|---|--:|--:|--:|")
     for ratio, (ours, theirs), (table, call) in sorted(results, reverse=True)[:arguments.slowest]:
         print(f"| {table} | `{call}` | {ours / arguments.rows:,.0f} | {theirs / arguments.rows:,.0f} | {ratio:.2f} |")
     print(f"\n{len(results)} calls, geometric mean {statistics.geometric_mean(result[0] for result in results):.2f}. "
           f"The samples do not suit {len(calls) - len(results)} more.")
+    ours, theirs = (statistics.geometric_mean(column) / arguments.rows for column in zip(*scans, strict=True))
+    print(f"Without a call, a row takes {ours:,.0f} ns, and {theirs:,.0f} ns in PostgreSQL.")
 
 
 if __name__ == "__main__":
