@@ -9,6 +9,8 @@
  * when they asked, by their own clock. A setval answers when every block given before it has run
  * out: nextval anywhere follows it. The leader remembers when it gave the last block; those of its
  * predecessors are older than its leadership. Clocks are trusted for their rate only.
+ * A router may keep a block for longer, until it sees another *generation*. All sequences share one,
+ * and a setval begins the next if a router has ever kept a block of its sequence.
  */
 #include "server_impl.h"
 
@@ -266,6 +268,12 @@ static bool takes_rest_back(const Sherd__V1__SequenceDesc *d, const Sherd__V1__S
            r->rest_after >= d->min && r->rest_after <= d->max;
 }
 
+static uint64_t generation_in(struct meta_batch *b)
+{
+    const struct omap_entry *e = meta_batch_get(b, slice_str(META_SEQUENCE_GENERATION));
+    return meta_sequence_generation(e != NULL ? omap_entry_value(e) : slice_make(NULL, 0));
+}
+
 static struct status *sequence_step(struct sequence_op *op, struct meta_batch *b, struct arena *a)
 {
     const Sherd__V1__MetaSequenceRequest *r = op->request;
@@ -297,7 +305,12 @@ static struct status *sequence_step(struct sequence_op *op, struct meta_batch *b
         bool is_altered = altered_at > e->mod_revision;
         state.last = !is_altered && takes_rest_back(d, was, r) ? r->rest_after : was->last;
         state.called = was->called;
+        state.is_kept = was->is_kept;
     }
+    if (r->is_optional && r->generation != generation_in(b)) {
+        goto out;
+    }
+    state.is_kept |= r->generation != 0;
     state.ticket = r->ticket;
     op->increment = d->increment == 0 ? 1 : d->increment;
     if (r->look) {
@@ -308,6 +321,11 @@ static struct status *sequence_step(struct sequence_op *op, struct meta_batch *b
     if (r->set) {
         TRY_GOTO(sequence_set(d, r, &state), out);
         meta_past_note_key(op->op.server, b, buf_slice(&key));
+        if (state.is_kept) {
+            uint8_t next[sizeof(uint64_t)];
+            set_u64(next, generation_in(b) + 1);
+            meta_batch_put(b, slice_str(META_SEQUENCE_GENERATION), slice_make(next, sizeof(next)));
+        }
         op->first = r->value;
         op->count = 1;
     } else {

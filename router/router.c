@@ -24,6 +24,8 @@
 #include "schema/table_users.h"
 #include "session/peers.h"
 #include "session/functions/sequence_blocks.h"
+#include "session/tenant/overload.h"
+#include "session/tenant/quota.h"
 #include "session/session_internal.h"
 #include "session/tenant/statement_queue.h"
 #include "session/tenant/tenant.h"
@@ -191,6 +193,7 @@ struct status *router_create(struct fiber *f, const struct router_options *o, st
     archiver_start(r);
     cron_start(r);
     stats_start(r);
+    overload_init(r);
     tenant_metrics_start(r);
     r->shared->at[loop_index(r->loop)] = r;
     if (router_is_first(r)) {
@@ -255,6 +258,8 @@ void router_destroy(struct fiber *f, struct router *r)
     plan_cache_destroy(r->plans);
     usage_destroy(r->usage);
     tenant_usage_destroy(r);
+    quota_gauges_free(r);
+    overload_free(r);
     sequence_blocks_free(r);
     pl_programs_destroy(r->programs);
     shard_terms_free(r);

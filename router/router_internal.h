@@ -31,7 +31,7 @@ struct router {
     struct catalog_cache *catalog;
     const struct config *config;
     struct temp_space *temp;
-    struct pgwire *pgwire;      /* connections that loop 0 has handed on; NULL until the first */
+    struct pgwire *pgwire;      /* its connections; NULL until the first, on all but loop 0 */
     struct grpc_sessions *grpc; /* frontend/grpc_sessions.h; NULL until the first */
     int run_keys;               /* txn_run_least(); 0 but in tests */
     uint64_t rights_until_ns; /* the catalog's privileges are good until then (identity.c) */
@@ -48,6 +48,8 @@ struct router {
     struct usage *usage;              /* observe/usage.h */
     struct tenant_counters *tenants;  /* stats/tenant_usage.h */
     unsigned tenants_sweep_at;
+    struct space_gauge *gauges; /* session/tenant/quota.h */
+    struct overload *overload;  /* session/tenant/overload.h */
     struct stats *stats;              /* stats/stats.h */
     struct audit *audit;              /* or NULL */
     struct shard_term *terms;         /* shard_call.c: the last term heard of each shard's leader */

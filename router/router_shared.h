@@ -23,6 +23,11 @@ struct router_shared {
     _Atomic uint32_t placed[LOOPS_MAX]; /* connections and gRPC sessions */
     bool places_in_turn;                /* for tests: SHERD_LOOPS_SPREAD */
     unsigned last_placed;               /* on loop 0 only */
+    /* frontend/move.c: connections that load rows in bulk, or are on their way to the loop. */
+    _Atomic int expected[LOOPS_MAX];
+    _Atomic uint64_t crowded_move_ns; /* when one last left a loop that short statements fill */
+    _Atomic int move_holds;           /* session/move.c */
+    _Atomic bool is_front_closing;    /* The node stops, so no connection sets out any more. */
 
     pthread_mutex_t lock; /* guards the fields down to `tallies`; no other lock is taken under it */
     struct list seats;    /* struct seat (session/peers.h) */

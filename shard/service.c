@@ -7,6 +7,7 @@
  * A shard that ends for a merge answers only what ends transactions; others ask again until the map
  * has changed.
  */
+#include "base/loops.h"
 #include "base/buggify.h"
 #include "base/cpu.h"
 #include "base/failpoint.h"
@@ -273,6 +274,10 @@ static struct status *on_read(struct fiber *f, struct rpc_context *ctx, const vo
     const Sherd__V1__ReadRequest *q = request;
     struct cpu_share former = fiber_set_share(f, (struct cpu_share){q->tenant, q->cpu_weight});
     struct status *st = serve_read(f, ctx, request, out_reply, handler_ctx);
+    if (st == NULL) {
+        Sherd__V1__ReadReply *reply = *out_reply;
+        reply->lag_ms = (uint32_t)(loop_lag_ns(fiber_loop(f)) / ms_to_ns(1));
+    }
     (void)fiber_set_share(f, former);
     return st;
 }

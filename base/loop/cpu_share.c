@@ -117,7 +117,7 @@ void shares_begin(struct cpu_shares *ss, struct share_queue *q)
     q->virtual_ns = q->virtual_ns > least ? q->virtual_ns : least;
 }
 
-void shares_end(struct cpu_shares *ss, struct share_queue *q)
+uint64_t shares_end(struct cpu_shares *ss, struct share_queue *q)
 {
     uint64_t ns = ss->loop->is_now_kept ? loop_clock_ns(ss->loop) - ss->began_ns : SIMULATED_RUN_NS;
     double most = ss->virtual_ns + DEBT_NS / q->weight;
@@ -127,6 +127,7 @@ void shares_end(struct cpu_shares *ss, struct share_queue *q)
     if (!shares_compete(ss)) {
         ss->virtual_ns = q->virtual_ns;
     }
+    return ns;
 }
 
 bool shares_compete(const struct cpu_shares *ss)

@@ -28,7 +28,7 @@ void shares_leave(struct share_queue *q);
 
 /* Around the time for which a fiber of the share runs. */
 void shares_begin(struct cpu_shares *ss, struct share_queue *q);
-void shares_end(struct cpu_shares *ss, struct share_queue *q);
+uint64_t shares_end(struct cpu_shares *ss, struct share_queue *q);
 
 bool shares_compete(const struct cpu_shares *ss);
 /* Whether new work of this share should let that of the others go first. */

@@ -33,6 +33,7 @@
 #include "base/check.h"
 #include "base/cpu.h"
 #include "base/log.h"
+#include "base/loops.h"
 #include "base/mem.h"
 #include "base/slice.h"
 #include "base/turn.h"
@@ -93,7 +94,10 @@ struct fiber {
     uint64_t metered_ns; /* its CPU time so far; while it runs, less the loop's CPU clock */
     struct cpu_share share;
     struct share_queue *queue; /* of the share, or NULL */
+    uint64_t shared_ns;
     bool waits_for_share;
+    unsigned yields;          /* since it last waited */
+    bool is_computing;        /* counted by loop_computing() */
     bool evaluates;           /* see turn_evaluation_begin() */
     uint64_t evaluates_since; /* sched->resumed then */
     enum fiber_stack wanted;
@@ -108,6 +112,7 @@ struct fiber {
 
 #define STACK_RETRY_MS 10 /* Another loop may have given a stack back. */
 #define STACK_WARNING_MS 60000
+#define COMPUTING_YIELDS 4
 
 struct fiber_sched {
     struct loop *loop;
@@ -131,6 +136,14 @@ struct fiber_sched {
 };
 
 static _Thread_local struct fiber *current_fiber;
+
+static void set_computing(struct fiber *f, bool is_computing)
+{
+    if (f->is_computing != is_computing) {
+        f->is_computing = is_computing;
+        __atomic_add_fetch(&f->loop->computing, is_computing ? 1 : -1, __ATOMIC_RELAXED);
+    }
+}
 
 /* ---- switching ---- */
 
@@ -234,7 +247,7 @@ static void resume(struct fiber *f)
     __sanitizer_finish_switch_fiber(sched->main_fake_stack, NULL, NULL);
 #endif
     if (f->queue != NULL) {
-        shares_end(sched->shares, f->queue);
+        f->shared_ns += shares_end(sched->shares, f->queue);
     }
     current_fiber = NULL;
     stack_switch(NULL);
@@ -248,6 +261,10 @@ static void resume(struct fiber *f)
 /* On the fiber's stack: back to the loop. Returns when resumed. */
 static void leave(struct fiber *f)
 {
+    if (f->state == FIBER_PARKED || f->is_ended) {
+        set_computing(f, false);
+        f->yields = 0;
+    }
     struct fiber_sched *sched = f->sched;
     f->stopped_at = __builtin_frame_address(0);
     if (f->is_metered) {
@@ -293,7 +310,7 @@ struct cpu_share fiber_set_share(struct fiber *f, struct cpu_share share)
     struct cpu_share former = f->share;
     if (share.key != former.key || share.weight != former.weight) {
         if (f->queue != NULL) {
-            shares_end(f->sched->shares, f->queue);
+            f->shared_ns += shares_end(f->sched->shares, f->queue);
         }
         join_share(f, share);
         if (f->queue != NULL) {
@@ -306,6 +323,11 @@ struct cpu_share fiber_set_share(struct fiber *f, struct cpu_share share)
 struct cpu_share fiber_share(const struct fiber *f)
 {
     return f != NULL ? f->share : (struct cpu_share){0};
+}
+
+uint64_t fiber_shared_ns(const struct fiber *f)
+{
+    return f->shared_ns;
 }
 
 struct status *fiber_await_share(struct fiber *f)
@@ -480,6 +502,7 @@ void fiber_shared_end(void)
 
 static void lose(struct fiber *f)
 {
+    set_computing(f, false);
     f->is_lost = true;
     timer_stop(&f->timer);
     loop_defer_cancel(&f->task);
@@ -675,6 +698,9 @@ struct status *fiber_yield(struct fiber *f)
     ASSERT(f == current_fiber);
     TRY(fiber_check(f));
     f->state = FIBER_READY;
+    if (++f->yields >= COMPUTING_YIELDS && f->loop->is_now_kept) {
+        set_computing(f, true);
+    }
     /* A masked fiber commits, and others wait for its locks. */
     f->waits_for_share = f->queue != NULL && f->mask_depth == 0 && shares_compete(f->sched->shares);
     if (f->waits_for_share) {
@@ -710,7 +736,11 @@ struct status *turn_share(struct fiber *f)
     }
     bool competes = f->queue != NULL && shares_compete(s->shares);
     uint64_t slice_ns = competes ? SHARES_SLICE_NS : ms_to_ns(TURN_SHARE_MS);
-    return now - s->share_ns >= slice_ns ? fiber_yield(f) : fiber_check(f);
+    if (now - s->share_ns < slice_ns) {
+        return fiber_check(f);
+    }
+    set_computing(f, true);
+    return fiber_yield(f);
 }
 
 struct status *turn_share_here(void)

@@ -32,6 +32,8 @@ struct loop {
     struct loops *set;             /* of base/loops.h, or NULL */
     unsigned index;                /* in the set */
     uint64_t busy_ns;              /* atomic */
+    uint64_t last_turn_ns;         /* how long it took; 0 if the loop has slept since */
+    int computing;                 /* atomic */
     struct metric *m_busy;         /* NULL without a set */
     bool expects_post;             /* loop_expect_post() was called in this turn */
     uint64_t mail_count;           /* how often the mailbox had something */

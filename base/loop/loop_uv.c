@@ -301,6 +301,7 @@ static void prepare_cb(uv_prepare_t *handle)
     if (has_worked) { /* A turn in which it has only stayed awake does not count. */
         count_busy(u, now);
     }
+    l->last_turn_ns = is_left && u->woken_ns != 0 ? now - u->woken_ns : 0;
     u->woken_ns = 0;
     if (is_left != u->is_idle_on) {
         u->is_idle_on = is_left;

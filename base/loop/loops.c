@@ -13,6 +13,7 @@
 #include "base/check.h"
 #include "base/mem.h"
 #include "base/metrics.h"
+#include "base/turn.h"
 #include "loop_internal.h"
 
 #include <stdio.h>
@@ -79,6 +80,17 @@ struct loop *loops_get(struct loop *l, unsigned index)
 uint64_t loop_busy_ns(const struct loop *l)
 {
     return __atomic_load_n(&l->busy_ns, __ATOMIC_RELAXED);
+}
+
+int loop_computing(const struct loop *l)
+{
+    return __atomic_load_n(&l->computing, __ATOMIC_RELAXED);
+}
+
+uint64_t loop_lag_ns(struct loop *l)
+{
+    uint64_t slices_ns = (uint64_t)loop_computing(l) * ms_to_ns(TURN_SHARE_MS);
+    return slices_ns > l->last_turn_ns ? slices_ns : l->last_turn_ns;
 }
 
 /* In the simulator, checkers and other nodes' test code may look into a node. */

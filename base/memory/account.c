@@ -46,6 +46,11 @@ void account_on_defect(struct account *a, void (*fn)(void *ctx, const char *text
     a->ctx = ctx;
 }
 
+bool account_is_alone(const struct account *a)
+{
+    return a->refs == 1;
+}
+
 size_t account_used(const struct account *a)
 {
     return a->used;

@@ -256,11 +256,8 @@ static void discard_input(struct tcp *t)
     }
 }
 
-static void stream_release(struct tcp *t)
+static void close_handle(struct tcp *t)
 {
-    if (t->is_handle_closed) {
-        return;
-    }
     t->is_handle_closed = true;
     list_unlink(&t->in_outbox);
     loop_defer_cancel(&t->closed);
@@ -269,8 +266,15 @@ static void stream_release(struct tcp *t)
     loop_defer_cancel(&t->encrypt);
     timer_stop(&t->close_timer);
     timer_stop(&t->handshake_timer);
-    discard_input(t);
     uv_close((uv_handle_t *)&t->handle, stream_freed);
+}
+
+static void stream_release(struct tcp *t)
+{
+    if (!t->is_handle_closed) {
+        discard_input(t);
+        close_handle(t);
+    }
 }
 
 static void close_timer_fire(struct timer *timer)
@@ -700,12 +704,17 @@ static void handshake_late(struct timer *timer)
                                         : NULL);
 }
 
-void tcp_secure(struct tcp *t, struct tls *tls, enum tls_side side, uint64_t node)
+static void use_tls(struct tcp *t, struct tls_stream *tls)
 {
     ASSERT(t->tls == NULL);
-    t->tls = tls_stream_create(tls, side, node, enqueue, t);
+    t->tls = tls;
     t->decrypt.run = decrypt_run;
     t->encrypt.run = encrypt_run;
+}
+
+void tcp_secure(struct tcp *t, struct tls *tls, enum tls_side side, uint64_t node)
+{
+    use_tls(t, tls_stream_create(tls, side, node, enqueue, t));
     t->handshake_timer.fire = handshake_late;
     timer_start(t->loop, &t->handshake_timer, ms_to_ns(HANDSHAKE_MS));
     read_secured(t, slice_str(""));
@@ -786,9 +795,21 @@ static void connection_cb(uv_stream_t *handle, int rc)
     tl->on_accept(tl->ctx, t);
 }
 
+bool tcp_is_quiet(const struct tcp *t)
+{
+    return !t->is_ended && !t->is_paused && t->pending == 0 && !t->is_writing &&
+           t->to_decrypt.len == 0 && t->to_encrypt.len == 0;
+}
+
+void tcp_abandon(struct tcp_detached d)
+{
+    tls_stream_destroy(d.tls);
+    close(d.fd);
+}
+
 struct status *tcp_detach(struct tcp *t, struct tcp_detached *out)
 {
-    ASSERT(!t->is_started && t->tls == NULL && t->pending == 0);
+    ASSERT(tcp_is_quiet(t));
     uv_os_fd_t fd = -1;
     int rc = uv_fileno((uv_handle_t *)&t->handle, &fd);
     ASSERT(rc == 0);
@@ -797,9 +818,10 @@ struct status *tcp_detach(struct tcp *t, struct tcp_detached *out)
     if (copy < 0) {
         return stream_error(t, "hand on the connection of", uv_translate_sys_error(errno));
     }
-    *out = (struct tcp_detached){.fd = copy, .is_local = t->handle.type == UV_NAMED_PIPE};
-    t->is_closing = t->is_handle_closed = true;
-    uv_close((uv_handle_t *)&t->handle, stream_freed);
+    *out = (struct tcp_detached){copy, t->handle.type == UV_NAMED_PIPE, t->tls};
+    t->tls = NULL;
+    t->is_closing = true;
+    close_handle(t);
     return NULL;
 }
 
@@ -808,9 +830,13 @@ struct tcp *tcp_attach(struct loop *l, struct tcp_detached d)
     struct tcp *t = stream_make(l, d.is_local);
     int rc = d.is_local ? uv_pipe_open(&t->pipe, d.fd) : uv_tcp_open(&t->handle, d.fd);
     if (rc != 0) {
-        close(d.fd);
+        tcp_abandon(d);
         tcp_close(t);
         return NULL;
+    }
+    if (d.tls != NULL) {
+        tls_stream_redirect(d.tls, t);
+        use_tls(t, d.tls);
     }
     if (!d.is_local) {
         stream_connected(t);

@@ -381,6 +381,11 @@ struct tls_stream *tls_stream_create(struct tls *t, enum tls_side side, uint64_t
     return s;
 }
 
+void tls_stream_redirect(struct tls_stream *s, void *ctx)
+{
+    s->ctx = ctx;
+}
+
 void tls_stream_destroy(struct tls_stream *s)
 {
     if (s != NULL) {

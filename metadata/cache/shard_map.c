@@ -13,6 +13,7 @@
 #include "base/mem.h"
 #include "keys.h"
 #include "metadata/node_slots.h"
+#include "metadata/placement.h"
 
 #include <assert.h>
 #include <uthash.h>
@@ -313,6 +314,22 @@ size_t router_nodes(struct meta_client *c, uint64_t *out, size_t cap)
         }
     }
     return n;
+}
+
+bool nodes_span_regions(struct meta_client *c)
+{
+    struct slice first = {0};
+    for (const struct node_item *x = c->map->nodes; x != NULL; x = x->hh.next) {
+        struct slice region = placement_region_of(x->desc->locality);
+        if (region.len == 0 || x->desc->state == SHERD__V1__NODE_STATE__NODE_GONE) {
+            continue;
+        }
+        if (first.len > 0 && !slice_eq(first, region)) {
+            return true;
+        }
+        first = region;
+    }
+    return false;
 }
 
 /* ---- life ---- */

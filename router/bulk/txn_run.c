@@ -82,6 +82,11 @@ struct status *txn_write_run(struct fiber *f, struct txn *t, struct arena *a,
                              bool *out_is_put)
 {
     TRY(txn_may_write(t));
+    uint64_t bytes = 0;
+    for (int i = 0; i < n; i++) {
+        bytes += items[i].key.len + items[i].value.len;
+    }
+    TRY(txn_may_grow(f, t, table_id, bytes, bytes));
     TRY(txn_snapshot(f, t));
     txn_note_written(t, table_id);
     struct run_call c = {.t = t, .a = a, .items = items, .n = n};

@@ -279,15 +279,21 @@ static void on_timer(struct timer *t)
     }
 }
 
+void conn_leave_loop(struct conn *c)
+{
+    timer_stop(&c->timer);
+    list_unlink(&c->link);
+    c->pg->conn_count--;
+    cond_broadcast(&c->pg->conn_ended);
+}
+
 static void take_leave(struct conn *c)
 {
-    struct pgwire *pg = c->pg;
-    list_unlink(&c->link);
+    move_set_loading(c, false);
     lobby_leave(&c->seat);
-    pg->conn_count--;
-    spread_ended(pg);
-    metric_add(pg->m_conns, -1);
-    cond_broadcast(&pg->conn_ended);
+    spread_ended(c->pg, c->where.home);
+    metric_add(c->pg->m_conns, -1);
+    conn_leave_loop(c);
 }
 
 /* Instead of finish() after a defect: the lost fiber's memory stays, and c is a part of it. */
@@ -313,7 +319,9 @@ static void finish(struct fiber *f, struct conn *c)
         session_close(f, c->session);
     }
     send_out(c);
-    tcp_close(c->tcp);
+    if (c->tcp != NULL) {
+        tcp_close(c->tcp);
+    }
     startup_free(c->startup);
     wal_sender_destroy(c->sender);
     input_deinit(&c->in);
@@ -327,6 +335,9 @@ static void conn_run(struct fiber *f, void *arg)
 {
     struct conn *c = arg;
     c->fiber = f;
+    if (c->phase == PHASE_READY && move_if_due(f, c)) {
+        return;
+    }
     work(f, c);
     if (c->is_gone || c->is_ending) {
         finish(f, c);
@@ -435,6 +446,26 @@ static void make_room(struct pgwire *pg, const struct tcp *tcp)
     }
 }
 
+static void start_reading(struct conn *c)
+{
+    tcp_on_drain(c->tcp, OUT_PENDING_MAX, on_drain, c);
+    tcp_start(c->tcp, on_read, on_closed, c);
+}
+
+void conn_join_loop(struct conn *c, struct pgwire *pg, struct tcp *tcp)
+{
+    c->pg = pg;
+    c->tcp = tcp;
+    c->fiber = NULL;
+    c->is_gone = tcp == NULL;
+    list_push_back(&pg->conns, &c->link);
+    pg->conn_count++;
+    if (tcp != NULL) {
+        start_reading(c);
+    }
+    start_fiber(c);
+}
+
 void conn_start(struct pgwire *pg, struct tcp *tcp)
 {
     make_room(pg, tcp);
@@ -442,12 +473,12 @@ void conn_start(struct pgwire *pg, struct tcp *tcp)
     c->pg = pg;
     c->tcp = tcp;
     c->timer.fire = on_timer;
+    c->where.home = loop_index(pg->loop);
     query_init(c);
     list_push_back(&pg->conns, &c->link);
     lobby_enter(&pg->lobby, &c->seat, lobby_host(tcp_peer(tcp)));
     pg->conn_count++;
     metric_add(pg->m_conns, 1);
     timer_start(pg->loop, &c->timer, ms_to_ns(LOGIN_TIMEOUT_MS));
-    tcp_on_drain(tcp, OUT_PENDING_MAX, on_drain, c);
-    tcp_start(tcp, on_read, on_closed, c);
+    start_reading(c);
 }

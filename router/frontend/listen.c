@@ -10,6 +10,7 @@
 #include "base/mem.h"
 #include "frontend_limits.h"
 #include "router/refusal.h"
+#include "router_shared.h"
 
 static void on_accept(void *ctx, struct tcp *tcp)
 {
@@ -67,6 +68,8 @@ struct pgwire *pgwire_new(struct router *r)
                                    "PostgreSQL connections refused before login");
     pg->m_malformed = metric_counter("sherd_pg_malformed_total", NULL,
                                      "PostgreSQL connections ended for a protocol violation");
+    pg->m_moves = metric_counter("sherd_sessions_moved_total", NULL,
+                                 "Sessions that have moved to another loop");
     return pg;
 }
 
@@ -80,7 +83,7 @@ struct status *pgwire_create(struct router *r, const char *host, uint16_t port, 
         mem_free(pg);
         return st;
     }
-    *out = pg;
+    *out = r->pgwire = pg;
     return NULL;
 }
 
@@ -99,7 +102,7 @@ void pgwire_destroy(struct fiber *f, struct pgwire *pg)
     if (pg == NULL) {
         return;
     }
-    pg->is_closing = true;
+    pg->is_closing = pg->router->shared->is_front_closing = true;
     tcp_listener_close(pg->listener);
     tcp_listener_close(pg->local_listener);
     LIST_FOREACH_SAFE(it, tmp, &pg->conns)
@@ -113,5 +116,6 @@ void pgwire_destroy(struct fiber *f, struct pgwire *pg)
             fiber_cancel_clear(f); /* they borrow pg: wait for all */
         }
     }
+    pg->router->pgwire = NULL;
     mem_free(pg);
 }

@@ -22,6 +22,7 @@
 #include "base/tcp.h"
 #include "catalog/scram.h"
 #include "input.h"
+#include "move.h"
 #include "router/encoding.h"
 #include "router/router.h"
 #include "router/session.h"
@@ -37,7 +38,8 @@ struct pgwire { /* Each loop with connections has one. That of loop 0 has the li
     size_t message_limit; /* bytes */
     bool is_closing;
     struct cond conn_ended;
-    struct metric *m_conns, *m_accepted, *m_refused, *m_malformed;
+    struct metric *m_conns, *m_accepted, *m_refused, *m_malformed, *m_moves;
+    struct loads loads;
 };
 
 enum conn_phase {
@@ -72,6 +74,7 @@ struct conn {
     struct buf held;        /* the message whose statement reads further messages (COPY) */
     const int16_t *formats; /* of the result being sent */
     int nformats;
+    struct whereabouts where;
     struct startup *startup; /* while logging in */
     struct wal_sender *sender; /* of a replication connection; or NULL */
 };
@@ -81,6 +84,9 @@ struct conn {
 void conn_accept(struct pgwire *pg, struct tcp *tcp);
 void conn_refuse(struct pgwire *pg, struct tcp *tcp);
 void conn_start(struct pgwire *pg, struct tcp *tcp);
+/* A connection with a session leaves its loop, and joins that of `pg`. tcp is NULL if it was lost. */
+void conn_leave_loop(struct conn *c);
+void conn_join_loop(struct conn *c, struct pgwire *pg, struct tcp *tcp);
 /* Makes the connection end with this FATAL error (consumed) when it next can. */
 void conn_terminate(struct conn *c, struct status *st);
 /* Of struct session_events. */
@@ -115,7 +121,7 @@ struct pgwire *pgwire_new(struct router *r); /* without a listener */
 
 /* ---- spread.c ---- */
 void spread_connection(struct pgwire *pg, struct tcp *tcp);
-void spread_ended(struct pgwire *pg);
+void spread_ended(struct pgwire *pg, unsigned home);
 uint32_t spread_count(const struct pgwire *pg); /* of all loops */
 
 /* ---- query.c ---- */

@@ -224,6 +224,7 @@ static struct status *sink_copy_in(struct fiber *f, struct sink *s, const struct
     }
     put_copy_begin(&c->out, 'G', spec);
     c->is_copy_in = true;
+    move_set_loading(c, true);
     return conn_flush(f, c);
 }
 
@@ -330,6 +331,7 @@ void query_init(struct conn *c)
 /* A statement has run. */
 static void statement_done(struct conn *c)
 {
+    move_set_loading(c, c->where.is_restore);
     c->is_copy_in = false;
     c->is_extended = false;
     c->formats = NULL;

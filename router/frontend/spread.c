@@ -1,29 +1,27 @@
 /*
  * Spreads connections over the loops of the node. Loop 0 accepts a socket and hands it on before a
- * byte has been read, so TLS and the login run on the session's loop. A session never moves.
+ * byte has been read, so TLS and the login run on the session's loop. move.c takes over from there.
  */
 #include "pgwire.h"
 
 #include "base/mem.h"
 #include "router_shared.h"
 
-#include <unistd.h>
-
 uint32_t spread_count(const struct pgwire *pg)
 {
     return router_placed(pg->router);
 }
 
-void spread_ended(struct pgwire *pg)
+void spread_ended(struct pgwire *pg, unsigned home)
 {
-    router_unplace(pg->router, loop_index(pg->loop));
+    router_unplace(pg->router, home);
 }
 
 static void take_socket(struct router *r, void *data)
 {
     const struct tcp_detached *socket = data;
     if (r == NULL) {
-        close(socket->fd);
+        tcp_abandon(*socket);
         return;
     }
     if (r->pgwire == NULL) {
@@ -33,7 +31,7 @@ static void take_socket(struct router *r, void *data)
     if (tcp != NULL) {
         conn_start(r->pgwire, tcp);
     } else {
-        spread_ended(r->pgwire);
+        spread_ended(r->pgwire, loop_index(r->loop));
     }
 }
 

@@ -579,6 +579,11 @@ uint64_t *plan_query_id(struct plan *p)
     return &p->query_id;
 }
 
+bool plan_was_made_for(const struct plan *p, const struct type_io *io)
+{
+    return p->io_key == type_io_key(io);
+}
+
 bool plan_is_for(const struct plan *p, const struct type_io *io)
 {
     /* Its literals keep the values that they were given when it was made, as in PostgreSQL. */

@@ -29,10 +29,14 @@ bool catalog_lease_is_possible(const struct router *r)
     return version_has(meta_version(r->meta), FEATURE_LOCK_MODES);
 }
 
+bool catalog_lease_holds(const struct router *r)
+{
+    return loop_clock_ns(r->loop) < r->lease_until_ns &&
+           meta_revision(r->meta) >= r->lease_revision && catalog_lease_is_possible(r);
+}
+
 struct status *catalog_lease_renew(struct fiber *f, struct router *r)
 {
-    bool holds = loop_clock_ns(r->loop) < r->lease_until_ns &&
-                 meta_revision(r->meta) >= r->lease_revision && catalog_lease_is_possible(r) &&
-                 !lock_queue_has_announcement(r);
+    bool holds = catalog_lease_holds(r) && !lock_queue_has_announcement(r);
     return holds ? NULL : meta_refresh(f, r->meta);
 }

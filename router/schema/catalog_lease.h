@@ -20,6 +20,8 @@
 
 /* False before cluster version 5, when other routers may announce nothing. */
 bool catalog_lease_is_possible(const struct router *r);
+/* Whether no change can have been made without waiting for this router to see it. */
+bool catalog_lease_holds(const struct router *r);
 /* Afterwards the router's catalog has every locked or announced change that was committed before
  * the call, or shows its lock. It asks the metadata leader only if the lease does not hold. */
 struct status *catalog_lease_renew(struct fiber *f, struct router *r) STATUS_MUST_CHECK;

@@ -98,7 +98,7 @@ static struct status *end_sessions(struct fiber *f, struct router *r, void *arg)
 
 void peers_end_node(struct fiber *f, struct router *r)
 {
-    status_free(router_call_all(f, r, end_sessions, NULL)); /* It cannot fail. */
+    status_free(sessions_visit(f, r, end_sessions, NULL)); /* It cannot fail. */
 }
 
 static struct status *list_neighbours(struct fiber *f, struct router *r, void *arg)
@@ -131,7 +131,7 @@ struct status *peers_of_node(struct fiber *f, struct router *r, struct arena *a,
                              struct neighbours *out)
 {
     struct buf lists[LOOPS_MAX] = {0};
-    struct status *st = router_call_all(f, r, list_neighbours, lists);
+    struct status *st = sessions_visit(f, r, list_neighbours, lists);
     for (unsigned i = 1; i < LOOPS_MAX; i++) {
         buf_put_slice(&lists[0], buf_slice(&lists[i]));
         buf_deinit(&lists[i]);
@@ -336,23 +336,66 @@ static void cancel_job_here(struct router *r, const Sherd__V1__ObserveRequest *q
                          registry_interrupt(r, (enum job_kind_id)q->job_kind, q->job_id);
 }
 
-/* Privileges have been checked by the router that asks. */
-static struct status *answer(struct fiber *f, struct rpc_context *ctx, const void *request,
-                             void **out_reply, void *router)
+static bool is_about_sessions(const Sherd__V1__ObserveRequest *q)
+{
+    return q->what <= SHERD__V1__OBSERVE__OBSERVE_TERMINATE ||
+           q->what == SHERD__V1__OBSERVE__OBSERVE_RELOAD ||
+           q->what == SHERD__V1__OBSERVE__OBSERVE_CANCEL_BY_KEY;
+}
+
+struct visit {
+    const Sherd__V1__ObserveRequest *request;
+    struct buf replies[LOOPS_MAX]; /* packed */
+};
+
+static struct status *answer_on_loop(struct fiber *f, struct router *r, void *arg)
 {
     (void)f;
-    const Sherd__V1__ObserveRequest *q = request;
-    Sherd__V1__ObserveReply *reply = ARENA_NEW(ctx->arena, Sherd__V1__ObserveReply);
-    sherd__v1__observe_reply__init(reply);
-    if (q->what <= SHERD__V1__OBSERVE__OBSERVE_TERMINATE) {
-        answer_sessions(router, q, ctx->arena, reply);
-    } else if (q->what == SHERD__V1__OBSERVE__OBSERVE_RELOAD) {
-        LIST_FOREACH(it, &((struct router *)router)->sessions)
+    struct visit *v = arg;
+    const Sherd__V1__ObserveRequest *q = v->request;
+    if (q->what == SHERD__V1__OBSERVE__OBSERVE_RELOAD) {
+        LIST_FOREACH(it, &r->sessions)
         {
             LIST_ITEM(it, struct session, link)->identity.reload_at = q->revision;
         }
     } else if (q->what == SHERD__V1__OBSERVE__OBSERVE_CANCEL_BY_KEY) {
-        cancel_here(router, q->pid, q->key);
+        cancel_here(r, q->pid, q->key);
+    } else {
+        SCOPED_ARENA(a);
+        Sherd__V1__ObserveReply reply = SHERD__V1__OBSERVE_REPLY__INIT;
+        answer_sessions(r, q, a, &reply);
+        buf_put_slice(&v->replies[loop_index(r->loop)], pb_pack_in(&reply, a));
+    }
+    return NULL;
+}
+
+/* Loop 0 answers for all, because sessions move between the loops. */
+static struct status *answer_for_node(struct fiber *f, struct router *r,
+                                      const Sherd__V1__ObserveRequest *q, struct arena *a,
+                                      Sherd__V1__ObserveReply **out)
+{
+    struct visit v = {.request = q};
+    task_enter(r);
+    struct status *st = sessions_visit(f, r, answer_on_loop, &v);
+    task_leave(r);
+    for (unsigned i = 1; i < LOOPS_MAX; i++) { /* Packed messages join by their repeated fields. */
+        buf_put_slice(&v.replies[0], buf_slice(&v.replies[i]));
+        buf_deinit(&v.replies[i]);
+    }
+    struct slice all = arena_copy(a, buf_slice(&v.replies[0]));
+    buf_deinit(&v.replies[0]);
+    return st != NULL ? st : pb_unpack(&sherd__v1__observe_reply__descriptor, a, all, (void **)out);
+}
+
+/* Privileges have been checked by the router that asks. */
+static struct status *answer(struct fiber *f, struct rpc_context *ctx, const void *request,
+                             void **out_reply, void *router)
+{
+    const Sherd__V1__ObserveRequest *q = request;
+    Sherd__V1__ObserveReply *reply = ARENA_NEW(ctx->arena, Sherd__V1__ObserveReply);
+    sherd__v1__observe_reply__init(reply);
+    if (is_about_sessions(q)) {
+        TRY(router_is_first(router) ? answer_for_node(f, router, q, ctx->arena, &reply) : NULL);
     } else if (q->what == SHERD__V1__OBSERVE__OBSERVE_CANCEL_JOB) {
         cancel_job_here(router, q, ctx->arena, reply);
     } else if (q->what == SHERD__V1__OBSERVE__OBSERVE_TENANTS) {
@@ -368,7 +411,7 @@ static void add_reply(struct arena *a, void *sum, const void *reply);
 
 void peers_register(struct router *r)
 {
-    rpc_register(r->rpc, RPC_COORDINATOR_OBSERVE, answer, r, true);
+    rpc_register(r->rpc, RPC_COORDINATOR_OBSERVE, answer, r, false);
     rpc_set_join(r->rpc, RPC_COORDINATOR_OBSERVE, add_reply);
 }
 

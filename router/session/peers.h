@@ -27,6 +27,11 @@ struct seat *seat_take(struct router *r, uint32_t database, uint32_t role, bool 
 void seat_leave(struct router *r, struct seat *seat);
 uint32_t seats_taken(struct router *r);
 
+/* move.c: as router_call_all(), but no session moves meanwhile, so fn meets each exactly once. */
+struct status *sessions_visit(struct fiber *f, struct router *r,
+                              struct status *(*fn)(struct fiber *f, struct router *r, void *arg),
+                              void *arg) STATUS_MUST_CHECK;
+
 /* Ends the sessions of all loops, because the node stops. */
 void peers_end_node(struct fiber *f, struct router *r);
 

@@ -539,6 +539,7 @@ struct status *session_need_txn(struct session *s, bool is_single_statement, boo
     o.lock_timeout_ms = settings_values(s)->lock_timeout_ms;
     o.conflict = &s->conflict;
     o.reading = tenant_reading(s);
+    o.quota = tenant_quota(s);
     /* Who asks for SERIALIZABLE expects 40001, and that reads never wait. */
     enum reserve_reads reserve = settings_values(s)->reserve_reads;
     o.reserves = settings_values(s)->auto_retry &&
@@ -587,6 +588,7 @@ static void txn_is_over(struct session *s, bool committed)
     s->txn_number = 0;
     s->has_txn_number = false;
     replay_clear(s);
+    tenant_txn_end(s);
     admission_leave(s->router->admission, &s->ticket, committed);
     settings_txn_end(s, committed);
     savepoints_drop(s, 0);

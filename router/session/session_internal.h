@@ -52,6 +52,11 @@ struct settings_image { /* the values of all settings, in the order of session.s
     const char **values; /* NULL: not saved, because they are still the present ones */
 };
 
+struct plan_stub {
+    int ncolumns;
+    struct plan_column columns[]; /* Their names follow. */
+};
+
 struct prepared {
     char *name;
     char *sql;
@@ -62,6 +67,7 @@ struct prepared {
     enum stmt_kind kind;
     int nshown; /* SHOW: its columns */
     struct plan_column shown[SHOW_COLUMNS_MAX];
+    struct plan_stub *stub; /* move.c: what is left of a plan that stayed on another loop; or NULL */
     int index;     /* of the statement in parsed; -1 = empty query */
     bool is_inner; /* the query inside of a PREPARE: its text does not stand for it */
     type_oid *param_types;
@@ -363,6 +369,8 @@ struct session_values { /* settings that each statement looks at, as they are me
     bool avoids_pushdown, avoids_indexes, avoids_plan_cache, avoids_batches, is_postgres_17;
     bool avoids_catalog_shortcuts, is_ctid_key;
     bool force_retry, force_replay;
+    bool avoids_kept_blocks, avoids_overload_control;
+    enum session_mobility mobility;
     uint64_t staleness_ms;         /* sherd.read_staleness */
     enum reserve_reads reserve_reads;
     enum notices notices;          /* client_min_messages */

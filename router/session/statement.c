@@ -22,6 +22,7 @@ void prepared_unref(struct prepared *p)
     }
     plan_unref(p->plan);
     plan_unref(p->fetched);
+    mem_free(p->stub);
     parsed_free(p->parsed);
     mem_free(p->param_types);
     mem_free(p->param_domains);
@@ -61,6 +62,10 @@ int prepared_columns(const struct prepared *p, const struct plan_column **out)
 {
     if (p->plan != NULL) {
         return plan_columns(p->plan, out);
+    }
+    if (p->stub != NULL) {
+        *out = p->stub->columns;
+        return p->stub->ncolumns;
     }
     if (p->fetched != NULL) {
         return plan_columns(p->fetched, out);
@@ -110,9 +115,9 @@ struct status *prepared_plan(struct fiber *f, struct session *s, struct prepared
     struct plan *plan;
     TRY(session_plan(f, s, slice_str(p->is_inner ? "" : p->sql), &p->parsed, p->index,
                      p->param_types, p->nparams, &plan));
-    if (p->plan != NULL) {
+    if (p->plan != NULL || p->stub != NULL) {
         const struct plan_column *was, *is;
-        int nwas = plan_columns(p->plan, &was), nis = plan_columns(plan, &is);
+        int nwas = prepared_columns(p, &was), nis = plan_columns(plan, &is);
         bool is_same = nwas == nis;
         for (int i = 0; is_same && i < nis; i++) {
             is_same = was[i].type == is[i].type && was[i].typmod == is[i].typmod &&
@@ -127,6 +132,8 @@ struct status *prepared_plan(struct fiber *f, struct session *s, struct prepared
     }
     plan_unref(p->plan);
     p->plan = plan;
+    mem_free(p->stub);
+    p->stub = NULL;
     prepared_take_params(p, plan);
     return NULL;
 }

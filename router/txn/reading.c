@@ -1,14 +1,17 @@
 /* See reading.h. */
 #include "reading.h"
 
-struct status *reading_add(struct txn_reading *r, uint64_t rows, uint64_t bytes)
+struct status *reading_add(struct txn_reading *r, const Sherd__V1__ReadReply *page)
 {
     if (r == NULL) {
         return NULL;
     }
-    r->rows += rows;
-    r->of_try += rows;
-    r->bytes += bytes;
+    r->rows += page->rows_scanned;
+    r->of_try += page->rows_scanned;
+    r->bytes += page->batch.len;
+    if (r->lag_ms != NULL) {
+        *r->lag_ms = page->lag_ms;
+    }
     if (r->most == 0 || r->of_try <= r->most) {
         return NULL;
     }

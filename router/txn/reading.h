@@ -5,6 +5,7 @@
 #include "router/txn.h"
 
 /* r may be NULL. */
-struct status *reading_add(struct txn_reading *r, uint64_t rows, uint64_t bytes) STATUS_MUST_CHECK;
+struct status *reading_add(struct txn_reading *r,
+                           const Sherd__V1__ReadReply *page) STATUS_MUST_CHECK;
 
 #endif

@@ -1012,6 +1012,7 @@ static void txn_end(struct txn *t)
     txn_reserving_end(t);
     t->options.conflict = NULL; /* the finalizing fiber may outlive the session */
     t->options.reading = NULL;
+    t->options.quota = NULL;
     if (t->state == TXN_COMMITTED || t->state == TXN_ABORTED) {
         outcome_note(r, t->counter, t->state);
     }

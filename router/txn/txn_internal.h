@@ -123,6 +123,7 @@ struct txn {
     struct txn_decision decision; /* decide NULL: the prepares decide */
     uint32_t *written;            /* tables with rows written */
     int written_count;
+    uint64_t inserted_bytes; /* counted only under a quota */
     struct {
         uint32_t database_id; /* 0: it has sent no logged write */
         uint32_t origin;

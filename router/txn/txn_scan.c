@@ -706,7 +706,7 @@ static struct status *consume(struct scan *sc, struct scan_part *p, struct batch
     p->page = NULL;
     sc->t->stats.scanned += page->rows_scanned;
     sc->window.keys_read += page->rows_scanned;
-    TRY(reading_add(sc->t->options.reading, page->rows_scanned, page->batch.len));
+    TRY(reading_add(sc->t->options.reading, page));
     sc->pace = sc->pace < BATCH_ROWS / 4 ? sc->pace * 4 : 0;
     struct batch *b = NULL;
     if (page->batch.len > 0) {
@@ -986,6 +986,7 @@ static struct status *scan_start(struct fiber *f, struct scan *sc)
     }
     if (sc->fr.change != NULL) {
         TRY(txn_may_write(t));
+        TRY(sc->fr.change->is_delete ? NULL : txn_may_grow(f, t, sc->fr.table_id, 0, 0));
         txn_note_written(t, sc->fr.table_id);
     }
     bool has_old_keys = sc->fr.joins != NULL && t->old_index_count > 0; /* shards make new ones */

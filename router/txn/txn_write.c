@@ -490,6 +490,29 @@ static struct status *catch_up(struct fiber *f, struct txn *t, uint64_t refused_
                                               "dependencies among transactions");
 }
 
+struct status *txn_may_grow(struct fiber *f, struct txn *t, uint32_t table_id, uint64_t bytes,
+                            uint64_t inserted)
+{
+    struct txn_quota *q = t->options.quota;
+    if (q != NULL) {
+        TRY(q->check(f, q, table_id, bytes, t->inserted_bytes + inserted));
+        t->inserted_bytes += inserted;
+    }
+    return NULL;
+}
+
+static struct status *ops_may_grow(struct fiber *f, struct txn *t, const struct txn_write *ops,
+                                   int nops, uint32_t table_id)
+{
+    uint64_t put = 0, inserted = 0;
+    for (int i = 0; t->options.quota != NULL && i < nops; i++) {
+        uint64_t bytes = ops[i].key.len + ops[i].value.len;
+        put += ops[i].kind == SHERD__V1__OP_KIND__OP_PUT ? bytes : 0;
+        inserted += ops[i].kind == SHERD__V1__OP_KIND__OP_INSERT ? bytes : 0;
+    }
+    return put + inserted > 0 ? txn_may_grow(f, t, table_id, put + inserted, inserted) : NULL;
+}
+
 struct status *txn_write(struct fiber *f, struct txn *t, struct arena *a,
                          const struct txn_write *ops, int nops, uint32_t table_id,
                          uint64_t schema_version, bool is_last, struct txn_write_result *out)
@@ -499,6 +522,7 @@ struct status *txn_write(struct fiber *f, struct txn *t, struct arena *a,
     if (nops == 0) {
         return NULL;
     }
+    TRY(ops_may_grow(f, t, ops, nops, table_id));
     TRY(txn_reserve_write(f, t, ops, nops, table_id));
     txn_note_written(t, table_id);
     struct write_call c = {

@@ -10,7 +10,8 @@ from wire import Wire
 
 # The name after "sherd.", and the value that is not the default.
 SWITCHES = {"force_retry": "on", "force_replay": "on", "inline_functions": "off", "row_batches": "off", "fast_writes": "off",
-            "pushdown": "off", "plan_cache": "off", "use_indexes": "off", "split_tables": "on", "catalog_shortcuts": "off"}
+            "pushdown": "off", "plan_cache": "off", "use_indexes": "off", "split_tables": "on", "catalog_shortcuts": "off",
+            "move_session": "always"}
 
 
 def combinations(text, known=tuple(SWITCHES)):

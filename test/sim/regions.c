@@ -235,6 +235,105 @@ static void transaction_costs(void)
     }
 }
 
+/* ---- sequences ---- */
+
+enum { INSERTS = 100 };
+
+/* In round trips. Without a key it makes one up. */
+static int slowest_insert(struct fiber *f, struct client *c, const char *key, uint64_t every_ms)
+{
+    static int next_key = -1;
+    int most = 0;
+    for (int i = 0; i < INSERTS; i++) {
+        pause_ms(f, every_ms);
+        client_begin(f, c);
+        uint64_t begin_ns = now();
+        if (key != NULL) {
+            sql_must(f, c, NULL, "INSERT INTO numbered VALUES (%s)", key);
+        } else {
+            sql_must(f, c, NULL, "INSERT INTO numbered VALUES (%d)", next_key--);
+        }
+        int trips = round_trips_since(begin_ns);
+        most =
+            i > 0 && trips > most ? trips : most; /* The first finds leaders, and gets a block. */
+    }
+    return most;
+}
+
+static void count_inserts(struct fiber *f, struct client *c, const void *arg)
+{
+    (void)arg;
+    int given = slowest_insert(f, c, NULL, 300);
+    int rare = slowest_insert(f, c, "DEFAULT", 3000);
+    int frequent = slowest_insert(f, c, "DEFAULT", 0);
+    sql_must(f, c, NULL, "SET sherd.sequence_prefetch = off");
+    int without = slowest_insert(f, c, "DEFAULT", 3000);
+    printf("an insert takes %d round trips with its key, and with a serial key %d (rarely), "
+           "%d (often), %d (no prefetch)\n",
+           given, rare, frequent, without);
+    if (rare > given || frequent > given || without <= given) {
+        cluster_fail(&world.cluster, "a serial key has another cost than expected");
+    }
+    struct sql_result r;
+    sql_must(f, c, &r, "SELECT max(id) - count(*) FROM numbered WHERE id > 0");
+    if (sql_int(&r, 0, 0) != 0) {
+        cluster_fail(&world.cluster, "one node alone has left gaps");
+    }
+}
+
+/* *arg gets the value, or 0 if the node could not draw one within a second. */
+static void draw(struct fiber *f, struct client *c, const void *arg)
+{
+    struct sql_result r;
+    fiber_set_deadline(f, loop_clock_ns(c->node->loop) + SECOND);
+    bool has_failed = status_consume(sql(f, c, &r, "SELECT nextval('numbered_id_seq')"));
+    fiber_set_deadline(f, 0);
+    *(int64_t *)(uintptr_t)arg = has_failed ? 0 : sql_int(&r, 0, 0);
+}
+
+static void cut_off(uint64_t node_id, bool is_cut_off)
+{
+    for (uint64_t id = 1; id <= NODES; id++) {
+        sim_net_block(world.cluster.net, node_id, id, is_cut_off && id != node_id);
+        sim_net_block(world.cluster.net, id, node_id, is_cut_off && id != node_id);
+    }
+}
+
+/* Whether a node that keeps a block draws an older value after the statement has returned. */
+static bool draws_old_value(const char *statement, int64_t least, bool is_cut_off)
+{
+    enum { HOLDER = US + 2 };
+    int64_t value = 0;
+    (void)sim_run(world.cluster.sim, now() + 10 * SECOND, NULL, NULL); /* It catches up. */
+    run_on(HOLDER, draw, &value);
+    ASSERT(value != 0);
+    (void)sim_run(world.cluster.sim, now() + 5 * SECOND, NULL, NULL);
+    cut_off(HOLDER, is_cut_off);
+    run_on(EU, execute, statement);
+    run_on(HOLDER, draw, &value);
+    cut_off(HOLDER, false);
+    printf("%s: then %" PRId64 " on a node that is %s\n", statement, value,
+           is_cut_off ? "cut off" : "connected");
+    return (value != 0 || !is_cut_off) && value < least;
+}
+
+static void sequence_costs(void)
+{
+    run_on(EU, execute, "CREATE TABLE numbered (id serial PRIMARY KEY) WITH (regions = 'eu')");
+    await_rules(EU);
+    run_on(US, count_inserts, NULL);
+    if (draws_old_value("SELECT setval('numbered_id_seq', 10000)", 10000, false) ||
+        draws_old_value("SELECT setval('numbered_id_seq', 20000)", 20000, true) ||
+        draws_old_value("ALTER SEQUENCE numbered_id_seq RESTART 30000", 30000, false) ||
+        draws_old_value("ALTER SEQUENCE numbered_id_seq RESTART 40000", 40000, true)) {
+        cluster_fail(&world.cluster, "a kept block has outlived a change of its sequence");
+    }
+    if (!bug_set("SEQUENCE_NO_RECALL", true) ||
+        !draws_old_value("SELECT setval('numbered_id_seq', 50000)", 50000, true)) {
+        cluster_fail(&world.cluster, "the planted bug SEQUENCE_NO_RECALL was not noticed");
+    }
+}
+
 /* ---- round trips beside a replication slot ---- */
 
 static struct {
@@ -419,6 +518,7 @@ static void costs(void)
     transaction_costs();
     scan_costs();
     slot_costs();
+    sequence_costs();
 }
 
 /* ---- rules under faults ---- */

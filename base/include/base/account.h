@@ -50,6 +50,8 @@ struct account;
 struct account *account_create(struct account *parent, size_t limit);
 struct account *account_ref(struct account *a);
 void account_unref(struct account *a); /* NULL is fine */
+/* Whether the caller's reference is the only one. The account may then pass to another loop. */
+bool account_is_alone(const struct account *a);
 
 /* Before it has children. fn is called on the stack of the fiber that failed, and must not park: it
  * spawns a fiber that cleans up. text: file, line, what was violated. */

@@ -39,6 +39,14 @@ unsigned loops_up(const struct loop *l);
 struct loop *loops_get(struct loop *l, unsigned index);
 /* The time for which the loop has worked, rather than waited for events. From any thread. */
 uint64_t loop_busy_ns(const struct loop *l);
+/* How many of its fibers have used up a time slice (turn_share()), or yielded several times, since
+ * they last waited for something. From any thread. */
+int loop_computing(const struct loop *l);
+/* About how long work that becomes ready has to wait for the loop. It is 0 in the simulator. */
+uint64_t loop_lag_ns(struct loop *l);
+/* The time for which the fiber has run with a share of the processor (fiber_set_share()), until it
+ * last waited or changed that share. */
+uint64_t fiber_shared_ns(const struct fiber *f);
 /* Aborts when the caller does not run on this loop. For the entry points of a part. */
 void loop_assert_own(const struct loop *l);
 

@@ -32,12 +32,17 @@ struct status *tcp_listen(struct loop *l, const char *host, uint16_t port,
 uint16_t tcp_listener_port(const struct tcp_listener *tl);
 void tcp_listener_close(struct tcp_listener *tl);
 
-/* Moves a stream that has just been accepted to another loop. On success tcp_detach() frees it, and
- * tcp_attach() must follow, on the thread of `l`. That returns NULL if the connection is lost. */
+/* Moves a quiet stream to another loop. On success tcp_detach() frees it, and tcp_attach() must
+ * follow on the thread of `l`, or tcp_abandon(). tcp_attach() returns NULL if the connection is
+ * lost. The stream has to be started again. */
 struct tcp_detached {
     int fd;
     bool is_local;
+    struct tls_stream *tls; /* or NULL */
 };
+/* Whether it is open, and has neither input nor output on its way. A new stream is quiet. */
+bool tcp_is_quiet(const struct tcp *t);
+void tcp_abandon(struct tcp_detached d);
 struct status *tcp_detach(struct tcp *t, struct tcp_detached *out) STATUS_MUST_CHECK;
 struct tcp *tcp_attach(struct loop *l, struct tcp_detached d);
 

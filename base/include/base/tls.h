@@ -57,6 +57,8 @@ struct tls_stream;
 struct tls_stream *tls_stream_create(struct tls *t, enum tls_side side, uint64_t node,
                                      void (*send)(void *ctx, struct slice bytes), void *ctx);
 void tls_stream_destroy(struct tls_stream *s);
+/* Replaces the ctx that `send` gets. */
+void tls_stream_redirect(struct tls_stream *s, void *ctx);
 /* Appends what the bytes say to out_plain. TLS_TO_NODE begins by a call without any. */
 struct status *tls_stream_read(struct tls_stream *s, struct slice bytes,
                                struct buf *out_plain) STATUS_MUST_CHECK;

@@ -13,6 +13,7 @@
  *   extension/<u32 database><name>   ExtensionDesc
  *   typeuse/<u32 id>                 u32 id of the table that got a column of the type last
  *   seqstate/<u64 id>                SequenceState (not in the watch: it would flood it)
+ *   seqgeneration                    u64, which changes when nodes must drop the blocks that they keep
  *   name/db/<name>                   u32 id
  *   name/schema/<u32 db>/<name>      u32 id
  *   name/rel/<u32 db>/<u32 schema>/<name>
@@ -123,6 +124,12 @@ struct status *meta_allocate(struct fiber *f, struct meta_client *c, enum meta_i
  * (request->set) returns when all blocks given before it have run out, so that nextval anywhere
  * follows it. */
 #define META_SEQUENCE_LEASE_MS 500u
+#define META_SEQUENCE_GENERATION "seqgeneration"
+/* Of that key's value, which is empty if the key is absent. Never 0. */
+static inline uint64_t meta_sequence_generation(struct slice value)
+{
+    return value.len == sizeof(uint64_t) ? get_u64(value.data) : 1;
+}
 struct status *meta_sequence(struct fiber *f, struct meta_client *c,
                              const Sherd__V1__MetaSequenceRequest *request, int64_t *out_first,
                              int64_t *out_increment, uint32_t *out_count) STATUS_MUST_CHECK;
@@ -174,6 +181,8 @@ bool node_address(struct meta_client *c, uint64_t node_id,
 #define NODE_LIST_MAX 512
 size_t shard_map_nodes(struct meta_client *c, uint64_t *out, size_t cap);
 size_t router_nodes(struct meta_client *c, uint64_t *out, size_t cap);
+/* Whether the nodes that have not been removed are in more than one region. */
+bool nodes_span_regions(struct meta_client *c);
 
 /* Keys of the space above: appended to an empty buf. */
 void meta_key(struct buf *out, const char *prefix, uint64_t id, int id_bytes); /* "table/", id, 4 */

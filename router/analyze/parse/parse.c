@@ -285,6 +285,11 @@ struct status *parse_tokens(struct arena *a, const char *text, const struct slic
     return NULL;
 }
 
+void parsed_charge(struct parsed *p, struct account *account)
+{
+    arena_set_account(p->arena, account);
+}
+
 void parsed_free(struct parsed *p)
 {
     if (p != NULL) {

@@ -418,6 +418,7 @@ struct status *fill_indexes(struct ddl *d, const struct fill *fill)
 {
     struct filling x = {
         .fill = fill, .trees = {d->f, d->router, fill->own}, .layout = row_layout(d->a, fill->to)};
+    TRY(d->x != NULL ? txn_may_grow(d->f, d->x->txn, fill->to->id, 0, 0) : NULL);
     TRY(index_rows_make(d, d->a, without_others(d->a, fill), &x.keys));
     index_head(fill->to, fill->to->indexes[0], slice_make(NULL, 0), &x.row_key);
     x.row_head = x.row_key.len;

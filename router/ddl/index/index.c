@@ -371,6 +371,7 @@ struct status *ddl_create_index(struct ddl *d, const PgQuery__IndexStmt *s)
         }
         return status_sql(ALREADY_EXISTS, "42P07", "relation \"%s\" already exists", s->idxname);
     }
+    TRY(txn_may_grow(d->f, d->x->txn, t->id, 0, 0));
     bool is_online = is_alone(d, t), is_empty = false;
     if (is_online) {
         TRY(await_turn_beside_writers(d, t, d->locking.mode));

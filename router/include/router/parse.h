@@ -14,6 +14,9 @@ struct status *parse_sql(struct fiber *f, struct slice sql, struct parsed **out)
 struct status *parse_sql_as(struct fiber *f, struct slice sql, bool is_17,
                             struct parsed **out) STATUS_MUST_CHECK;
 void parsed_free(struct parsed *p);
+/* From now on its memory counts for that account, or with NULL for none. */
+struct account;
+void parsed_charge(struct parsed *p, struct account *account);
 /* It will outlive the statement, so it is no longer charged to the session. */
 void parsed_share(struct parsed *p);
 int parsed_count(const struct parsed *p);

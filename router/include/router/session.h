@@ -69,6 +69,16 @@ struct status *session_open(struct fiber *f, struct router *r, const struct sess
                             struct session **out) STATUS_MUST_CHECK;
 /* Rolls back what is open. */
 void session_close(struct fiber *f, struct session *s);
+/* sherd.move_session. With MOBILITY_ALWAYS, tests move a session whenever that is possible. */
+enum session_mobility { MOBILITY_AUTO, MOBILITY_OFF, MOBILITY_ALWAYS };
+enum session_mobility session_mobility(struct session *s);
+/* Moves an idle session to another loop of its node (session/move.c). If session_depart() returns
+ * true, the caller sends the session there at once, with router_send(), and calls session_arrive()
+ * first of all. session_settle() follows before the next statement. */
+bool session_may_depart(struct session *s);
+bool session_depart(struct session *s);
+void session_arrive(struct session *s, struct router *r);
+void session_settle(struct fiber *f, struct session *s);
 /* What the fiber does between the two is done for this session: its memory is counted there, and
  * limited (base/account.h). */
 void session_work_begin(struct fiber *f, struct session *s);

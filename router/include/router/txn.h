@@ -47,6 +47,14 @@ struct txn_conflict {
 struct txn_reading {
     uint64_t rows, bytes;  /* rows and index entries that they looked at; bytes that they sent */
     uint64_t of_try, most; /* A read fails with 53400 if of_try exceeds `most`, unless that is 0. */
+    uint32_t *lag_ms;      /* gets the lag that each reply reports of its event loop; or NULL */
+};
+
+/* Is asked before each write that may add data, and may refuse it or park. `bytes` is the size of this
+ * write, and `inserted` that of all rows that the transaction has inserted, these included. */
+struct txn_quota {
+    struct status *(*check)(struct fiber *f, struct txn_quota *q, uint32_t table_id, uint64_t bytes,
+                            uint64_t inserted);
 };
 
 struct txn_options {
@@ -64,6 +72,7 @@ struct txn_options {
     uint64_t lock_timeout_ms;
     struct txn_conflict *conflict; /* is kept up to date until the transaction ends; or NULL */
     struct txn_reading *reading;   /* the same */
+    struct txn_quota *quota;       /* or NULL */
 };
 
 struct txn *txn_begin(struct router *r, const struct txn_options *options);
@@ -185,6 +194,10 @@ void txn_read_old_index(struct txn *t, const struct txn_old_index *index);
 /* IndexDesc.usable_from while the transaction that makes the index is open: its own snapshot will
  * do; the commit puts its timestamp there. */
 #define INDEX_USABLE_BY_MAKER UINT64_MAX
+/* Asks the transaction's quota before a write of `bytes`, of which `inserted` are new rows. The
+ * functions here that write do that by themselves. */
+struct status *txn_may_grow(struct fiber *f, struct txn *t, uint32_t table_id, uint64_t bytes,
+                            uint64_t inserted) STATUS_MUST_CHECK;
 /* Undoes what the statement has written so far, at all shards. A write that
  * was refused by one shard may have been done by another. */
 struct status *txn_undo_statement(struct fiber *f, struct txn *t) STATUS_MUST_CHECK;

@@ -160,7 +160,8 @@ static struct status *nextval(struct session *s, const struct catalog *c,
     TRY(await_unlocked(s, b));
     sequence_block_check(b, c);
     int64_t value;
-    TRY(sequence_block_draw(fiber_current(), s->router, b, d, &value));
+    TRY(sequence_block_draw(fiber_current(), s->router, b, d,
+                            !settings_values(s)->avoids_kept_blocks, &value));
     currval_set(s, d->id, value, true);
     replay_drawn(s, d->id, value);
     *out = datum_int(value);
@@ -213,10 +214,7 @@ static struct status *setval(struct session *s, const Sherd__V1__SequenceDesc *d
         *out = datum_int(v);
         return NULL;
     }
-    int64_t first, increment;
-    uint32_t count;
-    TRY(meta_sequence(fiber_current(), s->router->meta, &r, &first, &increment, &count));
-    sequence_block_drop(sequence_block_of(s->router, d->id));
+    TRY(sequence_blocks_set(fiber_current(), s->router, &r));
     if (r.called) {
         currval_set(s, d->id, v, false);
     }

@@ -1,15 +1,22 @@
 /* See sequence_blocks.h. */
 #include "sequence_blocks.h"
 
+#include "base/buggify.h"
 #include "base/mem.h"
 #include "base/scoped.h"
 #include "router_shared.h"
+#include "schema/catalog_lease.h"
+#include "schema/change.h"
+#include "schema/table_users.h"
 
 #define BLOCK_MAX 32768u
 #define BLOCK_LARGE 512u       /* a larger block is fetched ahead */
 #define BLOCKS_IN_RANGE 65536u /* a large block is at most this small a part of all values */
 #define BLOCK_QUICK_MS 200
 #define EXAMINED_BLOCKS 4
+#define KEPT_LEAST 32u     /* values of a kept block */
+#define KEPT_QUICK_MS 2000 /* one that is half used within this time is followed by a larger one */
+#define KEPT_RANGE (1u << 30) /* No node keeps values of a sequence that has fewer. */
 
 struct shared_sequence {
     uint64_t id;
@@ -21,10 +28,11 @@ struct shared_sequence {
     int64_t next, increment;
     uint32_t left;
     uint64_t fetched_ns;
-    uint64_t ticket;   /* of the request that got the block */
-    uint64_t revision; /* of the descriptor: ALTER SEQUENCE makes a block void */
-    uint32_t ahead_at; /* the next block is fetched when so many values are left; 0: it is not */
-    uint64_t voided;   /* how often the values were dropped */
+    uint64_t ticket;     /* of the request that got the block */
+    uint64_t generation; /* of a kept block; else 0 */
+    uint64_t revision;   /* of the descriptor: ALTER SEQUENCE makes a block void */
+    uint32_t ahead_at;   /* the next block is fetched when so many values are left; 0: it is not */
+    uint64_t voided;     /* how often the values were dropped */
     struct {
         int64_t first;
         uint32_t count; /* 0: there is none */
@@ -112,12 +120,46 @@ static void void_values(struct shared_sequence *s)
     s->voided++;
 }
 
-static bool is_leased(const struct shared_sequence *s, uint64_t now_ns)
+static uint64_t generation_of(struct router *r)
 {
-    return now_ns < s->fetched_ns + ms_to_ns(META_SEQUENCE_LEASE_MS);
+    struct slice value = {0};
+    uint64_t revision;
+    (void)meta_get(r->meta, slice_str(META_SEQUENCE_GENERATION), &value, &revision);
+    return meta_sequence_generation(value);
 }
 
-static struct sequence_rest rest_of(const struct shared_sequence *s, uint64_t now_ns)
+static uint64_t present_generation(struct router *r, struct sequence_block *b)
+{
+    if (b->generation == 0 || b->generation_at != meta_revision(r->meta)) {
+        b->generation = generation_of(r);
+        b->generation_at = meta_revision(r->meta);
+    }
+    return b->generation;
+}
+
+/* When a call began, and the generation of the kept blocks that may serve it; or 0. */
+struct moment {
+    uint64_t ns, generation;
+};
+
+static struct moment moment_of(struct router *r, struct sequence_block *b)
+{
+    return (struct moment){loop_clock_ns(r->loop),
+                           catalog_lease_holds(r) ? present_generation(r, b) : 0};
+}
+
+static bool is_good(const struct shared_sequence *s, uint64_t fetched_ns, struct moment now)
+{
+    return now.ns < fetched_ns + ms_to_ns(META_SEQUENCE_LEASE_MS) ||
+           (s->generation != 0 && s->generation == now.generation);
+}
+
+static bool is_leased(const struct shared_sequence *s, struct moment now)
+{
+    return is_good(s, s->fetched_ns, now);
+}
+
+static struct sequence_rest rest_of(const struct shared_sequence *s, struct moment now)
 {
     if (s->left == 0) {
         return (struct sequence_rest){0};
@@ -128,12 +170,13 @@ static struct sequence_rest rest_of(const struct shared_sequence *s, uint64_t no
         .after = s->next - s->increment,
         .last = (int64_t)((uint64_t)s->next + (uint64_t)s->increment * (s->left - 1)),
         .ticket = s->ticket,
-        .is_leased = is_leased(s, now_ns)};
+        .is_leased = is_leased(s, now)};
 }
 
 struct sequence_rest sequence_block_rest(struct router *r, struct sequence_block *b)
 {
-    uint64_t now = loop_clock_ns(r->loop);
+    /* Callers want to know whether the last value is recent, which that of a kept block need not be. */
+    struct moment now = {.ns = loop_clock_ns(r->loop)};
     pthread_mutex_lock(&b->shared->lock);
     struct sequence_rest rest = rest_of(b->shared, now);
     pthread_mutex_unlock(&b->shared->lock);
@@ -165,42 +208,61 @@ void sequence_block_check(struct sequence_block *b, const struct catalog *c)
     pthread_mutex_unlock(&s->lock);
 }
 
-void sequence_block_drop(struct sequence_block *b)
+struct status *sequence_blocks_set(struct fiber *f, struct router *r,
+                                   const Sherd__V1__MetaSequenceRequest *q)
 {
-    pthread_mutex_lock(&b->shared->lock);
-    void_values(b->shared);
-    pthread_mutex_unlock(&b->shared->lock);
+    uint64_t before = generation_of(r);
+    int64_t first = 0, increment = 0;
+    uint32_t count = 0;
+    TRY(meta_sequence(f, r->meta, q, &first, &increment, &count));
+    struct shared_sequence *s = sequence_block_of(r, q->sequence_id)->shared;
+    pthread_mutex_lock(&s->lock);
+    void_values(s);
+    pthread_mutex_unlock(&s->lock);
+    TRY(meta_refresh_own(f, r->meta));
+    if (generation_of(r) == before || bug_on(BUG_SEQUENCE_NO_RECALL)) {
+        return NULL;
+    }
+    return table_users_wait(f, r, &(struct table_users){.revision = meta_revision(r->meta)}, NULL);
 }
 
 /* ---- drawing ---- */
 
 struct draw {
     const Sherd__V1__SequenceDesc *desc;
-    uint64_t since_ns; /* when nextval() was called */
+    struct moment since; /* when nextval() was called */
+    bool may_keep;
     int64_t value;
     bool is_done;
     bool fetches_ahead; /* this call has taken the value at which the next block is due */
+    bool is_kept;
 };
+
+static uint32_t ahead_at(const struct shared_sequence *s, uint32_t count)
+{
+    return count / (s->generation != 0 ? 2 : 4);
+}
 
 /* With the lock held. A block serves the calls that began while its lease ran, or before. */
 static void take_locked(struct shared_sequence *s, struct draw *x)
 {
-    if (s->ahead.count > 0 && (s->left == 0 || !is_leased(s, x->since_ns)) &&
-        x->since_ns < s->ahead.fetched_ns + ms_to_ns(META_SEQUENCE_LEASE_MS)) {
+    if (s->ahead.count > 0 && (s->left == 0 || !is_leased(s, x->since)) &&
+        is_good(s, s->ahead.fetched_ns, x->since)) {
         s->next = s->ahead.first;
         s->left = s->ahead.count;
         s->fetched_ns = s->ahead.fetched_ns;
         s->ticket = s->ahead.ticket;
-        s->ahead_at = s->left / 4;
+        s->ahead_at = ahead_at(s, s->left);
         s->ahead.count = 0;
     }
-    x->is_done = s->left > 0 && is_leased(s, x->since_ns);
+    x->is_done = s->left > 0 && is_leased(s, x->since);
     if (x->is_done) {
         x->value = s->next;
         if (--s->left > 0) {
             s->next += s->increment;
         }
         x->fetches_ahead = s->left > 0 && s->left == s->ahead_at;
+        x->is_kept = s->generation != 0;
     }
 }
 
@@ -212,35 +274,55 @@ static bool take(struct shared_sequence *s, struct draw *x)
     return x->is_done;
 }
 
+static uint64_t value_count(const Sherd__V1__SequenceDesc *d)
+{
+    uint64_t step = d->increment < 0 ? 0 - (uint64_t)d->increment : (uint64_t)d->increment;
+    return ((uint64_t)d->max - (uint64_t)d->min) / (step > 0 ? step : 1);
+}
+
+/* The generation in which this node keeps its next block; 0: it does not. */
+static uint64_t generation_to_keep(struct router *r, struct sequence_block *b, const struct draw *x)
+{
+    if (!x->may_keep || !version_has(meta_version(r->meta), FEATURE_KEPT_BLOCKS) ||
+        value_count(x->desc) < KEPT_RANGE || !nodes_span_regions(r->meta)) {
+        return 0;
+    }
+    SCOPED_CATALOG(c, r);
+    const Sherd__V1__SchemaDesc *schema = catalog_schema_by_id(c, x->desc->schema_id);
+    return schema != NULL && schema->temp_node == 0 ? present_generation(r, b) : 0;
+}
+
 /* Values that a node holds may be lost, so a sequence with few of them has no large blocks. */
 static uint32_t doubled(uint32_t size, const Sherd__V1__SequenceDesc *d)
 {
-    uint64_t step = d->increment < 0 ? 0 - (uint64_t)d->increment : (uint64_t)d->increment;
-    uint64_t share =
-        ((uint64_t)d->max - (uint64_t)d->min) / (step > 0 ? step : 1) / BLOCKS_IN_RANGE;
+    uint64_t share = value_count(d) / BLOCKS_IN_RANGE;
     uint64_t most = share < BLOCK_LARGE ? BLOCK_LARGE : share < BLOCK_MAX ? share : BLOCK_MAX;
     return size * UINT64_C(2) < most ? size * 2 : (uint32_t)most;
 }
 
 /* Fetches a block and takes its first value, unless the sequence is altered meanwhile. */
-static struct status *fetch(struct fiber *f, struct router *r, struct shared_sequence *s,
+static struct status *fetch(struct fiber *f, struct router *r, struct sequence_block *b,
                             struct draw *x)
 {
+    struct shared_sequence *s = b->shared;
     const Sherd__V1__SequenceDesc *d = x->desc;
     uint64_t now = loop_clock_ns(r->loop); /* before the request: the lease begins */
     Sherd__V1__MetaSequenceRequest q = SHERD__V1__META_SEQUENCE_REQUEST__INIT;
     q.sequence_id = d->id;
     q.ticket = loop_random(r->loop);
+    q.generation = generation_to_keep(r, b, x);
 
     pthread_mutex_lock(&s->lock);
-    bool is_quick = s->fetched_ns != 0 && now - s->fetched_ns < ms_to_ns(BLOCK_QUICK_MS);
-    struct sequence_rest rest = rest_of(s, now);
+    uint64_t quick_ms = q.generation != 0 ? KEPT_QUICK_MS : BLOCK_QUICK_MS;
+    bool is_quick = s->fetched_ns != 0 && now - s->fetched_ns < ms_to_ns(quick_ms);
+    struct sequence_rest rest = rest_of(s, x->since);
     uint64_t revision = s->revision;
     s->left = s->ahead.count = 0;
     s->ticket = q.ticket;
     pthread_mutex_unlock(&s->lock);
 
-    q.count = s->size = is_quick ? doubled(s->size, d) : 1;
+    s->size = is_quick ? doubled(s->size, d) : 1;
+    q.count = s->size = q.generation != 0 && s->size < KEPT_LEAST ? KEPT_LEAST : s->size;
     sequence_rest_offer(&rest, &q);
     int64_t first = 0, increment = 0;
     uint32_t count = 0;
@@ -253,7 +335,8 @@ static struct status *fetch(struct fiber *f, struct router *r, struct shared_seq
         s->increment = increment;
         s->left = count;
         s->fetched_ns = now;
-        s->ahead_at = count > BLOCK_LARGE ? count / 4 : 0;
+        s->generation = q.generation;
+        s->ahead_at = count > BLOCK_LARGE || q.generation != 0 ? ahead_at(s, count) : 0;
         take_locked(s, x);
     }
     pthread_mutex_unlock(&s->lock);
@@ -271,12 +354,15 @@ static struct status *fetch(struct fiber *f, struct router *r, struct shared_seq
  * the block thus only grows, and what is left of it later can go back as a whole. Either way, no
  * other node gets the rest: the leader takes nothing back once the sequence has been altered.
  */
-static struct status *fetch_ahead(struct fiber *f, struct router *r, struct shared_sequence *s,
+static struct status *fetch_ahead(struct fiber *f, struct router *r, struct sequence_block *b,
                                   const Sherd__V1__SequenceDesc *d)
 {
-    uint64_t now = loop_clock_ns(r->loop);
+    struct shared_sequence *s = b->shared;
+    struct moment moment = moment_of(r, b);
+    uint64_t now = moment.ns;
     pthread_mutex_lock(&s->lock);
-    struct sequence_rest rest = rest_of(s, now);
+    struct sequence_rest rest = rest_of(s, moment);
+    uint64_t generation = s->generation;
     bool is_due = version_has(meta_version(r->meta), FEATURE_LOAD) && rest.is_leased &&
                   s->left <= s->ahead_at && s->ahead.count == 0;
     uint64_t age_ms = (now - s->fetched_ns) / 1000000, voided = s->voided;
@@ -284,29 +370,31 @@ static struct status *fetch_ahead(struct fiber *f, struct router *r, struct shar
     if (!is_due) {
         return NULL;
     }
-    if (age_ms < BLOCK_QUICK_MS / 4) {
+    if (age_ms < (generation != 0 ? KEPT_QUICK_MS : BLOCK_QUICK_MS / 4)) {
         s->size = doubled(s->size, d);
-    } else if (age_ms > BLOCK_QUICK_MS / 2 && s->size > BLOCK_LARGE) {
+    } else if (generation == 0 && age_ms > BLOCK_QUICK_MS / 2 && s->size > BLOCK_LARGE) {
         s->size /= 2; /* A block has to be used up well within its lease. */
     }
     Sherd__V1__MetaSequenceRequest q = SHERD__V1__META_SEQUENCE_REQUEST__INIT;
     q.sequence_id = d->id;
     q.ticket = loop_random(r->loop);
     q.count = rest.count + s->size;
+    q.generation = generation;
+    q.is_optional = generation != 0;
     sequence_rest_offer(&rest, &q);
     int64_t first = 0, increment = 0;
     uint32_t count = 0;
     TRY(meta_sequence(f, r->meta, &q, &first, &increment, &count));
 
     pthread_mutex_lock(&s->lock);
-    bool is_current = s->voided == voided && increment == s->increment;
+    bool is_current = s->voided == voided && increment == s->increment && count > 0;
     if (is_current && first == rest.after + increment && count >= rest.count) {
         uint32_t drawn = rest.count - s->left;
         s->left = count - drawn;
         s->next = (int64_t)((uint64_t)first + (uint64_t)increment * drawn);
         s->fetched_ns = now;
         s->ticket = q.ticket;
-        s->ahead_at = count == q.count ? count / 4 : 0;
+        s->ahead_at = count == q.count ? ahead_at(s, count) : 0;
     } else if (is_current) {
         s->ahead.first = first;
         s->ahead.count = count;
@@ -333,13 +421,37 @@ static struct status *fetch_ahead_on_first(struct fiber *f, struct router *r, vo
     const struct draw *x = arg;
     struct sequence_block *b SCOPED(leave_block) = use_block(sequence_block_of(r, x->desc->id));
     TRY(fmutex_lock(f, &b->fetching));
-    struct status *st = fetch_ahead(f, r, b->shared, x->desc);
+    struct status *st = fetch_ahead(f, r, b, x->desc);
     fmutex_unlock(&b->fetching);
     if (status_is(st, STATUS_LIMIT)) { /* The call that finds no value left reports the end. */
         status_free(st);
         return NULL;
     }
     return st;
+}
+
+struct refill {
+    struct router *router;
+    uint64_t id;
+};
+
+/* If it fails, the call that finds no value left fetches some, and reports its own error. */
+static void refill(struct fiber *f, void *arg)
+{
+    struct refill x = *(struct refill *)arg;
+    mem_free(arg);
+    SCOPED_CATALOG(c, x.router);
+    struct draw draw = {.desc = catalog_sequence_by_id(c, x.id)};
+    status_free(draw.desc != NULL ? fetch_ahead_on_first(f, x.router, &draw) : NULL);
+}
+
+static void start_refill(struct router *r, void *id)
+{
+    if (r != NULL && !r->is_closing) {
+        struct refill *x = MEM_NEW(struct refill);
+        *x = (struct refill){r, *(const uint64_t *)id};
+        task_start_cancellable(r, refill, x);
+    }
 }
 
 /* One fetches, and the others wait for its block. */
@@ -350,22 +462,25 @@ static struct status *draw_on_first(struct fiber *f, struct router *r, void *arg
     TRY(fmutex_lock(f, &b->fetching));
     struct status *st = NULL;
     while (st == NULL && !x->is_done && !take(b->shared, x)) {
-        st = fetch(f, r, b->shared, x);
+        st = fetch(f, r, b, x);
     }
     fmutex_unlock(&b->fetching);
     return st;
 }
 
 struct status *sequence_block_draw(struct fiber *f, struct router *r, struct sequence_block *b,
-                                   const Sherd__V1__SequenceDesc *d, int64_t *out)
+                                   const Sherd__V1__SequenceDesc *d, bool may_keep, int64_t *out)
 {
-    struct draw x = {.desc = d, .since_ns = loop_clock_ns(r->loop)};
+    struct draw x = {.desc = d, .may_keep = may_keep};
+    x.since = may_keep ? moment_of(r, b) : (struct moment){.ns = loop_clock_ns(r->loop)};
     struct sequence_block *used SCOPED(leave_block) = use_block(b);
     if (!take(used->shared, &x)) {
         TRY(router_call(f, r, 0, draw_on_first, &x));
     }
-    /* The caller waits for it. A request in the background could arrive after its next setval(). */
-    if (x.fetches_ahead) {
+    /* Without a generation, a request in the background could arrive after the next setval(). */
+    if (x.fetches_ahead && x.is_kept) {
+        router_send(r, 0, start_refill, &used->id, sizeof(used->id));
+    } else if (x.fetches_ahead) {
         TRY(router_call(f, r, 0, fetch_ahead_on_first, &x));
     }
     *out = x.value;

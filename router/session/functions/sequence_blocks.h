@@ -9,6 +9,11 @@
  * A block is good for META_SEQUENCE_LEASE_MS. setval() returns when all older ones have run out, so
  * nextval() anywhere follows it. What is left of a block that has run out goes back with the next
  * request, so one node alone leaves no gaps. It is lost if other nodes have drawn in between.
+ *
+ * In a cluster of several regions, a fetch costs round trips between them. A node then *keeps* its
+ * block beyond that time, and fetches the next in the background. A kept block is good while the
+ * node's catalog lease holds and its metadata has the *generation* in which the block was fetched.
+ * setval() raises the generation, and returns when every router has seen that or has lost its lease.
  */
 #ifndef ROUTER_SESSION_SEQUENCE_BLOCKS_H
 #define ROUTER_SESSION_SEQUENCE_BLOCKS_H
@@ -24,6 +29,7 @@ struct sequence_block {
     int users;
     uint64_t unlocked_at; /* the revision of the metadata at which nobody had it locked */
     uint64_t revision;    /* the newest of its descriptor that this loop has seen */
+    uint64_t generation, generation_at; /* as read from that revision of the metadata; or 0 */
     struct shared_sequence *shared;
     struct fmutex fetching; /* on loop 0, which fetches for all */
     UT_hash_handle hh;
@@ -42,11 +48,13 @@ void sequence_blocks_free(struct router *r);
 
 /* 2200H at the end of the sequence. */
 struct status *sequence_block_draw(struct fiber *f, struct router *r, struct sequence_block *b,
-                                   const Sherd__V1__SequenceDesc *d,
+                                   const Sherd__V1__SequenceDesc *d, bool may_keep,
                                    int64_t *out) STATUS_MUST_CHECK;
+/* setval(). Afterwards no node hands out an older value. */
+struct status *sequence_blocks_set(struct fiber *f, struct router *r,
+                                   const Sherd__V1__MetaSequenceRequest *q) STATUS_MUST_CHECK;
 /* Drops the values if they were fetched before the descriptor in `c` was written. */
 void sequence_block_check(struct sequence_block *b, const struct catalog *c);
-void sequence_block_drop(struct sequence_block *b);
 struct sequence_rest sequence_block_rest(struct router *r, struct sequence_block *b);
 /* Lets the metadata group take the rest back. */
 void sequence_rest_offer(const struct sequence_rest *rest, Sherd__V1__MetaSequenceRequest *q);

@@ -447,10 +447,10 @@ struct status *again_run(struct fiber *f, struct attempt *a)
         return run_admitted(f, a);
     }
     struct cpu_share former = fiber_share(f);
-    struct status *st = tenant_begin(f, s, a->is_commit);
+    struct status *st = tenant_begin(f, s, a);
     st = st != NULL ? st : run_admitted(f, a);
-    tenant_end(s);
     (void)fiber_set_share(f, former);
+    tenant_end(f, s);
     return st;
 }
 

@@ -33,6 +33,7 @@ bool setting_needs_superuser(const char *name)
            strcasecmp(name, "event_triggers") == 0 ||
            strcasecmp(name, "lo_compat_privileges") == 0 ||
            strcasecmp(name, "sherd.past_reads") == 0 || tenant_is_limit(name) ||
+           strcasecmp(name, "sherd.overload_control") == 0 ||
            strcasecmp(name, "log_statement") == 0 ||
            strcasecmp(name, "log_min_duration_statement") == 0;
 }
@@ -239,6 +240,7 @@ const struct session_values *settings_values(struct session *s)
         const char *logged = session_setting(s, "log_statement");
         bool logs_slow = session_setting(s, "log_min_duration_statement")[0] != '-';
         const char *reserve = session_setting(s, "sherd.reserve_reads");
+        const char *moves = session_setting(s, "sherd.move_session");
         const struct session_setting *level = find_value(s, "default_transaction_isolation");
         read_encoding(s);
         *v = (struct session_values){
@@ -246,6 +248,11 @@ const struct session_values *settings_values(struct session *s)
             .auto_retry = is_on(s, "sherd.auto_retry"),
             .force_retry = is_on(s, "sherd.force_retry"),
             .force_replay = is_on(s, "sherd.force_replay"),
+            .avoids_kept_blocks = !is_on(s, "sherd.sequence_prefetch"),
+            .avoids_overload_control = !is_on(s, "sherd.overload_control"),
+            .mobility = strcmp(moves, "auto") == 0  ? MOBILITY_AUTO
+                        : strcmp(moves, "off") == 0 ? MOBILITY_OFF
+                                                    : MOBILITY_ALWAYS,
             .reserve_reads = strcmp(reserve, "auto") == 0 ? RESERVE_AUTO
                              : strcmp(reserve, "on") == 0 ? RESERVE_ON
                                                           : RESERVE_OFF,

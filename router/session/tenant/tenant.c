@@ -1,6 +1,8 @@
 /* See tenant.h. */
 #include "tenant.h"
 
+#include "overload.h"
+#include "quota.h"
 #include "schema/change.h"
 #include "session/identity.h"
 #include "session/internal.h"
@@ -9,6 +11,7 @@
 #include "stats/tenant_usage.h"
 #include "txn/tenant_share.h"
 
+#include "base/loops.h"
 #include "base/mem.h"
 
 #include <stdlib.h>
@@ -17,6 +20,7 @@
 #define CPU_WEIGHT "sherd.cpu_weight"
 #define MAX_ACTIVE "sherd.max_active_statements"
 #define MAX_ROWS "sherd.max_rows_read"
+#define QUOTA "sherd.storage_quota"
 
 struct tenant {
     Sherd__V1__TenantUsage *usage;
@@ -25,6 +29,9 @@ struct tenant {
     struct cpu_share share;
     struct queue_place place;
     struct txn_reading reading;
+    struct quota quota;
+    struct overload_pass pass;
+    uint64_t shared_ns;          /* fiber_shared_ns() when the statement under way began */
     uint64_t asked_ns, began_ns; /* of the statement under way; began_ns is 0 while it waits */
     bool is_busy;
 };
@@ -32,7 +39,7 @@ struct tenant {
 bool tenant_is_limit(const char *setting)
 {
     return strcasecmp(setting, MAX_ACTIVE) == 0 || strcasecmp(setting, MAX_ROWS) == 0 ||
-           strcasecmp(setting, CPU_WEIGHT) == 0;
+           strcasecmp(setting, CPU_WEIGHT) == 0 || strcasecmp(setting, QUOTA) == 0;
 }
 
 /* ---- the limits ---- */
@@ -46,7 +53,9 @@ static bool find_limit(const Sherd__V1__AccessDesc *d, const char *name, uint32_
         char *number = NULL;
         if (strncasecmp(text, name, len) == 0 && text[len] == '=' &&
             !status_consume(setting_check(setting_find(name), name, text + len + 1, "", &number))) {
-            *out = (uint32_t)strtoul(number, NULL, 10);
+            double value = 0;
+            bool has_unit = setting_in_unit(setting_find(name), number, &value);
+            *out = has_unit ? (uint32_t)value : (uint32_t)strtoul(number, NULL, 10);
             mem_free(number);
             return true;
         }
@@ -59,7 +68,7 @@ static void read_limits(struct session *s)
     struct tenant *t = s->tenant;
     SCOPED_CATALOG(c, s->router);
     t->revision = meta_revision(s->router->meta);
-    t->max_rows = t->place.count = 0;
+    t->max_rows = t->place.count = t->quota.count = 0;
     t->share = (struct cpu_share){0};
     if (internal_is_fixed(s)) {
         return;
@@ -79,6 +88,9 @@ static void read_limits(struct session *s)
         if (find_limit(d, MAX_ACTIVE, &limit.most) && limit.most > 0) {
             t->place.limits[t->place.count++] = limit;
         }
+        if (find_limit(d, QUOTA, &limit.most) && limit.most > 0) {
+            t->quota.limits[t->quota.count++] = limit;
+        }
     }
 }
 
@@ -88,12 +100,16 @@ void tenant_open(struct session *s)
 {
     s->tenant = MEM_NEW(struct tenant);
     s->tenant->usage = tenant_usage_hold(s->router, identity_login(s), s->database_id);
+    quota_init(&s->tenant->quota, s->router);
 }
+
+static void end_statement(struct session *s);
 
 void tenant_close(struct session *s)
 {
     if (s->tenant != NULL) {
-        tenant_end(s);
+        end_statement(s);
+        tenant_txn_end(s);
         s->tenant->usage->sessions--;
         mem_free(s->tenant);
         s->tenant = NULL;
@@ -101,9 +117,10 @@ void tenant_close(struct session *s)
 }
 
 /* A session that may hold locks does not wait, since those ahead of it may be waiting for them. */
-struct status *tenant_begin(struct fiber *f, struct session *s, bool is_commit)
+struct status *tenant_begin(struct fiber *f, struct session *s, const struct attempt *a)
 {
     struct tenant *t = s->tenant;
+    bool is_commit = a->is_commit;
     if (t->revision != meta_revision(s->router->meta)) {
         read_limits(s);
     }
@@ -116,6 +133,15 @@ struct status *tenant_begin(struct fiber *f, struct session *s, bool is_commit)
         TRY(queue_enter(f, s->router, &t->place, must_pass));
         t->began_ns = loop_clock_ns(s->router->loop);
     }
+    if (!must_pass && a->plan != NULL && t->share.weight != 0 &&
+        !settings_values(s)->avoids_overload_control) {
+        t->began_ns = 0;
+        TRY(overload_enter(f, s->router, &t->pass, t->share.key ^ plan_shape(*a->plan)));
+        t->began_ns =
+            loop_now_ns(s->router->loop) > t->asked_ns ? loop_now_ns(s->router->loop) : t->asked_ns;
+    }
+    t->reading.lag_ms = overload_shard_lag(&t->pass);
+    t->shared_ns = fiber_shared_ns(f);
     if (t->share.weight != 0) {
         (void)fiber_set_share(f, t->share);
     }
@@ -147,7 +173,7 @@ static void add_statement(const struct tenant *t, uint64_t now_ns, Sherd__V1__Te
     sum->bytes_read += t->reading.bytes;
 }
 
-void tenant_end(struct session *s)
+static void end_statement(struct session *s)
 {
     struct tenant *t = s->tenant;
     if (t->is_busy) {
@@ -158,14 +184,44 @@ void tenant_end(struct session *s)
     }
 }
 
+void tenant_end(struct fiber *f, struct session *s)
+{
+    struct tenant *t = s->tenant;
+    if (t->began_ns != 0) {
+        overload_note(f, &t->pass, t->began_ns, fiber_shared_ns(f) - t->shared_ns, t->reading.rows);
+    }
+    end_statement(s);
+    if (s->txn == NULL) {
+        tenant_txn_end(s);
+    }
+}
+
+/* A statement that commits by itself keeps its pass to its end. */
+void tenant_txn_end(struct session *s)
+{
+    if (s->tenant != NULL && !s->tenant->is_busy) {
+        overload_leave(&s->tenant->pass);
+    }
+}
+
 struct txn_reading *tenant_reading(struct session *s)
 {
     return s->tenant != NULL ? &s->tenant->reading : NULL;
 }
 
+/* A quota that is set while the transaction is open applies from the next one on. */
+struct txn_quota *tenant_quota(struct session *s)
+{
+    struct tenant *t = s->tenant;
+    if (t != NULL && !t->is_busy && t->revision != meta_revision(s->router->meta)) {
+        read_limits(s);
+    }
+    return t != NULL && t->quota.count > 0 ? &t->quota.base : NULL;
+}
+
 bool tenant_is_queued(const struct session *s)
 {
-    return s->tenant != NULL && s->tenant->place.is_waiting;
+    return s->tenant != NULL && s->tenant->is_busy && s->tenant->began_ns == 0;
 }
 
 /* A statement under way is an entry of its own, so that a runaway one shows before it has ended. */
@@ -182,8 +238,8 @@ void tenants_answer(struct router *r, struct arena *a, Sherd__V1__ObserveReply *
         sherd__v1__tenant_usage__init(v);
         v->role = t->usage->role;
         v->database = t->usage->database;
-        v->queued = t->place.is_waiting;
-        v->active = !t->place.is_waiting;
+        v->queued = t->began_ns == 0;
+        v->active = t->began_ns != 0;
         add_statement(t, loop_clock_ns(r->loop), v);
         out->tenants[out->n_tenants++] = v;
     }

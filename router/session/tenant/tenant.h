@@ -19,13 +19,16 @@ void tenant_close(struct session *s);
 
 /* Around the outermost attempt of a session that was opened. The beginning waits for a place, and
  * gives the fiber the tenant's share of the processor. The end must follow also after an error. */
-struct status *tenant_begin(struct fiber *f, struct session *s, bool is_commit) STATUS_MUST_CHECK;
-void tenant_end(struct session *s);
+struct status *tenant_begin(struct fiber *f, struct session *s,
+                            const struct attempt *a) STATUS_MUST_CHECK;
+void tenant_end(struct fiber *f, struct session *s);
+void tenant_txn_end(struct session *s);
 /* Each try of an attempt goes back to the count from before the first, so no row counts twice. */
 uint64_t tenant_rows_read(const struct session *s);
 void tenant_try(struct session *s, uint64_t rows_read);
 /* For the session's transactions; or NULL. */
 struct txn_reading *tenant_reading(struct session *s);
+struct txn_quota *tenant_quota(struct session *s);
 bool tenant_is_queued(const struct session *s);
 
 /* OBSERVE_TENANTS: the counters of this loop. */

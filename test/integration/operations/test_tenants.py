@@ -143,7 +143,7 @@ def rows_read_are_limited(w):
 def subjects_cannot_raise_them(w):
     db = w.connect(w.a)
     query(w.admin, f"GRANT {w.b} TO {w.a}")
-    for name in "sherd.max_rows_read", "sherd.max_active_statements", "sherd.cpu_weight":
+    for name in "sherd.max_rows_read", "sherd.max_active_statements", "sherd.cpu_weight", "sherd.storage_quota":
         for subject in f"ROLE {w.a}", f"DATABASE {w.name}":
             query(w.admin, f"ALTER {subject} SET {name} = 10")
             for change in f"SET {name} = 999", f"RESET {name}", "RESET ALL":

@@ -1,6 +1,7 @@
 #!/usr/bin/python3
 """Each switch of switches.py has its effect, and none without it. test/differential shows that the results stay the same."""
 import contextlib
+import os
 import sys
 
 import switches
@@ -32,6 +33,10 @@ def all_or_none(*signs):
 
 
 # ---- Each function returns whether the session behaves as under its switch. ----
+
+def move_session(wire):
+    return growth(wire, "sherd_sessions_moved_total", *["SELECT 1"] * 20) > 10
+
 
 
 def force_retry(wire):
@@ -141,6 +146,7 @@ def whole_cluster(port):
 
 
 if __name__ == "__main__":
+    os.environ.setdefault("SHERD_LOOPS", "2")
     with Cluster(1) as c:
         with contextlib.closing(Wire(c.port, timeout=120)) as first:
             first.rows(SCHEMA)

@@ -1,0 +1,86 @@
+/* See live_size.h. */
+#include "live_size.h"
+
+#include "catalog/table.h"
+#include "router_internal.h"
+
+#include "base/scoped.h"
+#include "sherd/v1/stats.pb-c.h"
+
+#include <math.h>
+
+enum {
+    PAGES_FOR_DOUBLING = 4, /* While the count doubles, about so many pages are read. */
+    HOP_MAX = 1000,
+};
+
+struct count {
+    struct router *router;
+    struct fragment fragment; /* without columns */
+    double bytes, keys;
+    double page_keys; /* of the last page */
+};
+
+/* Moves `from` behind the page, or empties it at the end. */
+static struct status *add_page(struct fiber *f, struct count *x, struct buf *from, struct slice end)
+{
+    const struct shard_info *shard = shard_map_find(x->router->meta, buf_slice(from));
+    if (shard == NULL) {
+        return status_new(MOVED, "the shard map is not known");
+    }
+    SCOPED_ARENA(a);
+    SCOPED_BUF(encoded);
+    struct key_span span = {.start = buf_slice(from), .end = end};
+    struct fragment fragment = x->fragment;
+    fragment.spans = &span;
+    fragment.nspans = 1;
+    fragment_encode(&encoded, &fragment);
+    Sherd__V1__SampleRequest q = SHERD__V1__SAMPLE_REQUEST__INIT;
+    q.shard_id = shard->shard_id;
+    q.fragment = (ProtobufCBinaryData){encoded.len, encoded.data};
+    q.hop = (uint32_t)fmin(x->keys / fmax(x->page_keys, 1) / PAGES_FOR_DOUBLING, HOP_MAX);
+    void *reply = NULL;
+    TRY(shard_call(f, x->router, q.shard_id, RPC_SHARD_SAMPLE, &q, true, a, &reply, NULL));
+    const Sherd__V1__SampleReply *page = reply;
+    double keys = (double)page->rows + (double)page->passed;
+    x->bytes += (double)page->bytes * keys / fmax((double)page->rows, 1);
+    x->keys += keys;
+    x->page_keys = fmax((double)page->rows, x->page_keys);
+    buf_clear(from);
+    buf_put(from, page->next.data, page->next.len);
+    return NULL;
+}
+
+static struct status *add_range(struct fiber *f, struct count *x, const struct key_span *range)
+{
+    SCOPED_BUF(from);
+    struct reroute again = {0};
+    buf_put_slice(&from, range->start);
+    while (from.len > 0) {
+        struct status *st = add_page(f, x, &from, range->end);
+        if (status_is(st, STATUS_MOVED)) {
+            status_free(st);
+            st = reroute(f, x->router, &again);
+        } else {
+            again = (struct reroute){0};
+        }
+        TRY(st);
+    }
+    return NULL;
+}
+
+struct status *live_size_of(struct fiber *f, struct router *r, const Sherd__V1__TableDesc *t,
+                            uint64_t *out_bytes)
+{
+    SCOPED_ARENA(a);
+    struct count x = {.router = r, .fragment = {.table_id = t->id, .limit = -1}};
+    for (size_t k = 0; k < t->n_indexes; k++) { /* Truncated rows lie under other ids. */
+        int n = 0;
+        const struct key_span *ranges = index_spans(a, t, t->indexes[k], &n);
+        for (int i = 0; i < n; i++) {
+            TRY(add_range(f, &x, &ranges[i]));
+        }
+    }
+    *out_bytes = (uint64_t)x.bytes;
+    return NULL;
+}

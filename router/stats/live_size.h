@@ -1,0 +1,12 @@
+/* The size of a table's committed rows and index entries, before compression and without old versions. */
+#ifndef ROUTER_STATS_LIVE_SIZE_H
+#define ROUTER_STATS_LIVE_SIZE_H
+
+#include "router/env.h"
+
+/* It counts the first few megabytes, and estimates the rest from pages that lie ever further apart.
+ * The cost is a call for each index in each shard, and grows with the logarithm of the size beyond that. */
+struct status *live_size_of(struct fiber *f, struct router *r, const Sherd__V1__TableDesc *t,
+                            uint64_t *out_bytes) STATUS_MUST_CHECK;
+
+#endif
