@@ -233,11 +233,23 @@ void tcp_connect_cancel(struct tcp_connect *c)
     c->on_done = NULL;
 }
 
-/* The descriptor is negative, so that closing it harms no file of this process. */
+/* No SQL client uses these streams, so none is detached after its start. */
+bool tcp_is_quiet(const struct tcp *t)
+{
+    (void)t;
+    return false;
+}
+
+/* The descriptor is negative, so that it names no file of this process. */
 struct status *tcp_detach(struct tcp *t, struct tcp_detached *out)
 {
     *out = (struct tcp_detached){.fd = -1 - t->number};
     return NULL;
+}
+
+void tcp_abandon(struct tcp_detached d)
+{
+    tcp_close(tcp_attach(NULL, d));
 }
 
 struct tcp *tcp_attach(struct loop *l, struct tcp_detached d)
