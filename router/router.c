@@ -219,7 +219,7 @@ void router_destroy(struct fiber *f, struct router *r)
     if (r == NULL) {
         return;
     }
-    pgwire_destroy(f, r->pgwire);
+    pgwire_destroy(f, router_is_first(r) ? NULL : r->pgwire); /* That of loop 0 is the node's. */
     grpc_sessions_stop(f, r);
     r->is_closing = true;
     registry_stop(r);

@@ -10,7 +10,6 @@
 #include "base/mem.h"
 #include "frontend_limits.h"
 #include "router/refusal.h"
-#include "router_shared.h"
 
 static void on_accept(void *ctx, struct tcp *tcp)
 {
@@ -83,7 +82,8 @@ struct status *pgwire_create(struct router *r, const char *host, uint16_t port, 
         mem_free(pg);
         return st;
     }
-    *out = r->pgwire = pg;
+    spread_begin(pg);
+    *out = pg;
     return NULL;
 }
 
@@ -102,7 +102,8 @@ void pgwire_destroy(struct fiber *f, struct pgwire *pg)
     if (pg == NULL) {
         return;
     }
-    pg->is_closing = pg->router->shared->is_front_closing = true;
+    pg->is_closing = true;
+    spread_stop(pg);
     tcp_listener_close(pg->listener);
     tcp_listener_close(pg->local_listener);
     LIST_FOREACH_SAFE(it, tmp, &pg->conns)
@@ -116,6 +117,5 @@ void pgwire_destroy(struct fiber *f, struct pgwire *pg)
             fiber_cancel_clear(f); /* they borrow pg: wait for all */
         }
     }
-    pg->router->pgwire = NULL;
     mem_free(pg);
 }

@@ -120,6 +120,9 @@ void startup_free(struct startup *s);
 struct pgwire *pgwire_new(struct router *r); /* without a listener */
 
 /* ---- spread.c ---- */
+/* The front end of loop 0 takes connections from other loops between these two. */
+void spread_begin(struct pgwire *pg);
+void spread_stop(struct pgwire *pg);
 void spread_connection(struct pgwire *pg, struct tcp *tcp);
 void spread_ended(struct pgwire *pg, unsigned home);
 uint32_t spread_count(const struct pgwire *pg); /* of all loops */

@@ -7,6 +7,16 @@
 #include "base/mem.h"
 #include "router_shared.h"
 
+void spread_begin(struct pgwire *pg)
+{
+    pg->router->pgwire = pg;
+}
+
+void spread_stop(struct pgwire *pg)
+{
+    pg->router->shared->is_front_closing = true;
+}
+
 uint32_t spread_count(const struct pgwire *pg)
 {
     return router_placed(pg->router);

@@ -234,7 +234,8 @@ static void login(struct fiber *f, struct conn *c)
     message_end(&c->out, at);
     put_ready(&c->out, session_txn_status(c->session));
     c->phase = PHASE_READY;
-    c->where.is_restore = strcmp(session_setting(c->session, "application_name"), "pg_restore") == 0;
+    const char *application = session_setting(c->session, "application_name");
+    c->where.is_restore = application != NULL && strcmp(application, "pg_restore") == 0;
     lobby_leave(&c->seat);
     timer_stop(&c->timer);
     startup_free(c->startup);

@@ -82,9 +82,30 @@ void spread_connection(struct pgwire *pg, struct tcp *tcp)
     conn_start(pg, tcp);
 }
 
-void spread_ended(struct pgwire *pg)
+void spread_begin(struct pgwire *pg)
 {
     (void)pg;
+}
+
+void spread_stop(struct pgwire *pg)
+{
+    (void)pg;
+}
+
+void spread_ended(struct pgwire *pg, unsigned home)
+{
+    (void)pg, (void)home;
+}
+
+bool move_if_due(struct fiber *f, struct conn *c)
+{
+    (void)f, (void)c;
+    return false;
+}
+
+void move_set_loading(struct conn *c, bool is_loading)
+{
+    (void)c, (void)is_loading;
 }
 
 uint32_t spread_count(const struct pgwire *pg)
