@@ -17,6 +17,7 @@
 #include "schema/table_users.h"
 #include "session/session_internal.h"
 #include "stats/usage.h"
+#include "session/tenant/overload.h"
 #include "stats/tenant_usage.h"
 
 #include <stdio.h>
@@ -667,6 +668,7 @@ struct session_world *session_world_create(void)
     struct router *r = &w->router;
     r->loop = sim_loop_create(w->sim, "test");
     r->shared = router_shared_create();
+    overload_init(r);
     r->config = &w->config;
     r->catalog = (struct catalog_cache *)w->catalog;
     r->plans = plan_cache_create();
@@ -708,6 +710,7 @@ void session_world_destroy(struct session_world *w)
     mem_free(w->router.admission);
     usage_destroy(w->router.usage);
     tenant_usage_destroy(&w->router);
+    overload_free(&w->router);
     registry_destroy(&w->router);
     router_shared_unref(w->router.shared);
     mem_free(w->router.archiver);
