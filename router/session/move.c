@@ -116,6 +116,7 @@ void session_arrive(struct session *s, struct router *r)
     list_push_back(&r->sessions, &s->link);
     r->session_count++;
     tenant_open(s);
+    session_allow_files(s);
 }
 
 /* A statement that cannot be planned any more keeps its stub, and reports the error when it is used. */

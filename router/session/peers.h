@@ -27,6 +27,8 @@ struct seat *seat_take(struct router *r, uint32_t database, uint32_t role, bool 
 void seat_leave(struct router *r, struct seat *seat);
 uint32_t seats_taken(struct router *r);
 
+/* work.c: the session keeps its temporary files in the space of its present loop. */
+void session_allow_files(struct session *s);
 /* move.c: as router_call_all(), but no session moves meanwhile, so fn meets each exactly once. */
 struct status *sessions_visit(struct fiber *f, struct router *r,
                               struct status *(*fn)(struct fiber *f, struct router *r, void *arg),

@@ -101,12 +101,17 @@ static void on_defect(void *ctx, const char *text)
     task_start(s->router, FIBER_STACK_LARGE, loss_fiber, s);
 }
 
-void session_work_init(struct session *s)
+void session_allow_files(struct session *s)
 {
     const struct config *c = s->router->config;
     size_t memory = (size_t)c->session_memory_mb << 20;
-    s->account = account_create(NULL, memory);
     temp_allow(s->account, s->router->temp, memory / 4, (uint64_t)c->session_temp_mb << 20);
+}
+
+void session_work_init(struct session *s)
+{
+    s->account = account_create(NULL, (size_t)s->router->config->session_memory_mb << 20);
+    session_allow_files(s);
     account_on_defect(s->account, on_defect, s);
     s->activity.connected_us = s->activity.ended_us = session_wall_us(s);
     s->activity.txn_number = 1;

@@ -3,8 +3,8 @@
 
     test/bench/overload.py new=build/release/bin old=/opt/sherd-0.8.0/bin
 
-Three nodes with one loop each run on this machine, and all clients connect to one that does not lead the rows. A load runs with few clients, which gives
-its peak, and then with many. Those have a statement_timeout, and send their next statement as soon as one has ended or failed.
+Three nodes with one loop each run on this machine, and all clients connect to one that does not lead the rows. A load runs with few
+clients, which gives its peak, and then with many. They have a statement_timeout, and send the next statement as soon as one has ended.
 """
 import argparse
 import asyncio

@@ -10,6 +10,7 @@
 #include "txn/tenant_share.h"
 
 #include "base/log.h"
+#include "base/loops.h"
 #include "base/mem.h"
 #include "base/scoped.h"
 
@@ -22,6 +23,7 @@ enum {
     REST_FACTOR = 10,   /* The pause after a measurement is that many times as long as it took. */
     PATIENCE_MS = 2000, /* A write waits no longer for a measurement, nor for its begin than */
     BEGIN_WITHIN_MS = 500,
+    QUOTA_PARTS = 128, /* A loop may write that part of the quota without waiting for one. */
 };
 
 struct space_gauge {
@@ -66,7 +68,7 @@ void quota_gauges_free(struct router *r)
 struct choice {
     const struct catalog *catalog;
     uint32_t role, database;
-    struct buf *tables; /* of pointers */
+    struct buf *tables; /* their ids */
 };
 
 static bool choose_table(void *ctx, const Sherd__V1__TableDesc *t)
@@ -74,7 +76,7 @@ static bool choose_table(void *ctx, const Sherd__V1__TableDesc *t)
     struct choice *x = ctx;
     if (!table_is_view(t) && (x->database == 0 || t->database_id == x->database) &&
         (x->role == 0 || role_of_owner(x->catalog, t->owner) == x->role)) {
-        buf_put(x->tables, &t, sizeof(void *));
+        buf_put_u32(x->tables, t->id);
     }
     return true;
 }
@@ -86,10 +88,9 @@ static struct status *add_up(struct fiber *f, const struct space_gauge *g, uint6
     struct choice x = {c, (uint32_t)(g->key >> 32U), (uint32_t)g->key, &tables};
     catalog_each_table(c, choose_table, &x);
     *out = 0;
-    for (size_t at = 0; at < tables.len; at += sizeof(void *)) {
-        const Sherd__V1__TableDesc *t = NULL;
+    for (size_t at = 0; at < tables.len; at += sizeof(uint32_t)) {
+        const Sherd__V1__TableDesc *t = catalog_table_by_id(c, get_u32(tables.data + at));
         uint64_t bytes = 0;
-        memcpy(&t, tables.data + at, sizeof(void *));
         TRY(live_size_of(f, g->router, t, &bytes));
         *out += bytes;
     }
@@ -100,12 +101,10 @@ static void measure(struct fiber *f, void *arg)
 {
     struct space_gauge *g = arg;
     struct loop *l = g->router->loop;
-    uint64_t now = loop_clock_ns(l);
-    uint64_t bytes = 0;
-    struct status *st = g->rest_until_ns > now ? fiber_sleep(f, g->rest_until_ns - now) : NULL;
     uint64_t began_ns = loop_clock_ns(l);
+    uint64_t bytes = 0;
     g->written = 0;
-    st = st != NULL ? st : add_up(f, g, &bytes);
+    struct status *st = add_up(f, g, &bytes);
     if (st == NULL) {
         g->bytes = bytes;
     } else if (!g->router->is_closing) {
@@ -127,17 +126,18 @@ static void start_measuring(struct space_gauge *g)
     }
 }
 
-/* Waits for a measurement that begins after now, as long as that is soon. */
-static struct status *await_measurement(struct fiber *f, struct space_gauge *g)
+/* Waits for a measurement that begins after since_ns, but not for long. */
+static struct status *await_measurement(struct fiber *f, struct space_gauge *g, uint64_t since_ns)
 {
-    uint64_t now = loop_clock_ns(g->router->loop);
     uint64_t outer = fiber_deadline(f);
-    uint64_t limit = now + ms_to_ns(PATIENCE_MS);
+    uint64_t limit = loop_clock_ns(g->router->loop) + ms_to_ns(PATIENCE_MS);
     fiber_set_deadline(f, outer != 0 && outer < limit ? outer : limit);
-    do {
+    while (g->ended_ns == 0 || g->began_ns < since_ns) {
         start_measuring(g);
-    } while (g->is_measuring && g->rest_until_ns < now + ms_to_ns(BEGIN_WITHIN_MS) &&
-             !status_consume(cond_wait(f, &g->measured)) && g->began_ns < now);
+        if (!g->is_measuring || status_consume(cond_wait(f, &g->measured))) {
+            break;
+        }
+    }
     fiber_set_deadline(f, outer);
     return fiber_check(f);
 }
@@ -172,12 +172,18 @@ static struct status *check_limit(struct fiber *f, struct router *r, struct pool
 {
     struct space_gauge *g = gauge_of(r, limit);
     uint64_t most = (uint64_t)limit.most << 20U;
-    uint64_t age_ns = loop_clock_ns(r->loop) - g->ended_ns;
-    uint64_t used = g->bytes + inserted;
-    /* Since the last measurement, this loop's writes alone may have filled the room. */
-    if (g->ended_ns == 0 || used > most || g->bytes + g->written > most) {
-        TRY(await_measurement(f, g));
-    } else if (age_ns > ms_to_ns(FRESH_MS) || g->written > (most - used) / ROOM_PARTS) {
+    uint64_t now = loop_clock_ns(r->loop);
+    uint64_t room = most > g->bytes ? most - g->bytes : 0;
+    uint64_t rest_ns = g->rest_until_ns > now ? g->rest_until_ns - now : 0;
+    /* The other loops may have written as much as this one. */
+    bool may_be_full = g->written > room / loops_up(r->loop) && g->written > most / QUOTA_PARTS;
+    if (g->ended_ns == 0 || may_be_full) {
+        TRY(await_measurement(f, g, now));
+    } else if (g->bytes + inserted > most && rest_ns < ms_to_ns(BEGIN_WITHIN_MS)) {
+        TRY(fiber_sleep(f, rest_ns));
+        TRY(await_measurement(f, g, now));
+    } else if (rest_ns == 0 &&
+               (now - g->ended_ns > ms_to_ns(FRESH_MS) || g->written > room / ROOM_PARTS)) {
         start_measuring(g);
     }
     if (g->bytes + inserted > most) {

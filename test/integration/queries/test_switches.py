@@ -38,7 +38,6 @@ def move_session(wire):
     return growth(wire, "sherd_sessions_moved_total", *["SELECT 1"] * 20) > 10
 
 
-
 def force_retry(wire):
     return growth(wire, "sherd_txn_retries_total", *["UPDATE t SET w = w WHERE id = 1"] * 5) >= 5
 

@@ -1,5 +1,6 @@
 #!/usr/bin/python3
 """docs/LOOPS.md: when a session moves to another loop, and that its client cannot tell: test_session_moves.py [CASE...]"""
+import contextlib
 import os
 import re
 import ssl
@@ -29,17 +30,21 @@ def loops_of(watcher, sessions):
     return [found[db.get_backend_pid()] for db in sessions]
 
 
-def start(watcher, db, sql=ENDLESS):
-    """Returns when the statement has used up a time slice."""
-    future = POOL.submit(query, db, sql)
-    becomes(watcher, f"""SELECT count(*) FROM pg_stat_activity WHERE pid = {db.get_backend_pid()} AND state = 'active'
-                         AND clock_timestamp() - query_start > '300 ms'""", 1)
-    return future
-
-
-def cancel(db, future):
-    db.cancel()
-    fails("57014", future.result, PATIENCE)
+@contextlib.contextmanager
+def computing(watcher, sessions):
+    """Each begins when those before it have used up a time slice. No session moves while they are listed, so it asks sherd_usage."""
+    running = []
+    try:
+        for db in sessions:
+            running.append(POOL.submit(query, db, ENDLESS))
+            becomes(watcher, "SELECT sum(active) FROM sherd_usage", len(running) + 1)
+            used = one(watcher, "SELECT sum(cpu_ms) FROM sherd_usage")
+            becomes(watcher, f"SELECT sum(cpu_ms) > {used} + 300 FROM sherd_usage", True)
+        yield
+    finally:
+        for db, future in zip(sessions, running, strict=False):
+            db.cancel()
+            fails("57014", future.result, PATIENCE)
 
 
 def few_sessions(node, count, **options):
@@ -54,10 +59,8 @@ def few_sessions(node, count, **options):
 def long_statements_spread_and_return(node):
     watcher, sessions = few_sessions(node, 3)
     query(sessions[2], "BEGIN")  # as most drivers do before a query
-    running = [start(watcher, db) for db in sessions]
-    expect(len(set(loops_of(watcher, sessions))) == 3, f"they share loops: {loops_of(watcher, sessions)}")
-    for db, future in zip(sessions, running, strict=True):
-        cancel(db, future)
+    with computing(watcher, sessions):
+        expect(len(set(loops_of(watcher, sessions))) == 3, f"they share loops: {loops_of(watcher, sessions)}")
     query(sessions[2], "ROLLBACK")
     for db in sessions:
         await_that(lambda db=db: loop_of(db) == 0, "the session returns to loop 0", PATIENCE)
@@ -65,10 +68,8 @@ def long_statements_spread_and_return(node):
 
 def the_switch_keeps_them_together(node):
     watcher, sessions = few_sessions(node, 2, options="-c sherd.move_session=off")
-    running = [start(watcher, db) for db in sessions]
-    expect(loops_of(watcher, sessions) == [0, 0], "a session has moved")
-    for db, future in zip(sessions, running, strict=True):
-        cancel(db, future)
+    with computing(watcher, sessions):
+        expect(loops_of(watcher, sessions) == [0, 0], "a session has moved")
 
 
 def a_lone_session_stays(node):
@@ -119,6 +120,15 @@ def its_state_goes_along(node):
         fails("cached plan must not change result type", query, db, "EXECUTE all_of")
     query(db, "DROP TABLE t; DROP ROLE visitor")
     fails("42P01", query, db, "EXECUTE put('d')")
+
+
+def it_spills_on_each_loop(node):
+    db = node.login(options=ALWAYS)
+    written = "SELECT temp_written_bytes FROM sherd_session_memory WHERE pid = pg_backend_pid()"
+    for _ in range(LOOPS):
+        before = one(db, written)
+        gives(db, "SELECT count(*) FROM (SELECT repeat(md5(i::text), 100) FROM generate_series(1, 4000) i ORDER BY 1 OFFSET 0) s", (4000,))
+        expect(one(db, written) > before, "the sort has stayed in memory")
 
 
 def literals_keep_their_values(node):
@@ -198,8 +208,8 @@ def the_node_stops_while_they_move(node):
 
 
 CASES = (long_statements_spread_and_return, the_switch_keeps_them_together, a_lone_session_stays, restore_jobs_spread,
-         its_state_goes_along, literals_keep_their_values, what_belongs_to_a_loop_keeps_it_there, others_always_find_it,
-         pgbench_beside_schema_changes, the_node_stops_while_they_move)
+         its_state_goes_along, it_spills_on_each_loop, literals_keep_their_values, what_belongs_to_a_loop_keeps_it_there,
+         others_always_find_it, pgbench_beside_schema_changes, the_node_stops_while_they_move)
 
 
 def main():
@@ -207,7 +217,7 @@ def main():
         certs = f"{node.dir}/certs"
         for command in ["create-ca"], ["create-node", "1", "127.0.0.1"]:
             subprocess.run([f"{BIN}/sherd", "cert", *command, "--dir", certs], check=True, capture_output=True)
-        node.values.update({"tls.dir": certs, "sql.auth": "trust"})
+        node.values.update({"tls.dir": certs, "sql.auth": "trust", "sql.session_memory_mb": 32})
         node.start(PATIENCE)
         failed = run_cases([(case.__name__.replace("_", " "), lambda case=case: case(node)) for case in CASES
                             if case.__name__ in sys.argv[1:] or len(sys.argv) == 1])
