@@ -26,10 +26,13 @@ def sessions(server, setting):
 
 
 def time_alone(db):
-    begin = time.monotonic()
-    for _ in range(5):
+    """The shortest of several runs, since other tests may hold up some."""
+    times = []
+    for _ in range(10):
+        begin = time.monotonic()
         query(db, REPORT)
-    return (time.monotonic() - begin) / 5
+        times.append(time.monotonic() - begin)
+    return min(times)
 
 
 def outcomes(db, times):
@@ -51,11 +54,15 @@ def flood(clients, times):
 
 def statements_with_a_timeout_end_or_are_refused(server, admin):
     result, = query(admin, REPORT)[0]
-    timeout = f"statement_timeout = {round(30000 * time_alone(admin))}"
-    with sessions(server, timeout) as clients:
+    timeout_ms = 30000 * time_alone(admin)
+    while True:  # The machine may be faster by now, and the flood no overload.
+        with sessions(server, f"statement_timeout = {round(timeout_ms)}; SET sherd.overload_control = off") as clients:
+            without = flood(clients, 4)
+        if without[result] < CLIENTS // 10:
+            break
+        timeout_ms *= 0.7
+    with sessions(server, f"statement_timeout = {round(timeout_ms)}") as clients:
         counts = flood(clients, 4)
-    with sessions(server, f"{timeout}; SET sherd.overload_control = off") as clients:
-        without = flood(clients, 4)
     print(f"{dict(counts)}; without the control {dict(without)}")
     expect(set(counts) <= {result, "53000", "57014"} and set(without) <= {result, "57014"}, "there are other outcomes")
     expect(counts[result] > without[result] and counts["53000"] > counts["57014"], "the control has not helped")
