@@ -95,11 +95,14 @@ def old_versions_are_warmed_too(on, _):
 
 
 def reads_of_one_statement_overlap(on, _):
-    on.evict()
-    on.disk.set(read_us=100000)
-    before = on.disk.counts()
-    on.ask(STATEMENTS["rows through an index"])
-    seen = on.disk.counts() - before
+    for _ in range(5):  # A compaction of the new tables may read some of the rows between the eviction and the statement.
+        on.evict()
+        on.disk.set(read_us=100000)
+        before = on.disk.counts()
+        on.ask(STATEMENTS["rows through an index"])
+        seen = on.disk.counts() - before
+        if seen["reads"] >= 100:
+            break
     expect(seen["reads"] >= 100 and seen["read_waits"] * 2 <= seen["reads"], f"{seen['read_waits']} waits for {seen['reads']} reads")
     return f"{seen['read_waits']} waits for {seen['reads']} reads"
 
