@@ -182,7 +182,8 @@ def usage_is_in_the_metrics(w):
             pairs = (line.split(labels) for line in page.read().decode().splitlines() if labels in line)
             return {name: int(value) for name, value in pairs}
 
-    await_that(lambda: values().get("sherd_usage_rows_read_total", 0) > 0 and values()["sherd_usage_cpu_microseconds_total"] > 0,
+    # The metrics may have been taken while the statement ran.
+    await_that(lambda: values().get("sherd_usage_rows_read_total", 0) >= ROWS and values()["sherd_usage_cpu_microseconds_total"] > 0,
                "the metrics have the role", PATIENCE_S)
     expect(values()["sherd_usage_statements_total"] == 1 and values()["sherd_usage_rows_read_total"] // ROWS == 1, str(values()))
 
