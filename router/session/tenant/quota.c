@@ -179,8 +179,9 @@ static struct status *check_limit(struct fiber *f, struct router *r, struct pool
     bool may_be_full = g->written > room / loops_up(r->loop) && g->written > most / QUOTA_PARTS;
     if (g->ended_ns == 0 || may_be_full) {
         TRY(await_measurement(f, g, now));
-    } else if (g->bytes + inserted > most && rest_ns < ms_to_ns(BEGIN_WITHIN_MS)) {
-        TRY(fiber_sleep(f, rest_ns));
+    } else if (g->bytes + inserted > most) {
+        uint64_t most_ns = ms_to_ns(BEGIN_WITHIN_MS);
+        TRY(fiber_sleep(f, rest_ns < most_ns ? rest_ns : most_ns));
         TRY(await_measurement(f, g, now));
     } else if (rest_ns == 0 &&
                (now - g->ended_ns > ms_to_ns(FRESH_MS) || g->written > room / ROOM_PARTS)) {

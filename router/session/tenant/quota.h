@@ -3,7 +3,7 @@
  *
  * A *gauge* is a loop's last measurement of such a set of tables. It is taken again in the background
  * while the tenant writes, and sooner when little room is left. A write is refused only after a new
- * measurement, unless those are slow, so space that has just been freed counts.
+ * measurement, unless that takes seconds, so space that has just been freed counts.
  */
 #ifndef ROUTER_SESSION_TENANT_QUOTA_H
 #define ROUTER_SESSION_TENANT_QUOTA_H
