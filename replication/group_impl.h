@@ -500,6 +500,10 @@ bool lease_forbids_tick(struct group *g);
 void lease_drop(struct group *g);
 /* How long a leader relies on a promise. That is less than the promise lasts. */
 uint64_t lease_length_ns(const struct group_host *h);
+void ping_flush(struct group *g);
+void ping_receive(struct group *g, uint64_t node_id, const struct wire_message *m);
+void pong_receive(struct group *g, const struct wire_message *m);
+void readers_check(struct group *g);
 
 /* ---- early_election.c ---- */
 /* Whether a node that has been silent for this long, and cannot be connected to, is given up. */
@@ -507,10 +511,6 @@ bool early_gives_up(struct group_host *h, uint64_t node_id, uint64_t silent_ns);
 /* Before a follower judges a request for its vote. */
 void early_check_leader(struct group *g);
 void early_tick(struct group *g);
-void ping_flush(struct group *g);
-void ping_receive(struct group *g, uint64_t node_id, const struct wire_message *m);
-void pong_receive(struct group *g, const struct wire_message *m);
-void readers_check(struct group *g);
 
 /* ---- checkpoint.c ---- */
 int checkpoint_begin(struct group *g, struct raft_io_snapshot_put *request, unsigned trailing,

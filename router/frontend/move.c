@@ -50,7 +50,7 @@ static int load_of(const struct pgwire *pg, unsigned index)
     return computing + *expected_at(pg, index);
 }
 
-/* Short statements that take half of a loop's time weigh almost as much as a long one. */
+/* In percent of a core: 100 for each long statement, or else the time that short ones take. */
 static int weight_of(const struct pgwire *pg, unsigned index)
 {
     int load = load_of(pg, index);

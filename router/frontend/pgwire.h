@@ -84,8 +84,8 @@ struct conn {
 void conn_accept(struct pgwire *pg, struct tcp *tcp);
 void conn_refuse(struct pgwire *pg, struct tcp *tcp);
 void conn_start(struct pgwire *pg, struct tcp *tcp);
-/* A connection with a session leaves its loop, and joins that of `pg`. tcp is NULL if it was lost. */
 void conn_leave_loop(struct conn *c);
+/* A connection that has left its loop joins that of `pg`. tcp is NULL if the socket was lost. */
 void conn_join_loop(struct conn *c, struct pgwire *pg, struct tcp *tcp);
 /* Makes the connection end with this FATAL error (consumed) when it next can. */
 void conn_terminate(struct conn *c, struct status *st);
