@@ -34,6 +34,8 @@
 #include "sherd/v1/admin.pb-c.h"
 #include "sherd/v1/archive.pb-c.h"
 #include "sherd/v1/console.pb-c.h"
+#include "sherd/v1/forward.pb-c.h"
+#include "sherd/v1/lease.pb-c.h"
 #include "sherd/v1/metadata.pb-c.h"
 #include "sherd/v1/observe.pb-c.h"
 #include "sherd/v1/shard.pb-c.h"

@@ -61,6 +61,7 @@ struct meta_node_seen { /* volatile, from heartbeats to this leader */
     uint64_t room;                     /* bytes; 0: none, or not told */
     uint32_t loop_cpu_us[LOAD_LOOPS_MAX];
     size_t loop_count;
+    uint32_t crossed[2];     /* as in its heartbeat */
     struct buf long_running; /* texts, each with its zero byte */
     Sherd__V1__LinkStatus *links; /* scalars only, as the replicas */
     size_t link_count;

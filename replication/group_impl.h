@@ -238,6 +238,8 @@ struct group {
     uint64_t stand_ns; /* early_election.c: when this follower is to stand for election; or 0 */
     uint64_t no_lease_term; /* a transfer was begun in this term */
     uint64_t *lease_copy;   /* of group_lease_copy(), or NULL */
+    uint64_t lent_until_ns; /* group_lend_lease() */
+    bool is_recalling;      /* a transfer waits for that time */
     uint64_t ping_sequence;
     bool ping_wanted;
     struct list readers; /* struct read_wait */
@@ -498,6 +500,9 @@ void lease_at_start(struct group *g, bool is_fresh);
 bool lease_forbids_vote(struct group *g, const struct wire_vote *m);
 bool lease_forbids_tick(struct group *g);
 void lease_drop(struct group *g);
+/* Whether a transfer has to wait for group_lend_lease(), and that wait. */
+bool lease_is_lent(const struct group *g);
+struct status *lease_recall(struct fiber *f, struct group *g) STATUS_MUST_CHECK;
 /* How long a leader relies on a promise. That is less than the promise lasts. */
 uint64_t lease_length_ns(const struct group_host *h);
 void ping_flush(struct group *g);

@@ -24,6 +24,7 @@
 
 #include "base/buggify.h"
 #include "replication/lease_copy.h"
+#include "replication/lease_loan.h"
 
 static uint64_t election_ns(const struct group *g)
 {
@@ -153,6 +154,42 @@ void group_lease_copy(struct group *g, uint64_t *until_ns)
     uint64_t now;
     g->lease_copy = until_ns;
     __atomic_store_n(until_ns, lease_end(g, &now), __ATOMIC_SEQ_CST);
+}
+
+/* ---- lending the lease ---- */
+
+/* A single voter elects itself at once after a restart, so it can promise nothing. */
+uint64_t group_lend_lease(struct group *g)
+{
+    uint64_t now, end = lease_end(g, &now);
+    if (now >= end || end == UINT64_MAX || g->is_recalling || raft_voter_count(&g->raft) < 2) {
+        return 0;
+    }
+    lease_promise(g, g->replica_id, g->raft.current_term); /* Its own vote is part of the quorum. */
+    g->lent_until_ns = end > g->lent_until_ns ? end : g->lent_until_ns;
+    return end - now;
+}
+
+uint64_t group_lent_until_ns(const struct group *g)
+{
+    return g->lent_until_ns;
+}
+
+bool lease_is_lent(const struct group *g)
+{
+    return loop_clock_ns(g->host->loop) < g->lent_until_ns && !bug_on(BUG_LEASE_OUTLIVES_TRANSFER);
+}
+
+struct status *lease_recall(struct fiber *f, struct group *g)
+{
+    struct status *st = NULL;
+    g->is_recalling = true;
+    for (uint64_t now = loop_clock_ns(g->host->loop); st == NULL && lease_is_lent(g);
+         now = loop_clock_ns(g->host->loop)) {
+        st = fiber_sleep(f, g->lent_until_ns > now ? g->lent_until_ns - now : 0);
+    }
+    g->is_recalling = false;
+    return st;
 }
 
 /* ---- read barriers ---- */

@@ -272,7 +272,7 @@ static uint64_t furthest_voter(const struct group *g)
 
 bool membership_begin_transfer(struct group *g)
 {
-    uint64_t target = rule_may_change(g) ? furthest_voter(g) : 0;
+    uint64_t target = rule_may_change(g) && !lease_is_lent(g) ? furthest_voter(g) : 0;
     if (target == 0) {
         return false;
     }
@@ -334,7 +334,8 @@ static struct status *transfer_run(struct fiber *f, struct group *g, uint64_t re
 struct status *group_transfer(struct fiber *f, struct group *g, uint64_t replica_id)
 {
     TRY(change_enter(g));
-    struct status *st = transfer_run(f, g, replica_id);
+    struct status *st = replica_id != g->replica_id ? lease_recall(f, g) : NULL;
+    st = st != NULL ? st : transfer_run(f, g, replica_id);
     change_leave(g);
     return st;
 }

@@ -22,6 +22,9 @@
 #include "schema/schema_txn.h"
 #include "schema/schema_waits.h"
 #include "schema/table_users.h"
+#include "session/forward/forward.h"
+#include "session/forward/guest.h"
+#include "session/forward/routes.h"
 #include "session/peers.h"
 #include "session/functions/sequence_blocks.h"
 #include "session/tenant/overload.h"
@@ -195,6 +198,8 @@ struct status *router_create(struct fiber *f, const struct router_options *o, st
     stats_start(r);
     overload_init(r);
     tenant_metrics_start(r);
+    forward_register_metrics();
+    guests_start(r);
     r->shared->at[loop_index(r->loop)] = r;
     if (router_is_first(r)) {
         registry_watch(r);
@@ -222,6 +227,7 @@ void router_destroy(struct fiber *f, struct router *r)
     pgwire_destroy(f, router_is_first(r) ? NULL : r->pgwire); /* That of loop 0 is the node's. */
     grpc_sessions_stop(f, r);
     r->is_closing = true;
+    guests_stop(r);
     registry_stop(r);
     archiver_stop(r);
     cron_stop(r);
@@ -263,6 +269,8 @@ void router_destroy(struct fiber *f, struct router *r)
     sequence_blocks_free(r);
     pl_programs_destroy(r->programs);
     shard_terms_free(r);
+    routes_free(r);
+    mem_free(r->lease_refusals);
     catalog_cache_destroy(r->catalog);
     router_shared_unref(r->shared);
     mem_free(r);

@@ -10,6 +10,7 @@
 
 #include "base/loops.h"
 #include "router_internal.h"
+#include "txn/crossings.h"
 
 #include <pthread.h>
 #include <stdatomic.h>
@@ -36,7 +37,8 @@ struct router_shared {
     uint64_t object_ids, object_ids_end; /* taken from the metadata group, not given out yet */
     struct login_gate *gate;             /* frontend/login.c */
     struct shared_sequence *sequences;   /* session/functions/sequence_blocks.c */
-    struct tally *tallies;               /* stats/tally.c */
+    struct crossings crossings;
+    struct tally *tallies; /* stats/tally.c */
 
     struct statement_queue *statements; /* session/tenant/; it has a lock of its own */
 

@@ -64,7 +64,7 @@ static void describe_load(struct node *n, struct arena *a, bool with_tables,
                           Sherd__V1__MetaStatusReply *r)
 {
     enum { NAMES_MAX = 3 };
-    if (!with_tables && r->n_hot_spots == 0) {
+    if (!with_tables && r->n_hot_spots == 0 && r->n_crossings == 0) {
         return;
     }
     struct catalog_cache *own = n->router == NULL ? catalog_cache_create(n->meta) : NULL;

@@ -4,6 +4,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "router/history.h"
+#include "router/load.h"
 #include "router/long_running.h"
 #include "router/router.h"
 #include "shard/server.h"
@@ -218,6 +219,9 @@ struct status *node_loops_report(struct fiber *f, struct node_loops *all, struct
 {
     TRY(gather(f, all, q->changes_since));
     report_long_running(all, a, q);
+    if (all->at[0].router != NULL) {
+        load_report_crossing(all->at[0].router, q);
+    }
     size_t replicas = 0, removed = 0;
     for (unsigned i = 0; i < LOOPS_MAX; i++) {
         const struct report *r = all->reports->of[i].fresh;

@@ -3,6 +3,7 @@
  * tells what has happened; whoever must wait does so on a fiber of its own.
  */
 #include "read/ahead.h"
+#include "read/leases.h"
 #include "base/buggify.h"
 #include "base/check.h"
 #include "base/log.h"
@@ -226,6 +227,7 @@ static void fsm_role_changed(struct group_fsm *fsm, enum group_role role, uint64
         r->server->is_stopping) {
         return;
     }
+    leases_begin_term(r);
     struct status *st = part_begin(&r->env, r->state, term, &r->part);
     if (st != NULL) {
         fatal("shard %llu cannot be led: %s", (unsigned long long)r->shard_id, st->message);
@@ -295,6 +297,8 @@ static void replica_free(struct replica *r)
     buf_deinit(&r->expected_start);
     buf_deinit(&r->expected_end);
     follower_deinit(r);
+    leases_free_grants(r);
+    leases_free_held(r);
     shard_load_deinit(&r->load);
     ahead_end_paused(r->server->ahead);
     state_free(r->state);
@@ -322,6 +326,7 @@ static struct status *open_locked(struct fiber *f, struct shard_server *s, uint6
     list_head_init(&r->rights);
     list_head_init(&r->report_link);
     cond_init(&r->applied);
+    cond_init(&r->grants.revoked);
     follower_init(r);
     r->fsm = (struct group_fsm){.apply = fsm_apply,
                                 .applied = fsm_applied,
@@ -344,6 +349,7 @@ static struct status *open_locked(struct fiber *f, struct shard_server *s, uint6
                                .pace = env_pace,
                                .check_space = env_check_space,
                                .tidy = env_tidy,
+                               .before_write = leases_before_write,
                                .ctx = r,
                                .piece_bytes = s->o.piece_bytes,
                                .turn_rows = s->o.turn_rows,

@@ -186,6 +186,10 @@ static void make_metrics(struct shard_server *s)
     };
     s->m_follower_reads = metric_counter("sherd_shard_follower_reads_total", NULL,
                                          "Historical reads served by a follower");
+    s->m_leased_reads = metric_counter("sherd_shard_leased_reads_total", NULL,
+                                       "Reads that a follower has served under a read lease");
+    s->m_lease_revocations = metric_counter("sherd_shard_lease_revocations_total", NULL,
+                                            "Times that a leader had to revoke read leases");
     s->m_closes = metric_counter("sherd_shard_closes_total", NULL,
                                  "timestamps closed by leaders for reads of followers");
     s->m_checksums = metric_counter("sherd_replica_checksums_total", NULL,

@@ -40,6 +40,21 @@ struct closed { /* what the leader has promised for reads here: follower.c */
     struct cond answered;
 };
 
+struct lease_grants { /* read/lease_grants.c */
+    struct watched_table *tables;
+    uint64_t written_ns;         /* of any table */
+    uint64_t forgotten_until_ns; /* leases whose holders are not known may run until then */
+    struct cond revoked;
+};
+
+struct held_leases { /* read/lease_reads.c */
+    uint64_t paused_until_ns;
+    struct held_table *tables;
+    size_t count;
+    uint64_t revocations, reads, interval_ns;
+    bool is_renewing;
+};
+
 struct replica {
     UT_hash_handle hh;
     struct shard_server *server;
@@ -52,6 +67,8 @@ struct replica {
     struct callers callers;
     struct shard_load load;
     struct closed closed;
+    struct lease_grants grants;
+    struct held_leases held;
     struct part_env shadow_env;
     struct part *shadow; /* for follower reads: a part without locks that accepts nothing else */
     struct list rights;
@@ -128,6 +145,7 @@ struct shard_server {
         *m_deadlock_searches, *m_prepared;
     struct part_gauges gauges;
     struct metric *m_replicas, *m_follower_reads, *m_closes, *m_checksums, *m_local_moves;
+    struct metric *m_leased_reads, *m_lease_revocations;
     uint64_t low_nodes[SHARD_LOW_NODES_MAX];
     size_t low_count;
     struct cpu_rate cpu; /* of the loop */

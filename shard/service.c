@@ -14,6 +14,7 @@
 #include "base/log.h"
 #include "journal/journal.h"
 #include "read/export.h"
+#include "read/leases.h"
 #include "participant/reserve.h"
 #include "placement/merge.h"
 #include "read/sample.h"
@@ -147,6 +148,12 @@ static struct status *run_write(struct fiber *f, struct part *p, struct arena *a
     return part_write(f, p, a, &copy, r);
 }
 
+/* The client of a forwarded transaction is at its coordinator. */
+static uint64_t client_node(const struct rpc_context *ctx, const Sherd__V1__TxnRef *txn)
+{
+    return txn != NULL && txn->coordinator_node != 0 ? txn->coordinator_node : ctx->from_node;
+}
+
 static struct status *serve_read(struct fiber *f, struct rpc_context *ctx, const void *request,
                                  void **out_reply, void *handler_ctx)
 {
@@ -174,7 +181,7 @@ static struct status *serve_read(struct fiber *f, struct rpc_context *ctx, const
     TRY(enter_with(f, s, q->shard_id, q->txn, &at));
     at.read = q;
     metric_add(s->m_reads, 1);
-    callers_count(&at.replica->callers, ctx->from_node, false);
+    callers_count(&at.replica->callers, client_node(ctx, q->txn), false);
     table_counts_add(&at.replica->load.tables,
                      fragment_table_id(slice_make(q->fragment.data, q->fragment.len)), false);
     return leave(&at, run_read(f, at.part, ctx->arena, q, r));
@@ -245,7 +252,7 @@ static struct status *serve_write(struct fiber *f, struct rpc_context *ctx, cons
     TRY(enter_with(f, s, q->shard_id, q->txn, &at));
     at.write = q;
     metric_add(s->m_writes, 1);
-    callers_count(&at.replica->callers, ctx->from_node, true);
+    callers_count(&at.replica->callers, client_node(ctx, q->txn), true);
     table_counts_add(&at.replica->load.tables, q->table_id, true);
     struct status *space = check_space(s, at.replica, q);
     if (space != NULL) {
@@ -434,6 +441,28 @@ static struct status *on_close(struct fiber *f, struct rpc_context *ctx, const v
     return leave(&at, follower_close(f, at.replica, at.part, q, r));
 }
 
+static struct status *on_lease(struct fiber *f, struct rpc_context *ctx, const void *request,
+                               void **out_reply, void *handler_ctx)
+{
+    const Sherd__V1__LeaseRequest *q = request;
+    Sherd__V1__LeaseReply *r = *out_reply = ARENA_NEW(ctx->arena, Sherd__V1__LeaseReply);
+    sherd__v1__lease_reply__init(r);
+    if (q->step == SHERD__V1__LEASE_STEP__LEASE_ASK) {
+        struct at at;
+        TRY(enter(f, handler_ctx, q->shard_id, ROWS, &at));
+        return leave(&at, leases_grant(f, at.replica, at.part, ctx, q, r));
+    }
+    struct replica *here = server_replica(handler_ctx, q->shard_id);
+    if (here == NULL) { /* It may be on another loop, so this proves nothing. */
+        return rpc_not_leader(0);
+    }
+    if (q->step == SHERD__V1__LEASE_STEP__LEASE_CHECK) {
+        return leases_check(here, q);
+    }
+    leases_give_up(here, q);
+    return NULL;
+}
+
 static struct status *on_changes(struct fiber *f, struct rpc_context *ctx, const void *request,
                                  void **out_reply, void *handler_ctx)
 {
@@ -511,6 +540,7 @@ void service_register(struct shard_server *s)
     rpc_register(n, RPC_SHARD_WAITS, waits_handle, s, false);
     rpc_register(n, RPC_SHARD_SAMPLE, on_sample, s, false);
     rpc_register(n, RPC_SHARD_CLOSE, on_close, s, false);
+    rpc_register(n, RPC_SHARD_LEASE, on_lease, s, false);
     rpc_register(n, RPC_SHARD_LOOKUP, on_lookup, s, false);
     rpc_register(n, RPC_SHARD_CHANGES, on_changes, s, false);
     rpc_register(n, RPC_SHARD_EXPORT, on_export, s, false);
@@ -528,6 +558,7 @@ void service_unregister(struct shard_server *s)
     rpc_register(s->o.rpc, RPC_SHARD_MERGE, NULL, NULL, false);
     rpc_register(s->o.rpc, RPC_SHARD_RESCUE, NULL, NULL, false);
     rpc_register(s->o.rpc, RPC_SHARD_CLOSE, NULL, NULL, false);
+    rpc_register(s->o.rpc, RPC_SHARD_LEASE, NULL, NULL, false);
     rpc_register(s->o.rpc, RPC_SHARD_LOOKUP, NULL, NULL, false);
     rpc_register(s->o.rpc, RPC_SHARD_CHANGES, NULL, NULL, false);
     rpc_register(s->o.rpc, RPC_SHARD_EXPORT, NULL, NULL, false);

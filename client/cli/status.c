@@ -319,6 +319,13 @@ void cluster_print_shards(const status_reply *r)
         printf("\nShard %" PRIu64 " keeps a core busy, and %s.\n%s\n", r->hot_spots[i]->shard_id,
                r->hot_spots[i]->message, r->hot_spots[i]->hint);
     }
+    for (size_t i = 0; i < r->n_crossings; i++) {
+        if (r->crossings[i]->hint[0] != 0) {
+            printf("\n");
+            cluster_print_escaped(r->crossings[i]->hint);
+            printf("\n");
+        }
+    }
 }
 
 /* Names the shards that have lost the majority of their voters, and the nodes that they wait for. */
@@ -760,6 +767,13 @@ static void print_json(const status_reply *r)
         printf(",\"hint\":");
         json_string(r->hot_spots[i]->hint);
         printf("}");
+    }
+    printf("],\"suggestions\":[");
+    for (size_t i = 0, shown = 0; i < r->n_crossings; i++) {
+        if (r->crossings[i]->hint[0] != 0) {
+            printf("%s", shown++ == 0 ? "" : ",");
+            json_string(r->crossings[i]->hint);
+        }
     }
     printf("],\"replaced\":[");
     for (size_t i = 0; i < r->n_rebuilt; i++) {

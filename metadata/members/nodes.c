@@ -490,6 +490,8 @@ struct status *meta_handle_heartbeat(struct fiber *f, struct rpc_context *ctx, c
     s->low_count = s->low_count - seen->is_low + (r->low_on_space != 0);
     seen->is_low = r->low_on_space;
     seen->room = r->room;
+    seen->crossed[0] = r->crossed_first;
+    seen->crossed[1] = r->crossed_second;
     if (r->links != NULL) {
         meta_links_take(s, seen, r->links);
     }

@@ -6,7 +6,8 @@
  * split at the key that halves its load (shard/placement/load.h), but only if a loop is idle that could take one
  * half, since more shards cost more CPU time. A transaction that spans two shards costs more than
  * twice as much, so a split that cuts most transactions needs three idle loops. If one row or a rising
- * key has most of the load, the shard becomes a *hot spot* in the status.
+ * key has most of the load, the shard becomes a *hot spot* in the status. If the halves together serve
+ * clearly fewer requests than the whole did, they are merged again, and stay so for a while.
  *
  * Moves. A node evens out its own loops, so here it counts as their mean. A busy node hands leaderships
  * to voters on nodes that are less busy. If no such voter exists, it moves replicas. A move must leave
@@ -36,6 +37,10 @@
 #define OVERHEAD_MIN 2            /* what a replica costs its loop, as a multiple of its own time */
 #define OVERHEAD_MAX 4
 #define CUT_PERCENT_MAX 50u
+#define TRIAL_PATIENCES                                                                            \
+    3u /* The first one is not counted, because the halves are still settling. */
+#define TRIAL_RATE_PERCENT 80
+#define UNDO_TRIES 3u
 #define MOVES_PER_NODE 4u /* in one pass */
 #define REST_DOUBLINGS 6u
 #define PATIENCE_MS_DEFAULT 10000u /* for hot spots, while nothing follows the load */
@@ -238,6 +243,7 @@ static void measure_shard(struct pass *p, struct sched_shard *ss)
     /* The figure of a new leader is still that of a follower. */
     if (ss->believed_until_ns == 0) {
         h->cpu_us = smooth(p, h->cpu_us, r != NULL ? r->cpu_us : 0);
+        h->rate = smooth(p, h->rate, (int64_t)ss->load.request_rate);
     }
     if (h->cpu_us >= NO_MERGE_US && ss->load.request_rate > 0) {
         h->warm_ns = p->now_ns;
@@ -312,7 +318,8 @@ static void note_hot_spot(struct meta_sched *m, struct sched_shard *ss, Sherd__V
 
 static bool may_split(struct meta_sched *m, const struct sched_shard *ss, uint32_t cut_percent)
 {
-    return is_enabled(m) && !place_is_pinned(m, ss->desc) &&
+    return is_enabled(m) && loop_now_ns(m->server->loop) >= ss->heat.trial.barred_until_ns &&
+           !place_is_pinned(m, ss->desc) &&
            ss->desc->placement != SHERD__V1__PLACEMENT__PLACEMENT_REFERENCE &&
            ss->heat.idle_loops >=
                (cut_percent > CUT_PERCENT_MAX ? limits(m)->idle_loops_for_cuts : 1);
@@ -347,6 +354,7 @@ static struct status *split_hot(struct fiber *f, struct meta_sched *m, struct sc
     LOGI("scheduler",
          "shard %" PRIu64 " uses %" PRId64 " %% of an event loop, and is split by its load",
          ss->shard_id, ss->heat.cpu_us / PERCENT);
+    int64_t rate_before = ss->heat.rate;
     TRY(split_held(f, m, ss, key, leader_for_half(m, ss), a));
     metric_add(load_splits_metric(), 1);
     ss->heat.hot_spot = SHERD__V1__HOT_SPOT_KIND__HOT_SPOT_NONE;
@@ -355,8 +363,53 @@ static struct status *split_hot(struct fiber *f, struct meta_sched *m, struct sc
     if (right != NULL && right != ss) {
         right->heat.cpu_us = ss->heat.cpu_us;
         right->heat.warm_ns = ss->heat.warm_ns;
+        right->heat.rate = ss->heat.rate /= 2;
+        ss->heat.trial = (struct split_trial){.right = right->shard_id,
+                                              .began_ns = loop_now_ns(m->server->loop),
+                                              .rate_before = rate_before,
+                                              .failures = ss->heat.trial.failures};
     }
     return NULL;
+}
+
+/* A trial ends without a verdict if a half is split again or the clients have left. */
+static void judge_split(const struct pass *p, struct sched_shard *ss)
+{
+    struct split_trial *t = &ss->heat.trial;
+    uint64_t age_ms = (p->now_ns - t->began_ns) / 1000000;
+    if (t->right == 0 || t->has_failed || t->began_ns > p->now_ns || age_ms < p->patience_ms) {
+        return;
+    }
+    struct sched_shard *right = sched_shard_at(p->m, sched_end_of(ss->desc));
+    if (right == NULL || right->shard_id != t->right || right->heat.trial.right != 0 ||
+        ss->heat.cpu_us + right->heat.cpu_us < NO_MERGE_US) {
+        t->right = 0;
+        return;
+    }
+    int64_t rate = ss->heat.rate + right->heat.rate;
+    t->best_rate = rate > t->best_rate ? rate : t->best_rate;
+    if (t->best_rate * 100 >= t->rate_before * TRIAL_RATE_PERCENT) {
+        t->right = t->failures = 0;
+    } else if (age_ms >= TRIAL_PATIENCES * p->patience_ms) {
+        LOGI("scheduler",
+             "the split of shard %" PRIu64 " has lowered its rate from %" PRId64 " to %" PRId64
+             " requests a second, and is undone",
+             ss->shard_id, t->rate_before, t->best_rate);
+        t->has_failed = true;
+        t->failures += t->failures < REST_DOUBLINGS;
+        t->barred_until_ns =
+            p->now_ns + (ms_to_ns(2 * p->m->server->options.follow_ms) << t->failures);
+        right->heat.trial.barred_until_ns = t->barred_until_ns;
+        p->m->merge_from_ns = 0;
+    }
+}
+
+bool load_regrets_split(struct meta_sched *m, uint64_t left, uint64_t right)
+{
+    const struct sched_shard *ss = sched_shard_get(m, left);
+    const struct split_trial *t = &ss->heat.trial;
+    return t->has_failed && t->right == right &&
+           loop_now_ns(m->server->loop) < t->barred_until_ns && ss->merges_failed < UNDO_TRIES;
 }
 
 static void consider_split(struct pass *p, struct sched_shard *ss)
@@ -524,6 +577,7 @@ struct status *sched_load(struct fiber *f, struct meta_sched *m)
     }
     qsort(p.warm, p.warm_count, sizeof(*p.warm), compare_load);
     for (size_t i = 0; i < p.warm_count; i++) {
+        judge_split(&p, p.warm[i]);
         consider_split(&p, p.warm[i]);
     }
     if (is_enabled(m) && place_has_settled(m)) {
@@ -532,9 +586,31 @@ struct status *sched_load(struct fiber *f, struct meta_sched *m)
     return NULL;
 }
 
+static void list_crossings(struct meta_server *s, struct arena *a,
+                           Sherd__V1__MetaStatusReply *reply)
+{
+    reply->crossings = ARENA_ARRAY(a, Sherd__V1__Crossing *, s->seen_count + 1);
+    for (size_t i = 0; i < s->seen_count; i++) {
+        const uint32_t *tables = s->seen[i].crossed;
+        bool is_new = tables[0] != 0 && meta_node_alive(s, s->seen[i].node_id);
+        for (size_t k = 0; is_new && k < reply->n_crossings; k++) {
+            is_new =
+                reply->crossings[k]->first != tables[0] || reply->crossings[k]->second != tables[1];
+        }
+        if (is_new) {
+            Sherd__V1__Crossing *x = ARENA_NEW(a, Sherd__V1__Crossing);
+            sherd__v1__crossing__init(x);
+            x->first = tables[0];
+            x->second = tables[1];
+            reply->crossings[reply->n_crossings++] = x;
+        }
+    }
+}
+
 void sched_load_status(struct meta_sched *m, struct arena *a, Sherd__V1__MetaStatusReply *reply)
 {
     uint64_t now_ns = loop_now_ns(m->server->loop);
+    list_crossings(m->server, a, reply);
     reply->hot_spots = ARENA_ARRAY(a, Sherd__V1__HotSpot *, m->batch_count + 1);
     for (size_t i = 0; i < m->batch_count; i++) { /* a warm shard is in every batch */
         const struct sched_shard *ss = m->batch[i];

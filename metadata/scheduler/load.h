@@ -10,7 +10,19 @@
 
 #define LOAD_LOOPS_MAX 64 /* of one node; further ones are not counted */
 
+/* A split by load is on trial for a while. The left half keeps this record. */
+struct split_trial {
+    uint64_t right; /* the other half; 0: there is no trial */
+    uint64_t began_ns;
+    int64_t rate_before, best_rate; /* requests a second, of the whole and of both halves */
+    bool has_failed;                /* The halves are to be merged. */
+    uint64_t barred_until_ns;       /* No split by load happens before. */
+    unsigned failures;
+};
+
 struct shard_heat {
+    int64_t rate; /* requests a second, smoothed */
+    struct split_trial trial;
     int64_t cpu_us;   /* of its leader, smoothed */
     uint64_t hot_ms;  /* how long it has kept a loop busy */
     uint64_t warm_ns; /* when it last had a load that speaks against a merge */
@@ -31,6 +43,10 @@ struct node_heat {
     int64_t led_us;
     int64_t led_us_by_loop[LOAD_LOOPS_MAX];
 };
+
+/* Whether the split into these two shards has lowered their rate, and is to be undone. */
+struct meta_sched;
+bool load_regrets_split(struct meta_sched *m, uint64_t left, uint64_t right);
 
 /* The counters of splits and moves by load. The first call registers each. */
 struct metric *load_splits_metric(void);

@@ -475,6 +475,9 @@ static bool is_due(const struct pair *p, bool is_building)
     struct meta_sched *m = p->m;
     const struct meta_server_options *o = &m->server->options;
     uint64_t max = (uint64_t)o->shard_max_mb << 20;
+    if (load_regrets_split(m, p->left->shard_id, p->right->shard_id)) {
+        return true;
+    }
     if (!is_quiet(m, p->right, o->merge_after_ms / DROPPED_SOONER) || !is_quiet(m, p->left, 0)) {
         return false;
     }

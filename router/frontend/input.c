@@ -178,6 +178,23 @@ bool input_has_sync_next(const struct input *in)
     return type == 'S';
 }
 
+bool input_look(const struct input *in, size_t *io_at, struct message *out)
+{
+    size_t at = in->start + *io_at, left = in->head.len - at;
+    size_t len = left >= 5 && !in->is_skipping ? get_u32(in->head.data + at + 1) : 0;
+    if (len < 4 || len >= left) {
+        return false;
+    }
+    *out = (struct message){.type = in->head.data[at], .body = slice_make(in->head.data + at + 5, len - 4)};
+    *io_at += 1 + len;
+    return true;
+}
+
+void input_skip(struct input *in, size_t at)
+{
+    in->start += at;
+}
+
 void input_detach(struct input *in, struct buf *out_held)
 {
     struct buf rest = {0};

@@ -46,6 +46,11 @@ bool input_is_ready(struct input *in, size_t limit);
 uint8_t input_peek(const struct input *in);
 /* Whether Sync has arrived, with nothing before it but Close and Flush. */
 bool input_has_sync_next(const struct input *in);
+/* The whole message at the offset *io_at of the waiting input, which then moves behind it; or false.
+ * Nothing is taken, and nothing that has arrived while a message is worked on is seen. */
+bool input_look(const struct input *in, size_t *io_at, struct message *out);
+/* Takes the messages before such an offset. */
+void input_skip(struct input *in, size_t at);
 size_t input_waiting(const struct input *in); /* bytes not taken */
 /* Keeps the memory that the taken message borrows from: hands it out (mem_free), the rest of the
  * queue is copied. For a message that is needed while others are taken (the COPY statement). */

@@ -13,6 +13,7 @@
 
 #include "base/mem.h"
 #include "base/scoped.h"
+#include "batch.h"
 #include "frontend_limits.h"
 #include "sql/long_value.h"
 #include "wal_sender.h"
@@ -488,7 +489,7 @@ static struct status *read_parameters(struct reader *r, struct arena *a, struct 
     return NULL;
 }
 
-static struct status *bind(struct fiber *f, struct conn *c, struct slice body, struct arena *a)
+struct status *bind_read(struct conn *c, struct slice body, struct arena *a, struct bound *out)
 {
     struct reader r;
     int16_t *formats, *result_formats;
@@ -535,14 +536,27 @@ static struct status *bind(struct fiber *f, struct conn *c, struct slice body, s
                           "bind message has %zu result formats but query has %d columns", nresults,
                           ncols);
     }
-    TRY(session_bind(f, c->session, slice_str(portal), p, params, (int)n, result_formats,
-                     (int)nresults));
+    *out = (struct bound){portal, p, params, (int)n, result_formats, (int)nresults};
+    return NULL;
+}
+
+static struct status *bind(struct fiber *f, struct conn *c, struct slice body, struct arena *a)
+{
+    struct bound b;
+    TRY(bind_read(c, body, a, &b));
+    TRY(session_bind(f, c->session, slice_str(b.portal), b.prepared, b.params, b.nparams, b.formats,
+                     b.nformats));
     put_message(&c->out, '2');
     return NULL;
 }
 
 static struct status *bind_message(struct fiber *f, struct conn *c, struct slice body)
 {
+    bool is_forwarded = false;
+    TRY(batch_forward(f, c, body, &is_forwarded));
+    if (is_forwarded) {
+        return NULL;
+    }
     struct arena *a = session_bind_arena(c->session);
     struct status *st = bind(f, c, body, a);
     if (body.len >= LONG_BYTES) { /* the portal has the values */

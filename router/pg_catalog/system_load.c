@@ -188,11 +188,31 @@ static void explain(const struct catalog *c, struct arena *a, Sherd__V1__HotSpot
     spot->hint = arena_strdup(a, hint);
 }
 
+static void explain_crossing(const struct catalog *c, struct arena *a, Sherd__V1__Crossing *x)
+{
+    const Sherd__V1__TableDesc *first = catalog_table_by_id(c, x->first);
+    const Sherd__V1__TableDesc *second = catalog_table_by_id(c, x->second);
+    if (first == NULL || second == NULL ||
+        first->sharding == SHERD__V1__SHARDING__SHARDING_REFERENCE ||
+        second->sharding == SHERD__V1__SHARDING__SHARDING_REFERENCE) {
+        return;
+    }
+    x->hint =
+        arena_printf(a,
+                     "Most transactions of a node write to both %s and %s, in different shards. If "
+                     "their primary keys can begin with the same columns, hash-shard one table and "
+                     "create the other WITH (colocate_with = ...).",
+                     table_name(c, a, first), table_name(c, a, second));
+}
+
 void load_explain_hot_spots(const struct catalog *c, struct arena *a,
                             Sherd__V1__MetaStatusReply *status)
 {
     for (size_t i = 0; i < status->n_hot_spots; i++) {
         explain(c, a, status->hot_spots[i]);
+    }
+    for (size_t i = 0; i < status->n_crossings; i++) {
+        explain_crossing(c, a, status->crossings[i]);
     }
 }
 

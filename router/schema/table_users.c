@@ -5,6 +5,7 @@
 #include "router_shared.h"
 #include "schema_waits.h"
 #include "table_changes.h"
+#include "txn/leased.h"
 #include "txn/txn_uses.h"
 
 #include "base/buggify.h"
@@ -168,8 +169,11 @@ static void collect_own(const struct router *r, const struct txn *but,
     LIST_FOREACH(it, &r->txns)
     {
         const struct txn *t = LIST_ITEM(it, struct txn, link);
-        if (t != but && has_used_any(t, q)) {
-            add_holder(out, r->incarnation, t->counter);
+        if (t != but && (q->leased_table != 0 ? leased_reserves(t, q->leased_shard, q->leased_table)
+                                              : has_used_any(t, q))) {
+            uint64_t incarnation, counter;
+            txn_id(t, &incarnation, &counter);
+            add_holder(out, incarnation, counter);
         }
     }
 }
@@ -199,7 +203,7 @@ static struct status *collect_node(struct fiber *f, struct router *r, const stru
     struct status *st = router_call_all(f, r, collect_loop, &c);
     for (unsigned i = 0; i < LOOPS_MAX; i++) {
         for (int k = 0; k < c.found[i].n; k++) {
-            add_holder(out, r->incarnation, c.found[i].items[k].counter);
+            add_holder(out, c.found[i].items[k].incarnation, c.found[i].items[k].counter);
         }
         mem_free(c.found[i].items);
     }

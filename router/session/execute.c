@@ -9,6 +9,7 @@
 
 #include "identity.h"
 #include "internal.h"
+#include "session/forward/forward.h"
 #include "session/retry/declared.h"
 #include "session/routine/restricted.h"
 #include "session/routine/routine_frame.h"
@@ -576,9 +577,14 @@ static struct status *simple(struct fiber *f, struct session *s, struct slice sq
                              struct sink *sink)
 {
     TRY(advisory_check(s));
+    forward_statement_comes(s);
     session_statement_comes(s, MOVE_ONE);
     if (!session_is_failed(s)) {
         bool is_done;
+        TRY(forward_query(f, s, sql, sink, &is_done));
+        if (is_done) {
+            return NULL;
+        }
         TRY(run_known(f, s, sql, sink, &is_done));
         if (is_done) {
             return session_end_implicit(f, s);
@@ -595,6 +601,7 @@ static struct status *simple(struct fiber *f, struct session *s, struct slice sq
         struct slice text = n == 1 ? sql : parsed_text(p, i);
         if (i > 0) {
             start_clock(s);
+            forward_statement_comes(s);
         }
         session_statement_comes(s, n == 1 ? MOVE_ONE : MOVE_QUERY);
         st = execute_statement(f, s, text, p, i, NULL, sink);
@@ -613,5 +620,10 @@ struct status *session_simple(struct fiber *f, struct session *s, struct slice s
     execute_enter(f, s, sink);
     s->text = sql;
     execute_shows(s, sql.data, sql.len);
-    return execute_leave(f, s, simple(f, s, sql, sink));
+    struct status *st = simple(f, s, sql, sink);
+    if (st == NULL) {
+        forward_learn_query(s, sql);
+    }
+    forward_message_ends(s);
+    return execute_leave(f, s, st);
 }

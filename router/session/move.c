@@ -10,7 +10,6 @@
 
 #include "peers.h"
 #include "router_shared.h"
-#include "session/functions/row_addresses.h"
 #include "session/tenant/tenant.h"
 
 #include "base/account.h"
@@ -21,14 +20,6 @@ enum { PREPARED_MAX = 1000 }; /* Planning more would take too long. */
 enum session_mobility session_mobility(struct session *s)
 {
     return settings_values(s)->mobility;
-}
-
-/* Whether a new plan would mean the same. Literals are read when a statement is planned. */
-static bool can_be_planned_again(const struct session *s, const struct prepared *p)
-{
-    return p->refs == 1 && p->fetched == NULL && p->stub == NULL &&
-           (p->plan == NULL || (!plan_reads_clock(p->plan) && plan_was_made_for(p->plan, &s->io) &&
-                                address_param_key(p, TYPE_TID) == 0));
 }
 
 bool session_may_depart(struct session *s)
@@ -43,7 +34,7 @@ bool session_may_depart(struct session *s)
         return false;
     }
     for (const struct prepared *p = s->prepared; p != NULL; p = p->hh.next) {
-        if (!can_be_planned_again(s, p)) {
+        if (p->refs > 1 || !prepared_means_the_same(s, p)) {
             return false;
         }
     }

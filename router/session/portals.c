@@ -23,6 +23,7 @@
 #include "exec/exec.h"
 #include "exec/write/row_trail.h"
 #include "plan/effects.h"
+#include "session/forward/forward.h"
 #include "session/retry/replay_cursors.h"
 #include "session/routine/procedure.h"
 
@@ -843,8 +844,14 @@ static struct status *execute_portal(struct fiber *f, struct session *s, struct 
     struct prepared *q = p->prepared;
     *out_suspended = false;
     TRY(advisory_check(s));
+    forward_statement_comes(s);
     session_statement_comes(s, s->expects_sync ? MOVE_ONE : MOVE_PIPE);
     s->expects_sync = false;
+    bool is_forwarded = false;
+    TRY(max_rows == 0 ? forward_portal(f, s, p, sink, &is_forwarded) : NULL);
+    if (is_forwarded) {
+        return NULL;
+    }
     if (session_is_failed(s) && p->plan != NULL) {
         return execute_failed_block();
     }
@@ -901,7 +908,14 @@ struct status *session_execute(struct fiber *f, struct session *s, struct portal
     execute_enter(f, s, sink);
     struct slice text = portal_text(p);
     execute_shows(s, text.data, text.len);
-    return execute_leave(f, s, execute_portal(f, s, p, max_rows, sink, out_suspended));
+    struct prepared *last = s->expects_sync ? p->prepared : NULL;
+    if (last != NULL) {
+        last->refs++; /* The statement may close its portal. */
+    }
+    struct status *st = execute_portal(f, s, p, max_rows, sink, out_suspended);
+    forward_learn_portal(s, st == NULL ? last : NULL);
+    prepared_unref(last);
+    return execute_leave(f, s, st);
 }
 
 /* ---- closing them ---- */

@@ -5,6 +5,8 @@
  */
 #include "exec/write/write_buffer.h"
 #include "identity.h"
+#include "session/forward/forward.h"
+#include "session/forward/guest.h"
 #include "session/retry/progress.h"
 #include "session/routine/routine_frame.h"
 #include "savepoint.h"
@@ -202,6 +204,7 @@ void session_free(struct session *s)
     replay_deinit(s);
     address_book_free(s->addresses);
     buf_deinit(&s->conflict.key);
+    buf_deinit(&s->forward.spare);
     for (int i = 0; i < s->savepoint_count; i++) {
         mem_free(s->savepoints[i].name);
     }
@@ -419,6 +422,7 @@ static void resolve_search_path(struct session *s, struct catalog *c)
 
 static struct status *system_rows(struct fiber *f, struct exec *x, struct system_rows *rows)
 {
+    TRY(guest_decline(x->env.session));
     force_exempt(x->env.session); /* Many of them show what goes on in the cluster. */
     return session_hooks(x->env.session)->system_rows(f, x, rows);
 }
@@ -540,6 +544,10 @@ struct status *session_need_txn(struct session *s, bool is_single_statement, boo
     o.conflict = &s->conflict;
     o.reading = tenant_reading(s);
     o.quota = tenant_quota(s);
+    o.calls = &s->forward.calls;
+    o.uses_leases = !settings_values(s)->avoids_leases;
+    o.trusts_locks = !settings_values(s)->avoids_lock_trust;
+    o.finalize_rides = !settings_values(s)->avoids_riding;
     /* Who asks for SERIALIZABLE expects 40001, and that reads never wait. */
     enum reserve_reads reserve = settings_values(s)->reserve_reads;
     o.reserves = settings_values(s)->auto_retry &&
@@ -549,6 +557,7 @@ struct status *session_need_txn(struct session *s, bool is_single_statement, boo
         s->replay.is_running && s->replay.is_lost ? s->replay.snapshot : s->imported_snapshot;
     o.keeps_snapshot = s->imported_snapshot != 0;
     TRY(past_choose(s, &o));
+    TRY(guest_borrow(s, &o));
     s->txn = txn_begin(s->router, &o);
     if (s->advisory.holds != NULL) {
         txn_valid_until(s->txn, &s->router->advisory->until_ns);
@@ -578,7 +587,7 @@ static void txn_is_over(struct session *s, bool committed)
 {
     session_hooks(s)->txn_end(s, "rolled back"); /* a commit has told already */
     Sherd__V1__RelationUsage *counters = usage_of_database(s->router, s->database_id);
-    *(committed ? &counters->commits : &counters->rollbacks) += 1;
+    *(committed ? &counters->commits : &counters->rollbacks) += !session_is_guest(s);
     s->activity.txn_number++;
     s->exported_snapshot = 0;
     s->block_has_query = false;
@@ -694,6 +703,7 @@ void session_failed(struct fiber *f, struct session *s)
 
 void session_abort_implicit(struct fiber *f, struct session *s)
 {
+    status_free(guest_decline(s)); /* A guest has one transaction. */
     session_close_portals(s);
     session_drop_txn(f, s);
     advisory_undo_to(f, s, 0);
@@ -709,6 +719,7 @@ void session_expect_sync(struct session *s)
 struct status *session_sync(struct fiber *f, struct session *s)
 {
     s->expects_sync = false;
+    forward_message_ends(s);
     if (session_in_block(s)) {
         return NULL;
     }
@@ -840,6 +851,7 @@ static struct status *end_block(struct fiber *f, struct session *s, bool is_comm
     if (!session_in_block(s)) {
         session_warn(s, "25P01", "there is no transaction in progress");
     }
+    TRY(is_commit ? NULL : guest_decline(s));
     struct session_modes modes = s->modes;
     struct status *st = NULL;
     if (is_commit) {

@@ -11,6 +11,7 @@
 #include "session/retry/restore.h"
 #include "session/functions/advisory.h"
 #include "hooks.h"
+#include "session/forward/state.h"
 #include "session/routine/notices.h"
 #include "session/notify/notify.h"
 #include "spool.h"
@@ -73,6 +74,7 @@ struct prepared {
     type_oid *param_types;
     type_oid *param_domains; /* the same with domains, for the client; NULL if there are none */
     int nparams;
+    uint64_t shape;      /* of its text, for forward/; 0 until it is needed */
     int64_t prepared_us; /* when a named statement was prepared */
     int refs; /* the session and its portals */
     UT_hash_handle hh;
@@ -370,6 +372,8 @@ struct session_values { /* settings that each statement looks at, as they are me
     bool avoids_catalog_shortcuts, is_ctid_key;
     bool force_retry, force_replay;
     bool avoids_kept_blocks, avoids_overload_control;
+    bool avoids_leases, avoids_lock_trust, avoids_riding;
+    enum forward_mode forwarding;
     enum session_mobility mobility;
     uint64_t staleness_ms;         /* sherd.read_staleness */
     enum reserve_reads reserve_reads;
@@ -385,6 +389,7 @@ struct session_sequence { /* currval(): restore.c */
     uint64_t id;
     int64_t value;
     bool is_defined;
+    bool is_foreign;   /* another node has drawn it */
     uint64_t noted_in; /* the serial of the newest restore point when it last changed */
     UT_hash_handle hh;
 };
@@ -491,6 +496,7 @@ struct session {
     struct forced_conflicts forced;
     struct admission_ticket ticket;
     struct tenant *tenant; /* tenant/tenant.h; NULL in a private session */
+    struct session_forward forward;
 
     struct fiber *running;       /* what a cancel ends */
     uint64_t outer_deadline;     /* of the front end's call, kept during a statement */
@@ -571,7 +577,7 @@ struct status *session_ended(const struct session *s) STATUS_MUST_CHECK;
 /* The wall clock as timestamps count it: microseconds since 2000-01-01. */
 static inline int64_t session_wall_us(const struct session *s)
 {
-    return loop_wall_us(s->router->loop) - 946684800000000;
+    return loop_wall_us(s->router->loop) - 946684800000000 + s->forward.clock_offset_us;
 }
 /* 'now' in literals is now(); others that run on the thread set theirs. */
 void session_tell_now(struct session *s);
@@ -613,6 +619,8 @@ void session_warn(struct session *s, const char *sqlstate, const char *text);
 void settings_init(struct session *s);
 /* Once, at the start: the value of a setting that nobody can change. */
 void settings_fix(struct session *s, const char *name, const char *value);
+/* After settings_fix() with the values of another node's session. Fails if this node lacks its time zone. */
+struct status *settings_read_all(struct session *s) STATUS_MUST_CHECK;
 void settings_deinit(struct session *s);
 void settings_txn_end(struct session *s, bool committed);
 struct status *settings_set_config(struct session *s, struct slice name, struct slice value,
@@ -748,6 +756,8 @@ struct status *send_text_row(struct fiber *f, struct sink *sink, const char *col
 
 /* ---- statement.c ---- */
 void prepared_unref(struct prepared *p);
+/* Whether a new plan of its text would mean the same. Literals are read when a statement is planned. */
+bool prepared_means_the_same(const struct session *s, const struct prepared *p);
 /* The plan tells the types of all parameters. */
 void prepared_take_params(struct prepared *p, const struct plan *plan);
 /* Makes or renews its plan. */

@@ -6,6 +6,7 @@
 #include "session_internal.h"
 
 #include "identity.h"
+#include "session/forward/guest.h"
 #include "schema/schema_waits.h"
 #include "schema/table_users.h"
 
@@ -55,6 +56,7 @@ struct status *session_statement_begin(struct fiber *f, struct session *s, const
     if (blockers.njobs == 0) {
         return st;
     }
+    TRY(guest_decline(s)); /* Its waits have to be known at its own router. */
     struct schema_wait w;
     schema_wait_begin(&w, s->router, s->txn, settings_values(s)->lock_timeout_ms);
     w.session = s->id;

@@ -9,6 +9,7 @@
 #include "session_internal.h"
 
 #include "peers.h"
+#include "session/forward/guest.h"
 #include "session/tenant/tenant.h"
 
 #include "schema/schema_txn.h"
@@ -62,9 +63,11 @@ static struct status *give_back(struct fiber *f, struct session *s)
     session_hooks(s)->end_slots(f, s);
     admission_leave(r->admission, &s->ticket, false);
     tenant_close(s);
-    list_unlink(&s->link);
-    r->session_count--;
-    seat_leave(r, s->seat);
+    if (!session_is_guest(s)) {
+        list_unlink(&s->link);
+        r->session_count--;
+        seat_leave(r, s->seat);
+    }
     return st;
 }
 

@@ -18,6 +18,7 @@
 #include "base/buggify.h"
 #include "base/check.h"
 #include "base/mem.h"
+#include "leased.h"
 #include "metadata/timestamps.h"
 
 #define ANSWER(x) SHERD__V1__ANSWER__ANSWER_##x
@@ -254,6 +255,7 @@ static struct status *send_undo(struct fiber *f, struct txn *t, struct participa
 {
     TRY(txn_send_held(f, t, false));
     txn_forget_row(t);
+    p->reads_are_locked = false;
     struct arena *a = arena_create(0);
     struct txn_ref ref;
     txn_fill_ref(t, p, &ref);
@@ -416,9 +418,15 @@ struct status *txn_refresh(struct fiber *f, struct txn *t)
     if (st == NULL) {
         st = meta_timestamp(f, t->router->meta, &to);
     }
+    leased_forget(t, t->statement);
+    st = st != NULL ? st : leased_validate(f, t);
     for (int i = 0; i < t->part_count && st == NULL; i++) {
-        if (t->parts[i].has_handle) {
-            st = refresh_one(f, t, &t->parts[i], to, false, &is_changed);
+        struct participant *p = &t->parts[i];
+        if (txn_cannot_be_stale(t, p) && p->seq == p->stmt_seq) {
+            txn_keep_start(t);
+        } else if (p->has_handle) {
+            p->reads_are_locked = false;
+            st = refresh_one(f, t, p, to, false, &is_changed);
         }
     }
     if (st != NULL) {
@@ -447,9 +455,10 @@ struct status *txn_advance(struct fiber *f, struct txn *t, bool *out_advanced)
     uint64_t to = 0;
     *out_advanced = false;
     TRY(meta_timestamp(f, t->router->meta, &to));
+    TRY(leased_validate(f, t));
     for (int i = 0; i < t->part_count; i++) {
         const struct participant *p = &t->parts[i];
-        if (!p->has_handle || txn_only_reserves(p)) {
+        if (!p->has_handle || txn_only_reserves(p) || txn_cannot_be_stale(t, p)) {
             continue;
         }
         bool is_changed = false;

@@ -237,6 +237,7 @@ struct status *txn_outcome(struct fiber *f, struct router *r, uint64_t incarnati
 
 void txn_id(const struct txn *t, uint64_t *out_incarnation, uint64_t *out_counter)
 {
-    *out_incarnation = t->router->incarnation;
-    *out_counter = t->counter;
+    bool is_own = t->lender.node_id == 0;
+    *out_incarnation = is_own ? t->router->incarnation : t->lender.incarnation;
+    *out_counter = is_own ? t->counter : t->lender.counter;
 }

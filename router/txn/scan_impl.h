@@ -21,6 +21,7 @@ struct scan_part {
     uint64_t latest_ts; /* of the first page of a LATEST lookup */
     unsigned pages;     /* consumed, or fetched in a round */
     int reserved_pages;
+    bool is_leased;    /* its last page came from the replica on this node */
     bool is_page_only; /* it stands for one page that was fetched ahead, and has no spans */
 };
 
@@ -80,6 +81,17 @@ struct status *scan_part_fetch(struct fiber *f, struct scan *sc,
 /* Moves the part to where its page ends. */
 void scan_part_advance(const struct scan *sc, struct scan_part *p,
                        const Sherd__V1__ReadReply *page);
+
+/* ---- scan_request.c ---- */
+
+/* Whether the shards return rows as they find them, and neither sort nor aggregate them. */
+bool scan_gives_rows(const struct scan *sc);
+/* The request refers to the encoded fragment in the buffer. */
+void scan_fill_fragment(struct scan *sc, struct scan_part *p, struct buf *out,
+                        Sherd__V1__ReadRequest *q);
+/* The same, with the timestamp and the tenant of a read. */
+void scan_fill_read(struct scan *sc, struct scan_part *p, struct buf *bytes,
+                    Sherd__V1__ReadRequest *q);
 
 /* ---- scan_window.c ---- */
 

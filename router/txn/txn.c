@@ -25,6 +25,9 @@
 #include "base/failpoint.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "crossings.h"
+#include "leased.h"
+#include "loan.h"
 #include "metadata/journals.h"
 #include "metadata/timestamps.h"
 #include "reserve.h"
@@ -60,13 +63,17 @@ struct txn *txn_begin(struct router *r, const struct txn_options *options)
     list_head_init(&t->views);
     list_push_back(&r->txns, &t->link);
     metric_add(r->m_open, 1);
-    if (router_observer.begun != NULL) {
+    if (options->loan != NULL) {
+        t->lender.node_id = options->loan->node_id;
+        t->lender.incarnation = options->loan->incarnation;
+        t->lender.counter = options->loan->counter;
+    } else if (router_observer.begun != NULL) {
         router_observer.begun(r->incarnation, t->counter);
     }
     return t;
 }
 
-static void txn_unref(struct txn *t)
+void txn_unref(struct txn *t)
 {
     ASSERT(t->refs > 0);
     if (--t->refs > 0) {
@@ -81,6 +88,7 @@ static void txn_unref(struct txn *t)
     mem_free(t->uses);
     mem_free(t->old_indexes);
     txn_kept_deinit(t);
+    leased_forget(t, 0);
     mem_free(t);
 }
 
@@ -209,7 +217,9 @@ uint64_t txn_oldest(const struct router *r)
     LIST_FOREACH(it, &r->txns)
     {
         const struct txn *t = LIST_ITEM(it, struct txn, link);
-        uint64_t start = t->start != 0 ? t->start : t->start_above;
+        uint64_t start = t->first_start != 0 ? t->first_start
+                         : t->start != 0     ? t->start
+                                             : t->start_above;
         uint64_t kept = txn_oldest_kept(t);
         start = kept != 0 && (start == 0 || kept < start) ? kept : start;
         if (start != 0 && (oldest == 0 || start < oldest)) {
@@ -302,8 +312,7 @@ void txn_fill_ref(struct txn *t, const struct participant *p, struct txn_ref *ou
     sherd__v1__txn_ref__init(&out->ref);
     sherd__v1__txn_id__init(&out->id);
     sherd__v1__handle__init(&out->handle);
-    out->id.incarnation = t->router->incarnation;
-    out->id.counter = t->counter;
+    txn_id(t, &out->id.incarnation, &out->id.counter);
     out->ref.id = &out->id;
     if (p != NULL && p->has_handle) {
         out->handle.group = p->group;
@@ -326,7 +335,7 @@ void txn_fill_ref(struct txn *t, const struct participant *p, struct txn_ref *ou
     }
     out->ref.start = t->start;
     out->ref.read_only = t->options.read_only;
-    out->ref.coordinator_node = t->router->node_id;
+    out->ref.coordinator_node = t->lender.node_id != 0 ? t->lender.node_id : t->router->node_id;
     out->ref.lock_timeout_ms = t->options.lock_timeout_ms;
     out->ref.statement = txn_wire_command(t->command);
     out->ref.cannot_rerun = t->cannot_rerun || t->may_not_repeat;
@@ -473,7 +482,7 @@ static struct status *send_one(struct fiber *f, struct broadcast *b)
         q.prepare.seq = p->seq;
         q.prepare.attempt = b->attempt;
         q.prepare.commit = b->commit;
-        q.prepare.coordinator_node = t->router->node_id;
+        q.prepare.coordinator_node = ref.ref.coordinator_node;
         q.prepare.decision_job = t->decision.job_id;
         q.prepare.logged = t->logged.count;
         if (b->list != NULL) {
@@ -498,6 +507,7 @@ static struct status *send_one(struct fiber *f, struct broadcast *b)
         q.finalize.attempt = b->attempt;
         q.finalize.commit = b->commit;
         q.finalize.abort = b->abort;
+        q.finalize.may_ride = t->options.finalize_rides && t->decision.decide == NULL;
         break;
     case RPC_SHARD_ROLLBACK:
         sherd__v1__rollback_request__init(&q.rollback);
@@ -817,12 +827,14 @@ static struct status *commit_timestamp(struct fiber *f, struct txn *t, uint32_t 
  * aborted, provably: nothing of this attempt's C3 was sent, and an earlier one was refused (C6). */
 static struct status *validate(struct fiber *f, struct txn *t, uint32_t attempt, uint64_t commit)
 {
-    struct status *st =
-        broadcast(f, t, TO_READERS, RPC_SHARD_VALIDATE, attempt, commit, false, NULL);
+    bool is_first = t->state == TXN_ACTIVE;
+    struct status *st = leased_validate(f, t);
+    if (st == NULL) {
+        st = broadcast(f, t, TO_READERS, RPC_SHARD_VALIDATE, attempt, commit, false, NULL);
+    }
     if (st == NULL && all_answer(t, TO_READERS, ANSWER(OK))) {
         return NULL;
     }
-    bool is_first = t->state == TXN_ACTIVE;
     t->state = TXN_ABORTED;
     if (st != NULL && is_first && st->code != STATUS_UNKNOWN_OUTCOME) {
         return st;
@@ -1006,13 +1018,18 @@ static void observe_told(const struct txn *t)
     router_observer.told(t->router->incarnation, t->counter, told, t->commit_ts, writers);
 }
 
-static void txn_end(struct txn *t)
+void txn_end(struct txn *t)
 {
     struct router *r = t->router;
     txn_reserving_end(t);
     t->options.conflict = NULL; /* the finalizing fiber may outlive the session */
     t->options.reading = NULL;
     t->options.quota = NULL;
+    t->options.calls = NULL;
+    if (t->lender.node_id != 0) { /* The lender accounts for it. */
+        txn_unref(t);
+        return;
+    }
     if (t->state == TXN_COMMITTED || t->state == TXN_ABORTED) {
         outcome_note(r, t->counter, t->state);
     }
@@ -1030,9 +1047,15 @@ static void txn_end(struct txn *t)
 struct status *txn_commit(struct fiber *f, struct txn *t)
 {
     FAILPOINT_ASSERT(FP_COORDINATOR_COMMIT);
-    bool is_decided = t->decision.decide != NULL;
-    struct status *st = txn_send_held(f, t, count_targets(t, TO_ALL) == 1 && !is_decided);
+    if (t->options.loan != NULL && t->state == TXN_ACTIVE) {
+        t->options.loan->finished = t;
+        return NULL;
+    }
+    bool is_decided = t->decision.decide != NULL, has_leased = leased_has_others(t, 0);
+    struct status *st =
+        txn_send_held(f, t, count_targets(t, TO_ALL) == 1 && !is_decided && !has_leased);
     if (t->state == TXN_COMMITTED) { /* with its last write */
+        crossings_count(t);
         finalize_later(t, 1, false, false);
         txn_end(t);
         return NULL;
@@ -1043,7 +1066,7 @@ struct status *txn_commit(struct fiber *f, struct txn *t)
         return st != NULL ? st : serialization_failure();
     }
     int writers = count_targets(t, TO_WRITERS);
-    bool has_readers = count_targets(t, TO_READERS) > 0;
+    bool has_readers = has_leased || count_targets(t, TO_READERS) > 0;
     if (bug_on(BUG_TXN_LOCK_ONLY_UNCHECKED) && t->options.isolation != TXN_SERIALIZABLE) {
         has_readers = false;
     }
@@ -1061,6 +1084,9 @@ struct status *txn_commit(struct fiber *f, struct txn *t)
     switch (t->state) {
     case TXN_COMMITTED:
         ASSERT(st == NULL);
+        if (writers > 0) {
+            crossings_count(t);
+        }
         finalize_later(t, attempt, false, writers > 1 || (writers == 1 && is_decided));
         break;
     case TXN_ACTIVE: /* nothing of C3 was sent */

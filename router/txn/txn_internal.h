@@ -26,6 +26,7 @@ struct participant {
     uint64_t seq;                 /* the last write or lock request sent (W1) */
     uint64_t stmt_seq;            /* seq at the begin of the statement: W4 undoes to it */
     uint64_t logged;              /* N1: its workspace has at most so many logged writes */
+    uint32_t first_table;         /* whose id begins the first key that was written; crossings.h */
     bool has_writes;
     bool has_locks; /* lock-only keys: validated at every level */
     bool has_row_locks; /* a query has locked rows there */
@@ -35,10 +36,18 @@ struct participant {
                        known */
     bool may_hold;  /* a write or a locking read has failed: the shard may be one ahead of seq */
     bool is_being_contacted; /* a read without a handle is under way */
+    bool reads_are_locked;   /* W13, as the last reply has said */
+    bool has_overlapped;     /* the last read or write began while another was under way */
+    int calls_under_way;
     /* commit */
     enum _Sherd__V1__Answer answer;
     uint64_t answer_commit;
 };
+
+static inline void txn_note_table(struct participant *p, struct slice key)
+{
+    p->first_table = p->first_table == 0 && key.len >= 4 ? get_u32(key.data) : p->first_table;
+}
 
 /* A point in the order of the transaction's writes (V1). */
 struct txn_mark {
@@ -82,6 +91,7 @@ struct txn {
     uint64_t statement;   /* command of the innermost statement: W4 forgets the spans from there */
     uint64_t start;       /* 0 = not taken yet */
     uint64_t start_above; /* while a shard fetches the snapshot (T5): it will be above this */
+    uint64_t first_start; /* W13: an earlier snapshot that some workspace may still have; or 0 */
     uint64_t commit_ts;   /* when COMMITTED */
     uint32_t attempt;     /* the newest one that was sent (C3) */
     bool single_scan;     /* R2 may apply */
@@ -113,6 +123,13 @@ struct txn {
     struct {
         struct buf key, row;
     } changed; /* W9 */
+    struct {
+        struct leased_read *newest;
+        size_t bytes;
+    } leased; /* leased.h */
+    struct {
+        uint64_t node_id, incarnation, counter;
+    } lender; /* loan.h; all 0 if the transaction is this router's own */
     struct txn_old_index *old_indexes;
     int old_index_count;
     struct reserving *reserving; /* accesses.h; NULL if the transaction does not reserve */
@@ -139,6 +156,17 @@ struct txn {
     int refs;                       /* the session and a finalizing fiber */
 };
 
+void txn_unref(struct txn *t);
+/* The session is done with it. This sends nothing. */
+void txn_end(struct txn *t);
+/* calls.c: shard_call() for a Read or a Write of the transaction. */
+struct status *txn_call(struct fiber *f, struct txn *t, uint64_t shard_id, enum rpc_method m,
+                        const void *request, bool retry_unknown, struct arena *a,
+                        void **out_reply) STATUS_MUST_CHECK;
+/* Section 7: asks the shard what became of a commit whose answer was lost. Takes the cause. */
+struct status *txn_resolve_commit(struct fiber *f, struct txn *t, uint64_t shard_id,
+                                  struct arena *a, uint64_t term,
+                                  struct status *cause) STATUS_MUST_CHECK;
 struct participant *txn_part(struct txn *t, uint64_t shard_id);      /* finds or makes */
 struct participant *txn_part_find(struct txn *t, uint64_t shard_id); /* or NULL */
 /* Takes the snapshot when there is none (T2). */
@@ -219,6 +247,19 @@ bool txn_may_advance(const struct txn *t);
 /* W12: moves the snapshot to the present if nothing that was read has changed. Nothing is undone, and
  * otherwise the transaction goes on in its old snapshot. No other request may be under way. */
 struct status *txn_advance(struct fiber *f, struct txn *t, bool *out_advanced) STATUS_MUST_CHECK;
+
+/* W13: nothing that it has read can change, so the snapshot may move without asking it. */
+static inline bool txn_cannot_be_stale(const struct txn *t, const struct participant *p)
+{
+    return t->options.trusts_locks && t->options.isolation == TXN_SERIALIZABLE &&
+           p->reads_are_locked && p->has_writes && !p->may_hold;
+}
+
+/* Before `start` moves in that way. */
+static inline void txn_keep_start(struct txn *t)
+{
+    t->first_start = t->first_start != 0 ? t->first_start : t->start;
+}
 
 /* Whether its workspace has nothing that a commit or a refresh would look at. */
 static inline bool txn_only_reserves(const struct participant *p)

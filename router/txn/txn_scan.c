@@ -34,6 +34,7 @@
 #include "base/scoped.h"
 #include "base/turn.h"
 #include "early_read.h"
+#include "leased.h"
 #include "old_keys.h"
 #include "ordered_lookup.h"
 #include "scan_pace.h"
@@ -45,11 +46,7 @@
 
 #include <stdlib.h>
 
-#define FRAGMENT_BYTES_USUAL 512
 #define SKIPPED_MIN 128 /* a smaller OFFSET is not worth a call of its own */
-#define LARGE_PAGE_VALUES 49152 /* after the first, or where the request itself is large */
-#define LARGE_REQUEST_BYTES 4096
-#define SPANS_A_PAGE 1024 /* of a scan that gives rows: as many points as a page has rows */
 
 /* ---- cutting ---- */
 
@@ -284,74 +281,12 @@ static bool read_here(struct fiber *f, struct scan *sc, struct scan_part *p,
     return true;
 }
 
-static bool gives_rows(const struct scan *sc)
-{
-    return sc->fr.nsort == 0 && sc->fr.naggs == 0 && sc->fr.ngroups == 0;
-}
-
-/* What of the fragment is for this part and page: of very many spans only the next ones travel. */
-static void fill_fragment(struct scan *sc, struct scan_part *p, struct buf *out,
-                          Sherd__V1__ReadRequest *q)
-{
-    struct fragment fr = sc->fr;
-    uint32_t first = sc->fr.is_reverse ? 0 : p->resume_span;
-    fr.spans = p->spans + first;
-    fr.nspans = p->nspans - (int)first;
-    if (fr.nspans > SPANS_A_PAGE && !sc->fr.is_reverse && gives_rows(sc)) {
-        fr.nspans = SPANS_A_PAGE;
-    }
-    p->sent = fr.nspans;
-    if (fr.limit >= 0 && fr.nsort == 0) {
-        fr.limit = sc->rows_left;
-    }
-    if (sc->skip > 0) {
-        fr.is_lookup = fr.is_keys_only = fr.with_key = false;
-        fr.entry = NULL;
-        fr.ncolumns = fr.nprojections = 0;
-    }
-    buf_reserve(out, FRAGMENT_BYTES_USUAL);
-    fragment_encode(out, &fr);
-    bool wants_many = p->is_started || out->len > LARGE_REQUEST_BYTES || sc->rows_left > BATCH_ROWS;
-    if (wants_many && fr.lock == LOCK_NONE) {
-        q->max_rows = (uint32_t)(BATCH_ROWS + LARGE_PAGE_VALUES / (sc->op.ncols + 2));
-    }
-    q->max_rows = sc->pace != 0 ? sc->pace : q->max_rows;
-    q->max_bytes = sc->window.page_bytes;
-    q->shard_id = p->shard_id;
-    q->epoch = p->epoch;
-    q->takes_snapshot = sc->takes_snapshot;
-    if (sc->skip > 0) {
-        q->max_rows = (uint32_t)(sc->skip < LARGE_PAGE_VALUES ? sc->skip : LARGE_PAGE_VALUES);
-    }
-    q->fragment.data = out->data;
-    q->fragment.len = out->len;
-    q->resume_key.data = p->resume_key.data;
-    q->resume_key.len = p->resume_key.len;
-    q->resume_span = p->resume_span - first;
-}
-
-static void fill_read(struct scan *sc, struct scan_part *p, struct buf *bytes,
-                      Sherd__V1__ReadRequest *q)
-{
-    if (sc->is_latest) {
-        q->ts = p->latest_ts; /* 0 for the first page */
-    } else {
-        q->ts = sc->is_current ? sc->current_ts : sc->snapshot != 0 ? sc->snapshot : sc->t->start;
-        q->current = sc->is_current;
-        q->unrecorded = sc->is_unrecorded;
-    }
-    struct cpu_share share = fiber_share(fiber_current());
-    q->tenant = share.key;
-    q->cpu_weight = share.weight;
-    fill_fragment(sc, p, bytes, q);
-}
-
 /* Who has used two pages will probably want the third. */
 static void ask_early(struct fiber *f, struct scan *sc, struct scan_part *p)
 {
     struct txn *t = sc->t;
     if (p->is_done || ++p->pages < 2 || sc->rows_left >= 0 || sc->pace != 0 || sc->fr.change != NULL ||
-        t->options.may_follow || wants_workspace(sc, txn_part_find(t, p->shard_id))) {
+        t->options.may_follow || p->is_leased || wants_workspace(sc, txn_part_find(t, p->shard_id))) {
         return;
     }
     const struct shard_info *s = shard_map_by_id(t->router->meta, p->shard_id);
@@ -360,7 +295,7 @@ static void ask_early(struct fiber *f, struct scan *sc, struct scan_part *p)
     }
     SCOPED_BUF(bytes);
     Sherd__V1__ReadRequest q = SHERD__V1__READ_REQUEST__INIT;
-    fill_read(sc, p, &bytes, &q);
+    scan_fill_read(sc, p, &bytes, &q);
     if (q.ts != 0) {
         sc->early = sc->early != NULL ? sc->early : early_read_create(sc->a);
         early_read_start(f, sc->early, t->router, s->leader_hint, &q);
@@ -377,11 +312,49 @@ static struct status *await_first_contact(struct fiber *f, struct txn *t, uint64
     return NULL;
 }
 
+static void take_page(struct scan *sc, struct scan_part *p, Sherd__V1__ReadReply *reply)
+{
+    if (sc->is_latest) {
+        p->latest_ts = reply->ts;
+        sc->t->latest_ts = reply->ts;
+        sc->t->used_latest = true;
+    }
+    sc->is_pinned |= sc->is_latest && sc->fr.is_lookup &&
+                     version_has(meta_version(sc->t->router->meta), FEATURE_SCAN_FORMS);
+    if (sc->is_latest && (!sc->fr.is_lookup || sc->is_pinned)) {
+        /* R2: all its spans are settled at that timestamp, and for a lookup the whole table. */
+        sc->is_latest = false;
+        sc->snapshot = reply->ts;
+    }
+    p->page = reply;
+}
+
+static bool fetch_leased(struct fiber *f, struct scan *sc, struct scan_part *p)
+{
+    bool is_recorded = wants_workspace(sc, NULL);
+    if (!leased_may_read(sc, p, is_recorded)) {
+        return false;
+    }
+    SCOPED_BUF(bytes);
+    Sherd__V1__ReadRequest q = SHERD__V1__READ_REQUEST__INIT;
+    scan_fill_read(sc, p, &bytes, &q);
+    Sherd__V1__ReadReply *reply = leased_read(f, sc, p, &q, is_recorded);
+    if (reply != NULL) {
+        p->is_leased = true;
+        take_page(sc, p, reply);
+    }
+    return reply != NULL;
+}
+
 static struct status *fetch_read(struct fiber *f, struct scan *sc, struct scan_part *p)
 {
     struct txn *t = sc->t;
     TRY(txn_send_held(f, t, false));
     TRY(txn_check_moved(f, t));
+    p->is_leased = false;
+    if (fetch_leased(f, sc, p)) {
+        return NULL;
+    }
     Sherd__V1__ReadRequest q = SHERD__V1__READ_REQUEST__INIT;
     TRY(txn_hidden_from(t, sc->view, p->shard_id, &q.hidden_from));
     q.skips_rewritten = q.hidden_from != 0 && sc->view->skips_rewritten;
@@ -405,7 +378,7 @@ static struct status *fetch_read(struct fiber *f, struct scan *sc, struct scan_p
         known->is_being_contacted = true;
     }
     struct buf bytes = {0};
-    fill_read(sc, p, &bytes, &q);
+    scan_fill_read(sc, p, &bytes, &q);
     if (sc->reserving.mode != 0 && has_ref && p->reserved_pages < sc->reserving.pages_max) {
         txn_reserve_page(f, t, &sc->reserving, sc->window.page_bytes == 0, &q);
     }
@@ -420,8 +393,8 @@ static struct status *fetch_read(struct fiber *f, struct scan *sc, struct scan_p
         t->stats.rpcs++;
         reply = early_read_take(f, sc->early, &q, &p->page_arena);
         st = reply != NULL ? NULL
-                           : shard_call(f, t->router, p->shard_id, RPC_SHARD_READ, &q, true,
-                                        p->page_arena, (void **)&reply, NULL);
+                           : txn_call(f, t, p->shard_id, RPC_SHARD_READ, &q, true, p->page_arena,
+                                      (void **)&reply);
     }
     buf_deinit(&bytes);
     if (is_first_contact) {
@@ -451,19 +424,7 @@ static struct status *fetch_read(struct fiber *f, struct scan *sc, struct scan_p
         }
         return st;
     }
-    if (sc->is_latest) {
-        p->latest_ts = reply->ts;
-        t->latest_ts = reply->ts;
-        t->used_latest = true;
-    }
-    sc->is_pinned |= sc->is_latest && sc->fr.is_lookup &&
-                     version_has(meta_version(t->router->meta), FEATURE_SCAN_FORMS);
-    if (sc->is_latest && (!sc->fr.is_lookup || sc->is_pinned)) {
-        /* R2: all its spans are settled at that timestamp, and for a lookup the whole table. */
-        sc->is_latest = false;
-        sc->snapshot = reply->ts;
-    }
-    p->page = reply;
+    take_page(sc, p, reply);
     return NULL;
 }
 
@@ -476,7 +437,20 @@ static bool is_alone(const struct txn *t, uint64_t shard_id)
             return false;
         }
     }
-    return true;
+    return !leased_has_others(t, shard_id);
+}
+
+/* W13: whether all that it has read, and that could have changed since, is in this shard. */
+static bool has_all_open_reads(const struct txn *t, uint64_t shard_id)
+{
+    for (int i = 0; i < t->part_count; i++) {
+        const struct participant *p = &t->parts[i];
+        if (p->shard_id != shard_id && (p->has_handle || p->may_exist) &&
+            !txn_cannot_be_stale(t, p)) {
+            return false;
+        }
+    }
+    return !leased_has_others(t, shard_id);
 }
 
 /* The page of a commit whose answer was lost: it is there, so the one row was. */
@@ -507,12 +481,13 @@ static struct status *fetch_change(struct fiber *f, struct scan *sc, struct scan
     struct participant *known = txn_part(t, p->shard_id);
     bool had_writes = known->has_writes;
     known->has_writes = known->has_locks = true;
+    txn_note_table(known, p->spans[0].start);
     known->has_spans |= t->options.isolation == TXN_SERIALIZABLE;
     Sherd__V1__WriteRequest q = SHERD__V1__WRITE_REQUEST__INIT;
     Sherd__V1__Logging logging;
     TRY(txn_log_request(t, sc->log, &logging, &q));
     struct buf bytes = {0};
-    fill_fragment(sc, p, &bytes, &change);
+    scan_fill_fragment(sc, p, &bytes, &change);
     change.ts = sc->snapshot != 0 ? sc->snapshot : t->start;
     change.wants_row = txn_names_one_row(&sc->fr) && txn_saves_calls(t, p->shard_id);
     q.epoch = p->epoch;
@@ -523,7 +498,7 @@ static struct status *fetch_change(struct fiber *f, struct scan *sc, struct scan
     q.may_move = sc->is_single && !t->options.keeps_snapshot &&
                  (t->start != 0 || sc->takes_snapshot) &&
                  t->options.isolation == TXN_SERIALIZABLE && t->options.as_of == 0 &&
-                 !t->used_latest && is_alone(t, p->shard_id);
+                 !t->used_latest && has_all_open_reads(t, p->shard_id);
     Sherd__V1__WriteReply *reply;
     struct status *st = txn_send_write(f, t, p->shard_id, &q, p->page_arena, &reply);
     buf_deinit(&bytes);
@@ -544,6 +519,9 @@ static struct status *fetch_change(struct fiber *f, struct scan *sc, struct scan
                           (unsigned long long)p->shard_id);
     }
     if (q.may_move && !sc->takes_snapshot && reply->change->ts > t->start) {
+        if (t->part_count > 1) {
+            txn_keep_start(t);
+        }
         t->start = reply->change->ts; /* moved within the shard (W4) */
         t->stats.refreshes++;
         metric_add(t->router->m_refreshes, 1);
@@ -690,7 +668,7 @@ void scan_part_advance(const struct scan *sc, struct scan_part *p,
     }
     p->resume_span = first + (uint32_t)p->sent;
     p->is_done = (int)p->resume_span >= p->nspans || sc->is_refused ||
-                 (gives_rows(sc) && sc->rows_left == 0);
+                 (scan_gives_rows(sc) && sc->rows_left == 0);
 }
 
 /* Turns a fetched page into a batch; NULL when it has no rows. */
@@ -714,7 +692,7 @@ static struct status *consume(struct scan *sc, struct scan_part *p, struct batch
         sc->t->stats.rows += (uint64_t)b->nrows;
         sc->t->stats.bytes += page->batch.len;
     }
-    if (b != NULL && sc->rows_left >= 0 && gives_rows(sc)) {
+    if (b != NULL && sc->rows_left >= 0 && scan_gives_rows(sc)) {
         if (b->nrows > sc->rows_left) { /* it was asked for before the pages in front of it came */
             b->nrows = (int)sc->rows_left;
         }
@@ -847,13 +825,12 @@ static bool is_in_one_shard(struct scan *sc)
         return false;
     }
     struct meta_client *meta = sc->t->router->meta;
-    uint8_t first[8], last[8];
+    uint8_t first[8], last[4];
     set_u32(first, sc->fr.table_id);
     set_u32(first + 4, 0);
     set_u32(last, sc->fr.table_id + 1);
-    set_u32(last + 4, 0);
     const struct shard_info *s = shard_map_find(meta, slice_make(first, 8));
-    return s != NULL && (s->end.len == 0 || slice_cmp(slice_make(last, 8), s->end) <= 0);
+    return s != NULL && (s->end.len == 0 || slice_cmp(slice_make(last, 4), s->end) <= 0);
 }
 
 /* Whether the results are joined, grouped or sorted rows, and cannot be given the key of a row. */
@@ -961,7 +938,7 @@ static bool may_carry_commit(const struct scan *sc)
     const struct scan_part *p = LIST_ITEM(sc->parts.next, struct scan_part, link);
     return t->options.implicit && t->start == 0 && fr->nspans == 1 && fr->spans[0].is_point &&
            !fr->is_lookup && !fr->change->returns_rows && is_alone(t, 0) &&
-           shard_term_get(t->router, p->shard_id) != 0;
+           t->lender.node_id == 0 && shard_term_get(t->router, p->shard_id) != 0;
 }
 
 /* An unordered lookup gives the rows of other shards last, so its order changes with a split. A
@@ -990,7 +967,7 @@ static struct status *scan_start(struct fiber *f, struct scan *sc)
         txn_note_written(t, sc->fr.table_id);
     }
     bool has_old_keys = sc->fr.joins != NULL && t->old_index_count > 0; /* shards make new ones */
-    bool is_reduced = sc->fr.joins != NULL || !gives_rows(sc);
+    bool is_reduced = sc->fr.joins != NULL || !scan_gives_rows(sc);
     bool is_reordered = needs_index_order(sc) && !(is_reduced && sc->fr.with_key);
     sc->is_ordered |= is_reordered;
     if (has_old_keys || (is_reordered && is_reduced)) {
@@ -1132,7 +1109,7 @@ bool txn_scan_skips(struct op *op, int64_t rows)
     struct scan *sc = CONTAINER_OF(op, struct scan, op);
     const struct fragment *fr = &sc->fr;
     bool keeps_all = fr->filter == NULL && fr->sieves == NULL && fr->joins == NULL &&
-                     fr->lock == LOCK_NONE && gives_rows(sc);
+                     fr->lock == LOCK_NONE && scan_gives_rows(sc);
     ASSERT(!sc->is_cut);
     sc->skip = keeps_all && sc->rows_left > rows && !txn_names_one_row(fr) ? rows : 0;
     return sc->skip > 0;
@@ -1168,7 +1145,7 @@ struct op *txn_scan_paced(struct op *scan, int rows)
 {
     enum { PACE_MIN = 8 };
     struct scan *sc = CONTAINER_OF(scan, struct scan, op);
-    if (rows > 0 && rows < BATCH_ROWS / 2 && gives_rows(sc) && sc->fr.limit < 0) {
+    if (rows > 0 && rows < BATCH_ROWS / 2 && scan_gives_rows(sc) && sc->fr.limit < 0) {
         sc->pace = (uint32_t)(rows + rows / 2 + PACE_MIN);
     }
     return scan;

@@ -10,6 +10,7 @@
 #include "base/check.h"
 #include "base/cpu.h"
 #include "base/mem.h"
+#include "leased.h"
 #include "reserve.h"
 
 #include <stdlib.h>
@@ -52,8 +53,8 @@ struct write_task {
 /* A lost answer of a write that carried its commit: ask what became of it (section 7). If it was
  * the first write, the handle is unknown, and the leader's term goes into the question: the
  * transaction's id is poisoned for that term on Never. */
-static struct status *resolve_commit(struct fiber *f, struct txn *t, uint64_t shard_id,
-                                     struct arena *a, uint64_t term, struct status *cause)
+struct status *txn_resolve_commit(struct fiber *f, struct txn *t, uint64_t shard_id,
+                                  struct arena *a, uint64_t term, struct status *cause)
 {
     struct router *r = t->router;
     bool is_cancel = cause->code == STATUS_CANCELLED || cause->code == STATUS_TIMEOUT;
@@ -124,7 +125,7 @@ static struct status *send_without_commit(struct fiber *f, struct txn *t, uint64
     if (q->change != NULL) {
         q->change->ts = t->start;
     }
-    return shard_call(f, t->router, shard_id, RPC_SHARD_WRITE, q, true, a, (void **)out, NULL);
+    return txn_call(f, t, shard_id, RPC_SHARD_WRITE, q, true, a, (void **)out);
 }
 
 static struct status *write_lost(struct fiber *f, struct txn *t, uint64_t shard_id,
@@ -141,7 +142,7 @@ static struct status *write_lost(struct fiber *f, struct txn *t, uint64_t shard_
     if (q->commit && (st->code == STATUS_UNKNOWN_OUTCOME || st->code == STATUS_CANCELLED ||
                       st->code == STATUS_TIMEOUT)) {
         fiber_mask(f); /* asking must see its end: giving up would only leave the outcome unknown */
-        st = resolve_commit(f, t, shard_id, a, q->expect_term, st);
+        st = txn_resolve_commit(f, t, shard_id, a, q->expect_term, st);
         fiber_unmask(f);
         if (t->state == TXN_COMMITTED) {
             txn_part(t, shard_id)->may_exist = false;
@@ -156,6 +157,7 @@ struct status *txn_send_write(struct fiber *f, struct txn *t, uint64_t shard_id,
 {
     TRY(txn_send_held(f, t, false));
     TRY(txn_check_moved(f, t));
+    TRY(leased_report(f, t, shard_id)); /* The shard may then refresh and commit by itself. */
     return txn_send_numbered(f, t, shard_id, q, a, out);
 }
 
@@ -180,8 +182,7 @@ struct status *txn_send_numbered(struct fiber *f, struct txn *t, uint64_t shard_
     t->stats.writes++;
     t->stats.rpcs++;
     *out = NULL;
-    struct status *st =
-        shard_call(f, t->router, shard_id, RPC_SHARD_WRITE, q, !q->commit, a, (void **)out, NULL);
+    struct status *st = txn_call(f, t, shard_id, RPC_SHARD_WRITE, q, !q->commit, a, (void **)out);
     if (status_is(st, STATUS_NOT_LEADER) && q->expect_term != 0) {
         status_free(st);
         st = send_without_commit(f, t, shard_id, q, a, out);
@@ -266,6 +267,7 @@ static struct status *send_chunk(struct fiber *f, struct write_call *c, struct w
             break;
         default:
             p->has_writes = true;
+            txn_note_table(p, w->key);
         }
     }
     Sherd__V1__WriteRequest q = SHERD__V1__WRITE_REQUEST__INIT;
@@ -417,7 +419,8 @@ static struct status *group_ops(struct write_call *c, const int *pending, int np
 
 static bool may_carry_commit(const struct txn *t, const struct write_call *c, int nops)
 {
-    if (!t->options.implicit || c->ngroups != 1 || nops > CHUNK_OPS) {
+    if (!t->options.implicit || c->ngroups != 1 || nops > CHUNK_OPS || t->lender.node_id != 0 ||
+        leased_has_others(t, c->groups[0].shard_id)) {
         return false;
     }
     if (shard_term_get(t->router, c->groups[0].shard_id) == 0) {

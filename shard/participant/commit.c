@@ -87,6 +87,7 @@ static struct status *flight_start(struct fiber *f, struct part *p, struct work 
     fl->applied = applied;
     fl->proposal.done = flight_done;
     gate_init(&fl->done);
+    riding_depart(&p->riding);
     struct status *st;
     struct buf copy = {
         0}; /* `entry` is the part's buffer: another fiber uses it while this one waits */
@@ -1041,6 +1042,25 @@ struct status *part_decide(struct fiber *f, struct part *p, struct work *w, uint
     return flight_wait(f, fl);
 }
 
+/* F6. Readers learn of the commit at once (F3). */
+static struct status *wait_for_ride(struct fiber *f, struct part *p, struct work *w,
+                                    const Sherd__V1__FinalizeRequest *req)
+{
+    if (!req->may_ride || req->abort || w->state != WORK_PREPARED || w->attempt != req->attempt ||
+        w->commit_ts != req->commit || w->pieces != NULL) {
+        return NULL;
+    }
+    w->state = WORK_FINISHING;
+    lock_set_committed(&w->owner);
+    riding_wait(f, &p->riding);
+    if (p->is_dead) {
+        return p->env->not_leader(p->env->ctx);
+    }
+    ASSERT(w->state == WORK_FINISHING);
+    w->state = WORK_PREPARED;
+    return NULL;
+}
+
 struct status *part_finalize(struct fiber *f, struct part *p, const Sherd__V1__FinalizeRequest *req,
                              Sherd__V1__OutcomeReply *reply)
 {
@@ -1050,6 +1070,7 @@ struct status *part_finalize(struct fiber *f, struct part *p, const Sherd__V1__F
     if (w != NULL) {
         work_ref(w);
         st = wait_landed(f, p, w);
+        st = st != NULL ? st : wait_for_ride(f, p, w, req);
         if (st == NULL && w->state == WORK_PREPARED) {
             fiber_mask(f);
             st = part_decide(f, p, w, req->attempt, req->commit, req->abort);

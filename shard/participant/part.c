@@ -52,6 +52,7 @@ static struct part *part_create(const struct part_env *env, struct shard_state *
     list_head_init(&p->flights);
     list_head_init(&p->journals);
     cond_init(&p->landed);
+    riding_init(&p->riding);
     lock_table_init(&p->locks);
     rtc_init(&p->rtc, 0);
     p->cursor_end.run = end_cursor;
@@ -200,6 +201,7 @@ void part_end(struct part *p)
     mvcc_cursor_close(&p->cursor);
     timer_stop(&p->tick);
     timer_stop(&p->forget_timer);
+    riding_depart(&p->riding);
     while (!list_is_empty(&p->works)) {
         detach(p, LIST_ITEM(p->works.next, struct work, link));
     }
@@ -291,6 +293,7 @@ struct status *part_wait_pending(struct fiber *f, struct part *p, const struct k
         if (w->state == WORK_PREPARED) {
             p->env->orphan(p->env->ctx, w);
         }
+        riding_hurry(&p->riding, p->env->loop);
         TRY(cond_wait(f, &o->changed)); /* every change wakes; the owner may be gone by then */
     }
     return p->env->not_leader(p->env->ctx);
@@ -509,6 +512,11 @@ struct status *part_workspace(struct part *p, const Sherd__V1__TxnRef *ref, bool
     } else {
         /* W1: first contact. What is left of an earlier one (its reply was lost) goes; a workspace
          * that has done nothing but read is as good as new. */
+        struct poisoned *x = NULL;
+        HASH_FIND(hh, p->poisoned, &id, sizeof(id), x);
+        if (x != NULL) { /* X4 */
+            return part_gone();
+        }
         w = part_find_by_id(p, id);
         if (w != NULL && (w->state != WORK_OPEN || w->seq != 0 || w->busy.is_held)) {
             if (w->state != WORK_OPEN || !is_write) {
@@ -614,6 +622,7 @@ static struct status *look_under(struct fiber *f, struct work *w, struct lock_ho
 
 void part_note_waiting(struct part *p)
 {
+    riding_hurry(&p->riding, p->env->loop);
     if (p->env->waiting != NULL) {
         p->env->waiting(p->env->ctx);
     }
@@ -635,6 +644,7 @@ static struct status *take_lock(struct fiber *f, struct work *w, struct slice ke
         if (ending == NULL) {
             break;
         }
+        riding_hurry(&p->riding, p->env->loop);
         TRY(cond_wait(f, &ending->changed)); /* it may be gone by then */
         TRY(part_check_open(p, w));
         *out = lock_try(&p->locks, &w->owner, key, mode);

@@ -18,6 +18,7 @@
 #include "conflicts.h"
 #include "recent.h"
 #include "replication/group.h"
+#include "riding.h"
 #include "rtc.h"
 #include "storage/state.h"
 #include "work.h"
@@ -49,6 +50,9 @@ struct part_env {
     struct status *(*pace)(struct fiber *f, void *ctx);
     struct status *(*check_space)(void *ctx);
     void (*tidy)(void *ctx);
+    /* E2: a workspace is about to write to the table. May park. May be NULL. */
+    struct status *(*before_write)(struct fiber *f, void *ctx, uint32_t table_id,
+                                   uint64_t lock_timeout_ms);
     void *ctx;
     uint64_t shard_id;
     size_t workspace_max;
@@ -112,6 +116,7 @@ struct part {
     struct timer tick;
     int64_t shown_works, shown_locks, shown_bytes; /* this part's share of the gauges */
     struct timer forget_timer;
+    struct riding riding;
     uint64_t spare_asked_ns;                 /* part_spare(): the last time */
     uint64_t spare_number;                   /* next_number at the first time, or 0 */
     uint64_t keeps_out_from_ns;              /* it does not keep transactions out again before that */

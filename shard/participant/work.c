@@ -187,6 +187,7 @@ void work_undo(struct work *w, struct lock_table *t, uint64_t to_seq)
     if (bug_on(BUG_TXN_KEEP_UNDONE)) {
         return;
     }
+    w->locked_spans = 0;
     piece_undo(w, to_seq);
     logged_undo(w, to_seq);
     while (!list_is_empty(&w->log)) {
@@ -236,7 +237,7 @@ static void join_spans(struct work *w)
     for (size_t i = 0; i < w->span_count; i++) {
         span_free(w, &w->spans[i]);
     }
-    w->span_count = 0;
+    w->span_count = w->locked_spans = 0;
     w->visitors++;
     uint32_t statement = w->statement;
     w->statement = all.statement;
@@ -376,13 +377,26 @@ void work_forget_spans(struct work *w, uint32_t statement)
         }
     }
     w->span_count = kept;
+    w->locked_spans = 0;
 }
 
 void work_truncate_spans(struct work *w, size_t count)
 {
     while (w->span_count > count) {
         span_free(w, &w->spans[--w->span_count]);
+        w->locked_spans = 0;
     }
+}
+
+bool work_reads_are_locked(struct work *w)
+{
+    for (; w->locked_spans < w->span_count; w->locked_spans++) {
+        const struct work_span *s = &w->spans[w->locked_spans];
+        if ((!s->is_point || work_find(w, s->start) == NULL) && !bug_on(BUG_TXN_READS_NOT_LOCKED)) {
+            return false;
+        }
+    }
+    return true;
 }
 
 void work_use_table(struct work *w, uint32_t table_id, uint64_t version)

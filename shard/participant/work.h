@@ -136,6 +136,7 @@ struct work {
     uint64_t newest_seen;  /* the highest timestamp of a version under one of its locks */
     struct work_span *spans;
     size_t span_count, span_cap;
+    size_t locked_spans; /* W13: so many of the first ones are keys that it has written */
     struct work_columns *columns;
     uint64_t checked_to; /* W12: all spans are known to hold up to this timestamp; or 0 */
     uint32_t statement;
@@ -194,6 +195,8 @@ const struct work_columns *work_columns_of(struct work *w, const struct fragment
 void work_forget_spans(struct work *w, uint32_t statement);
 /* Back to the first `count` spans: those of a try that is repeated. */
 void work_truncate_spans(struct work *w, size_t count);
+/* W13: whether all that it has read are single keys which it has written, and so cannot change. */
+bool work_reads_are_locked(struct work *w);
 void work_use_table(struct work *w, uint32_t table_id, uint64_t version);
 static inline bool work_has_writes(const struct work *w)
 {

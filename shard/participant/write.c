@@ -485,6 +485,7 @@ static struct status *fill_reply(struct part *p, struct work *w, struct arena *a
     reply->newest = an->newest;
     reply->deleted = an->is_deleted;
     reply->logged = logged_count(w);
+    reply->reads_are_locked = work_reads_are_locked(w);
     if (an->skipped_count != 0) {
         reply->n_skipped = an->skipped_count;
         reply->skipped = ARENA_ARRAY(a, uint32_t, an->skipped_count);
@@ -545,7 +546,13 @@ static struct status *write_in_order(struct fiber *f, struct part *p, struct wor
     struct writing wr = {.f = f, .p = p, .w = w, .arena = a, .req = req, .fr = d->fr, .seq = seq};
     struct work_table written = written_table(req, d);
     work_use_table(w, written.table_id, written.version);
-    struct status *st = logged_begin(f, w, req, seq);
+    struct status *st = NULL;
+    if (written.table_id != 0 && p->env->before_write != NULL) {
+        st = p->env->before_write(f, p->env->ctx, state_table_of(written.table_id),
+                                  req->txn->lock_timeout_ms);
+        st = st != NULL ? st : part_check_open(p, w);
+    }
+    st = st != NULL ? st : logged_begin(f, w, req, seq);
     if (st == NULL && !only_checks(req)) {
         st = guard_enter(f, w, req->table_id, req->txn->lock_timeout_ms);
     }

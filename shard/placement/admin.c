@@ -9,6 +9,7 @@
 #include "merge.h"
 #include "metadata/timestamps.h"
 #include "participant/fences.h"
+#include "read/leases.h"
 #include "storage/vacuum.h"
 
 #define FORGET_PORTION 1000u /* outcomes an entry */
@@ -371,6 +372,9 @@ static struct status *on_fence(struct fiber *f, struct rpc_context *ctx, const v
     q.table_id = q.only_writes ? state_writes_of(q.table_id) : q.table_id;
     TRY(led(f, handler_ctx, q.shard_id, &r, &p));
     struct status *st = fence(f, p, &q);
+    if (st == NULL && q.table_id != 0 && !q.only_writes) { /* E4 */
+        st = leases_revoke(f, r, q.table_id);
+    }
     fences_show(p);
     if (st == NULL && fences_are_many(p)) {
         gc_start_fences(r);

@@ -2,6 +2,7 @@
 #include "callers.h"
 
 #define PERIOD_MS 900 /* a little less than heartbeats are apart */
+#define READS_COUNTED_MAX 20000u
 
 void callers_count(struct callers *c, uint64_t node_id, bool is_write)
 {
@@ -23,6 +24,13 @@ void callers_count(struct callers *c, uint64_t node_id, bool is_write)
     }
     for (int i = 0; i < CALLERS_COUNTED; i++) {
         k->counts[i]--;
+    }
+}
+
+void callers_count_reads(struct callers *c, uint64_t node_id, uint64_t count)
+{
+    for (uint64_t i = 0; i < count && i < READS_COUNTED_MAX; i++) {
+        callers_count(c, node_id, false);
     }
 }
 

@@ -25,6 +25,8 @@ struct callers {                       /* begins zeroed */
 };
 
 void callers_count(struct callers *c, uint64_t node_id, bool is_write);
+/* Reads that a follower has served under a lease. The leadership follows those as well. */
+void callers_count_reads(struct callers *c, uint64_t node_id, uint64_t count);
 /* Fills in the rates of the last whole period. */
 void callers_report(struct callers *c, uint64_t now_ns, Sherd__V1__ReplicaStatus *out);
 

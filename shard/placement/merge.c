@@ -27,6 +27,7 @@
 #include "loops_impl.h"
 #include "participant/fences.h"
 #include "participant/piece.h"
+#include "read/leases.h"
 #include "replication/repair.h"
 
 #include <inttypes.h>
@@ -145,7 +146,8 @@ static struct status *end(struct fiber *f, struct replica *r, struct part *p,
     }
     r->ending = ENDING_DRAINS;
     p->keeping_out++;
-    struct status *st = drain(f, r, p);
+    struct status *st = leases_revoke(f, r, 0); /* E4 */
+    st = st != NULL ? st : drain(f, r, p);
     st = st != NULL ? st : journal_check_none(f, p);
     if (st == NULL) {
         r->ending = ENDING_LOGS;

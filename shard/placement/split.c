@@ -29,6 +29,7 @@
 #include "loops_impl.h"
 #include "participant/fences.h"
 #include "participant/piece.h"
+#include "read/leases.h"
 #include "replication/pace.h"
 #include "server_impl.h"
 
@@ -517,7 +518,10 @@ struct status *split_run(struct fiber *f, struct replica *r, const Sherd__V1__Sp
     part_ref(p);
     p->is_frozen = true;
     struct buf entry = {0};
-    struct status *st = settle(f, p, key);
+    struct status *st = leases_revoke(f, r, 0); /* E4 */
+    if (st == NULL) {
+        st = settle(f, p, key);
+    }
     if (st == NULL) {
         st = split_entry(p, req, &entry);
     }

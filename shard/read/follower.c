@@ -20,6 +20,7 @@
  */
 #include "base/buggify.h"
 #include "bounds.h"
+#include "leases.h"
 #include "metadata/timestamps.h"
 #include "server_impl.h"
 
@@ -164,10 +165,27 @@ static struct status *reach(struct fiber *f, struct replica *r, uint64_t ts)
     return r->is_closing || r->state->epoch == 0 ? replica_not_leader(r) : NULL;
 }
 
+static struct status *read_shadow(struct fiber *f, struct replica *r, struct arena *a,
+                                  const Sherd__V1__ReadRequest *req, Sherd__V1__ReadReply *reply)
+{
+    if (r->shadow == NULL) {
+        r->shadow = part_shadow(&r->shadow_env, r->state);
+    }
+    struct part *p = part_ref(r->shadow);
+    struct status *st = part_read(f, p, a, req, reply);
+    part_unref(p);
+    return st;
+}
+
 struct status *follower_read(struct fiber *f, struct replica *r, struct arena *a,
                              const Sherd__V1__ReadRequest *req, Sherd__V1__ReadReply *reply)
 {
     struct shard_server *s = r->server;
+    if (req->n_leased_tables > 0) {
+        Sherd__V1__ReadRequest leased = *req;
+        TRY(leases_admit_read(r, req, &leased.ts));
+        return read_shadow(f, r, a, &leased, reply);
+    }
     if (r->is_diverged || req->ts == 0 || (req->txn != NULL && !req->txn->read_only)) {
         return replica_not_leader(r);
     }
@@ -186,12 +204,6 @@ struct status *follower_read(struct fiber *f, struct replica *r, struct arena *a
         replica_enter(r);
         server_spawn(s, ask_ahead, r);
     }
-    if (r->shadow == NULL) {
-        r->shadow = part_shadow(&r->shadow_env, r->state);
-    }
     metric_add(s->m_follower_reads, 1);
-    struct part *p = part_ref(r->shadow);
-    st = part_read(f, p, a, req, reply);
-    part_unref(p);
-    return st;
+    return read_shadow(f, r, a, req, reply);
 }

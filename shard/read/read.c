@@ -850,6 +850,7 @@ static void fill_handle(struct reading *rd)
 {
     if (rd->work != NULL && rd->work->number != 0) {
         part_handle(rd->p, rd->work, rd->arena, &rd->reply->handle);
+        rd->reply->reads_are_locked = work_reads_are_locked(rd->work);
     }
 }
 

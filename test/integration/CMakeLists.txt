@@ -6,8 +6,9 @@ set(test_drivers_arguments test_sqlalchemy.py test_psycopg3.py test_asyncpg.py J
 set(test_interfaces_arguments test_grpc.py test_ddl.py test_catalog.py)
 # The servers have the default timers, and split and move shards by load. These tests rely on where shards and leaders are, or count
 # calls and retries, so nothing moves by load in them.
-set(fixed_placement advisory contention disk_faults failover growth large merge orm_shapes outcome partition past placement races reclaiming
-  region_rules regions replay replica_check reservations reshard saved_calls schedules second_runs shard_load shards soak table_locks)
+set(fixed_placement advisory contention cross_shard disk_faults failover forward growth large merge orm_shapes outcome partition past
+  placement races read_leases reclaiming region_rules regions replay replica_check reservations reshard saved_calls schedules second_runs
+  shard_load shards soak table_locks)
 # These also have elections of 3 s: one sends statements that stall a sanitized leader, and one runs an old release.
 set(long_elections bad_input upgrade)
 file(GLOB scripts CONFIGURE_DEPENDS */test_*.py)

@@ -59,6 +59,10 @@ sherd_add_test(sherd_sim_join COMMAND ${SHERD_PLAIN_BIN}/sherd_sim --seed 1 --se
   PLAIN sherd_sim TIMEOUT 600 LABELS sim)
 sherd_add_test(sherd_sim_stored COMMAND ${SHERD_PLAIN_BIN}/sherd_sim --seed 1 --seeds 30 --workload stored
   PLAIN sherd_sim TIMEOUT 600 LABELS sim)
+foreach(workload rates forward)
+  sherd_add_test(sherd_sim_${workload} COMMAND ${SHERD_PLAIN_BIN}/sherd_sim --seed 1 --seeds 30 --workload ${workload}
+    PLAIN sherd_sim TIMEOUT 600 LABELS sim)
+endforeach()
 sherd_add_test(sherd_sim_jobs COMMAND ${SHERD_PLAIN_BIN}/sherd_sim --seed 1 --seeds 14 --workload jobs
   PLAIN sherd_sim TIMEOUT 600 LABELS sim)
 sherd_add_test(sherd_sim_jobs_calm COMMAND ${SHERD_PLAIN_BIN}/sherd_sim --seed 1 --seeds 21 --calm --workload jobs
@@ -131,6 +135,7 @@ target_compile_definitions(spread PRIVATE CLUSTER_NODES_MAX=64 SIM_NET_NODES=65)
 sherd_add_test(spread_scatter COMMAND ${SHERD_PLAIN_BIN}/spread scatter 24 1000 PLAIN spread TIMEOUT 300 LABELS sim)
 sherd_add_test(spread_scatter_checked COMMAND spread scatter 5 70 NEEDS spread TIMEOUT 300 LABELS sim)
 sherd_add_test(spread_grow COMMAND ${SHERD_PLAIN_BIN}/spread grow PLAIN spread TIMEOUT 300 LABELS sim)
+sherd_add_test(spread_regret COMMAND ${SHERD_PLAIN_BIN}/spread regret PLAIN spread TIMEOUT 300 LABELS sim)
 sherd_add_test(spread_hot COMMAND spread hot NEEDS spread TIMEOUT 300 LABELS sim)
 
 # One real store on a disk that loses power: dropped files, ingestion and key rotation.

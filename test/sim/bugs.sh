@@ -75,6 +75,12 @@ for bug in POSITION_APART CONFIRM_EARLY OWN_SNAPSHOT BELOW_SNAPSHOT KEEP_PARTIAL
     expect 100 --workload subscription --bug SUBSCRIPTION_$bug
 done
 expect 100 --calm --workload subscription --bug SUBSCRIPTION_NO_FENCE
+for bug in NOT_REVOKED BESIDE_WRITER READ_EARLY; do
+    expect 100 --workload rates --bug LEASE_$bug
+done
+expect 800 --workload rates --bug LEASE_NOT_VALIDATED
+expect 100 --workload forward --bug LOAN_NOT_RESOLVED
+expect 100 --workload forward --bug TXN_READS_NOT_LOCKED
 expect 500 --workload index --bug FILL_NO_MARK
 expect 500 --workload index --bug FILL_NO_COUNT
 for bug in NO_CLOSE NO_HOLD NO_BASE NO_PAST WIPE_EARLY NOTES_EARLY; do
@@ -102,6 +108,7 @@ if [ "${2-}" = --long ]; then
     expect 3000 --workload txn --bug TXN_NO_ATTEMPT
     expect 3000 --workload txn --bug CLOSE_NO_FLOOR
     expect 3000 --workload txn --bug MERGE_NO_CLOSE
+    expect 3000 --workload rates --bug LEASE_OUTLIVES_TRANSFER
     expect 10000 --bug RAFT_VOTE_TWICE
 fi
 exit $failed

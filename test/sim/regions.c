@@ -235,6 +235,65 @@ static void transaction_costs(void)
     }
 }
 
+/* ---- forwarded calls and read leases ---- */
+
+static void expect_trips(struct fiber *f, struct client *c, const char *statement, int least,
+                         int most)
+{
+    int trips = round_trips_of(f, c, (const char *const[]){statement, NULL});
+    printf("%d round trips: %s\n", trips, statement);
+    if (trips < least || trips > most) {
+        cluster_fail(&world.cluster, "%d to %d were expected", least, most);
+    }
+}
+
+static void count_far_calls(struct fiber *f, struct client *c, const void *arg)
+{
+    (void)arg;
+    expect_trips(f, c, "CALL ten_steps()", 1, 1);
+    expect_trips(f, c, "UPDATE far SET v = 1 WHERE id = 1; UPDATE far SET v = 2 WHERE id = 2", 1,
+                 1);
+    expect_trips(f, c, "CALL ten_steps(); SELECT v FROM far WHERE id = 1", 2, 2);
+    expect_trips(f, c, "SELECT v FROM everywhere WHERE id = 1", 0, 0);
+    sql_must(f, c, NULL, "SET sherd.forward_calls = off; SET sherd.read_leases = off");
+    expect_trips(f, c, "CALL ten_steps()", 11, 12);
+    expect_trips(f, c, "SELECT v FROM everywhere WHERE id = 1", 1, 1);
+}
+
+/* The first write pays for the leases of the reads before it. */
+static void count_revocation(struct fiber *f, struct client *c, const void *arg)
+{
+    (void)arg;
+    int trips[2];
+    for (int i = 0; i < 2; i++) {
+        uint64_t begin_ns = now();
+        sql_must(f, c, NULL, "UPDATE everywhere SET v = v + 1 WHERE id = 1");
+        trips[i] = round_trips_since(begin_ns);
+    }
+    printf("a write takes %d round trips if it revokes leases, and %d otherwise\n", trips[0],
+           trips[1]);
+    if (trips[0] <= trips[1] || trips[0] > trips[1] + 2) {
+        cluster_fail(&world.cluster, "a revocation has another cost than expected");
+    }
+}
+
+static void far_call_costs(void)
+{
+    run_on(EU, execute,
+           "CREATE TABLE everywhere (id int PRIMARY KEY, v int) "
+           "WITH (sharding = 'reference', leader_region = 'eu');"
+           "CREATE TABLE far (id int PRIMARY KEY, v int) WITH (regions = 'eu');"
+           "INSERT INTO far VALUES (1, 0), (2, 0); INSERT INTO everywhere VALUES (1, 0);"
+           "CREATE PROCEDURE ten_steps() LANGUAGE plpgsql AS $$ BEGIN FOR i IN 1..10 LOOP "
+           "UPDATE far SET v = v + 1 WHERE id = i % 2 + 1; END LOOP; END $$");
+    await_rules(EU);
+    run_on(EU, await_no_row,
+           "SELECT 1 WHERE NOT EXISTS (SELECT FROM sherd_shards WHERE cardinality(replicas || "
+           "learners) = 7)");
+    run_on(US, count_far_calls, NULL);
+    run_on(EU, count_revocation, NULL);
+}
+
 /* ---- sequences ---- */
 
 enum { INSERTS = 100 };
@@ -518,6 +577,7 @@ static void costs(void)
     transaction_costs();
     scan_costs();
     slot_costs();
+    far_call_costs();
     sequence_costs();
 }
 

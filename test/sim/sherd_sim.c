@@ -46,10 +46,11 @@ static const struct workload *const all_workloads[] = {
     &workload_queue, &workload_gate,    &workload_schema, &workload_lock,  &workload_backup,
     &workload_view,  &workload_rules,   &workload_reshard, &workload_join, &workload_till,
     &workload_stored, &workload_table_locks, &workload_jobs, &workload_fences,
-    &workload_journal, &workload_slots, &workload_subscription,
+    &workload_journal, &workload_slots, &workload_subscription, &workload_rates,
+    &workload_forward,
 };
 enum { WORKLOADS = sizeof(all_workloads) / sizeof(all_workloads[0]) };
-enum { WORKLOADS_MIXED = WORKLOADS - 11 }; /* the last ones run only when they are asked for */
+enum { WORKLOADS_MIXED = WORKLOADS - 13 }; /* the last ones run only when they are asked for */
 
 static const struct workload *chosen[WORKLOADS];
 static int chosen_count, weights;

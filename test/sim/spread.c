@@ -5,6 +5,7 @@
  *   spread join NODES BUCKETS       the same for a table that was made on the first three nodes
  *   spread grow                     a loaded cluster grows from 3 to 9 nodes, and comes to rest
  *   spread hot                      loads that no split can divide are named, and nothing is split
+ *   spread regret                   a split after which the rate falls is undone, and not repeated soon
  *
  * Every request costs simulated CPU time (base/cpu.h), but no virtual time. The clients therefore keep
  * a fixed pace, and the runs show where the load ends up, not what throughput that gives.
@@ -243,7 +244,7 @@ static void grow(struct fiber *f, struct client *c)
     set_balance(f, c, true);
     p = await_rest(f, c->node, 12, 60);
     show("3 nodes at rest", &p);
-    expect(p.leaders.least > 0 && p.shards <= 9, "3 nodes share the load in few shards", &p);
+    expect(p.cpu_percent.least > 50 && p.shards <= 9, "3 nodes share the load in few shards", &p);
 
     wants_nodes = true;
     p = await_rest(f, c->node, 40, 240); /* longer than merge_after, and than leaders stay */
@@ -284,16 +285,42 @@ static void await_hot_spot(struct fiber *f, struct client *c, const char *patter
 
 static void hot(struct fiber *f, struct client *c)
 {
-    pace_ms = 30;
+    pace_ms = 10; /* That is too much for read leases, too. */
     start_load(f, c);
     load = LOAD_ONE_ROW;
     await_hot_spot(f, c, "%the row (id)=(7) of table sherd.public.t%");
     load = LOAD_NONE;
     await_hot_spot(f, c, "");
     load = LOAD_RISING;
+    pace_ms = 30;
     await_hot_spot(f, c, "%rising keys to index t_pkey%SET (sharding = ''hash'')%");
     pause_ms(f, 10000);
     await_hot_spot(f, c, "%rising keys%");
+}
+
+/* The clients stand for transactions that wait longer once they span two shards. */
+static void regret(struct fiber *f, struct client *c)
+{
+    pace_ms = 10;
+    start_load(f, c);
+    load = LOAD_UNIFORM;
+    struct picture p = look(f, c->node);
+    for (size_t wanted = 2; wanted > 0; wanted--) {
+        for (int waits = 0; p.shards != wanted; p = look(f, c->node)) {
+            expect(waits++ < 300, wanted == 2 ? "the shard is split" : "the split is undone", &p);
+            pause_ms(f, 100);
+        }
+        show("changed", &p);
+        pace_ms = wanted == 2 ? 120 : 10;
+    }
+    for (int waited_s = 0; p.shards == 1; waited_s++, p = look(f, c->node)) {
+        expect(waited_s < 60, "the split is tried again", &p);
+        pause_ms(f, 1000);
+        expect(waited_s > 20 || look(f, c->node).shards == 1, "the shard stays whole for a while",
+               &p);
+    }
+    p = await_rest(f, c->node, 20, 60);
+    expect(p.shards > 1, "a split that keeps the rate stays", &p);
 }
 
 /* ---- running ---- */
@@ -349,16 +376,18 @@ int main(int argc, char **argv)
         nodes = 9;
     } else if (argc == 2 && strcmp(argv[1], "hot") == 0) {
         stage = hot;
+    } else if (argc == 2 && strcmp(argv[1], "regret") == 0) {
+        stage = regret;
     }
     if (stage == NULL || nodes < 3 || nodes > CLUSTER_NODES_MAX) {
-        (void)fprintf(stderr, "usage: spread scatter|join NODES BUCKETS | grow | hot\n");
+        (void)fprintf(stderr, "usage: spread scatter|join NODES BUCKETS | grow | hot | regret\n");
         return 2;
     }
     log_set_level(getenv("VERBOSE") != NULL ? LOG_INFO : LOG_WARN);
     const char *seed = getenv("SHERD_SEED");
     cluster_init(c, 1 + 40 * (seed != NULL ? strtoull(seed, NULL, 10) : 0), nodes);
     c->follow_ms = 9000;
-    c->merge_after_ms = stage == grow ? 10000 : 0;
+    c->merge_after_ms = stage == grow ? 10000 : stage == regret ? 600000 : 0;
     sim_set_cpu_step(c->sim, stage == scatter ? 0 : 2500000);
     boot(1, starts_whole ? nodes : 3);
     cluster_spawn(&c->nodes[1], run, NULL);

@@ -54,5 +54,7 @@ extern const struct workload workload_fences;  /* wl_fences.c: late requests for
 extern const struct workload workload_journal; /* wl_journal.c: journals equal the history */
 extern const struct workload workload_slots;   /* wl_slots.c: so do the streams of slots */
 extern const struct workload workload_subscription; /* wl_subscription.c: a copy follows */
+extern const struct workload workload_rates;   /* wl_rates.c: read leases */
+extern const struct workload workload_forward; /* wl_forward.c: calls that run on another node */
 
 #endif

@@ -125,6 +125,13 @@
     X(SUBSCRIPTION_OWN_SNAPSHOT, "a first copy does not read from its slot's snapshot")            \
     X(SUBSCRIPTION_BELOW_SNAPSHOT, "a table takes commits that its first copy has had")            \
     X(SUBSCRIPTION_KEEP_PARTIAL, "an interrupted first copy leaves its rows")                      \
+    X(LEASE_NOT_REVOKED, "a write does not revoke the read leases of its table")                   \
+    X(LEASE_BESIDE_WRITER, "a read lease is granted while a transaction has written")              \
+    X(LEASE_READ_EARLY, "a follower uses a read lease before it has caught up")                    \
+    X(LEASE_NOT_VALIDATED, "a commit does not validate the reads under a lease")                   \
+    X(LEASE_OUTLIVES_TRANSFER, "a leader hands over while read leases run")                        \
+    X(LOAN_NOT_RESOLVED, "a forwarded transaction whose answer is lost runs again")                \
+    X(TXN_READS_NOT_LOCKED, "a shard says that all reads are locked when they are not")            \
     X(RESCUE_NO_JUMP, "rescued metadata goes on with the timestamps and ids that it has")          \
     X(TSO_BACKWARD, "a new metadata leader may repeat timestamps")
 

@@ -19,6 +19,8 @@
 
 struct router;
 struct txn;
+struct txn_calls;
+struct txn_loan;
 
 enum txn_isolation { TXN_SERIALIZABLE, TXN_REPEATABLE_READ, TXN_READ_COMMITTED };
 
@@ -69,10 +71,15 @@ struct txn_options {
     bool may_follow;     /* as_of: replicas on this node may serve it that do not lead */
     bool reserves;       /* statements reserve what they read, as far as it has been learned */
     bool is_cautious;    /* so do statements that are not known yet */
+    bool uses_leases;    /* replicas on this node may serve its reads under a read lease */
+    bool trusts_locks;   /* W13 */
+    bool finalize_rides; /* F6 */
     uint64_t lock_timeout_ms;
     struct txn_conflict *conflict; /* is kept up to date until the transaction ends; or NULL */
     struct txn_reading *reading;   /* the same */
+    struct txn_calls *calls;       /* the same; txn/calls.h */
     struct txn_quota *quota;       /* or NULL */
+    struct txn_loan *loan;         /* of another router's transaction (txn/loan.h); or NULL */
 };
 
 struct txn *txn_begin(struct router *r, const struct txn_options *options);

@@ -20,7 +20,10 @@
 #include "catalog/routine_names.h"
 #include "catalog/names.h"
 #include "catalog/type_facts.h"
+#include "session/forward/carried.h"
+#include "session/forward/guest.h"
 #include "session/identity.h"
+#include "session/settings/setting_rows.h"
 #include "input_check.h"
 #include "session/retry/declared.h"
 #include "session/routine/routine_frame.h"
@@ -128,6 +131,7 @@ static struct status *await_unlocked(struct session *s, struct sequence_block *b
     if (sequence_locked_by(r, b->id, 0) == 0) {
         b->unlocked_at = meta_revision(r->meta);
     } else {
+        TRY(guest_decline(s));
         struct sequence_user user = {.txn = s->txn,
                                      .own_job = s->schema != NULL ? schema_job(s->schema) : 0,
                                      .session = s->id,
@@ -160,8 +164,16 @@ static struct status *nextval(struct session *s, const struct catalog *c,
     TRY(await_unlocked(s, b));
     sequence_block_check(b, c);
     int64_t value;
-    TRY(sequence_block_draw(fiber_current(), s->router, b, d,
-                            !settings_values(s)->avoids_kept_blocks, &value));
+    bool has_dropped_block = false;
+    if (carried_draw(s, d->id, &value)) {
+        currval_mark_foreign(s, d->id);
+    } else {
+        has_dropped_block = currval_take_foreign(s, d->id, &value) && !d->cycle &&
+                            sequence_block_drop_behind(s->router, b, value);
+        TRY(sequence_block_draw(fiber_current(), s->router, b, d,
+                                !settings_values(s)->avoids_kept_blocks, &value));
+    }
+    guest_note_drawn(s, d->id, value, has_dropped_block);
     currval_set(s, d->id, value, true);
     replay_drawn(s, d->id, value);
     *out = datum_int(value);
@@ -613,6 +625,9 @@ static struct status *setting_function(const struct session_call *c)
         return unrecognized_setting(name);
     }
     TRY(setting_may_read(c->s, name));
+    TRY(setting_find(name) != NULL && setting_find(name)->kind == SETTING_FIXED
+            ? guest_decline(c->s)
+            : NULL);
     *c->out = text_datum(c->a, v);
     return NULL;
 }
@@ -684,6 +699,7 @@ struct status *session_function(struct session *s, const struct plan_env *env,
         return sealed_check_function(func);
     }
     if (address_function_of(func) != ADDRESS_FUNCTIONS) {
+        TRY(guest_decline(s));
         return address_call(s, address_function_of(func), args, nargs, a, out);
     }
     if (func_query(func) == NULL) { /* A query declares itself. */

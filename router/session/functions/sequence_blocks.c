@@ -208,6 +208,23 @@ void sequence_block_check(struct sequence_block *b, const struct catalog *c)
     pthread_mutex_unlock(&s->lock);
 }
 
+bool sequence_block_drop_behind(struct router *r, struct sequence_block *b, int64_t value)
+{
+    struct shared_sequence *s = b->shared;
+    struct moment now = moment_of(r, b);
+    pthread_mutex_lock(&s->lock);
+    bool has_values = s->left > 0 && is_leased(s, now);
+    int64_t next = has_values ? s->next : s->ahead.first;
+    bool is_behind =
+        (has_values || s->ahead.count > 0) && (s->increment > 0 ? next <= value : next >= value);
+    if (is_behind) {
+        void_values(s);
+        s->fetched_ns = 0; /* The next block is small, in case this happens again. */
+    }
+    pthread_mutex_unlock(&s->lock);
+    return is_behind;
+}
+
 struct status *sequence_blocks_set(struct fiber *f, struct router *r,
                                    const Sherd__V1__MetaSequenceRequest *q)
 {

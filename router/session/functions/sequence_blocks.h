@@ -55,6 +55,8 @@ struct status *sequence_blocks_set(struct fiber *f, struct router *r,
                                    const Sherd__V1__MetaSequenceRequest *q) STATUS_MUST_CHECK;
 /* Drops the values if they were fetched before the descriptor in `c` was written. */
 void sequence_block_check(struct sequence_block *b, const struct catalog *c);
+/* Drops the values unless they all come after this one. Returns whether any were lost. */
+bool sequence_block_drop_behind(struct router *r, struct sequence_block *b, int64_t value);
 struct sequence_rest sequence_block_rest(struct router *r, struct sequence_block *b);
 /* Lets the metadata group take the rest back. */
 void sequence_rest_offer(const struct sequence_rest *rest, Sherd__V1__MetaSequenceRequest *q);

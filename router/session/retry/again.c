@@ -16,6 +16,7 @@
  *
  * Each try begins with the session as the first one found it (return_to_start(), declared.c).
  */
+#include "session/forward/guest.h"
 #include "session/session_internal.h"
 #include "session/tenant/tenant.h"
 #include "txn/tenant_share.h"
@@ -76,6 +77,7 @@ static struct status *wait_newer_catalog(struct fiber *f, struct session *s,
 static struct status *plan_anew(struct fiber *f, struct attempt *a)
 {
     struct session *s = a->s;
+    TRY(guest_decline(s));
     if (a->is_alone) {
         session_drop_txn(f, s);
     } else if (a->has_begun && s->txn != NULL) {

@@ -13,6 +13,7 @@
  */
 #include "declared.h"
 
+#include "session/forward/guest.h"
 #include "session/session_internal.h"
 
 #include <pg_query/pg_query.pb-c.h>
@@ -118,6 +119,7 @@ FIELD(session, forced, UNSEEN, "")
 FIELD(session, conflict, UNSEEN, "")
 FIELD(session, ticket, UNSEEN, "")
 FIELD(session, tenant, RESTORED, "tenant_try() for the rows that count toward its limit")
+FIELD(session, forward, UNSEEN, "a second run may leave a gap in a sequence, as it does anyway")
 FIELD(session, activity, UNSEEN, "")
 FIELD(session, ended, UNSEEN, "")
 FIELD(session, is_lost, UNSEEN, "")
@@ -160,12 +162,13 @@ FIELD(session_inner, oldest_cursor, UNSEEN, "")
 /* ---- functions and statements ---- */
 
 enum second_run {
-    ONCE,      /* Neither its statement nor its transaction may run again. */
-    NO_REPLAY, /* Its statement may be retried, but its transaction is not replayed. */
-    READS,     /* It only reads tables, the catalog, or fields that are declared above. */
-    RESTORED,  /* It changes RESTORED fields. */
-    COMPARED,  /* It changes COMPARED fields. */
-    VARIES,    /* It may run again, but need not give the same: that is compared if it was sent. */
+    ONCE,       /* Neither its statement nor its transaction may run again. */
+    NO_REPLAY,  /* Its statement may be retried, but its transaction is not replayed. */
+    READS,      /* It only reads tables, the catalog, or fields that are declared above. */
+    READS_HERE, /* The same, but of this node or connection, so no other node can run it. */
+    RESTORED,   /* It changes RESTORED fields. */
+    COMPARED,   /* It changes COMPARED fields. */
+    VARIES,     /* It may run again, but need not give the same: that is compared if it was sent. */
 };
 
 struct function_rule {
@@ -182,15 +185,15 @@ static const struct function_rule function_rules[] = {
     {"crosstab3", READS}, {"crosstab4", READS}, {"current_catalog", READS},
     {"current_database", READS}, {"current_query", RESTORED}, {"current_role", READS},
     {"current_schema", READS}, {"current_schemas", READS}, {"current_setting", READS},
-    {"current_user", READS}, {"currtid2", READS}, {"currval", RESTORED}, {"cursor_to_xml", READS},
+    {"current_user", READS}, {"currtid2", READS_HERE}, {"currval", RESTORED}, {"cursor_to_xml", READS_HERE},
     {"database_to_xml", READS}, {"getdatabaseencoding", READS},
     {"has_any_column_privilege", READS}, {"has_column_privilege", READS},
     {"has_database_privilege", READS}, {"has_function_privilege", READS},
     {"has_language_privilege", READS}, {"has_parameter_privilege", READS},
     {"has_schema_privilege", READS}, {"has_sequence_privilege", READS},
     {"has_table_privilege", READS}, {"has_tablespace_privilege", READS},
-    {"has_type_privilege", READS}, {"inet_client_addr", READS}, {"inet_client_port", READS},
-    {"inet_server_addr", READS}, {"inet_server_port", READS}, {"lastval", RESTORED},
+    {"has_type_privilege", READS}, {"inet_client_addr", READS_HERE}, {"inet_client_port", READS_HERE},
+    {"inet_server_addr", READS_HERE}, {"inet_server_port", READS_HERE}, {"lastval", RESTORED},
     {"lo_close", RESTORED}, {"lo_creat", VARIES}, {"lo_create", VARIES}, {"lo_export", ONCE},
     {"lo_from_bytea", VARIES}, {"lo_get", RESTORED}, {"lo_import", VARIES}, {"lo_lseek", RESTORED},
     {"lo_lseek64", RESTORED}, {"lo_open", RESTORED}, {"lo_put", RESTORED}, {"lo_tell", RESTORED},
@@ -200,7 +203,7 @@ static const struct function_rule function_rules[] = {
     {"pg_advisory_lock", COMPARED}, {"pg_advisory_lock_shared", COMPARED},
     {"pg_advisory_unlock", NO_REPLAY}, {"pg_advisory_unlock_all", NO_REPLAY},
     {"pg_advisory_unlock_shared", NO_REPLAY}, {"pg_advisory_xact_lock", RESTORED},
-    {"pg_advisory_xact_lock_shared", RESTORED}, {"pg_backend_pid", READS}, {"pg_basetype", READS},
+    {"pg_advisory_xact_lock_shared", RESTORED}, {"pg_backend_pid", READS_HERE}, {"pg_basetype", READS},
     {"pg_blocking_pids", VARIES}, {"pg_cancel_backend", ONCE}, {"pg_clear_attribute_stats", VARIES},
     {"pg_clear_relation_stats", VARIES}, {"pg_client_encoding", READS},
     {"pg_collation_is_visible", READS}, {"pg_column_is_updatable", READS},
@@ -231,7 +234,7 @@ static const struct function_rule function_rules[] = {
     {"pg_is_wal_replay_paused", READS}, {"pg_isolation_test_session_is_blocked", VARIES},
     {"pg_jit_available", READS}, {"pg_last_wal_receive_lsn", READS},
     {"pg_last_wal_replay_lsn", READS}, {"pg_last_xact_replay_timestamp", READS},
-    {"pg_listening_channels", READS}, {"pg_logical_emit_message", VARIES},
+    {"pg_listening_channels", READS_HERE}, {"pg_logical_emit_message", VARIES},
     
     {"pg_logical_slot_get_binary_changes", ONCE}, {"pg_logical_slot_get_changes", ONCE},
     {"pg_logical_slot_peek_binary_changes", VARIES}, {"pg_logical_slot_peek_changes", VARIES},
@@ -239,14 +242,14 @@ static const struct function_rule function_rules[] = {
     {"pg_notification_queue_usage", VARIES}, {"pg_notify", COMPARED},
     {"pg_opclass_is_visible", READS}, {"pg_operator_is_visible", READS},
     {"pg_opfamily_is_visible", READS}, {"pg_partition_ancestors", READS},
-    {"pg_partition_root", READS}, {"pg_partition_tree", READS}, {"pg_postmaster_start_time", READS},
+    {"pg_partition_root", READS}, {"pg_partition_tree", READS}, {"pg_postmaster_start_time", READS_HERE},
     {"pg_relation_filenode", READS}, {"pg_relation_filepath", READS},
     {"pg_relation_is_publishable", READS}, {"pg_relation_is_updatable", READS},
     {"pg_relation_size", VARIES}, {"pg_reload_conf", VARIES},
     {"pg_replication_slot_advance", ONCE},
     {"pg_restore_attribute_stats", VARIES}, {"pg_restore_relation_stats", VARIES},
     {"pg_sequence_last_value", VARIES}, {"pg_sleep", VARIES}, {"pg_sleep_for", VARIES},
-    {"pg_sleep_until", VARIES}, {"pg_stat_clear_snapshot", READS}, {"pg_stat_force_next_flush", READS},
+    {"pg_sleep_until", VARIES}, {"pg_stat_clear_snapshot", READS_HERE}, {"pg_stat_force_next_flush", READS_HERE},
     {"pg_stat_get_dead_tuples", VARIES}, {"pg_stat_get_live_tuples", VARIES},
     {"pg_stat_get_numscans", VARIES}, {"pg_stat_reset", NO_REPLAY},
     {"pg_stat_reset_single_table_counters", NO_REPLAY},
@@ -258,22 +261,22 @@ static const struct function_rule function_rules[] = {
     {"pg_try_advisory_xact_lock", RESTORED}, {"pg_try_advisory_xact_lock_shared", RESTORED},
     {"pg_ts_config_is_visible", READS}, {"pg_ts_dict_is_visible", READS},
     {"pg_ts_parser_is_visible", READS}, {"pg_ts_template_is_visible", READS},
-    {"pg_type_is_visible", READS}, {"pg_xact_status", READS}, {"query_to_xml", READS},
+    {"pg_type_is_visible", READS}, {"pg_xact_status", READS_HERE}, {"query_to_xml", READS},
     {"regclass", READS},
     {"regclassout", READS}, {"regnamespace", READS}, {"regnamespaceout", READS}, {"regrole", READS},
     {"regroleout", READS}, {"row_security_active", READS}, {"schema_to_xml", READS},
     {"session_user", READS},
     {"set_config", COMPARED}, {"setseed", RESTORED}, {"setval", NO_REPLAY},
-    {"sherd_cancel_job", ONCE}, {"sherd_cron_caller", READS}, {"sherd_cron_changed", NO_REPLAY},
+    {"sherd_cancel_job", ONCE}, {"sherd_cron_caller", READS_HERE}, {"sherd_cron_changed", NO_REPLAY},
     {"sherd_cron_next", READS}, {"sherd_current_of", RESTORED}, {"sherd_snapshot", VARIES},
     {"sherd_transaction_id", VARIES}, {"sherd_transaction_status", VARIES},
     {"shobj_description", READS}, {"suppress_redundant_updates_trigger", READS},
-    {"system_user", READS}, {"table_to_xml", READS},
+    {"system_user", READS_HERE}, {"table_to_xml", READS},
     {"to_regclass", READS}, {"to_regnamespace", READS},
     {"to_regoperator", READS}, {"to_regproc", READS}, {"to_regprocedure", READS},
     {"to_regrole", READS}, {"to_regtypemod", READS}, {"tsvector_update_trigger", READS},
     {"tsvector_update_trigger_column", READS}, {"txid_current", RESTORED},
-    {"txid_current_if_assigned", VARIES}, {"txid_status", READS}, {"user", READS},
+    {"txid_current_if_assigned", VARIES}, {"txid_status", READS_HERE}, {"user", READS},
     {"version", READS},
 };
 /* clang-format on */
@@ -372,20 +375,41 @@ static int by_name(const void *name, const void *rule)
     return strcmp(name, ((const struct function_rule *)rule)->name);
 }
 
+/* These change only state that goes to a guest and back (forward/carried.h), or check that themselves. */
+static bool is_carried(const char *name)
+{
+    return strcmp(name, "nextval") == 0 || strcmp(name, "currval") == 0 ||
+           strcmp(name, "lastval") == 0 || strcmp(name, "set_config") == 0;
+}
+
+static bool is_for_guests(const struct parsed *p, int i)
+{
+    const PgQuery__Node *n = parsed_node(p, i);
+    enum stmt_kind kind = parsed_kind(p, i);
+    return kind == STMT_QUERY || kind == STMT_TXN || kind == STMT_DO ||
+           (n != NULL && (n->node_case == PG_QUERY__NODE__NODE_VARIABLE_SET_STMT ||
+                          n->node_case == PG_QUERY__NODE__NODE_CONSTRAINTS_SET_STMT));
+}
+
 struct status *declared_function(struct session *s, const char *name)
 {
     const struct function_rule *found =
         bsearch(name, function_rules, sizeof(function_rules) / sizeof(function_rules[0]),
                 sizeof(function_rules[0]), by_name);
+    if (session_is_guest(s) && (found == NULL || found->rule != READS) && !is_carried(name)) {
+        return guest_decline(s);
+    }
     return apply(s, found != NULL ? found->rule : ONCE, false);
 }
 
 struct status *declared_once(struct session *s)
 {
+    TRY(guest_decline(s));
     return apply(s, ONCE, false);
 }
 
 struct status *declared_statement(struct session *s, const struct parsed *p, int i)
 {
+    TRY(session_is_guest(s) && !is_for_guests(p, i) ? guest_decline(s) : NULL);
     return apply(s, rule_of_statement(s, p, i), true);
 }

@@ -112,7 +112,7 @@ bool currval_get(struct session *s, uint64_t sequence, int64_t *out)
     return is_defined;
 }
 
-void currval_set(struct session *s, uint64_t sequence, int64_t value, bool is_drawn)
+static struct session_sequence *sequence_of(struct session *s, uint64_t sequence)
 {
     struct session_sequence *q = find_sequence(s, sequence);
     if (q == NULL) {
@@ -120,7 +120,37 @@ void currval_set(struct session *s, uint64_t sequence, int64_t value, bool is_dr
         q->id = sequence;
         HASH_ADD(hh, s->sequences, id, sizeof(q->id), q);
     }
-    change_sequence(s, q, value, true);
+    return q;
+}
+
+void currval_import(struct session *s, uint64_t sequence, int64_t value)
+{
+    struct session_sequence *q = sequence_of(s, sequence);
+    if (!q->is_defined || q->value != value) {
+        change_sequence(s, q, value, true);
+        q->is_foreign = true;
+    }
+}
+
+bool currval_take_foreign(struct session *s, uint64_t sequence, int64_t *out)
+{
+    struct session_sequence *q = find_sequence(s, sequence);
+    if (q == NULL || !q->is_foreign || !q->is_defined) {
+        return false;
+    }
+    q->is_foreign = false;
+    *out = q->value;
+    return true;
+}
+
+void currval_mark_foreign(struct session *s, uint64_t sequence)
+{
+    sequence_of(s, sequence)->is_foreign = true;
+}
+
+void currval_set(struct session *s, uint64_t sequence, int64_t value, bool is_drawn)
+{
+    change_sequence(s, sequence_of(s, sequence), value, true);
     if (is_drawn) {
         s->last_sequence = sequence;
     }

@@ -39,6 +39,11 @@ void restore_note_setting(struct session *s, struct session_setting *setting);
 bool currval_get(struct session *s, uint64_t sequence, int64_t *out);
 /* With is_drawn, lastval() follows this sequence from now on. */
 void currval_set(struct session *s, uint64_t sequence, int64_t value, bool is_drawn);
+/* For values that another node has drawn for the session (forward/carried.h). The last function says
+ * once whether currval() is such a value. */
+void currval_import(struct session *s, uint64_t sequence, int64_t value);
+void currval_mark_foreign(struct session *s, uint64_t sequence);
+bool currval_take_foreign(struct session *s, uint64_t sequence, int64_t *out);
 /* Whether the client's running statement has changed currval() of the sequence. */
 bool currval_is_recent(const struct session *s, uint64_t sequence);
 /* DISCARD SEQUENCES. */

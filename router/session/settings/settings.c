@@ -7,6 +7,7 @@
 
 #include "session/identity.h"
 #include "node_settings.h"
+#include "session/forward/guest.h"
 #include "setting_rows.h"
 
 #include "base/audit.h"
@@ -241,6 +242,7 @@ const struct session_values *settings_values(struct session *s)
         bool logs_slow = session_setting(s, "log_min_duration_statement")[0] != '-';
         const char *reserve = session_setting(s, "sherd.reserve_reads");
         const char *moves = session_setting(s, "sherd.move_session");
+        const char *forwards = session_setting(s, "sherd.forward_calls");
         const struct session_setting *level = find_value(s, "default_transaction_isolation");
         read_encoding(s);
         *v = (struct session_values){
@@ -250,6 +252,12 @@ const struct session_values *settings_values(struct session *s)
             .force_replay = is_on(s, "sherd.force_replay"),
             .avoids_kept_blocks = !is_on(s, "sherd.sequence_prefetch"),
             .avoids_overload_control = !is_on(s, "sherd.overload_control"),
+            .avoids_leases = !is_on(s, "sherd.read_leases"),
+            .avoids_lock_trust = !is_on(s, "sherd.partial_refresh"),
+            .avoids_riding = !is_on(s, "sherd.lazy_finalize"),
+            .forwarding = session_is_guest(s) || strcmp(forwards, "off") == 0 ? FORWARD_OFF
+                          : strcmp(forwards, "auto") == 0                     ? FORWARD_AUTO
+                                                                              : FORWARD_ALWAYS,
             .mobility = strcmp(moves, "auto") == 0  ? MOBILITY_AUTO
                         : strcmp(moves, "off") == 0 ? MOBILITY_OFF
                                                     : MOBILITY_ALWAYS,
@@ -331,6 +339,14 @@ static void read_io(struct session *s)
     io->quotes_all = is_on(s, "quote_all_identifiers");
     io->is_bytea_escaped = strcmp(session_setting(s, "bytea_output"), "escape") == 0;
     read_search(s);
+}
+
+struct status *settings_read_all(struct session *s)
+{
+    TRY(setting_read_zone(session_setting(s, "timezone"), &s->zone));
+    s->values.is_known = false;
+    read_io(s);
+    return NULL;
 }
 
 /* After a change: what hangs on it. */
@@ -447,6 +463,9 @@ static struct status *set_value(struct session *s, const char *name, const char 
                                 enum set_scope scope)
 {
     const struct setting_def *d = setting_find(name);
+    if (scope != SET_LOCAL_TO_TXN || value == NULL || session_setting(s, name) == NULL) {
+        TRY(guest_decline(s)); /* It would outlast the transaction, or needs the value at login. */
+    }
     if (d == NULL) {
         TRY(check_name(name));
     }
@@ -587,6 +606,7 @@ struct status *settings_push(struct session *s, struct arena *a, const char *set
     const char *name = arena_strndup(a, setting, (size_t)(value - setting) - 1);
     const struct setting_def *d = setting_find(name);
     char *checked = NULL;
+    TRY(session_setting(s, name) == NULL ? guest_decline(s) : NULL);
     TRY(refuse_limit(name));
     TRY(may_set(s, name));
     if (d != NULL) {

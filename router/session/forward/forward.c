@@ -1,0 +1,508 @@
+/* See forward.h. */
+#include "forward.h"
+
+#include "carried.h"
+#include "guest.h"
+#include "result.h"
+#include "router/forward.h"
+#include "routes.h"
+#include "session/identity.h"
+#include "session/internal.h"
+#include "session/settings/setting_rows.h"
+#include "stats/redact.h"
+#include "txn/loan.h"
+
+#include "base/release.h"
+#include "base/scoped.h"
+#include "sql/fragment_rows.h"
+
+#define END(x) SHERD__V1__FORWARD_END__FORWARD_##x
+
+enum {
+    LEAD_MIN = 2,      /* of the calls to one node over all others */
+    WAITING_SHARE = 4, /* A run that has waited for less than a quarter of its time stays here. */
+    TRIES_MAX = 8,
+    REQUEST_BYTES_MAX = 1 << 20,
+    TIMEOUT_GRACE_MS = 250,
+    BATCH_SEED = 0x62617463,
+};
+
+struct forwarding {
+    struct session *s;
+    struct arena *arena;
+    uint64_t key, node_id;
+    Sherd__V1__ForwardRequest request;
+    bool is_done;        /* the client is to hear `result`, or the error that was returned */
+    struct slice result; /* in the arena */
+};
+
+enum outcome { OUTCOME_DONE, OUTCOME_AT_HOME, OUTCOME_TWO_TRIPS, OUTCOME_COUNT };
+
+static struct metric *metric_of(enum outcome o)
+{
+    static _Thread_local struct metric *metrics[OUTCOME_COUNT];
+    static const char *const labels[OUTCOME_COUNT] = {
+        "outcome=\"one_round_trip\"", "outcome=\"declined\"", "outcome=\"committed_here\""};
+    if (metrics[o] == NULL) {
+        metrics[o] = metric_counter("sherd_forwarded_transactions_total", labels[o],
+                                    "Transactions that were sent to another node to run there");
+    }
+    return metrics[o];
+}
+
+void forward_register_metrics(void)
+{
+    for (int o = 0; o < OUTCOME_COUNT; o++) {
+        (void)metric_of((enum outcome)o);
+    }
+}
+
+/* ---- learning ---- */
+
+void forward_statement_comes(struct session *s)
+{
+    struct session_forward *x = &s->forward;
+    if (s->state == STATE_IDLE && !x->is_observed && !session_is_guest(s)) {
+        x->is_observed = true;
+        x->calls = (struct txn_calls){0};
+        x->began_ns = loop_now_ns(s->router->loop);
+        x->inner_count = s->inner.count;
+        x->statements = 0;
+    }
+    x->statements++;
+}
+
+void forward_message_ends(struct session *s)
+{
+    s->forward.is_observed = false;
+    if (!session_is_guest(s)) {
+        buf_clear(&s->forward.spare);
+    }
+}
+
+/* A plain statement stays here, because its calls mostly overlap and its result may be large. */
+static bool is_worth_forwarding(const struct session *s)
+{
+    const struct session_forward *x = &s->forward;
+    return x->is_observed && x->calls.lead >= LEAD_MIN && x->calls.node_id != s->router->node_id &&
+           !session_in_block(s) && (x->statements > 1 || s->inner.count != x->inner_count) &&
+           x->calls.wait_ns * WAITING_SHARE >= loop_now_ns(s->router->loop) - x->began_ns;
+}
+
+static uint64_t key_of_query(const struct session *s, struct slice sql)
+{
+    return redact_shape(sql) + s->database_id;
+}
+
+/* A batch is known by its last statement, because its length varies. */
+static uint64_t key_of_prepared(const struct session *s, struct prepared *p, bool is_batch)
+{
+    if (p->shape == 0) {
+        p->shape = redact_shape(slice_make(p->sql, p->sql_len));
+    }
+    return p->shape + s->database_id + (is_batch ? (uint64_t)BATCH_SEED << 32 : 0);
+}
+
+void forward_learn_query(struct session *s, struct slice sql)
+{
+    if (is_worth_forwarding(s)) {
+        routes_learn(s->router, key_of_query(s, sql), s->forward.calls.shard_id);
+    }
+}
+
+void forward_learn_portal(struct session *s, struct prepared *last)
+{
+    if (last != NULL && is_worth_forwarding(s)) {
+        routes_learn(s->router, key_of_prepared(s, last, s->forward.statements > 1),
+                     s->forward.calls.shard_id);
+    }
+}
+
+/* ---- whether and where ---- */
+
+/* A cheap test that nearly all statements of a cluster without routes fail. */
+static bool may_have_route(struct session *s)
+{
+    enum forward_mode mode = settings_values(s)->forwarding;
+    return mode == FORWARD_ALWAYS || (mode == FORWARD_AUTO && routes_exist(s->router));
+}
+
+/* X1: whether the session has no state that a guest would lack. `own` is a portal, or NULL. */
+static bool is_portable(struct session *s, const struct portal *own)
+{
+    const struct session_values *v = settings_values(s);
+    bool has_cursors = s->portals != NULL && (s->portals != own || own->hh.next != NULL);
+    return s->txn == NULL && !has_cursors && s->temp_schema == 0 && s->advisory.holds == NULL &&
+           s->slots == NULL && s->attempt == NULL && s->inner.depth == 0 && s->seat != NULL &&
+           s->identity.deputy == 0 && !s->has_modes && s->undo_count == 0 && !s->refuses_routines &&
+           !s->fires_no_triggers && s->notify.now.wanted == 0 && s->notify.now.changes == 0 &&
+           !internal_is_fixed(s) && v->auto_retry && !v->force_retry && !v->force_replay &&
+           !v->is_past && v->staleness_ms == 0 && v->transaction_timeout_ms == 0 &&
+           carried_is_small(s) && !session_is_audited(s);
+}
+
+/* With FORWARD_ALWAYS, a statement without a route goes to some other router. */
+static uint64_t any_other_router(struct router *r)
+{
+    uint64_t nodes[2];
+    size_t count = router_nodes(r->meta, nodes, 2);
+    return count < 2 ? 0 : nodes[0] != r->node_id ? nodes[0] : nodes[1];
+}
+
+static bool choose_node(struct forwarding *x)
+{
+    struct router *r = x->s->router;
+    uint64_t shard_id = routes_find(r, x->key);
+    const struct shard_info *shard = shard_id != 0 ? shard_map_by_id(r->meta, shard_id) : NULL;
+    x->node_id = shard != NULL && shard->leader_hint != r->node_id ? shard->leader_hint : 0;
+    x->request.shard_id = x->node_id != 0 ? shard_id : 0;
+    if (x->node_id == 0 && shard_id != 0) {
+        routes_end(r, x->key);
+    }
+    if (x->node_id == 0 && settings_values(x->s)->forwarding == FORWARD_ALWAYS) {
+        x->node_id = any_other_router(r);
+    }
+    return x->node_id != 0;
+}
+
+/* ---- the request ---- */
+
+static ProtobufCBinaryData bytes_of(struct slice s)
+{
+    return (ProtobufCBinaryData){s.len, (uint8_t *)(uintptr_t)s.data};
+}
+
+static void add_setting(struct forwarding *x, const char *name, const char *value)
+{
+    x->request.settings[x->request.n_settings++] = arena_strdup(x->arena, name);
+    x->request.settings[x->request.n_settings++] = arena_strdup(x->arena, value);
+}
+
+static void describe_session(struct forwarding *x)
+{
+    static const char version[] = "sherd.postgres_version"; /* Its default is the node's own. */
+    struct session *s = x->s;
+    Sherd__V1__ForwardRequest *q = &x->request;
+    q->release = (char *)(uintptr_t)release_version;
+    q->revision = meta_revision(s->router->meta);
+    q->user = s->user;
+    q->database = s->database;
+    q->client = s->client;
+    q->login = identity_login(s);
+    q->database_id = s->database_id;
+    q->pid = s->id;
+    q->txn_now_us = s->txn_now_us;
+    q->settings = ARENA_ARRAY(x->arena, char *, 2 * (HASH_COUNT(s->settings) + 1));
+    for (const struct session_setting *v = s->settings; v != NULL; v = v->hh.next) {
+        bool is_set = v->value != NULL || (!v->is_absent && setting_find(v->name) == NULL);
+        if (is_set && strcmp(v->name, version) != 0) {
+            add_setting(x, v->name, v->value != NULL ? v->value : "");
+        }
+    }
+    add_setting(x, version, session_setting(s, version));
+}
+
+/* False if the other node might understand it differently. */
+static bool describe_statement(struct forwarding *x, const struct batch_statement *b,
+                               size_t *io_bytes)
+{
+    const struct prepared *p = b->prepared;
+    if (p->is_inner || p->index < 0 || p->nshown > 0 || !prepared_means_the_same(x->s, p)) {
+        return false;
+    }
+    SCOPED_BUF(bytes);
+    Sherd__V1__ForwardedStatement *out = ARENA_NEW(x->arena, Sherd__V1__ForwardedStatement);
+    sherd__v1__forwarded_statement__init(out);
+    out->sql = bytes_of(arena_copy(x->arena, slice_make(p->sql, p->sql_len)));
+    out->n_param_types = (size_t)p->nparams;
+    out->param_types = ARENA_ARRAY(x->arena, uint32_t, p->nparams + 1);
+    for (int i = 0; i < p->nparams; i++) {
+        out->param_types[i] = p->param_types[i];
+        if (type_find(p->param_types[i]) == NULL) {
+            return false;
+        }
+    }
+    struct batch *row = batch_create(x->arena, p->nparams, out->param_types, 1);
+    row->nrows = 1;
+    for (int i = 0; i < p->nparams; i++) {
+        row->cols[i][0] = b->params[i];
+    }
+    *io_bytes += p->sql_len + batch_reply_bytes(row);
+    if (*io_bytes > REQUEST_BYTES_MAX) {
+        return false;
+    }
+    batch_encode(&bytes, row);
+    out->params = bytes_of(arena_copy(x->arena, buf_slice(&bytes)));
+    const struct plan_column *columns = NULL;
+    int count = prepared_columns(p, &columns);
+    buf_clear(&bytes);
+    result_put_types(&bytes, columns, count);
+    out->columns = bytes_of(arena_copy(x->arena, buf_slice(&bytes)));
+    x->request.statements[x->request.n_statements++] = out;
+    return true;
+}
+
+static bool describe_batch(struct forwarding *x, const struct batch_statement *batch, int count)
+{
+    size_t bytes = 0;
+    x->request.statements = ARENA_ARRAY(x->arena, Sherd__V1__ForwardedStatement *, count);
+    for (int i = 0; i < count; i++) {
+        if (!describe_statement(x, &batch[i], &bytes)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* ---- one try ---- */
+
+/* The guest applies statement_timeout to each statement. This limit is for a node that hangs. */
+static uint64_t deadline_of(const struct forwarding *x)
+{
+    const Sherd__V1__ForwardRequest *q = &x->request;
+    struct session *s = x->s;
+    uint64_t timeout_ms = settings_values(s)->statement_timeout_ms, statements = q->n_statements;
+    for (size_t i = 0; timeout_ms != 0 && i < q->query.len; i++) {
+        statements += q->query.data[i] == ';' || i + 1 == q->query.len;
+    }
+    uint64_t own =
+        loop_clock_ns(s->router->loop) + ms_to_ns(timeout_ms * statements + TIMEOUT_GRACE_MS);
+    return timeout_ms == 0 || (s->outer_deadline != 0 && s->outer_deadline < own)
+               ? s->outer_deadline
+               : own;
+}
+
+static struct status *call_guest(struct fiber *f, struct forwarding *x,
+                                 Sherd__V1__ForwardReply **out)
+{
+    struct session *s = x->s;
+    Sherd__V1__ForwardRequest *q = &x->request;
+    q->txn = ARENA_NEW(x->arena, Sherd__V1__TxnId);
+    loan_begin(s->txn, q->txn);
+    q->state = carried_pack(s, x->arena);
+    q->now_us = session_wall_us(s);
+    q->expected = bytes_of(arena_copy(x->arena, routes_last_result(s->router, x->key)));
+    bool may_commit = q->expected.len > 0 && q->shard_id != 0 && !s->random.is_seeded;
+    q->term = may_commit ? shard_term_get(s->router, q->shard_id) : 0;
+    uint64_t outer = fiber_set_deadline(f, deadline_of(x));
+    struct status *st =
+        rpc_call(f, s->router->rpc, x->node_id, RPC_COORDINATOR_FORWARD, q, x->arena, (void **)out);
+    fiber_set_deadline(f, outer);
+    return st;
+}
+
+/* Takes the cause. X4: NULL without is_done means that nothing was committed. */
+static struct status *resolve(struct fiber *f, struct forwarding *x, struct status *cause,
+                              const Sherd__V1__CarriedState *state)
+{
+    const Sherd__V1__ForwardRequest *q = &x->request;
+    struct session *s = x->s;
+    bool may_have_run = cause->code != STATUS_UNAVAILABLE && cause->code != STATUS_UNSUPPORTED;
+    struct status *st =
+        q->term != 0 && may_have_run ? loan_resolve(f, s->txn, q->shard_id, q->term, cause) : cause;
+    if (st == NULL) {
+        x->result = slice_make(q->expected.data, q->expected.len);
+        if (state != NULL) {
+            carried_take(s, state);
+        } else {
+            currval_forget_all(s); /* An error is better than an outdated value. */
+        }
+        x->is_done = true;
+        return NULL;
+    }
+    if (st->code == STATUS_CANCELLED || st->code == STATUS_TIMEOUT ||
+        (st->code == STATUS_UNKNOWN_OUTCOME && txn_commit_is_sent(s->txn))) {
+        x->is_done = true;
+        return st;
+    }
+    status_free(st);
+    return NULL;
+}
+
+static struct status *commit_here(struct fiber *f, struct session *s)
+{
+    struct txn *t = s->txn;
+    s->txn = NULL;
+    return txn_commit(f, t);
+}
+
+static void judge_route(const struct forwarding *x, const Sherd__V1__ForwardReply *reply)
+{
+    struct router *r = x->s->router;
+    bool is_elsewhere = reply->busiest_node != x->node_id;
+    if (reply->busiest_node != 0) {
+        shard_map_leader(r->meta, reply->busiest_shard, reply->busiest_node);
+    }
+    routes_judge(r, x->key, is_elsewhere || reply->has_dropped_block ? ROUTE_COSTLY : ROUTE_GOOD,
+                 is_elsewhere ? 0 : reply->busiest_shard);
+}
+
+static struct status *finish(struct fiber *f, struct forwarding *x,
+                             const Sherd__V1__ForwardReply *reply, bool *out_again)
+{
+    struct session *s = x->s;
+    struct slice result = slice_make(reply->result.data, reply->result.len);
+    bool commits_here = reply->end == END(DONE) && reply->txn->n_participants > 0;
+    if (reply->end == END(DONE)) {
+        judge_route(x, reply);
+        routes_keep_result(s->router, x->key, result);
+        loan_take_back(s->txn, x->request.shard_id, reply->txn);
+        struct status *st = commit_here(f, s);
+        *out_again = status_is(st, STATUS_CONFLICT);
+        x->is_done = !*out_again;
+        if (*out_again) {
+            status_free(st);
+            return NULL;
+        }
+        TRY(st);
+    }
+    metric_add(metric_of(commits_here ? OUTCOME_TWO_TRIPS : OUTCOME_DONE), 1);
+    carried_take(s, reply->state);
+    x->result = result;
+    x->is_done = true;
+    return NULL;
+}
+
+static struct status *try_once(struct fiber *f, struct forwarding *x, bool *out_again)
+{
+    struct session *s = x->s;
+    Sherd__V1__ForwardReply *reply = NULL;
+    TRY(session_need_txn(s, false, false));
+    struct status *st = call_guest(f, x, &reply);
+    if (st == NULL && reply->state != NULL) {
+        carried_take_spare(s, reply->state);
+    }
+    if (st != NULL || reply->end == END(UNKNOWN)) {
+        st = st != NULL ? resolve(f, x, st, NULL)
+                        : resolve(f, x, status_new(UNKNOWN_OUTCOME, "its leader has changed"),
+                                  reply->state);
+        return st == NULL && x->is_done ? commit_here(f, s) : st;
+    }
+    *out_again = reply->end == END(CONFLICT);
+    bool has_result = reply->end == END(FAILED) || (reply->end == END(DONE) && reply->txn != NULL);
+    return has_result && reply->state != NULL ? finish(f, x, reply, out_again) : NULL;
+}
+
+/* Leaves the session without a transaction unless an error is returned. */
+static struct status *run_elsewhere(struct fiber *f, struct forwarding *x)
+{
+    struct session *s = x->s;
+    bool is_again = true;
+    describe_session(x);
+    for (int tries = 0; is_again && tries < TRIES_MAX; tries++) {
+        is_again = false;
+        metric_add(s->router->m_retries, tries > 0);
+        TRY(try_once(f, x, &is_again));
+        session_drop_txn(f, s);
+    }
+    if (!x->is_done) {
+        metric_add(metric_of(OUTCOME_AT_HOME), 1);
+        routes_judge(s->router, x->key, is_again ? ROUTE_COSTLY : ROUTE_DECLINED, 0);
+        s->forward.began_ns = loop_now_ns(s->router->loop);
+    }
+    return NULL;
+}
+
+/* Once the transaction is committed, a cancel or a timeout must not keep that from the client. */
+static struct status *forward(struct fiber *f, struct forwarding *x, const struct batch_sink *to,
+                              bool *out_done)
+{
+    struct session *s = x->s;
+    struct status *st = run_elsewhere(f, x);
+    *out_done = st != NULL || x->is_done;
+    if (!*out_done) {
+        return NULL;
+    }
+    s->activity.ended_us = session_wall_us(s);
+    if (st != NULL) {
+        if (to->begin != NULL) {
+            to->begin(to->ctx, 0);
+        }
+        return st;
+    }
+    fiber_mask(f);
+    st = result_play(f, x->result, to->sink, to->begin, to->ctx);
+    fiber_unmask(f);
+    return st != NULL ? st : session_end_implicit(f, s);
+}
+
+/* ---- the ways in ---- */
+
+struct status *forward_query(struct fiber *f, struct session *s, struct slice sql,
+                             struct sink *sink, bool *out_done)
+{
+    *out_done = false;
+    if (!may_have_route(s) || s->state != STATE_ONE || sql.len > REQUEST_BYTES_MAX) {
+        return NULL;
+    }
+    struct forwarding x = {
+        .s = s, .key = key_of_query(s, sql), .request = SHERD__V1__FORWARD_REQUEST__INIT};
+    if (!choose_node(&x) || !is_portable(s, NULL)) {
+        return NULL;
+    }
+    SCOPED_ARENA(a);
+    x.arena = a;
+    x.request.query = bytes_of(sql);
+    return forward(f, &x, &(struct batch_sink){.sink = sink}, out_done);
+}
+
+static struct status *forward_statements(struct fiber *f, struct session *s,
+                                         const struct portal *own,
+                                         const struct batch_statement *batch, int count,
+                                         const struct batch_sink *to, bool *out_done)
+{
+    struct forwarding x = {.s = s,
+                           .key = key_of_prepared(s, batch[count - 1].prepared, count > 1),
+                           .request = SHERD__V1__FORWARD_REQUEST__INIT};
+    if (!choose_node(&x) || !is_portable(s, own)) {
+        return NULL;
+    }
+    SCOPED_ARENA(a);
+    x.arena = a;
+    return describe_batch(&x, batch, count) ? forward(f, &x, to, out_done) : NULL;
+}
+
+struct status *forward_portal(struct fiber *f, struct session *s, struct portal *p,
+                              struct sink *sink, bool *out_done)
+{
+    *out_done = false;
+    if (!may_have_route(s) || s->state != STATE_ONE || p->state != PORTAL_READY ||
+        p->prepared == NULL) {
+        return NULL;
+    }
+    struct batch_statement one = {p->prepared, p->params};
+    struct status *st =
+        forward_statements(f, s, p, &one, 1, &(struct batch_sink){.sink = sink}, out_done);
+    p->state = !*out_done ? PORTAL_READY : st == NULL ? PORTAL_DONE : PORTAL_FAILED;
+    return st;
+}
+
+bool session_may_forward(struct session *s)
+{
+    return s->state == STATE_IDLE && may_have_route(s);
+}
+
+bool session_would_forward_batch(struct session *s, struct prepared *last)
+{
+    return settings_values(s)->forwarding == FORWARD_ALWAYS ||
+           routes_find(s->router, key_of_prepared(s, last, true)) != 0;
+}
+
+struct status *session_forward_batch(struct fiber *f, struct session *s,
+                                     const struct batch_statement *batch, int count,
+                                     const struct batch_sink *to, bool *out_done)
+{
+    *out_done = false;
+    if (s->ended != NULL || s->identity.reload_at != 0) {
+        return NULL;
+    }
+    meta_catch_up(s->router->meta);
+    execute_enter(f, s, to->sink);
+    execute_shows(s, batch[0].prepared->sql, batch[0].prepared->sql_len);
+    session_statement_comes(s, MOVE_ONE);
+    struct status *st = forward_statements(f, s, NULL, batch, count, to, out_done);
+    if (!*out_done) {
+        session_move(s, MOVE_END);
+    }
+    return execute_leave(f, s, st);
+}

@@ -1,0 +1,28 @@
+/* The session that runs a forwarded transaction for another router (README.md). */
+#ifndef ROUTER_SESSION_FORWARD_GUEST_H
+#define ROUTER_SESSION_FORWARD_GUEST_H
+
+#include "session/session_internal.h"
+
+void guests_start(struct router *r);
+/* Cancels those that run. They count as tasks of the router. */
+void guests_stop(struct router *r);
+
+static inline bool session_is_guest(const struct session *s)
+{
+    return s->forward.guest != NULL;
+}
+
+/* Whether statements of the session may go to the audit log. Its own router has to write that. */
+bool session_is_audited(struct session *s);
+
+/* The rest does nothing unless the session is a guest. */
+
+/* The statement needs something that only the client's router has. The error cannot be caught. */
+struct status *guest_decline(struct session *s) STATUS_MUST_CHECK;
+/* Before a transaction begins: makes it the one that was lent. There is no second one. */
+struct status *guest_borrow(struct session *s, struct txn_options *o) STATUS_MUST_CHECK;
+/* nextval() has given this value, and has had to drop a block for it or not. */
+void guest_note_drawn(struct session *s, uint64_t sequence, int64_t value, bool has_dropped_block);
+
+#endif

@@ -1,0 +1,291 @@
+/* See leased.h. */
+#include "leased.h"
+
+#include "api/pb.h"
+#include "base/buggify.h"
+#include "base/mem.h"
+#include "base/scoped.h"
+#include "sql/fragment_join.h"
+
+#include "sherd/v1/lease.pb-c.h"
+
+enum {
+    TABLES_MAX = 8,
+    KEPT_BYTES_MAX = 256 << 10, /* Beyond that, a transaction reads at the leaders. */
+    REFUSAL_SLOTS = 256,
+    REFUSAL_MS = 100, /* A table without a lease is tried once in this time. */
+};
+
+struct leased_read {
+    struct leased_read *next; /* an earlier one */
+    uint64_t shard_id, ts, command;
+    uint32_t tables[TABLES_MAX];
+    size_t table_count;
+    bool would_reserve;
+    size_t len;
+    uint8_t request[];
+};
+
+/* ---- reading ---- */
+
+/* Tables that share a slot only try less often. */
+static uint64_t *refused_until_ns(struct router *r, uint64_t shard_id, uint32_t table_id)
+{
+    if (r->lease_refusals == NULL) {
+        r->lease_refusals = mem_zalloc(REFUSAL_SLOTS * sizeof(*r->lease_refusals));
+    }
+    return &r->lease_refusals[(shard_id * 61 + table_id) % REFUSAL_SLOTS];
+}
+
+static bool is_followed_here(const struct router *r, const struct shard_info *s)
+{
+    bool is_here = false;
+    for (size_t i = 0; s != NULL && i < s->replica_count; i++) {
+        is_here |= s->replicas[i].node_id == r->node_id;
+    }
+    return is_here && s->leader_hint != r->node_id && s->leader_hint != 0;
+}
+
+/* Returns 0 if there are too many. */
+static size_t tables_of(const struct fragment *fr, uint32_t out[TABLES_MAX])
+{
+    size_t count = 0;
+    out[count++] = fr->table_id;
+    for (const struct fragment_join *j = fr->joins; j != NULL; j = j->next) {
+        if (count == TABLES_MAX) {
+            return 0;
+        }
+        out[count++] = j->inner->table_id;
+    }
+    return count;
+}
+
+static bool has_to_wait_at_leader(const struct read_reserving *r)
+{
+    return r->gate_count > 0 || r->mode == SHERD__V1__RESERVING__RESERVING_EXCLUSIVE;
+}
+
+/* Q2: the statement may go on to insert the row that it has not found. */
+static bool has_to_reserve_gap(const struct scan *sc, const Sherd__V1__ReadReply *reply)
+{
+    struct reader rows;
+    reader_init(&rows, slice_make(reply->batch.data, reply->batch.len));
+    return sc->reserving.mode == SHERD__V1__RESERVING__RESERVING_IF_EMPTY &&
+           (reply->rows_scanned == 0 || read_varint(&rows) == 0);
+}
+
+bool leased_may_read(const struct scan *sc, const struct scan_part *p, bool is_recorded)
+{
+    struct txn *t = sc->t;
+    struct router *r = t->router;
+    if (!t->options.uses_leases || t->options.as_of != 0 || sc->fr.lock != LOCK_NONE ||
+        sc->is_current || sc->is_unrecorded || sc->takes_snapshot ||
+        !is_followed_here(r, shard_map_by_id(r->meta, p->shard_id))) {
+        return false;
+    }
+    const struct participant *known = txn_part_find(t, p->shard_id);
+    if (known != NULL &&
+        (known->has_handle || known->may_exist || known->is_being_contacted || known->has_writes)) {
+        return false;
+    }
+    if (is_recorded &&
+        (t->leased.bytes > KEPT_BYTES_MAX || has_to_wait_at_leader(&sc->reserving))) {
+        return false;
+    }
+    return version_has(meta_version(r->meta), FEATURE_SHORT_LEASES) &&
+           loop_now_ns(r->loop) >= *refused_until_ns(r, p->shard_id, sc->fr.table_id);
+}
+
+static void keep(struct txn *t, const struct scan *sc, Sherd__V1__ReadRequest *q,
+                 const uint32_t *tables, size_t table_count)
+{
+    SCOPED_BUF(bytes);
+    if (sc->reserving.mode == SHERD__V1__RESERVING__RESERVING_SHARED) {
+        q->reserve = sc->reserving.mode;
+    }
+    q->hidden_from = 1; /* The writes that follow must not change where its page ends. */
+    pb_pack(q, &bytes);
+    struct leased_read *x = mem_alloc(sizeof(*x) + bytes.len);
+    *x = (struct leased_read){.next = t->leased.newest,
+                              .shard_id = q->shard_id,
+                              .ts = q->ts,
+                              .command = t->command,
+                              .table_count = table_count,
+                              .would_reserve = q->reserve != SHERD__V1__RESERVING__RESERVING_NONE,
+                              .len = bytes.len};
+    memcpy(x->tables, tables, table_count * sizeof(*tables));
+    memcpy(x->request, bytes.data, bytes.len);
+    t->leased.newest = x;
+    t->leased.bytes += sizeof(*x) + x->len;
+}
+
+/* After any error the leader is asked, which gives that error again and records what has caused it. */
+Sherd__V1__ReadReply *leased_read(struct fiber *f, const struct scan *sc, struct scan_part *p,
+                                  Sherd__V1__ReadRequest *q, bool is_recorded)
+{
+    struct txn *t = sc->t;
+    struct router *r = t->router;
+    const struct shard_info *s = shard_map_by_id(r->meta, p->shard_id);
+    uint32_t tables[TABLES_MAX];
+    size_t table_count = tables_of(&sc->fr, tables);
+    if (table_count == 0 || (is_recorded && q->ts == 0)) {
+        return NULL;
+    }
+    Sherd__V1__ReadRequest here = *q;
+    Sherd__V1__ReadReply *reply = NULL;
+    here.follower = true;
+    here.leased_tables = tables;
+    here.n_leased_tables = table_count;
+    here.is_reference = s != NULL && s->placement == SHERD__V1__PLACEMENT__PLACEMENT_REFERENCE;
+    if (status_consume(rpc_call(f, r->rpc, r->node_id, RPC_SHARD_READ, &here, p->page_arena,
+                                (void **)&reply))) {
+        *refused_until_ns(r, p->shard_id, sc->fr.table_id) =
+            loop_now_ns(r->loop) + ms_to_ns(REFUSAL_MS);
+        return NULL;
+    }
+    if (is_recorded && has_to_reserve_gap(sc, reply)) {
+        return NULL;
+    }
+    t->stats.reads++;
+    if (is_recorded) {
+        keep(t, sc, q, tables, table_count);
+    }
+    return reply;
+}
+
+/* ---- what the router keeps ---- */
+
+static struct leased_read *unlink_read(struct txn *t, struct leased_read **at)
+{
+    struct leased_read *x = *at;
+    *at = x->next;
+    t->leased.bytes -= sizeof(*x) + x->len;
+    return x;
+}
+
+void leased_forget(struct txn *t, uint64_t command)
+{
+    while (t->leased.newest != NULL && t->leased.newest->command >= command) {
+        mem_free(unlink_read(t, &t->leased.newest));
+    }
+}
+
+bool leased_has_others(const struct txn *t, uint64_t shard_id)
+{
+    const struct leased_read *x = t->leased.newest;
+    while (x != NULL && x->shard_id == shard_id) {
+        x = x->next;
+    }
+    return x != NULL;
+}
+
+bool leased_reserves(const struct txn *t, uint64_t shard_id, uint32_t table_id)
+{
+    for (const struct leased_read *x = t->leased.newest; x != NULL && t->state == TXN_ACTIVE;
+         x = x->next) {
+        for (size_t i = 0; x->would_reserve && x->shard_id == shard_id && i < x->table_count; i++) {
+            if (x->tables[i] == table_id) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+/* ---- reporting ---- */
+
+static struct status *send_to_leader(struct fiber *f, struct txn *t, const struct leased_read *x)
+{
+    SCOPED_ARENA(a);
+    Sherd__V1__ReadRequest *q = NULL;
+    Sherd__V1__ReadReply *reply = NULL;
+    TRY(pb_unpack(&sherd__v1__read_request__descriptor, a, slice_make(x->request, x->len),
+                  (void **)&q));
+    struct participant *p = txn_part(t, x->shard_id);
+    struct txn_ref ref;
+    p->has_spans = true;
+    txn_fill_ref(t, p, &ref);
+    ref.ref.statement = txn_wire_command(x->command);
+    q->txn = &ref.ref;
+    t->stats.rpcs++;
+    struct status *st = txn_call(f, t, x->shard_id, RPC_SHARD_READ, q, true, a, (void **)&reply);
+    if (st != NULL) {
+        txn_note_lost(txn_part(t, x->shard_id), st);
+        return st;
+    }
+    TRY(txn_learn_handle(t, txn_part(t, x->shard_id), reply->handle));
+    return reply->unjoined || q->epoch != txn_map_epoch(t, x->shard_id)
+               ? status_new(MOVED, "the leader has not read the same keys")
+               : NULL;
+}
+
+/* The client may know the rows, so a read that cannot be reported ends the transaction. */
+static struct status *report(struct fiber *f, struct txn *t, struct leased_read *x)
+{
+    uint64_t shard_id = x->shard_id;
+    struct status *st = send_to_leader(f, t, x);
+    mem_free(x);
+    if (st == NULL) {
+        return NULL;
+    }
+    txn_fail(t);
+    if (st->code == STATUS_CANCELLED || st->code == STATUS_TIMEOUT ||
+        st->code == STATUS_UNAVAILABLE) {
+        return st;
+    }
+    st = status_wrap(st, "shard %llu", (unsigned long long)shard_id);
+    struct status *conflict = status_detail(
+        status_new(CONFLICT, "could not serialize access: an earlier read cannot be validated"),
+        "%s.", st->message);
+    status_free(st);
+    return conflict;
+}
+
+struct status *leased_report(struct fiber *f, struct txn *t, uint64_t shard_id)
+{
+    for (;;) { /* Writes to other shards may change the list while this one waits. */
+        struct leased_read **at = &t->leased.newest;
+        while (*at != NULL && shard_id != 0 && (*at)->shard_id != shard_id) {
+            at = &(*at)->next;
+        }
+        if (*at == NULL) {
+            return NULL;
+        }
+        TRY(report(f, t, unlink_read(t, at)));
+    }
+}
+
+static bool is_unchanged(struct fiber *f, struct router *r, struct leased_read *x)
+{
+    SCOPED_ARENA(a);
+    Sherd__V1__LeaseRequest q = SHERD__V1__LEASE_REQUEST__INIT;
+    void *reply = NULL;
+    q.shard_id = x->shard_id;
+    q.step = SHERD__V1__LEASE_STEP__LEASE_CHECK;
+    q.tables = x->tables;
+    q.n_tables = x->table_count;
+    q.ts = x->ts;
+    return bug_on(BUG_LEASE_NOT_VALIDATED) ||
+           !status_consume(rpc_call(f, r->rpc, r->node_id, RPC_SHARD_LEASE, &q, a, &reply));
+}
+
+static bool is_alike(const struct leased_read *x, const struct leased_read *y)
+{
+    return y != NULL && x->shard_id == y->shard_id && x->ts == y->ts &&
+           x->table_count == y->table_count &&
+           memcmp(x->tables, y->tables, x->table_count * sizeof(*x->tables)) == 0;
+}
+
+struct status *leased_validate(struct fiber *f, struct txn *t)
+{
+    const struct leased_read *checked = NULL;
+    for (struct leased_read **at = &t->leased.newest; *at != NULL;) {
+        if (is_alike(*at, checked) || is_unchanged(f, t->router, *at)) {
+            checked = *at;
+            at = &(*at)->next;
+        } else {
+            TRY(report(f, t, unlink_read(t, at)));
+        }
+    }
+    return NULL;
+}

@@ -1,0 +1,31 @@
+/*
+ * Reads that the replica on this node serves under a read lease (docs/PROTOCOL.md, section 16).
+ *
+ * The leader knows nothing of such a read. If it would have been recorded there (R4), the router keeps
+ * the request instead. As long as the lease shows that the table is unchanged, the read is valid.
+ * Otherwise the router *reports* it: it sends the request to the leader after all, which records it.
+ */
+#ifndef ROUTER_TXN_LEASED_H
+#define ROUTER_TXN_LEASED_H
+
+#include "scan_impl.h"
+
+/* Whether it is worth trying leased_read() for the part's next page. */
+bool leased_may_read(const struct scan *sc, const struct scan_part *p, bool is_recorded);
+/* q has no transaction. NULL: the leader has to serve it. */
+Sherd__V1__ReadReply *leased_read(struct fiber *f, const struct scan *sc, struct scan_part *p,
+                                  Sherd__V1__ReadRequest *q, bool is_recorded);
+
+/* Whether the router keeps reads of another shard than this one, which may be 0. */
+bool leased_has_others(const struct txn *t, uint64_t shard_id);
+/* Reports the reads of one shard, or with 0 all. CONFLICT: that is not possible any more. */
+struct status *leased_report(struct fiber *f, struct txn *t, uint64_t shard_id) STATUS_MUST_CHECK;
+/* E5: after a timestamp was fetched for a commit or a refresh. Afterwards each read either holds at
+ * that timestamp, or is recorded in a workspace. */
+struct status *leased_validate(struct fiber *f, struct txn *t) STATUS_MUST_CHECK;
+/* Forgets the reads from this command number on. */
+void leased_forget(struct txn *t, uint64_t command);
+/* E6: whether it has a read of the table that would have been reserved. */
+bool leased_reserves(const struct txn *t, uint64_t shard_id, uint32_t table_id);
+
+#endif

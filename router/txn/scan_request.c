@@ -1,0 +1,71 @@
+/* The request for the next page of a scan's part. */
+#include "scan_impl.h"
+
+#include "base/cpu.h"
+
+#define FRAGMENT_BYTES_USUAL 512
+#define LARGE_PAGE_VALUES 49152 /* after the first, or where the request itself is large */
+#define LARGE_REQUEST_BYTES 4096
+#define SPANS_A_PAGE 1024 /* of a scan that gives rows: as many points as a page has rows */
+
+bool scan_gives_rows(const struct scan *sc)
+{
+    return sc->fr.nsort == 0 && sc->fr.naggs == 0 && sc->fr.ngroups == 0;
+}
+
+/* What of the fragment is for this part and page: of very many spans only the next ones travel. */
+void scan_fill_fragment(struct scan *sc, struct scan_part *p, struct buf *out,
+                        Sherd__V1__ReadRequest *q)
+{
+    struct fragment fr = sc->fr;
+    uint32_t first = sc->fr.is_reverse ? 0 : p->resume_span;
+    fr.spans = p->spans + first;
+    fr.nspans = p->nspans - (int)first;
+    if (fr.nspans > SPANS_A_PAGE && !sc->fr.is_reverse && scan_gives_rows(sc)) {
+        fr.nspans = SPANS_A_PAGE;
+    }
+    p->sent = fr.nspans;
+    if (fr.limit >= 0 && fr.nsort == 0) {
+        fr.limit = sc->rows_left;
+    }
+    if (sc->skip > 0) {
+        fr.is_lookup = fr.is_keys_only = fr.with_key = false;
+        fr.entry = NULL;
+        fr.ncolumns = fr.nprojections = 0;
+    }
+    buf_reserve(out, FRAGMENT_BYTES_USUAL);
+    fragment_encode(out, &fr);
+    bool wants_many = p->is_started || out->len > LARGE_REQUEST_BYTES || sc->rows_left > BATCH_ROWS;
+    if (wants_many && fr.lock == LOCK_NONE) {
+        q->max_rows = (uint32_t)(BATCH_ROWS + LARGE_PAGE_VALUES / (sc->op.ncols + 2));
+    }
+    q->max_rows = sc->pace != 0 ? sc->pace : q->max_rows;
+    q->max_bytes = sc->window.page_bytes;
+    q->shard_id = p->shard_id;
+    q->epoch = p->epoch;
+    q->takes_snapshot = sc->takes_snapshot;
+    if (sc->skip > 0) {
+        q->max_rows = (uint32_t)(sc->skip < LARGE_PAGE_VALUES ? sc->skip : LARGE_PAGE_VALUES);
+    }
+    q->fragment.data = out->data;
+    q->fragment.len = out->len;
+    q->resume_key.data = p->resume_key.data;
+    q->resume_key.len = p->resume_key.len;
+    q->resume_span = p->resume_span - first;
+}
+
+void scan_fill_read(struct scan *sc, struct scan_part *p, struct buf *bytes,
+                    Sherd__V1__ReadRequest *q)
+{
+    if (sc->is_latest) {
+        q->ts = p->latest_ts; /* 0 for the first page */
+    } else {
+        q->ts = sc->is_current ? sc->current_ts : sc->snapshot != 0 ? sc->snapshot : sc->t->start;
+        q->current = sc->is_current;
+        q->unrecorded = sc->is_unrecorded;
+    }
+    struct cpu_share share = fiber_share(fiber_current());
+    q->tenant = share.key;
+    q->cpu_weight = share.weight;
+    scan_fill_fragment(sc, p, bytes, q);
+}

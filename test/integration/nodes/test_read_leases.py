@@ -1,0 +1,143 @@
+#!/usr/bin/python3
+"""A follower serves present reads of tables that are seldom written, and no client can tell."""
+import contextlib
+import os
+import signal
+import sys
+import threading
+import time
+
+import psycopg2
+
+from cluster import Cluster, query
+from server import await_that, expect, metric, run_cases
+
+TABLES = """CREATE TABLE rate (id int PRIMARY KEY, n int, name text UNIQUE) WITH (sharding = 'reference');
+    CREATE TABLE bill (id serial PRIMARY KEY, n int);
+    INSERT INTO rate SELECT g, g % 7, 'r' || g FROM generate_series(1, 3000) g"""
+RATE = "SELECT n FROM rate WHERE id = 1"
+
+
+class Nodes:
+    """`far` leads no shard with these tables."""
+
+    def __init__(self, cluster):
+        self.cluster, self.count = cluster, 0
+        self.admin = cluster.connect()
+        query(self.admin, TABLES)
+        query(self.admin, "CREATE TABLE plain (id int PRIMARY KEY, n int, name text UNIQUE); INSERT INTO plain TABLE rate")
+        cluster.cli("shard", "balance", "off", "-p", str(cluster.sql_port(1) + 1))
+        await_that(lambda: query(self.admin, "SELECT count(*) FROM sherd_shards") == [(3,)], "the reference table has its shard", 60)
+        self.leader = cluster.shard_leader()
+        for shard, in query(self.admin, "SELECT shard_id FROM sherd_shards"):
+            cluster.cli("shard", "lead", str(shard), "--node", str(self.leader), "-p", str(cluster.sql_port(1) + 1))
+        self.far = self.leader % 3 + 1
+        self.near = cluster.connect(self.leader)
+
+    def leased(self):
+        return metric(self.cluster.sql_port(self.far) + 3, "sherd_shard_leased_reads_total")
+
+    def await_lease(self, conn, sql):
+        before = self.leased()
+        await_that(lambda: query(conn, sql) is not None and self.leased() > before, f"a lease serves {sql}", 90)
+
+    def fresh_table(self):
+        """A table whose lease has not been revoked yet, and so comes soon."""
+        self.count += 1
+        query(self.near, f"CREATE TABLE t{self.count} (id int PRIMARY KEY, n int); INSERT INTO t{self.count} VALUES (1, 0), (2, 0)")
+        return f"t{self.count}"
+
+
+def same_results(c):
+    on, off = c.cluster.connect(c.far), c.cluster.connect(c.far)
+    query(off, "SET sherd.read_leases = off")
+    for table in ("rate", "plain"):
+        c.await_lease(on, f"SELECT n FROM {table} WHERE id = 1")
+        for sql in ("SELECT * FROM {} ORDER BY id", "SELECT * FROM {} WHERE name = 'r77'",
+                    "SELECT n, count(*) FROM {} GROUP BY 1 ORDER BY 1",
+                    "SELECT id FROM {} ORDER BY name DESC LIMIT 5 OFFSET 200", "SELECT * FROM {} WHERE id = 0",
+                    "SELECT a.name, b.name FROM {0} a JOIN {0} b ON b.id = a.n WHERE a.id < 30 ORDER BY a.id"):
+            before = c.leased()
+            expected = query(off, sql.format(table))
+            expect(c.leased() == before, "the switch has no effect")
+            c.await_lease(on, sql.format(table))
+            expect(query(on, sql.format(table)) == expected, f"{sql} on {table}")
+
+
+def changes_show_at_once(c):
+    changes = {"UPDATE {} SET n = 5": [(1, 5), (2, 5)], "TRUNCATE {}": [], "ALTER TABLE {} DROP n": [(1,), (2,)],
+               "ALTER TABLE {} ALTER n TYPE text": [(1, "0"), (2, "0")], "DROP TABLE {}": "42P01"}
+    tables = [c.fresh_table() for _ in changes]
+    far = c.cluster.connect(c.far)
+    for table, (change, expected) in zip(tables, changes.items()):
+        c.await_lease(far, f"TABLE {table}")
+        query(c.near, change.format(table))
+        try:
+            got = query(far, f"TABLE {table}")
+        except psycopg2.Error as e:
+            got = e.pgcode
+        expect(got == expected, f"after {change}: {got}")
+
+
+def begin_leased(c, conn, begin, sql):
+    """Leaves a transaction open whose read was served under a lease. A statement's first runs reserve their rows at the leader."""
+    def is_leased():
+        query(conn, f"INSERT INTO bill (n) VALUES (0); COMMIT; {begin}" if conn.info.transaction_status else begin)
+        query(conn, "SELECT sherd_snapshot()")
+        before = c.leased()
+        query(conn, sql)
+        return c.leased() > before
+    await_that(is_leased, "a transaction reads under a lease", 90)
+
+
+def transactions_are_validated(c):
+    changed, untouched = c.fresh_table(), c.fresh_table()
+    far = c.cluster.connect(c.far)
+    c.await_lease(far, f"TABLE {changed}")
+    for table, change, expected in ((changed, 1, "40001"), (untouched, 2, None)):
+        begin_leased(c, far, "BEGIN ISOLATION LEVEL SERIALIZABLE", f"SELECT n FROM {table} WHERE id = 1")
+        query(c.near, f"UPDATE {table} SET n = 9 WHERE id = {change}")
+        try:
+            query(far, "UPDATE rate SET n = n WHERE id = 5; COMMIT")
+            got = None
+        except psycopg2.Error as e:
+            got = e.pgcode
+            query(far, "ROLLBACK")
+        expect(got == expected, f"after a change of row {change}: {got}")
+
+
+def writers_wait_for_readers(c):
+    """At the default level the reader does not fail, as with a reservation."""
+    far = c.cluster.connect(c.far)
+    begin_leased(c, far, "BEGIN", RATE)
+    revoked = metric(c.cluster.sql_port(c.leader) + 3, "sherd_shard_lease_revocations_total")
+    writer = threading.Thread(target=query, args=(c.near, "UPDATE rate SET n = n + 1 WHERE id = 1"))
+    writer.start()
+    await_that(lambda: metric(c.cluster.sql_port(c.leader) + 3, "sherd_shard_lease_revocations_total") > revoked, "the writer revokes")
+    query(far, "INSERT INTO bill (n) VALUES (1); COMMIT")
+    writer.join()
+
+
+def silent_holder_is_waited_out(c):
+    table = c.fresh_table()
+    far = c.cluster.connect(c.far)
+    c.await_lease(far, f"TABLE {table}")
+    os.kill(c.cluster.pid(c.far), signal.SIGSTOP)
+    with contextlib.ExitStack() as stack:
+        stack.callback(os.kill, c.cluster.pid(c.far), signal.SIGCONT)
+        began = time.monotonic()
+        query(c.near, f"DELETE FROM {table}")
+        waited = time.monotonic() - began
+    expect(query(far, f"TABLE {table}") == [], "the holder reads deleted rows after its pause")
+    return f"the writer has waited {waited * 1000:.0f} ms"
+
+
+def main():
+    with Cluster() as cluster:
+        c = Nodes(cluster)
+        cases = (same_results, changes_show_at_once, writers_wait_for_readers, transactions_are_validated, silent_holder_is_waited_out)
+        return run_cases([(case.__name__, lambda case=case: case(c)) for case in cases])
+
+
+if __name__ == "__main__":
+    sys.exit(main())
