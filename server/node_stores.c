@@ -176,6 +176,7 @@ static void take_share(struct loop *l, void *arg)
     /* By default the node has half of the machine's memory, and the page cache the other half. */
     uint64_t memory = (uint64_t)((double)n->cache.memory_bytes * part) + 1;
     store_set_sizes(store, &(struct store_sizes){.plain_bytes = memory,
+                                                 .is_memory_outgrown = all > n->cache.memory_bytes,
                                                  .index_bytes = memory / INDEX_PARTS + 1});
     size_t share = own == all ? n->cache.total_bytes
                               : at_least((size_t)((double)n->cache.total_bytes * part), CACHE_MIN);

@@ -97,7 +97,7 @@ static void derive_sizes(struct ldb_shape *s)
     while (level < LDB_LEVELS && s->levels[level].bytes <= plain_bytes) {
         level++;
     }
-    s->first_compressed = level;
+    s->first_compressed = s->sizes.is_memory_outgrown && level == LDB_LEVELS ? level - 1 : level;
 }
 
 void ldb_shape_set(struct ldb_shape *s, const struct store_sizes *sizes)

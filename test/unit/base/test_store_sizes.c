@@ -7,6 +7,7 @@
 #include "base/mem.h"
 #include "base/metrics.h"
 #include "base/rng.h"
+#include "base/store/range.h"
 #include "base/store/sizes.h"
 #include "store/store_internal.h"
 
@@ -347,6 +348,30 @@ static void check_compression(struct fixture *f)
     assert_int_equal(rows_missing(f, f->dir, f->rows), 0);
 }
 
+/* They land in the last level, where no compaction rewrites them. */
+static void tables_for_an_empty_store_are_compressed_on_a_full_node(void **state)
+{
+    enum { STAGE = 1, ROWS = 2000 };
+    struct fixture *f = *state;
+    f->is_ordered = true;
+    open_store(f, (struct store_sizes){.plain_bytes = 1 << 30, .is_memory_outgrown = true});
+    struct store_stage *stage = store_stage_create(f->store, STAGE);
+    for (; f->rows < ROWS; f->rows++) {
+        struct row r = row_of(f, (1U << 24) + f->rows);
+        assert_ok(store_stage_add(stage, slice_make(r.key, sizeof(r.key)),
+                                  slice_make(r.value, sizeof(r.value))));
+    }
+    assert_ok(store_stage_cut(stage));
+    assert_ok(store_stage_sync(stage));
+    uint32_t tables = store_stage_count(stage);
+    store_stage_destroy(stage);
+    assert_ok(store_ingest(f->store, STAGE, tables));
+    assert_in_range(store_disk_size(f->store, slice_str(""), slice_str("")), 1,
+                    ROWS * ROW_BYTES / 2);
+    assert_true(store_approximate_size(f->store, slice_str(""), slice_str("")) >
+                ROWS * ROW_BYTES / 2);
+}
+
 static void data_beyond_memory_is_compressed(void **state)
 {
     check_compression(*state);
@@ -443,6 +468,7 @@ int main(void)
         CASE(rows_that_are_appended_and_deleted_do_not_pile_up),
         CASE(level_0_collects_what_it_is_told_to),
         CASE(data_beyond_memory_is_compressed),
+        CASE(tables_for_an_empty_store_are_compressed_on_a_full_node),
         CASE(so_are_files_that_could_move_down_as_they_are),
         CASE(beyond_the_budget_the_last_level_has_no_filters),
         CASE(files_stay_open_as_far_as_the_limit_allows),

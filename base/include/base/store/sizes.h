@@ -10,8 +10,9 @@ struct store_sizes {      /* In each field, 0 means the default. */
     uint64_t plain_bytes; /* A larger level is compressed. Default: none is. */
     uint64_t
         index_bytes; /* Beyond it, the last level is read without filters. Default: no limit. */
-    uint64_t level0_bytes; /* What level 0 collects for a compaction. Default: four memtables. */
-    unsigned file_divisor; /* Makes table files smaller, so that a test needs less data. */
+    uint64_t level0_bytes;   /* What level 0 collects for a compaction. Default: four memtables. */
+    bool is_memory_outgrown; /* by all stores together, so staged tables are compressed */
+    unsigned file_divisor;   /* Makes table files smaller, so that a test needs less data. */
 };
 
 /* It may be called at any time, and takes effect with the next flush or compaction. */
