@@ -13,7 +13,13 @@ enum {
     TABLES_MAX = 8,
     KEPT_BYTES_MAX = 256 << 10, /* Beyond that, a transaction reads at the leaders. */
     REFUSAL_SLOTS = 256,
-    REFUSAL_MS = 100, /* A table without a lease is tried once in this time. */
+    REFUSAL_MS = 100,  /* A table without a lease is tried once in this time, */
+    REFUSAL_READS = 4, /* and once in so many reads, which the replica counts on. */
+};
+
+struct lease_refusal {
+    uint64_t until_ns;
+    unsigned reads_left;
 };
 
 struct leased_read {
@@ -29,7 +35,7 @@ struct leased_read {
 /* ---- reading ---- */
 
 /* Tables that share a slot only try less often. */
-static uint64_t *refused_until_ns(struct router *r, uint64_t shard_id, uint32_t table_id)
+static struct lease_refusal *refusal_of(struct router *r, uint64_t shard_id, uint32_t table_id)
 {
     if (r->lease_refusals == NULL) {
         r->lease_refusals = mem_zalloc(REFUSAL_SLOTS * sizeof(*r->lease_refusals));
@@ -92,8 +98,13 @@ bool leased_may_read(const struct scan *sc, const struct scan_part *p, bool is_r
         (t->leased.bytes > KEPT_BYTES_MAX || has_to_wait_at_leader(&sc->reserving))) {
         return false;
     }
+    struct lease_refusal *refusal = refusal_of(r, p->shard_id, sc->fr.table_id);
+    if (refusal->reads_left > 0) {
+        refusal->reads_left--;
+        return false;
+    }
     return version_has(meta_version(r->meta), FEATURE_SHORT_LEASES) &&
-           loop_now_ns(r->loop) >= *refused_until_ns(r, p->shard_id, sc->fr.table_id);
+           loop_now_ns(r->loop) >= refusal->until_ns;
 }
 
 static void keep(struct txn *t, const struct scan *sc, Sherd__V1__ReadRequest *q,
@@ -139,8 +150,8 @@ Sherd__V1__ReadReply *leased_read(struct fiber *f, const struct scan *sc, struct
     here.is_reference = s != NULL && s->placement == SHERD__V1__PLACEMENT__PLACEMENT_REFERENCE;
     if (status_consume(rpc_call(f, r->rpc, r->node_id, RPC_SHARD_READ, &here, p->page_arena,
                                 (void **)&reply))) {
-        *refused_until_ns(r, p->shard_id, sc->fr.table_id) =
-            loop_now_ns(r->loop) + ms_to_ns(REFUSAL_MS);
+        *refusal_of(r, p->shard_id, sc->fr.table_id) = (struct lease_refusal){
+            loop_now_ns(r->loop) + ms_to_ns(REFUSAL_MS), here.is_reference ? 0 : REFUSAL_READS - 1};
         return NULL;
     }
     if (is_recorded && has_to_reserve_gap(sc, reply)) {

@@ -14,7 +14,10 @@
 
 enum {
     TABLES_MAX = 256,
-    IN_USE_READS = 8, /* A table is in use if it is read so often within IN_USE_MS. */
+    /* A table is in use if it is read so often within IN_USE_MS. That is more often than a lease is
+     * renewed, so a lease saves calls. A router tries only every fourth read without a lease. */
+    IN_USE_READS = 32,
+    READS_A_TRY = 4,
     IN_USE_MS = 2000,
     REFERENCE_IN_USE_MS = 30000, /* A reference table is so for this long after each read. */
     ASKS_A_LEASE = 4,
@@ -205,7 +208,8 @@ static struct held_table *note_read(struct replica *r, uint32_t table_id, bool i
         t->read_ns = now;
         t->reads = 0;
     }
-    if (++t->reads >= IN_USE_READS || is_reference) {
+    t->reads += now < t->until_ns ? 1 : READS_A_TRY;
+    if (t->reads >= IN_USE_READS || is_reference) {
         t->wanted_until_ns = now + ms_to_ns(is_reference ? REFERENCE_IN_USE_MS : IN_USE_MS);
         if (!r->held.is_renewing) {
             r->held.is_renewing = true;

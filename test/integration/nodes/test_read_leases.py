@@ -15,7 +15,6 @@ from server import await_that, expect, metric, run_cases
 TABLES = """CREATE TABLE rate (id int PRIMARY KEY, n int, name text UNIQUE) WITH (sharding = 'reference');
     CREATE TABLE bill (id serial PRIMARY KEY, n int);
     INSERT INTO rate SELECT g, g % 7, 'r' || g FROM generate_series(1, 3000) g"""
-RATE = "SELECT n FROM rate WHERE id = 1"
 
 
 class Nodes:
@@ -37,9 +36,17 @@ class Nodes:
     def leased(self):
         return metric(self.cluster.sql_port(self.far) + 3, "sherd_shard_leased_reads_total")
 
-    def await_lease(self, conn, sql):
-        before = self.leased()
-        await_that(lambda: query(conn, sql) is not None and self.leased() > before, f"a lease serves {sql}", 90)
+    def use(self, conn, table):
+        for _ in range(40):
+            query(conn, f"SELECT FROM {table} WHERE id = 1")
+
+    def await_lease(self, conn, table, sql=None):
+        def is_leased():
+            self.use(conn, table)
+            before = self.leased()
+            query(conn, sql or f"TABLE {table}")
+            return self.leased() > before
+        await_that(is_leased, f"a lease serves {sql or table}", 90)
 
     def fresh_table(self):
         """A table whose lease has not been revoked yet, and so comes soon."""
@@ -52,7 +59,6 @@ def same_results(c):
     on, off = c.cluster.connect(c.far), c.cluster.connect(c.far)
     query(off, "SET sherd.read_leases = off")
     for table in ("rate", "plain"):
-        c.await_lease(on, f"SELECT n FROM {table} WHERE id = 1")
         for sql in ("SELECT * FROM {} ORDER BY id", "SELECT * FROM {} WHERE name = 'r77'",
                     "SELECT n, count(*) FROM {} GROUP BY 1 ORDER BY 1",
                     "SELECT id FROM {} ORDER BY name DESC LIMIT 5 OFFSET 200", "SELECT * FROM {} WHERE id = 0",
@@ -60,7 +66,7 @@ def same_results(c):
             before = c.leased()
             expected = query(off, sql.format(table))
             expect(c.leased() == before, "the switch has no effect")
-            c.await_lease(on, sql.format(table))
+            c.await_lease(on, table, sql.format(table))
             expect(query(on, sql.format(table)) == expected, f"{sql} on {table}")
 
 
@@ -70,7 +76,7 @@ def changes_show_at_once(c):
     tables = [c.fresh_table() for _ in changes]
     far = c.cluster.connect(c.far)
     for table, (change, expected) in zip(tables, changes.items()):
-        c.await_lease(far, f"TABLE {table}")
+        c.await_lease(far, table)
         query(c.near, change.format(table))
         try:
             got = query(far, f"TABLE {table}")
@@ -79,13 +85,16 @@ def changes_show_at_once(c):
         expect(got == expected, f"after {change}: {got}")
 
 
-def begin_leased(c, conn, begin, sql):
+def begin_leased(c, conn, begin, table):
     """Leaves a transaction open whose read was served under a lease. A statement's first runs reserve their rows at the leader."""
     def is_leased():
-        query(conn, f"INSERT INTO bill (n) VALUES (0); COMMIT; {begin}" if conn.info.transaction_status else begin)
+        if conn.info.transaction_status:
+            query(conn, "INSERT INTO bill (n) VALUES (0); COMMIT")
+        c.use(conn, table)
+        query(conn, begin)
         query(conn, "SELECT sherd_snapshot()")
         before = c.leased()
-        query(conn, sql)
+        query(conn, f"SELECT n FROM {table} WHERE id = 1")
         return c.leased() > before
     await_that(is_leased, "a transaction reads under a lease", 90)
 
@@ -93,9 +102,9 @@ def begin_leased(c, conn, begin, sql):
 def transactions_are_validated(c):
     changed, untouched = c.fresh_table(), c.fresh_table()
     far = c.cluster.connect(c.far)
-    c.await_lease(far, f"TABLE {changed}")
+    c.await_lease(far, changed)
     for table, change, expected in ((changed, 1, "40001"), (untouched, 2, None)):
-        begin_leased(c, far, "BEGIN ISOLATION LEVEL SERIALIZABLE", f"SELECT n FROM {table} WHERE id = 1")
+        begin_leased(c, far, "BEGIN ISOLATION LEVEL SERIALIZABLE", table)
         query(c.near, f"UPDATE {table} SET n = 9 WHERE id = {change}")
         try:
             query(far, "UPDATE rate SET n = n WHERE id = 5; COMMIT")
@@ -109,7 +118,7 @@ def transactions_are_validated(c):
 def writers_wait_for_readers(c):
     """At the default level the reader does not fail, as with a reservation."""
     far = c.cluster.connect(c.far)
-    begin_leased(c, far, "BEGIN", RATE)
+    begin_leased(c, far, "BEGIN", "rate")
     revoked = metric(c.cluster.sql_port(c.leader) + 3, "sherd_shard_lease_revocations_total")
     writer = threading.Thread(target=query, args=(c.near, "UPDATE rate SET n = n + 1 WHERE id = 1"))
     writer.start()
@@ -121,7 +130,7 @@ def writers_wait_for_readers(c):
 def silent_holder_is_waited_out(c):
     table = c.fresh_table()
     far = c.cluster.connect(c.far)
-    c.await_lease(far, f"TABLE {table}")
+    c.await_lease(far, table)
     os.kill(c.cluster.pid(c.far), signal.SIGSTOP)
     with contextlib.ExitStack() as stack:
         stack.callback(os.kill, c.cluster.pid(c.far), signal.SIGCONT)
