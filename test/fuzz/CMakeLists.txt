@@ -46,7 +46,7 @@ target_compile_options(fuzz_sql PRIVATE "SHELL:-iquote ${root}/router" "SHELL:-i
 # The front end alone, with a session and a socket of the test's own.
 set(frontend ${root}/router/frontend)
 sherd_fuzz(fuzz_pgwire COUNT 3000
-  SOURCES ../unit/router/fake_session.c ${frontend}/conn.c ${frontend}/encode.c ${frontend}/input.c
+  SOURCES ../unit/router/fake_session.c ${frontend}/batch.c ${frontend}/conn.c ${frontend}/encode.c ${frontend}/input.c
           ${frontend}/listen.c ${frontend}/query.c ${root}/router/catalog/scram.c ${frontend}/startup.c
           ${root}/router/catalog/encoding.c ${root}/router/catalog/encoding_binary.c ${root}/router/decoding/command_parse.c
   LINK sherd::sql sherd::api_proto PkgConfig::OPENSSL PkgConfig::ICU

@@ -7,6 +7,7 @@
 #include "base/mem.h"
 #include "base/scoped.h"
 #include "decoding/command_parse.h"
+#include "router/forward.h"
 #include "router/router.h"
 
 #include <stdio.h>
@@ -719,4 +720,26 @@ struct status *wal_sender_query(struct fiber *f, struct wal_sender *w, struct sl
 char wal_sender_txn_status(const struct wal_sender *w)
 {
     return session_txn_status(w->conn->session);
+}
+
+/* The front end gathers every batch, and then has to run it as if it had not looked ahead. */
+bool session_may_forward(struct session *s)
+{
+    (void)s;
+    return true;
+}
+
+bool session_would_forward_batch(struct session *s, struct prepared *last)
+{
+    (void)s, (void)last;
+    return true;
+}
+
+struct status *session_forward_batch(struct fiber *f, struct session *s,
+                                     const struct batch_statement *batch, int count,
+                                     const struct batch_sink *to, bool *out_done)
+{
+    (void)f, (void)s, (void)batch, (void)count, (void)to;
+    *out_done = false;
+    return NULL;
 }
