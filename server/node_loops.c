@@ -3,8 +3,8 @@
 
 #include "base/log.h"
 #include "base/mem.h"
+#include "router/crossings.h"
 #include "router/history.h"
-#include "router/load.h"
 #include "router/long_running.h"
 #include "router/router.h"
 #include "shard/server.h"
@@ -220,7 +220,7 @@ struct status *node_loops_report(struct fiber *f, struct node_loops *all, struct
     TRY(gather(f, all, q->changes_since));
     report_long_running(all, a, q);
     if (all->at[0].router != NULL) {
-        load_report_crossing(all->at[0].router, q);
+        crossings_report(all->at[0].router, q);
     }
     size_t replicas = 0, removed = 0;
     for (unsigned i = 0; i < LOOPS_MAX; i++) {

@@ -1,7 +1,7 @@
 /* See crossings.h. */
 #include "crossings.h"
 
-#include "router/load.h"
+#include "router/crossings.h"
 #include "router_shared.h"
 #include "txn_internal.h"
 
@@ -75,7 +75,7 @@ static void close_period(struct crossings *c, uint64_t now_ns)
     }
 }
 
-void load_report_crossing(struct router *r, Sherd__V1__MetaHeartbeatRequest *q)
+void crossings_report(struct router *r, Sherd__V1__MetaHeartbeatRequest *q)
 {
     struct crossings *c = &r->shared->crossings;
     uint64_t now_ns = loop_now_ns(r->loop);

@@ -13,8 +13,4 @@ void load_explain_hot_spots(const struct catalog *c, struct arena *a,
 void load_list_tables(const struct catalog *c, struct arena *a, size_t names_max,
                       Sherd__V1__MetaStatusReply *status);
 
-/* Adds the tables that most transactions of this node write in different shards to a heartbeat. */
-struct router;
-void load_report_crossing(struct router *r, Sherd__V1__MetaHeartbeatRequest *q);
-
 #endif
