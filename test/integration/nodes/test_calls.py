@@ -55,9 +55,10 @@ class Nodes:
         await_that(lambda: polled() > before + 100, f"the loop of node {node} polls", PATIENCE)
 
     @contextlib.contextmanager
-    def load(self, node):
-        """Bursts of reads in transactions that count themselves."""
+    def load(self, node, forward_calls="off"):
+        """Bursts of reads in transactions that count themselves. A burst that is forwarded is only one call."""
         conn, is_over, errors = self.servers[node].connect(), threading.Event(), []
+        query(conn, f"SET sherd.forward_calls = {forward_calls}")
 
         def run():
             while not is_over.wait(0.1):
@@ -101,7 +102,7 @@ def leaders_follow(nodes):
     query(once, "CREATE TABLE u (i serial)")
     query(once, "BEGIN; SELECT setval('u_i_seq', 5); INSERT INTO u DEFAULT VALUES")  # cannot be run again
     nodes.cli("shard", "release", 2)
-    with nodes.load(3):
+    with nodes.load(3, "auto"):
         end = time.monotonic() + 7
         while time.monotonic() < end:
             expect(nodes.leaders()[0] != 3, "the lead has moved under a transaction that cannot be run again")
