@@ -11,7 +11,7 @@
 #include "session/retry/restore.h"
 #include "session/functions/advisory.h"
 #include "hooks.h"
-#include "session/forward/state.h"
+#include "session/forward/forward_state.h"
 #include "session/routine/notices.h"
 #include "session/notify/notify.h"
 #include "spool.h"

@@ -76,7 +76,7 @@ static void raise_number(struct fiber *f, struct client *c)
     if (now() < next_raise_ns[kind]) {
         return;
     }
-    next_raise_ns[kind] = now() + ms_to_ns(RAISE_EVERY_MS + below(2 * RAISE_EVERY_MS));
+    next_raise_ns[kind] = now() + ms_to_ns(RAISE_EVERY_MS + below(UINT64_C(2) * RAISE_EVERY_MS));
     struct sql_result r = {0};
     client_begin(f, c);
     struct status *st = sql(f, c, NULL, "BEGIN");
