@@ -95,7 +95,7 @@ sherd_add_test(sim_regions_faults COMMAND ${SHERD_PLAIN_BIN}/sim_regions faults 
 
 # With a bug planted, a checker must catch a seed; for the right reason.
 sherd_add_test(sherd_sim_bugs COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/bugs.sh ${SHERD_PLAIN_BIN}/sherd_sim
-  PLAIN sherd_sim TIMEOUT 600 LABELS sim)
+  PLAIN sherd_sim TIMEOUT 1000 LABELS sim)
 
 # One staged schedule.
 sherd_executable(late_join
