@@ -997,6 +997,8 @@ struct status *part_read(struct fiber *f, struct part *p, struct arena *a,
         st = status_new(INVALID, "a locking read needs a transaction");
     } else {
         st = req->ts != 0 ? run_given(f, &rd, &b) : run_latest(f, &rd, &b);
+        /* A fence ends no workspace of this read, and its keys may have been wiped while it waited. */
+        st = st != NULL ? st : fences_check(p, rd.fr->table_id, rd.fr->schema_version);
     }
     if (st == NULL && rd.newest != 0) {
         fill_conflict(&rd);
