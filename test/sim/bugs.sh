@@ -82,7 +82,7 @@ expect 800 --workload rates --bug LEASE_NOT_VALIDATED
 expect 100 --workload forward --bug LOAN_NOT_RESOLVED
 expect 100 --workload forward --bug TXN_READS_NOT_LOCKED
 expect 500 --workload index --bug FILL_NO_MARK
-expect 500 --workload index --bug FILL_NO_COUNT
+expect 500 --calm --workload index --bug FILL_NO_COUNT
 for bug in NO_CLOSE NO_HOLD NO_BASE NO_PAST WIPE_EARLY NOTES_EARLY; do
     expect 100 --workload backup --bug BACKUP_$bug
 done
