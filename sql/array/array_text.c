@@ -1,6 +1,7 @@
 /* The text form of arrays: '{{1,2},{3,NULL}}', '[0:1]={"a b",c}'. */
 #include "sql/array.h"
 
+#include "types/quoted.h"
 #include "types/value.h"
 #include "base/stack.h"
 
@@ -294,14 +295,7 @@ static void put_element(struct buf *out, type_oid element, struct slice text)
         buf_put_slice(out, text);
         return;
     }
-    buf_put_u8(out, '"');
-    for (size_t i = 0; i < text.len; i++) {
-        if (text.data[i] == '"' || text.data[i] == '\\') {
-            buf_put_u8(out, '\\');
-        }
-        buf_put_u8(out, text.data[i]);
-    }
-    buf_put_u8(out, '"');
+    quoted_put(out, text, QUOTED_BACKSLASH);
 }
 
 int array_opens(const struct array_shape *s, int i)

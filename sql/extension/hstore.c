@@ -2,6 +2,7 @@
 #include "hstore.h"
 
 #include "../search/text_search.h"
+#include "types/quoted.h"
 #include "types/type_ops.h"
 #include "types/value.h"
 #include "sql/array.h"
@@ -160,14 +161,7 @@ static void put_text(struct buf *out, struct datum text)
         buf_printf(out, "NULL");
         return;
     }
-    buf_put_u8(out, '"');
-    for (uint32_t i = 0; i < text.len; i++) {
-        if (text.p[i] == '"' || text.p[i] == '\\') {
-            buf_put_u8(out, '\\');
-        }
-        buf_put_u8(out, text.p[i]);
-    }
-    buf_put_u8(out, '"');
+    quoted_put(out, slice_make(text.p, text.len), QUOTED_BACKSLASH);
 }
 
 static void hstore_output(UNUSED const struct type_io *io, UNUSED const struct type_info *t,

@@ -2,6 +2,7 @@
 #include "sql/composite.h"
 
 #include "functions/funcs.h"
+#include "quoted.h"
 #include "type_ops.h"
 #include "value.h"
 
@@ -344,16 +345,9 @@ void composite_put_text(struct buf *out, struct slice field)
         is_quoted |= strchr("\"\\(), \t\n\r\v\f", field.data[i]) != NULL;
     }
     if (is_quoted) {
-        buf_put_u8(out, '"');
-    }
-    for (size_t i = 0; i < field.len; i++) {
-        if (field.data[i] == '"' || field.data[i] == '\\') {
-            buf_put_u8(out, field.data[i]);
-        }
-        buf_put_u8(out, field.data[i]);
-    }
-    if (is_quoted) {
-        buf_put_u8(out, '"');
+        quoted_put(out, field, QUOTED_DOUBLED);
+    } else {
+        buf_put_slice(out, field);
     }
 }
 

@@ -2,6 +2,7 @@
 #include "range.h"
 
 #include "datetime/datetime_internal.h"
+#include "quoted.h"
 #include "type_ops.h"
 #include "value.h"
 
@@ -518,16 +519,9 @@ static void put_bound(const struct type_io *io, type_oid subtype, const struct b
         is_quoted |= strchr("\"\\()[], \t\n\r\v\f", b.data[i]) != NULL;
     }
     if (is_quoted) {
-        buf_put_u8(out, '"');
-    }
-    for (size_t i = 0; i < b.len; i++) {
-        if (b.data[i] == '"' || b.data[i] == '\\') {
-            buf_put_u8(out, b.data[i]);
-        }
-        buf_put_u8(out, b.data[i]);
-    }
-    if (is_quoted) {
-        buf_put_u8(out, '"');
+        quoted_put(out, buf_slice(&b), QUOTED_DOUBLED);
+    } else {
+        buf_put_slice(out, buf_slice(&b));
     }
     buf_deinit(&b);
 }
