@@ -39,20 +39,35 @@ struct status *send_text_row(struct fiber *f, struct sink *sink, const char *col
     return st;
 }
 
+/* Every statement ends with a tag, and snprintf() would be 2 % of a point read. */
+static void counted_tag(const char *words, uint64_t count, char *out, size_t size)
+{
+    char digits[20];
+    size_t n = 0, len = strlen(words);
+    do {
+        digits[sizeof(digits) - ++n] = (char)('0' + count % 10);
+        count /= 10;
+    } while (count != 0);
+    ASSERT(len + n < size);
+    memcpy(out, words, len);
+    memcpy(out + len, digits + sizeof(digits) - n, n);
+    out[len + n] = '\0';
+}
+
 void execute_tag(const struct plan *p, uint64_t affected, uint64_t sent, char *out, size_t size)
 {
     switch (plan_tag(p)) {
     case PLAN_INSERT:
-        snprintf(out, size, "INSERT 0 %llu", (unsigned long long)affected);
+        counted_tag("INSERT 0 ", affected, out, size);
         break;
     case PLAN_UPDATE:
-        snprintf(out, size, "UPDATE %llu", (unsigned long long)affected);
+        counted_tag("UPDATE ", affected, out, size);
         break;
     case PLAN_DELETE:
-        snprintf(out, size, "DELETE %llu", (unsigned long long)affected);
+        counted_tag("DELETE ", affected, out, size);
         break;
     case PLAN_MERGE:
-        snprintf(out, size, "MERGE %llu", (unsigned long long)affected);
+        counted_tag("MERGE ", affected, out, size);
         break;
     case PLAN_EXPLAIN:
         snprintf(out, size, "EXPLAIN");
@@ -61,7 +76,7 @@ void execute_tag(const struct plan *p, uint64_t affected, uint64_t sent, char *o
         if (plan_procedure(p) != NULL) {
             snprintf(out, size, "CALL");
         } else {
-            snprintf(out, size, "SELECT %llu", (unsigned long long)sent);
+            counted_tag("SELECT ", sent, out, size);
         }
     }
 }

@@ -282,8 +282,10 @@ char session_txn_status(const struct session *s)
 uint64_t session_txn_deadline(struct session *s)
 {
     uint64_t ms = settings_values(s)->transaction_timeout_ms;
-    uint64_t since = s->txn_since_ns != 0 ? s->txn_since_ns : loop_clock_ns(s->router->loop);
-    return ms != 0 ? since + ms_to_ns(ms) : 0;
+    if (ms == 0) {
+        return 0;
+    }
+    return (s->txn_since_ns != 0 ? s->txn_since_ns : loop_clock_ns(s->router->loop)) + ms_to_ns(ms);
 }
 
 static void txn_clock_starts(struct session *s)
