@@ -14,10 +14,11 @@
 
 enum {
     TABLES_MAX = 256,
-    /* A table is in use if it is read so often within IN_USE_MS. That is more often than a lease is
-     * renewed, so a lease saves calls. A router tries only every fourth read without a lease. */
-    IN_USE_READS = 32,
-    READS_A_TRY = 4,
+    /* A table is in use if it is read so often within IN_USE_MS. That is five times as often as a
+     * lease is renewed, so a lease saves calls. Between regions it is the waits that count. */
+    IN_USE_READS = 128,
+    DISTANT_IN_USE_READS = 8,
+    READS_A_TRY = 4, /* Without a lease, a router tries one read in so many (REFUSAL_READS). */
     IN_USE_MS = 2000,
     REFERENCE_IN_USE_MS = 30000, /* A reference table is so for this long after each read. */
     ASKS_A_LEASE = 4,
@@ -32,7 +33,7 @@ enum {
 
 struct held_table {
     uint32_t table_id;
-    unsigned reads; /* since read_ns */
+    unsigned reads, reads_in_use; /* since read_ns; how many are enough */
     uint64_t read_ns, wanted_until_ns, ask_from_ns;
     uint64_t until_ns; /* The lease ends then. The rest is as the leader has told it. */
     uint64_t newest, index, epoch, high;
@@ -190,6 +191,14 @@ static bool is_leased(const struct replica *r, const struct held_table *t, uint6
            (group_applied_index(r->group) >= t->index || bug_on(BUG_LEASE_READ_EARLY));
 }
 
+static unsigned reads_in_use(const struct shard_server *s)
+{
+    if (nodes_span_regions(s->o.meta)) {
+        return DISTANT_IN_USE_READS;
+    }
+    return s->o.lease_reads != 0 ? s->o.lease_reads : IN_USE_READS;
+}
+
 /* NULL if there are too many. */
 static struct held_table *note_read(struct replica *r, uint32_t table_id, bool is_reference,
                                     uint64_t now)
@@ -207,9 +216,10 @@ static struct held_table *note_read(struct replica *r, uint32_t table_id, bool i
     if (t->reads == 0 || now - t->read_ns > ms_to_ns(IN_USE_MS)) {
         t->read_ns = now;
         t->reads = 0;
+        t->reads_in_use = reads_in_use(r->server);
     }
     t->reads += now < t->until_ns ? 1 : READS_A_TRY;
-    if (t->reads >= IN_USE_READS || is_reference) {
+    if (t->reads >= t->reads_in_use || is_reference) {
         t->wanted_until_ns = now + ms_to_ns(is_reference ? REFERENCE_IN_USE_MS : IN_USE_MS);
         if (!r->held.is_renewing) {
             r->held.is_renewing = true;

@@ -300,6 +300,7 @@ static void boot_fiber(struct fiber *f, void *arg)
                                       .replica_check_ms = c->replica_check_ms,
                                       .ahead_rows = 2,
                                       .lease_quiet_ms = 20,
+                                      .lease_reads = 16,
                                       .turn_rows = c->turn_rows,
                                       .gc_ttl_s = c->gc_ttl_s,
                                       .outcome_ttl_s = c->gc_ttl_s};

@@ -260,6 +260,23 @@ static void count_far_calls(struct fiber *f, struct client *c, const void *arg)
     expect_trips(f, c, "SELECT v FROM everywhere WHERE id = 1", 1, 1);
 }
 
+/* A single distant client cannot read often, and gains most from a lease. */
+static void count_slow_reader(struct fiber *f, struct client *c, const void *arg)
+{
+    (void)arg;
+    int trips = 0;
+    for (int i = 0; i < 60; i++) {
+        pause_ms(f, 50);
+        client_begin(f, c);
+        uint64_t begin_ns = now();
+        sql_must(f, c, NULL, "SELECT v FROM seldom WHERE id = 1");
+        trips += i < 40 ? 0 : round_trips_since(begin_ns);
+    }
+    if (trips != 0) {
+        cluster_fail(&world.cluster, "20 reads of an unwritten table took %d round trips", trips);
+    }
+}
+
 /* The first write pays for the leases of the reads before it. */
 static void count_revocation(struct fiber *f, struct client *c, const void *arg)
 {
@@ -283,13 +300,16 @@ static void far_call_costs(void)
            "CREATE TABLE everywhere (id int PRIMARY KEY, v int) "
            "WITH (sharding = 'reference', leader_region = 'eu');"
            "CREATE TABLE far (id int PRIMARY KEY, v int) WITH (regions = 'eu');"
+           "CREATE TABLE seldom (id int PRIMARY KEY, v int) "
+           "WITH (replicas = 7, leader_region = 'eu'); INSERT INTO seldom VALUES (1, 0);"
            "INSERT INTO far VALUES (1, 0), (2, 0); INSERT INTO everywhere VALUES (1, 0);"
            "CREATE PROCEDURE ten_steps() LANGUAGE plpgsql AS $$ BEGIN FOR i IN 1..10 LOOP "
            "UPDATE far SET v = v + 1 WHERE id = i % 2 + 1; END LOOP; END $$");
     await_rules(EU);
     run_on(EU, await_no_row,
-           "SELECT 1 WHERE NOT EXISTS (SELECT FROM sherd_shards WHERE cardinality(replicas || "
-           "learners) = 7)");
+           "SELECT FROM sherd_shards WHERE cardinality(replicas || learners) = 7 "
+           "HAVING count(*) < 2");
+    run_on(US, count_slow_reader, NULL);
     run_on(US, count_far_calls, NULL);
     run_on(EU, count_revocation, NULL);
 }
