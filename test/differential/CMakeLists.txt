@@ -12,6 +12,9 @@ sherd_add_test(differential_combined COMMAND ${SHERD_PYTHON} ${CMAKE_SOURCE_DIR}
 sherd_add_test(differential_stream COMMAND ${SHERD_PYTHON} ${CMAKE_SOURCE_DIR}/test/differential/combined/run.py --cases 6 --seed 10
   --switches stream+force_retry,stream+conflicts
   PLAIN sherd sherdd TIMEOUT 600 LABELS sql ENVIRONMENT SHERD_BIN=${SHERD_PLAIN_BIN} PYTHONDONTWRITEBYTECODE=1)
+sherd_add_test(differential_forwarded COMMAND ${SHERD_PYTHON} ${CMAKE_SOURCE_DIR}/test/differential/combined/run.py --cases 4 --seed 100
+  --nodes 3 --switches forward_calls
+  PLAIN sherd sherdd TIMEOUT 300 LABELS sql ENVIRONMENT SHERD_BIN=${SHERD_PLAIN_BIN} PYTHONDONTWRITEBYTECODE=1)
 sherd_add_test(differential_switched COMMAND ${SHERD_PYTHON} ${CMAKE_SOURCE_DIR}/test/differential/switched.py --sample 6 --seed 2
   plpgsql routines triggers writes django crdb
   PLAIN sherd sherdd TIMEOUT 1200 LABELS sql ENVIRONMENT SHERD_BIN=${SHERD_PLAIN_BIN} PYTHONDONTWRITEBYTECODE=1)

@@ -12,6 +12,9 @@ from wire import Wire
 SWITCHES = {"force_retry": "on", "force_replay": "on", "inline_functions": "off", "row_batches": "off", "fast_writes": "off",
             "pushdown": "off", "plan_cache": "off", "use_indexes": "off", "split_tables": "on", "catalog_shortcuts": "off",
             "move_session": "always"}
+# These act only on several nodes, so "each" leaves them out.
+CLUSTER_SWITCHES = {"forward_calls": "always"}
+VALUES = {**SWITCHES, **CLUSTER_SWITCHES}
 
 
 def combinations(text, known=tuple(SWITCHES)):
@@ -24,14 +27,14 @@ def combinations(text, known=tuple(SWITCHES)):
 
 def statements(combination):
     """The SET statements of the switches that a combination names."""
-    return [f"SET sherd.{name} = {SWITCHES[name]}" for name in combination.split("+") if name in SWITCHES]
+    return [f"SET sherd.{name} = {VALUES[name]}" for name in combination.split("+") if name in VALUES]
 
 
 def missing(port):
     """The switches that this server does not have. SET would accept them, as it accepts any name with a dot."""
     with contextlib.closing(Wire(port)) as wire:
         present = {name for name, in wire.rows("SELECT name FROM pg_settings")}
-    return {name for name in SWITCHES if f"sherd.{name}" not in present}
+    return {name for name in VALUES if f"sherd.{name}" not in present}
 
 
 def apply(port, combination=None):
@@ -39,7 +42,7 @@ def apply(port, combination=None):
     combination = combination or os.environ.get("SHERD_SWITCHES")
     if not combination:
         return
-    if unknown := set(combination.split("+")) - (set(SWITCHES) - missing(port)):
+    if unknown := set(combination.split("+")) - (set(VALUES) - missing(port)):
         raise RuntimeError(f"this server has no switch {', '.join(unknown)}")
     with contextlib.closing(Wire(port)) as wire:
         for statement in statements(combination):

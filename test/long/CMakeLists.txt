@@ -25,6 +25,8 @@ sherd_long(differential 8 env SHERD_ELECTION_MS=5000 ${tests}/differential/run.p
 sherd_long(differential_combined 8 ${tests}/differential/combined/run.py --statements 200000 --jobs 2)
 sherd_long(differential_stream 8 ${tests}/differential/combined/run.py --statements 50000 --jobs 2
   --switches stream,stream+force_retry,stream+force_replay,stream+conflicts,stream+split_tables+fast_writes)
+sherd_long(differential_forwarded 8 ${tests}/differential/combined/run.py --statements 50000 --jobs 2 --nodes 3
+  --switches forward_calls,forward_calls+split_tables)
 sherd_long(differential_switched 8 ${tests}/differential/switched.py --jobs 2)
 sherd_long(chaos 4 ${tests}/chaos/run.py --all)
 sherd_long(chaos_partial 1 ${tests}/chaos/partial.py --rounds 3)

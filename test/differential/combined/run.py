@@ -157,7 +157,7 @@ def features(text):
 
 
 def switch_combinations(text):
-    return switches.combinations(text.replace("each", ",".join(ALL_SWITCHES)), (*ALL_SWITCHES, STREAM))
+    return switches.combinations(text.replace("each", ",".join(ALL_SWITCHES)), (*ALL_SWITCHES, *switches.CLUSTER_SWITCHES, STREAM))
 
 
 def main():
@@ -172,7 +172,7 @@ def main():
     parser.add_argument("--without", type=features, default=[], metavar="FEATURES", help="these in no case")
     parser.add_argument("--switches", type=switch_combinations, default="each",
                         help=f"sherd plays each case under each of these too, with commas; a+b is two at once: {' '.join(ALL_SWITCHES)}; "
-                             f"and {STREAM}, which is not among each")
+                             f"and {STREAM} and {' '.join(switches.CLUSTER_SWITCHES)} (with --nodes 3), which are not among each")
     parser.add_argument("--plays", type=int, default=len(ALL_SWITCHES),
                         help="at most so many for the switches of a case, which then share plays at random")
     parser.add_argument("--reduce", type=float, default=60, metavar="SECONDS", help="the time for reducing one difference")

@@ -962,6 +962,25 @@ static void a_fenced_table_refuses_older_versions(void **state)
     call_free(&r);
 }
 
+static void a_read_that_has_waited_meets_a_later_fence(void **state)
+{
+    struct world *w = *state;
+    put(w, "+a=1");
+    w->hold = true;
+    struct txn t = txn_new(w, 0), none = {.w = w};
+    struct call c, r;
+    call_write(&c, &t, "a=2", true);
+    sherd__v1__handle__init(&none.handle);
+    call_read(&r, &none, ++w->clock, "a", "z");
+    assert_false(r.is_done);
+    state_fence_put(w->state, 7, 5);
+    w->hold = false;
+    world_apply(w);
+    assert_true(r.is_done);
+    assert_true(status_is(r.st, STATUS_MOVED));
+    call_free(&r);
+}
+
 /* ---- what cannot be run again ---- */
 
 struct spare {
@@ -1113,6 +1132,7 @@ int main(void)
         WORLD_TEST(a_joined_row_that_has_changed_is_a_conflict_that_keeps_its_lock),
         WORLD_TEST(sixty_four_on_one_row_take_their_turns),
         WORLD_TEST(a_fenced_table_refuses_older_versions),
+        WORLD_TEST(a_read_that_has_waited_meets_a_later_fence),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
