@@ -277,18 +277,20 @@ static void take_along(struct part *p, const Sherd__V1__FenceRequest *q)
 
 /* W5: an open workspace with an older version will not be prepared (P2). Its locks go at once: the
  * schema change may need them, while their owner waits for the schema change. Nor will one of a
- * fenced router, which may never answer again. */
+ * fenced router, which may never answer again. That one goes even if it has only read, or a split
+ * or a move might wait for it. */
 static void drop_doomed(struct part *p, const Sherd__V1__FenceRequest *q)
 {
     LIST_FOREACH_SAFE(it, next, &p->works)
     {
         struct work *w = LIST_ITEM(it, struct work, link);
         bool is_doomed = q->table_id == 0 && w->id.incarnation == q->version;
+        bool is_in_the_way = is_doomed || w->owner.hold_count > 0 || w->pieces != NULL;
         for (size_t i = 0; i < w->table_count; i++) {
             is_doomed |= q->table_id != 0 && w->tables[i].table_id == q->table_id &&
                          w->tables[i].version < q->version;
         }
-        if (is_doomed && w->state == WORK_OPEN && (w->owner.hold_count > 0 || w->pieces != NULL)) {
+        if (is_doomed && w->state == WORK_OPEN && is_in_the_way) {
             part_drop(p, w);
         }
     }

@@ -8,6 +8,7 @@
 #include "base/check.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "base/scoped.h"
 #include "server_impl.h"
 
 #include "cmocka_all.h"
@@ -754,6 +755,48 @@ static void a_fenced_router_is_refused_and_forgotten(void **state)
     finish();
 }
 
+static void fence_reader(struct fiber *f, struct world_node *n)
+{
+    SCOPED_ARENA(a);
+    SCOPED_BUF(bytes);
+    struct row_column col = {.type = TYPE_TEXT, .typmod = -1};
+    struct key_span span = {.start = slice_str("a"), .end = slice_str("z")};
+    fragment_encode(&bytes, &(struct fragment){.table_id = 7,
+                                               .index_id = 1,
+                                               .nspans = 1,
+                                               .spans = &span,
+                                               .nrow_columns = 1,
+                                               .row_columns = &col,
+                                               .with_key = true,
+                                               .limit = -1});
+    uint64_t ts = 0;
+    struct ctxn t;
+    ctxn_init(&t, 2, ++txn_counter, 0, n->id);
+    world_ok(ctxn_write(f, n, &t, '+', "b", "1", true, &ts), __FILE__, __LINE__);
+    ctxn_init(&t, 2, ++txn_counter, ts, 0);
+    t.ref.cannot_rerun = true;
+    Sherd__V1__ReadRequest q = SHERD__V1__READ_REQUEST__INIT;
+    q.shard_id = 2;
+    q.txn = &t.ref;
+    q.ts = ts;
+    q.fragment = (ProtobufCBinaryData){bytes.len, bytes.data};
+    Sherd__V1__ReadReply *r = NULL;
+    world_ok(call(f, n, RPC_SHARD_READ, &q, a, (void **)&r), __FILE__, __LINE__);
+    assert_non_null(r->handle);
+    fence_incarnation(f, n, 2, t.id.incarnation, false);
+}
+
+static void a_split_does_not_wait_for_the_reads_of_a_fenced_router(void **state)
+{
+    (void)state;
+    start(3, 3);
+    world_spawn(&w, 1, fence_reader);
+    world_run(&w, 60 * SECOND);
+    world_spawn(&w, 1, split_quietly);
+    world_run(&w, 60 * SECOND);
+    finish();
+}
+
 /* ---- deadlocks ---- */
 
 static int deadlock_victims, deadlock_winners;
@@ -883,6 +926,7 @@ int main(void)
         cmocka_unit_test(orphaned_transactions_are_decided),
         cmocka_unit_test(a_wide_orphan_commits_only_if_all_have_prepared),
         cmocka_unit_test(a_fenced_router_is_refused_and_forgotten),
+        cmocka_unit_test(a_split_does_not_wait_for_the_reads_of_a_fenced_router),
         cmocka_unit_test(a_deadlock_across_shards_has_one_victim_soon),
         cmocka_unit_test(a_deadlock_beside_a_long_wait_is_found_as_soon),
     };
