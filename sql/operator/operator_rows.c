@@ -134,6 +134,10 @@ struct batch *rows_batch(struct arena *a, int ncols, const uint32_t *types, stru
 
 /* ---- tables ---- */
 
+/* Each row of a large table misses the processor's caches, so a batch would outlast the time slice
+ * of a tenant. */
+enum { ROWS_A_LOOK = 128 };
+
 struct status *row_table_init(struct row_table *t, struct arena *a)
 {
     *t = (struct row_table){.a = a, .mask = BUCKETS_MIN - 1};
@@ -148,9 +152,7 @@ static struct status *row_table_grow(struct row_table *t)
     TRY(arena_reserve(t->a, sizeof(struct row *) * cap));
     struct row **fresh = ARENA_ARRAY(t->a, struct row *, cap);
     for (uint32_t i = 0; i <= t->mask; i++) {
-        if (i % 4096 == 4095) {
-            TRY(turn_share_here());
-        }
+        TRY(i % ROWS_A_LOOK == ROWS_A_LOOK - 1 ? turn_share_here() : NULL);
         struct row *reversed = NULL;
         for (struct row *r = t->buckets[i], *next; r != NULL; r = next) {
             next = r->next; /* twice around keeps the order within a bucket */
@@ -177,7 +179,7 @@ struct status *row_table_add(struct row_table *t, struct row *row)
     row->next = *head;
     *head = row;
     t->count++;
-    return NULL;
+    return t->count % ROWS_A_LOOK == 0 ? turn_share_here() : NULL;
 }
 
 struct row *row_table_find(const struct row_table *t, uint64_t hash, const struct batch *in, int r,
