@@ -318,15 +318,21 @@ FUNC(fn_array_fill)
         return status_sql(INVALID, "22004", "dimension array or low bound array cannot be null");
     }
     struct array_shape s = {.ndim = array_count(&args[1])}, given;
+    int64_t numbers[2][ARRAY_DIMS_MAX] = {{0}}; /* the lengths and the lower bounds */
     for (int a = 1; a < nargs && a < 3; a++) {
         array_shape(&args[a], &given);
         if (given.ndim > 1) {
             return status_detail(status_sql(INVALID, "2202E", "wrong number of array subscripts"),
                                  "Dimension array must be one dimensional.");
         }
-        for (int i = 1; i <= array_count(&args[a]); i++) {
-            if (array_get(&args[a], i).is_null) {
+        struct array_iter it;
+        struct datum number;
+        for (array_iter_init(&it, &args[a]); array_next(&it, &number);) {
+            if (number.is_null) {
                 return status_sql(INVALID, "22004", "dimension values cannot be null");
+            }
+            if (it.index <= ARRAY_DIMS_MAX) {
+                numbers[a - 1][it.index - 1] = number.i;
             }
         }
     }
@@ -341,8 +347,7 @@ FUNC(fn_array_fill)
     }
     int64_t count = s.ndim > 0;
     for (int i = 0; i < s.ndim; i++) {
-        int64_t len = array_get(&args[1], i + 1).i;
-        int64_t lower = nargs > 2 ? array_get(&args[2], i + 1).i : 1;
+        int64_t len = numbers[0][i], lower = nargs > 2 ? numbers[1][i] : 1;
         if (len < 0) {
             return status_sql(LIMIT, "54000", "array size exceeds the maximum allowed (%d)",
                               134217727);

@@ -178,10 +178,14 @@ struct interval interval_apply_typmod(struct interval iv, int32_t typmod)
 
 /* ---- words ---- */
 
-static const struct {
-    const char *word; /* words of ten letters and more match by their first ten */
+enum { WORD_MAX = 10 }; /* words of ten letters and more match by their first ten */
+
+struct unit_word {
+    char word[12];
     enum time_unit unit;
-} unit_words[] = {
+};
+
+static const struct unit_word unit_words[] = {
     {"us", UNIT_USEC},
     {"usec", UNIT_USEC},
     {"usecs", UNIT_USEC},
@@ -240,10 +244,7 @@ static const struct {
     {"millennium", UNIT_MILLENNIUM},
 };
 
-static const struct {
-    const char *word;
-    enum time_unit unit;
-} field_words[] = {
+static const struct unit_word field_words[] = {
     {"epoch", UNIT_EPOCH},
     {"dow", UNIT_DOW},
     {"isodow", UNIT_ISODOW},
@@ -256,32 +257,28 @@ static const struct {
     {"timezone_m", UNIT_TIMEZONE_MINUTE},
 };
 
-enum { WORD_MAX = 10 };
-
-static struct slice cut_word(struct slice w)
+/* This runs for each row of date_trunc() and extract(), so it compares whole words at once. */
+static enum time_unit find_unit(const struct unit_word *words, size_t count, struct slice text)
 {
-    return slice_make(w.data, w.len > WORD_MAX ? WORD_MAX : w.len);
-}
-
-enum time_unit unit_of_word(struct slice word)
-{
-    word = cut_word(word);
-    for (size_t i = 0; i < sizeof unit_words / sizeof *unit_words; i++) {
-        if (slice_is_word(word, unit_words[i].word)) {
-            return unit_words[i].unit;
+    char word[sizeof words->word] = {0};
+    for (size_t i = 0; i < text.len && i < WORD_MAX; i++) {
+        word[i] = (char)ascii_lower(text.data[i]);
+    }
+    for (size_t i = 0; i < count; i++) {
+        if (word[0] == words[i].word[0] && memcmp(word, words[i].word, sizeof word) == 0) {
+            return words[i].unit;
         }
     }
     return UNIT_NONE;
 }
 
+enum time_unit unit_of_word(struct slice word)
+{
+    return find_unit(unit_words, sizeof unit_words / sizeof *unit_words, word);
+}
+
 enum time_unit unit_of_field(struct slice word)
 {
-    enum time_unit u = unit_of_word(word);
-    word = cut_word(word);
-    for (size_t i = 0; u == UNIT_NONE && i < sizeof field_words / sizeof *field_words; i++) {
-        if (slice_is_word(word, field_words[i].word)) {
-            u = field_words[i].unit;
-        }
-    }
-    return u;
+    enum time_unit u = find_unit(field_words, sizeof field_words / sizeof *field_words, word);
+    return u != UNIT_NONE ? u : unit_of_word(word);
 }

@@ -194,31 +194,63 @@ static bool container_is_sound(struct slice v)
            ends_rise(v, 1 + nkeys, n, 1, &size) && size == v.len;
 }
 
-static bool visited_is_sound(const struct jsonb_walk *w)
+static inline bool scalar_is_sound(struct slice v)
 {
-    if (w->kind == JSON_ARRAY || w->kind == JSON_OBJECT) {
-        return w->depth < JSON_DEPTH_MAX && container_is_sound(w->value);
-    }
-    uint8_t head = w->value.data[0];
+    uint8_t head = v.data[0];
     if (head == JSON_NUMBER) {
-        struct datum d = jsonb_number(w->value);
+        struct datum d = jsonb_number(v);
         return numeric_check(datum_slice(&d)) && !numeric_is_nan(&d) && !numeric_is_inf(&d);
     }
-    return head == JSON_STRING || (head < JSON_NUMBER && w->value.len == 1);
+    return head == JSON_STRING || (head < JSON_NUMBER && v.len == 1);
 }
 
-bool jsonb_check(struct slice bytes)
+static bool is_container(struct slice v)
 {
-    if (bytes.len == 0) {
-        return false;
-    }
+    return jsonb_kind(v) == JSON_ARRAY || jsonb_kind(v) == JSON_OBJECT;
+}
+
+/* Not inlined, so that the frames of the recursion do not each have room for a walk. */
+static __attribute__((noinline)) bool deep_is_sound(struct slice v, int depth)
+{
     struct jsonb_walk w;
-    for (jsonb_walk_init(&w, bytes); jsonb_walk_next(&w);) {
-        if (!w.is_end && !visited_is_sound(&w)) {
+    for (jsonb_walk_init(&w, v); jsonb_walk_next(&w);) {
+        if (!w.is_end && !(is_container(w.value)
+                               ? depth + w.depth < JSON_DEPTH_MAX && container_is_sound(w.value)
+                               : scalar_is_sound(w.value))) {
             return false;
         }
     }
     return true;
+}
+
+/* Every stored value is checked when it is read. Recursion takes a third of the time of a walk, but
+ * the stack has no room for all levels. */
+static bool nested_is_sound(struct slice v, int depth)
+{
+    enum { RECURSION_MAX = 8 };
+    if (depth == RECURSION_MAX) {
+        return deep_is_sound(v, depth);
+    }
+    if (!container_is_sound(v)) {
+        return false;
+    }
+    uint32_t n = jsonb_count(v), from = 0;
+    size_t ends = jsonb_kind(v) == JSON_OBJECT ? 1 + (size_t)n : 1;
+    const uint8_t *base = n > 0 ? jsonb_member(v, 0).data : NULL;
+    for (uint32_t i = 0; i < n; i++) {
+        uint32_t to = word(v, ends + i);
+        struct slice member = slice_make(base + from, to - from);
+        if (!(is_container(member) ? nested_is_sound(member, depth + 1) : scalar_is_sound(member))) {
+            return false;
+        }
+        from = to;
+    }
+    return true;
+}
+
+bool jsonb_check(struct slice bytes)
+{
+    return bytes.len > 0 && (is_container(bytes) ? nested_is_sound(bytes, 0) : scalar_is_sound(bytes));
 }
 
 /* ---- order ---- */

@@ -111,6 +111,16 @@ static double read_back(const char *text, bool is_float)
     return is_float ? (double)strtof(text, NULL) : strtod(text, NULL);
 }
 
+/* Of text such as "e+05". */
+static int exponent_of(const char *e)
+{
+    int n = 0;
+    for (const char *p = e + 2; *p != '\0'; p++) {
+        n = n * 10 + (*p - '0');
+    }
+    return e[1] == '-' ? -n : n;
+}
+
 /*
  * Whether the decimal lies exactly half way between two values of the type. Such a one reads back
  * only by the rule that ties go to even; PostgreSQL does not count on it, and neither do we. d *
@@ -128,7 +138,7 @@ static bool is_tie(const char *text, bool is_float)
             digits++;
         }
     }
-    int k = atoi(p + 1) - (digits - 1);
+    int k = exponent_of(p) - (digits - 1);
     while (d != 0 && d % 10 == 0) {
         d /= 10;
         k++;
@@ -198,7 +208,7 @@ static void float_output(double v, bool is_float, struct buf *out)
             digits[n++] = *p;
         }
     }
-    int exp10 = atoi(p + 1);
+    int exp10 = exponent_of(p);
     while (n > 1 && digits[n - 1] == '0') {
         n--;
     }
