@@ -4,6 +4,7 @@
  *
  * The library searches from the top of the list for each key. The keys of a load rise, so here each
  * key is first tried right behind one of the last two positions, which costs two comparisons.
+ * Scattered keys miss the processor's caches at most steps, so a dozen of their searches overlap.
  *
  *   record in a memtable   varint length | key and tag | varint length | value
  *
@@ -17,6 +18,7 @@
 #include "db/write_batch_internal.h"
 #include "ldb_patch.h"
 
+#include <algorithm>
 #include <new>
 
 extern "C" {
@@ -110,35 +112,46 @@ class MemTableAccess
         uint64_t end = sequence + static_cast<uint32_t>(WriteBatchInternal::Count(batch));
         reader r;
         reader_init(&r, slice_make(bytes.data() + LDB_BATCH_HEAD, bytes.size() - LDB_BATCH_HEAD));
-        Finger fingers[FINGERS];
+        Fingers fingers;
         FilterWriter filter(memtable);
-        ldb_change change;
-        for (unsigned made = 0; sequence < end && ldb_read_change(&r, &change); sequence++) {
-            filter.add(change.key);
-            int height = height_of(sequence);
-            Node *node = make_node(list, height, sequence, change);
-            slice key = key_of(node->key);
-            Finger *f = nullptr;
-            for (unsigned i = 1; i <= made && i <= FINGERS && f == nullptr; i++) {
-                f = &fingers[(made - i) % FINGERS];
-                f = is_just_behind(*f, key) ? f : nullptr;
+        for (bool has_more = true; has_more;) {
+            Newcomer group[GROUP];
+            unsigned count = 0;
+            for (ldb_change change; count < GROUP && sequence < end && ldb_read_change(&r, &change);
+                 sequence++, count++) {
+                filter.add(change.key);
+                group[count].height = height_of(sequence);
+                group[count].node = make_node(list, group[count].height, sequence, change);
+                group[count].key = key_of(group[count].node->key);
             }
-            if (f == nullptr) {
-                f = &fingers[made++ % FINGERS];
-                find(list, key, f->before);
-            }
-            link(list, f, node, height);
+            link_group(list, &fingers, group, count);
+            has_more = count == GROUP;
         }
         return sequence == end && reader_left(&r) == 0;
     }
 
   private:
     static constexpr unsigned FINGERS = 2; /* An update writes a row and its history in turn. */
+    static constexpr unsigned GROUP = 12;  /* about as many misses as a core can have under way */
 
     /* A recent position: on each level, a node that is not above the key that was put there last.
      * On the upper levels, other nodes may have been linked behind it since. */
     struct Finger {
         Node *before[LEVELS];
+    };
+
+    struct Fingers {
+        Finger all[FINGERS];
+        unsigned made = 0;
+    };
+
+    /* A node that is not linked yet, and the state of the search for its place. */
+    struct Newcomer {
+        Node *node;
+        slice key;
+        int height, level;
+        Node *at, *next, *limit;
+        Finger place;
     };
 
     /* A key's word is prefetched, and set a few keys later or at the end of the batch. No reader
@@ -253,6 +266,77 @@ class MemTableAccess
             node->NoBarrier_SetNext(level, next);
             f->before[level]->SetNext(level, node);
             f->before[level] = node;
+        }
+    }
+
+    /* One step of find(). Returns false after the last one. */
+    static inline __attribute__((always_inline)) bool step(Newcomer *x)
+    {
+        if (x->next != nullptr && x->next != x->limit && is_below(x->next, x->key)) {
+            x->at = x->next;
+        } else {
+            x->place.before[x->level] = x->at;
+            x->limit = x->next;
+            if (--x->level < 0) {
+                return false;
+            }
+        }
+        x->next = x->at->NoBarrier_Next(x->level);
+        if (x->next != nullptr) {
+            __builtin_prefetch(x->next);
+            __builtin_prefetch(reinterpret_cast<const char *>(x->next) + 48); /* its key's end */
+        }
+        return true;
+    }
+
+    /* The searches take turns, so each one's next node is fetched while the others compare. */
+    static void find_places(const List &list, Newcomer *group, unsigned count)
+    {
+        Newcomer *active[GROUP];
+        for (unsigned i = 0; i < count; i++) {
+            Newcomer *x = active[i] = &group[i];
+            std::fill_n(x->place.before, LEVELS, list.head_);
+            x->level = list.GetMaxHeight() - 1;
+            x->at = list.head_;
+            x->next = x->at->NoBarrier_Next(x->level);
+            x->limit = nullptr;
+        }
+        while (count > 0) {
+            for (unsigned i = count; i-- > 0;) {
+                if (!step(active[i])) {
+                    active[i] = active[--count];
+                }
+            }
+        }
+    }
+
+    static Finger *finger_before(Fingers *fingers, slice key)
+    {
+        for (unsigned i = 1; i <= fingers->made && i <= FINGERS; i++) {
+            Finger *f = &fingers->all[(fingers->made - i) % FINGERS];
+            if (is_just_behind(*f, key)) {
+                return f;
+            }
+        }
+        return nullptr;
+    }
+
+    /* From the first key that no finger points to, the rest of the group is searched for at once. */
+    static void link_group(List &list, Fingers *fingers, Newcomer *group, unsigned count)
+    {
+        unsigned i = 0;
+        for (Finger *f; i < count && (f = finger_before(fingers, group[i].key)) != nullptr; i++) {
+            link(list, f, group[i].node, group[i].height);
+        }
+        find_places(list, group + i, count - i);
+        for (; i < count; i++) {
+            Newcomer &x = group[i];
+            Finger *f = finger_before(fingers, x.key);
+            if (f == nullptr) {
+                f = &(fingers->all[fingers->made++ % FINGERS] = x.place);
+                walk(&f->before[0], 0, nullptr, x.key); /* past earlier nodes of the group */
+            }
+            link(list, f, x.node, x.height);
         }
     }
 };
