@@ -280,12 +280,14 @@ static struct status *on_read(struct fiber *f, struct rpc_context *ctx, const vo
 {
     const Sherd__V1__ReadRequest *q = request;
     struct cpu_share former = fiber_set_share(f, (struct cpu_share){q->tenant, q->cpu_weight});
+    uint64_t before_ns = fiber_shared_ns(f);
     struct status *st = serve_read(f, ctx, request, out_reply, handler_ctx);
+    (void)fiber_set_share(f, former);
     if (st == NULL) {
         Sherd__V1__ReadReply *reply = *out_reply;
         reply->lag_ms = (uint32_t)(loop_lag_ns(fiber_loop(f)) / ms_to_ns(1));
+        reply->cpu_us = (uint32_t)((fiber_shared_ns(f) - before_ns) / 1000);
     }
-    (void)fiber_set_share(f, former);
     return st;
 }
 

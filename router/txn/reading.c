@@ -8,6 +8,7 @@ struct status *reading_add(struct txn_reading *r, const Sherd__V1__ReadReply *pa
     }
     r->rows += page->rows_scanned;
     r->of_try += page->rows_scanned;
+    r->cpu_ns += (uint64_t)page->cpu_us * 1000;
     r->bytes += page->batch.len;
     if (r->lag_ms != NULL) {
         *r->lag_ms = page->lag_ms;

@@ -4,16 +4,20 @@
     test/bench/overload.py new=build/release/bin old=/opt/sherd-0.8.0/bin
 
 Three nodes with one loop each run on this machine, and all clients connect to one that does not lead the rows. A load runs with few
-clients, which gives its peak, and then with many. They have a statement_timeout, and send the next statement as soon as one has ended.
+clients, which gives its peak, and then twice with many, which have a statement_timeout. At first they offer five times the peak, and
+then each sends its next statement as soon as one has ended.
 """
 import argparse
 import asyncio
 import collections
+import itertools
+import math
 import os
 import pathlib
 import statistics
 import sys
 import time
+from collections.abc import Iterable
 
 import asyncpg
 
@@ -26,11 +30,17 @@ REPORT = "SELECT count(DISTINCT md5(v || $1::int)) FROM t"
 LOADS = {"reports": [REPORT], "transactions": ["BEGIN", "UPDATE own SET n = n + 1 WHERE id = $1", REPORT, "COMMIT"],
          "scans in the shard": ["SELECT sum(length(md5(v || $1::int))) FROM t"],
          "long reports": ["SELECT count(*) FROM t, generate_series(1, 25) i WHERE md5(v || i + $1) = ''"]}
-FEW, MANY, TIMEOUT_MS = 4, 600, 1000
+FEW, MANY, TIMEOUT_MS, FACTOR = 4, 600, 1000, 5
 
 
-async def client(db: asyncpg.Connection, number: int, statements: list[str], end: float, counts: collections.Counter[str]) -> None:
-    while time.monotonic() < end:
+async def client(db: asyncpg.Connection, number: int, statements: list[str], times: Iterable[float], end: float,
+                 counts: collections.Counter[str]) -> None:
+    """Begins a transaction at each of the times, or at once if that time has passed."""
+    for due in times:
+        if max(due, time.monotonic()) >= end:
+            return
+        if due > time.monotonic():
+            await asyncio.sleep(due - time.monotonic())
         try:
             for sql in statements:
                 await db.execute(sql, *[number] * ("$1" in sql))
@@ -54,12 +64,14 @@ async def operator(port: int, end: float) -> float:
     return longest
 
 
-async def offer(port: int, statements: list[str], count: int, seconds: float) -> tuple[collections.Counter[str], float]:
+async def offer(port: int, statements: list[str], count: int, seconds: float,
+                rate: float = math.inf) -> tuple[collections.Counter[str], float]:
     sessions = [await asyncpg.connect(host="127.0.0.1", port=port, user="app", database="sherd") for _ in range(count)]
     counts: collections.Counter[str] = collections.Counter()
     end = time.monotonic() + seconds
     watching = asyncio.create_task(operator(port, end))
-    await asyncio.gather(*(client(db, i, statements, end, counts) for i, db in enumerate(sessions)))
+    await asyncio.gather(*(client(db, i, statements, itertools.count(end - seconds + i / rate, count / rate), end, counts)
+                           for i, db in enumerate(sessions)))
     for db in sessions:
         await db.close()
     return counts, await watching
@@ -79,8 +91,10 @@ def measure(binaries: str, seconds: float) -> dict[str, float]:
         for name, statements in LOADS.items():
             peak, _ = asyncio.run(offer(c.sql_port(node), statements, FEW, seconds))
             before = elections()
+            paced, _ = asyncio.run(offer(c.sql_port(node), statements, MANY, seconds, FACTOR * peak["done"] / seconds))
             counts, operator_s = asyncio.run(offer(c.sql_port(node), statements, MANY, seconds))
             figures[f"{name} a second, {FEW} clients"] = peak["done"] / seconds
+            figures[f"{name} a second, at {FACTOR} times that load"] = paced["done"] / seconds
             figures[f"{name} a second, {MANY} clients"] = counts["done"] / seconds
             figures[f"{name}: timeouts"] = counts["57014"]
             figures[f"{name}: refusals"] = counts["53000"]

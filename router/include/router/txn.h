@@ -48,6 +48,7 @@ struct txn_conflict {
 /* What shards have read for a session. Its owner resets it. */
 struct txn_reading {
     uint64_t rows, bytes;  /* rows and index entries that they looked at; bytes that they sent */
+    uint64_t cpu_ns;       /* their time on their loops */
     uint64_t of_try, most; /* A read fails with 53400 if of_try exceeds `most`, unless that is 0. */
     uint32_t *lag_ms;      /* gets the lag that each reply reports of its event loop; or NULL */
 };

@@ -14,7 +14,7 @@ enum {
     LIMIT_LEAST = 2,     /* and so many transactions. */
     FIRST_WORK_MS = 100, /* Likewise, its limit before any lag has been seen. */
     FIRST_LIMIT = 4,
-    ROW_NS = 100, /* what a shard spends on a row */
+    ROW_NS = 100, /* what a shard spends on a row at least, with its threads that read ahead */
     FIRST_COST_NS = 1000000,
     SHRINK_EVERY_MS = 20,
     GROW_EVERY_MS = 5,
@@ -40,6 +40,8 @@ struct txn_class {
     bool has_news;            /* One has ended since the limit last grew. */
     uint32_t shard_lag_ms;    /* of the last reply */
     uint64_t shrunk_ns, grown_ns, begun_ns;
+    uint64_t room_ns;  /* the time that has not been enough since it has lagged; or 0 */
+    uint64_t ended_ns; /* when a statement last ended in time */
     struct list waiters;
     struct timer timer; /* runs while some wait */
 };
@@ -116,6 +118,9 @@ static void serve_waiters(struct txn_class *c)
 /* Until a costly transaction has ended, its shards may not have reported their lag. */
 static void grow(struct txn_class *c, uint64_t now)
 {
+    if (c->room_ns != 0 && (c->running > c->limit || (c->limit + 1) * cost_of(c) >= c->room_ns)) {
+        return;
+    }
     bool is_informed = c->has_news || cost_of(c) <= FIRST_COST_NS;
     if (now - c->grown_ns >= (is_informed ? cost_of(c) : larger(cost_of(c), ms_to_ns(BLIND_MS)))) {
         unsigned limit = (unsigned)larger(limit_of(c), c->running);
@@ -231,6 +236,7 @@ struct status *overload_enter(struct fiber *f, struct router *r, struct overload
     struct txn_class *c = class_of(r, key);
     if (c->has_lagged && loop_now_ns(r->loop) - c->shrunk_ns > ms_to_ns(FORGET_MS)) {
         c->has_lagged = false;
+        c->room_ns = 0;
     }
     if (c->running >= limit_of(c) || !list_is_empty(&c->waiters)) {
         TRY(await_turn(f, r, c));
@@ -241,8 +247,23 @@ struct status *overload_enter(struct fiber *f, struct router *r, struct overload
     return NULL;
 }
 
+/* No read has ended during a whole timeout, so no shard has told its cost or its lag. They have
+ * shared a core, and each costs more than its part of that time. */
+static void note_standstill(struct txn_class *c, uint64_t run_ns)
+{
+    bool is_crowded = c->running > (list_is_empty(&c->waiters) ? FIRST_LIMIT : 1);
+    bool is_known = c->room_ns != 0 && c->shrunk_ns + run_ns / 2 > loop_now_ns(c->loop);
+    if (is_crowded && !is_known) {
+        c->cost_ns = larger(c->cost_ns, run_ns / c->running);
+        c->limit = 1;
+        c->room_ns = run_ns;
+        c->shrunk_ns = loop_now_ns(c->loop);
+        c->has_lagged = true;
+    }
+}
+
 void overload_note(struct fiber *f, struct overload_pass *p, uint64_t began_ns, uint64_t cpu_ns,
-                   uint64_t rows_read)
+                   const struct txn_reading *read)
 {
     struct txn_class *c = p->class;
     if (c == NULL) {
@@ -250,9 +271,14 @@ void overload_note(struct fiber *f, struct overload_pass *p, uint64_t began_ns, 
     }
     uint64_t now = larger(loop_now_ns(c->loop), began_ns + 1);
     uint64_t deadline = fiber_deadline(f);
-    p->cost_ns += larger(cpu_ns, rows_read * ROW_NS);
+    p->cost_ns += larger(larger(cpu_ns, read->cpu_ns), read->rows * ROW_NS);
     p->run_ns = p->run_ns != 0 ? p->run_ns : now - began_ns;
     p->is_cut_short |= status_consume(fiber_check(f));
+    if (p->only_reads && deadline != 0 && now >= deadline && c->ended_ns < began_ns) {
+        note_standstill(c, now - began_ns);
+    } else if (!p->is_cut_short) {
+        c->ended_ns = now;
+    }
     /* A few long statements cause little lag, but may still keep each other from ending in time. */
     bool is_tight = deadline != 0 && now + (now - began_ns) >= deadline &&
                     cost_of(c) > ms_to_ns(LAG_MS) && lag_of(c) > 0;

@@ -21,6 +21,7 @@ struct overload_pass {       /* of a session; begins zeroed */
     struct txn_class *class; /* in which its transaction is counted; or NULL */
     uint64_t cost_ns;        /* of the transaction so far */
     uint64_t run_ns;         /* of its first statement */
+    bool only_reads;         /* The statement under way waits for no row lock. */
     bool is_cut_short;       /* by a timeout or a cancel request */
 };
 
@@ -32,7 +33,7 @@ struct status *overload_enter(struct fiber *f, struct router *r, struct overload
                               uint64_t key) STATUS_MUST_CHECK;
 /* After each of its statements, which has run on this loop for cpu_ns. */
 void overload_note(struct fiber *f, struct overload_pass *p, uint64_t began_ns, uint64_t cpu_ns,
-                   uint64_t rows_read);
+                   const struct txn_reading *read);
 /* For struct txn_reading, until the statement ends; or NULL. */
 uint32_t *overload_shard_lag(const struct overload_pass *p);
 /* It does nothing if the transaction is not counted. */

@@ -140,6 +140,7 @@ struct status *tenant_begin(struct fiber *f, struct session *s, const struct att
         t->began_ns =
             loop_now_ns(s->router->loop) > t->asked_ns ? loop_now_ns(s->router->loop) : t->asked_ns;
     }
+    t->pass.only_reads = a->plan != NULL && plan_is_read_only(*a->plan);
     t->reading.lag_ms = overload_shard_lag(&t->pass);
     t->shared_ns = fiber_shared_ns(f);
     if (t->share.weight != 0) {
@@ -188,7 +189,7 @@ void tenant_end(struct fiber *f, struct session *s)
 {
     struct tenant *t = s->tenant;
     if (t->began_ns != 0) {
-        overload_note(f, &t->pass, t->began_ns, fiber_shared_ns(f) - t->shared_ns, t->reading.rows);
+        overload_note(f, &t->pass, t->began_ns, fiber_shared_ns(f) - t->shared_ns, &t->reading);
     }
     end_statement(s);
     if (s->txn == NULL) {

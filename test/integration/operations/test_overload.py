@@ -2,17 +2,20 @@
 """docs/TENANTS.md: more statements than one loop can serve. Times are multiples of what one statement takes on this machine."""
 import collections
 import contextlib
+import os
 import sys
 import time
+import types
 from concurrent.futures import ThreadPoolExecutor
 
 import psycopg2
 
-from cluster import query
+from cluster import Cluster, query
 from server import Server, await_that, expect, expect_text, run_cases
 
 CLIENTS, PATIENCE_S = 150, 300
 REPORT = "SELECT sum(length(md5(repeat(v, 50)))) FROM t"
+TABLE = "CREATE TABLE t (id int PRIMARY KEY, v text); INSERT INTO t SELECT i, i FROM generate_series(1, {}) i; ANALYZE t"
 POOL = ThreadPoolExecutor(CLIENTS)
 
 
@@ -112,14 +115,29 @@ def cheap_statements_never_wait(server, admin):
     expect(server.metric("sherd_overload_waits_total") == before, "one has waited")
 
 
+def work_on_another_node_counts():
+    """The rows are few and long, and the router has not seen the statement before the flood. It learns its cost from the shard."""
+    os.environ.update(SHERD_LOOPS="1", SHERDD_CLUSTER_FOLLOW_AFTER="0s")
+    with Cluster() as cluster:
+        leader = cluster.connect(cluster.shard_leader())
+        query(leader, f"{TABLE.format(200)}; UPDATE t SET v = repeat(md5(v), 20); ALTER SYSTEM SET sherd.read_leases = off")
+        result, = query(leader, REPORT)[0]
+        far = types.SimpleNamespace(connect=lambda: cluster.connect(cluster.shard_leader() % 3 + 1))
+        with sessions(far, f"statement_timeout = {round(30000 * time_alone(leader))}") as clients:
+            first, then = flood(clients, 3), flood(clients, 4)
+        print(f"{dict(first)}, and then {dict(then)}")
+        expect(then[result] > 0 and then["53000"] > 5 * then["57014"], "the control has not helped")
+
+
 def main():
     with Server(values={"node.loops": 1}) as server:
         server.start()
         admin = server.connect()
-        query(admin, "CREATE TABLE t (id int PRIMARY KEY, v text); INSERT INTO t SELECT i, i FROM generate_series(1, 10000) i; ANALYZE t")
+        query(admin, TABLE.format(10000))
         cases = (statements_with_a_timeout_end_or_are_refused, those_without_a_timeout_only_wait, open_transactions_do_not_keep_others_out,
                  a_waiting_statement_can_be_cancelled, cheap_statements_never_wait)
-        return run_cases([(case.__name__.replace("_", " "), lambda case=case: case(server, admin)) for case in cases])
+        failed = run_cases([(case.__name__.replace("_", " "), lambda case=case: case(server, admin)) for case in cases])
+    return failed | run_cases([("work on another node counts", work_on_another_node_counts)])
 
 
 if __name__ == "__main__":
