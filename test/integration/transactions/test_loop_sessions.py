@@ -411,10 +411,12 @@ def placement():
     with Node(in_turn=False) as node:
         node.start(PATIENCE)
         every = [node.login() for _ in range(10)]
-        expect([loop_of(db) for db in every] == [0, 0, 0, 0, 1, 2, 3, 1, 2, 3], f"{[loop_of(db) for db in every]}")
+        # One session asks for all, because one that runs a statement while its loop is busy may move.
+        loops = dict(query(every[-1], "SELECT pid, loop FROM sherd_session_memory"))
+        expect([loops[db.get_backend_pid()] for db in every] == [0, 0, 0, 0, 1, 2, 3, 1, 2, 3], f"{loops}")
         for db in every[5], every[8]:
             db.close()
-        becomes(every[0], "SELECT count(*) FROM sherd_session_memory", 8)
+        becomes(every[-1], "SELECT count(*) FROM sherd_session_memory", 8)
         expect(loop_of(node.login()) == 2, "the empty loop is not used")
         expect(node.stop(seconds=PATIENCE) == 0, node.text())
 
