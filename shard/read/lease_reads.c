@@ -14,9 +14,10 @@
 
 enum {
     TABLES_MAX = 256,
-    /* A table is in use if it is read so often within IN_USE_MS. That is five times as often as a
-     * lease is renewed, so a lease saves calls. Between regions it is the waits that count. */
-    IN_USE_READS = 128,
+    /* A table is in use if it is read so often within IN_USE_MS. That is more often than a lease is
+     * renewed, so a lease saves calls. Between regions it is the waits that count. A router tries
+     * at most ten reads a second (REFUSAL_MS), so a count above 80 could not be reached. */
+    IN_USE_READS = 32,
     DISTANT_IN_USE_READS = 8,
     READS_A_TRY = 4, /* Without a lease, a router tries one read in so many (REFUSAL_READS). */
     IN_USE_MS = 2000,

@@ -36,7 +36,7 @@ struct shard_server_options {
     uint32_t locks_max;         /* of a transaction in a shard; 0 = 2000000: 53200 beyond */
     uint32_t ahead_rows;        /* that a worker reads at a time for a long scan; 0 = 4096 */
     uint32_t lease_quiet_ms;    /* a table gets read leases if it is not written for so long; 0 = 2000 */
-    uint32_t lease_reads;       /* and if a follower in one region reads it so often in 2 s; 0 = 128 */
+    uint32_t lease_reads;       /* and if a follower in one region reads it so often in 2 s; 0 = 32 */
     int turn_rows;      /* that a scan takes in one turn, for tests of short pages; 0 = by cost */
     size_t piece_bytes; /* a transaction with more in a shard writes pieces; 0 = 1 MB */
 };
