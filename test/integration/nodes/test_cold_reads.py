@@ -5,6 +5,7 @@ Each statement runs on two servers with the same rows. One has warming and the l
 must be equal, and the second server is the control: its loop must be seen to wait. With --long, three nodes with the default timers
 also show that cold reads cause no election, and that they do without warming.
 """
+import collections
 import concurrent.futures
 import contextlib
 import sys
@@ -51,6 +52,16 @@ class Node:
         with contextlib.closing(self.server.connect()) as db:
             return query(db, sql)
 
+    def await_rest(self):
+        """Waits until no table file has been written for a while. A compaction replaces files whose blocks a statement has warmed."""
+        self.disk.set(read_us=0)
+        written = collections.deque(maxlen=25)
+
+        def is_at_rest():
+            written.append(self.disk.counts(kinds=["table"])["dirtied_bytes"])
+            return written.count(written[0]) == written.maxlen
+        await_that(is_at_rest, "the compactions end", 120)
+
     def evict(self):
         """Empties the page cache. The scan displaces the block cache, and tells the server that the disk is in use."""
         self.disk.set(read_us=0)
@@ -66,6 +77,7 @@ def results_are_equal_and_only_the_control_blocks(on, off):
         rows = sorted(node.ask(sql))
         return rows, (node.disk.counts() - before)["reads"], (node.disk.counts(LOOP_THREADS) - on_loop)["read_waits"]
 
+    on.await_rest()
     notes, all_waits, all_other_waits = [], 0, 0
     for name, sql in STATEMENTS.items():
         (rows, reads, waits), (other_rows, _, other_waits) = run(on, sql), run(off, sql)
