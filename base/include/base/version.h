@@ -35,7 +35,7 @@
 
 /* What this binary can be in a cluster with. 1 is the first release. */
 #define VERSION_FROM 1u
-#define VERSION_TO 9u
+#define VERSION_TO 10u
 
 /* name, version that brings it, what a user knows it by ("... needs cluster version 2") */
 #define VERSION_FEATURES(X)                                                                        \
@@ -117,7 +117,12 @@
     X(CHANGE_STREAMS, 8, "a publication or a replication slot")                                    \
     X(SUBSCRIPTIONS, 8, "a subscription")                                                          \
     X(SHORT_LEASES, 9, "an early election after the loss of a leader's process")                   \
-    X(KEPT_BLOCKS, 9, "keeping values of a sequence in each region")
+    X(KEPT_BLOCKS, 9, "keeping values of a sequence in each region")                               \
+    X(LEASE_PROMISES, 10, "a lease that follows the promises of followers")                        \
+    X(KEPT_ROW_LOCKS, 10, "keeping row locks when a shard changes its leader")                     \
+    X(DECLARED_LOANS, 10, "forwarding a transaction with its locks and settings")                  \
+    X(SLASH_NAMES, 10, "a name that contains a slash")                                             \
+    X(TXN_SNAPSHOTS, 10, "a snapshot of transaction ids")
 
 enum version_feature {
 #define X(name, version, text) FEATURE_##name,
