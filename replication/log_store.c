@@ -138,7 +138,8 @@ static void writer_kick(struct log_store *ls)
         ls->stamp->news(ls->stamp, &ls->news);
     }
     ls->is_busy = true;
-    ls->has_run = ls->is_written = false;
+    ls->has_run = false;
+    ls->is_written = false;
     ls->started_ns = loop_clock_ns(ls->loop);
     if (ls->worker != NULL) {
         worker_submit(ls->worker, &ls->job);
