@@ -81,14 +81,15 @@ static struct status *all_waits(struct fiber *f, struct exec *x, struct wait **o
     size_t shards = shard_map_nodes(r->meta, nodes, NODE_LIST_MAX);
     size_t n = shards + router_nodes(r->meta, nodes + shards, NODE_LIST_MAX);
     struct rpc_call *calls = ARENA_ARRAY(x->arena, struct rpc_call, n + 1);
-    Sherd__V1__WaitsRequest q = SHERD__V1__WAITS_REQUEST__INIT;
+    Sherd__V1__WaitsRequest q = SHERD__V1__WAITS_REQUEST__INIT, to_routers = q;
+    to_routers.search = true; /* They name the present holders of advisory locks. */
     uint64_t outer = fiber_deadline(f),
              limit = loop_clock_ns(r->loop) + ms_to_ns(WAITS_DEADLINE_MS);
     bool is_ours = outer == 0 || limit < outer; /* not the statement's own end */
     fiber_set_deadline(f, is_ours ? limit : outer);
     for (size_t i = 0; i < n; i++) {
-        rpc_start(f, r->rpc, nodes[i], i < shards ? RPC_SHARD_WAITS : RPC_COORDINATOR_WAITS, &q,
-                  x->arena, &calls[i]);
+        rpc_start(f, r->rpc, nodes[i], i < shards ? RPC_SHARD_WAITS : RPC_COORDINATOR_WAITS,
+                  i < shards ? &q : &to_routers, x->arena, &calls[i]);
     }
     struct status *st = NULL;
     for (size_t i = 0; i < n; i++) {

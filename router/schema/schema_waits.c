@@ -131,10 +131,43 @@ static void kill_wait(struct router *r, const Sherd__V1__WaitEdge *e)
     }
 }
 
+static bool is_outdated(const struct schema_wait *w, uint64_t since)
+{
+    return w->asked_at != 0 && w->asked_at < since;
+}
+
+/* Makes the waiters ask again for whom they wait, because a holder may have released its lock and
+ * begun to wait itself. Returns the value for is_outdated(), which then holds only for those that
+ * have got no answer in time. */
+static uint64_t update_holders(struct fiber *f, struct router *r)
+{
+    uint64_t since = ++r->schema_wait_counter;
+    uint64_t give_up_ns = loop_clock_ns(r->loop) + ms_to_ns(ASK_MS / 2);
+    bool is_pending = false;
+    LIST_FOREACH(it, &r->schema_waits)
+    {
+        struct schema_wait *w = LIST_ITEM(it, struct schema_wait, link);
+        if (is_outdated(w, since)) {
+            is_pending = w->has_news = true;
+            cond_broadcast(&w->woken);
+        }
+    }
+    task_enter(r);
+    while (is_pending && loop_clock_ns(r->loop) < give_up_ns &&
+           !status_consume(fiber_sleep(f, ms_to_ns(1)))) {
+        is_pending = false;
+        LIST_FOREACH(it, &r->schema_waits)
+        {
+            is_pending |= is_outdated(LIST_ITEM(it, struct schema_wait, link), since);
+        }
+    }
+    task_leave(r);
+    return since;
+}
+
 static struct status *waits_handler(struct fiber *f, struct rpc_context *ctx, const void *request,
                                     void **out_reply, void *handler_ctx)
 {
-    (void)f;
     struct router *r = handler_ctx;
     const Sherd__V1__WaitsRequest *q = request;
     Sherd__V1__WaitsReply *reply = ARENA_NEW(ctx->arena, Sherd__V1__WaitsReply);
@@ -144,6 +177,7 @@ static struct status *waits_handler(struct fiber *f, struct rpc_context *ctx, co
         kill_wait(r, q->kill);
         return NULL;
     }
+    uint64_t since = q->search && !r->is_closing ? update_holders(f, r) : 0;
     size_t n = r->schema_hooks->count_other_waits(r);
     LIST_FOREACH(it, &r->schema_waits)
     {
@@ -160,7 +194,7 @@ static struct status *waits_handler(struct fiber *f, struct rpc_context *ctx, co
                 reply->edges[reply->n_edges++] = e;
             }
         }
-        for (int i = 0; i < w->nholders; i++) {
+        for (int i = 0; i < w->nholders && !is_outdated(w, since); i++) {
             const struct schema_holder *h = &w->holders[i];
             reply->edges[reply->n_edges++] = edge_to(ctx->arena, w, h->incarnation, h->counter);
         }
@@ -172,7 +206,7 @@ static struct status *waits_handler(struct fiber *f, struct rpc_context *ctx, co
 void schema_waits_register(struct router *r)
 {
     list_head_init(&r->schema_waits);
-    rpc_register(r->rpc, RPC_COORDINATOR_WAITS, waits_handler, r, true);
+    rpc_register(r->rpc, RPC_COORDINATOR_WAITS, waits_handler, r, false);
 }
 
 void schema_waits_unregister(struct router *r)

@@ -35,6 +35,9 @@ struct schema_wait {
     enum table_mode mode;
     struct schema_holder *holders; /* set by the waiter: transactions whose end is waited for */
     int nholders;
+    /* Of a waiter that learns its holders only by asking, as for an advisory lock: the router's
+     * schema_wait_counter when it last asked. It asks again on has_news. 0 for other waits. */
+    uint64_t asked_at;
     struct cond woken;
     bool is_victim;
     bool has_news; /* set by others: the pause ends */

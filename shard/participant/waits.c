@@ -11,6 +11,9 @@
  * Twice, because edges collected one after the other may never have been there together. A wait has
  * a number and stays until it ends, so a cycle of waits that all were there both before and after a
  * moment was there at that moment: it is a deadlock. All who look choose the same victim.
+ *
+ * A router knows the holders of an advisory lock only from the metadata leader's last answer. For the
+ * second collection it asks again, since a former holder may by now wait behind its own waiter.
  */
 #include "base/check.h"
 #include "base/log.h"
@@ -177,15 +180,17 @@ static void add_reply(struct edges *out, const Sherd__V1__WaitsReply *r)
 
 /* This node is asked like any other, since its other loops have waits too. */
 static struct status *collect(struct fiber *f, struct shard_server *s,
-                              const Sherd__V1__WaitsReply *suspects, struct edges *out)
+                              const Sherd__V1__WaitsReply *suspects, bool is_second,
+                              struct edges *out)
 {
     struct arena *a = arena_create(0);
-    Sherd__V1__WaitsRequest q = SHERD__V1__WAITS_REQUEST__INIT;
+    Sherd__V1__WaitsRequest q = SHERD__V1__WAITS_REQUEST__INIT, to_routers = q;
+    to_routers.search = is_second;
     size_t count = suspects->n_shard_nodes + suspects->n_router_nodes;
     struct asked x = {ARENA_ARRAY(a, struct rpc_call, count + 1), 0};
     uint64_t outer = fiber_set_deadline(f, loop_clock_ns(s->loop) + ms_to_ns(500));
     ask_start(f, s, &x, a, RPC_SHARD_WAITS, &q, suspects->shard_nodes, suspects->n_shard_nodes);
-    ask_start(f, s, &x, a, RPC_COORDINATOR_WAITS, &q, suspects->router_nodes,
+    ask_start(f, s, &x, a, RPC_COORDINATOR_WAITS, &to_routers, suspects->router_nodes,
               suspects->n_router_nodes);
     for (size_t i = 0; i < x.count; i++) {
         struct status *st = rpc_wait(f, &x.calls[i]);
@@ -408,11 +413,12 @@ static struct status *search_among(struct fiber *f, struct shard_server *s,
 {
     struct edges before = {0}, now = {0};
     struct edge victim;
-    struct status *st = collect(f, s, suspects, &before);
-    if (st == NULL) {
-        st = collect(f, s, suspects, &now);
-    }
+    struct status *st = collect(f, s, suspects, false, &before);
     edges_sort(&before);
+    keep_cyclic(&before);
+    if (st == NULL && before.count > 0) {
+        st = collect(f, s, suspects, true, &now);
+    }
     edges_sort(&now);
     keep_common(&now, &before);
     keep_cyclic(&now);

@@ -326,6 +326,7 @@ static struct status *ask(struct fiber *f, struct session *s, struct schema_wait
     struct arena *a = arena_create(0);
     Sherd__V1__MetaAdvisoryReply *reply;
     bool was_victim = w->is_victim;
+    uint64_t asked_at = ++s->router->schema_wait_counter;
     w->is_victim = w->has_news = false;
     struct status *st =
         request(f, s->router, SHERD__V1__ADVISORY_ACTION__ADVISORY_LOCK, &lock, 1, a, &reply);
@@ -340,6 +341,7 @@ static struct status *ask(struct fiber *f, struct session *s, struct schema_wait
                              "pg_catalog.sherd_lock_waits.");
         }
         take_holders(w, reply);
+        w->asked_at = asked_at;
     }
     arena_destroy(a);
     return st;
@@ -351,6 +353,7 @@ static struct status *wait_for(struct fiber *f, struct session *s, Sherd__V1__Ad
     uint64_t timeout = settings_values(s)->lock_timeout_ms, pause_ms;
     schema_wait_begin(&w, s->router, s->txn, timeout != 0 ? timeout : FOREVER_MS);
     w.session = s->id; /* from here on it hears news */
+    w.asked_at = w.number;
     bool is_got = false;
     struct status *st = ask(f, s, &w, lock, &is_got, &pause_ms);
     while (st == NULL && !is_got) {
