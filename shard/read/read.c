@@ -139,8 +139,8 @@ static struct status *settle(struct fiber *f, struct reading *rd)
 {
     struct part *p = rd->p;
     TRY(rd->work != NULL ? piece_wait_own(f, p, rd->work) : NULL);
+    TRY(part_confirm(f, p)); /* Without a lease it parks, and the shard may split meanwhile. */
     TRY(check_watermark(rd));
-    TRY(part_confirm(f, p));
     struct key_span k;
     for (int i = 0; i < rd->fr->nspans; i++) {
         if (scan_rest(&rd->scan, i, &k)) {
