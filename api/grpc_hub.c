@@ -157,8 +157,11 @@ static void thread_rest(struct grpc_hub *h)
 {
     pthread_mutex_lock(&h->lock);
     while (h->is_thread_resting) {
-        uint64_t due = loop_clock_ns(h->loop) + ms_to_ns(STALL_MS);
-        struct timespec until = {(time_t)(due / 1000000000), (long)(due % 1000000000)};
+        struct timespec until; /* The loops have another clock. */
+        clock_gettime(CLOCK_MONOTONIC, &until);
+        uint64_t due_ns = (uint64_t)until.tv_nsec + ms_to_ns(STALL_MS);
+        until.tv_sec += (time_t)(due_ns / 1000000000);
+        until.tv_nsec = (long)(due_ns % 1000000000);
         h->has_ticked = false;
         (void)pthread_cond_clockwait(&h->resume, &h->lock, CLOCK_MONOTONIC, &until);
         h->is_thread_resting &= h->has_ticked;

@@ -38,7 +38,8 @@
 
 #define TASKS_PER_TURN 4096
 #define LAST_PER_TURN 4 /* what comes last may bring new work, and so on */
-#define WORKER_STACK_BYTES ((size_t)32 << 20) /* the parser runs on workers: analyze/parse/parse.c */
+#define WORKER_STACK_BYTES                                                                         \
+    ((size_t)32 << 20) /* the parser runs on workers: analyze/parse/parse.c */
 #define SIGNALS_MAX 8
 #define RANDOM_WORDS 512 /* fetched from OpenSSL at a time */
 #define LOOP_STACK_BYTES ((size_t)8 << 20)
@@ -46,7 +47,7 @@
 #define EXPECT_COST 2    /* of a wait, in credit: two of three must end with a post */
 #define EXPECT_GAIN 3    /* of a wait that does */
 #define EXPECT_CREDIT_MAX 32
-#define EXPECT_TRY_EACH 64 /* without credit, one of so many is tried */
+#define EXPECT_TRY_EACH 64   /* without credit, one of so many is tried */
 #define BUSY_SHOWN_NS 100000 /* the metric is updated in steps of this size */
 
 struct signal_watch {
@@ -91,10 +92,11 @@ static struct loop_uv *uv_of(struct loop *l)
     return CONTAINER_OF(l, struct loop_uv, base);
 }
 
+/* Unlike CLOCK_MONOTONIC, this clock counts the time of a suspend, so leases end during one. */
 static uint64_t monotonic_ns(void)
 {
     struct timespec ts;
-    clock_gettime(CLOCK_MONOTONIC, &ts);
+    clock_gettime(CLOCK_BOOTTIME, &ts);
     return (uint64_t)ts.tv_sec * 1000000000u + (uint64_t)ts.tv_nsec;
 }
 
@@ -258,15 +260,16 @@ static void count_busy(struct loop_uv *u, uint64_t now)
 }
 
 /* Sets libuv's timer when ours would come earlier. A later one is left to fire and be set again:
- * timers that are pushed back all the time (elections, timeouts) cost nothing here. */
-static void set_timer(struct loop_uv *u)
+ * timers that are pushed back all the time (elections, timeouts) cost nothing here. libuv's clock
+ * stands still during a suspend, so its timer may also be overdue. */
+static void set_timer(struct loop_uv *u, uint64_t now)
 {
     uint64_t due = loop_next_due(&u->base);
-    if (due >= u->timer_due_ns) {
+    if (due == UINT64_MAX || (due >= u->timer_due_ns && u->timer_due_ns > now)) {
         return;
     }
     u->timer_due_ns = due;
-    uint64_t due_ms = due / 1000000u + (due % 1000000u != 0);
+    uint64_t due_ms = due > now ? (uv_hrtime() + (due - now) + 999999U) / 1000000U : 0;
     uint64_t now_ms = uv_now(&u->uv); /* libuv adds the delay to this, however old it is */
     uv_timer_start(&u->timer, timer_cb, due_ms > now_ms ? due_ms - now_ms : 0, 0);
 }
@@ -295,7 +298,7 @@ static void prepare_cb(uv_prepare_t *handle)
         }
         __atomic_store_n(&u->is_asleep, false, __ATOMIC_SEQ_CST);
     }
-    set_timer(u);
+    set_timer(u, now);
     l->is_now_old = true; /* the poll comes next, and its readers run inside it */
     watchdog_turn_ended(u->turn++);
     if (has_worked) { /* A turn in which it has only stayed awake does not count. */

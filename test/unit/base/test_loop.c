@@ -8,6 +8,7 @@
 #include <pthread.h>
 #include <signal.h>
 #include <string.h>
+#include <time.h>
 
 struct recorder {
     struct loop *loop;
@@ -336,10 +337,54 @@ static void a_signal_arrives_on_the_loop(void **state)
     loop_uv_destroy(r.loop);
 }
 
+enum { SUSPEND_S = 3600 };
+static _Atomic time_t suspended_s;
+
+/* As after a suspend of the machine, which only one of its clocks counts. */
+int __real_clock_gettime(clockid_t clock, struct timespec *t);
+int __wrap_clock_gettime(clockid_t clock, struct timespec *t);
+int __wrap_clock_gettime(clockid_t clock, struct timespec *t)
+{
+    int result = __real_clock_gettime(clock, t);
+    t->tv_sec += clock == CLOCK_BOOTTIME ? suspended_s : 0;
+    return result;
+}
+
+static void suspend(struct job *j)
+{
+    (void)j;
+    suspended_s += SUSPEND_S;
+}
+
+static void resume(struct job *j)
+{
+    (void)j;
+}
+
+static void a_suspend_counts_for_the_clock_and_for_timers(void **state)
+{
+    (void)state;
+    struct recorder r = {.loop = loop_uv_create(), .left = 2};
+    struct named_timer during = {.timer.fire = named_fire, .recorder = &r, .name = 'a'};
+    struct named_timer after = {.timer.fire = named_fire, .recorder = &r, .name = 'b'};
+    struct job job = {.run = suspend, .done = resume};
+    struct worker *w = worker_create(r.loop, "suspend");
+    uint64_t began_ns = loop_clock_ns(r.loop), suspend_ns = ms_to_ns(SUSPEND_S * UINT64_C(1000));
+    timer_start(r.loop, &during.timer, suspend_ns / 2);
+    timer_start(r.loop, &after.timer, suspend_ns + ms_to_ns(20));
+    worker_submit(w, &job);
+    loop_uv_run(r.loop);
+    assert_string_equal(r.trace, "ab");
+    assert_true(loop_clock_ns(r.loop) - began_ns >= suspend_ns);
+    worker_destroy(w);
+    loop_uv_destroy(r.loop);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(timers_fire_by_due_time_then_by_arming),
+        cmocka_unit_test(a_suspend_counts_for_the_clock_and_for_timers),
         cmocka_unit_test(a_timer_armed_by_a_timer_waits_for_the_next_turn),
         cmocka_unit_test(a_heap_of_many_timers_keeps_its_order),
         cmocka_unit_test(deferred_tasks_run_in_order_once_and_before_timers),
