@@ -11,7 +11,7 @@ sherd_library(replication
     install_send.c
     intake.c
     io.c
-    lease.c
+    lease.c promises.c
     log_store.c
     log_store_load.c
     membership.c

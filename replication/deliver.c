@@ -160,8 +160,8 @@ static void deliver_append(struct group *g, uint64_t node_id, const struct wire_
     out->n_entries = count;
     out->entries = count ? entries_make(entries, count) : NULL;
     g->call = (struct group_call){
-        .is_delivery = true, .swallow = is_silent, .clamp = out->prev_log_index + count, .echo_ns = a->stamp_ns};
-    lease_promise(g, m->from, a->term);
+        .is_delivery = true, .swallow = is_silent, .clamp = out->prev_log_index + count};
+    g->call.echo_ns = lease_promise(g, a->term, a->stamp_ns);
     recv_message(g, node_id, m->from, &rm);
     group_after(g);
 }
@@ -179,9 +179,8 @@ void deliver_heartbeat(struct group *g, uint64_t from_node, uint64_t from, uint6
             return;
         }
     }
-    g->call = (struct group_call){
-        .is_delivery = true, .swallow = swallow, .clamp = prev_index, .echo_ns = stamp_ns};
-    lease_promise(g, from, term);
+    g->call = (struct group_call){.is_delivery = true, .swallow = swallow, .clamp = prev_index};
+    g->call.echo_ns = lease_promise(g, term, stamp_ns);
     recv_message(g, from_node, from, &rm);
     group_after(g);
 }
@@ -204,9 +203,8 @@ static void deliver_append_result(struct group *g, uint64_t node_id, const struc
     const struct wire_append_result *a = &m->append_result;
     if (r->state == RAFT_LEADER && a->term == r->current_term) {
         struct follower *f = group_follower(g, m->from);
-        if (f != NULL && a->echo_ns > f->echo_ns &&
-            a->echo_ns <= loop_clock_ns(g->host->loop)) { /* never believe a stamp of the future */
-            f->echo_ns = a->echo_ns;
+        if (f != NULL) {
+            lease_take_echo(g, f, a->echo_ns);
         }
         if (f != NULL && a->rejected == 0 && a->last_index > f->acked) {
             f->acked = a->last_index;

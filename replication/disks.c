@@ -96,23 +96,6 @@ static struct status *read_records(struct store *log, struct disks *d, struct bu
     return NULL;
 }
 
-/* Beside the log writer, and synced. */
-static struct status *write_record(struct store *log, enum log_disk which, const uint64_t *fields,
-                                   size_t count)
-{
-    struct buf b = {0};
-    struct store_batch *batch = store_batch_create(log);
-    log_record_start(&b, 0, LOG_REC_DISK, which);
-    for (size_t i = 0; i < count; i++) {
-        buf_put_u64(&b, fields[i]);
-    }
-    log_record_put(&b, batch);
-    struct status *st = store_write(log, batch, true);
-    store_batch_destroy(batch);
-    buf_deinit(&b);
-    return st;
-}
-
 static void keep_news(struct log_stamp *stamp, struct buf *out)
 {
     struct group_host *h = CONTAINER_OF(stamp, struct loop_stamp, stamp)->host;
@@ -146,8 +129,8 @@ struct status *group_accept_old_disk(struct store *log, uint64_t wall_ms)
     }
     buf_deinit(&b);
     TRY(st);
-    TRY(write_record(log, LOG_DISK_WRITES, &writes, 1));
-    return write_record(log, LOG_DISK_VERDICT, NULL, 0);
+    TRY(log_write_disk(log, LOG_DISK_WRITES, &writes, 1, true));
+    return log_write_disk(log, LOG_DISK_VERDICT, NULL, 0, true);
 }
 
 /* ---- life ---- */
@@ -258,7 +241,7 @@ static void refuse_self(struct group_host *h, uint64_t witness, uint64_t heard)
     struct disks *d = h->disks;
     const struct group_host_options *o = &h->opt;
     struct status *st =
-        write_record(o->log, LOG_DISK_VERDICT, (uint64_t[]){witness, heard, d->began}, 3);
+        log_write_disk(o->log, LOG_DISK_VERDICT, (uint64_t[]){witness, heard, d->began}, 3, true);
     if (st != NULL) {
         LOGE("raft", "could not mark this data directory as stale: %s", st->message);
         status_free(st);

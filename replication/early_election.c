@@ -14,7 +14,7 @@
 bool early_gives_up(struct group_host *h, uint64_t node_id, uint64_t silent_ns)
 {
     const struct group_host_options *o = &h->opt;
-    return silent_ns >= lease_length_ns(h) && !o->avoids_early_elections && o->version != NULL &&
+    return silent_ns >= lease_length_ns(o) && !o->avoids_early_elections && o->version != NULL &&
            version_has(o->version, FEATURE_SHORT_LEASES) &&
            !o->link->is_connected(o->link, node_id);
 }
@@ -54,7 +54,7 @@ void early_check_leader(struct group *g)
     /* The first waits until the others' promises have ended too, and each gets more than a tick. */
     uint64_t heartbeat = ms_to_ns(h->opt.heartbeat_ms);
     uint64_t place = place_in_line(g, r->follower_state.current_leader.id);
-    uint64_t lease_end = g->promise_until_ns + lease_length_ns(h);
+    uint64_t lease_end = g->promise_until_ns + lease_length_ns(&h->opt);
     uint64_t from = g->promise_until_ns > now ? lease_end - ms_to_ns(h->opt.election_ms) : now;
     g->stand_ns = from + heartbeat / 20 + place * heartbeat * 3 / 4;
     g->promise_until_ns = now;

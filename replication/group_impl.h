@@ -27,6 +27,7 @@
 #define REPLICATION_GROUP_IMPL_H
 
 #include "log_store.h"
+#include "promises.h"
 #include "replication/group.h"
 #include "roster.h"
 #include "wire.h"
@@ -99,7 +100,7 @@ struct append_op {
     uint64_t end;          /* last index */
     uint64_t term;         /* R.current_term at submission */
     bool as_leader;
-    uint64_t echo_ns; /* stamp of the message that caused it */
+    uint64_t echo_ns; /* for the message that caused it */
 };
 
 /* What the library is doing right now: decides about the results that it sends meanwhile. */
@@ -126,7 +127,7 @@ struct follower {
     uint64_t replica_id;
     uint64_t acked;    /* rule 5: highest index acknowledged in this term */
     uint64_t acked_ns; /* when that rose */
-    uint64_t echo_ns;  /* newest stamp that came back: leases */
+    uint64_t promised_ns; /* until then it helps no other leader: leases */
     uint64_t pong;     /* newest ping that it answered: read barriers */
 };
 
@@ -235,6 +236,7 @@ struct group {
     /* leases and read barriers */
     uint64_t promise_until_ns; /* no vote and no election of ours before */
     uint64_t promise_term;
+    uint64_t inherited_until_ns; /* the same, for an earlier process: promises.h */
     uint64_t stand_ns; /* early_election.c: when this follower is to stand for election; or 0 */
     uint64_t no_lease_term; /* a transfer was begun in this term */
     uint64_t *lease_copy;   /* of group_lease_copy(), or NULL */
@@ -291,6 +293,7 @@ struct group_host {
     unsigned home;             /* the number of its loop and of its state store */
     struct siblings *siblings; /* these two belong to the host of loop 0 */
     struct disks *disks;
+    struct promises promises;
     struct worker *move_worker; /* NULL until the first local move */
     struct worker *checkpoint_worker; /* store_flush() */
     struct worker *install_worker;    /* reads and writes streamed state */
@@ -495,7 +498,10 @@ struct read_wait {
     uint64_t sequence; /* of the first ping sent after it came; 0 = none yet */
     bool is_done, is_failed;
 };
-void lease_promise(struct group *g, uint64_t from, uint64_t term);
+/* A leader stamps a message, a follower promises and returns the echo, and the leader takes that. */
+uint64_t lease_stamp(const struct group *g);
+uint64_t lease_promise(struct group *g, uint64_t term, uint64_t stamp);
+void lease_take_echo(struct group *g, struct follower *f, uint64_t echo);
 void lease_at_start(struct group *g, bool is_fresh);
 bool lease_forbids_vote(struct group *g, const struct wire_vote *m);
 bool lease_forbids_tick(struct group *g);
@@ -503,8 +509,8 @@ void lease_drop(struct group *g);
 /* Whether a transfer has to wait for group_lend_lease(), and that wait. */
 bool lease_is_lent(const struct group *g);
 struct status *lease_recall(struct fiber *f, struct group *g) STATUS_MUST_CHECK;
-/* How long a leader relies on a promise. That is less than the promise lasts. */
-uint64_t lease_length_ns(const struct group_host *h);
+/* The part of a promise on which a leader may rely. That is less than the promise lasts. */
+uint64_t lease_length_ns(const struct group_host_options *o);
 void ping_flush(struct group *g);
 void ping_receive(struct group *g, uint64_t node_id, const struct wire_message *m);
 void pong_receive(struct group *g, const struct wire_message *m);

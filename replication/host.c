@@ -122,7 +122,15 @@ struct status *group_host_create(const struct group_host_options *options,
         return st;
     }
     ASSERT(loop_index(o.loop) == 0);
+    struct promises promises;
+    st = promises_load(&o, &promises);
+    if (st != NULL) {
+        siblings_destroy(siblings);
+        disks_destroy(disks);
+        return st;
+    }
     *out_host = host_create(o, siblings, disks, loop_random(o.loop) | 1);
+    (*out_host)->promises = promises;
     return NULL;
 }
 
@@ -136,6 +144,7 @@ struct group_host *group_host_create_beside(struct group_host *first,
     o.version = own->version;
     ASSERT(loop_index(o.loop) != 0);
     struct group_host *h = host_create(o, first->siblings, first->disks, first->incarnation);
+    h->promises.inherited_until_ns = first->promises.inherited_until_ns;
     h->chunk_bytes = first->chunk_bytes;
     h->on_fatal = first->on_fatal;
     h->on_fatal_ctx = first->on_fatal_ctx;
@@ -510,5 +519,6 @@ static void host_tick(struct timer *t)
     metric_set(h->m_log_memory, (int64_t)(h->log_bytes + h->trailing_bytes));
     checkpoint_tick(h);
     pressure_tick(h);
+    promises_tick(&h->opt, &h->promises);
     send_beats(h);
 }

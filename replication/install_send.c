@@ -201,10 +201,10 @@ static void send_begin(struct install_send *s)
     m.install_begin.conf_index = s->snapshot.conf_index;
     m.install_begin.conf = s->snapshot.conf;
     m.install_begin.checksum = s->snapshot.checksum;
-    m.install_begin.stamp_ns = loop_now_ns(s->host->loop);
+    m.install_begin.stamp_ns = lease_stamp(s->g);
     m.install_begin.range_count = (unsigned)s->range_count;
     m.install_begin.ranges = buf_slice(&s->encoded_ranges);
-    s->sent_ns = m.install_begin.stamp_ns;
+    s->sent_ns = loop_now_ns(s->host->loop);
     io_post(s->g, s->node_id, &m, NULL);
 }
 

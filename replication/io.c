@@ -318,7 +318,7 @@ static void send_append(struct group *g, uint64_t node_id, uint64_t to,
     m.append.prev_index = a->prev_log_index;
     m.append.prev_term = a->prev_log_term;
     m.append.commit = a->leader_commit;
-    m.append.stamp_ns = loop_now_ns(g->host->loop); /* not later than it leaves: leases */
+    m.append.stamp_ns = lease_stamp(g);
     unsigned sent = 0;
     do {
         unsigned n = rule_part_size(g, a->entries + sent, a->n_entries - sent);

@@ -1,20 +1,29 @@
 /*
  * Leases and read barriers: reads of the newest state without writing to the log.
  *
- * Lease. A leader stamps every AppendEntries (and ping) with its clock; a follower that accepts it
- * promises not to vote and not to stand for election for one election timeout, and echoes the
- * stamp. It may take back the end of that promise (early_election.c), but not the first
- * lease_length_ns(). Until (the quorum-th newest echoed stamp) + that length, less a margin for the rates
- * of the two clocks, no other leader can have been elected. What makes that sound: L1 the promise
- * begins before the echo leaves, by the follower's clock read at that moment; L2 the stamp is not
- * later than the sending (the time of the turn's start); L3 the guard drops votes and pre-votes and
- * our own election ticks until the promise is over; the one exception is a candidate of the next
- * term that the leader itself sent into the election (the transfer flag), and that leader has
- * dropped its lease for the rest of the term before; L4 promises are forgotten in a crash, so for
- * one election timeout after its start a replica behaves as if it had promised, unless its term
- * shows that it never saw a leader; L5 the clock is read at the moment of the check, not at the
- * start of the turn. The library's own check of its quorum is no lease: it looks back up to two
- * timeouts.
+ * Lease. A leader stamps every AppendEntries (and ping) with its clock. A follower that accepts it
+ * promises not to vote and not to stand for election for its own election timeout. It may take back
+ * the end of that promise (early_election.c), but not the first lease_length_ns(). Its answer has an
+ * *echo*: the stamp plus that length, less a margin for the rates of the two clocks. Until the
+ * quorum-th latest echo, no other leader can have been elected. The nodes' settings may thus differ.
+ *
+ * What makes that sound: L1 the promise begins before the echo leaves, by the follower's clock read at
+ * that moment; L2 the stamp is not later than the sending (the time of the turn's start); L3 the guard
+ * drops votes and pre-votes and our own election ticks until the promise is over; the one exception is
+ * a candidate of the next term that the leader itself sent into the election (the transfer flag), and
+ * that leader has dropped its lease for the rest of the term before; L4 promises are forgotten in a
+ * crash, so after its start a replica behaves as if it had just promised, also with the settings of the
+ * earlier process (promises.h), unless its term shows that it never saw a leader; L5 the clock is read
+ * at the moment of the check, not at the start of the turn. The library's own check of its quorum is no
+ * lease: it looks back up to two timeouts.
+ *
+ * Releases before 0.10 return the stamp itself, and as leaders they add their own length to it. The
+ * highest bit of the stamp tells the two kinds apart, so this needs no cluster version:
+ *
+ *   leader   follower   stamp           echo            the leader relies on
+ *   new      new        with the bit    a time          that time
+ *   new      old        with the bit    the stamp       the shortest promise that any setting gives
+ *   old      new        without it      0               nothing: it confirms reads by pings
  *
  * Read barrier without a lease: a ping with a sequence number goes to all voters; each answers if
  * it is in the same term and follows this leader. Answers of a majority to a ping sent after the
@@ -26,25 +35,71 @@
 #include "replication/lease_copy.h"
 #include "replication/lease_loan.h"
 
+#define STAMP_ASKS_PROMISE (UINT64_C(1) << 63)
+#define OLD_ELECTION_MS_MIN 50 /* the least raft.election_ms that releases before 0.10 accept */
+
 static uint64_t election_ns(const struct group *g)
 {
     return ms_to_ns(g->host->opt.election_ms);
 }
 
-uint64_t lease_length_ns(const struct group_host *h)
+static uint64_t length_of(uint32_t election_ms)
 {
-    return ms_to_ns(h->opt.election_ms) / 5 * 3;
+    return ms_to_ns(election_ms) / 5 * 3;
 }
 
-void lease_promise(struct group *g, uint64_t from, uint64_t term)
+uint64_t lease_length_ns(const struct group_host_options *o)
 {
-    (void)from;
+    return length_of(o->election_ms);
+}
+
+/* For how long after its stamp a leader may rely on a follower with that election timeout. */
+static uint64_t reliable_ns(const struct group *g, uint32_t election_ms)
+{
+    uint64_t length = bug_on(BUG_LEASE_TOO_LONG) ? ms_to_ns(election_ms) : length_of(election_ms);
+    /* Both clocks may be off by the rate; one millisecond for the library's rounding. */
+    uint64_t margin = (uint64_t)((double)length * 2 * g->host->opt.clock_drift_max) + 1000000;
+    return length > margin ? length - margin : 0;
+}
+
+uint64_t lease_stamp(const struct group *g)
+{
+    return loop_now_ns(g->host->loop) | STAMP_ASKS_PROMISE;
+}
+
+uint64_t lease_promise(struct group *g, uint64_t term, uint64_t stamp)
+{
     if (term < g->raft.current_term) {
-        return; /* it will be refused */
+        return 0; /* it will be refused */
     }
     g->promise_until_ns = loop_clock_ns(g->host->loop) + election_ns(g);
     g->promise_term = term;
     g->stand_ns = 0;
+    if (bug_on(BUG_LEASE_OWN_TIMEOUT)) {
+        return stamp;
+    }
+    if ((stamp & STAMP_ASKS_PROMISE) == 0) {
+        return 0;
+    }
+    return (stamp & ~STAMP_ASKS_PROMISE) + reliable_ns(g, g->host->opt.election_ms);
+}
+
+void lease_take_echo(struct group *g, struct follower *f, uint64_t echo)
+{
+    uint32_t own_ms = g->host->opt.election_ms;
+    uint64_t now = loop_clock_ns(g->host->loop), until = echo;
+    if ((echo & STAMP_ASKS_PROMISE) != 0) {
+        uint64_t stamp = echo & ~STAMP_ASKS_PROMISE;
+        if (stamp > now) {
+            return; /* An old follower also returns the stamps of this node's earlier processes. */
+        }
+        until =
+            stamp + reliable_ns(g, bug_on(BUG_LEASE_OWN_TIMEOUT) ? own_ms : OLD_ELECTION_MS_MIN);
+    }
+    /* The leader is part of the quorum, and its own promise has to cover a lease that it lends. */
+    uint64_t limit = now + reliable_ns(g, own_ms);
+    until = until < limit ? until : limit;
+    f->promised_ns = until > f->promised_ns ? until : f->promised_ns;
 }
 
 void lease_at_start(struct group *g, bool is_fresh)
@@ -56,12 +111,19 @@ void lease_at_start(struct group *g, bool is_fresh)
     g->promise_term = 0;
     if (!is_fresh) {
         g->promise_until_ns = loop_clock_ns(g->host->loop) + election_ns(g);
+        g->inherited_until_ns = g->host->promises.inherited_until_ns;
     }
+}
+
+static bool is_bound(const struct group *g)
+{
+    uint64_t now = loop_clock_ns(g->host->loop);
+    return now < g->promise_until_ns || now < g->inherited_until_ns;
 }
 
 bool lease_forbids_vote(struct group *g, const struct wire_vote *m)
 {
-    if (g->raft.state == RAFT_LEADER || loop_clock_ns(g->host->loop) >= g->promise_until_ns) {
+    if (g->raft.state == RAFT_LEADER || !is_bound(g)) {
         return false;
     }
     return !(m->disrupt_leader && !m->pre_vote && g->promise_term != 0 &&
@@ -71,7 +133,7 @@ bool lease_forbids_vote(struct group *g, const struct wire_vote *m)
 bool lease_forbids_tick(struct group *g)
 {
     const struct raft *r = &g->raft;
-    if (r->state == RAFT_LEADER || loop_clock_ns(g->host->loop) >= g->promise_until_ns) {
+    if (r->state == RAFT_LEADER || !is_bound(g)) {
         return false;
     }
     /* A candidate that the leader has sent goes on. */
@@ -103,7 +165,7 @@ static uint64_t quorum_value(const struct group *g, uint64_t own, bool want_pong
         }
         for (unsigned k = 0; s->id != r->id && k < g->follower_count; k++) {
             if (g->followers[k].replica_id == s->id) {
-                v = want_pong ? g->followers[k].pong : g->followers[k].echo_ns;
+                v = want_pong ? g->followers[k].pong : g->followers[k].promised_ns;
             }
         }
         unsigned at = n++; /* insertion, newest first */
@@ -136,11 +198,10 @@ static uint64_t lease_end(struct group *g, uint64_t *out_now)
     }
     g->idle_since_ns = loop_now_ns(g->host->loop); /* a group that is read is not idle */
     *out_now = loop_clock_ns(g->host->loop);
-    uint64_t stamp = quorum_value(g, *out_now, false);
-    uint64_t timeout = bug_on(BUG_LEASE_TOO_LONG) ? election_ns(g) : lease_length_ns(g->host);
-    /* Both clocks may be off by the rate; one millisecond for the library's rounding. */
-    uint64_t margin = (uint64_t)((double)timeout * 2 * g->host->opt.clock_drift_max) + 1000000;
-    return stamp != 0 && timeout > margin ? stamp + timeout - margin : 0;
+    if (g->host->opt.quorum_reads && !bug_on(BUG_LEASE_DESPITE_QUORUM_READS)) {
+        return 0;
+    }
+    return quorum_value(g, *out_now + reliable_ns(g, g->host->opt.election_ms), false);
 }
 
 bool group_lease_valid(struct group *g)
@@ -165,7 +226,7 @@ uint64_t group_lend_lease(struct group *g)
     if (now >= end || end == UINT64_MAX || g->is_recalling || raft_voter_count(&g->raft) < 2) {
         return 0;
     }
-    lease_promise(g, g->replica_id, g->raft.current_term); /* Its own vote is part of the quorum. */
+    (void)lease_promise(g, g->raft.current_term, 0); /* Its own vote is part of the quorum. */
     g->lent_until_ns = end > g->lent_until_ns ? end : g->lent_until_ns;
     return end - now;
 }
@@ -207,7 +268,7 @@ void ping_flush(struct group *g)
     struct wire_message m = {.kind = WIRE_PING, .group = g->id, .from = g->replica_id};
     m.ping.term = r->current_term;
     m.ping.sequence = ++g->ping_sequence;
-    m.ping.stamp_ns = loop_now_ns(g->host->loop);
+    m.ping.stamp_ns = lease_stamp(g);
     LIST_FOREACH(it, &g->readers)
     {
         struct read_wait *w = LIST_ITEM(it, struct read_wait, link);
@@ -233,8 +294,8 @@ void ping_receive(struct group *g, uint64_t node_id, const struct wire_message *
         r->follower_state.current_leader.id != m->from) {
         return;
     }
-    lease_promise(g, m->from, m->ping.term);
     struct wire_message answer = *m;
+    answer.ping.stamp_ns = lease_promise(g, m->ping.term, m->ping.stamp_ns);
     answer.kind = WIRE_PONG;
     answer.from = g->replica_id;
     answer.to = m->from;
@@ -244,7 +305,7 @@ void ping_receive(struct group *g, uint64_t node_id, const struct wire_message *
 void pong_receive(struct group *g, const struct wire_message *m)
 {
     if (!group_is_leader(g) || m->ping.term != g->raft.current_term ||
-        m->ping.sequence > g->ping_sequence || m->ping.stamp_ns > loop_clock_ns(g->host->loop)) {
+        m->ping.sequence > g->ping_sequence) {
         return;
     }
     struct follower *f = group_follower(g, m->from);
@@ -254,9 +315,7 @@ void pong_receive(struct group *g, const struct wire_message *m)
     if (m->ping.sequence > f->pong) {
         f->pong = m->ping.sequence;
     }
-    if (m->ping.stamp_ns > f->echo_ns) {
-        f->echo_ns = m->ping.stamp_ns;
-    }
+    lease_take_echo(g, f, m->ping.stamp_ns);
     readers_check(g);
 }
 

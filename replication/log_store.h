@@ -20,7 +20,7 @@
  *   MARK (index 0)      as SNAPSHOT, then ranges: an install is under way (install_recv.c)
  *   ENTRY               sum u64 | term u64 | type u8 | payload
  *   DEAD (index 0)      sum u64 | highest replica id that was ever destroyed here
- *   DISK (group 0)      disks.h
+ *   DISK (group 0)      disks.h, promises.h
  *   HOME (index 0)      sum u64 | home u8 | has moved u8; absent: home 0 (replication/homes.h)
  *   LEFTOVER            sum u64 | ranges: keys that a start deletes in the state store `index`
  *
@@ -148,7 +148,7 @@ enum log_record {
     LOG_REC_HOME,
     LOG_REC_LEFTOVER
 };
-enum log_disk { LOG_DISK_WRITES, LOG_DISK_HEARD, LOG_DISK_VERDICT };
+enum log_disk { LOG_DISK_WRITES, LOG_DISK_HEARD, LOG_DISK_VERDICT, LOG_DISK_PROMISE = 1000 };
 /* The WRITES record of a loop. */
 static inline enum log_disk log_disk_writes(unsigned home)
 {
@@ -174,5 +174,8 @@ struct status *log_read_homes(struct store *s,
 /* The fields of a DISK record, in b: a multiple of `unit` bytes, none if it is absent. */
 struct status *log_read_disk(struct store *s, enum log_disk which, size_t unit, struct buf *b,
                              struct slice *out) STATUS_MUST_CHECK;
+/* Writes one at once, beside the log writer. */
+struct status *log_write_disk(struct store *s, enum log_disk which, const uint64_t *fields,
+                              size_t count, bool sync) STATUS_MUST_CHECK;
 
 #endif

@@ -74,6 +74,22 @@ struct status *log_read_disk(struct store *s, enum log_disk which, size_t unit, 
     return NULL;
 }
 
+struct status *log_write_disk(struct store *s, enum log_disk which, const uint64_t *fields,
+                              size_t count, bool sync)
+{
+    struct buf b = {0};
+    struct store_batch *batch = store_batch_create(s);
+    log_record_start(&b, 0, LOG_REC_DISK, which);
+    for (size_t i = 0; i < count; i++) {
+        buf_put_u64(&b, fields[i]);
+    }
+    log_record_put(&b, batch);
+    struct status *st = store_write(s, batch, sync);
+    store_batch_destroy(batch);
+    buf_deinit(&b);
+    return st;
+}
+
 void log_snapshot_encode(struct buf *b, const struct log_snapshot *s)
 {
     struct buf conf = {NULL, 0, 0};

@@ -67,13 +67,13 @@ static inline bool wire_is_of_group(enum wire_kind kind)
 
 struct wire_append {
     uint64_t term, prev_index, prev_term, commit;
-    uint64_t stamp_ns; /* the leader's clock when it was sent: leases */
+    uint64_t stamp_ns; /* the leader's clock when it was sent, and a flag: lease.c */
     unsigned entry_count;
     struct slice entries; /* encoded and checked: wire_entry_next() */
 };
 struct wire_append_result {
     uint64_t term, rejected, last_index;
-    uint64_t echo_ns; /* stamp_ns of the message that it answers; 0 = none */
+    uint64_t echo_ns; /* made from stamp_ns of the message that it answers; 0 = none */
 };
 struct wire_vote {
     uint64_t term, last_index, last_term;
@@ -88,7 +88,7 @@ struct wire_timeout_now {
     uint64_t term, last_index, last_term;
 };
 struct wire_ping {
-    uint64_t term, sequence, stamp_ns;
+    uint64_t term, sequence, stamp_ns; /* A PONG has the echo in place of the stamp. */
 };
 struct wire_quiesce {
     uint64_t term, last_index, commit;

@@ -505,9 +505,9 @@ struct status *meta_handle_heartbeat(struct fiber *f, struct rpc_context *ctx, c
     if (r->is_catching_up && s->sched != NULL) {
         reply->replicas_behind = sched_replicas_behind(s->sched, seen, ctx->arena);
     }
-    reply->is_confirmed = group_lease_valid(s->group);
     reply->gc_watermark = watermark_for_heartbeat(s);
     tell_low_nodes(s, ctx->arena, reply);
+    reply->is_confirmed = !status_consume(meta_confirm(f, s)); /* The rest holds without that. */
     return NULL;
 }
 

@@ -125,6 +125,9 @@
     X(SUBSCRIPTION_OWN_SNAPSHOT, "a first copy does not read from its slot's snapshot")            \
     X(SUBSCRIPTION_BELOW_SNAPSHOT, "a table takes commits that its first copy has had")            \
     X(SUBSCRIPTION_KEEP_PARTIAL, "an interrupted first copy leaves its rows")                      \
+    X(LEASE_OWN_TIMEOUT, "a leader takes its own election timeout for that of its followers")      \
+    X(LEASE_PROMISE_FORGOTTEN, "a restart with a shorter election timeout shortens a promise")     \
+    X(LEASE_DESPITE_QUORUM_READS, "a leader uses its lease although raft.quorum_reads is on")      \
     X(LEASE_NOT_REVOKED, "a write does not revoke the read leases of its table")                   \
     X(LEASE_BESIDE_WRITER, "a read lease is granted while a transaction has written")              \
     X(LEASE_READ_EARLY, "a follower uses a read lease before it has caught up")                    \

@@ -76,6 +76,7 @@ struct group_host_options {
     uint32_t heartbeat_ms;         /* 0 = 100 */
     uint32_t election_ms;          /* 0 = 600 */
     bool avoids_early_elections;   /* early_election.c */
+    bool quorum_reads;             /* its leaders have no lease, so a quorum confirms each read */
     uint64_t checkpoint_log_bytes; /* a group's log above this starts a checkpoint; 0 = 64 MB */
     uint64_t memtable_bytes;       /* of all state stores: the logs may take twice as much */
     uint64_t urgent_group;         /* back-pressure does not apply to this group; 0 = none */

@@ -1,9 +1,9 @@
 get_target_property(replication_dir sherd_replication SOURCE_DIR)
-foreach(name disks early_election group group_tcp log_store pace pressure rules stall wire)
+foreach(name disks early_election group group_tcp log_store pace pressure promises rules stall wire)
   set(sources test_${name}.c)
   if(name STREQUAL group_tcp)
     list(APPEND sources ../../lib/log_fsm.c)
-  elseif(name MATCHES "^(disks|early_election|group|pace|pressure|rules|stall)$")
+  elseif(name MATCHES "^(disks|early_election|group|pace|pressure|promises|rules|stall)$")
     list(APPEND sources group_world.c ../../lib/log_fsm.c ../../lib/sim_net.c)
   endif()
   sherd_test(test_replication_${name} SOURCES ${sources}

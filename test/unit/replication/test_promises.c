@@ -1,0 +1,174 @@
+/* A leader's lease among nodes whose election timeouts differ, and beside earlier releases. */
+#include "cmocka_all.h"
+
+#include "base/buggify.h"
+#include "group_world.h"
+
+enum { SHORT_MS = 300, LONG_MS = 10000, LONG_PROMISE_MS = LONG_MS / 5 * 3 };
+static const struct version newest = {.now = VERSION_TO};
+
+static void write_one(struct fiber *f, struct node *n)
+{
+    assert_ok(group_propose_wait(f, n->group, slice_str("one"), NULL));
+}
+
+static struct node *start(struct cluster *c)
+{
+    *c = (struct cluster){.options = {.version = &newest, .election_ms = LONG_MS}};
+    cluster_start(c, 3, 3);
+    struct node *n = wait_leader(c);
+    on(n, write_one);
+    assert_true(group_lease_valid(n->group));
+    return n;
+}
+
+static void restart(struct node *n, uint32_t election_ms)
+{
+    halt(n, 0);
+    n->c->options.election_ms = election_ms;
+    boot(n);
+    on(n, open_group);
+}
+
+static void restart_others(struct cluster *c, const struct node *kept, uint32_t election_ms)
+{
+    for (struct node *n = c->nodes + 1; n <= c->nodes + 3; n++) {
+        if (n != kept) {
+            restart(n, election_ms);
+        }
+    }
+}
+
+static void cut_off(struct cluster *c, const struct node *n)
+{
+    for (unsigned i = 1; i <= 3; i++) {
+        sim_net_block(c->net, n->id, i, true);
+        sim_net_block(c->net, i, n->id, true);
+    }
+}
+
+/* Returns after how many milliseconds another node leads. */
+static uint64_t await_successor(struct cluster *c, const struct node *old)
+{
+    for (uint64_t ms = 0;; ms += 10) {
+        for (const struct node *n = c->nodes + 1; n <= c->nodes + 3; n++) {
+            if (n != old && group_is_leader(n->group)) {
+                return ms;
+            }
+        }
+        assert_true(ms < 2 * LONG_MS);
+        pass(c, 10);
+    }
+}
+
+static bool lease_outlasts_shorter_timeouts(void)
+{
+    struct cluster c;
+    struct node *old = start(&c);
+    restart_others(&c, old, SHORT_MS);
+    for (unsigned i = 0; i < 8; i++) { /* until the longer promises are over, and without sleep */
+        pass(&c, 1000);
+        on(old, write_one);
+    }
+    assert_true(group_lease_valid(old->group));
+    cut_off(&c, old);
+    assert_in_range(await_successor(&c, old), SHORT_MS / 2, 4 * SHORT_MS);
+    bool is_valid = group_lease_valid(old->group);
+    cluster_stop(&c);
+    return is_valid;
+}
+
+static void a_lease_follows_the_timeouts_of_the_followers(void **state)
+{
+    (void)state;
+    assert_false(lease_outlasts_shorter_timeouts());
+    assert_true(bug_set("LEASE_OWN_TIMEOUT", true));
+    assert_true(lease_outlasts_shorter_timeouts());
+    assert_true(bug_set("LEASE_OWN_TIMEOUT", false));
+}
+
+static bool lease_outlasts_restarts(void)
+{
+    struct cluster c;
+    struct node *old = start(&c);
+    cut_off(&c, old);
+    restart_others(&c, old, SHORT_MS);
+    restart_others(&c, old, SHORT_MS); /* The promise is then two processes old. */
+    await_successor(&c, old);
+    bool is_valid = group_lease_valid(old->group);
+    cluster_stop(&c);
+    return is_valid;
+}
+
+static void a_promise_outlives_its_process(void **state)
+{
+    (void)state;
+    assert_false(lease_outlasts_restarts());
+    assert_true(bug_set("LEASE_PROMISE_FORGOTTEN", true));
+    assert_true(lease_outlasts_restarts());
+    assert_true(bug_set("LEASE_PROMISE_FORGOTTEN", false));
+}
+
+static void the_longer_promise_is_waited_for_only_once(void **state)
+{
+    (void)state;
+    struct cluster c;
+    start(&c);
+    restart_others(&c, NULL, SHORT_MS);
+    assert_in_range(await_successor(&c, NULL), LONG_PROMISE_MS - 100, LONG_PROMISE_MS + 1000);
+    for (unsigned i = 1; i <= 3; i++) {
+        halt(&c.nodes[i], 100);
+    }
+    restart_others(&c, NULL, SHORT_MS);
+    assert_in_range(await_successor(&c, NULL), SHORT_MS / 2, 4 * SHORT_MS);
+    cluster_stop(&c);
+}
+
+static void earlier_releases_are_assumed_to_promise_the_least(void **state)
+{
+    (void)state;
+    struct cluster c;
+    struct node *old = start(&c), *other = &c.nodes[old->id % 3 + 1];
+    struct group *g = old->group;
+    cut_off(&c, old);
+    pass(&c, LONG_PROMISE_MS);
+    assert_false(group_lease_valid(g));
+
+    /* Such a follower returns the stamp as it is, whichever process has made it. */
+    struct follower *follower = group_follower(g, other->replica_id);
+    lease_take_echo(g, follower, lease_stamp(g) + 1000 * MS);
+    assert_false(group_lease_valid(g));
+    lease_take_echo(g, follower, loop_clock_ns(old->loop) | (lease_stamp(g) & ~(UINT64_MAX >> 1)));
+    assert_true(group_lease_valid(g));
+    pass(&c, 30);
+    assert_false(group_lease_valid(g));
+
+    /* Such a leader sends its plain clock, and would add any length to an echo. */
+    uint64_t term = group_term(other->group);
+    assert_int_equal(lease_promise(other->group, term, loop_clock_ns(old->loop)), 0);
+    cluster_stop(&c);
+}
+
+static void a_refused_message_gets_no_echo(void **state)
+{
+    (void)state;
+    struct cluster c;
+    struct node *n = start(&c);
+    struct group *follower = c.nodes[n->id % 3 + 1].group;
+    pass(&c, 200);
+    assert_true(lease_promise(follower, group_term(follower), lease_stamp(n->group)) != 0);
+    assert_int_equal(lease_promise(follower, group_term(follower) - 1, lease_stamp(n->group)), 0);
+    cluster_stop(&c);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_lease_follows_the_timeouts_of_the_followers),
+        cmocka_unit_test(a_promise_outlives_its_process),
+        cmocka_unit_test(the_longer_promise_is_waited_for_only_once),
+        cmocka_unit_test(earlier_releases_are_assumed_to_promise_the_least),
+        cmocka_unit_test(a_refused_message_gets_no_echo),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
