@@ -98,11 +98,16 @@ storage:
 raft:
   # The interval between a leader's heartbeats, in milliseconds.
   heartbeat_ms: 100
-  # The election timeout, in milliseconds. It must be at least twice heartbeat_ms.
+  # The election timeout, in milliseconds. It must be at least twice heartbeat_ms, and should be so for the heartbeat_ms
+  # of every other node too. Nodes may differ in it, so it can be changed one node at a time.
   election_ms: 500
   # If the connection to a leader's node is lost too, as when its process has died, an election begins after 60 % of
   # election_ms. With false, this node waits for the whole timeout. Default: true.
   early_elections: true
+  # Set this if the machine may be paused with its clock stopped, as some hypervisors do for a snapshot or a live
+  # migration. The node then relies on no lease, and has a majority confirm each read and timestamp, which costs round
+  # trips (docs/PRODUCTION.md#clocks).
+  quorum_reads: false
 
 sql:
   # The version of PostgreSQL that clients see, 15 or 17. Give all nodes the same one. The setting sherd.postgres_version

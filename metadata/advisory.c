@@ -756,6 +756,11 @@ struct status *meta_handle_advisory(struct fiber *f, struct rpc_context *ctx, co
     TRY(check(q));
     TRY(meta_serving(f, s));
     if (q->action == SHERD__V1__ADVISORY_ACTION__ADVISORY_CLAIM) {
+        if (q->n_locks > 0 && client_get(s->advisory, q->incarnation) == NULL) {
+            /* It was given up while its clock stood still. Others may have had its locks since. */
+            r->answer = SHERD__V1__ADVISORY_ANSWER__ADVISORY_LOST;
+            return meta_confirm(f, s);
+        }
         TRY(prepare_claim(f, s, q));
     }
     r->term = s->term;

@@ -430,6 +430,7 @@ static struct status *start_groups(struct fiber *f, struct node *n)
                                    .heartbeat_ms = c->heartbeat_ms,
                                    .election_ms = c->election_ms,
                                    .avoids_early_elections = !c->early_elections,
+                                   .quorum_reads = c->quorum_reads,
                                    .memtable_bytes = node_stores_memtable_bytes(c),
                                    .urgent_group = META_GROUP_ID,
                                    .version = rpc_node_version(n->rpc),

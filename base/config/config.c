@@ -134,6 +134,7 @@ static const struct conf_key storage_keys[] = {
 static const struct conf_key raft_keys[] = {
     UINT32("heartbeat_ms", heartbeat_ms, 10, 60000),
     FLAG("early_elections", early_elections),
+    FLAG("quorum_reads", quorum_reads),
     UINT32("election_ms", election_ms, 50, 600000),
     END,
 };

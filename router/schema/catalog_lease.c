@@ -14,7 +14,8 @@ static_assert(LEASE_MS < ROUTER_SILENCE_MS * 9 / 10, "clocks may run at differen
 
 uint64_t catalog_lease_gaps(const struct router *r)
 {
-    return r->lease_gaps + (r->lease_until_ns != 0 && loop_clock_ns(r->loop) >= r->lease_until_ns);
+    bool has_run_out = r->lease_until_ns != 0 && loop_clock_ns(r->loop) >= r->lease_until_ns;
+    return r->lease_gaps + (has_run_out || r->config->quorum_reads);
 }
 
 void router_lease_granted(struct router *r, uint64_t sent_ns, uint64_t revision)
@@ -31,7 +32,7 @@ bool catalog_lease_is_possible(const struct router *r)
 
 bool catalog_lease_holds(const struct router *r)
 {
-    return loop_clock_ns(r->loop) < r->lease_until_ns &&
+    return !r->config->quorum_reads && loop_clock_ns(r->loop) < r->lease_until_ns &&
            meta_revision(r->meta) >= r->lease_revision && catalog_lease_is_possible(r);
 }
 

@@ -9,7 +9,8 @@
  * it, which happens after ROUTER_SILENCE_MS without a heartbeat.
  *
  * The lease covers that case. It runs from the sending of a heartbeat that a confirmed leader has
- * answered, is shorter than that silence, and needs the revision that the answer named.
+ * answered, is shorter than that silence, and needs the revision that the answer named. With
+ * raft.quorum_reads it never holds, and always counts as having run out.
  *
  * Thread rule: the node's loop.
  */

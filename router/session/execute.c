@@ -591,7 +591,7 @@ struct status *execute_leave(struct fiber *f, struct session *s, struct status *
 static struct status *simple(struct fiber *f, struct session *s, struct slice sql,
                              struct sink *sink)
 {
-    TRY(advisory_check(s));
+    TRY(advisory_check(f, s));
     forward_statement_comes(s);
     session_statement_comes(s, MOVE_ONE);
     if (!session_is_failed(s)) {

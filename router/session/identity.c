@@ -162,7 +162,8 @@ static struct status *renew(struct fiber *f, struct router *r)
     if (catalog_lease_is_possible(r)) {
         return catalog_lease_renew(f, r);
     }
-    return loop_clock_ns(r->loop) < r->rights_until_ns ? NULL : refresh(f, r);
+    bool holds = !r->config->quorum_reads && loop_clock_ns(r->loop) < r->rights_until_ns;
+    return holds ? NULL : refresh(f, r);
 }
 
 struct status *identity_renew(struct fiber *f, struct session *s, const struct plan *p)

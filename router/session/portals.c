@@ -843,7 +843,7 @@ static struct status *execute_portal(struct fiber *f, struct session *s, struct 
 {
     struct prepared *q = p->prepared;
     *out_suspended = false;
-    TRY(advisory_check(s));
+    TRY(advisory_check(f, s));
     forward_statement_comes(s);
     session_statement_comes(s, s->expects_sync ? MOVE_ONE : MOVE_PIPE);
     s->expects_sync = false;

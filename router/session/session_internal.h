@@ -484,6 +484,7 @@ struct session {
     int64_t txn_now_us;         /* now(): of its first message; 0 = none came yet */
     uint64_t txn_number;        /* txid_current(); 0 = nobody has asked yet */
     bool has_txn_number;        /* somebody has asked in this run of the transaction */
+    uint64_t statement_ns;      /* when the last statement began */
     uint64_t txn_since_ns;      /* 0 = no transaction: for transaction_timeout */
     struct session_savepoint *savepoints;
     int savepoint_count;

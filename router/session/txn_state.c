@@ -61,6 +61,7 @@ void session_move(struct session *s, enum session_move m)
 
 void session_statement_comes(struct session *s, enum session_move m)
 {
+    s->statement_ns = loop_clock_ns(s->router->loop);
     if (session_in_block(s)) {
         return;
     }

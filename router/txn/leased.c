@@ -84,8 +84,8 @@ bool leased_may_read(const struct scan *sc, const struct scan_part *p, bool is_r
 {
     struct txn *t = sc->t;
     struct router *r = t->router;
-    if (!t->options.uses_leases || t->options.as_of != 0 || sc->fr.lock != LOCK_NONE ||
-        sc->is_current || sc->is_unrecorded || sc->takes_snapshot ||
+    if (!t->options.uses_leases || r->config->quorum_reads || t->options.as_of != 0 ||
+        sc->fr.lock != LOCK_NONE || sc->is_current || sc->is_unrecorded || sc->takes_snapshot ||
         !is_followed_here(r, shard_map_by_id(r->meta, p->shard_id))) {
         return false;
     }

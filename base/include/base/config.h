@@ -69,6 +69,7 @@ struct config {
     char *http_names;  /* further names under which browsers reach the console, or NULL */
     uint32_t heartbeat_ms, election_ms;
     bool early_elections; /* see replication/early_election.c */
+    bool quorum_reads;    /* the clock may stop, so the node relies on no lease */
     uint32_t
         merge_after_s; /* small neighbours that are not written so long are merged; 0 = never */
     uint32_t replace_after_s; /* a node dead so long: its replicas are made anew elsewhere */

@@ -24,6 +24,7 @@
 #include "base/log.h"
 #include "base/loops.h"
 #include "base/mem.h"
+#include "base/scoped.h"
 #include "metadata/advisory_client.h"
 
 #define IDLE_MS 30000u   /* without any lock: the router leaves */
@@ -240,12 +241,34 @@ static bool is_over(struct router *r)
     return loop_clock_ns(r->loop) >= r->advisory->until_ns;
 }
 
-struct status *advisory_check(struct session *s)
+/* If the leader has given this router up meanwhile, that ends all sessions with locks (A3). */
+static struct status *renew_now(struct fiber *f, struct router *r)
 {
+    SCOPED_ARENA(a);
+    Sherd__V1__MetaAdvisoryReply *reply;
+    uint64_t outer = fiber_deadline(f), limit = r->advisory->until_ns;
+    fiber_set_deadline(f, outer != 0 && outer < limit ? outer : limit);
+    struct status *st =
+        request(f, r, SHERD__V1__ADVISORY_ACTION__ADVISORY_RENEW, NULL, 0, a, &reply);
+    fiber_set_deadline(f, outer);
+    return st;
+}
+
+struct status *advisory_check(struct fiber *f, struct session *s)
+{
+    struct status *st = NULL;
+    if (s->advisory.holds != NULL && s->router->config->quorum_reads) {
+        st = renew_now(f, s->router);
+    }
     if (s->advisory.holds != NULL && is_over(s->router)) {
         lost_all(s->router);
     }
-    return session_ended(s);
+    struct status *ended = session_ended(s);
+    if (ended != NULL) {
+        status_free(st);
+        return ended;
+    }
+    return st;
 }
 
 /* Says once a second that the router is there, for as long as it has locks. */
@@ -267,10 +290,11 @@ static void keep_fiber(struct fiber *f, void *arg)
         Sherd__V1__MetaAdvisoryReply *reply;
         uint64_t limit = v->holds > 0 ? v->until_ns : now + ms_to_ns(meta_advisory_times.renew_ms);
         fiber_set_deadline(f, limit);
-        bool has_failed = status_consume(request(f, r,
-                                                 leaves ? SHERD__V1__ADVISORY_ACTION__ADVISORY_LEAVE
-                                                        : SHERD__V1__ADVISORY_ACTION__ADVISORY_RENEW,
-                                                 NULL, 0, a, &reply));
+        bool has_failed =
+            status_consume(request(f, r,
+                                   leaves ? SHERD__V1__ADVISORY_ACTION__ADVISORY_LEAVE
+                                          : SHERD__V1__ADVISORY_ACTION__ADVISORY_RENEW,
+                                   NULL, 0, a, &reply));
         /* A new leader would grant nothing while it waits for a router that left unheard (A4). */
         leaves &= r->is_closing || (!has_failed && v->holds == 0);
         arena_destroy(a);

@@ -81,8 +81,9 @@ void advisory_undo_to(struct fiber *f, struct session *s, int undo_count);
 void advisory_unlock_all(struct fiber *f, struct session *s); /* those of the session */
 void advisory_close(struct fiber *f, struct session *s);
 
-/* A2: the session may go on, or what its client has to hear: it has ended. */
-struct status *advisory_check(struct session *s) STATUS_MUST_CHECK;
+/* A2: the session may go on, or what its client has to hear: it has ended. It parks only with
+ * raft.quorum_reads, to ask the leader whether the locks still hold. */
+struct status *advisory_check(struct fiber *f, struct session *s) STATUS_MUST_CHECK;
 
 /* What the leader knows of all routers; in the arena. */
 struct status *advisory_list(struct fiber *f, struct router *r, struct arena *a,

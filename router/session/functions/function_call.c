@@ -29,7 +29,7 @@ static struct status *call_plan(struct fiber *f, struct portal *p)
 static struct status *call_run(struct fiber *f, struct session *s, struct function_call *c,
                                struct sink *sink)
 {
-    TRY(advisory_check(s));
+    TRY(advisory_check(f, s));
     session_statement_comes(s, MOVE_ONE);
     if (session_is_failed(s)) {
         return execute_failed_block();

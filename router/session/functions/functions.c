@@ -171,7 +171,7 @@ static struct status *nextval(struct session *s, const struct catalog *c,
         has_dropped_block = currval_take_foreign(s, d->id, &value) && !d->cycle &&
                             sequence_block_drop_behind(s->router, b, value);
         TRY(sequence_block_draw(fiber_current(), s->router, b, d,
-                                !settings_values(s)->avoids_kept_blocks, &value));
+                                !settings_values(s)->avoids_kept_blocks, s->statement_ns, &value));
     }
     guest_note_drawn(s, d->id, value, has_dropped_block);
     currval_set(s, d->id, value, true);

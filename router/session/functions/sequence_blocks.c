@@ -140,18 +140,20 @@ static uint64_t present_generation(struct router *r, struct sequence_block *b)
 /* When a call began, and the generation of the kept blocks that may serve it; or 0. */
 struct moment {
     uint64_t ns, generation;
+    uint64_t fetched_from_ns; /* No block that was fetched earlier may serve it. */
 };
 
 static struct moment moment_of(struct router *r, struct sequence_block *b)
 {
-    return (struct moment){loop_clock_ns(r->loop),
-                           catalog_lease_holds(r) ? present_generation(r, b) : 0};
+    return (struct moment){.ns = loop_clock_ns(r->loop),
+                           .generation = catalog_lease_holds(r) ? present_generation(r, b) : 0};
 }
 
 static bool is_good(const struct shared_sequence *s, uint64_t fetched_ns, struct moment now)
 {
-    return now.ns < fetched_ns + ms_to_ns(META_SEQUENCE_LEASE_MS) ||
-           (s->generation != 0 && s->generation == now.generation);
+    return fetched_ns >= now.fetched_from_ns &&
+           (now.ns < fetched_ns + ms_to_ns(META_SEQUENCE_LEASE_MS) ||
+            (s->generation != 0 && s->generation == now.generation));
 }
 
 static bool is_leased(const struct shared_sequence *s, struct moment now)
@@ -176,7 +178,8 @@ static struct sequence_rest rest_of(const struct shared_sequence *s, struct mome
 struct sequence_rest sequence_block_rest(struct router *r, struct sequence_block *b)
 {
     /* Callers want to know whether the last value is recent, which that of a kept block need not be. */
-    struct moment now = {.ns = loop_clock_ns(r->loop)};
+    struct moment now = {.ns = loop_clock_ns(r->loop),
+                         .fetched_from_ns = r->config->quorum_reads ? UINT64_MAX : 0};
     pthread_mutex_lock(&b->shared->lock);
     struct sequence_rest rest = rest_of(b->shared, now);
     pthread_mutex_unlock(&b->shared->lock);
@@ -331,7 +334,8 @@ static struct status *fetch(struct fiber *f, struct router *r, struct sequence_b
 
     pthread_mutex_lock(&s->lock);
     uint64_t quick_ms = q.generation != 0 ? KEPT_QUICK_MS : BLOCK_QUICK_MS;
-    bool is_quick = s->fetched_ns != 0 && now - s->fetched_ns < ms_to_ns(quick_ms);
+    bool is_quick =
+        s->fetched_ns > x->since.fetched_from_ns && now - s->fetched_ns < ms_to_ns(quick_ms);
     struct sequence_rest rest = rest_of(s, x->since);
     uint64_t revision = s->revision;
     s->left = s->ahead.count = 0;
@@ -486,10 +490,12 @@ static struct status *draw_on_first(struct fiber *f, struct router *r, void *arg
 }
 
 struct status *sequence_block_draw(struct fiber *f, struct router *r, struct sequence_block *b,
-                                   const Sherd__V1__SequenceDesc *d, bool may_keep, int64_t *out)
+                                   const Sherd__V1__SequenceDesc *d, bool may_keep,
+                                   uint64_t statement_ns, int64_t *out)
 {
-    struct draw x = {.desc = d, .may_keep = may_keep};
-    x.since = may_keep ? moment_of(r, b) : (struct moment){.ns = loop_clock_ns(r->loop)};
+    struct draw x = {.desc = d, .may_keep = may_keep && !r->config->quorum_reads};
+    x.since = x.may_keep ? moment_of(r, b) : (struct moment){.ns = loop_clock_ns(r->loop)};
+    x.since.fetched_from_ns = r->config->quorum_reads ? statement_ns : 0;
     struct sequence_block *used SCOPED(leave_block) = use_block(b);
     if (!take(used->shared, &x)) {
         TRY(router_call(f, r, 0, draw_on_first, &x));

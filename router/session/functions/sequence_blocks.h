@@ -14,6 +14,8 @@
  * block beyond that time, and fetches the next in the background. A kept block is good while the
  * node's catalog lease holds and its metadata has the *generation* in which the block was fetched.
  * setval() raises the generation, and returns when every router has seen that or has lost its lease.
+ *
+ * With raft.quorum_reads, a block serves only the statements that had begun when it was fetched.
  */
 #ifndef ROUTER_SESSION_SEQUENCE_BLOCKS_H
 #define ROUTER_SESSION_SEQUENCE_BLOCKS_H
@@ -49,7 +51,7 @@ void sequence_blocks_free(struct router *r);
 /* 2200H at the end of the sequence. */
 struct status *sequence_block_draw(struct fiber *f, struct router *r, struct sequence_block *b,
                                    const Sherd__V1__SequenceDesc *d, bool may_keep,
-                                   int64_t *out) STATUS_MUST_CHECK;
+                                   uint64_t statement_ns, int64_t *out) STATUS_MUST_CHECK;
 /* setval(). Afterwards no node hands out an older value. */
 struct status *sequence_blocks_set(struct fiber *f, struct router *r,
                                    const Sherd__V1__MetaSequenceRequest *q) STATUS_MUST_CHECK;

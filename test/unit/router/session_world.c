@@ -820,8 +820,9 @@ void advisory_close(struct fiber *f, struct session *s)
     (void)s;
 }
 
-struct status *advisory_check(struct session *s)
+struct status *advisory_check(struct fiber *f, struct session *s)
 {
+    (void)f;
     return session_ended(s);
 }
 
