@@ -262,6 +262,7 @@ static void boot_fiber(struct fiber *f, void *arg)
 {
     struct cluster_node *n = arg;
     struct cluster *c = n->cluster;
+    const struct cluster_settings *s = &n->settings;
     struct first_content first;
     uint64_t seeds[CLUSTER_NODES_MAX];
     describe(c, &first);
@@ -276,12 +277,12 @@ static void boot_fiber(struct fiber *f, void *arg)
                                      .host = n->host,
                                      .state = n->state,
                                      .node_id = n->id,
-                                     .gc_ttl_s = c->gc_ttl_s,
-                                     .shard_max_mb = 1024,
-                                     .merge_after_ms = c->merge_after_ms,
-                                     .follow_ms = c->follow_ms,
+                                     .gc_ttl_s = s->config.gc_ttl_s,
+                                     .shard_max_mb = s->config.shard_max_mb,
+                                     .merge_after_ms = s->merge_after_ms,
+                                     .follow_ms = s->follow_ms,
                                      .is_eager = c->is_eager,
-                                     .node_replace_ms = c->node_replace_ms,
+                                     .node_replace_ms = s->replace_after_ms,
                                      .scheduler = true,
                                      .scheduler_ms = 200};
     if (!node_must(n, meta_seat_open(f, &mo, &n->seat), "metadata group")) {
@@ -297,13 +298,15 @@ static void boot_fiber(struct fiber *f, void *arg)
                                       .meta = n->meta,
                                       .node_id = n->id,
                                       .piece_bytes = c->piece_bytes,
-                                      .replica_check_ms = c->replica_check_ms,
+                                      .replica_check_ms = s->replica_check_ms,
+                                      .workspace_max_bytes = (size_t)s->config.workspace_mb << 20,
+                                      .locks_max = s->config.transaction_locks,
                                       .ahead_rows = 2,
                                       .lease_quiet_ms = 20,
                                       .lease_reads = 16,
                                       .turn_rows = c->turn_rows,
-                                      .gc_ttl_s = c->gc_ttl_s,
-                                      .outcome_ttl_s = c->gc_ttl_s};
+                                      .gc_ttl_s = s->config.gc_ttl_s,
+                                      .outcome_ttl_s = s->config.gc_ttl_s};
     if (!node_must(n, cluster_start_shards(f, n, &so), "shards") ||
         !node_must(n, meta_wait_ready(f, n->meta), "metadata client")) {
         return;
@@ -322,7 +325,7 @@ static void boot_fiber(struct fiber *f, void *arg)
     }
     n->routers = (struct node_routers){
         .loops = &n->loops,
-        .options = {.node_id = n->id, .incarnation = r->incarnation, .config = &c->config}};
+        .options = {.node_id = n->id, .incarnation = r->incarnation, .config = &s->config}};
     n->incarnation = r->incarnation;
     arena_destroy(a);
     must(c, node_routers_start(f, &n->routers), "router");
@@ -347,6 +350,29 @@ static void stopped(void *ctx)
     }
 }
 
+static void configure(struct cluster_node *n)
+{
+    const struct cluster *c = n->cluster;
+    n->settings = (struct cluster_settings){.config = c->config,
+                                            .follow_ms = (uint32_t)c->follow_ms,
+                                            .merge_after_ms = (uint32_t)c->merge_after_ms,
+                                            .replace_after_ms = c->node_replace_ms,
+                                            .replica_check_ms = (uint32_t)c->replica_check_ms};
+    n->settings.config.election_ms = c->election_ms;
+    n->settings.config.gc_ttl_s = c->gc_ttl_s;
+    if (c->vary_settings != NULL) {
+        c->vary_settings(n);
+    }
+}
+
+void cluster_share_paths(struct cluster *c)
+{
+    for (int i = 1; i <= c->node_count; i++) {
+        c->nodes[i].settings.config.backup = c->config.backup;
+        c->nodes[i].settings.config.socket_dir = c->config.socket_dir;
+    }
+}
+
 void cluster_boot(struct cluster *c, uint64_t node_id)
 {
     struct cluster_node *n = &c->nodes[node_id];
@@ -364,11 +390,13 @@ void cluster_boot(struct cluster *c, uint64_t node_id)
     n->log_disk = log_disk;
     n->boots = boots + 1;
     n->is_up = true;
+    configure(n);
+    const struct config *config = &n->settings.config;
     cluster_make_loops(n);
     sim_net_attach(c->net, node_id, n->loop);
     must(c, store_mem_open(log_disk, "log", &n->log), "log store");
     must(c, store_mem_open(disk, "state", &n->state), "state store");
-    store_set_whole_files_bytes(n->state, cluster_whole_files_bytes(c));
+    store_set_whole_files_bytes(n->state, cluster_whole_files_bytes(n));
     store_hot_enable(n->state, 16 << 10, (uint32_t)(n->id * n->id));
     if (c->is_cold) {
         store_warm_at_random(n->state);
@@ -378,15 +406,18 @@ void cluster_boot(struct cluster *c, uint64_t node_id)
     n->detours = links_create(&(struct links_options){.loop = n->loop,
                                                       .node_id = node_id,
                                                       .direct = n->link,
-                                                      .election_ms = c->election_ms,
-                                                      .takes_detours = true});
+                                                      .election_ms = config->election_ms,
+                                                      .takes_detours = config->detours});
     n->rpc = rpc_node_create(n->loop, node_id, links_for_calls(n->detours));
     links_start(n->detours, n->rpc);
     struct group_host_options o = {.loop = n->loop,
                                    .node_id = node_id,
                                    .log = n->log,
                                    .state = n->state,
-                                   .election_ms = c->election_ms,
+                                   .heartbeat_ms = config->heartbeat_ms,
+                                   .election_ms = config->election_ms,
+                                   .avoids_early_elections = !config->early_elections,
+                                   .quorum_reads = config->quorum_reads,
                                    .link = links_raft_open(n->detours, n->loop, n->first_link)};
     if (c->seed % 9 == 0) { /* who was away gets over splits and merges by a streamed state */
         o.checkpoint_log_bytes = 16 << 10;
@@ -449,6 +480,9 @@ void cluster_init(struct cluster *c, uint64_t seed, int nodes)
     c->config.sql_connections_max = 100;
     c->config.statement_mb = 16;
     c->config.workspace_mb = 64;
+    c->config.shard_max_mb = 1024;
+    c->config.detours = c->config.early_elections = true;
+    c->config.whole_files = seed % 5 != 0;
     for (int i = 1; i <= nodes; i++) {
         c->nodes[i].disk = mem_disk_create(seed * 16 + (uint64_t)i);
         c->nodes[i].log_disk = mem_disk_create(seed * 16 + (uint64_t)i + 8);

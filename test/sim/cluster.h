@@ -38,6 +38,12 @@ struct cluster_store { /* of a further loop; it outlives a crash */
     unsigned removals;
 };
 
+/* The configuration of one boot of a node. Times that are too short for whole seconds are beside it. */
+struct cluster_settings {
+    struct config config;
+    uint32_t follow_ms, merge_after_ms, replace_after_ms, replica_check_ms;
+};
+
 /* `loop`, `state`, `rpc` and so on are those of loop 0. */
 struct cluster_node {
     struct cluster *cluster;
@@ -46,11 +52,12 @@ struct cluster_node {
         *log_disk;  /* of the state store, of the log store: so that one can fail alone */
     bool is_up;     /* has a living loop */
     bool is_booted; /* serves */
-    bool is_paused;
+    bool is_paused, is_clock_stopped;
     bool is_gone;         /* for good: removed or lost */
     bool is_stopping;     /* see cluster_stop() */
     bool is_disk_failing; /* its next write ends the node */
     int boots;
+    struct cluster_settings settings;
     uint64_t incarnation; /* of its router */
     struct loop *loop;
     struct store *log, *state;
@@ -81,6 +88,8 @@ struct cluster {
     unsigned loops; /* of each node at its first boot; 0 = 1 */
     struct cluster_node nodes[CLUSTER_NODES_MAX + 1]; /* by id, from 1 */
     char localities[CLUSTER_NODES_MAX + 1][32];       /* likewise; set before the first boot */
+    /* Each boot of a node begins with these settings, which vary_settings may then change. */
+    void (*vary_settings)(struct cluster_node *n);
     struct config config;
     uint32_t election_ms;
     uint32_t gc_ttl_s;
@@ -108,6 +117,8 @@ struct cluster {
 
 void cluster_init(struct cluster *c, uint64_t seed, int nodes);
 void cluster_boot(struct cluster *c, uint64_t node_id); /* returns at once; is_booted tells */
+/* Gives the running nodes the paths in c->config, which a workload has set. */
+void cluster_share_paths(struct cluster *c);
 void cluster_crash(struct cluster *c, uint64_t node_id, int keep_percent);
 /* The node ends itself, from inside of its code; nothing that it wrote is lost. */
 void cluster_stop(struct cluster *c, uint64_t node_id);
@@ -136,6 +147,8 @@ void cluster_fail_disk(struct cluster *c, uint64_t node_id, enum cluster_disk wh
 
 /* These act on all loops of the node. */
 void cluster_pause(struct cluster_node *n, bool is_on);
+/* Pauses the node with its clocks, as some hypervisors do. cluster_pause() ends that too. */
+void cluster_stop_clock(struct cluster_node *n);
 void cluster_set_clock(struct cluster_node *n, double rate, int64_t wall_offset_us);
 void cluster_set_disk(struct cluster_node *n, uint64_t base_ns, uint64_t spread_ns);
 size_t cluster_report(const struct cluster_node *n, struct arena *a,
@@ -162,9 +175,9 @@ _Noreturn void cluster_stuck(struct cluster *c, const char *fmt, ...)
     __attribute__((format(printf, 2, 3)));
 
 /* In four seeds of five, wipes delete ranges, and installs and local moves go through staged tables. */
-static inline uint64_t cluster_whole_files_bytes(const struct cluster *c)
+static inline uint64_t cluster_whole_files_bytes(const struct cluster_node *n)
 {
-    return c->seed % 5 == 0 ? UINT64_MAX : UINT64_C(1) << 2 * (c->seed % 5);
+    return n->settings.config.whole_files ? UINT64_C(1) << 2 * (n->cluster->seed % 5) : UINT64_MAX;
 }
 
 #endif

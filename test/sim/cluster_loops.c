@@ -28,6 +28,9 @@ static struct loop *give_loop(void *ctx, unsigned index)
 static unsigned loops_at_boot(const struct cluster_node *n)
 {
     const struct cluster *c = n->cluster;
+    if (n->settings.config.loops != 0) {
+        return n->settings.config.loops;
+    }
     if (c->loops <= 1 || (c->seed / 4 % 2 == 0 || n->boots == 1)) {
         return c->loops > 1 ? c->loops : 1;
     }
@@ -57,9 +60,21 @@ void cluster_crash_loops(struct cluster_node *n)
 void cluster_pause(struct cluster_node *n, bool is_on)
 {
     n->is_paused = is_on;
+    if (!is_on && n->is_clock_stopped) {
+        n->is_clock_stopped = false;
+        cluster_set_clock(n, 1, 0);
+    }
     for (unsigned i = 0; i < n->thread_count; i++) {
         sim_loop_pause(n->threads[i], is_on);
     }
+}
+
+void cluster_stop_clock(struct cluster_node *n)
+{
+    const double slowest_rate = 1.5e-6; /* A simulated clock counts its rate in millionths. */
+    cluster_pause(n, true);
+    n->is_clock_stopped = true;
+    cluster_set_clock(n, slowest_rate, 0);
 }
 
 void cluster_set_clock(struct cluster_node *n, double rate, int64_t wall_offset_us)
@@ -154,7 +169,7 @@ static struct status *open_store(void *ctx, unsigned index, bool must_exist, str
     char name[32];
     (void)snprintf(name, sizeof(name), "state.%u.%u", index, n->stores[index].removals);
     TRY(store_mem_open(n->disk, name, out));
-    store_set_whole_files_bytes(*out, cluster_whole_files_bytes(n->cluster));
+    store_set_whole_files_bytes(*out, cluster_whole_files_bytes(n));
     n->stores[index].exists = true;
     store_hot_enable(*out, 16 << 10, (uint32_t)(n->id * n->id));
     if (n->cluster->is_cold) {
@@ -254,7 +269,7 @@ struct status *cluster_start_shards(struct fiber *f, struct cluster_node *n,
     struct node_shards_options o = {.platform = platform_of(n),
                                     .node_links = n->detours,
                                     .count = n->loop_count,
-                                    .balance_after_ms = n->cluster->follow_ms / 4,
+                                    .balance_after_ms = n->settings.follow_ms / 4,
                                     .server = *options};
     TRY(node_shards_start(f, &n->all_shards, &n->loops, &o));
     n->shards = n->loops.at[0].shards;

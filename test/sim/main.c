@@ -3,7 +3,7 @@
  *
  *   sherd_sim --seed N [--seeds COUNT] [--nodes N] [--loops N] [--bug NAME] [--isolation rc|rr]
  *             [--workload NAME] [--expect-failure] [--calm] [--trace]
- *             [--partial] [--fault NAME] [--cluster-version N]
+ *             [--partial] [--fault NAME] [--cluster-version N] [--equal-settings]
  *
  * Each seed runs in a process of its own: three nodes (every fourth seed: five) with metadata,
  * shards and routers, the key space cut into three shards, clients on every node, a nemesis that
@@ -71,6 +71,7 @@ int main(int argc, char **argv)
         {"loops", required_argument, NULL, 'L'},
         {"bug", required_argument, NULL, 'b'},
         {"expect-failure", no_argument, NULL, 'e'},
+        {"equal-settings", no_argument, NULL, 'E'},
         {"calm", no_argument, NULL, 'c'},
         {"isolation", required_argument, NULL, 'i'},
         {"trace", no_argument, NULL, 't'},
@@ -146,6 +147,9 @@ int main(int argc, char **argv)
         case 'e':
             expect_failure = true;
             break;
+        case 'E':
+            o.equal_settings = true;
+            break;
         case 'c':
             o.calm = true;
             break;
@@ -155,7 +159,7 @@ int main(int argc, char **argv)
         default:
             fprintf(stderr, "usage: sherd_sim --seed N [--seeds COUNT] [--nodes N] [--bug NAME] "
                             "[--isolation rc|rr] [--workload NAME] [--expect-failure] "
-                            "[--calm] [--pieces BYTES] "
+                            "[--calm] [--pieces BYTES] [--equal-settings] "
                             "[--partial] [--fault NAME] [--cluster-version N] [--trace]\n");
             return 2;
         }

@@ -202,7 +202,7 @@ static void isolate(uint64_t id)
 
 /* A leader stops, with its clients. Half of the time for longer than an election takes, cut off,
  * and with nothing else wrong: the others go on without it, and when it goes on it has not heard of
- * that. Returns how long it is to be left alone then. */
+ * that. If its settings allow that, its clock stops too. Returns how long it is to be left alone then. */
 static uint64_t stop_leader(void)
 {
     struct cluster *c = &world.cluster;
@@ -217,7 +217,11 @@ static uint64_t stop_leader(void)
         sim_net_heal(c->net);
         isolate(id);
     }
-    cluster_pause(n, true);
+    if (n->settings.config.quorum_reads && !world.keeps_wall_clock) {
+        cluster_stop_clock(n);
+    } else {
+        cluster_pause(n, true);
+    }
     later(pause_ns, resume_now, id);
     return is_alone ? pause_ns + 300000000 : 0;
 }
@@ -399,6 +403,154 @@ static void shuffle_loops(void *ctx)
         }
     }
     sim_at(c->sim, now() + below(200) * 1000000, shuffle_loops, NULL);
+}
+
+/* ---- settings ---- */
+
+#define CHOICES_MAX 4
+
+/* A key of the configuration, and either its values or why it is not drawn. */
+struct setting {
+    const char *key, *reason;
+    size_t offset, size; /* in struct cluster_settings */
+    uint32_t choices[CHOICES_MAX];
+    size_t count;
+};
+
+#define DRAWN(key, field, ...)                                                                     \
+    {                                                                                              \
+        key, NULL, offsetof(struct cluster_settings, field),                                       \
+            sizeof(((struct cluster_settings *)NULL)->field), {__VA_ARGS__},                       \
+            sizeof((uint32_t[]){__VA_ARGS__}) / sizeof(uint32_t)                                   \
+    }
+#define NOT_DRAWN(name, why) {.key = (name), .reason = (why)}
+
+static const char identity[] = "it names the node or its cluster";
+static const char sockets[] = "there are no sockets, logins or certificates";
+static const char files[] = "there are no files and no LevelDB";
+static const char process[] = "it applies to the process, which all nodes share";
+static const char backups[] = "all routers need the same access to backups";
+static const char by_hand[] = "vary_settings() draws it";
+
+static const struct setting settings[] = {
+    DRAWN("cluster.follow_after", follow_ms, 0, 1000, 5000),
+    DRAWN("cluster.merge_after", merge_after_ms, 0, 1000, 3000),
+    DRAWN("cluster.replace_after", replace_after_ms, 1000, 600000),
+    DRAWN("node.detours", config.detours, false, true),
+    DRAWN("storage.gc_ttl", config.gc_ttl_s, 1, 2, 3, 600),
+    DRAWN("storage.replica_check_interval", replica_check_ms, 0, 500, 2000),
+    DRAWN("storage.shard_max_mb", config.shard_max_mb, 1, 256),
+    DRAWN("storage.whole_files", config.whole_files, false, true),
+    DRAWN("raft.heartbeat_ms", config.heartbeat_ms, 50, 150),
+    DRAWN("raft.election_ms", config.election_ms, 300, 400, 900, 3000),
+    DRAWN("raft.early_elections", config.early_elections, false, true),
+    DRAWN("raft.quorum_reads", config.quorum_reads, false, true),
+    DRAWN("sql.connections_max", config.sql_connections_max, 50, 1000),
+    DRAWN("sql.superuser_reserved_connections", config.superuser_reserved, 3, 10),
+    DRAWN("sql.session_memory_mb", config.session_memory_mb, 16, 1024),
+    DRAWN("sql.session_temp_mb", config.session_temp_mb, 1, 16384),
+    DRAWN("sql.statement_mb", config.statement_mb, 1, 64),
+    DRAWN("sql.workspace_mb", config.workspace_mb, 1, 256),
+    DRAWN("sql.transaction_locks", config.transaction_locks, 10000, 100000),
+    DRAWN("sql.postgres_version", config.postgres_version, 15, 17),
+    NOT_DRAWN("node.loops", by_hand),
+    NOT_DRAWN("node.locality", by_hand),
+    NOT_DRAWN("node.roles", "clients and checkers use every role of every node"),
+    NOT_DRAWN("cluster.name", identity),
+    NOT_DRAWN("cluster.initial", identity),
+    NOT_DRAWN("cluster.join", identity),
+    NOT_DRAWN("node.id", identity),
+    NOT_DRAWN("node.ordinal_base", identity),
+    NOT_DRAWN("node.host", identity),
+    NOT_DRAWN("node.listen", sockets),
+    NOT_DRAWN("node.http_names", sockets),
+    NOT_DRAWN("node.low_latency", sockets),
+    NOT_DRAWN("ports.sql", sockets),
+    NOT_DRAWN("ports.grpc", sockets),
+    NOT_DRAWN("ports.raft", sockets),
+    NOT_DRAWN("ports.http", sockets),
+    NOT_DRAWN("ports.sdk", sockets),
+    NOT_DRAWN("sql.auth", sockets),
+    NOT_DRAWN("sql.password_file", sockets),
+    NOT_DRAWN("sql.socket_dir", sockets),
+    NOT_DRAWN("sql.access", sockets),
+    NOT_DRAWN("tls.dir", sockets),
+    NOT_DRAWN("insecure", sockets),
+    NOT_DRAWN("storage.data_dir", files),
+    NOT_DRAWN("storage.cache_mb", files),
+    NOT_DRAWN("storage.write_buffer_mb", files),
+    NOT_DRAWN("storage.reserve_mb", files),
+    NOT_DRAWN("storage.key_file", files),
+    NOT_DRAWN("storage.disk_mb_per_s", process),
+    NOT_DRAWN("node.memory_mb", process),
+    NOT_DRAWN("log.dir", process),
+    NOT_DRAWN("log.config", process),
+    NOT_DRAWN("backup.directories", backups),
+    NOT_DRAWN("backup.key_file", backups),
+    NOT_DRAWN("backup.credentials_file", backups),
+    NOT_DRAWN("backup.ca_file", backups),
+};
+
+static struct rng settings_rng; /* Its draws change no other draw of the run. */
+
+static void draw_setting(struct cluster_node *n, const struct setting *s)
+{
+    uint32_t value = s->choices[rng_below(&settings_rng, s->count)];
+    bool flag = value != 0;
+    ASSERT(s->size == sizeof(value) || s->size == sizeof(flag));
+    memcpy((char *)&n->settings + s->offset, s->size == sizeof(flag) ? (void *)&flag : &value,
+           s->size);
+    if (n->cluster->trace) {
+        printf("%.3f node %d has %s: %u\n", (double)now() / 1e9, (int)n->id, s->key, value);
+    }
+}
+
+static void draw_zone(struct cluster *c, uint64_t node_id)
+{
+    (void)snprintf(c->localities[node_id], sizeof(c->localities[node_id]), "region=r,zone=%c",
+                   "abc"[rng_below(&settings_rng, 3)]);
+}
+
+/* Half of the time a key keeps the value that the seed has for the whole cluster. */
+static void vary_settings(struct cluster_node *n)
+{
+    struct cluster *c = n->cluster;
+    for (size_t i = 0; i < sizeof(settings) / sizeof(*settings); i++) {
+        if (settings[i].count > 0 && rng_below(&settings_rng, 2) == 0) {
+            draw_setting(n, &settings[i]);
+        }
+    }
+    if (c->loops > 1 && rng_below(&settings_rng, 2) == 0) {
+        n->settings.config.loops = 1 + (uint32_t)rng_below(&settings_rng, CLUSTER_LOOPS_MAX);
+    }
+    if (n->boots > 1) { /* At their first boot, all nodes have to know all zones. */
+        draw_zone(c, n->id);
+    }
+}
+
+static void expect_key(void *ctx, const char *key, const char *value)
+{
+    (void)value;
+    for (size_t i = 0; i < sizeof(settings) / sizeof(*settings); i++) {
+        if (strcmp(settings[i].key, key) == 0) {
+            return;
+        }
+    }
+    cluster_fail(ctx, "the key %s is missing in the settings of test/sim/nemesis.c", key);
+}
+
+void nemesis_vary_settings(void)
+{
+    struct cluster *c = &world.cluster;
+    config_each(&c->config, expect_key, c);
+    rng_seed(&settings_rng, c->seed ^ 0x5e771265);
+    if (rng_below(&settings_rng, 3) == 0) {
+        return;
+    }
+    c->vary_settings = vary_settings;
+    for (int i = 1; i <= c->node_count; i++) {
+        draw_zone(c, (uint64_t)i);
+    }
 }
 
 void nemesis_heal(void)

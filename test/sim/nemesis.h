@@ -1,11 +1,15 @@
 /*
- * The nemesis: strikes every 50 to 450 ms with a fault drawn from the seed, until it is healed.
+ * The nemesis: strikes every 50 to 450 ms with a fault drawn from the seed, until it is healed. It also
+ * gives each node other settings.
  */
 #ifndef TEST_SIM_NEMESIS_H
 #define TEST_SIM_NEMESIS_H
 
 #include "cluster.h"
 
+/* Before the first boot. In two seeds of three, each boot of a node then has settings of its own. It
+ * fails the run if the configuration has a key that is neither drawn nor listed with a reason. */
+void nemesis_vary_settings(void);
 void nemesis_start(void);
 /* Everything works again from here on; nodes that are down start. */
 void nemesis_heal(void);

@@ -409,12 +409,25 @@ static struct node *leading_node(struct world *w)
     return r != NULL ? r->node : any_node(w);
 }
 
-/* Cuts the leader, perhaps with a companion, off from the rest: both ways or one. */
+static void pause_end(void *ctx)
+{
+    struct node *n = ctx;
+    if (n->is_up) {
+        node_resume(n);
+    }
+}
+
+/* Cuts the leader, perhaps with a companion, off from the rest: both ways or one. If its clock may
+ * stop, it also pauses. */
 static void cut_leader(struct world *w)
 {
     unsigned leader = leading_node(w)->id;
     unsigned mate = world_chance(w, 600) ? 0 : any_node(w)->id;
     uint64_t how = world_between(w, 0, 4);
+    if (w->nodes[leader].is_up && w->nodes[leader].host->opt.quorum_reads) {
+        node_pause(&w->nodes[leader]);
+        world_later(w, 1000, 400000, pause_end, &w->nodes[leader]);
+    }
     sim_net_unblock_all(w->net);
     for (unsigned a = 1; a <= w->node_count; a++) {
         for (unsigned b = 1; b <= w->node_count; b++) {
@@ -506,14 +519,6 @@ static void slow_disk(struct node *n, unsigned off_per_mille, uint64_t most_us)
     }
 }
 
-static void pause_end(void *ctx)
-{
-    struct node *n = ctx;
-    if (n->is_up) {
-        sim_loop_pause(n->loop, false);
-    }
-}
-
 static void fault_mixed(struct world *w)
 {
     switch (world_between(w, 0, 13)) {
@@ -546,7 +551,7 @@ static void fault_mixed(struct world *w)
     case 11: {
         struct node *n = any_node(w);
         if (n->is_up) {
-            sim_loop_pause(n->loop, true);
+            node_pause(n);
             world_later(w, 1000, 400000, pause_end, n);
         }
         break;

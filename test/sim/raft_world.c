@@ -203,6 +203,17 @@ static void check_status(struct world *w, struct status *st, const char *what)
     }
 }
 
+/* The keys of the section "raft". sherd_sim draws the others too (nemesis.c). */
+static void vary_settings(struct world *w, struct group_host_options *o)
+{
+    static const uint32_t elections_ms[] = {80, 100, 150, 150, 150, 220, 300, 600};
+    struct rng *r = &w->settings_rng;
+    o->heartbeat_ms = 10 * (1 + (uint32_t)rng_below(r, 3));
+    o->election_ms = elections_ms[rng_below(r, sizeof elections_ms / sizeof *elections_ms)];
+    o->avoids_early_elections = rng_below(r, 3) == 0;
+    o->quorum_reads = rng_below(r, 5) == 0;
+}
+
 void node_start(struct node *n)
 {
     struct world *w = n->w;
@@ -223,6 +234,9 @@ void node_start(struct node *n)
     }
     sim_net_attach(w->net, n->id, n->loop);
     struct group_host_options o = w->options;
+    if (w->varies_settings) {
+        vary_settings(w, &o);
+    }
     o.loop = n->loop;
     o.node_id = n->id;
     o.log = n->log;
@@ -249,7 +263,7 @@ void node_start(struct node *n)
         n->replicas[i].is_opening = n->replicas[i].exists;
         n->replicas[i].disk.is_stale = true;
     }
-    TRACE(w, "node %u starts", n->id);
+    TRACE(w, "node %u starts with an election timeout of %u ms", n->id, o.election_ms);
     fiber_spawn(n->loop, FIBER_STACK_SMALL, boot_fiber, n);
 }
 
@@ -275,6 +289,23 @@ void node_crash(struct node *n)
     for (unsigned i = 1; i <= w->group_count; i++) {
         n->replicas[i].g = NULL;
     }
+}
+
+void node_pause(struct node *n)
+{
+    const double slowest_rate = 1.5e-6; /* A simulated clock counts its rate in millionths. */
+    sim_loop_pause(n->loop, true);
+    if (n->host->opt.quorum_reads) {
+        sim_loop_clock(n->loop, slowest_rate, 0);
+    }
+}
+
+void node_resume(struct node *n)
+{
+    if (n->host->opt.quorum_reads) {
+        sim_loop_clock(n->loop, n->rate, 0);
+    }
+    sim_loop_pause(n->loop, false);
 }
 
 static void restart_event(void *ctx)
@@ -489,7 +520,7 @@ void world_heal(struct world *w)
         n->fails_writes = false;
         mem_disk_set_pressure(n->disk, 0);
         if (n->is_up) {
-            sim_loop_pause(n->loop, false);
+            node_resume(n);
             sim_loop_disk(n->loop, 100000, 300000);
         }
         node_start(n);
@@ -535,6 +566,8 @@ static void world_draw(struct world *w)
     w->group_count = world_chance(w, 600) ? 1 : (unsigned)world_between(w, 2, GROUPS_MAX);
     w->node_count = w->has_membership ? 7 : w->voter_count;
     w->options = (struct group_host_options){.heartbeat_ms = 20, .election_ms = 150};
+    rng_seed(&w->settings_rng, w->seed ^ 0x5e771265);
+    w->varies_settings = rng_below(&w->settings_rng, 2) == 0;
     w->options.trailing_entries = (uint64_t[]){0, 3, 10, 40}[world_between(w, 0, 3)];
     w->options.checkpoint_log_bytes =
         w->has_checkpoints ? 160 * (uint64_t[]){3, 8, 20, 60}[world_between(w, 0, 3)] : UINT64_MAX;

@@ -11,6 +11,7 @@
 #include "../lib/sim_net.h"
 #include "group_impl.h"
 
+#include "base/rng.h"
 #include "base/sim.h"
 
 #define NODES_MAX 8u     /* ids 1 .. 7 */
@@ -113,6 +114,8 @@ struct world {
     struct node nodes[NODES_MAX];
     struct checker *checkers[GROUPS_MAX + 1];
     struct group_host_options options;
+    bool varies_settings;    /* each boot of a node changes some of the options */
+    struct rng settings_rng; /* for that alone */
     unsigned envelope_items, part_entries;
     size_t chunk_bytes;
     int profile_wanted; /* -1: drawn */
@@ -144,6 +147,9 @@ bool world_chance(struct world *w, unsigned per_mille);
 uint64_t world_between(struct world *w, uint64_t low, uint64_t high);
 void node_start(struct node *n);
 void node_crash(struct node *n);
+/* If the settings of the node allow that, its clock stops too. */
+void node_pause(struct node *n);
+void node_resume(struct node *n);
 void node_restart_later(struct node *n, uint64_t after_us);
 void world_heal(struct world *w);
 void world_empty_fiber(struct fiber *f, void *arg); /* creates the replica arg, without a log */

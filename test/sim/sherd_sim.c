@@ -816,6 +816,8 @@ int sim_run_seed(uint64_t seed, const struct sim_options *options)
     if (is_partial) {
         c->version_max = c->version_max != 0 ? c->version_max : VERSION_TO;
         partial_prepare();
+    } else if (!options->calm && !options->equal_settings) {
+        nemesis_vary_settings();
     }
     observer_start(c);
     for (int i = 1; i <= nodes; i++) {

@@ -13,6 +13,7 @@ struct sim_options {
     const char *fault;            /* of partial.h, this one alone; NULL: drawn from the seed */
     uint32_t cluster_version;     /* the highest that nodes know; 0: the seed decides */
     bool partial;                 /* partial failures instead of the nemesis, and their progress */
+    bool equal_settings;          /* all nodes have the same ones, at every boot */
     bool calm;                    /* no faults */
     bool trace;
 };

@@ -48,6 +48,7 @@ static void setup(struct fiber *f, struct client *c)
     ASSERT(is_made);
     world.cluster.config.backup =
         (struct config_backup){.directories = &folders, .directory_count = 1};
+    cluster_share_paths(&world.cluster);
     sql_must(
         f, c, NULL,
         "CREATE ARCHIVE a TO 'file://%s' FOR TABLE purse, slip WITH (changes = '%s', full = '4s')",

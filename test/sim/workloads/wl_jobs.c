@@ -57,6 +57,7 @@ static void set_up_archive(struct fiber *f, struct client *c)
     ASSERT(state.folders != NULL);
     world.cluster.config.backup =
         (struct config_backup){.directories = &state.folders, .directory_count = 1};
+    cluster_share_paths(&world.cluster);
     sql_must(f, c, NULL, "CREATE ARCHIVE a TO 'file://%s' FOR TABLE part WITH (changes = '1s')",
              state.folder);
 }

@@ -79,6 +79,7 @@ static void setup(struct fiber *f, struct client *c)
 {
     static char off[] = "off";
     world.cluster.config.socket_dir = off;
+    cluster_share_paths(&world.cluster);
     sim_streams_start(world.cluster.sim);
     watch_nodes(NULL);
     first_copy_chunk_bytes = 1 + below(100);
