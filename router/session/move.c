@@ -3,19 +3,17 @@
  *
  * The struct itself passes to the other thread. Nothing in it may then point at what belongs to the
  * old loop, and nothing there may point at it. Plans stay behind and are made again. A session with
- * any other such state does not move: a transaction that has begun its work, cursors, temporary
- * tables, advisory locks, LISTEN or a replication slot.
+ * any other such state does not move; declared_state.h lists it.
  */
 #include "session_internal.h"
 
 #include "peers.h"
 #include "router_shared.h"
 #include "session/tenant/tenant.h"
+#include "ties.h"
 
 #include "base/account.h"
 #include "base/mem.h"
-
-enum { PREPARED_MAX = 1000 }; /* Planning more would take too long. */
 
 enum session_mobility session_mobility(struct session *s)
 {
@@ -24,21 +22,7 @@ enum session_mobility session_mobility(struct session *s)
 
 bool session_may_depart(struct session *s)
 {
-    if ((s->state != STATE_IDLE && s->state != STATE_BLOCK) || s->txn != NULL ||
-        s->schema != NULL || s->savepoint_count > 0 || s->replay.first != NULL ||
-        s->ticket.state != ADMISSION_FREE || s->portals != NULL || s->temp_schema != 0 ||
-        s->advisory.holds != NULL || s->notify.channels != NULL || s->notify.count > 0 ||
-        s->notify.given != NULL || s->notify.now.wanted > 0 || s->notify.now.changes > 0 ||
-        s->slots != NULL || s->ended != NULL || s->is_lost || s->router->is_closing ||
-        HASH_COUNT(s->prepared) > PREPARED_MAX) {
-        return false;
-    }
-    for (const struct prepared *p = s->prepared; p != NULL; p = p->hh.next) {
-        if (p->refs > 1 || !prepared_means_the_same(s, p)) {
-            return false;
-        }
-    }
-    return true;
+    return !session_is_tied_to_loop(s);
 }
 
 static struct plan_stub *stub_of(const struct plan *plan)

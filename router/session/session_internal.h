@@ -421,7 +421,7 @@ struct session_activity { /* for observe/ */
     char query[1024]; /* how it begins */
 };
 
-/* Each field needs a line in retry/declared.c, which says what a retry or a replay does with it. */
+/* Each field needs a row in declared_state.h, for retries, forwarding and moves. */
 struct session {
     struct seat *seat;
     struct list link;

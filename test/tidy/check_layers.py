@@ -18,7 +18,7 @@ LAYERS = ["txn", "jobs", "bulk", "catalog", "schema", "analyze", "print", "stats
           "large", "cron", "subscription", "archive", "check", "observe", "plpgsql", "pg_catalog", "frontend", "console", "top"]
 # The layers of the files that are in no layer's folder. router.h only declares; the symbols show who calls what.
 OUTSIDE = {
-    "router_internal.h": "txn", "router_state.c": "txn", "router_shared.h": "txn", "router_shared.c": "txn",
+    "declared_state.h": "txn", "router_internal.h": "txn", "router_state.c": "txn", "router_shared.h": "txn", "router_shared.c": "txn",
     "include/router/router.h": "txn", "jobs/task.h": "txn", "jobs/task.c": "txn",
     "include/router/txn.h": "txn", "include/router/env.h": "catalog", "include/router/encoding.h": "catalog",
     "include/router/trigger.h": "catalog",

@@ -7,8 +7,8 @@
 #include "router/forward.h"
 #include "routes.h"
 #include "session/identity.h"
-#include "session/internal.h"
 #include "session/settings/setting_rows.h"
+#include "session/ties.h"
 #include "stats/redact.h"
 #include "txn/loan.h"
 
@@ -127,18 +127,9 @@ static bool may_have_route(struct session *s)
     return mode == FORWARD_ALWAYS || (mode == FORWARD_AUTO && routes_exist(s->router));
 }
 
-/* X1: whether the session has no state that a guest would lack. `own` is a portal, or NULL. */
 static bool is_portable(struct session *s, const struct portal *own)
 {
-    const struct session_values *v = settings_values(s);
-    bool has_cursors = s->portals != NULL && (s->portals != own || own->hh.next != NULL);
-    return s->txn == NULL && !has_cursors && s->temp_schema == 0 && s->advisory.holds == NULL &&
-           s->slots == NULL && s->attempt == NULL && s->inner.depth == 0 && s->seat != NULL &&
-           s->identity.deputy == 0 && !s->has_modes && s->undo_count == 0 && !s->refuses_routines &&
-           !s->fires_no_triggers && s->notify.now.wanted == 0 && s->notify.now.changes == 0 &&
-           !internal_is_fixed(s) && v->auto_retry && !v->force_retry && !v->force_replay &&
-           !v->is_past && v->staleness_ms == 0 && v->transaction_timeout_ms == 0 &&
-           carried_is_small(s) && !session_is_audited(s);
+    return !session_is_tied_to_node(s, own) && carried_is_small(s);
 }
 
 /* With FORWARD_ALWAYS, a statement without a route goes to some other router. */

@@ -1,12 +1,12 @@
 /*
- * What a second run does with each piece of a session's state.
+ * What a second run may do with each function and statement that reaches a session's state.
  *
  * A *second run* is a retry of a statement (again.c), which includes a procedure that resumes at
  * its last COMMIT, or a replay of a transaction (replay.c). It is correct only if it finds the
  * session as the first run did, and if it changes nothing that the client already knows. So all
- * state is declared here, with the functions and statements that reach it. A function or statement
- * that is not listed may run only once. test/tidy/check_session_state.py fails if a field of the
- * session or a built-in function that needs the session is missing.
+ * state is declared in declared_state.h, and the functions and statements that reach it are listed
+ * here. One that is not listed may run only once. test/tidy/check_session_state.py fails if a field
+ * or a built-in function that needs the session is missing.
  *
  * A block with exception handlers undoes what ROLLBACK TO undoes (savepoint.c). What it leaves, such
  * as currval(), a second run of the whole statement restores like everything else.
@@ -18,154 +18,13 @@
 
 #include <pg_query/pg_query.pb-c.h>
 
-#include <stddef.h>
 #include <stdlib.h>
 #include <string.h>
-
-/* ---- fields ---- */
-
-/*
- * FIXED      No statement changes it, or a statement that does may run only once.
- * DERIVED    A cache of other state, which is computed again when that changes.
- * SCOPED     It is set for the time of one call, and put back on every way out.
- * UNSEEN     Bookkeeping that no statement's result depends on, apart from monitoring views.
- * RESTORED   The named code puts it back, and the second run changes it anew.
- * COMPARED   A retry restores it. A replay leaves it as it is, and fails unless each step has the
- *            same effects as the first time (replay_effect()).
- * FORBIDS    A statement that changes it rules out the second run that could not undo the change.
- */
-#define FIELD(type, name, rule, where) _Static_assert(offsetof(struct type, name) + 1 > 0, where);
-
-/* clang-format off */
-FIELD(session, seat, FIXED, "")
-FIELD(session, link, FIXED, "")
-FIELD(session, router, FIXED, "")
-FIELD(session, id, FIXED, "")
-FIELD(session, secret, FIXED, "")
-FIELD(session, user, FIXED, "")
-FIELD(session, database, FIXED, "")
-FIELD(session, database_id, FIXED, "")
-FIELD(session, client, FIXED, "")
-FIELD(session, login_method, FIXED, "")
-FIELD(session, tls, FIXED, "")
-FIELD(session, events, FIXED, "")
-FIELD(session, seal, FIXED, "")
-FIELD(session, account, FIXED, "")
-FIELD(session, on_lost, FIXED, "")
-FIELD(session, lost_ctx, FIXED, "")
-
-FIELD(session, settings, COMPARED, "settings_undo_to(), and an image of all values for each step")
-FIELD(session, undo, RESTORED, "settings_undo_to()")
-FIELD(session, undo_count, RESTORED, "settings_undo_to()")
-FIELD(session, undo_cap, UNSEEN, "")
-FIELD(session, values, DERIVED, "from settings")
-FIELD(session, search, DERIVED, "from settings")
-FIELD(session, io, DERIVED, "from settings")
-FIELD(session, zone, DERIVED, "from settings")
-FIELD(session, encoding, FORBIDS, "a change of client_encoding ends replays")
-FIELD(session, encoding_name, DERIVED, "from settings")
-FIELD(session, search_path, DERIVED, "from settings and the catalog")
-FIELD(session, search_path_count, DERIVED, "from settings and the catalog")
-FIELD(session, search_path_revision, DERIVED, "from settings and the catalog")
-FIELD(session, creates_temporary, DERIVED, "from settings")
-
-FIELD(session, sequences, RESTORED, "restore.c; nextval() gives a step the same values again")
-FIELD(session, last_sequence, RESTORED, "restore.c")
-FIELD(session, random, RESTORED, "restore.c")
-FIELD(session, addresses, DERIVED, "from the keys of rows; what it lacks is found by a scan")
-FIELD(session, temp_schema, RESTORED, "restore.c; a schema change ends replays")
-FIELD(session, has_on_commit, UNSEEN, "it only says whether a commit has to look at the catalog")
-FIELD(session, prepared, FORBIDS, "where code changes it; a step that reads it is compared")
-FIELD(session, portals, RESTORED, "replay_cursors.c; code that moves an older cursor runs once")
-FIELD(session, portal_serial, UNSEEN, "")
-FIELD(session, advisory, RESTORED, "advisory.c; locks of the session are compared in a replay")
-FIELD(session, notify, COMPARED, "notify_undo_to()")
-FIELD(session, descriptors, RESTORED, "descriptors.c")
-FIELD(session, slots, FIXED, "")
-
-FIELD(session, txn, RESTORED, "a rollback, or the undo of the statement")
-FIELD(session, schema, FORBIDS, "a schema change is undone only with its whole transaction")
-FIELD(session, deferred, RESTORED, "deferred_return(), deferred_clear()")
-FIELD(session, state, RESTORED, "each try begins with session_move()")
-FIELD(session, modes, COMPARED, "modes_restore()")
-FIELD(session, has_modes, RESTORED, "modes_restore()")
-FIELD(session, block_has_query, RESTORED, "modes_restore()")
-FIELD(session, txn_now_us, RESTORED, "climb() and replay_run() keep it")
-FIELD(session, txn_number, RESTORED, "assign_id() gives it again")
-FIELD(session, has_txn_number, RESTORED, "restore.c")
-FIELD(session, imported_snapshot, FORBIDS, "SET TRANSACTION SNAPSHOT ends replays")
-FIELD(session, exported_snapshot, FORBIDS, "pg_export_snapshot() ends replays")
-FIELD(session, savepoints, RESTORED, "savepoint_take_again()")
-FIELD(session, savepoint_count, FIXED, "only the client's own statements change it")
-FIELD(session, savepoint_serial, UNSEEN, "")
-FIELD(session, text, RESTORED, "replay_statement_text(), for current_query()")
-
-FIELD(session, source, SCOPED, "")
-FIELD(session, transitions, SCOPED, "")
-FIELD(session, event_trigger, SCOPED, "")
-FIELD(session, fires_no_triggers, SCOPED, "")
-FIELD(session, trigger_depth, SCOPED, "")
-FIELD(session, frame, SCOPED, "")
-FIELD(session, variables, SCOPED, "")
-FIELD(session, refuses_routines, SCOPED, "")
-FIELD(session, attempt, SCOPED, "")
-FIELD(session, told, SCOPED, "")
-FIELD(session, sink, SCOPED, "")
-FIELD(session, running, SCOPED, "")
-
-FIELD(session, replay, UNSEEN, "")
-FIELD(session, restore_serial, UNSEEN, "")
-FIELD(session, forced, UNSEEN, "")
-FIELD(session, conflict, UNSEEN, "")
-FIELD(session, ticket, UNSEEN, "")
-FIELD(session, tenant, RESTORED, "tenant_try() for the rows that count toward its limit")
-FIELD(session, forward, UNSEEN, "a second run may leave a gap in a sequence, as it does anyway")
-FIELD(session, activity, UNSEEN, "")
-FIELD(session, ended, UNSEEN, "")
-FIELD(session, is_lost, UNSEEN, "")
-FIELD(session, expects_sync, UNSEEN, "")
-FIELD(session, statement_ns, UNSEEN, "")
-FIELD(session, txn_since_ns, UNSEEN, "timeouts count all runs together")
-FIELD(session, outer_deadline, UNSEEN, "")
-FIELD(session, statement_deadline, UNSEEN, "")
-FIELD(session, txn_ends_first, UNSEEN, "")
-FIELD(session, bind_arena, UNSEEN, "")
-FIELD(session, shown_number, UNSEEN, "")
-FIELD(session, ddl_tag, UNSEEN, "")
-
-FIELD(session_identity, login, FIXED, "")
-FIELD(session_identity, revision, DERIVED, "from settings and the catalog")
-FIELD(session_identity, role, DERIVED, "from settings and the catalog")
-FIELD(session_identity, current, DERIVED, "from settings and the catalog")
-FIELD(session_identity, name, DERIVED, "from settings and the catalog")
-FIELD(session_identity, refuses_policies, DERIVED, "from settings")
-FIELD(session_identity, drawn, DERIVED, "from the catalog")
-FIELD(session_identity, written, DERIVED, "from the running plan")
-FIELD(session_identity, deputy, SCOPED, "")
-FIELD(session_identity, reload_at, UNSEEN, "")
-FIELD(session_identity, hides_values, UNSEEN, "")
-FIELD(session_identity, takes_rights, UNSEEN, "")
-
-FIELD(session_inner, notices, COMPARED, "notices.c; replay_notice()")
-FIELD(session_inner, unnamed_cursors, RESTORED, "restore.c")
-FIELD(session_inner, now_us, RESTORED, "each step keeps its statement_timestamp()")
-FIELD(session_inner, depth, SCOPED, "")
-FIELD(session_inner, blocks, SCOPED, "")
-FIELD(session_inner, context, SCOPED, "")
-FIELD(session_inner, read_only_calls, SCOPED, "")
-FIELD(session_inner, count, UNSEEN, "")
-FIELD(session_inner, needs_writable_txn, UNSEEN, "")
-FIELD(session_inner, is_unrepeatable, UNSEEN, "")
-FIELD(session_inner, client_portals, UNSEEN, "")
-FIELD(session_inner, oldest_cursor, UNSEEN, "")
-/* clang-format on */
-
-/* ---- functions and statements ---- */
 
 enum second_run {
     ONCE,       /* Neither its statement nor its transaction may run again. */
     NO_REPLAY,  /* Its statement may be retried, but its transaction is not replayed. */
-    READS,      /* It only reads tables, the catalog, or fields that are declared above. */
+    READS,      /* It only reads tables, the catalog, or declared fields. */
     READS_HERE, /* The same, but of this node or connection, so no other node can run it. */
     RESTORED,   /* It changes RESTORED fields. */
     COMPARED,   /* It changes COMPARED fields. */

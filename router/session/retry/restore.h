@@ -1,7 +1,7 @@
 /*
  * Session state that no rollback undoes, but that a second run has to find as the first one did:
  * currval() and lastval(), the generator of random(), whether a custom setting exists, and the
- * like. declared.c lists all state of a session.
+ * like. declared_state.h lists all state of a session.
  *
  * A *restore point* is set where a second run would begin: each attempt has one, and so has a
  * transaction that may be replayed. Small values are copied into it. Sequences and settings are
