@@ -146,6 +146,8 @@
     X(replay, UNSEEN, OWN, TIED(s->replay.first != NULL), "") \
     X(restore_serial, UNSEEN, OWN, ALONG, "") \
     X(forced, UNSEEN, OWN, ALONG, "") \
+    X(forced_interrupt, UNSEEN, OWN, ALONG, "") \
+    X(answer, UNSEEN, OWN, ALONG, "nothing runs again once it has committed") \
     X(conflict, UNSEEN, OWN, ALONG, "") \
     X(ticket, UNSEEN, OWN, TIED(s->ticket.state != ADMISSION_FREE), "") \
     X(tenant, RESTORED, OWN, ANEW, "tenant_try() for the rows that count toward its limit") \
@@ -216,6 +218,8 @@
     X(options.reading, UNSEEN, OWN, NEVER, "") \
     X(options.calls, UNSEEN, OWN, NEVER, "") \
     X(options.quota, FIXED, OWN, NEVER, "") \
+    X(options.on_commit, FIXED, OWN, NEVER, "") \
+    X(options.on_commit_ctx, FIXED, OWN, NEVER, "") \
     X(options.loan, FIXED, OWN, NEVER, "") \
     \
     X(start, KEPT, CARRIED, NEVER, "a retry moves it forward") \

@@ -582,12 +582,23 @@ static bool deadline_passed(const struct fiber *f)
     return f->deadline_ns != 0 && loop_turn_now(f->loop) >= f->deadline_ns;
 }
 
+/* Counts this point for a test. True: the test has made the fiber's deadline pass. */
+__attribute__((cold)) static bool force_interrupt(struct fiber *f, struct interrupt *i)
+{
+    if (i->kind != INTERRUPT_MEMORY && interrupt_is_due(i) && i->kind == INTERRUPT_TIMEOUT) {
+        i->passed_from_ns = loop_turn_now(f->loop) + ms_to_ns(INTERRUPT_DISTANT_MS);
+    }
+    return i->passed_from_ns != 0 && f->deadline_ns >= i->passed_from_ns;
+}
+
 struct status *fiber_check(struct fiber *f)
 {
+    struct interrupt *forced = account_interrupt(f->account);
+    bool is_late = forced != NULL && force_interrupt(f, forced);
     if (f->is_cancelled) {
         return &status_cancelled;
     }
-    return deadline_passed(f) ? &status_timeout : NULL;
+    return is_late || deadline_passed(f) ? &status_timeout : NULL;
 }
 
 static void arm_deadline(struct fiber *f)

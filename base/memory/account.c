@@ -46,6 +46,20 @@ void account_on_defect(struct account *a, void (*fn)(void *ctx, const char *text
     a->ctx = ctx;
 }
 
+void interrupt_force(struct account *owner, struct interrupt *i)
+{
+    ASSERT(owner->owner == owner);
+    owner->interrupt = i;
+}
+
+void account_waive(struct account *a, bool is_on)
+{
+    if (a != NULL && a->owner != NULL) {
+        a->owner->waivers += is_on ? 1 : -1;
+        ASSERT(a->owner->waivers >= 0);
+    }
+}
+
 bool account_is_alone(const struct account *a)
 {
     return a->refs == 1;
@@ -97,6 +111,14 @@ static bool is_small_with(const struct account *a, size_t more)
 __attribute__((noinline)) static struct status *check_all(const struct account *a, size_t more)
 {
     bool is_small = is_small_with(a, more);
+    struct interrupt *i = account_interrupt(a);
+    bool is_forced = i != NULL && i->kind == INTERRUPT_MEMORY && interrupt_is_due(i);
+    if (a->owner != NULL && a->owner->waivers > 0) {
+        return !is_small && mem_is_exhausted(more) ? account_exhausted() : NULL;
+    }
+    if (is_forced) {
+        return status_detail(status_sql(LIMIT, "53200", "out of memory"), "A test has forced it.");
+    }
     for (const struct account *x = a; x != NULL; x = x->parent) {
         if (__builtin_expect(passes(x->used, more, x->limit), 0) && (x == a || !is_small)) {
             return out_of_memory(x->used, more, x->limit, "A session", "sql.session_memory_mb");
@@ -127,7 +149,8 @@ size_t account_room(const struct account *a, size_t size)
 
 struct status *account_check(const struct account *a, size_t more)
 {
-    if (a == NULL || (is_small_with(a, more) && !passes(a->used, more, a->limit))) {
+    if (a == NULL || (is_small_with(a, more) && !passes(a->used, more, a->limit) &&
+                      account_interrupt(a) == NULL)) {
         return NULL; /* nearly every question */
     }
     return check_all(a, more);

@@ -3,6 +3,7 @@
 #define BASE_ACCOUNT_INTERNAL_H
 
 #include "base/account.h"
+#include "base/interrupt.h"
 
 #include <stdint.h>
 
@@ -23,7 +24,24 @@ struct account {
     void *ctx;
     bool is_abandoned; /* an owner: none of its fibers runs any more */
     struct temp_quota temp;
+    struct interrupt *interrupt; /* an owner: what a test forces; or NULL */
+    int waivers;                 /* an owner: no limit refuses it while there are any */
 };
+
+static inline struct interrupt *account_interrupt(const struct account *a)
+{
+    return a != NULL && a->owner != NULL ? a->owner->interrupt : NULL;
+}
+
+/* Counts a point of interruption. True: it is the one that was chosen. */
+static inline bool interrupt_is_due(struct interrupt *i)
+{
+    if (i->points_left == 0 || --i->points_left > 0) {
+        return false;
+    }
+    i->on_point(i);
+    return true;
+}
 
 /* Twice the limit and more: whoever allocates does not ask. `more` is memory that is not charged. */
 static inline bool account_is_runaway(const struct account *a, size_t more)

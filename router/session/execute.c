@@ -7,6 +7,7 @@
 
 #include "catalog/table.h"
 
+#include "force_interrupt.h"
 #include "identity.h"
 #include "internal.h"
 #include "session/forward/forward.h"
@@ -518,6 +519,9 @@ void execute_enter(struct fiber *f, struct session *s, struct sink *sink)
     fiber_cancel_clear(f);
     s->outer_deadline = fiber_deadline(f);
     start_clock(s);
+    if (settings_values(s)->force_interrupt) {
+        force_interrupt_begin(s);
+    }
 }
 
 void execute_shows(struct session *s, const void *sql, size_t len)
@@ -640,5 +644,6 @@ struct status *session_simple(struct fiber *f, struct session *s, struct slice s
         forward_learn_query(s, sql);
     }
     forward_message_ends(s);
+    force_interrupt_end(s);
     return execute_leave(f, s, st);
 }

@@ -4,6 +4,7 @@
  * A transaction object is made when the first statement needs one, so that BEGIN is free.
  */
 #include "exec/write/write_buffer.h"
+#include "force_interrupt.h"
 #include "identity.h"
 #include "session/forward/forward.h"
 #include "session/forward/guest.h"
@@ -187,6 +188,7 @@ void session_close(struct fiber *f, struct session *s)
 
 void session_free(struct session *s)
 {
+    force_interrupt_end(s);
     struct prepared *p, *tmp;
     HASH_ITER(hh, s->prepared, p, tmp)
     {
@@ -684,6 +686,7 @@ struct status *session_end_implicit(struct fiber *f, struct session *s)
 void session_failed(struct fiber *f, struct session *s)
 {
     metric_add(s->router->m_errors, 1);
+    force_interrupt_end(s);
     if (session_in_block(s)) {
         bool is_over = s->savepoint_count == 0 || s->state == STATE_DOOMED;
         advisory_undo_to(f, s, is_over ? 0 : s->savepoints[s->savepoint_count - 1].advisory);
@@ -722,11 +725,11 @@ struct status *session_sync(struct fiber *f, struct session *s)
 {
     s->expects_sync = false;
     forward_message_ends(s);
-    if (session_in_block(s)) {
-        return NULL;
-    }
-    TRY(portals_before_commit(f, s)); /* WITH HOLD: it has been read outside of a block */
-    return session_end_implicit(f, s);
+    /* WITH HOLD: it has been read outside of a block. */
+    struct status *st = session_in_block(s) ? NULL : portals_before_commit(f, s);
+    st = st == NULL ? session_end_implicit(f, s) : st;
+    force_interrupt_end(s);
+    return st;
 }
 
 static struct status *too_late(const char *what)

@@ -290,6 +290,7 @@ struct portal {
     struct batch *pending; /* rows fetched, not given */
     int pending_at;
     struct kept_rows kept;
+    int64_t checked_rows; /* of those that this try will send after its commit: answer_check() */
     struct sink *sink; /* of the call under way; NULL: the rows are passed over */
     bool wants_columns;
     bool is_checked;       /* its plan: parameters, rights, own writes before it */
@@ -370,7 +371,7 @@ struct session_values { /* settings that each statement looks at, as they are me
     bool auto_retry, is_past, is_replica, avoids_scans, plain_writes, avoids_inlining;
     bool avoids_pushdown, avoids_indexes, avoids_plan_cache, avoids_batches, is_postgres_17;
     bool avoids_catalog_shortcuts, is_ctid_key;
-    bool force_retry, force_replay;
+    bool force_retry, force_replay, force_interrupt;
     bool avoids_kept_blocks, avoids_overload_control;
     bool avoids_leases, avoids_lock_trust, avoids_riding;
     enum forward_mode forwarding;
@@ -419,6 +420,13 @@ struct session_activity { /* for observe/ */
     bool is_asleep;
     const Sherd__V1__SenderView *sender; /* of a replication connection; or NULL */
     char query[1024]; /* how it begins */
+};
+
+struct session_answer {  /* answer.h */
+    bool is_committed;    /* The latest statement has committed something, and has not failed. */
+    bool is_protected;    /* It is still sending its result. */
+    bool is_given_up;     /* The connection is ending. */
+    struct fiber *masked; /* whose cancel and deadline are put off meanwhile; or NULL */
 };
 
 /* Each field needs a row in declared_state.h, for retries, forwarding and moves. */
@@ -495,6 +503,8 @@ struct session {
     struct replay replay;
     uint64_t restore_serial; /* of the newest restore point */
     struct forced_conflicts forced;
+    struct forced_interrupt *forced_interrupt; /* force_interrupt.h; or NULL */
+    struct session_answer answer;
     struct admission_ticket ticket;
     struct tenant *tenant; /* tenant/tenant.h; NULL in a private session */
     struct session_forward forward;

@@ -22,6 +22,9 @@ struct sink {
     struct status *(*columns)(struct fiber *f, struct sink *s, const struct plan_column *cols,
                               int ncols);
     struct status *(*rows)(struct fiber *f, struct sink *s, const struct batch *b);
+    /* Fails as rows() would, and sends nothing. It is called before a commit for the rows that will
+     * follow it (router/answer.h). NULL: rows() takes all rows. */
+    struct status *(*check_rows)(struct fiber *f, struct sink *s, const struct batch *b);
     struct status *(*complete)(struct fiber *f, struct sink *s, const char *tag); /* "SELECT 3" */
     struct status *(*empty)(struct fiber *f, struct sink *s);                     /* empty query */
     void (*notice)(struct sink *s, const struct status *st, const char *severity);

@@ -81,6 +81,9 @@ struct txn_options {
     struct txn_calls *calls;       /* the same; txn/calls.h */
     struct txn_quota *quota;       /* or NULL */
     struct txn_loan *loan;         /* of another router's transaction (txn/loan.h); or NULL */
+    /* implicit: it is called as soon as a write has carried the commit. Or NULL. */
+    void (*on_commit)(void *ctx);
+    void *on_commit_ctx;
 };
 
 struct txn *txn_begin(struct router *r, const struct txn_options *options);

@@ -1,6 +1,7 @@
 /* See node_settings.h. */
 #include "node_settings.h"
 
+#include "session/force_interrupt.h"
 #include "session/identity.h"
 #include "session/session_internal.h"
 
@@ -46,6 +47,7 @@ const char *node_setting(struct session *s, const struct setting_def *d)
         {"max_connections", .number = c->sql_connections_max, .unit = ""},
         {"port", .number = c->sql_port, .unit = ""},
         {"shared_buffers", .number = config_cache_mb(c), .unit = "MB"},
+        {"sherd.forced_interrupts", .number = force_interrupt_count(), .unit = ""},
         {"ssl", .text = c->tls != NULL ? "on" : "off"},
         {"superuser_reserved_connections", .number = c->superuser_reserved, .unit = ""},
         {"temp_file_limit", .number = c->session_temp_mb, .unit = "MB"},

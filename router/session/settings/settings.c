@@ -35,6 +35,7 @@ bool setting_needs_superuser(const char *name)
            strcasecmp(name, "lo_compat_privileges") == 0 ||
            strcasecmp(name, "sherd.past_reads") == 0 || tenant_is_limit(name) ||
            strcasecmp(name, "sherd.overload_control") == 0 ||
+           strcasecmp(name, "sherd.force_interrupt") == 0 ||
            strcasecmp(name, "log_statement") == 0 ||
            strcasecmp(name, "log_min_duration_statement") == 0;
 }
@@ -248,6 +249,7 @@ const struct session_values *settings_values(struct session *s)
         *v = (struct session_values){
             .is_known = true,
             .auto_retry = is_on(s, "sherd.auto_retry"),
+            .force_interrupt = strcmp(session_setting(s, "sherd.force_interrupt"), "off") != 0,
             .force_retry = is_on(s, "sherd.force_retry"),
             .force_replay = is_on(s, "sherd.force_replay"),
             .avoids_kept_blocks = !is_on(s, "sherd.sequence_prefetch"),
