@@ -20,7 +20,7 @@ ROOT = os.path.abspath(os.path.join(os.path.dirname(__file__), "..", "..", "..")
 COMPAT = os.path.join(ROOT, "test", "compat")
 FIRST = "23d42a3"
 RELEASES = [FIRST, "d8363f1", "85e77cb", "c6b0b39", "e0bc008", "87fa256", "532768d", "2b402de", "77299c8", "b0e992c4", "9e3f0c75",
-            "01a3210f", "6297497b"]
+            "01a3210f", "6297497b", "6e94d49f"]
 SHOPS = RELEASES[4:]  # their tables are in the schema "shop"
 
 
@@ -39,7 +39,7 @@ class Stored(Cluster):
         super().__init__(nodes)
         with tarfile.open(os.path.join(COMPAT, release, archive)) as t:
             for m in t.getmembers():
-                m.name = os.path.relpath(m.name, "three")
+                m.name = os.path.relpath(m.name, "three") if m.name.startswith("three") else m.name
                 t.extract(m, self.dir)
         path = os.path.join(self.dir, "cluster")
         with open(path) as f:
@@ -142,7 +142,9 @@ def new_forms_wait(conn, forms, version):
 
 def stored(release):
     def case():
-        with Stored(release) as c:
+        data = Stored(release)
+        keys = os.path.join(data.dir, "storage.keys")
+        with mock.patch.dict(os.environ, {"SHERDD_STORAGE_KEY_FILE": keys} if os.path.exists(keys) else {}), data as c:
             check(c, release, 1)
             nothing_is_damaged(c.connect_retry(1))
             conn = c.connect(2)
