@@ -32,9 +32,9 @@ static void restart(struct node *n, uint32_t election_ms)
 
 static void restart_others(struct cluster *c, const struct node *kept, uint32_t election_ms)
 {
-    for (struct node *n = c->nodes + 1; n <= c->nodes + 3; n++) {
-        if (n != kept) {
-            restart(n, election_ms);
+    for (unsigned i = 1; i <= 3; i++) {
+        if (&c->nodes[i] != kept) {
+            restart(&c->nodes[i], election_ms);
         }
     }
 }
@@ -51,12 +51,12 @@ static void cut_off(struct cluster *c, const struct node *n)
 static uint64_t await_successor(struct cluster *c, const struct node *old)
 {
     for (uint64_t ms = 0;; ms += 10) {
-        for (const struct node *n = c->nodes + 1; n <= c->nodes + 3; n++) {
-            if (n != old && group_is_leader(n->group)) {
+        for (unsigned i = 1; i <= 3; i++) {
+            if (&c->nodes[i] != old && group_is_leader(c->nodes[i].group)) {
                 return ms;
             }
         }
-        assert_true(ms < 2 * LONG_MS);
+        assert_true(ms < UINT64_C(2) * LONG_MS);
         pass(c, 10);
     }
 }
