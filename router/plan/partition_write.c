@@ -38,6 +38,7 @@ static const struct dml *sets_in_leaf(struct arena *a, const struct dml *d,
                                       const Sherd__V1__TableDesc *leaf)
 {
     struct dml *own = ARENA_NEW(a, struct dml);
+    own->tag = d->tag;
     own->nsets = d->nsets;
     own->sets = ARENA_ARRAY(a, struct set_item, d->nsets + 1);
     for (int i = 0; i < d->nsets; i++) {

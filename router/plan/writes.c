@@ -89,14 +89,16 @@ static struct status *parent_tree(struct fiber *f, const struct plan_env *env, s
                : NULL;
 }
 
+/* Only the keys that the statement may have to check, since it locks their parents. */
 static struct status *keys_to_parents(struct fiber *f, const struct plan_env *env, struct arena *a,
-                                      struct table_write *w)
+                                      const struct dml *d, struct table_write *w)
 {
     const Sherd__V1__TableDesc *t = w->table;
     w->parents = ARENA_ARRAY(a, struct foreign_key, t->n_constraints + 1);
     for (size_t i = 0; i < t->n_constraints; i++) {
         const Sherd__V1__ConstraintDesc *c = t->constraints[i];
-        if (c->kind != SHERD__V1__CONSTRAINT_KIND__CONSTRAINT_FOREIGN_KEY) {
+        if (c->kind != SHERD__V1__CONSTRAINT_KIND__CONSTRAINT_FOREIGN_KEY ||
+            (d != NULL && d->tag == PLAN_DELETE) || !touches(d, t, c->n_ordinals, c->ordinals)) {
             continue;
         }
         const Sherd__V1__TableDesc *parent =
@@ -279,7 +281,7 @@ struct status *table_write_make(struct fiber *f, const struct plan_env *env, str
         }
     }
     bool has_keys = !env->is_replica && !t->triggers_disabled;
-    TRY(has_keys ? keys_to_parents(f, env, a, w) : NULL);
+    TRY(has_keys ? keys_to_parents(f, env, a, d, w) : NULL);
     for (; has_keys && t != NULL; t = partition_parent(env->catalog, t)) {
         keys_of_children(env->catalog, a, d, t, w);
     }
@@ -519,6 +521,15 @@ static struct status *refuse_version(const struct dml *d, int version)
                    : NULL;
 }
 
+/* New rows have no children yet, so a statement that only inserts does not lock their tables. */
+static void forget_children(struct table_write *w)
+{
+    w->nchildren = 0;
+    for (int i = 0; i < w->nleaves; i++) {
+        w->leaves[i].nchildren = 0;
+    }
+}
+
 struct status *plan_write_make(struct planner *p, struct dml *d, struct pnode *input,
                                struct plan_write **out)
 {
@@ -528,6 +539,9 @@ struct status *plan_write_make(struct planner *p, struct dml *d, struct pnode *i
     w->input = input;
     bool is_merge = d->tag == PLAN_MERGE;
     TRY(table_write_make(p->f, p->env, p->a, d->table, is_insert || is_merge ? NULL : d, &w->t));
+    if (is_insert && d->conflict != CONFLICT_UPDATE) {
+        forget_children(&w->t);
+    }
     TRY(plan_triggers(p->f, p->env, p->a, w));
     take_policy_checks(p, d, &w->t);
     int version = version_var(d->old_vars, d->table);
