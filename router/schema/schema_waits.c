@@ -5,6 +5,7 @@
 #include "txn/txn_internal.h"
 
 #include "base/mem.h"
+#include "base/scoped.h"
 #include "metadata/jobs.h"
 
 #define PATIENCE_MS 60000 /* without lock_timeout */
@@ -74,6 +75,32 @@ struct status *schema_wait_pause(struct fiber *f, struct schema_wait *w, uint64_
                   "sherd_lock_waits.");
     }
     return NULL;
+}
+
+static bool is_ending(struct fiber *f, struct router *r, uint64_t job_id)
+{
+    SCOPED_ARENA(a);
+    uint64_t revision;
+    const Sherd__V1__JobDesc *job = meta_job_get(r->meta, job_id, a, &revision);
+    if (job == NULL || job->schema->state != SHERD__V1__SCHEMA_STATE__SCHEMA_PENDING) {
+        return job == NULL || job->schema->state == SHERD__V1__SCHEMA_STATE__SCHEMA_ABORTED;
+    }
+    const char *outcome = NULL;
+    return !status_consume(txn_outcome(f, r, job->schema->txn_incarnation, job->schema->txn_counter,
+                                       &outcome)) &&
+           outcome != NULL && strcmp(outcome, "in progress") != 0;
+}
+
+bool schema_blockers_last(struct fiber *f, struct router *r, const struct lock_blockers *b)
+{
+    uint64_t limit = loop_clock_ns(r->loop) + ms_to_ns(ASK_MS);
+    uint64_t outer = fiber_set_deadline(f, earlier(limit, fiber_deadline(f)));
+    int ending = 0;
+    while (ending < b->njobs && is_ending(f, r, b->jobs[ending])) {
+        ending++;
+    }
+    fiber_set_deadline(f, outer);
+    return ending < b->njobs;
 }
 
 /* ---- told to others ---- */

@@ -60,6 +60,10 @@ static inline void schema_wait_behind(struct schema_wait *w, const struct lock_b
     w->mode = b->mode;
 }
 
+/* For NOWAIT. The job of a transaction outlasts it by a moment, which is worth waiting for. True if
+ * some blocker is not known to be such a job. */
+bool schema_blockers_last(struct fiber *f, struct router *r, const struct lock_blockers *b);
+
 void schema_waits_register(struct router *r);
 void schema_waits_unregister(struct router *r);
 

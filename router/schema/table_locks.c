@@ -376,13 +376,14 @@ static struct status *wait_for_jobs(struct locking *x)
     if (blockers.njobs == 0) {
         return NULL;
     }
-    if (x->nowait) {
-        return not_available(x, blockers.table_id);
-    }
     struct schema_wait w;
     struct status *st = NULL;
     schema_wait_begin(&w, x->s->router, x->s->txn, x->s->lock_timeout_ms);
     while (st == NULL && blockers.njobs > 0) {
+        if (x->nowait && schema_blockers_last(x->f, x->s->router, &blockers)) {
+            st = not_available(x, blockers.table_id);
+            break;
+        }
         schema_wait_behind(&w, &blockers);
         w.table_id = 0; /* pg_locks shows the requests themselves. */
         st = schema_wait_pause(x->f, &w, LOOK_AGAIN_MS);

@@ -205,16 +205,21 @@ static struct status *use_tables(struct ddl *d, const struct plan_dep *deps, int
 {
     struct lock_blockers blockers;
     struct status *st = try_use(d, deps, n, &blockers);
+    if (nowait && blockers.njobs > 0) { /* The cache may still have a lock that has been released. */
+        TRY(meta_refresh(d->f, router_meta(d->router)));
+        st = try_use(d, deps, n, &blockers);
+    }
     if (blockers.njobs == 0) {
         return st;
-    }
-    if (nowait) {
-        return status_sql(UNAVAILABLE, "55P03", "could not obtain lock on relation \"%s\"",
-                          catalog_table_by_id(d->catalog, blockers.table_id)->name);
     }
     struct schema_wait w;
     schema_wait_begin(&w, d->router, d->x->txn, schema_patience(d->schema));
     while (st == NULL && blockers.njobs > 0) {
+        if (nowait && schema_blockers_last(d->f, d->router, &blockers)) {
+            st = status_sql(UNAVAILABLE, "55P03", "could not obtain lock on relation \"%s\"",
+                            catalog_table_by_id(d->catalog, blockers.table_id)->name);
+            break;
+        }
         schema_wait_behind(&w, &blockers);
         st = schema_wait_pause(d->f, &w, LOOK_AGAIN_MS);
         st = st != NULL ? st : try_use(d, deps, n, &blockers);
