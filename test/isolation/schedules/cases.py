@@ -1,0 +1,58 @@
+"""Fixed schedules, one for each fault that the generator has found. A line is "SESSION: SQL [-- TAGS]", or the kind of an Event."""
+from plans import Event, Plan, step
+from replay import NAMES
+
+CASES = {
+    "a former holder of an advisory lock queues behind its waiters": """
+        A: BEGIN; SELECT pg_advisory_xact_lock_shared(#, 1), pg_advisory_xact_lock(#, 2)
+        B: BEGIN; SELECT pg_advisory_xact_lock_shared(#, 1), pg_advisory_xact_lock(#, 2)
+        C: BEGIN; SELECT pg_advisory_xact_lock_shared(#, 1), pg_advisory_xact_lock(#, 2)
+        D: BEGIN; SELECT pg_advisory_xact_lock_shared(#, 1), pg_advisory_xact_lock(#, 2)
+        A: COMMIT
+        A: BEGIN; SELECT pg_advisory_xact_lock_shared(#, 1), pg_advisory_xact_lock(#, 2)
+        linger
+        linger""",
+    "an insert does not wait for those who have only locked its duplicate": """
+        A: BEGIN; UPDATE child# SET parent = 3 WHERE id = 3; SELECT id FROM parent# WHERE id = 1 FOR UPDATE
+        B: INSERT INTO parent# VALUES (3, 0, 99)
+        C: INSERT INTO parent# VALUES (1, 0, 98)
+        A: DELETE FROM child# WHERE id = 3
+        B: INSERT INTO child# VALUES (3, 5, NULL)
+        A: COMMIT""",
+    "a write that checks no foreign key does not lock the parent": """
+        A: BEGIN; LOCK parent#
+        B: UPDATE child# SET v = 1 WHERE id = 1
+        B: DELETE FROM child# WHERE id = 1
+        B: UPDATE child# SET parent = 3 WHERE id = 3""",
+    "an insert does not lock the children": """
+        A: BEGIN; LOCK child#
+        B: INSERT INTO parent# VALUES (4, 0, 40)
+        B: DELETE FROM parent# WHERE id = 2""",
+    "NOWAIT meets no table lock of a transaction that has ended": """
+        A: BEGIN; LOCK parent#; ROLLBACK
+        B: BEGIN; LOCK parent# IN ROW SHARE MODE NOWAIT; LOCK parent#; ROLLBACK
+        C: BEGIN; LOCK parent# NOWAIT; ROLLBACK; BEGIN; LOCK parent# IN ACCESS SHARE MODE NOWAIT; ROLLBACK""",
+    "a cancel releases the locks since the savepoint, and keeps the earlier writes": """
+        A: BEGIN; SELECT id FROM parent# WHERE id = 3 FOR UPDATE
+        B: BEGIN; SET LOCAL sherd.auto_retry = off; UPDATE parent# SET v = 1 WHERE id = 1; SAVEPOINT s
+        B: SELECT id FROM parent# ORDER BY id FOR UPDATE -- cancelled
+        C: SELECT id FROM parent# WHERE id = 2 FOR UPDATE NOWAIT
+        B: ROLLBACK TO s -- undo
+        B: COMMIT""",
+    "lock_timeout can change within a transaction": """
+        A: BEGIN; UPDATE parent# SET v = 1 WHERE id = 1
+        B: BEGIN; UPDATE parent# SET v = 2 WHERE id = 2
+        B: UPDATE parent# SET v = 2 WHERE id = 1 -- impatient""",
+    "the waiter for a row that is deleted keeps no lock on its key": """
+        A: BEGIN; DELETE FROM parent# WHERE id = 2
+        B: BEGIN; UPDATE parent# SET v = 1 WHERE id = 2
+        A: COMMIT
+        A: INSERT INTO parent# VALUES (2, 5, 20)""",
+}
+
+
+def named_plans(nodes):
+    for name, text in CASES.items():
+        lines = [line.strip().partition(": ") for line in text.strip().splitlines()]
+        entries = tuple((NAMES.index(who), step(*sql.split(" -- "))) if sql else (None, Event(who)) for who, _, sql in lines)
+        yield f'"{name}"', Plan("range", tuple((i % nodes, "off", "off") for i in range(len(NAMES))), entries)

@@ -1,0 +1,101 @@
+"""Where sherd differs from PostgreSQL 15 on purpose. This is the whole list: any other difference fails the test.
+
+Each function tells whether a step could meet its difference. Such a step is left out of the schedule, and counted. `me` is the Session
+(record.py) that would send it, and `others` are the rest. `planned` has the layout, and the tags and locks of the whole plan.
+
+Two more differences are allowed for in replay.py:
+
+- The victim of a deadlock is the youngest transaction, and not the one whose timer expires first. So a deadlock only has to be found
+  and broken, and it ends the schedule.
+- A forwarded batch that is cancelled answers with its error alone, because its results travel only when it has ended.
+"""
+
+# ---- table locks ----
+
+
+def weak_table_locks_outlast_savepoints(step, me, others, planned):
+    """ROLLBACK TO keeps ACCESS SHARE, ROW SHARE and ROW EXCLUSIVE. The transaction may have to be replayed, with the statements that it
+    has undone, so their tables must keep their form."""
+    return "strong" in planned and ("savepoint" in me.tags or "run_catching" in step.tags) and not step.uses <= me.uses
+
+
+def foreign_keys_lock_tables_in_advance(step, me, others, planned):
+    """A statement that may check a foreign key locks the other table when it begins, and PostgreSQL only once a row needs it. A check
+    travels to its shard together with the write, and cannot wait for a table on the way."""
+    return "strong" in planned and "foreign" in step.tags
+
+
+def table_queues_are_not_reordered(step, me, others, planned):
+    """A holder passes the requests that wait for it, but not those behind them, which costs a deadlock. Each node computes the queue
+    by itself from the order of arrival, so no request can move up."""
+    is_queue = me.is_awaited and sum(other.step is not None for other in others) > 1
+    return "strong" in planned and is_queue and bool(step.uses or "table" in step.tags)
+
+
+def waiting_statements_have_no_place(step, me, others, planned):
+    """A statement that waits for one of the three weak modes is known only to its own node, so a later LOCK TABLE can get the table
+    first. Queueing it would cost each such statement a write of the metadata."""
+    is_locked = any("strong" in other.tags for other in others)
+    return "strong" in step.tags and is_locked and any(other.step and other.step.uses for other in others)
+
+
+def holders_pass_their_waiters_without_waiting(step, me, others, planned):
+    """NOWAIT and a try-lock succeed if only the session's own waiters are in the way, as in PostgreSQL 17."""
+    return me.is_awaited and "try" in step.tags and bool(step.tags & {"table", "advisory"})
+
+
+# ---- keys ----
+
+
+def a_row_is_its_primary_key(step, me, others, planned):
+    """Whoever waits for a row that is deleted and inserted again gets the new one. PostgreSQL follows the physical row."""
+    return "insert" in step.tags and any(row in me.owns | step.owns for row in step.writes)
+
+
+def key_checks_wait_for_what_could_change_the_key(step, me, others, planned):
+    """ON CONFLICT DO NOTHING does not wait for a transaction that changes other columns of the row, since the key stays either way.
+    A foreign key does wait for a parent that is being inserted, where PostgreSQL fails at once."""
+    return any(row in other.writes and "do_nothing" in step.tags or
+               ("parent", row[1]) in other.inserts and "foreign" in step.tags for other in others for row in step.writes)
+
+
+def check_for_children_does_not_wait(step, me, others, planned):
+    """Under NO ACTION a committed child makes the delete of its parent fail at once. PostgreSQL first waits for a transaction that is
+    deleting the child or has it FOR UPDATE. sherd only looks for children, and locks none."""
+    def meet(delete, owned):
+        return "delete_parent" in delete.tags and any(("child", key) in owned for _, key in delete.owns)
+    return "range" in planned and any(meet(step, other.owns) or (other.step and meet(other.step, step.owns)) for other in others)
+
+
+def keys_of_a_row_are_checked_side_by_side(step, me, others, planned):
+    """An insert checks its primary key and its foreign key in one round trip, so it may wait for the parent although the row is a
+    duplicate, or lock the parent while it waits for the duplicate. PostgreSQL checks one after the other."""
+    def may_meet(row):
+        is_taken = row[1] in (1, 3) or any(row in session.ever_written for session in (me, *others))
+        return any(row in other.writes or (is_taken and ("parent", row[1]) in other.owns) for other in others)
+    return "insert_child" in step.tags and any(may_meet(row) for row in step.writes if row[0] == "child")
+
+
+# ---- what follows from how PostgreSQL stores row locks ----
+
+
+def unchanged_foreign_keys_are_not_checked_again(step, me, others, planned):
+    """PostgreSQL locks the parent when a transaction updates a row for the second time, because it cannot tell whether the first
+    version's check is still due."""
+    writes = me.writes + step.writes
+    return any(table == "child" and writes.count((table, key)) > 1 and ("parent", key) in planned for table, key in step.writes)
+
+
+def rollback_to_wakes_all_waiters(step, me, others, planned):
+    """In PostgreSQL, the waiter for a row of a released subtransaction waits for the whole transaction, even if ROLLBACK TO frees
+    the row."""
+    return "savepoint" in me.tags and "run_catching" in step.tags
+
+
+def a_waiter_waits_for_all_holders_at_once(step, me, others, planned):
+    """PostgreSQL waits for the sharers of a row one after the other, so it sees a deadlock with a later one only when it gets there."""
+    wanted = {resource for other in others if other.step and "table" not in other.step.tags for resource in other.step.locks}
+    return bool(step.locks) and "try" not in step.tags and not me.is_awaited and any(r[0] != "advisory" for r in wanted & me.locks)
+
+
+RULES = [rule for rule in list(globals().values()) if callable(rule)]

@@ -1,0 +1,174 @@
+"""Plays a script on the cluster, and compares each line with what PostgreSQL has done.
+
+A session *blocks* when sherd_lock_waits shows it waiting for one of the sessions that it waits for in PostgreSQL. So a schedule that
+agrees never depends on the clock. Time only tells when to stop hoping that a wrong wait is a passing one.
+"""
+import asyncio
+import time
+
+from link import Link
+from moves import LEASE_QUIET_SECONDS
+from plans import RESET
+from record import CANCEL, closure, end_all, send
+
+NAMES = "ABCD"
+WAITS = "SELECT waiter, holder, waiter_pid, holder_pid FROM sherd_lock_waits"
+SLOW_SECONDS = 0.5  # after which the view is asked about a step that should not wait
+HANG_SECONDS = 60
+LINGER_SECONDS = 0.15  # The deadlock detector looks at waits of 50 ms, and a router asks for a leased read again after 100 ms.
+
+
+class Difference(Exception):
+    def __init__(self, kind, text):
+        super().__init__(text)
+        self.kind, self.at = kind, None  # the index of the line
+
+
+def names(sessions):
+    return ", ".join(NAMES[s] for s in sorted(sessions))
+
+
+class Watcher:
+    """Reads sherd_lock_waits for all schedules at once. Each node knows the pids of its own sessions only."""
+
+    def __init__(self, controls, pause):
+        self.controls, self.pause, self.next = controls, pause, None
+
+    def look(self):
+        """Awaitable: by pid, the pids that it waits for, as seen after this call."""
+        if self.next is None:
+            self.next = asyncio.create_task(self.read())
+        return self.next
+
+    async def read(self):
+        await asyncio.sleep(self.pause)
+        self.next = None
+        views = await asyncio.gather(*(control.rows(WAITS) for control in self.controls))
+        rows = {row for view in views for row in view}
+        pid_of = {txn: pid for row in rows for txn, pid in (row[::2], row[1::2]) if txn and pid}
+        waits = {}
+        for waiter, holder, waiter_pid, holder_pid in rows:
+            waits.setdefault(waiter_pid or pid_of.get(waiter), set()).add(holder_pid or pid_of.get(holder))
+        return waits
+
+
+class Tables:
+    """A parent and a child on the cluster. initial: the results of READ_ALL after RESET."""
+
+    def __init__(self, number, initial):
+        self.number, self.initial, self.written = number, initial, time.monotonic()
+
+
+class Player:
+    """The connections of one schedule at a time: one to each node, and a fourth if there are only three."""
+
+    def __init__(self, ports, controls, watcher, mover):
+        self.ports, self.controls, self.watcher, self.mover = ports, controls, watcher, mover
+        self.opened, self.switches = {}, {}
+        self.plan, self.links, self.patience = None, [], None
+
+    async def connect(self):
+        self.links = []
+        for session, (node, *switches) in enumerate(self.plan.sessions):
+            key = node, session // len(self.ports)
+            if key not in self.opened:
+                self.opened[key] = await Link.open(self.ports[node])
+            if self.switches.get(key) != switches:
+                self.switches[key] = switches
+                await self.opened[key].rows("SET sherd.forward_calls = {}; SET sherd.move_session = {}".format(*switches))
+            self.links.append(self.opened[key])
+
+    async def cancel(self, session):
+        await self.controls[self.plan.sessions[session][0]].rows(f"SELECT pg_cancel_backend({self.links[session].pid})")
+
+    async def look(self):
+        """By session, the sessions that it waits for, directly or through others."""
+        view = await self.watcher.look()
+        waits = {i: {k for k, holder in enumerate(self.links) if holder.pid in view.get(link.pid, ())} for i, link in enumerate(self.links)}
+        return closure({session: holders for session, holders in waits.items() if holders})
+
+    async def any_answer(self):
+        busy = [link.future for link in self.links if link.is_busy]
+        return busy and (await asyncio.wait(busy, timeout=SLOW_SECONDS, return_when="FIRST_COMPLETED"))[0]
+
+    def compare(self, line):
+        """Returns the sessions whose answers are still due."""
+        for session in line.waits:
+            if not self.links[session].is_busy:
+                answer = self.links[session].future.result()
+                raise Difference(f"no wait, {answer.sqlstate}", f"{NAMES[session]} does not wait: {answer}")
+        for session, expected in line.answers.items():
+            if self.links[session].is_busy:
+                continue
+            answer = self.links[session].future.result()
+            if expected.sqlstate == "57014" and self.plan.sessions[session][1] == "always" and len(answer.results) == 1:
+                expected = expected._replace(results=expected.results[-1:])
+            if not answer.equals(expected):
+                raise Difference(f"answer {answer.sqlstate} for {expected.sqlstate}", f"{NAMES[session]} answers: {answer}")
+        return [session for session in line.answers if self.links[session].is_busy]
+
+    async def settle(self, line, must_look):
+        begin = agreed = time.monotonic()
+        while (due := self.compare(line)) or must_look:
+            if due and await self.any_answer():
+                continue
+            waits = await self.look()
+            behind = {s for s, holders in line.waits.items() if holders & waits.get(s, set())}
+            wrong = [s for s in waits if s not in behind and self.links[s].is_busy]
+            must_look = must_look and (bool(due) or len(behind) < len(line.waits))
+            now = time.monotonic()
+            agreed = agreed if wrong else now
+            if now - agreed > self.patience:
+                raise Difference("wait", f"{NAMES[wrong[0]]} waits for {names(waits[wrong[0]])}")
+            if now - begin > HANG_SECONDS:
+                raise Difference("hang", f"{names(due or set(line.waits) - behind)} neither answers nor waits for a lock")
+
+    async def await_victim(self, line):
+        """One of the cycle must fail. A victim outside a transaction block may be retried instead, which lets another one answer."""
+        end = time.monotonic() + HANG_SECONDS
+        while all(self.links[session].is_busy for session in line.deadlocked):
+            if not await self.any_answer() and time.monotonic() > end:
+                raise Difference("deadlock", f"the deadlock of {names(line.deadlocked)} is not found")
+
+    async def cause(self, event, tables):
+        if event.kind == "linger":
+            await asyncio.sleep(LINGER_SECONDS)
+        elif event.kind == "lease":  # One read of a reference table that has been quiet makes a node ask for a lease.
+            await asyncio.sleep(tables.written + LEASE_QUIET_SECONDS - time.monotonic())
+            await asyncio.gather(*(link.rows(f"SELECT * FROM parent{tables.number}") for link in self.links))
+            await asyncio.sleep(LINGER_SECONDS)
+        else:
+            await self.mover.move(event.kind, f"{event.table}{tables.number}", event.key, self.plan.layout)
+
+    async def play_line(self, line, before, tables):
+        if line.session is None:
+            await self.cause(line.action, tables)
+        elif line.action is CANCEL:
+            await self.cancel(line.session)
+        else:
+            send(self.links[line.session], line.action, tables.number)
+        if line.deadlocked:
+            await self.await_victim(line)
+        else:
+            may_have_woken = line.session is None or line.action.tags & {"end", "undo", "unlock", "batch"} or any(
+                answer.message for answer in line.answers.values())
+            await self.settle(line, bool(line.waits) and bool(line.waits != before or may_have_woken))
+
+    async def play(self, plan, lines, tables, patience):
+        """Returns the first Difference, or None. It leaves the tables as they were."""
+        self.plan, self.patience, found = plan, patience, None
+        await self.connect()
+        for at, line in enumerate(lines):
+            try:
+                await self.play_line(line, lines[at - 1].waits if at else {}, tables)
+            except Difference as difference:
+                found, difference.at = difference, at
+                break
+        if found or lines[-1].deadlocked:
+            await asyncio.wait_for(end_all(self.links, self.cancel), HANG_SECONDS)
+        if found or lines[-1].deadlocked or lines[-1].answers[0].results != tables.initial:
+            await asyncio.wait_for(self.links[0].rows(RESET.replace("#", str(tables.number))), HANG_SECONDS)
+        if plan.layout == "reference":  # Revoked leases lengthen the quiet time, and a new leader forgets that.
+            await self.mover.move("leader", f"parent{tables.number}", 1, plan.layout)
+            tables.written = time.monotonic()
+        return found
