@@ -997,8 +997,6 @@ struct status *part_read(struct fiber *f, struct part *p, struct arena *a,
         st = status_new(INVALID, "a locking read needs a transaction");
     } else {
         st = req->ts != 0 ? run_given(f, &rd, &b) : run_latest(f, &rd, &b);
-        /* A fence ends no workspace of this read, and its keys may have been wiped while it waited. */
-        st = st != NULL ? st : fences_check(p, rd.fr->table_id, rd.fr->schema_version);
     }
     if (st == NULL && rd.newest != 0) {
         fill_conflict(&rd);
@@ -1007,6 +1005,11 @@ struct status *part_read(struct fiber *f, struct part *p, struct arena *a,
     }
     scan_deinit(&rd.scan);
     arena_destroy(rd.longest);
+    if (st == NULL && rd.work == NULL) {
+        /* While it waited, its keys may have been wiped, and the horizon may have passed its table. */
+        TRY(fences_look_up(f, p, rd.fr->table_id, rd.fr->schema_version));
+        return fences_check(p, rd.fr->table_id, rd.fr->schema_version);
+    }
     work_unref(rd.work);
     return st;
 }

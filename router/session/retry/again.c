@@ -31,6 +31,7 @@
 
 #define TRIES_MAX 30
 #define EXCUSED_TRIES_MAX 5000
+#define DOUBTFUL_TRIES_MAX 3
 
 /* ---- PLAN ---- */
 
@@ -49,9 +50,10 @@ static int changing_jobs(const struct plan *p, const struct catalog *c, uint64_t
 }
 
 /* A shard has turned the plan away (fence), or the catalog: waits until the catalog has the new
- * descriptor, which for a change that moves rows comes only when they are moved. */
+ * descriptor, which for a change that moves rows comes only when they are moved. If even the
+ * newest catalog shows no change under way, none may ever come, so the first tries do not wait. */
 static struct status *wait_newer_catalog(struct fiber *f, struct session *s,
-                                         const struct plan *plan)
+                                         const struct plan *plan, int tries)
 {
     struct schema_wait w;
     struct status *st = NULL;
@@ -63,6 +65,9 @@ static struct status *wait_newer_catalog(struct fiber *f, struct session *s,
         is_same = plan_is_valid(plan, c);
         w.njobs = changing_jobs(plan, c, w.jobs, SCHEMA_WAIT_JOBS_MAX);
         catalog_unref(c);
+        if (step > 1 && w.njobs == 0 && tries <= DOUBTFUL_TRIES_MAX) {
+            break;
+        }
         if (is_same) {
             st = schema_wait_pause(f, &w, step);
         }
@@ -85,7 +90,7 @@ static struct status *plan_anew(struct fiber *f, struct attempt *a)
         descriptors_undo_statement(&s->descriptors);
         deferred_return(&s->deferred, a->start.deferred);
     }
-    TRY(wait_newer_catalog(f, s, *a->plan));
+    TRY(wait_newer_catalog(f, s, *a->plan, a->tries));
     TRY(a->plan_anew(f, a));
     a->start.notices = s->inner.notices.raised; /* No try repeats those of the planner. */
     return write_buffer_enter(&s->deferred, *a->plan);

@@ -27,6 +27,7 @@ struct world {
     uint64_t index;
     struct buf log; /* u64 index | bytes: everything applied, for applying it again */
     int orphans;
+    uint32_t table_id; /* of its reads; 0 means one that no horizon reaches */
     struct arena *arena;
 };
 

@@ -1,11 +1,38 @@
-/* The fences of routers that have restarted many times take few records, and refuse the same. */
+/* Fences that are joined or deleted take few records, and refuse the same. */
 #include "cmocka_all.h"
 
 #include "base/scoped.h"
+#include "metadata/catalog.h"
+#include "metadata/table_ids.h"
 #include "part_world.h"
 #include "participant/fences.h"
 
-enum { RESTARTS = 5000, ALIVE = 40 };
+enum { RESTARTS = 5000, ALIVE = 40, TABLE = CATALOG_FIRST_ID + 1 };
+
+/* ---- the metadata: it is always new, and has one table ---- */
+
+uint64_t meta_complete_revision(const struct meta_client *c)
+{
+    (void)c;
+    return UINT64_MAX;
+}
+
+bool meta_has_table(struct meta_client *c, uint32_t id)
+{
+    (void)c;
+    return id == TABLE;
+}
+
+struct status *meta_each_reserved_id(struct meta_client *c, void (*fn)(void *ctx, uint32_t id),
+                                     void *ctx)
+{
+    (void)c;
+    (void)fn;
+    (void)ctx;
+    return NULL;
+}
+
+/* ---- the tests ---- */
 
 static void fence_routers(struct fiber *f, void *arg)
 {
@@ -66,10 +93,35 @@ static void nothing_is_joined_before_the_upgrade_is_finished(void **state)
     assert_int_equal(HASH_COUNT(w->state->routers), RESTARTS - 1);
 }
 
+static void a_waiting_read_survives_the_deletion_of_other_fences(void **state)
+{
+    struct world *w = *state;
+    struct txn writer = txn_new(w, 0);
+    struct txn none = {.w = w};
+    struct call write;
+    struct call read;
+    w->table_id = TABLE;
+    w->hold = true;
+    call_write(&write, &writer, "+a=1", true);
+    sherd__v1__handle__init(&none.handle);
+    call_read(&read, &none, ++w->clock, "a", "z");
+    assert_false(read.is_done);
+
+    w->state->horizon = TABLE + 1;
+    w->state->horizon_revision = 1;
+    w->hold = false;
+    world_apply(w);
+    assert_true(read.is_done);
+    assert_null(read.st);
+    assert_string_equal(rows_text(w, &read), "a=1");
+    call_free(&read);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         WORLD_TEST(fences_of_old_routers_are_joined),
+        WORLD_TEST(a_waiting_read_survives_the_deletion_of_other_fences),
         WORLD_TEST(nothing_is_joined_before_the_upgrade_is_finished),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
