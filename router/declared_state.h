@@ -198,6 +198,7 @@
     X(counter, FIXED, OWN, NEVER, "") \
     X(refs, UNSEEN, OWN, NEVER, "") \
     X(lender, FIXED, OWN, NEVER, "") \
+    X(borrower, FIXED, OWN, NEVER, "") \
     X(state, RESTORED, TIED(t->state != TXN_ACTIVE), NEVER, "txn_refresh()") \
     \
     X(options.isolation, FIXED, CARRIED, NEVER, "") \

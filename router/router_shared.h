@@ -19,6 +19,7 @@ struct router_shared {
     struct router *at[LOOPS_MAX]; /* Only loop i uses at[i]. It is NULL while there is no router. */
     char *superuser_verifier; /* of sql.password_file, or NULL; replaced like the configuration */
     _Atomic bool is_draining;
+    _Atomic uint32_t guest_count;     /* session/forward/guest.c */
     _Atomic uint64_t listening_loops; /* a bit for each loop that reads notifications */
 
     _Atomic uint32_t placed[LOOPS_MAX]; /* connections and gRPC sessions */

@@ -7,6 +7,7 @@
 #include "base/scoped.h"
 #include "base/stack.h"
 #include "base/turn.h"
+#include "session/forward/guest.h"
 #include "session/identity.h"
 #include "session/routine/sealed.h"
 
@@ -257,6 +258,7 @@ static struct status *begin_handler(struct pl_frame *fr, const struct pl_handler
     fr->stamp = 0;
     fr->fuel = 0;
     TRY(st);
+    TRY(guest_may_handle(fr->s, error));
     fr->at = &fr->program->code[h->start];
     TRY(pl_cell_set_bytes(sqlstate, datum_bytes(slice_str(error->sqlstate))));
     return pl_cell_set_bytes(sqlstate + 1, datum_bytes(slice_str(error->message)));

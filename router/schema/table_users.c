@@ -6,6 +6,7 @@
 #include "schema_waits.h"
 #include "table_changes.h"
 #include "txn/leased.h"
+#include "txn/loan.h"
 #include "txn/txn_uses.h"
 
 #include "base/buggify.h"
@@ -143,6 +144,41 @@ static void add_holder(struct holders *h, uint64_t incarnation, uint64_t counter
     h->items[h->n++] = (struct schema_holder){incarnation, counter};
 }
 
+static bool has_holder(const struct holders *h, struct schema_holder id)
+{
+    for (int i = 0; i < h->n; i++) {
+        if (h->items[i].incarnation == id.incarnation && h->items[i].counter == id.counter) {
+            return true;
+        }
+    }
+    return false;
+}
+
+struct lent_txn {
+    struct schema_holder id;
+    uint64_t lender, borrower;
+};
+
+/* The answers to one request. */
+struct census {
+    struct holders users;
+    struct buf lent;         /* struct lent_txn: those that were lent before the request was seen */
+    struct holders borrowed; /* those whose further statements will see the request */
+};
+
+static const struct lent_txn *census_lent(const struct census *c, size_t *out_count)
+{
+    *out_count = c->lent.len / sizeof(struct lent_txn);
+    return (const void *)c->lent.data;
+}
+
+static void census_deinit(struct census *c)
+{
+    mem_free(c->users.items);
+    buf_deinit(&c->lent);
+    mem_free(c->borrowed.items);
+}
+
 static bool has_used_any(const struct txn *t, const Sherd__V1__UsersRequest *q)
 {
     if (t->state != TXN_ACTIVE && t->state != TXN_COMMITTING) {
@@ -164,7 +200,7 @@ static bool has_used_any(const struct txn *t, const Sherd__V1__UsersRequest *q)
 }
 
 static void collect_own(const struct router *r, const struct txn *but,
-                        const Sherd__V1__UsersRequest *q, struct holders *out)
+                        const Sherd__V1__UsersRequest *q, struct census *out)
 {
     LIST_FOREACH(it, &r->txns)
     {
@@ -173,7 +209,21 @@ static void collect_own(const struct router *r, const struct txn *but,
                                               : has_used_any(t, q))) {
             uint64_t incarnation, counter;
             txn_id(t, &incarnation, &counter);
-            add_holder(out, incarnation, counter);
+            add_holder(&out->users, incarnation, counter);
+        }
+        if (q->n_tables > 0 && t->borrower.node_id != 0 && t->borrower.revision < q->revision &&
+            t->state < TXN_COMMITTED) {
+            struct lent_txn lent = {{r->incarnation, t->counter}, r->node_id, t->borrower.node_id};
+            buf_put(&out->lent, &lent, sizeof(lent));
+        }
+    }
+    if (q->n_tables > 0 && meta_revision(r->meta) >= q->revision) {
+        LIST_FOREACH(it, &r->guests)
+        {
+            const struct txn_loan *loan = LIST_ITEM(it, struct txn_loan, link);
+            if (loan->may_run) {
+                add_holder(&out->borrowed, loan->incarnation, loan->counter);
+            }
         }
     }
 }
@@ -181,7 +231,7 @@ static void collect_own(const struct router *r, const struct txn *but,
 struct collection {
     const struct txn *but;
     const Sherd__V1__UsersRequest *request;
-    struct holders found[LOOPS_MAX];
+    struct census found[LOOPS_MAX];
 };
 
 /* Afterwards the loop's statements see what the caller has seen. A loop that is not up yet catches up
@@ -195,17 +245,24 @@ static struct status *collect_loop(struct fiber *f, struct router *r, void *arg)
     return NULL;
 }
 
+static void add_holders(struct holders *to, const struct holders *from)
+{
+    for (int i = 0; i < from->n; i++) {
+        add_holder(to, from->items[i].incarnation, from->items[i].counter);
+    }
+}
+
 /* The users on all loops of this node. Unlike other nodes, they are never given up on. */
 static struct status *collect_node(struct fiber *f, struct router *r, const struct txn *but,
-                                   const Sherd__V1__UsersRequest *q, struct holders *out)
+                                   const Sherd__V1__UsersRequest *q, struct census *out)
 {
     struct collection c = {.but = but, .request = q};
     struct status *st = router_call_all(f, r, collect_loop, &c);
     for (unsigned i = 0; i < LOOPS_MAX; i++) {
-        for (int k = 0; k < c.found[i].n; k++) {
-            add_holder(out, c.found[i].items[k].incarnation, c.found[i].items[k].counter);
-        }
-        mem_free(c.found[i].items);
+        add_holders(&out->users, &c.found[i].users);
+        buf_put_slice(&out->lent, buf_slice(&c.found[i].lent));
+        add_holders(&out->borrowed, &c.found[i].borrowed);
+        census_deinit(&c.found[i]);
     }
     return st;
 }
@@ -226,10 +283,10 @@ struct status *table_users_are_here(struct fiber *f, struct router *r, const str
                                     bool *out)
 {
     Sherd__V1__UsersRequest q = request_for(u);
-    struct holders h = {0};
-    struct status *st = u->ntables > 0 ? collect_node(f, r, u->but, &q, &h) : NULL;
-    mem_free(h.items);
-    *out = h.n > 0;
+    struct census here = {0};
+    struct status *st = u->ntables > 0 ? collect_node(f, r, u->but, &q, &here) : NULL;
+    *out = here.users.n > 0;
+    census_deinit(&here);
     return st;
 }
 
@@ -246,6 +303,55 @@ static void await_revision(struct fiber *f, struct router *r, uint64_t revision)
     task_leave(r);
 }
 
+static Sherd__V1__TxnId *id_message(struct arena *a, struct schema_holder h)
+{
+    Sherd__V1__TxnId *id = ARENA_NEW(a, Sherd__V1__TxnId);
+    sherd__v1__txn_id__init(id);
+    id->incarnation = h.incarnation;
+    id->counter = h.counter;
+    return id;
+}
+
+static Sherd__V1__TxnId **id_messages(struct arena *a, const struct holders *h, size_t *out_count)
+{
+    Sherd__V1__TxnId **ids = ARENA_ARRAY(a, Sherd__V1__TxnId *, h->n + 1);
+    for (int i = 0; i < h->n; i++) {
+        ids[i] = id_message(a, h->items[i]);
+    }
+    *out_count = (size_t)h->n;
+    return ids;
+}
+
+static void put_census(struct arena *a, const struct census *c, Sherd__V1__UsersReply *reply)
+{
+    const struct lent_txn *lent = census_lent(c, &reply->n_lent);
+    reply->users = id_messages(a, &c->users, &reply->n_users);
+    reply->borrowed = id_messages(a, &c->borrowed, &reply->n_borrowed);
+    reply->lent = ARENA_ARRAY(a, Sherd__V1__Loan *, reply->n_lent + 1);
+    for (size_t i = 0; i < reply->n_lent; i++) {
+        Sherd__V1__Loan *loan = reply->lent[i] = ARENA_NEW(a, Sherd__V1__Loan);
+        sherd__v1__loan__init(loan);
+        loan->incarnation = lent[i].id.incarnation;
+        loan->counter = lent[i].id.counter;
+        loan->borrower = lent[i].borrower;
+    }
+}
+
+static void read_census(const Sherd__V1__UsersReply *reply, uint64_t node, struct census *out)
+{
+    for (size_t i = 0; i < reply->n_users; i++) {
+        add_holder(&out->users, reply->users[i]->incarnation, reply->users[i]->counter);
+    }
+    for (size_t i = 0; i < reply->n_borrowed; i++) {
+        add_holder(&out->borrowed, reply->borrowed[i]->incarnation, reply->borrowed[i]->counter);
+    }
+    for (size_t i = 0; i < reply->n_lent; i++) {
+        const Sherd__V1__Loan *loan = reply->lent[i];
+        struct lent_txn lent = {{loan->incarnation, loan->counter}, node, loan->borrower};
+        buf_put(&out->lent, &lent, sizeof(lent));
+    }
+}
+
 static struct status *users_handler(struct fiber *f, struct rpc_context *ctx, const void *request,
                                     void **out_reply, void *handler_ctx)
 {
@@ -256,17 +362,10 @@ static struct status *users_handler(struct fiber *f, struct rpc_context *ctx, co
     *out_reply = reply;
     await_revision(f, r, q->revision);
     reply->is_behind = meta_revision(r->meta) < q->revision;
-    struct holders h = {0};
-    collect_own(r, NULL, q, &h);
-    reply->users = ARENA_ARRAY(ctx->arena, Sherd__V1__TxnId *, h.n + 1);
-    for (int i = 0; i < h.n; i++) {
-        Sherd__V1__TxnId *id = ARENA_NEW(ctx->arena, Sherd__V1__TxnId);
-        sherd__v1__txn_id__init(id);
-        id->incarnation = h.items[i].incarnation;
-        id->counter = h.items[i].counter;
-        reply->users[reply->n_users++] = id;
-    }
-    mem_free(h.items);
+    struct census here = {0};
+    collect_own(r, NULL, q, &here);
+    put_census(ctx->arena, &here, reply);
+    census_deinit(&here);
     return NULL;
 }
 
@@ -285,6 +384,8 @@ void table_users_unregister(struct router *r)
 struct others {
     uint64_t nodes[NODE_LIST_MAX]; /* routers that may have users still */
     size_t count;
+    uint64_t alive[NODE_LIST_MAX]; /* all routers that count, and are not taken for dead */
+    size_t alive_count;
     uint64_t look_ns; /* when to look next whether those that do not answer are dead */
     bool has_skipped;
 };
@@ -311,15 +412,37 @@ static void others_init(struct others *o, struct router *r, uint64_t only_node)
     *o = (struct others){0};
     for (size_t i = 0; i < n; i++) {
         if (nodes[i] != r->node_id && (only_node == 0 || nodes[i] == only_node)) {
-            o->nodes[o->count++] = nodes[i];
+            o->nodes[o->count++] = o->alive[o->alive_count++] = nodes[i];
         }
+    }
+}
+
+/* `count` if it is not there. */
+static size_t place_of(const uint64_t *nodes, size_t count, uint64_t node)
+{
+    size_t i = 0;
+    while (i < count && nodes[i] != node) {
+        i++;
+    }
+    return i;
+}
+
+static bool is_alive(const struct others *o, uint64_t node)
+{
+    return place_of(o->alive, o->alive_count, node) < o->alive_count;
+}
+
+static void ask_again(struct others *o, uint64_t node)
+{
+    if (is_alive(o, node) && place_of(o->nodes, o->count, node) == o->count) {
+        o->nodes[o->count++] = node;
     }
 }
 
 /* Asks them all at once; who has none left is not asked again. Returns how many did not answer:
  * they come first. */
 static size_t ask_others(struct fiber *f, struct router *r, struct others *o,
-                         const Sherd__V1__UsersRequest *q, struct holders *out)
+                         const Sherd__V1__UsersRequest *q, struct census *out)
 {
     struct arena *a = arena_create(0);
     struct rpc_call *calls = ARENA_ARRAY(a, struct rpc_call, o->count + 1);
@@ -339,9 +462,7 @@ static size_t ask_others(struct fiber *f, struct router *r, struct others *o,
             continue;
         }
         const Sherd__V1__UsersReply *reply = calls[i].reply;
-        for (size_t k = 0; k < reply->n_users; k++) {
-            add_holder(out, reply->users[k]->incarnation, reply->users[k]->counter);
-        }
+        read_census(reply, node, out);
         if (reply->is_behind || reply->n_users > 0) {
             o->nodes[kept++] = node;
         }
@@ -373,6 +494,8 @@ static struct status *drop_dead(struct fiber *f, struct router *r, struct others
                      "its transactions that have used the table",
                      (unsigned long long)id);
                 o->has_skipped = true;
+                size_t at = place_of(o->alive, o->alive_count, id);
+                o->alive[at] = o->alive[--o->alive_count];
                 o->nodes[i] = o->nodes[--silent];
                 o->nodes[silent] = o->nodes[--o->count];
                 break;
@@ -381,6 +504,30 @@ static struct status *drop_dead(struct fiber *f, struct router *r, struct others
     }
     arena_destroy(a);
     return st;
+}
+
+/* Invariant 3. Returns whether some lent transaction may hold a lock, and asks both of its routers
+ * again. A wait only for present users has no second look, so there it counts as one. */
+static bool follow_loans(const struct router *r, const struct table_users *u, struct others *o,
+                         struct census *now)
+{
+    size_t count = 0;
+    const struct lent_txn *lent = census_lent(now, &count);
+    bool may_hold = false;
+    for (size_t i = 0; i < count; i++) {
+        bool is_user = has_holder(&now->users, lent[i].id);
+        bool is_asked = lent[i].borrower == r->node_id || is_alive(o, lent[i].borrower);
+        if (!is_asked || (!is_user && has_holder(&now->borrowed, lent[i].id))) {
+            continue;
+        }
+        may_hold = true;
+        ask_again(o, lent[i].lender);
+        ask_again(o, lent[i].borrower);
+        if (u->only_present && !is_user) {
+            add_holder(&now->users, lent[i].id.incarnation, lent[i].id.counter);
+        }
+    }
+    return may_hold;
 }
 
 /* Keeps those of `now` that were waited for in the round before. */
@@ -410,22 +557,27 @@ struct status *table_users_wait(struct fiber *f, struct router *r, const struct 
     }
     struct others others;
     Sherd__V1__UsersRequest q = request_for(u);
-    others_init(&others, r, only_using_node(r, u));
+    uint64_t only_node = only_using_node(r, u);
+    others_init(&others, r, only_node);
     struct schema_wait w;
     struct status *st = NULL;
     schema_wait_begin(&w, r, u->but, u->timeout_ms);
     for (uint64_t step = 1; st == NULL; step = step * 2 < POLL_MAX_MS ? step * 2 : POLL_MAX_MS) {
-        struct holders now = {0};
-        size_t silent = ask_others(f, r, &others, &q, &now);
-        st = collect_node(f, r, u->but, &q, &now);
+        struct census census = {0};
+        size_t silent = ask_others(f, r, &others, &q, &census);
+        st = collect_node(f, r, u->but, &q, &census);
+        st = st != NULL ? st : drop_dead(f, r, &others, silent);
+        bool is_open = (only_node == 0 && follow_loans(r, u, &others, &census)) || others.count > 0;
+        struct holders now = census.users;
+        census.users.items = NULL;
+        census_deinit(&census);
         if (u->only_present && step > 1) {
             keep_earlier(&now, &w);
         }
         mem_free(w.holders);
         w.holders = now.items;
         w.nholders = now.n;
-        st = st != NULL ? st : drop_dead(f, r, &others, silent);
-        if (st != NULL || (now.n == 0 && (others.count == 0 || u->only_present))) {
+        if (st != NULL || (now.n == 0 && (!is_open || u->only_present))) {
             break;
         }
         if (out_done != NULL && (now.n > 0 || !u->needs_answers)) {

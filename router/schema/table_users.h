@@ -16,6 +16,9 @@
  *    answers nor sends heartbeats to the metadata group is taken for dead after a while. If it is
  *    not, its transactions meet the fence, and 40001 when they go on (table_users_check()). So no
  *    transaction sees both forms.
+ *  3 The uses of a forwarded transaction (txn/loan.h) are at neither router while they are on their
+ *    way back. So routers also report their loans. One that is older than the request is waited for,
+ *    unless its borrower has seen the request and has it without a conflicting use.
  *
  * A use is kept until the transaction ends, savepoints or not. Reads in the past are none.
  *

@@ -184,17 +184,18 @@ static void view_lock(struct buf *all, struct arena *a, uint32_t table_id, enum 
     buf_put(all, &l, sizeof(void *));
 }
 
-static void view_table_locks(struct arena *a, const struct session *s, Sherd__V1__SessionView *v)
+/* x: its schema changes, or NULL. */
+static void view_table_locks(struct arena *a, const struct txn *t, const struct schema_txn *x,
+                             Sherd__V1__SessionView *v)
 {
     SCOPED_BUF(all);
-    for (int i = 0; i < s->txn->use_count; i++) {
+    for (int i = 0; i < t->use_count; i++) {
         for (enum table_mode m = TABLE_ACCESS_SHARE; m <= TABLE_ROW_EXCLUSIVE; m++) {
-            if ((s->txn->uses[i].modes & mode_bit(m)) != 0) {
-                view_lock(&all, a, s->txn->uses[i].id, m, true);
+            if ((t->uses[i].modes & mode_bit(m)) != 0) {
+                view_lock(&all, a, t->uses[i].id, m, true);
             }
         }
     }
-    const struct schema_txn *x = s->schema;
     for (int i = 0; x != NULL && i < x->nrequests; i++) {
         view_lock(&all, a, x->requests[i].table_id, x->requests[i].mode, i < x->ngranted);
     }
@@ -202,10 +203,10 @@ static void view_table_locks(struct arena *a, const struct session *s, Sherd__V1
         view_lock(&all, a, x->locks[i].table_id, TABLE_ACCESS_EXCLUSIVE,
                   x->locks[i].state == LOCK_HELD);
     }
-    LIST_FOREACH(it, &s->router->schema_waits)
+    LIST_FOREACH(it, &t->router->schema_waits)
     {
         const struct schema_wait *w = LIST_ITEM(it, struct schema_wait, link);
-        if (w->txn == s->txn && w->table_id != 0) {
+        if (w->txn == t && w->table_id != 0) {
             view_lock(&all, a, w->table_id, w->mode, false);
         }
     }
@@ -268,7 +269,7 @@ static Sherd__V1__SessionView *view_of(struct arena *a, struct session *s)
     }
     if (s->txn != NULL) {
         view_txn(a, s->txn, v);
-        view_table_locks(a, s, v);
+        view_table_locks(a, s->txn, s->schema, v);
     }
     if (s->schema != NULL) {
         view_schema_locks(a, s->schema, v);
@@ -296,6 +297,27 @@ static void answer_sessions(struct router *r, const Sherd__V1__ObserveRequest *q
             fiber_cancel(s->running);
         }
     }
+}
+
+/* Forwarded transactions that run on this loop. peers_ask() adds them to their sessions. */
+static void answer_borrowed(struct router *r, struct arena *a, Sherd__V1__ObserveReply *out)
+{
+    SCOPED_BUF(all);
+    LIST_FOREACH(it, &r->txns)
+    {
+        const struct txn *t = LIST_ITEM(it, struct txn, link);
+        if (t->lender.node_id != 0 && t->state < TXN_COMMITTED) {
+            Sherd__V1__SessionView *v = ARENA_NEW(a, Sherd__V1__SessionView);
+            sherd__v1__session_view__init(v);
+            view_txn(a, t, v);
+            view_table_locks(a, t, NULL, v);
+            txn_id(t, &v->incarnation, &v->txn);
+            buf_put(&all, &v, sizeof(void *));
+        }
+    }
+    out->n_borrowed = all.len / sizeof(void *);
+    out->borrowed = ARENA_ARRAY(a, Sherd__V1__SessionView *, out->n_borrowed + 1);
+    slice_copy((uint8_t *)out->borrowed, buf_slice(&all));
 }
 
 /* A CancelRequest carries the low half of the session's secret. A wrong key is passed on as a wrong
@@ -364,6 +386,9 @@ static struct status *answer_on_loop(struct fiber *f, struct router *r, void *ar
         SCOPED_ARENA(a);
         Sherd__V1__ObserveReply reply = SHERD__V1__OBSERVE_REPLY__INIT;
         answer_sessions(r, q, a, &reply);
+        if (q->pid == 0) {
+            answer_borrowed(r, a, &reply);
+        }
         buf_put_slice(&v->replies[loop_index(r->loop)], pb_pack_in(&reply, a));
     }
     return NULL;
@@ -445,9 +470,28 @@ static void add_reply(struct arena *a, void *sum, const void *reply)
     to->statements = joined(a, to->statements, &to->n_statements, x->statements, x->n_statements);
     to->relations = joined(a, to->relations, &to->n_relations, x->relations, x->n_relations);
     to->tenants = joined(a, to->tenants, &to->n_tenants, x->tenants, x->n_tenants);
+    to->borrowed = joined(a, to->borrowed, &to->n_borrowed, x->borrowed, x->n_borrowed);
     to->evicted += x->evicted;
     to->has_cancelled |= x->has_cancelled;
     to->reset_us = x->reset_us > to->reset_us ? x->reset_us : to->reset_us;
+}
+
+static void add_borrowed(Sherd__V1__ObserveReply *all)
+{
+    for (size_t i = 0; i < all->n_borrowed; i++) {
+        const Sherd__V1__SessionView *b = all->borrowed[i];
+        for (size_t k = 0; k < all->n_sessions; k++) {
+            Sherd__V1__SessionView *s = all->sessions[k];
+            if (s->txn == b->txn && s->incarnation == b->incarnation) {
+                s->n_used = b->n_used;
+                s->used = b->used;
+                s->n_written = b->n_written;
+                s->written = b->written;
+                s->n_table_locks = b->n_table_locks;
+                s->table_locks = b->table_locks;
+            }
+        }
+    }
 }
 
 /* This one is among them also before its copy of the metadata says so. */
@@ -516,5 +560,6 @@ struct status *peers_ask(struct fiber *f, struct session *s, const Sherd__V1__Ob
         }
         status_free(errors[i]);
     }
+    add_borrowed(out);
     return st != NULL ? st : arena_reserve(a, 0);
 }

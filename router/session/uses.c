@@ -7,6 +7,7 @@
 
 #include "identity.h"
 #include "session/forward/guest.h"
+#include "session/forward/local_settings.h"
 #include "schema/schema_waits.h"
 #include "schema/table_users.h"
 
@@ -38,6 +39,9 @@ static struct status *look(struct session *s, const struct plan *p, struct lock_
 struct status *session_statement_begin(struct fiber *f, struct session *s, const struct plan *p)
 {
     TRY(txn_statement_begin(f, s->txn)); /* first: who is turned away here undoes nothing else */
+    if (session_is_guest(s) && local_settings_reach_home(s)) { /* as by a routine's SET clause */
+        return guest_decline(s);
+    }
     TRY(session_hooks(s)->statement_tables(s, p));
     TRY(identity_renew(f, s, p));
     struct status *denied = identity_may_run(f, s, p);

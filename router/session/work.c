@@ -113,7 +113,7 @@ void session_allow_files(struct session *s)
 
 void session_work_init(struct session *s)
 {
-    s->account = account_create(NULL, (size_t)s->router->config->session_memory_mb << 20);
+    s->account = account_create(guest_memory(s), (size_t)s->router->config->session_memory_mb << 20);
     session_allow_files(s);
     account_on_defect(s->account, on_defect, s);
     s->activity.connected_us = s->activity.ended_us = session_wall_us(s);

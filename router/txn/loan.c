@@ -3,10 +3,138 @@
 
 #include "base/buggify.h"
 #include "base/check.h"
+#include "base/mem.h"
 #include "base/scoped.h"
+#include "declared_state.h"
 #include "leased.h"
 
+/* ---- the record ---- */
+
+/*
+ * The record has the CARRIED fields of the transaction, then its participants, its table locks and the
+ * tables that it has written, each after their count. Every number is a varint. Both nodes have the
+ * same release, so the format follows the declaration.
+ */
+struct field {
+    size_t offset, size;
+    bool is_carried;
+};
+
+#define FIELD(type, field, is_carried)                                                             \
+    {offsetof(type, field), sizeof(__typeof__(((type *)0)->field)), is_carried},
+#define OF_TXN(field, retry, forwarding, moving, note)                                             \
+    FIELD(struct txn, field, STATE_IS_CARRIED_##forwarding)
+#define OF_PART(field, retry, forwarding, moving, note)                                            \
+    FIELD(struct participant, field, STATE_IS_CARRIED_##forwarding)
+#define OF_USE(field, retry, forwarding, moving, note)                                             \
+    FIELD(struct table_use, field, STATE_IS_CARRIED_##forwarding)
+#define OR_TIED(field, retry, forwarding, moving, note) || STATE_TIES_##forwarding
+
+/* Each list ends with a size of 0. */
+static const struct field txn_fields[] = {TXN_FIELDS(OF_TXN){0}};
+static const struct field part_fields[] = {PARTICIPANT_FIELDS(OF_PART){0}};
+static const struct field use_fields[] = {TABLE_USE_FIELDS(OF_USE){0}};
+
+union number {
+    uint8_t u8;
+    uint32_t u32;
+    uint64_t u64;
+};
+
+static void put_fields(struct buf *out, const void *object, const struct field *fields)
+{
+    for (const struct field *x = fields; x->size != 0; x++) {
+        if (x->is_carried) {
+            union number n = {.u64 = 0};
+            ASSERT(x->size == 1 || x->size == 4 || x->size == 8);
+            memcpy(&n, (const char *)object + x->offset, x->size);
+            buf_put_varint(out, x->size == 1 ? n.u8 : x->size == 4 ? n.u32 : n.u64);
+        }
+    }
+}
+
+static void read_fields(struct reader *r, void *object, const struct field *fields)
+{
+    for (const struct field *x = fields; x->size != 0; x++) {
+        if (x->is_carried) {
+            union number n = {.u64 = read_varint(r)};
+            if (x->size == 1) {
+                n.u8 = (uint8_t)n.u64;
+            } else if (x->size == 4) {
+                n.u32 = (uint32_t)n.u64;
+            }
+            memcpy((char *)object + x->offset, &n, x->size);
+        }
+    }
+}
+
+static void put_record(struct buf *out, const struct txn *t)
+{
+    put_fields(out, t, txn_fields);
+    buf_put_varint(out, (uint64_t)t->part_count);
+    for (int i = 0; i < t->part_count; i++) {
+        put_fields(out, &t->parts[i], part_fields);
+    }
+    buf_put_varint(out, (uint64_t)t->use_count);
+    for (int i = 0; i < t->use_count; i++) {
+        put_fields(out, &t->uses[i], use_fields);
+    }
+    buf_put_varint(out, (uint64_t)t->written_count);
+    for (int i = 0; i < t->written_count; i++) {
+        buf_put_varint(out, t->written[i]);
+    }
+}
+
+static struct status *read_record(struct txn *t, struct slice record)
+{
+    struct reader r;
+    reader_init(&r, record);
+    read_fields(&r, t, txn_fields);
+    for (size_t left = read_count(&r, 1); left > 0; left--) {
+        struct participant p = {0};
+        read_fields(&r, &p, part_fields);
+        *txn_part(t, p.shard_id) = p;
+        if (p.has_handle) {
+            shard_term_set(t->router, p.shard_id, p.term);
+        }
+    }
+    t->use_count = t->use_cap = (int)read_count(&r, 1);
+    t->uses = mem_realloc(t->uses, sizeof(*t->uses) * (size_t)(t->use_count + 1));
+    for (int i = 0; i < t->use_count; i++) {
+        t->uses[i] = (struct table_use){.lease_gaps = t->router->lease_gaps};
+        read_fields(&r, &t->uses[i], use_fields);
+    }
+    for (size_t left = read_count(&r, 1); left > 0; left--) {
+        txn_note_written(t, (uint32_t)read_varint(&r));
+    }
+    bool is_whole = reader_ok(&r) && reader_left(&r) == 0;
+    return is_whole ? NULL
+                    : status_new(CORRUPT, "the record of a forwarded transaction is damaged");
+}
+
+static bool is_tied(const struct txn *t)
+{
+    return false TXN_FIELDS(OR_TIED);
+}
+
 /* ---- the borrower ---- */
+
+void loan_accept(struct txn_loan *loan, struct router *r, uint64_t lender,
+                 const Sherd__V1__TxnId *id)
+{
+    *loan = (struct txn_loan){
+        .may_run = true, .node_id = lender, .incarnation = id->incarnation, .counter = id->counter};
+    list_push_back(&r->guests, &loan->link);
+}
+
+/* From here on the transaction may be on its way back. */
+static struct txn *take_finished(struct txn_loan *loan)
+{
+    struct txn *t = loan->finished;
+    loan->finished = NULL;
+    loan->may_run = false;
+    return t;
+}
 
 static bool may_commit_here(const struct txn *t, uint64_t shard_id, uint64_t term)
 {
@@ -22,30 +150,6 @@ static bool may_commit_here(const struct txn *t, uint64_t shard_id, uint64_t ter
     return true;
 }
 
-static Sherd__V1__LentParticipant *describe_part(const struct participant *p, struct arena *a)
-{
-    Sherd__V1__LentParticipant *x = ARENA_NEW(a, Sherd__V1__LentParticipant);
-    sherd__v1__lent_participant__init(x);
-    if (p->has_handle) {
-        x->handle = ARENA_NEW(a, Sherd__V1__Handle);
-        sherd__v1__handle__init(x->handle);
-        x->handle->group = p->group;
-        x->handle->term = p->term;
-        x->handle->number = p->number;
-    }
-    x->shard_id = p->shard_id;
-    x->epoch = p->epoch;
-    x->seq = p->seq;
-    x->first_table = p->first_table;
-    x->has_writes = p->has_writes;
-    x->has_locks = p->has_locks;
-    x->has_row_locks = p->has_row_locks;
-    x->has_spans = p->has_spans;
-    x->may_exist = p->may_exist;
-    x->may_hold = p->may_hold;
-    return x;
-}
-
 static struct status *hand_back(struct fiber *f, struct txn *t, struct arena *a,
                                 Sherd__V1__LentTxn *out)
 {
@@ -54,18 +158,18 @@ static struct status *hand_back(struct fiber *f, struct txn *t, struct arena *a,
     if (st == NULL && (t->state != TXN_ACTIVE || t->has_lost_reads)) {
         st = status_new(CONFLICT, "the transaction has lost a workspace");
     }
+    if (st == NULL && is_tied(t)) {
+        st = status_new(UNSUPPORTED, "the transaction has state that cannot be handed back");
+    }
     st = st != NULL ? st : fiber_check(f); /* The lender may have given up. */
     if (st != NULL) {
         txn_rollback(f, t);
         return st;
     }
-    out->isolation = t->options.isolation;
-    out->start = t->start;
-    out->logged = t->logged.count;
-    out->participants = ARENA_ARRAY(a, Sherd__V1__LentParticipant *, t->part_count + 1);
-    for (int i = 0; i < t->part_count; i++) {
-        out->participants[out->n_participants++] = describe_part(&t->parts[i], a);
-    }
+    SCOPED_BUF(record);
+    put_record(&record, t);
+    struct slice copy = arena_copy(a, buf_slice(&record));
+    out->record = (ProtobufCBinaryData){copy.len, (uint8_t *)(uintptr_t)copy.data};
     txn_end(t);
     return NULL;
 }
@@ -73,8 +177,7 @@ static struct status *hand_back(struct fiber *f, struct txn *t, struct arena *a,
 struct status *loan_return(struct fiber *f, struct txn_loan *loan, uint64_t shard_id, uint64_t term,
                            struct arena *a, Sherd__V1__LentTxn *out)
 {
-    struct txn *t = loan->finished;
-    loan->finished = NULL;
+    struct txn *t = take_finished(loan);
     if (t == NULL) {
         return NULL;
     }
@@ -91,20 +194,23 @@ struct status *loan_return(struct fiber *f, struct txn_loan *loan, uint64_t shar
 
 void loan_cancel(struct fiber *f, struct txn_loan *loan)
 {
-    if (loan->finished != NULL) {
-        txn_rollback(f, loan->finished);
-        loan->finished = NULL;
+    struct txn *t = take_finished(loan);
+    if (t != NULL) {
+        txn_rollback(f, t);
     }
 }
 
 /* ---- the lender ---- */
 
-void loan_begin(struct txn *t, Sherd__V1__TxnId *out_id)
+uint64_t loan_begin(struct txn *t, uint64_t borrower, Sherd__V1__TxnId *out_id)
 {
     ASSERT(t->part_count == 0 && t->state == TXN_ACTIVE);
     sherd__v1__txn_id__init(out_id);
     txn_id(t, &out_id->incarnation, &out_id->counter);
     t->patience.will_write = true; /* Shards ask this router how long others are to wait for it. */
+    t->borrower.node_id = borrower;
+    t->borrower.revision = meta_revision(t->router->meta);
+    return t->borrower.revision;
 }
 
 static void note_committed(struct txn *t, uint64_t shard_id, uint64_t commit)
@@ -114,35 +220,14 @@ static void note_committed(struct txn *t, uint64_t shard_id, uint64_t commit)
     txn_part(t, shard_id)->has_writes = true;
 }
 
-void loan_take_back(struct txn *t, uint64_t shard_id, const Sherd__V1__LentTxn *lent)
+struct status *loan_take_back(struct txn *t, uint64_t shard_id, const Sherd__V1__LentTxn *lent)
 {
+    t->borrower.node_id = 0;
     if (lent->commit != 0) {
         note_committed(t, shard_id, lent->commit);
-        return;
     }
-    t->options.isolation = (enum txn_isolation)lent->isolation;
-    t->start = lent->start;
-    t->logged.count = lent->logged;
-    for (size_t i = 0; i < lent->n_participants; i++) {
-        const Sherd__V1__LentParticipant *x = lent->participants[i];
-        struct participant *p = txn_part(t, x->shard_id);
-        if (x->handle != NULL) {
-            p->has_handle = true;
-            p->group = x->handle->group;
-            p->term = x->handle->term;
-            p->number = x->handle->number;
-            shard_term_set(t->router, p->shard_id, p->term);
-        }
-        p->epoch = x->epoch;
-        p->first_table = x->first_table;
-        p->seq = x->seq;
-        p->has_writes = x->has_writes;
-        p->has_locks = x->has_locks;
-        p->has_row_locks = x->has_row_locks;
-        p->has_spans = x->has_spans;
-        p->may_exist = x->may_exist;
-        p->may_hold = x->may_hold;
-    }
+    return lent->record.len > 0 ? read_record(t, slice_make(lent->record.data, lent->record.len))
+                                : NULL;
 }
 
 struct status *loan_resolve(struct fiber *f, struct txn *t, uint64_t shard_id, uint64_t term,

@@ -81,6 +81,7 @@ struct table_use {
     uint64_t write_version;       /* at the first use in ROW EXCLUSIVE mode */
 };
 
+/* Each field, also of a participant and of a table_use, needs a row in declared_state.h. */
 struct txn {
     struct list link; /* router.txns */
     struct router *router;
@@ -130,6 +131,10 @@ struct txn {
     struct {
         uint64_t node_id, incarnation, counter;
     } lender; /* loan.h; all 0 if the transaction is this router's own */
+    struct {
+        uint64_t node_id;  /* 0 unless the transaction is lent now */
+        uint64_t revision; /* of the metadata, which that node has before it runs a statement */
+    } borrower;
     struct txn_old_index *old_indexes;
     int old_index_count;
     struct reserving *reserving; /* accesses.h; NULL if the transaction does not reserve */

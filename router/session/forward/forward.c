@@ -127,9 +127,11 @@ static bool may_have_route(struct session *s)
     return mode == FORWARD_ALWAYS || (mode == FORWARD_AUTO && routes_exist(s->router));
 }
 
+/* X5: older routers would not wait for the table locks of a transaction that is on its way. */
 static bool is_portable(struct session *s, const struct portal *own)
 {
-    return !session_is_tied_to_node(s, own) && carried_is_small(s);
+    return version_has(meta_version(s->router->meta), FEATURE_DECLARED_LOANS) &&
+           !session_is_tied_to_node(s, own) && carried_is_small(s);
 }
 
 /* With FORWARD_ALWAYS, a statement without a route goes to some other router. */
@@ -175,7 +177,6 @@ static void describe_session(struct forwarding *x)
     struct session *s = x->s;
     Sherd__V1__ForwardRequest *q = &x->request;
     q->release = (char *)(uintptr_t)release_version;
-    q->revision = meta_revision(s->router->meta);
     q->user = s->user;
     q->database = s->database;
     q->client = s->client;
@@ -269,7 +270,7 @@ static struct status *call_guest(struct fiber *f, struct forwarding *x,
     struct session *s = x->s;
     Sherd__V1__ForwardRequest *q = &x->request;
     q->txn = ARENA_NEW(x->arena, Sherd__V1__TxnId);
-    loan_begin(s->txn, q->txn);
+    q->revision = loan_begin(s->txn, x->node_id, q->txn);
     q->state = carried_pack(s, x->arena);
     q->now_us = session_wall_us(s);
     q->expected = bytes_of(arena_copy(x->arena, routes_last_result(s->router, x->key)));
@@ -333,11 +334,11 @@ static struct status *finish(struct fiber *f, struct forwarding *x,
 {
     struct session *s = x->s;
     struct slice result = slice_make(reply->result.data, reply->result.len);
-    bool commits_here = reply->end == END(DONE) && reply->txn->n_participants > 0;
+    bool commits_here = reply->end == END(DONE) && reply->txn->record.len > 0;
     if (reply->end == END(DONE)) {
         judge_route(x, reply);
         routes_keep_result(s->router, x->key, result);
-        loan_take_back(s->txn, x->request.shard_id, reply->txn);
+        TRY(loan_take_back(s->txn, x->request.shard_id, reply->txn));
         struct status *st = commit_here(f, s);
         *out_again = status_is(st, STATUS_CONFLICT);
         x->is_done = !*out_again;
@@ -385,6 +386,9 @@ static struct status *run_elsewhere(struct fiber *f, struct forwarding *x)
         metric_add(s->router->m_retries, tries > 0);
         TRY(try_once(f, x, &is_again));
         session_drop_txn(f, s);
+        if (!x->is_done) { /* The next run must not meet the row locks of this one. */
+            txn_await_release(f, s->router);
+        }
     }
     if (!x->is_done) {
         metric_add(metric_of(OUTCOME_AT_HOME), 1);

@@ -2,13 +2,17 @@
 #include "guest.h"
 
 #include "carried.h"
+#include "local_settings.h"
 #include "result.h"
 #include "router_shared.h"
 #include "schema/change.h"
 #include "session/identity.h"
+#include "session/peers.h"
 #include "session/tenant/tenant.h"
+#include "session/ties.h"
 #include "txn/loan.h"
 
+#include "base/account.h"
 #include "base/audit.h"
 #include "base/mem.h"
 #include "base/release.h"
@@ -16,16 +20,19 @@
 
 #define END(x) SHERD__V1__FORWARD_END__FORWARD_##x
 
-enum { DRAWN_MAX = 1024 }; /* Further values of sequences are not given again. */
+enum {
+    DRAWN_MAX = 1024, /* Further values of sequences are not given again. */
+    MEMORY_PARTS = 4, /* All guests together may use one such part of the node's memory. */
+};
 
 struct guest {
-    struct list link; /* router.guests */
     struct fiber *handler;
     struct session *session;
     const Sherd__V1__ForwardRequest *request;
     struct result result;
-    struct txn_loan loan;
-    struct buf drawn; /* of struct replay_drawn */
+    struct txn_loan loan;   /* in router.guests */
+    struct account *memory; /* shared by the guests of the loop */
+    struct buf drawn;       /* of struct replay_drawn */
     bool has_borrowed, has_declined, has_conflict, has_dropped_block;
 };
 
@@ -45,6 +52,16 @@ struct status *guest_decline(struct session *s)
     }
     s->forward.guest->has_declined = true;
     return &status_cancelled;
+}
+
+static bool lacks_resource(const struct status *st)
+{
+    return strncmp(st->sqlstate, "53", 2) == 0;
+}
+
+struct status *guest_may_handle(struct session *s, const struct status *error)
+{
+    return lacks_resource(error) ? guest_decline(s) : NULL;
 }
 
 struct status *guest_borrow(struct session *s, struct txn_options *o)
@@ -78,6 +95,20 @@ void guest_note_drawn(struct session *s, uint64_t sequence, int64_t value, bool 
 
 /* ---- its session ---- */
 
+struct account *guest_memory(const struct session *s)
+{
+    return session_is_guest(s) ? s->forward.guest->memory : NULL;
+}
+
+/* Returns a reference. */
+static struct account *shared_memory(struct router *r)
+{
+    if (list_is_empty(&r->guests)) {
+        return account_create(NULL, mem_limit() / MEMORY_PARTS / router_loop_count(r));
+    }
+    return account_ref(LIST_ITEM(r->guests.next, struct guest, loan.link)->memory);
+}
+
 static struct status *take_settings(struct session *s, const Sherd__V1__ForwardRequest *q)
 {
     for (size_t i = 0; i + 1 < q->n_settings; i += 2) {
@@ -86,11 +117,12 @@ static struct status *take_settings(struct session *s, const Sherd__V1__ForwardR
     return settings_read_all(s);
 }
 
-/* It has no seat and is in no list, so only the client's own session is counted and shown. */
+/* It has no seat and is in no list, so only the client's own session is shown. */
 static struct status *open_session(struct router *r, struct guest *g)
 {
     const Sherd__V1__ForwardRequest *q = g->request;
     struct session *s = g->session = MEM_NEW(struct session);
+    g->result.session = s;
     s->router = r;
     s->forward.guest = g;
     s->forward.clock_offset_us = q->now_us - session_wall_us(s);
@@ -168,7 +200,8 @@ static struct status *bind_statement(struct fiber *f, struct session *s,
     struct arena *a = session_bind_arena(s);
     struct batch *row = NULL;
     TRY(batch_decode(a, arena_copy(a, slice_of(x->params)), &row));
-    if (row->nrows != 1 || row->ncols != p->nparams || !is_as_described(p, x)) {
+    if (row->nrows != 1 || row->ncols != p->nparams || !is_as_described(p, x) ||
+        local_settings_affect(s, p->param_types, p->nparams)) {
         return guest_decline(s);
     }
     struct datum *values = ARENA_ARRAY(a, struct datum, row->ncols + 1);
@@ -205,9 +238,12 @@ static struct status *run_statements(struct fiber *f, void *arg)
 {
     struct guest *g = arg;
     TRY(fiber_check(f));
-    return g->request->n_statements > 0
-               ? run_batch(f, g)
-               : session_simple(f, g->session, slice_of(g->request->query), &g->result.sink);
+    struct status *st =
+        g->request->n_statements > 0
+            ? run_batch(f, g)
+            : session_simple(f, g->session, slice_of(g->request->query), &g->result.sink);
+    txn_await_release(f, g->session->router);
+    return st;
 }
 
 /* Whether the client's router would have met the same error. */
@@ -223,7 +259,8 @@ static Sherd__V1__ForwardEnd end_of_failure(struct guest *g, const struct status
     if (g->has_conflict || st->code == STATUS_CONFLICT) {
         return END(CONFLICT);
     }
-    if (!is_of_statement(st) || g->loan.finished != NULL || session_in_block(g->session)) {
+    if (!is_of_statement(st) || lacks_resource(st) || g->loan.finished != NULL ||
+        session_in_block(g->session)) {
         return END(DECLINED);
     }
     result_put_error(&g->result, st);
@@ -234,7 +271,9 @@ static Sherd__V1__ForwardEnd end_of_success(struct fiber *f, struct guest *g, st
                                             Sherd__V1__ForwardReply *reply)
 {
     const Sherd__V1__ForwardRequest *q = g->request;
-    if (g->has_conflict || g->session->state != STATE_IDLE) {
+    struct session *s = g->session;
+    if (g->has_conflict || s->state != STATE_IDLE ||
+        session_is_tied_to_node(s, session_portal(s, slice_str("")))) {
         return END(DECLINED);
     }
     bool is_expected = slice_eq(buf_slice(&g->result.bytes), slice_of(q->expected));
@@ -286,6 +325,17 @@ static void serve(struct fiber *f, struct router *r, struct guest *g, struct are
     status_free(st);
     loan_cancel(f, &g->loan);
     close_session(f, g->session);
+    txn_await_release(f, r); /* Neither the client nor a run at home may meet the row locks. */
+}
+
+/* A guest takes the place of a connection that is free. It never keeps a client out. */
+static bool take_place(struct router *r)
+{
+    if (r->shared->guest_count++ + seats_taken(r) < r->config->sql_connections_max) {
+        return true;
+    }
+    r->shared->guest_count--;
+    return false;
 }
 
 /* An error means that nothing has run. */
@@ -298,19 +348,22 @@ static struct status *on_forward(struct fiber *f, struct rpc_context *ctx, const
         router_is_draining(r)) {
         return status_new(UNAVAILABLE, "this node takes no forwarded statements from that one");
     }
+    if (!take_place(r)) {
+        return status_new(UNAVAILABLE, "this node has no room for forwarded statements");
+    }
     Sherd__V1__ForwardReply *reply = *out_reply = ARENA_NEW(ctx->arena, Sherd__V1__ForwardReply);
     sherd__v1__forward_reply__init(reply);
-    struct guest g = {.handler = f,
-                      .request = q,
-                      .loan = {ctx->from_node, q->txn->incarnation, q->txn->counter, NULL}};
+    struct guest g = {.handler = f, .request = q, .memory = shared_memory(r)};
+    loan_accept(&g.loan, r, ctx->from_node, q->txn);
     result_init(&g.result);
     task_enter(r);
-    list_push_back(&r->guests, &g.link);
     meta_catch_up(r->meta);
     if (meta_revision(r->meta) >= q->revision || !status_consume(meta_refresh(f, r->meta))) {
         serve(f, r, &g, ctx->arena, reply);
     }
-    list_unlink(&g.link);
+    list_unlink(&g.loan.link);
+    account_unref(g.memory);
+    r->shared->guest_count--;
     buf_deinit(&g.result.bytes);
     buf_deinit(&g.drawn);
     task_leave(r);
@@ -328,6 +381,6 @@ void guests_stop(struct router *r)
     rpc_register(r->rpc, RPC_COORDINATOR_FORWARD, NULL, NULL, false);
     LIST_FOREACH(it, &r->guests)
     {
-        fiber_cancel(LIST_ITEM(it, struct guest, link)->handler);
+        fiber_cancel(LIST_ITEM(it, struct guest, loan.link)->handler);
     }
 }

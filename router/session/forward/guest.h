@@ -20,6 +20,10 @@ bool session_is_audited(struct session *s);
 
 /* The statement needs something that only the client's router has. The error cannot be caught. */
 struct status *guest_decline(struct session *s) STATUS_MUST_CHECK;
+/* The account above the session's own; or NULL. */
+struct account *guest_memory(const struct session *s);
+/* Before an error is handled. This node may lack a resource that the home has. */
+struct status *guest_may_handle(struct session *s, const struct status *error) STATUS_MUST_CHECK;
 /* Before a transaction begins: makes it the one that was lent. There is no second one. */
 struct status *guest_borrow(struct session *s, struct txn_options *o) STATUS_MUST_CHECK;
 /* nextval() has given this value, and has had to drop a block for it or not. */

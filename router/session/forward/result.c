@@ -1,6 +1,8 @@
 /* See result.h. */
 #include "result.h"
 
+#include "local_settings.h"
+
 #include "base/mem.h"
 #include "base/scoped.h"
 #include "sql/fragment_rows.h"
@@ -77,6 +79,7 @@ static struct status *on_rows(struct fiber *f, struct sink *s, const struct batc
     SCOPED_BUF(rows);
     struct result *r = result_of(s);
     r->is_unfit |= batch_reply_bytes(b) > BYTES_MAX;
+    r->is_unfit |= local_settings_affect(r->session, b->types, b->ncols);
     TRY(check_fit(r));
     batch_encode(&rows, b);
     buf_put_u8(&r->bytes, EVENT_ROWS);
@@ -87,6 +90,7 @@ static struct status *on_rows(struct fiber *f, struct sink *s, const struct batc
 static struct status *on_complete(struct fiber *f, struct sink *s, const char *tag)
 {
     (void)f;
+    result_of(s)->is_unfit |= local_settings_reach_home(result_of(s)->session);
     buf_put_u8(&result_of(s)->bytes, EVENT_COMPLETE);
     buf_put_cstr(&result_of(s)->bytes, tag);
     return check_fit(result_of(s));

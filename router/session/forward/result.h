@@ -10,8 +10,8 @@
 struct result {
     struct sink sink;
     struct buf bytes;
-    bool
-        is_unfit; /* It is too large, or something has come that cannot wait or cannot be recorded. */
+    const struct session *session; /* whose statements fill it */
+    bool is_unfit;                 /* It is too large, or the home could not tell it faithfully. */
 };
 
 void result_init(struct result *r);

@@ -45,6 +45,7 @@ PORTABLE = [
     ["SELECT setseed(0.5)", "SELECT ask('SELECT random()::text')", "SELECT random()"],
     ["SET app.id = 2", "SET ROLE clerk", "CALL bump(1)", "CALL bump(2)", "CALL add(1)", "RESET ROLE"],
     ["SET app.id = 1", "SELECT run($$SET LOCAL app.id = 5$$)"], ["SET default_transaction_read_only = on", "CALL bump(1)", "RESET ALL"],
+    ["SET LOCAL statement_timeout = '1min'; SET LOCAL search_path = s, public; CALL add(1); SELECT id, v, owner FROM t ORDER BY 1"],
     ["SELECT ask('SELECT (now() <= statement_timestamp() AND statement_timestamp() < now() + ''1 min'')::text')"]]
 # These have to come back, without a trace of the run that was begun.
 DECLINED = [
@@ -53,7 +54,11 @@ DECLINED = [
     ["CALL steps(false)"], ["CALL steps(true)"], ["BEGIN; CALL add(1)", "ROLLBACK"], ["BEGIN; CALL add(1); SELECT 1 / 0; COMMIT", "END"],
     ["CALL add(1); COMMIT; CALL add(2)"], ["SELECT ask('SELECT count(*)::text FROM pg_stat_activity WHERE pid = pg_backend_pid()')"],
     ["SELECT run('SELECT setval(''line_id_seq'', 50)')"], ["SELECT ask('SELECT repeat(''x'', 2000000)')"],
-    ["SELECT ask('SELECT current_setting(''port'')')"]]
+    ["SELECT ask('SELECT current_setting(''port'')')"],
+    ["SET LOCAL bytea_output = escape; CALL add(1); SELECT 'ab'::bytea"], ["SET LOCAL extra_float_digits = -12; SELECT ARRAY[pi()]"],
+    ["SELECT set_config('search_path', 'public', true), tableoid::regclass FROM t"],
+    ["SET statement_timeout = '1min'", "SET LOCAL statement_timeout = 0; CALL add(1)"], ["SET LOCAL sherd.auto_retry = off; CALL add(1)"],
+    ["SET LOCAL log_statement = 'all'; CALL add(1)"], ["SET LOCAL transaction_timeout = '1min'; CALL add(1)"]]
 
 
 def forwarded(cluster, node, outcome):
@@ -99,6 +104,10 @@ def same_answers(cluster, far):
         compare(cluster, far, lambda wire, script=script: [m for sql in script for m in wire.extended(sql)], script,
                 ("one_round_trip", "committed_here"))
 
+    script = ["SET client_encoding = LATIN1", "CALL add(1); SELECT chr(8364)"]  # The conversion fails, so nothing may be committed.
+    here, there = (answers(cluster, far, mode, lambda wire: [m for sql in script for m in wire.query(sql)]) for mode in ("off", "always"))
+    expect(here == there, f"{script}: {here} and {there}")
+
 
 def send_batch(wire, *calls):
     """(name, value) for each statement that has been prepared under that name."""
@@ -113,7 +122,7 @@ def send_batch(wire, *calls):
 
 def prepare(wire):
     texts = {b"line": "INSERT INTO line (t) VALUES ($1) RETURNING id = lastval(), t", b"set": "UPDATE t SET v = $1 WHERE id = 1",
-             b"begin": "BEGIN", b"commit": "COMMIT"}
+             b"begin": "BEGIN", b"commit": "COMMIT", b"path": "SET LOCAL search_path = public", b"table": "SELECT $1::regclass > 0"}
     wire.send(*[(b"P", name + b"\0" + text.encode() + b"\0\0\0") for name, text in texts.items()], (b"S", b""))
     wire.until(b"Z")
 
@@ -123,7 +132,7 @@ def same_batches(cluster, far):
     for batch in (good, good + [(b"set", b"100")] + good, good + [(b"line", b"9")], [(b"begin", None)] + good + [(b"commit", None)]):
         compare(cluster, far, lambda wire, batch=batch: prepare(wire) or send_batch(wire, *batch) + send_batch(wire, *batch), batch,
                 ("one_round_trip", "committed_here"))
-    for batch in (good + [(b"set", b"x")], good + [(b"none", b"1")], [(b"begin", None)] + good):
+    for batch in (good + [(b"set", b"x")], good + [(b"none", b"1")], [(b"begin", None)] + good, good + [(b"path", None), (b"table", b"t")]):
         here, there = (answers(cluster, far, mode, lambda wire, batch=batch: prepare(wire) or send_batch(wire, *batch) + wire.query("END"))
                        for mode in ("off", "always"))
         expect(here == there, f"{batch}: {here} and {there}")
