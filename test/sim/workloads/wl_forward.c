@@ -89,6 +89,25 @@ static void compare_twins(struct fiber *f, struct client *c)
     (void)sql_end(f, c, st);
 }
 
+/* X5. A lock may be lost with its router, but then the commit fails. */
+static void count_under_lock(struct fiber *f, struct client *c)
+{
+    if (!is_available || !version_has(meta_version(c->node->meta), FEATURE_LOCK_MODES)) {
+        return;
+    }
+    struct sql_result a = {0}, b = {0};
+    client_begin(f, c);
+    struct status *st = sql(f, c, NULL, "BEGIN %s", sql_level(TXN_READ_COMMITTED));
+    st = st != NULL ? st : sql(f, c, NULL, "LOCK tally IN SHARE MODE");
+    st = st != NULL ? st : sql(f, c, &a, "SELECT sum(n) FROM tally");
+    st = st != NULL ? st : fiber_sleep(f, ms_to_ns(below(10)));
+    st = st != NULL ? st : sql(f, c, &b, "SELECT sum(n) FROM tally");
+    if (sql_end(f, c, st) == TOLD_COMMITTED && sql_int(&a, 0, 0) != sql_int(&b, 0, 0)) {
+        cluster_fail(&world.cluster, "forward: a locked table has gone from %s to %s calls",
+                     sql_text(&a, 0, 0), sql_text(&b, 0, 0));
+    }
+}
+
 static void finish(struct fiber *f, struct client *c)
 {
     static int found[CALLS_MAX];
@@ -117,4 +136,8 @@ static void finish(struct fiber *f, struct client *c)
 }
 
 const struct workload workload_forward = {
-    "forward", 3, setup, {{8, post}, {1, raise_twins}, {1, compare_twins}}, finish};
+    "forward",
+    3,
+    setup,
+    {{16, post}, {2, raise_twins}, {2, compare_twins}, {1, count_under_lock}},
+    finish};
