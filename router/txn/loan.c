@@ -57,11 +57,12 @@ static void read_fields(struct reader *r, void *object, const struct field *fiel
 {
     for (const struct field *x = fields; x->size != 0; x++) {
         if (x->is_carried) {
-            union number n = {.u64 = read_varint(r)};
+            uint64_t value = read_varint(r);
+            union number n = {.u64 = value};
             if (x->size == 1) {
-                n.u8 = (uint8_t)n.u64;
+                n.u8 = (uint8_t)value;
             } else if (x->size == 4) {
-                n.u32 = (uint32_t)n.u64;
+                n.u32 = (uint32_t)value;
             }
             memcpy((char *)object + x->offset, &n, x->size);
         }
