@@ -147,6 +147,15 @@ int access_of_scan(struct txn *t, const struct fragment *fr, bool is_inner)
     return at;
 }
 
+int access_of_claim(struct txn *t, uint32_t table_id)
+{
+    int at = find_access(t, table_id);
+    if (at >= 0) {
+        t->reserving->accesses[at].give_up_ns = 0;
+    }
+    return at;
+}
+
 int access_of_write(struct txn *t, const struct txn_write *ops, int nops, uint32_t table_id)
 {
     struct reserving *x = t->reserving;

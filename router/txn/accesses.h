@@ -51,6 +51,8 @@ struct reserving {
  * is_inner: the fragment is the inner side of a join in the shards, whose keys are not known here. */
 int access_of_scan(struct txn *t, const struct fragment *fr, bool is_inner);
 int access_of_write(struct txn *t, const struct txn_write *ops, int nops, uint32_t table_id);
+/* Of rows that a claim has joined. It has no part in the order of tables, which leads to gates. */
+int access_of_claim(struct txn *t, uint32_t table_id);
 /* Valid until the next park. */
 struct lesson *access_lesson(struct reserving *x, int access);
 /* The database of a table that other sessions can use too; or 0. */

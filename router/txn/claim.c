@@ -27,7 +27,7 @@ void txn_scan_at(struct op *scan, uint64_t snapshot)
     struct scan *sc = CONTAINER_OF(scan, struct scan, op);
     sc->snapshot = snapshot;
     sc->is_pinned = true;
-    sc->may_reserve = false;
+    sc->reserving.is_for_claim = true;
 }
 
 struct status *txn_check_reads(struct fiber *f, struct txn *t)

@@ -301,7 +301,7 @@ static void gate_after_failure(struct lesson *x)
 void lesson_failed(struct lesson *x, struct lesson *first)
 {
     note_writer(x, x->facts.has_written ? RESERVING(SHARED) : RESERVING(EXCLUSIVE));
-    x->facts.may_insert = true;
+    x->facts.may_insert = x->facts.has_failed = true;
     x->care = CARE_AFTER_CONTENTION;
     if (first == NULL) {
         return;
@@ -327,6 +327,7 @@ struct lesson *learned_merge(struct learned *l, const struct lesson_facts *facts
         k->mode = facts->mode;
     }
     k->may_insert |= facts->may_insert;
+    k->has_failed |= facts->has_failed;
     k->patience_ms = (uint16_t)larger(k->patience_ms, facts->patience_ms);
     k->gates |= facts->gates;
     if (facts->is_gated && !k->is_gated) {

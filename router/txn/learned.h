@@ -51,7 +51,8 @@ struct lesson_facts {
     bool has_written;                  /* one of its transactions has written, anywhere */
     bool may_insert;                   /* one has inserted into this table afterwards */
     bool has_read;                     /* one has read rows that it did not lock, anywhere */
-    uint8_t unused[7];
+    bool has_failed;                   /* its read has caused a serialization failure */
+    uint8_t unused[6];
 };
 
 struct lesson {

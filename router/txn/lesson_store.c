@@ -23,7 +23,7 @@ enum {
     SAVE_INTERVAL_MS = 5000,
 };
 
-enum { FLAG_GATED = 1, FLAG_WRITTEN = 2, FLAG_INSERTS = 4, FLAG_READS = 8 };
+enum { FLAG_GATED = 1, FLAG_WRITTEN = 2, FLAG_INSERTS = 4, FLAG_READS = 8, FLAG_FAILED = 16 };
 
 bool allowance_has_room(const struct allowance *a, uint64_t now_ns, uint64_t interval_ms,
                         unsigned burst)
@@ -47,7 +47,8 @@ static void encode(struct buf *out, const struct lesson_facts *k)
     buf_put_u8(out, k->mode);
     buf_put_u8(out, k->gates);
     buf_put_u8(out, (uint8_t)((k->is_gated ? FLAG_GATED : 0) | (k->has_written ? FLAG_WRITTEN : 0) |
-                              (k->may_insert ? FLAG_INSERTS : 0) | (k->has_read ? FLAG_READS : 0)));
+                              (k->may_insert ? FLAG_INSERTS : 0) | (k->has_read ? FLAG_READS : 0) |
+                              (k->has_failed ? FLAG_FAILED : 0)));
     buf_put_u16(out, k->patience_ms);
     buf_put_u8(out, k->written_followers);
     for (int i = 0; i < FOLLOWERS_MAX && k->followers[i] != 0; i++) {
@@ -70,6 +71,7 @@ static bool decode(struct slice value, struct lesson_facts *out)
     out->has_written = (flags & FLAG_WRITTEN) != 0;
     out->may_insert = (flags & FLAG_INSERTS) != 0;
     out->has_read = (flags & FLAG_READS) != 0;
+    out->has_failed = (flags & FLAG_FAILED) != 0;
     out->patience_ms = read_u16(&r);
     out->written_followers = read_u8(&r);
     for (int i = 0; i < FOLLOWERS_MAX && reader_ok(&r) && reader_left(&r) > 0; i++) {

@@ -293,6 +293,13 @@ static struct status *pass_gate(struct fiber *f, struct txn *t, int access, unsi
     return NULL;
 }
 
+static void note_patience(struct txn *t, const struct lesson_facts *k)
+{
+    struct patience *p = &t->patience;
+    p->will_write |= k->has_written && k->mode >= RESERVING(SHARED);
+    p->asked_ms = k->patience_ms > p->asked_ms ? k->patience_ms : p->asked_ms;
+}
+
 /* Takes the gates of the access, and notes what its lesson says of the transaction. */
 static struct status *begin_access(struct fiber *f, struct txn *t, int access,
                                    const struct fragment *read, struct read_reserving *out)
@@ -300,10 +307,7 @@ static struct status *begin_access(struct fiber *f, struct txn *t, int access,
     struct reserving *x = t->reserving;
     TRY(pass_gate(f, t, access, GATE_DATABASE, read, out));
     TRY(pass_gate(f, t, access, GATE_TABLE, read, out));
-    const struct lesson_facts *k = &access_lesson(x, access)->facts;
-    struct patience *p = &t->patience;
-    p->will_write |= k->has_written && k->mode >= RESERVING(SHARED);
-    p->asked_ms = k->patience_ms > p->asked_ms ? k->patience_ms : p->asked_ms;
+    note_patience(t, &access_lesson(x, access)->facts);
     return NULL;
 }
 
@@ -343,9 +347,33 @@ static void add_table(struct reserving *x, int access, struct read_reserving *r)
     }
 }
 
+/* Q6. Workers often join one parent row, so they take no gates, and share the row unless each of them
+ * is known to change what the others have read. A scan at an old snapshot gains nothing from a second
+ * advance: after the first one its statement runs again. */
+static void reserve_for_claim(struct txn *t, const struct fragment *fr, struct read_reserving *out)
+{
+    int access = fr->lock == LOCK_NONE ? access_of_claim(t, fr->table_id) : -1;
+    if (access < 0 || !may_reserve(t) || !has_read_reserving(t)) {
+        return;
+    }
+    *out = (struct read_reserving){.tries_left = 1, .may_wait = true, .is_for_claim = true};
+    add_table(t->reserving, access, out);
+    out->shared_count = 0;
+    const struct lesson_facts *k = &access_lesson(t->reserving, access)->facts;
+    bool would_conflict = k->has_written && (k->has_failed || fr->ncolumns == fr->nrow_columns);
+    if (out->mode == RESERVING(EXCLUSIVE) && !would_conflict) {
+        out->mode = RESERVING(SHARED);
+    }
+    note_patience(t, k);
+}
+
 struct status *txn_reserve(struct fiber *f, struct txn *t, const struct fragment *fr,
                            bool is_overlapped, struct read_reserving *out)
 {
+    if (out->is_for_claim) {
+        reserve_for_claim(t, fr, out);
+        return NULL;
+    }
     struct reserving *x = t->reserving;
     int access = fr->lock_wait == LOCK_WAIT ? access_of_scan(t, fr, false) : -1;
     if (access < 0 || !may_reserve(t)) {
@@ -380,6 +408,7 @@ void txn_reserve_page(struct fiber *f, struct txn *t, struct read_reserving *r, 
         return;
     }
     q->reserve = r->mode;
+    q->is_for_claim = r->is_for_claim;
     q->shared_tables = r->shared_tables;
     q->n_shared_tables = r->shared_count;
     q->gates = r->gates;

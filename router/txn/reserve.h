@@ -24,6 +24,7 @@ struct read_reserving {
     size_t gate_count;
     int pages_max, tries_left;
     bool may_wait;
+    bool is_for_claim; /* Q6. It is set before txn_reserve(). */
     bool is_careful; /* It reads one shard at a time, because only then can it wait. */
 };
 

@@ -327,9 +327,9 @@ struct status *reservation_take(struct fiber *f, struct lock_table *t, struct lo
     bool is_gate = n == 1 && spans[0].start.len == GATE_KEY_BYTES;
     struct lock_wait_item w = {.owner = o,
                                .mode = mode,
-                               .yields = is_gate              ? YIELDS_AT_GATE
-                                         : mode == LOCK_SHARE ? YIELDS_AS_SHARER
-                                                              : YIELDS_LAST};
+                               .yields = is_gate               ? YIELDS_AT_GATE
+                                         : mode != LOCK_UPDATE ? YIELDS_AS_SHARER
+                                                               : YIELDS_LAST};
     struct place place = {0};
     struct status *st = NULL;
     bool goes_on = true, is_within = false;
@@ -356,12 +356,30 @@ struct status *reservation_take(struct fiber *f, struct lock_table *t, struct lo
 
 /* ---- writers ---- */
 
+static bool is_of_claim(const struct lock_hold *h)
+{
+    return h != NULL && h->is_taken && (h->mode == LOCK_KEY_SHARE || h->mode == LOCK_NO_KEY_UPDATE);
+}
+
+enum lock_mode reservation_exclusive(const struct lock_table *t, const struct lock_owner *o,
+                                     struct slice key)
+{
+    const struct lock *l = lock_at(keymap_find(&t->reservations, key));
+    return l != NULL && is_of_claim(lock_hold_in(l, o)) ? LOCK_NO_KEY_UPDATE : LOCK_UPDATE;
+}
+
 static struct lock *find_reader(const struct lock_table *t, const struct lock_owner *o,
                                 struct slice key)
 {
     struct key_span point = {.start = key, .is_point = true};
-    struct lock *l = find_ahead(t, o, &point, LOCK_UPDATE);
-    return l != NULL && !is_covered(t, o, &point, LOCK_UPDATE) ? l : NULL;
+    enum lock_mode mode = reservation_exclusive(t, o, key);
+    struct lock *l = find_ahead(t, o, &point, mode);
+    if (l == NULL || !is_covered(t, o, &point, LOCK_UPDATE)) {
+        return l;
+    }
+    /* Q3: a row lock with SKIP LOCKED or NOWAIT passes the readers of that very row, so the write waits. */
+    const struct lock_hold *h = slice_eq(l->node.key, key) ? rival_in(l, o, mode) : NULL;
+    return h != NULL && h->is_taken && h->range == NULL && !lock_has_writer(t, key) ? l : NULL;
 }
 
 bool reservation_stops_writer(const struct lock_table *t, const struct lock_owner *o,
@@ -373,7 +391,8 @@ bool reservation_stops_writer(const struct lock_table *t, const struct lock_owne
 struct status *reservation_pass(struct fiber *f, struct lock_table *t, struct lock_owner *o,
                                 struct slice key, struct optional_wait *wait)
 {
-    struct lock_wait_item w = {.owner = o, .mode = LOCK_UPDATE, .yields = YIELDS_AS_WRITER};
+    struct lock_wait_item w = {
+        .owner = o, .mode = reservation_exclusive(t, o, key), .yields = YIELDS_AS_WRITER};
     struct place place = {0};
     struct status *st = NULL;
     struct lock *l = NULL;

@@ -30,7 +30,8 @@ struct optional_wait {
     bool waited, timed_out;
 };
 
-/* Whether a reservation of the span would have to wait. `mode` is LOCK_SHARE or LOCK_UPDATE. */
+/* Whether a reservation of the span would have to wait. `mode` is LOCK_SHARE, LOCK_UPDATE, or
+ * LOCK_KEY_SHARE for a row that a claim has joined (Q6). */
 bool reservation_is_blocked(const struct lock_table *t, const struct lock_owner *o,
                             const struct key_span *span, enum lock_mode mode);
 /* Reserves those of the spans that no other reservation is in the way of, until the owner ends. */
@@ -42,6 +43,10 @@ struct status *reservation_take(struct fiber *f, struct lock_table *t, struct lo
                                 const struct key_span *spans, size_t n, enum lock_mode mode,
                                 struct optional_wait *wait) STATUS_MUST_CHECK;
 
+/* The mode in which the owner writes the key or reserves it exclusively. Q6: if its own claim has joined
+ * that row, this is LOCK_NO_KEY_UPDATE, which does not conflict with other claims. */
+enum lock_mode reservation_exclusive(const struct lock_table *t, const struct lock_owner *o,
+                                     struct slice key);
 /* Whether the owner has to let others go first before it locks the key for a write. */
 bool reservation_stops_writer(const struct lock_table *t, const struct lock_owner *o,
                               struct slice key);

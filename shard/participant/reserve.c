@@ -49,6 +49,9 @@ static struct status *take_spans(struct fiber *f, struct work *w, const struct k
                                  Sherd__V1__ReserveReply *reply)
 {
     struct part *p = w->part;
+    if (mode == LOCK_UPDATE && n == 1 && spans[0].is_point) {
+        mode = reservation_exclusive(&p->locks, &w->owner, spans[0].start);
+    }
     bool is_blocked = is_any_blocked(w, spans, n, mode);
     if (!is_blocked || timeout_ms == 0) {
         reply->timed_out |= is_blocked;
@@ -189,8 +192,9 @@ static struct status *reserve_page(struct fiber *f, struct work *w, struct arena
     if (!told.timed_out) {
         TRY(take_spans(f, w, r.spans, r.exclusive, LOCK_UPDATE, wait_ms, &told));
     }
-    TRY(take_spans(f, w, r.spans + r.exclusive, r.count - r.exclusive, LOCK_SHARE,
-                   told.timed_out ? 0 : wait_ms, &told));
+    TRY(take_spans(f, w, r.spans + r.exclusive, r.count - r.exclusive,
+                   req->is_for_claim ? LOCK_KEY_SHARE : LOCK_SHARE, told.timed_out ? 0 : wait_ms,
+                   &told));
     if (wait_ms != 0) {
         for (size_t i = 0; i < r.count && !told.is_newer && !told.timed_out; i++) {
             bool is_stale = false;

@@ -175,7 +175,68 @@ def workers(c):
         assert done == list(range(1, 61)), (t, claim, level, done)
 
 
-CASES = (passed_over, claimed, changed_rows, released, workers)
+def create_family(conn):
+    query(conn, """DROP TABLE IF EXISTS steps, runs;
+                   CREATE TABLE runs (id int PRIMARY KEY, visits int DEFAULT 0, finished int DEFAULT 0);
+                   CREATE TABLE steps (id int PRIMARY KEY, run int REFERENCES runs, state text DEFAULT 'new');
+                   INSERT INTO runs VALUES (1); INSERT INTO steps SELECT i, 1 FROM generate_series(1, 40) i""")
+
+
+def claim_step(columns):
+    return (f"SELECT s.id, {columns} FROM steps s JOIN runs r ON r.id = s.run WHERE s.state = 'new' ORDER BY s.id LIMIT 1 "
+            "FOR NO KEY UPDATE OF s SKIP LOCKED")
+
+
+def await_blocked(conn, waiter_pid, call):
+    await_that(lambda: call.done() or query(conn, "SELECT pg_blocking_pids(%s)", (waiter_pid,)) != [([],)], "a wait", 60)
+    assert not call.done(), call.result()
+
+
+def joined_rows_hold_writers(c):
+    """Without a chosen level, a writer of the joined row waits for the claim, and a claim for an earlier writer."""
+    worker, other = c.connect(1), c.connect(2)
+    create_family(worker)
+    pids = [query(conn, "SELECT pg_backend_pid()")[0][0] for conn in (worker, other)]
+    visit = "UPDATE runs SET visits = visits + 1 WHERE id = 1"
+    with ThreadPoolExecutor(1) as pool:
+        for visits, lock in enumerate(("", "FOR NO KEY UPDATE SKIP LOCKED", "FOR UPDATE NOWAIT")):
+            query(worker, "BEGIN")
+            [(step, seen)] = query(worker, claim_step("r.visits"))
+            assert seen == visits
+            query(worker, f"UPDATE steps SET state = 'done' WHERE id = {step}")
+            if lock:
+                query(other, "BEGIN")
+                assert query(other, f"SELECT id FROM runs WHERE id = 1 {lock}") == [(1,)]
+            call = pool.submit(query, other, visit + "; COMMIT" * bool(lock))
+            await_blocked(worker, pids[1], call)
+            query(worker, "COMMIT")
+            call.result()
+
+        query(other, f"BEGIN; {visit}")
+        query(worker, "BEGIN")
+        call = pool.submit(query, worker, claim_step("r.visits"))
+        await_blocked(other, pids[0], call)
+        query(other, "COMMIT")
+        assert call.result() == [(4, 4)]
+        query(worker, "UPDATE steps SET state = 'done' WHERE id = 4; COMMIT")
+
+
+def workers_share_a_parent(c):
+    """Workers whose jobs have one parent do not wait for each other's claims, even if each counts its job there."""
+    conns = [c.connect(node) for node in (1, 2, 3)]
+    create_family(conns[0])
+    for _ in range(4):
+        steps = [query(conn, f"BEGIN; {claim_step('r.visits AS shared')}")[0][0] for conn in conns]
+        assert len(set(steps)) == len(conns)
+        for conn, step in zip(conns, steps):
+            query(conn, f"UPDATE steps SET state = 'counted' WHERE id = {step}")
+            query(conn, "UPDATE runs SET finished = finished + 1 WHERE id = 1; COMMIT")
+    assert query(conns[0], "SELECT finished FROM runs") == [(12,)]
+    waits = "SELECT query FROM sherd_contention WHERE waits > 0 AND query ~ 'AS shared|SET finished'"
+    assert query(conns[0], waits) == []
+
+
+CASES = (passed_over, claimed, changed_rows, released, workers, joined_rows_hold_writers, workers_share_a_parent)
 
 
 def main():
