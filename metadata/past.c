@@ -32,7 +32,7 @@ static bool is_catalog(struct slice key)
         META_PREFIX_SETTING,  META_PREFIX_JOB,  META_PREFIX_COUNTER, META_PREFIX_ADVISORY,
         META_PREFIX_HOLD,     META_PREFIX_PAST, "archive/",          "name/",
         "typeuse/",           "stats/",         META_KEY_RESCUE,     META_PREFIX_RESCUED,
-        META_PREFIX_DIVERGED, META_KEY_EARLY,   "truncated/",
+        META_PREFIX_DIVERGED, META_KEY_EARLY,   "truncated/",        "xids/",
         "schedule/",          "lesson/",        META_PREFIX_SLOT,    META_KEY_SLOT_HOLD,
         "journal/",           "logging/",       "tableuse/",      "subscription/"};
     for (size_t i = 0; i < sizeof(others) / sizeof(*others); i++) {

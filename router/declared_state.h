@@ -120,7 +120,8 @@
     X(has_modes, RESTORED, TIED(s->has_modes), ALONG, "modes_restore()") \
     X(block_has_query, RESTORED, OWN, ALONG, "modes_restore()") \
     X(txn_now_us, RESTORED, GIVEN, ALONG, "climb() and replay_run() keep it") \
-    X(txn_number, RESTORED, HOME, ALONG, "assign_id() gives it again") \
+    X(xid, RESTORED, TIED(s->xid != NULL), ALONG, "assign_id() gives it again") \
+    X(xid_snapshot, DERIVED, HOME, ALONG, "from the snapshot of the transaction") \
     X(has_txn_number, RESTORED, HOME, ALONG, "restore.c") \
     X(imported_snapshot, FORBIDS, HOME, ALONG, "SET TRANSACTION SNAPSHOT ends replays") \
     X(exported_snapshot, FORBIDS, HOME, ALONG, "pg_export_snapshot() ends replays") \
@@ -219,6 +220,7 @@
     X(options.reading, UNSEEN, OWN, NEVER, "") \
     X(options.calls, UNSEEN, OWN, NEVER, "") \
     X(options.quota, FIXED, OWN, NEVER, "") \
+    X(options.xid, KEPT, TIED(t->options.xid != NULL), NEVER, "") \
     X(options.on_commit, FIXED, OWN, NEVER, "") \
     X(options.on_commit_ctx, FIXED, OWN, NEVER, "") \
     X(options.loan, FIXED, OWN, NEVER, "") \

@@ -187,6 +187,7 @@ struct status *router_create(struct fiber *f, const struct router_options *o, st
     router_set_hooks(r);
     txn_register(r);
     outcome_register(r);
+    xids_register(r);
     schema_waits_register(r);
     lock_queue_start(r);
     table_users_register(r);
@@ -238,6 +239,7 @@ void router_destroy(struct fiber *f, struct router *r)
     r->shared->at[loop_index(r->loop)] = NULL;
     rpc_register(r->rpc, RPC_COORDINATOR_OUTCOME, NULL, NULL, false);
     rpc_register(r->rpc, RPC_COORDINATOR_STATUS, NULL, NULL, false);
+    rpc_register(r->rpc, RPC_COORDINATOR_XIDS, NULL, NULL, false);
     mem_free(r->forgotten);
     schema_waits_unregister(r);
     lock_queue_stop(r);

@@ -22,6 +22,7 @@ struct router_shared *router_shared_create(void)
     pthread_mutex_init(&s->lock, NULL);
     list_head_init(&s->seats);
     list_head_init(&s->held_jobs);
+    list_head_init(&s->xids.running);
     return s;
 }
 
@@ -37,6 +38,7 @@ void router_shared_unref(struct router_shared *s)
         pthread_mutex_destroy(&s->lock);
         mem_free(s->superuser_verifier);
         mem_free(s->gate);
+        mem_free(s->xids.ended);
         mem_free(s);
     }
 }

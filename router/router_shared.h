@@ -11,6 +11,7 @@
 #include "base/loops.h"
 #include "router_internal.h"
 #include "txn/crossings.h"
+#include "txn/xids.h"
 
 #include <pthread.h>
 #include <stdatomic.h>
@@ -39,6 +40,7 @@ struct router_shared {
     struct login_gate *gate;             /* frontend/login.c */
     struct shared_sequence *sequences;   /* session/functions/sequence_blocks.c */
     struct crossings crossings;
+    struct xid_table xids;
     struct tally *tallies; /* stats/tally.c */
 
     struct statement_queue *statements; /* session/tenant/; it has a lock of its own */

@@ -283,6 +283,7 @@ struct query {
     uint32_t role;         /* of its struct plan_env, and so is the next */
     bool refuses_policies;
     bool has_locks;
+    bool names_snapshot;      /* it calls pg_current_snapshot(), which must be of the present */
     bool reads_transitions;   /* it names a transition table of the running trigger */
     bool wants_values;        /* a literal means something else than a parameter of its type */
     bool assumes_default_io;  /* shards print or read values for it, with the default settings */

@@ -106,6 +106,10 @@
     X(XID, 0, "", 0, 'p', 50, "xidin", 51, "xidout", 2440, "xidrecv", 2441, "xidsend")             \
     X(XID8, 10053, "xid8_ops", 5067, 'p', 5070, "xid8in", 5081, "xid8out", 5082, "xid8recv", 5083, \
       "xid8send")                                                                                  \
+    X(PG_SNAPSHOT, 0, "", 0, 'x', 5055, "pg_snapshot_in", 5056, "pg_snapshot_out", 5057,           \
+      "pg_snapshot_recv", 5058, "pg_snapshot_send")                                                \
+    X(TXID_SNAPSHOT, 0, "", 0, 'x', 2939, "txid_snapshot_in", 2940, "txid_snapshot_out", 2941,     \
+      "txid_snapshot_recv", 2942, "txid_snapshot_send")                                            \
     X(LINE, 0, "", 0, 'p', 1490, "line_in", 1491, "line_out", 2488, "line_recv", 2489,             \
       "line_send")                                                                                 \
     X(POLYGON, 0, "", 0, 'x', 347, "poly_in", 348, "poly_out", 2486, "poly_recv", 2487,            \

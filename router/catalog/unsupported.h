@@ -37,8 +37,6 @@
       "wal_segment_size wal_summary_keep_time wal_sync_method wal_writer_*", "", \
       "Each shard has a Raft log, and there are no WAL files and no control file. " \
       "The metrics of a node describe its log and its checkpoints.") \
-    U("pg_current_snapshot pg_snapshot_* pg_visible_in_snapshot txid_*snapshot*", "", "", \
-      "A snapshot is a timestamp, and has no list of running transactions. sherd_snapshot() returns it.") \
     U("pg_last_committed_xact pg_xact_commit_timestamp* pg_get_multixact_members", "", "", \
       "Rows do not store the IDs of transactions. Keep now() or pg_current_xact_id() in a column.") \
     U("pg_safe_snapshot_blocking_pids", "max_locks_per_transaction max_pred_locks_*", "", \

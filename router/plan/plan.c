@@ -103,7 +103,8 @@ static void note_single_scan(struct plan *p)
     bool repeated = false, appends = false;
     int n = count_scans(p->root, &repeated, &appends);
     bool is_single = p->write == NULL && p->nparts == 0 && !p->q->has_locks &&
-                     p->q->nsubplans == 0 && p->routines->ncalls == 0 && !repeated && n == 1;
+                     !p->q->names_snapshot && p->q->nsubplans == 0 && p->routines->ncalls == 0 &&
+                     !repeated && n == 1;
     p->is_single_scan = is_single && !appends;
     p->is_single_append = is_single && appends;
 }

@@ -14,6 +14,7 @@
 #include "session_internal.h"
 #include "stats/usage.h"
 #include "session/functions/row_addresses.h"
+#include "session/functions/transaction_ids.h"
 #include "session/routine/triggers.h"
 #include "unattended.h"
 
@@ -174,6 +175,7 @@ void session_close(struct fiber *f, struct session *s)
     session_hooks(s)->logout(s);
     portals_free_all(s);
     session_drop_txn(f, s);
+    xid_forget(s);
     session_hooks(s)->end_slots(f, s);
     advisory_close(f, s);
     notify_close(s);
@@ -549,6 +551,7 @@ struct status *session_need_txn(struct session *s, bool is_single_statement, boo
     o.reading = tenant_reading(s);
     o.quota = tenant_quota(s);
     o.calls = &s->forward.calls;
+    o.xid = s->xid;
     o.uses_leases = !settings_values(s)->avoids_leases;
     o.trusts_locks = !settings_values(s)->avoids_lock_trust;
     o.finalize_rides = !settings_values(s)->avoids_riding;
@@ -598,8 +601,7 @@ static void txn_is_over(struct session *s, bool committed)
     s->has_modes = false;
     s->txn_since_ns = 0;
     s->txn_now_us = 0;
-    s->txn_number = 0;
-    s->has_txn_number = false;
+    xid_forget(s);
     replay_clear(s);
     tenant_txn_end(s);
     admission_leave(s->router->admission, &s->ticket, committed);
@@ -694,6 +696,7 @@ void session_failed(struct fiber *f, struct session *s)
             notify_txn_end(f, s, false);
             session_close_portals(s); /* nothing to go back to: others get its locks now */
             session_drop_txn(f, s);
+            xid_forget(s);
             admission_leave(s->router->admission, &s->ticket, false);
         } else if (s->txn != NULL && s->state == STATE_BLOCK) {
             /* Only a rollback can follow, so the locks go now. If this fails, so does that. */

@@ -490,7 +490,8 @@ struct session {
     uint64_t exported_snapshot; /* the oldest that this transaction has exported; 0 = none */
     bool block_has_query;       /* SET TRANSACTION must come before any query */
     int64_t txn_now_us;         /* now(): of its first message; 0 = none came yet */
-    uint64_t txn_number;        /* txid_current(); 0 = nobody has asked yet */
+    struct xid *xid;            /* txid_current(); NULL = nobody has asked yet */
+    struct known_snapshot *xid_snapshot; /* pg_current_snapshot(); likewise */
     bool has_txn_number;        /* somebody has asked in this run of the transaction */
     uint64_t statement_ns;      /* when the last statement began */
     uint64_t txn_since_ns;      /* 0 = no transaction: for transaction_timeout */

@@ -18,6 +18,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/temp.h"
+#include "session/functions/transaction_ids.h"
 #include "stats/redact.h"
 
 #define OUTCOME_PATIENCE_MS 10000
@@ -60,6 +61,7 @@ static struct status *give_back(struct fiber *f, struct session *s)
         txn_rollback(f, t);
         st = is_sent ? outcome_told(f, r, incarnation, counter) : NULL;
     }
+    xid_forget(s);
     session_hooks(s)->end_slots(f, s);
     admission_leave(r->admission, &s->ticket, false);
     tenant_close(s);

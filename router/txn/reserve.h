@@ -25,7 +25,7 @@ struct read_reserving {
     int pages_max, tries_left;
     bool may_wait;
     bool is_for_claim; /* Q6. It is set before txn_reserve(). */
-    bool is_careful; /* It reads one shard at a time, because only then can it wait. */
+    bool is_careful;   /* It reads one shard at a time, because only then can it wait. */
 };
 
 /* Before a scan takes its snapshot and sends its first request. is_overlapped: requests of other scans

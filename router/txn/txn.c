@@ -33,6 +33,7 @@
 #include "reserve.h"
 #include "router_shared.h"
 #include "wide_commit.h"
+#include "xids.h"
 
 #define ATTEMPTS_MAX 20
 #define OUTCOME_PATIENCE_MS 20000
@@ -820,7 +821,8 @@ static struct status *commit_timestamp(struct fiber *f, struct txn *t, uint32_t 
         *out = t->start + 1;
         return NULL;
     }
-    return meta_commit_timestamp(f, t->router->meta, t->logged.count, out);
+    return t->options.xid != NULL ? xid_commit_timestamp(f, t, out)
+                                  : meta_commit_timestamp(f, t->router->meta, t->logged.count, out);
 }
 
 /* C2 at all read participants. NULL: all that was read holds at `commit`. Else the transaction is
@@ -863,7 +865,7 @@ static struct status *commit_one(struct fiber *f, struct txn *t, bool has_reader
     struct status *st;
     for (uint32_t attempt = 1; attempt <= ATTEMPTS_MAX; attempt++) {
         uint64_t commit = 0; /* the leader fetches it (P5) */
-        if (has_readers) {
+        if (has_readers || t->options.xid != NULL) {
             TRY(commit_timestamp(f, t, attempt, &commit));
             TRY(validate(f, t, attempt, commit));
         }
@@ -1022,6 +1024,7 @@ void txn_end(struct txn *t)
 {
     struct router *r = t->router;
     txn_reserving_end(t);
+    xid_txn_ends(t);
     t->options.conflict = NULL; /* the finalizing fiber may outlive the session */
     t->options.reading = NULL;
     t->options.quota = NULL;

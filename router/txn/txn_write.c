@@ -111,6 +111,17 @@ struct status *txn_resolve_commit(struct fiber *f, struct txn *t, uint64_t shard
     return st;
 }
 
+static struct status *leave_commit_out(struct fiber *f, struct txn *t, Sherd__V1__WriteRequest *q)
+{
+    q->commit = false;
+    q->expect_term = 0;
+    TRY(txn_snapshot(f, t));
+    if (q->change != NULL) {
+        q->change->ts = t->start;
+    }
+    return NULL;
+}
+
 /* Refused before it was looked at: another term than the one named. Without one the commit goes in
  * a call of its own, and the reply tells the new term. */
 static struct status *send_without_commit(struct fiber *f, struct txn *t, uint64_t shard_id,
@@ -118,13 +129,8 @@ static struct status *send_without_commit(struct fiber *f, struct txn *t, uint64
                                           Sherd__V1__WriteReply **out)
 {
     shard_term_set(t->router, shard_id, 0);
-    q->commit = false;
-    q->expect_term = 0;
-    TRY(txn_snapshot(f, t));
+    TRY(leave_commit_out(f, t, q));
     q->txn->start = t->start;
-    if (q->change != NULL) {
-        q->change->ts = t->start;
-    }
     return txn_call(f, t, shard_id, RPC_SHARD_WRITE, q, true, a, (void **)out);
 }
 
@@ -167,6 +173,9 @@ struct status *txn_send_numbered(struct fiber *f, struct txn *t, uint64_t shard_
 {
     txn_forget_row(t);
     TRY(txn_check_valid(t));
+    if (q->commit && t->options.xid != NULL) { /* Y2: the shard must not choose the timestamp. */
+        TRY(leave_commit_out(f, t, q));
+    }
     struct participant *p = txn_part(t, shard_id);
     struct txn_ref ref;
     txn_fill_ref(t, p, &ref);

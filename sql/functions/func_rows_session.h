@@ -209,6 +209,8 @@
     F(3415, "pg_get_statisticsobjdef", NULL, SCALAR, STABLE, NS | STRICT, 0, T(TEXT), ARGS(T(OID)), fn_none) \
     F(5059, "pg_current_xact_id", NULL, SCALAR, STABLE, NS | STRICT, 0, T(XID8), ARGS(), fn_none) \
     F(5060, "pg_current_xact_id_if_assigned", NULL, SCALAR, STABLE, NS | STRICT, 0, T(XID8), ARGS(), fn_none) \
+    F(5061, "pg_current_snapshot", NULL, SCALAR, STABLE, NS | STRICT, 0, T(PG_SNAPSHOT), ARGS(), fn_none) \
+    F(2944, "txid_current_snapshot", NULL, SCALAR, STABLE, NS | STRICT, 0, T(TXID_SNAPSHOT), ARGS(), fn_none) \
     F(5066, "pg_xact_status", NULL, SCALAR, VOLATILE, NS | STRICT, 0, T(TEXT), ARGS(T(XID8)), fn_none) \
     F(3360, "txid_status", NULL, SCALAR, VOLATILE, NS | STRICT, 0, T(TEXT), ARGS(T(INT8)), fn_none) \
     F(1181, "age", NULL, SCALAR, STABLE, NS | STRICT, 0, T(INT4), ARGS(T(XID)), fn_none) \

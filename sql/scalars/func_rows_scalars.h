@@ -278,6 +278,14 @@
     F(5084, "xid8eq", "=", SCALAR, IMMUTABLE, STRICT | NEW, 0, T(BOOL), ARGS(T(XID8), T(XID8)), cmp_s_eq) \
     F(5085, "xid8ne", "<>", SCALAR, IMMUTABLE, STRICT | NEW, 0, T(BOOL), ARGS(T(XID8), T(XID8)), cmp_s_ne) \
     F(5096, "xid8cmp", NULL, SCALAR, IMMUTABLE, STRICT | NEW, 0, T(INT4), ARGS(T(XID8), T(XID8)), fn_any_order) \
+    F(5062, "pg_snapshot_xmin", NULL, SCALAR, IMMUTABLE, STRICT | NEW, 0, T(XID8), ARGS(T(PG_SNAPSHOT)), fn_snapshot_xmin) \
+    F(5063, "pg_snapshot_xmax", NULL, SCALAR, IMMUTABLE, STRICT | NEW, 0, T(XID8), ARGS(T(PG_SNAPSHOT)), fn_snapshot_xmax) \
+    F(5064, "pg_snapshot_xip", NULL, SET, IMMUTABLE, STRICT | NEW, 0, T(XID8), ARGS(T(PG_SNAPSHOT)), fn_snapshot_xip) \
+    F(5065, "pg_visible_in_snapshot", NULL, SCALAR, IMMUTABLE, STRICT | NEW, 0, T(BOOL), ARGS(T(XID8), T(PG_SNAPSHOT)), fn_snapshot_visible) \
+    F(2945, "txid_snapshot_xmin", NULL, SCALAR, IMMUTABLE, STRICT | NEW, 0, T(INT8), ARGS(T(TXID_SNAPSHOT)), fn_txid_xmin) \
+    F(2946, "txid_snapshot_xmax", NULL, SCALAR, IMMUTABLE, STRICT | NEW, 0, T(INT8), ARGS(T(TXID_SNAPSHOT)), fn_txid_xmax) \
+    F(2947, "txid_snapshot_xip", NULL, SET, IMMUTABLE, STRICT | NEW, 0, T(INT8), ARGS(T(TXID_SNAPSHOT)), fn_txid_xip) \
+    F(2948, "txid_visible_in_snapshot", NULL, SCALAR, IMMUTABLE, STRICT | NEW, 0, T(BOOL), ARGS(T(INT8), T(TXID_SNAPSHOT)), fn_txid_visible) \
     F(5071, "xid", NULL, SCALAR, IMMUTABLE, STRICT | NEW | CAST, 0, T(XID), ARGS(T(XID8)), fn_xid_of_xid8)
 
 #define FUNC_ROWS_XML(F) \

@@ -115,7 +115,8 @@ bool type_has_order(type_oid type)
     const struct type_info *t = type_find(type_element(type) != 0 ? type_element(type) : type);
     return t == NULL || (t->category != 'G' && t->oid != TYPE_XML && t->oid != TYPE_JSON &&
                          t->oid != TYPE_JSONPATH && t->oid != TYPE_LQUERY &&
-                         t->oid != TYPE_LTXTQUERY && t->oid != TYPE_QUERY_INT);
+                         t->oid != TYPE_LTXTQUERY && t->oid != TYPE_QUERY_INT &&
+                         t->oid != TYPE_PG_SNAPSHOT && t->oid != TYPE_TXID_SNAPSHOT);
 }
 
 bool type_is_new(type_oid type)

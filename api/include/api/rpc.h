@@ -90,6 +90,7 @@ enum rpc_place {
     X(COORDINATOR_ARCHIVE, 49, archive_task, archive_piece, FIRST)                                 \
     X(COORDINATOR_OUTCOME, 50, coordinator_query, outcome_reply, ALL)                              \
     X(COORDINATOR_STATUS, 51, coordinator_query, outcome_reply, ALL)                               \
+    X(COORDINATOR_XIDS, 38, xids_request, xids_reply, FIRST)                                       \
     X(COORDINATOR_WAITS, 52, waits_request, waits_reply, ALL)                                      \
     X(COORDINATOR_USERS, 53, users_request, users_reply, ALL)                                      \
     X(COORDINATOR_ADVISORY, 54, advisory_news, empty, ALL)                                         \

@@ -31,10 +31,8 @@ struct status *explain_unknown_function(const struct call_args *c, struct status
         return st;
     }
     status_free(st);
-    /* Programs that probe for a function catch 42883. These two have always had another code. */
-    bool is_snapshot = strstr(c->name, "_current_snapshot") != NULL;
-    st = status_sql(INVALID, is_snapshot ? "0A000" : "42883", "function %s() is not supported",
-                    c->name);
+    /* Programs that probe for a function catch 42883. */
+    st = status_sql(INVALID, "42883", "function %s() is not supported", c->name);
     return status_hint(st, "%s", reason);
 }
 

@@ -21,6 +21,7 @@ struct router;
 struct txn;
 struct txn_calls;
 struct txn_loan;
+struct xid;
 
 enum txn_isolation { TXN_SERIALIZABLE, TXN_REPEATABLE_READ, TXN_READ_COMMITTED };
 
@@ -68,7 +69,7 @@ struct txn_options {
                      * single-shard  write commits in the same call */
     uint64_t as_of; /* read at this past timestamp; 0 = now */
     uint64_t snapshot;   /* not 0: that of a transaction that was lost, and is run again */
-    bool keeps_snapshot; /* `snapshot` is another transaction's: it never moves (W4) */
+    bool keeps_snapshot; /* it never moves (W4), as when `snapshot` is another transaction's */
     bool may_follow;     /* as_of: replicas on this node may serve it that do not lead */
     bool reserves;       /* statements reserve what they read, as far as it has been learned */
     bool is_cautious;    /* so do statements that are not known yet */
@@ -80,6 +81,7 @@ struct txn_options {
     struct txn_reading *reading;   /* the same */
     struct txn_calls *calls;       /* the same; txn/calls.h */
     struct txn_quota *quota;       /* or NULL */
+    struct xid *xid;               /* the id that its client has asked for (txn/xids.h); or NULL */
     struct txn_loan *loan;         /* of another router's transaction (txn/loan.h); or NULL */
     /* implicit: it is called as soon as a write has carried the commit. Or NULL. */
     void (*on_commit)(void *ctx);

@@ -69,6 +69,7 @@ static const struct function_rule function_rules[] = {
     {"pg_collation_is_visible", READS}, {"pg_column_is_updatable", READS},
     {"pg_conf_load_time", VARIES}, {"pg_conversion_is_visible", READS},
     {"pg_create_logical_replication_slot", ONCE},
+    {"pg_current_snapshot", VARIES},
     {"pg_current_wal_flush_lsn", VARIES}, {"pg_current_wal_insert_lsn", VARIES},
     {"pg_current_wal_lsn", VARIES}, {"pg_current_xact_id", RESTORED},
     {"pg_current_xact_id_if_assigned", VARIES}, {"pg_database_size", VARIES},
@@ -121,7 +122,7 @@ static const struct function_rule function_rules[] = {
     {"pg_try_advisory_xact_lock", RESTORED}, {"pg_try_advisory_xact_lock_shared", RESTORED},
     {"pg_ts_config_is_visible", READS}, {"pg_ts_dict_is_visible", READS},
     {"pg_ts_parser_is_visible", READS}, {"pg_ts_template_is_visible", READS},
-    {"pg_type_is_visible", READS}, {"pg_xact_status", READS_HERE}, {"query_to_xml", READS},
+    {"pg_type_is_visible", READS}, {"pg_xact_status", VARIES}, {"query_to_xml", READS},
     {"regclass", READS},
     {"regclassout", READS}, {"regnamespace", READS}, {"regnamespaceout", READS}, {"regrole", READS},
     {"regroleout", READS}, {"row_security_active", READS}, {"schema_to_xml", READS},
@@ -136,7 +137,8 @@ static const struct function_rule function_rules[] = {
     {"to_regoperator", READS}, {"to_regproc", READS}, {"to_regprocedure", READS},
     {"to_regrole", READS}, {"to_regtypemod", READS}, {"tsvector_update_trigger", READS},
     {"tsvector_update_trigger_column", READS}, {"txid_current", RESTORED},
-    {"txid_current_if_assigned", VARIES}, {"txid_status", READS_HERE}, {"user", READS},
+    {"txid_current_if_assigned", VARIES}, {"txid_current_snapshot", VARIES},
+    {"txid_status", VARIES}, {"user", READS},
     {"version", READS},
 };
 /* clang-format on */

@@ -57,6 +57,10 @@
     X(TID, 27, 1010, "tid", "tid", 'U', false, 6, 's', false, BYTES, tid)                          \
     X(XID, 28, 1011, "xid", "xid", 'U', false, 4, 'i', false, UINT4, oid)                          \
     X(XID8, 5069, 271, "xid8", "xid8", 'U', false, 8, 'd', false, BYTES, xid8)                     \
+    X(PG_SNAPSHOT, 5038, 5039, "pg_snapshot", "pg_snapshot", 'U', false, -1, 'd', false, BYTES,    \
+      snapshot)                                                                                    \
+    X(TXID_SNAPSHOT, 2970, 2949, "txid_snapshot", "txid_snapshot", 'U', false, -1, 'd', false,     \
+      BYTES, snapshot)                                                                             \
     X(XML, 142, 143, "xml", "xml", 'U', false, -1, 'i', false, BYTES, xml)                         \
     X(POINT, 600, 1017, "point", "point", 'G', false, 16, 'd', false, BYTES, figure)               \
     X(LSEG, 601, 1018, "lseg", "lseg", 'G', false, 32, 'd', false, BYTES, figure)                  \

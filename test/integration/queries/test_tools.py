@@ -320,8 +320,6 @@ def returned_versions(ours, _):
     expect(updatable == [("version",)], updatable)
     refuses(ours, "CREATE POLICY p ON plain USING (xmin = '5')", "0A000")
     refuses(ours, "SELECT age(xmin) FROM plain", "0A000")
-    refuses(ours, "SELECT pg_current_snapshot()", "0A000")
-    refuses(ours, "SELECT txid_status(5)", "0A000")
     ours.rows("CREATE ROLE partial; GRANT USAGE ON SCHEMA public TO partial; GRANT SELECT (id) ON plain TO partial; SET ROLE partial")
     refuses(ours, "SELECT id, xmin FROM plain", "42501")
     ours.rows("RESET ROLE")

@@ -129,6 +129,11 @@ def expect_new_forms_refused(conn):
             expect(False, f"{sql} succeeded")
         except psycopg2.errors.FeatureNotSupported as e:
             expect_text(str(e), "needs cluster version 8")
+    try:
+        query(conn, "SELECT pg_current_snapshot()")
+        expect(False, "a snapshot of transaction ids was taken")
+    except psycopg2.errors.FeatureNotSupported as e:
+        expect_text(str(e), "needs cluster version 10")
     conn.close()
 
 
