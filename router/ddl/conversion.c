@@ -210,13 +210,12 @@ static struct status *convert_in(struct ddl *d, const ProtobufCMessage *descript
                                  struct slice key, uint32_t database, uint32_t schema)
 {
     const Sherd__V1__SchemaDesc *public = catalog_schema(d->catalog, database, slice_str("public"));
-    const uint32_t path[] = {public != NULL ? public->id : schema, schema};
     const struct type_io io = {.names = &catalog_names, .names_ctx = d->catalog};
     struct exec x = {.arena = d->a,
                      .env = {.router = d->router,
                              .catalog = d->catalog,
                              .database_id = database,
-                             .search_path = path,
+                             .search_path = {public != NULL ? public->id : schema, schema},
                              .search_path_count = 2,
                              .io = &io}};
     struct converting c = {.d = d};

@@ -59,13 +59,10 @@ static struct status *schema_elements(struct ddl *d, const PgQuery__CreateSchema
                                       const char *name, uint32_t id)
 {
     struct plan_env *env = &d->x->env;
-    int n = env->search_path_count;
-    const uint32_t *was = env->search_path;
-    uint32_t *path = ARENA_ARRAY(d->a, uint32_t, n + 1);
+    uint32_t *path = env->search_path;
+    memmove(path + 1, path, sizeof(*path) * SEARCH_PATH_MAX);
     path[0] = id;
-    memcpy(path + 1, was, sizeof(*path) * (size_t)n);
-    env->search_path = path;
-    env->search_path_count = n + 1;
+    env->search_path_count++;
     struct status *st = NULL;
     for (int turn = 1; turn <= 6 && st == NULL; turn++) {
         for (size_t i = 0; i < s->n_schema_elts && st == NULL; i++) {
@@ -88,8 +85,8 @@ static struct status *schema_elements(struct ddl *d, const PgQuery__CreateSchema
                      : ddl_events_run_element(d, s->schema_elts[i]);
         }
     }
-    env->search_path = was;
-    env->search_path_count = n;
+    memmove(path, path + 1, sizeof(*path) * SEARCH_PATH_MAX);
+    env->search_path_count--;
     d->tag = "CREATE SCHEMA";
     return st;
 }

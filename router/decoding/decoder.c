@@ -152,9 +152,6 @@ static void use_catalog(struct decoder *d, struct catalog *c)
     catalog_unref(present);
     d->env.catalog = catalog_ref(c);
     d->env.role = 0; /* The REPLICATION right covers all tables. */
-    uint32_t *path = ARENA_ARRAY(d->table_arena, uint32_t, SEARCH_PATH_MAX);
-    memcpy(path, d->env.search_path, sizeof *path * (size_t)d->env.search_path_count);
-    d->env.search_path = path; /* The session resolves its own again for each catalog. */
 }
 
 static int by_attnum(const void *a, const void *b)

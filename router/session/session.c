@@ -479,7 +479,6 @@ void session_env(struct session *s, struct catalog *c, struct plan_env *out)
         .user = slice_str(id->name),
         .role = id->role,
         .refuses_policies = id->refuses_policies,
-        .search_path = s->search_path,
         .search_path_count = s->search_path_count,
         .temp_schema = s->temp_schema,
         .creates_temporary = s->creates_temporary,
@@ -505,6 +504,7 @@ void session_env(struct session *s, struct catalog *c, struct plan_env *out)
         .has_new_functions = version_has(meta_version(s->router->meta), FEATURE_NEW_FUNCTIONS),
         .is_legacy_text = !version_has(meta_version(s->router->meta), FEATURE_UNICODE_CASE),
     };
+    memcpy(out->search_path, s->search_path, sizeof(s->search_path));
     if (s->txn != NULL && txn_start(s->txn) < catalog_newest_index(c) && txn_as_of(s->txn) == 0 &&
         txn_isolation(s->txn) != TXN_READ_COMMITTED) {
         out->old_snapshot = txn_start(s->txn);

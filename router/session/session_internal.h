@@ -30,7 +30,6 @@
 
 #include <uthash.h>
 
-#define SEARCH_PATH_MAX 16
 #define SHOW_COLUMNS_MAX 3
 
 struct session_setting {

@@ -35,10 +35,11 @@ struct status *index_rows_make(struct ddl *d, struct arena *a, const Sherd__V1__
     struct plan_env env;
     env_of(d, t, &env);
     /* Release 0.6.0 stored the names inside a composite literal without their schemas. */
-    const uint32_t path[] = {schema_oid_named(&env, "public"), t->schema_id};
+    uint32_t public = schema_oid_named(&env, "public");
     struct plan_env naming = env;
-    naming.search_path = path[0] != 0 ? path : path + 1;
-    naming.search_path_count = path[0] != 0 ? 2 : 1;
+    naming.search_path[0] = public;
+    naming.search_path_count = public != 0 ? 2 : 1;
+    naming.search_path[naming.search_path_count - 1] = t->schema_id;
     const struct type_io plain = {.names = &database_names, .names_ctx = &naming};
     env.io = env.io != NULL ? env.io : &plain;
     x->router = d->router;

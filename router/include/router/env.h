@@ -73,6 +73,8 @@ struct env_hooks {
                                      struct expr *const *args, struct expr **out);
 };
 
+#define SEARCH_PATH_MAX 16
+
 struct plan_env {
     struct router *router;
     struct catalog *catalog;
@@ -86,7 +88,9 @@ struct plan_env {
     bool is_in_action;      /* of a foreign key, which pg_trigger_depth() counts as a level */
     bool plain_writes;   /* sherd.fast_writes is off. Plans are the same; execution looks at it */
     bool avoids_batches; /* sherd.row_batches is off; likewise */
-    const uint32_t *search_path; /* schema ids; pg_catalog is implied first */
+    /* Schema ids; pg_catalog is implied first. A copy, since the session's may change while the
+     * statement runs. CREATE SCHEMA adds one. */
+    uint32_t search_path[SEARCH_PATH_MAX + 1];
     int search_path_count;
     uint32_t temp_schema;    /* of the session's temporary tables, then in the path, too; or 0 */
     bool creates_temporary;  /* the path begins with pg_temp: so is all that is made */

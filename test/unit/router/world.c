@@ -15,7 +15,6 @@ struct world {
     struct fake_store *store;
     struct arena *ra; /* of the last result */
     struct result r;
-    uint32_t path;
     struct plan_env env;
     const char *sql;
     int nparams;
@@ -62,12 +61,11 @@ struct world *world_create(void)
     w->loop = sim_loop_create(w->sim, "test");
     w->catalog = fake_catalog_create();
     w->store = fake_store_create();
-    w->path = 16385;
     w->env = (struct plan_env){.catalog = fake_catalog_shown(w->catalog),
                                .hooks = &hooks,
                                .database_id = 16384,
                                .user = slice_str("sherd"),
-                               .search_path = &w->path,
+                               .search_path = {16385},
                                .search_path_count = 1};
     return w;
 }

@@ -14,3 +14,19 @@ BEGIN; INSERT INTO brief VALUES (1), (2); COMMIT
 BEGIN; INSERT INTO brief VALUES (1), (1); COMMIT
 BEGIN READ ONLY; INSERT INTO brief VALUES (1); COMMIT
 SELECT * FROM brief
+-- The session's search path changes under a statement: with its first temporary table, and in a function with SET search_path.
+DISCARD TEMP
+CREATE TYPE phase AS ENUM ('new', 'late'); CREATE DOMAIN amount AS int; CREATE TABLE seen (n int); CREATE SCHEMA elsewhere
+CREATE TEMP TABLE phases AS SELECT 'new'::phase AS p, 7::amount AS n, (SELECT count(*) FROM seen)
+TABLE phases
+DISCARD TEMP
+CREATE TEMP TABLE phases (id serial PRIMARY KEY, p phase DEFAULT 'late'::phase, n amount CHECK (n > 1::amount), up int REFERENCES phases)
+INSERT INTO phases (n, up) VALUES (2, 1) RETURNING *
+DISCARD TEMP
+CREATE TEMP VIEW phases AS SELECT 'new'::phase AS p FROM seen
+DISCARD TEMP
+CREATE FUNCTION staged() RETURNS text LANGUAGE plpgsql AS $$ BEGIN CREATE TEMP TABLE stage ON COMMIT DROP AS SELECT 'new'::phase AS p; RETURN (SELECT p::text FROM stage); END $$
+SELECT staged(), to_regclass(name) IS NOT NULL FROM (VALUES ('seen')) v (name)
+CREATE FUNCTION away() RETURNS text LANGUAGE plpgsql SET search_path = elsewhere AS $$ BEGIN RETURN (SELECT current_schema() FROM pg_class LIMIT 1); END $$
+SELECT away(), to_regclass(name) IS NOT NULL FROM (VALUES ('seen'), ('seen')) v (name)
+DROP SCHEMA elsewhere
