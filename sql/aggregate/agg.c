@@ -499,10 +499,7 @@ static struct status *num_var_result(struct arena *a, const struct num_var *s, b
     struct datum v;
     TRY(numeric_div(a, &above, &below, &v));
     if (root) {
-        int scale = numeric_scale(&v);
-        struct datum r;
-        TRY(numeric_sqrt(a, &v, &r));
-        v = numeric_round(a, &r, scale);
+        return numeric_sqrt_to_scale(a, &v, numeric_scale(&v), out);
     }
     *out = v;
     return NULL;

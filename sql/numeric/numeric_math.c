@@ -217,7 +217,14 @@ struct status *numeric_sqrt(struct arena *a, const struct datum *x, struct datum
     }
     int weight, first;
     num_weight(x, &n, &weight, &first);
-    int scale = result_scale(weight * 2 + 1, n.scale);
+    return numeric_sqrt_to_scale(a, x, result_scale(weight * 2 + 1, n.scale), out);
+}
+
+struct status *numeric_sqrt_to_scale(struct arena *a, const struct datum *x, int scale,
+                                     struct datum *out)
+{
+    struct num n;
+    num_load(x, &n);
     mpz_t m, r, p;
     mpz_inits(m, r, p, NULL);
     num_mpz(x, m);

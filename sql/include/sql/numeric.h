@@ -94,6 +94,9 @@ struct status *numeric_log(struct arena *a, const struct datum *base, const stru
                            struct datum *out) STATUS_MUST_CHECK;
 struct status *numeric_sqrt(struct arena *a, const struct datum *x,
                             struct datum *out) STATUS_MUST_CHECK;
+/* Of a finite x that is not negative, rounded once to `scale` digits. */
+struct status *numeric_sqrt_to_scale(struct arena *a, const struct datum *x, int scale,
+                                     struct datum *out) STATUS_MUST_CHECK;
 struct status *numeric_exp(struct arena *a, const struct datum *x,
                            struct datum *out) STATUS_MUST_CHECK;
 struct status *numeric_ln(struct arena *a, const struct datum *x,

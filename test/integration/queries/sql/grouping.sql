@@ -59,3 +59,6 @@ select string_agg(distinct v, ',' order by v::text) from (values ('b'::varchar),
 select sum(1 / (q - 1)) filter (where q > 1) from s;
 select (select max(min(q)) from k) from s;
 select (select max(q) filter (where sum(q) > 0) from k) from s;
+-- the root of an exact variance is rounded once
+select n, stddev(round(g / 7.0, g % 6)), stddev_pop(g * 1.01), stddev(g * g), stddev_pop(g::int8 * n) from generate_series(2, 60) n, generate_series(3, n * 50, n) g group by n
+select stddev(round(g / 7.0, g % 6)) from generate_series(3, 3000, 3) g where g % 5 <> 0
