@@ -2,6 +2,7 @@
 #include "cert.h"
 
 #include "base/mem.h"
+#include "base/tls.h"
 
 #include <errno.h>
 #include <getopt.h>
@@ -38,6 +39,15 @@ static const char *variable(const char *name, const char *otherwise)
     return value != NULL && value[0] != '\0' ? value : otherwise;
 }
 
+const char *certs_client_file(struct arena *a, const char *role)
+{
+    const char *name = "client.";
+    for (const char *c = role; *c != '\0'; c++) {
+        name = *c == '/' ? arena_printf(a, "%s%%2F", name) : arena_printf(a, "%s%c", name, *c);
+    }
+    return name;
+}
+
 static void name_files(struct arena *a, struct sherd_options *o)
 {
     const char *dir = variable(CERTS_VARIABLE, NULL),
@@ -45,11 +55,11 @@ static void name_files(struct arena *a, struct sherd_options *o)
     if (dir == NULL) {
         return;
     }
-    const char *cert = arena_printf(a, "%s/client.%s.crt", dir, user);
+    const char *cert = arena_printf(a, "%s/%s.crt", dir, certs_client_file(a, user));
     o->ca_file = arena_printf(a, "%s/ca.crt", dir);
     if (access(cert, F_OK) == 0) {
         o->cert_file = cert;
-        o->key_file = arena_printf(a, "%s/client.%s.key", dir, user);
+        o->key_file = arena_printf(a, "%s/%s.key", dir, certs_client_file(a, user));
     }
 }
 
@@ -162,9 +172,9 @@ static struct status *make_node(const struct maker *m, long node, const char *co
 
 static struct status *make_client(const struct maker *m, const char *role)
 {
-    return role[0] == '\0' || strchr(role, '/') != NULL
+    return role[0] == '\0' || tls_node_of(role) != 0 /* That certificate would be a node's. */
                ? status_new(INVALID, "\"%s\" is not the name of a role", role)
-               : make(m, arena_printf(m->a, "client.%s", role), (struct tls_order){.name = role});
+               : make(m, certs_client_file(m->a, role), (struct tls_order){.name = role});
 }
 
 static struct status *or_there(struct status *st)

@@ -12,6 +12,10 @@ int command_cert(int argc, char **argv);
 /* Takes --certs out of the arguments. */
 void certs_take_option(int *argc, char **argv);
 
+/* The name of a role's certificate and key without ".crt" and ".key". A slash becomes %2F. */
+struct arena;
+const char *certs_client_file(struct arena *a, const char *role);
+
 /* sherd_connect(), with TLS when there is a folder, and with the user's certificate if it has one. */
 sherd_error *certs_connect_sql(struct sherd_options o, sherd_connection **out);
 /* The same for administration, as $SHERD_USER with $SHERD_PASSWORD. *out is to be destroyed either way. */

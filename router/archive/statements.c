@@ -124,7 +124,7 @@ static struct status *create_archive(struct ddl *d, struct statement *s)
     Sherd__V1__ArchiveDesc *old, x = SHERD__V1__ARCHIVE_DESC__INIT;
     x.name = s->c.archive;
     TRY(check_name(x.name));
-    if (strpbrk(x.name, "\"\\\n") != NULL) { /* it labels metrics */
+    if (strpbrk(x.name, "\"\\\n/") != NULL) { /* it labels metrics, and is a part of keys */
         return status_sql(INVALID, "42602", "invalid name of an archive: \"%s\"", x.name);
     }
     TRY(record_read(d, archive_key(d, x.name), x.base.descriptor, &old));
@@ -270,9 +270,11 @@ static struct status *claim(struct ddl *d, const struct statement *s, Sherd__V1_
     static const char *const nouns[] = {"CLUSTER", "DATABASE ", "TABLE "};
     const char *name = t.as.name != NULL ? t.as.name : t.is.name != NULL ? t.is.name : "";
     const char *schema = t.as.schema != NULL ? t.as.schema : t.is.schema;
-    char *key = arena_printf(d->a, "archive/claim/%u/%s/%s",
-                             s->c.level == LEVEL_TABLE ? s->env.database_id : 0,
-                             schema != NULL ? schema : "public", name);
+    schema = schema != NULL ? schema : "public";
+    /* With a slash in it, only the length of the schema's name tells where that ends. */
+    const char *len = strchr(schema, '/') != NULL ? arena_printf(d->a, ".%zu", strlen(schema)) : "";
+    char *key = arena_printf(d->a, "archive/claim/%u%s/%s/%s",
+                             s->c.level == LEVEL_TABLE ? s->env.database_id : 0, len, schema, name);
     char *what = arena_printf(d->a, "RESTORE %s%s", nouns[s->c.level], name);
     struct slice value;
     uint64_t revision;

@@ -16,7 +16,7 @@
 
 struct status *check_name(const char *name)
 {
-    if (strlen(name) > NAME_MAX_BYTES || name[0] == '\0' || strchr(name, '/') != NULL) {
+    if (strlen(name) > NAME_MAX_BYTES || name[0] == '\0') {
         return status_sql(INVALID, "42602", "invalid name: \"%s\"", name);
     }
     return NULL;

@@ -113,7 +113,8 @@ static void set_default(struct server *s, const char *key, const char *value)
 
 static void use_certificates(struct server *s, const char *dir)
 {
-    const char *base = arena_printf(s->a, "%s/client.%s", dir, server_get(s, "user"));
+    const char *base =
+        arena_printf(s->a, "%s/%s", dir, certs_client_file(s->a, server_get(s, "user")));
     set_default(s, "sslmode", "verify-full");
     set_default(s, "sslrootcert", arena_printf(s->a, "%s/ca.crt", dir));
     if (access(arena_printf(s->a, "%s.crt", base), R_OK) == 0) {

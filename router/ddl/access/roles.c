@@ -1,6 +1,7 @@
 /* CREATE, ALTER and DROP ROLE. A password is kept as its SCRAM verifier only. */
 #include "access.h"
 
+#include "base/tls.h"
 #include "ddl/publication/publication.h"
 #include "ddl/trigger/event_trigger.h"
 #include "catalog/scram.h"
@@ -91,6 +92,10 @@ struct status *role_may_alter(struct ddl *d, const Sherd__V1__RoleDesc *r, bool 
 static struct status *check_new_name(struct ddl *d, const char *name)
 {
     TRY(check_name(name));
+    if (tls_node_of(name) != 0) {
+        return status_detail(status_sql(INVALID, "42939", "role name \"%s\" is reserved", name),
+                             "A certificate with this name belongs to a node.");
+    }
     TRY(refuse_reserved(name));
     return catalog_role(d->catalog, slice_str(name)) == NULL
                ? NULL

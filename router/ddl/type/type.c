@@ -77,13 +77,6 @@ struct slice type_name_key(struct ddl *d, const Sherd__V1__TypeDesc *t)
     return key;
 }
 
-/* It may have a slash: PostgREST names domains after media types, such as "text/html". */
-static struct status *check_type_name(const char *name)
-{
-    enum { NAME_BYTES = 63 };
-    return strchr(name, '/') != NULL && strlen(name) <= NAME_BYTES ? NULL : check_name(name);
-}
-
 /* Tables have types of their names, too. */
 static bool is_taken(struct ddl *d, uint32_t schema, const char *name)
 {
@@ -124,7 +117,7 @@ struct status *type_begin(struct ddl *d, struct type_ref r, Sherd__V1__TypeKind 
     rv.relname = (char *)(uintptr_t)r.name;
     uint32_t schema, id;
     TRY(find_creation_schema(d, &rv, &schema));
-    TRY(check_type_name(r.name));
+    TRY(check_name(r.name));
     if (is_taken(d, schema, r.name)) {
         return taken(r.name);
     }
@@ -333,7 +326,7 @@ struct status *type_rename(struct ddl *d, const PgQuery__RenameStmt *s)
 {
     Sherd__V1__TypeDesc *t;
     TRY(find_kind(d, s->rename_type, s->object, &t));
-    TRY(check_type_name(s->newname));
+    TRY(check_name(s->newname));
     if (is_taken(d, t->schema_id, s->newname)) {
         return taken(s->newname);
     }
