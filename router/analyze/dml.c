@@ -170,6 +170,10 @@ struct status *column_default(struct analyzer *z, const Sherd__V1__TableDesc *t,
         *out = expr_null(z->a, col->type, col->typmod);
         return NULL;
     }
+    if (e->type == TYPE_UNKNOWN && (col->type == TYPE_XML || col->type == TYPE_XML_ARRAY)) {
+        /* A stored literal does not depend on this session's xmloption. */
+        TRY(expr_cast(z->a, NULL, e, col->type, -1, CAST_ASSIGNMENT, &e));
+    }
     return coerce_column(z, e, col, out);
 }
 

@@ -5,6 +5,7 @@
 #include "rights.h"
 #include "unread_columns.h"
 #include "analyze/parse/trace.h"
+#include "analyze/routine/routines.h"
 
 #include "catalog/system.h"
 
@@ -74,13 +75,19 @@ const struct type_io *literal_io(struct analyzer *z, type_oid type)
     static const struct type_names names = {
         .put = put_as_ever, .find = find_as_ever, .fields = fields_of_then, .judge = judge_as_ever};
     trace_field(z, type, NULL);
-    if (!type_is_user(type) || view_source(z->env->view, type_user_id(type)) == NULL) {
+    bool is_of_view = type_is_user(type) && view_source(z->env->view, type_user_id(type)) != NULL;
+    /* A literal of a definition has passed the xmloption of the session that wrote it. */
+    bool is_checked = z->env->io != NULL && z->env->io->is_xml_document && is_stored_text(z->env);
+    if (!is_of_view && !is_checked) {
         return z->env->io;
     }
     struct type_io *io = ARENA_NEW(z->a, struct type_io);
     *io = *z->env->io;
-    io->names = &names;
-    io->names_ctx = (void *)(uintptr_t)z->env;
+    io->is_xml_document &= !is_checked;
+    if (is_of_view) {
+        io->names = &names;
+        io->names_ctx = (void *)(uintptr_t)z->env;
+    }
     return io;
 }
 

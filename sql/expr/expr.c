@@ -230,6 +230,10 @@ static int reads_of(const struct expr *e, bool *out_has_column)
         has_column |= here;
     }
     *out_has_column = has_column;
+    /* Casts to xml depend on xmloption, but earlier releases took some of them as immutable. */
+    if (has_column && e->kind == EXPR_CALL && (e->type == TYPE_XML || e->type == TYPE_XML_ARRAY)) {
+        reads |= IO_STYLE;
+    }
     return reads | (has_column && (e->kind == EXPR_CALL || e->kind == EXPR_ANY_ARRAY) ? call_reads(e) : 0);
 }
 

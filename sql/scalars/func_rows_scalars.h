@@ -291,7 +291,7 @@
 #define FUNC_ROWS_XML(F) \
     F(3813, "xmltext", NULL, SCALAR, IMMUTABLE, STRICT | PG17, 0, T(XML), ARGS(T(TEXT)), fn_xmltext) \
     F(2896, "xml", NULL, SCALAR, STABLE, CAST | STRICT | NEW, 0, T(XML), ARGS(T(TEXT)), fn_xml_parse) \
-    F(3051, "xml_is_well_formed", NULL, SCALAR, STABLE, STRICT | NEW, 0, T(BOOL), ARGS(T(TEXT)), fn_xml_is_content) \
+    F(3051, "xml_is_well_formed", NULL, SCALAR, STABLE, STRICT | NEW | TZ, 0, T(BOOL), ARGS(T(TEXT)), fn_xml_is_well_formed) \
     F(3053, "xml_is_well_formed_content", NULL, SCALAR, IMMUTABLE, STRICT | NEW, 0, T(BOOL), ARGS(T(TEXT)), fn_xml_is_content) \
     F(3052, "xml_is_well_formed_document", NULL, SCALAR, IMMUTABLE, STRICT | NEW, 0, T(BOOL), ARGS(T(TEXT)), fn_xml_is_document) \
     F(12240, "xml_parse", NULL, SCALAR, IMMUTABLE, STRICT | NEW, 0, T(XML), ARGS(T(TEXT), T(BOOL)), fn_xml_parse)

@@ -55,7 +55,7 @@ static size_t declaration_size(struct slice s)
 }
 
 /* Content is read as a document with an element around it. */
-static struct status *check_as(struct slice s, bool is_document)
+static struct status *parse(struct slice s, bool is_document)
 {
     size_t head = declaration_size(s);
     struct slice parts[] = {slice_make(s.data, head), slice_str(is_document ? "" : "<_>"), s,
@@ -91,23 +91,82 @@ static struct status *check_as(struct slice s, bool is_document)
     return st;
 }
 
-/* Every document is content, also one with a DOCTYPE. */
-static struct status *check(struct slice s, bool is_document)
+/* NameStartChar in the fifth edition of XML 1.0, beyond ASCII. */
+static bool begins_name(uint32_t c)
 {
-    struct status *st = check_as(s, is_document);
+    static const uint32_t ranges[][2] = {{0xC0, 0xD6},     {0xD8, 0xF6},     {0xF8, 0x2FF},
+                                         {0x370, 0x37D},   {0x37F, 0x1FFF},  {0x200C, 0x200D},
+                                         {0x2070, 0x218F}, {0x2C00, 0x2FEF}, {0x3001, 0xD7FF},
+                                         {0xF900, 0xFDCF}, {0xFDF0, 0xFFFD}, {0x10000, 0xEFFFF}};
+    bool is_in = false;
+    for (size_t i = 0; i < sizeof(ranges) / sizeof(*ranges); i++) {
+        is_in |= c >= ranges[i][0] && c <= ranges[i][1];
+    }
+    return is_in;
+}
+
+/* What NameChar adds to that. */
+static bool continues_name(uint32_t c)
+{
+    return c == 0xB7 || (c >= 0x300 && c <= 0x36F) || c == 0x203F || c == 0x2040;
+}
+
+/* Expat allows only the letters of the fourth edition in names. So each letter of the fifth becomes
+ * an old one of its class, followed by its number. Different names stay different. */
+static struct status *respell(struct arena *a, struct slice s, struct buf *out)
+{
+    enum { BYTE_ORDER_MARK = 0xFEFF };
+    struct pace pace = {0};
+    for (size_t at = 0, len = 0; at < s.len; at += len) {
+        uint32_t c = utf8_decode(s.data + at, s.len - at, &len);
+        if (c >= 0x80 && (begins_name(c) || continues_name(c)) && (at > 0 || c != BYTE_ORDER_MARK)) {
+            TRY(arena_reserve(a, out->len));
+            buf_printf(out, "%s%05x", begins_name(c) ? "\u00C0" : "\u00B7", c);
+        } else {
+            buf_put(out, s.data + at, len);
+        }
+        TRY(pace_add(&pace, 16));
+    }
+    return NULL;
+}
+
+static struct status *check_as(struct arena *a, struct slice s, bool is_document)
+{
+    struct status *st = parse(s, is_document);
+    if (!status_is(st, STATUS_INVALID)) {
+        return st;
+    }
+    SCOPED_BUF(text);
+    struct status *failure = respell(a, s, &text);
+    if (failure == NULL && text.len == s.len) {
+        return st;
+    }
+    status_free(st);
+    return failure != NULL ? failure : parse(buf_slice(&text), is_document);
+}
+
+/* Every document is content, also one with a DOCTYPE. */
+static struct status *check(struct arena *a, struct slice s, bool is_document)
+{
+    struct status *st = check_as(a, s, is_document);
     if (is_document || !status_is(st, STATUS_INVALID)) {
         return st;
     }
-    struct status *whole = check_as(s, true);
+    struct status *whole = check_as(a, s, true);
     bool is_neither = status_is(whole, STATUS_INVALID);
     status_free(is_neither ? whole : st);
     return is_neither ? st : whole;
 }
 
+static bool wants_document(const struct type_io *io)
+{
+    return io != NULL && io->is_xml_document;
+}
+
 FORM_READ(input)
 {
     TRY(text_input(a, TYPE_TEXT, -1, s, out));
-    return check(datum_slice(out), false);
+    return check(a, datum_slice(out), wants_document(io));
 }
 
 /* The quoted value behind a word of a declaration; empty when there is none. */
@@ -165,12 +224,14 @@ const struct type_ops type_ops_xml = {
 FUNC(fn_xml_parse)
 {
     *out = args[0];
-    return check(datum_slice(args), nargs > 1 && args[1].i != 0);
+    return check(ctx->arena, datum_slice(args),
+                 nargs > 1 ? args[1].i != 0 : wants_document(ctx->io));
 }
 
-static struct status *is_well_formed(const struct datum *d, bool is_document, struct datum *out)
+static struct status *is_well_formed(struct arena *a, const struct datum *d, bool is_document,
+                                     struct datum *out)
 {
-    struct status *st = check(datum_slice(d), is_document);
+    struct status *st = check(a, datum_slice(d), is_document);
     if (st != NULL && !status_is(st, STATUS_INVALID)) {
         return st;
     }
@@ -178,14 +239,19 @@ static struct status *is_well_formed(const struct datum *d, bool is_document, st
     return NULL;
 }
 
+FUNC(fn_xml_is_well_formed)
+{
+    return is_well_formed(ctx->arena, args, wants_document(ctx->io), out);
+}
+
 FUNC(fn_xml_is_content)
 {
-    return is_well_formed(args, false, out);
+    return is_well_formed(ctx->arena, args, false, out);
 }
 
 FUNC(fn_xml_is_document)
 {
-    return is_well_formed(args, true, out);
+    return is_well_formed(ctx->arena, args, true, out);
 }
 
 FUNC(fn_xmltext)

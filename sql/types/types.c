@@ -269,7 +269,8 @@ uint64_t type_io_key(const struct type_io *io)
     }
     uint64_t styles = (uint64_t)io->date_style | (uint64_t)io->date_order << 8 |
                       (uint64_t)io->interval_style << 16 | (uint64_t)io->float_cut << 24 |
-                      (uint64_t)io->is_bytea_escaped << 32 | (uint64_t)io->quotes_all << 33;
+                      (uint64_t)io->is_bytea_escaped << 32 | (uint64_t)io->quotes_all << 33 |
+                      (uint64_t)io->is_xml_document << 34;
     styles ^= io->search != NULL ? XXH3_64bits(io->search, sizeof(*io->search)) : 0;
     return styles ^ (io->zone != NULL ? XXH3_64bits(io->zone->name, strlen(io->zone->name)) : 0);
 }

@@ -340,6 +340,7 @@ static void read_io(struct session *s)
     io->float_cut = digits < 1 ? (uint8_t)(1 - digits) : 0;
     io->quotes_all = is_on(s, "quote_all_identifiers");
     io->is_bytea_escaped = strcmp(session_setting(s, "bytea_output"), "escape") == 0;
+    io->is_xml_document = strcmp(session_setting(s, "xmloption"), "document") == 0;
     read_search(s);
 }
 

@@ -178,6 +178,7 @@ struct type_io {
     uint8_t date_style, date_order, interval_style;
     uint8_t float_cut; /* 1 - extra_float_digits; 0: as many digits as it takes */
     bool is_bytea_escaped;
+    bool is_xml_document; /* xmloption */
     bool quotes_all;   /* quote_all_identifiers */
     bool is_before_17; /* no FEATURE_POSTGRES_17 yet: what needs it is refused */
     const struct search_settings *search; /* NULL: the defaults */

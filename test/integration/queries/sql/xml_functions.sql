@@ -71,3 +71,27 @@ commit
 drop table docs cascade
 select schema_to_xml('public', false, false, ''), schema_to_xml('public', true, true, 'urn:x'), replace(database_to_xml(false, true, '')::text, current_database(), 'db')
 select schema_to_xml('nothing', false, false, '')
+-- names of the fifth edition of XML 1.0
+SELECT '<preț oraș="Cluj">10 €</preț>'::xml, xpath('/*/@*', '<preț oraș="Cluj"/>'), xmlparse(document '<𐐀 a‿b="ț"/>'), xmlelement(name "preț")
+SELECT x, xml_is_well_formed_document(x) FROM unnest(ARRAY['<ț></ș>', '<a ț="1" ș="2"/>', '<a ț="1" ț="2"/>', '<‿a/>', '<a×/>', '<ț></À0021b>', '<?ț x?><a/>', '<a>&ț;</a>', '<!DOCTYPE ț [<!ENTITY ș "x">]><ț>&ș;</ț>', '<a/>ț']) x
+SELECT c, xml_is_well_formed('<' || chr(c) || '/>'), xml_is_well_formed('<a' || chr(c) || '/>') FROM unnest(ARRAY[183, 192, 215, 247, 767, 768, 879, 880, 894, 895, 8191, 8192, 8204, 8205, 8255, 8304, 8591, 8592, 11264, 12271, 12288, 12289, 55295, 57344, 63744, 64975, 64976, 65008, 65533, 65536, 983039, 983040]) b, generate_series(b - 1, b) c
+-- xmloption, also for plans that are cached or prepared, and for casts that shards could compute
+CREATE TABLE inbox (id int PRIMARY KEY, raw text, doc xml DEFAULT 'none'); CREATE VIEW plain AS SELECT 'text'::xml AS x, '{a}'::xml[] AS xs
+INSERT INTO inbox VALUES (1, 'words', 'words'), (2, '<a/>', '<a/><b/>')
+PREPARE formed AS SELECT count(*) FROM inbox WHERE xml_is_well_formed(raw)
+PREPARE casts AS SELECT count(*) FROM inbox WHERE raw::xml IS NOT NULL
+EXECUTE formed
+EXECUTE casts
+SELECT 'words'::xml
+SET XML OPTION DOCUMENT
+EXECUTE formed
+EXECUTE casts
+SELECT 'words'::xml
+INSERT INTO inbox VALUES (3, '', '<a/><b/>')
+SELECT ARRAY[raw]::xml[] FROM inbox WHERE id = 1
+SELECT '{a}'::xml[]
+INSERT INTO inbox (id) VALUES (4) RETURNING doc
+SELECT *, xmlparse(content 'a'), xmlconcat(doc, '<c/>'), xmlserialize(content doc AS text), xmlpi(name p), doc IS DOCUMENT FROM inbox, plain
+UPDATE inbox SET doc = xmlforest(id, raw) RETURNING doc
+RESET xmloption
+EXECUTE casts
