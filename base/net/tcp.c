@@ -27,6 +27,8 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
+#include <netinet/tcp.h>
+#include <poll.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/file.h>
@@ -44,7 +46,6 @@
 #define IOV_MAX_USED 64
 #define CLOSE_WAIT_MS 5000
 #define HANDSHAKE_MS 10000
-#define KEEPALIVE_S 60
 #define PEER_BYTES (INET6_ADDRSTRLEN + 10)
 #define DISCARD_MAX ((size_t)1 << 20)
 
@@ -208,16 +209,49 @@ static struct tcp *stream_make(struct loop *l, bool is_local)
     return t;
 }
 
-static void stream_connected(struct tcp *t)
+/* It cannot fail for an open TCP socket and a value within the limits. */
+static void set_option(uv_os_fd_t fd, int level, int name, uint32_t value, uint32_t most)
 {
-    uv_tcp_nodelay(&t->handle, 1);
-    uv_tcp_keepalive(&t->handle, 1, KEEPALIVE_S);
+    int v = (int)(value < most ? value : most);
+    (void)setsockopt(fd, level, name, &v, sizeof(v));
+}
+
+void tcp_set_liveness(struct tcp *t, struct tcp_liveness l)
+{
+    enum { IDLE_S = 60, INTERVAL_S = 1, PROBES = 10, SECONDS_MAX = 32767, PROBES_MAX = 127 };
+    uv_os_fd_t fd = -1;
+    if (t->handle.type != UV_TCP || uv_fileno((uv_handle_t *)&t->handle, &fd) != 0) {
+        return;
+    }
+    set_option(fd, IPPROTO_TCP, TCP_KEEPIDLE, l.idle_s != 0 ? l.idle_s : IDLE_S, SECONDS_MAX);
+    set_option(fd, IPPROTO_TCP, TCP_KEEPINTVL, l.interval_s != 0 ? l.interval_s : INTERVAL_S,
+               SECONDS_MAX);
+    set_option(fd, IPPROTO_TCP, TCP_KEEPCNT, l.probes != 0 ? l.probes : PROBES, PROBES_MAX);
+    set_option(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, l.unacknowledged_ms, INT_MAX);
+    set_option(fd, SOL_SOCKET, SO_KEEPALIVE, !l.sends_no_probes, 1);
+}
+
+bool tcp_peer_has_left(const struct tcp *t)
+{
+    struct pollfd p = {.events = POLLRDHUP};
+    return uv_fileno((const uv_handle_t *)&t->handle, &p.fd) == 0 && poll(&p, 1, 0) > 0;
+}
+
+static void name_peer(struct tcp *t)
+{
     struct sockaddr_storage a;
     int len = sizeof(a);
     memset(&a, 0, sizeof(a));
     if (uv_tcp_getpeername(&t->handle, (struct sockaddr *)&a, &len) == 0) {
         print_address(&a, t->peer);
     }
+}
+
+static void stream_connected(struct tcp *t)
+{
+    uv_tcp_nodelay(&t->handle, 1);
+    tcp_set_liveness(t, (struct tcp_liveness){0});
+    name_peer(t);
 }
 
 static void chunk_free(struct chunk *c)
@@ -839,7 +873,7 @@ struct tcp *tcp_attach(struct loop *l, struct tcp_detached d)
         use_tls(t, d.tls);
     }
     if (!d.is_local) {
-        stream_connected(t);
+        name_peer(t); /* The socket has kept its options. */
     }
     return t;
 }

@@ -31,6 +31,15 @@ size_t conn_limit(const struct conn *c)
 
 /* ---- events of the socket ---- */
 
+/* A stream that is being read reports its end at once, so only a paused one needs the check. */
+static void arm_check_timer(struct conn *c)
+{
+    timer_stop(&c->check_timer);
+    if (c->is_paused && c->check_ms > 0) {
+        timer_start(c->pg->loop, &c->check_timer, ms_to_ns(c->check_ms));
+    }
+}
+
 static void on_read(void *ctx, struct slice bytes)
 {
     struct conn *c = ctx;
@@ -61,6 +70,7 @@ static void on_read(void *ctx, struct slice bytes)
     } else if (input_waiting(&c->in) > PIPELINE_BYTES_MAX && !c->is_paused) {
         c->is_paused = true;
         tcp_pause(c->tcp);
+        arm_check_timer(c);
     }
 }
 
@@ -76,6 +86,26 @@ static void on_closed(void *ctx, struct status *st)
         fiber_cancel(c->fiber);
     } else {
         start_fiber(c);
+    }
+}
+
+static void on_check_timer(struct timer *t)
+{
+    struct conn *c = CONTAINER_OF(t, struct conn, check_timer);
+    if (c->is_paused && !c->is_gone && tcp_peer_has_left(c->tcp)) {
+        on_closed(c, NULL);
+    } else {
+        arm_check_timer(c);
+    }
+}
+
+void conn_liveness_changed(void *ctx, const struct tcp_liveness *l, uint64_t check_ms)
+{
+    struct conn *c = ctx;
+    if (!c->is_gone) {
+        tcp_set_liveness(c->tcp, *l);
+        c->check_ms = check_ms;
+        arm_check_timer(c);
     }
 }
 
@@ -282,6 +312,7 @@ static void on_timer(struct timer *t)
 void conn_leave_loop(struct conn *c)
 {
     timer_stop(&c->timer);
+    timer_stop(&c->check_timer);
     list_unlink(&c->link);
     c->pg->conn_count--;
     cond_broadcast(&c->pg->conn_ended);
@@ -473,6 +504,7 @@ void conn_start(struct pgwire *pg, struct tcp *tcp)
     c->pg = pg;
     c->tcp = tcp;
     c->timer.fire = on_timer;
+    c->check_timer.fire = on_check_timer;
     c->where.home = loop_index(pg->loop);
     query_init(c);
     list_push_back(&pg->conns, &c->link);

@@ -59,6 +59,8 @@ struct conn {
     struct buf out;
     struct sink sink;
     struct timer timer; /* login, or idle in transaction */
+    struct timer check_timer; /* while reading is paused: is the client still there? */
+    uint64_t check_ms;        /* client_connection_check_interval; 0 = never */
     enum conn_phase phase;
     bool is_gone;      /* the peer closed or broke */
     bool is_ending;    /* Terminate or FATAL: the rest of the input is not read */
@@ -92,6 +94,7 @@ void conn_terminate(struct conn *c, struct status *st);
 /* Of struct session_events. */
 void conn_ended(void *ctx, struct status *st);
 void conn_notified(void *ctx);
+void conn_liveness_changed(void *ctx, const struct tcp_liveness *l, uint64_t check_ms);
 /* Sends the notifications that the client may have now, as far as it takes them. */
 void conn_put_notifications(struct conn *c);
 /* For session_on_lost(). */

@@ -75,6 +75,18 @@ void tcp_pause(struct tcp *t)
     (void)t;
 }
 
+void tcp_set_liveness(struct tcp *t, struct tcp_liveness l)
+{
+    (void)t;
+    (void)l;
+}
+
+bool tcp_peer_has_left(const struct tcp *t)
+{
+    (void)t;
+    return false;
+}
+
 void tcp_resume(struct tcp *t)
 {
     (void)t;

@@ -107,6 +107,18 @@ void tcp_pause(struct tcp *t)
     t->is_paused = true;
 }
 
+void tcp_set_liveness(struct tcp *t, struct tcp_liveness l)
+{
+    (void)t;
+    (void)l;
+}
+
+bool tcp_peer_has_left(const struct tcp *t)
+{
+    (void)t;
+    return false;
+}
+
 void tcp_resume(struct tcp *t)
 {
     t->is_paused = false;

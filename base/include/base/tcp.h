@@ -71,6 +71,16 @@ size_t tcp_pending(const struct tcp *t);
 void tcp_on_drain(struct tcp *t, size_t mark, void (*on_drain)(void *ctx), void *ctx);
 /* Flushes what was written (bounded by 5 s), then closes and frees. No callback comes after. */
 void tcp_close(struct tcp *t);
+/* When the kernel gives up on a silent peer. A field that is 0 has its default: the first probe
+ * after 60 s, then ten that are 1 s apart, and the system's limit for unacknowledged data. */
+struct tcp_liveness {
+    uint32_t idle_s, interval_s, probes, unacknowledged_ms;
+    bool sends_no_probes;
+};
+/* Values beyond the kernel's limits are cut to them. A Unix socket is left as it is. */
+void tcp_set_liveness(struct tcp *t, struct tcp_liveness l);
+/* Whether the peer has closed or is lost, although its data may still wait: for a paused stream. */
+bool tcp_peer_has_left(const struct tcp *t);
 /* "127.0.0.1:5432" of the other side. */
 const char *tcp_peer(const struct tcp *t);
 

@@ -26,6 +26,11 @@ enum key {
     KEY_APPLICATION_NAME,
     KEY_OPTIONS,
     KEY_TARGET_SESSION_ATTRS,
+    KEY_KEEPALIVES,
+    KEY_KEEPALIVES_COUNT,
+    KEY_KEEPALIVES_IDLE,
+    KEY_KEEPALIVES_INTERVAL,
+    KEY_TCP_USER_TIMEOUT,
     KEY_IGNORED, /* the first of those that are accepted and have no effect */
 };
 
@@ -44,16 +49,16 @@ static const char *const key_names[] = {"host",
                                         "application_name",
                                         "options",
                                         "target_session_attrs",
-                                        "client_encoding",
-                                        "fallback_application_name",
                                         "keepalives",
                                         "keepalives_count",
                                         "keepalives_idle",
                                         "keepalives_interval",
+                                        "tcp_user_timeout",
+                                        "client_encoding",
+                                        "fallback_application_name",
                                         "replication",
                                         "sslcompression",
-                                        "sslsni",
-                                        "tcp_user_timeout"};
+                                        "sslsni"};
 
 enum { KEY_COUNT = sizeof(key_names) / sizeof(*key_names) };
 
@@ -246,6 +251,13 @@ static long number(const char *text, long if_absent, long most)
     return (end == NULL || *end == '\0') && n >= 0 && n <= most ? n : -1;
 }
 
+/* Anything but a positive number means the default. */
+static uint32_t or_default(const char *text)
+{
+    long n = number(text, 0, INT32_MAX);
+    return n > 0 ? (uint32_t)n : 0;
+}
+
 static struct status *take_hosts(const struct pairs *p, struct conninfo *c)
 {
     const char *names[CONNINFO_HOSTS_MAX] = {0}, *addresses[CONNINFO_HOSTS_MAX] = {0};
@@ -335,6 +347,11 @@ struct status *conninfo_parse(struct arena *a, const char *text, struct conninfo
         .sslrootcert = v[KEY_SSLROOTCERT],
         .sslcert = v[KEY_SSLCERT],
         .sslkey = v[KEY_SSLKEY],
+        .liveness = {.idle_s = or_default(v[KEY_KEEPALIVES_IDLE]),
+                     .interval_s = or_default(v[KEY_KEEPALIVES_INTERVAL]),
+                     .probes = or_default(v[KEY_KEEPALIVES_COUNT]),
+                     .unacknowledged_ms = or_default(v[KEY_TCP_USER_TIMEOUT]),
+                     .sends_no_probes = number(v[KEY_KEEPALIVES], 1, INT32_MAX) == 0},
         .needs_primary =
             attrs != NULL && (strcmp(attrs, "primary") == 0 || strcmp(attrs, "read-write") == 0),
     };

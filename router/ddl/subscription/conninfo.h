@@ -8,6 +8,7 @@
 #define ROUTER_DDL_SUBSCRIPTION_CONNINFO_H
 
 #include "base/arena.h"
+#include "base/tcp.h"
 
 enum { CONNINFO_HOSTS_MAX = 16 };
 
@@ -29,6 +30,7 @@ struct conninfo {
     enum ssl_mode ssl_mode;
     enum channel_binding binding;
     uint64_t connect_timeout_ms;
+    struct tcp_liveness liveness;
     bool needs_primary; /* target_session_attrs */
     const char *shown;  /* the string without its password */
 };

@@ -469,6 +469,7 @@ static struct status *open_at(struct fiber *f, struct upstream *u, const struct 
                               enum upstream_kind kind)
 {
     TRY(dial(f, u, h));
+    tcp_set_liveness(u->tcp, c->liveness);
     TRY(c->ssl_mode != SSL_DISABLE ? secure(f, u, c, h->name) : NULL);
     send_startup(u, c, name, kind);
     struct login l = {.u = u, .info = c};

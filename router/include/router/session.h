@@ -13,6 +13,7 @@
 
 struct router;
 struct session;
+struct tcp_liveness;
 
 /* How results leave. All functions run on the session's fiber; rows() may park for back-pressure.
  */
@@ -56,6 +57,9 @@ struct session_events {
     /* session_notification() has something to tell. NULL: LISTEN is refused. */
     void (*notified)(void *ctx);
     void *ctx;
+    /* tcp_keepalives_*, tcp_user_timeout or client_connection_check_interval has changed. NULL: the
+     * session has no socket of its own. */
+    void (*liveness_changed)(void *ctx, const struct tcp_liveness *l, uint64_t check_ms);
 };
 
 struct session_options {

@@ -14,6 +14,7 @@
 #include "base/check.h"
 #include "base/mem.h"
 #include "base/release.h"
+#include "base/tcp.h"
 #include "catalog/placement_rule.h"
 #include "catalog/unsupported.h"
 #include "session/functions/search_names.h"
@@ -352,6 +353,23 @@ struct status *settings_read_all(struct session *s)
     return NULL;
 }
 
+static uint32_t in_unit(struct session *s, const char *name)
+{
+    double v = 0;
+    (void)setting_in_unit(setting_find(name), session_setting(s, name), &v);
+    return (uint32_t)v;
+}
+
+static void tell_liveness(struct session *s)
+{
+    struct tcp_liveness l = {
+        .idle_s = in_unit(s, "tcp_keepalives_idle"),
+        .interval_s = in_unit(s, "tcp_keepalives_interval"),
+        .probes = (uint32_t)strtoul(session_setting(s, "tcp_keepalives_count"), NULL, 10),
+        .unacknowledged_ms = in_unit(s, "tcp_user_timeout")};
+    s->events.liveness_changed(s->events.ctx, &l, in_unit(s, "client_connection_check_interval"));
+}
+
 /* After a change: what hangs on it. */
 static void changed(struct session *s, const char *name)
 {
@@ -368,6 +386,10 @@ static void changed(struct session *s, const char *name)
         replay_give_up(s); /* a COPY under way uses the converter that a replay would replace */
     }
     read_io(s);
+    if (s->events.liveness_changed != NULL &&
+        (strncmp(name, "tcp_", 4) == 0 || strcmp(name, "client_connection_check_interval") == 0)) {
+        tell_liveness(s);
+    }
     if (s->replay.is_running) {
         return; /* the client's values do not change */
     }
