@@ -215,7 +215,8 @@
     X(options.uses_leases, FIXED, OWN, NEVER, "") \
     X(options.trusts_locks, FIXED, CARRIED, NEVER, "") \
     X(options.finalize_rides, FIXED, CARRIED, NEVER, "") \
-    X(options.lock_timeout_ms, FIXED, CARRIED, NEVER, "") \
+    X(options.lock_timeout_ms, DERIVED, CARRIED, NEVER, "from settings") \
+    X(options.deadlock_timeout_ms, DERIVED, CARRIED, NEVER, "from settings") \
     X(options.conflict, UNSEEN, OWN, NEVER, "") \
     X(options.reading, UNSEEN, OWN, NEVER, "") \
     X(options.calls, UNSEEN, OWN, NEVER, "") \

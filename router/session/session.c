@@ -547,6 +547,7 @@ struct status *session_need_txn(struct session *s, bool is_single_statement, boo
         .implicit = is_single_statement && !session_in_block(s),
     };
     o.lock_timeout_ms = settings_values(s)->lock_timeout_ms;
+    o.deadlock_timeout_ms = settings_values(s)->deadlock_timeout_ms;
     o.conflict = &s->conflict;
     o.reading = tenant_reading(s);
     o.quota = tenant_quota(s);

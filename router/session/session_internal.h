@@ -383,6 +383,8 @@ struct session_values { /* settings that each statement looks at, as they are me
     unsigned audited;              /* log_statement, as AUDIT_... */
     uint64_t lock_timeout_ms, statement_timeout_ms, transaction_timeout_ms, idle_session_timeout_ms,
         idle_in_transaction_ms;
+    uint32_t deadlock_timeout_ms; /* 0: it is not set */
+    uint32_t logged_wait_ms;      /* log_lock_waits: how long a wait must last; 0: off */
 };
 
 struct session_sequence { /* currval(): restore.c */

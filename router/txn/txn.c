@@ -176,6 +176,12 @@ void txn_read_newest(struct txn *t, bool is_on)
     t->reads_newest = is_on;
 }
 
+void txn_set_timeouts(struct txn *t, uint64_t lock_timeout_ms, uint32_t deadlock_timeout_ms)
+{
+    t->options.lock_timeout_ms = lock_timeout_ms;
+    t->options.deadlock_timeout_ms = deadlock_timeout_ms;
+}
+
 void txn_cannot_rerun(struct txn *t)
 {
     t->cannot_rerun = true;
@@ -338,6 +344,7 @@ void txn_fill_ref(struct txn *t, const struct participant *p, struct txn_ref *ou
     out->ref.read_only = t->options.read_only;
     out->ref.coordinator_node = t->lender.node_id != 0 ? t->lender.node_id : t->router->node_id;
     out->ref.lock_timeout_ms = t->options.lock_timeout_ms;
+    out->ref.deadlock_timeout_ms = t->options.deadlock_timeout_ms;
     out->ref.statement = txn_wire_command(t->command);
     out->ref.cannot_rerun = t->cannot_rerun || t->may_not_repeat;
 }

@@ -31,6 +31,7 @@ struct lock;
 struct lock_owner {
     struct txn_id id;
     uint64_t start;   /* snapshot: the younger one is a deadlock's victim; 0 = none, youngest */
+    uint32_t deadlock_timeout_ms; /* of its session; 0: not set */
     uint64_t pending; /* lowest timestamp its writes may commit at; 0 = open */
     bool is_closing;  /* P6: refused once; new reads wait for its next attempt */
     bool is_known_committed; /* F3: prepared, and Finalize(commit) has come */

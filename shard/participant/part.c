@@ -539,6 +539,7 @@ struct status *part_workspace(struct part *p, const Sherd__V1__TxnRef *ref, bool
     if (w->owner.start == 0) { /* a reservation may come before the snapshot */
         w->owner.start = ref->start;
     }
+    w->owner.deadlock_timeout_ms = ref->deadlock_timeout_ms;
     w->statement = ref->statement;
     w->cannot_rerun |= ref->cannot_rerun;
     w->last_used_ns = loop_now_ns(p->env->loop);

@@ -77,6 +77,7 @@ struct txn_options {
     bool trusts_locks;   /* W13 */
     bool finalize_rides; /* F6 */
     uint64_t lock_timeout_ms;
+    uint32_t deadlock_timeout_ms;  /* 0: the session has not set it */
     struct txn_conflict *conflict; /* is kept up to date until the transaction ends; or NULL */
     struct txn_reading *reading;   /* the same */
     struct txn_calls *calls;       /* the same; txn/calls.h */
@@ -97,6 +98,8 @@ bool txn_commit_is_sent(const struct txn *t);
 /* The same, and waits for the participants. True: one of them had lost its workspace before;
  * nothing else need have been in the transaction's way. */
 bool txn_rollback_lost(struct fiber *f, struct txn *t);
+/* Changes these two options for the waits that begin from now on. */
+void txn_set_timeouts(struct txn *t, uint64_t lock_timeout_ms, uint32_t deadlock_timeout_ms);
 enum txn_isolation txn_isolation(const struct txn *t);
 bool txn_has_writes(const struct txn *t);
 uint64_t txn_as_of(const struct txn *t); /* 0 = reads at the present */

@@ -236,6 +236,14 @@ struct encoding *session_encoding(struct session *s)
     return s->encoding;
 }
 
+/* 0 unless somebody has set it. PostgreSQL's least value is 1 ms. */
+static uint32_t deadlock_timeout_ms(struct session *s)
+{
+    const struct session_setting *v = find_value(s, "deadlock_timeout");
+    uint64_t ms = settings_ms(s, "deadlock_timeout");
+    return v == NULL || v->value == NULL ? 0 : ms > 0 ? (uint32_t)ms : 1;
+}
+
 const struct session_values *settings_values(struct session *s)
 {
     struct session_values *v = &s->values;
@@ -246,6 +254,7 @@ const struct session_values *settings_values(struct session *s)
         const char *moves = session_setting(s, "sherd.move_session");
         const char *forwards = session_setting(s, "sherd.forward_calls");
         const struct session_setting *level = find_value(s, "default_transaction_isolation");
+        uint32_t deadlock_ms = deadlock_timeout_ms(s);
         read_encoding(s);
         *v = (struct session_values){
             .is_known = true,
@@ -292,6 +301,8 @@ const struct session_values *settings_values(struct session *s)
                        : strcmp(logged, "mod") == 0 ? AUDIT_WRITE
                                                     : 0,
             .lock_timeout_ms = settings_ms(s, "lock_timeout"),
+            .deadlock_timeout_ms = deadlock_ms,
+            .logged_wait_ms = !is_on(s, "log_lock_waits") ? 0 : deadlock_ms != 0 ? deadlock_ms : 1000,
             .statement_timeout_ms = settings_ms(s, "statement_timeout"),
             .transaction_timeout_ms = settings_ms(s, "transaction_timeout"),
             .idle_session_timeout_ms = settings_ms(s, "idle_session_timeout"),
@@ -386,6 +397,11 @@ static void changed(struct session *s, const char *name)
         replay_give_up(s); /* a COPY under way uses the converter that a replay would replace */
     }
     read_io(s);
+    if (s->txn != NULL &&
+        (strcmp(name, "lock_timeout") == 0 || strcmp(name, "deadlock_timeout") == 0)) {
+        const struct session_values *v = settings_values(s);
+        txn_set_timeouts(s->txn, v->lock_timeout_ms, v->deadlock_timeout_ms);
+    }
     if (s->events.liveness_changed != NULL &&
         (strncmp(name, "tcp_", 4) == 0 || strcmp(name, "client_connection_check_interval") == 0)) {
         tell_liveness(s);
