@@ -5,6 +5,7 @@
 #include "base/mem.h"
 #include "base/scoped.h"
 #include "plan/simplify.h"
+#include "session/settings/backslash_quote.h"
 
 #include <stdlib.h>
 
@@ -334,6 +335,7 @@ static struct status *run_dynamic(struct statement *x, const struct pl_query *q)
         return status_sql(INVALID, "22004", "query string argument of EXECUTE is null");
     }
     TRY(dynamic_arguments(fr, q->using, sink));
+    TRY(backslash_quote_check(fr->s, slice_str(text)));
     TRY(pl_sql_error(parse_sql(fr->f, slice_str(text), &x->parsed), text, PL_STATEMENT, 0));
     arena_on_free(fr->scratch, free_parsed, x->parsed);
     fr->fuel = 0;

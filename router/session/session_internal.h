@@ -651,6 +651,8 @@ struct status *settings_statement(struct fiber *f, struct session *s, const void
                                   struct sink *sink) STATUS_MUST_CHECK;
 /* Of the transaction under way, or what the next one begins with. */
 struct session_modes settings_modes(struct session *s);
+/* By the session, its connection or a stored setting, even if to the default. */
+bool settings_is_set(struct session *s, const char *name);
 uint64_t settings_ms(struct session *s, const char *name);
 const struct session_values *settings_values(struct session *s);
 bool settings_parse_ms(const char *text, uint64_t *out); /* "250", "5s", "1min" */

@@ -4,6 +4,7 @@
  * the same then, since the client has been told.
  */
 #include "session_internal.h"
+#include "settings/backslash_quote.h"
 
 #include "custom_plan.h"
 #include "session/functions/row_addresses.h"
@@ -182,6 +183,7 @@ static struct status *prepare(struct fiber *f, struct session *s, struct slice n
                               struct slice sql, const type_oid *param_types, int nparams)
 {
     TRY(name_is_free(s, name));
+    TRY(backslash_quote_check(s, sql));
     struct prepared *p = prepared_new(name, sql, param_types, nparams);
     p->prepared_us = name.len > 0 ? session_wall_us(s) : 0;
     struct status *st = NULL;

@@ -14,6 +14,7 @@
  */
 #include "parse_depth.h"
 
+#include "analyze/analyze_limits.h"
 #include "base/buf.h"
 
 #include <ctype.h>
@@ -38,6 +39,7 @@ struct depth_scan {
     struct buf around;  /* the other open groups, outermost first */
     int depth;          /* how many these are */
     bool follows_dot;   /* a keyword is only a name here */
+    bool has_escaped_quote;
     int max_nesting, max_chain;
     const uint8_t *run_end; /* of the operator characters around p */
     size_t run_work;        /* characters that the lexer looks at again and again */
@@ -61,6 +63,7 @@ static void skip_quoted(struct depth_scan *s, uint8_t quote, bool backslash)
     s->p++;
     while (s->p < s->end) {
         if (backslash && *s->p == '\\') {
+            s->has_escaped_quote |= s->p + 1 < s->end && s->p[1] == quote;
             s->p += 2;
             continue;
         }
@@ -290,7 +293,7 @@ static void scan_token(struct depth_scan *s)
     s->follows_dot = c == '.';
 }
 
-void parse_depth(struct slice sql, int nesting_max, int chain_max, int *out_nesting, int *out_chain)
+static struct depth_scan scan(struct slice sql, int nesting_max, int chain_max)
 {
     struct depth_scan s = {.p = sql.data, .end = sql.data + sql.len, .run_end = sql.data};
     while (s.p < s.end && s.max_nesting <= nesting_max && s.max_chain <= chain_max &&
@@ -306,6 +309,18 @@ void parse_depth(struct slice sql, int nesting_max, int chain_max, int *out_nest
         }
     }
     buf_deinit(&s.around);
+    return s;
+}
+
+bool parse_has_escaped_quote(struct slice sql)
+{
+    /* The parser refuses a text beyond these limits. */
+    return scan(sql, PARSE_NESTING_MAX, PARSE_CHAIN_MAX).has_escaped_quote;
+}
+
+void parse_depth(struct slice sql, int nesting_max, int chain_max, int *out_nesting, int *out_chain)
+{
+    struct depth_scan s = scan(sql, nesting_max, chain_max);
     *out_nesting = s.max_nesting;
     *out_chain = s.run_work > RUN_WORK_MAX ? INT_MAX : s.max_chain;
 }

@@ -12,5 +12,7 @@
  * long count as a chain beyond the limit. */
 void parse_depth(struct slice sql, int nesting_max, int chain_max, int *out_nesting,
                  int *out_chain);
+/* Whether an E'...' string in it writes a quote as \'. */
+bool parse_has_escaped_quote(struct slice sql);
 
 #endif

@@ -202,6 +202,12 @@ bool settings_parse_ms(const char *text, uint64_t *out)
     return !status_consume(setting_parse_ms("", text, out));
 }
 
+bool settings_is_set(struct session *s, const char *name)
+{
+    const struct session_setting *v = find_value(s, name);
+    return v != NULL && v->value != NULL;
+}
+
 uint64_t settings_ms(struct session *s, const char *name)
 {
     uint64_t ms = 0;
@@ -239,9 +245,8 @@ struct encoding *session_encoding(struct session *s)
 /* 0 unless somebody has set it. PostgreSQL's least value is 1 ms. */
 static uint32_t deadlock_timeout_ms(struct session *s)
 {
-    const struct session_setting *v = find_value(s, "deadlock_timeout");
     uint64_t ms = settings_ms(s, "deadlock_timeout");
-    return v == NULL || v->value == NULL ? 0 : ms > 0 ? (uint32_t)ms : 1;
+    return !settings_is_set(s, "deadlock_timeout") ? 0 : ms > 0 ? (uint32_t)ms : 1;
 }
 
 const struct session_values *settings_values(struct session *s)
