@@ -267,6 +267,8 @@ struct status *coerce_bool(struct analyzer *z, struct expr *e, const char *place
                            struct expr **out) STATUS_MUST_CHECK;
 /* Value of an immutable call of constants, or e itself. */
 struct expr *fold(struct analyzer *z, struct expr *e);
+/* Edits from one name to the other, or more than `max`. */
+int name_distance(const char *a, const char *b, int max);
 int node_location(const PgQuery__Node *n);       /* of the kinds that errors point at; else -1 */
 const char *column_name(const PgQuery__Node *n); /* PostgreSQL's choice of a result column's name */
 

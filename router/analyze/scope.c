@@ -171,8 +171,7 @@ static int min3(int a, int b, int c)
     return m < c ? m : c;
 }
 
-/* Edits from one name to the other, or more than `max`. */
-static int name_distance(const char *a, const char *b, int max)
+int name_distance(const char *a, const char *b, int max)
 {
     size_t n = strlen(a), m = strlen(b);
     if (n > 63 || m > 63) {

@@ -23,6 +23,7 @@
 #include "base/turn.h"
 #include "ddl/type/collations.h"
 #include "extension.h"
+#include "option_warnings.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -678,6 +679,7 @@ struct status *ddl_execute(struct fiber *f, struct exec *x, const struct parsed 
     st = st != NULL ? st : schema_dismiss_readers(f, x->schema);
     if (st == NULL) {
         *out_tag = d.tag;
+        options_warn(&d, parsed_node(p, i));
     }
     return st;
 }

@@ -2,6 +2,7 @@
 #ifndef ROUTER_DDL_HOOKS_H
 #define ROUTER_DDL_HOOKS_H
 
+#include "analyze/effect.h"
 #include "catalog/acl.h"
 
 struct ddl_session_hooks {
@@ -18,8 +19,8 @@ struct ddl_session_hooks {
     /* The session has temporary tables in that schema; ends_by_commit: one has ON COMMIT. */
     void (*use_temporary)(struct session *s, uint32_t schema_id, bool ends_by_commit);
     /* Validates a VariableSetStmt without applying it, and gives it as "name=value". */
-    struct status *(*check_setting)(struct session *s, const void *set, struct arena *a,
-                                    char **out);
+    struct status *(*check_setting)(struct session *s, const void *set, enum setting_scope scope,
+                                    struct arena *a, char **out);
     /* Checks the body of a routine that the transaction's catalog has, by check_function_bodies. */
     struct status *(*validate_routine)(struct fiber *f, struct session *s,
                                        const Sherd__V1__RoutineDesc *r);

@@ -5,6 +5,7 @@
  */
 #include "ddl.h"
 
+#include "analyze/option_rows.h"
 #include "catalog/names.h"
 #include "router_internal.h"
 
@@ -16,17 +17,12 @@
 #include "stats/stats.h"
 #include "vacuum.h"
 
-static struct status *check_words(const char *what, size_t n, PgQuery__Node **options,
-                                  const char *const *known)
+static struct status *check_words(enum option_kind kind, size_t n, PgQuery__Node **options)
 {
     for (size_t i = 0; i < n; i++) {
         const char *name = options[i]->def_elem->defname;
-        int k = 0;
-        while (known[k] != NULL && strcmp(known[k], name) != 0) {
-            k++;
-        }
-        if (known[k] == NULL) {
-            return status_sql(INVALID, "42601", "unrecognized %s option \"%s\"", what, name);
+        if (option_effect(kind, name) == NULL) {
+            return status_sql(INVALID, "42601", "unrecognized %s \"%s\"", option_noun(kind), name);
         }
     }
     return NULL;
@@ -145,14 +141,9 @@ static struct status *maintain_database(struct ddl *d, const PgQuery__VacuumStmt
 
 struct status *ddl_vacuum(struct ddl *d, const PgQuery__VacuumStmt *s)
 {
-    static const char *const of_vacuum[] = {
-        "full", "freeze", "verbose", "analyze", "disable_page_skipping", "skip_locked",
-        "index_cleanup", "truncate", "parallel", "process_toast", "process_main",
-        "skip_database_stats", "only_database_stats", "buffer_usage_limit", NULL};
-    static const char *const of_analyze[] = {"verbose", "skip_locked", "buffer_usage_limit", NULL};
-    const char *what = s->is_vacuumcmd ? "VACUUM" : "ANALYZE";
-    d->tag = what;
-    TRY(check_words(what, s->n_options, s->options, s->is_vacuumcmd ? of_vacuum : of_analyze));
+    d->tag = s->is_vacuumcmd ? "VACUUM" : "ANALYZE";
+    TRY(check_words(s->is_vacuumcmd ? OPTIONS_OF_VACUUM : OPTIONS_OF_ANALYZE, s->n_options,
+                    s->options));
     struct vacuum vacuum = {.is_full = is_on(s->n_options, s->options, "full"),
                             .is_verbose = is_on(s->n_options, s->options, "verbose")};
     bool does_nothing = is_on(s->n_options, s->options, "only_database_stats");
@@ -186,10 +177,9 @@ struct status *ddl_vacuum(struct ddl *d, const PgQuery__VacuumStmt *s)
 
 struct status *ddl_reindex(struct ddl *d, const PgQuery__ReindexStmt *s)
 {
-    static const char *const known[] = {"verbose", "concurrently", "tablespace", NULL};
     struct relation r;
     d->tag = "REINDEX";
-    TRY(check_words("REINDEX", s->n_params, s->params, known));
+    TRY(check_words(OPTIONS_OF_REINDEX, s->n_params, s->params));
     /* What cannot be part of a transaction block need not be atomic, and keeps no table locked. */
     struct reindex_options options = {.is_online = reindex_forbids_block(s) != NULL,
                                       .is_verbose = is_on(s->n_params, s->params, "verbose")};
@@ -226,10 +216,8 @@ struct status *ddl_reindex(struct ddl *d, const PgQuery__ReindexStmt *s)
 
 const char *reindex_forbids_block(const PgQuery__ReindexStmt *s)
 {
-    for (size_t i = 0; i < s->n_params; i++) {
-        if (strcmp(s->params[i]->def_elem->defname, "concurrently") == 0) {
-            return "REINDEX CONCURRENTLY";
-        }
+    if (is_on(s->n_params, s->params, "concurrently")) {
+        return "REINDEX CONCURRENTLY";
     }
     switch (s->kind) {
     case PG_QUERY__REINDEX_OBJECT_TYPE__REINDEX_OBJECT_SCHEMA:
@@ -247,10 +235,9 @@ const char *reindex_forbids_block(const PgQuery__ReindexStmt *s)
 
 struct status *ddl_cluster(struct ddl *d, const PgQuery__ClusterStmt *s)
 {
-    static const char *const known[] = {"verbose", NULL};
     struct relation r;
     d->tag = "CLUSTER";
-    TRY(check_words("CLUSTER", s->n_params, s->params, known));
+    TRY(check_words(OPTIONS_OF_CLUSTER, s->n_params, s->params));
     if (s->relation == NULL) {
         return NULL;
     }

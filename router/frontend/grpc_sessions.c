@@ -20,6 +20,7 @@ struct remote_session {
     uint64_t used_ns;
     int users; /* requests that hold or wait for it */
     bool is_closed;
+    bool is_warned; /* of its settings. The reply to OpenSession has no room for that. */
     struct copy_feed feed;
     UT_hash_handle hh;
 };
@@ -384,6 +385,10 @@ struct status *grpc_session_execute(struct fiber *f, struct router *router, void
     }
     struct grpc_sink g;
     grpc_sink_init(&g, c->relay, s, q, r != NULL ? &r->feed : NULL);
+    if (r != NULL && !r->is_warned) {
+        r->is_warned = true;
+        session_warn_of_options(s, &g.sink);
+    }
     struct execution x = {router, s, q, &g};
     struct status *st = session_run(f, s, execute, &x);
     grpc_sink_deinit(&g);

@@ -227,6 +227,7 @@ static void login(struct fiber *f, struct conn *c)
     if (c->startup->warning != NULL) {
         put_error(&c->out, 'N', "WARNING", c->startup->warning);
     }
+    session_warn_of_options(c->session, &c->sink);
     put_parameters(c);
     size_t at = message_begin(&c->out, 'K');
     buf_put_u32(&c->out, session_id(c->session));

@@ -322,6 +322,24 @@ static const char *preset_type(const char *value)
     return strchr(value, '.') != NULL ? "real" : "integer";
 }
 
+/* The setting's mark, for extra_desc. */
+static const char *effect_text(struct row_maker *m, const struct effect *e)
+{
+    switch (e->kind) {
+    case EFFECT_WORKS:
+        return e->scope == SCOPE_SESSION    ? "Works."
+               : e->scope == SCOPE_DATABASE ? "Works with ALTER DATABASE and ALTER SYSTEM."
+                                            : "Works with ALTER SYSTEM.";
+    case EFFECT_HARMLESS:
+        return arena_printf(m->a, "Harmless. %s", e->text);
+    case EFFECT_WARNS:
+        return arena_printf(m->a, "Warns. %s", e->text);
+    case EFFECT_NONE:
+        break;
+    }
+    return NULL;
+}
+
 static void setting_row(struct row_maker *m, const struct setting_def *d, const char *value)
 {
     bool is_integer =
@@ -332,7 +350,7 @@ static void setting_row(struct row_maker *m, const struct setting_def *d, const 
     put_text(m, d->unit);
     put_text(m, d->kind == SETTING_FIXED ? "Preset Options" : "Client Connection Defaults");
     put_text(m, ""); /* short_desc, which is never NULL in PostgreSQL */
-    put_null(m);
+    put_text(m, effect_text(m, &d->effect));
     put_text(m, d->kind == SETTING_FIXED          ? "internal"
                 : setting_needs_superuser(d->name) ? "superuser"
                                                    : "user");

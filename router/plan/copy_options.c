@@ -4,6 +4,7 @@
  */
 #include "copy_options.h"
 
+#include "analyze/option_rows.h"
 #include "router/encoding.h"
 
 #include <assert.h>
@@ -157,7 +158,7 @@ static struct status *one_option(struct analyzer *z, const PgQuery__DefElem *d,
     while (i < OPTION_COUNT && strcmp(d->defname, names[i]) != 0) {
         i++;
     }
-    if (i == OPTION_COUNT) {
+    if (i == OPTION_COUNT || option_effect(OPTIONS_OF_COPY, d->defname) == NULL) {
         return at(z, status_sql(INVALID, "42601", "option \"%s\" not recognized", d->defname),
                   d->location);
     }

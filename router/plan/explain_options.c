@@ -1,6 +1,8 @@
 /* See explain_options.h. The errors are PostgreSQL's. */
 #include "explain_options.h"
 
+#include "analyze/option_rows.h"
+#include "base/check.h"
 #include "catalog/names.h"
 
 #include <string.h>
@@ -46,6 +48,9 @@ static struct status *read_choice(const PgQuery__DefElem *d, const char *const *
 
 static struct status *read_option(const PgQuery__DefElem *d, struct explain_options *o)
 {
+    if (option_effect(OPTIONS_OF_EXPLAIN, d->defname) == NULL) {
+        return status_sql(INVALID, "42601", "unrecognized EXPLAIN option \"%s\"", d->defname);
+    }
     const struct {
         const char *name;
         bool *value;
@@ -65,9 +70,7 @@ static struct status *read_option(const PgQuery__DefElem *d, struct explain_opti
         o->format = (enum explain_format)choice;
         return NULL;
     }
-    if (strcmp(d->defname, "serialize") != 0) {
-        return status_sql(INVALID, "42601", "unrecognized EXPLAIN option \"%s\"", d->defname);
-    }
+    ASSERT(strcmp(d->defname, "serialize") == 0);
     choice = SERIALIZE_TEXT;
     if (d->arg != NULL) {
         TRY(read_choice(d, (const char *const[]){"none", "text", "binary", "off", NULL}, &choice));

@@ -16,6 +16,7 @@
 
 #include "session_internal.h"
 
+#include "analyze/effect.h"
 #include "catalog/acl.h"
 
 /* LOGIN and CONNECT. */
@@ -61,8 +62,8 @@ void identity_censor(const struct session *s, struct status *st);
 void identity_after_commit(struct fiber *f, struct session *s);
 
 /* settings.c: "name=value" as a SET (PgQuery__VariableSetStmt) would make it, without doing so. */
-struct status *settings_assignment(struct session *s, const void *set, struct arena *a,
-                                   char **out) STATUS_MUST_CHECK;
+struct status *settings_assignment(struct session *s, const void *set, enum setting_scope scope,
+                                   struct arena *a, char **out) STATUS_MUST_CHECK;
 /* Stored settings lie below all that the client has set itself. */
 void settings_forget_stored(struct session *s);
 struct status *settings_take_stored(struct session *s, const char *name,

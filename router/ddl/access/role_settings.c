@@ -15,7 +15,8 @@ static struct status *may_reset_all(struct ddl *d, const Sherd__V1__AccessDesc *
         char *none = NULL;
         reset.kind = PG_QUERY__VARIABLE_SET_KIND__VAR_RESET;
         reset.name = arena_strndup(d->a, old->settings[i], strcspn(old->settings[i], "="));
-        TRY(ddl_hooks(d)->session.check_setting(d->x->env.session, &reset, d->a, &none));
+        TRY(ddl_hooks(d)->session.check_setting(d->x->env.session, &reset, SCOPE_CLUSTER, d->a,
+                                                &none));
     }
     return NULL;
 }
@@ -29,7 +30,9 @@ static struct status *change(struct ddl *d, uint32_t role, const char *database,
     TRY(ddl_need_rights(d));
     TRY(database[0] != '\0' ? acl_of_name(&d->x->env, ACL_DATABASE, database, &db) : NULL);
     TRY(role == 0 ? acl_need_owner(ddl_actor(d), db) : NULL);
-    TRY(ddl_hooks(d)->session.check_setting(d->x->env.session, set, d->a, &fresh));
+    enum setting_scope scope = db.id.object != 0 ? SCOPE_DATABASE : SCOPE_CLUSTER;
+    TRY(ddl_hooks(d)->session.check_setting(d->x->env.session, set,
+                                            role != 0 ? SCOPE_SESSION : scope, d->a, &fresh));
     if (fresh != NULL) {
         TRY(placement_check_setting(d, role, db.id.object, &fresh));
     }

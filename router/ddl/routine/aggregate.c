@@ -6,27 +6,6 @@
 
 #include <strings.h>
 
-static const char *const known_options[] = {"basetype",
-                                            "sfunc",
-                                            "stype",
-                                            "sspace",
-                                            "finalfunc",
-                                            "initcond",
-                                            "msfunc",
-                                            "minvfunc",
-                                            "mstype",
-                                            "msspace",
-                                            "minitcond",
-                                            "mfinalfunc",
-                                            "sortop",
-                                            "finalfunc_extra",
-                                            "finalfunc_modify",
-                                            "parallel",
-                                            "combinefunc",
-                                            "mfinalfunc_extra",
-                                            "mfinalfunc_modify",
-                                            NULL};
-
 struct aggregate {
     struct ddl *d;
     const PgQuery__DefineStmt *s;
@@ -285,7 +264,7 @@ struct status *ddl_create_aggregate(struct ddl *d, const PgQuery__DefineStmt *s)
     r->body = arena_strdup(d->a, "aggregate_dummy"); /* what pg_proc shows */
     r->aggregate = ARENA_NEW(d->a, Sherd__V1__AggregateDesc);
     sherd__v1__aggregate_desc__init(r->aggregate);
-    define_warn_unknown(d, s, "aggregate", known_options);
+    define_warn_unknown(d, s, OPTIONS_OF_AGGREGATE);
     TRY(read_inputs(&a));
     a.ntypes = 1 + routine_input_types(r, a.types + 1);
     TRY(read_choice(&a, option(&a, "", "parallel"), parallel, &r->parallel));

@@ -40,19 +40,14 @@ const PgQuery__DefElem *define_option(PgQuery__Node *const *options, size_t n, c
     return NULL;
 }
 
-void define_warn_unknown(struct ddl *d, const PgQuery__DefineStmt *s, const char *noun,
-                         const char *const *known)
+void define_warn_unknown(struct ddl *d, const PgQuery__DefineStmt *s, enum option_kind kind)
 {
     for (size_t i = 0; i < s->n_definition; i++) {
         const char *name = s->definition[i]->def_elem->defname;
-        const char *const *k = known;
-        while (*k != NULL && strcmp(*k, name) != 0) {
-            k++;
-        }
-        if (*k == NULL) {
+        if (option_effect(kind, name) == NULL) {
             env_notice(
                 &d->x->env,
-                status_sql(INVALID, "42601", "%s attribute \"%s\" not recognized", noun, name),
+                status_sql(INVALID, "42601", "%s \"%s\" not recognized", option_noun(kind), name),
                 "WARNING");
         }
     }

@@ -7,6 +7,7 @@
 #ifndef ROUTER_DDL_ROUTINE_DEFINE_H
 #define ROUTER_DDL_ROUTINE_DEFINE_H
 
+#include "analyze/option_rows.h"
 #include "routine.h"
 
 #include "catalog/routine_names.h"
@@ -21,9 +22,8 @@ struct status *ddl_define(struct ddl *d, const PgQuery__DefineStmt *s) STATUS_MU
 
 /* The last option of that name, or NULL. */
 const PgQuery__DefElem *define_option(PgQuery__Node *const *options, size_t n, const char *name);
-/* Warns of each option that is not in `known`, which ends with NULL. */
-void define_warn_unknown(struct ddl *d, const PgQuery__DefineStmt *s, const char *noun,
-                         const char *const *known);
+/* Warns of each option that this kind does not have. */
+void define_warn_unknown(struct ddl *d, const PgQuery__DefineStmt *s, enum option_kind kind);
 /* The value of an option as the name of a function or an operator. */
 struct status *define_name(const PgQuery__DefElem *e, struct type_ref *out) STATUS_MUST_CHECK;
 /* The value of an option as a type, in an input parameter without a name. */

@@ -9,10 +9,6 @@
 #include "catalog/mentions.h"
 #include "ddl/access/access.h"
 
-static const char *const known_options[] = {"leftarg",    "rightarg", "function", "procedure",
-                                            "commutator", "negator",  "restrict", "join",
-                                            "hashes",     "merges",   NULL};
-
 /* ---- finding one ---- */
 
 static type_oid left_type(const Sherd__V1__RoutineDesc *r)
@@ -223,7 +219,7 @@ struct status *ddl_create_operator(struct ddl *d, const PgQuery__DefineStmt *s)
     r->kind = SHERD__V1__ROUTINE_KIND__ROUTINE_OPERATOR;
     r->operator_desc = ARENA_NEW(d->a, Sherd__V1__OperatorDesc);
     sherd__v1__operator_desc__init(r->operator_desc);
-    define_warn_unknown(d, s, "operator", known_options);
+    define_warn_unknown(d, s, OPTIONS_OF_OPERATOR);
     TRY(read_function(d, s, r));
     TRY(read_estimators(d, options, n, r->operator_desc));
     TRY(check_options(r, options, n));

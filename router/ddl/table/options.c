@@ -4,6 +4,7 @@
  * taken, and a wrong one told, as PostgreSQL does.
  */
 #include "alter.h"
+#include "analyze/option_rows.h"
 #include "catalog/row_ttl.h"
 #include "ddl/ddl.h"
 
@@ -150,17 +151,9 @@ static struct status *check_options(struct ddl *d, const struct parameter *known
 
 bool table_option_has_effect(const PgQuery__DefElem *e)
 {
-    static const char *const used[] = {"gc_ttl", "past_reads", "autovacuum_enabled",
-                                       "replicas", "regions", "leader_region",
-                                       "autovacuum_analyze_threshold",
-                                       "autovacuum_analyze_scale_factor"};
+    const struct effect *effect = option_effect(OPTIONS_OF_STORAGE, e->defname);
     bool is_toast = e->defnamespace != NULL && e->defnamespace[0] != '\0';
-    for (size_t i = 0; !is_toast && i < sizeof(used) / sizeof(*used); i++) {
-        if (strcmp(e->defname, used[i]) == 0) {
-            return true;
-        }
-    }
-    return !is_toast && row_ttl_is_option(e->defname);
+    return !is_toast && effect != NULL && effect->kind == EFFECT_WORKS;
 }
 
 bool table_option_is_known(const PgQuery__DefElem *e)

@@ -110,6 +110,8 @@ void session_cancel(struct router *r, uint32_t id, uint64_t secret);
 void session_cancel_by_key(struct fiber *f, struct router *r, uint32_t pid, uint32_t key);
 struct status *session_set(struct session *s, struct slice name,
                            struct slice value) STATUS_MUST_CHECK;
+/* Tells the sink which of those that came through session_set() lack their effect. */
+void session_warn_of_options(struct session *s, struct sink *sink);
 /* NULL: no such setting. */
 const char *session_setting(struct session *s, const char *name);
 /* Whether sherd.postgres_version is 17. Otherwise it is 15. */

@@ -1,13 +1,13 @@
 /*
  * The settings that there are: names, defaults, which values they take. Private to session/.
  *
- * Most of PostgreSQL's settings change no answer here (its planner's costs, its memory, its log):
- * they are checked, kept and shown, so that the programs that send them work. Those that would
- * change an answer either do so, or take only the values that hold here.
+ * Many of PostgreSQL's settings change nothing here. They are checked, kept and shown, so that the
+ * programs that send them work, and the mark of each row (analyze/effect.h) says which they are.
  */
 #ifndef ROUTER_SESSION_SETTING_ROWS_H
 #define ROUTER_SESSION_SETTING_ROWS_H
 
+#include "analyze/effect.h"
 #include "base/status.h"
 
 struct zone;
@@ -39,11 +39,15 @@ struct setting_def {
     double min, max;
     const char *unit;
     const char *choices;
+    struct effect effect;
 };
 
 const struct setting_def *setting_find(const char *name); /* in any case; NULL: unknown */
 /* The n-th, in order of name; NULL after the last. */
 const struct setting_def *setting_at(size_t n);
+/* As these two, but with the names that the server reads although pg_settings lacks them. */
+const struct setting_def *setting_marked(const char *name);
+const struct setting_def *setting_marked_at(size_t n);
 /* Whether pg_settings and SHOW ALL have it. SET and SHOW take those of both versions. */
 bool setting_is_listed(const struct setting_def *d, bool is_postgres_17);
 /* Whether it takes the value: *out is what is to be kept, the caller's (mem_free). was: its value

@@ -9,6 +9,7 @@
 #include "node_settings.h"
 #include "session/forward/guest.h"
 #include "setting_rows.h"
+#include "setting_warnings.h"
 
 #include "base/audit.h"
 #include "base/check.h"
@@ -567,6 +568,9 @@ static struct status *set_value(struct session *s, const char *name, const char 
     if (is_other) {
         changed(s, v->name);
     }
+    if (value != NULL && scope != SET_AT_ONCE) { /* else see session_warn_of_options() */
+        setting_warn(s, name, v->value, SCOPE_SESSION);
+    }
     return NULL;
 }
 
@@ -809,7 +813,8 @@ static struct status *args_text(const PgQuery__VariableSetStmt *x, struct buf *o
     return NULL;
 }
 
-struct status *settings_assignment(struct session *s, const void *set, struct arena *a, char **out)
+struct status *settings_assignment(struct session *s, const void *set, enum setting_scope scope,
+                                   struct arena *a, char **out)
 {
     const PgQuery__VariableSetStmt *x = set;
     const struct setting_def *d = setting_find(x->name);
@@ -832,9 +837,11 @@ struct status *settings_assignment(struct session *s, const void *set, struct ar
     TRY(value == NULL ? unrecognized_setting(x->name)
         : d != NULL   ? setting_check(d, x->name, value, now, &checked)
                       : NULL);
+    const char *normal = checked != NULL ? arena_strdup(a, checked) : value;
     mem_free(checked);
     TRY(may_set(s, x->name));
     TRY(d != NULL && d->kind == SETTING_ROLE ? identity_may_become(s, d->name, value) : NULL);
+    setting_warn(s, x->name, normal, scope);
     *out = arena_printf(a, "%s=%s", d != NULL ? d->name : x->name, value);
     return NULL;
 }

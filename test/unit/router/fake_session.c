@@ -265,6 +265,12 @@ struct status *session_set(struct session *s, struct slice name, struct slice va
     return NULL;
 }
 
+void session_warn_of_options(struct session *s, struct sink *sink)
+{
+    (void)s;
+    (void)sink;
+}
+
 uint64_t session_idle_ms(struct session *s, struct status **out)
 {
     *out = NULL;

@@ -1,0 +1,99 @@
+/* See setting_warnings.h. */
+#include "setting_warnings.h"
+
+#include "setting_rows.h"
+
+#include "analyze/analyze.h"
+#include "session/session_internal.h"
+
+#include <ctype.h>
+#include <limits.h>
+#include <stdio.h>
+
+#define OWN_PREFIX "sherd"
+
+enum { NAME_BYTES = 64, PREFIX_EDITS_MAX = 2 };
+
+/* Whether a name with a dot, which no setting has, was meant as one of the server's. */
+static bool is_misspelt(const char *name)
+{
+    static const char *const reserved[] = {OWN_PREFIX, "cron",    "hnsw",
+                                           "ivfflat",  "pg_trgm", "plpgsql"};
+    char prefix[NAME_BYTES];
+    char own[sizeof(OWN_PREFIX) + NAME_BYTES];
+    size_t len = strcspn(name, ".");
+    (void)snprintf(prefix, sizeof(prefix), "%.*s", (int)len, name);
+    for (size_t i = 0; i < sizeof(reserved) / sizeof(*reserved); i++) {
+        if (strcmp(prefix, reserved[i]) == 0) {
+            return true;
+        }
+    }
+    (void)snprintf(own, sizeof(own), OWN_PREFIX "%s", name + len);
+    return name_distance(prefix, OWN_PREFIX, PREFIX_EDITS_MAX) <= PREFIX_EDITS_MAX &&
+           setting_marked(own) != NULL;
+}
+
+static const char *nearest_name(const char *name)
+{
+    const char *nearest = NULL;
+    int least = INT_MAX;
+    for (size_t i = 0; setting_marked_at(i) != NULL; i++) {
+        const char *known = setting_marked_at(i)->name;
+        int edits = strchr(known, '.') != NULL ? name_distance(name, known, NAME_BYTES) : INT_MAX;
+        if (edits < least) {
+            least = edits;
+            nearest = known;
+        }
+    }
+    return nearest;
+}
+
+static struct status *of_unknown(const char *name)
+{
+    char lower[NAME_BYTES] = "";
+    for (size_t i = 0; i + 1 < sizeof(lower) && name[i] != '\0'; i++) {
+        lower[i] = (char)tolower((unsigned char)name[i]);
+    }
+    if (!is_misspelt(lower)) {
+        return NULL;
+    }
+    return status_hint(
+        status_detail(
+            status_sql(INVALID, "01000", "unrecognized configuration parameter \"%s\"", name),
+            "The value is kept like that of any name with a dot, and has no effect."),
+        "Perhaps you meant \"%s\".", nearest_name(lower));
+}
+
+static struct status *of_known(const struct setting_def *d, const char *value,
+                               enum setting_scope scope)
+{
+    if (scope < d->effect.scope) {
+        return status_hint(
+            status_sql(INVALID, "01000", "parameter \"%s\" has no effect for a %s", d->name,
+                       scope == SCOPE_DATABASE ? "database" : "session, role or function"),
+            "Set it with %s.",
+            d->effect.scope == SCOPE_DATABASE ? "ALTER DATABASE or ALTER SYSTEM" : "ALTER SYSTEM");
+    }
+    return strcmp(value, d->value) != 0 ? effect_warning(&d->effect, "parameter", d->name, value)
+                                        : NULL;
+}
+
+void setting_warn(struct session *s, const char *name, const char *value, enum setting_scope scope)
+{
+    const struct setting_def *d = setting_marked(name);
+    struct status *st = d != NULL ? of_known(d, value, scope) : of_unknown(name);
+    if (st != NULL) {
+        session_notice(s, st, "WARNING");
+    }
+}
+
+void session_warn_of_options(struct session *s, struct sink *sink)
+{
+    s->sink = sink;
+    for (const struct session_setting *v = s->settings; v != NULL; v = v->hh.next) {
+        if (v->start != NULL && !v->is_stored) {
+            setting_warn(s, v->name, v->start, SCOPE_SESSION);
+        }
+    }
+    s->sink = NULL;
+}
