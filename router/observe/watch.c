@@ -3,6 +3,7 @@
 
 #include "archive/archive.h"
 #include "base/audit.h"
+#include "lock_waits.h"
 #include "stats/redact.h"
 
 #include <pg_query/pg_query.pb-c.h>
@@ -20,6 +21,9 @@ void watch_begin(struct session *s, struct watch *w, struct slice text)
                         .began_us = a->watch != NULL ? session_wall_us(s) : a->ended_us,
                         .txn_number = a->txn_number};
     a->watch = w;
+    if (s->values.logged_wait_ms != 0) {
+        lock_waits_watch(s->router);
+    }
 }
 
 /* ---- kinds ---- */

@@ -123,6 +123,8 @@ static Sherd__V1__WaitEdge *edge_to(struct arena *a, const struct schema_wait *w
     e->holder = pb_id(a, incarnation, counter);
     e->wait = w->number;
     e->start = w->txn != NULL ? w->txn->start : 0;
+    e->timeout_ms = w->txn != NULL ? w->txn->options.deadlock_timeout_ms : 0;
+    e->waited_ms = (loop_clock_ns(w->router->loop) - w->since_ns) / ms_to_ns(1);
     e->session = w->session;
     return e;
 }

@@ -84,6 +84,15 @@ static void visit(void *ctx, struct lock_owner *o)
     }
 }
 
+static bool goes_first(const struct lock_wait_item *a, const struct lock_wait_item *b)
+{
+    uint64_t rank_a = deadlock_rank(deadlock_start(a), a->owner->deadlock_timeout_ms);
+    uint64_t rank_b = deadlock_rank(deadlock_start(b), b->owner->deadlock_timeout_ms);
+    return rank_a != rank_b
+               ? rank_a < rank_b
+               : deadlock_younger(deadlock_start(a), a->owner->id, deadlock_start(b), b->owner->id);
+}
+
 void deadlock_check(struct lock_table *t, struct lock_wait_item *w)
 {
     while (w->state == LOCK_WAITING) {
@@ -97,14 +106,15 @@ void deadlock_check(struct lock_table *t, struct lock_wait_item *w)
         struct lock_wait_item *victim = NULL;
         for (size_t i = s.found; i != SIZE_MAX; i = s.steps[i].via) {
             struct lock_wait_item *on = s.steps[i].wait;
-            if (victim == NULL || deadlock_younger(deadlock_start(on), on->owner->id,
-                                                   deadlock_start(victim), victim->owner->id)) {
+            if (victim == NULL || goes_first(on, victim)) {
                 victim = on;
             }
         }
         mem_free(s.steps);
-        if (victim == NULL) {
-            return;
+        if (victim == NULL ||
+            !deadlock_is_due(deadlock_start(victim), victim->owner->deadlock_timeout_ms,
+                             (w->since_ns - victim->since_ns) / ms_to_ns(1))) {
+            return; /* waits.c finds the cycle again until its victim is due. */
         }
         /* Its place in the queue is free at once; what it holds when its transaction is rolled
          * back. */

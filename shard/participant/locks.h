@@ -240,7 +240,22 @@ static inline uint64_t deadlock_start(const struct lock_wait_item *w)
 {
     return w->is_optional ? DEADLOCK_START_OPTIONAL + w->yields : w->owner->start;
 }
-/* Which of two is the victim: the younger. */
+/* Of two waits on a cycle, the victim has the lower rank, or else is the younger. The rank is
+ * deadlock_timeout, since in PostgreSQL the wait that checks first is the victim. An optional wait
+ * always gives way, and the start 1 belongs to an edge that is no wait. */
+static inline uint64_t deadlock_rank(uint64_t start, uint32_t timeout_ms)
+{
+    enum { DEFAULT_TIMEOUT_MS = 1000 };
+    if (start >= DEADLOCK_START_OPTIONAL || start == 1) {
+        return start == 1 ? UINT64_MAX : 0;
+    }
+    return timeout_ms != 0 ? timeout_ms : DEFAULT_TIMEOUT_MS;
+}
+/* A victim whose session has set deadlock_timeout is spared until it has waited for so long. */
+static inline bool deadlock_is_due(uint64_t start, uint32_t timeout_ms, uint64_t waited_ms)
+{
+    return start >= DEADLOCK_START_OPTIONAL || waited_ms >= timeout_ms;
+}
 bool deadlock_younger(uint64_t start_a, struct txn_id a, uint64_t start_b, struct txn_id b);
 
 #endif

@@ -25,7 +25,8 @@
 
 struct edge {
     struct txn_id waiter, holder;
-    uint64_t shard_id, wait, start;
+    uint64_t shard_id, wait, start, waited_ms;
+    uint32_t timeout_ms;
 };
 
 struct edges {
@@ -44,7 +45,7 @@ static void edges_add(struct edges *e, struct edge x)
 
 struct local_edges {
     struct edges *edges;
-    uint64_t shard_id;
+    uint64_t shard_id, now_ns;
 };
 
 static void add_local(void *ctx, const struct lock_wait_item *w, const struct lock_owner *holder)
@@ -54,7 +55,9 @@ static void add_local(void *ctx, const struct lock_wait_item *w, const struct lo
                                       .holder = holder->id,
                                       .shard_id = l->shard_id,
                                       .wait = w->number,
-                                      .start = deadlock_start(w)});
+                                      .start = deadlock_start(w),
+                                      .waited_ms = (l->now_ns - w->since_ns) / ms_to_ns(1),
+                                      .timeout_ms = w->owner->deadlock_timeout_ms});
 }
 
 static void collect_own(struct shard_server *s, uint64_t min_age_ms, struct edges *out)
@@ -63,7 +66,7 @@ static void collect_own(struct shard_server *s, uint64_t min_age_ms, struct edge
     {
         struct replica *r = LIST_ITEM(it, struct replica, report_link);
         if (r->part != NULL) {
-            struct local_edges l = {out, r->shard_id};
+            struct local_edges l = {out, r->shard_id, loop_now_ns(s->loop)};
             deadlock_edges(&r->part->locks, loop_now_ns(s->loop), ms_to_ns(min_age_ms), add_local,
                            &l);
         }
@@ -88,6 +91,8 @@ static Sherd__V1__WaitEdge *pb_edge(struct arena *a, const struct edge *e)
     x->shard_id = e->shard_id;
     x->wait = e->wait;
     x->start = e->start;
+    x->waited_ms = e->waited_ms;
+    x->timeout_ms = e->timeout_ms;
     return x;
 }
 
@@ -173,7 +178,9 @@ static void add_reply(struct edges *out, const Sherd__V1__WaitsReply *r)
                                          .holder = txn_id_from(e->holder),
                                          .shard_id = e->shard_id,
                                          .wait = e->wait,
-                                         .start = e->start});
+                                         .start = e->start,
+                                         .waited_ms = e->waited_ms,
+                                         .timeout_ms = e->timeout_ms});
         }
     }
 }
@@ -274,7 +281,6 @@ static void keep_cyclic(struct edges *e)
     } while (e->count != before);
 }
 
-/* The victim is the youngest waiter that can reach itself. */
 static bool reaches_itself(const struct edges *e, struct txn_id id, uint8_t *seen)
 {
     memset(seen, 0, e->count);
@@ -303,13 +309,19 @@ static bool reaches_itself(const struct edges *e, struct txn_id id, uint8_t *see
     return false;
 }
 
-static bool find_victim(const struct edges *e, struct edge *out)
+static bool goes_first(const struct edge *a, const struct edge *b)
+{
+    int c = order(deadlock_rank(a->start, a->timeout_ms), deadlock_rank(b->start, b->timeout_ms));
+    return c != 0 ? c < 0 : deadlock_younger(a->start, a->waiter, b->start, b->waiter);
+}
+
+static bool first_on_cycle(const struct edges *e, struct edge *out)
 {
     bool found = false;
     uint8_t *seen = mem_alloc(e->count + 1);
     for (size_t i = 0; i < e->count; i++) {
         const struct edge *x = &e->items[i];
-        if (found && !deadlock_younger(x->start, x->waiter, out->start, out->waiter)) {
+        if (found && !goes_first(x, out)) {
             continue;
         }
         if (reaches_itself(e, x->waiter, seen)) {
@@ -319,6 +331,25 @@ static bool find_victim(const struct edges *e, struct edge *out)
     }
     mem_free(seen);
     return found;
+}
+
+/* Passes over the cycles whose victim is not due yet, and sets *out_is_put_off if there are any. */
+static bool find_victim(struct edges *e, struct edge *out, bool *out_is_put_off)
+{
+    while (first_on_cycle(e, out)) {
+        if (deadlock_is_due(out->start, out->timeout_ms, out->waited_ms)) {
+            return true;
+        }
+        *out_is_put_off = true;
+        size_t kept = 0;
+        for (size_t i = 0; i < e->count; i++) {
+            if (!txn_id_eq(e->items[i].waiter, out->waiter)) {
+                e->items[kept++] = e->items[i];
+            }
+        }
+        e->count = kept;
+    }
+    return false;
 }
 
 static void kill_wait(struct fiber *f, struct shard_server *s,
@@ -422,7 +453,7 @@ static struct status *search_among(struct fiber *f, struct shard_server *s,
     edges_sort(&now);
     keep_common(&now, &before);
     keep_cyclic(&now);
-    bool is_found = st == NULL && find_victim(&now, &victim);
+    bool is_found = st == NULL && find_victim(&now, &victim, out_found);
     mem_free(before.items);
     mem_free(now.items);
     if (is_found) {
