@@ -3,6 +3,7 @@
  * schema changes go to ddl/, the rest is the session's own work.
  */
 #include "session_internal.h"
+#include "settings/backslash_quote.h"
 #include "stats/usage.h"
 
 #include "catalog/table.h"
@@ -598,6 +599,7 @@ static struct status *simple(struct fiber *f, struct session *s, struct slice sq
     TRY(advisory_check(f, s));
     forward_statement_comes(s);
     session_statement_comes(s, MOVE_ONE);
+    TRY(backslash_quote_check(s, sql));
     if (!session_is_failed(s)) {
         bool is_done;
         TRY(forward_query(f, s, sql, sink, &is_done));
