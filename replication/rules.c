@@ -55,6 +55,12 @@ bool rule_own_term_barrier(struct group *g)
     return true;
 }
 
+uint64_t group_previous_term(const struct group *g)
+{
+    uint64_t term = g->barrier_index > 1 ? raft_log_term(&g->raft, g->barrier_index - 1) : 0;
+    return term != 0 && term < g->barrier_term ? term : g->barrier_term - 1;
+}
+
 /*
  * 2. Successful results wait (in a queue) until R.last_stored has reached the own-term barrier: the
  * library tests only last_stored for a quorum, and from then on that index is of the current term.

@@ -225,6 +225,7 @@
     X(options.on_commit, FIXED, OWN, NEVER, "") \
     X(options.on_commit_ctx, FIXED, OWN, NEVER, "") \
     X(options.loan, FIXED, OWN, NEVER, "") \
+    X(options.runs, UNSEEN, OWN, NEVER, "") \
     \
     X(start, KEPT, CARRIED, NEVER, "a retry moves it forward") \
     X(first_start, KEPT, CARRIED, NEVER, "") \

@@ -40,6 +40,7 @@ struct router {
     int64_t started_us; /* by the wall clock */
     int session_count;  /* of this loop */
     struct list sessions; /* struct session.link */
+    struct list runs; /* struct txn_runs.link: txn/runs.h */
     struct list txns; /* struct txn.link: every one that may be asked about (Coordinator.Outcome) */
     uint64_t newest_ts;      /* newest timestamp that was fetched for a transaction */
     struct ended_txn *ended; /* outcome.c: by counter modulo OUTCOMES_KEPT */

@@ -65,6 +65,14 @@ enum {
     SHARD_JOURNAL_REST_MS = 30000, /* K3: a journal without logged writes for so long rests */
 };
 
+enum { /* kept locks: kept.h */
+       SHARD_KEPT_ASK_MS = 25,                 /* a keeper asks so often while requests wait */
+       SHARD_KEPT_BYTES_MAX = 8 * 1024 * 1024, /* of a hand-over record */
+       SHARD_HISTORY_BYTES = 64 * 1024,        /* a lock history of this size lasts for the term */
+       SHARD_HISTORY_MS = 10000,               /* a larger one for so long */
+       SHARD_HISTORY_BYTES_MAX = 1024 * 1024,
+};
+
 enum { /* large transactions and rows: piece.h */
        SHARD_PIECE_BYTES =
            1024 * 1024,         /* of writes that a workspace keeps; a longer row has chunks */

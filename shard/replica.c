@@ -10,6 +10,7 @@
 #include "base/scoped.h"
 #include "storage/checksum.h"
 #include "loops_impl.h"
+#include "participant/kept.h"
 #include "placement/map_sync.h"
 #include "placement/merge.h"
 #include "storage/quarantine.h"
@@ -181,6 +182,9 @@ static void fetch_low(struct fiber *f, struct shard_server *s, void *arg)
         if (st == NULL) {
             st = rescue_check(f, t->replica);
         }
+        if (st == NULL && t->part->state->ends_into == 0) { /* Or the left shard will need it. */
+            st = kept_consume_record(f, t->part);
+        }
         if (st == NULL) {
             st = meta_timestamp(f, s->o.meta, &low);
         }
@@ -232,6 +236,7 @@ static void fsm_role_changed(struct group_fsm *fsm, enum group_role role, uint64
     if (st != NULL) {
         fatal("shard %llu cannot be led: %s", (unsigned long long)r->shard_id, st->message);
     }
+    r->part->kept.previous_term = group_previous_term(r->group);
     metric_add(r->server->m_prepared, (int64_t)r->part->prepared_count);
     LOGI("shard", "this node is the leader of shard %llu in term %llu, %u prepared",
          (unsigned long long)r->shard_id, (unsigned long long)term, r->part->prepared_count);

@@ -319,7 +319,7 @@ void shard_server_drain(struct fiber *f, struct shard_server *s)
                                       patience_ns > now ? (patience_ns - now) / 1000000 : 0));
             part_unref(p);
         }
-        struct status *st = group_transfer(f, r->group, 0);
+        struct status *st = replica_transfer(f, r, 0);
         if (st != NULL) {
             LOGI("shard", "shard %llu stays here until the node stops: %s",
                  (unsigned long long)ids[i], st->message);

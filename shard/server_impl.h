@@ -180,7 +180,10 @@ struct status *replica_close(struct fiber *f, struct replica *r, bool destroy) S
 /* From now on it does not lead, answers no read, and sends its state to nobody. */
 void replica_stop_serving(struct replica *r);
 struct status *replica_not_leader(const struct replica *r);
-/* Transfers the leadership, once no transaction that cannot be run again is open. 0: to any voter. */
+/* Transfers the leadership together with the row locks. 0: to any voter. */
+struct status *replica_transfer(struct fiber *f, struct replica *r,
+                                uint64_t replica_id) STATUS_MUST_CHECK;
+/* The same, once no transaction that cannot be run again is open. */
 struct status *replica_hand_over(struct fiber *f, struct replica *r,
                                  uint64_t replica_id) STATUS_MUST_CHECK;
 void replica_enter(struct replica *r);

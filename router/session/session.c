@@ -566,6 +566,7 @@ struct status *session_need_txn(struct session *s, bool is_single_statement, boo
     o.keeps_snapshot = s->imported_snapshot != 0;
     TRY(past_choose(s, &o));
     TRY(guest_borrow(s, &o));
+    o.runs = o.loan == NULL ? replay_runs(s) : NULL;
     s->txn = txn_begin(s->router, &o);
     if (s->advisory.holds != NULL) {
         txn_valid_until(s->txn, &s->router->advisory->until_ns);
@@ -648,6 +649,9 @@ static struct status *commit_step(struct fiber *f, struct attempt *a)
     progress_txn_ends(s);
     s->txn = NULL;
     s->schema = NULL;
+    if (x == NULL) {
+        replay_may_follow(s);
+    }
     struct status *st = x != NULL ? schema_commit(f, x) : txn_commit(f, t);
     identity_after_commit(f, s);
     if (st != NULL) { /* below SERIALIZABLE nobody could change what it has locked: it was lost */

@@ -164,6 +164,7 @@ struct replay {
     bool is_given_up;  /* something of it cannot be run again */
     bool is_running;
     struct settings_image *settings; /* of the newest steps, until a setting changes */
+    struct txn_runs *runs;         /* keeps its row locks from run to run; NULL for a single statement */
     bool is_lost;                  /* what is run again has met nobody: it keeps its snapshot */
     uint64_t snapshot;             /* above READ COMMITTED: the transaction's, if it is_lost */
     struct replay_step *under_way; /* the statement that runs for the client now */
@@ -851,6 +852,10 @@ struct replay_step *replay_constraints(struct session *s, const struct deferred_
 void replay_failed(struct session *s, struct replay_step *x, const struct status *st);
 void replay_give_up(struct session *s);
 void replay_forget_last(struct session *s); /* the step added last has not run */
+/* For a run that begins. NULL if the statement is all that its transaction has. */
+struct txn_runs *replay_runs(struct session *s);
+/* Until the client's statement ends, a run that fails leaves its row locks behind. */
+void replay_may_follow(struct session *s);
 void replay_clear(struct session *s);       /* the transaction has ended */
 void replay_deinit(struct session *s);
 /* A statement has run: its snapshot. And before it runs again: it may be the one to be used. x

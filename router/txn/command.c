@@ -20,6 +20,7 @@
 #include "base/mem.h"
 #include "leased.h"
 #include "metadata/timestamps.h"
+#include "runs.h"
 
 #define ANSWER(x) SHERD__V1__ANSWER__ANSWER_##x
 
@@ -336,6 +337,7 @@ void txn_release(struct txn *t, uint64_t savepoint)
 struct status *txn_rollback_to(struct fiber *f, struct txn *t, uint64_t savepoint)
 {
     txn_release(t, savepoint + 1);
+    runs_note_undo(t);
     int at = t->savepoint_count - 1;
     ASSERT_MSG(at >= 0 && t->savepoints[at].command == savepoint, "savepoint %llu is unknown",
                (unsigned long long)savepoint);

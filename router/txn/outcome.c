@@ -7,6 +7,7 @@
  * not known, never "aborted" (section 7): a record may have been forgotten. "Aborted" is said by
  * the router that saw it only.
  */
+#include "runs.h"
 #include "txn_internal.h"
 
 #include "base/loops.h"
@@ -74,6 +75,49 @@ void outcome_register(struct router *r)
 {
     rpc_register(r->rpc, RPC_COORDINATOR_STATUS, status_handler, r, true);
     rpc_set_join(r->rpc, RPC_COORDINATOR_STATUS, outcome_join);
+}
+
+/* ---- what became of a transaction: asked by recoverers (section 5, step 1) ---- */
+
+static struct status *outcome_handler(struct fiber *f, struct rpc_context *ctx, const void *request,
+                                      void **out_reply, void *handler_ctx)
+{
+    (void)f;
+    const Sherd__V1__CoordinatorQuery *q = request;
+    struct router *r = handler_ctx;
+    Sherd__V1__OutcomeReply *reply = ARENA_NEW(ctx->arena, Sherd__V1__OutcomeReply);
+    sherd__v1__outcome_reply__init(reply);
+    reply->answer = ANSWER(UNKNOWN);
+    bool is_own = q->txn != NULL && q->txn->incarnation == r->incarnation;
+    if (is_own && q->first_run != 0) {
+        runs_answer(r, q, reply);
+    } else if (is_own) {
+        LIST_FOREACH(it, &r->txns)
+        {
+            struct txn *t = LIST_ITEM(it, struct txn, link);
+            if (t->counter != q->txn->counter) {
+                continue;
+            }
+            if (t->state == TXN_ACTIVE || t->state == TXN_COMMITTING || t->state == TXN_FAILED) {
+                reply->answer = ANSWER(BUSY);
+                reply->keep_ms =
+                    q->awaited != SHERD__V1__AWAITED__AWAITED_NOTHING ? patience_left(t, q) : 0;
+            } else if (t->state == TXN_COMMITTED) {
+                reply->answer = ANSWER(COMMITTED);
+                reply->commit = t->commit_ts;
+                reply->attempt = t->attempt;
+            }
+            break;
+        }
+    }
+    *out_reply = reply;
+    return NULL;
+}
+
+void txn_register(struct router *r)
+{
+    rpc_register(r->rpc, RPC_COORDINATOR_OUTCOME, outcome_handler, r, true);
+    rpc_set_join(r->rpc, RPC_COORDINATOR_OUTCOME, outcome_join);
 }
 
 /* ---- the others ---- */

@@ -32,6 +32,7 @@
 #include "metadata/timestamps.h"
 #include "reserve.h"
 #include "router_shared.h"
+#include "runs.h"
 #include "wide_commit.h"
 #include "xids.h"
 
@@ -64,6 +65,7 @@ struct txn *txn_begin(struct router *r, const struct txn_options *options)
     list_head_init(&t->views);
     list_push_back(&r->txns, &t->link);
     metric_add(r->m_open, 1);
+    runs_begin(t);
     if (options->loan != NULL) {
         t->lender.node_id = options->loan->node_id;
         t->lender.incarnation = options->loan->incarnation;
@@ -347,6 +349,7 @@ void txn_fill_ref(struct txn *t, const struct participant *p, struct txn_ref *ou
     out->ref.deadlock_timeout_ms = t->options.deadlock_timeout_ms;
     out->ref.statement = txn_wire_command(t->command);
     out->ref.cannot_rerun = t->cannot_rerun || t->may_not_repeat;
+    runs_fill_ref(t, p, &out->ref);
 }
 
 void txn_note_lost(struct participant *p, const struct status *st)
@@ -417,7 +420,7 @@ struct broadcast {
     enum rpc_method method;
     uint32_t attempt;
     uint64_t commit;
-    bool abort;
+    bool abort; /* in a Rollback: the locks are to be kept for a replay (M1) */
     struct participant_list *list;
     struct status *st;
 };
@@ -523,6 +526,7 @@ static struct status *send_one(struct fiber *f, struct broadcast *b)
         q.rollback.txn = &ref.id;
         q.rollback.handle = ref.ref.handle; /* none: whatever there is of this transaction */
         q.rollback.all = true;
+        q.rollback.keeps_locks = b->abort && p->has_handle;
         break;
     default:
         ASSERT_MSG(false, "method %d is no message of the commit", (int)b->method);
@@ -643,6 +647,7 @@ struct finalize {
     struct txn *t;
     uint32_t attempt;
     bool abort;
+    bool keeps_locks; /* M1 */
     bool prepared; /* something was prepared: Finalize, else just drop the workspaces */
     bool is_awaited; /* It is in router.releasing until the awaited locks are gone. */
     const struct fiber *client; /* that ended the transaction */
@@ -655,11 +660,17 @@ static bool is_to_drop(const struct finalize *z, const struct participant *p)
     return p->may_exist || (p->has_handle && !(p->has_writes && (z->prepared || !z->abort)));
 }
 
-static void drop_workspace(struct fiber *f, struct txn *t, struct participant *p)
+static struct broadcast rollback_of(const struct finalize *z, int part)
 {
-    struct broadcast b = {.t = t, .p = p, .method = RPC_SHARD_ROLLBACK};
-    status_consume(send_one(f, &b));
-    p->has_handle = p->may_exist = false;
+    return (struct broadcast){
+        .t = z->t, .p = &z->t->parts[part], .method = RPC_SHARD_ROLLBACK, .abort = z->keeps_locks};
+}
+
+static void drop_workspace(struct fiber *f, void *arg)
+{
+    struct broadcast *b = arg;
+    status_consume(send_one(f, b));
+    b->p->has_handle = b->p->may_exist = false;
 }
 
 /* A session that has heard of the end could still meet the locks, and fail with NOWAIT or skip their
@@ -689,12 +700,6 @@ static void note_release(struct finalize *z)
     }
 }
 
-static void drop_workspace_fiber(struct fiber *f, void *arg)
-{
-    const struct broadcast *b = arg;
-    drop_workspace(f, b->t, b->p);
-}
-
 static void release_awaited(struct fiber *f, struct finalize *z)
 {
     struct txn *t = z->t;
@@ -703,11 +708,11 @@ static void release_awaited(struct fiber *f, struct finalize *z)
     struct fan fan;
     fan_init(&fan);
     for (int i = 0; i < t->part_count; i++) {
-        all[i] = (struct broadcast){.t = t, .p = &t->parts[i]};
+        all[i] = rollback_of(z, i);
         if (has_awaited_locks(z, all[i].p) && t->part_count == 1) {
-            drop_workspace(f, t, all[i].p);
+            drop_workspace(f, &all[i]);
         } else if (has_awaited_locks(z, all[i].p)) {
-            fan_spawn(f, &fan, FIBER_STACK_SMALL, drop_workspace_fiber, &all[i]);
+            fan_spawn(f, &fan, FIBER_STACK_SMALL, drop_workspace, &all[i]);
         }
     }
     fan_wait(f, &fan);
@@ -774,8 +779,9 @@ static void finalize_fiber(struct fiber *f, void *arg)
         }
     }
     for (int i = 0; i < t->part_count; i++) {
-        if (is_to_drop(z, &t->parts[i])) {
-            drop_workspace(f, t, &t->parts[i]);
+        struct broadcast b = rollback_of(z, i);
+        if (is_to_drop(z, b.p)) {
+            drop_workspace(f, &b);
         }
     }
     txn_unref(t);
@@ -784,7 +790,7 @@ static void finalize_fiber(struct fiber *f, void *arg)
 
 static void finalize_later(struct txn *t, uint32_t attempt, bool abort, bool prepared)
 {
-    bool has_work = prepared;
+    bool has_work = prepared, keeps_locks = abort && runs_abort(t);
     for (int i = 0; i < t->part_count; i++) {
         has_work |=
             t->parts[i].may_exist || (t->parts[i].has_handle && (abort || !t->parts[i].has_writes));
@@ -794,6 +800,7 @@ static void finalize_later(struct txn *t, uint32_t attempt, bool abort, bool pre
     }
     struct finalize *z = MEM_NEW(struct finalize);
     *z = (struct finalize){.t = t, .attempt = attempt, .abort = abort, .prepared = prepared};
+    z->keeps_locks = keeps_locks;
     note_release(z);
     t->refs++;
     task_start(t->router, FIBER_STACK_SMALL, finalize_fiber, z);
@@ -1036,6 +1043,10 @@ void txn_end(struct txn *t)
     t->options.reading = NULL;
     t->options.quota = NULL;
     t->options.calls = NULL;
+    if (t->state == TXN_ABORTED) { /* also by a write that carried the commit */
+        (void)runs_abort(t);
+    }
+    t->options.runs = NULL;
     if (t->lender.node_id != 0) { /* The lender accounts for it. */
         txn_unref(t);
         return;
@@ -1069,6 +1080,9 @@ struct status *txn_commit(struct fiber *f, struct txn *t)
         finalize_later(t, 1, false, false);
         txn_end(t);
         return NULL;
+    }
+    if (st == NULL && t->state == TXN_ACTIVE && !is_decided && count_targets(t, TO_WRITERS) == 0) {
+        st = runs_confirm_locks(f, t);
     }
     bool is_unprovable = t->has_lost_reads && (is_decided || txn_has_writes(t));
     if (st != NULL || t->state != TXN_ACTIVE || is_unprovable) {
@@ -1133,7 +1147,7 @@ bool txn_rollback_lost(struct fiber *f, struct txn *t)
 {
     bool is_lost = false;
     if (t->state == TXN_ACTIVE || t->state == TXN_FAILED) {
-        struct status *st = broadcast(f, t, TO_ALL, RPC_SHARD_ROLLBACK, 1, 0, true, NULL);
+        struct status *st = broadcast(f, t, TO_ALL, RPC_SHARD_ROLLBACK, 1, 0, runs_abort(t), NULL);
         is_lost = any_answer(t, TO_ALL, ANSWER(NEVER));
         for (int i = 0; st == NULL && i < t->part_count; i++) {
             t->parts[i].has_handle = false; /* nothing of it is there any more */
@@ -1142,44 +1156,4 @@ bool txn_rollback_lost(struct fiber *f, struct txn *t)
     }
     txn_rollback(f, t);
     return is_lost;
-}
-
-/* ---- what became of a transaction: asked by recoverers (section 5, step 1) ---- */
-
-static struct status *outcome_handler(struct fiber *f, struct rpc_context *ctx, const void *request,
-                                      void **out_reply, void *handler_ctx)
-{
-    (void)f;
-    const Sherd__V1__CoordinatorQuery *q = request;
-    struct router *r = handler_ctx;
-    Sherd__V1__OutcomeReply *reply = ARENA_NEW(ctx->arena, Sherd__V1__OutcomeReply);
-    sherd__v1__outcome_reply__init(reply);
-    reply->answer = ANSWER(UNKNOWN);
-    if (q->txn != NULL && q->txn->incarnation == r->incarnation) {
-        LIST_FOREACH(it, &r->txns)
-        {
-            struct txn *t = LIST_ITEM(it, struct txn, link);
-            if (t->counter != q->txn->counter) {
-                continue;
-            }
-            if (t->state == TXN_ACTIVE || t->state == TXN_COMMITTING || t->state == TXN_FAILED) {
-                reply->answer = ANSWER(BUSY);
-                reply->keep_ms =
-                    q->awaited != SHERD__V1__AWAITED__AWAITED_NOTHING ? patience_left(t, q) : 0;
-            } else if (t->state == TXN_COMMITTED) {
-                reply->answer = ANSWER(COMMITTED);
-                reply->commit = t->commit_ts;
-                reply->attempt = t->attempt;
-            }
-            break;
-        }
-    }
-    *out_reply = reply;
-    return NULL;
-}
-
-void txn_register(struct router *r)
-{
-    rpc_register(r->rpc, RPC_COORDINATOR_OUTCOME, outcome_handler, r, true);
-    rpc_set_join(r->rpc, RPC_COORDINATOR_OUTCOME, outcome_join);
 }

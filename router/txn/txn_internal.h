@@ -201,6 +201,9 @@ void txn_fail(struct txn *t);
 struct status *txn_check_valid(const struct txn *t) STATUS_MUST_CHECK;
 /* txn_moved.c. Before each read or write: CONFLICT if written keys have gone to another shard. */
 struct status *txn_check_moved(struct fiber *f, struct txn *t) STATUS_MUST_CHECK;
+/* CONFLICT if the participant has lost its workspace. */
+struct status *txn_ask_workspace(struct fiber *f, struct txn *t,
+                                 const struct participant *p) STATUS_MUST_CHECK;
 uint64_t txn_map_epoch(const struct txn *t, uint64_t shard_id); /* 0: not in the map */
 /* Remembers the end of a transaction, committed or rolled back: outcome.c. */
 void outcome_note(struct router *r, uint64_t counter, enum txn_state state);

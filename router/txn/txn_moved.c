@@ -12,8 +12,14 @@ uint64_t txn_map_epoch(const struct txn *t, uint64_t shard_id)
     return s != NULL ? s->epoch : 0;
 }
 
+static struct status *has_moved(uint64_t shard_id)
+{
+    return status_new(CONFLICT, "could not serialize access: shard %llu has moved",
+                      (unsigned long long)shard_id);
+}
+
 /* A read of no keys, which fails without the workspace. */
-static struct status *ask_workspace(struct fiber *f, struct txn *t, const struct participant *p)
+struct status *txn_ask_workspace(struct fiber *f, struct txn *t, const struct participant *p)
 {
     SCOPED_ARENA(a);
     SCOPED_BUF(nothing);
@@ -27,7 +33,13 @@ static struct status *ask_workspace(struct fiber *f, struct txn *t, const struct
     q.ts = t->start;
     q.fragment = (ProtobufCBinaryData){nothing.len, nothing.data};
     t->stats.rpcs++;
-    return shard_call(f, t->router, q.shard_id, RPC_SHARD_READ, &q, true, a, &reply, NULL);
+    struct status *st =
+        shard_call(f, t->router, q.shard_id, RPC_SHARD_READ, &q, true, a, &reply, NULL);
+    if (status_is(st, STATUS_MOVED)) {
+        status_free(st);
+        return has_moved(q.shard_id);
+    }
+    return st;
 }
 
 struct status *txn_protect(struct fiber *f, struct txn *t)
@@ -41,13 +53,7 @@ struct status *txn_protect(struct fiber *f, struct txn *t)
             is_all &= t->parts[i].is_protected;
             continue;
         }
-        struct status *st = ask_workspace(f, t, &t->parts[i]);
-        if (status_is(st, STATUS_MOVED)) {
-            status_free(st);
-            return status_new(CONFLICT, "could not serialize access: shard %llu has moved",
-                              (unsigned long long)t->parts[i].shard_id);
-        }
-        TRY(st);
+        TRY(txn_ask_workspace(f, t, &t->parts[i]));
         t->parts[i].is_protected = true;
     }
     t->is_protected = is_all; /* Later participants begin so. */
@@ -70,13 +76,10 @@ struct status *txn_check_moved(struct fiber *f, struct txn *t)
             revision = 0; /* the answer to its first write may be on its way */
             continue;
         }
-        struct status *st = epoch != 0 ? ask_workspace(f, t, &t->parts[i]) : NULL;
-        if (epoch == 0 || status_is(st, STATUS_MOVED)) {
-            status_free(st);
-            return status_new(CONFLICT, "could not serialize access: shard %llu has moved",
-                              (unsigned long long)shard_id);
+        if (epoch == 0) {
+            return has_moved(shard_id);
         }
-        TRY(st);
+        TRY(txn_ask_workspace(f, t, &t->parts[i]));
         t->parts[i].epoch = epoch;
     }
     t->map_revision = revision;

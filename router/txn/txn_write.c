@@ -259,6 +259,7 @@ static struct status *send_chunk(struct fiber *f, struct write_call *c, struct w
         k->lock = (uint32_t)w->lock;
         k->skip_conflict = w->skip_conflict;
         k->moved = w->is_moved;
+        k->is_private = w->is_sure;
         k->if_unchanged = w->if_unchanged;
         is_checked |= w->if_unchanged;
         if (w->log.database_id != 0) {

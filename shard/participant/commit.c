@@ -13,6 +13,7 @@
 #include "base/turn.h"
 #include "bounds.h"
 #include "journal/logged.h"
+#include "kept.h"
 #include "metadata/journals.h"
 #include "piece.h"
 
@@ -552,7 +553,7 @@ static void one_applied(struct part *p, struct work *w)
 {
     if (w->state == WORK_IN_FLIGHT) {
         set_landed(p, w);
-        part_drop(p, w); /* committed; the outcome is in the state's ring */
+        part_finish(p, w); /* committed; the outcome is in the state's ring */
     }
 }
 
@@ -868,6 +869,14 @@ struct status *part_rollback(struct fiber *f, struct part *p, const Sherd__V1__R
                              Sherd__V1__OutcomeReply *reply)
 {
     struct work *w = NULL;
+    if (req->releases_before != 0) {
+        kept_release_before(p, txn_id_from(req->txn), req->releases_before);
+        ANSWER(reply, OK, 0, 0);
+        return NULL;
+    }
+    if (req->all && req->handle != NULL && !req->keeps_locks) {
+        kept_release_run(p, txn_id_from(req->txn));
+    }
     if (req->handle == NULL && req->all) {
         /* The router gave up on its first request and has no handle: whatever is open of the
          * transaction goes. */
@@ -883,11 +892,14 @@ struct status *part_rollback(struct fiber *f, struct part *p, const Sherd__V1__R
     struct status *st = NULL;
     if (req->all) {
         st = wait_landed(f, p, w);
-        if (st == NULL) {
+        if (st == NULL && req->keeps_locks) {
             part_drop(p, w); /* F1: of an unprepared one; a prepared one ends by Finalize only */
-            ANSWER(reply, OK, 0, 0);
+        } else if (st == NULL) {
+            part_finish(p, w);
         }
-    } else if ((st = fmutex_lock(f, &w->busy)) == NULL) {
+        ANSWER(reply, OK, 0, 0);
+    } else if ((st = kept_await_hand_over(f, w)) == NULL && /* The record has what it releases. */
+               (st = fmutex_lock(f, &w->busy)) == NULL) {
         if (w->state != WORK_OPEN) {
             ANSWER(reply, NEVER, 0, 0);
         } else if (req->seq != 0 && req->seq != w->seq && req->seq != w->seq + 1) {

@@ -41,7 +41,7 @@ static void each_blocker(struct lock_wait_item *w, void (*fn)(void *ctx, struct 
     LIST_FOREACH(it, &w->lock->holds)
     {
         struct lock_hold *h = LIST_ITEM(it, struct lock_hold, of_lock);
-        if (h->owner != w->owner && !h->owner->is_gone && lock_conflicts(h->mode, w->mode)) {
+        if (lock_blocks(h, w->owner, w->mode)) {
             fn(ctx, h->owner);
         }
     }

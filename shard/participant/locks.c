@@ -101,6 +101,25 @@ struct lock_hold *lock_hold_of(struct lock_table *t, const struct lock_owner *o,
     return l == NULL ? NULL : lock_hold_in(l, o);
 }
 
+const struct lock *lock_find(const struct lock_table *t, struct slice key)
+{
+    return lock_of(keymap_find(&t->locks, key));
+}
+
+enum lock_mode lock_mode_of_txn(const struct lock *l, const struct lock_owner *o)
+{
+    enum lock_mode mode = LOCK_NONE;
+    LIST_FOREACH(it, &l->holds)
+    {
+        const struct lock_hold *h = LIST_ITEM(it, struct lock_hold, of_lock);
+        if (h->mode > mode && (h->owner == o || (o->first_run != 0 && !h->owner->is_gone &&
+                                                 txn_id_eq(lock_owner_txn(h->owner), lock_owner_txn(o))))) {
+            mode = h->mode;
+        }
+    }
+    return mode;
+}
+
 bool lock_is_wanted(const struct lock_table *t, struct slice key)
 {
     return keymap_find(&t->locks, key) != NULL;
@@ -110,8 +129,7 @@ static bool blocked_by_holds(const struct lock *l, const struct lock_owner *o, e
 {
     LIST_FOREACH(it, &l->holds)
     {
-        const struct lock_hold *h = LIST_ITEM(it, struct lock_hold, of_lock);
-        if (h->owner != o && !h->owner->is_gone && lock_conflicts(h->mode, mode)) {
+        if (lock_blocks(LIST_ITEM(it, struct lock_hold, of_lock), o, mode)) {
             return true;
         }
     }
@@ -281,13 +299,20 @@ struct lock_hold *lock_try(struct lock_table *t, struct lock_owner *o, struct sl
         if (h != NULL && h->mode >= mode && !h->is_imposed) {
             return h;
         }
-        if (blocked_by_holds(l, o, mode) || (h == NULL && !passes_queue(l, o, mode))) {
+        if (blocked_by_holds(l, o, mode) ||
+            (lock_mode_of_txn(l, o) == LOCK_NONE && !passes_queue(l, o, mode))) {
             return NULL;
         }
     } else {
         l = lock_get(t, key);
     }
     return grant(l, o, mode);
+}
+
+void lock_keep(struct lock_table *t, struct lock_owner *o, struct slice key, enum lock_mode mode,
+               bool is_write)
+{
+    grant(lock_get(t, key), o, mode)->is_kept_write = is_write;
 }
 
 void lock_impose(struct lock_table *t, struct lock_owner *o, struct slice key, enum lock_mode mode,
@@ -320,11 +345,19 @@ void lock_enqueue(struct fiber *f, struct lock_table *t, struct lock *l, struct 
     w->number = t->next_wait++;
     w->since_ns = loop_now_ns(fiber_loop(f));
     w->fiber = f;
-    if (lock_hold_in(l, w->owner) != NULL) {
+    if (lock_mode_of_txn(l, w->owner) != LOCK_NONE) {
+        w->place = 0;
         list_push_front(&l->queue, &w->of_lock);
     } else {
-        list_push_back(&l->queue, &w->of_lock);
+        w->place = w->owner->place != 0 ? w->owner->place : w->number;
+        struct list *next = &l->queue;
+        while (next->prev != &l->queue &&
+               LIST_ITEM(next->prev, struct lock_wait_item, of_lock)->place > w->place) {
+            next = next->prev;
+        }
+        list_insert_before(next, &w->of_lock);
     }
+    w->owner->place = 0;
     list_push_back(&w->owner->waits, &w->of_owner);
     t->wait_count++;
     deadlock_check(t, w);
@@ -659,7 +692,8 @@ bool lock_has_writer(const struct lock_table *t, struct slice key)
     if (l != NULL) {
         LIST_FOREACH(it, &l->holds)
         {
-            if (LIST_ITEM(it, struct lock_hold, of_lock)->is_write) {
+            const struct lock_hold *h = LIST_ITEM(it, struct lock_hold, of_lock);
+            if (h->is_write || h->is_kept_write) {
                 return true;
             }
         }

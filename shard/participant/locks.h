@@ -35,6 +35,9 @@ struct lock_owner {
     uint64_t pending; /* lowest timestamp its writes may commit at; 0 = open */
     bool is_closing;  /* P6: refused once; new reads wait for its next attempt */
     bool is_known_committed; /* F3: prepared, and Finalize(commit) has come */
+    uint64_t first_run;      /* kept.h: the counter of its transaction's first id; or 0 */
+    uint64_t place;          /* of a wait that was interrupted, for its next one; or 0 */
+    bool is_keeper;          /* its locks do not block owners with the same first run */
     bool is_gone;            /* what it holds counts for nothing, see lock_leave() */
     bool has_left;           /* lock_leave() has been called, so it may reserve no more */
     struct list holds;       /* struct lock_hold.of_owner, in the order of their last change */
@@ -67,6 +70,8 @@ struct lock_hold {
     uint32_t changed_at; /* the owner's newest_since at its last change */
     bool is_write;
     bool is_taken;      /* a reservation that is more than a place in the queue */
+    bool is_kept_write; /* of a keeper: its workspace had written the key */
+    bool is_private;    /* M6: no client can tell this lock from another that a replay takes instead */
     bool is_imposed;    /* lock_impose(): others may hold the key in a mode that conflicts */
     bool is_buried;     /* the newest version is in the history, under a void piece */
     bool is_judged;     /* newest_* are filled: the state of the key under the lock */
@@ -95,6 +100,7 @@ struct lock_wait_item {
     enum lock_mode mode;
     enum lock_wait_state state;
     uint64_t number; /* names this wait in the search across shards */
+    uint64_t place;  /* Queues are in this order: its number, that of an earlier wait, or 0. */
     uint64_t since_ns;
     struct fiber *fiber;
     struct lock_hold *hold; /* when granted */
@@ -126,6 +132,24 @@ struct lock_table {
     uint64_t mark;
 };
 
+/* The id that its transaction has had first, and that all of its runs have in common. */
+static inline struct txn_id lock_owner_txn(const struct lock_owner *o)
+{
+    return (struct txn_id){o->id.incarnation, o->first_run != 0 ? o->first_run : o->id.counter};
+}
+static inline bool lock_keeps_for(const struct lock_owner *holder, const struct lock_owner *o)
+{
+    return holder->is_keeper && txn_id_eq(lock_owner_txn(holder), lock_owner_txn(o));
+}
+bool lock_conflicts(enum lock_mode a, enum lock_mode b);
+/* Whether the hold keeps the owner from having the lock in that mode. */
+static inline bool lock_blocks(const struct lock_hold *h, const struct lock_owner *o,
+                               enum lock_mode mode)
+{
+    return h->owner != o && !h->owner->is_gone && lock_conflicts(h->mode, mode) &&
+           !lock_keeps_for(h->owner, o);
+}
+
 void lock_table_init(struct lock_table *t);
 void lock_table_deinit(struct lock_table *t); /* all owners are gone */
 void lock_owner_init(struct lock_owner *o, struct txn_id id, uint64_t start);
@@ -139,6 +163,12 @@ struct status *lock_acquire(struct fiber *f, struct lock_table *t, struct lock_o
 struct lock_hold *lock_try(struct lock_table *t, struct lock_owner *o, struct slice key,
                            enum lock_mode mode);
 struct lock_hold *lock_hold_of(struct lock_table *t, const struct lock_owner *o, struct slice key);
+const struct lock *lock_find(const struct lock_table *t, struct slice key); /* or NULL */
+/* Gives a keeper a lock that it takes over, whoever holds the key. */
+void lock_keep(struct lock_table *t, struct lock_owner *o, struct slice key, enum lock_mode mode,
+               bool is_write);
+/* The strongest mode in which the owner's transaction has the lock, in this run or an earlier one. */
+enum lock_mode lock_mode_of_txn(const struct lock *l, const struct lock_owner *o);
 /* B9: enters a lock that the owner has had since request `seq` without the table, whoever holds
  * the key. Those who have just got it step back. */
 void lock_impose(struct lock_table *t, struct lock_owner *o, struct slice key, enum lock_mode mode,
@@ -152,7 +182,7 @@ void lock_step_back(struct lock_table *t, struct lock_hold *h);
 struct status *lock_not_available(void); /* 55P03 */
 /* Whether anybody holds or waits for it. */
 bool lock_is_wanted(const struct lock_table *t, struct slice key);
-/* Some holder of the key has written it. */
+/* Some holder of the key has written it, or will do so again in a replay. */
 bool lock_has_writer(const struct lock_table *t, struct slice key);
 void lock_set_write(struct lock_table *t, struct lock_hold *h, bool is_write);
 /* pending 0 = open again. Wakes who waits for the owner. */
@@ -191,8 +221,6 @@ void lock_enqueue(struct fiber *f, struct lock_table *t, struct lock *l, struct 
 /* Parks until a wake, until `until_ns`, or until the fiber's own deadline, which is an error. */
 struct status *lock_park_until(struct fiber *f, uint64_t until_ns) STATUS_MUST_CHECK;
 void lock_count_wait(struct fiber *f, const struct lock_wait_item *w);
-
-bool lock_conflicts(enum lock_mode a, enum lock_mode b);
 
 /* Who asks for pending locks, and what it waits for. */
 enum pending_for {

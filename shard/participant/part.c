@@ -7,6 +7,7 @@
 #include "bounds.h"
 #include "fences.h"
 #include "journal/journal.h"
+#include "kept.h"
 #include "piece.h"
 #include "reserve.h"
 
@@ -54,6 +55,7 @@ static struct part *part_create(const struct part_env *env, struct shard_state *
     cond_init(&p->landed);
     riding_init(&p->riding);
     lock_table_init(&p->locks);
+    kept_init(p);
     rtc_init(&p->rtc, 0);
     p->cursor_end.run = end_cursor;
     p->tick.fire = tick;
@@ -75,6 +77,7 @@ struct status *part_begin(const struct part_env *env, struct shard_state *state,
 {
     struct part *p = part_create(env, state, term);
     struct status *st = prepared_load(p);
+    st = st != NULL ? st : kept_recover(p);
     if (st != NULL) {
         part_end(p);
         part_unref(p);
@@ -149,6 +152,19 @@ static void release_rest(struct fiber *f, void *arg)
     part_unref(p);
 }
 
+void part_release_locks(struct part *p, struct work *w)
+{
+    lock_leave(&p->locks, &w->owner);
+    bool is_rest = !lock_release_some(&p->locks, &w->owner, SHARD_RELEASE_TURN);
+    lock_set_pending(&p->locks, &w->owner, 0, false);
+    if (is_rest) { /* its reference goes with the last lock */
+        part_ref(p);
+        fiber_spawn(p->env->loop, FIBER_STACK_SMALL, release_rest, w);
+    } else {
+        work_unref(w);
+    }
+}
+
 /* Out of all tables; locks go on to the next. */
 static void detach(struct part *p, struct work *w)
 {
@@ -160,20 +176,12 @@ static void detach(struct part *p, struct work *w)
     }
     w->state = WORK_GONE;
     piece_detach(p, w);
-    lock_leave(&p->locks, &w->owner);
-    bool is_rest = !lock_release_some(&p->locks, &w->owner, SHARD_RELEASE_TURN);
-    lock_set_pending(&p->locks, &w->owner, 0, false);
     if (w->number != 0) {
         HASH_DELETE(by_number, p->by_number, w);
     }
     HASH_DELETE(by_id, p->by_id, w);
     list_unlink(&w->link);
-    if (is_rest) { /* its reference goes with the last lock */
-        part_ref(p);
-        fiber_spawn(p->env->loop, FIBER_STACK_SMALL, release_rest, w);
-    } else {
-        work_unref(w);
-    }
+    part_release_locks(p, w);
 }
 
 /* What the transactions of this part hold, into the node's gauges. */
@@ -205,6 +213,7 @@ void part_end(struct part *p)
     while (!list_is_empty(&p->works)) {
         detach(p, LIST_ITEM(p->works.next, struct work, link));
     }
+    kept_end(p);
     show(p, 0, 0, 0);
     fences_show(p);
     gate_open(&p->serving);
@@ -356,7 +365,9 @@ static struct work *find_irreplaceable(struct part *p, struct slice from)
     LIST_FOREACH(it, &p->works)
     {
         struct work *w = LIST_ITEM(it, struct work, link);
-        bool is_costly = w->pieces != NULL && large_of(w->pieces)->bytes > SHARD_PIECES_COSTLY;
+        /* The locks that intents and claims stand for cannot be handed over. */
+        bool is_costly = w->pieces != NULL && (w->owner.first_run != 0 ||
+                                               large_of(w->pieces)->bytes > SHARD_PIECES_COSTLY);
         /* A commit that has begun may not have reached the log yet, or may need another attempt. */
         bool is_at_risk = w->state == WORK_OPEN || w->state == WORK_IN_FLIGHT ||
                           (w->state == WORK_PREPARED && !w->is_handle_dead);
@@ -375,7 +386,7 @@ struct status *part_spare(struct fiber *f, struct part *p, struct slice from, ui
     }
     p->spare_asked_ns = now;
     uint64_t outer = fiber_deadline(f), limit = now + ms_to_ns(limit_ms);
-    bool is_ours = outer == 0 || limit < outer, keeps_out = false;
+    bool is_ours = outer == 0 || limit < outer, keeps_out = false, keeps_out_all = false;
     if (is_ours) {
         fiber_set_deadline(f, limit);
     }
@@ -392,9 +403,18 @@ struct status *part_spare(struct fiber *f, struct part *p, struct slice from, ui
             p->keeping_out++;
             p->keeps_out_from_ns = now + all;
         }
+        if (keeps_out && !keeps_out_all && !w->cannot_rerun) {
+            keeps_out_all = true;
+            p->keeping_out_all++;
+        }
+        if (w->state == WORK_OPEN && w->refs == 1 && w->last_used_ns + ms_to_ns(SHARD_ASK_MS) < now) {
+            w->is_waited_on = true; /* No client may be running its transaction any more. */
+            p->env->idle(p->env->ctx, w);
+        }
         st = cond_wait(f, &w->owner.changed); /* every change wakes; it may be gone by then */
     }
     p->keeping_out -= keeps_out;
+    p->keeping_out_all -= keeps_out_all;
     fiber_set_deadline(f, outer);
     if (is_ours && status_is(st, STATUS_TIMEOUT)) {
         status_free(st);
@@ -406,7 +426,11 @@ struct status *part_spare(struct fiber *f, struct part *p, struct slice from, ui
 
 struct status *part_admit(struct fiber *f, struct part *p, const Sherd__V1__TxnRef *ref)
 {
-    if (p->keeping_out == 0 || ref == NULL || !ref->cannot_rerun) {
+    if (p->keeping_out == 0 || ref == NULL) {
+        return NULL;
+    }
+    bool may_grow_large = p->keeping_out_all > 0 && ref->first_run != 0 && ref->handle == NULL;
+    if (!ref->cannot_rerun && !may_grow_large) {
         return NULL;
     }
     /* A workspace that gets its flag only now may be lost, and its router must learn of that. */
@@ -493,6 +517,22 @@ static void adopt(struct part *p, struct work *w)
     }
 }
 
+static struct work *open_workspace(struct part *p, const Sherd__V1__TxnRef *ref)
+{
+    struct txn_id id = txn_id_from(ref->id);
+    struct work *earlier =
+        ref->replays != 0 ? part_find_by_id(p, (struct txn_id){id.incarnation, ref->replays}) : NULL;
+    if (earlier != NULL && earlier->state == WORK_OPEN) {
+        part_drop(p, earlier); /* The replay has overtaken its Rollback. */
+    }
+    struct work *w = work_create(p, id, ref->start);
+    w->isolation = (int)ref->isolation;
+    w->coordinator_node = ref->coordinator_node;
+    w->owner.first_run = ref->first_run;
+    adopt(p, w);
+    return w;
+}
+
 struct status *part_workspace(struct part *p, const Sherd__V1__TxnRef *ref, bool is_write,
                               struct work **out)
 {
@@ -522,14 +562,11 @@ struct status *part_workspace(struct part *p, const Sherd__V1__TxnRef *ref, bool
             if (w->state != WORK_OPEN || !is_write) {
                 return part_gone();
             }
-            part_drop(p, w);
+            part_finish(p, w);
             w = NULL;
         }
         if (w == NULL) {
-            w = work_create(p, id, ref->start);
-            w->isolation = (int)ref->isolation;
-            w->coordinator_node = ref->coordinator_node;
-            adopt(p, w);
+            w = open_workspace(p, ref);
         }
     }
     if (ref->start > w->start) {
@@ -542,12 +579,22 @@ struct status *part_workspace(struct part *p, const Sherd__V1__TxnRef *ref, bool
     w->owner.deadlock_timeout_ms = ref->deadlock_timeout_ms;
     w->statement = ref->statement;
     w->cannot_rerun |= ref->cannot_rerun;
+    w->replays = ref->replays;
+    w->repeats_claims = ref->repeats_claims;
     w->last_used_ns = loop_now_ns(p->env->loop);
     *out = w;
     return NULL;
 }
 
 void part_drop(struct part *p, struct work *w)
+{
+    if (w->state != WORK_GONE && w->attempt == 0) {
+        kept_take_over(p, w);
+    }
+    part_finish(p, w);
+}
+
+void part_finish(struct part *p, struct work *w)
 {
     if (w->state == WORK_GONE) {
         return;
@@ -638,6 +685,10 @@ static struct status *take_lock(struct fiber *f, struct work *w, struct slice ke
         TRY(part_await_readers(f, w, key, timeout_ms));
     }
     *out = lock_try(&p->locks, &w->owner, key, mode);
+    if (*out == NULL) {
+        TRY(kept_before_wait(f, w, key, wait));
+        *out = wait != LOCK_WAIT ? lock_try(&p->locks, &w->owner, key, mode) : NULL;
+    }
     while (*out == NULL && wait != LOCK_WAIT) {
         /* A client may have been told of a commit whose locks are still here (C4). NOWAIT and SKIP
          * LOCKED must not take those for the locks of an open transaction. */
@@ -699,6 +750,12 @@ struct status *part_lock(struct fiber *f, struct part *p, struct work *w, uint64
         }
     }
     lock_note(h, mode, seq);
+    lock_history_note(&p->kept.history, p->env->loop, lock_owner_txn(&w->owner), key, mode);
+    TRY(kept_await_hand_over(f, w)); /* The record does not have this lock. */
+    if (w->owner.first_run != 0 && !state_holds(p->state, key)) { /* after a split */
+        part_drop(p, w);
+        return part_gone();
+    }
     w->newest_seen = h->newest_ts > w->newest_seen ? h->newest_ts : w->newest_seen;
     *out = h;
     return NULL;

@@ -16,6 +16,7 @@
 #include "base/metrics.h"
 #include "base/version.h"
 #include "conflicts.h"
+#include "lock_history.h"
 #include "recent.h"
 #include "replication/group.h"
 #include "riding.h"
@@ -85,6 +86,16 @@ struct part_fences { /* fences.c */
     bool is_reclaiming;       /* in the background */
 };
 
+struct part_kept { /* kept.h */
+    struct list keepers; /* struct work.link */
+    struct timer review;
+    struct lock_history history;
+    uint64_t previous_term; /* no leader has served between that term and this one; 0: not known */
+    uint64_t broken_term;   /* M4 */
+    bool has_record;        /* The hand-over record may exist. */
+    bool is_handing_over;
+};
+
 struct part {
     const struct part_env *env;
     struct shard_state *state;
@@ -98,6 +109,7 @@ struct part {
     struct recent recent;
     struct conflicts conflicts;
     struct part_fences fences;
+    struct part_kept kept;
     uint64_t high;         /* H: highest timestamp of any version or pending lock, or low */
     uint64_t newest_write; /* the same without reads: nothing above it has been written, or is on
                               its way; from low on */
@@ -121,6 +133,7 @@ struct part {
     uint64_t spare_number;                   /* next_number at the first time, or 0 */
     uint64_t keeps_out_from_ns;              /* it does not keep transactions out again before that */
     int keeping_out;                         /* operations that part_admit() waits for */
+    int keeping_out_all;                     /* those of them that wait for a large workspace */
     struct list large;                       /* struct pieces.link of live owners: piece.h */
     struct list flights;                     /* their entries under way, and those of undo.c */
     struct cond landed;
@@ -190,7 +203,7 @@ void part_note_written(struct part *p, const struct work *w, uint64_t ts);
 
 /* Before a split or a transfer, which end open workspaces (W5, L3): waits for those whose
  * transaction its router cannot run again, of those that have touched something at or behind `from`
- * (empty: of all), limit_ms at most. CONFLICT: some are left, come again. NULL: none is. Very large
+ * (empty: of all), limit_ms at most. CONFLICT: some are left, come again. NULL: none is. Large
  * ones are waited for too (B17). */
 struct status *part_spare(struct fiber *f, struct part *p, struct slice from,
                           uint64_t limit_ms) STATUS_MUST_CHECK;
@@ -209,8 +222,12 @@ struct work *part_find_by_id(struct part *p, struct txn_id id);
 /* The workspace of a request: by its handle, or made at first contact. 40001 when it is gone. */
 struct status *part_workspace(struct part *p, const Sherd__V1__TxnRef *ref, bool is_write,
                               struct work **out) STATUS_MUST_CHECK;
-/* W5, P4: from now on Never. A PREPARED record stays, with a dead handle. */
+/* W5, P4: from now on Never. A PREPARED record stays, with a dead handle. The locks are kept (M1). */
 void part_drop(struct part *p, struct work *w);
+/* The same for a workspace whose locks nobody needs any more. */
+void part_finish(struct part *p, struct work *w);
+/* For a workspace or a keeper that is gone. Takes the reference of its list. */
+void part_release_locks(struct part *p, struct work *w);
 void part_handle(const struct part *p, const struct work *w, struct arena *a,
                  Sherd__V1__Handle **out);
 /* 40001: what a Read or Write hears whose workspace is gone. */

@@ -31,6 +31,9 @@ struct large *piece_own(struct part *p, struct work *w)
         l->watch = WORK_WATCH_FIRST;
         w->pieces = &l->pieces;
         list_push_back(&p->large, &l->pieces.link);
+        /* Its intents lock keys without the lock table. */
+        lock_history_note(&p->kept.history, p->env->loop, lock_owner_txn(&w->owner),
+                          slice_make(NULL, 0), LOCK_UPDATE);
     }
     return large_of(w->pieces);
 }

@@ -20,6 +20,7 @@
 #include "base/buggify.h"
 #include "base/check.h"
 #include "base/log.h"
+#include "kept.h"
 #include "metadata/jobs.h"
 #include "server_impl.h"
 
@@ -47,7 +48,7 @@ static void fill_id(const struct work *w, Sherd__V1__TxnId *id)
 }
 
 /* DECIDE_NOTHING: it cannot tell. */
-static enum decision ask_coordinator(struct fiber *f, struct shard_server *s, const struct work *w,
+static enum decision ask_coordinator(struct fiber *f, struct shard_server *s, struct work *w,
                                      uint32_t *out_attempt, uint64_t *out_commit, bool *out_reached)
 {
     *out_reached = false;
@@ -58,6 +59,7 @@ static enum decision ask_coordinator(struct fiber *f, struct shard_server *s, co
     fill_id(w, &id);
     Sherd__V1__CoordinatorQuery q = SHERD__V1__COORDINATOR_QUERY__INIT;
     q.txn = &id;
+    q.first_run = w->owner.is_keeper ? w->owner.first_run : 0;
     struct arena *a = arena_create(0);
     Sherd__V1__OutcomeReply *reply = NULL;
     uint64_t outer = fiber_set_deadline(f, loop_clock_ns(s->loop) + ms_to_ns(SHARD_CALL_MS));
@@ -69,6 +71,9 @@ static enum decision ask_coordinator(struct fiber *f, struct shard_server *s, co
         *out_reached = true;
         *out_attempt = reply->attempt;
         *out_commit = reply->commit;
+        if (reply->run != 0) { /* In the waits-for graph, a keeper stands for the present run. */
+            w->owner.id.counter = reply->run;
+        }
         if (reply->answer == SHERD__V1__ANSWER__ANSWER_BUSY) {
             d = DECIDE_WAIT;
         } else if (reply->answer == SHERD__V1__ANSWER__ANSWER_COMMITTED && reply->commit != 0) {
@@ -395,7 +400,16 @@ static void ask_after(struct fiber *f, struct shard_server *s, void *arg)
     } else {
         silent = silence_ns(s, w->coordinator_node, asked);
     }
-    if (!x->part->is_dead && w->state == WORK_OPEN && !w->busy.is_held) {
+    if (w->state == WORK_KEPT) {
+        w->last_used_ns = asked;
+        cond_broadcast(&w->owner.changed);
+        if (reached && d != DECIDE_WAIT) {
+            kept_release(x->part, w);
+        } else if (silent > ms_to_ns(SHARD_SILENT_MS) ||
+                   (silent > ms_to_ns(SHARD_SILENT_WAITED_MS) && kept_is_awaited(w))) {
+            kept_abandon(f, x->part, w);
+        }
+    } else if (!x->part->is_dead && w->state == WORK_OPEN && !w->busy.is_held) {
         if (d == DECIDE_WAIT) {
             w->last_used_ns = now;
             w->is_waited_on = false;

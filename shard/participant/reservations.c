@@ -25,7 +25,7 @@ static struct lock_hold *rival_in(const struct lock *l, const struct lock_owner 
     LIST_FOREACH(it, &l->holds)
     {
         struct lock_hold *h = LIST_ITEM(it, struct lock_hold, of_lock);
-        if (h->owner != o && !h->owner->is_gone && lock_conflicts(h->mode, mode)) {
+        if (lock_blocks(h, o, mode)) {
             return h;
         }
     }
@@ -57,8 +57,7 @@ static bool is_covered(const struct lock_table *t, const struct lock_owner *o,
                        const struct key_span *span, enum lock_mode mode)
 {
     const struct lock *row = span->is_point ? lock_at(keymap_find(&t->locks, span->start)) : NULL;
-    const struct lock_hold *own = row != NULL ? lock_hold_in(row, o) : NULL;
-    if (own != NULL && own->mode >= LOCK_SHARE) {
+    if (row != NULL && lock_mode_of_txn(row, o) >= LOCK_SHARE) {
         return true;
     }
     if (list_is_empty(&o->reservations)) {

@@ -12,6 +12,7 @@
 #include "base/buggify.h"
 #include "base/check.h"
 #include "bounds.h"
+#include "kept.h"
 #include "piece.h"
 
 #define FEW_SPANS 128
@@ -318,6 +319,9 @@ struct status *part_validate(struct fiber *f, struct part *p, const Sherd__V1__V
 {
     struct work *w = NULL;
     struct txn_id id = txn_id_from(req->txn);
+    if (req->locks != NULL) {
+        return kept_check(f, p, req, reply);
+    }
     TRY(part_find(p, id, req->handle, &w));
     if (w == NULL) {
         ANSWER(reply, NEVER, req->attempt, 0);

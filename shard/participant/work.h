@@ -21,6 +21,7 @@
  *              GONE <------------------------------------------
  *
  * A PREPARED record found by a new leader becomes a workspace too, with a dead handle.
+ * WORK_KEPT is the state of a keeper, which has only the locks of a workspace that is gone (kept.h).
  * Reference counted: fibers hold one while they are at work in it.
  */
 #ifndef SHARD_WORK_H
@@ -32,7 +33,7 @@
 
 struct part;
 
-enum work_state { WORK_OPEN, WORK_IN_FLIGHT, WORK_PREPARED, WORK_FINISHING, WORK_GONE };
+enum work_state { WORK_OPEN, WORK_IN_FLIGHT, WORK_PREPARED, WORK_FINISHING, WORK_GONE, WORK_KEPT };
 
 struct work_value {            /* one state of a written key */
     struct work_value *before; /* what a savepoint goes back to; NULL = not written by us */
@@ -120,6 +121,10 @@ struct work {
     uint64_t last_used_ns;
     bool is_waited_on; /* others have waited long for its locks */
     bool cannot_rerun; /* its end would reach a client: part_spare() */
+    uint64_t replays;  /* as the last request's TxnRef has said, like the next one */
+    bool repeats_claims;
+    bool is_whole;             /* of a keeper: it has all locks of its workspace */
+    uint64_t history_restarts; /* of one that has not: the lock history that began with it; or 0 */
 
     uint64_t seq; /* last one done (W1) */
     struct fmutex busy;

@@ -16,6 +16,7 @@
 #include "fences.h"
 #include "guard.h"
 #include "journal/logged.h"
+#include "kept.h"
 #include "look_ahead.h"
 #include "piece.h"
 #include "read/read.h"
@@ -204,12 +205,19 @@ static struct status *do_op(struct writing *wr, const Sherd__V1__KeyOp *op, uint
     uint64_t seen = release_before_upgrade(wr, h, op_mode(op));
     enum lock_wait wait =
         wr->req->nowait <= LOCK_SKIP ? (enum lock_wait)wr->req->nowait : LOCK_WAIT;
+    if (wait == LOCK_SKIP && op->kind == SHERD__V1__OP_KIND__OP_LOCK && kept_skips(w, key)) {
+        skip_op(wr, index);
+        return NULL;
+    }
     TRY(part_lock(wr->f, p, w, wr->seq, key, op_mode(op), wait,
                   wr->req->txn != NULL ? wr->req->txn->lock_timeout_ms : 0, &h));
     if (h == NULL) {
         skip_op(wr, index);
         return NULL;
     }
+    /* A put of a new key is an entry of an index that is not unique, which its row's lock protects. */
+    h->is_private |= is_new && (op->is_private ||
+                                (op->kind == SHERD__V1__OP_KIND__OP_PUT && !h->newest_live));
     if (seen != 0 && h->newest_ts != seen) {
         conflict_op(wr, index, h);
         return NULL;

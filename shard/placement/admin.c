@@ -9,6 +9,7 @@
 #include "merge.h"
 #include "metadata/timestamps.h"
 #include "participant/fences.h"
+#include "participant/kept.h"
 #include "read/leases.h"
 #include "storage/vacuum.h"
 
@@ -84,6 +85,23 @@ static struct status *on_create(struct fiber *f, struct rpc_context *ctx, const 
     return st;
 }
 
+struct status *replica_transfer(struct fiber *f, struct replica *r, uint64_t replica_id)
+{
+    if (r->part == NULL || replica_id == group_replica_id(r->group)) {
+        return group_transfer(f, r->group, replica_id);
+    }
+    struct part *p = part_ref(r->part);
+    struct status *st = kept_begin_hand_over(f, p);
+    if (st == NULL) {
+        p->keeping_out++;
+        st = group_transfer(f, r->group, replica_id);
+        p->keeping_out--;
+        kept_end_hand_over(f, p);
+    }
+    part_unref(p);
+    return st;
+}
+
 struct status *replica_hand_over(struct fiber *f, struct replica *r, uint64_t replica_id)
 {
     if (r->part == NULL) {
@@ -91,13 +109,8 @@ struct status *replica_hand_over(struct fiber *f, struct replica *r, uint64_t re
     }
     struct part *p = part_ref(r->part);
     struct status *st = part_spare(f, p, slice_make(NULL, 0), SHARD_SPARE_MS);
-    if (st == NULL) {
-        p->keeping_out++;
-        st = group_transfer(f, r->group, replica_id);
-        p->keeping_out--;
-    }
     part_unref(p);
-    return st;
+    return st != NULL ? st : replica_transfer(f, r, replica_id);
 }
 
 /* A leader that removed itself would leave the shard without one for an election timeout. It hands over
@@ -291,7 +304,7 @@ static void drop_doomed(struct part *p, const Sherd__V1__FenceRequest *q)
                          w->tables[i].version < q->version;
         }
         if (is_doomed && w->state == WORK_OPEN && is_in_the_way) {
-            part_drop(p, w);
+            part_finish(p, w);
         }
     }
 }

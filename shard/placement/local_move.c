@@ -24,6 +24,7 @@
 #include "base/scoped.h"
 #include "merge.h"
 #include "metadata/rescue.h"
+#include "participant/kept.h"
 #include "replication/homes.h"
 #include "replication/repair.h"
 
@@ -356,6 +357,24 @@ static struct status *find_current(const struct local_move *m, struct replica **
                : cannot_move(m->shard_id, "it has taken a checkpoint meanwhile");
 }
 
+/* The only voter leads again on the other loop, and hands the row locks over to itself. */
+static struct status *log_locks(struct fiber *f, const struct local_move *m, struct replica *r)
+{
+    if (r->part == NULL) {
+        return NULL;
+    }
+    struct replica *current = NULL;
+    struct part *p = part_ref(r->part);
+    replica_enter(r);
+    struct status *st = kept_begin_hand_over(f, p);
+    if (st == NULL && (st = find_current(m, &current)) != NULL) {
+        kept_end_hand_over(f, p);
+    }
+    replica_leave(r);
+    part_unref(p);
+    return st;
+}
+
 static struct status *close_replica(struct fiber *f, struct local_move *m)
 {
     struct shard_server *s = m->server;
@@ -363,6 +382,7 @@ static struct status *close_replica(struct fiber *f, struct local_move *m)
     TRY(find_current(m, &r));
     TRY(stop_leading(f, m, r));
     TRY(find_current(m, &r));
+    TRY(log_locks(f, m, r));
     m->source_claim = claim_add(s, m);
     m->is_closed = true;
     m->named_epoch = r->named_epoch;

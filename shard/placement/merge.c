@@ -26,6 +26,7 @@
 #include "journal/journal.h"
 #include "loops_impl.h"
 #include "participant/fences.h"
+#include "participant/kept.h"
 #include "participant/piece.h"
 #include "read/leases.h"
 #include "replication/repair.h"
@@ -74,7 +75,8 @@ void merge_put_range(struct buf *entry, const Sherd__V1__ShardDesc *d)
 }
 
 /* Returns only when the entry is applied or the term is over. */
-static struct status *log_end(struct fiber *f, struct replica *r, uint64_t epoch, uint64_t into)
+static struct status *log_end(struct fiber *f, struct replica *r, struct part *p, uint64_t epoch,
+                              uint64_t into)
 {
     SCOPED_ARENA(a);
     SCOPED_BUF(entry);
@@ -85,6 +87,11 @@ static struct status *log_end(struct fiber *f, struct replica *r, uint64_t epoch
     d->ends_into = into;
     entry_begin(&entry);
     put_desc(&entry, d);
+    if (into != 0) { /* M2: the left shard reads the record from the store that both are in. */
+        TRY(kept_put_record(p, r->shard_id, slice_make(NULL, 0), &entry));
+    } else {
+        kept_delete_record(r->shard_id, &entry);
+    }
     fiber_mask(f);
     struct status *st = group_propose_wait(f, r->group, buf_slice(&entry), &index);
     fiber_unmask(f);
@@ -141,8 +148,8 @@ static struct status *end(struct fiber *f, struct replica *r, struct part *p,
     }
     TRY(fences_reclaim(f, p)); /* The entry of ABSORB carries all that are left. */
     TRY(part_spare(f, p, slice_make(NULL, 0), SHARD_SPARE_MS));
-    if (r->ending != ENDING_NONE) {
-        return not_now(r, "is ending already");
+    if (r->ending != ENDING_NONE || p->kept.is_handing_over) {
+        return not_now(r, "is ending or moving already");
     }
     r->ending = ENDING_DRAINS;
     p->keeping_out++;
@@ -151,7 +158,7 @@ static struct status *end(struct fiber *f, struct replica *r, struct part *p,
     st = st != NULL ? st : journal_check_none(f, p);
     if (st == NULL) {
         r->ending = ENDING_LOGS;
-        st = log_end(f, r, q->epoch - 1, q->other);
+        st = log_end(f, r, p, q->epoch - 1, q->other);
     }
     p->keeping_out--;
     r->ending = ENDING_NONE;
@@ -268,6 +275,9 @@ static struct status *on_absorb(struct fiber *f, struct replica *r, struct part 
     if (r->state->epoch >= q->epoch) {
         return NULL;
     }
+    if (p->kept.is_handing_over) {
+        return replica_not_leader(r);
+    }
     const struct replica *right = server_replica(r->server, q->other);
     if (right == NULL || right->state->ends_into != r->shard_id ||
         right->state->epoch + 1 != q->epoch ||
@@ -286,6 +296,8 @@ static struct status *on_absorb(struct fiber *f, struct replica *r, struct part 
             part_drop(p, w); /* its locks from before a split have guarded nothing since */
         }
     }
+    bool has_locks = false;
+    TRY(kept_load(p, right->shard_id, &has_locks));
     d->epoch = q->epoch + 1; /* as in the map once that has the larger range (W7) */
     d->range->end = (ProtobufCBinaryData){right->state->end.len, right->state->end.data};
     entry_begin(&entry);
@@ -305,7 +317,7 @@ static struct status *lead(struct fiber *f, struct replica *r, struct part *p,
         return q->other != 0 ? on_end(f, r, p, q, reply)
                              : status_new(INVALID, "a merge of one shard");
     case STEP(LIFT):
-        return r->state->epoch < q->epoch ? log_end(f, r, q->epoch, 0) : NULL;
+        return r->state->epoch < q->epoch ? log_end(f, r, p, q->epoch, 0) : NULL;
     case STEP(ABSORB):
         return on_absorb(f, r, p, q);
     case STEP(NUDGE):

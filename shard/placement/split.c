@@ -28,6 +28,7 @@
 #include "base/scoped.h"
 #include "loops_impl.h"
 #include "participant/fences.h"
+#include "participant/kept.h"
 #include "participant/piece.h"
 #include "read/leases.h"
 #include "replication/pace.h"
@@ -450,6 +451,7 @@ static struct status *split_entry(struct part *p, const Sherd__V1__SplitRequest 
         state_key(&key, right->shard_id, 'D');
         entry_put(entry, buf_slice(&key), slice_make(req->right_desc.data, req->right_desc.len));
         split_hand_on(entry, st, split_key, right->shard_id, NULL);
+        err = kept_put_record(p, right->shard_id, split_key, entry);
         buf_deinit(&key);
         buf_deinit(&value);
     }
@@ -512,8 +514,9 @@ struct status *split_run(struct fiber *f, struct replica *r, const Sherd__V1__Sp
         return status_new(INVALID, "shard %llu has changed since this split was asked for",
                           (unsigned long long)r->shard_id);
     }
-    if (p->is_frozen) {
-        return status_new(CONFLICT, "shard %llu is being split", (unsigned long long)r->shard_id);
+    if (p->is_frozen || p->kept.is_handing_over) {
+        return status_new(CONFLICT, "shard %llu is being split or moved",
+                          (unsigned long long)r->shard_id);
     }
     part_ref(p);
     p->is_frozen = true;
@@ -530,6 +533,7 @@ struct status *split_run(struct fiber *f, struct replica *r, const Sherd__V1__Sp
         st = part_propose(f, p, buf_slice(&entry));
         fiber_unmask(f);
     }
+    kept_trim(p);
     p->is_frozen = false;
     cond_broadcast(&p->thawed);
     if (st == NULL) {

@@ -39,6 +39,7 @@
 #include "participant/long_row.h"
 #include "participant/look_ahead.h"
 #include "observe.h"
+#include "participant/kept.h"
 #include "participant/piece.h"
 #include "reading.h"
 #include "sql/entry_form.h"
@@ -316,6 +317,9 @@ static struct status *lock_rows(struct fiber *f, struct reading *rd, struct batc
         int at = rd->sel[i];
         struct lock_hold *h = NULL;
         uint64_t seq = rd->fr->change != NULL ? rd->seq : rd->work->seq;
+        if (rd->fr->lock_wait == LOCK_SKIP && kept_skips(rd->work, rd->chunk.pks[at])) {
+            continue;
+        }
         TRY(part_lock(f, rd->p, rd->work, seq, rd->chunk.pks[at], rd->fr->lock,
                       wait_for_row(rd, rd->chunk.pks[at]), rd->lock_timeout_ms, &h));
         if (rd->ts < rd->p->state->watermark) { /* what it waited for may be collected */

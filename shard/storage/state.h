@@ -20,6 +20,8 @@
  *   'T' u64 u64 txn id | u64 ts | u32 part
  *                         an entry with versions: part of a commit too large for one log entry
  *   'X' u64 u64 u64 owner the pieces of a large transaction: piece_record.h
+ *   'O'                   the row locks that a leader hands over: participant/kept.c
+ *   'B'                   u64 the last term in which a leader has released locks that were still needed
  *   'S'                   u64 left group | u64 index of its entry that made this group by a split
  *   'Q'                   never stored: its deletion announces a split
  *   'K'                   split mark: u64 epoch | start bytes | end bytes, see split.c; a merge widens it

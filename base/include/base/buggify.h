@@ -52,6 +52,8 @@
     X(CLAIM_UNCHECKED, "the subqueries of a claim are not validated for the claimed rows")         \
     X(TXN_COLUMN_UNSEEN, "of the columns that were read, the last one is not validated")           \
     X(TXN_LOCK_ONLY_UNCHECKED, "keys that were only locked are not validated at commit")           \
+    X(KEPT_NONE, "row locks end with their workspace, also in a planned change")                   \
+    X(KEPT_UNCHECKED, "a replay takes its row locks again, whoever has had them meanwhile")        \
     X(TXN_KEEP_UNDONE, "rolling back to a savepoint leaves its writes")                            \
     X(TXN_READ_COLLECTED, "reads below the garbage collection's watermark are served")             \
     X(TXN_NO_SCHEMA_FENCE, "requests of a fenced schema version are served")                       \

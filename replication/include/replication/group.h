@@ -179,6 +179,8 @@ uint64_t group_id(const struct group *g);
 uint64_t group_replica_id(const struct group *g);
 enum group_role group_role(const struct group *g);
 uint64_t group_term(const struct group *g);
+/* Of a leader that is ready: no leader has been ready in a term between this one and its own. */
+uint64_t group_previous_term(const struct group *g);
 uint64_t group_leader_node(const struct group *g); /* 0 = unknown */
 uint64_t group_applied_index(const struct group *g);
 /* The state is being replaced by a snapshot from the leader: what is there now is in pieces. */

@@ -21,6 +21,7 @@ struct router;
 struct txn;
 struct txn_calls;
 struct txn_loan;
+struct txn_runs;
 struct xid;
 
 enum txn_isolation { TXN_SERIALIZABLE, TXN_REPEATABLE_READ, TXN_READ_COMMITTED };
@@ -84,6 +85,7 @@ struct txn_options {
     struct txn_quota *quota;       /* or NULL */
     struct xid *xid;               /* the id that its client has asked for (txn/xids.h); or NULL */
     struct txn_loan *loan;         /* of another router's transaction (txn/loan.h); or NULL */
+    struct txn_runs *runs;         /* that it is one of (txn/runs.h); or NULL */
     /* implicit: it is called as soon as a write has carried the commit. Or NULL. */
     void (*on_commit)(void *ctx);
     void *on_commit_ctx;

@@ -28,6 +28,7 @@
 
 #include "base/check.h"
 #include "base/metrics.h"
+#include "sql/lost_lock.h"
 
 #define TRIES_MAX 30
 #define EXCUSED_TRIES_MAX 5000
@@ -138,7 +139,7 @@ static bool may_take(const struct attempt *a, const struct status *st, enum agai
         return is_free && st->code == STATUS_MOVED;
     case AGAIN_SAME_TXN: /* a deadlock ends only when the locks of the statements before go */
         return is_free && is_conflict && a->has_begun && s->txn != NULL && !progress_guards(a) &&
-               strcmp(st->sqlstate, "40P01") != 0;
+               strcmp(st->sqlstate, "40P01") != 0 && !status_is_lost_lock(st);
     case AGAIN_NEW_TXN:
         return is_free && is_conflict && a->is_alone;
     case AGAIN_REPLAY:

@@ -20,9 +20,11 @@
  * Below SERIALIZABLE a transaction that was lost with a workspace (another leader, silence) has met
  * nobody: it is run again as one that was slow, in the snapshot that it had, so that also what was
  * not sent, as the rows of INSERT ... SELECT, is what it was. At READ COMMITTED each statement has
- * its own again, up to the first that locks or writes: those after it read what is committed under
- * its locks, which others may have had meanwhile. Should that not do, because somebody has changed
- * what it had locked, or the history is collected, then in new snapshots like the others.
+ * its own again. Should that not do, as when the history is collected, then in new snapshots like
+ * the others.
+ *
+ * The client has been told of its row locks, so they stay in the shards from run to run, and a replay
+ * stands only if nobody else can have had one of them in between (txn/runs.h).
  *
  * Never replayed: what has effects outside of the transaction (setval), statements that
  * are not plans (COPY TO, schema changes), plans of a schema that has changed since, and whatever
@@ -36,13 +38,16 @@
  */
 #include "session/session_internal.h"
 
+#include "conflict_report.h"
 #include "replay_cursors.h"
 #include "session/routine/inner.h"
 #include "session/savepoint.h"
+#include "txn/runs.h"
 
 #include "base/check.h"
 #include "base/mem.h"
 #include "base/scoped.h"
+#include "sql/lost_lock.h"
 
 #include <string.h>
 
@@ -81,9 +86,27 @@ static void near_limit(struct session *s)
     }
 }
 
+struct txn_runs *replay_runs(struct session *s)
+{
+    bool is_alone = s->attempt != NULL ? again_outermost(s)->is_alone : s->state == STATE_ONE;
+    if (is_alone || s->state == STATE_IDLE) {
+        return NULL;
+    }
+    if (s->replay.runs == NULL) {
+        s->replay.runs = txn_runs_create(s->router);
+    }
+    return s->replay.runs;
+}
+
+void replay_may_follow(struct session *s)
+{
+    txn_runs_keep(s->replay.runs);
+}
+
 void replay_clear(struct session *s)
 {
     struct replay *r = &s->replay;
+    txn_runs_destroy(r->runs);
     for (struct replay_step *x = r->first; x != NULL; x = x->next) {
         free_step(x);
     }
@@ -396,6 +419,7 @@ void replay_statement_ends(struct session *s)
         s->replay.random = s->random;
     }
     replay_rewind(s, NULL);
+    txn_runs_settle(s->replay.runs, s->txn);
 }
 
 void replay_forget_drawn(struct session *s)
@@ -544,9 +568,10 @@ static struct status *check_step(struct fiber *f, struct session *s,
     if (x->kind == REPLAY_PLAN && x->cursor == NULL) {
         replay_note_snapshot(s, x);
     }
-    if (x->kind == REPLAY_COPY || x->kind == REPLAY_CALL ||
-        (x->kind == REPLAY_PLAN && !portal_only_reads(x->plan))) {
-        s->replay.is_lost = false; /* the next snapshot is one under its locks */
+    bool may_lock = x->kind == REPLAY_COPY || x->kind == REPLAY_CALL ||
+                    (x->kind == REPLAY_PLAN && !portal_only_reads(x->plan));
+    if (may_lock && !txn_runs_keep_locks(s->replay.runs)) {
+        s->replay.is_lost = false; /* Later statements read under locks that others may have had. */
     }
     bool is_same = digest_eq(&was, &x->result) && digest_eq(&effects, &x->effects);
     x->result = was;
@@ -652,8 +677,9 @@ struct status *replay_run(struct fiber *f, struct session *s, struct status *cau
     int64_t now_us = s->txn_now_us;
     struct sql_random random = s->random;
     bool keeps_random = r->under_way == NULL && has_random_moved(s);
-    bool differs = false, is_again;
+    bool differs = false, has_moved = false, is_again;
     r->is_running = true;
+    replay_may_follow(s);
     if (!r->is_lost) {
         look_for_loss(f, s);
     }
@@ -668,12 +694,17 @@ struct status *replay_run(struct fiber *f, struct session *s, struct status *cau
         if (st == NULL) {
             st = run_all(f, s, &differs);
         }
+        if (st == NULL) {
+            st = txn_runs_check(f, r->runs, s->txn, &has_moved);
+        }
         s->txn_now_us = now_us;
-        is_again = !is_over(st) && !r->is_given_up && (keeps || (is_conflict(st) && !differs));
+        is_again = !is_over(st) && !r->is_given_up && !status_is_lost_lock(st) &&
+                   (keeps || (is_conflict(st) && !differs));
         keeps = r->is_lost = false;
     } while (is_again && r->attempts < ATTEMPTS_MAX);
     r->is_running = false;
     if (st == NULL) {
+        r->attempts -= has_moved && r->attempts > 0; /* The cluster may move any number of times. */
         r->random = s->random;
         s->random = keeps_random ? random : s->random;
         metric_add(s->router->m_replays, 1);
@@ -684,7 +715,10 @@ struct status *replay_run(struct fiber *f, struct session *s, struct status *cau
     session_drop_txn(f, s);
     replay_give_up(s);
     session_move(s, MOVE_LOST);
-    if (is_over(st)) {
+    if (status_is_lost_lock(st)) {
+        conflict_forget(s); /* Its detail would replace this one. */
+    }
+    if (is_over(st) || status_is_lost_lock(st)) {
         status_free(cause);
         return st;
     }

@@ -200,22 +200,20 @@ def check_conflict_in_replay(port):
     conn, other, third = connect(port), connect(port), connect(port)
     query(other, RESET)
     for sql in ("BEGIN ISOLATION LEVEL REPEATABLE READ", "DECLARE c CURSOR FOR SELECT id FROM account ORDER BY id FOR UPDATE",
-                "FETCH c", credit(1), "FETCH 2 c"):
+                "FETCH c", credit(1), "SAVEPOINT s", "SELECT FROM account WHERE id = 4 FOR UPDATE", "ROLLBACK TO s", "FETCH 2 c"):
         query(conn, sql)
     query(other, "UPDATE counter SET n = n + 1")
     query(other, "BEGIN ISOLATION LEVEL READ COMMITTED")
-    with concurrent.futures.ThreadPoolExecutor(2) as pool:
-        writing = pool.submit(query, other, "UPDATE account SET balance = balance + 10 WHERE id = 3")
-        await_waiter(third, other, writing)
+    query(other, "UPDATE account SET balance = balance + 10 WHERE id = 4")
+    with concurrent.futures.ThreadPoolExecutor(1) as pool:
         replaying = pool.submit(answer, conn, "UPDATE counter SET n = n + 1")
-        writing.result()
         await_waiter(third, conn, replaying)
         query(other, "COMMIT")
         assert replaying.result()[0] == "UPDATE 1", replaying.result()
     query(conn, credit(2))
     assert query(conn, "FETCH c") == [(4,)]
     query(conn, "COMMIT")
-    assert query(conn, "SELECT balance FROM account ORDER BY id") == [(1,), (0,), (12,), (0,)]
+    assert query(conn, "SELECT balance FROM account ORDER BY id") == [(1,), (0,), (2,), (10,)]
 
 
 def main():

@@ -19,6 +19,7 @@
 #include "stats/usage.h"
 #include "session/tenant/overload.h"
 #include "stats/tenant_usage.h"
+#include "txn/runs.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -135,6 +136,41 @@ struct status *txn_outcome(struct fiber *f, struct router *r, uint64_t incarnati
     (void)f, (void)r, (void)incarnation, (void)counter;
     *out = NULL;
     return NULL;
+}
+
+struct txn_runs *txn_runs_create(struct router *r)
+{
+    (void)r;
+    return NULL;
+}
+
+void txn_runs_destroy(struct txn_runs *runs)
+{
+    (void)runs;
+}
+
+bool txn_runs_keep_locks(const struct txn_runs *runs)
+{
+    (void)runs;
+    return false;
+}
+
+void txn_runs_keep(struct txn_runs *runs)
+{
+    (void)runs;
+}
+
+struct status *txn_runs_check(struct fiber *f, struct txn_runs *runs, struct txn *t,
+                              bool *out_has_moved)
+{
+    (void)f, (void)runs, (void)t;
+    *out_has_moved = false;
+    return NULL;
+}
+
+void txn_runs_settle(struct txn_runs *runs, const struct txn *t)
+{
+    (void)runs, (void)t;
 }
 
 bool txn_rollback_lost(struct fiber *f, struct txn *t)

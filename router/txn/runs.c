@@ -1,0 +1,370 @@
+/* See runs.h. */
+#include "runs.h"
+
+#include "base/mem.h"
+#include "base/scoped.h"
+#include "sql/lost_lock.h"
+#include "txn_internal.h"
+
+#define ANSWER(x) SHERD__V1__ANSWER__ANSWER_##x
+
+/* A workspace with locks of the run that is being replayed. */
+struct held_shard {
+    uint64_t shard_id; /* first, for shard_index_find() */
+    uint64_t term, epoch;
+    bool has_row_locks;
+};
+
+struct txn_runs {
+    struct list link; /* router.runs */
+    struct router *router;
+    bool keeps_locks;        /* the shards can do that */
+    bool is_keeping;         /* txn_runs_keep() */
+    bool has_undone;         /* A run has given locks back, which a replay has to take again. */
+    uint64_t first, present; /* counters of runs, as are the following */
+    uint64_t needed_from;    /* the locks of earlier runs are to be released */
+    uint64_t aborted;        /* the last one that runs_abort() has seen */
+    uint64_t held_by; /* the one whose locks the client knows of, until a replay is checked; or 0 */
+    struct held_shard *held;
+    int held_count;
+    struct shard_index held_index;
+    uint64_t map_revision; /* at which the next one was determined */
+    bool have_keys_moved;  /* A held shard may have been split or merged. */
+    struct buf kept_in;    /* the ids of the shards that are to be told of the release */
+};
+
+struct txn_runs *txn_runs_create(struct router *r)
+{
+    struct txn_runs *runs = MEM_NEW(struct txn_runs);
+    runs->router = r;
+    runs->keeps_locks = version_has(meta_version(r->meta), FEATURE_KEPT_ROW_LOCKS);
+    list_push_back(&r->runs, &runs->link);
+    return runs;
+}
+
+void txn_runs_destroy(struct txn_runs *runs)
+{
+    if (runs != NULL) {
+        txn_runs_settle(runs, NULL);
+        list_unlink(&runs->link);
+        mem_free(runs);
+    }
+}
+
+bool txn_runs_keep_locks(const struct txn_runs *runs)
+{
+    return runs != NULL && runs->keeps_locks;
+}
+
+void txn_runs_keep(struct txn_runs *runs)
+{
+    if (runs != NULL) {
+        runs->is_keeping = true;
+    }
+}
+
+/* ---- from run to run ---- */
+
+void runs_begin(struct txn *t)
+{
+    struct txn_runs *runs = t->options.runs;
+    if (runs == NULL) {
+        return;
+    }
+    runs->first = runs->first != 0 ? runs->first : t->counter;
+    runs->present = t->counter;
+    runs->needed_from = runs->is_keeping ? runs->needed_from : t->counter;
+}
+
+static bool may_have_locks(const struct participant *p)
+{
+    return p->has_handle && (p->has_locks || p->has_writes || p->may_hold);
+}
+
+static void forget_held(struct txn_runs *runs)
+{
+    mem_free(runs->held);
+    shard_index_deinit(&runs->held_index);
+    runs->held = NULL;
+    runs->held_count = 0;
+    runs->held_by = runs->map_revision = 0;
+    runs->have_keys_moved = false;
+}
+
+static void note_held(struct txn_runs *runs, const struct txn *t)
+{
+    runs->held_by = t->counter;
+    runs->held = mem_alloc(sizeof(*runs->held) * ((size_t)t->part_count + 1));
+    for (int i = 0; i < t->part_count; i++) {
+        const struct participant *p = &t->parts[i];
+        if (may_have_locks(p)) {
+            runs->held[runs->held_count++] =
+                (struct held_shard){p->shard_id, p->term, p->epoch, p->has_row_locks};
+        }
+    }
+}
+
+bool runs_abort(struct txn *t)
+{
+    struct txn_runs *runs = t->options.runs;
+    if (runs == NULL) {
+        return false;
+    }
+    if (!runs->is_keeping) {
+        txn_runs_settle(runs, NULL);
+        return false;
+    }
+    if (runs->held_by == 0) {
+        note_held(runs, t);
+    }
+    for (int i = 0; i < t->part_count && runs->keeps_locks && runs->aborted != t->counter; i++) {
+        if (may_have_locks(&t->parts[i])) {
+            buf_put_u64(&runs->kept_in, t->parts[i].shard_id);
+        }
+    }
+    runs->aborted = t->counter;
+    return runs->keeps_locks;
+}
+
+void runs_note_undo(struct txn *t)
+{
+    if (t->options.runs != NULL) {
+        t->options.runs->has_undone = true;
+    }
+}
+
+static const struct held_shard *find_held(struct txn_runs *runs, uint64_t shard_id)
+{
+    int i = shard_index_find(&runs->held_index, runs->held, sizeof(*runs->held), runs->held_count,
+                             shard_id);
+    return i >= 0 ? &runs->held[i] : NULL;
+}
+
+static bool have_keys_moved(struct txn_runs *runs, const struct txn *t)
+{
+    uint64_t revision = meta_revision(runs->router->meta);
+    for (int i = 0; i < runs->held_count && revision != runs->map_revision; i++) {
+        runs->have_keys_moved |= txn_map_epoch(t, runs->held[i].shard_id) != runs->held[i].epoch;
+    }
+    runs->map_revision = revision;
+    return runs->have_keys_moved;
+}
+
+/* Whether the shard may have keys that the replayed run had locked. */
+static bool may_have_held(struct txn_runs *runs, const struct txn *t, uint64_t shard_id)
+{
+    return runs->held_by != 0 && (find_held(runs, shard_id) != NULL || have_keys_moved(runs, t));
+}
+
+void runs_fill_ref(const struct txn *t, const struct participant *p, Sherd__V1__TxnRef *ref)
+{
+    struct txn_runs *runs = t->options.runs;
+    if (runs == NULL) {
+        return;
+    }
+    if (!runs->keeps_locks) { /* Planned changes wait for it instead. */
+        ref->cannot_rerun |= p != NULL && p->has_row_locks;
+        return;
+    }
+    ref->first_run = runs->first;
+    if (p != NULL && runs->held_by != t->counter && may_have_held(runs, t, p->shard_id)) {
+        ref->replays = runs->held_by;
+        ref->repeats_claims = !runs->has_undone;
+    }
+}
+
+/* ---- checks (M5, M6) ---- */
+
+struct lock_question {
+    struct txn *t;
+    const struct participant *p;
+    Sherd__V1__LockCheck check;
+    Sherd__V1__Answer answer;
+    struct status *st;
+};
+
+static void ask_one(struct fiber *f, void *arg)
+{
+    struct lock_question *x = arg;
+    SCOPED_ARENA(a);
+    struct txn_ref ref;
+    txn_fill_ref(x->t, x->p, &ref);
+    Sherd__V1__ValidateRequest q = SHERD__V1__VALIDATE_REQUEST__INIT;
+    Sherd__V1__OutcomeReply *reply = NULL;
+    q.shard_id = x->p->shard_id;
+    q.txn = &ref.id;
+    q.handle = &ref.handle;
+    q.locks = &x->check;
+    x->t->stats.rpcs++;
+    x->st = shard_call(f, x->t->router, q.shard_id, RPC_SHARD_VALIDATE, &q, true, a,
+                       (void **)&reply, NULL);
+    x->answer = x->st == NULL ? reply->answer : ANSWER(UNKNOWN);
+}
+
+/* *out_answer is OK if all answers are, and otherwise CHANGED if one is, and otherwise NEVER. */
+static struct status *ask_all(struct fiber *f, struct lock_question *all, int count,
+                              Sherd__V1__Answer *out_answer)
+{
+    struct fan fan;
+    fan_init(&fan);
+    for (int i = 0; i < count; i++) {
+        fan_spawn(f, &fan, FIBER_STACK_SMALL, ask_one, &all[i]);
+    }
+    fan_wait(f, &fan);
+    struct status *first = NULL;
+    *out_answer = ANSWER(OK);
+    for (int i = 0; i < count; i++) {
+        if (all[i].answer != ANSWER(OK) && *out_answer != ANSWER(CHANGED)) {
+            *out_answer = all[i].answer == ANSWER(CHANGED) ? ANSWER(CHANGED) : ANSWER(NEVER);
+        }
+        /* The question changes nothing, so a lost answer is no unknown outcome. */
+        if (first == NULL && !status_is(all[i].st, STATUS_UNKNOWN_OUTCOME)) {
+            first = all[i].st;
+        } else {
+            status_free(all[i].st);
+        }
+    }
+    return first;
+}
+
+static struct lock_question question_to(struct txn *t, const struct participant *p)
+{
+    return (struct lock_question){.t = t, .p = p, .check = SHERD__V1__LOCK_CHECK__INIT};
+}
+
+struct status *runs_confirm_locks(struct fiber *f, struct txn *t)
+{
+    const struct txn_runs *runs = t->options.runs;
+    struct lock_question *all = NULL;
+    int count = 0;
+    for (int i = 0; runs != NULL && i < t->part_count; i++) {
+        const struct participant *p = &t->parts[i];
+        if (p->has_handle && p->has_row_locks && !runs->keeps_locks) {
+            TRY(txn_ask_workspace(f, t, p));
+        } else if (p->has_handle && p->has_row_locks) {
+            all = all != NULL ? all : mem_alloc(sizeof(*all) * (size_t)t->part_count);
+            all[count] = question_to(t, p);
+            all[count++].check.held_epoch = p->epoch;
+        }
+    }
+    Sherd__V1__Answer answer = ANSWER(OK);
+    struct status *st = count > 0 ? ask_all(f, all, count, &answer) : NULL;
+    mem_free(all);
+    return st == NULL && answer != ANSWER(OK) ? lost_lock() : st;
+}
+
+static bool has_moved(struct txn *t, const struct held_shard *held)
+{
+    const struct participant *p = txn_part_find(t, held->shard_id);
+    return txn_map_epoch(t, held->shard_id) != held->epoch ||
+           (p != NULL && p->has_handle && p->term != held->term);
+}
+
+static struct status *check_at_shards(struct fiber *f, struct txn_runs *runs, struct txn *t)
+{
+    struct lock_question *all = mem_alloc(sizeof(*all) * ((size_t)t->part_count + 1));
+    int count = 0;
+    for (int i = 0; i < t->part_count; i++) {
+        const struct participant *p = &t->parts[i];
+        if (!may_have_locks(p) || !may_have_held(runs, t, p->shard_id)) {
+            continue;
+        }
+        const struct held_shard *held = find_held(runs, p->shard_id);
+        struct lock_question *x = &all[count++];
+        *x = question_to(t, p);
+        x->check.held_by = runs->held_by;
+        if (held != NULL && !have_keys_moved(runs, t)) {
+            x->check.held_term = held->term;
+            x->check.held_epoch = held->epoch;
+        }
+    }
+    Sherd__V1__Answer answer = ANSWER(OK);
+    struct status *st = count > 0 ? ask_all(f, all, count, &answer) : NULL;
+    mem_free(all);
+    if (st != NULL || answer == ANSWER(OK)) {
+        return st;
+    }
+    return answer == ANSWER(CHANGED)
+               ? lost_lock()
+               : status_new(CONFLICT, "could not serialize access: a shard has moved again");
+}
+
+struct status *txn_runs_check(struct fiber *f, struct txn_runs *runs, struct txn *t,
+                              bool *out_has_moved)
+{
+    *out_has_moved = false;
+    if (runs == NULL) {
+        return NULL;
+    }
+    for (int i = 0; t != NULL && i < runs->held_count; i++) {
+        bool is_moved = has_moved(t, &runs->held[i]);
+        if (is_moved && runs->held[i].has_row_locks && !runs->keeps_locks) {
+            return lost_lock();
+        }
+        *out_has_moved |= is_moved;
+    }
+    if (t != NULL && runs->keeps_locks) {
+        TRY(check_at_shards(f, runs, t));
+    }
+    forget_held(runs);
+    return NULL;
+}
+
+/* ---- release (M3) ---- */
+
+struct release {
+    struct router *router;
+    uint64_t shard_id, first_run, before;
+};
+
+static void release_task(struct fiber *f, void *arg)
+{
+    struct release *x = arg;
+    SCOPED_ARENA(a);
+    Sherd__V1__TxnId id = SHERD__V1__TXN_ID__INIT;
+    Sherd__V1__RollbackRequest q = SHERD__V1__ROLLBACK_REQUEST__INIT;
+    void *reply = NULL;
+    id.incarnation = x->router->incarnation;
+    id.counter = x->first_run;
+    q.shard_id = x->shard_id;
+    q.txn = &id;
+    q.releases_before = x->before;
+    /* A shard that does not hear of it asks. */
+    (void)status_consume(
+        shard_call(f, x->router, q.shard_id, RPC_SHARD_ROLLBACK, &q, true, a, &reply, NULL));
+    mem_free(x);
+}
+
+void txn_runs_settle(struct txn_runs *runs, const struct txn *t)
+{
+    if (runs == NULL) {
+        return;
+    }
+    runs->needed_from = runs->present + (t == NULL);
+    if (!runs->is_keeping) {
+        return;
+    }
+    runs->is_keeping = false;
+    forget_held(runs);
+    for (size_t at = 0; at < runs->kept_in.len; at += sizeof(uint64_t)) {
+        struct release *x = MEM_NEW(struct release);
+        *x = (struct release){runs->router, get_u64(runs->kept_in.data + at), runs->first,
+                              runs->needed_from};
+        task_start(runs->router, FIBER_STACK_SMALL, release_task, x);
+    }
+    buf_deinit(&runs->kept_in);
+}
+
+void runs_answer(struct router *r, const Sherd__V1__CoordinatorQuery *q,
+                 Sherd__V1__OutcomeReply *reply)
+{
+    LIST_FOREACH(it, &r->runs)
+    {
+        const struct txn_runs *runs = LIST_ITEM(it, struct txn_runs, link);
+        if (runs->first == q->first_run && q->txn->counter >= runs->needed_from) {
+            reply->answer = ANSWER(BUSY);
+            reply->run = runs->present;
+            return;
+        }
+    }
+}

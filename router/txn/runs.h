@@ -1,0 +1,44 @@
+/*
+ * The runs of a client's transaction: its first struct txn and those that replay it (PROTOCOL section 18).
+ *
+ * The client has been told of its row locks, so it must hold them from one run to the next. Shards keep
+ * the locks of a run that has ended as long as this object says that they are needed. A session has one
+ * for each transaction of several statements, and names it in txn_options.
+ *
+ *   txn_runs_keep() -> the run ends -> a replay runs -> txn_runs_check() -> txn_runs_settle()
+ */
+#ifndef ROUTER_TXN_RUNS_H
+#define ROUTER_TXN_RUNS_H
+
+#include "router/txn.h"
+
+struct txn_runs *txn_runs_create(struct router *r);
+/* After the end of the last run. Takes NULL, as do all the following. */
+void txn_runs_destroy(struct txn_runs *runs);
+/* False until the upgrade to cluster version 10 is finished: locks then end with their workspace. */
+bool txn_runs_keep_locks(const struct txn_runs *runs);
+/* M1: a replay may follow, so from now on a run that ends without a commit leaves its locks behind. */
+void txn_runs_keep(struct txn_runs *runs);
+/* M6: t, which may be NULL, has repeated all earlier statements. lost_lock(): another transaction may
+ * have had one of its locks in between. *out_has_moved: a shard with locks has changed since. */
+struct status *txn_runs_check(struct fiber *f, struct txn_runs *runs, struct txn *t,
+                              bool *out_has_moved) STATUS_MUST_CHECK;
+/* M3: a statement of the client has ended, and the locks of ended runs are released. t: the open run. */
+void txn_runs_settle(struct txn_runs *runs, const struct txn *t);
+
+/* ---- for the files of txn/ ---- */
+
+struct participant;
+
+void runs_begin(struct txn *t);
+/* The run ends without a commit. Returns whether its locks are to be kept. */
+bool runs_abort(struct txn *t);
+void runs_note_undo(struct txn *t);
+void runs_fill_ref(const struct txn *t, const struct participant *p, Sherd__V1__TxnRef *ref);
+/* M5: before the commit of a transaction without writes. */
+struct status *runs_confirm_locks(struct fiber *f, struct txn *t) STATUS_MUST_CHECK;
+/* Answers a shard that has kept locks. */
+void runs_answer(struct router *r, const Sherd__V1__CoordinatorQuery *q,
+                 Sherd__V1__OutcomeReply *reply);
+
+#endif

@@ -1,0 +1,203 @@
+/* What keepers and the lock history mean to a replay (PROTOCOL, M5 to M7): see kept.h. */
+#include "kept.h"
+
+#include "base/buggify.h"
+#include "bounds.h"
+#include "piece.h"
+#include "sql/lost_lock.h"
+
+#define ANSWER(x) SHERD__V1__ANSWER__ANSWER_##x
+
+/* The keeper of a run. After a merge there may be several. With a term: of its workspace of that term. */
+static const struct work *find_keeper(const struct part *p, struct txn_id run, uint64_t term)
+{
+    LIST_FOREACH(it, &p->kept.keepers)
+    {
+        const struct work *k = LIST_ITEM(it, struct work, link);
+        if (txn_id_eq(k->id, run) && (term == 0 || k->term == term)) {
+            return k;
+        }
+    }
+    return NULL;
+}
+
+/* The strongest mode in which keepers of the run hold the lock, which may be NULL. */
+static enum lock_mode kept_mode(const struct lock *l, struct txn_id run)
+{
+    enum lock_mode mode = LOCK_NONE;
+    if (l == NULL) {
+        return mode;
+    }
+    LIST_FOREACH(it, &l->holds)
+    {
+        const struct lock_hold *h = LIST_ITEM(it, struct lock_hold, of_lock);
+        const struct work *k =
+            h->owner->is_keeper ? CONTAINER_OF(h->owner, struct work, owner) : NULL;
+        if (k != NULL && k->state == WORK_KEPT && txn_id_eq(k->id, run) && h->mode > mode) {
+            mode = h->mode;
+        }
+    }
+    return mode;
+}
+
+/* ---- while it runs (M7) ---- */
+
+static struct txn_id replayed_run(const struct work *w)
+{
+    return (struct txn_id){w->id.incarnation, w->replays};
+}
+
+/* A keeper of another transaction that has the key, and has not been confirmed during w's request. */
+static struct work *find_unconfirmed(const struct work *w, struct slice key)
+{
+    const struct lock *l = lock_find(&w->part->locks, key);
+    if (l == NULL) {
+        return NULL;
+    }
+    LIST_FOREACH(it, &l->holds)
+    {
+        struct lock_owner *o = LIST_ITEM(it, struct lock_hold, of_lock)->owner;
+        struct work *k = o->is_keeper ? CONTAINER_OF(o, struct work, owner) : NULL;
+        if (k != NULL && k->state == WORK_KEPT && !lock_keeps_for(o, &w->owner) &&
+            k->last_used_ns < w->last_used_ns) {
+            return k;
+        }
+    }
+    return NULL;
+}
+
+/* Has the keeper ask its coordinator. If no answer comes in time, it counts as needed. */
+static struct status *confirm_keeper(struct fiber *f, struct part *p, struct work *keeper)
+{
+    uint64_t now = loop_now_ns(p->env->loop), outer = fiber_deadline(f);
+    uint64_t limit = now + ms_to_ns(SHARD_RESERVE_RECHECK_MS);
+    work_ref(keeper);
+    p->env->idle(p->env->ctx, keeper);
+    fiber_set_deadline(f, outer != 0 && outer < limit ? outer : limit);
+    if (status_consume(cond_wait(f, &keeper->owner.changed))) {
+        keeper->last_used_ns = now;
+    }
+    fiber_set_deadline(f, outer);
+    work_unref(keeper);
+    return fiber_check(f);
+}
+
+/* A statement that was waiting when its workspace ended gets its place in the queue back. */
+static void take_place(struct work *w)
+{
+    LIST_FOREACH(it, &w->part->kept.keepers)
+    {
+        struct lock_owner *keeper = &LIST_ITEM(it, struct work, link)->owner;
+        if (keeper->place != 0 && lock_keeps_for(keeper, &w->owner)) {
+            w->owner.place = keeper->place;
+            keeper->place = 0;
+        }
+    }
+}
+
+struct status *kept_before_wait(struct fiber *f, struct work *w, struct slice key,
+                                enum lock_wait wait)
+{
+    struct part *p = w->part;
+    if (wait == LOCK_WAIT && w->replays == 0) {
+        take_place(w);
+        return NULL;
+    }
+    if (wait == LOCK_WAIT) {
+        bool is_lost = find_keeper(p, replayed_run(w), 0) == NULL &&
+                       part_find_by_id(p, replayed_run(w)) == NULL;
+        return is_lost && !bug_on(BUG_KEPT_UNCHECKED) ? lost_lock() : NULL;
+    }
+    for (struct work *keeper; (keeper = find_unconfirmed(w, key)) != NULL;) {
+        TRY(confirm_keeper(f, p, keeper));
+        TRY(part_check_open(p, w));
+    }
+    return NULL;
+}
+
+bool kept_skips(struct work *w, struct slice key)
+{
+    struct part *p = w->part;
+    const struct work *keeper = w->repeats_claims ? find_keeper(p, replayed_run(w), 0) : NULL;
+    return keeper != NULL && keeper->is_whole && lock_hold_of(&p->locks, &w->owner, key) == NULL &&
+           kept_mode(lock_find(&p->locks, key), replayed_run(w)) == LOCK_NONE;
+}
+
+/* ---- at its end (M5, M6) ---- */
+
+/* Whether the history has all locks that were granted since the workspace of that term lost its own. */
+static bool has_history(const struct work *w, const struct work *keeper, uint64_t held_term)
+{
+    const struct part *p = w->part;
+    if (p->kept.history.restarts != 0) {
+        return keeper != NULL && keeper->history_restarts == p->kept.history.restarts;
+    }
+    /* The end of a large workspace is not logged, so it may have come before the end of its term. */
+    return held_term == p->term || (held_term == p->kept.previous_term &&
+                                    held_term != p->kept.broken_term && w->pieces == NULL);
+}
+
+static bool has_rival_of_large(const struct work *w)
+{
+    const struct lock_history *history = &w->part->kept.history;
+    const struct large *l = large_of(w->pieces);
+    struct txn_id who = lock_owner_txn(&w->owner);
+    bool has_rival = lock_history_has_rival_in(history, who, &l->pieces.hull, LOCK_UPDATE);
+    for (enum lock_mode mode = LOCK_KEY_SHARE; mode <= LOCK_UPDATE && !has_rival; mode++) {
+        has_rival = lock_history_has_rival_in(history, who, &l->claims[mode].hull, mode);
+    }
+    return has_rival;
+}
+
+/* Whether nobody else can have had one of the replay's locks since the earlier run took it. */
+static bool has_no_gap(const struct work *w, const Sherd__V1__LockCheck *check)
+{
+    const struct part *p = w->part;
+    struct txn_id run = {w->id.incarnation, check->held_by};
+    bool has_same_keys = check->held_term != 0 && p->state->epoch <= check->held_epoch;
+    const struct work *keeper = has_same_keys ? find_keeper(p, run, check->held_term) : NULL;
+    if (keeper != NULL && keeper->is_whole) {
+        return true;
+    }
+    bool is_recorded = has_same_keys && has_history(w, keeper, check->held_term);
+    LIST_FOREACH(it, &w->owner.holds)
+    {
+        const struct lock_hold *h = LIST_ITEM(it, struct lock_hold, of_owner);
+        if (h->is_private || kept_mode(h->lock, run) >= h->mode) {
+            continue;
+        }
+        if (!is_recorded || lock_history_has_rival(&p->kept.history, lock_owner_txn(&w->owner),
+                                                   h->lock->node.key, h->mode)) {
+            return false;
+        }
+    }
+    return w->pieces == NULL || (is_recorded && !has_rival_of_large(w));
+}
+
+/* For a transaction that commits without writes: a keeper is as good as its workspace. */
+static bool has_whole_keeper(const struct part *p, const Sherd__V1__ValidateRequest *req)
+{
+    const struct work *keeper = find_keeper(p, txn_id_from(req->txn), req->handle->term);
+    return keeper != NULL && keeper->is_whole && p->state->epoch <= req->locks->held_epoch;
+}
+
+struct status *kept_check(struct fiber *f, struct part *p, const Sherd__V1__ValidateRequest *req,
+                          Sherd__V1__OutcomeReply *reply)
+{
+    if (req->handle == NULL) {
+        return status_new(INVALID, "a check of locks needs a handle");
+    }
+    struct work *w = NULL;
+    TRY(part_confirm(f, p)); /* L2 */
+    TRY(part_find(p, txn_id_from(req->txn), req->handle, &w));
+    if (req->locks->held_by == 0) {
+        bool is_held = w != NULL ? part_is_inside(p, w) : has_whole_keeper(p, req);
+        reply->answer = is_held ? ANSWER(OK) : ANSWER(NEVER);
+    } else if (w == NULL) {
+        reply->answer = ANSWER(NEVER);
+    } else {
+        bool is_held = has_no_gap(w, req->locks) || bug_on(BUG_KEPT_UNCHECKED);
+        reply->answer = is_held ? ANSWER(OK) : ANSWER(CHANGED);
+    }
+    return NULL;
+}
