@@ -1,0 +1,279 @@
+#!/usr/bin/python3
+"""Row locks hold while shards split, merge and move, and while their transaction is replayed. After a crash, the holder
+goes on only if nobody else has had a conflicting lock (docs/PROTOCOL.md, section 18)."""
+import concurrent.futures
+import os
+import signal
+import sys
+import time
+
+import psycopg2
+
+from cluster import Cluster, query
+
+LEVELS = ("READ COMMITTED", "REPEATABLE READ", "SERIALIZABLE")
+MODES = ("KEY SHARE", "SHARE", "NO KEY UPDATE", "UPDATE")
+# Each way to lock a row, with the modes that PostgreSQL then refuses to others.
+WAYS = [(f"SELECT id FROM {{}} WHERE id = {{}} FOR {mode}", MODES[3 - i:]) for i, mode in enumerate(MODES)] + [
+    ("UPDATE {} SET v = v + 1 WHERE id = {}", MODES[1:]), ("DELETE FROM {} WHERE id = {}", MODES)]
+LOST = "could not serialize access because a row lock was lost"
+POOL = concurrent.futures.ThreadPoolExecutor(4)
+
+
+def check(got, wanted, what):
+    if got != wanted:
+        raise RuntimeError(f"{what}: {got}, not {wanted}")
+
+
+def outcome(conn, sql):
+    try:
+        return query(conn, sql)
+    except psycopg2.Error as e:
+        return LOST if e.pgcode == "40001" and e.diag.message_primary == LOST else e.pgcode
+
+
+def until(condition, what):
+    end = time.monotonic() + 120
+    while not condition():
+        if time.monotonic() > end:
+            raise RuntimeError(f"not within 120 s: {what}")
+        time.sleep(0.01)
+
+
+class Table:
+    """A table with a shard of its own. Node 1 has the sessions, and node 2 leads the shard."""
+
+    def __init__(self, c, name):
+        self.c, self.name, self.other = c, name, c.connect()
+        query(self.other, f"CREATE TABLE {name} (id int PRIMARY KEY, v int NOT NULL)")
+        query(self.other, f"INSERT INTO {name} SELECT g, 0 FROM generate_series(1, 40) g")
+        self.split(0)
+        self.leader = 3
+        self.lead()
+
+    def shard(self, *args):
+        self.c.cli("shard", *map(str, args), "-p", str(self.c.port + 1))
+
+    def shards(self):
+        """In key order, since each split is of the last one."""
+        return [row[0] for row in query(self.other, "SELECT shard_id FROM sherd_table_shards WHERE tablename = %s "
+                                                    "ORDER BY shard_id", (self.name,))]
+
+    def split(self, row=10):
+        self.shard("split", self.shards()[-1], "--at", f"table {self.name} ({row})")
+
+    def merge(self):
+        self.shard("release", self.shards()[-2])
+        self.shard("merge", self.shards()[-2])
+
+    def lead(self):
+        self.leader = 5 - self.leader
+        self.shard("lead", self.shards()[-1], "--node", self.leader)
+
+    def stop(self):
+        pid = self.c.pid(self.leader)
+        os.kill(pid, signal.SIGTERM)
+        until(lambda: not os.path.exists(f"/proc/{pid}/fd/0"), "the node stops")
+
+    def begin(self, *statements, level=LEVELS[0]):
+        conn = self.c.connect()
+        query(conn, f"BEGIN ISOLATION LEVEL {level}")
+        for sql in statements:
+            query(conn, sql)
+        return conn
+
+    def lock(self, row, mode="UPDATE"):
+        return f"SELECT id FROM {self.name} WHERE id = {row} FOR {mode}"
+
+    def refused(self, row):
+        return tuple(mode for mode in MODES if outcome(self.other, self.lock(row, mode + " NOWAIT")) == "55P03")
+
+    def wait(self, conn, sql):
+        """Returns when the statement is blocked."""
+        result = POOL.submit(outcome, conn, sql)
+        self.await_block(conn, result)
+        return result
+
+    def await_block(self, conn, result):
+        blockers = f"SELECT pg_blocking_pids({conn.get_backend_pid()})"
+        until(lambda: result.done() or query(self.other, blockers) != [([],)], "the statement waits")
+        check(result.done() and result.result(), False, "the statement that had to wait")
+
+
+def through(t, *changes):
+    """Every way to lock at every level, each on a row of its own."""
+    holders = {}
+    for level in LEVELS:
+        for sql, refused in WAYS:
+            row = len(holders) + 1
+            holders[row] = t.begin(sql.format(t.name, row), level=level), refused
+    inserter = t.begin(f"INSERT INTO {t.name} VALUES (50, 1)")
+    waiter = t.begin(t.lock(30))
+    waiting = t.wait(waiter, f"INSERT INTO {t.name} VALUES (50, 2)")
+    for change in changes:
+        change()
+        for row, (_, refused) in holders.items():
+            check(t.refused(row), refused, f"row {row} after {change.__name__}")
+        check(t.refused(31), (), "a row that nobody has locked")
+        t.await_block(waiter, waiting)
+    query(inserter, "COMMIT")
+    check(waiting.result(60), "23505", "the second insert")
+    for row, (conn, _) in holders.items():
+        query(conn, "COMMIT")
+        check(t.refused(row), (), f"row {row} after the commit")
+    check(query(t.other, f"SELECT count(*), sum(v) FROM {t.name}"), [(38, 4)], "the writes")
+
+
+def leader_moves(c):
+    t = Table(c, "moves")
+    through(t, t.lead, t.lead)
+
+
+def split_and_merge(c):
+    t = Table(c, "halves")
+    through(t, t.split, t.lead, t.merge)
+
+
+def released(c):
+    """ROLLBACK and ROLLBACK TO reach locks that are in another shard by now."""
+    t = Table(c, "released")
+    whole, part = t.begin(t.lock(11)), t.begin(t.lock(12), "SAVEPOINT s", t.lock(13))
+    waiting = t.wait(t.begin(), t.lock(11))
+    t.split()
+    query(whole, "ROLLBACK")
+    check(waiting.result(60), [(11,)], "the waiter")
+    query(part, "ROLLBACK TO s")
+    check((t.refused(12), t.refused(13)), (MODES, ()), "after ROLLBACK TO")
+    part.close()
+    check(query(t.other, t.lock(12)), [(12,)], "after the end of the session")
+
+
+def deleted_row(c):
+    """ON CONFLICT DO NOTHING waits for a transaction that has deleted the row, and not for one that has locked it."""
+    t = Table(c, "deleted")
+    holder = t.begin("DELETE FROM deleted WHERE id = 1", t.lock(2))
+    t.lead()
+    insert = "INSERT INTO deleted VALUES ({}, 5) ON CONFLICT DO NOTHING RETURNING id".format
+    check(query(t.other, insert(2)), [], "the locked row")
+    waiting = t.wait(c.connect(), insert(1))
+    query(holder, "COMMIT")
+    check(waiting.result(60), [(1,)], "the deleted row")
+
+
+def order_of_waiters(c):
+    t = Table(c, "queue")
+    holder = t.begin(t.lock(11))
+    waiters = [t.begin(t.lock(20 + i)) for i in range(4)][::-1]
+    results = [t.wait(conn, t.lock(11)) for conn in waiters]
+    for change in (t.split, t.lead):
+        change()
+        for conn, result in zip(waiters, results):
+            t.await_block(conn, result)
+    for conn, result in zip(waiters, results):
+        query(holder, "COMMIT")
+        check(result.result(60), [(11,)], "the next waiter")
+        holder = conn
+    query(holder, "COMMIT")
+
+
+def deadlock(c):
+    t = Table(c, "cycle")
+    a, b = t.begin(t.lock(1)), t.begin(t.lock(11))
+    t.split()
+    waiting = t.wait(a, t.lock(11))
+    got = [outcome(b, t.lock(1)), waiting.result(60)]
+    check(got in (["40P01", [(11,)]], [[(1,)], "40P01"]), True, f"one victim in {got}")
+
+
+def same_results(c):
+    """However often its shard changes, the holder is not failed for what others have done meanwhile."""
+    t = Table(c, "jobs")
+    worker = t.begin("SELECT id FROM jobs WHERE v = 0 ORDER BY id DESC LIMIT 2 FOR UPDATE SKIP LOCKED",
+                     "SELECT count(*) FROM jobs")
+    busy = t.begin(t.lock(1))
+    second = t.begin("SELECT id FROM jobs ORDER BY id LIMIT 1 FOR UPDATE SKIP LOCKED")
+    query(busy, "ROLLBACK")
+    for i in range(10):
+        query(t.other, f"INSERT INTO jobs VALUES ({100 + i}, 0)")
+        if i == 0:
+            t.lead()
+        else:
+            t.split(10 + i)
+        query(worker, "UPDATE jobs SET v = v + 1 WHERE id = 40")
+    query(second, "UPDATE jobs SET v = 1 WHERE id = 2")
+    query(second, "COMMIT")
+    query(worker, "COMMIT")
+    check(query(t.other, "SELECT id, v FROM jobs WHERE v > 0 ORDER BY id"), [(2, 1), (40, 10)], "the work")
+
+
+def replay_after_conflict(c):
+    """The waiter does not get the row between two runs, whether a statement or the commit has failed."""
+    t = Table(c, "rerun")
+    holder = t.begin(t.lock(1), "SELECT v >= 0 FROM rerun WHERE id = 2", level="SERIALIZABLE")
+    waiter = t.begin()
+    waiting = t.wait(waiter, "SELECT (SELECT v FROM rerun WHERE id = 1 FOR UPDATE)")
+    query(t.other, "UPDATE rerun SET v = 1 WHERE id = 2")
+    query(holder, "SET LOCAL statement_timeout = '20s'; UPDATE rerun SET v = v + 1 WHERE id = 2")
+    t.await_block(waiter, waiting)
+    query(holder, "SELECT v >= 0 FROM rerun WHERE id = 3; UPDATE rerun SET v = 7 WHERE id = 1")
+    query(t.other, "UPDATE rerun SET v = 1 WHERE id = 3")
+    query(holder, "COMMIT")
+    check(waiting.result(60), [(7,)], "the waiter")
+    query(waiter, "COMMIT")
+
+
+def resharding(c):
+    t = Table(c, "spread")
+    holder = t.begin(t.lock(1))
+    job = POOL.submit(query, c.connect(), "ALTER TABLE spread SET (sharding = 'hash', shards = 2)")
+    until(lambda: job.done() or query(t.other, "SELECT 1 FROM sherd_jobs WHERE state = 'switching'"), "the cutover")
+    check(t.refused(1), MODES, "before the cutover")
+    query(holder, "UPDATE spread SET v = 1 WHERE id = 1; COMMIT")
+    job.result(120)
+    check(query(t.other, "SELECT sum(v) FROM spread"), [(1,)], "the write")
+
+
+def graceful_stop(c):
+    t = Table(c, "stopped")
+    through(t, t.stop)
+    c.start(t.leader)
+
+
+def crash(c):
+    t = Table(c, "crashed")
+    write = "UPDATE crashed SET v = v + 1 WHERE id = {}".format
+    # What the holder has done; what another then does, and whether that commits; how the holder goes on.
+    cases = [(t.lock(1), None, True, write(1), None),
+             (t.lock(2), None, True, "COMMIT", None),
+             (t.lock(3, "KEY SHARE"), write(3), True, "COMMIT", None),
+             (t.lock(4, "SHARE"), t.lock(4, "SHARE"), False, "COMMIT", None),
+             (t.lock(5), t.lock(5), True, write(5), LOST),
+             (t.lock(6), t.lock(6, "KEY SHARE"), True, "COMMIT", LOST),
+             (t.lock(7), t.lock(7), False, write(7), LOST),
+             (write(8), write(8), True, "COMMIT", LOST),
+             (write(9), t.lock(9, "SHARE"), True, "COMMIT", LOST)]
+    holders = [t.begin("SET LOCAL statement_timeout = '20s'", case[0], level=LEVELS[i % 3]) for i, case in enumerate(cases)]
+    c.kill(t.leader)
+    rivals = [t.begin(sql, *["COMMIT"] * commits) for _, sql, commits, _, _ in cases if sql is not None]
+    for holder, (held, _, _, last, wanted) in zip(holders, cases):
+        check(outcome(holder, last), wanted, f"{last} after {held}")
+    for conn in holders + rivals:
+        conn.close()
+
+
+CASES = (leader_moves, split_and_merge, released, deleted_row, order_of_waiters, deadlock, same_results,
+         replay_after_conflict, resharding, graceful_stop, crash)
+
+
+def main():
+    with Cluster() as c:
+        c.cli("shard", "balance", "off", "-p", str(c.port + 1))
+        for case in CASES:
+            if len(sys.argv) == 1 or case.__name__ in sys.argv:
+                case(c)
+                print(f"{case.__name__}: ok", flush=True)
+    return 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())
