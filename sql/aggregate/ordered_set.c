@@ -149,13 +149,13 @@ static struct status *percentiles(struct sorted *s, const struct datum *shares, 
 }
 
 /* The value that is there most often; of several the first one. */
-static struct status *mode(struct sorted *s, struct datum *out)
+static struct status *mode(struct sorted *s, const struct sort_key *key, struct datum *out)
 {
     int64_t best = 0, best_from = 0;
     for (int64_t i = 0, from = 0; i < s->n; i++) {
         const struct datum *rows[2] = {0};
         TRY(get_rows(s, from, i, rows));
-        if (type_compare(s->type, rows[0], rows[1]) != 0) {
+        if (sort_compare(key, rows[0], rows[1]) != 0) {
             from = i;
         }
         if (i - from + 1 > best) {
@@ -210,7 +210,7 @@ struct status *ordered_set(struct fiber *f, struct arena *a, const struct agg_so
         .a = a, .func = s->call->func->id, .type = type, .rows = rows, .n = rows->count, .f = f};
     switch (r.func) {
     case MODE:
-        return mode(&r, out);
+        return mode(&r, &s->keys[0], out);
     case PERCENTILES_DISC:
     case PERCENTILES_CONT_F8:
     case PERCENTILES_CONT_IV:

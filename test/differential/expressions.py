@@ -35,7 +35,8 @@ COLLATIONS = {name: f"CREATE COLLATION {name} (provider = icu, locale = 'und-u-k
 COLLATED = ["({a} {op} {b})", "({a} IN ({b}, {c}))", "({a} IS DISTINCT FROM {b})", "(ARRAY[{a}, {c}] {op} ARRAY[{b}, {c}])",
             "({a} {op} ANY (ARRAY[{b}, {c}]))", "({a} IN (SELECT unnest(ARRAY[{b}, {c}])))", "EXISTS (SELECT {a} INTERSECT SELECT {b})",
             "(SELECT count(DISTINCT v_) {op} 2 FROM unnest(ARRAY[{a}, {b}, {c}]) v_)",
-            "EXISTS (SELECT FROM unnest(ARRAY[{a}, {b}, {c}]) v_ GROUP BY v_ HAVING count(*) {op} 2)"]
+            "EXISTS (SELECT FROM unnest(ARRAY[{a}, {b}, {c}]) v_ GROUP BY v_ HAVING count(*) {op} 2)",
+            "(SELECT mode() WITHIN GROUP (ORDER BY v_) {op} {b} FROM unnest(ARRAY[{a}, {b}, upper({b}), {c}]) v_)"]
 
 
 class Literal(Expr):
