@@ -276,6 +276,10 @@ static struct object_ref main_object(struct ddl *d, const PgQuery__Node *n)
         return n->alter_table_stmt->objtype == O(TYPE)
                    ? first_written(d)
                    : relation_named(d, n->alter_table_stmt->relation);
+    case N(ALTER_OBJECT_SCHEMA): /* The sequences of a table move with it. */
+        return n->alter_object_schema_stmt->relation != NULL
+                   ? relation_named(d, n->alter_object_schema_stmt->relation)
+                   : first_written(d);
     case N(ALTER_SEQ):
         return relation_named(d, n->alter_seq_stmt->sequence);
     case N(REFRESH_MAT_VIEW):
