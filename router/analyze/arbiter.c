@@ -5,6 +5,7 @@
 #include "analyze.h"
 
 #include "implication.h"
+#include "key_element.h"
 #include "analyze/parse/trace.h"
 #include "view.h"
 #include "catalog/collation.h"
@@ -101,6 +102,7 @@ static struct status *read_element(struct analyzer *z, const Sherd__V1__TableDes
                                    const PgQuery__IndexElem *el, struct target *io)
 {
     struct expr *e = NULL;
+    struct plain_element plain = {0};
     uint32_t ordinal = UINT32_MAX;
     if (el->ordering != PG_QUERY__SORT_BY_DIR__SORTBY_DEFAULT ||
         el->nulls_ordering != PG_QUERY__SORT_BY_NULLS__SORTBY_NULLS_DEFAULT) {
@@ -111,7 +113,9 @@ static struct status *read_element(struct analyzer *z, const Sherd__V1__TableDes
     }
     if (el->expr != NULL) {
         TRY(analyze_table_node(z->f, z->env, t, el->expr, "index expression", z->a, &e));
+        TRY(key_element_column(z->f, z->env, z->a, t, el->expr, "index expression", &plain));
         ordinal = e->kind == EXPR_COLUMN ? (uint32_t)e->index : ordinal;
+        ordinal = plain.column != NULL ? plain.column->ordinal : ordinal;
     } else if (table_column(t, el->name) != NULL) {
         ordinal = table_column(t, el->name)->ordinal;
     } else {
@@ -126,8 +130,12 @@ static struct status *read_element(struct analyzer *z, const Sherd__V1__TableDes
         trace_assigned(z, t, ordinal);
     }
     if (el->n_collation > 0) {
+        plain.collation = el->collation;
+        plain.ncollation = el->n_collation;
+    }
+    if (plain.ncollation > 0) {
         uint32_t collation = 0;
-        TRY(collation_find(z->env, el->collation, el->n_collation, &collation));
+        TRY(collation_find(z->env, plain.collation, plain.ncollation, &collation));
         const char *locale = collation_equates_by(z->env->catalog, TYPE_TEXT, collation);
         io->equalities[io->n] = locale != NULL ? locale : "";
     }

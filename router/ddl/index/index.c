@@ -32,6 +32,7 @@
 #include "schema/table_users.h"
 #include "vector_build.h"
 
+#include "analyze/key_element.h"
 #include "base/buggify.h"
 #include "base/check.h"
 #include "base/log.h"
@@ -51,18 +52,23 @@ static struct status *index_columns(struct ddl *d, Sherd__V1__TableDesc *t,
     ix->columns = ARENA_ARRAY(d->a, Sherd__V1__IndexColumn *, s->n_index_params);
     for (size_t i = 0; i < s->n_index_params; i++) {
         const PgQuery__IndexElem *e = s->index_params[i]->index_elem;
-        const Sherd__V1__ColumnDesc *c;
+        struct plain_element plain = {0};
         if (e->name == NULL || e->name[0] == '\0') {
-            TRY(index_expression(d, t, e->expr, &c));
-        } else if ((c = find_column(t, e->name)) == NULL) {
+            TRY(key_element_column(d->f, &d->x->env, d->a, t, e->expr, "index expression", &plain));
+            TRY(plain.column == NULL ? index_expression(d, t, e->expr, &plain.column) : NULL);
+        } else if ((plain.column = find_column(t, e->name)) == NULL) {
             return status_sql(NOT_FOUND, "42703", "column \"%s\" does not exist", e->name);
         }
         Sherd__V1__IndexColumn *out = ix->columns[i] = ARENA_NEW(d->a, Sherd__V1__IndexColumn);
         sherd__v1__index_column__init(out);
-        out->ordinal = c->ordinal;
+        out->ordinal = plain.column->ordinal;
         if (e->n_collation > 0) {
-            Sherd__V1__ColumnDesc as = *c;
-            TRY(column_collation(d, &as, e->collation, e->n_collation));
+            plain.collation = e->collation;
+            plain.ncollation = e->n_collation;
+        }
+        if (plain.ncollation > 0) {
+            Sherd__V1__ColumnDesc as = *plain.column;
+            TRY(column_collation(d, &as, plain.collation, plain.ncollation));
             out->collation = as.collation;
         }
         out->desc = e->ordering == PG_QUERY__SORT_BY_DIR__SORTBY_DESC;

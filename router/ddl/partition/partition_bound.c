@@ -3,6 +3,7 @@
 
 #include "analyze/analyze.h"
 #include "analyze/expr/collate.h"
+#include "analyze/key_element.h"
 #include "base/turn.h"
 #include "catalog/names.h"
 #include "ddl/index/index_method.h"
@@ -88,9 +89,34 @@ static struct status *key_class(struct ddl *d, const Sherd__V1__PartitionKey *ke
     return NULL;
 }
 
-static struct status *add_key_column(struct ddl *d, Sherd__V1__TableDesc *t,
-                                     const PgQuery__PartitionElem *def)
+/* (name COLLATE "C") is a column. Under a nondeterministic collation it stays an expression, because
+ * such a column cannot be a key with another collation. */
+static struct status *unwrap_column(struct ddl *d, const Sherd__V1__TableDesc *t,
+                                    PgQuery__PartitionElem *io)
 {
+    struct plain_element plain = {0};
+    if (io->expr != NULL) {
+        TRY(key_element_column(d->f, &d->x->env, d->a, t, io->expr, "partition key expression",
+                               &plain));
+    }
+    const Sherd__V1__ColumnDesc *c = plain.column;
+    if (c == NULL || collation_equates_by(d->catalog, c->type, c->collation) != NULL) {
+        return NULL;
+    }
+    io->name = c->name;
+    io->expr = NULL;
+    if (io->n_collation == 0) {
+        io->collation = plain.collation;
+        io->n_collation = plain.ncollation;
+    }
+    return NULL;
+}
+
+static struct status *add_key_column(struct ddl *d, Sherd__V1__TableDesc *t,
+                                     const PgQuery__PartitionElem *written)
+{
+    PgQuery__PartitionElem element = *written, *def = &element;
+    TRY(unwrap_column(d, t, def));
     Sherd__V1__PartitionKey *key = t->partition_key;
     Sherd__V1__PartitionColumn *c = ARENA_NEW(d->a, Sherd__V1__PartitionColumn);
     Sherd__V1__ColumnDesc as = SHERD__V1__COLUMN_DESC__INIT;

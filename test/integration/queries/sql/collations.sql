@@ -89,3 +89,26 @@ create collation bad (provider = other, locale = 'C')
 create collation bad (locale = 'nowhere')
 create collation bad (lc_collate = 'C')
 create collation bad from "default"
+-- A column in parentheses is a column, also with COLLATE.
+CREATE TABLE wrapped (a int, p text, q varchar(9))
+CREATE INDEX ON wrapped ((a), (p COLLATE "C") DESC)
+CREATE INDEX ON wrapped ((wrapped.p), (p COLLATE "C" COLLATE "POSIX"), (q COLLATE "C") COLLATE "POSIX")
+CREATE INDEX ON wrapped ((p::text), (a::int), (q::text), (q::varchar), (lower(p) COLLATE "C"))
+CREATE INDEX ON wrapped ((a COLLATE "C"))
+CREATE UNIQUE INDEX one_p ON wrapped ((p COLLATE "C"))
+CREATE UNIQUE INDEX one_a ON wrapped ((a))
+ALTER TABLE wrapped ADD PRIMARY KEY USING INDEX one_a
+ALTER TABLE wrapped ADD EXCLUDE ((q COLLATE "C") WITH =)
+SELECT pg_get_indexdef(indexrelid), indkey, indcollation, indexprs IS NULL FROM pg_index WHERE indrelid = 'wrapped'::regclass
+INSERT INTO wrapped VALUES (1, 'a'), (2, 'a') ON CONFLICT (p) DO NOTHING
+INSERT INTO wrapped VALUES (3, 'a') ON CONFLICT (p COLLATE "C") DO UPDATE SET q = 'again' RETURNING *
+CREATE TABLE wrapped_parts (p text PRIMARY KEY) PARTITION BY LIST ((p))
+CREATE TABLE wrapped_ranges (p text) PARTITION BY RANGE ((p COLLATE "C"))
+SELECT pg_get_partkeydef(partrelid), partattrs FROM pg_partitioned_table WHERE partrelid::regclass::text LIKE 'wrapped%'
+-- Ordered-set aggregates tell values apart by their collation.
+CREATE COLLATION any_case (provider = icu, locale = 'und-u-ks-level2', deterministic = false)
+CREATE TABLE river (name text COLLATE any_case, plain text)
+INSERT INTO river SELECT v, v FROM unnest('{Nile,NILE,nile,Amur,Amur,Volga}'::text[]) v
+SELECT lower(mode() WITHIN GROUP (ORDER BY name)), lower(mode() WITHIN GROUP (ORDER BY plain COLLATE any_case DESC)), mode() WITHIN GROUP (ORDER BY name COLLATE "C") FROM river
+SELECT lower((mode() WITHIN GROUP (ORDER BY ARRAY[name]))[1]), lower(mode() WITHIN GROUP (ORDER BY name::varchar)) FROM river
+SELECT dense_rank('volga') WITHIN GROUP (ORDER BY name), cume_dist('nILE') WITHIN GROUP (ORDER BY name), lower(percentile_disc(0.5) WITHIN GROUP (ORDER BY name)) FROM river
