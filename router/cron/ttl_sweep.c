@@ -38,9 +38,11 @@ struct pass {
     struct sweep *sweep;
     struct internal *session;
     const Sherd__V1__TableDesc *table;
-    const char *name, *key; /* as SQL */
-    size_t width;           /* of the key, in columns */
-    bool has_policies;      /* that apply to the session */
+    const Sherd__V1__TableDesc *named; /* by the statements: that table, or the one with the TTL */
+    const char *name, *key;            /* as SQL */
+    const char *rows;  /* what follows FROM, with a WHERE that selects all rows of `table` */
+    size_t width;      /* of the key, in columns */
+    bool has_policies; /* that apply to the session */
     bool lists_all_keys;
 };
 
@@ -94,7 +96,7 @@ static bool must_stop(const struct pass *p)
                   strcmp(row_ttl_condition(&ttl, a), x->condition) != 0 ||
                   strcmp(t->owner, x->owner) != 0 || strcmp(part->owner, p->table->owner) != 0 ||
                   part->parent_id != p->table->parent_id ||
-                  strcmp(qualified_name(c, part, a), p->name) != 0;
+                  strcmp(qualified_name(c, p->named == p->table ? part : t, a), p->name) != 0;
     return x->is_over;
 }
 
@@ -106,7 +108,7 @@ static struct internal_statement on_expired(const struct pass *p, const char *he
 {
     SCOPED_BUF(sql);
     size_t count = keys.count * p->width;
-    buf_printf(&sql, "%s FROM ONLY %s WHERE (%s) IN ((", head, p->name, p->key);
+    buf_printf(&sql, "%s FROM %s AND (%s) IN ((", head, p->rows, p->key);
     for (size_t i = 0; i < count; i++) {
         const char *separator = i % p->width == 0 ? "), (" : ", ";
         buf_printf(&sql, "%s$%zu", i > 0 ? separator : "", i + 1);
@@ -227,8 +229,8 @@ static struct status *find_keys(struct fiber *f, struct pass *p, struct keys cur
                                 struct arena *a, struct internal_result *out)
 {
     const char *sql =
-        arena_printf(a, "SELECT %s FROM ONLY %s WHERE %s AND %s ORDER BY %s LIMIT %d", p->key,
-                     p->name, cursor.count > 0 ? behind_cursor(p, a) : "true",
+        arena_printf(a, "SELECT %s FROM %s AND %s AND %s ORDER BY %s LIMIT %d", p->key, p->rows,
+                     cursor.count > 0 ? behind_cursor(p, a) : "true",
                      p->lists_all_keys ? "true" : p->sweep->condition, p->key, ROUND_ROWS);
     struct internal_statement query = {sql, cursor.values, cursor.count * p->width};
     struct status *st = internal_run(f, p->session, query, a, out);
@@ -286,8 +288,7 @@ static struct status *report_hidden_rows(struct fiber *f, const struct pass *p)
 {
     SCOPED_ARENA(a);
     struct session *s = internal_session(p->session);
-    struct internal_statement count = {
-        .sql = arena_printf(a, "SELECT count(*) FROM ONLY %s", p->name)};
+    struct internal_statement count = {.sql = arena_printf(a, "SELECT count(*) FROM %s", p->rows)};
     int64_t all = 0, visible = 0;
     TRY(internal_script(f, p->session, "BEGIN ISOLATION LEVEL REPEATABLE READ"));
     uint32_t deputy = identity_act_as(s, ROLE_FIRST);
@@ -317,20 +318,38 @@ static struct status *sweep_rounds(struct fiber *f, struct pass *p)
     return NULL;
 }
 
+static bool may_delete_from(struct actor role, const Sherd__V1__TableDesc *t)
+{
+    const uint32_t needed = RIGHT_SELECT | RIGHT_DELETE;
+    struct acl_object table = acl_of_table(role.catalog, t);
+    struct acl_object schema = acl_of(role.catalog, t->database_id, ACL_SCHEMA, t->schema_id);
+    return (acl_held(role, &table).rights & needed) == needed &&
+           (acl_held(role, &schema).rights & RIGHT_USAGE) != 0;
+}
+
 /* A partition's owner writes its policies and the conditions of its triggers, so the pass runs as that
- * role. Only a role that the TTL's owner could become may evaluate the TTL's expression, though. */
+ * role. Only a role that the TTL's owner could become may evaluate the TTL's expression, though. In
+ * other partitions the TTL's owner has the privileges that a DELETE from its own table gives it. */
 static struct status *sweep_table(struct fiber *f, struct sweep *x, const Sherd__V1__TableDesc *t)
 {
     SCOPED_ARENA(a);
     struct actor role = {x->catalog, t->database_id, role_of_owner(x->catalog, x->owner)};
     uint32_t owner = role_of_owner(x->catalog, t->owner);
-    role.role = actor_is(role, owner, MEMBER_SETS) ? owner : role.role;
+    const Sherd__V1__TableDesc *named = t;
+    if (actor_is(role, owner, MEMBER_SETS)) {
+        role.role = owner;
+    } else if (!may_delete_from(role, t)) {
+        named = catalog_table_by_id(x->catalog, x->run->record->table_id);
+    }
     const Sherd__V1__IndexDesc *primary = t->indexes[0];
     struct pass p = {.sweep = x,
                      .table = t,
-                     .name = qualified_name(x->catalog, t, a),
+                     .named = named,
+                     .name = qualified_name(x->catalog, named, a),
                      .width = primary->n_columns,
-                     .has_policies = acl_has_policies(role, t)};
+                     .has_policies = acl_has_policies(role, named)};
+    p.rows = named == t ? arena_printf(a, "ONLY %s WHERE true", p.name)
+                        : arena_printf(a, "%s WHERE tableoid = '%" PRIu32 "'", p.name, t->id);
     SCOPED_BUF(key);
     for (size_t i = 0; i < p.width; i++) {
         buf_printf(&key, "%s", i > 0 ? ", " : "");

@@ -184,6 +184,25 @@ def code_of_lesser_roles(db):
     )
 
 
+def partitions_of_other_owners(db):
+    """The TTL's owner reaches them through its own table, as its DELETE would."""
+    query(
+        db,
+        f"""CREATE ROLE keeper; CREATE SCHEMA closed_to_keeper;
+        CREATE TABLE diary (day int, {OLD}) PARTITION BY LIST (day);
+        CREATE TABLE diary_1 PARTITION OF diary FOR VALUES IN (1);
+        CREATE TABLE diary_2 ({OLD}, day int PRIMARY KEY);
+        ALTER TABLE diary ATTACH PARTITION diary_2 FOR VALUES IN (2, 3);
+        CREATE TABLE closed_to_keeper.diary_4 PARTITION OF diary FOR VALUES IN (4);
+        GRANT ALL ON closed_to_keeper.diary_4 TO keeper; ALTER TABLE diary OWNER TO keeper;
+        INSERT INTO diary SELECT generate_series(1, 4);
+        INSERT INTO diary VALUES (1, 'infinity')""",
+    )
+    result = run(db, "diary")
+    expect(result == (0, None), str(result))
+    gives(db, "SELECT day, isfinite(at) FROM diary", (1, False))
+
+
 def nothing_is_left_in_the_session(db):
     """What a trigger of a lesser role leaves behind could run as the TTL's owner."""
     query(db, "CREATE ROLE bob; GRANT CREATE ON SCHEMA public TO bob")
@@ -229,6 +248,7 @@ CASES = [
     forced_row_security,
     audit_triggers,
     code_of_lesser_roles,
+    partitions_of_other_owners,
     nothing_is_left_in_the_session,
 ]
 
