@@ -153,7 +153,7 @@ struct expr *bind_expr(struct run *r, struct arena *a, struct expr *e, struct st
 
 /* subplan.c */
 struct status *subplan_eval(void *ctx, const struct expr *e, const struct datum *outer,
-                            struct datum *out) STATUS_MUST_CHECK;
+                            struct arena *result, struct datum *out) STATUS_MUST_CHECK;
 
 /* ---- writes (pipeline.h) ---- */
 

@@ -693,7 +693,7 @@ static struct status *eval_subplan(struct eval_ctx *ctx, const struct expr *e,
         for (int i = 0; i < e->nargs; i++) {
             outer[i] = *operand_at(&ops[i], k);
         }
-        TRY(ctx->subplan(ctx->ctx, e, outer, &out[k]));
+        TRY(ctx->subplan(ctx->ctx, e, outer, ctx->arena, &out[k]));
     }
     return NULL;
 }

@@ -10,6 +10,7 @@ enum { MEMO_BYTES_MAX = 8 << 20, MEMO_KEY_BYTES_MAX = 1024, MEMO_SHARE_DIVISOR =
 
 struct memo {
     struct arena *a;     /* NULL: nothing is remembered */
+    struct arena *values;
     struct key_set keys; /* to the answer's number */
     struct answer *v;
     int n, cap;
@@ -23,6 +24,7 @@ static struct memo *memo_create(struct run *r, const struct subplan *sp)
     if (is_steady && !rel_has_effects(q, sp->rel) &&
         (sp->test == NULL || !expr_has_effects(q, sp->test))) {
         m->a = op_arena(r->arena);
+        m->values = op_arena(r->arena);
         key_set_init(&m->keys, m->a);
     }
     return m;
@@ -47,13 +49,32 @@ static bool make_key(const struct expr *e, const struct datum *args, struct buf 
     return true;
 }
 
-static bool make_room(struct memo *m)
+static bool session_can_spare(size_t bytes)
 {
     const struct account *owner = temp_owner();
+    return owner == NULL || !temp_is_due(owner, bytes * MEMO_SHARE_DIVISOR);
+}
+
+static bool make_room(struct memo *m)
+{
     size_t used = arena_used(m->a);
-    return used < MEMO_BYTES_MAX &&
-           (owner == NULL || !temp_is_due(owner, used * MEMO_SHARE_DIVISOR)) &&
-           !status_consume(ARENA_ROOM(m->a, m));
+    return used < MEMO_BYTES_MAX && session_can_spare(used) && !status_consume(ARENA_ROOM(m->a, m));
+}
+
+/* Beyond the usual limit, only values that have been asked for twice are kept. */
+void memo_keep(struct run *r, const struct expr *e, struct answer *answer, struct datum value)
+{
+    struct arena *a = r->subplans[e->index].answers->values;
+    if (!value.is_null && !type_find(e->type)->is_inline) {
+        size_t used = arena_used(a) + value.len;
+        if ((used > MEMO_BYTES_MAX && !answer->is_repeated) || !session_can_spare(used) ||
+            status_consume(arena_reserve(a, value.len))) {
+            answer->is_repeated = true;
+            return;
+        }
+        value = datum_copy(a, e->type, &value);
+    }
+    *answer = (struct answer){.is_known = true, .value = value};
 }
 
 struct answer *memo_find(struct run *r, const struct expr *e, const struct datum *args)

@@ -9,11 +9,14 @@
 
 struct answer {
     bool is_known;
-    struct datum value; /* its bytes are in the run's arena */
+    bool is_repeated;   /* it has been computed before, but was not kept */
+    struct datum value; /* its bytes last as long as the run */
 };
 
 /* The place of the answer to the EXPR_SUBPLAN with these arguments. NULL: it is not remembered,
  * since it may differ each time, or there is no room. */
 struct answer *memo_find(struct run *r, const struct expr *e, const struct datum *args);
+/* Copies the value into that place, if there is room for it. */
+void memo_keep(struct run *r, const struct expr *e, struct answer *answer, struct datum value);
 
 #endif

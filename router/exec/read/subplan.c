@@ -3,10 +3,12 @@
  *
  * One that uses nothing of the outer row runs once per execution; IN keeps its
  * rows in a set. One that does use it gets the values in its slots and runs again for each
- * outer row, in an arena of its own, unless its answer to those values is remembered (memo.h).
+ * outer row, in an arena of its own, unless its answer to those values is remembered (memo.h). Its
+ * result lives as long as any other value that is computed for that row.
  *
  * (a, b) = (SELECT ...) has an expression for each column, and each is evaluated for all rows before
- * the next one: the rows are kept by their number, so that the sub-select runs once for each.
+ * the next one: the rows are kept by their number until all columns have had them, so that the
+ * sub-select runs once for each.
  */
 #include "exec/exec.h"
 
@@ -101,6 +103,7 @@ static struct status *test_batch(struct run *r, struct arena *a, const struct su
 }
 
 struct row_memo {
+    struct arena *a; /* of the rows */
     int64_t n, cap;
     struct datum **rows;
     int64_t *asked; /* by column: how many rows it was evaluated for */
@@ -133,9 +136,9 @@ static struct status *too_many_rows(void)
 }
 
 /* Runs the sub-select once and makes its value (SUBPLAN_ROW: one for each column); out's bytes are in
- * the run's arena. */
+ * `result`. */
 static struct status *run_once(struct run *r, struct arena *a, const struct subplan *sp,
-                               const struct datum *lhs, struct datum *out)
+                               const struct datum *lhs, struct arena *result, struct datum *out)
 {
     struct op *op;
     TRY(turn_share_here()); /* one over a catalog or VALUES waits for nothing */
@@ -167,9 +170,9 @@ static struct status *run_once(struct run *r, struct arena *a, const struct subp
                    (sp->kind == SUBPLAN_SCALAR || sp->kind == SUBPLAN_ROW || sp->is_one_row)) {
             st = too_many_rows();
         } else if (sp->kind == SUBPLAN_SCALAR || sp->kind == SUBPLAN_ROW) {
-            st = arena_reserve(r->arena, batch_bytes(b) + 64);
+            st = arena_reserve(result, batch_bytes(b) + 64);
             for (int c = 0; st == NULL && c < b->ncols; c++) {
-                out[c] = datum_copy(r->arena, sp->plan->types[c], &b->cols[c][0]);
+                out[c] = datum_copy(result, sp->plan->types[c], &b->cols[c][0]);
             }
         } else if (sp->kind == SUBPLAN_ARRAY) {
             st = arena_reserve(a, batch_bytes(b) * 4);
@@ -189,15 +192,15 @@ static struct status *run_once(struct run *r, struct arena *a, const struct subp
         *out = DATUM_NULL;
     }
     if (st == NULL && sp->kind == SUBPLAN_ARRAY) {
-        st = arena_reserve(r->arena, arena_used(a));
+        st = arena_reserve(result, arena_used(a));
     }
     if (st == NULL && sp->kind == SUBPLAN_ARRAY) {
         type_oid type = sp->plan->types[0];
         if (type_element(type) != 0 && g.n > 0) {
-            st = array_gather(r->arena, type, g.d, g.n, out);
+            st = array_gather(result, type, g.d, g.n, out);
             return st;
         }
-        *out = array_build(r->arena, type_element(type) != 0 ? type_element(type) : type, g.d, g.n);
+        *out = array_build(result, type_element(type) != 0 ? type_element(type) : type, g.d, g.n);
     }
     return st;
 }
@@ -312,22 +315,38 @@ static struct status *run_cached(struct run *r, const struct subplan *sp, struct
         op_close(op);
         TRY(op_budget_hint(st, "sub-select"));
     } else {
-        TRY(run_once(r, r->arena, sp, NULL, &sr->value));
+        TRY(run_once(r, r->arena, sp, NULL, r->arena, &sr->value));
     }
     sr->is_done = true;
     return NULL;
 }
 
-/* The row that `column` is asked for now. */
+static bool are_all_taken(const struct row_memo *m, int ncolumns)
+{
+    for (int c = 0; c < ncolumns; c++) {
+        if (m->asked[c] < m->n) {
+            return false;
+        }
+    }
+    return m->n > 0;
+}
+
+/* The row that `column` is asked for now. If the sub-select is correlated, the next call may free it. */
 static struct status *memo_row(struct run *r, const struct subplan *sp, struct subplan_run *sr,
                                int64_t column, const struct datum *outer, struct datum **out)
 {
-    struct arena *a = r->arena;
     if (sr->memo == NULL) {
-        sr->memo = ARENA_NEW(a, struct row_memo);
-        sr->memo->asked = ARENA_ARRAY(a, int64_t, sp->nouts);
+        sr->memo = ARENA_NEW(r->arena, struct row_memo);
+        sr->memo->a = op_arena(r->arena);
+        sr->memo->asked = ARENA_ARRAY(r->arena, int64_t, sp->nouts);
     }
     struct row_memo *m = sr->memo;
+    struct arena *a = m->a;
+    if (are_all_taken(m, sp->nouts)) {
+        arena_reset(a);
+        memset(m->asked, 0, sizeof(*m->asked) * (size_t)sp->nouts);
+        m->n = m->cap = 0;
+    }
     int64_t i = sp->nouter > 0 ? m->asked[column]++ : 0;
     if (i == m->cap) {
         int64_t cap = m->cap == 0 ? 16 : m->cap * 2;
@@ -342,7 +361,7 @@ static struct status *memo_row(struct run *r, const struct subplan *sp, struct s
     if (i == m->n) {
         struct datum *row = ARENA_ARRAY(a, struct datum, sp->nouts);
         struct arena *scratch = arena_create(0);
-        struct status *st = run_once(r, scratch, sp, outer, row);
+        struct status *st = run_once(r, scratch, sp, outer, a, row);
         arena_destroy(scratch);
         TRY(st);
         m->rows[m->n++] = row;
@@ -353,7 +372,7 @@ static struct status *memo_row(struct run *r, const struct subplan *sp, struct s
 }
 
 static struct status *run_correlated(struct run *r, const struct expr *e, const struct datum *outer,
-                                     struct datum *out)
+                                     struct arena *result, struct datum *out)
 {
     const struct subplan *sp = r->plan->q->subplans[e->index];
     struct answer *answer = memo_find(r, e, outer);
@@ -365,16 +384,16 @@ static struct status *run_correlated(struct run *r, const struct expr *e, const 
         return NULL;
     }
     struct arena *a = arena_create(0);
-    struct status *st = run_once(r, a, sp, outer, out);
+    struct status *st = run_once(r, a, sp, outer, result, out);
     arena_destroy(a);
     if (st == NULL && answer != NULL) {
-        *answer = (struct answer){true, *out};
+        memo_keep(r, e, answer, *out);
     }
     return st;
 }
 
 struct status *subplan_eval(void *ctx, const struct expr *e, const struct datum *outer,
-                            struct datum *out)
+                            struct arena *result, struct datum *out)
 {
     struct run *r = ctx;
     const struct query *q = r->plan->q;
@@ -388,10 +407,14 @@ struct status *subplan_eval(void *ctx, const struct expr *e, const struct datum 
         struct datum *row;
         TRY(memo_row(r, sp, sr, outer[0].i, outer, &row));
         *out = row[outer[0].i];
+        if (sp->nouter > 0 && !out->is_null && !type_find(e->type)->is_inline) {
+            TRY(arena_reserve(result, out->len));
+            *out = datum_copy(result, e->type, out);
+        }
         return NULL;
     }
     if (sp->nouter > 0) {
-        return run_correlated(r, e, outer, out);
+        return run_correlated(r, e, outer, result, out);
     }
     TRY(run_cached(r, sp, sr));
     if (sp->kind != SUBPLAN_ANY && sp->kind != SUBPLAN_ALL) {

@@ -120,7 +120,7 @@ struct eval_ctx {
     struct status *(*session_call)(void *ctx, const struct func_def *f, const struct datum *args,
                                    int nargs, struct arena *result_arena, struct datum *out);
     struct status *(*subplan)(void *ctx, const struct expr *e, const struct datum *outer,
-                              struct datum *out);
+                              struct arena *result_arena, struct datum *out);
     void *ctx;
     /* Set by expr_eval() around each call: where functions that take any type find the types of
      * their arguments and of the result. */

@@ -110,6 +110,24 @@ def limits():
             nothing_is_left(s)
 
 
+def correlated_results():
+    """Together they are larger than the session's memory."""
+    count = 24000
+    total = 800 * count + sum(len(str(n)) for n in range(1, count + 1))
+    with Server(values=SMALL).start() as s:
+        conn = s.connect()
+        run(conn, "CREATE TABLE d (body text); INSERT INTO d VALUES (repeat('x', 800))")
+        run(conn, f"CREATE TABLE t AS SELECT n, 0 AS size FROM generate_series(1, {count}) n")
+        one = "FROM (VALUES (repeat('x', 800))) d (body)"
+        for value in (f"(SELECT max(body || n) {one})", f"(ARRAY(SELECT body || n {one}))[1]", f"(SELECT (SELECT max(body || n) {one}))"):
+            expect(run(conn, f"SELECT sum(length({value})) FROM t") == [(total,)], value)
+        sql = "SELECT count((SELECT max(repeat(body, 250) || odd) FROM d)) FROM (SELECT n % 2 AS odd FROM t OFFSET 0) t"
+        expect(run(conn, sql) == [(count,)], "a large result that is repeated")
+        run(conn, "ALTER TABLE t ADD body varchar(5)")  # It drops the blanks.
+        run(conn, "UPDATE t SET (size, body) = (SELECT n, max(rpad(n::text, size)) FROM (VALUES (800)) d (size))")
+        expect(run(conn, "SELECT count(*) FROM t WHERE size = n AND body::int = n") == [(count,)], "UPDATE")
+
+
 def ends_of_an_index():
     """Also behind more deleted rows than a scan passes in one turn."""
     with Server().start() as s:
@@ -124,4 +142,5 @@ def ends_of_an_index():
 
 
 if __name__ == "__main__":
-    sys.exit(run_cases([(fn.__name__, fn) for fn in (queries, cursors, limits, ends_of_an_index)]))
+    sys.exit(run_cases([(fn.__name__, fn) for fn in (queries, cursors, limits, correlated_results, ends_of_an_index)
+                        if fn.__name__ in sys.argv or len(sys.argv) == 1]))
