@@ -11,6 +11,7 @@
 #include "analyze/expr/parameters.h"
 #include "analyze/expr/record.h"
 #include "analyze/expr/row_address.h"
+#include "analyze/expr/row_address_test.h"
 #include "rights.h"
 #include "select.h"
 #include "analyze/routine/triggers.h"
@@ -839,7 +840,7 @@ static struct status *change(struct analyzer *z, struct scope *parent, const str
         TRY(analyze_cond(z, sc, c->where, "WHERE", &cond));
     }
     TRY(view_target_where(z, d->view, &cond));
-    r = rel_filter(z->q, r, cond);
+    r = rel_filter(z->q, ctid_guard_change(z, self, cond, r), cond);
     self->lock = is_update ? LOCK_NO_KEY_UPDATE : LOCK_UPDATE; /* see update_ops() for keys */
     TRY(returning_list(z, sc, d, c->returning, c->nreturning));
     r = rel_new(z->q, REL_LOCK, r);

@@ -34,6 +34,7 @@ static struct status *compute(struct analyzer *z, struct expr *e, const char *na
                               struct expr **out)
 {
     *out = query_column(z->q, query_var_of(z->q, name, e));
+    z->q->vars[(*out)->index].ctid = query_ctid(z->q, e);
     TRY(target_add(z, exprs, e, name));
     return target_add(z, vars, *out, name);
 }

@@ -30,9 +30,14 @@ int query_var(struct query *q, const char *name, type_oid type, int32_t typmod)
     return q->nvars++;
 }
 
+static bool has_ctid_mark(const struct expr *e)
+{
+    return (e->domain == TYPE_TID || e->domain == TYPE_TID_ARRAY) && e->domain != e->type;
+}
+
 type_oid query_domain(const struct query *q, const struct expr *e)
 {
-    if (e->domain != 0 && (e->domain != TYPE_TID || e->type == TYPE_TID)) { /* That is the mark of a ctid. */
+    if (e->domain != 0 && !has_ctid_mark(e)) {
         return e->domain != e->type ? e->domain : 0;
     }
     if (e->kind == EXPR_SUBPLAN && e->subkind == SUBPLAN_SCALAR) {
@@ -41,15 +46,15 @@ type_oid query_domain(const struct query *q, const struct expr *e)
     return e->kind == EXPR_COLUMN ? q->vars[e->index].domain : 0;
 }
 
-bool query_is_ctid(const struct query *q, const struct expr *e)
+type_oid query_ctid(const struct query *q, const struct expr *e)
 {
     if (e->domain != 0) {
-        return e->domain == TYPE_TID && e->type != TYPE_TID;
+        return has_ctid_mark(e) ? e->domain : 0;
     }
     if (e->kind == EXPR_SUBPLAN && e->subkind == SUBPLAN_SCALAR) {
-        return q->vars[q->subplans[e->index]->outs[0]].is_ctid;
+        return q->vars[q->subplans[e->index]->outs[0]].ctid;
     }
-    return e->kind == EXPR_COLUMN && q->vars[e->index].is_ctid;
+    return e->kind == EXPR_COLUMN ? q->vars[e->index].ctid : 0;
 }
 
 int query_var_of(struct query *q, const char *name, const struct expr *e)

@@ -38,7 +38,7 @@ struct var {
     int ordinal;                 /* in that table */
     int slot;                    /* -1, or its correlation slot */
     int reads;                   /* calls of query_column(): privileges go by them */
-    bool is_ctid;                /* analyze/expr/row_address.h */
+    type_oid ctid;               /* its mark (analyze/expr/row_address.h), or 0 */
     const struct expr *computed; /* no rel has it: of a view that is written to; or NULL */
 };
 
@@ -313,8 +313,9 @@ int query_var_of(struct query *q, const char *name, const struct expr *e);
 int query_var_column(struct query *q, const Sherd__V1__ColumnDesc *c);
 /* The domain of its values, or 0. */
 type_oid query_domain(const struct query *q, const struct expr *e);
-/* Whether e is a ctid that is still the key of its row (analyze/expr/row_address.h). */
-bool query_is_ctid(const struct query *q, const struct expr *e);
+/* TYPE_TID for a ctid that is still the key of its row (analyze/expr/row_address.h), TYPE_TID_ARRAY
+ * for an array of those, and otherwise 0. */
+type_oid query_ctid(const struct query *q, const struct expr *e);
 struct expr *query_column(struct query *q, int var);
 /* The slot of an outer var: made at first use. */
 int query_slot(struct query *q, int var);

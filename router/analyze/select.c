@@ -157,6 +157,29 @@ static struct status *order_by(struct select_state *q)
     return NULL;
 }
 
+/* The ctid of a key of several columns sorts as those columns do, which the primary index can serve. */
+static struct status *order_by_key_columns(struct select_state *q)
+{
+    const PgQuery__SelectStmt *s = q->s;
+    if (q->nsorts != 1 || s->n_distinct_clause > 0 || s->n_group_clause > 0 || q->sc->has_agg) {
+        return NULL;
+    }
+    struct expr **columns = NULL;
+    int n = ctid_sort_columns(q->z, q->t.exprs[q->sort_targets[0]], &columns);
+    if (n == 0) {
+        return NULL;
+    }
+    struct rel_sort sort = q->sorts[0];
+    q->sort_targets = ARENA_ARRAY(q->z->a, int, n);
+    q->sorts = ARENA_ARRAY(q->z->a, struct rel_sort, n);
+    for (q->nsorts = 0; q->nsorts < n; q->nsorts++) {
+        q->sorts[q->nsorts] = sort;
+        q->sort_targets[q->nsorts] = q->t.n;
+        TRY(target_add(q->z, &q->t, columns[q->nsorts], "?order?"));
+    }
+    return NULL;
+}
+
 static bool is_plain_distinct(const PgQuery__SelectStmt *s)
 {
     return s->n_distinct_clause == 1 &&
@@ -539,12 +562,13 @@ static struct status *select_from_rows(struct analyzer *z, struct scope *sc,
     int nitems = q.t.n;
     TRY(search_pass_on(&q));
     q.visible = q.t.n;
-    bool *is_ctid = ARENA_ARRAY(z->a, bool, q.visible + 1);
+    type_oid *marks = ARENA_ARRAY(z->a, type_oid, q.visible + 1);
     for (int i = 0; i < q.visible; i++) {
-        is_ctid[i] = query_is_ctid(z->q, q.t.exprs[i]);
+        marks[i] = query_ctid(z->q, q.t.exprs[i]);
     }
     sc->has_targets = true;
     TRY(order_by(&q));
+    TRY(order_by_key_columns(&q));
     TRY(distinct_on(&q));
     TRY(group_clause(&q));
     sc->in_having = true;
@@ -573,7 +597,7 @@ static struct status *select_from_rows(struct analyzer *z, struct scope *sc,
     out->nouts = q.visible;
     out->outs = vars;
     out->names = q.t.names;
-    ctid_mark_results(z, out, is_ctid);
+    ctid_mark_results(z, out, marks);
     return NULL;
 }
 
@@ -637,6 +661,7 @@ static struct status *values(struct analyzer *z, struct scope *sc, const PgQuery
         for (int i = 0; i < nrows; i++) {
             column[i] = r->rows[i][c];
         }
+        type_oid mark = ctid_meet(z, nrows, column);
         bool all_unknown = true;
         for (int i = 0; i < nrows; i++) {
             all_unknown &= column[i]->type == TYPE_UNKNOWN;
@@ -653,6 +678,7 @@ static struct status *values(struct analyzer *z, struct scope *sc, const PgQuery
         }
         names[c] = arena_printf(z->a, "column%d", c + 1);
         r->vars[c] = query_var(z->q, names[c], type, typmod);
+        z->q->vars[r->vars[c]].ctid = mark;
         for (int i = 0; i < nrows; i++) {
             uint32_t *all = &z->q->vars[r->vars[c]].collation;
             TRY(collation_merge(z, *all, collation_of(z->q, column[i]), all));
@@ -887,7 +913,9 @@ static struct status *setop_combine(struct analyzer *z, const PgQuery__SelectStm
     }
     int n = l.nouts;
     type_oid *types = ARENA_ARRAY(z->a, type_oid, n + 1);
+    type_oid *marks = ARENA_ARRAY(z->a, type_oid, n + 1);
     for (int i = 0; i < n; i++) {
+        marks[i] = ctid_meet_results(z, &l, &r, i);
         if (recurses && z->q->vars[l.outs[i]].type == TYPE_UNKNOWN &&
             z->q->vars[r.outs[i]].type != TYPE_UNKNOWN) {
             TRY(recursive_column(z, self, &l, i, z->q->vars[r.outs[i]].type, -1));
@@ -926,6 +954,7 @@ static struct status *setop_combine(struct analyzer *z, const PgQuery__SelectStm
     for (int i = 0; i < n; i++) {
         int32_t lm = z->q->vars[l.outs[i]].typmod, rm = z->q->vars[r.outs[i]].typmod;
         so->vars[i] = query_var(z->q, l.names[i], types[i], lm == rm ? lm : -1);
+        z->q->vars[so->vars[i]].ctid = marks[i];
         TRY(collate_set_column(z, l.outs[i], r.outs[i], so->setop != SETOP_UNION_ALL, so->vars[i]));
     }
     *out = (struct block){.rel = so, .nouts = n, .outs = so->vars, .names = l.names};

@@ -254,7 +254,7 @@ static struct status *write_block(struct analyzer *z, struct cte *c, struct scop
     out->outs = ARENA_ARRAY(z->a, int, d->nreturning + 1);
     for (int i = 0; i < d->nreturning; i++) {
         out->outs[i] = query_var_of(z->q, d->names[i], d->returning[i]);
-        z->q->vars[out->outs[i]].is_ctid = query_is_ctid(z->q, d->returning[i]);
+        z->q->vars[out->outs[i]].ctid = query_ctid(z->q, d->returning[i]);
     }
     c->materialize = PG_QUERY__CTEMATERIALIZE__CTEMaterializeAlways;
     return NULL;
@@ -374,7 +374,7 @@ struct status *from_cte(struct analyzer *z, struct scope *sc, const PgQuery__Ran
         r->vars[i] = query_var(z->q, c->names[i], type, typmod);
         z->q->vars[r->vars[i]].collation = v->collation & ~EXPR_COLLATE_EXPLICIT;
         z->q->vars[r->vars[i]].domain = v->domain;
-        z->q->vars[r->vars[i]].is_ctid = v->is_ctid;
+        z->q->vars[r->vars[i]].ctid = v->ctid;
     }
     struct block b = {.rel = r, .nouts = c->nouts, .outs = r->vars, .names = c->names};
     struct nsitem *it = item_of_block(z, &b, c->name);

@@ -116,6 +116,12 @@ static void put_key_cond(struct explain *x, const struct scan *s, const struct k
 {
     if (c->kind == KEY_GATE) {
         buf_printf(b, "%s", over_input(x, c->values[0], outer));
+    } else if (c->kind == KEY_RECORD) {
+        const char *names = key_name(x, s, 0);
+        for (int i = 1; i < c->nfields; i++) {
+            names = arena_printf(x->a, "%s, %s", names, key_name(x, s, i));
+        }
+        put_comparison(x, arena_printf(x->a, "(%s)", names), c, outer, b);
     } else if (c->nterms == 0) {
         put_comparison(x, key_name(x, s, c->column), c, outer, b);
     }

@@ -6,6 +6,7 @@
 #include "join.h"
 
 #include "analyze/analyze.h"
+#include "analyze/expr/row_address.h"
 #include "analyze/rel_facts.h"
 #include "analyze/rights.h"
 #include "large_query.h"
@@ -382,25 +383,66 @@ static void imply(struct gathering *x)
     }
 }
 
+/* If e equates the other side with a plain column of the input, or with the ctid that consists of
+ * several, adds those to the keys. */
+static bool add_equated(struct planner *p, const struct expr *e, const struct rel *input,
+                        struct rel *keys)
+{
+    if (!is_equality(e) || uses_any(e->args[0], input) == uses_any(e->args[1], input)) {
+        return false;
+    }
+    struct expr *own = e->args[uses_any(e->args[1], input)], **columns = NULL;
+    int n = ctid_columns(own, &columns);
+    if (n == 0) {
+        own = (struct expr *)strip_column(own);
+        if (own == NULL || !is_key_type(own->type, e->args[0]->type) ||
+            !is_key_type(own->type, e->args[1]->type)) {
+            return false;
+        }
+        n = 1;
+        columns = &own;
+    }
+    for (int i = 0; i < n; i++) {
+        if (columns[i]->kind != EXPR_COLUMN || !type_has_order(columns[i]->type) ||
+            !rel_has_var(input, columns[i]->index)) {
+            return false;
+        }
+    }
+    keys->vars = arena_grow(p->a, keys->vars, sizeof(int) * (size_t)keys->nvars,
+                            sizeof(int) * (size_t)(keys->nvars + n));
+    for (int i = 0; i < n; i++) {
+        keys->vars[keys->nvars++] = columns[i]->index;
+    }
+    return true;
+}
+
+/* Whether it reads no other columns of the input than those keys that are tids, as the terms do that
+ * analyze/expr/row_address_test.h adds to an equality. Equal tids cannot be told apart. */
+static bool reads_only_tids(const struct expr *e, const struct rel *input, const struct rel *keys)
+{
+    bool does = e->kind != EXPR_SUBPLAN &&
+                (e->kind != EXPR_COLUMN || !rel_has_var(input, e->index) ||
+                 (e->type == TYPE_TID && rel_has_var(keys, e->index)));
+    for (int i = 0; i < e->nargs && does; i++) {
+        does = reads_only_tids(e->args[i], input, keys);
+    }
+    return does;
+}
+
 /* A semi join by equalities with plain columns is an inner join with their different values. */
 static struct rel *distinct_keys(struct planner *p, const struct join_input *in)
 {
-    int *keys = ARENA_ARRAY(p->a, int, in->nconds + 1);
+    struct rel keys = {0};
     for (int i = 0; i < in->nconds; i++) {
         const struct expr *e = in->conds[i]->e;
-        if (!is_equality(e) || uses_any(e->args[0], in->rel) == uses_any(e->args[1], in->rel)) {
+        if (!add_equated(p, e, in->rel, &keys) &&
+            (!uses_any(e, in->rel) || expr_is_volatile(e) || !reads_only_tids(e, in->rel, &keys))) {
             return NULL;
         }
-        const struct expr *key = strip_column(e->args[uses_any(e->args[1], in->rel)]);
-        if (key == NULL || !type_has_order(key->type) || !is_key_type(key->type, e->args[0]->type) ||
-            !is_key_type(key->type, e->args[1]->type)) {
-            return NULL;
-        }
-        keys[i] = key->index;
     }
     struct rel *d = rel_new(p->q, REL_DISTINCT, in->rel);
-    d->keys = d->vars = keys;
-    d->nkeys = d->nvars = in->nconds;
+    d->keys = d->vars = keys.vars;
+    d->nkeys = d->nvars = keys.nvars;
     return d;
 }
 

@@ -10,6 +10,7 @@
 #include "join.h"
 
 #include "analyze/analyze_limits.h"
+#include "analyze/expr/row_address_test.h"
 #include "base/check.h"
 #include "base/scoped.h"
 #include "base/turn.h"
@@ -19,7 +20,7 @@
 #include "search.h"
 #include "sql/join.h"
 
-enum { EXACT_MAX = 9, TIES_MAX = 64, REMEMBERED_MAX = 8 };
+enum { EXACT_MAX = 9, TIES_MAX = 64, REMEMBERED_MAX = 8, SCANNING_ROUNDS_MAX = 5 };
 
 /* A scan locks rows that do not join, too. Beside a claim, it would validate the rows that the claim has
  * passed over. So a lookup is taken wherever there is one. */
@@ -40,6 +41,7 @@ struct known_lookup {
     double cost;   /* for one outer row; 0: no index serves */
     double shards;
     double rows;       /* that are read for one outer row */
+    bool may_scan;     /* each round may have to read the whole table: ctid_may_scan() */
     bool has_terms;    /* it searches an inverted index, with calls for each outer row */
 };
 
@@ -150,6 +152,9 @@ static const struct known_lookup *find_lookup(const struct order_search *s, stru
     }
     l = ARENA_NEW(s->a, struct known_lookup);
     *l = (struct known_lookup){.next = in->lookups, .ties = bits, .shards = path.shards};
+    for (int i = 0; i < n; i++) {
+        l->may_scan |= ctid_may_scan(ties[i]);
+    }
     if (path.scan != NULL) {
         const struct search *search = path.scan->search;
         l->has_terms = search != NULL && search->has_terms;
@@ -170,7 +175,8 @@ static double lookup_cost(const struct order_search *s, const struct rel_estimat
     const struct known_lookup *l = inner->input != NULL && rel_table(inner->input->rel) != NULL
                                        ? find_lookup(s, inner->input, right)
                                        : NULL;
-    if (l == NULL || l->cost == 0) {
+    if (l == NULL || l->cost == 0 ||
+        (l->may_scan && outer->rows > SCANNING_ROUNDS_MAX * LOOKUP_BATCH)) {
         return INFINITY;
     }
     double round = l->has_terms ? 1 : s->has_keys ? LOOKUP_BATCH : KEYLESS_ROUND_ROWS;

@@ -2,6 +2,7 @@
 #include "key_cond.h"
 
 #include "analyze/expr/collate.h"
+#include "analyze/expr/row_address.h"
 #include "estimate.h"
 #include "index_use.h"
 #include "key_value.h"
@@ -336,6 +337,43 @@ static struct key_cond *of_subnet(const struct derivation *d, const struct expr 
     return combine(d->a, false, 3, terms); /* The third term stands for the test of the mask. */
 }
 
+/* The ctid of a key of several columns, which is a record of those. Records are compared without
+ * collations. */
+static struct key_cond *of_record(const struct derivation *d, const struct expr *subject,
+                                  struct key_cond leaf)
+{
+    struct expr **fields = NULL;
+    int n = ctid_columns(subject, &fields);
+    bool is_equality = leaf.accepts == KEY_EQUAL;
+    if (n == 0 || n > d->key->ncolumns || leaf.needs_all || (leaf.is_array && !is_equality) ||
+        leaf.accepts == (KEY_BELOW | KEY_ABOVE) || !is_value(d, leaf.values[0])) {
+        return NULL;
+    }
+    bool is_exact = is_equality;
+    for (int i = 0; i < n; i++) {
+        const struct key_part *part = &d->key->parts[i];
+        if (fields[i]->kind != EXPR_COLUMN || fields[i]->index != part->var || part->ordinal < 0 ||
+            !d->key->table->table->columns[part->ordinal]->not_null ||
+            (!is_equality && part->form.locale != NULL)) {
+            return NULL;
+        }
+        is_exact &= !locale_is_nondeterministic(part->form.locale);
+    }
+    uint64_t columns = key_first(n), points = is_equality ? columns : 0;
+    struct key_cond *c = ARENA_NEW(d->a, struct key_cond);
+    *c = leaf;
+    c->kind = KEY_RECORD;
+    c->nfields = n;
+    c->facts = (struct key_facts){.columns = columns,
+                                  .points = points,
+                                  .single = leaf.is_array ? 0 : points,
+                                  .likely = points,
+                                  .not_null = columns,
+                                  .is_exact = is_exact,
+                                  .is_list = leaf.is_array};
+    return c;
+}
+
 /* An operator, or `op ANY (array)`, or `op ALL (array)`. */
 static struct key_cond *of_operator(const struct derivation *d, const struct expr *e,
                                     struct key_cond leaf)
@@ -374,7 +412,8 @@ static struct key_cond *of_operator(const struct derivation *d, const struct exp
     for (int side = 0; side < (leaf.is_array ? 1 : 2) && c == NULL; side++) {
         leaf.accepts = side == 0 ? accepts : mirrored(accepts);
         leaf.values = &sides[1 - side];
-        c = compared(d, sides[side], locale, leaf);
+        c = sides[side]->type == TYPE_RECORD ? of_record(d, sides[side], leaf)
+                                             : compared(d, sides[side], locale, leaf);
     }
     return c;
 }

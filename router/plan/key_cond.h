@@ -22,6 +22,7 @@ enum key_cond_kind {
     KEY_COMPARE, /* the column is compared with values, or tested for NULL */
     KEY_PATTERN, /* the column begins with the fixed prefix of a pattern */
     KEY_LEGACY,  /* the column has one of the keys in an array (index_use.h); NULL stands for all */
+    KEY_RECORD,  /* the leading columns together are compared with a record, or an array of them */
     KEY_GATE,    /* a condition that does not depend on the row, such as $1 IS NULL */
 };
 
@@ -46,6 +47,7 @@ struct key_cond {
     struct key_cond **terms;
 
     int column;
+    int nfields; /* RECORD: how many columns */
     int accepts;
     int nvalues;
     struct expr **values;

@@ -46,7 +46,7 @@ def ask(cursor, sql, is_ordered=True):
 def rows_read(node):
     """By a plan of PostgreSQL. It reports the mean of all loops, rounded."""
     own = 0
-    if node["Node Type"] in ("Seq Scan", "Index Scan", "Index Only Scan", "Bitmap Heap Scan", "Bitmap Index Scan"):
+    if node["Node Type"] in ("Seq Scan", "Index Scan", "Index Only Scan", "Bitmap Heap Scan", "Bitmap Index Scan", "Tid Scan"):
         each = node["Actual Rows"] + node.get("Rows Removed by Filter", 0) + node.get("Rows Removed by Index Recheck", 0)
         own = max(each, 1) * node["Actual Loops"]
         if "Index Cond" in node:  # It does not count the entries that fail a condition on a later column, but their pages tell.

@@ -257,8 +257,21 @@ class Maker:
             return self.pick(f"UPDATE big SET n = 1 {where} RETURNING id", f"DELETE FROM big {where} AND id % 9 = 0 RETURNING id")
         return self.join() if kind == "join" else f"SELECT {self.pick('id', 'id, v', 'count(*), sum(id)')} FROM big {where}"
 
+    def by_ctid(self):
+        """The rows are chosen by their columns, so the result does not depend on the addresses."""
+        chosen = f"FROM big WHERE {self.test()} ORDER BY {self.order()} {self.limit()}"
+        self.is_ordered = False
+        test = self.pick(f"IN (SELECT ctid {chosen})", f"= ANY (ARRAY(SELECT ctid {chosen}))", f"IN (SELECT ctid::text::tid {chosen})",
+                         f"= ANY (ARRAY(SELECT ctid::text {chosen})::tid[])",
+                         f"IN (SELECT min(c) FROM (SELECT ctid AS c, id {chosen}) x GROUP BY id)",
+                         f"IN (SELECT unnest(array_agg(c)) FROM (SELECT ctid AS c {chosen}) x)")
+        return self.pick(f"SELECT id FROM big WHERE ctid {test}", f"DELETE FROM big WHERE ctid {test} RETURNING id",
+                         f"UPDATE big SET n = 1 WHERE ctid {test} RETURNING id")
+
     def statement(self):
         text, form, values = self.text(), self.pick("literal", "literal", "prepared", "prepared", "hidden"), []
+        if self.schema.layout != "partitioned" and self.rng.random() < 0.06:
+            text = self.by_ctid()
 
         def replace(match):
             literal, kind = match[1], match[2]

@@ -2,7 +2,7 @@
 #include "any.h"
 
 #include "collate.h"
-#include "row_address.h"
+#include "row_address_test.h"
 #include "user_operators.h"
 
 struct built_in {

@@ -15,6 +15,7 @@
 #include "analyze/parse/new_words.h"
 #include "record.h"
 #include "row_address.h"
+#include "row_address_test.h"
 #include "sql_json.h"
 #include "analyze/parse/trace.h"
 #include "analyze/routine/variable.h"
@@ -107,7 +108,7 @@ static struct status *regclass_literal(struct analyzer *z, const struct expr *e,
 struct status *coerce(struct analyzer *z, struct expr *e, type_oid to, int32_t typmod,
                       enum cast_context cc, struct expr **out)
 {
-    e = query_is_ctid(z->q, e) ? ctid_for_cast(z, e, to, cc) : e;
+    e = query_ctid(z->q, e) != 0 ? ctid_for_cast(z, e, to, cc) : e;
     if (e->kind == EXPR_PARAM && e->type == TYPE_UNKNOWN && to != TYPE_UNKNOWN) {
         param_resolve(z, e->index, to);
         /* '3' is minutes for an interval minute, and seconds for others */
@@ -182,6 +183,7 @@ struct status *coerce_common(struct analyzer *z, int n, struct expr **es, const 
                              type_oid *out_type)
 {
     type_oid *types = ARENA_ARRAY(z->a, type_oid, n);
+    (void)ctid_meet(z, n, es);
     for (int i = 0; i < n; i++) {
         types[i] = es[i]->type;
     }
@@ -654,7 +656,7 @@ static struct expr *placeholder(struct analyzer *z, const struct expr *e)
                        .negate = true,
                        .collation = collation_of(z->q, e),
                        .location = e->location};
-    return v;
+    return ctid_marked(v, query_ctid(z->q, e));
 }
 
 /* What stands for e where it is used several times: itself, unless it would give other values, or is
@@ -733,9 +735,11 @@ static struct status *node_nullif(struct analyzer *z, struct scope *sc, const Pg
     /* The result is the left side as the comparison takes it: varchar as text, numeric beside
      * float8 as float8. */
     const struct func_def *f;
-    type_oid left = 0, right = 0, result = 0;
-    TRY(at(z, resolve_op(z, slice_str("="), l->type, r->type, &f, &left, &right, &result),
-           a->location));
+    type_oid left = l->type, right = 0, result = 0, mark = query_ctid(z->q, l);
+    if (mark == 0 && (l->type != TYPE_TID || query_ctid(z->q, r) == 0)) {
+        TRY(at(z, resolve_op(z, slice_str("="), l->type, r->type, &f, &left, &right, &result),
+               a->location));
+    }
     if (left != l->type) {
         TRY(coerce(z, l, left, -1, CAST_IMPLICIT, &l));
     }
@@ -745,7 +749,7 @@ static struct status *node_nullif(struct analyzer *z, struct scope *sc, const Pg
     e->typmod = l->typmod;
     e->has_else = true;
     e->location = a->location;
-    *out = once_around(z, subject, value, e);
+    *out = ctid_marked(once_around(z, subject, value, e), mark);
     return NULL;
 }
 
@@ -861,7 +865,7 @@ static struct status *node_case(struct analyzer *z, struct scope *sc, const PgQu
         results[0]->typmod = -1;
         results[0]->location = -1;
     }
-    type_oid common;
+    type_oid common, mark = ctid_meet(z, n + 1, results);
     TRY(coerce_common(z, n + 1, results, "CASE", &common));
     for (int i = 0; i < n; i++) {
         args[2 * i + 1] = results[i + 1];
@@ -879,7 +883,7 @@ static struct status *node_case(struct analyzer *z, struct scope *sc, const PgQu
     for (int i = 0; i <= n; i++) {
         e->typmod = i == 0 || e->typmod == results[i]->typmod ? results[i]->typmod : -1;
     }
-    *out = once_around(z, subject, value, e);
+    *out = ctid_marked(once_around(z, subject, value, e), mark);
     return NULL;
 }
 
@@ -889,7 +893,7 @@ static struct status *node_variadic(struct analyzer *z, struct scope *sc, enum e
 {
     struct expr **args;
     TRY(node_list(z, sc, nodes, n, &args));
-    type_oid common;
+    type_oid common, mark = ctid_meet(z, (int)n, args);
     TRY(coerce_common(z, (int)n, args, what, &common));
     if (kind == EXPR_GREATEST && !type_has_order(common)) {
         return status_sql(INVALID, "42883", "could not identify a comparison function for type %s",
@@ -905,7 +909,7 @@ static struct status *node_variadic(struct analyzer *z, struct scope *sc, enum e
         e->typmod = e->typmod == args[i]->typmod ? e->typmod : -1;
     }
     e->location = location;
-    *out = e;
+    *out = ctid_marked(e, mark);
     return NULL;
 }
 
@@ -916,12 +920,14 @@ static struct status *array_of_exprs(struct analyzer *z, struct scope *sc,
     int n = (int)a->n_elements;
     struct expr **args = ARENA_ARRAY(z->a, struct expr *, n + 1);
     bool is_nested = false;
+    type_oid mark = 0;
     for (int i = 0; i < n; i++) {
         if (a->elements[i]->node_case == PG_QUERY__NODE__NODE_A_ARRAY_EXPR) {
             is_nested = true;
             TRY(array_of_exprs(z, sc, a->elements[i]->a_array_expr, element, typmod, &args[i]));
         } else {
             TRY(analyze_value(z, sc, a->elements[i], element, &args[i]));
+            args[i] = element == 0 || element == TYPE_TID ? ctid_as_element(z, args[i]) : args[i];
             is_nested |= type_element(args[i]->type) != 0;
         }
     }
@@ -933,6 +939,7 @@ static struct status *array_of_exprs(struct analyzer *z, struct scope *sc,
                             "Explicitly cast to the desired type, for example ARRAY[]::integer[]."),
                 a->location);
         }
+        mark = ctid_meet(z, n, args) != 0 ? TYPE_TID_ARRAY : 0;
         TRY(coerce_common(z, n, args, "ARRAY", &element));
     } else {
         type_oid each = is_nested ? type_array(element) : element;
@@ -947,7 +954,7 @@ static struct status *array_of_exprs(struct analyzer *z, struct scope *sc,
         struct expr *e = expr_bool(z->a, EXPR_ARRAY, n, args);
         e->type = args[0]->type;
         e->location = a->location;
-        *out = e;
+        *out = ctid_marked(e, mark);
         return NULL;
     }
     const struct type_info *ti = type_find(element);
@@ -960,7 +967,7 @@ static struct status *array_of_exprs(struct analyzer *z, struct scope *sc,
     struct expr *e = expr_bool(z->a, EXPR_ARRAY, n, args);
     e->type = type_array(element);
     e->location = a->location;
-    *out = e;
+    *out = ctid_marked(e, mark);
     return NULL;
 }
 
@@ -982,6 +989,7 @@ static struct status *node_cast(struct analyzer *z, struct scope *sc, const PgQu
         return cast_declared(z, domain, out);
     }
     TRY(analyze_expr(z, sc, c->arg, &e));
+    TRY(type == TYPE_TID ? ctid_cast_in_definition(z, c->arg, &e) : NULL);
     bool was_const = e->kind == EXPR_CONST && e->type == TYPE_UNKNOWN;
     int location = c->location >= 0 && !was_const ? c->location : e->location;
     if (!was_const && e->type != TYPE_UNKNOWN) {
@@ -1060,7 +1068,11 @@ static struct status *node_subscript(struct analyzer *z, struct scope *sc,
             continue;
         }
         size_t used;
+        bool has_ctids = query_ctid(z->q, e) == TYPE_TID_ARRAY;
         TRY(array_subscripts(z, sc, ind->indirection + i, ind->n_indirection - i, e, &used, &e));
+        if (has_ctids) {
+            e = ctid_marked(e, type_element(e->type) != 0 ? TYPE_TID_ARRAY : TYPE_TID);
+        }
         i += used - 1;
     }
     *out = e;
@@ -1100,7 +1112,10 @@ static struct status *node_expr(struct analyzer *z, struct scope *sc, const PgQu
         TRY(node_variadic(z, sc, EXPR_GREATEST, least ? "LEAST" : "GREATEST", n->min_max_expr->args,
                           n->min_max_expr->n_args, n->min_max_expr->location, out));
         (*out)->negate = least;
-        return collate_node(z, out);
+        type_oid mark = query_ctid(z->q, *out);
+        TRY(collate_node(z, out));
+        *out = ctid_marked(*out, mark);
+        return NULL;
     }
     case PG_QUERY__NODE__NODE_FUNC_CALL:
         return analyze_func(z, sc, n->func_call, out);

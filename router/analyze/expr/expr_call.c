@@ -19,6 +19,7 @@
 #include "query_argument.h"
 #include "analyze/routine/routines.h"
 #include "row_address.h"
+#include "row_address_call.h"
 #include "search_call.h"
 #include "sql/calls.h"
 #include "sql_json.h"
@@ -127,29 +128,6 @@ static bool may_be_built_in(const struct analyzer *z, const struct call_args *c)
            extension_type(z->env, schema, c->name) != 0;
 }
 
-/* A user's routine that takes a tid where the call has a ctid. */
-static struct status *resolve_with_addresses(struct analyzer *z, struct call_args *io,
-                                             struct routine_match *out)
-{
-    struct call_args c = *io;
-    for (int i = 0; i < c.n; i++) {
-        if (!query_is_ctid(z->q, c.args[i])) {
-            continue;
-        }
-        if (c.args == io->args) {
-            c.args = memcpy(ARENA_ARRAY(z->a, struct expr *, c.n), io->args,
-                            sizeof(struct expr *) * (size_t)c.n);
-            c.types = memcpy(ARENA_ARRAY(z->a, type_oid, c.n), io->types,
-                             sizeof(type_oid) * (size_t)c.n);
-        }
-        c.args[i] = ctid_as_address(z, c.args[i]);
-        c.types[i] = TYPE_TID;
-    }
-    TRY(c.args != io->args ? routine_resolve(z, &c, false, out) : NULL);
-    *io = out->desc != NULL ? c : *io;
-    return NULL;
-}
-
 /* quote_ident() is immutable and may be in an index, so only a statement's own call can depend on
  * quote_all_identifiers. */
 static struct status *quote_always(struct analyzer *z, struct expr *name, struct expr **out)
@@ -161,8 +139,9 @@ static struct status *quote_always(struct analyzer *z, struct expr *name, struct
     return make_op(z, "||", *out, quote, -1, out);
 }
 
-struct status *analyze_func(struct analyzer *z, struct scope *sc, const PgQuery__FuncCall *fc,
-                            struct expr **out)
+static struct status *resolve_call(struct analyzer *z, struct scope *sc,
+                                   const PgQuery__FuncCall *fc, struct ctid_call *out_ctid,
+                                   struct expr **out)
 {
     if (is_legacy_text_call(z, fc)) {
         return legacy_text_call(z, sc, fc, out);
@@ -188,9 +167,8 @@ struct status *analyze_func(struct analyzer *z, struct scope *sc, const PgQuery_
         c.n -= !c.has_names && is_output_marker(c.args[c.n - 1]);
     }
     struct routine_match match;
-    TRY(at(z, routine_resolve(z, &c, false, &match), fc->location));
-    if (match.desc == NULL) {
-        TRY(at(z, resolve_with_addresses(z, &c, &match), fc->location));
+    if (!ctid_finds_routine(z, &c, &match)) {
+        TRY(at(z, routine_resolve(z, &c, false, &match), fc->location));
     }
     if (match.desc == NULL && user_casts_help(z, &c, fc->agg_star)) {
         TRY(at(z, routine_resolve(z, &c, false, &match), fc->location));
@@ -216,6 +194,7 @@ struct status *analyze_func(struct analyzer *z, struct scope *sc, const PgQuery_
         return coerce(z, c.args[0], TYPE_JSON, -1, CAST_EXPLICIT, out);
     }
     const struct func_def *f;
+    ctid_call_begin(z, fc, &c, out_ctid);
     struct status *st = call_resolve(z, &c, fc->agg_star, &f, want, &result);
     struct expr **args = c.args;
     nargs = c.n;
@@ -240,7 +219,7 @@ struct status *analyze_func(struct analyzer *z, struct scope *sc, const PgQuery_
     for (int i = 0; i < nargs; i++) {
         bool is_like_key = func_is_hypothetical(f) && i < nargs - norder &&
                            c.types[i] == TYPE_UNKNOWN; /* a literal beside ORDER BY's column */
-        raw[i] = args[i];
+        raw[i] = ctid_behind(args[i]);
         want[i] = is_like_key && i + norder < nargs ? want[i + norder] : want[i];
         TRY(coerce(z, args[i], want[i], -1, CAST_IMPLICIT, &args[i]));
     }
@@ -263,13 +242,7 @@ struct status *analyze_func(struct analyzer *z, struct scope *sc, const PgQuery_
         return unsupported(z, fc->location, "VARIADIC arguments of an aggregate");
     }
     if (f->class == FUNC_AGGREGATE) {
-        bool gives_ctid = nargs == 1 && query_is_ctid(z->q, raw[0]) && result == raw[0]->type &&
-                          (strcmp(name, "min") == 0 || strcmp(name, "max") == 0);
-        TRY(aggregate_call(z, sc, fc, f, result, nargs, args, raw, outer, out));
-        if (gives_ctid) {
-            ctid_mark(z, *out);
-        }
-        return NULL;
+        return aggregate_call(z, sc, fc, f, result, nargs, args, raw, outer, out);
     }
     TRY(no_such_aggregate_use(z, fc, name));
     if (f->id == FUNC_QUOTE_IDENT && z->env->io != NULL && z->env->io->quotes_all &&
@@ -300,14 +273,22 @@ struct status *analyze_func(struct analyzer *z, struct scope *sc, const PgQuery_
         TRY(collate_check_search(z, e));
         return srf_call(z, sc, e, arena_strdup(z->a, name), out);
     }
-    if (f->id == FUNC_PG_TYPEOF && query_is_ctid(z->q, raw[0])) {
-        e = expr_const(z->a, TYPE_REGTYPE, datum_int(TYPE_TID));
+    if (f->id == FUNC_PG_TYPEOF && query_ctid(z->q, raw[0]) != 0) {
+        e = expr_const(z->a, TYPE_REGTYPE, datum_int(query_ctid(z->q, raw[0])));
     } else if (f->id == FUNC_PG_TYPEOF && query_domain(z->q, args[0]) != 0) {
         e = expr_const(z->a, TYPE_REGTYPE, datum_int(query_domain(z->q, args[0])));
     }
     TRY(collate_node(z, &e));
     *out = fold(z, e);
     return NULL;
+}
+
+struct status *analyze_func(struct analyzer *z, struct scope *sc, const PgQuery__FuncCall *fc,
+                            struct expr **out)
+{
+    struct ctid_call ctid = {0};
+    TRY(resolve_call(z, sc, fc, &ctid, out));
+    return ctid_call_end(z, sc, ctid, out);
 }
 
 /* ---- sub-selects ---- */
@@ -389,7 +370,7 @@ static struct status *sublink_test(struct analyzer *z, struct scope *sc, const P
         sp->lhs_vars[i] = query_var_of(z->q, "?", lhs[i]);
         left[i] = query_column(z->q, sp->lhs_vars[i]);
         left[i]->collation = collation_of(z->q, lhs[i]);
-        z->q->vars[sp->lhs_vars[i]].is_ctid = query_is_ctid(z->q, lhs[i]);
+        z->q->vars[sp->lhs_vars[i]].ctid = query_ctid(z->q, lhs[i]);
         right[i] = query_column(z->q, b->outs[i]);
     }
     const char *op = sl->n_oper_name == 0 ? "=" : operator_name(z, sl->oper_name, sl->n_oper_name);
@@ -444,6 +425,7 @@ struct status *analyze_sublink(struct analyzer *z, struct scope *sc, const PgQue
                       sl->location);
         }
         bool is_array = sl->sub_link_type == PG_QUERY__SUB_LINK_TYPE__ARRAY_SUBLINK;
+        type_oid mark = is_array ? ctid_gather_result(z, &b) : 0;
         type_oid type = z->q->vars[b.outs[0]].type;
         if (is_array && (type == TYPE_INT2VECTOR || type == TYPE_OIDVECTOR)) {
             return unsupported(z, sl->location, "arrays of type %s", type_text(z, type, -1));
@@ -459,7 +441,7 @@ struct status *analyze_sublink(struct analyzer *z, struct scope *sc, const PgQue
                                            : type_array(type); /* of arrays: one more dimension */
         }
         sp = subplan_new(z, is_array ? SUBPLAN_ARRAY : SUBPLAN_SCALAR, &b, sub);
-        *out = subplan_expr(z, sp, type, 0, NULL, sl->location);
+        *out = ctid_marked(subplan_expr(z, sp, type, 0, NULL, sl->location), mark);
         (*out)->typmod = is_array ? -1 : z->q->vars[b.outs[0]].typmod;
         return NULL;
     }
@@ -499,6 +481,7 @@ struct status *analyze_sublink_column(struct analyzer *z, struct scope *sc,
     struct expr *column = expr_const(z->a, TYPE_INT4, datum_int(k));
     *out = subplan_expr(z, *io_plan, z->q->vars[var].type, 1, &column, sl->location);
     (*out)->typmod = z->q->vars[var].typmod;
+    *out = ctid_marked(*out, z->q->vars[var].ctid);
     return NULL;
 }
 

@@ -11,6 +11,7 @@
 #include "analyze/routine/routines.h"
 #include "analyze/parse/trace.h"
 #include "collate.h"
+#include "row_address.h"
 
 enum { ALL_NULL = 12900 };
 
@@ -71,13 +72,13 @@ struct expr *record_make(struct analyzer *z, int n, struct expr **fields, const 
     struct expr **args = ARENA_ARRAY(z->a, struct expr *, n + 1);
     struct buf held = {0};
     for (int i = 0; i < n; i++) {
-        args[i] = fields[i];
+        args[i] = ctid_as_address(z, fields[i]);
         buf_put(&held, names[i], strlen(names[i]) + 1);
     }
     args[n] = expr_const(z->a, TYPE_BYTEA, datum_bytes(arena_copy(z->a, buf_slice(&held))));
     buf_deinit(&held);
     struct expr *e = expr_call(z->a, func_by_id(RECORD_MAKE), TYPE_RECORD, n + 1, args);
-    e->typmod = shape_number(z, n, fields, names);
+    e->typmod = shape_number(z, n, args, names);
     e->location = location;
     return e;
 }

@@ -1,9 +1,16 @@
 /* See row_address.h. */
 #include "row_address.h"
 
+#include "analyze/analyze.h"
 #include "analyze/routine/variable.h"
-#include "any.h"
+#include "analyze/select.h"
+#include "catalog/names.h"
+#include "collate.h"
 #include "record.h"
+#include "router/router.h"
+
+/* Older nodes cannot read a view with ctid::tid. That came with the same cluster version. */
+#define FEATURE_STORED_ADDRESSES FEATURE_TXN_SNAPSHOTS
 
 /* ---- the session's functions ---- */
 
@@ -14,9 +21,12 @@
     }
 
 static const struct func_def functions[ADDRESS_FUNCTIONS] = {
-    [ADDRESS_GIVE] = FUNCTION("row_address"), [ADDRESS_PEEK] = FUNCTION("address_of"),
-    [ADDRESS_FOUND] = FUNCTION("only_row"),   [ADDRESS_KEY] = FUNCTION("key_at"),
-    [ADDRESS_KEYS] = FUNCTION("keys_at"),     [ADDRESS_KEY_TEXT] = FUNCTION("key_text_at")};
+    [ADDRESS_GIVE] = FUNCTION("row_address"),     [ADDRESS_GIVE_ALL] = FUNCTION("row_addresses"),
+    [ADDRESS_PEEK] = FUNCTION("address_of"),      [ADDRESS_FOUND] = FUNCTION("only_row"),
+    [ADDRESS_CHANGED] = FUNCTION("changed_row"),  [ADDRESS_KEY] = FUNCTION("key_at"),
+    [ADDRESS_KEYS] = FUNCTION("keys_at"),         [ADDRESS_ROWS] = FUNCTION("key_rows_at"),
+    [ADDRESS_KEY_TEXT] = FUNCTION("key_text_at"), [ADDRESS_BOUND] = FUNCTION("key_bound"),
+    [ADDRESS_REACHES] = FUNCTION("reaches_keys")};
 
 enum address_function address_function_of(const struct func_def *f)
 {
@@ -27,33 +37,76 @@ enum address_function address_function_of(const struct func_def *f)
     return which;
 }
 
-static struct expr *call(struct analyzer *z, enum address_function which, type_oid result, int n,
-                         struct expr *const *given)
+const struct func_def *address_function(enum address_function which)
 {
-    struct expr **args = ARENA_ARRAY(z->a, struct expr *, n);
+    return &functions[which];
+}
+
+struct expr *address_expr(struct analyzer *z, enum address_function which, type_oid result, int n,
+                          struct expr *const *args)
+{
+    struct expr **copies = ARENA_ARRAY(z->a, struct expr *, n);
     for (int i = 0; i < n; i++) {
-        args[i] = expr_copy(z->a, ctid_as_key(z, given[i]));
+        copies[i] = expr_copy(z->a, ctid_as_key(z, args[i]));
     }
-    struct expr *e = expr_call(z->a, &functions[which], result, n, args);
+    struct expr *e = expr_call(z->a, &functions[which], result, n, copies);
     e->typmod = -1;
-    e->location = given[0]->location;
+    e->location = args[0]->location;
     return e;
+}
+
+struct expr *address_key_text(struct analyzer *z, struct expr *address)
+{
+    type_oid result = type_element(address->type) != 0 ? TYPE_TEXT_ARRAY : TYPE_TEXT;
+    return address_expr(z, ADDRESS_KEY_TEXT, result, 1, &address);
+}
+
+bool is_address(struct analyzer *z, const struct expr *e, type_oid type)
+{
+    struct datum ignored;
+    if (e->type != TYPE_UNKNOWN) {
+        return e->type == type;
+    }
+    return e->kind == EXPR_PARAM ||
+           (e->kind == EXPR_CONST && !e->value.is_null &&
+            !status_consume(type_input(z->a, NULL, type, -1, datum_slice(&e->value), &ignored)));
+}
+
+static type_oid key_type(const struct analyzer *z, const struct expr *ctid)
+{
+    return query_ctid(z->q, ctid) == TYPE_TID_ARRAY ? type_element(ctid->type) : ctid->type;
+}
+
+void address_may_be_key(struct analyzer *z, const struct expr *ctid, const struct expr *address)
+{
+    if (expr_has_kind(address, EXPR_PARAM)) {
+        z->q->ctid_key_type = key_type(z, ctid);
+    }
 }
 
 /* ---- the mark ---- */
 
+static bool is_ctid_tid(const struct plan_env *env)
+{
+    return !env->is_ctid_key && !env->is_stored_text && env->view == NULL && env->trace == NULL;
+}
+
 void ctid_mark(const struct analyzer *z, struct expr *key)
 {
-    const struct plan_env *env = z->env;
-    if (!env->is_ctid_key && !env->is_stored_text && env->view == NULL && env->trace == NULL &&
-        key->type != TYPE_TID) {
-        key->domain = TYPE_TID;
+    (void)ctid_marked(key, is_ctid_tid(z->env) ? TYPE_TID : 0);
+}
+
+struct expr *ctid_marked(struct expr *e, type_oid mark)
+{
+    if (mark != 0 && e->type != mark) {
+        e->domain = mark;
     }
+    return e;
 }
 
 struct expr *ctid_as_key(struct analyzer *z, struct expr *e)
 {
-    if (!query_is_ctid(z->q, e)) {
+    if (query_ctid(z->q, e) == 0) {
         return e;
     }
     struct expr *key = ARENA_NEW(z->a, struct expr);
@@ -65,7 +118,21 @@ struct expr *ctid_as_key(struct analyzer *z, struct expr *e)
 
 struct expr *ctid_as_address(struct analyzer *z, struct expr *e)
 {
-    return query_is_ctid(z->q, e) ? call(z, ADDRESS_GIVE, TYPE_TID, 1, &e) : e;
+    type_oid mark = query_ctid(z->q, e);
+    return mark == 0
+               ? e
+               : address_expr(z, mark == TYPE_TID ? ADDRESS_GIVE : ADDRESS_GIVE_ALL, mark, 1, &e);
+}
+
+struct expr *ctid_as_element(struct analyzer *z, struct expr *e)
+{
+    bool is_array = query_ctid(z->q, e) == TYPE_TID && type_element(e->type) != 0;
+    return is_array ? ctid_as_address(z, e) : e;
+}
+
+struct expr *ctid_behind(struct expr *e)
+{
+    return e->kind == EXPR_CALL && e->func == &functions[ADDRESS_GIVE] ? e->args[0] : e;
 }
 
 static bool is_string(type_oid type)
@@ -74,15 +141,119 @@ static bool is_string(type_oid type)
     return t != NULL && t->category == 'S';
 }
 
+/* A key that is a string is assigned to a string as it is, so that `ctid = column` finds its row. */
 struct expr *ctid_for_cast(struct analyzer *z, struct expr *e, type_oid to, enum cast_context cc)
 {
-    return to == TYPE_TID || (cc == CAST_EXPLICIT && is_string(to)) ? ctid_as_address(z, e)
-                                                                    : ctid_as_key(z, e);
+    type_oid mark = query_ctid(z->q, e);
+    bool is_printed = is_string(to) || (mark == TYPE_TID_ARRAY && is_string(type_element(to)));
+    bool shows_address =
+        cc == CAST_EXPLICIT || (cc == CAST_ASSIGNMENT && !is_string(key_type(z, e)));
+    return to == mark || (is_printed && shows_address) ? ctid_as_address(z, e) : ctid_as_key(z, e);
 }
 
-struct expr *address_key_text(struct analyzer *z, struct expr *address)
+int ctid_columns(const struct expr *e, struct expr ***out)
 {
-    return call(z, ADDRESS_KEY_TEXT, TYPE_TEXT, 1, &address);
+    /* system_column.c makes CASE WHEN first IS NOT NULL THEN ROW(...) END. The names come last. */
+    if (e->kind != EXPR_CASE || e->nargs != 2 || e->args[1]->kind != EXPR_CALL ||
+        e->args[1]->func->id != RECORD_MAKE) {
+        return 0;
+    }
+    const struct expr *test = e->args[0], *row = e->args[1];
+    if (test->kind != EXPR_IS_NULL || !test->negate || !expr_equal(test->args[0], row->args[0])) {
+        return 0;
+    }
+    *out = row->args;
+    return row->nargs - 1;
+}
+
+int ctid_sort_columns(struct analyzer *z, const struct expr *e, struct expr ***out)
+{
+    int n = query_ctid(z->q, e) == TYPE_TID ? ctid_columns(e, out) : 0;
+    for (int i = 0; i < n; i++) { /* Records are compared without collations. */
+        const char *locale = NULL;
+        const struct expr *c = (*out)[i];
+        if (status_consume(
+                collation_sorts_by(z->env, z->a, c->type, collation_of(z->q, c), &locale)) ||
+            locale != NULL) {
+            return 0;
+        }
+    }
+    return n;
+}
+
+static bool is_whole_key(const struct query *q, const struct expr *e)
+{
+    const struct var *v = e->kind == EXPR_COLUMN ? &q->vars[e->index] : NULL;
+    if (v == NULL || v->table == NULL || strcmp(v->name, "ctid") == 0) {
+        return false;
+    }
+    const Sherd__V1__IndexDesc *primary = v->table->table->indexes[0];
+    return primary->n_columns == 1 && (int)primary->columns[0]->ordinal == v->ordinal;
+}
+
+struct status *ctid_cast_in_definition(struct analyzer *z, const PgQuery__Node *operand,
+                                       struct expr **io)
+{
+    if (is_ctid_tid(z->env) || operand->node_case != PG_QUERY__NODE__NODE_COLUMN_REF ||
+        (*io)->type == TYPE_TID) {
+        return NULL;
+    }
+    struct expr **columns = NULL;
+    const char *name = name_last(operand->column_ref->fields, operand->column_ref->n_fields);
+    if (strcmp(name, "ctid") != 0 ||
+        (!is_whole_key(z->q, *io) && ctid_columns(*io, &columns) == 0)) {
+        return NULL;
+    }
+    if (z->env->router != NULL && z->env->is_definition) {
+        TRY(version_need(meta_version(router_meta(z->env->router)), FEATURE_STORED_ADDRESSES));
+    }
+    *io = address_expr(z, ADDRESS_GIVE, TYPE_TID, 1, io);
+    return NULL;
+}
+
+/* ---- values that meet ---- */
+
+static bool is_integer(type_oid type)
+{
+    return type == TYPE_INT2 || type == TYPE_INT4 || type == TYPE_INT8;
+}
+
+bool ctid_have_same_key(const struct analyzer *z, const struct expr *x, const struct expr *y)
+{
+    type_oid left = key_type(z, x), right = key_type(z, y);
+    if (left == TYPE_RECORD && right == TYPE_RECORD) { /* The typmod tells the fields. */
+        return x->typmod == y->typmod || x->typmod < 0 || y->typmod < 0;
+    }
+    return left == right || (is_integer(left) && is_integer(right));
+}
+
+type_oid ctid_meet(struct analyzer *z, int n, struct expr **es)
+{
+    int at_first = 0;
+    while (at_first < n && query_ctid(z->q, es[at_first]) == 0) {
+        at_first++;
+    }
+    if (at_first == n) {
+        return 0;
+    }
+    const struct expr *first = es[at_first];
+    type_oid mark = query_ctid(z->q, first);
+    bool needs_addresses = false;
+    for (int i = 0; i < n; i++) {
+        const struct expr *e = es[i];
+        if (query_ctid(z->q, e) == mark) {
+            needs_addresses |= !ctid_have_same_key(z, first, e);
+        } else if (is_address(z, e, mark)) {
+            needs_addresses = true;
+            address_may_be_key(z, first, e);
+        } else if (e->kind != EXPR_CONST || e->type != TYPE_UNKNOWN || !e->value.is_null) {
+            return 0; /* They meet a key. */
+        }
+    }
+    for (int i = 0; i < n && needs_addresses; i++) {
+        es[i] = ctid_as_address(z, es[i]);
+    }
+    return needs_addresses ? 0 : mark;
 }
 
 /* ---- results ---- */
@@ -98,24 +269,63 @@ static void replace_result(struct analyzer *z, struct block *b, int i, struct ex
     b->rel->vars[b->rel->nvars++] = outs[i];
 }
 
+static void give_result(struct analyzer *z, struct block *b, int i)
+{
+    if (z->q->vars[b->outs[i]].ctid != 0) {
+        replace_result(z, b, i, ctid_as_address(z, query_column(z->q, b->outs[i])));
+    }
+}
+
+/* The column, or the literal in it that has no type yet. */
+static struct expr *result_value(struct analyzer *z, const struct block *b, int i)
+{
+    const struct expr *source =
+        z->q->vars[b->outs[i]].type == TYPE_UNKNOWN ? block_source(b, i) : NULL;
+    return source != NULL ? (struct expr *)source : query_column(z->q, b->outs[i]);
+}
+
+type_oid ctid_meet_results(struct analyzer *z, struct block *left, struct block *right, int column)
+{
+    if (z->q->vars[left->outs[column]].ctid == 0 && z->q->vars[right->outs[column]].ctid == 0) {
+        return 0;
+    }
+    struct expr *given[] = {result_value(z, left, column), result_value(z, right, column)};
+    struct expr *met[] = {given[0], given[1]};
+    type_oid mark = ctid_meet(z, 2, met);
+    if (met[0] != given[0] || met[1] != given[1]) {
+        give_result(z, left, column);
+        give_result(z, right, column);
+    }
+    return mark;
+}
+
+type_oid ctid_gather_result(struct analyzer *z, struct block *b)
+{
+    const struct var *v = &z->q->vars[b->outs[0]];
+    if (v->ctid == TYPE_TID && type_element(v->type) != 0) {
+        give_result(z, b, 0);
+    }
+    return z->q->vars[b->outs[0]].ctid != 0 ? TYPE_TID_ARRAY : 0;
+}
+
 /* In SELECT ctid, id both columns are one var. */
-static bool is_also_unmarked(const struct block *b, const bool *is_ctid, int i)
+static bool is_also_unmarked(const struct block *b, const type_oid *marks, int i)
 {
     for (int k = 0; k < b->nouts; k++) {
-        if (!is_ctid[k] && b->outs[k] == b->outs[i]) {
+        if (marks[k] == 0 && b->outs[k] == b->outs[i]) {
             return true;
         }
     }
     return false;
 }
 
-void ctid_mark_results(struct analyzer *z, struct block *b, const bool *is_ctid)
+void ctid_mark_results(struct analyzer *z, struct block *b, const type_oid *marks)
 {
     for (int i = 0; i < b->nouts; i++) {
-        if (is_ctid[i] && is_also_unmarked(b, is_ctid, i)) {
+        if (marks[i] != 0 && is_also_unmarked(b, marks, i)) {
             replace_result(z, b, i, query_column(z->q, b->outs[i]));
         }
-        z->q->vars[b->outs[i]].is_ctid = is_ctid[i];
+        z->q->vars[b->outs[i]].ctid = marks[i];
     }
 }
 
@@ -128,9 +338,7 @@ static bool gives_addresses(const struct analyzer *z)
 void ctid_give_results(struct analyzer *z, struct block *b)
 {
     for (int i = 0; i < b->nouts && gives_addresses(z); i++) {
-        if (z->q->vars[b->outs[i]].is_ctid) {
-            replace_result(z, b, i, ctid_as_address(z, query_column(z->q, b->outs[i])));
-        }
+        give_result(z, b, i);
     }
 }
 
@@ -139,175 +347,4 @@ void ctid_give_returning(struct analyzer *z, struct dml *d)
     for (int i = 0; i < d->nreturning && gives_addresses(z); i++) {
         d->returning[i] = ctid_as_address(z, d->returning[i]);
     }
-}
-
-/* ---- comparisons ---- */
-
-/* Whether e has this type, tid or tid[], or can get it. Other literals are keys. */
-static bool is_address(struct analyzer *z, const struct expr *e, type_oid type)
-{
-    struct datum ignored;
-    if (e->type != TYPE_UNKNOWN) {
-        return e->type == type;
-    }
-    return e->kind == EXPR_PARAM ||
-           (e->kind == EXPR_CONST && !e->value.is_null &&
-            !status_consume(type_input(z->a, NULL, type, -1, datum_slice(&e->value), &ignored)));
-}
-
-static struct status *take_addresses(struct analyzer *z, const struct expr *key, type_oid type,
-                                     struct expr **io)
-{
-    if (expr_has_kind(*io, EXPR_PARAM)) {
-        z->q->ctid_key_type = key->type;
-    }
-    return coerce(z, *io, type, -1, CAST_IMPLICIT, io);
-}
-
-static bool is_same_for_all_rows(const struct expr *e)
-{
-    return !expr_has_kind(e, EXPR_COLUMN) && !expr_is_volatile(e);
-}
-
-static struct expr *is_null(struct analyzer *z, const struct expr *e)
-{
-    return expr_bool(z->a, EXPR_IS_NULL, 1, (struct expr *[]){expr_copy(z->a, e)});
-}
-
-static struct expr *either(struct analyzer *z, struct expr *x, struct expr *y)
-{
-    return expr_bool(z->a, EXPR_OR, 2, (struct expr *[]){x, y});
-}
-
-static struct expr *array_of(struct analyzer *z, int n, struct expr **addresses)
-{
-    struct expr *e = expr_bool(z->a, EXPR_ARRAY, n, addresses);
-    e->type = TYPE_TID_ARRAY;
-    return e;
-}
-
-/* Adds `keys IS NULL OR column = ANY (keys)`, by which the primary index finds the rows. */
-static struct status *limit_column(struct analyzer *z, struct expr *column, int field,
-                                   struct expr *addresses, struct expr **io)
-{
-    type_oid array = type_element(column->type) == 0 ? type_array(column->type) : 0;
-    if (array == 0 || column->type == TYPE_RECORD) {
-        return NULL;
-    }
-    struct expr *among = NULL;
-    struct expr *keys = call(z, ADDRESS_KEYS, array, 3,
-                             (struct expr *[]){addresses, expr_null(z->a, column->type, -1),
-                                               expr_const(z->a, TYPE_INT4, datum_int(field))});
-    TRY(make_any(z, "=", expr_copy(z->a, ctid_as_key(z, column)), keys, false, -1, &among));
-    *io = expr_and(z->a, *io, either(z, is_null(z, keys), among));
-    return NULL;
-}
-
-/* The condition that a row is at one of the addresses, from the test that compares them. */
-static struct status *find_rows(struct analyzer *z, struct expr *key, struct expr *addresses,
-                                struct expr *test, struct expr **out)
-{
-    *out = call(z, ADDRESS_FOUND, TYPE_BOOL, 2, (struct expr *[]){test, key});
-    if (!is_same_for_all_rows(addresses)) { /* A hash join needs the equality by itself. */
-        *out = expr_is_volatile(addresses) ? *out : expr_and(z->a, test, *out);
-        return NULL;
-    }
-    if (key->kind != EXPR_CASE || key->type != TYPE_RECORD) {
-        return limit_column(z, key, -1, addresses, out);
-    }
-    const struct expr *row = key->args[1]; /* as system_column.c makes it; the names come last */
-    for (int i = 0; i < row->nargs - 1; i++) {
-        TRY(limit_column(z, row->args[i], i, addresses, out));
-    }
-    return NULL;
-}
-
-/* ORDER BY ctid sorts by the key, so the address of a row is compared by its key too. A tid that no
- * row can have, such as (1000,0), divides the addresses. */
-static struct status *compare_order(struct analyzer *z, const char *op, struct expr *key,
-                                    struct expr *address, struct expr *by_address,
-                                    struct expr **out)
-{
-    struct expr *by_key = NULL;
-    struct expr *other = call(z, ADDRESS_KEY, key->type, 2,
-                              (struct expr *[]){address, expr_null(z->a, key->type, -1)});
-    TRY(make_op(z, op, ctid_as_key(z, key), other, -1, &by_key));
-    *out = expr_bool(z->a, EXPR_CASE, 3, (struct expr *[]){is_null(z, other), by_address, by_key});
-    (*out)->has_else = true;
-    if (is_same_for_all_rows(address)) { /* for the primary index */
-        *out = expr_and(z->a, *out, either(z, is_null(z, other), expr_copy(z->a, by_key)));
-    }
-    return NULL;
-}
-
-/* The comparison with its sides exchanged; NULL if the operator is no comparison. */
-static const char *mirrored(const char *op)
-{
-    static const char *const pairs[][2] = {{"=", "="}, {"<>", "<>"}, {"<", ">"},
-                                           {">", "<"}, {"<=", ">="}, {">=", "<="}};
-    for (size_t i = 0; i < sizeof(pairs) / sizeof(*pairs); i++) {
-        if (strcmp(pairs[i][0], op) == 0) {
-            return pairs[i][1];
-        }
-    }
-    return NULL;
-}
-
-struct status *ctid_op(struct analyzer *z, const char *op, struct expr *left, struct expr *right,
-                       int location, struct expr **out)
-{
-    bool is_left = left != NULL && query_is_ctid(z->q, left);
-    *out = NULL;
-    if (left == NULL || is_left == query_is_ctid(z->q, right) || mirrored(op) == NULL) {
-        return NULL;
-    }
-    struct expr *key = is_left ? left : right, *other = is_left ? right : left, *test = NULL;
-    op = is_left ? op : mirrored(op);
-    if (is_string(key->type) && is_string(other->type) && other->kind == EXPR_PARAM) {
-        /* A driver or a variable may hold the address as a string. */
-        other = call(z, ADDRESS_KEY_TEXT, other->type, 1, &other);
-        return make_op(z, op, ctid_as_key(z, key), other, location, out);
-    }
-    if (!is_address(z, other, TYPE_TID)) {
-        return NULL;
-    }
-    TRY(take_addresses(z, key, TYPE_TID, &other));
-    TRY(make_op(z, op, call(z, ADDRESS_PEEK, TYPE_TID, 1, &key), other, location, &test));
-    if (strcmp(op, "=") == 0) {
-        return find_rows(z, key, array_of(z, 1, &other), test, out);
-    }
-    *out = test;
-    return strcmp(op, "<>") == 0 || expr_is_volatile(other)
-               ? NULL
-               : compare_order(z, op, key, other, test, out);
-}
-
-struct status *ctid_any(struct analyzer *z, const char *op, struct expr *left, struct expr *array,
-                        bool is_all, int location, struct expr **out)
-{
-    *out = NULL;
-    if (!query_is_ctid(z->q, left) || !is_address(z, array, TYPE_TID_ARRAY)) {
-        return NULL;
-    }
-    TRY(take_addresses(z, left, TYPE_TID_ARRAY, &array));
-    TRY(make_any(z, op, call(z, ADDRESS_PEEK, TYPE_TID, 1, &left), array, is_all, location, out));
-    return !is_all && strcmp(op, "=") == 0 ? find_rows(z, left, array, *out, out) : NULL;
-}
-
-struct status *ctid_in(struct analyzer *z, int n, struct expr **args, bool negate, int location,
-                       struct expr **out)
-{
-    bool has_address = false;
-    *out = NULL;
-    for (int i = 1; i < n && !has_address && query_is_ctid(z->q, args[0]); i++) {
-        has_address = is_address(z, args[i], TYPE_TID);
-    }
-    if (!has_address) {
-        return NULL;
-    }
-    for (int i = 1; i < n; i++) {
-        TRY(coerce(z, args[i], TYPE_TID, -1, CAST_IMPLICIT, &args[i]));
-    }
-    return ctid_any(z, negate ? "<>" : "=", args[0], array_of(z, n - 1, args + 1), negate, location,
-                    out);
 }

@@ -75,6 +75,7 @@ static struct expr *of_row(struct analyzer *z, struct expr *column, struct expr 
     struct expr *e = expr_bool(z->a, EXPR_CASE, 2, (struct expr *[]){is_row, value});
     is_row->negate = true;
     e->type = value->type;
+    e->typmod = value->typmod;
     return e;
 }
 

@@ -504,7 +504,7 @@ static struct status *analyze_body_query(struct analyzer *z, const struct expr *
     *out = (struct block){project, columns.n, ARENA_ARRAY(z->a, int, columns.n + 1), columns.names};
     for (int i = 0; i < columns.n; i++) {
         out->outs[i] = rel_add_column(z->q, project, columns.names[i], columns.exprs[i]);
-        z->q->vars[out->outs[i]].is_ctid = false; /* It has its declared type. */
+        z->q->vars[out->outs[i]].ctid = 0; /* It has its declared type. */
     }
     return NULL;
 }

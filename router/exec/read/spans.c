@@ -17,6 +17,7 @@
 #include "catalog/table.h"
 #include "plan/key_value.h"
 #include "sql/array.h"
+#include "sql/composite.h"
 #include "sql/lookup.h"
 
 #include <math.h>
@@ -404,6 +405,65 @@ static struct status *set_of_leaf(struct evaluation *x, const struct key_cond *c
     return c->needs_all && n >= 0 ? set_append(x, set, common) : NULL;
 }
 
+/* The keys that compare with the record's fields from `column` on as the leaf asks. A field that is
+ * NULL lies above all values. The key that equals the record is always among them. */
+static struct status *set_of_fields(struct evaluation *x, const struct key_cond *c,
+                                    const struct composite *record, int column,
+                                    const struct interval_set **out)
+{
+    *out = NULL;
+    if (column == c->nfields) {
+        return NULL;
+    }
+    if (record->v[column].is_null) {
+        *out = (c->accepts & KEY_BELOW) != 0 ? NULL : &no_keys;
+        return NULL;
+    }
+    type_oid type = x->s->key_columns[column].type;
+    if (record->types[column] != type) {
+        return status_sql(INVALID, "42804",
+                          "cannot compare dissimilar column types %s and %s at record column %d",
+                          type_shown(x->eval.arena, x->eval.io, type, -1),
+                          type_shown(x->eval.arena, x->eval.io, record->types[column], -1),
+                          column + 1);
+    }
+    struct interval_set *set = set_new(x, 2);
+    struct key_interval equal = interval_at(before(x, column, record->v[column]));
+    TRY(set_of_fields(x, c, record, column + 1, &equal.next));
+    TRY(set_append(x, set, equal));
+    if (c->accepts != KEY_EQUAL) {
+        struct key_cond beyond = {
+            .column = column, .accepts = c->accepts & ~KEY_EQUAL, .value_type = type};
+        TRY(set_append(x, set, compared_with(x, &beyond, record->v[column])));
+        normalize(set);
+    }
+    *out = set;
+    return NULL;
+}
+
+static struct status *set_of_records(struct evaluation *x, const struct key_cond *c,
+                                     const struct datum *records, int n,
+                                     const struct interval_set **out)
+{
+    if (n > 1) {
+        const struct interval_set *rest = NULL;
+        TRY(set_of_records(x, c, records, n / 2, out));
+        TRY(set_of_records(x, c, records + n / 2, n - n / 2, &rest));
+        return unite(x, *out, rest, out);
+    }
+    *out = &no_keys;
+    if (n < 1 || records->is_null) {
+        return NULL;
+    }
+    struct composite record;
+    TRY(composite_read(x->eval.arena, records, &record));
+    if (record.n != c->nfields) {
+        return status_sql(INVALID, "42804",
+                          "cannot compare record types with different numbers of columns");
+    }
+    return set_of_fields(x, c, &record, 0, out);
+}
+
 static struct status *set_of(struct evaluation *x, const struct key_cond *c,
                              const struct interval_set **out);
 
@@ -436,6 +496,12 @@ static struct status *set_of(struct evaluation *x, const struct key_cond *c,
         TRY(value_of(x, c->values[0], &holds));
         *out = !holds.is_null && holds.i != 0 ? NULL : &no_keys;
         return NULL;
+    }
+    if (c->kind == KEY_RECORD) {
+        struct datum *records = NULL;
+        int n = 0;
+        TRY(values_of(x, c, &records, &n));
+        return set_of_records(x, c, records, n, out);
     }
     TRY(set_of_leaf(x, c, out));
     for (int i = 0; i < c->column; i++) {

@@ -3,11 +3,13 @@
 
 #include "base/mem.h"
 #include "base/scoped.h"
+#include "base/turn.h"
 #include "plan/pnode.h"
 #include "sql/array.h"
 #include "sql/codec.h"
 #include "sql/composite.h"
 
+#include <inttypes.h>
 #include <openssl/sha.h>
 
 #define BOOK_BYTES_MAX ((size_t)32 << 20)
@@ -34,9 +36,18 @@ struct book_entry {
     uint8_t bytes[]; /* of key.value */
 };
 
+enum warning_kind { WARNING_BLOCKS, WARNING_CHANGED, WARNING_KINDS };
+
+struct last_warning {
+    uint64_t statement; /* the serial of its restore point */
+    uint64_t notices;   /* that the statement had raised, with this one */
+};
+
 struct address_book {
     struct book_entry *entries; /* the least recently used first */
     size_t bytes;
+    uint64_t protected_in; /* 1 + the last transaction whose addresses stand for unchanged rows */
+    struct last_warning warnings[WARNING_KINDS];
 };
 
 /* ---- numbers ---- */
@@ -51,12 +62,17 @@ static struct datum tid_of(struct arena *a, uint64_t number)
     return datum_bytes(slice_make(bytes, TID_BYTES));
 }
 
+static uint64_t offset_of(const struct datum *tid)
+{
+    return (uint64_t)tid->p[4] << 8U | tid->p[5];
+}
+
 static uint64_t number_of(const struct datum *tid)
 {
     if (tid->is_null) {
         return NO_ADDRESS;
     }
-    uint64_t block = get_u32(tid->p), offset = (uint64_t)tid->p[4] << 8U | tid->p[5];
+    uint64_t block = get_u32(tid->p), offset = offset_of(tid);
     return offset == 0 || block == UINT32_MAX ? NO_ADDRESS : block * OFFSETS + offset - 1;
 }
 
@@ -111,6 +127,15 @@ static struct status *number_of_key(struct arena *a, struct key key, uint64_t *o
 
 /* ---- the address book ---- */
 
+static struct address_book *book_of(struct session *s)
+{
+    if (s->addresses == NULL) {
+        s->addresses = MEM_NEW(struct address_book);
+        *s->addresses = (struct address_book){0};
+    }
+    return s->addresses;
+}
+
 static size_t key_bytes(struct key key)
 {
     return type_find(key.type)->is_inline ? 0 : key.value.len;
@@ -153,11 +178,7 @@ static const struct book_entry *remember(struct session *s, uint64_t number, uin
         e->is_ambiguous |= e->check != check;
         return e;
     }
-    if (s->addresses == NULL) {
-        s->addresses = MEM_NEW(struct address_book);
-        *s->addresses = (struct address_book){0};
-    }
-    struct address_book *book = s->addresses;
+    struct address_book *book = book_of(s);
     size_t len = key_bytes(key);
     book->bytes += sizeof(*e) + len;
     while (book->entries != NULL && book->bytes > BOOK_BYTES_MAX) {
@@ -189,6 +210,75 @@ static struct status *refuse_ambiguous(const struct book_entry *e)
                : NULL;
 }
 
+/* ---- warnings ---- */
+
+/* Whether the client's statement has yet to raise it, or has taken it back for a second try. */
+static bool is_due(struct session *s, enum warning_kind kind)
+{
+    const struct last_warning *last = &book_of(s)->warnings[kind];
+    return s->attempt != NULL && !s->replay.is_running &&
+           (last->statement != again_outermost(s)->start.point.serial ||
+            last->notices > s->inner.notices.raised.count);
+}
+
+/* It is no part of the result that a replay has to give again. */
+static void warn(struct session *s, enum warning_kind kind, struct status *warning)
+{
+    struct replay_step *step = s->replay.drawing;
+    s->replay.drawing = NULL;
+    session_notice(s, warning, "WARNING");
+    s->replay.drawing = step;
+    book_of(s)->warnings[kind] = (struct last_warning){again_outermost(s)->start.point.serial,
+                                                       s->inner.notices.raised.count};
+}
+
+/* Called when an address is given out. Its row cannot change unnoticed if the statement locks it, or
+ * if the transaction keeps its snapshot. */
+static void note_protection(struct session *s)
+{
+    const struct attempt *a = s->attempt;
+    const struct plan *p = a != NULL ? a->running : NULL;
+    if (p == NULL && a != NULL && a->plan != NULL) { /* a later fetch of a cursor */
+        p = *a->plan;
+    }
+    bool locks = p != NULL && p->q != NULL && (p->q->has_locks || p->q->dml != NULL);
+    if (s->txn != NULL && (locks || txn_isolation(s->txn) != TXN_READ_COMMITTED)) {
+        book_of(s)->protected_in = txn_counter(s->txn) + 1;
+    }
+}
+
+static void warn_of_change(struct session *s)
+{
+    if ((s->txn != NULL && book_of(s)->protected_in == txn_counter(s->txn) + 1) ||
+        !is_due(s, WARNING_CHANGED)) {
+        return;
+    }
+    struct status *st = status_sql(INVALID, "01000",
+                                   "a row is found by its ctid even if it has been updated since");
+    st = status_detail(st, "Unlike in PostgreSQL, an update leaves the ctid of a row as it is.");
+    warn(s, WARNING_CHANGED,
+         status_hint(st, "Repeat the condition that selected the row, compare xmin too, or read "
+                         "the ctid with FOR UPDATE in the same transaction."));
+}
+
+/* For an upper bound. Those of blocks are written as (n,0), (n,1) or (n,65535). */
+static void warn_of_blocks(struct session *s, const struct datum *tid, bool is_key)
+{
+    uint64_t block = get_u32(tid->p), offset = offset_of(tid);
+    bool is_of_blocks =
+        !is_key || (!is_hash(number_of(tid)) && (offset == OFFSETS || (offset == 1 && block > 0)));
+    if (!is_of_blocks || block == UINT32_MAX || !is_due(s, WARNING_BLOCKS)) {
+        return;
+    }
+    struct status *st =
+        status_sql(INVALID, "01000",
+                   "rows may lie beyond block %" PRIu64 ", however small the table is", block);
+    st = status_detail(st, "Unlike in PostgreSQL, a ctid follows from the row's primary key.");
+    warn(s, WARNING_BLOCKS,
+         status_hint(st, "Give the last range no upper bound, or divide the table by its primary "
+                         "key."));
+}
+
 /* ---- from keys to addresses ---- */
 
 static struct status *address_of(struct session *s, enum address_function which, struct key key,
@@ -206,6 +296,26 @@ static struct status *address_of(struct session *s, enum address_function which,
     }
     const struct book_entry *e = remember(s, number, check, key);
     return which == ADDRESS_FOUND ? refuse_ambiguous(e) : NULL;
+}
+
+static struct status *addresses_of(struct session *s, struct key keys, struct arena *a,
+                                   struct datum *out)
+{
+    *out = DATUM_NULL;
+    if (keys.value.is_null) {
+        return NULL;
+    }
+    int n = 0;
+    struct array_shape shape;
+    array_shape(&keys.value, &shape);
+    TRY(arena_reserve(a, 4 * sizeof(struct datum) * (size_t)array_count(&keys.value)));
+    struct datum *v = array_elements(a, &keys.value, &n);
+    for (int i = 0; i < n; i++) {
+        TRY(address_of(s, ADDRESS_GIVE, (struct key){type_element(keys.type), v[i]}, a, &v[i]));
+        TRY(i % TURN_LOOK_EACH == TURN_LOOK_EACH - 1 ? turn_share_here() : NULL);
+    }
+    *out = array_build_shape(a, TYPE_TID, v, &shape);
+    return NULL;
 }
 
 type_oid address_param_key(const struct prepared *p, type_oid type)
@@ -294,8 +404,36 @@ static struct status *unknown_address(uint64_t number)
                          "session has read.");
 }
 
-static struct status *keys_at(struct session *s, const struct datum *addresses, type_oid type,
-                              int field, struct arena *a, struct datum *out)
+/* What is wanted of each key. */
+struct wanted_part {
+    type_oid type;
+    int field;                    /* or -1 */
+    const struct composite *form; /* of a record with all columns; or NULL */
+};
+
+/* The key at an address as a record of these types. */
+static struct status *row_at(struct session *s, uint64_t number, const struct composite *form,
+                             struct arena *a, enum key_state *out_state, struct datum *out)
+{
+    struct composite row = {.n = 1, .types = form->types, .v = ARENA_NEW(a, struct datum)};
+    TRY(key_at(s, number, form->n == 1 ? form->types[0] : TYPE_RECORD, -1, a, out_state, row.v));
+    *out = row.v[0];
+    if (*out_state != KEY_KNOWN) {
+        return NULL;
+    }
+    if (form->n == 1) {
+        return composite_build(a, &row, out);
+    }
+    TRY(composite_read(a, out, &row));
+    if (row.n != form->n ||
+        memcmp(row.types, form->types, sizeof(*row.types) * (size_t)row.n) != 0) {
+        *out_state = KEY_UNKNOWN; /* It is the key of another table. */
+    }
+    return NULL;
+}
+
+static struct status *keys_at(struct session *s, const struct datum *addresses,
+                              struct wanted_part part, struct arena *a, struct datum *out)
 {
     int count = 1, n = 0;
     struct datum null = DATUM_NULL;
@@ -303,14 +441,16 @@ static struct status *keys_at(struct session *s, const struct datum *addresses, 
     for (int i = 0; i < count; i++) {
         enum key_state state = KEY_UNKNOWN;
         bool is_null = v[i].is_null; /* It stays, so that the comparison is NULL and not false. */
-        TRY(key_at(s, number_of(&v[i]), type, field, a, &state, &v[n]));
+        uint64_t number = number_of(&v[i]);
+        TRY(part.form != NULL ? row_at(s, number, part.form, a, &state, &v[n])
+                              : key_at(s, number, part.type, part.field, a, &state, &v[n]));
         if (state == KEY_UNKNOWN) {
             *out = DATUM_NULL;
             return NULL;
         }
         n += state == KEY_KNOWN || is_null;
     }
-    *out = array_build(a, type, v, n);
+    *out = array_build(a, part.type, v, n);
     return NULL;
 }
 
@@ -343,29 +483,139 @@ static struct status *key_text_at(struct session *s, struct key given, struct ar
     return NULL;
 }
 
+static struct status *key_texts_at(struct session *s, struct key given, struct arena *a,
+                                   struct datum *out)
+{
+    if (type_element(given.type) == 0 || given.value.is_null) {
+        return key_text_at(s, given, a, out);
+    }
+    int n = 0;
+    struct array_shape shape;
+    array_shape(&given.value, &shape);
+    struct datum *v = array_elements(a, &given.value, &n);
+    for (int i = 0; i < n; i++) {
+        TRY(key_text_at(s, (struct key){type_element(given.type), v[i]}, a, &v[i]));
+    }
+    *out = array_build_shape(a, TYPE_TEXT, v, &shape);
+    return NULL;
+}
+
+/* ---- ranges ---- */
+
+struct integers {
+    int64_t first, last;
+};
+
+/* How many addresses lie below the tid, or up to it. */
+static uint64_t addresses_below(const struct datum *tid, bool with_own)
+{
+    uint64_t offset = offset_of(tid);
+    return get_u32(tid->p) * OFFSETS + offset - (offset > 0 && !with_own);
+}
+
+static struct status *bound_key(struct session *s, const struct datum *tid, type_oid type,
+                                bool is_upper, struct arena *a, struct datum *out)
+{
+    enum key_state state = KEY_UNKNOWN;
+    TRY(key_at(s, number_of(tid), type, -1, a, &state, out));
+    if (state == KEY_UNKNOWN) {
+        return unknown_address(number_of(tid));
+    }
+    if (is_upper) {
+        warn_of_blocks(s, tid, state == KEY_KNOWN);
+    }
+    return NULL;
+}
+
+/* The interval of ADDRESS_BOUND. `key` is NULL unless the bound is the address of one. */
+static struct integers integers_below(const struct datum *tid, struct key key, bool is_upper)
+{
+    if (!key.value.is_null) {
+        return is_upper || key.value.i > INT64_MIN
+                   ? (struct integers){INT64_MIN, key.value.i - !is_upper}
+                   : (struct integers){1, 0};
+    }
+    uint64_t count = addresses_below(tid, is_upper);
+    if (count > FIRST_HASH && is_upper) {
+        return (struct integers){INT64_MIN, INT64_MAX};
+    }
+    count = count < FIRST_HASH ? count : FIRST_HASH;
+    return count > QUARTER ? (struct integers){integer_at(count - 1), (int64_t)QUARTER}
+                           : (struct integers){1, (int64_t)count};
+}
+
+/* ---- calls ---- */
+
 static struct key argument(const struct datum *args, int nargs, int i)
 {
     return (struct key){(type_oid)args[nargs + i].i, args[i]};
 }
 
+static struct status *call_on_bound(struct session *s, enum address_function which,
+                                    const struct datum *args, int nargs, struct arena *a,
+                                    struct datum *out)
+{
+    struct key key = argument(args, nargs, 1);
+    bool is_upper = which == ADDRESS_REACHES || (which == ADDRESS_BOUND && args[2].i != 0);
+    *out = DATUM_NULL;
+    if (args[0].is_null) {
+        return NULL;
+    }
+    TRY(bound_key(s, args, key.type, is_upper, a, &key.value));
+    if (which == ADDRESS_BOUND) {
+        struct integers range = integers_below(args, key, is_upper);
+        *out = datum_int(args[3].i != 0 ? range.last : range.first);
+    } else {
+        *out =
+            which == ADDRESS_KEY ? key.value : datum_bool(addresses_below(args, true) > FIRST_HASH);
+    }
+    return NULL;
+}
+
+static struct status *call_on_list(struct session *s, enum address_function which,
+                                   const struct datum *args, int nargs, struct arena *a,
+                                   struct datum *out)
+{
+    if (which == ADDRESS_KEYS) {
+        struct wanted_part part = {argument(args, nargs, 1).type, (int)args[2].i, NULL};
+        return keys_at(s, args, part, a, out);
+    }
+    struct composite form = {.n = nargs - 1, .types = ARENA_ARRAY(a, type_oid, nargs)};
+    for (int i = 0; i < form.n; i++) {
+        form.types[i] = argument(args, nargs, i + 1).type;
+    }
+    return keys_at(s, args, (struct wanted_part){TYPE_RECORD, -1, &form}, a, out);
+}
+
 struct status *address_call(struct session *s, enum address_function which,
                             const struct datum *args, int nargs, struct arena *a, struct datum *out)
 {
-    enum key_state state = KEY_KNOWN;
     switch (which) {
     case ADDRESS_FOUND:
+    case ADDRESS_CHANGED:
         if (!args[0].is_null && args[0].i != 0) {
-            TRY(address_of(s, which, argument(args, nargs, 1), a, out));
+            TRY(address_of(s, ADDRESS_FOUND, argument(args, nargs, 1), a, out));
+            if (which == ADDRESS_CHANGED) {
+                warn_of_change(s);
+            }
         }
         *out = args[0];
         return NULL;
     case ADDRESS_KEY:
-        TRY(key_at(s, number_of(args), argument(args, nargs, 1).type, -1, a, &state, out));
-        return state == KEY_UNKNOWN ? unknown_address(number_of(args)) : NULL;
+    case ADDRESS_BOUND:
+    case ADDRESS_REACHES:
+        return call_on_bound(s, which, args, nargs, a, out);
     case ADDRESS_KEYS:
-        return keys_at(s, args, argument(args, nargs, 1).type, (int)args[2].i, a, out);
+    case ADDRESS_ROWS:
+        return call_on_list(s, which, args, nargs, a, out);
     case ADDRESS_KEY_TEXT:
-        return key_text_at(s, argument(args, nargs, 0), a, out);
+        return key_texts_at(s, argument(args, nargs, 0), a, out);
+    case ADDRESS_GIVE_ALL:
+        note_protection(s);
+        return addresses_of(s, argument(args, nargs, 0), a, out);
+    case ADDRESS_GIVE:
+        note_protection(s);
+        return address_of(s, which, argument(args, nargs, 0), a, out);
     default:
         return address_of(s, which, argument(args, nargs, 0), a, out);
     }

@@ -3,12 +3,13 @@
 take ctid for the key, and PostgreSQL's postgres_fdw. Needs root: PostgreSQL runs as user postgres.     test_row_addresses.py [CASE...]"""
 import re
 import sys
+from concurrent.futures import ThreadPoolExecutor
 
 import psycopg2
 
 from cluster import Cluster, query
 from postgres import Postgres
-from server import Failed, expect, run_cases
+from server import Failed, await_that, expect, run_cases
 from wire import Wire, row
 
 # The definition of the key, and its values in three rows.
@@ -25,6 +26,49 @@ KEYS = {"small": ("k int2 PRIMARY KEY", ["-32768", "0", "32767"]),
         "pairs": ("k text, part serial, PRIMARY KEY (k, part)", ["'a'", "'a'", "'b'"]),
         "hidden": ("k int", ["1", "1", "NULL"])}
 COLLIDING = (1248952718843399, 1191324361713238)  # found by a search for two bigints of one address
+
+# None of these shows an address or depends on their order. The table t has the rows n = 0, 1, 2.
+EVERYWHERE = r"""
+SELECT pg_typeof(min(ctid)), pg_typeof(max(ctid)), pg_typeof(array_agg(ctid)), count(DISTINCT ctid) FROM t
+SELECT min(ctid), max(ctid), array_agg(ctid), mode() WITHIN GROUP (ORDER BY ctid) FROM t WHERE n < 0
+SELECT count(*) FROM t WHERE ctid NOT IN (SELECT min(ctid) FROM t GROUP BY n / 2)
+SELECT count(*) FROM t WHERE ctid > (SELECT min(ctid) FROM t) AND ctid < (SELECT max(ctid) FROM t)
+SELECT (SELECT min(ctid) FROM t)::text = (SELECT ctid FROM t ORDER BY ctid LIMIT 1)::text
+SELECT (SELECT max(ctid) FROM t)::text = (SELECT ctid FROM t ORDER BY ctid DESC LIMIT 1)::text
+SELECT count(*) FROM (SELECT ctid, min(ctid) OVER () AS low FROM t) x WHERE ctid::text = low::text
+SELECT count(*) FROM (SELECT ctid, lag(ctid) OVER (ORDER BY ctid) AS former FROM t) x WHERE former < ctid
+SELECT lag(ctid, 1, '(0,0)') OVER (), first_value(ctid) OVER (), ARRAY[ctid], ARRAY(SELECT ctid FROM t) FROM t WHERE n < 0
+SELECT CASE WHEN n = 0 THEN ctid END, coalesce(ctid, NULL), greatest(ctid, ctid), nullif(ctid, '(0,0)') FROM t WHERE n < 0
+SELECT n FROM t WHERE ctid = coalesce((SELECT ctid FROM t WHERE n = 7), (SELECT ctid FROM t WHERE n = 1))
+SELECT count(*) FROM t WHERE ctid > coalesce((SELECT max(ctid) FROM t WHERE n < 0), '(0,0)')
+SELECT n, ctid IS DISTINCT FROM '(0,0)', ctid IS NOT DISTINCT FROM ctid::text::tid FROM t
+SELECT ctid FROM t WHERE n < 0 UNION SELECT ctid FROM t WHERE n < 0
+SELECT ctid FROM t WHERE n < 0 UNION ALL SELECT ctid FROM other WHERE false UNION ALL SELECT '(7,7)'
+SELECT n FROM t WHERE ctid IN (SELECT ctid FROM t EXCEPT SELECT ctid FROM t WHERE n = 1)
+SELECT n FROM t WHERE ctid IN (SELECT ctid FROM t WHERE n = 2 UNION SELECT '(0,0)'::tid)
+SELECT n FROM t, LATERAL (VALUES (t.ctid), (NULL)) v (c) WHERE c::text = ctid::text
+SELECT count(*) FROM t WHERE ctid IN (SELECT unnest((array_agg(ctid))[2:]) FROM t)
+SELECT n FROM t, unnest(ARRAY(SELECT ctid FROM t WHERE n > 0)) c WHERE ctid = c AND pg_typeof(c) = 'tid'::regtype
+SELECT n FROM t WHERE ctid = ANY (ARRAY(SELECT ctid FROM t WHERE n = 0) || ARRAY(SELECT ctid FROM t WHERE n = 2))
+SELECT n FROM t WHERE ctid = ANY ((SELECT array_agg(ctid) FROM t WHERE n < 2)::text::tid[])
+SELECT n FROM t WHERE ctid::text::tid = ANY (ARRAY(SELECT ctid FROM t WHERE n = 1))
+SELECT n FROM t WHERE ctid = (SELECT (array_agg(DISTINCT ctid ORDER BY ctid))[1] FROM t WHERE n = 1)
+SELECT n FROM t WHERE ARRAY[ctid] @> ARRAY[ctid::text::tid] AND array_position(ARRAY[ctid], ctid) = 1
+SELECT n FROM t WHERE ctid || '!' = concat(ctid::text, '!') AND format('%s', ctid) = to_jsonb(ctid) #>> '{}'
+SELECT n FROM t WHERE quote_literal(ctid) = quote_literal(ctid::text) AND tideq(ctid, ctid) AND shown(ctid) = ctid::text
+SELECT n FROM (SELECT ctid, n FROM t) x WHERE row_to_json(x) ->> 'ctid' = ctid::text
+SELECT json_agg(DISTINCT ctid ORDER BY ctid) ->> 0 = min(ctid)::text FROM t
+SELECT count(*) < 9 FROM t, other WHERE t.ctid = other.ctid
+SELECT t.n, t.ctid < '(0,0)', t.ctid = ANY ('{"(0,0)",NULL}') FROM other LEFT JOIN t ON false
+CREATE VIEW v AS SELECT ctid::tid AS c, n FROM t; SELECT pg_typeof(c), t.n FROM v JOIN t ON t.ctid = c AND t.n = v.n
+DROP VIEW v; CREATE TABLE held AS SELECT array_agg(ctid) AS c FROM t WHERE n > 0; SELECT n FROM t, held WHERE t.ctid = ANY (c)
+DROP TABLE held; DELETE FROM t WHERE ctid = ANY (ARRAY(SELECT ctid FROM t ORDER BY n LIMIT 1)) RETURNING n
+UPDATE t SET n = 5 WHERE ctid = (SELECT max(ctid) FROM t WHERE n = 2) RETURNING n
+""".strip().splitlines()
+# Primary keys of the table that fill_large() makes, with its options.
+LARGE = {"(n)": "", "(big)": "", "(word)": "", "(id)": "", "(list)": "", "(tenant, n)": "",
+         "(word, n)": "WITH (sharding = 'hash', shards = 2)", None: ""}
+ROWS = 3000
 
 
 def same(ours, wanted):
@@ -46,6 +90,19 @@ def rows_read(conn, sql):
     return plan["Actual Rows"] + plan.get("Rows Removed by Filter", 0)
 
 
+def keys_read(conn, sql):
+    query(conn, "BEGIN")
+    plan = "\n".join(line for line, in query(conn, f"EXPLAIN ANALYZE {sql}"))
+    query(conn, "ROLLBACK")
+    return int(re.search(r"Keys Read in Shards: (\d+)", plan)[1])
+
+
+def warnings_of(conn, sql, args=None):
+    del conn.notices[:]
+    query(conn, sql, args)
+    return [notice for notice in conn.notices if notice.startswith("WARNING")]
+
+
 def every_kind_of_key(c):
     conn = c.connect()
     query(conn, "CREATE TYPE mood AS ENUM ('sad', 'fine', 'glad')")
@@ -61,6 +118,111 @@ def every_kind_of_key(c):
         same(query(conn, f"SELECT n FROM {table} WHERE ctid = %s", given[1]), [])
         (first,), (second,) = query(conn, f"SELECT ctid FROM {table} ORDER BY ctid")
         same(query(conn, f"SELECT ctid FROM {table} WHERE ctid > %s", [first]), [(second,)])
+
+
+def tid_everywhere(c):
+    def answers(conn, key, values):
+        query(conn, f"DROP TABLE IF EXISTS t; CREATE TABLE t (n int, {key}); "
+                    f"INSERT INTO t VALUES {', '.join(f'({n}, {v})' for n, v in enumerate(values))}")
+        for sql in EVERYWHERE:
+            with conn.cursor() as cursor:
+                try:
+                    cursor.execute(sql)
+                    yield sql, [column.type_code for column in cursor.description], sorted(cursor.fetchall(), key=repr)
+                except psycopg2.Error as e:
+                    yield sql, str(e)
+
+    with Postgres() as pg:
+        theirs = psycopg2.connect(host="127.0.0.1", port=pg.port, user="sherd", dbname="sherd")
+        theirs.autocommit = True
+        ours = c.connect()
+        for conn in ours, theirs:
+            query(conn, """CREATE SCHEMA everywhere; SET search_path = everywhere; CREATE TYPE mood AS ENUM ('sad', 'fine', 'glad');
+                           CREATE TABLE other (k date PRIMARY KEY); INSERT INTO other VALUES ('2001-01-01');
+                           CREATE FUNCTION shown(anyelement) RETURNS text LANGUAGE sql AS 'SELECT $1::text'""")
+        right = list(answers(theirs, *KEYS["hidden"]))
+        theirs.close()
+    expect(all(len(answer) == 3 for answer in right), str(right))
+    kinds = {**KEYS, "varying": ("k varchar(5) PRIMARY KEY", ["'a'", "'b'", "'c'"]), "small": ("k int2 PRIMARY KEY", ["1", "2", "3"])}
+    wrong = [f"{kind}: {got} instead of {wanted[1:]}" for kind, (key, values) in kinds.items()
+             for got, wanted in zip(answers(ours, key, values), right) if got != wanted]
+    expect(not wrong, "\n".join(wrong))
+
+
+def fill_large(conn, key):
+    query(conn, f"""DROP TABLE IF EXISTS large;
+        CREATE TABLE large (word text, tenant int, n int, big int8, id uuid, list int[]
+                            {f', PRIMARY KEY {key}' if key else ''}) {LARGE[key]};
+        INSERT INTO large SELECT g, g % 50, (g - 100) * 9000, g * g * 1e8 - 1e14, gen_random_uuid(), ARRAY[g]
+            FROM generate_series(1, {ROWS}) g;
+        CREATE INDEX ON large (n); ANALYZE large""")
+
+
+def read_by_key(c):
+    conn = c.connect()
+    for key in LARGE:
+        fill_large(conn, key)
+        # As DuckDB asks. The bounds cross from the positive integers to the negative ones and to the hashes.
+        blocks = [0, 1, 100, 200, 1000, 2 ** 29, 2 ** 30, 2 ** 30 + 5, 2 ** 31, 2 ** 32 - 1]
+        addresses = [tuple(map(int, a[1:-1].split(","))) for a, in query(conn, "SELECT ctid FROM large ORDER BY ctid")]
+        read = 0
+        for low, high in zip(blocks, blocks[1:]):
+            sql = f"SELECT n FROM large WHERE ctid BETWEEN '({low},0)'::tid AND '({high},0)'::tid"
+            same((key, sql, len(query(conn, sql))), (key, sql, sum(low <= block < high for block, _ in addresses)))
+            read += keys_read(conn, sql)
+        expect(read <= ROWS + 2 * len(blocks), f"{key}: the ranges read {read} rows")
+        texts = [f"({block},{offset})" for block, offset in addresses]
+        listed = "'{" + ",".join(f'"{text}"' for text in texts[::ROWS // 40 + 1]) + "}'::tid[]"
+        query(conn, f"DROP TABLE IF EXISTS batch; CREATE TABLE batch AS SELECT unnest({listed}) AS c; ANALYZE batch")
+        for test in ("IN (SELECT ctid FROM large LIMIT 40)", "= ANY (ARRAY(SELECT ctid FROM large LIMIT 40))",
+                     "IN (SELECT ctid FROM large ORDER BY ctid LIMIT 40 FOR UPDATE SKIP LOCKED)", f"= ANY ({listed})",
+                     "IN (SELECT ctid FROM large WHERE n BETWEEN 0 AND 351000)",
+                     "IN (SELECT c FROM batch)", f"IN (SELECT unnest({listed}))", f"BETWEEN '{texts[1000]}' AND '{texts[1039]}'",
+                     f"IN (SELECT ctid FROM large WHERE ctid > '{texts[70]}' ORDER BY ctid LIMIT 40)"):
+            sql = f"DELETE FROM large WHERE ctid {test} RETURNING 1"
+            query(conn, "BEGIN")
+            same((key, test[:70], len(query(conn, sql))), (key, test[:70], 40))
+            query(conn, "ROLLBACK")
+            read = keys_read(conn, sql)
+            expect(read <= (200 if "ORDER BY" not in test or not LARGE[key] else 400), f"{key}: {test[:70]} reads {read} rows")
+        same(query(c.connect(), "SELECT count(*) FROM large WHERE ctid IN (SELECT c FROM batch)"), [(40,)])
+
+
+def ranges_of_blocks_warn(c):
+    conn = c.connect()
+    query(conn, """CREATE TABLE far (k int8 PRIMARY KEY); INSERT INTO far SELECT 5000000 + g FROM generate_series(1, 9) g;
+                   CREATE TABLE hashed (k text PRIMARY KEY); INSERT INTO hashed SELECT k FROM far""")
+    for table in "far", "hashed":
+        (own,), = query(conn, f"SELECT max(ctid) FROM {table}")
+        for test, count in (("< '(2,0)'", 1), ("BETWEEN '(0,1)' AND '(2,1)'", 1), ("<= '(2,65535)'", 1), (">= '(2,0)'", 0),
+                            ("BETWEEN '(2,0)' AND '(4294967295,0)'", 0), (f"<= '{own}'", 0)) * 2:
+            same((table, test, len(warnings_of(conn, f"SELECT count(*) FROM {table} WHERE ctid {test}"))), (table, test, count))
+
+
+def changed_rows(c):
+    conn, other = c.connect(), c.connect()
+    query(conn, """CREATE TABLE token (name text, expired bool); INSERT INTO token VALUES ('a', true), ('b', true);
+                   SET default_transaction_isolation = 'read committed'""")
+    loop = """DO $$DECLARE r record; BEGIN FOR r IN SELECT ctid, xmin FROM token WHERE expired {} LOOP
+              DELETE FROM token WHERE ctid = r.ctid {}; END LOOP; END$$"""
+    for level, lock, test, count in (("READ COMMITTED", "", "", 1), ("READ COMMITTED", "FOR UPDATE", "", 0), ("REPEATABLE READ", "", "", 0),
+                                     ("READ COMMITTED", "", "AND expired", 0), ("READ COMMITTED", "", "AND xmin = r.xmin", 0)):
+        query(conn, f"BEGIN ISOLATION LEVEL {level}")
+        same((level, lock, test, len(warnings_of(conn, loop.format(lock, test)))), (level, lock, test, count))
+        query(conn, "ROLLBACK")
+    address = query(other, "SELECT ctid FROM token WHERE name = 'a'")[0]
+    same(len(warnings_of(other, "UPDATE token SET expired = true WHERE ctid = %s", address)), 1)
+    # Within one statement, a row that is renewed while the DELETE waits for it stays.
+    for test in ("IN (SELECT ctid FROM token WHERE expired)", "= ANY (ARRAY(SELECT ctid FROM token WHERE expired))",
+                 "= (SELECT ctid FROM token WHERE expired)"):
+        query(other, "TRUNCATE token; INSERT INTO token VALUES ('b', true)")
+        query(other, "BEGIN; UPDATE token SET expired = false")
+        with ThreadPoolExecutor() as pool:
+            purge = pool.submit(warnings_of, conn, f"DELETE FROM token WHERE ctid {test}")
+            watcher, pid = c.connect(), conn.get_backend_pid()
+            await_that(lambda watcher=watcher, pid=pid: query(watcher, "SELECT pg_blocking_pids(%s) <> '{}'", [pid])[0][0], "the wait")
+            query(other, "COMMIT")
+            same((test, purge.result(), query(other, "TABLE token")), (test, [], [("b", False)]))
 
 
 def partitions(c):
@@ -114,11 +276,20 @@ def taken_for_the_key(c):
                    CREATE FUNCTION held() RETURNS text LANGUAGE plpgsql AS $$ DECLARE n bigint; t text; BEGIN
                        SELECT ctid INTO n FROM numbered WHERE k = 6; SELECT ctid INTO t FROM named WHERE k = 'b';
                        RETURN n || (SELECT k FROM named WHERE ctid = t); END $$;
+                   CREATE FUNCTION all_held() RETURNS text LANGUAGE plpgsql AS $$ DECLARE n int[]; t text[]; BEGIN
+                       SELECT array_agg(ctid) INTO n FROM numbered; SELECT array_agg(ctid) INTO t FROM named;
+                       RETURN n::text || (SELECT count(*) FROM named WHERE ctid = ANY (t)); END $$;
                    PREPARE by_key AS SELECT k FROM numbered WHERE ctid = $1""")
     for sql, wanted in (("SELECT k FROM numbered WHERE ctid = 5 OR ctid IN ('6', '9') OR ctid > 100", [(5,), (6,)]),
                         ("SELECT k FROM named WHERE ctid = 'a' AND ctid = ANY ('{a}') AND ctid = 'a'::text", [("a",)]),
                         ("SELECT ctid + 1, ctid::bigint, ctid::int, texts(ctid) FROM numbered WHERE k = 5", [(6, 5, 5, "5")]),
                         ("SELECT * FROM shown, kept, keys()", [(5, "5", 5, 5)]), ("SELECT keys(), held()", [(5, "6b")]),
+                        ("SELECT sum(ctid), min(ctid) + 1, max(coalesce(ctid, 0)), array_agg(ctid)::int[] FROM numbered",
+                         [(18, 6, 7, [5, 6, 7])]),
+                        ("SELECT k FROM numbered WHERE k = ANY (ARRAY(SELECT ctid FROM numbered UNION SELECT 9)) AND ARRAY[ctid] = '{5}'",
+                         [(5,)]),
+                        ("SELECT lag(ctid, 1, '0') OVER (), nullif(ctid, 6) + 1 FROM numbered WHERE k = 5", [(0, 6)]),
+                        ("SELECT all_held()", [("{5,6,7}2",)]),
                         ("EXECUTE by_key(6)", [(6,)]), ("EXECUTE by_key('(0,7)')", [(7,)]),
                         ("SET LOCAL sherd.ctid_type = key; SELECT ctid, pg_typeof(ctid) FROM named LIMIT 1", [("a", "text")])):
         same((sql, query(conn, sql)), (sql, wanted))
@@ -155,7 +326,7 @@ def postgres_fdw(c):
 if __name__ == "__main__":
     with Cluster(1) as cluster:
         code = run_cases([(f.__name__, lambda f=f: f(cluster))
-                          for f in (every_kind_of_key, partitions, found_by_the_index, two_keys_of_one_address,
-                                    taken_for_the_key, postgres_fdw)
+                          for f in (every_kind_of_key, tid_everywhere, read_by_key, ranges_of_blocks_warn, changed_rows,
+                                    partitions, found_by_the_index, two_keys_of_one_address, taken_for_the_key, postgres_fdw)
                           if f.__name__ in sys.argv or len(sys.argv) == 1])
     sys.exit(code)

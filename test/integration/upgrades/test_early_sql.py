@@ -34,7 +34,7 @@ def columns_hide_system_columns(s):
     gives(conn, "SELECT b.xmin, xmax, ctid, tableoid, cmin, cmax FROM box b WHERE xmin = 2", [(2, 11, "a", 8, 7, 9)])
     query(conn, "CREATE TABLE dot (x int PRIMARY KEY); INSERT INTO dot VALUES (1), (3), (20)")
     gives(conn, "SELECT x FROM dot JOIN box ON x BETWEEN xmin AND xmax", [(3,)])
-    gives(conn, "SELECT (SELECT ctid || max(x) || min(dot.ctid) FROM dot WHERE x BETWEEN xmin AND xmax) FROM box", [("a33",)])
+    gives(conn, "SELECT (SELECT ctid || max(x) || min(dot.ctid) FROM dot WHERE x BETWEEN xmin AND xmax) FROM box", [("a3(0,3)",)])
     gives(conn, "SELECT (SELECT min(ctid) FROM dot) FROM (SELECT 99 AS ctid) s", [("(0,1)",)])  # as in PostgreSQL
 
     address = ["-h", "127.0.0.1", "-p", str(s.ports["sql"]), "-U", "sherd"]
@@ -46,6 +46,8 @@ def columns_hide_system_columns(s):
     query(conn, "ALTER TABLE box DROP ctid, ALTER cmin TYPE bigint")
     gives(conn, "SELECT ctid FROM box WHERE ctid = 1", [("(0,1)",)])
     gives(conn, "SET sherd.ctid_type = key; SELECT ctid FROM box", [(1,)])
+    gives(conn, """CREATE TABLE once (p text); CREATE UNIQUE INDEX ON once ((p COLLATE "C"));
+                   INSERT INTO once VALUES ('a'), ('a') ON CONFLICT ((p COLLATE "C")) DO NOTHING RETURNING p""", [("a",)])
     refused(conn, "ALTER TABLE box ADD sherd_rowid int", "42701")
 
 
