@@ -26,6 +26,7 @@
 #include "api/pb.h"
 #include "api/status_pb.h"
 #include "base/check.h"
+#include "base/interrupt.h"
 #include "base/log.h"
 #include "base/long_bytes.h"
 #include "base/metrics.h"
@@ -45,6 +46,7 @@
 #include <uthash.h>
 
 #define SLOT_NONE UINT32_MAX
+#define SHORT_REPLY_BYTES 4096
 _Static_assert(RPC_IN_FLIGHT_MAX <= 1u << RPC_SLOT_BITS, "a slot number fits its bits");
 _Static_assert(LOOPS_MAX == 1u << RPC_LOOP_BITS, "the index of a loop fits its bits");
 _Static_assert(RPC_MESSAGE_MAX + 64 <= RPC_WIRE_ENVELOPE_MAX, "a message of full size fits");
@@ -1006,6 +1008,10 @@ static void on_answer(struct peer *p, const struct rpc_wire_item *item)
     p->answered = call->method;
     void *reply = NULL;
     struct status *st;
+    /* A short reply may be all that tells of a commit, so no memory limit refuses it. */
+    bool is_short = call->waiter != NULL && item->body.len <= SHORT_REPLY_BYTES;
+    struct account *caller = is_short ? fiber_account(call->waiter) : NULL;
+    account_waive(caller, true);
     if (item->has_error) {
         void *error = NULL;
         st = pb_unpack(&sherd__v1__error__descriptor, call->arena, item->body, &error);
@@ -1014,6 +1020,7 @@ static void on_answer(struct peer *p, const struct rpc_wire_item *item)
         st = pb_unpack_into(rpc_methods[call->method].reply, call->arena, room_of(p), item->body,
                             &reply);
     }
+    account_waive(caller, false);
     call_done(call, st, reply);
 }
 

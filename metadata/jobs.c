@@ -2,13 +2,18 @@
 #include "metadata/jobs.h"
 
 #include "api/pb.h"
+#include "base/account.h"
+#include "base/interrupt.h"
 #include "base/log.h"
 #include "keys.h"
 
 const Sherd__V1__JobDesc *meta_job_decode(struct slice value, struct arena *a)
 {
     void *message;
-    if (status_consume(pb_unpack(&sherd__v1__job_desc__descriptor, a, value, &message))) {
+    account_waive(account_current(), true); /* A lack of memory would be taken for a missing job. */
+    struct status *st = pb_unpack(&sherd__v1__job_desc__descriptor, a, value, &message);
+    account_waive(account_current(), false);
+    if (status_consume(st)) {
         LOGE("metadata", "a job record is damaged and is ignored");
         return NULL;
     }

@@ -24,6 +24,19 @@ static void start_fiber(struct conn *c)
     }
 }
 
+/* The connection is gone or ending: its fiber is to come to finish(). */
+static void end_work(struct conn *c)
+{
+    if (c->session != NULL) {
+        answer_give_up(c->session);
+    }
+    if (c->fiber != NULL) {
+        fiber_cancel(c->fiber);
+    } else {
+        start_fiber(c);
+    }
+}
+
 size_t conn_limit(const struct conn *c)
 {
     return c->phase == PHASE_READY ? c->pg->message_limit : STARTUP_BYTES_MAX;
@@ -82,11 +95,7 @@ static void on_closed(void *ctx, struct status *st)
     }
     status_free(st); /* a client that goes away is no error of ours */
     c->is_gone = true;
-    if (c->fiber != NULL) {
-        fiber_cancel(c->fiber);
-    } else {
-        start_fiber(c);
-    }
+    end_work(c);
 }
 
 static void on_check_timer(struct timer *t)
@@ -270,7 +279,9 @@ static void work(struct fiber *f, struct conn *c)
             session_work_begin(f, c->session);
         }
         handle(f, c, &m, r == INPUT_TOO_LARGE);
+        fiber_mask(f); /* also after a cancel */
         txn_await_release(f, c->pg->router);
+        fiber_unmask(f);
         if (n % MESSAGES_PER_TURN == 0) {
             (void)status_consume(fiber_yield(f)); /* a lost peer shows in is_gone */
         }
@@ -346,8 +357,13 @@ static void finish(struct fiber *f, struct conn *c)
     timer_stop(&c->timer);
     fiber_cancel_clear(f);
     (void)fiber_set_deadline(f, 0);
+    if (c->farewell != NULL) {
+        conn_put_error(c, 'E', "FATAL", c->farewell);
+        status_free(c->farewell);
+    }
     if (c->session != NULL) {
         session_close(f, c->session);
+        c->session = NULL;
     }
     send_out(c);
     if (c->tcp != NULL) {
@@ -391,12 +407,13 @@ static void conn_run(struct fiber *f, void *arg)
 
 void conn_terminate(struct conn *c, struct status *st)
 {
-    conn_fatal(c, st);
-    if (c->fiber != NULL) {
-        fiber_cancel(c->fiber);
+    if (c->fiber != NULL && c->phase == PHASE_READY && !c->is_ending && !c->is_gone) {
+        c->farewell = st; /* The statement may be committing, and then its answer comes first. */
+        c->is_ending = true;
     } else {
-        start_fiber(c);
+        conn_fatal(c, st);
     }
+    end_work(c);
 }
 
 /* ---- what comes unasked ---- */

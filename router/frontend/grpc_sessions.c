@@ -351,6 +351,10 @@ static struct status *execute(struct fiber *f, void *arg)
     struct session *s = x->session;
     const Sherd__V1__ExecuteRequest *q = x->request;
     struct status *st;
+    uint64_t deadline_ns = loop_clock_ns(x->router->loop) + ms_to_ns(q->timeout_ms);
+    if (q->timeout_ms != 0 && (fiber_deadline(f) == 0 || deadline_ns < fiber_deadline(f))) {
+        (void)fiber_set_deadline(f, deadline_ns);
+    }
     if (q->prepared[0] != '\0') {
         st = execute_prepared(f, s, q, slice_str(q->prepared), x->sink);
     } else if (q->n_params > 0) {
@@ -365,7 +369,9 @@ static struct status *execute(struct fiber *f, void *arg)
         session_failed(f, s);
         (void)status_consume(grpc_sink_flush(f, x->sink)); /* the error is what matters */
     }
+    fiber_mask(f); /* also after a cancel */
     txn_await_release(f, x->router);
+    fiber_unmask(f);
     return st;
 }
 

@@ -2,7 +2,7 @@
 #include "grpc_sink.h"
 
 #include "api/status_pb.h"
-#include "router/session.h"
+#include "router/answer.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -10,6 +10,7 @@
 #define ROWS_PER_MESSAGE 256
 #define ROWS_PER_MESSAGE_MAX 4096
 #define MESSAGE_BYTES ((size_t)1 << 20) /* a message ends with the row that passes this */
+#define VALUE_FRAME_BYTES ((size_t)16)  /* the most that protobuf adds to a value */
 #define LINES_BYTES ((size_t)64 << 10)  /* the same for lines of COPY */
 
 /* ---- sending ---- */
@@ -151,6 +152,14 @@ static struct status *sink_rows(struct fiber *f, struct sink *s, const struct ba
     return st;
 }
 
+static struct status *sink_check_rows(struct fiber *f, struct sink *s, const struct batch *b)
+{
+    struct grpc_sink *g = CONTAINER_OF(s, struct grpc_sink, sink);
+    int16_t format = g->binary;
+    struct answer_form form = {NULL, &format, 1, RPC_MESSAGE_MAX - VALUE_FRAME_BYTES * b->ncols};
+    return answer_check_form(f, g->session, &form, b);
+}
+
 static struct status *sink_complete(struct fiber *f, struct sink *s, const char *tag)
 {
     struct grpc_sink *g = CONTAINER_OF(s, struct grpc_sink, sink);
@@ -276,6 +285,7 @@ void grpc_sink_init(struct grpc_sink *g, struct grpc_relay *relay, struct sessio
     *g = (struct grpc_sink){
         .sink = {.columns = sink_columns,
                  .rows = sink_rows,
+                 .check_rows = sink_check_rows,
                  .complete = sink_complete,
                  .empty = sink_empty,
                  .notice = sink_notice,

@@ -70,10 +70,13 @@ static struct status *run_on(struct fiber *f, struct router *r, unsigned index, 
     struct status *st = router_call(f, r, index, fn, c);
     struct status *unsent = grpc_relay_end(f, &relay);
     c->relay = NULL;
-    if (st != NULL) {
-        status_free(unsent);
+    if (st == NULL && unsent != NULL) {
+        st = status_detail(
+            status_new(UNKNOWN_OUTCOME, "the statement has ended, but its result could not be sent"),
+            "The cause was: %s.", unsent->message);
     }
-    return st != NULL ? st : unsent;
+    status_free(unsent);
+    return st;
 }
 
 /* A handle that names no loop goes to loop 0, which does not know it either. */

@@ -23,6 +23,7 @@
 #include "catalog/scram.h"
 #include "input.h"
 #include "move.h"
+#include "router/answer.h"
 #include "router/encoding.h"
 #include "router/router.h"
 #include "router/session.h"
@@ -76,6 +77,7 @@ struct conn {
     struct buf held;        /* the message whose statement reads further messages (COPY) */
     const int16_t *formats; /* of the result being sent */
     int nformats;
+    struct status *farewell; /* FATAL that waits for the running statement's answer; or NULL */
     struct whereabouts where;
     struct startup *startup; /* while logging in */
     struct wal_sender *sender; /* of a replication connection; or NULL */

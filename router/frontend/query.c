@@ -31,13 +31,23 @@ static void report(struct fiber *f, struct conn *c, struct status *st)
     if (!c->is_gone && !c->is_ending) {
         conn_put_error(c, 'E', "ERROR", st);
     }
+    if (c->farewell != NULL && st->code == STATUS_UNKNOWN_OUTCOME) { /* It has more to say. */
+        status_free(c->farewell);
+        c->farewell = status_copy(st);
+    }
     status_free(st);
     session_failed(f, c->session);
 }
 
+/* Clients take a FATAL before ReadyForQuery for the failure of their statement. */
+static bool ends_after_commit(const struct conn *c)
+{
+    return c->farewell != NULL && answer_is_committed(c->session);
+}
+
 static void ready(struct conn *c)
 {
-    if (!c->is_ending) {
+    if (!c->is_ending || ends_after_commit(c)) {
         conn_put_notifications(c);
         put_ready(&c->out, c->sender != NULL ? wal_sender_txn_status(c->sender)
                                              : session_txn_status(c->session));
@@ -162,6 +172,15 @@ static struct status *sink_rows(struct fiber *f, struct sink *s, const struct ba
         TRY(conn_flush_some(f, c));
     }
     return NULL;
+}
+
+static struct status *sink_check_rows(struct fiber *f, struct sink *s, const struct batch *b)
+{
+    struct conn *c = conn_of(s);
+    size_t frame_bytes = 6 + 4 * (size_t)b->ncols;
+    struct answer_form form = {session_encoding(c->session), c->formats, c->nformats,
+                               INT32_MAX - frame_bytes};
+    return answer_check_form(f, c->session, &form, b);
 }
 
 static struct status *sink_complete(struct fiber *f, struct sink *s, const char *tag)
@@ -316,6 +335,7 @@ void query_init(struct conn *c)
 {
     c->sink = (struct sink){.columns = sink_columns,
                             .rows = sink_rows,
+                            .check_rows = sink_check_rows,
                             .complete = sink_complete,
                             .empty = sink_empty,
                             .notice = sink_notice,
@@ -835,6 +855,9 @@ static void extended(struct fiber *f, struct conn *c, const struct message *m)
         extended_failed(f, c, st);
     }
     c->holds_answers = st == NULL;
+    if (ends_after_commit(c) && input_has_sync_next(&c->in)) { /* No further message is read. */
+        ready(c);
+    }
 }
 
 static void flush_message(struct fiber *f, struct conn *c)

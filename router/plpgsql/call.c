@@ -14,6 +14,7 @@
 #include "base/stack.h"
 #include "base/turn.h"
 #include "router/trigger.h"
+#include "session/routine/procedure.h"
 
 /* ---- arguments ---- */
 
@@ -174,7 +175,7 @@ static struct status *run_routine(struct fiber *f, struct session *s, struct rou
 
 struct transactions {
     struct call call;
-    const Sherd__V1__RoutineDesc *desc; /* NULL for DO */
+    const struct routine_call *procedure; /* NULL for DO */
     struct pl_frame *checkpoint, *running;
     int64_t now_us; /* statement_timestamp(), which no COMMIT moves; 0 before the first run */
 };
@@ -205,9 +206,10 @@ static struct status *run_from_checkpoint(struct fiber *f, struct call *call)
     if (is_again && bug_on(BUG_CALL_FROM_START)) {
         pl_frame_rewind(t->running);
     }
-    TRY(run_within(t->running, t->desc));
+    TRY(run_within(t->running, t->procedure != NULL ? t->procedure->routine->desc : NULL));
     call->rolls_back = t->running->state == PL_ROLLS_BACK;
-    return NULL;
+    bool has_output = t->procedure != NULL && t->running->state == PL_HAS_RETURNED;
+    return has_output ? procedure_check_output(f, s, t->procedure) : NULL;
 }
 
 /* Of a commit that has failed, from the innermost frame outwards. */
@@ -242,8 +244,7 @@ static struct status *finish_procedure(struct fiber *f, struct session *s,
                                        struct routine_call *call)
 {
     struct pl_frame *fr = call->suspended;
-    struct transactions t = {
-        .desc = call->routine->desc, .checkpoint = fr, .now_us = fr->eval.stmt_now_us};
+    struct transactions t = {.procedure = call, .checkpoint = fr, .now_us = fr->eval.stmt_now_us};
     return run_transactions(f, s, &t);
 }
 

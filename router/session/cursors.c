@@ -16,6 +16,7 @@
 
 #include "exec/exec.h"
 #include "plan/effects.h"
+#include "session/answer.h"
 #include "session/retry/declared.h"
 
 #include "base/mem.h"
@@ -318,7 +319,8 @@ static struct status *scroll_fetch(struct fiber *f, struct portal *p, const PgQu
         struct datum **cols = mem_alloc(sizeof(*cols) * (size_t)(b->ncols + 1));
         struct batch part = batch_part(b, row, (int)n, cols);
         plan_take_keys(p->plan, &part, &p->row);
-        struct status *st = x->ismove ? NULL : sink->rows(f, sink, &part);
+        struct status *st = answer_check_for_home(f, p->run.s, &part);
+        st = st != NULL || x->ismove ? st : sink->rows(f, sink, &part);
         mem_free(cols);
         TRY(st);
     }

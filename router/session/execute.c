@@ -8,6 +8,7 @@
 
 #include "catalog/table.h"
 
+#include "answer.h"
 #include "force_interrupt.h"
 #include "identity.h"
 #include "internal.h"
@@ -511,6 +512,7 @@ void execute_enter(struct fiber *f, struct session *s, struct sink *sink)
     FAILPOINT_ASSERT(FP_SESSION_STATEMENT);
     s->text = slice_make(NULL, 0);
     s->identity.hides_values &= s->txn != NULL;
+    answer_begin(s);
     s->running = f;
     s->sink = sink;
     if (s->identity.reload_at != 0) {
@@ -569,6 +571,8 @@ void session_finish_error(struct session *s, struct status *st)
 
 struct status *execute_leave(struct fiber *f, struct session *s, struct status *st)
 {
+    st = answer_error(s, st);
+    answer_end(s);
     s->running = NULL;
     s->sink = NULL;
     fiber_set_deadline(f, s->outer_deadline);
@@ -621,6 +625,7 @@ static struct status *simple(struct fiber *f, struct session *s, struct slice sq
     for (int i = 0; i < n && st == NULL; i++) {
         struct slice text = n == 1 ? sql : parsed_text(p, i);
         if (i > 0) {
+            answer_begin(s);
             start_clock(s);
             forward_statement_comes(s);
         }

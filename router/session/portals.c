@@ -7,8 +7,8 @@
  *      +--another try--+--an error that the client hears--> FAILED
  *
  * What is tried again, and how, again.c decides. The commit of a statement that is alone is part of
- * its try; the rows of one that writes are therefore kept until it is done, and rows that a block
- * locks until all are locked, if they are not too many.
+ * its try; the rows of one that writes are therefore kept until it is done (answer.h), and rows that
+ * a block locks until all are locked, if they are not too many.
  *
  * A portal that is read in pieces gives what was there when it was opened, also when its own
  * transaction writes later: it reads in a view (V2). Rows FOR UPDATE and SHARE are locked when they
@@ -27,6 +27,7 @@
 #include "session/retry/replay_cursors.h"
 #include "session/routine/procedure.h"
 
+#include "answer.h"
 #include "custom_plan.h"
 #include "base/mem.h"
 #include "base/turn.h"
@@ -103,6 +104,24 @@ static struct status *open_view(struct fiber *f, struct portal *p)
     return NULL;
 }
 
+static struct datum **portal_cols(struct portal *p, const struct batch *b)
+{
+    if (p->cols == NULL) {
+        p->cols = ARENA_ARRAY(p->work, struct datum *, b->ncols + 1);
+    }
+    return p->cols;
+}
+
+/* For rows that the client will get after the commit. */
+static struct status *check_rows(struct fiber *f, struct exec *x, const struct batch *b)
+{
+    struct portal *p = CONTAINER_OF(x, struct portal, exec);
+    int64_t left = p->most > 0 ? p->most - p->checked_rows : INT64_MAX;
+    struct batch part = batch_part(b, 0, b->nrows < left ? b->nrows : (int)left, portal_cols(p, b));
+    p->checked_rows += part.nrows;
+    return answer_check(f, p->sink, &part);
+}
+
 /* Opens it at its beginning, in the transaction of now: the one place where execution begins, and
  * where its memory is made. */
 static struct status *portal_open(struct fiber *f, struct portal *p)
@@ -117,10 +136,13 @@ static struct status *portal_open(struct fiber *f, struct portal *p)
     }
     p->cols = NULL;
     p->watch = NULL;
+    p->checked_rows = 0;
     TRY(attempt_begin(f, &p->run, p->plan, read_only, p->step));
     /* The portal of SELECT INTO in PL/pgSQL comes with the number of rows that it wants. */
     int64_t wanted = p->is_in_pieces && !plan_writes(p->plan) ? INT64_MAX : p->exec.rows_wanted;
+    bool is_explained = plan_tag(p->plan) == PLAN_EXPLAIN; /* Its rows are made after its writes. */
     p->exec = (struct exec){.txn = s->txn,
+                            .check_rows = check_rows,
                             .rows_wanted = wanted,
                             .deferred = &s->deferred,
                             .arena = p->work,
@@ -128,7 +150,8 @@ static struct status *portal_open(struct fiber *f, struct portal *p)
                             .nparams = p->nparams,
                             .txn_now_us = s->txn_now_us,
                             .stmt_now_us = p->now_us,
-                            .is_last = p->run.is_implicit && !read_only && !s->has_on_commit};
+                            .is_last = p->run.is_implicit && !read_only && !s->has_on_commit &&
+                                       !is_explained};
     session_env(s, session_catalog(s), &p->exec.env);
     p->snapshot = 0;
     if (p->is_in_pieces && read_only) { /* of now, not of the first fetch */
@@ -164,14 +187,6 @@ struct batch batch_part(const struct batch *b, int first, int n, struct datum **
     part.cols = cols;
     part.nrows = n;
     return part;
-}
-
-static struct datum **portal_cols(struct portal *p, const struct batch *b)
-{
-    if (p->cols == NULL) {
-        p->cols = ARENA_ARRAY(p->work, struct datum *, b->ncols + 1);
-    }
-    return p->cols;
 }
 
 /* Reads the next batch; with out NULL, reads ahead. Both see what was there at the portal's opening. */
@@ -246,6 +261,7 @@ static struct status *tell(struct fiber *f, struct portal *p, const struct batch
     if (b == NULL) {
         return NULL;
     }
+    TRY(answer_check_for_home(f, p->run.s, b));
     if (p->is_in_pieces) {
         p->left -= b->nrows;
         p->read += b->nrows;
@@ -278,6 +294,24 @@ static struct status *tell_kept(struct fiber *f, struct portal *p)
     return tell(f, p, NULL);
 }
 
+/* All that is kept or spooled, unless the plan's last write has had it checked. */
+static struct status *check_unsent(struct fiber *f, struct portal *p)
+{
+    if (p->checked_rows > 0 || !answer_has_effects(p->run.s)) {
+        return NULL;
+    }
+    for (int i = 0; i < p->kept.n; i++) {
+        TRY(check_rows(f, &p->exec, p->kept.b[i]));
+    }
+    for (bool is_end = !spool_is_on(&p->spool); !is_end;) {
+        struct batch b;
+        TRY(next_rows(f, p, INT64_MAX, &b, &is_end));
+        TRY(is_end ? NULL : answer_check(f, p->sink, &b));
+    }
+    p->at = 0;
+    return NULL;
+}
+
 /* The transaction of a statement that is alone. Code that it has run may have opened cursors. */
 static struct status *end_transaction(struct fiber *f, struct portal *p)
 {
@@ -300,6 +334,7 @@ static struct status *finish(struct fiber *f, struct portal *p)
     op_close(p->op);
     p->op = NULL;
     if (p->run.is_alone) {
+        TRY(check_unsent(f, p));
         TRY(end_transaction(f, p));
     }
     TRY(tell_kept(f, p));
@@ -399,7 +434,10 @@ static struct status *portal_step(struct fiber *f, struct attempt *a)
     int64_t now_us = inner->now_us;
     inner->now_us = now_us != 0 ? now_us : p->now_us; /* of the code that it runs */
     p->is_running = true;
-    struct status *st = portal_try(f, p);
+    struct status *st = answer_error(a->s, portal_try(f, p));
+    if (a->is_implicit && status_is(st, STATUS_UNKNOWN_OUTCOME)) { /* A write has carried the commit. */
+        session_hooks(a->s)->txn_end(a->s, "unknown");
+    }
     p->is_running = false;
     inner->now_us = now_us;
     if (a->is_alone) {

@@ -3,6 +3,7 @@
  *
  * A transaction object is made when the first statement needs one, so that BEGIN is free.
  */
+#include "answer.h"
 #include "exec/write/write_buffer.h"
 #include "force_interrupt.h"
 #include "identity.h"
@@ -262,6 +263,7 @@ void session_end(struct session *s, struct status *st)
         return;
     }
     s->ended = st;
+    answer_give_up(s);
     if (s->running != NULL) {
         fiber_cancel(s->running);
     }
@@ -527,6 +529,11 @@ struct catalog *session_catalog(struct session *s)
 
 /* ---- transactions ---- */
 
+static void on_commit(void *session)
+{
+    answer_commit(session);
+}
+
 struct status *session_need_txn(struct session *s, bool is_single_statement, bool read_only)
 {
     if (session_is_failed(s)) {
@@ -545,6 +552,8 @@ struct status *session_need_txn(struct session *s, bool is_single_statement, boo
         .read_only = (m.read_only && !has_own_tables) || (read_only && !session_in_block(s)),
         .deferrable = m.deferrable,
         .implicit = is_single_statement && !session_in_block(s),
+        .on_commit = on_commit,
+        .on_commit_ctx = s,
     };
     o.lock_timeout_ms = settings_values(s)->lock_timeout_ms;
     o.deadlock_timeout_ms = settings_values(s)->deadlock_timeout_ms;
@@ -678,6 +687,7 @@ struct status *session_end_implicit(struct fiber *f, struct session *s)
     if (session_in_block(s) || s->state == STATE_IDLE) {
         return NULL;
     }
+    bool has_effects = answer_has_effects(s);
     /* Portals that are read in pieces end with their transaction. */
     struct status *st = s->state != STATE_ONE ? portals_before_commit(f, s) : NULL;
     st = st == NULL ? notify_before_commit(f, s) : st;
@@ -687,6 +697,9 @@ struct status *session_end_implicit(struct fiber *f, struct session *s)
     notify_txn_end(f, s, st == NULL);
     txn_is_over(s, st == NULL);
     portals_txn_ended(s, st == NULL);
+    if (st == NULL && has_effects) {
+        answer_commit(s);
+    }
     return st;
 }
 
@@ -694,6 +707,7 @@ void session_failed(struct fiber *f, struct session *s)
 {
     metric_add(s->router->m_errors, 1);
     force_interrupt_end(s);
+    answer_begin(s);
     if (session_in_block(s)) {
         bool is_over = s->savepoint_count == 0 || s->state == STATE_DOOMED;
         advisory_undo_to(f, s, is_over ? 0 : s->savepoints[s->savepoint_count - 1].advisory);
@@ -866,6 +880,7 @@ static struct status *end_block(struct fiber *f, struct session *s, bool is_comm
     }
     TRY(is_commit ? NULL : guest_decline(s));
     struct session_modes modes = s->modes;
+    bool has_effects = is_commit && answer_has_effects(s);
     struct status *st = NULL;
     if (is_commit) {
         st = portals_before_commit(f, s);
@@ -885,6 +900,9 @@ static struct status *end_block(struct fiber *f, struct session *s, bool is_comm
         s->modes = modes;
         s->has_modes = true;
         txn_clock_starts(s);
+    }
+    if (has_effects) {
+        answer_commit(s);
     }
     return NULL;
 }

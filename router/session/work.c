@@ -85,6 +85,10 @@ static void loss_fiber(struct fiber *f, void *arg)
     buf_deinit(&text);
     metric_add(r->m_sessions_lost, 1);
     struct status *st = give_back(f, s);
+    if (st == NULL && s->answer.is_protected) {
+        st = status_detail(status_new(UNKNOWN_OUTCOME, "the session ended while it committed"),
+                           "Its transaction was committed.");
+    }
     if (st == NULL) {
         st = status_detail(
             status_new(INTERNAL, "an internal error of the server has ended this session"),

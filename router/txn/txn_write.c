@@ -134,6 +134,13 @@ static struct status *send_without_commit(struct fiber *f, struct txn *t, uint64
     return txn_call(f, t, shard_id, RPC_SHARD_WRITE, q, true, a, (void **)out);
 }
 
+static void note_carried_commit(const struct txn *t)
+{
+    if (t->options.implicit && t->options.on_commit != NULL) {
+        t->options.on_commit(t->options.on_commit_ctx);
+    }
+}
+
 static struct status *write_lost(struct fiber *f, struct txn *t, uint64_t shard_id,
                                  const Sherd__V1__WriteRequest *q, struct arena *a,
                                  struct status *st)
@@ -152,6 +159,7 @@ static struct status *write_lost(struct fiber *f, struct txn *t, uint64_t shard_
         fiber_unmask(f);
         if (t->state == TXN_COMMITTED) {
             txn_part(t, shard_id)->may_exist = false;
+            note_carried_commit(t);
         }
     }
     return st;
@@ -219,6 +227,7 @@ struct status *txn_send_numbered(struct fiber *f, struct txn *t, uint64_t shard_
         ASSERT(q->commit && !reply->failed);
         t->state = TXN_COMMITTED;
         t->commit_ts = reply->committed;
+        note_carried_commit(t);
     }
     return NULL;
 }

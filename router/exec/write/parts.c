@@ -310,18 +310,29 @@ static struct op *returned_rows(struct run *r, const struct plan_write *pw,
     return op_batches(r->arena, pw->nreturning, types, returned->b, returned->n);
 }
 
+/* The client gets these rows after a write that may carry the commit. */
+static struct status *check_result(struct run *r, const struct batch_list *rows)
+{
+    for (int i = 0; r->x->is_last && r->x->check_rows != NULL && i < rows->n; i++) {
+        TRY(r->x->check_rows(r->f, r->x, rows->b[i]));
+    }
+    return NULL;
+}
+
 static struct status *compute_all(struct run *r, struct op **out)
 {
     const struct plan *p = r->plan;
     struct parts *ps = r->parts;
     if (p->write != NULL) {
         TRY(compute(r, &ps->all[p->nparts]));
+        TRY(check_result(r, &ps->all[p->nparts].pipeline.returned));
         *out = returned_rows(r, p->write, &ps->all[p->nparts].pipeline.returned);
     } else {
         struct op *in;
         struct batch_list rows = {0};
         TRY(run_open(r, r->arena, p->root, &in));
         TRY(materialize(r, r->arena, in, &rows));
+        TRY(check_result(r, &rows));
         *out = op_batches(r->arena, p->root->ncols, p->root->types, rows.b, rows.n);
     }
     for (int i = p->nparts - 1; i >= 0; i--) {

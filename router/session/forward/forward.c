@@ -6,6 +6,7 @@
 #include "result.h"
 #include "router/forward.h"
 #include "routes.h"
+#include "session/answer.h"
 #include "session/identity.h"
 #include "session/settings/setting_rows.h"
 #include "session/ties.h"
@@ -314,8 +315,13 @@ static struct status *resolve(struct fiber *f, struct forwarding *x, struct stat
 static struct status *commit_here(struct fiber *f, struct session *s)
 {
     struct txn *t = s->txn;
+    bool has_writes = txn_has_writes(t);
     s->txn = NULL;
-    return txn_commit(f, t);
+    TRY(txn_commit(f, t));
+    if (has_writes) {
+        answer_commit(s);
+    }
+    return NULL;
 }
 
 static void judge_route(const struct forwarding *x, const Sherd__V1__ForwardReply *reply)
@@ -398,7 +404,6 @@ static struct status *run_elsewhere(struct fiber *f, struct forwarding *x)
     return NULL;
 }
 
-/* Once the transaction is committed, a cancel or a timeout must not keep that from the client. */
 static struct status *forward(struct fiber *f, struct forwarding *x, const struct batch_sink *to,
                               bool *out_done)
 {
@@ -415,10 +420,8 @@ static struct status *forward(struct fiber *f, struct forwarding *x, const struc
         }
         return st;
     }
-    fiber_mask(f);
-    st = result_play(f, x->result, to->sink, to->begin, to->ctx);
-    fiber_unmask(f);
-    return st != NULL ? st : session_end_implicit(f, s);
+    TRY(result_play(f, x->result, to->sink, to->begin, to->ctx));
+    return session_end_implicit(f, s);
 }
 
 /* ---- the ways in ---- */

@@ -12,6 +12,7 @@
 #include "txn/txn_internal.h"
 
 #include "base/check.h"
+#include "base/interrupt.h"
 #include "base/mem.h"
 #include "metadata/timestamps.h"
 #include "sql/array.h"
@@ -243,7 +244,11 @@ void notify_txn_end(struct fiber *f, struct session *s, bool committed)
         }
     }
     if (committed && n->now.wanted > 0) {
+        fiber_mask(f); /* They are a part of the commit. */
+        account_waive(s->account, true);
         struct status *st = n->is_written ? NULL : write_alone(f, s);
+        account_waive(s->account, false);
+        fiber_unmask(f);
         if (st != NULL) {
             session_notice(s, status_wrap(st, "notifications were not sent"), "WARNING");
         } else {

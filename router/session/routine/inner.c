@@ -2,6 +2,7 @@
 #include "inner.h"
 
 #include "routine_frame.h"
+#include "session/answer.h"
 #include "session/custom_plan.h"
 #include "session/identity.h"
 
@@ -62,6 +63,7 @@ struct status *call_run(struct fiber *f, struct session *s, struct call *call)
     if (s->inner.depth > 0) {
         return call->run(f, call);
     }
+    answer_begin(s); /* A procedure goes on after its COMMIT. */
     TRY(portals_settle_for_write(f, s));
     struct calling c = calling_make(s, call, session_wall_us(s));
     c.run.rungs |= 1U << AGAIN_NEW_TXN | 1U << AGAIN_REPLAY;

@@ -2,6 +2,7 @@
 #include "procedure.h"
 
 #include "inner.h"
+#include "session/answer.h"
 #include "sql/composite.h"
 
 struct procedure_op {
@@ -93,6 +94,15 @@ struct op *procedure_open(struct portal *p, struct op *arguments)
         .may_commit = p->run.is_alone && !r->desc->is_security_definer && r->desc->n_settings == 0};
     p->procedure = &o->call;
     return &o->op;
+}
+
+struct status *procedure_check_output(struct fiber *f, struct session *s,
+                                      const struct routine_call *call)
+{
+    struct batch *row = NULL;
+    TRY(output_row(call, &row));
+    TRY(answer_check_for_home(f, s, row));
+    return answer_check(f, s->sink, row);
 }
 
 struct status *procedure_finish(struct fiber *f, struct portal *p, struct batch **out)

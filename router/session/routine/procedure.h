@@ -12,6 +12,9 @@
 
 /* Wraps the operator that gives the arguments, and sets p->procedure. Both end with p->work. */
 struct op *procedure_open(struct portal *p, struct op *arguments);
+/* A procedure that was suspended has returned, and its last transaction is about to commit. */
+struct status *procedure_check_output(struct fiber *f, struct session *s,
+                                      const struct routine_call *call) STATUS_MUST_CHECK;
 /* Runs the rest of a suspended procedure. *out is its row of OUT values, or NULL. */
 struct status *procedure_finish(struct fiber *f, struct portal *p,
                                 struct batch **out) STATUS_MUST_CHECK;

@@ -300,6 +300,24 @@ struct encoding *session_encoding(struct session *s)
     return NULL;
 }
 
+struct status *answer_check_form(struct fiber *f, struct session *s, const struct answer_form *form,
+                                 const struct batch *b)
+{
+    (void)f, (void)s, (void)form, (void)b;
+    return NULL;
+}
+
+bool answer_is_committed(const struct session *s)
+{
+    (void)s;
+    return false;
+}
+
+void answer_give_up(struct session *s)
+{
+    (void)s;
+}
+
 bool session_notification(struct session *s, struct notification *out)
 {
     (void)s;
