@@ -269,8 +269,10 @@ static struct status *send_undo(struct fiber *f, struct txn *t, struct participa
     q.seq = q.all ? 0 : ++p->seq; /* an undo takes its place in the order of writes */
     Sherd__V1__OutcomeReply *reply = NULL;
     t->stats.rpcs++;
+    fiber_mask(f); /* It often follows a cancel, and the transaction cannot go on without it. */
     struct status *st = shard_call(f, t->router, p->shard_id, RPC_SHARD_ROLLBACK, &q, true, a,
                                    (void **)&reply, NULL);
+    fiber_unmask(f);
     if (st == NULL && !q.all && reply->answer == ANSWER(NEVER)) {
         st = status_new(CONFLICT, "could not serialize access: shard %llu has changed its leader",
                         (unsigned long long)p->shard_id);
