@@ -5,7 +5,8 @@
  * fails there. What is certain not to have run (no connection, session unknown) is run again on a
  * new connection, once, outside transactions. What was lost on the way is told as an unknown
  * outcome, unless a transaction was open and the statement cannot have ended it: a router drops the
- * transactions of lost sessions.
+ * transactions of lost sessions. For the same reason the server keeps a statement's timeout, and the
+ * deadline of the call is only for a server that does not answer.
  */
 #include "internal.h"
 
@@ -16,14 +17,17 @@
 
 #include <stdio.h>
 #include <string.h>
+#include <time.h>
 
 #define PARAMS_MAX 65535
+#define TIMEOUT_GRACE_MS 2000 /* for a commit that is under way when the timeout passes */
 
 struct sherd_result {
     sherd_connection *connection;
     struct grpc_sync_stream *stream;
     struct arena *request_arena;
     bool may_end_transaction;
+    uint64_t deadline_ms; /* of the call, by now_ms(); 0: none */
 
     struct arena *columns_arena; /* of the current statement */
     const Sherd__V1__Column *const *columns;
@@ -281,6 +285,13 @@ static void take_done(sherd_result *r)
     }
 }
 
+static uint64_t now_ms(void)
+{
+    struct timespec t;
+    clock_gettime(CLOCK_MONOTONIC, &t);
+    return (uint64_t)t.tv_sec * 1000 + (uint64_t)t.tv_nsec / 1000000;
+}
+
 /* What an error in the stream means to the user; keeps the connection's state. */
 static struct status *stream_error(sherd_result *r, struct status *st)
 {
@@ -291,7 +302,9 @@ static struct status *stream_error(sherd_result *r, struct status *st)
         status_free(st);
         return status_sql(UNAVAILABLE, "08006", "the session was lost with its open transaction");
     }
-    if (!error_is_disconnect(st) || strcmp(st->sqlstate, "08001") == 0 ||
+    bool is_unanswered = st->code == STATUS_TIMEOUT && r->deadline_ms != 0 &&
+                         now_ms() + TIMEOUT_GRACE_MS / 10 >= r->deadline_ms; /* The clocks differ. */
+    if (!(error_is_disconnect(st) || is_unanswered) || strcmp(st->sqlstate, "08001") == 0 ||
         (was_open && !r->may_end_transaction)) {
         return st;
     }
@@ -350,7 +363,10 @@ static struct status *start(sherd_connection *c, const struct sherd_statement *s
     }
     if (st == NULL) {
         r->may_end_transaction = has_word(text, "commit") || has_word(text, "end");
-        r->stream = grpc_sync_open(c->rpc, "/sherd.v1.Sql/Execute", &q, s->timeout_ms);
+        uint64_t call_ms = s->timeout_ms != 0 ? (uint64_t)s->timeout_ms + TIMEOUT_GRACE_MS : 0;
+        q.timeout_ms = s->timeout_ms;
+        r->deadline_ms = call_ms != 0 ? now_ms() + call_ms : 0;
+        r->stream = grpc_sync_open(c->rpc, "/sherd.v1.Sql/Execute", &q, call_ms);
         st = next_statement(r);
         if (st != NULL) {
             st = stream_error(r, st);

@@ -348,6 +348,9 @@ static void a_timeout_ends_the_statement(void **state)
     s.timeout_ms = 30;
     assert_fails(sherd_execute_statement(c, &s, NULL), SHERD_ERROR_CANCELLED, "57014");
     OK(sherd_execute(c, "SELECT 1", 0, NULL, NULL));
+    s.sql = "WAIT IN COMMIT"; /* The server does not answer, so the statement may yet commit. */
+    assert_fails(sherd_execute_statement(c, &s, NULL), SHERD_ERROR_UNKNOWN, "08007");
+    OK(sherd_execute(c, "SELECT 1", 0, NULL, NULL));
     sherd_disconnect(c);
 }
 
