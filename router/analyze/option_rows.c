@@ -53,7 +53,7 @@ static const struct option_row rows[] = {
 
     ROW(SEQUENCE, "as increment start restart minvalue maxvalue owned_by sequence_name generated",
         WORKS("integration/schema/test_schema_beside_pg.py")),
-    ROW(SEQUENCE, "cycle", WORKS("integration/schema/test_schema.py")),
+    ROW(SEQUENCE, "cycle", WORKS("integration/queries/test_settings.py")),
     ROW(SEQUENCE, "cache", HARMLESS("Each router takes its values in blocks that follow the demand.")),
 
     ROW(COPY, "format delimiter null header quote escape force_quote force_not_null force_null encoding",
