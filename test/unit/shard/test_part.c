@@ -1058,6 +1058,22 @@ static void and_does_so_however_long_it_takes(void **state)
     status_free(dead.st);
 }
 
+/* No client may be running the transaction any more. */
+static void and_asks_the_coordinator_of_an_idle_one(void **state)
+{
+    struct world *w = *state;
+    struct txn t = txn_new(w, ++w->clock);
+    t.cannot_rerun = true;
+    write_ok(&t, "c=1");
+    struct work *work = part_find_by_id(w->part, (struct txn_id){1, t.counter});
+    assert_false(is_spared(w));
+    assert_false(work->is_waited_on);
+    assert_false(is_spared(w));
+    assert_true(work->is_waited_on);
+    part_drop(w->part, work);
+    assert_true(is_spared(w));
+}
+
 /* Transactions that overlap would keep the split waiting for ever. */
 static void but_keeps_new_ones_out_when_the_first_have_ended(void **state)
 {
@@ -1085,6 +1101,7 @@ int main(void)
         WORLD_TEST(a_repeated_write_gets_the_same_answer),
         WORLD_TEST(a_split_waits_for_what_cannot_be_run_again),
         WORLD_TEST(and_does_so_however_long_it_takes),
+        WORLD_TEST(and_asks_the_coordinator_of_an_idle_one),
         WORLD_TEST(but_keeps_new_ones_out_when_the_first_have_ended),
         WORLD_TEST(a_newer_version_is_a_conflict),
         WORLD_TEST(a_refresh_moves_the_snapshot_when_nothing_read_has_changed),
