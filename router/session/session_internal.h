@@ -133,6 +133,7 @@ struct replay_step {
     struct replay_cursor *cursor; /* of a portal that is read in pieces; or NULL */
     int64_t rows;               /* where that cursor stands after the step; -1: it has ended */
     bool spools;                /* and the rest of its rows went to a spool */
+    bool is_undone, uses_random; /* by ROLLBACK TO; the generator of random() */
     bool has_listener;          /* Its notices went to the client. */
     struct arena *arena;        /* for what it keeps */
     struct saved_modes modes;   /* under which it ran */

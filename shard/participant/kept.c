@@ -4,7 +4,7 @@
  * The hand-over record ('O' in state.h) is a sequence of keepers:
  *
  *   incarnation u64 | counter u64 | first run u64 | coordinator node u64 | term of the workspace u64
- *   place in a queue u64 | is whole u8 | for each lock: mode u8, is write u8, key bytes | LOCK_NONE u8
+ *   place in a queue u64 | is whole u8 | for each lock: mode u8, is write u8, first_ts u64, key bytes | LOCK_NONE u8
  */
 #include "kept.h"
 
@@ -117,7 +117,8 @@ void kept_take_over(struct part *p, struct work *w)
     {
         const struct lock_hold *h = LIST_ITEM(it, struct lock_hold, of_owner);
         if (state_holds(p->state, h->lock->node.key)) {
-            lock_keep(&p->locks, &k->owner, h->lock->node.key, h->mode, h->is_write);
+            lock_keep(&p->locks, &k->owner, h->lock->node.key, h->mode, h->is_write)->first_ts =
+                h->first_ts;
         }
     }
     if (!k->is_whole) {
@@ -198,6 +199,7 @@ static void encode_locks(const struct work *w, struct slice from, struct buf *ou
         if (slice_cmp(h->lock->node.key, from) >= 0) {
             buf_put_u8(out, (uint8_t)h->mode);
             buf_put_u8(out, h->is_write || h->is_kept_write);
+            buf_put_u64(out, h->first_ts);
             buf_put_bytes(out, h->lock->node.key);
         }
     }
@@ -253,11 +255,12 @@ static bool decode_keeper(struct part *p, struct reader *r)
     k->is_whole = read_u8(r) != 0;
     for (uint8_t mode; (mode = read_u8(r)) != LOCK_NONE;) {
         bool is_write = read_u8(r) != 0;
+        uint64_t first_ts = read_u64(r);
         struct slice key = read_bytes(r);
         if (mode > LOCK_UPDATE || !reader_ok(r)) {
             return false;
         }
-        lock_keep(&p->locks, &k->owner, key, (enum lock_mode)mode, is_write);
+        lock_keep(&p->locks, &k->owner, key, (enum lock_mode)mode, is_write)->first_ts = first_ts;
     }
     return reader_ok(r);
 }

@@ -309,10 +309,28 @@ struct lock_hold *lock_try(struct lock_table *t, struct lock_owner *o, struct sl
     return grant(l, o, mode);
 }
 
-void lock_keep(struct lock_table *t, struct lock_owner *o, struct slice key, enum lock_mode mode,
-               bool is_write)
+struct lock_hold *lock_keep(struct lock_table *t, struct lock_owner *o, struct slice key,
+                            enum lock_mode mode, bool is_write)
 {
-    grant(lock_get(t, key), o, mode)->is_kept_write = is_write;
+    struct lock_hold *h = grant(lock_get(t, key), o, mode);
+    h->is_kept_write = is_write;
+    return h;
+}
+
+void lock_note_version(struct lock_hold *h)
+{
+    if (h->first_ts != 0) {
+        return;
+    }
+    h->first_ts = h->newest_ts + 1;
+    LIST_FOREACH(it, &h->lock->holds)
+    {
+        const struct lock_hold *kept = LIST_ITEM(it, struct lock_hold, of_lock);
+        if (lock_keeps_for(kept->owner, h->owner) && !kept->owner->is_gone && kept->first_ts != 0 &&
+            kept->first_ts < h->first_ts) {
+            h->first_ts = kept->first_ts;
+        }
+    }
 }
 
 void lock_impose(struct lock_table *t, struct lock_owner *o, struct slice key, enum lock_mode mode,

@@ -78,6 +78,7 @@ struct lock_hold {
     bool newest_live;   /* there is a version and it is no tombstone */
     bool newest_moved;  /* MVCC_MOVED */
     uint64_t newest_ts; /* 0 = never written */
+    uint64_t first_ts;  /* 1 + newest_ts when its transaction first locked the key; 0 = not yet */
     union {
         uint8_t *row; /* its bytes when live and small: a commit need not read them again; or NULL */
         struct lock_range *range; /* of a reservation; or NULL */
@@ -165,8 +166,10 @@ struct lock_hold *lock_try(struct lock_table *t, struct lock_owner *o, struct sl
 struct lock_hold *lock_hold_of(struct lock_table *t, const struct lock_owner *o, struct slice key);
 const struct lock *lock_find(const struct lock_table *t, struct slice key); /* or NULL */
 /* Gives a keeper a lock that it takes over, whoever holds the key. */
-void lock_keep(struct lock_table *t, struct lock_owner *o, struct slice key, enum lock_mode mode,
-               bool is_write);
+struct lock_hold *lock_keep(struct lock_table *t, struct lock_owner *o, struct slice key,
+                            enum lock_mode mode, bool is_write);
+/* Sets first_ts of a hold that has been judged, unless it is set. */
+void lock_note_version(struct lock_hold *h);
 /* The strongest mode in which the owner's transaction has the lock, in this run or an earlier one. */
 enum lock_mode lock_mode_of_txn(const struct lock *l, const struct lock_owner *o);
 /* B9: enters a lock that the owner has had since request `seq` without the table, whoever holds

@@ -750,6 +750,7 @@ struct status *part_lock(struct fiber *f, struct part *p, struct work *w, uint64
         }
     }
     lock_note(h, mode, seq);
+    lock_note_version(h);
     lock_history_note(&p->kept.history, p->env->loop, lock_owner_txn(&w->owner), key, mode);
     TRY(kept_await_hand_over(f, w)); /* The record does not have this lock. */
     if (w->owner.first_run != 0 && !state_holds(p->state, key)) { /* after a split */

@@ -275,6 +275,14 @@ static struct status *has_moved(struct reading *rd, struct slice pk, bool *out)
                : NULL;
 }
 
+/* M7: the transaction has had the row locked since the version of the snapshot, so no later version has
+ * changed a key. FOR KEY SHARE then returns that version, as it did in an earlier run. */
+static bool has_kept_its_key(const struct reading *rd, const struct lock_hold *h)
+{
+    return rd->fr->lock == LOCK_KEY_SHARE && rd->fr->lock_wait != LOCK_WAIT_WRITERS &&
+           rd->work->isolation != SHERD__V1__ISOLATION__SERIALIZABLE && h->first_ts <= rd->ts + 1;
+}
+
 /* How to ask for the lock of a row. LOCK_WAIT_WRITERS does not wait for who has only locked it. */
 static enum lock_wait wait_for_row(const struct reading *rd, struct slice pk)
 {
@@ -337,8 +345,8 @@ static struct status *lock_rows(struct fiber *f, struct reading *rd, struct batc
             rd->is_refused = true; /* V3 */
             return NULL;
         }
-        bool is_newer =
-            keep && work_find(rd->work, rd->chunk.pks[at]) == NULL && h->newest_ts > rd->ts;
+        bool is_newer = keep && work_find(rd->work, rd->chunk.pks[at]) == NULL &&
+                        h->newest_ts > rd->ts && !has_kept_its_key(rd, h);
         if (is_newer && rd->is_claim) {
             TRY(claim_changed(f, rd, b, at, &keep));
             if (!keep) {

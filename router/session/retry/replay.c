@@ -344,8 +344,14 @@ struct status *replay_statement_text(struct session *s, struct slice *io_text)
 void replay_savepoint(struct session *s, enum replay_kind kind, uint64_t id)
 {
     struct replay_step *x = add_step(s, kind);
-    if (x != NULL) {
-        x->savepoint = id;
+    if (x == NULL) {
+        return;
+    }
+    x->savepoint = id;
+    bool is_behind = false;
+    for (struct replay_step *y = s->replay.first; kind == REPLAY_ROLLBACK_TO && y != x; y = y->next) {
+        y->is_undone |= is_behind;
+        is_behind |= y->kind == REPLAY_SAVEPOINT && y->savepoint == id;
     }
 }
 
@@ -416,6 +422,7 @@ void replay_rewind(struct session *s, struct replay_step *x)
 void replay_statement_ends(struct session *s)
 {
     if (s->replay.drawing != NULL) {
+        s->replay.drawing->uses_random |= has_random_moved(s);
         s->replay.random = s->random;
     }
     replay_rewind(s, NULL);
@@ -581,6 +588,16 @@ static struct status *check_step(struct fiber *f, struct session *s,
     return *out_differs ? replay_differs() : NULL;
 }
 
+/* What a step has read is as true as it was if the snapshots stay. If nothing else is left of it either, it
+ * is not run again, since it would wait for the rows that it has given back. */
+static bool has_left_nothing(const struct session *s, const struct replay_step *x)
+{
+    return x->is_undone && s->replay.is_lost && txn_runs_keep_locks(s->replay.runs) &&
+           (x->kind == REPLAY_PLAN || x->kind == REPLAY_CALL) && x->cursor == NULL &&
+           !x->uses_random && x->drawn_count == 0 && s->descriptors.n == 0 &&
+           digest_eq(&x->effects, &(struct digest){0});
+}
+
 static struct status *run_steps(struct fiber *f, struct session *s,
                                 const struct settings_image *present,
                                 struct replayed_portals *portals, bool *out_differs)
@@ -599,7 +616,9 @@ static struct status *run_steps(struct fiber *f, struct session *s,
             settings_restore(s, settings);
             in_force = settings;
         }
-        TRY(check_step(f, s, portals, x, out_differs));
+        if (!has_left_nothing(s, x)) {
+            TRY(check_step(f, s, portals, x, out_differs));
+        }
         replay_cursors_after(s, portals, x);
     }
     *out_differs = !advisory_has_all(s);

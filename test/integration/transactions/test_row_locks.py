@@ -206,6 +206,23 @@ def same_results(c):
     check(query(t.other, "SELECT id, v FROM jobs WHERE v > 0 ORDER BY id"), [(2, 1), (40, 10)], "the work")
 
 
+def changed_since(c):
+    """Others have changed a row under FOR KEY SHARE, and hold one that was given back. Neither disturbs the replay."""
+    t = Table(c, "since")
+    holders = [t.begin("SET LOCAL statement_timeout = '20s'", "SELECT v FROM since WHERE id = 21 FOR KEY SHARE", "SAVEPOINT s",
+                       "UPDATE since SET v = v + 1 WHERE id = 22 RETURNING v", "ROLLBACK TO s", level=level)
+               for level in LEVELS[:2]]
+    query(t.other, "UPDATE since SET v = 5 WHERE id IN (21, 22)")
+    rival = t.begin(t.lock(22))
+    for row in (10, 11):
+        t.split(row)
+        for i, holder in enumerate(holders):
+            query(holder, f"UPDATE since SET v = v + 1 WHERE id = {30 + i}")
+    for conn in (*holders, rival):
+        query(conn, "COMMIT")
+    check(query(t.other, "SELECT id, v FROM since WHERE v > 0 ORDER BY id"), [(21, 5), (22, 5), (30, 2), (31, 2)], "the rows")
+
+
 def replay_after_conflict(c):
     """The waiter does not get the row between two runs, whether a statement or the commit has failed."""
     t = Table(c, "rerun")
@@ -262,7 +279,7 @@ def crash(c):
 
 
 CASES = (leader_moves, split_and_merge, released, deleted_row, order_of_waiters, deadlock, same_results,
-         replay_after_conflict, resharding, graceful_stop, crash)
+         changed_since, replay_after_conflict, resharding, graceful_stop, crash)
 
 
 def main():
