@@ -99,11 +99,37 @@ static bool is_live(const struct work *w, const struct lock_hold *h)
 
 /* Existence was judged on the newest version: that is what validation has to find unchanged (W3).
  */
-static void read_point(struct writing *wr, const struct lock_hold *h)
+static void read_point(struct writing *wr, struct slice key, uint64_t newest_ts)
 {
-    struct key_span point = {.start = h->lock->node.key, .is_point = true};
-    work_read_span(wr->w, &point, h->newest_ts > wr->w->start ? h->newest_ts : wr->w->start, false);
-    wr->answer.newest = h->newest_ts; /* W12 */
+    struct key_span point = {.start = key, .is_point = true};
+    work_read_span(wr->w, &point, newest_ts > wr->w->start ? newest_ts : wr->w->start, false);
+    wr->answer.newest = newest_ts; /* W12 */
+}
+
+static void meet_duplicate(struct writing *wr, const Sherd__V1__KeyOp *op, uint32_t index,
+                           uint64_t newest_ts)
+{
+    read_point(wr, slice_make(op->key.data, op->key.len), newest_ts);
+    if (op->skip_conflict) {
+        skip_op(wr, index);
+    } else {
+        fail_op(wr, index);
+    }
+}
+
+/* An insert does not wait for transactions that have only locked a row with its key, as every new
+ * child of that row does. *out_ts: the row's version, or 0 if the insert has to take the lock. */
+static struct status *find_locked_duplicate(struct part *p, const struct work *w, struct slice key,
+                                            uint64_t *out_ts)
+{
+    struct mvcc_top top;
+    if (!lock_is_wanted(&p->locks, key) || lock_has_writer(&p->locks, key) || part_has_large(p)) {
+        return NULL;
+    }
+    TRY(part_check_open(p, w));
+    TRY(mvcc_top(part_walk_view(p, w), key, &p->scratch, &top));
+    *out_ts = top.is_found && !top.version.is_tombstone ? top.version.ts : 0;
+    return NULL;
 }
 
 /* A turn's share of the stored keys from *io_start on, which is empty at the end. */
@@ -200,6 +226,15 @@ static struct status *do_op(struct writing *wr, const Sherd__V1__KeyOp *op, uint
     if (op->kind == SHERD__V1__OP_KIND__OP_ABSENT) {
         return check_absent(wr, op, index);
     }
+    uint64_t duplicate_ts = 0;
+    if (op->kind == SHERD__V1__OP_KIND__OP_INSERT) {
+        TRY(find_locked_duplicate(p, w, key, &duplicate_ts));
+    }
+    if (duplicate_ts != 0) {
+        w->newest_seen = duplicate_ts > w->newest_seen ? duplicate_ts : w->newest_seen;
+        meet_duplicate(wr, op, index, duplicate_ts);
+        return NULL;
+    }
     struct lock_hold *h = lock_hold_of(&p->locks, &w->owner, key);
     bool is_new = h == NULL;
     uint64_t seen = release_before_upgrade(wr, h, op_mode(op));
@@ -237,14 +272,9 @@ static struct status *do_op(struct writing *wr, const Sherd__V1__KeyOp *op, uint
     switch (op->kind) {
     case SHERD__V1__OP_KIND__OP_INSERT:
         if (is_live(w, h)) {
-            read_point(wr, h);
-            if (op->skip_conflict) {
-                skip_op(wr, index);
-                if (is_new) {
-                    lock_release(&p->locks, h);
-                }
-            } else {
-                fail_op(wr, index);
+            meet_duplicate(wr, op, index, h->newest_ts);
+            if (op->skip_conflict && is_new) {
+                lock_release(&p->locks, h);
             }
         } else if (part_is_conflict(w, h)) {
             conflict_op(wr, index, h); /* W2: a tombstone newer than the snapshot */
@@ -254,7 +284,7 @@ static struct status *do_op(struct writing *wr, const Sherd__V1__KeyOp *op, uint
         return NULL;
     case SHERD__V1__OP_KIND__OP_EXISTS:
         if (!is_live(w, h)) {
-            read_point(wr, h); /* the lock goes with ROLLBACK TO */
+            read_point(wr, key, h->newest_ts); /* the lock goes with ROLLBACK TO */
             fail_op(wr, index);
         }
         return NULL;
