@@ -367,6 +367,10 @@ static struct status *lock_rows(struct fiber *f, struct reading *rd, struct batc
                 }
                 return NULL;
             }
+            if (!h->newest_live) { /* Whoever inserts the key again is not to wait. */
+                lock_undo_one(&rd->p->locks, h, seq - 1);
+                continue;
+            }
             TRY(judge_again(f, rd, b, at, &keep));
             if (keep && rd->fr->is_joined && h->newest_ts > changed) {
                 changed = h->newest_ts;
