@@ -44,6 +44,13 @@ def holders_pass_their_waiters_without_waiting(step, me, others, planned):
     return me.is_awaited and "try" in step.tags and bool(step.tags & {"table", "advisory"})
 
 
+def a_declined_batch_begins_again(step, me, others, planned):
+    """A forwarded batch that comes to a statement which only its own node can run is rolled back, and runs there from the start.
+    Whoever has waited for it gets in between. Its client has seen nothing yet."""
+    return "request" in step.tags and any(other.forwards and other.link.status == "I" and other.step and "batch" in other.step.tags and
+                                          other.step.tags & {"run_committing", "advisory", "table", "setting"} for other in others)
+
+
 # ---- keys ----
 
 

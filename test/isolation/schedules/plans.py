@@ -143,6 +143,12 @@ class Drawing:
         return step(f"LOCK {table}# IN {TABLE_MODES[mode]} MODE{' NOWAIT' * may_try}", tags, locks=rows_of(table),
                     uses=[(table, mode)] * (mode <= 2))
 
+    def locked_read(self):
+        """Nobody can write between the lock and the read, so the two together still race with no other waiter."""
+        table, mode = self.rng.choice(self.tables), self.rng.choice(TABLE_MODES[4:])
+        locking = step(f"LOCK {table}# IN {mode} MODE", "table request strong", locks=rows_of(table))
+        return locking._replace(sql=(*locking.sql, f"SELECT * FROM {table}# ORDER BY id"), uses=frozenset([(table, 0)]))
+
     def advisory_lock(self, may_try):
         key, shared = self.rng.choice(self.keys), self.rng.choice(("", "_shared"))
         is_session = self.chance(self.session_lock_share)
@@ -154,7 +160,7 @@ class Drawing:
         return step(f"SELECT pg_{name}{shared}(#, {key})", tags + " advisory", locks=[("advisory", key)])
 
     def setting(self):
-        return step(f"SET LOCAL {self.rng.choice(SETTINGS)}")
+        return step(f"SET LOCAL {self.rng.choice(SETTINGS)}", "setting")
 
     def read_under_settings(self):
         return step(f"SELECT {', '.join(UNDER_SETTINGS)} FROM parent# ORDER BY id LIMIT 1", reads=rows_of("parent"), uses=[("parent", 0)])
@@ -170,12 +176,12 @@ class Drawing:
 
     # ---- steps and transactions ----
 
-    def batch(self, is_in_block):
+    def batch(self, is_in_block, parts=None):
         forms = ("string", "string", "pipeline", "do", "run", "run_catching") + ("block", "run_committing") * (not is_in_block)
         form = self.rng.choice(forms)
-        if not is_in_block and self.chance(0.5):  # Only reads and writes of rows are forwarded.
+        if parts is None and not is_in_block and self.chance(0.5):  # Only reads and writes of rows are forwarded.
             parts = [self.update(False) for _ in range(self.rng.randint(1, 3))]
-        else:
+        elif parts is None:
             parts = [self.statement(i == 0, is_in_block or form != "pipeline") for i in range(self.rng.randint(2, 3))]
         if self.has_settings and form in ("string", "pipeline", "block"):
             parts = [self.setting(), *parts, self.read_under_settings()]
@@ -221,18 +227,37 @@ class Drawing:
         self.keys = keys
         return [BEGIN, *steps, COMMIT]
 
+    # ---- the shapes of plans; each returns the number of sessions, and the entries ----
+
+    def interleave(self, queues):
+        order = [session for session, queue in enumerate(queues) for _ in queue]
+        self.rng.shuffle(order)
+        return len(queues), [(session, queues[session].pop(0)) for session in order]
+
+    def strangers(self):
+        return self.interleave([[s for _ in range(self.rng.choice((1, 1, 2))) for s in self.transaction()]
+                                for _ in range(self.rng.choice((2, 2, 3, 3, 4)))])
+
+    def workers(self):
+        """They all run the same transaction, as those of an application do."""
+        transaction = self.ordered_transaction()
+        return self.interleave([transaction * self.rng.choice((1, 2)) for _ in range(4)])
+
+    def chain(self):
+        """A session holds a row, a batch waits for it in mid-run, and a third session comes for what the batch holds."""
+        self.keys, self.has_settings = [self.rng.choice((KEYS[0], KEYS[2]))], False
+        held = self.update(False)
+        table = held.writes[0][0]
+        batch = self.batch(False, [self.update(False), held])
+        self.tables = (table,)
+        last = self.locked_read() if "table_lock" not in self.without and self.chance(0.8) else self.statement()
+        queues = [BEGIN, held, COMMIT], [batch], [BEGIN, last, self.read(False), COMMIT]
+        return len(queues), [(session, s) for session, queue in enumerate(queues) for s in queue]
+
     def plan(self, nodes):
         rng = self.rng
-        shared = self.chance(0.12)  # The workers of an application all run the same transaction, again and again.
-        count = 4 if shared else rng.choice((2, 2, 3, 3, 4))
-        if shared:
-            transaction = self.ordered_transaction()
-            queues = [transaction * rng.choice((1, 2)) for _ in range(count)]
-        else:
-            queues = [[s for _ in range(rng.choice((1, 1, 2))) for s in self.transaction()] for _ in range(count)]
-        order = [session for session, queue in enumerate(queues) for _ in queue]
-        rng.shuffle(order)
-        entries = [(session, queues[session].pop(0)) for session in order]
+        shape, ends_late = rng.choices(((self.strangers, 0.4), (self.workers, 0.8), (self.chain, 1)), (0.76, 0.12, 0.12))[0]
+        count, entries = shape()
         events = [Event(rng.choice(MOVES), *self.row()) for _ in range(rng.choice((0, 0, 0, 0, 1, 1)))]
         for event in [e for e in events if "moves" not in self.without]:
             entries.insert(rng.randint(len(entries) // 4, len(entries) * 3 // 4), (None, event))
@@ -241,7 +266,7 @@ class Drawing:
         first = rng.randrange(nodes)
         sessions = tuple(((first + i) % nodes, "always" if self.chance(0.6) and "forwarding" not in self.without else "off",
                           rng.choice(("always", "off", "off"))) for i in range(count))
-        return Plan(self.layout, sessions, tuple(entries), self.chance(0.8 if shared else 0.4))
+        return Plan(self.layout, sessions, tuple(entries), self.chance(ends_late))
 
 
 def draw(seed, nodes, without=()):

@@ -26,8 +26,8 @@ class Line(NamedTuple):
 
 
 class Session:
-    def __init__(self, link):
-        self.link = link
+    def __init__(self, link, forwards):
+        self.link, self.forwards = link, forwards
         self.step = None  # under way
         self.has_session_locks = self.is_awaited = False
         self.ever_written = set()
@@ -181,8 +181,8 @@ class Recorder:
 
     async def record(self, plan):
         """Returns the lines. A deadlock is the last one, because the two systems choose its victim differently."""
-        self.sessions, self.lines = [Session(link) for link in self.links[:len(plan.sessions)]], []
-        self.number = self.numbers[plan.layout]
+        self.sessions = [Session(link, forwards == "always") for link, (_, forwards, _) in zip(self.links, plan.sessions)]
+        self.lines, self.number = [], self.numbers[plan.layout]
         await self.control.rows(RESET.replace("#", str(self.number)))
         planned = {plan.layout}.union(*(step.tags | step.locks for session, step in plan.entries if session is not None))
         left = list(plan.entries)
