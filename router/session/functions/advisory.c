@@ -352,9 +352,25 @@ static struct status *ask(struct fiber *f, struct session *s, struct schema_wait
     bool was_victim = w->is_victim;
     uint64_t asked_at = ++s->router->schema_wait_counter;
     w->is_victim = w->has_news = false;
+    /* A cancel or a timeout waits a while for the answer. Without it the router would have to claim,
+     * and all of its waiters would lose their places. */
+    bool is_masked = s->router->advisory->term != 0;
+    uint64_t outer = 0;
+    if (is_masked) {
+        fiber_mask(f);
+        outer = fiber_set_deadline(f, loop_clock_ns(s->router->loop) + ms_to_ns(RELEASE_MS));
+    }
     struct status *st =
         request(f, s->router, SHERD__V1__ADVISORY_ACTION__ADVISORY_LOCK, &lock, 1, a, &reply);
-    if (st == NULL) {
+    if (is_masked) {
+        fiber_set_deadline(f, outer);
+        fiber_unmask(f);
+    }
+    if (is_masked && status_is(st, STATUS_TIMEOUT)) {
+        status_free(st);
+        st = NULL;
+        *out_pause_ms = 0;
+    } else if (st == NULL) {
         *out_got = reply->answer == SHERD__V1__ADVISORY_ANSWER__ADVISORY_DONE;
         bool is_settling = reply->answer == SHERD__V1__ADVISORY_ANSWER__ADVISORY_SETTLING;
         *out_pause_ms = is_settling ? SETTLING_MS : ASK_MS;
