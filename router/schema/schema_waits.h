@@ -33,6 +33,10 @@ struct schema_wait {
     int njobs;
     uint32_t table_id; /* for pg_locks: the lock that a statement waits for; or 0 */
     enum table_mode mode;
+    /* Of a statement that waits to use tables: table_users_queue(). */
+    const struct plan_dep *deps;
+    int ndeps;
+    uint64_t place, lease_gaps;
     struct schema_holder *holders; /* set by the waiter: transactions whose end is waited for */
     int nholders;
     /* Of a waiter that learns its holders only by asking, as for an advisory lock: the router's

@@ -20,14 +20,25 @@
 
 /* ---- of one transaction ---- */
 
-void table_users_blockers(struct router *r, const struct txn *t, const struct catalog *c,
-                          const struct plan_dep *deps, int ndeps, struct lock_blockers *out)
+void table_users_queue(struct schema_wait *w, const struct plan_dep *deps, int ndeps)
+{
+    w->deps = deps;
+    w->ndeps = ndeps;
+    w->place = meta_revision(w->router->meta);
+    w->lease_gaps = w->router->lease_gaps;
+}
+
+void table_users_blockers(struct router *r, const struct txn *t, const struct schema_wait *w,
+                          const struct catalog *c, const struct plan_dep *deps, int ndeps,
+                          struct lock_blockers *out)
 {
     out->njobs = 0;
     if (lock_queue_is_empty(r)) {
         return;
     }
-    struct lock_asker asker = {.txn = t, .since = UINT64_MAX};
+    /* A router that was taken for dead has not been asked by the requests that came meanwhile. */
+    bool has_place = w != NULL && w->lease_gaps == catalog_lease_gaps(r);
+    struct lock_asker asker = {.txn = t, .since = has_place ? w->place + 1 : UINT64_MAX};
     bool cannot_write = t->options.implicit || t->options.read_only;
     for (int i = 0; i < ndeps; i++) {
         cannot_write &= deps[i].mode == TABLE_ACCESS_SHARE;
@@ -199,9 +210,45 @@ static bool has_used_any(const struct txn *t, const Sherd__V1__UsersRequest *q)
     return false;
 }
 
-static void collect_own(const struct router *r, const struct txn *but,
-                        const Sherd__V1__UsersRequest *q, struct census *out)
+static bool wants_any(const struct schema_wait *w, const Sherd__V1__UsersRequest *q)
 {
+    for (size_t i = 0; i < q->n_tables; i++) {
+        unsigned modes = i < q->n_modes ? q->modes[i] : ~0U;
+        for (int k = 0; k < w->ndeps; k++) {
+            if (w->deps[k].id == q->tables[i] && (mode_bit(w->deps[k].mode) & modes) != 0) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+/* See table_users_queue(). A statement whose turn has come may not have woken yet. */
+static void collect_waiting(struct router *r, const struct txn *but,
+                            const Sherd__V1__UsersRequest *q, struct holders *out)
+{
+    LIST_FOREACH(it, &r->schema_waits)
+    {
+        struct schema_wait *w = LIST_ITEM(it, struct schema_wait, link);
+        if (w->txn == but || w->place >= q->revision || !wants_any(w, q)) {
+            continue;
+        }
+        struct lock_blockers blockers;
+        struct catalog *c = catalog_current(r->catalog);
+        table_users_blockers(r, w->txn, w, c, w->deps, w->ndeps, &blockers);
+        catalog_unref(c);
+        if (blockers.njobs == 0 && q->below_version == 0) {
+            add_holder(out, r->incarnation, w->txn->counter);
+        } else {
+            w->place = q->revision;
+        }
+    }
+}
+
+static void collect_own(struct router *r, const struct txn *but, const Sherd__V1__UsersRequest *q,
+                        struct census *out)
+{
+    collect_waiting(r, but, q, &out->users);
     LIST_FOREACH(it, &r->txns)
     {
         const struct txn *t = LIST_ITEM(it, struct txn, link);

@@ -33,9 +33,16 @@
 /* A router that does not answer and has sent no heartbeat for so long is taken for dead. */
 #define ROUTER_SILENCE_MS 3000
 
-/* The jobs of others whose locks keep t from using the tables of `deps`. */
-void table_users_blockers(struct router *r, const struct txn *t, const struct catalog *c,
-                          const struct plan_dep *deps, int ndeps, struct lock_blockers *out);
+struct schema_wait;
+
+/* The jobs of others whose locks keep t from using the tables of `deps`. w: its wait, or NULL. */
+void table_users_blockers(struct router *r, const struct txn *t, const struct schema_wait *w,
+                          const struct catalog *c, const struct plan_dep *deps, int ndeps,
+                          struct lock_blockers *out);
+/* Gives a wait that has just begun its place in the lock queue: it ignores later requests. Only this
+ * router knows the place. So it tells each later request that the statement is a user, or else moves
+ * the place behind that request. */
+void table_users_queue(struct schema_wait *w, const struct plan_dep *deps, int ndeps);
 /* Notes them as used. own (may be NULL): tables that it has made are nobody else's. */
 void table_users_note(struct txn *t, const struct schema_txn *own, const struct catalog *c,
                       const struct plan_dep *deps, int ndeps);

@@ -14,7 +14,8 @@
 #define LOOK_AGAIN_MS 100 /* The end of a lock wakes the statement earlier. */
 
 /* One look, which does not park. It sets out->njobs if there are locks to wait for. */
-static struct status *look(struct session *s, const struct plan *p, struct lock_blockers *out)
+static struct status *look(struct session *s, const struct plan *p, const struct schema_wait *w,
+                           struct lock_blockers *out)
 {
     const struct plan_dep *deps;
     int n = plan_deps(p, &deps);
@@ -22,7 +23,7 @@ static struct status *look(struct session *s, const struct plan *p, struct lock_
     struct status *st = table_users_check(s->txn, s->schema, c, deps, n);
     out->njobs = 0;
     if (st == NULL) {
-        table_users_blockers(s->router, s->txn, c, deps, n, out);
+        table_users_blockers(s->router, s->txn, w, c, deps, n, out);
     }
     if (st == NULL && out->njobs == 0) {
         if (plan_is_same(p, c)) {
@@ -56,7 +57,7 @@ struct status *session_statement_begin(struct fiber *f, struct session *s, const
         return is_old ? status_new(MOVED, "a table of the statement has been changed") : denied;
     }
     struct lock_blockers blockers;
-    struct status *st = look(s, p, &blockers);
+    struct status *st = look(s, p, NULL, &blockers);
     if (blockers.njobs == 0) {
         return st;
     }
@@ -64,11 +65,14 @@ struct status *session_statement_begin(struct fiber *f, struct session *s, const
     struct schema_wait w;
     schema_wait_begin(&w, s->router, s->txn, settings_values(s)->lock_timeout_ms);
     w.session = s->id;
+    const struct plan_dep *deps;
+    int ndeps = plan_deps(p, &deps);
+    table_users_queue(&w, deps, ndeps);
     while (st == NULL && blockers.njobs > 0) {
         schema_wait_behind(&w, &blockers);
         st = schema_wait_pause(f, &w, LOOK_AGAIN_MS);
         if (st == NULL) {
-            st = look(s, p, &blockers);
+            st = look(s, p, &w, &blockers);
         }
     }
     schema_wait_end(&w);

@@ -130,7 +130,7 @@ static struct status *find_tables(struct large_store *s)
     if (txn_as_of(s->txn) != 0) {
         return NULL;
     }
-    table_users_blockers(s->router, s->txn, c, deps, LARGE_TABLE_COUNT, &blockers);
+    table_users_blockers(s->router, s->txn, NULL, c, deps, LARGE_TABLE_COUNT, &blockers);
     if (blockers.njobs > 0) {
         return status_sql(INVALID, "55006", "a database with large objects is being dropped");
     }

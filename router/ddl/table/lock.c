@@ -183,7 +183,7 @@ static struct plan_dep *deps_of(struct ddl *d, const Sherd__V1__TableDesc *const
 
 /* One look, which does not park. It notes the use unless it finds blockers. */
 static struct status *try_use(struct ddl *d, const struct plan_dep *deps, int n,
-                              struct lock_blockers *out)
+                              const struct schema_wait *w, struct lock_blockers *out)
 {
     struct catalog *now = schema_catalog(d->schema);
     bool is_same = true;
@@ -191,7 +191,7 @@ static struct status *try_use(struct ddl *d, const struct plan_dep *deps, int n,
         const Sherd__V1__TableDesc *t = catalog_table_by_id(now, deps[i].id);
         is_same &= t != NULL && t->version == deps[i].version;
     }
-    table_users_blockers(d->router, d->x->txn, now, deps, n, out);
+    table_users_blockers(d->router, d->x->txn, w, now, deps, n, out);
     if (is_same && out->njobs == 0) {
         table_users_note(d->x->txn, d->schema, now, deps, n);
     }
@@ -204,16 +204,17 @@ static struct status *try_use(struct ddl *d, const struct plan_dep *deps, int n,
 static struct status *use_tables(struct ddl *d, const struct plan_dep *deps, int n, bool nowait)
 {
     struct lock_blockers blockers;
-    struct status *st = try_use(d, deps, n, &blockers);
+    struct status *st = try_use(d, deps, n, NULL, &blockers);
     if (nowait && blockers.njobs > 0) { /* The cache may still have a lock that has been released. */
         TRY(meta_refresh(d->f, router_meta(d->router)));
-        st = try_use(d, deps, n, &blockers);
+        st = try_use(d, deps, n, NULL, &blockers);
     }
     if (blockers.njobs == 0) {
         return st;
     }
     struct schema_wait w;
     schema_wait_begin(&w, d->router, d->x->txn, schema_patience(d->schema));
+    table_users_queue(&w, deps, n);
     while (st == NULL && blockers.njobs > 0) {
         if (nowait && schema_blockers_last(d->f, d->router, &blockers)) {
             st = status_sql(UNAVAILABLE, "55P03", "could not obtain lock on relation \"%s\"",
@@ -222,7 +223,7 @@ static struct status *use_tables(struct ddl *d, const struct plan_dep *deps, int
         }
         schema_wait_behind(&w, &blockers);
         st = schema_wait_pause(d->f, &w, LOOK_AGAIN_MS);
-        st = st != NULL ? st : try_use(d, deps, n, &blockers);
+        st = st != NULL ? st : try_use(d, deps, n, &w, &blockers);
     }
     schema_wait_end(&w);
     return st;

@@ -390,10 +390,19 @@ struct status *schema_wait_pause(struct fiber *f, struct schema_wait *w, uint64_
     return fiber_sleep(f, ms_to_ns(ms));
 }
 
-void table_users_blockers(struct router *r, const struct txn *t, const struct catalog *c,
-                          const struct plan_dep *deps, int ndeps, struct lock_blockers *out)
+void table_users_queue(struct schema_wait *w, const struct plan_dep *deps, int ndeps)
+{
+    (void)w;
+    (void)deps;
+    (void)ndeps;
+}
+
+void table_users_blockers(struct router *r, const struct txn *t, const struct schema_wait *w,
+                          const struct catalog *c, const struct plan_dep *deps, int ndeps,
+                          struct lock_blockers *out)
 {
     (void)r;
+    (void)w;
     (void)t;
     (void)c;
     (void)deps;
