@@ -39,6 +39,12 @@ CASES = {
         C: SELECT id FROM parent# WHERE id = 2 FOR UPDATE NOWAIT
         B: ROLLBACK TO s -- undo
         B: COMMIT""",
+    "a statement that waits for a table goes before a later LOCK TABLE": """
+        A: BEGIN; LOCK parent# IN EXCLUSIVE MODE
+        B: BEGIN; UPDATE parent# SET v = 1 WHERE id = 1
+        C: BEGIN; LOCK parent#; SELECT v FROM parent# WHERE id = 1
+        A: COMMIT
+        B: COMMIT""",
     "lock_timeout can change within a transaction": """
         A: BEGIN; UPDATE parent# SET v = 1 WHERE id = 1
         B: BEGIN; UPDATE parent# SET v = 2 WHERE id = 2

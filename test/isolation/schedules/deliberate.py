@@ -7,7 +7,8 @@ Two more differences are allowed for in replay.py:
 
 - The victim of a deadlock is the youngest transaction, and not the one whose timer expires first. So a deadlock only has to be found
   and broken, and it ends the schedule.
-- A forwarded batch that is cancelled answers with its error alone, because its results travel only when it has ended.
+- A forwarded batch that is cancelled answers with its error alone, and is not left in a failed block if it began with BEGIN. Its
+  results travel only when it has ended.
 """
 
 # ---- table locks ----
@@ -32,11 +33,12 @@ def table_queues_are_not_reordered(step, me, others, planned):
     return "strong" in planned and is_queue and bool(step.uses or "table" in step.tags)
 
 
-def waiting_statements_have_no_place(step, me, others, planned):
-    """A statement that waits for one of the three weak modes is known only to its own node, so a later LOCK TABLE can get the table
-    first. Queueing it would cost each such statement a write of the metadata."""
-    is_locked = any("strong" in other.tags for other in others)
-    return "strong" in step.tags and is_locked and any(other.step and other.step.uses for other in others)
+def holders_and_sharers_pass_waiting_statements(step, me, others, planned):
+    """A statement that waits for one of the three weak modes is known only to its own node, which saves a write of the metadata. It
+    loses its place to a request that need not wait for the present holder: a second SHARE, or one of that holder itself."""
+    may_pass = "share" in step.tags or "batch" in step.tags or "strong" in me.tags or me.is_awaited
+    is_locked = any("strong" in session.tags for session in (me, *others))
+    return "strong" in step.tags and may_pass and is_locked and any(other.step and other.step.uses for other in others)
 
 
 def holders_pass_their_waiters_without_waiting(step, me, others, planned):
@@ -101,8 +103,9 @@ def rollback_to_wakes_all_waiters(step, me, others, planned):
 
 def a_waiter_waits_for_all_holders_at_once(step, me, others, planned):
     """PostgreSQL waits for the sharers of a row one after the other, so it sees a deadlock with a later one only when it gets there."""
-    wanted = {resource for other in others if other.step and "table" not in other.step.tags for resource in other.step.locks}
-    return bool(step.locks) and "try" not in step.tags and not me.is_awaited and any(r[0] != "advisory" for r in wanted & me.locks)
+    wanted = {r for other in others if other.step and "table" not in other.step.tags for r in other.step.locks if r[0] != "advisory"}
+    is_hidden = not me.is_awaited or sum(bool(step.locks & other.locks) for other in others) > 1
+    return bool(step.locks and wanted & me.locks) and "try" not in step.tags and is_hidden
 
 
 RULES = [rule for rule in list(globals().values()) if callable(rule)]

@@ -146,7 +146,7 @@ class Drawing:
     def locked_read(self):
         """Nobody can write between the lock and the read, so the two together still race with no other waiter."""
         table, mode = self.rng.choice(self.tables), self.rng.choice(TABLE_MODES[4:])
-        locking = step(f"LOCK {table}# IN {mode} MODE", "table request strong", locks=rows_of(table))
+        locking = step(f"LOCK {table}# IN {mode} MODE", f"table request strong {'share' * (mode == 'SHARE')}", locks=rows_of(table))
         return locking._replace(sql=(*locking.sql, f"SELECT * FROM {table}# ORDER BY id"), uses=frozenset([(table, 0)]))
 
     def advisory_lock(self, may_try):

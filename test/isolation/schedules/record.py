@@ -151,6 +151,8 @@ class Recorder:
             await self.cancel(session)
             await me.link.future
             await self.note(session, CANCEL)
+            if "block" in step.tags and not self.lines[-1].deadlocked:
+                await self.take(session, ROLLBACK)
         elif len(self.lines[-1].waits) > 2:
             self.lines.append(Line(None, Event("linger"), {}, self.lines[-1].waits))
 
