@@ -143,7 +143,10 @@ static const struct held_shard *find_held(struct txn_runs *runs, uint64_t shard_
 static bool have_keys_moved(struct txn_runs *runs, const struct txn *t)
 {
     uint64_t revision = meta_revision(runs->router->meta);
-    for (int i = 0; i < runs->held_count && revision != runs->map_revision; i++) {
+    if (runs->held == NULL || revision == runs->map_revision) {
+        return runs->have_keys_moved;
+    }
+    for (int i = 0; i < runs->held_count; i++) {
         runs->have_keys_moved |= txn_map_epoch(t, runs->held[i].shard_id) != runs->held[i].epoch;
     }
     runs->map_revision = revision;
