@@ -26,6 +26,7 @@
 
 #include "base/audit.h"
 #include "base/check.h"
+#include "base/interrupt.h"
 #include "base/log.h"
 #include "base/mem.h"
 #include "peers.h"
@@ -661,7 +662,9 @@ static struct status *commit_step(struct fiber *f, struct attempt *a)
     if (x == NULL) {
         replay_may_follow(s);
     }
+    account_waive(s->account, true); /* A lack of memory would only leave the outcome unknown. */
     struct status *st = x != NULL ? schema_commit(f, x) : txn_commit(f, t);
+    account_waive(s->account, false);
     identity_after_commit(f, s);
     if (st != NULL) { /* below SERIALIZABLE nobody could change what it has locked: it was lost */
         replay_lost(s, isolation, snapshot);
