@@ -128,7 +128,8 @@ def savepoint(r, c, table):
 
 def notification(r, c, table):
     c.notifies = True
-    c.request = r.choice([["NOTIFY news"], ["BEGIN READ ONLY", "NOTIFY news", "COMMIT"], [f"SELECT pg_notify('news', ''), {r.choice(TEXTS)}"],
+    c.request = r.choice([["NOTIFY news"], ["BEGIN READ ONLY", "NOTIFY news", "COMMIT"],
+                          [f"SELECT pg_notify('news', ''), {r.choice(TEXTS)}"],
                           [f"WITH w AS (DELETE FROM {table} WHERE id = 1) SELECT pg_notify('news', '')"]])
 
 

@@ -21,14 +21,13 @@ import time
 import grpc
 
 from cluster import Cluster
-from transactions.interrupted_cases import CATALOG, REACHES, SCHEMA, generate, refill
+from transactions.interrupted_cases import CATALOG, REACHES, SCHEMA, Case, generate, refill
 from wire import Lost, Wire, fields, row
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "clients"))
 from sherd_grpc import Client  # noqa: E402
 
-# A shard of the session's own loop may be the one that lacks memory, and then it refuses the commit with 40001.
-ERRORS = {"cancel": {"57014"}, "timeout": {"57014", "25P04"}, "memory": {"53200", "40001"}, "terminate": {"57P01", "57014", "08007"}}
+ERRORS = {"cancel": {"57014"}, "timeout": {"57014", "25P04"}, "memory": {"53200"}, "terminate": {"57P01", "57014", "08007"}}
 PATIENCE_S = 30
 SYNC = (b"S", b"")
 Answer = collections.namedtuple("Answer", "error results")  # The SQLSTATE or None, and the sorted rows and tags.
@@ -291,6 +290,32 @@ def only_superusers(cluster):
     admin.close()
 
 
+def client_that_does_not_read(world):
+    """A committed statement that waits for its client outlasts a cancel, but it ends with its session."""
+    watcher, port = world.watchers[1], world.cluster.sql_port(1)
+    for event, error in ("cancel", None), ("terminate", "08007"), ("close", None):
+        client = WireClient(world.cluster, Case([], ["UPDATE plain SET s = 'sent' RETURNING repeat('x', 6000000)"]))
+        client.wire.send(*client.messages)
+        eventually("no commit", lambda: watcher.rows("SELECT s FROM plain WHERE s <> 'sent'") or None)
+        if event == "cancel":
+            client.wire.cancel(port)
+        elif event == "terminate":
+            watcher.rows(f"SELECT pg_terminate_backend({client.pid})")
+        assert event == "close" or client.answer().error == error, event
+        client.close()
+        sql = f"SELECT state FROM pg_stat_activity WHERE pid = {client.pid}"
+        eventually(f"the session outlasts its client after {event}", lambda sql=sql: watcher.rows(sql) or None)
+        watcher.rows(refill(["plain"]))
+
+
+def timeout_of_grpc_request(world):
+    client = world.connect(Case([], way="grpc"))
+    answer = client.execute(sql="INSERT INTO plain VALUES (50, 1, 'x') RETURNING pg_sleep(600)", timeout_ms=20)
+    assert answer.error == "57014", answer
+    assert not world.watchers[1].rows("SELECT FROM plain WHERE id = 50")
+    client.close()
+
+
 def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--seed", type=int, default=1)
@@ -303,6 +328,8 @@ def main():
     with Cluster(3) as cluster:
         only_superusers(cluster)
         world = World(cluster)
+        client_that_does_not_read(world)
+        timeout_of_grpc_request(world)
         while sum(tally.values()) < args.statements and number == (args.case or number) and (args.keep_going or not failures):
             sweep, wrong = Sweep(world, generate(random.Random(f"{args.seed} {number}"))), None
             try:
@@ -313,7 +340,8 @@ def main():
                 sweep.client.close()
             if wrong:
                 failures += 1
-                print(f"--seed {args.seed} --case {number}, {sweep.case.kind} at point {sweep.point}: {wrong}\n    {sweep.case}", flush=True)
+                print(f"--seed {args.seed} --case {number}, {sweep.case.kind} at point {sweep.point}: {wrong}")
+                print(f"    {sweep.case}", flush=True)
                 sweep.abandon()
             elif args.verbose:
                 case = sweep.case
