@@ -3,8 +3,8 @@
 
 #include "api/pb.h"
 #include "base/account.h"
-#include "base/interrupt.h"
 #include "base/log.h"
+#include "base/loop/interrupt.h"
 #include "keys.h"
 
 const Sherd__V1__JobDesc *meta_job_decode(struct slice value, struct arena *a)

@@ -3,7 +3,7 @@
 #define BASE_ACCOUNT_INTERNAL_H
 
 #include "base/account.h"
-#include "base/interrupt.h"
+#include "base/loop/interrupt.h"
 
 #include <stdint.h>
 

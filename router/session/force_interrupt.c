@@ -4,7 +4,7 @@
 #include "session/forward/guest.h"
 #include "session_internal.h"
 
-#include "base/interrupt.h"
+#include "base/loop/interrupt.h"
 #include "base/mem.h"
 
 #include <stdlib.h>

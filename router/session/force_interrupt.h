@@ -1,6 +1,6 @@
 /*
  * The test switch sherd.force_interrupt. It interrupts the client's next request, which is a Query or
- * the messages up to a Sync, at the point of interruption (base/interrupt.h) that
+ * the messages up to a Sync, at the point of interruption (base/loop/interrupt.h) that
  * sherd.force_interrupt_at names. Then it turns itself off.
  */
 #ifndef ROUTER_SESSION_FORCE_INTERRUPT_H

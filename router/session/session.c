@@ -26,8 +26,8 @@
 
 #include "base/audit.h"
 #include "base/check.h"
-#include "base/interrupt.h"
 #include "base/log.h"
+#include "base/loop/interrupt.h"
 #include "base/mem.h"
 #include "peers.h"
 #include "session/tenant/tenant.h"

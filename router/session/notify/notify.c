@@ -12,7 +12,7 @@
 #include "txn/txn_internal.h"
 
 #include "base/check.h"
-#include "base/interrupt.h"
+#include "base/loop/interrupt.h"
 #include "base/mem.h"
 #include "metadata/timestamps.h"
 #include "sql/array.h"

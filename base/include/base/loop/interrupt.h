@@ -8,8 +8,8 @@
  *
  * Both apply to an *owner*, an account with account_on_defect(), and to all accounts below it.
  */
-#ifndef BASE_INTERRUPT_H
-#define BASE_INTERRUPT_H
+#ifndef BASE_LOOP_INTERRUPT_H
+#define BASE_LOOP_INTERRUPT_H
 
 #include <stdbool.h>
 #include <stdint.h>
