@@ -7,6 +7,7 @@
 #include "table_changes.h"
 #include "txn/leased.h"
 #include "txn/loan.h"
+#include "txn/runs.h"
 #include "txn/txn_uses.h"
 
 #include "base/buggify.h"
@@ -192,7 +193,8 @@ static void census_deinit(struct census *c)
 
 static bool has_used_any(const struct txn *t, const Sherd__V1__UsersRequest *q)
 {
-    if (t->state != TXN_ACTIVE && t->state != TXN_COMMITTING) {
+    if (t->state != TXN_ACTIVE && t->state != TXN_COMMITTING &&
+        (t->state == TXN_COMMITTED || !txn_runs_may_replay(t->router, t))) {
         return false; /* it will not use them again */
     }
     /* A fence ends its workspaces, those too that are just being made. */
@@ -245,6 +247,28 @@ static void collect_waiting(struct router *r, const struct txn *but,
     }
 }
 
+struct kept_users {
+    const struct router *router;
+    const Sherd__V1__UsersRequest *request;
+    const struct txn *but;
+    struct holders *out;
+};
+
+/* A transaction that is between two runs has no struct txn. */
+static void collect_kept(void *ctx, uint64_t counter, const struct table_use *use)
+{
+    const struct kept_users *x = ctx;
+    const Sherd__V1__UsersRequest *q = x->request;
+    struct schema_holder id = {x->router->incarnation, counter};
+    bool counts = q->below_version == 0 && (x->but == NULL || x->but->counter != counter);
+    for (size_t i = 0; counts && i < q->n_tables; i++) {
+        unsigned modes = i < q->n_modes ? q->modes[i] : ~0U;
+        if (q->tables[i] == use->id && (use->modes & modes) != 0 && !has_holder(x->out, id)) {
+            add_holder(x->out, id.incarnation, id.counter);
+        }
+    }
+}
+
 static void collect_own(struct router *r, const struct txn *but, const Sherd__V1__UsersRequest *q,
                         struct census *out)
 {
@@ -264,6 +288,7 @@ static void collect_own(struct router *r, const struct txn *but, const Sherd__V1
             buf_put(&out->lent, &lent, sizeof(lent));
         }
     }
+    txn_runs_each_use(r, collect_kept, &(struct kept_users){r, q, but, &out->users});
     if (q->n_tables > 0 && meta_revision(r->meta) >= q->revision) {
         LIST_FOREACH(it, &r->guests)
         {

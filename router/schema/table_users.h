@@ -20,7 +20,8 @@
  *    way back. So routers also report their loans. One that is older than the request is waited for,
  *    unless its borrower has seen the request and has it without a conflicting use.
  *
- * A use is kept until the transaction ends, savepoints or not. Reads in the past are none.
+ * A use is kept until the transaction ends, savepoints or not, and through its replays (txn/runs.h).
+ * Reads in the past are none.
  *
  * Thread rule: the node's loop.
  */

@@ -31,6 +31,7 @@ struct txn_runs {
     uint64_t map_revision; /* at which the next one was determined */
     bool have_keys_moved;  /* A held shard may have been split or merged. */
     struct buf kept_in;    /* the ids of the shards that are to be told of the release */
+    struct buf uses;       /* struct table_use: those of the last run that has ended */
 };
 
 struct txn_runs *txn_runs_create(struct router *r)
@@ -74,6 +75,36 @@ void runs_begin(struct txn *t)
     runs->first = runs->first != 0 ? runs->first : t->counter;
     runs->present = t->counter;
     runs->needed_from = runs->is_keeping ? runs->needed_from : t->counter;
+    if (runs->uses.len > 0) {
+        t->use_count = t->use_cap = (int)(runs->uses.len / sizeof(*t->uses));
+        t->uses = memcpy(mem_realloc(t->uses, runs->uses.len), runs->uses.data, runs->uses.len);
+    }
+}
+
+bool txn_runs_may_replay(const struct router *r, const struct txn *t)
+{
+    LIST_FOREACH(it, &r->runs)
+    {
+        const struct txn_runs *runs = LIST_ITEM(it, struct txn_runs, link);
+        if (runs->present == t->counter) {
+            return t->state == TXN_FAILED || (runs->is_keeping && t->state != TXN_COMMITTED);
+        }
+    }
+    return false;
+}
+
+void txn_runs_each_use(const struct router *r,
+                       void (*fn)(void *ctx, uint64_t counter, const struct table_use *use),
+                       void *ctx)
+{
+    LIST_FOREACH(it, &r->runs)
+    {
+        const struct txn_runs *runs = LIST_ITEM(it, struct txn_runs, link);
+        const struct table_use *uses = (const void *)runs->uses.data;
+        for (size_t i = 0; i < runs->uses.len / sizeof(*uses); i++) {
+            fn(ctx, runs->present, &uses[i]);
+        }
+    }
 }
 
 static bool may_have_locks(const struct participant *p)
@@ -123,6 +154,10 @@ bool runs_abort(struct txn *t)
         }
     }
     runs->aborted = t->counter;
+    if (t->use_count > 0) {
+        buf_clear(&runs->uses);
+        buf_put(&runs->uses, t->uses, (size_t)t->use_count * sizeof(*t->uses));
+    }
     return runs->keeps_locks;
 }
 
@@ -348,6 +383,7 @@ void txn_runs_settle(struct txn_runs *runs, const struct txn *t)
         return;
     }
     runs->is_keeping = false;
+    buf_deinit(&runs->uses);
     forget_held(runs);
     for (size_t at = 0; at < runs->kept_in.len; at += sizeof(uint64_t)) {
         struct release *x = MEM_NEW(struct release);

@@ -26,6 +26,17 @@ struct status *txn_runs_check(struct fiber *f, struct txn_runs *runs, struct txn
 /* M3: a statement of the client has ended, and the locks of ended runs are released. t: the open run. */
 void txn_runs_settle(struct txn_runs *runs, const struct txn *t);
 
+/* ---- for schema/: the weak table locks pass from run to run too ---- */
+
+struct table_use;
+
+/* Whether t, which is no longer active, may still be replayed. */
+bool txn_runs_may_replay(const struct router *r, const struct txn *t);
+/* Calls fn with each table lock that is kept for a replay, and the counter of the latest run. */
+void txn_runs_each_use(const struct router *r,
+                       void (*fn)(void *ctx, uint64_t counter, const struct table_use *use),
+                       void *ctx);
+
 /* ---- for the files of txn/ ---- */
 
 struct participant;
