@@ -45,6 +45,11 @@ CASES = {
         C: BEGIN; LOCK parent#; SELECT v FROM parent# WHERE id = 1
         A: COMMIT
         B: COMMIT""",
+    "a replay keeps its table locks": """
+        A: BEGIN; UPDATE parent# SET v = 1 WHERE id = 1
+        B: BEGIN; LOCK parent# IN SHARE MODE; SELECT v FROM parent# WHERE id = 1
+        A: SET LOCAL sherd.force_replay = on; UPDATE parent# SET v = 2 WHERE id = 3
+        A: COMMIT""",
     "lock_timeout can change within a transaction": """
         A: BEGIN; UPDATE parent# SET v = 1 WHERE id = 1
         B: BEGIN; UPDATE parent# SET v = 2 WHERE id = 2

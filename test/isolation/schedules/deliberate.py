@@ -3,10 +3,12 @@
 Each function tells whether a step could meet its difference. Such a step is left out of the schedule, and counted. `me` is the Session
 (record.py) that would send it, and `others` are the rest. `planned` has the layout, and the tags and locks of the whole plan.
 
-Two more differences are allowed for in replay.py:
+Three more differences are allowed for in replay.py:
 
 - The victim of a deadlock is the youngest transaction, and not the one whose timer expires first. So a deadlock only has to be found
   and broken, and it ends the schedule.
+- A statement or a batch outside a transaction block begins again if its shard moves, or if it was forwarded and needs its own node.
+  A session that has waited for it can then get in first, which ends the schedule. The client has seen nothing of the first run.
 - A forwarded batch that is cancelled answers with its error alone, and is not left in a failed block if it began with BEGIN. Its
   results travel only when it has ended.
 """
@@ -46,11 +48,13 @@ def holders_pass_their_waiters_without_waiting(step, me, others, planned):
     return me.is_awaited and "try" in step.tags and bool(step.tags & {"table", "advisory"})
 
 
-def a_declined_batch_begins_again(step, me, others, planned):
-    """A forwarded batch that comes to a statement which only its own node can run is rolled back, and runs there from the start.
-    Whoever has waited for it gets in between. Its client has seen nothing yet."""
-    return "request" in step.tags and any(other.forwards and other.link.status == "I" and other.step and "batch" in other.step.tags and
-                                          other.step.tags & {"run_committing", "advisory", "table", "setting"} for other in others)
+# ---- moves ----
+
+
+def a_cancel_cannot_be_replayed(step, me, others, planned):
+    """A transaction whose shard has moved is replayed, and must give the same answers. One that has gone on after a cancel cannot, so it
+    fails with 40001. --without moves tests such transactions."""
+    return "moves" in planned and "undo" in step.tags and "57014" in me.tags
 
 
 # ---- keys ----

@@ -78,8 +78,8 @@ class Mover:
         try:
             await move
             self.counts[f"moves: {kind}"] += 1
-        except Refused as refusal:
-            self.counts[f"moves: {kind} refused {refusal}"] += 1
+        except Refused:
+            self.counts[f"moves: {kind} refused"] += 1
 
     async def move(self, kind, table, key, layout):
         """Only the leader moves if the layout rules the kind out, or while another move of the kind is under way."""

@@ -58,6 +58,7 @@ class Plan(NamedTuple):
     sessions: tuple  # for each its node, from 0, and the values of sherd.forward_calls and sherd.move_session
     entries: tuple  # (session, Step) and (None, Event)
     ends_late: bool = False  # A transaction ends only when no other session can go on, so that queues form.
+    is_moving: bool = False  # Its shards may move at any time.
 
 
 def step(sql, tags="", reads=(), locks=(), uses=(), writes=(), owns=()):
@@ -160,7 +161,7 @@ class Drawing:
         return step(f"SELECT pg_{name}{shared}(#, {key})", tags + " advisory", locks=[("advisory", key)])
 
     def setting(self):
-        return step(f"SET LOCAL {self.rng.choice(SETTINGS)}", "setting")
+        return step(f"SET LOCAL {self.rng.choice(SETTINGS)}")
 
     def read_under_settings(self):
         return step(f"SELECT {', '.join(UNDER_SETTINGS)} FROM parent# ORDER BY id LIMIT 1", reads=rows_of("parent"), uses=[("parent", 0)])
@@ -266,7 +267,7 @@ class Drawing:
         first = rng.randrange(nodes)
         sessions = tuple(((first + i) % nodes, "always" if self.chance(0.6) and "forwarding" not in self.without else "off",
                           rng.choice(("always", "off", "off"))) for i in range(count))
-        return Plan(self.layout, sessions, tuple(entries), self.chance(ends_late))
+        return Plan(self.layout, sessions, tuple(entries), self.chance(ends_late), "moves" not in self.without)
 
 
 def draw(seed, nodes, without=()):

@@ -26,15 +26,15 @@ class Line(NamedTuple):
 
 
 class Session:
-    def __init__(self, link, forwards):
-        self.link, self.forwards = link, forwards
+    def __init__(self, link):
+        self.link = link
         self.step = None  # under way
         self.has_session_locks = self.is_awaited = False
         self.ever_written = set()
         self.begin_afresh()
 
     def begin_afresh(self):
-        # What the steps of its open transaction have done:
+        # What the steps of its open transaction have done. The tags include their SQLSTATEs.
         self.tags, self.uses, self.locks, self.owns, self.inserts, self.writes = set(), set(), set(), set(), set(), ()
 
     def note_sent(self, step):
@@ -121,6 +121,7 @@ class Recorder:
         for i, s in enumerate(self.sessions):
             if s.step is not None and i not in waits:
                 answers[i], s.step = s.link.future.result(), None
+                s.tags.add(answers[i].sqlstate)
                 if answers[i].status == "I":
                     s.begin_afresh()
         if any(answer.sqlstate == "40P01" for answer in answers.values()):  # PostgreSQL sees some cycles without its timer.
@@ -158,8 +159,8 @@ class Recorder:
 
     def is_left_out(self, session, step, planned):
         me = self.sessions[session]
-        if me.link.status == "E":
-            return not step.tags & {"end", "undo"}
+        if me.link.status == "E" and not step.tags & {"end", "undo"}:
+            return True
         if me.link.status == "I" and step.is_pipeline and "table" in step.tags:  # Shrinking has dropped its BEGIN.
             return True
         others = [s for s in self.sessions if s is not me]
@@ -183,10 +184,10 @@ class Recorder:
 
     async def record(self, plan):
         """Returns the lines. A deadlock is the last one, because the two systems choose its victim differently."""
-        self.sessions = [Session(link, forwards == "always") for link, (_, forwards, _) in zip(self.links, plan.sessions)]
+        self.sessions = [Session(link) for link in self.links[:len(plan.sessions)]]
         self.lines, self.number = [], self.numbers[plan.layout]
         await self.control.rows(RESET.replace("#", str(self.number)))
-        planned = {plan.layout}.union(*(step.tags | step.locks for session, step in plan.entries if session is not None))
+        planned = {plan.layout, "moves" * plan.is_moving}.union(*(step.tags | step.locks for session, step in plan.entries if session is not None))
         left = list(plan.entries)
         while (entry := self.next_entry(left, plan.ends_late)) is not None:
             session, action = entry

@@ -21,7 +21,8 @@ LINGER_SECONDS = 0.15  # The deadlock detector looks at waits of 50 ms, and a ro
 class Difference(Exception):
     def __init__(self, kind, text):
         super().__init__(text)
-        self.kind, self.at = kind, None  # the index of the line
+        self.kind, self.is_deliberate = kind, False
+        self.at = None  # the index of the line
 
 
 def names(sessions):
@@ -131,6 +132,16 @@ class Player:
             if not await self.any_answer() and time.monotonic() > end:
                 raise Difference("deadlock", f"the deadlock of {names(line.deadlocked)} is not found")
 
+    async def is_overtaken(self, before):
+        """Whether a session outside a transaction block has begun again, and now waits for one that waited for it before this line."""
+        pairs = [(s, behind) for behind, holders in before.items() for s in holders if s in before and self.links[s].status == "I"]
+        end = time.monotonic() + self.patience
+        while (pairs := [(s, behind) for s, behind in pairs if self.links[s].is_busy]) and time.monotonic() < end:
+            waits = await self.look()
+            if any(behind in waits.get(s, ()) for s, behind in pairs):
+                return True
+        return False
+
     async def cause(self, event, tables):
         if event.kind == "linger":
             await asyncio.sleep(LINGER_SECONDS)
@@ -160,9 +171,11 @@ class Player:
         self.plan, self.patience, found = plan, patience, None
         await self.connect()
         for at, line in enumerate(lines):
+            before = lines[at - 1].waits if at else {}
             try:
-                await self.play_line(line, lines[at - 1].waits if at else {}, tables)
+                await self.play_line(line, before, tables)
             except Difference as difference:
+                difference.is_deliberate = await self.is_overtaken(before)
                 found, difference.at = difference, at
                 break
         if found or lines[-1].deadlocked:

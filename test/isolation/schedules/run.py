@@ -30,7 +30,7 @@ from server import metric  # noqa: E402
 SKIPPED = 77
 RECORDERS = 4
 WRONG_WAIT_SECONDS, WRONG_WAIT_SECONDS_AGAIN = 5, 0.7
-SHRINK_SECONDS, SHRUNK_OF_A_KIND = 60, 4
+SHRINK_SECONDS, SHRUNK_OF_A_KIND = 20, 4
 MECHANISMS = {"forwarded transactions": "sherd_forwarded_transactions_total", "leased reads": "sherd_shard_leased_reads_total",
               "session moves": "sherd_sessions_moved_total"}
 
@@ -100,6 +100,9 @@ class Run:
         except Exception as error:
             raise RuntimeError(f"the run cannot go on after this script:\n{show(plan, lines)}") from error
         self.tables[plan.layout].put_nowait(tables)
+        if difference is not None and difference.is_deliberate:
+            self.counts["ended early: a batch began again"] += 1
+            return lines, None
         return lines, difference
 
     async def shrink(self, player, plan, lines, difference):
