@@ -118,10 +118,9 @@
     X(SUBSCRIPTIONS, 8, "a subscription")                                                          \
     X(SHORT_LEASES, 9, "an early election after the loss of a leader's process")                   \
     X(KEPT_BLOCKS, 9, "keeping values of a sequence in each region")                               \
-    X(LEASE_PROMISES, 10, "a lease that follows the promises of followers")                        \
     X(KEPT_ROW_LOCKS, 10, "keeping row locks when a shard changes its leader")                     \
     X(DECLARED_LOANS, 10, "forwarding a transaction with its locks and settings")                  \
-    X(SLASH_NAMES, 10, "a name that contains a slash")                                             \
+    X(STORED_ADDRESSES, 10, "a view that casts ctid to tid")                                       \
     X(TXN_SNAPSHOTS, 10, "a snapshot of transaction ids")
 
 enum version_feature {

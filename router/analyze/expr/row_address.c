@@ -9,9 +9,6 @@
 #include "record.h"
 #include "router/router.h"
 
-/* Older nodes cannot read a view with ctid::tid. That came with the same cluster version. */
-#define FEATURE_STORED_ADDRESSES FEATURE_TXN_SNAPSHOTS
-
 /* ---- the session's functions ---- */
 
 #define FUNCTION(text)                                                                             \
