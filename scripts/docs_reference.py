@@ -25,7 +25,7 @@ STRING = r'"(?:[^"\\]|\\.)*"'
 METRIC = re.compile(rf'(?:metric_(?P<kind>counter|gauge|histogram)\w*\(|{{)\s*"(?P<name>sherd_\w+)",\s*'
                     rf'(?P<labels>(?:{STRING}|[^,"{{}};])+,)?\s*(?P<help>(?:{STRING}\s*)+)')
 LABEL = re.compile(r'(\w+)=\\"')
-SETTINGS = "SELECT name, vartype, boot_val, unit, min_val, max_val, enumvals, context FROM pg_settings"
+SETTINGS = "SELECT name, vartype, boot_val, unit, min_val, max_val, enumvals, context, extra_desc FROM pg_settings"
 COLUMNS = """SELECT nspname, relname, attname, format_type(atttypid, atttypmod)
              FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace JOIN pg_attribute ON attrelid = c.oid
              WHERE nspname IN ('pg_catalog', 'information_schema') ORDER BY relname, attnum"""
@@ -100,25 +100,38 @@ def ask_server(binaries: Path) -> dict[int, tuple[Rows, Rows]]:
 
 def settings_page(settings: Rows, mentions: Mentions) -> str:
     rows = {}
-    for name, kind, default, unit, low, high, words, context in settings:
+    for name, kind, default, unit, low, high, words, context, mark in settings:
         values = ", ".join(filter(None, words)) if words else f"{kind}, {low} to {high}" if low else kind
         who = {"user": "anybody", "internal": "nobody"}.get(context, context)
-        rows[name] = [code(default) + (f" ({unit})" if unit else ""), values, who]
+        rows[name] = [code(default) + (f" ({unit})" if unit else ""), values, who, mark or ""]
     # These are stored like settings, but pg_settings does not list them.
     parts = re.search(r"parts\[\] = \{(.*?)\}", (ROOT / "router/catalog/placement_rule.c").read_text(), re.S)
     if parts is None:
         raise Undescribed("the parts of a placement rule were not found")
     for part in re.findall(r'"(\w+)"', parts[1]):
-        rows[f"sherd.{part}"] = ["", "part of a placement rule", "superuser" if part == "oracle_region" else "owner of the database"]
+        rows[f"sherd.{part}"] = ["", "part of a placement rule", "superuser" if part == "oracle_region" else "owner of the database",
+                                 "Works."]
     for name in re.findall(r'"(plpgsql\.\w+)"', "".join(sources("router/plpgsql"))):
-        rows.setdefault(name, ["", "as in PostgreSQL", "anybody"])
+        rows.setdefault(name, ["", "as in PostgreSQL", "anybody", "Works."])
 
-    text = ("# SQL settings\n\nChange these with SET, ALTER ROLE, ALTER DATABASE or ALTER SYSTEM. Most of PostgreSQL's planner, memory and "
-            "logging settings are accepted so that applications run, and have no effect.\n\n")
+    text = ("# SQL settings\n\nChange these with SET, ALTER ROLE, ALTER DATABASE or ALTER SYSTEM. "
+            "[Settings and options](../sql/settings.md) explains the marks.\n\n")
     for title, pattern in (("sherd", r"sherd\."), ("Extensions", r"(?!sherd\.)\w+\."), ("PostgreSQL", r"\w+$")):
         names = sorted((name for name in rows if re.match(pattern, name)), key=str.lower)
-        text += f"## {title}\n\n" + table(["setting", "default", "values", "set by", "described in"],
+        text += f"## {title}\n\n" + table(["setting", "default", "values", "set by", "mark", "described in"],
                                           ([code(name), *rows[name], mentions.of(name)] for name in names))
+    return text
+
+
+def options_page() -> str:
+    nouns = re.findall(r'X\((\w+), "(.*?)"\)', (ROOT / "router/analyze/option_rows.h").read_text())
+    found = re.findall(rf"ROW\((\w+), ((?:{STRING}\s*)+),\s*([A-Z]+)\w*\((?:{STRING}, )?({STRING})",
+                       (ROOT / "router/analyze/option_rows.c").read_text())
+    text = "# Options of statements\n\n[Settings and options](../sql/settings.md) explains the marks.\n\n"
+    for kind, noun in nouns:
+        rows = ([", ".join(code(name.split(":")[-1]) for name in names.replace('"', " ").split()),
+                 f"{mark.capitalize()}. {'' if mark == 'WORKS' else reason[1:-1]}"] for of, names, mark, reason in found if of == kind)
+        text += f"## {noun[0].upper()}{noun[1:]}s\n\n" + table(["names", "mark"], rows)
     return text
 
 
@@ -205,7 +218,8 @@ def metrics_page() -> str:
 def write(binaries: Path, out: Path) -> list[Path]:
     answers, mentions = ask_server(binaries), Mentions()
     try:
-        pages = {"settings.md": settings_page(answers[17][0] + answers[15][0], mentions), "configuration.md": keys_page(),
+        pages = {"settings.md": settings_page(answers[17][0] + answers[15][0], mentions), "options.md": options_page(),
+                 "configuration.md": keys_page(),
                  "views.md": views_page({version: answer[1] for version, answer in answers.items()}, mentions),
                  "metrics.md": metrics_page()}
     except Undescribed as error:
