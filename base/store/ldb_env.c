@@ -186,6 +186,12 @@ static void begin_thread(const char *name)
     (void)sched_setscheduler(0, SCHED_BATCH, &(struct sched_param){0});
 }
 
+static struct metric *work_due(void)
+{
+    return metric_gauge("sherd_store_compactions_due", NULL,
+                        "Flushes and compactions that run or wait, in all stores");
+}
+
 static void *background_main(void *arg)
 {
     struct ldb_env *e = arg;
@@ -201,6 +207,7 @@ static void *background_main(void *arg)
             struct work *w = LIST_ITEM(e->work.next, struct work, link);
             pthread_mutex_unlock(&e->mutex);
             w->fn(w->arg);
+            metric_add(work_due(), -1);
             pthread_mutex_lock(&e->mutex);
             list_unlink(&w->link);
             mem_free(w);
@@ -216,6 +223,7 @@ void ldb_env_schedule(struct ldb_env *e, void (*fn)(void *arg), void *arg)
     struct work *w = MEM_NEW(struct work);
     w->fn = fn;
     w->arg = arg;
+    metric_add(work_due(), 1);
     pthread_mutex_lock(&e->mutex);
     list_push_back(&e->work, &w->link);
     pthread_cond_broadcast(&e->changed);
@@ -291,6 +299,7 @@ struct ldb_env *ldb_env_create(const char *dir, const struct ldb_env_options *o)
     e->map = store_map_create();
     e->shape = ldb_shape_create(dir, o->write_buffer_bytes, o->open_files);
     list_head_init(&e->work);
+    (void)work_due(); /* It is reported from the start. */
     pthread_mutex_init(&e->switching, NULL);
     pthread_mutex_init(&e->mutex, NULL);
     pthread_condattr_t monotonic;

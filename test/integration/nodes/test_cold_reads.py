@@ -5,7 +5,6 @@ Each statement runs on two servers with the same rows. One has warming and the l
 must be equal, and the second server is the control: its loop must be seen to wait. With --long, three nodes with the default timers
 also show that cold reads cause no election, and that they do without warming.
 """
-import collections
 import concurrent.futures
 import contextlib
 import sys
@@ -52,19 +51,11 @@ class Node:
         with contextlib.closing(self.server.connect()) as db:
             return query(db, sql)
 
-    def await_rest(self):
-        """Waits until no table file has been written for a while. A compaction replaces files whose blocks a statement has warmed."""
-        self.disk.set(read_us=0)
-        written = collections.deque(maxlen=25)
-
-        def is_at_rest():
-            written.append(self.disk.counts(kinds=["table"])["dirtied_bytes"])
-            return written.count(written[0]) == written.maxlen
-        await_that(is_at_rest, "the compactions end", 120)
-
     def evict(self):
         """Empties the page cache. The scan displaces the block cache, and tells the server that the disk is in use."""
         self.disk.set(read_us=0)
+        # A compaction would read rows into the cache, and replace files whose blocks a statement has warmed.
+        await_that(lambda: self.server.metric("sherd_store_compactions_due") == 0, "the compactions end", 120)
         self.disk.evict()
         self.ask("SELECT count(*) FROM filler")
 
@@ -77,7 +68,6 @@ def results_are_equal_and_only_the_control_blocks(on, off):
         rows = sorted(node.ask(sql))
         return rows, (node.disk.counts() - before)["reads"], (node.disk.counts(LOOP_THREADS) - on_loop)["read_waits"]
 
-    on.await_rest()
     notes, all_waits, all_other_waits = [], 0, 0
     for name, sql in STATEMENTS.items():
         (rows, reads, waits), (other_rows, _, other_waits) = run(on, sql), run(off, sql)
@@ -107,14 +97,11 @@ def old_versions_are_warmed_too(on, _):
 
 
 def reads_of_one_statement_overlap(on, _):
-    for _ in range(5):  # A compaction of the new tables may read some of the rows between the eviction and the statement.
-        on.evict()
-        on.disk.set(read_us=100000)
-        before = on.disk.counts()
-        on.ask(STATEMENTS["rows through an index"])
-        seen = on.disk.counts() - before
-        if seen["reads"] >= 100:
-            break
+    on.evict()
+    on.disk.set(read_us=100000)
+    before = on.disk.counts()
+    on.ask(STATEMENTS["rows through an index"])
+    seen = on.disk.counts() - before
     expect(seen["reads"] >= 100 and seen["read_waits"] * 2 <= seen["reads"], f"{seen['read_waits']} waits for {seen['reads']} reads")
     return f"{seen['read_waits']} waits for {seen['reads']} reads"
 
@@ -126,8 +113,8 @@ def a_cached_row_is_read_while_others_wait(on, _):
         on.disk.set(read_us=3000000)
         before = on.disk.counts("warm")
         cold = [pool.submit(on.ask, f"SELECT k FROM t WHERE id = {id}") for id in range(1000, 23000, 3000)]
-        try:  # Not all eight need be cold, because a compaction may have read some of them since the eviction.
-            await_that(lambda: (on.disk.counts("warm") - before)["read_waits"] >= 4, "four reads are under way", 60)
+        try:
+            await_that(lambda: (on.disk.counts("warm") - before)["read_waits"] >= 8, "eight reads are under way", 60)
             expect(query(db, "SELECT * FROM hot WHERE id = 1") == [(1,)], "the cached row is wrong")
             expect(sum(not future.done() for future in cold) >= 2, "the cached row has waited for the others")
         finally:
