@@ -19,7 +19,10 @@ IS_LONG = "--long" in sys.argv
 ROUNDS = 100000 if IS_LONG else 120
 MB = 1 << 20
 MEMORY_SLACK = 32 * MB  # Caches, write buffers and the allocator's free lists fill up.
-STACKS_SLACK = 1000  # Commits of several shards are finalized some milliseconds later, each by a few fibers.
+STACKS_SLACK = 100  # A stack is two mappings, and 17 MB of address space or more.
+# A commit over several shards is finalized some milliseconds after its answer, by a few fibers. With a fast disk, hundreds of those
+# exist at a time, so the peak of the address space is higher for this kind, and the loop's cache of free stacks fills up.
+FINALIZED_LATER, FINALIZING_STACKS, CACHED_STACKS = "write to several shards", 1000, 256
 CPU_SLACK_S = 0.1
 
 SCHEMA = """
@@ -122,14 +125,15 @@ def by_procedure(node, statements, rounds):
 def repeated(node, way, statements, rounds):
     def case():
         few = rounds // 5
+        peak, kept = (FINALIZING_STACKS, CACHED_STACKS) if statements is STATEMENTS[FINALIZED_LATER] else (STACKS_SLACK, 0)
         early = way(node, statements, few)
         limits = [("memory", lambda: node.status_bytes("RssAnon"), MEMORY_SLACK),
-                  ("address space", lambda: node.status_bytes("VmPeak"), STACKS_SLACK * node.stack_bytes()),
-                  ("mappings", lambda: len(node.mappings()), 2 * STACKS_SLACK)]
+                  ("address space", lambda: node.status_bytes("VmPeak"), peak * node.stack_bytes()),
+                  ("mappings", lambda: len(node.mappings()), 2 * (STACKS_SLACK + kept))]
         before = [measure() for _, measure, _ in limits]
         late = way(node, statements, rounds)
         with contextlib.suppress(Failed):  # The Raft logs stay in memory until a checkpoint. The check follows.
-            await_that(lambda: node.status_bytes("RssAnon") <= before[0] + MEMORY_SLACK, "memory is returned", 120)
+            await_that(lambda: all(measure() <= was + slack for (_, measure, slack), was in zip(limits, before)), "all is returned", 120)
         growth = [measure() - was for (_, measure, _), was in zip(limits, before)]
         note = f"{early / few * 1e6:.0f} then {late / rounds * 1e6:.0f} us a round, {growth[0] / MB:+.1f} MB"
         for (what, _, slack), grown in zip(limits, growth):

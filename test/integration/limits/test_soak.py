@@ -134,9 +134,10 @@ class Soak(Server):
 AT_REST = {"jobs": 0, "replicas": 1, "fences": 0}
 # Records must come back exactly. Bytes vary with the moments of checkpoints and compactions, the sockets of the measurement itself may
 # still be open, and some metrics appear with their first event.
+# In the long run, the Raft log's store reaches about 90 MB before LevelDB compacts it, so 64 MB of growth would be too tight.
 LOG_SLACK = 80 * MB if IS_LONG else 4 * MB
-SLACK = {"allocated memory": 16 * MB if IS_LONG else 6 * MB, "resident memory": 48 * MB, "Raft log": LOG_SLACK,
-         "rows": 4 * MB, "data directory": LOG_SLACK + 4 * MB, "log files": 2 * MB + 65536,
+SLACK = {"allocated memory": 16 * MB if IS_LONG else 6 * MB, "resident memory": 48 * MB if IS_LONG else 32 * MB,
+         "Raft log": LOG_SLACK, "rows": 4 * MB, "data directory": LOG_SLACK + 4 * MB, "log files": 2 * MB + 65536,
          "sockets": 2, "labeled metrics": 5}
 
 

@@ -387,7 +387,7 @@ def main():
             for name, seconds in strict.seconds.items():
                 print(f"  {name:32} {seconds:6.2f} s against {weak.seconds[name]:6.2f} s")
             assert strict.seconds.total() <= 2 * weak.seconds.total()
-        assert len(strict.failures) < total * (0.0025 if is_long else 0.01)  # The short run consists of first runs.
+        assert len(strict.failures) < total * (0.001 if is_long else 0.01)  # The short run consists of first runs.
     return 0
 
 
