@@ -4,6 +4,9 @@
 Each finding is one line, "path:line: linter: what". The exit status is 1 when there is any, and 2 when a linter
 could not run. A finding that lies in an exempt file does not count, even if a new file includes that file.
 
+The deep analysis of C (clang's path-sensitive analyzer, and cppcheck) takes five times as long as the other checks. It runs on the
+files that are named, or else on those that have changed since the last release. With --deep it runs on all.
+
 lint-exempt.txt has one line for each file of release 0.4.1 that a linter could read: its path in that release and,
 if it has changed since, its path today ("-" for a deleted file). The first column is pinned by a checksum, so the list
 can follow moves and deletions, but cannot take a new file.
@@ -92,11 +95,20 @@ def follow_moves(root):
             file.write(first + "\n" if today.get(first) == first else f"{first} {today.get(first, DELETED)}\n")
 
 
+def changed_since_release(root):
+    """The paths that differ from the last commit with the subject "release: X.Y.Z", or None if git does not have one."""
+    def git(*arguments):
+        return subprocess.run(["git", "-C", root, *arguments], capture_output=True, text=True).stdout.splitlines()
+
+    release = git("log", "-1", "--format=%H", "--extended-regexp", r"--grep=^release: [0-9.]+$")
+    return {*git("diff", "--name-only", release[0]), *git("ls-files", "--others", "--exclude-standard")} if release else None
+
+
 class Linters:
     """One method for each linter. Each takes paths below the root and returns findings as (path, line, text)."""
 
-    def __init__(self, root, build, scratch, is_new):
-        self.root, self.build, self.scratch, self.is_new = root, build, scratch, is_new
+    def __init__(self, root, build, scratch, is_new, is_deep):
+        self.root, self.build, self.scratch, self.is_new, self.is_deep = root, build, scratch, is_new, is_deep
 
     def run(self, command, finding_statuses=(1,), cwd=None, env=None):
         """A linter that fails without naming a finding has not done its work, which must not pass for a clean result."""
@@ -129,6 +141,14 @@ class Linters:
         with open(os.path.join(self.root, source), encoding="utf-8", errors="replace") as file:
             return {os.path.basename(name) for name in re.findall(r'^#include "(.*)"', file.read(), re.M)}
 
+    def includes(self, source):
+        """The headers that a source includes directly."""
+        folders = [os.path.dirname(source), *(flag[2:] for flag in self.compiler_flags(source)[1] if flag.startswith("-I"))]
+        with open(os.path.join(self.root, source), encoding="utf-8", errors="replace") as file:
+            for name in re.findall(r'^#include "(.*)"', file.read(), re.M):
+                found = [path for folder in folders if os.path.exists(path := os.path.join(self.root, folder, name))]
+                yield from (os.path.relpath(path, self.root) for path in found[:1])
+
     def compiler_flags(self, path):
         """The language and the preprocessor flags. A header takes those of the nearest source that includes it."""
         def nearness(source):
@@ -159,10 +179,11 @@ class Linters:
         inputs = [os.path.join(self.root, name) for name in shlex.split(listing.stdout.replace("\\\n", " "))[1:]]
         inputs += [__file__, os.path.join(self.root, ".clang-tidy"), *filter(None, map(shutil.which, ("clang-tidy", "cppcheck")))]
         options = [flag.replace(self.build, "").replace(self.root, "") for flag in flags if flag.startswith("-") and flag[1] != "I"]
+        options.append(self.is_deep(path))
         mark = os.path.join(CLEAN_RESULTS, hashlib.sha256(repr((path, options, [*map(self.checksum, inputs)])).encode()).hexdigest())
         if listing.returncode == 0 and os.path.exists(mark):
             return []
-        found = self.clang_tidy(path) + self.cppcheck(path)
+        found = self.clang_tidy(path) + (self.cppcheck(path) if self.is_deep(path) else [])
         if listing.returncode == 0 and not any(self.is_new(where) for where, _, _ in found):
             os.makedirs(CLEAN_RESULTS, exist_ok=True)
             open(mark, "w").close()
@@ -176,7 +197,8 @@ class Linters:
 
     def clang_tidy(self, path):
         dialect, flags = self.compiler_flags(path)
-        found = self.run(["clang-tidy", "--quiet", path, "--", "-x", dialect, *flags, "-w",
+        shallow = [] if self.is_deep(path) else ["--checks=-clang-analyzer-*"]
+        found = self.run(["clang-tidy", "--quiet", *shallow, path, "--", "-x", dialect, *flags, "-w",
                           "-Xclang", "-analyzer-config", "-Xclang", f"max-nodes={ANALYZER_STEPS}"])
         # A file that does not compile was not analysed, wherever the error lies.
         return [(path, 1, f"{what} (at {where}:{line})") if "clang-diagnostic-error" in what and where != path else (where, line, what)
@@ -249,23 +271,28 @@ class Linters:
             return [path for path in paths if language(self.root, path) == name]
 
         c, python = written_in("c"), written_in("python")
+        # The checks of a source cover the headers that it includes. Only the deep analysis needs to take those by themselves.
+        included = {name for path in c if path in self.compiled for name in self.includes(path)}
+        analysed = [path for path in c if self.is_deep(path) or path not in included]
         batches = [(self.ansible_lint, written_in("ansible")), (self.clang_format, c), (self.flake8, python),
                    (self.shellcheck, written_in("shell")), (self.javascript, written_in("javascript"))]
         return ([(linter, batch) for linter, batch in batches if batch] +
                 [(self.mypy, path) for path in python if not path.startswith("test/")] +
-                [(self.c_analysis, path) for path in c])
+                [(self.c_analysis, path) for path in analysed])
 
 
-def lint(root, build, chosen):
+def lint(root, build, chosen, is_all_deep):
     exempt = set(read_exempt(root).values())
     new = {path for path in project_files(root) if path not in exempt and language(root, path)}
     for name in chosen:
         if not os.path.isfile(name):
             raise CannotLint(f"{name}: no such file")
     paths = sorted(new & {os.path.relpath(os.path.realpath(name), root) for name in chosen} if chosen else new)
+    changed = None if chosen or is_all_deep else changed_since_release(root)
+    deep = new if changed is None else changed
     workers = int(os.environ.get("SHERD_LINT_JOBS", "1"))
     with tempfile.TemporaryDirectory(prefix="sherd-lint-") as scratch, concurrent.futures.ThreadPoolExecutor(workers) as pool:
-        results = pool.map(lambda job: job[0](job[1]), Linters(root, build, scratch, new.__contains__).jobs(paths))
+        results = pool.map(lambda job: job[0](job[1]), Linters(root, build, scratch, new.__contains__, deep.__contains__).jobs(paths))
         findings = sorted({finding for result in results for finding in result if finding[0] in new})
     for path, line, what in findings:
         print(f"{path}:{line}: {what}")
@@ -281,12 +308,13 @@ def main():
     parser.add_argument("--root", required=True, help="the top folder of the project")
     parser.add_argument("--build", default="", help="a build folder with compile_commands.json and the generated headers")
     parser.add_argument("--follow-moves", action="store_true", help="update the exempt list from git, and lint nothing")
+    parser.add_argument("--deep", action="store_true", help="run the deep analysis on all files")
     parser.add_argument("files", nargs="*")
     args = parser.parse_args()
     try:
         if args.follow_moves:
             return follow_moves(os.path.realpath(args.root))
-        return lint(os.path.realpath(args.root), os.path.realpath(args.build), args.files)
+        return lint(os.path.realpath(args.root), os.path.realpath(args.build), args.files, args.deep)
     except CannotLint as error:
         print(f"lint: {error}", file=sys.stderr)
         return 2
