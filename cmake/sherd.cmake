@@ -10,7 +10,7 @@ option(SHERD_TESTS "build the tests" ON)
 option(SHERD_WERROR "warnings are errors" OFF)
 option(SHERD_LTO "link the release build of sherdd with link-time optimization, which takes a minute" OFF)
 option(SHERD_FUZZ "build the libFuzzer targets (needs clang)" OFF)
-option(SHERD_COVERAGE "instrument for gcov" OFF)
+option(SHERD_COVERAGE "count the lines that run, for scripts/coverage.py (needs clang)" OFF)
 option(SHERD_COUNT_BLOCKS "count basic blocks, for the cost model; only scale_sim links then" OFF)
 set(SHERD_SANITIZE "" CACHE STRING "address | thread | empty")
 
@@ -27,15 +27,15 @@ set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bin)
 
 find_program(CCACHE_PROGRAM ccache)
 if(CCACHE_PROGRAM)
-  set(launcher ${CCACHE_PROGRAM})
+  set(launcher CCACHE_DEPEND=1 ${CCACHE_PROGRAM}) # On a miss, it then does not run the preprocessor a second time.
   # Clones in different folders share cached objects if no object names its clone: ccache makes the compiler's paths
   # relative, and the debug information is relative to the top folder. A user's own CCACHE_BASEDIR is left alone.
   if(NOT DEFINED ENV{CCACHE_BASEDIR} AND NOT SHERD_COVERAGE)
-    list(PREPEND launcher env CCACHE_BASEDIR=${CMAKE_SOURCE_DIR})
+    list(PREPEND launcher CCACHE_BASEDIR=${CMAKE_SOURCE_DIR})
     add_compile_options(-fdebug-prefix-map=${CMAKE_SOURCE_DIR}=.)
   endif()
-  set(CMAKE_C_COMPILER_LAUNCHER ${launcher})
-  set(CMAKE_CXX_COMPILER_LAUNCHER ${launcher})
+  set(CMAKE_C_COMPILER_LAUNCHER env ${launcher})
+  set(CMAKE_CXX_COMPILER_LAUNCHER env ${launcher})
 endif()
 
 # Each of the test programs links most of the product, which mold does in a third of the time, and a thin archive copies no objects.
@@ -104,9 +104,10 @@ if(SHERD_LTO_OBJECTS AND CMAKE_BUILD_TYPE STREQUAL "Release" AND CMAKE_C_COMPILE
   set(has_lto $<AND:$<BOOL:${SHERD_LTO}>,$<STREQUAL:$<TARGET_PROPERTY:NAME>,sherdd>>)
   target_link_options(sherd_flags INTERFACE $<IF:${has_lto},-flto=auto,-fno-lto>)
 endif()
+# The counters are mapped from a file, so a server that its test kills counts too.
 if(SHERD_COVERAGE)
-  target_compile_options(sherd_flags INTERFACE --coverage)
-  target_link_options(sherd_flags INTERFACE --coverage)
+  target_compile_options(sherd_flags INTERFACE -fprofile-instr-generate -fcoverage-mapping "SHELL:-mllvm -runtime-counter-relocation")
+  target_link_options(sherd_flags INTERFACE -fprofile-instr-generate)
 endif()
 if(SHERD_COUNT_BLOCKS)
   target_compile_options(sherd_flags INTERFACE -fsanitize-coverage=trace-pc)
@@ -136,72 +137,6 @@ function(sherd_executable name)
   target_link_libraries(${name} PRIVATE sherd_flags ${A_LINK})
   set_target_properties(${name} PROPERTIES POSITION_INDEPENDENT_CODE ON)
   target_link_options(${name} PRIVATE -pie)
-endfunction()
-
-# sherd_add_test(NAME COMMAND ... [NEEDS target ...] [PLAIN target ...] TIMEOUT s LABELS ... [ENVIRONMENT ...]): a ctest entry that
-# says what has to be built for it, so that scripts/test.sh -R NAME builds no more. PLAIN: programs that it takes from the release
-# build. The limit is there for what stands still: five times what the test needs on a quiet machine, or more.
-# Unit tests and the tests of test/quick.txt get the label "quick". A test with the label "long" exists only for ctest -C long.
-function(sherd_add_test name)
-  cmake_parse_arguments(A "" "TIMEOUT" "COMMAND;NEEDS;PLAIN;LABELS;ENVIRONMENT" ${ARGN})
-  # What only computes, without a server that could time out, runs in the background: with a low priority, so that it gets the time
-  # which the other tests leave, and in slots of its own (scripts/test.sh).
-  set(slots foreground)
-  if(A_LABELS MATCHES "^(sim|fuzz|lint)$")
-    set(slots background)
-    list(POP_FRONT A_COMMAND program)
-    if(TARGET ${program})
-      set(program $<TARGET_FILE:${program}>)
-    endif()
-    list(PREPEND A_COMMAND nice ${program})
-    math(EXPR A_TIMEOUT "${A_TIMEOUT} * 3")
-  endif()
-  if("long" IN_LIST A_LABELS)
-    add_test(NAME ${name} COMMAND ${A_COMMAND} CONFIGURATIONS long WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
-  else()
-    add_test(NAME ${name} COMMAND ${A_COMMAND})
-  endif()
-  if("unit" IN_LIST A_LABELS OR name IN_LIST SHERD_QUICK_TESTS)
-    list(APPEND A_LABELS quick)
-  endif()
-  set_property(TEST ${name} PROPERTY TIMEOUT ${A_TIMEOUT})
-  set_property(TEST ${name} PROPERTY RESOURCE_GROUPS ${slots}:1)
-  # Until ctest has timed the tests, it would start them in the order of the folders, and end with a long one on a single core.
-  if(name IN_LIST SHERD_LONGEST_TESTS)
-    set_property(TEST ${name} PROPERTY COST 500)
-  endif()
-  set_property(TEST ${name} PROPERTY LABELS ${A_LABELS})
-  set_property(TEST ${name} PROPERTY ENVIRONMENT ${A_ENVIRONMENT})
-  set_property(TEST ${name} PROPERTY SKIP_RETURN_CODE 77)
-  list(TRANSFORM A_PLAIN PREPEND release:)
-  string(JOIN " " line ${name} ${A_NEEDS} ${A_PLAIN})
-  set_property(GLOBAL APPEND_STRING PROPERTY SHERD_TEST_NEEDS "${line}\n")
-endfunction()
-
-# A sanitized program in a simulator costs six times as much. What looks for rare faults in thousands of runs takes the one of the
-# release build, whose assertions are on, too.
-if(SHERD_SANITIZE)
-  set(SHERD_PLAIN_BIN ${CMAKE_SOURCE_DIR}/build/release/bin)
-else()
-  set(SHERD_PLAIN_BIN ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
-endif()
-
-# sherd_test(NAME SOURCES ... LINK ... [LABELS unit] [TIMEOUT 300]): a cmocka program, one ctest entry.
-function(sherd_test name)
-  cmake_parse_arguments(A "" "TIMEOUT" "SOURCES;LINK;LABELS;PRIVATE_INCLUDE" ${ARGN})
-  if(NOT SHERD_TESTS)
-    return()
-  endif()
-  add_executable(${name} ${A_SOURCES})
-  target_link_libraries(${name} PRIVATE sherd_flags ${A_LINK} PkgConfig::CMOCKA)
-  target_include_directories(${name} PRIVATE ${A_PRIVATE_INCLUDE})
-  if(NOT A_LABELS)
-    set(A_LABELS unit)
-  endif()
-  if(NOT A_TIMEOUT)
-    set(A_TIMEOUT 300)
-  endif()
-  sherd_add_test(${name} COMMAND ${name} NEEDS ${name} TIMEOUT ${A_TIMEOUT} LABELS ${A_LABELS})
 endfunction()
 
 include(libraries)

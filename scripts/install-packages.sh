@@ -3,7 +3,7 @@
 # scripts/test.sh --full, with --docs those of scripts/docs.sh, with
 # --lint and --fuzz those of scripts/lint.sh and scripts/fuzz.sh, with --chaos those of test/chaos (docs/CHAOS.md), with
 # --hosts those of test/hosts, with --apps those of test/apps that CI does not need, with --package those of scripts/package.sh.
-# --tests also installs some programs from conda-forge (install-conda-packages.sh).
+# --upgrades is for the tests that build earlier releases. --tests also installs some programs from conda-forge (install-conda-packages.sh).
 # Needs root, or a user with sudo. Does nothing when all are there.
 set -euo pipefail
 
@@ -20,7 +20,8 @@ apps=(ruby-activerecord ruby-pg php-cli php-intl php-mbstring php-pgsql php-xml 
 lint=(clang-format clang-tidy cppcheck flake8 mypy shellcheck ansible-lint)
 package=(patchelf)
 command -v npm >/dev/null || { lint+=(npm); package+=(npm); } # A Node.js from elsewhere brings its own.
-fuzz=(clang)
+fuzz=(clang llvm)
+upgrades=()
 chaos=(e2fsprogs util-linux fiu-utils faketime)
 hosts=(ansible-core buildah systemd-container debootstrap openssh-client iproute2 nftables python3-psycopg2 postgresql-client)
 
@@ -28,7 +29,7 @@ hosts=(ansible-core buildah systemd-container debootstrap openssh-client iproute
 # PostgreSQL 15, which is unpacked below. They need the libraries that it uses instead.
 if grep -qx VERSION_CODENAME=bookworm /etc/os-release; then
     build+=(libraft-dev libstemmer-dev libicu-dev)
-    tests+=(libpg-query-dev) # The upgrade tests build earlier releases.
+    upgrades+=(libpg-query-dev)
     tests+=(postgresql-client-15 postgresql-contrib postgresql-15 postgresql-15-wal2json openjdk-17-jdk-headless)
     apps+=(libevent-2.1-7 libc-ares2)
     fuzz+=(libclang-rt-14-dev)
@@ -49,8 +50,9 @@ for arg in "$@"; do
     --chaos) want+=("${chaos[@]}") ;;
     --apps) want+=("${apps[@]}") ;;
     --package) want+=("${package[@]}") ;;
+    --upgrades) want+=("${upgrades[@]}") ;;
     --hosts) want+=("${hosts[@]}") ;;
-    *) echo "usage: $0 [--quick-tests] [--tests] [--docs] [--lint] [--fuzz] [--chaos] [--hosts] [--apps] [--package]" >&2; exit 2 ;;
+    *) echo "usage: $0 [--quick-tests] [--tests] [--docs] [--lint] [--fuzz] [--chaos] [--hosts] [--apps] [--package] [--upgrades]" >&2; exit 2 ;;
     esac
 done
 

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Installs what the tests need, builds them, runs them, and prints a summary (test/README.md).
 #   scripts/test.sh              the quick tests, on the optimized build that run.sh makes
-#   scripts/test.sh --full       all tests of CI: also sanitizers, linters, browsers, clients and upgrades
+#   scripts/test.sh --full       all tests of CI: also sanitizers, linters, browsers, clients and stored data
 #   scripts/test.sh --release    also the long runs that precede a release; they take hours and need root
 # Further arguments go to ctest. -R NAME and -L LABEL choose among all tests, and only what these need is built.
 set -euo pipefail
@@ -19,76 +19,68 @@ for argument in "$@"; do
     arguments+=("$argument")
 done
 
-# Link-time optimization would add a minute to each run after an edit.
-lto=ON
-[ "${CI:-}" = true ] || { [ "$mode" != quick ] && ! $is_chosen; } || lto=OFF
-
-configure() {
-    local log
-    log=$(cmake --preset "$1" -DSHERD_LTO=$lto 2>&1) || { echo "$log"; exit 1; }
-}
-# The names of the tests that ctest would run with these arguments.
-list_tests() { ctest --test-dir "$build" -N "$@" | sed -n 's/^ *Test *#[0-9]*: \([^ ]*\).*/\1/p' | sort; }
-
 build=build/release
-installer=
+# The names of the tests that ctest would run with these arguments.
+list_tests() { ctest --test-dir $build -N "$@" | sed -n 's/^ *Test *#[0-9]*: \([^ ]*\).*/\1/p' | sort; }
+
+scripts/install-packages.sh --quick-tests
+# Link-time optimization would add a minute to each run after an edit.
+log=$(cmake --preset release -DSHERD_LTO="$([ $mode = release ] && echo ON || echo OFF)" 2>&1) || { echo "$log"; exit 1; }
+
+packages=()
 case $mode in
 quick)
-    scripts/install-packages.sh --quick-tests
-    configure release
-    $is_chosen || arguments+=(-L '^quick$')
-    [ -z "$(list_tests "${arguments[@]}" -LE '^quick$')" ] || ! $is_chosen || scripts/install-packages.sh --tests
-    ;;
-full | release)
-    scripts/install-packages.sh --quick-tests
-    build=build/dev
-    configure dev
-    # The programs that only the longer tests need are installed while the compiler works.
-    packages=(--tests)
-    if [ "$mode" = release ]; then
-        packages+=(--apps --chaos --fuzz --hosts --package)
-        arguments+=(-C long)
+    if $is_chosen; then
+        arguments+=(-LE '^asan$')
+        [ -z "$(comm -23 <(list_tests "${arguments[@]}") <(list_tests -L '^quick$'))" ] || packages=(--tests)
+    else
+        arguments+=(-L '^quick$')
     fi
+    ;;
+full)
+    packages=(--tests)
+    arguments+=(-L '^ci$')
+    ;;
+release)
+    packages=(--tests --apps --chaos --fuzz --hosts --package --upgrades)
+    arguments+=(-C long)
+    ;;
+esac
+# The programs that only the longer tests need are installed while the compiler works.
+installer=
+if [ ${#packages[@]} -gt 0 ]; then
     scripts/install-packages.sh "${packages[@]}" <&0 &
     installer=$!
     trap wait EXIT
     [ "$(id -u)" = 0 ] || wait "$installer" # sudo may ask for a password.
-    ;;
-esac
+fi
 
 chosen=$(list_tests "${arguments[@]}")
 [ -n "$chosen" ] || { echo "No test matches these arguments. \"ctest --test-dir $build -N\" lists the tests." >&2; exit 2; }
-# test-needs.txt has a line for each test: its name, then targets; PRESET:X is one of another build.
+# test-needs.txt has a line for each test: its name, then targets. PRESET:X is one of another build, which is made during the run.
 needs=$(awk 'NR == FNR { chosen[$1]; next } $1 in chosen { for (i = 2; i <= NF; i++) print $i }' \
     <(echo "$chosen") $build/test-needs.txt | sort -u)
-mapfile -t own < <(grep -v ':\|^$' <<<"$needs")
-[ "$mode" = quick ] || $is_chosen || own=(all)
-[ ${#own[@]} -eq 0 ] || ninja -C $build "${own[@]}"
-for preset in release tsan; do
-    mapfile -t targets < <(sed -n "s/^$preset://p" <<<"$needs")
-    if [ ${#targets[@]} -gt 0 ]; then
-        configure $preset
-        ninja -C build/$preset "${targets[@]}"
-    fi
+for preset in dev tsan; do
+    sed -n "s/^$preset://p" <<<"$needs" >$build/needs-$preset.txt
 done
+mapfile -t own < <(grep -v ':\|^$' <<<"$needs")
+[ ${#own[@]} -eq 0 ] || ninja -C $build "${own[@]}"
 [ -z "$installer" ] || wait "$installer"
 
 # The clients of a PostgreSQL 15 that was unpacked for the tests come before those of the system's newer release.
 [ ! -L /usr/lib/postgresql/15 ] || export PATH=/usr/lib/postgresql/15/bin:$PATH
 export ASAN_OPTIONS=${ASAN_OPTIONS:-detect_stack_use_after_return=0}
 
-# Tests with real servers mostly wait, so they get one slot more than there are cores. The simulators and linters have slots of
-# their own and a low priority, and use the time that the others leave (cmake/sherd.cmake).
-cores=$(nproc)
-servers=${SHERD_TEST_JOBS:-$((cores + 1))}
-background=$((servers < cores ? servers : cores))
-export SHERD_LINT_JOBS=${SHERD_LINT_JOBS:-$background}
+# Tests with real servers share the cores by their measured costs, in hundredths of a core. Builds, simulators and linters have slots of
+# their own and a low priority, and use the time that the others leave (test/costs/README.md).
+cores=${SHERD_TEST_CORES:-$(nproc)}
+export SHERD_LINT_JOBS=${SHERD_LINT_JOBS:-$cores}
 cat >$build/test-slots.json <<END
 {"version": {"major": 1, "minor": 0},
- "local": [{"foreground": [{"id": "0", "slots": $servers}], "background": [{"id": "0", "slots": $background}]}]}
+ "local": [{"foreground": [{"id": "0", "slots": $((cores * 100))}], "background": [{"id": "0", "slots": $cores}]}]}
 END
 status=0
-ctest --test-dir $build --output-on-failure -j $((servers + background)) --resource-spec-file "$PWD/$build/test-slots.json" \
+ctest --test-dir $build --output-on-failure -j $((cores * 6)) --resource-spec-file "$PWD/$build/test-slots.json" \
     "${arguments[@]}" || status=$?
 
 comm -23 <(list_tests -C long) <(echo "$chosen") >$build/left-out.txt
@@ -99,9 +91,9 @@ if [ -s $build/left-out.txt ]; then
 fi
 if [ "$mode" = quick ] && ! $is_chosen; then
     echo "  scripts/test.sh --full     adds sanitizers, linters, fuzz targets, comparisons with PostgreSQL, drivers and"
-    echo "                             applications, the browser, upgrades, large data, most faults and most simulator seeds."
+    echo "                             applications, the browser, stored data, large data, most faults and most simulator seeds."
 fi
 if [ "$mode" != release ] && ! $is_chosen; then
-    echo "  scripts/test.sh --release  adds hours of seeds, generated statements, chaos, fuzzing and hosts."
+    echo "  scripts/test.sh --release  adds rolling upgrades, and hours of seeds, generated statements, chaos, fuzzing and hosts."
 fi
 exit $status

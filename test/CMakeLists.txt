@@ -1,9 +1,6 @@
 # Every folder below test/ that has a CMakeLists.txt takes part: unit tests mirror the source tree
 # (test/unit/<folder>), the others (sim, model, integration ...) stand beside it.
-set(SHERD_PYTHON /usr/bin/python3) # Debian's own interpreter: the packaged psycopg2 and grpcio belong to it.
-file(STRINGS quick.txt SHERD_QUICK_TESTS REGEX "^[a-z]")
-set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS quick.txt)
-set(SHERD_LONGEST_TESTS lint sherd_sim_bugs test_compat test_upgrade differential_combined isolation sql_suites tsan_chaos)
+include(tests)
 if(CMAKE_BUILD_TYPE STREQUAL "Release") # In other builds all programs are linked so (cmake/sherd.cmake).
   string(APPEND CMAKE_EXE_LINKER_FLAGS "${SHERD_FAST_LINKER}")
 endif()

@@ -3,8 +3,7 @@
 function(sherd_app name)
   string(REGEX MATCH "^app_[a-z]+" script ${name})
   sherd_add_test(${name} COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/${script}.py --nodes 1 ${ARGN}
-    PLAIN sherd sherdd TIMEOUT 1200 LABELS apps
-    ENVIRONMENT SHERD_BIN=${SHERD_PLAIN_BIN} PYTHONDONTWRITEBYTECODE=1)
+    NEEDS sherd sherdd TIMEOUT 1200 LABELS apps)
 endfunction()
 sherd_app(app_pgvector --current)
 sherd_app(app_django)

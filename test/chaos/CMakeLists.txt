@@ -1,13 +1,12 @@
 # The checkers against hand-made histories; then short runs without a fault, with kills and at the defaults, with the binaries
 # of this build. The other rows are run by hand (docs/CHAOS.md).
-set(SHERD_PYTHON /usr/bin/python3)
 function(sherd_chaos name script)
   sherd_add_test(${name} COMMAND ${SHERD_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/${script} ${ARGN} NEEDS sherd sherdd TIMEOUT 900
-    LABELS integration ENVIRONMENT SHERD_BIN=${CMAKE_RUNTIME_OUTPUT_DIRECTORY} PYTHONDONTWRITEBYTECODE=1)
+    LABELS integration)
 endfunction()
 sherd_chaos(chaos_checkers test_checkers.py)
 sherd_chaos(chaos_quiet run.py --row 1 --seconds 20)
 sherd_chaos(chaos_kills run.py --row 2 --seconds 20)
 sherd_chaos(chaos_partial partial.py two-way-cut frozen-leader)
 sherd_chaos(chaos_signals signals.py raft-port cut-leader)
-sherd_chaos(chaos_defaults run.py --row 18)
+sherd_chaos(chaos_defaults run.py --row 18 ALONE) # It waits for a split by load.

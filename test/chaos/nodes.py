@@ -48,7 +48,7 @@ class Node:
         if os.environ.get("SHERD_LOOPS"):  # then even the first sessions and shards are spread over the loops
             self.env.setdefault("SHERD_LOOPS_SPREAD", "1")
         else:  # the nodes divide this machine's cores
-            self.env.setdefault("SHERD_LOOPS", str(min(max(len(os.sched_getaffinity(0)) // len(initial), 1), 64)))
+            self.env.setdefault("SHERD_LOOPS", str(min(max(len(os.sched_getaffinity(0)) // len(initial), 2), 64)))
         text = f"cluster:\n  name: {cluster}\n"
         if self in initial:
             text += "  initial:\n"

@@ -1,28 +1,26 @@
 # Random statements beside PostgreSQL (README.md). Most run on the release build, since it is the answers that count.
 sherd_add_test(differential COMMAND ${SHERD_PYTHON} ${CMAKE_SOURCE_DIR}/test/differential/run.py --statements 1000 --seed 1
-  PLAIN sherd sherdd TIMEOUT 1200 LABELS sql ENVIRONMENT SHERD_BIN=${SHERD_PLAIN_BIN} SHERD_ELECTION_MS=3000 PYTHONDONTWRITEBYTECODE=1)
+  NEEDS sherd sherdd TIMEOUT 1200 LABELS sql)
 sherd_add_test(differential_17 COMMAND ${SHERD_PYTHON} ${CMAKE_SOURCE_DIR}/test/differential/run.py --statements 1000 --seed 11 --major 17
-  PLAIN sherd sherdd TIMEOUT 1200 LABELS sql ENVIRONMENT SHERD_BIN=${SHERD_PLAIN_BIN} SHERD_ELECTION_MS=3000 PYTHONDONTWRITEBYTECODE=1)
+  NEEDS sherd sherdd TIMEOUT 1200 LABELS sql)
 sherd_add_test(differential_vectors COMMAND ${SHERD_PYTHON} ${CMAKE_SOURCE_DIR}/test/differential/vectors.py
-  PLAIN sherd sherdd TIMEOUT 600 LABELS sql ENVIRONMENT SHERD_BIN=${SHERD_PLAIN_BIN} SHERD_ELECTION_MS=3000 PYTHONDONTWRITEBYTECODE=1)
+  NEEDS sherd sherdd TIMEOUT 600 LABELS sql)
 sherd_add_test(differential_combined_17 COMMAND ${SHERD_PYTHON} ${CMAKE_SOURCE_DIR}/test/differential/combined/run.py --cases 20 --seed 31 --plays 1 --major 17
-  PLAIN sherd sherdd TIMEOUT 600 LABELS sql ENVIRONMENT SHERD_BIN=${SHERD_PLAIN_BIN} PYTHONDONTWRITEBYTECODE=1)
+  NEEDS sherd sherdd TIMEOUT 600 LABELS sql)
 sherd_add_test(differential_combined COMMAND ${SHERD_PYTHON} ${CMAKE_SOURCE_DIR}/test/differential/combined/run.py --cases 30 --plays 3
-  PLAIN sherd sherdd TIMEOUT 600 LABELS sql ENVIRONMENT SHERD_BIN=${SHERD_PLAIN_BIN} PYTHONDONTWRITEBYTECODE=1)
+  NEEDS sherd sherdd TIMEOUT 600 LABELS sql)
 sherd_add_test(differential_stream COMMAND ${SHERD_PYTHON} ${CMAKE_SOURCE_DIR}/test/differential/combined/run.py --cases 6 --seed 10
   --switches stream+force_retry,stream+conflicts
-  PLAIN sherd sherdd TIMEOUT 600 LABELS sql ENVIRONMENT SHERD_BIN=${SHERD_PLAIN_BIN} PYTHONDONTWRITEBYTECODE=1)
+  NEEDS sherd sherdd TIMEOUT 600 LABELS sql)
 sherd_add_test(differential_forwarded COMMAND ${SHERD_PYTHON} ${CMAKE_SOURCE_DIR}/test/differential/combined/run.py --cases 4 --seed 100
   --nodes 3 --switches forward_calls
-  PLAIN sherd sherdd TIMEOUT 300 LABELS sql ENVIRONMENT SHERD_BIN=${SHERD_PLAIN_BIN} PYTHONDONTWRITEBYTECODE=1)
+  NEEDS sherd sherdd TIMEOUT 300 LABELS sql)
 sherd_add_test(differential_switched COMMAND ${SHERD_PYTHON} ${CMAKE_SOURCE_DIR}/test/differential/switched.py --sample 6 --seed 2
   plpgsql routines triggers writes django crdb
-  PLAIN sherd sherdd TIMEOUT 1200 LABELS sql ENVIRONMENT SHERD_BIN=${SHERD_PLAIN_BIN} PYTHONDONTWRITEBYTECODE=1)
+  NEEDS sherd sherdd TIMEOUT 1200 LABELS sql)
 sherd_add_test(differential_joins COMMAND ${SHERD_PYTHON} ${CMAKE_SOURCE_DIR}/test/differential/joins.py --major 15 17
-  NEEDS sherd sherdd TIMEOUT 1200 LABELS sql
-  ENVIRONMENT SHERD_BIN=${CMAKE_RUNTIME_OUTPUT_DIRECTORY} SHERD_ELECTION_MS=3000 PYTHONDONTWRITEBYTECODE=1)
+  NEEDS sherd sherdd TIMEOUT 1200 LABELS sql)
 sherd_add_test(differential_work COMMAND ${SHERD_PYTHON} ${CMAKE_SOURCE_DIR}/test/differential/work.py --seed 3 --rounds 3 --statements 100 --tolerated 6 --major 15 17
-  PLAIN sherd sherdd TIMEOUT 600 LABELS sql ENVIRONMENT SHERD_BIN=${SHERD_PLAIN_BIN} SHERD_ELECTION_MS=3000 PYTHONDONTWRITEBYTECODE=1)
+  NEEDS sherd sherdd TIMEOUT 600 LABELS sql)
 sherd_add_test(differential_bulk COMMAND ${SHERD_PYTHON} ${CMAKE_SOURCE_DIR}/test/differential/bulk.py --rows 6000 --steps 10
-  NEEDS sherd sherdd TIMEOUT 1200 LABELS sql
-  ENVIRONMENT SHERD_BIN=${CMAKE_RUNTIME_OUTPUT_DIRECTORY} SHERD_ELECTION_MS=3000 PYTHONDONTWRITEBYTECODE=1)
+  NEEDS sherd sherdd TIMEOUT 1200 LABELS sql)

@@ -1,5 +1,4 @@
 # What of ansible/ can be judged without hosts; run.py, which makes hosts, is run by hand.
 sherd_add_test(test_playbooks COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/test_playbooks.py
-  NEEDS sherd sherdd PLAIN sherd sherdd TIMEOUT 600
-  LABELS integration
-    ENVIRONMENT SHERD_BIN=${CMAKE_RUNTIME_OUTPUT_DIRECTORY} PYTHONDONTWRITEBYTECODE=1)
+  NEEDS sherd sherdd TIMEOUT 600
+  LABELS integration)

@@ -22,8 +22,8 @@ if os.environ.get("SHERD_LOOPS"):
 
 
 def share_cores(environment, nodes):
-    """The environment for one of so many nodes on this machine: they divide its cores, as in `sherd local`."""
-    return {"SHERD_LOOPS": str(min(max(len(os.sched_getaffinity(0)) // nodes, 1), 64)), **environment}
+    """The environment for one of so many nodes on this machine: they divide its cores, but each has at least two loops."""
+    return {"SHERD_LOOPS": str(min(max(len(os.sched_getaffinity(0)) // nodes, 2), 64)), **environment}
 
 
 PATIENT = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib", "patient_sherdd.sh")
@@ -42,7 +42,9 @@ class Cluster:
 
     def cli(self, *args, check=True, timeout=90):
         server = os.environ.get("SHERDD", os.path.join(os.path.abspath(self.binaries), "sherdd"))
-        env = {**os.environ, "SHERDD": PATIENT, "PATIENT_SHERDD": server} if "SHERD_ELECTION_MS" in os.environ else None
+        env = share_cores(os.environ, self.nodes)
+        if "SHERD_ELECTION_MS" in env:
+            env.update(SHERDD=PATIENT, PATIENT_SHERDD=server)
         r = subprocess.run([os.path.join(self.binaries, "sherd"), *args], capture_output=True, text=True, errors="replace", timeout=timeout,
                            env=env)
         if check and r.returncode != 0:

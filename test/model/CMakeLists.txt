@@ -11,19 +11,19 @@ target_include_directories(explore PRIVATE ${replication_dir} ${shard_dir} ${api
 target_compile_definitions(explore PRIVATE ROWS_TABLE=3000u)
 
 # Every schedule with one deviation; one in twelve of them with sanitizers and slow assertions.
-sherd_add_test(explore COMMAND ${SHERD_PLAIN_BIN}/explore --depth 1 PLAIN explore TIMEOUT 600 LABELS sim)
+sherd_add_test(explore COMMAND explore --depth 1 NEEDS explore TIMEOUT 600 LABELS sim)
 sherd_add_test(explore_checked COMMAND explore --depth 1 --every 12 NEEDS explore TIMEOUT 600 LABELS sim)
 # The same where every write goes into a piece.
-sherd_add_test(explore_pieces COMMAND ${SHERD_PLAIN_BIN}/explore --depth 1 --every 4 --pieces 1
-  PLAIN explore TIMEOUT 600 LABELS sim)
+sherd_add_test(explore_pieces COMMAND explore --depth 1 --every 4 --pieces 1
+  NEEDS explore TIMEOUT 600 LABELS sim)
 # With a rule off, one of them must break something.
-sherd_add_test(explore_bugs COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/bugs.sh ${SHERD_PLAIN_BIN}/explore
-  PLAIN explore TIMEOUT 600 LABELS sim)
+sherd_add_test(explore_bugs COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/bugs.sh ${CMAKE_RUNTIME_OUTPUT_DIRECTORY}/explore
+  NEEDS explore TIMEOUT 600 LABELS sim)
 
 # The rules of large transactions as a model: every state of its scenarios, and each rule left out.
 sherd_executable(model_pieces
   SOURCES pieces/background.c pieces/commit.c pieces/promises.c pieces/requests.c pieces/scenarios.c pieces/search.c
           pieces/store.c
   LINK sherd_base)
-sherd_add_test(model_pieces COMMAND ${SHERD_PLAIN_BIN}/model_pieces PLAIN model_pieces TIMEOUT 120 LABELS sim)
-sherd_add_test(model_pieces_bugs COMMAND ${SHERD_PLAIN_BIN}/model_pieces --bugs PLAIN model_pieces TIMEOUT 120 LABELS sim)
+sherd_add_test(model_pieces COMMAND model_pieces NEEDS model_pieces TIMEOUT 120 LABELS sim)
+sherd_add_test(model_pieces_bugs COMMAND model_pieces --bugs NEEDS model_pieces TIMEOUT 120 LABELS sim)

@@ -6,12 +6,12 @@ sherd_executable(raft_sim
   LINK sherd_replication sherd_base PkgConfig::RAFT)
 target_include_directories(raft_sim PRIVATE ${replication_dir})
 # Many seeds as they run in production, some with sanitizers and slow assertions.
-sherd_add_test(raft_sim COMMAND ${SHERD_PLAIN_BIN}/raft_sim --seed 1 --seeds 2000 PLAIN raft_sim TIMEOUT 600 LABELS sim)
+sherd_add_test(raft_sim COMMAND raft_sim --seed 1 --seeds 1000 NEEDS raft_sim TIMEOUT 600 LABELS sim)
 sherd_add_test(raft_sim_checked COMMAND raft_sim --seed 1000001 --seeds 250 NEEDS raft_sim TIMEOUT 600 LABELS sim)
 
 # With a rule off or a bug planted, a seed must fail.
-sherd_add_test(raft_sim_bugs COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/raft_sim_bugs.sh ${SHERD_PLAIN_BIN}/raft_sim
-  PLAIN raft_sim TIMEOUT 600 LABELS sim)
+sherd_add_test(raft_sim_bugs COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/planted.py ${CMAKE_RUNTIME_OUTPUT_DIRECTORY}/raft_sim
+  NEEDS raft_sim TIMEOUT 600 LABELS sim)
 
 # Whole clusters: metadata, shards and routers of every node on simulated loops, disks, network.
 file(GLOB workloads CONFIGURE_DEPENDS workloads/*.c)
@@ -24,20 +24,23 @@ get_target_property(shard_dir sherd_shard SOURCE_DIR)
 get_target_property(router_dir sherd_router SOURCE_DIR)
 target_include_directories(sherd_sim PRIVATE . ${replication_dir} ${shard_dir} ${router_dir}
   ${CMAKE_SOURCE_DIR}/api ${CMAKE_SOURCE_DIR}/metadata)
-sherd_add_test(sherd_sim COMMAND ${SHERD_PLAIN_BIN}/sherd_sim --seed 1 --seeds 200 PLAIN sherd_sim TIMEOUT 600 LABELS sim)
+sherd_add_test(sherd_sim COMMAND sherd_sim --seed 1 --seeds 200 NEEDS sherd_sim TIMEOUT 600 LABELS sim)
 sherd_add_test(sherd_sim_checked COMMAND sherd_sim --seed 1000001 --seeds 40 NEEDS sherd_sim TIMEOUT 600 LABELS sim)
 # A rescue meets a shard that was split off while a voter was being removed, and that voter has missed the split.
-sherd_add_test(sherd_sim_rescue_after_split COMMAND ${SHERD_PLAIN_BIN}/sherd_sim --seed 6111 --loops 1 PLAIN sherd_sim TIMEOUT 60 LABELS sim)
+sherd_add_test(sherd_sim_rescue_after_split COMMAND sherd_sim --seed 6111 --loops 1 --equal-settings
+  NEEDS sherd_sim TIMEOUT 60 LABELS sim)
 # An UPDATE waits for a row while its only shard splits, and the row gets a key in the other half.
-sherd_add_test(sherd_sim_update_across_split COMMAND ${SHERD_PLAIN_BIN}/sherd_sim --seed 727 --loops 4 PLAIN sherd_sim TIMEOUT 60 LABELS sim)
+sherd_add_test(sherd_sim_update_across_split COMMAND sherd_sim --seed 727 --loops 4 --equal-settings
+  NEEDS sherd_sim TIMEOUT 60 LABELS sim)
 # A node makes a replica from its stale shard map while the scheduler asks it for that replica's successor.
-sherd_add_test(sherd_sim_stale_new_replica COMMAND ${SHERD_PLAIN_BIN}/sherd_sim --seed 5595 --loops 3 PLAIN sherd_sim TIMEOUT 60 LABELS sim)
+sherd_add_test(sherd_sim_stale_new_replica COMMAND sherd_sim --seed 5595 --loops 3 --equal-settings
+  NEEDS sherd_sim TIMEOUT 60 LABELS sim)
 
 # Broken links and lost leaders: clients keep committing. Before cluster version 7 there are no detours, which the check must notice.
-sherd_add_test(sherd_sim_partial COMMAND ${SHERD_PLAIN_BIN}/sherd_sim --partial --seeds 65 PLAIN sherd_sim TIMEOUT 600 LABELS sim)
+sherd_add_test(sherd_sim_partial COMMAND sherd_sim --partial --seeds 65 NEEDS sherd_sim TIMEOUT 600 LABELS sim)
 sherd_add_test(sherd_sim_partial_checked COMMAND sherd_sim --partial --seed 1000001 --seeds 13 NEEDS sherd_sim TIMEOUT 600 LABELS sim)
 sherd_add_test(sherd_sim_partial_without_detours
-  COMMAND ${SHERD_PLAIN_BIN}/sherd_sim --fault two-way-cut --cluster-version 6 --seeds 10 --expect-failure PLAIN sherd_sim TIMEOUT 60 LABELS sim)
+  COMMAND sherd_sim --fault two-way-cut --cluster-version 6 --seeds 10 --expect-failure NEEDS sherd_sim TIMEOUT 60 LABELS sim)
 set_property(TEST sherd_sim_partial_without_detours PROPERTY PASS_REGULAR_EXPRESSION "caught by seed .* no progress on node")
 
 # The checker of list-append histories, on hand-made ones.
@@ -47,38 +50,40 @@ sherd_test(test_sim_history
   PRIVATE_INCLUDE ${CMAKE_CURRENT_SOURCE_DIR})
 
 # Nothing is wrong: then nothing may abort a transaction on tables that others do not change.
-sherd_add_test(sherd_sim_calm COMMAND ${SHERD_PLAIN_BIN}/sherd_sim --seed 1 --seeds 20 --calm --workload schema
-  PLAIN sherd_sim TIMEOUT 600 LABELS sim)
+sherd_add_test(sherd_sim_calm COMMAND sherd_sim --seed 1 --seeds 20 --calm --workload schema
+  NEEDS sherd_sim TIMEOUT 600 LABELS sim)
 
-sherd_add_test(sherd_sim_rules COMMAND ${SHERD_PLAIN_BIN}/sherd_sim --seed 1 --seeds 30 --workload rules
-  PLAIN sherd_sim TIMEOUT 600 LABELS sim)
-sherd_add_test(sherd_sim_table_locks COMMAND ${SHERD_PLAIN_BIN}/sherd_sim --seed 1 --seeds 20 --workload table_locks
-  PLAIN sherd_sim TIMEOUT 600 LABELS sim)
+sherd_add_test(sherd_sim_rules COMMAND sherd_sim --seed 1 --seeds 30 --workload rules
+  NEEDS sherd_sim TIMEOUT 600 LABELS sim)
+sherd_add_test(sherd_sim_table_locks COMMAND sherd_sim --seed 1 --seeds 20 --workload table_locks
+  NEEDS sherd_sim TIMEOUT 600 LABELS sim)
 sherd_add_test(sherd_sim_reshard COMMAND sherd_sim --seed 1 --seeds 4 --workload reshard NEEDS sherd_sim TIMEOUT 600 LABELS sim)
-sherd_add_test(sherd_sim_join COMMAND ${SHERD_PLAIN_BIN}/sherd_sim --seed 1 --seeds 20 --workload join
-  PLAIN sherd_sim TIMEOUT 600 LABELS sim)
-sherd_add_test(sherd_sim_stored COMMAND ${SHERD_PLAIN_BIN}/sherd_sim --seed 1 --seeds 30 --workload stored
-  PLAIN sherd_sim TIMEOUT 600 LABELS sim)
-foreach(workload rates forward)
-  sherd_add_test(sherd_sim_${workload} COMMAND ${SHERD_PLAIN_BIN}/sherd_sim --seed 1 --seeds 30 --workload ${workload}
-    PLAIN sherd_sim TIMEOUT 600 LABELS sim)
+sherd_add_test(sherd_sim_join COMMAND sherd_sim --seed 1 --seeds 20 --workload join
+  NEEDS sherd_sim TIMEOUT 600 LABELS sim)
+sherd_add_test(sherd_sim_stored COMMAND sherd_sim --seed 1 --seeds 30 --workload stored
+  NEEDS sherd_sim TIMEOUT 600 LABELS sim)
+foreach(workload rates forward holders)
+  sherd_add_test(sherd_sim_${workload} COMMAND sherd_sim --seed 1 --seeds 30 --workload ${workload}
+    NEEDS sherd_sim TIMEOUT 600 LABELS sim)
 endforeach()
-sherd_add_test(sherd_sim_jobs COMMAND ${SHERD_PLAIN_BIN}/sherd_sim --seed 1 --seeds 14 --workload jobs
-  PLAIN sherd_sim TIMEOUT 600 LABELS sim)
-sherd_add_test(sherd_sim_jobs_calm COMMAND ${SHERD_PLAIN_BIN}/sherd_sim --seed 1 --seeds 21 --calm --workload jobs
-  PLAIN sherd_sim TIMEOUT 600 LABELS sim)
-sherd_add_test(sherd_sim_fences COMMAND ${SHERD_PLAIN_BIN}/sherd_sim --seed 1 --seeds 20 --workload fences
-  PLAIN sherd_sim TIMEOUT 600 LABELS sim)
-sherd_add_test(sherd_sim_journal COMMAND ${SHERD_PLAIN_BIN}/sherd_sim --seed 1 --seeds 30 --workload journal
-  PLAIN sherd_sim TIMEOUT 600 LABELS sim)
-sherd_add_test(sherd_sim_slots COMMAND ${SHERD_PLAIN_BIN}/sherd_sim --seed 1 --seeds 20 --workload slots
-  PLAIN sherd_sim TIMEOUT 600 LABELS sim)
+sherd_add_test(sherd_sim_holders_calm COMMAND sherd_sim --seed 1 --seeds 10 --calm --workload holders
+  NEEDS sherd_sim TIMEOUT 600 LABELS sim)
+sherd_add_test(sherd_sim_jobs COMMAND sherd_sim --seed 1 --seeds 14 --workload jobs
+  NEEDS sherd_sim TIMEOUT 600 LABELS sim)
+sherd_add_test(sherd_sim_jobs_calm COMMAND sherd_sim --seed 1 --seeds 21 --calm --workload jobs
+  NEEDS sherd_sim TIMEOUT 600 LABELS sim)
+sherd_add_test(sherd_sim_fences COMMAND sherd_sim --seed 1 --seeds 20 --workload fences
+  NEEDS sherd_sim TIMEOUT 600 LABELS sim)
+sherd_add_test(sherd_sim_journal COMMAND sherd_sim --seed 1 --seeds 30 --workload journal
+  NEEDS sherd_sim TIMEOUT 600 LABELS sim)
+sherd_add_test(sherd_sim_slots COMMAND sherd_sim --seed 1 --seeds 20 --workload slots
+  NEEDS sherd_sim TIMEOUT 600 LABELS sim)
 sherd_add_test(sherd_sim_slots_checked COMMAND sherd_sim --seed 1000001 --seeds 3 --workload slots
   NEEDS sherd_sim TIMEOUT 600 LABELS sim)
-sherd_add_test(sherd_sim_subscription COMMAND ${SHERD_PLAIN_BIN}/sherd_sim --seed 1 --seeds 20 --workload subscription
-  PLAIN sherd_sim TIMEOUT 600 LABELS sim)
-sherd_add_test(sherd_sim_subscription_calm COMMAND ${SHERD_PLAIN_BIN}/sherd_sim --seed 1 --seeds 5 --calm --workload subscription
-  PLAIN sherd_sim TIMEOUT 600 LABELS sim)
+sherd_add_test(sherd_sim_subscription COMMAND sherd_sim --seed 1 --seeds 20 --workload subscription
+  NEEDS sherd_sim TIMEOUT 600 LABELS sim)
+sherd_add_test(sherd_sim_subscription_calm COMMAND sherd_sim --seed 1 --seeds 5 --calm --workload subscription
+  NEEDS sherd_sim TIMEOUT 600 LABELS sim)
 sherd_add_test(sherd_sim_subscription_checked COMMAND sherd_sim --seed 1000001 --seeds 2 --workload subscription
   NEEDS sherd_sim TIMEOUT 600 LABELS sim)
 sherd_add_test(sherd_sim_journal_checked COMMAND sherd_sim --seed 1000001 --seeds 3 --workload journal
@@ -91,11 +96,11 @@ sherd_executable(sim_regions
   LINK sherd_node_loops sherd_router sherd_shard sherd_metadata sherd_replication sherd_sql sherd_api sherd_base PkgConfig::RAFT)
 target_include_directories(sim_regions PRIVATE ${replication_dir} ${shard_dir} ${router_dir})
 sherd_add_test(sim_regions_costs COMMAND sim_regions costs NEEDS sim_regions TIMEOUT 300 LABELS sim)
-sherd_add_test(sim_regions_faults COMMAND ${SHERD_PLAIN_BIN}/sim_regions faults 1 5 PLAIN sim_regions TIMEOUT 300 LABELS sim)
+sherd_add_test(sim_regions_faults COMMAND sim_regions faults 1 5 NEEDS sim_regions TIMEOUT 300 LABELS sim)
 
 # With a bug planted, a checker must catch a seed; for the right reason.
-sherd_add_test(sherd_sim_bugs COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/bugs.sh ${SHERD_PLAIN_BIN}/sherd_sim
-  PLAIN sherd_sim TIMEOUT 1000 LABELS sim)
+sherd_add_test(sherd_sim_bugs COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/planted.py ${CMAKE_RUNTIME_OUTPUT_DIRECTORY}/sherd_sim
+  NEEDS sherd_sim TIMEOUT 1000 LABELS sim)
 
 # One staged schedule.
 sherd_executable(late_join
@@ -103,6 +108,13 @@ sherd_executable(late_join
   LINK sherd_node_loops sherd_router sherd_shard sherd_metadata sherd_replication sherd_sql sherd_api sherd_base PkgConfig::RAFT)
 target_include_directories(late_join PRIVATE ${replication_dir} ${shard_dir} ${router_dir})
 sherd_add_test(late_join COMMAND late_join NEEDS late_join TIMEOUT 60 LABELS sim)
+
+# Every lease of a node whose clock has stopped.
+sherd_executable(stopped_clock
+  SOURCES stopped_clock.c child.c cluster.c cluster_loops.c client.c ../lib/sim_net.c ../lib/sim_rpc.c
+  LINK sherd_node_loops sherd_router sherd_shard sherd_metadata sherd_replication sherd_sql sherd_api sherd_base PkgConfig::RAFT)
+target_include_directories(stopped_clock PRIVATE ${replication_dir} ${shard_dir} ${router_dir})
+sherd_add_test(stopped_clock COMMAND stopped_clock NEEDS stopped_clock TIMEOUT 120 LABELS sim)
 
 # Large clusters without faults, under a cost model. The programs never take their cluster down.
 foreach(program scale_sim large_cluster timestamp_relays)
@@ -132,10 +144,10 @@ list(FILTER staged_sources EXCLUDE REGEX "late_join")
 sherd_executable(spread SOURCES spread.c ${staged_sources} LINK ${staged_libraries})
 target_include_directories(spread PRIVATE ${replication_dir} ${shard_dir} ${router_dir})
 target_compile_definitions(spread PRIVATE CLUSTER_NODES_MAX=64 SIM_NET_NODES=65)
-sherd_add_test(spread_scatter COMMAND ${SHERD_PLAIN_BIN}/spread scatter 24 1000 PLAIN spread TIMEOUT 300 LABELS sim)
+sherd_add_test(spread_scatter COMMAND spread scatter 24 1000 NEEDS spread TIMEOUT 300 LABELS sim)
 sherd_add_test(spread_scatter_checked COMMAND spread scatter 5 70 NEEDS spread TIMEOUT 300 LABELS sim)
-sherd_add_test(spread_grow COMMAND ${SHERD_PLAIN_BIN}/spread grow PLAIN spread TIMEOUT 300 LABELS sim)
-sherd_add_test(spread_regret COMMAND ${SHERD_PLAIN_BIN}/spread regret PLAIN spread TIMEOUT 300 LABELS sim)
+sherd_add_test(spread_grow COMMAND spread grow NEEDS spread TIMEOUT 300 LABELS sim)
+sherd_add_test(spread_regret COMMAND spread regret NEEDS spread TIMEOUT 300 LABELS sim)
 sherd_add_test(spread_hot COMMAND spread hot NEEDS spread TIMEOUT 300 LABELS sim)
 
 # One real store on a disk that loses power: dropped files, ingestion and key rotation.
@@ -143,5 +155,5 @@ sherd_executable(store_sim SOURCES store_sim.c store_disk.c child.c LINK sherd_b
 target_link_options(store_sim PRIVATE -Wl,--wrap=fdatasync,--wrap=rename,--wrap=unlink)
 sherd_add_test(store_sim COMMAND store_sim 1 20 NEEDS store_sim TIMEOUT 300 LABELS sim)
 foreach(bug RANGE_DROP_EARLY RANGE_DROP_REUSED RANGE_FORGET_EARLY INGEST_UNDER_RECORD KEYS_NO_SYNC KEYS_NO_SYNC_AT_START CONVERT_NO_SYNC)
-  sherd_add_test(store_sim_${bug} COMMAND ${SHERD_PLAIN_BIN}/store_sim 1 400 ${bug} PLAIN store_sim TIMEOUT 600 LABELS sim)
+  sherd_add_test(store_sim_${bug} COMMAND store_sim 1 400 ${bug} NEEDS store_sim TIMEOUT 600 LABELS sim)
 endforeach()

@@ -233,8 +233,8 @@ int main(int argc, char **argv)
     print_stats(&sh->stats, failures,
                 (double)(end.tv_sec - start.tv_sec) + (double)(end.tv_nsec - start.tv_nsec) / 1e9);
     if (o.expect_failure) {
-        printf(failures ? "noticed after %llu seeds\n" : "NOT noticed in %llu seeds\n",
-               (unsigned long long)(sh->at - o.seed));
+        printf(failures ? "caught by seed %llu\n" : "NOT noticed up to seed %llu\n",
+               (unsigned long long)(sh->at - 1));
         return failures ? 0 : 1;
     }
     return failures ? 1 : 0;

@@ -1,7 +1,7 @@
 # The short pass of ThreadSanitizer: only the server is built with it, and runs the tests in which its loops meet most.
 function(sherd_tsan name)
-  sherd_add_test(tsan_${name} COMMAND ${CMAKE_SOURCE_DIR}/scripts/tsan.sh ${ARGN} NEEDS tsan:sherdd PLAIN sherd TIMEOUT 1200
-    LABELS tsan ENVIRONMENT SHERD_BIN=${SHERD_PLAIN_BIN})
+  sherd_add_test(tsan_${name} COMMAND ${CMAKE_SOURCE_DIR}/scripts/tsan.sh ${ARGN} NEEDS tsan:sherdd sherd TIMEOUT 1200
+    LABELS tsan)
 endfunction()
 sherd_tsan(control --control)
 sherd_tsan(sessions --run test/integration/run test_loop_sessions)

@@ -37,7 +37,7 @@ GENERATED = {"sherd/v1": "api", "grpc": "api"}
 # Folders whose README tells of the folders below them too.
 README = list(MAY_INCLUDE) + ["ansible", "config", "docs", "scripts", "router/frontend"] + ["router/" + name for name in (
     "txn", "jobs", "catalog", "schema", "ddl", "pg_catalog")] + ["test/" + name for name in (
-    "bench", "chaos", "clients", "differential", "fuzz", "hosts", "integration", "isolation", "lib", "model", "sim", "sql", "tidy", "unit")]
+    "bench", "chaos", "clients", "costs", "differential", "fuzz", "hosts", "integration", "isolation", "lib", "model", "sim", "sql", "tidy", "unit")]
 LINES_MAX = 1200
 MODULES_MAX = 50
 # Text that is not ours to cut, or tables of rows.
