@@ -263,6 +263,9 @@ struct status *shard_call(struct fiber *f, struct router *r, uint64_t shard_id, 
             return st; /* it leads, but in another term than the request names */
         }
         note_answer(&search, node, st);
+        if (st->code == STATUS_NOT_LEADER && (m == RPC_SHARD_READ || m == RPC_SHARD_WRITE)) {
+            give_up += loop_now_ns(r->loop) - began_ns; /* It may have waited for a lock there. */
+        }
         if (loop_clock_ns(r->loop) >= give_up) {
             return explain_failure(r, shard_id, &search, st);
         }
@@ -290,7 +293,8 @@ struct status *shard_call(struct fiber *f, struct router *r, uint64_t shard_id, 
 struct status *reroute(struct fiber *f, struct router *r, struct reroute *x)
 {
     uint64_t now = loop_clock_ns(r->loop);
-    if (x->give_up_ns == 0) {
+    /* A try that has ended so far beyond the limit has waited for a lock, and not for the move. */
+    if (x->give_up_ns == 0 || now >= x->give_up_ns + ms_to_ns(1000)) {
         x->give_up_ns = now + ms_to_ns(CALL_PATIENCE_MS);
     } else if (now >= x->give_up_ns) {
         return status_new(UNAVAILABLE, "the shards of the statement keep moving");
