@@ -50,6 +50,12 @@ CASES = {
         B: BEGIN; LOCK parent# IN SHARE MODE; SELECT v FROM parent# WHERE id = 1
         A: SET LOCAL sherd.force_replay = on; UPDATE parent# SET v = 2 WHERE id = 3
         A: COMMIT""",
+    "a statement that has waited for long follows a new leader": """
+        A: BEGIN; UPDATE parent# SET v = 1 WHERE id = 1
+        B: UPDATE parent# SET v = v + 1 WHERE id = 1
+        outwait
+        leader
+        A: COMMIT""",
     "lock_timeout can change within a transaction": """
         A: BEGIN; UPDATE parent# SET v = 1 WHERE id = 1
         B: BEGIN; UPDATE parent# SET v = 2 WHERE id = 2

@@ -3,12 +3,14 @@
 Each function tells whether a step could meet its difference. Such a step is left out of the schedule, and counted. `me` is the Session
 (record.py) that would send it, and `others` are the rest. `planned` has the layout, and the tags and locks of the whole plan.
 
-Three more differences are allowed for in replay.py:
+Four more differences are allowed for in replay.py and plans.py:
 
 - The victim of a deadlock is the youngest transaction, and not the one whose timer expires first. So a deadlock only has to be found
   and broken, and it ends the schedule.
 - A statement or a batch outside a transaction block begins again if its shard moves, or if it was forwarded and needs its own node.
   A session that has waited for it can then get in first, which ends the schedule. The client has seen nothing of the first run.
+- FOR KEY SHARE returns the newest version of a row. A replay after a move can therefore see another transaction's update, and fail
+  with 40001. So with moves, such a query reads only the key.
 - A forwarded batch that is cancelled answers with its error alone, and is not left in a failed block if it began with BEGIN. Its
   results travel only when it has ended.
 """
@@ -55,6 +57,12 @@ def a_cancel_cannot_be_replayed(step, me, others, planned):
     """A transaction whose shard has moved is replayed, and must give the same answers. One that has gone on after a cancel cannot, so it
     fails with 40001. --without moves tests such transactions."""
     return "moves" in planned and "undo" in step.tags and "57014" in me.tags
+
+
+def a_strong_table_lock_cannot_be_replayed(step, me, others, planned):
+    """A transaction with one of the five stronger modes is not replayed, so later moves wait for it. It fails with 40001 if a shard in
+    which it has locked rows has moved before."""
+    return "moves" in planned and "strong" in step.tags and any(mode > 0 for _, mode in me.uses | step.uses)
 
 
 # ---- keys ----

@@ -47,7 +47,7 @@ class Step(NamedTuple):
 
 
 class Event(NamedTuple):
-    """A move of the shard that has this row, "lease", or "linger", which gives the deadlock detector time to look."""
+    """A move of the shard that has this row, "lease", "outwait", or "linger", which gives the deadlock detector time to look."""
     kind: str
     table: str = "parent"
     key: int = 1
@@ -110,7 +110,8 @@ class Drawing:
         which, rows = f"WHERE id = {key}", [(table, key)]
         if self.chance(0.25):
             which, rows = "ORDER BY " + self.rng.choice(("id", "id DESC")) + self.rng.choice(("", " LIMIT 1", " LIMIT 2")), rows_of(table)
-        return step(f"SELECT id, v FROM {table}# {which} FOR {mode}{policy}", "try" * may_try, locks=rows, uses=[(table, 1)],
+        columns = "id" if mode == "KEY SHARE" and "moves" not in self.without else "id, v"  # deliberate.py
+        return step(f"SELECT {columns} FROM {table}# {which} FOR {mode}{policy}", "try" * may_try, locks=rows, uses=[(table, 1)],
                     owns=rows * (mode == "UPDATE"))
 
     def update(self, _):

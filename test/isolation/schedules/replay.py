@@ -15,6 +15,7 @@ NAMES = "ABCD"
 WAITS = "SELECT waiter, holder, waiter_pid, holder_pid FROM sherd_lock_waits"
 SLOW_SECONDS = 0.5  # after which the view is asked about a step that should not wait
 HANG_SECONDS = 60
+CALL_PATIENCE_SECONDS = 15  # for which a router looks for a shard's leader
 LINGER_SECONDS = 0.15  # The deadlock detector looks at waits of 50 ms, and a router asks for a leased read again after 100 ms.
 
 
@@ -132,9 +133,11 @@ class Player:
             if not await self.any_answer() and time.monotonic() > end:
                 raise Difference("deadlock", f"the deadlock of {names(line.deadlocked)} is not found")
 
-    async def is_overtaken(self, before):
-        """Whether a session outside a transaction block has begun again, and now waits for one that waited for it before this line."""
-        pairs = [(s, behind) for behind, holders in before.items() for s in holders if s in before and self.links[s].status == "I"]
+    async def is_overtaken(self, earlier):
+        """Whether a session outside a transaction block has begun again, and now waits for one that has waited for its statement."""
+        sent_at = {line.session: at for at, line in enumerate(earlier)}
+        pairs = {(s, behind) for at, line in enumerate(earlier) for behind, holders in line.waits.items() for s in holders
+                 if s in line.waits and at >= sent_at[s] and self.links[s].status == "I"}
         end = time.monotonic() + self.patience
         while (pairs := [(s, behind) for s, behind in pairs if self.links[s].is_busy]) and time.monotonic() < end:
             waits = await self.look()
@@ -145,6 +148,8 @@ class Player:
     async def cause(self, event, tables):
         if event.kind == "linger":
             await asyncio.sleep(LINGER_SECONDS)
+        elif event.kind == "outwait":
+            await asyncio.sleep(CALL_PATIENCE_SECONDS)
         elif event.kind == "lease":  # One read of a reference table that has been quiet makes a node ask for a lease.
             await asyncio.sleep(tables.written + LEASE_QUIET_SECONDS - time.monotonic())
             await asyncio.gather(*(link.rows(f"SELECT * FROM parent{tables.number}") for link in self.links))
@@ -175,7 +180,7 @@ class Player:
             try:
                 await self.play_line(line, before, tables)
             except Difference as difference:
-                difference.is_deliberate = await self.is_overtaken(before)
+                difference.is_deliberate = await self.is_overtaken(lines[:at])
                 found, difference.at = difference, at
                 break
         if found or lines[-1].deadlocked:
