@@ -50,19 +50,19 @@ def holders_pass_their_waiters_without_waiting(step, me, others, planned):
     return me.is_awaited and "try" in step.tags and bool(step.tags & {"table", "advisory"})
 
 
-# ---- moves ----
+# ---- Limits of the replay that follows a move. These two are not wanted. --without moves tests such transactions. ----
 
 
-def a_cancel_cannot_be_replayed(step, me, others, planned):
-    """A transaction whose shard has moved is replayed, and must give the same answers. One that has gone on after a cancel cannot, so it
-    fails with 40001. --without moves tests such transactions."""
-    return "moves" in planned and "undo" in step.tags and "57014" in me.tags
+def a_replay_repeats_undone_statements(step, me, others, planned):
+    """A replay also runs what ROLLBACK TO has undone. It waits, or fails with 40001, if another session has taken those rows since,
+    or if the statement was cancelled or had timed out."""
+    return "moves" in planned and "undo" in step.tags and (bool(me.tags & {"57014", "55P03"}) or any(mode > 0 for _, mode in me.uses))
 
 
-def a_strong_table_lock_cannot_be_replayed(step, me, others, planned):
-    """A transaction with one of the five stronger modes is not replayed, so later moves wait for it. It fails with 40001 if a shard in
-    which it has locked rows has moved before."""
-    return "moves" in planned and "strong" in step.tags and any(mode > 0 for _, mode in me.uses | step.uses)
+def lock_table_cannot_be_replayed(step, me, others, planned):
+    """After LOCK TABLE, moves wait for the transaction. It fails with 40001 if a shard with its row locks has moved before."""
+    has_rows = me.writes or step.writes or "rows" in me.tags | step.tags
+    return "moves" in planned and "table" in step.tags and bool(has_rows)
 
 
 # ---- keys ----

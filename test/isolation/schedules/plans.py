@@ -111,8 +111,8 @@ class Drawing:
         if self.chance(0.25):
             which, rows = "ORDER BY " + self.rng.choice(("id", "id DESC")) + self.rng.choice(("", " LIMIT 1", " LIMIT 2")), rows_of(table)
         columns = "id" if mode == "KEY SHARE" and "moves" not in self.without else "id, v"  # deliberate.py
-        return step(f"SELECT {columns} FROM {table}# {which} FOR {mode}{policy}", "try" * may_try, locks=rows, uses=[(table, 1)],
-                    owns=rows * (mode == "UPDATE"))
+        return step(f"SELECT {columns} FROM {table}# {which} FOR {mode}{policy}", "rows" + " try" * may_try, locks=rows,
+                    uses=[(table, 1)], owns=rows * (mode == "UPDATE"))
 
     def update(self, _):
         table, key = self.row()
