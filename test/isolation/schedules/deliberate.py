@@ -55,8 +55,9 @@ def holders_pass_their_waiters_without_waiting(step, me, others, planned):
 
 def a_replay_repeats_undone_statements(step, me, others, planned):
     """A replay also runs what ROLLBACK TO has undone. It waits, or fails with 40001, if another session has taken those rows since,
-    or if the statement was cancelled or had timed out."""
-    return "moves" in planned and "undo" in step.tags and (bool(me.tags & {"57014", "55P03"}) or any(mode > 0 for _, mode in me.uses))
+    or if the statement was cancelled or had timed out. And an error does not release the locks that a moved shard has kept."""
+    locks_rows = "savepoint" in me.tags and (step.writes or "rows" in step.tags)
+    return "moves" in planned and bool(locks_rows or ("undo" in step.tags and me.tags & {"57014", "55P03"}))
 
 
 def lock_table_cannot_be_replayed(step, me, others, planned):

@@ -260,7 +260,7 @@ class Drawing:
         rng = self.rng
         shape, ends_late = rng.choices(((self.strangers, 0.4), (self.workers, 0.8), (self.chain, 1)), (0.76, 0.12, 0.12))[0]
         count, entries = shape()
-        events = [Event(rng.choice(MOVES), *self.row()) for _ in range(rng.choice((0, 0, 0, 0, 1, 1)))]
+        events = [Event(rng.choice(MOVES), *self.row())] * self.chance(0.15)
         for event in [e for e in events if "moves" not in self.without]:
             entries.insert(rng.randint(len(entries) // 4, len(entries) * 3 // 4), (None, event))
         if self.layout == "reference":

@@ -187,7 +187,8 @@ class Recorder:
         self.sessions = [Session(link) for link in self.links[:len(plan.sessions)]]
         self.lines, self.number = [], self.numbers[plan.layout]
         await self.control.rows(RESET.replace("#", str(self.number)))
-        planned = {plan.layout, "moves" * plan.is_moving}.union(*(step.tags | step.locks for session, step in plan.entries if session is not None))
+        steps = [step for session, step in plan.entries if session is not None]
+        planned = {plan.layout, "moves" * plan.is_moving}.union(*(step.tags | step.locks for step in steps))
         left = list(plan.entries)
         while (entry := self.next_entry(left, plan.ends_late)) is not None:
             session, action = entry
