@@ -424,6 +424,25 @@ static void read_census(const Sherd__V1__UsersReply *reply, uint64_t node, struc
     }
 }
 
+/* The asker may have seen the end of a lock that a statement here is still waiting for. */
+static void refresh_for_waiting(struct fiber *f, struct router *r, const Sherd__V1__UsersRequest *q)
+{
+    bool is_needed = false;
+    LIST_FOREACH(it, &r->schema_waits)
+    {
+        const struct schema_wait *w = LIST_ITEM(it, struct schema_wait, link);
+        is_needed |= w->place < q->revision && wants_any(w, q);
+    }
+    if (!is_needed || r->is_closing) {
+        return;
+    }
+    task_enter(r);
+    uint64_t outer = fiber_set_deadline(f, loop_clock_ns(r->loop) + ms_to_ns(ASK_MS / 4));
+    status_consume(meta_refresh(f, r->meta)); /* Without it, the statement may lose its place. */
+    fiber_set_deadline(f, outer);
+    task_leave(r);
+}
+
 static struct status *users_handler(struct fiber *f, struct rpc_context *ctx, const void *request,
                                     void **out_reply, void *handler_ctx)
 {
@@ -433,6 +452,7 @@ static struct status *users_handler(struct fiber *f, struct rpc_context *ctx, co
     sherd__v1__users_reply__init(reply);
     *out_reply = reply;
     await_revision(f, r, q->revision);
+    refresh_for_waiting(f, r, q);
     reply->is_behind = meta_revision(r->meta) < q->revision;
     struct census here = {0};
     collect_own(r, NULL, q, &here);
