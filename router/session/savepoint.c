@@ -85,9 +85,10 @@ struct status *savepoint_return(struct fiber *f, struct session *s, int at)
     struct undo undo = {.run = {.s = s, .step = undo_step, .rungs = 1U << AGAIN_REPLAY},
                         .point = &s->savepoints[at]};
     portals_rollback_to(s, undo.point->portals);
+    savepoints_drop(s, at + 1);   /* The transaction forgets them even if the undo fails. */
+    session_move(s, MOVE_RETURN); /* A failed block could not be replayed. */
     TRY(again_run(f, &undo.run));
     replay_savepoint(s, REPLAY_ROLLBACK_TO, s->savepoints[at].id);
-    savepoints_drop(s, at + 1);
     point_restore(f, s, undo.point);
     return NULL;
 }
