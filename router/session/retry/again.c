@@ -492,6 +492,7 @@ struct status *attempt_begin(struct fiber *f, struct attempt *a, const struct pl
                              bool read_only, struct replay_step *step)
 {
     struct session *s = a->s;
+    txn_await_release(f, s->router); /* The same request may have ended a transaction. */
     if (!a->is_alone) {
         TRY(session_admit(f, s));
     } else if (s->state == STATE_IDLE) { /* the commit was refused, and it runs again */
