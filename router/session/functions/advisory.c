@@ -499,6 +499,9 @@ static struct status *obtain(struct fiber *f, struct session *s, const struct ad
         st = wait_for(f, s, lock);
         *out_got = st == NULL;
     }
+    if (st == NULL && *out_got) { /* The statement would fail anyway, and the session keep the lock. */
+        st = fiber_check(f);
+    }
     if (st != NULL) { /* it may have got it, or a place in the queue */
         release(f, s->router, &lock, 1, a);
     }

@@ -1,7 +1,9 @@
 #!/usr/bin/python3
-"""What gives row locks back: ROLLBACK TO after its shard has changed, and the end of a transaction inside a request."""
+"""What gives locks back: ROLLBACK TO after its shard has changed, the end of a transaction inside a request, and a timeout
+that comes together with the grant."""
 import os
 import sys
+import threading
 
 from cluster import Cluster, query
 from test_row_locks import LEVELS, MODES, Table, check, outcome
@@ -37,6 +39,20 @@ def same_request(c):
                                     f"{end}; END LOOP; END $$"), None, f"NOWAIT after {end}")
 
 
+def timeout_at_grant(c):
+    """The session has an advisory lock exactly if its statement has succeeded."""
+    holder, waiter = c.connect(1), c.connect(2)
+    delay = 0.015
+    for _ in range(80):
+        query(holder, "SELECT pg_advisory_lock(5)")
+        unlock = threading.Timer(delay, query, (holder, "SELECT pg_advisory_unlock(5)"))
+        unlock.start()
+        has_failed = outcome(waiter, "SET LOCAL statement_timeout = 20; SELECT pg_advisory_lock(5)") == "57014"
+        unlock.join()
+        check(query(waiter, "SELECT pg_advisory_unlock(5)"), [(not has_failed,)], "whether the waiter has the lock")
+        delay = max(0, delay + (-0.0005 if has_failed else 0.0005))  # It stays near the end of the timeout.
+
+
 def outer_savepoint_fails(c):
     """A crash has taken the writes, and no replay can bring them back."""
     t = Table(c, "nested")
@@ -48,7 +64,7 @@ def outer_savepoint_fails(c):
     check(query(conn, "SELECT sum(v) FROM nested"), [(0,)], "the rows")
 
 
-CASES = (after_error, same_request, outer_savepoint_fails)
+CASES = (after_error, same_request, timeout_at_grant, outer_savepoint_fails)
 
 
 def main():
