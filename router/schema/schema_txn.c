@@ -995,10 +995,21 @@ static struct status *await_splits(struct fiber *f, struct meta_client *meta)
     return NULL;
 }
 
+/* Others may have taken this router for dead. No fence tells that to a transaction that has only
+ * locked a table. */
+static struct status *check_weak_locks(struct fiber *f, struct schema_txn *s)
+{
+    TRY(catalog_lease_renew(f, s->router));
+    struct catalog *c = schema_catalog(s);
+    struct status *st = table_users_check(s->txn, s, c, NULL, 0);
+    catalog_unref(c);
+    return st;
+}
+
 struct status *schema_commit(struct fiber *f, struct schema_txn *s)
 {
-    struct status *st = NULL;
-    if (s->nops == 0 && s->job_revision == 0) { /* all of it was rolled back to a savepoint */
+    struct status *st = s->has_weak_lock ? check_weak_locks(f, s) : NULL;
+    if (st == NULL && s->nops == 0 && s->job_revision == 0) { /* All of it was rolled back. */
         st = txn_commit(f, s->txn);
         if (s->awaits_splits) { /* of an index that a job has built */
             status_consume(await_splits(f, s->router->meta));
@@ -1007,7 +1018,8 @@ struct status *schema_commit(struct fiber *f, struct schema_txn *s)
         return st;
     }
     catalog_unref(schema_catalog(s));
-    st = txn_statement_begin(f, s->txn); /* a held write must not come behind the fence (W8) */
+    /* A held write must not come behind the fence (W8). */
+    st = st != NULL ? st : txn_statement_begin(f, s->txn);
     st = st != NULL ? st : schema_fence_readers(f, s);
     if (st == NULL && s->wants_announcement) {
         s->is_announced = true;

@@ -10,6 +10,7 @@
 #include "catalog/names.h"
 #include "ddl/partition/partition.h"
 #include "router_internal.h"
+#include "schema/schema_txn_impl.h"
 #include "schema/schema_waits.h"
 #include "schema/table_users.h"
 #include "statistics.h"
@@ -303,6 +304,7 @@ struct status *ddl_lock(struct ddl *d, const PgQuery__LockStmt *s)
         }
         enum table_mode mode = (enum table_mode)s->mode;
         const struct plan_dep *deps = deps_of(d, tables, n, mode);
+        d->schema->has_weak_lock |= mode <= TABLE_ROW_EXCLUSIVE;
         TRY(mode <= TABLE_ROW_EXCLUSIVE
                 ? use_tables(d, deps, n, s->nowait)
                 : schema_lock_tables(d->f, d->schema, deps, n, s->nowait, d->tag));

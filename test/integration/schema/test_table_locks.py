@@ -377,6 +377,29 @@ def nowait_beside_a_silent_router(cluster):
     query(conn, "COMMIT")
 
 
+def a_lost_weak_lock_fails_the_commit(cluster):
+    """The holders only lock their tables, so no fence stops them. The lock that nobody has wanted meanwhile is still good."""
+    modes = (("ROW EXCLUSIVE", "SHARE"), ("ROW SHARE", "EXCLUSIVE"), ("ROW EXCLUSIVE", "ACCESS EXCLUSIVE"), ("ROW EXCLUSIVE", None))
+    conn, holders = cluster.connect(2), [cluster.connect(3) for _ in modes]
+    query(conn, "CREATE TABLE worked (id int PRIMARY KEY);" + "".join(f"CREATE TABLE mutex{i} ();" for i in range(len(modes))))
+    for i, (held, wanted) in enumerate(modes):
+        query(holders[i], f"BEGIN; LOCK mutex{i} IN {held} MODE" + (f"; INSERT INTO worked VALUES ({i})" if wanted else ""))
+    os.kill(cluster.pid(3), signal.SIGSTOP)
+    try:
+        for i, (_, wanted) in enumerate(modes[:-1]):
+            query(conn, f"BEGIN; LOCK mutex{i} IN {wanted} MODE; COMMIT")
+    finally:
+        os.kill(cluster.pid(3), signal.SIGCONT)
+    for holder, pair in zip(holders[:-1], modes):
+        try:
+            query(holder, "COMMIT")
+        except psycopg2.errors.SerializationFailure:
+            continue
+        raise AssertionError(f"both have committed: {pair}")
+    assert query(conn, "SELECT count(*) FROM worked") == [(0,)]
+    query(holders[-1], "COMMIT")
+
+
 def main():
     failures = 0
     with Postgres(["deadlock_timeout = '50ms'"]) as pg, Cluster() as cluster:
@@ -394,7 +417,7 @@ def main():
                     if x[:2] != y[:2]:
                         break
             print(f"{scenario.__name__}: {len(ours)} steps, {time.monotonic() - began:.1f} s", flush=True)
-        for case in (shard_join_goes_on, no_catalog_calls, nowait_beside_a_silent_router):
+        for case in (shard_join_goes_on, no_catalog_calls, nowait_beside_a_silent_router, a_lost_weak_lock_fails_the_commit):
             if len(sys.argv) == 1 or case.__name__ in sys.argv:
                 case(cluster)
     return 1 if failures else 0
