@@ -5,7 +5,8 @@
  * statements end; each is sent by itself. Outside of quotes and comments a backslash begins
  * a command of the shell's own (sql_commands.c), and a colon may name a variable.
  *
- * Ctrl-C: while a statement runs it asks the server to cancel it; at the prompt it drops the line.
+ * Ctrl-C: while a statement runs it asks the server to cancel it, and the rest of a script is not
+ * run; at the prompt it drops the line.
  * SIGINT is blocked everywhere and taken by one thread with sigwait(), since cancelling is a call
  * to the server and no work for a signal handler. At the prompt that thread interrupts the reader.
  */
@@ -45,6 +46,7 @@ static pthread_t main_thread;
 static bool is_prompting;              /* guarded too: the main thread waits for a line */
 static enum on_interrupt on_interrupt; /* guarded too */
 static bool is_noted;                  /* and this */
+static bool is_stopping;               /* and this: no further statement before the next prompt */
 static pthread_cond_t noted = PTHREAD_COND_INITIALIZER;
 
 static void *signal_main(void *arg)
@@ -56,6 +58,7 @@ static void *signal_main(void *arg)
         is_noted = true;
         pthread_cond_signal(&noted);
         if (running != NULL && on_interrupt != INTERRUPT_IS_IGNORED) {
+            is_stopping |= on_interrupt == INTERRUPT_ENDS;
             (void)fputs("Cancel request sent\n", stderr);
             sherd_error_free(sherd_cancel(running));
         } else if (is_prompting) {
@@ -100,7 +103,18 @@ static void set_prompting(bool on)
 {
     pthread_mutex_lock(&running_lock);
     is_prompting = on;
+    is_stopping = false;
     pthread_mutex_unlock(&running_lock);
+}
+
+/* Whether the input at hand is to be given up. `now` decides that it is. */
+static bool must_stop(bool now)
+{
+    pthread_mutex_lock(&running_lock);
+    is_stopping |= now;
+    bool stops = is_stopping;
+    pthread_mutex_unlock(&running_lock);
+    return stops;
 }
 
 enum on_interrupt shell_on_interrupt(enum on_interrupt what)
@@ -320,6 +334,19 @@ static sherd_error *end_lost_block(struct shell *sh, const char *sql, sherd_erro
     return NULL;
 }
 
+/* A script whose session was terminated must not go on in a new one. The statements after a BEGIN
+ * that was lost or cancelled would each commit by themselves. */
+static bool ends_script(const struct shell *sh, const char *sql, const sherd_error *e)
+{
+    const char *s = skip_comments(sql), *state = sherd_error_sqlstate(e);
+    if (strcmp(state, "57P01") == 0) {
+        return true;
+    }
+    return (skip_word(&s, "begin") || skip_word(&s, "start")) &&
+           sherd_transaction_state(sh->connection) == SHERD_IDLE &&
+           (strncmp(state, "08", 2) == 0 || state[0] == '5');
+}
+
 bool shell_run(struct shell *sh, const char *sql)
 {
     double start = now_ms();
@@ -339,9 +366,12 @@ bool shell_run(struct shell *sh, const char *sql)
     }
     set_running(NULL);
     bool is_well = e == NULL;
+    bool stops = must_stop(!is_well && ends_script(sh, sql, e));
     if (!is_well) {
         shell_error(sh, e, sql, NULL);
         sh->failed++;
+    } else if (stops) {
+        (void)shell_complain("The statement had ended before it could be cancelled.");
     }
     (void)fflush(sh->out);
     if (sh->is_timing) {
@@ -529,7 +559,7 @@ static bool take(struct shell *sh, const char *text, const char *end,
             }
             is_well = shell_command(sh, &text);
         }
-        if (!is_well && (sh->stop_on_error || is_option)) {
+        if (must_stop(false) || (!is_well && (sh->stop_on_error || is_option))) {
             return false;
         }
     }
@@ -620,7 +650,7 @@ static bool read_source(struct shell *sh, struct source *s)
         }
     }
     if (go_on && !sh->is_quitting && s->editor == NULL) { /* a last statement may lack its ';' */
-        go_on = shell_send(sh) || !sh->stop_on_error;
+        go_on = (shell_send(sh) || !sh->stop_on_error) && !must_stop(false);
     }
     shell_drop(sh);
     sh->source = s->outer;
@@ -741,7 +771,7 @@ static bool run_action(struct shell *sh, const struct action *a, int *code)
             *code = EXIT_FAILED;
             return false;
         }
-        if (sh->failed > before) {
+        if (sh->failed > before || must_stop(false)) {
             *code = is_well ? EXIT_FAILED : EXIT_SCRIPT;
         }
         return is_well;
@@ -760,9 +790,13 @@ static int run_actions(struct shell *sh, const struct action *actions, int count
     sh->stop_on_error = stop || is_one;
     bool go_on = !is_one || shell_run(sh, "BEGIN");
     for (int i = 0; i < count && go_on && !sh->is_quitting; i++) {
-        go_on = run_action(sh, &actions[i], &code);
+        go_on = !must_stop(false) && run_action(sh, &actions[i], &code);
+    }
+    if (code == EXIT_OK && must_stop(false) && (is_one || !go_on)) {
+        code = EXIT_SCRIPT;
     }
     if (is_one) {
+        set_prompting(false); /* The block is ended in any case. */
         bool quiet = sh->is_quiet;
         sh->is_quiet = quiet || code != EXIT_OK;
         if (!shell_run(sh, code == EXIT_OK ? "COMMIT" : "ROLLBACK") && code == EXIT_OK) {
@@ -779,9 +813,10 @@ static int run_input(struct shell *sh)
         return EXIT_OK;
     }
     bool is_whole = shell_include(sh, "-");
-    return sh->failed > 0   ? (is_whole ? EXIT_FAILED : EXIT_SCRIPT)
-           : sh->is_missing ? EXIT_FAILED
-                            : EXIT_OK;
+    if (sh->failed > 0 || must_stop(false)) {
+        return is_whole ? EXIT_FAILED : EXIT_SCRIPT;
+    }
+    return sh->is_missing ? EXIT_FAILED : EXIT_OK;
 }
 
 static bool set_variable(struct shell *sh, struct arena *a, const char *text)

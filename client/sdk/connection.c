@@ -187,10 +187,29 @@ static bool is_worth_another(const struct status *st)
            st->code == STATUS_NOT_LEADER;
 }
 
+static void warn_of_new_session(sherd_connection *c)
+{
+    if (c->has_had_session && c->on_notice != NULL) {
+        struct status *st = status_detail(
+            status_sql(UNAVAILABLE, "01002", "the session was lost, and a new one has begun at %s",
+                       c->address),
+            "Its settings, temporary tables and advisory locks are gone.");
+        c->on_notice(c->notice_ctx, to_error(st));
+        status_free(st);
+    }
+    c->has_had_session = true;
+}
+
 struct status *connection_ensure(sherd_connection *c)
 {
     if (c->rpc != NULL) {
         return NULL;
+    }
+    if (c->advisory_locks > 0) { /* Not UNAVAILABLE, after which sherd_run() would simply go on. */
+        c->advisory_locks = 0;
+        return status_hint(
+            status_sql(INVALID, "57P01", "the session was lost with its advisory locks"),
+            "The statement was not run. Take the locks again before you go on.");
     }
     struct status *first = NULL;
     int start = c->endpoint;
@@ -199,6 +218,7 @@ struct status *connection_ensure(sherd_connection *c)
         struct status *st = connect_to(c, &c->endpoints[c->endpoint]);
         if (st == NULL) {
             status_free(first);
+            warn_of_new_session(c);
             return NULL;
         }
         bool is_last_word = !is_worth_another(st);

@@ -48,6 +48,8 @@ struct sherd_connection {
     enum sherd_transaction transaction;
     bool
         is_lost; /* a transaction was open when the connection went: it must be rolled back first */
+    bool has_had_session;
+    int advisory_locks; /* of the session, as far as the texts of its statements tell */
     struct list prepared;
     sherd_result *result; /* not freed yet */
 

@@ -168,6 +168,16 @@ static bool has_word(const char *sql, const char *word)
     return sql != NULL && strcasestr(sql, word) != NULL;
 }
 
+static void count_advisory_locks(sherd_connection *c, const char *sql)
+{
+    if (has_word(sql, "advisory_unlock_all") || has_word(sql, "discard all")) {
+        c->advisory_locks = 0;
+        return;
+    }
+    c->advisory_locks += has_word(sql, "advisory_lock");
+    c->advisory_locks -= has_word(sql, "advisory_unlock") && c->advisory_locks > 0;
+}
+
 static struct status *fill_params(Sherd__V1__ExecuteRequest *r, const struct sherd_statement *s,
                                   struct arena *a)
 {
@@ -302,8 +312,9 @@ static struct status *stream_error(sherd_result *r, struct status *st)
         status_free(st);
         return status_sql(UNAVAILABLE, "08006", "the session was lost with its open transaction");
     }
-    bool is_unanswered = st->code == STATUS_TIMEOUT && r->deadline_ms != 0 &&
-                         now_ms() + TIMEOUT_GRACE_MS / 10 >= r->deadline_ms; /* The clocks differ. */
+    bool is_unanswered =
+        st->code == STATUS_TIMEOUT && r->deadline_ms != 0 &&
+        now_ms() + TIMEOUT_GRACE_MS / 10 >= r->deadline_ms; /* The clocks differ. */
     if (!(error_is_disconnect(st) || is_unanswered) || strcmp(st->sqlstate, "08001") == 0 ||
         (was_open && !r->may_end_transaction)) {
         return st;
@@ -376,6 +387,7 @@ static struct status *start(sherd_connection *c, const struct sherd_statement *s
         result_free(r);
         return st;
     }
+    count_advisory_locks(c, text);
     take_columns(r);
     c->result = r;
     *out = r;

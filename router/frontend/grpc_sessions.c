@@ -18,7 +18,8 @@ struct remote_session {
     struct session *session;
     struct fmutex mutex;
     uint64_t used_ns;
-    int users; /* requests that hold or wait for it */
+    int users;            /* requests that hold or wait for it */
+    struct status *ended; /* why it was ended from outside, or NULL */
     bool is_closed;
     bool is_warned; /* of its settings. The reply to OpenSession has no room for that. */
     struct copy_feed feed;
@@ -46,14 +47,21 @@ static struct grpc_sessions *sessions_of(struct router *r)
 
 /* ---- sessions ---- */
 
+static void on_ended(void *ctx, struct status *st)
+{
+    *(struct status **)ctx = st;
+}
+
+/* *ended, which must outlive the session, gets the reason if it is ended from outside. */
 static struct status *open_session(struct fiber *f, struct router *r, const struct sql_call *c,
-                                   struct session **out)
+                                   struct status **ended, struct session **out)
 {
     const struct rpc_context *ctx = c->context;
     struct session_options o = {.user = slice_str(c->user),
                                 .database = slice_str(c->database),
                                 .application_name = slice_str("grpc"),
-                                .client = ctx->address};
+                                .client = ctx->address,
+                                .events = {.ended = on_ended, .ctx = ended}};
     const struct login l = {c->user, c->database, ctx->address, ctx->certified};
     o.login_method = login_method_shown(r, &l);
     struct status *st = session_open(f, r, &o, out);
@@ -69,7 +77,7 @@ static struct remote_session *find_session(struct grpc_sessions *v,
     if (handle->len == GRPC_HANDLE_BYTES) {
         HASH_FIND(hh, v->sessions, handle->data, GRPC_HANDLE_BYTES, r);
     }
-    return r != NULL && !r->is_closed ? r : NULL;
+    return r != NULL && !r->is_closed && r->ended == NULL ? r : NULL;
 }
 
 static struct status *no_such_session(void)
@@ -104,15 +112,18 @@ static void remove_session(struct fiber *f, struct grpc_sessions *v, struct remo
     HASH_DEL(v->sessions, r);
     session_close(f, r->session);
     router_unplace(v->router, loop_index(v->loop));
+    status_free(r->ended);
     mem_free(r);
 }
 
 static void leave(struct fiber *f, struct grpc_sessions *v, struct remote_session *r)
 {
     r->used_ns = loop_now_ns(v->loop);
-    r->is_closed |= session_is_lost(r->session);
+    r->is_closed |= r->ended != NULL || session_is_lost(r->session);
     if (--r->users == 0 && r->is_closed) {
+        fiber_mask(f); /* The call may have been cancelled. */
         remove_session(f, v, r);
+        fiber_unmask(f);
     }
 }
 
@@ -122,7 +133,7 @@ static void release(struct fiber *f, struct grpc_sessions *v, struct remote_sess
     leave(f, v, r);
 }
 
-/* A session that has been idle for too long, or NULL. */
+/* An idle session that was ended or has been idle for too long, or NULL. */
 static struct remote_session *find_idle(const struct grpc_sessions *v)
 {
     uint64_t now = loop_now_ns(v->loop);
@@ -134,7 +145,7 @@ static struct remote_session *find_idle(const struct grpc_sessions *v)
         uint64_t ms = session_idle_ms(r->session, &why);
         status_free(why);
         ms = ms == 0 || ms > IDLE_MS ? IDLE_MS : ms;
-        if (now - r->used_ns > ms_to_ns(ms)) {
+        if (r->ended != NULL || now - r->used_ns > ms_to_ns(ms)) {
             return r;
         }
     }
@@ -181,18 +192,18 @@ struct status *grpc_session_open(struct fiber *f, struct router *router, void *c
     struct sql_call *c = call;
     struct grpc_sessions *v = sessions_of(router);
     const Sherd__V1__OpenSessionRequest *q = c->request;
-    struct session *s;
-    TRY(open_session(f, router, c, &s));
-    for (size_t i = 0; i < q->n_settings; i++) {
-        struct status *st =
-            session_set(s, slice_str(q->settings[i]->key), slice_str(q->settings[i]->value));
-        if (st != NULL) {
-            session_close(f, s);
-            return st;
-        }
-    }
     struct remote_session *r = MEM_NEW(struct remote_session);
-    r->session = s;
+    struct status *st = open_session(f, router, c, &r->ended, &r->session);
+    for (size_t i = 0; st == NULL && i < q->n_settings; i++) {
+        st = session_set(r->session, slice_str(q->settings[i]->key),
+                         slice_str(q->settings[i]->value));
+    }
+    if (st != NULL) {
+        session_close(f, r->session);
+        status_free(r->ended);
+        mem_free(r);
+        return st;
+    }
     fmutex_init(&r->mutex);
     cond_init(&r->feed.changed);
     r->used_ns = loop_now_ns(v->loop);
@@ -382,12 +393,13 @@ struct status *grpc_session_execute(struct fiber *f, struct router *router, void
     const Sherd__V1__ExecuteRequest *q = c->request;
     TRY(check_texts(q->sql, q->prepared));
     struct remote_session *r = NULL;
+    struct status *own_ended = NULL;
     struct session *s;
     if (q->session.len > 0) {
         TRY(acquire(f, v, &q->session, &r));
         s = r->session;
     } else {
-        TRY(open_session(f, router, c, &s));
+        TRY(open_session(f, router, c, &own_ended, &s));
     }
     struct grpc_sink g;
     grpc_sink_init(&g, c->relay, s, q, r != NULL ? &r->feed : NULL);
@@ -398,11 +410,17 @@ struct status *grpc_session_execute(struct fiber *f, struct router *router, void
     struct execution x = {router, s, q, &g};
     struct status *st = session_run(f, s, execute, &x);
     grpc_sink_deinit(&g);
+    const struct status *ended = r != NULL ? r->ended : own_ended;
+    if (ended != NULL && status_is(st, STATUS_CANCELLED)) {
+        status_free(st);
+        st = status_copy(ended);
+    }
     if (r != NULL) {
         release(f, v, r);
     } else {
         session_close(f, s);
     }
+    status_free(own_ended);
     return st;
 }
 

@@ -9,6 +9,7 @@ import struct
 import subprocess
 import sys
 import termios
+import time
 
 from cluster import BIN
 from server import Server, expect, expect_text, run_cases
@@ -197,13 +198,70 @@ def a_lost_block_can_be_ended(s):
             t.line("SELECT 'rows: ' || count(*) FROM orchard;", "rows: 2")
 
 
+def until(s, condition):
+    end = time.monotonic() + 60
+    while shell(s, "-Atc", f"SELECT {condition}") != "t\n":
+        expect(time.monotonic() < end, f"never true: {condition}")
+
+
+def script(s, text, condition, *arguments):
+    """A shell that has been given the start of its script, once the condition holds."""
+    p = subprocess.Popen([SHERD, "sql", url(s, "grpc"), "-Aq", *arguments], text=True, stdin=subprocess.PIPE,
+                         stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
+    print(text, file=p.stdin, flush=True)
+    until(s, condition)
+    return p
+
+
+def ends(s, p, rest, code, *texts):
+    """The script ends so, and has not changed the table."""
+    output = p.communicate(rest, timeout=30)[0]
+    expect(p.returncode == code, f"exit code {p.returncode}\n{output}")
+    expect_text(output, *texts)
+    expect(shell(s, "-Atc", "SELECT count(*) FROM orchard") == "2\n", f"rows were deleted\n{output}")
+
+
+MARK = "SET application_name = script;"
+MARKED = "FROM pg_stat_activity WHERE application_name = 'script'"
+SLEEPS = f"EXISTS (SELECT {MARKED} AND query LIKE '%pg_sleep%')"
+
+
+def ctrl_c_ends_a_script(s):
+    for arguments in ((), ("-f", "-", "-c", "DELETE FROM orchard"), ("-1",)):
+        p = script(s, f"{MARK} SELECT pg_sleep(600);\nDELETE FROM orchard;", SLEEPS, *arguments)
+        p.send_signal(signal.SIGINT)
+        ends(s, p, "", 3, "canceling statement")
+
+
+def a_terminated_session_ends(s):
+    p = script(s, f"{MARK} SELECT pg_sleep(600);", SLEEPS)
+    shell(s, "-c", f"SELECT pg_terminate_backend(pid) {MARKED}")
+    ends(s, p, "DELETE FROM orchard;", 3, "terminating connection")
+    p = script(s, MARK, f"EXISTS (SELECT {MARKED})")
+    shell(s, "-c", f"SELECT pg_terminate_backend(pid) {MARKED}")
+    until(s, f"NOT EXISTS (SELECT {MARKED})")
+    ends(s, p, "SELECT 6 * 7;", 0, "WARNING:  the session was lost", "42")
+    p = script(s, f"SELECT pg_advisory_lock(5); {MARK}", f"EXISTS (SELECT {MARKED})")
+    shell(s, "-c", f"SELECT pg_terminate_backend(pid) {MARKED}")
+    until(s, "pg_try_advisory_lock(5)")
+    ends(s, p, "DELETE FROM orchard;", 3, "lost with its advisory locks")
+
+
+def a_lost_begin_ends_a_script(s):
+    p = script(s, f"SELECT pg_advisory_lock(5); {MARK}", f"EXISTS (SELECT {MARKED})")
+    s.stop(signal.SIGKILL)
+    s.start()
+    ends(s, p, "BEGIN;\nDELETE FROM orchard;\nROLLBACK;", 3, "was lost")
+
+
 def main():
     with Server() as s:
         s.start()
         shell(s, text=SCHEMA)
         return run_cases([(f.__name__.replace("_", " "), lambda f=f: f(s)) for f in (
             scripts_give_what_psql_gives, a_dump_loads, mistakes_are_told, urls_and_the_wrong_port, tab_completes,
-            pager_editor_and_watch, a_lost_block_can_be_ended)])
+            pager_editor_and_watch, a_lost_block_can_be_ended, ctrl_c_ends_a_script, a_terminated_session_ends,
+            a_lost_begin_ends_a_script)])
 
 
 if __name__ == "__main__":
