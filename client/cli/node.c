@@ -203,7 +203,9 @@ static struct status *await(struct command *c)
             return status_hint(
                 status_new(TIMEOUT, "no other node can take over leadership from node %" PRIu64,
                            id),
-                "Check \"sherd status\". \"sherd node keep %" PRIu64 "\" cancels the drain.", id);
+                "Check \"sherd status\", and look in pg_stat_activity for a long transaction that "
+                "cannot be replayed. \"sherd node keep %" PRIu64 "\" cancels the drain.",
+                id);
         }
     }
 }
