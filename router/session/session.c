@@ -29,6 +29,7 @@
 #include "base/log.h"
 #include "base/loop/interrupt.h"
 #include "base/mem.h"
+#include "sql/lost_lock.h"
 #include "peers.h"
 #include "session/tenant/tenant.h"
 #include "router_shared.h"
@@ -667,7 +668,9 @@ static struct status *commit_step(struct fiber *f, struct attempt *a)
     account_waive(s->account, false);
     identity_after_commit(f, s);
     if (st != NULL) { /* below SERIALIZABLE nobody could change what it has locked: it was lost */
-        replay_lost(s, isolation, snapshot);
+        /* One without writes needs only the proof of its locks, so its snapshot is still good. */
+        bool keeps_snapshot = isolation == TXN_SERIALIZABLE && status_is_lost_lock(st);
+        replay_lost(s, keeps_snapshot ? TXN_REPEATABLE_READ : isolation, snapshot);
     }
     return st;
 }

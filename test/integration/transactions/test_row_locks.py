@@ -132,6 +132,13 @@ def leader_moves(c):
 def split_and_merge(c):
     t = Table(c, "halves")
     through(t, t.split, t.lead, t.merge)
+    # A transaction that has only locked rows commits, although something that it has read has changed.
+    for i, begin in enumerate(("BEGIN", "BEGIN ISOLATION LEVEL SERIALIZABLE")):
+        holder = c.connect()
+        query(holder, f"{begin}; {t.lock(30)}; SELECT count(*) FROM halves")
+        query(t.other, f"INSERT INTO halves VALUES ({100 + i}, 0)")
+        t.split(20 + i)
+        check(outcome(holder, "COMMIT"), None, f"COMMIT after {begin} and a split")
 
 
 def released(c):
