@@ -20,6 +20,7 @@ sherd_long(lint 2 env SHERD_LINT_BUILD=${CMAKE_BINARY_DIR} ${scripts}/lint.sh --
 sherd_long(sanitized 6 sh -c "${scripts}/build.sh dev && ASAN_OPTIONS=detect_stack_use_after_return=0 ctest --preset dev -L integration -E test_install")
 sherd_add_test(long_store_range COMMAND ${bin}/test_base_store_range --long
   NEEDS test_base_store_range TIMEOUT 3600 LABELS long)
+sherd_long(interruptions 2 env TMPDIR=/dev/shm ${tests}/integration/run test_interruptions --statements 100000)
 sherd_long(schedules 2 ${tests}/isolation/schedules/run.py --schedules 20000 --jobs 64)
 sherd_long(isolation 2 ${tests}/isolation/run.py)
 sherd_long(isolation_cluster 2 ${tests}/isolation/run.py --on cluster)
