@@ -7,3 +7,6 @@ sherd_add_test(isolation_unnamed COMMAND ${SHERD_PYTHON} ${CMAKE_CURRENT_SOURCE_
   LABELS integration)
 sherd_add_test(isolation_schedules COMMAND ${SHERD_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/schedules/run.py --cases
   NEEDS sherd sherdd TIMEOUT 600 LABELS integration)
+# Without moves, the schedules also have the steps that a replay cannot repeat.
+sherd_add_test(isolation_schedules_still COMMAND ${SHERD_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/schedules/run.py --without moves
+  NEEDS sherd sherdd TIMEOUT 600 LABELS integration)
