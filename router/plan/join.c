@@ -462,7 +462,9 @@ static void list_conds(const struct gathering *x, int input)
     }
 }
 
-static struct rel *order_joins(struct planner *p, struct rel *r, struct order_wish first)
+/* It is not inlined, because order() recurses as deep as the plan is and must keep a small frame. */
+static __attribute__((noinline)) struct rel *order_joins(struct planner *p, struct rel *r,
+                                                         struct order_wish first)
 {
     struct gathering x = {.g = {.p = p, .first = first}, .a = p->estimates->a};
     gather_join(&x, r);
