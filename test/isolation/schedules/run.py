@@ -22,7 +22,7 @@ import plans  # noqa: E402
 from cluster import Cluster  # noqa: E402
 from link import Link, SharedLink  # noqa: E402
 from moves import Mover  # noqa: E402
-from postgres import Postgres  # noqa: E402
+from postgres import Postgres, report_difference  # noqa: E402
 from record import Recorder, send  # noqa: E402
 from replay import NAMES, Player, Tables, Watcher, names  # noqa: E402
 from server import metric  # noqa: E402
@@ -127,11 +127,12 @@ class Run:
             self.counts.update({"schedules": 1, "steps": len(lines), "deadlocks": bool(lines[-1].deadlocked),
                                 "steps that wait": sum(line.session in line.waits for line in lines)})
             if difference is not None:
-                self.failures[difference.kind] += 1
-                if self.failures[difference.kind] <= SHRUNK_OF_A_KIND:
+                if self.failures[difference.kind] < SHRUNK_OF_A_KIND:
                     lines, difference = await self.shrink(player, plan, lines, difference)
-                print(f"FAILED {name}. The comments tell what PostgreSQL does.\n{show(plan, lines[:difference.at + 1])}\n"
-                      f"-- but in sherd {difference}\n", flush=True)
+                script = show(plan, lines[:difference.at + 1])
+                if report_difference(f"FAILED {name}. The comments tell what PostgreSQL does.\n{script}\n-- but in sherd {difference}\n",
+                                     str(difference)):
+                    self.failures[difference.kind] += 1
             elif self.options.verbose:
                 print(f"{name}\n{show(plan, lines)}\n", flush=True)
 
