@@ -28,6 +28,12 @@ struct leased_read {
     uint32_t tables[TABLES_MAX];
     size_t table_count;
     bool would_reserve;
+    /* How far the page went: to `end_key` in `end_span` if it has an end, and else to the end of
+     * the spans or to the row of a LIMIT. */
+    bool has_end, is_reverse;
+    uint32_t end_span;
+    struct slice end_key; /* It follows the request. */
+    uint64_t rows_max;
     size_t len;
     uint8_t request[];
 };
@@ -71,13 +77,18 @@ static bool has_to_wait_at_leader(const struct read_reserving *r)
     return r->gate_count > 0 || r->mode == SHERD__V1__RESERVING__RESERVING_EXCLUSIVE;
 }
 
-/* Q2: the statement may go on to insert the row that it has not found. */
-static bool has_to_reserve_gap(const struct scan *sc, const Sherd__V1__ReadReply *reply)
+static uint64_t rows_of(const Sherd__V1__ReadReply *reply)
 {
     struct reader rows;
     reader_init(&rows, slice_make(reply->batch.data, reply->batch.len));
+    return read_varint(&rows);
+}
+
+/* Q2: the statement may go on to insert the row that it has not found. */
+static bool has_to_reserve_gap(const struct scan *sc, const Sherd__V1__ReadReply *reply)
+{
     return sc->reserving.mode == SHERD__V1__RESERVING__RESERVING_IF_EMPTY &&
-           (reply->rows_scanned == 0 || read_varint(&rows) == 0);
+           (reply->rows_scanned == 0 || rows_of(reply) == 0);
 }
 
 bool leased_may_read(const struct scan *sc, const struct scan_part *p, bool is_recorded)
@@ -108,7 +119,7 @@ bool leased_may_read(const struct scan *sc, const struct scan_part *p, bool is_r
 }
 
 static void keep(struct txn *t, const struct scan *sc, Sherd__V1__ReadRequest *q,
-                 const uint32_t *tables, size_t table_count)
+                 const Sherd__V1__ReadReply *page, const uint32_t *tables, size_t table_count)
 {
     SCOPED_BUF(bytes);
     if (sc->reserving.mode == SHERD__V1__RESERVING__RESERVING_SHARED) {
@@ -116,6 +127,9 @@ static void keep(struct txn *t, const struct scan *sc, Sherd__V1__ReadRequest *q
     }
     q->hidden_from = 1; /* The writes that follow must not change where its page ends. */
     pb_pack(q, &bytes);
+    size_t len = bytes.len;
+    buf_put(&bytes, page->resume_key.data, page->resume_key.len);
+    bool is_limited = sc->fr.limit >= 0 && scan_gives_rows(sc) && !sc->fr.is_lookup;
     struct leased_read *x = mem_alloc(sizeof(*x) + bytes.len);
     *x = (struct leased_read){.next = t->leased.newest,
                               .shard_id = q->shard_id,
@@ -123,11 +137,16 @@ static void keep(struct txn *t, const struct scan *sc, Sherd__V1__ReadRequest *q
                               .command = t->command,
                               .table_count = table_count,
                               .would_reserve = q->reserve != SHERD__V1__RESERVING__RESERVING_NONE,
-                              .len = bytes.len};
+                              .has_end = page->more,
+                              .is_reverse = sc->fr.is_reverse,
+                              .end_span = page->resume_span,
+                              .end_key = slice_make(x->request + len, bytes.len - len),
+                              .rows_max = is_limited ? (uint64_t)sc->rows_left : UINT64_MAX,
+                              .len = len};
     memcpy(x->tables, tables, table_count * sizeof(*tables));
     memcpy(x->request, bytes.data, bytes.len);
     t->leased.newest = x;
-    t->leased.bytes += sizeof(*x) + x->len;
+    t->leased.bytes += sizeof(*x) + x->len + x->end_key.len;
 }
 
 /* After any error the leader is asked, which gives that error again and records what has caused it. */
@@ -159,7 +178,7 @@ Sherd__V1__ReadReply *leased_read(struct fiber *f, const struct scan *sc, struct
     }
     t->stats.reads++;
     if (is_recorded) {
-        keep(t, sc, q, tables, table_count);
+        keep(t, sc, q, reply, tables, table_count);
     }
     return reply;
 }
@@ -170,7 +189,7 @@ static struct leased_read *unlink_read(struct txn *t, struct leased_read **at)
 {
     struct leased_read *x = *at;
     *at = x->next;
-    t->leased.bytes -= sizeof(*x) + x->len;
+    t->leased.bytes -= sizeof(*x) + x->len + x->end_key.len;
     return x;
 }
 
@@ -205,29 +224,61 @@ bool leased_reserves(const struct txn *t, uint64_t shard_id, uint32_t table_id)
 
 /* ---- reporting ---- */
 
-static struct status *send_to_leader(struct fiber *f, struct txn *t, const struct leased_read *x)
+static struct status *read_at_leader(struct fiber *f, struct txn *t, const struct leased_read *x,
+                                     Sherd__V1__ReadRequest q, struct arena *a,
+                                     Sherd__V1__ReadReply **out)
 {
-    SCOPED_ARENA(a);
-    Sherd__V1__ReadRequest *q = NULL;
-    Sherd__V1__ReadReply *reply = NULL;
-    TRY(pb_unpack(&sherd__v1__read_request__descriptor, a, slice_make(x->request, x->len),
-                  (void **)&q));
     struct participant *p = txn_part(t, x->shard_id);
     struct txn_ref ref;
     p->has_spans = true;
     txn_fill_ref(t, p, &ref);
     ref.ref.statement = txn_wire_command(x->command);
-    q->txn = &ref.ref;
+    q.txn = &ref.ref;
     t->stats.rpcs++;
-    struct status *st = txn_call(f, t, x->shard_id, RPC_SHARD_READ, q, true, a, (void **)&reply);
+    struct status *st = txn_call(f, t, x->shard_id, RPC_SHARD_READ, &q, true, a, (void **)out);
     if (st != NULL) {
         txn_note_lost(txn_part(t, x->shard_id), st);
         return st;
     }
-    TRY(txn_learn_handle(t, txn_part(t, x->shard_id), reply->handle));
-    return reply->unjoined || q->epoch != txn_map_epoch(t, x->shard_id)
+    TRY(txn_learn_handle(t, txn_part(t, x->shard_id), (*out)->handle));
+    return (*out)->unjoined || q.epoch != txn_map_epoch(t, x->shard_id)
                ? status_new(MOVED, "the leader has not read the same keys")
                : NULL;
+}
+
+static bool has_reached_end(const struct leased_read *x, const Sherd__V1__ReadReply *page)
+{
+    if (!x->has_end) {
+        return false;
+    }
+    int order =
+        page->resume_span != x->end_span
+            ? (page->resume_span > x->end_span ? 1 : -1)
+            : slice_cmp(slice_make(page->resume_key.data, page->resume_key.len), x->end_key);
+    return x->is_reverse ? order <= 0 : order >= 0;
+}
+
+/* The leader records only what it reads, and its page may end earlier than the follower's did. */
+static struct status *send_to_leader(struct fiber *f, struct txn *t, const struct leased_read *x)
+{
+    SCOPED_ARENA(a);
+    SCOPED_BUF(position);
+    Sherd__V1__ReadRequest *q = NULL;
+    TRY(pb_unpack(&sherd__v1__read_request__descriptor, a, slice_make(x->request, x->len),
+                  (void **)&q));
+    for (uint64_t rows = 0;;) {
+        SCOPED_ARENA(of_page);
+        Sherd__V1__ReadReply *page = NULL;
+        TRY(read_at_leader(f, t, x, *q, of_page, &page));
+        rows += rows_of(page);
+        if (!page->more || has_reached_end(x, page) || (!x->has_end && rows >= x->rows_max)) {
+            return NULL;
+        }
+        buf_clear(&position);
+        buf_put(&position, page->resume_key.data, page->resume_key.len);
+        q->resume_key = (ProtobufCBinaryData){position.len, position.data};
+        q->resume_span = page->resume_span;
+    }
 }
 
 /* The client may know the rows, so a read that cannot be reported ends the transaction. */

@@ -12,6 +12,7 @@ import psycopg2
 from cluster import Cluster, query
 from server import await_that, expect, metric, run_cases
 
+KEYS_OF_A_PAGE = 65536  # SHARD_SCAN_PAGE
 TABLES = """CREATE TABLE rate (id int PRIMARY KEY, n int, name text UNIQUE) WITH (sharding = 'reference');
     CREATE TABLE bill (id serial PRIMARY KEY, n int);
     INSERT INTO rate SELECT g, g % 7, 'r' || g FROM generate_series(1, 3000) g"""
@@ -85,7 +86,7 @@ def changes_show_at_once(c):
         expect(got == expected, f"after {change}: {got}")
 
 
-def begin_leased(c, conn, begin, table):
+def begin_leased(c, conn, begin, table, condition="id = 1"):
     """Leaves a transaction open whose read was served under a lease. A statement's first runs reserve their rows at the leader."""
     def is_leased():
         if conn.info.transaction_status:
@@ -94,7 +95,7 @@ def begin_leased(c, conn, begin, table):
         query(conn, begin)
         query(conn, "SELECT sherd_snapshot()")
         before = c.leased()
-        query(conn, f"SELECT n FROM {table} WHERE id = 1")
+        query(conn, f"SELECT n FROM {table} WHERE {condition}")
         return c.leased() > before
     await_that(is_leased, "a transaction reads under a lease", 90)
 
@@ -113,6 +114,21 @@ def transactions_are_validated(c):
             got = e.pgcode
             query(far, "ROLLBACK")
         expect(got == expected, f"after a change of row {change}: {got}")
+
+
+def a_read_is_validated_to_its_end(c):
+    """Rows that have come and gone since the read make the leader's first page end before the row that has changed."""
+    table = c.fresh_table()
+    far = c.cluster.connect(c.far)
+    c.await_lease(far, table)
+    begin_leased(c, far, "BEGIN ISOLATION LEVEL SERIALIZABLE", table, "n >= 0")
+    query(c.near, f"INSERT INTO {table} SELECT -g, 0 FROM generate_series(1, {KEYS_OF_A_PAGE + 2000}) g")
+    query(c.near, f"DELETE FROM {table} WHERE id < 0")
+    query(c.near, f"UPDATE {table} SET n = 9 WHERE id = 2")
+    with contextlib.suppress(psycopg2.errors.SerializationFailure):
+        query(far, "INSERT INTO bill (n) VALUES (0); COMMIT")
+        expect(False, "the transaction has committed, although a row that it has read has changed")
+    far.close()
 
 
 def writers_wait_for_readers(c):
@@ -144,8 +160,9 @@ def silent_holder_is_waited_out(c):
 def main():
     with Cluster() as cluster:
         c = Nodes(cluster)
-        cases = (same_results, changes_show_at_once, writers_wait_for_readers, transactions_are_validated, silent_holder_is_waited_out)
-        return run_cases([(case.__name__, lambda case=case: case(c)) for case in cases])
+        cases = (same_results, changes_show_at_once, writers_wait_for_readers, transactions_are_validated,
+                 a_read_is_validated_to_its_end, silent_holder_is_waited_out)
+        return run_cases([(case.__name__, lambda case=case: case(c)) for case in cases if case.__name__ in sys.argv or len(sys.argv) == 1])
 
 
 if __name__ == "__main__":
