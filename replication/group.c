@@ -316,10 +316,17 @@ struct follower *group_follower(struct group *g, uint64_t replica_id)
             return &g->followers[i];
         }
     }
-    if (g->follower_count == ROSTER_MEMBERS_MAX || group_node_of(g, replica_id) == 0) {
+    if (group_node_of(g, replica_id) == 0) {
         return NULL;
     }
-    struct follower *f = &g->followers[g->follower_count++];
+    /* One term can see any number of members, so those that have left give up their places. */
+    unsigned at = 0;
+    while (at < g->follower_count && group_node_of(g, g->followers[at].replica_id) != 0) {
+        at++;
+    }
+    ASSERT(at < ROSTER_MEMBERS_MAX);
+    g->follower_count += at == g->follower_count;
+    struct follower *f = &g->followers[at];
     *f = (struct follower){.replica_id = replica_id};
     return f;
 }

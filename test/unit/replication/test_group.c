@@ -353,6 +353,26 @@ static void destroy_replica(struct fiber *f, struct node *n)
     assert_ok(group_bootstrap(f, n->host, GROUP, 9, NULL, 0));
 }
 
+static void add_and_remove_many(struct fiber *f, struct node *n)
+{
+    for (uint64_t id = 10; id < 10 + 2 * ROSTER_MEMBERS_MAX; id++) {
+        assert_ok(group_add_learner(f, n->group, id, 4));
+        assert_non_null(group_follower(n->group, id));
+        assert_ok(group_remove(f, n->group, id));
+    }
+}
+
+/* Without a record of a member, the leader would count neither its answers nor its promises. */
+static void a_leader_keeps_track_of_any_number_of_successive_members(void **state)
+{
+    (void)state;
+    struct cluster c = {0};
+    cluster_start(&c, 3, 3);
+    on(wait_leader(&c), add_and_remove_many);
+    write_many(wait_leader(&c), 3);
+    cluster_stop(&c);
+}
+
 /* State that is older than the group's first entry, as that of a shard that was split off. */
 static void put_before(struct node *n)
 {
@@ -891,6 +911,7 @@ int main(void)
         cmocka_unit_test(an_idle_leader_takes_a_checkpoint),
         cmocka_unit_test(a_follower_behind_the_log_is_installed),
         cmocka_unit_test(an_interrupted_install_is_completed),
+        cmocka_unit_test(a_leader_keeps_track_of_any_number_of_successive_members),
         cmocka_unit_test(a_newcomer_gets_what_is_not_in_the_log),
         cmocka_unit_test(a_replica_moves_to_another_node),
         cmocka_unit_test(two_voters_are_not_made_one),
