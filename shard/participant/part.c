@@ -371,7 +371,9 @@ static struct work *find_irreplaceable(struct part *p, struct slice from)
         /* A commit that has begun may not have reached the log yet, or may need another attempt. */
         bool is_at_risk = w->state == WORK_OPEN || w->state == WORK_IN_FLIGHT ||
                           (w->state == WORK_PREPARED && !w->is_handle_dead);
-        if ((is_costly || w->cannot_rerun) && is_at_risk && (from.len == 0 || part_touches(w, from))) {
+        /* What a request reads is recorded only when it ends, so it may touch anything until then. */
+        bool is_affected = from.len == 0 || w->refs > 1 || part_touches(w, from);
+        if ((is_costly || w->cannot_rerun) && is_at_risk && is_affected) {
             return w;
         }
     }

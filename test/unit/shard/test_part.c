@@ -1018,6 +1018,13 @@ static void a_split_waits_for_what_cannot_be_run_again(void **state)
     s = (struct spare){.w = w, .from = "d"}; /* it has nothing there */
     world_start(w, spare_fiber, &s);
     assert_true(s.is_done && s.st == NULL);
+    struct work *in_use = part_find_by_id(w->part, (struct txn_id){1, t.counter});
+    work_ref(in_use); /* A request that is under way may still get there. */
+    s = (struct spare){.w = w, .from = "d"};
+    world_start(w, spare_fiber, &s);
+    pass_ms(w, 3000);
+    assert_true(s.is_done && status_consume(s.st));
+    work_unref(in_use);
     s = (struct spare){.w = w, .from = "c"};
     world_start(w, spare_fiber, &s);
     pass_ms(w, 1000);
