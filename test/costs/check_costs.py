@@ -37,7 +37,7 @@ def findings(tests, costs):
     found = [f"{name} has no cost. Run it, and then test/costs/check_costs.py build/release --update." for name in tests.keys() - costs]
     found += [f"{name} has a cost, but CI has no such test. Delete its row." for name in costs.keys() - tests]
     if (needed := seconds_needed(tests, costs)) > BUDGET_SECONDS:
-        found.append(f"The tests need {needed:.0f} s, and the budget is {BUDGET_SECONDS} s. Make others cheaper, or move work to test/long.")
+        found.append(f"The tests need {needed:.0f} s, and the budget is {BUDGET_SECONDS} s. Make room, or move work to test/long.")
     return sorted(found)
 
 

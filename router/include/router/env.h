@@ -240,11 +240,11 @@ struct exec {
     const struct datum *params;
     int nparams;
     int64_t txn_now_us, stmt_now_us;
-    bool is_last;           /* implicit transaction: the plan's last write may carry the commit */
+    bool is_last; /* implicit transaction: the plan's last write may carry the commit */
     /* With is_last: it gets the plan's rows before that write, and may refuse them. Or NULL. */
     struct status *(*check_rows)(struct fiber *f, struct exec *x, const struct batch *b);
-    int64_t rows_wanted;    /* by the fetch under way; 0 if all rows will be read */
-    uint64_t rows_affected; /* out: for the command tag */
+    int64_t rows_wanted;                /* by the fetch under way; 0 if all rows will be read */
+    uint64_t rows_affected;             /* out: for the command tag */
     struct foreign_queue *foreign;      /* what foreign keys still have to do (exec/) */
     const struct system_wanted *wanted; /* what a system relation is asked about; NULL: all */
     struct deferred *deferred; /* the transaction's constraints that are judged later; NULL: there
