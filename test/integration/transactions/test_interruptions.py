@@ -104,7 +104,7 @@ class GrpcClient:
         self.client, self.methods, self.is_in_block = *calls, False
         self.session = self.call("OpenSession", user="sherd", database="sherd", settings=case.settings).session
         self.pid = int(self.run("SELECT pg_backend_pid()").results[-1][0])
-        self.fields = {"sql": "; ".join(case.request)}
+        self.fields, self.may_be_gone = {"sql": "; ".join(case.request)}, case.kind == "terminate"
         if case.way == "grpc prepared":
             self.call("PrepareStatement", session=self.session, name="s", sql=case.request[0])
             self.fields = {"prepared": "s"}
@@ -135,7 +135,11 @@ class GrpcClient:
         return self.execute(**self.fields)
 
     def close(self):
-        self.call("CloseSession", session=self.session)
+        try:
+            self.call("CloseSession", session=self.session)
+        except grpc.RpcError as e:
+            if not self.may_be_gone or e.code() != grpc.StatusCode.NOT_FOUND:
+                raise
 
 
 def eventually(what, look):
