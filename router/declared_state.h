@@ -287,6 +287,7 @@
     X(decision, FIXED, TIED(t->decision.decide != NULL), NEVER, "") \
     X(valid_until_ns, FIXED, TIED(t->valid_until_ns != NULL), NEVER, "") \
     X(commit_by_ns, FIXED, TIED(t->commit_by_ns != 0), NEVER, "") \
+    X(lock_check, FIXED, TIED(t->lock_check.run != NULL), NEVER, "") \
     X(attempt, FIXED, OWN, NEVER, "") \
     X(commit_ts, FIXED, OWN, NEVER, "")
 

@@ -995,20 +995,9 @@ static struct status *await_splits(struct fiber *f, struct meta_client *meta)
     return NULL;
 }
 
-/* Others may have taken this router for dead. No fence tells that to a transaction that has only
- * locked a table. */
-static struct status *check_weak_locks(struct fiber *f, struct schema_txn *s)
-{
-    TRY(catalog_lease_renew(f, s->router));
-    struct catalog *c = schema_catalog(s);
-    struct status *st = table_users_check(s->txn, s, c, NULL, 0);
-    catalog_unref(c);
-    return st;
-}
-
 struct status *schema_commit(struct fiber *f, struct schema_txn *s)
 {
-    struct status *st = s->has_weak_lock ? check_weak_locks(f, s) : NULL;
+    struct status *st = s->has_weak_lock ? table_users_guard_commit(f, s->txn, s) : NULL;
     if (st == NULL && s->nops == 0 && s->job_revision == 0) { /* All of it was rolled back. */
         st = txn_commit(f, s->txn);
         if (s->awaits_splits) { /* of an index that a job has built */

@@ -112,9 +112,27 @@ static struct status *check_partitions(const struct txn *t, const struct catalog
 static bool may_have_lost_lock(const struct txn *t, const struct schema_txn *own,
                                const struct table_use *u, const Sherd__V1__TableDesc *d)
 {
-    return u->modes != mode_bit(TABLE_ACCESS_SHARE) && d->version != u->version &&
-           (own == NULL || !schema_has_changed(own, u->id)) &&
+    return d->version != u->version && (own == NULL || !schema_has_changed(own, u->id)) &&
            catalog_lease_gaps(t->router) != u->lease_gaps;
+}
+
+/* A reader needs only the form of its table, unless it has asked for the lock itself. */
+static struct status *check_uses(const struct txn *t, const struct schema_txn *own,
+                                 const struct catalog *c, bool readers_need_locks)
+{
+    for (int i = 0; i < t->use_count; i++) {
+        const struct table_use *u = &t->uses[i];
+        const Sherd__V1__TableDesc *d = catalog_table_by_id(c, u->id);
+        bool needs_lock = readers_need_locks || u->modes != mode_bit(TABLE_ACCESS_SHARE);
+        if ((d == NULL || table_form_stamp(d) != u->form_stamp ||
+             (needs_lock && may_have_lost_lock(t, own, u, d))) &&
+            (own == NULL || !schema_owns(own, u->id))) {
+            return status_hint(status_new(CONFLICT, "could not serialize access: a table that the "
+                                                    "transaction has used was changed"),
+                               "The transaction might succeed if retried.");
+        }
+    }
+    return NULL;
 }
 
 struct status *table_users_check(struct txn *t, const struct schema_txn *own,
@@ -124,20 +142,25 @@ struct status *table_users_check(struct txn *t, const struct schema_txn *own,
     if (t->uses_revision == catalog_revision(c) || bug_on(BUG_SCHEMA_NO_USERS)) {
         return NULL;
     }
+    TRY(check_uses(t, own, c, false));
     t->uses_revision = catalog_revision(c);
-    for (int i = 0; i < t->use_count; i++) {
-        const struct table_use *u = &t->uses[i];
-        const Sherd__V1__TableDesc *d = catalog_table_by_id(c, u->id);
-        if ((d == NULL || table_form_stamp(d) != u->form_stamp ||
-             may_have_lost_lock(t, own, u, d)) &&
-            (own == NULL || !schema_owns(own, u->id))) {
-            t->uses_revision = 0; /* the same again for who asks again */
-            return status_hint(status_new(CONFLICT, "could not serialize access: a table that the "
-                                                    "transaction has used was changed"),
-                               "The transaction might succeed if retried.");
-        }
-    }
     return NULL;
+}
+
+static struct status *check_locks(struct fiber *f, struct txn *t, void *own)
+{
+    TRY(catalog_lease_renew(f, t->router));
+    struct catalog *c = catalog_current(t->router->catalog);
+    struct status *st = check_uses(t, own, c, true);
+    catalog_unref(c);
+    return st;
+}
+
+struct status *table_users_guard_commit(struct fiber *f, struct txn *t, struct schema_txn *own)
+{
+    t->lock_check.run = check_locks;
+    t->lock_check.ctx = own;
+    return txn_has_writes(t) ? NULL : check_locks(f, t, own);
 }
 
 /* ---- of all transactions of this router ---- */

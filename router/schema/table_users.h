@@ -52,6 +52,11 @@ void table_users_note(struct txn *t, const struct schema_txn *own, const struct 
 struct status *table_users_check(struct txn *t, const struct schema_txn *own,
                                  const struct catalog *c, const struct plan_dep *deps,
                                  int ndeps) STATUS_MUST_CHECK;
+/* Right before the commit of a transaction that has run LOCK TABLE in a weak mode. Others may have
+ * taken this router for dead, and no fence tells that to one that has only locked a table. This call
+ * or the commit then fails with CONFLICT. */
+struct status *table_users_guard_commit(struct fiber *f, struct txn *t,
+                                        struct schema_txn *own) STATUS_MUST_CHECK;
 
 /* Whose end is waited for. */
 struct table_users {

@@ -860,7 +860,7 @@ static struct status *validate(struct fiber *f, struct txn *t, uint32_t attempt,
 }
 
 /* Before anything of an attempt's C3 is sent: a shard that was merged away says Never. */
-static struct status *check_writers(struct txn *t)
+static struct status *check_writers(struct fiber *f, struct txn *t)
 {
     for (int i = 0; i < t->part_count; i++) {
         if (is_target(t, &t->parts[i], TO_WRITERS) &&
@@ -869,7 +869,14 @@ static struct status *check_writers(struct txn *t)
             return serialization_failure();
         }
     }
-    return txn_check_valid(t);
+    /* C8: whoever gets one of its locks after this check reads above the commit timestamp. */
+    struct status *st =
+        t->lock_check.run != NULL ? t->lock_check.run(f, t, t->lock_check.ctx) : NULL;
+    st = st != NULL ? st : txn_check_valid(t);
+    if (st != NULL) { /* Any earlier attempt was refused (C6). */
+        t->state = TXN_ABORTED;
+    }
+    return st;
 }
 
 /* C3 for one write participant. */
@@ -879,11 +886,11 @@ static struct status *commit_one(struct fiber *f, struct txn *t, bool has_reader
     struct status *st;
     for (uint32_t attempt = 1; attempt <= ATTEMPTS_MAX; attempt++) {
         uint64_t commit = 0; /* the leader fetches it (P5) */
-        if (has_readers || t->options.xid != NULL) {
+        if (has_readers || txn_fetches_commit_timestamp(t)) {
             TRY(commit_timestamp(f, t, attempt, &commit));
             TRY(validate(f, t, attempt, commit));
         }
-        TRY(check_writers(t));
+        TRY(check_writers(f, t));
         t->state = TXN_COMMITTING;
         t->attempt = attempt;
         uint64_t give_up = loop_clock_ns(r->loop) + ms_to_ns(OUTCOME_PATIENCE_MS);
@@ -952,7 +959,7 @@ static struct status *commit_many(struct fiber *f, struct txn *t, bool has_reade
         if (has_readers) {
             TRY_GOTO(validate(f, t, attempt, commit), out);
         }
-        TRY_GOTO(check_writers(t), out);
+        TRY_GOTO(check_writers(f, t), out);
         t->state = TXN_COMMITTING;
         *out_attempt = t->attempt = attempt;
         uint64_t give_up = loop_clock_ns(r->loop) + ms_to_ns(OUTCOME_PATIENCE_MS);

@@ -159,7 +159,17 @@ struct txn {
     const uint64_t *valid_until_ns; /* txn_valid_until() */
     uint64_t commit_by_ns;          /* 0 = whenever */
     int refs;                       /* the session and a finalizing fiber */
+    struct {
+        struct status *(*run)(struct fiber *f, struct txn *t, void *ctx); /* or NULL */
+        void *ctx;
+    } lock_check; /* C8: it fails if a table lock may have been lost */
 };
+
+/* Whether the shard must not choose the commit timestamp (Y2, C8). */
+static inline bool txn_fetches_commit_timestamp(const struct txn *t)
+{
+    return t->options.xid != NULL || t->valid_until_ns != NULL || t->lock_check.run != NULL;
+}
 
 void txn_unref(struct txn *t);
 /* The session is done with it. This sends nothing. */

@@ -181,7 +181,7 @@ struct status *txn_send_numbered(struct fiber *f, struct txn *t, uint64_t shard_
 {
     txn_forget_row(t);
     TRY(txn_check_valid(t));
-    if (q->commit && t->options.xid != NULL) { /* Y2: the shard must not choose the timestamp. */
+    if (q->commit && txn_fetches_commit_timestamp(t)) {
         TRY(leave_commit_out(f, t, q));
     }
     struct participant *p = txn_part(t, shard_id);

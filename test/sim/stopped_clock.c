@@ -1,7 +1,8 @@
 /*
  * A node is paused with its clocks, as some hypervisors do, while the others change something on which
  * it holds a lease. Each kind of lease gives a stale answer afterwards, and none does with
- * raft.quorum_reads. The last part prints what that key costs, in round trips between nodes.
+ * raft.quorum_reads. A commit that the node has sent just before a pause must not take effect after
+ * another session has got its lock. The last part prints what the key costs, in round trips.
  */
 #include "child.h"
 #include "client.h"
@@ -59,6 +60,7 @@ struct run {
     bool quorum_reads;
     bool is_done, is_resumed, is_stale;
     uint64_t group_id, leader; /* of a transfer */
+    uint64_t delay_us;         /* of a late commit */
 };
 
 static bool is_done(void *ctx)
@@ -218,6 +220,61 @@ static int run_stage(void *ctx)
     return r->is_stale ? EXIT_STALE : 0;
 }
 
+/* ---- a commit that is on its way during the pause ---- */
+
+/* `meanwhile` takes the lock from the victim, and `after` commits a row of table b. */
+static const struct stage late_commits[] = {
+    {"ROW EXCLUSIVE", .before = "BEGIN; LOCK a IN ROW EXCLUSIVE MODE; INSERT INTO b VALUES (2, 0)",
+     .meanwhile = "BEGIN; LOCK a IN SHARE MODE; COMMIT", .after = "COMMIT"},
+    {"ACCESS SHARE", .before = "BEGIN; LOCK a IN ACCESS SHARE MODE; INSERT INTO b VALUES (2, 0)",
+     .meanwhile = "BEGIN; LOCK a; COMMIT", .after = "COMMIT"},
+    {"an advisory lock", .before = "SELECT pg_advisory_lock(1); UPDATE b SET v = 1",
+     .meanwhile = "SELECT pg_advisory_lock(1)", .after = "INSERT INTO b VALUES (2, 0)"},
+};
+
+static void late_writer(struct fiber *f, struct cluster_node *n, void *arg)
+{
+    struct run *r = arg;
+    struct client c;
+    client_init(&c, n);
+    sql_must(f, &c, NULL, "%s", r->stage->before);
+    sim_net_latency(world.cluster.net, VICTIM, OTHER, r->delay_us);
+    r->is_done = true;
+    status_free(sql(f, &c, NULL, "%s", r->stage->after)); /* The rows tell the outcome. */
+}
+
+static void next_holder(struct fiber *f, struct cluster_node *n, void *arg)
+{
+    struct run *r = arg;
+    struct client c;
+    struct sql_result first, second;
+    client_init(&c, n);
+    sql_must(f, &c, NULL, "%s", r->stage->meanwhile);
+    sql_must(f, &c, &first, "SELECT count(*) FROM b");
+    int64_t rows = sql_int(&first, 0, 0);
+    sleep_ms(f, r->delay_us / 1000);
+    cluster_pause(&world.cluster.nodes[VICTIM], false);
+    sim_net_latency(world.cluster.net, VICTIM, OTHER, 0);
+    sleep_ms(f, 2 * r->delay_us / 1000);
+    sql_must(f, &c, &second, "SELECT count(*) FROM b");
+    r->is_stale = sql_int(&second, 0, 0) != rows;
+    r->is_done = true;
+}
+
+static int run_late_commit(void *ctx)
+{
+    struct run *r = ctx;
+    struct cluster *c = &world.cluster;
+    /* It is a little longer than the lock outlasts a silent node. */
+    r->delay_us = strstr(r->stage->before, "advisory") != NULL ? 14000000 : 4500000;
+    start(r, NODES, OTHER);
+    run_on(r, VICTIM, late_writer);
+    sim_run(c->sim, now() + SECOND / 10, NULL, NULL);
+    cluster_pause(&c->nodes[VICTIM], true);
+    run_on(r, NODES, next_holder);
+    return r->is_stale ? EXIT_STALE : 0;
+}
+
 /* ---- the cost ---- */
 
 static void count_round_trips(struct fiber *f, struct cluster_node *n, void *arg)
@@ -296,6 +353,11 @@ int main(void)
         printf("%s: %s without the key, %s with it\n", stages[i].name, verdict(without),
                verdict(with));
         is_fine &= without == EXIT_STALE && with == 0;
+    }
+    for (size_t i = 0; i < sizeof(late_commits) / sizeof(*late_commits); i++) {
+        int code = in_child(run_late_commit, &late_commits[i], false);
+        printf("a late commit under %s: %s\n", late_commits[i].name, verdict(code));
+        is_fine &= code == 0;
     }
     is_fine &= in_child(run_costs, NULL, false) == 0;
     is_fine &= in_child(run_costs, NULL, true) == 0;

@@ -379,7 +379,8 @@ def nowait_beside_a_silent_router(cluster):
 
 def a_lost_weak_lock_fails_the_commit(cluster):
     """The holders only lock their tables, so no fence stops them. The lock that nobody has wanted meanwhile is still good."""
-    modes = (("ROW EXCLUSIVE", "SHARE"), ("ROW SHARE", "EXCLUSIVE"), ("ROW EXCLUSIVE", "ACCESS EXCLUSIVE"), ("ROW EXCLUSIVE", None))
+    modes = (("ROW EXCLUSIVE", "SHARE"), ("ROW SHARE", "EXCLUSIVE"), ("ROW EXCLUSIVE", "ACCESS EXCLUSIVE"),
+             ("ACCESS SHARE", "ACCESS EXCLUSIVE"), ("ROW EXCLUSIVE", None))
     conn, holders = cluster.connect(2), [cluster.connect(3) for _ in modes]
     query(conn, "CREATE TABLE worked (id int PRIMARY KEY);" + "".join(f"CREATE TABLE mutex{i} ();" for i in range(len(modes))))
     for i, (held, wanted) in enumerate(modes):
