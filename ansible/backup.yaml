@@ -1,4 +1,4 @@
-# Takes a full backup to a URL, or brings an archive up to now (docs/BACKUP.md).
+# Takes a full backup to a URL, or brings an archive up to now (docs/operating/backup.md).
 #
 #   ansible-playbook backup.yaml -e place=file:///mnt/backup/once [-e database=shop] [-e table=orders]
 #   ansible-playbook backup.yaml -e place=NAME_OF_AN_ARCHIVE [-e full=true]

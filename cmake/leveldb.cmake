@@ -1,4 +1,4 @@
-# LevelDB is compiled from Debian's source package, with the changes in cmake/leveldb/edits.txt (docs/STORAGE.md).
+# LevelDB is compiled from Debian's source package, with the changes in cmake/leveldb/edits.txt (docs/internals/storage.md).
 # The archive and the edited tree lie under build/leveldb, where all presets share them.
 #
 #   sherd_ext_leveldb   its headers, the private ones too, and the definitions that they need

@@ -1,4 +1,4 @@
-# What `cmake --install` installs, and the Debian packages that `cpack` makes of it (docs/INSTALL.md).
+# What `cmake --install` installs, and the Debian packages that `cpack` makes of it (docs/operating/install.md).
 include(GNUInstallDirs)
 set(made ${CMAKE_BINARY_DIR}/share)
 set(package ${CMAKE_SOURCE_DIR}/config/package)

@@ -1,4 +1,4 @@
-# Prometheus rules for a cluster whose nodes are scraped as the job "sherd" (docs/MONITORING.md).
+# Prometheus rules for a cluster whose nodes are scraped as the job "sherd" (docs/operating/monitoring.md).
 groups:
   - name: sherd
     rules:

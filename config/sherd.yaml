@@ -5,7 +5,7 @@
 # to the directory in which the server is started.
 #
 # The variable SHERDD_NODE_ID=2 or the flag --set node.id=2 overrides a key, and with these no file
-# is needed (docs/CONTAINERS.md).
+# is needed (docs/operating/containers.md).
 
 cluster:
   # Name of the cluster. A node whose data belongs to a cluster of another name refuses to start.
@@ -51,7 +51,7 @@ node:
   memory_mb:
   # The number of event loops, 1 to 64. Each is a thread with its own sessions and shards, and starts when it is first needed.
   # Default: the cores that the process may use, by its affinity and the CPU quota of its container or systemd unit.
-  # With little memory there are fewer (docs/LOOPS.md). The environment variable SHERD_LOOPS replaces that default.
+  # With little memory there are fewer (docs/internals/loops.md). The environment variable SHERD_LOOPS replaces that default.
   loops:
   # false turns off polling gRPC's descriptor on the event loop, spinning for replies, and io_submit(). Try it if a
   # kernel, a sandbox or a newer gRPC misbehaves. Calls between nodes then take longer. Default: true.
@@ -92,7 +92,7 @@ storage:
   # encrypting existing files, and, while there are clients, backups and copying replicas. Raise it for a local SSD.
   disk_mb_per_s: 125
   # A file of keys, one to a line, from "openssl rand -hex 32". With it, the stores and temporary files are encrypted, and
-  # the node cannot start without it. To rotate, put a new key on the first line and send SIGHUP (docs/ENCRYPTION.md).
+  # the node cannot start without it. To rotate, put a new key on the first line and send SIGHUP (docs/operating/encryption.md).
   key_file:
 
 raft:
@@ -106,12 +106,12 @@ raft:
   early_elections: true
   # Set this if the machine may be paused with its clock stopped, as some hypervisors do for a snapshot or a live
   # migration. The node then relies on no lease, and has a majority confirm each read and timestamp, which costs round
-  # trips (docs/PRODUCTION.md#clocks).
+  # trips (docs/operating/production.md#clocks).
   quorum_reads: false
 
 sql:
   # The version of PostgreSQL that clients see, 15 or 17. Give all nodes the same one. The setting sherd.postgres_version
-  # overrides it for the cluster, a database, a role or a connection (docs/sql/versions.md).
+  # overrides it for the cluster, a database, a role or a connection (docs/reference/sql/versions.md).
   postgres_version: 15
   # The maximum number of concurrent SQL connections.
   connections_max: 1000
@@ -141,7 +141,7 @@ sql:
   # server may write there, else /tmp; off when the node starts with tls.dir or sql.access.
   # Logins are checked as on the port, but need no TLS, and no rule that names a network matches them.
   socket_dir:
-  # Rules for logins, in place of auth; the first that matches applies (docs/SECURITY.md). For example:
+  # Rules for logins, in place of auth; the first that matches applies (docs/operating/security.md). For example:
   #   - {network: 10.0.0.0/16, user: app, database: shop, method: scram}
   access:
 
@@ -153,13 +153,13 @@ tls:
 insecure: false
 
 backup:
-  # Backups to file:// URLs must be below one of these directories, which all routers share (docs/BACKUP.md). Default: none.
+  # Backups to file:// URLs must be below one of these directories, which all routers share (docs/operating/backup.md). Default: none.
   directories: []
   # A file of encryption keys, with 64 hexadecimal digits on each line. The first key encrypts, and all keys decrypt.
   # Default: no encryption.
   key_file:
   # A file of credentials for S3-compatible stores: [profile], aws_access_key_id = ..., aws_secret_access_key = ...
-  # Default: the AWS_* variables of the environment (docs/BACKUP.md).
+  # Default: the AWS_* variables of the environment (docs/operating/backup.md).
   credentials_file:
   # The certificate authorities of https:// endpoints, in PEM. Default: those of the system (ca-certificates).
   ca_file:
@@ -170,7 +170,7 @@ log:
   # The file that sets the levels, format and rotation of logs. Default: level info, as text, 5 files of 64 MB.
   config: config/logger.yaml
 
-# Logins, schema changes, privileges and administration are always audited (docs/AUDIT.md). SIGHUP reloads these keys.
+# Logins, schema changes, privileges and administration are always audited (docs/operating/audit.md). SIGHUP reloads these keys.
 audit:
   # false turns the audit log off.
   enabled: true

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Reads what the tests of the coverage build have counted (docs/QUALITY.md, "Coverage").
+"""Reads what the tests of the coverage build have counted (docs/internals/quality.md, "Coverage").
 
   coverage.py lines [TEST...]     prints the share of the product's lines that these tests ran, or all that have run
   coverage.py choose SECONDS      lists the scripts that run most of the server's code within so much processor time
@@ -56,7 +56,7 @@ def choose(budget: float, tests: list[str]) -> None:
 def main() -> None:
     tests = sorted(path.name for path in PROFILES.glob("*"))
     if not tests:
-        sys.exit("No test has run in build/coverage. docs/QUALITY.md has the commands.")
+        sys.exit("No test has run in build/coverage. docs/internals/quality.md has the commands.")
     match sys.argv[1:]:
         case ["lines", *chosen]:
             print_lines(chosen or tests)

@@ -3,13 +3,17 @@
 
 A link must lead to a file, and its anchor to a heading. The name of a source file in backquotes must be the end of a path in the
 tree; a name with capitals or a wildcard is a pattern and is not checked. Links to other sites are not followed.
+The old addresses in scripts/docs_moved.txt must lead to pages and headings too.
 Each finding is one line, "path:line: what". The exit status is 1 when there is any.
 """
 import os
 import re
 import sys
 from collections.abc import Iterator
+from functools import cache
 from pathlib import Path
+
+from docs_moved import MOVED, redirects
 
 LINK = re.compile(r"\]\((?!\w+:)([^)#\s]*)(?:#([^)\s]*))?\)")
 CODE = re.compile(r"`([^`]*)`")
@@ -45,11 +49,19 @@ def slug(title: str, separator: str = "-") -> str:
     return re.sub(r"[^\w -]", "", title.lower()).replace(" ", separator)
 
 
+@cache
 def anchors(page: Path) -> set[str]:
     return {slug(title) for _, line in prose(page.read_text()) if (title := heading(line))}
 
 
+def exists(root: Path, address: str) -> bool:
+    page, _, anchor = address.partition("#")
+    return (root / page).is_file() and (not anchor or anchor in anchors(root / page))
+
+
 def check(root: Path) -> Iterator[str]:
+    for old, addresses in redirects(root).items():
+        yield from (f"{MOVED}:1: {old} leads to {new}, which does not exist" for new in addresses.values() if not exists(root, new))
     files = tree_files(root)
     # A public header is also known by the name with which it is included.
     endings = {"/".join(path.parts[start:]) for path in files for start in range(len(path.parts))}

@@ -74,7 +74,7 @@ class Mentions:
         pages = self.sections.get(name, {})
         if not pages and name.startswith(("sherd.", "sherd_")):
             raise Undescribed(f"no Markdown file describes `{name}`")
-        best = sorted(pages, key=lambda page: (page.parts[0] != "docs", -pages[page][0], page.parent.name != "sql"))
+        best = sorted(pages, key=lambda page: (page.parts[0] != "docs", "internals" in page.parts, -pages[page][0]))
         return "; ".join(pages[page][1] for page in best[:2])
 
 
@@ -115,7 +115,7 @@ def settings_page(settings: Rows, mentions: Mentions) -> str:
         rows.setdefault(name, ["", "as in PostgreSQL", "anybody", "Works."])
 
     text = ("# SQL settings\n\nChange these with SET, ALTER ROLE, ALTER DATABASE or ALTER SYSTEM. "
-            "[Settings and options](../sql/settings.md) explains the marks.\n\n")
+            "[Settings and options](sql/settings.md) explains the marks.\n\n")
     for title, pattern in (("sherd", r"sherd\."), ("Extensions", r"(?!sherd\.)\w+\."), ("PostgreSQL", r"\w+$")):
         names = sorted((name for name in rows if re.match(pattern, name)), key=str.lower)
         text += f"## {title}\n\n" + table(["setting", "default", "values", "set by", "mark", "described in"],
@@ -127,7 +127,7 @@ def options_page() -> str:
     nouns = re.findall(r'X\((\w+), "(.*?)"\)', (ROOT / "router/analyze/option_rows.h").read_text())
     found = re.findall(rf"ROW\((\w+), ((?:{STRING}\s*)+),\s*([A-Z]+)\w*\((?:{STRING}, )?({STRING})",
                        (ROOT / "router/analyze/option_rows.c").read_text())
-    text = "# Options of statements\n\n[Settings and options](../sql/settings.md) explains the marks.\n\n"
+    text = "# Options of statements\n\n[Settings and options](sql/settings.md) explains the marks.\n\n"
     for kind, noun in nouns:
         rows = ([", ".join(code(name.split(":")[-1]) for name in names.replace('"', " ").split()),
                  f"{mark.capitalize()}. {'' if mark == 'WORKS' else reason[1:-1]}"] for of, names, mark, reason in found if of == kind)
@@ -142,7 +142,7 @@ def views_page(columns: dict[int, Rows], mentions: Mentions) -> str:
         for schema, relation, column, kind in rows:
             only = "" if (schema, relation, column) in everywhere else f" (as {version})"
             relations.setdefault((schema, relation), {})[code(column) + only] = kind
-    text = "# System views\n\n[System catalogs](../sql/catalogs.md) says how their contents differ from PostgreSQL's.\n\n"
+    text = "# System views\n\n[System catalogs](sql/catalogs.md) says how their contents differ from PostgreSQL's.\n\n"
     for (_, name), fields in sorted(relations.items()):
         if name.startswith("sherd_"):
             text += f"## {name}\n\nDescribed in: {mentions.of(name)}.\n\n" + table(["column", "type"], fields.items())
@@ -184,7 +184,7 @@ def keys_page() -> str:
         raise Undescribed(f"config/sherd.yaml does not describe {', '.join(missing)}")
     text = ("# Configuration keys\n\nThese are the keys of a node's configuration file, with the values of the sample "
             "[sherd.yaml](../../config/sherd.yaml). Each can also be an "
-            "[environment variable or a flag](../CONTAINERS.md#configuration-without-a-file).\n\n")
+            "[environment variable or a flag](../operating/containers.md#configuration-without-a-file).\n\n")
     for section in dict.fromkeys(name.split(".")[0] for name in rows):
         text += f"## {section}\n\n" + table(["key", "sample", "meaning"], (rows[name] for name in rows if name.split(".")[0] == section))
     return text
@@ -212,7 +212,8 @@ def metrics_page() -> str:
     rows = ([code(name), kind, ", ".join(map(code, sorted(labels))), escaped("; ".join(texts))]
             for name, (kind, labels, texts) in sorted(metrics.items()))
     return ("# Metrics\n\nEach node serves these at `/metrics`; some appear when they are first counted. "
-            "[Monitoring](../MONITORING.md#metrics) says which to watch.\n\n" + table(["metric", "type", "labels", "meaning"], rows))
+            "[Monitoring](../operating/monitoring.md#metrics) says which to watch.\n\n" +
+            table(["metric", "type", "labels", "meaning"], rows))
 
 
 def write(binaries: Path, out: Path) -> list[Path]:

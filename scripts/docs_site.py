@@ -2,8 +2,8 @@
 """docs_site.py BIN OUT: builds the manual with MkDocs into OUT/site. People start it through scripts/docs.sh.
 
 The site has every Markdown file of the tree, the generated reference, and the files that they link to. Its navigation is made from
-the tables of docs/README.md and docs/SQL.md. It loads nothing from other hosts. A broken link, or a page of docs/ that is in neither
-table, fails the build.
+the tables of docs/README.md and docs/reference/sql/README.md. It loads nothing from other hosts. A broken link, or a page of docs/ that
+is in neither table, fails the build. The addresses of earlier releases, which docs_moved.txt lists, redirect to the present ones.
 """
 import io
 import logging
@@ -20,8 +20,10 @@ from mkdocs.utils import get_theme_dir
 
 import docs_reference
 from docs_links import CODE, LINK, check, heading, slug, tree_files
+from docs_moved import write_redirects
 from docs_reference import ROOT
 
+SQL_INDEX = Path("docs/reference/sql/README.md")
 STYLE = """.wy-nav-content { max-width: 64em; }
 .rst-content table { border-collapse: collapse; margin-bottom: 24px; display: block; overflow-x: auto; }
 .rst-content th, .rst-content td { border: 1px solid #e1e4e5; padding: 6px 12px; font-size: 90%; line-height: 1.5; vertical-align: top; }
@@ -105,17 +107,18 @@ def main(binaries: Path, out: Path) -> None:
     (out / "theme").mkdir(exist_ok=True)
     (out / "theme/main.html").write_text(TEMPLATE.replace("JQUERY", jquery.name))
 
-    first, *rest = navigation(Path("docs/README.md"))
-    sql = [{f"SQL: {title.lower()}": listed} for group in navigation(Path("docs/SQL.md")) for title, listed in group.items()]
-    nav = [{"sherd": "README.md"}, {"Contents": "docs/README.md"}, first, *rest[:2], {"Reference": [str(page) for page in reference]},
-           *sql, *rest[2:], {"Decisions": [str(page) for page in pages if page.parent == Path("docs/decisions")]}]
+    *parts, internals = navigation(Path("docs/README.md"))
+    sql = [{f"SQL: {title.lower()}": listed} for group in navigation(SQL_INDEX) for title, listed in group.items()]
+    nav = [{"sherd": "README.md"}, {"Contents": "docs/README.md"}, *parts, *sql, {"Generated reference": [str(page) for page in reference]},
+           internals, {"Decisions": [str(page) for page in pages if page.parent == Path("docs/internals/decisions")]}]
     if unlisted := [str(page) for page in pages if page.parts[0] == "docs" and f"'{page}'" not in str(nav)]:
-        sys.exit(f"neither docs/README.md nor docs/SQL.md lists {', '.join(unlisted)}")
+        sys.exit(f"neither docs/README.md nor {SQL_INDEX} lists {', '.join(unlisted)}")
 
     logging.basicConfig(level=logging.WARNING)
     build(load_config(io.BytesIO(b"site_name: sherd"), docs_dir=str(source), site_dir=str(out / "site"), nav=nav,
                       use_directory_urls=False, extra_css=["manual.css"], markdown_extensions=[{"toc": {"slugify": slug}}],
                       theme={"name": "readthedocs", "custom_dir": str(out / "theme"), "highlightjs": False, "navigation_depth": 2}))
+    write_redirects(ROOT, out / "site")
 
 
 if __name__ == "__main__":

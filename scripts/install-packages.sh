@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Installs the Debian packages that sherd needs. With --quick-tests also those of scripts/test.sh, with --tests those of
 # scripts/test.sh --full, with --docs those of scripts/docs.sh, with
-# --lint and --fuzz those of scripts/lint.sh and scripts/fuzz.sh, with --chaos those of test/chaos (docs/CHAOS.md), with
+# --lint and --fuzz those of scripts/lint.sh and scripts/fuzz.sh, with --chaos those of test/chaos (test/chaos/scenarios.md), with
 # --hosts those of test/hosts, with --apps those of test/apps that CI does not need, with --package those of scripts/package.sh.
 # --upgrades is for the tests that build earlier releases. --tests also installs some programs from conda-forge (install-conda-packages.sh).
 # Needs root, or a user with sudo. Does nothing when all are there.

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Runs tests on servers that are built with ThreadSanitizer (preset tsan) and have four loops each (docs/QUALITY.md).
+# Runs tests on servers that are built with ThreadSanitizer (preset tsan) and have four loops each (docs/internals/quality.md).
 #   scripts/tsan.sh [ctest arguments]   builds and runs the unit, integration, isolation and chaos tests, or those chosen
 #   scripts/tsan.sh --run COMMAND...    runs one test script on the server that is built already
 #   scripts/tsan.sh --control           shows that a planted race is reported, without which a clean run proves nothing

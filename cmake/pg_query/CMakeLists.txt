@@ -1,4 +1,4 @@
-# libpg_query, PostgreSQL 17's parser, is compiled from Debian 13's source package (docs/DEPENDENCIES.md).
+# libpg_query, PostgreSQL 17's parser, is compiled from Debian 13's source package (docs/internals/dependencies.md).
 # The archives and the tree lie under build/pg_query, where all presets share them.
 set(PG_QUERY_TREE ${CMAKE_SOURCE_DIR}/build/pg_query/17-6.1.0 CACHE INTERNAL "the source of libpg_query")
 execute_process(COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/prepare.sh ${PG_QUERY_TREE} COMMAND_ERROR_IS_FATAL ANY)

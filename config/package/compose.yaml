@@ -1,4 +1,4 @@
-# Three nodes on one machine, for development (docs/CONTAINERS.md). From the top of the checkout:
+# Three nodes on one machine, for development (docs/operating/containers.md). From the top of the checkout:
 #   SHERD_PASSWORD=secret docker compose -f config/package/compose.yaml up
 #   psql -h 127.0.0.1 -p 7432 -U sherd sherd
 name: sherd

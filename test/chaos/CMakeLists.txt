@@ -1,5 +1,5 @@
 # The checkers against hand-made histories; then short runs without a fault, with kills and at the defaults, with the binaries
-# of this build. The other rows are run by hand (docs/CHAOS.md).
+# of this build. The other rows are run by hand (test/chaos/scenarios.md).
 function(sherd_chaos name script)
   sherd_add_test(${name} COMMAND ${SHERD_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/${script} ${ARGN} NEEDS sherd sherdd TIMEOUT 900
     LABELS integration)

@@ -1,5 +1,5 @@
 """The rows: which cluster, which fault, which workloads, what is allowed. Numbers are those of the test plan in
-docs/CHAOS.md."""
+test/chaos/scenarios.md."""
 import os
 import pathlib
 import shutil
@@ -11,7 +11,7 @@ import workloads
 from disk import Disk
 from nodes import BIN
 
-LOCKS_CLEAR_LIMIT = 5  # seconds, as docs/SQL.md promises; the rows are locked one after the other, which takes its time
+LOCKS_CLEAR_LIMIT = 5  # seconds, as docs/reference/sql/README.md promises; the rows are locked one after the other, which takes its time
 EVERYTHING = tuple(w.name for w in workloads.ALL)
 BESIDE_PARTIAL = ("set", "bank", "list-append", "monotonic")
 

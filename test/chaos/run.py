@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Real servers under faults, with workloads whose histories are checked. See docs/CHAOS.md.
+"""Real servers under faults, with workloads whose histories are checked. See test/chaos/scenarios.md.
 
 usage: run.py --row N [--seconds S] [--workloads a,b] [--seed N] [--out DIR] [--isolation LEVEL --expect KINDS]
        run.py --all [--seconds S]        every row, one after the other, and a table

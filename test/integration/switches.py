@@ -1,4 +1,4 @@
-"""The switches: settings that force one of sherd's mechanisms on or off, and must not change any result (docs/QUALITY.md).
+"""The switches: settings that force one of sherd's mechanisms on or off, and must not change any result (docs/internals/quality.md).
 
 With SHERD_SWITCHES=NAME[+NAME...] in the environment, every Cluster of a test runs under these switches.
 """

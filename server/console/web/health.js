@@ -90,10 +90,10 @@ function* network(c) {
 /** @param {Cluster} c @param {import('./types').Jobs} jobs @returns {Generator<Finding>} */
 function* storage(c, jobs) {
   for (const text of c.differences) {
-    yield { tone: 'critical', what: sentence(text), remedy: 'Run "sherd check --replicas", and follow docs/CHECK.md.' };
+    yield { tone: 'critical', what: sentence(text), remedy: 'Run "sherd check --replicas", and follow docs/operating/check.md.' };
   }
   if (c.rescue) {
-    yield { tone: 'critical', what: sentence(`A rescue is under way: ${c.rescue}`), remedy: 'Follow docs/RESCUE.md.' };
+    yield { tone: 'critical', what: sentence(`A rescue is under way: ${c.rescue}`), remedy: 'Follow docs/operating/rescue.md.' };
   } else if (c.rescued > 0) {
     yield { tone: 'warning', what: `${plural(c.rescued, 'shard')} may have lost commits in a rescue.`,
       remedy: 'Check the tables that the view sherd_rescued_shards lists, then acknowledge the rescue: see "sherd help rescue".' };
@@ -109,18 +109,18 @@ function* storage(c, jobs) {
       link: ['Show the nodes', route('shards')] };
   }
   for (const text of c.long_running) {
-    yield { tone: 'warning', what: sentence(text), remedy: 'Old row versions pile up until it ends. See docs/MONITORING.md.' };
+    yield { tone: 'warning', what: sentence(text), remedy: 'Old row versions pile up until it ends. See docs/operating/monitoring.md.' };
   }
   for (const slot of c.slots.filter((s) => s.lost_reason || s.lag_ms > SLOT_BEHIND_MS)) {
     const state = slot.lost_reason ? `lost because ${slot.lost_reason}` : `${span(slot.lag_ms)} behind`;
     yield { tone: slot.lost_reason ? 'critical' : 'warning', link: ['Show the slots', route('operations')],
       what: `The replication slot "${slot.name}" is ${state}.`,
-      remedy: slot.lost_reason ? 'Drop it. Its consumer needs a new slot and a new copy of the tables: see docs/REPLICATION.md.'
-        : 'Check its consumer, or drop the slot if it is not needed: see docs/REPLICATION.md.' };
+      remedy: slot.lost_reason ? 'Drop it. Its consumer needs a new slot and a new copy of the tables: see docs/using/change-streams.md.'
+        : 'Check its consumer, or drop the slot if it is not needed: see docs/using/change-streams.md.' };
   }
   for (const archive of jobs.archives.filter((a) => a.state === 'damaged' || a.state === 'failing')) {
     yield { tone: archive.state === 'damaged' ? 'critical' : 'warning', what: `The backup archive "${archive.name}" is ${archive.state}.`,
-      remedy: `${sentence(archive.error)} See docs/BACKUP.md.`, link: ['Show the backups', route('operations')] };
+      remedy: `${sentence(archive.error)} See docs/operating/backup.md.`, link: ['Show the backups', route('operations')] };
   }
 }
 
@@ -142,7 +142,7 @@ function* placement(c) {
     yield { tone: 'plain', what: 'Rebalancing is off.', remedy: 'Turn it on with "sherd shard balance on".' };
   }
   if (c.warning) {
-    yield { tone: 'plain', what: sentence(c.warning), remedy: 'See docs/SECURITY.md.' };
+    yield { tone: 'plain', what: sentence(c.warning), remedy: 'See docs/operating/security.md.' };
   }
 }
 

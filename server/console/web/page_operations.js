@@ -128,7 +128,7 @@ export function openOperations() {
       const [work, timeline, values, cluster] = await Promise.all([call('jobs'), call('events'), call('settings'), call('cluster')]);
       update(missing, missingNote(timeline.missing));
       update(archives, work.archives.length > 0 ? work.archives.map(archiveView)
-        : empty('No archive is set up, so nothing is backed up continuously. CREATE ARCHIVE starts one: see docs/BACKUP.md.'));
+        : empty('No archive is set up, so nothing is backed up continuously. CREATE ARCHIVE starts one: see docs/operating/backup.md.'));
       jobs.show(work.jobs);
       slots.show(cluster.slots);
       events.show(timeline.events);

@@ -227,7 +227,7 @@ class Case:
         self.run("BEGIN" + c.pick("", " ISOLATION LEVEL READ COMMITTED", "" if may_change else " ISOLATION LEVEL REPEATABLE READ"))
         at_begin, savepoints = dict(names), []  # savepoints: (name, the model's names then)
         has_cursor, has_set, is_held = False, False, c.chance(0.2)
-        may_fetch = not may_change  # Not after a failure, which ends a cursor only in PostgreSQL (docs/SQL.md).
+        may_fetch = not may_change  # Not after a failure, which ends a cursor only in PostgreSQL (docs/reference/sql/README.md).
 
         def restore(earlier):
             names.clear()

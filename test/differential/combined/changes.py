@@ -13,7 +13,7 @@ NEW_TYPES = {
 }
 CONVERSIONS = {"int": "{0} + 1", "text": "lower({0})", "bool": "NOT {0}", "time": "{0} + interval '2 hours'", "net": "{0}"}
 # What exists, and how it is printed. PostgreSQL has constraints of its own for the partitions of a referenced table, and it
-# names their indexes anew when a type changes. The cast of an IN list may then be printed in two ways (docs/SQL.md).
+# names their indexes anew when a type changes. The cast of an IN list may then be printed in two ways (docs/reference/sql/README.md).
 DEFINITIONS = [
     "SELECT replace(regexp_replace(replace(indexdef, ' WITH (sharding=hash, shards=''2'')', ''), "
     "'[^ ]*_(idx|key|pkey)[0-9]* ON', 'ON'), '(ARRAY[2, 5])::numeric[]', "
@@ -86,7 +86,7 @@ class Changes:
         for column in dict.fromkeys(c.pick(*m.columns(table), *indexed) for _ in range(c.pick(1, 1, 1, 2))):
             name = self.names[column]
             using = f" USING {CONVERSIONS[column.kind].format(name)}" if column.is_writable and c.chance(0.2) else ""
-            # Not the type that it has: sherd accepts that even where a view uses the column (docs/SQL.md).
+            # Not the type that it has: sherd accepts that even where a view uses the column (docs/reference/sql/README.md).
             others = [t for t in NEW_TYPES[column.kind] if t != self.names.get((column, "type"), TYPES[column.kind])]
             if others:
                 types[column, "type"] = c.pick(*others)

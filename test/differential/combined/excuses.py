@@ -137,5 +137,5 @@ class Trial:
         step, ours = self.steps[number], self.ours.answers[number]
         if right is None:
             return False
-        # The loser over a deferrable key may be told of a conflict (docs/SQL.md).
+        # The loser over a deferrable key may be told of a conflict (docs/reference/sql/README.md).
         return defers and (step.sql, right.error, ours.error) == ("COMMIT", "23505", "40001") or not compare(number, step, right, ours)

@@ -32,7 +32,7 @@ def is_fault_of_row(answer):
 
 
 def may_be_accepted(step, right):
-    """Whether PostgreSQL's error comes from a restriction that sherd does not have (docs/SQL.md): uniqueness is checked row by row, a
+    """Whether PostgreSQL's error comes from a restriction that sherd lacks (docs/reference/sql): uniqueness is checked row by row, a
     table cannot be changed under a cursor or with deferred checks pending, a row that was waited for cannot have moved to another
     partition, a policy cannot lead back to a table that has any policy with a sub-select, a prepared statement's result cannot
     change its collation, ON CONFLICT cannot name an index by a function that PostgreSQL reduces to a column, and CURRENT OF cannot

@@ -19,7 +19,7 @@ READ, WRITE = "SELECT count(*) FROM tools.contested WHERE n >= 0", "UPDATE tools
 CONTESTED = ("CREATE SCHEMA tools; GRANT USAGE ON SCHEMA tools TO PUBLIC; CREATE TABLE tools.contested (id int PRIMARY KEY, n int); "
              "INSERT INTO tools.contested VALUES (1, 0); GRANT ALL ON tools.contested TO PUBLIC")
 MEETING = f"{READ.replace('SELECT', 'PERFORM')}; {WRITE};"
-# A block with such a statement is never replayed (docs/ISOLATION.md), so a conflict would only end the case.
+# A block with such a statement is never replayed (docs/using/transactions.md), so a conflict would only end the case.
 NOT_REPLAYED = re.compile(r"(CREATE|ALTER|DROP|TRUNCATE|REINDEX|REFRESH) |DECLARE \w+ SCROLL|BEGIN.*READ COMMITTED|ROLLBACK$"
                           r"|.*pg_advisory_unlock")
 

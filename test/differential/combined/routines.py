@@ -153,7 +153,7 @@ class Routines:
                           lambda: f"BEGIN ATOMIC SELECT {fill(result)}; END",
                           *(lambda s=s: Node("LANGUAGE plpgsql AS $f$ ", Program(c, [f"RETURN {result};"]).body(s), " $f$")
                             for s in (True, False, False)))()
-            if c.collation and isinstance(body, str):  # These forms differ under a collation (docs/sql/collations.md).
+            if c.collation and isinstance(body, str):  # These forms differ under a collation (docs/reference/sql/collations.md).
                 body = re.sub(r"^(?:RETURN (.*)|BEGIN ATOMIC SELECT (.*); END)$", r"LANGUAGE sql AS $f$ SELECT \1\2 $f$", body)
             name = f"{CODE}.f{number}"
             if self.run(Node(f"CREATE FUNCTION {name}({ARGUMENTS} DEFAULT 'b', \"S\" text DEFAULT 'z') RETURNS {TYPES[kind]} IMMUTABLE ",

@@ -34,7 +34,7 @@ class SchemaMaker:
             self.run(f"SET search_path = {', '.join(SCHEMA_NAMES)}", session)
         if "domains" in c.features:
             m.domains.append(self.relation("DOMAIN", "d"))
-            # Through a view, PostgreSQL prefers a domain's default to the column's own (docs/sql/views.md).
+            # Through a view, PostgreSQL prefers a domain's default to the column's own (docs/reference/sql/views.md).
             rule = c.pick("CHECK (VALUE <> 17)", "NOT NULL" if "views" in c.features else "NOT NULL DEFAULT 2")
             self.run(f"CREATE DOMAIN {m.full_name(m.domains[0])} AS int {rule}")
         if c.chance(0.4, "renames"):

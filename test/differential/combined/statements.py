@@ -133,7 +133,7 @@ class Statements:
 
     def returning(self, relation):
         if relation.kind == "VIEW" and "policies" in self.choose.features:
-            # A view's condition brings in the policies for SELECT only in sherd (docs/sql/roles.md); RETURNING does so in both.
+            # A view's condition brings in the policies for SELECT only in sherd (docs/reference/sql/roles.md); RETURNING does so in both.
             return " RETURNING x.*"
         return Maybe(self.choose.pick("", " RETURNING x.*", f" RETURNING x.{self.names[self.choose.pick(*self.model.columns(relation))]}"))
 
@@ -171,7 +171,7 @@ class Statements:
 
     def upsert(self, relation, after=None, source=None):
         c, m = self.choose, self.model
-        # ON CONFLICT over a deferrable key is an error, which sherd raises earlier than PostgreSQL (docs/SQL.md).
+        # ON CONFLICT over a deferrable key is an error, which sherd raises earlier than PostgreSQL (docs/reference/sql/README.md).
         deferrable = [set(i.columns) for i in relation.table.indexes if i.is_deferrable]
         keys = [i for i in m.indexes(relation) if i.is_unique and {t.columns[0] for t in i.terms} not in deferrable]
         insert = self.insert(relation, after, source, collisions=0.6)
@@ -182,7 +182,7 @@ class Statements:
         if c.chance(0.3):
             return Node(insert, f" ON CONFLICT {arbiter if deferrable else c.pick('', arbiter)} DO NOTHING")
         self.avoidable |= DUPLICATE
-        # sherd applies the policies to the stored row before this WHERE clause, and PostgreSQL after it (docs/sql/roles.md).
+        # sherd applies the policies to the stored row before this WHERE clause, and PostgreSQL after it (docs/reference/sql/roles.md).
         where = "" if "policies" in c.features else self.where(relation, probability=0.2)
         return Node(insert, f" ON CONFLICT {arbiter} DO UPDATE SET ", self.assignments(relation, lambda x: f"excluded.{self.names[x]}"),
                     where)
@@ -294,7 +294,7 @@ class Statements:
         """The statement and its data."""
         relation = self.target(takes_views=False, near=near)
         columns = self.insert_columns(relation)
-        if "domains" in self.choose.features:  # PostgreSQL's COPY leaves an omitted column NULL against its domain (docs/SQL.md).
+        if "domains" in self.choose.features:  # PostgreSQL's COPY leaves an omitted column NULL against its domain (docs/reference/sql).
             columns = self.model.writable(relation)
         rows = self.new_rows(relation.table, self.choose.pick(1, 2, 4), 0.04)
         return (f"COPY {self.model.name(relation)} ({self.model.listed(columns)}) FROM STDIN",

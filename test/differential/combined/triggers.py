@@ -35,7 +35,7 @@ class Triggers:
         has_tables = timing == "AFTER" and relation in m.tables and not (is_row and relation.partitions) and c.chance(0.4)
         events = c.some(["INSERT", "UPDATE", "DELETE", *(["TRUNCATE"] if is_table and not is_row and not has_tables else [])],
                         1, 1 if has_tables else 3)
-        if is_row and len(relation.table.foreign_keys) > 1:  # the order of two actions on one row differs (docs/sql/triggers.md)
+        if is_row and len(relation.table.foreign_keys) > 1:  # the order of two actions on one row differs (docs/reference/sql/triggers.md)
             events = ["INSERT"]
         trigger = Trigger(name, relation, timing, events, is_row, has_tables)
         # PostgreSQL takes all generated columns for updated by an upsert, and lets only the first part of a WITH decide on a
@@ -77,7 +77,7 @@ class Triggers:
         free = [x for x in m.writable(relation) if x.kind in ("int", "text") and x.base not in keys]
         # A BEFORE trigger that skips or changes the write of a cascade leaves an orphan in PostgreSQL, and is refused by sherd.
         referring = {x for k in relation.table.foreign_keys for x in k.columns}
-        # sherd checks a domain after the triggers (docs/sql/triggers.md).
+        # sherd checks a domain after the triggers (docs/reference/sql/triggers.md).
         free = [x for x in free if x.base not in referring and not (x.kind == "int" and m.domains)]
         may_skip = trigger.timing == "INSTEAD OF" or trigger.timing == "BEFORE" and not referring and not m.domains
 

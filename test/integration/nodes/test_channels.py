@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""The further loops of two nodes call each other by channels of their own (docs/LOOPS.md), also if their numbers of loops differ."""
+"""The further loops of two nodes call each other by channels of their own (docs/internals/loops.md), also with unequal loops."""
 import contextlib
 import os
 import subprocess

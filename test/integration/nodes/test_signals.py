@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""docs/MONITORING.md, "Health": the probes, the status and the safety check of drains say what is true."""
+"""docs/operating/monitoring.md, "Health": the probes, the status and the safety check of drains say what is true."""
 
 import contextlib
 import ctypes

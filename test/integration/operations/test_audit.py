@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""docs/AUDIT.md: what is written and what never is, the chain over rotations and restarts, overload."""
+"""docs/operating/audit.md: what is written and what never is, the chain over rotations and restarts, overload."""
 import glob
 import hashlib
 import io

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""docs/CONSOLE.md: every page in headless Chromium against a cluster with TLS and passwords, the refusals, and debug bundles.
+"""docs/operating/console.md: every page in headless Chromium against a cluster with TLS and passwords, the refusals, and debug bundles.
 
 The cases share one cluster and one browser, and run in order: the last ones take nodes away.
 """

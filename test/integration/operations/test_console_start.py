@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""docs/CONSOLE.md, "Without a majority": the console of a node that starts alone, and the death of the metadata leader.
+"""docs/operating/console.md, "Without a majority": the console of a node that starts alone, and the death of the metadata leader.
 
 The cases share one cluster with passwords, and run in order.
 """

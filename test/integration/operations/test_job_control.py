@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Jobs that a restore starts or leaves paused (docs/BACKUP.md), and cancelling jobs (docs/sql/catalogs.md).
+"""Jobs that a restore starts or leaves paused (docs/operating/backup.md), and cancelling jobs (docs/reference/sql/catalogs.md).
 
 The cases share one cluster. The job and the TTL of its database "shop" wait for an advisory lock that the test holds,
 so they never finish there. In any copy of the database they do.

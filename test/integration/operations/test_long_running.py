@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""docs/MONITORING.md: old transactions, and what holds back garbage collection. docs/CONSOLE.md: the load by table."""
+"""docs/operating/monitoring.md: old transactions, and what holds back garbage collection. docs/operating/console.md: the load by table."""
 import contextlib
 import json
 import os

@@ -1,5 +1,7 @@
 #!/usr/bin/python3
-"""The Markdown files of the tree have no broken link, and the generated reference has everything that a running cluster shows."""
+"""The Markdown files of the tree have no broken link, old addresses of the manual redirect, and the generated reference has everything
+that a running cluster shows."""
+import json
 import os
 import re
 import subprocess
@@ -14,7 +16,7 @@ ROOT = Path(__file__).resolve().parents[3]
 
 
 def findings(root):
-    return subprocess.run([sys.executable, ROOT / "scripts/docs_links.py", root], capture_output=True, text=True)
+    return subprocess.run([sys.executable, "-B", ROOT / "scripts/docs_links.py", root], capture_output=True, text=True)
 
 
 def links():
@@ -26,8 +28,33 @@ def links():
         Path(folder, "a.md").write_text("# One: `two` (3)\n[x](#one-two-3) [x](b.md#b) `code/here.c` `here.c` `[x](code.md)`\n"
                                         "[x](c.md)\n[x](b.md#fenced)\n[x](#b)\n`moved/here.c`\n")
         Path(folder, "b.md").write_text("# B\n```\n# fenced\n[x](d.md)\n```\n")
+        os.mkdir(f"{folder}/scripts")
+        Path(folder, "scripts/docs_moved.txt").write_text("old.md b.md b was=b top=\nold.md a.md lost\ngone.md c.md\n")
         found = findings(folder)
+        assert re.findall(r"leads to (\S+),", found.stdout) == ["a.md#lost", "c.md"], found.stdout
         assert found.returncode == 1 and re.findall(r"^\w\.md:\d+", found.stdout, re.M) == [f"a.md:{n}" for n in (3, 4, 5, 6)], found.stdout
+
+
+def old_addresses():
+    sys.path.insert(0, str(ROOT / "scripts"))
+    from docs_moved import write_redirects
+
+    def targets(page):
+        return json.loads(re.search(r"const moved = (.*);", page.read_text())[1])
+
+    with tempfile.TemporaryDirectory() as folder:
+        site = Path(folder)
+        (site / "docs").mkdir()
+        for kept in ("index", "STATUS", "ARCHITECTURE"):
+            (site / f"docs/{kept}.html").write_text("<head></head>its text")
+        write_redirects(ROOT, site)
+        moved = targets(site / "docs/BACKUP.html")
+        assert moved[""] == "operating/backup.html" and moved["restoring"] == "operating/backup.html#restoring", moved
+        assert targets(site / "docs/SQL.html")[""] == "reference/sql/index.html"
+        assert targets(site / "docs/sql/json.html")["sqljson"] == "../reference/sql/json.html#sqljson"
+        moved = targets(site / "docs/index.html")
+        assert moved["design"] == "index.html#internals" and "" not in moved, moved
+        assert (site / "docs/index.html").read_text().endswith("its text")
 
 
 def expect_listed(page, names):
@@ -38,7 +65,7 @@ def expect_listed(page, names):
 
 def reference():
     with tempfile.TemporaryDirectory() as folder, Cluster(nodes=1) as cluster:
-        subprocess.run([sys.executable, ROOT / "scripts/docs_reference.py", BIN, folder], check=True)
+        subprocess.run([sys.executable, "-B", ROOT / "scripts/docs_reference.py", BIN, folder], check=True)
         db = cluster.connect()
         query(db, "CREATE TABLE t AS SELECT 1 AS id")
         query(db, f"CREATE ARCHIVE a TO 'file://{cluster.dir}/backup'")
@@ -66,5 +93,6 @@ def reference():
 
 if __name__ == "__main__":
     links()
+    old_addresses()
     reference()
     print("ok")

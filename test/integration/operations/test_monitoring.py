@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""docs/MONITORING.md: the views of all nodes, signals, the slow log, ALTER SYSTEM, and the metrics that files name."""
+"""docs/operating/monitoring.md: the views of all nodes, signals, the slow log, ALTER SYSTEM, and the metrics that files name."""
 import json
 import os
 import re
@@ -106,7 +106,8 @@ def named_metrics_exist(c):
     query(c.login(), f"CREATE ARCHIVE a TO 'file://{c.dir}/archive' FOR DATABASE sherd")
     query(c.login(), "SELECT pg_create_logical_replication_slot('feed', 'pgoutput')")
     panels = json.loads(read(f"{ROOT}/config/grafana.json"))["panels"]
-    text = read(f"{ROOT}/config/alerts.yaml") + str(panels) + read(f"{ROOT}/docs/MONITORING.md").split("## Metrics")[1].split("\n## ")[0]
+    page = read(f"{ROOT}/docs/operating/monitoring.md").split("## Metrics")[1].split("\n## ")[0]
+    text = read(f"{ROOT}/config/alerts.yaml") + str(panels) + page
     missing = set(re.findall(r"\bsherd_\w+", text))
 
     def look():

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""docs/TENANTS.md: more statements than one loop can serve. Times are multiples of what one statement takes on this machine."""
+"""docs/operating/tenants.md: more statements than one loop can serve. Times are multiples of what one statement takes on this machine."""
 import collections
 import contextlib
 import os

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""docs/TENANTS.md: sherd.storage_quota, on a node whose sessions are spread over four loops."""
+"""docs/operating/tenants.md: sherd.storage_quota, on a node whose sessions are spread over four loops."""
 import contextlib
 import io
 import sys

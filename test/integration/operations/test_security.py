@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""docs/SECURITY.md: TLS on every port, certificates that are refused and replaced, passwords of roles, sql.access,
+"""docs/operating/security.md: TLS on every port, certificates that are refused and replaced, passwords of roles, sql.access,
 administration, and privileges across nodes."""
 import os
 import shutil

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""docs/SUBSCRIPTIONS.md on one node, with PostgreSQL as the source.
+"""docs/using/subscriptions.md on one node, with PostgreSQL as the source.
 
     test_subscriptions.py [CASE...] [--postgres 17 | --programs FOLDER | --sherd] [--long]
 

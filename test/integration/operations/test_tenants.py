@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""docs/TENANTS.md: the limits of roles and databases, and sherd_usage. Sessions are spread over four loops."""
+"""docs/operating/tenants.md: the limits of roles and databases, and sherd_usage. Sessions are spread over four loops."""
 import contextlib
 import itertools
 import sys

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""docs/TUTORIAL.md: runs the page's commands in one shell. Each must succeed, and print the lines that the page shows after it.
+"""docs/using/tutorial.md: runs the page's commands in one shell. Each must succeed, and print the lines that the page shows after it.
 
 Only the folder of the programs and the ports are replaced.
 """
@@ -34,7 +34,7 @@ def shows(output, shown):
 
 
 def main():
-    with open(os.path.join(ROOT, "docs", "TUTORIAL.md")) as f:
+    with open(os.path.join(ROOT, "docs", "using", "tutorial.md")) as f:
         page = f.read()
     port = free_port_range(4)
     page = re.sub(r"\b75(\d\d)\b", lambda m: str(port + int(m[1])), page.replace("$PWD/build/release/bin", os.path.abspath(BIN)))

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""docs/sql/planner.md: plans that read few rows give PostgreSQL's results, and a serializable transaction still notices the rows that
+"""planner.md: plans that read few rows give PostgreSQL's results, and a serializable transaction still notices the rows that
 they pass over. test/differential/work.py does the same with random statements."""
 import re
 import sys

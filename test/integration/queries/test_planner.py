@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""docs/sql/planner.md: statistics, who sees them, and the plans that follow from them."""
+"""docs/reference/sql/planner.md: statistics, who sees them, and the plans that follow from them."""
 import re
 import sys
 import time

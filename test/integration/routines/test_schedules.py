@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""docs/sql/schedules.md: pg_cron's interface and row TTLs. The cases share one cluster, and run in order.
+"""docs/using/schedules.md: pg_cron's interface and row TTLs. The cases share one cluster, and run in order.
 
 A job that must stay in its run waits for an advisory lock, which the test holds.
 """

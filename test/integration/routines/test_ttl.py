@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""docs/sql/schedules.md: what a run of a row TTL deletes, as whom, and what it reports.
+"""docs/using/schedules.md: what a run of a row TTL deletes, as whom, and what it reports.
 
 With --long, tables of several rounds are added.
 """

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""docs/REPLICATION.md: a database without a slot pays nothing, idle shards stay asleep, and a stream's memory is bounded.
+"""docs/using/change-streams.md: a database without a slot pays nothing, idle shards stay asleep, and a stream's memory is bounded.
 
 usage: test_slot_costs.py [--long]    --long waits until a written shard sleeps again, and streams a transaction of 5 million rows
 """

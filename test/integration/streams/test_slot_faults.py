@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""docs/REPLICATION.md: a slot has no gap, whatever happens to nodes, shards and tables. Writers on three nodes count up
+"""docs/using/change-streams.md: a slot has no gap, whatever happens to nodes, shards and tables. Writers on three nodes count up
 tickets and swap unique values. A consumer that changes its node all the time applies the slot's changes to a copy."""
 import contextlib
 import os

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""docs/REPLICATION.md: the SQL functions of slots beside PostgreSQL, the order and the LSNs of changes, and the limits of a slot."""
+"""docs/using/change-streams.md: the SQL functions of slots beside PostgreSQL, the order and LSNs of changes, and their limits."""
 import contextlib
 import functools
 import json

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""What a query with SKIP LOCKED validates and what it does not (docs/ISOLATION.md), on three nodes.
+"""What a query with SKIP LOCKED validates and what it does not (docs/using/transactions.md), on three nodes.
 
     test_claims.py [CASE...]
 """

@@ -1,6 +1,6 @@
 #!/usr/bin/python3
 """Clients without a retry loop at the default isolation level: conflicts become waits, only the columns that were read are
-validated, and a 40001 says what has happened (docs/ISOLATION.md).
+validated, and a 40001 says what has happened (docs/using/transactions.md).
 
     test_contention.py [CASE...]         the cases on three nodes
     test_contention.py rates [SECONDS]   prints the share of failures for several kinds of transaction

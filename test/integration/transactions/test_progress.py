@@ -1,6 +1,6 @@
 #!/usr/bin/python3
 """A statement outside a transaction block ends however often others write, and transactions without a real conflict do not
-get 40001 (docs/ISOLATION.md). On three nodes.
+get 40001 (docs/using/transactions.md). On three nodes.
 
     test_progress.py [CASE...]
 """

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""What a transaction block reserves at the default level, how long others wait for it, and what is learned (docs/ISOLATION.md).
+"""What a transaction block reserves at the default level, how long others wait for it, and what is learned (docs/using/transactions.md).
 
     test_reservations.py [CASE...]
 """

@@ -1,6 +1,6 @@
 #!/usr/bin/python3
 """Row locks hold while shards split, merge and move, and while their transaction is replayed. After a crash, the holder
-goes on only if nobody else has had a conflicting lock (docs/PROTOCOL.md, section 18)."""
+goes on only if nobody else has had a conflicting lock (docs/internals/protocol.md, section 18)."""
 import concurrent.futures
 import os
 import signal

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""docs/LOOPS.md: when a session moves to another loop, and that its client cannot tell: test_session_moves.py [CASE...]"""
+"""docs/internals/loops.md: when a session moves to another loop, and that its client cannot tell: test_session_moves.py [CASE...]"""
 import contextlib
 import os
 import re

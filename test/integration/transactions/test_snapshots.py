@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""pg_current_snapshot() and pg_xact_status() on three nodes (docs/PROTOCOL.md, section 19).
+"""pg_current_snapshot() and pg_xact_status() on three nodes (docs/internals/protocol.md, section 19).
 
     test_snapshots.py [--long] [CASE...]
 """

@@ -42,10 +42,10 @@ sherd_package_dir: "{{ playbook_dir }}/../build/release/packages"
 # Instead of both: the path of the tarball on the machine that runs ansible. It runs on any host with systemd and glibc 2.36 or later.
 sherd_tarball: ""
 
-# The keys that encrypt backups, and the text of the credentials file for S3-compatible stores (docs/BACKUP.md).
+# The keys that encrypt backups, and the text of the credentials file for S3-compatible stores (docs/operating/backup.md).
 sherd_backup_keys: []
 sherd_backup_credentials: ""
-# The keys that encrypt the data directory; the first one is used (docs/ENCRYPTION.md).
+# The keys that encrypt the data directory; the first one is used (docs/operating/encryption.md).
 sherd_storage_keys: []
 
 sherd_bin_dir: "{{ '/usr/bin' if sherd_version else '/usr/local/bin' }}"

@@ -1,4 +1,4 @@
-# docs/CONTAINERS.md explains how to install, grow and repair a cluster with this chart.
+# docs/operating/containers.md explains how to install, grow and repair a cluster with this chart.
 
 image:
   # Required: where you have pushed the image that config/package/Containerfile builds.
@@ -21,7 +21,7 @@ passwordSecret: ""
 tlsSecret: ""
 # true allows a cluster without tlsSecret. Whoever reaches its pods can then read and change all data.
 insecure: false
-# The Secret whose key "keys" holds the keys that encrypt the volumes' data (docs/ENCRYPTION.md).
+# The Secret whose key "keys" holds the keys that encrypt the volumes' data (docs/operating/encryption.md).
 storageKeySecret: ""
 
 # With OnDelete, a changed pod waits until restart-pods.sh restarts it. With RollingUpdate, Kubernetes restarts pods by itself,
@@ -29,7 +29,7 @@ storageKeySecret: ""
 updateStrategy: OnDelete
 
 storage:
-  # An installed StatefulSet keeps the size that it was made with. docs/CONTAINERS.md explains how to enlarge its volumes.
+  # An installed StatefulSet keeps the size that it was made with. docs/operating/containers.md explains how to enlarge its volumes.
   size: 20Gi
   className: ""
 
@@ -41,7 +41,7 @@ resources:
 
 # Any other key of config/sherd.yaml, for example {storage.gc_ttl: 4h, backup.directories: [/backup]}.
 settings: {}
-# More variables of the container, as in a pod's env, for example the AWS_* variables of docs/BACKUP.md.
+# More variables of the container, as in a pod's env, for example the AWS_* variables of docs/operating/backup.md.
 extraEnv: []
 extraVolumes: []
 extraVolumeMounts: []
