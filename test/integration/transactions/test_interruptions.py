@@ -258,13 +258,8 @@ class Sweep:
         if answer.error and data not in after_errors + [complete] * (answer.error == "08007"):
             raise Wrong(f"the error {answer.error} has left {[row(r) for r in data]}")
 
-    def all_points(self, tally):
-        after_errors = self.after_errors()
-        wanted = self.run()
-        self.judge(wanted, wanted, after_errors)
-        self.restore(wanted[1])
-        self.must(["BEGIN", "SELECT 1", "COMMIT"])  # From its first block on, a session keeps an arena for replays.
-        memory, forced = self.memory(), self.forced()
+    def interrupt_everywhere(self, wanted, after_errors, tally):
+        forced = self.forced()
         for self.point in range(1, sys.maxsize, self.case.stride):
             got = self.run(arming(self.case.kind, self.point))
             self.judge(got, wanted, after_errors)
@@ -277,7 +272,19 @@ class Sweep:
             raise Wrong(f"nothing was interrupted, and the answer is {got[0].error}")
         if self.client:
             self.check_locks()
-            eventually("memory is left", lambda: (more := self.memory() - memory) > 0 and f"{more} bytes" or None)
+
+    def all_points(self, tally):
+        after_errors = self.after_errors()
+        wanted = self.run()
+        self.judge(wanted, wanted, after_errors)
+        self.restore(wanted[1])
+        self.must(["BEGIN", "SELECT 1", "COMMIT"])  # From its first block on, a session keeps an arena for replays.
+        memory = self.memory()
+        self.interrupt_everywhere(wanted, after_errors, tally)
+        # An interruption may make the session cache another plan. A leak shows again in a second sweep.
+        if self.client and (kept := self.memory()) > memory:
+            self.interrupt_everywhere(wanted, after_errors, collections.Counter())
+            eventually("memory is left", lambda: (more := self.memory() - kept) > 0 and f"{more} bytes" or None)
         if self.case.notifies and not 0 <= self.world.count_notifications() - self.successes <= self.may_notify:
             raise Wrong(f"the notifications are not those of {self.successes} successes")
 
