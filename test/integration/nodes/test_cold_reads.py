@@ -54,6 +54,9 @@ class Node:
     def evict(self):
         """Empties the page cache. The scan displaces the block cache, and tells the server that the disk is in use."""
         self.disk.set(read_us=0)
+        # A background collection of statistics would read whole tables into the cache.
+        for (table,) in self.ask("SELECT relname FROM pg_stat_user_tables WHERE n_mod_since_analyze > 50 + n_live_tup / 20"):
+            self.ask(f"ANALYZE {table}")
         # A compaction would read rows into the cache, and replace files whose blocks a statement has warmed.
         await_that(lambda: self.server.metric("sherd_store_compactions_due") == 0, "the compactions end", 120)
         self.disk.evict()
@@ -114,7 +117,8 @@ def a_cached_row_is_read_while_others_wait(on, _):
         before = on.disk.counts("warm")
         cold = [pool.submit(on.ask, f"SELECT k FROM t WHERE id = {id}") for id in range(1000, 23000, 3000)]
         try:
-            await_that(lambda: (on.disk.counts("warm") - before)["read_waits"] >= 8, "eight reads are under way", 60)
+            await_that(lambda: (on.disk.counts("warm") - before)["read_waits"] + sum(future.done() for future in cold) >= 8,
+                       "each lookup waits for the disk, or has found its block in the cache", 60)
             expect(query(db, "SELECT * FROM hot WHERE id = 1") == [(1,)], "the cached row is wrong")
             expect(sum(not future.done() for future in cold) >= 2, "the cached row has waited for the others")
         finally:
