@@ -169,7 +169,15 @@ static bool is_of_types(const struct expr *call)
            id == TEXTANYCAT || id == ANYTEXTCAT;
 }
 
-/* IO_ bits of one call. Functions that show a value of any type do it as that type does. */
+/* Functions that show a value of any type do it as that type does. */
+static bool shows_argument(const struct expr *call, int i)
+{
+    type_oid declared = call->func->volatility == FUNC_STABLE ? func_arg_type(call->func, i) : 0;
+    return declared == TYPE_ANY || declared == TYPE_ANYELEMENT || declared == TYPE_ANYARRAY ||
+           declared == TYPE_ANYNONARRAY;
+}
+
+/* IO_ bits of one call. */
 static int call_reads(const struct expr *e)
 {
     int reads = e->func->reads;
@@ -179,10 +187,8 @@ static int call_reads(const struct expr *e)
         }
         return reads;
     }
-    for (int i = 0; i < e->nargs && e->func->volatility == FUNC_STABLE; i++) {
-        type_oid declared = func_arg_type(e->func, i);
-        if (declared == TYPE_ANY || declared == TYPE_ANYELEMENT || declared == TYPE_ANYARRAY ||
-            declared == TYPE_ANYNONARRAY) {
+    for (int i = 0; i < e->nargs; i++) {
+        if (shows_argument(e, i)) {
             reads |= type_output_reads(e->args[i]->type);
         }
     }
@@ -220,6 +226,22 @@ bool expr_is_stable(const struct expr *e)
     return has_volatility(e, FUNC_STABLE);
 }
 
+/* Whether the call prints a value under extra_float_digits or bytea_output. As in PostgreSQL, that
+ * does not keep a cast from being immutable. */
+static bool prints_floats_or_bytes(const struct expr *call)
+{
+    for (int i = 0; i < call->nargs; i++) {
+        type_oid type = call->args[i]->type, element = type_element(type);
+        const struct type_info *t = type_find(element != 0 ? element : type);
+        if (t != NULL && (is_of_types(call) || shows_argument(call, i)) &&
+            (t->oid == TYPE_FLOAT4 || t->oid == TYPE_FLOAT8 || t->oid == TYPE_BYTEA ||
+             t->oid == TYPE_CUBE || t->oid == TYPE_EARTH || t->category == 'G')) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static int reads_of(const struct expr *e, bool *out_has_column)
 {
     int reads = 0;
@@ -231,7 +253,8 @@ static int reads_of(const struct expr *e, bool *out_has_column)
     }
     *out_has_column = has_column;
     /* Casts to xml depend on xmloption, but earlier releases took some of them as immutable. */
-    if (has_column && e->kind == EXPR_CALL && (e->type == TYPE_XML || e->type == TYPE_XML_ARRAY)) {
+    if (has_column && e->kind == EXPR_CALL &&
+        (e->type == TYPE_XML || e->type == TYPE_XML_ARRAY || prints_floats_or_bytes(e))) {
         reads |= IO_STYLE;
     }
     return reads | (has_column && (e->kind == EXPR_CALL || e->kind == EXPR_ANY_ARRAY) ? call_reads(e) : 0);

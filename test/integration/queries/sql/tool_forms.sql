@@ -62,3 +62,19 @@ SELECT format_type(t, NULL), t::text FROM unnest('{text,text[],int4,int4[],date,
 SELECT 'int4pl'::regproc::text::regproc, 'lower(text)'::regprocedure::text::regprocedure, 870::regproc::text, 'text[]'::regtype::text::regtype
 RESET quote_all_identifiers
 SELECT quote_ident('a'), 'notes'::regclass::text
+-- The formats of floats and of bytea also hold in the conditions and assignments that shards can compute.
+CREATE TABLE printed (id int PRIMARY KEY, f float8, b bytea, p point, fs float4[], t text, j jsonb)
+INSERT INTO printed VALUES (1, 0.1::float8 + 0.2, 'ab', point(0.1::float8 + 0.2, 0), '{1.2345678}')
+SELECT count(*) FROM printed WHERE b::text = 'ab'
+SET bytea_output = escape
+SELECT count(*) FROM printed WHERE b::text = 'ab'
+SELECT count(*) FROM printed WHERE concat(b) = 'ab'
+SET extra_float_digits = 0
+SELECT count(*) FROM printed WHERE f::text = '0.3'
+SELECT count(*) FROM printed WHERE '' || f = '0.3'
+SELECT count(*) FROM printed WHERE p::text = '(0.3,0)'
+SELECT count(*) FROM printed WHERE array_to_string(fs, '') = '1.23457'
+UPDATE printed SET t = f, j = to_jsonb(b) WHERE id = 1
+RESET bytea_output
+RESET extra_float_digits
+SELECT t, j FROM printed
