@@ -147,7 +147,10 @@ static struct status *take_back(struct ddl *d, const Sherd__V1__JobDesc *job, ui
         lock.table_id = t->id;
         lock.version = next->version++;
         lock.mode = has_lock_modes(d) ? TABLE_SHARE : 0;
-        if (ix->replaces_oid != 0) { /* No writer is fenced. Its late entries are never read. */
+        /* No writer is fenced if none makes entries yet, or for a copy, whose late entries are
+         * never read. */
+        if (ix->replaces_oid != 0 ||
+            (has_lock_modes(d) && ix->state == SHERD__V1__INDEX_STATE__INDEX_DELETE_ONLY)) {
             lock.mode = TABLE_SHARE_UPDATE_EXCLUSIVE;
         }
         wipe.table_id = t->id;

@@ -208,6 +208,21 @@ def concurrently(p):
     p.finish("b")
 
 
+def cancelled_index(p):
+    """The writer that a cancelled CREATE INDEX has waited for can still commit."""
+    p.setup("CREATE TABLE t (id int PRIMARY KEY, v int); INSERT INTO t VALUES (1, 1)")
+    p.run("a", "BEGIN; LOCK t IN ROW EXCLUSIVE MODE; UPDATE t SET v = 2")
+    p.sessions["b"].send("CREATE INDEX CONCURRENTLY by_v ON t (v)")
+    while not query(p.watcher, "SELECT to_regclass('by_v')")[0][0]:
+        assert not p.sessions["b"].is_ready(0.03), "CREATE INDEX does not wait for the writer"
+    p.setup(f"SELECT pg_cancel_backend({p.sessions['b'].pid})")
+    p.finish("b")
+    p.sessions["b"].send("ALTER TABLE t SET (fillfactor = 60)")  # It waits until the index is taken back.
+    p.finish("b")
+    p.run("a", "COMMIT")
+    p.run("c", "SELECT * FROM t")
+
+
 def refresh_after_swap(p):
     """The materialized view has got the name by which its query knows another table."""
     p.setup("CREATE TABLE t AS SELECT 1 AS n; CREATE MATERIALIZED VIEW m AS SELECT n + 1 AS n FROM t; CREATE UNIQUE INDEX ON m (n);"
@@ -302,8 +317,8 @@ def dropped_schema(p):
         p.run("c", "SELECT count(*) FROM pg_class WHERE relname IN ('own', 'orphan')")
 
 
-SCENARIOS = [conflicts, statements, queue, two_tables, concurrently, refresh_after_swap, old_snapshot, repeatable_read, other_nodes,
-             not_null_by_check, restarts, dropped_schema]
+SCENARIOS = [conflicts, statements, queue, two_tables, concurrently, cancelled_index, refresh_after_swap, old_snapshot,
+             repeatable_read, other_nodes, not_null_by_check, restarts, dropped_schema]
 
 
 def play(scenario, ports):
