@@ -306,7 +306,7 @@ static void txn_clock_starts(struct session *s)
 uint64_t session_idle_ms(struct session *s, struct status **out)
 {
     *out = NULL;
-    if (!session_in_block(s)) {
+    if (s->state == STATE_IDLE) {
         uint64_t ms = settings_values(s)->idle_session_timeout_ms;
         if (ms != 0) {
             *out =
@@ -314,7 +314,8 @@ uint64_t session_idle_ms(struct session *s, struct status **out)
         }
         return ms;
     }
-    uint64_t ms = settings_values(s)->idle_in_transaction_ms;
+    /* Before its Sync, a pipeline is not idle. Only the time of its transaction counts. */
+    uint64_t ms = session_in_block(s) ? settings_values(s)->idle_in_transaction_ms : 0;
     uint64_t end = session_txn_deadline(s), now = loop_clock_ns(s->router->loop);
     uint64_t left = end == 0 ? UINT64_MAX : end > now ? (end - now) / 1000000 + 1 : 1;
     if (left != UINT64_MAX && (ms == 0 || left < ms)) {

@@ -124,6 +124,13 @@ def idle_timeouts(c):
     ended(c.port, f"SET idle_in_transaction_session_timeout = '200ms'; {write}", "25P03", 0.2)
     ended(c.port, f"SET transaction_timeout = '3s'; {write}", "25P04", 3)
     ended(c.port, f"SET transaction_timeout = '3s'; SET idle_in_transaction_session_timeout = '1h'; {write}", "25P04", 3)
+    # A pipeline that waits for its Sync is not idle, but its transaction's time runs.
+    w = Wire(c.port, timeout=30)
+    w.send(*w.statement("UPDATE t SET v = -1 WHERE id = 2"),
+           *w.statement("SELECT set_config('idle_session_timeout', '1ms', false), set_config('transaction_timeout', '300ms', false)"),
+           (b"H", b""))
+    check(fields(w.until(b"E")[-1][1])["C"], "25P04", "what ends a pipeline without Sync")
+    w.close()
     conn = c.connect()
     clock = Stopwatch()
     query(conn, "SET transaction_timeout = '300ms'")
