@@ -6,6 +6,7 @@
 
 #include "analyze/parse/new_words.h"
 #include "analyze/expr/record.h"
+#include "analyze/expr/row_address_test.h"
 #include "select.h"
 #include "view.h"
 
@@ -131,7 +132,7 @@ static bool has_barrier(const struct view_target *v)
 /* `sc` has the target, and behind it the items of the source. */
 static struct status *join_sides(struct analyzer *z, struct scope *sc, struct dml *d,
                                  const PgQuery__Node *condition, struct rel *source,
-                                 struct rel *target, struct rel **out)
+                                 struct rel *target, struct rel **out, struct expr **out_on)
 {
     bool keeps_source = has_action_for(d, MERGE_NO_TARGET);
     bool keeps_target = has_action_for(d, MERGE_NO_SOURCE);
@@ -149,6 +150,7 @@ static struct status *join_sides(struct analyzer *z, struct scope *sc, struct dm
     TRY(analyze_cond(z, sc, condition, "JOIN/ON", &on));
     TRY(has_barrier(d->view) ? view_target_where(z, d->view, &on) : NULL);
     rel_add_cond(z->q, *out, on);
+    *out_on = on;
     return NULL;
 }
 
@@ -213,7 +215,8 @@ struct status *merge_stmt(struct analyzer *z, struct scope *parent, const PgQuer
     d->row_vars = d->old_vars;
     TRY(scope_add(z, sc, target, s->relation->location));
     TRY(add_source(z, sc, s, &source));
-    TRY(join_sides(z, sc, d, s->join_condition, source, self, &join));
+    struct expr *on;
+    TRY(join_sides(z, sc, d, s->join_condition, source, self, &join, &on));
 
     struct scope *both = target_last(z, sc);
     struct scope *seen[MERGE_MATCH_KINDS] = {
@@ -224,6 +227,7 @@ struct status *merge_stmt(struct analyzer *z, struct scope *parent, const PgQuer
         TRY(action(z, seen[d->actions[i].match], d, s->merge_when_clauses[i]->merge_when_clause,
                    &d->actions[i]));
     }
+    ctid_guard_merge(z, self, on, d);
     if (s->n_returning_list > 0) {
         d->action_name = query_column(z->q, query_var(z->q, "merge_action", TYPE_TEXT, -1));
         both->merged = d;

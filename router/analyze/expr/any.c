@@ -2,6 +2,7 @@
 #include "any.h"
 
 #include "collate.h"
+#include "row_address.h"
 #include "row_address_test.h"
 #include "user_operators.h"
 
@@ -49,6 +50,7 @@ struct status *make_any(struct analyzer *z, const char *op, struct expr *left, s
             location);
     }
     TRY(coerce(z, left, b.left, -1, CAST_IMPLICIT, &left));
+    left = ctid_guard_argument(z, left, b.f);
     const struct type_info *element = type_find(b.right);
     if (element == NULL || element->array_oid == 0) {
         return unsupported(z, location, "arrays of type %s", type_text(z, b.right, -1));

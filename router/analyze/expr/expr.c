@@ -143,6 +143,7 @@ struct status *coerce(struct analyzer *z, struct expr *e, type_oid to, int32_t t
         return regclass_literal(z, e, out);
     }
     int location = e->location;
+    e = cc == CAST_EXPLICIT && e->nargs > 0 ? ctid_guard_cast(z, e, to) : e;
     TRY(at(z, expr_cast(z->a, literal_io(z, to), e, to, typmod, cc, out), location));
     if (*out != e) {
         (*out)->location = location;
@@ -308,6 +309,7 @@ struct status *make_op(struct analyzer *z, const char *op, struct expr *left, st
         TRY(coerce(z, left, lt, -1, CAST_IMPLICIT, &args[n++]));
     }
     TRY(coerce(z, right, rt, -1, CAST_IMPLICIT, &args[n++]));
+    args[0] = ctid_guard_argument(z, args[0], f);
     struct expr **copy = ARENA_ARRAY(z->a, struct expr *, 2);
     memcpy(copy, args, sizeof(args[0]) * (size_t)n);
     struct expr *e = expr_call(z->a, f, result, n, copy);

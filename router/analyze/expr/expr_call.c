@@ -222,6 +222,7 @@ static struct status *resolve_call(struct analyzer *z, struct scope *sc,
         raw[i] = ctid_behind(args[i]);
         want[i] = is_like_key && i + norder < nargs ? want[i + norder] : want[i];
         TRY(coerce(z, args[i], want[i], -1, CAST_IMPLICIT, &args[i]));
+        args[i] = ctid_guard_argument(z, args[i], f);
     }
     trace_call(z, fc, f, nargs, raw, args);
     if (f->class == FUNC_AGGREGATE && nargs == 0 && !fc->agg_star) {

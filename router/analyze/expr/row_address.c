@@ -23,7 +23,7 @@ static const struct func_def functions[ADDRESS_FUNCTIONS] = {
     [ADDRESS_CHANGED] = FUNCTION("changed_row"),  [ADDRESS_KEY] = FUNCTION("key_at"),
     [ADDRESS_KEYS] = FUNCTION("keys_at"),         [ADDRESS_ROWS] = FUNCTION("key_rows_at"),
     [ADDRESS_KEY_TEXT] = FUNCTION("key_text_at"), [ADDRESS_BOUND] = FUNCTION("key_bound"),
-    [ADDRESS_REACHES] = FUNCTION("reaches_keys")};
+    [ADDRESS_REACHES] = FUNCTION("reaches_keys"), [ADDRESS_SPLIT] = FUNCTION("split_address")};
 
 enum address_function address_function_of(const struct func_def *f)
 {
@@ -143,9 +143,8 @@ struct expr *ctid_for_cast(struct analyzer *z, struct expr *e, type_oid to, enum
 {
     type_oid mark = query_ctid(z->q, e);
     bool is_printed = is_string(to) || (mark == TYPE_TID_ARRAY && is_string(type_element(to)));
-    bool shows_address =
-        cc == CAST_EXPLICIT || (cc == CAST_ASSIGNMENT && !is_string(key_type(z, e)));
-    return to == mark || (is_printed && shows_address) ? ctid_as_address(z, e) : ctid_as_key(z, e);
+    bool is_shown = cc == CAST_EXPLICIT || (cc == CAST_ASSIGNMENT && !is_string(key_type(z, e)));
+    return to == mark || (is_printed && is_shown) ? ctid_as_address(z, e) : ctid_as_key(z, e);
 }
 
 int ctid_columns(const struct expr *e, struct expr ***out)
@@ -206,6 +205,67 @@ struct status *ctid_cast_in_definition(struct analyzer *z, const PgQuery__Node *
     }
     *io = address_expr(z, ADDRESS_GIVE, TYPE_TID, 1, io);
     return NULL;
+}
+
+/* ---- block and offset ---- */
+
+/* A variable or a column of a sub-select may hold a ctid. The tids of a table are the user's own, and
+ * so are those in its expressions, such as the key of an index, which must not need the session. */
+static bool may_be_address(const struct analyzer *z, const struct expr *e)
+{
+    if (e->kind == EXPR_CALL) {
+        return address_function_of(e->func) != ADDRESS_FUNCTIONS;
+    }
+    if (!is_ctid_tid(z->env) || z->env->is_sealed) {
+        return false;
+    }
+    return e->kind == EXPR_COLUMN ? z->q->ndeps > 0 && z->q->vars[e->index].table_oid == 0
+                                  : e->kind == EXPR_PARAM && !z->has_lifted_literals;
+}
+
+/* Whether e is an address, or a string from which its numbers can still be read. */
+static bool shows_address(const struct analyzer *z, const struct expr *e)
+{
+    if (e->type == TYPE_TID || e->type == TYPE_TID_ARRAY) {
+        return may_be_address(z, e);
+    }
+    if (!is_string(e->type) || (e->kind == EXPR_CALL && strcmp(e->func->name, "md5") == 0)) {
+        return false;
+    }
+    for (int i = 0; i < e->nargs; i++) {
+        if (shows_address(z, e->args[i])) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static struct expr *warn_of_parts(struct analyzer *z, struct expr *e)
+{
+    bool is_run = !z->env->is_definition && z->env->trace == NULL;
+    return is_run && shows_address(z, e) ? address_expr(z, ADDRESS_SPLIT, e->type, 1, &e) : e;
+}
+
+struct expr *ctid_guard_cast(struct analyzer *z, struct expr *e, type_oid to)
+{
+    type_oid item = type_element(to) != 0 ? type_element(to) : to;
+    const struct type_info *t = type_find(item);
+    bool has_numbers = item == TYPE_POINT || type_is_row(item) || (t != NULL && t->category == 'N');
+    return has_numbers ? warn_of_parts(z, e) : e;
+}
+
+struct expr *ctid_guard_argument(struct analyzer *z, struct expr *e, const struct func_def *f)
+{
+    /* Parts of the names of the functions, also behind operators, that cut or search a string. */
+    static const char *const words[] = {"substr", "split_part", "string_to_",  "left",
+                                        "right",  "regex",      "starts_with", "like",
+                                        "strpos", "position",   "to_number"};
+    for (size_t i = 0; e->nargs > 0 && i < sizeof(words) / sizeof(*words); i++) {
+        if (strstr(f->name, words[i]) != NULL) {
+            return is_string(e->type) ? warn_of_parts(z, e) : e;
+        }
+    }
+    return e;
 }
 
 /* ---- values that meet ---- */

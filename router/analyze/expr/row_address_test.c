@@ -331,7 +331,7 @@ struct status *ctid_in(struct analyzer *z, int n, struct expr **args, bool negat
                     out);
 }
 
-/* ---- UPDATE and DELETE ---- */
+/* ---- UPDATE, DELETE and MERGE ---- */
 
 struct change_terms {
     const struct query *q;
@@ -399,4 +399,25 @@ struct rel *ctid_guard_change(struct analyzer *z, const struct rel *target, stru
     return t.has_own_ctids && !z->q->has_locks && rows == target
                ? rel_join(z->q, JOIN_INNER, rows, rel_new(z->q, REL_ONE, NULL))
                : rows;
+}
+
+void ctid_guard_merge(struct analyzer *z, const struct rel *target, struct expr *on,
+                      const struct dml *d)
+{
+    struct change_terms earlier = {.q = z->q, .target = target};
+    look_at_terms(&earlier, on);
+    for (const struct merge_action *m = d->actions; m < d->actions + d->nactions; m++) {
+        if (m->match != MERGE_MATCHED) {
+            continue;
+        }
+        struct change_terms t = earlier;
+        if (m->cond != NULL) {
+            look_at_terms(&t, m->cond);
+        }
+        if (m->tag == PLAN_SELECT) { /* DO NOTHING keeps its rows from the later clauses. */
+            earlier.tests_columns = t.tests_columns;
+        } else if (t.found != NULL && !t.tests_columns) {
+            t.found->func = address_function(ADDRESS_CHANGED);
+        }
+    }
 }

@@ -21,6 +21,9 @@ struct status *ctid_in(struct analyzer *z, int n, struct expr **args, bool negat
  * addresses alone, and returns the rows that WHERE is to filter. */
 struct rel *ctid_guard_change(struct analyzer *z, const struct rel *target, struct expr *where,
                               struct rel *rows);
+/* The same warning for the ON of a MERGE, whose WHEN clauses may look at the row too. */
+void ctid_guard_merge(struct analyzer *z, const struct rel *target, struct expr *on,
+                      const struct dml *d);
 
 /* Whether the condition looks for addresses whose keys the session may not know. */
 bool ctid_may_scan(const struct expr *cond);

@@ -261,8 +261,25 @@ static void warn_of_change(struct session *s)
                          "the ctid with FOR UPDATE in the same transaction."));
 }
 
+static void warn_of_blocks(struct session *s, struct status *st, const char *hint)
+{
+    st = status_detail(st, "Unlike in PostgreSQL, a ctid follows from the row's primary key.");
+    warn(s, WARNING_BLOCKS, status_hint(st, "%s", hint));
+}
+
+static void warn_of_split(struct session *s)
+{
+    if (is_due(s, WARNING_BLOCKS)) {
+        warn_of_blocks(s,
+                       status_sql(INVALID, "01000",
+                                  "rows may lie in any block and at any offset of a ctid, however "
+                                  "small the table is"),
+                       "Divide the table by its primary key.");
+    }
+}
+
 /* For an upper bound. Those of blocks are written as (n,0), (n,1) or (n,65535). */
-static void warn_of_blocks(struct session *s, const struct datum *tid, bool is_key)
+static void warn_of_bound(struct session *s, const struct datum *tid, bool is_key)
 {
     uint64_t block = get_u32(tid->p), offset = offset_of(tid);
     bool is_of_blocks =
@@ -273,10 +290,8 @@ static void warn_of_blocks(struct session *s, const struct datum *tid, bool is_k
     struct status *st =
         status_sql(INVALID, "01000",
                    "rows may lie beyond block %" PRIu64 ", however small the table is", block);
-    st = status_detail(st, "Unlike in PostgreSQL, a ctid follows from the row's primary key.");
-    warn(s, WARNING_BLOCKS,
-         status_hint(st, "Give the last range no upper bound, or divide the table by its primary "
-                         "key."));
+    warn_of_blocks(s, st,
+                   "Give the last range no upper bound, or divide the table by its primary key.");
 }
 
 /* ---- from keys to addresses ---- */
@@ -522,7 +537,7 @@ static struct status *bound_key(struct session *s, const struct datum *tid, type
         return unknown_address(number_of(tid));
     }
     if (is_upper) {
-        warn_of_blocks(s, tid, state == KEY_KNOWN);
+        warn_of_bound(s, tid, state == KEY_KNOWN);
     }
     return NULL;
 }
@@ -599,6 +614,10 @@ struct status *address_call(struct session *s, enum address_function which,
                 warn_of_change(s);
             }
         }
+        *out = args[0];
+        return NULL;
+    case ADDRESS_SPLIT:
+        warn_of_split(s);
         *out = args[0];
         return NULL;
     case ADDRESS_KEY:

@@ -199,6 +199,36 @@ def ranges_of_blocks_warn(c):
             same((table, test, len(warnings_of(conn, f"SELECT count(*) FROM {table} WHERE ctid {test}"))), (table, test, count))
 
 
+def parts_of_addresses_warn(c):
+    conn = c.connect()
+    query(conn, """CREATE TABLE split (k int8 PRIMARY KEY, own tid);
+                   INSERT INTO split SELECT 5000000 + g, '(1,2)' FROM generate_series(1, 9) g;
+                   CREATE VIEW blocks AS SELECT (ctid::tid::text::point)[0] AS b FROM split;
+                   CREATE FUNCTION inlined(t tid) RETURNS float8 LANGUAGE sql IMMUTABLE AS 'SELECT (t::text::point)[0]';
+                   CREATE FUNCTION assigned(t tid) RETURNS float8 LANGUAGE plpgsql IMMUTABLE
+                       AS 'DECLARE p point := t; BEGIN RETURN p[0]; END';
+                   CREATE FUNCTION key_of(t tid) RETURNS int8 LANGUAGE plpgsql AS 'DECLARE k int8 := t; BEGIN RETURN k; END'""")
+    # Stored tids can still be taken apart in the expressions of a table.
+    for sql in ("CREATE TABLE kept (t tid, b float8 GENERATED ALWAYS AS (inlined(t)) STORED CHECK (b = (t::text::point)[0]))",
+                "CREATE UNIQUE INDEX ON kept (((t::text::point)[1]), inlined(t), assigned(t)) WHERE t::text LIKE '(1%'",
+                "INSERT INTO kept VALUES ('(1,2)'), ('(1,2)') ON CONFLICT (((t::text::point)[1]), inlined(t), assigned(t)) "
+                "WHERE t::text LIKE '(1%' DO NOTHING"):
+        same((sql, warnings_of(conn, sql)), (sql, []))
+    same(query(conn, "TABLE kept"), [("(1,2)", 1)])
+    loud = ["(ctid::text::point)[0] = 76", "(ctid::text::point)[1] > 0 AND ctid < '(77,0)'", "split_part(ctid::text, ',', 1) = '(76'",
+            "substring(ctid::text FROM '[0-9]+')::int = 76", "ctid::text LIKE '(76,%'", "ctid::text LIKE ANY ('{(76%}')",
+            "ctid || '' !~ '^.0,'", "(translate(ctid::text, '()', '{}')::int8[])[1] = 76",
+            "'76' IN (SELECT string_to_table(btrim(ctid::text, '()'), ','))",
+            "inlined(ctid) = 76", "assigned(ctid) = 76", "76 IN (TABLE blocks)",
+            "k IN (SELECT k FROM (SELECT k, ctid::tid AS c FROM split) x WHERE (c::text::point)[0] = 76)",
+            "76 IN (SELECT (ctid::text::point)[0] FROM split GROUP BY ctid::text)"]
+    quiet = ["ctid::text::tid = ctid", "ctid::text <> ''", "left(md5(ctid::text), 1) <> ''", "(own::text::point)[0] = 1",
+             "key_of(ctid) = k", "('(1,2)'::tid::text::point)[0] = 1"]
+    for test in (loud + quiet) * 2:
+        sql = f"SELECT count(*) FROM split WHERE {test}"
+        same((test, len(warnings_of(conn, sql)), query(conn, sql)), (test, test in loud, [(9,)]))
+
+
 def changed_rows(c):
     conn, other = c.connect(), c.connect()
     query(conn, """CREATE TABLE token (name text, expired bool); INSERT INTO token VALUES ('a', true), ('b', true);
@@ -212,13 +242,24 @@ def changed_rows(c):
         query(conn, "ROLLBACK")
     address = query(other, "SELECT ctid FROM token WHERE name = 'a'")[0]
     same(len(warnings_of(other, "UPDATE token SET expired = true WHERE ctid = %s", address)), 1)
-    # Within one statement, a row that is renewed while the DELETE waits for it stays.
-    for test in ("IN (SELECT ctid FROM token WHERE expired)", "= ANY (ARRAY(SELECT ctid FROM token WHERE expired))",
-                 "= (SELECT ctid FROM token WHERE expired)"):
+    for rest, count in (("WHEN MATCHED THEN UPDATE SET expired = true", 1), ("WHEN MATCHED AND n = 1 THEN DELETE", 1),
+                        ("WHEN MATCHED AND NOT expired THEN DELETE WHEN MATCHED THEN UPDATE SET name = 'c'", 1),
+                        ("AND expired WHEN MATCHED THEN DELETE", 0), ("WHEN MATCHED AND expired THEN DELETE", 0),
+                        ("WHEN MATCHED AND NOT expired THEN DO NOTHING WHEN MATCHED THEN DELETE", 0),
+                        ("WHEN NOT MATCHED THEN INSERT VALUES ('c')", 0)):
+        query(conn, "BEGIN")
+        merge = f"MERGE INTO token USING (VALUES (%s::tid, 1), ('(0,0)', 2)) s (c, n) ON token.ctid = c {rest}"
+        same((rest, len(warnings_of(conn, merge, address))), (rest, count))
+        query(conn, "ROLLBACK")
+    # Within one statement, a row that is renewed while the write waits for it stays.
+    chosen = "SELECT ctid FROM token WHERE expired"
+    for test in (*(f"DELETE FROM token WHERE ctid {form}" for form in (f"IN ({chosen})", f"= ANY (ARRAY({chosen}))", f"= ({chosen})")),
+                 f"MERGE INTO token USING ({chosen}) s (c) ON token.ctid = c WHEN MATCHED THEN DELETE",
+                 f"MERGE INTO token USING (SELECT) s ON token.ctid = ({chosen}) WHEN MATCHED THEN DELETE"):
         query(other, "TRUNCATE token; INSERT INTO token VALUES ('b', true)")
         query(other, "BEGIN; UPDATE token SET expired = false")
         with ThreadPoolExecutor() as pool:
-            purge = pool.submit(warnings_of, conn, f"DELETE FROM token WHERE ctid {test}")
+            purge = pool.submit(warnings_of, conn, test)
             watcher, pid = c.connect(), conn.get_backend_pid()
             await_that(lambda watcher=watcher, pid=pid: query(watcher, "SELECT pg_blocking_pids(%s) <> '{}'", [pid])[0][0], "the wait")
             query(other, "COMMIT")
@@ -326,7 +367,8 @@ def postgres_fdw(c):
 if __name__ == "__main__":
     with Cluster(1) as cluster:
         code = run_cases([(f.__name__, lambda f=f: f(cluster))
-                          for f in (every_kind_of_key, tid_everywhere, read_by_key, ranges_of_blocks_warn, changed_rows,
-                                    partitions, found_by_the_index, two_keys_of_one_address, taken_for_the_key, postgres_fdw)
+                          for f in (every_kind_of_key, tid_everywhere, read_by_key, ranges_of_blocks_warn, parts_of_addresses_warn,
+                                    changed_rows, partitions, found_by_the_index, two_keys_of_one_address, taken_for_the_key,
+                                    postgres_fdw)
                           if f.__name__ in sys.argv or len(sys.argv) == 1])
     sys.exit(code)
