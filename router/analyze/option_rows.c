@@ -1,6 +1,8 @@
 /*
  * See option_rows.h. An option cannot do without a row. COPY, EXPLAIN and the maintenance
- * statements refuse it then, and every other statement warns of it (ddl/option_warnings.c).
+ * statements refuse it then. Other statements and connection strings (ddl/option_warnings.c) and the
+ * output plugins (decoding/decoder.c) warn of it. The kinds from COLUMN to SLOT are not looked up: their
+ * readers refuse unknown names, and none of their rows may warn.
  *
  * Blanks separate the names of a row. Where the parser's name is not the word of SQL, that follows
  * behind a colon. scripts/docs_reference.py reads the rows, so their texts are plain literals.
@@ -136,6 +138,59 @@ static const struct option_row rows[] = {
     ROW(SUBSCRIPTION, "password_required", HARMLESS("Its owner is a superuser, for whom PostgreSQL ignores it too.")),
     ROW(SUBSCRIPTION, "two_phase", HARMLESS("Only false is accepted.")),
     ROW(SUBSCRIPTION, "run_as_owner", WARNS_UNLESS("true|on|1", "Changes are always applied as the owner of the subscription.")),
+
+    ROW(CONNECTION, "host hostaddr port dbname user password sslmode sslrootcert sslcert sslkey channel_binding",
+        WORKS("integration/operations/test_subscriptions.py")),
+    ROW(CONNECTION, "application_name options connect_timeout keepalives keepalives_idle keepalives_interval keepalives_count "
+                    "tcp_user_timeout",
+        WORKS("integration/queries/test_settings.py")),
+    ROW(CONNECTION, "client_encoding fallback_application_name replication",
+        HARMLESS("A subscription sets it itself, as in PostgreSQL.")),
+    ROW(CONNECTION, "sslcompression", HARMLESS("TLS is never compressed, as with PostgreSQL 14 and later.")),
+    ROW(CONNECTION, "sslsni", WARNS_UNLESS("1", "The name of the host is always sent in the TLS handshake.")),
+    ROW(CONNECTION, "target_session_attrs",
+        WARNS_UNLESS("any|primary|read-write", "Only primary and read-write choose among the hosts. Both pass over standbys.")),
+
+    ROW(COLUMN, "storage compression", HARMLESS("Long values lie in their rows, and the store compresses all of them.")),
+
+    ROW(STATISTICS, "ndistinct dependencies mcv", HARMLESS("It is an estimate for PostgreSQL's planner, and is kept for dumps.")),
+
+    ROW(PLPGSQL, "variable_conflict", WORKS("integration/routines/plpgsql/functions.sql")),
+    ROW(PLPGSQL, "print_strict_params", WORKS("integration/routines/plpgsql/statements.sql")),
+    ROW(PLPGSQL, "dump", HARMLESS("It prints PostgreSQL's parse tree for the developers of its server.")),
+
+    ROW(SEARCH, "copy template stopwords language accept", WORKS("integration/queries/sql/search_objects.sql")),
+    ROW(SEARCH, "parser rules", HARMLESS("Only the parser default and the rules unaccent are accepted.")),
+
+    ROW(BACKUP, "changes full keep hold at rate_mb", WORKS("integration/operations/test_backup.py")),
+    ROW(BACKUP, "verify", WORKS("integration/operations/test_backup_faults.py")),
+    ROW(BACKUP, "pause_jobs", WORKS("integration/operations/test_job_control.py")),
+
+    ROW(S3, "endpoint region credentials", WORKS("integration/s3_store.py")),
+
+    ROW(SLOT, "snapshot", WORKS("integration/streams/test_replication_protocol.py")),
+    ROW(SLOT, "failover", WORKS("integration/queries/test_settings.py")),
+    ROW(SLOT, "two_phase", HARMLESS("Only false is accepted.")),
+
+    ROW(PGOUTPUT, "proto_version publication_names binary messages", WORKS("integration/streams/test_plugins_beside_pg.py")),
+    ROW(PGOUTPUT, "origin slice", WORKS("integration/streams/test_replication_protocol.py")),
+    ROW(PGOUTPUT, "streaming", HARMLESS("The same changes arrive, each transaction after its commit.")),
+    ROW(PGOUTPUT, "two_phase", HARMLESS("Only false is accepted.")),
+
+    ROW(TEST_DECODING, "include-xids include-timestamp", WORKS("integration/streams/test_plugins_beside_pg.py")),
+    ROW(TEST_DECODING, "skip-empty-xacts", WORKS("integration/streams/test_slots.py")),
+    ROW(TEST_DECODING, "force-binary only-local slice", WORKS("integration/streams/test_replication_protocol.py")),
+    ROW(TEST_DECODING, "stream-changes", HARMLESS("The same changes arrive, each transaction after its commit.")),
+    ROW(TEST_DECODING, "include-rewrites", WARNS_UNLESS("f*|n*|of*|0", "The rows that a schema change rewrites are never sent.")),
+
+    ROW(WAL2JSON, "format-version include-transaction include-xids include-timestamp include-pk include-origin include-schemas "
+                  "include-types include-type-oids include-typmod include-domain-data-type include-column-positions "
+                  "include-not-null include-default include-lsn numeric-data-types-as-string pretty-print write-in-chunks "
+                  "actions filter-tables add-tables filter-msg-prefixes add-msg-prefixes",
+        WORKS("integration/streams/test_plugins_beside_pg.py")),
+    ROW(WAL2JSON, "filter-origins slice", WORKS("integration/streams/test_replication_protocol.py")),
+
+    ROW(SHERD_JSON, "tables slice", WORKS("integration/streams/test_replication_protocol.py")),
 };
 /* clang-format on */
 
@@ -167,4 +222,11 @@ const struct effect *option_effect(enum option_kind kind, const char *name)
         }
     }
     return NULL;
+}
+
+struct status *option_warning(enum option_kind kind, const char *name, const char *value)
+{
+    static const struct effect unmarked = WARNS("It is not known to have any effect.");
+    const struct effect *effect = option_effect(kind, name);
+    return effect_warning(effect != NULL ? effect : &unmarked, option_noun(kind), name, value);
 }

@@ -2,25 +2,41 @@
 #include "option_warnings.h"
 
 #include "analyze/option_rows.h"
+#include "subscription/conninfo.h"
 
 #define NODE(name) PG_QUERY__NODE__NODE_##name
 #define WARN(d, kind, owner, list) warn((d), OPTIONS_OF_##kind, (owner)->n_##list, (owner)->list)
 
+static void warn_of_one(struct ddl *d, enum option_kind kind, const char *name, const char *value)
+{
+    struct status *st = option_warning(kind, name, value);
+    if (st != NULL) {
+        env_notice(&d->x->env, st, "WARNING");
+    }
+}
+
 static void warn(struct ddl *d, enum option_kind kind, size_t count, PgQuery__Node *const *options)
 {
-    static const struct effect unmarked = WARNS("It is not known to have any effect.");
     /* define_warn_unknown() has spoken of those that have no row. */
     bool is_told = kind == OPTIONS_OF_AGGREGATE || kind == OPTIONS_OF_OPERATOR;
     for (size_t i = 0; i < count; i++) {
         const PgQuery__DefElem *e = options[i]->def_elem;
-        const struct effect *effect = option_effect(kind, e->defname);
-        struct status *st = NULL;
-        if (effect != NULL || !is_told) {
-            st = effect_warning(effect != NULL ? effect : &unmarked, option_noun(kind), e->defname,
-                                option_text(d, e));
+        if (!is_told || option_effect(kind, e->defname) != NULL) {
+            warn_of_one(d, kind, e->defname, option_text(d, e));
         }
-        if (st != NULL) {
-            env_notice(&d->x->env, st, "WARNING");
+    }
+}
+
+/* The text is empty, and so invalid, for a statement without CONNECTION. */
+static void warn_of_connection(struct ddl *d, const char *text)
+{
+    struct conninfo c;
+    if (status_consume(conninfo_parse(d->a, text, &c))) {
+        return;
+    }
+    for (int k = 0; k < c.key_count; k++) {
+        if (c.values[k] != NULL) {
+            warn_of_one(d, OPTIONS_OF_CONNECTION, c.keys[k], c.values[k]);
         }
     }
 }
@@ -118,9 +134,7 @@ static void warn_of_relation(struct ddl *d, const PgQuery__Node *n)
     X(ALTER_OPERATOR, alter_operator_stmt, options, OPERATOR)                                      \
     X(CREATE_RANGE, create_range_stmt, params, RANGE)                                              \
     X(CREATE_PUBLICATION, create_publication_stmt, options, PUBLICATION)                           \
-    X(ALTER_PUBLICATION, alter_publication_stmt, options, PUBLICATION)                             \
-    X(CREATE_SUBSCRIPTION, create_subscription_stmt, options, SUBSCRIPTION)                        \
-    X(ALTER_SUBSCRIPTION, alter_subscription_stmt, options, SUBSCRIPTION)
+    X(ALTER_PUBLICATION, alter_publication_stmt, options, PUBLICATION)
 
 void options_warn(struct ddl *d, const PgQuery__Node *statement)
 {
@@ -131,6 +145,14 @@ void options_warn(struct ddl *d, const PgQuery__Node *statement)
         break;
         PLAIN_STATEMENTS(X)
 #undef X
+    case NODE(CREATE_SUBSCRIPTION_STMT):
+        warn_of_connection(d, statement->create_subscription_stmt->conninfo);
+        WARN(d, SUBSCRIPTION, statement->create_subscription_stmt, options);
+        break;
+    case NODE(ALTER_SUBSCRIPTION_STMT):
+        warn_of_connection(d, statement->alter_subscription_stmt->conninfo);
+        WARN(d, SUBSCRIPTION, statement->alter_subscription_stmt, options);
+        break;
     case NODE(DEFINE_STMT):
         warn_of_definition(d, statement->define_stmt);
         break;

@@ -85,6 +85,18 @@ static struct status *take_slice(struct decoder *d, const struct decoder_option 
     return NULL;
 }
 
+static void warn_of_options(const struct decoder *d, const struct decoder_option *options,
+                            size_t count)
+{
+    for (const struct decoder_option *o = options; o < options + count; o++) {
+        struct status *st =
+            option_warning(d->plugin->options, o->name, o->value != NULL ? o->value : "true");
+        if (st != NULL) {
+            session_notice(d->session, st, "WARNING");
+        }
+    }
+}
+
 struct status *decoder_create(struct fiber *f, struct session *s, const char *plugin,
                               const struct decoder_option *options, size_t option_count,
                               struct decoder_target *target, struct decoder **out)
@@ -111,6 +123,7 @@ struct status *decoder_create(struct fiber *f, struct session *s, const char *pl
         decoder_destroy(d);
         return st;
     }
+    warn_of_options(d, own, option_count);
     *out = d;
     return NULL;
 }

@@ -537,6 +537,7 @@ static struct status *write_message(struct fiber *f, struct decoder *d,
 }
 
 const struct plugin plugin_pgoutput = {.name = "pgoutput",
+                                       .options = OPTIONS_OF_PGOUTPUT,
                                        .knows_publications = true,
                                        .open = open_plugin,
                                        .describe = describe,

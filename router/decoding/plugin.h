@@ -4,6 +4,7 @@
 
 #include "decoder.h"
 
+#include "analyze/option_rows.h"
 #include "router/env.h"
 #include "stream/stream.h"
 
@@ -35,6 +36,7 @@ struct decoded_table {
 
 struct plugin {
     const char *name;
+    enum option_kind options; /* where its options have their marks */
     bool knows_publications;
     /* Reads the options, and sets d->own to something in d->arena. */
     struct status *(*open)(struct fiber *f, struct decoder *d, const struct decoder_option *options,

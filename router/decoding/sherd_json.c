@@ -169,6 +169,7 @@ static struct status *write_nothing(struct fiber *f, struct decoder *d,
 }
 
 const struct plugin plugin_sherd_json = {.name = "sherd_json",
+                                         .options = OPTIONS_OF_SHERD_JSON,
                                          .open = open_plugin,
                                          .describe = describe,
                                          .begin = write_nothing,

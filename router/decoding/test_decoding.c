@@ -198,6 +198,7 @@ static struct status *write_commit(struct fiber *f, struct decoder *d, const str
 }
 
 const struct plugin plugin_test_decoding = {.name = "test_decoding",
+                                            .options = OPTIONS_OF_TEST_DECODING,
                                             .open = open_plugin,
                                             .describe = describe,
                                             .begin = write_begin,

@@ -670,6 +670,7 @@ static struct status *write_message(struct fiber *f, struct decoder *d,
 }
 
 const struct plugin plugin_wal2json = {.name = "wal2json",
+                                       .options = OPTIONS_OF_WAL2JSON,
                                        .open = open_plugin,
                                        .describe = describe,
                                        .begin = write_border,

@@ -31,7 +31,7 @@ enum key {
     KEY_KEEPALIVES_IDLE,
     KEY_KEEPALIVES_INTERVAL,
     KEY_TCP_USER_TIMEOUT,
-    KEY_IGNORED, /* the first of those that are accepted and have no effect */
+    KEY_IGNORED, /* the first of those that are accepted and have no effect (option_rows.c) */
 };
 
 static const char *const key_names[] = {"host",
@@ -64,8 +64,8 @@ enum { KEY_COUNT = sizeof(key_names) / sizeof(*key_names) };
 
 struct pairs {
     struct arena *a;
-    const char *values[KEY_COUNT];
-    bool has_password; /* also an empty one, or one that a later one replaces */
+    const char **values; /* by key */
+    bool has_password;   /* also an empty one, or one that a later one replaces */
 };
 
 static struct status *invalid(const char *why)
@@ -333,12 +333,15 @@ static const char *without_password(const struct pairs *p)
 
 struct status *conninfo_parse(struct arena *a, const char *text, struct conninfo *out)
 {
-    struct pairs p = {.a = a};
+    struct pairs p = {.a = a, .values = ARENA_ARRAY(a, const char *, KEY_COUNT)};
     bool is_url = slice_has_prefix(slice_str(text), slice_str("postgresql://")) ||
                   slice_has_prefix(slice_str(text), slice_str("postgres://"));
     TRY(is_url ? read_url(&p, strstr(text, "://") + strlen("://")) : read_pairs(&p, text));
     const char *const *v = p.values, *attrs = v[KEY_TARGET_SESSION_ATTRS];
     struct conninfo c = {
+        .key_count = KEY_COUNT,
+        .keys = key_names,
+        .values = v,
         .user = v[KEY_USER],
         .password = v[KEY_PASSWORD],
         .dbname = v[KEY_DBNAME] != NULL ? v[KEY_DBNAME] : v[KEY_USER],

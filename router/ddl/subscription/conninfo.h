@@ -33,6 +33,10 @@ struct conninfo {
     struct tcp_liveness liveness;
     bool needs_primary; /* target_session_attrs */
     const char *shown;  /* the string without its password */
+
+    /* All keys that are accepted, and the value of each. */
+    int key_count;
+    const char *const *keys, *const *values;
 };
 
 struct status *conninfo_parse(struct arena *a, const char *text,

@@ -330,6 +330,11 @@ def refusals(c):
     refused(conn, 'BACKUP "Small"', "55000", "does not see")
     query(conn, 'BACKUP "Small" FULL')
     c.cli("backup", "verify", url)
+    # The next full backup is due at that time of day, twelve hours from now.
+    hour = one(conn, "SELECT to_char(now() AT TIME ZONE 'UTC' + '12h', 'HH24:MI')")
+    query(conn, f"""ALTER ARCHIVE "Small" SET (at = '{hour}', changes = '1d')""")
+    due = "SELECT to_char(next_run AT TIME ZONE 'UTC', 'HH24:MI') FROM sherd_jobs WHERE kind = 'archive' AND statement = 'BACKUP Small'"
+    same(query(conn, due), [(hour,)])
     query(conn, 'DROP ARCHIVE "Small"')
 
 

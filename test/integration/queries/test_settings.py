@@ -28,6 +28,13 @@ WARNING_OPTIONS = {
     "tablespace": ("REINDEX (TABLESPACE fast) TABLE s.a", "REINDEX (TABLESPACE pg_default) TABLE s.a"),
     "run_as_owner": ("CREATE SUBSCRIPTION idle CONNECTION 'host=127.0.0.1 user=u' PUBLICATION p "
                      "WITH (connect = false, slot_name = NONE, run_as_owner = false)", "ALTER SUBSCRIPTION idle SET (run_as_owner = true)"),
+    "sslsni": ("CREATE SUBSCRIPTION named CONNECTION 'host=127.0.0.1 user=u sslsni=0' PUBLICATION p "
+               "WITH (connect = false, slot_name = NONE)",
+               "ALTER SUBSCRIPTION named CONNECTION 'host=127.0.0.1 user=u sslsni=1 sslcompression=0 client_encoding=LATIN1'"),
+    "target_session_attrs": ("ALTER SUBSCRIPTION named CONNECTION 'postgresql://u@127.0.0.1/?target_session_attrs=standby'",
+                             "ALTER SUBSCRIPTION named CONNECTION 'host=127.0.0.1 user=u target_session_attrs=read-write'"),
+    "include-rewrites": ("SELECT pg_logical_slot_peek_changes('marked', NULL, NULL, 'include-rewrites', 'on')",
+                         "SELECT pg_logical_slot_peek_changes('marked', NULL, NULL, 'include-rewrites', 'off', 'stream-changes', 'on')"),
 }
 # What pg_dump, pg_restore, pgbench, drivers and frameworks send unasked.
 USUAL = """SET statement_timeout = 0; SET lock_timeout = 0; SET idle_in_transaction_session_timeout = 0; SET transaction_timeout = 0;
@@ -114,9 +121,11 @@ def options_warn_as_marked(server: Server) -> None:
     marked = {name for table, name, kind, _ in marks() if table != "settings" and kind == "WARNS"}
     expect(marked == set(WARNING_OPTIONS), f"WARNING_OPTIONS should have {marked}")
     wire = connect(server)
+    wire.rows("SELECT pg_create_logical_replication_slot('marked', 'test_decoding', true)")
     for name, (loud, quiet) in WARNING_OPTIONS.items():
         expect(sum(f'"{name}"' in text for text in said(wire.query(loud), "WARNING")) == 1, f"no single warning: {loud}")
         says(wire, quiet, "WARNING")
+    wire.rows("SELECT pg_drop_replication_slot('marked')")
     says(wire, "CREATE DATABASE odd oddity DEFAULT", "WARNING", '"oddity"', "not known")
 
 
@@ -183,7 +192,8 @@ def liveness(server: Server, peer_port: int) -> list[int]:
                     fd = -1
                     if copy.family == socket.AF_INET and copy.getpeername()[1] == peer_port:
                         options = socket.TCP_KEEPIDLE, socket.TCP_KEEPINTVL, socket.TCP_KEEPCNT, socket.TCP_USER_TIMEOUT
-                        return [copy.getsockopt(socket.IPPROTO_TCP, option) for option in options]
+                        return [copy.getsockopt(socket.SOL_SOCKET, socket.SO_KEEPALIVE),
+                                *(copy.getsockopt(socket.IPPROTO_TCP, option) for option in options)]
             except (OSError, ValueError):
                 if fd >= 0:
                     os.close(fd)
@@ -200,19 +210,24 @@ def keepalives(server: Server) -> None:
                           ("ROLLBACK; RESET ALL", [7, 1, 10, 0]), ("SET tcp_keepalives_idle = 0", [60, 1, 10, 0])):
         wire.rows(sql)
         found = liveness(server, port)
-        expect(found == expected, f"after {sql}: {found}")
+        expect(found == [1, *expected], f"after {sql}: {found}")
 
 
-def keepalives_of_subscription(server: Server) -> None:
+def connection_of_subscription(server: Server) -> None:
+    """The source accepts the connection, and never answers."""
     with socket.create_server(("127.0.0.1", 0)) as source:
         port, wire = source.getsockname()[1], connect(server)
-        wire.send((b"Q", f"CREATE SUBSCRIPTION mute CONNECTION 'host=127.0.0.1 port={port} user=u keepalives_idle=9 keepalives_count=2'"
-                         " PUBLICATION p\0".encode()))
-        with source.accept()[0] as link:
-            link.recv(1)
-            found = liveness(server, port)
-    wire.until(b"Z")
-    expect(found == [9, 1, 2, 0], f"{found}")
+        create = f"CREATE SUBSCRIPTION mute CONNECTION 'host=127.0.0.1 port={port} user=u sslmode=disable {{}}' PUBLICATION p"
+        for keys, expected in (("keepalives_idle=9 keepalives_count=2", [1, 9, 1, 2, 0]), ("keepalives=0", [0]),
+                               ("keepalives_interval=3 tcp_user_timeout=50000", [1, 60, 3, 10, 50000])):
+            wire.send((b"Q", create.format(f"{keys} application_name=mine options=-cjit=off").encode() + b"\0"))
+            with source.accept()[0] as link:
+                startup, found = link.recv(4096), liveness(server, port)
+            wire.until(b"Z")
+            expect(found[:len(expected)] == expected, f"{keys}: {found}")
+            expect(b"application_name\0mine\0options\0-cjit=off\0" in startup, f"{startup!r}")
+        wire.rows("SET statement_timeout = '9s'")  # Without the option, it would wait for 10 s.
+        says(wire, create.format("connect_timeout=1"), "ERROR", "could not connect")
 
 
 def client_connection_check_interval(server: Server) -> None:
@@ -328,7 +343,7 @@ def cron(server: Server) -> None:
 
 
 CASES = [tests_are_named, settings_warn_as_marked, options_warn_as_marked, usual_statements_are_quiet, every_way_warns, backslash_quote,
-         xmloption, keepalives, keepalives_of_subscription, client_connection_check_interval, formats_and_search, stored_code, statistics,
+         xmloption, keepalives, connection_of_subscription, client_connection_check_interval, formats_and_search, stored_code, statistics,
          sequence_cycle, locales, slots_of_subscriptions, cron]
 
 

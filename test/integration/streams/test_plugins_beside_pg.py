@@ -93,7 +93,8 @@ CHANGES = [
 
 # wal2json before 2.6 leaves out the primary key of a table that has another replica identity.
 PK = {"include-pk": "1", "filter-tables": "public.indexed"}
-EVERYTHING = {f"include-{name}": "1" for name in "xids timestamp origin type-oids column-positions not-null default lsn".split()} | PK
+EVERYTHING = dict.fromkeys(("include-xids", "include-timestamp", "include-origin", "include-type-oids", "include-column-positions",
+                            "include-not-null", "include-default", "include-lsn"), "1") | PK
 TEXT_CASES = [("test_decoding", options) for options in ({}, {"include-xids": "0", "include-timestamp": "on"})]
 TEXT_CASES += [("wal2json", {"format-version": version, **options}) for version in "12" for options in (
     {}, EVERYTHING, {"pretty-print": "1", **EVERYTHING}, {"write-in-chunks": "1"}, {"write-in-chunks": "1", "pretty-print": "1"},

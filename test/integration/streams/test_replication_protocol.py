@@ -37,6 +37,11 @@ def inserted_keys(frames):
     return [int(said[3][0][1]) for said in Pgoutput().all(f.data for f in frames) if said[0] == "I"]
 
 
+def peeked(conn, slot, *options):
+    sql = "SELECT data FROM pg_logical_slot_peek_changes(%s, NULL, NULL, VARIADIC %s::text[])"
+    return "\n".join(data for data, in query(conn, sql, (slot, list(options))))
+
+
 def refused_login(port, user, replication):
     try:
         psycopg2.connect(host="127.0.0.1", port=port, user=user, dbname="sherd", replication=replication).close()
@@ -178,6 +183,31 @@ def slices(c, conn):
     same(sorted(parts[0] + parts[1]), list(range(1, 41)))
 
 
+def options_of_text_plugins(c, conn):
+    """Those that PostgreSQL does not have, and those whose effect does not show in the comparison with it."""
+    plugins = "test_decoding", "wal2json", "sherd_json"
+    query(conn, "CREATE TABLE aside (id int PRIMARY KEY)")
+    for plugin in plugins:
+        query(conn, "SELECT pg_create_logical_replication_slot(%s, %s, true)", (plugin, plugin))
+    query(conn, "INSERT INTO t SELECT generate_series(1, 40), 'mine'; INSERT INTO aside VALUES (1)")
+    for plugin in plugins:
+        counts = [peeked(conn, plugin, "slice", part).count("mine") for part in ("1/2", "2/2")]
+        expect(all(counts) and sum(counts) == 40, f"{plugin}: {counts}")
+    chosen = peeked(conn, "sherd_json", "tables", query(conn, "SELECT 'aside'::regclass::oid::text")[0][0])
+    same((chosen.count("aside"), chosen.count("mine")), (1, 0))
+    w = Consumer(c.port)
+    w.rows("CREATE_REPLICATION_SLOT warned TEMPORARY LOGICAL test_decoding")
+    w.send((b"Q", b'START_REPLICATION SLOT warned LOGICAL 0/0 ("include-rewrites")\0'))
+    expect_text(str([fields(body) for kind, body in w.until(b"d") if kind == b"N"]), "WARNING", "include-rewrites")
+    w.stop()
+    w.rows("DROP_REPLICATION_SLOT warned")
+    same(w.state_of("SELECT pg_create_logical_replication_slot('bytes', 'test_decoding', true)"), None)
+    same(w.state_of("SELECT pg_logical_slot_peek_changes('bytes', NULL, NULL, 'force-binary', '1')"), "0A000")
+    w.rows("DROP_REPLICATION_SLOT bytes")
+    query(conn, "SELECT pg_drop_replication_slot(unnest(%s))", (list(plugins),))
+    query(conn, "DROP TABLE aside")
+
+
 def monitoring(c, conn):
     w = Consumer(c.sql_port(2), {"application_name": "watched", "statement_timeout": "1"})
     view = ("SELECT state, sent_lsn >= flush_lsn, write_lsn, replay_lsn, flush_lag < '10 min', sync_state, backend_type "
@@ -249,6 +279,9 @@ def origins(c, conn):
     query(source, "CREATE TABLE t (id int PRIMARY KEY, v text); CREATE PUBLICATION p FOR TABLE t")
     w = Consumer(c.port)
     w.rows("CREATE_REPLICATION_SLOT marked TEMPORARY LOGICAL pgoutput")
+    filters = {"test_decoding": ("only-local", "1"), "wal2json": ("filter-origins", "1")}
+    for plugin in filters:
+        query(conn, "SELECT pg_create_logical_replication_slot(%s, %s, true)", (plugin, plugin))
     query(conn, f"CREATE SUBSCRIPTION s CONNECTION 'host=127.0.0.1 port={c.port} user=sherd dbname=source' PUBLICATION p "
                 "WITH (copy_data = false)")
     query(source, "INSERT INTO t VALUES (1)")
@@ -259,6 +292,9 @@ def origins(c, conn):
     same("".join(s[0] for s in said), "BOICBIC")
     w.stop()
     same(inserted_keys(w.start("marked", PGOUTPUT[:-1] + ", origin 'none')").data_to(now(conn))), [2])
+    for plugin, option in filters.items():
+        same([peeked(conn, plugin, *options).lower().count("insert") for options in ((), option)], [2, 1])
+        query(conn, "SELECT pg_drop_replication_slot(%s)", (plugin,))
 
 
 def as_debezium(c, conn):
@@ -318,7 +354,8 @@ def as_zero(c, conn):
 
 
 def main():
-    cases = commands, logins, snapshots, positions, slices, monitoring, silent_consumers, binary_messages, origins, as_debezium, as_zero
+    cases = (commands, logins, snapshots, positions, slices, options_of_text_plugins, monitoring, silent_consumers, binary_messages,
+             origins, as_debezium, as_zero)
     with Cluster(nodes=2) as c:
         conn = c.connect(1)
         query(conn, "CREATE TABLE t (id int PRIMARY KEY, v text) WITH (sharding = 'hash', shards = 2)")
