@@ -54,8 +54,10 @@ static struct object_ref descriptor_of_key(struct ddl *d, struct slice key)
     if (catalog_routine_by_id(c, id_in_key(key, "routine/")) != NULL) {
         return (struct object_ref){OBJECT_ROUTINE, id_in_key(key, "routine/"), 0};
     }
-    if (catalog_schema_by_id(c, id_in_key(key, "schema/")) != NULL) {
-        return (struct object_ref){OBJECT_SCHEMA, id_in_key(key, "schema/"), 0};
+    /* A temporary schema is only made along with the first object in it. */
+    const Sherd__V1__SchemaDesc *schema = catalog_schema_by_id(c, id_in_key(key, "schema/"));
+    if (schema != NULL && schema->temp_node == 0) {
+        return (struct object_ref){OBJECT_SCHEMA, schema->id, 0};
     }
     for (enum extension e = 1; e < EXTENSION_END; e++) {
         const Sherd__V1__ExtensionDesc *x = extension_desc(&d->x->env, e);

@@ -155,6 +155,12 @@ static void describe_relation(const struct describer *x, uint32_t id)
 {
     const Sherd__V1__TableDesc *t = catalog_table_by_id(x->env->catalog, id);
     const Sherd__V1__SequenceDesc *q = catalog_sequence_by_id(x->env->catalog, id);
+    if (t == NULL && q == NULL) {
+        const Sherd__V1__TypeDesc *row = catalog_type_by_id(x->env->catalog, id);
+        set_address(x, CLASS_PG_CLASS, id, "composite type");
+        set_name(x, row->schema_id, row->name);
+        return;
+    }
     set_address(x, CLASS_PG_CLASS, id, t != NULL ? relation_kind(t) : "sequence");
     set_name(x, t != NULL ? t->schema_id : q->schema_id, t != NULL ? t->name : q->name);
 }
@@ -377,6 +383,9 @@ struct status *report_dropped(const struct plan_env *env, struct arena *a,
         o.class == OBJECT_TYPE ? catalog_type_by_id(env->catalog, o.id) : NULL;
     for (size_t i = 0; type != NULL && i < type->n_checks; i++) {
         TRY(add_part(&x, OBJECT_CONSTRAINT, o.id, type->checks[i]->oid));
+    }
+    if (type != NULL && type->kind == SHERD__V1__TYPE_KIND__TYPE_KIND_COMPOSITE) {
+        TRY(add_part(&x, OBJECT_RELATION, o.id, 0));
     }
     bool has_array = o.class == OBJECT_TYPE && self->class_id == CLASS_PG_TYPE &&
                      type_array(o.part) != 0 && type_array(o.part) != o.part;
