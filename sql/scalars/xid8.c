@@ -6,6 +6,10 @@ FORM_READ(xid8_input)
     enum { BASE = 10 };
     struct slice rest = slice_trim(s);
     uint64_t id = 0;
+    bool is_negative = form_peek(rest) == '-'; /* It wraps around, as in PostgreSQL. */
+    if (is_negative || form_peek(rest) == '+') {
+        (void)form_next(&rest);
+    }
     bool has_digits = is_digit(form_peek(rest));
     while (is_digit(form_peek(rest))) {
         if (__builtin_mul_overflow(id, BASE, &id) ||
@@ -14,7 +18,7 @@ FORM_READ(xid8_input)
                               (int)s.len, (const char *)s.data);
         }
     }
-    *out = form_number_bytes(a, id, sizeof(id));
+    *out = form_number_bytes(a, is_negative ? 0 - id : id, sizeof(id));
     return has_digits && rest.len == 0 ? NULL : input_syntax_error(t->name, s);
 }
 

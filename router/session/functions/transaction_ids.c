@@ -49,7 +49,9 @@ void xid_forget(struct session *s)
 static struct status *status_of(const struct session *s, uint64_t id, struct datum *out)
 {
     const char *status = NULL;
-    if (id != 0 && s->xid != NULL && id == s->xid->id) {
+    if (id == 1 || id == 2) { /* PostgreSQL's ids for the bootstrap and for frozen rows */
+        status = "committed";
+    } else if (id != 0 && s->xid != NULL && id == s->xid->id) {
         status = "in progress";
     } else if (id != 0) {
         TRY(version_need(meta_version(s->router->meta), FEATURE_TXN_SNAPSHOTS));

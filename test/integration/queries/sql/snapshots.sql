@@ -30,3 +30,5 @@ UPDATE taken SET writer = DEFAULT WHERE id = 0
 SELECT a.id, b.id, pg_visible_in_snapshot(a.writer, b.seen), pg_xact_status(a.writer) FROM taken a, taken b ORDER BY 1, 2
 UPDATE taken SET writer = pg_current_xact_id() WHERE id = 1
 SELECT id FROM taken WHERE pg_visible_in_snapshot(writer, pg_current_snapshot()) ORDER BY writer
+SELECT pg_xact_status('0'), pg_xact_status('1'), pg_xact_status('2'), txid_status(1), txid_status(2)
+SELECT '-1'::xid8, '+5'::xid8, '-0'::xid8, pg_visible_in_snapshot('-3', '1:4:'), txid_visible_in_snapshot(-3, '1:4:')
