@@ -68,6 +68,7 @@ def deadlock(cluster: Cluster, lock: str, older: dict[str, str], younger: dict[s
 
 def deadlock_timeout(cluster: Cluster, lock: str) -> None:
     deadlock(cluster, lock, {}, {"deadlock_timeout": "1h"})
+    deadlock(cluster, lock, {"deadlock_timeout": "0"}, {})  # It counts as 1 ms, and not as unset.
     waited = deadlock(cluster, lock, {"deadlock_timeout": "400ms"}, {})
     expect(waited > 0.39, f"the victim has waited for only {waited:.3f} s")
 
@@ -107,10 +108,23 @@ def log_lock_waits(cluster: Cluster, lock: str, name: str) -> None:
     expect(len(waits) == 1 and int(waits[0]) >= 100 and not logged(cluster, f"process {silent.pid} "), f"{waits}")
 
 
+def log_lock_waits_at_once(cluster: Cluster) -> None:
+    """With deadlock_timeout = 0, which PostgreSQL refuses, a plain wait is logged once and does not fail."""
+    lock = LOCKS["one_shard"][0]
+    holder = Session(cluster.sql_port(1), lock.format(0))
+    waiter = Session(cluster.sql_port(2), "SELECT", log_lock_waits="on", deadlock_timeout="0")
+    waiter.start(lock.format(0))
+    line = f"process {waiter.pid} still waiting"
+    await_that(lambda: logged(cluster, line), line)
+    holder.rows("ROLLBACK")
+    expect(waiter.finish() == "00000" and len(logged(cluster, line)) == 1, f"{logged(cluster, line)}")
+
+
 def main() -> int:
     with Cluster(2) as cluster:
         Wire(cluster.sql_port(1)).rows(SCHEMA)
-        cases: list[tuple[str, Callable[[], None]]] = [("beside_a_patient_deadlock", partial(beside_a_patient_deadlock, cluster))]
+        cases: list[tuple[str, Callable[[], None]]] = [("beside_a_patient_deadlock", partial(beside_a_patient_deadlock, cluster)),
+                                                       ("log_lock_waits_at_once", partial(log_lock_waits_at_once, cluster))]
         for kind, (lock, name) in LOCKS.items():
             cases += [(f"lock_timeout_{kind}", partial(lock_timeout, cluster, lock)),
                       (f"deadlock_timeout_{kind}", partial(deadlock_timeout, cluster, lock)),
