@@ -3,6 +3,7 @@ import random
 
 import analytics
 import pictures
+import snapshots
 import sql_json
 from catalog import COSTLY
 from literals import ARRAYS, ELEMENTS, RANGES, SCALARS, WEIGHTS, literal
@@ -150,6 +151,8 @@ class Expressions:
         made = self.apart(sql_json.value, t, depth - 1, scope) if sql_json.is_wanted(self, 0.08) else None
         if made is not None:
             return made
+        if t in snapshots.TYPES and self.other.random() < 0.02:
+            return self.apart(snapshots.value, t, depth - 1, scope)
         draw = rng.random()
         if draw < 0.12:
             return self.choice(t, depth - 1, scope)
