@@ -997,4 +997,5 @@ void config_each(const struct config *c, void (*fn)(void *ctx, const char *key, 
                  void *ctx)
 {
     show_keys("", top_keys, c, fn, ctx);
+    config_audit_each(c->audit, fn, ctx);
 }

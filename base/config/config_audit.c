@@ -3,6 +3,10 @@
 
 #include "base/audit.h"
 #include "base/mem.h"
+#include "base/scoped.h"
+
+#include <assert.h>
+#include <inttypes.h>
 
 struct audit_rules *config_audit_create(void)
 {
@@ -117,22 +121,52 @@ static struct status *parse_tables(struct conf *c, struct conf_node *v, const ch
     return conf_each_item(c, v, where, parse_name, &((struct audit_rules *)r)->tables);
 }
 
+static const struct conf_key keys[] = {
+    {"enabled", CONF_CUSTOM, .parse = parse_enabled},
+    {"statements", CONF_CUSTOM, .parse = parse_kinds},
+    {"roles", CONF_CUSTOM, .parse = parse_roles},
+    {"tables", CONF_CUSTOM, .parse = parse_tables},
+    {"literals", CONF_CUSTOM, .parse = parse_literals},
+    {"overload", CONF_CUSTOM, .parse = parse_overload},
+    {"queue", CONF_BYTES, offsetof(struct audit_rules, queue_bytes), 16384, 1 << 30, NULL, NULL},
+    {"size", CONF_BYTES, offsetof(struct audit_rules, rotate_bytes), 1024, INT64_MAX, NULL, NULL},
+    {"keep", CONF_UINT32, offsetof(struct audit_rules, keep), 1, 10000, NULL, NULL},
+    {0},
+};
+
 struct status *config_audit_parse(struct conf *c, struct conf_node *map, const char *where,
                                   void *target)
 {
-    static const struct conf_key keys[] = {
-        {"enabled", CONF_CUSTOM, .parse = parse_enabled},
-        {"statements", CONF_CUSTOM, .parse = parse_kinds},
-        {"roles", CONF_CUSTOM, .parse = parse_roles},
-        {"tables", CONF_CUSTOM, .parse = parse_tables},
-        {"literals", CONF_CUSTOM, .parse = parse_literals},
-        {"overload", CONF_CUSTOM, .parse = parse_overload},
-        {"queue", CONF_BYTES, offsetof(struct audit_rules, queue_bytes), 16384, 1 << 30, NULL,
-         NULL},
-        {"size", CONF_BYTES, offsetof(struct audit_rules, rotate_bytes), 1024, INT64_MAX, NULL,
-         NULL},
-        {"keep", CONF_UINT32, offsetof(struct audit_rules, keep), 1, 10000, NULL, NULL},
-        {0},
-    };
     return conf_fill_map(c, map, where, keys, ((struct config *)target)->audit);
+}
+
+static const char *names_text(struct arena *a, const struct buf *names)
+{
+    size_t count = 0;
+    for (size_t at = 0; at < names->len; at++) {
+        count += names->data[at] == '\0';
+    }
+    return arena_printf(a, "%zu names", count);
+}
+
+void config_audit_each(const struct audit_rules *r,
+                       void (*fn)(void *ctx, const char *key, const char *value), void *ctx)
+{
+    static const char *const kinds[AUDIT_ALL + 1] = {
+        "", "read", "write", "read write", "other", "read other", "write other", "all"};
+    SCOPED_ARENA(a);
+    const char *values[] = {r->is_off ? "false" : "true",
+                            kinds[r->statements],
+                            names_text(a, &r->roles),
+                            names_text(a, &r->tables),
+                            r->hides_literals ? "false" : "true",
+                            r->refuses ? "refuse" : "drop",
+                            arena_printf(a, "%" PRIu64, r->queue_bytes),
+                            arena_printf(a, "%" PRIu64, r->rotate_bytes),
+                            arena_printf(a, "%u", r->keep)};
+    static_assert(sizeof(values) / sizeof(*values) == sizeof(keys) / sizeof(*keys) - 1,
+                  "each key has its value, in the same order");
+    for (size_t i = 0; keys[i].name != NULL; i++) {
+        fn(ctx, arena_printf(a, "audit.%s", keys[i].name), values[i]);
+    }
 }

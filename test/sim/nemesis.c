@@ -7,6 +7,7 @@
 #include "participant/part.h"
 #include "server_impl.h"
 
+#include "base/audit.h"
 #include "base/mem.h"
 #include "base/scoped.h"
 #include "metadata/catalog.h"
@@ -430,6 +431,7 @@ static const char sockets[] = "there are no sockets, logins or certificates";
 static const char files[] = "there are no files and no LevelDB";
 static const char process[] = "it applies to the process, which all nodes share";
 static const char backups[] = "all routers need the same access to backups";
+static const char audit_log[] = "the audit log is a file, so simulated nodes have none";
 static const char by_hand[] = "vary_settings() draws it";
 
 static const struct setting settings[] = {
@@ -485,6 +487,15 @@ static const struct setting settings[] = {
     NOT_DRAWN("node.memory_mb", process),
     NOT_DRAWN("log.dir", process),
     NOT_DRAWN("log.config", process),
+    NOT_DRAWN("audit.enabled", audit_log),
+    NOT_DRAWN("audit.statements", audit_log),
+    NOT_DRAWN("audit.roles", audit_log),
+    NOT_DRAWN("audit.tables", audit_log),
+    NOT_DRAWN("audit.literals", audit_log),
+    NOT_DRAWN("audit.overload", audit_log),
+    NOT_DRAWN("audit.queue", audit_log),
+    NOT_DRAWN("audit.size", audit_log),
+    NOT_DRAWN("audit.keep", audit_log),
     NOT_DRAWN("backup.directories", backups),
     NOT_DRAWN("backup.key_file", backups),
     NOT_DRAWN("backup.credentials_file", backups),
@@ -542,7 +553,9 @@ static void expect_key(void *ctx, const char *key, const char *value)
 void nemesis_vary_settings(void)
 {
     struct cluster *c = &world.cluster;
-    config_each(&c->config, expect_key, c);
+    struct config whole = c->config;
+    whole.audit = &(struct audit_rules){0};
+    config_each(&whole, expect_key, c);
     rng_seed(&settings_rng, c->seed ^ 0x5e771265);
     if (rng_below(&settings_rng, 3) == 0) {
         return;

@@ -554,8 +554,8 @@ def bundle(c, b):
     expect_text(json.loads(files["status.json"])["lost_majority"]["message"], "2, 3")
     expect(json.loads(files["jobs.json"])["archives"][0]["name"] == "nightly", files["jobs.json"])
     expect(json.loads(files["node1/history.json"])["points"] and json.loads(files["node1/events.json"])["events"], "no history")
-    for name, text in (("system.log", "is up"), ("settings.txt", "tls.dir: "), ("metrics.txt", "\nsherd_majority_lost "),
-                       ("stacks.txt", "loop 0"), ("about.txt", "node 1")):
+    for name, text in (("system.log", "is up"), ("settings.txt", "tls.dir: "), ("settings.txt", "audit.keep: 15\n"),
+                       ("metrics.txt", "\nsherd_majority_lost "), ("stacks.txt", "loop 0"), ("about.txt", "node 1")):
         expect_text(files[f"node1/{name}"], text)
     expect(re.search(r"fibers?\n(    sherdd \+0x\w+ .*\n){3}", files["node1/stacks.txt"]), files["node1/stacks.txt"])
     for secret in *PASSWORDS.values(), read(f"{c.dir}/password").split()[0], "PRIVATE KEY", "SCRAM-SHA-256$":
