@@ -5,7 +5,7 @@ sherd_library(router
   LINK sherd::base sherd::api sherd::archive sherd::sql sherd::metadata sherd_ext_pgquery
   PRIVATE_LINK PkgConfig::OPENSSL PkgConfig::ICU PkgConfig::XXHASH)
 
-# A violated assertion of these ends the session that met it, not the process (docs/operating/faults.md, "A defect"). The files
+# A violated assertion of these ends the session that met it, not the process (docs/operating/faults.md, "Internal errors"). The files
 # that are left out serve all sessions.
 set(client_code ${ROUTER_SOURCES})
 list(FILTER client_code INCLUDE REGEX "/(frontend|session|catalog|analyze|plan|plpgsql|print|exec|check|decoding)/[^/]*$|/router/(session|analyze|exec)/")

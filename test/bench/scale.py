@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Measures how throughput grows with the loops of a node and with the nodes of a cluster. docs/operating/scaling.md explains the methods.
+"""Measures how throughput grows with the loops of a node and with the nodes of a cluster. docs/internals/scheduler.md explains the methods.
 
     cores     CPU-bound statements on all real cores, against one loop
     loops     point reads, updates, transfers and a large scan on many loops, against one

@@ -8,7 +8,7 @@ query. Meanwhile shards split all the time (they are small), and the storage nod
 by one, as for an upgrade (restart: SIGTERM, leaderships are handed over), or killed (kill: SIGKILL).
 
 What the server may not let through: an error where nothing that a client did was wrong. Of a restart, none at all. Of a
-kill, 40001 for the block and for COPY of more than what the router keeps of one (docs/internals/implementation.md). Every
+kill, 40001 for the block and for COPY of more than what the router keeps of one (docs/using/transactions.md). Every
 acknowledged load is there as a whole and once, a refused one is not. Exit code 1 if not.
 """
 import argparse
