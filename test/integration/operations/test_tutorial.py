@@ -1,7 +1,14 @@
 #!/usr/bin/python3
-"""docs/using/tutorial.md: runs the page's commands in one shell. Each must succeed, and print the lines that the page shows after it.
+"""Runs the examples of the manual: test_tutorial.py [tutorial|examples]
 
-Only the folder of the programs and the ports are replaced.
+The commands of docs/using/tutorial.md run in one shell. Each must succeed, and print the lines that the page shows after it. Only the
+folder of the programs and the ports are replaced.
+
+The ```sql blocks of all pages for users must succeed too. Those of a page run in one session, in a new database "shop". A parameter
+such as $1 is sent as NULL. The line before a block may be one of these comments, which readers do not see:
+
+    <!-- setup: STATEMENTS -->      runs first, for example to create a table that the block uses
+    <!-- not run: REASON -->        for a block that is only syntax or needs another system
 """
 import os
 import re
@@ -9,12 +16,16 @@ import subprocess
 import sys
 import tempfile
 import time
+from contextlib import closing
+from pathlib import Path
 
-from cluster import BIN
+from cluster import BIN, Cluster, query
 from ports import free_port_range
 
 ROOT = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "..")
 STEP = re.compile(r"(?P<repeat><!-- The test repeats.*-->\n)?```sh\n(?P<commands>(?s:.*?))```\n(?:\n```text\n(?P<shown>(?s:.*?))```)?")
+EXAMPLE = re.compile(r"(?:<!-- (?:setup: (?P<setup>.*)|(?P<skip>not run: .+)) -->\n)? *```sql\n(?P<sql>(?s:.*?))```")
+UNMARKED_SQL = re.compile(r"(?:\n\n    |```\n *)(?:ALTER|BEGIN|CREATE|DELETE|EXPLAIN|INSERT|SELECT|SET|UPDATE|WITH) .*")
 END = "--- the block has ended"
 
 
@@ -33,7 +44,7 @@ def shows(output, shown):
     return not shown or "\n".join(line.rstrip() for line in output.splitlines()).count(shown.rstrip()) > 0
 
 
-def main():
+def tutorial():
     with open(os.path.join(ROOT, "docs", "using", "tutorial.md")) as f:
         page = f.read()
     port = free_port_range(4)
@@ -56,5 +67,40 @@ def main():
     print(f"{len(steps)} blocks ran as the page says")
 
 
+def script_of(page):
+    text = page.read_text()
+    assert not (unmarked := UNMARKED_SQL.findall(text)), f"{page} has SQL outside of a ```sql block: {unmarked}"
+    blocks = [block for block in EXAMPLE.finditer(text) if not block["skip"]]
+    return "".join(f"{block['setup'] or ''}\n{block['sql']}" for block in blocks)
+
+
+def run_examples(cluster, admin, script):
+    """Returns the first error, and leaves the cluster as it was."""
+    query(admin, "CREATE DATABASE shop")
+    file = Path(cluster.dir, "examples.sql")
+    file.write_text(re.sub(r"\$\d", "NULL", script).replace("/mnt/backup", f"{cluster.dir}/backup"))
+    result = cluster.cli("sql", "-p", str(cluster.port + 1), "-d", "shop", "-v", "ON_ERROR_STOP=1", "-f", str(file), check=False)
+    for archive, in query(admin, "SELECT archive FROM sherd_archives"):
+        query(admin, f"DROP ARCHIVE {archive}")
+    query(admin, "ALTER SYSTEM RESET ALL")
+    query(admin, "DROP DATABASE shop")
+    for role, in query(admin, "SELECT rolname FROM pg_roles WHERE rolname !~ '^(pg_|sherd$)'"):
+        query(admin, f"DROP ROLE {role}")
+    return result.stderr or f"exit code {result.returncode}" if result.returncode else None
+
+
+def examples():
+    docs = Path(ROOT, "docs")
+    scripts = {page.relative_to(docs): script for page in sorted(docs.rglob("*.md"))
+               if "internals" not in page.relative_to(docs).parts and (script := script_of(page))}
+    assert len(scripts) > 20, f"only these pages have examples: {list(scripts)}"
+    with Cluster(nodes=1) as cluster, closing(cluster.connect()) as admin:
+        assert "absent" in (run_examples(cluster, admin, "SELECT 1;\nTABLE absent;\nSELECT 2;\n") or ""), "a wrong example passes"
+        errors = [f"{page}: {error}" for page, script in scripts.items() if (error := run_examples(cluster, admin, script))]
+        assert not errors, "\n".join(errors)
+    print(f"the examples of {len(scripts)} pages ran")
+
+
 if __name__ == "__main__":
-    main()
+    for case in sys.argv[1:] or ("tutorial", "examples"):
+        {"tutorial": tutorial, "examples": examples}[case]()
