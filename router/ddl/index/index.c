@@ -167,6 +167,29 @@ static struct status *take_back(struct ddl *d, const Sherd__V1__JobDesc *job, ui
     return ddl_commit(d);
 }
 
+/* The wait blocks nobody, so it goes on after lock_timeout, and only tells the client. */
+static struct status *await_writers(struct ddl *d, struct table_users *users)
+{
+    uint64_t timeout_ms = d->x != NULL && d->schema != NULL ? schema_patience(d->schema) : 0;
+    if (timeout_ms != 0 && timeout_ms < USERS_PATIENCE_MS) {
+        users->timeout_ms = timeout_ms;
+        struct status *st = table_users_wait(d->f, d->router, users, NULL);
+        if (st == NULL || strcmp(st->sqlstate, "55P03") != 0) {
+            return st;
+        }
+        status_free(st);
+        st = status_sql(INVALID, "01000", "the index build has waited beyond lock_timeout");
+        st = status_detail(st,
+                           "It waits for earlier writers of the table, and blocks no others. "
+                           "Writers that are still open after %d s cannot commit.",
+                           USERS_PATIENCE_MS / 1000);
+        env_notice(&d->x->env, status_hint(st, "Set statement_timeout to make the build give way."),
+                   "WARNING");
+        users->timeout_ms = USERS_PATIENCE_MS - timeout_ms;
+    }
+    return table_users_wait(d->f, d->router, users, NULL);
+}
+
 /* From here on nobody writes with an older version of the table. A transaction that does is waited
  * for, but not for ever: then it is refused at its commit. Before cluster version 5 the shards
  * refuse readers too. A build that nobody has asked for gives way to the transaction instead. */
@@ -181,7 +204,7 @@ static struct status *fence_version(struct ddl *d, const Sherd__V1__TableDesc *t
                                 .below_version = t->version,
                                 .revision = meta_revision(r->meta),
                                 .timeout_ms = USERS_PATIENCE_MS};
-    struct status *st = table_users_wait(d->f, r, &users, NULL);
+    struct status *st = await_writers(d, &users);
     if (st != NULL && strcmp(st->sqlstate, "55P03") != 0) {
         return st;
     }

@@ -16,6 +16,7 @@ import psycopg2.extensions
 from cluster import Cluster, query
 from postgres import Postgres, report_difference
 from server import await_that, metric
+from wire import Wire, fields
 
 MODES = ["ACCESS SHARE", "ROW SHARE", "ROW EXCLUSIVE", "SHARE UPDATE EXCLUSIVE", "SHARE", "SHARE ROW EXCLUSIVE", "EXCLUSIVE",
          "ACCESS EXCLUSIVE"]
@@ -392,6 +393,21 @@ def nowait_beside_a_silent_router(cluster):
     query(conn, "COMMIT")
 
 
+def index_warns_after_lock_timeout(cluster):
+    """The warning comes with the answer. A round has none if the writer has ended before the build began to wait."""
+    writer, builder = cluster.connect(1), Wire(cluster.sql_port(2), settings={"lock_timeout": "1"})
+    query(writer, "CREATE TABLE busy (v int)")
+
+    def one_round():
+        query(writer, "BEGIN; INSERT INTO busy VALUES (1)")
+        builder.send((b"Q", b"CREATE INDEX CONCURRENTLY ON busy (v)\0"))
+        query(writer, "SELECT pg_sleep(0.1); COMMIT")
+        answer = builder.until(b"Z")
+        return (b"C", b"CREATE INDEX\0") in answer and any(kind == b"N" and "lock_timeout" in fields(body)["M"] for kind, body in answer)
+    await_that(one_round, "a build succeeds with a warning", 30)
+    builder.close()
+
+
 def a_lost_weak_lock_fails_the_commit(cluster):
     """The holders only lock their tables, so no fence stops them. The lock that nobody has wanted meanwhile is still good."""
     modes = (("ROW EXCLUSIVE", "SHARE"), ("ROW SHARE", "EXCLUSIVE"), ("ROW EXCLUSIVE", "ACCESS EXCLUSIVE"),
@@ -433,7 +449,8 @@ def main():
                     if x[:2] != y[:2]:
                         break
             print(f"{scenario.__name__}: {len(ours)} steps, {time.monotonic() - began:.1f} s", flush=True)
-        for case in (shard_join_goes_on, no_catalog_calls, nowait_beside_a_silent_router, a_lost_weak_lock_fails_the_commit):
+        for case in (shard_join_goes_on, no_catalog_calls, nowait_beside_a_silent_router, index_warns_after_lock_timeout,
+                     a_lost_weak_lock_fails_the_commit):
             if len(sys.argv) == 1 or case.__name__ in sys.argv:
                 case(cluster)
     return 1 if failures else 0
