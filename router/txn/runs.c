@@ -6,6 +6,8 @@
 #include "sql/lost_lock.h"
 #include "txn_internal.h"
 
+#include <limits.h>
+
 #define ANSWER(x) SHERD__V1__ANSWER__ANSWER_##x
 
 /* A workspace with locks of the run that is being replayed. */
@@ -13,6 +15,7 @@ struct held_shard {
     uint64_t shard_id; /* first, for shard_index_find() */
     uint64_t term, epoch;
     bool has_row_locks;
+    bool is_late; /* see txn_runs.late_from */
 };
 
 struct txn_runs {
@@ -25,6 +28,9 @@ struct txn_runs {
     uint64_t needed_from;    /* the locks of earlier runs are to be released */
     uint64_t aborted;        /* the last one that runs_abort() has seen */
     uint64_t held_by; /* the one whose locks the client knows of, until a replay is checked; or 0 */
+    /* The first participant of the present run that has got its epoch after another one had split or
+     * merged. From there on, a shard may have keys that the run has locked in another workspace. */
+    int late_from;
     struct held_shard *held;
     int held_count;
     struct shard_index held_index;
@@ -74,10 +80,24 @@ void runs_begin(struct txn *t)
     }
     runs->first = runs->first != 0 ? runs->first : t->counter;
     runs->present = t->counter;
+    runs->late_from = INT_MAX;
     runs->needed_from = runs->is_keeping ? runs->needed_from : t->counter;
     if (runs->uses.len > 0) {
         t->use_count = t->use_cap = (int)(runs->uses.len / sizeof(*t->uses));
         t->uses = memcpy(mem_realloc(t->uses, runs->uses.len), runs->uses.data, runs->uses.len);
+    }
+}
+
+void runs_note_epoch(struct txn *t, int part)
+{
+    struct txn_runs *runs = t->options.runs;
+    if (runs == NULL || meta_revision(t->router->meta) == t->map_revision) {
+        return;
+    }
+    for (int i = 0; i < t->part_count && part < runs->late_from; i++) {
+        if (txn_map_epoch(t, t->parts[i].shard_id) != t->parts[i].epoch) {
+            runs->late_from = part;
+        }
     }
 }
 
@@ -129,8 +149,8 @@ static void note_held(struct txn_runs *runs, const struct txn *t)
     for (int i = 0; i < t->part_count; i++) {
         const struct participant *p = &t->parts[i];
         if (may_have_locks(p)) {
-            runs->held[runs->held_count++] =
-                (struct held_shard){p->shard_id, p->term, p->epoch, p->has_row_locks};
+            runs->held[runs->held_count++] = (struct held_shard){
+                p->shard_id, p->term, p->epoch, p->has_row_locks, i >= runs->late_from};
         }
     }
 }
@@ -311,7 +331,7 @@ static struct status *check_at_shards(struct fiber *f, struct txn_runs *runs, st
         struct lock_question *x = &all[count++];
         *x = question_to(t, p);
         x->check.held_by = runs->held_by;
-        if (held != NULL && !have_keys_moved(runs, t)) {
+        if (held != NULL && !held->is_late) {
             x->check.held_term = held->term;
             x->check.held_epoch = held->epoch;
         }

@@ -42,6 +42,8 @@ void txn_runs_each_use(const struct router *r,
 struct participant;
 
 void runs_begin(struct txn *t);
+/* The participant with this index has just got its epoch from the map. */
+void runs_note_epoch(struct txn *t, int part);
 /* The run ends without a commit. Returns whether its locks are to be kept. */
 bool runs_abort(struct txn *t);
 void runs_note_undo(struct txn *t);

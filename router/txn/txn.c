@@ -258,6 +258,7 @@ struct participant *txn_part(struct txn *t, uint64_t shard_id)
     *p = (struct participant){.shard_id = shard_id,
                               .epoch = txn_map_epoch(t, shard_id),
                               .is_protected = t->cannot_rerun};
+    runs_note_epoch(t, t->part_count - 1);
     return p;
 }
 

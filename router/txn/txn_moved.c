@@ -5,6 +5,7 @@
 #include "txn_internal.h"
 
 #include "base/scoped.h"
+#include "runs.h"
 
 uint64_t txn_map_epoch(const struct txn *t, uint64_t shard_id)
 {
@@ -81,6 +82,7 @@ struct status *txn_check_moved(struct fiber *f, struct txn *t)
         }
         TRY(txn_ask_workspace(f, t, &t->parts[i]));
         t->parts[i].epoch = epoch;
+        runs_note_epoch(t, i);
     }
     t->map_revision = revision;
     return NULL;

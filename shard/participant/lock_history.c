@@ -72,11 +72,21 @@ static void add_key(struct lock_history *h, struct loop *loop, struct txn_id who
     }
 }
 
+/* The entry that stands for all keys, or NULL. */
+static const struct locked_key *all_keys(const struct lock_history *h)
+{
+    return locked_key_at(keymap_find(&h->keys, slice_make(NULL, 0)));
+}
+
 void lock_history_note(struct lock_history *h, struct loop *loop, struct txn_id who,
                        struct slice key, enum lock_mode mode)
 {
     if (h->is_given_up) {
         return;
+    }
+    const struct locked_key *all = all_keys(h);
+    if (all != NULL && txn_id_eq(all->first, who)) {
+        return; /* The replay of a large transaction would fill the history that it needs. */
     }
     struct locked_key *k = locked_key_at(keymap_find(&h->keys, key));
     if (k == NULL) {
@@ -103,9 +113,7 @@ static bool is_rival(const struct locked_key *k, struct txn_id who, enum lock_mo
 
 static bool has_rival_everywhere(const struct lock_history *h, struct txn_id who)
 {
-    const struct locked_key *first = locked_key_at(keymap_first(&h->keys));
-    return h->is_given_up ||
-           (first != NULL && first->node.key.len == 0 && is_rival(first, who, LOCK_UPDATE));
+    return h->is_given_up || is_rival(all_keys(h), who, LOCK_UPDATE);
 }
 
 bool lock_history_has_rival(const struct lock_history *h, struct txn_id who, struct slice key,

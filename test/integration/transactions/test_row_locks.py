@@ -246,6 +246,40 @@ def replay_after_conflict(c):
     query(waiter, "COMMIT")
 
 
+def large_elsewhere(c):
+    """A transaction that is large in one shard is replayed because another of its shards has changed."""
+    small, large = Table(c, "small"), Table(c, "large")
+    query(large.other, "ALTER TABLE large ADD filler text DEFAULT ''; INSERT INTO large SELECT generate_series(41, 51000), 0")
+    fill = "UPDATE large SET filler = repeat('x', 50000) WHERE id <= 40"
+    lock_all = "SELECT count(*) FROM (SELECT FROM large FOR UPDATE) locked"
+    write = "UPDATE small SET v = v + 1 WHERE id = 40"
+    for sql, change in ((fill, small.split), (lock_all, small.lead)):
+        holder = large.begin(write, sql)
+        change()
+        check(outcome(holder, f"{write}; COMMIT"), None, f"{sql} and {change.__name__}")
+    check(query(small.other, "SELECT sum(v) FROM small"), [(4,)], "the writes")
+    holder = large.begin(write, fill)
+    waiting = large.wait(c.connect(), large.lock(1))
+    small.split(11)
+    check(outcome(holder, write), None, "the holder of a row that is waited for")
+    check(waiting.done(), False, "the waiter")
+    query(holder, "COMMIT")
+    check(waiting.result(60), [(1,)], "the waiter after the commit")
+
+
+def late_contact(c):
+    """A new workspace does not vouch for the lock that its transaction took in the shard that had the row before."""
+    t = Table(c, "late")
+    holder = t.begin(t.lock(21))
+    t.split()
+    t.lead()
+    c.kill(t.leader)
+    query(t.other, t.lock(21))
+    query(holder, t.lock(22))
+    check(outcome(holder, "COMMIT"), LOST, "the holder")
+    c.start(t.leader)
+
+
 def resharding(c):
     t = Table(c, "spread")
     holder = t.begin(t.lock(1))
@@ -286,7 +320,7 @@ def crash(c):
 
 
 CASES = (leader_moves, split_and_merge, released, deleted_row, order_of_waiters, deadlock, same_results,
-         changed_since, replay_after_conflict, resharding, graceful_stop, crash)
+         changed_since, replay_after_conflict, large_elsewhere, late_contact, resharding, graceful_stop, crash)
 
 
 def main():
