@@ -214,6 +214,22 @@ static void census_deinit(struct census *c)
     mem_free(c->borrowed.items);
 }
 
+/* The modes whose users the request looks for in its i-th table. */
+static unsigned asked_modes(const Sherd__V1__UsersRequest *q, size_t i)
+{
+    return i < q->n_modes ? q->modes[i] : ~0U;
+}
+
+static bool asks_for(const Sherd__V1__UsersRequest *q, uint32_t table_id, unsigned modes)
+{
+    for (size_t i = 0; i < q->n_tables; i++) {
+        if (q->tables[i] == table_id && (asked_modes(q, i) & modes) != 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static bool has_used_any(const struct txn *t, const Sherd__V1__UsersRequest *q)
 {
     if (t->state != TXN_ACTIVE && t->state != TXN_COMMITTING &&
@@ -223,7 +239,7 @@ static bool has_used_any(const struct txn *t, const Sherd__V1__UsersRequest *q)
     /* A fence ends its workspaces, those too that are just being made. */
     for (size_t i = 0; i < q->n_tables && t->use_count > 0; i++) {
         const struct table_use *u = txn_use_of(t, q->tables[i]);
-        unsigned modes = i < q->n_modes ? q->modes[i] : ~0U;
+        unsigned modes = asked_modes(q, i);
         if (u == NULL || (u->modes & modes) == 0) {
             continue;
         }
@@ -237,12 +253,9 @@ static bool has_used_any(const struct txn *t, const Sherd__V1__UsersRequest *q)
 
 static bool wants_any(const struct schema_wait *w, const Sherd__V1__UsersRequest *q)
 {
-    for (size_t i = 0; i < q->n_tables; i++) {
-        unsigned modes = i < q->n_modes ? q->modes[i] : ~0U;
-        for (int k = 0; k < w->ndeps; k++) {
-            if (w->deps[k].id == q->tables[i] && (mode_bit(w->deps[k].mode) & modes) != 0) {
-                return true;
-            }
+    for (int i = 0; i < w->ndeps; i++) {
+        if (asks_for(q, w->deps[i].id, mode_bit(w->deps[i].mode))) {
+            return true;
         }
     }
     return false;
@@ -284,11 +297,8 @@ static void collect_kept(void *ctx, uint64_t counter, const struct table_use *us
     const Sherd__V1__UsersRequest *q = x->request;
     struct schema_holder id = {x->router->incarnation, counter};
     bool counts = q->below_version == 0 && (x->but == NULL || x->but->counter != counter);
-    for (size_t i = 0; counts && i < q->n_tables; i++) {
-        unsigned modes = i < q->n_modes ? q->modes[i] : ~0U;
-        if (q->tables[i] == use->id && (use->modes & modes) != 0 && !has_holder(x->out, id)) {
-            add_holder(x->out, id.incarnation, id.counter);
-        }
+    if (counts && asks_for(q, use->id, use->modes) && !has_holder(x->out, id)) {
+        add_holder(x->out, id.incarnation, id.counter);
     }
 }
 
@@ -398,20 +408,14 @@ static void await_revision(struct fiber *f, struct router *r, uint64_t revision)
     task_leave(r);
 }
 
-static Sherd__V1__TxnId *id_message(struct arena *a, struct schema_holder h)
-{
-    Sherd__V1__TxnId *id = ARENA_NEW(a, Sherd__V1__TxnId);
-    sherd__v1__txn_id__init(id);
-    id->incarnation = h.incarnation;
-    id->counter = h.counter;
-    return id;
-}
-
 static Sherd__V1__TxnId **id_messages(struct arena *a, const struct holders *h, size_t *out_count)
 {
     Sherd__V1__TxnId **ids = ARENA_ARRAY(a, Sherd__V1__TxnId *, h->n + 1);
     for (int i = 0; i < h->n; i++) {
-        ids[i] = id_message(a, h->items[i]);
+        ids[i] = ARENA_NEW(a, Sherd__V1__TxnId);
+        sherd__v1__txn_id__init(ids[i]);
+        ids[i]->incarnation = h->items[i].incarnation;
+        ids[i]->counter = h->items[i].counter;
     }
     *out_count = (size_t)h->n;
     return ids;
@@ -648,14 +652,11 @@ static bool follow_loans(const struct router *r, const struct table_users *u, st
 /* Keeps those of `now` that were waited for in the round before. */
 static void keep_earlier(struct holders *now, const struct schema_wait *w)
 {
+    const struct holders earlier = {.items = w->holders, .n = w->nholders};
     int kept = 0;
     for (int i = 0; i < now->n; i++) {
-        for (int k = 0; k < w->nholders; k++) {
-            if (w->holders[k].incarnation == now->items[i].incarnation &&
-                w->holders[k].counter == now->items[i].counter) {
-                now->items[kept++] = now->items[i];
-                break;
-            }
+        if (has_holder(&earlier, now->items[i])) {
+            now->items[kept++] = now->items[i];
         }
     }
     now->n = kept;
