@@ -46,8 +46,8 @@ static bool names_column(struct analyzer *z, const Sherd__V1__TableDesc *t,
 {
     const Sherd__V1__ColumnDesc *c = t->columns[key->ordinal];
     for (int i = 0; i < target->n && !c->is_virtual; i++) {
-        if (target->ordinals[i] == c->ordinal) {
-            return equates_alike(target->equalities[i], key);
+        if (target->ordinals[i] == c->ordinal && equates_alike(target->equalities[i], key)) {
+            return true;
         }
     }
     if (!c->is_virtual || *st != NULL) {
@@ -98,6 +98,15 @@ static struct status *refuse_later(const Sherd__V1__TableDesc *t, const Sherd__V
                               t, NULL, ix->name);
 }
 
+/* Of two elements with the same ordinal. An index may have both `name` and (name COLLATE "C"). */
+static bool is_same_element(const struct expr *x, const struct expr *y)
+{
+    if (x != NULL && y != NULL) {
+        return expr_equal(x, y);
+    }
+    return (x == NULL || x->kind == EXPR_COLUMN) && (y == NULL || y->kind == EXPR_COLUMN);
+}
+
 static struct status *read_element(struct analyzer *z, const Sherd__V1__TableDesc *t,
                                    const PgQuery__IndexElem *el, struct target *io)
 {
@@ -122,7 +131,7 @@ static struct status *read_element(struct analyzer *z, const Sherd__V1__TableDes
         return status_sql(INVALID, "42703", "column \"%s\" does not exist", el->name);
     }
     for (int i = 0; i < io->n; i++) {
-        if (io->ordinals[i] == ordinal && (ordinal != UINT32_MAX || expr_equal(io->exprs[i], e))) {
+        if (io->ordinals[i] == ordinal && is_same_element(io->exprs[i], e)) {
             return NULL; /* named before */
         }
     }

@@ -48,6 +48,8 @@ def columns_hide_system_columns(s):
     gives(conn, "SET sherd.ctid_type = key; SELECT ctid FROM box", [(1,)])
     gives(conn, """CREATE TABLE once (p text); CREATE UNIQUE INDEX ON once ((p COLLATE "C"));
                    INSERT INTO once VALUES ('a'), ('a') ON CONFLICT ((p COLLATE "C")) DO NOTHING RETURNING p""", [("a",)])
+    gives(conn, """CREATE TABLE twice (p text); CREATE UNIQUE INDEX ON twice (p, (p COLLATE "C"));
+                   INSERT INTO twice VALUES ('a'), ('a') ON CONFLICT (p, (p), (p COLLATE "C")) DO NOTHING RETURNING p""", [("a",)])
     refused(conn, "ALTER TABLE box ADD sherd_rowid int", "42701")
 
 
