@@ -358,6 +358,7 @@ static void finish(struct fiber *f, struct conn *c)
     fiber_cancel_clear(f);
     (void)fiber_set_deadline(f, 0);
     if (c->farewell != NULL) {
+        query_before_farewell(c);
         conn_put_error(c, 'E', "FATAL", c->farewell);
         status_free(c->farewell);
     }

@@ -135,6 +135,8 @@ uint32_t spread_count(const struct pgwire *pg); /* of all loops */
 /* ---- query.c ---- */
 void query_init(struct conn *c); /* fills the sink */
 void query_message(struct fiber *f, struct conn *c, const struct message *m);
+/* No further message is read. A Sync that follows a commit still gets its answer. */
+void query_before_farewell(struct conn *c);
 /* m was too large and has been skipped. */
 void query_too_large(struct fiber *f, struct conn *c, const struct message *m);
 

@@ -855,7 +855,11 @@ static void extended(struct fiber *f, struct conn *c, const struct message *m)
         extended_failed(f, c, st);
     }
     c->holds_answers = st == NULL;
-    if (ends_after_commit(c) && input_has_sync_next(&c->in)) { /* No further message is read. */
+}
+
+void query_before_farewell(struct conn *c)
+{
+    if (ends_after_commit(c) && input_has_sync_next(&c->in)) {
         ready(c);
     }
 }

@@ -319,6 +319,13 @@ def client_that_does_not_read(world):
         watcher.rows(refill(["plain"]))
 
 
+def end_between_commit_and_sync(world):
+    """The session ends while it waits for the release of its locks, after COMMIT and before it has read the Sync."""
+    request = ["BEGIN ISOLATION LEVEL READ COMMITTED", "DELETE FROM hashed WHERE v >= 4", "COMMIT"]
+    for node in world.watchers:
+        Sweep(world, Case(["hashed"], request, way="extended", kind="terminate", node=node)).all_points(collections.Counter())
+
+
 def timeout_of_grpc_request(world):
     client = world.connect(Case([], way="grpc"))
     answer = client.execute(sql="INSERT INTO plain VALUES (50, 1, 'x') RETURNING pg_sleep(600)", timeout_ms=20)
@@ -340,6 +347,7 @@ def main():
         only_superusers(cluster)
         world = World(cluster)
         client_that_does_not_read(world)
+        end_between_commit_and_sync(world)
         timeout_of_grpc_request(world)
         while sum(tally.values()) < args.statements and number == (args.case or number) and (args.keep_going or not failures):
             sweep, wrong = Sweep(world, generate(random.Random(f"{args.seed} {number}"))), None
