@@ -12,7 +12,8 @@
 /* Two nodes that are up, with a bad link between them. */
 struct picture_cut {
     uint64_t low, high;
-    bool is_total; /* no detour works either */
+    bool is_broken; /* Otherwise it loses packets, or has recovered and keeps its detour a while. */
+    bool is_total;  /* no detour works either */
 };
 
 /* ---- the picture ---- */
@@ -60,14 +61,16 @@ void picture_set_links(struct picture *p, Sherd__V1__LinkStatus *const *links, s
         const Sherd__V1__LinkStatus *x = links[i];
         if (link_is_bad(x) && is_up(p, x->from_node) && is_up(p, x->to_node)) {
             p->cuts[bad] = cut_of(x->from_node, x->to_node);
-            p->cuts[bad++].is_total =
-                x->state == SHERD__V1__LINK_STATE__LINK_STATE_BROKEN && !x->is_reachable;
+            bool is_broken = x->state == SHERD__V1__LINK_STATE__LINK_STATE_BROKEN;
+            p->cuts[bad].is_broken = is_broken;
+            p->cuts[bad++].is_total = is_broken && !x->is_reachable;
         }
     }
     qsort(p->cuts, bad, sizeof(*p->cuts), compare_cuts);
     p->cut_count = 0;
     for (size_t i = 0; i < bad; i++) {
         if (p->cut_count > 0 && compare_cuts(&p->cuts[p->cut_count - 1], &p->cuts[i]) == 0) {
+            p->cuts[p->cut_count - 1].is_broken |= p->cuts[i].is_broken;
             p->cuts[p->cut_count - 1].is_total |= p->cuts[i].is_total;
         } else {
             p->cuts[p->cut_count++] = p->cuts[i];
@@ -301,8 +304,8 @@ static bool has_relay_without(const struct picture *p, const struct picture_cut 
 }
 
 /* A node that has no vote in the group matters only as a relay. */
-static char *link_obstacle(const struct picture *p, const struct picture_group *g, uint64_t without,
-                           bool is_concerned, struct arena *a)
+static struct obstacle link_obstacle(const struct picture *p, const struct picture_group *g,
+                                     uint64_t without, bool is_concerned, struct arena *a)
 {
     const struct picture_node *node = picture_node(p, without);
     for (size_t i = 0; i < g->count; i++) {
@@ -311,20 +314,22 @@ static char *link_obstacle(const struct picture *p, const struct picture_group *
             if (cut != NULL && remains(&g->voters[k], without) &&
                 (is_concerned || (node != NULL && can_relay(p, node, cut))) &&
                 (without == 0 || !has_relay_without(p, cut, without))) {
-                return link_flaw(g, cut, a);
+                return (struct obstacle){.text = link_flaw(g, cut, a),
+                                         .will_pass = !cut->is_broken};
             }
         }
     }
-    return NULL;
+    return (struct obstacle){0};
 }
 
 struct obstacle resilience_obstacle(const struct picture *p, const struct picture_group *g,
                                     uint64_t node_id, struct arena *a)
 {
     bool is_concerned = node_id == 0 || voter_position(g, node_id) < g->count;
-    char *link = p->cut_count > 0 ? link_obstacle(p, g, node_id, is_concerned, a) : NULL;
-    if (link != NULL || !is_concerned || g->count < 2) {
-        return (struct obstacle){.text = link};
+    struct obstacle link =
+        p->cut_count > 0 ? link_obstacle(p, g, node_id, is_concerned, a) : (struct obstacle){0};
+    if (link.text != NULL || !is_concerned || g->count < 2) {
+        return link;
     }
     size_t remaining = 0;
     uint64_t excused = 0;

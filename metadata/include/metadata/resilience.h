@@ -60,7 +60,7 @@ char *resilience_flaw(const struct picture *p, const struct picture_group *g, st
 
 struct obstacle {
     char *text;     /* NULL: there is none */
-    bool will_pass; /* an election, or a replica that catches up */
+    bool will_pass; /* an election, a replica that catches up, or a bad link that answers */
 };
 /* What keeps the voters that remain without the node from being connected and caught up. With node 0,
  * all remain. A group of one voter never has an obstacle, since no waiting would remove it. */

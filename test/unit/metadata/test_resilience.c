@@ -149,6 +149,30 @@ static void a_detour_fails_with_its_relay(void **state)
     assert_int_equal(failures(w), 0);
 }
 
+static bool obstacle_will_pass(struct world *w)
+{
+    struct picture_group g = group_of(w);
+    struct obstacle found = resilience_obstacle(&w->picture, &g, 0, w->arena);
+    assert_non_null(found.text);
+    return found.will_pass;
+}
+
+static void a_link_that_answers_is_waited_for(void **state)
+{
+    (void)state;
+    SCOPED_ARENA(a);
+    struct world *w = world_of(a, 3, 3);
+    Sherd__V1__LinkStatus *x = cut(w, 3, 2, GRPC);
+    x->is_detoured = true;
+    assert_false(obstacle_will_pass(w));
+    x->state = STATE(LOSSY);
+    assert_true(obstacle_will_pass(w));
+    x->state = STATE(GOOD);
+    assert_true(obstacle_will_pass(w));
+    cut(w, 2, 3, RAFT);
+    assert_false(obstacle_will_pass(w));
+}
+
 static void only_a_total_cut_stops_a_group(void **state)
 {
     (void)state;
@@ -209,6 +233,7 @@ int main(void)
         cmocka_unit_test(dead_lagging_and_learning_replicas_do_not_count),
         cmocka_unit_test(drained_nodes_do_not_remain),
         cmocka_unit_test(a_detour_fails_with_its_relay),
+        cmocka_unit_test(a_link_that_answers_is_waited_for),
         cmocka_unit_test(only_a_total_cut_stops_a_group),
         cmocka_unit_test(the_cause_follows_from_ports_and_directions),
         cmocka_unit_test(a_dead_node_is_no_broken_link),
