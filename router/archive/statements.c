@@ -374,6 +374,7 @@ static struct status *see_end(struct fiber *f, struct session *s, struct active_
         archive_notice(s, "%s as of %s (%" PRIu64 ")", what, archive_time(a, moment), moment);
     } else if (goes_on && !has_failed) {
         archive_notice(s, "the job continues; SELECT sherd_cancel_job(%" PRIu64 ") cancels it", id);
+        return job_left_running(id, st);
     }
     return st;
 }

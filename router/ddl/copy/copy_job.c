@@ -6,6 +6,8 @@
 #include "base/buggify.h"
 #include "metadata/timestamps.h"
 
+#include <inttypes.h>
+
 struct records jobs_list(struct router *r, struct arena *a)
 {
     return records_list(r, a, KEY_JOB, &sherd__v1__archive_job__descriptor);
@@ -23,6 +25,16 @@ struct status *job_new(struct ddl *d, const char *what, const char *url,
 }
 
 /* The job is held before its record can be seen, or the registry would adopt it. */
+struct status *job_left_running(uint64_t id, struct status *cause)
+{
+    struct status *st =
+        status_new(UNKNOWN_OUTCOME, "the statement has ended before job %" PRIu64, id);
+    st = status_detail(st, "The cause was: %s.", cause->message);
+    status_free(cause);
+    return status_hint(st,
+                       "It may have finished or may still be running; see pg_catalog.sherd_jobs.");
+}
+
 struct status *job_create(struct ddl *d, Sherd__V1__ArchiveJob *record, struct active_job **out)
 {
     struct active_job *job = registry_hold(d->router, JOB_COPY, record->id);

@@ -22,6 +22,8 @@ struct status *job_new(struct ddl *d, const char *what, const char *url,
 /* Commits the change with the record in it. The caller must start the job and drop its reference. */
 struct status *job_create(struct ddl *d, Sherd__V1__ArchiveJob *record,
                           struct active_job **out) STATUS_MUST_CHECK;
+/* The error of a statement that has ended while its job may still take effect. Takes the cause. */
+struct status *job_left_running(uint64_t id, struct status *cause) STATUS_MUST_CHECK;
 /* Returns CONFLICT once the job is gone, so that the statement starts over. */
 struct status *job_await_end(struct ddl *d, uint64_t id) STATUS_MUST_CHECK;
 /* Takes st, and keeps it unless there is an earlier error. */

@@ -155,10 +155,7 @@ static struct status *see_end(struct ddl *d, struct active_job *job)
         goes_on = status_consume(registry_cancel(d->f, d->router, id, &is_found)) || !is_found;
     }
     if (st != NULL && goes_on) {
-        status_free(st);
-        return status_hint(
-            status_new(UNKNOWN_OUTCOME, "the statement has ended before job %" PRIu64, id),
-            "It may have finished or may still be running; see pg_catalog.sherd_jobs.");
+        return job_left_running(id, st);
     }
     if (st != NULL && strcmp(st->sqlstate, MOVE_OVERTAKEN) == 0) {
         ddl_notice(d, "%s; beginning anew", st->message);

@@ -102,8 +102,11 @@ struct status *database_copy(struct ddl *d, const Sherd__V1__DatabaseDesc *from,
         env_notice(&d->x->env, status_copy(job->notices.v[i]), notice_severity(job->notices.v[i]));
     }
     registry_unref(job);
-    if (st != NULL) { /* unlike a restore, it ends with its statement */
-        status_free(registry_cancel(d->f, d->router, record->id, &is_found));
+    if (st == NULL) {
+        return NULL;
     }
-    return st;
+    /* Unlike a restore, it ends with its statement. */
+    bool goes_on =
+        status_consume(registry_cancel(d->f, d->router, record->id, &is_found)) || !is_found;
+    return is_running && goes_on ? job_left_running(record->id, st) : st;
 }

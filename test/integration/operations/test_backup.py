@@ -348,7 +348,7 @@ def crashes(_):
             refused(conn, f"BACKUP CLUSTER TO 'file://{ROOT}/{outside}'", "42501", "backup.directories")
         query(conn, "CREATE TABLE wide (id int PRIMARY KEY, v text); INSERT INTO wide SELECT generate_series(1, 3000), repeat('x', 1000)")
         query(conn, "SET statement_timeout = 1000")
-        refused(conn, f"BACKUP TABLE wide TO {url} WITH (rate_mb = 1)", "57014")
+        refused(conn, f"BACKUP TABLE wide TO {url} WITH (rate_mb = 1)", "08007", "has ended before job")
         query(conn, "RESET statement_timeout")
         query(conn, "SELECT sherd_cancel_job(job_id) FROM sherd_jobs WHERE kind = 'backup'")
         await_that(lambda: not query(conn, JOBS), "the job ends")
