@@ -940,6 +940,7 @@ static void settings(struct explain *x, struct explain_item *query)
 {
     static const char *const defaults[][2] = {{"enable_seqscan", "on"},
                                               {"search_path", "\"$user\", public"},
+                                              {"sherd.disable", ""},
                                               {"sherd.fast_writes", "on"},
                                               {"sherd.inline_functions", "on"},
                                               {"sherd.row_batches", "on"},

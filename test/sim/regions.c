@@ -345,7 +345,7 @@ static void count_inserts(struct fiber *f, struct client *c, const void *arg)
     int given = slowest_insert(f, c, NULL, 300);
     int rare = slowest_insert(f, c, "DEFAULT", 3000);
     int frequent = slowest_insert(f, c, "DEFAULT", 0);
-    sql_must(f, c, NULL, "SET sherd.sequence_prefetch = off");
+    sql_must(f, c, NULL, "SET sherd.disable = sequence_prefetch");
     int without = slowest_insert(f, c, "DEFAULT", 3000);
     printf("an insert takes %d round trips with its key, and with a serial key %d (rarely), "
            "%d (often), %d (no prefetch)\n",

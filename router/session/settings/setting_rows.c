@@ -277,6 +277,7 @@ static const struct setting_def defs[] = {
     MEMORY("sherd.check_rate", "32MB", "kB", 0, WORKS("integration/operations/test_check.py")),
     INT("sherd.cpu_weight", "100", 1, 1000, WORKS("integration/operations/test_tenants.py")),
     ENUM("sherd.ctid_type", "tid", "tid|key", WORKS("integration/queries/test_row_addresses.py")),
+    OTHER("sherd.disable", "", SETTING_SWITCHES, WORKS("integration/queries/test_switches.py")),
     BOOL("sherd.fast_writes", "on", WORKS("integration/queries/test_switches.py")),
     ENUM("sherd.force_interrupt", "off",
          "off|cancel|timeout|memory|terminate|forwarded_cancel|forwarded_timeout|forwarded_memory",
@@ -857,6 +858,7 @@ struct status *setting_check(const struct setting_def *d, const char *name, cons
     switch (d->kind) {
     case SETTING_TEXT:
     case SETTING_NAMES:
+    case SETTING_SWITCHES:
         break;
     case SETTING_BOOL:
         b = parse_bool(value);

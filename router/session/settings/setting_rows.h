@@ -29,6 +29,7 @@ enum setting_kind {
     SETTING_ISOLATION,
     SETTING_PAST,
     SETTING_ROLE,
+    SETTING_SWITCHES,
 };
 
 struct setting_def {

@@ -2,6 +2,7 @@
 #include "setting_warnings.h"
 
 #include "setting_rows.h"
+#include "switches.h"
 
 #include "analyze/analyze.h"
 #include "session/session_internal.h"
@@ -84,6 +85,9 @@ void setting_warn(struct session *s, const char *name, const char *value, enum s
     struct status *st = d != NULL ? of_known(d, value, scope) : of_unknown(name);
     if (st != NULL) {
         session_notice(s, st, "WARNING");
+    }
+    if (d != NULL && d->kind == SETTING_SWITCHES) {
+        switches_warn(s, value);
     }
 }
 

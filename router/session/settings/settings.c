@@ -10,6 +10,7 @@
 #include "session/forward/guest.h"
 #include "setting_rows.h"
 #include "setting_warnings.h"
+#include "switches.h"
 
 #include "base/audit.h"
 #include "base/check.h"
@@ -42,8 +43,13 @@ bool setting_needs_superuser(const char *name)
            strcasecmp(name, "log_min_duration_statement") == 0;
 }
 
-static struct status *may_set(struct session *s, const char *name)
+/* `was` is the value that this one replaces; NULL stands for the session's. */
+static struct status *may_set(struct session *s, const char *name, const char *value,
+                              const char *was)
 {
+    if (strcasecmp(name, DISABLE_SETTING) == 0 && !identity_is_super(s)) {
+        return switches_check_unprivileged(value, was != NULL ? was : session_setting(s, name));
+    }
     return !setting_needs_superuser(name) || identity_is_super(s)
                ? NULL
                : status_new(DENIED, "permission denied to set parameter \"%s\"", name);
@@ -256,6 +262,7 @@ const struct session_values *settings_values(struct session *s)
     if (!v->is_known) {
         const char *logged = session_setting(s, "log_statement");
         bool logs_slow = session_setting(s, "log_min_duration_statement")[0] != '-';
+        struct switches sw = switches_of(s);
         const char *reserve = session_setting(s, "sherd.reserve_reads");
         const char *moves = session_setting(s, "sherd.move_session");
         const char *forwards = session_setting(s, "sherd.forward_calls");
@@ -264,35 +271,35 @@ const struct session_values *settings_values(struct session *s)
         read_encoding(s);
         *v = (struct session_values){
             .is_known = true,
-            .auto_retry = is_on(s, "sherd.auto_retry"),
+            .auto_retry = !sw.is_off[SWITCH_AUTO_RETRY],
             .force_interrupt = strcmp(session_setting(s, "sherd.force_interrupt"), "off") != 0,
             .force_retry = is_on(s, "sherd.force_retry"),
             .force_replay = is_on(s, "sherd.force_replay"),
-            .avoids_kept_blocks = !is_on(s, "sherd.sequence_prefetch"),
-            .avoids_overload_control = !is_on(s, "sherd.overload_control"),
-            .avoids_leases = !is_on(s, "sherd.read_leases"),
-            .avoids_lock_trust = !is_on(s, "sherd.partial_refresh"),
-            .avoids_riding = !is_on(s, "sherd.lazy_finalize"),
-            .forwarding = session_is_guest(s) || strcmp(forwards, "off") == 0 ? FORWARD_OFF
-                          : strcmp(forwards, "auto") == 0                     ? FORWARD_AUTO
-                                                                              : FORWARD_ALWAYS,
-            .mobility = strcmp(moves, "auto") == 0  ? MOBILITY_AUTO
-                        : strcmp(moves, "off") == 0 ? MOBILITY_OFF
-                                                    : MOBILITY_ALWAYS,
-            .reserve_reads = strcmp(reserve, "auto") == 0 ? RESERVE_AUTO
-                             : strcmp(reserve, "on") == 0 ? RESERVE_ON
-                                                          : RESERVE_OFF,
+            .avoids_kept_blocks = sw.is_off[SWITCH_SEQUENCE_PREFETCH],
+            .avoids_overload_control = sw.is_off[SWITCH_OVERLOAD_CONTROL],
+            .avoids_leases = sw.is_off[SWITCH_READ_LEASES],
+            .avoids_lock_trust = sw.is_off[SWITCH_PARTIAL_REFRESH],
+            .avoids_riding = sw.is_off[SWITCH_LAZY_FINALIZE],
+            .forwarding = session_is_guest(s) || sw.is_off[SWITCH_FORWARD_CALLS] ? FORWARD_OFF
+                          : strcmp(forwards, "auto") == 0                        ? FORWARD_AUTO
+                                                                                 : FORWARD_ALWAYS,
+            .mobility = sw.is_off[SWITCH_MOVE_SESSION] ? MOBILITY_OFF
+                        : strcmp(moves, "auto") == 0   ? MOBILITY_AUTO
+                                                       : MOBILITY_ALWAYS,
+            .reserve_reads = sw.is_off[SWITCH_RESERVE_READS] ? RESERVE_OFF
+                             : strcmp(reserve, "auto") == 0  ? RESERVE_AUTO
+                                                             : RESERVE_ON,
             .is_replica = strcmp(session_setting(s, "session_replication_role"), "replica") == 0,
             .avoids_scans = !is_on(s, "enable_seqscan"),
-            .avoids_inlining = !is_on(s, "sherd.inline_functions"),
-            .avoids_pushdown = !is_on(s, "sherd.pushdown"),
-            .avoids_indexes = !is_on(s, "sherd.use_indexes"),
-            .avoids_batches = !is_on(s, "sherd.row_batches"),
-            .avoids_plan_cache = !is_on(s, "sherd.plan_cache"),
-            .avoids_catalog_shortcuts = !is_on(s, "sherd.catalog_shortcuts"),
+            .avoids_inlining = sw.is_off[SWITCH_INLINE_FUNCTIONS],
+            .avoids_pushdown = sw.is_off[SWITCH_PUSHDOWN],
+            .avoids_indexes = sw.is_off[SWITCH_USE_INDEXES],
+            .avoids_batches = sw.is_off[SWITCH_ROW_BATCHES],
+            .avoids_plan_cache = sw.is_off[SWITCH_PLAN_CACHE],
+            .avoids_catalog_shortcuts = sw.is_off[SWITCH_CATALOG_SHORTCUTS],
             .is_ctid_key = strcmp(session_setting(s, "sherd.ctid_type"), "key") == 0,
             .is_postgres_17 = strcmp(session_setting(s, "sherd.postgres_version"), "17") == 0,
-            .plain_writes = !is_on(s, "sherd.fast_writes"),
+            .plain_writes = sw.is_off[SWITCH_FAST_WRITES],
             .is_past = session_setting(s, "sherd.as_of")[0] != '\0',
             .staleness_ms = settings_ms(s, "sherd.read_staleness"),
             .notices = notices_of(session_setting(s, "client_min_messages")),
@@ -534,7 +541,7 @@ static struct status *set_value(struct session *s, const char *name, const char 
                 : NULL);
     }
     TRY(value != NULL ? refuse_limit(name) : NULL);
-    TRY(value != NULL ? may_set(s, name) : NULL);
+    TRY(value != NULL ? may_set(s, name, value, NULL) : NULL);
     char *checked = NULL;
     if (value != NULL && d != NULL) {
         TRY(setting_check(d, name, value, session_setting(s, name), &checked));
@@ -658,7 +665,7 @@ struct status *settings_push(struct session *s, struct arena *a, const char *set
     char *checked = NULL;
     TRY(session_setting(s, name) == NULL ? guest_decline(s) : NULL);
     TRY(refuse_limit(name));
-    TRY(may_set(s, name));
+    TRY(may_set(s, name, value, NULL));
     if (d != NULL) {
         TRY(d->kind == SETTING_ROLE ? identity_may_become(s, d->name, value) : NULL);
         TRY(setting_check(d, name, value, session_setting(s, name), &checked));
@@ -773,7 +780,8 @@ static struct status *args_text(const PgQuery__VariableSetStmt *x, struct buf *o
 {
     const struct setting_def *d = setting_find(x->name);
     bool is_names = d != NULL && d->kind == SETTING_NAMES;
-    if (x->n_args > 1 && !is_names && (d == NULL || d->kind != SETTING_DATESTYLE)) {
+    bool is_list = d != NULL && (d->kind == SETTING_DATESTYLE || d->kind == SETTING_SWITCHES);
+    if (x->n_args > 1 && !is_names && !is_list) {
         return status_sql(INVALID, "22023", "SET %s takes only one argument", x->name);
     }
     for (size_t i = 0; i < x->n_args; i++) {
@@ -822,7 +830,7 @@ struct status *settings_assignment(struct session *s, const void *set, enum sett
     if (x->kind == PG_QUERY__VARIABLE_SET_KIND__VAR_RESET_ALL) {
         return NULL;
     }
-    TRY(d == NULL ? check_name(x->name) : may_set(s, d->name));
+    TRY(d == NULL ? check_name(x->name) : may_set(s, d->name, d->value, NULL));
     const char *value = session_setting(s, x->name), *now = value;
     if (x->kind == PG_QUERY__VARIABLE_SET_KIND__VAR_SET_VALUE) {
         struct buf text = {0};
@@ -839,7 +847,7 @@ struct status *settings_assignment(struct session *s, const void *set, enum sett
                       : NULL);
     const char *normal = checked != NULL ? arena_strdup(a, checked) : value;
     mem_free(checked);
-    TRY(may_set(s, x->name));
+    TRY(may_set(s, x->name, value, ""));
     TRY(d != NULL && d->kind == SETTING_ROLE ? identity_may_become(s, d->name, value) : NULL);
     setting_warn(s, x->name, normal, scope);
     *out = arena_printf(a, "%s=%s", d != NULL ? d->name : x->name, value);

@@ -58,8 +58,8 @@ class Nodes:
 
 def same_results(c):
     on, off = c.cluster.connect(c.far), c.cluster.connect(c.far)
-    query(off, "SET sherd.read_leases = off")
-    for table in ("rate", "plain"):
+    for table, setting in ("rate", "sherd.read_leases = off"), ("plain", "sherd.disable = read_leases"):
+        query(off, f"RESET ALL; SET {setting}")
         for sql in ("SELECT * FROM {} ORDER BY id", "SELECT * FROM {} WHERE name = 'r77'",
                     "SELECT n, count(*) FROM {} GROUP BY 1 ORDER BY 1",
                     "SELECT id FROM {} ORDER BY name DESC LIMIT 5 OFFSET 200", "SELECT * FROM {} WHERE id = 0",

@@ -59,7 +59,7 @@ def statements_with_a_timeout_end_or_are_refused(server, admin):
     result, = query(admin, REPORT)[0]
     timeout_ms = 30000 * time_alone(admin)
     while True:  # The machine may be faster by now, and the flood no overload.
-        with sessions(server, f"statement_timeout = {round(timeout_ms)}; SET sherd.overload_control = off") as clients:
+        with sessions(server, f"statement_timeout = {round(timeout_ms)}; SET sherd.disable = overload_control") as clients:
             without = flood(clients, 4)
         if without[result] < CLIENTS // 10:
             break

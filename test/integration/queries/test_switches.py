@@ -2,16 +2,18 @@
 """Each switch of switches.py has its effect, and none without it. test/differential shows that the results stay the same."""
 import contextlib
 import os
+import subprocess
 import sys
 
 import switches
 from cluster import Cluster
 from server import expect, metric, run_cases
-from wire import Wire
+from wire import Wire, fields
 
 SCHEMA = """CREATE TABLE t (id int PRIMARY KEY, k int, w text); CREATE INDEX ON t (k);
             INSERT INTO t SELECT g, g % 50, g FROM generate_series(1, 200) g;
             CREATE FUNCTION next(a int) RETURNS int IMMUTABLE RETURN a + 1"""
+FAILS_IN_A_BATCH = "SELECT * FROM generate_series(1, 5) g WHERE 6 / (3 - g) > 0 LIMIT 1"
 
 
 def plan(wire, sql):
@@ -52,7 +54,7 @@ def inline_functions(wire):
 
 def row_batches(wire):
     """A batch computes the third row, which nobody needs."""
-    return b"E" not in dict(wire.query("SELECT * FROM generate_series(1, 5) g WHERE 6 / (3 - g) > 0 LIMIT 1"))
+    return b"E" not in dict(wire.query(FAILS_IN_A_BATCH))
 
 
 def fast_writes(wire):
@@ -101,8 +103,8 @@ def session(port, **settings):
     return contextlib.closing(wire)
 
 
-def check(port, name):
-    is_in_effect, (statement,) = globals()[name], switches.statements(name)
+def check(port, name, setting, value):
+    is_in_effect, statement = globals()[name], f"SET sherd.{setting} = {value}"
     with session(port) as wire:
         expect(not is_in_effect(wire), "it is in effect by default")
         wire.rows(statement)
@@ -115,8 +117,75 @@ def check(port, name):
                 has_effect = is_in_effect(later)
             wire.rows(f"ALTER {owner} RESET ALL")
             expect(has_effect, f"ALTER {owner} has no effect")
-    with session(port, options=f"-c sherd.{name}={switches.SWITCHES[name]}") as wire:
+    with session(port, options=f"-c sherd.{setting}={value}") as wire:
         expect(is_in_effect(wire), "the connection's option has no effect")
+
+
+def check_both_ways(port, name):
+    check(port, name, name, switches.SWITCHES[name])
+    if switches.SWITCHES[name] == "off":
+        check(port, name, "disable", f"read_leases,{name}")
+
+
+def messages(wire, sql, kind):
+    return [" ".join(fields(body).get(part, "") for part in "CMDH") for found, body in wire.query(sql) if found == kind]
+
+
+def list_and_settings(port):
+    """A shortcut is off if the list or its own setting says so."""
+    with session(port) as wire:
+        wire.rows("SET sherd.disable = ' PushDown ,move_session,'; SET sherd.pushdown = on; SET sherd.move_session = always")
+        expect(pushdown(wire) and not move_session(wire) and not use_indexes(wire), "a setting overrides the list")
+        expect("sherd.disable = " in str(wire.rows("EXPLAIN (SETTINGS) SELECT")), "EXPLAIN does not show the list")
+        wire.rows("SET sherd.disable = ''; SET sherd.use_indexes = off")
+        expect(use_indexes(wire) and not pushdown(wire), "the list overrides a setting")
+
+
+def list_in_transactions(port):
+    with session(port, options="-c sherd.force_replay=on") as wire:
+        wire.rows("""CREATE FUNCTION explained() RETURNS SETOF text LANGUAGE plpgsql SET sherd.disable = pushdown, use_indexes
+                     AS $$ BEGIN RETURN QUERY EXECUTE 'EXPLAIN SELECT * FROM t WHERE k = 3'; END $$""")
+        expect("Full Scan" in str(wire.rows("SELECT explained()")) and not use_indexes(wire), "a function's list has another extent")
+        replays = growth(wire, "sherd_txn_replays_total", "BEGIN", "UPDATE t SET w = w WHERE id = 1",
+                         "SET LOCAL sherd.disable = row_batches", FAILS_IN_A_BATCH, "SET LOCAL sherd.disable = ''",
+                         "SELECT count(*) FROM t", "COMMIT")
+        expect(replays >= 2, f"{replays} replays")
+        wire.rows("BEGIN; SET LOCAL sherd.disable = auto_retry")
+        replays = growth(wire, "sherd_txn_replays_total", "UPDATE t SET w = w WHERE id = 1", "SELECT count(*) FROM t", "COMMIT")
+        expect(replays == 0, f"{replays} replays without auto_retry")
+        expect(force_replay(wire), "SET LOCAL outlasts its transaction")
+
+
+def misspelt_names(port):
+    with session(port) as wire:
+        for way in "ALTER ROLE sherd SET", "SET":
+            said = messages(wire, f"{way} sherd.disable = 'plan_cash, pushdown, {'é' * 40}'", b"N")
+            expect(len(said) == 2 and '"plan_cash"' in said[0] and 'meant "plan_cache"' in said[0], str(said))
+            expect(f'"{"é" * 31}"' in said[1], f"a long name is not cut between two characters: {said}")
+        wire.rows("ALTER ROLE sherd RESET ALL")
+        expect(pushdown(wire) and not plan_cache(wire), "the other names do not apply")
+
+
+def list_needs_the_same_rights(port):
+    def is_denied(wire, sql):
+        return any(text.startswith("42501") and "overload_control" in text for text in messages(wire, sql, b"E"))
+
+    with session(port) as admin:
+        admin.rows("CREATE ROLE plain LOGIN; CREATE FUNCTION unlimited() RETURNS int SET sherd.disable = overload_control RETURN 1")
+        with contextlib.closing(Wire(port, user="plain")) as wire:
+            for sql in ("SET sherd.disable = pushdown, overload_control", "SELECT set_config('Sherd.Disable', 'OVERLOAD_CONTROL', true)",
+                        "ALTER ROLE plain SET sherd.disable = overload_control", "SELECT unlimited()"):
+                expect(is_denied(wire, sql), f"{sql} is allowed")
+            wire.rows("SET sherd.disable = pushdown; ALTER ROLE plain SET sherd.disable = pushdown")
+        admin.rows("ALTER ROLE plain SET sherd.disable = overload_control")
+        with contextlib.closing(Wire(port, user="plain")) as wire:
+            for sql in "SET sherd.disable = ''", "ALTER ROLE plain RESET sherd.disable":
+                expect(is_denied(wire, sql), f"{sql} is allowed")
+            wire.rows("SET sherd.disable = overload_control, pushdown")
+        admin.rows("ALTER ROLE plain RESET ALL")
+    login = subprocess.run(["psql", "-X", f"postgresql://plain@127.0.0.1:{port}/sherd", "-c", "SELECT"], capture_output=True, text=True,
+                           env={**os.environ, "PGOPTIONS": "-c sherd.disable=overload_control"}, check=False)
+    expect("permission denied to set parameter" in login.stderr, f"a connection's option is allowed: {login.stderr}")
 
 
 def beside_schema_change(port):
@@ -142,6 +211,9 @@ def whole_cluster(port):
     switches.apply(port, "pushdown+use_indexes")
     with session(port) as wire:
         expect(pushdown(wire) and use_indexes(wire), "switches.apply() has no effect")
+        wire.rows("ALTER SYSTEM SET sherd.disable = row_batches, inline_functions")
+    with session(port) as wire:
+        expect(row_batches(wire) and inline_functions(wire), "the cluster's list has no effect")
 
 
 if __name__ == "__main__":
@@ -150,7 +222,7 @@ if __name__ == "__main__":
         with contextlib.closing(Wire(c.port, timeout=120)) as first:
             first.rows(SCHEMA)
             first.rows("ANALYZE t")
-        sys.exit(run_cases([*((name, lambda name=name: check(c.port, name)) for name in switches.SWITCHES),
-                            ("beside_schema_change", lambda: beside_schema_change(c.port)),
-                            ("same_outcomes", lambda: same_outcomes(c.port)),
-                            ("whole_cluster", lambda: whole_cluster(c.port))]))
+        cases = (list_and_settings, list_in_transactions, misspelt_names, list_needs_the_same_rights, beside_schema_change, same_outcomes,
+                 whole_cluster)
+        sys.exit(run_cases([*((name, lambda name=name: check_both_ways(c.port, name)) for name in switches.SWITCHES),
+                            *((case.__name__, lambda case=case: case(c.port)) for case in cases)]))

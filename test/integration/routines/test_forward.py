@@ -7,7 +7,7 @@ import threading
 import urllib.request
 
 from cluster import Cluster
-from server import await_that, expect, run_cases
+from server import await_that, expect, metric, run_cases
 from wire import Wire, fields
 
 SCHEMA = """
@@ -42,6 +42,7 @@ PORTABLE = [
     ["UPDATE apart SET v = v + 1; CALL add(1); SELECT sum(v) FROM apart"], ["CALL add(1); SELECT 1 / 0; CALL add(2)"],
     ["BEGIN ISOLATION LEVEL READ COMMITTED; CALL add(1); SHOW transaction_isolation; COMMIT", "BEGIN; CALL add(2); COMMIT"],
     ["SET TimeZone = 'Asia/Tokyo'", "SET DateStyle = 'German'", "SELECT ask($$SELECT '2001-02-03 04:05+00'::timestamptz::text$$)"],
+    ["SET sherd.disable = row_batches", "SELECT ask('SELECT g::text FROM generate_series(1, 5) g WHERE 6 / (3 - g) > 0 LIMIT 1')"],
     ["SELECT setseed(0.5)", "SELECT ask('SELECT random()::text')", "SELECT random()"],
     ["SET app.id = 2", "SET ROLE clerk", "CALL bump(1)", "CALL bump(2)", "CALL add(1)", "RESET ROLE"],
     ["SET app.id = 1", "SELECT run($$SET LOCAL app.id = 5$$)"], ["SET default_transaction_read_only = on", "CALL bump(1)", "RESET ALL"],
@@ -58,6 +59,7 @@ DECLINED = [
     ["SET LOCAL bytea_output = escape; CALL add(1); SELECT 'ab'::bytea"], ["SET LOCAL extra_float_digits = -12; SELECT ARRAY[pi()]"],
     ["SELECT set_config('search_path', 'public', true), tableoid::regclass FROM t"],
     ["SET statement_timeout = '1min'", "SET LOCAL statement_timeout = 0; CALL add(1)"], ["SET LOCAL sherd.auto_retry = off; CALL add(1)"],
+    ["SET LOCAL sherd.disable = auto_retry; CALL add(1)"],
     ["SET LOCAL log_statement = 'all'; CALL add(1)"], ["SET LOCAL transaction_timeout = '1min'; CALL add(1)"]]
 
 
@@ -103,6 +105,12 @@ def same_answers(cluster, far):
     for script in PORTABLE[:6]:
         compare(cluster, far, lambda wire, script=script: [m for sql in script for m in wire.extended(sql)], script,
                 ("one_round_trip", "committed_here"))
+
+    with contextlib.closing(session(cluster, far, "always")) as wire:
+        wire.rows("SET sherd.disable = forward_calls")
+        before = metric(cluster.sql_port(far) + 3, "sherd_forwarded_transactions_total")
+        wire.rows("CALL bump(1)")
+        expect(metric(cluster.sql_port(far) + 3, "sherd_forwarded_transactions_total") == before, "sherd.disable has no effect")
 
     script = ["SET client_encoding = LATIN1", "CALL add(1); SELECT chr(8364)"]  # The conversion fails, so nothing may be committed.
     here, there = (answers(cluster, far, mode, lambda wire: [m for sql in script for m in wire.query(sql)]) for mode in ("off", "always"))

@@ -12,7 +12,7 @@ from server import await_that, expect, metric, run_cases
 
 CLIENTS, ROUNDS = 4, 60
 TABLES = ("account", "teller", "branch")
-SWITCHES = ("sherd.partial_refresh", "sherd.lazy_finalize")
+SWITCHES = ("sherd.partial_refresh = off", "sherd.lazy_finalize = off")
 
 
 def make_tables(conn):
@@ -37,8 +37,8 @@ def transfer(conn, client, amount):
 
 def session(cluster, switched_off=()):
     conn = cluster.connect()
-    for name in switched_off:
-        query(conn, f"SET {name} = off")
+    for setting in switched_off:
+        query(conn, f"SET {setting}")
     return conn
 
 
@@ -62,7 +62,7 @@ def same_results(cluster):
 def refresh_is_partial(cluster):
     """With the switch on, the branch's shard refreshes by itself, and the statement does not run again."""
     other, retries = cluster.connect(), {}
-    for switched_off in (), SWITCHES[:1]:
+    for switched_off in (), SWITCHES[:1], ("sherd.disable = partial_refresh",):
         conn = session(cluster, switched_off)
         query(conn, "SET sherd.reserve_reads = off; BEGIN; UPDATE account SET n = n + 1 WHERE id = 1")
         (before,), = query(other, "UPDATE branch SET n = n + 1 WHERE id = 0 RETURNING n")
@@ -70,7 +70,7 @@ def refresh_is_partial(cluster):
         expect(query(conn, "UPDATE branch SET n = n + 1 WHERE id = 0 RETURNING n") == [(before + 1,)], "an update is lost")
         query(conn, "COMMIT")
         retries[switched_off] = metric(cluster.port + 3, "sherd_txn_retries_total") - count
-    expect(list(retries.values()) == [0, 1], retries)
+    expect(list(retries.values()) == [0, 1, 1], retries)
 
 
 def finalize_rides(cluster):
@@ -85,8 +85,8 @@ def finalize_rides(cluster):
         query(conn, "DELETE FROM account WHERE id > 100; DELETE FROM teller WHERE id > 100")
         return count
 
-    counts = []
-    await_that(lambda: counts.append((syncs(()), syncs(SWITCHES[1:]))) or counts[-1][0] < counts[-1][1], "fewer syncs", 120)
+    counts, listed = [], ["sherd.disable = lazy_finalize"]
+    await_that(lambda: counts.append((syncs(()), syncs(listed))) or counts[-1][0] < counts[-1][1], "fewer syncs", 120)
     return f"{counts[-1][0]:.0f} syncs instead of {counts[-1][1]:.0f}"
 
 

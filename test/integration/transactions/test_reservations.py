@@ -54,7 +54,7 @@ def first_transaction(c):
                                     "BEGIN READ ONLY; SELECT n FROM fresh; COMMIT",
                                     "BEGIN ISOLATION LEVEL SERIALIZABLE; SELECT n FROM fresh; COMMIT")):
         expect(not waits(c, one, [f"SELECT n AS c{number} FROM fresh WHERE id = 1"], two, other), f"{other} has waited")
-    for setting in ("sherd.reserve_reads = off", "default_transaction_isolation = serializable"):
+    for setting in ("sherd.reserve_reads = off", "sherd.disable = reserve_reads", "default_transaction_isolation = serializable"):
         query(one, f"RESET ALL; SET {setting}")
         expect(not waits(c, one, ["SELECT id FROM fresh WHERE id = 1"], two, "UPDATE fresh SET n = 3"), f"a wait with {setting}")
 
