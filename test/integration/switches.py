@@ -1,5 +1,6 @@
 """The switches: settings that force one of sherd's mechanisms on or off, and must not change any result (docs/internals/quality.md).
 
+Those whose value here is "off" are also names in sherd.disable, as every new switch is (router/session/settings/switches.h).
 With SHERD_SWITCHES=NAME[+NAME...] in the environment, every Cluster of a test runs under these switches.
 """
 import argparse

@@ -1,0 +1,445 @@
+#!/usr/bin/python3
+"""What each shortcut gains against its switch, on the load that it was built for. Run it on a quiet machine.
+
+    SHERD_BIN=build/release/bin test/bench/shortcuts.py [--rounds 11] [NAME...]
+
+Each round runs a load with the shortcut and without it, in alternating order. The gain is the median ratio of the two rates, followed by
+the lowest and the highest. A *sign*, mostly a metric for each transaction, shows that the shortcut was in use. If a round lacks it, the
+table says so and the exit status is 1.
+"""
+import argparse
+import asyncio
+import contextlib
+import dataclasses
+import functools
+import itertools
+import os
+import pathlib
+import statistics
+import sys
+import tempfile
+import time
+from collections.abc import Callable, Iterator
+from unittest import mock
+
+import overload
+import size
+from size_rig import SherdNode, run_clients
+from systems import Sherd, await_quiet, in_turn, run, spread_text
+
+from cluster import BIN, query
+from nodes.test_regions import RegionalNodes
+from nodes.test_rescue import Nodes
+from queries import test_switches
+from server import await_that, metric
+from wire import Wire
+
+ROWS = 100_000
+PLACES = ("at the leader", "at another node")
+KEY = f"\\set id random(1, {ROWS})\n"
+READ = KEY + "SELECT v FROM {} WHERE id = :id;"
+TABLES = f"""CREATE TABLE item (id int PRIMARY KEY, k int, v int, at timestamptz, doc jsonb); CREATE INDEX ON item (k);
+    INSERT INTO item SELECT i, i % 5000, i % 97, to_timestamp(i * 1000), jsonb_build_object('n', i) FROM generate_series(1, {ROWS}) i;
+    CREATE TABLE stock (id int PRIMARY KEY, v int); INSERT INTO stock SELECT generate_series(1, {ROWS}), 0;
+    CREATE FUNCTION gross(n int) RETURNS int IMMUTABLE RETURN n * 119 / 100;
+    CREATE PROCEDURE take(first int) LANGUAGE plpgsql AS $$ BEGIN
+        FOR i IN 0..9 LOOP UPDATE stock SET v = v + 1 WHERE id = first + i; END LOOP; END $$;
+    ANALYZE"""
+BANK = {"account": 20_000, "teller": 160, "branch": 16}
+
+
+@dataclasses.dataclass
+class Result:
+    rate: float
+    sign: float
+    failed: float | None = None  # the share of transactions, where avoiding errors is the purpose
+
+
+@dataclasses.dataclass
+class Trial:
+    load: str
+    sign: str
+    measure: Callable[[bool], Result]  # with the shortcut, or without it
+    is_saved: bool = False  # The shortcut lowers the sign. Otherwise it at least doubles it.
+
+    def was_in_use(self, on: Result, off: Result) -> bool:
+        return on.sign < off.sign if self.is_saved else on.sign > 2 * off.sign
+
+
+def count(system: Sherd, name: str) -> float:
+    return float(sum(metric(system.cluster.sql_port(node) + 3, name) for node in (1, 2, 3)))
+
+
+def session(system: Sherd, disabled: str = "") -> contextlib.closing[Wire]:
+    return contextlib.closing(Wire(int(system.env()["PGPORT"]), timeout=120, settings={"sherd.disable": disabled}))
+
+
+def execute(system: Sherd, sql: str) -> list[tuple[str, ...]]:
+    with session(system) as wire:
+        return list(wire.rows(sql))
+
+
+def start(stack: contextlib.ExitStack, tables: str, **environment: str) -> Sherd:
+    """Three nodes whose leaders do not follow the load, unless the environment says so."""
+    with mock.patch.dict(os.environ, {"SHERDD_CLUSTER_FOLLOW_AFTER": "0s", **environment}):
+        system = stack.enter_context(Sherd())
+    execute(system, tables)
+    return system
+
+
+class Rig:
+    """The cluster that the switches of sessions share, and the load driver."""
+
+    def __init__(self, stack: contextlib.ExitStack, seconds: int) -> None:
+        self.stack, self.seconds = stack, seconds
+        self.script = pathlib.Path(stack.enter_context(tempfile.TemporaryDirectory()), "script")
+
+    @functools.cached_property
+    def system(self) -> Sherd:
+        system = start(self.stack, TABLES)
+        system.balance("off")
+        await_quiet([system], 15)
+        return system
+
+    @functools.cached_property
+    def bank(self) -> Sherd:
+        """The same cluster with the tables of BANK. Each has three shards, and each node leads one of them."""
+        cluster = self.system.cluster
+        before = set(execute(self.system, "SELECT shard_id FROM sherd_shards"))
+        for table, rows in BANK.items():
+            execute(self.system, f"""CREATE TABLE {table} (id int PRIMARY KEY, n int) WITH (sharding = 'hash', shards = 3);
+                                     INSERT INTO {table} SELECT generate_series(1, {rows}), 0""")
+        for i, (shard,) in enumerate(sorted(set(execute(self.system, "SELECT shard_id FROM sherd_shards")) - before)):
+            cluster.cli("shard", "lead", shard, "--node", str(i % 3 + 1), "-p", str(cluster.port + 1))
+        return self.system.at(0)
+
+    def drive(self, system: Sherd, script: str, clients: int, sign: str = "", disabled: str = "", mode: str = "prepared") -> Result:
+        self.script.write_text(script)
+        before = count(system, sign) if sign else 0
+        with mock.patch.dict(os.environ, PGOPTIONS=f"-c sherd.disable={disabled}"):
+            done = run(system, ["-M", mode, "-c", str(clients), "-f", str(self.script)], self.seconds)
+        events = count(system, sign) - before if sign else 0
+        tried = done["commits"] + done["failed"]
+        return Result(done["tps"], events / tried, done["failed"] / tried if done["failed"] else None)
+
+    def counted(self, name: str, load: str, script: str, clients: int, sign: str, system: Sherd, is_saved: bool = False,
+                mode: str = "prepared") -> Trial:
+        """The sign is a metric."""
+        return Trial(load, f"`{sign}`", lambda is_on: self.drive(system, script, clients, sign, "" if is_on else name, mode), is_saved)
+
+    def probed(self, name: str, load: str, sql: str, sign: str, probe: Callable[[Wire], bool], place: int = 0) -> Trial:
+        """One client runs the statement. The probe asks a session with the same settings."""
+        system = self.system.at(place)
+
+        def measure(is_on: bool) -> Result:
+            disabled = "" if is_on else name
+            with session(system, disabled) as wire:
+                return Result(self.drive(system, sql, 1, disabled=disabled).rate, probe(wire))
+        return Trial(load, sign, measure)
+
+    def planned(self, name: str, load: str, sql: str, text: str, place: int = 0) -> Trial:
+        """The sign is a text in the statement's plan."""
+        return self.probed(name, load, sql, f"`{text}` in the plan", lambda wire: text in test_switches.plan(wire, sql), place)
+
+
+SHORTCUTS: dict[str, Callable[[Rig, str], Iterator[Trial]]] = {}
+
+
+def shortcut(name: str) -> Callable[[Callable[[Rig, str], Iterator[Trial]]], None]:
+    """Registers a function that yields the trials of this switch. Its servers run until it resumes."""
+    return functools.partial(SHORTCUTS.__setitem__, name)
+
+
+# ---- the names of sherd.disable ----
+
+@shortcut("plan_cache")
+def plan_cache(rig: Rig, name: str) -> Iterator[Trial]:
+    yield rig.counted(name, "point reads as simple queries, 8 clients", READ.format("item"), 8, "sherd_plan_cache_misses_total",
+                      rig.system.at(0), is_saved=True, mode="simple")
+
+
+@shortcut("use_indexes")
+def use_indexes(rig: Rig, name: str) -> Iterator[Trial]:
+    yield rig.planned(name, "20 of 100,000 rows by an indexed column", "SELECT v FROM item WHERE k = 7", "item_k_idx")
+
+
+@shortcut("pushdown")
+def pushdown(rig: Rig, name: str) -> Iterator[Trial]:
+    for place, where in enumerate(PLACES):
+        yield rig.planned(name, f"a filter and a sum over 100,000 rows, {where}", "SELECT sum(id) FROM item WHERE v < 50",
+                          "Shard Aggregate", place)
+
+
+@shortcut("inline_functions")
+def inline_functions(rig: Rig, name: str) -> Iterator[Trial]:
+    """A shard cannot call the function, so it computes the sum only if that is inlined."""
+    yield rig.planned(name, "a SQL function over 100,000 rows", "SELECT sum(gross(v)) FROM item", "Shard Aggregate")
+
+
+@shortcut("row_batches")
+def row_batches(rig: Rig, name: str) -> Iterator[Trial]:
+    sql = """SELECT count(*) FROM generate_series(1, 20000) i
+             WHERE to_char(to_timestamp(i * 1000) AT TIME ZONE 'Europe/Paris', 'YYYY-MM-DD') > '1970-03' AND i % 7 + i % 11 > 3"""
+    yield rig.probed(name, "arithmetic, a time zone and `to_char()` over 20,000 rows", sql, "a row beyond LIMIT is computed",
+                     lambda wire: not test_switches.row_batches(wire))
+
+
+@shortcut("fast_writes")
+def fast_writes(rig: Rig, name: str) -> Iterator[Trial]:
+    for place, where in enumerate(PLACES):
+        yield rig.counted(name, f"updates of one row, 8 clients, {where}", KEY + "UPDATE stock SET v = v + 1 WHERE id = :id;", 8,
+                          "sherd_shard_reads_total", rig.system.at(place), is_saved=True)
+
+
+@shortcut("forward_calls")
+def forward_calls(rig: Rig, name: str) -> Iterator[Trial]:
+    yield rig.counted(name, f"a procedure of 10 updates, 1 client, {PLACES[1]}", KEY + "CALL take(:id);", 1,
+                      "sherd_forwarded_transactions_total", rig.system.at(1))
+
+
+@shortcut("read_leases")
+def read_leases(rig: Rig, name: str) -> Iterator[Trial]:
+    yield rig.counted(name, f"point reads, 1 client, {PLACES[1]}", READ.format("item"), 1, "sherd_shard_leased_reads_total",
+                      rig.system.at(1))
+
+
+@shortcut("auto_retry")
+def auto_retry(rig: Rig, name: str) -> Iterator[Trial]:
+    script = "\\set id random(1, 4)\nUPDATE stock SET v = (SELECT max(v) + 1 FROM stock WHERE id <= 4) WHERE id = :id;"
+    for place, where in enumerate(PLACES):
+        yield rig.counted(name, f"an update that reads 4 hot rows, 8 clients, {where}", script, 8, "sherd_txn_retries_total",
+                          rig.system.at(place))
+
+
+@shortcut("reserve_reads")
+def reserve_reads(rig: Rig, name: str) -> Iterator[Trial]:
+    script = """\\set id random(11, 14)
+                BEGIN;\nSELECT v FROM stock WHERE id = :id \\gset\nUPDATE stock SET v = :v + 1 WHERE id = :id;\nCOMMIT;"""
+    for place, where in enumerate(PLACES):
+        yield rig.counted(name, f"a block reads and then updates one of 4 rows, 8 clients, {where}", script, 8,
+                          "sherd_txn_reservation_waits_total", rig.system.at(place))
+
+
+@shortcut("move_session")
+def move_session(rig: Rig, name: str) -> Iterator[Trial]:
+    with contextlib.ExitStack() as stack:
+        node = SherdNode(stack, tempfile.gettempdir(), 256, False, os.path.abspath(BIN), {"node.loops": 2})
+
+        def measure(is_on: bool) -> Result:
+            before = node.server.metric("sherd_sessions_moved_total")
+            with mock.patch.dict(os.environ, PGOPTIONS=f"-c sherd.disable={'' if is_on else name}"):
+                load = run_clients(node, "DO $$ BEGIN FOR i IN 1..1000000 LOOP END LOOP; END $$;", 4, "-T", 2 * rig.seconds)
+            return Result(load.rate(), node.server.metric("sherd_sessions_moved_total") - before)
+        yield Trial("PL/pgSQL loops, 4 clients, one node with 2 loops", "sessions that moved", measure)
+
+
+@shortcut("overload_control")
+def overload_control(rig: Rig, name: str) -> Iterator[Trial]:
+    system, sign = rig.system.at(0), "sherd_overload_refusals_total"
+    execute(system, """CREATE ROLE app LOGIN; ALTER ROLE app SET statement_timeout = 500;
+                       CREATE TABLE t AS SELECT i::text AS v FROM generate_series(1, 20000) i; GRANT ALL ON t TO app; ANALYZE t""")
+
+    def measure(is_on: bool) -> Result:
+        execute(system, f"ALTER ROLE app SET sherd.disable = '{'' if is_on else name}'")
+        before = count(system, sign)
+        counts, _ = asyncio.run(overload.offer(int(system.env()["PGPORT"]), [overload.REPORT], 200, 2 * rig.seconds))
+        return Result(max(counts["done"], 1), (count(system, sign) - before) / counts.total())  # With none, the gain is a lower bound.
+    yield Trial("reports that end within a timeout of 0.5 s, 200 clients", f"`{sign}`", measure)
+
+
+@shortcut("partial_refresh")
+def partial_refresh(rig: Rig, name: str) -> Iterator[Trial]:
+    updates = "".join(f"UPDATE {table} SET n = n + 1 WHERE id = :{table};\n" for table in BANK)
+    for branches, clients in (16, 32), (1, 4):
+        keys = "".join(f"\\set {table} random(1, {rows})\n" for table, rows in {**BANK, "branch": branches}.items())
+        yield rig.counted(name, f"TPC-B's updates over 9 shards, scale {branches}, {clients} clients", f"{keys}BEGIN;\n{updates}COMMIT;",
+                          clients, "sherd_txn_retries_total", rig.bank, is_saved=True)
+
+
+@shortcut("lazy_finalize")
+def lazy_finalize(rig: Rig, name: str) -> Iterator[Trial]:
+    keys = "".join(f"\\set {key} random(1, {BANK['account']})\n" for key in "ab")
+    script = keys + "UPDATE account SET n = n + (id = :a)::int - (id = :b)::int WHERE id IN (:a, :b);"
+    for clients, who in (1, "1 client"), (16, "16 clients"):
+        yield rig.counted(name, f"transfers between 3 shards, {who}", script, clients, "sherd_raft_log_sync_seconds_count", rig.bank,
+                          is_saved=True)
+
+
+@shortcut("catalog_shortcuts")
+def catalog_shortcuts(rig: Rig, name: str) -> Iterator[Trial]:
+    execute(rig.system, "; ".join(f"CREATE TABLE many{i} (id int PRIMARY KEY, a text, b date)" for i in range(200)))
+    sql = """SELECT relname, pg_total_relation_size(c.oid), (SELECT count(*) FROM pg_attribute WHERE attrelid = c.oid)
+             FROM pg_class c WHERE relname LIKE 'many%' AND relkind = 'r'"""
+    yield rig.probed(name, "the sizes and columns of 200 tables", sql, "a sub-select is reused",
+                     lambda wire: not test_switches.catalog_shortcuts(wire))
+
+
+@shortcut("sequence_prefetch")
+def sequence_prefetch(_: Rig, name: str) -> Iterator[Trial]:
+    """Each sequence is used once in a round, and after a block that was not kept has run out."""
+    sequences, sign = range(50), "sherd_raft_proposals_total"
+    with contextlib.ExitStack() as stack:
+        nodes = RegionalNodes(stack, 3, {"cluster.follow_after": "0s"})
+        db = stack.enter_context(contextlib.closing(nodes.connect(3)))
+        query(db, "; ".join(f"CREATE TABLE t_{is_on}_{i} (id serial PRIMARY KEY)" for is_on in (True, False) for i in sequences))
+
+        def measure(is_on: bool) -> Result:
+            query(db, f"SET sherd.disable = '{'' if is_on else name}'")
+            time.sleep(0.6)
+            before, begin = sum(node.metric(sign) for node in nodes.values()), time.monotonic()
+            for i in sequences:
+                query(db, f"INSERT INTO t_{is_on}_{i} DEFAULT VALUES")
+            return Result(1 / (time.monotonic() - begin), (sum(node.metric(sign) for node in nodes.values()) - before) / len(sequences))
+        yield Trial("rare inserts with a serial key, two regions without delay", f"`{sign}`", measure, is_saved=True)
+
+
+# ---- the switches of a node. Each value has its own servers. ----
+
+SMALL = f"CREATE TABLE stock (id int PRIMARY KEY, v int); INSERT INTO stock SELECT generate_series(1, {ROWS}), 0"
+
+
+@shortcut("node.low_latency")
+def low_latency(rig: Rig, _: str) -> Iterator[Trial]:
+    sign = 'sherd_grpc_completions_total{by="loop"}'
+    with contextlib.ExitStack() as stack:
+        systems = {is_on: start(stack, SMALL, SHERDD_NODE_LOW_LATENCY=str(is_on)).at(1) for is_on in (True, False)}
+        await_quiet(systems.values(), 15)
+        yield Trial(f"point reads without a lease, 1 client, {PLACES[1]}", "calls that a loop polled for",
+                    lambda is_on: rig.drive(systems[is_on], READ.format("stock"), 1, sign, "read_leases"))
+
+
+@shortcut("cluster.follow_after")
+def follow_after(rig: Rig, _: str) -> Iterator[Trial]:
+    script = READ.format("stock")
+    with contextlib.ExitStack() as stack:
+        systems = {is_on: start(stack, SMALL, SHERDD_CLUSTER_FOLLOW_AFTER=f"{is_on:d}s").at(1) for is_on in (True, False)}
+        moving = systems[True]
+        await_that(lambda: rig.drive(moving, script, 1, disabled="read_leases") and moving.leader() == moving.node, "a move", 60)
+        yield Trial("point reads without a lease, 1 client, at a node that did not lead", "calls between nodes",
+                    lambda is_on: rig.drive(systems[is_on], script, 1, "sherd_rpc_envelopes_total", "read_leases"), is_saved=True)
+
+
+@shortcut("raft.early_elections")
+def early_elections(_: Rig, name: str) -> Iterator[Trial]:
+    with contextlib.ExitStack() as stack:
+        clusters = {is_on: Nodes(stack, 3, {name: is_on, "cluster.follow_after": "0s"}) for is_on in (True, False)}
+
+        def measure(is_on: bool) -> Result:
+            nodes = clusters[is_on]
+            nodes.await_equal()
+            with contextlib.closing(nodes.connect(1)) as db:
+                query(db, "CREATE TABLE IF NOT EXISTS t (n int); INSERT INTO t VALUES (0)")
+                (leader,), = query(db, "SELECT leader_node FROM sherd_shards WHERE shard_id = 2")
+            with contextlib.closing(nodes.connect(leader % 3 + 1)) as db:
+                query(db, "INSERT INTO t VALUES (1)")
+                begin = time.monotonic()
+                nodes.kill(leader)
+                query(db, "INSERT INTO t VALUES (2)")
+                pause = time.monotonic() - begin
+            nodes.start(leader)
+            return Result(1 / pause, pause < 0.5)
+        yield Trial("the first write after the leader is killed", "it ends within the election timeout", measure)
+
+
+@shortcut("storage.whole_files")
+def whole_files(_: Rig, name: str) -> Iterator[Trial]:
+    sign = "sherd_store_written_bytes_total"
+    with contextlib.ExitStack() as stack:
+        clusters = {is_on: Nodes(stack, 3, {name: is_on, "cluster.follow_after": "0s"}) for is_on in (True, False)}
+        moves = {is_on: itertools.cycle(((3, 4), (4, 3))) for is_on in clusters}
+        for nodes in clusters.values():
+            nodes.says("shard balance off", 0)
+            nodes.says("shard lead 2 --node 1", 0)
+            nodes.join(4)
+            with contextlib.closing(nodes.connect(1)) as db:
+                query(db, "CREATE TABLE t (id int PRIMARY KEY, v text)")
+                query(db, "INSERT INTO t SELECT i, md5(i::text) || md5(i || 'a') || md5(i || 'b') FROM generate_series(1, 400000) i")
+
+        def measure(is_on: bool) -> Result:
+            nodes, (source, target) = clusters[is_on], next(moves[is_on])
+            before, begin = nodes[target].metric(sign), time.monotonic()
+            nodes.says(f"shard move 2 --from {source} --to {target}", 0)
+            return Result(1 / (time.monotonic() - begin), (nodes[target].metric(sign) - before) / 1e6)
+        yield Trial("moving a replica with 400,000 rows", "MB that its new store is given and writes", measure, is_saved=True)
+
+
+def lone_nodes(stack: contextlib.ExitStack, variable: str, cache_mb: int, is_slow: bool) -> dict[bool, SherdNode]:
+    nodes = {}
+    for is_on in True, False:
+        with mock.patch.dict(os.environ, {variable: "on" if is_on else "off"}):
+            nodes[is_on] = SherdNode(stack, tempfile.gettempdir(), cache_mb, is_slow, os.path.abspath(BIN),
+                                     {"node.loops": 1, "storage.write_buffer_mb": 4})
+    return nodes
+
+
+@shortcut("SHERD_WARMING")
+def warming(rig: Rig, name: str) -> Iterator[Trial]:
+    sign = "sherd_store_blocking_reads_total"
+    with contextlib.ExitStack() as stack:
+        nodes = lone_nodes(stack, name, 256, is_slow=True)
+        for node in nodes.values():
+            size.make_cold(node, size.fill_big(argparse.Namespace(scale=0.05), node) * size.ROW_BYTES)
+
+        def measure(is_on: bool) -> Result:
+            before = nodes[is_on].server.metric(sign)
+            load = run_clients(nodes[is_on], KEY + "SELECT length(body) FROM big WHERE id = :id;", 16, "-T", rig.seconds)
+            return Result(load.rate(), (nodes[is_on].server.metric(sign) - before) / len(load.ms))
+        yield Trial("cold point reads on the slow disk, 16 clients, one loop", f"`{sign}`", measure, is_saved=True)
+
+
+@shortcut("SHERD_LOOKUP_SHORTCUTS")
+def lookup_shortcuts(_: Rig, name: str) -> Iterator[Trial]:
+    """Both nodes get the same number of rows, so they stay equally large."""
+    def reads(node: SherdNode) -> int:
+        return int(pathlib.Path(f"/proc/{node.pids()[0]}/io").read_text().split("syscr:")[1].split()[0])
+
+    with contextlib.ExitStack() as stack:
+        nodes = lone_nodes(stack, name, 8, is_slow=False)
+        for node in nodes.values():
+            node.sql(size.EVENTS)
+            run_clients(node, size.INSERT_EVENTS, 4, "-t", ROWS // 400)
+
+        def measure(is_on: bool) -> Result:
+            for node in nodes.values():
+                node.settle()
+            before = reads(nodes[is_on])
+            load = run_clients(nodes[is_on], size.INSERT_EVENTS, 4, "-t", 50)
+            return Result(load.rate(), (reads(nodes[is_on]) - before) / len(load.ms))
+        yield Trial("inserts with random keys into three indexes, from 100,000 rows on", "reads of files", measure, is_saved=True)
+
+
+def report(name: str, trial: Trial, rounds: int) -> bool:
+    """Prints a row of the table, and returns whether the shortcut was in use in every round."""
+    trial.measure(True)  # It warms the caches, and lets the server learn what the shortcut needs.
+    results: dict[bool, list[Result]] = {True: [], False: []}
+    for number in range(rounds):
+        for is_on in in_turn([False, True], number):
+            results[is_on].append(trial.measure(is_on))
+    on, off = results[True], results[False]
+    missed = sum(not trial.was_in_use(a, b) for a, b in zip(on, off))
+    signs = ", ".join(f"{statistics.median(r.sign for r in side):.3g}" for side in (on, off))
+    failed = ", ".join(f"{100 * statistics.median(r.failed or 0 for r in side):.0f} %" for side in (on, off))
+    print(f"| `{name}` | {trial.load} | {spread_text([r.rate for r in on], [r.rate for r in off])} "
+          f"| {failed if any(r.failed for r in on + off) else ''} "
+          f"| {trial.sign}: {signs}{f'; **no sign in {missed} of {rounds} rounds**' if missed else ''} |", flush=True)
+    return not missed
+
+
+def main() -> int:
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("names", nargs="*", metavar="NAME", help=", ".join(SHORTCUTS))
+    parser.add_argument("--rounds", type=int, default=3)
+    parser.add_argument("--seconds", type=int, default=1, help="of a load with one value of its switch")
+    a = parser.parse_args()
+    if unknown := set(a.names) - set(SHORTCUTS):
+        parser.error(f"there is no shortcut {', '.join(sorted(unknown))}")
+    print("| shortcut | load | gain | failures with it, without | sign with it, without |\n|---|---|---|---|---|")
+    with contextlib.ExitStack() as stack:
+        rig = Rig(stack, a.seconds)
+        were_in_use = [report(name, trial, a.rounds) for name, trials in SHORTCUTS.items() if name in (a.names or SHORTCUTS)
+                       for trial in trials(rig, name)]
+    return int(not all(were_in_use))
+
+
+if __name__ == "__main__":
+    sys.exit(main())
