@@ -13,6 +13,7 @@
 #include "base/long_bytes.h"
 #include "base/stack.h"
 #include "base/turn.h"
+#include "exec/read/demand.h"
 #include "exec/read/join.h"
 #include "exec/read/nearest.h"
 #include "plan/append.h"
@@ -268,7 +269,7 @@ static struct status *open_limit(struct run *r, struct arena *a, const struct pn
     struct scan_offset *outer = r->offset;
     struct op *in = NULL;
     r->offset = &own;
-    struct status *st = run_open(r, a, n->left, &in);
+    struct status *st = demand_open_limited(r, a, n, limit, own.rows, &in);
     r->offset = outer;
     TRY(st);
     int64_t offset = own.rows;
@@ -450,12 +451,18 @@ struct op_root {
     bool opens_later;
 };
 
+static struct status *open_root(struct run *r, struct op **out)
+{
+    const int64_t *wanted = r->x->rows_wanted != 0 ? &r->x->rows_wanted : NULL;
+    return demand_open(r, r->x->arena, r->plan->root, wanted, out);
+}
+
 static struct status *root_resume(struct fiber *f, struct op_root *o)
 {
     o->r->f = f;
     if (o->opens_later) {
         struct op *in = NULL;
-        TRY(run_open(o->r, o->r->x->arena, o->r->plan->root, &in));
+        TRY(open_root(o->r, &in));
         o->in = in;
         o->opens_later = false;
     }
@@ -510,7 +517,7 @@ struct status *plan_open(struct fiber *f, const struct plan *p, struct exec *x, 
     bool opens_later = x->rows_wanted == INT64_MAX && p->q->nsubplans > 0 && effects_last(p->effects);
     struct op *in = NULL;
     r->closes_ctes = true;
-    struct status *st = opens_later ? NULL : run_open(r, x->arena, p->root, &in);
+    struct status *st = opens_later ? NULL : open_root(r, &in);
     if (st != NULL) {
         close_ctes(r);
         return st;

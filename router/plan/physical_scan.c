@@ -236,17 +236,12 @@ static struct pnode *scan_below(struct pnode *n)
     while (n != NULL && n->kind == P_PROJECT) {
         n = n->left;
     }
-    return n != NULL && (n->kind == P_SCAN || n->kind == P_APPEND || n->kind == P_LOCK) ? n : NULL;
+    return n != NULL && (n->kind == P_SCAN || n->kind == P_APPEND) ? n : NULL;
 }
 
 bool push_limit(struct pnode *n, struct expr *limit, struct expr *offset)
 {
     struct pnode *s = scan_below(n);
-    if (s != NULL && s->kind == P_LOCK) {
-        s->limit = limit;
-        s->offset = offset;
-        return true;
-    }
     if (s != NULL && s->kind == P_APPEND) {
         for (int i = 0; i < s->append->tree->nleaves; i++) {
             push_limit(s->append->inputs[i].node, limit, offset);

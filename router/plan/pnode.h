@@ -35,7 +35,7 @@ enum pnode_kind {
     P_CTE,     /* may leave out rows whose left_keys are not equal to exprs */
     P_RECURSE, /* left, then right over the rows that came last, until none come */
     P_WORK,    /* those rows */
-    P_LOCK,    /* row_locks.h; filter: the recheck; limit, offset: how many rows will be taken */
+    P_LOCK,    /* row_locks.h; filter: the recheck */
 };
 
 enum { MERGED_SPANS_MAX = 256 };

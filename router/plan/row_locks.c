@@ -356,8 +356,6 @@ struct status *row_locks_build(struct planner *p, struct rel *r, struct expr *li
     }
     struct pnode *n = *out = pnode_new(p, P_LOCK, in);
     n->row_locks = r->row_locks;
-    n->limit = limit;
-    n->offset = offset;
     for (struct row_lock *l = n->row_locks; l != NULL; l = l->next) {
         find_columns(p, l, in);
         l->is_read = is_claim(r) ? read_columns(p, l) : NULL;

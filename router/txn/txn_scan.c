@@ -910,6 +910,10 @@ static void narrow_to_rest(struct scan *sc)
 /* Drops the part's page, which is read again as if the split had been known. */
 static struct status *read_apart(struct fiber *f, struct scan *sc, struct scan_part *p)
 {
+    if (sc->fr.lock != LOCK_NONE) { /* The page has locked rows that may not be among the first. */
+        struct participant *known = txn_part(sc->t, p->shard_id);
+        TRY(txn_undo(f, sc->t, known, known->seq - 1));
+    }
     arena_destroy(p->page_arena);
     p->page_arena = NULL;
     p->page = NULL;
@@ -968,6 +972,9 @@ static struct status *scan_start(struct fiber *f, struct scan *sc)
     }
     bool has_old_keys = sc->fr.joins != NULL && t->old_index_count > 0; /* shards make new ones */
     bool is_reduced = sc->fr.joins != NULL || !scan_gives_rows(sc);
+    /* Rows of other shards would be locked regardless of the limit. */
+    sc->is_ordered |= sc->fr.is_lookup && sc->fr.lock != LOCK_NONE && sc->fr.change == NULL &&
+                      (sc->rows_left >= 0 || sc->wanted != NULL);
     bool is_reordered = needs_index_order(sc) && !(is_reduced && sc->fr.with_key);
     sc->is_ordered |= is_reordered;
     if (has_old_keys || (is_reordered && is_reduced)) {

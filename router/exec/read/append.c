@@ -3,6 +3,7 @@
 
 #include "analyze/partition_tree.h"
 #include "catalog/inherit.h"
+#include "demand.h"
 #include "exec/exec.h"
 #include "plan/key_value.h"
 #include "runs.h"
@@ -318,6 +319,7 @@ struct appender {
     struct run *r;
     const struct append *x;
     const struct batch *outer;
+    const int64_t *demand;
     bool *wanted;        /* by leaf */
     int end;             /* it stops when so many have had their turn */
     int begun, leaf;     /* how many have had their turn; the last of them */
@@ -330,7 +332,7 @@ static struct status *open_leaf(struct appender *o)
     struct op *in;
     arena_reset(o->round);
     TRY(o->outer != NULL ? lookup_open(o->r, o->round, n, o->outer, &in)
-                         : run_open(o->r, o->round, n, &in));
+                         : demand_open(o->r, o->round, n, o->demand, &in));
     o->base.inputs[0] = in;
     return NULL;
 }
@@ -384,6 +386,7 @@ static struct op *appender_new(struct run *r, struct arena *a, const struct pnod
     o->r = r;
     o->x = n->append;
     o->outer = outer;
+    o->demand = demand_on(r, n);
     o->wanted = wanted;
     o->begun = first;
     o->end = end;

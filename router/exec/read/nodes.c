@@ -9,6 +9,7 @@
 #include "base/check.h"
 #include "base/temp.h"
 #include "catalog/system.h"
+#include "demand.h"
 #include "plan/append.h"
 #include "plan/search.h"
 #include "singly.h"
@@ -237,6 +238,11 @@ struct op *op_lookup(struct run *r, struct arena *a, const struct pnode *n, stru
                        .open = open_inner,
                        .ctx = r,
                        .inner = n->right};
+    const int64_t *demand = demand_on(r, n);
+    bool locks = n->right->kind == P_SCAN && n->right->scan->fragment.lock != LOCK_NONE;
+    if (locks && demand != NULL && *demand < (l.round_rows > 0 ? l.round_rows : BATCH_ROWS)) {
+        l.round_rows = (int)*demand;
+    }
     return op_lookup_join(a, &r->eval, left, l);
 }
 

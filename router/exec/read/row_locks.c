@@ -9,6 +9,7 @@
 #include "analyze/partition_tree.h"
 #include "base/buggify.h"
 #include "base/scoped.h"
+#include "demand.h"
 #include "exec/write/writer.h"
 #include "plan/row_locks.h"
 #include "singly.h"
@@ -271,10 +272,9 @@ struct locker {
     const struct pnode *n;
     struct batch *input;
     int at;            /* the first row of the input that has not been looked at */
-    int64_t wanted;    /* the rows that LIMIT and OFFSET still take, or -1 without a limit */
     uint64_t snapshot; /* as in struct locking */
     const struct expr *claim_test; /* NULL unless it is to be validated */
-    bool is_fetched;               /* its rows are the result of a portal that is read in pieces */
+    const int64_t *demand;         /* or NULL */
 };
 
 static struct status *recheck(const struct locking *k, const struct expr *test, int row, bool *out)
@@ -347,42 +347,17 @@ static struct status *locker_run(struct fiber *f, struct op_base *base, struct b
             continue;
         }
         int count = o->input->nrows - o->at;
-        if (o->wanted >= 0 && o->wanted < count) {
-            count = o->wanted > 0 ? (int)o->wanted : 1; /* WITH TIES reads beyond its limit */
-        }
-        if (o->is_fetched && o->r->x->rows_wanted < count) {
-            count = (int)o->r->x->rows_wanted;
+        if (o->demand != NULL && *o->demand < count) {
+            count = (int)*o->demand;
         }
         TRY(lock_next(o, count, out));
     }
-    if (o->wanted > 0) {
-        o->wanted -= (*out)->nrows;
-    }
     return NULL;
-}
-
-bool locks_on_demand(const struct run *r, const struct pnode *lock)
-{
-    const struct pnode *n = r->plan->root;
-    if (r->x->rows_wanted == 0) {
-        return false;
-    }
-    while (n->kind == P_PROJECT || n->kind == P_FILTER || n->kind == P_LIMIT) {
-        n = n->left;
-    }
-    return n == lock;
 }
 
 struct status *row_locks_open(struct run *r, struct arena *a, const struct pnode *n,
                               struct op **out)
 {
-    int64_t limit;
-    int64_t offset;
-    TRY(eval_int(r, n->limit, "LIMIT", &limit));
-    TRY(eval_int(r, n->offset, "OFFSET", &offset));
-    if (limit >= 0 && offset > 0) {
-        limit = limit > INT64_MAX - offset ? -1 : limit + offset;
-    }
     uint64_t snapshot = 0;
     if (n->row_locks->is_read != NULL && txn_isolation(r->x->txn) == TXN_SERIALIZABLE) {
         TRY(txn_read_timestamp(r->f, r->x->txn, &snapshot));
@@ -394,10 +369,9 @@ struct status *row_locks_open(struct run *r, struct arena *a, const struct pnode
     o->base.inputs[0] = in;
     o->r = r;
     o->n = n;
-    o->wanted = limit;
     o->snapshot = snapshot;
     o->claim_test = snapshot != 0 ? n->row_locks->claim_test : NULL;
-    o->is_fetched = locks_on_demand(r, n);
+    o->demand = demand_on(r, n);
     *out = &o->base.op;
     return NULL;
 }

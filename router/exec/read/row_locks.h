@@ -11,8 +11,5 @@ struct status *row_locks_open(struct run *r, struct arena *a, const struct pnode
  * changed or deleted since the snapshot, because another WHEN clause may then apply. */
 struct status *row_locks_for_merge(struct run *r, const struct plan_write *pw, enum lock_mode mode,
                                    struct batch *rows) STATUS_MUST_CHECK;
-/* Whether the rows of a node that locks are the result of a portal that is read in pieces. The node
- * then locks only as many as each fetch wants. */
-bool locks_on_demand(const struct run *r, const struct pnode *lock);
 
 #endif

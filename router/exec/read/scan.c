@@ -7,9 +7,9 @@
 #include "analyze/analyze.h"
 #include "analyze/analyze_limits.h"
 #include "base/check.h"
+#include "demand.h"
 #include "join.h"
 #include "plan/search.h"
-#include "row_locks.h"
 #include "spans.h"
 #include "sql/fragment_join.h"
 #include "stats/usage.h"
@@ -223,8 +223,8 @@ struct status *scan_open(struct run *r, struct arena *a, const struct pnode *n,
            : s->ngrouped > 0   ? op_skip(r, a, s, fr, s->ngrouped)
            : s->merged_by != 0 ? op_merged_spans(r, a, s, fr)
                                : reduced_scan(r, a, n, fr);
-    if (fr->lock != LOCK_NONE && locks_on_demand(r, n)) {
-        txn_scan_on_demand(*out, &r->x->rows_wanted);
+    if (fr->lock != LOCK_NONE && demand_on(r, n) != NULL) {
+        txn_scan_on_demand(*out, demand_on(r, n));
     }
     if (r->offset != NULL && r->offset->scan == n && txn_scan_skips(*out, r->offset->rows)) {
         r->offset->rows = 0;

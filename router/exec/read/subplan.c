@@ -12,6 +12,7 @@
  */
 #include "exec/exec.h"
 
+#include "demand.h"
 #include "base/check.h"
 #include "base/scoped.h"
 #include "base/turn.h"
@@ -140,9 +141,10 @@ static struct status *too_many_rows(void)
 static struct status *run_once(struct run *r, struct arena *a, const struct subplan *sp,
                                const struct datum *lhs, struct arena *result, struct datum *out)
 {
+    static const int64_t one = 1;
     struct op *op;
     TRY(turn_share_here()); /* one over a catalog or VALUES waits for nothing */
-    TRY(run_open(r, a, sp->plan, &op));
+    TRY(demand_open(r, a, sp->plan, sp->kind == SUBPLAN_EXISTS ? &one : NULL, &op));
     struct status *st = NULL;
     struct batch *b = NULL;
     struct gathered g = {0};

@@ -299,7 +299,11 @@ struct status *inner_run_plan(struct fiber *f, struct session *s, struct inner_p
     take_plan(&k.portal, q);
     k.portal.replan = renew_plan;
     k.portal.gives_arguments = q->gives_arguments;
-    k.portal.exec.rows_wanted = plan_is_read_only(q->plan) ? q->row_limit : 0;
+    if (plan_is_read_only(q->plan)) {
+        k.portal.exec.rows_wanted = q->row_limit;
+    } else if (plan_tag(q->plan) == PLAN_SELECT && !plan_writes(q->plan)) {
+        k.portal.exec.rows_wanted = k.portal.most = q->row_limit; /* It keeps locked rows to its end. */
+    }
     session_hooks(s)->statement_begin(s, &w, q->text);
     s->text = q->text;
     s->inner.depth++;

@@ -149,6 +149,36 @@ def released(c):
                             f"UPDATE wide SET lane = 0 WHERE id IN ({2 + i % 9}, {11 + i % 7}); COMMIT")
 
 
+def only_what_is_taken(c):
+    """A query locks no rows beyond those that its consumer takes. The numbers are PostgreSQL's."""
+    conn, other = c.connect(), c.connect()
+    consumers = {"SELECT EXISTS ({})": 1, "SELECT * FROM ({}) s LIMIT 4": 4, "DO $$DECLARE x int; BEGIN {} INTO x; END$$": 1,
+                 "CREATE FUNCTION first() RETURNS int LANGUAGE sql AS $${}$$; SELECT first()": 1}
+    queries = {"": 0, "ORDER BY id": 0, "ORDER BY -id LIMIT 6 OFFSET 1": 1, "JOIN payload p ON p.job = j.id": 0}
+    for t in TABLES:
+        fill(conn, t, 8)
+        for consumer, taken in consumers.items():
+            for i, (rest, skipped) in enumerate(queries.items()):
+                sql = consumer.format(f"SELECT j.id FROM {t} j {rest} FOR UPDATE OF j{' SKIP LOCKED' * (i % 2)}")
+                query(conn, f"BEGIN; {sql}")
+                free = query(other, f"SELECT id FROM {t} FOR UPDATE SKIP LOCKED")
+                query(conn, "ROLLBACK")
+                assert 8 - len(free) == taken + skipped, (sql, free)
+
+
+def unnoticed_split(c):
+    """The index and some of the rows have just been parted. Until the router knows, it asks for the rows where the index is."""
+    owner, conn, other = c.connect(), c.connect(), c.connect(3)
+    for i in range(20):
+        query(owner, f"""CREATE TABLE fresh{i} (id int PRIMARY KEY, rank int, is_new bool) WITH (sharding = 'hash', shards = 3);
+                         INSERT INTO fresh{i} SELECT i, -i, true FROM generate_series(1, 8) i;
+                         CREATE INDEX ON fresh{i} (rank) WHERE is_new""")
+        claimed = query(conn, f"BEGIN; SELECT id FROM fresh{i} WHERE is_new ORDER BY rank LIMIT 2 FOR UPDATE SKIP LOCKED")
+        free = query(other, f"SELECT id FROM fresh{i} FOR UPDATE SKIP LOCKED")
+        query(conn, "ROLLBACK")
+        assert len(claimed) == 2 and len(free) == 6, (claimed, free)
+
+
 def workers(c):
     """Six workers empty a queue. Each job is done once, and nobody gets an error."""
     conns = [c.connect(i % 3 + 1) for i in range(6)]
@@ -236,7 +266,8 @@ def workers_share_a_parent(c):
     assert query(conns[0], waits) == []
 
 
-CASES = (passed_over, claimed, changed_rows, released, workers, joined_rows_hold_writers, workers_share_a_parent)
+CASES = (passed_over, claimed, changed_rows, released, only_what_is_taken, unnoticed_split, workers,
+         joined_rows_hold_writers, workers_share_a_parent)
 
 
 def main():
