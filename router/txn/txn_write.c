@@ -535,6 +535,19 @@ static struct status *ops_may_grow(struct fiber *f, struct txn *t, const struct 
     return put + inserted > 0 ? txn_may_grow(f, t, table_id, put + inserted, inserted) : NULL;
 }
 
+/* Locks that come before the writes of a call are held before any shard gets those. */
+static struct status *take_leading_locks(struct fiber *f, const struct write_call *c, int nops)
+{
+    int count = 0;
+    while (count < nops && c->ops[count].kind == SHERD__V1__OP_KIND__OP_LOCK) {
+        count++;
+    }
+    struct txn_write_result result;
+    return count > 0 && count < nops ? txn_write(f, c->t, c->a, c->ops, count, c->table_id,
+                                                 c->schema_version, false, &result)
+                                     : NULL;
+}
+
 struct status *txn_write(struct fiber *f, struct txn *t, struct arena *a,
                          const struct txn_write *ops, int nops, uint32_t table_id,
                          uint64_t schema_version, bool is_last, struct txn_write_result *out)
@@ -563,6 +576,9 @@ struct status *txn_write(struct fiber *f, struct txn *t, struct arena *a,
     struct reroute again = {0};
     while (npending > 0) {
         TRY(group_ops(&c, pending, npending));
+        if (c.ngroups > 1 && npending == nops) {
+            TRY(take_leading_locks(f, &c, nops));
+        }
         c.with_commit = is_last && npending == nops && may_carry_commit(t, &c, nops);
         bool needs_snapshot = !c.with_commit || t->part_count > 0;
         if (needs_snapshot) {

@@ -627,19 +627,51 @@ static struct status *op_failed(const struct writer *w, const struct write_op *o
     return has_lost_race(w, op) ? concurrent_update() : write_op_error(w->r->x->env.io, op);
 }
 
+/* Whether the operation is an update's write of a row whose key changes (W11). */
+static bool strengthens_lock(const struct write_op *op)
+{
+    return op->index == op->t->indexes && op->op.lock == LOCK_UPDATE &&
+           (op->op.kind == SHERD__V1__OP_KIND__OP_PUT || op->op.is_moved);
+}
+
+/* Such a row is locked before its index entries, which the holder of FOR KEY SHARE that it may have to
+ * wait for could want too. Returns the number of operations that it has put in front. */
+static int put_locks_first(struct arena *a, const struct write_op *const *src, int n,
+                           struct txn_write **io_ops)
+{
+    int count = 0;
+    for (int i = 0; i < n; i++) {
+        count += strengthens_lock(src[i]);
+    }
+    if (count == 0) {
+        return 0;
+    }
+    struct txn_write *ops = ARENA_ARRAY(a, struct txn_write, count + n), *next = ops;
+    for (int i = 0; i < n; i++) {
+        if (strengthens_lock(src[i])) {
+            *next++ = (struct txn_write){
+                .kind = SHERD__V1__OP_KIND__OP_LOCK, .key = src[i]->op.key, .lock = LOCK_UPDATE};
+        }
+    }
+    memcpy(next, *io_ops, sizeof(*ops) * (size_t)n);
+    *io_ops = ops;
+    return count;
+}
+
 static struct status *send_ops(struct writer *w, struct arena *a, struct txn_write *ops,
                                const struct write_op *const *src, int n, bool is_last)
 {
     struct txn_write_result res = {.conflict_op = -1};
-    TRY(txn_write(w->r->f, w->r->x->txn, a, ops, n, src[0]->t->table->id, src[0]->t->table->version,
-                  is_last, &res));
+    int locks = put_locks_first(a, src, n, &ops);
+    TRY(txn_write(w->r->f, w->r->x->txn, a, ops, locks + n, src[0]->t->table->id,
+                  src[0]->t->table->version, is_last, &res));
     if (!res.failed) {
         return NULL;
     }
-    if (res.conflict_op < 0 || res.conflict_op >= n) {
+    if (res.conflict_op < locks || res.conflict_op >= locks + n) {
         return status_new(INTERNAL, "a write was refused without a reason");
     }
-    return op_failed(w, src[res.conflict_op]);
+    return op_failed(w, src[res.conflict_op - locks]);
 }
 
 /* The operations of all phases in their order, cut into requests; `a` has what one of them needs. */
