@@ -4,7 +4,9 @@
  * The hand-over record ('O' in state.h) is a sequence of keepers:
  *
  *   incarnation u64 | counter u64 | first run u64 | coordinator node u64 | term of the workspace u64
- *   place in a queue u64 | is whole u8 | for each lock: mode u8, is write u8, first_ts u64, key bytes | LOCK_NONE u8
+ *   place in a queue u64 | is whole u8 | its locks | LOCK_NONE u8
+ *
+ * and a lock is:  mode u8 | is write u8 | first_ts u64 | weaker mode u8 | raised_at u64 | key bytes
  */
 #include "kept.h"
 
@@ -102,6 +104,15 @@ static void watch_gap(struct part *p, struct work *keeper)
     }
 }
 
+static void keep(struct part *p, struct work *keeper, struct slice key,
+                 const struct lock_hold *like)
+{
+    struct lock_hold *h = lock_keep(&p->locks, &keeper->owner, key, like->mode, like->is_write);
+    h->first_ts = like->first_ts;
+    h->weaker_mode = like->weaker_mode;
+    h->raised_at = like->raised_at;
+}
+
 void kept_take_over(struct part *p, struct work *w)
 {
     if (!is_to_keep(w) || p->is_dead || bug_on(BUG_KEPT_NONE)) {
@@ -117,8 +128,7 @@ void kept_take_over(struct part *p, struct work *w)
     {
         const struct lock_hold *h = LIST_ITEM(it, struct lock_hold, of_owner);
         if (state_holds(p->state, h->lock->node.key)) {
-            lock_keep(&p->locks, &k->owner, h->lock->node.key, h->mode, h->is_write)->first_ts =
-                h->first_ts;
+            keep(p, k, h->lock->node.key, h);
         }
     }
     if (!k->is_whole) {
@@ -200,6 +210,8 @@ static void encode_locks(const struct work *w, struct slice from, struct buf *ou
             buf_put_u8(out, (uint8_t)h->mode);
             buf_put_u8(out, h->is_write || h->is_kept_write);
             buf_put_u64(out, h->first_ts);
+            buf_put_u8(out, h->weaker_mode);
+            buf_put_u64(out, h->raised_at);
             buf_put_bytes(out, h->lock->node.key);
         }
     }
@@ -254,13 +266,15 @@ static bool decode_keeper(struct part *p, struct reader *r)
     }
     k->is_whole = read_u8(r) != 0;
     for (uint8_t mode; (mode = read_u8(r)) != LOCK_NONE;) {
-        bool is_write = read_u8(r) != 0;
-        uint64_t first_ts = read_u64(r);
+        struct lock_hold h = {.mode = (enum lock_mode)mode, .is_write = read_u8(r) != 0};
+        h.first_ts = read_u64(r);
+        h.weaker_mode = read_u8(r);
+        h.raised_at = read_u64(r);
         struct slice key = read_bytes(r);
         if (mode > LOCK_UPDATE || !reader_ok(r)) {
             return false;
         }
-        lock_keep(&p->locks, &k->owner, key, (enum lock_mode)mode, is_write)->first_ts = first_ts;
+        keep(p, k, key, &h);
     }
     return reader_ok(r);
 }
@@ -341,7 +355,7 @@ static struct status *log_record(struct fiber *f, struct part *p)
     return part_propose(f, p, buf_slice(&entry));
 }
 
-struct status *kept_begin_hand_over(struct fiber *f, struct part *p)
+static struct status *await_turn(struct fiber *f, struct part *p)
 {
     if (p->kept.has_record) {
         TRY(part_enter(f, p)); /* The deletion of the last record must come first. */
@@ -349,12 +363,20 @@ struct status *kept_begin_hand_over(struct fiber *f, struct part *p)
     while (!p->is_dead && (p->is_frozen || p->kept.is_handing_over)) {
         TRY(cond_wait(f, &p->thawed));
     }
-    if (p->is_dead) {
-        return p->env->not_leader(p->env->ctx);
+    return p->is_dead ? p->env->not_leader(p->env->ctx) : NULL;
+}
+
+struct status *kept_begin_hand_over(struct fiber *f, struct part *p)
+{
+    p->keeping_out++; /* Before the first park, or a workspace could still be promised protection. */
+    struct status *st = await_turn(f, p);
+    if (st != NULL) {
+        p->keeping_out--;
+        return st;
     }
     p->kept.is_handing_over = true;
     /* A shard that has ended for a merge has logged its record, and grants no more locks. */
-    struct status *st = p->state->ends_into == 0 ? log_record(f, p) : NULL;
+    st = p->state->ends_into == 0 ? log_record(f, p) : NULL;
     if (st != NULL) {
         kept_end_hand_over(f, p);
     }
@@ -370,6 +392,7 @@ void kept_end_hand_over(struct fiber *f, struct part *p)
     }
     fiber_unmask(f);
     p->kept.is_handing_over = false;
+    p->keeping_out--;
     cond_broadcast(&p->thawed);
 }
 

@@ -63,8 +63,11 @@ struct status *kept_await_hand_over(struct fiber *f, struct work *w) STATUS_MUST
  * that is no longer needed for a holder, and a replay that has lost its locks does not wait (M7). */
 struct status *kept_before_wait(struct fiber *f, struct work *w, struct slice key,
                                 enum lock_wait wait) STATUS_MUST_CHECK;
-/* M7: whether a replayed SKIP LOCKED leaves out the key, because the earlier run did not lock it. */
-bool kept_skips(struct work *w, struct slice key);
+/* M7: whether a replayed SKIP LOCKED leaves out the key, because the earlier run did not lock it there. */
+bool kept_skips(struct work *w, struct slice key, enum lock_mode mode);
+/* W11: a statement gives up a lock that it has taken itself. After a replay, a keeper may have the same
+ * lock from that statement's first run. */
+void kept_give_up(struct work *w, struct slice key);
 /* M5, M6: Validate with `locks`. */
 struct status *kept_check(struct fiber *f, struct part *p, const Sherd__V1__ValidateRequest *req,
                           Sherd__V1__OutcomeReply *reply) STATUS_MUST_CHECK;

@@ -2,7 +2,6 @@
 #include "kept.h"
 
 #include "base/buggify.h"
-#include "bounds.h"
 #include "piece.h"
 #include "sql/lost_lock.h"
 
@@ -21,8 +20,15 @@ static const struct work *find_keeper(const struct part *p, struct txn_id run, u
     return NULL;
 }
 
-/* The strongest mode in which keepers of the run hold the lock, which may be NULL. */
-static enum lock_mode kept_mode(const struct lock *l, struct txn_id run)
+static enum lock_mode mode_at(const struct lock_hold *h, uint64_t snapshot)
+{
+    enum lock_mode weaker = (enum lock_mode)h->weaker_mode;
+    return h->raised_at > snapshot && weaker < h->mode ? weaker : h->mode;
+}
+
+/* The strongest mode in which the run had the lock, which may be NULL, after its statement with that
+ * snapshot. Only its keepers count. */
+static enum lock_mode kept_mode(const struct lock *l, struct txn_id run, uint64_t snapshot)
 {
     enum lock_mode mode = LOCK_NONE;
     if (l == NULL) {
@@ -33,8 +39,9 @@ static enum lock_mode kept_mode(const struct lock *l, struct txn_id run)
         const struct lock_hold *h = LIST_ITEM(it, struct lock_hold, of_lock);
         const struct work *k =
             h->owner->is_keeper ? CONTAINER_OF(h->owner, struct work, owner) : NULL;
-        if (k != NULL && k->state == WORK_KEPT && txn_id_eq(k->id, run) && h->mode > mode) {
-            mode = h->mode;
+        if (k != NULL && k->state == WORK_KEPT && txn_id_eq(k->id, run) &&
+            mode_at(h, snapshot) > mode) {
+            mode = mode_at(h, snapshot);
         }
     }
     return mode;
@@ -69,15 +76,12 @@ static struct work *find_unconfirmed(const struct work *w, struct slice key)
 /* Has the keeper ask its coordinator. If no answer comes in time, it counts as needed. */
 static struct status *confirm_keeper(struct fiber *f, struct part *p, struct work *keeper)
 {
-    uint64_t now = loop_now_ns(p->env->loop), outer = fiber_deadline(f);
-    uint64_t limit = now + ms_to_ns(SHARD_RESERVE_RECHECK_MS);
+    uint64_t now = loop_now_ns(p->env->loop);
     work_ref(keeper);
     p->env->idle(p->env->ctx, keeper);
-    fiber_set_deadline(f, outer != 0 && outer < limit ? outer : limit);
-    if (status_consume(cond_wait(f, &keeper->owner.changed))) {
+    if (!part_await_briefly(f, keeper)) {
         keeper->last_used_ns = now;
     }
-    fiber_set_deadline(f, outer);
     work_unref(keeper);
     return fiber_check(f);
 }
@@ -115,12 +119,32 @@ struct status *kept_before_wait(struct fiber *f, struct work *w, struct slice ke
     return NULL;
 }
 
-bool kept_skips(struct work *w, struct slice key)
+bool kept_skips(struct work *w, struct slice key, enum lock_mode mode)
 {
     struct part *p = w->part;
     const struct work *keeper = w->repeats_claims ? find_keeper(p, replayed_run(w), 0) : NULL;
-    return keeper != NULL && keeper->is_whole && lock_hold_of(&p->locks, &w->owner, key) == NULL &&
-           kept_mode(lock_find(&p->locks, key), replayed_run(w)) == LOCK_NONE;
+    if (keeper == NULL || !keeper->is_whole) {
+        return false;
+    }
+    const struct lock_hold *own = lock_hold_of(&p->locks, &w->owner, key);
+    uint64_t snapshot = w->request_start != 0 ? w->request_start : UINT64_MAX;
+    return (own == NULL || own->mode < mode) &&
+           kept_mode(lock_find(&p->locks, key), replayed_run(w), snapshot) < mode;
+}
+
+void kept_give_up(struct work *w, struct slice key)
+{
+    struct part *p = w->part;
+    LIST_FOREACH(it, &p->kept.keepers)
+    {
+        struct work *k = LIST_ITEM(it, struct work, link);
+        bool is_replaced = w->replays == 0 && lock_keeps_for(&k->owner, &w->owner) &&
+                           k->id.counter < w->id.counter;
+        struct lock_hold *h = is_replaced ? lock_hold_of(&p->locks, &k->owner, key) : NULL;
+        if (h != NULL) {
+            lock_release(&p->locks, h);
+        }
+    }
 }
 
 /* ---- at its end (M5, M6) ---- */
@@ -163,7 +187,7 @@ static bool has_no_gap(const struct work *w, const Sherd__V1__LockCheck *check)
     LIST_FOREACH(it, &w->owner.holds)
     {
         const struct lock_hold *h = LIST_ITEM(it, struct lock_hold, of_owner);
-        if (h->is_private || kept_mode(h->lock, run) >= h->mode) {
+        if (h->is_private || kept_mode(h->lock, run, UINT64_MAX) >= h->mode) {
             continue;
         }
         if (!is_recorded || lock_history_has_rival(&p->kept.history, lock_owner_txn(&w->owner),

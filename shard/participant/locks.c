@@ -683,14 +683,16 @@ struct lock_owner *lock_find_committed(const struct lock_table *t, struct slice 
 struct lock_owner *lock_find_ending(const struct lock_table *t, struct slice key, uint64_t ts,
                                     const struct lock_owner *self)
 {
-    const struct lock *l = t->pending_count != 0 ? lock_of(keymap_find(&t->locks, key)) : NULL;
+    const struct lock *l = lock_of(keymap_find(&t->locks, key));
     if (l == NULL) {
         return NULL;
     }
     LIST_FOREACH(it, &l->holds)
     {
         struct lock_owner *o = LIST_ITEM(it, struct lock_hold, of_lock)->owner;
-        if (o != self && o->pending != 0 && (o->pending <= ts || o->is_known_committed)) {
+        bool is_ending = o->pending != 0 ? o->pending <= ts || o->is_known_committed
+                                         : o->validated != 0 && o->validated <= ts && !o->is_gone;
+        if (o != self && is_ending) {
             return o;
         }
     }
@@ -704,14 +706,15 @@ void lock_set_committed(struct lock_owner *o)
     cond_broadcast(&o->changed);
 }
 
-bool lock_has_writer(const struct lock_table *t, struct slice key)
+bool lock_has_writer(const struct lock_table *t, struct slice key, const struct lock_owner *self)
 {
     const struct lock *l = span_first(t, &(struct key_span){.start = key, .is_point = true});
     if (l != NULL) {
         LIST_FOREACH(it, &l->holds)
         {
             const struct lock_hold *h = LIST_ITEM(it, struct lock_hold, of_lock);
-            if (h->is_write || h->is_kept_write) {
+            bool is_own = self != NULL && (h->owner == self || lock_keeps_for(h->owner, self));
+            if ((h->is_write || h->is_kept_write) && !is_own) {
                 return true;
             }
         }

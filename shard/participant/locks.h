@@ -33,6 +33,7 @@ struct lock_owner {
     uint64_t start;   /* snapshot: the younger one is a deadlock's victim; 0 = none, youngest */
     uint32_t deadlock_timeout_ms; /* of its session; 0: not set */
     uint64_t pending; /* lowest timestamp its writes may commit at; 0 = open */
+    uint64_t validated; /* the commit timestamp at which its locks were validated; or 0 */
     bool is_closing;  /* P6: refused once; new reads wait for its next attempt */
     bool is_known_committed; /* F3: prepared, and Finalize(commit) has come */
     uint64_t first_run;      /* kept.h: the counter of its transaction's first id; or 0 */
@@ -77,6 +78,8 @@ struct lock_hold {
     bool is_judged;     /* newest_* are filled: the state of the key under the lock */
     bool newest_live;   /* there is a version and it is no tombstone */
     bool newest_moved;  /* MVCC_MOVED */
+    uint8_t weaker_mode; /* M7: the mode that it had before `raised_at` */
+    uint64_t raised_at;  /* M7: the snapshot of the request that last strengthened it; or 0 */
     uint64_t newest_ts; /* 0 = never written */
     uint64_t first_ts;  /* 1 + newest_ts when its transaction first locked the key; 0 = not yet */
     union {
@@ -185,8 +188,9 @@ void lock_step_back(struct lock_table *t, struct lock_hold *h);
 struct status *lock_not_available(void); /* 55P03 */
 /* Whether anybody holds or waits for it. */
 bool lock_is_wanted(const struct lock_table *t, struct slice key);
-/* Some holder of the key has written it, or will do so again in a replay. */
-bool lock_has_writer(const struct lock_table *t, struct slice key);
+/* Some holder of the key has written it, or will do so again in a replay. The transaction of `self`,
+ * which may be NULL, does not count. */
+bool lock_has_writer(const struct lock_table *t, struct slice key, const struct lock_owner *self);
 void lock_set_write(struct lock_table *t, struct lock_hold *h, bool is_write);
 /* pending 0 = open again. Wakes who waits for the owner. */
 void lock_set_pending(struct lock_table *t, struct lock_owner *o, uint64_t pending,
@@ -241,8 +245,8 @@ struct lock_owner *lock_find_pending(const struct lock_table *t, const struct ke
                                      const struct lock_owner *self);
 /* The owner whose write of the key is known to be committed at or below ts; or NULL (F3). */
 struct lock_owner *lock_find_committed(const struct lock_table *t, struct slice key, uint64_t ts);
-/* Another holder of the key, with or without a write, that is pending at or below ts or is known to be
- * committed; or NULL. */
+/* Another holder of the key, with or without a write, that is pending or validated at or below ts, or is
+ * known to be committed; or NULL. */
 struct lock_owner *lock_find_ending(const struct lock_table *t, struct slice key, uint64_t ts,
                                     const struct lock_owner *self);
 /* F3: from here on. Wakes who waits for the owner. */

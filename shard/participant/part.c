@@ -583,6 +583,7 @@ struct status *part_workspace(struct part *p, const Sherd__V1__TxnRef *ref, bool
     w->cannot_rerun |= ref->cannot_rerun;
     w->replays = ref->replays;
     w->repeats_claims = ref->repeats_claims;
+    w->request_start = ref->start;
     w->last_used_ns = loop_now_ns(p->env->loop);
     *out = w;
     return NULL;
@@ -678,6 +679,32 @@ void part_note_waiting(struct part *p)
     }
 }
 
+/* Nothing recovers a workspace that has only been validated, so the wait for it is short. */
+static struct status *await_ending(struct fiber *f, struct part *p, struct lock_owner *ending)
+{
+    riding_hurry(&p->riding, p->env->loop);
+    if (ending->pending != 0) {
+        return cond_wait(f, &ending->changed); /* it may be gone by then */
+    }
+    struct work *w = CONTAINER_OF(ending, struct work, owner);
+    work_ref(w);
+    if (!part_await_briefly(f, w)) {
+        ending->validated = 0;
+    }
+    work_unref(w);
+    return fiber_check(f);
+}
+
+bool part_await_briefly(struct fiber *f, struct work *w)
+{
+    uint64_t outer = fiber_deadline(f);
+    uint64_t limit = loop_now_ns(w->part->env->loop) + ms_to_ns(SHARD_RESERVE_RECHECK_MS);
+    fiber_set_deadline(f, outer != 0 && outer < limit ? outer : limit);
+    bool has_changed = !status_consume(cond_wait(f, &w->owner.changed));
+    fiber_set_deadline(f, outer);
+    return has_changed;
+}
+
 static struct status *take_lock(struct fiber *f, struct work *w, struct slice key,
                                 enum lock_mode mode, enum lock_wait wait, uint64_t timeout_ms,
                                 struct lock_hold **out)
@@ -698,8 +725,7 @@ static struct status *take_lock(struct fiber *f, struct work *w, struct slice ke
         if (ending == NULL) {
             break;
         }
-        riding_hurry(&p->riding, p->env->loop);
-        TRY(cond_wait(f, &ending->changed)); /* it may be gone by then */
+        TRY(await_ending(f, p, ending));
         TRY(part_check_open(p, w));
         *out = lock_try(&p->locks, &w->owner, key, mode);
     }
@@ -750,6 +776,10 @@ struct status *part_lock(struct fiber *f, struct part *p, struct work *w, uint64
         if (st != NULL || wait != LOCK_WAIT) {
             return st == NULL && wait == LOCK_NOWAIT ? lock_not_available() : st;
         }
+    }
+    if (mode > lock_noted_mode(h)) {
+        h->weaker_mode = (uint8_t)lock_noted_mode(h);
+        h->raised_at = w->request_start;
     }
     lock_note(h, mode, seq);
     lock_note_version(h);

@@ -287,6 +287,9 @@ struct status *part_rollback(struct fiber *f, struct part *p, const Sherd__V1__R
 struct status *part_decide(struct fiber *f, struct part *p, struct work *w, uint32_t attempt,
                            uint64_t commit, bool is_abort) STATUS_MUST_CHECK;
 
+/* Parks until the workspace changes, for a moment at most. False: it has not. The caller has a reference. */
+bool part_await_briefly(struct fiber *f, struct work *w);
+
 /* Section 9: a split since the workspace began has not taken anything that it has touched. */
 bool part_is_inside(const struct part *p, const struct work *w);
 /* P2: inside, and at snapshot and table versions that are still allowed. */

@@ -378,7 +378,8 @@ static struct lock *find_reader(const struct lock_table *t, const struct lock_ow
     }
     /* Q3: a row lock with SKIP LOCKED or NOWAIT passes the readers of that very row, so the write waits. */
     const struct lock_hold *h = slice_eq(l->node.key, key) ? rival_in(l, o, mode) : NULL;
-    return h != NULL && h->is_taken && h->range == NULL && !lock_has_writer(t, key) ? l : NULL;
+    return h != NULL && h->is_taken && h->range == NULL && !lock_has_writer(t, key, NULL) ? l
+                                                                                          : NULL;
 }
 
 bool reservation_stops_writer(const struct lock_table *t, const struct lock_owner *o,

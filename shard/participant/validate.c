@@ -348,6 +348,7 @@ struct status *part_validate(struct fiber *f, struct part *p, const Sherd__V1__V
     if (st == NULL && !ok && w->state == WORK_OPEN) {
         part_drop(p, w);
     }
+    w->owner.validated = st == NULL && ok ? req->commit : 0;
     w->last_used_ns = loop_now_ns(p->env->loop);
     work_unref(w);
     TRY(st);

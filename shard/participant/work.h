@@ -123,6 +123,7 @@ struct work {
     bool cannot_rerun; /* its end would reach a client: part_spare() */
     uint64_t replays;  /* as the last request's TxnRef has said, like the next one */
     bool repeats_claims;
+    uint64_t request_start; /* That request's snapshot, which in a replay may be older than `start`. */
     bool is_whole;             /* of a keeper: it has all locks of its workspace */
     uint64_t history_restarts; /* of one that has not: the lock history that began with it; or 0 */
 

@@ -123,10 +123,15 @@ static struct status *find_locked_duplicate(struct part *p, const struct work *w
                                             uint64_t *out_ts)
 {
     struct mvcc_top top;
-    if (!lock_is_wanted(&p->locks, key) || lock_has_writer(&p->locks, key) || part_has_large(p)) {
+    if (!lock_is_wanted(&p->locks, key) || lock_has_writer(&p->locks, key, &w->owner) ||
+        part_has_large(p)) {
         return NULL;
     }
     TRY(part_check_open(p, w));
+    const struct work_value *own = work_find(w, key);
+    if (own != NULL && own->is_delete) {
+        return NULL;
+    }
     TRY(mvcc_top(part_walk_view(p, w), key, &p->scratch, &top));
     *out_ts = top.is_found && !top.version.is_tombstone ? top.version.ts : 0;
     return NULL;
@@ -206,6 +211,7 @@ static uint64_t release_before_upgrade(struct writing *wr, struct lock_hold *h, 
         return 0;
     }
     uint64_t seen = h->newest_ts;
+    kept_give_up(wr->w, h->lock->node.key);
     lock_undo_one(&wr->p->locks, h, h->since[LOCK_NO_KEY_UPDATE] - 1);
     return seen;
 }
@@ -240,7 +246,8 @@ static struct status *do_op(struct writing *wr, const Sherd__V1__KeyOp *op, uint
     uint64_t seen = release_before_upgrade(wr, h, op_mode(op));
     enum lock_wait wait =
         wr->req->nowait <= LOCK_SKIP ? (enum lock_wait)wr->req->nowait : LOCK_WAIT;
-    if (wait == LOCK_SKIP && op->kind == SHERD__V1__OP_KIND__OP_LOCK && kept_skips(w, key)) {
+    if (wait == LOCK_SKIP && op->kind == SHERD__V1__OP_KIND__OP_LOCK &&
+        kept_skips(w, key, op_mode(op))) {
         skip_op(wr, index);
         return NULL;
     }
@@ -273,7 +280,7 @@ static struct status *do_op(struct writing *wr, const Sherd__V1__KeyOp *op, uint
     case SHERD__V1__OP_KIND__OP_INSERT:
         if (is_live(w, h)) {
             meet_duplicate(wr, op, index, h->newest_ts);
-            if (op->skip_conflict && is_new) {
+            if (is_new) { /* The statement may be waiting for another key in another shard. */
                 lock_release(&p->locks, h);
             }
         } else if (part_is_conflict(w, h)) {

@@ -93,9 +93,7 @@ struct status *replica_transfer(struct fiber *f, struct replica *r, uint64_t rep
     struct part *p = part_ref(r->part);
     struct status *st = kept_begin_hand_over(f, p);
     if (st == NULL) {
-        p->keeping_out++;
         st = group_transfer(f, r->group, replica_id);
-        p->keeping_out--;
         kept_end_hand_over(f, p);
     }
     part_unref(p);

@@ -289,7 +289,8 @@ static enum lock_wait wait_for_row(const struct reading *rd, struct slice pk)
     if (rd->fr->lock_wait != LOCK_WAIT_WRITERS) {
         return rd->fr->lock_wait;
     }
-    return lock_has_writer(&rd->p->locks, pk) || piece_has_foreign(rd->p, rd->fr, rd->work)
+    return lock_has_writer(&rd->p->locks, pk, NULL) ||
+                   piece_has_foreign(rd->p, rd->fr, rd->work)
                ? LOCK_WAIT
                : LOCK_SKIP;
 }
@@ -325,7 +326,8 @@ static struct status *lock_rows(struct fiber *f, struct reading *rd, struct batc
         int at = rd->sel[i];
         struct lock_hold *h = NULL;
         uint64_t seq = rd->fr->change != NULL ? rd->seq : rd->work->seq;
-        if (rd->fr->lock_wait == LOCK_SKIP && kept_skips(rd->work, rd->chunk.pks[at])) {
+        if (rd->fr->lock_wait == LOCK_SKIP &&
+            kept_skips(rd->work, rd->chunk.pks[at], rd->fr->lock)) {
             continue;
         }
         TRY(part_lock(f, rd->p, rd->work, seq, rd->chunk.pks[at], rd->fr->lock,
@@ -469,6 +471,9 @@ static struct status *lock_ahead(struct fiber *f, struct reading *rd)
     TRY(mvcc_newest(part_bare_view(p, rd->work), key, &p->scratch, &v, &found));
     if (!found || v.is_tombstone) {
         return NULL;
+    }
+    if (rd->work->replays != 0 && rd->work->isolation != SHERD__V1__ISOLATION__SERIALIZABLE) {
+        return NULL; /* M7: its old snapshot may not have the row. */
     }
     struct lock_hold *h = NULL;
     return part_lock(f, p, rd->work, rd->seq, key, fr->lock, LOCK_WAIT, rd->lock_timeout_ms, &h);
