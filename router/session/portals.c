@@ -24,6 +24,8 @@
 #include "exec/write/row_trail.h"
 #include "plan/effects.h"
 #include "session/forward/forward.h"
+#include "session/retry/declared.h"
+#include "session/retry/inner_snapshots.h"
 #include "session/retry/replay_cursors.h"
 #include "session/routine/procedure.h"
 
@@ -138,6 +140,9 @@ static struct status *portal_open(struct fiber *f, struct portal *p)
     p->watch = NULL;
     p->checked_rows = 0;
     TRY(attempt_begin(f, &p->run, p->plan, read_only, p->step));
+    if (p->run.is_inner) {
+        inner_snapshot_begin(p);
+    }
     /* The portal of SELECT INTO in PL/pgSQL comes with the number of rows that it wants. */
     int64_t wanted = p->is_in_pieces && !plan_writes(p->plan) ? INT64_MAX : p->exec.rows_wanted;
     bool is_explained = plan_tag(p->plan) == PLAN_EXPLAIN; /* Its rows are made after its writes. */
@@ -327,12 +332,28 @@ static struct status *end_transaction(struct fiber *f, struct portal *p)
     return session_end_implicit(f, s);
 }
 
+/* ON CONFLICT DO NOTHING has skipped all rows at READ COMMITTED. It holds no lock on the duplicates, so
+ * a replay might not find them again. */
+static bool has_only_met_duplicates(const struct portal *p)
+{
+    const struct plan *plan = p->plan;
+    const struct session *s = p->run.s;
+    return plan_tag(plan) == PLAN_INSERT && p->exec.rows_affected == 0 && !p->is_in_pieces &&
+           plan->q->dml->conflict == CONFLICT_NOTHING && plan->nparts == 0 && !plan->q->has_locks &&
+           (plan->effects == NULL || !plan->effects->has_unknown) && s->descriptors.n == 0 &&
+           s->inner.count == p->run.start.inner_count && s->txn != NULL &&
+           txn_isolation(s->txn) == TXN_READ_COMMITTED;
+}
+
 /* No more rows: what belongs to the statement beside them. */
 static struct status *finish(struct fiber *f, struct portal *p)
 {
     TRY(force_point(p->run.s, !p->run.is_inner));
     op_close(p->op);
     p->op = NULL;
+    if (p->run.is_inner && has_only_met_duplicates(p)) { /* No replay can leave it out, so moves wait. */
+        TRY(declared_last_replay(p->run.s));
+    }
     if (p->run.is_alone) {
         TRY(check_unsent(f, p));
         TRY(end_transaction(f, p));
@@ -434,7 +455,11 @@ static struct status *portal_step(struct fiber *f, struct attempt *a)
     int64_t now_us = inner->now_us;
     inner->now_us = now_us != 0 ? now_us : p->now_us; /* of the code that it runs */
     p->is_running = true;
+    bool opens = p->state == PORTAL_READY;
     struct status *st = answer_error(a->s, portal_try(f, p));
+    if (opens && a->is_inner) {
+        inner_snapshot_end(p, st);
+    }
     if (a->is_implicit && status_is(st, STATUS_UNKNOWN_OUTCOME)) { /* A write has carried the commit. */
         session_hooks(a->s)->txn_end(a->s, "unknown");
     }
@@ -487,6 +512,7 @@ static void note_end(struct portal *p, const struct status *st)
         replay_failed(p->run.s, x, st);
     } else {
         execute_digest(&x->result, p->plan, p->exec.rows_affected);
+        x->is_left_out = has_only_met_duplicates(p);
     }
 }
 

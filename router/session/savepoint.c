@@ -1,6 +1,7 @@
 /* A savepoint is a mark in everything that a transaction can undo. */
 #include "savepoint.h"
 
+#include "force_interrupt.h"
 #include "session_internal.h"
 
 #include "schema/schema_txn.h"
@@ -80,17 +81,36 @@ static struct status *undo_step(struct fiber *f, struct attempt *a)
     return txn_rollback_to(f, a->s->txn, CONTAINER_OF(a, struct undo, run)->point->command);
 }
 
-struct status *savepoint_return(struct fiber *f, struct session *s, int at)
+/* The transaction's part of a rollback to the newest savepoint. A shard that has moved takes a replay. */
+static struct status *undo_or_replay(struct fiber *f, struct session *s)
 {
     struct undo undo = {.run = {.s = s, .step = undo_step, .rungs = 1U << AGAIN_REPLAY},
-                        .point = &s->savepoints[at]};
+                        .point = &s->savepoints[s->savepoint_count - 1]};
     portals_rollback_to(s, undo.point->portals);
+    replay_undoes(s, undo.point->id);
+    return again_run(f, &undo.run);
+}
+
+struct status *savepoint_return(struct fiber *f, struct session *s, int at)
+{
     savepoints_drop(s, at + 1);   /* The transaction forgets them even if the undo fails. */
     session_move(s, MOVE_RETURN); /* A failed block could not be replayed. */
-    TRY(again_run(f, &undo.run));
+    TRY(undo_or_replay(f, s));
     replay_savepoint(s, REPLAY_ROLLBACK_TO, s->savepoints[at].id);
-    point_restore(f, s, undo.point);
+    point_restore(f, s, &s->savepoints[at]);
     return NULL;
+}
+
+void savepoint_release_locks(struct fiber *f, struct session *s)
+{
+    struct status *st = txn_rollback_to(f, s->txn, s->savepoints[s->savepoint_count - 1].command);
+    bool needs_replay = st != NULL && replay_is_possible(s, st);
+    status_free(st);
+    if (needs_replay) { /* Like a statement, it has a timeout and can be cancelled. */
+        execute_enter(f, s, NULL);
+        force_interrupt_end(s);
+        status_free(execute_leave(f, s, status_consume(fiber_check(f)) ? NULL : undo_or_replay(f, s)));
+    }
 }
 
 void savepoints_drop(struct session *s, int keep)

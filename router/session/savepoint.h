@@ -18,6 +18,9 @@ void point_release(struct session *s, const struct session_savepoint *point);
 struct status *savepoint_take(struct session *s, const char *name) STATUS_MUST_CHECK;
 /* Undoes all that came after it; it stays. */
 struct status *savepoint_return(struct fiber *f, struct session *s, int at) STATUS_MUST_CHECK;
+/* After an error only a rollback can follow, so the locks since the newest savepoint go now. If that
+ * fails, ROLLBACK TO tries again or finds the block doomed. */
+void savepoint_release_locks(struct fiber *f, struct session *s);
 void savepoints_drop(struct session *s, int keep);
 
 /* The steps REPLAY_SAVEPOINT and REPLAY_ROLLBACK_TO. */

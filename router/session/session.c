@@ -716,6 +716,9 @@ void session_failed(struct fiber *f, struct session *s)
     force_interrupt_end(s);
     answer_begin(s);
     if (session_in_block(s)) {
+        if (s->savepoint_count > 0 && s->txn != NULL && s->state == STATE_BLOCK) {
+            savepoint_release_locks(f, s);
+        }
         bool is_over = s->savepoint_count == 0 || s->state == STATE_DOOMED;
         advisory_undo_to(f, s, is_over ? 0 : s->savepoints[s->savepoint_count - 1].advisory);
         if (is_over) {
@@ -724,10 +727,6 @@ void session_failed(struct fiber *f, struct session *s)
             session_drop_txn(f, s);
             xid_forget(s);
             admission_leave(s->router->admission, &s->ticket, false);
-        } else if (s->txn != NULL && s->state == STATE_BLOCK) {
-            /* Only a rollback can follow, so the locks go now. If this fails, so does that. */
-            uint64_t savepoint = s->savepoints[s->savepoint_count - 1].command;
-            (void)status_consume(txn_rollback_to(f, s->txn, savepoint));
         }
         session_move(s, MOVE_ERROR);
         return;

@@ -133,21 +133,26 @@ struct replay_step {
     struct replay_cursor *cursor; /* of a portal that is read in pieces; or NULL */
     int64_t rows;               /* where that cursor stands after the step; -1: it has ended */
     bool spools;                /* and the rest of its rows went to a spool */
-    bool is_undone, uses_random; /* by ROLLBACK TO; the generator of random() */
+    bool is_undone;             /* by ROLLBACK TO, or by an error after a savepoint */
+    bool is_left_out;           /* of every replay, which could not repeat it and need not */
     bool has_listener;          /* Its notices went to the client. */
     struct arena *arena;        /* for what it keeps */
     struct saved_modes modes;   /* under which it ran */
     struct sql_random *random;  /* at its begin, unless the step before has left it so; or NULL */
+    struct sql_random *random_after; /* at its end, if it has moved the generator; or NULL */
     const char *text;           /* what current_query() has said; or NULL */
     struct replay_drawn currval;
     struct replay_drawn *drawn; /* nextval() in order */
     int drawn_count, drawn_cap;
+    int drawn_used; /* by the run that the client has seen */
     const struct settings_image *settings; /* under which it ran */
     struct digest effects; /* its notices, and what it did to COMPARED state (declared.c) */
     struct slice sql;      /* CALL */
     uint64_t savepoint;    /* session_savepoint.id */
     uint64_t command;      /* SAVEPOINT: its number in the transaction that runs now */
     uint64_t snapshot; /* READ COMMITTED: the statement's; 0 = not known */
+    struct inner_snapshot *inner; /* inner_snapshots.c: those of its inner statements */
+    int inner_count, inner_cap, inner_at;
     struct replay_copy *copy;
     struct deferred_mark deferred;     /* SAVEPOINT */
     int advisory;                      /* SAVEPOINT */
@@ -292,6 +297,7 @@ struct portal {
     int pending_at;
     struct kept_rows kept;
     int64_t checked_rows; /* of those that this try will send after its commit: answer_check() */
+    int inner_number; /* inner_snapshots.c: its place in the step, from 1; or 0 */
     struct sink *sink; /* of the call under way; NULL: the rows are passed over */
     bool wants_columns;
     bool is_checked;       /* its plan: parameters, rights, own writes before it */
@@ -848,6 +854,8 @@ void replay_notice(struct session *s, const struct status *st, const char *sever
 /* For current_query(): keeps the text in the running step, and gives it back in a replay. */
 struct status *replay_statement_text(struct session *s, struct slice *io_text) STATUS_MUST_CHECK;
 void replay_savepoint(struct session *s, enum replay_kind kind, uint64_t id);
+/* The steps behind the savepoint are about to be undone. */
+void replay_undoes(struct session *s, uint64_t id);
 struct replay_step *replay_constraints(struct session *s, const struct deferred_mode *modes, int n);
 /* The statement ended with st, which the client hears. */
 void replay_failed(struct session *s, struct replay_step *x, const struct status *st);

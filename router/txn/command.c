@@ -336,10 +336,25 @@ void txn_release(struct txn *t, uint64_t savepoint)
     }
 }
 
+bool txn_has_locked_since(const struct txn *t, uint64_t savepoint)
+{
+    int at = t->savepoint_count - 1;
+    while (at > 0 && t->savepoints[at].command > savepoint) {
+        at--;
+    }
+    ASSERT(at >= 0);
+    for (int i = 0; i < t->part_count; i++) {
+        const struct participant *p = &t->parts[i];
+        if (p->may_hold || p->seq != mark_seq(t, &t->savepoints[at], p)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 struct status *txn_rollback_to(struct fiber *f, struct txn *t, uint64_t savepoint)
 {
     txn_release(t, savepoint + 1);
-    runs_note_undo(t);
     int at = t->savepoint_count - 1;
     ASSERT_MSG(at >= 0 && t->savepoints[at].command == savepoint, "savepoint %llu is unknown",
                (unsigned long long)savepoint);

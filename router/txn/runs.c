@@ -23,7 +23,7 @@ struct txn_runs {
     struct router *router;
     bool keeps_locks;        /* the shards can do that */
     bool is_keeping;         /* txn_runs_keep() */
-    bool has_undone;         /* A run has given locks back, which a replay has to take again. */
+    bool has_undone;         /* txn_runs_note_undone() */
     uint64_t first, present; /* counters of runs, as are the following */
     uint64_t needed_from;    /* the locks of earlier runs are to be released */
     uint64_t aborted;        /* the last one that runs_abort() has seen */
@@ -181,10 +181,10 @@ bool runs_abort(struct txn *t)
     return runs->keeps_locks;
 }
 
-void runs_note_undo(struct txn *t)
+void txn_runs_note_undone(struct txn_runs *runs)
 {
-    if (t->options.runs != NULL) {
-        t->options.runs->has_undone = true;
+    if (runs != NULL) {
+        runs->has_undone = true;
     }
 }
 

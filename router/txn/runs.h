@@ -19,6 +19,10 @@ void txn_runs_destroy(struct txn_runs *runs);
 bool txn_runs_keep_locks(const struct txn_runs *runs);
 /* M1: a replay may follow, so from now on a run that ends without a commit leaves its locks behind. */
 void txn_runs_keep(struct txn_runs *runs);
+/* M7: replays repeat something that has been undone, so they need rows that no keeper has. */
+void txn_runs_note_undone(struct txn_runs *runs);
+/* command.c: whether txn_rollback_to() would release locks or undo writes. */
+bool txn_has_locked_since(const struct txn *t, uint64_t savepoint);
 /* M6: t, which may be NULL, has repeated all earlier statements. lost_lock(): another transaction may
  * have had one of its locks in between. *out_has_moved: a shard with locks has changed since. */
 struct status *txn_runs_check(struct fiber *f, struct txn_runs *runs, struct txn *t,
@@ -46,7 +50,6 @@ void runs_begin(struct txn *t);
 void runs_note_epoch(struct txn *t, int part);
 /* The run ends without a commit. Returns whether its locks are to be kept. */
 bool runs_abort(struct txn *t);
-void runs_note_undo(struct txn *t);
 void runs_fill_ref(const struct txn *t, const struct participant *p, Sherd__V1__TxnRef *ref);
 /* M5: before the commit of a transaction without writes. */
 struct status *runs_confirm_locks(struct fiber *f, struct txn *t) STATUS_MUST_CHECK;

@@ -271,8 +271,8 @@ struct locker {
     struct run *r;
     const struct pnode *n;
     struct batch *input;
-    int at;            /* the first row of the input that has not been looked at */
-    uint64_t snapshot; /* as in struct locking */
+    int at;                        /* the first row of the input that has not been looked at */
+    uint64_t snapshot;             /* as in struct locking */
     const struct expr *claim_test; /* NULL unless it is to be validated */
     const int64_t *demand;         /* or NULL */
 };

@@ -20,8 +20,12 @@
  * Below SERIALIZABLE a transaction that was lost with a workspace (another leader, silence) has met
  * nobody: it is run again as one that was slow, in the snapshot that it had, so that also what was
  * not sent, as the rows of INSERT ... SELECT, is what it was. At READ COMMITTED each statement has
- * its own again. Should that not do, as when the history is collected, then in new snapshots like
- * the others.
+ * its own again, also in stored code (inner_snapshots.h). Should that not do, as when the history is
+ * collected, then in new snapshots like the others.
+ *
+ * Such a replay leaves out the statements that have been undone, since others may have their rows by now.
+ * Every replay leaves out one that was cancelled or has timed out after a savepoint, and at READ
+ * COMMITTED an insert that has found only duplicates.
  *
  * The client has been told of its row locks, so they stay in the shards from run to run, and a replay
  * stands only if nobody else can have had one of them in between (txn/runs.h).
@@ -344,14 +348,17 @@ struct status *replay_statement_text(struct session *s, struct slice *io_text)
 void replay_savepoint(struct session *s, enum replay_kind kind, uint64_t id)
 {
     struct replay_step *x = add_step(s, kind);
-    if (x == NULL) {
-        return;
+    if (x != NULL) {
+        x->savepoint = id;
     }
-    x->savepoint = id;
+}
+
+void replay_undoes(struct session *s, uint64_t id)
+{
     bool is_behind = false;
-    for (struct replay_step *y = s->replay.first; kind == REPLAY_ROLLBACK_TO && y != x; y = y->next) {
-        y->is_undone |= is_behind;
-        is_behind |= y->kind == REPLAY_SAVEPOINT && y->savepoint == id;
+    for (struct replay_step *x = s->replay.first; x != NULL; x = x->next) {
+        x->is_undone |= is_behind;
+        is_behind |= x->kind == REPLAY_SAVEPOINT && x->savepoint == id;
     }
 }
 
@@ -392,8 +399,38 @@ void replay_forget_last(struct session *s)
     r->count--;
 }
 
-/* An error that the client has seen belongs to what must be the same again; one that says nothing
- * about the data (a cancel, a lost node) cannot be. */
+static bool is_conflict(const struct status *st)
+{
+    return st->code == STATUS_CONFLICT && strcmp(st->sqlstate, "40001") == 0;
+}
+
+static bool is_over(const struct status *st)
+{
+    return st == NULL || st->code == STATUS_CANCELLED || st->code == STATUS_TIMEOUT;
+}
+
+/* Whether leave_out() can stand in for the step once it has been undone. */
+static bool can_leave_out(const struct session *s, const struct replay_step *x)
+{
+    return txn_runs_keep_locks(s->replay.runs) && x->cursor == NULL && s->descriptors.n == 0 &&
+           (x->kind == REPLAY_PLAN || x->kind == REPLAY_CALL || x->kind == REPLAY_COPY);
+}
+
+/* Whether the transaction depends on nothing that the failed step has read. */
+static bool is_without_bearing(const struct session *s, const struct replay_step *x,
+                               const struct status *st)
+{
+    if (s->txn == NULL || is_conflict(st)) {
+        return false;
+    }
+    struct digest none = {0};
+    bool is_interrupted = is_over(st) || strcmp(st->sqlstate, "40P01") == 0;
+    return txn_isolation(s->txn) == TXN_READ_COMMITTED ||
+           (is_interrupted && digest_eq(&x->result, &none) && digest_eq(&x->effects, &none));
+}
+
+/* An error that the client has seen belongs to what must be the same again. One that does not follow
+ * from the data (a cancel, a lost node) cannot be, but its statement is always undone. */
 void replay_failed(struct session *s, struct replay_step *x, const struct status *st)
 {
     switch (st->code) {
@@ -404,7 +441,11 @@ void replay_failed(struct session *s, struct replay_step *x, const struct status
         digest_status(&x->result, st);
         break;
     default:
-        replay_give_up(s);
+        x->is_left_out =
+            !s->replay.is_running && can_leave_out(s, x) && is_without_bearing(s, x, st);
+        if (!x->is_left_out) {
+            replay_give_up(s);
+        }
     }
 }
 
@@ -416,13 +457,19 @@ void replay_rewind(struct session *s, struct replay_step *x)
     s->replay.drawn_at = 0;
     if (x != NULL) {
         x->effects = (struct digest){0};
+        x->inner_at = 0;
     }
 }
 
 void replay_statement_ends(struct session *s)
 {
-    if (s->replay.drawing != NULL) {
-        s->replay.drawing->uses_random |= has_random_moved(s);
+    struct replay_step *x = s->replay.drawing;
+    if (x != NULL) {
+        if (x->cursor == NULL && has_random_moved(s)) {
+            x->random_after = ARENA_NEW(x->arena, struct sql_random);
+            *x->random_after = s->random;
+        }
+        x->drawn_used = s->replay.drawn_at;
         s->replay.random = s->random;
     }
     replay_rewind(s, NULL);
@@ -473,16 +520,6 @@ struct status *replay_differs(void)
                                            "dependencies among transactions"),
                       "Run again by the server, the transaction read other data than was sent."),
         "The transaction might succeed if retried.");
-}
-
-static bool is_conflict(const struct status *st)
-{
-    return st->code == STATUS_CONFLICT && strcmp(st->sqlstate, "40001") == 0;
-}
-
-static bool is_over(const struct status *st)
-{
-    return st == NULL || st->code == STATUS_CANCELLED || st->code == STATUS_TIMEOUT;
 }
 
 /* A statement outside of a block is not kept: its caller runs it again. */
@@ -559,6 +596,7 @@ static struct status *check_step(struct fiber *f, struct session *s,
 {
     struct digest was = x->result, effects = x->effects;
     int undo_count = s->undo_count;
+    uint64_t snapshot = x->snapshot;
     x->result = (struct digest){0};
     modes_restore(s, &x->modes);
     s->inner.client_portals = s->portal_serial;
@@ -572,7 +610,9 @@ static struct status *check_step(struct fiber *f, struct session *s,
         status_free(st);
         st = NULL;
     }
-    if (x->kind == REPLAY_PLAN && x->cursor == NULL) {
+    if (st != NULL) {
+        x->snapshot = snapshot;
+    } else if (x->kind == REPLAY_PLAN && x->cursor == NULL) {
         replay_note_snapshot(s, x);
     }
     bool may_lock = x->kind == REPLAY_COPY || x->kind == REPLAY_CALL ||
@@ -588,14 +628,25 @@ static struct status *check_step(struct fiber *f, struct session *s,
     return *out_differs ? replay_differs() : NULL;
 }
 
-/* What a step has read is as true as it was if the snapshots stay. If nothing else is left of it either, it
- * is not run again, since it would wait for the rows that it has given back. */
-static bool has_left_nothing(const struct session *s, const struct replay_step *x)
+/* What an undone step has read is as true as it was if the snapshots stay. */
+static bool is_needless(const struct session *s, const struct replay_step *x)
 {
-    return x->is_undone && s->replay.is_lost && txn_runs_keep_locks(s->replay.runs) &&
-           (x->kind == REPLAY_PLAN || x->kind == REPLAY_CALL) && x->cursor == NULL &&
-           !x->uses_random && x->drawn_count == 0 && s->descriptors.n == 0 &&
-           digest_eq(&x->effects, &(struct digest){0});
+    return x->is_left_out || (x->is_undone && s->replay.is_lost && can_leave_out(s, x));
+}
+
+/* Does what is left of a step that has no locks or writes. Values of no real sequence stand for new keys. */
+static struct status *leave_out(struct session *s, const struct replay_step *x)
+{
+    for (int i = 0; i < x->drawn_used; i++) {
+        if (x->drawn[i].sequence != 0 && x->drawn[i].sequence <= INT64_MAX) {
+            currval_set(s, x->drawn[i].sequence, x->drawn[i].value, true);
+        }
+    }
+    if (x->random_after != NULL) {
+        s->random = *x->random_after;
+    }
+    modes_restore(s, &x->modes);
+    return session_need_txn(s, false, false);
 }
 
 static struct status *run_steps(struct fiber *f, struct session *s,
@@ -616,7 +667,12 @@ static struct status *run_steps(struct fiber *f, struct session *s,
             settings_restore(s, settings);
             in_force = settings;
         }
-        if (!has_left_nothing(s, x)) {
+        if (is_needless(s, x)) {
+            TRY(leave_out(s, x));
+        } else {
+            if (x->is_undone && x->kind != REPLAY_SAVEPOINT && x->kind != REPLAY_ROLLBACK_TO) {
+                txn_runs_note_undone(s->replay.runs);
+            }
             TRY(check_step(f, s, portals, x, out_differs));
         }
         replay_cursors_after(s, portals, x);
@@ -719,9 +775,13 @@ struct status *replay_run(struct fiber *f, struct session *s, struct status *cau
         s->txn_now_us = now_us;
         is_again = !is_over(st) && !r->is_given_up && !status_is_lost_lock(st) &&
                    (keeps || (is_conflict(st) && !differs));
-        keeps = r->is_lost = false;
+        r->is_lost = false;
+        if (keeps && is_again && is_conflict(st) && !differs) { /* A shard may have moved again. */
+            look_for_loss(f, s);
+        }
+        keeps = r->is_lost;
     } while (is_again && r->attempts < ATTEMPTS_MAX);
-    r->is_running = false;
+    r->is_running = r->is_lost = false;
     if (st == NULL) {
         r->attempts -= has_moved && r->attempts > 0; /* The cluster may move any number of times. */
         r->random = s->random;

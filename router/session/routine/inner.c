@@ -7,7 +7,9 @@
 #include "session/identity.h"
 
 #include "exec/write/write_buffer.h"
+#include "session/retry/declared.h"
 #include "session/savepoint.h"
+#include "txn/runs.h"
 
 #include "analyze/routine/index_code.h"
 
@@ -302,7 +304,8 @@ struct status *inner_run_plan(struct fiber *f, struct session *s, struct inner_p
     if (plan_is_read_only(q->plan)) {
         k.portal.exec.rows_wanted = q->row_limit;
     } else if (plan_tag(q->plan) == PLAN_SELECT && !plan_writes(q->plan)) {
-        k.portal.exec.rows_wanted = k.portal.most = q->row_limit; /* It keeps locked rows to its end. */
+        k.portal.exec.rows_wanted = k.portal.most =
+            q->row_limit; /* It keeps locked rows to its end. */
     }
     session_hooks(s)->statement_begin(s, &w, q->text);
     s->text = q->text;
@@ -345,6 +348,11 @@ struct status *inner_block_begin(struct fiber *f, struct session *s, struct inne
 struct status *inner_block_undo(struct fiber *f, struct session *s, const struct inner_block *block)
 {
     portals_rollback_to(s, block->point.portals);
+    if (txn_has_locked_since(s->txn, block->point.command)) {
+        /* A replay cannot leave the block out, and others may take its rows. So moves wait instead. */
+        txn_runs_note_undone(s->replay.runs);
+        TRY(declared_last_replay(s));
+    }
     TRY(txn_rollback_to(f, s->txn, block->point.command));
     point_restore(f, s, &block->point);
     return NULL;

@@ -230,6 +230,84 @@ def changed_since(c):
     check(query(t.other, "SELECT id, v FROM since WHERE v > 0 ORDER BY id"), [(21, 5), (22, 5), (30, 2), (31, 2)], "the rows")
 
 
+def undone_statements(c):
+    """A replay does not ask for the rows of what has been undone, whether the move comes before ROLLBACK TO or after it."""
+    t = Table(c, "undone")
+    query(t.other, "CREATE SEQUENCE numbers")
+    rival = t.begin(t.lock(1))
+    undone = ["UPDATE undone SET v = nextval('numbers') + random() WHERE id = 2", t.lock(1, "UPDATE NOWAIT"),
+              f"SET LOCAL lock_timeout = 1; {t.lock(1)}", "DO $$BEGIN UPDATE undone SET v = 1 WHERE id = 2; RAISE 'no'; END$$"]
+    holders = []
+    for i, sql in enumerate(undone * 2):
+        holder = t.begin("SET LOCAL statement_timeout = '20s'", "SELECT nextval('numbers')", t.lock(11 + i), "SAVEPOINT s")
+        outcome(holder, sql)
+        if i < len(undone) or holder.get_transaction_status() != psycopg2.extensions.TRANSACTION_STATUS_INERROR:
+            query(holder, "ROLLBACK TO s; SELECT currval('numbers'), random()")
+        holders.append(holder)
+    query(rival, t.lock(2))
+    t.split()
+    for i, holder in enumerate(holders):
+        check(outcome(holder, f"ROLLBACK TO s; UPDATE undone SET v = 1 WHERE id = {11 + i}; COMMIT"), None, f"holder {i}")
+    query(rival, "COMMIT")
+    check(query(t.other, "SELECT sum(v) FROM undone"), [(8,)], "the writes")
+
+
+def passed_over(c):
+    """A replay passes over the same rows, although they are free by now, or the transaction has locked them later."""
+    t = Table(c, "passed")
+    rival = t.begin(t.lock(11), t.lock(12, "KEY SHARE"))
+    holder = t.begin(t.lock(11, "UPDATE SKIP LOCKED"), t.lock(12, "SHARE"), t.lock(12, "UPDATE SKIP LOCKED"),
+                     "INSERT INTO passed VALUES (13, 1) ON CONFLICT DO NOTHING")
+    query(rival, "DELETE FROM passed WHERE id = 13; COMMIT")
+    query(holder, "UPDATE passed SET v = 1 WHERE id = 11")
+    for change in (t.split, t.lead):
+        change()
+        check(outcome(holder, "UPDATE passed SET v = v + 1 WHERE id = 12"), None, f"after {change.__name__}")
+    query(holder, "COMMIT")
+    check(query(t.other, "SELECT id, v FROM passed WHERE v > 0 ORDER BY id"), [(11, 1), (12, 2)], "the rows")
+
+
+def stored_code(c):
+    """In a replay, the statements of stored code do not see what has been committed since they first ran."""
+    t = Table(c, "coded")
+    query(t.other, """CREATE FUNCTION touch() RETURNS int LANGUAGE plpgsql AS $$DECLARE n int := 0; r record;
+                      BEGIN FOR r IN SELECT id FROM coded WHERE id > 38 LOOP
+                          UPDATE coded SET v = 1 WHERE id IN (r.id, r.id + 10); n := n + 1;
+                      END LOOP; RETURN n; END$$""")
+    holder = t.begin("SET LOCAL statement_timeout = '20s'", "SELECT touch()", "DO $$BEGIN DELETE FROM coded WHERE id = 50; END$$")
+    query(t.other, "INSERT INTO coded VALUES (49, 0), (50, 0)")
+    rival = t.begin(t.lock(50))
+    for change in (t.split, t.lead):
+        change()
+        check(outcome(holder, "UPDATE coded SET v = v + 1 WHERE id = 40"), None, f"after {change.__name__}")
+    for conn in (holder, rival):
+        query(conn, "COMMIT")
+    check(query(t.other, "SELECT id, v FROM coded WHERE id > 38 ORDER BY id"), [(39, 1), (40, 3), (49, 0), (50, 0)], "the rows")
+
+
+def error_after_move(c):
+    """An error releases the locks since the savepoint at once, and no others."""
+    t = Table(c, "failed")
+    rival = t.begin(t.lock(1))
+    failing = ("SELECT 1 / 0", t.lock(1, "UPDATE NOWAIT"))
+    cases = [(t.begin(t.lock(11 + i), "SAVEPOINT s", t.lock(21 + i), level=LEVELS[i % 3]), failing[i % 2]) for i in range(6)]
+    t.split()
+    for i, (holder, sql) in enumerate(cases):
+        check(outcome(holder, sql) in ("22012", "55P03"), True, sql)
+        check((t.refused(11 + i), t.refused(21 + i)), (MODES, ()), f"the locks after {sql}")
+        check(outcome(holder, "ROLLBACK TO s; COMMIT"), None, f"the end after {sql}")
+    query(rival, "COMMIT")
+
+
+def lock_table_after_move(c):
+    t = Table(c, "later")
+    for i, change in enumerate((t.split, t.lead, t.merge)):
+        holder = t.begin("UPDATE later SET v = v + 1 WHERE id = 11", t.lock(12), level=LEVELS[i])
+        change()
+        check(outcome(holder, "LOCK later IN SHARE MODE; COMMIT"), None, f"LOCK TABLE after {change.__name__}")
+    check(query(t.other, "SELECT sum(v) FROM later"), [(3,)], "the writes")
+
+
 def replay_after_conflict(c):
     """The waiter does not get the row between two runs, whether a statement or the commit has failed."""
     t = Table(c, "rerun")
@@ -320,7 +398,8 @@ def crash(c):
 
 
 CASES = (leader_moves, split_and_merge, released, deleted_row, order_of_waiters, deadlock, same_results,
-         changed_since, replay_after_conflict, large_elsewhere, late_contact, resharding, graceful_stop, crash)
+         changed_since, undone_statements, passed_over, stored_code, error_after_move, lock_table_after_move,
+         replay_after_conflict, large_elsewhere, late_contact, resharding, graceful_stop, crash)
 
 
 def main():
