@@ -19,6 +19,20 @@ CASES = {
         A: DELETE FROM child# WHERE id = 3
         B: INSERT INTO child# VALUES (3, 5, NULL)
         A: COMMIT""",
+    "nor does it for a duplicate that it has updated": """
+        A: BEGIN; UPDATE child# SET parent = 3 WHERE id = 3
+        B: BEGIN; UPDATE parent# SET v = 1 WHERE id = 3
+        B: INSERT INTO parent# VALUES (3, 0, 99)""",
+    "an insert that waits for one duplicate does not hold another": """
+        A: BEGIN; UPDATE parent# SET v = 1 WHERE id = 2
+        B: INSERT INTO parent# VALUES (2, 5, 20)
+        A: UPDATE parent# SET code = 21 WHERE id = 2
+        A: COMMIT""",
+    "an update of a key that waits for the row does not hold its index entries": """
+        A: BEGIN; SELECT id FROM parent# WHERE id = 2 FOR KEY SHARE
+        B: UPDATE parent# SET code = code + 1 WHERE id = 2 RETURNING code
+        A: UPDATE parent# SET code = code + 1 WHERE id = 2 RETURNING code
+        A: COMMIT""",
     "a write that checks no foreign key does not lock the parent": """
         A: BEGIN; LOCK parent#
         B: UPDATE child# SET v = 1 WHERE id = 1
@@ -72,4 +86,5 @@ def named_plans(nodes):
     for name, text in CASES.items():
         lines = [line.strip().partition(": ") for line in text.strip().splitlines()]
         entries = tuple((NAMES.index(who), step(*sql.split(" -- "))) if sql else (None, Event(who)) for who, _, sql in lines)
-        yield f'"{name}"', Plan("range", tuple((i % nodes, "off", "off") for i in range(len(NAMES))), entries)
+        for layout in ("range", "hash") if "code" in text else ("range",):  # Rows and their codes are then in different shards.
+            yield f'"{name}"', Plan(layout, tuple((i % nodes, "off", "off") for i in range(len(NAMES))), entries)

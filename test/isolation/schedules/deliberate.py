@@ -3,17 +3,17 @@
 Each function tells whether a step could meet its difference. Such a step is left out of the schedule, and counted. `me` is the Session
 (record.py) that would send it, and `others` are the rest. `planned` has the layout, and the tags and locks of the whole plan.
 
-Four more differences are allowed for in replay.py and plans.py:
+Three more differences are allowed for in replay.py:
 
 - The victim of a deadlock is the youngest transaction, and not the one whose timer expires first. So a deadlock only has to be found
   and broken, and it ends the schedule.
 - A statement or a batch outside a transaction block begins again if its shard moves, or if it was forwarded and needs its own node.
-  A session that has waited for it can then get in first, which ends the schedule. The client has seen nothing of the first run.
-- FOR KEY SHARE returns the newest version of a row. A replay after a move can therefore see another transaction's update, and fail
-  with 40001. So with moves, such a query reads only the key.
+  Another session can then get its locks first, which ends the schedule. The client has seen nothing of the first run.
+  A waiting statement in a block keeps its locks, but begins again too, and so sees what has happened to its other rows meanwhile.
 - A forwarded batch that is cancelled answers with its error alone, and is not left in a failed block if it began with BEGIN. Its
   results travel only when it has ended.
 """
+import re
 
 # ---- table locks ----
 
@@ -50,22 +50,6 @@ def holders_pass_their_waiters_without_waiting(step, me, others, planned):
     return me.is_awaited and "try" in step.tags and bool(step.tags & {"table", "advisory"})
 
 
-# ---- Limits of the replay that follows a move. These two are not wanted. --without moves tests such transactions. ----
-
-
-def a_replay_repeats_undone_statements(step, me, others, planned):
-    """A replay also runs what ROLLBACK TO has undone. It waits, or fails with 40001, if another session has taken those rows since,
-    or if the statement was cancelled or had timed out. And an error does not release the locks that a moved shard has kept."""
-    locks_rows = "savepoint" in me.tags and (step.writes or "rows" in step.tags)
-    return "moves" in planned and bool(locks_rows or ("undo" in step.tags and me.tags & {"57014", "55P03"}))
-
-
-def lock_table_cannot_be_replayed(step, me, others, planned):
-    """After LOCK TABLE, moves wait for the transaction. It fails with 40001 if a shard with its row locks has moved before."""
-    has_rows = me.writes or step.writes or "rows" in me.tags | step.tags
-    return "moves" in planned and "table" in step.tags and bool(has_rows)
-
-
 # ---- keys ----
 
 
@@ -91,7 +75,12 @@ def check_for_children_does_not_wait(step, me, others, planned):
 
 def keys_of_a_row_are_checked_side_by_side(step, me, others, planned):
     """An insert checks its primary key and its foreign key in one round trip, so it may wait for the parent although the row is a
-    duplicate, or lock the parent while it waits for the duplicate. PostgreSQL checks one after the other."""
+    duplicate, or lock the parent while it waits for the duplicate. Likewise it may have found a duplicate in one unique key while it
+    waits for another, and reports that even if the row is then deleted. PostgreSQL checks one after the other."""
+    if "delete_parent" in step.tags and any(other.step and "insert_parent" in other.step.tags and step.owns & set(other.step.writes)
+                                            for other in others) and step.owns & set(me.writes) - me.owns:
+        return True
+
     def may_meet(row):
         is_taken = row[1] in (1, 3) or any(row in session.ever_written for session in (me, *others))
         return any(row in other.writes or (is_taken and ("parent", row[1]) in other.owns) for other in others)
@@ -118,7 +107,23 @@ def a_waiter_waits_for_all_holders_at_once(step, me, others, planned):
     """PostgreSQL waits for the sharers of a row one after the other, so it sees a deadlock with a later one only when it gets there."""
     wanted = {r for other in others if other.step and "table" not in other.step.tags for r in other.step.locks if r[0] != "advisory"}
     is_hidden = not me.is_awaited or sum(bool(step.locks & other.locks) for other in others) > 1
-    return bool(step.locks and wanted & me.locks) and "try" not in step.tags and is_hidden
+    joins_holders = "batch" in step.tags and any(
+        other.step and step.locks & other.step.locks and step.locks & other.locks - other.step.locks for other in others)
+    return joins_holders or bool(step.locks and wanted & me.locks) and "try" not in step.tags and is_hidden
+
+
+def key_share_never_waits_with_nowait(step, me, others, planned):
+    """PostgreSQL follows a row that has been updated to its later versions. There it waits even under NOWAIT and SKIP LOCKED."""
+    return {"try", "key_share"} <= step.tags and any(
+        other.writes.count(row) + ("rows" in other.tags) > 1 for other in others for row in step.locks & other.owns)
 
 
 RULES = [rule for rule in list(globals().values()) if callable(rule)]
+
+
+def adapted(step, others):
+    """After a wait, FOR KEY SHARE returns the newest version of a row, and PostgreSQL that of the snapshot if no key has changed. So
+    such a query reads only the key if it may wait."""
+    if not any(step.locks & other.owns for other in others):
+        return step
+    return step._replace(sql=tuple(re.sub(r"id, v( FROM [\w# =]+ FOR KEY SHARE)", r"id\1", sql) for sql in step.sql))

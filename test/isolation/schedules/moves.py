@@ -23,6 +23,10 @@ class Mover:
         self.rng = random.Random(0)
         self.running = {}  # tasks by kind; transfers of leadership by shard
         self.extra_shards = 0
+        self.last_end = 0  # of any move
+
+    def has_moved_since(self, moment):
+        return bool(self.running) or self.last_end > moment
 
     async def admin(self, method, *request):
         try:
@@ -80,6 +84,7 @@ class Mover:
             self.counts[f"moves: {kind}"] += 1
         except Refused:
             self.counts[f"moves: {kind} refused"] += 1
+        self.last_end = time.monotonic()
 
     async def move(self, kind, table, key, layout):
         """Only the leader moves if the layout rules the kind out, or while another move of the kind is under way."""

@@ -58,7 +58,6 @@ class Plan(NamedTuple):
     sessions: tuple  # for each its node, from 0, and the values of sherd.forward_calls and sherd.move_session
     entries: tuple  # (session, Step) and (None, Event)
     ends_late: bool = False  # A transaction ends only when no other session can go on, so that queues form.
-    is_moving: bool = False  # Its shards may move at any time.
 
 
 def step(sql, tags="", reads=(), locks=(), uses=(), writes=(), owns=()):
@@ -110,8 +109,8 @@ class Drawing:
         which, rows = f"WHERE id = {key}", [(table, key)]
         if self.chance(0.25):
             which, rows = "ORDER BY " + self.rng.choice(("id", "id DESC")) + self.rng.choice(("", " LIMIT 1", " LIMIT 2")), rows_of(table)
-        columns = "id" if mode == "KEY SHARE" and "moves" not in self.without else "id, v"  # deliberate.py
-        return step(f"SELECT {columns} FROM {table}# {which} FOR {mode}{policy}", "rows" + " try" * may_try, locks=rows,
+        tags = "rows" + " try" * may_try + " key_share" * (mode == "KEY SHARE")
+        return step(f"SELECT id, v FROM {table}# {which} FOR {mode}{policy}", tags, locks=rows,
                     uses=[(table, 1)], owns=rows * (mode == "UPDATE"))
 
     def update(self, _):
@@ -128,7 +127,7 @@ class Drawing:
         """What unique and foreign keys have to check."""
         key = self.rng.choice(self.keys)
         table, sql, tags = self.rng.choice((
-            ("parent", f"INSERT INTO parent# VALUES ({key}, 5, {key}0)", "insert"),
+            ("parent", f"INSERT INTO parent# VALUES ({key}, 5, {key}0)", "insert insert_parent"),
             ("parent", f"INSERT INTO parent# VALUES ({key}, 6) ON CONFLICT DO NOTHING", "insert do_nothing"),
             ("parent", f"DELETE FROM parent# WHERE id = {key} RETURNING v", "owns delete_parent foreign"),
             ("parent", f"UPDATE parent# SET code = code + 1 WHERE id = {key} RETURNING code", "owns"),
@@ -268,7 +267,7 @@ class Drawing:
         first = rng.randrange(nodes)
         sessions = tuple(((first + i) % nodes, "always" if self.chance(0.6) and "forwarding" not in self.without else "off",
                           rng.choice(("always", "off", "off"))) for i in range(count))
-        return Plan(self.layout, sessions, tuple(entries), self.chance(ends_late), "moves" not in self.without)
+        return Plan(self.layout, sessions, tuple(entries), self.chance(ends_late))
 
 
 def draw(seed, nodes, without=()):

@@ -188,14 +188,15 @@ class Recorder:
         self.lines, self.number = [], self.numbers[plan.layout]
         await self.control.rows(RESET.replace("#", str(self.number)))
         steps = [step for session, step in plan.entries if session is not None]
-        planned = {plan.layout, "moves" * plan.is_moving}.union(*(step.tags | step.locks for step in steps))
+        planned = {plan.layout}.union(*(step.tags | step.locks for step in steps))
         left = list(plan.entries)
         while (entry := self.next_entry(left, plan.ends_late)) is not None:
             session, action = entry
             if session is None:
                 self.lines.append(Line(None, action, {}, self.lines[-1].waits if self.lines else {}))
             elif not self.is_left_out(session, action, planned):
-                await self.take(session, action)
+                others = [s for s in self.sessions if s is not self.sessions[session]]
+                await self.take(session, deliberate.adapted(action, others))
                 if self.lines[-1].deadlocked:
                     await end_all(self.links[:len(self.sessions)], self.cancel)
                     return self.lines

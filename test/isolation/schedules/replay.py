@@ -9,7 +9,7 @@ import time
 from link import Link
 from moves import LEASE_QUIET_SECONDS
 from plans import RESET
-from record import CANCEL, closure, end_all, send
+from record import CANCEL, closure, could_race, end_all, send
 
 NAMES = "ABCD"
 WAITS = "SELECT waiter, holder, waiter_pid, holder_pid FROM sherd_lock_waits"
@@ -20,9 +20,10 @@ LINGER_SECONDS = 0.15  # The deadlock detector looks at waits of 50 ms, and a ro
 
 
 class Difference(Exception):
-    def __init__(self, kind, text):
+    def __init__(self, kind, text, session=None):
         super().__init__(text)
         self.kind, self.is_deliberate = kind, False
+        self.session = session  # whose step it is about
         self.at = None  # the index of the line
 
 
@@ -68,6 +69,7 @@ class Player:
         self.ports, self.controls, self.watcher, self.mover = ports, controls, watcher, mover
         self.opened, self.switches = {}, {}
         self.plan, self.links, self.patience = None, [], None
+        self.sent = {}  # by session, when its latest step was
 
     async def connect(self):
         self.links = []
@@ -98,7 +100,7 @@ class Player:
         for session in line.waits:
             if not self.links[session].is_busy:
                 answer = self.links[session].future.result()
-                raise Difference(f"no wait, {answer.sqlstate}", f"{NAMES[session]} does not wait: {answer}")
+                raise Difference(f"no wait, {answer.sqlstate}", f"{NAMES[session]} does not wait: {answer}", session)
         for session, expected in line.answers.items():
             if self.links[session].is_busy:
                 continue
@@ -107,7 +109,7 @@ class Player:
                 began_block = expected.results[0] == ((), "BEGIN")
                 expected = expected._replace(results=expected.results[-1:], status=answer.status if began_block else expected.status)
             if not answer.equals(expected):
-                raise Difference(f"answer {answer.sqlstate} for {expected.sqlstate}", f"{NAMES[session]} answers: {answer}")
+                raise Difference(f"answer {answer.sqlstate} for {expected.sqlstate}", f"{NAMES[session]} answers: {answer}", session)
         return [session for session in line.answers if self.links[session].is_busy]
 
     async def settle(self, line, must_look):
@@ -122,7 +124,7 @@ class Player:
             now = time.monotonic()
             agreed = agreed if wrong else now
             if now - agreed > self.patience:
-                raise Difference("wait", f"{NAMES[wrong[0]]} waits for {names(waits[wrong[0]])}")
+                raise Difference("wait", f"{NAMES[wrong[0]]} waits for {names(waits[wrong[0]])}", wrong[0])
             if now - begin > HANG_SECONDS:
                 raise Difference("hang", f"{names(due or set(line.waits) - behind)} neither answers nor waits for a lock")
 
@@ -145,6 +147,23 @@ class Player:
                 return True
         return False
 
+    def may_have_lost_locks(self, lines, difference):
+        """Whether the difference is about the rows of a waiting statement outside a block, during which some shard has moved."""
+        steps = {line.session: line.action for line in lines if line.session is not None and line.action is not CANCEL}
+        waiting = [s for line in lines[-2:] for s in line.waits if s != difference.session and self.links[s].is_busy]
+        return difference.session is not None and difference.kind != "wait" and any(
+            self.links[s].status == "I" and (len(steps[s].sql) == 1 or self.plan.sessions[s][1] == "always")
+            and could_race(steps[s], steps[difference.session]) and self.mover.has_moved_since(self.sent[s]) for s in waiting)
+
+    def may_have_begun_again(self, lines, difference):
+        """Whether a statement on several rows differs after a wait, during which a shard has moved and one of its rows was written."""
+        sent_at = {line.session: at for at, line in enumerate(lines) if line.action is not CANCEL}
+        at = sent_at.get(difference.session) if difference.session is not None else None
+        if at is None or difference.session not in lines[at].waits or not self.mover.has_moved_since(self.sent[difference.session]):
+            return False
+        rows = lines[at].action.locks | lines[at].action.reads
+        return len(rows) > 1 and any(rows & set(line.action.writes) for line in lines[at + 1:] if line.session is not None)
+
     async def cause(self, event, tables):
         if event.kind == "linger":
             await asyncio.sleep(LINGER_SECONDS)
@@ -163,6 +182,7 @@ class Player:
         elif line.action is CANCEL:
             await self.cancel(line.session)
         else:
+            self.sent[line.session] = time.monotonic()
             send(self.links[line.session], line.action, tables.number)
         if line.deadlocked:
             await self.await_victim(line)
@@ -180,7 +200,8 @@ class Player:
             try:
                 await self.play_line(line, before, tables)
             except Difference as difference:
-                difference.is_deliberate = await self.is_overtaken(lines[:at])
+                difference.is_deliberate = (self.may_have_lost_locks(lines[:at + 1], difference) or
+                                            self.may_have_begun_again(lines[:at + 1], difference) or await self.is_overtaken(lines[:at]))
                 found, difference.at = difference, at
                 break
         if found or lines[-1].deadlocked:

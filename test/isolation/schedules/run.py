@@ -101,7 +101,7 @@ class Run:
             raise RuntimeError(f"the run cannot go on after this script:\n{show(plan, lines)}") from error
         self.tables[plan.layout].put_nowait(tables)
         if difference is not None and difference.is_deliberate:
-            self.counts["ended early: a batch began again"] += 1
+            self.counts["ended early: a statement or a batch began again"] += 1
             return lines, None
         return lines, difference
 
