@@ -27,8 +27,4 @@ struct store_range_ops {
     struct status *(*stage_remove)(struct store *s, uint64_t id);
 };
 
-extern const struct store_range_ops store_mem_range_ops;
-/* A second store on the same simulated disk, in which a store keeps its stages. */
-struct store *store_mem_annex(struct store *s);
-
 #endif

@@ -1,7 +1,7 @@
 # Programs that measure; not tests, and not run by ctest. Each file says what it prints.
 sherd_executable(rpc_bench SOURCES rpc_bench.c LINK sherd::api sherd::base)
-sherd_executable(raft_bench SOURCES raft_bench.c ../lib/log_fsm.c LINK sherd::replication sherd::base)
-sherd_executable(shard_bench SOURCES shard_bench.c LINK sherd::shard)
+sherd_executable(raft_bench SOURCES raft_bench.c ../lib/log_fsm.c LINK sherd::replication sherd::simulated)
+sherd_executable(shard_bench SOURCES shard_bench.c LINK sherd::shard sherd::simulated)
 target_include_directories(shard_bench PRIVATE ${CMAKE_CURRENT_LIST_DIR}/../../shard)
 sherd_executable(store_bench SOURCES store_bench.c LINK sherd::base)
 

@@ -16,6 +16,7 @@
 #include "base/mem.h"
 #include "base/store.h"
 #include "replication/group.h"
+#include "simulated/mem_disk.h"
 
 #include <getopt.h>
 #include <signal.h>

@@ -5,10 +5,10 @@
  *   shard_bench [DIR]
  */
 #include "base/mem.h"
-#include "base/sim.h"
 #include "participant/part.h"
 #include "read/read.h"
 #include "sherd/v1/catalog.pb-c.h"
+#include "simulated/sim.h"
 
 #include <stdio.h>
 #include <stdlib.h>

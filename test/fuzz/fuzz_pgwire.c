@@ -9,11 +9,11 @@
  * client is gone its session and its connection are gone too.
  */
 #include "base/mem.h"
-#include "base/sim.h"
 #include "base/tcp.h"
 #include "fake_session.h"
 #include "fuzz.h"
 #include "router/router.h"
+#include "simulated/sim.h"
 
 enum { WRITTEN_MAX = 1 << 20 };
 

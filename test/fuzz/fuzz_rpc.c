@@ -2,11 +2,11 @@
 #include "api/pb.h"
 #include "api/rpc.h"
 #include "api/status_pb.h"
-#include "base/sim.h"
 #include "fuzz.h"
 #include "rpc_wire.h"
 #include "sherd/v1/metadata.pb-c.h"
 #include "sherd/v1/shard.pb-c.h"
+#include "simulated/sim.h"
 
 static struct sim *sim;
 static struct loop *loop;

@@ -13,9 +13,9 @@
 #define TEST_LIB_SIM_NET_H
 
 #include "base/loop.h"
-#include "base/sim.h"
 #include "base/slice.h"
 #include "replication/group.h"
+#include "simulated/sim.h"
 
 #ifndef SIM_NET_NODES
 #define SIM_NET_NODES 16 /* node ids 1 .. 15 */

@@ -8,7 +8,7 @@
 #ifndef TEST_LIB_SIM_STREAMS_H
 #define TEST_LIB_SIM_STREAMS_H
 
-#include "base/sim.h"
+#include "simulated/sim.h"
 
 void sim_streams_start(struct sim *s);
 /* Resets the streams of the loops that have crashed, as their kernel would. */

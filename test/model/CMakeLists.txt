@@ -1,4 +1,5 @@
 # Explores schedules of small scenarios on whole clusters of the real code.
+link_libraries(sherd::simulated)
 get_target_property(replication_dir sherd_replication SOURCE_DIR)
 get_target_property(shard_dir sherd_shard SOURCE_DIR)
 get_target_property(api_dir sherd_api SOURCE_DIR)

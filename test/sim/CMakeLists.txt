@@ -1,3 +1,4 @@
+link_libraries(sherd::simulated)
 get_target_property(replication_dir sherd_replication SOURCE_DIR)
 
 # The simulator of replication/ alone. It looks inside of it, hence the private headers.

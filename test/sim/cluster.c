@@ -13,6 +13,7 @@
 #include "router/history.h"
 #include "router_internal.h"
 #include "sherd/v1/repair.pb-c.h"
+#include "simulated/mem_disk.h"
 
 #include <stdarg.h>
 #include <stdio.h>

@@ -10,13 +10,14 @@
 
 #include "base/config.h"
 #include "base/fiber.h"
-#include "base/sim.h"
 #include "metadata/server.h"
 #include "node_routers.h"
 #include "node_shards.h"
 #include "router/router.h"
 #include "router/txn.h"
 #include "shard/server.h"
+#include "simulated/mem_disk.h"
+#include "simulated/sim.h"
 
 #ifndef CLUSTER_NODES_MAX
 #define CLUSTER_NODES_MAX 7

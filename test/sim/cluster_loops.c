@@ -13,6 +13,7 @@
 #include "base/store_hot.h"
 #include "replication/homes.h"
 #include "router_internal.h"
+#include "simulated/mem_disk.h"
 
 #include <stdio.h>
 

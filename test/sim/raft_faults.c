@@ -15,6 +15,7 @@
 #include "raft_world.h"
 
 #include "base/store/pressure.h"
+#include "simulated/mem_disk.h"
 
 #include <stdio.h>
 

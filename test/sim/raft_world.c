@@ -9,6 +9,7 @@
 
 #include "base/store/pressure.h"
 #include "base/store/range.h"
+#include "simulated/mem_disk.h"
 
 #include <stdio.h>
 

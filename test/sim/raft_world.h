@@ -12,7 +12,8 @@
 #include "group_impl.h"
 
 #include "base/rng.h"
-#include "base/sim.h"
+#include "simulated/mem_disk.h"
+#include "simulated/sim.h"
 
 #define NODES_MAX 8u     /* ids 1 .. 7 */
 #define GROUPS_MAX 3u    /* ids 1 .. 3 */

@@ -15,6 +15,7 @@
 #include "metadata/journals.h"
 #include "metadata/rescue.h"
 #include "sherd/v1/repair.pb-c.h"
+#include "simulated/mem_disk.h"
 
 #define ROWS 40
 #define ADD_COLUMN "ALTER TABLE saved ADD IF NOT EXISTS c%d int"

@@ -7,6 +7,7 @@
 #include "metadata/reports.h"
 #include "router/history.h"
 #include "scale_cost.h"
+#include "simulated/mem_disk.h"
 
 #include <stdarg.h>
 #include <stdio.h>

@@ -9,11 +9,11 @@
 #define TEST_SIM_SCALE_CLUSTER_H
 
 #include "base/config.h"
-#include "base/sim.h"
 #include "metadata/server.h"
 #include "router/router.h"
 #include "router/session.h"
 #include "shard/server.h"
+#include "simulated/sim.h"
 
 #define SCALE_SECOND UINT64_C(1000000000)
 

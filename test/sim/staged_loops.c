@@ -16,6 +16,7 @@
 #include "group_impl.h"
 #include "loops_impl.h"
 #include "metadata/by_hand.h"
+#include "simulated/mem_disk.h"
 
 #include <stdio.h>
 #include <unistd.h>

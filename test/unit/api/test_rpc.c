@@ -6,9 +6,9 @@
 
 #include "base/buf.h"
 #include "base/check.h"
-#include "base/sim.h"
 #include "sherd/v1/metadata.pb-c.h"
 #include "sherd/v1/shard.pb-c.h"
+#include "simulated/sim.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

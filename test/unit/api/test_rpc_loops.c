@@ -5,9 +5,9 @@
 #include "base/loops.h"
 #include "base/mem.h"
 #include "base/scoped.h"
-#include "base/sim.h"
 #include "sherd/v1/metadata.pb-c.h"
 #include "sherd/v1/shard.pb-c.h"
+#include "simulated/sim.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -2,9 +2,9 @@
 #include "base/cpu.h"
 #include "base/metrics.h"
 #include "base/scoped.h"
-#include "base/sim.h"
 
 #include "cmocka_all.h"
+#include "simulated/sim.h"
 
 enum { KEYS = 3, STEPS = 10000 };
 

@@ -3,9 +3,9 @@
 #include "base/check.h"
 #include "base/fiber.h"
 #include "base/mem.h"
-#include "base/sim.h"
 
 #include "cmocka_all.h"
+#include "simulated/sim.h"
 
 #include <string.h>
 

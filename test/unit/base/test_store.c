@@ -5,6 +5,7 @@
 #include "base/store.h"
 
 #include "cmocka_all.h"
+#include "simulated/mem_disk.h"
 
 #include <signal.h>
 #include <stdio.h>

@@ -2,6 +2,7 @@
 #include "base/rng.h"
 #include "base/store_hot.h"
 #include "cmocka_all.h"
+#include "simulated/mem_disk.h"
 
 enum { KEYS = 3000, BYTES_MAX = 100000 };
 

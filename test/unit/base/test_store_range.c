@@ -14,6 +14,7 @@
 #include "base/store_walk.h"
 
 #include "cmocka_all.h"
+#include "simulated/mem_disk.h"
 
 #include <glob.h>
 #include <signal.h>

@@ -3,6 +3,7 @@
 
 #include "base/check.h"
 #include "base/mem.h"
+#include "simulated/mem_disk.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

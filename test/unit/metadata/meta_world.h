@@ -6,13 +6,14 @@
 #define TEST_META_WORLD_H
 
 #include "base/fiber.h"
-#include "base/sim.h"
 #include "base/store.h"
 #include "metadata/catalog.h"
 #include "metadata/client.h"
 #include "metadata/server.h"
 #include "sim_net.h"
 #include "sim_rpc.h"
+#include "simulated/mem_disk.h"
+#include "simulated/sim.h"
 
 #define WORLD_NODES_MAX 6
 #define MS 1000000ull

@@ -8,6 +8,7 @@
 #include "base/check.h"
 #include "base/mem.h"
 #include "base/rng.h"
+#include "simulated/mem_disk.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

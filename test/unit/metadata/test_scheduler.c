@@ -6,6 +6,7 @@
 #include "base/mem.h"
 #include "keys.h"
 #include "sherd/v1/shard.pb-c.h"
+#include "simulated/mem_disk.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

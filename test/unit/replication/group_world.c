@@ -2,6 +2,7 @@
 #include "group_world.h"
 
 #include "cmocka_all.h"
+#include "simulated/mem_disk.h"
 
 #include <stdio.h>
 

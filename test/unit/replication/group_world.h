@@ -8,8 +8,8 @@
 #include "../../lib/log_fsm.h"
 #include "../../lib/sim_net.h"
 #include "group_impl.h"
-
-#include "base/sim.h"
+#include "simulated/mem_disk.h"
+#include "simulated/sim.h"
 
 #define NODES 5u
 #define GROUP 7u

@@ -3,6 +3,7 @@
 #include "group_world.h"
 
 #include "cmocka_all.h"
+#include "simulated/mem_disk.h"
 
 struct world {
     struct cluster c;

@@ -6,6 +6,7 @@
 #include "group_world.h"
 
 #include "base/buggify.h"
+#include "simulated/mem_disk.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -11,6 +11,7 @@
 #include "base/store.h"
 #include "base/tcp.h"
 #include "replication/group.h"
+#include "simulated/mem_disk.h"
 
 #include <stdio.h>
 #include <string.h>

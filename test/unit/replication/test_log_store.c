@@ -3,7 +3,8 @@
 #include "wire.h"
 
 #include "base/mem.h"
-#include "base/sim.h"
+#include "simulated/mem_disk.h"
+#include "simulated/sim.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -4,6 +4,7 @@
 #include "base/disk/budget.h"
 #include "group_world.h"
 #include "replication/pace.h"
+#include "simulated/mem_disk.h"
 
 enum { LARGE = 256 << 10 };
 static const struct version newest = {.now = VERSION_TO}, older = {.now = 2};

@@ -4,6 +4,7 @@
 #include "base/store/pressure.h"
 #include "group_world.h"
 #include "replication/repair.h"
+#include "simulated/mem_disk.h"
 
 enum { ENTRY = 4000, WRITES = 20 };
 static const struct version newest = {.now = VERSION_TO}, older = {.now = 7};

@@ -7,7 +7,6 @@
 
 #include "archive/jobs.h"
 #include "base/mem.h"
-#include "base/sim.h"
 #include "ddl/table/constraints.h"
 #include "jobs/registry.h"
 #include "pg_catalog/system_internal.h"
@@ -20,6 +19,7 @@
 #include "session/tenant/overload.h"
 #include "stats/tenant_usage.h"
 #include "txn/runs.h"
+#include "simulated/sim.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,7 +1,7 @@
 /* Admission: who waits, for how long, in which order, and that the limit finds the load's best. */
 #include "base/check.h"
-#include "base/sim.h"
 #include "session/retry/admission.h"
+#include "simulated/sim.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -3,8 +3,8 @@
 
 #include "base/fiber.h"
 #include "base/mem.h"
-#include "base/sim.h"
 #include "pg_catalog/system_fill.h"
+#include "simulated/sim.h"
 
 #include <stdio.h>
 

@@ -2,7 +2,7 @@
 #include "node_loops.h"
 
 #include "base/scoped.h"
-#include "base/sim.h"
+#include "simulated/sim.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -7,6 +7,7 @@
 
 #include "base/check.h"
 #include "sherd/v1/catalog.pb-c.h"
+#include "simulated/mem_disk.h"
 
 #include <stdio.h>
 

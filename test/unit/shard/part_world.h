@@ -6,9 +6,10 @@
 #ifndef TEST_PART_WORLD_H
 #define TEST_PART_WORLD_H
 
-#include "base/sim.h"
 #include "participant/part.h"
 #include "read/read.h"
+#include "simulated/mem_disk.h"
+#include "simulated/sim.h"
 
 struct world {
     struct sim *sim;

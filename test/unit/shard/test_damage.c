@@ -7,6 +7,7 @@
 
 #include "part_world.h"
 #include "server_impl.h"
+#include "simulated/mem_disk.h"
 
 #include <stdio.h>
 

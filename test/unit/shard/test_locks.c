@@ -1,9 +1,9 @@
 /* The lock table: modes, fairness, hand-over, upgrades, timeouts, deadlocks, spans. */
 #include "cmocka_all.h"
 
-#include "base/sim.h"
 #include "bounds.h"
 #include "participant/reservations.h"
+#include "simulated/sim.h"
 
 static struct sim *sim;
 static struct loop *loop;

@@ -6,6 +6,7 @@
 #include "base/mem.h"
 #include "base/rng.h"
 #include "storage/state.h"
+#include "simulated/mem_disk.h"
 
 #include <stdio.h>
 

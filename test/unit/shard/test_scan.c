@@ -4,6 +4,7 @@
 #include "read/ahead.h"
 #include "part_world.h"
 #include "read/scan.h"
+#include "simulated/mem_disk.h"
 
 #include <stdio.h>
 

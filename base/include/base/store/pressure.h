@@ -5,7 +5,6 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-struct mem_disk;
 struct store;
 
 /* At this pressure, a few more memtables or megabytes would make store_write() block. */
@@ -18,8 +17,5 @@ unsigned store_pressure(struct store *s);
 uint64_t store_flush_mark(struct store *s);
 /* Whether that is durable, as after store_flush(). Further writes bring this about by themselves. */
 bool store_has_flushed(struct store *s, uint64_t mark);
-
-/* Sets what store_pressure() answers for the stores of a simulated disk. */
-void mem_disk_set_pressure(struct mem_disk *d, unsigned pressure);
 
 #endif

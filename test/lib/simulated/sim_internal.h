@@ -6,8 +6,8 @@
 #define BASE_SIM_INTERNAL_H
 
 #include "base/rng.h"
-#include "base/sim.h"
 #include "loop/loop_internal.h"
+#include "simulated/sim.h"
 
 struct sim_loop;
 

@@ -25,8 +25,8 @@
 #include "base/list.h"
 #include "base/mem.h"
 #include "base/rng.h"
-#include "store_internal.h"
-#include "store_range_ops.h"
+#include "store_mem.h"
+#include "simulated/mem_disk.h"
 
 #include <pthread.h>
 

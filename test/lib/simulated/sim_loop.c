@@ -1,5 +1,5 @@
 /*
- * A node's loop in virtual time: see base/sim.h and sim_internal.h.
+ * A node's loop in virtual time: see simulated/sim.h and sim_internal.h.
  *
  * Its timers live in the common heap; the world holds at most one event for the first of them (an
  * older, later one is recognized by its time and ignored). Its deferred tasks run as one turn at

@@ -1,5 +1,5 @@
 /*
- * Simulated loops whose turns take time: see sim_charge_turns() in base/sim.h.
+ * Simulated loops whose turns take time: see sim_charge_turns() in simulated/sim.h.
  *
  * A turn still runs in one instant, at its beginning. The loop is then busy for as long as the turn
  * has cost. Events that come meanwhile are queued, and the next turn takes all of them before it runs

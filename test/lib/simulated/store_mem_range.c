@@ -6,8 +6,7 @@
  */
 #include "base/mem.h"
 #include "base/scoped.h"
-#include "store_internal.h"
-#include "store_range_ops.h"
+#include "store_mem.h"
 
 #include <inttypes.h>
 

@@ -6,7 +6,7 @@
  * number drawn when they were made. Nothing depends on an address or on the real clock, so the same
  * seed gives the same run.
  */
-#include "base/sim.h"
+#include "simulated/sim.h"
 
 #include "base/check.h"
 #include "base/mem.h"

@@ -4,8 +4,8 @@
  * Events (timers, deferred tasks, worker completions, network deliveries) of all loops run in order
  * of virtual time, ties broken by a draw of the seeded generator. The same seed gives the same run.
  */
-#ifndef BASE_SIM_H
-#define BASE_SIM_H
+#ifndef SIMULATED_SIM_H
+#define SIMULATED_SIM_H
 
 #include "base/loop.h"
 
