@@ -246,7 +246,6 @@ struct dml {
      * indexes among the arbiters are meant. All of these are over ordinals. */
     struct expr *arbiter_where;        /* NULL: all arbiters are meant */
     struct expr **arbiter_predicates; /* by arbiter: what that WHERE must imply, or NULL */
-    int *excluded_vars; /* DO UPDATE: the row proposed */
     struct expr *conflict_where;
     struct expr
         *xmax; /* DO UPDATE: the var by which RETURNING asks whether it has updated; or NULL */

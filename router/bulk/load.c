@@ -4,12 +4,11 @@
  */
 #include "load.h"
 
-#include "txn_run.h"
-
 #include "base/buggify.h"
 #include "base/check.h"
 #include "base/mem.h"
 #include "base/turn.h"
+#include "txn/txn_run.h"
 
 enum {
     BATCH_BYTES = 1 << 20,

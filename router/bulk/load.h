@@ -1,7 +1,7 @@
 /*
  * Writing many keys: they come in any order and leave sorted, in large batches.
  *
- * Keys that are expected to be new travel as runs (txn_run.h), which cost a shard no lock and no
+ * Keys that are expected to be new travel as runs (txn/txn_run.h), which cost a shard no lock and no
  * lookup for each. Whatever a run does not put is handed to the lane's owner, who writes it the usual
  * way: keys that have a version or a lock, keys that come twice, batches too small for a run, and all
  * while the cluster's version has no runs.

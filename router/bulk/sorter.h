@@ -8,14 +8,9 @@
 #define ROUTER_BULK_SORTER_H
 
 #include "base/fiber.h"
-#include "base/slice.h"
+#include "txn/sorted.h"
 
 struct sorter;
-
-struct sorted {
-    uint32_t group;
-    struct slice key, value, note;
-};
 
 struct sorter *sorter_create(void);
 void sorter_destroy(struct sorter *s); /* NULL is fine */

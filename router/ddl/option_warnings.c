@@ -2,7 +2,7 @@
 #include "option_warnings.h"
 
 #include "analyze/option_rows.h"
-#include "subscription/conninfo.h"
+#include "upstream/conninfo.h"
 
 #define NODE(name) PG_QUERY__NODE__NODE_##name
 #define WARN(d, kind, owner, list) warn((d), OPTIONS_OF_##kind, (owner)->n_##list, (owner)->list)

@@ -7,7 +7,7 @@
 #include "metadata/timestamps.h"
 #include "session/session_internal.h"
 #include "session/settings/setting_rows.h"
-#include "txn/txn_internal.h"
+#include "txn/summary.h"
 
 #include <stdio.h>
 
@@ -34,13 +34,6 @@ static void keep_older(struct long_runner *oldest, int64_t since_ms, const struc
     }
 }
 
-/* 0 if it has no snapshot. */
-static int64_t snapshot_ms(const struct txn *t)
-{
-    uint64_t kept = txn_oldest_kept(t);
-    return tso_wall_ms(kept != 0 && (t->start == 0 || kept < t->start) ? kept : t->start);
-}
-
 void long_running_find(const struct router *r, struct long_running *out)
 {
     int64_t of_sessions_ms = 0;
@@ -52,16 +45,15 @@ void long_running_find(const struct router *r, struct long_running *out)
             keep_older(&out->transaction, s->txn_now_us / 1000 + EPOCH_2000_MS, s);
         }
         if (s->txn != NULL && !s->is_lost) {
-            int64_t ms = snapshot_ms(s->txn);
+            int64_t ms = tso_wall_ms(txn_summary(s->txn).oldest_read);
             bool is_past = txn_as_of(s->txn) != 0;
             keep_older(&out->snapshots[is_past ? GC_HOLDER_HISTORICAL_READ : GC_HOLDER_TRANSACTION],
                        ms, s);
             of_sessions_ms = is_older(ms, of_sessions_ms) ? ms : of_sessions_ms;
         }
     }
-    LIST_FOREACH(it, &r->txns)
-    {
-        int64_t ms = snapshot_ms(LIST_ITEM(it, struct txn, link));
+    for (struct txn_summary t = {0}; txn_next(r, &t);) {
+        int64_t ms = tso_wall_ms(t.oldest_read);
         if (is_older(ms, of_sessions_ms)) {
             keep_older(&out->snapshots[GC_HOLDER_BACKGROUND], ms, NULL);
         }

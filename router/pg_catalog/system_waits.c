@@ -10,7 +10,6 @@
 #include "base/turn.h"
 #include "sql/array.h"
 #include "system_waits.h"
-#include "txn/txn_internal.h"
 
 #define WAITS_DEADLINE_MS 1000
 

@@ -2,6 +2,7 @@
 #include "lock_queue.h"
 
 #include "schema_waits.h"
+#include "txn/summary.h"
 #include "txn/txn_uses.h"
 
 #include "base/check.h"
@@ -223,7 +224,7 @@ static const struct queued_lock *entries_of(const struct lock_queue *q, uint32_t
 static bool is_own(const struct queued_lock *l, const struct txn *t)
 {
     const Sherd__V1__SchemaChange *x = l->job->schema;
-    return x->txn_counter == t->counter && x->txn_incarnation == t->router->incarnation;
+    return x->txn_counter == txn_counter(t) && x->txn_incarnation == txn_router(t)->incarnation;
 }
 
 /* Whether the request was made together with one that waits for a use of the asker. Before cluster

@@ -2,7 +2,7 @@
 #include "schema_waits.h"
 
 #include "hooks.h"
-#include "txn/txn_internal.h"
+#include "txn/summary.h"
 
 #include "base/mem.h"
 #include "base/scoped.h"
@@ -119,11 +119,11 @@ static Sherd__V1__WaitEdge *edge_to(struct arena *a, const struct schema_wait *w
 {
     Sherd__V1__WaitEdge *e = ARENA_NEW(a, Sherd__V1__WaitEdge);
     sherd__v1__wait_edge__init(e);
-    e->waiter = w->txn != NULL ? pb_id(a, w->router->incarnation, w->txn->counter) : NULL;
+    e->waiter = w->txn != NULL ? pb_id(a, w->router->incarnation, txn_counter(w->txn)) : NULL;
     e->holder = pb_id(a, incarnation, counter);
     e->wait = w->number;
-    e->start = w->txn != NULL ? w->txn->start : 0;
-    e->timeout_ms = w->txn != NULL ? w->txn->options.deadlock_timeout_ms : 0;
+    e->start = w->txn != NULL ? txn_start(w->txn) : 0;
+    e->timeout_ms = w->txn != NULL ? txn_options(w->txn)->deadlock_timeout_ms : 0;
     e->waited_ms = (loop_clock_ns(w->router->loop) - w->since_ns) / ms_to_ns(1);
     e->session = w->session;
     return e;
@@ -139,7 +139,7 @@ static Sherd__V1__WaitEdge *edge_of(struct arena *a, const struct schema_wait *w
         return NULL;
     }
     if (w->txn != NULL && job->schema->txn_incarnation == r->incarnation &&
-        job->schema->txn_counter == w->txn->counter) {
+        job->schema->txn_counter == txn_counter(w->txn)) {
         return NULL; /* its own change: it waits for another table of the statement */
     }
     Sherd__V1__WaitEdge *e = edge_to(a, w, job->schema->txn_incarnation, job->schema->txn_counter);
@@ -153,7 +153,7 @@ static void kill_wait(struct router *r, const Sherd__V1__WaitEdge *e)
     {
         struct schema_wait *w = LIST_ITEM(it, struct schema_wait, link);
         if (w->number == e->wait && w->txn != NULL && e->waiter != NULL &&
-            e->waiter->incarnation == r->incarnation && e->waiter->counter == w->txn->counter) {
+            e->waiter->incarnation == r->incarnation && e->waiter->counter == txn_counter(w->txn)) {
             w->is_victim = true;
             cond_broadcast(&w->woken);
         }

@@ -5,9 +5,9 @@
 #include "router_shared.h"
 #include "schema_waits.h"
 #include "table_changes.h"
-#include "txn/leased.h"
 #include "txn/loan.h"
 #include "txn/runs.h"
+#include "txn/summary.h"
 #include "txn/txn_uses.h"
 
 #include "base/buggify.h"
@@ -40,7 +40,7 @@ void table_users_blockers(struct router *r, const struct txn *t, const struct sc
     /* A router that was taken for dead has not been asked by the requests that came meanwhile. */
     bool has_place = w != NULL && w->lease_gaps == catalog_lease_gaps(r);
     struct lock_asker asker = {.txn = t, .since = has_place ? w->place + 1 : UINT64_MAX};
-    bool cannot_write = t->options.implicit || t->options.read_only;
+    bool cannot_write = txn_options(t)->implicit || txn_options(t)->read_only;
     for (int i = 0; i < ndeps; i++) {
         cannot_write &= deps[i].mode == TABLE_ACCESS_SHARE;
     }
@@ -53,34 +53,21 @@ void table_users_blockers(struct router *r, const struct txn *t, const struct sc
     }
 }
 
-static struct table_use *add_use(struct txn *t, int at, const Sherd__V1__TableDesc *d)
-{
-    if (t->use_count == t->use_cap) {
-        t->use_cap = t->use_cap == 0 ? 4 : t->use_cap * 2;
-        t->uses = mem_realloc(t->uses, sizeof(*t->uses) * (size_t)t->use_cap);
-    }
-    memmove(t->uses + at + 1, t->uses + at, sizeof(*t->uses) * (size_t)(t->use_count++ - at));
-    t->uses[at] = (struct table_use){.id = d->id,
-                                     .version = d->version,
-                                     .changed_at = d->changed_at,
-                                     .form_stamp = table_form_stamp(d),
-                                     .lease_gaps = t->router->lease_gaps};
-    return &t->uses[at];
-}
-
 void table_users_note(struct txn *t, const struct schema_txn *own, const struct catalog *c,
                       const struct plan_dep *deps, int ndeps)
 {
     for (int i = 0; i < ndeps; i++) {
-        int at = txn_use_place(t, deps[i].id);
-        struct table_use *u =
-            at < t->use_count && t->uses[at].id == deps[i].id ? &t->uses[at] : NULL;
+        struct table_use *u = txn_use_of(t, deps[i].id);
         if (u == NULL) {
             const Sherd__V1__TableDesc *d = catalog_table_by_id(c, deps[i].id);
             if (d == NULL || (own != NULL && schema_owns(own, d->id))) {
                 continue;
             }
-            u = add_use(t, at, d);
+            u = txn_use_add(t, (struct table_use){.id = d->id,
+                                                  .version = d->version,
+                                                  .changed_at = d->changed_at,
+                                                  .form_stamp = table_form_stamp(d),
+                                                  .lease_gaps = txn_router(t)->lease_gaps});
         }
         if (deps[i].mode == TABLE_ROW_EXCLUSIVE && (u->modes & mode_bit(deps[i].mode)) == 0) {
             u->write_version = deps[i].version;
@@ -93,7 +80,7 @@ void table_users_note(struct txn *t, const struct schema_txn *own, const struct 
 static struct status *check_partitions(const struct txn *t, const struct catalog *c,
                                        const struct plan_dep *deps, int ndeps)
 {
-    for (int i = 0; i < ndeps && t->options.isolation != TXN_READ_COMMITTED; i++) {
+    for (int i = 0; i < ndeps && txn_isolation(t) != TXN_READ_COMMITTED; i++) {
         const struct table_use *u = txn_use_of(t, deps[i].id);
         const Sherd__V1__TableDesc *d =
             u != NULL && u->version != deps[i].version ? catalog_table_by_id(c, u->id) : NULL;
@@ -113,15 +100,16 @@ static bool may_have_lost_lock(const struct txn *t, const struct schema_txn *own
                                const struct table_use *u, const Sherd__V1__TableDesc *d)
 {
     return d->version != u->version && (own == NULL || !schema_has_changed(own, u->id)) &&
-           catalog_lease_gaps(t->router) != u->lease_gaps;
+           catalog_lease_gaps(txn_router(t)) != u->lease_gaps;
 }
 
 /* A reader needs only the form of its table, unless it has asked for the lock itself. */
 static struct status *check_uses(const struct txn *t, const struct schema_txn *own,
                                  const struct catalog *c, bool readers_need_locks)
 {
-    for (int i = 0; i < t->use_count; i++) {
-        const struct table_use *u = &t->uses[i];
+    struct table_uses uses = txn_uses(t);
+    for (int i = 0; i < uses.n; i++) {
+        const struct table_use *u = &uses.v[i];
         const Sherd__V1__TableDesc *d = catalog_table_by_id(c, u->id);
         bool needs_lock = readers_need_locks || u->modes != mode_bit(TABLE_ACCESS_SHARE);
         if ((d == NULL || table_form_stamp(d) != u->form_stamp ||
@@ -139,18 +127,18 @@ struct status *table_users_check(struct txn *t, const struct schema_txn *own,
                                  const struct catalog *c, const struct plan_dep *deps, int ndeps)
 {
     TRY(check_partitions(t, c, deps, ndeps));
-    if (t->uses_revision == catalog_revision(c) || bug_on(BUG_SCHEMA_NO_USERS)) {
+    if (*txn_uses_revision(t) == catalog_revision(c) || bug_on(BUG_SCHEMA_NO_USERS)) {
         return NULL;
     }
     TRY(check_uses(t, own, c, false));
-    t->uses_revision = catalog_revision(c);
+    *txn_uses_revision(t) = catalog_revision(c);
     return NULL;
 }
 
 static struct status *check_locks(struct fiber *f, struct txn *t, void *own)
 {
-    TRY(catalog_lease_renew(f, t->router));
-    struct catalog *c = catalog_current(t->router->catalog);
+    TRY(catalog_lease_renew(f, txn_router(t)));
+    struct catalog *c = catalog_current(txn_router(t)->catalog);
     struct status *st = check_uses(t, own, c, true);
     catalog_unref(c);
     return st;
@@ -158,8 +146,7 @@ static struct status *check_locks(struct fiber *f, struct txn *t, void *own)
 
 struct status *table_users_guard_commit(struct fiber *f, struct txn *t, struct schema_txn *own)
 {
-    t->lock_check.run = check_locks;
-    t->lock_check.ctx = own;
+    txn_check_locks_by(t, check_locks, own);
     return txn_has_writes(t) ? NULL : check_locks(f, t, own);
 }
 
@@ -230,21 +217,20 @@ static bool asks_for(const Sherd__V1__UsersRequest *q, uint32_t table_id, unsign
     return false;
 }
 
-static bool has_used_any(const struct txn *t, const Sherd__V1__UsersRequest *q)
+static bool has_used_any(const struct txn_summary *t, const Sherd__V1__UsersRequest *q)
 {
-    if (t->state != TXN_ACTIVE && t->state != TXN_COMMITTING &&
-        (t->state == TXN_COMMITTED || !txn_runs_may_replay(t->router, t))) {
+    if (!t->may_go_on) {
         return false; /* it will not use them again */
     }
     /* A fence ends its workspaces, those too that are just being made. */
-    for (size_t i = 0; i < q->n_tables && t->use_count > 0; i++) {
-        const struct table_use *u = txn_use_of(t, q->tables[i]);
+    for (size_t i = 0; i < q->n_tables && txn_uses(t->txn).n > 0; i++) {
+        const struct table_use *u = txn_use_of(t->txn, q->tables[i]);
         unsigned modes = asked_modes(q, i);
         if (u == NULL || (u->modes & modes) == 0) {
             continue;
         }
         uint64_t version = modes == mode_bit(TABLE_ROW_EXCLUSIVE) ? u->write_version : u->version;
-        if (q->below_version == 0 || (version < q->below_version && t->part_count > 0)) {
+        if (q->below_version == 0 || (version < q->below_version && t->has_participants)) {
             return true;
         }
     }
@@ -276,7 +262,7 @@ static void collect_waiting(struct router *r, const struct txn *but,
         table_users_blockers(r, w->txn, w, c, w->deps, w->ndeps, &blockers);
         catalog_unref(c);
         if (blockers.njobs == 0 && q->below_version == 0) {
-            add_holder(out, r->incarnation, w->txn->counter);
+            add_holder(out, r->incarnation, txn_counter(w->txn));
         } else {
             w->place = q->revision;
         }
@@ -296,7 +282,7 @@ static void collect_kept(void *ctx, uint64_t counter, const struct table_use *us
     const struct kept_users *x = ctx;
     const Sherd__V1__UsersRequest *q = x->request;
     struct schema_holder id = {x->router->incarnation, counter};
-    bool counts = q->below_version == 0 && (x->but == NULL || x->but->counter != counter);
+    bool counts = q->below_version == 0 && (x->but == NULL || txn_counter(x->but) != counter);
     if (counts && asks_for(q, use->id, use->modes) && !has_holder(x->out, id)) {
         add_holder(x->out, id.incarnation, id.counter);
     }
@@ -306,18 +292,16 @@ static void collect_own(struct router *r, const struct txn *but, const Sherd__V1
                         struct census *out)
 {
     collect_waiting(r, but, q, &out->users);
-    LIST_FOREACH(it, &r->txns)
-    {
-        const struct txn *t = LIST_ITEM(it, struct txn, link);
-        if (t != but && (q->leased_table != 0 ? leased_reserves(t, q->leased_shard, q->leased_table)
-                                              : has_used_any(t, q))) {
+    for (struct txn_summary t = {0}; txn_next(r, &t);) {
+        if (t.txn != but &&
+            (q->leased_table != 0 ? leased_reserves(t.txn, q->leased_shard, q->leased_table)
+                                  : has_used_any(&t, q))) {
             uint64_t incarnation, counter;
-            txn_id(t, &incarnation, &counter);
+            txn_id(t.txn, &incarnation, &counter);
             add_holder(&out->users, incarnation, counter);
         }
-        if (q->n_tables > 0 && t->borrower.node_id != 0 && t->borrower.revision < q->revision &&
-            t->state < TXN_COMMITTED) {
-            struct lent_txn lent = {{r->incarnation, t->counter}, r->node_id, t->borrower.node_id};
+        if (q->n_tables > 0 && t.borrower != 0 && t.borrower_revision < q->revision && t.is_open) {
+            struct lent_txn lent = {{r->incarnation, t.counter}, r->node_id, t.borrower};
             buf_put(&out->lent, &lent, sizeof(lent));
         }
     }

@@ -12,7 +12,8 @@
 #include "session_internal.h"
 #include "session/tenant/tenant.h"
 #include "stats/redact.h"
-#include "txn/txn_internal.h"
+#include "txn/summary.h"
+#include "txn/txn_uses.h"
 
 #include <stdlib.h>
 
@@ -112,7 +113,7 @@ static struct status *list_neighbours(struct fiber *f, struct router *r, void *a
                               .loop = loop_index(r->loop),
                               .role = s->identity.login,
                               .is_local = strcmp(s->client, TCP_LOCAL) == 0,
-                              .txn = s->txn != NULL ? s->txn->counter : 0,
+                              .txn = s->txn != NULL ? txn_counter(s->txn) : 0,
                               .memory_bytes = account_used(s->account),
                               .files = temp_usage(s->account),
                               .tls = s->tls};
@@ -148,14 +149,17 @@ struct status *peers_of_node(struct fiber *f, struct router *r, struct arena *a,
 
 static void view_txn(struct arena *a, const struct txn *t, Sherd__V1__SessionView *v)
 {
-    v->txn = t->counter;
-    v->used = ARENA_ARRAY(a, uint32_t, t->use_count + 1);
-    v->written = ARENA_ARRAY(a, uint32_t, t->written_count + 1);
-    for (int i = 0; i < t->use_count; i++) {
-        v->used[v->n_used++] = t->uses[i].id;
+    struct table_uses uses = txn_uses(t);
+    const uint32_t *written;
+    int nwritten = txn_written(t, &written);
+    v->txn = txn_counter(t);
+    v->used = ARENA_ARRAY(a, uint32_t, uses.n + 1);
+    v->written = ARENA_ARRAY(a, uint32_t, nwritten + 1);
+    for (int i = 0; i < uses.n; i++) {
+        v->used[v->n_used++] = uses.v[i].id;
     }
-    for (int i = 0; i < t->written_count; i++) {
-        v->written[v->n_written++] = t->written[i];
+    for (int i = 0; i < nwritten; i++) {
+        v->written[v->n_written++] = written[i];
     }
 }
 
@@ -189,10 +193,11 @@ static void view_table_locks(struct arena *a, const struct txn *t, const struct 
                              Sherd__V1__SessionView *v)
 {
     SCOPED_BUF(all);
-    for (int i = 0; i < t->use_count; i++) {
+    struct table_uses uses = txn_uses(t);
+    for (int i = 0; i < uses.n; i++) {
         for (enum table_mode m = TABLE_ACCESS_SHARE; m <= TABLE_ROW_EXCLUSIVE; m++) {
-            if ((t->uses[i].modes & mode_bit(m)) != 0) {
-                view_lock(&all, a, t->uses[i].id, m, true);
+            if ((uses.v[i].modes & mode_bit(m)) != 0) {
+                view_lock(&all, a, uses.v[i].id, m, true);
             }
         }
     }
@@ -203,7 +208,7 @@ static void view_table_locks(struct arena *a, const struct txn *t, const struct 
         view_lock(&all, a, x->locks[i].table_id, TABLE_ACCESS_EXCLUSIVE,
                   x->locks[i].state == LOCK_HELD);
     }
-    LIST_FOREACH(it, &t->router->schema_waits)
+    LIST_FOREACH(it, &txn_router(t)->schema_waits)
     {
         const struct schema_wait *w = LIST_ITEM(it, struct schema_wait, link);
         if (w->txn == t && w->table_id != 0) {
@@ -303,15 +308,13 @@ static void answer_sessions(struct router *r, const Sherd__V1__ObserveRequest *q
 static void answer_borrowed(struct router *r, struct arena *a, Sherd__V1__ObserveReply *out)
 {
     SCOPED_BUF(all);
-    LIST_FOREACH(it, &r->txns)
-    {
-        const struct txn *t = LIST_ITEM(it, struct txn, link);
-        if (t->lender.node_id != 0 && t->state < TXN_COMMITTED) {
+    for (struct txn_summary t = {0}; txn_next(r, &t);) {
+        if (t.is_borrowed && t.is_open) {
             Sherd__V1__SessionView *v = ARENA_NEW(a, Sherd__V1__SessionView);
             sherd__v1__session_view__init(v);
-            view_txn(a, t, v);
-            view_table_locks(a, t, NULL, v);
-            txn_id(t, &v->incarnation, &v->txn);
+            view_txn(a, t.txn, v);
+            view_table_locks(a, t.txn, NULL, v);
+            txn_id(t.txn, &v->incarnation, &v->txn);
             buf_put(&all, &v, sizeof(void *));
         }
     }

@@ -14,7 +14,7 @@
 #include "base/log.h"
 #include "base/scoped.h"
 #include "schema/change.h"
-#include "txn/txn_internal.h"
+#include "txn/summary.h"
 
 #include <math.h>
 #include <stdlib.h>
@@ -106,11 +106,9 @@ static struct status *find_writer(struct fiber *f, struct router *r, void *arg)
     (void)f;
     struct writer_search *x = arg;
     const struct known *k = known_find(r->stats, x->table);
-    LIST_FOREACH(it, &r->txns)
-    {
-        const struct txn *t = LIST_ITEM(it, struct txn, link);
-        if (t->counter <= x->last_txn && t->state < TXN_COMMITTED &&
-            (txn_has_written(t, x->table) || (k != NULL && k->writer == t->counter))) {
+    for (struct txn_summary t = {0}; txn_next(r, &t);) {
+        if (t.counter <= x->last_txn && t.is_open &&
+            (txn_has_written(t.txn, x->table) || (k != NULL && k->writer == t.counter))) {
             x->is_found = true;
         }
     }

@@ -11,6 +11,7 @@
 #include "base/turn.h"
 #include "catalog/names.h"
 #include "sql/datetime.h"
+#include "upstream/upstream_catalog.h"
 
 struct applied_table {
     struct arena *arena; /* of `pending`; or NULL */

@@ -13,8 +13,8 @@
 #include "base/loops.h"
 #include "base/turn.h"
 #include "catalog/names.h"
-#include "ddl/subscription/upstream_catalog.h"
 #include "router_shared.h"
+#include "upstream/upstream_catalog.h"
 
 #include <inttypes.h>
 #include <stdatomic.h>

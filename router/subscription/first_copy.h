@@ -3,8 +3,7 @@
 #define ROUTER_SUBSCRIPTION_FIRST_COPY_H
 
 #include "local_txn.h"
-
-#include "ddl/subscription/upstream.h"
+#include "upstream/upstream.h"
 
 /* What one transaction of a copy loads. Only the simulator changes it. */
 extern size_t first_copy_chunk_bytes;

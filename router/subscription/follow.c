@@ -12,8 +12,8 @@
 #include "base/buggify.h"
 #include "base/turn.h"
 #include "catalog/names.h"
-#include "ddl/subscription/upstream_catalog.h"
 #include "sql/datetime.h"
+#include "upstream/upstream_catalog.h"
 
 enum {
     WINDOW_BYTES = 4 << 20,

@@ -3,8 +3,7 @@
 #define ROUTER_SUBSCRIPTION_FOLLOW_H
 
 #include "local_txn.h"
-
-#include "ddl/subscription/upstream.h"
+#include "upstream/upstream.h"
 
 /* Fails unless the slot exists and still has every commit from the stored position on. */
 struct status *follow_check_slot(struct fiber *f, struct subscription_run *run,

@@ -5,8 +5,8 @@
 #include "catalog/names.h"
 #include "catalog/partition.h"
 #include "catalog/table.h"
-#include "ddl/subscription/upstream_catalog.h"
 #include "session/identity.h"
+#include "upstream/upstream_catalog.h"
 
 enum { REPEAT_MS = 5000 };
 

@@ -5,9 +5,9 @@
 #include "catalog/partition.h"
 #include "catalog/table.h"
 #include "catalog/triggers.h"
-#include "ddl/subscription/upstream_catalog.h"
 #include "print/print.h"
 #include "sql/array.h"
+#include "upstream/upstream_catalog.h"
 
 #include <stdlib.h>
 

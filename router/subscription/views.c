@@ -1,10 +1,10 @@
 /* The system relations of subscriptions. None of them has the password, not even for a superuser. */
 #include "subscription.h"
 
-#include "ddl/subscription/conninfo.h"
 #include "ddl/subscription/progress_table.h"
 #include "session/identity.h"
 #include "sql/datetime.h"
+#include "upstream/conninfo.h"
 
 #define FRESH_US                                                                                   \
     INT64_C(15000000) /* A job that follows its source stores its progress more often. */

@@ -2,8 +2,8 @@
 #include "window.h"
 
 #include "base/check.h"
-#include "ddl/subscription/upstream.h"
 #include "sql/types.h"
+#include "upstream/upstream.h"
 
 enum { COLUMN_IS_KEY = 1, TRUNCATE_RESTARTS_IDENTITY = 2 };
 

@@ -25,7 +25,5 @@ struct status *leased_report(struct fiber *f, struct txn *t, uint64_t shard_id) 
 struct status *leased_validate(struct fiber *f, struct txn *t) STATUS_MUST_CHECK;
 /* Forgets the reads from this command number on. */
 void leased_forget(struct txn *t, uint64_t command);
-/* E6: whether it has a read of the table that would have been reserved. */
-bool leased_reserves(const struct txn *t, uint64_t shard_id, uint32_t table_id);
 
 #endif

@@ -7,6 +7,7 @@
 #include "shard_index.h"
 
 #include "sherd/v1/shard.pb-c.h"
+#include "txn_uses.h"
 
 enum txn_state {
     TXN_ACTIVE,
@@ -69,16 +70,6 @@ struct outer_statement {
     struct txn_mark begin;
     uint64_t start, statement_start;
     struct txn_view *view;
-};
-
-/* A table or view that its statements have used. */
-struct table_use {
-    uint32_t id;
-    unsigned modes;               /* bits of enum table_mode */
-    uint64_t version, changed_at; /* TableDesc's, at the first use */
-    uint64_t form_stamp;          /* likewise table_form_stamp() */
-    uint64_t lease_gaps;          /* likewise catalog_lease_gaps() */
-    uint64_t write_version;       /* at the first use in ROW EXCLUSIVE mode */
 };
 
 /* Each field, also of a participant and of a table_use, needs a row in declared_state.h. */
@@ -219,7 +210,6 @@ uint64_t txn_map_epoch(const struct txn *t, uint64_t shard_id); /* 0: not in the
 void outcome_note(struct router *r, uint64_t counter, enum txn_state state);
 /* forget.c: every participant has finalized, the client has the outcome (F4). */
 void forget_later(struct txn *t);
-struct status *txn_may_write(const struct txn *t) STATUS_MUST_CHECK;
 /* Sends a write request under the participant's next number (W1). q has all but shard, transaction,
  * seq and term; what it does is noted in the participant before. With q->commit it may commit
  * (t->state); q->commit is false afterwards where it could not be carried. *out NULL without an

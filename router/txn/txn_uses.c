@@ -1,8 +1,11 @@
-/* Lookups in the list of tables that a transaction has used. schema/table_users.c maintains it. */
+/* The list of tables that a transaction has used. schema/table_users.c maintains it. */
 #include "txn_uses.h"
 
+#include "base/mem.h"
+#include "txn_internal.h"
+
 /* Uses are sorted by id: a statement on a partitioned table may have thousands. */
-int txn_use_place(const struct txn *t, uint32_t table_id)
+static int txn_use_place(const struct txn *t, uint32_t table_id)
 {
     int low = 0, high = t->use_count;
     while (low < high) {
@@ -16,7 +19,24 @@ int txn_use_place(const struct txn *t, uint32_t table_id)
     return low;
 }
 
-const struct table_use *txn_use_of(const struct txn *t, uint32_t table_id)
+struct table_uses txn_uses(const struct txn *t)
+{
+    return (struct table_uses){t->uses, t->use_count};
+}
+
+struct table_use *txn_use_add(struct txn *t, struct table_use use)
+{
+    int at = txn_use_place(t, use.id);
+    if (t->use_count == t->use_cap) {
+        t->use_cap = t->use_cap == 0 ? 4 : t->use_cap * 2;
+        t->uses = mem_realloc(t->uses, sizeof(*t->uses) * (size_t)t->use_cap);
+    }
+    memmove(t->uses + at + 1, t->uses + at, sizeof(*t->uses) * (size_t)(t->use_count++ - at));
+    t->uses[at] = use;
+    return &t->uses[at];
+}
+
+struct table_use *txn_use_of(const struct txn *t, uint32_t table_id)
 {
     int at = txn_use_place(t, table_id);
     return at < t->use_count && t->uses[at].id == table_id ? &t->uses[at] : NULL;
@@ -37,4 +57,17 @@ uint64_t txn_use_same_index(const struct txn *t, const struct catalog *c, uint32
         }
     }
     return 0;
+}
+
+uint64_t *txn_uses_revision(struct txn *t)
+{
+    return &t->uses_revision;
+}
+
+void txn_check_locks_by(struct txn *t,
+                        struct status *(*check)(struct fiber *f, struct txn *t, void *ctx),
+                        void *ctx)
+{
+    t->lock_check.run = check;
+    t->lock_check.ctx = ctx;
 }

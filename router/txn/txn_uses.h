@@ -2,15 +2,42 @@
 #ifndef ROUTER_TXN_TXN_USES_H
 #define ROUTER_TXN_TXN_USES_H
 
-#include "txn_internal.h"
+#include "router/txn.h"
 
-/* The index in t->uses at which the table is, or would be inserted. */
-int txn_use_place(const struct txn *t, uint32_t table_id);
+struct catalog;
+
+/* A table or view that its statements have used. */
+struct table_use {
+    uint32_t id;
+    unsigned modes;               /* bits of enum table_mode */
+    uint64_t version, changed_at; /* TableDesc's, at the first use */
+    uint64_t form_stamp;          /* likewise table_form_stamp() */
+    uint64_t lease_gaps;          /* likewise catalog_lease_gaps() */
+    uint64_t write_version;       /* at the first use in ROW EXCLUSIVE mode */
+};
+
+/* They are sorted by id. The array is valid until the next txn_use_add(). */
+struct table_uses {
+    struct table_use *v;
+    int n;
+};
+struct table_uses txn_uses(const struct txn *t);
+/* The table must not be among them yet. */
+struct table_use *txn_use_add(struct txn *t, struct table_use use);
 /* NULL if the transaction has not used the table. */
-const struct table_use *txn_use_of(const struct txn *t, uint32_t table_id);
+struct table_use *txn_use_of(const struct txn *t, uint32_t table_id);
 /* The newest version of a table that t has used, if since then only other indexes than this one have
  * come or gone: a read of it may go on under that version. Else 0. */
 uint64_t txn_use_same_index(const struct txn *t, const struct catalog *c, uint32_t table_id,
                             uint32_t index_id);
+
+/* The revision of the catalog with which the uses were last compared. The caller keeps it. */
+uint64_t *txn_uses_revision(struct txn *t);
+/* C8: the commit calls `check`, which fails if a table lock may have been lost. */
+void txn_check_locks_by(struct txn *t,
+                        struct status *(*check)(struct fiber *f, struct txn *t, void *ctx),
+                        void *ctx);
+/* E6: whether it has a read of the table that would have been reserved. */
+bool leased_reserves(const struct txn *t, uint64_t shard_id, uint32_t table_id);
 
 #endif

@@ -22,11 +22,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 /* Budget of the arena of one input: small, so that a length that is believed shows. */
 #define FUZZ_ARENA ((size_t)8 << 20)
 
-static inline struct slice reader_rest(const struct reader *r)
-{
-    return slice_make(r->pos, reader_left(r));
-}
-
 /* Damage is an answer like any other; what must not be is a status without code or SQLSTATE. */
 static inline bool fuzz_refused(struct status *st)
 {

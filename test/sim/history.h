@@ -15,7 +15,6 @@
 #include <stdint.h>
 
 #define HISTORY_OPS_MAX 6
-#define HISTORY_LIST_MAX 4096
 
 enum told { TOLD_UNKNOWN, TOLD_COMMITTED, TOLD_ABORTED };
 

@@ -1,11 +1,12 @@
 #!/usr/bin/python3
-"""Checks that each folder of router/ uses only the folders below it.
+"""Checks that each folder of router/ uses only the folders below it, and none of their private headers.
 
     check_layers.py ROOT BUILD              the includes below ROOT/router, and the symbols of the objects below BUILD/router
-    check_layers.py --self-test             plants an upward include and an upward call, and expects both to be found
+    check_layers.py --self-test             plants a violation of each rule, and expects all to be found
 
 There is no list of exceptions. A lower layer that needs a higher one declares a hook (router/README.md).
 """
+import functools
 import pathlib
 import re
 import subprocess
@@ -13,7 +14,7 @@ import sys
 import tempfile
 
 # From the bottom to the top. "top" creates the router and connects its layers.
-LAYERS = ["txn", "jobs", "bulk", "catalog", "schema", "analyze", "print", "stats", "plan", "exec", "ddl", "session",
+LAYERS = ["txn", "jobs", "bulk", "catalog", "schema", "analyze", "upstream", "print", "stats", "plan", "exec", "ddl", "session",
           "stream", "decoding",
           "large", "cron", "subscription", "archive", "check", "observe", "plpgsql", "pg_catalog", "frontend", "console", "top"]
 # The layers of the files that are in no layer's folder. router.h only declares; the symbols show who calls what.
@@ -30,6 +31,8 @@ OUTSIDE = {
     "include/router/forward.h": "session", "include/router/crossings.h": "txn",
     "include/router/long_running.h": "observe", "router.c": "top", "router_hooks.c": "top", "router_hooks.h": "top",
 }
+# Only the files of their own folder, and the router's unit tests, may include these, directly or through other headers.
+PRIVATE = ["txn/txn_internal.h"]
 
 
 def layer_of(name):
@@ -42,16 +45,39 @@ def upward(user, used):
     return f"{LAYERS[low]} may not use {LAYERS[high]}" if low is not None and high is not None and high > low else None
 
 
+@functools.cache
+def includes(router, path):
+    """The headers of the router and of the tests that the file includes, each as it is written and as a path."""
+    folders = (path.parent, router, router / "include", *((router / name).parent for name in PRIVATE))
+    names = re.findall(r'(?m)^#\s*include\s*"([^"]+)"', path.read_text())
+    found = [(name, next((f / name for f in folders if (f / name).exists()), None)) for name in names]
+    return [(name, header.resolve()) for name, header in found if header]
+
+
 def check_includes(router):
     for path in sorted(router.rglob("*.[ch]")):
         name = str(path.relative_to(router))
         if layer_of(name) is None:
             yield f"router/{name}: belongs to no layer"
-        for included in re.findall(r'(?m)^#\s*include\s*"([^"]+)"', path.read_text()):
-            found = [p for p in (path.parent / included, router / included, router / "include" / included) if p.exists()]
-            why = upward(name, str(found[0].resolve().relative_to(router))) if found else None
+        for included, header in includes(router, path):
+            why = upward(name, str(header.relative_to(router)))
             if why:
                 yield f"router/{name}: includes {included}: {why}"
+
+
+def check_private(router):
+    """Reports the include by which a private header first leaves its folder."""
+    root = router.parent
+    outside = [p for p in sorted([*router.rglob("*.[ch]"), *root.glob("test/**/*.[ch]")]) if root / "test/unit/router" not in p.parents]
+    for private in PRIVATE:
+        folder = (router / private).parent
+        carriers = {router / private}
+        while more := {p for p in folder.rglob("*.h") if any(h in carriers for _, h in includes(router, p))} - carriers:
+            carriers |= more
+        for path in outside:
+            for included, header in includes(router, path):
+                if header in carriers and folder not in path.parents:
+                    yield f"{path.relative_to(root)}: includes {included}: {private} is private to its folder"
 
 
 def check_symbols(router, objects):
@@ -80,17 +106,26 @@ def self_test():
         "txn/low.c": "int high(void);\nint low(void) { return high(); }\n",
         "plan/middle.h": '#include "session/high.h"\n',
         "stray/file.h": "\n",
+        "txn/sub/carrier.h": '#include "txn/txn_internal.h"\n',
+        "txn/outer.h": '#include "sub/carrier.h"\n',
+        "cron/indirect.h": '#include "txn/outer.h"\n',
+        "txn/txn_internal.h": "\n",
+        "../test/sim/direct.c": '#include "txn/txn_internal.h"\n',
+        "../test/unit/router/allowed.c": '#include "txn/txn_internal.h"\n',
     }
     with tempfile.TemporaryDirectory() as folder:
-        router = pathlib.Path(folder).resolve()
+        router = pathlib.Path(folder).resolve() / "router"
         for name, text in sources.items():
-            (router / name).parent.mkdir(exist_ok=True)
+            (router / name).parent.mkdir(parents=True, exist_ok=True)
             (router / name).write_text(text)
         for name in ("session/high.c", "txn/low.c"):
             subprocess.run(["cc", "-I.", "-c", name, "-o", name + ".o"], cwd=router, check=True)
-        found = [*check_includes(router), *check_symbols(router, router)]
+        found = [*check_includes(router), *check_private(router),
+                 *check_symbols(router, router)]
     assert found == ["router/plan/middle.h: includes session/high.h: plan may not use session",
                      "router/stray/file.h: belongs to no layer",
+                     "router/cron/indirect.h: includes txn/outer.h: txn/txn_internal.h is private to its folder",
+                     "test/sim/direct.c: includes txn/txn_internal.h: txn/txn_internal.h is private to its folder",
                      "router/txn/low.c: uses high of session/high.c: txn may not use session"], found
 
 
@@ -100,7 +135,8 @@ def main():
     if len(sys.argv) != 3:
         return __doc__
     router = pathlib.Path(sys.argv[1]).resolve() / "router"
-    found = [*check_includes(router), *check_symbols(router, pathlib.Path(sys.argv[2]) / "router/CMakeFiles/sherd_router.dir")]
+    found = [*check_includes(router), *check_private(router),
+             *check_symbols(router, pathlib.Path(sys.argv[2]) / "router/CMakeFiles/sherd_router.dir")]
     print(*found, f"{len(found)} findings", sep="\n")
     return 1 if found else 0
 

@@ -9,7 +9,7 @@ import re
 import sys
 import tempfile
 
-HEADERS = ["router/session/session_internal.h", "router/txn/txn_internal.h", "router/include/router/txn.h"]
+HEADERS = ["router/session/session_internal.h", "router/txn/txn_internal.h", "router/txn/txn_uses.h", "router/include/router/txn.h"]
 TABLE = "router/declared_state.h"
 DECLARED = "router/session/retry/declared.c"
 # The members of these structs are declared one by one, as "inner.depth". Any other struct has one row as a whole.

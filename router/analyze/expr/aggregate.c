@@ -22,7 +22,6 @@ static bool in_list(const int *list, int n, int var)
 struct owner_search {
     struct scope *sc;
     bool has_own, has_outer;
-    int an_outer;
 };
 
 static void owner_var(void *ctx, int var)
@@ -30,7 +29,6 @@ static void owner_var(void *ctx, int var)
     struct owner_search *o = ctx;
     if (in_list(o->sc->outer, o->sc->nouter, var)) {
         o->has_outer = true;
-        o->an_outer = var;
     } else {
         o->has_own = true;
     }

@@ -1,5 +1,6 @@
 /* See options.h. The messages are PostgreSQL's. */
 #include "options.h"
+#include "upstream/upstream_catalog.h"
 
 #include <stdlib.h>
 #include <strings.h>

@@ -1,8 +1,6 @@
 /* See record.h. */
 #include "record.h"
 
-#include "sql/types.h"
-
 struct subscription_list subscriptions_all(struct router *r, struct arena *a)
 {
     struct records all =
@@ -31,18 +29,4 @@ void subscription_restart(Sherd__V1__Subscription *sub)
     sub->incarnation = sub->node_id = 0;
     sub->is_due = sub->enabled;
     sub->error = sub->enabled ? NULL : sub->error;
-}
-
-const char *source_lsn_text(struct arena *a, uint64_t lsn)
-{
-    return arena_printf(a, "%X/%X", (unsigned)(lsn >> 32), (unsigned)lsn);
-}
-
-struct status *source_lsn_parse(const char *text, uint64_t *out)
-{
-    SCOPED_ARENA(a);
-    struct datum d;
-    TRY(type_input(a, NULL, TYPE_PG_LSN, -1, slice_str(text), &d));
-    *out = get_u64(d.p);
-    return NULL;
 }

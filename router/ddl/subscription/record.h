@@ -26,8 +26,4 @@ Sherd__V1__SubscribedTable *subscription_table(const Sherd__V1__Subscription *su
 /* Ends the claim of its job. If it is enabled, a router claims it anew, and its error is forgotten. */
 void subscription_restart(Sherd__V1__Subscription *sub);
 
-/* "16/B374D848" */
-const char *source_lsn_text(struct arena *a, uint64_t lsn);
-struct status *source_lsn_parse(const char *text, uint64_t *out) STATUS_MUST_CHECK;
-
 #endif

@@ -7,10 +7,8 @@
  */
 #include "statements.h"
 
-#include "conninfo.h"
 #include "options.h"
 #include "progress_table.h"
-#include "upstream_catalog.h"
 
 #include "base/check.h"
 #include "base/version.h"
@@ -18,6 +16,8 @@
 #include "ddl/access/access.h"
 #include "ddl/trigger/event_trigger.h"
 #include "schema/schema_log.h"
+#include "upstream/conninfo.h"
+#include "upstream/upstream_catalog.h"
 
 #include <stdlib.h>
 

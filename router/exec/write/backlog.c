@@ -4,9 +4,9 @@
 #include "base/long_bytes.h"
 #include "bulk/key_form.h"
 #include "bulk/load.h"
-#include "bulk/txn_run.h"
 #include "catalog/inherit.h"
 #include "write_buffer.h"
+#include "txn/txn_run.h"
 
 /* Operations that differ in nothing but key, value and row. */
 struct lane {

@@ -3,9 +3,9 @@
 
 #include "analyze/analyze.h"
 #include "base/scoped.h"
-#include "bulk/txn_run.h"
 #include "metadata/node_slots.h"
 #include "router/router.h"
+#include "txn/txn_run.h"
 
 #include <stdatomic.h>
 

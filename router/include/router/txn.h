@@ -104,6 +104,7 @@ bool txn_rollback_lost(struct fiber *f, struct txn *t);
 void txn_set_timeouts(struct txn *t, uint64_t lock_timeout_ms, uint32_t deadlock_timeout_ms);
 enum txn_isolation txn_isolation(const struct txn *t);
 bool txn_has_writes(const struct txn *t);
+struct status *txn_may_write(const struct txn *t) STATUS_MUST_CHECK;
 uint64_t txn_as_of(const struct txn *t); /* 0 = reads at the present */
 /* Whether it has written rows of the table, committed or not. */
 bool txn_has_written(const struct txn *t, uint32_t table_id);

@@ -9,7 +9,6 @@
 #include "notify.h"
 
 #include "session/session_internal.h"
-#include "txn/txn_internal.h"
 
 #include "base/check.h"
 #include "base/loop/interrupt.h"

@@ -14,7 +14,6 @@
 #include "workload.h"
 
 #include "base/scoped.h"
-#include "bulk/txn_run.h"
 #include "journal/journal.h"
 #include "metadata/journals.h"
 #include "metadata/timestamps.h"
@@ -22,6 +21,7 @@
 #include "sql/codec.h"
 #include "stream/upkeep.h"
 #include "txn/journal.h"
+#include "txn/txn_run.h"
 
 #include <stdlib.h>
 

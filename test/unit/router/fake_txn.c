@@ -5,13 +5,13 @@
 #include "base/buf.h"
 #include "base/check.h"
 #include "base/mem.h"
-#include "bulk/txn_run.h"
 #include "router/txn.h"
 #include "txn/scan_overlap.h"
 #include "txn/scan_pace.h"
 #include "sql/codec.h"
 #include "txn/old_keys.h"
 #include "txn/scan_offset.h"
+#include "txn/txn_run.h"
 
 struct entry {
     struct slice key, value;
@@ -39,7 +39,7 @@ struct fake_store {
     int depth;
     struct txn_view *view;
     bool is_beside;
-    uint64_t scans, entries, moves;
+    uint64_t moves;
 };
 
 struct status *(*fake_fault)(const char *call);
@@ -214,19 +214,9 @@ void fake_statement_end(struct fake_store *s, bool failed)
     undo_clear(s);
 }
 
-uint64_t fake_scans(struct fake_store *s)
-{
-    return s->scans;
-}
-
 uint64_t fake_moves(struct fake_store *s)
 {
     return s->moves;
-}
-
-uint64_t fake_entries(struct fake_store *s)
-{
-    return s->entries;
 }
 
 const struct txn_stats *txn_stats(const struct txn *t)
@@ -462,7 +452,6 @@ static struct status *read_entry(struct fake_store *s, struct reading *r, const 
 {
     const struct fragment *fr = r->fr;
     struct slice row = e->value, key = e->key;
-    s->entries++;
     if (fr->is_lookup) {
         size_t i = lower(s, e->value);
         if (!is_at(s, i, e->value)) {
@@ -470,7 +459,6 @@ static struct status *read_entry(struct fake_store *s, struct reading *r, const 
         }
         row = s->e[i].value;
         key = e->value;
-        s->entries++;
     }
     if (r->view != NULL && is_written_since(r->present, r->view->mark, key)) {
         return NULL;
@@ -628,7 +616,6 @@ static struct status *scan_next(struct fiber *f, struct op *op, struct batch **o
         TRY(need_views());
         struct fake_store *past = store_at(o->s, o->view->mark);
         struct status *st = scan_open_all(o, past);
-        o->s->entries += past->entries;
         fake_store_destroy(past);
         TRY(st);
     } else if (o->in == NULL) {
@@ -670,7 +657,6 @@ struct op *txn_scan(struct arena *a, struct txn *t, const struct fragment *fragm
     struct status *st = fragment_decode(a, bytes, &copy); /* as a shard gets it */
     ASSERT_MSG(st == NULL, "%s", st == NULL ? "" : st->message);
     o->s = store_of(t);
-    o->s->scans++;
     o->view = o->s->view;
     o->fr = copy;
     o->a = a;

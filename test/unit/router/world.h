@@ -44,8 +44,6 @@ void fake_store_destroy(struct fake_store *s);
 struct txn *fake_txn(struct fake_store *s);
 void fake_statement_begin(struct fake_store *s);
 void fake_statement_end(struct fake_store *s, bool failed);
-uint64_t fake_scans(struct fake_store *s);   /* txn_scan() calls so far */
-uint64_t fake_entries(struct fake_store *s); /* entries looked at */
 uint64_t fake_moves(struct fake_store *s);   /* keys deleted whose row got another */
 void fake_delete_prefix(struct fake_store *s, uint32_t table_id);
 /* For tests of transactions: how far the undo log goes, and back to there. */

@@ -4,8 +4,8 @@
  * Nothing comes from the server's environment or from files such as .pgpass. No error quotes the
  * string, since any part of a malformed one may be a password.
  */
-#ifndef ROUTER_DDL_SUBSCRIPTION_CONNINFO_H
-#define ROUTER_DDL_SUBSCRIPTION_CONNINFO_H
+#ifndef ROUTER_UPSTREAM_CONNINFO_H
+#define ROUTER_UPSTREAM_CONNINFO_H
 
 #include "base/arena.h"
 #include "base/tcp.h"

@@ -1,7 +1,7 @@
 /* See txn_run.h. */
 #include "txn_run.h"
 
-#include "txn/txn_internal.h"
+#include "txn_internal.h"
 
 #include "base/version.h"
 

@@ -1,9 +1,9 @@
 /* Runs: new keys in rising order, which a shard puts into its log as they come (shard/storage/run.c). */
-#ifndef ROUTER_BULK_TXN_RUN_H
-#define ROUTER_BULK_TXN_RUN_H
+#ifndef ROUTER_TXN_TXN_RUN_H
+#define ROUTER_TXN_TXN_RUN_H
 
 #include "router/txn.h"
-#include "sorter.h"
+#include "sorted.h"
 
 /* Whether the cluster's version has them. */
 bool txn_has_runs(struct router *r);

@@ -5,8 +5,8 @@
  * Values come as text in UTF-8, in fixed formats. An error is UNAVAILABLE if trying again later may
  * help. After an error that is not the source's own, the connection can only be closed.
  */
-#ifndef ROUTER_DDL_SUBSCRIPTION_UPSTREAM_H
-#define ROUTER_DDL_SUBSCRIPTION_UPSTREAM_H
+#ifndef ROUTER_UPSTREAM_UPSTREAM_H
+#define ROUTER_UPSTREAM_UPSTREAM_H
 
 #include "base/arena.h"
 #include "base/fiber.h"

@@ -2,6 +2,7 @@
 #include "upstream_catalog.h"
 
 #include "analyze/analyze.h"
+#include "base/scoped.h"
 #include "catalog/names.h"
 
 #include <inttypes.h>
@@ -17,6 +18,20 @@ const char *name_in_quotes(struct arena *a, const char *name)
 const char *names_in_quotes(struct arena *a, const char *schema, const char *name)
 {
     return arena_printf(a, "%s.%s", name_in_quotes(a, schema), name_in_quotes(a, name));
+}
+
+const char *source_lsn_text(struct arena *a, uint64_t lsn)
+{
+    return arena_printf(a, "%X/%X", (unsigned)(lsn >> 32), (unsigned)lsn);
+}
+
+struct status *source_lsn_parse(const char *text, uint64_t *out)
+{
+    SCOPED_ARENA(a);
+    struct datum d;
+    TRY(type_input(a, NULL, TYPE_PG_LSN, -1, slice_str(text), &d));
+    *out = get_u64(d.p);
+    return NULL;
 }
 
 /* ---- slots ---- */

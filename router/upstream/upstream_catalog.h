@@ -1,13 +1,18 @@
 /* What subscriptions ask the source about its slots and publications, in the SQL of its version. */
-#ifndef ROUTER_DDL_SUBSCRIPTION_UPSTREAM_CATALOG_H
-#define ROUTER_DDL_SUBSCRIPTION_UPSTREAM_CATALOG_H
+#ifndef ROUTER_UPSTREAM_UPSTREAM_CATALOG_H
+#define ROUTER_UPSTREAM_UPSTREAM_CATALOG_H
 
-#include "record.h"
 #include "upstream.h"
+
+#include "sherd/v1/subscription.pb-c.h"
 
 /* An identifier in double quotes, and schema.name. They are right whichever words a server reserves. */
 const char *name_in_quotes(struct arena *a, const char *name);
 const char *names_in_quotes(struct arena *a, const char *schema, const char *name);
+
+/* "16/B374D848" */
+const char *source_lsn_text(struct arena *a, uint64_t lsn);
+struct status *source_lsn_parse(const char *text, uint64_t *out) STATUS_MUST_CHECK;
 
 /* ---- over a replication connection ---- */
 
