@@ -4,6 +4,8 @@
 #include "force_interrupt.h"
 #include "session_internal.h"
 
+#include "catalog/routine_uses.h"
+#include "exec/read/demand.h"
 #include "schema/schema_txn.h"
 
 #include "base/mem.h"
@@ -13,6 +15,25 @@
 static struct digest effects_so_far(const struct session *s)
 {
     return s->replay.drawing != NULL ? s->replay.drawing->effects : (struct digest){0};
+}
+
+struct status *point_settle_cursors(struct fiber *f, struct session *s)
+{
+    for (struct portal *p = s->portals; p != NULL; p = p->hh.next) {
+        if (p->op == NULL || p->is_running || !p->is_in_pieces || plan_writes(p->plan) ||
+            !demand_misses_locks(p->plan)) {
+            continue;
+        }
+        const struct routine_uses *calls = plan_routine_calls(p->plan);
+        if (calls == NULL || !calls->may_write) {
+            TRY(portal_spool(f, p));
+        } else if (s->inner.depth == 0) { /* Its rows must not be computed before their fetch. */
+            struct status *st = status_sql(
+                INVALID, "01000", "cursor \"%s\" may return unlocked rows after a rollback", p->name);
+            session_notice(s, status_hint(st, "Write FOR UPDATE in its outermost query."), "WARNING");
+        }
+    }
+    return NULL;
 }
 
 struct status *point_take(struct session *s, struct session_savepoint *out)
@@ -61,6 +82,7 @@ void point_release(struct session *s, const struct session_savepoint *point)
 struct status *savepoint_take(struct session *s, const char *name)
 {
     struct session_savepoint point;
+    TRY(point_settle_cursors(s->running, s));
     TRY(point_take(s, &point));
     s->savepoints =
         mem_realloc(s->savepoints, sizeof(*s->savepoints) * (size_t)(s->savepoint_count + 1));

@@ -27,6 +27,22 @@ struct status *demand_open(struct run *r, struct arena *a, const struct pnode *n
     return st;
 }
 
+bool demand_misses_locks(const struct plan *plan)
+{
+    if (!plan->q->has_locks) {
+        return false;
+    }
+    const struct pnode *n = plan->root;
+    while (n->kind == P_PROJECT || n->kind == P_FILTER || n->kind == P_LIMIT) {
+        n = n->left;
+    }
+    n = n->kind == P_LOOKUP ? n->right : n;
+    if (n->kind == P_APPEND) { /* If its scans do not lock, a sub-select does. */
+        return plan->q->nsubplans > 0;
+    }
+    return n->kind == P_SCAN ? n->scan->fragment.lock == LOCK_NONE : n->kind != P_LOCK;
+}
+
 /* ---- below a limit ---- */
 
 /* Passes the rows on, and counts what the limit above it still takes. */

@@ -166,6 +166,25 @@ def only_what_is_taken(c):
                 assert 8 - len(free) == taken + skipped, (sql, free)
 
 
+def cursor_across_rollback(c):
+    """Each row that a cursor returns is locked, even if a fetch that was rolled back has read it ahead."""
+    conn, other = c.connect(), c.connect()
+    t = next(iter(TABLES))
+    fill(conn, t, 4)
+    locking = f"SELECT id FROM {t} ORDER BY id FOR UPDATE"
+    undone_fetches = ("SAVEPOINT a; FETCH k; ROLLBACK TO a",
+                      "DO $$DECLARE k refcursor := 'k'; x int; BEGIN FETCH k INTO x; RAISE 'no'; EXCEPTION WHEN OTHERS THEN END$$")
+    for sql in (locking, f"WITH w AS ({locking}) TABLE w", f"SELECT id FROM ({locking}) s UNION ALL SELECT 0",
+                f"SELECT (SELECT id FROM {t} WHERE id = g FOR UPDATE) FROM generate_series(1, 4) g"):
+        for undone in undone_fetches:
+            query(conn, f"BEGIN ISOLATION LEVEL READ COMMITTED; DECLARE k CURSOR FOR {sql}")
+            query(conn, undone)
+            row, = query(conn, "FETCH k")
+            free = query(other, f"SELECT id FROM {t} FOR UPDATE SKIP LOCKED")
+            query(conn, "ROLLBACK")
+            assert row == (2,) and row not in free and (sql != locking or len(free) == 3), (sql, undone, row, free)
+
+
 def unnoticed_split(c):
     """The index and some of the rows have just been parted. Until the router knows, it asks for the rows where the index is."""
     owner, conn, other = c.connect(), c.connect(), c.connect(3)
@@ -266,8 +285,8 @@ def workers_share_a_parent(c):
     assert query(conns[0], waits) == []
 
 
-CASES = (passed_over, claimed, changed_rows, released, only_what_is_taken, unnoticed_split, workers,
-         joined_rows_hold_writers, workers_share_a_parent)
+CASES = (passed_over, claimed, changed_rows, released, only_what_is_taken, cursor_across_rollback, unnoticed_split,
+         workers, joined_rows_hold_writers, workers_share_a_parent)
 
 
 def main():
