@@ -150,7 +150,7 @@
     X(forced_interrupt, UNSEEN, OWN, ALONG, "") \
     X(answer, UNSEEN, OWN, ALONG, "nothing runs again once it has committed") \
     X(conflict, UNSEEN, OWN, ALONG, "") \
-    X(ticket, UNSEEN, OWN, TIED(s->ticket.state != ADMISSION_FREE), "") \
+    X(place, UNSEEN, OWN, TIED(s->place.ticket.is_held), "") \
     X(tenant, RESTORED, OWN, ANEW, "tenant_try() for the rows that count toward its limit") \
     X(forward, UNSEEN, CARRIED, ALONG, \
       "a second run may leave a gap in a sequence, as it does anyway") \

@@ -27,10 +27,8 @@
 #include "session/forward/routes.h"
 #include "session/peers.h"
 #include "session/functions/sequence_blocks.h"
-#include "session/tenant/overload.h"
 #include "session/tenant/quota.h"
 #include "session/session_internal.h"
-#include "session/tenant/statement_queue.h"
 #include "session/tenant/tenant.h"
 #include "stats/stats.h"
 #include "stats/tenant_usage.h"
@@ -109,7 +107,7 @@ static struct status *bequeath(struct fiber *f, void *arg)
 static void inherit(struct router *r, const struct heritage *h)
 {
     r->shared = h->shared;
-    r->admission = h->admission;
+    r->admission = admission_create(r->loop, h->admission);
     r->started_us = h->started_us;
     r->usage = usage_create(h->usage_since_us);
     r->lease_until_ns = h->lease_until_ns;
@@ -120,9 +118,7 @@ static void inherit(struct router *r, const struct heritage *h)
 static void begin_first(struct router *r)
 {
     r->shared = router_shared_create();
-    r->shared->statements = statement_queue_create();
-    r->admission = MEM_NEW(struct admission);
-    admission_init(r->admission, r->loop);
+    r->admission = admission_create(r->loop, NULL);
     r->started_us = loop_wall_us(r->loop);
     r->usage = usage_create(r->started_us);
     router_take_password(r, r->config);
@@ -198,7 +194,6 @@ struct status *router_create(struct fiber *f, const struct router_options *o, st
     archiver_start(r);
     cron_start(r);
     stats_start(r);
-    overload_init(r);
     tenant_metrics_start(r);
     forward_register_metrics();
     guests_start(r);
@@ -258,17 +253,12 @@ void router_destroy(struct fiber *f, struct router *r)
     system_cache_destroy(r->system_cache);
     mem_free(r->table_sizes);
     mem_free(r->ended);
-    if (router_is_first(r)) {
-        admission_deinit(r->admission);
-        mem_free(r->admission);
-        statement_queue_destroy(r->shared->statements);
-    }
+    admission_destroy(r->admission);
     lesson_store_destroy(r);
     plan_cache_destroy(r->plans);
     usage_destroy(r->usage);
     tenant_usage_destroy(r);
     quota_gauges_free(r);
-    overload_free(r);
     sequence_blocks_free(r);
     pl_programs_destroy(r->programs);
     shard_terms_free(r);

@@ -50,7 +50,6 @@ struct router {
     struct tenant_counters *tenants;  /* stats/tenant_usage.h */
     unsigned tenants_sweep_at;
     struct space_gauge *gauges; /* session/tenant/quota.h */
-    struct overload *overload;  /* session/tenant/overload.h */
     struct stats *stats;              /* stats/stats.h */
     struct audit *audit;              /* or NULL */
     struct shard_term *terms;         /* shard_call.c: the last term heard of each shard's leader */
@@ -63,7 +62,7 @@ struct router {
     struct cached_tree *vector_trees;  /* catalog/vector_index.h */
     struct system_cache *system_cache; /* exec/read/system_cache.h; NULL until it is needed */
     struct table_sizes *table_sizes;   /* pg_catalog/system_sizes.c; likewise */
-    struct admission *admission; /* the same for all loops; the first router owns it */
+    struct admission *admission; /* session/admission/admission.h */
     struct learned *learned; /* txn/learned.h; NULL until the first lesson */
     struct router_advisory *advisory;
     struct router_notify *notify;

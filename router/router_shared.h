@@ -43,8 +43,6 @@ struct router_shared {
     struct xid_table xids;
     struct tally *tallies; /* stats/tally.c */
 
-    struct statement_queue *statements; /* session/tenant/; it has a lock of its own */
-
     _Atomic int refs; /* routers, and messages that are on their way to one */
     /* Each transaction writes it, so it lies far from the fields that each one reads. */
     _Atomic uint64_t txn_counter;

@@ -183,7 +183,6 @@ void session_close(struct fiber *f, struct session *s)
     advisory_close(f, s);
     notify_close(s);
     temporary_forget(s);
-    admission_leave(s->router->admission, &s->ticket, false);
     tenant_close(s);
     list_unlink(&s->link);
     s->router->session_count--;
@@ -599,9 +598,10 @@ struct status *session_admit(struct fiber *f, struct session *s)
         return NULL;
     }
     struct session_modes m = settings_modes(s);
-    return m.read_only || m.isolation == TXN_READ_COMMITTED
-               ? NULL
-               : admission_enter(f, s->router->admission, &s->ticket);
+    if (m.read_only || m.isolation == TXN_READ_COMMITTED) {
+        return NULL;
+    }
+    return admission_add_ticket(f, s->router->admission, &s->place, s->advisory.holds != NULL);
 }
 
 static void txn_is_over(struct session *s, bool committed)
@@ -617,8 +617,7 @@ static void txn_is_over(struct session *s, bool committed)
     s->txn_now_us = 0;
     xid_forget(s);
     replay_clear(s);
-    tenant_txn_end(s);
-    admission_leave(s->router->admission, &s->ticket, committed);
+    admission_txn_end(s->router->admission, &s->place, committed);
     settings_txn_end(s, committed);
     savepoints_drop(s, 0);
     session_move(s, MOVE_END);
@@ -726,7 +725,7 @@ void session_failed(struct fiber *f, struct session *s)
             session_close_portals(s); /* nothing to go back to: others get its locks now */
             session_drop_txn(f, s);
             xid_forget(s);
-            admission_leave(s->router->admission, &s->ticket, false);
+            admission_txn_end(s->router->admission, &s->place, false);
         }
         session_move(s, MOVE_ERROR);
         return;

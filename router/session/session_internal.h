@@ -6,7 +6,7 @@
 #ifndef ROUTER_SESSION_SESSION_INTERNAL_H
 #define ROUTER_SESSION_SESSION_INTERNAL_H
 
-#include "session/retry/admission.h"
+#include "session/admission/admission.h"
 #include "session/retry/force.h"
 #include "session/retry/restore.h"
 #include "session/functions/advisory.h"
@@ -515,7 +515,7 @@ struct session {
     struct forced_conflicts forced;
     struct forced_interrupt *forced_interrupt; /* force_interrupt.h; or NULL */
     struct session_answer answer;
-    struct admission_ticket ticket;
+    struct admission_place place;
     struct tenant *tenant; /* tenant/tenant.h; NULL in a private session */
     struct session_forward forward;
 

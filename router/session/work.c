@@ -63,7 +63,6 @@ static struct status *give_back(struct fiber *f, struct session *s)
     }
     xid_forget(s);
     session_hooks(s)->end_slots(f, s);
-    admission_leave(r->admission, &s->ticket, false);
     tenant_close(s);
     if (!session_is_guest(s)) {
         list_unlink(&s->link);

@@ -151,7 +151,6 @@ static void close_session(struct fiber *f, struct session *s)
     }
     portals_free_all(s);
     session_drop_txn(f, s);
-    admission_leave(s->router->admission, &s->ticket, false);
     tenant_close(s);
     session_free(s);
 }

@@ -743,7 +743,7 @@ struct status *replay_run(struct fiber *f, struct session *s, struct status *cau
     struct status *st = NULL;
     bool is_forced = s->forced.is_pending;
     if (cause->code == STATUS_CONFLICT && !is_forced) {
-        admission_conflict(&s->ticket);
+        admission_conflict(&s->place);
     }
     if (!replay_is_possible(s, cause)) {
         r->is_lost = false;

@@ -9,7 +9,7 @@
 #define ROUTER_SESSION_TENANT_QUOTA_H
 
 #include "router/txn.h"
-#include "statement_queue.h"
+#include "session/admission/admission.h"
 
 struct quota {
     struct txn_quota base;

@@ -1,13 +1,11 @@
 /* See tenant.h. */
 #include "tenant.h"
 
-#include "overload.h"
 #include "quota.h"
 #include "schema/change.h"
 #include "session/identity.h"
 #include "session/internal.h"
 #include "session/settings/setting_rows.h"
-#include "statement_queue.h"
 #include "stats/tenant_usage.h"
 #include "txn/tenant_share.h"
 
@@ -26,14 +24,11 @@ struct tenant {
     Sherd__V1__TenantUsage *usage;
     uint64_t revision; /* of the metadata from which the limits were read */
     uint64_t max_rows; /* 0: no limit */
-    struct cpu_share share;
-    struct queue_place place;
+    struct admission_request request;
     struct txn_reading reading;
     struct quota quota;
-    struct overload_pass pass;
-    uint64_t shared_ns;          /* fiber_shared_ns() when the statement under way began */
-    uint64_t asked_ns, began_ns; /* of the statement under way; began_ns is 0 while it waits */
-    bool is_busy;
+    uint64_t asked_ns, shared_ns; /* the clock and fiber_shared_ns() when the statement came */
+    bool only_reads;
 };
 
 bool tenant_is_limit(const char *setting)
@@ -68,12 +63,12 @@ static void read_limits(struct session *s)
     struct tenant *t = s->tenant;
     SCOPED_CATALOG(c, s->router);
     t->revision = meta_revision(s->router->meta);
-    t->max_rows = t->place.count = t->quota.count = 0;
-    t->share = (struct cpu_share){0};
+    t->max_rows = t->request.pool_count = t->quota.count = 0;
+    t->request.share = (struct cpu_share){0};
     if (internal_is_fixed(s)) {
         return;
     }
-    t->share = tenant_share(identity_login(s), s->database_id, TENANT_WEIGHT_DEFAULT);
+    t->request.share = tenant_share(identity_login(s), s->database_id, TENANT_WEIGHT_DEFAULT);
     if (role_is_super(catalog_role_by_id(c, identity_login(s)))) {
         return;
     }
@@ -84,9 +79,9 @@ static void read_limits(struct session *s)
             catalog_access(c, (struct access_id){ACL_SETTINGS, limit.role, 0, limit.database});
         uint32_t rows = 0;
         t->max_rows = find_limit(d, MAX_ROWS, &rows) ? rows : t->max_rows;
-        (void)find_limit(d, CPU_WEIGHT, &t->share.weight);
+        (void)find_limit(d, CPU_WEIGHT, &t->request.share.weight);
         if (find_limit(d, MAX_ACTIVE, &limit.most) && limit.most > 0) {
-            t->place.limits[t->place.count++] = limit;
+            t->request.pools[t->request.pool_count++] = limit;
         }
         if (find_limit(d, QUOTA, &limit.most) && limit.most > 0) {
             t->quota.limits[t->quota.count++] = limit;
@@ -103,50 +98,24 @@ void tenant_open(struct session *s)
     quota_init(&s->tenant->quota, s->router);
 }
 
-static void end_statement(struct session *s);
-
-void tenant_close(struct session *s)
-{
-    if (s->tenant != NULL) {
-        end_statement(s);
-        tenant_txn_end(s);
-        s->tenant->usage->sessions--;
-        mem_free(s->tenant);
-        s->tenant = NULL;
-    }
-}
-
 /* A session that may hold locks does not wait, since those ahead of it may be waiting for them. */
 struct status *tenant_begin(struct fiber *f, struct session *s, const struct attempt *a)
 {
     struct tenant *t = s->tenant;
-    bool is_commit = a->is_commit;
     if (t->revision != meta_revision(s->router->meta)) {
         read_limits(s);
     }
-    t->is_busy = true;
-    t->usage->statements += !is_commit;
-    t->began_ns = t->asked_ns = loop_clock_ns(s->router->loop);
-    bool must_pass = is_commit || s->txn != NULL || s->advisory.holds != NULL;
-    if (t->place.count > 0) {
-        t->began_ns = 0;
-        TRY(queue_enter(f, s->router, &t->place, must_pass));
-        t->began_ns = loop_clock_ns(s->router->loop);
-    }
-    if (!must_pass && a->plan != NULL && t->share.weight != 0 &&
-        !settings_values(s)->avoids_overload_control) {
-        t->began_ns = 0;
-        TRY(overload_enter(f, s->router, &t->pass, t->share.key ^ plan_shape(*a->plan)));
-        t->began_ns =
-            loop_now_ns(s->router->loop) > t->asked_ns ? loop_now_ns(s->router->loop) : t->asked_ns;
-    }
-    t->pass.only_reads = a->plan != NULL && plan_is_read_only(*a->plan);
-    t->reading.lag_ms = overload_shard_lag(&t->pass);
+    t->usage->statements += !a->is_commit;
+    t->asked_ns = loop_clock_ns(s->router->loop);
     t->shared_ns = fiber_shared_ns(f);
-    if (t->share.weight != 0) {
-        (void)fiber_set_share(f, t->share);
-    }
-    return must_pass ? NULL : fiber_await_share(f);
+    t->only_reads = a->plan != NULL && plan_is_read_only(*a->plan);
+    t->request.holds_locks = a->is_commit || s->txn != NULL || s->advisory.holds != NULL;
+    bool has_class = !t->request.holds_locks && a->plan != NULL && t->request.share.weight != 0 &&
+                     !settings_values(s)->avoids_overload_control;
+    t->request.class_key = has_class ? t->request.share.key ^ plan_shape(*a->plan) : 0;
+    struct status *st = admission_enter(f, s->router->admission, &s->place, &t->request);
+    t->reading.lag_ms = s->place.pass.shard_lag_ms;
+    return st;
 }
 
 uint64_t tenant_rows_read(const struct session *s)
@@ -165,43 +134,45 @@ void tenant_try(struct session *s, uint64_t rows_read)
 }
 
 /* Adds what the statement under way has used. */
-static void add_statement(const struct tenant *t, uint64_t now_ns, Sherd__V1__TenantUsage *sum)
+static void add_statement(const struct session *s, Sherd__V1__TenantUsage *sum)
 {
-    uint64_t began_ns = t->began_ns != 0 ? t->began_ns : now_ns;
-    sum->queued_ns += began_ns - t->asked_ns;
-    sum->active_ns += now_ns - began_ns;
+    const struct tenant *t = s->tenant;
+    uint64_t now_ns = loop_clock_ns(s->router->loop);
+    uint64_t queued_ns =
+        s->place.waited_ns + (s->place.is_waiting ? now_ns - s->place.since_ns : 0);
+    sum->queued_ns += queued_ns;
+    sum->active_ns += now_ns - t->asked_ns - queued_ns;
     sum->rows_read += t->reading.rows;
     sum->bytes_read += t->reading.bytes;
-}
-
-static void end_statement(struct session *s)
-{
-    struct tenant *t = s->tenant;
-    if (t->is_busy) {
-        queue_leave(s->router, &t->place);
-        add_statement(t, loop_clock_ns(s->router->loop), t->usage);
-        t->reading = (struct txn_reading){0};
-        t->is_busy = false;
-    }
 }
 
 void tenant_end(struct fiber *f, struct session *s)
 {
     struct tenant *t = s->tenant;
-    if (t->began_ns != 0) {
-        overload_note(f, &t->pass, t->began_ns, fiber_shared_ns(f) - t->shared_ns, &t->reading);
-    }
-    end_statement(s);
-    if (s->txn == NULL) {
-        tenant_txn_end(s);
-    }
+    uint64_t own_ns = fiber_shared_ns(f) - t->shared_ns;
+    struct admission_usage used = {
+        .began_ns = t->asked_ns + s->place.waited_ns,
+        .deadline_ns = fiber_deadline(f),
+        .cpu_ns = own_ns > t->reading.cpu_ns ? own_ns : t->reading.cpu_ns,
+        .rows = t->reading.rows,
+        .only_reads = t->only_reads,
+        .is_cut_short = t->reading.lag_ms != NULL && status_consume(fiber_check(f))};
+    admission_statement_end(s->router->admission, &s->place, &used, s->txn != NULL);
+    add_statement(s, t->usage);
+    t->reading = (struct txn_reading){0};
 }
 
-/* A statement that commits by itself keeps its pass to its end. */
-void tenant_txn_end(struct session *s)
+void tenant_close(struct session *s)
 {
-    if (s->tenant != NULL && !s->tenant->is_busy) {
-        overload_leave(&s->tenant->pass);
+    if (s->place.is_in_statement) {
+        add_statement(s, s->tenant->usage);
+    }
+    admission_statement_end(s->router->admission, &s->place, NULL, false);
+    admission_txn_end(s->router->admission, &s->place, false);
+    if (s->tenant != NULL) {
+        s->tenant->usage->sessions--;
+        mem_free(s->tenant);
+        s->tenant = NULL;
     }
 }
 
@@ -214,7 +185,7 @@ struct txn_reading *tenant_reading(struct session *s)
 struct txn_quota *tenant_quota(struct session *s)
 {
     struct tenant *t = s->tenant;
-    if (t != NULL && !t->is_busy && t->revision != meta_revision(s->router->meta)) {
+    if (t != NULL && !s->place.is_in_statement && t->revision != meta_revision(s->router->meta)) {
         read_limits(s);
     }
     return t != NULL && t->quota.count > 0 ? &t->quota.base : NULL;
@@ -222,7 +193,7 @@ struct txn_quota *tenant_quota(struct session *s)
 
 bool tenant_is_queued(const struct session *s)
 {
-    return s->tenant != NULL && s->tenant->is_busy && s->tenant->began_ns == 0;
+    return s->place.is_waiting;
 }
 
 /* A statement under way is an entry of its own, so that a runaway one shows before it has ended. */
@@ -231,17 +202,17 @@ void tenants_answer(struct router *r, struct arena *a, Sherd__V1__ObserveReply *
     tenant_usage_tell(r, a, r->session_count, out);
     LIST_FOREACH(it, &r->sessions)
     {
-        const struct tenant *t = LIST_ITEM(it, struct session, link)->tenant;
-        if (t == NULL || !t->is_busy) {
+        const struct session *s = LIST_ITEM(it, struct session, link);
+        if (!s->place.is_in_statement) {
             continue;
         }
         Sherd__V1__TenantUsage *v = ARENA_NEW(a, Sherd__V1__TenantUsage);
         sherd__v1__tenant_usage__init(v);
-        v->role = t->usage->role;
-        v->database = t->usage->database;
-        v->queued = t->began_ns == 0;
-        v->active = t->began_ns != 0;
-        add_statement(t, loop_clock_ns(r->loop), v);
+        v->role = s->tenant->usage->role;
+        v->database = s->tenant->usage->database;
+        v->queued = s->place.is_waiting;
+        v->active = !s->place.is_waiting;
+        add_statement(s, v);
         out->tenants[out->n_tenants++] = v;
     }
 }

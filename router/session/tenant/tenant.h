@@ -13,7 +13,7 @@
 
 bool tenant_is_limit(const char *setting);
 
-/* When the session has its login role, and when it ends or is lost. */
+/* When the session has its login role, and when it ends or is lost. Its place goes with it. */
 void tenant_open(struct session *s);
 void tenant_close(struct session *s);
 
@@ -22,7 +22,6 @@ void tenant_close(struct session *s);
 struct status *tenant_begin(struct fiber *f, struct session *s,
                             const struct attempt *a) STATUS_MUST_CHECK;
 void tenant_end(struct fiber *f, struct session *s);
-void tenant_txn_end(struct session *s);
 /* Each try of an attempt goes back to the count from before the first, so no row counts twice. */
 uint64_t tenant_rows_read(const struct session *s);
 void tenant_try(struct session *s, uint64_t rows_read);

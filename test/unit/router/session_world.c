@@ -16,7 +16,6 @@
 #include "schema/table_users.h"
 #include "session/session_internal.h"
 #include "stats/usage.h"
-#include "session/tenant/overload.h"
 #include "stats/tenant_usage.h"
 #include "txn/runs.h"
 #include "simulated/sim.h"
@@ -713,7 +712,6 @@ struct session_world *session_world_create(void)
     struct router *r = &w->router;
     r->loop = sim_loop_create(w->sim, "test");
     r->shared = router_shared_create();
-    overload_init(r);
     r->config = &w->config;
     r->catalog = (struct catalog_cache *)w->catalog;
     r->plans = plan_cache_create();
@@ -724,8 +722,7 @@ struct session_world *session_world_create(void)
     router_set_hooks(r);
     r->advisory = MEM_NEW(struct router_advisory);
     r->notify = MEM_NEW(struct router_notify);
-    r->admission = MEM_NEW(struct admission);
-    admission_init(r->admission, r->loop);
+    r->admission = admission_create(r->loop, NULL);
     struct metric **metrics[] = {&r->m_retries, &r->m_statements, &r->m_errors, &r->m_replays,
                                  &r->m_replays_failed};
     for (size_t i = 0; i < sizeof(metrics) / sizeof(metrics[0]); i++) {
@@ -751,11 +748,9 @@ void session_world_destroy(struct session_world *w)
 {
     run(w, close_fiber);
     fake_fault = NULL;
-    admission_deinit(w->router.admission);
-    mem_free(w->router.admission);
+    admission_destroy(w->router.admission);
     usage_destroy(w->router.usage);
     tenant_usage_destroy(&w->router);
-    overload_free(&w->router);
     registry_destroy(&w->router);
     router_shared_unref(w->router.shared);
     mem_free(w->router.archiver);
