@@ -212,7 +212,7 @@ def time_ratio(w):
     def used():
         return dict(query(w.admin, "SELECT role, cpu_ms FROM sherd_usage WHERE role IN (%s, %s)", [w.a, w.b]))
 
-    await_that(lambda: min(used().values()) > 0, "both roles run", PATIENCE_S)
+    await_that(lambda: sum(ms > 0 for ms in used().values()) == 2, "both roles run", PATIENCE_S)
     before = used()
     await_that(lambda: time.sleep(0.1) or sum(used().values()) > sum(before.values()) + 1000, "they use a second", PATIENCE_S)
     after = used()
