@@ -356,6 +356,20 @@ struct status *lock_not_available(void)
     return status_sql(TIMEOUT, "55P03", "could not obtain lock on row");
 }
 
+/* An upgrade passes all waiters, except earlier upgrades that do not wait for it. It may have to wait for
+ * their locks, so passing them would make a deadlock. */
+static struct list *place_of_upgrade(struct lock *l, enum lock_mode held)
+{
+    LIST_FOREACH(it, &l->queue)
+    {
+        const struct lock_wait_item *w = LIST_ITEM(it, struct lock_wait_item, of_lock);
+        if (w->place != 0 || lock_conflicts(held, w->mode)) {
+            return it;
+        }
+    }
+    return &l->queue;
+}
+
 void lock_enqueue(struct fiber *f, struct lock_table *t, struct lock *l, struct lock_wait_item *w)
 {
     w->lock = l;
@@ -363,9 +377,10 @@ void lock_enqueue(struct fiber *f, struct lock_table *t, struct lock *l, struct 
     w->number = t->next_wait++;
     w->since_ns = loop_now_ns(fiber_loop(f));
     w->fiber = f;
-    if (lock_mode_of_txn(l, w->owner) != LOCK_NONE) {
+    enum lock_mode held = lock_mode_of_txn(l, w->owner);
+    if (held != LOCK_NONE) {
         w->place = 0;
-        list_push_front(&l->queue, &w->of_lock);
+        list_insert_before(place_of_upgrade(l, held), &w->of_lock);
     } else {
         w->place = w->owner->place != 0 ? w->owner->place : w->number;
         struct list *next = &l->queue;

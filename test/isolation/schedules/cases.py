@@ -33,6 +33,10 @@ CASES = {
         B: UPDATE parent# SET code = code + 1 WHERE id = 2 RETURNING code
         A: UPDATE parent# SET code = code + 1 WHERE id = 2 RETURNING code
         A: COMMIT""",
+    "an upgrade does not pass an earlier one that it has to wait for": """
+        A: BEGIN; SELECT id FROM child# WHERE id = 1 FOR SHARE
+        B: BEGIN; SELECT id FROM child# WHERE id = 1 FOR KEY SHARE; UPDATE child# SET v = 1 WHERE id = 1
+        C: BEGIN; SELECT id FROM child# WHERE id = 1 FOR KEY SHARE; SELECT v FROM child# WHERE id = 1 FOR UPDATE -- cancelled""",
     "a write that checks no foreign key does not lock the parent": """
         A: BEGIN; LOCK parent#
         B: UPDATE child# SET v = 1 WHERE id = 1

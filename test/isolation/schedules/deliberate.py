@@ -112,6 +112,17 @@ def a_waiter_waits_for_all_holders_at_once(step, me, others, planned):
     return joins_holders or bool(step.locks and wanted & me.locks) and "try" not in step.tags and is_hidden
 
 
+def a_key_update_waits_in_two_stages(step, me, others, planned):
+    """An update waits for FOR KEY SHARE only once it has the weaker lock and sees the key change. PostgreSQL begins with any holder."""
+    return "key_update" in step.tags and sum(bool(step.owns & other.locks) for other in others) > 1
+
+
+def an_undone_lock_leaves_no_trace(step, me, others, planned):
+    """In PostgreSQL, a row stays marked as FOR UPDATE after ROLLBACK TO, and so FOR KEY SHARE queues behind the row's waiters."""
+    is_marked = any(step.locks & other.owns and other.tags & {"savepoint", "run_catching"} for other in others)
+    return bool(step.tags & {"key_share", "foreign"}) and is_marked and any(o.step and o.step.locks & step.locks for o in others)
+
+
 def key_share_never_waits_with_nowait(step, me, others, planned):
     """PostgreSQL follows a row that has been updated to its later versions. There it waits even under NOWAIT and SKIP LOCKED."""
     return {"try", "key_share"} <= step.tags and any(

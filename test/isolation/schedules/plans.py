@@ -130,7 +130,7 @@ class Drawing:
             ("parent", f"INSERT INTO parent# VALUES ({key}, 5, {key}0)", "insert insert_parent"),
             ("parent", f"INSERT INTO parent# VALUES ({key}, 6) ON CONFLICT DO NOTHING", "insert do_nothing"),
             ("parent", f"DELETE FROM parent# WHERE id = {key} RETURNING v", "owns delete_parent foreign"),
-            ("parent", f"UPDATE parent# SET code = code + 1 WHERE id = {key} RETURNING code", "owns"),
+            ("parent", f"UPDATE parent# SET code = code + 1 WHERE id = {key} RETURNING code", "owns key_update"),
             ("child", f"INSERT INTO child# VALUES ({key}, 7, {key})", "insert insert_child foreign"),
             ("child", f"DELETE FROM child# WHERE id = {key} RETURNING v", "owns"),
             ("child", f"UPDATE child# SET parent = NULL WHERE id = {key}", "foreign"),
