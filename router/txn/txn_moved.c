@@ -1,6 +1,9 @@
 /*
  * W7: a split or a merge ends the workspaces whose keys go to another shard, and that shard knows
  * nothing of them. The commit would fail, but until then the transaction would miss its own writes.
+ *
+ * A workspace that is in doubt loses `reads_are_locked`. Otherwise a refresh would succeed without asking
+ * its shard (W13), and the statement would be retried in vain before the transaction is replayed.
  */
 #include "txn_internal.h"
 
@@ -54,6 +57,7 @@ struct status *txn_protect(struct fiber *f, struct txn *t)
             is_all &= t->parts[i].is_protected;
             continue;
         }
+        t->parts[i].reads_are_locked = false;
         TRY(txn_ask_workspace(f, t, &t->parts[i]));
         t->parts[i].is_protected = true;
     }
@@ -77,6 +81,7 @@ struct status *txn_check_moved(struct fiber *f, struct txn *t)
             revision = 0; /* the answer to its first write may be on its way */
             continue;
         }
+        t->parts[i].reads_are_locked = false;
         if (epoch == 0) {
             return has_moved(shard_id);
         }

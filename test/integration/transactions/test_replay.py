@@ -349,6 +349,27 @@ def locked_rows(c):
             raise RuntimeError("the statement was not run again")
 
 
+def moved_elsewhere(c):
+    """A statement that finds its transaction's writes gone from another shard is not retried before the replay. Each level of
+    stored code would multiply the tries."""
+    other = fresh(c, 20)
+    query(other, "CREATE TABLE notes (n int)")
+    last = "SELECT max(shard_id)::text FROM sherd_table_shards WHERE tablename = 't'"
+    c.cli("shard", "split", query(other, last)[0][0], "--at", "table t (0)", "-p", str(c.port + 1))
+    middle = query(other, last)[0][0]
+    for changes in ([("split", middle, "--at", "table t (10)")], [("release", middle), ("merge", middle)]):
+        conn = c.connect(autocommit=False)
+        query(conn, "UPDATE t SET v = v + 1 WHERE id = 15")
+        for change in changes:
+            c.cli("shard", *change, "-p", str(c.port + 1))
+        before = metric(c, "sherd_txn_retries_total")
+        query(conn, "DO $$BEGIN INSERT INTO notes VALUES (1); END$$")
+        conn.commit()
+        retries = metric(c, "sherd_txn_retries_total") - before  # Background jobs count too.
+        check(retries < 10, True, f"{retries} retries after the {changes[-1][0]} are few")
+    check(query(other, "SELECT v, (SELECT count(*) FROM notes) FROM t WHERE id = 15"), [(17, 2)], "the writes")
+
+
 def leader_lost():
     """The workspace dies with the leader's term; the transaction goes on with the next leader."""
     with Cluster(3) as c:
@@ -430,7 +451,8 @@ def leader_lost_in_copy():
 def main():
     with Cluster(1) as c:
         query(c.connect(), "ALTER SYSTEM SET sherd.reserve_reads = off")  # Writers would wait instead of causing a replay.
-        for test in (same_results, other_results, switched_off, savepoints, sequences, own_effects, copies, portals, cursors, locked_rows, over_grpc):
+        for test in (same_results, other_results, switched_off, savepoints, sequences, own_effects, copies, portals, cursors, locked_rows, over_grpc,
+                     moved_elsewhere):
             test(c)
             print(f"{test.__name__}: ok", flush=True)
     for test in (leader_lost, snapshot_kept, leader_lost_in_copy):
