@@ -9,10 +9,12 @@
 #include "ddl/table/kept_rows.h"
 #include "decoding/slot_functions.h"
 #include "large/functions.h"
-#include "observe/watch.h"
 #include "pg_catalog/system_fill.h"
 #include "plpgsql/plpgsql.h"
 #include "schema/hooks.h"
+#include "session/descriptors.h"
+#include "session/functions/advisory.h"
+#include "session/hooks.h"
 #include "session/identity.h"
 #include "session/routine/routine_frame.h"
 #include "session/routine/sealed.h"
@@ -36,7 +38,7 @@ static const struct job_kind *const job_kinds[JOB_KIND_COUNT] = {
 
 static void close_large_object(struct session *s, uint32_t oid)
 {
-    descriptors_close_object(&s->descriptors, oid);
+    descriptors_close_object(session_descriptors(s), oid);
 }
 
 static const struct schema_hooks for_schema = {
@@ -58,15 +60,7 @@ static const struct ddl_hooks for_ddl = {
 };
 
 static const struct session_hooks for_sessions = {
-    .statement_begin = watch_begin,
-    .statement_parsed = watch_parsed,
-    .statement_portal = watch_portal,
-    .statement_tables = watch_tables,
-    .statement_end = watch_end,
-    .statement_refused = watch_refused,
-    .admin_call = trail_call,
-    .txn_end = trail_txn_end,
-    .logout = trail_logout,
+    .statement_took = archive_note_statement,
     .end_slots = slots_end_session,
     .run_do = pl_do,
     .plpgsql = &pl_language,

@@ -86,7 +86,7 @@ struct router {
     struct list schema_waits; /* struct schema_wait */
     uint64_t schema_wait_counter;
     bool is_asking_waits; /* ddl/schema_waits.c has its fiber */
-    bool is_logging_waits; /* observe/lock_waits.c has its fiber */
+    bool is_logging_waits; /* session/observe/lock_waits.c has its fiber */
 
     struct metric *m_commits, *m_aborts, *m_unknown, *m_retries, *m_refreshes, *m_statements,
         *m_errors, *m_replays, *m_replays_failed, *m_open, *m_logins_refused, *m_sessions_lost,

@@ -338,7 +338,7 @@ static struct status *restore(struct ddl *d, struct statement *s)
 
 static struct status *attempt(struct fiber *f, struct session *session, struct statement *s)
 {
-    SCOPED_CHANGE(d, f, session->router);
+    SCOPED_CHANGE(d, f, session_router(session));
     TRY(fiber_check(f));
     session_env(session, d.catalog, &s->env);
     switch (s->c.verb) {
@@ -381,7 +381,7 @@ static struct status *see_end(struct fiber *f, struct session *s, struct active_
 
 static struct status *permit(struct fiber *f, struct session *s, const char *what)
 {
-    TRY(meta_refresh(f, s->router->meta));
+    TRY(meta_refresh(f, session_router(s)->meta));
     return identity_is_super(s) ? NULL : status_new(DENIED, "must be superuser to run %s", what);
 }
 
@@ -392,11 +392,11 @@ struct status *archive_statement(struct fiber *f, struct session *s, const char 
     struct statement x = {0};
     struct status *st = NULL;
     TRY(command_parse(a, text, &x.c));
-    if (session_in_txn(s) || s->txn != NULL) {
+    if (session_is_in_transaction(s)) {
         return status_sql(INVALID, "25001", "%s cannot run inside a transaction block", x.c.tag);
     }
     TRY(permit(f, s, x.c.tag));
-    TRY(version_need(meta_version(s->router->meta), FEATURE_BACKUP));
+    TRY(version_need(meta_version(session_router(s)->meta), FEATURE_BACKUP));
     TRY(x.c.verb == VERB_BACKUP || x.c.verb == VERB_VERIFY ? NULL : session_may_write(s, x.c.tag));
     do {
         status_free(st);

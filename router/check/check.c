@@ -6,7 +6,7 @@
 #include "catalog/partition.h"
 #include "checker.h"
 #include "router_internal.h"
-#include "session/session_internal.h"
+#include "session/services.h"
 
 #include <stdlib.h>
 

@@ -10,7 +10,7 @@
 #include "base/scoped.h"
 #include "base/turn.h"
 #include "exec/exec.h"
-#include "session/session_internal.h"
+#include "session/services.h"
 #include "session/settings/setting_rows.h"
 
 enum {
@@ -46,7 +46,7 @@ static struct status *tell_progress(struct checker *c)
                           (unsigned long long)c->records_read,
                           (unsigned long long)c->findings_count),
                "NOTICE");
-    struct sink *sink = c->x->env.session->sink;
+    struct sink *sink = session_sink(c->x->env.session);
     return sink != NULL && sink->flush_notices != NULL ? sink->flush_notices(c->f, sink) : NULL;
 }
 

@@ -10,7 +10,7 @@
 #include "base/scoped.h"
 #include "frontend/login.h"
 #include "router/session.h"
-#include "session/session_internal.h"
+#include "session/services.h"
 
 #define ROWS_SHOWN 1000
 #define RESULTS_SHOWN 100
@@ -183,7 +183,7 @@ static struct status *run_explain(struct fiber *f, void *arg)
 
 static struct status *run_explain_of_other(struct fiber *f, void *arg)
 {
-    ((const struct script *)arg)->sink->session->refuses_routines = true;
+    session_refuse_routines(((const struct script *)arg)->sink->session);
     return run_explain(f, arg);
 }
 

@@ -13,7 +13,8 @@
 /* The current role outside of the innermost routine, which may be SECURITY DEFINER. */
 static struct datum caller(struct session *s, const struct catalog *c, struct arena *a)
 {
-    uint32_t inner = identity_act_as(s, s->frame != NULL ? s->frame->deputy : s->identity.deputy);
+    const struct routine_frame *frame = routine_innermost(s);
+    uint32_t inner = identity_act_as(s, frame != NULL ? frame->deputy : identity_of(s, c)->deputy);
     struct slice name = arena_copy(a, slice_str(identity_of(s, c)->name));
     (void)identity_act_as(s, inner);
     return datum_bytes(name);
@@ -22,18 +23,14 @@ static struct datum caller(struct session *s, const struct catalog *c, struct ar
 /* As a schema change, the key is put if and only if the transaction's rows commit. */
 static struct status *announce_change(struct fiber *f, struct session *s)
 {
-    if (!identity_is_super(s) || s->frame == NULL || s->txn == NULL) {
+    if (!identity_is_super(s) || routine_innermost(s) == NULL || session_txn(s) == NULL) {
         return status_sql(DENIED, "42501", "only the trigger of cron.job may call this function");
-    }
-    replay_give_up(s);
-    if (s->schema == NULL) {
-        s->schema = schema_begin(s->router, s->txn, settings_values(s)->lock_timeout_ms);
     }
     SCOPED_ARENA(a);
     struct change change;
     change_init(&change, a);
     change_put(&change, slice_str(CRON_KEY_CHANGED), slice_str("1"));
-    return schema_add(f, s->schema, &change.txn, NULL, "cron.job");
+    return schema_add(f, session_schema(s), &change.txn, NULL, "cron.job");
 }
 
 static struct status *next_time(struct exec *x, const struct datum *args, struct datum *out)

@@ -4,7 +4,8 @@
 #include "base/scoped.h"
 #include "command_parse.h"
 #include "plugin.h"
-#include "session/session_internal.h"
+#include "session/observe/watch.h"
+#include "session/services.h"
 
 #include <pg_query/pg_query.pb-c.h>
 
@@ -26,7 +27,7 @@ struct status *replication_begin(struct replication_link *link)
                           "must be superuser or replication role to start walsender");
     }
     sherd__v1__sender_view__init(&link->view);
-    link->session->activity.sender = &link->view;
+    session_set_sender(link->session, &link->view);
     return NULL;
 }
 
@@ -72,14 +73,15 @@ static struct status *identify_system(struct fiber *f, struct replication_link *
     struct session *s = link->session;
     struct slice cluster;
     uint64_t lsn = 0, revision = 0;
-    TRY(slots_current_lsn(f, s->router, &lsn));
-    if (!meta_get(s->router->meta, slice_str("cluster"), &cluster, &revision) || cluster.len < 8) {
+    TRY(slots_current_lsn(f, session_router(s), &lsn));
+    if (!meta_get(session_router(s)->meta, slice_str("cluster"), &cluster, &revision) ||
+        cluster.len < 8) {
         return status_sql(UNAVAILABLE, "57P03", "this node does not know its cluster yet");
     }
     const char *id = arena_printf(a, "%" PRIu64, get_u64(cluster.data) & INT64_MAX);
     return send_row(f, link->sink, a, columns,
                     (struct datum[]){text_value(id), datum_int(1), text_value(lsn_text(a, lsn)),
-                                     text_value(s->database)});
+                                     text_value(session_database(s))});
 }
 
 /* ---- snapshots ---- */
@@ -106,9 +108,9 @@ static struct status *begin_export(struct fiber *f, struct replication_link *lin
 {
     struct session *s = link->session;
     TRY(run_hidden(f, s, PG_QUERY__TRANSACTION_STMT_KIND__TRANS_STMT_BEGIN));
-    s->modes = (struct session_modes){
-        .isolation = TXN_REPEATABLE_READ, .read_only = true, .is_level_chosen = true};
-    s->has_modes = true;
+    session_set_modes(s, (struct session_modes){.isolation = TXN_REPEATABLE_READ,
+                                                .read_only = true,
+                                                .is_level_chosen = true});
     link->exports_snapshot = true;
     return NULL;
 }
@@ -121,28 +123,6 @@ void replication_end_export(struct fiber *f, struct replication_link *link)
         status_free(
             run_hidden(f, link->session, PG_QUERY__TRANSACTION_STMT_KIND__TRANS_STMT_ROLLBACK));
     }
-}
-
-/* NULL if the session may create a slot with this use of its snapshot. */
-static const char *broken_rule(struct session *s, enum snapshot_use snapshot)
-{
-    if (snapshot != SNAPSHOT_NOTHING && settings_values(s)->is_past) {
-        return "must not be called while sherd.as_of is set";
-    }
-    if (snapshot != SNAPSHOT_USE) {
-        bool is_refused = snapshot == SNAPSHOT_EXPORT && session_in_block(s);
-        return is_refused ? "must not be called inside a transaction" : NULL;
-    }
-    if (!session_in_block(s)) {
-        return "must be called inside a transaction";
-    }
-    if (settings_modes(s).isolation != TXN_REPEATABLE_READ) {
-        return "must be called in REPEATABLE READ isolation mode transaction";
-    }
-    if (s->savepoint_count > 0) {
-        return "must not be called in a subtransaction";
-    }
-    return s->block_has_query || s->txn != NULL ? "must be called before any query" : NULL;
 }
 
 /* ---- slots ---- */
@@ -209,7 +189,9 @@ static struct status *create_slot(struct fiber *f, struct replication_link *link
     struct session *s = link->session;
     struct slot_wishes wishes;
     TRY(read_wishes(c, &wishes));
-    const char *rule = broken_rule(s, wishes.snapshot);
+    const char *rule = wishes.snapshot != SNAPSHOT_NOTHING
+                           ? snapshot_slot_refusal(s, wishes.snapshot == SNAPSHOT_EXPORT)
+                           : NULL;
     if (rule != NULL) {
         return status_sql(INVALID, "25001", "CREATE_REPLICATION_SLOT ... (SNAPSHOT '%s') %s",
                           snapshot_names[wishes.snapshot], rule);
@@ -255,7 +237,7 @@ static struct status *send_slot(struct fiber *f, struct replication_link *link,
                                                          .slice = needs->slice,
                                                          .slices = needs->slice_count,
                                                          .skips_applied = needs->skips_applied});
-    session_hooks(link->session)->admin_call(link->session, c->tag, 0, NULL);
+    trail_call(link->session, c->tag, 0, NULL);
     struct status *st = link->send(f, link, feed);
     stream_close(feed->stream);
     decoder_destroy(feed->decoder);
@@ -266,7 +248,7 @@ static struct status *start_replication(struct fiber *f, struct replication_link
                                         const struct replication_command *c, struct arena *a)
 {
     struct replication_feed feed = {.timeout_ms = settings_ms(link->session, "wal_sender_timeout")};
-    TRY(slots_current_lsn(f, link->session->router, &feed.current_lsn));
+    TRY(slots_current_lsn(f, session_router(link->session), &feed.current_lsn));
     /* The consumer would confirm that position, and the slot would skip what commits until then. Some
      * consumers add one to the last position that they have seen. */
     if (c->start > feed.current_lsn + 2) {
@@ -304,15 +286,11 @@ static struct status *run_text(struct fiber *f, struct replication_link *link, s
     SCOPED_ARENA(a);
     struct session *s = link->session;
     struct replication_command c = {0};
-    session_statement_comes(s, MOVE_ONE);
-    if (session_is_failed(s)) {
-        return execute_failed_block();
-    }
     TRY(arena_reserve(a, text.len));
     TRY(replication_parse(a, text, &c));
     struct status *st = run_command(f, link, &c, a);
     if (c.kind != VERB_IDENTIFY && c.kind != VERB_START) {
-        session_hooks(s)->admin_call(s, c.tag, 0, st);
+        trail_call(s, c.tag, 0, st);
     }
     TRY(st);
     TRY(session_end_implicit(f, s));
@@ -321,16 +299,12 @@ static struct status *run_text(struct fiber *f, struct replication_link *link, s
 
 struct status *replication_run(struct fiber *f, struct replication_link *link, struct slice text)
 {
-    struct session *s = link->session;
-    meta_catch_up(s->router->meta);
-    execute_enter(f, s, link->sink);
-    execute_shows(s, text.data, text.len);
-    s->statement_deadline = 0; /* statement_timeout is for SQL only. */
-    fiber_set_deadline(f, s->outer_deadline);
-    struct status *st = run_text(f, link, text);
+    struct status *st = session_command_begin(f, link->session, text, link->sink);
+    if (st == NULL) {
+        st = run_text(f, link, text);
+    }
     if (st != NULL) {
         replication_end_export(f, link);
     }
-    s->activity.ended_us = session_wall_us(s);
-    return execute_leave(f, s, st);
+    return session_command_end(f, link->session, st);
 }

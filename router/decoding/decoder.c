@@ -7,10 +7,11 @@
 #include "catalog/objects.h"
 #include "catalog/publication.h"
 #include "print/print.h"
-#include "session/session_internal.h"
+#include "session/services.h"
 #include "sql/long_value.h"
 
 #include <stdlib.h>
+#include <uthash.h>
 
 struct known_table {
     uint32_t id;

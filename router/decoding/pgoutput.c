@@ -12,11 +12,13 @@
 #include "catalog/extension.h"
 #include "catalog/objects.h"
 #include "catalog/publication.h"
-#include "session/session_internal.h"
+#include "router/encoding.h"
+#include "session/services.h"
 
 #include <ctype.h>
 #include <stdlib.h>
 #include <strings.h>
+#include <uthash.h>
 #include <xxhash.h>
 
 enum {
@@ -157,12 +159,12 @@ static struct status *check_publication(struct fiber *f, struct session *s, cons
 {
     for (bool is_fresh = false;; is_fresh = true) {
         struct catalog *c = session_catalog(s);
-        bool exists = publication_named(c, s->database_id, name) != NULL;
+        bool exists = publication_named(c, session_database_id(s), name) != NULL;
         catalog_unref(c);
         if (exists || is_fresh) {
             return exists ? NULL : publication_missing(name);
         }
-        TRY(meta_refresh(f, s->router->meta));
+        TRY(meta_refresh(f, session_router(s)->meta));
     }
 }
 

@@ -7,7 +7,7 @@
 
 #include "base/scoped.h"
 #include "decoder.h"
-#include "session/session_internal.h"
+#include "session/services.h"
 #include "sql/array.h"
 #include "sql/composite.h"
 #include "stream/stream.h"
@@ -87,7 +87,7 @@ static struct status *advance(const struct slot_call *c, struct datum *out)
     if (to == 0) {
         return status_new(INVALID, "invalid target WAL LSN");
     }
-    TRY(slots_current_lsn(c->f, c->s->router, &now));
+    TRY(slots_current_lsn(c->f, session_router(c->s), &now));
     TRY(slot_acquire(c->f, c->s, c->name, &slot));
     uint64_t confirmed = slot_info(slot)->confirmed;
     if (to < confirmed) {
@@ -196,7 +196,7 @@ static struct status *decode(struct changes *x, struct slot *slot, struct decode
     struct stream_options options = {
         .slice = needs->slice, .slices = needs->slice_count, .skips_applied = needs->skips_applied};
     uint64_t upto = c->args[1].is_null ? 0 : get_u64(c->args[1].p);
-    TRY(slots_current_lsn(c->f, c->s->router, &options.first_tick));
+    TRY(slots_current_lsn(c->f, session_router(c->s), &options.first_tick));
     if (upto != 0 && upto <= options.first_tick) {
         options.first_tick = upto > 1 ? upto - 1 : 1;
     }

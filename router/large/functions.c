@@ -9,6 +9,7 @@
 
 #include "ddl/large/store.h"
 
+#include "session/descriptors.h"
 #include "session/identity.h"
 
 #include "base/scoped.h"
@@ -35,10 +36,10 @@ struct call {
 static struct large_store store_of(struct session *s, struct arena *a)
 {
     return (struct large_store){.f = fiber_current(),
-                                .router = s->router,
-                                .txn = s->txn,
+                                .router = session_router(s),
+                                .txn = session_txn(s),
                                 .a = a,
-                                .database = s->database_id};
+                                .database = session_database_id(s)};
 }
 
 /* ---- objects, for who may ---- */
@@ -82,7 +83,7 @@ static uint32_t draw_oid(struct session *s)
     int64_t oid;
     if (!replay_draw(s, DRAWN_OIDS, &oid)) {
         oid = OID_FIRST_OF_USERS +
-              (int64_t)loop_random_below(s->router->loop, INT32_MAX - OID_FIRST_OF_USERS);
+              (int64_t)loop_random_below(session_router(s)->loop, INT32_MAX - OID_FIRST_OF_USERS);
         replay_drawn(s, DRAWN_OIDS, oid);
     }
     return (uint32_t)oid;
@@ -121,7 +122,7 @@ static struct status *unlink_object(struct call *q)
     struct large_object o;
     TRY(find_for(q, 0, &o));
     TRY(large_remove(&q->store, &o));
-    descriptors_close_object(&q->s->descriptors, o.oid);
+    descriptors_close_object(session_descriptors(q->s), o.oid);
     *q->out = datum_int(1);
     return NULL;
 }
@@ -197,7 +198,7 @@ static struct status *open_object(struct call *q)
     if (!d.may_write && txn_isolation(q->store.txn) == TXN_READ_COMMITTED) {
         TRY(txn_read_timestamp(q->store.f, q->store.txn, &d.snapshot));
     }
-    TRY(descriptors_open(&q->s->descriptors, d, &fd));
+    TRY(descriptors_open(session_descriptors(q->s), d, &fd));
     *q->out = datum_int(fd);
     return NULL;
 }
@@ -224,13 +225,13 @@ static struct status *seek(struct call *q, int fd, const struct descriptor *d)
     int64_t to =
         (int64_t)((uint64_t)(whence == FROM_HERE ? d->position : o.size) + (uint64_t)q->args[1].i);
     TRY(check_offset("seek", to));
-    descriptors_move(&q->s->descriptors, fd, to);
+    descriptors_move(session_descriptors(q->s), fd, to);
     return give_position(q, fd, to);
 }
 
 static struct status *with_descriptor(struct call *q, int fd, const struct descriptor *d)
 {
-    struct descriptors *all = &q->s->descriptors;
+    struct descriptors *all = session_descriptors(q->s);
     struct large_object o;
     *q->out = datum_int(0);
     switch (q->fn->id) {
@@ -266,7 +267,7 @@ static struct status *by_descriptor(struct call *q)
 {
     struct descriptor d;
     int fd = (int)q->args[0].i;
-    TRY(descriptors_get(&q->s->descriptors, fd, &d));
+    TRY(descriptors_get(session_descriptors(q->s), fd, &d));
     if (!d.may_write && large_use_of_function(q->fn) == LARGE_USE_WRITES) {
         return status_sql(INVALID, "55000", "large object descriptor %d was not opened for writing",
                           fd);
@@ -298,7 +299,7 @@ struct status *large_function(struct session *s, const struct func_def *fn,
     if (fn->id == FUNC_LO_IMPORT || fn->id == FUNC_LO_IMPORT_AS || fn->id == FUNC_LO_EXPORT) {
         return no_server_files(fn);
     }
-    if (s->txn == NULL) {
+    if (session_txn(s) == NULL) {
         return status_hint(status_new(UNSUPPORTED, "%s() cannot be used in this place", fn->name),
                            "Call it in a SELECT.");
     }
@@ -332,20 +333,20 @@ struct status *large_description(struct session *s, uint32_t oid, struct arena *
 {
     SCOPED_ARENA(scratch);
     struct large_store store = store_of(s, scratch);
-    struct catalog *c = catalog_current(s->router->catalog);
-    bool has_any = catalog_large_schema(c, s->database_id) != NULL;
+    struct catalog *c = catalog_current(session_router(s)->catalog);
+    bool has_any = catalog_large_schema(c, session_database_id(s)) != NULL;
     catalog_unref(c);
     *out = DATUM_NULL;
     if (!has_any) {
         return NULL;
     }
-    if (s->txn == NULL) { /* in an argument of EXECUTE */
-        store.txn = txn_begin(s->router, &(struct txn_options){.read_only = true});
+    if (session_txn(s) == NULL) { /* in an argument of EXECUTE */
+        store.txn = txn_begin(session_router(s), &(struct txn_options){.read_only = true});
     }
     struct datum text = DATUM_NULL;
     struct status *st = large_open(&store, LARGE_AS_KNOWN);
     st = st == NULL ? large_comment(&store, oid, &text) : st;
-    if (s->txn == NULL) {
+    if (session_txn(s) == NULL) {
         txn_rollback(store.f, store.txn);
     }
     *out = datum_copy(a, TYPE_TEXT, &text);

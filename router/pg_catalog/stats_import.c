@@ -13,7 +13,6 @@
 #include "catalog/acl.h"
 #include "catalog/partition.h"
 #include "session/identity.h"
-#include "session/session_internal.h"
 #include "sql/array.h"
 #include "stats/stats.h"
 
@@ -235,7 +234,7 @@ static struct status *find_column(struct import *x)
 static struct status *change(struct import *x, stats_editor edit)
 {
     struct exec own = *x->q->x;
-    own.txn = own.env.session->txn;
+    own.txn = session_txn(own.env.session);
     TRY(x->table != NULL ? stats_edit(x->q->f, &own, x->table, edit, x) : NULL);
     *x->q->out = x->q->fn->result == TYPE_BOOL ? datum_bool(!x->has_warned) : datum_int(0);
     return NULL;

@@ -3,7 +3,6 @@
 
 #include "jobs/registry.h"
 #include "session/identity.h"
-#include "session/session_internal.h"
 #include "ddl/access/access.h"
 #include "analyze/analyze.h"
 

@@ -2,11 +2,11 @@
 #include "system_events.h"
 
 #include "router/trigger.h"
-#include "session/session_internal.h"
+#include "session/routine/triggers.h"
 
 static const struct event_trigger_data *running_event(const struct exec *x)
 {
-    return x->env.session != NULL ? x->env.session->event_trigger : NULL;
+    return x->env.session != NULL ? session_event_trigger(x->env.session) : NULL;
 }
 
 static struct status *called_outside(const char *function, const char *kind)
@@ -97,7 +97,7 @@ struct status *call_trigger_function(struct call *q)
 struct status *call_trigger_depth(struct call *q)
 {
     const struct session *s = q->x->env.session;
-    *q->out = datum_int(s != NULL ? s->trigger_depth + q->x->env.is_in_action : 0);
+    *q->out = datum_int(s != NULL ? session_trigger_depth(s) + q->x->env.is_in_action : 0);
     return NULL;
 }
 

@@ -18,7 +18,6 @@
 #include "catalog/search_objects.h"
 #include "large/functions.h"
 
-#include "session/session_internal.h"
 #include "analyze/analyze.h"
 
 #include "ddl/table/statistics.h"
@@ -31,6 +30,7 @@
 #include "sql/array.h"
 #include "sql/datetime.h"
 #include "sql/extension.h"
+#include "session/services.h"
 
 static struct status *find_text(struct call *q, int arg, struct relation *out, bool *out_found)
 {
@@ -644,12 +644,8 @@ static struct status *fn_sleep(struct call *q)
     if (!(seconds > 0)) {
         return NULL;
     }
-    TRY(notices_send_due(q->f, q->x->env.session, (uint64_t)((seconds < 1 ? seconds : 1) * 1e9)));
-    q->x->env.session->activity.is_asleep = true;
-    struct status *st =
-        fiber_sleep(q->f, seconds > 1e9 ? (uint64_t)1e18 : (uint64_t)(seconds * 1e9));
-    q->x->env.session->activity.is_asleep = false;
-    return st;
+    return session_sleep(q->f, q->x->env.session,
+                         seconds > 1e9 ? (uint64_t)1e18 : (uint64_t)(seconds * 1e9));
 }
 
 /* ---- dispatch ---- */

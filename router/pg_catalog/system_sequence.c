@@ -9,7 +9,6 @@
 #include "system_call.h"
 
 #include "session/identity.h"
-#include "session/session_internal.h"
 
 FILL(sequence)
 {
@@ -32,10 +31,10 @@ struct status *call_last_value(struct call *q)
 {
     struct session *s = q->x->env.session;
     const Sherd__V1__SequenceDesc *sequence = catalog_sequence_by_id(q->c, oid_arg(q, 0));
-    if (sequence == NULL || sequence->database_id != s->database_id) {
+    if (sequence == NULL || sequence->database_id != session_database_id(s)) {
         return status_sql(INVALID, "42809", "relation %u is not a sequence", oid_arg(q, 0));
     }
-    if (!version_has(meta_version(s->router->meta), FEATURE_SEQUENCE_LOOK) ||
+    if (!version_has(meta_version(session_router(s)->meta), FEATURE_SEQUENCE_LOOK) ||
         status_consume(acl_need_on(identity_actor(s, q->c), ACL_SEQUENCE, oid_arg(q, 0),
                                    RIGHT_SELECT | RIGHT_USAGE))) {
         return NULL;

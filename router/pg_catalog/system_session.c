@@ -3,7 +3,6 @@
 #include "system_call.h"
 
 #include "session/identity.h"
-#include "session/session_internal.h"
 #include "session/settings/node_settings.h"
 #include "session/settings/setting_rows.h"
 
@@ -55,9 +54,10 @@ static struct address address_of(struct arena *a, const char *text)
 struct status *call_address(struct call *q)
 {
     const struct session *s = q->x->env.session;
-    const char *server =
-        arena_printf(q->a, "%s:%d", s->router->config->host, s->router->config->sql_port);
-    struct address at = address_of(q->a, strstr(q->fn->name, "client") ? s->client : server);
+    const struct config *config = session_router(s)->config;
+    const char *server = arena_printf(q->a, "%s:%d", config->host, config->sql_port);
+    struct address at =
+        address_of(q->a, strstr(q->fn->name, "client") ? session_client(s) : server);
     *q->out = q->fn->result == TYPE_INET ? at.host : at.port;
     return NULL;
 }
@@ -223,10 +223,8 @@ FILL(pg_stat_replication)
 
 /* ---- the session that asks ---- */
 
-static struct datum result_types(struct arena *a, const struct prepared *p)
+static struct datum result_types(struct arena *a, const struct plan_column *cols, int n)
 {
-    const struct plan_column *cols = p->shown;
-    int n = p->plan != NULL ? plan_columns(p->plan, &cols) : p->nshown;
     struct datum *types = ARENA_ARRAY(a, struct datum, n + 1);
     for (int i = 0; i < n; i++) {
         types[i] = datum_int(cols[i].type);
@@ -239,23 +237,25 @@ FILL(pg_prepared_statements)
     FILL_UNUSED(f);
     struct row_maker m;
     rows_begin(&m, x, rows, "pg_catalog", "pg_prepared_statements");
-    for (const struct prepared *p = x->env.session->prepared; p != NULL; p = p->hh.next) {
-        if (p->name[0] == '\0') {
+    for (struct listed_statement p = {0}; session_next_prepared(x->env.session, &p);) {
+        if (p.name[0] == '\0') {
             continue;
         }
-        TRY(arena_reserve(m.a, strlen(p->sql) + (size_t)p->nparams * 2 * sizeof(struct datum)));
-        int64_t *types = ARENA_ARRAY(m.a, int64_t, p->nparams + 1);
-        for (int i = 0; i < p->nparams; i++) {
-            types[i] = prepared_param_described(p, i);
+        const type_oid *declared;
+        int nparams = prepared_params(p.prepared, &declared);
+        TRY(arena_reserve(m.a, strlen(p.sql) + (size_t)nparams * 2 * sizeof(struct datum)));
+        int64_t *types = ARENA_ARRAY(m.a, int64_t, nparams + 1);
+        for (int i = 0; i < nparams; i++) {
+            types[i] = prepared_param_described(p.prepared, i);
         }
-        replay_effect(x->env.session, p->name, slice_str(p->sql)); /* A replay must find the same. */
-        put_copy(&m, p->name);
-        put_copy(&m, p->sql);
-        put_int(&m, p->prepared_us);
-        put_ints(&m, types, p->nparams);
-        put_bool(&m, p->is_inner);
+        replay_effect(x->env.session, p.name, slice_str(p.sql)); /* A replay must find the same. */
+        put_copy(&m, p.name);
+        put_copy(&m, p.sql);
+        put_int(&m, p.created_us);
+        put_ints(&m, types, nparams);
+        put_bool(&m, p.is_from_sql);
         put_nulls(&m, 2);
-        system_row_set(rows, "result_types", result_types(m.a, p));
+        system_row_set(rows, "result_types", result_types(m.a, p.columns, p.column_count));
         row_end(&m);
     }
     return NULL;
@@ -266,18 +266,17 @@ FILL(pg_cursors)
     FILL_UNUSED(f);
     struct row_maker m;
     rows_begin(&m, x, rows, "pg_catalog", "pg_cursors");
-    for (const struct portal *p = x->env.session->portals; p != NULL; p = p->hh.next) {
-        const char *text = p->prepared != NULL ? p->prepared->sql : p->declared;
-        TRY(arena_reserve(m.a, text != NULL ? strlen(text) : 0));
-        if (p->name[0] != '\0') { /* A replay must find the same. */
-            replay_effect(x->env.session, p->name, slice_str(text != NULL ? text : ""));
+    for (struct listed_statement p = {0}; session_next_portal(x->env.session, &p);) {
+        TRY(arena_reserve(m.a, p.sql != NULL ? strlen(p.sql) : 0));
+        if (p.name[0] != '\0') { /* A replay must find the same. */
+            replay_effect(x->env.session, p.name, slice_str(p.sql != NULL ? p.sql : ""));
         }
-        put_copy(&m, p->name);
-        put_copy(&m, text);
-        put_bool(&m, p->is_hold);
-        put_bool(&m, p->is_binary);
-        put_bool(&m, p->is_scroll);
-        put_time(&m, p->now_us);
+        put_copy(&m, p.name);
+        put_copy(&m, p.sql);
+        put_bool(&m, p.is_hold);
+        put_bool(&m, p.is_binary);
+        put_bool(&m, p.is_scroll);
+        put_time(&m, p.created_us);
         row_end(&m);
     }
     return NULL;

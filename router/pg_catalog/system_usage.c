@@ -1,8 +1,8 @@
 /* pg_stat_statements and the statistics of tables and indexes: the sums over all routers. */
 #include "system_call.h"
 
-#include "observe/watch.h"
 #include "session/identity.h"
+#include "session/observe/watch.h"
 #include "session/peers.h"
 #include "stats/contention.h"
 #include "system_stats.h"
@@ -29,7 +29,7 @@ struct status *call_reset_usage(struct call *c)
         /* No relation has the oid 0, which stands for all in the request. */
         q.table = c->nargs == 0 ? 0 : oid_arg(c, 0) != 0 ? oid_arg(c, 0) : UINT32_MAX;
         q.what = SHERD__V1__OBSERVE__OBSERVE_RELATIONS_RESET;
-        q.database = s->database_id;
+        q.database = session_database_id(s);
     } else {
         q.what = SHERD__V1__OBSERVE__OBSERVE_STATEMENTS_RESET;
         q.role = c->nargs > 0 ? oid_arg(c, 0) : 0;
@@ -119,7 +119,7 @@ FILL(pg_stat_statements)
             sum.max_us = v[i]->max_us > sum.max_us ? v[i]->max_us : sum.max_us;
         }
         if (sum.calls > 0) { /* Others have only failed. */
-            put_statement(&m, &sum, sees_all || sum.role == x->env.session->identity.current);
+            put_statement(&m, &sum, sees_all || sum.role == identity_current(x->env.session));
         }
     }
     return NULL;
@@ -139,7 +139,7 @@ FILL(sherd_contention)
     size_t count = contention_sum(v, all.n_statements);
     bool sees_all = identity_is(x->env.session, ROLE_READ_ALL_STATS, MEMBER_INHERITS);
     for (size_t i = 0; i < count; i++) {
-        bool is_shown = sees_all || v[i].role == x->env.session->identity.current;
+        bool is_shown = sees_all || v[i].role == identity_current(x->env.session);
         put_oid(&m, v[i].role);
         put_oid(&m, v[i].database);
         put_datum(&m, is_shown ? datum_int((int64_t)v[i].query_id) : DATUM_NULL);

@@ -3,13 +3,14 @@
 #include "system_call.h"
 
 #include "schema/lock_queue.h"
-#include "session/session_internal.h"
 
 #include "api/rpc.h"
 #include "base/check.h"
 #include "base/turn.h"
 #include "sql/array.h"
 #include "system_waits.h"
+#include "session/functions/advisory.h"
+#include "session/services.h"
 
 #define WAITS_DEADLINE_MS 1000
 
@@ -332,7 +333,7 @@ FILL(pg_locks)
     for (size_t i = 0; i < d.all.n_sessions; i++) {
         put_session_locks(&m, &d, d.all.sessions[i]);
         /* As in PostgreSQL, its reader is listed. check_postgres takes an empty view for a fault. */
-        if (d.all.sessions[i]->pid == x->env.session->id) {
+        if (d.all.sessions[i]->pid == session_id(x->env.session)) {
             put_lock(&m, d.all.sessions[i], m.table->oid, DATUM_NULL, "AccessShareLock", true);
         }
     }

@@ -195,9 +195,7 @@ static struct status *run_within(struct pl_frame *fr, const Sherd__V1__RoutineDe
 static struct status *run_from_checkpoint(struct fiber *f, struct call *call)
 {
     struct transactions *t = CONTAINER_OF(call, struct transactions, call);
-    struct session *s = t->checkpoint->s;
-    t->now_us = t->now_us != 0 ? t->now_us : s->inner.now_us;
-    s->inner.now_us = t->now_us;
+    inner_keep_time(t->checkpoint->s, &t->now_us);
     bool is_again = t->running != NULL;
     pl_frame_destroy(t->running);
     t->running = NULL;
@@ -209,7 +207,7 @@ static struct status *run_from_checkpoint(struct fiber *f, struct call *call)
     TRY(run_within(t->running, t->procedure != NULL ? t->procedure->routine->desc : NULL));
     call->rolls_back = t->running->state == PL_ROLLS_BACK;
     bool has_output = t->procedure != NULL && t->running->state == PL_HAS_RETURNED;
-    return has_output ? procedure_check_output(f, s, t->procedure) : NULL;
+    return has_output ? procedure_check_output(f, t->checkpoint->s, t->procedure) : NULL;
 }
 
 /* Of a commit that has failed, from the innermost frame outwards. */
@@ -425,7 +423,7 @@ static struct status *run_callee(struct pl_frame *fr, const struct pl_site *site
 
 static bool may_commit_in(const struct pl_frame *fr, const struct routine *r)
 {
-    return fr->may_commit && fr->s->inner.blocks == 0 &&
+    return fr->may_commit && !inner_has_blocks(fr->s) &&
            (r == NULL || (r->desc->language == LANGUAGE_PLPGSQL && !r->desc->is_security_definer &&
                           r->desc->n_settings == 0));
 }

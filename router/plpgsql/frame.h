@@ -18,6 +18,7 @@
 
 #include "session/routine/inner.h"
 #include "session/routine/routine_frame.h"
+#include "session/spool.h"
 
 /* ---- bindings ---- */
 

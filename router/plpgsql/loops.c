@@ -322,7 +322,8 @@ static bool fetches_singly(const struct pl_frame *fr, const struct pl_items *ite
 {
     const struct portal *p =
         fr->may_commit ? session_portal(fr->s, slice_str(items->cursor)) : NULL;
-    return p != NULL && p->plan != NULL && (p->plan->q->has_locks || p->plan->effects != NULL);
+    const struct plan *plan = p != NULL ? portal_plan(p) : NULL;
+    return plan != NULL && (plan->q->has_locks || plan->effects != NULL);
 }
 
 struct status *pl_rows_next(struct pl_frame *fr, const struct pl_instruction *i, bool *out_found)

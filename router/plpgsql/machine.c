@@ -26,7 +26,7 @@ static uint64_t draw(void *ctx)
 {
     const struct pl_frame *fr = ctx;
     fr->env.hooks->unrepeatable(fr->s);
-    return loop_random(fr->s->router->loop);
+    return loop_random(session_router(fr->s)->loop);
 }
 
 static int64_t read_clock(void *ctx)
@@ -264,25 +264,15 @@ static struct status *begin_handler(struct pl_frame *fr, const struct pl_handler
     return pl_cell_set_bytes(sqlstate + 1, datum_bytes(slice_str(error->message)));
 }
 
-static bool is_statement_timeout(const struct pl_frame *fr, const struct status *st)
-{
-    const struct session *s = fr->s;
-    return st->code == STATUS_TIMEOUT && strcmp(st->sqlstate, "57014") == 0 &&
-           s->running == fr->f && s->statement_deadline != 0 &&
-           fiber_deadline(fr->f) == s->statement_deadline && !s->replay.is_running;
-}
-
-/* If the frame has a handler for it, turns a statement timeout into an error that can be caught. As
- * in PostgreSQL, the timeout does not fire a second time. Takes the error. */
+/* If the frame has a handler for it, turns a statement timeout into an error that can be caught.
+ * Takes the error. */
 static struct status *offer_timeout(struct pl_frame *fr, struct status *timeout)
 {
     struct status *error =
         status_sql(INVALID, "57014", "canceling statement due to statement timeout");
     for (int i = 0; i < fr->nnested; i++) {
         if (handler_for(&fr->nest[i], error) != NULL) {
-            fr->s->statement_deadline = 0;
-            execute_txn_begins(fr->s);
-            again_forbid(fr->s); /* A second run would not be interrupted at the same place. */
+            inner_catch_timeout(fr->s);
             if (timeout->context != NULL) {
                 error = status_add_context(error, "%s", timeout->context);
             }
@@ -301,7 +291,7 @@ static struct status *handle(struct pl_frame *fr, struct status *st)
         st = pl_add_context(fr, st);
     }
     fr->is_raised_again = false;
-    if (is_statement_timeout(fr, st)) {
+    if (inner_is_timeout(fr->f, fr->s, st)) {
         st = offer_timeout(fr, st);
     }
     while (st != NULL && fr->nnested > 0) {
@@ -345,7 +335,7 @@ static struct status *end_transaction(struct pl_frame *fr, const struct pl_instr
     if (!fr->may_commit) {
         return status_sql(INVALID, "2D000", "invalid transaction termination");
     }
-    if (fr->s->inner.blocks > 0) {
+    if (inner_has_blocks(fr->s)) {
         return status_sql(INVALID, "2D000", "cannot %s while a subtransaction is active",
                           commits ? "commit" : "roll back");
     }
@@ -484,8 +474,7 @@ static void resume(struct pl_frame *fr)
     }
     fr->at++;
     if (fr->chains) {
-        fr->s->modes = fr->modes;
-        fr->s->has_modes = true;
+        session_set_modes(fr->s, fr->modes);
     }
 }
 
@@ -496,12 +485,11 @@ struct status *pl_run(struct pl_frame *fr)
     if (fr->state != PL_RUNS) {
         resume(fr);
     }
-    fr->shown.outer = s->inner.context;
-    s->inner.context = &fr->shown;
+    inner_context_push(s, &fr->shown);
     while (st == NULL && fr->state == PL_RUNS) {
         st = run_instructions(fr);
         st = st != NULL ? handle(fr, st) : NULL;
     }
-    s->inner.context = fr->shown.outer;
+    inner_context_pop(s, &fr->shown);
     return st;
 }

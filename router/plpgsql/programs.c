@@ -259,8 +259,8 @@ struct status *pl_program_of_block(struct fiber *f, struct session *s, const cha
                                    struct pl_program **out)
 {
     struct plan_env env;
-    if (s->inner.context == NULL) { /* no shard checks the types and functions that it names */
-        TRY(meta_refresh(f, s->router->meta));
+    if (!inner_has_context(s)) { /* no shard checks the types and functions that it names */
+        TRY(meta_refresh(f, session_router(s)->meta));
     }
     session_env(s, session_catalog(s), &env);
     struct source x = source_of(s, &env);
@@ -421,7 +421,7 @@ static void cache_add(struct pl_programs *cache, const struct routine *r, uint32
 struct status *pl_program_of(struct fiber *f, struct session *s, const struct plan_env *env,
                              const struct routine *r, uint32_t table, struct pl_program **out)
 {
-    struct router *router = s->router;
+    struct router *router = session_router(s);
     if (router->programs == NULL) {
         router->programs = MEM_NEW(struct pl_programs);
         list_head_init(&router->programs->lru);

@@ -5,6 +5,7 @@
 #include "base/mem.h"
 #include "base/scoped.h"
 #include "plan/simplify.h"
+#include "session/routine/sealed.h"
 #include "session/settings/backslash_quote.h"
 
 #include <stdlib.h>
@@ -59,7 +60,7 @@ static struct status *on_complete(struct fiber *f, struct sink *base, const char
 
 static void on_parameter(struct sink *base, const char *name, const char *value)
 {
-    struct sink *client = CONTAINER_OF(base, struct pl_sink, sink)->fr->s->sink;
+    struct sink *client = session_sink(CONTAINER_OF(base, struct pl_sink, sink)->fr->s);
     if (client != NULL && client->parameter != NULL) {
         client->parameter(client, name, value);
     }
@@ -155,7 +156,7 @@ static struct status *plan_dynamic(struct fiber *f, struct statement *x)
         .nparams = sink->nparams,
         .types = sink->types,
         .values = sink->params};
-    if (fr->s->seal != NULL) {
+    if (session_is_sealed(fr->s)) {
         return sealed_refusal("use EXECUTE");
     }
     TRY(inner_plan_text(f, fr->s, &q, &x->inner.plan));
@@ -181,7 +182,7 @@ static struct status *renew(struct fiber *f, struct inner_plan *inner)
 static bool can_stream(const struct pl_frame *fr, const struct plan *plan)
 {
     return !plan_writes(plan) && plan_tag(plan) != PLAN_EXPLAIN &&
-           version_has(meta_version(fr->s->router->meta), FEATURE_COMMAND_NUMBERS);
+           version_has(meta_version(session_router(fr->s)->meta), FEATURE_COMMAND_NUMBERS);
 }
 
 static struct status *run_plan(struct statement *x)
@@ -285,7 +286,7 @@ static struct status *run_static(struct statement *x)
     if (has_plan(site->parsed, 0)) {
         TRY(pl_bind(fr, site, &b));
     }
-    if (b != NULL && !plan_stats_are_current(fr->s->router, b->plan)) {
+    if (b != NULL && !plan_stats_are_current(session_router(fr->s), b->plan)) {
         pl_site_deinit(site);
         TRY(pl_bind(fr, site, &b));
     }

@@ -69,8 +69,7 @@ void pl_take_env(struct pl_frame *fr)
     }
     fr->stamp = pl_stamp(fr->program, &fr->context, catalog_revision(fr->env.catalog));
     fr->eval.io = fr->env.io;
-    fr->eval.txn_now_us = s->txn_now_us;
-    fr->eval.stmt_now_us = s->inner.now_us != 0 ? s->inner.now_us : s->activity.began_us;
+    inner_tell_times(s, &fr->eval);
 }
 
 /* ---- variables ---- */

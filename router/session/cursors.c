@@ -22,6 +22,7 @@
 #include "base/mem.h"
 #include "base/scoped.h"
 #include "catalog/names.h"
+#include "session_internal.h"
 
 #include <pg_query/pg_query.pb-c.h>
 
@@ -492,7 +493,7 @@ const char *inner_cursor_name(struct session *s, struct arena *a)
 static struct status *end_inner(struct session *s, struct status *st)
 {
     s->inner.depth--;
-    st = session_hooks(s)->statement_end(s, st);
+    st = watch_end(s, st);
     return status_is(st, STATUS_MOVED) ? execute_changed_table(st) : st;
 }
 
@@ -506,7 +507,7 @@ struct status *inner_cursor_open(struct fiber *f, struct session *s, struct inne
     if (session_portal(s, slice_str(name)) != NULL) {
         return status_sql(ALREADY_EXISTS, "42P03", "cursor \"%s\" already exists", name);
     }
-    session_hooks(s)->statement_begin(s, &w, q->text);
+    watch_begin(s, &w, q->text);
     s->inner.depth++;
     return end_inner(s, open_cursor(f, s, slice_str(name), q->text, plan_ref(q->plan), q->params,
                                     options, &declaration));
@@ -620,7 +621,7 @@ struct status *inner_cursor_fetch(struct fiber *f, struct session *s, const stru
     statement.how_many = x->count;
     statement.portalname = p->name;
     statement.ismove = x->is_move;
-    session_hooks(s)->statement_begin(s, &w, slice_str(p->declared != NULL ? p->declared : ""));
+    watch_begin(s, &w, slice_str(p->declared != NULL ? p->declared : ""));
     w.is_continued = true;
     s->inner.depth++;
     return end_inner(s, fetch(f, s, &statement, sink));

@@ -204,11 +204,7 @@ static bool is_refresh(const struct ddl *d)
 struct status *execute_schema_change(struct fiber *f, struct session *s, const struct parsed *p,
                                      int i, bool is_alone, const char **out_tag)
 {
-    replay_give_up(s);
-    if (s->schema == NULL) {
-        s->schema = schema_begin(s->router, s->txn, settings_values(s)->lock_timeout_ms);
-    }
-    schema_set_patience(s->schema, settings_values(s)->lock_timeout_ms);
+    schema_set_patience(session_schema(s), settings_values(s)->lock_timeout_ms);
     struct catalog *c = session_catalog(s);
     struct exec exec = {0};
     session_env(s, c, &exec.env);
@@ -399,10 +395,10 @@ struct status *execute_statement(struct fiber *f, struct session *s, struct slic
                                  struct sink *sink)
 {
     struct watch w;
-    session_hooks(s)->statement_begin(s, &w, sql);
-    struct status *st = session_hooks(s)->statement_parsed(s, p, i);
+    watch_begin(s, &w, sql);
+    struct status *st = watch_parsed(s, p, i);
     st = st == NULL ? between_statements(f, s, p, i) : st;
-    return session_hooks(s)->statement_end(
+    return watch_end(
         s, st != NULL ? st : run_by_kind(f, s, sql, p, i, bound, sink));
 }
 
@@ -482,8 +478,8 @@ static struct status *run_known(struct fiber *f, struct session *s, struct slice
     struct status *st = NULL;
     if (plan != NULL) {
         struct watch w;
-        session_hooks(s)->statement_begin(s, &w, sql);
-        st = session_hooks(s)->statement_end(s, run_plan(f, s, plan, params, nparams, &t, sink));
+        watch_begin(s, &w, sql);
+        st = watch_end(s, run_plan(f, s, plan, params, nparams, &t, sink));
     }
     parsed_free(parsed);
     arena_destroy(a);
@@ -618,7 +614,7 @@ static struct status *simple(struct fiber *f, struct session *s, struct slice sq
     struct parsed *p;
     struct status *st = parse_sql_as(f, sql, session_is_postgres_17(s), &p);
     if (st != NULL) {
-        return session_hooks(s)->statement_refused(s, sql, NULL, st);
+        return watch_refused(s, sql, NULL, st);
     }
     int n = parsed_count(p);
     st = n == 0 ? sink->empty(f, sink) : NULL;

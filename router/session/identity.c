@@ -346,6 +346,11 @@ uint32_t identity_role(struct session *s, const struct catalog *c)
     return identity_of(s, c)->role;
 }
 
+uint32_t identity_current(const struct session *s)
+{
+    return s->identity.current;
+}
+
 uint32_t identity_login(const struct session *s)
 {
     return s->identity.login;

@@ -14,10 +14,25 @@
 #ifndef ROUTER_SESSION_IDENTITY_H
 #define ROUTER_SESSION_IDENTITY_H
 
-#include "session_internal.h"
+#include "services.h"
 
 #include "analyze/effect.h"
 #include "catalog/acl.h"
+
+struct session_identity {
+    uint32_t login;       /* oid of who has logged in */
+    uint32_t deputy;      /* oid of whom the running statement acts as instead; or 0 */
+    uint64_t revision;    /* of the catalog that the next ones were read from; 0: to be read */
+    uint32_t role;        /* as in struct plan_env */
+    uint32_t current;     /* oid of current_user */
+    char name[64];        /* current_user */
+    uint64_t reload_at;   /* revision from which on stored settings are to be read again; or 0 */
+    bool refuses_policies;
+    uint64_t drawn;     /* a sequence that it may draw from */
+    struct buf written; /* ids of the tables that the running statement may write */
+    bool hides_values;  /* it writes rows that it may not read: errors do not show them */
+    bool takes_rights;  /* its transaction takes some from somebody */
+};
 
 /* LOGIN and CONNECT. */
 struct status *identity_may_connect(const struct catalog *c, const Sherd__V1__RoleDesc *role,
@@ -29,6 +44,7 @@ void identity_reload(struct session *s);
 const struct session_identity *identity_of(struct session *s, const struct catalog *c);
 uint32_t identity_role(struct session *s, const struct catalog *c); /* as in plan_env.role */
 uint32_t identity_login(const struct session *s);
+uint32_t identity_current(const struct session *s); /* as identity_of() has last found it */
 /* The transaction revokes privileges: see identity_after_commit(). */
 void identity_revokes(struct session *s);
 struct actor identity_actor(struct session *s, const struct catalog *c);

@@ -10,6 +10,7 @@
 #include "base/scoped.h"
 #include "catalog/names.h"
 #include "router/trigger.h"
+#include "session_internal.h"
 
 #include <stdio.h>
 #include <strings.h>

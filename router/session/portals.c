@@ -461,7 +461,7 @@ static struct status *portal_step(struct fiber *f, struct attempt *a)
         inner_snapshot_end(p, st);
     }
     if (a->is_implicit && status_is(st, STATUS_UNKNOWN_OUTCOME)) { /* A write has carried the commit. */
-        session_hooks(a->s)->txn_end(a->s, "unknown");
+        trail_txn_end(a->s, "unknown");
     }
     p->is_running = false;
     inner->now_us = now_us;
@@ -521,7 +521,7 @@ struct status *portal_run(struct fiber *f, struct portal *p, int64_t max_rows, s
     struct session *s = p->run.s;
     p->sink = sink;
     p->told_now = 0;
-    session_hooks(s)->statement_portal(p);
+    watch_portal(p);
     if (p->state == PORTAL_FAILED) {
         return status_sql(INVALID, "55000", "portal \"%s\" cannot be run", p->name);
     }
@@ -943,7 +943,7 @@ static struct status *execute_portal(struct fiber *f, struct session *s, struct 
         return sink->complete(f, sink, "SELECT 0");
     }
     struct watch w;
-    session_hooks(s)->statement_begin(s, &w, portal_text(p));
+    watch_begin(s, &w, portal_text(p));
     w.is_continued = goes_on;
     p->is_active = true; /* Code that it runs may close it, or end the transaction. */
     if (max_rows > 0 && ends_at_sync(p)) {
@@ -952,7 +952,7 @@ static struct status *execute_portal(struct fiber *f, struct session *s, struct 
         max_rows = 0;
     }
     struct status *st = portal_run(f, p, max_rows > 0 ? max_rows : goes_on ? INT64_MAX : -1, sink);
-    st = session_hooks(s)->statement_end(s, st);
+    st = watch_end(s, st);
     bool is_cut = p->most > 0 && p->run.told.rows == (uint64_t)p->most;
     *out_suspended = st == NULL && (p->state != PORTAL_DONE || is_cut);
     if (st == NULL && !*out_suspended) {

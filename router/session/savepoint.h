@@ -3,10 +3,26 @@
 #ifndef ROUTER_SESSION_SAVEPOINT_H
 #define ROUTER_SESSION_SAVEPOINT_H
 
+#include "digest.h"
+#include "exec/write/deferred.h"
+#include "notify/notify.h"
 #include "router/session.h"
 
 struct replay_step;
-struct session_savepoint;
+
+struct session_savepoint {
+    char *name;            /* NULL for a block with exception handlers */
+    uint64_t id;           /* of a named one; stays the same in a replay, which renews `command` */
+    uint64_t command;      /* txn_savepoint() */
+    int undo_count;   /* of the settings' undo log */
+    int schema_mark;  /* schema changes that were made before it */
+    uint64_t portals; /* serial of the newest portal before it */
+    int advisory;     /* locks of the transaction that came before it */
+    bool was_read_only;
+    struct digest effects; /* of the running replay step */
+    struct notify_marks notify;
+    struct deferred_mark deferred;
+};
 
 /* Before a point is taken. A rollback to it would release the locks on rows that a cursor has read
  * ahead and has yet to return. So a cursor that locks ahead is read to its end now. */

@@ -175,7 +175,7 @@ void session_close(struct fiber *f, struct session *s)
     if (s == NULL || s->is_lost) {
         return;
     }
-    session_hooks(s)->logout(s);
+    trail_logout(s);
     portals_free_all(s);
     session_drop_txn(f, s);
     xid_forget(s);
@@ -606,7 +606,7 @@ struct status *session_admit(struct fiber *f, struct session *s)
 
 static void txn_is_over(struct session *s, bool committed)
 {
-    session_hooks(s)->txn_end(s, "rolled back"); /* a commit has told already */
+    trail_txn_end(s, "rolled back"); /* a commit has told already */
     Sherd__V1__RelationUsage *counters = usage_of_database(s->router, s->database_id);
     *(committed ? &counters->commits : &counters->rollbacks) += !session_is_guest(s);
     s->activity.txn_number++;
@@ -683,7 +683,7 @@ static struct status *commit(struct fiber *f, struct session *s)
     }
     struct status *st = again_run(f, &a);
     if (st == NULL || st->code == STATUS_UNKNOWN_OUTCOME) {
-        session_hooks(s)->txn_end(s, st == NULL ? "committed" : "unknown");
+        trail_txn_end(s, st == NULL ? "committed" : "unknown");
     }
     return st;
 }

@@ -11,6 +11,12 @@
 #include "session/retry/restore.h"
 #include "session/functions/advisory.h"
 #include "hooks.h"
+#include "identity.h"
+#include "observe/watch.h"
+#include "plan_cache.h"
+#include "savepoint.h"
+#include "services.h"
+#include "shape.h"
 #include "session/forward/forward_state.h"
 #include "session/routine/notices.h"
 #include "session/notify/notify.h"
@@ -18,8 +24,6 @@
 
 #include "descriptors.h"
 #include "exec/write/deferred.h"
-
-#include "router_internal.h"
 
 #include "base/tls.h"
 #include "base/zone.h"
@@ -79,23 +83,12 @@ struct prepared {
     UT_hash_handle hh;
 };
 
-struct session_modes { /* of a transaction: BEGIN, SET TRANSACTION, the defaults */
-    enum txn_isolation isolation;
-    bool is_uncommitted; /* the level was given as READ UNCOMMITTED, and is shown so */
-    bool read_only, deferrable;
-    bool is_level_chosen; /* by the client or for its role or database, and not sherd's default */
-};
-
 struct saved_modes { /* what SET TRANSACTION reads and changes */
     struct session_modes modes;
     bool has_modes, block_has_query;
 };
 
 /* ---- what a transaction has run so far (replay.c) ---- */
-
-struct digest { /* of what was sent */
-    uint64_t low, high;
-};
 
 enum replay_kind {
     REPLAY_PLAN,
@@ -327,20 +320,6 @@ struct portal {
     UT_hash_handle hh;
 };
 
-struct session_savepoint { /* a mark in everything that a transaction can undo: savepoint.h */
-    char *name;            /* NULL for a block with exception handlers */
-    uint64_t id;           /* of a named one; stays the same in a replay, which renews `command` */
-    uint64_t command;      /* txn_savepoint() */
-    int undo_count;   /* of the settings' undo log */
-    int schema_mark;  /* schema changes that were made before it */
-    uint64_t portals; /* serial of the newest portal before it */
-    int advisory;     /* locks of the transaction that came before it */
-    bool was_read_only;
-    struct digest effects; /* of the running replay step */
-    struct notify_marks notify;
-    struct deferred_mark deferred;
-};
-
 /* ---- txn_state.c ---- */
 
 enum session_state {
@@ -402,21 +381,6 @@ struct session_sequence { /* currval(): restore.c */
     bool is_foreign;   /* another node has drawn it */
     uint64_t noted_in; /* the serial of the newest restore point when it last changed */
     UT_hash_handle hh;
-};
-
-struct session_identity { /* identity.c */
-    uint32_t login;       /* oid of who has logged in */
-    uint32_t deputy;      /* oid of whom the running statement acts as instead; or 0 */
-    uint64_t revision;    /* of the catalog that the next ones were read from; 0: to be read */
-    uint32_t role;        /* as in struct plan_env */
-    uint32_t current;     /* oid of current_user */
-    char name[64];        /* current_user */
-    uint64_t reload_at;   /* revision from which on stored settings are to be read again; or 0 */
-    bool refuses_policies;
-    uint64_t drawn;     /* a sequence that it may draw from */
-    struct buf written; /* ids of the tables that the running statement may write */
-    bool hides_values;  /* it writes rows that it may not read: errors do not show them */
-    bool takes_rights;  /* its transaction takes some from somebody */
 };
 
 struct session_activity { /* for observe/ */
@@ -542,6 +506,11 @@ static inline const struct session_hooks *session_hooks(const struct session *s)
     return s->router->session_hooks;
 }
 
+static inline bool session_is_guest(const struct session *s)
+{
+    return s->forward.guest != NULL;
+}
+
 static inline struct saved_modes modes_save(const struct session *s)
 {
     return (struct saved_modes){s->modes, s->has_modes, s->block_has_query};
@@ -558,63 +527,23 @@ void session_work_init(struct session *s); /* work.c */
 /* The last step of session_close(). It does not park. */
 void session_free(struct session *s);
 
-/* ---- plan cache (plan_cache.c): by database, search path, text and parameter types ---- */
-struct plan_cache;
-struct plan_cache *plan_cache_create(void);
-void plan_cache_destroy(struct plan_cache *c);
-/* A reference, or NULL. Entries whose descriptors have changed are dropped. */
-struct plan *plan_cache_get(struct plan_cache *c, const struct plan_env *env, struct slice sql,
-                            const type_oid *types, int ntypes);
-void plan_cache_put(struct plan_cache *c, const struct plan_env *env, struct slice sql,
-                    const type_oid *types, int ntypes, struct plan *p);
+/* ---- plan_cache.c ---- */
 /* The plan of statement i of the text, from the cache or made now; *parsed is parsed when that is
  * needed and it is NULL (the caller owns it). An error is that of a catalog as new as the call. */
 struct status *session_plan(struct fiber *f, struct session *s, struct slice sql,
                             struct parsed **parsed, int i, const type_oid *types, int ntypes,
                             struct plan **out) STATUS_MUST_CHECK;
-/* Whether the plan may run: always, but for one that uses views, which are looked up as of now. */
-struct status *session_plan_is_new(struct fiber *f, struct session *s, const struct plan *p,
-                                   bool *out) STATUS_MUST_CHECK;
-/* After an error of planning: *out_again when it may be one of an old catalog, which is newer now;
- * else the error. looked_up: of the planning (struct plan_env). Consumes st. */
-struct status *session_catch_up(struct fiber *f, struct session *s, struct status *st,
-                                bool looked_up, bool *out_again) STATUS_MUST_CHECK;
-
-/* ---- shape.c: literals lifted out of a statement text ---- */
-struct shape {
-    struct buf text; /* with $1.. in place of literals */
-    type_oid types[64];
-    struct slice values[64]; /* text of each, borrowed from the input or from `unquoted` */
-    struct buf unquoted;
-    int count;
-};
-/* False: not a statement that can be lifted. The shape must be deinitialized either way. */
-bool shape_of(struct slice sql, struct shape *out);
-void shape_deinit(struct shape *s);
 
 /* ---- session.c ---- */
 /* NULL as long as it has not ended. */
 struct status *session_ended(const struct session *s) STATUS_MUST_CHECK;
-/* The wall clock as timestamps count it: microseconds since 2000-01-01. */
-static inline int64_t session_wall_us(const struct session *s)
-{
-    return loop_wall_us(s->router->loop) - 946684800000000 + s->forward.clock_offset_us;
-}
 /* 'now' in literals is now(); others that run on the thread set theirs. */
 void session_tell_now(struct session *s);
-void session_env(struct session *s, struct catalog *c, struct plan_env *out);
-/* What the session's statements are planned on: with its own schema changes. A reference. */
-struct catalog *session_catalog(struct session *s);
-struct status *session_need_txn(struct session *s, bool is_single_statement,
-                                bool read_only) STATUS_MUST_CHECK;
 /* Before the first statement of a transaction of several makes it: waits for admission. */
 struct status *session_admit(struct fiber *f, struct session *s) STATUS_MUST_CHECK;
-struct status *session_end_implicit(struct fiber *f, struct session *s) STATUS_MUST_CHECK;
 /* Rolls back a transaction that is no block, and everything in the session that belongs to it. */
 void session_abort_implicit(struct fiber *f, struct session *s);
 void session_drop_txn(struct fiber *f, struct session *s);
-struct status *session_txn_statement(struct fiber *f, struct session *s, const void *node,
-                                     struct sink *sink) STATUS_MUST_CHECK;
 uint64_t session_txn_deadline(struct session *s);
 /* BEGIN's options, SET TRANSACTION. */
 struct status *session_apply_modes(struct session *s, size_t n, void *options) STATUS_MUST_CHECK;
@@ -631,10 +560,6 @@ static inline bool session_in_txn(const struct session *s)
 {
     return session_in_block(s) || s->state == STATE_QUERY;
 }
-/* 25006 in a read-only transaction. */
-struct status *session_may_write(struct session *s, const char *what) STATUS_MUST_CHECK;
-/* SET LOCAL outside of a block and its like. */
-void session_warn(struct session *s, const char *sqlstate, const char *text);
 
 /* ---- settings.c ---- */
 void settings_init(struct session *s);
@@ -657,27 +582,18 @@ void settings_save(struct session *s, struct arena *a, struct settings_image *ou
 void settings_restore(struct session *s, const struct settings_image *image);
 struct status *settings_statement(struct fiber *f, struct session *s, const void *node,
                                   struct sink *sink) STATUS_MUST_CHECK;
-/* Of the transaction under way, or what the next one begins with. */
-struct session_modes settings_modes(struct session *s);
 /* By the session, its connection or a stored setting, even if to the default. */
 bool settings_is_set(struct session *s, const char *name);
-uint64_t settings_ms(struct session *s, const char *name);
 const struct session_values *settings_values(struct session *s);
 bool settings_parse_ms(const char *text, uint64_t *out); /* "250", "5s", "1min" */
 bool settings_parse_isolation(struct slice text, enum txn_isolation *out);
 bool settings_is_uncommitted(const char *level);
 const char *settings_isolation_name(enum txn_isolation i, bool is_uncommitted);
-/* Prepares an error for the client or for an exception handler: see identity_censor() and
- * status_about_table(). */
-void session_finish_error(struct session *s, struct status *st);
 
 /* ---- show.c ---- */
 int show_columns(const void *node, struct plan_column out[SHOW_COLUMNS_MAX]); /* how many */
 struct status *show_statement(struct fiber *f, struct session *s, const void *node,
                               struct sink *sink) STATUS_MUST_CHECK;
-
-/* ---- functions.c ---- */
-extern const struct type_names session_names; /* ctx: the session */
 
 /* ---- user_types.c: struct type_names for users' types ---- */
 bool user_type_put(struct session *s, type_oid type, int64_t id, struct buf *out);
@@ -689,16 +605,11 @@ struct status *user_type_judge(void *ctx, const struct type_field *field,
 int user_type_labels(void *ctx, type_oid type, struct arena *a, const int64_t **out);
 
 /* ---- signals.c ---- */
-/* Ends all sessions of the database, on all routers. */
-struct status *signal_end_sessions(struct fiber *f, struct session *s, uint32_t id,
-                                   struct arena *a) STATUS_MUST_CHECK;
 struct status *signal_function(struct session *s, const struct func_def *fn,
                                const struct datum *args, int nargs, struct datum *out,
                                bool *out_known) STATUS_MUST_CHECK;
 
 /* ---- snapshot.c ---- */
-struct status *snapshot_export(struct session *s, struct arena *a,
-                               struct datum *out) STATUS_MUST_CHECK;
 struct status *snapshot_import(struct fiber *f, struct session *s,
                                const char *name) STATUS_MUST_CHECK;
 
@@ -848,8 +759,6 @@ bool replay_copy_data(struct session *s, struct replay_step *x, struct slice pie
 struct replay_step *replay_call(struct session *s, struct slice sql, int64_t now_us);
 /* Before a setting changes: the steps so far keep the values under which they ran. */
 void replay_keep_settings(struct session *s);
-/* The running step does something to the session that a replay must do in the same way. */
-void replay_effect(struct session *s, const char *kind, struct slice what);
 void replay_notice(struct session *s, const struct status *st, const char *severity);
 /* For current_query(): keeps the text in the running step, and gives it back in a replay. */
 struct status *replay_statement_text(struct session *s, struct slice *io_text) STATUS_MUST_CHECK;
@@ -859,7 +768,6 @@ void replay_undoes(struct session *s, uint64_t id);
 struct replay_step *replay_constraints(struct session *s, const struct deferred_mode *modes, int n);
 /* The statement ended with st, which the client hears. */
 void replay_failed(struct session *s, struct replay_step *x, const struct status *st);
-void replay_give_up(struct session *s);
 void replay_forget_last(struct session *s); /* the step added last has not run */
 /* For a run that begins. NULL if the statement is all that its transaction has. */
 struct txn_runs *replay_runs(struct session *s);
@@ -875,8 +783,6 @@ void replay_use_snapshot(struct session *s, struct replay_step *x);
 void replay_rewind(struct session *s, struct replay_step *x);
 void replay_statement_ends(struct session *s);
 void replay_forget_drawn(struct session *s); /* those that this run has not come to yet */
-bool replay_draw(struct session *s, uint64_t sequence, int64_t *out);
-void replay_drawn(struct session *s, uint64_t sequence, int64_t value);
 bool replay_is_possible(struct session *s, const struct status *cause);
 /* It is possible, and gives the same unless another session has changed something. */
 bool replay_is_certain(struct session *s);
@@ -923,10 +829,5 @@ struct status *copy_statement(struct fiber *f, struct session *s, struct parsed 
 /* Runs a COPY FROM again with the data that was kept; leaves its digest in x->result. */
 struct status *copy_again(struct fiber *f, struct session *s,
                           struct replay_step *x) STATUS_MUST_CHECK;
-
-/* Where a sequence stands: the value that was last given, or (is_called false) that comes first. */
-struct status *sequence_look(struct fiber *f, struct session *s, const struct catalog *c,
-                             const Sherd__V1__SequenceDesc *d, int64_t *out_last,
-                             bool *out_called) STATUS_MUST_CHECK;
 
 #endif

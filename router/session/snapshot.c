@@ -83,10 +83,35 @@ struct status *snapshot_import(struct fiber *f, struct session *s, const char *n
     if (!is_valid) {
         return status_sql(INVALID, "22023", "invalid snapshot identifier: \"%s\"", name);
     }
+    return snapshot_adopt(s, ts);
+}
+
+struct status *snapshot_adopt(struct session *s, uint64_t ts)
+{
     replay_give_up(s); /* in another snapshot it would be another transaction */
     s->imported_snapshot = ts;
     struct status *st = session_need_txn(s, false, false); /* it keeps the history from now on */
     s->imported_snapshot = 0;
     s->block_has_query = true;
     return st;
+}
+
+const char *snapshot_slot_refusal(struct session *s, bool exports)
+{
+    if (settings_values(s)->is_past) {
+        return "must not be called while sherd.as_of is set";
+    }
+    if (exports) {
+        return session_in_block(s) ? "must not be called inside a transaction" : NULL;
+    }
+    if (!session_in_block(s)) {
+        return "must be called inside a transaction";
+    }
+    if (settings_modes(s).isolation != TXN_REPEATABLE_READ) {
+        return "must be called in REPEATABLE READ isolation mode transaction";
+    }
+    if (s->savepoint_count > 0) {
+        return "must not be called in a subtransaction";
+    }
+    return s->block_has_query || s->txn != NULL ? "must be called before any query" : NULL;
 }

@@ -227,7 +227,7 @@ static struct status *prepare(struct fiber *f, struct session *s, struct slice n
     HASH_ADD_KEYPTR(hh, s->prepared, p->name, name.len, p);
     return NULL;
 out:
-    st = session_hooks(s)->statement_refused(s, sql, p->parsed, st);
+    st = watch_refused(s, sql, p->parsed, st);
     prepared_unref(p);
     return st;
 }

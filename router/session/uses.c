@@ -43,7 +43,7 @@ struct status *session_statement_begin(struct fiber *f, struct session *s, const
     if (session_is_guest(s) && local_settings_reach_home(s)) { /* as by a routine's SET clause */
         return guest_decline(s);
     }
-    TRY(session_hooks(s)->statement_tables(s, p));
+    TRY(watch_tables(s, p));
     TRY(identity_renew(f, s, p));
     struct status *denied = identity_may_run(f, s, p);
     if (denied == NULL) {

@@ -229,9 +229,9 @@ static void keep(struct fiber *f, void *arg)
 static struct slot *slot_new(struct session *s, const char *name, uint64_t token)
 {
     struct slot *slot = MEM_NEW(struct slot);
-    *slot = (struct slot){.next = s->slots,
+    *slot = (struct slot){.next = *session_slots(s),
                           .session = s,
-                          .router = s->router,
+                          .router = session_router(s),
                           .arena = arena_create(0),
                           .token = token,
                           .is_in_use = true,
@@ -240,14 +240,14 @@ static struct slot *slot_new(struct session *s, const char *name, uint64_t token
     slot->info.name = arena_strdup(slot->arena, name);
     cond_init(&slot->wake);
     gate_init(&slot->settled);
-    s->slots = slot;
-    task_start_cancellable(s->router, keep, slot);
+    *session_slots(s) = slot;
+    task_start_cancellable(session_router(s), keep, slot);
     return slot;
 }
 
 static struct status *let_go(struct fiber *f, struct slot *slot)
 {
-    struct slot **link = &slot->session->slots;
+    struct slot **link = session_slots(slot->session);
     while (*link != slot) {
         link = &(*link)->next;
     }
@@ -271,7 +271,7 @@ static void take_record(struct slot *slot, slot_desc *d)
 {
     d->holder_node = slot->router->node_id;
     d->holder_incarnation = slot->router->incarnation;
-    d->holder_pid = slot->session->id;
+    d->holder_pid = session_id(slot->session);
     d->holder_token = slot->token;
     d->inactive_since_ms = 0;
     slot->info.plugin = arena_strdup(slot->arena, d->plugin);
@@ -281,9 +281,9 @@ static void take_record(struct slot *slot, slot_desc *d)
     slot->needed_from = d->needed_from;
 }
 
-static struct slot *find_held(const struct session *s, const char *name)
+static struct slot *find_held(struct session *s, const char *name)
 {
-    struct slot *slot = s->slots;
+    struct slot *slot = *session_slots(s);
     while (slot != NULL && strcmp(slot->info.name, name) != 0) {
         slot = slot->next;
     }
@@ -296,12 +296,12 @@ static struct status *check_vacant(struct fiber *f, struct session *s, const slo
     SCOPED_ARENA(a);
     struct change c;
     Sherd__V1__NodeDesc *node = NULL;
-    if (d->holder_token == 0 ||
-        (d->holder_incarnation == s->router->incarnation && d->holder_pid == s->id)) {
+    if (d->holder_token == 0 || (d->holder_incarnation == session_router(s)->incarnation &&
+                                 d->holder_pid == session_id(s))) {
         return NULL;
     }
     change_init(&c, a);
-    TRY(change_read(&c, s->router, change_key(a, "node/", d->holder_node, 8),
+    TRY(change_read(&c, session_router(s), change_key(a, "node/", d->holder_node, 8),
                     &sherd__v1__node_desc__descriptor, (void **)&node));
     if (node == NULL || node->incarnation != d->holder_incarnation) {
         return NULL;
@@ -324,14 +324,14 @@ static struct status *try_claim(struct fiber *f, struct slot *slot, enum purpose
     struct change c;
     slot_desc *d = NULL;
     change_init(&c, a);
-    TRY(slot_read(&c, s->router, slot->info.name, &d));
+    TRY(slot_read(&c, session_router(s), slot->info.name, &d));
     if (d != NULL) {
         TRY(check_vacant(f, s, d));
     }
     if (d == NULL || (purpose == TO_READ && (d->is_temporary || !d->is_ready))) {
         return no_such_slot(slot->info.name);
     }
-    if (purpose == TO_READ && d->database_id != s->database_id) {
+    if (purpose == TO_READ && d->database_id != session_database_id(s)) {
         return status_sql(INVALID, "55000",
                           "replication slot \"%s\" was not created in this database", d->name);
     }
@@ -340,7 +340,7 @@ static struct status *try_claim(struct fiber *f, struct slot *slot, enum purpose
     }
     take_record(slot, d);
     slot_put(&c, d);
-    return slots_commit(f, s->router, &c);
+    return slots_commit(f, session_router(s), &c);
 }
 
 /* Lets go of a temporary slot of the session that no longer exists, so that its name is free. */
@@ -350,9 +350,9 @@ static struct status *forget_if_gone(struct fiber *f, struct session *s, const c
     struct slot *own = find_held(s, name);
     struct change c;
     slot_desc *d = NULL;
-    TRY(meta_refresh(f, s->router->meta));
+    TRY(meta_refresh(f, session_router(s)->meta));
     change_init(&c, a);
-    TRY(slot_read(&c, s->router, name, &d));
+    TRY(slot_read(&c, session_router(s), name, &d));
     if (own != NULL && !own->is_in_use && (d == NULL || d->holder_token != own->token)) {
         return let_go(f, own);
     }
@@ -367,14 +367,14 @@ static struct status *claim(struct fiber *f, struct session *s, const char *name
     struct slot *slot = find_held(s, name);
     if (slot != NULL) {
         if (slot->is_in_use) {
-            return slot_is_active(name, s->id);
+            return slot_is_active(name, session_id(s));
         }
         TRY(purpose == TO_READ ? slot_check(slot) : NULL);
         slot->is_in_use = true;
         *out = slot;
         return NULL;
     }
-    TRY(meta_timestamp(f, s->router->meta, &token));
+    TRY(meta_timestamp(f, session_router(s)->meta, &token));
     slot = slot_new(s, name, token);
     struct status *st;
     do {
@@ -415,7 +415,7 @@ static struct status *try_store_new(struct fiber *f, struct slot *slot,
     }
     d.name = arena_strdup(a, o->name);
     d.plugin = arena_strdup(a, o->plugin);
-    d.database_id = slot->session->database_id;
+    d.database_id = session_database_id(slot->session);
     d.confirmed = slot->token;
     d.is_temporary = o->is_temporary;
     d.has_failover = o->has_failover;
@@ -438,53 +438,44 @@ static enum slot_edit make_ready(slot_desc *d, const void *ctx)
     return SLOT_PUT;
 }
 
-static struct status *use_snapshot(struct session *s, uint64_t ts)
-{
-    replay_give_up(s);
-    s->imported_snapshot = ts;
-    struct status *st = session_need_txn(s, false, false);
-    s->imported_snapshot = 0;
-    s->block_has_query = true;
-    return st;
-}
-
 /* S1 and J3: the slot is stored, then all writers are logged, and only then is the start drawn. */
 static struct status *start_slot(struct fiber *f, struct slot *slot, const struct slot_options *o)
 {
     struct session *s = slot->session;
-    struct router *r = s->router;
+    struct router *r = session_router(s);
     uint64_t snapshot = 0;
     struct status *st;
     do {
         st = try_store_new(f, slot, o);
     } while (must_repeat(st));
     TRY(st);
-    TRY(logging_follow_slots(f, r, s->database_id, s->txn, settings_values(s)->lock_timeout_ms));
+    TRY(logging_follow_slots(f, r, session_database_id(s), session_txn(s),
+                             settings_ms(s, "lock_timeout")));
     TRY(meta_timestamp(f, r->meta, &snapshot));
     slot->reached = snapshot + 1;
     TRY(slot_update(f, r, o->name, make_ready, slot, NULL));
     slot->info.confirmed = slot->stored = slot->reached;
     TRY(slot_check(slot));
-    return o->sets_snapshot ? use_snapshot(s, snapshot) : NULL;
+    return o->sets_snapshot ? snapshot_adopt(s, snapshot) : NULL;
 }
 
 struct status *slot_create(struct fiber *f, struct session *s, const struct slot_options *options,
                            struct slot **out)
 {
     uint64_t token = 0;
-    TRY(version_need(meta_version(s->router->meta), FEATURE_CHANGE_STREAMS));
+    TRY(version_need(meta_version(session_router(s)->meta), FEATURE_CHANGE_STREAMS));
     TRY(check_name(options->name));
-    if (s->schema != NULL || (s->txn != NULL && txn_stats(s->txn)->writes > 0)) {
+    if (session_has_written(s)) {
         return status_sql(INVALID, "25001",
                           "cannot create logical replication slot in transaction that has "
                           "performed writes");
     }
-    if (options->sets_snapshot && s->txn != NULL) {
+    if (options->sets_snapshot && session_txn(s) != NULL) {
         return status_sql(INVALID, "25001",
                           "a replication slot must set the snapshot before any query");
     }
     TRY(forget_if_gone(f, s, options->name));
-    TRY(meta_timestamp(f, s->router->meta, &token));
+    TRY(meta_timestamp(f, session_router(s)->meta, &token));
     struct slot *slot = slot_new(s, options->name, token);
     struct status *st = start_slot(f, slot, options);
     if (st != NULL) {
@@ -564,8 +555,8 @@ struct status *slot_release(struct fiber *f, struct slot *slot)
 
 void slots_end_session(struct fiber *f, struct session *s)
 {
-    while (s->slots != NULL) {
-        status_free(let_go(f, s->slots)); /* Its keeper goes on trying. */
+    while (*session_slots(s) != NULL) {
+        status_free(let_go(f, *session_slots(s))); /* Its keeper goes on trying. */
     }
 }
 

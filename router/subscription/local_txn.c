@@ -71,8 +71,8 @@ struct status *local_begin(struct fiber *f, struct local_txn *l)
     TRY(internal_script(f, l->session, "BEGIN"));
     replay_give_up(s);
     TRY(session_need_txn(s, false, false));
-    txn_set_origin(s->txn, l->run->sub->id);
-    l->counter = txn_counter(s->txn);
+    txn_set_origin(session_txn(s), l->run->sub->id);
+    l->counter = txn_counter(session_txn(s));
     /* The source has checked its deferrable keys only at the end of a statement, or later. */
     return internal_script(f, l->session, "SET CONSTRAINTS ALL DEFERRED");
 }
@@ -85,7 +85,7 @@ static struct status *superseded(void)
 struct status *local_fence(struct fiber *f, struct local_txn *l, struct arena *a,
                            struct progress_table *out)
 {
-    struct txn *txn = internal_session(l->session)->txn;
+    struct txn *txn = session_txn(internal_session(l->session));
     Sherd__V1__SubscriptionFence *fence = NULL;
     if (txn == NULL || txn_counter(txn) != l->counter) {
         return status_new(UNAVAILABLE, "the transaction of the subscription has been lost");

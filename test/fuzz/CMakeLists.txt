@@ -40,8 +40,7 @@ sherd_fuzz(fuzz_copy COUNT 50000 LINK sherd::router PRIVATE_INCLUDE ${root}/rout
 sherd_fuzz(fuzz_sql COUNT 8000 LINK sherd::router)
 sherd_fuzz(fuzz_plpgsql COUNT 4000 LINK sherd::router PRIVATE_INCLUDE ${root}/router)
 # Not -I: analyze/ has a limits.h.
-target_compile_options(fuzz_sql PRIVATE "SHELL:-iquote ${root}/router" "SHELL:-iquote ${root}/router/analyze"
-                       "SHELL:-iquote ${root}/router/session")
+target_compile_options(fuzz_sql PRIVATE "SHELL:-iquote ${root}/router" "SHELL:-iquote ${root}/router/analyze")
 
 # The front end alone, with a session and a socket of the test's own.
 set(frontend ${root}/router/frontend)

@@ -8,7 +8,7 @@
 #include "analyze/analyze.h"
 #include "analyze/parse/parse_depth.h"
 #include "router/plan.h"
-#include "session_internal.h"
+#include "session/shape.h"
 
 #include "api/pb.h"
 #include "base/scoped.h"

@@ -29,10 +29,10 @@ OUTSIDE = {
     "include/router/refusal.h": "frontend",
     "include/router/answer.h": "session",
     "include/router/forward.h": "session", "include/router/crossings.h": "txn",
-    "include/router/long_running.h": "observe", "router.c": "top", "router_hooks.c": "top", "router_hooks.h": "top",
+    "include/router/long_running.h": "session", "router.c": "top", "router_hooks.c": "top", "router_hooks.h": "top",
 }
 # Only the files of their own folder, and the router's unit tests, may include these, directly or through other headers.
-PRIVATE = ["txn/txn_internal.h"]
+PRIVATE = ["session/session_internal.h", "txn/txn_internal.h"]
 
 
 def layer_of(name):
@@ -106,9 +106,10 @@ def self_test():
         "txn/low.c": "int high(void);\nint low(void) { return high(); }\n",
         "plan/middle.h": '#include "session/high.h"\n',
         "stray/file.h": "\n",
-        "txn/sub/carrier.h": '#include "txn/txn_internal.h"\n',
-        "txn/outer.h": '#include "sub/carrier.h"\n',
-        "cron/indirect.h": '#include "txn/outer.h"\n',
+        "session/session_internal.h": "\n",
+        "session/sub/carrier.h": '#include "session/session_internal.h"\n',
+        "session/outer.h": '#include "sub/carrier.h"\n',
+        "cron/indirect.h": '#include "session/outer.h"\n',
         "txn/txn_internal.h": "\n",
         "../test/sim/direct.c": '#include "txn/txn_internal.h"\n',
         "../test/unit/router/allowed.c": '#include "txn/txn_internal.h"\n',
@@ -124,7 +125,7 @@ def self_test():
                  *check_symbols(router, router)]
     assert found == ["router/plan/middle.h: includes session/high.h: plan may not use session",
                      "router/stray/file.h: belongs to no layer",
-                     "router/cron/indirect.h: includes txn/outer.h: txn/txn_internal.h is private to its folder",
+                     "router/cron/indirect.h: includes session/outer.h: session/session_internal.h is private to its folder",
                      "test/sim/direct.c: includes txn/txn_internal.h: txn/txn_internal.h is private to its folder",
                      "router/txn/low.c: uses high of session/high.c: txn may not use session"], found
 

@@ -9,7 +9,8 @@ import re
 import sys
 import tempfile
 
-HEADERS = ["router/session/session_internal.h", "router/txn/txn_internal.h", "router/txn/txn_uses.h", "router/include/router/txn.h"]
+HEADERS = ["router/session/session_internal.h", "router/session/services.h", "router/session/identity.h",
+           "router/txn/txn_internal.h", "router/txn/txn_uses.h", "router/include/router/txn.h"]
 TABLE = "router/declared_state.h"
 DECLARED = "router/session/retry/declared.c"
 # The members of these structs are declared one by one, as "inner.depth". Any other struct has one row as a whole.
@@ -105,6 +106,7 @@ def check(root):
 
 
 PLANTED = {
+    **dict.fromkeys(HEADERS, ""),
     HEADERS[0]: "struct session_identity {\n    char name[64]; /* int remark; */\n};\nstruct session_inner {\n    int depth, added;\n};\n"
                 "struct session {\n    struct session_identity identity;\n    struct session_inner inner;\n    char *user, *other;\n"
                 "    void (*on_lost)(int a, int b);\n};\n",

@@ -2,7 +2,7 @@
 #ifndef ROUTER_SESSION_FORWARD_FORWARD_H
 #define ROUTER_SESSION_FORWARD_FORWARD_H
 
-#include "session/session_internal.h"
+#include "session/services.h"
 
 void forward_register_metrics(void);
 

@@ -2,16 +2,11 @@
 #ifndef ROUTER_SESSION_FORWARD_GUEST_H
 #define ROUTER_SESSION_FORWARD_GUEST_H
 
-#include "session/session_internal.h"
+#include "session/services.h"
 
 void guests_start(struct router *r);
 /* Cancels those that run. They count as tasks of the router. */
 void guests_stop(struct router *r);
-
-static inline bool session_is_guest(const struct session *s)
-{
-    return s->forward.guest != NULL;
-}
 
 /* Whether statements of the session may go to the audit log. Its own router has to write that. */
 bool session_is_audited(struct session *s);

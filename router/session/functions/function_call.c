@@ -35,10 +35,10 @@ static struct status *call_run(struct fiber *f, struct session *s, struct functi
         return execute_failed_block();
     }
     struct watch w;
-    session_hooks(s)->statement_begin(s, &w, c->sql);
+    watch_begin(s, &w, c->sql);
     struct status *st = call_plan(f, &c->portal);
     /* A position is not one in a text of the client. */
-    TRY(session_hooks(s)->statement_end(s, st != NULL ? status_at(st, 0)
+    TRY(watch_end(s, st != NULL ? status_at(st, 0)
                                                       : portal_run_all(f, &c->portal, sink)));
     return session_end_implicit(f, s);
 }

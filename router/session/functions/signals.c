@@ -58,7 +58,7 @@ static struct status *reload(struct fiber *f, struct session *s)
     uint32_t none;
     q.revision = meta_revision(s->router->meta);
     struct status *st = ask(s, &q, SHERD__V1__OBSERVE__OBSERVE_RELOAD, &none);
-    session_hooks(s)->admin_call(s, "pg_reload_conf", 0, st);
+    trail_call(s, "pg_reload_conf", 0, st);
     return st;
 }
 
@@ -76,7 +76,7 @@ struct status *signal_function(struct session *s, const struct func_def *fn,
         bool is_done = false;
         const char *kind = nargs > 1 ? arena_strndup(a, args[1].p, args[1].len) : NULL;
         struct status *st = cancel_job(fiber_current(), s, (uint64_t)args[0].i, kind, &is_done);
-        session_hooks(s)->admin_call(s, fn->name, (uint64_t)args[0].i, st);
+        trail_call(s, fn->name, (uint64_t)args[0].i, st);
         *out_known = true;
         *out = datum_bool(is_done);
         return st;
@@ -108,7 +108,7 @@ struct status *signal_function(struct session *s, const struct func_def *fn,
                            : SHERD__V1__OBSERVE__OBSERVE_TERMINATE,
                  &role);
     }
-    session_hooks(s)->admin_call(s, fn->name, q.pid, st);
+    trail_call(s, fn->name, q.pid, st);
     return st == NULL && nargs > 1 && args[1].i > 0 ? await_end(s, &q, args[1].i, out) : st;
 }
 

@@ -138,14 +138,14 @@ static struct status *run_query(struct fiber *f, struct session *s, const struct
 {
     struct inner_portal p = {.statement = q};
     struct watch w;
-    session_hooks(s)->statement_begin(s, &w, parsed_text(q->parsed, q->index));
+    watch_begin(s, &w, parsed_text(q->parsed, q->index));
     portal_init(&p.portal, s, NULL, q->values, q->nparams);
     p.portal.replan = plan_inner;
     struct status *st = plan_inner(f, &p.portal);
     if (st == NULL) {
         st = portal_run_all(f, &p.portal, sink);
     }
-    return session_hooks(s)->statement_end(s, st);
+    return watch_end(s, st);
 }
 
 /* What STABLE code may not run, besides writes and schema changes. NULL: it may. */
@@ -307,7 +307,7 @@ struct status *inner_run_plan(struct fiber *f, struct session *s, struct inner_p
         k.portal.exec.rows_wanted = k.portal.most =
             q->row_limit; /* It keeps locked rows to its end. */
     }
-    session_hooks(s)->statement_begin(s, &w, q->text);
+    watch_begin(s, &w, q->text);
     s->text = q->text;
     s->inner.depth++;
     struct status *st = portal_run(f, &k.portal, -1, q->row_limit > 0 ? &k.sink : sink);
@@ -315,7 +315,7 @@ struct status *inner_run_plan(struct fiber *f, struct session *s, struct inner_p
     portal_deinit(&k.portal);
     s->inner.depth--;
     s->text = text;
-    st = session_hooks(s)->statement_end(s, st);
+    st = watch_end(s, st);
     return status_is(st, STATUS_MOVED) ? execute_changed_table(st) : st;
 }
 

@@ -21,7 +21,9 @@
 #ifndef ROUTER_SESSION_INNER_H
 #define ROUTER_SESSION_INNER_H
 
-#include "session/session_internal.h"
+#include "session/routine/notices.h"
+#include "session/savepoint.h"
+#include "session/services.h"
 
 /* ---- calls ---- */
 
@@ -130,5 +132,21 @@ struct status *inner_block_begin(struct fiber *f, struct session *s,
 struct status *inner_block_undo(struct fiber *f, struct session *s,
                                 const struct inner_block *block) STATUS_MUST_CHECK;
 void inner_block_end(struct session *s, const struct inner_block *block);
+
+/* ---- the state of running code (running_code.c) ---- */
+
+bool inner_has_blocks(const struct session *s);
+/* Makes the context the innermost one until inner_context_pop(). */
+void inner_context_push(struct session *s, struct inner_context *context);
+void inner_context_pop(struct session *s, const struct inner_context *context);
+bool inner_has_context(const struct session *s);
+/* Sets now() and statement_timestamp() for code that computes expressions by itself. */
+void inner_tell_times(const struct session *s, struct eval_ctx *eval);
+/* A call keeps the statement_timestamp() of its first transaction in *io_us, which begins as 0. */
+void inner_keep_time(struct session *s, int64_t *io_us);
+/* Whether the error is the statement_timeout of the client's statement. */
+bool inner_is_timeout(struct fiber *f, const struct session *s, const struct status *st);
+/* A handler takes that error. As in PostgreSQL, the timeout does not fire a second time. */
+void inner_catch_timeout(struct session *s);
 
 #endif

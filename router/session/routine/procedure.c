@@ -3,6 +3,7 @@
 
 #include "inner.h"
 #include "session/answer.h"
+#include "session/session_internal.h"
 #include "sql/composite.h"
 
 struct procedure_op {

@@ -290,3 +290,8 @@ struct status *routine_validate(struct fiber *f, struct session *s, const Sherd_
     arena_destroy(frame.arena);
     return st;
 }
+
+const struct routine_frame *routine_innermost(const struct session *s)
+{
+    return s->frame;
+}

@@ -13,7 +13,7 @@
 #ifndef ROUTER_SESSION_ROUTINE_FRAME_H
 #define ROUTER_SESSION_ROUTINE_FRAME_H
 
-#include "session/session_internal.h"
+#include "session/services.h"
 
 #include "catalog/routine_call.h"
 
@@ -64,6 +64,7 @@ struct status *routine_run(struct fiber *f, struct session *s,
 struct status *routine_enter(struct fiber *f, struct session *s, const Sherd__V1__RoutineDesc *d,
                              struct routine_frame *frame) STATUS_MUST_CHECK;
 void routine_leave(struct session *s, struct routine_frame *frame);
+const struct routine_frame *routine_innermost(const struct session *s); /* or NULL */
 
 /* 0A000 "<tag> is not allowed in a non-volatile function" if the innermost frame is read-only. Portals
  * call it for what they run; inner_run() has to for statements that have no plan. */

@@ -9,6 +9,7 @@
 #include "base/scoped.h"
 #include "catalog/acl.h"
 #include "catalog/names.h"
+#include "session/session_internal.h"
 
 static struct status *apply_settings(struct session *s)
 {
@@ -95,4 +96,9 @@ bool sealed_forbids_handler(const struct session *s, const struct status *error)
 {
     return s->seal != NULL && (error->code == STATUS_DENIED || error->code == STATUS_LIMIT ||
                                strcmp(error->sqlstate, "42P17") == 0);
+}
+
+bool session_is_sealed(const struct session *s)
+{
+    return s->seal != NULL;
 }

@@ -5,7 +5,7 @@
 #ifndef ROUTER_SESSION_SEALED_H
 #define ROUTER_SESSION_SEALED_H
 
-#include "session/session_internal.h"
+#include "session/services.h"
 
 #include "catalog/seal.h"
 
@@ -14,5 +14,7 @@ extern const struct seal_hooks sealed_hooks;
 /* Whether an exception handler must let the error pass. In a sealed session it must if the same call
  * could end otherwise another time, or outside of the seal. */
 bool sealed_forbids_handler(const struct session *s, const struct status *error);
+
+bool session_is_sealed(const struct session *s);
 
 #endif

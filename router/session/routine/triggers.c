@@ -4,6 +4,7 @@
 #include "routine_frame.h"
 #include "session/identity.h"
 #include "session/internal.h"
+#include "session/session_internal.h"
 
 #include "analyze/analyze.h"
 #include "base/scoped.h"
@@ -112,4 +113,14 @@ bool session_is_using(const struct session *s, uint32_t table_id)
         }
     }
     return false;
+}
+
+const struct event_trigger_data *session_event_trigger(const struct session *s)
+{
+    return s->event_trigger;
+}
+
+int session_trigger_depth(const struct session *s)
+{
+    return s->trigger_depth;
 }

@@ -2,7 +2,8 @@
 #ifndef ROUTER_SESSION_TRIGGERS_H
 #define ROUTER_SESSION_TRIGGERS_H
 
-#include "session/session_internal.h"
+#include "exec/write/deferred.h"
+#include "session/services.h"
 
 /* env_hooks.function. Within the action of a foreign key, the call is made as env->user, who is the
  * owner of the child. */
@@ -23,5 +24,9 @@ struct status *session_fire_deferred(struct fiber *f, struct session *s,
                                      enum deferred_when when) STATUS_MUST_CHECK;
 /* Whether a statement around the running one reads or writes the table. */
 bool session_is_using(const struct session *s, uint32_t table_id);
+
+/* Of the innermost event trigger that runs; or NULL. */
+const struct event_trigger_data *session_event_trigger(const struct session *s);
+int session_trigger_depth(const struct session *s);
 
 #endif

@@ -5,6 +5,7 @@
 #include "schema/change.h"
 #include "session/identity.h"
 #include "session/internal.h"
+#include "session/session_internal.h"
 #include "session/settings/setting_rows.h"
 #include "stats/tenant_usage.h"
 #include "txn/tenant_share.h"

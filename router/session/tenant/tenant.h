@@ -7,9 +7,11 @@
 #ifndef ROUTER_SESSION_TENANT_TENANT_H
 #define ROUTER_SESSION_TENANT_TENANT_H
 
-#include "session/session_internal.h"
+#include "session/services.h"
 
 #include "sherd/v1/observe.pb-c.h"
+
+struct attempt;
 
 bool tenant_is_limit(const char *setting);
 

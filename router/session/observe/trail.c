@@ -9,6 +9,7 @@
 #include "base/scoped.h"
 #include "catalog/table_set.h"
 #include "stats/redact.h"
+#include "session/session_internal.h"
 
 #include <stdio.h>
 

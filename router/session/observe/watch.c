@@ -1,10 +1,10 @@
 /* See watch.h. */
 #include "watch.h"
 
-#include "archive/archive.h"
 #include "base/audit.h"
 #include "lock_waits.h"
 #include "stats/redact.h"
+#include "session/session_internal.h"
 
 #include <pg_query/pg_query.pb-c.h>
 
@@ -248,7 +248,7 @@ struct status *watch_end(struct session *s, struct status *st)
     w->duration_us = a->ended_us > w->began_us ? (uint64_t)(a->ended_us - w->began_us) : 0;
     if (w->outer == NULL) {
         usage_latency(s->router->usage, w->latency, w->duration_us);
-        archive_note_statement(s->router, w->duration_us);
+        session_hooks(s)->statement_took(s->router, w->duration_us);
         count_contention(s, w, st);
     }
     if (st == NULL && (w->is_utility || w->plan != NULL)) { /* PREPARE counts when it is executed */

@@ -7,11 +7,36 @@
  * allocation and no look at its text: its plan remembers its id. The clock is read once at each
  * border between statements, which pg_stat_activity needs anyway.
  */
-#ifndef ROUTER_OBSERVE_WATCH_H
-#define ROUTER_OBSERVE_WATCH_H
+#ifndef ROUTER_SESSION_OBSERVE_WATCH_H
+#define ROUTER_SESSION_OBSERVE_WATCH_H
 
-#include "session/session_internal.h"
+#include "router/session.h"
 #include "stats/usage.h"
+
+enum watch_event {
+    WATCH_OTHER,
+    WATCH_READ,
+    WATCH_WRITE,
+    WATCH_DDL, /* from here on always audited */
+    WATCH_PRIVILEGE,
+    WATCH_ADMIN,
+};
+
+/* A running statement, as the statistics and the logs see it. */
+struct watch {
+    struct watch *outer;
+    struct slice text;
+    struct slice plan_text; /* of EXECUTE: what was prepared; else the text */
+    struct plan *plan;      /* a reference; or NULL */
+    int64_t began_us;
+    uint64_t duration_us, txn_number, rows, query_id;
+    enum watch_event event;
+    enum latency latency;
+    bool is_utility;   /* counted by its own text, whichever plans it runs */
+    bool is_unparsed;  /* any part of the text may be a password */
+    bool is_continued; /* more rows of a portal */
+    bool is_chosen;    /* for the audit log, whatever its kind */
+};
 
 void watch_begin(struct session *s, struct watch *w, struct slice text);
 /* What kind it is. An error: the audit log refuses it. */

@@ -3,8 +3,8 @@
  * nodes for their waits, as sherd_lock_waits does. It runs only while a session with the setting
  * has a statement, and asks only once that statement is as old as deadlock_timeout.
  */
-#ifndef ROUTER_OBSERVE_LOCK_WAITS_H
-#define ROUTER_OBSERVE_LOCK_WAITS_H
+#ifndef ROUTER_SESSION_OBSERVE_LOCK_WAITS_H
+#define ROUTER_SESSION_OBSERVE_LOCK_WAITS_H
 
 struct router;
 
