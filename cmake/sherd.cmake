@@ -73,6 +73,8 @@ target_compile_options(sherd_flags INTERFACE
   -Wcast-align -Wwrite-strings -fno-omit-frame-pointer -fno-strict-aliasing)
 # GCC 12 moves the two words of a slice or a datum as one vector, which stalls when they were just stored apart.
 target_compile_options(sherd_flags INTERFACE $<$<C_COMPILER_ID:GNU>:-fno-tree-slp-vectorize>)
+# For files that put a local variable on a list. GCC does not see that it is taken off again.
+set(SHERD_LISTS_ON_STACK $<$<C_COMPILER_ID:GNU>:-Wno-dangling-pointer>)
 # The code is kept free of the warnings of Debian 12's compilers. Those that a newer GCC adds are shown, but do not stop the build.
 if(SHERD_WERROR AND NOT (CMAKE_C_COMPILER_ID STREQUAL "GNU" AND CMAKE_C_COMPILER_VERSION VERSION_GREATER_EQUAL 13))
   target_compile_options(sherd_flags INTERFACE -Werror)

@@ -113,7 +113,7 @@ static struct status *handle_split(struct fiber *f, struct rpc_context *ctx, con
                                    void **out_reply, void *arg)
 {
     const Sherd__V1__SplitRequest *r = request;
-    struct fake *left;
+    struct fake *left = NULL;
     void *message;
     TRY(fiber_sleep(f, (1 + sim_random_below(w.sim, 5)) * MS));
     TRY(fake_lead(arg, r->shard_id, &left));
@@ -155,7 +155,7 @@ static struct status *handle_split_point(struct fiber *f, struct rpc_context *ct
                                          const void *request, void **out_reply, void *arg)
 {
     const Sherd__V1__SplitPointRequest *r = request;
-    struct fake *k;
+    struct fake *k = NULL;
     (void)f;
     TRY(fake_lead(arg, r->shard_id, &k));
     Sherd__V1__SplitPointReply *reply = ARENA_NEW(ctx->arena, Sherd__V1__SplitPointReply);
@@ -208,7 +208,7 @@ static struct status *handle_change(struct fiber *f, struct rpc_context *ctx, co
                                     void **out_reply, void *arg)
 {
     const Sherd__V1__ChangeReplicaRequest *r = request;
-    struct fake *k;
+    struct fake *k = NULL;
     TRY(fiber_sleep(f, (1 + sim_random_below(w.sim, 5)) * MS));
     *out_reply = empty(ctx);
     if (r->action == 5) {
@@ -270,7 +270,7 @@ static struct status *handle_gc(struct fiber *f, struct rpc_context *ctx, const 
                                 void **out_reply, void *arg)
 {
     const Sherd__V1__GcRequest *r = request;
-    struct fake *k;
+    struct fake *k = NULL;
     (void)f;
     TRY(fake_lead(arg, r->shard_id, &k));
     assert_true(r->watermark > k->gc_watermark);
@@ -298,7 +298,7 @@ static struct status *handle_fence(struct fiber *f, struct rpc_context *ctx, con
                                    void **out_reply, void *arg)
 {
     const Sherd__V1__FenceRequest *r = request;
-    struct fake *k;
+    struct fake *k = NULL;
     TRY(fiber_sleep(f, MS));
     TRY(fake_lead(arg, r->shard_id, &k));
     assert_int_equal(r->table_id, 0);

@@ -508,7 +508,7 @@ static struct status *create_index(struct fiber *f, struct fake_catalog *c, stru
         return status_sql(INVALID, "42P01", "relation \"%s\" does not exist",
                           is->relation->relname);
     }
-    uint32_t ords[32];
+    uint32_t ords[32] = {0};
     int n = 0;
     char *name = arena_strdup(c->a, t->name);
     for (size_t i = 0; i < is->n_index_params; i++) {

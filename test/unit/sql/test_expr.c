@@ -211,7 +211,7 @@ static void volatile_calls_run_for_every_row(void **state)
 {
     (void)state;
     struct arena *a = arena_create(0);
-    struct expr *e;
+    struct expr *e = NULL;
     MUST(call(a, "random", 0, NULL, &e));
     assert_true(expr_is_volatile(e));
     struct batch *in = ints(a, 1, "1;2;3;");

@@ -491,7 +491,7 @@ static void series_and_sets_give_their_rows(void **state)
     struct batch *b;
     REFUSED("22023", op_next(NULL, bad, &b));
     op_close(bad);
-    struct expr *args[1] = {value(a, "text[]", "{a,NULL,b}")}, *e;
+    struct expr *args[1] = {value(a, "text[]", "{a,NULL,b}")}, *e = NULL;
     MUST(call(a, "unnest", 1, args, &e));
     assert_string_equal(drain(a, op_set(a, &ctx, e)), "a;-;b;");
     struct expr *rx[3] = {value(a, "text", "foobarbequebazilbarfbonk"),
