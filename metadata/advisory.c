@@ -1,5 +1,5 @@
 /*
- * Advisory locks, as the leader of the metadata group has them: docs/PROTOCOL.md, section 11.
+ * Advisory locks, as the leader of the metadata group has them: docs/internals/protocol.md, section 11.
  *
  * The table is in memory. What is durable is one key a router that may have locks, so that the next
  * leader knows whose claims it has to wait for (A4). A router is here a *client*; its lease (A2) is

@@ -1,6 +1,6 @@
 /*
  * The hardening rules, by number. R is the library's struct raft; "deliver" is a call of its
- * receive callback. See rules.h, and docs/SIMULATION.md for how fast the simulator notices each one
+ * receive callback. See rules.h, and test/sim/planted_bugs.md for how fast the simulator notices each one
  * missing.
  *
  * Two rules have no function because they are how the code is built:

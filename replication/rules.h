@@ -3,7 +3,7 @@
  *
  * The library as packaged loses acknowledged writes, stalls and crashes; each of the rules below
  * closes one defect or states one duty from outside of it. They carry the numbers of the project's
- * study of the library (docs/decisions), each is one function here, and each looks at
+ * study of the library (docs/internals/decisions), each is one function here, and each looks at
  * raft_rule_off[n] so that the simulator can show what happens without it. What is decided
  * elsewhere because it is structure and not a test (11, 20) has its paragraph in rules.c all
  * the same.

@@ -3,7 +3,8 @@
 
 A link must lead to a file, and its anchor to a heading. The name of a source file in backquotes must be the end of a path in the
 tree; a name with capitals or a wildcard is a pattern and is not checked. Links to other sites are not followed.
-The old addresses in scripts/docs_moved.txt must lead to pages and headings too.
+The old addresses in scripts/docs_moved.txt must lead to pages and headings too, and so must the paths of pages that the sources, the
+console and the configuration name in their comments and messages.
 Each finding is one line, "path:line: what". The exit status is 1 when there is any.
 """
 import os
@@ -18,6 +19,10 @@ from docs_moved import MOVED, redirects
 LINK = re.compile(r"\]\((?!\w+:)([^)#\s]*)(?:#([^)\s]*))?\)")
 CODE = re.compile(r"`([^`]*)`")
 SOURCE_NAME = re.compile(r"(?:\.\./)*([a-z0-9_][a-z0-9_/-]*\.(?:c|cc|h|py|sh|proto|cmake))")
+PAGE_PATH = re.compile(rb"docs/[\w/-]+\.md(?:#[\w-]+)?")
+TEXT = {".c", ".cc", ".cmake", ".h", ".html", ".js", ".md", ".proto", ".py", ".sh", ".txt", ".yaml"}
+# These have copies from earlier releases, or paths that are made up.
+NAMES_OTHER_PAGES = ("test/compat/", "test/tidy/check_tree.py", str(MOVED))
 
 
 def tree_files(root: Path) -> list[Path]:
@@ -63,6 +68,12 @@ def check(root: Path) -> Iterator[str]:
     for old, addresses in redirects(root).items():
         yield from (f"{MOVED}:1: {old} leads to {new}, which does not exist" for new in addresses.values() if not exists(root, new))
     files = tree_files(root)
+    for path in (path for path in files if path.suffix in TEXT and not str(path).startswith(NAMES_OTHER_PAGES)):
+        text = (root / path).read_bytes()
+        for name in PAGE_PATH.finditer(text):
+            if not exists(root, name[0].decode()):
+                number = text.count(b"\n", 0, name.start()) + 1
+                yield f"{path}:{number}: there is no page {name[0].decode()}"
     # A public header is also known by the name with which it is included.
     endings = {"/".join(path.parts[start:]) for path in files for start in range(len(path.parts))}
     for page in (path for path in files if path.suffix == ".md"):

@@ -5,7 +5,7 @@
  *   sherdd --temporary                               a throw-away server (temporary.h)
  *   sherdd --dev [--data DIR] [--sql-port PORT]      all roles in one process, no config
  *   sherdd --check-config FILE                       judges the config, starts nothing
- *   sherdd --config FILE --rescue-metadata [--show]  docs/RESCUE.md
+ *   sherdd --config FILE --rescue-metadata [--show]  docs/operating/rescue.md
  *   sherdd --version | --help
  *
  * Exit codes: 0 stopped by a signal (or a sound config), 1 could not start (the reason is on

@@ -130,7 +130,7 @@ static struct status *diagnose(struct node *n, int *out_missing)
         st = status_hint(
             st,
             "Start those nodes or repair the network, and the cluster recovers automatically. If "
-            "their disks are permanently lost, follow docs/RESCUE.md (\"sherd help rescue\").");
+            "their disks are lost for good, see docs/operating/rescue.md (\"sherd help rescue\").");
     }
     *out_missing = has_majority(&c) ? 0 : c.missing;
     buf_deinit(&c.names);

@@ -1,4 +1,4 @@
-/* What a node asks of its configuration and of its callers (docs/SECURITY.md). */
+/* What a node asks of its configuration and of its callers (docs/operating/security.md). */
 #ifndef SERVER_SECURITY_H
 #define SERVER_SECURITY_H
 

@@ -1,5 +1,5 @@
 /* A parser over the tokens of PostgreSQL's scanner. It stands still at the first token that does
- * not fit, which the error then names. docs/BACKUP.md has the grammar. */
+ * not fit, which the error then names. docs/operating/backup.md has the grammar. */
 #include "command.h"
 
 #include "analyze/analyze.h"

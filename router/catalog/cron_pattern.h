@@ -1,6 +1,6 @@
 /*
  * Schedules in the syntax of cron, as pg_cron extends it: five fields, a name such as @daily, or
- * "N seconds". docs/sql/schedules.md describes them.
+ * "N seconds". docs/using/schedules.md describes them.
  */
 #ifndef ROUTER_CATALOG_CRON_PATTERN_H
 #define ROUTER_CATALOG_CRON_PATTERN_H

@@ -1,5 +1,5 @@
 /*
- * The row TTL of a table, which is a part of its options: docs/sql/schedules.md.
+ * The row TTL of a table, which is a part of its options: docs/using/schedules.md.
  *
  * Its expression is a definition (definition.h), but every release reads and dumps options as they are
  * stored. So the text has qualified names in place of ids, and is read with an empty search path.

@@ -62,7 +62,7 @@ struct status *ddl_refuse(const struct parsed *p, int i)
     }
     return status_hint(
         status_new(UNSUPPORTED, "%.*s is not supported", (int)len, (const char *)text.data),
-        "docs/SQL.md lists the supported statements.");
+        "docs/reference/sql/README.md lists the supported statements.");
 }
 
 /* ---- DROP of what nobody can have made ---- */

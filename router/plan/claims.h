@@ -1,6 +1,6 @@
 /*
  * A *claim* is a query with SKIP LOCKED. It validates only what it has read for the rows that it
- * returns (docs/PROTOCOL.md, R6).
+ * returns (docs/internals/protocol.md, R6).
  *
  * A scan with LOCK_SKIP records no span, whether it locks or not. Where a P_LOCK node locks the rows,
  * the scans below it are of that kind and only find *candidates*. For each row that the node claims,

@@ -1,7 +1,7 @@
 /*
  * pg_export_snapshot() and SET TRANSACTION SNAPSHOT: several sessions, on any nodes, read the same
  * state (a parallel pg_dump does). A snapshot is a timestamp; its name has the transaction that
- * exports it, too, since that keeps its history (docs/PROTOCOL.md, section 8) until another one
+ * exports it, too, since that keeps its history (docs/internals/protocol.md, section 8) until another one
  * has it.
  */
 #include "base/scoped.h"

@@ -1,4 +1,4 @@
-/* The snapshots of queries with SKIP LOCKED (docs/PROTOCOL.md, R6). */
+/* The snapshots of queries with SKIP LOCKED (docs/internals/protocol.md, R6). */
 #ifndef ROUTER_TXN_CLAIM_H
 #define ROUTER_TXN_CLAIM_H
 

@@ -1,4 +1,4 @@
-/* Table guards, which keep other transactions from writing (docs/PROTOCOL.md, section 14). */
+/* Table guards, which keep other transactions from writing (docs/internals/protocol.md, section 14). */
 #ifndef ROUTER_TXN_GUARD_H
 #define ROUTER_TXN_GUARD_H
 

@@ -1,6 +1,6 @@
 /*
  * What a router has learned from the transactions of its clients: how each statement should reserve what
- * it reads (docs/PROTOCOL.md, section 13). This is the policy alone; lesson_store.h shares it.
+ * it reads (docs/internals/protocol.md, section 13). This is the policy alone; lesson_store.h shares it.
  *
  * A statement is known by its *shape*, the fingerprint of its text without constants and list lengths.
  * A *lesson* is about one shape and one table. Its mode follows what its transactions go on to do:

@@ -1,5 +1,5 @@
 /*
- * Reads that the replica on this node serves under a read lease (docs/PROTOCOL.md, section 16).
+ * Reads that the replica on this node serves under a read lease (docs/internals/protocol.md, section 16).
  *
  * The leader knows nothing of such a read. If it would have been recorded there (R4), the router keeps
  * the request instead. As long as the lease shows that the table is unchanged, the read is valid.

@@ -1,5 +1,5 @@
 /*
- * A transaction that one router lends to another, which runs its statements (docs/PROTOCOL.md,
+ * A transaction that one router lends to another, which runs its statements (docs/internals/protocol.md,
  * section 17). It keeps the id of the *lender*, which remains its coordinator for the shards.
  *
  * Its table locks are with the *borrower* while the statements run, and come back in a *record*. Both

@@ -1,5 +1,5 @@
 /*
- * How long others wait for a transaction that they need not wait for (docs/PROTOCOL.md, Q4).
+ * How long others wait for a transaction that they need not wait for (docs/internals/protocol.md, Q4).
  *
  * A shard asks the holder's router, which knows whether the client is at work. A silent client may be slow,
  * or it may itself be waiting for the transaction that it holds up, as in a test suite that uses two

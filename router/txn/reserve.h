@@ -1,5 +1,5 @@
 /*
- * Reservations, which turn conflicts into waits (docs/PROTOCOL.md, section 13).
+ * Reservations, which turn conflicts into waits (docs/internals/protocol.md, section 13).
  *
  * Each scan and each write is an *access*, which is looked up among the router's lessons (learned.h). It
  * first takes the gates that its lesson names. A plain read then reserves in the request that reads, which

@@ -1,4 +1,4 @@
-/* The short form of a commit over many shards: rule C7 of docs/PROTOCOL.md. */
+/* The short form of a commit over many shards: rule C7 of docs/internals/protocol.md. */
 #ifndef ROUTER_TXN_WIDE_COMMIT_H
 #define ROUTER_TXN_WIDE_COMMIT_H
 

@@ -1,5 +1,5 @@
 /*
- * Questions about the transaction ids of the whole cluster (docs/PROTOCOL.md, section 19). They go to
+ * Questions about the transaction ids of the whole cluster (docs/internals/protocol.md, section 19). They go to
  * each node that has a lease (xids.h). The lease of a node that has gone is revoked here.
  */
 #ifndef ROUTER_TXN_XID_SNAPSHOT_H

@@ -1,5 +1,5 @@
 /*
- * The transaction ids that a node has given to its clients (docs/PROTOCOL.md, section 19). A transaction
+ * The transaction ids that a node has given to its clients (docs/internals/protocol.md, section 19). A transaction
  * that never asks for an id never comes here. xid_snapshot.h has the side of those who ask about them.
  *
  * An id is a timestamp of the oracle. The node lists it from before it is drawn until its SQL transaction

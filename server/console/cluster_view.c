@@ -131,7 +131,7 @@ static struct status *why_not_up(struct node *n, struct arena *a)
                    (int)names.len, missing > 0 ? (const char *)names.data : "");
     return status_hint(st, "A majority of the metadata nodes must be up, and all nodes of "
                            "cluster.initial for the first start. If their disks are permanently "
-                           "lost, follow docs/RESCUE.md (\"sherd help rescue\").");
+                           "lost, follow docs/operating/rescue.md (\"sherd help rescue\").");
 }
 
 struct status *cluster_problem(struct node *n, struct arena *a)

@@ -1,7 +1,7 @@
 /*
  * What a leader remembers to explain a conflict: which transactions have committed lately, and the
  * keys over which the last few requests have failed. Replies carry this to the router, which names it
- * in the error and learns from it (docs/PROTOCOL.md, section 13). No decision of the protocol depends
+ * in the error and learns from it (docs/internals/protocol.md, section 13). No decision of the protocol depends
  * on it, and older entries are overwritten.
  */
 #ifndef SHARD_CONFLICTS_H

@@ -1,5 +1,5 @@
 /*
- * Table guards (docs/PROTOCOL.md, section 14), with which a statement that keeps failing makes progress.
+ * Table guards (docs/internals/protocol.md, section 14), with which a statement that keeps failing makes progress.
  *
  * A *guard* is a reservation of one table in this shard. A transaction *enters* a table before its
  * first lock or reservation there, and waits at that point while another one guards the table. The

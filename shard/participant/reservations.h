@@ -1,5 +1,5 @@
 /*
- * Reservations in the lock table (docs/PROTOCOL.md, section 13).
+ * Reservations in the lock table (docs/internals/protocol.md, section 13).
  *
  * A reservation is a shared or exclusive lock in a second map of keys. That of a range is held on the
  * range's first key, and is listed with its end in lock_table.ranges. Reservations guarantee nothing.

@@ -1,5 +1,5 @@
 /*
- * Reserving for requests (docs/PROTOCOL.md, section 13). A read reserves the spans that it has recorded,
+ * Reserving for requests (docs/internals/protocol.md, section 13). A read reserves the spans that it has recorded,
  * and the Reserve request those that it names. Both wait for the transactions in the way, and say whether
  * the keys have changed since the snapshot. Neither adds anything that a commit looks at.
  */

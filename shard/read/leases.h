@@ -1,5 +1,5 @@
 /*
- * Read leases (docs/PROTOCOL.md, section 16): a follower serves present reads of a table that nobody
+ * Read leases (docs/internals/protocol.md, section 16): a follower serves present reads of a table that nobody
  * writes, without asking the leader. lease_grants.c is the leader's side, and lease_reads.c the follower's.
  *
  * Invariant: while a follower's lease of a table runs, no workspace in the shard has written to that

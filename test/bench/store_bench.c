@@ -1,5 +1,5 @@
 /*
- * The costs of the store on LevelDB, one workload at a time. docs/STORAGE.md has the figures.
+ * The costs of the store on LevelDB, one workload at a time. docs/internals/storage.md has the figures.
  *
  *   store_bench DIRECTORY load|update|get|spill|scan|mixed|backup|append|splits
  *   store_bench DIRECTORY random|text MEGABYTES

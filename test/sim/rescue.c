@@ -1,6 +1,6 @@
 /*
  * Node 1 is cut off at some moment while the others write, split, merge and change the schema. Then
- * two or three of them are lost, and the operator does what docs/RESCUE.md says.
+ * two or three of them are lost, and the operator does what docs/operating/rescue.md says.
  *
  * Afterwards no timestamp, id or incarnation comes twice, every key has one shard, rows from before
  * are there unless a shard is listed without a copy, and all can be written, also after a power cut.

@@ -1,5 +1,5 @@
 /*
- * The cost model of scale_sim: how long a turn of a simulated node takes (docs/SIMULATION.md).
+ * The cost model of scale_sim: how long a turn of a simulated node takes (test/sim/simulators.md).
  *
  * A turn costs the basic blocks of our own code that it runs, plus a price for each thing that a real
  * node has the kernel or a library do: waking up, messages, and calls of the state store. Blocks are

@@ -1,5 +1,5 @@
 /*
- * scale_sim: the throughput of a simulated cluster under a cost model (docs/SIMULATION.md).
+ * scale_sim: the throughput of a simulated cluster under a cost model (test/sim/simulators.md).
  *
  * It makes a hash-sharded table, waits until the scheduler has spread it, and then runs each of the
  * loads with a fixed number of clients on every data node. No two clients use the same row. After a

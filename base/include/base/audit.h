@@ -1,5 +1,5 @@
 /*
- * The audit log of a node: one JSON object a line, chained by hashes (docs/AUDIT.md).
+ * The audit log of a node: one JSON object a line, chained by hashes (docs/operating/audit.md).
  *
  * A loop makes a line and queues it. A thread numbers, hashes, writes and syncs what is queued, and
  * tries again for as long as the disk refuses. The loop never waits for it: what does not fit the

@@ -1,6 +1,6 @@
 /*
  * Files that were installed with the running program. The tarball brings some that a Debian
- * package takes from the system (docs/INSTALL.md), and may be unpacked anywhere.
+ * package takes from the system (docs/operating/install.md), and may be unpacked anywhere.
  */
 #ifndef BASE_INSTALLATION_H
 #define BASE_INSTALLATION_H

@@ -1,5 +1,5 @@
 /*
- * The loops of one node, and how work passes between them. docs/LOOPS.md has the whole picture.
+ * The loops of one node, and how work passes between them. docs/internals/loops.md has the whole picture.
  *
  * A node has up to loops_max() loops, numbered from 0. Loop 0 exists from the start. The others are
  * started in order, when loops_need() first asks for them, and run until the node stops. A *part*

@@ -1,5 +1,5 @@
 /*
- * Raft groups on a node with several loops (base/loops.h). docs/STORAGE.md has the invariants.
+ * Raft groups on a node with several loops (base/loops.h). docs/internals/storage.md has the invariants.
  *
  * Each loop that has replicas has a group_host and a state store of its own. The hosts share the
  * log store. The *home* of a group is the number of the loop, and of the state store, that has its

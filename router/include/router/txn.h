@@ -1,6 +1,6 @@
 /*
  * The transaction coordinator: one struct txn per transaction, on the router that the client is
- * connected to. Keeps to PROTOCOL's rules (docs/TRANSACTIONS.md): snapshot at the first statement,
+ * connected to. Keeps to PROTOCOL's rules (docs/internals/protocol.md): snapshot at the first statement,
  * writes go to the shards' workspaces at once, commit of one shard in one entry, of several by
  * parallel prepares.
  *

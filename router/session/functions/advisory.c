@@ -1,6 +1,6 @@
 /*
  * Advisory locks: what this router's sessions have, and its side of the protocol with the leader of
- * the metadata group (metadata/advisory.c). The rules are in docs/PROTOCOL.md, section 11.
+ * the metadata group (metadata/advisory.c). The rules are in docs/internals/protocol.md, section 11.
  *
  * A session counts for itself how often it has taken a lock; the leader knows only that it has it.
  * So most unlocks, and a lock that is taken again, cost no message.

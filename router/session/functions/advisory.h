@@ -1,5 +1,5 @@
 /*
- * Advisory locks of this router's sessions: docs/PROTOCOL.md, section 11. Thread rule: the node's
+ * Advisory locks of this router's sessions: docs/internals/protocol.md, section 11. Thread rule: the node's
  * loop.
  */
 #ifndef ROUTER_SESSION_ADVISORY_H

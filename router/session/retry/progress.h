@@ -2,7 +2,7 @@
  * What guarantees that a statement outside a transaction block ends, however often others write.
  *
  * After a few conflicts, each further try is a new transaction that first guards all tables that the
- * earlier tries have used (docs/PROTOCOL.md, section 14). Such a try can still fail, if it uses another
+ * earlier tries have used (docs/internals/protocol.md, section 14). Such a try can still fail, if it uses another
  * table or outlasts one of its waits. So each failure adds its tables, and doubles the waits.
  *
  * A schema change, such as CREATE TABLE AS, guards only the tables in which its reads have failed. It

@@ -1,5 +1,5 @@
 /*
- * What the sessions of a role in a database may use, and what they have used (docs/TENANTS.md).
+ * What the sessions of a role in a database may use, and what they have used (docs/operating/tenants.md).
  *
  * The limits are stored settings. They are read from the catalog and not from the session's values,
  * so a change reaches open sessions, and no statement of a session can raise them.

@@ -1,5 +1,5 @@
 /*
- * The shard servers of a node with several loops (base/loops.h). docs/STORAGE.md has the invariants.
+ * The shard servers of a node with several loops (base/loops.h). docs/internals/storage.md has the invariants.
  *
  * A loop gets a state store, a group_host and a shard_server when it gets its first replica. The
  * servers decide together where a new replica goes, and move replicas between their loops.

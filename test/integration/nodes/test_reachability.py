@@ -65,7 +65,7 @@ def lost_majority(nodes):
     expect(survivor.metric("sherd_majority_lost") == 0, "a healthy node says that the majority is lost")
     for n in nodes[1:]:
         n.stop(signal.SIGKILL)
-    said = ("lost its majority", "cannot reach nodes 2, 3", "RESCUE.md")
+    said = ("lost its majority", "cannot reach nodes 2, 3", "docs/operating/rescue.md")
     # A metadata leader answers until its lease ends. The first call that fails must already give the reason.
     status = [SHERD, "status", "-p", str(survivor.ports["grpc"])]
     expect_text(await_that(lambda: subprocess.run(status, capture_output=True, text=True).stderr, "sherd status fails"), *said)

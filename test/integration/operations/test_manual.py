@@ -24,13 +24,14 @@ def links():
     assert found.returncode == 0, found.stdout + found.stderr
     with tempfile.TemporaryDirectory() as folder:
         os.mkdir(f"{folder}/code")
-        Path(folder, "code/here.c").touch()
+        Path(folder, "code/here.c").write_text(f'\nhint("See {Path("docs", "absent.md")}.");')
         Path(folder, "a.md").write_text("# One: `two` (3)\n[x](#one-two-3) [x](b.md#b) `code/here.c` `here.c` `[x](code.md)`\n"
                                         "[x](c.md)\n[x](b.md#fenced)\n[x](#b)\n`moved/here.c`\n")
         Path(folder, "b.md").write_text("# B\n```\n# fenced\n[x](d.md)\n```\n")
         os.mkdir(f"{folder}/scripts")
         Path(folder, "scripts/docs_moved.txt").write_text("old.md b.md b was=b top=\nold.md a.md lost\ngone.md c.md\n")
         found = findings(folder)
+        assert "code/here.c:2: there is no page" in found.stdout, found.stdout
         assert re.findall(r"leads to (\S+),", found.stdout) == ["a.md#lost", "c.md"], found.stdout
         assert found.returncode == 1 and re.findall(r"^\w\.md:\d+", found.stdout, re.M) == [f"a.md:{n}" for n in (3, 4, 5, 6)], found.stdout
 
