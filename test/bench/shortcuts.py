@@ -152,6 +152,13 @@ def shortcut(name: str) -> Callable[[Callable[[Rig, str], Iterator[Trial]]], Non
 
 # ---- the names of sherd.disable ----
 
+@shortcut("read_leases")
+def read_leases(rig: Rig, name: str) -> Iterator[Trial]:
+    """It comes first, because a follower that scans have kept busy serves no leased reads for a minute."""
+    yield rig.counted(name, f"point reads, 1 client, {PLACES[1]}", READ.format("item"), 1, "sherd_shard_leased_reads_total",
+                      rig.system.at(1))
+
+
 @shortcut("plan_cache")
 def plan_cache(rig: Rig, name: str) -> Iterator[Trial]:
     yield rig.counted(name, "point reads as simple queries, 8 clients", READ.format("item"), 8, "sherd_plan_cache_misses_total",
@@ -195,12 +202,6 @@ def fast_writes(rig: Rig, name: str) -> Iterator[Trial]:
 def forward_calls(rig: Rig, name: str) -> Iterator[Trial]:
     yield rig.counted(name, f"a procedure of 10 updates, 1 client, {PLACES[1]}", KEY + "CALL take(:id);", 1,
                       "sherd_forwarded_transactions_total", rig.system.at(1))
-
-
-@shortcut("read_leases")
-def read_leases(rig: Rig, name: str) -> Iterator[Trial]:
-    yield rig.counted(name, f"point reads, 1 client, {PLACES[1]}", READ.format("item"), 1, "sherd_shard_leased_reads_total",
-                      rig.system.at(1))
 
 
 @shortcut("auto_retry")
