@@ -24,6 +24,7 @@ struct txn_runs {
     bool keeps_locks;        /* the shards can do that */
     bool is_keeping;         /* txn_runs_keep() */
     bool has_undone;         /* txn_runs_note_undone() */
+    bool is_id_read;         /* txn_runs_note_id_read() */
     uint64_t first, present; /* counters of runs, as are the following */
     uint64_t needed_from;    /* the locks of earlier runs are to be released */
     uint64_t aborted;        /* the last one that runs_abort() has seen */
@@ -179,6 +180,18 @@ bool runs_abort(struct txn *t)
         buf_put(&runs->uses, t->uses, (size_t)t->use_count * sizeof(*t->uses));
     }
     return runs->keeps_locks;
+}
+
+void txn_runs_note_id_read(struct txn_runs *runs)
+{
+    if (runs != NULL) {
+        runs->is_id_read = true;
+    }
+}
+
+bool txn_runs_is_id_read(const struct txn_runs *runs)
+{
+    return runs != NULL && runs->is_id_read;
 }
 
 void txn_runs_note_undone(struct txn_runs *runs)

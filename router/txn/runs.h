@@ -21,6 +21,10 @@ bool txn_runs_keep_locks(const struct txn_runs *runs);
 void txn_runs_keep(struct txn_runs *runs);
 /* M7: replays repeat something that has been undone, so they need rows that no keeper has. */
 void txn_runs_note_undone(struct txn_runs *runs);
+/* A statement has read the ID of the present run. The next run has another, so a replay has to repeat
+ * even undone statements, to find out whether the client has seen the ID. */
+void txn_runs_note_id_read(struct txn_runs *runs);
+bool txn_runs_is_id_read(const struct txn_runs *runs);
 /* command.c: whether txn_rollback_to() would release locks or undo writes. */
 bool txn_has_locked_since(const struct txn *t, uint64_t savepoint);
 /* M6: t, which may be NULL, has repeated all earlier statements. lost_lock(): another transaction may

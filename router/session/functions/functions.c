@@ -30,6 +30,7 @@
 #include "schema/schema_txn.h"
 #include "schema/sequence_locks.h"
 #include "sequence_blocks.h"
+#include "txn/runs.h"
 
 #include "base/check.h"
 #include "base/mem.h"
@@ -583,6 +584,8 @@ static struct status *transaction_id(const struct session_call *c)
 {
     uint64_t incarnation, counter;
     TRY(session_need_txn(c->s, false, true));
+    TRY(declared_last_replay(c->s)); /* A replay fails once the client has the ID, so moves wait. */
+    txn_runs_note_id_read(c->s->replay.runs);
     txn_id(c->s->txn, &incarnation, &counter);
     *c->out = text_datum(c->a, arena_printf(c->a, "%llu.%llu", (unsigned long long)incarnation,
                                             (unsigned long long)counter));

@@ -412,7 +412,8 @@ static bool is_over(const struct status *st)
 /* Whether leave_out() can stand in for the step once it has been undone. */
 static bool can_leave_out(const struct session *s, const struct replay_step *x)
 {
-    return txn_runs_keep_locks(s->replay.runs) && x->cursor == NULL && s->descriptors.n == 0 &&
+    return txn_runs_keep_locks(s->replay.runs) && !txn_runs_is_id_read(s->replay.runs) &&
+           x->cursor == NULL && s->descriptors.n == 0 &&
            (x->kind == REPLAY_PLAN || x->kind == REPLAY_CALL || x->kind == REPLAY_COPY);
 }
 
@@ -797,7 +798,9 @@ struct status *replay_run(struct fiber *f, struct session *s, struct status *cau
     if (status_is_lost_lock(st)) {
         conflict_forget(s); /* Its detail would replace this one. */
     }
-    if (is_over(st) || status_is_lost_lock(st)) {
+    /* NOWAIT or lock_timeout has ended an earlier statement, whose error would mislead here. */
+    bool is_lock_refused = strcmp(st->sqlstate, "55P03") == 0;
+    if ((is_over(st) && !is_lock_refused) || status_is_lost_lock(st)) {
         status_free(cause);
         return st;
     }

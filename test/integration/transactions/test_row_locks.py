@@ -308,6 +308,29 @@ def lock_table_after_move(c):
     check(query(t.other, "SELECT sum(v) FROM later"), [(3,)], "the writes")
 
 
+def id_after_move(c):
+    """A client that asks for the ID before each COMMIT does not pay for that after a move."""
+    t = Table(c, "named")
+    holders = [t.begin(f"UPDATE named SET v = 1 WHERE id = {11 + i}", level=level) for i, level in enumerate(LEVELS)]
+    t.split()
+    for holder in holders:
+        txn = query(holder, "SELECT sherd_transaction_id()")[0]
+        check(outcome(holder, "COMMIT"), None, "COMMIT")
+        check(query(t.other, "SELECT sherd_transaction_status(%s)", txn), [("committed",)], "the status")
+
+
+def refused_in_replay(c):
+    """A lock that a replay is refused gives 40001, since the client's present statement has not asked for it."""
+    t = Table(c, "refusing")
+    for sql in (t.lock(1, "UPDATE NOWAIT"), f"SET LOCAL lock_timeout = 1; {t.lock(1)}"):
+        holder = t.begin("SAVEPOINT s", sql, "ROLLBACK TO s", level=LEVELS[1])
+        query(t.other, "UPDATE refusing SET v = v + 1 WHERE id = 2")
+        rival = t.begin(t.lock(1))
+        check(outcome(holder, "UPDATE refusing SET v = 0 WHERE id = 2"), "40001", f"after {sql}")
+        for conn in (holder, rival):
+            query(conn, "ROLLBACK")
+
+
 def replay_after_conflict(c):
     """The waiter does not get the row between two runs, whether a statement or the commit has failed."""
     t = Table(c, "rerun")
@@ -389,7 +412,11 @@ def crash(c):
              (write(8), write(8), True, "COMMIT", LOST),
              (write(9), t.lock(9, "SHARE"), True, "COMMIT", LOST)]
     holders = [t.begin("SET LOCAL statement_timeout = '20s'", case[0], level=LEVELS[i % 3]) for i, case in enumerate(cases)]
+    named = t.begin(write(20), "SAVEPOINT s")
+    query(named, "SELECT sherd_transaction_id()")
+    query(named, "ROLLBACK TO s")
     c.kill(t.leader)
+    check(outcome(named, "COMMIT"), "40001", "a commit under another ID than the client has")
     rivals = [t.begin(sql, *["COMMIT"] * commits) for _, sql, commits, _, _ in cases if sql is not None]
     for holder, (held, _, _, last, wanted) in zip(holders, cases):
         check(outcome(holder, last), wanted, f"{last} after {held}")
@@ -399,7 +426,8 @@ def crash(c):
 
 CASES = (leader_moves, split_and_merge, released, deleted_row, order_of_waiters, deadlock, same_results,
          changed_since, undone_statements, passed_over, stored_code, error_after_move, lock_table_after_move,
-         replay_after_conflict, large_elsewhere, late_contact, resharding, graceful_stop, crash)
+         id_after_move, refused_in_replay, replay_after_conflict, large_elsewhere, late_contact, resharding,
+         graceful_stop, crash)
 
 
 def main():
