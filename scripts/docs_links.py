@@ -70,10 +70,10 @@ def check(root: Path) -> Iterator[str]:
     files = tree_files(root)
     for path in (path for path in files if path.suffix in TEXT and not str(path).startswith(NAMES_OTHER_PAGES)):
         text = (root / path).read_bytes()
-        for name in PAGE_PATH.finditer(text):
-            if not exists(root, name[0].decode()):
-                number = text.count(b"\n", 0, name.start()) + 1
-                yield f"{path}:{number}: there is no page {name[0].decode()}"
+        for page_path in PAGE_PATH.finditer(text):
+            if not exists(root, page_path[0].decode()):
+                number = text.count(b"\n", 0, page_path.start()) + 1
+                yield f"{path}:{number}: there is no page {page_path[0].decode()}"
     # A public header is also known by the name with which it is included.
     endings = {"/".join(path.parts[start:]) for path in files for start in range(len(path.parts))}
     for page in (path for path in files if path.suffix == ".md"):
