@@ -20,6 +20,7 @@
 #include "session_internal.h"
 
 #include "catalog/routine_uses.h"
+#include "exec/read/demand.h"
 #include "exec/exec.h"
 #include "exec/write/row_trail.h"
 #include "plan/effects.h"
@@ -548,6 +549,9 @@ struct status *portal_run(struct fiber *f, struct portal *p, int64_t max_rows, s
         p->run.plan_anew = p->replan != NULL ? portal_plan_anew : NULL;
         p->run.rungs |=
             1U << AGAIN_SAME_TXN | 1U << AGAIN_NEW_TXN | (p->replan != NULL ? 1U << AGAIN_PLAN : 0);
+    }
+    if (p->is_in_pieces && demand_misses_locks(p->plan)) {
+        p->locked_ahead_at = ++s->portal_serial;
     }
     p->left = max_rows >= 0 ? max_rows : INT64_MAX;
     replay_cursor_moves(s, p);

@@ -5,7 +5,6 @@
 #include "session_internal.h"
 
 #include "catalog/routine_uses.h"
-#include "exec/read/demand.h"
 #include "schema/schema_txn.h"
 
 #include "base/mem.h"
@@ -20,20 +19,28 @@ static struct digest effects_so_far(const struct session *s)
 struct status *point_settle_cursors(struct fiber *f, struct session *s)
 {
     for (struct portal *p = s->portals; p != NULL; p = p->hh.next) {
-        if (p->op == NULL || p->is_running || !p->is_in_pieces || plan_writes(p->plan) ||
-            !demand_misses_locks(p->plan)) {
+        if (p->op == NULL || p->is_running || p->locked_ahead_at == 0) {
             continue;
         }
+        /* Rows must not be computed before their fetch if that writes. */
         const struct routine_uses *calls = plan_routine_calls(p->plan);
-        if (calls == NULL || !calls->may_write) {
-            TRY(portal_spool(f, p));
-        } else if (s->inner.depth == 0) { /* Its rows must not be computed before their fetch. */
-            struct status *st = status_sql(
-                INVALID, "01000", "cursor \"%s\" may return unlocked rows after a rollback", p->name);
-            session_notice(s, status_hint(st, "Write FOR UPDATE in its outermost query."), "WARNING");
-        }
+        TRY(calls == NULL || !calls->may_write ? portal_spool(f, p) : NULL);
     }
     return NULL;
+}
+
+/* For those that point_settle_cursors() had to leave, or that had not begun. */
+static void warn_of_unlocked_rows(struct session *s, const struct session_savepoint *point)
+{
+    for (const struct portal *p = s->portals; p != NULL; p = p->hh.next) {
+        if (p->op != NULL && p->locked_ahead_at > point->portals) {
+            struct status *st = status_sql(
+                INVALID, "01000", "cursor \"%s\" may return rows that are not locked", p->name);
+            st = status_detail(st, "The rollback has released the rows that it had locked ahead.");
+            st = status_hint(st, "Write FOR UPDATE only in the outermost query of the cursor.");
+            session_notice(s, st, "WARNING");
+        }
+    }
 }
 
 struct status *point_take(struct session *s, struct session_savepoint *out)
@@ -58,6 +65,7 @@ void point_restore(struct fiber *f, struct session *s, const struct session_save
     if (!digest_eq(&effects, &point->effects)) { /* A replay has to undo the same ones. */
         replay_effect(s, "undo", slice_make(&point->effects, sizeof(point->effects)));
     }
+    warn_of_unlocked_rows(s, point);
     deferred_return(&s->deferred, point->deferred);
     descriptors_return(&s->descriptors, point->command);
     if (s->schema != NULL) {

@@ -303,6 +303,7 @@ struct portal {
     struct row_watch *watch; /* exec/write/row_trail.h; NULL unless its rows carry keys */
     int64_t position;        /* of a SCROLL cursor that reads on demand: its row, from 1 */
     uint64_t serial;       /* in order of making: ROLLBACK TO closes younger ones */
+    uint64_t locked_ahead_at; /* the same counter at its latest fetch, if it locks ahead; else 0 */
     bool is_active;        /* it runs a statement that may close it */
     bool is_running;       /* its operators are computing rows, and may have called a routine */
     bool gives_arguments;  /* of a CALL: the procedure is not run, see call_arguments() */

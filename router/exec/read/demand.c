@@ -1,6 +1,8 @@
 /* See demand.h. */
 #include "demand.h"
 
+#include "analyze/partition_tree.h"
+#include "plan/append.h"
 #include "sql/operator_impl.h"
 
 struct demand {
@@ -27,20 +29,46 @@ struct status *demand_open(struct run *r, struct arena *a, const struct pnode *n
     return st;
 }
 
+static bool locks_besides(const struct pnode *n, const struct pnode *but);
+
+static bool locks_itself(const struct pnode *n)
+{
+    for (int i = 0; n->kind == P_APPEND && i < n->append->tree->nleaves; i++) {
+        if (n->append->inputs[i].node != NULL && locks_besides(n->append->inputs[i].node, NULL)) {
+            return true;
+        }
+    }
+    return n->kind == P_LOCK || (n->kind == P_SCAN && n->scan->fragment.lock != LOCK_NONE);
+}
+
+static bool locks_besides(const struct pnode *n, const struct pnode *but)
+{
+    for (; n != NULL; n = n->left) {
+        if ((n != but && locks_itself(n)) || locks_besides(n->right, but)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 bool demand_misses_locks(const struct plan *plan)
 {
-    if (!plan->q->has_locks) {
+    const struct query *q = plan->q;
+    if (!q->has_locks || plan_writes(plan)) {
         return false;
     }
-    const struct pnode *n = plan->root;
-    while (n->kind == P_PROJECT || n->kind == P_FILTER || n->kind == P_LIMIT) {
-        n = n->left;
+    const struct pnode *reached = plan->root;
+    while (reached->kind == P_PROJECT || reached->kind == P_FILTER || reached->kind == P_LIMIT) {
+        reached = reached->left;
     }
-    n = n->kind == P_LOOKUP ? n->right : n;
-    if (n->kind == P_APPEND) { /* If its scans do not lock, a sub-select does. */
-        return plan->q->nsubplans > 0;
+    bool misses = locks_besides(plan->root, reached->kind == P_LOOKUP ? reached->right : reached);
+    for (int i = 0; i < q->nctes; i++) {
+        misses |= locks_besides(q->ctes[i]->plan, NULL);
     }
-    return n->kind == P_SCAN ? n->scan->fragment.lock == LOCK_NONE : n->kind != P_LOCK;
+    for (int i = 0; i < q->nsubplans; i++) {
+        misses |= locks_besides(q->subplans[i]->plan, NULL);
+    }
+    return misses;
 }
 
 /* ---- below a limit ---- */

@@ -175,7 +175,8 @@ def cursor_across_rollback(c):
     undone_fetches = ("SAVEPOINT a; FETCH k; ROLLBACK TO a",
                       "DO $$DECLARE k refcursor := 'k'; x int; BEGIN FETCH k INTO x; RAISE 'no'; EXCEPTION WHEN OTHERS THEN END$$")
     for sql in (locking, f"WITH w AS ({locking}) TABLE w", f"SELECT id FROM ({locking}) s UNION ALL SELECT 0",
-                f"SELECT (SELECT id FROM {t} WHERE id = g FOR UPDATE) FROM generate_series(1, 4) g"):
+                f"SELECT (SELECT id FROM {t} WHERE id = g FOR UPDATE) FROM generate_series(1, 4) g",
+                f"WITH w AS MATERIALIZED ({locking}) SELECT id FROM w JOIN payload p ON job = id ORDER BY id FOR UPDATE OF p"):
         for undone in undone_fetches:
             query(conn, f"BEGIN ISOLATION LEVEL READ COMMITTED; DECLARE k CURSOR FOR {sql}")
             query(conn, undone)
@@ -183,6 +184,12 @@ def cursor_across_rollback(c):
             free = query(other, f"SELECT id FROM {t} FOR UPDATE SKIP LOCKED")
             query(conn, "ROLLBACK")
             assert row == (2,) and row not in free and (sql != locking or len(free) == 3), (sql, undone, row, free)
+    assert not conn.notices, conn.notices
+    query(conn, f"""BEGIN; CREATE FUNCTION touch() RETURNS void LANGUAGE sql AS 'DELETE FROM payload WHERE false';
+                    DECLARE k CURSOR FOR SELECT id, touch() FROM ({locking}) s, generate_series(1, 2); SAVEPOINT a; ROLLBACK TO a""")
+    assert not conn.notices, conn.notices
+    query(conn, "FETCH k; ROLLBACK TO a; ROLLBACK")
+    assert len(conn.notices) == 1 and "not locked" in conn.notices[0], conn.notices
 
 
 def unnoticed_split(c):
