@@ -618,7 +618,8 @@ static void claim(struct meta_server *s, const Sherd__V1__MetaAdvisoryRequest *q
         struct lock *l = lock_get(a, &name, false);
         struct entry *own = l != NULL ? entry_find(l, c, q->locks[i]->session) : NULL;
         uint8_t modes = modes_of(q->locks[i]);
-        if (l != NULL && is_held_against(l, own, (modes & EXCLUSIVE) != 0 ? EXCLUSIVE : SHARED)) {
+        if (l != NULL && modes != 0 &&
+            is_held_against(l, own, (modes & EXCLUSIVE) != 0 ? EXCLUSIVE : SHARED)) {
             /* Only after its lease, by which its router has ended these sessions. */
             r->answer = SHERD__V1__ADVISORY_ANSWER__ADVISORY_LOST;
             client_clear(s, c);
@@ -631,18 +632,21 @@ static void claim(struct meta_server *s, const Sherd__V1__MetaAdvisoryRequest *q
     list_splice_back(&old, &c->entries);
     for (size_t i = 0; i < q->n_locks; i++) {
         struct name name = name_of(q->locks[i]);
-        struct lock *l = lock_get(a, &name, true);
-        struct entry *e = entry_find(l, c, q->locks[i]->session);
-        if (e == NULL) {
-            e = entry_make(a, l, c, q->locks[i]->session);
-        } else {
+        bool is_waiter = modes_of(q->locks[i]) == 0; /* It keeps its place, or what it has got. */
+        struct lock *l = lock_get(a, &name, !is_waiter);
+        struct entry *e = l != NULL ? entry_find(l, c, q->locks[i]->session) : NULL;
+        if (e != NULL) {
             list_unlink(&e->of_client);
             list_push_back(&c->entries, &e->of_client);
         }
+        if (is_waiter) {
+            continue;
+        }
+        e = e != NULL ? e : entry_make(a, l, c, q->locks[i]->session);
         set_held(e, modes_of(q->locks[i]));
         lock_advance(s, l); /* it may have had more */
     }
-    while (!list_is_empty(&old)) { /* who waits asks again, and loses its place */
+    while (!list_is_empty(&old)) {
         entry_drop(s, LIST_ITEM(old.next, struct entry, of_client), EXCLUSIVE | SHARED);
     }
     metric_set(a->m_locks, (int64_t)a->entries);
@@ -686,9 +690,10 @@ static struct status *check(const Sherd__V1__MetaAdvisoryRequest *q)
     }
     bool is_one = q->action == SHERD__V1__ADVISORY_ACTION__ADVISORY_LOCK ||
                   q->action == SHERD__V1__ADVISORY_ACTION__ADVISORY_TRY;
+    bool is_claim = q->action == SHERD__V1__ADVISORY_ACTION__ADVISORY_CLAIM;
     for (size_t i = 0; i < q->n_locks; i++) {
         uint8_t modes = modes_of(q->locks[i]);
-        if (modes == 0 || (is_one && modes == (EXCLUSIVE | SHARED))) {
+        if ((modes == 0 && !is_claim) || (is_one && modes == (EXCLUSIVE | SHARED))) {
             return status_new(INVALID, "an advisory lock without a mode");
         }
     }
@@ -746,6 +751,15 @@ static struct status *prepare_claim(struct fiber *f, struct meta_server *s,
     return st == NULL && (c == NULL || !meta_is_ready(s)) ? meta_not_leader(s) : st;
 }
 
+static bool names_held_lock(const Sherd__V1__MetaAdvisoryRequest *q)
+{
+    size_t i = 0;
+    while (i < q->n_locks && modes_of(q->locks[i]) == 0) {
+        i++;
+    }
+    return i < q->n_locks;
+}
+
 struct status *meta_handle_advisory(struct fiber *f, struct rpc_context *ctx, const void *request,
                                     void **out_reply, struct meta_server *s)
 {
@@ -756,7 +770,7 @@ struct status *meta_handle_advisory(struct fiber *f, struct rpc_context *ctx, co
     TRY(check(q));
     TRY(meta_serving(f, s));
     if (q->action == SHERD__V1__ADVISORY_ACTION__ADVISORY_CLAIM) {
-        if (q->n_locks > 0 && client_get(s->advisory, q->incarnation) == NULL) {
+        if (names_held_lock(q) && client_get(s->advisory, q->incarnation) == NULL) {
             /* It was given up while its clock stood still. Others may have had its locks since. */
             r->answer = SHERD__V1__ADVISORY_ANSWER__ADVISORY_LOST;
             return meta_confirm(f, s);

@@ -69,9 +69,34 @@ static bool is_counted(const struct advisory_hold *h, int mode)
     return h->session[mode] > 0 || h->txn[mode] > 0;
 }
 
+struct advisory_wait {
+    struct schema_wait wait; /* Its asked_at is not 0. */
+    const Sherd__V1__AdvisoryLock *lock;
+};
+
+/* A lock without a mode keeps a waiter's place. A leader before cluster version 10 refuses it. */
+static void list_waits(const struct router *r, struct arena *a, Sherd__V1__MetaAdvisoryRequest *q)
+{
+    LIST_FOREACH(it, &r->schema_waits)
+    {
+        struct schema_wait *w = LIST_ITEM(it, struct schema_wait, link);
+        if (w->asked_at != 0 && version_has(meta_version(r->meta), FEATURE_KEPT_ROW_LOCKS)) {
+            Sherd__V1__AdvisoryLock *l = q->locks[q->n_locks++] = ARENA_NEW(a, Sherd__V1__AdvisoryLock);
+            *l = *CONTAINER_OF(w, struct advisory_wait, wait)->lock;
+            l->exclusive = l->shared = false;
+        }
+    }
+}
+
 static void list_locks(const struct router *r, struct arena *a, Sherd__V1__MetaAdvisoryRequest *q)
 {
-    q->locks = ARENA_ARRAY(a, Sherd__V1__AdvisoryLock *, r->advisory->holds + 1);
+    size_t most = r->advisory->holds + 1;
+    LIST_FOREACH(it, &r->schema_waits)
+    {
+        most++;
+    }
+    q->locks = ARENA_ARRAY(a, Sherd__V1__AdvisoryLock *, most);
+    list_waits(r, a, q);
     LIST_FOREACH(it, &r->sessions)
     {
         const struct session *s = LIST_ITEM(it, struct session, link);
@@ -175,8 +200,13 @@ static struct status *request(struct fiber *f, struct router *r,
 static void release(struct fiber *f, struct router *r, Sherd__V1__AdvisoryLock **locks, size_t n,
                     struct arena *a)
 {
-    if (n == 0 || r->advisory->term == 0) {
-        return; /* no leader has them */
+    if (n == 0) {
+        return;
+    }
+    if (r->advisory->term == 0) { /* A claim that is on its way may list them. */
+        doubt(r);
+        cond_broadcast(&r->advisory->woken);
+        return;
     }
     Sherd__V1__MetaAdvisoryReply *reply;
     bool was_cancelled = fiber_is_cancelled(f);
@@ -352,8 +382,7 @@ static struct status *ask(struct fiber *f, struct session *s, struct schema_wait
     bool was_victim = w->is_victim;
     uint64_t asked_at = ++s->router->schema_wait_counter;
     w->is_victim = w->has_news = false;
-    /* A cancel or a timeout waits a while for the answer. Without it the router would have to claim,
-     * and all of its waiters would lose their places. */
+    /* A cancel or a timeout waits a while for the answer. Without it the router would have to claim. */
     bool is_masked = s->router->advisory->term != 0;
     uint64_t outer = 0;
     if (is_masked) {
@@ -389,22 +418,23 @@ static struct status *ask(struct fiber *f, struct session *s, struct schema_wait
 
 static struct status *wait_for(struct fiber *f, struct session *s, Sherd__V1__AdvisoryLock *lock)
 {
-    struct schema_wait w;
+    struct advisory_wait own = {.lock = lock};
+    struct schema_wait *w = &own.wait;
     uint64_t timeout = settings_values(s)->lock_timeout_ms, pause_ms;
-    schema_wait_begin(&w, s->router, s->txn, timeout != 0 ? timeout : FOREVER_MS);
-    w.session = s->id; /* from here on it hears news */
-    w.asked_at = w.number;
+    schema_wait_begin(w, s->router, s->txn, timeout != 0 ? timeout : FOREVER_MS);
+    w->session = s->id; /* from here on it hears news */
+    w->asked_at = w->number;
     bool is_got = false;
-    struct status *st = ask(f, s, &w, lock, &is_got, &pause_ms);
+    struct status *st = ask(f, s, w, lock, &is_got, &pause_ms);
     while (st == NULL && !is_got) {
-        st = schema_wait_pause(f, &w, pause_ms);
-        if (st == NULL || w.is_victim) {
+        st = schema_wait_pause(f, w, pause_ms);
+        if (st == NULL || w->is_victim) {
             status_free(st);
-            st = ask(f, s, &w, lock, &is_got, &pause_ms);
+            st = ask(f, s, w, lock, &is_got, &pause_ms);
         }
     }
-    schema_wait_end(&w);
-    mem_free(w.holders);
+    schema_wait_end(w);
+    mem_free(w->holders);
     if (st != NULL && strcmp(st->sqlstate, "55P03") == 0) {
         status_free(st);
         st = status_sql(UNAVAILABLE, "55P03", "canceling statement due to lock timeout");
@@ -524,6 +554,15 @@ static void note_effect(struct session *s, const struct advisory_name *name, int
     replay_effect(s, mode == EXCLUSIVE ? "lock" : "share", slice_make(name, sizeof(*name)));
 }
 
+/* A second run is refused what the first was. It draws that like the value of a sequence, whose id
+ * no real one has. */
+static uint64_t refusal_of(const struct advisory_name *name, int mode)
+{
+    struct digest hash = {.low = (uint64_t)mode};
+    digest_bytes(&hash, slice_make(name, sizeof(*name)));
+    return hash.high | UINT64_C(3) << 62U;
+}
+
 /* A lock of the session in a replay: it stands already, and is only compared. */
 static struct status *take_again(struct session *s, const struct advisory_name *name, int mode,
                                  bool waits, bool *out_got)
@@ -543,9 +582,15 @@ static struct status *take(struct fiber *f, struct session *s, const struct advi
     if (s->replay.is_running && !is_txn) {
         return take_again(s, name, mode, waits, out_got);
     }
-    bool is_granted = has(find(s, name), mode);
-    if (!is_granted) {
+    int64_t unused;
+    bool is_txn_try = is_txn && !waits;
+    bool was_refused = is_txn_try && replay_draw(s, refusal_of(name, mode), &unused);
+    bool is_granted = !was_refused && has(find(s, name), mode);
+    if (!is_granted && !was_refused) {
         TRY(obtain(f, s, name, mode, waits && !s->replay.is_running, &is_granted));
+        if (!is_granted && is_txn_try) {
+            replay_drawn(s, refusal_of(name, mode), 0);
+        }
     }
     *out_got = is_granted || waits;
     if (!*out_got) {

@@ -1,4 +1,5 @@
 """Advisory locks over several routers: one holder at a time, whoever is killed or stands still; and deadlocks through them."""
+import contextlib
 import os
 import signal
 import sys
@@ -68,6 +69,12 @@ def in_order_of_coming(cluster):
         while one(first, "SELECT count(DISTINCT waiter) FROM sherd_lock_waits") <= i:
             assert not errors, errors
             time.sleep(0.01)
+    # A request whose answer a cancel cuts off makes its router list its locks anew. Its waiters keep their places.
+    for conn in [cluster.connect(node) for node in (1, 1, 2, 2)]:
+        for point in range(1, 12):
+            query(conn, f"SET sherd.force_interrupt_at = {point}; SET sherd.force_interrupt = cancel")
+            with contextlib.suppress(psycopg2.errors.QueryCanceled):
+                query(conn, "SELECT pg_try_advisory_lock(2)")
     query(first, "SELECT pg_advisory_unlock(2)")
     for t in threads:
         t.join(30)

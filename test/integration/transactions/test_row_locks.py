@@ -319,6 +319,18 @@ def id_after_move(c):
         check(query(t.other, "SELECT sherd_transaction_status(%s)", txn), [("committed",)], "the status")
 
 
+def try_lock_after_move(c):
+    """A replay is refused the advisory lock that the first run was refused, although it is free by now."""
+    t = Table(c, "trying")
+    query(t.other, "SELECT pg_advisory_lock(77)")
+    holder = t.begin("UPDATE trying SET v = 1 WHERE id = 11", "SELECT pg_try_advisory_xact_lock(77)")
+    query(t.other, "SELECT pg_advisory_unlock(77)")
+    t.split()
+    check(outcome(holder, "UPDATE trying SET v = 2 WHERE id = 11"), None, "the update")
+    check(query(t.other, "SELECT pg_try_advisory_xact_lock(77)"), [(True,)], "the lock is free")
+    check(outcome(holder, "COMMIT"), None, "COMMIT")
+
+
 def refused_in_replay(c):
     """A lock that a replay is refused gives 40001, since the client's present statement has not asked for it."""
     t = Table(c, "refusing")
@@ -426,8 +438,8 @@ def crash(c):
 
 CASES = (leader_moves, split_and_merge, released, deleted_row, order_of_waiters, deadlock, same_results,
          changed_since, undone_statements, passed_over, stored_code, error_after_move, lock_table_after_move,
-         id_after_move, refused_in_replay, replay_after_conflict, large_elsewhere, late_contact, resharding,
-         graceful_stop, crash)
+         id_after_move, try_lock_after_move, refused_in_replay, replay_after_conflict, large_elsewhere, late_contact,
+         resharding, graceful_stop, crash)
 
 
 def main():
