@@ -5,6 +5,7 @@
 #include "session_internal.h"
 
 #include "catalog/routine_uses.h"
+#include "plan/effects.h"
 #include "schema/schema_txn.h"
 
 #include "base/mem.h"
@@ -22,9 +23,11 @@ struct status *point_settle_cursors(struct fiber *f, struct session *s)
         if (p->op == NULL || p->is_running || p->locked_ahead_at == 0) {
             continue;
         }
-        /* Rows must not be computed before their fetch if that writes. */
+        /* A row must not be computed before its fetch if that leaves a trace. */
         const struct routine_uses *calls = plan_routine_calls(p->plan);
-        TRY(calls == NULL || !calls->may_write ? portal_spool(f, p) : NULL);
+        if (!effects_last(p->plan->effects) && (calls == NULL || !calls->may_write)) {
+            TRY(portal_spool(f, p));
+        }
     }
     return NULL;
 }

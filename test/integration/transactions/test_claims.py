@@ -190,6 +190,9 @@ def cursor_across_rollback(c):
     assert not conn.notices, conn.notices
     query(conn, "FETCH k; ROLLBACK TO a; ROLLBACK")
     assert len(conn.notices) == 1 and "not locked" in conn.notices[0], conn.notices
+    query(conn, f"BEGIN; CREATE SEQUENCE drawn; DECLARE k CURSOR FOR SELECT nextval('drawn') FROM ({locking}) s, generate_series(1, 2)")
+    assert query(conn, "FETCH k; SAVEPOINT a; SELECT currval('drawn')") == [(1,)]
+    query(conn, "ROLLBACK")
 
 
 def unnoticed_split(c):
