@@ -209,12 +209,12 @@ def parts_of_addresses_warn(c):
                        AS 'DECLARE p point := t; BEGIN RETURN p[0]; END';
                    CREATE FUNCTION key_of(t tid) RETURNS int8 LANGUAGE plpgsql AS 'DECLARE k int8 := t; BEGIN RETURN k; END'""")
     # Stored tids can still be taken apart in the expressions of a table.
-    for sql in ("CREATE TABLE kept (t tid, b float8 GENERATED ALWAYS AS (inlined(t)) STORED CHECK (b = (t::text::point)[0]))",
-                "CREATE UNIQUE INDEX ON kept (((t::text::point)[1]), inlined(t), assigned(t)) WHERE t::text LIKE '(1%'",
-                "INSERT INTO kept VALUES ('(1,2)'), ('(1,2)') ON CONFLICT (((t::text::point)[1]), inlined(t), assigned(t)) "
+    for sql in ("CREATE TABLE stored_parts (t tid, b float8 GENERATED ALWAYS AS (inlined(t)) STORED CHECK (b = (t::text::point)[0]))",
+                "CREATE UNIQUE INDEX ON stored_parts (((t::text::point)[1]), inlined(t), assigned(t)) WHERE t::text LIKE '(1%'",
+                "INSERT INTO stored_parts VALUES ('(1,2)'), ('(1,2)') ON CONFLICT (((t::text::point)[1]), inlined(t), assigned(t)) "
                 "WHERE t::text LIKE '(1%' DO NOTHING"):
         same((sql, warnings_of(conn, sql)), (sql, []))
-    same(query(conn, "TABLE kept"), [("(1,2)", 1)])
+    same(query(conn, "TABLE stored_parts"), [("(1,2)", 1)])
     loud = ["(ctid::text::point)[0] = 76", "(ctid::text::point)[1] > 0 AND ctid < '(77,0)'", "split_part(ctid::text, ',', 1) = '(76'",
             "substring(ctid::text FROM '[0-9]+')::int = 76", "ctid::text LIKE '(76,%'", "ctid::text LIKE ANY ('{(76%}')",
             "ctid || '' !~ '^.0,'", "(translate(ctid::text, '()', '{}')::int8[])[1] = 76",
