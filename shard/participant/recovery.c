@@ -17,9 +17,11 @@
  * Several recoverers and the coordinator may run at once: the answers are stable, so all decide the
  * same. The decision is acted on through Finalize only and reported to nobody.
  */
+#include "api/pb.h"
 #include "base/buggify.h"
 #include "base/check.h"
 #include "base/log.h"
+#include "base/scoped.h"
 #include "kept.h"
 #include "metadata/jobs.h"
 #include "server_impl.h"
@@ -386,6 +388,27 @@ void recovery_forget_silence(struct shard_server *s)
     }
 }
 
+static bool is_removed(struct shard_server *s, uint64_t node_id)
+{
+    SCOPED_ARENA(a);
+    SCOPED_BUF(key);
+    struct slice value;
+    Sherd__V1__NodeDesc *node;
+    meta_key(&key, "node/", node_id, 8);
+    return meta_get(s->o.meta, buf_slice(&key), &value, NULL) &&
+           !status_consume(pb_unpack(&sherd__v1__node_desc__descriptor, a, value, (void **)&node)) &&
+           node->state == SHERD__V1__NODE_STATE__NODE_GONE;
+}
+
+/* The locks of a removed node's transaction would only hold up the cleanup of the shard. */
+static bool is_given_up(struct shard_server *s, const struct work *w, uint64_t silent_ns,
+                        bool is_awaited)
+{
+    return silent_ns > ms_to_ns(SHARD_SILENT_MS) ||
+           (silent_ns > ms_to_ns(SHARD_SILENT_WAITED_MS) &&
+            (is_awaited || is_removed(s, w->coordinator_node)));
+}
+
 static void ask_after(struct fiber *f, struct shard_server *s, void *arg)
 {
     struct recovering *x = arg;
@@ -405,8 +428,7 @@ static void ask_after(struct fiber *f, struct shard_server *s, void *arg)
         cond_broadcast(&w->owner.changed);
         if (reached && d != DECIDE_WAIT) {
             kept_release(x->part, w);
-        } else if (silent > ms_to_ns(SHARD_SILENT_MS) ||
-                   (silent > ms_to_ns(SHARD_SILENT_WAITED_MS) && kept_is_awaited(w))) {
+        } else if (is_given_up(s, w, silent, kept_is_awaited(w))) {
             kept_abandon(f, x->part, w);
         }
     } else if (!x->part->is_dead && w->state == WORK_OPEN && !w->busy.is_held) {
@@ -415,7 +437,7 @@ static void ask_after(struct fiber *f, struct shard_server *s, void *arg)
             w->is_waited_on = false;
         } else if (reached) {
             part_drop(x->part, w); /* it does not know the transaction any more */
-        } else if (silent > ms_to_ns(w->is_waited_on ? SHARD_SILENT_WAITED_MS : SHARD_SILENT_MS)) {
+        } else if (is_given_up(s, w, silent, w->is_waited_on)) {
             part_drop(x->part, w);
         }
     }
