@@ -4,8 +4,6 @@
 #include "force_interrupt.h"
 #include "session_internal.h"
 
-#include "catalog/routine_uses.h"
-#include "plan/effects.h"
 #include "schema/schema_txn.h"
 
 #include "base/mem.h"
@@ -17,22 +15,7 @@ static struct digest effects_so_far(const struct session *s)
     return s->replay.drawing != NULL ? s->replay.drawing->effects : (struct digest){0};
 }
 
-struct status *point_settle_cursors(struct fiber *f, struct session *s)
-{
-    for (struct portal *p = s->portals; p != NULL; p = p->hh.next) {
-        if (p->op == NULL || p->is_running || p->locked_ahead_at == 0) {
-            continue;
-        }
-        /* A row must not be computed before its fetch if that leaves a trace. */
-        const struct routine_uses *calls = plan_routine_calls(p->plan);
-        if (!effects_last(p->plan->effects) && (calls == NULL || !calls->may_write)) {
-            TRY(portal_spool(f, p));
-        }
-    }
-    return NULL;
-}
-
-/* For those that point_settle_cursors() had to leave, or that had not begun. */
+/* A cursor may have read and locked rows that it has yet to return. */
 static void warn_of_unlocked_rows(struct session *s, const struct session_savepoint *point)
 {
     for (const struct portal *p = s->portals; p != NULL; p = p->hh.next) {
@@ -93,7 +76,6 @@ void point_release(struct session *s, const struct session_savepoint *point)
 struct status *savepoint_take(struct session *s, const char *name)
 {
     struct session_savepoint point;
-    TRY(point_settle_cursors(s->running, s));
     TRY(point_take(s, &point));
     s->savepoints =
         mem_realloc(s->savepoints, sizeof(*s->savepoints) * (size_t)(s->savepoint_count + 1));

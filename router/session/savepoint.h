@@ -24,9 +24,6 @@ struct session_savepoint {
     struct deferred_mark deferred;
 };
 
-/* Before a point is taken. A rollback to it would release the locks on rows that a cursor has read
- * ahead and has yet to return. So a cursor that locks ahead is read to its end now. */
-struct status *point_settle_cursors(struct fiber *f, struct session *s) STATUS_MUST_CHECK;
 struct status *point_take(struct session *s, struct session_savepoint *out) STATUS_MUST_CHECK;
 /* The session's part of a rollback to the point, once txn_rollback_to() has succeeded. */
 void point_restore(struct fiber *f, struct session *s, const struct session_savepoint *point);

@@ -338,7 +338,6 @@ struct status *inner_block_begin(struct fiber *f, struct session *s, struct inne
 {
     TRY(session_admit(f, s));
     TRY(write_buffer_send(s->deferred.buffer));
-    TRY(point_settle_cursors(f, s));
     TRY(point_take(s, &out->point));
     out->buffer = s->deferred.buffer;
     s->deferred.buffer = NULL;

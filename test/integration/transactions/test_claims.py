@@ -167,32 +167,25 @@ def only_what_is_taken(c):
 
 
 def cursor_across_rollback(c):
-    """Each row that a cursor returns is locked, even if a fetch that was rolled back has read it ahead."""
+    """Each row that a cursor returns is locked, or the rollback that has released it has warned. A savepoint locks nothing."""
     conn, other = c.connect(), c.connect()
     t = next(iter(TABLES))
     fill(conn, t, 4)
-    locking = f"SELECT id FROM {t} ORDER BY id FOR UPDATE"
-    undone_fetches = ("SAVEPOINT a; FETCH k; ROLLBACK TO a",
+    locking, free_rows = f"SELECT id FROM {t} ORDER BY id FOR UPDATE", f"SELECT id FROM {t} FOR UPDATE SKIP LOCKED"
+    undone_fetches = ("FETCH k; ROLLBACK TO a",
                       "DO $$DECLARE k refcursor := 'k'; x int; BEGIN FETCH k INTO x; RAISE 'no'; EXCEPTION WHEN OTHERS THEN END$$")
     for sql in (locking, f"WITH w AS ({locking}) TABLE w", f"SELECT id FROM ({locking}) s UNION ALL SELECT 0",
                 f"SELECT (SELECT id FROM {t} WHERE id = g FOR UPDATE) FROM generate_series(1, 4) g",
                 f"WITH w AS MATERIALIZED ({locking}) SELECT id FROM w JOIN payload p ON job = id ORDER BY id FOR UPDATE OF p"):
         for undone in undone_fetches:
-            query(conn, f"BEGIN ISOLATION LEVEL READ COMMITTED; DECLARE k CURSOR FOR {sql}")
+            conn.notices.clear()
+            query(conn, f"BEGIN ISOLATION LEVEL READ COMMITTED; DECLARE k CURSOR FOR {sql}; SAVEPOINT a; ROLLBACK TO a")
+            assert not conn.notices and len(query(other, free_rows)) == 4, (sql, conn.notices)
             query(conn, undone)
             row, = query(conn, "FETCH k")
-            free = query(other, f"SELECT id FROM {t} FOR UPDATE SKIP LOCKED")
+            is_locked, warnings = row not in query(other, free_rows), ["not locked" in text for text in conn.notices]
             query(conn, "ROLLBACK")
-            assert row == (2,) and row not in free and (sql != locking or len(free) == 3), (sql, undone, row, free)
-    assert not conn.notices, conn.notices
-    query(conn, f"""BEGIN; CREATE FUNCTION touch() RETURNS void LANGUAGE sql AS 'DELETE FROM payload WHERE false';
-                    DECLARE k CURSOR FOR SELECT id, touch() FROM ({locking}) s, generate_series(1, 2); SAVEPOINT a; ROLLBACK TO a""")
-    assert not conn.notices, conn.notices
-    query(conn, "FETCH k; ROLLBACK TO a; ROLLBACK")
-    assert len(conn.notices) == 1 and "not locked" in conn.notices[0], conn.notices
-    query(conn, f"BEGIN; CREATE SEQUENCE drawn; DECLARE k CURSOR FOR SELECT nextval('drawn') FROM ({locking}) s, generate_series(1, 2)")
-    assert query(conn, "FETCH k; SAVEPOINT a; SELECT currval('drawn')") == [(1,)]
-    query(conn, "ROLLBACK")
+            assert row == (2,) and (is_locked and not warnings if sql == locking else is_locked or warnings == [True]), (sql, undone)
 
 
 def unnoticed_split(c):
