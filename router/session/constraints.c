@@ -79,7 +79,7 @@ struct status *constraints_statement(struct fiber *f, struct session *s, const v
 {
     const PgQuery__ConstraintsSetStmt *c = ((const PgQuery__Node *)node)->constraints_set_stmt;
     bool is_inner = s->inner.depth > 0;
-    if (!session_in_block(s) && !is_inner) {
+    if (!session_in_txn(s) && !is_inner) {
         session_warn(s, "25P01", "SET CONSTRAINTS can only be used in transaction blocks");
     }
     struct arena *a = arena_create(0);

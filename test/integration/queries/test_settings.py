@@ -152,6 +152,11 @@ def every_way_warns(server: Server) -> None:
         expect(login.stderr.count("WARNING") == 1 and part in login.stderr, login.stderr)
     says(wire, "SELECT warned(); RESET ALL", "WARNING")
     says(wire, "ALTER DATABASE warned SET sherd.pause_jobs = on; ALTER DATABASE warned RESET ALL", "WARNING")
+    for name, value in ("transaction_read_only", "on"), ("transaction_deferrable", "on"), ("transaction_isolation", "'read committed'"):
+        says(wire, f"BEGIN; SET {name} = {value}; END", "WARNING")
+        for way in "SELECT set_config('{}', '{}', true)", "ALTER FUNCTION warned SET {} = '{}'":
+            says(wire, way.format(name, value.strip("'")), "WARNING", "SET TRANSACTION")
+    says(wire, "SET CONSTRAINTS ALL DEFERRED; SELECT 1", "WARNING")
 
 
 # ---- effects ----
