@@ -25,6 +25,8 @@
 #include "exec/write/row_trail.h"
 #include "plan/effects.h"
 #include "session/forward/forward.h"
+#include "session/forward/guest.h"
+#include "session/forward/local_settings.h"
 #include "session/retry/declared.h"
 #include "session/retry/inner_snapshots.h"
 #include "session/retry/replay_cursors.h"
@@ -346,6 +348,47 @@ static bool has_only_met_duplicates(const struct portal *p)
            txn_isolation(s->txn) == TXN_READ_COMMITTED;
 }
 
+static struct status *tell_rest(struct fiber *f, struct portal *p)
+{
+    TRY(tell_kept(f, p));
+    for (bool is_end = !spool_is_on(&p->spool); !is_end;) {
+        struct batch b;
+        TRY(next_rows(f, p, INT64_MAX, &b, &is_end));
+        TRY(is_end ? NULL : tell(f, p, &b));
+    }
+    return NULL;
+}
+
+/* The commit undoes SET LOCAL, but the rows that follow it still get the statement's formats. */
+__attribute__((noinline)) static struct status *commit_in_local_formats(struct fiber *f,
+                                                                        struct portal *p)
+{
+    struct session *s = p->run.s;
+    struct type_io local = s->io;
+    struct zone zone = s->zone;
+    if (p->kept.n > 0 && local_settings_affect(s, p->kept.b[0]->types, p->kept.b[0]->ncols)) {
+        TRY(guest_decline(s));
+    }
+    TRY(end_transaction(f, p));
+    struct type_io own = s->io;
+    local.zone = local.zone != NULL ? &zone : NULL;
+    local.search = own.search;
+    s->io = local;
+    struct status *st = tell_rest(f, p);
+    s->io = own;
+    return st;
+}
+
+static struct status *commit_and_tell(struct fiber *f, struct portal *p)
+{
+    TRY(check_unsent(f, p));
+    if (p->run.s->undo_count > 0) {
+        return commit_in_local_formats(f, p);
+    }
+    TRY(end_transaction(f, p));
+    return tell_rest(f, p);
+}
+
 /* No more rows: what belongs to the statement beside them. */
 static struct status *finish(struct fiber *f, struct portal *p)
 {
@@ -355,16 +398,7 @@ static struct status *finish(struct fiber *f, struct portal *p)
     if (p->run.is_inner && has_only_met_duplicates(p)) { /* No replay can leave it out, so moves wait. */
         TRY(declared_last_replay(p->run.s));
     }
-    if (p->run.is_alone) {
-        TRY(check_unsent(f, p));
-        TRY(end_transaction(f, p));
-    }
-    TRY(tell_kept(f, p));
-    for (bool is_end = !p->run.is_alone || !spool_is_on(&p->spool); !is_end;) {
-        struct batch b;
-        TRY(next_rows(f, p, INT64_MAX, &b, &is_end));
-        TRY(is_end ? NULL : tell(f, p, &b));
-    }
+    TRY(p->run.is_alone ? commit_and_tell(f, p) : tell_kept(f, p));
     TRY(told_end(&p->run.told));
     p->state = PORTAL_DONE;
     return NULL;

@@ -251,6 +251,11 @@ def formats_and_search(server: Server) -> None:
     wire.rows("CREATE EXTENSION pg_trgm")
     sql = "SELECT 'a'::bytea, 0.1::float8 + 0.2, 'word' <% 'two wards', 'word' <<% 'two wards'"
     gives(wire, sql, r"\x61", "0.30000000000000004", "f", "f")
+    wire.rows("CREATE TABLE returned (b bytea)")
+    gives(wire, "INSERT INTO returned VALUES ('a') RETURNING set_config('bytea_output', 'escape', true), "
+                "set_config('timezone', 'Asia/Tokyo', true), b, '2020-01-01Z'::timestamptz", "escape", "Asia/Tokyo", "a",
+          "2020-01-01 09:00:00+09")
+    gives(wire, "SELECT b, '2020-01-01Z'::timestamptz FROM returned", r"\x61", "2020-01-01 00:00:00+00")
     wire.rows("SET bytea_output = escape; SET extra_float_digits = 0; SET pg_trgm.word_similarity_threshold = 0.1")
     gives(wire, sql, "a", "0.3", "t", "f")
     wire.rows("SET pg_trgm.strict_word_similarity_threshold = 0.1")

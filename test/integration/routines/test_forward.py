@@ -60,6 +60,7 @@ DECLINED = [
     ["SELECT set_config('search_path', 'public', true), tableoid::regclass FROM t"],
     ["SET statement_timeout = '1min'", "SET LOCAL statement_timeout = 0; CALL add(1)"], ["SET LOCAL sherd.auto_retry = off; CALL add(1)"],
     ["SET LOCAL sherd.disable = auto_retry; CALL add(1)"],
+    ["UPDATE t SET v = v WHERE id = 1 RETURNING set_config('extra_float_digits', '-12', true), pi()"],
     ["SET LOCAL log_statement = 'all'; CALL add(1)"], ["SET LOCAL transaction_timeout = '1min'; CALL add(1)"]]
 
 
