@@ -122,15 +122,22 @@ def declined_run_leaves_no_row_lock(cluster):
 
 
 def full_node_declines(cluster):
-    with contextlib.ExitStack() as stack, session(cluster, HOME, "always") as caller:
-        others = [stack.enter_context(session(cluster, 1)) for _ in range(CONNECTIONS - 1)]
-        with waiting_call(cluster) as (holder, waiter, _):
+    """The waiting call must have the node's last place. It is declined itself if a connection that is closing still has that."""
+    def second_call_is_declined():
+        with session(cluster, HOME, "always") as caller, waiting_call(cluster) as (holder, waiter, _):
             before = forwarded(cluster, HOME, "declined")
             caller.rows("SELECT count(*) FROM entry")
-            expect(forwarded(cluster, HOME, "declined") == before + 1, "a full node has taken a transaction")
-            others.append(stack.enter_context(session(cluster, 1)))  # A forwarded one keeps no client out.
+            is_declined = forwarded(cluster, HOME, "declined") == before + 1
+            if is_declined:
+                stack.enter_context(session(cluster, 1))  # A forwarded one keeps no client out.
             holder.rows("COMMIT")
             expect(not errors(waiter.until(b"Z")), "the call has failed")
+            return is_declined
+
+    with contextlib.ExitStack() as stack:
+        for _ in range(CONNECTIONS - 1):
+            stack.enter_context(session(cluster, 1))
+        await_that(second_call_is_declined, "a full node declines a transaction")
 
 
 def large_run_goes_home(cluster):
