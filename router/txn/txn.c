@@ -687,17 +687,48 @@ static bool has_awaited_locks(const struct finalize *z, const struct participant
                                 : p->has_handle && (p->has_row_locks || p->has_writes);
 }
 
+/* A replay, or the client's retry, would meet the locks of the shards that have prepared. */
+static bool aborts_prepared(const struct finalize *z)
+{
+    return z->prepared && z->abort;
+}
+
 static void note_release(struct finalize *z)
 {
     struct router *r = z->t->router;
     for (int i = 0; i < z->t->part_count; i++) {
-        if (has_awaited_locks(z, &z->t->parts[i])) {
+        if (aborts_prepared(z) || has_awaited_locks(z, &z->t->parts[i])) {
             z->is_awaited = true;
             z->client = fiber_current();
             z->next = r->releasing;
             r->releasing = z;
             return;
         }
+    }
+}
+
+static void finalize_prepared(struct fiber *f, const struct finalize *z)
+{
+    struct txn *t = z->t;
+    struct router *r = t->router;
+    failpoint(FP_COORDINATOR_TOLD);
+    uint64_t give_up = loop_clock_ns(r->loop) + ms_to_ns(FINALIZE_PATIENCE_MS);
+    bool is_done = false;
+    while (!is_done && loop_clock_ns(r->loop) < give_up && !r->is_closing) {
+        struct status *st = broadcast(f, t, TO_WRITERS, RPC_SHARD_FINALIZE, z->attempt,
+                                      t->commit_ts, z->abort, NULL);
+        is_done = st == NULL;
+        if (st != NULL) {
+            LOGW("txn", "finalize of %llu.%llu is late: %s", (unsigned long long)r->incarnation,
+                 (unsigned long long)t->counter, st->message);
+            status_free(st);
+            if (status_consume(fiber_sleep(f, ms_to_ns(200)))) {
+                break;
+            }
+        }
+    }
+    if (is_done && !z->abort) {
+        forget_later(t);
     }
 }
 
@@ -718,6 +749,9 @@ static void release_awaited(struct fiber *f, struct finalize *z)
     }
     fan_wait(f, &fan);
     mem_free(all);
+    if (aborts_prepared(z)) {
+        finalize_prepared(f, z);
+    }
     struct finalize **at = &r->releasing;
     while (*at != z) {
         at = &(*at)->next;
@@ -754,30 +788,11 @@ static void finalize_fiber(struct fiber *f, void *arg)
 {
     struct finalize *z = arg;
     struct txn *t = z->t;
-    struct router *r = t->router;
     if (z->is_awaited) {
         release_awaited(f, z);
     }
-    if (z->prepared) {
-        failpoint(FP_COORDINATOR_TOLD);
-        uint64_t give_up = loop_clock_ns(r->loop) + ms_to_ns(FINALIZE_PATIENCE_MS);
-        bool is_done = false;
-        while (!is_done && loop_clock_ns(r->loop) < give_up && !r->is_closing) {
-            struct status *st = broadcast(f, t, TO_WRITERS, RPC_SHARD_FINALIZE, z->attempt,
-                                          t->commit_ts, z->abort, NULL);
-            is_done = st == NULL;
-            if (st != NULL) {
-                LOGW("txn", "finalize of %llu.%llu is late: %s", (unsigned long long)r->incarnation,
-                     (unsigned long long)t->counter, st->message);
-                status_free(st);
-                if (status_consume(fiber_sleep(f, ms_to_ns(200)))) {
-                    break;
-                }
-            }
-        }
-        if (is_done && !z->abort) {
-            forget_later(t);
-        }
+    if (z->prepared && !z->abort) {
+        finalize_prepared(f, z);
     }
     for (int i = 0; i < t->part_count; i++) {
         struct broadcast b = rollback_of(z, i);

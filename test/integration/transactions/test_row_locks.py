@@ -230,6 +230,19 @@ def changed_since(c):
     check(query(t.other, "SELECT id, v FROM since WHERE v > 0 ORDER BY id"), [(21, 5), (22, 5), (30, 2), (31, 2)], "the rows")
 
 
+def half_prepared(c):
+    """One shard has prepared the commit that the other has lost. The replay does not meet the locks of the prepared run."""
+    t = Table(c, "half")
+    t.split(30)
+    for row, mode in enumerate(("KEY SHARE", "UPDATE NOWAIT", "UPDATE SKIP LOCKED"), 1):
+        holder = t.begin(f"SELECT v FROM half WHERE id = {row} FOR {mode}")
+        query(t.other if mode == "KEY SHARE" else holder, f"UPDATE half SET v = v + 1 WHERE id = {row}")
+        query(holder, f"UPDATE half SET v = v + 1 WHERE id IN ({row}, 40)")
+        t.lead()
+        check(outcome(holder, "COMMIT"), None, f"COMMIT after FOR {mode}")
+    check(query(t.other, "SELECT id, v FROM half WHERE v > 0 ORDER BY id"), [(1, 2), (2, 2), (3, 2), (40, 3)], "the rows")
+
+
 def undone_statements(c):
     """A replay does not ask for the rows of what has been undone, whether the move comes before ROLLBACK TO or after it."""
     t = Table(c, "undone")
@@ -437,7 +450,7 @@ def crash(c):
 
 
 CASES = (leader_moves, split_and_merge, released, deleted_row, order_of_waiters, deadlock, same_results,
-         changed_since, undone_statements, passed_over, stored_code, error_after_move, lock_table_after_move,
+         changed_since, half_prepared, undone_statements, passed_over, stored_code, error_after_move, lock_table_after_move,
          id_after_move, try_lock_after_move, refused_in_replay, replay_after_conflict, large_elsewhere, late_contact,
          resharding, graceful_stop, crash)
 
