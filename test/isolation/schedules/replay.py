@@ -156,13 +156,16 @@ class Player:
             and could_race(steps[s], steps[difference.session]) and self.mover.has_moved_since(self.sent[s]) for s in waiting)
 
     def may_have_begun_again(self, lines, difference):
-        """Whether a statement on several rows differs after a wait, during which a shard has moved and one of its rows was written."""
+        """Whether a statement differs after a wait during which a shard has moved, and what it did before the wait may come out
+        differently: one of its several rows was written, or its stored code had tried for a lock that is free now."""
         sent_at = {line.session: at for at, line in enumerate(lines) if line.action is not CANCEL}
         at = sent_at.get(difference.session) if difference.session is not None else None
         if at is None or difference.session not in lines[at].waits or not self.mover.has_moved_since(self.sent[difference.session]):
             return False
         rows = lines[at].action.locks | lines[at].action.reads
-        return len(rows) > 1 and any(rows & set(line.action.writes) for line in lines[at + 1:] if line.session is not None)
+        is_written = len(rows) > 1 and any(rows & set(line.action.writes) for line in lines[at + 1:] if line.session is not None)
+        tags = lines[at].action.tags
+        return is_written or ("try" in tags and bool(tags & {"do", "run", "run_catching"}))
 
     async def cause(self, event, tables):
         if event.kind == "linger":
