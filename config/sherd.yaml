@@ -51,7 +51,7 @@ node:
   memory_mb:
   # The number of event loops, 1 to 64. Each is a thread with its own sessions and shards, and starts when it is first needed.
   # Default: the cores that the process may use, by its affinity and the CPU quota of its container or systemd unit.
-  # With little memory there are fewer (docs/internals/loops.md). The environment variable SHERD_LOOPS replaces that default.
+  # With little memory there are fewer (docs/operating/scaling.md). The environment variable SHERD_LOOPS replaces that default.
   loops:
   # false turns off polling gRPC's descriptor on the event loop, spinning for replies, and io_submit(). Try it if a
   # kernel, a sandbox or a newer gRPC misbehaves. Calls between nodes then take longer. Default: true.
