@@ -242,6 +242,14 @@ static bool prints_floats_or_bytes(const struct expr *call)
     return false;
 }
 
+/* Whether the call may parse a text under DateStyle, IntervalStyle or xmloption. Casts to xml are
+ * named here because earlier releases took some of them as immutable. */
+static bool parses_by_style(const struct expr *call)
+{
+    return call->type == TYPE_XML || call->type == TYPE_XML_ARRAY ||
+           (is_of_types(call) && (type_input_reads(call->type) & IO_STYLE) != 0);
+}
+
 static int reads_of(const struct expr *e, bool *out_has_column)
 {
     int reads = 0;
@@ -252,9 +260,9 @@ static int reads_of(const struct expr *e, bool *out_has_column)
         has_column |= here;
     }
     *out_has_column = has_column;
-    /* Casts to xml depend on xmloption, but earlier releases took some of them as immutable. */
-    if (has_column && e->kind == EXPR_CALL &&
-        (e->type == TYPE_XML || e->type == TYPE_XML_ARRAY || prints_floats_or_bytes(e))) {
+    /* A call without columns that fails on the router is sent to the shards, to fail only if a row
+     * reaches it. Their default formats must not accept a text that the session's formats refuse. */
+    if (e->kind == EXPR_CALL && (parses_by_style(e) || (has_column && prints_floats_or_bytes(e)))) {
         reads |= IO_STYLE;
     }
     return reads | (has_column && (e->kind == EXPR_CALL || e->kind == EXPR_ANY_ARRAY) ? call_reads(e) : 0);

@@ -264,6 +264,20 @@ def formats_and_search(server: Server) -> None:
     gives(wire, "SELECT left(rolpassword, 17) FROM pg_authid WHERE rolname = 'salted'", "SCRAM-SHA-256$77:")
 
 
+def refused_text_in_shards(server: Server) -> None:
+    """The default formats, which shards use, would accept these texts."""
+    wire = connect(server, datestyle="ISO, DMY", xmloption="document")
+    wire.rows("CREATE TABLE parsed (id int PRIMARY KEY, day date, body xml); INSERT INTO parsed VALUES (1, '2020-01-13')")
+    for sql, text, code in (("UPDATE parsed SET day = $1::date WHERE id = 1", "02/13/2020", "22008"),
+                            ("DELETE FROM parsed WHERE day = $1::date", "01/13/2020", "22008"),
+                            ("SELECT FROM parsed WHERE day = ANY ($1::date[])", "{01/13/2020}", "22008"),
+                            ("UPDATE parsed SET body = $1::xml WHERE id = 1", "words", "2200M")):
+        says(wire, f"DEALLOCATE ALL; PREPARE p (text) AS {sql}; EXECUTE p ('{text}')", "ERROR", code)
+        says(wire, sql.replace("$1", f"lower('{text}')"), "ERROR", code)
+    says(wire, "UPDATE parsed SET day = CASE WHEN id = 2 THEN lower('02/13/2020')::date ELSE day END", "ERROR")
+    gives(wire, "SELECT day, body FROM parsed", "2020-01-13", None)
+
+
 def stored_code(server: Server) -> None:
     wire = connect(server)
     block = "DO $$ DECLARE n int := 1; BEGIN SELECT n INTO STRICT n FROM (VALUES (1), (2)) v (n); END $$"
@@ -353,8 +367,8 @@ def cron(server: Server) -> None:
 
 
 CASES = [tests_are_named, settings_warn_as_marked, options_warn_as_marked, usual_statements_are_quiet, every_way_warns, backslash_quote,
-         xmloption, keepalives, connection_of_subscription, client_connection_check_interval, formats_and_search, stored_code, statistics,
-         sequence_cycle, locales, slots_of_subscriptions, cron]
+         xmloption, keepalives, connection_of_subscription, client_connection_check_interval, formats_and_search,
+         refused_text_in_shards, stored_code, statistics, sequence_cycle, locales, slots_of_subscriptions, cron]
 
 
 def main() -> int:
