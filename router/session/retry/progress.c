@@ -17,6 +17,7 @@ enum {
 struct progress {
     struct txn_guards guards;
     int conflicts;
+    bool has_rival;      /* A try has failed for another reason than a planned change of a shard. */
     int guarded_tries;   /* including the next one; 0 while the tries do not guard */
     uint64_t since_ns;   /* when the last try failed */
     uint64_t longest_ms; /* of the tries up to the first guarded one, apart from the very first */
@@ -38,6 +39,7 @@ void progress_conflict(struct attempt *a)
     uint64_t took_ms = (now - p->since_ns) / 1000000;
     p->since_ns = now;
     p->conflicts++;
+    p->has_rival |= cause->key.len > 0 || p->guarded_tries > 0;
     if (is_of_read) {
         txn_guards_add_table(&p->guards, cause->table_id);
     }
@@ -63,9 +65,14 @@ bool progress_guards(const struct attempt *a)
 struct status *progress_txn_begins(struct session *s)
 {
     const struct attempt *a = s->attempt != NULL ? again_outermost(s) : NULL;
-    return a != NULL && progress_guards(a)
-               ? txn_guard(fiber_current(), s->txn, &a->progress->guards)
-               : NULL;
+    if (a == NULL || !progress_guards(a)) {
+        return NULL;
+    }
+    if (!a->progress->has_rival) {
+        txn_cannot_rerun(s->txn);
+        return NULL;
+    }
+    return txn_guard(fiber_current(), s->txn, &a->progress->guards);
 }
 
 void progress_txn_ends(struct session *s)

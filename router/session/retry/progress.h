@@ -5,6 +5,9 @@
  * earlier tries have used (docs/internals/protocol.md, section 14). Such a try can still fail, if it uses another
  * table or outlasts one of its waits. So each failure adds its tables, and doubles the waits.
  *
+ * If no conflict has named a row, splits and moves may have caused them all. The first such try then
+ * guards nothing, and only makes planned changes wait for it.
+ *
  * A schema change, such as CREATE TABLE AS, guards only the tables in which its reads have failed. It
  * has table locks for the others, and further transactions of its own write to them.
  */

@@ -183,6 +183,20 @@ def order_of_waiters(c):
     query(holder, "COMMIT")
 
 
+def single_waiter(c):
+    """A statement outside a block that a split and a merge have made start over does not guard its table."""
+    t = Table(c, "single")
+    holder, waiter = t.begin(t.lock(30)), c.connect()
+    waiting = t.wait(waiter, "UPDATE single SET v = v + 1 WHERE id = 30 RETURNING v")
+    for change in (t.split, t.merge):
+        query(t.other, "SELECT pg_sleep(0.5)")  # The run counts as slow.
+        change()
+        t.await_block(waiter, waiting)
+    check(outcome(t.other, "SET statement_timeout = '5s'; UPDATE single SET v = 5 WHERE id = 31 RETURNING v"), [(5,)], "another row")
+    query(holder, "COMMIT")
+    check(waiting.result(60), [(1,)], "the waiter")
+
+
 def deadlock(c):
     t = Table(c, "cycle")
     a, b = t.begin(t.lock(1)), t.begin(t.lock(11))
@@ -449,10 +463,10 @@ def crash(c):
         conn.close()
 
 
-CASES = (leader_moves, split_and_merge, released, deleted_row, order_of_waiters, deadlock, same_results,
+CASES = (leader_moves, split_and_merge, released, deleted_row, order_of_waiters, single_waiter, deadlock, same_results,
          changed_since, half_prepared, undone_statements, passed_over, stored_code, error_after_move, lock_table_after_move,
-         id_after_move, try_lock_after_move, refused_in_replay, replay_after_conflict, large_elsewhere, late_contact,
-         resharding, graceful_stop, crash)
+         id_after_move, try_lock_after_move, refused_in_replay, replay_after_conflict, large_elsewhere, late_contact, resharding,
+         graceful_stop, crash)
 
 
 def main():
