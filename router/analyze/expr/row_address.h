@@ -31,8 +31,8 @@ enum address_function {
     ADDRESS_KEYS, /* (tid[], NULL of a type, field or -1): that part of each key; NULL: unknown */
     ADDRESS_ROWS, /* (tid[], NULL of each column's type...): the keys as records; NULL: unknown */
     ADDRESS_KEY_TEXT, /* (tid or text, or an array): the key as text; other text stays as it is */
-    /* (tid, NULL of the key's type, is_upper, is_last): an end of an interval of integers. It has
-     * all keys up to an upper bound, and no key from a lower bound on. */
+    /* (tid, NULL of the key's type, is_upper, is_last, is_inclusive): an end of an interval of
+     * integers. It has all keys up to an upper bound, and no key from a lower bound on. */
     ADDRESS_BOUND,
     ADDRESS_REACHES, /* (tid, NULL of the key's type): whether a hash may lie below this bound */
     ADDRESS_FUNCTIONS

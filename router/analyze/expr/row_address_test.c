@@ -142,15 +142,17 @@ static struct status *compare_with_end(struct analyzer *z, struct expr *key, con
                                        struct expr *const *bound, bool is_last, struct expr **out)
 {
     struct expr *args[] = {bound[0], expr_null(z->a, key->type, -1), bound[1],
-                           expr_const(z->a, TYPE_BOOL, datum_bool(is_last))};
-    return make_op(z, op, expr_copy(z->a, key), address_expr(z, ADDRESS_BOUND, TYPE_INT8, 4, args),
+                           expr_const(z->a, TYPE_BOOL, datum_bool(is_last)), bound[2]};
+    return make_op(z, op, expr_copy(z->a, key), address_expr(z, ADDRESS_BOUND, TYPE_INT8, 5, args),
                    -1, out);
 }
 
 static struct status *limit_integers(struct analyzer *z, struct expr *key, struct expr *address,
-                                     bool is_upper, struct expr **io)
+                                     const char *op, struct expr **io)
 {
-    struct expr *bound[] = {address, expr_const(z->a, TYPE_BOOL, datum_bool(is_upper))};
+    bool is_upper = op[0] == '<';
+    struct expr *bound[] = {address, expr_const(z->a, TYPE_BOOL, datum_bool(is_upper)),
+                            expr_const(z->a, TYPE_BOOL, datum_bool(op[1] == '='))};
     struct expr *first = NULL, *last = NULL;
     TRY(compare_with_end(z, key, is_upper ? ">=" : "<", bound, false, &first));
     TRY(compare_with_end(z, key, is_upper ? "<=" : ">", bound, true, &last));
@@ -185,7 +187,7 @@ static struct status *compare_order(struct analyzer *z, const char *op, struct e
     }
     bool is_upper = op[0] == '<';
     if (key->type == TYPE_INT2 || key->type == TYPE_INT4 || key->type == TYPE_INT8) {
-        return limit_integers(z, key, address, is_upper, out);
+        return limit_integers(z, key, address, op, out);
     }
     *out = expr_and(z->a, *out, either(z, is_null(z, other), expr_copy(z->a, by_key)));
     *out = is_upper ? expr_and(z->a, reaches_hashes(z, key, address), *out) : *out;

@@ -294,6 +294,16 @@ static void warn_of_bound(struct session *s, const struct datum *tid, bool is_ke
                    "Give the last range no upper bound, or divide the table by its primary key.");
 }
 
+/* In PostgreSQL no row lies before (0,1). */
+static void warn_of_start(struct session *s)
+{
+    if (is_due(s, WARNING_BLOCKS)) {
+        warn_of_blocks(
+            s, status_sql(INVALID, "01000", "rows with a key below 1 sort before ctid (0,1)"),
+            "To begin with the first row, use (0,0).");
+    }
+}
+
 /* ---- from keys to addresses ---- */
 
 static struct status *address_of(struct session *s, enum address_function which, struct key key,
@@ -578,6 +588,9 @@ static struct status *call_on_bound(struct session *s, enum address_function whi
     }
     TRY(bound_key(s, args, key.type, is_upper, a, &key.value));
     if (which == ADDRESS_BOUND) {
+        if (!is_upper && args[4].i != 0 && number_of(args) == 0) {
+            warn_of_start(s);
+        }
         struct integers range = integers_below(args, key, is_upper);
         *out = datum_int(args[3].i != 0 ? range.last : range.first);
     } else {

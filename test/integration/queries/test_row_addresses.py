@@ -197,6 +197,11 @@ def ranges_of_blocks_warn(c):
         for test, count in (("< '(2,0)'", 1), ("BETWEEN '(0,1)' AND '(2,1)'", 1), ("<= '(2,65535)'", 1), (">= '(2,0)'", 0),
                             ("BETWEEN '(2,0)' AND '(4294967295,0)'", 0), (f"<= '{own}'", 0)) * 2:
             same((table, test, len(warnings_of(conn, f"SELECT count(*) FROM {table} WHERE ctid {test}"))), (table, test, count))
+    query(conn, "INSERT INTO far VALUES (0), (-1)")  # They sort before (0,1), which is the address of the key 1.
+    for test, count in (("ctid >= '(0,1)'", 1), ("'(0,1)' <= ctid", 1), ("ctid BETWEEN '(0,1)' AND '(4294967295,65535)'", 1),
+                        ("ctid > '(0,1)'", 0), ("ctid >= '(0,0)'", 0)):
+        same((test, len(warnings_of(conn, f"SELECT count(*) FROM far WHERE {test}"))), (test, count))
+    same(query(conn, "SELECT count(*) FROM far WHERE ctid >= '(0,0)'"), [(11,)])
 
 
 def parts_of_addresses_warn(c):
