@@ -57,7 +57,7 @@ for arg in "$@"; do
 done
 
 if [[ " $* " == *" --tests "* ]]; then
-    "$(dirname "$0")/install-conda-packages.sh"
+    "$(dirname "$0")/install-conda-packages.sh" "$@"
 fi
 
 missing=()
