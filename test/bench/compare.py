@@ -32,6 +32,7 @@ import psycopg2
 
 import large
 from systems import Postgres, Sherd, await_quiet, connect, in_turn, run, run_sysbench, sh, spread_text, sysbench_options
+from table import Table
 
 from server import await_that
 
@@ -162,10 +163,10 @@ def rates_at(nodes, args, a):
 
 
 def elsewhere(sherd, loads, a):
-    print("\n| load | tps at the leader | at another node | ratio (range) |\n|---|---|---|---|")
+    table = Table("workload", "at the leader, tps", "at another node, tps", "ratio")
     for name, args in loads.items():
         near, far = rates_at([sherd.at(0), sherd.at(1)], args, a)
-        print(f"| {name} | {statistics.median(near):,.0f} | {statistics.median(far):,.0f} | {spread_text(far, near)} |", flush=True)
+        table.add(name, f"{statistics.median(near):,.0f}", f"{statistics.median(far):,.0f}", spread_text(far, near))
 
 
 def leaders_follow(sherd, loads):
@@ -222,7 +223,8 @@ def main():
                 if any("sysbench" in k for k in loads):
                     sh(["sysbench", "oltp_read_write", *sysbench_options(s.env()), "prepare"])
             await_quiet(systems)
-            print(f"| load | {other.name}: tps, avg ms, CPU us | sherd: tps, avg ms, CPU us | ratio of tps (range) | of CPU |\n|---|---|---|---|---|")
+            table = Table("workload", f"{other.name}, tps", "sherd, tps", "ratio of tps", "ratio of CPU",
+                          f"failures per commit: {other.name}, sherd", details=[f"{s.name}: avg ms, CPU us" for s in systems])
             for name, args in loads.items():
                 got = {s: [] for s in systems}
                 if name.endswith(FAR):
@@ -232,16 +234,14 @@ def main():
                         where = s.at(1) if s is sherd and name.endswith(FAR) else s
                         got[s].append((run_sysbench if "sysbench" in name else run)(where, args, a.seconds))
                 sherd.balance("on")
-                cells = []
-                for s in systems:
-                    m = {k: statistics.median(r[k] for r in got[s]) for k in ("tps", "ms", "cpu")}
-                    failed = sum(r["failed"] for r in got[s]) / max(1, sum(r["commits"] for r in got[s]))
-                    cells.append(f"{m['tps']:,.0f}, {m['ms']:.2f}, {m['cpu']:.0f}" + (f" ({failed:.2g} failed a commit)" if failed else ""))
+                medians = [{k: statistics.median(r[k] for r in got[s]) for k in ("tps", "ms", "cpu")} for s in systems]
+                failed = [sum(r["failed"] for r in got[s]) / max(1, sum(r["commits"] for r in got[s])) for s in systems]
                 ratios = [y["tps"] / x["tps"] for x, y in zip(got[other], got[sherd])]
                 cpu = statistics.median(y["cpu"] / x["cpu"] for x, y in zip(got[other], got[sherd]))
                 is_slower = a.against and statistics.median(ratios) < 0.95 and cpu > 1.05
-                print(f"| {name} | {cells[0]} | {cells[1]} | {spread_text(ratios, [1] * a.rounds)} | {cpu:.2f}"
-                      f"{' slower' if is_slower else ''} |", flush=True)
+                table.add(name, *(f"{m['tps']:,.0f}" for m in medians), spread_text(ratios, [1] * a.rounds),
+                          f"{cpu:.2f}{' slower' if is_slower else ''}", ", ".join(f"{n:.3g}" for n in failed) if any(failed) else "",
+                          *(f"{m['ms']:.2f}, {m['cpu']:.0f}" for m in medians))
                 if is_slower:
                     slower.append(name)
             if is_wanted("elsewhere"):

@@ -13,6 +13,7 @@ import statistics
 import sys
 
 import psycopg2
+from table import Table
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "integration"))
 
@@ -137,13 +138,13 @@ def main() -> None:
         calls = [pair for pair in all_calls(systems[0]) if any(word in pair[1] for word in arguments.only.split(","))]
         results = [(costs[0] / costs[1], costs, pair) for pair in calls if (costs := measure(systems, *pair))]
         scans = [costs for table in sorted({table for table, _ in calls}) if (costs := measure(systems, table, "v"))]
-    print("| v | call | sherd, ns a row | PostgreSQL | ratio |\n|---|---|--:|--:|--:|")
-    for ratio, (ours, theirs), (table, call) in sorted(results, reverse=True)[:arguments.slowest]:
-        print(f"| {table} | `{call}` | {ours / arguments.rows:,.0f} | {theirs / arguments.rows:,.0f} | {ratio:.2f} |")
-    print(f"\n{len(results)} calls, geometric mean {statistics.geometric_mean(result[0] for result in results):.2f}. "
-          f"The samples do not suit {len(calls) - len(results)} more.")
-    ours, theirs = (statistics.geometric_mean(column) / arguments.rows for column in zip(*scans, strict=True))
-    print(f"Without a call, a row takes {ours:,.0f} ns, and {theirs:,.0f} ns in PostgreSQL.")
+    means = {f"geometric mean of {len(results):,} calls": [costs for _, costs, _ in results], "the scan without a call": scans}
+    rows = [(name, [statistics.geometric_mean(column) for column in zip(*costs, strict=True)]) for name, costs in means.items()]
+    rows += [(f"`{call}` of {kind}", [*costs]) for _, costs, (kind, call) in sorted(results, reverse=True)[:arguments.slowest]]
+    output = Table("call", "PostgreSQL, ns a row", "sherd", "ratio")
+    for name, (ours, theirs) in rows:
+        output.add(name, f"{theirs / arguments.rows:,.0f}", f"{ours / arguments.rows:,.0f}", f"**{ours / theirs:.2f}**")
+    print(f"\nThe samples do not suit {len(calls) - len(results)} more calls.")
 
 
 if __name__ == "__main__":

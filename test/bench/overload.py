@@ -20,10 +20,11 @@ import time
 from collections.abc import Iterable
 
 import asyncpg
+from table import Table, number
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "integration"))
 
-from cluster import Cluster, query  # noqa: E402
+from cluster import BIN, Cluster, query  # noqa: E402
 from server import metric  # noqa: E402
 
 REPORT = "SELECT count(DISTINCT md5(v || $1::int)) FROM t"
@@ -31,9 +32,11 @@ LOADS = {"reports": [REPORT], "transactions": ["BEGIN", "UPDATE own SET n = n + 
          "scans in the shard": ["SELECT sum(length(md5(v || $1::int))) FROM t"],
          "long reports": ["SELECT count(*) FROM t, generate_series(1, 25) i WHERE md5(v || i + $1) = ''"]}
 FEW, MANY, TIMEOUT_MS, FACTOR = 4, 600, 1000, 5
+COLUMNS = (f"completed a second, {FEW} clients", f"at {FACTOR} times that load", f"{MANY} clients without a pause", "timeouts", "refusals",
+           "other errors", "elections", "operator's longest wait, s", "peak MB")
 
 
-async def client(db: asyncpg.Connection, number: int, statements: list[str], times: Iterable[float], end: float,
+async def client(db: asyncpg.Connection, index: int, statements: list[str], times: Iterable[float], end: float,
                  counts: collections.Counter[str]) -> None:
     """Begins a transaction at each of the times, or at once if that time has passed."""
     for due in times:
@@ -43,7 +46,7 @@ async def client(db: asyncpg.Connection, number: int, statements: list[str], tim
             await asyncio.sleep(due - time.monotonic())
         try:
             for sql in statements:
-                await db.execute(sql, *[number] * ("$1" in sql))
+                await db.execute(sql, *[index] * ("$1" in sql))
             counts["done"] += time.monotonic() < end
         except asyncpg.PostgresError as e:
             counts[e.sqlstate] += 1
@@ -77,8 +80,9 @@ async def offer(port: int, statements: list[str], count: int, seconds: float,
     return counts, await watching
 
 
-def measure(binaries: str, seconds: float) -> dict[str, float]:
-    figures: dict[str, float] = {}
+def measure(binaries: str, loads: list[str], seconds: float) -> dict[str, list[float]]:
+    """Returns the figures of COLUMNS for each load."""
+    figures: dict[str, list[float]] = {}
     with Cluster(binaries=binaries) as c:
         query(c.connect(), f"""CREATE ROLE app LOGIN; ALTER ROLE app SET statement_timeout = {TIMEOUT_MS};
             CREATE TABLE t AS SELECT i::text AS v FROM generate_series(1, 20000) i; CREATE TABLE own (id int PRIMARY KEY, n int);
@@ -88,39 +92,38 @@ def measure(binaries: str, seconds: float) -> dict[str, float]:
             return float(sum(metric(c.sql_port(node) + 3, "sherd_raft_elections_won_total") for node in (1, 2, 3)))
 
         node = c.shard_leader() % 3 + 1
-        for name, statements in LOADS.items():
+        for name in loads:
+            statements = LOADS[name]
             peak, _ = asyncio.run(offer(c.sql_port(node), statements, FEW, seconds))
             before = elections()
-            paced, _ = asyncio.run(offer(c.sql_port(node), statements, MANY, seconds, FACTOR * peak["done"] / seconds))
+            paced, _ = asyncio.run(offer(c.sql_port(node), statements, MANY, seconds, FACTOR * max(peak["done"], 1) / seconds))
             counts, operator_s = asyncio.run(offer(c.sql_port(node), statements, MANY, seconds))
-            figures[f"{name} a second, {FEW} clients"] = peak["done"] / seconds
-            figures[f"{name} a second, at {FACTOR} times that load"] = paced["done"] / seconds
-            figures[f"{name} a second, {MANY} clients"] = counts["done"] / seconds
-            figures[f"{name}: timeouts"] = counts["57014"]
-            figures[f"{name}: refusals"] = counts["53000"]
-            figures[f"{name}: other errors"] = counts.total() - counts["done"] - counts["57014"] - counts["53000"]
-            figures[f"{name}: elections"] = elections() - before
-            figures[f"{name}: the operator's longest wait, s"] = operator_s
-        with open(f"/proc/{c.pid(node)}/status") as status:
-            figures["most memory, MB"] = next(int(line.split()[1]) for line in status if line.startswith("VmHWM")) / 1024
+            with open(f"/proc/{c.pid(node)}/status") as status:
+                peak_mb = next(int(line.split()[1]) for line in status if line.startswith("VmHWM")) / 1024
+            others = counts.total() - counts["done"] - counts["57014"] - counts["53000"]
+            figures[name] = [*(found["done"] / seconds for found in (peak, paced, counts)), counts["57014"], counts["53000"], others,
+                             elections() - before, operator_s, peak_mb]
     return figures
 
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("builds", nargs="+", metavar="NAME=FOLDER", help="folders with sherd and sherdd")
+    parser.add_argument("builds", nargs="*", default=[f"sherd={BIN}"], metavar="NAME=FOLDER", help="folders with sherd and sherdd")
     parser.add_argument("--rounds", type=int, default=3)
     parser.add_argument("--seconds", type=float, default=6)
+    parser.add_argument("--without", action="append", default=[], choices=LOADS, help="leaves out a load")
     a = parser.parse_args()
+    loads = [name for name in LOADS if name not in a.without]
     builds = [text.split("=", 1) for text in a.builds]
     os.environ.update(SHERD_LOOPS="1", SHERDD_CLUSTER_FOLLOW_AFTER="0s")
     rounds = collections.defaultdict(list)
-    for number in range(a.rounds):
-        for label, folder in builds[::-1] if number % 2 else builds:
-            rounds[label].append(measure(os.path.abspath(folder), a.seconds))
-    print(f"| | {' | '.join(rounds)} |\n|---|{'---|' * len(rounds)}")
-    for figure in rounds[builds[0][0]][0]:
-        print(f"| {figure} | {' | '.join(f'{statistics.median(x[figure] for x in found):,.2f}' for found in rounds.values())} |")
+    for turn in range(a.rounds):
+        for label, folder in builds[::-1] if turn % 2 else builds:
+            rounds[label].append(measure(os.path.abspath(folder), loads, a.seconds))
+    table = Table("load", *COLUMNS)
+    for name, (label, found) in itertools.product(loads, rounds.items()):
+        medians = [statistics.median(column) for column in zip(*(figures[name] for figures in found))]
+        table.add(f"{name}, {label}" if len(builds) > 1 else name, *map(number, medians))
 
 
 if __name__ == "__main__":

@@ -3,10 +3,13 @@
 import argparse
 import contextlib
 import os
-import statistics
 import tempfile
 
 from size_rig import SherdNode, run_clients
+from systems import in_turn, spread_text
+from table import Table
+
+from cluster import BIN
 
 LOADS = {
     "PL/pgSQL loops of 20 ms": "DO $$ BEGIN FOR i IN 1..1000000 LOOP END LOOP; END $$;",
@@ -22,21 +25,22 @@ def main() -> None:
     parser.add_argument("--seconds", type=int, default=2)
     a = parser.parse_args()
     with contextlib.ExitStack() as stack:
-        node = SherdNode(stack, tempfile.gettempdir(), 256, False, os.path.abspath(os.environ["SHERD_BIN"]))
+        node = SherdNode(stack, tempfile.gettempdir(), 256, False, os.path.abspath(BIN))
         node.sql("CREATE TABLE t (id int PRIMARY KEY, v text)", "INSERT INTO t SELECT i, i FROM generate_series(1, 20000) i", "ANALYZE t")
 
         def rate(script: str, count: int, moves: str) -> float:
             os.environ["PGOPTIONS"] = f"-c sherd.move_session={moves}"
             return float(run_clients(node, script, count, "-T", a.seconds).rate())
 
-        print("| four sessions against one | they move | they stay |\n|---|---|---|")
+        table = Table("four sessions against one", "they move", "they stay")
+        sides = [(1, "auto"), (4, "auto"), (4, "off")]
         for name, script in LOADS.items():
-            ratios: dict[str, list[float]] = {"auto": [], "off": []}
+            rates: dict[tuple[int, str], list[float]] = {side: [] for side in sides}
             for number in range(a.rounds):
-                alone = rate(script, 1, "auto")
-                for moves in sorted(ratios, reverse=number % 2 == 1):
-                    ratios[moves].append(rate(script, 4, moves) / alone)
-            print(f"| {name} | {' | '.join(f'{statistics.median(found):.2f}' for found in ratios.values())} |")
+                for side in in_turn(sides, number):
+                    rates[side].append(rate(script, *side))
+            alone, moving, staying = rates.values()
+            table.add(name, spread_text(moving, alone), spread_text(staying, alone))
 
 
 if __name__ == "__main__":

@@ -5,7 +5,7 @@
 
 Each round runs a load with the shortcut and without it, in alternating order. The gain is the median ratio of the two rates, followed by
 the lowest and the highest. A *sign*, mostly a metric for each transaction, shows that the shortcut was in use. If a round lacks it, the
-table says so and the exit status is 1.
+table says so, and the exit status is 1 (see --some-signs).
 """
 import argparse
 import asyncio
@@ -26,6 +26,7 @@ import overload
 import size
 from size_rig import SherdNode, run_clients
 from systems import Sherd, await_quiet, in_turn, run, spread_text
+from table import Table
 
 from cluster import BIN, query
 from nodes.test_regions import RegionalNodes
@@ -409,21 +410,22 @@ def lookup_shortcuts(_: Rig, name: str) -> Iterator[Trial]:
         yield Trial("inserts with random keys into three indexes, from 100,000 rows on", "reads of files", measure, is_saved=True)
 
 
-def report(name: str, trial: Trial, rounds: int) -> bool:
-    """Prints a row of the table, and returns whether the shortcut was in use in every round."""
+def report(table: Table, name: str, trial: Trial, rounds: int) -> list[bool]:
+    """Adds a row to the table, and returns for each round whether the shortcut was in use."""
     trial.measure(True)  # It warms the caches, and lets the server learn what the shortcut needs.
     results: dict[bool, list[Result]] = {True: [], False: []}
     for number in range(rounds):
         for is_on in in_turn([False, True], number):
             results[is_on].append(trial.measure(is_on))
     on, off = results[True], results[False]
-    missed = sum(not trial.was_in_use(a, b) for a, b in zip(on, off))
+    was_in_use = [trial.was_in_use(a, b) for a, b in zip(on, off)]
+    missed = was_in_use.count(False)
     signs = ", ".join(f"{statistics.median(r.sign for r in side):.3g}" for side in (on, off))
     failed = ", ".join(f"{100 * statistics.median(r.failed or 0 for r in side):.0f} %" for side in (on, off))
-    print(f"| `{name}` | {trial.load} | {spread_text([r.rate for r in on], [r.rate for r in off])} "
-          f"| {failed if any(r.failed for r in on + off) else ''} "
-          f"| {trial.sign}: {signs}{f'; **no sign in {missed} of {rounds} rounds**' if missed else ''} |", flush=True)
-    return not missed
+    gain = spread_text([r.rate for r in on], [r.rate for r in off])
+    table.add(f"`{name}`", trial.load, gain + (f"; **no sign in {missed} of {rounds} rounds**" if missed else ""),
+              failed if any(r.failed for r in on + off) else "", f"{trial.sign}: {signs}")
+    return was_in_use
 
 
 def main() -> int:
@@ -431,15 +433,16 @@ def main() -> int:
     parser.add_argument("names", nargs="*", metavar="NAME", help=", ".join(SHORTCUTS))
     parser.add_argument("--rounds", type=int, default=3)
     parser.add_argument("--seconds", type=int, default=1, help="of a load with one value of its switch")
+    parser.add_argument("--some-signs", action="store_true", help="fail only if a shortcut shows its sign in no round of any load")
     a = parser.parse_args()
     if unknown := set(a.names) - set(SHORTCUTS):
         parser.error(f"there is no shortcut {', '.join(sorted(unknown))}")
-    print("| shortcut | load | gain | failures with it, without | sign with it, without |\n|---|---|---|---|---|")
+    table = Table("shortcut", "load", "gain", "failures with it, without", details=["sign with it, without"])
     with contextlib.ExitStack() as stack:
         rig = Rig(stack, a.seconds)
-        were_in_use = [report(name, trial, a.rounds) for name, trials in SHORTCUTS.items() if name in (a.names or SHORTCUTS)
-                       for trial in trials(rig, name)]
-    return int(not all(were_in_use))
+        signs = [[seen for trial in trials(rig, name) for seen in report(table, name, trial, a.rounds)]
+                 for name, trials in SHORTCUTS.items() if name in (a.names or SHORTCUTS)]
+    return int(not all(map(any if a.some_signs else all, signs)))
 
 
 if __name__ == "__main__":

@@ -4,7 +4,7 @@
     test/bench/size.py --scale 0.1 new=build/release/bin old=/opt/sherd-0.6.0/bin
 
 Each case runs on each system in turn, on a new server, and the order rotates from round to round. The table has the median of each
-figure, and in brackets its ratio to PostgreSQL's. Scale 1 is 2 million inserted rows, 1 GB on the slow disk and 8,000 shards. The slow
+figure, and the ratios to PostgreSQL's. Scale 1 is 2 million inserted rows, 1 GB on the slow disk and 8,000 shards. The slow
 disk (test/integration/slow_disk.py) has reads of 1 ms, 3,000 IOPS and 125 MB/s. On it, the server's cache and the page cache together
 hold a twentieth of the rows.
 """
@@ -22,7 +22,8 @@ import tempfile
 import time
 
 from size_rig import PostgresNode, SherdNode, clients, fill_pgbench, run_clients
-from systems import in_turn
+from systems import in_turn, spread_text
+from table import Table, number
 
 from cluster import BIN, query
 from server import Failed, await_that
@@ -276,16 +277,15 @@ def measure(a, case, binaries, folder):
 def cell(values, peers):
     if not values:
         return "-"
-    value, peer = statistics.median(values), statistics.median(peers or [0])
-    return f"{value:,.{0 if value >= 100 else 1 if value >= 10 else 2}f}" + (f" ({value / peer:.2f})" if peer else "")
+    return number(statistics.median(values)) + (f", {spread_text(values, peers)}" if peers and all(peers) else "")
 
 
-def compare(a, name, systems, folder):
+def compare(a, name, systems, folder, table):
     """Prints the rows of one case, and returns whether it ran on every system."""
     case, has_peer, _ = CASES[name]
     figures, is_whole = collections.defaultdict(functools.partial(collections.defaultdict, list)), True
-    for number in range(a.rounds):
-        for label in in_turn(list(systems), number + list(CASES).index(name)):
+    for turn in range(a.rounds):
+        for label in in_turn(list(systems), turn + list(CASES).index(name)):
             begin = time.monotonic()
             try:
                 for figure, value in measure(a, case, systems[label], folder).items() if has_peer or systems[label] else ():
@@ -296,8 +296,7 @@ def compare(a, name, systems, folder):
             if a.verbose:
                 print(f"{name} on {label}: {time.monotonic() - begin:.0f} s", file=sys.stderr)
     for figure, values in figures.items():
-        cells = [cell(values[label], values["PostgreSQL"] if systems[label] else None) for label in systems]
-        print(f"| {figure} | {' | '.join(cells)} |", flush=True)
+        table.add(figure, *(cell(values[label], values["PostgreSQL"] if systems[label] else None) for label in systems))
     return is_whole
 
 
@@ -323,8 +322,8 @@ def main():
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))  # The servers are stopped, and their files removed.
     with tempfile.TemporaryDirectory(prefix="sherd-size-", dir=a.folder) as folder:
         os.chmod(folder, 0o755)
-        print(f"| scale {a.scale:g} | {' | '.join(systems)} |\n|---{'|---' * len(systems)}|", flush=True)
-        results = [compare(a, name, systems, folder) for name in a.only]
+        table = Table(f"scale {a.scale:g}", *systems)
+        results = [compare(a, name, systems, folder, table) for name in a.only]
     return 0 if all(results) else 1
 
 

@@ -16,6 +16,9 @@ import time
 
 from size_rig import SherdNode, clients
 from systems import in_turn
+from table import Table, number
+
+from cluster import BIN
 
 POINT = "\\set id random(1, 100000)\nSELECT v FROM t WHERE id = :id;"
 FLOODS = {"64 clients read rows": (POINT, 64), "8 clients scan the table": ("SELECT count(DISTINCT md5(v)) FROM t;", 8)}
@@ -52,19 +55,19 @@ def measure(binaries, seconds):
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("builds", nargs="+", metavar="NAME=FOLDER", help="folders with a sherdd")
+    parser.add_argument("builds", nargs="*", default=[f"sherd={BIN}"], metavar="NAME=FOLDER", help="folders with a sherdd")
     parser.add_argument("--rounds", type=int, default=3)
     parser.add_argument("--seconds", type=float, default=3)
     a = parser.parse_args()
     builds = dict(text.split("=", 1) for text in a.builds)
     figures = collections.defaultdict(lambda: collections.defaultdict(list))
-    for number in range(a.rounds):
-        for label in in_turn(list(builds), number):
+    for turn in range(a.rounds):
+        for label in in_turn(list(builds), turn):
             for figure, value in measure(os.path.abspath(builds[label]), a.seconds):
                 figures[figure][label].append(value)
-    print(f"| | {' | '.join(builds)} |\n|---|{'---|' * len(builds)}")
+    table = Table("", *builds)
     for figure, values in figures.items():
-        print(f"| {figure} | {' | '.join(f'{statistics.median(values[label]):,.2f}' for label in builds)} |")
+        table.add(figure, *(number(statistics.median(values[label])) for label in builds))
 
 
 if __name__ == "__main__":

@@ -15,6 +15,7 @@ import tempfile
 
 import statements
 from systems import await_quiet, in_turn, run, spread_text
+from table import Table
 
 MIX = {"new_order": 45, "payment": 43, "order_status": 4, "delivery": 4, "stock_level": 4}
 SYLLABLES = "ARRAY['BAR', 'OUGHT', 'ABLE', 'PRI', 'PRES', 'ESE', 'ANTI', 'CALLY', 'ATION', 'EING']"
@@ -162,8 +163,7 @@ def measure(systems, arguments, options):
     theirs = [AtLevel(f"PostgreSQL, {level}", postgres, level) for level in ("SERIALIZABLE", "READ COMMITTED")]
     ours = [AtLevel(f"sherd at the {node}", sherd.at(offset), "SERIALIZABLE")
             for offset, node in enumerate(statements.NODES[:1] if options.servers else statements.NODES)]
-    print("\n| clients | system | transactions a second | server CPU each, ms | failed | against " +
-          " | against ".join(s.name for s in theirs) + " |\n|---|---|---|---|---|---|---|")
+    table = Table("clients", "system", "tps", *(f"against {s.name}" for s in theirs), details=["server CPU each, ms", "failed"])
     for clients in options.clients.split(","):
         results = {s: [] for s in theirs + ours}
         for number in range(options.rounds):
@@ -173,9 +173,8 @@ def measure(systems, arguments, options):
         rates = {s: [r["tps"] for r in runs] for s, runs in results.items()}
         for system, runs in results.items():
             ratios = [spread_text(rates[system], rates[other]) if system in ours else "" for other in theirs]
-            print(f"| {clients} | {system.name} | {statistics.median(rates[system]):.0f} | "
-                  f"{statistics.median(r['cpu'] for r in runs) / 1e3:.2f} | {sum(r['failed'] for r in runs)} | {' | '.join(ratios)} |",
-                  flush=True)
+            table.add(clients, system.name, f"{statistics.median(rates[system]):,.0f}", *ratios,
+                      f"{statistics.median(r['cpu'] for r in runs) / 1e3:.2f}", sum(r["failed"] for r in runs))
 
 
 def main():
