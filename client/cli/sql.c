@@ -40,8 +40,9 @@ struct action { /* -c or -f */
 
 /* ---- cancel ---- */
 
-static pthread_mutex_t running_lock = PTHREAD_MUTEX_INITIALIZER; /* guards `running` */
+static pthread_mutex_t running_lock = PTHREAD_MUTEX_INITIALIZER; /* guards the next two */
 static sherd_connection *running;                                /* a statement runs on it */
+static sherd_connection *idle;                                   /* or one has run on it */
 static pthread_t main_thread;
 static bool is_prompting;              /* guarded too: the main thread waits for a line */
 static enum on_interrupt on_interrupt; /* guarded too */
@@ -56,14 +57,15 @@ static void *signal_main(void *arg)
     while (sigwait(set, &signum) == 0) {
         pthread_mutex_lock(&running_lock);
         is_noted = true;
+        is_stopping |= on_interrupt != INTERRUPT_IS_IGNORED;
         pthread_cond_signal(&noted);
         if (running != NULL && on_interrupt != INTERRUPT_IS_IGNORED) {
-            is_stopping |= on_interrupt == INTERRUPT_ENDS;
             (void)fputs("Cancel request sent\n", stderr);
             sherd_error_free(sherd_cancel(running));
         } else if (is_prompting) {
             (void)pthread_kill(main_thread, SIGUSR1);
         } else if (on_interrupt == INTERRUPT_ENDS) {
+            sherd_disconnect(idle); /* The session would keep its locks until its idle limit. */
             _exit(130);
         }
         pthread_mutex_unlock(&running_lock);
@@ -95,7 +97,16 @@ static void signals_init(void)
 static void set_running(sherd_connection *c)
 {
     pthread_mutex_lock(&running_lock);
+    idle = c == NULL ? running : NULL;
     running = c;
+    pthread_mutex_unlock(&running_lock);
+}
+
+void shell_disconnect(struct shell *sh)
+{
+    pthread_mutex_lock(&running_lock);
+    sherd_disconnect(sh->connection);
+    sh->connection = idle = NULL;
     pthread_mutex_unlock(&running_lock);
 }
 
@@ -364,9 +375,9 @@ bool shell_run(struct shell *sh, const char *sql)
     if (e != NULL && sherd_transaction_state(sh->connection) == SHERD_IN_FAILED) {
         e = end_lost_block(sh, sql, e);
     }
-    set_running(NULL);
     bool is_well = e == NULL;
     bool stops = must_stop(!is_well && ends_script(sh, sql, e));
+    set_running(NULL);
     if (!is_well) {
         shell_error(sh, e, sql, NULL);
         sh->failed++;
@@ -943,7 +954,7 @@ static int connect_and_run(struct shell *sh, struct options *o)
                : !run_o(sh, o->output)         ? EXIT_FAILED
                : o->count > 0                  ? run_actions(sh, o->actions, o->count, o->is_one)
                                                : run_input(sh);
-    sherd_disconnect(sh->connection);
+    shell_disconnect(sh);
     password_forget(typed);
     return !channel_close(&sh->redirected) && code == EXIT_OK ? EXIT_FAILED : code;
 }

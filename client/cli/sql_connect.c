@@ -110,7 +110,7 @@ bool shell_connect(struct shell *sh, const char *database)
         shell_error(sh, e, NULL, hint);
         return false;
     }
-    sherd_disconnect(sh->connection);
+    shell_disconnect(sh);
     sh->connection = c;
     char *copy = mem_strdup(database);
     mem_free(sh->database);

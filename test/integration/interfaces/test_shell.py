@@ -233,6 +233,24 @@ def ctrl_c_ends_a_script(s):
         ends(s, p, "", 3, "canceling statement")
 
 
+def ctrl_c_ends_a_script_that_watches(s):
+    p = script(s, f"{MARK} SELECT 'watched' \\watch 600\nDELETE FROM orchard;",
+               f"EXISTS (SELECT {MARKED} AND query LIKE '%watched%' AND state = 'idle')")
+    p.send_signal(signal.SIGINT)
+    ends(s, p, "", 3)
+
+
+def ctrl_c_between_statements_releases_locks(s):
+    p = script(s, f"{MARK} SELECT pg_advisory_lock(6); BEGIN; DELETE FROM orchard; SELECT 'waiting';", "true")
+    while (line := p.stdout.readline()) != "waiting\n":
+        expect(line != "", "the script has ended")
+    p.send_signal(signal.SIGINT)
+    p.wait(timeout=30)
+    ends(s, p, "", 130)
+    until(s, "pg_try_advisory_lock(6)")
+    until(s, "count(*) = 2 FROM (SELECT FROM orchard FOR UPDATE SKIP LOCKED) free")
+
+
 def a_terminated_session_ends(s):
     p = script(s, f"{MARK} SELECT pg_sleep(600);", SLEEPS)
     shell(s, "-c", f"SELECT pg_terminate_backend(pid) {MARKED}")
@@ -261,7 +279,7 @@ def main():
         return run_cases([(f.__name__.replace("_", " "), lambda f=f: f(s)) for f in (
             scripts_give_what_psql_gives, a_dump_loads, mistakes_are_told, urls_and_the_wrong_port, tab_completes,
             pager_editor_and_watch, a_lost_block_can_be_ended, ctrl_c_ends_a_script, a_terminated_session_ends,
-            a_lost_begin_ends_a_script)])
+            ctrl_c_ends_a_script_that_watches, ctrl_c_between_statements_releases_locks, a_lost_begin_ends_a_script)])
 
 
 if __name__ == "__main__":
