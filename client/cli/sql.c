@@ -7,7 +7,7 @@
  *
  * Ctrl-C: while a statement runs it asks the server to cancel it, and the rest of a script is not
  * run; at the prompt it drops the line.
- * SIGINT is blocked everywhere and taken by one thread with sigwait(), since cancelling is a call
+ * SIGINT is blocked everywhere and taken by one thread from a signalfd, since cancelling is a call
  * to the server and no work for a signal handler. At the prompt that thread interrupts the reader.
  */
 #include "sql.h"
@@ -19,12 +19,14 @@
 #include <errno.h>
 #include <getopt.h>
 #include <histedit.h>
+#include <poll.h>
 #include <pthread.h>
 #include <signal.h>
 #include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
+#include <sys/signalfd.h>
 #include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
@@ -50,12 +52,17 @@ static bool is_noted;                  /* and this */
 static bool is_stopping;               /* and this: no further statement before the next prompt */
 static pthread_cond_t noted = PTHREAD_COND_INITIALIZER;
 
+/* A signal is taken under the lock, so must_stop() finds it either pending or noted. */
 static void *signal_main(void *arg)
 {
-    sigset_t *set = arg;
-    int signum;
-    while (sigwait(set, &signum) == 0) {
+    struct pollfd *signals = arg;
+    while (poll(signals, 1, -1) >= 0 || errno == EINTR) {
+        struct signalfd_siginfo info;
         pthread_mutex_lock(&running_lock);
+        if (read(signals->fd, &info, sizeof(info)) < 0) {
+            pthread_mutex_unlock(&running_lock);
+            continue;
+        }
         is_noted = true;
         is_stopping |= on_interrupt != INTERRUPT_IS_IGNORED;
         pthread_cond_signal(&noted);
@@ -80,16 +87,21 @@ static void interrupted(int signum)
 
 static void signals_init(void)
 {
-    static sigset_t set;
+    static struct pollfd signals = {.events = POLLIN};
+    sigset_t set;
     main_thread = pthread_self();
     struct sigaction sa = {.sa_handler = interrupted};
     (void)sigaction(SIGUSR1, &sa, NULL);
     (void)signal(SIGPIPE, SIG_IGN);
     sigemptyset(&set);
     sigaddset(&set, SIGINT);
+    signals.fd = signalfd(-1, &set, SFD_CLOEXEC | SFD_NONBLOCK);
+    if (signals.fd < 0) {
+        return; /* Ctrl-C then ends the process. */
+    }
     (void)pthread_sigmask(SIG_BLOCK, &set, NULL);
     pthread_t thread;
-    if (pthread_create(&thread, NULL, signal_main, &set) == 0) {
+    if (pthread_create(&thread, NULL, signal_main, &signals) == 0) {
         (void)pthread_detach(thread);
     }
 }
@@ -122,10 +134,17 @@ static void set_prompting(bool on)
 static bool must_stop(bool now)
 {
     pthread_mutex_lock(&running_lock);
-    is_stopping |= now;
+    sigset_t pending;
+    bool is_pending = sigpending(&pending) == 0 && sigismember(&pending, SIGINT) == 1;
+    is_stopping |= now || (is_pending && on_interrupt != INTERRUPT_IS_IGNORED);
     bool stops = is_stopping;
     pthread_mutex_unlock(&running_lock);
     return stops;
+}
+
+bool shell_is_stopping(void)
+{
+    return must_stop(false);
 }
 
 enum on_interrupt shell_on_interrupt(enum on_interrupt what)
@@ -661,7 +680,7 @@ static bool read_source(struct shell *sh, struct source *s)
         }
     }
     if (go_on && !sh->is_quitting && s->editor == NULL) { /* a last statement may lack its ';' */
-        go_on = (shell_send(sh) || !sh->stop_on_error) && !must_stop(false);
+        go_on = !must_stop(false) && (shell_send(sh) || !sh->stop_on_error) && !must_stop(false);
     }
     shell_drop(sh);
     sh->source = s->outer;

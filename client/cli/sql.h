@@ -89,6 +89,8 @@ enum on_interrupt { INTERRUPT_ENDS, INTERRUPT_IS_NOTED, INTERRUPT_IS_IGNORED };
 enum on_interrupt shell_on_interrupt(enum on_interrupt what);
 /* False at once when a Ctrl-C is or was noted. */
 bool shell_pause(double seconds);
+/* Whether Ctrl-C has come, even if it is yet to be handled. */
+bool shell_is_stopping(void);
 /* Closes the shell's connection, if it has one. Ctrl-C may otherwise close it at any time. */
 void shell_disconnect(struct shell *sh);
 

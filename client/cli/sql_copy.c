@@ -20,6 +20,13 @@ static bool is_end_mark(const char *line, size_t len)
            (len == 2 || (len == 3 && line[2] == '\n') || (len <= 4 && line[2] == '\r'));
 }
 
+/* Ctrl-C also ends the program that writes to a pipe, so the end of the data may overtake the
+ * cancel. */
+static sherd_error *finish_copy(sherd_result *r, bool is_whole)
+{
+    return sherd_copy_finish(r, is_whole && !shell_is_stopping() ? NULL : "the data is incomplete");
+}
+
 /* Reads to the end of the data also when the server has refused it: what follows is SQL again. */
 static sherd_error *copy_in(struct shell *sh, sherd_result *r)
 {
@@ -50,7 +57,7 @@ static sherd_error *copy_in(struct shell *sh, sherd_result *r)
     }
     buf_deinit(&piece);
     clearerr(stdin); /* an end typed at the terminal ends the data, not the shell */
-    return e == NULL ? sherd_copy_finish(r, NULL) : e;
+    return e == NULL ? finish_copy(r, true) : e;
 }
 
 /* The source is closed first: if it has failed, the rows that it gave are not stored. */
@@ -62,8 +69,7 @@ static sherd_error *copy_in_channel(struct channel *from, sherd_result *r)
     for (size_t n; e == NULL && (n = fread(data, 1, PIECE_BYTES, from->file)) > 0;) {
         e = sherd_copy_send(r, data, n);
     }
-    return e != NULL ? e
-                     : sherd_copy_finish(r, channel_close(from) ? NULL : "the data is incomplete");
+    return e != NULL ? e : finish_copy(r, channel_close(from));
 }
 
 static sherd_error *copy_out(struct shell *sh, sherd_result *r)

@@ -251,6 +251,19 @@ def ctrl_c_between_statements_releases_locks(s):
     until(s, "count(*) = 2 FROM (SELECT FROM orchard FOR UPDATE SKIP LOCKED) free")
 
 
+def ctrl_c_commits_no_cut_input(s):
+    """In a pipeline, Ctrl-C also ends the writer, so the input ends at the same moment."""
+    shell(s, "-c", "CREATE TABLE cut (n int)")
+    for arguments, text, last in (((), "COPY cut FROM STDIN;\n1", "COPY"), (("-1",), "INSERT INTO cut VALUES (1);", "INSERT"),
+                                  ((), "SELECT 1; INSERT INTO cut VALUES (1)", "SELECT")) * 3:
+        p = script(s, f"{MARK} {text}", f"EXISTS (SELECT {MARKED} AND query LIKE '%{last}%')", *arguments)
+        p.send_signal(signal.SIGINT)
+        output = p.communicate(timeout=30)[0]
+        rows = shell(s, "-Atc", "SELECT count(*) FROM cut")
+        expect(p.returncode != 0 and rows == "0\n", f"{text}: exit code {p.returncode}, rows {rows}{output}")
+        until(s, f"NOT EXISTS (SELECT {MARKED})")
+
+
 def a_terminated_session_ends(s):
     p = script(s, f"{MARK} SELECT pg_sleep(600);", SLEEPS)
     shell(s, "-c", f"SELECT pg_terminate_backend(pid) {MARKED}")
@@ -279,7 +292,8 @@ def main():
         return run_cases([(f.__name__.replace("_", " "), lambda f=f: f(s)) for f in (
             scripts_give_what_psql_gives, a_dump_loads, mistakes_are_told, urls_and_the_wrong_port, tab_completes,
             pager_editor_and_watch, a_lost_block_can_be_ended, ctrl_c_ends_a_script, a_terminated_session_ends,
-            ctrl_c_ends_a_script_that_watches, ctrl_c_between_statements_releases_locks, a_lost_begin_ends_a_script)])
+            ctrl_c_ends_a_script_that_watches, ctrl_c_between_statements_releases_locks, ctrl_c_commits_no_cut_input,
+            a_lost_begin_ends_a_script)])
 
 
 if __name__ == "__main__":
