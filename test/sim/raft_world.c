@@ -448,6 +448,9 @@ static uint64_t leaders_terms(struct world *w)
  * group, once the last of the late messages has come. */
 static bool goes_on(struct world *w, uint64_t passed)
 {
+    if (w->wants_stream && passed < LATE_MESSAGES_NS) {
+        return true; /* The leader may still be delaying proposals for a disk that was under pressure. */
+    }
     if (w->wants_stream && world_leader(w, 1) != NULL) {
         w->wants_stream = false;
         stream_start(w);
