@@ -639,7 +639,7 @@ static struct status *remote_start(struct fiber *f, struct rpc_call *call, const
                           RPC_IN_FLIGHT_MAX, (unsigned long long)call->to_node);
     }
     list_push_back(&p->unsent, &call->link);
-    rpc_wire_put_call_for(&p->calls, call->tag, call->method, request, size, left_ms, origin);
+    rpc_wire_put_call(&p->calls, call->tag, call->method, request, size, left_ms, origin);
     if (rpc_gather_is_full(&p->reads)) {
         flush_calls(p);
     }

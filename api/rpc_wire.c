@@ -55,13 +55,7 @@ void rpc_wire_put_hello(struct buf *out, const struct rpc_wire_hello *h)
 }
 
 void rpc_wire_put_call(struct buf *out, uint64_t tag, unsigned method, const void *request,
-                       size_t request_size, uint64_t deadline_ms)
-{
-    rpc_wire_put_call_for(out, tag, method, request, request_size, deadline_ms, 0);
-}
-
-void rpc_wire_put_call_for(struct buf *out, uint64_t tag, unsigned method, const void *request,
-                           size_t request_size, uint64_t deadline_ms, uint64_t origin)
+                       size_t request_size, uint64_t deadline_ms, uint64_t origin)
 {
     size_t body = request_size == 0 ? 0 : 1 + varint_bytes(request_size) + request_size;
     put_head(out, RPC_WIRE_CALL,

@@ -44,10 +44,7 @@ struct rpc_wire_item {
 void rpc_wire_put_hello(struct buf *out, const struct rpc_wire_hello *hello);
 /* request, reply: generated structs. */
 void rpc_wire_put_call(struct buf *out, uint64_t tag, unsigned method, const void *request,
-                       size_t request_size, uint64_t deadline_ms);
-/* The same with an origin. */
-void rpc_wire_put_call_for(struct buf *out, uint64_t tag, unsigned method, const void *request,
-                           size_t request_size, uint64_t deadline_ms, uint64_t origin);
+                       size_t request_size, uint64_t deadline_ms, uint64_t origin);
 void rpc_wire_put_cancel(struct buf *out, uint64_t tag);
 void rpc_wire_put_reply(struct buf *out, uint64_t tag, const void *reply, size_t reply_size);
 void rpc_wire_put_error(struct buf *out, uint64_t tag, const struct status *st);

@@ -280,32 +280,6 @@ struct omap_entry *omap_get(const struct omap *m, struct slice key)
     return NULL;
 }
 
-static struct omap_entry *seek(const struct omap *m, struct slice key, bool or_equal)
-{
-    const struct omap_node *n = m->root;
-    struct omap_entry *best = NULL;
-    while (n != NULL) {
-        int c = slice_cmp(omap_entry_key(n->entry), key);
-        if (c > 0 || (or_equal && c == 0)) {
-            best = n->entry;
-            n = n->left;
-        } else {
-            n = n->right;
-        }
-    }
-    return best;
-}
-
-struct omap_entry *omap_seek(const struct omap *m, struct slice key)
-{
-    return seek(m, key, true);
-}
-
-struct omap_entry *omap_after(const struct omap *m, struct slice key)
-{
-    return seek(m, key, false);
-}
-
 struct omap_entry *omap_floor(const struct omap *m, struct slice key)
 {
     const struct omap_node *n = m->root;

@@ -58,9 +58,6 @@ void omap_copy(struct omap *to, const struct omap *from);
 
 /* NULL: not there. Valid until the map changes; take a reference to keep it. */
 struct omap_entry *omap_get(const struct omap *m, struct slice key);
-/* First entry with a key >= (or, after: >) the given one; NULL at the end. */
-struct omap_entry *omap_seek(const struct omap *m, struct slice key);
-struct omap_entry *omap_after(const struct omap *m, struct slice key);
 /* Last entry with a key <= the given one; NULL when all are greater. */
 struct omap_entry *omap_floor(const struct omap *m, struct slice key);
 

@@ -91,7 +91,6 @@ static void apply_chunk(struct group *g, const struct applied_entry *from, size_
         e->index = from[i].index;
         e->term = from[i].term;
         e->data = from[i].data;
-        e->proposal_ctx = NULL;
         propose_match(g, e, &done);
         checkpoint_applying(g, e->index);
         g->checksum = XXH3_64bits_withSeed(e->data.data, e->data.len, g->checksum ^ e->index);

@@ -345,7 +345,6 @@ struct group_host {
     size_t large_bytes;          /* ENTRY_LARGE_BYTES */
     size_t chunk_bytes;          /* of an install */
     bool is_closing;
-    uint64_t malformed_count;
     /* A store failed or a rule of the program is broken: ends the process unless set. */
     void (*on_fatal)(void *ctx, struct status *st);
     void *on_fatal_ctx;

@@ -397,7 +397,6 @@ void host_heard(struct group_host *h, struct peer *p, uint64_t incarnation, uint
 /* Takes st. */
 static void note_malformed(struct group_host *h, uint64_t from_node, struct status *st)
 {
-    h->malformed_count++;
     metric_add(h->m_malformed, 1);
     LOGW("raft", "node %llu sent an invalid message: %s", (unsigned long long)from_node,
          st->message);

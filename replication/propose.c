@@ -156,7 +156,6 @@ void propose_match(struct group *g, struct group_entry *e, struct list *done)
             return;
         }
         ASSERT(p->index == e->index && p->term == e->term);
-        e->proposal_ctx = p->ctx;
         list_unlink(&p->link);
         list_push_back(done, &p->link);
         return;

@@ -40,6 +40,15 @@ struct conf_key {
                             void *target);
 };
 
+#define CONF_PARSED_BY(name, fn)                                                                   \
+    {                                                                                              \
+        name, CONF_CUSTOM, 0, 0, 0, NULL, fn                                                       \
+    }
+#define CONF_END                                                                                   \
+    {                                                                                              \
+        NULL, CONF_MAP, 0, 0, 0, NULL, NULL                                                        \
+    }
+
 /* name is what errors say. */
 struct status *conf_parse(const char *name, struct slice text,
                           struct conf **out_conf) STATUS_MUST_CHECK;

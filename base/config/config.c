@@ -81,23 +81,15 @@ static struct status *parse_directories(struct conf *c, struct conf_node *list, 
     {                                                                                              \
         name, CONF_MAP, 0, 0, 0, keys, NULL                                                        \
     }
-#define CUSTOM(name, fn)                                                                           \
-    {                                                                                              \
-        name, CONF_CUSTOM, 0, 0, 0, NULL, fn                                                       \
-    }
-#define END                                                                                        \
-    {                                                                                              \
-        NULL, CONF_MAP, 0, 0, 0, NULL, NULL                                                        \
-    }
 
 static const struct conf_key cluster_keys[] = {
     STRING("name", cluster_name, NAME_BYTES),
-    CUSTOM("initial", parse_peers),
+    CONF_PARSED_BY("initial", parse_peers),
     STRING("join", join, HOST_BYTES + 6),
     {"follow_after", CONF_SECONDS, AT(follow_after_s), 0, 86400, NULL, NULL},
     {"merge_after", CONF_SECONDS, AT(merge_after_s), 0, UINT64_C(365) * 86400, NULL, NULL},
     {"replace_after", CONF_SECONDS, AT(replace_after_s), 1, UINT64_C(365) * 86400, NULL, NULL},
-    END,
+    CONF_END,
 };
 static const struct conf_key node_keys[] = {
     {"id", CONF_UINT64, AT(node_id), 0, INT64_MAX, NULL, NULL},
@@ -105,17 +97,17 @@ static const struct conf_key node_keys[] = {
     STRING("host", host, HOST_BYTES),
     STRING("listen", listen, HOST_BYTES),
     STRING("http_names", http_names, PATH_BYTES),
-    CUSTOM("roles", parse_roles),
+    CONF_PARSED_BY("roles", parse_roles),
     STRING("locality", locality, HOST_BYTES),
     UINT32("memory_mb", memory_mb, 1, 1 << 30),
     UINT32("loops", loops, 1, LOOPS_MAX),
     FLAG("low_latency", low_latency),
     FLAG("detours", detours),
-    END,
+    CONF_END,
 };
 static const struct conf_key ports_keys[] = {
     UINT16("sql", sql_port),   UINT16("grpc", grpc_port), UINT16("raft", raft_port),
-    UINT16("http", http_port), UINT16("sdk", sdk_port),   END,
+    UINT16("http", http_port), UINT16("sdk", sdk_port),   CONF_END,
 };
 static const struct conf_key storage_keys[] = {
     STRING("data_dir", data_dir, PATH_BYTES),
@@ -129,14 +121,14 @@ static const struct conf_key storage_keys[] = {
     UINT32("reserve_mb", reserve_mb, 0, 1 << 20),
     UINT32("disk_mb_per_s", disk_mb_per_s, 1, 1 << 20),
     STRING("key_file", key_file, PATH_BYTES),
-    END,
+    CONF_END,
 };
 static const struct conf_key raft_keys[] = {
     UINT32("heartbeat_ms", heartbeat_ms, 10, 60000),
     FLAG("early_elections", early_elections),
     FLAG("quorum_reads", quorum_reads),
     UINT32("election_ms", election_ms, 50, 600000),
-    END,
+    CONF_END,
 };
 static const struct conf_key sql_keys[] = {
     UINT32("connections_max", sql_connections_max, 1, 100000),
@@ -146,36 +138,36 @@ static const struct conf_key sql_keys[] = {
     UINT32("statement_mb", statement_mb, 1, 1024),
     UINT32("workspace_mb", workspace_mb, 1, 65536),
     UINT32("transaction_locks", transaction_locks, 100, 100000000),
-    CUSTOM("postgres_version", parse_postgres_version),
+    CONF_PARSED_BY("postgres_version", parse_postgres_version),
     STRING("auth", auth, 16),
     STRING("password_file", password_file, PATH_BYTES),
     STRING("socket_dir", socket_dir, 80),
-    CUSTOM("access", config_rules_parse),
-    END,
+    CONF_PARSED_BY("access", config_rules_parse),
+    CONF_END,
 };
 static const struct conf_key backup_keys[] = {
-    CUSTOM("directories", parse_directories),
+    CONF_PARSED_BY("directories", parse_directories),
     STRING("key_file", backup.key_file, PATH_BYTES),
     STRING("credentials_file", backup.credentials_file, PATH_BYTES),
     STRING("ca_file", backup.ca_file, PATH_BYTES),
-    END,
+    CONF_END,
 };
 static const struct conf_key log_keys[] = {
     STRING("dir", log_dir, PATH_BYTES),
     STRING("config", logger, PATH_BYTES),
-    END,
+    CONF_END,
 };
 static const struct conf_key tls_keys[] = {
     STRING("dir", tls_dir, PATH_BYTES),
-    END,
+    CONF_END,
 };
 static const struct conf_key top_keys[] = {
     SECTION("cluster", cluster_keys),   SECTION("node", node_keys),
     SECTION("ports", ports_keys),       SECTION("storage", storage_keys),
     SECTION("raft", raft_keys),         SECTION("sql", sql_keys),
     SECTION("log", log_keys),           SECTION("backup", backup_keys),
-    SECTION("tls", tls_keys),           CUSTOM("audit", config_audit_parse),
-    FLAG("insecure", insecure), END,
+    SECTION("tls", tls_keys),           CONF_PARSED_BY("audit", config_audit_parse),
+    FLAG("insecure", insecure), CONF_END,
 };
 
 /* ---- lists ---- */
@@ -235,7 +227,7 @@ static const struct conf_key peer_keys[] = {
     {"host", CONF_STRING, offsetof(struct config_peer, host), 0, HOST_BYTES, NULL, NULL},
     {"grpc_port", CONF_UINT16, offsetof(struct config_peer, grpc_port), 1, UINT16_MAX, NULL, NULL},
     {"raft_port", CONF_UINT16, offsetof(struct config_peer, raft_port), 1, UINT16_MAX, NULL, NULL},
-    END,
+    CONF_END,
 };
 
 static struct status *parse_peer(struct conf *c, struct conf_node *item, const char *where,

@@ -85,7 +85,7 @@ static struct status *parse_rule(struct conf *c, struct conf_node *item, const c
         {"user", CONF_STRING, offsetof(struct config_rule, user), 0, 64, NULL, NULL},
         {"database", CONF_STRING, offsetof(struct config_rule, database), 0, 63, NULL, NULL},
         {"method", CONF_CUSTOM, 0, 0, 0, NULL, parse_method},
-        {NULL, CONF_MAP, 0, 0, 0, NULL, NULL},
+        CONF_END,
     };
     struct config *cfg = target;
     if (cfg->rule_count == RULES_MAX) {

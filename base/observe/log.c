@@ -444,28 +444,19 @@ static struct status *parse_components(struct conf *c, struct conf_node *value, 
     return conf_each_pair(c, value, where, parse_component, target);
 }
 
-#define CUSTOM(name, fn)                                                                           \
-    {                                                                                              \
-        name, CONF_CUSTOM, 0, 0, 0, NULL, fn                                                       \
-    }
-#define END                                                                                        \
-    {                                                                                              \
-        NULL, CONF_MAP, 0, 0, 0, NULL, NULL                                                        \
-    }
-
 static const struct conf_key rotate_keys[] = {
     {"size", CONF_BYTES, offsetof(struct log_settings, rotate_bytes), 1024, INT64_MAX, NULL, NULL},
     {"keep", CONF_UINT32, offsetof(struct log_settings, keep), 0, 1000, NULL, NULL},
-    END,
+    CONF_END,
 };
 static const struct conf_key logger_keys[] = {
-    CUSTOM("level", parse_level),
-    CUSTOM("format", parse_format),
-    CUSTOM("error_log_level", parse_error_level),
-    CUSTOM("stderr", parse_stderr),
+    CONF_PARSED_BY("level", parse_level),
+    CONF_PARSED_BY("format", parse_format),
+    CONF_PARSED_BY("error_log_level", parse_error_level),
+    CONF_PARSED_BY("stderr", parse_stderr),
     {"rotate", CONF_MAP, 0, 0, 0, rotate_keys, NULL},
-    CUSTOM("components", parse_components),
-    END,
+    CONF_PARSED_BY("components", parse_components),
+    CONF_END,
 };
 
 static struct status *settings_load(const char *path, struct log_settings *s)

@@ -7,7 +7,6 @@
 #include "analyze/view.h"
 #include "ddl/table/constraints.h"
 #include "ddl/ddl.h"
-#include "ddl/extension.h"
 #include "print/print.h"
 #include "router/trigger.h"
 #include "system_internal.h"

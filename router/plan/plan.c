@@ -7,7 +7,6 @@
 #include "estimate.h"
 
 #include "analyze/analyze.h"
-#include "analyze/routine/variable.h"
 #include "analyze/analyze_limits.h"
 #include "analyze/expr/parameters.h"
 #include "analyze/rights.h"

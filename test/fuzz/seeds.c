@@ -307,7 +307,7 @@ static void calls(void)
     struct buf b = {0};
     Sherd__V1__MetaTxnRequest request = SHERD__V1__META_TXN_REQUEST__INIT;
     rpc_wire_put_hello(&b, &(struct rpc_wire_hello){1, 2, RPC_WIRE_PROTOCOL, 3});
-    rpc_wire_put_call(&b, 7, RPC_META_TXN, &request, 0, 500);
+    rpc_wire_put_call(&b, 7, RPC_META_TXN, &request, 0, 500, 0);
     rpc_wire_put_cancel(&b, 7);
     save("fuzz_rpc", "calls", &b);
     struct status *st = status_hint(status_new(CONFLICT, "could not serialize"), "Try again.");

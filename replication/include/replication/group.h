@@ -116,7 +116,6 @@ struct group_entry {
     uint64_t index;
     uint64_t term;
     struct slice data;
-    void *proposal_ctx; /* on the node that proposed it in this term: as given, else NULL */
 };
 
 enum group_role {
@@ -206,7 +205,6 @@ struct group_proposal {
     size_t bytes;     /* private */
     uint64_t index;
     uint64_t term;
-    void *ctx; /* handed to apply() as proposal_ctx on this node */
     void (*done)(struct group_proposal *p, struct status *st);
 };
 

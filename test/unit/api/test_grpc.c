@@ -26,7 +26,6 @@
 
 #include <grpc/health/v1/health.pb-c.h>
 
-#include "grpc/health/v1/health.pb-c.h"
 
 #include <cmocka.h>
 

@@ -132,13 +132,9 @@ static void neighbours_are_found(void **state)
     for (char c = 'b'; c <= 'z'; c = (char)(c + 2)) {
         omap_put(&m, slice_make(&c, 1), slice_make(NULL, 0), 1);
     }
-    assert_true(slice_eq(omap_entry_key(omap_seek(&m, slice_str("c"))), slice_str("d")));
-    assert_true(slice_eq(omap_entry_key(omap_seek(&m, slice_str("d"))), slice_str("d")));
-    assert_true(slice_eq(omap_entry_key(omap_after(&m, slice_str("d"))), slice_str("f")));
     assert_true(slice_eq(omap_entry_key(omap_floor(&m, slice_str("e"))), slice_str("d")));
     assert_true(slice_eq(omap_entry_key(omap_floor(&m, slice_str("d"))), slice_str("d")));
     assert_null(omap_floor(&m, slice_str("a")));
-    assert_null(omap_after(&m, slice_str("z")));
     assert_null(omap_get(&m, slice_str("e")));
     omap_deinit(&m);
 }
