@@ -901,3 +901,10 @@ struct status *setting_check(const struct setting_def *d, const char *name, cons
     *out = mem_strdup(value);
     return NULL;
 }
+
+bool setting_is_mode(const char *name)
+{
+    return strcasecmp(name, "transaction_isolation") == 0 ||
+           strcasecmp(name, "transaction_read_only") == 0 ||
+           strcasecmp(name, "transaction_deferrable") == 0;
+}

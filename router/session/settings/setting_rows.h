@@ -57,6 +57,8 @@ struct status *setting_check(const struct setting_def *d, const char *name, cons
                              const char *was, char **out) STATUS_MUST_CHECK;
 /* Only a superuser may switch foreign keys or privileges off, or choose what is logged. */
 bool setting_needs_superuser(const char *name);
+/* Whether it is a mode of the transaction under way, and not a setting of the session. */
+bool setting_is_mode(const char *name);
 /* "250", "5s", "1.5min" in milliseconds. */
 struct status *setting_parse_ms(const char *name, const char *value,
                                 uint64_t *out) STATUS_MUST_CHECK;

@@ -68,9 +68,7 @@ static struct status *of_unknown(const char *name)
 static struct status *of_known(const struct setting_def *d, const char *value,
                                enum setting_scope scope)
 {
-    if (strcmp(d->name, "transaction_isolation") == 0 ||
-        strcmp(d->name, "transaction_read_only") == 0 ||
-        strcmp(d->name, "transaction_deferrable") == 0) { /* SET does not come here. */
+    if (setting_is_mode(d->name)) { /* SET does not come here. */
         return status_hint(status_sql(INVALID, "01000",
                                       "parameter \"%s\" has no effect when it is set in this way",
                                       d->name),

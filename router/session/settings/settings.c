@@ -137,17 +137,9 @@ bool settings_parse_isolation(struct slice text, enum txn_isolation *out)
     return false;
 }
 
-/* Of the transaction under way, not of the session. */
-static bool is_mode(const char *name)
-{
-    return strcasecmp(name, "transaction_isolation") == 0 ||
-           strcasecmp(name, "transaction_read_only") == 0 ||
-           strcasecmp(name, "transaction_deferrable") == 0;
-}
-
 const char *session_setting(struct session *s, const char *name)
 {
-    if (is_mode(name)) {
+    if (setting_is_mode(name)) {
         struct session_modes m = settings_modes(s);
         return strcasecmp(name + 12, "isolation") == 0    ? settings_isolation_name(m.isolation, m.is_uncommitted)
                : strcasecmp(name + 12, "read_only") == 0  ? (m.read_only ? "on" : "off")
@@ -944,7 +936,7 @@ static struct status *set_statement(struct session *s, const PgQuery__VariableSe
         if (x->is_local && !session_in_txn(s) && s->frame == NULL) {
             session_warn(s, "25P01", "SET LOCAL can only be used in transaction blocks");
         }
-        if (st == NULL && is_mode(x->name)) {
+        if (st == NULL && setting_is_mode(x->name)) {
             st = set_mode(s, x->name, (const char *)text.data);
         } else if (st == NULL) {
             st = set_value(s, x->name, (const char *)text.data,
