@@ -701,6 +701,19 @@ bool meta_get(struct meta_client *c, struct slice key, struct slice *out_value,
     return true;
 }
 
+bool meta_get_node(struct meta_client *c, struct arena *a, uint64_t node_id,
+                   const Sherd__V1__NodeDesc **out_node)
+{
+    struct slice value;
+    void *node;
+    if (!meta_get(c, meta_key_in(a, META_PREFIX_NODE, node_id, 8), &value, NULL)) {
+        return false;
+    }
+    struct status *st = pb_unpack(&sherd__v1__node_desc__descriptor, a, value, &node);
+    *out_node = status_consume(st) ? NULL : node;
+    return true;
+}
+
 struct scan_call {
     bool (*fn)(void *ctx, struct slice key, struct slice value, uint64_t mod_revision);
     void *ctx;

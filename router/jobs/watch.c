@@ -124,17 +124,12 @@ struct watcher {
 /* Whether the owner's node has started anew, or has been removed. This needs no call. */
 static bool has_restarted(struct router *r, struct arena *a, const struct job_info *info)
 {
-    SCOPED_BUF(key);
-    struct slice value;
-    Sherd__V1__NodeDesc *node;
-    meta_key(&key, "node/", info->node_id, 8);
-    if (!meta_get(r->meta, buf_slice(&key), &value, NULL)) {
+    const Sherd__V1__NodeDesc *node;
+    if (!meta_get_node(r->meta, a, info->node_id, &node)) {
         return true;
     }
     /* A damaged descriptor says nothing: the heartbeat does. */
-    return !status_consume(
-               pb_unpack(&sherd__v1__node_desc__descriptor, a, value, (void **)&node)) &&
-           node->incarnation != info->incarnation;
+    return node != NULL && node->incarnation != info->incarnation;
 }
 
 /* For a job that has an owner and that this node does not hold. */

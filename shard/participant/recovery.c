@@ -391,12 +391,8 @@ void recovery_forget_silence(struct shard_server *s)
 static bool is_removed(struct shard_server *s, uint64_t node_id)
 {
     SCOPED_ARENA(a);
-    SCOPED_BUF(key);
-    struct slice value;
-    Sherd__V1__NodeDesc *node;
-    meta_key(&key, "node/", node_id, 8);
-    return meta_get(s->o.meta, buf_slice(&key), &value, NULL) &&
-           !status_consume(pb_unpack(&sherd__v1__node_desc__descriptor, a, value, (void **)&node)) &&
+    const Sherd__V1__NodeDesc *node;
+    return meta_get_node(s->o.meta, a, node_id, &node) && node != NULL &&
            node->state == SHERD__V1__NODE_STATE__NODE_GONE;
 }
 

@@ -93,6 +93,9 @@ void meta_unlisten(struct meta_listener *l);
 /* From the cache. False: not there (as far as this cache knows). */
 bool meta_get(struct meta_client *c, struct slice key, struct slice *out_value,
               uint64_t *out_mod_revision);
+/* meta_get() of a node's descriptor. *out_node is NULL if it is there but damaged. */
+bool meta_get_node(struct meta_client *c, struct arena *a, uint64_t node_id,
+                   const Sherd__V1__NodeDesc **out_node);
 /* Calls fn for each key with the prefix in order until it returns false. fn must not park. */
 void meta_scan(struct meta_client *c, struct slice prefix,
                bool (*fn)(void *ctx, struct slice key, struct slice value, uint64_t mod_revision),
