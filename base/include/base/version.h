@@ -119,6 +119,7 @@
     X(SHORT_LEASES, 9, "an early election after the loss of a leader's process")                   \
     X(KEPT_BLOCKS, 9, "keeping values of a sequence in each region")                               \
     X(KEPT_ROW_LOCKS, 10, "keeping row locks when a shard changes its leader")                     \
+    X(ADVISORY_WAITERS, 10, "a waiter in a router's list of advisory locks")                       \
     X(DECLARED_LOANS, 10, "forwarding a transaction with its locks and settings")                  \
     X(STORED_ADDRESSES, 10, "a view that casts ctid to tid")                                       \
     X(TXN_SNAPSHOTS, 10, "a snapshot of transaction ids")

@@ -80,7 +80,7 @@ static void list_waits(const struct router *r, struct arena *a, Sherd__V1__MetaA
     LIST_FOREACH(it, &r->schema_waits)
     {
         struct schema_wait *w = LIST_ITEM(it, struct schema_wait, link);
-        if (w->asked_at != 0 && version_has(meta_version(r->meta), FEATURE_KEPT_ROW_LOCKS)) {
+        if (w->asked_at != 0 && version_has(meta_version(r->meta), FEATURE_ADVISORY_WAITERS)) {
             Sherd__V1__AdvisoryLock *l = q->locks[q->n_locks++] = ARENA_NEW(a, Sherd__V1__AdvisoryLock);
             *l = *CONTAINER_OF(w, struct advisory_wait, wait)->lock;
             l->exclusive = l->shared = false;
