@@ -229,6 +229,7 @@ struct plan {
     struct cursor_key *keys;
     bool is_single_scan;   /* one scan, run once */
     bool is_single_append; /* the same, provided that pruning leaves one partition */
+    bool locks_ahead;      /* plan_locks_ahead() */
     bool reads_catalog, needs_lease;
     uint64_t old_snapshot;    /* as in the plan_env that it was made for */
     struct stronger_lock *stronger; /* while it is made: tables that it does more with than read */

@@ -20,7 +20,6 @@
 #include "session_internal.h"
 
 #include "catalog/routine_uses.h"
-#include "exec/read/demand.h"
 #include "exec/exec.h"
 #include "exec/write/row_trail.h"
 #include "plan/effects.h"
@@ -584,7 +583,7 @@ struct status *portal_run(struct fiber *f, struct portal *p, int64_t max_rows, s
         p->run.rungs |=
             1U << AGAIN_SAME_TXN | 1U << AGAIN_NEW_TXN | (p->replan != NULL ? 1U << AGAIN_PLAN : 0);
     }
-    if (p->is_in_pieces && demand_misses_locks(p->plan)) {
+    if (p->is_in_pieces && plan_locks_ahead(p->plan)) {
         p->locked_ahead_at = ++s->portal_serial;
     }
     p->left = max_rows >= 0 ? max_rows : INT64_MAX;

@@ -1,8 +1,6 @@
 /* See demand.h. */
 #include "demand.h"
 
-#include "analyze/partition_tree.h"
-#include "plan/append.h"
 #include "sql/operator_impl.h"
 
 struct demand {
@@ -27,48 +25,6 @@ struct status *demand_open(struct run *r, struct arena *a, const struct pnode *n
     struct status *st = run_open(r, a, n, out);
     r->demand = outer;
     return st;
-}
-
-static bool locks_besides(const struct pnode *n, const struct pnode *but);
-
-static bool locks_itself(const struct pnode *n)
-{
-    for (int i = 0; n->kind == P_APPEND && i < n->append->tree->nleaves; i++) {
-        if (n->append->inputs[i].node != NULL && locks_besides(n->append->inputs[i].node, NULL)) {
-            return true;
-        }
-    }
-    return n->kind == P_LOCK || (n->kind == P_SCAN && n->scan->fragment.lock != LOCK_NONE);
-}
-
-static bool locks_besides(const struct pnode *n, const struct pnode *but)
-{
-    for (; n != NULL; n = n->left) {
-        if ((n != but && locks_itself(n)) || locks_besides(n->right, but)) {
-            return true;
-        }
-    }
-    return false;
-}
-
-bool demand_misses_locks(const struct plan *plan)
-{
-    const struct query *q = plan->q;
-    if (!q->has_locks || plan_writes(plan)) {
-        return false;
-    }
-    const struct pnode *reached = plan->root;
-    while (reached->kind == P_PROJECT || reached->kind == P_FILTER || reached->kind == P_LIMIT) {
-        reached = reached->left;
-    }
-    bool misses = locks_besides(plan->root, reached->kind == P_LOOKUP ? reached->right : reached);
-    for (int i = 0; i < q->nctes; i++) {
-        misses |= locks_besides(q->ctes[i]->plan, NULL);
-    }
-    for (int i = 0; i < q->nsubplans; i++) {
-        misses |= locks_besides(q->subplans[i]->plan, NULL);
-    }
-    return misses;
 }
 
 /* ---- below a limit ---- */

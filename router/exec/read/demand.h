@@ -21,7 +21,5 @@ struct status *demand_open_limited(struct run *r, struct arena *a, const struct 
                                    struct op **out) STATUS_MUST_CHECK;
 /* The demand on a node that is being opened, or NULL if all its rows will be read. */
 const int64_t *demand_on(const struct run *r, const struct pnode *n);
-/* Whether the plan locks rows that its consumer's demand does not reach, and so before their turn. */
-bool demand_misses_locks(const struct plan *plan);
 
 #endif

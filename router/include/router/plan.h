@@ -78,6 +78,8 @@ struct routine_uses *plan_routine_calls(const struct plan *p);
 const struct routine *plan_procedure(const struct plan *p);
 bool plan_notifies(const struct plan *p); /* it calls pg_notify() */
 bool plan_writes(const struct plan *p);   /* by itself, or by a WITH query of it */
+/* Whether it locks rows that its consumer's demand does not reach, and so before their turn. */
+bool plan_locks_ahead(const struct plan *p);
 int plan_columns(const struct plan *p, const struct plan_column **out); /* 0: no result rows */
 int plan_params(const struct plan *p, const type_oid **out);
 type_oid plan_param_described(const struct plan *p, int index); /* the same, or its domain */
