@@ -20,12 +20,6 @@ static void *pb_alloc(void *data, size_t size)
     return arena_alloc(a, size);
 }
 
-static void pb_free(void *data, void *p)
-{
-    (void)data;
-    (void)p;
-}
-
 struct checked_arena {
     struct arena *arena;
     struct buf *room;
@@ -57,7 +51,8 @@ struct status *pb_unpack_into(const ProtobufCMessageDescriptor *d, struct arena 
                               struct buf *room, struct slice bytes, void **out_message)
 {
     struct checked_arena c = {.arena = a, .room = room};
-    ProtobufCAllocator allocator = {.alloc = checked_alloc, .free = pb_free, .allocator_data = &c};
+    ProtobufCAllocator allocator = {
+        .alloc = checked_alloc, .free = pb_free_nothing, .allocator_data = &c};
     /* protobuf-c wants a non-NULL pointer even for no bytes. */
     const uint8_t *data = bytes.data == NULL ? (const uint8_t *)"" : bytes.data;
     ProtobufCMessage *m = protobuf_c_message_unpack(d, &allocator, bytes.len, data);
@@ -74,32 +69,41 @@ struct status *pb_unpack_into(const ProtobufCMessageDescriptor *d, struct arena 
 
 #define NESTING_MAX 100 /* messages in messages that are looked into */
 
+bool pb_next_bytes(struct reader *r, uint64_t *out_field, struct slice *out)
+{
+    while (reader_left(r) > 0 && reader_ok(r)) {
+        uint64_t tag = read_varint(r);
+        switch (tag & 7) {
+        case 0:
+            (void)read_varint(r);
+            break;
+        case 1:
+            (void)read_raw(r, 8);
+            break;
+        case 2:
+            *out_field = tag >> 3;
+            *out = read_bytes(r);
+            return reader_ok(r);
+        case 5:
+            (void)read_raw(r, 4);
+            break;
+        default:
+            return false;
+        }
+    }
+    return false;
+}
+
 static struct status *check_strings(const ProtobufCMessageDescriptor *d, struct slice bytes,
                                     int depth)
 {
     struct reader r;
     reader_init(&r, bytes);
-    while (reader_left(&r) > 0 && reader_ok(&r)) {
-        uint64_t tag = read_varint(&r);
-        struct slice value = {0};
-        switch (tag & 7) {
-        case 0:
-            (void)read_varint(&r);
-            continue;
-        case 1:
-            (void)read_raw(&r, 8);
-            continue;
-        case 2:
-            value = read_bytes(&r);
-            break;
-        case 5:
-            (void)read_raw(&r, 4);
-            continue;
-        default:
-            return NULL; /* no message: unpacking says so */
-        }
+    uint64_t number;
+    struct slice value;
+    while (pb_next_bytes(&r, &number, &value)) { /* If it is no message, unpacking says so. */
         const ProtobufCFieldDescriptor *field =
-            protobuf_c_message_descriptor_get_field(d, (unsigned)(tag >> 3));
+            protobuf_c_message_descriptor_get_field(d, (unsigned)number);
         if (field == NULL || value.len == 0 || memchr(value.data, 0, value.len) == NULL) {
             continue;
         }

@@ -174,26 +174,10 @@ static bool find_bytes(struct slice message, unsigned field, struct slice *out)
 {
     struct reader r;
     reader_init(&r, message);
-    while (reader_left(&r) > 0 && reader_ok(&r)) {
-        uint64_t tag = read_varint(&r);
-        struct slice bytes = {0};
-        switch (tag & 7) {
-        case 0:
-            (void)read_varint(&r);
-            continue;
-        case 1:
-            (void)read_raw(&r, 8);
-            continue;
-        case 2:
-            bytes = read_bytes(&r);
-            break;
-        case 5:
-            (void)read_raw(&r, 4);
-            continue;
-        default:
-            return false;
-        }
-        if (tag >> 3 == field && reader_ok(&r)) {
+    uint64_t number;
+    struct slice bytes;
+    while (pb_next_bytes(&r, &number, &bytes)) {
+        if (number == field) {
             *out = bytes;
             return true;
         }

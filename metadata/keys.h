@@ -5,6 +5,7 @@
 #include "api/pb.h"
 #include "base/buf.h"
 #include "base/slice.h"
+#include "metadata/client.h"
 #include "omap.h"
 
 #define META_PREFIX_CLUSTER "cluster"
@@ -36,7 +37,6 @@
 
 /* Not in the watch: they change with every nextval() and allocation. */
 bool meta_key_is_silent(struct slice key);
-bool meta_key_has(struct slice key, const char *prefix);
 /* The id behind a prefix: 4 or 8 bytes. 0 when the key has another form. */
 uint64_t meta_key_id(struct slice key, const char *prefix);
 /* "shard/" + the start of the range. */
@@ -44,8 +44,6 @@ void meta_key_shard(struct buf *out, struct slice start);
 void meta_key_text(struct buf *out, const char *prefix, struct slice name);
 /* Name of a counter by enum meta_id_kind; NULL for an unknown kind. */
 const char *meta_counter_name(unsigned kind);
-/* meta_key() in the arena. */
-struct slice meta_key_in(struct arena *a, const char *prefix, uint64_t id, int id_bytes);
 
 /* The message under a key, in the arena; NULL: there is none, or it is damaged. */
 void *meta_read(const struct omap *map, struct slice key, const ProtobufCMessageDescriptor *d,

@@ -157,13 +157,13 @@ void meta_past_note(const struct meta_server *s, struct meta_batch *b,
     }
     struct noting n = {b, b->revision, r->commit != 0 ? r->commit : s->tso.last + 1, is_for_slots};
     for (size_t i = 0; i < r->n_delete_prefixes; i++) {
-        each(&n, archive_slice(r->delete_prefixes[i]), note_entry);
+        each(&n, pb_slice(r->delete_prefixes[i]), note_entry);
     }
     for (size_t i = 0; i < r->n_deletes; i++) {
-        note(&n, archive_slice(r->deletes[i]));
+        note(&n, pb_slice(r->deletes[i]));
     }
     for (size_t i = 0; i < r->n_puts; i++) {
-        note(&n, archive_slice(r->puts[i]->key));
+        note(&n, pb_slice(r->puts[i]->key));
     }
 }
 
@@ -171,11 +171,11 @@ void meta_past_forget(struct meta_batch *b, const Sherd__V1__MetaTxnRequest *r)
 {
     bool has_moved = false;
     for (size_t i = 0; i < r->n_deletes; i++) {
-        struct slice key = archive_slice(r->deletes[i]);
+        struct slice key = pb_slice(r->deletes[i]);
         has_moved |= meta_key_has(key, META_PREFIX_HOLD) || meta_key_has(key, META_KEY_SLOT_HOLD);
     }
     for (size_t i = 0; i < r->n_puts; i++) {
-        has_moved |= meta_key_has(archive_slice(r->puts[i]->key), META_KEY_SLOT_HOLD);
+        has_moved |= meta_key_has(pb_slice(r->puts[i]->key), META_KEY_SLOT_HOLD);
     }
     if (has_moved) {
         uint64_t of_backups = meta_oldest_hold(&b->work), of_slots = slot_hold(&b->work);
@@ -202,8 +202,8 @@ static Sherd__V1__ArchiveEntry *gather(const struct gathering *g, const struct o
     struct slice value =
         slice_make(omap_entry_value(e).data + value_head, e->value_len - value_head);
     sherd__v1__archive_entry__init(x);
-    x->key = archive_bytes(arena_copy(g->a, key));
-    x->value = archive_bytes(arena_copy(g->a, value));
+    x->key = pb_bytes(arena_copy(g->a, key));
+    x->value = pb_bytes(arena_copy(g->a, value));
     g->reply->catalog[g->reply->n_catalog++] = x;
     return x;
 }

@@ -22,11 +22,6 @@
 
 #include <inttypes.h>
 
-static struct slice pb_slice(ProtobufCBinaryData b)
-{
-    return slice_make(b.data, b.len);
-}
-
 /* ---- Txn ---- */
 
 struct txn_op {

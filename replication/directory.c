@@ -8,6 +8,7 @@
 #include "base/check.h"
 #include "base/loops.h"
 #include "base/mem.h"
+#include "base/order.h"
 
 #include <pthread.h>
 #include <stdatomic.h>
@@ -84,13 +85,6 @@ size_t directory_count(const struct directory *d, unsigned home)
     return d->counts[home];
 }
 
-static int compare_ids(const void *a, const void *b)
-{
-    uint64_t x = *(const uint64_t *)a;
-    uint64_t y = *(const uint64_t *)b;
-    return (x > y) - (x < y);
-}
-
 size_t directory_list(struct directory *d, unsigned home, uint64_t *out_ids, size_t max)
 {
     size_t count = 0;
@@ -103,7 +97,7 @@ size_t directory_list(struct directory *d, unsigned home, uint64_t *out_ids, siz
         }
     }
     pthread_mutex_unlock(&d->mutex);
-    qsort(ids, count, sizeof(*ids), compare_ids);
+    qsort(ids, count, sizeof(*ids), compare_u64);
     for (size_t i = 0; i < count && i < max; i++) {
         out_ids[i] = ids[i];
     }

@@ -38,11 +38,6 @@
 #include "stream/upkeep.h"
 #include "txn/lesson_store.h"
 
-static bool has_passwords(const struct config *c)
-{
-    return c->auth != NULL && strcmp(c->auth, "scram") == 0;
-}
-
 /* A password may well begin like a verifier, but nobody's does by chance. */
 static bool is_verifier(const char *password)
 {
@@ -66,7 +61,7 @@ void router_take_password(struct router *r, const struct config *c)
     mem_free(r->shared->superuser_verifier);
     r->shared->superuser_verifier = NULL;
     if (c->password == NULL) {
-        if (has_passwords(c) && c->tls == NULL) {
+        if (config_asks_passwords(c) && c->tls == NULL) {
             LOGW("router",
                  "nobody can log in: sql.auth is scram and no sql.password_file is given: "
                  "write the password of user sherd into a file and name it there");

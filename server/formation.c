@@ -3,6 +3,7 @@
 
 #include "base/log.h"
 #include "base/mem.h"
+#include "base/order.h"
 #include "base/version.h"
 
 #include "sherd/v1/node.pb-c.h"
@@ -53,12 +54,6 @@ void formation_serve(struct grpc_front *front, struct identity *id, const struct
     served.config = c;
     grpc_front_unary(front, "/sherd.v1.Node/Identity", &sherd__v1__identity_request__descriptor,
                      identity_handler, &served);
-}
-
-static int compare_formed(const void *a, const void *b)
-{
-    uint64_t x = *(const uint64_t *)a, y = *(const uint64_t *)b;
-    return (x > y) - (x < y);
 }
 
 static uint64_t cluster_id_of(const struct identity *id)
@@ -213,7 +208,7 @@ struct status *formation_form(struct fiber *f, struct loop *l, const struct conf
         id->formed[0].nonce = id->nonce;
         id->formed_count = 1;
     }
-    qsort(id->formed, (size_t)id->formed_count, sizeof(id->formed[0]), compare_formed);
+    qsort(id->formed, (size_t)id->formed_count, sizeof(id->formed[0]), compare_u64);
     id->cluster_id = cluster_id_of(id);
     return identity_save(c->data_dir, id);
 }

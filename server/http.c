@@ -10,6 +10,7 @@
 
 #include "base/buf.h"
 #include "base/lobby.h"
+#include "base/loop/system_clock.h"
 #include "base/mem.h"
 #include "base/metrics.h"
 #include "base/tcp.h"
@@ -21,7 +22,6 @@
 #include <microhttpd.h>
 #include <stdatomic.h>
 #include <string.h>
-#include <time.h>
 #include <unistd.h>
 
 #define LOBBY_MAX 256U
@@ -45,17 +45,10 @@ struct http_client {
     int fd;
 };
 
-static uint64_t clock_ms(void)
-{
-    struct timespec now;
-    clock_gettime(CLOCK_MONOTONIC, &now);
-    return ((uint64_t)now.tv_sec * 1000) + ((uint64_t)now.tv_nsec / 1000000);
-}
-
 static uint64_t stalled_ms(const struct http *h)
 {
     uint64_t turned_ms = h->turned_ms;
-    return turned_ms != 0 ? clock_ms() - turned_ms : 0;
+    return turned_ms != 0 ? monotonic_ms() - turned_ms : 0;
 }
 
 /* ---- connections ---- */
@@ -246,7 +239,7 @@ struct status *http_create(const char *host, uint16_t port, struct tls *tls,
 void http_set_health(struct http *h, const char *not_ready, bool expires, uint64_t stalled_for_ms)
 {
     h->not_ready = not_ready;
-    h->turned_ms = expires ? clock_ms() - stalled_for_ms : 0;
+    h->turned_ms = expires ? monotonic_ms() - stalled_for_ms : 0;
 }
 
 void http_destroy(struct http *h)

@@ -3,6 +3,7 @@
 
 #include "base/log.h"
 #include "base/mem.h"
+#include "base/order.h"
 #include "base/scoped.h"
 #include "base/store/range.h"
 #include "base/store/sizes.h"
@@ -83,11 +84,6 @@ static struct status *remove_store(void *ctx, unsigned index)
     return remove_directory(unused);
 }
 
-static size_t at_least(size_t bytes, size_t least)
-{
-    return bytes > least ? bytes : least;
-}
-
 static struct status *open_store(void *ctx, unsigned index, bool must_exist, struct store **out)
 {
     const struct node *n = ctx;
@@ -95,7 +91,7 @@ static struct status *open_store(void *ctx, unsigned index, bool must_exist, str
     SCOPED_ARENA(a);
     struct store_options o = {.name = "state",
                               .write_buffer_bytes = c->memtable_bytes.further,
-                              .cache_bytes = at_least(n->cache.total_bytes / c->loops, CACHE_MIN),
+                              .cache_bytes = max_u64(n->cache.total_bytes / c->loops, CACHE_MIN),
                               .file_sharers = c->loops,
                               .paranoid = true,
                               .bloom = true,
@@ -179,7 +175,7 @@ static void take_share(struct loop *l, void *arg)
                                                  .is_memory_outgrown = all > n->cache.memory_bytes,
                                                  .index_bytes = memory / INDEX_PARTS + 1});
     size_t share = own == all ? n->cache.total_bytes
-                              : at_least((size_t)((double)n->cache.total_bytes * part), CACHE_MIN);
+                              : max_u64((size_t)((double)n->cache.total_bytes * part), CACHE_MIN);
     /* Indexes and filters displace up to half of the cached blocks. */
     store_cache_resize(store,
                        stats.index_bytes < share / 2 ? share - stats.index_bytes : share / 2);

@@ -1,6 +1,7 @@
 /* Places of any kind: their keys, their thread, and files that hold a message. */
 #include "place.h"
 
+#include "base/loop/system_clock.h"
 #include "base/mem.h"
 #include "base/scoped.h"
 
@@ -10,7 +11,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/resource.h>
-#include <time.h>
 #include <unistd.h>
 
 enum {
@@ -78,13 +78,6 @@ static struct status *run_once(struct fiber *f, struct place *p, struct status *
     return x.st;
 }
 
-static uint64_t clock_ms(void)
-{
-    struct timespec now;
-    clock_gettime(CLOCK_MONOTONIC, &now);
-    return (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000;
-}
-
 /* A store that has never answered may be misspelled, which should be told soon. A job shows what it
  * waits for and then resumes by itself (job_retries()). All others wait here. */
 static uint64_t patience_ms(const struct place *p)
@@ -102,8 +95,8 @@ struct status *place_aside(struct fiber *f, struct place *p, struct status *(*fn
         if (!status_is(st, STATUS_UNAVAILABLE)) {
             return st;
         }
-        since_ms = since_ms != 0 ? since_ms : clock_ms();
-        if (clock_ms() - since_ms >= patience_ms(p)) {
+        since_ms = since_ms != 0 ? since_ms : monotonic_ms();
+        if (monotonic_ms() - since_ms >= patience_ms(p)) {
             return st;
         }
         status_free(st);

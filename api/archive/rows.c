@@ -121,7 +121,7 @@ struct status *rows_writer_finish(struct fiber *f, struct rows_writer *w,
     w->file.bytes = w->bytes.len;
     w->file.sha256 = (ProtobufCBinaryData){sizeof(w->sha256), w->sha256};
     w->file.versions = w->tally.count;
-    w->file.last_key = archive_bytes(buf_slice(&w->tally.last_key));
+    w->file.last_key = pb_bytes(buf_slice(&w->tally.last_key));
     *out = &w->file;
     return NULL;
 }
@@ -205,7 +205,7 @@ static struct status *next_now(void *arg)
     }
     r->file = NULL;
     bool is_same = EVP_DigestFinal(r->hash, digest, NULL) == 1 &&
-                   slice_eq(slice_make(digest, sizeof(digest)), archive_slice(file->sha256)) &&
+                   slice_eq(slice_make(digest, sizeof(digest)), pb_slice(file->sha256)) &&
                    r->tally.count == file->versions;
     return is_same ? NULL : block_damaged(file->name, "it does not match its manifest");
 }
@@ -221,7 +221,7 @@ struct status *rows_reader_next(struct fiber *f, struct rows_reader *r, struct s
             continue;
         }
         const Sherd__V1__ArchiveFile *file = piece->files[r->next_file++];
-        if (slice_cmp(archive_slice(file->last_key), r->after) <= 0) {
+        if (slice_cmp(pb_slice(file->last_key), r->after) <= 0) {
             *io_bytes += file->bytes;
             continue;
         }

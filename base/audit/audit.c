@@ -239,7 +239,7 @@ void audit_number(struct audit *a, const char *key, uint64_t n)
     (void)a;
     const uint8_t *value = field_begin(&line, key, 0);
     line.len = (size_t)(value - line.data);
-    audit_put_number(&line, n);
+    buf_put_decimal(&line, n);
 }
 
 void audit_outcome(struct audit *a, const struct status *st, bool with_message)

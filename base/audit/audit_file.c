@@ -106,23 +106,12 @@ static struct status *head_write(const struct audit_file *f, bool is_synced)
 
 /* ---- writing ---- */
 
-void audit_put_number(struct buf *b, uint64_t n)
-{
-    char digits[20];
-    size_t at = sizeof(digits);
-    do {
-        digits[--at] = (char)('0' + n % 10);
-        n /= 10;
-    } while (n > 0);
-    buf_put(b, digits + at, sizeof(digits) - at);
-}
-
 void audit_put_event(struct buf *b, uint64_t node_id, const char *event)
 {
     buf_put_slice(b, slice_str("\"time\":\""));
     log_put_time(b);
     buf_put(b, "\"" NODE_KEY, 1 + LEN(NODE_KEY));
-    audit_put_number(b, node_id);
+    buf_put_decimal(b, node_id);
     buf_put_slice(b, slice_str(",\"event\":\""));
     buf_put_slice(b, slice_str(event));
     buf_put_u8(b, '"');
@@ -167,7 +156,7 @@ static void batch_add(struct batch *b, struct slice fields)
 {
     size_t start = b->text.len;
     buf_put(&b->text, SEQ_KEY, LEN(SEQ_KEY));
-    audit_put_number(&b->text, b->last.seq + 1);
+    buf_put_decimal(&b->text, b->last.seq + 1);
     buf_put_u8(&b->text, ',');
     buf_put_slice(&b->text, fields);
     link_advance(&b->last, b->hasher, b->text.data + start, b->text.len - start);

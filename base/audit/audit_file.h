@@ -24,7 +24,6 @@ struct audit_file {
     struct audit_link last; /* without a hash: not read from the disk yet */
 };
 
-void audit_put_number(struct buf *b, uint64_t n); /* printf would be much of a line's cost */
 /* The fields that every line begins with. */
 void audit_put_event(struct buf *b, uint64_t node_id, const char *event);
 /* Each of the lines is fields and a newline. After an error they are what is left to be written. */

@@ -12,6 +12,7 @@
 #include "base/log.h"
 #include "base/loops.h"
 #include "base/mem.h"
+#include "base/order.h"
 #include "base/text_file.h"
 #include "base/tls.h"
 #include "conf.h"
@@ -162,12 +163,12 @@ static const struct conf_key tls_keys[] = {
     CONF_END,
 };
 static const struct conf_key top_keys[] = {
-    SECTION("cluster", cluster_keys),   SECTION("node", node_keys),
-    SECTION("ports", ports_keys),       SECTION("storage", storage_keys),
-    SECTION("raft", raft_keys),         SECTION("sql", sql_keys),
-    SECTION("log", log_keys),           SECTION("backup", backup_keys),
-    SECTION("tls", tls_keys),           CONF_PARSED_BY("audit", config_audit_parse),
-    FLAG("insecure", insecure), CONF_END,
+    SECTION("cluster", cluster_keys), SECTION("node", node_keys),
+    SECTION("ports", ports_keys),     SECTION("storage", storage_keys),
+    SECTION("raft", raft_keys),       SECTION("sql", sql_keys),
+    SECTION("log", log_keys),         SECTION("backup", backup_keys),
+    SECTION("tls", tls_keys),         CONF_PARSED_BY("audit", config_audit_parse),
+    FLAG("insecure", insecure),       CONF_END,
 };
 
 /* ---- lists ---- */
@@ -389,22 +390,17 @@ static void fill_loops(struct config *cfg)
     }
 }
 
-static size_t at_least(size_t bytes, size_t least)
-{
-    return bytes > least ? bytes : least;
-}
-
 /* The memtables of a large node grow to 1/32 of its memory, unless their size is given. */
 static void grow_memtables(struct config *cfg, bool is_given)
 {
     size_t first = cfg->memtable_bytes.first, most = (size_t)MEMTABLE_MB_MAX << 20;
     size_t share = is_given ? 0 : (size_t)(cfg->memory_mb / 32 / cfg->loops) << 20;
     share = share < most ? share : most;
-    cfg->memtable_bytes.first = at_least(share, first);
-    cfg->memtable_bytes.further = at_least(share, at_least(first / cfg->loops, (size_t)4 << 20));
+    cfg->memtable_bytes.first = max_u64(share, first);
+    cfg->memtable_bytes.further = max_u64(share, max_u64(first / cfg->loops, (size_t)4 << 20));
     /* Level 0 of the log store takes up to four times their sum, in at most 16 files. */
     size_t log = share * cfg->loops / 8;
-    cfg->memtable_bytes.log = at_least(log < most ? log : most, cfg->memtable_bytes.log);
+    cfg->memtable_bytes.log = max_u64(log < most ? log : most, cfg->memtable_bytes.log);
 }
 
 static void fill_defaults(struct config *cfg)
@@ -836,11 +832,6 @@ static bool is_reloadable(const char *key)
     return false;
 }
 
-static bool is_same_text(const char *a, const char *b)
-{
-    return a == b || (a != NULL && b != NULL && strcmp(a, b) == 0);
-}
-
 static bool are_same_peers(const struct config *a, const struct config *b)
 {
     bool is_same = a->peer_count == b->peer_count;
@@ -866,7 +857,7 @@ static bool is_same_value(const struct conf_key *k, const struct config *a, cons
     const char *x = (const char *)a + k->offset, *y = (const char *)b + k->offset;
     switch (k->kind) {
     case CONF_STRING:
-        return is_same_text(*(char *const *)(const void *)x, *(char *const *)(const void *)y);
+        return text_is_same(*(char *const *)(const void *)x, *(char *const *)(const void *)y);
     case CONF_UINT16:
         return memcmp(x, y, sizeof(uint16_t)) == 0;
     case CONF_UINT32:

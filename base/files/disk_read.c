@@ -1,6 +1,7 @@
 /* See disk_read.h. */
 #include "disk_read.h"
 
+#include "base/loop/system_clock.h"
 #include "base/metrics.h"
 #include "base/store/warm.h"
 #include "loop/loop_internal.h"
@@ -23,13 +24,6 @@ __thread enum store_caller store_caller;
 
 static _Atomic uint64_t cold_until_ns;
 static atomic_bool lacks_nowait;
-
-static uint64_t clock_ns(clockid_t clock)
-{
-    struct timespec t;
-    clock_gettime(clock, &t);
-    return (uint64_t)t.tv_sec * NS_PER_S + (uint64_t)t.tv_nsec;
-}
 
 bool disk_is_read(void)
 {

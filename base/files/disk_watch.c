@@ -4,6 +4,7 @@
 #include "base/check.h"
 #include "base/failpoint.h"
 #include "base/log.h"
+#include "base/loop/system_clock.h"
 #include "base/metrics.h"
 #include "disk_judge.h"
 #include "fs.h"
@@ -33,13 +34,6 @@ static struct {
            .probe = PTHREAD_COND_INITIALIZER,
            .waits = {&watch.waits, &watch.waits}};
 
-static uint64_t real_ms(void)
-{
-    struct timespec t;
-    clock_gettime(CLOCK_MONOTONIC, &t);
-    return ((uint64_t)t.tv_sec * 1000) + ((uint64_t)t.tv_nsec / 1000000);
-}
-
 static uint64_t tick_ms(void)
 {
     return watch.judge.election_ms / TICKS_A_TIMEOUT;
@@ -48,7 +42,7 @@ static uint64_t tick_ms(void)
 /* The judge's clock stands still while a tick is overdue. */
 static uint64_t now_ms(void)
 {
-    uint64_t passed = real_ms() - watch.ticked_ms;
+    uint64_t passed = monotonic_ms() - watch.ticked_ms;
     return watch.judge.now_ms + (passed < 2 * tick_ms() ? passed : 2 * tick_ms());
 }
 
@@ -166,7 +160,7 @@ static void *ticker_main(void *arg)
     while (!watch.is_ending) {
         enum disk_state before = watch.judge.state;
         uint64_t now = now_ms();
-        watch.ticked_ms = real_ms();
+        watch.ticked_ms = monotonic_ms();
         disk_judge_tick(&watch.judge,
                         list_is_empty(&watch.waits)
                             ? NULL
@@ -199,7 +193,7 @@ void disk_watch_start(const char *data_dir, uint32_t election_ms)
     set_metric(DISK_GOOD);
     pthread_mutex_lock(&watch.mutex);
     watch.judge = (struct disk_judge){.election_ms = election_ms, .now_ms = 1};
-    watch.ticked_ms = real_ms();
+    watch.ticked_ms = monotonic_ms();
     watch.is_ending = false;
     pthread_mutex_unlock(&watch.mutex);
     sigset_t all, old;

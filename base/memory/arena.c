@@ -12,6 +12,7 @@
 #define SHERD_CLIENT_CODE 1 /* an arena belongs to whoever made it */
 
 #include "base/arena.h"
+#include "base/buf.h"
 
 #include "account_internal.h"
 #include "base/check.h"
@@ -399,4 +400,19 @@ void arena_take(struct arena *a, void *p, size_t size)
     arena_on_free(a, free_taken, t);
     a->used += size;
     charge(a, &t->bill);
+}
+
+struct slice arena_concat(struct arena *a, struct slice x, struct slice y)
+{
+    uint8_t *both = arena_alloc(a, x.len + y.len);
+    memcpy(both, x.data, x.len);
+    memcpy(both + x.len, y.data, y.len);
+    return slice_make(both, x.len + y.len);
+}
+
+struct slice arena_drain(struct arena *a, struct buf *b)
+{
+    struct slice s = arena_copy(a, buf_slice(b));
+    buf_clear(b);
+    return s;
 }

@@ -179,3 +179,14 @@ struct status *reader_finish(const struct reader *r, const char *what)
     }
     return NULL;
 }
+
+void buf_put_decimal(struct buf *b, uint64_t n)
+{
+    char digits[20];
+    size_t at = sizeof(digits);
+    do {
+        digits[--at] = (char)('0' + n % 10);
+        n /= 10;
+    } while (n > 0);
+    buf_put(b, digits + at, sizeof(digits) - at);
+}

@@ -1,5 +1,6 @@
 /* See base/name_lookup.h. One mutex guards the names and their waits; no lookup runs under it. */
 #include "base/name_lookup.h"
+#include "base/loop/system_clock.h"
 
 #include "base/mem.h"
 
@@ -17,7 +18,7 @@ struct host_name {
     char *host;
     struct sockaddr_storage address; /* the last one found; its family is 0 until then */
     bool is_looked_up;               /* a thread is at it */
-    uint64_t patience_ends_ns;       /* of that lookup, by monotonic_ns() */
+    uint64_t patience_ends_ns;       /* of that lookup, by clock_ns(CLOCK_MONOTONIC) */
     bool was_slow, has_failed;       /* the last lookup that has ended */
     struct list waits;
 };
@@ -38,13 +39,6 @@ struct name_wait {
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 static struct list names = {&names, &names};
-
-static uint64_t monotonic_ns(void)
-{
-    struct timespec now;
-    clock_gettime(CLOCK_MONOTONIC, &now);
-    return (uint64_t)now.tv_sec * 1000000000u + (uint64_t)now.tv_nsec;
-}
 
 static void set_port(struct sockaddr_storage *address, uint16_t port)
 {
@@ -88,7 +82,7 @@ static void post_result(struct name_wait *w, int error)
 static void end_lookup(struct host_name *name, int error)
 {
     name->is_looked_up = false;
-    name->was_slow = monotonic_ns() >= name->patience_ends_ns;
+    name->was_slow = clock_ns(CLOCK_MONOTONIC) >= name->patience_ends_ns;
     name->has_failed = error != 0;
     while (!list_is_empty(&name->waits)) {
         post_result(LIST_ITEM(name->waits.next, struct name_wait, link), error);
@@ -139,7 +133,7 @@ static void start_lookup(struct host_name *name)
     if (name->is_looked_up) {
         return;
     }
-    name->patience_ends_ns = monotonic_ns() + ms_to_ns(NAME_PATIENCE_MS);
+    name->patience_ends_ns = clock_ns(CLOCK_MONOTONIC) + ms_to_ns(NAME_PATIENCE_MS);
     /* Signals are for the loops' threads. */
     sigset_t all, old;
     sigfillset(&all);
@@ -159,7 +153,7 @@ enum name_advice name_advise(const char *host, char out_address[INET6_ADDRSTRLEN
     pthread_mutex_lock(&lock);
     struct host_name *name = find_or_add(host);
     start_lookup(name);
-    bool is_slow = name->was_slow || monotonic_ns() >= name->patience_ends_ns;
+    bool is_slow = name->was_slow || clock_ns(CLOCK_MONOTONIC) >= name->patience_ends_ns;
     bool is_reliable = !is_slow && !name->has_failed;
     struct sockaddr_storage address = name->address;
     pthread_mutex_unlock(&lock);
@@ -214,7 +208,7 @@ struct name_wait *name_wait_start(struct loop *l, const char *host, uint16_t por
     list_push_back(&name->waits, &w->link);
     start_lookup(name);
     if (name->address.ss_family != 0) {
-        uint64_t now_ns = monotonic_ns();
+        uint64_t now_ns = clock_ns(CLOCK_MONOTONIC);
         timer_start(l, &w->patience,
                     name->patience_ends_ns > now_ns ? name->patience_ends_ns - now_ns : 0);
     }

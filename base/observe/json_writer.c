@@ -88,14 +88,8 @@ void jw_texts(struct json_writer *w, const char *key, char *const *texts, size_t
 
 void jw_uint(struct json_writer *w, const char *key, uint64_t n)
 {
-    char digits[20];
-    size_t at = sizeof(digits);
-    do {
-        digits[--at] = (char)('0' + n % 10);
-        n /= 10;
-    } while (n > 0);
     begin_value(w, key);
-    buf_put(w->out, digits + at, sizeof(digits) - at);
+    buf_put_decimal(w->out, n);
 }
 
 void jw_uints(struct json_writer *w, const char *key, const uint64_t *numbers, size_t count)

@@ -38,26 +38,12 @@ struct stored_entry {
     uint64_t shared, own, value;
 };
 
-/* A length that has no end is longer than any block. */
-static inline uint64_t read_length(const uint8_t **at, const uint8_t *end)
-{
-    uint64_t v = 0;
-    for (unsigned shift = 0; shift < 35 && *at < end; shift += 7) {
-        uint8_t byte = *(*at)++;
-        v |= (uint64_t)(byte & 0x7f) << shift;
-        if (byte < 0x80) {
-            return v;
-        }
-    }
-    return UINT64_MAX / 4;
-}
-
 static inline struct stored_entry read_entry(const uint8_t **at, const uint8_t *end)
 {
     struct stored_entry e;
-    e.shared = read_length(at, end);
-    e.own = read_length(at, end);
-    e.value = read_length(at, end);
+    e.shared = ldb_read_length(at, end);
+    e.own = ldb_read_length(at, end);
+    e.value = ldb_read_length(at, end);
     return e;
 }
 

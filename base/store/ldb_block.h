@@ -89,4 +89,21 @@ bool ldb_cache_admits(struct ldb_cache *c, struct ldb_block *const *slot);
 void ldb_cache_put(struct ldb_cache *c, struct ldb_block **slot, struct ldb_block *b);
 void ldb_cache_empty(struct ldb_cache *c, struct ldb_block **slots, size_t count);
 
+/* Inline, unlike read_varint(). One that has no end is longer than any block. */
+static inline uint64_t ldb_read_length(const uint8_t **at, const uint8_t *end)
+{
+    if (*at < end && **at < 0x80) {
+        return *(*at)++;
+    }
+    uint64_t v = 0;
+    for (unsigned shift = 0; shift < 35 && *at < end; shift += 7) {
+        uint8_t byte = *(*at)++;
+        v |= (uint64_t)(byte & 0x7f) << shift;
+        if (byte < 0x80) {
+            return v;
+        }
+    }
+    return UINT64_MAX / 4;
+}
+
 #endif

@@ -8,6 +8,7 @@
 #include "base/buggify.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "base/order.h"
 
 #include <pthread.h>
 #include <stdatomic.h>
@@ -242,15 +243,9 @@ void ldb_shape_count_index(struct ldb_shape *s, int64_t bytes)
     s->index_bytes += (uint64_t)bytes;
 }
 
-static int compare_numbers(const void *a, const void *b)
-{
-    uint64_t x = *(const uint64_t *)a, y = *(const uint64_t *)b;
-    return (x > y) - (x < y);
-}
-
 static bool has_number(const uint64_t *sorted, size_t count, uint64_t number)
 {
-    return count > 0 && bsearch(&number, sorted, count, sizeof(number), compare_numbers) != NULL;
+    return count > 0 && bsearch(&number, sorted, count, sizeof(number), compare_u64) != NULL;
 }
 
 static bool is_over_budget(const struct ldb_shape *s)

@@ -66,27 +66,11 @@ static bool block_open(struct block *b, struct slice bytes)
     return true;
 }
 
-/* Inline, unlike read_varint(). One that has no end is longer than any block. */
-static inline uint64_t length_at(const uint8_t **at, const uint8_t *end)
-{
-    if (*at < end && **at < 0x80) {
-        return *(*at)++;
-    }
-    uint64_t v = 0;
-    for (unsigned shift = 0; shift < 35 && *at < end; shift += 7) {
-        uint8_t byte = *(*at)++;
-        v |= (uint64_t)(byte & 0x7f) << shift;
-        if (byte < 0x80) {
-            return v;
-        }
-    }
-    return UINT64_MAX / 4;
-}
-
 static inline __attribute__((always_inline)) bool block_step(struct block *b)
 {
     const uint8_t *at = b->at, *end = b->end;
-    uint64_t shared = length_at(&at, end), own = length_at(&at, end), value = length_at(&at, end);
+    uint64_t shared = ldb_read_length(&at, end), own = ldb_read_length(&at, end),
+             value = ldb_read_length(&at, end);
     uint64_t len = shared + own;
     if (shared > b->key.len || len < STORE_KEY_TAG || own + value > (size_t)(end - at)) {
         return false;

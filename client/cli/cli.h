@@ -88,4 +88,9 @@ void splitter_reset(struct splitter *sp);
 /* No statement has begun. */
 bool splitter_is_idle(const struct splitter *sp);
 
+static inline void table_cell_text(struct table *t, const char *s)
+{
+    table_cell(t, s, strlen(s));
+}
+
 #endif

@@ -17,6 +17,7 @@
  */
 #include "api/grpc_sync.h"
 #include "base/cores.h"
+#include "base/loop/system_clock.h"
 #include "base/mem.h"
 #include "cert.h"
 #include "cli.h"
@@ -39,7 +40,6 @@
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
-#include <time.h>
 #include <unistd.h>
 
 #define NODES_MAX 16
@@ -102,13 +102,6 @@ static int first_member(const struct cluster *c, int except)
         found = i != except && !is_removed(c, i) && is_better ? i : found;
     }
     return found;
-}
-
-static uint64_t now_ms(void)
-{
-    struct timespec ts;
-    clock_gettime(CLOCK_MONOTONIC, &ts);
-    return (uint64_t)ts.tv_sec * 1000 + (uint64_t)ts.tv_nsec / 1000000;
 }
 
 /* ---- files ---- */
@@ -594,7 +587,7 @@ static struct status *still_waiting(const struct cluster *c, struct status *last
 /* Until the nodes that were started serve and, if with_sql, SQL works through one of them. */
 static struct status *await_ready(struct cluster *c, bool with_sql)
 {
-    uint64_t end = now_ms() + UP_TIMEOUT_MS;
+    uint64_t end = monotonic_ms() + UP_TIMEOUT_MS;
     struct status *last = NULL;
     for (;;) {
         bool is_all = true;
@@ -624,7 +617,7 @@ static struct status *await_ready(struct cluster *c, bool with_sql)
                 return NULL;
             }
         }
-        if (now_ms() >= end) {
+        if (monotonic_ms() >= end) {
             return still_waiting(c, last);
         }
         if (poll(ends, count, POLL_MS) > 0) {
@@ -792,13 +785,13 @@ static struct status *down(struct cluster *c)
             (void)kill(c->nodes[i].pid, SIGTERM);
         }
     }
-    uint64_t end = now_ms() + DOWN_TIMEOUT_MS;
+    uint64_t end = monotonic_ms() + DOWN_TIMEOUT_MS;
     for (int i = 0; i < c->node_count; i++) {
         struct node *n = &c->nodes[i];
         if (!is_running(n)) {
             continue;
         }
-        uint64_t now = now_ms();
+        uint64_t now = monotonic_ms();
         if (!await_end(n, now < end ? (int)(end - now) : 0)) {
             printf("Node %d did not stop within %d s and is killed.\n", n->number,
                    DOWN_TIMEOUT_MS / 1000);

@@ -196,16 +196,11 @@ const char *cluster_bytes_text(uint64_t n, char *out, size_t size)
     return out;
 }
 
-static void cell_text(struct table *t, const char *s)
-{
-    table_cell(t, s, strlen(s));
-}
-
 static void cell_number(struct table *t, uint64_t v)
 {
     char text[32];
     (void)snprintf(text, sizeof(text), "%" PRIu64, v);
-    cell_text(t, text);
+    table_cell_text(t, text);
 }
 
 /* Microseconds a second, as a share of one core. */
@@ -213,7 +208,7 @@ static void cell_cpu(struct table *t, uint64_t cpu_us)
 {
     char text[32];
     (void)snprintf(text, sizeof(text), "%.0f %%", (double)cpu_us / 10000);
-    cell_text(t, text);
+    table_cell_text(t, text);
 }
 
 static void cell_tables(struct table *t, const Sherd__V1__ShardTables *x)
@@ -252,19 +247,19 @@ static void print_nodes(const status_reply *r)
             disk_bytes += disk_bytes_of(n->replicas[k]);
         }
         cell_number(t, a->node_id);
-        cell_text(t, node_state(n));
-        cell_text(t, a->host);
+        table_cell_text(t, node_state(n));
+        table_cell_text(t, a->host);
         cell_number(t, a->sql_port);
         cell_number(t, a->grpc_port);
         cell_number(t, a->raft_port);
         (void)snprintf(text, sizeof(text), "%.1f s", (double)n->silent_ms / 1000);
-        cell_text(t, text);
-        cell_text(t, node_roles(n, text, sizeof(text)));
+        table_cell_text(t, text);
+        table_cell_text(t, node_roles(n, text, sizeof(text)));
         cell_number(t, n->n_replicas);
         cell_number(t, (uint64_t)cluster_leads(n));
-        cell_text(t, cluster_bytes_text(bytes, text, sizeof(text)));
-        cell_text(t, cluster_bytes_text(disk_bytes, text, sizeof(text)));
-        cell_text(t, n->node->version);
+        table_cell_text(t, cluster_bytes_text(bytes, text, sizeof(text)));
+        table_cell_text(t, cluster_bytes_text(disk_bytes, text, sizeof(text)));
+        table_cell_text(t, n->node->version);
     }
     table_finish(t, false);
 }
@@ -295,19 +290,19 @@ void cluster_print_shards(const status_reply *r)
         char text[64];
         look_at_shard(r, s, &v);
         cell_number(t, s->shard_id);
-        cell_text(t, key_text(s->range, false, text, sizeof(text)));
-        cell_text(t, key_text(s->range, true, text, sizeof(text)));
+        table_cell_text(t, key_text(s->range, false, text, sizeof(text)));
+        table_cell_text(t, key_text(s->range, true, text, sizeof(text)));
         cell_number(t, s->epoch);
         if (v.leader == 0) {
-            cell_text(t, "none");
+            table_cell_text(t, "none");
         } else {
             cell_number(t, v.leader);
         }
-        cell_text(t, v.nodes);
+        table_cell_text(t, v.nodes);
         cell_number(t, v.lag);
-        cell_text(t, cluster_bytes_text(v.bytes, text, sizeof(text)));
+        table_cell_text(t, cluster_bytes_text(v.bytes, text, sizeof(text)));
         cell_number(t, v.prepared);
-        cell_text(t, placement_name(s));
+        table_cell_text(t, placement_name(s));
         if (has_load) {
             cell_number(t, v.request_rate);
             cell_cpu(t, v.cpu_us);

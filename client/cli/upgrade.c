@@ -50,11 +50,6 @@ static uint32_t newest_known(const status_reply *r)
     return newest;
 }
 
-static void cell(struct table *t, const char *text)
-{
-    table_cell(t, text, strlen(text));
-}
-
 static const char *waits_for(const node_status *n, uint32_t newest)
 {
     if (at_least_one(n->node->knows_to) >= newest) {
@@ -81,13 +76,13 @@ static int print_text(const status_reply *r)
             continue;
         }
         (void)snprintf(text, sizeof(text), "%" PRIu64, n->node->address->node_id);
-        cell(t, text);
-        cell(t, n->alive ? "up" : "down");
-        cell(t, n->node->version);
+        table_cell_text(t, text);
+        table_cell_text(t, n->alive ? "up" : "down");
+        table_cell_text(t, n->node->version);
         (void)snprintf(text, sizeof(text), "%u to %u", at_least_one(n->node->knows_from),
                        at_least_one(n->node->knows_to));
-        cell(t, text);
-        cell(t, waits_for(n, newest));
+        table_cell_text(t, text);
+        table_cell_text(t, waits_for(n, newest));
         behind += at_least_one(n->node->knows_to) < newest;
     }
     table_finish(t, false);

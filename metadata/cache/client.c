@@ -201,11 +201,6 @@ struct status *meta_call(struct fiber *f, struct meta_client *c, enum rpc_method
 
 /* ---- the cache ---- */
 
-static struct slice pb_slice(ProtobufCBinaryData b)
-{
-    return slice_make(b.data, b.len);
-}
-
 /* Each listener once, whatever they link and unlink meanwhile. */
 void client_notify(struct meta_client *c, struct slice key, struct slice value, bool deleted)
 {

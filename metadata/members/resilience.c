@@ -2,6 +2,7 @@
 #include "metadata/resilience.h"
 
 #include "api/link_faults.h"
+#include "base/order.h"
 #include "metadata/server.h"
 
 #include <inttypes.h>
@@ -18,21 +19,16 @@ struct picture_cut {
 
 /* ---- the picture ---- */
 
-static int compare_ids(uint64_t a, uint64_t b)
-{
-    return (a > b) - (a < b);
-}
-
 static int compare_nodes(const void *x, const void *y)
 {
-    return compare_ids(((const struct picture_node *)x)->id, ((const struct picture_node *)y)->id);
+    return order_u64(((const struct picture_node *)x)->id, ((const struct picture_node *)y)->id);
 }
 
 static int compare_cuts(const void *x, const void *y)
 {
     const struct picture_cut *a = x;
     const struct picture_cut *b = y;
-    return a->low != b->low ? compare_ids(a->low, b->low) : compare_ids(a->high, b->high);
+    return a->low != b->low ? order_u64(a->low, b->low) : order_u64(a->high, b->high);
 }
 
 struct picture_node *picture_node(const struct picture *p, uint64_t node_id)

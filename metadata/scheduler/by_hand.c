@@ -10,11 +10,6 @@
 #define WISH_SIZE 24u
 #define REFUSE(...) status_sql(INVALID, "55000", __VA_ARGS__)
 
-static ProtobufCBinaryData bytes_of(struct slice s)
-{
-    return (ProtobufCBinaryData){.len = s.len, .data = (uint8_t *)(uintptr_t)s.data};
-}
-
 /* An empty value deletes. The cache has the change afterwards. */
 static struct status *replace(struct fiber *f, struct meta_client *c, struct slice key,
                               uint64_t revision, struct slice value)
@@ -23,9 +18,9 @@ static struct status *replace(struct fiber *f, struct meta_client *c, struct sli
     Sherd__V1__MetaPut put = SHERD__V1__META_PUT__INIT, *puts[] = {&put};
     Sherd__V1__MetaTxnRequest txn = SHERD__V1__META_TXN_REQUEST__INIT;
     bool is_done;
-    compare.key = put.key = bytes_of(key);
+    compare.key = put.key = pb_bytes(key);
     compare.mod_revision = revision;
-    put.value = bytes_of(value);
+    put.value = pb_bytes(value);
     txn.compares = compares;
     txn.puts = puts;
     txn.deletes = &put.key;
@@ -237,7 +232,7 @@ struct status *shard_split_at(struct fiber *f, struct meta_client *c, uint64_t s
     Sherd__V1__JobDesc job = SHERD__V1__JOB_DESC__INIT;
     job.kind = SHERD__V1__JOB_KIND__JOB_SPLIT;
     job.shard_id = shard_id;
-    job.split_key = bytes_of(asked);
+    job.split_key = pb_bytes(asked);
     job.by_hand = true;
     TRY(meta_allocate(f, c, META_ID_OBJECT, 1, &job.id));
     struct slice at = meta_key_in(a, META_PREFIX_JOB, job.id, 8);

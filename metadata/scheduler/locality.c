@@ -45,11 +45,6 @@ uint64_t locality_common_closeness(Sherd__V1__NodeDesc *const *nodes, size_t cou
     return common;
 }
 
-static bool is_voter(const Sherd__V1__ReplicaDesc *r)
-{
-    return r->role == SHERD__V1__REPLICA_ROLE__REPLICA_VOTER;
-}
-
 uint64_t locality_closeness_to(const struct meta_sched *m, Sherd__V1__ReplicaDesc *const *replicas,
                                size_t count, uint64_t node_id, uint64_t without, bool with_learners)
 {
@@ -58,7 +53,7 @@ uint64_t locality_closeness_to(const struct meta_sched *m, Sherd__V1__ReplicaDes
     for (size_t i = 0; node != NULL && node->locality[0] != '\0' && i < count; i++) {
         uint64_t other_id = replicas[i]->node_id;
         if (other_id == node_id || other_id == without ||
-            (!with_learners && !is_voter(replicas[i]))) {
+            (!with_learners && !replica_is_voter(replicas[i]))) {
             continue;
         }
         const Sherd__V1__NodeDesc *other = sched_node(m->view, other_id);
@@ -94,7 +89,7 @@ bool locality_depends_on_one_region(const struct meta_sched *m,
     size_t voters = 0;
     for (size_t i = 0; i < count && voters < GROUP_REPLICAS_MAX; i++) {
         const Sherd__V1__NodeDesc *n = sched_node(m->view, replicas[i]->node_id);
-        if (is_voter(replicas[i])) {
+        if (replica_is_voter(replicas[i])) {
             localities[voters++] = n != NULL ? n->locality : "";
         }
     }

@@ -324,11 +324,6 @@ static bool learner_stands(const struct place *p, const Sherd__V1__ReplicaDesc *
     return have != NULL && have->replica_id == r->replica_id && have->applied > 0;
 }
 
-static bool is_voter(const Sherd__V1__ReplicaDesc *r)
-{
-    return r->role == SHERD__V1__REPLICA_ROLE__REPLICA_VOTER;
-}
-
 static bool is_reference(const Sherd__V1__ShardDesc *d)
 {
     return d->placement == SHERD__V1__PLACEMENT__PLACEMENT_REFERENCE;
@@ -410,7 +405,7 @@ static size_t move_gain_best(const struct place *p, const Sherd__V1__ShardDesc *
 {
     size_t best = 0;
     for (size_t i = 0; i < d->n_replicas; i++) {
-        if (is_voter(d->replicas[i]) && d->replicas[i]->node_id != leader_of(p, d)) {
+        if (replica_is_voter(d->replicas[i]) && d->replicas[i]->node_id != leader_of(p, d)) {
             size_t gain = move_gain(p, d, d->replicas[i]->node_id, to);
             best = gain > best ? gain : best;
         }
@@ -426,11 +421,12 @@ static size_t voter_surplus(const struct place *p, const Sherd__V1__ShardDesc *d
     struct shard_wish w = wish_of(p, d);
     for (size_t i = 0; i < d->n_replicas; i++) {
         uint64_t node_id = d->replicas[i]->node_id;
-        if (node_id == w.from && is_voter(d->replicas[i]) && place_node_is_ready(p->sched, w.to)) {
+        if (node_id == w.from && replica_is_voter(d->replicas[i]) &&
+            place_node_is_ready(p->sched, w.to)) {
             return i;
         }
         size_t score = near_on(p, d, node_id, 0) * PLACE_NEAR_WEIGHT + count_on(p, node_id);
-        if (is_voter(d->replicas[i]) && node_id != leader_of(p, d) &&
+        if (replica_is_voter(d->replicas[i]) && node_id != leader_of(p, d) &&
             (best == SIZE_MAX || score > best_score)) {
             best = i;
             best_score = score;
@@ -472,7 +468,7 @@ static struct health health_of(const struct place *p, const Sherd__V1__ShardDesc
         bool is_good = place_node_is_good(p->sched, r->node_id);
         if (sched_is_diverged(p->sched, d->shard_id, r->replica_id)) {
             h.diverged = i;
-        } else if (is_voter(r)) {
+        } else if (replica_is_voter(r)) {
             h.good_voters += is_good;
             h.lost = is_good ? h.lost : i;
         } else if (!is_good || (!r->is_leaving && !rule_allows_replica(p->sched, d, r->node_id))) {
@@ -516,10 +512,10 @@ static Sherd__V1__ReplicaDesc *learner_to_vote(const struct place *p, const Sher
         (sched_may_balance(p->sched->server) ? 1 : RULE_COST_UNMET / 2) * PLACE_NEAR_WEIGHT - 1;
     for (size_t i = 0; i < d->n_replicas; i++) {
         Sherd__V1__ReplicaDesc *r = d->replicas[i];
-        if (is_voter(r) && !place_node_is_ready(p->sched, r->node_id)) {
+        if (replica_is_voter(r) && !place_node_is_ready(p->sched, r->node_id)) {
             return NULL;
         }
-        bool may_vote = !is_voter(r) && place_node_is_ready(p->sched, r->node_id) &&
+        bool may_vote = !replica_is_voter(r) && place_node_is_ready(p->sched, r->node_id) &&
                         !place_node_is_spared(p->sched, r->node_id) && learner_stands(p, r);
         size_t gain = may_vote ? move_gain_best(p, d, r->node_id) : 0;
         if (gain > best_gain) {
@@ -685,7 +681,7 @@ bool place_can_move(struct meta_sched *m, const struct sched_shard *ss)
 {
     const Sherd__V1__ShardDesc *d = ss->desc;
     for (size_t i = 0; i < d->n_replicas; i++) {
-        if (!is_voter(d->replicas[i]) || !place_node_is_ready(m, d->replicas[i]->node_id) ||
+        if (!replica_is_voter(d->replicas[i]) || !place_node_is_ready(m, d->replicas[i]->node_id) ||
             sched_is_diverged(m, d->shard_id, d->replicas[i]->replica_id)) {
             return false;
         }

@@ -82,11 +82,6 @@ bool placement_is_option(const char *name)
            strcmp(name, "leader_region") == 0;
 }
 
-static int compare_regions(const void *x, const void *y)
-{
-    return slice_cmp(*(const struct slice *)x, *(const struct slice *)y);
-}
-
 static struct status *bad_value(const char *name, const char *value, const char *hint)
 {
     return status_hint(
@@ -121,7 +116,7 @@ struct status *placement_option_value(struct arena *a, const char *name, const c
         }
         regions[count] = region;
     }
-    qsort(regions, count, sizeof(regions[0]), compare_regions);
+    qsort(regions, count, sizeof(regions[0]), compare_slice);
     SCOPED_BUF(text);
     for (size_t i = 0; i < count; i++) {
         if (i == 0 || !slice_eq(regions[i], regions[i - 1])) {

@@ -12,11 +12,6 @@ struct quiet_check {
     uint64_t node_id;
 };
 
-static struct slice bytes_of(ProtobufCBinaryData b)
-{
-    return slice_make(b.data, b.len);
-}
-
 /* NULL if the bytes are damaged. */
 static const void *unpack(const struct quiet_check *x, const ProtobufCMessageDescriptor *d,
                           struct slice value)
@@ -62,8 +57,8 @@ static bool is_own_schema(const struct quiet_check *x, uint32_t id)
         return is_own_schema_value(x, omap_entry_value(e));
     }
     for (size_t i = 0; i < x->request->n_puts; i++) {
-        if (slice_eq(bytes_of(x->request->puts[i]->key), buf_slice(&key))) {
-            return is_own_schema_value(x, bytes_of(x->request->puts[i]->value));
+        if (slice_eq(pb_slice(x->request->puts[i]->key), buf_slice(&key))) {
+            return is_own_schema_value(x, pb_slice(x->request->puts[i]->value));
         }
     }
     return false;
@@ -168,13 +163,13 @@ bool quiet_judge(struct meta_server *s, struct meta_batch *b, uint64_t node_id,
     bool is_quiet = meta_node_seen(s, node_id) != NULL && r->n_delete_prefixes == 0 &&
                     upgrade_version(&b->work) >= version_of(FEATURE_LARGE_CLUSTER);
     for (size_t i = 0; is_quiet && i < r->n_puts; i++) {
-        is_quiet = is_quiet_put(&x, bytes_of(r->puts[i]->key), bytes_of(r->puts[i]->value));
+        is_quiet = is_quiet_put(&x, pb_slice(r->puts[i]->key), pb_slice(r->puts[i]->value));
     }
     for (size_t i = 0; is_quiet && i < r->n_deletes; i++) {
-        is_quiet = is_quiet_delete(&x, bytes_of(r->deletes[i]));
+        is_quiet = is_quiet_delete(&x, pb_slice(r->deletes[i]));
     }
     for (size_t i = 0; i < r->n_puts; i++) {
-        remember_job(s, bytes_of(r->puts[i]->key), is_quiet);
+        remember_job(s, pb_slice(r->puts[i]->key), is_quiet);
     }
     return is_quiet;
 }

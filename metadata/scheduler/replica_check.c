@@ -223,16 +223,11 @@ static char *describe_difference(const struct check *c, const struct member *m,
                         is_majority ? "" : ", and no majority of the replicas agrees");
 }
 
-static ProtobufCBinaryData bytes_of(struct slice s)
-{
-    return (ProtobufCBinaryData){.len = s.len, .data = (uint8_t *)(uintptr_t)s.data};
-}
-
 static ProtobufCBinaryData record_key(const struct check *c, uint64_t replica_id)
 {
     SCOPED_BUF(key);
     replica_diverged_key(&key, c->request.shard_id, replica_id);
-    return bytes_of(arena_copy(c->arena, buf_slice(&key)));
+    return pb_bytes(arena_copy(c->arena, buf_slice(&key)));
 }
 
 static void add_record(const struct check *c, Sherd__V1__MetaTxnRequest *txn, uint64_t replica_id,
@@ -247,7 +242,7 @@ static void add_record(const struct check *c, Sherd__V1__MetaTxnRequest *txn, ui
     Sherd__V1__MetaPut *put = ARENA_NEW(c->arena, Sherd__V1__MetaPut);
     sherd__v1__meta_put__init(put);
     put->key = record_key(c, replica_id);
-    put->value = bytes_of(pb_pack_in(&record, c->arena));
+    put->value = pb_bytes(pb_pack_in(&record, c->arena));
     txn->puts[txn->n_puts++] = put;
 }
 
@@ -257,7 +252,7 @@ static struct status *commit_records(struct fiber *f, struct check *c,
 {
     Sherd__V1__MetaCompare unchanged = SHERD__V1__META_COMPARE__INIT;
     Sherd__V1__MetaCompare *compares[] = {&unchanged};
-    unchanged.key = bytes_of(c->shard_key);
+    unchanged.key = pb_bytes(c->shard_key);
     unchanged.mod_revision = c->shard_revision;
     txn.compares = compares;
     txn.n_compares = 1;

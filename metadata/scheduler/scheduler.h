@@ -329,4 +329,9 @@ struct status *sched_fence(struct fiber *f, struct meta_sched *m) STATUS_MUST_CH
 /* upgrade.c: reminds of an upgrade that could be finished. */
 struct status *sched_upgrade(struct fiber *f, struct meta_sched *m) STATUS_MUST_CHECK;
 
+static inline bool replica_is_voter(const Sherd__V1__ReplicaDesc *r)
+{
+    return r->role == SHERD__V1__REPLICA_ROLE__REPLICA_VOTER;
+}
+
 #endif

@@ -38,16 +38,6 @@
 #define SPLIT_WAIT_MS 2000u /* for a worker that holds the shard */
 #define SPLITS_PER_NODE 2u  /* by size at a time, of the shards that it leads */
 
-static struct slice pb_slice(ProtobufCBinaryData b)
-{
-    return slice_make(b.data, b.len);
-}
-
-static ProtobufCBinaryData pb_bytes(struct slice s)
-{
-    return (ProtobufCBinaryData){.len = s.len, .data = (uint8_t *)(uintptr_t)s.data};
-}
-
 /* ---- 1 intent ---- */
 
 struct intent_op {

@@ -3,14 +3,10 @@
 
 #include "base/buggify.h"
 #include "base/check.h"
+#include "base/order.h"
 #include "meta_limits.h"
 
 #include <stdatomic.h>
-
-static uint64_t max_u64(uint64_t a, uint64_t b)
-{
-    return a > b ? a : b;
-}
 
 void tso_start(struct tso *t, uint64_t committed_limit)
 {

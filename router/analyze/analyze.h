@@ -492,4 +492,30 @@ struct status *table_expr(struct analyzer *z, const Sherd__V1__TableDesc *t, con
 /* The name as it must stand in a text to be parsed: in quotes. */
 void analyze_put_name(struct buf *b, const char *name);
 
+/* 0A000 while a node of an older release might have to read what the feature brings. */
+struct status *need_feature(const struct analyzer *z, enum version_feature f) STATUS_MUST_CHECK;
+
+/* *, t.* or (x).* */
+bool node_is_star(const PgQuery__Node *n);
+/* Whether one of its WITH queries is not a SELECT. */
+bool select_has_writes(const PgQuery__SelectStmt *s);
+
+/* Passes on what is no fault of the text. A mistake in a function's body, for example, is reported
+ * when the function is called, if it is. */
+static inline struct status *unless_of_text(struct status *st)
+{
+    if (status_is(st, STATUS_CANCELLED) || status_is(st, STATUS_TIMEOUT) ||
+        status_is(st, STATUS_LIMIT)) {
+        return st;
+    }
+    status_free(st);
+    return NULL;
+}
+
+static inline bool type_is_string(type_oid type)
+{
+    const struct type_info *t = type_find(type);
+    return t != NULL && t->category == 'S';
+}
+
 #endif

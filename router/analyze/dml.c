@@ -125,11 +125,6 @@ static struct status *target_column(struct analyzer *z, const struct dml *d,
     return d->view != NULL ? view_target_column(d, (*out)->ordinal, out) : NULL;
 }
 
-static bool is_generated(const Sherd__V1__ColumnDesc *c)
-{
-    return c->generated_sql != NULL && c->generated_sql[0] != '\0';
-}
-
 struct status *returning_list(struct analyzer *z, struct scope *sc, struct dml *d,
                               PgQuery__Node *const *list, size_t n)
 {
@@ -155,7 +150,7 @@ struct status *column_default(struct analyzer *z, const Sherd__V1__TableDesc *t,
                               const Sherd__V1__ColumnDesc *col, struct expr **out)
 {
     struct expr *e = NULL;
-    if (col->dropped || is_generated(col) || table_is_hidden(t, col)) {
+    if (col->dropped || column_is_generated(col) || table_is_hidden(t, col)) {
         *out = expr_null(z->a, col->type, -1); /* filled in when the row is written */
         return NULL;
     }
@@ -270,7 +265,7 @@ static struct status *insert_given(struct insert_state *in, const Sherd__V1__Col
                                    bool *out_use_default)
 {
     *out_use_default = false;
-    if (is_generated(c)) {
+    if (column_is_generated(c)) {
         return status_detail(status_sql(INVALID, "428C9",
                                         "cannot insert a non-DEFAULT value into column \"%s\"",
                                         c->name),
@@ -735,7 +730,7 @@ static struct status *set_value(struct analyzer *z, struct scope *sc, struct dml
         TRY(multi_value(z, sc, n->multi_assign_ref, row, &n, &e));
     }
     bool is_given =
-        d->view != NULL && (is_generated(c) || c->identity == 1); /* the view's default */
+        d->view != NULL && (column_is_generated(c) || c->identity == 1); /* the view's default */
     if (e == NULL && n->node_case == PG_QUERY__NODE__NODE_SET_TO_DEFAULT && !is_given) {
         if (rt->n_indirection > 0) {
             return at(z, part_default(), rt->location);
@@ -743,11 +738,13 @@ static struct status *set_value(struct analyzer *z, struct scope *sc, struct dml
         const Sherd__V1__TableDesc *named = d->view != NULL ? d->view->view : d->table;
         return column_default(z, named, named_column(z, named, rt->name), out);
     }
-    if (is_generated(c) || (c->identity == 1 && !z->env->is_replica)) { /* It has the source's value. */
+    if (column_is_generated(c) ||
+        (c->identity == 1 && !z->env->is_replica)) { /* It has the source's value. */
         return status_detail(
             status_sql(INVALID, "428C9", "column \"%s\" can only be updated to DEFAULT", c->name),
-            is_generated(c) ? "Column \"%s\" is a generated column."
-                            : "Column \"%s\" is an identity column defined as GENERATED ALWAYS.",
+            column_is_generated(c)
+                ? "Column \"%s\" is a generated column."
+                : "Column \"%s\" is an identity column defined as GENERATED ALWAYS.",
             c->name);
     }
     if (e == NULL) {

@@ -203,7 +203,7 @@ static struct status *from_table(struct analyzer *z, struct scope *sc, const PgQ
         z->env->trace->reads_17 = true;
     }
     if (sys != NULL && sys->is_late) {
-        TRY(at(z, need_tool_functions(z), rv->location));
+        TRY(at(z, need_feature(z, FEATURE_TOOL_FUNCTIONS), rv->location));
     }
     if (sys != NULL && sys->query != NULL) {
         struct nsitem *view = NULL;
@@ -240,7 +240,7 @@ static struct status *from_subselect(struct analyzer *z, struct scope *sc,
     if (rs->subquery == NULL || rs->subquery->node_case != PG_QUERY__NODE__NODE_SELECT_STMT) {
         return unsupported(z, -1, "this kind of sub-select");
     }
-    TRY(rs->alias == NULL ? need_new_syntax(z) : NULL);
+    TRY(rs->alias == NULL ? need_feature(z, FEATURE_POSTGRES_17) : NULL);
     struct block b;
     struct scope *sub;
     /* Not lateral: sees what this block's parent sees, and this block's WITH queries. */

@@ -6,12 +6,6 @@
 #include "base/scoped.h"
 #include "sql/array.h"
 
-static bool is_op(const struct expr *e, const char *op)
-{
-    return e->kind == EXPR_CALL && e->nargs == 2 && e->func->op != NULL &&
-           strcmp(e->func->op, op) == 0;
-}
-
 bool expr_fits(const struct expr *e, const struct expr *pattern)
 {
     if (e->kind == EXPR_PARAM && pattern->kind == EXPR_CONST) {
@@ -39,7 +33,7 @@ static bool compares(const struct expr *e, struct comparison *out)
     static const char *const ops[] = {"=", "<", "<=", ">", ">=", "<>"};
     static const char *const swapped[] = {"=", ">", ">=", "<", "<=", "<>"};
     for (size_t i = 0; i < sizeof(ops) / sizeof(ops[0]); i++) {
-        if (!is_op(e, ops[i])) {
+        if (!expr_is_op(e, ops[i])) {
             continue;
         }
         bool is_left = e->args[1]->kind == EXPR_CONST || e->args[1]->kind == EXPR_PARAM;
@@ -237,7 +231,7 @@ static const struct expr *bool_of(const struct expr *e, bool *out_not)
 {
     *out_not = false;
     while (e->type == TYPE_BOOL) {
-        bool has_const = is_op(e, "=") && e->args[1]->kind == EXPR_CONST &&
+        bool has_const = expr_is_op(e, "=") && e->args[1]->kind == EXPR_CONST &&
                          e->args[1]->type == TYPE_BOOL && !e->args[1]->value.is_null;
         if (e->kind == EXPR_NOT) {
             *out_not = !*out_not;

@@ -4,16 +4,6 @@
 #include "catalog/table.h"
 #include "query.h"
 
-static bool has_column(const Sherd__V1__IndexDesc *ix, uint32_t ordinal)
-{
-    for (size_t i = 0; i < ix->n_columns; i++) {
-        if (ix->columns[i]->ordinal == ordinal) {
-            return true;
-        }
-    }
-    return false;
-}
-
 struct status *analyze_index_value(struct fiber *f, const struct plan_env *env,
                                    const Sherd__V1__TableDesc *t, uint32_t ordinal, struct arena *a,
                                    struct expr **out)
@@ -23,7 +13,7 @@ struct status *analyze_index_value(struct fiber *f, const struct plan_env *env,
     int n = 0;
     for (size_t i = 0; i < t->n_indexes; i++) { /* Indexes with one expression share its column. */
         const Sherd__V1__IndexDesc *ix = t->indexes[i];
-        if (!has_column(ix, ordinal)) {
+        if (!index_has_column(ix, ordinal)) {
             continue;
         }
         if (!index_is_partial(ix)) {

@@ -113,7 +113,7 @@ static struct status *check_target(struct analyzer *z, const PgQuery__RangeVar *
             status_sql(UNSUPPORTED, "0A000", "cannot execute MERGE on relation \"%s\"", t->name),
             "This operation is not supported for materialized views.");
     }
-    return sys == NULL && table_has_view(t) ? need_new_syntax(z) : NULL;
+    return sys == NULL && table_has_view(t) ? need_feature(z, FEATURE_POSTGRES_17) : NULL;
 }
 
 /* Adds a column that is never NULL to one side of the join. Returns its var. */
@@ -204,7 +204,7 @@ struct status *merge_stmt(struct analyzer *z, struct scope *parent, const PgQuer
         return status_sql(INVALID, "42601", "WITH RECURSIVE is not supported for MERGE statement");
     }
     if (s->n_returning_list > 0 || has_action_for(&head, MERGE_NO_SOURCE) || parent != NULL) {
-        TRY(need_new_syntax(z));
+        TRY(need_feature(z, FEATURE_POSTGRES_17));
     }
     struct nsitem *target;
     struct rel *self, *source, *join;

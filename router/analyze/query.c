@@ -361,3 +361,9 @@ void analyze_put_name(struct buf *b, const char *name)
     }
     buf_put_u8(b, '"');
 }
+
+bool expr_is_op(const struct expr *e, const char *op)
+{
+    return e->kind == EXPR_CALL && e->nargs == 2 && e->func->op != NULL &&
+           strcmp(e->func->op, op) == 0;
+}

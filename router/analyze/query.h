@@ -350,6 +350,8 @@ struct expr *expr_map(struct arena *a, struct expr *e, expr_map_fn fn, void *ctx
 void rel_exprs(const struct rel *r, void (*fn)(void *ctx, const struct expr *e), void *ctx);
 /* Calls fn for each var that the expression uses. */
 void expr_vars(const struct expr *e, void (*fn)(void *ctx, int var), void *ctx);
+/* Whether e is a call of this operator with two arguments. */
+bool expr_is_op(const struct expr *e, const char *op);
 /* Where its text begins, as far as that is known; else -1. */
 int expr_start(const struct expr *e);
 bool expr_has_kind(const struct expr *e, enum expr_kind kind);

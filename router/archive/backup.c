@@ -80,14 +80,14 @@ static struct status *close_shards(struct fiber *f, struct router *r, uint64_t t
 static struct status *trim_sequence(struct router *r, struct arena *a, Sherd__V1__ArchiveEntry *e)
 {
     struct object o;
-    if (e->is_absent || !slice_has_prefix(archive_slice(e->key), slice_str("seqstate/"))) {
+    if (e->is_absent || !slice_has_prefix(pb_slice(e->key), slice_str("seqstate/"))) {
         return NULL;
     }
     TRY(object_read(a, e, &o));
     struct sequence_rest rest = sequence_block_rest(r, sequence_block_of(r, o.id));
     if (rest.count > 0 && rest.ticket == o.state->ticket && o.state->last == rest.last) {
         o.state->last = rest.after;
-        e->value = archive_bytes(pb_pack_in(o.state, a));
+        e->value = pb_bytes(pb_pack_in(o.state, a));
     }
     return NULL;
 }
@@ -138,11 +138,6 @@ struct status *backup_survey(struct fiber *f, struct job_run *run, struct arena 
     return scope_apply(f, r->meta, a, previous, m);
 }
 
-static bool is_unreadable(const struct status *st)
-{
-    return status_is(st, STATUS_NOT_FOUND) || status_is(st, STATUS_CORRUPT);
-}
-
 static struct status *find_manifest(struct fiber *f, struct backup *b)
 {
     SCOPED_ARENA(scratch);
@@ -150,13 +145,13 @@ static struct status *find_manifest(struct fiber *f, struct backup *b)
     Sherd__V1__ArchiveManifest *previous = NULL;
     struct status *st = place_get(f, b->place, b->progress,
                                   &sherd__v1__archive_manifest__descriptor, b->a, (void **)&b->m);
-    if (!is_unreadable(st)) {
+    if (!archive_is_damage(st)) {
         return st;
     }
     status_free(st);
     st = job->previous[0] != '\0' ? manifest_get(f, b->place, job->previous, scratch, &previous)
                                   : NULL;
-    if (is_unreadable(st)) {
+    if (archive_is_damage(st)) {
         LOGW("backup", "%s becomes a full backup: %s", job->what, st->message);
         previous = NULL;
         status_free(st);

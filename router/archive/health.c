@@ -13,12 +13,6 @@ uint64_t health_period_ms(const Sherd__V1__ArchiveDesc *x)
     return x->verify_ms != 0 ? x->verify_ms : DAY_MS;
 }
 
-/* Other errors, such as a store that is away or a missing key, say nothing about the files. */
-static bool is_damage(const struct status *st)
-{
-    return status_is(st, STATUS_NOT_FOUND) || status_is(st, STATUS_CORRUPT);
-}
-
 /* The name of the archive that writes there, or NULL. */
 static const char *archive_at(struct router *r, struct arena *a, const char *url)
 {
@@ -84,7 +78,7 @@ struct status *health_verify(struct fiber *f, struct router *r, const char *url,
     if (st == NULL && (!v->is_quick || v->reads_newest)) {
         st = verify_definitions(f, r, p, v->is_quick);
     }
-    bool has_verdict = st == NULL ? !v->is_quick || v->reads_newest : is_damage(st);
+    bool has_verdict = st == NULL ? !v->is_quick || v->reads_newest : archive_is_damage(st);
     if (name == NULL || !has_verdict) {
         return st;
     }
@@ -125,7 +119,7 @@ static struct status *run_verification(struct fiber *f, struct active_job *job)
                              .pace = pace,
                              .ctx = &(struct pacing){r, x->rate_mb}};
     struct status *st = health_verify(f, r, x->url, &v);
-    if (st != NULL && !is_damage(st) && !r->is_closing) {
+    if (st != NULL && !archive_is_damage(st) && !r->is_closing) {
         LOGW("backup", "could not verify \"%s\": %s", x->url, st->message);
         metric_add(r->archiver->m_failures, 1);
     }

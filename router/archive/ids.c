@@ -28,11 +28,6 @@ static bool is_among(const char *name, const char *words)
     return false;
 }
 
-static bool ends_with(const char *text, size_t len, const char *end)
-{
-    return len >= strlen(end) && memcmp(text + len - strlen(end), end, strlen(end)) == 0;
-}
-
 static struct status *visit_oid(const struct walk *w, uint32_t *io, bool is_own)
 {
     uint32_t id = id_of_oid(*io);
@@ -91,10 +86,12 @@ static struct status *visit_number(const struct walk *w, const ProtobufCMessage 
         return visit_oid(w, io, m->descriptor != &sherd__v1__view_source__descriptor);
     }
     size_t n = strlen(name);
-    if (ends_with(name, n, "_type") || is_among(name, " type domain result_domain below collation ")) {
+    if (text_ends_with(name, n, "_type") ||
+        is_among(name, " type domain result_domain below collation ")) {
         return type_is_user(*io) ? visit_oid(w, io, false) : NULL; /* a locale's is large too */
     }
-    if (ends_with(name, n, "_id") || ends_with(name, n, "_oid") || is_among(name, others)) {
+    if (text_ends_with(name, n, "_id") || text_ends_with(name, n, "_oid") ||
+        is_among(name, others)) {
         return visit_oid(w, io, false);
     }
     return *io < OID_FIRST_OF_USERS ? NULL
@@ -111,8 +108,8 @@ static struct status *visit_item(const struct walk *w, const ProtobufCMessage *m
     case PROTOBUF_C_TYPE_MESSAGE:
         return visit_message(w, ((ProtobufCMessage **)items)[i]);
     case PROTOBUF_C_TYPE_STRING:
-        return ends_with(f->name, strlen(f->name), "sql") ? visit_text(w, (char **)items + i)
-                                                          : NULL;
+        return text_ends_with(f->name, strlen(f->name), "sql") ? visit_text(w, (char **)items + i)
+                                                               : NULL;
     case PROTOBUF_C_TYPE_UINT32:
         return visit_number(w, m, f->name, (uint32_t *)items + i);
     case PROTOBUF_C_TYPE_UINT64: {

@@ -92,7 +92,7 @@ void job_has_reached(struct job_run *run, uint32_t table, struct slice key)
 {
     buf_clear(&run->key);
     buf_put_slice(&run->key, key);
-    run->job->key = archive_bytes(buf_slice(&run->key));
+    run->job->key = pb_bytes(buf_slice(&run->key));
     run->job->table = table;
 }
 

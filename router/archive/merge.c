@@ -35,8 +35,8 @@ static struct status *next_page(struct fiber *f, struct merge *m, struct slice *
         Sherd__V1__ExportReply *page;
         if (m->left == NULL) {
             bool is_begun = slice_cmp(buf_slice(&m->last), m->spans->start) > 0;
-            range.start = archive_bytes(is_begun ? buf_slice(&m->last) : m->spans->start);
-            range.end = archive_bytes(m->spans->end);
+            range.start = pb_bytes(is_begun ? buf_slice(&m->last) : m->spans->start);
+            range.end = pb_bytes(m->spans->end);
             m->spans++;
             m->nspans--;
         }
@@ -45,7 +45,7 @@ static struct status *next_page(struct fiber *f, struct merge *m, struct slice *
         q.with_base = true;
         TRY(export_next(f, m->source->router, &q, m->page, &page));
         m->left = q.range;
-        *out = archive_slice(page->versions);
+        *out = pb_slice(page->versions);
     }
     return NULL;
 }

@@ -26,8 +26,8 @@ static struct status *read_plan(struct ddl *d, struct job_run *run, struct move 
     *m = (struct move){.run = run, .v = ARENA_ARRAY(d->a, struct moving, plan->n_tables + 1)};
     for (size_t i = 0; i < plan->n_tables; i++) {
         void *old, *fresh;
-        TRY(pb_unpack(type, d->a, archive_slice(plan->tables[i]->old), &old));
-        TRY(pb_unpack(type, d->a, archive_slice(plan->tables[i]->fresh), &fresh));
+        TRY(pb_unpack(type, d->a, pb_slice(plan->tables[i]->old), &old));
+        TRY(pb_unpack(type, d->a, pb_slice(plan->tables[i]->fresh), &fresh));
         m->v[m->n++] = (struct moving){old, fresh};
     }
     return m->n > 0 ? NULL : status_new(CORRUPT, "job %" PRIu64 " has no table", run->job->id);

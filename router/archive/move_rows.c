@@ -69,8 +69,8 @@ static Sherd__V1__ExportRequest request(struct ddl *d, const struct key_span *sp
     Sherd__V1__ExportRequest q = SHERD__V1__EXPORT_REQUEST__INIT;
     q.range = ARENA_NEW(d->a, Sherd__V1__ExportRange);
     sherd__v1__export_range__init(q.range);
-    q.range->start = archive_bytes(span->start);
-    q.range->end = archive_bytes(span->end);
+    q.range->start = pb_bytes(span->start);
+    q.range->end = pb_bytes(span->end);
     q.from = from;
     q.to = to;
     q.watch_from = archive_oldest_hold(d->router, from);
@@ -149,11 +149,11 @@ static struct status *copy_table_rows(struct ddl *d, struct copier *c, struct sl
         while (q.range != NULL && slice_cmp(span.start, span.end) < 0) {
             Sherd__V1__ExportReply *page;
             if (job_is_note_due(run)) {
-                TRY(note(d->f, c, archive_slice(q.range->start), *io_bytes));
+                TRY(note(d->f, c, pb_slice(q.range->start), *io_bytes));
                 *io_bytes = 0;
             }
             TRY(export_next(d->f, d->router, &q, of_page, &page));
-            TRY(page->versions.len > 0 ? copy_page(d->f, c, archive_slice(page->versions)) : NULL);
+            TRY(page->versions.len > 0 ? copy_page(d->f, c, pb_slice(page->versions)) : NULL);
             *io_bytes += page->size;
         }
     }
@@ -162,7 +162,7 @@ static struct status *copy_table_rows(struct ddl *d, struct copier *c, struct sl
 
 struct status *move_copy(struct ddl *d, struct move *m)
 {
-    struct slice start = arena_copy(d->a, archive_slice(m->run->job->key));
+    struct slice start = arena_copy(d->a, pb_slice(m->run->job->key));
     uint64_t bytes = 0;
     for (uint32_t i = m->run->job->table; i < (uint32_t)m->n; i++, start = slice_str("")) {
         struct copier c;
@@ -186,21 +186,16 @@ struct round {
     struct status *st;
 };
 
-static int by_key(const void *x, const void *y)
-{
-    return slice_cmp(*(const struct slice *)x, *(const struct slice *)y);
-}
-
 /* The entries of e, but for those that `but` has too. */
 static struct status *write_entries(struct fiber *f, struct copier *c, enum refill_kind kind,
                                     const struct entries *e, struct entries *but)
 {
     size_t n = slice_eq(e->key, but->key) ? (size_t)but->n : 0;
     if (n > 0) {
-        qsort(but->v, n, sizeof(*but->v), by_key);
+        qsort(but->v, n, sizeof(*but->v), compare_slice);
     }
     for (int i = 0; i < e->n; i++) {
-        if (n == 0 || bsearch(&e->v[i], but->v, n, sizeof(*but->v), by_key) == NULL) {
+        if (n == 0 || bsearch(&e->v[i], but->v, n, sizeof(*but->v), compare_slice) == NULL) {
             TRY(refill_add(f, &c->out, kind, e->v[i],
                            kind == REFILL_ENTRY ? e->key : slice_str("")));
         }
@@ -242,7 +237,7 @@ static struct status *follow_stretch(struct ddl *d, const struct round *x, struc
         struct reader r;
         struct row_version v;
         TRY(export_next(d->f, d->router, &q, of_page, &page));
-        reader_init(&r, page->versions.len > 0 ? archive_slice(page->versions) : none);
+        reader_init(&r, page->versions.len > 0 ? pb_slice(page->versions) : none);
         while (reader_left(&r) > 0) {
             if (!row_version_read(&r, &v) || (v.ts <= q.from && !has_last)) {
                 return status_new(CORRUPT, "damaged rows");

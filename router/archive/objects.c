@@ -130,7 +130,7 @@ static bool is_sound_routine(const Sherd__V1__RoutineDesc *d)
 
 struct status *object_read(struct arena *a, const Sherd__V1__ArchiveEntry *e, struct object *out)
 {
-    struct slice key = archive_slice(e->key);
+    struct slice key = pb_slice(e->key);
     enum object_kind kind = KIND_DATABASE;
     while (kind < KIND_COUNT && !slice_has_prefix(key, slice_str(kinds[kind].prefix))) {
         kind++;
@@ -140,7 +140,7 @@ struct status *object_read(struct arena *a, const Sherd__V1__ArchiveEntry *e, st
         return status_new(UNSUPPORTED, "backups of this release know no objects of kind \"%.*s\"",
                           (int)strcspn(text, "/"), text);
     }
-    *out = (struct object){.kind = kind, .name = "", .owner = "", .bytes = archive_slice(e->value)};
+    *out = (struct object){.kind = kind, .name = "", .owner = "", .bytes = pb_slice(e->value)};
     out->id = kinds[kind].id == NULL ? get_u32(key.data + key.len - 4) : 0;
     out->database_id = kind == KIND_DATABASE ? out->id : 0;
     if (e->is_absent) {
@@ -168,7 +168,7 @@ struct placed_entry {
 static int by_key(const void *x, const void *y)
 {
     const struct placed_entry *p = x, *q = y;
-    int order = slice_cmp(archive_slice(p->entry->key), archive_slice(q->entry->key));
+    int order = slice_cmp(pb_slice(p->entry->key), pb_slice(q->entry->key));
     return order != 0 ? order : (p->place > q->place) - (p->place < q->place);
 }
 
@@ -186,7 +186,7 @@ struct status *objects_at(struct fiber *f, struct arena *a, const Sherd__V1__Arc
     for (size_t i = 0; i < n; i++) {
         const Sherd__V1__ArchiveEntry *e = v[i].entry;
         if (!e->is_absent &&
-            (i == 0 || !slice_eq(archive_slice(e->key), archive_slice(v[i - 1].entry->key)))) {
+            (i == 0 || !slice_eq(pb_slice(e->key), pb_slice(v[i - 1].entry->key)))) {
             TRY(ARENA_ROOM(a, out));
             TRY(object_read(a, e, &out->v[out->n++]));
             TRY(turn_share(f));

@@ -117,7 +117,7 @@ struct status *pace_look(struct fiber *f, struct router *r, struct records jobs)
     set_u32(said + 8, rate_kb);
     const Sherd__V1__ArchiveJob *job = jobs.v[0];
     void *now = NULL; /* the key goes when it ends */
-    TRY(change_read(&c, r, change_key(a, KEY_JOB, job->id, 8), job->base.descriptor, &now));
+    TRY(change_read(&c, r, meta_key_in(a, KEY_JOB, job->id, 8), job->base.descriptor, &now));
     change_put(&c, slice_str(KEY_BUSY), slice_make(said, sizeof(said)));
     return now != NULL ? meta_commit(f, r->meta, &c.txn, NULL) : NULL;
 }

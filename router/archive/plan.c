@@ -4,6 +4,7 @@
 #include "catalog/acl.h"
 #include "analyze/analyze.h"
 
+#include "base/order.h"
 #include "base/turn.h"
 #include "catalog/inherit.h"
 #include "ddl/index/index_sharding.h"
@@ -362,12 +363,6 @@ static uint32_t with_code_of(uint32_t old, uint32_t first)
     return first + (old - first) % RANGE_CODES;
 }
 
-static int by_number(const void *x, const void *y)
-{
-    uint32_t p = *(const uint32_t *)x, q = *(const uint32_t *)y;
-    return (p > q) - (p < q);
-}
-
 /* In the order of the old ones, which is that in which constraints are checked and shown. */
 static struct status *give_ids(struct planning *p)
 {
@@ -379,7 +374,7 @@ static struct status *give_ids(struct planning *p)
             wanted += is_range(object_with(p, id)) ? 2 * RANGE_CODES : 1;
         }
     }
-    qsort(old, n, sizeof(*old), by_number);
+    qsort(old, n, sizeof(*old), compare_u32);
     TRY(ddl_allocate(p->d, wanted, &next));
     bool types_fit = next + wanted <= USER_TYPE_ID_MAX;
     for (uint32_t i = 0; i < n; i++) {
@@ -447,11 +442,11 @@ static struct status *renumber_bound(struct planning *p, const Sherd__V1__TableD
         struct datum value;
         int first = 0;
         if (v->infinity == 0 && type_has_ids(column.type)) {
-            TRY(row_decode(archive_slice(v->row), &column, 1, &first, 1, &value));
+            TRY(row_decode(pb_slice(v->row), &column, 1, &first, 1, &value));
             TRY(value_renumber(p->d->a, &(struct value_ids){id_map_oid, &p->ids}, column.type,
                                &value));
             row_encode(&bytes, &column, 1, &value);
-            v->row = archive_bytes(arena_copy(p->d->a, buf_slice(&bytes)));
+            v->row = pb_bytes(arena_copy(p->d->a, buf_slice(&bytes)));
         }
     }
     return NULL;
@@ -558,7 +553,7 @@ static struct status *old_form(struct arena *a, const struct object *o, Protobuf
         bare.missing = t->columns[i]->missing;
         *t->columns[i] = bare;
     }
-    *out = archive_bytes(pb_pack_in(t, a));
+    *out = pb_bytes(pb_pack_in(t, a));
     return NULL;
 }
 

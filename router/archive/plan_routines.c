@@ -90,11 +90,11 @@ struct status *renew_index_code(struct planning *p)
     struct catalog *after = catalog_overlay(d->catalog);
     struct status *st = NULL;
     for (size_t i = 0; i < d->change.txn.n_puts; i++) {
-        catalog_overlay_put(after, archive_slice(d->change.txn.puts[i]->key),
-                            archive_slice(d->change.txn.puts[i]->value));
+        catalog_overlay_put(after, pb_slice(d->change.txn.puts[i]->key),
+                            pb_slice(d->change.txn.puts[i]->value));
     }
     for (size_t i = 0; st == NULL && i < d->change.txn.n_puts; i++) {
-        struct slice key = archive_slice(d->change.txn.puts[i]->key);
+        struct slice key = pb_slice(d->change.txn.puts[i]->key);
         const Sherd__V1__TableDesc *t =
             slice_has_prefix(key, slice_str("table/"))
                 ? catalog_table_by_id(after, get_u32(key.data + strlen("table/")))
@@ -103,7 +103,7 @@ struct status *renew_index_code(struct planning *p)
             Sherd__V1__TableDesc fresh = *t;
             fresh.index_code = index_code_survey(after, d->a, t, t->index_code->settings,
                                                  t->index_code->n_settings);
-            d->change.txn.puts[i]->value = archive_bytes(pb_pack_in(&fresh, d->a));
+            d->change.txn.puts[i]->value = pb_bytes(pb_pack_in(&fresh, d->a));
             st = arena_reserve(d->a, 0);
         }
     }

@@ -14,13 +14,13 @@ static struct status *check_same(struct fiber *f, struct refill *w, const struct
     struct reader r;
     buf_put_slice(&end, op->key);
     buf_put_u8(&end, 0);
-    range.start = archive_bytes(op->key);
-    range.end = archive_bytes(buf_slice(&end));
+    range.start = pb_bytes(op->key);
+    range.end = pb_bytes(buf_slice(&end));
     q.range = &range;
     q.from = q.to = now;
     q.with_base = true;
     TRY(export_page(f, w->router, &q, a, &page));
-    reader_init(&r, page->versions.len > 0 ? archive_slice(page->versions) : slice_str(""));
+    reader_init(&r, page->versions.len > 0 ? pb_slice(page->versions) : slice_str(""));
     return row_version_read(&r, &found) && slice_eq(found.row, op->value)
                ? NULL
                : w->duplicate(w, op->value);

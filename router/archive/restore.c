@@ -34,7 +34,7 @@ struct status *restore_read_plan(struct ddl *d, uint64_t job, struct restore *ou
     d->catalog = overlay;
     for (size_t i = 0; i < plan->change->n_puts; i++) {
         const Sherd__V1__MetaPut *put = plan->change->puts[i];
-        catalog_overlay_put(overlay, archive_slice(put->key), archive_slice(put->value));
+        catalog_overlay_put(overlay, pb_slice(put->key), pb_slice(put->value));
     }
     x->ids.a = d->a;
     for (size_t i = 0; i + 1 < plan->n_ids; i += 2) {
@@ -42,7 +42,7 @@ struct status *restore_read_plan(struct ddl *d, uint64_t job, struct restore *ou
     }
     x->old = ARENA_ARRAY(d->a, Sherd__V1__TableDesc *, plan->n_tables + 1);
     for (size_t i = 0; i < plan->n_tables; i++) {
-        TRY(pb_unpack(&sherd__v1__table_desc__descriptor, d->a, archive_slice(plan->tables[i]),
+        TRY(pb_unpack(&sherd__v1__table_desc__descriptor, d->a, pb_slice(plan->tables[i]),
                       (void **)&x->old[i]));
     }
     return NULL;
@@ -92,7 +92,7 @@ static struct status *overtaken(void)
 static struct status *check_ground(struct ddl *d, const Sherd__V1__RestorePlan *plan)
 {
     for (size_t i = 0; i < plan->change->n_compares; i++) {
-        struct slice key = archive_slice(plan->change->compares[i]->key), value;
+        struct slice key = pb_slice(plan->change->compares[i]->key), value;
         uint64_t revision = 0;
         meta_get(d->router->meta, key, &value, &revision);
         if (revision != plan->change->compares[i]->mod_revision) {
@@ -133,9 +133,9 @@ static struct status *publish(struct fiber *f, const struct restore *x, struct j
     TRY(check_ground(&d, x->plan));
     TRY(meta_timestamp(f, d.router->meta, &d.change.txn.commit));
     for (size_t i = 0; i < change->n_puts; i++) {
-        struct slice key = archive_slice(change->puts[i]->key);
+        struct slice key = pb_slice(change->puts[i]->key);
         if (!slice_has_prefix(key, slice_str("table/"))) {
-            ddl_put_bytes(&d, key, archive_slice(change->puts[i]->value));
+            ddl_put_bytes(&d, key, pb_slice(change->puts[i]->value));
             continue;
         }
         Sherd__V1__TableDesc t = *catalog_table_by_id(x->d->catalog, get_u32(key.data + 6));

@@ -54,7 +54,7 @@ static struct status *put_rows(struct fiber *f, struct filling *w, struct merge 
                                const Sherd__V1__ArchiveTask *task, struct slice *out_stop)
 {
     struct router *r = w->out.router;
-    struct slice last = archive_slice(task->slice->last);
+    struct slice last = pb_slice(task->slice->last);
     uint64_t end_ns = 0, bytes = 0;
     for (;;) {
         const struct row_version *v;
@@ -97,14 +97,14 @@ struct status *restore_rows(struct fiber *f, const struct restore *x,
         w.is_recoded |= t->columns[c]->dropped || old->columns[c]->has_missing ||
                         type_has_ids(t->columns[c]->type);
     }
-    TRY(merge_open(f, own, &source, old, archive_slice(s->after), &m));
+    TRY(merge_open(f, own, &source, old, pb_slice(s->after), &m));
     refill_open(&w.out, d.router, t->id, VERSION_FILLED,
                 pace_gentle_until(d.router, task->rate_mb));
     load_never_pause(w.out.load); /* it has a rate */
     TRY(refill_close(f, &w.out, put_rows(f, &w, m, task, &stop)));
     Sherd__V1__ArchivePiece done = SHERD__V1__ARCHIVE_PIECE__INIT;
     Sherd__V1__ExportRange left = SHERD__V1__EXPORT_RANGE__INIT;
-    left.start = archive_bytes(stop);
+    left.start = pb_bytes(stop);
     done.left = stop.len > 0 ? &left : NULL;
     return pb_copy(&done, a, (void **)out);
 }

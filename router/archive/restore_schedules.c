@@ -212,7 +212,7 @@ void schedules_announce(struct fiber *f, const struct job_run *run,
     SCOPED_CATALOG(c, run->router);
     struct announcement x = {.run = run, .catalog = c, .arena = a, .databases.a = a};
     for (size_t i = 0; i < plan->change->n_puts; i++) {
-        struct slice key = archive_slice(plan->change->puts[i]->key);
+        struct slice key = pb_slice(plan->change->puts[i]->key);
         const Sherd__V1__TableDesc *t = catalog_table_by_id(c, schema_id_in(key, "table/"));
         const Sherd__V1__DatabaseDesc *db = catalog_database_by_id(c, schema_id_in(key, "db/"));
         if (t != NULL) {

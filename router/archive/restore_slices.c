@@ -74,7 +74,7 @@ static struct status *list_files(struct arena *a, const Sherd__V1__ArchiveSpace 
 /* An empty key is behind all. */
 static bool ends_by(const Sherd__V1__ArchiveFile *file, ProtobufCBinaryData key)
 {
-    return key.len == 0 || slice_cmp(archive_slice(file->last_key), archive_slice(key)) <= 0;
+    return key.len == 0 || slice_cmp(pb_slice(file->last_key), pb_slice(key)) <= 0;
 }
 
 /* Those that end in the slice, and the next one. */
@@ -117,7 +117,7 @@ static struct status *make_border(struct fiber *f, const struct slicing *s, Prot
     TRY(ddl_allocate(&d, 1, &id));
     job.id = id;
     job.kind = SHERD__V1__JOB_KIND__JOB_SPLIT;
-    job.split_key = archive_bytes(new_key(s, d.a, key));
+    job.split_key = pb_bytes(new_key(s, d.a, key));
     ddl_put(&d, key_id8(&d, "job/", id), &job);
     return ddl_commit(&d);
 }
@@ -186,8 +186,8 @@ static void advance(struct slicing *s, struct errand *e, ProtobufCBinaryData key
 {
     Sherd__V1__RestoreSlice *x = &e->slice;
     e->is_done = key.len == 0 ||
-                 (x->last.len > 0 && slice_cmp(archive_slice(key), archive_slice(x->last)) >= 0);
-    x->after = e->is_done ? x->last : archive_bytes(arena_copy(s->a, archive_slice(key)));
+                 (x->last.len > 0 && slice_cmp(pb_slice(key), pb_slice(x->last)) >= 0);
+    x->after = e->is_done ? x->last : pb_bytes(arena_copy(s->a, pb_slice(key)));
     for (size_t i = 0; i < x->n_spaces; i++) {
         Sherd__V1__ArchivePiece *p = x->spaces[i]->pieces[0];
         for (; p->n_files > 0 && ends_by(p->files[0], x->after); p->n_files--, p->files++) {
@@ -206,7 +206,7 @@ static void pass_what_is_noted(struct slicing *s)
         struct errand *e = &s->v[i];
         if (e->slice.table < job->table) {
             advance(s, e, (ProtobufCBinaryData){0});
-        } else if (slice_cmp(archive_slice(job->key), archive_slice(e->slice.after)) > 0) {
+        } else if (slice_cmp(pb_slice(job->key), pb_slice(e->slice.after)) > 0) {
             advance(s, e, job->key);
         }
     }
@@ -217,7 +217,7 @@ static struct status *note(struct fiber *f, struct slicing *s)
     Sherd__V1__ArchiveJob *job = s->run->job;
     if (s->done < s->n) {
         job_has_reached(s->run, s->v[s->done].slice.table,
-                        archive_slice(s->v[s->done].slice.after));
+                        pb_slice(s->v[s->done].slice.after));
     } else {
         job_has_reached(s->run, (uint32_t)s->x->plan->n_tables, slice_str(""));
     }

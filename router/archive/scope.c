@@ -124,7 +124,7 @@ static void cut_catalog(struct choice *c)
         uint32_t by = o->kind <= KIND_TYPE || o->kind == KIND_STATE ? o->id : o->database_id;
         if (o->kind == KIND_ROLE && o->role != NULL && !is_cluster) {
             o->role->scram_verifier = arena_strdup(c->a, "");
-            m->catalog[i]->value = archive_bytes(pb_pack_in(o->role, c->a));
+            m->catalog[i]->value = pb_bytes(pb_pack_in(o->role, c->a));
         }
         if (by == 0 || id_map_get(&c->kept, by) != 0) {
             m->catalog[m->n_catalog++] = m->catalog[i];
@@ -149,8 +149,8 @@ static struct status *piece_add(struct cutting *x, struct slice start)
     sherd__v1__archive_piece__init(p);
     p->left = ARENA_NEW(x->a, Sherd__V1__ExportRange);
     sherd__v1__export_range__init(p->left);
-    p->left->start = archive_bytes(start);
-    p->left->end = archive_bytes(x->span->end);
+    p->left->start = pb_bytes(start);
+    p->left->end = pb_bytes(x->span->end);
     return NULL;
 }
 
@@ -160,7 +160,7 @@ static bool cut_at_shard(void *ctx, const struct shard_info *s)
     struct cutting *x = ctx;
     if (slice_cmp(s->start, x->span->start) > 0 && slice_cmp(s->start, x->span->end) < 0) {
         struct slice border = arena_copy(x->a, s->start);
-        x->v[x->n - 1]->left->end = archive_bytes(border);
+        x->v[x->n - 1]->left->end = pb_bytes(border);
         x->st = piece_add(x, border);
     }
     return x->st == NULL;

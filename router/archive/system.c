@@ -19,11 +19,6 @@ static void put_span(struct row_maker *m, uint64_t ms)
     put_datum(m, interval_datum(m->a, &span));
 }
 
-static void put_unless_empty(struct row_maker *m, const char *text)
-{
-    put_text(m, text[0] != '\0' ? text : NULL);
-}
-
 /* They name places and their trouble: for those who may watch the cluster. */
 static struct status *list_archives(struct fiber *f, const struct row_maker *m, struct records *out)
 {

@@ -166,7 +166,7 @@ static struct status *task_do(struct fiber *f, struct router *r, const Sherd__V1
         TRY(export_next(f, r, &q, of_page, &page));
         if (page->versions.len > 0) {
             TRY(w == NULL ? open_writer(f, r, a, task, &w) : NULL);
-            TRY(rows_writer_add(f, w, archive_slice(page->versions)));
+            TRY(rows_writer_add(f, w, pb_slice(page->versions)));
             bytes += page->versions.len;
         }
         TRY(pace_after_export(f, r, page->bytes_read, task->rate_mb));
@@ -194,7 +194,7 @@ struct status *task_handle(struct fiber *f, struct rpc_context *ctx, const void 
 struct status *task_send(struct fiber *f, struct router *r, const Sherd__V1__ArchiveTask *task,
                          struct arena *a, Sherd__V1__ArchivePiece **out)
 {
-    const struct shard_info *s = shard_map_find(r->meta, archive_slice(task->read->range->start));
+    const struct shard_info *s = shard_map_find(r->meta, pb_slice(task->read->range->start));
     if (s != NULL && s->leader_hint != 0 && s->leader_hint != r->node_id) {
         struct status *st = task_call(f, r, s->leader_hint, task, a, out);
         if (!is_away(st)) {

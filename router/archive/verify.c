@@ -22,11 +22,11 @@ struct forms {
 static struct status *find_forms(struct arena *a, const Sherd__V1__ArchiveManifest *m,
                                  const Sherd__V1__ArchiveSpace *s, struct forms *l)
 {
-    struct slice key = change_key(a, "table/", s->table_id, 4);
+    struct slice key = meta_key_in(a, "table/", s->table_id, 4);
     for (size_t i = m->n_catalog; i-- > 0;) {
         const Sherd__V1__ArchiveEntry *e = m->catalog[i];
         struct object o;
-        if (e->is_absent || !slice_eq(archive_slice(e->key), key)) {
+        if (e->is_absent || !slice_eq(pb_slice(e->key), key)) {
             continue;
         }
         TRY(object_read(a, e, &o));

@@ -25,7 +25,7 @@ static struct status *load_catalog(struct ddl *d, const Sherd__V1__ArchiveManife
     for (size_t i = 0; i < m->n_catalog && entries[i]->until > m->to; i++) {
         SCOPED_ARENA(scratch);
         struct object checked;
-        struct slice key = archive_slice(entries[i]->key);
+        struct slice key = pb_slice(entries[i]->key);
         TRY(object_read(scratch, entries[i], &checked));
         if (entries[i]->is_absent) {
             catalog_overlay_delete(d->catalog, key);

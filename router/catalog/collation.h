@@ -50,4 +50,9 @@ uint32_t type_collation(type_oid type);
 /* 55000 when its keys are of another version of ICU: this node must not read or write them. */
 struct status *index_order_check(const Sherd__V1__IndexDesc *ix) STATUS_MUST_CHECK;
 
+static inline uint32_t column_collation_in_use(const Sherd__V1__ColumnDesc *c)
+{
+    return c->collation != 0 ? c->collation : type_collation(c->type);
+}
+
 #endif

@@ -169,11 +169,6 @@ static bool skip_prefix(const char **io_text, const char *prefix)
     return has_it;
 }
 
-static bool follows(const char *sql, size_t at, const char *word)
-{
-    return at >= strlen(word) && memcmp(sql + at - strlen(word), word, strlen(word)) == 0;
-}
-
 /* Whether the literal between the quotes at `open` and `close` holds ids, and of which class. */
 static bool is_id_literal(const char *sql, size_t open, size_t close, enum object_class *out)
 {
@@ -182,8 +177,8 @@ static bool is_id_literal(const char *sql, size_t open, size_t close, enum objec
         return false;
     }
     *out = OBJECT_RELATION;
-    if (follows(sql, open, "nextval(") || follows(sql, open, "currval(") ||
-        follows(sql, open, "setval(")) {
+    if (text_ends_with(sql, open, "nextval(") || text_ends_with(sql, open, "currval(") ||
+        text_ends_with(sql, open, "setval(")) {
         return true; /* Earlier releases wrote an id here with any cast, or with none. */
     }
     if (!skip_prefix(&cast, "::")) {

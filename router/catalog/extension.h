@@ -10,11 +10,6 @@
 
 #include "router/env.h"
 #include "sql/extension.h"
-/* Those extensions of the set whose members a name with this schema (NULL: none) can mean. */
-uint32_t extensions_reached(const struct plan_env *env, uint32_t set, const char *schema,
-                            bool is_operator);
-/* Whether a name with this schema (NULL: none) can mean something that is built in. */
-bool extension_is_system_schema(const char *schema);
 
 /* In the session's database; NULL: not created there, or EXTENSION_NONE. */
 const Sherd__V1__ExtensionDesc *extension_desc(const struct plan_env *env, enum extension e);

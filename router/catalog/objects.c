@@ -2,6 +2,7 @@
 #include "objects.h"
 
 #include "base/check.h"
+#include "base/order.h"
 
 #include <ctype.h>
 #include <stdlib.h>
@@ -29,11 +30,6 @@ static void add(struct walk *w, const void *d)
     w->v[w->n++] = d;
 }
 
-static int by_order(uint64_t x, uint64_t y)
-{
-    return (x > y) - (x < y);
-}
-
 /* Typed walkers: what visits one kind of descriptor, and how two of them are ordered. */
 #define WALK(kind, message, field_db, id)                                                          \
     static bool see_##kind(void *ctx, const message *d)                                            \
@@ -46,7 +42,7 @@ static int by_order(uint64_t x, uint64_t y)
     }                                                                                              \
     static int order_##kind(const void *x, const void *y)                                          \
     {                                                                                              \
-        return by_order((*(const message *const *)x)->id, (*(const message *const *)y)->id);       \
+        return order_u64((*(const message *const *)x)->id, (*(const message *const *)y)->id);      \
     }                                                                                              \
     static struct walk walk_##kind(const struct catalog *c, uint32_t db, struct arena *a)          \
     {                                                                                              \

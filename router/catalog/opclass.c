@@ -142,16 +142,11 @@ void index_term_head(const Sherd__V1__TableDesc *t, const Sherd__V1__IndexDesc *
     out->len -= is_prefix ? 2 : 0; /* 00 01 ends it */
 }
 
-static int key_compare(const void *x, const void *y)
-{
-    return slice_cmp(*(const struct slice *)x, *(const struct slice *)y);
-}
-
 int keys_sort_unique(struct slice *keys, int n)
 {
     int kept = 0;
     if (n > 1) {
-        qsort(keys, (size_t)n, sizeof(*keys), key_compare);
+        qsort(keys, (size_t)n, sizeof(*keys), compare_slice);
     }
     for (int i = 0; i < n; i++) {
         if (kept == 0 || !slice_eq(keys[kept - 1], keys[i])) {

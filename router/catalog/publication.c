@@ -262,12 +262,7 @@ const Sherd__V1__IndexDesc *replica_identity_index(const Sherd__V1__TableDesc *t
 bool replica_identity_has(const Sherd__V1__TableDesc *t, uint32_t ordinal)
 {
     const Sherd__V1__IndexDesc *ix = replica_identity_index(t);
-    for (size_t i = 0; ix != NULL && i < ix->n_columns; i++) {
-        if (ix->columns[i]->ordinal == ordinal) {
-            return true;
-        }
-    }
-    return replica_identity_kind(t) == 'f';
+    return (ix != NULL && index_has_column(ix, ordinal)) || replica_identity_kind(t) == 'f';
 }
 
 /* What keeps a row filter or a column list from fitting the replica identity of t; or NULL. */

@@ -43,6 +43,16 @@ const Sherd__V1__ColumnDesc *table_ordinal(const Sherd__V1__TableDesc *t, uint32
     return ordinal < t->n_columns ? t->columns[ordinal] : NULL;
 }
 
+bool index_has_column(const Sherd__V1__IndexDesc *ix, uint32_t ordinal)
+{
+    for (size_t i = 0; i < ix->n_columns; i++) {
+        if (ix->columns[i]->ordinal == ordinal) {
+            return true;
+        }
+    }
+    return false;
+}
+
 const Sherd__V1__IndexDesc *table_index(const Sherd__V1__TableDesc *t, uint32_t index_id)
 {
     for (size_t i = 0; i < t->n_indexes; i++) {
@@ -143,13 +153,6 @@ void index_head(const Sherd__V1__TableDesc *t, const Sherd__V1__IndexDesc *ix, s
     }
 }
 
-static struct slice copy_out(struct arena *a, struct buf *b)
-{
-    struct slice s = arena_copy(a, buf_slice(b));
-    buf_clear(b);
-    return s;
-}
-
 struct key_span *index_spans(struct arena *a, const Sherd__V1__TableDesc *t,
                              const Sherd__V1__IndexDesc *ix, int *out_n)
 {
@@ -160,7 +163,7 @@ struct key_span *index_spans(struct arena *a, const Sherd__V1__TableDesc *t,
     for (int i = 0; i < n; i++) {
         if (!has_bucket) {
             key_prefix(&b, t->id, ix->index_id);
-            spans[i].start = copy_out(a, &b);
+            spans[i].start = arena_drain(a, &b);
             key_prefix(&b, t->id, ix->index_id + 1);
         } else {
             put_bucket_head(t, ix, (uint32_t)i, &b);
@@ -172,7 +175,7 @@ struct key_span *index_spans(struct arena *a, const Sherd__V1__TableDesc *t,
                 buf_put_u8(&b, KEY_COLOCATED); /* behind it are others' rows */
             }
         }
-        spans[i].end = copy_out(a, &b);
+        spans[i].end = arena_drain(a, &b);
     }
     buf_deinit(&b);
     *out_n = n;
@@ -192,9 +195,9 @@ struct key_span *table_ranges(struct arena *a, const Sherd__V1__TableDesc *t, in
     }
     struct buf b = {0};
     buf_put_u32(&b, t->id);
-    all[n].start = copy_out(a, &b);
+    all[n].start = arena_drain(a, &b);
     buf_put_u32(&b, t->id + 1);
-    all[n].end = copy_out(a, &b);
+    all[n].end = arena_drain(a, &b);
     buf_deinit(&b);
     *out_n = n + 1;
     return all;

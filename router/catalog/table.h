@@ -8,6 +8,7 @@
 const Sherd__V1__ColumnDesc *table_column(const Sherd__V1__TableDesc *t, const char *name);
 const Sherd__V1__ColumnDesc *table_ordinal(const Sherd__V1__TableDesc *t, uint32_t ordinal);
 const Sherd__V1__IndexDesc *table_index(const Sherd__V1__TableDesc *t, uint32_t index_id);
+bool index_has_column(const Sherd__V1__IndexDesc *ix, uint32_t ordinal);
 /* Row layout for fragments and row_encode(): in the arena, one entry per ordinal, and room for
  * one more. */
 struct row_column *table_row_columns(struct arena *a, const Sherd__V1__TableDesc *t, int *out_n);
@@ -60,6 +61,11 @@ struct status *unique_violation(const struct type_io *io, const Sherd__V1__Table
 static inline bool index_is_partial(const Sherd__V1__IndexDesc *ix)
 {
     return ix->where_sql != NULL && ix->where_sql[0] != '\0';
+}
+
+static inline bool column_is_generated(const Sherd__V1__ColumnDesc *c)
+{
+    return c->generated_sql != NULL && c->generated_sql[0] != '\0';
 }
 
 #endif

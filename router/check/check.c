@@ -3,6 +3,7 @@
 
 #include "base/scoped.h"
 #include "catalog/acl.h"
+#include "catalog/inherit.h"
 #include "catalog/partition.h"
 #include "checker.h"
 #include "router_internal.h"
@@ -53,12 +54,6 @@ static struct status *may_read(const struct plan_env *env, const Sherd__V1__Tabl
 
 /* ---- the choice of tables ---- */
 
-static bool is_of_other_session(const struct plan_env *env, const Sherd__V1__TableDesc *t)
-{
-    const Sherd__V1__SchemaDesc *schema = catalog_schema_by_id(env->catalog, t->schema_id);
-    return schema != NULL && schema->temp_node != 0 && schema->id != env->temp_schema;
-}
-
 static struct status *choose_named(struct exec *x, const struct datum *oid,
                                    struct table_choice *chosen)
 {
@@ -76,7 +71,7 @@ static struct status *choose_named(struct exec *x, const struct datum *oid,
                                       relation_name(&r)),
                            "Name a table. Its indexes are checked with it.");
     }
-    if (is_of_other_session(&x->env, r.table)) {
+    if (table_is_of_others(&x->env, r.table)) {
         return status_new(UNSUPPORTED, "cannot access temporary tables of other sessions");
     }
     TRY(may_read(&x->env, r.table));
@@ -114,7 +109,7 @@ static struct status *choose_tables(struct exec *x, const struct datum *oids, in
     for (int i = 0; i < chosen.n; i++) {
         const Sherd__V1__TableDesc *t = chosen.v[i];
         bool is_repeated = out->n > 0 && out->v[out->n - 1] == t;
-        if (!is_repeated && !table_has_view(t) && !is_of_other_session(&x->env, t)) {
+        if (!is_repeated && !table_has_view(t) && !table_is_of_others(&x->env, t)) {
             out->v[out->n++] = t;
         }
     }

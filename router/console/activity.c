@@ -2,6 +2,7 @@
 #include "console_internal.h"
 
 #include "base/audit.h"
+#include "base/order.h"
 #include "base/scoped.h"
 #include "catalog/acl.h"
 #include "catalog/objects.h"
@@ -17,11 +18,6 @@
 #define SESSIONS_SHOWN 2000  /* busy ones first */
 #define STATEMENTS_SHOWN 100 /* for each order that the page offers */
 #define CONFLICTS_SHOWN 100
-
-static int order(uint64_t a, uint64_t b)
-{
-    return (a > b) - (a < b);
-}
 
 static bool viewer_is(const struct console_viewer *v, const struct catalog *c, uint32_t role)
 {
@@ -59,14 +55,14 @@ static int by_txn(const void *a, const void *b)
 {
     const Sherd__V1__SessionView *x = ((const struct seen_session *)a)->view,
                                  *y = ((const struct seen_session *)b)->view;
-    return x->incarnation != y->incarnation ? order(x->incarnation, y->incarnation)
-                                            : order(x->txn, y->txn);
+    return x->incarnation != y->incarnation ? order_u64(x->incarnation, y->incarnation)
+                                            : order_u64(x->txn, y->txn);
 }
 
 static int by_pid(const void *a, const void *b)
 {
-    return order((*(struct seen_session *const *)a)->view->pid,
-                 (*(struct seen_session *const *)b)->view->pid);
+    return order_u64((*(struct seen_session *const *)a)->view->pid,
+                     (*(struct seen_session *const *)b)->view->pid);
 }
 
 static struct seen_sessions gather_sessions(const struct console_answers *all, struct arena *a)
@@ -276,24 +272,24 @@ struct seen_statement {
 static int by_identity(const void *a, const void *b)
 {
     const Sherd__V1__StatementUsage *x = SUM_OF(a), *y = SUM_OF(b);
-    return x->query_id != y->query_id ? order(x->query_id, y->query_id)
-           : x->role != y->role       ? order(x->role, y->role)
-                                      : order(x->database, y->database);
+    return x->query_id != y->query_id ? order_u64(x->query_id, y->query_id)
+           : x->role != y->role       ? order_u64(x->role, y->role)
+                                      : order_u64(x->database, y->database);
 }
 
 static int by_total_time(const void *a, const void *b)
 {
-    return order(SUM_OF(b)->total_us, SUM_OF(a)->total_us);
+    return order_u64(SUM_OF(b)->total_us, SUM_OF(a)->total_us);
 }
 
 static int by_longest_time(const void *a, const void *b)
 {
-    return order(SUM_OF(b)->max_us, SUM_OF(a)->max_us);
+    return order_u64(SUM_OF(b)->max_us, SUM_OF(a)->max_us);
 }
 
 static int by_calls(const void *a, const void *b)
 {
-    return order(SUM_OF(b)->calls, SUM_OF(a)->calls);
+    return order_u64(SUM_OF(b)->calls, SUM_OF(a)->calls);
 }
 
 /* One entry for each statement that the viewer may see. */
@@ -357,7 +353,7 @@ static void put_statement(const struct catalog *c, const struct seen_statement *
 static int by_conflicts(const void *a, const void *b)
 {
     const Sherd__V1__RelationUsage *x = a, *y = b;
-    return order(y->retries + y->failures, x->retries + x->failures);
+    return order_u64(y->retries + y->failures, x->retries + x->failures);
 }
 
 static void put_conflicts(const struct console_viewer *v, const struct catalog *c,

@@ -126,13 +126,6 @@ static void on_notice(struct sink *s, const struct status *st, const char *sever
     }
 }
 
-static void on_parameter(struct sink *s, const char *name, const char *value)
-{
-    (void)s;
-    (void)name;
-    (void)value;
-}
-
 struct script {
     struct json_sink *sink;
     const char *sql;
@@ -196,7 +189,7 @@ static struct status *in_session(struct fiber *f, const struct console_viewer *v
                                    .complete = on_complete,
                                    .empty = on_empty,
                                    .notice = on_notice,
-                                   .parameter = on_parameter},
+                                   .parameter = sink_ignore_parameter},
                           .w = w};
     ASSERT(v->router->incarnation != 0);
     SCOPED_ARENA(a);

@@ -133,7 +133,7 @@ static bool reconcile_one(struct router *r, const struct catalog *catalog, struc
     x.due_ms = next_due_ms(&x, loop_wall_ms(r->loop));
     change_put(c, key, pb_pack_in(&x, c->a));
     if (x.kind == KIND(TTL)) { /* The table may be gone by now. */
-        struct slice table = change_key(c->a, "table/", x.table_id, 4);
+        struct slice table = meta_key_in(c->a, "table/", x.table_id, 4);
         change_compare(c, table, catalog_mod_revision(catalog, table));
     }
     return true;
@@ -193,27 +193,22 @@ static bool concerns_ttl(struct cron *c, struct slice key, struct slice value)
     return meta_get(c->router->meta, record_key(a, KIND(TTL), id), NULL, NULL);
 }
 
-static bool begins(struct slice key, const char *prefix)
-{
-    return slice_has_prefix(key, slice_str(prefix));
-}
-
 /* A cluster without schedules must not be woken by ordinary changes of its catalog. */
 static bool note_key(void *ctx, struct slice key, struct slice value, uint64_t revision)
 {
     (void)revision;
     struct cron *c = ctx;
     bool jobs = false, ttls = false; /* whether their records may be out of date */
-    if (begins(key, CRON_PREFIX)) {
-        jobs = !begins(key, CRON_PREFIX_RECORD);
-    } else if (begins(key, "extension/")) {
+    if (meta_key_has(key, CRON_PREFIX)) {
+        jobs = !meta_key_has(key, CRON_PREFIX_RECORD);
+    } else if (meta_key_has(key, "extension/")) {
         jobs = memmem(key.data, key.len, "pg_cron", strlen("pg_cron")) != NULL;
-    } else if (begins(key, "table/")) {
+    } else if (meta_key_has(key, "table/")) {
         ttls = concerns_ttl(c, key, value);
         jobs = has_keys(c->router, CRON_KEY_SYNCED);
-    } else if (begins(key, "access/") || begins(key, "db/") || begins(key, "role/") ||
-               begins(key, "schema/")) {
-        ttls = begins(key, "access/") && has_keys(c->router, CRON_PREFIX_RECORD);
+    } else if (meta_key_has(key, "access/") || meta_key_has(key, "db/") ||
+               meta_key_has(key, "role/") || meta_key_has(key, "schema/")) {
+        ttls = meta_key_has(key, "access/") && has_keys(c->router, CRON_PREFIX_RECORD);
         jobs = has_keys(c->router, CRON_KEY_SYNCED);
     }
     if (ttls) {

@@ -46,11 +46,6 @@ struct status *ttl_synchronize(struct fiber *f, struct router *r)
 
 /* ---- the view ---- */
 
-static void put_time(struct row_maker *m, int64_t wall_ms)
-{
-    put_datum(m, wall_ms != 0 ? datum_int(wall_ms * 1000 - EPOCH_2000_US) : DATUM_NULL);
-}
-
 static void put_ttl(struct row_maker *m, const Sherd__V1__TableDesc *t, const struct row_ttl *ttl,
                     const Sherd__V1__Schedule *x)
 {
@@ -63,10 +58,10 @@ static void put_ttl(struct row_maker *m, const Sherd__V1__TableDesc *t, const st
                 : ttl->is_paused    ? "paused"
                 : has_error         ? "failed"
                                     : "waiting");
-    put_time(m, ttl->is_paused ? 0 : x->due_ms);
+    put_wall_ms(m, ttl->is_paused ? 0 : x->due_ms);
     put_datum(m, x->node_id != 0 ? datum_int((int64_t)x->node_id) : DATUM_NULL);
-    put_time(m, x->started_ms);
-    put_time(m, x->ended_ms);
+    put_wall_ms(m, x->started_ms);
+    put_wall_ms(m, x->ended_ms);
     put_int(m, (int64_t)x->rows_deleted);
     put_int(m, (int64_t)x->rows_failed);
     put_text(m, has_error ? x->error : NULL);

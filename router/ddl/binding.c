@@ -74,16 +74,6 @@ struct field_renaming {
     bool is_changed;
 };
 
-/* Returns the ordinal of the field, or n_fields. */
-static uint32_t field_named(const Sherd__V1__TypeDesc *t, const char *name)
-{
-    uint32_t i = 0;
-    while (i < t->n_fields && (t->fields[i]->dropped || strcmp(t->fields[i]->name, name) != 0)) {
-        i++;
-    }
-    return i;
-}
-
 /* Turns field(value) into (value).field, which no function of the new name can be taken for. */
 static void call_to_path(struct field_renaming *r, PgQuery__Node *n)
 {

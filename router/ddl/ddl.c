@@ -188,12 +188,12 @@ static struct slice take_key(struct ddl *d, struct buf *b)
 
 struct slice key_id4(struct ddl *d, const char *prefix, uint32_t id)
 {
-    return change_key(d->a, prefix, id, 4);
+    return meta_key_in(d->a, prefix, id, 4);
 }
 
 struct slice key_id8(struct ddl *d, const char *prefix, uint64_t id)
 {
-    return change_key(d->a, prefix, id, 8);
+    return meta_key_in(d->a, prefix, id, 8);
 }
 
 struct slice key_db_name(struct ddl *d, const char *name)
@@ -455,14 +455,18 @@ struct status *copy_table(struct ddl *d, const Sherd__V1__TableDesc *t, Sherd__V
     return pb_copy(t, d->a, (void **)out);
 }
 
+uint32_t field_named(const Sherd__V1__TypeDesc *t, const char *name)
+{
+    uint32_t i = 0;
+    while (i < t->n_fields && (t->fields[i]->dropped || strcmp(t->fields[i]->name, name) != 0)) {
+        i++;
+    }
+    return i;
+}
+
 Sherd__V1__ColumnDesc *find_column(const Sherd__V1__TableDesc *t, const char *name)
 {
-    for (size_t i = 0; i < t->n_columns; i++) {
-        if (!t->columns[i]->dropped && strcmp(t->columns[i]->name, name) == 0) {
-            return t->columns[i];
-        }
-    }
-    return NULL;
+    return (Sherd__V1__ColumnDesc *)table_column(t, name);
 }
 
 #define APPEND(d, array, count, type, init)                                                        \

@@ -133,6 +133,8 @@ struct status *copy_table(struct ddl *d, const Sherd__V1__TableDesc *t,
                           Sherd__V1__TableDesc **out) STATUS_MUST_CHECK;
 Sherd__V1__ColumnDesc *find_column(const Sherd__V1__TableDesc *t,
                                    const char *name); /* not dropped; or NULL */
+/* Returns the ordinal of the field, or n_fields. */
+uint32_t field_named(const Sherd__V1__TypeDesc *t, const char *name);
 Sherd__V1__IndexDesc *add_index(struct ddl *d, Sherd__V1__TableDesc *t);
 Sherd__V1__ConstraintDesc *add_constraint(struct ddl *d, Sherd__V1__TableDesc *t);
 Sherd__V1__ColumnDesc *add_column(struct ddl *d, Sherd__V1__TableDesc *t);
@@ -378,7 +380,6 @@ void sequence_delete(struct ddl *d, const Sherd__V1__SequenceDesc *q); /* NULL: 
 void restart_sequence(struct ddl *d, const Sherd__V1__SequenceDesc *q, int64_t value);
 
 /* ---- columns (column.c) ---- */
-bool column_is_generated(const Sherd__V1__ColumnDesc *c);
 /* With all that its definition says; keys, checks and foreign keys by constraint_from_def(). */
 struct status *column_from_def(struct ddl *d, Sherd__V1__TableDesc *t,
                                const PgQuery__ColumnDef *def) STATUS_MUST_CHECK;
@@ -410,5 +411,10 @@ struct status *foreign_types_fit(struct ddl *d, const Sherd__V1__TableDesc *t,
                                  const Sherd__V1__ConstraintDesc *k) STATUS_MUST_CHECK;
 /* Whether its values have an order: 42704. */
 struct status *check_key_type(const Sherd__V1__ColumnDesc *c) STATUS_MUST_CHECK;
+
+static inline struct slice job_key(struct ddl *d, uint64_t id)
+{
+    return key_id8(d, "job/", id);
+}
 
 #endif

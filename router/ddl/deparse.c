@@ -530,16 +530,10 @@ static void *tree_alloc(void *arena, size_t size)
     return arena_alloc(arena, size + 1);
 }
 
-static void tree_free(void *arena, void *p)
-{
-    (void)arena;
-    (void)p;
-}
-
 static struct status *try_copy(struct fiber *f, struct deparse_job *job, tree_visit change)
 {
     const ProtobufCMessage *original = &job->statement->base;
-    ProtobufCAllocator alloc = {tree_alloc, tree_free, job->d->a};
+    ProtobufCAllocator alloc = {tree_alloc, pb_free_nothing, job->d->a};
     uint8_t *bytes = tree_alloc(job->d->a, protobuf_c_message_get_packed_size(original));
     size_t len = protobuf_c_message_pack(original, bytes);
     ProtobufCMessage *copy = protobuf_c_message_unpack(original->descriptor, &alloc, len, bytes);

@@ -32,11 +32,6 @@
 
 #define STATE(x) SHERD__V1__SCHEMA_STATE__SCHEMA_##x
 
-static struct slice job_key(struct ddl *d, uint64_t id)
-{
-    return key_id8(d, "job/", id);
-}
-
 /* ---- the end of an aborted change ---- */
 
 static bool has_table(const Sherd__V1__TableDesc *t, uint64_t job_id)

@@ -317,17 +317,6 @@ struct status *literal_fixed(void *ctx, const struct literal *x, const char **ou
     return NULL;
 }
 
-/* Passes on what is no fault of the text. */
-static struct status *unless_of_text(struct status *st)
-{
-    if (status_is(st, STATUS_CANCELLED) || status_is(st, STATUS_TIMEOUT) ||
-        status_is(st, STATUS_LIMIT)) {
-        return st;
-    }
-    status_free(st);
-    return NULL;
-}
-
 typedef struct status *(*analyze_fn)(struct fiber *f, const struct plan_env *env,
                                      const Sherd__V1__TableDesc *t, const char *sql,
                                      struct arena *a, struct expr **out);

@@ -264,16 +264,6 @@ struct status *read_rows(struct ddl *d, struct arena *a, struct txn *txn,
     return st;
 }
 
-static const Sherd__V1__IndexDesc *index_by_id(const Sherd__V1__TableDesc *t, uint32_t id)
-{
-    for (size_t i = 0; i < t->n_indexes; i++) {
-        if (t->indexes[i]->index_id == id) {
-            return t->indexes[i];
-        }
-    }
-    return NULL;
-}
-
 struct status *could_not_create(const Sherd__V1__TableDesc *t, const Sherd__V1__IndexDesc *ix,
                                 const struct datum *row)
 {
@@ -294,19 +284,12 @@ struct status *could_not_create(const Sherd__V1__TableDesc *t, const Sherd__V1__
     return status_about_table(out, t, NULL, ix->name);
 }
 
-struct slice rows_keep(struct arena *a, struct buf *b)
-{
-    struct slice s = arena_copy(a, buf_slice(b));
-    buf_clear(b);
-    return s;
-}
-
 struct status *backfill(struct ddl *d, const Sherd__V1__TableDesc *t, const uint32_t *index_ids,
                         int count, struct txn *own)
 {
     const Sherd__V1__IndexDesc **indexes = ARENA_ARRAY(d->a, const Sherd__V1__IndexDesc *, count);
     for (int i = 0; i < count; i++) {
-        indexes[i] = index_by_id(t, index_ids[i]);
+        indexes[i] = table_index(t, index_ids[i]);
         ASSERT(indexes[i] != NULL);
     }
     return fill_indexes(
@@ -438,7 +421,7 @@ struct status *delete_all_rows(struct ddl *d, const Sherd__V1__TableDesc *t, str
                 }
                 st = table_index_key(t, t->indexes[k], rows[r].values, &b);
                 ops[nops].kind = SHERD__V1__OP_KIND__OP_DELETE;
-                ops[nops++].key = rows_keep(a, &b);
+                ops[nops++].key = arena_drain(a, &b);
             }
         }
         for (size_t k = 0; k < t->n_indexes && st == NULL; k++) {

@@ -57,7 +57,6 @@ struct status *read_rows(struct ddl *d, struct arena *a, struct txn *txn,
                          enum lock_mode lock, int max, struct row_copy **out, int *out_count,
                          bool *out_end) STATUS_MUST_CHECK;
 /* Moves the buffer's bytes to the arena. */
-struct slice rows_keep(struct arena *a, struct buf *b);
 struct status *could_not_create(const Sherd__V1__TableDesc *t, const Sherd__V1__IndexDesc *ix,
                                 const struct datum *row) STATUS_MUST_CHECK;
 /* Before indexes [from, to) of a locked table are filled. Rows that the transaction itself has

@@ -86,16 +86,10 @@ static struct status *identify_system(struct fiber *f, struct replication_link *
 
 /* ---- snapshots ---- */
 
-static struct status *complete_silently(struct fiber *f, struct sink *sink, const char *tag)
-{
-    (void)f, (void)sink, (void)tag;
-    return NULL;
-}
-
 static struct status *run_hidden(struct fiber *f, struct session *s,
                                  PgQuery__TransactionStmtKind kind)
 {
-    struct sink silent = {.complete = complete_silently};
+    struct sink silent = {.complete = sink_ignore_tag};
     PgQuery__TransactionStmt statement = PG_QUERY__TRANSACTION_STMT__INIT;
     PgQuery__Node node = PG_QUERY__NODE__INIT;
     statement.kind = kind;

@@ -177,12 +177,7 @@ static int by_attnum(const void *a, const void *b)
 
 static bool is_in_primary_key(const Sherd__V1__TableDesc *desc, uint32_t ordinal)
 {
-    for (size_t i = 0; desc->n_indexes > 0 && i < desc->indexes[0]->n_columns; i++) {
-        if (desc->indexes[0]->columns[i]->ordinal == ordinal) {
-            return true;
-        }
-    }
-    return false;
+    return desc->n_indexes > 0 && index_has_column(desc->indexes[0], ordinal);
 }
 
 static struct decoded_table *new_table(struct decoder *d, const Sherd__V1__TableDesc *desc)
@@ -241,15 +236,6 @@ struct status *decoder_table(struct fiber *f, struct decoder *d, const Sherd__V1
     return NULL;
 }
 
-/* As stored: 1.0 and 1.00 differ. */
-static bool is_same_value(type_oid type, const struct datum *x, const struct datum *y)
-{
-    if (x->is_null || y->is_null) {
-        return x->is_null == y->is_null;
-    }
-    return type_find(type)->is_inline ? x->i == y->i : slice_eq(datum_slice(x), datum_slice(y));
-}
-
 const struct datum *decoder_old_row(struct decoded_table *t, const struct stream_event *e)
 {
     if (e->old_row == NULL || !t->has_identity) {
@@ -263,7 +249,7 @@ const struct datum *decoder_old_row(struct decoded_table *t, const struct stream
         if (c->is_identity) {
             const struct datum *old = &e->old_row[c->ordinal];
             t->old_key[c->ordinal] = *old;
-            is_changed = is_changed || !is_same_value(c->type, old, &e->new_row[c->ordinal]);
+            is_changed = is_changed || !datum_is_identical(c->type, old, &e->new_row[c->ordinal]);
         }
     }
     return is_changed ? t->old_key : NULL;
@@ -353,32 +339,6 @@ void decoder_put_time(struct decoder *d, int64_t us)
 void decoder_put_lsn(struct buf *out, uint64_t lsn)
 {
     buf_printf(out, "%X/%X", (uint32_t)(lsn >> 32), (uint32_t)lsn);
-}
-
-void decoder_put_json(struct buf *out, struct slice text)
-{
-    static const char special[] = "\"\\\b\f\n\r\t", letters[] = "\"\\bfnrt";
-    size_t from = 0;
-    buf_put_u8(out, '"');
-    for (size_t i = 0; i < text.len; i++) {
-        uint8_t c = text.data[i];
-        if (c >= ' ' && c != '"' && c != '\\') {
-            continue;
-        }
-        buf_put(out, text.data + from, i - from);
-        from = i + 1;
-        const char *at = c != 0 ? strchr(special, c) : NULL;
-        if (at != NULL) {
-            buf_put_u8(out, '\\');
-            buf_put_u8(out, (uint8_t)letters[at - special]);
-        } else {
-            buf_printf(out, "\\u%04x", c);
-        }
-    }
-    if (from < text.len) {
-        buf_put(out, text.data + from, text.len - from);
-    }
-    buf_put_u8(out, '"');
 }
 
 /* ---- options ---- */

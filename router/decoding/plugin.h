@@ -6,6 +6,7 @@
 
 #include "analyze/option_rows.h"
 #include "router/env.h"
+#include "sql/sql_json.h"
 #include "stream/stream.h"
 
 /* A message that holds a whole transaction may not grow beyond this. */
@@ -90,7 +91,6 @@ bool decoder_is_number(type_oid type);
 void decoder_put_time(struct decoder *d, int64_t us);
 void decoder_put_lsn(struct buf *out, uint64_t lsn);
 /* A JSON string, escaped as PostgreSQL does it. */
-void decoder_put_json(struct buf *out, struct slice text);
 
 static inline void decoder_put(struct decoder *d, const char *text)
 {

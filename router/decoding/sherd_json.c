@@ -60,9 +60,9 @@ static void open_line(struct decoder *d, const struct stream_event *e, const cha
     buf_printf(d->out, "{\"op\":\"%s\"", operation);
     if (t != NULL) {
         decoder_put(d, ",\"schema\":");
-        decoder_put_json(d->out, slice_str(t->schema));
+        json_put_string(d->out, slice_str(t->schema));
         decoder_put(d, ",\"table\":");
-        decoder_put_json(d->out, slice_str(t->name));
+        json_put_string(d->out, slice_str(t->name));
     }
 }
 
@@ -90,7 +90,7 @@ static void put_value(struct decoder *d, type_oid type, struct slice text)
             buf_put_u8(d->out, text.data[i] < ' ' ? ' ' : text.data[i]);
         }
     } else {
-        decoder_put_json(d->out, text);
+        json_put_string(d->out, text);
     }
 }
 
@@ -103,7 +103,7 @@ static struct status *put_row(struct fiber *f, struct decoder *d, const struct d
     buf_printf(d->out, ",\"%s\":{", key);
     for (const struct decoded_column *c = t->columns; c < t->columns + t->column_count; c++) {
         decoder_put(d, c > t->columns ? "," : "");
-        decoder_put_json(d->out, slice_str(c->name));
+        json_put_string(d->out, slice_str(c->name));
         decoder_put(d, row[c->ordinal].is_null ? ":null" : ":");
         if (!row[c->ordinal].is_null) {
             struct slice text;
@@ -155,9 +155,9 @@ static struct status *write_message(struct fiber *f, struct decoder *d,
     }
     open_line(d, e, "message", NULL);
     decoder_put(d, ",\"prefix\":");
-    decoder_put_json(d->out, slice_str(e->prefix));
+    json_put_string(d->out, slice_str(e->prefix));
     decoder_put(d, ",\"content\":");
-    decoder_put_json(d->out, text);
+    json_put_string(d->out, text);
     return close_line(f, d, e);
 }
 

@@ -312,7 +312,7 @@ static void put_key(struct decoder *d, const char *prefix, const char *key)
 static void put_text(struct decoder *d, const char *key, const char *text)
 {
     put_key(d, "", key);
-    decoder_put_json(d->out, slice_str(text));
+    json_put_string(d->out, slice_str(text));
 }
 
 static void put_word(struct decoder *d, const char *key, const char *word)
@@ -379,9 +379,9 @@ static struct status *put_value(struct fiber *f, struct decoder *d, const struct
         bool is_finite = isdigit(text.data[text.len - 1]);
         buf_put_slice(d->out, is_finite ? text : slice_str("null"));
     } else if (c->declared == TYPE_BYTEA && !d->io.is_bytea_escaped) {
-        decoder_put_json(d->out, slice_make(text.data + 2, text.len - 2));
+        json_put_string(d->out, slice_make(text.data + 2, text.len - 2));
     } else {
-        decoder_put_json(d->out, text);
+        json_put_string(d->out, text);
     }
     return NULL;
 }
@@ -419,7 +419,7 @@ static struct status *put_property(struct fiber *f, struct decoder *d,
     case TYPE:
     case DEFAULT:
         if (text != NULL) {
-            decoder_put_json(d->out, slice_str(text));
+            json_put_string(d->out, slice_str(text));
         } else {
             decoder_put(d, "null");
         }
@@ -665,7 +665,7 @@ static struct status *write_message(struct fiber *f, struct decoder *d,
     put_word(d, "transactional", e->is_transactional ? "true" : "false");
     put_text(d, "prefix", e->prefix);
     put_key(d, "", "content");
-    decoder_put_json(d->out, e->content);
+    json_put_string(d->out, e->content);
     return close_change(f, d, e);
 }
 

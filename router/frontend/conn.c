@@ -453,11 +453,6 @@ void conn_notified(void *ctx)
 
 /* ---- the beginning ---- */
 
-static struct status *too_many_clients(void)
-{
-    return status_sql(LIMIT, "53300", "sorry, too many clients already");
-}
-
 void conn_refuse(struct pgwire *pg, struct tcp *tcp)
 {
     struct buf out = {0};

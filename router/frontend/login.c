@@ -73,11 +73,6 @@ static bool is_certified(const struct login *l)
     return l->certified != NULL && strcmp(l->certified, l->user) == 0;
 }
 
-static bool asks_passwords(const struct config *cfg)
-{
-    return cfg->auth != NULL && strcmp(cfg->auth, "scram") == 0;
-}
-
 static enum login_method method_of(const struct config *cfg, const struct catalog *c,
                                    const struct login *l, const char *host)
 {
@@ -88,10 +83,10 @@ static enum login_method method_of(const struct config *cfg, const struct catalo
             return rule->method;
         }
     }
-    return cfg->rule_count > 0   ? LOGIN_REJECT
-           : is_certified(l)     ? LOGIN_CERT
-           : asks_passwords(cfg) ? LOGIN_SCRAM
-                                 : LOGIN_TRUST;
+    return cfg->rule_count > 0          ? LOGIN_REJECT
+           : is_certified(l)            ? LOGIN_CERT
+           : config_asks_passwords(cfg) ? LOGIN_SCRAM
+                                        : LOGIN_TRUST;
 }
 
 static const char *verifier_of(struct router *r, const Sherd__V1__RoleDesc *role)
@@ -131,7 +126,7 @@ struct status *login_begin(struct fiber *f, struct router *r, const struct login
     /* The first superuser gets in while the metadata group is away. */
     bool is_known =
         strcmp(l->user, "sherd") == 0 && (r->shared->superuser_verifier != NULL || is_certified(l));
-    TRY(!is_known && (asks_passwords(r->config) || r->config->rule_count > 0)
+    TRY(!is_known && (config_asks_passwords(r->config) || r->config->rule_count > 0)
             ? meta_refresh(f, r->meta)
             : NULL);
     return login_by_cache(r, l, out_verifier);

@@ -723,12 +723,6 @@ static struct status *call_result(struct fiber *f, struct sink *s, const struct 
     return conn_flush_some(f, c);
 }
 
-static struct status *call_complete(struct fiber *f, struct sink *s, const char *tag)
-{
-    (void)f, (void)s, (void)tag;
-    return NULL;
-}
-
 static struct status *check_callable(const struct func_def *func)
 {
     bool is_plain = func->class == FUNC_SCALAR && !func->is_variadic;
@@ -805,7 +799,7 @@ static struct status *call_function(struct fiber *f, struct conn *c, struct slic
     struct sink usual = c->sink; /* notices and parameters go as ever */
     c->sink.columns = call_columns;
     c->sink.rows = call_result;
-    c->sink.complete = call_complete;
+    c->sink.complete = sink_ignore_tag;
     c->formats = &formats[format];
     struct status *st = session_call_function(f, c->session, func, args, &c->sink);
     c->sink = usual;

@@ -64,7 +64,7 @@ static void add_snapshot(struct survey *x, enum gc_holder kind, const struct lon
 static int64_t safepoint_ms(const struct survey *x, uint64_t id)
 {
     struct slice value;
-    bool is_there = meta_get(x->router->meta, change_key(x->arena, KEY_HOLD, id, 8), &value, NULL);
+    bool is_there = meta_get(x->router->meta, meta_key_in(x->arena, KEY_HOLD, id, 8), &value, NULL);
     return is_there && value.len == 8 ? tso_wall_ms(get_u64(value.data)) : 0;
 }
 

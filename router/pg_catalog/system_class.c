@@ -451,11 +451,6 @@ FILL(pg_attrdef)
 
 /* ---- pg_index ---- */
 
-static uint32_t column_collation_oid(const Sherd__V1__ColumnDesc *c)
-{
-    return c->collation != 0 ? c->collation : type_collation(c->type);
-}
-
 static void index_row(struct row_maker *m, const Sherd__V1__TableDesc *t,
                       const Sherd__V1__IndexDesc *ix)
 {
@@ -472,7 +467,7 @@ static void index_row(struct row_maker *m, const Sherd__V1__TableDesc *t,
         options[i] = (c->desc ? 1 : 0) | (c->nulls_first ? 2 : 0);
         classes[i] = index_opclass_oid(t, ix, (size_t)i);
         collations[i] =
-            c->collation != 0 ? c->collation : column_collation_oid(t->columns[c->ordinal]);
+            c->collation != 0 ? c->collation : column_collation_in_use(t->columns[c->ordinal]);
     }
     for (int i = n; i < all; i++) {
         keys[i] = t->columns[ix->included[i - n]]->attnum;

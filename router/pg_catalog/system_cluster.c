@@ -323,11 +323,6 @@ static void put_int_if(struct row_maker *m, bool is_known, uint64_t value)
     put_datum(m, is_known ? datum_int((int64_t)value) : DATUM_NULL);
 }
 
-static void put_wall_ms(struct row_maker *m, int64_t ms)
-{
-    put_datum(m, ms != 0 ? datum_int(ms * 1000 - EPOCH_2000_US) : DATUM_NULL);
-}
-
 /* Backups, restores and moves name their table without its schema, and have NULL for none. */
 static void put_job_tables(struct row_maker *m, const struct job_info *job)
 {

@@ -15,12 +15,6 @@ static struct status *called_outside(const char *function, const char *kind)
                       function, kind);
 }
 
-/* A cursor may read the rows after the trigger has ended, so they get copies of the texts. */
-static void put_copy(struct row_maker *m, const char *text)
-{
-    put_text(m, text != NULL ? arena_strdup(m->a, text) : NULL);
-}
-
 static struct row_maker rows_of_function(struct exec *x, struct system_rows *rows)
 {
     return (struct row_maker){.out = rows,

@@ -474,12 +474,7 @@ static void key_column_row(struct info *i, const Sherd__V1__TableDesc *t, const 
 static const Sherd__V1__IndexDesc *referenced_index(const Sherd__V1__TableDesc *ref,
                                                     const Sherd__V1__ConstraintDesc *k)
 {
-    for (size_t n = 0; ref != NULL && n < ref->n_indexes; n++) {
-        if (ref->indexes[n]->index_id == k->ref_index_id) {
-            return ref->indexes[n];
-        }
-    }
-    return NULL;
+    return ref != NULL ? table_index(ref, k->ref_index_id) : NULL;
 }
 
 FILL(info_key_column_usage)

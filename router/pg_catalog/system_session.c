@@ -16,12 +16,6 @@
 
 #define UNIX_SECONDS_2000 946684800
 
-/* Sessions go on while the rows are read. */
-static void put_copy(struct row_maker *m, const char *text)
-{
-    put_text(m, text != NULL ? arena_strdup(m->a, text) : NULL);
-}
-
 static void put_time(struct row_maker *m, int64_t us)
 {
     put_datum(m, us != 0 ? datum_int(us) : DATUM_NULL);

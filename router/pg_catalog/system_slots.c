@@ -26,11 +26,6 @@ static void put_lsn_if(struct row_maker *m, bool is_known, uint64_t lsn)
     put_datum(m, is_known ? datum_bytes(slice_make(bytes, 8)) : DATUM_NULL);
 }
 
-static void put_unless_zero(struct row_maker *m, uint64_t n)
-{
-    put_datum(m, n != 0 ? datum_int((int64_t)n) : DATUM_NULL);
-}
-
 static struct datum inactive_since(const Sherd__V1__SlotDesc *d)
 {
     return d->inactive_since_ms != 0 ? datum_int((d->inactive_since_ms * 1000) - EPOCH_2000_US)

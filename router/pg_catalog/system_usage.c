@@ -1,6 +1,7 @@
 /* pg_stat_statements and the statistics of tables and indexes: the sums over all routers. */
 #include "system_call.h"
 
+#include "base/order.h"
 #include "session/identity.h"
 #include "session/observe/watch.h"
 #include "session/peers.h"
@@ -47,18 +48,13 @@ struct status *call_reset_usage(struct call *c)
 
 /* ---- statements ---- */
 
-static int order(uint64_t a, uint64_t b)
-{
-    return (a > b) - (a < b);
-}
-
 static int by_statement(const void *a, const void *b)
 {
     const Sherd__V1__StatementUsage *x = *(Sherd__V1__StatementUsage *const *)a,
                                     *y = *(Sherd__V1__StatementUsage *const *)b;
-    return x->query_id != y->query_id   ? order(x->query_id, y->query_id)
-           : x->role != y->role         ? order(x->role, y->role)
-           : x->database != y->database ? order(x->database, y->database)
+    return x->query_id != y->query_id   ? order_u64(x->query_id, y->query_id)
+           : x->role != y->role         ? order_u64(x->role, y->role)
+           : x->database != y->database ? order_u64(x->database, y->database)
                                         : x->is_nested - y->is_nested;
 }
 
@@ -171,8 +167,8 @@ FILL(pg_stat_statements_info)
 
 static int by_oid(const void *a, const void *b)
 {
-    return order((*(Sherd__V1__RelationUsage *const *)a)->oid,
-                 (*(Sherd__V1__RelationUsage *const *)b)->oid);
+    return order_u64((*(Sherd__V1__RelationUsage *const *)a)->oid,
+                     (*(Sherd__V1__RelationUsage *const *)b)->oid);
 }
 
 static struct status *ask_counters(struct fiber *f, struct exec *x, Sherd__V1__Observe what,

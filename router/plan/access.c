@@ -15,15 +15,11 @@
 
 enum { RELABEL = 12002, TANGLED_LEAVES_MAX = 64, SKIPPED_VALUES_MAX = 256 };
 
-static bool is_int(type_oid t)
-{
-    return t == TYPE_INT2 || t == TYPE_INT4 || t == TYPE_INT8;
-}
-
 const struct expr *strip_column(const struct expr *e)
 {
     while (e->kind == EXPR_CALL && e->nargs == 1 && e->func->is_cast) {
-        bool keeps = (is_int(e->type) && is_int(e->args[0]->type)) || e->func->id == RELABEL;
+        bool keeps = (type_is_integer(e->type) && type_is_integer(e->args[0]->type)) ||
+                     e->func->id == RELABEL;
         if (!keeps) {
             return NULL;
         }
@@ -34,7 +30,8 @@ const struct expr *strip_column(const struct expr *e)
 
 bool is_key_type(type_oid column, type_oid value)
 {
-    return type_compared_as(column) == type_compared_as(value) || (is_int(column) && is_int(value));
+    return type_compared_as(column) == type_compared_as(value) ||
+           (type_is_integer(column) && type_is_integer(value));
 }
 
 /* ---- the spans of one index ---- */

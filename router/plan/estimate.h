@@ -107,7 +107,5 @@ double share_equal(struct planner *p, const struct expr *x, const struct expr *y
 const struct column_stats *share_column(struct planner *p, const struct expr *e);
 /* Of a column of numbers; 0: not known. */
 double share_mean(struct planner *p, const struct expr *e);
-/* Whether e is a call of this operator with two arguments. */
-bool expr_is_op(const struct expr *e, const char *op);
 
 #endif

@@ -498,17 +498,6 @@ static struct status *plan_node(struct fiber *f, const struct plan_env *session_
     return NULL;
 }
 
-static bool has_writes(const PgQuery__SelectStmt *s)
-{
-    for (size_t i = 0; s->with_clause != NULL && i < s->with_clause->n_ctes; i++) {
-        const PgQuery__Node *n = s->with_clause->ctes[i]->common_table_expr->ctequery;
-        if (n->node_case != PG_QUERY__NODE__NODE_SELECT_STMT) {
-            return true;
-        }
-    }
-    return false;
-}
-
 static struct status *plan_parsed(struct fiber *f, const struct plan_env *env,
                                   const struct parsed *p, int i, const type_oid *param_types,
                                   int nparams, const struct datum *values, struct plan **out)
@@ -521,7 +510,7 @@ static struct status *plan_parsed(struct fiber *f, const struct plan_env *env,
     if (n->node_case == PG_QUERY__NODE__NODE_DECLARE_CURSOR_STMT) {
         is_cursor = true;
         n = n->declare_cursor_stmt->query;
-        if (n->node_case == PG_QUERY__NODE__NODE_SELECT_STMT && has_writes(n->select_stmt)) {
+        if (n->node_case == PG_QUERY__NODE__NODE_SELECT_STMT && select_has_writes(n->select_stmt)) {
             return status_sql(UNSUPPORTED, "0A000",
                               "DECLARE CURSOR must not contain data-modifying statements in WITH");
         }

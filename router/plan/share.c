@@ -27,12 +27,6 @@ struct asking {
     int depth;
 };
 
-bool expr_is_op(const struct expr *e, const char *op)
-{
-    return e->kind == EXPR_CALL && e->nargs == 2 && e->func->op != NULL &&
-           strcmp(e->func->op, op) == 0;
-}
-
 /* ---- columns ---- */
 
 /* The column of a table that e is a copy of; or NULL. */

@@ -258,16 +258,6 @@ static void spooling_init(struct spooling *x, struct pl_frame *fr, struct pl_ite
     x->items = items;
 }
 
-static struct status *ignore_columns(struct fiber *f, struct sink *sink,
-                                     const struct plan_column *columns, int n)
-{
-    (void)f;
-    (void)sink;
-    (void)columns;
-    (void)n;
-    return NULL;
-}
-
 /* Adds up to `count` rows to the spool. */
 static struct status *fetch_items(struct pl_frame *fr, struct pl_items *items, int64_t count)
 {
@@ -276,7 +266,7 @@ static struct status *fetch_items(struct pl_frame *fr, struct pl_items *items, i
                                 .direction = PG_QUERY__FETCH_DIRECTION__FETCH_FORWARD,
                                 .count = count};
     spooling_init(&x, fr, items);
-    x.sink.sink.columns = ignore_columns;
+    x.sink.sink.columns = sink_ignore_columns;
     fr->stamp = 0;
     TRY(inner_cursor_fetch(fr->f, fr->s, &fetch, &x.sink.sink));
     if (x.sink.count < count) {

@@ -95,11 +95,6 @@ static struct status *set_option(struct pl_frame *fr, const struct pl_option *op
     return pl_is_sqlstate(text) ? NULL : pl_condition_named(text, &items[PL_ITEM_SQLSTATE]);
 }
 
-static char *copy_of(const char *text)
-{
-    return text != NULL ? mem_strdup(text) : NULL;
-}
-
 struct status *pl_run_raise(struct pl_frame *fr, const struct pl_instruction *i)
 {
     const struct pl_raise *r = i->raise;
@@ -133,10 +128,10 @@ struct status *pl_run_raise(struct pl_frame *fr, const struct pl_instruction *i)
     struct status *st = status_sql(INVALID, sqlstate, "%s", message);
     st = status_about(st, items[PL_ITEM_TABLE], items[PL_ITEM_COLUMN], items[PL_ITEM_CONSTRAINT]);
     st = status_routine(st, "exec_stmt_raise");
-    st->detail = copy_of(items[PL_ITEM_DETAIL]);
-    st->hint = copy_of(items[PL_ITEM_HINT]);
-    st->schema = copy_of(items[PL_ITEM_SCHEMA]);
-    st->datatype = copy_of(items[PL_ITEM_DATATYPE]);
+    st->detail = mem_strdup_or_null(items[PL_ITEM_DETAIL]);
+    st->hint = mem_strdup_or_null(items[PL_ITEM_HINT]);
+    st->schema = mem_strdup_or_null(items[PL_ITEM_SCHEMA]);
+    st->datatype = mem_strdup_or_null(items[PL_ITEM_DATATYPE]);
     if (is_error) {
         return st;
     }

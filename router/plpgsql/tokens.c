@@ -4,6 +4,7 @@
  */
 #include "compiler.h"
 
+#include "analyze/analyze.h"
 #include "base/check.h"
 #include "base/scoped.h"
 #include "ddl/ddl.h"
@@ -296,16 +297,6 @@ struct status *pl_site_add_uses(struct compiler *c, struct pl_site *site, const 
     return st;
 }
 
-static bool is_star(const PgQuery__Node *n)
-{
-    if (n->node_case == PG_QUERY__NODE__NODE_COLUMN_REF) {
-        n = n->column_ref->fields[n->column_ref->n_fields - 1];
-    } else if (n->node_case == PG_QUERY__NODE__NODE_A_INDIRECTION) {
-        n = n->a_indirection->indirection[n->a_indirection->n_indirection - 1];
-    }
-    return n->node_case == PG_QUERY__NODE__NODE_A_STAR;
-}
-
 void pl_site_mark_value(struct arena *a, struct pl_site *site)
 {
     struct marker {
@@ -315,7 +306,7 @@ void pl_site_mark_value(struct arena *a, struct pl_site *site)
     };
     const PgQuery__SelectStmt *s =
         ((const PgQuery__Node *)parsed_node(site->parsed, 0))->select_stmt;
-    if (s->n_target_list != 1 || is_star(s->target_list[0]->res_target->val)) {
+    if (s->n_target_list != 1 || node_is_star(s->target_list[0]->res_target->val)) {
         return;
     }
     PgQuery__ResTarget *column = s->target_list[0]->res_target;

@@ -296,30 +296,13 @@ void pl_array_shape(const struct pl_cell *c, struct array_shape *out)
     }
 }
 
-/* The place of the element, from 0; -1 if the array does not have it. */
-static int place_of(const struct array_shape *s, const struct datum *subscripts, int n)
-{
-    int64_t place = 0;
-    if (n != s->ndim) {
-        return -1;
-    }
-    for (int k = 0; k < n; k++) {
-        int64_t at = subscripts[k].i - s->lower[k];
-        if (subscripts[k].is_null || at < 0 || at >= s->len[k]) {
-            return -1;
-        }
-        place = place * s->len[k] + at;
-    }
-    return (int)place;
-}
-
 struct status *pl_array_get(struct pl_cell *c, const struct datum *subscripts, int n,
                             struct datum *out)
 {
     if (c->array == NULL) {
         struct array_shape shape;
         array_shape(&c->value, &shape);
-        int place = place_of(&shape, subscripts, n);
+        int place = array_place(&shape, subscripts, n);
         /* The vector is made when walking has cost about as much as making it does. */
         if (place < WALKED_ELEMENTS || c->subscripts == 0 ||
             (c->subscripts < UINT16_MAX &&
@@ -331,7 +314,7 @@ struct status *pl_array_get(struct pl_cell *c, const struct datum *subscripts, i
         }
         TRY(expand(c));
     }
-    int place = place_of(&c->array->shape, subscripts, n);
+    int place = array_place(&c->array->shape, subscripts, n);
     *out = place < 0 ? DATUM_NULL : c->array->elements[place];
     return NULL;
 }
@@ -384,7 +367,7 @@ struct status *pl_array_set(struct pl_cell *c, const struct datum *subscripts, i
     if (a->arena != NULL) {
         TRY(arena_reserve(a->arena, len));
     }
-    int place = place_of(&a->shape, subscripts, n);
+    int place = array_place(&a->shape, subscripts, n);
     if (place < 0 && n == 1 && a->shape.ndim <= 1 && !subscripts[0].is_null) {
         TRY(extend(a, subscripts[0].i, &place));
     }

@@ -1,11 +1,6 @@
 /* See change.h. */
 #include "change.h"
 
-static ProtobufCBinaryData binary(struct slice s)
-{
-    return (ProtobufCBinaryData){.len = s.len, .data = (uint8_t *)(uintptr_t)s.data};
-}
-
 void change_init(struct change *c, struct arena *a)
 {
     *c = (struct change){.a = a};
@@ -27,7 +22,7 @@ void change_compare(struct change *c, struct slice key, uint64_t revision)
     Sherd__V1__MetaTxnRequest *t = &c->txn;
     Sherd__V1__MetaCompare *x = ARENA_NEW(c->a, Sherd__V1__MetaCompare);
     sherd__v1__meta_compare__init(x);
-    x->key = binary(key);
+    x->key = pb_bytes(key);
     x->mod_revision = revision;
     t->compares = grown(c->a, t->compares, t->n_compares, &c->cap_compares, sizeof(void *));
     t->compares[t->n_compares++] = x;
@@ -38,8 +33,8 @@ void change_put(struct change *c, struct slice key, struct slice value)
     Sherd__V1__MetaTxnRequest *t = &c->txn;
     Sherd__V1__MetaPut *x = ARENA_NEW(c->a, Sherd__V1__MetaPut);
     sherd__v1__meta_put__init(x);
-    x->key = binary(key);
-    x->value = binary(value);
+    x->key = pb_bytes(key);
+    x->value = pb_bytes(value);
     t->puts = grown(c->a, t->puts, t->n_puts, &c->cap_puts, sizeof(void *));
     t->puts[t->n_puts++] = x;
 }
@@ -48,14 +43,7 @@ void change_delete(struct change *c, struct slice key)
 {
     Sherd__V1__MetaTxnRequest *t = &c->txn;
     t->deletes = grown(c->a, t->deletes, t->n_deletes, &c->cap_deletes, sizeof(*t->deletes));
-    t->deletes[t->n_deletes++] = binary(key);
-}
-
-struct slice change_key(struct arena *a, const char *prefix, uint64_t id, int width)
-{
-    SCOPED_BUF(key);
-    meta_key(&key, prefix, id, width);
-    return arena_copy(a, buf_slice(&key));
+    t->deletes[t->n_deletes++] = pb_bytes(key);
 }
 
 /* ---- reading the router's cache ---- */

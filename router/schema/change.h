@@ -24,9 +24,6 @@ void change_compare(struct change *c, struct slice key, uint64_t revision);
 void change_put(struct change *c, struct slice key, struct slice value);
 void change_delete(struct change *c, struct slice key);
 
-/* A prefix with an id of 4 or 8 bytes. */
-struct slice change_key(struct arena *a, const char *prefix, uint64_t id, int width);
-
 /* ---- reading the router's cache ---- */
 
 /* Reads a message, and compares its revision. *out is NULL if there is none. */

@@ -35,7 +35,7 @@ struct switching {
 
 struct slice logging_key(struct arena *a, uint32_t database)
 {
-    return change_key(a, "logging/", database, 4);
+    return meta_key_in(a, "logging/", database, 4);
 }
 
 static struct logging_state state_of(struct router *r, uint32_t database)
@@ -88,7 +88,7 @@ static struct status *put_state(struct switching *x, enum logging_scope wanted,
 {
     SCOPED_ARENA(a);
     SCOPED_CATALOG(catalog, x->router);
-    struct slice key = logging_key(a, x->database), db = change_key(a, "db/", x->database, 4);
+    struct slice key = logging_key(a, x->database), db = meta_key_in(a, "db/", x->database, 4);
     uint8_t value[2] = {(uint8_t)wanted, (uint8_t)ready};
     struct change c;
     change_init(&c, a);
@@ -112,7 +112,7 @@ static struct status *switch_some(struct switching *x, struct arena *a, bool *ou
     size_t bytes = 0;
     change_init(&c, a);
     change_compare(&c, logging_key(a, x->database), x->state.revision);
-    struct slice db = change_key(a, "db/", x->database, 4); /* It has the publications. */
+    struct slice db = meta_key_in(a, "db/", x->database, 4); /* It has the publications. */
     change_compare(&c, db, catalog_mod_revision(catalog, db));
     *out_locked = NULL;
     for (int i = 0; i < all.n && bytes < BATCH_BYTES; i++) {
@@ -126,7 +126,7 @@ static struct status *switch_some(struct switching *x, struct arena *a, bool *ou
             continue;
         }
         next.version++;
-        struct slice key = change_key(a, "table/", next.id, 4), value = pb_pack_in(&next, a);
+        struct slice key = meta_key_in(a, "table/", next.id, 4), value = pb_pack_in(&next, a);
         change_compare(&c, key, catalog_mod_revision(catalog, key));
         change_put(&c, key, value);
         bytes += value.len;

@@ -74,7 +74,7 @@ struct status *schema_job_make_id(struct fiber *f, struct schema_txn *s)
 struct status *schema_job_put(struct fiber *f, struct schema_txn *s, struct change *c)
 {
     Sherd__V1__SchemaChange x = SHERD__V1__SCHEMA_CHANGE__INIT;
-    struct slice key = change_key(s->arena, "job/", s->held.job_id, 8);
+    struct slice key = meta_key_in(s->arena, "job/", s->held.job_id, 8);
     x.state = SHERD__V1__SCHEMA_STATE__SCHEMA_PENDING;
     change_compare(c, key, s->job_revision);
     change_put(c, key, schema_job_bytes(s, c->a, &x));

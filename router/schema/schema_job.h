@@ -5,16 +5,6 @@
 #include "change.h"
 #include "schema_txn_impl.h"
 
-static inline struct slice bytes_of(ProtobufCBinaryData b)
-{
-    return slice_make(b.data, b.len);
-}
-
-static inline ProtobufCBinaryData binary(struct slice s)
-{
-    return (ProtobufCBinaryData){.len = s.len, .data = (uint8_t *)(uintptr_t)s.data};
-}
-
 /* The id in a key with this prefix, or 0 for any other key. */
 uint32_t schema_id_in(struct slice key, const char *prefix);
 

@@ -25,7 +25,7 @@ static struct status *put_marks(struct fiber *f, struct schema_txn *s, uint64_t 
     for (int i = 0; i < s->nlocks; i++) {
         const struct schema_lock *l = &s->locks[i];
         const Sherd__V1__TableDesc *t = catalog_table_by_id(now, l->table_id);
-        struct slice key = change_key(s->arena, "table/", l->table_id, 4);
+        struct slice key = meta_key_in(s->arena, "table/", l->table_id, 4);
         change_compare(&c, key, l->revision);
         if (l->had_readers && t != NULL) {
             Sherd__V1__TableDesc next = *t;

@@ -141,7 +141,8 @@ static void overlay_built(struct schema_txn *s, int from)
         if (t != NULL && t->next_index_id < s->built[i].index_to) {
             Sherd__V1__TableDesc next = *t;
             next.next_index_id = next_index_id(s, t);
-            catalog_overlay_put(s->overlay, change_key(s->arena, "table/", t->id, 4), pb_pack_in(&next, s->arena));
+            catalog_overlay_put(s->overlay, meta_key_in(s->arena, "table/", t->id, 4),
+                                pb_pack_in(&next, s->arena));
         }
     }
 }
@@ -156,7 +157,7 @@ static void overlay_locks(struct schema_txn *s, const struct catalog *base)
             Sherd__V1__TableDesc next = *t;
             next.version = s->locks[i].state == LOCK_WAITS ? t->version : s->locks[i].version;
             next.changing_job = 0;
-            catalog_overlay_put(s->overlay, change_key(s->arena, "table/", t->id, 4),
+            catalog_overlay_put(s->overlay, meta_key_in(s->arena, "table/", t->id, 4),
                                 pb_pack_in(&next, s->arena));
         }
     }
@@ -356,8 +357,8 @@ static void wipe_init_table(struct schema_txn *s, Sherd__V1__SchemaWipe *w,
     for (int i = 0; i < n; i++) {
         w->ranges[i] = ARENA_NEW(s->arena, Sherd__V1__KeyRange);
         sherd__v1__key_range__init(w->ranges[i]);
-        w->ranges[i]->start = binary(spans[i].start);
-        w->ranges[i]->end = binary(spans[i].end);
+        w->ranges[i]->start = pb_bytes(spans[i].start);
+        w->ranges[i]->end = pb_bytes(spans[i].end);
     }
 }
 
@@ -407,7 +408,7 @@ void schema_restart_sequence(struct schema_txn *s, uint64_t id, int64_t value)
 struct status *schema_wait_for_job(struct fiber *f, struct schema_txn *s, uint64_t job_id)
 {
     struct schema_wait w;
-    struct slice key = change_key(s->arena, "job/", job_id, 8), value;
+    struct slice key = meta_key_in(s->arena, "job/", job_id, 8), value;
     uint64_t revision;
     struct status *st = NULL;
     schema_wait_begin(&w, s->router, s->txn, s->lock_timeout_ms);
@@ -478,7 +479,7 @@ struct status *schema_lock_schema(struct fiber *f, struct schema_txn *s, uint32_
             return NULL;
         }
     }
-    struct slice key = change_key(s->arena, "schema/", schema_id, 4);
+    struct slice key = meta_key_in(s->arena, "schema/", schema_id, 4);
     struct catalog *now = catalog_current(router_catalog(s->router));
     const Sherd__V1__SchemaDesc *was = catalog_schema_by_id(now, schema_id);
     if (was == NULL && log_has(s, key)) {
@@ -595,7 +596,7 @@ struct status *schema_add(struct fiber *f, struct schema_txn *s, const Sherd__V1
     s->what = what;
     catalog_unref(schema_catalog(s));
     for (size_t i = 0; i < x->n_compares; i++) {
-        uint32_t id = schema_id_in(bytes_of(x->compares[i]->key), "schema/");
+        uint32_t id = schema_id_in(pb_slice(x->compares[i]->key), "schema/");
         const Sherd__V1__SchemaDesc *d = id != 0 ? catalog_schema_by_id(s->base, id) : NULL;
         if (d != NULL && d->changing_job != 0 && d->changing_job != s->held.job_id) {
             return schema_wait_for_job(f, s, d->changing_job);
@@ -604,12 +605,12 @@ struct status *schema_add(struct fiber *f, struct schema_txn *s, const Sherd__V1
     TRY(schema_lock_compared(f, s, x, modes));
     int had_sequences = s->nsequences;
     for (size_t i = 0; i < x->n_puts; i++) {
-        bool is_sequence = slice_has_prefix(bytes_of(x->puts[i]->key), slice_str("seq/"));
-        TRY(is_sequence ? lock_sequence(f, s, bytes_of(x->puts[i]->value)) : NULL);
+        bool is_sequence = slice_has_prefix(pb_slice(x->puts[i]->key), slice_str("seq/"));
+        TRY(is_sequence ? lock_sequence(f, s, pb_slice(x->puts[i]->value)) : NULL);
     }
     TRY(s->nsequences > had_sequences ? tell_routers(f, s) : NULL);
     for (size_t i = 0; i < x->n_compares; i++) {
-        struct slice key = bytes_of(x->compares[i]->key);
+        struct slice key = pb_slice(x->compares[i]->key);
         uint32_t table = schema_id_in(key, "table/");
         bool is_shared = slice_has_prefix(key, slice_str(META_PREFIX_TABLE_USE)); /* put blindly */
         if ((table != 0 && schema_has_changed(s, table)) || (log_has(s, key) && !is_shared)) {
@@ -620,10 +621,10 @@ struct status *schema_add(struct fiber *f, struct schema_txn *s, const Sherd__V1
         op->revision = x->compares[i]->mod_revision;
     }
     for (size_t i = 0; i < x->n_deletes; i++) {
-        log_key(s, SCHEMA_DELETE, bytes_of(x->deletes[i]));
+        log_key(s, SCHEMA_DELETE, pb_slice(x->deletes[i]));
     }
     for (size_t i = 0; i < x->n_puts; i++) {
-        struct slice key = bytes_of(x->puts[i]->key), value = bytes_of(x->puts[i]->value);
+        struct slice key = pb_slice(x->puts[i]->key), value = pb_slice(x->puts[i]->value);
         if (key.len == 12 && memcmp(key.data, "seq/", 4) == 0 && !log_has(s, key) &&
             catalog_mod_revision(s->base, key) == 0) {
             void *q;
@@ -699,7 +700,7 @@ static bool has_stopped_routers(struct schema_txn *s, uint64_t sequence)
         is_locked |= s->sequences[i] == sequence;
     }
     return is_locked && s->has_modes && !s->has_skipped_router &&
-           log_has(s, change_key(s->arena, "seq/", sequence, 8));
+           log_has(s, meta_key_in(s->arena, "seq/", sequence, 8));
 }
 
 /* The last thing the log does to each key. */
@@ -736,7 +737,7 @@ static struct status *add_log(struct schema_txn *s, struct change *c, uint64_t c
                 if (catalog_sequence_by_id(now, op->sequence) != NULL) {
                     s->restarts |= catalog_sequence_by_id(s->base, op->sequence) != NULL &&
                                    !has_stopped_routers(s, op->sequence);
-                    change_put(c, change_key(s->arena, "seqstate/", op->sequence, 8),
+                    change_put(c, meta_key_in(s->arena, "seqstate/", op->sequence, 8),
                                pb_pack_in(op->state, s->arena));
                 }
                 catalog_unref(now);
@@ -833,7 +834,7 @@ static struct status *decide(struct fiber *f, void *ctx, uint32_t attempt, uint6
     TRY(add_log(s, &c, commit));
     c.txn.commit = commit;
     for (int i = 0; i < s->nlocks; i++) {
-        struct slice key = change_key(s->arena, "table/", s->locks[i].table_id, 4);
+        struct slice key = meta_key_in(s->arena, "table/", s->locks[i].table_id, 4);
         change_compare(&c, key, s->locks[i].revision);
         if (log_has(s, key)) {
             continue;
@@ -852,7 +853,7 @@ static struct status *decide(struct fiber *f, void *ctx, uint32_t attempt, uint6
         change_put(&c, key, pb_pack_in(&next, s->arena));
     }
     for (int i = 0; i < s->nschemas; i++) {
-        struct slice key = change_key(s->arena, "schema/", s->schemas[i], 4);
+        struct slice key = meta_key_in(s->arena, "schema/", s->schemas[i], 4);
         change_compare(&c, key, s->schema_revisions[i]);
         const Sherd__V1__SchemaDesc *d = catalog_schema_by_id(s->base, s->schemas[i]);
         if (!log_has(s, key) && d != NULL) {
@@ -866,7 +867,7 @@ static struct status *decide(struct fiber *f, void *ctx, uint32_t attempt, uint6
     s->has_cleanup = x.n_shards > 0 || x.n_wipe_committed > 0;
     ASSERT(s->job_revision != 0 || !s->has_cleanup);
     if (s->job_revision != 0) {
-        struct slice key = change_key(s->arena, "job/", s->held.job_id, 8);
+        struct slice key = meta_key_in(s->arena, "job/", s->held.job_id, 8);
         change_compare(&c, key, s->job_revision);
         if (s->has_cleanup) {
             change_put(&c, key, schema_job_bytes(s, c.a, &x));

@@ -5,6 +5,7 @@
 #include "txn/summary.h"
 
 #include "base/mem.h"
+#include "base/order.h"
 #include "base/scoped.h"
 #include "metadata/jobs.h"
 
@@ -38,17 +39,12 @@ void schema_wait_end(struct schema_wait *w)
     list_unlink(&w->link);
 }
 
-static uint64_t earlier(uint64_t a, uint64_t b)
-{
-    return a == 0 || (b != 0 && b < a) ? b : a;
-}
-
 struct status *schema_wait_pause(struct fiber *f, struct schema_wait *w, uint64_t ms)
 {
     struct loop *l = w->router->loop;
     uint64_t began = loop_now_ns(l);
-    uint64_t until = earlier(loop_clock_ns(l) + ms_to_ns(ms), w->give_up_ns);
-    uint64_t outer = fiber_set_deadline(f, earlier(until, fiber_deadline(f)));
+    uint64_t until = earlier_time(loop_clock_ns(l) + ms_to_ns(ms), w->give_up_ns);
+    uint64_t outer = fiber_set_deadline(f, earlier_time(until, fiber_deadline(f)));
     while (!w->is_victim && !w->has_news && loop_clock_ns(l) < until) {
         if (status_consume(cond_wait(f, &w->woken))) {
             break;
@@ -94,7 +90,7 @@ static bool is_ending(struct fiber *f, struct router *r, uint64_t job_id)
 bool schema_blockers_last(struct fiber *f, struct router *r, const struct lock_blockers *b)
 {
     uint64_t limit = loop_clock_ns(r->loop) + ms_to_ns(ASK_MS);
-    uint64_t outer = fiber_set_deadline(f, earlier(limit, fiber_deadline(f)));
+    uint64_t outer = fiber_set_deadline(f, earlier_time(limit, fiber_deadline(f)));
     int ending = 0;
     while (ending < b->njobs && is_ending(f, r, b->jobs[ending])) {
         ending++;

@@ -131,7 +131,7 @@ static enum fence_scope scope_of(enum table_mode mode)
 static void put_descriptor(struct locking *x, struct change *c, const struct catalog *now,
                            uint32_t table_id, uint64_t job_id)
 {
-    struct slice key = change_key(x->s->arena, "table/", table_id, 4);
+    struct slice key = meta_key_in(x->s->arena, "table/", table_id, 4);
     Sherd__V1__TableDesc next = *catalog_table_by_id(now, table_id);
     next.changing_job = job_id;
     change_compare(c, key, catalog_mod_revision(now, key));
@@ -637,7 +637,7 @@ struct status *schema_lock_compared(struct fiber *f, struct schema_txn *s,
     x.marks = true;
     x.nowait = s->never_waits;
     for (size_t i = 0; i < change->n_compares; i++) {
-        struct slice key = bytes_of(change->compares[i]->key);
+        struct slice key = pb_slice(change->compares[i]->key);
         uint64_t revision = change->compares[i]->mod_revision;
         uint32_t id = schema_id_in(key, "table/");
         if (id == 0 || revision == 0) {

@@ -546,14 +546,6 @@ static struct status *keep_rows(struct fiber *f, struct sink *sink, const struct
     return spool_put(f, &CONTAINER_OF(sink, struct kept_result, sink)->rows, b);
 }
 
-static struct status *keep_no_tag(struct fiber *f, struct sink *sink, const char *tag)
-{
-    (void)f;
-    (void)sink;
-    (void)tag;
-    return NULL;
-}
-
 static struct status *open_on_result(struct fiber *f, struct session *s, struct kept_result *k,
                                      struct slice text, const char *name)
 {
@@ -594,7 +586,7 @@ struct status *inner_cursor_fill(struct fiber *f, struct session *s, const struc
     }
     SCOPED_ARENA(a);
     struct kept_result k = {
-        .sink = {.columns = keep_columns, .rows = keep_rows, .complete = keep_no_tag},
+        .sink = {.columns = keep_columns, .rows = keep_rows, .complete = sink_ignore_tag},
         .a = a,
         .ncolumns = -1};
     spool_init(&k.rows);

@@ -21,6 +21,7 @@
 #include "base/check.h"
 #include "base/failpoint.h"
 #include "base/mem.h"
+#include "base/order.h"
 #include "base/turn.h"
 
 #include <pg_query/pg_query.pb-c.h>
@@ -489,12 +490,6 @@ static struct status *run_known(struct fiber *f, struct session *s, struct slice
 
 /* ---- simple query ---- */
 
-/* Of two deadlines; 0 = none. */
-static uint64_t earlier(uint64_t a, uint64_t b)
-{
-    return a == 0 || (b != 0 && b < a) ? b : a;
-}
-
 /* Each statement has its own time, also when several come in one string. */
 static void start_clock(struct session *s)
 {
@@ -541,8 +536,8 @@ void execute_txn_begins(struct session *s)
     if (s->running == NULL) {
         return;
     }
-    uint64_t others = earlier(s->statement_deadline, s->outer_deadline);
-    uint64_t at = earlier(session_txn_deadline(s), others);
+    uint64_t others = earlier_time(s->statement_deadline, s->outer_deadline);
+    uint64_t at = earlier_time(session_txn_deadline(s), others);
     s->txn_ends_first = at != others;
     fiber_set_deadline(s->running, at);
 }

@@ -34,16 +34,6 @@ struct internal {
 
 /* ---- the sink ---- */
 
-static struct status *on_columns(struct fiber *f, struct sink *s, const struct plan_column *cols,
-                                 int ncols)
-{
-    (void)f;
-    (void)s;
-    (void)cols;
-    (void)ncols;
-    return NULL;
-}
-
 static struct status *on_rows(struct fiber *f, struct sink *s, const struct batch *b)
 {
     struct internal *in = CONTAINER_OF(s, struct internal, sink);
@@ -90,13 +80,6 @@ static struct status *on_copy_read(struct fiber *f, struct sink *s, struct slice
     return fiber_check(f);
 }
 
-static void on_parameter(struct sink *s, const char *name, const char *value)
-{
-    (void)s;
-    (void)name;
-    (void)value;
-}
-
 /* The running statement and all later ones fail with this error, so it need not be kept. */
 static void on_ended(void *ctx, struct status *st)
 {
@@ -117,11 +100,11 @@ struct status *internal_open(struct fiber *f, struct router *r, struct internal_
 {
     struct internal *in = MEM_NEW(struct internal);
     in->is_fixed = login.is_fixed;
-    in->sink = (struct sink){.columns = on_columns,
+    in->sink = (struct sink){.columns = sink_ignore_columns,
                              .rows = on_rows,
                              .complete = on_complete,
                              .empty = on_empty,
-                             .parameter = on_parameter};
+                             .parameter = sink_ignore_parameter};
     struct session_options o = {.user = slice_str(login.role),
                                 .database = slice_str(login.database),
                                 .application_name = slice_str(login.application),

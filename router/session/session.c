@@ -42,11 +42,6 @@
 
 static void resolve_search_path(struct session *s, struct catalog *c);
 
-static struct status *too_many_clients(void)
-{
-    return status_sql(LIMIT, "53300", "sorry, too many clients already");
-}
-
 /* `before`: the other sessions of this node. A stored limit is one more than is allowed; 0 is none. */
 static struct status *admits(const struct config *cfg, struct catalog *c,
                              const Sherd__V1__DatabaseDesc *db, const Sherd__V1__RoleDesc *role,

@@ -88,11 +88,11 @@ static struct status *publish(struct fiber *f, const struct stats *s, uint32_t t
             return NULL;
         }
         change_init(&c, a);
-        change_compare(&c, change_key(a, "table/", table, 4), table_revision);
+        change_compare(&c, meta_key_in(a, "table/", table, 4), table_revision);
         if (bytes.len > 0) {
-            change_put(&c, change_key(a, STATS_PREFIX, table, 4), bytes);
+            change_put(&c, meta_key_in(a, STATS_PREFIX, table, 4), bytes);
         } else {
-            change_delete(&c, change_key(a, STATS_PREFIX, table, 4));
+            change_delete(&c, meta_key_in(a, STATS_PREFIX, table, 4));
         }
         TRY(meta_txn(f, s->router->meta, &c.txn, &is_done, &revision));
     }

@@ -1,12 +1,9 @@
 /* See contention.h. */
 #include "contention.h"
 
-#include <stdlib.h>
+#include "base/order.h"
 
-static int order(uint64_t a, uint64_t b)
-{
-    return (a > b) - (a < b);
-}
+#include <stdlib.h>
 
 static uint64_t shape_of(const Sherd__V1__StatementUsage *v)
 {
@@ -16,16 +13,16 @@ static uint64_t shape_of(const Sherd__V1__StatementUsage *v)
 static int by_identity(const void *a, const void *b)
 {
     const Sherd__V1__StatementUsage *x = a, *y = b;
-    return shape_of(x) != shape_of(y) ? order(shape_of(x), shape_of(y))
-           : x->role != y->role       ? order(x->role, y->role)
-                                      : order(x->database, y->database);
+    return shape_of(x) != shape_of(y) ? order_u64(shape_of(x), shape_of(y))
+           : x->role != y->role       ? order_u64(x->role, y->role)
+                                      : order_u64(x->database, y->database);
 }
 
 static int by_harm(const void *a, const void *b)
 {
     const Sherd__V1__StatementUsage *x = a, *y = b;
-    return x->failures != y->failures ? order(y->failures, x->failures)
-                                      : order(y->wait_us, x->wait_us);
+    return x->failures != y->failures ? order_u64(y->failures, x->failures)
+                                      : order_u64(y->wait_us, x->wait_us);
 }
 
 size_t contention_sum(Sherd__V1__StatementUsage *v, size_t count)

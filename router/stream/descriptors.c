@@ -85,7 +85,7 @@ void stream_descriptors_destroy(struct stream_descriptors *d)
 
 static struct slice key_of(const struct old_value *v)
 {
-    return archive_slice(v->entry->key);
+    return pb_slice(v->entry->key);
 }
 
 static int by_key_and_order(const void *a, const void *b)
@@ -162,7 +162,7 @@ static void make_past(struct stream_descriptors *d, uint64_t commit)
         if (v != NULL && v->entry->is_absent) {
             catalog_overlay_delete(d->past, key);
         } else if (v != NULL) {
-            catalog_overlay_put(d->past, key, archive_slice(v->entry->value));
+            catalog_overlay_put(d->past, key, pb_slice(v->entry->value));
         }
     }
     if (d->past == NULL) {
@@ -192,7 +192,7 @@ struct status *stream_descriptors_note(struct stream_descriptors *d, struct slic
     Sherd__V1__TableDesc *t = NULL;
     TRY(pb_unpack(&sherd__v1__table_desc__descriptor, a, packed, (void **)&t));
     struct catalog *next = catalog_overlay(stream_descriptors_catalog(d));
-    catalog_overlay_put(next, change_key(a, "table/", t->id, 4), packed);
+    catalog_overlay_put(next, meta_key_in(a, "table/", t->id, 4), packed);
     catalog_unref(d->own);
     d->own = next;
     return NULL;

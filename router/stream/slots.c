@@ -301,7 +301,7 @@ static struct status *check_vacant(struct fiber *f, struct session *s, const slo
         return NULL;
     }
     change_init(&c, a);
-    TRY(change_read(&c, session_router(s), change_key(a, "node/", d->holder_node, 8),
+    TRY(change_read(&c, session_router(s), meta_key_in(a, "node/", d->holder_node, 8),
                     &sherd__v1__node_desc__descriptor, (void **)&node));
     if (node == NULL || node->incarnation != d->holder_incarnation) {
         return NULL;

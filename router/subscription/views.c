@@ -33,11 +33,6 @@ static struct status *fill_each(struct fiber *f, struct row_maker *m, enum view_
     return NULL;
 }
 
-static void put_unless_zero(struct row_maker *m, uint64_t value)
-{
-    put_datum(m, value != 0 ? datum_int((int64_t)value) : DATUM_NULL);
-}
-
 static void put_lsn(struct row_maker *m, uint64_t lsn)
 {
     uint8_t *bytes = arena_alloc(m->a, sizeof(lsn));
@@ -52,11 +47,6 @@ static void put_lsn_unless_zero(struct row_maker *m, uint64_t lsn)
     } else {
         put_null(m);
     }
-}
-
-static void put_unless_empty(struct row_maker *m, const char *text)
-{
-    put_text(m, text[0] != '\0' ? text : NULL);
 }
 
 static bool is_streaming(const subscription *sub, const struct progress_rows *rows)

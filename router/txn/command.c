@@ -18,6 +18,7 @@
 #include "base/buggify.h"
 #include "base/check.h"
 #include "base/mem.h"
+#include "base/order.h"
 #include "leased.h"
 #include "metadata/timestamps.h"
 #include "runs.h"
@@ -48,30 +49,19 @@ static uint64_t mark_seq(const struct txn *t, const struct txn_mark *m, const st
     return index < m->count ? m->seqs[index] : 0;
 }
 
-static uint64_t higher(uint64_t a, uint64_t b)
-{
-    return a > b ? a : b;
-}
-
 uint64_t txn_kept_seq(const struct txn *t, const struct participant *p)
 {
     uint64_t seq = t->outer != NULL ? mark_seq(t, &t->outer->begin, p) : 0;
     if (t->savepoint_count > 0) {
-        seq = higher(seq, mark_seq(t, &t->savepoints[t->savepoint_count - 1], p));
+        seq = max_u64(seq, mark_seq(t, &t->savepoints[t->savepoint_count - 1], p));
     }
     LIST_FOREACH(it, &t->views)
     {
         if (!bug_on(BUG_VIEW_NOT_KEPT)) {
-            seq = higher(seq, mark_seq(t, &LIST_ITEM(it, struct txn_view, link)->mark, p));
+            seq = max_u64(seq, mark_seq(t, &LIST_ITEM(it, struct txn_view, link)->mark, p));
         }
     }
     return seq;
-}
-
-/* Of two snapshots; 0 = none. */
-static uint64_t older(uint64_t a, uint64_t b)
-{
-    return a == 0 || (b != 0 && b < a) ? b : a;
 }
 
 uint64_t txn_oldest_kept(const struct txn *t)
@@ -81,11 +71,11 @@ uint64_t txn_oldest_kept(const struct txn *t)
     }
     uint64_t oldest = t->view != NULL ? t->statement_start : 0;
     for (const struct outer_statement *o = t->outer; o != NULL; o = o->outer) {
-        oldest = older(oldest, o->view != NULL ? o->statement_start : o->start);
+        oldest = earlier_time(oldest, o->view != NULL ? o->statement_start : o->start);
     }
     LIST_FOREACH(it, &t->views)
     {
-        oldest = older(oldest, LIST_ITEM(it, struct txn_view, link)->snapshot);
+        oldest = earlier_time(oldest, LIST_ITEM(it, struct txn_view, link)->snapshot);
     }
     return oldest;
 }

@@ -88,11 +88,6 @@ struct saving {
     Sherd__V1__MetaTxnRequest request;
 };
 
-static ProtobufCBinaryData copy_bytes(struct arena *a, struct slice s)
-{
-    return (ProtobufCBinaryData){s.len, (uint8_t *)(uintptr_t)arena_copy(a, s).data};
-}
-
 static bool has_table(const struct lesson_store *s, uint64_t table_id)
 {
     SCOPED_BUF(key);
@@ -108,7 +103,7 @@ static bool delete_if_orphan(void *ctx, struct slice key, struct slice value, ui
     struct saving *v = ctx;
     struct lesson_facts facts;
     if (decode(value, &facts) && !has_table(v->store, facts.key.table_id)) {
-        v->request.deletes[v->request.n_deletes++] = copy_bytes(v->arena, key);
+        v->request.deletes[v->request.n_deletes++] = pb_bytes_in(v->arena, key);
     }
     return v->request.n_deletes < KEYS_PER_SAVE;
 }
@@ -137,8 +132,8 @@ static void add_unsaved(struct saving *v)
             encode(&value, &x->facts);
             Sherd__V1__MetaPut *put = ARENA_NEW(v->arena, Sherd__V1__MetaPut);
             sherd__v1__meta_put__init(put);
-            put->key = copy_bytes(v->arena, buf_slice(&key));
-            put->value = copy_bytes(v->arena, buf_slice(&value));
+            put->key = pb_bytes_in(v->arena, buf_slice(&key));
+            put->value = pb_bytes_in(v->arena, buf_slice(&value));
             q->puts[q->n_puts++] = put;
             is_put[slot] = true;
         }

@@ -650,11 +650,6 @@ struct status *scan_part_fetch(struct fiber *f, struct scan *sc, struct scan_par
 static struct status *start_missed(struct scan *sc, const Sherd__V1__ReadReply *page);
 static void start_unjoined(struct scan *sc, struct scan_part *p);
 
-static int compare_spans(const void *a, const void *b)
-{
-    return slice_cmp(((const struct key_span *)a)->start, ((const struct key_span *)b)->start);
-}
-
 /* Where the part's next page begins, if there is one. */
 void scan_part_advance(const struct scan *sc, struct scan_part *p,
                        const Sherd__V1__ReadReply *page)
@@ -768,7 +763,7 @@ static struct op *scan_by_keys(struct arena *a, struct scan *sc, const struct sl
         fr.spans[i].end = slice_make(end, keys[i].len + 1);
         fr.spans[i].is_point = true;
     }
-    qsort(fr.spans, count, sizeof(*fr.spans), compare_spans);
+    qsort(fr.spans, count, sizeof(*fr.spans), compare_key_span);
     return scan_within(a, sc, &fr, false);
 }
 
@@ -901,7 +896,7 @@ static void narrow_to_rest(struct scan *sc)
     {
         n += remaining_spans(sc, LIST_ITEM(it, struct scan_part, link), spans + n);
     }
-    qsort(spans, (size_t)n, sizeof(*spans), compare_spans);
+    qsort(spans, (size_t)n, sizeof(*spans), compare_key_span);
     sc->fr.spans = spans;
     sc->fr.nspans = n;
     sc->fr.limit = sc->rows_left;

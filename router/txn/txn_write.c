@@ -10,6 +10,7 @@
 #include "base/check.h"
 #include "base/cpu.h"
 #include "base/mem.h"
+#include "base/order.h"
 #include "leased.h"
 #include "reserve.h"
 
@@ -459,11 +460,6 @@ static bool may_carry_commit(const struct txn *t, const struct write_call *c, in
     return bytes < CHUNK_BYTES;
 }
 
-static int compare_ints(const void *a, const void *b)
-{
-    return (*(const int *)a > *(const int *)b) - (*(const int *)a < *(const int *)b);
-}
-
 struct status *txn_may_write(const struct txn *t)
 {
     if (t->options.read_only || t->options.as_of != 0) {
@@ -649,10 +645,10 @@ struct status *txn_write(struct fiber *f, struct txn *t, struct arena *a,
             return catch_up(f, t, c.refused_by);
         }
         if (npending > 0) {
-            qsort(pending, (size_t)npending, sizeof(int), compare_ints);
+            qsort(pending, (size_t)npending, sizeof(int), compare_int);
             TRY(reroute(f, t->router, &again));
         }
     }
-    qsort(out->skipped, (size_t)out->nskipped, sizeof(int), compare_ints);
+    qsort(out->skipped, (size_t)out->nskipped, sizeof(int), compare_int);
     return NULL;
 }

@@ -2,6 +2,7 @@
 #include "xids.h"
 
 #include "base/mem.h"
+#include "base/order.h"
 #include "base/scoped.h"
 #include "metadata/journals.h"
 #include "metadata/timestamps.h"
@@ -21,11 +22,6 @@ struct ended_xid {
     uint64_t newest_commit; /* of this id and all that have ended before it */
     Sherd__V1__Answer outcome;
 };
-
-static uint64_t larger(uint64_t a, uint64_t b)
-{
-    return a > b ? a : b;
-}
 
 static struct xid_table *table_lock(struct router_shared *s)
 {
@@ -129,7 +125,7 @@ static struct status *extend_lease(struct fiber *f, struct router *r, uint64_t n
     if (lease.incarnation != r->incarnation || lease.is_revoked || lease.term < known_term) {
         /* An earlier process has ended before `now`, and this one remembers its own commits. */
         lease.since = lease.until < now ? lease.until : now;
-        lease.term = larger(lease.term, known_term) + 1;
+        lease.term = max_u64(lease.term, known_term) + 1;
         lease.incarnation = r->incarnation;
         lease.is_revoked = false;
         lease.until = 0;
@@ -141,7 +137,7 @@ static struct status *extend_lease(struct fiber *f, struct router *r, uint64_t n
     }
     struct xid_table *table = table_lock(r->shared);
     if (is_put && lease.term >= table->term) {
-        table->until = lease.term == table->term ? larger(table->until, lease.until) : lease.until;
+        table->until = lease.term == table->term ? max_u64(table->until, lease.until) : lease.until;
         table->term = lease.term;
     }
     table_unlock(r->shared);
@@ -270,7 +266,7 @@ void xid_release(struct xid *x)
     uint64_t before = table->ended[(at + ENDED_KEPT - 1) % ENDED_KEPT].newest_commit;
     table->forgotten = table->ended[at % ENDED_KEPT].newest_commit;
     table->ended[at % ENDED_KEPT] =
-        (struct ended_xid){x->id, x->commit, larger(before, x->commit), x->outcome};
+        (struct ended_xid){x->id, x->commit, max_u64(before, x->commit), x->outcome};
     table_unlock(x->shared);
     mem_free(x);
 }
@@ -280,7 +276,7 @@ void xid_release(struct xid *x)
 static void list_running(struct xid_table *table, uint64_t snapshot, struct buf *ids,
                          Sherd__V1__XidsReply *reply)
 {
-    table->asked = larger(table->asked, snapshot);
+    table->asked = max_u64(table->asked, snapshot);
     reply->is_too_old = table->forgotten > snapshot;
     LIST_FOREACH(it, &table->running)
     {

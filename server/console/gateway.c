@@ -371,14 +371,10 @@ static enum MHD_Result continue_call(struct gateway *g, struct MHD_Connection *c
                               "The node closed its HTTP port before the call had ended.\n");
 }
 
-static bool has_prefix(const char *text, const char *prefix)
-{
-    return strncmp(text, prefix, strlen(prefix)) == 0;
-}
-
 bool gateway_serves(const char *url)
 {
-    return strcmp(url, "/") == 0 || has_prefix(url, API_PREFIX) || has_prefix(url, ASSET_PREFIX);
+    return strcmp(url, "/") == 0 || text_has_prefix(url, API_PREFIX) ||
+           text_has_prefix(url, ASSET_PREFIX);
 }
 
 enum MHD_Result gateway_handle(struct gateway *g, struct MHD_Connection *c, const char *url,
@@ -388,7 +384,7 @@ enum MHD_Result gateway_handle(struct gateway *g, struct MHD_Connection *c, cons
     if (*state != NULL) {
         return continue_call(g, c, *state, upload, upload_size);
     }
-    bool is_call = has_prefix(url, API_PREFIX);
+    bool is_call = text_has_prefix(url, API_PREFIX);
     const char *why = objection(g, c, is_call);
     if (why != NULL) {
         return refuse(c, MHD_HTTP_FORBIDDEN, why);

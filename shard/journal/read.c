@@ -4,6 +4,7 @@
  */
 #include "journal.h"
 
+#include "api/pb.h"
 #include "base/buggify.h"
 #include "base/scoped.h"
 
@@ -29,12 +30,6 @@ static bool is_wanted(const Sherd__V1__JournalReadRequest *req, const struct jou
         has_table = req->tables[i] == c->table_id;
     }
     return has_table && (req->slices == 0 || journal_slice_of(c->key, req->slices) == req->slice);
-}
-
-static ProtobufCBinaryData copy_bytes(struct arena *a, struct slice bytes)
-{
-    struct slice copy = arena_copy(a, bytes);
-    return (ProtobufCBinaryData){copy.len, (uint8_t *)(uintptr_t)copy.data};
 }
 
 static struct status *take_changes(struct paging *g, struct slice changes)
@@ -92,7 +87,7 @@ static struct status *take_chunks(struct paging *g, uint64_t commit, const struc
             slice_make(store_iter_key(it).data + head, store_iter_key(it).len - head);
         if (g->spent >= g->budget) {
             g->reply->next_from = commit;
-            g->reply->next_position = copy_bytes(g->a, place);
+            g->reply->next_position = pb_bytes_in(g->a, place);
             break;
         }
         st = take_chunk(g, &x->undone, place, store_iter_value(it));
@@ -114,7 +109,7 @@ static void add_part(struct paging *g, uint64_t commit, const struct journal_rec
     part->commit = commit;
     part->count = x->count;
     part->origin = x->origin;
-    part->changes = copy_bytes(g->a, buf_slice(&g->changes));
+    part->changes = pb_bytes_in(g->a, buf_slice(&g->changes));
     reply->parts[reply->n_parts++] = part;
 }
 

@@ -8,6 +8,7 @@
 
 #include "base/check.h"
 #include "base/mem.h"
+#include "base/order.h"
 
 #include <stdlib.h>
 
@@ -107,12 +108,6 @@ static struct rtc_segment *cut(struct rtc *r, struct slice key)
     return n;
 }
 
-static int cmp_u64(const void *a, const void *b)
-{
-    uint64_t x = *(const uint64_t *)a, y = *(const uint64_t *)b;
-    return (x > y) - (x < y);
-}
-
 /* Raises the floor to the median segment: about half of them say nothing more then. */
 static void give_up_oldest(struct rtc *r)
 {
@@ -121,7 +116,7 @@ static void give_up_oldest(struct rtc *r)
     for (struct keymap_node *it = keymap_first(&r->segments); it != NULL; it = keymap_next(it)) {
         all[n++] = segment_of(it)->ts;
     }
-    qsort(all, n, sizeof(*all), cmp_u64);
+    qsort(all, n, sizeof(*all), compare_u64);
     rtc_raise_floor(r, all[n / 2]);
     mem_free(all);
     uint64_t before = 0;

@@ -18,6 +18,7 @@
 #include "base/check.h"
 #include "base/log.h"
 #include "base/loops.h"
+#include "base/order.h"
 #include "base/scoped.h"
 #include "server_impl.h"
 
@@ -212,15 +213,10 @@ static struct status *collect(struct fiber *f, struct shard_server *s,
     return fiber_check(f);
 }
 
-static int order(uint64_t a, uint64_t b)
-{
-    return (a > b) - (a < b);
-}
-
 static int compare_ids(struct txn_id a, struct txn_id b)
 {
-    int c = order(a.incarnation, b.incarnation);
-    return c != 0 ? c : order(a.counter, b.counter);
+    int c = order_u64(a.incarnation, b.incarnation);
+    return c != 0 ? c : order_u64(a.counter, b.counter);
 }
 
 static int compare_edges(const void *x, const void *y)
@@ -228,8 +224,8 @@ static int compare_edges(const void *x, const void *y)
     const struct edge *a = x, *b = y;
     int c = compare_ids(a->waiter, b->waiter);
     c = c != 0 ? c : compare_ids(a->holder, b->holder);
-    c = c != 0 ? c : order(a->shard_id, b->shard_id);
-    return c != 0 ? c : order(a->wait, b->wait);
+    c = c != 0 ? c : order_u64(a->shard_id, b->shard_id);
+    return c != 0 ? c : order_u64(a->wait, b->wait);
 }
 
 static int compare_waiter(const void *key, const void *item)
@@ -311,7 +307,8 @@ static bool reaches_itself(const struct edges *e, struct txn_id id, uint8_t *see
 
 static bool goes_first(const struct edge *a, const struct edge *b)
 {
-    int c = order(deadlock_rank(a->start, a->timeout_ms), deadlock_rank(b->start, b->timeout_ms));
+    int c =
+        order_u64(deadlock_rank(a->start, a->timeout_ms), deadlock_rank(b->start, b->timeout_ms));
     return c != 0 ? c < 0 : deadlock_younger(a->start, a->waiter, b->start, b->waiter);
 }
 

@@ -196,12 +196,6 @@ uint32_t shard_load_cpu_us(const struct replica *r)
 
 /* ---- splitting ---- */
 
-static ProtobufCBinaryData bytes_in(struct arena *a, struct slice key)
-{
-    struct slice copy = arena_copy(a, key);
-    return (ProtobufCBinaryData){copy.len, (uint8_t *)(uintptr_t)copy.data};
-}
-
 /* A sample may be the bound of a range, or a key that was cut. The border is the key of the first
  * stored row from there on. */
 static struct status *row_key_from(const struct replica *r, struct slice from, struct arena *a,
@@ -217,7 +211,7 @@ static struct status *row_key_from(const struct replica *r, struct slice from, s
     if (store_iter_valid(it) && slice_cmp(store_iter_key(it), buf_slice(&end)) < 0) {
         struct slice key = slice_make(store_iter_key(it).data + 1, store_iter_key(it).len - 1);
         if (slice_cmp(key, buf_slice(&r->state->start)) > 0) {
-            *out = bytes_in(a, key);
+            *out = pb_bytes_in(a, key);
         }
     }
     return store_iter_close(it, NULL);
@@ -231,7 +225,7 @@ struct status *shard_load_split_point(struct replica *r, struct arena *a,
     }
     struct slice hot_key = {0};
     reply->hot_spot = (uint32_t)load_samples_hot_spot(r->load.samples, &hot_key);
-    reply->hot_key = bytes_in(a, hot_key);
+    reply->hot_key = pb_bytes_in(a, hot_key);
     struct load_border border = load_samples_border(r->load.samples);
     if (border.key.len == 0 || !may_follow_load(r->part)) {
         return NULL;

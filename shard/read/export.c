@@ -240,7 +240,7 @@ struct status *part_export(struct fiber *f, struct part *p, size_t *notes_bytes,
         TRY(part_wait_settled(f, p, q->to));
     }
     TRY(part_confirm(f, p));
-    struct slice start = archive_slice(q->range->start), end = archive_slice(q->range->end);
+    struct slice start = pb_slice(q->range->start), end = pb_slice(q->range->end);
     if (!state_holds(p->state, start)) {
         return status_new(MOVED, "keys of another shard");
     }
@@ -260,7 +260,7 @@ struct status *part_export(struct fiber *f, struct part *p, size_t *notes_bytes,
     bool is_unchanged = p->newest_write <= q->from;
     x.is_end = q->close_only || (is_unchanged && !q->with_base);
     TRY(x.is_end ? NULL : read_page(f, p, &x));
-    r->versions = archive_bytes(arena_copy(a, buf_slice(&versions)));
+    r->versions = pb_bytes(arena_copy(a, buf_slice(&versions)));
     r->is_from_notes = x.is_from_notes;
     r->size = q->with_size && !p->is_dead
                   ? size_of(p->state->store, start, x.is_end ? x.end : buf_slice(&key))
@@ -269,9 +269,9 @@ struct status *part_export(struct fiber *f, struct part *p, size_t *notes_bytes,
     if (!x.is_end || is_cut) {
         r->left = ARENA_NEW(a, Sherd__V1__ExportRange);
         sherd__v1__export_range__init(r->left);
-        r->left->start = archive_bytes(x.is_end ? x.end : arena_copy(a, buf_slice(&key)));
+        r->left->start = pb_bytes(x.is_end ? x.end : arena_copy(a, buf_slice(&key)));
         r->left->start_below = x.is_end ? 0 : x.below;
-        r->left->end = archive_bytes(arena_copy(a, end));
+        r->left->end = pb_bytes(arena_copy(a, end));
     }
     return NULL;
 }

@@ -7,6 +7,7 @@
  */
 #include "sample.h"
 
+#include "api/pb.h"
 #include "base/scoped.h"
 #include "base/turn.h"
 #include "participant/long_row.h"
@@ -131,11 +132,6 @@ static void hop(struct page *x, struct store *s, struct slice start, struct slic
     }
 }
 
-static ProtobufCBinaryData bytes_of(struct slice s)
-{
-    return (ProtobufCBinaryData){s.len, (uint8_t *)s.data};
-}
-
 /* A commit over several shards is acknowledged before its rows are in the store. */
 static struct status *await_commits(struct fiber *f, struct part *p, const struct key_span *span)
 {
@@ -183,9 +179,9 @@ struct status *part_sample(struct fiber *f, struct part *p, struct arena *a,
     TRY(x.long_key.len != 0 ? take_long(f, p, &x) : NULL);
     SCOPED_BUF(batch);
     batch_encode(&batch, x.taken);
-    r->batch = bytes_of(arena_copy(a, buf_slice(&batch)));
+    r->batch = pb_bytes(arena_copy(a, buf_slice(&batch)));
     r->wide = x.wide.v;
     r->n_wide = (size_t)x.wide.n;
-    r->next = bytes_of(x.next.len == 0 && is_cut ? end : x.next);
+    r->next = pb_bytes(x.next.len == 0 && is_cut ? end : x.next);
     return turn_share(f);
 }

@@ -35,12 +35,6 @@ void *agg_state(struct arena *a, const struct type_io *io, const struct agg_call
     return state;
 }
 
-static void init_none(struct arena *a, void *state)
-{
-    (void)a;
-    (void)state;
-}
-
 static struct status *damaged(void)
 {
     return status_new(CORRUPT, "partial aggregate: truncated or damaged");
@@ -95,9 +89,9 @@ AGG_FINISH(count_finish)
 }
 
 const struct agg_ops agg_count_star = {
-    sizeof(int64_t), init_none, count_star_add, count_merge, count_save, count_finish, NULL};
-const struct agg_ops agg_count = {sizeof(int64_t), init_none,    count_add, count_merge,
-                                  count_save,      count_finish, NULL};
+    sizeof(int64_t), agg_init_none, count_star_add, count_merge, count_save, count_finish, NULL};
+const struct agg_ops agg_count = {sizeof(int64_t), agg_init_none, count_add, count_merge,
+                                  count_save,      count_finish,  NULL};
 
 /* ---- sums of integers ---- */
 
@@ -172,7 +166,7 @@ AGG_FINISH(avg_i_finish)
 }
 
 #define INT_SUM(name, finish)                                                                      \
-    const struct agg_ops name = {sizeof(struct int_sum), init_none, int_sum_add, int_sum_merge,    \
+    const struct agg_ops name = {sizeof(struct int_sum), agg_init_none, int_sum_add, int_sum_merge,    \
                                  int_sum_save,           finish,    NULL};
 INT_SUM(agg_sum_i4, sum_i4_finish)
 INT_SUM(agg_sum_i8, sum_i8_finish)
@@ -232,10 +226,10 @@ AGG_FINISH(num_avg_finish)
 }
 
 const struct agg_ops agg_sum_num = {
-    sizeof(struct num_sum), init_none,      num_sum_add, num_sum_merge,
+    sizeof(struct num_sum), agg_init_none,  num_sum_add, num_sum_merge,
     num_sum_save,           num_sum_finish, NULL};
 const struct agg_ops agg_avg_num = {
-    sizeof(struct num_sum), init_none,      num_sum_add, num_sum_merge,
+    sizeof(struct num_sum), agg_init_none,  num_sum_add, num_sum_merge,
     num_sum_save,           num_avg_finish, NULL};
 
 /* ---- floats: count, sum, and sum of squared deviations ---- */
@@ -276,21 +270,6 @@ AGG_ADD(float_sum_add)
     return args[0].is_null ? NULL : float_sum_one(state, args[0].f);
 }
 
-static void put_double(struct buf *out, double v)
-{
-    uint64_t bits;
-    memcpy(&bits, &v, sizeof(bits));
-    buf_put_u64(out, bits);
-}
-
-static double read_double(struct reader *r)
-{
-    uint64_t bits = read_u64(r);
-    double v;
-    memcpy(&v, &bits, sizeof(v));
-    return v;
-}
-
 AGG_MERGE(float_sum_merge)
 {
     struct float_sum *s = state, o = {0};
@@ -327,10 +306,10 @@ AGG_MERGE(float_sum_merge)
 AGG_SAVE(float_sum_save)
 {
     const struct float_sum *s = state;
-    put_double(out, s->n);
-    put_double(out, s->sum);
-    put_double(out, s->sxx);
-    put_double(out, s->plain);
+    buf_put_double(out, s->n);
+    buf_put_double(out, s->sum);
+    buf_put_double(out, s->sxx);
+    buf_put_double(out, s->plain);
 }
 
 static void float_sum_init_f4(struct arena *a, void *state)
@@ -385,12 +364,12 @@ AGG_FINISH(float_stddev_samp_finish)
     const struct agg_ops name = {sizeof(struct float_sum), init,   float_sum_add, float_sum_merge, \
                                  float_sum_save,           finish, NULL};
 FLOAT_SUM(agg_sum_f4, float_sum_init_f4, float_sum_finish)
-FLOAT_SUM(agg_sum_f8, init_none, float_sum_finish)
-FLOAT_SUM(agg_avg_f, init_none, float_avg_finish)
-FLOAT_SUM(agg_var_pop_f, init_none, float_var_pop_finish)
-FLOAT_SUM(agg_var_samp_f, init_none, float_var_samp_finish)
-FLOAT_SUM(agg_stddev_pop_f, init_none, float_stddev_pop_finish)
-FLOAT_SUM(agg_stddev_samp_f, init_none, float_stddev_samp_finish)
+FLOAT_SUM(agg_sum_f8, agg_init_none, float_sum_finish)
+FLOAT_SUM(agg_avg_f, agg_init_none, float_avg_finish)
+FLOAT_SUM(agg_var_pop_f, agg_init_none, float_var_pop_finish)
+FLOAT_SUM(agg_var_samp_f, agg_init_none, float_var_samp_finish)
+FLOAT_SUM(agg_stddev_pop_f, agg_init_none, float_stddev_pop_finish)
+FLOAT_SUM(agg_stddev_samp_f, agg_init_none, float_stddev_samp_finish)
 
 /* ---- exact variances of integers and numerics ---- */
 
@@ -526,7 +505,7 @@ AGG_FINISH(num_stddev_samp_finish)
 }
 
 #define NUM_VAR(name, add, finish)                                                                 \
-    const struct agg_ops name = {sizeof(struct num_var), init_none, add, num_var_merge,            \
+    const struct agg_ops name = {sizeof(struct num_var), agg_init_none, add, num_var_merge,            \
                                  num_var_save,           finish,    NULL};
 NUM_VAR(agg_var_pop_i, int_var_add, num_var_pop_finish)
 NUM_VAR(agg_var_samp_i, int_var_add, num_var_samp_finish)
@@ -604,9 +583,9 @@ AGG_FINISH(iv_avg_finish)
     return NULL;
 }
 
-const struct agg_ops agg_sum_iv = {sizeof(struct iv_sum), init_none,     iv_sum_add, iv_sum_merge,
+const struct agg_ops agg_sum_iv = {sizeof(struct iv_sum), agg_init_none, iv_sum_add, iv_sum_merge,
                                    iv_sum_save,           iv_sum_finish, NULL};
-const struct agg_ops agg_avg_iv = {sizeof(struct iv_sum), init_none,     iv_sum_add, iv_sum_merge,
+const struct agg_ops agg_avg_iv = {sizeof(struct iv_sum), agg_init_none, iv_sum_add, iv_sum_merge,
                                    iv_sum_save,           iv_avg_finish, NULL};
 
 /* ---- min, max ---- */
@@ -720,9 +699,9 @@ AGG_FINISH(extreme_finish)
     return NULL;
 }
 
-const struct agg_ops agg_max = {sizeof(struct extreme), init_none,      max_add,     max_merge,
+const struct agg_ops agg_max = {sizeof(struct extreme), agg_init_none,  max_add,     max_merge,
                                 extreme_save,           extreme_finish, extreme_bind};
-const struct agg_ops agg_min = {sizeof(struct extreme), init_none,      min_add,     min_merge,
+const struct agg_ops agg_min = {sizeof(struct extreme), agg_init_none,  min_add,     min_merge,
                                 extreme_save,           extreme_finish, extreme_bind};
 
 /* any_value() keeps the first value, so its type needs no order. */
@@ -736,8 +715,9 @@ AGG_MERGE(any_merge)
     return extreme_merge(a, state, partial, 0);
 }
 
-const struct agg_ops agg_any_value = {sizeof(struct extreme), init_none,      any_add,     any_merge,
-                                      extreme_save,           extreme_finish, extreme_bind};
+const struct agg_ops agg_any_value = {
+    sizeof(struct extreme), agg_init_none,  any_add,     any_merge,
+    extreme_save,           extreme_finish, extreme_bind};
 
 /* ---- bool_and, bool_or, bit_and, bit_or, bit_xor ---- */
 
@@ -772,7 +752,7 @@ struct folded {
         return NULL;                                                                               \
     }                                                                                              \
     const struct agg_ops agg_##name = {                                                            \
-        sizeof(struct folded), init_none,     name##_add, name##_merge,                            \
+        sizeof(struct folded), agg_init_none,     name##_add, name##_merge,                            \
         folded_save,           folded_finish, NULL};
 
 AGG_SAVE(folded_save)
@@ -879,7 +859,7 @@ AGG_FINISH(string_finish)
     return NULL;
 }
 
-const struct agg_ops agg_string = {sizeof(struct joined), init_none,     string_add, string_merge,
+const struct agg_ops agg_string = {sizeof(struct joined), agg_init_none, string_add, string_merge,
                                    string_save,           string_finish, NULL};
 
 /* ---- array_agg ---- */
@@ -973,7 +953,7 @@ AGG_FINISH(array_finish)
 }
 
 const struct agg_ops agg_array = {sizeof(struct gathered),
-                                  init_none,
+                                  agg_init_none,
                                   array_add,
                                   array_merge,
                                   array_save,

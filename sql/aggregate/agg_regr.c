@@ -13,12 +13,6 @@ struct pairs {
     double n, sx, sxx, sy, syy, sxy;
 };
 
-static void init(struct arena *a, void *state)
-{
-    (void)a;
-    (void)state;
-}
-
 static double not_infinite(double sum)
 {
     return isinf(sum) ? NAN : sum;
@@ -57,30 +51,15 @@ static struct status *add(struct arena *a, void *state, const struct datum *args
     return NULL;
 }
 
-static void put(struct buf *out, double v)
-{
-    uint64_t bits;
-    memcpy(&bits, &v, sizeof(bits));
-    buf_put_u64(out, bits);
-}
-
-static double get(struct reader *r)
-{
-    uint64_t bits = read_u64(r);
-    double v;
-    memcpy(&v, &bits, sizeof(v));
-    return v;
-}
-
 static void save(const void *state, struct buf *out)
 {
     const struct pairs *s = state;
-    put(out, s->n);
-    put(out, s->sx);
-    put(out, s->sxx);
-    put(out, s->sy);
-    put(out, s->syy);
-    put(out, s->sxy);
+    buf_put_double(out, s->n);
+    buf_put_double(out, s->sx);
+    buf_put_double(out, s->sxx);
+    buf_put_double(out, s->sy);
+    buf_put_double(out, s->syy);
+    buf_put_double(out, s->sxy);
 }
 
 static struct status *merge(struct arena *a, void *state, struct slice partial)
@@ -89,12 +68,12 @@ static struct status *merge(struct arena *a, void *state, struct slice partial)
     struct pairs *s = state, o;
     struct reader r;
     reader_init(&r, partial);
-    o.n = get(&r);
-    o.sx = get(&r);
-    o.sxx = get(&r);
-    o.sy = get(&r);
-    o.syy = get(&r);
-    o.sxy = get(&r);
+    o.n = read_double(&r);
+    o.sx = read_double(&r);
+    o.sxx = read_double(&r);
+    o.sy = read_double(&r);
+    o.syy = read_double(&r);
+    o.sxy = read_double(&r);
     TRY(reader_finish(&r, "partial aggregate"));
     if (!(o.n >= 0)) {
         return status_new(CORRUPT, "partial aggregate: truncated or damaged");
@@ -123,7 +102,7 @@ static struct status *merge(struct arena *a, void *state, struct slice partial)
         *out = s->n < (least) || !(condition) ? DATUM_NULL : datum_float(value);                   \
         return NULL;                                                                               \
     }                                                                                              \
-    const struct agg_ops agg_##name = {sizeof(struct pairs), init, add, merge, save,               \
+    const struct agg_ops agg_##name = {sizeof(struct pairs), agg_init_none, add, merge, save,               \
                                        name##_finish,        NULL};
 
 RESULT(regr_sxx, 1, true, s->sxx)
@@ -145,5 +124,5 @@ static struct status *count_finish(struct arena *a, const void *state, struct da
     return NULL;
 }
 
-const struct agg_ops agg_regr_count = {sizeof(struct pairs), init, add, merge, save,
+const struct agg_ops agg_regr_count = {sizeof(struct pairs), agg_init_none, add, merge, save,
                                        count_finish,         NULL};

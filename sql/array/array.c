@@ -539,3 +539,19 @@ uint64_t array_hash(const struct datum *d)
     }
     return h;
 }
+
+int array_place(const struct array_shape *s, const struct datum *subscripts, int n)
+{
+    int64_t place = 0;
+    if (n != s->ndim) {
+        return -1;
+    }
+    for (int k = 0; k < n; k++) {
+        int64_t at = subscripts[k].i - s->lower[k];
+        if (subscripts[k].is_null || at < 0 || at >= s->len[k]) {
+            return -1;
+        }
+        place = place * s->len[k] + at;
+    }
+    return (int)place;
+}

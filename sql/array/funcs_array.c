@@ -2,11 +2,10 @@
  * Array functions and the functions that give sets of rows (their scalar form gives the rows as an
  * array).
  */
-#include "functions/funcs.h"
+#include "funcs_array.h"
 
 #include "base/scoped.h"
 #include "base/turn.h"
-#include "sql/array.h"
 #include "sql/datetime.h"
 #include "sql/numeric.h"
 
@@ -53,22 +52,6 @@ static struct status *build(struct eval_ctx *ctx, type_oid element, const struct
     TRY(arena_reserve(ctx->arena, size));
     *out = array_build(ctx->arena, element, e, n);
     return NULL;
-}
-
-static type_oid result_element(const struct eval_ctx *ctx)
-{
-    type_oid type = ctx->call->type;
-    return type_element(type) != 0 ? type_element(type) : type;
-}
-
-/* Vectors count from 0. */
-static void shape_of(const struct eval_ctx *ctx, const struct datum *d, struct array_shape *s)
-{
-    type_oid t = func_call_arg_type(ctx, 0);
-    array_shape(d, s);
-    if (t == TYPE_INT2VECTOR || t == TYPE_OIDVECTOR) {
-        s->lower[0] = 0;
-    }
 }
 
 /* build() in another shape. */

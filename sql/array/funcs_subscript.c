@@ -4,49 +4,13 @@
  * A slice has a lower and an upper bound for each dimension; which of them are left out is told by
  * the bits of a mask (1 lower, 2 upper of the first dimension, 4 ...), since NULL is a value.
  */
-#include "functions/funcs.h"
-
-#include "sql/array.h"
-
-static type_oid result_element(const struct eval_ctx *ctx)
-{
-    type_oid type = ctx->call->type;
-    return type_element(type) != 0 ? type_element(type) : type;
-}
-
-/* Vectors count from 0. */
-static void shape_of(const struct eval_ctx *ctx, int arg, const struct datum *d,
-                     struct array_shape *s)
-{
-    type_oid t = func_call_arg_type(ctx, arg);
-    array_shape(d, s);
-    if (t == TYPE_INT2VECTOR || t == TYPE_OIDVECTOR) {
-        s->lower[0] = 0;
-    }
-}
-
-/* Place of the element; -1: there is none. */
-static int64_t place_of(const struct array_shape *s, const struct datum *subs, int n)
-{
-    int64_t at = 0;
-    if (n != s->ndim) {
-        return -1;
-    }
-    for (int i = 0; i < n; i++) {
-        int64_t k = subs[i].i - s->lower[i];
-        if (k < 0 || k >= s->len[i]) {
-            return -1;
-        }
-        at = at * s->len[i] + k;
-    }
-    return at;
-}
+#include "funcs_array.h"
 
 FUNC(fn_array_subscript)
 {
     struct array_shape s;
-    shape_of(ctx, 0, &args[0], &s);
-    *out = array_get(&args[0], place_of(&s, args + 1, nargs - 1) + 1);
+    shape_of(ctx, &args[0], &s);
+    *out = array_get(&args[0], array_place(&s, args + 1, nargs - 1) + 1);
     return NULL;
 }
 
@@ -55,7 +19,7 @@ static struct status *part_of(struct eval_ctx *ctx, const struct datum *array, i
 {
     struct array_shape stored, seen;
     array_shape(array, &stored);
-    shape_of(ctx, 0, array, &seen);
+    shape_of(ctx, array, &seen);
     if (n > 0 && stored.ndim > 0) {
         from[0] += stored.lower[0] - seen.lower[0];
         to[0] += stored.lower[0] - seen.lower[0];
@@ -173,7 +137,7 @@ static struct status *set_element(struct eval_ctx *ctx, const struct datum *arra
     if (n == 1) {
         TRY(widen(ctx, &s, &e, subs[0].i, subs[0].i));
     }
-    int64_t at = place_of(&s, subs, n);
+    int64_t at = array_place(&s, subs, n);
     if (at < 0) {
         return out_of_range();
     }

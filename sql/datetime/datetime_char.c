@@ -51,11 +51,6 @@ struct shown {
     const struct zone_span *zone; /* of a timestamptz */
 };
 
-static void put_text(struct buf *out, const char *text)
-{
-    buf_put(out, text, strlen(text));
-}
-
 /* Behind a decimal point FM drops nothing. */
 static void put_digits(struct buf *out, const struct step *s, int v, int width)
 {
@@ -108,19 +103,19 @@ static bool put_time_pattern(struct buf *out, const struct step *s, const struct
         break;
     case P_AM:
     case P_PM:
-        put_text(out, pm ? "PM" : "AM");
+        put_str(out, pm ? "PM" : "AM");
         break;
     case P_AM_LOWER:
     case P_PM_LOWER:
-        put_text(out, pm ? "pm" : "am");
+        put_str(out, pm ? "pm" : "am");
         break;
     case P_A_M:
     case P_P_M:
-        put_text(out, pm ? "P.M." : "A.M.");
+        put_str(out, pm ? "P.M." : "A.M.");
         break;
     case P_A_M_LOWER:
     case P_P_M_LOWER:
-        put_text(out, pm ? "p.m." : "a.m.");
+        put_str(out, pm ? "p.m." : "a.m.");
         break;
     case P_TZ:
     case P_TZ_LOWER:
@@ -205,19 +200,19 @@ static bool put_year_pattern(struct buf *out, const struct step *s, const struct
         break;
     case P_BC:
     case P_AD:
-        put_text(out, t->f.year <= 0 ? "BC" : "AD");
+        put_str(out, t->f.year <= 0 ? "BC" : "AD");
         break;
     case P_B_C:
     case P_A_D:
-        put_text(out, t->f.year <= 0 ? "B.C." : "A.D.");
+        put_str(out, t->f.year <= 0 ? "B.C." : "A.D.");
         break;
     case P_BC_LOWER:
     case P_AD_LOWER:
-        put_text(out, t->f.year <= 0 ? "bc" : "ad");
+        put_str(out, t->f.year <= 0 ? "bc" : "ad");
         break;
     case P_B_C_LOWER:
     case P_A_D_LOWER:
-        put_text(out, t->f.year <= 0 ? "b.c." : "a.d.");
+        put_str(out, t->f.year <= 0 ? "b.c." : "a.d.");
         break;
     case P_CC: {
         int64_t c = t->f.year > 0 ? (t->f.year - 1) / 100 + 1 : t->f.year / 100 - 1;

@@ -8,11 +8,6 @@
 
 #include <stdlib.h>
 
-static void put_str(struct buf *out, const char *s)
-{
-    buf_put(out, s, strlen(s));
-}
-
 static void put_fraction(struct buf *out, int64_t usec)
 {
     if (usec == 0) {

@@ -179,4 +179,14 @@ static inline int to_int(const uint8_t *p, size_t n)
 /* Digits after a point as microseconds, rounded. May be 1000000. */
 int fraction_us(const uint8_t *p, size_t n);
 
+static inline void put_str(struct buf *out, const char *s)
+{
+    buf_put(out, s, strlen(s));
+}
+
+static inline uint8_t byte_at(const uint8_t *p, const uint8_t *end)
+{
+    return p < end ? *p : 0;
+}
+
 #endif

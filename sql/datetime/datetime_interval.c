@@ -16,11 +16,6 @@ struct interval_sum {
     int32_t days, months, years;
 };
 
-static uint8_t at(const uint8_t *p, const uint8_t *end)
-{
-    return p < end ? *p : 0;
-}
-
 /* ---- sums ---- */
 
 /* Half a microsecond is none. */
@@ -178,7 +173,7 @@ static enum parse_result read_number(struct interval_reading *r, const struct to
     if (!take_whole(&p, end, is_negative, &v)) {
         return PARSE_INTERVAL;
     }
-    if (at(p, end) == '-') {
+    if (byte_at(p, end) == '-') {
         enum parse_result result = take_year_month(p + 1, end, is_negative, &v);
         if (result != PARSE_OK) {
             return result;
@@ -279,15 +274,15 @@ struct iso {
 /* [+-]1.5, and how many digits it begins with. */
 static enum parse_result iso_number(struct iso *s, int64_t *v, double *fraction, size_t *digits)
 {
-    bool is_negative = at(s->p, s->end) == '-';
-    s->p += is_negative || at(s->p, s->end) == '+';
+    bool is_negative = byte_at(s->p, s->end) == '-';
+    s->p += is_negative || byte_at(s->p, s->end) == '+';
     *digits = count_digits(s->p, s->end);
     *fraction = 0;
     size_t decimals = 0;
     if (!take_whole(&s->p, s->end, is_negative, v)) {
         return PARSE_INTERVAL;
     }
-    if (at(s->p, s->end) == '.') {
+    if (byte_at(s->p, s->end) == '.') {
         decimals = count_digits(s->p + 1, s->end);
         (void)take_fraction(s->p, s->end, fraction);
         *fraction = is_negative ? -*fraction : *fraction;
@@ -308,14 +303,14 @@ static enum parse_result iso_plain(struct iso *s, bool is_time, int64_t v, doubl
     static const enum time_unit units[2][3] = {{UNIT_YEAR, UNIT_MONTH, UNIT_DAY},
                                                {UNIT_HOUR, UNIT_MINUTE, UNIT_SECOND}};
     const enum time_unit *u = units[is_time];
-    uint8_t delimiter = is_time ? ':' : '-', next = at(s->p, s->end);
+    uint8_t delimiter = is_time ? ':' : '-', next = byte_at(s->p, s->end);
     if (digits == (is_time ? 6u : 8u) && next != delimiter) {
         enum parse_result r = iso_add(s, u[0], v / 10000, 0);
         r = r == PARSE_OK ? iso_add(s, u[1], v / 100 % 100, 0) : r;
         return r == PARSE_OK ? iso_add(s, u[2], v % 100, fraction) : r;
     }
     enum parse_result r = iso_add(s, u[0], v, fraction);
-    for (int i = 1; i < 3 && r == PARSE_OK && at(s->p, s->end) == delimiter; i++) {
+    for (int i = 1; i < 3 && r == PARSE_OK && byte_at(s->p, s->end) == delimiter; i++) {
         s->p++;
         r = iso_number(s, &v, &fraction, &digits);
         r = r == PARSE_OK ? iso_add(s, u[i], v, fraction) : r;
@@ -365,7 +360,7 @@ static enum parse_result read_iso(struct slice text, struct interval_sum *out)
         if (r != PARSE_OK) {
             return r;
         }
-        uint8_t letter = at(s.p, s.end);
+        uint8_t letter = byte_at(s.p, s.end);
         if (letter == 0 || letter == (is_time ? ':' : '-') || (letter == 'T' && !is_time)) {
             r = has_field ? PARSE_SYNTAX : iso_plain(&s, is_time, v, fraction, digits);
             if (r != PARSE_OK || s.p == s.end) {

@@ -4,11 +4,6 @@
  */
 #include "datetime_internal.h"
 
-static uint8_t at(const uint8_t *p, const uint8_t *end)
-{
-    return p < end ? *p : 0;
-}
-
 static bool is_alnum(uint8_t c)
 {
     return is_alpha(c) || is_digit(c);
@@ -18,27 +13,27 @@ static bool is_alnum(uint8_t c)
 static const uint8_t *end_of_number(const uint8_t *p, const uint8_t *end, enum token_kind *kind)
 {
     p += count_digits(p, end);
-    uint8_t delimiter = at(p, end);
+    uint8_t delimiter = byte_at(p, end);
     *kind = TOKEN_NUMBER;
     if (delimiter == ':') {
         *kind = TOKEN_TIME;
-        while (is_digit(at(p, end)) || at(p, end) == ':' || at(p, end) == '.') {
+        while (is_digit(byte_at(p, end)) || byte_at(p, end) == ':' || byte_at(p, end) == '.') {
             p++;
         }
     } else if (delimiter == '-' || delimiter == '/' || delimiter == '.') {
         p++;
-        if (!is_digit(at(p, end))) {
+        if (!is_digit(byte_at(p, end))) {
             *kind = TOKEN_DATE;
-            while (is_alnum(at(p, end)) || (p < end && *p == delimiter)) {
+            while (is_alnum(byte_at(p, end)) || (p < end && *p == delimiter)) {
                 p++;
             }
             return p;
         }
         *kind = delimiter == '.' ? TOKEN_NUMBER : TOKEN_DATE;
         p += count_digits(p, end);
-        if (at(p, end) == delimiter) {
+        if (byte_at(p, end) == delimiter) {
             *kind = TOKEN_DATE;
-            while (is_digit(at(p, end)) || (p < end && *p == delimiter)) {
+            while (is_digit(byte_at(p, end)) || (p < end && *p == delimiter)) {
                 p++;
             }
         }
@@ -50,10 +45,10 @@ static const uint8_t *end_of_number(const uint8_t *p, const uint8_t *end, enum t
 static const uint8_t *end_of_word(const uint8_t *p, const uint8_t *end, enum token_kind *kind)
 {
     const uint8_t *start = p;
-    while (is_alpha(at(p, end))) {
+    while (is_alpha(byte_at(p, end))) {
         p++;
     }
-    uint8_t next = at(p, end);
+    uint8_t next = byte_at(p, end);
     bool is_joined =
         next == '-' || next == '/' || next == '.' ||
         ((next == '+' || is_digit(next)) && !is_date_word(slice_make(start, (size_t)(p - start))));
@@ -80,17 +75,17 @@ static bool take_token(const uint8_t **pp, const uint8_t *end, struct token *t)
         p = end_of_word(p, end, &t->kind);
     } else {
         t->sign = (char)c;
-        for (p++; is_blank(at(p, end)); p++) {
+        for (p++; is_blank(byte_at(p, end)); p++) {
         }
         t->text.data = p;
-        if (is_digit(at(p, end)) || at(p, end) == '.') {
+        if (is_digit(byte_at(p, end)) || byte_at(p, end) == '.') {
             t->kind = TOKEN_SIGNED;
             while (p < end && (is_digit(*p) || *p == ':' || *p == '.' || *p == '-')) {
                 p++;
             }
-        } else if (is_alpha(at(p, end))) {
+        } else if (is_alpha(byte_at(p, end))) {
             t->kind = TOKEN_SIGNED_WORD;
-            while (is_alpha(at(p, end))) {
+            while (is_alpha(byte_at(p, end))) {
                 p++;
             }
         } else {
@@ -128,7 +123,7 @@ int datetime_tokens(struct slice s, size_t room, struct token tokens[TOKENS_MAX]
 bool take_whole(const uint8_t **pp, const uint8_t *end, bool is_negative, int64_t *out)
 {
     int64_t v = 0;
-    for (; is_digit(at(*pp, end)); (*pp)++) {
+    for (; is_digit(byte_at(*pp, end)); (*pp)++) {
         if (__builtin_mul_overflow(v, INT64_C(10), &v) ||
             __builtin_sub_overflow(v, (int64_t)(**pp - '0'), &v)) {
             return false; /* summed below zero: INT64_MIN is a value too */
@@ -148,24 +143,24 @@ enum parse_result take_clock(struct slice t, bool is_minute_first, struct clock 
     if (!take_whole(&p, end, false, &hour)) {
         return PARSE_RANGE;
     }
-    if (at(p, end) != ':') {
+    if (byte_at(p, end) != ':') {
         return PARSE_SYNTAX;
     }
     p++;
     if (!take_whole(&p, end, false, &minute) || minute > INT32_MAX) {
         return PARSE_RANGE;
     }
-    if (at(p, end) == ':') {
+    if (byte_at(p, end) == ':') {
         p++;
         if (!take_whole(&p, end, false, &second) || second > INT32_MAX) {
             return PARSE_RANGE;
         }
-    } else if (at(p, end) == '.' || (p == end && is_minute_first)) {
+    } else if (byte_at(p, end) == '.' || (p == end && is_minute_first)) {
         second = minute;
         minute = hour;
         hour = 0;
     }
-    if (at(p, end) == '.') {
+    if (byte_at(p, end) == '.') {
         size_t n = count_digits(p + 1, end);
         fraction = fraction_us(p + 1, n);
         p += n + 1;

@@ -8,7 +8,7 @@
 #include "types/type_ops.h"
 #include "types/value.h"
 
-enum { LABEL_CHARS_MAX = 1000, BINARY_VERSION = 1 };
+enum { LABEL_CHARS_MAX = 1000 };
 
 /* ---- labels ---- */
 
@@ -132,26 +132,10 @@ static void ltree_output(UNUSED const struct type_io *io, const struct type_info
     }
 }
 
-static struct status *ltree_recv(struct arena *a, const struct type_io *io,
-                                 const struct type_info *t, int32_t typmod, struct slice s,
-                                 struct datum *out)
-{
-    if (s.len == 0 || s.data[0] != BINARY_VERSION) {
-        return status_sql(INVALID, "22P03", "unsupported %s version number %d", t->name,
-                          s.len > 0 ? s.data[0] : 0);
-    }
-    return ltree_input(a, io, t, typmod, slice_make(s.data + 1, s.len - 1), out);
-}
-
-static void ltree_send(const struct type_io *io, const struct type_info *t, const struct datum *d,
-                       struct buf *out)
-{
-    buf_put_u8(out, BINARY_VERSION);
-    ltree_output(io, t, d, out);
-}
-
-const struct type_ops type_ops_ltree = {
-    .input = ltree_input, .output = ltree_output, .recv = ltree_recv, .send = ltree_send};
+const struct type_ops type_ops_ltree = {.input = ltree_input,
+                                        .output = ltree_output,
+                                        .recv = type_recv_versioned,
+                                        .send = type_send_versioned};
 
 /*
  * ---- terms ----

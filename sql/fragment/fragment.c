@@ -49,13 +49,8 @@ enum {
 static void encode_value(struct buf *out, type_oid type, const struct datum *d)
 {
     buf_put_u8(out, d->is_null);
-    if (d->is_null) {
-        return;
-    }
-    if (type_find(type)->is_inline) {
-        buf_put_u64(out, (uint64_t)d->i);
-    } else {
-        buf_put_bytes(out, datum_slice(d));
+    if (!d->is_null) {
+        datum_put(out, type, d);
     }
 }
 

@@ -152,4 +152,11 @@ size_t utf8_offset(struct slice s, size_t n);
 /* False: *out_bad is where it is damaged. */
 bool text_is_utf8(struct slice s, size_t *out_bad);
 
+/* For an aggregate whose state begins zeroed. */
+static inline void agg_init_none(struct arena *a, void *state)
+{
+    (void)a;
+    (void)state;
+}
+
 #endif

@@ -10,6 +10,7 @@
 #include "func_rows_json.h"
 #include "func_rows_sql_json.h"
 #include "jsonb.h"
+#include "sql/sql_json.h"
 
 FUNC_ROWS_JSON(FUNC_DECLARE)
 FUNC_ROWS_JSON_AGG(AGG_DECLARE)
@@ -33,14 +34,6 @@ struct status *json_unescape(struct slice inner, struct buf *out) STATUS_MUST_CH
 struct status *json_put_escaped(const char *type, uint32_t c, uint32_t *high,
                                 struct buf *out) STATUS_MUST_CHECK;
 struct status *json_lone_surrogate(const char *type);
-int json_hex_digit(uint8_t c);                         /* -1: none */
-void json_put_string(struct buf *out, struct slice s); /* in quotes */
-/* The binary form of jsonb and jsonpath: 01, then the text. */
-struct status *json_recv_versioned(struct arena *a, const struct type_io *io,
-                                   const struct type_info *t, int32_t typmod, struct slice s,
-                                   struct datum *out);
-void json_send_versioned(const struct type_io *io, const struct type_info *t, const struct datum *d,
-                         struct buf *out);
 
 /* ---- values of either type (json_read.c); safe on any text ---- */
 

@@ -44,12 +44,6 @@ void json_put_string(struct buf *out, struct slice s)
     buf_put_u8(out, '"');
 }
 
-int json_hex_digit(uint8_t c)
-{
-    c = ascii_lower(c);
-    return is_digit(c) ? c - '0' : c >= 'a' && c <= 'f' ? c - 'a' + 10 : -1;
-}
-
 struct status *json_lone_surrogate(const char *type)
 {
     return status_detail(bad_syntax(type), "Unicode low surrogate must follow a high surrogate.");
@@ -92,7 +86,7 @@ static struct status *read_escape(const uint8_t **p, const uint8_t *end, uint32_
                              (int)(*p - letter), (const char *)letter);
     }
     for (int i = 0; i < 4 && known == NULL; i++) {
-        int digit = *p < end ? json_hex_digit(**p) : -1;
+        int digit = *p < end ? hex_digit(**p) : -1;
         *p += *p < end ? utf8_char_len(*p, (size_t)(end - *p)) : 0;
         if (digit < 0) {
             return status_detail(bad_syntax("json"),
@@ -405,23 +399,5 @@ static void output(UNUSED const struct type_io *io, UNUSED const struct type_inf
     jsonb_format(datum_slice(d), out);
 }
 
-struct status *json_recv_versioned(struct arena *a, const struct type_io *io,
-                                   const struct type_info *t, int32_t typmod, struct slice s,
-                                   struct datum *out)
-{
-    if (s.len == 0 || s.data[0] != 1) {
-        return status_sql(INVALID, "22P03", "unsupported %s version number %d", t->name,
-                          s.len > 0 ? s.data[0] : 0);
-    }
-    return t->ops->input(a, io, t, typmod, slice_make(s.data + 1, s.len - 1), out);
-}
-
-void json_send_versioned(const struct type_io *io, const struct type_info *t, const struct datum *d,
-                         struct buf *out)
-{
-    buf_put_u8(out, 1);
-    t->ops->output(io, t, d, out);
-}
-
 const struct type_ops type_ops_jsonb = {
-    .input = input, .output = output, .recv = json_recv_versioned, .send = json_send_versioned};
+    .input = input, .output = output, .recv = type_recv_versioned, .send = type_send_versioned};

@@ -91,8 +91,8 @@ static struct status *read_code(struct parser *z, uint32_t *out)
     bool is_byte = *z->p++ == 'x', has_braces = !is_byte && looks_at(z, "{");
     int n = 0, most = is_byte ? 2 : has_braces ? 6 : 4;
     z->p += has_braces;
-    for (*out = 0; n < most && z->p < z->end && json_hex_digit(*z->p) >= 0; n++) {
-        *out = *out << 4 | (uint32_t)json_hex_digit(*z->p++);
+    for (*out = 0; n < most && z->p < z->end && hex_digit(*z->p) >= 0; n++) {
+        *out = *out << 4 | (uint32_t)hex_digit(*z->p++);
     }
     if (has_braces ? n == 0 || !looks_at(z, "}") : n < most) {
         return fail(z, is_byte ? "invalid hex character sequence" : "invalid unicode sequence");
@@ -150,7 +150,7 @@ static struct status *read_string(struct parser *z, struct slice *out)
 
 static bool is_digit_of(const struct parser *z, const uint8_t *at, int base)
 {
-    return at < z->end && json_hex_digit(*at) >= 0 && json_hex_digit(*at) < base;
+    return at < z->end && hex_digit(*at) >= 0 && hex_digit(*at) < base;
 }
 
 /* An underscore may stand between two digits. */

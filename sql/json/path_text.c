@@ -160,4 +160,4 @@ static void output(UNUSED const struct type_io *io, UNUSED const struct type_inf
 }
 
 const struct type_ops type_ops_jsonpath = {
-    .input = input, .output = output, .recv = json_recv_versioned, .send = json_send_versioned};
+    .input = input, .output = output, .recv = type_recv_versioned, .send = type_send_versioned};

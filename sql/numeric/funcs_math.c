@@ -17,11 +17,6 @@ static struct status *out_of_range(const char *what)
     return status_sql(INVALID, "22003", "%s out of range", what);
 }
 
-static struct status *div_by_zero(void)
-{
-    return status_sql(INVALID, "22012", "division by zero");
-}
-
 #define INT_FAMILY(w, min, max, what)                                                              \
     FUNC(fn_##w##pl)                                                                               \
     {                                                                                              \
@@ -50,7 +45,7 @@ static struct status *div_by_zero(void)
     FUNC(fn_##w##div)                                                                              \
     {                                                                                              \
         if (args[1].i == 0) {                                                                      \
-            return div_by_zero();                                                                  \
+            return division_by_zero();                                                                  \
         }                                                                                          \
         if (args[1].i == -1 && args[0].i == (min)) {                                               \
             return out_of_range(what);                                                             \
@@ -61,7 +56,7 @@ static struct status *div_by_zero(void)
     FUNC(fn_##w##mod)                                                                              \
     {                                                                                              \
         if (args[1].i == 0) {                                                                      \
-            return div_by_zero();                                                                  \
+            return division_by_zero();                                                                  \
         }                                                                                          \
         *out = datum_int(args[1].i == -1 ? 0 : args[0].i % args[1].i);                             \
         return NULL;                                                                               \
@@ -261,7 +256,7 @@ static struct status *put_f8(double v, bool may_be_inf, bool may_be_zero, struct
     FUNC(fn_##w##div)                                                                              \
     {                                                                                              \
         if (args[1].f == 0 && !isnan(args[0].f)) {                                                 \
-            return div_by_zero();                                                                  \
+            return division_by_zero();                                                                  \
         }                                                                                          \
         type v = args[1].f == 0 ? (type)NAN : (type)((type)args[0].f / (type)args[1].f);           \
         return put_f8((double)v, isinf(args[0].f), args[0].f == 0 || isinf(args[1].f), out);       \

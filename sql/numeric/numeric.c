@@ -603,11 +603,6 @@ struct status *numeric_mul(struct arena *a, const struct datum *x, const struct 
 
 /* ---- division ---- */
 
-static struct status *division_by_zero(void)
-{
-    return status_sql(INVALID, "22012", "division by zero");
-}
-
 /* Result for operands that are not both finite; true when it was such a case. */
 static bool div_special(struct arena *a, const struct num *m, const struct num *n,
                         const struct datum *x, const struct datum *y, struct datum *out,

@@ -39,14 +39,9 @@ static struct key_span span_of(struct arena *a, struct buf *key, bool is_point)
     return s;
 }
 
-static int compare_starts(const void *x, const void *y)
-{
-    return slice_cmp(((const struct key_span *)x)->start, ((const struct key_span *)y)->start);
-}
-
 static int sort_unique(struct key_span *spans, int n)
 {
-    qsort(spans, (size_t)n, sizeof(*spans), compare_starts);
+    qsort(spans, (size_t)n, sizeof(*spans), compare_key_span);
     int kept = 1;
     for (int i = 1; i < n; i++) {
         if (!slice_eq(spans[i].start, spans[kept - 1].start)) {

@@ -12,6 +12,7 @@
 #include "regex_internal.h"
 
 #include "../text/unicode.h"
+#include "base/order.h"
 #include "functions/funcs.h"
 
 #include <stdlib.h>
@@ -170,13 +171,6 @@ static struct status *assign_columns(struct regex *re)
     return NULL;
 }
 
-static int by_value(const void *x, const void *y)
-{
-    uint32_t a = *(const uint32_t *)x;
-    uint32_t b = *(const uint32_t *)y;
-    return (a > b) - (a < b);
-}
-
 static struct status *collect_borders(struct regex *re)
 {
     struct regex_dfa *dfa = re->dfa;
@@ -197,7 +191,7 @@ static struct status *collect_borders(struct regex *re)
             }
         }
     }
-    qsort(dfa->borders, dfa->border_count, sizeof(*dfa->borders), by_value);
+    qsort(dfa->borders, dfa->border_count, sizeof(*dfa->borders), compare_u32);
     return NULL;
 }
 

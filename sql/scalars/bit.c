@@ -126,7 +126,7 @@ FORM_READ(input)
     TRY(check_length(t->oid, (int64_t)s.len * width, typmod));
     TRY(bits_create(a, (int64_t)s.len * width, &p, out));
     for (int64_t at = 0; s.len > 0; form_next(&s)) {
-        int digit = form_hex(s.data[0]);
+        int digit = hex_digit(s.data[0]);
         if (digit < 0 || digit >> width != 0) {
             TRY(utf8_check(s));
             return status_sql(INVALID, "22P02", "\"%.*s\" is not a valid %s digit",
@@ -296,11 +296,6 @@ FUNC(fn_bit_position)
 }
 
 /* ---- pieces ---- */
-
-static struct status *negative_length(void)
-{
-    return status_sql(INVALID, "22011", "negative substring length not allowed");
-}
 
 FUNC(fn_bit_substring)
 {

@@ -15,11 +15,6 @@
     static void name(UNUSED const struct type_io *io, UNUSED const struct type_info *t,            \
                      const struct datum *d, struct buf *out)
 
-static inline struct status *form_bad_size(const struct type_info *t)
-{
-    return status_sql(INVALID, "22P03", "incorrect binary data format for type %s", t->name);
-}
-
 /* Up to eight bytes as a big-endian number, and back. */
 static inline uint64_t form_number(struct slice s)
 {
@@ -35,13 +30,6 @@ static inline struct datum form_number_bytes(struct arena *a, uint64_t v, size_t
     uint8_t *p = arena_alloc(a, 8);
     set_u64(p, v);
     return datum_bytes(slice_make(p + 8 - size, size));
-}
-
-/* -1: c is no hexadecimal digit. */
-static inline int form_hex(uint8_t c)
-{
-    c = ascii_lower(c);
-    return is_digit(c) ? c - '0' : c >= 'a' && c <= 'f' ? c - 'a' + 10 : -1;
 }
 
 /* Text is read by cutting its front off. The next byte, 0 at the end. */
@@ -66,6 +54,11 @@ static inline void form_skip_blanks(struct slice *s)
     while (is_blank(form_peek(*s))) {
         form_next(s);
     }
+}
+
+static inline uint64_t form_number_of(const struct datum *d)
+{
+    return form_number(datum_slice(d));
 }
 
 #endif

@@ -86,8 +86,8 @@ static int take_octets(struct slice *s, bool is_cidr, uint8_t octets[4])
     int n = 0;
     if (is_cidr && s->len > 2 && s->data[0] == '0' && ascii_lower(s->data[1]) == 'x') {
         *s = slice_make(s->data + 2, s->len - 2);
-        for (; n < 8 && form_hex(form_peek(*s)) >= 0; n++) {
-            octets[n / 2] |= (uint8_t)(form_hex(form_next(s)) * (n % 2 == 0 ? 16 : 1));
+        for (; n < 8 && hex_digit(form_peek(*s)) >= 0; n++) {
+            octets[n / 2] |= (uint8_t)(hex_digit(form_next(s)) * (n % 2 == 0 ? 16 : 1));
         }
         return (n + 1) / 2;
     }

@@ -4,11 +4,6 @@
  */
 #include "forms.h"
 
-static uint64_t mac_get(const struct datum *d)
-{
-    return form_number(datum_slice(d));
-}
-
 static struct status *mac_put(struct arena *a, type_oid type, uint64_t v, struct datum *out)
 {
     *out = form_number_bytes(a, v, type == TYPE_MACADDR ? 6 : 8);
@@ -35,8 +30,8 @@ static bool match_layout(struct slice s, const char *layout, uint64_t *out, bool
         }
         form_skip_blanks(&s);
         unsigned octet = 0, digits = 0;
-        for (; form_hex(form_peek(s)) >= 0 && (digits < 2 || *layout == 'X'); digits++) {
-            octet = octet * 16 + (unsigned)form_hex(form_next(&s));
+        for (; hex_digit(form_peek(s)) >= 0 && (digits < 2 || *layout == 'X'); digits++) {
+            octet = octet * 16 + (unsigned)hex_digit(form_next(&s));
             *out_fits &= octet <= 255;
         }
         if (digits == 0) {
@@ -72,7 +67,7 @@ FORM_READ(input8)
     int octets = 0;
     char separator = 0;
     for (; octets < 8 && rest.len >= 2; octets++) {
-        int high = form_hex(form_next(&rest)), low = form_hex(form_next(&rest));
+        int high = hex_digit(form_next(&rest)), low = hex_digit(form_next(&rest));
         if (high < 0 || low < 0) {
             return input_syntax_error(t->name, s);
         }
@@ -101,7 +96,8 @@ FORM_READ(receive)
     if (s.len != 6 && s.len != (size_t)t->len) {
         return form_bad_size(t);
     }
-    return mac_put(a, t->oid, s.len < (size_t)t->len ? widened(mac_get(&d)) : mac_get(&d), out);
+    return mac_put(a, t->oid,
+                   s.len < (size_t)t->len ? widened(form_number_of(&d)) : form_number_of(&d), out);
 }
 
 const struct type_ops type_ops_macaddr = {.input = input6, .output = output, .recv = receive};
@@ -113,17 +109,17 @@ const struct type_ops type_ops_macaddr8 = {.input = input8, .output = output, .r
         return mac_put(ctx->arena, ctx->call->type, (result), out);                                \
     }
 
-MAC(fn_mac_and, mac_get(&args[0]) & mac_get(&args[1]))
-MAC(fn_mac_or, mac_get(&args[0]) | mac_get(&args[1]))
-MAC(fn_mac_not, ~mac_get(args))
-MAC(fn_mac_trunc, mac_get(args) >> 24 << 24)
-MAC(fn_mac8_trunc, mac_get(args) >> 40 << 40)
-MAC(fn_mac8_set7bit, mac_get(args) | UINT64_C(2) << 56)
-MAC(fn_mac_widen, widened(mac_get(args)))
+MAC(fn_mac_and, form_number_of(&args[0]) & form_number_of(&args[1]))
+MAC(fn_mac_or, form_number_of(&args[0]) | form_number_of(&args[1]))
+MAC(fn_mac_not, ~form_number_of(args))
+MAC(fn_mac_trunc, form_number_of(args) >> 24 << 24)
+MAC(fn_mac8_trunc, form_number_of(args) >> 40 << 40)
+MAC(fn_mac8_set7bit, form_number_of(args) | UINT64_C(2) << 56)
+MAC(fn_mac_widen, widened(form_number_of(args)))
 
 FUNC(fn_mac_narrow)
 {
-    uint64_t wide = mac_get(args), v = wide >> 40 << 24 | (wide & 0xffffff);
+    uint64_t wide = form_number_of(args), v = wide >> 40 << 24 | (wide & 0xffffff);
     if (widened(v) != wide) {
         return status_hint(
             status_sql(INVALID, "22003", "macaddr8 data out of range to convert to macaddr"),

@@ -99,11 +99,6 @@ static struct status *rounded(double cents, struct datum *out)
     return exact(fabs(cents) < 1e19 ? (__int128)rint(cents) : UINT64_MAX, out);
 }
 
-static struct status *by_zero(void)
-{
-    return status_sql(INVALID, "22012", "division by zero");
-}
-
 FUNC(fn_money_plus)
 {
     return exact((__int128)args[0].i + args[1].i, out);
@@ -131,18 +126,18 @@ FUNC(fn_float_times_money)
 
 FUNC(fn_money_by_int)
 {
-    return args[1].i == 0 ? by_zero() : exact((__int128)args[0].i / args[1].i, out);
+    return args[1].i == 0 ? division_by_zero() : exact((__int128)args[0].i / args[1].i, out);
 }
 
 FUNC(fn_money_by_float)
 {
-    return args[1].f == 0 ? by_zero() : rounded((double)args[0].i / args[1].f, out);
+    return args[1].f == 0 ? division_by_zero() : rounded((double)args[0].i / args[1].f, out);
 }
 
 FUNC(fn_money_ratio)
 {
     if (args[1].i == 0) {
-        return by_zero();
+        return division_by_zero();
     }
     *out = datum_float((double)args[0].i / (double)args[1].i);
     return NULL;

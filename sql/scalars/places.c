@@ -6,17 +6,13 @@
 
 #include "sql/numeric.h"
 
-static uint64_t place_get(const struct datum *d)
-{
-    return form_number(datum_slice(d));
-}
-
 /* Digits of the base, up to max. */
 static bool take_number(struct slice *s, int base, uint32_t max, uint64_t *out)
 {
     size_t before = s->len;
-    for (*out = 0; *out <= max && form_hex(form_peek(*s)) >= 0 && form_hex(form_peek(*s)) < base;) {
-        *out = *out * (unsigned)base + (unsigned)form_hex(form_next(s));
+    for (*out = 0;
+         *out <= max && hex_digit(form_peek(*s)) >= 0 && hex_digit(form_peek(*s)) < base;) {
+        *out = *out * (unsigned)base + (unsigned)hex_digit(form_next(s));
     }
     return s->len < before && *out <= max;
 }
@@ -35,7 +31,8 @@ FORM_READ(tid_input)
 
 FORM_WRITE(tid_output)
 {
-    buf_printf(out, "(%u,%u)", (unsigned)(place_get(d) >> 16), (unsigned)(place_get(d) & 0xffff));
+    buf_printf(out, "(%u,%u)", (unsigned)(form_number_of(d) >> 16),
+               (unsigned)(form_number_of(d) & 0xffff));
 }
 
 FORM_READ(lsn_input)
@@ -50,7 +47,7 @@ FORM_READ(lsn_input)
 
 FORM_WRITE(lsn_output)
 {
-    buf_printf(out, "%X/%X", (unsigned)(place_get(d) >> 32), (unsigned)place_get(d));
+    buf_printf(out, "%X/%X", (unsigned)(form_number_of(d) >> 32), (unsigned)form_number_of(d));
 }
 
 FORM_READ(receive)
@@ -64,7 +61,7 @@ const struct type_ops type_ops_lsn = {.input = lsn_input, .output = lsn_output, 
 
 FUNC(fn_lsn_distance)
 {
-    *out = numeric_from_int128(ctx->arena, (__int128)place_get(&args[0]) - place_get(&args[1]), 0);
+    *out = numeric_from_int128(ctx->arena, (__int128)form_number_of(&args[0]) - form_number_of(&args[1]), 0);
     return NULL;
 }
 
@@ -73,7 +70,7 @@ FUNC(fn_lsn_move)
 {
     int place = ctx->call->func->args[0] == TYPE_NUMERIC;
     struct datum from =
-        numeric_from_int128(ctx->arena, (__int128)place_get(&args[place]) + INT64_MIN, 0);
+        numeric_from_int128(ctx->arena, (__int128)form_number_of(&args[place]) + INT64_MIN, 0);
     struct datum by = numeric_round(ctx->arena, &args[!place], 0), sum;
     int64_t to = 0;
     TRY((ctx->call->func->op[0] == '+' ? numeric_add : numeric_sub)(ctx->arena, &from, &by, &sum));

@@ -5,6 +5,7 @@
  */
 #include "sql/snapshot.h"
 
+#include "base/order.h"
 #include "base/scoped.h"
 #include "forms.h"
 #include "sql/array.h"
@@ -46,16 +47,10 @@ static bool put_running(struct buf *out, uint64_t id)
     return id >= last && id < get_u64(out->data + XMAX_AT);
 }
 
-static int compare_ids(const void *a, const void *b)
-{
-    uint64_t x = *(const uint64_t *)a, y = *(const uint64_t *)b;
-    return (x > y) - (x < y);
-}
-
 void snapshot_build(struct buf *out, uint64_t xmax, uint64_t *running, size_t count)
 {
     if (count > 0) {
-        qsort(running, count, sizeof(*running), compare_ids);
+        qsort(running, count, sizeof(*running), compare_u64);
     }
     buf_put_u32(out, (uint32_t)count);
     buf_put_u64(out, count > 0 ? running[0] : xmax);

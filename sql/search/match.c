@@ -4,6 +4,8 @@
  */
 #include "text_search.h"
 
+#include "base/order.h"
+
 #include <stdlib.h>
 
 enum { POSITIONS_A_STEP = 256 };
@@ -35,11 +37,6 @@ static struct status *add(struct arena *a, struct ends *e, int position)
     return NULL;
 }
 
-static int rising(const void *x, const void *y)
-{
-    return *(const int *)x - *(const int *)y;
-}
-
 /* Stops at the first unless `all` are needed. A position may repeat. */
 static struct status *word_ends(const struct document *d, const struct ts_node *word, bool all,
                                 struct ends *out)
@@ -60,7 +57,7 @@ static struct status *word_ends(const struct document *d, const struct ts_node *
         }
     }
     if (word->is_prefix && out->n > 1) {
-        qsort(out->v, (size_t)out->n, sizeof(*out->v), rising);
+        qsort(out->v, (size_t)out->n, sizeof(*out->v), compare_int);
     }
     return NULL;
 }

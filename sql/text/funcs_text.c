@@ -213,11 +213,6 @@ static bool clip(int64_t start, int64_t length, bool has_length, int64_t *out_fr
     return true;
 }
 
-static struct status *negative_length(void)
-{
-    return status_sql(INVALID, "22011", "negative substring length not allowed");
-}
-
 FUNC(fn_substr)
 {
     struct slice s = datum_slice(&args[0]);

@@ -2,6 +2,7 @@
 #include "functions/funcs.h"
 
 #include "base/mem.h"
+#include "types/value.h"
 #include "pace.h"
 
 static struct status *bad_escape(void)
@@ -13,14 +14,6 @@ static struct status *bad_escape(void)
 static struct status *bad_pair(void)
 {
     return status_sql(INVALID, "42601", "invalid Unicode surrogate pair");
-}
-
-static int hex_digit(uint8_t c)
-{
-    return c >= '0' && c <= '9'   ? c - '0'
-           : c >= 'a' && c <= 'f' ? c - 'a' + 10
-           : c >= 'A' && c <= 'F' ? c - 'A' + 10
-                                  : -1;
 }
 
 /* The number behind the backslash at s[*at]. */

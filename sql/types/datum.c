@@ -351,3 +351,25 @@ struct status *batch_decode(struct arena *a, struct slice bytes, struct batch **
     *out_batch = b;
     return NULL;
 }
+
+bool datum_is_identical(uint32_t type, const struct datum *x, const struct datum *y)
+{
+    if (x->is_null || y->is_null) {
+        return x->is_null == y->is_null;
+    }
+    return type_find(type)->is_inline ? x->i == y->i : slice_eq(datum_slice(x), datum_slice(y));
+}
+
+bool datum_is_not_distinct(uint32_t type, const struct datum *x, const struct datum *y)
+{
+    return x->is_null == y->is_null && (x->is_null || type_compare(type, x, y) == 0);
+}
+
+void datum_put(struct buf *out, uint32_t type, const struct datum *d)
+{
+    if (type_find(type)->is_inline) {
+        buf_put_u64(out, (uint64_t)d->i);
+    } else {
+        buf_put_bytes(out, datum_slice(d));
+    }
+}

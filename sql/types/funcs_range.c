@@ -381,12 +381,6 @@ struct gathered {
     int n, cap;
 };
 
-static void gather_init(struct arena *a, void *state)
-{
-    (void)a;
-    (void)state; /* zeroed */
-}
-
 static struct status *gather(struct arena *a, struct gathered *s, struct slice value)
 {
     if (s->n == s->cap) {
@@ -455,7 +449,7 @@ static struct status *gather_finish(struct arena *a, const void *state, struct d
 }
 
 const struct agg_ops agg_range = {
-    sizeof(struct gathered), gather_init, gather_add, gather_merge, gather_save,
+    sizeof(struct gathered), agg_init_none, gather_add, gather_merge, gather_save,
     gather_finish,           NULL};
 
 static struct status *common_finish(struct arena *a, const void *state, struct datum *out)

@@ -558,11 +558,6 @@ static void range_output(const struct type_io *io, const struct type_info *t, co
 /* ---- binary: flags u8, then each bound's length and value; a multirange: count, then length and
  * range each ---- */
 
-static struct status *bad_binary(const struct type_info *t)
-{
-    return status_sql(INVALID, "22P03", "incorrect binary data format for type %s", t->name);
-}
-
 static struct status *recv_span(struct arena *a, const struct type_io *io,
                                 const struct type_info *t, struct reader *r, struct spans *s)
 {
@@ -577,12 +572,12 @@ static struct status *recv_span(struct arena *a, const struct type_io *io,
         if (!both[i]->is_open) {
             struct slice v = read_raw(r, read_u32(r));
             if (!reader_ok(r)) {
-                return bad_binary(t);
+                return form_bad_size(t);
             }
             TRY(type_recv(a, io, s->subtype, -1, v, &both[i]->v));
         }
     }
-    return reader_ok(r) ? spans_add(s, t->oid, &x) : bad_binary(t);
+    return reader_ok(r) ? spans_add(s, t->oid, &x) : form_bad_size(t);
 }
 
 static struct status *range_recv(struct arena *a, const struct type_io *io,
@@ -596,7 +591,7 @@ static struct status *range_recv(struct arena *a, const struct type_io *io,
     bool is_multi = range_is_multi(t->oid);
     uint32_t n = is_multi ? read_u32(&r) : 1;
     if (!reader_ok(&r) || n > reader_left(&r)) {
-        return bad_binary(t);
+        return form_bad_size(t);
     }
     TRY(arena_reserve(a, sizeof(struct span) * ((size_t)n + 1)));
     s.v = ARENA_ARRAY(a, struct span, n + 1);
@@ -607,7 +602,7 @@ static struct status *range_recv(struct arena *a, const struct type_io *io,
         TRY(recv_span(a, io, t, &r, &s));
     }
     if (!reader_ok(&r) || reader_left(&r) != 0) {
-        return bad_binary(t);
+        return form_bad_size(t);
     }
     spans_settle(&s);
     return spans_build(a, &s, out);

@@ -28,11 +28,6 @@
 
 static const struct type_io defaults;
 
-static struct status *bad_binary(const struct type_info *t)
-{
-    return status_sql(INVALID, "22P03", "incorrect binary data format for type %s", t->name);
-}
-
 /* ---- integers and what is held like them ---- */
 
 RECV(int)
@@ -40,7 +35,7 @@ RECV(int)
     UNUSED_RECV;
     int width = value_class_width(t->value);
     if (b.len != (size_t)width) {
-        return bad_binary(t);
+        return form_bad_size(t);
     }
     switch (t->value) {
     case VALUE_BOOL:
@@ -221,7 +216,7 @@ RECV(float)
     struct reader r;
     reader_init(&r, b);
     if (b.len != (size_t)value_class_width(t->value) || !value_get(&r, t->value, 0, out)) {
-        return bad_binary(t);
+        return form_bad_size(t);
     }
     return NULL;
 }
@@ -320,7 +315,7 @@ OUTPUT(uuid)
 
 RECV(uuid)
 {
-    return b.len == 16 ? recv_bytea(a, io, t, typmod, b, out) : bad_binary(t);
+    return b.len == 16 ? recv_bytea(a, io, t, typmod, b, out) : form_bad_size(t);
 }
 
 const struct type_ops type_ops_text = {in_text,          out_text, recv_text, text_typmod,
@@ -420,7 +415,7 @@ RECV(interval)
 {
     (void)io;
     if (b.len != 16) {
-        return bad_binary(t);
+        return form_bad_size(t);
     }
     struct interval iv = {.us = (int64_t)get_u64(b.data),
                           .days = (int32_t)get_u32(b.data + 8),
@@ -621,4 +616,22 @@ int type_output_reads(type_oid oid)
 {
     const struct type_info *t = type_find(oid), *e = type_find(type_element(oid));
     return t == NULL ? 0 : t->ops->output_reads | (e != NULL ? e->ops->output_reads : 0);
+}
+
+struct status *type_recv_versioned(struct arena *a, const struct type_io *io,
+                                   const struct type_info *t, int32_t typmod, struct slice s,
+                                   struct datum *out)
+{
+    if (s.len == 0 || s.data[0] != 1) {
+        return status_sql(INVALID, "22P03", "unsupported %s version number %d", t->name,
+                          s.len > 0 ? s.data[0] : 0);
+    }
+    return t->ops->input(a, io, t, typmod, slice_make(s.data + 1, s.len - 1), out);
+}
+
+void type_send_versioned(const struct type_io *io, const struct type_info *t, const struct datum *d,
+                         struct buf *out)
+{
+    buf_put_u8(out, 1);
+    t->ops->output(io, t, d, out);
 }

@@ -58,4 +58,16 @@ const char *seconds_show_typmod(struct arena *a, const struct type_info *t, int3
 const char *interval_show_typmod(struct arena *a, const struct type_info *t, int32_t m,
                                  const char *s);
 
+static inline struct status *form_bad_size(const struct type_info *t)
+{
+    return status_sql(INVALID, "22P03", "incorrect binary data format for type %s", t->name);
+}
+
+/* The binary form of jsonb, jsonpath and ltree: 01, then the text. */
+struct status *type_recv_versioned(struct arena *a, const struct type_io *io,
+                                   const struct type_info *t, int32_t typmod, struct slice s,
+                                   struct datum *out);
+void type_send_versioned(const struct type_io *io, const struct type_info *t, const struct datum *d,
+                         struct buf *out);
+
 #endif

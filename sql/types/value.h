@@ -60,6 +60,11 @@ static inline uint8_t ascii_lower(uint8_t c)
 {
     return c >= 'A' && c <= 'Z' ? (uint8_t)(c + 32) : c;
 }
+static inline int hex_digit(uint8_t c) /* -1: none */
+{
+    c = ascii_lower(c);
+    return is_digit(c) ? c - '0' : c >= 'a' && c <= 'f' ? c - 'a' + 10 : -1;
+}
 /* Equal without regard to ASCII case; word is lower case. */
 bool slice_is_word(struct slice s, const char *word);
 
@@ -92,6 +97,11 @@ static inline uint32_t bpchar_len(const struct datum *d)
         n--;
     }
     return n;
+}
+
+static inline struct status *negative_length(void)
+{
+    return status_sql(INVALID, "22011", "negative substring length not allowed");
 }
 
 #endif

@@ -21,6 +21,7 @@
 #include "value.h"
 
 #include "base/check.h"
+#include "base/order.h"
 
 #include <math.h>
 #include <stdlib.h>
@@ -199,11 +200,6 @@ struct vector_query *vector_query_create(struct arena *a, const struct vector_tr
     return q;
 }
 
-static int compare_ints(const void *x, const void *y)
-{
-    return *(const int *)x - *(const int *)y;
-}
-
 void vector_query_lists(struct vector_query *q, int n, int *out)
 {
     int all = q->tree->lists.n;
@@ -217,7 +213,7 @@ void vector_query_lists(struct vector_query *q, int n, int *out)
     for (int i = 0; i < n; i++) {
         out[i] = q->heap[all - 1 - i].list;
     }
-    qsort(out, (size_t)n, sizeof(*out), compare_ints);
+    qsort(out, (size_t)n, sizeof(*out), compare_int);
 }
 
 /* What a code's error is multiplied by to get the margin of its bound. */

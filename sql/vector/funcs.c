@@ -229,10 +229,6 @@ struct vector_total {
     double *sums;
 };
 
-static void total_init(UNUSED struct arena *a, UNUSED void *state)
-{
-}
-
 static void total_bind(void *state, UNUSED const struct type_io *io, const type_oid *arg_types,
                        UNUSED int nargs)
 {
@@ -320,14 +316,14 @@ static struct status *total_mean(struct arena *a, const void *state, struct datu
 }
 
 const struct agg_ops agg_vector_sum = {sizeof(struct vector_total),
-                                       total_init,
+                                       agg_init_none,
                                        total_add,
                                        total_merge,
                                        total_save,
                                        total_sum,
                                        total_bind};
 const struct agg_ops agg_vector_avg = {sizeof(struct vector_total),
-                                       total_init,
+                                       agg_init_none,
                                        total_add,
                                        total_merge,
                                        total_save,

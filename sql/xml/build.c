@@ -385,10 +385,6 @@ FUNC(fn_xml_concat)
     return concatenation_finish(ctx->arena, &c, out);
 }
 
-static void concatenation_init(UNUSED struct arena *a, UNUSED void *state)
-{
-}
-
 static struct status *concatenation_add(struct arena *a, void *state, const struct datum *args,
                                         UNUSED int nargs)
 {
@@ -400,6 +396,6 @@ static struct status *concatenation_add(struct arena *a, void *state, const stru
 }
 
 const struct agg_ops agg_xml = {.state_size = sizeof(struct concatenation),
-                                .init = concatenation_init,
+                                .init = agg_init_none,
                                 .add = concatenation_add,
                                 .finish = concatenation_finish};

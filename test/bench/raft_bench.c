@@ -14,6 +14,7 @@
 #include "base/log.h"
 #include "base/loop_uv.h"
 #include "base/mem.h"
+#include "base/order.h"
 #include "base/store.h"
 #include "replication/group.h"
 #include "simulated/mem_disk.h"
@@ -88,13 +89,6 @@ static bool resolve(void *ctx, uint64_t node_id, char *out_host, size_t host_siz
     snprintf(out_host, host_size, "127.0.0.1");
     *port = (uint16_t)(n->o->port + node_id);
     return true;
-}
-
-static int compare_u32(const void *a, const void *b)
-{
-    uint32_t x = *(const uint32_t *)a;
-    uint32_t y = *(const uint32_t *)b;
-    return (x > y) - (x < y);
 }
 
 static void report(struct bench_node *n)

@@ -16,6 +16,7 @@
 #include "base/log.h"
 #include "base/loop_uv.h"
 #include "base/mem.h"
+#include "base/order.h"
 #include "sherd/v1/shard.pb-c.h"
 
 #include <signal.h>
@@ -195,13 +196,6 @@ static void caller_main(struct fiber *f, void *arg)
     loop_uv_stop(b->loop);
 }
 
-static int compare(const void *a, const void *b)
-{
-    uint32_t x = *(const uint32_t *)a;
-    uint32_t y = *(const uint32_t *)b;
-    return (x > y) - (x < y);
-}
-
 static double cpu_us(const struct rusage *u)
 {
     return (double)(u->ru_utime.tv_sec + u->ru_stime.tv_sec) * 1e6 +
@@ -253,7 +247,7 @@ static int caller(struct bench *b)
     int code;
     (void)wait4(pid, &code, 0, &other);
     size_t n = b->calls < SAMPLES_MAX ? b->calls : SAMPLES_MAX;
-    qsort(b->samples, n, sizeof(uint32_t), compare);
+    qsort(b->samples, n, sizeof(uint32_t), compare_u32);
     printf("in_flight=%d bytes=%zu calls/s=%.0f p50_us=%u p99_us=%u cpu_us/call=%.2f "
            "(caller %.2f callee %.2f relay %.2f) errors=%llu\n",
            b->in_flight, b->bytes, (double)b->calls / (double)b->seconds, b->samples[n / 2],

@@ -10,11 +10,6 @@
 
 enum { COLUMNS = 8, HEAD = 1 + 2 * COLUMNS };
 
-static bool same(type_oid type, const struct datum *x, const struct datum *y)
-{
-    return x->is_null == y->is_null && (x->is_null || type_compare(type, x, y) == 0);
-}
-
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     if (size < HEAD) {
@@ -35,9 +30,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         ASSERT(row_decode(buf_slice(&first), cols, n, all, n, again) == NULL);
         for (int i = 0; i < n; i++) {
             struct datum one;
-            ASSERT(same(cols[i].type, &values[i], &again[i]));
+            ASSERT(datum_is_not_distinct(cols[i].type, &values[i], &again[i]));
             ASSERT(row_decode(bytes, cols, n, &i, 1, &one) == NULL);
-            ASSERT(same(cols[i].type, &values[i], &one));
+            ASSERT(datum_is_not_distinct(cols[i].type, &values[i], &one));
         }
         row_encode(&second, cols, n, again);
         ASSERT(slice_eq(buf_slice(&first), buf_slice(&second)));

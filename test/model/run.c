@@ -406,11 +406,6 @@ static void look_fiber(struct fiber *f, struct cluster_node *n, void *arg)
     cluster_stuck(&run.cluster, "the last look: %s", st->message);
 }
 
-static bool is_true(void *ctx)
-{
-    return *(bool *)ctx;
-}
-
 static bool nothing_prepared(void *ctx)
 {
     (void)ctx;
@@ -482,7 +477,7 @@ uint32_t run_schedule(const struct scenario *s, const struct schedule *schedule)
     }
     sim_run(c->sim, now() + PAUSE_NS, NULL, NULL); /* every fault is over */
     cluster_spawn(&c->nodes[1], look_fiber, NULL);
-    if (!sim_run(c->sim, now() + RUN_LIMIT_NS, is_true, &run.is_looked)) {
+    if (!sim_run(c->sim, now() + RUN_LIMIT_NS, sim_flag_is_set, &run.is_looked)) {
         cluster_stuck(c, "the last look does not end");
     }
     if (!sim_run(c->sim, now() + 30 * SECOND, nothing_prepared, NULL)) {
@@ -557,7 +552,7 @@ void run_boot(uint64_t seed, size_t piece_bytes, bool trace)
     }
     arena_destroy(a);
     cluster_spawn(&c->nodes[1], prepare_fiber, NULL);
-    if (!sim_run(c->sim, now() + 20 * SECOND, is_true, &run.is_prepared)) {
+    if (!sim_run(c->sim, now() + 20 * SECOND, sim_flag_is_set, &run.is_prepared)) {
         cluster_stuck(c, "the first rows were not written");
     }
     sim_run(c->sim, now() + 12 * SECOND, NULL, NULL); /* leaders are spread, fences are done */

@@ -87,13 +87,6 @@ static void take_notice(struct sink *s, const struct status *st, const char *sev
     (void)severity;
 }
 
-static void take_parameter(struct sink *s, const char *name, const char *value)
-{
-    (void)s;
-    (void)name;
-    (void)value;
-}
-
 const char *sql_text(const struct sql_result *r, int row, int col)
 {
     ASSERT(row < r->nrows && col < r->ncols);
@@ -122,7 +115,7 @@ void client_init(struct client *c, struct cluster_node *n)
                             .complete = take_complete,
                             .empty = take_empty,
                             .notice = take_notice,
-                            .parameter = take_parameter};
+                            .parameter = sink_ignore_parameter};
 }
 
 void client_deinit(struct fiber *f, struct client *c)

@@ -200,17 +200,12 @@ static void create_table(struct fiber *f, struct cluster_node *n, void *is_done)
     *(bool *)is_done = true;
 }
 
-static bool is_set(void *flag)
-{
-    return *(bool *)flag;
-}
-
 void progress_start(void)
 {
     struct cluster *c = &world.cluster;
     bool is_done = false;
     cluster_spawn(&c->nodes[1], create_table, &is_done);
-    if (!sim_run(c->sim, now() + 60 * SECOND, is_set, &is_done)) {
+    if (!sim_run(c->sim, now() + 60 * SECOND, sim_flag_is_set, &is_done)) {
         cluster_stuck(c, "the table of the check of progress is not there after 60 s");
     }
     look(c);

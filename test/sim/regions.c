@@ -11,6 +11,7 @@
 
 #include "base/buggify.h"
 #include "base/log.h"
+#include "base/order.h"
 #include "stream/stream.h"
 
 #include <inttypes.h>
@@ -158,11 +159,6 @@ static const struct layout {
     {"O", "regions = 'us', leader_region = ''", US, {0, 1, 2, 2}},
 };
 
-static int compare_ints(const void *x, const void *y)
-{
-    return *(const int *)x - *(const int *)y;
-}
-
 static int round_trips_since(uint64_t begin_ns)
 {
     return (int)((now() - begin_ns + ms_to_ns(ROUND_TRIP_MS) / 2) / ms_to_ns(ROUND_TRIP_MS));
@@ -181,7 +177,7 @@ static int round_trips_of(struct fiber *f, struct client *c, const char *const *
         }
         samples[i] = round_trips_since(begin_ns);
     }
-    qsort(samples, SAMPLES, sizeof(samples[0]), compare_ints);
+    qsort(samples, SAMPLES, sizeof(samples[0]), compare_int);
     return samples[SAMPLES / 2];
 }
 

@@ -98,17 +98,12 @@ static void expect_repair(struct fiber *f, struct cluster_node *n, void *is_done
     *(bool *)is_done = true;
 }
 
-static bool is_set(void *flag)
-{
-    return *(bool *)flag;
-}
-
 static void run(void (*fn)(struct fiber *f, struct cluster_node *n, void *is_done))
 {
     struct cluster *c = &world.cluster;
     bool is_done = false;
     cluster_spawn(&c->nodes[1], fn, &is_done);
-    if (!sim_run(c->sim, now() + 120 * SECOND, is_set, &is_done)) {
+    if (!sim_run(c->sim, now() + 120 * SECOND, sim_flag_is_set, &is_done)) {
         cluster_stuck(c, "the comparison of replicas does not end: %s", waits_for);
     }
 }
@@ -136,7 +131,7 @@ void replicas_plant_and_repair(void)
     run(plant_and_check);
     if (below(2) == 0) { /* The node loses its power at some point of the repair. */
         bool never = false;
-        (void)sim_run(c->sim, now() + below(SECOND / 5), is_set, &never);
+        (void)sim_run(c->sim, now() + below(SECOND / 5), sim_flag_is_set, &never);
         cluster_crash(c, planted.node_id, 50);
         cluster_boot(c, planted.node_id);
         if (!cluster_wait_booted(c, 20 * SECOND)) {

@@ -29,11 +29,6 @@ struct slice rows_value(struct arena *a, struct slice bytes)
     return s;
 }
 
-static int compare_key_spans(const void *a, const void *b)
-{
-    return slice_cmp(((const struct key_span *)a)->start, ((const struct key_span *)b)->start);
-}
-
 static struct key_span point(struct arena *a, struct slice key)
 {
     uint8_t *end = arena_alloc(a, key.len + 1);
@@ -67,7 +62,7 @@ struct status *read_keys(struct fiber *f, struct arena *a, struct txn *t, struct
         for (int i = 0; i < r->count; i++) {
             spans[i] = point(a, r->keys[i]);
         }
-        qsort(spans, (size_t)r->count, sizeof(*spans), compare_key_spans);
+        qsort(spans, (size_t)r->count, sizeof(*spans), compare_key_span);
     }
     struct fragment fr = fragment_of(spans, r->spans == NULL ? r->count : r->nspans, lock);
     fr.schema_version = r->schema_version;

@@ -357,16 +357,6 @@ void scale_start(const struct scale_options *o)
 
 /* ---- clients ---- */
 
-static struct status *take_columns(struct fiber *f, struct sink *s, const struct plan_column *cols,
-                                   int count)
-{
-    (void)f;
-    (void)s;
-    (void)cols;
-    (void)count;
-    return NULL;
-}
-
 static struct status *take_rows(struct fiber *f, struct sink *s, const struct batch *b)
 {
     (void)f;
@@ -378,17 +368,9 @@ static struct status *take_rows(struct fiber *f, struct sink *s, const struct ba
     return NULL;
 }
 
-static struct status *take_tag(struct fiber *f, struct sink *s, const char *tag)
-{
-    (void)f;
-    (void)s;
-    (void)tag;
-    return NULL;
-}
-
 static struct status *take_empty(struct fiber *f, struct sink *s)
 {
-    return take_tag(f, s, "");
+    return sink_ignore_tag(f, s, "");
 }
 
 static void take_notice(struct sink *s, const struct status *st, const char *severity)
@@ -398,25 +380,18 @@ static void take_notice(struct sink *s, const struct status *st, const char *sev
     (void)severity;
 }
 
-static void take_parameter(struct sink *s, const char *name, const char *value)
-{
-    (void)s;
-    (void)name;
-    (void)value;
-}
-
 struct status *scale_sql(struct fiber *f, struct scale_client *c, const char *fmt, ...)
 {
     if (c->session == NULL) {
         struct session_options o = {
             .user = slice_str("sherd"), .database = slice_str("sherd"), .events = c->events};
         TRY(session_open(f, c->node->router, &o, &c->session));
-        c->sink = (struct sink){.columns = take_columns,
+        c->sink = (struct sink){.columns = sink_ignore_columns,
                                 .rows = take_rows,
-                                .complete = take_tag,
+                                .complete = sink_ignore_tag,
                                 .empty = take_empty,
                                 .notice = take_notice,
-                                .parameter = take_parameter};
+                                .parameter = sink_ignore_parameter};
     }
     char text[512];
     va_list ap;

@@ -259,11 +259,6 @@ static bool has_progress(void *ctx)
     return world.commits_after_heal >= 10;
 }
 
-static bool is_set(void *ctx)
-{
-    return *(bool *)ctx;
-}
-
 static void setup_fiber(struct fiber *f, struct cluster_node *n, void *arg)
 {
     struct client c;
@@ -780,7 +775,7 @@ static void check_all(void)
     struct cluster *c = &world.cluster;
     bool is_done = false;
     cluster_spawn(&c->nodes[1], finish_fiber, &is_done);
-    if (!sim_run(c->sim, now() + 120 * SECOND, is_set, &is_done)) {
+    if (!sim_run(c->sim, now() + 120 * SECOND, sim_flag_is_set, &is_done)) {
         cluster_stuck(c, "the last reads do not end");
     }
     static struct reports found;
@@ -828,7 +823,7 @@ int sim_run_seed(uint64_t seed, const struct sim_options *options)
     }
     bool is_done = false;
     cluster_spawn(&c->nodes[1], setup_fiber, &is_done);
-    if (!sim_run(c->sim, now() + 60 * SECOND, is_set, &is_done)) {
+    if (!sim_run(c->sim, now() + 60 * SECOND, sim_flag_is_set, &is_done)) {
         cluster_stuck(c, "the tables are not there after 60 s");
     }
     cut_shards();

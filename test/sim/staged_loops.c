@@ -44,11 +44,6 @@ static void must(struct status *st)
     }
 }
 
-static bool is_set(void *flag)
-{
-    return *(bool *)flag;
-}
-
 static void pass(uint64_t seconds)
 {
     (void)sim_run(world.cluster.sim, now() + seconds * SECOND, NULL, NULL);
@@ -59,7 +54,8 @@ static void on_first(void (*fn)(struct fiber *f, struct cluster_node *n, void *i
     static bool is_done;
     is_done = false;
     cluster_spawn(&world.cluster.nodes[1], fn, &is_done);
-    expect(sim_run(world.cluster.sim, now() + 60 * SECOND, is_set, &is_done), "a step hangs");
+    expect(sim_run(world.cluster.sim, now() + 60 * SECOND, sim_flag_is_set, &is_done),
+           "a step hangs");
 }
 
 static void make_table(struct fiber *f, struct cluster_node *n, void *is_done)
@@ -289,7 +285,8 @@ static void old_disk(void)
     cluster_boot(c, 2);
     n->host->opt.on_old_disk = note_refusal;
     n->host->opt.ctx = &is_refused;
-    expect(sim_run(c->sim, now() + 2 * SECOND, is_set, &is_refused), "the copy is not refused");
+    expect(sim_run(c->sim, now() + 2 * SECOND, sim_flag_is_set, &is_refused),
+           "the copy is not refused");
 }
 
 /* ---- deaf ---- */

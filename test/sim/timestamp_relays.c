@@ -8,6 +8,7 @@
 
 #include "base/log.h"
 #include "base/metrics.h"
+#include "base/order.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -62,12 +63,6 @@ static void all_nodes_go_on(void)
     }
 }
 
-static int compare(const void *x, const void *y)
-{
-    uint64_t a = *(const uint64_t *)x, b = *(const uint64_t *)y;
-    return (a > b) - (a < b);
-}
-
 int main(void)
 {
     log_set_level(LOG_WARN);
@@ -95,7 +90,7 @@ int main(void)
 
     is_ending = true;
     scale_await_zero(&callers);
-    qsort(taken, taken_count, sizeof(taken[0]), compare);
+    qsort(taken, taken_count, sizeof(taken[0]), compare_u64);
     for (size_t i = 1; i < taken_count; i++) {
         if (taken[i] == taken[i - 1]) {
             scale_fail("timestamp %" PRIu64 " was handed out twice", taken[i]);

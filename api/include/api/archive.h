@@ -24,16 +24,6 @@
 
 #define ARCHIVE_IDENTITY "sherd-archive"
 
-static inline struct slice archive_slice(ProtobufCBinaryData b)
-{
-    return slice_make(b.data, b.len);
-}
-
-static inline ProtobufCBinaryData archive_bytes(struct slice s)
-{
-    return (ProtobufCBinaryData){.len = s.len, .data = (uint8_t *)(uintptr_t)s.data};
-}
-
 /* ---- places ---- */
 
 struct place;
@@ -197,5 +187,11 @@ struct status *backups_expire(struct fiber *f, struct place *p, int64_t wall_ms,
 struct status *backups_abandon(struct fiber *f, struct place *p, uint64_t job) STATUS_MUST_CHECK;
 /* All of them. What else lies there stays. */
 struct status *backups_remove(struct fiber *f, struct place *p) STATUS_MUST_CHECK;
+
+/* Other errors, such as a store that is away or a missing key, say nothing about the files. */
+static inline bool archive_is_damage(const struct status *st)
+{
+    return status_is(st, STATUS_NOT_FOUND) || status_is(st, STATUS_CORRUPT);
+}
 
 #endif

@@ -32,6 +32,10 @@ char *arena_strdup(struct arena *a, const char *s);
 char *arena_strndup(struct arena *a, const void *s, size_t len); /* adds a NUL */
 char *arena_printf(struct arena *a, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
 struct slice arena_copy(struct arena *a, struct slice s);
+struct slice arena_concat(struct arena *a, struct slice x, struct slice y);
+struct buf;
+/* Copies the bytes of the buffer, and clears it. */
+struct slice arena_drain(struct arena *a, struct buf *b);
 /* Grows (or moves) the newest allocation; old_size as given then. */
 void *arena_grow(struct arena *a, void *p, size_t old_size, size_t new_size);
 

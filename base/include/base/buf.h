@@ -21,6 +21,7 @@ struct buf {
 void buf_init(struct buf *b);
 void buf_deinit(struct buf *b);
 void buf_put_cstr(struct buf *b, const char *s); /* bytes + NUL */
+void buf_put_decimal(struct buf *b, uint64_t n);
 void buf_printf(struct buf *b, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
 static inline struct slice buf_slice(const struct buf *b)
 {
@@ -123,6 +124,13 @@ static inline void buf_put_u64(struct buf *b, uint64_t v)
 {
     set_u64(buf_extend(b, 8), v);
 }
+static inline void buf_put_double(struct buf *b, double v)
+{
+    uint64_t bits;
+    memcpy(&bits, &v, sizeof(bits));
+    buf_put_u64(b, bits);
+}
+
 static inline void buf_put_varint(struct buf *b, uint64_t v)
 {
     if (v < 0x80) {
@@ -189,6 +197,14 @@ static inline uint64_t read_u64(struct reader *r)
 {
     const uint8_t *p = reader_take(r, 8);
     return p ? get_u64(p) : 0;
+}
+
+static inline double read_double(struct reader *r)
+{
+    uint64_t bits = read_u64(r);
+    double v;
+    memcpy(&v, &bits, sizeof(v));
+    return v;
 }
 uint64_t read_long_varint(struct reader *r);
 static inline uint64_t read_varint(struct reader *r)

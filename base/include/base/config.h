@@ -140,4 +140,9 @@ uint32_t config_cache_mb(const struct config *c);
 /* What is left of memory_mb beside the caches and buffers of the stores, megabytes. */
 uint32_t config_memory_left_mb(const struct config *c);
 
+static inline bool config_asks_passwords(const struct config *cfg)
+{
+    return cfg->auth != NULL && strcmp(cfg->auth, "scram") == 0;
+}
+
 #endif

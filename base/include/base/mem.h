@@ -31,4 +31,9 @@ size_t mem_limit(void);
 #define MEM_NEW(type) ((type *)mem_zalloc(sizeof(type)))
 #define CONTAINER_OF(ptr, type, member) ((type *)(void *)((char *)(ptr)-offsetof(type, member)))
 
+static inline char *mem_strdup_or_null(const char *text)
+{
+    return text != NULL ? mem_strdup(text) : NULL;
+}
+
 #endif

@@ -80,4 +80,27 @@ static inline uint8_t *slice_copy(uint8_t *to, struct slice s)
     return to + s.len;
 }
 
+/* For qsort() and bsearch() on an array of slices. */
+static inline int compare_slice(const void *a, const void *b)
+{
+    return slice_cmp(*(const struct slice *)a, *(const struct slice *)b);
+}
+
+static inline bool text_has_prefix(const char *text, const char *prefix)
+{
+    return strncmp(text, prefix, strlen(prefix)) == 0;
+}
+
+/* Either may be NULL. */
+static inline bool text_is_same(const char *a, const char *b)
+{
+    return a == b || (a != NULL && b != NULL && strcmp(a, b) == 0);
+}
+
+/* Whether the first `len` bytes of the text do. */
+static inline bool text_ends_with(const char *text, size_t len, const char *end)
+{
+    return len >= strlen(end) && memcmp(text + len - strlen(end), end, strlen(end)) == 0;
+}
+
 #endif

@@ -87,11 +87,6 @@ static struct status *check_version(struct migration *m)
 
 /* ---- the script ---- */
 
-static bool starts_with(const char *text, const char *start)
-{
-    return strncmp(text, start, strlen(start)) == 0;
-}
-
 /* "NAME; Type: TYPE; Schema: SCHEMA; Owner: OWNER" becomes "TYPE SCHEMA.NAME". */
 static const char *label_of(struct arena *a, const char *header)
 {
@@ -113,7 +108,7 @@ static const char *label_of(struct arena *a, const char *header)
 static bool has_words(const char *sql, const char *words)
 {
     for (char quote = '\0'; *sql != '\0'; sql++) {
-        if (quote == '\0' && starts_with(sql, words)) {
+        if (quote == '\0' && text_has_prefix(sql, words)) {
             return true;
         }
         if (quote == '\0' ? *sql == '"' || *sql == '\'' : *sql == quote) {
@@ -138,8 +133,8 @@ static size_t statement_length(const char *text, size_t length)
 /* pg_dump's settings for its own session. Ours has those that matter. */
 static bool is_session_setting(const char *sql)
 {
-    return (starts_with(sql, "SET ") && islower((unsigned char)sql[4])) ||
-           starts_with(sql, "SELECT pg_catalog.set_config(");
+    return (text_has_prefix(sql, "SET ") && islower((unsigned char)sql[4])) ||
+           text_has_prefix(sql, "SELECT pg_catalog.set_config(");
 }
 
 static struct status *add_script(struct arena *a, const char *script, bool is_post_data,
@@ -148,12 +143,12 @@ static struct status *add_script(struct arena *a, const char *script, bool is_po
     const char *end = script + strlen(script), *label = "the script of pg_dump";
     struct step *step = NULL;
     for (const char *at = script; at < end;) {
-        if (starts_with(at, HEADER)) {
+        if (text_has_prefix(at, HEADER)) {
             label = label_of(a, at + strlen(HEADER));
             step = NULL;
         }
         /* Between statements there are comments, and commands for psql, which are not run. */
-        if (isspace((unsigned char)*at) || starts_with(at, "--") || *at == '\\') {
+        if (isspace((unsigned char)*at) || text_has_prefix(at, "--") || *at == '\\') {
             at += isspace((unsigned char)*at) ? 1 : strcspn(at, "\n");
             continue;
         }

@@ -189,5 +189,8 @@ bool nodes_span_regions(struct meta_client *c);
 
 /* Keys of the space above: appended to an empty buf. */
 void meta_key(struct buf *out, const char *prefix, uint64_t id, int id_bytes); /* "table/", id, 4 */
+/* meta_key() in the arena. */
+struct slice meta_key_in(struct arena *a, const char *prefix, uint64_t id, int id_bytes);
+bool meta_key_has(struct slice key, const char *prefix);
 
 #endif

@@ -15,13 +15,6 @@
 
 enum { FUNC_ID_CATALOG_ROW_VERSION = 13108 };
 
-struct status *need_tool_functions(const struct analyzer *z)
-{
-    return z->env->router != NULL
-               ? version_need(meta_version(router_meta(z->env->router)), FEATURE_TOOL_FUNCTIONS)
-               : NULL;
-}
-
 struct status *explain_unknown_function(const struct call_args *c, struct status *st)
 {
     const char *reason = strcmp(st->sqlstate, "42883") == 0 && !func_is_named(c->name)
@@ -98,8 +91,8 @@ static struct expr *record_of_columns(struct analyzer *z, const struct func_colu
 struct status *late_call_prepare(struct analyzer *z, struct expr *call)
 {
     const struct func_def *f = call->func;
-    if (is_slot_function(f) && z->env->router != NULL) {
-        TRY(version_need(meta_version(router_meta(z->env->router)), FEATURE_CHANGE_STREAMS));
+    if (is_slot_function(f)) {
+        TRY(need_feature(z, FEATURE_CHANGE_STREAMS));
     }
     if (slot_function_columns(f) != NULL) {
         call->typmod = record_of_columns(z, slot_function_columns(f))->typmod;
@@ -126,7 +119,7 @@ struct status *catalog_row_version(struct analyzer *z, struct scope *sc, struct 
     const struct rel *scan = it->rel;
     struct expr **fields = ARENA_ARRAY(z->a, struct expr *, scan->nvars);
     const char **names = ARENA_ARRAY(z->a, const char *, scan->nvars);
-    TRY(need_tool_functions(z));
+    TRY(need_feature(z, FEATURE_TOOL_FUNCTIONS));
     for (int i = 0; i < scan->nvars; i++) {
         scope_outer(z, sc, owner, scan->vars[i]);
         fields[i] = query_column(z->q, scan->vars[i]);
@@ -143,4 +136,10 @@ struct status *catalog_row_version(struct analyzer *z, struct scope *sc, struct 
 bool is_catalog_row_version(const struct expr *e)
 {
     return e->kind == EXPR_CALL && e->func->id == FUNC_ID_CATALOG_ROW_VERSION;
+}
+
+struct status *need_feature(const struct analyzer *z, enum version_feature f)
+{
+    return z->env->router != NULL ? version_need(meta_version(router_meta(z->env->router)), f)
+                                  : NULL;
 }

@@ -4,9 +4,6 @@
 
 #include "analyze/analyze.h"
 
-/* 0A000 until the cluster has FEATURE_TOOL_FUNCTIONS. */
-struct status *need_tool_functions(const struct analyzer *z) STATUS_MUST_CHECK;
-
 /* Takes the error for a call that nothing fits, and gives the reason if catalog/unsupported.h has one. */
 struct status *explain_unknown_function(const struct call_args *c, struct status *st);
 

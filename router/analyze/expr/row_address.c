@@ -132,18 +132,14 @@ struct expr *ctid_behind(struct expr *e)
     return e->kind == EXPR_CALL && e->func == &functions[ADDRESS_GIVE] ? e->args[0] : e;
 }
 
-static bool is_string(type_oid type)
-{
-    const struct type_info *t = type_find(type);
-    return t != NULL && t->category == 'S';
-}
-
 /* A key that is a string is assigned to a string as it is, so that `ctid = column` finds its row. */
 struct expr *ctid_for_cast(struct analyzer *z, struct expr *e, type_oid to, enum cast_context cc)
 {
     type_oid mark = query_ctid(z->q, e);
-    bool is_printed = is_string(to) || (mark == TYPE_TID_ARRAY && is_string(type_element(to)));
-    bool is_shown = cc == CAST_EXPLICIT || (cc == CAST_ASSIGNMENT && !is_string(key_type(z, e)));
+    bool is_printed =
+        type_is_string(to) || (mark == TYPE_TID_ARRAY && type_is_string(type_element(to)));
+    bool is_shown =
+        cc == CAST_EXPLICIT || (cc == CAST_ASSIGNMENT && !type_is_string(key_type(z, e)));
     return to == mark || (is_printed && is_shown) ? ctid_as_address(z, e) : ctid_as_key(z, e);
 }
 
@@ -200,8 +196,8 @@ struct status *ctid_cast_in_definition(struct analyzer *z, const PgQuery__Node *
         (!is_whole_key(z->q, *io) && ctid_columns(*io, &columns) == 0)) {
         return NULL;
     }
-    if (z->env->router != NULL && z->env->is_definition) {
-        TRY(version_need(meta_version(router_meta(z->env->router)), FEATURE_STORED_ADDRESSES));
+    if (z->env->is_definition) {
+        TRY(need_feature(z, FEATURE_STORED_ADDRESSES));
     }
     *io = address_expr(z, ADDRESS_GIVE, TYPE_TID, 1, io);
     return NULL;
@@ -229,7 +225,7 @@ static bool shows_address(const struct analyzer *z, const struct expr *e)
     if (e->type == TYPE_TID || e->type == TYPE_TID_ARRAY) {
         return may_be_address(z, e);
     }
-    if (!is_string(e->type) || (e->kind == EXPR_CALL && strcmp(e->func->name, "md5") == 0)) {
+    if (!type_is_string(e->type) || (e->kind == EXPR_CALL && strcmp(e->func->name, "md5") == 0)) {
         return false;
     }
     for (int i = 0; i < e->nargs; i++) {
@@ -262,7 +258,7 @@ struct expr *ctid_guard_argument(struct analyzer *z, struct expr *e, const struc
                                         "strpos", "position",   "to_number"};
     for (size_t i = 0; e->nargs > 0 && i < sizeof(words) / sizeof(*words); i++) {
         if (strstr(f->name, words[i]) != NULL) {
-            return is_string(e->type) ? warn_of_parts(z, e) : e;
+            return type_is_string(e->type) ? warn_of_parts(z, e) : e;
         }
     }
     return e;
@@ -270,18 +266,13 @@ struct expr *ctid_guard_argument(struct analyzer *z, struct expr *e, const struc
 
 /* ---- values that meet ---- */
 
-static bool is_integer(type_oid type)
-{
-    return type == TYPE_INT2 || type == TYPE_INT4 || type == TYPE_INT8;
-}
-
 bool ctid_have_same_key(const struct analyzer *z, const struct expr *x, const struct expr *y)
 {
     type_oid left = key_type(z, x), right = key_type(z, y);
     if (left == TYPE_RECORD && right == TYPE_RECORD) { /* The typmod tells the fields. */
         return x->typmod == y->typmod || x->typmod < 0 || y->typmod < 0;
     }
-    return left == right || (is_integer(left) && is_integer(right));
+    return left == right || (type_is_integer(left) && type_is_integer(right));
 }
 
 type_oid ctid_meet(struct analyzer *z, int n, struct expr **es)

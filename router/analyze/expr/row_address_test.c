@@ -6,12 +6,6 @@
 #include "record.h"
 #include "row_address.h"
 
-static bool is_string(type_oid type)
-{
-    const struct type_info *t = type_find(type);
-    return t != NULL && t->category == 'S';
-}
-
 static struct status *take_addresses(struct analyzer *z, const struct expr *key, type_oid type,
                                      struct expr **io)
 {
@@ -213,7 +207,7 @@ static struct status *compare(struct analyzer *z, const char *op, struct expr *k
                               struct expr *other, int location, struct expr **out)
 {
     struct expr *test = NULL;
-    if (is_string(key->type) && is_string(other->type) && other->kind == EXPR_PARAM) {
+    if (type_is_string(key->type) && type_is_string(other->type) && other->kind == EXPR_PARAM) {
         /* A driver or a variable may hold the address as a string. */
         other = address_expr(z, ADDRESS_KEY_TEXT, other->type, 1, &other);
         return make_op(z, op, ctid_as_key(z, key), other, location, out);
@@ -297,7 +291,7 @@ struct status *ctid_any(struct analyzer *z, const char *op, struct expr *left, s
         address_may_be_key(z, array, left);
         return make_any(z, op, left, ctid_as_address(z, array), is_all, location, out);
     }
-    if (is_ctid && is_string(left->type) && array->type == TYPE_TEXT_ARRAY &&
+    if (is_ctid && type_is_string(left->type) && array->type == TYPE_TEXT_ARRAY &&
         array->kind == EXPR_PARAM) { /* as in compare() */
         return make_any(z, op, ctid_as_key(z, left), address_key_text(z, array), is_all, location,
                         out);

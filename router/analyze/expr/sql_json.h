@@ -34,10 +34,6 @@ static inline bool type_is_json(type_oid type)
 {
     return type == TYPE_JSON || type == TYPE_JSONB;
 }
-static inline bool type_is_string(type_oid type)
-{
-    return type_find(type)->category == 'S';
-}
 /* The value, which is json if FORMAT JSON says so. With `as`, json or jsonb, it is read as that. */
 struct status *json_input(struct analyzer *z, struct scope *sc, const PgQuery__JsonValueExpr *v,
                           type_oid as, struct expr **out) STATUS_MUST_CHECK;

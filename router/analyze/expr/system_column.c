@@ -128,9 +128,7 @@ static struct status *row_version_of(struct analyzer *z, struct scope *sc, struc
                                      const struct nsitem *it, struct expr **out)
 {
     struct rel *table = it->rel;
-    if (z->env->router != NULL) {
-        TRY(version_need(meta_version(router_meta(z->env->router)), FEATURE_ROW_VERSIONS));
-    }
+    TRY(need_feature(z, FEATURE_ROW_VERSIONS));
     int var = version_var(table->col_vars, table->table);
     if (var < 0) {
         var = table->col_vars[table->table->n_columns] = query_var(z->q, "xmin", TYPE_XID, -1);

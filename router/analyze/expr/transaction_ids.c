@@ -20,17 +20,10 @@ static bool is_snapshot(type_oid type)
     return type == TYPE_PG_SNAPSHOT || type == TYPE_TXID_SNAPSHOT;
 }
 
-static struct status *need_snapshots(const struct analyzer *z)
-{
-    return z->env->router != NULL
-               ? version_need(meta_version(router_meta(z->env->router)), FEATURE_TXN_SNAPSHOTS)
-               : NULL;
-}
-
 struct status *xid_check_type(const struct analyzer *z, type_oid type)
 {
     if (is_snapshot(type) || type == TYPE_PG_SNAPSHOT_ARRAY || type == TYPE_TXID_SNAPSHOT_ARRAY) {
-        return need_snapshots(z);
+        return need_feature(z, FEATURE_TXN_SNAPSHOTS);
     }
     return type == TYPE_XID8 || type == TYPE_XID8_ARRAY ? xid_need_upgrade(z, "type xid8") : NULL;
 }
@@ -57,7 +50,7 @@ struct status *xid_check_call(const struct analyzer *z, const struct func_def *f
 {
     if (is_snapshot(f->result) || (f->nargs > 0 && is_snapshot(f->args[f->nargs - 1]))) {
         z->q->names_snapshot |= f->needs_session;
-        return need_snapshots(z);
+        return need_feature(z, FEATURE_TXN_SNAPSHOTS);
     }
     if (!is_new_function(f)) {
         return NULL;

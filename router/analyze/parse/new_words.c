@@ -12,13 +12,6 @@
 
 #include <limits.h>
 
-struct status *need_new_syntax(const struct analyzer *z)
-{
-    return z->env->router != NULL
-               ? version_need(meta_version(router_meta(z->env->router)), FEATURE_POSTGRES_17)
-               : NULL;
-}
-
 /* ---- the nodes that PostgreSQL's grammar makes of plain calls ---- */
 
 static PgQuery__Node *node_new(struct arena *a, PgQuery__Node__NodeCase kind)

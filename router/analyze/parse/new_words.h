@@ -8,9 +8,6 @@
 
 #include "analyze/analyze.h"
 
-/* Refuses the syntax of PostgreSQL 16 and 17 while a node of the previous release might have to read it. */
-struct status *need_new_syntax(const struct analyzer *z) STATUS_MUST_CHECK;
-
 /* Analyzes merge_action(), and plain calls of SQL/JSON such as json_value(a, b). It leaves *out NULL if the
  * call is neither. */
 struct status *new_word_call(struct analyzer *z, struct scope *sc, const PgQuery__FuncCall *fc,

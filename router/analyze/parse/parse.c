@@ -54,12 +54,6 @@ static struct status *unpack_error(const struct unpacking *u)
     return u->st != NULL ? u->st : status_new(INTERNAL, "the result of the parser cannot be read");
 }
 
-static void unpack_free(void *ctx, void *p)
-{
-    (void)ctx;
-    (void)p;
-}
-
 /* libpg_query does not tell the SQLSTATE of an error: those of the scanner and the grammar that are not
  * 42601, by how their messages begin. */
 static const char *sqlstate_of(const char *message)
@@ -262,7 +256,7 @@ struct status *parse_tokens(struct arena *a, const char *text, const struct slic
     }
     PgQueryScanResult r = pg_query_scan(text);
     struct unpacking u = {.arena = a};
-    ProtobufCAllocator alloc = {unpack_alloc, unpack_free, &u};
+    ProtobufCAllocator alloc = {unpack_alloc, pb_free_nothing, &u};
     struct status *st = r.error != NULL ? syntax_error(r.error) : NULL;
     const PgQuery__ScanResult *scan =
         st == NULL ? pg_query__scan_result__unpack(&alloc, r.pbuf.len, (uint8_t *)r.pbuf.data)
@@ -407,4 +401,25 @@ enum stmt_kind parsed_kind(const struct parsed *p, int i)
     default:
         return is_schema_change(n) ? STMT_DDL : STMT_UNSUPPORTED;
     }
+}
+
+bool node_is_star(const PgQuery__Node *n)
+{
+    if (n->node_case == PG_QUERY__NODE__NODE_COLUMN_REF) {
+        n = n->column_ref->fields[n->column_ref->n_fields - 1];
+    } else if (n->node_case == PG_QUERY__NODE__NODE_A_INDIRECTION) {
+        n = n->a_indirection->indirection[n->a_indirection->n_indirection - 1];
+    }
+    return n->node_case == PG_QUERY__NODE__NODE_A_STAR;
+}
+
+bool select_has_writes(const PgQuery__SelectStmt *s)
+{
+    for (size_t i = 0; s->with_clause != NULL && i < s->with_clause->n_ctes; i++) {
+        const PgQuery__Node *n = s->with_clause->ctes[i]->common_table_expr->ctequery;
+        if (n->node_case != PG_QUERY__NODE__NODE_SELECT_STMT) {
+            return true;
+        }
+    }
+    return false;
 }

@@ -122,17 +122,6 @@ static void body_leave(struct analyzer *z, struct outside outside)
     z->sql = outside.sql;
 }
 
-/* A mistake in the body is reported when the function is called, if it is. */
-static struct status *unless_of_body(struct status *st)
-{
-    if (status_is(st, STATUS_CANCELLED) || status_is(st, STATUS_TIMEOUT) ||
-        status_is(st, STATUS_LIMIT)) {
-        return st;
-    }
-    status_free(st);
-    return NULL;
-}
-
 static struct status *analyze_body_expr(struct analyzer *z, const PgQuery__Node *node,
                                         const struct plan_variables *variables, struct expr **out)
 {
@@ -145,7 +134,7 @@ static struct status *analyze_body_expr(struct analyzer *z, const PgQuery__Node 
     if (st != NULL || z->inlining->gives_up) {
         *out = NULL;
     }
-    return unless_of_body(st);
+    return unless_of_text(st);
 }
 
 /* The session looks these up, by its own search path. Analysis looks up relations itself. */
@@ -219,7 +208,7 @@ static struct status *only_select(struct analyzer *z, const struct routine *r,
     struct status *st = sql_body_parse(z->f, z->a, r, &body);
     *out = NULL;
     if (st != NULL || body.n != 1 || parsed_kind(body.v[0].parsed, 0) != STMT_QUERY) {
-        return unless_of_body(st);
+        return unless_of_text(st);
     }
     const PgQuery__Node *n = parsed_node(body.v[0].parsed, 0);
     if (n->node_case == PG_QUERY__NODE__NODE_SELECT_STMT) {
@@ -240,17 +229,6 @@ static bool is_plain_list(const PgQuery__SelectStmt *s)
            s->limit_count == NULL && s->n_locking_clause == 0 && s->with_clause == NULL;
 }
 
-static bool is_star(const PgQuery__Node *n)
-{
-    const PgQuery__Node *last = NULL;
-    if (n->node_case == PG_QUERY__NODE__NODE_COLUMN_REF) {
-        last = n->column_ref->fields[n->column_ref->n_fields - 1];
-    } else if (n->node_case == PG_QUERY__NODE__NODE_A_INDIRECTION) {
-        last = n->a_indirection->indirection[n->a_indirection->n_indirection - 1];
-    }
-    return last != NULL && last->node_case == PG_QUERY__NODE__NODE_A_STAR;
-}
-
 static struct status *inline_sql(struct analyzer *z, const struct routine *r,
                                  struct expr *const *args, struct expr **out)
 {
@@ -258,7 +236,7 @@ static struct status *inline_sql(struct analyzer *z, const struct routine *r,
     const struct plan_variables *variables = NULL;
     TRY(only_select(z, r, args, &s, &variables));
     if (s == NULL || !is_plain_list(s) || s->n_target_list != 1 ||
-        is_star(s->target_list[0]->res_target->val)) {
+        node_is_star(s->target_list[0]->res_target->val)) {
         return NULL;
     }
     struct expr *value = NULL;
@@ -270,7 +248,7 @@ static struct status *inline_sql(struct analyzer *z, const struct routine *r,
     if (st != NULL) {
         *out = NULL;
     }
-    return unless_of_body(st);
+    return unless_of_text(st);
 }
 
 /* ---- whether the expression can stand for the call ---- */
@@ -445,17 +423,6 @@ struct status *inline_routine(struct analyzer *z, const struct routine *r, struc
 
 /* ---- queries in FROM ---- */
 
-static bool has_writes(const PgQuery__SelectStmt *s)
-{
-    for (size_t i = 0; s->with_clause != NULL && i < s->with_clause->n_ctes; i++) {
-        const PgQuery__Node *n = s->with_clause->ctes[i]->common_table_expr->ctequery;
-        if (n->node_case != PG_QUERY__NODE__NODE_SELECT_STMT) {
-            return true;
-        }
-    }
-    return s->n_locking_clause > 0;
-}
-
 /* The query may use its arguments at any depth, so they must not read the rows of the caller. */
 static bool has_fixed_arguments(const struct expr *call)
 {
@@ -521,7 +488,7 @@ struct status *inline_query(struct analyzer *z, const struct expr *call, struct 
         return NULL;
     }
     TRY(only_select(z, r, call->args, &s, &variables));
-    if (s == NULL || has_writes(s)) {
+    if (s == NULL || select_has_writes(s) || s->n_locking_clause > 0) {
         return NULL;
     }
     struct inlining in = {.outer = z->inlining, .routine = r};

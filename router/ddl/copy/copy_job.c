@@ -124,7 +124,7 @@ struct status *export_page(struct fiber *f, struct router *r, Sherd__V1__ExportR
                            struct arena *a, Sherd__V1__ExportReply **out)
 {
     for (struct reroute moved = {0};;) {
-        const struct shard_info *s = shard_map_find(r->meta, archive_slice(q->range->start));
+        const struct shard_info *s = shard_map_find(r->meta, pb_slice(q->range->start));
         q->shard_id = s != NULL ? s->shard_id : 0;
         struct status *st =
             shard_call(f, r, q->shard_id, RPC_SHARD_EXPORT, q, true, a, (void **)out, NULL);

@@ -82,8 +82,8 @@ static struct status *plan_job(struct ddl *d, const struct move *m, Sherd__V1__A
         Sherd__V1__MoveTable *x = ARENA_NEW(d->a, Sherd__V1__MoveTable);
         Sherd__V1__TableDesc next = *t->old;
         sherd__v1__move_table__init(x);
-        x->old = archive_bytes(pb_pack_in(t->old, d->a));
-        x->fresh = archive_bytes(pb_pack_in(t->fresh, d->a));
+        x->old = pb_bytes(pb_pack_in(t->old, d->a));
+        x->fresh = pb_bytes(pb_pack_in(t->fresh, d->a));
         plan->tables[plan->n_tables++] = x;
         next.next_index_id = t->fresh->next_index_id;
         next.moving_to = t == m->v ? t->fresh->indexes[0]->index_id : 0;
@@ -112,7 +112,7 @@ uint32_t move_table_id(struct arena *a, const Sherd__V1__ArchiveJob *job)
     void *t;
     return job->move == NULL || job->move->n_tables == 0 ||
                    status_consume(pb_unpack(&sherd__v1__table_desc__descriptor, a,
-                                            archive_slice(job->move->tables[0]->old), &t))
+                                            pb_slice(job->move->tables[0]->old), &t))
                ? 0
                : ((Sherd__V1__TableDesc *)t)->id;
 }
@@ -235,12 +235,12 @@ static struct status *count_table(struct ddl *d, const struct moving *t, uint64_
     q.from = q.to;
     q.with_base = true;
     for (int i = 0; i < nspans; i++) {
-        range.start = archive_bytes(spans[i].start);
-        range.end = archive_bytes(spans[i].end);
+        range.start = pb_bytes(spans[i].start);
+        range.end = pb_bytes(spans[i].end);
         for (q.range = &range; q.range != NULL;) {
             Sherd__V1__ExportReply *page;
             TRY(export_next(d->f, d->router, &q, of_page, &page));
-            TRY(page->versions.len > 0 ? count_page(&x, archive_slice(page->versions)) : NULL);
+            TRY(page->versions.len > 0 ? count_page(&x, pb_slice(page->versions)) : NULL);
         }
     }
     ddl_notice(d,

@@ -71,17 +71,9 @@ static struct status *write_alone(struct fiber *f, struct load_lane *lane, struc
     return result.failed ? duplicate(l, a, &items[result.conflict_op]) : NULL;
 }
 
-static struct slice joined(struct arena *a, struct slice x, struct slice y)
-{
-    uint8_t *both = arena_alloc(a, x.len + y.len);
-    memcpy(both, x.data, x.len);
-    memcpy(both + x.len, y.data, y.len);
-    return slice_make(both, x.len + y.len);
-}
-
 static struct key_span point(struct arena *a, struct slice key)
 {
-    return (struct key_span){key, joined(a, key, slice_make("", 1)), true};
+    return (struct key_span){key, arena_concat(a, key, slice_make("", 1)), true};
 }
 
 /* The keys that the row has in the index; those of an inverted one in out->arena, else in `key`. */
@@ -122,7 +114,7 @@ static struct status *mark_entries(const struct index_lane *l, const struct frag
         st = index_rows_fill(l->filling->keys, a, rows[r].values);
         st = st == NULL ? entries_of(l, rows[r].values, rows[r].key, &key, &keys) : st;
         for (int i = 0; i < keys.n; i++) {
-            int *mark = key_set_find(entries, joined(a, keys.v[i], rows[r].key));
+            int *mark = key_set_find(entries, arena_concat(a, keys.v[i], rows[r].key));
             if (mark != NULL) {
                 *mark = 1;
             }
@@ -144,7 +136,7 @@ static struct status *keep_valid(struct fiber *f, const struct index_lane *l, st
     key_set_init(&entries, a);
     for (int i = 0; i < *io_n; i++) {
         span_add(&rows, point(a, items[i].value));
-        key_set_add(&entries, joined(a, items[i].key, items[i].value), &marks[i]);
+        key_set_add(&entries, arena_concat(a, items[i].key, items[i].value), &marks[i]);
     }
     spans_sort(&rows);
     struct fragment fr = rows_fragment(a, t, t->version);

@@ -82,22 +82,12 @@ static struct status *index_columns(struct ddl *d, Sherd__V1__TableDesc *t,
 
 static Sherd__V1__IndexDesc *index_of(const Sherd__V1__TableDesc *t, uint32_t index_id)
 {
-    for (size_t i = 0; i < t->n_indexes; i++) {
-        if (t->indexes[i]->index_id == index_id) {
-            return t->indexes[i];
-        }
-    }
-    return NULL;
+    return (Sherd__V1__IndexDesc *)table_index(t, index_id);
 }
 
 static bool has_lock_modes(const struct ddl *d)
 {
     return version_has(meta_version(d->router->meta), FEATURE_LOCK_MODES);
-}
-
-static struct slice job_key(struct ddl *d, uint64_t id)
-{
-    return key_id8(d, "job/", id);
 }
 
 /* ---- beside writers ---- */

@@ -130,7 +130,7 @@ static struct status *term_keys(const struct index_rows *x, const struct tree_re
     TRY(index_rows_has(x, out->arena, ix, row, &has));
     struct buf b = {0};
     struct status *st = table_index_key(x->t, x->t->indexes[0], row, &b);
-    struct slice row_key = rows_keep(out->arena, &b);
+    struct slice row_key = arena_drain(out->arena, &b);
     buf_deinit(&b);
     return st != NULL || !has ? st : index_entry_keys(by, x->t, ix, row, row_key, out);
 }

@@ -59,15 +59,6 @@ static void tell_done(struct ddl *d, const char *name, struct reindex_options op
     }
 }
 
-static struct status *put_table(struct ddl *d, Sherd__V1__TableDesc *t)
-{
-    struct slice key = key_id4(d, "table/", t->id);
-    ddl_raise_version(d, t);
-    ddl_compare(d, key);
-    ddl_put(d, key, t);
-    return ddl_apply(d);
-}
-
 /* ---- under a lock ---- */
 
 /* The table's rows are the entries of its primary key, so rebuilding that rewrites the table. */
@@ -128,7 +119,7 @@ static struct status *rebuild_locked(struct ddl *d, const Sherd__V1__TableDesc *
         return NULL;
     }
     TRY(move_references(d, t, fresh));
-    TRY(put_table(d, fresh));
+    TRY(commit_table(d, fresh));
     if (has_rows) {
         TRY(fill_rebuilt(d, fresh, new_ids, n));
     }
@@ -202,7 +193,7 @@ static struct status *take_over_copy(struct ddl *d, struct reindex_target target
     }
     next->n_indexes = n;
     ddl_delete(d, key_rel_name(d, t->database_id, t->schema_id, copy->name));
-    TRY(put_table(d, next));
+    TRY(commit_table(d, next));
     schema_wipe(d->schema, target.table_id, unused_id, unused_id + 1);
     return NULL;
 }

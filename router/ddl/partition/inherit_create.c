@@ -35,11 +35,6 @@ static const char *type_of(struct ddl *d, const Sherd__V1__ColumnDesc *c)
                           : type_shown(d->a, d->x->env.io, c->type, c->typmod);
 }
 
-static uint32_t collation_in_use(const Sherd__V1__ColumnDesc *c)
-{
-    return c->collation != 0 ? c->collation : type_collation(c->type);
-}
-
 static uint32_t storage_in_use(const Sherd__V1__ColumnDesc *c)
 {
     return c->storage != 0 ? c->storage : (uint32_t)type_storage_of(c->type);
@@ -54,11 +49,11 @@ static struct status *merge_forms(struct ddl *d, const char *what, Sherd__V1__Co
             status_sql(INVALID, "42804", "%s \"%s\" has a type conflict", what, c->name),
             "%s versus %s", type_of(d, c), type_of(d, other));
     }
-    if (collation_in_use(c) != collation_in_use(other)) {
+    if (column_collation_in_use(c) != column_collation_in_use(other)) {
         return status_detail(
             status_sql(INVALID, "42P21", "%s \"%s\" has a collation conflict", what, c->name),
-            "%s versus %s", collation_shown(&d->x->env, d->a, collation_in_use(c)),
-            collation_shown(&d->x->env, d->a, collation_in_use(other)));
+            "%s versus %s", collation_shown(&d->x->env, d->a, column_collation_in_use(c)),
+            collation_shown(&d->x->env, d->a, column_collation_in_use(other)));
     }
     if ((other->storage != 0 || other->is_only_inherited) &&
         storage_in_use(c) != storage_in_use(other)) {

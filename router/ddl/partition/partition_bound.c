@@ -266,7 +266,7 @@ static void add_value(struct new_bound *x, type_oid type, struct bound_value v)
     if (v.infinity == 0) {
         struct buf b = {0};
         row_encode(&b, &(struct row_column){.type = type, .typmod = -1}, 1, &v.d);
-        struct slice bytes = rows_keep(x->d->a, &b);
+        struct slice bytes = arena_drain(x->d->a, &b);
         stored->row = (ProtobufCBinaryData){bytes.len, (uint8_t *)(uintptr_t)bytes.data};
         buf_deinit(&b);
     }

@@ -21,11 +21,6 @@ static const PgQuery__DefElem *option_named(const PgQuery__CreateFunctionStmt *s
     return NULL;
 }
 
-static const char *shown(struct ddl *d, type_oid type)
-{
-    return type_shown(d->a, d->x->env.io, type, -1);
-}
-
 static struct status *read_language(struct ddl *d, const PgQuery__CreateFunctionStmt *s,
                                     Sherd__V1__RoutineDesc *r)
 {
@@ -156,8 +151,9 @@ static struct status *read_result(struct ddl *d, const PgQuery__CreateFunctionSt
     type_oid domain = 0;
     TRY(routine_use_type(d, s->return_type, &type, &domain));
     if (noutputs > 0 && (type != r->result_type || domain != r->result_domain)) {
-        return bad_definition("function result type must be %s because of OUT parameters",
-                              shown(d, r->result_domain != 0 ? r->result_domain : r->result_type));
+        return bad_definition(
+            "function result type must be %s because of OUT parameters",
+            define_type_text(d, r->result_domain != 0 ? r->result_domain : r->result_type));
     }
     r->result_type = type;
     r->result_domain = domain;
@@ -200,7 +196,7 @@ struct status *routine_check_determined(struct ddl *d, const Sherd__V1__RoutineD
                              : status_detail(
                                    bad_definition("cannot determine result data type"),
                                    "A result of type %s requires at least one input of type %s.",
-                                   shown(d, result), families[f].text);
+                                   define_type_text(d, result), families[f].text);
         }
     }
     return NULL;
@@ -219,7 +215,7 @@ static struct status *check_pseudo_types(struct ddl *d, const Sherd__V1__Routine
     bool is_trigger = r->result_type == TYPE_TRIGGER || r->result_type == TYPE_EVENT_TRIGGER;
     TRY(routine_check_determined(d, r, r->result_type));
     if (!has_values(r->result_type) && r->result_type != TYPE_VOID && (is_sql || !is_trigger)) {
-        const char *type = shown(d, r->result_type);
+        const char *type = define_type_text(d, r->result_type);
         return is_sql ? bad_definition("SQL functions cannot return type %s", type)
                       : status_new(UNSUPPORTED, "PL/pgSQL functions cannot return type %s", type);
     }
@@ -229,11 +225,11 @@ static struct status *check_pseudo_types(struct ddl *d, const Sherd__V1__Routine
         bool is_record = p->type == TYPE_RECORD || p->type == TYPE_RECORD_ARRAY;
         if (is_sql && (!has_values(p->type) || (is_record && param_is_input(p)))) {
             return bad_definition("SQL functions cannot have arguments of type %s",
-                                  shown(d, p->type));
+                                  define_type_text(d, p->type));
         }
         if (!has_values(p->type)) {
             return status_new(UNSUPPORTED, "PL/pgSQL functions cannot accept type %s",
-                              shown(d, p->type));
+                              define_type_text(d, p->type));
         }
     }
     if (r->result_type == TYPE_EVENT_TRIGGER && r->n_params > 0) {

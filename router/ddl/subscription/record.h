@@ -11,7 +11,7 @@
 
 static inline struct slice subscription_key(struct arena *a, uint32_t id)
 {
-    return change_key(a, SUBSCRIPTION_PREFIX, id, 8);
+    return meta_key_in(a, SUBSCRIPTION_PREFIX, id, 8);
 }
 
 struct subscription_list {

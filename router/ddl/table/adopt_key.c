@@ -83,15 +83,15 @@ static struct status *check_changes(struct adoption *x, uint64_t *io_ts)
     Sherd__V1__ExportRange range = SHERD__V1__EXPORT_RANGE__INIT;
     Sherd__V1__ExportRequest q = SHERD__V1__EXPORT_REQUEST__INIT;
     TRY(meta_timestamp(d->f, router_meta(d->router), &q.to));
-    range.start = archive_bytes(fr.spans[0].start);
-    range.end = archive_bytes(fr.spans[0].end);
+    range.start = pb_bytes(fr.spans[0].start);
+    range.end = pb_bytes(fr.spans[0].end);
     q.close_only = *io_ts == 0;
     q.from = q.close_only ? q.to : *io_ts;
     q.watch_from = archive_oldest_hold(d->router, q.from);
     for (q.range = &range; q.range != NULL && x->fits;) {
         Sherd__V1__ExportReply *page;
         TRY(export_next(d->f, d->router, &q, of_page, &page));
-        TRY(page->versions.len > 0 ? check_versions(x, &fr, archive_slice(page->versions)) : NULL);
+        TRY(page->versions.len > 0 ? check_versions(x, &fr, pb_slice(page->versions)) : NULL);
     }
     *io_ts = q.to;
     return NULL;

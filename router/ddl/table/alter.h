@@ -132,7 +132,6 @@ struct status *alter_add_constraint(struct ddl *d, const Sherd__V1__TableDesc *o
 /* Whether the expression (NULL or empty: none) reads the column. */
 struct status *reads_column(struct ddl *d, const Sherd__V1__TableDesc *t, const char *sql,
                             const Sherd__V1__ColumnDesc *col, bool *out) STATUS_MUST_CHECK;
-bool index_has_column(const Sherd__V1__IndexDesc *ix, uint32_t ordinal);
 
 /* ---- typed_table.c ---- */
 /* CREATE TABLE ... OF; ALTER TABLE ... OF and NOT OF. */

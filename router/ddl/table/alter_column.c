@@ -189,16 +189,6 @@ struct status *reads_column(struct ddl *d, const Sherd__V1__TableDesc *t, const 
     return NULL;
 }
 
-bool index_has_column(const Sherd__V1__IndexDesc *ix, uint32_t ordinal)
-{
-    for (size_t i = 0; i < ix->n_columns; i++) {
-        if (ix->columns[i]->ordinal == ordinal) {
-            return true;
-        }
-    }
-    return false;
-}
-
 struct status *drop_column_in(struct ddl *d, const Sherd__V1__TableDesc *const *tables, int n,
                               const PgQuery__AlterTableCmd *c)
 {

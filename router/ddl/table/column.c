@@ -36,11 +36,6 @@ static type_oid serial_type(const PgQuery__TypeName *tn)
     return 0;
 }
 
-bool column_is_generated(const Sherd__V1__ColumnDesc *c)
-{
-    return c->generated_sql != NULL && c->generated_sql[0] != '\0';
-}
-
 /* ---- sequences of serial and identity columns ---- */
 
 /* SEQUENCE NAME, as dumps of identity columns give it: in the table's schema. */

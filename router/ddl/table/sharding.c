@@ -266,10 +266,8 @@ struct status *sharding_alter(struct ddl *d, const Sherd__V1__TableDesc *old,
 /* Equal values have equal key bytes, and so the same bucket. */
 static bool same_key_bytes(type_oid x, type_oid y)
 {
-    bool x_int = x == TYPE_INT2 || x == TYPE_INT4 || x == TYPE_INT8;
-    bool y_int = y == TYPE_INT2 || y == TYPE_INT4 || y == TYPE_INT8;
     bool x_text = x == TYPE_TEXT || x == TYPE_VARCHAR, y_text = y == TYPE_TEXT || y == TYPE_VARCHAR;
-    return x == y || (x_int && y_int) || (x_text && y_text);
+    return x == y || (type_is_integer(x) && type_is_integer(y)) || (x_text && y_text);
 }
 
 /* Bucket by bucket one shard? What was cut by size before cannot be put together again. */

@@ -18,15 +18,6 @@
 
 enum { FIELDS_MAX = 1600 };
 
-static size_t field_at(const Sherd__V1__TypeDesc *t, const char *name)
-{
-    size_t i = 0;
-    while (i < t->n_fields && (t->fields[i]->dropped || strcmp(t->fields[i]->name, name) != 0)) {
-        i++;
-    }
-    return i;
-}
-
 static struct status *no_field(const Sherd__V1__TypeDesc *t, const char *name)
 {
     return status_sql(INVALID, "42703", "column \"%s\" of relation \"%s\" does not exist", name,
@@ -99,7 +90,7 @@ struct status *ddl_create_composite(struct ddl *d, const PgQuery__CompositeTypeS
     TRY(type_begin(d, r, SHERD__V1__TYPE_KIND__TYPE_KIND_COMPOSITE, 1, &t));
     for (size_t i = 0; i < s->n_coldeflist; i++) {
         const PgQuery__ColumnDef *c = s->coldeflist[i]->column_def;
-        if (field_at(t, c->colname) < t->n_fields) {
+        if (field_named(t, c->colname) < t->n_fields) {
             return status_sql(INVALID, "42701", "column \"%s\" specified more than once",
                               c->colname);
         }
@@ -127,7 +118,7 @@ static struct status *find_composite(struct ddl *d, const PgQuery__RangeVar *rv,
 static struct status *retype_field(struct ddl *d, Sherd__V1__TypeDesc *t,
                                    const PgQuery__AlterTableCmd *c)
 {
-    size_t i = field_at(t, c->name);
+    size_t i = field_named(t, c->name);
     if (i == t->n_fields) {
         return no_field(t, c->name);
     }
@@ -151,7 +142,7 @@ static struct status *retype_field(struct ddl *d, Sherd__V1__TypeDesc *t,
 static struct status *drop_field(struct ddl *d, Sherd__V1__TypeDesc *t,
                                  const PgQuery__AlterTableCmd *c)
 {
-    size_t i = field_at(t, c->name);
+    size_t i = field_named(t, c->name);
     if (i == t->n_fields && c->missing_ok) {
         ddl_notice(d, "column \"%s\" of relation \"%s\" does not exist, skipping", c->name,
                    t->name);
@@ -175,7 +166,7 @@ struct status *composite_alter(struct ddl *d, const PgQuery__AlterTableStmt *s)
         const PgQuery__AlterTableCmd *c = s->cmds[i]->alter_table_cmd;
         switch ((int)c->subtype) {
         case PG_QUERY__ALTER_TABLE_TYPE__AT_AddColumn:
-            if (field_at(t, c->def->column_def->colname) < t->n_fields) {
+            if (field_named(t, c->def->column_def->colname) < t->n_fields) {
                 return field_exists(t, c->def->column_def->colname);
             }
             TRY(add_field(d, t, c->def->column_def));
@@ -203,11 +194,11 @@ struct status *composite_rename_field(struct ddl *d, const PgQuery__RenameStmt *
     Sherd__V1__TypeDesc *t;
     TRY(find_composite(d, s->relation, &t));
     TRY(check_name(s->newname));
-    size_t i = field_at(t, s->subname);
+    size_t i = field_named(t, s->subname);
     if (i == t->n_fields) {
         return no_field(t, s->subname);
     }
-    if (field_at(t, s->newname) < t->n_fields) {
+    if (field_named(t, s->newname) < t->n_fields) {
         return field_exists(t, s->newname);
     }
     TRY(typed_follow(d, t, NULL, s));

@@ -48,17 +48,12 @@ struct search_down {
     int followed;
 };
 
-static bool is_integer(type_oid type)
-{
-    return type == TYPE_INT2 || type == TYPE_INT4 || type == TYPE_INT8;
-}
-
 /* The column whose datums e gives unchanged; or -1. */
 static int column_behind(const struct expr *e)
 {
     const struct expr *c = strip_column(e);
     bool is_same = c != NULL && (type_compared_as(c->type) == type_compared_as(e->type) ||
-                                 (is_integer(c->type) && is_integer(e->type)));
+                                 (type_is_integer(c->type) && type_is_integer(e->type)));
     return is_same ? c->index : -1;
 }
 

@@ -117,14 +117,6 @@ static struct fragment *locking_read(const struct locking *k, struct stored_tabl
     return fr;
 }
 
-static bool is_same_value(type_oid type, const struct datum *x, const struct datum *y)
-{
-    if (x->is_null || y->is_null) {
-        return x->is_null == y->is_null;
-    }
-    return type_find(type)->is_inline ? x->i == y->i : slice_eq(datum_slice(x), datum_slice(y));
-}
-
 static struct status *take_values(const struct locking *k, struct stored_table t,
                                   const struct fragment *fr, const struct batch *locked, int from,
                                   int row)
@@ -132,7 +124,7 @@ static struct status *take_values(const struct locking *k, struct stored_table t
     for (int c = 0; k->l->rechecks && c < fr->ncolumns; c++) {
         struct datum *have = &k->rows->cols[batch_column(k, t, fr->columns[c])][row];
         const struct datum *now = &locked->cols[c][from];
-        if (!is_same_value(locked->types[c], have, now)) {
+        if (!datum_is_identical(locked->types[c], have, now)) {
             TRY(arena_reserve(k->a, now->is_null ? 0 : now->len));
             *have = datum_copy(k->a, locked->types[c], now);
             k->has_changed[row] = true;

@@ -67,14 +67,6 @@ struct op_search {
 
 /* ---- entries ---- */
 
-static struct slice joined(struct arena *a, struct slice x, struct slice y)
-{
-    uint8_t *p = arena_alloc(a, x.len + y.len);
-    memcpy(p, x.data, x.len);
-    memcpy(p + x.len, y.data, y.len);
-    return slice_make(p, x.len + y.len);
-}
-
 static struct status *keep_keys(struct stream *s, const struct batch *b, int *cap)
 {
     if (s->n + b->nrows > *cap) {
@@ -134,7 +126,7 @@ static struct status *seek_entry(struct op_search *o, struct stream *s, struct s
         int limit = s->hits < 2 ? PAGE_MIN : s->n < BATCH_ROWS ? 2 * s->n : BATCH_ROWS;
         limit = s == o->root && o->round_rows > limit ? o->round_rows : limit;
         arena_reset(s->page);
-        struct key_span span = {.start = joined(s->page, s->head, from),
+        struct key_span span = {.start = arena_concat(s->page, s->head, from),
                                 .end = key_after(s->page, s->head)};
         TRY(read_entries(o, s, &span, 1, limit));
         s->head.len = s->n < limit ? 0 : s->head.len;
@@ -376,7 +368,7 @@ static struct status *find_rows(struct op_search *o, struct span_list *out)
             o->span++;
             continue;
         }
-        struct slice end = joined(out->a, o->root->key, slice_make("", 1));
+        struct slice end = arena_concat(out->a, o->root->key, slice_make("", 1));
         span_add(out, (struct key_span){slice_make(end.data, end.len - 1), end, true});
         move_on(o, end);
     }

@@ -43,17 +43,12 @@ void span_add(struct span_list *l, struct key_span s)
     l->spans[l->n++] = s;
 }
 
-static int span_order(const void *x, const void *y)
-{
-    return slice_cmp(((const struct key_span *)x)->start, ((const struct key_span *)y)->start);
-}
-
 void spans_sort(struct span_list *l)
 {
     if (l->n < 2) {
         return;
     }
-    qsort(l->spans, (size_t)l->n, sizeof(*l->spans), span_order);
+    qsort(l->spans, (size_t)l->n, sizeof(*l->spans), compare_key_span);
     int n = 1;
     for (int i = 1; i < l->n; i++) {
         struct key_span *last = &l->spans[n - 1];

@@ -2,6 +2,7 @@
 #include "system_cache.h"
 
 #include "base/mem.h"
+#include "base/order.h"
 #include "base/scoped.h"
 #include "router_internal.h"
 
@@ -209,12 +210,6 @@ static const struct index_entry *index_of(struct cached_relation *c, int column)
     return c->indexes[column];
 }
 
-static int by_row(const void *x, const void *y)
-{
-    uint32_t a = *(const uint32_t *)x, b = *(const uint32_t *)y;
-    return (a > b) - (a < b);
-}
-
 /* The numbers of the wanted rows, in ascending order. */
 static void find_rows(struct cached_relation *c, const struct system_wanted *w, struct buf *out)
 {
@@ -231,7 +226,7 @@ static void find_rows(struct cached_relation *c, const struct system_wanted *w, 
         }
     }
     if (out->len > 0) {
-        qsort(out->data, out->len / sizeof(uint32_t), sizeof(uint32_t), by_row);
+        qsort(out->data, out->len / sizeof(uint32_t), sizeof(uint32_t), compare_u32);
     }
 }
 

@@ -3,6 +3,7 @@
 
 #include "base/check.h"
 #include "sql/array.h"
+#include "sql/datetime.h"
 
 void rows_begin(struct row_maker *m, struct exec *x, struct system_rows *out, const char *schema,
                 const char *name)
@@ -110,6 +111,26 @@ void put_ints(struct row_maker *m, const int64_t *v, int n)
         d[i] = datum_int(v[i]);
     }
     put(m, array_build(m->a, t->element, d, n));
+}
+
+void put_unless_empty(struct row_maker *m, const char *text)
+{
+    put_text(m, text[0] != '\0' ? text : NULL);
+}
+
+void put_copy(struct row_maker *m, const char *text)
+{
+    put_text(m, text != NULL ? arena_strdup(m->a, text) : NULL);
+}
+
+void put_unless_zero(struct row_maker *m, uint64_t n)
+{
+    put_datum(m, n != 0 ? datum_int((int64_t)n) : DATUM_NULL);
+}
+
+void put_wall_ms(struct row_maker *m, int64_t ms)
+{
+    put_datum(m, ms != 0 ? datum_int(ms * 1000 - EPOCH_2000_US) : DATUM_NULL);
 }
 
 void put_texts(struct row_maker *m, const char *const *v, int n)

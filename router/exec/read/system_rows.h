@@ -51,7 +51,14 @@ void put_float(struct row_maker *m, double v);
 void put_text(struct row_maker *m,
               const char *s); /* text, name, varchar; NULL gives NULL; borrowed */
 void put_bytes(struct row_maker *m, struct slice s);
-void put_yes_no(struct row_maker *m, bool v); /* information_schema's "YES" and "NO" */
+/* put_text() of a copy. Sessions go on while the rows are read, and a cursor may read them after a
+ * trigger has ended. */
+void put_copy(struct row_maker *m, const char *text);
+/* These give NULL for "" and for 0. */
+void put_unless_empty(struct row_maker *m, const char *text);
+void put_unless_zero(struct row_maker *m, uint64_t n);
+void put_wall_ms(struct row_maker *m, int64_t ms); /* since 1970, as a timestamp */
+void put_yes_no(struct row_maker *m, bool v);      /* information_schema's "YES" and "NO" */
 void put_ints(struct row_maker *m, const int64_t *v,
               int n); /* arrays and vectors of int2, oid, int8 */
 void put_texts(struct row_maker *m, const char *const *v, int n);

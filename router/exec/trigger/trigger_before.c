@@ -26,11 +26,6 @@ static struct datum *new_row_in(struct pipeline *p, const struct row_change *c,
     return row;
 }
 
-static bool is_same_value(type_oid type, const struct datum *x, const struct datum *y)
-{
-    return x->is_null == y->is_null && (x->is_null || type_compare(type, x, y) == 0);
-}
-
 /* Notes if a trigger has changed the columns of a foreign key, which an action may just have set. */
 static void note_key_changes(struct trigger_state *state, const struct table_write *t,
                              const struct datum *was, const struct datum *is)
@@ -39,7 +34,8 @@ static void note_key_changes(struct trigger_state *state, const struct table_wri
         const Sherd__V1__ConstraintDesc *key = t->parents[i].desc;
         for (size_t k = 0; k < key->n_ordinals; k++) {
             uint32_t c = key->ordinals[k];
-            state->has_kept_child |= !is_same_value(t->table->columns[c]->type, &was[c], &is[c]);
+            state->has_kept_child |=
+                !datum_is_not_distinct(t->table->columns[c]->type, &was[c], &is[c]);
         }
     }
 }

@@ -54,14 +54,6 @@ static struct status *call_named(struct arena *a, const char *name, int nargs,
 
 /* ---- suppress_redundant_updates_trigger ---- */
 
-static bool has_same_bytes(type_oid type, const struct datum *x, const struct datum *y)
-{
-    if (x->is_null || y->is_null) {
-        return x->is_null == y->is_null;
-    }
-    return type_find(type)->is_inline ? x->i == y->i : slice_eq(datum_slice(x), datum_slice(y));
-}
-
 static struct status *suppress_redundant_updates(struct trigger_data *d)
 {
     const char *misuse = NULL;
@@ -79,7 +71,7 @@ static struct status *suppress_redundant_updates(struct trigger_data *d)
     for (size_t i = 0; i < d->table->n_columns; i++) {
         const Sherd__V1__ColumnDesc *c = d->table->columns[i];
         if (column_is_visible(d->table, c) &&
-            !has_same_bytes(c->type, &d->old_row[i], &d->new_row[i])) {
+            !datum_is_identical(c->type, &d->old_row[i], &d->new_row[i])) {
             d->result = d->new_row;
         }
     }

@@ -58,11 +58,6 @@ static bool is_partly_null(const struct key *key)
     return false;
 }
 
-static bool same_datum(type_oid type, const struct datum *a, const struct datum *b)
-{
-    return a->is_null == b->is_null && (a->is_null || type_compare(type, a, b) == 0);
-}
-
 static struct status *cast_value(struct writer *w, type_oid from, type_oid to, struct datum in,
                                  struct datum *out)
 {
@@ -651,8 +646,9 @@ static struct status *foreign_parents(struct writer *w, const struct datum *old,
             const struct datum *d = &row[c->ordinals[k]];
             has_null |= d->is_null;
             has_value |= !d->is_null;
-            changed |= old != NULL && !same_datum(t->table->columns[c->ordinals[k]]->type,
-                                                  &old[c->ordinals[k]], d);
+            changed |=
+                old != NULL && !datum_is_not_distinct(t->table->columns[c->ordinals[k]]->type,
+                                                      &old[c->ordinals[k]], d);
         }
         if (!changed || !has_value || (has_null && !c->match_full)) {
             continue;
@@ -703,8 +699,8 @@ static struct status *foreign_children(struct writer *w, struct datum *old, stru
         for (size_t k = 0; k < c->n_ref_ordinals; k++) {
             uint32_t o = c->ref_ordinals[k];
             has_null |= old[o].is_null;
-            changed |=
-                new_row != NULL && !same_datum(t->table->columns[o]->type, &old[o], &new_row[o]);
+            changed |= new_row != NULL &&
+                       !datum_is_not_distinct(t->table->columns[o]->type, &old[o], &new_row[o]);
         }
         if (has_null || !(changed || is_respelled(t, fk, old, new_row))) {
             continue;

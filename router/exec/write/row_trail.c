@@ -42,21 +42,12 @@ static type_oid key_type(const Sherd__V1__TableDesc *t, size_t i)
     return t->columns[t->indexes[0]->columns[i]->ordinal]->type;
 }
 
-static void put_value(struct buf *key, type_oid type, const struct datum *d)
-{
-    if (type_find(type)->is_inline) {
-        buf_put_u64(key, (uint64_t)d->i);
-    } else {
-        buf_put_bytes(key, datum_slice(d));
-    }
-}
-
 static void put_stored_key(struct buf *key, uint32_t table_id, struct stored_row row)
 {
     const Sherd__V1__TableDesc *t = row.t->table;
     buf_put_u32(key, table_id);
     for (size_t i = 0; i < t->indexes[0]->n_columns; i++) {
-        put_value(key, key_type(t, i), &row.values[t->indexes[0]->columns[i]->ordinal]);
+        datum_put(key, key_type(t, i), &row.values[t->indexes[0]->columns[i]->ordinal]);
     }
 }
 
@@ -105,7 +96,7 @@ static struct move *first_move(const struct row_watch *w, const struct cursor_ke
         if (values[k->first + i].is_null) {
             return NULL;
         }
-        put_value(&key, key_type(k->table, i), &values[k->first + i]);
+        datum_put(&key, key_type(k->table, i), &values[k->first + i]);
     }
     return next_move(w->trail, buf_slice(&key), &(struct move){.number = w->seen});
 }

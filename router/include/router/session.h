@@ -48,6 +48,32 @@ struct sink {
     bool is_binary; /* the rows are a BINARY cursor's: for whom the client has not told a format */
 };
 
+/* For a sink that has no use for a part of a result. */
+static inline struct status *sink_ignore_columns(struct fiber *f, struct sink *s,
+                                                 const struct plan_column *cols, int ncols)
+{
+    (void)f;
+    (void)s;
+    (void)cols;
+    (void)ncols;
+    return NULL;
+}
+
+static inline struct status *sink_ignore_tag(struct fiber *f, struct sink *s, const char *tag)
+{
+    (void)f;
+    (void)s;
+    (void)tag;
+    return NULL;
+}
+
+static inline void sink_ignore_parameter(struct sink *s, const char *name, const char *value)
+{
+    (void)s;
+    (void)name;
+    (void)value;
+}
+
 /* What a client hears without having asked. The front end's functions; they run on the loop at any
  * time and do not park. */
 struct session_events {
@@ -204,5 +230,10 @@ void session_output(struct session *s, type_oid type, const struct datum *d, str
 struct status *session_function(struct session *s, const struct plan_env *env,
                                 const struct func_def *func, const struct datum *args, int nargs,
                                 struct arena *a, struct datum *out) STATUS_MUST_CHECK;
+
+static inline struct status *too_many_clients(void)
+{
+    return status_sql(LIMIT, "53300", "sorry, too many clients already");
+}
 
 #endif

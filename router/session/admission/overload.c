@@ -12,6 +12,7 @@
 
 #include "base/loops.h"
 #include "base/mem.h"
+#include "base/order.h"
 
 enum {
     LAG_MS = 10,         /* From this lag on, a loop is overloaded. */
@@ -41,11 +42,6 @@ struct txn_class {
     uint64_t ended_ns; /* when a statement last ended in time */
 };
 
-static uint64_t larger(uint64_t a, uint64_t b)
-{
-    return a > b ? a : b;
-}
-
 static uint64_t cost_of(const struct txn_class *c)
 {
     return c->cost_ns != 0 ? c->cost_ns : FIRST_COST_NS;
@@ -53,7 +49,7 @@ static uint64_t cost_of(const struct txn_class *c)
 
 static uint64_t lag_of(const struct txn_class *c)
 {
-    return larger(loop_lag_ns(c->loop), ms_to_ns(c->shard_lag_ms));
+    return max_u64(loop_lag_ns(c->loop), ms_to_ns(c->shard_lag_ms));
 }
 
 static bool is_calm(const struct txn_class *c)
@@ -63,7 +59,7 @@ static bool is_calm(const struct txn_class *c)
 
 static unsigned first_limit(const struct txn_class *c)
 {
-    return (unsigned)larger(ms_to_ns(FIRST_WORK_MS) / cost_of(c), FIRST_LIMIT);
+    return (unsigned)max_u64(ms_to_ns(FIRST_WORK_MS) / cost_of(c), FIRST_LIMIT);
 }
 
 static unsigned limit_of(const struct txn_class *c)
@@ -73,11 +69,11 @@ static unsigned limit_of(const struct txn_class *c)
 
 static void shrink(struct txn_class *c)
 {
-    uint64_t least = larger(ms_to_ns(FREE_WORK_MS) / cost_of(c), LIMIT_LEAST);
+    uint64_t least = max_u64(ms_to_ns(FREE_WORK_MS) / cost_of(c), LIMIT_LEAST);
     uint64_t now = loop_now_ns(c->loop);
     unsigned used = limit_of(c) < c->base.running ? limit_of(c) : c->base.running;
     if (used >= least && now - c->shrunk_ns >= ms_to_ns(SHRINK_EVERY_MS)) {
-        c->base.most = c->limit = (unsigned)larger(used / 2, least);
+        c->base.most = c->limit = (unsigned)max_u64(used / 2, least);
         c->shrunk_ns = now;
         c->has_lagged = true;
     }
@@ -101,8 +97,8 @@ static void grow(struct txn_class *c, uint64_t now)
         return;
     }
     bool is_informed = c->base.has_news || cost_of(c) <= FIRST_COST_NS;
-    if (now - c->grown_ns >= (is_informed ? cost_of(c) : larger(cost_of(c), ms_to_ns(BLIND_MS)))) {
-        unsigned limit = (unsigned)larger(limit_of(c), c->base.running);
+    if (now - c->grown_ns >= (is_informed ? cost_of(c) : max_u64(cost_of(c), ms_to_ns(BLIND_MS)))) {
+        unsigned limit = (unsigned)max_u64(limit_of(c), c->base.running);
         c->limit = limit + 1 + (is_informed && !c->has_lagged ? limit / 4 : 0);
         c->grown_ns = now;
         c->base.has_news = false;
@@ -118,7 +114,7 @@ bool overload_tick(struct admission_limit *l)
         shrink(c);
     }
     bool is_starved =
-        now >= l->served_ns + larger(STARVED_COSTS * cost_of(c), ms_to_ns(STARVED_MS));
+        now >= l->served_ns + max_u64(STARVED_COSTS * cost_of(c), ms_to_ns(STARVED_MS));
     if (is_starved) {
         c->shard_lag_ms = 0;
     } else if (is_calm(c)) {
@@ -150,7 +146,7 @@ struct admission_limit *overload_class(struct admission *q, uint64_t key, struct
 uint64_t overload_patience_ns(const struct admission_limit *l, uint64_t left_ns)
 {
     const struct txn_class *c = CONTAINER_OF(l, struct txn_class, base);
-    uint64_t needed = larger(2 * c->run_ns, left_ns / 2);
+    uint64_t needed = max_u64(2 * c->run_ns, left_ns / 2);
     return needed < left_ns - left_ns / 4 ? left_ns - needed : left_ns / 4;
 }
 
@@ -161,7 +157,7 @@ static void note_standstill(struct txn_class *c, uint64_t run_ns)
     bool is_crowded = c->base.running > (c->base.waiting == 0 ? FIRST_LIMIT : 1);
     bool is_known = c->room_ns != 0 && c->shrunk_ns + run_ns / 2 > loop_now_ns(c->loop);
     if (is_crowded && !is_known) {
-        c->cost_ns = larger(c->cost_ns, run_ns / c->base.running);
+        c->cost_ns = max_u64(c->cost_ns, run_ns / c->base.running);
         c->base.most = c->limit = 1;
         c->room_ns = run_ns;
         c->shrunk_ns = loop_now_ns(c->loop);
@@ -175,8 +171,8 @@ void overload_note(struct admission_limit *l, struct overload_pass *p,
     struct txn_class *c = CONTAINER_OF(l, struct txn_class, base);
     uint64_t began_ns = used->began_ns;
     uint64_t deadline = used->deadline_ns;
-    uint64_t now = larger(loop_now_ns(c->loop), began_ns + 1);
-    p->cost_ns += larger(used->cpu_ns, used->rows * ROW_NS);
+    uint64_t now = max_u64(loop_now_ns(c->loop), began_ns + 1);
+    p->cost_ns += max_u64(used->cpu_ns, used->rows * ROW_NS);
     p->run_ns = p->run_ns != 0 ? p->run_ns : now - began_ns;
     p->is_cut_short |= used->is_cut_short;
     if (used->only_reads && deadline != 0 && now >= deadline && c->ended_ns < began_ns) {
@@ -194,7 +190,7 @@ void overload_note(struct admission_limit *l, struct overload_pass *p,
 
 static uint64_t mean_with(uint64_t mean, uint64_t value)
 {
-    return larger(mean == 0 ? value : mean - mean / 8 + value / 8, 1);
+    return max_u64(mean == 0 ? value : mean - mean / 8 + value / 8, 1);
 }
 
 void overload_end(struct admission_limit *l, const struct overload_pass *p)

@@ -17,11 +17,6 @@ static const char signature[] = "PGCOPY\n\377\r\n"; /* and its zero byte */
 #define END_MARK 0xffff /* -1 columns */
 #define FLAG_OIDS (1u << 16)
 
-static struct status *bad_file(const char *message)
-{
-    return status_sql(INVALID, "22P04", "%s", message);
-}
-
 /* *out_done: the header is behind us. */
 static struct status *read_header(struct copy_reader *r, bool *out_done)
 {
@@ -32,24 +27,24 @@ static struct status *read_header(struct copy_reader *r, bool *out_done)
         return NULL;
     }
     if (left < SIGNATURE_BYTES || memcmp(p, signature, SIGNATURE_BYTES) != 0) {
-        return bad_file("COPY file signature not recognized");
+        return bad_copy_file("COPY file signature not recognized");
     }
     if (left < SIGNATURE_BYTES + 4) {
-        return bad_file("invalid COPY file header (missing flags)");
+        return bad_copy_file("invalid COPY file header (missing flags)");
     }
     uint32_t flags = get_u32(p + SIGNATURE_BYTES);
     if ((flags & FLAG_OIDS) != 0) {
-        return bad_file("invalid COPY file header (WITH OIDS)");
+        return bad_copy_file("invalid COPY file header (WITH OIDS)");
     }
     if ((flags & FLAGS_CRITICAL) != 0) {
-        return bad_file("unrecognized critical flags in COPY file header");
+        return bad_copy_file("unrecognized critical flags in COPY file header");
     }
     if (left < HEADER_BYTES || get_u32(p + SIGNATURE_BYTES + 4) > INT32_MAX) {
-        return bad_file("invalid COPY file header (missing length)");
+        return bad_copy_file("invalid COPY file header (missing length)");
     }
     size_t skipped = get_u32(p + SIGNATURE_BYTES + 4);
     if (left - HEADER_BYTES < skipped) {
-        return r->is_ended ? bad_file("invalid COPY file header (wrong length)") : NULL;
+        return r->is_ended ? bad_copy_file("invalid COPY file header (wrong length)") : NULL;
     }
     r->start = HEADER_BYTES + skipped;
     *out_done = true;
@@ -67,7 +62,7 @@ static struct status *read_row(struct copy_reader *r, size_t *out_len)
     }
     int16_t n = (int16_t)get_u16(p);
     if ((uint16_t)n == END_MARK) {
-        return left > 2 ? bad_file("received copy data after EOF marker") : NULL;
+        return left > 2 ? bad_copy_file("received copy data after EOF marker") : NULL;
     }
     if (n != r->spec->ncols) {
         return status_sql(INVALID, "22P04", "row field count is %d, expected %d", n,
@@ -80,7 +75,7 @@ static struct status *read_row(struct copy_reader *r, size_t *out_len)
         int32_t len = (int32_t)get_u32(p + at);
         at += 4;
         if (len < -1) {
-            return bad_file("invalid field size");
+            return bad_copy_file("invalid field size");
         }
         r->fields[i] = (struct copy_field){.is_null = len == -1};
         if (len > 0 && left - at < (size_t)len) {
@@ -120,7 +115,7 @@ struct status *copy_binary_next(struct copy_reader *r, enum copy_event *out)
         return status_sql(LIMIT, "54000", "a row of COPY is longer than %zu bytes", COPY_LINE_MAX);
     }
     if (r->is_ended && rest > 0 && !is_mark) {
-        return bad_file("unexpected EOF in COPY data");
+        return bad_copy_file("unexpected EOF in COPY data");
     }
     *out = r->is_ended ? COPY_DONE : COPY_MORE; /* the mark may lack */
     return NULL;

@@ -115,11 +115,6 @@ static uint8_t byte_at(const struct copy_reader *r, size_t i)
 
 /* ---- errors ---- */
 
-static struct status *bad_file(const char *message)
-{
-    return status_sql(INVALID, "22P04", "%s", message);
-}
-
 #define SHOWN_MAX 100 /* bytes of a value in a message */
 
 struct status *copy_reader_where(const struct copy_reader *r, struct status *st, int column)
@@ -200,10 +195,11 @@ static struct status *take_return(struct copy_reader *r)
 {
     bool is_pair = byte_at(r, r->at + 1) == '\n';
     if (r->line_end == LINE_END_NL || (r->line_end == LINE_END_CRNL && !is_pair)) {
-        return r->spec->is_csv ? status_hint(bad_file("unquoted carriage return found in data"),
-                                             "Use quoted CSV field to represent carriage return.")
-                               : status_hint(bad_file("literal carriage return found in data"),
-                                             "Use \"\\r\" to represent carriage return.");
+        return r->spec->is_csv
+                   ? status_hint(bad_copy_file("unquoted carriage return found in data"),
+                                 "Use quoted CSV field to represent carriage return.")
+                   : status_hint(bad_copy_file("literal carriage return found in data"),
+                                 "Use \"\\r\" to represent carriage return.");
     }
     if (r->line_end == LINE_END_UNKNOWN) {
         r->line_end = is_pair ? LINE_END_CRNL : LINE_END_CR;
@@ -215,9 +211,9 @@ static struct status *take_return(struct copy_reader *r)
 static struct status *take_newline(struct copy_reader *r)
 {
     if (r->line_end == LINE_END_CR || r->line_end == LINE_END_CRNL) {
-        return r->spec->is_csv ? status_hint(bad_file("unquoted newline found in data"),
+        return r->spec->is_csv ? status_hint(bad_copy_file("unquoted newline found in data"),
                                              "Use quoted CSV field to represent newline.")
-                               : status_hint(bad_file("literal newline found in data"),
+                               : status_hint(bad_copy_file("literal newline found in data"),
                                              "Use \"\\n\" to represent newline.");
     }
     r->line_end = LINE_END_NL;
@@ -249,15 +245,15 @@ static struct status *end_mark(const struct copy_reader *r, bool *out_is_end)
     if (r->line_end == LINE_END_CRNL) {
         uint8_t c = byte_at(r, i++);
         if (c != '\r') {
-            return is_csv ? NULL : bad_file(c == '\n' ? other_end : corrupt);
+            return is_csv ? NULL : bad_copy_file(c == '\n' ? other_end : corrupt);
         }
     }
     uint8_t c = byte_at(r, i);
     if (c != '\r' && c != '\n') {
-        return is_csv ? NULL : bad_file(corrupt);
+        return is_csv ? NULL : bad_copy_file(corrupt);
     }
     if (r->line_end != LINE_END_UNKNOWN && (c == '\r') != (r->line_end == LINE_END_CR)) {
-        return bad_file(other_end);
+        return bad_copy_file(other_end);
     }
     *out_is_end = true;
     return NULL;
@@ -511,7 +507,8 @@ static struct status *split_csv(struct copy_reader *r, struct slice line, int *o
     struct slice null_text = slice_str(sp->null_text);
     int n = 0;
     if (r->ends_in_quote && sp->escape == sp->quote) {
-        return bad_file("unterminated CSV quoted field"); /* maybe the whole file: do not read it */
+        return bad_copy_file(
+            "unterminated CSV quoted field"); /* maybe the whole file: do not read it */
     }
     for (;; p++) {
         const uint8_t *from = p;
@@ -529,7 +526,7 @@ static struct status *split_csv(struct copy_reader *r, struct slice line, int *o
             uint8_t *to = room;
             p = unquote(sp, from, end, &to);
             if (p == NULL) {
-                return bad_file("unterminated CSV quoted field");
+                return bad_copy_file("unterminated CSV quoted field");
             }
             text = slice_make(room, (size_t)(to - room));
             room = to;
@@ -583,7 +580,7 @@ static struct status *split(struct copy_reader *r, struct slice line, int *out_c
 {
     if (r->spec->ncols == 0) { /* an empty line is a row without columns */
         *out_count = 0;
-        return line.len > 0 ? bad_file("extra data after last expected column") : NULL;
+        return line.len > 0 ? bad_copy_file("extra data after last expected column") : NULL;
     }
     if (line.len >= LONG_BYTES) {
         return split_long(r, line, out_count);
@@ -691,12 +688,12 @@ static struct status *next_row(struct copy_reader *r, enum copy_event *out)
     TRY(split(r, r->row, &n));
     for (int i = 0; r->spec->default_text != NULL && i < n && i < r->spec->ncols; i++) {
         if (r->fields[i].is_default && !r->spec->has_default[i]) {
-            return status_detail(bad_file("unexpected default marker in COPY data"),
+            return status_detail(bad_copy_file("unexpected default marker in COPY data"),
                                  "Column \"%s\" has no default value.", r->spec->cols[i].name);
         }
     }
     if (n > r->spec->ncols) {
-        return bad_file("extra data after last expected column");
+        return bad_copy_file("extra data after last expected column");
     }
     r->nfields = n;
     return n < r->spec->ncols && !r->spec->skips_bad_rows ? copy_reader_missing(r) : NULL;

@@ -99,4 +99,9 @@ void copy_put_header(struct buf *out, const struct copy_spec *spec);
 void copy_put_value(struct buf *out, const struct copy_spec *spec, int column,
                     const struct slice *value);
 
+static inline struct status *bad_copy_file(const char *message)
+{
+    return status_sql(INVALID, "22P04", "%s", message);
+}
+
 #endif

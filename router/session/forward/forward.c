@@ -161,11 +161,6 @@ static bool choose_node(struct forwarding *x)
 
 /* ---- the request ---- */
 
-static ProtobufCBinaryData bytes_of(struct slice s)
-{
-    return (ProtobufCBinaryData){s.len, (uint8_t *)(uintptr_t)s.data};
-}
-
 static void add_setting(struct forwarding *x, const char *name, const char *value)
 {
     x->request.settings[x->request.n_settings++] = arena_strdup(x->arena, name);
@@ -206,7 +201,7 @@ static bool describe_statement(struct forwarding *x, const struct batch_statemen
     SCOPED_BUF(bytes);
     Sherd__V1__ForwardedStatement *out = ARENA_NEW(x->arena, Sherd__V1__ForwardedStatement);
     sherd__v1__forwarded_statement__init(out);
-    out->sql = bytes_of(arena_copy(x->arena, slice_make(p->sql, p->sql_len)));
+    out->sql = pb_bytes(arena_copy(x->arena, slice_make(p->sql, p->sql_len)));
     out->n_param_types = (size_t)p->nparams;
     out->param_types = ARENA_ARRAY(x->arena, uint32_t, p->nparams + 1);
     for (int i = 0; i < p->nparams; i++) {
@@ -225,12 +220,12 @@ static bool describe_statement(struct forwarding *x, const struct batch_statemen
         return false;
     }
     batch_encode(&bytes, row);
-    out->params = bytes_of(arena_copy(x->arena, buf_slice(&bytes)));
+    out->params = pb_bytes(arena_copy(x->arena, buf_slice(&bytes)));
     const struct plan_column *columns = NULL;
     int count = prepared_columns(p, &columns);
     buf_clear(&bytes);
     result_put_types(&bytes, columns, count);
-    out->columns = bytes_of(arena_copy(x->arena, buf_slice(&bytes)));
+    out->columns = pb_bytes(arena_copy(x->arena, buf_slice(&bytes)));
     x->request.statements[x->request.n_statements++] = out;
     return true;
 }
@@ -274,7 +269,7 @@ static struct status *call_guest(struct fiber *f, struct forwarding *x,
     q->revision = loan_begin(s->txn, x->node_id, q->txn);
     q->state = carried_pack(s, x->arena);
     q->now_us = session_wall_us(s);
-    q->expected = bytes_of(arena_copy(x->arena, routes_last_result(s->router, x->key)));
+    q->expected = pb_bytes(arena_copy(x->arena, routes_last_result(s->router, x->key)));
     bool may_commit = q->expected.len > 0 && q->shard_id != 0 && !s->random.is_seeded;
     q->term = may_commit ? shard_term_get(s->router, q->shard_id) : 0;
     uint64_t outer = fiber_set_deadline(f, deadline_of(x));
@@ -440,7 +435,7 @@ struct status *forward_query(struct fiber *f, struct session *s, struct slice sq
     }
     SCOPED_ARENA(a);
     x.arena = a;
-    x.request.query = bytes_of(sql);
+    x.request.query = pb_bytes(sql);
     return forward(f, &x, &(struct batch_sink){.sink = sink}, out_done);
 }
 

@@ -157,11 +157,6 @@ static void close_session(struct fiber *f, struct session *s)
 
 /* ---- its statements ---- */
 
-static struct slice slice_of(ProtobufCBinaryData bytes)
-{
-    return slice_make(bytes.data, bytes.len);
-}
-
 /* The client has been told of the columns, and has sent values of these types. */
 static bool is_as_described(const struct prepared *p, const Sherd__V1__ForwardedStatement *x)
 {
@@ -170,7 +165,7 @@ static bool is_as_described(const struct prepared *p, const Sherd__V1__Forwarded
     int count = prepared_columns(p, &columns);
     result_put_types(&types, columns, count);
     bool is_same =
-        slice_eq(buf_slice(&types), slice_of(x->columns)) && (size_t)p->nparams == x->n_param_types;
+        slice_eq(buf_slice(&types), pb_slice(x->columns)) && (size_t)p->nparams == x->n_param_types;
     for (int i = 0; is_same && i < p->nparams; i++) {
         is_same = p->param_types[i] == x->param_types[i];
     }
@@ -180,7 +175,7 @@ static bool is_as_described(const struct prepared *p, const Sherd__V1__Forwarded
 static bool is_same_statement(const Sherd__V1__ForwardedStatement *x,
                               const Sherd__V1__ForwardedStatement *y)
 {
-    return y != NULL && slice_eq(slice_of(x->sql), slice_of(y->sql)) &&
+    return y != NULL && slice_eq(pb_slice(x->sql), pb_slice(y->sql)) &&
            x->n_param_types == y->n_param_types &&
            (x->n_param_types == 0 ||
             memcmp(x->param_types, y->param_types, x->n_param_types * sizeof(uint32_t)) == 0);
@@ -192,13 +187,13 @@ static struct status *bind_statement(struct fiber *f, struct session *s,
 {
     struct slice unnamed = slice_str("");
     if (!is_same_statement(x, previous)) {
-        TRY(session_prepare(f, s, unnamed, slice_of(x->sql), x->param_types,
+        TRY(session_prepare(f, s, unnamed, pb_slice(x->sql), x->param_types,
                             (int)x->n_param_types));
     }
     struct prepared *p = session_prepared(s, unnamed);
     struct arena *a = session_bind_arena(s);
     struct batch *row = NULL;
-    TRY(batch_decode(a, arena_copy(a, slice_of(x->params)), &row));
+    TRY(batch_decode(a, arena_copy(a, pb_slice(x->params)), &row));
     if (row->nrows != 1 || row->ncols != p->nparams || !is_as_described(p, x) ||
         local_settings_affect(s, p->param_types, p->nparams)) {
         return guest_decline(s);
@@ -240,7 +235,7 @@ static struct status *run_statements(struct fiber *f, void *arg)
     struct status *st =
         g->request->n_statements > 0
             ? run_batch(f, g)
-            : session_simple(f, g->session, slice_of(g->request->query), &g->result.sink);
+            : session_simple(f, g->session, pb_slice(g->request->query), &g->result.sink);
     txn_await_release(f, g->session->router);
     return st;
 }
@@ -275,7 +270,7 @@ static Sherd__V1__ForwardEnd end_of_success(struct fiber *f, struct guest *g, st
         session_is_tied_to_node(s, session_portal(s, slice_str("")))) {
         return END(DECLINED);
     }
-    bool is_expected = slice_eq(buf_slice(&g->result.bytes), slice_of(q->expected));
+    bool is_expected = slice_eq(buf_slice(&g->result.bytes), pb_slice(q->expected));
     reply->txn = ARENA_NEW(a, Sherd__V1__LentTxn);
     sherd__v1__lent_txn__init(reply->txn);
     struct status *st =

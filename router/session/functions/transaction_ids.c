@@ -93,11 +93,6 @@ static struct status *current_snapshot(struct session *s, struct arena *a, struc
     return NULL;
 }
 
-static bool begins_with(const char *name, const char *prefix)
-{
-    return strncmp(name, prefix, strlen(prefix)) == 0;
-}
-
 struct status *xid_function(struct session *s, const struct func_def *func,
                             const struct datum *args, struct arena *a, struct datum *out,
                             bool *out_known)
@@ -107,7 +102,7 @@ struct status *xid_function(struct session *s, const struct func_def *func,
     if (func->result == TYPE_PG_SNAPSHOT || func->result == TYPE_TXID_SNAPSHOT) {
         return current_snapshot(s, a, out);
     }
-    if (begins_with(name, "txid_current") || begins_with(name, "pg_current_xact_id")) {
+    if (text_has_prefix(name, "txid_current") || text_has_prefix(name, "pg_current_xact_id")) {
         /* As in PostgreSQL, a transaction that has written counts as having an id. */
         if (strstr(name, "_if_assigned") == NULL ||
             (s->txn != NULL && txn_stats(s->txn) != NULL && txn_stats(s->txn)->writes > 0)) {
@@ -124,8 +119,8 @@ struct status *xid_function(struct session *s, const struct func_def *func,
         *out = datum_int(0);
         return NULL;
     }
-    if (begins_with(name,
-                    "pg_current_wal_")) { /* There is no one log, but time passes all commits. */
+    if (text_has_prefix(name, "pg_current_wal_")) {
+        /* There is no one log, but time passes all commits. */
         uint64_t now = 0;
         TRY(meta_timestamp(fiber_current(), s->router->meta, &now));
         *out = number_as(TYPE_PG_LSN, a, now);

@@ -13,6 +13,7 @@
 #include "router_internal.h"
 
 #include "base/mem.h"
+#include "base/order.h"
 #include "base/scoped.h"
 
 #include <stdlib.h>
@@ -23,16 +24,9 @@
 
 /* ---- sets of nodes ---- */
 
-static int compare_ids(const void *x, const void *y)
-{
-    uint64_t a = *(const uint64_t *)x;
-    uint64_t b = *(const uint64_t *)y;
-    return (a > b) - (a < b);
-}
-
 static uint64_t *set_find(const struct node_set *s, uint64_t id)
 {
-    return s->count > 0 ? bsearch(&id, s->ids, s->count, sizeof(id), compare_ids) : NULL;
+    return s->count > 0 ? bsearch(&id, s->ids, s->count, sizeof(id), compare_u64) : NULL;
 }
 
 static void set_add(struct node_set *s, uint64_t id)

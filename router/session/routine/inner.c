@@ -87,18 +87,10 @@ struct replayed_call {
     struct parsed *parsed;
 };
 
-static struct status *ignore_tag(struct fiber *f, struct sink *sink, const char *tag)
-{
-    (void)f;
-    (void)sink;
-    (void)tag;
-    return NULL;
-}
-
 static struct status *run_replayed(struct fiber *f, struct call *call)
 {
     struct replayed_call *r = CONTAINER_OF(call, struct replayed_call, call);
-    struct sink nobody = {.complete = ignore_tag};
+    struct sink nobody = {.complete = sink_ignore_tag};
     r->s->inner.depth++;
     struct status *st = session_hooks(r->s)->run_do(f, r->s, r->parsed, 0, &nobody);
     r->s->inner.depth--;

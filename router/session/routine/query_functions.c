@@ -56,19 +56,11 @@ static struct status *take_rows(struct fiber *f, struct sink *sink, const struct
     return NULL;
 }
 
-static struct status *take_tag(struct fiber *f, struct sink *sink, const char *tag)
-{
-    (void)f;
-    (void)sink;
-    (void)tag;
-    return NULL;
-}
-
 static struct row_reader reader_of(struct session *s, struct arena *a,
                                    struct status *(*take)(struct row_reader *r))
 {
     return (struct row_reader){
-        .sink = {.columns = take_columns, .rows = take_rows, .complete = take_tag},
+        .sink = {.columns = take_columns, .rows = take_rows, .complete = sink_ignore_tag},
         .s = s,
         .a = a,
         .take = take};

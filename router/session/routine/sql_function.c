@@ -127,16 +127,6 @@ struct result_sink {
     bool has_row;
 };
 
-static struct status *take_columns(struct fiber *f, struct sink *sink,
-                                   const struct plan_column *columns, int n)
-{
-    (void)f;
-    (void)sink;
-    (void)columns;
-    (void)n;
-    return NULL;
-}
-
 static struct status *take_rows(struct fiber *f, struct sink *sink, const struct batch *b)
 {
     struct result_sink *to = CONTAINER_OF(sink, struct result_sink, sink);
@@ -150,20 +140,12 @@ static struct status *take_rows(struct fiber *f, struct sink *sink, const struct
     return NULL;
 }
 
-static struct status *take_tag(struct fiber *f, struct sink *sink, const char *tag)
-{
-    (void)f;
-    (void)sink;
-    (void)tag;
-    return NULL;
-}
-
 static struct status *run_statement(struct fiber *f, struct session *s, struct routine_call *call,
                                     const struct sql_code *code, int index)
 {
     const struct sql_statement *statement = &code->body.v[index];
     struct result_sink sink = {
-        .sink = {.columns = take_columns, .rows = take_rows, .complete = take_tag},
+        .sink = {.columns = sink_ignore_columns, .rows = take_rows, .complete = sink_ignore_tag},
         .call = statement->variables.base.analyzed != NULL ? call : NULL};
     struct inner_statement q = {.parsed = statement->parsed,
                                 .index = statement->index,

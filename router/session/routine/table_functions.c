@@ -69,14 +69,6 @@ static struct status *take_rows(struct fiber *f, struct sink *sink, const struct
     return NULL;
 }
 
-static struct status *take_tag(struct fiber *f, struct sink *sink, const char *tag)
-{
-    (void)f;
-    (void)sink;
-    (void)tag;
-    return NULL;
-}
-
 static void release(void *parsed)
 {
     parsed_free(parsed);
@@ -98,7 +90,8 @@ static struct status *run(struct table_call *c, const struct inner_statement *q,
                           struct query_rows *out)
 {
     *out = (struct query_rows){
-        .sink = {.columns = take_columns, .rows = take_rows, .complete = take_tag}, .a = c->a};
+        .sink = {.columns = take_columns, .rows = take_rows, .complete = sink_ignore_tag},
+        .a = c->a};
     struct status *st = inner_run(c->f, c->s, q, &out->sink);
     if (st != NULL && !st->is_static) {
         st->position = 0; /* It is none in the client's statement. */

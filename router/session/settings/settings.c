@@ -443,23 +443,14 @@ static struct session_setting *setting_of(struct session *s, const char *name)
     return v;
 }
 
-static char *copy_value(const char *value)
-{
-    return value != NULL ? mem_strdup(value) : NULL;
-}
-
-static bool is_same(const char *a, const char *b)
-{
-    return a == b || (a != NULL && b != NULL && strcmp(a, b) == 0);
-}
-
 static void remember(struct session *s, struct session_setting *v)
 {
     if (s->undo_count == s->undo_cap) {
         s->undo_cap = s->undo_cap * 2 + 4;
         s->undo = mem_realloc(s->undo, sizeof(*s->undo) * (size_t)s->undo_cap);
     }
-    s->undo[s->undo_count++] = (struct setting_undo){v, copy_value(v->value), copy_value(v->kept)};
+    s->undo[s->undo_count++] =
+        (struct setting_undo){v, mem_strdup_or_null(v->value), mem_strdup_or_null(v->kept)};
 }
 
 enum set_scope { SET_AT_ONCE, SET_IN_TXN, SET_LOCAL_TO_TXN };
@@ -550,19 +541,19 @@ static struct status *set_value(struct session *s, const char *name, const char 
     replay_keep_settings(s);
     struct session_setting *v = setting_of(s, name);
     if (d == NULL || value == NULL) {
-        checked = copy_value(value != NULL ? value : v->start);
+        checked = mem_strdup_or_null(value != NULL ? value : v->start);
     }
     replay_effect(s, scope == SET_LOCAL_TO_TXN ? "set local" : "set", slice_str(v->name));
     replay_effect(s, checked != NULL ? "to" : "default", slice_str(checked != NULL ? checked : ""));
     if (scope != SET_AT_ONCE) {
         remember(s, v);
     }
-    bool is_other = !is_same(v->value, checked);
+    bool is_other = !text_is_same(v->value, checked);
     mem_free(v->value);
     v->value = checked;
     if (scope != SET_LOCAL_TO_TXN) {
         mem_free(v->kept);
-        v->kept = copy_value(checked);
+        v->kept = mem_strdup_or_null(checked);
     }
     if (is_other) {
         changed(s, v->name);
@@ -576,9 +567,9 @@ static struct status *set_value(struct session *s, const char *name, const char 
 void settings_fix(struct session *s, const char *name, const char *value)
 {
     struct session_setting *v = setting_of(s, name);
-    v->value = copy_value(value);
-    v->kept = copy_value(value);
-    v->start = copy_value(value);
+    v->value = mem_strdup_or_null(value);
+    v->kept = mem_strdup_or_null(value);
+    v->start = mem_strdup_or_null(value);
 }
 
 /* Of the connection: what RESET goes back to. */
@@ -590,7 +581,7 @@ struct status *session_set(struct session *s, struct slice name, struct slice va
     if (st == NULL) {
         struct session_setting *known = setting_of(s, n);
         mem_free(known->start);
-        known->start = copy_value(known->value);
+        known->start = mem_strdup_or_null(known->value);
         known->is_stored = false;
     }
     mem_free(n);
@@ -615,7 +606,7 @@ void settings_undo_to(struct session *s, int undo_count)
         replay_keep_settings(s);
         struct setting_undo *u = &s->undo[--s->undo_count];
         struct session_setting *v = u->setting;
-        bool is_other = !is_same(v->value, u->value);
+        bool is_other = !text_is_same(v->value, u->value);
         mem_free(v->value);
         mem_free(v->kept);
         v->value = u->value;
@@ -637,7 +628,7 @@ struct saved_settings {
 static void change_quietly(struct session *s, struct session_setting *v, char *value)
 {
     struct sink *sink = s->sink;
-    bool is_other = !is_same(v->value, value);
+    bool is_other = !text_is_same(v->value, value);
     replay_keep_settings(s);
     mem_free(v->value);
     v->value = value;
@@ -665,10 +656,10 @@ struct status *settings_push(struct session *s, struct arena *a, const char *set
     struct saved_settings *saved = ARENA_NEW(a, struct saved_settings);
     replay_keep_settings(s);
     struct session_setting *v = setting_of(s, name);
-    *saved = (struct saved_settings){*io_list, v, copy_value(v->value), copy_value(v->kept),
+    *saved = (struct saved_settings){*io_list, v, mem_strdup_or_null(v->value), mem_strdup_or_null(v->kept),
                                      s->undo_count};
     *io_list = saved;
-    change_quietly(s, v, d != NULL ? checked : copy_value(value));
+    change_quietly(s, v, d != NULL ? checked : mem_strdup_or_null(value));
     return apply_seed(s, d, value);
 }
 
@@ -680,10 +671,11 @@ void settings_pop(struct session *s, struct saved_settings *list)
         for (int i = list->undo_count; i < s->undo_count; i++) {
             if (s->undo[i].setting == v) { /* A rollback must not bring the routine's value back. */
                 mem_free(s->undo[i].value);
-                s->undo[i].value = copy_value(list->value);
+                s->undo[i].value = mem_strdup_or_null(list->value);
             }
         }
-        change_quietly(s, v, copy_value(is_same(v->kept, list->kept) ? list->value : v->kept));
+        change_quietly(
+            s, v, mem_strdup_or_null(text_is_same(v->kept, list->kept) ? list->value : v->kept));
         mem_free(list->value);
         mem_free(list->kept);
     }
@@ -700,9 +692,9 @@ void settings_save(struct session *s, struct arena *a, struct settings_image *ou
         const char *unset = v->is_absent ? absent : NULL;
         const char *value = v->value != NULL ? arena_strdup(a, v->value) : NULL;
         out->values[out->count++] = value != NULL ? value : unset;
-        out->values[out->count++] = is_same(v->kept, value) ? value
-                                    : v->kept != NULL       ? arena_strdup(a, v->kept)
-                                                            : NULL;
+        out->values[out->count++] = text_is_same(v->kept, value) ? value
+                                    : v->kept != NULL            ? arena_strdup(a, v->kept)
+                                                                 : NULL;
     }
 }
 
@@ -714,13 +706,13 @@ void settings_restore(struct session *s, const struct settings_image *image)
         v->is_absent = i >= image->count || image->values[i] == absent;
         const char *value = v->is_absent ? NULL : image->values[i];
         const char *kept = v->is_absent ? NULL : image->values[i + 1];
-        if (!is_same(v->kept, kept)) {
+        if (!text_is_same(v->kept, kept)) {
             mem_free(v->kept);
-            v->kept = copy_value(kept);
+            v->kept = mem_strdup_or_null(kept);
         }
-        if (!is_same(v->value, value)) {
+        if (!text_is_same(v->value, value)) {
             mem_free(v->value);
-            v->value = copy_value(value);
+            v->value = mem_strdup_or_null(value);
             changed(s, v->name);
         }
     }
@@ -736,9 +728,9 @@ void settings_txn_end(struct session *s, bool committed)
         struct session_setting *v = s->undo[i].setting;
         mem_free(s->undo[i].value);
         mem_free(s->undo[i].kept);
-        if (!is_same(v->value, v->kept)) {
+        if (!text_is_same(v->value, v->kept)) {
             mem_free(v->value);
-            v->value = copy_value(v->kept);
+            v->value = mem_strdup_or_null(v->kept);
             changed(s, v->name);
         }
     }
@@ -1008,15 +1000,15 @@ struct status *settings_statement(struct fiber *f, struct session *s, const void
 /* What RESET gives from now on; and what holds, unless a SET has changed it. Takes the value. */
 static void restart_from(struct session *s, struct session_setting *v, char *value)
 {
-    bool follows = is_same(v->value, v->start);
+    bool follows = text_is_same(v->value, v->start);
     mem_free(v->start);
     v->start = value;
     v->is_stored = value != NULL;
     if (follows) {
         mem_free(v->value);
         mem_free(v->kept);
-        v->value = copy_value(value);
-        v->kept = copy_value(value);
+        v->value = mem_strdup_or_null(value);
+        v->kept = mem_strdup_or_null(value);
         changed(s, v->name);
     }
 }
@@ -1038,7 +1030,7 @@ struct status *settings_take_stored(struct session *s, const char *name, const c
                   : check_name(name));
     struct session_setting *v = setting_of(s, name);
     if (v->start == NULL || v->is_stored) {
-        restart_from(s, v, copy_value(d != NULL ? checked : value));
+        restart_from(s, v, mem_strdup_or_null(d != NULL ? checked : value));
     }
     mem_free(checked);
     return NULL;

@@ -26,6 +26,8 @@ struct array_shape {
     int32_t len[ARRAY_DIMS_MAX], lower[ARRAY_DIMS_MAX];
 };
 void array_shape(const struct datum *d, struct array_shape *out);
+/* The place of the element, from 0; -1 if the array does not have it. */
+int array_place(const struct array_shape *s, const struct datum *subscripts, int n);
 struct array_shape array_line(int count, int32_t lower); /* one dimension */
 bool array_is_plain(const struct array_shape *s);        /* one dimension from 1, or none */
 bool array_shape_is(const struct array_shape *x, const struct array_shape *y);

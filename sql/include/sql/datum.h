@@ -60,6 +60,12 @@ struct batch {
 struct batch *batch_create(struct arena *a, int ncols, const uint32_t *types, int cap);
 /* Deep copy of a datum into an arena (is_inline types copy nothing). */
 struct datum datum_copy(struct arena *a, uint32_t type, const struct datum *d);
+/* As stored: 1.0 and 1.00 differ. Two NULLs are identical. */
+bool datum_is_identical(uint32_t type, const struct datum *x, const struct datum *y);
+/* IS NOT DISTINCT FROM */
+bool datum_is_not_distinct(uint32_t type, const struct datum *x, const struct datum *y);
+/* Appends a value that is not NULL: 8 bytes, or its length and its bytes. */
+void datum_put(struct buf *out, uint32_t type, const struct datum *d);
 
 /* Wire form, column-major: nrows, ncols, then per column type, null bitmap and values. */
 void batch_encode(struct buf *out, const struct batch *b);

@@ -39,6 +39,12 @@ struct key_span {
     bool is_point;
 };
 
+/* For qsort(): by their starts. */
+static inline int compare_key_span(const void *x, const void *y)
+{
+    return slice_cmp(((const struct key_span *)x)->start, ((const struct key_span *)y)->start);
+}
+
 struct sort_key {
     int column; /* of the projected batch */
     type_oid type;

@@ -132,4 +132,9 @@ void numeric_acc_save(const struct numeric_acc *acc, struct buf *out);
 struct status *numeric_acc_load(struct arena *a, struct reader *r,
                                 struct numeric_acc *out) STATUS_MUST_CHECK;
 
+static inline struct status *division_by_zero(void)
+{
+    return status_sql(INVALID, "22012", "division by zero");
+}
+
 #endif

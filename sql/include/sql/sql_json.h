@@ -82,4 +82,6 @@ void json_make_immutable(struct expr **e);
 /* For EXPLAIN: the name of a call, and how many of its first arguments are worth showing. */
 const char *sql_json_call_name(const struct expr *call, int *out_shown);
 
+void json_put_string(struct buf *out, struct slice s); /* in quotes */
+
 #endif

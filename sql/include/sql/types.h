@@ -203,6 +203,10 @@ bool type_is_new(type_oid type);
 /* False of xml and the geometric types, and of arrays of them: they cannot be sorted, grouped or
  * keys, and what = and < they have are not those of type_compare(). */
 bool type_has_order(type_oid type);
+static inline bool type_is_integer(type_oid type)
+{
+    return type == TYPE_INT2 || type == TYPE_INT4 || type == TYPE_INT8;
+}
 /* What stands between values of it in the text of an array. */
 static inline char type_delimiter(type_oid type)
 {

@@ -231,3 +231,23 @@ void world_shutdown(struct meta_world *w)
     sim_net_destroy(w->net);
     sim_destroy(w->sim);
 }
+
+void world_put_text(struct fiber *f, struct meta_client *c, const char *key, const char *value,
+                    uint64_t expect, bool *out_ok, uint64_t *out_revision)
+{
+    Sherd__V1__MetaTxnRequest r = SHERD__V1__META_TXN_REQUEST__INIT;
+    Sherd__V1__MetaCompare cmp = SHERD__V1__META_COMPARE__INIT;
+    Sherd__V1__MetaPut put = SHERD__V1__META_PUT__INIT;
+    Sherd__V1__MetaCompare *cmps[] = {&cmp};
+    Sherd__V1__MetaPut *puts[] = {&put};
+    put.key.data = cmp.key.data = (uint8_t *)(uintptr_t)key;
+    put.key.len = cmp.key.len = strlen(key);
+    put.value.data = (uint8_t *)(uintptr_t)value;
+    put.value.len = strlen(value);
+    cmp.mod_revision = expect;
+    r.compares = cmps;
+    r.n_compares = 1;
+    r.puts = puts;
+    r.n_puts = 1;
+    OK(meta_txn(f, c, &r, out_ok, out_revision));
+}

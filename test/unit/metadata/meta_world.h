@@ -69,4 +69,7 @@ void world_shutdown(struct meta_world *w);
 #define OK(expr) world_ok((expr), __FILE__, __LINE__)
 void world_ok(struct status *st, const char *file, int line);
 
+void world_put_text(struct fiber *f, struct meta_client *c, const char *key, const char *value,
+                    uint64_t expect, bool *out_ok, uint64_t *out_revision);
+
 #endif

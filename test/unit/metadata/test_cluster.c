@@ -20,33 +20,13 @@
 
 static struct meta_world w;
 
-static void put_text(struct fiber *f, struct meta_client *c, const char *key, const char *value,
-                     uint64_t expect, bool *out_ok, uint64_t *out_revision)
-{
-    Sherd__V1__MetaTxnRequest r = SHERD__V1__META_TXN_REQUEST__INIT;
-    Sherd__V1__MetaCompare cmp = SHERD__V1__META_COMPARE__INIT;
-    Sherd__V1__MetaPut put = SHERD__V1__META_PUT__INIT;
-    Sherd__V1__MetaCompare *cmps[] = {&cmp};
-    Sherd__V1__MetaPut *puts[] = {&put};
-    put.key.data = cmp.key.data = (uint8_t *)(uintptr_t)key;
-    put.key.len = cmp.key.len = strlen(key);
-    put.value.data = (uint8_t *)(uintptr_t)value;
-    put.value.len = strlen(value);
-    cmp.mod_revision = expect;
-    r.compares = cmps;
-    r.n_compares = 1;
-    r.puts = puts;
-    r.n_puts = 1;
-    OK(meta_txn(f, c, &r, out_ok, out_revision));
-}
-
 static void before_restart(struct fiber *f, struct world_node *n)
 {
     bool ok;
     for (int i = 0; i < 50; i++) {
         char key[32];
         snprintf(key, sizeof(key), "setting/%d", i);
-        put_text(f, n->client, key, "x", 0, &ok, NULL);
+        world_put_text(f, n->client, key, "x", 0, &ok, NULL);
         assert_true(ok);
     }
 }
@@ -128,7 +108,7 @@ static void counter_worker(struct fiber *f, struct world_node *n)
         bool ok;
         char text[32];
         snprintf(text, sizeof(text), "%llu", (unsigned long long)counter_read(n->client, &mod) + 1);
-        put_text(f, n->client, "setting/counter", text, mod, &ok, &rev);
+        world_put_text(f, n->client, "setting/counter", text, mod, &ok, &rev);
         if (ok) {
             increments[n->id]++;
             OK(meta_wait_revision(f, n->client, rev));

@@ -25,26 +25,6 @@ static void with_node(void (*fn)(struct fiber *f, struct world_node *n))
     world_shutdown(&w);
 }
 
-static void put_text(struct fiber *f, struct meta_client *c, const char *key, const char *value,
-                     uint64_t expect, bool *out_ok, uint64_t *out_revision)
-{
-    Sherd__V1__MetaTxnRequest r = SHERD__V1__META_TXN_REQUEST__INIT;
-    Sherd__V1__MetaCompare cmp = SHERD__V1__META_COMPARE__INIT;
-    Sherd__V1__MetaPut put = SHERD__V1__META_PUT__INIT;
-    Sherd__V1__MetaCompare *cmps[] = {&cmp};
-    Sherd__V1__MetaPut *puts[] = {&put};
-    put.key.data = cmp.key.data = (uint8_t *)(uintptr_t)key;
-    put.key.len = cmp.key.len = strlen(key);
-    put.value.data = (uint8_t *)(uintptr_t)value;
-    put.value.len = strlen(value);
-    cmp.mod_revision = expect;
-    r.compares = cmps;
-    r.n_compares = 1;
-    r.puts = puts;
-    r.n_puts = 1;
-    OK(meta_txn(f, c, &r, out_ok, out_revision));
-}
-
 static void first_content_body(struct fiber *f, struct world_node *n)
 {
     OK(meta_wait_ready(f, n->client));
@@ -84,16 +64,16 @@ static void cas_body(struct fiber *f, struct world_node *n)
     bool ok;
     uint64_t rev, mod;
     struct slice v;
-    put_text(f, n->client, "setting/a", "1", 0, &ok, &rev);
+    world_put_text(f, n->client, "setting/a", "1", 0, &ok, &rev);
     assert_true(ok);
     OK(meta_wait_revision(f, n->client, rev));
     assert_true(meta_get(n->client, slice_str("setting/a"), &v, &mod));
     assert_true(slice_eq(v, slice_str("1")));
     assert_int_equal(mod, rev);
     /* must not exist: it does; the cache is fresh when this returns */
-    put_text(f, n->client, "setting/a", "2", 0, &ok, NULL);
+    world_put_text(f, n->client, "setting/a", "2", 0, &ok, NULL);
     assert_false(ok);
-    put_text(f, n->client, "setting/a", "2", mod, &ok, &rev);
+    world_put_text(f, n->client, "setting/a", "2", mod, &ok, &rev);
     assert_true(ok);
     OK(meta_refresh(f, n->client));
     assert_true(meta_get(n->client, slice_str("setting/a"), &v, NULL));
@@ -536,7 +516,7 @@ static void large_body(struct fiber *f, struct world_node *n)
         char key[32];
         bool ok;
         snprintf(key, sizeof(key), "setting/%02d", i);
-        put_text(f, n->client, key, value, 0, &ok, NULL);
+        world_put_text(f, n->client, key, value, 0, &ok, NULL);
         assert_true(ok);
     }
     mem_free(value);

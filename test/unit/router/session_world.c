@@ -489,16 +489,6 @@ static void say(const char *before, const char *text, const char *after)
     buf_printf(&world->out, "%s%s%s%s", world->out.len > 0 ? " " : "", before, text, after);
 }
 
-static struct status *on_columns(struct fiber *f, struct sink *s, const struct plan_column *cols,
-                                 int ncols)
-{
-    (void)f;
-    (void)s;
-    (void)cols;
-    (void)ncols;
-    return NULL;
-}
-
 static struct status *on_rows(struct fiber *f, struct sink *s, const struct batch *b)
 {
     (void)f;
@@ -536,13 +526,6 @@ static void on_notice(struct sink *s, const struct status *st, const char *sever
     (void)s;
     (void)severity;
     say("W ", st->sqlstate, "");
-}
-
-static void on_parameter(struct sink *s, const char *name, const char *value)
-{
-    (void)s;
-    (void)name;
-    (void)value;
 }
 
 static struct status *on_copy_in(struct fiber *f, struct sink *s, const struct copy_spec *spec)
@@ -728,12 +711,12 @@ struct session_world *session_world_create(void)
     for (size_t i = 0; i < sizeof(metrics) / sizeof(metrics[0]); i++) {
         *metrics[i] = metric_counter("test_sessions_total", NULL, "not looked at");
     }
-    w->sink = (struct sink){.columns = on_columns,
+    w->sink = (struct sink){.columns = sink_ignore_columns,
                             .rows = on_rows,
                             .complete = on_complete,
                             .empty = on_empty,
                             .notice = on_notice,
-                            .parameter = on_parameter,
+                            .parameter = sink_ignore_parameter,
                             .copy_in = on_copy_in,
                             .copy_read = on_copy_read,
                             .copy_out = on_copy_out,

@@ -196,20 +196,16 @@ static int setup(void **state)
     return world_run(w, setup_sql)->failed ? -1 : 0;
 }
 
-static int teardown(void **state)
-{
-    world_destroy(*state);
-    return 0;
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(errors_are_postgresqls, setup, teardown),
-        cmocka_unit_test_setup_teardown(result_columns_get_postgresqls_names, setup, teardown),
+        cmocka_unit_test_setup_teardown(errors_are_postgresqls, setup, world_teardown),
+        cmocka_unit_test_setup_teardown(result_columns_get_postgresqls_names, setup,
+                                        world_teardown),
         cmocka_unit_test_setup_teardown(constants_and_nullif_have_postgresqls_types, setup,
-                                        teardown),
-        cmocka_unit_test_setup_teardown(parameters_take_the_type_of_their_use, setup, teardown),
+                                        world_teardown),
+        cmocka_unit_test_setup_teardown(parameters_take_the_type_of_their_use, setup,
+                                        world_teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

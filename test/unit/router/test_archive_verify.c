@@ -24,8 +24,8 @@ static bool passes(struct slice row, uint64_t ts)
     pk->primary = pk->unique = true;
     pk->columns = &columns;
     pk->n_columns = 1;
-    entry.key = archive_bytes(key_id4(&d, "table/", t.id));
-    entry.value = archive_bytes(pb_pack_in(&t, a));
+    entry.key = pb_bytes(key_id4(&d, "table/", t.id));
+    entry.value = pb_bytes(pb_pack_in(&t, a));
     entry.until = UINT64_MAX;
     m.catalog = &entries;
     m.n_catalog = 1;

@@ -418,26 +418,20 @@ static int setup(void **state)
     return r->failed ? -1 : 0;
 }
 
-static int teardown(void **state)
-{
-    world_destroy(*state);
-    return 0;
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(selects, setup, teardown),
-        cmocka_unit_test_setup_teardown(joins, setup, teardown),
-        cmocka_unit_test_setup_teardown(subselects, setup, teardown),
-        cmocka_unit_test_setup_teardown(writes, setup, teardown),
-        cmocka_unit_test_setup_teardown(rows_and_parts_are_assigned, setup, teardown),
-        cmocka_unit_test_setup_teardown(on_conflict, setup, teardown),
-        cmocka_unit_test_setup_teardown(foreign_keys, setup, teardown),
-        cmocka_unit_test_setup_teardown(generated_values, setup, teardown),
-        cmocka_unit_test_setup_teardown(constraint_errors_name_the_row, setup, teardown),
-        cmocka_unit_test_setup_teardown(indexes_follow_their_table, setup, teardown),
-        cmocka_unit_test_setup_teardown(a_new_primary_key_is_a_move, setup, teardown),
+        cmocka_unit_test_setup_teardown(selects, setup, world_teardown),
+        cmocka_unit_test_setup_teardown(joins, setup, world_teardown),
+        cmocka_unit_test_setup_teardown(subselects, setup, world_teardown),
+        cmocka_unit_test_setup_teardown(writes, setup, world_teardown),
+        cmocka_unit_test_setup_teardown(rows_and_parts_are_assigned, setup, world_teardown),
+        cmocka_unit_test_setup_teardown(on_conflict, setup, world_teardown),
+        cmocka_unit_test_setup_teardown(foreign_keys, setup, world_teardown),
+        cmocka_unit_test_setup_teardown(generated_values, setup, world_teardown),
+        cmocka_unit_test_setup_teardown(constraint_errors_name_the_row, setup, world_teardown),
+        cmocka_unit_test_setup_teardown(indexes_follow_their_table, setup, world_teardown),
+        cmocka_unit_test_setup_teardown(a_new_primary_key_is_a_move, setup, world_teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

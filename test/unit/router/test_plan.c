@@ -155,19 +155,13 @@ static int setup(void **state)
     return world_run(w, setup_sql)->failed ? -1 : 0;
 }
 
-static int teardown(void **state)
-{
-    world_destroy(*state);
-    return 0;
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(index_choice, setup, teardown),
-        cmocka_unit_test_setup_teardown(what_runs_in_the_shards, setup, teardown),
-        cmocka_unit_test_setup_teardown(joins, setup, teardown),
-        cmocka_unit_test_setup_teardown(explain_forms_are_accepted, setup, teardown),
+        cmocka_unit_test_setup_teardown(index_choice, setup, world_teardown),
+        cmocka_unit_test_setup_teardown(what_runs_in_the_shards, setup, world_teardown),
+        cmocka_unit_test_setup_teardown(joins, setup, world_teardown),
+        cmocka_unit_test_setup_teardown(explain_forms_are_accepted, setup, world_teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -247,27 +247,22 @@ static int setup(void **state)
     return world_run(w, setup_sql)->failed ? -1 : 0;
 }
 
-static int teardown(void **state)
-{
-    world_destroy(*state);
-    return 0;
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(a_unique_key_orders_the_rows, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_unique_key_orders_the_rows, setup, world_teardown),
         cmocka_unit_test_setup_teardown(set_functions_run_by_depth_and_around_groupings, setup,
-                                        teardown),
+                                        world_teardown),
         cmocka_unit_test_setup_teardown(aggregates_of_outer_columns_are_the_outer_querys, setup,
-                                        teardown),
+                                        world_teardown),
         cmocka_unit_test_setup_teardown(with_queries_that_nobody_reads_are_analyzed_and_not_run,
-                                        setup, teardown),
-        cmocka_unit_test_setup_teardown(functions_in_from_stand_side_by_side, setup, teardown),
-        cmocka_unit_test_setup_teardown(recursive_queries_run_step_by_step, setup, teardown),
-        cmocka_unit_test_setup_teardown(window_functions_see_their_frame, setup, teardown),
-        cmocka_unit_test_setup_teardown(small_rules_are_postgresqls, setup, teardown),
-        cmocka_unit_test_setup_teardown(joins_of_many_tables_stay_small, setup, teardown),
+                                        setup, world_teardown),
+        cmocka_unit_test_setup_teardown(functions_in_from_stand_side_by_side, setup,
+                                        world_teardown),
+        cmocka_unit_test_setup_teardown(recursive_queries_run_step_by_step, setup, world_teardown),
+        cmocka_unit_test_setup_teardown(window_functions_see_their_frame, setup, world_teardown),
+        cmocka_unit_test_setup_teardown(small_rules_are_postgresqls, setup, world_teardown),
+        cmocka_unit_test_setup_teardown(joins_of_many_tables_stay_small, setup, world_teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -70,4 +70,10 @@ struct status *fake_ddl(struct fiber *f, const struct plan_env *env, struct fake
 void fake_alter(struct fake_catalog *c, const char *table);
 struct status *fake_nextval(uint64_t id, int64_t *out) STATUS_MUST_CHECK;
 
+static inline int world_teardown(void **state)
+{
+    world_destroy(*state);
+    return 0;
+}
+
 #endif

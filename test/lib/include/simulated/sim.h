@@ -54,4 +54,10 @@ void sim_loop_at(struct loop *l, uint64_t at_ns, void (*fn)(void *ctx), void *ct
 bool sim_run(struct sim *s, uint64_t until_ns, bool (*stop)(void *ctx), void *ctx);
 uint64_t sim_event_count(const struct sim *s);
 
+/* A condition to run until: `flag` points at a bool. */
+static inline bool sim_flag_is_set(void *flag)
+{
+    return *(bool *)flag;
+}
+
 #endif
