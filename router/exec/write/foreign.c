@@ -1,5 +1,6 @@
 /*
- * Foreign keys. A new reference: the parent's key must exist and is locked KEY SHARE (OP_EXISTS). A
+ * Foreign keys. A new reference: the parent's key must exist and is locked KEY SHARE (OP_EXISTS),
+ * and so is the parent's row if that key is an entry of a secondary index (parent_rows.h). A
  * key that goes away or changes: no child may have it. With an index on the child's columns that is
  * one span that must be empty (OP_ABSENT); without one the child is scanned when the statement's
  * writes are done. CASCADE and its kin, and what has to wait for them: foreign_action.c.
@@ -15,6 +16,7 @@
 #include "catalog/partition.h"
 #include "sql/collator.h"
 #include "foreign_group.h"
+#include "parent_rows.h"
 #include "routing.h"
 #include "sql/codec.h"
 #include "exec/trigger/triggers.h"
@@ -215,9 +217,11 @@ static struct status *find_leaf(struct writer *w, const struct foreign_key *fk,
 }
 
 /* Adds the operation that the parent has the key; child: the row that refers with it, for the error.
- * *out_fits false: no parent can have it, and nothing was added. */
+ * A key that is not the primary key is added to *io_rows too. *out_fits false: nothing was added,
+ * because no parent can have the key, or because it needs io_rows and that is NULL. */
 static struct status *add_exists(struct writer *w, const struct foreign_key *fk,
-                                 const struct key *key, struct datum *child, bool *out_fits)
+                                 const struct key *key, struct datum *child,
+                                 struct parent_rows **io_rows, bool *out_fits)
 {
     const Sherd__V1__TableDesc *t = fk->parent;
     const Sherd__V1__IndexDesc *ix = fk->parent_index;
@@ -228,6 +232,10 @@ static struct status *add_exists(struct writer *w, const struct foreign_key *fk,
         return NULL;
     }
     TRY(fk->parent_tree != NULL ? find_leaf(w, fk, values, &t, &ix) : NULL);
+    if (!ix->primary && io_rows == NULL) {
+        *out_fits = false;
+        return NULL;
+    }
     SCOPED_BUF(bytes);
     TRY(index_prefix_key(t, ix, key->n, values, &bytes));
     if (key_set_add(&w->seen_parents, buf_slice(&bytes), NULL)) {
@@ -236,6 +244,9 @@ static struct status *add_exists(struct writer *w, const struct foreign_key *fk,
         op->fk = fk;
         op->row = child;
         op->op.lock = LOCK_KEY_SHARE;
+        if (!ix->primary && !table_is_partitioned(t)) {
+            parent_rows_add(w, io_rows, t, ix, op->op.key);
+        }
     }
     return NULL;
 }
@@ -263,9 +274,15 @@ static struct status *has_parent(struct run *r, struct arena *a, const struct ke
                                  const struct key *key, bool *out)
 {
     struct writer w;
+    struct parent_rows *rows = NULL;
     writer_init(&w, r, c->t, a);
-    TRY(add_exists(&w, c->fk, key, NULL, out));
-    return *out ? writer_ask(&w, out) : NULL;
+    TRY(add_exists(&w, c->fk, key, NULL, &rows, out));
+    if (!*out) {
+        return NULL;
+    }
+    TRY(parent_rows_lock(&w, rows, out));
+    TRY(writer_ask(&w, out)); /* also if the row is gone, since another may have the key now */
+    return *out ? parent_rows_lock(&w, rows, out) : NULL;
 }
 
 /* ---- are there children? ---- */
@@ -518,13 +535,16 @@ static bool is_direct(const struct key_check *c)
 static struct status *hold_directly(struct writer *w, const struct key_check *checks, int n,
                                     bool *out)
 {
+    struct parent_rows *rows = NULL;
     for (const struct key_check *c = checks; c < checks + n && *out; c++) {
         struct key key;
         key_of_check(c, &key);
-        TRY(c->rule == KEY_HAS_PARENT ? add_exists(w, c->fk, &key, NULL, out)
+        TRY(c->rule == KEY_HAS_PARENT ? add_exists(w, c->fk, &key, NULL, &rows, out)
                                       : add_absent(w, c->fk, &key, NULL));
     }
-    return *out ? writer_ask(w, out) : NULL;
+    TRY(*out ? parent_rows_lock(w, rows, out) : NULL);
+    TRY(*out ? writer_ask(w, out) : NULL);
+    return *out ? parent_rows_lock(w, rows, out) : NULL;
 }
 
 /* The checks are of one foreign key whose child is partitioned or has no index on it. Each table that
@@ -661,7 +681,7 @@ static struct status *foreign_parents(struct writer *w, const struct datum *old,
         if (may_skip_queue(w)) {
             struct key key;
             key_of_child(fk, row, &key);
-            TRY(add_exists(w, fk, &key, row, &is_added));
+            TRY(add_exists(w, fk, &key, row, NULL, &is_added));
         }
         TRY(is_added ? NULL : foreign_queue_reference(w, fk, row));
     }

@@ -3,6 +3,7 @@
 
     test_claims.py [CASE...]
 """
+import io
 import sys
 import time
 from concurrent.futures import ThreadPoolExecutor
@@ -288,8 +289,41 @@ def workers_share_a_parent(c):
     assert query(conns[0], waits) == []
 
 
+def parents_by_unique_key(c):
+    """Every way to make a child locks the parent's row, although the foreign key names another key than the primary one."""
+    holder, other = c.connect(1), c.connect(2)
+    query(holder, """CREATE TABLE mother (code int UNIQUE, v int);
+                     CREATE TABLE father (id int, code int UNIQUE, v int, PRIMARY KEY (id, code)) PARTITION BY LIST (code);
+                     CREATE TABLE father1 PARTITION OF father FOR VALUES IN (1, 2);
+                     CREATE TABLE father3 PARTITION OF father FOR VALUES IN (3);
+                     INSERT INTO mother VALUES (1), (2), (3); INSERT INTO father VALUES (9, 1), (8, 2), (7, 3);
+                     CREATE TABLE kid (id int PRIMARY KEY, mother int REFERENCES mother (code) DEFERRABLE,
+                                       father int REFERENCES father (code) DEFERRABLE);
+                     INSERT INTO kid VALUES (1), (3)""")
+    ways = ("INSERT INTO kid VALUES (5, 1, 1), (6, 3, 3)",
+            "UPDATE kid SET mother = id, father = id",
+            "SET CONSTRAINTS ALL DEFERRED; INSERT INTO kid VALUES (5, 1, 1), (6, 3, 3); SET CONSTRAINTS ALL IMMEDIATE",
+            "INSERT INTO kid VALUES (1, 2, 2), (6, 3, 3) ON CONFLICT (id) DO UPDATE SET mother = 1, father = 1",
+            "MERGE INTO kid USING (VALUES (1), (6)) s (id) ON kid.id = s.id WHEN MATCHED THEN UPDATE SET mother = 1, father = 1 "
+            "WHEN NOT MATCHED THEN INSERT VALUES (6, 3, 3)",
+            "COPY kid FROM STDIN")
+    for level in LEVELS:
+        for sql in ways:
+            query(holder, f"BEGIN ISOLATION LEVEL {level}")
+            if sql.startswith("COPY"):
+                holder.cursor().copy_expert(sql, io.StringIO("5\t1\t1\n6\t3\t3\n"))
+            else:
+                query(holder, sql)
+            for t in "mother", "father":
+                assert query(other, f"SELECT code FROM {t} FOR UPDATE SKIP LOCKED") == [(2,)], (level, sql, t)
+            query(holder, "ROLLBACK")
+        query(holder, f"BEGIN ISOLATION LEVEL {level}; SET LOCAL sherd.auto_retry = off; {ways[0]}")
+        query(other, "UPDATE mother SET v = 1; UPDATE father SET v = 1")  # neither waits, nor fails the holder
+        query(holder, "COMMIT; DELETE FROM kid WHERE id > 3")
+
+
 CASES = (passed_over, claimed, changed_rows, released, only_what_is_taken, cursor_across_rollback, unnoticed_split,
-         workers, joined_rows_hold_writers, workers_share_a_parent)
+         workers, joined_rows_hold_writers, workers_share_a_parent, parents_by_unique_key)
 
 
 def main():

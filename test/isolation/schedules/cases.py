@@ -83,6 +83,18 @@ CASES = {
         B: BEGIN; UPDATE parent# SET v = 1 WHERE id = 2
         A: COMMIT
         A: INSERT INTO parent# VALUES (2, 5, 20)""",
+    "a reference to a unique column waits for the parent's row, and does not hold its index entry meanwhile": """
+        A: BEGIN; SELECT id FROM parent# WHERE id = 2 FOR UPDATE
+        B: INSERT INTO child# (id, parent_code) VALUES (2, 20)
+        A: DELETE FROM parent# WHERE id = 2
+        A: COMMIT""",
+    "it locks the row that has got the key meanwhile": """
+        A: BEGIN; UPDATE parent# SET id = 4 WHERE id = 2
+        B: BEGIN; INSERT INTO child# (id, parent_code) VALUES (2, 20), (4, 30)
+        A: COMMIT
+        C: SELECT id FROM parent# ORDER BY id FOR UPDATE SKIP LOCKED
+        C: UPDATE parent# SET v = 1
+        B: COMMIT""",
 }
 
 
@@ -90,5 +102,6 @@ def named_plans(nodes):
     for name, text in CASES.items():
         lines = [line.strip().partition(": ") for line in text.strip().splitlines()]
         entries = tuple((NAMES.index(who), step(*sql.split(" -- "))) if sql else (None, Event(who)) for who, _, sql in lines)
-        for layout in ("range", "hash") if "code" in text else ("range",):  # Rows and their codes are then in different shards.
+        layouts = ("range", "hash") if "code" in text else ("range",)  # Rows and their codes are then in different shards.
+        for layout in ("unique",) if "parent_code" in text else layouts:
             yield f'"{name}"', Plan(layout, tuple((i % nodes, "off", "off") for i in range(len(NAMES))), entries)

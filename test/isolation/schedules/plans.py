@@ -9,7 +9,10 @@ from typing import NamedTuple
 # The options of parent and child, the action of the foreign key, and the share of the schedules.
 LAYOUTS = {"range": ("", "", "NO ACTION", 0.8),
            "hash": ("WITH (sharding = 'hash', shards = 2)", "WITH (sharding = 'hash', shards = 2)", "CASCADE", 0.14),
-           "reference": ("WITH (sharding = 'reference')", "", "SET NULL", 0.06)}
+           "reference": ("WITH (sharding = 'reference')", "", "SET NULL", 0.06),
+           # Only for fixed cases: the child has a second foreign key, to a column that is not the primary key.
+           "unique": ("WITH (sharding = 'hash', shards = 2)", "",
+                      "CASCADE, parent_code int REFERENCES parent# (code) ON DELETE CASCADE", 0)}
 PARENT = "CREATE TABLE parent# (id int PRIMARY KEY, v int, code int UNIQUE) {}"
 CHILD = "CREATE TABLE child# (id int PRIMARY KEY, v int, parent int REFERENCES parent# ON DELETE {}) {}"
 RESET = ("DELETE FROM child#; DELETE FROM parent#; INSERT INTO parent# VALUES (1, 0, 10), (2, 0, 20), (3, 0, 30);"

@@ -78,12 +78,14 @@ class Run:
         controls = [SharedLink(await Link.open(port)) for port in ports]
         mover = Mover(cluster, controls[0], self.counts)
         await mover.admin("Balance", (1, 1))
-        sizes = {"range": jobs, "hash": math.ceil(jobs / 5), "reference": math.ceil(jobs / 4)}
+        sizes = {"range": jobs, "hash": math.ceil(jobs / 5), "reference": math.ceil(jobs / 4), "unique": 1}
         layouts = dict(enumerate((layout for layout, size in sizes.items() for _ in range(size)), 1))
         await create_tables(controls[0], layouts, True)
-        initial = (await send(controls[0].link, plans.READ_ALL, 1)).results
+        initial = {}
         for number, layout in layouts.items():
-            self.tables[layout].put_nowait(Tables(number, initial))
+            if layout not in initial:
+                initial[layout] = (await send(controls[0].link, plans.READ_ALL, number)).results
+            self.tables[layout].put_nowait(Tables(number, initial[layout]))
         for table in "child1", f"parent{jobs // 2 + 1}", f"child{jobs // 2 + 1}":
             await mover.move("split", table, 2, "range")
         watcher = Watcher(controls, jobs / 1500)
