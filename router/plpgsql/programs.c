@@ -155,9 +155,9 @@ static struct source source_of(struct session *s, const struct plan_env *env)
     const char *conflict = session_setting(s, "plpgsql.variable_conflict");
     struct source x = {.source = {.resolve = resolve, .warn = warn}, .s = s, .env = env};
     x.source.prints_strict_params = pl_setting_is_on(s, "plpgsql.print_strict_params", false);
-    if (conflict != NULL && strcmp(conflict, "use_variable") == 0) {
+    if (strcasecmp(conflict, "use_variable") == 0) {
         x.source.conflict = VARIABLE_WINS;
-    } else if (conflict != NULL && strcmp(conflict, "use_column") == 0) {
+    } else if (strcasecmp(conflict, "use_column") == 0) {
         x.source.conflict = VARIABLE_COLUMN_WINS;
     }
     return x;

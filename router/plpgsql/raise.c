@@ -20,7 +20,7 @@ bool pl_setting_is_on(struct session *s, const char *name, bool otherwise)
 static bool names_check(struct session *s, const char *setting, const char *check)
 {
     const char *value = session_setting(s, setting);
-    return value != NULL && (strcasecmp(value, "all") == 0 || strstr(value, check) != NULL);
+    return value != NULL && (strcasecmp(value, "all") == 0 || strcasestr(value, check) != NULL);
 }
 
 const char *pl_extra_check(struct session *s, const char *check)

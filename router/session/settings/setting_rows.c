@@ -32,11 +32,14 @@
 #define MEMORY(name, value, unit, lo, mark) {name, value, SETTING_MEMORY, false, lo, INT_END, unit, NULL, mark}
 #define NUMBER(name, value, kind, is_reported, lo, hi, unit, mark) {name, value, kind, is_reported, lo, hi, unit, NULL, mark}
 #define ENUM(name, value, words, mark) {name, value, SETTING_ENUM, false, 0, 0, NULL, words, mark}
+#define WORDS(name, value, words, mark) {name, value, SETTING_WORDS, false, 0, 0, NULL, words, mark}
 #define OTHER(name, value, kind, mark) {name, value, kind, false, 0, 0, NULL, NULL, mark}
 #define REPORTED(name, value, kind, words, mark) {name, value, kind, true, 0, 0, NULL, words, mark}
 /* SET refuses these, so they have no mark. */
 #define PRESET(name, value, is_reported, unit) {name, value, SETTING_FIXED, is_reported, 0, 0, unit, NULL, {0}}
 #define FIXED(name, value) PRESET(name, value, false, NULL)
+
+#define EXTRA_CHECKS "shadowed_variables|strict_multi_assignment|too_many_rows"
 
 /* The reasons that several settings share. */
 #define BUDGET "Memory is limited for the whole session, by sql.session_memory_mb."
@@ -372,13 +375,14 @@ static const struct setting_def defs[] = {
     ENUM("xmloption", "content", "content|document", WORKS("integration/queries/test_settings.py")),
 };
 
-/* Names with a dot that the server reads, but that exist only once they are set, as a client's own do. */
+/* Names with a dot that the server reads, but that take any value, as a client's own do: an invalid one
+ * only raises a warning. Those without a default exist only once they are set. */
 static const struct setting_def unlisted[] = {
-    TEXT("plpgsql.check_asserts", "", WORKS("integration/routines/plpgsql/errors.sql")),
-    TEXT("plpgsql.extra_errors", "", WORKS("integration/routines/plpgsql/errors.sql")),
-    TEXT("plpgsql.extra_warnings", "", WORKS("integration/routines/plpgsql/errors.sql")),
-    TEXT("plpgsql.print_strict_params", "", WORKS("integration/queries/test_settings.py")),
-    TEXT("plpgsql.variable_conflict", "", WORKS("integration/queries/test_settings.py")),
+    BOOL("plpgsql.check_asserts", "on", WORKS("integration/routines/plpgsql/errors.sql")),
+    WORDS("plpgsql.extra_errors", "none", EXTRA_CHECKS, WORKS("integration/routines/plpgsql/errors.sql")),
+    WORDS("plpgsql.extra_warnings", "none", EXTRA_CHECKS, WORKS("integration/routines/plpgsql/errors.sql")),
+    BOOL("plpgsql.print_strict_params", "off", WORKS("integration/queries/test_settings.py")),
+    ENUM("plpgsql.variable_conflict", "error", "error|use_variable|use_column", WORKS("integration/queries/test_settings.py")),
     TEXT("sherd.leader_region", "", WORKS_FOR(DATABASE, "integration/nodes/test_region_rules.py")),
     TEXT("sherd.oracle_region", "", WORKS_FOR(CLUSTER, "integration/nodes/test_region_rules.py")),
     TEXT("sherd.regions", "", WORKS_FOR(DATABASE, "integration/nodes/test_region_rules.py")),
@@ -668,6 +672,23 @@ static bool next_item(const char **p, char *out, size_t size, bool *out_bad)
     return !*out_bad;
 }
 
+static struct status *check_words(const struct setting_def *d, const char *name, const char *value)
+{
+    if (strcasecmp(value, "all") == 0 || strcasecmp(value, "none") == 0) {
+        return NULL;
+    }
+    char word[64];
+    size_t len;
+    bool is_bad = false, is_known = true;
+    for (const char *p = value; is_known && next_item(&p, word, sizeof word, &is_bad);) {
+        find_choice(d->choices, word, &len, &is_known);
+    }
+    if (is_known && !is_bad) {
+        return NULL;
+    }
+    return status_hint(bad_value(name, value), "Use all, none, or a list of %s.", d->choices);
+}
+
 static const char *const date_styles[] = {"ISO", "SQL", "Postgres", "German"};
 static const char *const date_orders[] = {"MDY", "DMY", "YMD"};
 
@@ -876,6 +897,9 @@ struct status *setting_check(const struct setting_def *d, const char *name, cons
         return NULL;
     case SETTING_ENUM:
         return check_enum(d, name, value, out);
+    case SETTING_WORDS:
+        TRY(check_words(d, name, value));
+        break;
     case SETTING_FIXED:
         return status_sql(INVALID, "55P02", "parameter \"%s\" cannot be changed", d->name);
     case SETTING_ENCODING:

@@ -20,6 +20,7 @@ enum setting_kind {
     SETTING_TIME, /* an integer; unit: that of a bare number, and shown in the largest that fits */
     SETTING_MEMORY, /* the same */
     SETTING_ENUM,   /* choices: "a|b||c": c is known, but not supported; "a||": so is all else */
+    SETTING_WORDS,  /* a list of the choices, or one of "all" and "none" */
     SETTING_NAMES,  /* of identifiers: shown with quotes where they need them */
     SETTING_FIXED,
     SETTING_ENCODING,

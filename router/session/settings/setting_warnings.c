@@ -5,6 +5,7 @@
 #include "switches.h"
 
 #include "analyze/analyze.h"
+#include "base/mem.h"
 #include "session/session_internal.h"
 
 #include <ctype.h>
@@ -12,14 +13,15 @@
 #include <stdio.h>
 
 #define OWN_PREFIX "sherd"
+#define STATEMENTS_PREFIX "pg_stat_statements"
 
 enum { NAME_BYTES = 64, PREFIX_EDITS_MAX = 2 };
 
 /* Whether a name with a dot, which no setting has, was meant as one of the server's. */
 static bool is_misspelt(const char *name)
 {
-    static const char *const reserved[] = {OWN_PREFIX, "cron",    "hnsw",
-                                           "ivfflat",  "pg_trgm", "plpgsql"};
+    static const char *const reserved[] = {OWN_PREFIX,        "cron",    "hnsw",   "ivfflat",
+                                           STATEMENTS_PREFIX, "pg_trgm", "plpgsql"};
     char prefix[NAME_BYTES];
     char own[sizeof(OWN_PREFIX) + NAME_BYTES];
     size_t len = strcspn(name, ".");
@@ -58,11 +60,13 @@ static struct status *of_unknown(const char *name)
     if (!is_misspelt(lower)) {
         return NULL;
     }
-    return status_hint(
-        status_detail(
-            status_sql(INVALID, "01000", "unrecognized configuration parameter \"%s\"", name),
-            "The value is kept like that of any name with a dot, and has no effect."),
-        "Perhaps you meant \"%s\".", nearest_name(lower));
+    struct status *st = status_detail(
+        status_sql(INVALID, "01000", "unrecognized configuration parameter \"%s\"", name),
+        "The value is kept like that of any name with a dot, and has no effect.");
+    if (strncmp(lower, STATEMENTS_PREFIX ".", strlen(STATEMENTS_PREFIX ".")) == 0) {
+        return status_hint(st, "pg_stat_statements is always enabled, and has no settings.");
+    }
+    return status_hint(st, "Perhaps you meant \"%s\".", nearest_name(lower));
 }
 
 static struct status *of_known(const struct setting_def *d, const char *value,
@@ -85,10 +89,31 @@ static struct status *of_known(const struct setting_def *d, const char *value,
                                         : NULL;
 }
 
+/* SET has not checked the value of such a setting, and keeps it even if it is invalid. */
+static struct status *of_unlisted(const struct setting_def *d, const char *value,
+                                  enum setting_scope scope)
+{
+    char *checked = NULL;
+    struct status *st = setting_check(d, d->name, value, d->value, &checked);
+    if (st != NULL) {
+        return status_detail(st, "The value is kept, but may not have the intended effect.");
+    }
+    st = of_known(d, checked, scope);
+    mem_free(checked);
+    return st;
+}
+
 void setting_warn(struct session *s, const char *name, const char *value, enum setting_scope scope)
 {
     const struct setting_def *d = setting_marked(name);
-    struct status *st = d != NULL ? of_known(d, value, scope) : of_unknown(name);
+    struct status *st = NULL;
+    if (d == NULL) {
+        st = of_unknown(name);
+    } else if (setting_find(name) == NULL) {
+        st = of_unlisted(d, value, scope);
+    } else {
+        st = of_known(d, value, scope);
+    }
     if (st != NULL) {
         session_notice(s, st, "WARNING");
     }

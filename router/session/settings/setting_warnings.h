@@ -7,7 +7,8 @@
 struct session;
 
 /* Warns if the setting's mark says so, if the scope is too narrow for it, or if the name looks like
- * a misspelt one of sherd's. The value is as setting_check() gives it. */
+ * a misspelt one of sherd's. The value is as setting_check() gives it, except for a setting that
+ * takes any value: that is checked here, and an invalid one warns. */
 void setting_warn(struct session *s, const char *name, const char *value, enum setting_scope scope);
 
 #endif

@@ -169,6 +169,10 @@ const char *session_setting(struct session *s, const char *name)
     if (d != NULL && d->kind == SETTING_FIXED) {
         return node_setting(s, d);
     }
+    const struct setting_def *unlisted = d == NULL ? setting_marked(name) : NULL;
+    if (unlisted != NULL && unlisted->value[0] != '\0') {
+        return unlisted->value;
+    }
     /* One of the client's own that was reset, or whose SET was undone, is empty from then on. */
     return d != NULL ? d->value : v != NULL && !v->is_absent ? "" : NULL;
 }

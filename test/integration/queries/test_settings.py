@@ -142,6 +142,8 @@ def every_way_warns(server: Server) -> None:
     wire.rows("CREATE DATABASE warned")
     for name, part in (("Sherd.auto_rtry", '"sherd.auto_retry"'), ("shred.pushdown", '"sherd.pushdown"'),
                        ("sherd.replica", '"sherd.replicas"'), ("hnsw.efsearch", '"hnsw.ef_search"'),
+                       ("plpgsql.check_assert", '"plpgsql.check_asserts"'), ("plpgsql.variable_conflict", "use_column"),
+                       ("plpgsql.extra_errors", "too_many_rows"), ("pg_stat_statements.track_utility", "has no settings"),
                        ("enable_sort", "planner"), ("cron.log_run", "ALTER SYSTEM")):
         for way in ("SET {} = off", "BEGIN; SET LOCAL {} = off; END", "SELECT set_config('{}', 'off', false)",
                     "ALTER ROLE warned SET {} = off", "ALTER DATABASE warned SET {} = off", "ALTER FUNCTION warned SET {} = off"):
@@ -281,8 +283,18 @@ def refused_text_in_shards(server: Server) -> None:
 def stored_code(server: Server) -> None:
     wire = connect(server)
     block = "DO $$ DECLARE n int := 1; BEGIN SELECT n INTO STRICT n FROM (VALUES (1), (2)) v (n); END $$"
+    for name, default, valid, invalid in (("check_asserts", "on", "tru", "banana"), ("print_strict_params", "off", "0", ""),
+                                          ("variable_conflict", "error", "Use_Column", "usecolumn"),
+                                          ("extra_errors", "none", "ALL", "all, too_many_rows"),
+                                          ("extra_warnings", "none", "Too_Many_Rows , shadowed_variables", "too_many_row")):
+        gives(wire, f"SHOW plpgsql.{name}", default)
+        says(wire, f"SET plpgsql.{name} = '{valid}'", "WARNING")
+        says(wire, f"SET plpgsql.{name} = '{invalid}'", "WARNING", f'"plpgsql.{name}"')
+        gives(wire, f"SHOW plpgsql.{name}", invalid)
+        gives(wire, f"RESET plpgsql.{name}; SHOW plpgsql.{name}", default)
+    says(wire, "SET plpgsql.extra_errors = 'Too_Many_Rows'; DO $$ DECLARE n int; BEGIN VALUES (1), (2) INTO n; END $$", "ERROR", "P0003")
     says(wire, block, "ERROR", "42702")
-    wire.rows("SET plpgsql.variable_conflict = use_variable; SET plpgsql.print_strict_params = on")
+    wire.rows("SET plpgsql.variable_conflict = 'USE_VARIABLE'; SET plpgsql.print_strict_params = on")
     says(wire, block, "ERROR", "P0003", "n = '1'")
     wire.rows("""BEGIN; CREATE FUNCTION announce() RETURNS event_trigger LANGUAGE plpgsql AS $$ BEGIN RAISE NOTICE 'fired'; END $$;
                  CREATE EVENT TRIGGER announce ON ddl_command_start EXECUTE FUNCTION announce()""")
