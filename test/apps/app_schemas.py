@@ -7,7 +7,7 @@ import re
 from harness import debian_files, expect_same, main
 
 NOW = re.compile(r"DEFAULT '(now\(\)|[-\d]+ [:\d]+\.\d+[-+]\d+)'")  # PostgreSQL reads the literal 'now()' when it makes the table
-RULE = re.compile(r"^CREATE or REPLACE RULE .*?^\);", re.M | re.S)  # as DAViCal writes them
+RULE = re.compile(r"^CREATE or REPLACE RULE .*?^\);|^CREATE RULE .*?;$", re.M | re.S)  # as DAViCal and FreeRADIUS write them
 
 
 def row_counts(db):
