@@ -111,8 +111,8 @@ def settings_page(settings: Rows, mentions: Mentions) -> str:
     for part in re.findall(r'"(\w+)"', parts[1]):
         rows[f"sherd.{part}"] = ["", "part of a placement rule", "superuser" if part == "oracle_region" else "owner of the database",
                                  "Works."]
-    for name in re.findall(r'"(plpgsql\.\w+)"', "".join(sources("router/plpgsql"))):
-        rows.setdefault(name, ["", "as in PostgreSQL", "anybody", "Works."])
+    for name, default in re.findall(r'"(plpgsql\.\w+)", "(\w+)"', (ROOT / "router/session/settings/setting_rows.c").read_text()):
+        rows[name] = [code(default), "as in PostgreSQL", "anybody", "Works."]
 
     text = ("# SQL settings\n\nChange these with SET, ALTER ROLE, ALTER DATABASE or ALTER SYSTEM. "
             "[Settings and options](sql/settings.md) explains the marks.\n\n")
