@@ -127,7 +127,7 @@ struct grpc_front {
     size_t method_count;
     struct method catch_all;
     struct list streams;
-    int calls; /* in streams */
+    int calls; /* in streams, except is_hold() */
     int open_streams; /* of them: is_open_stream() */
     int slots; /* posted */
     int raw;   /* raw calls that are open */
@@ -148,6 +148,13 @@ static bool is_named(const struct method *m, const char *prefix)
 static bool is_open_stream(const struct method *m)
 {
     return m->kind != METHOD_UNARY && is_named(m, "/grpc.");
+}
+
+/* It lasts as long as a session, so the limit on sessions bounds it. If it were counted as a call,
+ * idle sessions could leave no room for statements. */
+static bool is_hold(const struct method *m)
+{
+    return is_named(m, "/sherd.v1.Sql/HoldSession");
 }
 
 /* The new call is counted already. */
@@ -436,7 +443,7 @@ static void stream_free(struct grpc_stream *s)
         grpc_byte_buffer_destroy(s->received);
     }
     list_unlink(&s->link);
-    g->calls--;
+    g->calls -= !is_hold(s->method);
     g->open_streams -= is_open_stream(s->method);
     grpc_call_unref(s->call);
     status_free(s->outcome);
@@ -813,7 +820,7 @@ static struct grpc_stream *stream_create(struct slot *slot)
     s->authorization = authorization_of(slot, arena);
     s->flush.run = flush_run;
     list_push_back(&g->streams, &s->link);
-    g->calls++;
+    g->calls += !is_hold(s->method);
     g->open_streams += is_open_stream(s->method);
     grpc_op op = {.op = GRPC_OP_RECV_CLOSE_ON_SERVER};
     op.data.recv_close_on_server.cancelled = &s->close_cancelled;

@@ -168,6 +168,8 @@ grpc_channel *grpc_channel_open(const char *host, const char *numeric, uint16_t 
                                .key = (char *)GRPC_ARG_DEFAULT_AUTHORITY,
                                .value.string = address};
     }
+    /* Channels share no connection: it has a limit on calls, and each SDK session keeps one open. */
+    args[n++] = int_arg(GRPC_ARG_USE_LOCAL_SUBCHANNEL_POOL, 1);
     args[n++] = int_arg(GRPC_ARG_ENABLE_RETRIES, 0);
     args[n++] = int_arg(GRPC_ARG_ENABLE_CHANNELZ, 0);
     args[n++] = int_arg("grpc.enable_http_proxy", 0);
@@ -180,7 +182,6 @@ grpc_channel *grpc_channel_open(const char *host, const char *numeric, uint16_t 
     args[n++] = int_arg(GRPC_ARG_MAX_RECONNECT_BACKOFF_MS, 1000);
     if (kind == GRPC_CHANNEL_LINK) {
         args[n++] = int_arg(GRPC_ARG_MINIMAL_STACK, 1);
-        args[n++] = int_arg(GRPC_ARG_USE_LOCAL_SUBCHANNEL_POOL, 1);
         /* A peer that is stopped or cut off without a word; a closed one is noticed at once. The
          * answer comes from the peer's library threads, however busy its loop is. */
         args[n++] = int_arg(GRPC_ARG_KEEPALIVE_TIME_MS, 1000);

@@ -48,7 +48,8 @@ static const struct command {
      "work too.\n"
      "\n"
      "exit codes: 0 success; 1 a statement failed or a file is missing; 2 no connection or\n"
-     "invalid arguments; 3 a script stopped at an error (ON_ERROR_STOP or -1)\n"},
+     "invalid arguments; 3 a script stopped at an error (ON_ERROR_STOP or -1); 130 Ctrl-C\n"
+     "ended the shell\n"},
     {"status", command_status, "show the nodes, shards, leaders and replication lag of a cluster",
      "usage: sherd status [-h HOST] [-p PORT] [--json | --check]\n"
      "\n"

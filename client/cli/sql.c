@@ -6,7 +6,7 @@
  * a command of the shell's own (sql_commands.c), and a colon may name a variable.
  *
  * Ctrl-C: while a statement runs it asks the server to cancel it, and the rest of a script is not
- * run; at the prompt it drops the line.
+ * run; a second one during that statement ends the shell; at the prompt it drops the line.
  * SIGINT is blocked everywhere and taken by one thread from a signalfd, since cancelling is a call
  * to the server and no work for a signal handler. At the prompt that thread interrupts the reader.
  */
@@ -50,7 +50,32 @@ static bool is_prompting;              /* guarded too: the main thread waits for
 static enum on_interrupt on_interrupt; /* guarded too */
 static bool is_noted;                  /* and this */
 static bool is_stopping;               /* and this: no further statement before the next prompt */
+static bool is_cancelled;              /* and this: Ctrl-C came during the running statement */
 static pthread_cond_t noted = PTHREAD_COND_INITIALIZER;
+
+/* The second Ctrl-C. It is also a signal handler. */
+static void give_up(int signum)
+{
+    static const char text[] = "sherd: interrupted again: the outcome of the statement is not known\n";
+    (void)!write(STDERR_FILENO, text, sizeof(text) - 1);
+    _exit(128 + signum);
+}
+
+/* The server may not answer, so this thread accepts SIGINT while it waits. */
+static void cancel_running(void)
+{
+    if (is_cancelled) {
+        give_up(SIGINT);
+    }
+    is_cancelled = true;
+    sigset_t set;
+    sigemptyset(&set);
+    sigaddset(&set, SIGINT);
+    (void)fputs("Cancel request sent\n", stderr);
+    (void)pthread_sigmask(SIG_UNBLOCK, &set, NULL);
+    sherd_error_free(sherd_cancel(running));
+    (void)pthread_sigmask(SIG_BLOCK, &set, NULL);
+}
 
 /* A signal is taken under the lock, so must_stop() finds it either pending or noted. */
 static void *signal_main(void *arg)
@@ -67,12 +92,11 @@ static void *signal_main(void *arg)
         is_stopping |= on_interrupt != INTERRUPT_IS_IGNORED;
         pthread_cond_signal(&noted);
         if (running != NULL && on_interrupt != INTERRUPT_IS_IGNORED) {
-            (void)fputs("Cancel request sent\n", stderr);
-            sherd_error_free(sherd_cancel(running));
+            cancel_running();
         } else if (is_prompting) {
             (void)pthread_kill(main_thread, SIGUSR1);
         } else if (on_interrupt == INTERRUPT_ENDS) {
-            sherd_disconnect(idle); /* The session would keep its locks until its idle limit. */
+            sherd_disconnect(idle); /* A server of 0.9.1 would keep the session and its locks. */
             _exit(130);
         }
         pthread_mutex_unlock(&running_lock);
@@ -100,6 +124,8 @@ static void signals_init(void)
         return; /* Ctrl-C then ends the process. */
     }
     (void)pthread_sigmask(SIG_BLOCK, &set, NULL);
+    sa.sa_handler = give_up;
+    (void)sigaction(SIGINT, &sa, NULL);
     pthread_t thread;
     if (pthread_create(&thread, NULL, signal_main, &signals) == 0) {
         (void)pthread_detach(thread);
@@ -111,6 +137,7 @@ static void set_running(sherd_connection *c)
     pthread_mutex_lock(&running_lock);
     idle = c == NULL ? running : NULL;
     running = c;
+    is_cancelled = false;
     pthread_mutex_unlock(&running_lock);
 }
 
@@ -490,7 +517,7 @@ static const char *next_line(struct shell *sh, size_t *out_len, bool *is_interru
         return line;
     }
     ssize_t n = source_read_line(s, s->file, &s->line, &s->line_cap);
-    if (n < 0) {
+    if (n < 0 || ferror(s->file)) { /* An error may have cut the line short. */
         return NULL;
     }
     *out_len = (size_t)n;
@@ -656,6 +683,10 @@ static bool read_source(struct shell *sh, struct source *s)
             (void)fputc('\n', stdout);
             shell_drop(sh);
             continue;
+        }
+        if (line == NULL && s->file != NULL && ferror(s->file)) {
+            go_on = shell_complain("sherd: %s: %s", s->name, strerror(errno));
+            sh->is_missing = true;
         }
         if (line == NULL) {
             break;

@@ -81,7 +81,8 @@ static void offer_list(struct completion *c, const char *list)
     }
 }
 
-/* If the query fails nothing is offered; the next statement tells what is wrong. */
+/* If the query fails nothing is offered; the next statement tells what is wrong. The loss of
+ * advisory locks is reported only once, so that error is shown. */
 static void offer_rows(struct completion *c, const char *sql, const char *parameter)
 {
     sherd_result *r = NULL;
@@ -94,7 +95,12 @@ static void offer_rows(struct completion *c, const char *sql, const char *parame
         }
     }
     sherd_result_free(r);
-    sherd_error_free(e);
+    if (e != NULL && strcmp(sherd_error_sqlstate(e), "57P01") == 0) {
+        (void)fputc('\n', stdout);
+        shell_error(c->sh, e, NULL, NULL);
+    } else {
+        sherd_error_free(e);
+    }
 }
 
 static bool is_among(const struct completion *c, const char *word, const char *list)

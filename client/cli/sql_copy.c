@@ -56,8 +56,11 @@ static sherd_error *copy_in(struct shell *sh, sherd_result *r)
         }
     }
     buf_deinit(&piece);
-    clearerr(stdin); /* an end typed at the terminal ends the data, not the shell */
-    return e == NULL ? finish_copy(r, true) : e;
+    bool is_whole = ferror(file) == 0;
+    if (is_whole) {
+        clearerr(stdin); /* an end typed at the terminal ends the data, not the shell */
+    }
+    return e == NULL ? finish_copy(r, is_whole) : e;
 }
 
 /* The source is closed first: if it has failed, the rows that it gave are not stored. */

@@ -1,7 +1,7 @@
 /*
  * Connections: endpoints, sessions, reconnecting.
  *
- *   sherd_connect -> each endpoint in turn: channel up, OpenSession -> session
+ *   sherd_connect -> each endpoint in turn: channel up, OpenSession, HoldSession -> session
  *   lost (08006, 08001) or session unknown (08003) -> dropped -> the next call does the same again,
  *   beginning with the endpoint after the one that failed
  *
@@ -118,6 +118,8 @@ static void set_session(sherd_connection *c, const uint8_t *data, size_t len)
 
 void connection_drop(sherd_connection *c)
 {
+    grpc_sync_close(c->hold);
+    c->hold = NULL;
     grpc_sync_destroy(c->rpc);
     c->rpc = NULL;
     set_session(c, NULL, 0);
@@ -128,6 +130,27 @@ void connection_drop(sherd_connection *c)
     {
         LIST_ITEM(it, struct prepared, link)->is_known = false;
     }
+}
+
+/* The call stays open, so the server ends the session when this process or its connection goes. */
+static struct status *hold_session(sherd_connection *c, struct grpc_sync *rpc, struct arena *a,
+                                   ProtobufCBinaryData session)
+{
+    Sherd__V1__HoldSessionRequest r = SHERD__V1__HOLD_SESSION_REQUEST__INIT;
+    r.session = session;
+    struct grpc_sync_stream *hold = grpc_sync_open(rpc, "/sherd.v1.Sql/HoldSession", &r, 0);
+    void *reply = NULL;
+    struct status *st = grpc_sync_next(hold, &sherd__v1__hold_session_reply__descriptor, a, &reply);
+    if (st == NULL) {
+        c->hold = hold;
+        return NULL;
+    }
+    grpc_sync_close(hold);
+    if (status_is(st, STATUS_UNSUPPORTED)) { /* release 0.9.1 or earlier */
+        status_free(st);
+        return NULL;
+    }
+    return st;
 }
 
 static struct status *open_session(sherd_connection *c, struct grpc_sync *rpc, struct arena *a)
@@ -151,6 +174,7 @@ static struct status *open_session(sherd_connection *c, struct grpc_sync *rpc, s
     if (reply->session.len == 0 || reply->session.len > SESSION_BYTES_MAX) {
         return status_new(CORRUPT, "the server's session handle has %zu bytes", reply->session.len);
     }
+    TRY(hold_session(c, rpc, a, reply->session));
     mem_free(c->server_version);
     c->server_version = mem_strdup(reply->server_version);
     set_session(c, reply->session.data, reply->session.len);
@@ -205,10 +229,11 @@ struct status *connection_ensure(sherd_connection *c)
     if (c->rpc != NULL) {
         return NULL;
     }
-    if (c->advisory_locks > 0) { /* Not UNAVAILABLE, after which sherd_run() would simply go on. */
-        c->advisory_locks = 0;
+    if (c->locks != LOCKS_NONE) { /* Not UNAVAILABLE, after which sherd_run() would simply go on. */
+        const char *which = c->locks == LOCKS_UNKNOWN ? ", if it had any" : "";
+        c->locks = LOCKS_NONE;
         return status_hint(
-            status_sql(INVALID, "57P01", "the session was lost with its advisory locks"),
+            status_sql(INVALID, "57P01", "the session was lost with its advisory locks%s", which),
             "The statement was not run. Take the locks again before you go on.");
     }
     struct status *first = NULL;
@@ -250,6 +275,7 @@ static char *dup_or(const char *s, const char *otherwise)
 
 static void connection_free(sherd_connection *c)
 {
+    grpc_sync_close(c->hold);
     grpc_sync_destroy(c->rpc);
     for (int i = 0; c->endpoints != NULL && i < c->endpoint_count; i++) {
         mem_free(c->endpoints[i].host);
@@ -303,6 +329,7 @@ sherd_error *sherd_connect(const struct sherd_options *options, sherd_connection
     pthread_mutex_init(&c->lock, NULL);
     list_head_init(&c->prepared);
     c->transaction = SHERD_IDLE;
+    c->locks = LOCKS_NONE;
     c->user = dup_or(o.user, SHERD_DEFAULT_USER);
     c->password = o.password != NULL ? mem_strdup(o.password) : NULL;
     c->database = dup_or(o.database, SHERD_DEFAULT_DATABASE);
@@ -341,7 +368,7 @@ void sherd_disconnect(sherd_connection *c)
         Sherd__V1__CloseSessionRequest r = SHERD__V1__CLOSE_SESSION_REQUEST__INIT;
         r.session = connection_session(c);
         void *reply = NULL;
-        /* If the server does not hear it, the session ends by its idle limit. */
+        /* If the server does not hear it, the session ends with its hold, or by its idle limit. */
         status_free(grpc_sync_unary(c->rpc, "/sherd.v1.Sql/CloseSession", &r,
                                     &sherd__v1__close_session_reply__descriptor, a,
                                     CLOSE_TIMEOUT_MS, &reply));

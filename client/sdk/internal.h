@@ -13,6 +13,8 @@
 #include <pthread.h>
 
 #define SESSION_BYTES_MAX 64
+#define LOCKS_NONE SHERD__V1__SESSION_LOCKS__SESSION_LOCKS_NONE
+#define LOCKS_UNKNOWN SHERD__V1__SESSION_LOCKS__SESSION_LOCKS_UNKNOWN
 
 struct endpoint {
     char *host;
@@ -43,13 +45,14 @@ struct sherd_connection {
     void *notice_ctx;
 
     struct grpc_sync *rpc; /* NULL: not connected */
+    struct grpc_sync_stream *hold; /* the HoldSession call; NULL if the server has none */
     char *server_version;
     char address[320];
     enum sherd_transaction transaction;
     bool
         is_lost; /* a transaction was open when the connection went: it must be rolled back first */
     bool has_had_session;
-    int advisory_locks; /* of the session, as far as the texts of its statements tell */
+    Sherd__V1__SessionLocks locks; /* session-level advisory locks, as the server last said */
     struct list prepared;
     sherd_result *result; /* not freed yet */
 

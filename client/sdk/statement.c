@@ -168,16 +168,6 @@ static bool has_word(const char *sql, const char *word)
     return sql != NULL && strcasestr(sql, word) != NULL;
 }
 
-static void count_advisory_locks(sherd_connection *c, const char *sql)
-{
-    if (has_word(sql, "advisory_unlock_all") || has_word(sql, "discard all")) {
-        c->advisory_locks = 0;
-        return;
-    }
-    c->advisory_locks += has_word(sql, "advisory_lock");
-    c->advisory_locks -= has_word(sql, "advisory_unlock") && c->advisory_locks > 0;
-}
-
 static struct status *fill_params(Sherd__V1__ExecuteRequest *r, const struct sherd_statement *s,
                                   struct arena *a)
 {
@@ -217,6 +207,16 @@ static void notice(sherd_connection *c, const Sherd__V1__ExecuteReply *m)
     }
 }
 
+/* Taken when a message arrives, since the program may free the result without reading it. */
+static void take_state(sherd_connection *c, const Sherd__V1__ExecuteReply *m)
+{
+    c->locks = m->session_locks;
+    char t = m->transaction[0];
+    if (m->done && (t == SHERD_IDLE || t == SHERD_IN_TRANSACTION || t == SHERD_IN_FAILED)) {
+        c->transaction = (enum sherd_transaction)t;
+    }
+}
+
 /* The next message of the stream, or its end, into r->message. */
 static struct status *next_message(sherd_result *r)
 {
@@ -234,6 +234,7 @@ static struct status *next_message(sherd_result *r)
         grpc_sync_next(r->stream, &sherd__v1__execute_reply__descriptor, r->message_arena, &out);
     if (st == NULL && out != NULL) {
         r->message = out;
+        take_state(r->connection, out);
         notice(r->connection, out);
         return NULL;
     }
@@ -289,10 +290,6 @@ static void take_done(sherd_result *r)
     r->is_done = true;
     r->tag = m->tag;
     r->row_count = m->row_count;
-    char t = m->transaction[0];
-    if (t == SHERD_IDLE || t == SHERD_IN_TRANSACTION || t == SHERD_IN_FAILED) {
-        r->connection->transaction = (enum sherd_transaction)t;
-    }
 }
 
 static uint64_t now_ms(void)
@@ -331,8 +328,12 @@ static void result_free(sherd_result *r)
     sherd_connection *c = r->connection;
     if (r->stream != NULL) {
         grpc_sync_close(r->stream); /* ends a statement that still runs */
-        if (!r->is_done && c->transaction == SHERD_IN_TRANSACTION) {
+        const Sherd__V1__ExecuteReply *m = r->message;
+        if (!m->done && c->transaction == SHERD_IN_TRANSACTION) {
             c->transaction = SHERD_IN_FAILED;
+        }
+        if (!m->done && m->n_rows == 0 && c->locks == LOCKS_NONE) {
+            c->locks = LOCKS_UNKNOWN; /* The statement may have taken one since. */
         }
     }
     if (c->result == r) {
@@ -387,7 +388,6 @@ static struct status *start(sherd_connection *c, const struct sherd_statement *s
         result_free(r);
         return st;
     }
-    count_advisory_locks(c, text);
     take_columns(r);
     c->result = r;
     *out = r;

@@ -13,6 +13,12 @@
 #define IDLE_MS 600000
 #define SWEEP_MS 1000
 
+/* A HoldSession call. It is no user of the session, so the idle limits still apply. */
+struct hold {
+    struct remote_session *session; /* NULL once it has ended */
+    struct cond ended;
+};
+
 struct remote_session {
     uint8_t handle[GRPC_HANDLE_BYTES];
     struct session *session;
@@ -20,6 +26,7 @@ struct remote_session {
     uint64_t used_ns;
     int users;            /* requests that hold or wait for it */
     struct status *ended; /* why it was ended from outside, or NULL */
+    struct hold *hold;    /* or NULL */
     bool is_closed;
     bool is_warned; /* of its settings. The reply to OpenSession has no room for that. */
     struct copy_feed feed;
@@ -110,6 +117,10 @@ static struct status *acquire(struct fiber *f, struct grpc_sessions *v,
 static void remove_session(struct fiber *f, struct grpc_sessions *v, struct remote_session *r)
 {
     HASH_DEL(v->sessions, r);
+    if (r->hold != NULL) {
+        r->hold->session = NULL;
+        cond_broadcast(&r->hold->ended);
+    }
     session_close(f, r->session);
     router_unplace(v->router, loop_index(v->loop));
     status_free(r->ended);
@@ -239,6 +250,35 @@ struct status *grpc_session_close(struct fiber *f, struct router *router, void *
     sherd__v1__close_session_reply__init(reply);
     c->reply = reply;
     return NULL;
+}
+
+struct status *grpc_session_hold(struct fiber *f, struct router *router, void *call)
+{
+    struct sql_call *c = call;
+    struct grpc_sessions *v = sessions_of(router);
+    const Sherd__V1__HoldSessionRequest *q = c->request;
+    struct remote_session *r = find_session(v, &q->session);
+    if (r == NULL) {
+        return no_such_session();
+    }
+    if (r->hold != NULL) {
+        return status_sql(INVALID, "55006", "the session is already held by another call");
+    }
+    struct hold hold = {.session = r};
+    cond_init(&hold.ended);
+    r->hold = &hold;
+    Sherd__V1__HoldSessionReply reply = SHERD__V1__HOLD_SESSION_REPLY__INIT;
+    struct status *st = grpc_relay_send(f, c->relay, &reply.base);
+    while (st == NULL && hold.session != NULL) {
+        st = cond_wait(f, &hold.ended);
+    }
+    if (hold.session != NULL) { /* If a request is under way, the session ends after it. */
+        r->hold = NULL;
+        r->is_closed = true;
+        r->users++;
+        leave(f, v, r);
+    }
+    return st;
 }
 
 struct status *grpc_session_cancel(struct fiber *f, struct router *router, void *call)

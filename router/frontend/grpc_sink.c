@@ -3,6 +3,7 @@
 
 #include "api/status_pb.h"
 #include "router/answer.h"
+#include "session/functions/advisory_held.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -17,6 +18,9 @@
 
 static struct status *send(struct fiber *f, struct grpc_sink *g, Sherd__V1__ExecuteReply *m)
 {
+    g->has_locks = advisory_is_held(g->session, g->has_locks);
+    m->session_locks = g->has_locks ? SHERD__V1__SESSION_LOCKS__SESSION_LOCKS_HELD
+                                    : SHERD__V1__SESSION_LOCKS__SESSION_LOCKS_NONE;
     m->notices = g->notices;
     m->n_notices = g->notice_count;
     struct status *st = grpc_relay_send(f, g->relay, &m->base);
@@ -29,7 +33,8 @@ static struct status *send(struct fiber *f, struct grpc_sink *g, Sherd__V1__Exec
 struct status *grpc_sink_flush(struct fiber *f, struct grpc_sink *g)
 {
     Sherd__V1__ExecuteReply m = SHERD__V1__EXECUTE_REPLY__INIT;
-    return g->notice_count > 0 ? send(f, g, &m) : NULL;
+    bool has_first_lock = !g->has_locks && advisory_is_held(g->session, false);
+    return g->notice_count > 0 || has_first_lock ? send(f, g, &m) : NULL;
 }
 
 static struct status *sink_send_notices(struct fiber *f, struct sink *s)
@@ -295,6 +300,7 @@ void grpc_sink_init(struct grpc_sink *g, struct grpc_relay *relay, struct sessio
         .session = s,
         .feed = feed,
         .binary = q->binary_results,
+        .has_locks = advisory_is_held(s, false),
         .rows_per_message = has_limit ? (int)q->rows_per_message : ROWS_PER_MESSAGE,
         .arena = arena_create(0),
         .notice_arena = arena_create(0),

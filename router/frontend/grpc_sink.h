@@ -32,6 +32,7 @@ struct grpc_sink {
     struct session *session;
     struct copy_feed *feed; /* NULL: the client does not know COPY, or has no session */
     bool binary;
+    bool has_locks; /* session-level advisory locks, as the client knows it */
     int rows_per_message;
     uint64_t row_count;
     struct arena *arena; /* of one message */
@@ -44,7 +45,7 @@ struct grpc_sink {
 void grpc_sink_init(struct grpc_sink *g, struct grpc_relay *relay, struct session *s,
                     const Sherd__V1__ExecuteRequest *q, struct copy_feed *feed);
 void grpc_sink_deinit(struct grpc_sink *g);
-/* Sends notices that no other message took along. */
+/* Sends the notices, and the news of a first advisory lock, that no other message took along. */
 struct status *grpc_sink_flush(struct fiber *f, struct grpc_sink *g) STATUS_MUST_CHECK;
 Sherd__V1__Column **grpc_columns(struct arena *a, const struct plan_column *cols, int n);
 

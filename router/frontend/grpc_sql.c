@@ -136,6 +136,14 @@ static struct status *handle_execute(struct fiber *f, struct rpc_context *ctx, c
                : in_new_session(f, handler_ctx, grpc_session_execute, &c, stream);
 }
 
+static struct status *handle_hold(struct fiber *f, struct rpc_context *ctx, const void *request,
+                                  struct grpc_stream *stream, void *handler_ctx)
+{
+    const Sherd__V1__HoldSessionRequest *q = request;
+    struct sql_call c = {.context = ctx, .request = q};
+    return in_session(f, handler_ctx, q->session, grpc_session_hold, &c, stream);
+}
+
 static struct status *unary(struct fiber *f, struct rpc_context *ctx, const void *request,
                             ProtobufCBinaryData handle, router_fn fn, void **out_reply)
 {
@@ -203,6 +211,8 @@ void grpc_sql_serve(struct grpc_front *front)
                      &sherd__v1__open_session_request__descriptor, handle_open, service);
     grpc_front_unary(front, "/sherd.v1.Sql/CloseSession",
                      &sherd__v1__close_session_request__descriptor, handle_close, service);
+    grpc_front_streaming(front, "/sherd.v1.Sql/HoldSession",
+                         &sherd__v1__hold_session_request__descriptor, handle_hold, service);
     grpc_front_unary(front, "/sherd.v1.Sql/PrepareStatement",
                      &sherd__v1__prepare_statement_request__descriptor, handle_prepare, service);
     grpc_front_streaming(front, "/sherd.v1.Sql/Execute", &sherd__v1__execute_request__descriptor,

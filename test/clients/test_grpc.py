@@ -161,6 +161,23 @@ def an_unknown_session_is_told():
     assert client.error_of(e).sqlstate == "08003"
 
 
+def a_session_and_its_hold_end_together():
+    s = session()
+    hold = client.stream(SQL + "HoldSession", session=s, timeout=60)
+    next(hold)
+    fails(grpc.StatusCode.INVALID_ARGUMENT, client.call, SQL + "HoldSession", session=s)
+    close(s)
+    assert list(hold) == []
+    fails(grpc.StatusCode.NOT_FOUND, client.call, SQL + "HoldSession", session=s)
+    s = session()
+    hold = client.stream(SQL + "HoldSession", session=s, timeout=60)
+    next(hold)
+    execute(s, "SELECT pg_advisory_lock(44)")
+    hold.cancel()
+    execute(b"", "SELECT pg_advisory_lock(44)", timeout=60)
+    sql_error("08003", s, "SELECT 1")
+
+
 def an_unknown_method_is_unimplemented():
     call = client.channel.unary_unary("/sherd.v1.Sql/Nothing")
     fails(grpc.StatusCode.UNIMPLEMENTED, call, b"", timeout=10)
@@ -260,5 +277,5 @@ if __name__ == "__main__":
          a_zero_byte_is_refused_wherever_text_enters, wide_rows_fit_the_default_limit_of_clients,
          notices_arrive_also_before_an_error, copy_passes_data_both_ways,
          an_unknown_method_is_unimplemented, garbage_and_oversized_requests_are_refused,
-         the_cluster_tells_its_status])
+         a_session_and_its_hold_end_together, the_cluster_tells_its_status])
     client.close()

@@ -38,7 +38,7 @@ struct status *grpc_sync_unary(struct grpc_sync *c, const char *full_method, con
                                const ProtobufCMessageDescriptor *reply, struct arena *arena,
                                uint64_t timeout_ms, void **out_reply) STATUS_MUST_CHECK;
 
-/* One stream at a time; while it is open unary calls may be made. */
+/* While a stream is open, further calls may be made. They must be closed before it is. */
 struct grpc_sync_stream *grpc_sync_open(struct grpc_sync *c, const char *full_method,
                                         const void *request, uint64_t timeout_ms);
 /* *out_message NULL: the stream has ended well. After an end or an error only close is left. */

@@ -213,6 +213,11 @@ def script(s, text, condition, *arguments):
     return p
 
 
+def read_until(p, text):
+    while (line := p.stdout.readline()) != text + "\n":
+        expect(line != "", "the script has ended")
+
+
 def ends(s, p, rest, code, *texts):
     """The script ends so, and has not changed the table."""
     output = p.communicate(rest, timeout=30)[0]
@@ -242,8 +247,7 @@ def ctrl_c_ends_a_script_that_watches(s):
 
 def ctrl_c_between_statements_releases_locks(s):
     p = script(s, f"{MARK} SELECT pg_advisory_lock(6); BEGIN; DELETE FROM orchard; SELECT 'waiting';", "true")
-    while (line := p.stdout.readline()) != "waiting\n":
-        expect(line != "", "the script has ended")
+    read_until(p, "waiting")
     p.send_signal(signal.SIGINT)
     p.wait(timeout=30)
     ends(s, p, "", 130)
@@ -272,10 +276,75 @@ def a_terminated_session_ends(s):
     shell(s, "-c", f"SELECT pg_terminate_backend(pid) {MARKED}")
     until(s, f"NOT EXISTS (SELECT {MARKED})")
     ends(s, p, "SELECT 6 * 7;", 0, "WARNING:  the session was lost", "42")
-    p = script(s, f"SELECT pg_advisory_lock(5); {MARK}", f"EXISTS (SELECT {MARKED})")
+
+
+def terminated_after(s, text):
+    p = script(s, f"{text}\n\\echo ran", "true")
+    read_until(p, "ran")
     shell(s, "-c", f"SELECT pg_terminate_backend(pid) {MARKED}")
-    until(s, "pg_try_advisory_lock(5)")
-    ends(s, p, "DELETE FROM orchard;", 3, "lost with its advisory locks")
+    until(s, f"NOT EXISTS (SELECT {MARKED})")
+    return p
+
+
+def a_lost_advisory_lock_ends_a_script(s):
+    shell(s, "-c", "CREATE FUNCTION take() RETURNS void LANGUAGE sql AS 'SELECT pg_advisory_lock_shared(5)'")
+    for text in ("SELECT pg_advisory_lock(4), pg_advisory_lock(5); SELECT pg_advisory_unlock(4);",
+                 "SELECT pg_advisory_lock(5); SELECT pg_advisory_unlock(4);", "SELECT take();",
+                 "DO $$BEGIN PERFORM take(); RAISE 'failed'; END$$;"):
+        ends(s, terminated_after(s, f"{MARK} {text}"), "DELETE FROM orchard;", 3, "lost with its advisory locks")
+    p = terminated_after(s, f"{MARK} SELECT take(); SELECT pg_advisory_unlock_shared(5);"
+                            "SELECT pg_advisory_xact_lock(5), 'pg_advisory_lock';")
+    ends(s, p, "SELECT 6 * 7;", 0, "WARNING:  the session was lost", "42")
+    with Terminal(s) as t:
+        t.line(f"{MARK} SELECT take();", "(1 row)")
+        shell(s, "-c", f"SELECT pg_terminate_backend(pid) {MARKED}")
+        t.type("TABLE orc\t", "lost with its advisory locks")
+        t.line("\x15")  # Ctrl-U drops the line.
+
+
+def a_killed_shell_releases_its_locks(s):
+    for rest, condition in (("SELECT 'idle';", "query LIKE '%idle%'"), ("SELECT pg_sleep(600);", "query LIKE '%sleep%'")):
+        p = script(s, f"{MARK} SELECT pg_advisory_lock(6); BEGIN; DELETE FROM orchard; {rest}",
+                   f"EXISTS (SELECT {MARKED} AND {condition})")
+        p.kill()
+        ends(s, p, "", -signal.SIGKILL)
+        until(s, f"NOT EXISTS (SELECT {MARKED}) AND pg_try_advisory_lock(6)")
+        until(s, "count(*) = 2 FROM (SELECT FROM orchard FOR UPDATE SKIP LOCKED) free")
+
+
+def a_second_ctrl_c_ends_the_shell(s):
+    p = script(s, f"{MARK} SELECT pg_sleep(600);", SLEEPS)
+    s.process.send_signal(signal.SIGSTOP)
+    try:
+        os.waitpid(s.process.pid, os.WUNTRACED)
+        p.send_signal(signal.SIGINT)
+        read_until(p, "Cancel request sent")
+        p.send_signal(signal.SIGINT)
+        p.wait(timeout=30)
+    finally:
+        s.process.send_signal(signal.SIGCONT)
+    ends(s, p, "", 130, "the outcome of the statement is not known")
+    until(s, f"NOT EXISTS (SELECT {MARKED})")
+
+
+def a_read_error_is_not_the_end_of_a_script(s):
+    """A pipe that does not block fails with EAGAIN where the rest of the statement is missing."""
+    reader, writer = os.pipe2(os.O_NONBLOCK)
+    for text, code in ((b"DELETE FROM orchard", 1), (b"COPY orchard (id) FROM STDIN;\n3", 3)):
+        os.write(writer, text)
+        p = subprocess.Popen([SHERD, "sql", url(s, "grpc")], text=True, stdin=reader, stdout=subprocess.PIPE,
+                             stderr=subprocess.STDOUT)
+        ends(s, p, None, code, "sherd: <stdin>: ")
+    os.close(reader)
+    os.close(writer)
+
+
+def a_held_session_does_not_delay_a_stop(s):
+    p = script(s, f"SELECT pg_advisory_lock(5); {MARK}", f"EXISTS (SELECT {MARKED})")
+    expect(s.stop() == 0, s.text())
+    s.start()
+    p.kill()
+    ends(s, p, "", -signal.SIGKILL)
 
 
 def a_lost_begin_ends_a_script(s):
@@ -293,7 +362,8 @@ def main():
             scripts_give_what_psql_gives, a_dump_loads, mistakes_are_told, urls_and_the_wrong_port, tab_completes,
             pager_editor_and_watch, a_lost_block_can_be_ended, ctrl_c_ends_a_script, a_terminated_session_ends,
             ctrl_c_ends_a_script_that_watches, ctrl_c_between_statements_releases_locks, ctrl_c_commits_no_cut_input,
-            a_lost_begin_ends_a_script)])
+            a_lost_advisory_lock_ends_a_script, a_killed_shell_releases_its_locks, a_second_ctrl_c_ends_the_shell,
+            a_read_error_is_not_the_end_of_a_script, a_held_session_does_not_delay_a_stop, a_lost_begin_ends_a_script)])
 
 
 if __name__ == "__main__":

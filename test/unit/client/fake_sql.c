@@ -227,6 +227,8 @@ static struct status *finish(struct fiber *f, struct grpc_stream *stream, struct
     m->tag = (char *)tag;
     m->row_count = count;
     m->transaction = state;
+    m->session_locks = strcmp(tag, "OLD") == 0 ? SHERD__V1__SESSION_LOCKS__SESSION_LOCKS_UNKNOWN
+                                               : SHERD__V1__SESSION_LOCKS__SESSION_LOCKS_NONE;
     return grpc_stream_send(f, stream, &m->base);
 }
 
@@ -342,6 +344,9 @@ static struct status *run_one(struct fiber *f, struct fake_sql *s, struct grpc_s
     if (strncmp(sql, "COMMIT", 6) == 0) {
         e->state = 'I';
         return finish(f, stream, e, &m, "COMMIT", 0);
+    }
+    if (strcmp(sql, "OLD") == 0) { /* answered as by release 0.9.1 */
+        return finish(f, stream, e, &m, "OLD", 0);
     }
     if (strncmp(sql, "SET", 3) == 0) {
         return finish(f, stream, e, &m, "SET", 0);

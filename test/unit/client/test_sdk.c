@@ -444,6 +444,30 @@ static void a_session_that_the_server_forgot_is_opened_anew(void **state)
     sherd_disconnect(c);
 }
 
+static void a_session_of_an_old_server_may_have_had_locks(void **state)
+{
+    (void)state;
+    sherd_connection *c = open_one();
+    OK(sherd_execute(c, "OLD", 0, NULL, NULL));
+    fake_sql_forget(server);
+    assert_fails(sherd_execute(c, "SELECT 1", 0, NULL, NULL), SHERD_ERROR_STATEMENT, "57P01");
+    OK(sherd_execute(c, "SELECT 1", 0, NULL, NULL));
+    sherd_disconnect(c);
+}
+
+static void a_begin_counts_although_its_result_is_not_read(void **state)
+{
+    (void)state;
+    sherd_connection *c = open_one();
+    sherd_result *r = NULL;
+    OK(sherd_execute(c, "BEGIN", 0, NULL, &r));
+    sherd_result_free(r);
+    assert_int_equal(sherd_transaction_state(c), SHERD_IN_TRANSACTION);
+    fake_sql_forget(server);
+    assert_fails(sherd_execute(c, "SELECT 1", 0, NULL, NULL), SHERD_ERROR_UNAVAILABLE, "08006");
+    sherd_disconnect(c);
+}
+
 static void a_lost_transaction_must_be_rolled_back_first(void **state)
 {
     (void)state;
@@ -625,6 +649,8 @@ int main(void)
         TEST(a_dead_endpoint_is_passed_over),
         TEST(an_idle_connection_moves_to_another_endpoint_with_its_statements),
         TEST(a_session_that_the_server_forgot_is_opened_anew),
+        TEST(a_session_of_an_old_server_may_have_had_locks),
+        TEST(a_begin_counts_although_its_result_is_not_read),
         TEST(a_lost_transaction_must_be_rolled_back_first),
         TEST(a_loss_during_a_statement_alone_is_unknown_in_a_transaction_it_is_not),
         TEST(the_transaction_state_follows_the_server),
