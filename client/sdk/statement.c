@@ -210,7 +210,7 @@ static void notice(sherd_connection *c, const Sherd__V1__ExecuteReply *m)
 /* Taken when a message arrives, since the program may free the result without reading it. */
 static void take_state(sherd_connection *c, const Sherd__V1__ExecuteReply *m)
 {
-    c->locks = m->session_locks;
+    c->locks = m->session_locks != LOCKS_UNKNOWN ? m->session_locks : c->locks;
     char t = m->transaction[0];
     if (m->done && (t == SHERD_IDLE || t == SHERD_IN_TRANSACTION || t == SHERD_IN_FAILED)) {
         c->transaction = (enum sherd_transaction)t;
@@ -387,6 +387,10 @@ static struct status *start(sherd_connection *c, const struct sherd_statement *s
     if (st != NULL) {
         result_free(r);
         return st;
+    }
+    if (r->message != NULL && r->message->session_locks == LOCKS_UNKNOWN &&
+        has_word(text, "advisory_lock")) {
+        c->locks = LOCKS_UNKNOWN; /* A server of 0.9.1 does not say. */
     }
     take_columns(r);
     c->result = r;

@@ -7,10 +7,12 @@
 #include "grpc_sink.h"
 #include "login.h"
 #include "router/session.h"
+#include "session/functions/advisory_held.h"
 
 #include <uthash.h>
 
 #define IDLE_MS 600000
+#define ORPHAN_MS 3000
 #define SWEEP_MS 1000
 
 /* A HoldSession call. It is no user of the session, so the idle limits still apply. */
@@ -27,6 +29,7 @@ struct remote_session {
     int users;            /* requests that hold or wait for it */
     struct status *ended; /* why it was ended from outside, or NULL */
     struct hold *hold;    /* or NULL */
+    bool is_orphan;       /* Its hold has ended, and no request has come since. */
     bool is_closed;
     bool is_warned; /* of its settings. The reply to OpenSession has no room for that. */
     struct copy_feed feed;
@@ -103,6 +106,7 @@ static struct status *acquire(struct fiber *f, struct grpc_sessions *v,
     if (r == NULL) {
         return no_such_session();
     }
+    r->is_orphan = false;
     r->users++;
     struct status *st = fmutex_lock(f, &r->mutex);
     if (st != NULL) {
@@ -144,6 +148,11 @@ static void release(struct fiber *f, struct grpc_sessions *v, struct remote_sess
     leave(f, v, r);
 }
 
+static bool may_block_others(const struct session *s)
+{
+    return session_txn_status(s) != 'I' || advisory_is_held(s, false);
+}
+
 /* An idle session that was ended or has been idle for too long, or NULL. */
 static struct remote_session *find_idle(const struct grpc_sessions *v)
 {
@@ -155,7 +164,8 @@ static struct remote_session *find_idle(const struct grpc_sessions *v)
         struct status *why;
         uint64_t ms = session_idle_ms(r->session, &why);
         status_free(why);
-        ms = ms == 0 || ms > IDLE_MS ? IDLE_MS : ms;
+        uint64_t most = r->is_orphan && may_block_others(r->session) ? ORPHAN_MS : IDLE_MS;
+        ms = ms == 0 || ms > most ? most : ms;
         if (r->ended != NULL || now - r->used_ns > ms_to_ns(ms)) {
             return r;
         }
@@ -272,9 +282,9 @@ struct status *grpc_session_hold(struct fiber *f, struct router *router, void *c
     while (st == NULL && hold.session != NULL) {
         st = cond_wait(f, &hold.ended);
     }
-    if (hold.session != NULL) { /* If a request is under way, the session ends after it. */
+    if (hold.session != NULL) { /* A proxy may have ended the call of a client that still runs. */
         r->hold = NULL;
-        r->is_closed = true;
+        r->is_orphan = true;
         r->users++;
         leave(f, v, r);
     }

@@ -2,8 +2,9 @@
  * The sessions that gRPC clients have on one loop. grpc_sql.c receives their calls on loop 0, and runs
  * these functions on the loop that the session's handle names.
  *
- * A session serves one request at a time. It ends when it is closed, when its HoldSession call
- * ends, after ten minutes without a request, or when one of its own idle timeouts has passed.
+ * A session serves one request at a time. It ends when it is closed, after ten minutes without a
+ * request, or when one of its own idle timeouts has passed. If it has a transaction or advisory
+ * locks, it also ends when no request follows the end of its HoldSession call within 3 s.
  */
 #ifndef ROUTER_FRONTEND_GRPC_SESSIONS_H
 #define ROUTER_FRONTEND_GRPC_SESSIONS_H
@@ -26,7 +27,7 @@ struct sql_call {
 
 struct status *grpc_session_open(struct fiber *f, struct router *r, void *call) STATUS_MUST_CHECK;
 struct status *grpc_session_close(struct fiber *f, struct router *r, void *call) STATUS_MUST_CHECK;
-/* Parks until the session ends. If the call is cancelled first, it closes the session. */
+/* Parks until the session ends. It also returns when the call is cancelled. */
 struct status *grpc_session_hold(struct fiber *f, struct router *r, void *call) STATUS_MUST_CHECK;
 struct status *grpc_session_cancel(struct fiber *f, struct router *r, void *call) STATUS_MUST_CHECK;
 struct status *grpc_session_prepare(struct fiber *f, struct router *r,

@@ -178,6 +178,21 @@ def a_session_and_its_hold_end_together():
     sql_error("08003", s, "SELECT 1")
 
 
+def a_session_outlives_a_hold_that_a_proxy_has_ended():
+    idle, busy, gone = session(), session(), session()
+    execute(busy, "BEGIN")
+    execute(gone, "SELECT pg_advisory_lock(45)")
+    for s in (idle, busy, gone):
+        hold = client.stream(SQL + "HoldSession", session=s, timeout=60)
+        next(hold)
+        hold.cancel()
+    while execute(busy, "SELECT pg_try_advisory_xact_lock(45)")[0][1] != [("t",)]:
+        execute(busy, "SELECT pg_sleep(0.05)")
+    for s in (idle, busy):
+        execute(s, "COMMIT")
+        close(s)
+
+
 def an_unknown_method_is_unimplemented():
     call = client.channel.unary_unary("/sherd.v1.Sql/Nothing")
     fails(grpc.StatusCode.UNIMPLEMENTED, call, b"", timeout=10)
@@ -277,5 +292,6 @@ if __name__ == "__main__":
          a_zero_byte_is_refused_wherever_text_enters, wide_rows_fit_the_default_limit_of_clients,
          notices_arrive_also_before_an_error, copy_passes_data_both_ways,
          an_unknown_method_is_unimplemented, garbage_and_oversized_requests_are_refused,
-         a_session_and_its_hold_end_together, the_cluster_tells_its_status])
+         a_session_and_its_hold_end_together, a_session_outlives_a_hold_that_a_proxy_has_ended,
+         the_cluster_tells_its_status])
     client.close()

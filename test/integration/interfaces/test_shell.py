@@ -313,7 +313,7 @@ def a_killed_shell_releases_its_locks(s):
 
 
 def a_second_ctrl_c_ends_the_shell(s):
-    p = script(s, f"{MARK} SELECT pg_sleep(600);", SLEEPS)
+    p = script(s, f"{MARK} BEGIN; SELECT pg_sleep(600);", SLEEPS)
     s.process.send_signal(signal.SIGSTOP)
     try:
         os.waitpid(s.process.pid, os.WUNTRACED)

@@ -345,7 +345,7 @@ static struct status *run_one(struct fiber *f, struct fake_sql *s, struct grpc_s
         e->state = 'I';
         return finish(f, stream, e, &m, "COMMIT", 0);
     }
-    if (strcmp(sql, "OLD") == 0) { /* answered as by release 0.9.1 */
+    if (strncmp(sql, "OLD", 3) == 0) { /* answered as by release 0.9.1 */
         return finish(f, stream, e, &m, "OLD", 0);
     }
     if (strncmp(sql, "SET", 3) == 0) {

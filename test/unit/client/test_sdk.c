@@ -450,6 +450,9 @@ static void a_session_of_an_old_server_may_have_had_locks(void **state)
     sherd_connection *c = open_one();
     OK(sherd_execute(c, "OLD", 0, NULL, NULL));
     fake_sql_forget(server);
+    OK(sherd_execute(c, "OLD pg_advisory_lock(1)", 0, NULL, NULL));
+    OK(sherd_execute(c, "OLD", 0, NULL, NULL));
+    fake_sql_forget(server);
     assert_fails(sherd_execute(c, "SELECT 1", 0, NULL, NULL), SHERD_ERROR_STATEMENT, "57P01");
     OK(sherd_execute(c, "SELECT 1", 0, NULL, NULL));
     sherd_disconnect(c);
