@@ -392,16 +392,18 @@ static sherd_error *end_lost_block(struct shell *sh, const char *sql, sherd_erro
 }
 
 /* A script whose session was terminated must not go on in a new one. The statements after a BEGIN
- * that was lost or cancelled would each commit by themselves. */
+ * that was lost or cancelled would each commit by themselves. Those after a lost request for an
+ * advisory lock would run without it, and only the text shows such a request. */
 static bool ends_script(const struct shell *sh, const char *sql, const sherd_error *e)
 {
     const char *s = skip_comments(sql), *state = sherd_error_sqlstate(e);
-    if (strcmp(state, "57P01") == 0) {
+    bool is_lost = strncmp(state, "08", 2) == 0;
+    if (strcmp(state, "57P01") == 0 || (is_lost && strcasestr(sql, "advisory_lock") != NULL)) {
         return true;
     }
     return (skip_word(&s, "begin") || skip_word(&s, "start")) &&
            sherd_transaction_state(sh->connection) == SHERD_IDLE &&
-           (strncmp(state, "08", 2) == 0 || state[0] == '5');
+           (is_lost || state[0] == '5');
 }
 
 bool shell_run(struct shell *sh, const char *sql)

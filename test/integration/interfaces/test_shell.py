@@ -354,6 +354,15 @@ def a_lost_begin_ends_a_script(s):
     ends(s, p, "BEGIN;\nDELETE FROM orchard;\nROLLBACK;", 3, "was lost")
 
 
+def a_lost_wait_for_a_lock_ends_a_script(s):
+    holder = script(s, "SELECT pg_advisory_lock(7);", "EXISTS (SELECT FROM pg_locks WHERE objid = 7)")
+    p = script(s, "SELECT pg_advisory_lock(7);", "EXISTS (SELECT FROM pg_locks WHERE objid = 7 AND NOT granted)")
+    s.stop(signal.SIGKILL)
+    s.start()
+    ends(s, holder, "", 0)
+    ends(s, p, "DELETE FROM orchard;", 3, "was lost")
+
+
 def main():
     with Server() as s:
         s.start()
@@ -363,7 +372,8 @@ def main():
             pager_editor_and_watch, a_lost_block_can_be_ended, ctrl_c_ends_a_script, a_terminated_session_ends,
             ctrl_c_ends_a_script_that_watches, ctrl_c_between_statements_releases_locks, ctrl_c_commits_no_cut_input,
             a_lost_advisory_lock_ends_a_script, a_killed_shell_releases_its_locks, a_second_ctrl_c_ends_the_shell,
-            a_read_error_is_not_the_end_of_a_script, a_held_session_does_not_delay_a_stop, a_lost_begin_ends_a_script)])
+            a_read_error_is_not_the_end_of_a_script, a_held_session_does_not_delay_a_stop, a_lost_begin_ends_a_script,
+            a_lost_wait_for_a_lock_ends_a_script)])
 
 
 if __name__ == "__main__":
