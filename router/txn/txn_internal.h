@@ -200,8 +200,9 @@ void txn_note_lost(struct participant *p, const struct status *st);
 void txn_fail(struct txn *t);
 /* Before each request that changes or commits something. */
 struct status *txn_check_valid(const struct txn *t) STATUS_MUST_CHECK;
-/* txn_moved.c. Before each read or write: CONFLICT if written keys have gone to another shard. */
-struct status *txn_check_moved(struct fiber *f, struct txn *t) STATUS_MUST_CHECK;
+/* txn_moved.c. Before each read or write: CONFLICT if written keys have gone to another shard, or
+ * locked ones and the request will lock. */
+struct status *txn_check_moved(struct fiber *f, struct txn *t, bool will_lock) STATUS_MUST_CHECK;
 /* CONFLICT if the participant has lost its workspace. */
 struct status *txn_ask_workspace(struct fiber *f, struct txn *t,
                                  const struct participant *p) STATUS_MUST_CHECK;

@@ -2,6 +2,9 @@
  * W7: a split or a merge ends the workspaces whose keys go to another shard, and that shard knows
  * nothing of them. The commit would fail, but until then the transaction would miss its own writes.
  *
+ * M6: before the transaction takes another lock, the same goes for a workspace with row locks. If it
+ * locked one of those rows again in the other shard, a later replay could not see a gap between the two.
+ *
  * A workspace that is in doubt loses `reads_are_locked`. Otherwise a refresh would succeed without asking
  * its shard (W13), and the statement would be retried in vain before the transaction is replayed.
  */
@@ -9,6 +12,7 @@
 
 #include "base/scoped.h"
 #include "runs.h"
+#include "sql/lost_lock.h"
 
 uint64_t txn_map_epoch(const struct txn *t, uint64_t shard_id)
 {
@@ -65,7 +69,7 @@ struct status *txn_protect(struct fiber *f, struct txn *t)
     return NULL;
 }
 
-struct status *txn_check_moved(struct fiber *f, struct txn *t)
+struct status *txn_check_moved(struct fiber *f, struct txn *t, bool will_lock)
 {
     TRY(txn_protect(f, t));
     uint64_t revision = meta_revision(t->router->meta);
@@ -77,15 +81,20 @@ struct status *txn_check_moved(struct fiber *f, struct txn *t)
         if (epoch == t->parts[i].epoch) {
             continue;
         }
-        if (!t->parts[i].has_handle || !t->parts[i].has_writes) {
+        bool has_writes = t->parts[i].has_writes;
+        bool has_locks =
+            will_lock && t->parts[i].has_row_locks && txn_runs_keep_locks(t->options.runs);
+        if (!t->parts[i].has_handle || !(has_writes || has_locks)) {
             revision = 0; /* the answer to its first write may be on its way */
             continue;
         }
         t->parts[i].reads_are_locked = false;
-        if (epoch == 0) {
-            return has_moved(shard_id);
+        struct status *st = epoch == 0 ? has_moved(shard_id) : txn_ask_workspace(f, t, &t->parts[i]);
+        if (!has_writes && status_is(st, STATUS_CONFLICT)) { /* Only a replay can help. */
+            status_free(st);
+            return lost_lock();
         }
-        TRY(txn_ask_workspace(f, t, &t->parts[i]));
+        TRY(st);
         t->parts[i].epoch = epoch;
         runs_note_epoch(t, i);
     }

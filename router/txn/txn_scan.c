@@ -350,7 +350,7 @@ static struct status *fetch_read(struct fiber *f, struct scan *sc, struct scan_p
 {
     struct txn *t = sc->t;
     TRY(txn_send_held(f, t, false));
-    TRY(txn_check_moved(f, t));
+    TRY(txn_check_moved(f, t, sc->fr.lock != LOCK_NONE));
     p->is_leased = false;
     if (fetch_leased(f, sc, p)) {
         return NULL;

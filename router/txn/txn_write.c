@@ -171,7 +171,7 @@ struct status *txn_send_write(struct fiber *f, struct txn *t, uint64_t shard_id,
                               Sherd__V1__WriteReply **out)
 {
     TRY(txn_send_held(f, t, false));
-    TRY(txn_check_moved(f, t));
+    TRY(txn_check_moved(f, t, true));
     TRY(leased_report(f, t, shard_id)); /* The shard may then refresh and commit by itself. */
     return txn_send_numbered(f, t, shard_id, q, a, out);
 }
@@ -588,7 +588,7 @@ struct status *txn_write(struct fiber *f, struct txn *t, struct arena *a,
         } else {
             /* Once, here: otherwise each child would ask the same shards. */
             TRY(txn_send_held(f, t, false));
-            TRY(txn_check_moved(f, t));
+            TRY(txn_check_moved(f, t, true));
             struct write_task *tasks = ARENA_ARRAY(a, struct write_task, c.ngroups);
             struct fan fan;
             fan_init(&fan);

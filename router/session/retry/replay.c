@@ -709,6 +709,21 @@ void replay_lost(struct session *s, enum txn_isolation isolation, uint64_t snaps
     s->replay.snapshot = isolation == TXN_REPEATABLE_READ ? snapshot : 0;
 }
 
+/* A SERIALIZABLE transaction without writes needs only the proof of its locks, so its snapshot is
+ * still good. But it may yet write, and then needs the reads of the steps that would be left out. */
+static bool needs_only_locks(const struct session *s, const struct status *cause)
+{
+    if (!status_is_lost_lock(cause) || s->txn == NULL || s->schema != NULL ||
+        txn_isolation(s->txn) != TXN_SERIALIZABLE || txn_has_writes(s->txn)) {
+        return false;
+    }
+    const struct replay_step *x = s->replay.first;
+    while (x != NULL && !x->is_undone) {
+        x = x->next;
+    }
+    return x == NULL;
+}
+
 /* A statement has met the conflict: was it for the loss of a workspace? */
 static void look_for_loss(struct fiber *f, struct session *s)
 {
@@ -756,7 +771,9 @@ struct status *replay_run(struct fiber *f, struct session *s, struct status *cau
     bool differs = false, has_moved = false, is_again;
     r->is_running = true;
     replay_may_follow(s);
-    if (!r->is_lost) {
+    if (needs_only_locks(s, cause)) {
+        replay_lost(s, TXN_REPEATABLE_READ, txn_start(s->txn));
+    } else if (!r->is_lost) {
         look_for_loss(f, s);
     }
     bool keeps = r->is_lost;

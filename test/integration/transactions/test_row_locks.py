@@ -2,6 +2,7 @@
 """Row locks hold while shards split, merge and move, and while their transaction is replayed. After a crash, the holder
 goes on only if nobody else has had a conflicting lock (docs/internals/protocol.md, section 18)."""
 import concurrent.futures
+import itertools
 import os
 import signal
 import sys
@@ -133,12 +134,12 @@ def split_and_merge(c):
     t = Table(c, "halves")
     through(t, t.split, t.lead, t.merge)
     # A transaction that has only locked rows commits, although something that it has read has changed.
-    for i, begin in enumerate(("BEGIN", "BEGIN ISOLATION LEVEL SERIALIZABLE")):
+    for i, (begin, more) in enumerate(itertools.product(("BEGIN", "BEGIN ISOLATION LEVEL SERIALIZABLE"), ("", t.lock(31)))):
         holder = c.connect()
         query(holder, f"{begin}; {t.lock(30)}; SELECT count(*) FROM halves")
         query(t.other, f"INSERT INTO halves VALUES ({100 + i}, 0)")
         t.split(20 + i)
-        check(outcome(holder, "COMMIT"), None, f"COMMIT after {begin} and a split")
+        check(outcome(holder, f"{more}; COMMIT"), None, f"{more}; COMMIT after {begin} and a split")
 
 
 def released(c):
@@ -410,13 +411,14 @@ def large_elsewhere(c):
 def late_contact(c):
     """A new workspace does not vouch for the lock that its transaction took in the shard that had the row before."""
     t = Table(c, "late")
-    holder = t.begin(t.lock(21))
+    cases = ((21, t.lock(22)), (23, t.lock(23)), (24, "UPDATE late SET v = 1 WHERE id = 24"))
+    holders = [t.begin(t.lock(row, "SHARE")) for row, _ in cases]
     t.split()
     t.lead()
     c.kill(t.leader)
-    query(t.other, t.lock(21))
-    query(holder, t.lock(22))
-    check(outcome(holder, "COMMIT"), LOST, "the holder")
+    for holder, (row, sql) in zip(holders, cases):
+        query(t.other, t.lock(row))
+        check(outcome(holder, f"{sql}; COMMIT"), LOST, f"the holder of row {row}")
     c.start(t.leader)
 
 
