@@ -20,6 +20,7 @@
 #include <time.h>
 
 #define PARAMS_MAX 65535
+#define STATE_TIMEOUT_MS 30000
 #define TIMEOUT_GRACE_MS 2000 /* for a commit that is under way when the timeout passes */
 
 struct sherd_result {
@@ -27,6 +28,7 @@ struct sherd_result {
     struct grpc_sync_stream *stream;
     struct arena *request_arena;
     bool may_end_transaction;
+    bool may_have_several; /* statements */
     uint64_t deadline_ms; /* of the call, by now_ms(); 0: none */
 
     struct arena *columns_arena; /* of the current statement */
@@ -374,6 +376,8 @@ static struct status *start(sherd_connection *c, const struct sherd_statement *s
         q.sql = (char *)(s->sql == NULL ? "" : s->sql);
     }
     if (st == NULL) {
+        const char *semicolon = text != NULL ? strchr(text, ';') : NULL;
+        r->may_have_several = semicolon != NULL && semicolon[strspn(semicolon, "; \t\r\n")] != '\0';
         r->may_end_transaction = has_word(text, "commit") || has_word(text, "end");
         uint64_t call_ms = s->timeout_ms != 0 ? (uint64_t)s->timeout_ms + TIMEOUT_GRACE_MS : 0;
         q.timeout_ms = s->timeout_ms;
@@ -620,10 +624,31 @@ sherd_error *sherd_next_result(sherd_result *r, int *out_has_result)
     return NULL;
 }
 
+/* The reply to an empty statement has the state in which the earlier calls have left the session. */
+static void ask_for_state(sherd_connection *c)
+{
+    struct sherd_statement empty = SHERD_STATEMENT_INIT;
+    sherd_result *r = NULL;
+    empty.sql = "";
+    empty.timeout_ms = STATE_TIMEOUT_MS;
+    if (status_consume(start(c, &empty, &r))) {
+        c->locks = LOCKS_UNKNOWN; /* So the next call fails, instead of going on in a new session. */
+        connection_drop(c);
+    } else {
+        result_free(r);
+    }
+}
+
 void sherd_result_free(sherd_result *r)
 {
-    if (r != NULL) {
-        result_free(r);
+    if (r == NULL) {
+        return;
+    }
+    sherd_connection *c = r->connection;
+    bool has_unseen_statements = r->stream != NULL && r->may_have_several;
+    result_free(r);
+    if (has_unseen_statements) {
+        ask_for_state(c);
     }
 }
 

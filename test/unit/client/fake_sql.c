@@ -425,6 +425,10 @@ static struct status *execute(struct fiber *f, struct rpc_context *ctx, const vo
             text = e->prepared_sql[i];
         }
     }
+    if (text[0] == '\0') {
+        Sherd__V1__ExecuteReply m = SHERD__V1__EXECUTE_REPLY__INIT;
+        return finish(f, stream, e, &m, "", 0);
+    }
     char *save = NULL;
     struct status *st = NULL;
     for (char *one = strtok_r(arena_strdup(ctx->arena, text), ";", &save);

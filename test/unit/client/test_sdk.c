@@ -471,6 +471,22 @@ static void a_begin_counts_although_its_result_is_not_read(void **state)
     sherd_disconnect(c);
 }
 
+static void the_state_is_known_after_statements_that_were_not_read(void **state)
+{
+    (void)state;
+    static const char *const texts[] = {"SET a; BEGIN", "BEGIN; SET a; COMMIT"};
+    for (size_t i = 0; i < 2; i++) {
+        sherd_connection *c = open_one();
+        sherd_result *r = NULL;
+        OK(sherd_execute(c, texts[i], 0, NULL, &r));
+        sherd_result_free(r);
+        enum sherd_transaction believed = sherd_transaction_state(c);
+        OK(sherd_execute(c, "", 0, NULL, NULL));
+        assert_int_equal(believed, sherd_transaction_state(c));
+        sherd_disconnect(c);
+    }
+}
+
 static void a_lost_transaction_must_be_rolled_back_first(void **state)
 {
     (void)state;
@@ -654,6 +670,7 @@ int main(void)
         TEST(a_session_that_the_server_forgot_is_opened_anew),
         TEST(a_session_of_an_old_server_may_have_had_locks),
         TEST(a_begin_counts_although_its_result_is_not_read),
+        TEST(the_state_is_known_after_statements_that_were_not_read),
         TEST(a_lost_transaction_must_be_rolled_back_first),
         TEST(a_loss_during_a_statement_alone_is_unknown_in_a_transaction_it_is_not),
         TEST(the_transaction_state_follows_the_server),
