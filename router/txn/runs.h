@@ -55,6 +55,8 @@ void runs_note_epoch(struct txn *t, int part);
 /* The run ends without a commit. Returns whether its locks are to be kept. */
 bool runs_abort(struct txn *t);
 void runs_fill_ref(const struct txn *t, const struct participant *p, Sherd__V1__TxnRef *ref);
+/* M6: whether the run must not take more locks once this workspace has ended in a split or a merge. */
+bool runs_relies_on_locks(const struct txn *t, const struct participant *p);
 /* M5: before the commit of a transaction without writes. */
 struct status *runs_confirm_locks(struct fiber *f, struct txn *t) STATUS_MUST_CHECK;
 /* Answers a shard that has kept locks. */

@@ -82,8 +82,7 @@ struct status *txn_check_moved(struct fiber *f, struct txn *t, bool will_lock)
             continue;
         }
         bool has_writes = t->parts[i].has_writes;
-        bool has_locks =
-            will_lock && t->parts[i].has_row_locks && txn_runs_keep_locks(t->options.runs);
+        bool has_locks = will_lock && runs_relies_on_locks(t, &t->parts[i]);
         if (!t->parts[i].has_handle || !(has_writes || has_locks)) {
             revision = 0; /* the answer to its first write may be on its way */
             continue;

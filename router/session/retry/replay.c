@@ -629,10 +629,15 @@ static struct status *check_step(struct fiber *f, struct session *s,
     return *out_differs ? replay_differs() : NULL;
 }
 
-/* What an undone step has read is as true as it was if the snapshots stay. */
-static bool is_needless(const struct session *s, const struct replay_step *x)
+/* What an undone step has read is as true as it was if the snapshots stay. But a SERIALIZABLE
+ * transaction that may yet write needs those reads for its validation. */
+static bool is_needless(struct session *s, const struct replay_step *x)
 {
-    return x->is_left_out || (x->is_undone && s->replay.is_lost && can_leave_out(s, x));
+    if (x->is_left_out) {
+        return true;
+    }
+    return x->is_undone && s->replay.is_lost && can_leave_out(s, x) &&
+           (s->attempt->is_commit || settings_modes(s).isolation != TXN_SERIALIZABLE);
 }
 
 /* Does what is left of a step that has no locks or writes. Values of no real sequence stand for new keys. */
@@ -710,18 +715,12 @@ void replay_lost(struct session *s, enum txn_isolation isolation, uint64_t snaps
 }
 
 /* A SERIALIZABLE transaction without writes needs only the proof of its locks, so its snapshot is
- * still good. But it may yet write, and then needs the reads of the steps that would be left out. */
+ * still good. A commit decides that by itself. */
 static bool needs_only_locks(const struct session *s, const struct status *cause)
 {
-    if (!status_is_lost_lock(cause) || s->txn == NULL || s->schema != NULL ||
-        txn_isolation(s->txn) != TXN_SERIALIZABLE || txn_has_writes(s->txn)) {
-        return false;
-    }
-    const struct replay_step *x = s->replay.first;
-    while (x != NULL && !x->is_undone) {
-        x = x->next;
-    }
-    return x == NULL;
+    return status_is_lost_lock(cause) && s->txn != NULL && s->schema == NULL &&
+           !s->attempt->is_commit && txn_isolation(s->txn) == TXN_SERIALIZABLE &&
+           !txn_has_writes(s->txn);
 }
 
 /* A statement has met the conflict: was it for the loss of a workspace? */

@@ -136,10 +136,23 @@ def split_and_merge(c):
     # A transaction that has only locked rows commits, although something that it has read has changed.
     for i, (begin, more) in enumerate(itertools.product(("BEGIN", "BEGIN ISOLATION LEVEL SERIALIZABLE"), ("", t.lock(31)))):
         holder = c.connect()
-        query(holder, f"{begin}; {t.lock(30)}; SELECT count(*) FROM halves")
+        query(holder, f"{begin}; {t.lock(30)}; SELECT count(*) FROM halves; SAVEPOINT s; SELECT 1; ROLLBACK TO s")
         query(t.other, f"INSERT INTO halves VALUES ({100 + i}, 0)")
         t.split(20 + i)
         check(outcome(holder, f"{more}; COMMIT"), None, f"{more}; COMMIT after {begin} and a split")
+
+
+def split_in_replay(c):
+    """A replay starts over if the shard splits again. An undone cursor makes it wait for that."""
+    t, aside = Table(c, "again"), Table(c, "aside")
+    holder = t.begin(t.lock(30), aside.lock(1), "SAVEPOINT s", f"DECLARE c CURSOR FOR {aside.lock(2)}", "FETCH c",
+                     "ROLLBACK TO s", aside.lock(3))
+    rival = t.begin(aside.lock(2))
+    t.split()
+    commit = t.wait(holder, "COMMIT")
+    t.split(20)
+    query(rival, "ROLLBACK")
+    check(commit.result(60), None, "COMMIT")
 
 
 def released(c):
@@ -410,9 +423,13 @@ def large_elsewhere(c):
 
 def late_contact(c):
     """A new workspace does not vouch for the lock that its transaction took in the shard that had the row before."""
+    query(c.connect(), "CREATE TABLE late_child (id int)")
     t = Table(c, "late")
+    query(t.other, "ALTER TABLE late_child ADD FOREIGN KEY (id) REFERENCES late")
     cases = ((21, t.lock(22)), (23, t.lock(23)), (24, "UPDATE late SET v = 1 WHERE id = 24"))
     holders = [t.begin(t.lock(row, "SHARE")) for row, _ in cases]
+    cases += ((25, t.lock(25)), (26, "INSERT INTO late_child VALUES (26)"))
+    holders += [t.begin(f"INSERT INTO late_child VALUES ({row})") for row in (25, 26)]
     t.split()
     t.lead()
     c.kill(t.leader)
@@ -465,10 +482,10 @@ def crash(c):
         conn.close()
 
 
-CASES = (leader_moves, split_and_merge, released, deleted_row, order_of_waiters, single_waiter, deadlock, same_results,
-         changed_since, half_prepared, undone_statements, passed_over, stored_code, error_after_move, lock_table_after_move,
-         id_after_move, try_lock_after_move, refused_in_replay, replay_after_conflict, large_elsewhere, late_contact, resharding,
-         graceful_stop, crash)
+CASES = (leader_moves, split_and_merge, split_in_replay, released, deleted_row, order_of_waiters, single_waiter, deadlock,
+         same_results, changed_since, half_prepared, undone_statements, passed_over, stored_code, error_after_move,
+         lock_table_after_move, id_after_move, try_lock_after_move, refused_in_replay, replay_after_conflict, large_elsewhere,
+         late_contact, resharding, graceful_stop, crash)
 
 
 def main():
