@@ -527,7 +527,7 @@ static struct status *send_one(struct fiber *f, struct broadcast *b)
         q.rollback.txn = &ref.id;
         q.rollback.handle = ref.ref.handle; /* none: whatever there is of this transaction */
         q.rollback.all = true;
-        q.rollback.keeps_locks = b->abort && p->has_handle;
+        q.rollback.keeps_locks = b->abort;
         break;
     default:
         ASSERT_MSG(false, "method %d is no message of the commit", (int)b->method);

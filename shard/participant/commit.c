@@ -880,6 +880,9 @@ struct status *part_rollback(struct fiber *f, struct part *p, const Sherd__V1__R
     if (req->handle == NULL && req->all) {
         /* The router gave up on its first request and has no handle: whatever is open of the
          * transaction goes. */
+        if (!req->keeps_locks) {
+            kept_release_unannounced(p, txn_id_from(req->txn));
+        }
         w = part_find_by_id(p, txn_id_from(req->txn));
     } else {
         TRY(part_find(p, txn_id_from(req->txn), req->handle, &w));
@@ -892,7 +895,7 @@ struct status *part_rollback(struct fiber *f, struct part *p, const Sherd__V1__R
     struct status *st = NULL;
     if (req->all) {
         st = wait_landed(f, p, w);
-        if (st == NULL && req->keeps_locks) {
+        if (st == NULL && req->keeps_locks && req->handle != NULL) {
             part_drop(p, w); /* F1: of an unprepared one; a prepared one ends by Finalize only */
         } else if (st == NULL) {
             part_finish(p, w);
@@ -909,6 +912,7 @@ struct status *part_rollback(struct fiber *f, struct part *p, const Sherd__V1__R
             work_undo(w, &p->locks, req->to_seq);
             piece_unlock(w, req->to_seq);
             lock_undo(&p->locks, &w->owner, req->to_seq);
+            kept_release_unannounced(p, w->id);
             if (req->seq == w->seq + 1) {
                 w->seq = req->seq;
             }

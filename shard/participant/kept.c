@@ -6,7 +6,8 @@
  *   incarnation u64 | counter u64 | first run u64 | coordinator node u64 | term of the workspace u64
  *   place in a queue u64 | is whole u8 | its locks | LOCK_NONE u8
  *
- * and a lock is:  mode u8 | is write u8 | first_ts u64 | weaker mode u8 | raised_at u64 | key bytes
+ * The term is 0 if no reply has carried the workspace's handle.
+ * A lock is:  mode u8 | is write u8 | first_ts u64 | weaker mode u8 | raised_at u64 | key bytes
  */
 #include "kept.h"
 
@@ -78,6 +79,11 @@ static bool is_to_keep(const struct work *w)
            (w->seq != 0 || w->owner.hold_count != 0 || w->busy.is_held);
 }
 
+static uint64_t announced_term(const struct work *w)
+{
+    return w->state == WORK_KEPT || w->is_announced ? w->term : 0;
+}
+
 static uint64_t place_of(const struct work *w)
 {
     LIST_FOREACH(it, &w->owner.waits)
@@ -120,7 +126,7 @@ void kept_take_over(struct part *p, struct work *w)
     }
     struct work *k = add_keeper(p, w->id, w->owner.first_run);
     k->coordinator_node = w->coordinator_node;
-    k->term = w->term;
+    k->term = announced_term(w);
     k->last_used_ns = loop_now_ns(p->env->loop);
     k->is_whole = w->pieces == NULL;
     k->owner.place = place_of(w);
@@ -150,6 +156,16 @@ void kept_release_run(struct part *p, struct txn_id run)
     LIST_FOREACH_SAFE(it, next, &p->kept.keepers)
     {
         if (txn_id_eq(work_at(it)->id, run)) {
+            kept_release(p, work_at(it));
+        }
+    }
+}
+
+void kept_release_unannounced(struct part *p, struct txn_id run)
+{
+    LIST_FOREACH_SAFE(it, next, &p->kept.keepers)
+    {
+        if (txn_id_eq(work_at(it)->id, run) && work_at(it)->term == 0) {
             kept_release(p, work_at(it));
         }
     }
@@ -200,7 +216,7 @@ static void encode_locks(const struct work *w, struct slice from, struct buf *ou
     buf_put_u64(out, w->id.counter);
     buf_put_u64(out, w->owner.first_run);
     buf_put_u64(out, w->coordinator_node);
-    buf_put_u64(out, w->term);
+    buf_put_u64(out, announced_term(w));
     buf_put_u64(out, place_of(w));
     buf_put_u8(out, w->state == WORK_KEPT ? w->is_whole : w->pieces == NULL);
     LIST_FOREACH(it, &w->owner.holds)

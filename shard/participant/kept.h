@@ -31,6 +31,9 @@ void kept_release(struct part *p, struct work *keeper);
 /* M3: those of one run, or of all runs of a transaction whose counters are below `before`. */
 void kept_release_run(struct part *p, struct txn_id run);
 void kept_release_before(struct part *p, struct txn_id first_run, uint64_t before);
+/* M3: at an undo, those of the run whose workspaces ended during their first request. The router has
+ * sent that request again without a replay, and does not know of them. */
+void kept_release_unannounced(struct part *p, struct txn_id run);
 /* M4: for a coordinator that does not answer. The keeper stays if that cannot be logged now. */
 void kept_abandon(struct fiber *f, struct part *p, struct work *keeper);
 /* Whether some request waits for one of its locks. */

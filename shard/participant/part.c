@@ -615,14 +615,14 @@ void part_finish(struct part *p, struct work *w)
     detach(p, w);
 }
 
-void part_handle(const struct part *p, const struct work *w, struct arena *a,
-                 Sherd__V1__Handle **out)
+void part_handle(const struct part *p, struct work *w, struct arena *a, Sherd__V1__Handle **out)
 {
     Sherd__V1__Handle *h = arena_alloc(a, sizeof(*h));
     sherd__v1__handle__init(h);
     h->group = p->env->shard_id;
     h->term = w->term;
     h->number = w->number;
+    w->is_announced = true;
     *out = h;
 }
 

@@ -228,8 +228,7 @@ void part_drop(struct part *p, struct work *w);
 void part_finish(struct part *p, struct work *w);
 /* For a workspace or a keeper that is gone. Takes the reference of its list. */
 void part_release_locks(struct part *p, struct work *w);
-void part_handle(const struct part *p, const struct work *w, struct arena *a,
-                 Sherd__V1__Handle **out);
+void part_handle(const struct part *p, struct work *w, struct arena *a, Sherd__V1__Handle **out);
 /* 40001: what a Read or Write hears whose workspace is gone. */
 struct status *part_gone(void);
 /* After a park: that error, or NOT_LEADER, unless the workspace is still open. */

@@ -119,6 +119,7 @@ struct work {
     uint64_t start;
     uint64_t coordinator_node;
     uint64_t last_used_ns;
+    bool is_announced; /* A reply has carried its handle. */
     bool is_waited_on; /* others have waited long for its locks */
     bool cannot_rerun; /* its end would reach a client: part_spare() */
     uint64_t replays;  /* as the last request's TxnRef has said, like the next one */

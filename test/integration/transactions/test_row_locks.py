@@ -169,6 +169,32 @@ def released(c):
     check(query(t.other, t.lock(12)), [(12,)], "after the end of the session")
 
 
+def first_request(c):
+    """ROLLBACK TO releases what the transaction's first request had locked when its shard changed."""
+    t = Table(c, "first")
+    for change in (t.lead, t.split, t.merge):
+        holder, waiter = t.begin(t.lock(30)), t.begin("SAVEPOINT s")
+        waiting = t.wait(waiter, "SELECT id FROM first WHERE id IN (20, 30) FOR UPDATE")
+        change()
+        query(holder, "COMMIT")
+        check(waiting.result(60), [(20,), (30,)], "the waiter")
+        query(waiter, "ROLLBACK TO s")
+        check(t.refused(20), (), f"the row after {change.__name__}")
+        query(waiter, "COMMIT")
+
+
+def open_cursor(c):
+    """At READ COMMITTED, a cursor has its old snapshot in the replay."""
+    t, read = Table(c, "beside"), Table(c, "fetched")
+    for change in (t.split, t.lead):
+        holder = t.begin(t.lock(30), "DECLARE c CURSOR FOR SELECT v FROM fetched ORDER BY id", "FETCH 5 c")
+        before = query(t.other, "SELECT v FROM fetched WHERE id = 6")
+        query(read.other, "UPDATE fetched SET v = v + 1")
+        change()
+        check(outcome(holder, "UPDATE beside SET v = 1 WHERE id = 30; FETCH c"), before, f"the fetch after {change.__name__}")
+        query(holder, "COMMIT")
+
+
 def deleted_row(c):
     """ON CONFLICT DO NOTHING waits for a transaction that has deleted the row, and not for one that has locked it."""
     t = Table(c, "deleted")
@@ -482,10 +508,10 @@ def crash(c):
         conn.close()
 
 
-CASES = (leader_moves, split_and_merge, split_in_replay, released, deleted_row, order_of_waiters, single_waiter, deadlock,
-         same_results, changed_since, half_prepared, undone_statements, passed_over, stored_code, error_after_move,
-         lock_table_after_move, id_after_move, try_lock_after_move, refused_in_replay, replay_after_conflict, large_elsewhere,
-         late_contact, resharding, graceful_stop, crash)
+CASES = (leader_moves, split_and_merge, split_in_replay, released, first_request, open_cursor, deleted_row, order_of_waiters,
+         single_waiter, deadlock, same_results, changed_since, half_prepared, undone_statements, passed_over, stored_code,
+         error_after_move, lock_table_after_move, id_after_move, try_lock_after_move, refused_in_replay, replay_after_conflict,
+         large_elsewhere, late_contact, resharding, graceful_stop, crash)
 
 
 def main():
