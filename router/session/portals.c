@@ -165,6 +165,9 @@ static struct status *portal_open(struct fiber *f, struct portal *p)
         uint64_t ts;
         TRY(txn_read_timestamp(f, s->txn, &ts));
         p->snapshot = txn_isolation(s->txn) == TXN_READ_COMMITTED ? ts : 0;
+        if (p->step != NULL && p->step->kind == REPLAY_PLAN) {
+            p->step->snapshot = p->snapshot;
+        }
     }
     TRY(open_view(f, p));
     p->watch = row_trail_watch(&s->deferred, p->work, p->plan, &p->row);
