@@ -10,7 +10,7 @@ Three more differences are allowed for in replay.py:
 - A statement or a batch outside a transaction block begins again if its shard moves, or if it was forwarded and needs its own node.
   Another session can then get its locks first, which ends the schedule. The client has seen nothing of the first run.
   A waiting statement in a block keeps its locks, but begins again too. So it sees what has happened to its other rows meanwhile,
-  and its stored code may get a lock that it had skipped before the wait.
+  and its stored code may get a lock that it had skipped before the wait. It does not lock a row that no longer meets its condition.
 - A forwarded batch that is cancelled answers with its error alone, and is not left in a failed block if it began with BEGIN. Its
   results travel only when it has ended.
 """

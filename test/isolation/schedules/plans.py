@@ -122,7 +122,7 @@ class Drawing:
         sql, tags = self.rng.choice((
             (f"UPDATE {table}# SET v = {value} WHERE id = {key}", ""),
             (f"UPDATE {table}# SET v = {value} WHERE id = {key} RETURNING v", ""),
-            (f"UPDATE {table}# SET v = {value} WHERE id = {key} AND v = 0 RETURNING v", ""),
+            (f"UPDATE {table}# SET v = {value} WHERE id = {key} AND v = 0 RETURNING v", "conditional"),
             (f"INSERT INTO {table}# VALUES ({key}, 0) ON CONFLICT (id) DO UPDATE SET v = {value} RETURNING v", "insert foreign")))
         return step(sql, tags, locks=[(table, key)], uses=[(table, 2)], writes=[(table, key)])
 

@@ -70,6 +70,7 @@ class Player:
         self.opened, self.switches = {}, {}
         self.plan, self.links, self.patience = None, [], None
         self.sent = {}  # by session, when its latest step was
+        self.sent_times = []  # by line
 
     async def connect(self):
         self.links = []
@@ -167,6 +168,15 @@ class Player:
         tags = lines[at].action.tags
         return is_written or ("try" in tags and bool(tags & {"do", "run", "run_catching"}))
 
+    def may_not_have_locked(self, lines, difference):
+        """Whether a step passes a row that PostgreSQL's update has waited for and left locked, since its condition no longer held."""
+        steps = {line.session: line.action for line in lines if line.session is not None and line.action is not CANCEL}
+        return difference.session is not None and difference.kind != "wait" and any(
+            line.session in line.waits and line.session != difference.session and "conditional" in line.action.tags
+            and could_race(line.action, steps[difference.session]) and self.mover.has_moved_since(self.sent_times[at])
+            and any(line.action.locks & set(other.action.writes) for other in lines if other.session not in (None, line.session))
+            for at, line in enumerate(lines))
+
     async def cause(self, event, tables):
         if event.kind == "linger":
             await asyncio.sleep(LINGER_SECONDS)
@@ -196,15 +206,16 @@ class Player:
 
     async def play(self, plan, lines, tables, patience):
         """Returns the first Difference, or None. It leaves the tables as they were."""
-        self.plan, self.patience, found = plan, patience, None
+        self.plan, self.patience, self.sent_times, found = plan, patience, [], None
         await self.connect()
         for at, line in enumerate(lines):
             before = lines[at - 1].waits if at else {}
+            self.sent_times.append(time.monotonic())
             try:
                 await self.play_line(line, before, tables)
             except Difference as difference:
-                difference.is_deliberate = (self.may_have_lost_locks(lines[:at + 1], difference) or
-                                            self.may_have_begun_again(lines[:at + 1], difference) or await self.is_overtaken(lines[:at]))
+                rules = self.may_have_lost_locks, self.may_have_begun_again, self.may_not_have_locked
+                difference.is_deliberate = any(rule(lines[:at + 1], difference) for rule in rules) or await self.is_overtaken(lines[:at])
                 found, difference.at = difference, at
                 break
         if found or lines[-1].deadlocked:
