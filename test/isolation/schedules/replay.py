@@ -158,7 +158,7 @@ class Player:
 
     def may_have_begun_again(self, lines, difference):
         """Whether a statement differs after a wait during which a shard has moved, and what it did before the wait may come out
-        differently: one of its several rows was written, or its stored code had tried for a lock that is free now."""
+        differently: one of its several rows was written, or an earlier statement of it has met a session that has ended since."""
         sent_at = {line.session: at for at, line in enumerate(lines) if line.action is not CANCEL}
         at = sent_at.get(difference.session) if difference.session is not None else None
         if at is None or difference.session not in lines[at].waits or not self.mover.has_moved_since(self.sent[difference.session]):
@@ -166,7 +166,9 @@ class Player:
         rows = lines[at].action.locks | lines[at].action.reads
         is_written = len(rows) > 1 and any(rows & set(line.action.writes) for line in lines[at + 1:] if line.session is not None)
         tags = lines[at].action.tags
-        return is_written or ("try" in tags and bool(tags & {"do", "run", "run_catching"}))
+        is_whole = bool(tags & {"do", "run", "run_catching"}) or ("batch" in tags and self.links[difference.session].status == "I")
+        has_met_writer = any(rows & set(line.action.writes) for line in lines if line.session not in (None, difference.session))
+        return is_written or (is_whole and ("try" in tags or has_met_writer))
 
     def may_not_have_locked(self, lines, difference):
         """Whether a step passes a row that PostgreSQL's update has waited for and left locked, since its condition no longer held."""
