@@ -165,9 +165,6 @@ static struct status *portal_open(struct fiber *f, struct portal *p)
         uint64_t ts;
         TRY(txn_read_timestamp(f, s->txn, &ts));
         p->snapshot = txn_isolation(s->txn) == TXN_READ_COMMITTED ? ts : 0;
-        if (p->step != NULL && p->step->kind == REPLAY_PLAN) {
-            p->step->snapshot = p->snapshot;
-        }
     }
     TRY(open_view(f, p));
     p->watch = row_trail_watch(&s->deferred, p->work, p->plan, &p->row);
@@ -496,6 +493,10 @@ static struct status *portal_step(struct fiber *f, struct attempt *a)
     struct status *st = answer_error(a->s, portal_try(f, p));
     if (opens && a->is_inner) {
         inner_snapshot_end(p, st);
+    }
+    if (opens && p->is_in_pieces && p->step != NULL && p->step->kind == REPLAY_PLAN &&
+        !status_is(st, STATUS_CONFLICT)) { /* Later fetches belong to other statements. */
+        replay_note_snapshot(a->s, p->step);
     }
     if (a->is_implicit && status_is(st, STATUS_UNKNOWN_OUTCOME)) { /* A write has carried the commit. */
         trail_txn_end(a->s, "unknown");

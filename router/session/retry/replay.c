@@ -613,7 +613,7 @@ static struct status *check_step(struct fiber *f, struct session *s,
     }
     if (st != NULL) {
         x->snapshot = snapshot;
-    } else if (x->kind == REPLAY_PLAN && x->cursor == NULL) {
+    } else if (x->kind == REPLAY_PLAN) {
         replay_note_snapshot(s, x);
     }
     bool may_lock = x->kind == REPLAY_COPY || x->kind == REPLAY_CALL ||
@@ -723,18 +723,19 @@ static bool needs_only_locks(const struct session *s, const struct status *cause
            !txn_has_writes(s->txn);
 }
 
-/* A statement has met the conflict: was it for the loss of a workspace? */
-static void look_for_loss(struct fiber *f, struct session *s)
+/* A statement has met the conflict: was it for the loss of a workspace? has_kept: in a replay that
+ * has kept its snapshot, which it may then do again at any level. */
+static void look_for_loss(struct fiber *f, struct session *s, bool has_kept)
 {
     struct txn *t = s->txn;
-    if (t == NULL || s->schema != NULL || txn_isolation(t) == TXN_SERIALIZABLE) {
+    if (t == NULL || s->schema != NULL || (txn_isolation(t) == TXN_SERIALIZABLE && !has_kept)) {
         return;
     }
     enum txn_isolation isolation = txn_isolation(t);
     uint64_t snapshot = txn_start(t);
     s->txn = NULL;
     if (txn_rollback_lost(f, t)) {
-        replay_lost(s, isolation, snapshot);
+        replay_lost(s, isolation == TXN_SERIALIZABLE ? TXN_REPEATABLE_READ : isolation, snapshot);
     }
 }
 
@@ -773,7 +774,7 @@ struct status *replay_run(struct fiber *f, struct session *s, struct status *cau
     if (needs_only_locks(s, cause)) {
         replay_lost(s, TXN_REPEATABLE_READ, txn_start(s->txn));
     } else if (!r->is_lost) {
-        look_for_loss(f, s);
+        look_for_loss(f, s, false);
     }
     bool keeps = r->is_lost;
     do {
@@ -794,7 +795,7 @@ struct status *replay_run(struct fiber *f, struct session *s, struct status *cau
                    (keeps || (is_conflict(st) && !differs));
         r->is_lost = false;
         if (keeps && is_again && is_conflict(st) && !differs) { /* A shard may have moved again. */
-            look_for_loss(f, s);
+            look_for_loss(f, s, true);
         }
         keeps = r->is_lost;
     } while (is_again && r->attempts < ATTEMPTS_MAX);

@@ -145,14 +145,16 @@ def split_and_merge(c):
 def split_in_replay(c):
     """A replay starts over if the shard splits again. An undone cursor makes it wait for that."""
     t, aside = Table(c, "again"), Table(c, "aside")
-    holder = t.begin(t.lock(30), aside.lock(1), "SAVEPOINT s", f"DECLARE c CURSOR FOR {aside.lock(2)}", "FETCH c",
-                     "ROLLBACK TO s", aside.lock(3))
-    rival = t.begin(aside.lock(2))
-    t.split()
-    commit = t.wait(holder, "COMMIT")
-    t.split(20)
-    query(rival, "ROLLBACK")
-    check(commit.result(60), None, "COMMIT")
+    for i, level in enumerate((LEVELS[0], LEVELS[2])):
+        holder = t.begin(t.lock(30), "SELECT v FROM aside WHERE id = 9", aside.lock(1), "SAVEPOINT s",
+                         f"DECLARE c CURSOR FOR {aside.lock(2)}", "FETCH c", "ROLLBACK TO s", aside.lock(3), level=level)
+        rival = t.begin(aside.lock(2))
+        query(t.other, "UPDATE aside SET v = v + 1 WHERE id = 9")
+        t.split(10 + 2 * i)
+        commit = t.wait(holder, "COMMIT")
+        t.split(11 + 2 * i)
+        query(rival, "ROLLBACK")
+        check(commit.result(60), None, f"COMMIT at {level}")
 
 
 def released(c):
@@ -193,6 +195,11 @@ def open_cursor(c):
         change()
         check(outcome(holder, "UPDATE beside SET v = 1 WHERE id = 30; FETCH c"), before, f"the fetch after {change.__name__}")
         query(holder, "COMMIT")
+    holder = t.begin(t.lock(30), "DECLARE c CURSOR FOR SELECT id FROM fetched WHERE id > 38 ORDER BY id FOR UPDATE", "FETCH c")
+    query(read.other, "INSERT INTO fetched VALUES (41, 0)")
+    t.lead()
+    check(outcome(holder, "UPDATE beside SET v = 2 WHERE id = 30; FETCH ALL c"), [(40,)], "the rest of a locking cursor")
+    query(holder, "COMMIT")
 
 
 def deleted_row(c):
