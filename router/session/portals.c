@@ -987,6 +987,10 @@ static struct status *execute_portal(struct fiber *f, struct session *s, struct 
     watch_begin(s, &w, portal_text(p));
     w.is_continued = goes_on;
     p->is_active = true; /* Code that it runs may close it, or end the transaction. */
+    const struct plan_column *columns;
+    if (plan_columns(p->plan, &columns) == 0 && columns == NULL) { /* JDBC sets a limit for these. */
+        max_rows = 0;
+    }
     if (max_rows > 0 && ends_at_sync(p)) {
         p->most = max_rows;
         p->exec.rows_wanted = plan_writes(p->plan) ? 0 : max_rows;

@@ -14,7 +14,11 @@ static struct replay_step *listing_step(const struct session *s)
 {
     struct replay_step *x = s->replay.drawing;
     bool has_own = s->txn != NULL && txn_isolation(s->txn) == TXN_READ_COMMITTED;
-    return has_own && x != NULL && x->cursor == NULL ? x : NULL;
+    if (!has_own || x == NULL) {
+        return NULL;
+    }
+    /* A portal that writes does all its work at the first fetch. */
+    return x->cursor == NULL || (x->kind == REPLAY_PLAN && plan_writes(x->plan)) ? x : NULL;
 }
 
 static bool has_room(struct replay_step *x)

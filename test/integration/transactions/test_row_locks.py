@@ -11,6 +11,7 @@ import time
 import psycopg2
 
 from cluster import Cluster, query
+from wire import Wire
 
 LEVELS = ("READ COMMITTED", "REPEATABLE READ", "SERIALIZABLE")
 MODES = ("KEY SHARE", "SHARE", "NO KEY UPDATE", "UPDATE")
@@ -359,6 +360,23 @@ def stored_code(c):
     check(query(t.other, "SELECT id, v FROM coded WHERE id > 38 ORDER BY id"), [(39, 1), (40, 3), (49, 0), (50, 0)], "the rows")
 
 
+def row_limit(c):
+    """The same holds for a write that is executed with a limit on its rows, as JDBC does."""
+    t = Table(c, "limited")
+    query(t.other, """CREATE FUNCTION first_v() RETURNS int LANGUAGE plpgsql AS
+                      $$DECLARE n int; BEGIN SELECT v INTO n FROM limited WHERE id = 1; RETURN n; END$$""")
+    wires = {20: Wire(c.port), 21: Wire(c.port)}
+    for (row, wire), returning in zip(wires.items(), ("", "RETURNING id")):
+        wire.rows("BEGIN ISOLATION LEVEL READ COMMITTED")
+        wire.send(*wire.statement(f"UPDATE limited SET v = 1 + first_v() WHERE id = {row} {returning}", rows=1), (b"S", b""))
+        wire.until(b"Z")
+    query(t.other, "UPDATE limited SET v = 100 WHERE id = 1")
+    t.lead()
+    for wire in wires.values():
+        wire.rows("COMMIT")
+    check(query(t.other, "SELECT v FROM limited WHERE id IN (20, 21) ORDER BY id"), [(1,), (1,)], "the rows")
+
+
 def error_after_move(c):
     """An error releases the locks since the savepoint at once, and no others."""
     t = Table(c, "failed")
@@ -517,8 +535,8 @@ def crash(c):
 
 CASES = (leader_moves, split_and_merge, split_in_replay, released, first_request, open_cursor, deleted_row, order_of_waiters,
          single_waiter, deadlock, same_results, changed_since, half_prepared, undone_statements, passed_over, stored_code,
-         error_after_move, lock_table_after_move, id_after_move, try_lock_after_move, refused_in_replay, replay_after_conflict,
-         large_elsewhere, late_contact, resharding, graceful_stop, crash)
+         row_limit, error_after_move, lock_table_after_move, id_after_move, try_lock_after_move, refused_in_replay,
+         replay_after_conflict, large_elsewhere, late_contact, resharding, graceful_stop, crash)
 
 
 def main():
