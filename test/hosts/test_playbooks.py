@@ -20,7 +20,7 @@ import tempfile
 ROOT = os.path.abspath(os.path.join(os.path.dirname(os.path.abspath(__file__)), "../.."))
 sys.path.insert(0, os.path.join(ROOT, "test/integration"))
 from cluster import BIN, Cluster  # noqa: E402
-from server import SHERDD, expect, expect_text, run_cases  # noqa: E402
+from server import SHERDD, await_that, expect, expect_text, run_cases  # noqa: E402
 
 ANSIBLE = os.path.join(ROOT, "ansible")
 ROLE = os.path.join(ANSIBLE, "roles/sherd")
@@ -231,8 +231,10 @@ def load_filter():
 def what_is_amiss_is_told():
     problems = load_filter()
     with Cluster() as c:
-        whole = json.loads(c.cli("status", "-p", str(c.sql_port(1) + 1), "--json").stdout)
-    expect(problems(json.dumps(whole), [1, 2, 3], 3) == [], str(problems(json.dumps(whole), [1, 2, 3], 3)))
+        def sound_status():  # A new cluster serves before its third replica has caught up.
+            text = c.cli("status", "-p", str(c.sql_port(1) + 1), "--json").stdout
+            return problems(text, [1, 2, 3], 3) == [] and json.loads(text)
+        whole = await_that(sound_status, "the status shows no problem")
 
     def said(change, expected=(1, 2, 3)):
         status = copy.deepcopy(whole)
