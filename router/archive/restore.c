@@ -119,7 +119,8 @@ static bool is_to_be_logged(struct ddl *d, const struct catalog *restored,
     enum logging_scope scope = logging_scope_of(d->router, t->database_id, &revision);
     if (*io_database != t->database_id) {
         *io_database = t->database_id;
-        ddl_compare_revision(d, logging_key(d->a, t->database_id), revision);
+        struct slice guard = logging_guard(d->router, d->a, t->database_id, &revision);
+        ddl_compare_revision(d, guard, revision);
     }
     return scope != LOGGING_OFF && table_needs_logging(restored, t, LOGGING_ALL);
 }

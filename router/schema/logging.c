@@ -38,6 +38,25 @@ struct slice logging_key(struct arena *a, uint32_t database)
     return meta_key_in(a, "logging/", database, 4);
 }
 
+struct slice logging_rise_key(struct arena *a, uint32_t database)
+{
+    return meta_key_in(a, "logging/rise/", database, 4);
+}
+
+/* Older nodes put only the state, which also changes when the scope falls. */
+struct slice logging_guard(struct router *r, struct arena *a, uint32_t database,
+                           uint64_t *out_revision)
+{
+    struct slice key = version_has(meta_version(r->meta), FEATURE_LOGGING_RISES)
+                           ? logging_rise_key(a, database)
+                           : logging_key(a, database);
+    struct slice value;
+    if (!meta_get(r->meta, key, &value, out_revision)) {
+        *out_revision = 0;
+    }
+    return key;
+}
+
 static struct logging_state state_of(struct router *r, uint32_t database)
 {
     SCOPED_BUF(key);
@@ -95,6 +114,9 @@ static struct status *put_state(struct switching *x, enum logging_scope wanted,
     change_compare(&c, key, x->state.revision);
     change_compare(&c, db, catalog_mod_revision(catalog, db)); /* No key outlives its database. */
     change_put(&c, key, slice_make(value, sizeof(value)));
+    if (wanted > x->state.wanted) { /* At any version, since another node may know a newer one. */
+        change_put(&c, logging_rise_key(a, x->database), slice_str("r"));
+    }
     uint64_t revision = 0;
     TRY(meta_commit(x->f, x->router->meta, &c.txn, &revision));
     x->state = (struct logging_state){wanted, ready, revision};

@@ -6,8 +6,9 @@
  * and the one that every table and every open transaction is known to obey.
  *
  * Invariants
- *  1 A transaction that creates a table, or changes what is published, compares that key. So it
- *    either commits before the switch looks at the tables, or has seen the new scope.
+ *  1 A transaction that creates a table, or changes what is published, compares a key that is put
+ *    whenever the first scope rises. So it either commits before the switch looks at the tables,
+ *    or has seen the new scope. If the scope falls meanwhile, it logs too much until the next call.
  *  2 The second scope rises only after the writers of older descriptors have ended and are fenced.
  *  3 It falls before the first one does, and the slots are read again between the two. So a slot
  *    that was stored before it found the scope high enough keeps it there.
@@ -31,9 +32,14 @@ enum logging_scope { LOGGING_OFF, LOGGING_PUBLISHED, LOGGING_ALL };
 struct status *logging_follow_slots(struct fiber *f, struct router *r, uint32_t database,
                                     const struct txn *own, uint64_t timeout_ms) STATUS_MUST_CHECK;
 
-/* The scope that new descriptors must obey. The revision is that of the key, for a compare. */
+/* The scope that new descriptors must obey. The revision is 0 if the database never had a slot. */
 enum logging_scope logging_scope_of(struct router *r, uint32_t database, uint64_t *out_revision);
+/* The key that a change has to compare if it relies on that scope (invariant 1), and its revision. */
+struct slice logging_guard(struct router *r, struct arena *a, uint32_t database,
+                           uint64_t *out_revision);
+/* The keys that end with the database. */
 struct slice logging_key(struct arena *a, uint32_t database);
+struct slice logging_rise_key(struct arena *a, uint32_t database);
 /* What is_logged has to be. */
 bool table_needs_logging(const struct catalog *c, const Sherd__V1__TableDesc *t,
                          enum logging_scope scope);

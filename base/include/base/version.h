@@ -122,6 +122,7 @@
     X(ADVISORY_WAITERS, 10, "a waiter in a router's list of advisory locks")                       \
     X(DECLARED_LOANS, 10, "forwarding a transaction with its locks and settings")                  \
     X(STORED_ADDRESSES, 10, "a view that casts ctid to tid")                                       \
+    X(LOGGING_RISES, 10, "a key that changes only when more tables are logged")                    \
     X(TXN_SNAPSHOTS, 10, "a snapshot of transaction ids")
 
 enum version_feature {

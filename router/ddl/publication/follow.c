@@ -15,9 +15,9 @@ static enum logging_scope rest_on_scope(struct ddl *d)
     uint32_t database = d->x->env.database_id;
     uint64_t revision = 0;
     ddl_refresh_catalog(d);
-    enum logging_scope scope = logging_scope_of(d->router, database, &revision);
-    ddl_compare_revision(d, logging_key(d->a, database), revision);
-    return scope;
+    struct slice guard = logging_guard(d->router, d->a, database, &revision);
+    ddl_compare_revision(d, guard, revision);
+    return logging_scope_of(d->router, database, &revision);
 }
 
 static struct slice table_use_key(struct ddl *d, uint32_t database)
@@ -209,5 +209,6 @@ void logging_forget_database(struct ddl *d, const Sherd__V1__DatabaseDesc *db)
         comments_forget(d, CLASS_PG_PUBLICATION, db->publications[i]->oid, 0);
     }
     ddl_delete(d, logging_key(d->a, db->id));
+    ddl_delete(d, logging_rise_key(d->a, db->id));
     ddl_delete(d, table_use_key(d, db->id));
 }

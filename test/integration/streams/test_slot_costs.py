@@ -15,6 +15,7 @@ import time
 from cluster import Cluster, query
 from consumer import Consumer, lsn_number
 from postgres import PG
+from routines.test_schedules import refused
 from server import Server, await_that, expect, metric, run_cases
 
 IS_LONG = "--long" in sys.argv
@@ -52,6 +53,25 @@ def pays_nothing(c):
     expect(copies_in_log(c, other) > 1, "this test does not see a journal")
     query(other, "SELECT pg_drop_replication_slot('feed')")
     await_that(lambda: time.sleep(0.5) or copies_in_log(c, other) == 1, "logging is switched off", PATIENCE_S)
+
+
+def open_schema_changes(c):
+    """They outlive the end of logging, which comes some time after the last slot has gone. They do not outlive a new beginning."""
+    query(c.connect(), "CREATE DATABASE migrating")
+    db, first, second = (c.connect(node, "migrating") for node in (1, 2, 3))
+    query(db, TABLE)
+    query(db, CREATE_SLOT)
+    query(first, "BEGIN; CREATE TABLE early (id int PRIMARY KEY)")
+    query(second, "BEGIN; CREATE TABLE late (id int PRIMARY KEY)")
+    query(db, "SELECT pg_drop_replication_slot('feed')")
+    await_that(lambda: copies_in_log(c, db) == 1, "logging is switched off", PATIENCE_S)
+    query(first, "COMMIT")
+    query(db, "SELECT pg_create_logical_replication_slot('feed', 'test_decoding')")
+    refused(second, "COMMIT", "40001")
+    query(db, "INSERT INTO early VALUES (1)")
+    changes = query(db, "SELECT data FROM pg_logical_slot_get_changes('feed', NULL, NULL)")
+    expect(("table public.early: INSERT: id[integer]:1",) in changes, f"the stream has {changes}")
+    query(db, "SELECT pg_drop_replication_slot('feed')")
 
 
 def idle_shards_sleep(c):
@@ -109,7 +129,7 @@ def large_transaction():
 
 def main():
     with Cluster() as c:
-        code = run_cases([(case.__name__, lambda case=case: case(c)) for case in (pays_nothing, idle_shards_sleep)])
+        code = run_cases([(case.__name__, lambda case=case: case(c)) for case in (pays_nothing, open_schema_changes, idle_shards_sleep)])
     return code or (run_cases([("large_transaction", large_transaction)]) if IS_LONG else 0)
 
 
