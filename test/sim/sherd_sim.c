@@ -641,8 +641,8 @@ static bool are_applied(void *ctx)
     struct cluster *c = &world.cluster;
     struct meta_client *meta = c->nodes[1].meta;
     struct reports *all = ctx;
-    if (is_partial && now() < all->looked_ns + ms_to_ns(10)) {
-        return false; /* Looking after every event would take a fifth of such a run's time. */
+    if (now() < all->looked_ns + ms_to_ns(10)) {
+        return false; /* Looking after every event would take a fifth of a run's time. */
     }
     *all = (struct reports){.looked_ns = now()};
     meta_scan(meta, slice_str("job/"), has_job, all);
