@@ -85,6 +85,7 @@ struct ldb_env {
     struct list work;               /* the first one runs */
     char *log_path, *full_log_path; /* the second: of a memtable that is no table yet, or NULL */
     uint64_t memtables, memtables_gone; /* begun; of these, made into tables */
+    uint64_t unlogged_memtable;         /* the last full one whose log had ended, or 0 */
     size_t memtable_bytes;
     uint64_t burst_began; /* at which memtable */
     size_t burst_bytes;
@@ -319,12 +320,21 @@ struct ldb_env *ldb_env_create(const char *dir, const struct ldb_env_options *o)
     return e;
 }
 
+/* Whether a memtable has writes that its log lacks. */
+static bool has_unlogged_writes(struct ldb_env *e)
+{
+    pthread_mutex_lock(&e->mutex);
+    bool has = e->has_log_ended || e->memtables_gone < e->unlogged_memtable;
+    pthread_mutex_unlock(&e->mutex);
+    return has;
+}
+
 void ldb_env_close(struct ldb_env *e, struct ldb *db)
 {
     if (e == NULL) {
         return;
     }
-    if (db != NULL && e->has_log_ended) {
+    if (db != NULL && has_unlogged_writes(e)) {
         mem_free(ldb_env_make_table(e, db)); /* if that fails, the next start is as after a crash */
     }
     ldb_free(db);
@@ -575,8 +585,10 @@ int ldb_env_remove(struct ldb_env *e, const char *path)
 
 static void memtable_begins(struct ldb_env *e, const char *log_path)
 {
-    e->has_log_ended = false;
     pthread_mutex_lock(&e->mutex);
+    if (atomic_exchange(&e->has_log_ended, false)) {
+        e->unlogged_memtable = e->memtables;
+    }
     mem_free(e->full_log_path);
     e->full_log_path = e->log_path;
     e->log_path = mem_strdup(log_path);

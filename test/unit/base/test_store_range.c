@@ -308,6 +308,20 @@ static void leveldb_agrees_with_the_model(void **state)
     run_at_random(*state, 1, model_steps);
 }
 
+/* The large batch goes without the log, and the small one begins the next memtable. */
+static void closing_keeps_a_full_memtable_that_has_no_log(void **state)
+{
+    struct fixture *f = *state;
+    open_store(f);
+    for (int round = 0; round < 10; round++) {
+        put(f, 0, KEYS, 1, false);
+        put(f, 0, 10, 1, false);
+        close_store(f);
+        open_store(f);
+        assert_true(has_model(f));
+    }
+}
+
 static void memory_agrees_with_the_model(void **state)
 {
     struct fixture *f = *state;
@@ -539,6 +553,7 @@ int main(int argc, char **argv)
     disk_sync_turn_off(); /* No crash here depends on a sync. */
     const struct CMUnitTest tests[] = {
         TEST(leveldb_agrees_with_the_model),
+        TEST(closing_keeps_a_full_memtable_that_has_no_log),
         TEST(memory_agrees_with_the_model),
         TEST(space_returns_by_itself_once_no_snapshot_needs_it),
         TEST(a_missing_table_is_damage),
