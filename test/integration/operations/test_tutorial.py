@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Runs the examples of the manual: test_tutorial.py [tutorial|examples]
+"""Runs the examples of the manual: test_tutorial.py [tutorial|examples|commands]
 
 The commands of docs/using/tutorial.md run in one shell. Each must succeed, and print the lines that the page shows after it. Only the
 folder of the programs and the ports are replaced.
@@ -9,9 +9,15 @@ such as $1 is sent as NULL. The line before a block may be one of these comments
 
     <!-- setup: STATEMENTS -->      runs first, for example to create a table that the block uses
     <!-- not run: REASON -->        for a block that is only syntax or needs another system
+
+Shell commands and configurations may need root or other machines, so only these ```sh and ```yaml blocks are tried:
+
+    <!-- run -->                    the commands must succeed beside one node, or sherdd must accept the configuration
+    <!-- run: COMMANDS -->          the same, after these commands
 """
 import os
 import re
+import shutil
 import subprocess
 import sys
 import tempfile
@@ -25,8 +31,11 @@ from ports import free_port_range
 ROOT = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "..")
 STEP = re.compile(r"(?P<repeat><!-- The test repeats.*-->\n)?```sh\n(?P<commands>(?s:.*?))```\n(?:\n```text\n(?P<shown>(?s:.*?))```)?")
 EXAMPLE = re.compile(r"(?:<!-- (?:setup: (?P<setup>.*)|(?P<skip>not run: .+)) -->\n)? *```sql\n(?P<sql>(?s:.*?))```")
+COMMANDS = re.compile(r"<!-- run(?:: (?P<setup>.*))? -->\n *```(?P<language>sh|yaml)\n(?P<text>(?s:.*?))```")
 UNMARKED_SQL = re.compile(r"(?:\n\n    |```\n *)(?:ALTER|BEGIN|CREATE|DELETE|EXPLAIN|INSERT|SELECT|SET|UPDATE|WITH) .*")
 END = "--- the block has ended"
+# These complete a configuration of which a page shows only a part.
+REQUIRED_KEYS = ("node.id=1", "node.host=127.0.0.1", "storage.data_dir=data", "cluster.name=test", "cluster.join=127.0.0.1:1")
 
 
 def run(shell, commands):
@@ -101,6 +110,45 @@ def examples():
     print(f"the examples of {len(scripts)} pages ran")
 
 
+def run_commands(cluster, script):
+    """Returns the output if a command fails. The script's working directory stands for /etc/sherd."""
+    node = next(Path(cluster.dir).glob("*/sherd.yaml")).parent
+    with tempfile.TemporaryDirectory(dir=cluster.dir) as folder:
+        shutil.copy(node / "sherd.yaml", folder)
+        for path, ours in {"/etc/sherd": folder, "/var/lib/sherd": folder, "/mnt/backup": folder, "/var/log/sherd": node / "log"}.items():
+            script = script.replace(path, str(ours))
+        sherd = f'sherd() {{ case $1 in audit|cert) ;; *) set -- "$@" -p {cluster.port + 1} ;; esac; command sherd "$@"; }}'
+        result = subprocess.run(["bash", "-euc", f"{sherd}\n{script}"], cwd=folder, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
+                                text=True, umask=0o077, env={**os.environ, "PATH": f"{os.path.abspath(BIN)}:{os.environ['PATH']}"})
+    return result.stdout or f"exit code {result.returncode}" if result.returncode else None
+
+
+def commands_of(block):
+    check = "sherdd --check-config example.yaml"
+    if "cluster:" not in block["text"]:
+        check += "".join(f" --set '{key}'" for key in REQUIRED_KEYS)
+    text = block["text"] if block["language"] == "sh" else f"cat >example.yaml <<'END'\n{block['text']}END\n{check}\n"
+    return f"{block['setup'] or ''}\n{text}"
+
+
+def commands():
+    scripts = {}
+    for page in sorted(Path(ROOT, "docs").rglob("*.md")):
+        blocks = list(COMMANDS.finditer(text := page.read_text()))
+        assert len(blocks) == text.count("<!-- run"), f"{page} has a mark that no block follows"
+        if blocks:
+            scripts[page.name] = "".join(map(commands_of, blocks))
+    assert len(scripts) > 8, f"only these pages have commands: {list(scripts)}"
+    with Cluster(nodes=1) as cluster:
+        cluster.cli("sql", "-p", str(cluster.port + 1), "-c", "CREATE DATABASE shop")
+        assert run_commands(cluster, "sherd status --absent\ntrue"), "a wrong command passes"
+        wrong = commands_of({"setup": None, "language": "yaml", "text": "absent: 1\n"})
+        assert "absent" in (run_commands(cluster, wrong) or ""), "a wrong configuration passes"
+        errors = [f"{page}: {error}" for page, script in scripts.items() if (error := run_commands(cluster, script))]
+        assert not errors, "\n".join(errors)
+    print(f"the commands of {len(scripts)} pages ran")
+
+
 if __name__ == "__main__":
-    for case in sys.argv[1:] or ("tutorial", "examples"):
-        {"tutorial": tutorial, "examples": examples}[case]()
+    for case in sys.argv[1:] or ("tutorial", "examples", "commands"):
+        {"tutorial": tutorial, "examples": examples, "commands": commands}[case]()
