@@ -7,18 +7,24 @@
 
 #include <strings.h>
 
-/* Who may not set it may not take it away. */
-static struct status *may_reset_all(struct ddl *d, const Sherd__V1__AccessDesc *old)
+/* Who may not set a stored "name=value" may not take it away. The RESET gets the value as its
+ * argument, because the rights for a list depend on the names in it. */
+static struct status *may_remove(struct ddl *d, char *setting)
 {
-    for (size_t i = 0; old != NULL && i < old->n_settings; i++) {
-        PgQuery__VariableSetStmt reset = PG_QUERY__VARIABLE_SET_STMT__INIT;
-        char *none = NULL;
-        reset.kind = PG_QUERY__VARIABLE_SET_KIND__VAR_RESET;
-        reset.name = arena_strndup(d->a, old->settings[i], strcspn(old->settings[i], "="));
-        TRY(ddl_hooks(d)->session.check_setting(d->x->env.session, &reset, SCOPE_CLUSTER, d->a,
-                                                &none));
-    }
-    return NULL;
+    size_t len = strcspn(setting, "=");
+    PgQuery__String value = PG_QUERY__STRING__INIT;
+    PgQuery__Node arg = PG_QUERY__NODE__INIT, *args[] = {&arg};
+    PgQuery__VariableSetStmt reset = PG_QUERY__VARIABLE_SET_STMT__INIT;
+    char *none = NULL;
+    value.sval = setting + len + 1;
+    arg.node_case = PG_QUERY__NODE__NODE_STRING;
+    arg.string = &value;
+    reset.kind = PG_QUERY__VARIABLE_SET_KIND__VAR_RESET;
+    reset.name = arena_strndup(d->a, setting, len);
+    reset.n_args = 1;
+    reset.args = args;
+    return ddl_hooks(d)->session.check_setting(d->x->env.session, &reset, SCOPE_CLUSTER, d->a,
+                                               &none);
 }
 
 /* role 0, database "": all of them. */
@@ -41,18 +47,18 @@ static struct status *change(struct ddl *d, uint32_t role, const char *database,
     }
     struct access_id id = {ACL_SETTINGS, role, 0, db.id.object};
     const Sherd__V1__AccessDesc *old = catalog_access(d->catalog, id);
-    size_t n = old != NULL && set->kind != PG_QUERY__VARIABLE_SET_KIND__VAR_RESET_ALL
-                   ? old->n_settings
-                   : 0;
-    TRY(n == 0 && d->role != 0 ? may_reset_all(d, old) : NULL);
+    size_t n = old != NULL ? old->n_settings : 0;
     size_t len = strlen(set->name);
     Sherd__V1__AccessDesc x = SHERD__V1__ACCESS_DESC__INIT;
     x.settings = ARENA_ARRAY(d->a, char *, n + 1);
     for (size_t i = 0; i <= n; i++) { /* in the old one's place, or last */
-        if (i < n &&
+        if (i < n && set->kind != PG_QUERY__VARIABLE_SET_KIND__VAR_RESET_ALL &&
             (strncasecmp(old->settings[i], set->name, len) != 0 || old->settings[i][len] != '=')) {
             x.settings[x.n_settings++] = old->settings[i];
-        } else if (fresh != NULL) {
+            continue;
+        }
+        TRY(i < n && d->role != 0 ? may_remove(d, old->settings[i]) : NULL);
+        if (fresh != NULL) {
             x.settings[x.n_settings++] = fresh;
             fresh = NULL;
         }

@@ -818,7 +818,10 @@ struct status *settings_assignment(struct session *s, const void *set, enum sett
     if (x->kind == PG_QUERY__VARIABLE_SET_KIND__VAR_RESET_ALL) {
         return NULL;
     }
-    TRY(d == NULL ? check_name(x->name) : may_set(s, d->name, d->value, NULL));
+    /* The RESET of a stored setting has the stored value as its argument (role_settings.c). */
+    bool is_stored = x->kind == PG_QUERY__VARIABLE_SET_KIND__VAR_RESET && x->n_args == 1;
+    const char *was = is_stored ? x->args[0]->string->sval : NULL;
+    TRY(d == NULL ? check_name(x->name) : may_set(s, d->name, d->value, was));
     const char *value = session_setting(s, x->name), *now = value;
     if (x->kind == PG_QUERY__VARIABLE_SET_KIND__VAR_SET_VALUE) {
         struct buf text = {0};

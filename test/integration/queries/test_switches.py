@@ -177,7 +177,10 @@ def list_needs_the_same_rights(port):
                         "ALTER ROLE plain SET sherd.disable = overload_control", "SELECT unlimited()"):
                 expect(is_denied(wire, sql), f"{sql} is allowed")
             wire.rows("SET sherd.disable = pushdown; ALTER ROLE plain SET sherd.disable = pushdown")
-        admin.rows("ALTER ROLE plain SET sherd.disable = overload_control")
+            wire.rows("ALTER ROLE plain RESET ALL")
+            admin.rows("ALTER ROLE plain SET sherd.disable = overload_control")
+            for change in "RESET sherd.disable", "RESET ALL", "SET sherd.disable = pushdown", "SET sherd.disable TO DEFAULT":
+                expect(is_denied(wire, f"ALTER ROLE plain {change}"), f"{change} is allowed in a session that has another list")
         with contextlib.closing(Wire(port, user="plain")) as wire:
             for sql in "SET sherd.disable = ''", "ALTER ROLE plain RESET sherd.disable":
                 expect(is_denied(wire, sql), f"{sql} is allowed")
