@@ -192,6 +192,7 @@ struct status *router_create(struct fiber *f, const struct router_options *o, st
     archiver_start(r);
     cron_start(r);
     stats_start(r);
+    tenant_limits_watch(r);
     tenant_metrics_start(r);
     forward_register_metrics();
     guests_start(r);

@@ -165,6 +165,20 @@ static void tick(struct timer *timer)
     unlock(q);
 }
 
+void admission_renew_pools(struct admission *q, pool_most_fn most_of, void *ctx)
+{
+    lock(q);
+    pools_renew(q->node, most_of, ctx);
+    for (struct list *it = q->node->waiters.next; it != &q->node->waiters;) {
+        struct admission_place *p = LIST_ITEM(it, struct admission_place, link);
+        it = it->next;
+        if (has_room(p->awaited, p)) {
+            give_turn(q, p);
+        }
+    }
+    unlock(q);
+}
+
 /* ---- the way out and the way in; both release the mutex ---- */
 
 static void leave(struct admission *q, struct admission_place *p, unsigned which)

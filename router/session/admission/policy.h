@@ -4,6 +4,7 @@
 #define ROUTER_SESSION_ADMISSION_POLICY_H
 
 #include "admission.h"
+#include "pools.h"
 
 #include "base/metrics.h"
 
@@ -59,6 +60,7 @@ struct admission {
 
 struct admission_limit *pool_join(struct admission_node *n, struct pool_limit limit);
 void pool_leave(struct admission_node *n, struct admission_limit *l);
+void pools_renew(struct admission_node *n, pool_most_fn most_of, void *ctx);
 
 struct admission_limit *overload_class(struct admission *q, uint64_t key, struct overload_pass *p);
 /* Every few milliseconds while some wait. Returns whether the first may exceed the maximum. */

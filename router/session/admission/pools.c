@@ -39,3 +39,11 @@ void pool_leave(struct admission_node *n, struct admission_limit *l)
         mem_free(pool);
     }
 }
+
+void pools_renew(struct admission_node *n, pool_most_fn most_of, void *ctx)
+{
+    for (struct statement_pool *pool = n->pools; pool != NULL; pool = pool->hh.next) {
+        uint32_t most = most_of(ctx, (uint32_t)(pool->key >> 32U), (uint32_t)pool->key);
+        pool->limit.most = most != 0 ? most : UINT32_MAX;
+    }
+}

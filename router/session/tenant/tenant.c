@@ -1,8 +1,10 @@
 /* See tenant.h. */
 #include "tenant.h"
 
+#include "jobs/task.h"
 #include "quota.h"
 #include "schema/change.h"
+#include "session/admission/pools.h"
 #include "session/identity.h"
 #include "session/internal.h"
 #include "session/session_internal.h"
@@ -88,6 +90,47 @@ static void read_limits(struct session *s)
             t->quota.limits[t->quota.count++] = limit;
         }
     }
+}
+
+static uint32_t most_active(void *router, uint32_t role, uint32_t database)
+{
+    SCOPED_CATALOG(c, (struct router *)router);
+    uint32_t most = 0;
+    (void)find_limit(catalog_access(c, (struct access_id){ACL_SETTINGS, role, 0, database}),
+                     MAX_ACTIVE, &most);
+    return most;
+}
+
+struct limit_watch {
+    struct meta_listener listener;
+    struct fiber *fiber;
+};
+
+static void access_changed(struct meta_listener *l, struct slice key, struct slice value,
+                           bool deleted)
+{
+    (void)key;
+    (void)value;
+    (void)deleted;
+    fiber_wake(CONTAINER_OF(l, struct limit_watch, listener)->fiber);
+}
+
+/* Each loop does this, since a session of a loop that is behind may have set an older maximum. */
+static void keep_pools_current(struct fiber *f, void *router)
+{
+    struct router *r = router;
+    struct limit_watch watch = {
+        .listener = {.prefix = slice_str("access/"), .changed = access_changed}, .fiber = f};
+    meta_listen(r->meta, &watch.listener);
+    while (!status_consume(fiber_park(f))) {
+        admission_renew_pools(r->admission, most_active, r);
+    }
+    meta_unlisten(&watch.listener);
+}
+
+void tenant_limits_watch(struct router *r)
+{
+    task_start_cancellable(r, keep_pools_current, r);
 }
 
 /* ---- sessions and their statements ---- */

@@ -35,6 +35,8 @@ bool tenant_is_queued(const struct session *s);
 /* OBSERVE_TENANTS: the counters of this loop. */
 void tenants_answer(struct router *r, struct arena *a, Sherd__V1__ObserveReply *out);
 
+/* Starts the task that applies a new sherd.max_active_statements to the statements that wait. */
+void tenant_limits_watch(struct router *r);
 /* Starts the task that keeps the metrics sherd_usage_* of this loop. */
 void tenant_metrics_start(struct router *r);
 

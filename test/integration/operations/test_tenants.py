@@ -96,6 +96,21 @@ def a_wait_can_be_ended(w):
     expect(w.start(w.a, "SELECT 1").result(PATIENCE_S) == [(1,)], "a place has been lost")
 
 
+def a_new_limit_reaches_those_that_wait(w):
+    """No statement of the role arrives or ends after the changes, so nothing else makes the queue move."""
+    limit = f"ALTER ROLE {w.a} SET sherd.max_active_statements"
+    query(w.admin, f"{limit} = 1")
+    started = [w.start(w.a) for _ in range(5)]
+    w.await_counts(w.a, 1, 4)
+    query(w.admin, f"{limit} = 3")
+    w.await_counts(w.a, 3, 2)
+    query(w.admin, f"ALTER ROLE {w.a} RESET sherd.max_active_statements")
+    w.await_counts(w.a, 5, 0)
+    w.open_gate()
+    for future in started:
+        future.result(PATIENCE_S)
+
+
 def holders_of_locks_pass(w):
     """The only place is taken by a statement that waits for the holder."""
     query(w.admin, f"ALTER ROLE {w.a} SET sherd.max_active_statements = 1")
@@ -258,6 +273,7 @@ def main():
     with Server(values={"node.loops": 4}) as spread, Server(values={"node.loops": 1}) as single:
         spread.environment["SHERD_LOOPS_SPREAD"] = "1"
         return run_cases(on(spread, further_statements_queue_in_order, all_limits_apply_together, a_wait_can_be_ended,
+                            a_new_limit_reaches_those_that_wait,
                             holders_of_locks_pass, the_limit_holds_under_load, rows_read_are_limited, subjects_cannot_raise_them,
                             usage_names_the_culprit, usage_is_in_the_metrics) +
                          on(single, weights_divide_a_loop, weights_reach_the_shards))
