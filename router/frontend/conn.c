@@ -285,7 +285,9 @@ static void work(struct fiber *f, struct conn *c)
         if (n % MESSAGES_PER_TURN == 0) {
             (void)status_consume(fiber_yield(f)); /* a lost peer shows in is_gone */
         }
-        (void)status_consume(conn_flush_some(f, c));
+        /* The next statement may wait for long, even for the client to act on these answers. */
+        bool is_due = c->phase == PHASE_READY && !c->holds_answers && input_waiting(&c->in) > 0;
+        (void)status_consume(is_due ? conn_flush(f, c) : conn_flush_some(f, c));
         if (c->is_paused && input_waiting(&c->in) < PIPELINE_BYTES_MAX / 2) {
             read_on(c);
         }

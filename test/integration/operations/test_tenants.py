@@ -13,6 +13,7 @@ import psycopg2
 from cluster import query
 from routines.test_schedules import PATIENCE_S, refused
 from server import Server, await_that, expect, run_cases
+from wire import Wire
 
 ROWS = 3000
 GATE = "SELECT pg_advisory_xact_lock_shared(1)"  # It runs until the test opens the gate.
@@ -109,6 +110,15 @@ def a_new_limit_reaches_those_that_wait(w):
     w.open_gate()
     for future in started:
         future.result(PATIENCE_S)
+
+
+def answers_do_not_wait_for_the_rest_of_a_pipeline(w):
+    update, sync = "UPDATE t SET v = 1 WHERE id = 1", (b"S", b"")
+    for messages in ([(b"Q", f"{update}\0".encode()), (b"Q", f"{GATE}\0".encode())],
+                     [*Wire.statement(update), sync, *Wire.statement(GATE), sync]):
+        db = w.stack.enter_context(contextlib.closing(Wire(w.server.ports["sql"], w.a, w.name, timeout=PATIENCE_S)))
+        db.send(*messages)
+        expect((b"C", b"UPDATE 1\0") in db.until(b"Z"), "the first statement has failed")
 
 
 def holders_of_locks_pass(w):
@@ -273,7 +283,7 @@ def main():
     with Server(values={"node.loops": 4}) as spread, Server(values={"node.loops": 1}) as single:
         spread.environment["SHERD_LOOPS_SPREAD"] = "1"
         return run_cases(on(spread, further_statements_queue_in_order, all_limits_apply_together, a_wait_can_be_ended,
-                            a_new_limit_reaches_those_that_wait,
+                            a_new_limit_reaches_those_that_wait, answers_do_not_wait_for_the_rest_of_a_pipeline,
                             holders_of_locks_pass, the_limit_holds_under_load, rows_read_are_limited, subjects_cannot_raise_them,
                             usage_names_the_culprit, usage_is_in_the_metrics) +
                          on(single, weights_divide_a_loop, weights_reach_the_shards))
