@@ -115,7 +115,7 @@ struct status *prepared_plan(struct fiber *f, struct session *s, struct prepared
                     plan_has_path(p->plan, env.search_path, env.search_path_count) &&
                     plan_is_valid(p->plan, c) && plan_is_for(p->plan, &s->io) &&
                     plan_stats_are_current(s->router, p->plan) &&
-                    (!env.avoids_plan_cache || plan_reads_clock(p->plan)); /* 'now' must stay */
+                    (!env.avoids_plan_cache || !prepared_means_the_same(s, p));
     catalog_unref(c);
     if (is_valid) {
         return NULL;

@@ -156,6 +156,16 @@ def list_in_transactions(port):
         expect(force_replay(wire), "SET LOCAL outlasts its transaction")
 
 
+def prepared_literals(port):
+    """They were read in the time zone of PREPARE, with or without the cache."""
+    for disabled in "", "plan_cache":
+        with session(port) as wire:
+            wire.rows(f"SET sherd.disable = '{disabled}'; SET timezone = 'UTC'")
+            wire.rows("PREPARE moment AS SELECT extract(epoch FROM timestamptz '1970-01-01 00:00')::int; SET timezone = 'Asia/Tokyo'")
+            rows = wire.rows("EXECUTE moment")
+            expect(rows == [("0",)], f"{rows} with sherd.disable = '{disabled}'")
+
+
 def misspelt_names(port):
     with session(port) as wire:
         for way in "ALTER ROLE sherd SET", "SET":
@@ -225,7 +235,7 @@ if __name__ == "__main__":
         with contextlib.closing(Wire(c.port, timeout=120)) as first:
             first.rows(SCHEMA)
             first.rows("ANALYZE t")
-        cases = (list_and_settings, list_in_transactions, misspelt_names, list_needs_the_same_rights, beside_schema_change, same_outcomes,
-                 whole_cluster)
+        cases = (list_and_settings, list_in_transactions, prepared_literals, misspelt_names, list_needs_the_same_rights,
+                 beside_schema_change, same_outcomes, whole_cluster)
         sys.exit(run_cases([*((name, lambda name=name: check_both_ways(c.port, name)) for name in switches.SWITCHES),
                             *((case.__name__, lambda case=case: case(c.port)) for case in cases)]))
