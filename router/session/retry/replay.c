@@ -90,10 +90,16 @@ static void near_limit(struct session *s)
     }
 }
 
+/* It is replayed instead of retried, but its client knows as little of its locks. */
+static bool is_lone_copy(const struct session *s)
+{
+    return s->state == STATE_ONE && s->replay.first != NULL && s->replay.first->kind == REPLAY_COPY;
+}
+
 struct txn_runs *replay_runs(struct session *s)
 {
     bool is_alone = s->attempt != NULL ? again_outermost(s)->is_alone : s->state == STATE_ONE;
-    if (is_alone || s->state == STATE_IDLE) {
+    if (is_alone || is_lone_copy(s) || s->state == STATE_IDLE) {
         return NULL;
     }
     if (s->replay.runs == NULL) {

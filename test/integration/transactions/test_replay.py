@@ -12,6 +12,7 @@ import grpc
 import psycopg2
 
 from cluster import Cluster, query
+from server import await_that
 from wire import Wire
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "clients"))
@@ -446,6 +447,35 @@ def leader_lost_in_copy():
             cur.copy_expert("COPY t FROM STDIN", Lines(1000, 5000, 4000, lambda: c.kill(leader)))
             check(cur.rowcount, 5000, "rows of COPY")
         check(query(conn, "SELECT count(v) FROM t"), [(5008,)], "rows")
+        c.start(leader)
+        lone_copy_needs_no_locks(c)
+
+
+def lone_copy_needs_no_locks(c):
+    """Its client knows of none. So after one replay it outlives a loss at its commit, although another session has had one of them."""
+    c.cli("shard", "lead", "2", "--node", "2", "-p", str(c.port + 1))
+    other, conn = c.connect(), c.connect()
+    query(other, """SELECT pg_advisory_lock(1), pg_advisory_lock(2);
+        CREATE FUNCTION pause() RETURNS trigger LANGUAGE plpgsql AS
+            'BEGIN PERFORM pg_advisory_xact_lock(v) FROM t WHERE id = 1; RETURN NULL; END';
+        CREATE CONSTRAINT TRIGGER pause AFTER INSERT ON t INITIALLY DEFERRED FOR EACH ROW EXECUTE FUNCTION pause()""")
+    query(conn, "SET sherd.reserve_reads = off")
+    blockers = f"SELECT pg_blocking_pids({conn.get_backend_pid()})"
+    with concurrent.futures.ThreadPoolExecutor(1) as pool:
+        copied = pool.submit(conn.cursor().copy_expert, "COPY t FROM STDIN", Lines(9000, 2))
+        try:
+            await_that(lambda: query(other, blockers) != [([],)], "the commit waits", 120)
+            replays = metric(c, "sherd_txn_replays_total")
+            query(other, "UPDATE t SET v = 2 WHERE id = 1")
+            query(other, "SELECT pg_advisory_unlock(1)")
+            await_that(lambda: metric(c, "sherd_txn_replays_total") > replays, "the first replay", 120)
+            await_that(lambda: query(other, blockers) != [([],)], "the second commit waits", 120)
+            c.kill(2)
+            query(other, "BEGIN; INSERT INTO t VALUES (9000, 0); ROLLBACK")
+        finally:
+            query(other, "SELECT pg_advisory_unlock_all()")
+        copied.result(120)
+    check(query(other, "SELECT count(*) FROM t WHERE id >= 9000"), [(2,)], "rows")
 
 
 def main():
