@@ -176,7 +176,7 @@ audit:
   enabled: true
   # Also audit all statements of these kinds: a list of read, write, other, all.
   statements:
-  # Also audit all statements of these roles, and all that use these tables: [ann], [salaries, shop.cards].
+  # Also audit all statements of these roles, and all that use these tables: [ann], [salaries, hr.reviews].
   roles:
   tables:
   # false leaves the constants out of all statements, here and in the log of slow statements.
