@@ -487,10 +487,12 @@ static struct status *announce(struct fiber *f, struct replica *r, struct part *
 
 struct status *split_prepare(struct fiber *f, struct replica *r, struct part *p, struct slice key)
 {
-    TRY(part_spare(f, p, key, SHARD_SPARE_MS));
+    /* A split that is done must not wait for transactions. They may be waiting for the right half,
+     * which enters the shard map only after this request has been answered. */
     if (!state_holds(p->state, key)) {
         return NULL; /* done before, or to be refused */
     }
+    TRY(part_spare(f, p, key, SHARD_SPARE_MS));
     TRY(fences_reclaim(f, p)); /* The split's entry carries all that are left. */
     TRY(announce(f, r, p));
     return part_spare(f, p, key, SHARD_SPARE_MS);

@@ -797,6 +797,57 @@ static void a_split_does_not_wait_for_the_reads_of_a_fenced_router(void **state)
     finish();
 }
 
+static struct ctxn holder;
+
+static void hold_row(struct fiber *f, struct world_node *n)
+{
+    uint64_t ts = 0;
+    world_ok(meta_timestamp(f, n->client, &ts), __FILE__, __LINE__);
+    ctxn_init(&holder, 2, ++txn_counter, ts, 0);
+    world_ok(ctxn_write(f, n, &holder, '=', "b", "1", false, NULL), __FILE__, __LINE__);
+}
+
+static void wait_for_row(struct fiber *f, struct world_node *n)
+{
+    struct ctxn t;
+    ctxn_init(&t, 2, ++txn_counter, holder.ref.start, 0);
+    t.ref.cannot_rerun = true;
+    world_ok(ctxn_write(f, n, &t, '=', "b", "2", false, NULL), __FILE__, __LINE__);
+}
+
+static void repeat_split(struct fiber *f, struct world_node *n)
+{
+    SCOPED_ARENA(a);
+    void *reply;
+    Sherd__V1__SplitRequest split = SHERD__V1__SPLIT_REQUEST__INIT;
+    split.shard_id = 2;
+    split.split_key = (ProtobufCBinaryData){1, (uint8_t *)(uintptr_t) "m"};
+    world_ok(call(f, n, RPC_SHARD_SPLIT, &split, a, &reply), __FILE__, __LINE__);
+    Sherd__V1__RollbackRequest rollback = SHERD__V1__ROLLBACK_REQUEST__INIT;
+    rollback.shard_id = 2;
+    rollback.txn = &holder.id;
+    rollback.handle = &holder.handle;
+    rollback.all = true;
+    world_ok(call(f, n, RPC_SHARD_ROLLBACK, &rollback, a, &reply), __FILE__, __LINE__);
+}
+
+/* The scheduler asks again if the reply was lost. The holder of the row may be waiting for the right
+ * half, which is not in the shard map until the scheduler has its answer. */
+static void a_repeated_split_waits_for_no_transaction(void **state)
+{
+    (void)state;
+    start(3, 3);
+    world_spawn(&w, 1, split_quietly);
+    world_run(&w, 60 * SECOND);
+    world_spawn(&w, 1, hold_row);
+    world_run(&w, 60 * SECOND);
+    world_spawn(&w, 1, wait_for_row);
+    world_advance(&w, 100 * MS);
+    world_spawn(&w, 1, repeat_split);
+    world_run(&w, 60 * SECOND);
+    finish();
+}
+
 /* ---- deadlocks ---- */
 
 static int deadlock_victims, deadlock_winners;
@@ -927,6 +978,7 @@ int main(void)
         cmocka_unit_test(a_wide_orphan_commits_only_if_all_have_prepared),
         cmocka_unit_test(a_fenced_router_is_refused_and_forgotten),
         cmocka_unit_test(a_split_does_not_wait_for_the_reads_of_a_fenced_router),
+        cmocka_unit_test(a_repeated_split_waits_for_no_transaction),
         cmocka_unit_test(a_deadlock_across_shards_has_one_victim_soon),
         cmocka_unit_test(a_deadlock_beside_a_long_wait_is_found_as_soon),
     };
