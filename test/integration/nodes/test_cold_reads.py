@@ -140,7 +140,7 @@ def elections_during_cold_reads(environment):
         for node in nodes:
             node.evict()
         for node in nodes:
-            node.disk.set(read_us=20000, iops=100)
+            node.disk.set(read_us=20000)  # With a limit on IOPS, syncs would stall behind the reads, and that moves leaders too.
         before = sum(node.server.metric("sherd_raft_elections_won_total") for node in nodes)
         with contextlib.suppress(*[psycopg2.Error] * bool(environment)):
             nodes[0].ask("SET statement_timeout = '20s'; " + STATEMENTS["rows through an index"])
