@@ -2,7 +2,8 @@
  * sherd migrate cutover, and back: writes move from one server, `from`, to the other, `to`.
  *
  *   FENCING   prepare the reverse stream, without its slot; catch up
- *             fence `from`; wait for a mark; copy the sequences; disable the subscription
+ *             fence `from`; wait for a mark; copy the sequences; make the cluster log its tables
+ *             disable the subscription
  *   OPENING   make the slot on `to`; lift its fence
  *             enable the reverse stream; drop the old one
  *
@@ -12,6 +13,9 @@
  *    and none that came from `from`.
  * 3. Disabling the subscription is a synchronous commit after the mark. So all that was applied is
  *    durable before OPENING, although PostgreSQL applies asynchronously.
+ * 4. `to` gets no slot of any kind until the last mark has arrived. A slot makes the cluster log the
+ *    published tables, and a subscription applies the changes of those row by row, which can be
+ *    slower than the application writes.
  */
 #include "migrate.h"
 
@@ -151,15 +155,18 @@ static struct status *prepare(struct move *v)
         TRY(stream_subscribe(m, v->to, "copy_data = false, enabled = false"));
     }
     TRY(copy_sequences(v));
-    TRY(catch_up(v));
-    if (!m->has_way_back || !v->to->is_sherd) {
-        return NULL;
-    }
-    /* Only a database's first slot is slow to make, so one is made before the pause. It comes last,
-     * because it slows the subscription down. It ends with the session. */
-    TRY(sql_run(v->to, "SELECT pg_create_logical_replication_slot('%s_%s', 'pgoutput', true)",
-                m->name, m->turn));
     return catch_up(v);
+}
+
+/* A database's first slot waits for the open writers and schema changes of its tables. A temporary
+ * slot takes that wait while the switch can still be undone. It ends with the session, so no later
+ * command can take it for the slot of the way back. */
+static struct status *start_logging(struct migration *m)
+{
+    return sql_run(&m->cluster,
+                   "SET LOCAL lock_timeout = '%lds';"
+                   "SELECT pg_create_logical_replication_slot('%s_%s', 'pgoutput', true)",
+                   m->timeout_s, m->name, m->turn);
 }
 
 static struct status *close_old_side(struct move *v)
@@ -183,6 +190,10 @@ static struct status *close_old_side(struct move *v)
     end_lap(v, "last commits");
     TRY(copy_sequences(v));
     end_lap(v, "sequences");
+    if (m->has_way_back && v->to->is_sherd) {
+        TRY(start_logging(m));
+        end_lap(v, "logging");
+    }
     return stream_disable(m, v->from);
 }
 

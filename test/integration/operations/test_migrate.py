@@ -212,11 +212,7 @@ def interrupted_cutover(pg, cluster):
     expect(one(m.on_source(), "INSERT INTO t DEFAULT VALUES RETURNING a") > 3, "the sequence has come back")
 
     for number, code in (signal.SIGINT, 1), (signal.SIGKILL, -signal.SIGKILL):
-        # The migration does not end its own sessions, so this one holds it up at the fence.
-        writer = m.on_source(application_name="sherd migrate")
-        query(writer, "BEGIN; INSERT INTO t DEFAULT VALUES")
-        process, look = m.begin("cutover", "--one-way"), m.on_source()
-        await_that(lambda: query(look, "SELECT 1 FROM pg_locks WHERE NOT granted"), "the cutover waits for the writer", 60)
+        process, writer = held_at_the_fence(m, "INSERT INTO t DEFAULT VALUES", "--one-way")
         process.send_signal(number)
         said = m.end(process, code)
         query(writer, "COMMIT")
@@ -230,6 +226,41 @@ def interrupted_cutover(pg, cluster):
         same([], query(conn, TRACES))
 
 
+def held_at_the_fence(m, sql, *options):
+    """Begins a cutover. Returns it, and a transaction of the source that has run `sql` and holds it up at the fence."""
+    writer, look = m.on_source(application_name="sherd migrate"), m.on_source()  # The migration does not end its own sessions.
+    query(writer, f"BEGIN; {sql}")
+    process = m.begin("cutover", *options)
+    await_that(lambda: query(look, "SELECT 1 FROM pg_locks WHERE NOT granted"), "the cutover waits for the writer", 60)
+    return process, writer
+
+
+def batches_until_the_switch(pg, cluster):
+    """The cluster logs its tables for the way back only after the source's last commit, and that step can be undone."""
+    m = source_with(pg, cluster, "batched", "CREATE TABLE t (a int PRIMARY KEY, b int); INSERT INTO t VALUES (1, 0)")
+    m.run("start")
+    conn, holder = m.in_cluster(), m.in_cluster()
+    process, writer = held_at_the_fence(m, "UPDATE t SET b = b + 1;" * 50)
+    query(holder, "BEGIN; LOCK t IN ROW EXCLUSIVE MODE")
+    query(writer, "COMMIT")
+    await_that(lambda: one(conn, "SELECT b FROM t") == 50, "the last commit arrives", 60)
+    updates = one(conn, "SELECT n_tup_upd FROM pg_stat_user_tables WHERE relname = 't'")
+    expect(0 < updates < 50, f"a batch writes a row once, but the cluster has updated it {updates} times")
+    await_that(lambda: query(conn, "SELECT 1 FROM sherd_slots WHERE state = 'starting'"), "the first slot waits for the lock", 60)
+    process.send_signal(signal.SIGINT)
+    await_that(lambda: not query(writer, "SELECT 1 FROM pg_trigger WHERE tgname ~ 'sherd'"), "the fence is lifted", 60)
+    query(holder, "COMMIT")
+    expect_text(m.end(process, 1), "writes still go to the source")
+
+    process, writer = held_at_the_fence(m, "INSERT INTO t VALUES (2, 0)")
+    query(writer, "COMMIT")
+    expect_text(m.end(process), "Writes go to the cluster")
+    query(conn, "INSERT INTO t VALUES (3, 0)")
+    m.run("back")  # If row 2 were sent back, its duplicate key would stop the stream.
+    same([(1, 50), (2, 0), (3, 0)], query(m.on_source(), "SELECT * FROM t ORDER BY a"))
+    m.run("abort")
+
+
 def is_alive(conn):
     try:
         query(conn, "SELECT 1")
@@ -240,7 +271,7 @@ def is_alive(conn):
 
 def main():
     cases = [check, bad_arguments, without_superuser, differences, schema_changes, changes_that_leave_the_same_definition,
-             interrupted_cutover]
+             interrupted_cutover, batches_until_the_switch]
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--postgres", type=int, default=15)
     parser.add_argument("cases", nargs="*")
