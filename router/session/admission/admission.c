@@ -78,6 +78,22 @@ static void count_out(struct admission_place *p, unsigned which)
 
 /* ---- the queue, with the mutex ---- */
 
+/* A statement that needs a ticket may wait twice, and its first wait counts. */
+static uint64_t arrival_ns(const struct admission_place *p)
+{
+    return p->since_ns - p->waited_ns;
+}
+
+static void enqueue(struct list *waiters, struct admission_place *p)
+{
+    struct list *next = waiters;
+    while (next->prev != waiters &&
+           arrival_ns(LIST_ITEM(next->prev, struct admission_place, link)) > arrival_ns(p)) {
+        next = next->prev;
+    }
+    list_insert_before(next, &p->link);
+}
+
 /* Moves a waiter to the limit `l`, or out of the queue if that is NULL. */
 static void wait_at(struct admission *q, struct admission_place *p, struct admission_limit *l)
 {
@@ -116,7 +132,7 @@ static void give_turn(struct admission *q, struct admission_place *p)
 {
     struct admission_limit *l = p->awaited;
     l->served_ns = loop_now_ns(q->loop);
-    if (l->policy != POLICY_POOLS && (l->owed == NULL || l->owed->since_ns > p->since_ns)) {
+    if (l->policy != POLICY_POOLS && (l->owed == NULL || arrival_ns(l->owed) > arrival_ns(p))) {
         l->owed = p;
     }
     wait_at(q, p, count_in(p));
@@ -228,7 +244,7 @@ static struct status *await_turn(struct fiber *f, struct admission *q, struct ad
     p->is_woken = false;
     p->waited_at = 0;
     count_out(p, ALL);
-    list_push_back(&q->node->waiters, &p->link);
+    enqueue(&q->node->waiters, p);
     wait_at(q, p, full);
     serve(q, p);
     unlock(q);

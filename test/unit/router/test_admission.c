@@ -346,6 +346,19 @@ static void a_waiter_holds_nothing(void **state)
     assert_non_null(strstr(w->trace, "+0@0 +5@5 -5@6 -0@10 +1@10 -1@20 +2@20 "));
 }
 
+/* 2 has its turn in the pool while 0 has the ticket. 3 passes it then, but 4 must not. */
+static void a_second_wait_keeps_the_order_of_arrival(void **state)
+{
+    struct world *w = *state;
+    start(w, 0, 0, 15, true);
+    for (int i = 1; i < 5; i++) {
+        join(w, i, 1, 1);
+        start(w, i, (uint64_t)i, 10, i == 2);
+    }
+    run(w);
+    assert_string_equal(w->trace, "+0@0 +1@1 -1@11 +3@11 -0@15 -3@21 +2@21 -2@31 +4@31 -4@41 ");
+}
+
 static void repeat(struct fiber *f, void *arg)
 {
     struct client *c = arg;
@@ -520,6 +533,7 @@ int main(void)
         T(overload_refuses_only_those_with_a_timeout),
         T(idle_transactions_do_not_keep_their_class_shut),
         T(a_waiter_holds_nothing),
+        T(a_second_wait_keeps_the_order_of_arrival),
         T(nobody_starves_between_two_limits),
         T(no_wake_up_is_lost_between_loops),
         T(the_limit_finds_the_best),
