@@ -3,7 +3,7 @@
 #   scripts/test.sh              the quick tests, on the optimized build that run.sh makes
 #   scripts/test.sh --full       all tests of CI: also sanitizers, linters, browsers, clients and stored data
 #   scripts/test.sh --release    also the long runs that precede a release; they take hours and need root
-# Further arguments go to ctest. -R NAME and -L LABEL choose among all tests, and only what these need is built.
+# Further arguments go to ctest. -R NAME and -L LABEL choose tests, and only what these need is built. Long runs need --release.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
