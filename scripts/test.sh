@@ -22,16 +22,24 @@ done
 build=build/release
 # The names of the tests that ctest would run with these arguments.
 list_tests() { ctest --test-dir $build -N "$@" | sed -n 's/^ *Test *#[0-9]*: \([^ ]*\).*/\1/p' | sort; }
+# ctest leaves out only the tests that match every -LE, so the pattern has to join those of the user.
+exclude_label() {
+    local i is_joined=false
+    for i in "${!arguments[@]}"; do
+        case ${arguments[i]} in -LE | --label-exclude) arguments[i + 1]+="|$1" is_joined=true ;; esac
+    done
+    $is_joined || arguments+=(-LE "$1")
+}
 
 scripts/install-packages.sh --quick-tests
 # Link-time optimization would add a minute to each run after an edit.
-log=$(cmake --preset release -DSHERD_LTO="$([ $mode = release ] && echo ON || echo OFF)" 2>&1) || { echo "$log"; exit 1; }
+log=$(cmake --preset release -DSHERD_LTO="$([ "$mode" = release ] && echo ON || echo OFF)" 2>&1) || { echo "$log"; exit 1; }
 
 packages=()
 case $mode in
 quick)
     if $is_chosen; then
-        arguments+=(-LE '^asan$')
+        exclude_label '^asan$'
         [ -z "$(comm -23 <(list_tests "${arguments[@]}") <(list_tests -L '^quick$'))" ] || packages=(--tests)
     else
         arguments+=(-L '^quick$')
@@ -84,7 +92,7 @@ ctest --test-dir $build --output-on-failure -j $((cores * 6)) --resource-spec-fi
     "${arguments[@]}" || status=$?
 
 comm -23 <(list_tests -C long) <(echo "$chosen") >$build/left-out.txt
-printf '\n%d tests ran, and %s. The command took %d min %d s.\n' "$(wc -l <<<"$chosen")" \
+printf '\n%d tests were chosen, and %s. The command took %d min %d s.\n' "$(wc -l <<<"$chosen")" \
     "$([ $status = 0 ] && echo "none failed" || echo "some FAILED")" $((SECONDS / 60)) $((SECONDS % 60))
 if [ -s $build/left-out.txt ]; then
     echo "$(wc -l <$build/left-out.txt) tests were left out; $build/left-out.txt names them."
