@@ -51,6 +51,16 @@
 #include <sanitizer/tsan_interface.h>
 #endif
 
+/* Making a fiber for TSan costs more than most requests, so each loop reuses those that have ended.
+ * That hides no race, since a loop's switches order its fibers anyway. The two functions that an
+ * ended fiber never returns from are not instrumented, or they would pile up on its call stack. */
+#define SPARE_TSAN_FIBERS 32
+#ifdef SHERD_TSAN
+#define NOT_ON_TSAN_STACK __attribute__((no_sanitize("thread")))
+#else
+#define NOT_ON_TSAN_STACK
+#endif
+
 /* Boost.Context's C entry points; the packaged header is C++ only. */
 typedef void *fcontext_t;
 struct transfer {
@@ -132,6 +142,8 @@ struct fiber_sched {
 #endif
 #ifdef SHERD_TSAN
     void *main_tsan_fiber;
+    void *spare_tsan_fibers[SPARE_TSAN_FIBERS];
+    size_t n_spare;
 #endif
 };
 
@@ -164,7 +176,8 @@ static bool take_stack(struct fiber *f)
     }
     f->context = make_fcontext(f->stack.top, (size_t)(f->stack.top - f->stack.end), entry);
 #ifdef SHERD_TSAN
-    f->tsan_fiber = __tsan_create_fiber(0);
+    f->tsan_fiber = f->sched->n_spare > 0 ? f->sched->spare_tsan_fibers[--f->sched->n_spare]
+                                          : __tsan_create_fiber(0);
 #endif
     return true;
 }
@@ -192,7 +205,11 @@ static void free_memory(struct fiber *f)
 {
     if (f->stack.top != NULL) {
 #ifdef SHERD_TSAN
-        __tsan_destroy_fiber(f->tsan_fiber);
+        if (f->is_ended && f->sched->n_spare < SPARE_TSAN_FIBERS) {
+            f->sched->spare_tsan_fibers[f->sched->n_spare++] = f->tsan_fiber;
+        } else {
+            __tsan_destroy_fiber(f->tsan_fiber);
+        }
 #endif
         stack_put(&f->stack, f->context);
     }
@@ -259,7 +276,7 @@ static void resume(struct fiber *f)
 }
 
 /* On the fiber's stack: back to the loop. Returns when resumed. */
-static void leave(struct fiber *f)
+NOT_ON_TSAN_STACK static void leave(struct fiber *f)
 {
     if (f->state == FIBER_PARKED || f->is_ended) {
         set_computing(f, false);
@@ -335,7 +352,7 @@ struct status *fiber_await_share(struct fiber *f)
     return f->queue != NULL && shares_is_ahead(f->sched->shares, f->queue) ? fiber_yield(f) : NULL;
 }
 
-static void entry(struct transfer t)
+NOT_ON_TSAN_STACK static void entry(struct transfer t)
 {
     struct fiber *f = t.data;
 #ifdef SHERD_ASAN
@@ -396,6 +413,11 @@ void fiber_sched_destroy(struct fiber_sched *sched)
             free_memory(f);
         }
     }
+#ifdef SHERD_TSAN
+    while (sched->n_spare > 0) {
+        __tsan_destroy_fiber(sched->spare_tsan_fibers[--sched->n_spare]);
+    }
+#endif
     shares_destroy(sched->shares);
     mem_free(sched);
 }
