@@ -275,7 +275,7 @@ static struct status *reduce(struct reduced *o)
         if (column < 0 || x->rows == NULL) {
             continue;
         }
-        if (!has_spans && is_worth_spans(o->n->scan, x, column)) {
+        if (!has_spans && !o->r->x->env.avoids_indexes && is_worth_spans(o->n->scan, x, column)) {
             TRY(set_spans(o, x));
             has_spans = true;
             count++;

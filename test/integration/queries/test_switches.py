@@ -166,6 +166,16 @@ def prepared_literals(port):
             expect(rows == [("0",)], f"{rows} with sherd.disable = '{disabled}'")
 
 
+def keys_of_a_join(port):
+    """A hash join passes its keys down to a scan, which must not look them up in the primary key."""
+    with session(port) as wire:
+        wire.rows("CREATE TABLE probed (id int PRIMARY KEY); INSERT INTO probed SELECT generate_series(1, 1000); ANALYZE probed")
+        for disabled in "use_indexes", "use_indexes, pushdown":
+            wire.rows(f"SET sherd.disable = {disabled}")
+            said = [line for line, in wire.rows("EXPLAIN ANALYZE SELECT * FROM probed JOIN generate_series(1, 2) g ON id = g")]
+            expect("Hash Join" in str(said) and "Keys Read in Shards: 1000" in said, f"without {disabled}: {said}")
+
+
 def misspelt_names(port):
     with session(port) as wire:
         for way in "ALTER ROLE sherd SET", "SET":
@@ -235,7 +245,7 @@ if __name__ == "__main__":
         with contextlib.closing(Wire(c.port, timeout=120)) as first:
             first.rows(SCHEMA)
             first.rows("ANALYZE t")
-        cases = (list_and_settings, list_in_transactions, prepared_literals, misspelt_names, list_needs_the_same_rights,
+        cases = (list_and_settings, list_in_transactions, prepared_literals, keys_of_a_join, misspelt_names, list_needs_the_same_rights,
                  beside_schema_change, same_outcomes, whole_cluster)
         sys.exit(run_cases([*((name, lambda name=name: check_both_ways(c.port, name)) for name in switches.SWITCHES),
                             *((case.__name__, lambda case=case: case(c.port)) for case in cases)]))
