@@ -32,7 +32,7 @@ enum {
     SHARD_WAITED_ON_MS = 100,      /* the same when somebody waits on it */
     SHARD_CALL_MS = 2000,          /* a recovery's question to another node */
     SHARD_IDLE_MS = 15000,         /* workspace silent for so long: ask its coordinator */
-    SHARD_ASK_MS = 1000,           /* the same when others wait for its locks */
+    SHARD_ASK_MS = 1000,           /* the same when others wait for its locks; else probe it */
     SHARD_SILENT_MS = 60000,       /* and drop it when the coordinator is away for so long */
     SHARD_SILENT_WAITED_MS = 3000, /* the same when others wait for its locks: 5 s in all */
     SHARD_SILENT_GAP_MS = 5000,    /* asked again later than this, its silence begins anew */

@@ -102,11 +102,6 @@ struct background { /* one fiber of the server */
     void *arg;
 };
 
-struct silent_node { /* a coordinator that could not be reached */
-    UT_hash_handle hh;
-    uint64_t node_id, since_ns, last_ns;
-};
-
 struct shard_server {
     struct shard_server_options o;
     struct loop *loop;
@@ -140,7 +135,7 @@ struct shard_server {
     struct buf asking_routers; /* ids of the nodes that have asked for a search */
     struct cond search_wake;
     uint64_t searched_to_ns; /* waits that began until then have been looked at */
-    struct silent_node *silent;
+    struct silent_node *silent; /* recovery.c */
     struct metric *m_reads, *m_writes, *m_commits, *m_conflicts, *m_recovered, *m_deadlocks,
         *m_deadlock_searches, *m_prepared;
     struct part_gauges gauges;

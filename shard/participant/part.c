@@ -409,10 +409,7 @@ struct status *part_spare(struct fiber *f, struct part *p, struct slice from, ui
             keeps_out_all = true;
             p->keeping_out_all++;
         }
-        if (w->state == WORK_OPEN && w->refs == 1 && w->last_used_ns + ms_to_ns(SHARD_ASK_MS) < now) {
-            w->is_waited_on = true; /* No client may be running its transaction any more. */
-            p->env->idle(p->env->ctx, w);
-        }
+        part_note_awaited(p, &w->owner);
         st = cond_wait(f, &w->owner.changed); /* every change wakes; it may be gone by then */
     }
     p->keeping_out -= keeps_out;
@@ -671,6 +668,39 @@ static struct status *look_under(struct fiber *f, struct work *w, struct lock_ho
     return NULL;
 }
 
+static bool is_idle(const struct work *w)
+{
+    return w->state == WORK_OPEN && w->refs == 1 &&
+           loop_now_ns(w->loop) - w->last_used_ns > ms_to_ns(SHARD_ASK_MS);
+}
+
+void part_note_awaited(struct part *p, const struct lock_owner *holder)
+{
+    if (txn_id_is_none(holder->id)) {
+        return; /* the collector's */
+    }
+    struct work *w = CONTAINER_OF(holder, struct work, owner);
+    if (is_idle(w)) {
+        w->is_waited_on = true;
+        p->env->idle(p->env->ctx, w);
+    }
+}
+
+static void note_holders_awaited(struct work *w, struct slice key, enum lock_mode mode)
+{
+    const struct lock *l = lock_find(&w->part->locks, key);
+    if (l == NULL) {
+        return;
+    }
+    LIST_FOREACH(it, &l->holds)
+    {
+        const struct lock_hold *h = LIST_ITEM(it, struct lock_hold, of_lock);
+        if (lock_blocks(h, &w->owner, mode)) {
+            part_note_awaited(w->part, h->owner);
+        }
+    }
+}
+
 void part_note_waiting(struct part *p)
 {
     riding_hurry(&p->riding, p->env->loop);
@@ -731,6 +761,9 @@ static struct status *take_lock(struct fiber *f, struct work *w, struct slice ke
     }
     if (*out != NULL) {
         return NULL;
+    }
+    if (wait == LOCK_WAIT) {
+        note_holders_awaited(w, key, mode);
     }
     part_note_waiting(p);
     struct status *st = lock_acquire(f, &p->locks, &w->owner, key, mode, wait, timeout_ms, out);
@@ -859,8 +892,7 @@ static void tick(struct timer *t)
             part_drop(p, w); /* P6: the next attempt did not come */
         } else if (w->state == WORK_PREPARED && now - w->prepared_ns > ms_to_ns(SHARD_ORPHAN_MS)) {
             p->env->orphan(p->env->ctx, w);
-        } else if (w->state == WORK_OPEN && w->refs == 1 &&
-                   now - w->last_used_ns > ms_to_ns(SHARD_IDLE_MS)) {
+        } else if (is_idle(w)) {
             p->env->idle(p->env->ctx, w);
         }
     }

@@ -236,6 +236,8 @@ struct status *part_check_open(const struct part *p, const struct work *w) STATU
 /* Pieces may have died, or their records be needed no more. */
 void part_tidy(struct part *p);
 
+/* Somebody waits for this holder. If it is idle, its coordinator is asked whether it still runs. */
+void part_note_awaited(struct part *p, const struct lock_owner *holder);
 /* A wait for a lock may begin: the search for deadlocks across shards has to know. */
 void part_note_waiting(struct part *p);
 /* Locks a key for w and looks at its newest version. *out NULL: skipped. */

@@ -350,9 +350,16 @@ void recovery_orphan(struct replica *r, struct work *w)
     }
 }
 
-/* For how long the node could not be reached, in questions to it that followed each other. What one
- * transaction has waited for is not waited for again by the next one of the same node. */
-static uint64_t silence_ns(struct shard_server *s, uint64_t node_id, uint64_t asked_ns)
+/* What this server's queries have shown of a coordinator. All its workspaces here share it. */
+struct silent_node {
+    UT_hash_handle hh;
+    uint64_t node_id;
+    uint64_t since_ns; /* when the first unanswered query was sent; 0: the last one was answered */
+    uint64_t last_ns;  /* when the last query ended */
+    bool is_probing;
+};
+
+static struct silent_node *silence_of(struct shard_server *s, uint64_t node_id)
 {
     struct silent_node *n = NULL;
     HASH_FIND(hh, s->silent, &node_id, sizeof(node_id), n);
@@ -361,21 +368,36 @@ static uint64_t silence_ns(struct shard_server *s, uint64_t node_id, uint64_t as
         n->node_id = node_id;
         HASH_ADD(hh, s->silent, node_id, sizeof(n->node_id), n);
     }
-    if (n->since_ns == 0 || asked_ns > n->last_ns + ms_to_ns(SHARD_SILENT_GAP_MS)) {
+    return n;
+}
+
+/* Records the end of a query. Returns for how long consecutive queries have had no answer. */
+static uint64_t note_query(struct shard_server *s, uint64_t node_id, uint64_t asked_ns,
+                           bool is_answered)
+{
+    struct silent_node *n = silence_of(s, node_id);
+    if (is_answered) {
+        n->since_ns = 0;
+    } else if (n->since_ns == 0 || asked_ns > n->last_ns + ms_to_ns(SHARD_SILENT_GAP_MS)) {
         n->since_ns = asked_ns;
     }
     n->last_ns = loop_now_ns(s->loop);
-    return n->last_ns - n->since_ns;
+    return is_answered ? 0 : n->last_ns - n->since_ns;
 }
 
-static void silence_ends(struct shard_server *s, uint64_t node_id)
+/* A query about no transaction. It starts the count of a silence before anybody waits for a lock.
+ * Otherwise a client would wait out the whole limit at each server where it meets the locks. */
+static void probe(struct fiber *f, struct shard_server *s, void *arg)
 {
-    struct silent_node *n = NULL;
-    HASH_FIND(hh, s->silent, &node_id, sizeof(node_id), n);
-    if (n != NULL) {
-        HASH_DEL(s->silent, n);
-        mem_free(n);
-    }
+    struct silent_node *n = arg;
+    SCOPED_ARENA(a);
+    Sherd__V1__CoordinatorQuery q = SHERD__V1__COORDINATOR_QUERY__INIT;
+    void *reply = NULL;
+    uint64_t asked = loop_now_ns(s->loop);
+    fiber_set_deadline(f, loop_clock_ns(s->loop) + ms_to_ns(SHARD_CALL_MS));
+    struct status *st = rpc_call(f, s->o.rpc, n->node_id, RPC_COORDINATOR_OUTCOME, &q, a, &reply);
+    (void)note_query(s, n->node_id, asked, !status_consume(st));
+    n->is_probing = false;
 }
 
 void recovery_forget_silence(struct shard_server *s)
@@ -410,15 +432,11 @@ static void ask_after(struct fiber *f, struct shard_server *s, void *arg)
     struct recovering *x = arg;
     struct work *w = x->work;
     uint32_t attempt;
-    uint64_t commit, now, silent = 0, asked = loop_now_ns(s->loop);
+    uint64_t commit, now, asked = loop_now_ns(s->loop);
     bool reached = false;
     enum decision d = ask_coordinator(f, s, w, &attempt, &commit, &reached);
     now = loop_now_ns(s->loop);
-    if (reached) {
-        silence_ends(s, w->coordinator_node);
-    } else {
-        silent = silence_ns(s, w->coordinator_node, asked);
-    }
+    uint64_t silent = note_query(s, w->coordinator_node, asked, reached);
     if (w->state == WORK_KEPT) {
         w->last_used_ns = asked;
         cond_broadcast(&w->owner.changed);
@@ -428,6 +446,8 @@ static void ask_after(struct fiber *f, struct shard_server *s, void *arg)
             kept_abandon(f, x->part, w);
         }
     } else if (!x->part->is_dead && w->state == WORK_OPEN && !w->busy.is_held) {
+        /* A request ends a silence too: a restarted node may send one before it can be called. */
+        silent = silent < now - w->last_used_ns ? silent : now - w->last_used_ns;
         if (d == DECIDE_WAIT) {
             w->last_used_ns = now;
             w->is_waited_on = false;
@@ -442,7 +462,19 @@ static void ask_after(struct fiber *f, struct shard_server *s, void *arg)
 
 void recovery_idle(struct replica *r, struct work *w)
 {
-    if (!w->is_recovering && !r->is_closing && !r->server->is_stopping) {
-        server_spawn(r->server, ask_after, begin(r, w));
+    struct shard_server *s = r->server;
+    if (w->is_recovering || r->is_closing || s->is_stopping) {
+        return;
+    }
+    uint64_t now = loop_now_ns(s->loop);
+    if (w->state == WORK_KEPT || w->is_waited_on ||
+        now - w->last_used_ns > ms_to_ns(SHARD_IDLE_MS)) {
+        server_spawn(s, ask_after, begin(r, w));
+        return;
+    }
+    struct silent_node *n = silence_of(s, w->coordinator_node);
+    if (!n->is_probing && now - n->last_ns >= ms_to_ns(SHARD_ASK_MS)) {
+        n->is_probing = true;
+        server_spawn(s, probe, n);
     }
 }

@@ -384,17 +384,8 @@ static void kill_wait(struct fiber *f, struct shard_server *s,
 static void ask_after_holder(void *ctx, const struct lock_wait_item *w,
                              const struct lock_owner *holder)
 {
-    struct part *p = ctx;
     (void)w;
-    if (txn_id_is_none(holder->id)) {
-        return; /* the collector's */
-    }
-    struct work *x = CONTAINER_OF(holder, struct work, owner);
-    if (x->state == WORK_OPEN && x->refs == 1 &&
-        loop_now_ns(p->env->loop) - x->last_used_ns > ms_to_ns(SHARD_ASK_MS)) {
-        x->is_waited_on = true;
-        p->env->idle(p->env->ctx, x);
-    }
+    part_note_awaited(ctx, holder);
 }
 
 static void ask_after_holders(struct shard_server *s)
@@ -403,7 +394,7 @@ static void ask_after_holders(struct shard_server *s)
     {
         struct replica *r = LIST_ITEM(it, struct replica, report_link);
         if (r->part != NULL) {
-            deadlock_edges(&r->part->locks, loop_now_ns(s->loop), ms_to_ns(SHARD_ASK_MS),
+            deadlock_edges(&r->part->locks, loop_now_ns(s->loop), ms_to_ns(SHARD_DEADLOCK_MS),
                            ask_after_holder, r->part);
         }
     }

@@ -959,6 +959,78 @@ static void a_deadlock_beside_a_long_wait_is_found_as_soon(void **state)
     deadlock_across_shards(true);
 }
 
+/* ---- a silent coordinator (M4) ---- */
+
+static bool is_coordinator_dead;
+static unsigned coordinator_queries;
+
+static struct status *answer_busy(struct fiber *f, struct rpc_context *ctx, const void *request,
+                                  void **out_reply, void *handler_ctx)
+{
+    (void)f;
+    (void)request;
+    (void)handler_ctx;
+    if (is_coordinator_dead) {
+        return status_new(UNAVAILABLE, "the coordinator is dead");
+    }
+    Sherd__V1__OutcomeReply *reply = ARENA_NEW(ctx->arena, Sherd__V1__OutcomeReply);
+    sherd__v1__outcome_reply__init(reply);
+    reply->answer = SHERD__V1__ANSWER__ANSWER_BUSY;
+    *out_reply = reply;
+    coordinator_queries++;
+    return NULL;
+}
+
+/* Locks a row in each of the shards 2 to 4, one after the other. */
+static void lock_three(struct fiber *f, struct world_node *n)
+{
+    static const char *const keys[] = {"a", "n", "x"};
+    txn_counter++;
+    for (unsigned i = 0; i < 3; i++) {
+        struct ctxn t;
+        ctxn_init(&t, 2 + i, txn_counter, 0, n->id);
+        world_ok(ctxn_write(f, n, &t, '=', keys[i], "1", false, NULL), __FILE__, __LINE__);
+    }
+}
+
+/* Node 1 coordinates an idle transaction, and dies. Returns how long another one waits for its locks. */
+static uint64_t wait_for_dead_coordinator(uint64_t alive_ns, uint64_t dead_ns)
+{
+    start(7, 3);
+    is_coordinator_dead = false;
+    coordinator_queries = 0;
+    rpc_register(w.nodes[1].rpc, RPC_COORDINATOR_OUTCOME, answer_busy, NULL, true);
+    world_spawn(&w, 1, split_in_three);
+    world_run(&w, 60 * SECOND);
+    world_spawn(&w, 1, lock_three);
+    world_run(&w, 60 * SECOND);
+    world_advance(&w, alive_ns);
+    assert_int_equal(leader_of(2), leader_of(4)); /* Its shards share one query a second. */
+    assert_in_range(coordinator_queries, 0, alive_ns / SECOND);
+    is_coordinator_dead = true;
+    world_advance(&w, dead_ns);
+    uint64_t began = loop_clock_ns(w.nodes[2].loop);
+    world_spawn(&w, 2, lock_three);
+    world_run(&w, 60 * SECOND);
+    uint64_t waited = loop_clock_ns(w.nodes[2].loop) - began;
+    finish();
+    return waited;
+}
+
+static void the_locks_of_a_dead_coordinator_end_in_all_shards_together(void **state)
+{
+    (void)state;
+    for (uint64_t alive_ns = 0; alive_ns < 5 * SECOND; alive_ns += 1100 * MS) {
+        assert_in_range(wait_for_dead_coordinator(alive_ns, 0), 3 * SECOND, 5 * SECOND);
+    }
+}
+
+static void its_silence_counts_before_anybody_waits(void **state)
+{
+    (void)state;
+    assert_in_range(wait_for_dead_coordinator(0, 5 * SECOND), 0, 100 * MS);
+}
+
 /* A killed node's loop is dropped as it is. */
 __attribute__((visibility("default"))) const char *__asan_default_options(void);
 const char *__asan_default_options(void)
@@ -981,6 +1053,8 @@ int main(void)
         cmocka_unit_test(a_repeated_split_waits_for_no_transaction),
         cmocka_unit_test(a_deadlock_across_shards_has_one_victim_soon),
         cmocka_unit_test(a_deadlock_beside_a_long_wait_is_found_as_soon),
+        cmocka_unit_test(the_locks_of_a_dead_coordinator_end_in_all_shards_together),
+        cmocka_unit_test(its_silence_counts_before_anybody_waits),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
