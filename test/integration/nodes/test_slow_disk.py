@@ -5,13 +5,14 @@ A busy machine makes the program slower, so rates are bounded from above, and ov
 quiet machine, the rates must also be reached, and the library's own cost is measured.
 """
 import contextlib
+import ctypes
 import json
 import os
-import resource
 import statistics
 import subprocess
 import sys
 import tempfile
+import time
 
 from cluster import query
 from postgres import PG, Postgres
@@ -149,21 +150,34 @@ def it_sees_what_postgresql_reads():
 
 
 def cached_reads_cost_little():
-    """The server's CPU time for point reads that miss its own cache, with and without the library."""
-    def cpu_seconds(s, environment):
-        s.environment = {**os.environ, **environment}
-        before = resource.getrusage(resource.RUSAGE_CHILDREN)
-        subprocess.run(["pgbench", "-n", "-S", "-M", "prepared", "-c", "4", "-t", "10000", *address(s.start())], check=True,
-                       capture_output=True)
-        s.stop()
-        after = resource.getrusage(resource.RUSAGE_CHILDREN)
-        return after.ru_utime + after.ru_stime - before.ru_utime - before.ru_stime
+    """The server's CPU time for point reads that miss its own cache, with and without the library.
 
-    def address(s):
-        return ["-h", "127.0.0.1", "-p", str(s.ports["sql"]), "-U", "sherd", "sherd"]
+    Nothing else may be in the interval. A start without a checkpoint applies the load again and compacts it, and after one page
+    that the model has not seen, the server spends 10 s on preparing for cold reads."""
+    def pgbench(s, *options):
+        subprocess.run(["pgbench", *options, "-h", "127.0.0.1", "-p", str(s.ports["sql"]), "-U", "sherd", "sherd"], check=True,
+                       capture_output=True)
+
+    def cpu_seconds(s, environment):
+        run(disk, "import pathlib; say(sum(len(p.read_bytes()) for p in pathlib.Path().rglob('*') if p.is_file()))")
+        s.environment = {**os.environ, **environment}
+        counts = disk.counts()
+        clock = ctypes.c_int()
+        expect(ctypes.CDLL(None).clock_getcpuclockid(s.start().process.pid, ctypes.byref(clock)) == 0, "the server has no CPU clock")
+        before, written = time.clock_gettime(clock.value), written_by(s.process.pid)
+        pgbench(s, "-n", "-S", "-M", "prepared", "-c", "4", "-t", "10000")
+        seconds, written = time.clock_gettime(clock.value) - before, written_by(s.process.pid) - written
+        s.stop()
+        missed = (disk.counts() - counts)["reads"]
+        expect(missed == 0 and written < 1 << 20, f"these were not only cached reads: {missed} disk reads, {written} bytes written")
+        return seconds
 
     with Server(values={"storage.cache_mb": 1}) as s, SlowDisk(s.data, cache_mb=1024) as disk:
-        subprocess.run(["pgbench", "-i", "-s", "2", *address(s.start())], check=True, capture_output=True)
+        pgbench(s.start(), "-i", "-s", "2")
+        checkpoints = s.metric("sherd_raft_checkpoints_total")
+        await_that(lambda: s.metric("sherd_raft_checkpoints_total") > checkpoints, "a checkpoint of the load", 60)
+        with contextlib.closing(s.connect()) as db:
+            query(db, "VACUUM FULL")
         s.stop()
         ratio = statistics.median(cpu_seconds(s, disk.environment) / cpu_seconds(s, {}) for _ in range(7))
         expect(ratio < 1.05, f"the library costs {ratio - 1:.1%}")
