@@ -463,14 +463,14 @@ def slow_disk(x):
 
 
 def failing_disk(x):
-    """fdatasync and fsync answer EIO from one moment on (libfiu). The process must end, and must not acknowledge
+    """fdatasync and fsync answer EIO from one moment on. The process must end, and must not acknowledge
     anything after."""
     c = x.cluster
     while x.sleep(1, 2):
         kind, node = x.victim(("leader", "follower", "metadata"))
         x.note(f"fsync of {node.number} ({kind}) fails")
         begin = time.monotonic()
-        node.inject("enable name=posix/io/sync/fsync,failinfo=5", "enable name=posix/io/sync/fdatasync,failinfo=5")
+        node.fail_syncs()
         x.count("failing disks")
         while node.is_up and time.monotonic() < begin + 15:
             time.sleep(0.01)
@@ -488,10 +488,14 @@ def failing_disk(x):
 
 # ---- clocks ----
 
+CLOCKS = ("+3600", "+0 x2", "-3600", "+0 x0.5", "+5", "-5", "+0")
+
+
 def clocks(x):
     while x.sleep(0.5, 2):
         node = x.rng.choice(x.cluster.nodes)
-        text = x.rng.choice(("+3600", "-3600", "+0 x2", "+0 x0.5", "+5", "-5", "+0"))
+        text = CLOCKS[x.turn % len(CLOCKS)]
+        x.turn += 1
         x.note(f"clock of {node.number}: {text}")
         node.set_clock(text)
         x.count("clock changes")

@@ -18,6 +18,7 @@ import urllib.request
 sys.path.insert(1, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "integration"))
 from net import Network, address  # noqa: E402
 from ports import free_port_range  # noqa: E402
+from slow_disk import SlowDisk, library  # noqa: E402
 
 FAKETIME = "/usr/lib/x86_64-linux-gnu/faketime/libfaketimeMT.so.1"
 BIN = os.path.abspath(os.environ.get("SHERD_BIN", "build/release/bin"))
@@ -28,7 +29,8 @@ class Node:
         self.number, self.roles, self.host, self.sql_port = number, roles, host, sql_port
         self.dir, self.prefix = directory, prefix
         self.data_dir = os.path.join(directory, "data")
-        self.wrapper, self.env = [], {}
+        self.env = {}
+        self.failing_disk = None
         self.process = None
         self.is_paused = False
         self.starts = 0
@@ -69,10 +71,12 @@ class Node:
         assert not self.is_up
         self.starts += 1
         self.is_paused = False
+        if self.failing_disk is not None:
+            self.failing_disk.set(fails_syncs=0)
         env = dict(os.environ, **self.env)
         with open(os.path.join(self.dir, "output"), "ab") as out:
             self.process = subprocess.Popen(
-                self.prefix + self.wrapper + [os.path.join(BIN, "sherdd"), "--config", os.path.join(self.dir, "sherd.yaml")],
+                self.prefix + [os.path.join(BIN, "sherdd"), "--config", os.path.join(self.dir, "sherd.yaml")],
                 stdin=subprocess.DEVNULL, stdout=out, stderr=out, env=env, cwd=self.dir, start_new_session=True)
 
     def signal(self, number):
@@ -113,8 +117,8 @@ class Node:
         """Wall clock from a file (libfaketime); the monotonic clock stays."""
         self.clock_file = os.path.join(self.dir, "clock")
         self.set_clock("+0")
-        self.env.update(LD_PRELOAD=FAKETIME, FAKETIME_TIMESTAMP_FILE=self.clock_file, FAKETIME_NO_CACHE="1",
-                        FAKETIME_DONT_FAKE_MONOTONIC="1")
+        self.env.update(LD_PRELOAD=f"{library('early_clock')} {FAKETIME}", FAKETIME_TIMESTAMP_FILE=self.clock_file,
+                        FAKETIME_NO_CACHE="1", FAKETIME_DONT_FAKE_MONOTONIC="1")
 
     def set_clock(self, text):
         with open(self.clock_file + ".new", "w") as f:
@@ -136,15 +140,14 @@ class Node:
     def failpoint_file(self):
         return os.path.join(self.dir, "failpoints")
 
-    def use_fiu(self):
-        """System calls can be made to fail while the process runs (libfiu)."""
-        self.wrapper = ["fiu-run", "-x"]
+    def use_failing_disk(self):
+        """Syncs can be made to fail while the process runs (test/lib/slow_disk.c)."""
+        self.failing_disk = SlowDisk(self.data_dir, keeps_syncs=1)
+        self.env.update(self.failing_disk.environment)
 
-    def inject(self, *commands):
-        args = ["fiu-ctrl"]
-        for c in commands:
-            args += ["-c", c]
-        subprocess.run(args + [str(self.process.pid)], check=True, capture_output=True, timeout=10)
+    def fail_syncs(self):
+        """fsync and fdatasync return EIO until the next start."""
+        self.failing_disk.set(fails_syncs=1)
 
     def pause(self):
         self.is_paused = True
@@ -229,6 +232,8 @@ class Cluster:
             if n.is_paused:
                 n.resume()
             n.kill()
+            if n.failing_disk is not None:
+                n.failing_disk.__exit__()
         for d in self.disks.values():
             d.destroy()
         if self.net is not None:

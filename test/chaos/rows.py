@@ -1,7 +1,6 @@
 """The rows: which cluster, which fault, which workloads, what is allowed. Numbers are those of the test plan in
 test/chaos/scenarios.md."""
 import os
-import pathlib
 import shutil
 
 import defaults
@@ -9,7 +8,6 @@ import nemesis
 import partial
 import workloads
 from disk import Disk
-from nodes import BIN
 
 LOCKS_CLEAR_LIMIT = 5  # seconds, as docs/reference/sql/README.md promises; the rows are locked one after the other, which takes its time
 EVERYTHING = tuple(w.name for w in workloads.ALL)
@@ -31,8 +29,6 @@ class Row:
         """Why it cannot run here; None when it can."""
         if (self.use_namespaces or self.disk_mb) and os.geteuid() != 0:
             return "needs root for network namespaces and disks"
-        if {"fiu-run", "faketime"} & set(self.tools) and b"<jemalloc>" in pathlib.Path(BIN, "sherdd").read_bytes():
-            return "its preloaded library deadlocks with jemalloc: configure the build with -DJEMALLOC_LIBRARY=OFF"
         gone = [t for t in self.tools if shutil.which(t, path=os.environ.get("PATH", "") + ":/usr/sbin:/sbin") is None]
         return f"not installed: {', '.join(gone)} (scripts/install-packages.sh --chaos)" if gone else None
 
@@ -91,8 +87,8 @@ ROWS = {r.number: r for r in (
     Row(10, "power loss of one and of all", nemesis.power_loss, routers=0, disk_mb=256,
         works=("set", "bank", "index", "list-append"), seconds=40),
     Row(11, "disk full, then freed", nemesis.disk_full, disk_mb=128, reserve_mb=32, seconds=40),
-    Row(12, "fsync fails", nemesis.failing_disk, tools=("fiu-run", "fiu-ctrl"), works=("set", "bank"), seconds=40,
-        prepare=lambda n: n.use_fiu(), judge=_must_end),
+    Row(12, "fsync fails", nemesis.failing_disk, works=("set", "bank"), seconds=40,
+        prepare=lambda n: n.use_failing_disk(), judge=_must_end),
     Row(13, "slow and hanging disk", nemesis.slow_disk, disk_mb=256, works=("bank", "set", "monotonic"), seconds=60,
         prepare=lambda n: n.use_failpoints()),
     Row(16, "clocks jump and drift", nemesis.clocks, tools=("faketime",), prepare=lambda n: n.use_clock(),

@@ -81,7 +81,7 @@ def disk_fault(x, strike):
 
 def failing_sync(x):
     node = some_leader(x)
-    node.inject("enable name=posix/io/sync/fsync,failinfo=5", "enable name=posix/io/sync/fdatasync,failinfo=5")
+    node.fail_syncs()
     yield Harm(lost=node.number)
 
 

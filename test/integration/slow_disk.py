@@ -32,19 +32,20 @@ class ThreadCounts(ctypes.Structure):
 class Shared(ctypes.Structure):
     """The beginning of struct disk."""
     _fields_ = (*((name, ctypes.c_uint64) for name in ("read_us", "sync_us", "iops", "bytes_per_s", "sets", "generation", "stall",
-                                                       "keeps_syncs", "stalled_calls")),
+                                                       "keeps_syncs", "fails_syncs", "stalled_calls")),
                 ("root", ctypes.c_char * 512), ("threads", ThreadCounts * 32))
 
 
 @functools.cache
-def library():
+def library(name):
+    """Builds test/lib/NAME.c for LD_PRELOAD, and returns its path."""
     folder = tempfile.mkdtemp(prefix="sherd-slow-disk-")
     atexit.register(shutil.rmtree, folder, ignore_errors=True)
     os.chmod(folder, 0o755)  # PostgreSQL runs as another user.
-    source = pathlib.Path(__file__).parents[1] / "lib" / "slow_disk.c"
+    source = pathlib.Path(__file__).parents[1] / "lib" / f"{name}.c"
     subprocess.run(["cc", "-O2", "-Wall", "-D_GNU_SOURCE", "-U_FORTIFY_SOURCE", "-ftls-model=initial-exec", "-shared", "-fPIC",
-                    "-o", f"{folder}/slow_disk.so", source], check=True)
-    return f"{folder}/slow_disk.so"
+                    "-o", f"{folder}/{name}.so", source], check=True)
+    return f"{folder}/{name}.so"
 
 
 class SlowDisk:
@@ -60,19 +61,19 @@ class SlowDisk:
             shutil.chown(self.path, user)
         self.shared.root = self.root.encode()
         self.set(**settings)
-        self.environment = {"LD_PRELOAD": library(), "SLOW_DISK": self.path,
+        self.environment = {"LD_PRELOAD": library("slow_disk"), "SLOW_DISK": self.path,
                             "ASAN_OPTIONS": os.environ.get("ASAN_OPTIONS", "") + ":verify_asan_link_order=0"}
 
     def set(self, **settings):
         """read_us and sync_us are latencies. iops, mb_per_s and cache_mb are limits, and 0 is none. Setting cache_mb empties the cache.
-        With keeps_syncs the real disk is synced, too."""
+        With keeps_syncs the real disk is synced, too. With fails_syncs, fsync and fdatasync return EIO."""
         for name, value in settings.items():
             if name == "mb_per_s":
                 self.shared.bytes_per_s = int(value * 1e6)
             elif name == "cache_mb":
                 self.shared.sets = int(min(value, CACHE_MB_MAX) * SETS_A_MB)
                 self.evict()
-            elif name in ("read_us", "sync_us", "iops", "keeps_syncs"):
+            elif name in ("read_us", "sync_us", "iops", "keeps_syncs", "fails_syncs"):
                 setattr(self.shared, name, value)
             else:
                 raise ValueError(f"a slow disk has no setting {name}")

@@ -83,7 +83,7 @@ struct disk {
     _Atomic uint64_t iops, bytes_per_s; /* 0 is no limit. */
     _Atomic uint64_t sets;              /* 0 is a cache that has every page. */
     _Atomic uint64_t generation;        /* Raising it empties the cache. */
-    _Atomic uint64_t stall, keeps_syncs;
+    _Atomic uint64_t stall, keeps_syncs, fails_syncs;
     _Atomic uint64_t stalled_calls;
     char root[PATH_BYTES];
     struct thread_counts threads[THREADS];
@@ -428,18 +428,21 @@ static void write_back(const struct descriptor *d)
     }
 }
 
-/* Returns whether the real call has to follow. */
-static bool sync_pages(int fd)
+static int sync_file(int fd, int (*real_sync)(int fd))
 {
     if (!is_on_disk(fd)) {
-        return true;
+        return real_sync(fd);
+    }
+    if (disk->fails_syncs != 0) {
+        errno = EIO;
+        return -1;
     }
     const struct descriptor *d = &descriptors[fd];
     write_back(d);
     counts_of(d)->syncs++;
     uint64_t written = file_of(d->inode)->written_ns, now = now_ns();
     sleep_until((written > now ? written : now) + disk->sync_us * 1000);
-    return disk->keeps_syncs != 0;
+    return disk->keeps_syncs != 0 ? real_sync(fd) : 0;
 }
 
 /* ---- which files are on the disk ---- */
@@ -582,12 +585,12 @@ ssize_t pwritev(int fd, const struct iovec *parts, int count, off_t offset)
 
 int fsync(int fd)
 {
-    return sync_pages(fd) ? REAL(fsync)(fd) : 0;
+    return sync_file(fd, REAL(fsync));
 }
 
 int fdatasync(int fd)
 {
-    return sync_pages(fd) ? REAL(fdatasync)(fd) : 0;
+    return sync_file(fd, REAL(fdatasync));
 }
 
 /* The range is taken to be the whole file. */
