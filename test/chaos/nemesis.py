@@ -543,13 +543,27 @@ DEATHS = ("coordinator.sent", "coordinator.prepared", "coordinator.told", "shard
           "shard.commit", "shard.write")
 
 
+def _leader_for(x, point):
+    """Most shards never get a CommitOne: their transactions write elsewhere too, or commit with their last write.
+    The shard of la_r has that table's index as well, so blocks of list-append end with one there."""
+    if point != "shard.commit":
+        return x.cluster.leader("leader", x.rng)
+    session = client.Session(x.cluster.nodes[0], 30)
+    try:
+        session.connect()
+        (shard,), = session.sql("SELECT shard_id FROM sherd_table_shards WHERE tablename = 'la_r'")
+    finally:
+        session.close()
+    return x.cluster.leader("leader", x.rng, shard)
+
+
 def dying_coordinator(x):
-    """A node dies at a chosen moment of a commit, and is away for a while."""
+    """A node dies at a chosen moment of a commit, and is away for a while. A moment that does not come, as when
+    a leader has moved, is tried again."""
     c = x.cluster
     while x.sleep(0.5, 1):
         point = DEATHS[x.turn % len(DEATHS)]
-        x.turn += 1
-        number = None if point.startswith("coordinator") else c.leader("leader", x.rng)
+        number = None if point.startswith("coordinator") else _leader_for(x, point)
         node = c.node(number) if number is not None else x.rng.choice(c.nodes)
         usual = _lock_everything(x, node)
         node.set_failpoints(f"{point}=kill:{x.rng.randint(1, 40)}")
@@ -560,6 +574,7 @@ def dying_coordinator(x):
             x.count("points not reached")
             node.set_failpoints("")
             continue
+        x.turn += 1
         node.take_fall()
         x.note(f"{node.number} died at {point}")
         x.count("died at " + point)

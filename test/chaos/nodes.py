@@ -276,14 +276,14 @@ class Cluster:
                            capture_output=True, text=True, timeout=300, check=False)
         return r.returncode, r.stdout + r.stderr
 
-    def leader(self, what, rng):
-        """Number of the node that leads the metadata group, or some shard; None when nobody can tell."""
+    def leader(self, what, rng, shard=None):
+        """Number of the node that leads the metadata group, or that shard, or any; None when nobody can tell."""
         s = self.status()
         if s is None:
             return None
         if what == "metadata":
             return s.get("metadata_leader") or None
-        leaders = [x["leader"] for x in s["shards"] if x.get("leader")]
+        leaders = [x["leader"] for x in s["shards"] if x.get("leader") and shard in (None, x["shard"])]
         return rng.choice(leaders) if leaders else None
 
     def heal(self):

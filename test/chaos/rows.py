@@ -9,7 +9,7 @@ import partial
 import workloads
 from disk import Disk
 
-LOCKS_CLEAR_LIMIT = 5  # seconds, as docs/reference/sql/README.md promises; the rows are locked one after the other, which takes its time
+LOCKS_CLEAR_LIMIT = 5  # seconds, as docs/using/transactions.md promises; the rows are locked one after the other, which takes its time
 EVERYTHING = tuple(w.name for w in workloads.ALL)
 BESIDE_PARTIAL = ("set", "bank", "list-append", "monotonic")
 
