@@ -88,6 +88,10 @@ class Node:
         if self.is_up:
             self.signal(signal.SIGKILL)
             self.process.wait()
+            if self.clock_file is not None:  # libfaketime removes these only at a normal exit.
+                for name in ("faketime_shm", "sem.faketime_sem"):
+                    with contextlib.suppress(FileNotFoundError):
+                        os.unlink(f"/dev/shm/{name}_{self.process.pid}")
             self.process = None
         self.is_paused = False
 
