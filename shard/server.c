@@ -83,6 +83,7 @@ struct status *shard_bootstrap(struct fiber *f, struct group_host *host, struct 
     if (st == NULL && !found) { /* a crash in the middle of a first start leaves it */
         struct store_batch *b = store_batch_create(state);
         store_batch_put(b, buf_slice(&key), buf_slice(&value));
+        state_put_witness(b, desc->shard_id, node_id);
         st = store_write(state, b, true);
         store_batch_destroy(b);
     }

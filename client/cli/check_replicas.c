@@ -45,7 +45,9 @@ static void print_reply(const Sherd__V1__CheckReplicasReply *reply, struct total
         printf("  Each replica that differs is now stopped, copied aside on its node, and rebuilt."
                " \"sherd status\" shows the progress.\n");
     } else if (reply->verdict == VERDICT(NO_MAJORITY)) {
-        printf("  Nothing is repaired, because it is not known which replica is right.\n");
+        printf("  Nothing is repaired, because it is not known which replica is right. Once you"
+               " know, make it the leader with \"sherd shard lead\", and replace each replica"
+               " that differs from it with \"sherd shard move\".\n");
     }
     totals->bytes += reply->bytes;
     totals->equal += reply->verdict == VERDICT(EQUAL);

@@ -1,8 +1,8 @@
 /*
  * What the metadata leader makes of the records of diverged replicas (metadata/replica_check.h).
  *
- * A record is *open* while the shard map names its replica. One that says that no majority agrees is
- * open while its shard exists. A closed record is reported for a day, and is then deleted.
+ * A record is *open* while the shard map names its replica. One with the replica id 0 is open while
+ * its shard exists. A closed record is reported for a day, and is then deleted.
  */
 #ifndef METADATA_DIVERGED_H
 #define METADATA_DIVERGED_H

@@ -23,6 +23,7 @@
 #include "base/metrics.h"
 #include "base/scoped.h"
 #include "cache/history.h"
+#include "diverged.h"
 #include "journals_impl.h"
 #include "keys.h"
 #include "rule_steps.h"
@@ -475,6 +476,9 @@ static bool is_due(const struct pair *p, bool is_building)
     struct meta_sched *m = p->m;
     const struct meta_server_options *o = &m->server->options;
     uint64_t max = (uint64_t)o->shard_max_mb << 20;
+    if (sched_is_diverged(m, p->right->shard_id, 0)) {
+        return false; /* A move might drop its only healthy replica. */
+    }
     if (load_regrets_split(m, p->left->shard_id, p->right->shard_id)) {
         return true;
     }

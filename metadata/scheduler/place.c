@@ -131,7 +131,7 @@ struct shard_wish place_wish(struct meta_sched *m, const Sherd__V1__ShardDesc *d
 bool place_is_pinned(struct meta_sched *m, const Sherd__V1__ShardDesc *d)
 {
     struct shard_wish w = place_wish(m, d);
-    return w.to != 0 || w.leader != 0;
+    return w.to != 0 || w.leader != 0 || sched_is_diverged(m, d->shard_id, 0);
 }
 
 static struct shard_wish wish_of(const struct place *p, const Sherd__V1__ShardDesc *d)

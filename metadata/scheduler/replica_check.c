@@ -19,6 +19,7 @@ enum {
     APPLY_WAIT_MS = 30000, /* for a follower to reach the marker */
     PAUSE_MS_MIN = 2,
     PAUSE_MS_MAX = 500,
+    WITNESSES_MIN = 2,
 };
 
 struct member {
@@ -206,21 +207,35 @@ static const struct member *find_reference(const struct check *c, size_t *out_vo
     return best;
 }
 
+/* Returns why the reference may be wrong, or NULL if the replicas that differ from it are. */
+static const char *find_doubt(const struct check *c, const struct member *reference, size_t votes)
+{
+    if (2 * votes <= count_voters(c)) {
+        return "no majority of the replicas agrees";
+    }
+    size_t witnesses = 0;
+    for (const struct member *m = c->members; m < c->members + c->count; m++) {
+        witnesses += m->result != NULL && m->result->is_witness && !differ(m, reference);
+    }
+    return witnesses < WITNESSES_MIN ? "the replicas of the majority may be copies of each other"
+                                     : NULL;
+}
+
 static char *describe_difference(const struct check *c, const struct member *m,
-                                 const struct member *reference, bool is_majority)
+                                 const struct member *reference, const char *doubt)
 {
     static const char *const names[CHECKSUM_PARTS] = {"current rows", "old row versions",
                                                       "long values", "transaction records"};
     size_t part = first_different_part(m, reference);
     ASSERT(part < CHECKSUM_PARTS);
-    const char *other =
-        is_majority ? "the majority" : arena_printf(c->arena, "node %" PRIu64, reference->node_id);
+    const char *other = doubt == NULL ? "the majority"
+                                      : arena_printf(c->arena, "node %" PRIu64, reference->node_id);
     return arena_printf(c->arena,
                         "shard %" PRIu64 ": the %s on node %" PRIu64 " differ from those of %s at"
                         " log index %" PRIu64 " (%" PRIu64 " and %" PRIu64 " keys)%s",
                         c->request.shard_id, names[part], m->node_id, other, m->result->index,
                         m->result->parts[part]->keys, reference->result->parts[part]->keys,
-                        is_majority ? "" : ", and no majority of the replicas agrees");
+                        doubt == NULL ? "" : arena_printf(c->arena, ", and %s", doubt));
 }
 
 static ProtobufCBinaryData record_key(const struct check *c, uint64_t replica_id)
@@ -269,7 +284,7 @@ static struct status *commit_records(struct fiber *f, struct check *c,
 }
 
 /* Fills the reply, and adds a record to the transaction for each difference. */
-static void compare(struct check *c, const struct member *reference, bool is_majority,
+static void compare(struct check *c, const struct member *reference, const char *doubt,
                     Sherd__V1__MetaTxnRequest *txn)
 {
     Sherd__V1__CheckReplicasReply *reply = c->reply;
@@ -281,16 +296,16 @@ static void compare(struct check *c, const struct member *reference, bool is_maj
     for (const struct member *m = c->members; m < c->members + c->count; m++) {
         reply->replicas += m->result != NULL;
         if (differ(m, reference)) {
-            char *description = describe_difference(c, m, reference, is_majority);
+            char *description = describe_difference(c, m, reference, doubt);
             LOGE("check", "%s", description);
             reply->findings[reply->n_findings++] = description;
-            if (is_majority || txn->n_puts == 0) {
-                add_record(c, txn, is_majority ? m->replica_id : 0, m->node_id, description);
+            if (doubt == NULL || txn->n_puts == 0) {
+                add_record(c, txn, doubt == NULL ? m->replica_id : 0, m->node_id, description);
             }
         }
     }
     if (txn->n_puts > 0) {
-        reply->verdict = is_majority ? VERDICT(DIVERGED) : VERDICT(NO_MAJORITY);
+        reply->verdict = doubt == NULL ? VERDICT(DIVERGED) : VERDICT(NO_MAJORITY);
     } else if (reply->replicas == c->count) {
         reply->verdict = VERDICT(EQUAL);
     }
@@ -305,7 +320,7 @@ static struct status *judge(struct fiber *f, struct check *c)
     size_t votes = 0;
     const struct member *reference = find_reference(c, &votes);
     if (reference != NULL) {
-        compare(c, reference, 2 * votes > count_voters(c), &txn);
+        compare(c, reference, find_doubt(c, reference, votes), &txn);
     }
     for (const struct member *m = c->members; m < c->members + c->count; m++) {
         if (m->failure != NULL) {
@@ -314,7 +329,7 @@ static struct status *judge(struct fiber *f, struct check *c)
                 c->request.shard_id, m->node_id, m->failure);
         }
     }
-    /* Once a majority agrees, an earlier check that found none is out of date. */
+    /* An earlier check that could not tell which replicas are right is out of date now. */
     ProtobufCBinaryData undecided = record_key(c, 0);
     if ((reply->verdict == VERDICT(EQUAL) || reply->verdict == VERDICT(DIVERGED)) &&
         meta_get(c->meta, slice_make(undecided.data, undecided.len), NULL, NULL)) {
@@ -322,6 +337,24 @@ static struct status *judge(struct fiber *f, struct check *c)
         txn.n_deletes = 1;
     }
     return txn.n_puts + txn.n_deletes > 0 ? commit_records(f, c, txn) : NULL;
+}
+
+/* A replica that misses this becomes a witness in a later check. */
+static void confirm(struct fiber *f, struct check *c)
+{
+    c->request.index = c->reply->index;
+    for (const struct member *m = c->members; m < c->members + c->count; m++) {
+        Sherd__V1__ChecksumReply *reply = NULL;
+        struct status *st =
+            m->result->is_witness ? NULL : call(f, c, m, STEP(CONFIRM), c->arena, &reply);
+        if (st != NULL) {
+            LOGI("check",
+                 "shard %" PRIu64 ": node %" PRIu64
+                 " has not noted that all replicas are equal: %s",
+                 c->request.shard_id, m->node_id, st->message);
+            status_free(st);
+        }
+    }
 }
 
 /* ---- one check ---- */
@@ -363,6 +396,9 @@ struct status *replica_check_run(struct fiber *f, struct meta_client *meta, uint
     TRY(mark(f, &c));
     TRY(collect(f, &c));
     TRY(judge(f, &c));
+    if (c.reply->verdict == VERDICT(EQUAL)) {
+        confirm(f, &c);
+    }
     *out = c.reply;
     return NULL;
 }

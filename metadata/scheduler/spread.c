@@ -208,7 +208,7 @@ bool sched_try_move(struct meta_sched *m, struct sched_shard *ss)
         return true;
     }
     struct shard_wish move = place_wish(m, ss->desc);
-    if (move.to == 0 && move.leader == 0) {
+    if (!place_is_pinned(m, ss->desc)) {
         move = choose_better_place(m, ss, !sched_may_balance(m->server));
     }
     if (move.to == 0 || !sched_has_replica(ss->desc, move.from) ||

@@ -302,6 +302,9 @@ static struct status *on_absorb(struct fiber *f, struct replica *r, struct part 
     d->range->end = (ProtobufCBinaryData){right->state->end.len, right->state->end.data};
     entry_begin(&entry);
     merge_put_range(&entry, d);
+    SCOPED_BUF(witness); /* A replica may have got the right shard's rows as a copy. */
+    state_key(&witness, r->shard_id, 'I');
+    entry_delete(&entry, buf_slice(&witness));
     split_hand_on(&entry, right->state, buf_slice(&right->state->start), r->shard_id, r->state);
     return part_propose(f, p, buf_slice(&entry));
 }

@@ -56,7 +56,7 @@ struct checksum_session {
     struct cond changed;
     uint64_t index; /* of the marker, once it is applied */
     struct store_snapshot *snapshot;
-    bool is_complete, is_collected;
+    bool is_witness, is_complete, is_collected;
     struct status *failure;
 
     /* The worker has these while it runs a step. */
@@ -203,6 +203,10 @@ struct status *checksum_after_entry(struct replica *r, const struct group_entry 
             store_batch_clear(batch);
             x->snapshot = store_snapshot_create(x->store);
             x->index = entry->index;
+            x->is_witness = r->state->witness_node == r->server->o.node_id;
+            if (r->state->first_marker == 0) {
+                r->state->first_marker = entry->index;
+            }
             set_ranges(x, r->state);
             cond_broadcast(&x->changed);
         }
@@ -405,6 +409,7 @@ static struct status *collect(struct shard_server *s, const Sherd__V1__ChecksumR
         }
         x->asked_ns = loop_now_ns(s->loop);
         reply->index = x->index;
+        reply->is_witness = x->is_witness;
         reply->parts = ARENA_ARRAY(a, Sherd__V1__ChecksumPart *, CHECKSUM_PARTS);
         for (; x->is_complete && reply->n_parts < CHECKSUM_PARTS; reply->n_parts++) {
             reply->parts[reply->n_parts] = ARENA_NEW(a, Sherd__V1__ChecksumPart);
@@ -419,6 +424,24 @@ static struct status *collect(struct shard_server *s, const Sherd__V1__ChecksumR
         return x->failure != NULL ? status_copy(x->failure) : NULL;
     }
     return status_new(NOT_FOUND, "its node has restarted, or has abandoned the check");
+}
+
+/* The record is not synced. If a crash loses it, the next check writes it again. */
+static struct status *confirm(struct shard_server *s, const Sherd__V1__ChecksumRequest *q)
+{
+    struct replica *r = server_replica(s, q->shard_id);
+    if (r == NULL || r->group == NULL || r->is_closing || group_is_replacing(r->group) ||
+        r->state->first_marker == 0 || r->state->first_marker > q->index) {
+        return status_new(CONFLICT, "it has changed since it was compared");
+    }
+    struct store_batch *batch = store_batch_create(s->o.state);
+    state_put_witness(batch, r->shard_id, s->o.node_id);
+    struct status *st = store_write(s->o.state, batch, false);
+    store_batch_destroy(batch);
+    if (st == NULL) {
+        r->state->witness_node = s->o.node_id;
+    }
+    return st;
 }
 
 struct status *checksum_handle(struct fiber *f, struct rpc_context *ctx, const void *request,
@@ -438,6 +461,8 @@ struct status *checksum_handle(struct fiber *f, struct rpc_context *ctx, const v
         return mark(f, s, q, ctx->arena, reply);
     case STEP(COLLECT):
         return collect(s, q, ctx->arena, reply);
+    case STEP(CONFIRM):
+        return confirm(s, q);
     default:
         return status_new(INVALID, "unknown step %d of a checksum", (int)q->step);
     }

@@ -318,6 +318,15 @@ void state_put_routers(struct buf *entry, uint64_t group_id, uint64_t first, uin
     buf_deinit(&key);
 }
 
+void state_put_witness(struct store_batch *batch, uint64_t group_id, uint64_t node_id)
+{
+    SCOPED_BUF(key);
+    uint8_t value[8];
+    state_key(&key, group_id, 'I');
+    set_u64(value, node_id);
+    store_batch_put(batch, buf_slice(&key), slice_make(value, sizeof(value)));
+}
+
 /* ---- range ---- */
 
 static bool in_range(struct slice key, const struct buf *start, const struct buf *end)
@@ -359,6 +368,7 @@ static bool desc_put(struct shard_state *st, struct slice bytes)
         gaps_clear(&st->gaps);
         st->epoch = d->epoch;
         st->ends_into = d->ends_into;
+        st->first_marker = 0;
         set_buf(&st->start, d->range != NULL ? d->range->start.data : NULL,
                 d->range != NULL ? d->range->start.len : 0);
         set_buf(&st->end, d->range != NULL ? d->range->end.data : NULL,
@@ -391,6 +401,9 @@ static bool load_one(struct shard_state *st, struct slice rest, struct slice val
     }
     case 'F':
         state_fence_put(st, read_u32(&k), read_u64(&v));
+        break;
+    case 'I':
+        st->witness_node = read_u64(&v);
         break;
     case 'H':
         st->horizon = read_u64(&v);
@@ -464,6 +477,7 @@ static void forget_all(struct shard_state *st)
     }
     st->joined_routers = NULL;
     st->horizon = st->horizon_revision = 0;
+    st->witness_node = st->first_marker = 0;
     notes_drop(&st->notes);
     gaps_clear(&st->gaps);
     st->meanings++;
@@ -768,6 +782,7 @@ static struct status *apply_group_key(struct applying *a, const struct entry_op 
             buf_put_u64(&a->value, st->group_id);
             buf_put_u64(&a->value, a->index);
             store_batch_put(a->batch, buf_slice(&a->key), buf_slice(&a->value));
+            state_put_witness(a->batch, group_id, st->witness_node);
             if (a->on_desc != NULL) {
                 a->on_desc(a->ctx, group_id, op->value);
             }
@@ -795,6 +810,8 @@ static struct status *apply_group_key(struct applying *a, const struct entry_op 
         if (!load_one(st, rest, op->value)) {
             return impossible(op);
         }
+    } else if (rest.data[0] == 'I') {
+        st->witness_node = 0;
     } else if (rest.data[0] == 'Q') {
         st->is_split_announced = true;
     } else if (rest.data[0] == 'A' && rest.len == 9) {

@@ -23,6 +23,9 @@
  *   'O'                   the row locks that a leader hands over: participant/kept.c
  *   'B'                   u64 the last term in which a leader has released locks that were still needed
  *   'S'                   u64 left group | u64 index of its entry that made this group by a split
+ *   'I'                   u64 node id: the replica is a witness (metadata/replica_check.h) if this is its
+ *                         own node. It differs between replicas. A snapshot copies it, a split hands it
+ *                         on, and a merge deletes it.
  *   'Q'                   never stored: its deletion announces a split
  *   'K'                   split mark: u64 epoch | start bytes | end bytes, see split.c; a merge widens it
  *
@@ -94,6 +97,8 @@ struct shard_state {
     uint64_t
         split_epoch; /* 'K': entries applied again must not touch keys outside split_start..end */
     struct buf split_start, split_end;
+    uint64_t witness_node; /* 'I', or 0 */
+    uint64_t first_marker; /* log index of the first check since its last snapshot or descriptor, or 0 */
     bool is_split_announced; /* and not seen by split.c yet */
     struct gaps gaps;
     struct hull deleted; /* around a sample of the tombstones that scout.c has not seen */
@@ -150,6 +155,8 @@ bool state_is_fenced(const struct shard_state *st, uint64_t incarnation);
 bool state_is_long_fenced(const struct shard_state *st, uint64_t incarnation);
 /* Adds an 'R' record to the entry. */
 void state_put_routers(struct buf *entry, uint64_t group_id, uint64_t first, uint64_t last);
+/* Adds an 'I' record to the batch. */
+void state_put_witness(struct store_batch *batch, uint64_t group_id, uint64_t node_id);
 
 enum outcome_answer { OUTCOME_COMMITTED, OUTCOME_NONE, OUTCOME_LOST };
 /* COMMITTED: *out is filled. NONE: certainly never committed here. LOST: cannot tell any more. */

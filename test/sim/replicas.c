@@ -50,6 +50,7 @@ static void check_each(struct fiber *f, struct cluster_node *n, void *is_done)
 static struct {
     uint32_t row;
     uint64_t node_id;
+    uint64_t epoch; /* of the shard, before a check found its replicas equal */
     bool was_found;
 } planted;
 
@@ -59,6 +60,10 @@ static void plant_and_check(struct fiber *f, struct cluster_node *n, void *is_do
     SCOPED_BUF(stored);
     planted.row = (uint32_t)below(WORLD_SHARDS);
     struct slice key = world_row_key(a, 'z', planted.row);
+    planted.epoch = shard_map_find(n->meta, key)->epoch;
+    if (check_at(f, n, key) != VERDICT(EQUAL)) {
+        cluster_fail(n->cluster, "by their checksums, replicas differ");
+    }
     const struct shard_info *shard = shard_map_find(n->meta, key);
     planted.node_id = shard->replicas[below(shard->replica_count)].node_id;
     struct store *store = cluster_home(&n->cluster->nodes[planted.node_id], shard->shard_id)->state;
@@ -70,11 +75,12 @@ static void plant_and_check(struct fiber *f, struct cluster_node *n, void *is_do
         cluster_fail(n->cluster, "a store cannot be written");
     }
     store_batch_destroy(batch);
-    planted.was_found = check_at(f, n, key) == VERDICT(DIVERGED);
+    planted.was_found = check_at(f, n, key) != VERDICT(EQUAL);
     *(bool *)is_done = true;
 }
 
-/* A move or a background check may have taken the replica away before the check above saw it. */
+/* A move or a background check may have taken the replica away before the check above saw it. After a
+ * move or a merge, the replicas that agree may be copies of each other, and then none may be replaced. */
 static void expect_repair(struct fiber *f, struct cluster_node *n, void *is_done)
 {
     SCOPED_ARENA(a);
@@ -82,16 +88,25 @@ static void expect_repair(struct fiber *f, struct cluster_node *n, void *is_done
     SCOPED_BUF(value);
     struct slice key = world_row_key(a, 'z', planted.row);
     mvcc_data_key(&stored, key);
-    bool is_wrong = check_at(f, n, key) != VERDICT(EQUAL);
+    Sherd__V1__ReplicaVerdict verdict = check_at(f, n, key);
+    while (verdict == VERDICT(DIVERGED)) {
+        verdict = check_at(f, n, key);
+    }
     const struct shard_info *shard = shard_map_find(n->meta, key);
+    size_t wrong = 0;
     for (size_t i = 0; i < shard->replica_count; i++) {
         bool is_there = false;
         const struct cluster_node *holder = &n->cluster->nodes[shard->replicas[i].node_id];
         struct store *state = cluster_home(holder, shard->shard_id)->state;
-        is_wrong |= status_consume(store_get(state, NULL, buf_slice(&stored), &value, &is_there));
-        is_wrong |= is_there;
+        if (status_consume(store_get(state, NULL, buf_slice(&stored), &value, &is_there))) {
+            cluster_fail(n->cluster, "a store cannot be read");
+        }
+        wrong += is_there;
     }
-    if (is_wrong) {
+    bool is_removed = verdict == VERDICT(EQUAL) && wrong == 0;
+    bool is_undecided = verdict == VERDICT(NO_MAJORITY) && shard->epoch != planted.epoch &&
+                        wrong < shard->replica_count;
+    if (!is_removed && !is_undecided) {
         cluster_fail(n->cluster, "a wrong row on node %d was %s", (int)planted.node_id,
                      planted.was_found ? "found, but not removed" : "not found");
     }

@@ -4,7 +4,8 @@
 
 /* Every shard must be found equal. */
 void replicas_check_all(void);
-/* Puts a wrong key into one replica. The check must find it, and the cluster must replace the replica. */
+/* Puts a wrong key into one replica. The check must find it, and the cluster must replace the replica.
+ * If the shard has changed meanwhile, it may instead report the difference and keep a healthy replica. */
 void replicas_plant_and_repair(void);
 
 #endif

@@ -5,14 +5,20 @@
  *   2. MARK: the leader appends the marker. A replica that applies it takes a snapshot of its store,
  *      and computes checksums of the shard's keys in the background (shard/storage/checksum.c).
  *   3. COLLECT: the coordinator asks for the checksums and compares them.
+ *   4. CONFIRM: if all are equal, each replica that is no witness becomes one.
  *
  * Garbage collection goes through the log like any other write, so healthy replicas are equal byte
  * for byte at the marker.
  *
- * If more than half of the voters agree, each replica that differs from them has *diverged*. The
- * coordinator records that in the metadata, and all else follows from the record: the replica's node
- * stops it and keeps a copy (shard/storage/quarantine.c), and the scheduler replaces it (metadata/scheduler/place.c).
- * If no majority agrees, the record has the replica id 0 and is only reported.
+ * A snapshot copies the leader's wrong rows too, so it proves nothing that the two agree. A replica is
+ * a *witness* if it has got its rows only from the log, since the shard was empty or since a check
+ * found all replicas equal. Its store says so ('I' in shard/storage/state.h).
+ *
+ * If more than half of the voters agree, and two witnesses with them, each replica that differs has
+ * *diverged*. The coordinator records that in the metadata, and all else follows from the record: the
+ * replica's node stops it and keeps a copy (shard/storage/quarantine.c), and the scheduler replaces it
+ * (metadata/scheduler/place.c). Any other difference gets a record with the replica id 0. That is
+ * reported, and keeps balancing and merges from moving the replicas, since any of them may be the right one.
  *
  *   diverged/<u64 shard id><u64 replica id>    Divergence
  */

@@ -162,7 +162,7 @@ def in_the_background(c):
     c.says("check --replicas", 0, "equal replicas: 2")
 
 
-def wrong_rows_are_found(stack):
+def two_shards(stack):
     c = Nodes(stack, 3, {"storage.replica_check_interval": "0s"})
     conn = c.connect(1)
     query(conn, "CREATE TABLE t (id int PRIMARY KEY, v text)")
@@ -171,7 +171,11 @@ def wrong_rows_are_found(stack):
     code, text = c.sherd("shard split 2 --at", "table t (500)")
     expect(code == 0, text)
     c.await_equal()
-    c.says("check --replicas", 0, "equal replicas: 2")
+    return c
+
+
+def wrong_rows_are_found(stack):
+    c = two_shards(stack)
     c.says("check --replicas --shard 99", 2, "there is no shard 99")
     c.says("check --replicas t", 2, "takes no tables")
     a_wrong_row_at_the_leader(c)
@@ -179,5 +183,32 @@ def wrong_rows_are_found(stack):
     in_the_background(c)
 
 
+def a_copy_is_no_witness(stack):
+    """The leader's wrong row gains the majority by a move. Node 2 has the only healthy replica, and must keep it."""
+    c = two_shards(stack)
+    c.says("shard balance off", 0)
+    c.join(4)
+    c[3].stop()
+    plant(c[3], RIGHT, b"wrong-700-")
+    c.start(3)
+    c.await_status(lambda s: [n["state"] for n in s["nodes"]] == ["up"] * 4, "all nodes are up")
+    c.says(f"shard lead {SHARD} --node 3", 0)
+    c.says(f"shard move {SHARD} --from 1 --to 4", 0)
+    undecided = "on node 2 differ from those of node", "may be copies of each other", "Nothing is repaired"
+    c.says(f"check --replicas --shard {SHARD}", 1, *undecided)
+    c.says("status --check", 2, "replicas that differ 1")
+
+    # The merge copies the rows back to node 1, into a shard of which no replica was ever a copy.
+    c.says("shard merge 2", 0)
+    c.says("check --replicas --shard 2", 1, *undecided)
+
+    c.says("shard lead 2 --node 2", 0)
+    c.says("shard move 2 --from 3 --to 4", 0)
+    c.says("shard move 2 --from 1 --to 3", 0)
+    c.says("check --replicas", 0, "equal replicas: 1")
+    expect(query(c.connect(1), "SELECT v FROM t WHERE id = 700") == [("right-700-",)], "the wrong row is still served")
+    c.await_status(lambda s: not s["differences"] and not s["replaced"], "the difference is no longer reported")
+
+
 if __name__ == "__main__":
-    raise SystemExit(run([wrong_rows_are_found]))
+    raise SystemExit(run([wrong_rows_are_found, a_copy_is_no_witness]))
