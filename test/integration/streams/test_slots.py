@@ -270,19 +270,22 @@ def is_lost_by_age(s, db):
         same(changes(idle), ["a: INSERT: id[integer]:3"])
 
 
-def is_lost_by_size(s, db):
-    query(db, "CREATE TABLE z (v text)")
-    with slot(db, "forgotten"):
-        query(db, "INSERT INTO z SELECT encode(sha512(i::text::bytea), 'hex') || repeat(md5(i::text), 30) FROM generate_series(1, 3000) i")
-        with slot(db):
-            query(db, "INSERT INTO z VALUES ('later')")
-            same(changes(db), ["z: INSERT: v[text]:'later'"])
-            query(db, "ALTER SYSTEM SET max_slot_wal_keep_size = '1 MB'")
-            await_loss(s, db, "forgotten", "1 MB (max_slot_wal_keep_size)")
-            await_that(lambda: s.metric("sherd_journal_bytes") < 1 << 20, "the journals are trimmed", PATIENCE_S)
-            query(db, "INSERT INTO z VALUES ('last')")
-            same(changes(db), ["z: INSERT: v[text]:'last'"])
-    query(db, "ALTER SYSTEM RESET max_slot_wal_keep_size")
+def is_lost_by_size(*_):
+    """Only the store's files count, so the changes must be several times the write buffer."""
+    with Server(values={"storage.write_buffer_mb": 1}) as s:
+        db = s.start().connect()
+        query(db, "CREATE EXTENSION pgcrypto; CREATE TABLE z (v text)")
+        with slot(db, "forgotten"):
+            for _ in range(6):
+                query(db, "INSERT INTO z SELECT encode(gen_random_bytes(768), 'base64') FROM generate_series(1, 1024)")
+            with slot(db):
+                query(db, "INSERT INTO z VALUES ('later')")
+                same(changes(db), ["z: INSERT: v[text]:'later'"])
+                query(db, "ALTER SYSTEM SET max_slot_wal_keep_size = '1 MB'")
+                await_loss(s, db, "forgotten", "1 MB (max_slot_wal_keep_size)")
+                await_that(lambda: s.metric("sherd_journal_bytes") < 1 << 20, "the journals are trimmed", PATIENCE_S)
+                query(db, "INSERT INTO z VALUES ('last')")
+                same(changes(db), ["z: INSERT: v[text]:'last'"])
 
 
 def outgrows_disk(is_filled):
