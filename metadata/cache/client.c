@@ -21,6 +21,7 @@
 #include "client_impl.h"
 
 #include "base/check.h"
+#include "base/failpoint.h"
 #include "base/log.h"
 #include "base/loops.h"
 #include "base/mem.h"
@@ -444,6 +445,9 @@ static struct status *watch_step(struct fiber *f, struct meta_client *c, struct 
     request.wait_ms = c->is_ready ? META_WATCH_POLL_MS : 0;
     TRY(client_call(f, c, RPC_META_WATCH, &request, request.wait_ms + META_ATTEMPT_MS, a,
                     &message));
+    if (failpoint(FP_METADATA_WATCH)) {
+        return status_new(UNKNOWN_OUTCOME, "the answer was lost at a failpoint");
+    }
     const Sherd__V1__MetaWatchReply *reply = message;
     if (reply->full) {
         return copy_read(f, c, reply);
