@@ -14,6 +14,7 @@
 
 #include "base/stack.h"
 #include "catalog/extension.h"
+#include "catalog/name_uses.h"
 #include "catalog/names.h"
 #include "analyze/routine/index_code.h"
 
@@ -454,6 +455,7 @@ struct status *relation_find(struct analyzer *z, const PgQuery__RangeVar *rv,
         return sealed_refusal("use a table");
     }
     looks_up(z);
+    name_uses_object(z->env, rv->schemaname, rv->relname);
     if (rv->catalogname[0] != '\0') {
         const Sherd__V1__DatabaseDesc *db = catalog_database(c, slice_str(rv->catalogname));
         if (db == NULL || db->id != z->env->database_id) {

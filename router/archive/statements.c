@@ -4,6 +4,7 @@
 #include "plan.h"
 
 #include "catalog/names.h"
+#include "schema/catalog_lease.h"
 #include "session/identity.h"
 
 #include <stdlib.h>
@@ -404,5 +405,8 @@ struct status *archive_statement(struct fiber *f, struct session *s, const char 
     } while (status_is(st, STATUS_CONFLICT));
     TRY(st);
     TRY(x.run != NULL ? see_end(f, s, x.run) : NULL);
+    if (x.c.verb == VERB_RESTORE) { /* A timeout cannot undo it, and ends only the wait. */
+        status_free(catalog_lease_spread(f, session_router(s)));
+    }
     return sink->complete(f, sink, x.c.tag);
 }

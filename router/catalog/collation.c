@@ -10,6 +10,7 @@
  */
 #include "collation.h"
 
+#include "name_uses.h"
 #include "names.h"
 #include "sql/collator.h"
 #include "sql/search.h"
@@ -179,6 +180,7 @@ struct status *collation_find(const struct plan_env *env, PgQuery__Node *const *
 {
     const char *name = name_last(names, n);
     const char *schema = n > 1 ? node_string(names[n - 2]) : NULL;
+    name_uses_object(env, schema, name);
     if (schema == NULL || strcmp(schema, "pg_catalog") == 0) {
         *out_oid = schema == NULL ? visible_named(env, name) : built_in_named(name);
     } else {

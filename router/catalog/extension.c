@@ -2,6 +2,7 @@
 #include "extension.h"
 
 #include "base/scoped.h"
+#include "name_uses.h"
 #include "names.h"
 
 const Sherd__V1__ExtensionDesc *extension_desc(const struct plan_env *env, enum extension e)
@@ -12,6 +13,7 @@ const Sherd__V1__ExtensionDesc *extension_desc(const struct plan_env *env, enum 
     if (env->looked_up != NULL) {
         *env->looked_up = true;
     }
+    name_uses_extension(env, e);
     return catalog_extension(env->catalog, env->database_id, extension_def(e)->name);
 }
 

@@ -2,6 +2,7 @@
 #include "names.h"
 
 #include "base/check.h"
+#include "name_uses.h"
 
 #include <stdlib.h>
 
@@ -56,6 +57,10 @@ static const Sherd__V1__TypeDesc *in_schema(const struct plan_env *env, uint32_t
 const Sherd__V1__TypeDesc *type_desc_named(const struct plan_env *env, const char *schema,
                                            const char *name, bool *out_array)
 {
+    name_uses_object(env, schema, name);
+    if (name[0] == '_') {
+        name_uses_object(env, schema, name + 1);
+    }
     if (schema != NULL && schema[0] != '\0') {
         const Sherd__V1__SchemaDesc *s = plan_env_find(env, slice_str(schema));
         return s != NULL ? in_schema(env, s->id, name, out_array) : NULL;

@@ -3,6 +3,7 @@
 
 #include "base/check.h"
 #include "base/order.h"
+#include "name_uses.h"
 
 #include <ctype.h>
 #include <stdlib.h>
@@ -204,6 +205,7 @@ bool relation_by_name(const struct plan_env *env, const char *schema, const char
 {
     *out = (struct relation){0};
     struct slice n = slice_str(name);
+    name_uses_object(env, schema, name);
     out->system = schema != NULL ? system_table_in(env, slice_str(schema), n)
                                  : system_table_unqualified(env, n);
     if (out->system != NULL) {

@@ -34,6 +34,8 @@ struct routine_uses {
     bool has_inlined_reads; /* an inlined PL/pgSQL body may read a setting */
     bool uses_search; /* it may apply users' text search objects, which then had search_stamp */
     uint64_t search_stamp;
+    struct name_use *other_names; /* name_uses.h */
+    uint64_t checked_revision;    /* of a catalog in which those mean the same; or 0 */
 };
 
 struct routine_uses *routine_uses_create(const struct plan_env *env, struct arena *a);

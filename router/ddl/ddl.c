@@ -14,6 +14,7 @@
 
 #include "analyze/analyze.h"
 #include "catalog/names.h"
+#include "catalog/search_path.h"
 #include "ddl/type/type.h"
 #include "exec/exec.h"
 #include "router_internal.h"
@@ -636,6 +637,18 @@ static struct status *run_with_events(struct ddl *d, bool is_first, int *io_mark
     return ddl_events_end(d, n);
 }
 
+/* The path was resolved before the statement read the newest catalog, or waited for a lock. */
+static void resolve_path_again(struct ddl *d)
+{
+    struct plan_env *env = &d->x->env;
+    struct search_path path = search_path_resolve(
+        actor_in(env, d->role), arena_strndup(d->a, env->user.data, env->user.len), env->temp_schema,
+        env->hooks->setting(env->session, "search_path"));
+    memcpy(env->search_path, path.schemas, sizeof(path.schemas));
+    env->search_path_count = path.count;
+    env->creates_temporary = path.creates_temporary;
+}
+
 struct status *ddl_execute(struct fiber *f, struct exec *x, const struct parsed *p, int i,
                            const char **out_tag)
 {
@@ -663,6 +676,9 @@ struct status *ddl_execute(struct fiber *f, struct exec *x, const struct parsed 
         d.role =
             x->env.session != NULL ? ddl_hooks(&d)->session.role(x->env.session, d.catalog) : 0;
         x->env.role = 0;
+        if (x->env.session != NULL) {
+            resolve_path_again(&d);
+        }
         st = run_with_events(&d, attempt == 0, &mark);
         arena_on_free(d.a, release_catalog, d.catalog);
         x->env.catalog = given;

@@ -334,9 +334,6 @@ static void delete_descriptor(struct ddl *d, const struct plan_env *env, struct 
         sequence_delete(d, catalog_sequence_by_id(env->catalog, o.id));
     } else if (o.class == OBJECT_TYPE) {
         const Sherd__V1__TypeDesc *t = catalog_type_by_id(env->catalog, o.id);
-        if (search_type_of_desc(t) != 0) {
-            schema_announce(d->schema);
-        }
         delete_key(d, key_id4(d, "type/", t->id));
         ddl_delete(d, type_name_key(d, t));
         comments_forget(d, type_desc_class(type_desc_oid(t)), type_desc_oid(t), 0);

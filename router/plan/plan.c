@@ -5,6 +5,7 @@
 #include "collated_groups.h"
 #include "effects.h"
 #include "estimate.h"
+#include "plan_names.h"
 
 #include "analyze/analyze.h"
 #include "analyze/analyze_limits.h"
@@ -17,6 +18,7 @@
 #include "base/check.h"
 #include "base/failpoint.h"
 #include "base/stack.h"
+#include "catalog/name_uses.h"
 #include "catalog/routine_uses.h"
 #include "explain_options.h"
 #include "router/plan.h"
@@ -630,29 +632,16 @@ bool plan_has_path(const struct plan *p, const uint32_t *path, int n)
     return p->npath == n && memcmp(p->path, path, sizeof(*path) * (size_t)n) == 0;
 }
 
-/* Whether a table of the same name has come to stand before this one in the search path. */
-static bool is_shadowed(const struct plan *p, const struct catalog *c,
-                        const Sherd__V1__TableDesc *t)
-{
-    bool is_new = false;
-    for (int i = 0; i < p->npath; i++) {
-        if (p->path[i] == t->schema_id) {
-            return is_new;
-        }
-        is_new |= catalog_table(c, p->path[i], slice_str(t->name)) != NULL &&
-                  catalog_table(p->catalog, p->path[i], slice_str(t->name)) == NULL;
-    }
-    return false;
-}
-
 bool plan_is_same(const struct plan *p, const struct catalog *c)
 {
-    if (p->routines != NULL && !routine_uses_are_current(p->routines, c)) {
+    struct name_scope made = {p->catalog, p->path, p->npath};
+    if (p->routines != NULL &&
+        !(routine_uses_are_current(p->routines, c) && name_uses_are_current(p->routines, made, c))) {
         return false;
     }
     for (int i = 0; i < p->ndeps; i++) {
         const Sherd__V1__TableDesc *t = catalog_table_by_id(c, p->deps[i].id);
-        if (t == NULL || t->version != p->deps[i].version || is_shadowed(p, c, t)) {
+        if (t == NULL || t->version != p->deps[i].version) {
             return false;
         }
     }
@@ -702,6 +691,18 @@ const struct routine *plan_procedure(const struct plan *p)
 bool plan_needs_lease(const struct plan *p)
 {
     return p->needs_lease || (p->inner != NULL && plan_needs_lease(p->inner));
+}
+
+bool plan_uses_objects(const struct plan *p)
+{
+    return p->inner != NULL ? plan_uses_objects(p->inner)
+                            : p->needs_lease || p->ndeps > 0 || p->q->ntypes > 0 || p->q->noids > 0;
+}
+
+bool plan_calls_by_name(const struct plan *p)
+{
+    return p->inner != NULL ? plan_calls_by_name(p->inner)
+                            : p->routines != NULL && p->routines->names != NULL;
 }
 
 bool plan_notifies(const struct plan *p)

@@ -6,9 +6,12 @@
 #include "router_internal.h"
 #include "table_users.h"
 
+#include "base/order.h"
+
 #include <assert.h>
 
 #define LEASE_MS 2500
+#define TRY_MS 500
 
 static_assert(LEASE_MS < ROUTER_SILENCE_MS * 9 / 10, "clocks may run at different rates");
 
@@ -40,4 +43,35 @@ struct status *catalog_lease_renew(struct fiber *f, struct router *r)
 {
     bool holds = catalog_lease_holds(r) && !lock_queue_has_announcement(r);
     return holds ? NULL : meta_refresh(f, r->meta);
+}
+
+static struct status *try_refresh(struct fiber *f, struct router *r)
+{
+    uint64_t outer = fiber_deadline(f);
+    fiber_set_deadline(f, earlier_time(outer, loop_clock_ns(r->loop) + ms_to_ns(TRY_MS)));
+    status_free(meta_refresh(f, r->meta)); /* Without an answer, the cache has to do. */
+    fiber_set_deadline(f, outer);
+    return fiber_check(f);
+}
+
+struct status *catalog_lease_for_names(struct fiber *f, struct router *r, enum without_lease how)
+{
+    if (!catalog_lease_is_possible(r)) {
+        return NULL;
+    }
+    if (loop_clock_ns(r->loop) < r->lease_until_ns) {
+        bool is_current =
+            meta_revision(r->meta) >= r->lease_revision && !lock_queue_has_announcement(r);
+        return is_current ? NULL : meta_refresh(f, r->meta);
+    }
+    if (how == WITHOUT_LEASE_TRY) {
+        return try_refresh(f, r);
+    }
+    return how == WITHOUT_LEASE_ASK ? meta_refresh(f, r->meta) : NULL;
+}
+
+struct status *catalog_lease_spread(struct fiber *f, struct router *r)
+{
+    meta_catch_up(r->meta);
+    return table_users_wait(f, r, &(struct table_users){.revision = meta_revision(r->meta)}, NULL);
 }

@@ -1,16 +1,17 @@
 /*
- * The catalog lease lets a router use descriptors that no shard fences without a call for each
- * statement: views, lists of partitions, routines and privileges.
+ * The catalog lease lets a router use its cached catalog without a call for each statement. Shards
+ * fence the tables that a plan uses, but nothing else: not views, lists of partitions, routines or
+ * privileges, nor which object a name leads to.
  *
- * Before such a descriptor changes, every router is told: by a lock on its table (table_users.h), or
- * by an announcement in the job of the transaction (schema_announce()). A router that has seen the
- * lock waits for its end. One that has seen the announcement asks the metadata leader before each
- * use, until the job is decided. So a router can miss a change only if the change did not wait for
- * it, which happens after ROUTER_SILENCE_MS without a heartbeat.
+ * Before a schema transaction commits, every router is told by an announcement in its job, unless it
+ * has changed only temporary objects (announcement.h) or there is no other router. A router that has
+ * seen the announcement asks the metadata leader before each statement, until the job is decided. One
+ * that has seen a lock on a table (table_users.h) waits for its end. So a router can miss a change only
+ * if the change did not wait for it, which happens after ROUTER_SILENCE_MS without a heartbeat.
  *
  * The lease covers that case. It runs from the sending of a heartbeat that a confirmed leader has
  * answered, is shorter than that silence, and needs the revision that the answer named. With
- * raft.quorum_reads it never holds, and always counts as having run out.
+ * raft.quorum_reads it never holds and always counts as having run out, except for names.
  *
  * Thread rule: the node's loop.
  */
@@ -26,6 +27,19 @@ bool catalog_lease_holds(const struct router *r);
 /* Afterwards the router's catalog has every locked or announced change that was committed before
  * the call, or shows its lock. It asks the metadata leader only if the lease does not hold. */
 struct status *catalog_lease_renew(struct fiber *f, struct router *r) STATUS_MUST_CHECK;
+
+enum without_lease {
+    WITHOUT_LEASE_GO_ON,
+    WITHOUT_LEASE_TRY, /* ask the metadata leader, but go on if it does not answer at once */
+    WITHOUT_LEASE_ASK,
+};
+
+/* As catalog_lease_renew(), for the names of a statement. Every statement comes here, so this relies
+ * on the clock even with raft.quorum_reads, and `how` says what to do if the lease has run out. */
+struct status *catalog_lease_for_names(struct fiber *f, struct router *r,
+                                       enum without_lease how) STATUS_MUST_CHECK;
+/* After a change that was not announced: waits until every router has it, or has lost its lease. */
+struct status *catalog_lease_spread(struct fiber *f, struct router *r) STATUS_MUST_CHECK;
 /* How often the lease has run out. While this stays the same, nobody takes the router for dead. */
 uint64_t catalog_lease_gaps(const struct router *r);
 

@@ -1,6 +1,7 @@
 /* The schema changes of one transaction: see schema_txn.h. */
 #include "schema_txn_impl.h"
 
+#include "announcement.h"
 #include "api/pb.h"
 #include "catalog/table.h"
 #include "catalog_lease.h"
@@ -253,9 +254,6 @@ bool schema_next_logged(const struct schema_txn *s, struct slice prefix, int *io
 /* A PUT or DELETE. */
 static struct schema_op *log_key(struct schema_txn *s, enum schema_op_kind kind, struct slice key)
 {
-    if (slice_has_prefix(key, slice_str("routine/")) && !bug_on(BUG_ROUTINE_NO_WAIT)) {
-        schema_announce(s);
-    }
     struct schema_op *op = log_add(s, kind);
     op->key = arena_copy(s->arena, key);
     op->logged = log_find(s, key);
@@ -540,7 +538,7 @@ static struct status *lock_sequence(struct fiber *f, struct schema_txn *s, struc
 }
 
 /* Puts the job as it stands, and waits until every router has seen it. */
-static struct status *tell_routers(struct fiber *f, struct schema_txn *s)
+static struct status *tell_routers(struct fiber *f, struct schema_txn *s, uint64_t timeout_ms)
 {
     struct change c;
     change_init(&c, s->arena);
@@ -550,7 +548,7 @@ static struct status *tell_routers(struct fiber *f, struct schema_txn *s)
         .but = s->txn,
         .has_skipped = &s->has_skipped_router,
         .revision = s->job_revision,
-        .timeout_ms = s->lock_timeout_ms};
+        .timeout_ms = timeout_ms};
     return table_users_wait(f, s->router, &nobody, NULL);
 }
 
@@ -608,7 +606,7 @@ struct status *schema_add(struct fiber *f, struct schema_txn *s, const Sherd__V1
         bool is_sequence = slice_has_prefix(pb_slice(x->puts[i]->key), slice_str("seq/"));
         TRY(is_sequence ? lock_sequence(f, s, pb_slice(x->puts[i]->value)) : NULL);
     }
-    TRY(s->nsequences > had_sequences ? tell_routers(f, s) : NULL);
+    TRY(s->nsequences > had_sequences ? tell_routers(f, s, s->lock_timeout_ms) : NULL);
     for (size_t i = 0; i < x->n_compares; i++) {
         struct slice key = pb_slice(x->compares[i]->key);
         uint32_t table = schema_id_in(key, "table/");
@@ -996,6 +994,24 @@ static struct status *await_splits(struct fiber *f, struct meta_client *meta)
     return NULL;
 }
 
+static bool has_other_routers(struct router *r)
+{
+    uint64_t nodes[2];
+    return router_nodes(r->meta, nodes, 2) > 1;
+}
+
+static bool changes_shared_objects(const struct schema_txn *s)
+{
+    for (int i = 0; i < s->nops; i++) {
+        const struct schema_op *op = &s->ops[i];
+        if (op->logged != NULL && op->logged->last_op == i &&
+            announcement_is_needed(s->base, s->overlay, op->key, op->kind == SCHEMA_DELETE)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 struct status *schema_commit(struct fiber *f, struct schema_txn *s)
 {
     struct status *st = s->has_weak_lock ? table_users_guard_commit(f, s->txn, s) : NULL;
@@ -1011,9 +1027,13 @@ struct status *schema_commit(struct fiber *f, struct schema_txn *s)
     /* A held write must not come behind the fence (W8). */
     st = st != NULL ? st : txn_statement_begin(f, s->txn);
     st = st != NULL ? st : schema_fence_readers(f, s);
+    bool is_shared = changes_shared_objects(s);
+    if (is_shared && has_other_routers(s->router)) {
+        schema_announce(s);
+    }
     if (st == NULL && s->wants_announcement) {
         s->is_announced = true;
-        st = tell_routers(f, s);
+        st = tell_routers(f, s, 0); /* It waits for no lock, so lock_timeout does not apply. */
     }
     if (st != NULL) {
         txn_rollback(f, s->txn);
@@ -1029,6 +1049,9 @@ struct status *schema_commit(struct fiber *f, struct schema_txn *s)
             status_consume(fiber_sleep(f, ms_to_ns(META_SEQUENCE_LEASE_MS * 21 / 20)));
         }
         fiber_unmask(f);
+    }
+    if (s->has_decided && is_shared && !s->is_announced) { /* A router may have joined meanwhile. */
+        status_consume(catalog_lease_spread(f, s->router));
     }
     if (s->has_decided && s->detached_table != 0) { /* A timeout cannot undo the commit. */
         s->txn = NULL;

@@ -24,6 +24,7 @@
 #include "catalog/names.h"
 #include "session_internal.h"
 
+#include "current_names.h"
 #include <pg_query/pg_query.pb-c.h>
 
 #include <stdio.h>
@@ -61,6 +62,7 @@ static struct status *plan_query(struct fiber *f, struct session *s, struct pars
         session_env(s, c, &env);
         env.looked_up = &looked_up;
         st = plan_statement(f, &env, p, i, types, ntypes, out);
+        uint64_t revision = catalog_revision(c);
         catalog_unref(c);
         is_again = false;
         if (tries > 0) {
@@ -71,7 +73,8 @@ static struct status *plan_query(struct fiber *f, struct session *s, struct pars
             continue;
         }
         bool is_new;
-        st = session_plan_is_new(f, s, *out, &is_new);
+        st = current_names_confirm(f, s, *out, revision, &is_new);
+        st = st == NULL && is_new ? session_plan_is_new(f, s, *out, &is_new) : st;
         if (st != NULL || !is_new) {
             plan_unref(*out);
             *out = NULL;

@@ -9,6 +9,7 @@
 #include "catalog/table.h"
 
 #include "answer.h"
+#include "current_names.h"
 #include "force_interrupt.h"
 #include "identity.h"
 #include "internal.h"
@@ -205,6 +206,7 @@ static bool is_refresh(const struct ddl *d)
 struct status *execute_schema_change(struct fiber *f, struct session *s, const struct parsed *p,
                                      int i, bool is_alone, const char **out_tag)
 {
+    TRY(current_names_await(f, s));
     schema_set_patience(session_schema(s), settings_values(s)->lock_timeout_ms);
     struct catalog *c = session_catalog(s);
     struct exec exec = {0};
@@ -472,11 +474,11 @@ static struct status *run_known(struct fiber *f, struct session *s, struct slice
     if (plan == NULL) {
         plan = plan_cache_get(s->router->plans, &env, sql, NULL, 0);
     }
+    struct status *st = current_names_keep(f, s, catalog_revision(c), &plan);
     catalog_unref(c);
     *out_done = plan != NULL;
     struct parsed *parsed = NULL;
     struct query_text t = {sql, &parsed, 0};
-    struct status *st = NULL;
     if (plan != NULL) {
         struct watch w;
         watch_begin(s, &w, sql);

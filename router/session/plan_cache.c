@@ -5,10 +5,11 @@
  * changed the schema are its own: they neither come from here nor go here. Nor do plans that hold
  * the time at which they were made ('now', 'yesterday').
  *
- * A plan is made from this node's copy of the catalog, which may be some milliseconds behind what
- * another router has told a client. What a plan uses is checked by the shards (fences), but for
- * views and system relations (session_plan_is_new); what it does not find is looked for again in a
- * copy that is as new as the statement.
+ * A plan is made from this node's copy of the catalog, which may be behind what another router has
+ * told a client. The catalog lease confirms what its names mean (current_names.h). The tables that
+ * it uses are checked by the shards (fences), and views and system relations before each run
+ * (session_plan_is_new). What it does not find is looked for again in a copy that is as new as the
+ * statement.
  */
 #include "session_internal.h"
 
@@ -18,6 +19,7 @@
 #include "base/metrics.h"
 #include "catalog/cache_sweep.h"
 #include "catalog/triggers.h"
+#include "current_names.h"
 #include "schema/catalog_lease.h"
 #include "stats/stats.h"
 
@@ -285,10 +287,13 @@ struct status *session_plan(struct fiber *f, struct session *s, struct slice sql
                 plan_cache_put(s->router->plans, &env, sql, types, ntypes, *out);
             }
         }
+        uint64_t revision = catalog_revision(c);
         catalog_unref(c);
         is_again = false;
         if (!was_again) {
-            st = session_catch_up(f, s, st, looked_up, &is_again);
+            st = st != NULL ? session_catch_up(f, s, st, looked_up, &is_again)
+                            : current_names_keep(f, s, revision, out);
+            is_again |= st == NULL && *out == NULL;
         }
     } while (is_again);
     return st;

@@ -21,7 +21,9 @@
 
 #include "catalog/names.h"
 #include "catalog/seal.h"
+#include "catalog/search_path.h"
 
+#include "schema/catalog_lease.h"
 #include "schema/schema_txn.h"
 
 #include "base/audit.h"
@@ -88,6 +90,7 @@ static struct status *open_session(struct fiber *f, struct router *r,
     }
     TRY(audit_admit(r->audit));
     meta_catch_up(r->meta);
+    TRY(catalog_lease_for_names(f, r, WITHOUT_LEASE_TRY)); /* for the database and its settings */
     struct catalog *c = catalog_current(r->catalog);
     const Sherd__V1__DatabaseDesc *db = catalog_database(c, o->database);
     const Sherd__V1__RoleDesc *role = catalog_role(c, o->user);
@@ -351,77 +354,16 @@ void session_tell_now(struct session *s)
 
 /* ---- environment for planning ---- */
 
-static uint32_t schema_id(const struct session *s, struct catalog *c, const char *name)
-{
-    const Sherd__V1__SchemaDesc *d = catalog_schema(c, s->database_id, slice_str(name));
-    return d != NULL                                 ? d->id
-           : strcmp(name, "pg_catalog") == 0         ? SCHEMA_OID_PG_CATALOG
-           : strcmp(name, "information_schema") == 0 ? SCHEMA_OID_INFORMATION_SCHEMA
-                                                     : 0;
-}
-
-static void add_schema(struct session *s, uint32_t id)
-{
-    for (int i = 0; i < s->search_path_count; i++) {
-        if (s->search_path[i] == id) {
-            return;
-        }
-    }
-    if (id != 0 && s->search_path_count < SEARCH_PATH_MAX) {
-        s->search_path[s->search_path_count++] = id;
-    }
-}
-
-/* The next name of a list, as an identifier means it. Returns what follows it; NULL: there is none. */
-static const char *next_name(const char *p, char out[64])
-{
-    size_t n = 0;
-    p += strspn(p, " ,");
-    if (*p == '\0') {
-        return NULL;
-    }
-    for (bool is_quoted = false; *p != '\0' && (is_quoted || (*p != ',' && *p != ' ')); p++) {
-        bool is_doubled = is_quoted && p[0] == '"' && p[1] == '"';
-        p += is_doubled;
-        if (*p == '"' && !is_doubled) {
-            is_quoted = !is_quoted;
-        } else if (n < 63) {
-            out[n++] = is_quoted || *p < 'A' || *p > 'Z' ? *p : (char)(*p - 'A' + 'a');
-        }
-    }
-    out[n] = '\0';
-    return p;
-}
-
-/* Temporary tables are looked for first, unless the path gives pg_temp a place. */
 static void resolve_search_path(struct session *s, struct catalog *c)
 {
-    uint32_t temp =
-        s->temp_schema != 0 && catalog_schema_by_id(c, s->temp_schema) != NULL ? s->temp_schema : 0;
-    const char *path = session_setting(s, "search_path");
-    char name[64];
-    bool names_temp = false;
-    path = path != NULL ? path : "public";
-    for (const char *p = next_name(path, name); p != NULL; p = next_name(p, name)) {
-        names_temp |= strcmp(name, "pg_temp") == 0;
-    }
-    s->search_path_count = 0;
-    s->creates_temporary = false;
-    add_schema(s, names_temp ? 0 : temp);
-    for (const char *p = next_name(path, name); p != NULL; p = next_name(p, name)) {
-        if (strcmp(name, "pg_temp") == 0) {
-            s->creates_temporary |= s->search_path_count == 0;
-            add_schema(s, temp);
-        } else if (s->seal != NULL) { /* What a name means there must not depend on a role. */
-            add_schema(s, schema_id(s, c, name));
-        } else {
-            uint32_t id =
-                schema_id(s, c, strcmp(name, "$user") == 0 ? identity_of(s, c)->name : name);
-            if (!status_consume(acl_need_on(identity_actor(s, c), ACL_SCHEMA, id, RIGHT_USAGE))) {
-                add_schema(s, id);
-            }
-        }
-    }
+    /* What a name means in a sealed session must not depend on a role. */
+    bool has_role = s->seal == NULL;
+    struct search_path path = search_path_resolve(
+        has_role ? identity_actor(s, c) : (struct actor){c, s->database_id, 0},
+        has_role ? identity_of(s, c)->name : NULL, s->temp_schema, session_setting(s, "search_path"));
+    memcpy(s->search_path, path.schemas, sizeof(path.schemas));
+    s->search_path_count = path.count;
+    s->creates_temporary = path.creates_temporary;
     s->search_path_revision = catalog_revision(c);
 }
 

@@ -4,6 +4,7 @@
  * the same then, since the client has been told.
  */
 #include "session_internal.h"
+#include "current_names.h"
 #include "settings/backslash_quote.h"
 
 #include "custom_plan.h"
@@ -103,11 +104,9 @@ void prepared_take_params(struct prepared *p, const struct plan *plan)
     p->nparams = n;
 }
 
-struct status *prepared_plan(struct fiber *f, struct session *s, struct prepared *p)
+/* *out_revision is that of the catalog which has judged it. */
+static bool has_valid_plan(struct session *s, struct prepared *p, uint64_t *out_revision)
 {
-    if (p->kind != STMT_QUERY && p->kind != STMT_EXPLAIN) {
-        return NULL;
-    }
     struct catalog *c = session_catalog(s);
     struct plan_env env;
     session_env(s, c, &env);
@@ -116,9 +115,23 @@ struct status *prepared_plan(struct fiber *f, struct session *s, struct prepared
                     plan_is_valid(p->plan, c) && plan_is_for(p->plan, &s->io) &&
                     plan_stats_are_current(s->router, p->plan) &&
                     (!env.avoids_plan_cache || !prepared_means_the_same(s, p));
+    *out_revision = catalog_revision(c);
     catalog_unref(c);
-    if (is_valid) {
+    return is_valid;
+}
+
+struct status *prepared_plan(struct fiber *f, struct session *s, struct prepared *p)
+{
+    if (p->kind != STMT_QUERY && p->kind != STMT_EXPLAIN) {
         return NULL;
+    }
+    uint64_t revision = 0;
+    if (has_valid_plan(s, p, &revision)) {
+        bool is_current = false;
+        TRY(current_names_confirm(f, s, p->plan, revision, &is_current));
+        if (is_current || has_valid_plan(s, p, &revision)) {
+            return NULL;
+        }
     }
     struct plan *plan;
     TRY(session_plan(f, s, slice_str(p->is_inner ? "" : p->sql), &p->parsed, p->index,
@@ -193,7 +206,9 @@ static struct status *prepare(struct fiber *f, struct session *s, struct slice n
     p->plan = session_is_failed(s)
                   ? NULL
                   : plan_cache_get(s->router->plans, &env, sql, param_types, nparams);
+    uint64_t revision = catalog_revision(c);
     catalog_unref(c);
+    TRY_GOTO(current_names_keep(f, s, revision, &p->plan), out);
     if (p->plan != NULL) {
         p->kind = STMT_QUERY;
         prepared_take_params(p, p->plan);
@@ -248,6 +263,7 @@ struct status *prepare_statement(struct fiber *f, struct session *s, struct pars
     const PgQuery__PrepareStmt *x = ((const PgQuery__Node *)parsed_node(p, i))->prepare_stmt;
     struct slice name = slice_str(x->name);
     TRY(name_is_free(s, name));
+    TRY(current_names_await(f, s)); /* for the types of the parameters */
     struct arena *a = arena_create(0);
     struct catalog *c = session_catalog(s);
     struct plan_env env;

@@ -2,7 +2,8 @@
  * A node is paused with its clocks, as some hypervisors do, while the others change something on which
  * it holds a lease. Each kind of lease gives a stale answer afterwards, and none does with
  * raft.quorum_reads. A commit that the node has sent just before a pause must not take effect after
- * another session has got its lock. The last part prints what the key costs, in round trips.
+ * another session has got its lock. A node that is only cut off, and whose clock runs, must not resolve
+ * a name as before. The last part prints what the key costs, in round trips.
  */
 #include "child.h"
 #include "client.h"
@@ -58,7 +59,7 @@ static const struct stage stages[] = {
 struct run {
     const struct stage *stage;
     bool quorum_reads;
-    bool is_done, is_resumed, is_stale;
+    bool is_done, is_resumed, has_answer, is_stale;
     uint64_t group_id, leader; /* of a transfer */
     uint64_t delay_us;         /* of a late commit */
 };
@@ -182,8 +183,8 @@ static void victim(struct fiber *f, struct cluster_node *n, void *arg)
     while (!r->is_resumed) {
         sleep_ms(f, 1);
     }
-    r->is_stale = !status_consume(sql(f, &c, &answer, "%s", r->stage->after)) &&
-                  strcmp(sql_text(&answer, 0, 0), "t") == 0;
+    r->has_answer = !status_consume(sql(f, &c, &answer, "%s", r->stage->after));
+    r->is_stale = r->has_answer && strcmp(sql_text(&answer, 0, 0), "t") == 0;
     r->is_done = true;
 }
 
@@ -217,6 +218,34 @@ static int run_stage(void *ctx)
     r->is_resumed = true;
     cluster_pause(&c->nodes[VICTIM], false);
     await_done(r);
+    return r->is_stale ? EXIT_STALE : 0;
+}
+
+/* ---- a name that changes its meaning while the node is cut off ---- */
+
+static const struct stage shadowed_table = {
+    .cut = CUT_ALL,
+    .repeats = 1,
+    .before = "SET search_path = front, public; SELECT v = 0 FROM a WHERE id = 1",
+    .meanwhile = "CREATE SCHEMA front; CREATE TABLE front.a AS SELECT 1 AS id, 1 AS v",
+    .after = "SELECT v = 0 FROM a WHERE id = 1"};
+
+/* The statement begins before the node is connected again. */
+static int run_cut_off(void *ctx)
+{
+    struct run *r = ctx;
+    struct cluster *c = &world.cluster;
+    start(r, OTHER, OTHER);
+    run_on(r, VICTIM, victim);
+    sim_net_filter(c->net, is_cut, r);
+    run_on(r, OTHER, other);
+    r->is_resumed = true;
+    sim_run(c->sim, now() + SECOND, NULL, NULL);
+    sim_net_filter(c->net, NULL, NULL);
+    await_done(r);
+    if (!r->has_answer) {
+        cluster_stuck(c, "the statement has failed");
+    }
     return r->is_stale ? EXIT_STALE : 0;
 }
 
@@ -359,6 +388,9 @@ int main(void)
         printf("a late commit under %s: %s\n", late_commits[i].name, verdict(code));
         is_fine &= code == 0;
     }
+    int cut_off = in_child(run_cut_off, &shadowed_table, false);
+    printf("a name at a node that was cut off: %s\n", verdict(cut_off));
+    is_fine &= cut_off == 0;
     is_fine &= in_child(run_costs, NULL, false) == 0;
     is_fine &= in_child(run_costs, NULL, true) == 0;
     return is_fine ? EXIT_SUCCESS : EXIT_FAILURE;

@@ -9,6 +9,7 @@
 #include "analyze/routine/routines.h"
 #include "sql/calls.h"
 #include "sql/func_query.h"
+#include "catalog/name_uses.h"
 
 static struct status *no_function(struct analyzer *z, const struct call_args *c)
 {
@@ -28,6 +29,7 @@ static struct status *check_qualifiers(struct analyzer *z, const PgQuery__FuncCa
                               database, schema, name_last(fc->funcname, fc->n_funcname));
         }
     }
+    name_uses_schema(z->env, schema);
     if (schema == NULL || schema[0] == '#' || strcmp(schema, "pg_catalog") == 0 ||
         strcmp(schema, "information_schema") == 0 || plan_env_find(z->env, slice_str(schema)) != NULL) {
         return NULL;

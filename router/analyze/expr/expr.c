@@ -24,6 +24,7 @@
 #include "analyze/analyze_limits.h"
 #include "base/stack.h"
 #include "base/turn.h"
+#include "catalog/name_uses.h"
 #include "catalog/names.h"
 #include "sql/array.h"
 #include "sql/null_call.h"
@@ -141,6 +142,9 @@ struct status *coerce(struct analyzer *z, struct expr *e, type_oid to, int32_t t
     if (to == TYPE_REGCLASS && e->kind == EXPR_CONST && e->type == TYPE_UNKNOWN &&
         !e->value.is_null) {
         return regclass_literal(z, e, out);
+    }
+    if (e->kind == EXPR_CONST && e->type == TYPE_UNKNOWN && !e->value.is_null) {
+        name_uses_literal(z->env, to, datum_slice(&e->value));
     }
     int location = e->location;
     e = cc == CAST_EXPLICIT && e->nargs > 0 ? ctid_guard_cast(z, e, to) : e;

@@ -3,6 +3,7 @@
 
 #include "analyze/rights.h"
 #include "analyze/routine/index_code.h"
+#include "catalog/name_uses.h"
 #include "catalog/routine_names.h"
 #include "catalog/routine_uses.h"
 #include "collate.h"
@@ -140,6 +141,7 @@ static bool is_exact(const struct operands *o, const Sherd__V1__RoutineDesc *d)
 static struct status *find_viable(struct analyzer *z, const char *schema, const char *symbol,
                                   const struct operands *o, struct routine_list *out)
 {
+    name_uses_schema(z->env, schema);
     const Sherd__V1__SchemaDesc *in =
         schema != NULL ? plan_env_find(z->env, slice_str(schema)) : NULL;
     *out = (struct routine_list){0};

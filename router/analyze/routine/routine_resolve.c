@@ -13,6 +13,7 @@
 #include "analyze/expr/record.h"
 #include "analyze/rights.h"
 #include "catalog/extension.h"
+#include "catalog/name_uses.h"
 #include "catalog/routine_uses.h"
 #include "sql/calls.h"
 
@@ -297,6 +298,7 @@ static struct status *find_routines(struct analyzer *z, const struct call_args *
         out->n = out->v[0] != NULL && out->v[0]->database_id == env->database_id;
         return NULL;
     }
+    name_uses_schema(env, c->schema);
     const Sherd__V1__SchemaDesc *schema =
         c->schema != NULL ? plan_env_find(env, slice_str(c->schema)) : NULL;
     if (c->schema != NULL && schema == NULL) {

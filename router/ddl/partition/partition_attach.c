@@ -222,7 +222,6 @@ struct status *partition_attach(struct ddl *d, const Sherd__V1__TableDesc *paren
     TRY(check_lifetimes(d, "attach", parent, t));
     TRY(partition_bound_from_def(d, parent, t->name, c->bound, &bound));
     TRY(table_fits(d, parent, t));
-    schema_announce(d->schema);
     d->locking.only_table = parent->id;
     return join(d, parent, t, bound);
 }
@@ -325,7 +324,6 @@ struct status *partition_detach(struct ddl *d, const Sherd__V1__TableDesc *paren
     TRY(lock_around(d, parent, old));
     if (!schema_owns(d->schema, parent->id)) { /* CONCURRENTLY */
         TRY(schema_await_users(d->f, d->schema, parent->id));
-        schema_announce(d->schema);
         schema_await_users_later(d->schema, old->id);
     }
     TRY(check_unreferred(d, old));

@@ -100,23 +100,16 @@ struct status *search_copy(struct ddl *d, type_oid type, struct type_ref name,
     return pb_copy(old, d->a, (void **)out);
 }
 
-/* Cached plans hold recipes, and no shard fences those: see schema/catalog_lease.h. */
-static struct status *apply(struct ddl *d)
-{
-    schema_announce(d->schema);
-    return ddl_apply(d);
-}
-
 struct status *search_put(struct ddl *d, const Sherd__V1__TypeDesc *t)
 {
     if (catalog_type_by_id(d->catalog, t->id) == NULL) {
         type_put_new(d, t);
-        return apply(d);
+        return ddl_apply(d);
     }
     struct catalog *before = catalog_ref(d->catalog);
     type_put(d, t);
     type_forget_uses(d, t->id);
-    struct status *st = apply(d);
+    struct status *st = ddl_apply(d);
     if (st == NULL) {
         st = search_indexes_follow(d, before);
     }
@@ -134,7 +127,7 @@ static struct status *put_moved(struct ddl *d, struct slice old, const Sherd__V1
     }
     ddl_delete(d, old);
     type_put_new(d, t);
-    return apply(d);
+    return ddl_apply(d);
 }
 
 struct status *search_rename(struct ddl *d, const PgQuery__RenameStmt *s)

@@ -22,7 +22,6 @@ static int by_name(const void *x, const void *y)
                   (*(Sherd__V1__EventTriggerDesc *const *)y)->name);
 }
 
-/* Every schema change reads the newest catalog first, so nothing has to be announced. */
 static struct status *put_database(struct ddl *d, Sherd__V1__DatabaseDesc *db)
 {
     struct slice key = key_id4(d, "db/", db->id);

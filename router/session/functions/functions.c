@@ -20,6 +20,7 @@
 #include "catalog/routine_names.h"
 #include "catalog/names.h"
 #include "catalog/type_facts.h"
+#include "session/current_names.h"
 #include "session/forward/carried.h"
 #include "session/forward/guest.h"
 #include "session/identity.h"
@@ -347,6 +348,9 @@ static bool put_name(void *ctx, type_oid type, int64_t id, struct buf *out)
 
 static struct status *find_name(void *ctx, type_oid type, struct slice name, int64_t *out_id)
 {
+    if (fiber_current() != NULL) { /* A parameter is read before its statement's plan is confirmed. */
+        TRY(current_names_await(fiber_current(), ctx));
+    }
     if (type == TYPE_REGTYPE || type_is_user(type)) {
         return user_type_find(ctx, type, name, out_id);
     }

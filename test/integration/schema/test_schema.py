@@ -8,6 +8,7 @@ import io
 import os
 import signal
 import sys
+import tempfile
 import threading
 import time
 
@@ -16,6 +17,7 @@ import psycopg2
 from cluster import Cluster, query
 from server import metric
 from stopwatch import Stopwatch
+from wire import Wire, fields, row
 
 failures = []
 # 200 ms to find it, and what a busy machine needs to tell it.
@@ -587,6 +589,126 @@ def news(c):
         check("a dropped table is gone", state_of(lambda: query(d, f"SELECT v FROM news{i}")) == "42P01")
 
 
+TABLE = "CREATE TABLE {0}.x AS SELECT '{0}'::text AS v;"
+FUNCTION = "CREATE FUNCTION {0}.f(int) RETURNS text LANGUAGE sql AS $$SELECT '{0}'$$;"
+OPERATOR = ("CREATE FUNCTION {0}.g(int, int) RETURNS text LANGUAGE sql AS $$SELECT '{0}'$$;"
+            "CREATE OPERATOR {0}.### (leftarg = int, rightarg = int, function = {0}.g);")
+ENUM = "CREATE TYPE {0}.t AS ENUM ('{0}');"
+FRONT = "CREATE SCHEMA front;"
+OLD, NEW = TABLE.format("back"), TABLE.format("front")
+SWAP = "ALTER SCHEMA back RENAME TO aside; ALTER SCHEMA front RENAME TO back"
+ROLE = "CREATE ROLE visitor; GRANT USAGE ON SCHEMA back TO visitor; GRANT SELECT ON back.x TO visitor;"
+# The search path is "$user", front, back. Each row has: what exists at first; a statement, with what the session runs before it;
+# a change; and the statement's results before and after that change.
+SHADOWS = [
+    (OLD, "TABLE x", FRONT + NEW, "back", "front"),
+    (OLD + FRONT, "TABLE x", NEW, "back", "front"),
+    (OLD + FRONT, "SELECT v FROM x WHERE v <> 'a literal'", NEW, "back", "front"),
+    (OLD + FRONT, "TABLE x", "CREATE VIEW front.x AS SELECT 'front'::text AS v", "back", "front"),
+    (OLD + FRONT + "CREATE TABLE front.y AS SELECT 1 AS k", "TABLE x", "CREATE INDEX x ON front.y (k)", "back", "42809"),
+    (OLD + FRONT, "SELECT v FROM x", "CREATE SEQUENCE front.x", "back", "42703"),
+    (OLD + FRONT + NEW + "ALTER TABLE front.x RENAME TO y", "TABLE x", "ALTER TABLE front.y RENAME TO x", "back", "front"),
+    (OLD + FRONT + NEW + "ALTER TABLE front.x SET SCHEMA public", "TABLE x", "ALTER TABLE public.x SET SCHEMA front", "back", "front"),
+    (OLD + FRONT + NEW + "ALTER SCHEMA front RENAME TO aside", "TABLE x", "ALTER SCHEMA aside RENAME TO front", "back", "front"),
+    (OLD + FRONT + NEW, "TABLE back.x", SWAP, "back", "front"),
+    (OLD + FRONT + NEW, "TABLE x", "DROP TABLE front.x", "front", "back"),
+    (OLD + ROLE, "SET ROLE visitor|TABLE x",
+     "CREATE SCHEMA AUTHORIZATION visitor;" + TABLE.format("visitor") + "GRANT SELECT ON visitor.x TO visitor", "back", "visitor"),
+    (OLD + ROLE + FRONT + NEW + "GRANT SELECT ON front.x TO visitor", "SET ROLE visitor|TABLE x",
+     "GRANT USAGE ON SCHEMA front TO visitor", "back", "front"),
+    (OLD + ROLE + FRONT + NEW + "CREATE ROLE party; GRANT USAGE ON SCHEMA front TO party; GRANT SELECT ON front.x TO visitor",
+     "SET ROLE visitor|TABLE x", "GRANT party TO visitor", "back", "front"),
+    (OLD + FRONT, "PREPARE p AS TABLE x|EXECUTE p", NEW, "back", "front"),
+    (OLD, "PREPARE p AS TABLE x|EXECUTE p", FRONT + NEW, "back", "front"),
+    (OLD, "BEGIN; DECLARE c CURSOR FOR TABLE x; FETCH c; COMMIT", FRONT + NEW, "back", "front"),
+    (OLD + "CREATE FUNCTION back.f() RETURNS text LANGUAGE plpgsql AS 'DECLARE r text; BEGIN SELECT v INTO r FROM x; RETURN r; END'",
+     "SELECT f()", FRONT + NEW, "back", "front"),
+    (OLD, "DELETE FROM x WHERE v = 'front' RETURNING v", FRONT + NEW, None, "front"),
+    (OLD, "BEGIN; TRUNCATE x; TABLE back.x; ROLLBACK", FRONT + NEW, None, "back"),
+    (OLD, "BEGIN; DROP TABLE x; TABLE back.x; ROLLBACK", FRONT + NEW, "42P01", "back"),
+    ("", "BEGIN; ALTER TABLE x ADD w int; SELECT v FROM x; ROLLBACK", FRONT + NEW, "42P01", "front"),
+    ("", "BEGIN; DROP TABLE IF EXISTS x; SELECT to_regclass('front.x'); ROLLBACK", FRONT + NEW, None, None),
+    ("", "BEGIN; CREATE TABLE IF NOT EXISTS x (v text); TABLE x; ROLLBACK", FRONT + NEW, None, "front"),
+    ("", "SELECT current_schema", FRONT, "back", "front"),
+    ("", "SELECT to_regclass('back.x')", OLD, None, "x"),
+    (OLD, "SELECT to_regclass('back.x') IS NULL", "DROP TABLE back.x", "f", "t"),
+    (OLD, "SELECT row_to_json(json_populate_record(NULL::x, '{}'))", "ALTER TABLE back.x ADD w int", '{"v":null}', '{"v":null,"w":null}'),
+    (OLD + FRONT, "PREPARE p AS SELECT 'x'::regclass = 'back.x'::regclass|EXECUTE p", NEW, "t", "f"),
+    ("CREATE SEQUENCE back.q;" + FRONT, "PREPARE p AS SELECT nextval('q') > 99|EXECUTE p", "CREATE SEQUENCE front.q START 100", "f", "t"),
+    (ENUM.format("back") + FRONT, "SELECT enum_first(NULL::t)", ENUM.format("front"), "back", "front"),
+    (ENUM.format("back") + FRONT + ENUM.format("front"), "SELECT enum_first(NULL::back.t)", SWAP, "back", "front"),
+    (ENUM.format("back") + FRONT, "PREPARE p AS SELECT 't'::regtype = 'back.t'::regtype|EXECUTE p", ENUM.format("front"), "t", "f"),
+    (FUNCTION.format("back") + FRONT, "SELECT f(1)", FUNCTION.format("front"), "back", "front"),
+    (FUNCTION.format("back") + FRONT + FUNCTION.format("front"), "SELECT back.f(1)", SWAP, "back", "front"),
+    (FUNCTION.format("back") + FRONT, "PREPARE p AS SELECT 'f(int)'::regprocedure = 'back.f(int)'::regprocedure|EXECUTE p",
+     FUNCTION.format("front"), "t", "f"),
+    ("", "SELECT lower('A'::varchar)", "CREATE FUNCTION back.lower(varchar) RETURNS text LANGUAGE sql AS $$SELECT 'back'$$", "a", "back"),
+    (OPERATOR.format("back") + FRONT, "SELECT 1 ### 1", OPERATOR.format("front"), "back", "front"),
+    (OPERATOR.format("back") + FRONT + OPERATOR.format("front"), "SELECT 1 OPERATOR(back.###) 1", SWAP, "back", "front"),
+    ('CREATE COLLATION back.c FROM "C";' + FRONT, "SELECT chr(97) < chr(66) COLLATE c",
+     "CREATE COLLATION front.c (provider = icu, locale = 'en')", "f", "t"),
+    ("CREATE ROLE visitor", "PREPARE p AS SELECT 'visitor'::regrole = to_regrole('visitor')|EXECUTE p",
+     "DROP ROLE visitor; CREATE ROLE visitor", "t", "t"),
+    (FRONT + "CREATE DOMAIN back.citext AS text", "SELECT chr(97)::citext = chr(65)::citext", "CREATE EXTENSION citext SCHEMA front", "f", "t"),
+]
+
+
+def first_value(messages):
+    """The SQLSTATE of an error, else the first value of the first row, else None."""
+    found = [fields(body)["C"] for kind, body in messages if kind == b"E"] + [row(body)[0] for kind, body in messages if kind == b"D"]
+    return found[0] if found else None
+
+
+def set_failpoints(c, node, text):
+    def times_read():
+        with open(os.path.join(c.dir, f"node{node}", "log", "system.log")) as log:
+            return log.read().count("failpoints were read again")
+    before = times_read()
+    with open(os.environ["SHERD_FAILPOINT"][1:], "w") as f:
+        f.write(text)
+    os.kill(c.pid(node), signal.SIGUSR1)
+    wait_for("the failpoints are read", lambda: times_read() > before)
+
+
+def shadows(c):
+    """A name means at once what another node has made of it. The watch of node 2 is off, so it learns only what it asks for."""
+    a = c.connect(1)
+
+    def begin(objects):
+        query(a, "DROP SCHEMA IF EXISTS front, back, aside, visitor CASCADE; DROP ROLE IF EXISTS visitor, party;"
+                 "CREATE SCHEMA back;" + objects)
+        b = Wire(c.sql_port(2))
+        b.rows('SELECT FROM pg_namespace; SET search_path = "$user", front, back')
+        return b
+
+    set_failpoints(c, 2, "metadata.watch=lose:1")
+    for objects, statements, change, before, after in SHADOWS:
+        b = begin(objects)
+        *first, statement = statements.split("|")
+        b.rows("".join(first))
+        got = [first_value(b.query(statement))]
+        b.query("ROLLBACK")
+        query(a, change)
+        got.append(first_value(b.query(statement)))
+        check(f"{statements} after {change}", got == [before, after], str(got))
+        b.close()
+    for sql, values, before, after in (("TABLE x", (), "back", "front"), ("SELECT $1::regclass = to_regclass('back.x')", ("x",), "t", "f")):
+        b = begin(OLD)
+        parse, *run = Wire.statement(sql, *values)
+        got = []
+        for messages, change in (([parse, *run], FRONT + NEW), (run, "SELECT")):
+            b.send(*messages, (b"S", b""))
+            got.append(first_value(b.until(b"Z")))
+            query(a, change)
+        check(f"{sql}, parsed before the change and bound after it", got == [before, after], str(got))
+        b.close()
+    begin(OLD).close()
+    query(a, "ALTER DATABASE sherd SET search_path = back")
+    check("the search path of a new session", query(c.connect(2), "SHOW search_path") == [("back",)])
+    query(a, "ALTER DATABASE sherd RESET search_path; DROP SCHEMA back CASCADE")
+    set_failpoints(c, 2, "")
+
+
 def alone(c):
     """Without a majority of the metadata group: what needs no newer catalog is answered as ever."""
     a = c.connect(1)
@@ -766,8 +888,10 @@ def main():
     ap.add_argument("--only")
     ap.add_argument("--no-restart", action="store_true", help="the server that died stays down: the others go on")
     args = ap.parse_args()
-    with Cluster() as c:
-        for test in (atomic, large, locked, users, silent_users, deadlocks, views, savepoints, news, beside_writers, alone):
+    failpoints = tempfile.NamedTemporaryFile()
+    os.environ["SHERD_FAILPOINT"] = "@" + failpoints.name
+    with failpoints, Cluster() as c:
+        for test in (atomic, large, locked, users, silent_users, deadlocks, views, savepoints, news, shadows, beside_writers, alone):
             if args.only in (None, test.__name__):
                 begin = time.monotonic()
                 test(c)

@@ -362,6 +362,14 @@ struct status *catalog_lease_renew(struct fiber *f, struct router *r)
     return meta_refresh(f, r->meta);
 }
 
+struct status *catalog_lease_for_names(struct fiber *f, struct router *r, enum without_lease how)
+{
+    (void)f;
+    (void)r;
+    (void)how;
+    return NULL;
+}
+
 uint64_t catalog_newest_index(const struct catalog *c)
 {
     (void)c;
