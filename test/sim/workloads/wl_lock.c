@@ -57,7 +57,13 @@ static void hold(struct fiber *f, struct client *c)
         st = sql(f, c, &r, "SELECT %s(%d)", waits ? "pg_advisory_lock" : "pg_try_advisory_lock",
                  lock);
     }
-    if (st == NULL && (waits || strcmp(sql_text(&r, 0, 0), "t") == 0)) {
+    bool is_got = st == NULL && (waits || strcmp(sql_text(&r, 0, 0), "t") == 0);
+    if (is_got) {
+        /* A node that was paused answers late, when the lock may be another's already. Its session
+         * then runs no further statement, and must not count as the last to have got the lock. */
+        st = sql(f, c, NULL, "SET lock_timeout = 3000");
+    }
+    if (is_got && st == NULL) {
         uint64_t mine = ++turn[lock];
         st = work(f, c, lock, mine);
         if (st == NULL) {
