@@ -27,7 +27,7 @@ foreach(component server client library)
   install(FILES ${made}/licenses/${component}.txt DESTINATION ${CMAKE_INSTALL_DATADIR}/sherd/licenses COMPONENT ${component})
 endforeach()
 
-add_custom_target(product DEPENDS ${made}/sherd.1 ${notices})
+add_custom_target(product ALL DEPENDS ${made}/sherd.1 ${notices})
 add_dependencies(product sherd sherdd sherd_shared sherd_static)
 
 install(TARGETS sherdd COMPONENT server)
