@@ -122,8 +122,10 @@ def declined_run_leaves_no_row_lock(cluster):
 
 
 def full_node_declines(cluster):
-    """The waiting call must have the node's last place. It is declined itself if a connection that is closing still has that."""
+    """The waiting call must have the node's last place. It is declined itself if a connection that is closing still has that.
+    Later rounds follow the routes that the first one has learned, and these end at the leader."""
     def second_call_is_declined():
+        cluster.cli("shard", "lead", "2", "--node", "1", "-p", str(cluster.sql_port(HOME) + 1))
         with session(cluster, HOME, "always") as caller, waiting_call(cluster) as (holder, waiter, _):
             before = forwarded(cluster, HOME, "declined")
             caller.rows("SELECT count(*) FROM entry")
