@@ -893,7 +893,8 @@ struct status *session_bind(struct fiber *f, struct session *s, struct slice por
         portal_free(s, old);
     }
     meta_catch_up(s->router->meta);
-    TRY(prepared_plan(f, s, p));
+    execute_enter(f, s, s->sink); /* A cancel or a timeout must end a wait for the catalog. */
+    TRY(execute_leave(f, s, prepared_plan(f, s, p)));
     struct plan *plan = NULL;
     TRY(prepared_plan_for_values(f, s, p, params, &plan));
     struct arena *a = session_bind_arena(s);
