@@ -348,8 +348,10 @@ static bool put_name(void *ctx, type_oid type, int64_t id, struct buf *out)
 
 static struct status *find_name(void *ctx, type_oid type, struct slice name, int64_t *out_id)
 {
-    if (fiber_current() != NULL) { /* A parameter is read before its statement's plan is confirmed. */
-        TRY(current_names_await(fiber_current(), ctx));
+    /* A parameter is read before its statement runs. Other values rely on the statement's catalog. */
+    struct session *s = ctx;
+    if (s->running == NULL && fiber_current() != NULL) {
+        TRY(current_names_await(fiber_current(), s));
     }
     if (type == TYPE_REGTYPE || type_is_user(type)) {
         return user_type_find(ctx, type, name, out_id);
