@@ -45,13 +45,12 @@ struct status *catalog_lease_renew(struct fiber *f, struct router *r)
     return holds ? NULL : meta_refresh(f, r->meta);
 }
 
-static struct status *try_refresh(struct fiber *f, struct router *r)
+static struct status *refresh_until(struct fiber *f, struct router *r, uint64_t until_ns)
 {
-    uint64_t outer = fiber_deadline(f);
-    fiber_set_deadline(f, earlier_time(outer, loop_clock_ns(r->loop) + ms_to_ns(TRY_MS)));
-    status_free(meta_refresh(f, r->meta)); /* Without an answer, the cache has to do. */
+    uint64_t outer = fiber_set_deadline(f, earlier_time(fiber_deadline(f), until_ns));
+    struct status *st = meta_refresh(f, r->meta);
     fiber_set_deadline(f, outer);
-    return fiber_check(f);
+    return st;
 }
 
 struct status *catalog_lease_for_names(struct fiber *f, struct router *r, enum without_lease how)
@@ -59,13 +58,22 @@ struct status *catalog_lease_for_names(struct fiber *f, struct router *r, enum w
     if (!catalog_lease_is_possible(r)) {
         return NULL;
     }
-    if (loop_clock_ns(r->loop) < r->lease_until_ns) {
-        bool is_current =
-            meta_revision(r->meta) >= r->lease_revision && !lock_queue_has_announcement(r);
-        return is_current ? NULL : meta_refresh(f, r->meta);
+    /* The leader may be lost during an announcement, so this wait ends with the lease. */
+    while (loop_clock_ns(r->loop) < r->lease_until_ns) {
+        if (meta_revision(r->meta) >= r->lease_revision && !lock_queue_has_announcement(r)) {
+            return NULL;
+        }
+        uint64_t until_ns = r->lease_until_ns;
+        struct status *st = refresh_until(f, r, until_ns);
+        if (st == NULL || loop_clock_ns(r->loop) < until_ns) {
+            return st;
+        }
+        status_free(st);
+        TRY(fiber_check(f));
     }
-    if (how == WITHOUT_LEASE_TRY) {
-        return try_refresh(f, r);
+    if (how == WITHOUT_LEASE_TRY) { /* Without an answer, the cache has to do. */
+        status_free(refresh_until(f, r, loop_clock_ns(r->loop) + ms_to_ns(TRY_MS)));
+        return fiber_check(f);
     }
     return how == WITHOUT_LEASE_ASK ? meta_refresh(f, r->meta) : NULL;
 }

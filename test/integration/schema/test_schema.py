@@ -712,11 +712,35 @@ def shadows(c):
 def alone(c):
     """Without a majority of the metadata group: what needs no newer catalog is answered as ever."""
     a = c.connect(1)
-    query(a, "SELECT 1")
+    query(a, "SET statement_timeout = '20s'")
+    query(a, "CREATE TABLE bound (k int)")
+    b = Wire(c.sql_port(1))
+    b.send((b"P", b"name\0TABLE bound\0\0\0"), (b"S", b""))
+    b.until(b"Z")
     clock = Stopwatch()
+    # The majority is lost while an announcement waits for a paused router.
+    paused, other = (2, 3) if metric(c.sql_port(3) + 3, "sherd_meta_leader") else (3, 2)
+    maker = c.connect(1)
+    change = threading.Thread(target=state_of, args=(lambda: query(maker, "CREATE TABLE announced ()"),))
+    keys = metric(c.port + 3, "sherd_meta_keys")
+    os.kill(c.pid(paused), signal.SIGSTOP)
+    change.start()
+    wait_for("the announcement", lambda: not change.is_alive() or metric(c.port + 3, "sherd_meta_keys") > keys)
+    os.kill(c.pid(other), signal.SIGSTOP)
+
+    def has_no_leader():
+        leads = metric(c.port + 3, "sherd_meta_leader")
+        check("a constant", state_of(lambda: query(a, "SELECT 1")) is None)
+        return not leads
+    wait_for("node 1 leads the metadata group no more", has_no_leader)
     c.kill(2)
     c.kill(3)
-    wait_for("node 1 leads the metadata group no more", lambda: metric(c.port + 3, "sherd_meta_leader") == 0)
+    names = "SELECT '{" + ",".join(["public"] * 100) + "}'::regnamespace[]"
+    check("one wait for many names", state_of(lambda: query(a, names)) is None)
+    b.rows("SET statement_timeout = '1s'")
+    b.send((b"B", b"\0name\0" + bytes(6)), (b"E", bytes(5)), (b"S", b""))
+    check("statement_timeout ends a prepared statement's wait", first_value(b.until(b"Z")) == "57014")
+    b.close()
     begin = clock.seconds
     check("a text that is no SQL", state_of(lambda: query(a, "SELEC 1")) == "42601")
     check("a column that is none", state_of(lambda: query(a, "SELECT nothing_of_this_name")) == "42703")
@@ -728,6 +752,7 @@ def alone(c):
     c.start(3)
     c.connect_retry(2).close()
     c.connect_retry(3).close()
+    change.join()
 
 
 def beside_writers(c):
