@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Runs tests on servers that are built with ThreadSanitizer (preset tsan) and have four loops each (docs/internals/quality.md).
-#   scripts/tsan.sh [ctest arguments]   builds and runs the unit, integration, isolation and chaos tests, or those chosen
+#   scripts/tsan.sh [ctest arguments]   builds and runs the unit tests and the short integration tests, or those chosen
 #   scripts/tsan.sh --run COMMAND...    runs one test script on the server that is built already
 #   scripts/tsan.sh --control           shows that a planted race is reported, without which a clean run proves nothing
 # Every process writes what it finds to a file, also a server that its test kills: one report is enough for exit status 1.
@@ -17,6 +17,17 @@ export TSAN_OPTIONS="ignore_noninstrumented_modules=1 log_path=$scratch/report"
 use_server() {
     ln -s "$(realpath "${SHERD_BIN:-build/release/bin}")/sherd" "$PWD/build/tsan/bin/sherdd" "$scratch"
     export SHERD_BIN=$scratch SHERDD=$scratch/sherdd
+}
+
+list_tests() { ctest --test-dir build/tsan -N "$@" | sed -n 's/^ *Test *#[0-9]*: //p'; }
+
+# The sanitizer makes a server five to ten times slower. So a script is left out if it measures time, or needs more than 6 s of
+# processor time without the sanitizer. The three tests that are named are about the size of stacks and of memory, which it changes.
+default_tests() {
+    {
+        list_tests -L unit
+        list_tests -L integration -LE alone | grep -xFf <(awk '/^[a-z]/ && $2 <= 6 { sub(/\.asan$/, "", $1); print $1 }' test/costs/costs.txt)
+    } | grep -vxE 'test_(base_stack|depth|survival)'
 }
 
 status=0
@@ -38,11 +49,10 @@ case ${1:-} in
     ;;
 *)
     cmake --preset tsan >/dev/null
-    # These tests are about the size of stacks and of memory, which the sanitizer changes.
-    set -- -L 'unit|integration' -E '^test_(base_stack|depth|survival)$' "$@"
+    [ $# -gt 0 ] || set -- -j 2 -R "^($(default_tests | paste -sd'|'))$"
     # The targets of the chosen tests (see test.sh), and those of the control.
-    mapfile -t needs < <(awk 'NR == FNR { chosen[$3]; next } $1 in chosen { for (i = 2; i <= NF; i++) print $i }' \
-        <(ctest --test-dir build/tsan -N "$@" | sed -n 's/^ *Test *#/Test /p') build/tsan/test-needs.txt | sed '/:/d' | sort -u)
+    mapfile -t needs < <(awk 'NR == FNR { chosen[$1]; next } $1 in chosen { for (i = 2; i <= NF; i++) print $i }' \
+        <(list_tests "$@") build/tsan/test-needs.txt | sed '/:/d' | sort -u)
     cmake --build --preset tsan --target sherd sherdd "${needs[@]}"
     SHERD_BIN=build/tsan/bin scripts/tsan.sh --control
     ctest --test-dir build/tsan --output-on-failure "$@" || status=$?
