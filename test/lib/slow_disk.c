@@ -115,6 +115,8 @@ __attribute__((constructor)) static void attach(void)
     }
     close(fd);
     disk = map;
+    /* Otherwise the first read of each part of the model's cache would pay for a page fault. */
+    (void)madvise(map, sizeof(*disk) + disk->sets * sizeof(*disk->cache), MADV_POPULATE_WRITE);
 }
 
 /* ---- time and the queue ---- */
