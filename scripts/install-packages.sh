@@ -22,7 +22,7 @@ package=(patchelf)
 command -v npm >/dev/null || { lint+=(npm); package+=(npm); } # A Node.js from elsewhere brings its own.
 fuzz=(clang llvm)
 upgrades=()
-chaos=(e2fsprogs util-linux faketime)
+chaos=(e2fsprogs util-linux)
 hosts=(ansible-core buildah systemd-container debootstrap openssh-client iproute2 nftables python3-psycopg2 postgresql-client)
 
 # Other systems than Debian 12 lack the pinned libraries, which the build unpacks under build/ (cmake/libraries.cmake), and

@@ -488,16 +488,16 @@ def failing_disk(x):
 
 # ---- clocks ----
 
-CLOCKS = ("+3600", "+0 x2", "-3600", "+0 x0.5", "+5", "-5", "+0")
+CLOCKS = ((3600, 1), (0, 2), (-3600, 1), (0, 0.5), (5, 1), (-5, 1), (0, 1))  # An offset in seconds, and a rate.
 
 
 def clocks(x):
     while x.sleep(0.5, 2):
         node = x.rng.choice(x.cluster.nodes)
-        text = CLOCKS[x.turn % len(CLOCKS)]
+        offset, rate = CLOCKS[x.turn % len(CLOCKS)]
         x.turn += 1
-        x.note(f"clock of {node.number}: {text}")
-        node.set_clock(text)
+        x.note(f"clock of {node.number}: {offset:+} s, at {rate} times the speed")
+        node.set_clock(offset, rate)
         x.count("clock changes")
         x.sleep(0.3)
         session = client.Session(node, 5)

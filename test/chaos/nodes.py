@@ -8,6 +8,7 @@ import json
 import os
 import shutil
 import signal
+import struct
 import subprocess
 import sys
 import tempfile
@@ -20,7 +21,6 @@ from net import Network, address  # noqa: E402
 from ports import free_port_range  # noqa: E402
 from slow_disk import SlowDisk, library  # noqa: E402
 
-FAKETIME = "/usr/lib/x86_64-linux-gnu/faketime/libfaketimeMT.so.1"
 BIN = os.path.abspath(os.environ.get("SHERD_BIN", "build/release/bin"))
 
 
@@ -88,10 +88,6 @@ class Node:
         if self.is_up:
             self.signal(signal.SIGKILL)
             self.process.wait()
-            if self.clock_file is not None:  # libfaketime removes these only at a normal exit.
-                for name in ("faketime_shm", "sem.faketime_sem"):
-                    with contextlib.suppress(FileNotFoundError):
-                        os.unlink(f"/dev/shm/{name}_{self.process.pid}")
             self.process = None
         self.is_paused = False
 
@@ -118,15 +114,14 @@ class Node:
     # ---- injection into the process ----
 
     def use_clock(self):
-        """Wall clock from a file (libfaketime); the monotonic clock stays."""
+        """The wall clock can be set while the process runs (test/lib/wall_clock.c)."""
         self.clock_file = os.path.join(self.dir, "clock")
-        self.set_clock("+0")
-        self.env.update(LD_PRELOAD=f"{library('early_clock')} {FAKETIME}", FAKETIME_TIMESTAMP_FILE=self.clock_file,
-                        FAKETIME_NO_CACHE="1", FAKETIME_DONT_FAKE_MONOTONIC="1")
+        self.set_clock(0)
+        self.env.update(LD_PRELOAD=library("wall_clock"), WALL_CLOCK=self.clock_file)
 
-    def set_clock(self, text):
-        with open(self.clock_file + ".new", "w") as f:
-            f.write(text + "\n")
+    def set_clock(self, offset_s, rate=1):
+        with open(self.clock_file + ".new", "wb") as f:
+            f.write(struct.pack("qqd", time.time_ns(), offset_s * 10**9, rate))
         os.rename(self.clock_file + ".new", self.clock_file)
 
     def use_failpoints(self):

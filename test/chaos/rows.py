@@ -91,7 +91,7 @@ ROWS = {r.number: r for r in (
         prepare=lambda n: n.use_failing_disk(), judge=_must_end),
     Row(13, "slow and hanging disk", nemesis.slow_disk, disk_mb=256, works=("bank", "set", "monotonic"), seconds=60,
         prepare=lambda n: n.use_failpoints()),
-    Row(16, "clocks jump and drift", nemesis.clocks, tools=("faketime",), prepare=lambda n: n.use_clock(),
+    Row(16, "clocks jump and drift", nemesis.clocks, prepare=lambda n: n.use_clock(),
         judge=_clocks_moved),
     Row(18, "four loops, schema changes, splits by load", defaults.harm, routers=0, use_namespaces=True, seconds=300,
         works=("bank", "list-append", "triggers", "schema-changes", "scans"), deadline=15.0, prepare=defaults.prepare,

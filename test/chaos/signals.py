@@ -94,9 +94,9 @@ def slow_sync(x):
 
 def clock_jump(x):
     node = some_leader(x)
-    node.set_clock("+3600")
+    node.set_clock(3600)
     yield None
-    node.set_clock("+0")
+    node.set_clock(0)
 
 
 def death_in_commit(x):
