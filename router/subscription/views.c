@@ -229,9 +229,22 @@ static void describe_gaps(struct row_maker *m, const subscription *sub,
                           Sherd__V1__SubscriptionError *out)
 {
     SCOPED_BUF(list);
+    const char *name = quote_name(m->a, sub->name);
     for (size_t i = 0; i < sub->n_tables; i++) {
-        const Sherd__V1__TableDesc *t = catalog_table_by_id(m->c, sub->tables[i]->table_id);
-        if (t != NULL && sub->tables[i]->may_have_gap) {
+        const Sherd__V1__SubscribedTable *x = sub->tables[i];
+        const Sherd__V1__TableDesc *t = catalog_table_by_id(m->c, x->table_id);
+        if (t == NULL && x->n_published_by > 0 && x->published_by[0] != 0) {
+            out->detail = arena_printf(m->a,
+                                       "A subscribed table has been dropped here, but the source "
+                                       "still publishes it. Its OID there is %u.",
+                                       x->source_oid);
+            out->hint = arena_printf(m->a,
+                                     "Create it again, or take it out of the publication, and run "
+                                     "ALTER SUBSCRIPTION %s REFRESH PUBLICATION.",
+                                     name);
+            return;
+        }
+        if (t != NULL && x->may_have_gap) {
             buf_printf(&list, "%s%s", list.len > 0 ? ", " : "",
                        subscription_table_name(m->a, m->c, t));
         }
@@ -240,7 +253,6 @@ static void describe_gaps(struct row_maker *m, const subscription *sub,
         return;
     }
     const char *tables = arena_strndup(m->a, list.data, list.len);
-    const char *name = quote_name(m->a, sub->name);
     out->detail = arena_printf(m->a,
                                "These tables have been published anew, and lack any changes that "
                                "were made while they were not published: %s.",

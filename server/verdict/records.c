@@ -83,6 +83,14 @@ static const char *database_name(const struct survey *s, uint32_t id)
     return is_known ? d->name : "";
 }
 
+/* Whether it has been dropped here, although the source publishes it. */
+static bool is_missing(const struct survey *s, const Sherd__V1__SubscribedTable *t)
+{
+    struct slice value, key = meta_key_in(s->findings->arena, "table/", t->table_id, 4);
+    return t->n_published_by > 0 && t->published_by[0] != 0 &&
+           !meta_get(s->node->meta, key, &value, NULL);
+}
+
 /* The texts of the error can quote rows, so only superusers may read them. A subscription that has been
  * disabled by hand is meant to rest. */
 static void judge_subscription(const struct survey *s, void *record)
@@ -90,12 +98,12 @@ static void judge_subscription(const struct survey *s, void *record)
     const Sherd__V1__Subscription *x = record;
     bool has_gap = false;
     for (size_t i = 0; i < x->n_tables; i++) {
-        has_gap |= x->tables[i]->may_have_gap;
+        has_gap |= x->tables[i]->may_have_gap || is_missing(s, x->tables[i]);
     }
     if (has_gap && x->enabled) {
         diagnosis_add(s->findings, CONDITION_SUBSCRIPTION_GAP,
                       "subscription \"%s\" of database \"%s\" may have missed changes while a "
-                      "table was not published",
+                      "table was not published, or lacks a table that was dropped here",
                       x->name, database_name(s, x->database_id))
             ->subject = x->name;
     }
