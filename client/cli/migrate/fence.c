@@ -75,7 +75,7 @@ static struct status *run_past_writers(struct migration *m, struct server *s, co
     struct status *st = sql_wait(s, NULL, end_blockers, &w);
     if (st != NULL) {
         status_free(w.st);
-        return strcmp(st->sqlstate, "55P03") != 0
+        return strcmp(st->sqlstate, LOCK_TIMEOUT) != 0
                    ? st
                    : status_hint(st,
                                  "A transaction still uses the tables. End it, or grant the role "
@@ -137,7 +137,7 @@ struct status *fence_prepare(struct migration *m)
     TRY(server_connect(&m->fencer));
     struct status *st = sql_run(&m->fencer, "BEGIN; SET lock_timeout = '%lds'; %s", m->timeout_s,
                                 lock != NULL ? lock : "");
-    if (st != NULL && strcmp(st->sqlstate, "55P03") == 0) {
+    if (st != NULL && strcmp(st->sqlstate, LOCK_TIMEOUT) == 0) {
         return status_hint(st, "A vacuum or a schema change is running; see pg_stat_activity. One "
                                "that prevents wraparound never yields. Wait, or raise --timeout.");
     }

@@ -24,6 +24,8 @@ enum stage {
 
 #define NEEDS_VERIFY (-1)
 #define DISK_FULL "53100"
+#define LOCK_TIMEOUT "55P03"
+#define SNAPSHOT_IS_LATE "25001" /* from verify_rows(): it has waited for an open transaction */
 #define PAUSE_SETTING "sherd_migrate.pause" /* as in router/migration.h */
 
 struct migration {

@@ -111,7 +111,7 @@ struct status *state_lock_source(struct migration *m)
     struct status *st = sql_run(
         &m->source, "SET LOCAL lock_timeout = '%ds'; SELECT pg_advisory_lock(" COMMAND_LOCK ")",
         LOCK_WAIT_S);
-    if (st == NULL || strcmp(st->sqlstate, "55P03") != 0) {
+    if (st == NULL || strcmp(st->sqlstate, LOCK_TIMEOUT) != 0) {
         return st;
     }
     status_free(st);

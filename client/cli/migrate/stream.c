@@ -135,7 +135,7 @@ struct status *stream_prepare_slot(struct migration *m, struct server *from)
                 "SET LOCAL lock_timeout = '%lds';"
                 "SELECT pg_create_logical_replication_slot('%s_%s', 'pgoutput', true)",
                 m->timeout_s, m->name, m->turn);
-    if (st != NULL && !from->is_sherd && strcmp(st->sqlstate, "55P03") == 0) {
+    if (st != NULL && !from->is_sherd && strcmp(st->sqlstate, LOCK_TIMEOUT) == 0) {
         return status_hint(st, "A new slot waits for the transactions that have written, in all "
                                "databases of the source. See backend_xid in pg_stat_activity, and "
                                "pg_prepared_xacts. End them, or raise --timeout.");

@@ -199,7 +199,7 @@ static struct status *compare_rows(struct move *v)
     say("Comparing the rows while writers go on. With --no-verify, this is left out.");
     bool had_differences = m->has_differences;
     struct status *st = verify_rows(m, m->timeout_s);
-    if (st != NULL && strcmp(st->sqlstate, "55P03") == 0) {
+    if (st != NULL && strcmp(st->sqlstate, SNAPSHOT_IS_LATE) == 0) {
         say("WARNING: the rows were not compared, because a transaction of the source has stayed\n"
             "open for %ld s. \"sherd migrate verify\" waits for it.",
             m->timeout_s);
@@ -378,6 +378,18 @@ static struct status *fence(struct move *v)
     return st;
 }
 
+/* No lock on the source may keep the command waiting while it can still give up. */
+static struct status *fence_in_time(struct move *v)
+{
+    TRY(sql_run(&v->m->source, "SET lock_timeout = '%lds'", v->m->timeout_s));
+    struct status *st = fence(v);
+    if (st != NULL && st->hint == NULL && strcmp(st->sqlstate, LOCK_TIMEOUT) == 0) {
+        return status_hint(st, "Another session holds a lock; see pg_stat_activity. End its "
+                               "transaction, or raise --timeout.");
+    }
+    return st;
+}
+
 static struct status *open_new_side(struct move *v)
 {
     struct migration *m = v->m;
@@ -446,8 +458,9 @@ static struct status *run(struct move *v, bool has_way_back)
     }
     if (m->stage == v->before) {
         m->has_way_back = has_way_back;
-        TRY(fence(v));
+        TRY(fence_in_time(v));
         interrupts_hold(true);
+        TRY(sql_run(&m->source, "SET lock_timeout = 0"));
         TRY(state_save(m, v->opening));
     }
     if (m->stage == v->opening) {

@@ -142,6 +142,9 @@ static struct status *take_snapshots(struct migration *m, struct server *from, l
         return resume_st;
     }
     status_free(resume_st); /* Every later command resumes the stream too. */
+    if (strcmp(st->sqlstate, LOCK_TIMEOUT) == 0 && status_consume(st)) {
+        return status_sql(TIMEOUT, SNAPSHOT_IS_LATE, "a transaction of the source stays open");
+    }
     return st;
 }
 

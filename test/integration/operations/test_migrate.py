@@ -326,6 +326,9 @@ def back_to_a_busy_source(pg, cluster):
         expect_text(m.end(process, 1), text, "writes still go to the cluster")
         query(m.in_cluster(), "INSERT INTO t DEFAULT VALUES")
         query(conn, "ROLLBACK")
+    query(reader, "BEGIN; LOCK t")
+    expect_text(m.run("back", "--timeout", "3", code=1), "holds a lock")
+    query(reader, "ROLLBACK")
 
     m.url, writer = superuser, m.in_cluster()
     query(writer, "SET application_name = 'sherd migrate'")
