@@ -53,7 +53,7 @@ class Application:
 
     def __init__(self, seed, database, locale, log):
         self.database, self.locale, self.log = database, locale, log
-        self.sessions, self.outcome = [], Outcome()
+        self.sessions, self.outcome, self.may_truncate = [], Outcome(), True
         # Under some collations upper() makes characters that the encoding lacks, at which the way back stops, as `check` says.
         unused = UNUSED_FEATURES + ("collations",) * (locale.codec != "utf-8")
         self.rng, self.case = random.Random(f"application {seed}"), Case(seed, self, without=unused)
@@ -73,7 +73,7 @@ class Application:
     def play(self, step):
         """Characters that the source's encoding lacks become question marks."""
         text, data = (x and str(x).encode(self.locale.codec, "replace").decode(self.locale.codec) for x in (step.text(False), step.data))
-        self.sessions[0].send([text], data)
+        self.sessions[0].send([text if self.may_truncate or not text.startswith("TRUNCATE") else "SELECT"], data)
         answer = self.sessions[0].receive()
         self.outcome.answers.append(answer)
         assert not (answer.error or "").startswith("XX"), f"{text}: {answer}"

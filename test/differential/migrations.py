@@ -37,6 +37,8 @@ FINDING = re.compile(r"(?:Must be fixed before the start|Refused by sherd, or no
 # A materialized view that `start` has made anew is empty until the next cutover, so those are compared right after one.
 VARYING = ("--", "SELECT pg_catalog.setval", "\\restrict", "\\unrestrict", "REFRESH MATERIALIZED VIEW ")
 FILLED_VIEWS = "SELECT schemaname, matviewname FROM pg_matviews WHERE ispopulated"
+# With one of these, a TRUNCATE can stop the way back, as `check` says.
+KEYS_OF_PARTITIONED_TABLES = "SELECT conname FROM pg_constraint JOIN pg_partitioned_table ON partrelid = conrelid WHERE contype = 'f'"
 
 
 class Obstacle(Exception):
@@ -106,8 +108,10 @@ class Seed:
         self.command("verify", may_refuse=True)
         self.command("cutover")
         self.compare_filled_views()
+        app.may_truncate = not self.client("psql", self.pg.port, "-XAtc", KEYS_OF_PARTITIONED_TABLES, self.database)
         with app.connected(self.cluster.port):
             app.write(12)
+        app.may_truncate = True
         self.command("back")
         with app.connected(self.pg.port):
             rng.choice((app.deploy, lambda: app.write(4)))()

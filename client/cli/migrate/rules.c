@@ -188,6 +188,15 @@ static const struct rule rules[] = {
      "These tables are partitioned by the hash of an enum, which differs between the servers. A "
      "row in them can stop the stream, or the way back.",
      "Keep them empty until the migration is finished, or partition them by list."},
+    /* The stream names only the partitions, and PostgreSQL wants their parent truncated too. */
+    {SEVERITY_NOTE,
+     "SELECT format('%I of %s, to %s', conname, name, confrelid::regclass) FROM " RELATIONS
+     " JOIN pg_constraint ON conrelid = r.oid AND contype = 'f' AND conparentid = 0"
+     " WHERE relkind = 'p'",
+     "These foreign keys belong to partitioned tables. After the cutover, a TRUNCATE of the table "
+     "that one refers to stops the way back, because PostgreSQL cannot apply it.",
+     "Use DELETE until the migration is finished. If the way back has stopped, drop the key on the "
+     "source, and add it again when the source has caught up."},
     {SEVERITY_NOTE, "SELECT name FROM " RELATIONS " WHERE relkind = 'm'",
      "The rows of these materialized views are not copied. They are computed at the cutover.",
      "None is needed, unless they must keep outdated rows."},

@@ -325,6 +325,20 @@ def narrowed_way_back(pg, cluster):
     m.run("finish")
 
 
+def truncate_of_a_referenced_table(pg, cluster):
+    m = source_with(pg, cluster, "referenced", SHOP)
+    expect_text(m.run("start"), "a TRUNCATE of the table", "events_customer_fkey of public.events, to public.customers")
+    m.run("cutover")
+    query(m.in_cluster(), "TRUNCATE customers CASCADE")
+    m.run("back", "--timeout", "3", code=1)
+    source = m.on_source(options="-c default_transaction_read_only=off")
+    query(source, "ALTER TABLE events DROP CONSTRAINT events_customer_fkey")
+    await_that(lambda: one(source, "SELECT count(*) FROM events") == 0, "the source catches up")
+    query(source, "ALTER TABLE events ADD FOREIGN KEY (customer) REFERENCES customers")
+    expect_text(m.run("back"), "All 0 rows")
+    m.run("abort")
+
+
 def not_null_constraints(pg, cluster):
     """PostgreSQL 18 dumps those of inherited columns in a syntax of its own, and they can be NOT VALID."""
     m, source = started(pg, cluster, "not_null", SHOP + """; CREATE TABLE base (id int PRIMARY KEY, "a, b" int);
@@ -534,7 +548,7 @@ def main():
             narrowed_way_back, not_null_constraints, begun_by_release_0_9, killed_before_the_rename, policies_hold_meanwhile,
             source_has_lost_a_table, publications_of_the_user, login_changes_during_a_stop, source_fails_over,
             called_routines, stored_oids, defaults_of_views, objects_of_the_cluster, views_that_read_through_routines,
-            view_filled_in_the_cluster, interruptions]
+            view_filled_in_the_cluster, truncate_of_a_referenced_table, interruptions]
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--postgres", type=int, default=15)
     parser.add_argument("--long", action="store_true")
