@@ -208,6 +208,11 @@ const struct condition conditions[CONDITION_COUNT] = {
         .counted = "backups, restores and verifications that have recently failed or were cancelled",
         .remedy = "Correct the error that \"sherd backup status\" or the log shows. Only scheduled jobs run again by themselves.",
         .expression = "increase(sherd_archive_failures_total[1h]) > 0"},
+    [CONDITION_ARCHIVE_GAP] = {
+        .name = "ArchiveGap", .severity = SEVERITY(NOTICE), .source = CONDITION_OF_CLUSTER, .label = "archive",
+        .counted = "archives whose recovery window has a gap",
+        .remedy = "No time within the gap can be restored. The notice ends when the backups before the gap have expired.",
+        .page = "operating/backup.md#when-an-archive-falls-behind"},
     [CONDITION_ARCHIVE_DAMAGED] = {
         .name = "ArchiveDamaged", .severity = SEVERITY(WARNING), .source = CONDITION_OF_CLUSTER, .label = "archive",
         .tag = "DAMAGE",

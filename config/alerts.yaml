@@ -169,6 +169,11 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Backups, restores and verifications that have recently failed or were cancelled: {{ $labels.instance }}. Correct the error that \"sherd backup status\" or the log shows. Only scheduled jobs run again by themselves."
+      - alert: SherdArchiveGap
+        expr: max by (job, archive) (sherd_condition{name="ArchiveGap"}) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "Archives whose recovery window has a gap: {{ $labels.archive }}. No time within the gap can be restored. The notice ends when the backups before the gap have expired. See docs/operating/backup.md#when-an-archive-falls-behind."
       - alert: SherdArchiveDamaged
         expr: max by (job, archive) (sherd_condition{name="ArchiveDamaged"}) > 0 or ((max by (job, archive) (sherd_archive_damaged) == 1) and on (job) job:old_sherd_nodes:count)
         labels: {severity: critical}

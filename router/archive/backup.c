@@ -274,6 +274,10 @@ static void advance(struct ddl *d, const struct backup *b, Sherd__V1__ArchiveDes
     bool is_full = x->full_job == m->job;
     *(is_full ? &x->full_job : &x->job) = 0;
     x->error = arena_strdup(d->a, "");
+    if (x->last[0] == '\0' && x->end != 0 && x->end < m->from) { /* It had lost its safepoint. */
+        x->gap_from = x->end;
+        x->gap_to = m->from;
+    }
     x->begin = x->begin != 0 ? x->begin : m->from;
     x->end = x->end > m->to ? x->end : m->to;
     if (is_full) {

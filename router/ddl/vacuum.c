@@ -84,7 +84,8 @@ static struct status *await_end_of_history(struct ddl *d, struct vacuum *v)
         st = status_detail(st, "They are kept for %s.", v->limit->holder);
         st = status_hint(st,
                          "Only if a node remains low on space, run VACUUM again when they are no "
-                         "longer needed. An archive needs them until its next backup.");
+                         "longer needed. An archive needs them until its next backup, or until it "
+                         "has failed for three of its intervals, which ALTER ARCHIVE can shorten.");
         env_notice(&d->x->env, st, "NOTICE");
     }
     return NULL;

@@ -63,6 +63,12 @@ static void judge_archive(const struct survey *s, void *record)
                       x->name, error)
             ->subject = x->name;
     }
+    if (x->gap_to != 0 && x->gap_from >= x->begin) {
+        struct arena *a = s->findings->arena;
+        diagnosis_add(s->findings, CONDITION_ARCHIVE_GAP, "archive \"%s\" has a gap from %s to %s",
+                      x->name, archive_time(a, x->gap_from), archive_time(a, x->gap_to))
+            ->subject = x->name;
+    }
     int64_t lag_ms = s->now_ms - tso_wall_ms(x->end != 0 ? x->end : x->id);
     if (x->changes_ms > 0 && lag_ms > (int64_t)(LATE_INTERVALS * x->changes_ms) + LATE_BACKUP_MS) {
         diagnosis_add(s->findings, CONDITION_BACKUP_BEHIND,

@@ -236,8 +236,8 @@ static struct status *exceeded(struct router *r, struct pool_limit limit, uint64
                        "sherd.storage_quota is %" PRIu32 " MB. The tables hold %" PRIu64
                        " kB, and this transaction inserts %" PRIu64 " kB.",
                        limit.most, bytes >> 10U, inserted >> 10U);
-    return status_hint(st, "Delete rows, drop tables, run VACUUM FULL after dropping columns, or "
-                           "ask a superuser to raise the quota.");
+    return status_hint(st, "Delete rows, drop tables, or ask a superuser to raise the quota. Run "
+                           "VACUUM FULL after dropping columns or deleting from a large table.");
 }
 
 static struct status *check_limit(struct fiber *f, struct router *r, struct pool_limit limit,

@@ -262,7 +262,8 @@ def archives(stack):
     w.sees_no("ArchiveUnusable")
 
 
-@causes("SwitchUnfinished", "WayBackDead", "SlotBehind", "SlotLost", "BackupBehind", "LongTransaction", "GarbageCollectionHeldBack")
+@causes("SwitchUnfinished", "WayBackDead", "SlotBehind", "SlotLost", "BackupBehind", "ArchiveGap", "LongTransaction",
+        "GarbageCollectionHeldBack")
 def hours_pass(stack):
     s, db, w = single(stack, with_clock=True)
     query(db, "CREATE TABLE t (id int PRIMARY KEY); CREATE PUBLICATION p FOR TABLE t")
@@ -291,6 +292,14 @@ def hours_pass(stack):
     w.sees("SlotLost", "sherd.max_slot_lag", label=f'slot="{way_back}"')
     w.sees("WayBackDead", "its slot is lost")
     query(db, "SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots")
+    query(db, "ALTER ARCHIVE a SET (hold = '1s')")
+    poll(lambda: "released" in (query(db, "SELECT error FROM sherd_archives")[0][0] or ""), "the safepoint is released")
+    query(db, "BACKUP a")
+    w.sees("ArchiveGap", 'archive "a" has a gap from', label='archive="a"')
+    query(db, "ALTER ARCHIVE a SET (keep = '1s')")
+    set_clock(s, 4)
+    query(db, "BACKUP a")
+    w.sees_no("ArchiveGap")
     query(db, "DROP ARCHIVE a")
     w.sees_no("SwitchUnfinished", "WayBackDead", "SlotBehind", "SlotLost", "BackupBehind")
     w.is_green()
