@@ -45,7 +45,7 @@ target_sources(sherd PRIVATE
   cli/migrate/output.c cli/migrate/roles.c cli/migrate/schema.c cli/migrate/server.c cli/migrate/start.c cli/migrate/state.c
   cli/migrate/stream.c cli/migrate/switch.c cli/migrate/verify.c
   cli/migrate/properties.c cli/migrate/rules.c cli/migrate/sequences.c cli/migrate/trial.c
-  cli/migrate/align.c cli/migrate/carry.c cli/migrate/compare.c cli/migrate/way_back.c)
+  cli/migrate/align.c cli/migrate/carry.c cli/migrate/compare.c cli/migrate/identity.c cli/migrate/views.c cli/migrate/way_back.c)
 target_link_libraries(sherd PRIVATE PkgConfig::PQ)
 
 # The example program. Its test compiles it as a user would; this target gives the linters its flags.

@@ -130,7 +130,8 @@ static const struct option_row rows[] = {
     ROW(PUBLICATION, "publish publish_via_partition_root", WORKS("integration/queries/sql/publications.sql")),
 
     ROW(SUBSCRIPTION, "connect slot_name enabled copy_data refresh origin disable_on_error lsn batching "
-                      "copy_workers read_only skip_missing_rows stop_at run_as_owner source_timeout copy_again start_over",
+                      "copy_workers read_only skip_missing_rows stop_at run_as_owner source_timeout copy_again start_over "
+                      "check_only",
         WORKS("integration/operations/test_subscriptions.py")),
     ROW(SUBSCRIPTION, "create_slot failover", WORKS("integration/queries/test_settings.py")),
     ROW(SUBSCRIPTION, "binary streaming", HARMLESS("The same changes arrive as text, each transaction after its commit.")),

@@ -105,6 +105,9 @@ struct status *table_check_writable(const struct plan_env *env, const Sherd__V1_
         struct migration_fence fence = fence_of(env->router, env->database_id);
         return fence.is_raised && fence.awaits_tables && !is_temporary ? fence_error() : NULL;
     }
+    if (env->router != NULL && fence_of(env->router, env->database_id).is_raised) {
+        return fence_error();
+    }
     return status_hint(status_sql(INVALID, "25006",
                                   "table \"%s\" is read-only while a subscription fills it",
                                   t->name),

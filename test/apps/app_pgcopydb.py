@@ -15,6 +15,10 @@ SCHEMA = """
 CREATE TABLE orders (id serial PRIMARY KEY, item text NOT NULL, paid boolean);
 CREATE TABLE lines (id int PRIMARY KEY, "order" int);
 CREATE INDEX ON lines ("order");
+CREATE TABLE products (id int PRIMARY KEY, place int UNIQUE);
+CREATE TABLE reviews (id int PRIMARY KEY REFERENCES products ON DELETE CASCADE);
+INSERT INTO products VALUES (1, 1), (2, 2);
+INSERT INTO reviews VALUES (1), (2);
 INSERT INTO orders (item) SELECT 'item ' || i FROM generate_series(1, 100) i;
 """
 
@@ -23,6 +27,7 @@ def change(db, number):
     for i in range(number * 10, number * 10 + 10):
         db.query(f"INSERT INTO orders (item) VALUES ('new {i}'); UPDATE orders SET paid = true WHERE id = {i + 1}")
         db.query(f"INSERT INTO lines VALUES ({i}, {i}); DELETE FROM orders WHERE id = {100 - i}")
+    db.query("UPDATE products SET place = place - 1")  # It arrives as deletes and inserts.
 
 
 def connected_to(session):
@@ -60,6 +65,7 @@ def pgcopydb(servers):
     source, target, folder = servers.sherd("pgcopydb"), servers.postgres("pgcopydb"), servers.folder()
     first, last = servers.urls(source)[0], servers.urls(source)[-1]
     source.psql(SCHEMA)
+    target.query("ALTER DATABASE pgcopydb SET session_replication_role = replica")
 
     def await_sentinel(p, condition):
         def holds():
@@ -69,7 +75,7 @@ def pgcopydb(servers):
         await_that(holds, condition, 120)
 
     def compare():
-        for table in "orders", "lines":
+        for table in "orders", "lines", "products", "reviews":
             expect_same(*([str(row) for row in db.query(f"SELECT * FROM {table} ORDER BY id")] for db in (target, source)))
 
     with running(folder, target, first, "clone", "--follow") as p:

@@ -31,13 +31,18 @@ static struct status *mark_source(struct migration *m, const char *mark)
 }
 
 /* The stream ends first, so that no row arrives after the sequences were raised. */
-static struct status *reopen_source(struct migration *m)
+static struct status *admit_writers(struct migration *m)
 {
     TRY(stream_unsubscribe(m, &m->cluster));
     TRY(mark_source(m, "reopening"));
     TRY(sequences_raise(m));
     TRY(sql_any(&m->source, &m->sets_read_only, "SELECT FROM pg_database WHERE " IS_OWN_DATABASE));
-    TRY(fence_lift(m, &m->source));
+    return fence_lift(m, &m->source);
+}
+
+static struct status *reopen_source(struct migration *m)
+{
+    TRY(admit_writers(m));
     TRY(sql_run(&m->source,
                 "SELECT pg_terminate_backend(active_pid) FROM pg_replication_slots"
                 " WHERE slot_name = '%s'",
@@ -146,8 +151,9 @@ static struct status *check_cluster_is_gone(struct migration *m)
                 m->name, m->name));
     if (is_connected && !m->is_forced) {
         return status_hint(status_new(INVALID, "the cluster is still connected to the source"),
-                           "\"sherd migrate back\" loses no commit. If that cannot work, keep "
-                           "clients away from the cluster, and add --force.");
+                           "\"sherd migrate back\" loses no commit; after an interrupted switch, "
+                           "run that command again. If that cannot work, keep clients away from the "
+                           "cluster, and add --force.");
     }
     return NULL;
 }
@@ -168,9 +174,24 @@ static struct status *print_unread_slot(struct migration *m, const char *name)
     return NULL;
 }
 
+/* A slot of the migration's name on this server belongs to the original. */
+static struct status *reopen_copy(struct migration *m, bool is_closed)
+{
+    if (is_closed) {
+        TRY(admit_writers(m));
+    }
+    TRY(sql_run(&m->source, "DROP PUBLICATION IF EXISTS %s; DROP SCHEMA sherd_migrate CASCADE",
+                m->name));
+    say("This database is a copy of a migration's source. It now takes writes, and\n"
+        "has no part in that migration. If it replaces the source, keep clients away from the "
+        "cluster,\n"
+        "and end the migration there with --without-source.");
+    return NULL;
+}
+
 struct status *migrate_reopen(struct migration *m)
 {
-    bool has_schema, is_fenced;
+    bool has_schema, is_fenced, is_copy = false;
     SCOPED_ROWS(r);
     TRY(state_lock_source(m));
     TRY(sql_any(&m->source, &has_schema,
@@ -178,15 +199,23 @@ struct status *migrate_reopen(struct migration *m)
     if (has_schema) {
         TRY(sql_rows(&m->source, &r,
                      "SELECT migration, mark = 'reopening' OR migration IN (SELECT subname"
-                     " FROM pg_subscription) FROM sherd_migrate.mark_in"
+                     " FROM pg_subscription WHERE " IS_SUBSCRIPTION_HERE ")"
+                     " FROM sherd_migrate.mark_in"
                      " WHERE migration ~ '^sherd_migrate_[0-9a-f]+$'"));
     }
     TRY(fence_exists(m, &is_fenced));
-    if (r.count == 0 || (!is_fenced && !rows_true(&r, 0, 1))) {
-        say("No migration has closed the source to writes. Nothing was changed.");
-        return r.count > 0 ? print_unread_slot(m, rows_text(&r, 0, 0)) : NULL;
+    bool is_closed = r.count > 0 && (is_fenced || rows_true(&r, 0, 1));
+    if (r.count > 0) {
+        m->name = arena_strdup(m->a, rows_text(&r, 0, 0));
+        TRY(identity_is_copy(m, &is_copy));
     }
-    m->name = arena_strdup(m->a, rows_text(&r, 0, 0));
+    if (is_copy) {
+        return reopen_copy(m, is_closed);
+    }
+    if (!is_closed) {
+        say("No migration has closed the source to writes. Nothing was changed.");
+        return r.count > 0 ? print_unread_slot(m, m->name) : NULL;
+    }
     TRY(check_cluster_is_gone(m));
     struct status *st = reopen_source(m);
     if (st != NULL && st->hint == NULL) {

@@ -25,7 +25,7 @@ enum stage {
 #define NEEDS_VERIFY (-1)
 #define DISK_FULL "53100"
 #define LOCK_TIMEOUT "55P03"
-#define SNAPSHOT_IS_LATE "25001" /* from verify_rows(): it has waited for an open transaction */
+#define SNAPSHOT_IS_LATE "25001"
 #define PAUSE_SETTING "sherd_migrate.pause" /* as in router/migration.h */
 
 struct migration {
@@ -100,6 +100,9 @@ struct migration {
 #define IS_IDENTITY                                                                                \
     "i.indrelid = r.oid AND i.indisvalid AND i.indimmediate AND CASE r.relreplident"               \
     " WHEN 'd' THEN i.indisprimary WHEN 'i' THEN i.indisreplident END"
+/* For pg_subscription, which has those of all databases. A copy of the database has the same name. */
+#define IS_SUBSCRIPTION_HERE                                                                       \
+    "subdbid = (SELECT oid FROM pg_database WHERE datname = current_database())"
 /* For a FROM clause on the source: the tables, as srrelid, of the subscription that %s names. */
 #define SUBSCRIBED                                                                                 \
     "pg_subscription_rel JOIN pg_subscription s ON s.oid = srsubid AND subname = '%s'"
@@ -116,7 +119,7 @@ struct status *migrate_start(struct migration *m) STATUS_MUST_CHECK;
 struct status *migrate_status(struct migration *m) STATUS_MUST_CHECK;
 struct status *migrate_verify(struct migration *m) STATUS_MUST_CHECK;
 /* What `verify` does, at a stage at which it applies. Before the cutover it waits for the source's open
- * transactions, and fails with 55P03 after wait_s, unless that is 0. */
+ * transactions, and fails with SNAPSHOT_IS_LATE after wait_s, unless that is 0. */
 struct status *verify_rows(struct migration *m, long wait_s) STATUS_MUST_CHECK;
 struct status *migrate_cutover(struct migration *m) STATUS_MUST_CHECK;
 struct status *migrate_back(struct migration *m) STATUS_MUST_CHECK;
@@ -142,6 +145,15 @@ struct status *state_forget_pause(struct migration *m) STATUS_MUST_CHECK;
 /* The error of a command that does not apply at this stage. */
 struct status *state_refusal(const struct migration *m) STATUS_MUST_CHECK;
 void state_print_next(const struct migration *m);
+
+/* ---- identity.c ---- */
+
+/* Creates the migration's schema on the source. */
+struct status *identity_create(struct migration *m) STATUS_MUST_CHECK;
+/* Whether the source is a copy of the database that has the migration. */
+struct status *identity_is_copy(struct migration *m, bool *out) STATUS_MUST_CHECK;
+/* Fails unless both databases belong to the state that was read. It sets is_reopened. */
+struct status *identity_check(struct migration *m) STATUS_MUST_CHECK;
 
 /* ---- findings.c ---- */
 
@@ -211,6 +223,12 @@ struct status *properties_check_large_objects(struct migration *m) STATUS_MUST_C
 
 /* Warns of the objects that differ in the schema dumps of the two servers, or that pg_dump has failed. */
 struct status *compare_schemas(struct migration *m) STATUS_MUST_CHECK;
+
+/* ---- views.c ---- */
+
+/* Refreshes, on `to`, the materialized views that have rows on the source or on `from`. */
+struct status *views_refresh(struct migration *m, struct server *from,
+                             struct server *to) STATUS_MUST_CHECK;
 
 /* ---- sequences.c ---- */
 

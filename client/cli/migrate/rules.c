@@ -157,6 +157,11 @@ static const struct rule rules[] = {
                    "::int <= (SELECT count(pid) FROM pg_stat_subscription)"),
      "The source has no free worker for a subscription.",
      "Raise max_logical_replication_workers, and restart it."},
+    {SEVERITY_WAY_BACK,
+     "SELECT DISTINCT format('GRANT %s TO %I;', relowner::regrole, current_user) FROM " RELATIONS
+     " WHERE relkind = 'm' AND NOT pg_has_role(relowner, 'USAGE')",
+     "The role needs the rights of the owners of all materialized views, to refresh them.",
+     "Run these statements on the source, or connect as the owner."},
     /* A privilege that no role has is not needed, as on a table that only gets inserts. */
     {SEVERITY_WAY_BACK,
      "SELECT name FROM " RELATIONS ", unnest('{INSERT,UPDATE,DELETE,TRUNCATE}'::text[]) p"
@@ -261,7 +266,11 @@ static const struct rule rules[] = {
      " WHERE datname = current_database() UNION ALL SELECT 'slot ' || slot_name"
      " FROM pg_replication_slots WHERE database = current_database()",
      "The source's own logical replication is not carried.",
-     "Disable its subscriptions before the cutover, and create all of these again afterwards."},
+     "Disable its subscriptions before the cutover, and create all of these again afterwards. A "
+     "publication of all tables in the cluster has those of sherd_migrate too, until finish."},
+    {SEVERITY_NOTE, "SELECT NULL",
+     "Both servers get a schema sherd_migrate, which other roles may not read. Their pg_dump fails.",
+     "Give such a backup job --exclude-schema=sherd_migrate, or its role pg_read_all_data."},
     {SEVERITY_NOTE, "SELECT rolname FROM pg_roles WHERE rolsuper AND rolname <> 'sherd'",
      "These roles will be superusers of the whole cluster, unless they exist there already.",
      "Create them there beforehand, if they should not."},

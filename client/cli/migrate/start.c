@@ -69,10 +69,7 @@ static struct status *subscribe(struct migration *m)
     TRY(sql_any(&m->source, &has_schema,
                 "SELECT FROM pg_namespace WHERE nspname = 'sherd_migrate'"));
     if (!has_schema) {
-        TRY(sql_run(&m->source,
-                    "CREATE SCHEMA sherd_migrate;" MARK_TABLES
-                    "INSERT INTO sherd_migrate.mark_in VALUES ('%s')",
-                    m->name));
+        TRY(identity_create(m));
     }
     TRY(stream_publish(m, &m->source));
     TRY(stream_subscribe(m, &m->source, "read_only = true")); /* Release 0.9.1 made it only now. */
@@ -282,6 +279,7 @@ struct status *migrate_start(struct migration *m)
         }
     }
     TRY(start_follow(m));
+    TRY(fence_check(m, &m->cluster));
     say("The cluster follows the source. Its tables refuse other writers until the cutover.");
     TRY(print_isolation(m));
     state_print_next(m);

@@ -119,69 +119,6 @@ struct status *state_lock_source(struct migration *m)
                        "Wait for it. Its sessions have the application name \"sherd migrate\".");
 }
 
-/* A backup or a copy of the database has the state too. Its commands would end the original's streams. */
-static struct status *check_is_original(struct migration *m)
-{
-    const char *original;
-    TRY(sql_text(&m->cluster, &original,
-                 "SELECT name FROM (SELECT database::text FROM pg_replication_slots"
-                 " WHERE slot_name = '%s' UNION SELECT datname::text FROM pg_subscription"
-                 " JOIN pg_database d ON d.oid = subdbid WHERE subname = '%s') o (name)"
-                 " WHERE name <> current_database()",
-                 m->name, m->name));
-    if (original == NULL) {
-        return NULL;
-    }
-    return status_hint(
-        status_new(INVALID, "the database %s is a copy of %s, which has the migration",
-                   sql_name(m->a, m->database), sql_name(m->a, original)),
-        "Name that one with --to. In the copy, you can run DROP SCHEMA sherd_migrate "
-        "CASCADE.");
-}
-
-/* Until a cutover is complete, the source has a fence only in its pause, and then has its publication. */
-static struct status *check_source_is_open(struct migration *m)
-{
-    bool is_closed;
-    TRY(sql_any(&m->source, &is_closed,
-                "SELECT WHERE to_regprocedure('sherd_migrate.refuse_write()') IS NOT NULL AND NOT"
-                " EXISTS (SELECT FROM pg_publication WHERE pubname = '%s' AND '%d')",
-                m->name, m->stage == STAGE_CUTOVER_FENCING));
-    if (!is_closed) {
-        return NULL;
-    }
-    return status_hint(
-        status_detail(status_new(INVALID,
-                                 "the source refuses writes, but they have not moved to %s",
-                                 sql_name(m->a, m->database)),
-                      "One of the two was restored from a backup, or is a standby that lagged."),
-        "If the database that has taken the latest writes is lost, run \"sherd migrate reopen\" "
-        "and then \"sherd migrate abort\".");
-}
-
-/* The source has the migration's name from the end of PREPARING until it is aborted. */
-static struct status *check_identity(struct migration *m)
-{
-    bool has_schema, is_ours = m->stage == STAGE_PREPARING || m->stage == STAGE_ABORTING;
-    TRY(sql_any(&m->source, &has_schema,
-                "SELECT FROM pg_namespace WHERE nspname = 'sherd_migrate'"));
-    if (has_schema) {
-        SCOPED_ROWS(r);
-        TRY(sql_rows(&m->source, &r,
-                     "SELECT mark ~ '^reopen' FROM sherd_migrate.mark_in WHERE migration = '%s'",
-                     m->name));
-        is_ours = r.count > 0;
-        m->is_reopened = is_ours && rows_true(&r, 0, 0);
-    }
-    if (!is_ours) {
-        return status_hint(status_new(INVALID, "the database %s is migrated from another source",
-                                      sql_name(m->a, m->database)),
-                           "Check the URL. If that source is gone, run \"sherd migrate abort\" or "
-                           "\"sherd migrate finish\" with --without-source.");
-    }
-    return m->stage <= STAGE_CUTOVER_FENCING && !m->is_reopened ? check_source_is_open(m) : NULL;
-}
-
 static struct status *read_state(struct migration *m, bool has_newer_columns)
 {
     SCOPED_ROWS(r);
@@ -237,10 +174,7 @@ struct status *state_load(struct migration *m, bool takes_turn)
     TRY(sql_any(&m->cluster, &exists, "SELECT WHERE to_regclass('" DESCRIPTION "') IS NOT NULL"));
     m->description = exists ? DESCRIPTION : "sherd_migrate.state";
     TRY(read_state(m, has_newer_columns));
-    TRY(check_is_original(m));
-    if (!m->is_without_source) {
-        TRY(check_identity(m));
-    }
+    TRY(identity_check(m));
     if (!takes_turn) {
         return NULL;
     }

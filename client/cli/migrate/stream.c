@@ -32,7 +32,9 @@ static const char *mark_table(const struct server *from)
 
 static struct status *has_subscription(struct migration *m, struct server *to, bool *out)
 {
-    return sql_any(to, out, "SELECT FROM pg_subscription WHERE subname = '%s'", m->name);
+    return sql_any(to, out,
+                   "SELECT FROM pg_subscription WHERE subname = '%s' AND " IS_SUBSCRIPTION_HERE,
+                   m->name);
 }
 
 struct status *stream_publish(struct migration *m, struct server *from)
@@ -319,14 +321,17 @@ struct status *stream_resume(struct migration *m, struct server *from)
     if (!to->is_sherd && server_major(to) >= 16) { /* Release 0.9.1 did not set this option. */
         bool switches_roles;
         TRY(sql_any(to, &switches_roles,
-                    "SELECT FROM pg_subscription WHERE subname = '%s' AND NOT subrunasowner",
+                    "SELECT FROM pg_subscription WHERE subname = '%s' AND NOT subrunasowner"
+                    " AND " IS_SUBSCRIPTION_HERE,
                     m->name));
         if (switches_roles) {
             TRY(sql_run(to, "ALTER SUBSCRIPTION %s SET (run_as_owner = true)", m->name));
         }
     }
     TRY(sql_any(to, &is_disabled,
-                "SELECT FROM pg_subscription WHERE subname = '%s' AND NOT subenabled", m->name));
+                "SELECT FROM pg_subscription WHERE subname = '%s' AND NOT subenabled"
+                " AND " IS_SUBSCRIPTION_HERE,
+                m->name));
     return is_disabled ? sql_run(to, "ALTER SUBSCRIPTION %s ENABLE", m->name) : NULL;
 }
 
@@ -479,7 +484,7 @@ static struct status *watch_way_back(struct migration *m, struct watch *w)
                  "SELECT subenabled, pid, (pg_blocking_pids(pid))[1], extract(epoch FROM"
                  " current_setting('wal_retrieve_retry_interval')::interval)"
                  " FROM pg_subscription s LEFT JOIN pg_stat_subscription ON subid = s.oid"
-                 " WHERE s.subname = '%s'",
+                 " WHERE s.subname = '%s' AND " IS_SUBSCRIPTION_HERE,
                  m->name));
     if (r.count == 0 || !rows_true(&r, 0, 0)) {
         return way_back_error(arena_printf(m->a, "The source's subscription %s is %s.", m->name,

@@ -42,74 +42,6 @@ static void end_lap(struct move *v, const char *step)
     v->lap_s = now_s;
 }
 
-/* A view's functions may rely on the application's settings. */
-#define REFRESH                                                                                    \
-    "SET LOCAL search_path TO DEFAULT; SET LOCAL TimeZone TO DEFAULT;"                             \
-    "SET LOCAL row_security = on; REFRESH MATERIALIZED VIEW %s"
-
-/* The catalogs do not tell what a routine reads. So these views are emptied first, and one that meets an
- * empty view takes its turn again after the others. */
-static struct status *refresh_callers(struct server *s, const char **names, int count)
-{
-    TRY(sql_run(s, "BEGIN"));
-    for (int i = 0; i < count; i++) {
-        TRY(sql_run(s, "REFRESH MATERIALIZED VIEW %s WITH NO DATA", names[i]));
-    }
-    for (int put_off = 0; count > 0;) {
-        const char *name = names[0];
-        memmove(names, names + 1, (size_t)(count - 1) * sizeof(*names));
-        struct status *st = sql_run(s, "SAVEPOINT refresh;" REFRESH "; RELEASE refresh", name);
-        if (st != NULL && strcmp(st->sqlstate, "55000") == 0 && ++put_off < count) {
-            status_free(st);
-            names[count - 1] = name;
-            TRY(sql_run(s, "ROLLBACK TO refresh; RELEASE refresh"));
-        } else {
-            TRY(st);
-            put_off = 0;
-            count--;
-        }
-    }
-    return sql_run(s, "COMMIT");
-}
-
-/* Those that have rows on the source or on `from`, each after the ones that it reads. */
-static struct status *refresh_views(struct move *v)
-{
-    struct progress progress = {.label = "Materialized views"};
-    const char *filled;
-    SCOPED_ROWS(views);
-    TRY(sql_text(v->from, &filled,
-                 "SELECT array_agg(name) FROM " RELATIONS
-                 " WHERE relkind = 'm' AND relispopulated"));
-    TRY(sql_rows(&v->m->source, &views,
-                 "WITH RECURSIVE reads (view, relation, depth) AS (SELECT oid, oid, 0 FROM pg_class"
-                 " WHERE relkind = 'm' UNION SELECT view, refobjid, depth + 1 FROM reads"
-                 " JOIN pg_rewrite w ON ev_class = relation AND ev_type = '1' JOIN pg_depend"
-                 " ON classid = 'pg_rewrite'::regclass AND objid = w.oid"
-                 " AND refclassid = 'pg_class'::regclass AND refobjid <> relation AND depth < 100)"
-                 " SELECT name, bool_or(relation IN (SELECT ev_class FROM pg_rewrite w"
-                 " JOIN pg_depend ON classid = w.tableoid AND objid = w.oid"
-                 " AND refclassid = 'pg_proc'::regclass))"
-                 " FROM " RELATIONS " JOIN reads ON view = r.oid WHERE relispopulated"
-                 " OR name = ANY (%s::text[]) GROUP BY name ORDER BY max(depth), name",
-                 sql_literal(v->m->a, filled)));
-    const char **callers = ARENA_ARRAY(v->m->a, const char *, views.count + 1);
-    int caller_count = 0;
-    for (int i = 0; i < views.count; i++) {
-        const char *name = rows_text(&views, i, 0);
-        bool exists;
-        progress_show(&progress, (double)i / views.count, name);
-        TRY(sql_any(v->to, &exists, "SELECT WHERE to_regclass(%s) IS NOT NULL",
-                    sql_literal(v->m->a, name)));
-        if (exists && rows_true(&views, i, 1)) {
-            callers[caller_count++] = name;
-        } else if (exists) {
-            TRY(sql_run(v->to, REFRESH, name));
-        }
-    }
-    return refresh_callers(v->to, callers, caller_count);
-}
-
 static struct status *check_schemas(struct move *v)
 {
     if (v->from->is_sherd) {
@@ -276,7 +208,7 @@ static struct status *prepare(struct move *v)
     if (m->has_way_back && v->to->is_sherd) {
         TRY(status_wrap(trial_of_way_back(m), "the trial of the way back"));
     }
-    TRY(refresh_views(v));
+    TRY(views_refresh(m, v->from, v->to));
     if (m->has_way_back) {
         TRY(stream_publish(m, v->to));
         TRY(stream_subscribe(m, v->to, "copy_data = false"));

@@ -265,6 +265,23 @@ static struct status *print_keys(struct comparison *c, const struct group *table
     return NULL;
 }
 
+/* An older snapshot of PostgreSQL sees no rows in a table that was truncated or rewritten. */
+static struct status *lock_source_tables(struct migration *m)
+{
+    const char *tables, *replaced;
+    TRY(sql_text(&m->source, &tables,
+                 "SELECT string_agg('ONLY ' || name, ', ') FROM " RELATIONS " WHERE " IS_STREAMED));
+    if (tables != NULL) {
+        TRY(sql_run(&m->source, "LOCK %s IN ACCESS SHARE MODE", tables));
+    }
+    TRY(sql_text(&m->source, &replaced,
+                 "SELECT name FROM " RELATIONS " WHERE " IS_STREAMED
+                 " AND relfilenode <> pg_relation_filenode(oid)"));
+    return replaced != NULL
+               ? status_new(UNAVAILABLE, "%s was truncated or rewritten on the source", replaced)
+               : NULL;
+}
+
 /* Ends the snapshots, and stores the outcome for `status`. */
 static struct status *compare_tables(struct migration *m)
 {
@@ -272,6 +289,7 @@ static struct status *compare_tables(struct migration *m)
     double rows = 0;
     int different = 0;
     SCOPED_ROWS(tables);
+    TRY(lock_source_tables(m));
     TRY(sql_rows(&m->source, &tables,
                  "SELECT name, columns, coalesce(key, columns), size / sum(size) OVER () FROM"
                  " (SELECT name, pg_table_size(r.oid) + 8192.0 AS size,"

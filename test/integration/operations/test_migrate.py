@@ -694,27 +694,6 @@ def subscription_of_the_cluster(pg, cluster):
     m.run("abort")
 
 
-def copies_of_the_database(pg, cluster):
-    """A backup from before the cutover is restored beside the database, and then in its place."""
-    m = source_with(pg, cluster, "original", "CREATE TABLE t (a serial PRIMARY KEY)")
-    copy, conn, url = Migration(pg, cluster, "original"), cluster.connect(), f"file://{cluster.dir}/original"
-    copy.hosts += "/copied"
-    m.run("start")
-    query(conn, f"BACKUP DATABASE original TO '{url}'")
-    query(conn, f"RESTORE DATABASE original AS copied FROM '{url}'")
-    for verb in "cutover", "finish":
-        for refused_verb in "status", "abort":
-            expect_text(copy.run(refused_verb, code=1), 'is a copy of "original"')
-        if verb == "finish":
-            query(m.in_cluster(), "INSERT INTO t DEFAULT VALUES")
-            m.run("verify")
-        m.run(verb)
-    expect_text(copy.run("abort", code=1), "the source refuses writes", "sherd migrate reopen")
-    copy.run("reopen")
-    copy.run("abort")
-    same([(2,)], query(m.on_source(), "INSERT INTO t DEFAULT VALUES RETURNING a"))
-
-
 def slot_read_by_another(pg, cluster):
     """A copy of the source confirms a commit of the way back while the source is disconnected."""
     m = source_with(pg, cluster, "twin", "CREATE TABLE t (a int PRIMARY KEY)")
@@ -1164,7 +1143,7 @@ def main():
             slot_read_by_another, parted_before_the_cutover,
             killed_verify, cluster_hangs_in_the_pause, back_to_a_busy_source, publication_made_again, interrupted_anywhere,
             comparison_beside_an_open_transaction, formats_of_the_source,
-            subscription_of_the_cluster, copies_of_the_database]
+            subscription_of_the_cluster]
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--long", action="store_true")
     parser.add_argument("--postgres", type=int, default=15)

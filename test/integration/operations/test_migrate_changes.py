@@ -229,6 +229,53 @@ def views_that_read_through_routines(pg, cluster):
     m.run("abort")
 
 
+def views_that_hide_what_they_read(pg, cluster):
+    """One catches the error of an empty view, one gives a query to a built-in function, and one depends on DateStyle."""
+    m = source_with(pg, cluster, "hidden", "ALTER DATABASE hidden SET DateStyle = 'ISO, DMY'")
+    query(m.on_source(), """CREATE TABLE t (a int PRIMARY KEY, day text); INSERT INTO t VALUES (1, '03/02/2024');
+        CREATE FUNCTION net(int) RETURNS int LANGUAGE sql AS 'SELECT $1 * 10';
+        CREATE FUNCTION rate() RETURNS int LANGUAGE plpgsql
+            AS 'BEGIN RETURN (SELECT sum(net) FROM public.rates); EXCEPTION WHEN OTHERS THEN RETURN 0; END';
+        CREATE MATERIALIZED VIEW rates AS SELECT net(a) FROM t; CREATE MATERIALIZED VIEW invoices AS SELECT rate();
+        CREATE MATERIALIZED VIEW texts AS SELECT to_tsvector('simple', a::text) FROM t;
+        CREATE MATERIALIZED VIEW words AS SELECT word FROM ts_stat('TABLE public.texts');
+        CREATE MATERIALIZED VIEW months AS SELECT max(extract(month FROM day::date))::int FROM t""")
+    look = "SELECT (TABLE invoices), (SELECT count(*) FROM words), (TABLE months)"
+    m.run("start")
+    m.run("cutover")
+    same([(10, 1, 2)], query(m.in_cluster(), look))
+    query(m.in_cluster(), "INSERT INTO t VALUES (2, '09/05/2024')")
+    m.run("back")
+    same([(30, 2, 5)], query(m.on_source(), look))
+    m.run("abort")
+
+
+def truncate_during_a_comparison(pg, cluster):
+    m = source_with(pg, cluster, "reloaded", "CREATE TABLE t (a int PRIMARY KEY); INSERT INTO t VALUES (1)")
+    m.run("start")
+    job, watcher, holder = m.on_source(), m.on_source(), m.in_cluster()
+    query(job, "BEGIN; INSERT INTO t VALUES (2)")
+    process = m.begin("verify")
+    await_that(lambda: one(watcher, "SELECT count(*) FROM pg_locks WHERE NOT granted"), "the snapshot waits for the job")
+    query(holder, "BEGIN; LOCK t")
+    query(job, "COMMIT")
+    await_that(lambda: one(m.in_cluster(), "SELECT stop_at > '0/1' FROM sherd_subscriptions"), "the source's snapshot is taken")
+    query(job, "TRUNCATE t; INSERT INTO t VALUES (1)")
+    query(holder, "COMMIT")
+    expect_text(m.end(process), "was truncated", "All 1 rows")
+    m.run("abort")
+
+
+def cluster_opened_by_hand(pg, cluster):
+    m = source_with(pg, cluster, "opened", "CREATE TABLE t (a int PRIMARY KEY)")
+    m.run("start")
+    conn = m.in_cluster()
+    refused(conn, "INSERT INTO t VALUES (1)", "25006", "until the migration's cutover")
+    query(conn, f"ALTER SUBSCRIPTION {one(conn, 'SELECT name FROM sherd_subscriptions')} SET (read_only = false)")
+    expect_text(m.run("start", code=1), "no longer closed to writers")
+    m.run("abort")
+
+
 def view_filled_in_the_cluster(pg, cluster):
     m = source_with(pg, cluster, "filled", "CREATE MATERIALIZED VIEW v AS SELECT 1 AS a WITH NO DATA")
     m.run("start")
@@ -548,7 +595,8 @@ def main():
             narrowed_way_back, not_null_constraints, begun_by_release_0_9, killed_before_the_rename, policies_hold_meanwhile,
             source_has_lost_a_table, publications_of_the_user, login_changes_during_a_stop, source_fails_over,
             called_routines, stored_oids, defaults_of_views, objects_of_the_cluster, views_that_read_through_routines,
-            view_filled_in_the_cluster, truncate_of_a_referenced_table, interruptions]
+            view_filled_in_the_cluster, truncate_of_a_referenced_table, views_that_hide_what_they_read,
+            truncate_during_a_comparison, cluster_opened_by_hand, interruptions]
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--postgres", type=int, default=15)
     parser.add_argument("--long", action="store_true")

@@ -1,0 +1,113 @@
+/*
+ * Materialized views, which no stream carries: a switch refreshes them on the server that it opens.
+ *
+ * Each is refreshed after the views that it reads. The catalogs do not tell what a routine reads, so a
+ * view that calls one is *opaque*, and so is one that reads an opaque view. Those come last, and are
+ * refreshed from one snapshot again and again, until a pass changes none of them.
+ */
+#include "migrate.h"
+
+#define PASSES_MAX 8 /* A view with a volatile function changes in every pass. */
+#define NOT_POPULATED "55000"
+
+/* The statement runs with the application's settings, which a view's functions may rely on. */
+#define REFRESH                                                                                    \
+    "SET LOCAL search_path TO DEFAULT; SET LOCAL TimeZone TO DEFAULT;"                             \
+    "SET LOCAL DateStyle TO DEFAULT; SET LOCAL IntervalStyle TO DEFAULT;"                          \
+    "SET LOCAL extra_float_digits TO DEFAULT; SET LOCAL bytea_output TO DEFAULT;"                  \
+    "SET LOCAL lc_monetary TO DEFAULT; SET LOCAL xmloption TO DEFAULT;"                            \
+    "SET LOCAL quote_all_identifiers TO DEFAULT; SET LOCAL row_security = on;"                     \
+    "REFRESH MATERIALIZED VIEW %s"
+
+/* The views that have rows on the source or are in the array %s, and whether each is opaque. Some
+ * built-in functions run a query that they are given as text. */
+#define VIEWS_IN_ORDER                                                                             \
+    "WITH RECURSIVE reads (view, relation, depth) AS (SELECT oid, oid, 0 FROM pg_class"            \
+    " WHERE relkind = 'm' UNION SELECT view, refobjid, depth + 1 FROM reads"                       \
+    " JOIN pg_rewrite w ON ev_class = relation AND ev_type = '1' JOIN pg_depend"                   \
+    " ON classid = 'pg_rewrite'::regclass AND objid = w.oid"                                       \
+    " AND refclassid = 'pg_class'::regclass AND refobjid <> relation AND depth < 100),"            \
+    " opaque AS (SELECT ev_class FROM pg_rewrite w WHERE ev_class IN (SELECT relation FROM reads)" \
+    " AND (ev_action::text ~ (SELECT ':funcid (' || string_agg(oid::text, '|') || ') '"            \
+    " FROM pg_proc WHERE proname ~ '^ts_(stat|rewrite)$|_to_xml') OR oid IN (SELECT objid"         \
+    " FROM pg_depend WHERE classid = w.tableoid"                                                   \
+    " AND refclassid IN ('pg_proc'::regclass, 'pg_operator'::regclass))))"                         \
+    " SELECT name, bool_or(relation IN (TABLE opaque)) FROM " RELATIONS                            \
+    " JOIN reads ON view = r.oid WHERE relispopulated OR name = ANY (%s::text[])"                  \
+    " GROUP BY name ORDER BY max(depth), name"
+
+struct opaque_view {
+    const char *name;
+    const char *digest; /* of its rows after its last refresh; NULL before the first */
+};
+
+/* A view that meets an empty one is moved behind the others. */
+static struct status *refresh_pass(struct server *s, struct opaque_view *views, int count,
+                                   bool *out_has_changed)
+{
+    *out_has_changed = false;
+    for (int i = 0, put_off = 0; i < count;) {
+        struct opaque_view view = views[i];
+        struct status *st =
+            sql_text(s, &views[i].digest,
+                     "SAVEPOINT refresh;" REFRESH "; RELEASE refresh; SELECT count(*) || ' ' ||"
+                     " coalesce(sum(('x' || left(md5(ROW(v.*)::text), 15))::bit(60)::bigint), 0)"
+                     " FROM %s v",
+                     view.name, view.name);
+        if (st != NULL && strcmp(st->sqlstate, NOT_POPULATED) == 0 && ++put_off < count - i) {
+            status_free(st);
+            memmove(views + i, views + i + 1, (size_t)(count - i - 1) * sizeof(*views));
+            views[count - 1] = view;
+            TRY(sql_run(s, "ROLLBACK TO refresh; RELEASE refresh"));
+            continue;
+        }
+        TRY(status_wrap(st, "materialized view %s", view.name));
+        *out_has_changed |= view.digest == NULL || strcmp(view.digest, views[i].digest) != 0;
+        put_off = 0;
+        i++;
+    }
+    return NULL;
+}
+
+/* Each pass makes at least one more view right. */
+static struct status *refresh_opaque(struct server *s, struct opaque_view *views, int count)
+{
+    bool has_changed = true;
+    TRY(sql_run(s, "BEGIN ISOLATION LEVEL REPEATABLE READ"));
+    for (int pass = 0; has_changed && pass < count; pass++) {
+        if (pass == PASSES_MAX) {
+            say("WARNING: materialized views that call routines still change after %d refreshes.\n"
+                "If they read each other, refresh them in the right order afterwards.",
+                pass);
+            break;
+        }
+        TRY(refresh_pass(s, views, count, &has_changed));
+    }
+    return sql_run(s, "COMMIT");
+}
+
+struct status *views_refresh(struct migration *m, struct server *from, struct server *to)
+{
+    struct progress progress = {.label = "Materialized views"};
+    const char *filled;
+    SCOPED_ROWS(views);
+    TRY(sql_text(from, &filled,
+                 "SELECT array_agg(name) FROM " RELATIONS
+                 " WHERE relkind = 'm' AND relispopulated"));
+    TRY(sql_rows(&m->source, &views, VIEWS_IN_ORDER, sql_literal(m->a, filled)));
+    struct opaque_view *opaque = ARENA_ARRAY(m->a, struct opaque_view, views.count + 1);
+    int opaque_count = 0;
+    for (int i = 0; i < views.count; i++) {
+        const char *name = rows_text(&views, i, 0);
+        bool exists;
+        progress_show(&progress, (double)i / views.count, name);
+        TRY(sql_any(to, &exists, "SELECT WHERE to_regclass(%s) IS NOT NULL",
+                    sql_literal(m->a, name)));
+        if (exists && rows_true(&views, i, 1)) {
+            opaque[opaque_count++] = (struct opaque_view){.name = name};
+        } else if (exists) {
+            TRY(status_wrap(sql_run(to, REFRESH, name), "materialized view %s", name));
+        }
+    }
+    return refresh_opaque(to, opaque, opaque_count);
+}

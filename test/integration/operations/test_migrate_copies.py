@@ -1,0 +1,88 @@
+#!/usr/bin/python3
+"""`sherd migrate` tells its two databases from copies of them: test_migrate_copies.py [--postgres MAJOR]"""
+import argparse
+import functools
+import subprocess
+import sys
+
+from cluster import Cluster, query
+from migration import SOURCE_SETTINGS, Migration
+from operations.test_backup import same
+from operations.test_migrate import source_with
+from postgres import Postgres
+from server import expect_text, run_cases
+
+
+def copy_by_dump(pg, from_port, database, to_port, copy):
+    def client(name, port, *arguments, text=None):
+        return subprocess.run([f"{pg.bin}/{name}", "-h", "127.0.0.1", "-p", str(port), "-U", "sherd", *arguments],
+                              input=text, capture_output=True, text=True, check=True).stdout
+
+    client("psql", to_port, "-Xc", f"CREATE DATABASE {copy}", "template1")
+    client("psql", to_port, "-X", copy, text=client("pg_dump", from_port, database))
+
+
+def copies_of_the_database(pg, cluster):
+    """A backup from before the cutover is restored beside the database, and then in its place."""
+    m = source_with(pg, cluster, "original", "CREATE TABLE t (a serial PRIMARY KEY)")
+    copy, conn, url = Migration(pg, cluster, "original"), cluster.connect(), f"file://{cluster.dir}/original"
+    copy.hosts += "/copied"
+    m.run("start")
+    query(conn, f"BACKUP DATABASE original TO '{url}'")
+    query(conn, f"RESTORE DATABASE original AS copied FROM '{url}'")
+    for verb in "cutover", "finish":
+        for refused_verb in "status", "abort":
+            expect_text(copy.run(refused_verb, code=1), 'is a copy of "original"')
+        if verb == "finish":
+            query(m.in_cluster(), "INSERT INTO t DEFAULT VALUES")
+            m.run("verify")
+        m.run(verb)
+    expect_text(copy.run("abort", code=1), "the source refuses writes", "sherd migrate reopen")
+    copy.run("reopen")
+    copy.run("abort")
+    same([(2,)], query(m.on_source(), "INSERT INTO t DEFAULT VALUES RETURNING a"))
+
+
+def dumps_of_the_source(pg, cluster):
+    """They are restored on the source's own server, where they meet its slot and its subscription."""
+    m = source_with(pg, cluster, "live", "CREATE TABLE t (a serial); ALTER TABLE t REPLICA IDENTITY FULL")
+    for verb in "start", "cutover":
+        m.run(verb)
+        for name in f"{verb}_kept", verb:
+            copy_by_dump(pg, pg.port, "live", pg.port, name)
+        copy = Migration(pg, cluster, verb)
+        copy.hosts += "/live"
+        for refused_verb in "status", "abort", "finish":
+            expect_text(copy.run(refused_verb, code=1), "of which this one is a copy")
+        expect_text(copy.run("reopen"), "is a copy")
+        query(copy.on_source(), "INSERT INTO t DEFAULT VALUES")
+        m.run("status")
+    for verb in "back", "cutover", "back", "abort":
+        m.run(verb)
+    same([], query(m.on_source(), "SELECT slot_name FROM pg_replication_slots WHERE database = 'live'"))
+
+
+def dumps_of_the_cluster(pg, cluster):
+    m = source_with(pg, cluster, "served", "CREATE TABLE t (a serial PRIMARY KEY)")
+    with Cluster(1) as staging:
+        for verb, ending in ("start", "abort"), ("cutover", "finish"):
+            m.run(verb)
+            copy_by_dump(pg, cluster.port, "served", staging.port, verb)
+            copy = Migration(pg, staging, "served")
+            copy.hosts += f"/{verb}"
+            for refused_verb in "status", ending:
+                expect_text(copy.run(refused_verb, code=1), "is a copy")
+    m.run("back")
+    m.run("abort")
+
+
+def main():
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("--postgres", type=int, default=15)
+    with Postgres(SOURCE_SETTINGS, parser.parse_args().postgres) as pg, Cluster(1) as cluster:
+        cases = copies_of_the_database, dumps_of_the_source, dumps_of_the_cluster
+        return run_cases([(case.__name__, functools.partial(case, pg, cluster)) for case in cases])
+
+
+if __name__ == "__main__":
+    sys.exit(main())
