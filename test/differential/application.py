@@ -53,7 +53,7 @@ class Application:
 
     def __init__(self, seed, database, locale, log):
         self.database, self.locale, self.log = database, locale, log
-        self.sessions, self.outcome, self.may_truncate = [], Outcome(), True
+        self.sessions, self.outcome, self.may_truncate, self.is_on_cluster = [], Outcome(), True, False
         # Under some collations upper() makes characters that the encoding lacks, at which the way back stops, as `check` says.
         unused = UNUSED_FEATURES + ("collations",) * (locale.codec != "utf-8")
         self.rng, self.case = random.Random(f"application {seed}"), Case(seed, self, without=unused)
@@ -151,7 +151,9 @@ class Application:
         named = [c for c in t.columns if c.name in t.key or self.rng.random() < 0.8] or t.columns
         some = f"length({first.name}::text) % 3 = {self.rng.randrange(3)}"
         writes = [f"INSERT INTO public.{t.name} ({', '.join(c.name for c in named)}) VALUES ({', '.join(map(self.value, named))})"] * 3
-        if t.key or all(c.type != "json" for c in t.columns):  # Otherwise PostgreSQL cannot find the row, as `check` says.
+        # Without a key PostgreSQL cannot find the row, or may take one that is equal but written differently, as `check` says.
+        unsafe = ("json", "interval", "numeric", "float4", "float8") if self.is_on_cluster else ("json",)
+        if t.key or all(c.type not in unsafe for c in t.columns):
             writes += [f"UPDATE public.{t.name} SET {column.name} = {self.value(column)} WHERE {some}"] * 2
             writes.append(f"DELETE FROM public.{t.name} WHERE {some} AND {column.name} IS NULL")
         self.run(self.rng.choice(writes))

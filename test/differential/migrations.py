@@ -37,6 +37,12 @@ FINDING = re.compile(r"(?:Must be fixed before the start|Refused by sherd, or no
 # A materialized view that `start` has made anew is empty until the next cutover, so those are compared right after one.
 VARYING = ("--", "SELECT pg_catalog.setval", "\\restrict", "\\unrestrict", "REFRESH MATERIALIZED VIEW ")
 FILLED_VIEWS = "SELECT schemaname, matviewname FROM pg_matviews WHERE ispopulated"
+# A switch fails at a view that PostgreSQL cannot refresh either, and says to do this.
+EMPTY_BROKEN_VIEWS = """DO $$ DECLARE v regclass; BEGIN
+    FOR v IN SELECT oid FROM pg_class WHERE relkind = 'm' AND relispopulated ORDER BY oid LOOP
+        BEGIN EXECUTE 'REFRESH MATERIALIZED VIEW ' || v;
+        EXCEPTION WHEN insufficient_privilege THEN EXECUTE 'REFRESH MATERIALIZED VIEW ' || v || ' WITH NO DATA'; END;
+    END LOOP; END $$"""
 # With one of these, a TRUNCATE can stop the way back, as `check` says.
 KEYS_OF_PARTITIONED_TABLES = "SELECT conname FROM pg_constraint JOIN pg_partitioned_table ON partrelid = conrelid WHERE contype = 'f'"
 
@@ -106,12 +112,14 @@ class Seed:
         with app.connected(self.pg.port):
             app.deploy()
         self.command("verify", may_refuse=True)
+        self.client("psql", self.pg.port, "-qXc", EMPTY_BROKEN_VIEWS, self.database)
         self.command("cutover")
         self.compare_filled_views()
         app.may_truncate = not self.client("psql", self.pg.port, "-XAtc", KEYS_OF_PARTITIONED_TABLES, self.database)
+        app.is_on_cluster = True
         with app.connected(self.cluster.port):
             app.write(12)
-        app.may_truncate = True
+        app.may_truncate, app.is_on_cluster = True, False
         self.command("back")
         with app.connected(self.pg.port):
             rng.choice((app.deploy, lambda: app.write(4)))()

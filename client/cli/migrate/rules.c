@@ -187,7 +187,8 @@ static const struct rule rules[] = {
      "Name the standbys in synchronous_standby_names."},
     {SEVERITY_NOTE,
      "SELECT name FROM " RELATIONS " WHERE " IS_STREAMED " AND relreplident = 'f' AND " HAS_NO_KEY,
-     "These tables have no primary key, so each replicated update or delete scans the table.",
+     "These tables have no primary key, so each replicated update or delete scans the table. On the "
+     "way back, PostgreSQL may change another row with equal values, such as 1.0 for 1.00.",
      "Add primary keys, unless the tables are small or only get inserts."},
     {SEVERITY_NOTE, ENUM_HASH_PARTITIONS("inhparent::regclass::text"),
      "These tables are partitioned by the hash of an enum, which differs between the servers. A "

@@ -36,6 +36,17 @@
     " JOIN reads ON view = r.oid WHERE relispopulated OR name = ANY (%s::text[])"                  \
     " GROUP BY name ORDER BY max(depth), name"
 
+static struct status *about_view(struct status *st, const char *name)
+{
+    if (st == NULL || status_is(st, STATUS_UNAVAILABLE) || status_is(st, STATUS_CANCELLED) ||
+        strcmp(st->sqlstate, LOCK_TIMEOUT) == 0) {
+        return st;
+    }
+    return status_hint(status_wrap(st, "materialized view %s", name),
+                       "Remove the cause, or empty the view on both servers with REFRESH "
+                       "MATERIALIZED VIEW ... WITH NO DATA.");
+}
+
 struct opaque_view {
     const char *name;
     const char *digest; /* of its rows after its last refresh; NULL before the first */
@@ -61,7 +72,7 @@ static struct status *refresh_pass(struct server *s, struct opaque_view *views, 
             TRY(sql_run(s, "ROLLBACK TO refresh; RELEASE refresh"));
             continue;
         }
-        TRY(status_wrap(st, "materialized view %s", view.name));
+        TRY(about_view(st, view.name));
         *out_has_changed |= view.digest == NULL || strcmp(view.digest, views[i].digest) != 0;
         put_off = 0;
         i++;
@@ -106,7 +117,7 @@ struct status *views_refresh(struct migration *m, struct server *from, struct se
         if (exists && rows_true(&views, i, 1)) {
             opaque[opaque_count++] = (struct opaque_view){.name = name};
         } else if (exists) {
-            TRY(status_wrap(sql_run(to, REFRESH, name), "materialized view %s", name));
+            TRY(about_view(sql_run(to, REFRESH, name), name));
         }
     }
     return refresh_opaque(to, opaque, opaque_count);
