@@ -62,6 +62,7 @@ sherd_long(upgrade_from_0_6 1 env SHERD_ELECTION_MS=3000 ${tests}/integration/ru
 sherd_long(upgrade_from_0_7 1 env SHERD_ELECTION_MS=3000 ${tests}/integration/run test_upgrade 9e3f0c75)
 sherd_long(encryption 1 ${tests}/integration/run test_encryption --long)
 sherd_long(encryption_from_0_6 1 ${tests}/integration/run test_encryption --upgrade b0e992c4)
+sherd_long(paused_listener 1 ${tests}/integration/run test_paused_listener)
 sherd_long(slow_disk 1 ${tests}/integration/run test_slow_disk --long)
 sherd_long(watch_long_rows 1 ${tests}/integration/run test_consumers --long watch_long_rows)
 sherd_long(postgres_subscribers 2 ${tests}/integration/run test_postgres_subscribers --long)
