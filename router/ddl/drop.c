@@ -7,6 +7,7 @@
 
 #include "ddl/search/search.h"
 #include "catalog/names.h"
+#include "catalog/notify_table.h"
 #include "ddl/type/type.h"
 #include "router_internal.h"
 
@@ -222,6 +223,7 @@ struct status *ddl_drop_database(struct ddl *d, const PgQuery__DropdbStmt *s)
                          : NULL); /* FORCE is the only one */
     TRY(drop_slots(d, db, s->n_options > 0));
     TRY(drop_database_contents(d, db->id));
+    schema_wipe(d->schema, NOTIFY_TABLE, db->id, db->id + 1);
     ddl_compare(d, key_id4(d, "db/", db->id));
     ddl_delete(d, key_id4(d, "db/", db->id));
     ddl_delete(d, key_db_name(d, db->name));

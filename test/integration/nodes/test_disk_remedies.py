@@ -68,7 +68,12 @@ def notifications():
     with small_disk() as (s, disk):
         s.environment.update(LD_PRELOAD=library("wall_clock"), WALL_CLOCK=f"{s.dir}/clock",
                              ASAN_OPTIONS=os.environ.get("ASAN_OPTIONS", "") + ":verify_asan_link_order=0")
-        send(start(0), 3)
+        conn = start(0)
+        send(conn, 3)
+        query(conn, "CREATE DATABASE gone")
+        with contextlib.closing(s.connect("gone")) as other:
+            send(other, 2)
+        query(conn, "DROP DATABASE gone WITH (FORCE)")
         expect(s.stop() == 0, s.text())
         conn = start(4)
         send(conn, 1)
