@@ -125,6 +125,13 @@ const struct condition conditions[CONDITION_COUNT] = {
                   "or TRUNCATE tables, or DELETE rows in small transactions, and then run VACUUM as a superuser.",
         .page = "operating/disk-space.md",
         .pages = true, .expression = "sherd_low_on_space == 1"},
+    [CONDITION_REPLICA_DOES_NOT_FIT] = {
+        .name = "ReplicaDoesNotFit", .severity = SEVERITY(WARNING), .source = CONDITION_OF_CLUSTER,
+        .counted = "shards with a replica whose node has no room for a snapshot",
+        .remedy = "That node logs a warning. Give it more space, or add a node. Or delete rows and run VACUUM as a "
+                  "superuser, which then gives up the history of all tables.",
+        .page = "operating/disk-space.md#what-a-node-does",
+        .delay = "5m"},
     [CONDITION_DISK_FILLS_UP] = {
         .name = "DiskFillsUp", .severity = SEVERITY(NOTICE), .source = CONDITION_OF_NODE,
         .counted = "disks that will be full within a day",

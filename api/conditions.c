@@ -258,6 +258,17 @@ static void add_texts(struct diagnosis *l, enum condition_id id, char *const *te
     }
 }
 
+static uint32_t count_unfit_snapshots(const status_reply *r)
+{
+    uint32_t count = 0;
+    for (size_t i = 0; i < r->n_nodes; i++) {
+        for (size_t k = 0; r->nodes[i]->alive && k < r->nodes[i]->n_replicas; k++) {
+            count += r->nodes[i]->replicas[k]->snapshot_bytes != 0;
+        }
+    }
+    return count;
+}
+
 static void judge_replicas(struct diagnosis *l, const status_reply *r)
 {
     static const Sherd__V1__ClusterHealth unknown = SHERD__V1__CLUSTER_HEALTH__INIT;
@@ -266,6 +277,12 @@ static void judge_replicas(struct diagnosis *l, const status_reply *r)
         diagnosis_add(l, CONDITION_SHARDS_UNDERREPLICATED, "a replica is missing from %u shard%s",
                       h->shards_underreplicated, plural(h->shards_underreplicated))
             ->count = h->shards_underreplicated;
+    }
+    uint32_t unfit = count_unfit_snapshots(r);
+    if (unfit > 0) {
+        diagnosis_add(l, CONDITION_REPLICA_DOES_NOT_FIT, "a node has no room for a replica of %u shard%s",
+                      unfit, plural(unfit))
+            ->count = unfit;
     }
     if (h->lag > REPLICA_BEHIND_ENTRIES) {
         diagnosis_add(l, CONDITION_REPLICA_BEHIND, "a replica is %" PRIu64 " entries behind",

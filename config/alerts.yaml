@@ -103,6 +103,12 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "Nodes that are low on disk space: {{ $labels.instance }}. Free space on the file system of storage.data_dir, but never delete files in raft/ or state/. Or DROP or TRUNCATE tables, or DELETE rows in small transactions, and then run VACUUM as a superuser. See docs/operating/disk-space.md."
+      - alert: SherdReplicaDoesNotFit
+        expr: max by (job) (sherd_condition{name="ReplicaDoesNotFit"}) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Shards with a replica whose node has no room for a snapshot: {{ $value }}. That node logs a warning. Give it more space, or add a node. Or delete rows and run VACUUM as a superuser, which then gives up the history of all tables. See docs/operating/disk-space.md#what-a-node-does."
       - alert: SherdDiskFillsUp
         expr: max without (name) (sherd_condition{name="DiskFillsUp"}) > 0 or ((predict_linear(sherd_disk_free_bytes[6h], 86400) < 0) and on (job) job:old_sherd_nodes:count)
         for: 1h

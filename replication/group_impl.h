@@ -279,6 +279,7 @@ struct group {
     struct list gets;         /* snapshots that the library asked for */
     struct list installs_out; /* struct install_send */
     unsigned installs_busy;   /* ended sessions whose job is still out */
+    uint64_t unfit_member;    /* it has refused a snapshot for space, and has not taken one since */
     struct install_recv *install_in;
     uint64_t unfit_index; /* of the last snapshot for which this node had no room */
     struct { /* a success to send after the re-load; index 0 = none */
@@ -580,7 +581,7 @@ void install_ack(struct group *g, const struct wire_message *m);
 void install_send_tick(struct group *g);
 void install_send_stop_all(struct group *g);
 bool install_send_is_idle(const struct group *g);
-bool install_send_is_paused(const struct group *g); /* Some receiver has no room. */
+bool install_send_is_unfit(const struct group *g); /* Some receiver had no room at its last try. */
 uint64_t install_send_oldest(const struct group *g); /* index of the oldest session; 0 = none */
 
 /* ---- install_recv.c ---- */

@@ -189,6 +189,9 @@ static void session_end(struct install_send *s, bool installed)
         return;
     }
     s->is_over = true;
+    if (installed && s->g->unfit_member == s->replica_id) {
+        s->g->unfit_member = 0;
+    }
     progress_to_probe(s, installed);
     list_unlink(&s->link);
     LOGI("raft", "group %llu: snapshot transfer to replica %llu %s", (unsigned long long)s->g->id,
@@ -418,6 +421,7 @@ void install_ack(struct group *g, const struct wire_message *m)
     }
     if (a->verdict == WIRE_INSTALL_REFUSED && a->sequence != 0) {
         s->paused_until_ns = loop_now_ns(s->host->loop) + a->sequence;
+        g->unfit_member = s->replica_id;
         release_view(s);
         return;
     }
@@ -498,11 +502,12 @@ uint64_t install_send_oldest(const struct group *g)
     return oldest;
 }
 
-bool install_send_is_paused(const struct group *g)
+bool install_send_is_unfit(const struct group *g)
 {
     LIST_FOREACH(it, &g->installs_out)
     {
-        if (LIST_ITEM(it, struct install_send, link)->paused_until_ns != 0) {
+        const struct install_send *s = LIST_ITEM(it, struct install_send, link);
+        if (s->paused_until_ns != 0 || s->replica_id == g->unfit_member) {
             return true;
         }
     }

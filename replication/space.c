@@ -261,7 +261,7 @@ static uint64_t state_bytes(const struct group *g, uint64_t least_bytes)
 
 uint64_t group_unfit_snapshot_bytes(const struct group *g)
 {
-    return install_send_is_paused(g) ? max_u64(state_bytes(g, 0), 1) : 0;
+    return install_send_is_unfit(g) ? max_u64(state_bytes(g, 0), 1) : 0;
 }
 
 /* A small range is deleted key by key, which frees nothing before some later compaction. */

@@ -270,7 +270,8 @@ static struct status *await_promotion(struct fiber *f, struct place *p, const Sh
         bool is_slow = status_is(st, STATUS_TIMEOUT) || status_is(st, STATUS_UNKNOWN_OUTCOME);
         if (!is_slow || calls == PROMOTE_CALLS || !meta_node_heard(p->sched->server, r->node_id) ||
             rescue_stage_of(&p->sched->server->fsm.map) != RESCUE_NONE ||
-            stranded_choose(p->sched, p->shard, d) != SIZE_MAX) {
+            stranded_choose(p->sched, p->shard, d) != SIZE_MAX ||
+            stranded_learner_lacks_room(p->sched, p->shard, d, r)) {
             return st;
         }
         status_free(st);
@@ -361,6 +362,7 @@ static uint64_t node_choose(const struct place *p, const Sherd__V1__ShardDesc *d
         const Sherd__V1__NodeDesc *n = sched_node(p->sched->view, d->replicas[i]->node_id);
         if (n != NULL && n->successor != 0 && place_node_takes(p->sched, n->successor) &&
             !sched_has_replica(d, n->successor) &&
+            stranded_copy_fits(p->sched, p->shard, n->successor) &&
             near_on(p, d, n->successor, 0) < RULE_COST_FORBIDDEN) {
             return n->successor;
         }
@@ -452,13 +454,27 @@ static uint32_t voters_wanted(const struct place *p)
 struct health {
     uint32_t good_voters, learners;
     size_t lost;         /* index of a voter on a lost node; SIZE_MAX: none, as of those below */
-    size_t lost_learner; /* a learner on a lost node, or on one that its rule excludes */
+    size_t lost_learner; /* a learner on a lost node, on one that its rule excludes, or given up */
     size_t leaving;      /* a learner that was a voter */
     size_t diverged;     /* a voter or a learner whose rows differ from the majority's */
     size_t stranded;     /* one whose old rows are to make room for a snapshot */
     size_t learner;      /* of the learners on good nodes, the furthest from the voters */
     size_t waiting;      /* one that does not get the log yet */
 };
+
+/* A learner without room would keep the shard from splits, and from getting a voter elsewhere. */
+static bool is_given_up(const struct place *p, const Sherd__V1__ShardDesc *d,
+                        const struct health *h)
+{
+    if (!stranded_learner_lacks_room(p->sched, p->shard, d, d->replicas[h->learner])) {
+        return false;
+    }
+    if (h->good_voters >= voters_wanted(p)) {
+        return !is_reference(d);
+    }
+    uint64_t other = node_choose(p, d);
+    return other != 0 && stranded_copy_fits(p->sched, p->shard, other);
+}
 
 static struct health health_of(const struct place *p, const Sherd__V1__ShardDesc *d)
 {
@@ -491,6 +507,9 @@ static struct health health_of(const struct place *p, const Sherd__V1__ShardDesc
             h.leaving = r->is_leaving ? i : h.leaving;
             h.waiting = learner_stands(p, r) ? h.waiting : i;
         }
+    }
+    if (h.lost_learner == SIZE_MAX && h.learner != SIZE_MAX && is_given_up(p, d, &h)) {
+        h.lost_learner = h.learner;
     }
     return h;
 }

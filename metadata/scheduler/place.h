@@ -42,6 +42,12 @@ struct status *place_transfer(struct fiber *f, struct meta_sched *m, struct sche
 size_t stranded_choose(struct meta_sched *m, const struct sched_shard *ss,
                        const Sherd__V1__ShardDesc *d);
 
+/* Whether the node has room for a copy of the shard beyond its reserve, or does not tell. */
+bool stranded_copy_fits(struct meta_sched *m, const struct sched_shard *ss, uint64_t node_id);
+/* Whether the learner r has refused the shard's snapshot, and still has no room for it. */
+bool stranded_learner_lacks_room(struct meta_sched *m, const struct sched_shard *ss,
+                                 const Sherd__V1__ShardDesc *d, const Sherd__V1__ReplicaDesc *r);
+
 /* ---- spread.c ---- */
 
 /* The node that should get a further replica of the shard; 0: none can. */

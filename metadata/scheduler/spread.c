@@ -60,13 +60,17 @@ struct target {
     bool is_above_mean;
     uint32_t new_peers;
     int64_t planned;
-    bool has_room;
+    bool has_room; /* for one more move */
+    bool fits;     /* on its disk */
 };
 
 static bool is_better(const struct target *a, const struct target *b)
 {
-    if (b->node_id == 0 || a->cost != b->cost) {
-        return b->node_id == 0 || a->cost < b->cost;
+    if (b->node_id == 0 || a->fits != b->fits) {
+        return b->node_id == 0 || a->fits;
+    }
+    if (a->cost != b->cost) {
+        return a->cost < b->cost;
     }
     if (a->is_above_mean != b->is_above_mean) {
         return b->is_above_mean;
@@ -140,8 +144,10 @@ static struct target choose_target(struct meta_sched *m, struct takers *t,
                            .is_above_mean = n->planned * (int64_t)t->count >= t->total,
                            .new_peers = count_new_peers(m, ss->desc, from, n),
                            .planned = n->planned,
-                           .has_room = spread_has_room(m, ss, from, n->node_id)};
-        if (x.cost < RULE_COST_FORBIDDEN && is_better(&x, &best)) {
+                           .has_room = spread_has_room(m, ss, from, n->node_id),
+                           .fits = stranded_copy_fits(m, ss, n->node_id)};
+        /* The size is an estimate, so a voter that is missing is tried in any case. */
+        if (x.cost < RULE_COST_FORBIDDEN && (x.fits || from == 0) && is_better(&x, &best)) {
             best = x;
         }
     }
@@ -213,7 +219,7 @@ bool sched_try_move(struct meta_sched *m, struct sched_shard *ss)
     }
     if (move.to == 0 || !sched_has_replica(ss->desc, move.from) ||
         sched_has_replica(ss->desc, move.to) || !place_node_takes(m, move.to) ||
-        !rule_allows_replica(m, ss->desc, move.to)) {
+        !rule_allows_replica(m, ss->desc, move.to) || !stranded_copy_fits(m, ss, move.to)) {
         return true;
     }
     if (!place_has_settled(m) || !sched_is_free(m, ss) ||

@@ -9,8 +9,8 @@
  *  1. all other voters are alive, and those that are up to date make a majority, and
  *  2. its node will take the new replica, and have room for all the replicas that it is waiting for.
  *
- * The sizes are estimates. If they are wrong, the learner waits for room. It has no rows, so it is not
- * removed again. Releases before 0.10 report no sizes, and nothing is decided without them.
+ * The sizes are estimates. If they are wrong, the learner waits for room, unless the shard can do without it
+ * or another node has room. Releases before 0.10 report no sizes, and nothing is decided without them.
  */
 #include "place.h"
 
@@ -53,6 +53,30 @@ static uint64_t copy_bytes(struct meta_sched *m, const struct sched_shard *ss)
         return leader->snapshot_bytes;
     }
     return leader->disk_bytes != 0 ? leader->disk_bytes : leader->bytes;
+}
+
+bool stranded_copy_fits(struct meta_sched *m, const struct sched_shard *ss, uint64_t node_id)
+{
+    const struct meta_node_seen *seen = meta_node_seen(m->server, node_id);
+    return seen == NULL || seen->reserve == 0 || seen->room >= copy_bytes(m, ss);
+}
+
+/* The leader tells only that some member has no room. That is the learner unless a living voter is behind. */
+bool stranded_learner_lacks_room(struct meta_sched *m, const struct sched_shard *ss,
+                                 const Sherd__V1__ShardDesc *d, const Sherd__V1__ReplicaDesc *r)
+{
+    const Sherd__V1__ReplicaStatus *leader = sched_report_of(m, ss, ss->leader_node);
+    if (leader == NULL || leader->snapshot_bytes == 0 || stranded_copy_fits(m, ss, r->node_id)) {
+        return false;
+    }
+    for (size_t i = 0; i < d->n_replicas; i++) {
+        const Sherd__V1__ReplicaDesc *other = d->replicas[i];
+        if (replica_is_voter(other) && meta_node_alive(m->server, other->node_id) &&
+            (leader->behind >> (other->replica_id % 64) & 1) != 0) {
+            return false;
+        }
+    }
+    return true;
 }
 
 /* Whether the node would have enough space again, after all its stranded and empty replicas were filled.

@@ -66,7 +66,9 @@ static struct status *await_end_of_history(struct ddl *d, struct vacuum *v)
     LOGW("ddl", "a node is low on space, so VACUUM gives up the old row versions of all tables");
     env_notice(
         &d->x->env,
-        status_sql(INVALID, "00000", "a node is low on space, so old row versions are given up"),
+        status_sql(INVALID, "00000",
+                   "a node is low on space or has no room for a replica, so old row versions are "
+                   "given up"),
         "NOTICE");
     uint64_t began = 0;
     TRY(meta_timestamp(d->f, d->router->meta, &began));

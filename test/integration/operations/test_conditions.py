@@ -510,6 +510,31 @@ def one_metadata_node_of_three(stack):
     expect_text(w.status().stdout, "NOTICE: the cluster can take no failure")
 
 
+@causes("ReplicaDoesNotFit", long=True)
+def small_newcomer(stack):
+    """A node without room for a shard gets none by balancing, and does not keep a larger one from replacing a dead voter."""
+    c, _ = three(stack, {"storage.reserve_mb": 30, "node.loops": 1})
+    db, w = c.connect(1), Watch(c[1], c[2])
+    query(db, "CREATE EXTENSION pgcrypto; CREATE TABLE t (id serial PRIMARY KEY, v bytea) WITH (sharding = 'hash', shards = 2)")
+    for _ in range(70):
+        query(db, "INSERT INTO t (v) SELECT gen_random_bytes(1000) FROM generate_series(1, 1000)")
+    query(db, "VACUUM FULL t")
+    disk = Disk(stack.enter_context(tempfile.TemporaryDirectory(prefix="sherd-test-")), size_mb=55)
+    stack.callback(disk.unmount)
+    c.join(4, {"storage.data_dir": f"{disk.path}/data"})
+    c.kill(3)
+    removal = stack.enter_context(subprocess.Popen([SHERD, "node", "remove", "3", "--force", "-p", str(c[1].ports["grpc"])],
+                                                   stdout=subprocess.DEVNULL))
+    stack.callback(removal.kill)
+    w.sees("ReplicaDoesNotFit", "has no room for a replica")
+    c.join(5)
+    c.await_status(lambda s: all([r["learner"] for r in shard["replicas"] if r["node"] != 3] == [False] * 3 for shard in s["shards"]),
+                   "each shard has three living voters and no learner")
+    w.sees_no("ReplicaDoesNotFit")
+    query(db, "VACUUM")
+    expect(not db.notices, str(db.notices))
+
+
 @causes("NodesDead", long=True)
 def last_router_dies(stack):
     first = stack.enter_context(Server(values={"node.roles": "[metadata, shard]"}))
