@@ -239,7 +239,7 @@ static void describe_gaps(struct row_maker *m, const subscription *sub,
                                        "still publishes it. Its OID there is %u.",
                                        x->source_oid);
             out->hint = arena_printf(m->a,
-                                     "Create it again, or take it out of the publication, and run "
+                                     "Create it again without rows, or take it out of the publication, and run "
                                      "ALTER SUBSCRIPTION %s REFRESH PUBLICATION.",
                                      name);
             return;

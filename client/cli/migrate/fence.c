@@ -254,7 +254,10 @@ struct status *fence_check(struct migration *m, struct server *s)
     } else {
         TRY(check_source_has_fence(m));
         TRY(sql_text(s, &gap,
-                     "SELECT 'The table ' || name || ' lacks the trigger sherd_migrate_fence.'"
+                     "SELECT CASE WHEN oid IN (SELECT tgrelid FROM pg_trigger"
+                     " WHERE tgname = 'sherd_migrate_fence') THEN 'Its fence needs ALTER TABLE '"
+                     " || name || ' ENABLE ALWAYS TRIGGER sherd_migrate_fence.'"
+                     " ELSE 'The table ' || name || ' lacks the trigger sherd_migrate_fence.' END"
                      " FROM " RELATIONS " WHERE " IS_STREAMED " AND oid NOT IN (SELECT tgrelid"
                      " FROM pg_trigger WHERE tgname = 'sherd_migrate_fence' AND tgenabled = 'A')"
                      " UNION ALL SELECT 'Its database lacks default_transaction_read_only.'"

@@ -87,6 +87,8 @@
     " UNION ALL SELECT 'extension ' || extname, 'in ' || extnamespace::regnamespace::text"         \
     " FROM pg_extension UNION ALL SELECT 'event trigger ' || evtname,"                             \
     " concat_ws(' ', evtevent, evtfoid::regproc, evtenabled) FROM pg_event_trigger"                \
+    " UNION ALL SELECT 'publication ' || pubname, 'exists' FROM pg_publication"                    \
+    " WHERE pubname !~ '^sherd_migrate_'"                                                          \
     " UNION ALL SELECT 'operator ' || oid::regoperator::text, oprcode::text FROM pg_operator"      \
     " WHERE oprnamespace IN " USER_SCHEMAS " AND oid NOT IN " MEMBERS                              \
     " UNION ALL SELECT format('cast from %s to %s', castsource::regtype, casttarget::regtype),"    \
@@ -154,9 +156,14 @@ struct status *properties_describe(struct server *s, const char **out)
 }
 
 /* The source's roles that can do something in this database: those that own something or have a
- * privilege in it, also by a membership or as PUBLIC, and those that are connected to it. */
+ * privilege in it, also by a membership or as PUBLIC, and those that are connected to it. If its
+ * code asks for memberships, any role can matter. */
 static const char concerned_roles[] =
     "concerned (id) AS (SELECT r.oid FROM pg_roles r, " DATABASE " AND (rolsuper"
+    " OR EXISTS (SELECT FROM pg_policy WHERE concat(pg_get_expr(polqual, polrelid),"
+    " pg_get_expr(polwithcheck, polrelid)) ~ 'pg_has_role' UNION ALL SELECT FROM " ROUTINES
+    " WHERE prosrc ~* 'pg_has_role' UNION ALL SELECT FROM " RELATIONS
+    " WHERE CASE WHEN relkind = 'v' THEN pg_get_viewdef(r.oid) ~ 'pg_has_role' END)"
     " OR rolname ~ '^pg_(read_all_data|write_all_data|maintain)$'"
     " OR r.oid IN (SELECT refobjid FROM pg_shdepend WHERE refclassid = 'pg_authid'::regclass"
     " AND (dbid = d.oid OR classid = d.tableoid AND objid = d.oid)"
@@ -188,6 +195,7 @@ static const char differences_query[] =
     " FROM s FULL JOIN c USING (key) LEFT JOIN s0 USING (key) LEFT JOIN c0 USING (key),"
     " (SELECT EXISTS (TABLE s0) AS is_known) k WHERE CASE"
     " WHEN key ~ '^password ' THEN s.value <> s0.value AND c.value = c0.value"
+    " WHEN key ~ '^publication ' AND s.value IS NULL THEN false"
     " WHEN key ~ '^role ' AND s.value IS NULL AND s0.value IS NULL THEN false"
     " WHEN NOT is_known AND key !~ '^(privileges on the database|role (?!sherd$)|membership )' "
     "THEN false"

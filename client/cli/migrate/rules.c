@@ -271,7 +271,7 @@ static const struct rule rules[] = {
      "publication of all tables in the cluster has those of sherd_migrate too, until finish."},
     {SEVERITY_NOTE, "SELECT NULL",
      "Both servers get a schema sherd_migrate, which other roles may not read. Their pg_dump fails.",
-     "Give such a backup job --exclude-schema=sherd_migrate, or its role pg_read_all_data."},
+     "Let the role of a backup job read that schema, for example through pg_read_all_data."},
     {SEVERITY_NOTE, "SELECT rolname FROM pg_roles WHERE rolsuper AND rolname <> 'sherd'",
      "These roles will be superusers of the whole cluster, unless they exist there already.",
      "Create them there beforehand, if they should not."},

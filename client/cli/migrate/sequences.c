@@ -40,6 +40,23 @@ static struct status *read_sequences(struct migration *m, struct server *from, b
     return NULL;
 }
 
+/* The source takes the values only when it is opened, and then `back` can no longer be undone. */
+static struct status *check_bounds(struct migration *m, const char *values)
+{
+    const char *name;
+    TRY(sql_text(&m->source, &name,
+                 "SELECT name FROM %s JOIN pg_sequence ON seqrelid = name"
+                 " WHERE last_value NOT BETWEEN seqmin AND seqmax",
+                 values));
+    if (name == NULL) {
+        return NULL;
+    }
+    return status_hint(
+        status_new(INVALID, "the sequence %s has passed the limit that it has on the source", name),
+        "Give it the cluster's type and limits there, in a session with "
+        "default_transaction_read_only off.");
+}
+
 struct status *sequences_copy(struct migration *m, struct server *from, bool is_fenced,
                               const char **copied)
 {
@@ -60,6 +77,7 @@ struct status *sequences_copy(struct migration *m, struct server *from, bool is_
                        " WHERE EXISTS (SELECT FROM sherd_migrate.state WHERE turn = %s)",
                        changed, m->turn);
     }
+    TRY(check_bounds(m, changed));
     return sql_run(&m->source,
                    SAVED_TABLE "INSERT INTO sherd_migrate.sequences SELECT * FROM %s"
                                " ON CONFLICT (name) DO UPDATE SET last_value = excluded.last_value,"

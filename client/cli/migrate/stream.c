@@ -117,6 +117,12 @@ struct status *stream_drop_slot(struct migration *m, struct server *from)
 {
     /* Its sender ends when it notices that the subscriber has gone. */
     for (double end_s = clock_seconds() + 10;;) {
+        if (m->is_without_source) { /* Its subscription may still be running. */
+            TRY(sql_run(from,
+                        "SELECT pg_terminate_backend(active_pid) FROM pg_replication_slots"
+                        " WHERE slot_name = '%s'",
+                        m->name));
+        }
         struct status *st = sql_run(from,
                                     "SELECT pg_drop_replication_slot(slot_name)"
                                     " FROM pg_replication_slots WHERE slot_name = '%s'",
@@ -305,6 +311,29 @@ struct status *stream_unpublish(struct migration *m, struct server *from)
     return has_role ? sql_run(from, "DROP OWNED BY %s; DROP ROLE %s", m->name, m->name) : NULL;
 }
 
+/* pg_upgrade from a version before 17 leaves a subscription without tables, which would discard all
+ * changes. Only an enabled one can be refreshed, so it gets a slot that does not exist meanwhile. */
+static struct status *list_lost_tables(struct migration *m)
+{
+    static const char *const steps[] = {"DISABLE", "SET (slot_name = 'sherd_migrate_none')",
+                                        "ENABLE", "REFRESH PUBLICATION WITH (copy_data = false)",
+                                        "DISABLE"};
+    bool is_due;
+    TRY(sql_any(&m->source, &is_due,
+                "SELECT FROM pg_subscription s WHERE subname = '%s' AND " IS_SUBSCRIPTION_HERE
+                " AND (subslotname = 'sherd_migrate_none'"
+                " OR NOT EXISTS (SELECT FROM pg_subscription_rel WHERE srsubid = s.oid))",
+                m->name));
+    if (!is_due) {
+        return NULL;
+    }
+    say("The source's subscription has lost its list of tables, as by pg_upgrade. Restoring it.");
+    for (size_t i = 0; i < sizeof(steps) / sizeof(steps[0]); i++) {
+        TRY(sql_run(&m->source, "ALTER SUBSCRIPTION %s %s", m->name, steps[i]));
+    }
+    return sql_run(&m->source, "ALTER SUBSCRIPTION %s SET (slot_name = '%s')", m->name, m->name);
+}
+
 struct status *stream_resume(struct migration *m, struct server *from)
 {
     struct server *to = other_server(m, from);
@@ -317,6 +346,9 @@ struct status *stream_resume(struct migration *m, struct server *from)
     }
     if (is_paused) {
         TRY(sql_run(to, "ALTER SUBSCRIPTION %s SET (stop_at = NONE)", m->name));
+    }
+    if (!to->is_sherd) {
+        TRY(list_lost_tables(m));
     }
     if (!to->is_sherd && server_major(to) >= 16) { /* Release 0.9.1 did not set this option. */
         bool switches_roles;

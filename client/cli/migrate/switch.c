@@ -310,10 +310,16 @@ static struct status *fence(struct move *v)
     return st;
 }
 
-/* No lock on the source may keep the command waiting while it can still give up. */
+static struct status *set_lock_timeout(struct move *v, long seconds)
+{
+    TRY(sql_run(v->from, "SET lock_timeout = '%lds'", seconds));
+    return sql_run(v->to, "SET lock_timeout = '%lds'", seconds);
+}
+
+/* No lock may keep the command waiting while it can still give up. */
 static struct status *fence_in_time(struct move *v)
 {
-    TRY(sql_run(&v->m->source, "SET lock_timeout = '%lds'", v->m->timeout_s));
+    TRY(set_lock_timeout(v, v->m->timeout_s));
     struct status *st = fence(v);
     if (st != NULL && st->hint == NULL && strcmp(st->sqlstate, LOCK_TIMEOUT) == 0) {
         return status_hint(st, "Another session holds a lock; see pg_stat_activity. End its "
@@ -392,7 +398,7 @@ static struct status *run(struct move *v, bool has_way_back)
         m->has_way_back = has_way_back;
         TRY(fence_in_time(v));
         interrupts_hold(true);
-        TRY(sql_run(&m->source, "SET lock_timeout = 0"));
+        TRY(set_lock_timeout(v, 0));
         TRY(state_save(m, v->opening));
     }
     if (m->stage == v->opening) {

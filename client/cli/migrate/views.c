@@ -8,16 +8,15 @@
 #include "migrate.h"
 
 #define PASSES_MAX 8 /* A view with a volatile function changes in every pass. */
-#define NOT_POPULATED "55000"
 
-/* The statement runs with the application's settings, which a view's functions may rely on. */
-#define REFRESH                                                                                    \
+/* A view's functions may rely on the application's settings: those of the database, and in the cluster
+ * also those of the migration's role on the source. */
+#define DEFAULT_SETTINGS                                                                           \
     "SET LOCAL search_path TO DEFAULT; SET LOCAL TimeZone TO DEFAULT;"                             \
     "SET LOCAL DateStyle TO DEFAULT; SET LOCAL IntervalStyle TO DEFAULT;"                          \
     "SET LOCAL extra_float_digits TO DEFAULT; SET LOCAL bytea_output TO DEFAULT;"                  \
     "SET LOCAL lc_monetary TO DEFAULT; SET LOCAL xmloption TO DEFAULT;"                            \
-    "SET LOCAL quote_all_identifiers TO DEFAULT; SET LOCAL row_security = on;"                     \
-    "REFRESH MATERIALIZED VIEW %s"
+    "SET LOCAL quote_all_identifiers TO DEFAULT; SET LOCAL row_security = on;"
 
 /* The views that have rows on the source or are in the array %s, and whether each is opaque. Some
  * built-in functions run a query that they are given as text. */
@@ -36,15 +35,20 @@
     " JOIN reads ON view = r.oid WHERE relispopulated OR name = ANY (%s::text[])"                  \
     " GROUP BY name ORDER BY max(depth), name"
 
+static bool is_error_of_view(const struct status *st)
+{
+    return status_is(st, STATUS_INVALID) && strcmp(st->sqlstate, LOCK_TIMEOUT) != 0;
+}
+
 static struct status *about_view(struct status *st, const char *name)
 {
-    if (st == NULL || status_is(st, STATUS_UNAVAILABLE) || status_is(st, STATUS_CANCELLED) ||
-        strcmp(st->sqlstate, LOCK_TIMEOUT) == 0) {
+    if (!is_error_of_view(st)) {
         return st;
     }
     return status_hint(status_wrap(st, "materialized view %s", name),
-                       "Remove the cause, or empty the view on both servers with REFRESH "
-                       "MATERIALIZED VIEW ... WITH NO DATA.");
+                       "Remove the cause, or empty the view on both servers: SET "
+                       "default_transaction_read_only = off, and then REFRESH MATERIALIZED VIEW ... "
+                       "WITH NO DATA.");
 }
 
 struct opaque_view {
@@ -52,7 +56,7 @@ struct opaque_view {
     const char *digest; /* of its rows after its last refresh; NULL before the first */
 };
 
-/* A view that meets an empty one is moved behind the others. */
+/* A view that fails may have met an empty or outdated one, so it is moved behind the others. */
 static struct status *refresh_pass(struct server *s, struct opaque_view *views, int count,
                                    bool *out_has_changed)
 {
@@ -61,11 +65,12 @@ static struct status *refresh_pass(struct server *s, struct opaque_view *views, 
         struct opaque_view view = views[i];
         struct status *st =
             sql_text(s, &views[i].digest,
-                     "SAVEPOINT refresh;" REFRESH "; RELEASE refresh; SELECT count(*) || ' ' ||"
+                     "SAVEPOINT refresh; REFRESH MATERIALIZED VIEW %s; RELEASE refresh;"
+                     "SELECT count(*) || ' ' ||"
                      " coalesce(sum(('x' || left(md5(ROW(v.*)::text), 15))::bit(60)::bigint), 0)"
                      " FROM %s v",
                      view.name, view.name);
-        if (st != NULL && strcmp(st->sqlstate, NOT_POPULATED) == 0 && ++put_off < count - i) {
+        if (is_error_of_view(st) && ++put_off < count - i) {
             status_free(st);
             memmove(views + i, views + i + 1, (size_t)(count - i - 1) * sizeof(*views));
             views[count - 1] = view;
@@ -80,13 +85,14 @@ static struct status *refresh_pass(struct server *s, struct opaque_view *views, 
     return NULL;
 }
 
-/* Each pass makes at least one more view right. */
-static struct status *refresh_opaque(struct server *s, struct opaque_view *views, int count)
+/* Each pass makes at least one more view right, and the last one shows that all are. */
+static struct status *refresh_opaque(struct server *s, const char *settings,
+                                     struct opaque_view *views, int count)
 {
-    bool has_changed = true;
-    TRY(sql_run(s, "BEGIN ISOLATION LEVEL REPEATABLE READ"));
-    for (int pass = 0; has_changed && pass < count; pass++) {
-        if (pass == PASSES_MAX) {
+    bool has_changed = false;
+    TRY(sql_run(s, "BEGIN ISOLATION LEVEL REPEATABLE READ; %s", settings));
+    for (int pass = 0; pass == 0 || (has_changed && count > 1); pass++) {
+        if (pass > count || pass == PASSES_MAX) {
             say("WARNING: materialized views that call routines still change after %d refreshes.\n"
                 "If they read each other, refresh them in the right order afterwards.",
                 pass);
@@ -97,11 +103,22 @@ static struct status *refresh_opaque(struct server *s, struct opaque_view *views
     return sql_run(s, "COMMIT");
 }
 
+static struct status *choose_settings(struct migration *m, const struct server *to,
+                                      const char **out)
+{
+    const char *path;
+    TRY(sql_text(&m->source, &path, "SELECT reset_val FROM pg_settings WHERE name = 'search_path'"));
+    *out = arena_printf(m->a, DEFAULT_SETTINGS "%s SELECT set_config('search_path', %s, true);",
+                        to->is_sherd ? m->formats : "", sql_literal(m->a, path));
+    return NULL;
+}
+
 struct status *views_refresh(struct migration *m, struct server *from, struct server *to)
 {
     struct progress progress = {.label = "Materialized views"};
-    const char *filled;
+    const char *filled, *settings;
     SCOPED_ROWS(views);
+    TRY(choose_settings(m, to, &settings));
     TRY(sql_text(from, &filled,
                  "SELECT array_agg(name) FROM " RELATIONS
                  " WHERE relkind = 'm' AND relispopulated"));
@@ -117,8 +134,8 @@ struct status *views_refresh(struct migration *m, struct server *from, struct se
         if (exists && rows_true(&views, i, 1)) {
             opaque[opaque_count++] = (struct opaque_view){.name = name};
         } else if (exists) {
-            TRY(about_view(sql_run(to, REFRESH, name), name));
+            TRY(about_view(sql_run(to, "%s REFRESH MATERIALIZED VIEW %s", settings, name), name));
         }
     }
-    return refresh_opaque(to, opaque, opaque_count);
+    return refresh_opaque(to, settings, opaque, opaque_count);
 }

@@ -276,6 +276,44 @@ def cluster_opened_by_hand(pg, cluster):
     m.run("abort")
 
 
+def views_of_a_role_with_settings(pg, cluster):
+    m = source_with(pg, cluster, "zoned", """CREATE ROLE zoned LOGIN SUPERUSER; ALTER ROLE zoned SET TimeZone = 'America/Lima';
+        ALTER ROLE zoned SET search_path = shop; CREATE SCHEMA shop; CREATE TABLE shop.t (at timestamptz PRIMARY KEY);
+        INSERT INTO shop.t VALUES ('2026-01-02 03:00Z')""")
+    query(m.on_source("zoned"), """CREATE FUNCTION day() RETURNS int LANGUAGE plpgsql AS 'BEGIN RETURN extract(day FROM (TABLE t)); END';
+        CREATE MATERIALIZED VIEW v AS SELECT day()""")
+    m.url = m.url.replace("sherd@", "zoned@")
+    m.run("start")
+    m.run("cutover")
+    same([(1,)], query(m.in_cluster(), "TABLE shop.v"))
+    m.run("finish", "--without-source")  # The source is still connected.
+
+
+def late_changes_of_the_source(pg, cluster):
+    m = source_with(pg, cluster, "late", """CREATE ROLE hr; CREATE ROLE clerk IN ROLE hr; CREATE TABLE t (a int PRIMARY KEY);
+        CREATE POLICY p ON t USING (pg_has_role('hr', 'MEMBER')); CREATE SEQUENCE q MAXVALUE 10""")
+    m.run("start")
+    query(m.on_source(), "CREATE PUBLICATION feed FOR TABLE t; REVOKE hr FROM clerk")
+    expect_text(m.run("status", code=1), "membership of clerk in hr", "publication feed")
+    query(m.on_source(), "GRANT hr TO clerk")
+    m.run("cutover")
+    source = m.on_source(options="-c default_transaction_read_only=off")
+    query(source, "ALTER TABLE t ENABLE TRIGGER ALL")
+    query(source, re.search(r"ALTER TABLE .*?_fence", m.run("status", code=1))[0])
+    each(m.in_cluster(), "ALTER SEQUENCE q MAXVALUE 100", "SELECT setval('q', 50)")
+    expect_text(m.run("back", code=1), "public.q has passed the limit", "writes still go to the cluster")
+    query(source, "ALTER SEQUENCE q MAXVALUE 100")
+
+    name = one(m.in_cluster(), "SELECT name FROM sherd_migrate.state")  # What pg_upgrade leaves of a subscription.
+    each(source, f"ALTER SUBSCRIPTION {name} DISABLE",
+         f"DELETE FROM pg_subscription_rel WHERE srsubid = (SELECT oid FROM pg_subscription WHERE subname = '{name}')")
+    await_that(lambda: not one(m.in_cluster(), f"SELECT active FROM pg_replication_slots WHERE slot_name = '{name}'"), "the worker ends")
+    query(m.in_cluster(), "INSERT INTO t VALUES (1)")
+    expect_text(m.run("verify"), "lost its list of tables", "All 1 rows")
+    m.run("back")
+    m.run("abort")
+
+
 def view_filled_in_the_cluster(pg, cluster):
     m = source_with(pg, cluster, "filled", "CREATE MATERIALIZED VIEW v AS SELECT 1 AS a WITH NO DATA")
     m.run("start")
@@ -596,7 +634,8 @@ def main():
             source_has_lost_a_table, publications_of_the_user, login_changes_during_a_stop, source_fails_over,
             called_routines, stored_oids, defaults_of_views, objects_of_the_cluster, views_that_read_through_routines,
             view_filled_in_the_cluster, truncate_of_a_referenced_table, views_that_hide_what_they_read,
-            truncate_during_a_comparison, cluster_opened_by_hand, interruptions]
+            truncate_during_a_comparison, cluster_opened_by_hand, views_of_a_role_with_settings, late_changes_of_the_source,
+            interruptions]
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--postgres", type=int, default=15)
     parser.add_argument("--long", action="store_true")
