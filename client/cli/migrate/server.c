@@ -150,6 +150,9 @@ struct status *server_peer_options(const struct server *s, const char *address, 
     for (size_t i = 0; i < sizeof(keys) / sizeof(keys[0]); i++) {
         server_set(&peer, keys[i], server_get(s, keys[i]));
     }
+    if (!s->is_sherd) { /* A former primary that has become a standby may have an old slot. */
+        server_set(&peer, "target_session_attrs", "primary");
+    }
     if (address != NULL) {
         TRY(server_parse(&peer, address));
     }

@@ -116,7 +116,7 @@ static struct status *wait_for_copy(struct migration *m)
     }
 }
 
-/* *out_error is the reason why the cluster cannot log in to the source, or NULL. The subscription's
+/* *out_error is the reason why the cluster is not connected to this source, or NULL. The subscription's
  * error can outlast its cause. */
 static struct status *find_login(struct migration *m, bool *out_is_connected,
                                  const char **out_error)
@@ -127,12 +127,16 @@ static struct status *find_login(struct migration *m, bool *out_is_connected,
         return status_hint(status_new(INVALID, "the cluster has lost the subscription %s", m->name),
                            "Run \"sherd migrate abort\", and start again.");
     }
+    TRY(sql_text(&m->cluster, out_error,
+                 "SELECT coalesce(error, 'it reads another server') FROM sherd_subscriptions"
+                 " WHERE name = '%s' AND (error_code ~ '^[02]8|57P03' OR state = 'following')",
+                 m->name));
     TRY(sql_any(&m->source, out_is_connected,
-                "SELECT FROM pg_stat_activity WHERE application_name = '%s'", m->name));
-    return sql_text(&m->cluster, out_error,
-                    "SELECT error FROM sherd_subscriptions WHERE name = '%s' AND NOT '%d'"
-                    " AND error_code ~ '^[02]8'",
-                    m->name, *out_is_connected);
+                "SELECT FROM pg_stat_activity WHERE application_name = '%s' UNION ALL"
+                " SELECT FROM pg_replication_slots WHERE slot_name = '%s' AND active",
+                m->name, m->name));
+    *out_error = *out_is_connected ? NULL : *out_error;
+    return NULL;
 }
 
 /* The source may have got another address or password since the subscription was made. */
@@ -144,7 +148,8 @@ static struct status *renew_login(struct migration *m)
     if (error == NULL) {
         return NULL;
     }
-    say("The cluster cannot log in to the source. Giving it this command's address and password.");
+    say("The cluster is not logged in to the source. Giving it this command's address and "
+        "password.");
     TRY(server_peer_options(&m->source, m->source_address, &connection));
     TRY(sql_run(&m->cluster, "ALTER SUBSCRIPTION %s CONNECTION %s", m->name,
                 sql_literal(m->a, connection)));

@@ -548,8 +548,8 @@ def publications_of_the_user(pg, cluster):
 def source_fails_over(shared, cluster):
     """The slots of `start` and of `back` reach the standby. One that is listed but absent must not hold up the stream."""
     with Source(max(shared.major, 17), settings=[*SOURCE_SETTINGS, "synchronized_standby_slots = 'standby'"]) as pg:
-        alone, m, returned = (source_with(pg, cluster, name, "CREATE TABLE t (id serial PRIMARY KEY)")
-                              for name in ("no_standby", "failed_over", "returned"))
+        alone, m, returned, renamed = (source_with(pg, cluster, name, "CREATE TABLE t (id serial PRIMARY KEY)")
+                                       for name in ("no_standby", "failed_over", "returned", "new_address"))
         expect_text(alone.run("start"), "no standby uses the slot standby")
         alone.run("abort")
         port, standby = free_port_range(1), f"{pg.dir}/standby"
@@ -560,8 +560,10 @@ def source_fails_over(shared, cluster):
             source, there = m.on_source(), psycopg2.connect(m.url, port=port)
             there.autocommit = True
             await_that(lambda: query(source, "SELECT 1 FROM pg_replication_slots WHERE active"), "the standby", 60)
+            renamed.run("start")
+            renamed.url = renamed.url.replace(f":{pg.port}", f":{port}")
             for each_one in m, returned:
-                each_one.url = each_one.url.replace(f":{pg.port}", f":{pg.port},127.0.0.1:{port}")
+                each_one.url = each_one.url.replace(f":{pg.port}", f":{port},127.0.0.1:{pg.port}")  # The standby comes first.
                 each_one.run("start")
             returned.run("cutover")
             returned.run("back")
@@ -571,17 +573,19 @@ def source_fails_over(shared, cluster):
                 end = one(source, "SELECT pg_log_standby_snapshot()")
                 await_that(lambda: one(source, f"SELECT min(confirmed_flush_lsn) >= '{end}' FROM pg_replication_slots"), "the streams", 60)
                 query(there, "SELECT pg_sync_replication_slots()")
-                return one(there, "SELECT count(*) FROM pg_replication_slots WHERE synced AND NOT temporary") == 2
+                return one(there, "SELECT count(*) FROM pg_replication_slots WHERE synced AND NOT temporary") == 3
 
-            await_that(is_synchronized, "both slots are synchronized", 60)
+            await_that(is_synchronized, "all slots are synchronized", 60)
             query(source, "INSERT INTO t DEFAULT VALUES")
             m.run("start")
-            pg.control("-m", "immediate", "stop")
             control("promote")
+            expect_text(renamed.run("status", code=1), "follows another server")
+            expect_text(renamed.run("start"), "Giving it this command's address")
+            pg.control("-m", "immediate", "stop")
             last = one(there, "INSERT INTO t DEFAULT VALUES RETURNING id")
             conn = m.in_cluster()
             await_that(lambda: one(conn, "SELECT max(id) FROM t") == last, "the stream goes on by itself", 120)
-            for each_one in m, returned:
+            for each_one in m, returned, renamed:
                 expect_text(each_one.run("verify"), "tables are equal")
                 each_one.run("abort")
         finally:
