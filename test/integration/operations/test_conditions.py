@@ -301,6 +301,9 @@ def hours_pass(stack):
     query(db, "BACKUP a")
     w.sees_no("ArchiveGap")
     query(db, "DROP ARCHIVE a")
+    query(db, f"CREATE ARCHIVE a TO 'file://{s.dir}/a'")
+    w.sees("ArchiveGap", 'archive "a" has a gap from')
+    query(db, "DROP ARCHIVE a")
     w.sees_no("SwitchUnfinished", "WayBackDead", "SlotBehind", "SlotLost", "BackupBehind")
     w.is_green()
 
