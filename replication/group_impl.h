@@ -279,7 +279,8 @@ struct group {
     struct list gets;         /* snapshots that the library asked for */
     struct list installs_out; /* struct install_send */
     unsigned installs_busy;   /* ended sessions whose job is still out */
-    uint64_t unfit_member;    /* it has refused a snapshot for space, and has not taken one since */
+    /* This member has refused a snapshot for space in this term, and has not taken one since. */
+    uint64_t unfit_member, unfit_term;
     struct install_recv *install_in;
     uint64_t unfit_index; /* of the last snapshot for which this node had no room */
     struct { /* a success to send after the re-load; index 0 = none */

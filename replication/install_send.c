@@ -422,6 +422,7 @@ void install_ack(struct group *g, const struct wire_message *m)
     if (a->verdict == WIRE_INSTALL_REFUSED && a->sequence != 0) {
         s->paused_until_ns = loop_now_ns(s->host->loop) + a->sequence;
         g->unfit_member = s->replica_id;
+        g->unfit_term = s->term;
         release_view(s);
         return;
     }
@@ -507,7 +508,8 @@ bool install_send_is_unfit(const struct group *g)
     LIST_FOREACH(it, &g->installs_out)
     {
         const struct install_send *s = LIST_ITEM(it, struct install_send, link);
-        if (s->paused_until_ns != 0 || s->replica_id == g->unfit_member) {
+        if (s->paused_until_ns != 0 ||
+            (s->replica_id == g->unfit_member && s->term == g->unfit_term)) {
             return true;
         }
     }

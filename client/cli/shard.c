@@ -152,8 +152,11 @@ static struct status *await(const struct command *c)
             return NULL;
         }
         if (now == WAITS && time(NULL) - since > BEGIN_S) {
-            return status_new(TIMEOUT, "shard %" PRIu64 " does not move: look at \"sherd status\"",
-                              c->place.shard_id);
+            return status_hint(
+                status_new(TIMEOUT, "shard %" PRIu64 " does not move: look at \"sherd status\"",
+                           c->place.shard_id),
+                "A move also waits while the new node has no room for the shard beyond its "
+                "reserve. \"sherd shard release\" cancels it.");
         }
         if (now != was && now != WAITS) {
             printf("node %" PRIu64 " %s\n", c->place.to_node,

@@ -26,6 +26,7 @@
 #include "diverged.h"
 #include "journals_impl.h"
 #include "keys.h"
+#include "place.h"
 #include "rule_steps.h"
 
 #include <inttypes.h>
@@ -141,6 +142,19 @@ static struct status *check_nodes(const struct pair *p, const Sherd__V1__ShardDe
     return NULL;
 }
 
+/* The right shard moves to the nodes of the left one. */
+static struct status *check_room(const struct pair *p)
+{
+    const struct sched_shard *right = sched_shard_get(p->m, p->right->shard_id);
+    for (size_t i = 0; i < p->left->n_replicas; i++) {
+        uint64_t id = p->left->replicas[i]->node_id;
+        if (!sched_has_replica(p->right, id) && !stranded_copy_fits(p->m, right, id)) {
+            return REFUSE("node %" PRIu64 " has no room for shard %" PRIu64, id, p->right->shard_id);
+        }
+    }
+    return NULL;
+}
+
 static uint64_t bytes_of(struct meta_sched *m, const Sherd__V1__ShardDesc *d)
 {
     const struct sched_shard *ss = sched_shard_get(m, d->shard_id);
@@ -182,6 +196,7 @@ static struct status *check(const struct pair *p)
             "It can be merged when it has been idle for 30 s, and all slots have passed its changes.");
     }
     TRY(check_nodes(p, p->left));
+    TRY(check_room(p));
     return check_nodes(p, p->right);
 }
 

@@ -462,18 +462,15 @@ struct health {
     size_t waiting;      /* one that does not get the log yet */
 };
 
-/* A learner without room would keep the shard from splits, and from getting a voter elsewhere. */
-static bool is_given_up(const struct place *p, const Sherd__V1__ShardDesc *d,
-                        const struct health *h)
+/* A learner without room would keep the shard from splits, and from getting a replica elsewhere. */
+static bool gives_up_unfit(const struct place *p, const Sherd__V1__ShardDesc *d,
+                           uint32_t good_voters)
 {
-    if (!stranded_learner_lacks_room(p->sched, p->shard, d, d->replicas[h->learner])) {
-        return false;
-    }
-    if (h->good_voters >= voters_wanted(p)) {
-        return !is_reference(d);
+    if (good_voters >= voters_wanted(p) && !is_reference(d)) {
+        return true;
     }
     uint64_t other = node_choose(p, d);
-    return other != 0 && stranded_copy_fits(p->sched, p->shard, other);
+    return other != 0 && stranded_copy_fits_too(p->sched, p->shard, other);
 }
 
 static struct health health_of(const struct place *p, const Sherd__V1__ShardDesc *d)
@@ -486,7 +483,7 @@ static struct health health_of(const struct place *p, const Sherd__V1__ShardDesc
                        .waiting = SIZE_MAX};
     h.stranded =
         voters_wanted(p) >= MOVE_VOTERS_MIN ? stranded_choose(p->sched, p->shard, d) : SIZE_MAX;
-    size_t learner_near = SIZE_MAX;
+    size_t learner_near = SIZE_MAX, unfit = SIZE_MAX;
     for (size_t i = d->n_replicas; i-- > 0;) {
         const Sherd__V1__ReplicaDesc *r = d->replicas[i];
         bool is_good = place_node_is_good(p->sched, r->node_id);
@@ -498,7 +495,8 @@ static struct health health_of(const struct place *p, const Sherd__V1__ShardDesc
         } else if (!is_good || (!r->is_leaving && !rule_allows_replica(p->sched, d, r->node_id))) {
             h.lost_learner = i;
         } else {
-            size_t near = near_on(p, d, r->node_id, 0);
+            unfit = stranded_learner_lacks_room(p->sched, p->shard, d, r) ? i : unfit;
+            size_t near = unfit == i ? SIZE_MAX : near_on(p, d, r->node_id, 0);
             if (near <= learner_near) {
                 h.learner = i;
                 learner_near = near;
@@ -508,8 +506,8 @@ static struct health health_of(const struct place *p, const Sherd__V1__ShardDesc
             h.waiting = learner_stands(p, r) ? h.waiting : i;
         }
     }
-    if (h.lost_learner == SIZE_MAX && h.learner != SIZE_MAX && is_given_up(p, d, &h)) {
-        h.lost_learner = h.learner;
+    if (h.lost_learner == SIZE_MAX && unfit != SIZE_MAX && gives_up_unfit(p, d, h.good_voters)) {
+        h.lost_learner = unfit;
     }
     return h;
 }

@@ -44,6 +44,8 @@ size_t stranded_choose(struct meta_sched *m, const struct sched_shard *ss,
 
 /* Whether the node has room for a copy of the shard beyond its reserve, or does not tell. */
 bool stranded_copy_fits(struct meta_sched *m, const struct sched_shard *ss, uint64_t node_id);
+/* The same, beside the copies that are on their way to it. */
+bool stranded_copy_fits_too(struct meta_sched *m, const struct sched_shard *ss, uint64_t node_id);
 /* Whether the learner r has refused the shard's snapshot, and still has no room for it. */
 bool stranded_learner_lacks_room(struct meta_sched *m, const struct sched_shard *ss,
                                  const Sherd__V1__ShardDesc *d, const Sherd__V1__ReplicaDesc *r);

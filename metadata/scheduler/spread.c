@@ -145,7 +145,7 @@ static struct target choose_target(struct meta_sched *m, struct takers *t,
                            .new_peers = count_new_peers(m, ss->desc, from, n),
                            .planned = n->planned,
                            .has_room = spread_has_room(m, ss, from, n->node_id),
-                           .fits = stranded_copy_fits(m, ss, n->node_id)};
+                           .fits = stranded_copy_fits_too(m, ss, n->node_id)};
         /* The size is an estimate, so a voter that is missing is tried in any case. */
         if (x.cost < RULE_COST_FORBIDDEN && (x.fits || from == 0) && is_better(&x, &best)) {
             best = x;

@@ -61,12 +61,23 @@ bool stranded_copy_fits(struct meta_sched *m, const struct sched_shard *ss, uint
     return seen == NULL || seen->reserve == 0 || seen->room >= copy_bytes(m, ss);
 }
 
+bool stranded_copy_fits_too(struct meta_sched *m, const struct sched_shard *ss, uint64_t node_id)
+{
+    const struct meta_node_seen *seen = meta_node_seen(m->server, node_id);
+    return seen == NULL || seen->reserve == 0 ||
+           seen->room >= copy_bytes(m, ss) + (uint64_t)sched_node_get(m, node_id)->bytes_in;
+}
+
 /* The leader tells only that some member has no room. That is the learner unless a living voter is behind. */
 bool stranded_learner_lacks_room(struct meta_sched *m, const struct sched_shard *ss,
                                  const Sherd__V1__ShardDesc *d, const Sherd__V1__ReplicaDesc *r)
 {
     const Sherd__V1__ReplicaStatus *leader = sched_report_of(m, ss, ss->leader_node);
     if (leader == NULL || leader->snapshot_bytes == 0 || stranded_copy_fits(m, ss, r->node_id)) {
+        return false;
+    }
+    const Sherd__V1__ReplicaStatus *own = report_of(m, ss, r);
+    if (own != NULL && own->applied > 0) {
         return false;
     }
     for (size_t i = 0; i < d->n_replicas; i++) {
