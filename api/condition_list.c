@@ -313,6 +313,13 @@ const struct condition conditions[CONDITION_COUNT] = {
         .counted = "nodes that refuse many logins",
         .remedy = "The failed login events in audit.log show the role and the address.",
         .expression = "increase(sherd_logins_refused_total[10m]) > 50"},
+    [CONDITION_AUDIT_FAILING] = {
+        .name = "AuditFailing", .severity = SEVERITY(WARNING), .source = CONDITION_OF_NODE,
+        .counted = "nodes that cannot write their audit log",
+        .remedy = "Free space in log.dir, or correct its permissions. Do that before you stop the node, or the lines that "
+                  "wait in its memory are lost.",
+        .page = "operating/audit.md#overload-and-crashes",
+        .delay = "1m"},
     [CONDITION_AUDIT_LINES_LOST] = {
         .name = "AuditLinesLost", .severity = SEVERITY(WARNING), .source = CONDITION_OF_NODE,
         .counted = "recently dropped audit lines",

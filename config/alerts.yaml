@@ -258,6 +258,12 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Nodes that refuse many logins: {{ $labels.instance }}. The failed login events in audit.log show the role and the address."
+      - alert: SherdAuditFailing
+        expr: max without (name) (sherd_condition{name="AuditFailing"}) > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "Nodes that cannot write their audit log: {{ $labels.instance }}. Free space in log.dir, or correct its permissions. Do that before you stop the node, or the lines that wait in its memory are lost. See docs/operating/audit.md#overload-and-crashes."
       - alert: SherdAuditLinesLost
         expr: max without (name) (sherd_condition{name="AuditLinesLost"}) > 0 or ((increase(sherd_audit_lines_lost_total[15m]) > 0) and on (job) job:old_sherd_nodes:count)
         labels: {severity: critical}

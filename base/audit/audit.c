@@ -34,6 +34,7 @@ struct audit {
     pthread_cond_t woken;
     struct buf queue;
     _Atomic size_t unwritten_bytes; /* the queue, and what the thread has taken of it */
+    _Atomic bool is_failing;
     uint64_t lost;                  /* lines that the chain has not been told of */
     int64_t queued_share;
     uint64_t rotate_bytes;
@@ -62,6 +63,7 @@ static bool write_lines(struct audit *a, struct slice *lines, bool was_well)
     a->file.keep = a->keep;
     pthread_mutex_unlock(&a->lock);
     struct status *st = audit_file_append(&a->file, lines);
+    a->is_failing = st != NULL;
     if (st != NULL && was_well) {
         LOGE("audit", "%s; lines are buffered in memory", st->message);
     } else if (st == NULL && !was_well) {
@@ -279,6 +281,11 @@ void audit_end(struct audit *a, bool is_routine)
         pthread_cond_signal(&a->woken);
     }
     metric_add(fits ? a->m_lines : a->m_lost, 1);
+}
+
+bool audit_is_failing(const struct audit *a)
+{
+    return a != NULL && a->is_failing;
 }
 
 struct status *audit_admit(struct audit *a)

@@ -369,6 +369,9 @@ static void print_encryption(const status_reply *r)
             printf("has no storage.key_file.\n");
         } else if (d->encryption == SHERD__V1__ENCRYPTION_STATE__ENCRYPTION_STATE_WAITING) {
             printf("begins when the upgrade is finished.\n");
+        } else if (d->encryption == SHERD__V1__ENCRYPTION_STATE__ENCRYPTION_STATE_CONVERTING &&
+                   r->nodes[i]->low_on_space) {
+            printf("uses key %s, and rewrites its older files when it has space.\n", d->key_id);
         } else if (d->encryption == SHERD__V1__ENCRYPTION_STATE__ENCRYPTION_STATE_CONVERTING) {
             printf("uses key %s, and has %s left to rewrite.\n", d->key_id,
                    cluster_bytes_text(d->unconverted_bytes, text, sizeof(text)));

@@ -167,6 +167,9 @@ void self_check_judge(struct self_check *c, const struct node *n, struct diagnos
                       "the certificate of node %" PRIu64 " or of its CA expires within 30 days",
                       id);
     }
+    if (audit_is_failing(n->audit)) {
+        diagnosis_add(l, CONDITION_AUDIT_FAILING, "node %" PRIu64 " cannot write its audit log", id);
+    }
     if (status_consume(audit_admit(n->audit))) {
         diagnosis_add(l, CONDITION_AUDIT_REFUSES_WORK,
                       "node %" PRIu64 " refuses logins and statements: its audit log is behind",

@@ -43,6 +43,8 @@ void audit_end(struct audit *a, bool is_routine);
 
 /* 53000 when the log is behind and the rules say that no more work is taken then. a may be NULL. */
 struct status *audit_admit(struct audit *a) STATUS_MUST_CHECK;
+/* Whether the last write has failed, so that lines wait in memory. a may be NULL. */
+bool audit_is_failing(const struct audit *a);
 
 /* Files of any nodes, in any order. CORRUPT says where a line is missing or changed. */
 struct status *audit_verify(char *const *paths, size_t count,

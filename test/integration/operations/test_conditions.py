@@ -412,7 +412,7 @@ def keys_differ(stack):
     expect(len(w.console("KeysDiffer")) == 6 and key not in text and "hunter2" not in text, text)
 
 
-@causes("AuditRefusesWork")
+@causes("AuditFailing", "AuditRefusesWork")
 def audit_refuses(stack):
     """No line is dropped, and the node's own console admits no login."""
     first = stack.enter_context(Server()).start(PATIENCE_S)
@@ -422,11 +422,15 @@ def audit_refuses(stack):
     poll(lambda: audit_log.exists() and s.metric("sherd_audit_queued_bytes") == 0, "the audit log is written")
     audit_log.unlink()
     audit_log.mkdir()
+    s.connect().close()
+    w.sees("AuditFailing", "node 2 cannot write")
     fails("too far behind", lambda: [s.connect().close() for _ in range(100)])
     w.sees("AuditRefusesWork", "node 2 refuses")
     send_sighup(s, {"audit.overload": "drop"})
     w.sees_no("AuditRefusesWork")
     s.connect().close()
+    audit_log.rmdir()
+    w.sees_no("AuditFailing")
 
 
 @causes("KeysDiffer", "NodeNotEncrypted", long=True)
