@@ -280,8 +280,8 @@ static void judge_replicas(struct diagnosis *l, const status_reply *r)
     }
     uint32_t unfit = count_unfit_snapshots(r);
     if (unfit > 0) {
-        diagnosis_add(l, CONDITION_REPLICA_DOES_NOT_FIT, "a node has no room for a replica of %u shard%s",
-                      unfit, plural(unfit))
+        diagnosis_add(l, CONDITION_REPLICA_DOES_NOT_FIT,
+                      "a node has no room for a replica of %u shard%s", unfit, plural(unfit))
             ->count = unfit;
     }
     if (h->lag > REPLICA_BEHIND_ENTRIES) {

@@ -512,7 +512,8 @@ static bool move_replica(const struct pass *p, struct sched_shard *ss, uint64_t 
         uint64_t to = m->view->nodes[i]->address->node_id;
         int64_t after = busy_after(m, ss, LOAD_OF_REPLICA, from, to);
         if (after < best_after && !sched_has_replica(ss->desc, to) && place_node_takes(m, to) &&
-            stranded_copy_fits_too(m, ss, to) && sched_node_get(m, to)->moves_in == 0 && !spread_would_harm(m, ss->desc, from, to) &&
+            stranded_copy_fits_too(m, ss, to) && sched_node_get(m, to)->moves_in == 0 &&
+            !spread_would_harm(m, ss->desc, from, to) &&
             (!leads || rule_may_lead(m, ss->desc, to))) {
             best = to;
             best_after = after;

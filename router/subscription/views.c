@@ -238,10 +238,11 @@ static void describe_gaps(struct row_maker *m, const subscription *sub,
                                        "A subscribed table has been dropped here, but the source "
                                        "still publishes it. Its OID there is %u.",
                                        x->source_oid);
-            out->hint = arena_printf(m->a,
-                                     "Create it again without rows, or take it out of the publication, and run "
-                                     "ALTER SUBSCRIPTION %s REFRESH PUBLICATION.",
-                                     name);
+            out->hint = arena_printf(
+                m->a,
+                "Create it again without rows, or take it out of the publication, and run "
+                "ALTER SUBSCRIPTION %s REFRESH PUBLICATION.",
+                name);
             return;
         }
         if (t != NULL && x->may_have_gap) {

@@ -168,7 +168,8 @@ void self_check_judge(struct self_check *c, const struct node *n, struct diagnos
                       id);
     }
     if (audit_is_failing(n->audit)) {
-        diagnosis_add(l, CONDITION_AUDIT_FAILING, "node %" PRIu64 " cannot write its audit log", id);
+        diagnosis_add(l, CONDITION_AUDIT_FAILING, "node %" PRIu64 " cannot write its audit log",
+                      id);
     }
     if (status_consume(audit_admit(n->audit))) {
         diagnosis_add(l, CONDITION_AUDIT_REFUSES_WORK,

@@ -150,10 +150,11 @@ static struct status *check_cluster_is_gone(struct migration *m)
                 " UNION ALL SELECT FROM pg_replication_slots WHERE slot_name = '%s' AND active",
                 m->name, m->name));
     if (is_connected && !m->is_forced) {
-        return status_hint(status_new(INVALID, "the cluster is still connected to the source"),
-                           "\"sherd migrate back\" loses no commit; after an interrupted switch, "
-                           "run that command again. If that cannot work, keep clients away from the "
-                           "cluster, and add --force.");
+        return status_hint(
+            status_new(INVALID, "the cluster is still connected to the source"),
+            "\"sherd migrate back\" loses no commit; after an interrupted switch, "
+            "run that command again. If that cannot work, keep clients away from the "
+            "cluster, and add --force.");
     }
     return NULL;
 }

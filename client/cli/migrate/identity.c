@@ -6,7 +6,8 @@
 
 /* Standbys, physical backups and pg_upgrade keep the OIDs of tables. A restored dump cannot have both,
  * because it creates the primary key of the first table only after the second table. */
-#define MARK_OIDS "ARRAY['sherd_migrate.mark_in'::regclass::oid, 'sherd_migrate.mark_out'::regclass::oid]"
+#define MARK_OIDS                                                                                  \
+    "ARRAY['sherd_migrate.mark_in'::regclass::oid, 'sherd_migrate.mark_out'::regclass::oid]"
 
 struct status *identity_create(struct migration *m)
 {
@@ -73,7 +74,8 @@ static struct status *check_no_other_cluster(struct migration *m)
         return NULL;
     }
     return status_hint(
-        status_new(INVALID, "the database %s is a copy, and the source is connected to the original",
+        status_new(INVALID,
+                   "the database %s is a copy, and the source is connected to the original",
                    sql_name(m->a, m->database)),
         "Name that cluster with --to. In the copy, you can run DROP SCHEMA sherd_migrate CASCADE.");
 }
@@ -101,7 +103,8 @@ static struct status *check_source_is_open(struct migration *m)
 /* The source has the migration's name from the end of PREPARING until it is aborted. */
 static struct status *check_source(struct migration *m)
 {
-    bool has_schema, is_copy = false, is_ours = m->stage == STAGE_PREPARING || m->stage == STAGE_ABORTING;
+    bool has_schema, is_copy = false,
+                     is_ours = m->stage == STAGE_PREPARING || m->stage == STAGE_ABORTING;
     TRY(sql_any(&m->source, &has_schema,
                 "SELECT FROM pg_namespace WHERE nspname = 'sherd_migrate'"));
     if (has_schema) {

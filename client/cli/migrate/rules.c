@@ -187,7 +187,8 @@ static const struct rule rules[] = {
      "Name the standbys in synchronous_standby_names."},
     {SEVERITY_NOTE,
      "SELECT name FROM " RELATIONS " WHERE " IS_STREAMED " AND relreplident = 'f' AND " HAS_NO_KEY,
-     "These tables have no primary key, so each replicated update or delete scans the table. On the "
+     "These tables have no primary key, so each replicated update or delete scans the table. On "
+     "the "
      "way back, PostgreSQL may change another row with equal values, such as 1.0 for 1.00.",
      "Add primary keys, unless the tables are small or only get inserts."},
     {SEVERITY_NOTE, ENUM_HASH_PARTITIONS("inhparent::regclass::text"),
@@ -270,7 +271,8 @@ static const struct rule rules[] = {
      "Disable its subscriptions before the cutover, and create all of these again afterwards. A "
      "publication of all tables in the cluster has those of sherd_migrate too, until finish."},
     {SEVERITY_NOTE, "SELECT NULL",
-     "Both servers get a schema sherd_migrate, which other roles may not read. Their pg_dump fails.",
+     "Both servers get a schema sherd_migrate, which other roles may not read. Their pg_dump "
+     "fails.",
      "Let the role of a backup job read that schema, for example through pg_read_all_data."},
     {SEVERITY_NOTE, "SELECT rolname FROM pg_roles WHERE rolsuper AND rolname <> 'sherd'",
      "These roles will be superusers of the whole cluster, unless they exist there already.",

@@ -37,7 +37,7 @@
 
 static bool is_error_of_view(const struct status *st)
 {
-    return status_is(st, STATUS_INVALID) && strcmp(st->sqlstate, LOCK_TIMEOUT) != 0;
+    return st != NULL && st->code == STATUS_INVALID && strcmp(st->sqlstate, LOCK_TIMEOUT) != 0;
 }
 
 static struct status *about_view(struct status *st, const char *name)
@@ -45,10 +45,11 @@ static struct status *about_view(struct status *st, const char *name)
     if (!is_error_of_view(st)) {
         return st;
     }
-    return status_hint(status_wrap(st, "materialized view %s", name),
-                       "Remove the cause, or empty the view on both servers: SET "
-                       "default_transaction_read_only = off, and then REFRESH MATERIALIZED VIEW ... "
-                       "WITH NO DATA.");
+    return status_hint(
+        status_wrap(st, "materialized view %s", name),
+        "Remove the cause, or empty the view on both servers: SET "
+        "default_transaction_read_only = off, and then REFRESH MATERIALIZED VIEW ... "
+        "WITH NO DATA.");
 }
 
 struct opaque_view {
@@ -107,7 +108,8 @@ static struct status *choose_settings(struct migration *m, const struct server *
                                       const char **out)
 {
     const char *path;
-    TRY(sql_text(&m->source, &path, "SELECT reset_val FROM pg_settings WHERE name = 'search_path'"));
+    TRY(sql_text(&m->source, &path,
+                 "SELECT reset_val FROM pg_settings WHERE name = 'search_path'"));
     *out = arena_printf(m->a, DEFAULT_SETTINGS "%s SELECT set_config('search_path', %s, true);",
                         to->is_sherd ? m->formats : "", sql_literal(m->a, path));
     return NULL;
