@@ -101,6 +101,9 @@ struct status *migrate_abort(struct migration *m)
         (has_every_commit(m) || (m->stage == STAGE_BACK_OPENING && !m->is_without_source))) {
         return refusal(m);
     }
+    if (!m->is_without_source && !m->is_reopened) {
+        TRY(identity_check_reader(m));
+    }
     TRY(state_save(m, STAGE_ABORTING));
     if (!m->is_without_source) {
         /* The subscription is about to go, and clients must not take the copy for the database. */

@@ -4,6 +4,8 @@
  */
 #include "migrate.h"
 
+#define NOTICE_LOSS_MS 1500
+
 /* Standbys, physical backups and pg_upgrade keep the OIDs of tables. A restored dump cannot have both,
  * because it creates the primary key of the first table only after the second table. */
 #define MARK_OIDS                                                                                  \
@@ -27,11 +29,15 @@ struct status *identity_is_copy(struct migration *m, bool *out)
     if (has_view) {
         TRY(sql_any(&m->source, &is_original, "TABLE sherd_migrate.original"));
     }
-    TRY(sql_any(&m->source, out, /* CREATE DATABASE ... TEMPLATE keeps the OIDs. */
-                "SELECT FROM pg_replication_slots WHERE slot_name = '%s'"
-                " AND database <> current_database() UNION ALL SELECT FROM pg_subscription"
-                " WHERE subname = '%s' AND subenabled AND NOT " IS_SUBSCRIPTION_HERE,
-                m->name, m->name));
+    TRY(sql_any(
+        &m->source, out, /* CREATE DATABASE ... TEMPLATE keeps the OIDs. */
+        "SELECT 1 FROM pg_replication_slots WHERE slot_name = '%s'"
+        " AND database <> current_database() UNION ALL SELECT 1 FROM pg_subscription"
+        " WHERE subname = '%s' AND subenabled AND NOT " IS_SUBSCRIPTION_HERE
+        " EXCEPT SELECT 1 FROM pg_subscription WHERE subname = '%s' AND " IS_SUBSCRIPTION_HERE
+        " EXCEPT SELECT 1 FROM pg_replication_slots WHERE slot_name = '%s'"
+        " AND database = current_database()",
+        m->name, m->name, m->name, m->name));
     *out |= !is_original;
     return NULL;
 }
@@ -135,4 +141,26 @@ struct status *identity_check(struct migration *m)
 {
     TRY(check_is_original(m));
     return m->is_without_source ? NULL : check_source(m);
+}
+
+/* After a failover the former primary may still answer. The cluster needs a moment to notice that it
+ * has lost a connection, so this looks twice. */
+struct status *identity_check_reader(struct migration *m)
+{
+    for (int look = 0; look < 2; look++) {
+        bool is_following, is_read;
+        TRY(interruptible_pause(look * NOTICE_LOSS_MS));
+        TRY(sql_any(&m->cluster, &is_following,
+                    "SELECT FROM sherd_subscriptions WHERE name = '%s' AND state = 'following'",
+                    m->name));
+        TRY(sql_any(&m->source, &is_read,
+                    "SELECT FROM pg_replication_slots WHERE slot_name = '%s' AND active", m->name));
+        if (!is_following || is_read) {
+            return NULL;
+        }
+    }
+    return status_hint(status_new(INVALID, "the cluster follows another server than this source"),
+                       "Check the URL. If this server has become the primary, run \"sherd migrate "
+                       "start\" with it. If it lacks the migration's slot, stop the former primary "
+                       "first.");
 }

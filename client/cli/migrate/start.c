@@ -148,6 +148,12 @@ static struct status *renew_login(struct migration *m)
     if (error == NULL) {
         return NULL;
     }
+    bool has_slot;
+    TRY(sql_any(&m->source, &has_slot, "SELECT FROM pg_replication_slots WHERE slot_name = '%s'",
+                m->name));
+    if (!has_slot) {
+        TRY(identity_check_reader(m));
+    }
     say("The cluster is not logged in to the source. Giving it this command's address and "
         "password.");
     TRY(server_peer_options(&m->source, m->source_address, &connection));

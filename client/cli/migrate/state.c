@@ -264,26 +264,6 @@ static struct status *check_stream_in_recovers(struct migration *m)
     }
 }
 
-/* After a failover the former primary may still answer. The cluster needs a moment to notice that it
- * has lost a connection, so this looks twice. */
-static struct status *check_reads_this_source(struct migration *m)
-{
-    for (int look = 0; look < 2; look++) {
-        bool is_following, is_read;
-        TRY(interruptible_pause(look * RATE_SAMPLE_MS));
-        TRY(sql_any(&m->cluster, &is_following,
-                    "SELECT FROM sherd_subscriptions WHERE name = '%s' AND state = 'following'",
-                    m->name));
-        TRY(sql_any(&m->source, &is_read,
-                    "SELECT FROM pg_replication_slots WHERE slot_name = '%s' AND active", m->name));
-        if (!is_following || is_read) {
-            return NULL;
-        }
-    }
-    return status_hint(status_new(INVALID, "the cluster follows another server than this source"),
-                       "If this is the primary, run \"sherd migrate start\" with its URL.");
-}
-
 static struct status *print_stream_in(struct migration *m)
 {
     const char *text;
@@ -303,8 +283,8 @@ static struct status *print_stream_in(struct migration *m)
                  " FROM pg_replication_slots WHERE slot_name = '%s'",
                  m->name));
     say("Source:  keeps %s of its log for the cluster", text != NULL ? text : "none");
+    TRY(identity_check_reader(m));
     TRY(stream_check(m, &m->source));
-    TRY(check_reads_this_source(m));
     TRY(schema_check_source(m));
     TRY(stream_find_gaps(m, &text));
     if (text != NULL) {

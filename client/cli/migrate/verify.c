@@ -17,6 +17,23 @@
 
 #define BEGIN_SNAPSHOT "BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY;"
 
+/* An older snapshot of PostgreSQL sees no rows in a table that was truncated or rewritten. */
+static struct status *lock_source_tables(struct migration *m)
+{
+    const char *tables, *replaced;
+    TRY(sql_text(&m->source, &tables,
+                 "SELECT string_agg('ONLY ' || name, ', ') FROM " RELATIONS " WHERE " IS_STREAMED));
+    if (tables != NULL) {
+        TRY(sql_run(&m->source, "LOCK %s IN ACCESS SHARE MODE", tables));
+    }
+    TRY(sql_text(&m->source, &replaced,
+                 "SELECT name FROM " RELATIONS " WHERE " IS_STREAMED
+                 " AND relfilenode <> pg_relation_filenode(oid)"));
+    return replaced != NULL
+               ? status_new(UNAVAILABLE, "%s was truncated or rewritten on the source", replaced)
+               : NULL;
+}
+
 /* A new slot has a snapshot at a known position, and the cluster applies exactly up to there. */
 static struct status *snapshots_of_source(struct migration *m, long wait_s)
 {
@@ -27,12 +44,19 @@ static struct status *snapshots_of_source(struct migration *m, long wait_s)
     TRY(server_connect(&replication));
     TRY(sql_run(&replication, "SET lock_timeout = '%lds'", wait_s));
     TRY(stream_pause(m));
-    TRY(sql_rows(&replication, &slot,
+    struct status *st =
+        sql_rows(&replication, &slot,
                  "CREATE_REPLICATION_SLOT %s_%s TEMPORARY LOGICAL pgoutput EXPORT_SNAPSHOT",
-                 m->name, m->turn));
+                 m->name, m->turn);
+    if (st != NULL && strcmp(st->sqlstate, LOCK_TIMEOUT) == 0) {
+        status_free(st);
+        return status_sql(TIMEOUT, SNAPSHOT_IS_LATE, "a transaction of the source stays open");
+    }
+    TRY(st);
     const char *position = sql_literal(m->a, rows_text(&slot, 0, 1));
     TRY(sql_run(&m->source, BEGIN_SNAPSHOT "SET TRANSACTION SNAPSHOT %s",
                 sql_literal(m->a, rows_text(&slot, 0, 2))));
+    TRY(lock_source_tables(m));
     server_close(&replication);
     TRY(sql_run(&m->cluster, "ALTER SUBSCRIPTION %s SET (stop_at = %s)", m->name, position));
     for (;;) {
@@ -105,6 +129,7 @@ static struct status *snapshots_of_cluster(struct migration *m)
         TRY(interruptible_pause(POLL_MS));
     }
     TRY(sql_run(&m->source, BEGIN_SNAPSHOT "SELECT"));
+    TRY(lock_source_tables(m));
     server_close(&holder);
     TRY(find_commit(m, mark, before, after, &commit));
     return sql_run(&m->cluster,
@@ -142,9 +167,6 @@ static struct status *take_snapshots(struct migration *m, struct server *from, l
         return resume_st;
     }
     status_free(resume_st); /* Every later command resumes the stream too. */
-    if (strcmp(st->sqlstate, LOCK_TIMEOUT) == 0 && status_consume(st)) {
-        return status_sql(TIMEOUT, SNAPSHOT_IS_LATE, "a transaction of the source stays open");
-    }
     return st;
 }
 
@@ -265,23 +287,6 @@ static struct status *print_keys(struct comparison *c, const struct group *table
     return NULL;
 }
 
-/* An older snapshot of PostgreSQL sees no rows in a table that was truncated or rewritten. */
-static struct status *lock_source_tables(struct migration *m)
-{
-    const char *tables, *replaced;
-    TRY(sql_text(&m->source, &tables,
-                 "SELECT string_agg('ONLY ' || name, ', ') FROM " RELATIONS " WHERE " IS_STREAMED));
-    if (tables != NULL) {
-        TRY(sql_run(&m->source, "LOCK %s IN ACCESS SHARE MODE", tables));
-    }
-    TRY(sql_text(&m->source, &replaced,
-                 "SELECT name FROM " RELATIONS " WHERE " IS_STREAMED
-                 " AND relfilenode <> pg_relation_filenode(oid)"));
-    return replaced != NULL
-               ? status_new(UNAVAILABLE, "%s was truncated or rewritten on the source", replaced)
-               : NULL;
-}
-
 /* Ends the snapshots, and stores the outcome for `status`. */
 static struct status *compare_tables(struct migration *m)
 {
@@ -289,7 +294,6 @@ static struct status *compare_tables(struct migration *m)
     double rows = 0;
     int different = 0;
     SCOPED_ROWS(tables);
-    TRY(lock_source_tables(m));
     TRY(sql_rows(&m->source, &tables,
                  "SELECT name, columns, coalesce(key, columns), size / sum(size) OVER () FROM"
                  " (SELECT name, pg_table_size(r.oid) + 8192.0 AS size,"
@@ -358,6 +362,7 @@ struct status *verify_rows(struct migration *m, long wait_s)
         TRY(way_back_begin_verify(m));
         TRY(schema_describe(m));
     } else {
+        TRY(identity_check_reader(m)); /* Only `start` moves a stream that works. */
         TRY(start_follow(m));
     }
     TRY(schema_check_tables(m, from));

@@ -2,8 +2,8 @@
  * Materialized views, which no stream carries: a switch refreshes them on the server that it opens.
  *
  * Each is refreshed after the views that it reads. The catalogs do not tell what a routine reads, so a
- * view that calls one is *opaque*, and so is one that reads an opaque view. Those come last, and are
- * refreshed from one snapshot again and again, until a pass changes none of them.
+ * view that calls one is *opaque*. So is one that reads an opaque view, or a table with a policy. Those
+ * come last, and are refreshed from one snapshot until a pass changes none of them.
  */
 #include "migrate.h"
 
@@ -18,6 +18,10 @@
     "SET LOCAL lc_monetary TO DEFAULT; SET LOCAL xmloption TO DEFAULT;"                            \
     "SET LOCAL quote_all_identifiers TO DEFAULT; SET LOCAL row_security = on;"
 
+/* A row that a routine wrote in the cluster now would never reach the source. */
+#define BEHIND_THE_FENCE                                                                           \
+    "SET LOCAL event_triggers = off; SET LOCAL session_replication_role = origin"
+
 /* The views that have rows on the source or are in the array %s, and whether each is opaque. Some
  * built-in functions run a query that they are given as text. */
 #define VIEWS_IN_ORDER                                                                             \
@@ -31,7 +35,8 @@
     " FROM pg_proc WHERE proname ~ '^ts_(stat|rewrite)$|_to_xml') OR oid IN (SELECT objid"         \
     " FROM pg_depend WHERE classid = w.tableoid"                                                   \
     " AND refclassid IN ('pg_proc'::regclass, 'pg_operator'::regclass))))"                         \
-    " SELECT name, bool_or(relation IN (TABLE opaque)) FROM " RELATIONS                            \
+    " SELECT name, bool_or(relation IN (TABLE opaque UNION SELECT polrelid FROM pg_policy))"       \
+    " FROM " RELATIONS                                                                             \
     " JOIN reads ON view = r.oid WHERE relispopulated OR name = ANY (%s::text[])"                  \
     " GROUP BY name ORDER BY max(depth), name"
 
@@ -91,7 +96,8 @@ static struct status *refresh_opaque(struct server *s, const char *settings,
                                      struct opaque_view *views, int count)
 {
     bool has_changed = false;
-    TRY(sql_run(s, "BEGIN ISOLATION LEVEL REPEATABLE READ; %s", settings));
+    TRY(sql_run(s, "BEGIN ISOLATION LEVEL REPEATABLE READ; %s%s", settings,
+                s->is_sherd ? BEHIND_THE_FENCE : ""));
     for (int pass = 0; pass == 0 || (has_changed && count > 1); pass++) {
         if (pass > count || pass == PASSES_MAX) {
             say("WARNING: materialized views that call routines still change after %d refreshes.\n"

@@ -260,9 +260,27 @@ def truncate_during_a_comparison(pg, cluster):
     query(holder, "BEGIN; LOCK t")
     query(job, "COMMIT")
     await_that(lambda: one(m.in_cluster(), "SELECT stop_at > '0/1' FROM sherd_subscriptions"), "the source's snapshot is taken")
-    query(job, "TRUNCATE t; INSERT INTO t VALUES (1)")
+    refused(job, "SET lock_timeout = '100ms'; TRUNCATE t", "55P03")
     query(holder, "COMMIT")
-    expect_text(m.end(process), "was truncated", "All 1 rows")
+    expect_text(m.end(process), "All 2 rows")
+    m.run("abort")
+
+
+def views_behind_policies_and_views_that_write(pg, cluster):
+    m = source_with(pg, cluster, "guarded", """CREATE TABLE t (a int PRIMARY KEY); INSERT INTO t VALUES (1), (2);
+        CREATE TABLE grants (a int PRIMARY KEY); INSERT INTO grants VALUES (1); CREATE MATERIALIZED VIEW visible AS TABLE grants;
+        CREATE FUNCTION sees(int) RETURNS bool LANGUAGE sql AS 'SELECT $1 IN (TABLE public.visible)';
+        CREATE POLICY p ON t USING (sees(a)); ALTER TABLE t ENABLE ROW LEVEL SECURITY; GRANT SELECT ON t, visible TO reader;
+        CREATE MATERIALIZED VIEW report AS TABLE t; ALTER MATERIALIZED VIEW report OWNER TO reader;
+        CREATE FUNCTION noted() RETURNS int LANGUAGE sql AS 'INSERT INTO public.t SELECT max(a) + 1 FROM public.t RETURNING a';
+        CREATE MATERIALIZED VIEW writes AS SELECT noted()""")
+    m.run("start")
+    expect_text(m.run("cutover", code=1), "materialized view public.writes", "WITH NO DATA")
+    query(m.on_source(), "REFRESH MATERIALIZED VIEW writes WITH NO DATA")
+    m.run("cutover")
+    query(m.in_cluster(), "UPDATE grants SET a = 2")
+    m.run("back")
+    same([(2,)], query(m.on_source(), "TABLE report"))
     m.run("abort")
 
 
@@ -579,7 +597,8 @@ def source_fails_over(shared, cluster):
             query(source, "INSERT INTO t DEFAULT VALUES")
             m.run("start")
             control("promote")
-            expect_text(renamed.run("status", code=1), "follows another server")
+            for verb in "status", "verify", "abort":
+                expect_text(renamed.run(verb, code=1), "follows another server")
             expect_text(renamed.run("start"), "Giving it this command's address")
             pg.control("-m", "immediate", "stop")
             last = one(there, "INSERT INTO t DEFAULT VALUES RETURNING id")
@@ -639,7 +658,7 @@ def main():
             called_routines, stored_oids, defaults_of_views, objects_of_the_cluster, views_that_read_through_routines,
             view_filled_in_the_cluster, truncate_of_a_referenced_table, views_that_hide_what_they_read,
             truncate_during_a_comparison, cluster_opened_by_hand, views_of_a_role_with_settings, late_changes_of_the_source,
-            interruptions]
+            views_behind_policies_and_views_that_write, interruptions]
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--postgres", type=int, default=15)
     parser.add_argument("--long", action="store_true")

@@ -1,6 +1,7 @@
 #!/usr/bin/python3
 """`sherd migrate` tells its two databases from copies of them: test_migrate_copies.py [--postgres MAJOR]"""
 import argparse
+import contextlib
 import functools
 import subprocess
 import sys
@@ -57,6 +58,10 @@ def dumps_of_the_source(pg, cluster):
         expect_text(copy.run("reopen"), "is a copy")
         query(copy.on_source(), "INSERT INTO t DEFAULT VALUES")
         m.run("status")
+    with contextlib.closing(m.on_source(database="cutover_kept")) as kept:  # Its subscription does not make the original a copy.
+        name = query(m.on_source(), "SELECT migration FROM sherd_migrate.mark_in")[0][0]
+        for action in "SET (slot_name = 'none_such')", "ENABLE":
+            query(kept, f"ALTER SUBSCRIPTION {name} {action}")
     for verb in "back", "cutover", "back", "abort":
         m.run(verb)
     same([], query(m.on_source(), "SELECT slot_name FROM pg_replication_slots WHERE database = 'live'"))
