@@ -582,6 +582,9 @@ static struct status *shard_repair(struct fiber *f, struct place *p, Sherd__V1__
         return leads ? NULL : replica_drop(f, p, d, h.diverged);
     }
     if (h.lost_learner != SIZE_MAX) {
+        if (stranded_learner_lacks_room(p->sched, p->shard, d, d->replicas[h.lost_learner])) {
+            stranded_note_refusal(p->sched, p->shard);
+        }
         return replica_drop(f, p, d, h.lost_learner);
     }
     if (h.stranded != SIZE_MAX) {

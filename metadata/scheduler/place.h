@@ -46,6 +46,8 @@ size_t stranded_choose(struct meta_sched *m, const struct sched_shard *ss,
 bool stranded_copy_fits(struct meta_sched *m, const struct sched_shard *ss, uint64_t node_id);
 /* The same, beside the copies that are on their way to it. */
 bool stranded_copy_fits_too(struct meta_sched *m, const struct sched_shard *ss, uint64_t node_id);
+/* A learner is given up for lack of room, so the shard counts as larger for a while. */
+void stranded_note_refusal(struct meta_sched *m, struct sched_shard *ss);
 /* Whether the learner r has refused the shard's snapshot, and still has no room for it. */
 bool stranded_learner_lacks_room(struct meta_sched *m, const struct sched_shard *ss,
                                  const Sherd__V1__ShardDesc *d, const Sherd__V1__ReplicaDesc *r);

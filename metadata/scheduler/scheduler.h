@@ -66,6 +66,7 @@ struct sched_shard {
     uint64_t gc_ns;
     uint64_t newest_commit, written_ns;   /* as reported, and since when */
     uint64_t grown_bytes, grown_until_ns; /* its size just after a merge */
+    uint64_t refused_bytes, refused_until_ns; /* stranded.c: the room that a copy may need */
     unsigned merges_failed;               /* each doubles how long it must be quiet */
     struct sched_sums sums;
     uint64_t diverged_pass; /* the last pass in which it had an open record: diverged.h */

@@ -14,7 +14,10 @@
  */
 #include "place.h"
 
+#include "base/order.h"
 #include "rules.h"
+
+#define REFUSAL_KEPT_MS 600000U
 
 static const Sherd__V1__ReplicaStatus *report_of(struct meta_sched *m, const struct sched_shard *ss,
                                                  const Sherd__V1__ReplicaDesc *r)
@@ -55,17 +58,31 @@ static uint64_t copy_bytes(struct meta_sched *m, const struct sched_shard *ss)
     return leader->disk_bytes != 0 ? leader->disk_bytes : leader->bytes;
 }
 
+/* The usual estimate lacks old row versions, and the receiver needs somewhat more than the snapshot's size. */
+static uint64_t room_needed(struct meta_sched *m, const struct sched_shard *ss)
+{
+    bool is_recent = loop_now_ns(m->server->loop) < ss->refused_until_ns;
+    return max_u64(copy_bytes(m, ss), is_recent ? ss->refused_bytes : 0);
+}
+
+void stranded_note_refusal(struct meta_sched *m, struct sched_shard *ss)
+{
+    uint64_t bytes = room_needed(m, ss);
+    ss->refused_bytes = bytes + bytes / 4;
+    ss->refused_until_ns = loop_now_ns(m->server->loop) + ms_to_ns(REFUSAL_KEPT_MS);
+}
+
 bool stranded_copy_fits(struct meta_sched *m, const struct sched_shard *ss, uint64_t node_id)
 {
     const struct meta_node_seen *seen = meta_node_seen(m->server, node_id);
-    return seen == NULL || seen->reserve == 0 || seen->room >= copy_bytes(m, ss);
+    return seen == NULL || seen->reserve == 0 || seen->room >= room_needed(m, ss);
 }
 
 bool stranded_copy_fits_too(struct meta_sched *m, const struct sched_shard *ss, uint64_t node_id)
 {
     const struct meta_node_seen *seen = meta_node_seen(m->server, node_id);
     return seen == NULL || seen->reserve == 0 ||
-           seen->room >= copy_bytes(m, ss) + (uint64_t)sched_node_get(m, node_id)->bytes_in;
+           seen->room >= room_needed(m, ss) + (uint64_t)sched_node_get(m, node_id)->bytes_in;
 }
 
 /* The leader tells only that some member has no room. That is the learner unless a living voter is behind. */
