@@ -14,6 +14,8 @@
 
 /* Writers that have begun get this long to commit. */
 #define GRACE_S 0.2
+#define STANDBY_WAIT_S 3
+#define STANDBY_POLL_MS 100
 #define POLL_MS 50
 
 static const char trigger_function[] =
@@ -275,6 +277,29 @@ struct status *fence_check(struct migration *m, struct server *s)
         !s->is_sherd && m->has_way_back
             ? " A new table can stay: that command closes it, and adds it to the way back."
             : "");
+}
+
+struct status *fence_warn_of_standbys(struct migration *m)
+{
+    const char *lsn, *behind;
+    TRY(sql_text(&m->source, &lsn, "SELECT pg_current_wal_flush_lsn()"));
+    for (double end_s = clock_seconds() + STANDBY_WAIT_S;;) {
+        TRY(sql_text(&m->source, &behind,
+                     "SELECT string_agg(slot_name, ', ') FROM pg_replication_slots"
+                     " WHERE slot_type = 'physical' AND restart_lsn < %s",
+                     sql_literal(m->a, lsn)));
+        if (behind == NULL) {
+            return NULL;
+        }
+        if (clock_seconds() > end_s) {
+            break;
+        }
+        TRY(interruptible_pause(STANDBY_POLL_MS));
+    }
+    say("WARNING: the standbys of these slots may not have the source's fence yet: %s.\n"
+        "If one is promoted before it has caught up, it takes writes. Keep clients away from it.",
+        behind);
+    return NULL;
 }
 
 struct status *fence_end_sessions(struct server *s)

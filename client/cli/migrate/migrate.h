@@ -389,6 +389,8 @@ struct status *fence_exists(struct migration *m, bool *out) STATUS_MUST_CHECK;
 struct status *fence_check(struct migration *m, struct server *s) STATUS_MUST_CHECK;
 /* Says which clients of the source will not switch by themselves. */
 struct status *fence_warn(struct migration *m) STATUS_MUST_CHECK;
+/* After a cutover: names the physical slots that have not got the source's log up to now. */
+struct status *fence_warn_of_standbys(struct migration *m) STATUS_MUST_CHECK;
 /* Ends the application's sessions, as far as the role may. */
 struct status *fence_end_sessions(struct server *s) STATUS_MUST_CHECK;
 

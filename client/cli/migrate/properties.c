@@ -89,6 +89,9 @@
     " concat_ws(' ', evtevent, evtfoid::regproc, evtenabled) FROM pg_event_trigger"                \
     " UNION ALL SELECT 'publication ' || pubname, 'exists' FROM pg_publication"                    \
     " WHERE pubname !~ '^sherd_migrate_'"                                                          \
+    " UNION ALL SELECT DISTINCT 'triggers of foreign keys on ' || name, 'switched off'"            \
+    " FROM " RELATIONS " JOIN pg_trigger ON tgrelid = r.oid"                                       \
+    " WHERE tgisinternal AND tgenabled IN ('D', 'R')"                                              \
     " UNION ALL SELECT 'operator ' || oid::regoperator::text, oprcode::text FROM pg_operator"      \
     " WHERE oprnamespace IN " USER_SCHEMAS " AND oid NOT IN " MEMBERS                              \
     " UNION ALL SELECT format('cast from %s to %s', castsource::regtype, casttarget::regtype),"    \

@@ -195,6 +195,13 @@ static const struct rule rules[] = {
      "These tables are partitioned by the hash of an enum, which differs between the servers. A "
      "row in them can stop the stream, or the way back.",
      "Keep them empty until the migration is finished, or partition them by list."},
+    {SEVERITY_NOTE,
+     "SELECT DISTINCT name FROM " RELATIONS " JOIN pg_trigger ON tgrelid = r.oid"
+     " WHERE tgisinternal AND tgenabled <> 'O'",
+     "The triggers of foreign keys are switched off or changed on these tables. That is not "
+     "carried, "
+     "so the cluster will check the keys and run their actions, such as ON DELETE CASCADE.",
+     "Enable them on the source, or repeat the ALTER TABLE in the cluster before the cutover."},
     /* The stream names only the partitions, and PostgreSQL wants their parent truncated too. */
     {SEVERITY_NOTE,
      "SELECT format('%I of %s, to %s', conname, name, confrelid::regclass) FROM " RELATIONS

@@ -71,6 +71,9 @@ static const char objects_query[] =
     " ORDER BY attnum), ARRAY(SELECT ROW(refobjid, refobjsubid) FROM pg_depend"
     " WHERE classid = 'pg_class'::regclass AND objid = r.oid AND deptype = 'a'))::text"
     " FROM " RELATIONS " WHERE relkind IN ('v', 'm', 'c', 'S')"
+    " UNION ALL SELECT 'layout of index ' || name, concat(contype) FROM " RELATIONS
+    " LEFT JOIN pg_constraint ON conindid = r.oid AND contype IN ('p', 'u', 'x')"
+    " WHERE relkind IN ('i', 'I')"
     " UNION ALL SELECT 'layout of routine ' || p.oid::regprocedure, g::text FROM " ROUTINES
     " JOIN pg_aggregate g ON aggfnoid = p.oid"
     " UNION ALL SELECT 'layout of constraint ' || conname || ' on ' || CASE conrelid WHEN 0"

@@ -246,19 +246,25 @@ static struct status *way_back_options(struct migration *m, const char **out)
 struct status *stream_subscribe(struct migration *m, struct server *from, const char *options)
 {
     struct server *to = other_server(m, from);
-    bool exists;
+    bool exists, is_synchronous = false;
     const char *connection;
     TRY(has_subscription(m, to, &exists));
     if (exists) {
         return NULL;
+    }
+    /* Otherwise the source would confirm commits that its synchronous standby lacks. */
+    if (from->is_sherd) {
+        TRY(sql_any(to, &is_synchronous,
+                    "SELECT WHERE current_setting('synchronous_standby_names') <> ''"));
     }
     TRY(from->is_sherd ? way_back_options(m, &connection)
                        : server_peer_options(from, m->source_address, &connection));
     struct status *st =
         sql_run(to,
                 "CREATE SUBSCRIPTION %s CONNECTION %s PUBLICATION %s"
-                " WITH (create_slot = false, slot_name = '%s', enabled = false, %s%s%s)",
+                " WITH (create_slot = false, slot_name = '%s', enabled = false, %s%s%s%s)",
                 m->name, sql_literal(m->a, connection), m->name, m->name, options,
+                is_synchronous ? ", synchronous_commit = on" : "",
                 to->is_sherd || server_major(to) >= 16 ? ", run_as_owner = true" : "",
                 to->is_sherd && server_major(from) >= 17 ? ", failover = true" : "");
     if (st == NULL || !server_is_connected(to)) {

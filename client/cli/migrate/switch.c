@@ -411,6 +411,7 @@ static struct status *run(struct move *v, bool has_way_back)
     interrupts_hold(false);
     if (v->to->is_sherd) {
         TRY(fence_check(m, &m->source));
+        TRY(fence_warn_of_standbys(m));
     }
     if (m->has_way_back) {
         TRY(stream_resume(m, v->to));

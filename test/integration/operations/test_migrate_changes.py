@@ -284,6 +284,23 @@ def views_behind_policies_and_views_that_write(pg, cluster):
     m.run("abort")
 
 
+def constraints_on_existing_indexes(pg, cluster):
+    m = source_with(pg, cluster, "promoted", """CREATE TABLE t (id int PRIMARY KEY, place int); CREATE UNIQUE INDEX t_place ON t (place);
+        CREATE TABLE u (id int NOT NULL REFERENCES t); CREATE UNIQUE INDEX u_pkey ON u (id); INSERT INTO t VALUES (1, 1);
+        ALTER TABLE u REPLICA IDENTITY USING INDEX u_pkey; INSERT INTO u VALUES (1); ALTER TABLE t DISABLE TRIGGER ALL""")
+    expect_text(m.run("start"), "The triggers of foreign keys are switched off")
+    query(m.on_source(), """ALTER TABLE t ADD CONSTRAINT t_place UNIQUE USING INDEX t_place DEFERRABLE;
+        ALTER TABLE u ADD PRIMARY KEY USING INDEX u_pkey; ALTER TABLE u DISABLE TRIGGER ALL""")
+    m.run("start")
+    keys = "SELECT conname, condeferrable FROM pg_constraint WHERE conname IN ('t_place', 'u_pkey') ORDER BY 1"
+    same([("t_place", True), ("u_pkey", False)], query(m.in_cluster(), keys))
+    expect_text(m.run("status"), "triggers of foreign keys on public.u")
+    query(m.on_source(), "SELECT pg_create_physical_replication_slot('absent', true)")
+    expect_text(m.run("cutover"), "All 2 rows", "may not have the source's fence yet: absent")
+    query(m.on_source(), "SELECT pg_drop_replication_slot('absent')")
+    m.run("finish")
+
+
 def cluster_opened_by_hand(pg, cluster):
     m = source_with(pg, cluster, "opened", "CREATE TABLE t (a int PRIMARY KEY)")
     m.run("start")
@@ -658,7 +675,7 @@ def main():
             called_routines, stored_oids, defaults_of_views, objects_of_the_cluster, views_that_read_through_routines,
             view_filled_in_the_cluster, truncate_of_a_referenced_table, views_that_hide_what_they_read,
             truncate_during_a_comparison, cluster_opened_by_hand, views_of_a_role_with_settings, late_changes_of_the_source,
-            views_behind_policies_and_views_that_write, interruptions]
+            views_behind_policies_and_views_that_write, constraints_on_existing_indexes, interruptions]
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--postgres", type=int, default=15)
     parser.add_argument("--long", action="store_true")
