@@ -455,12 +455,13 @@ static struct status *sweep(struct fiber *f, struct place *p, const char *folder
 }
 
 struct status *backups_expire(struct fiber *f, struct place *p, int64_t wall_ms,
-                              uint64_t *out_begin)
+                              struct recovery_window *out)
 {
     SCOPED_ARENA(a);
     struct backups l, kept = {0};
     TRY(backups_list(f, p, a, &l));
     uint64_t newest = newest_chain(&l);
+    *out = (struct recovery_window){.begin = l.v[l.n - 1].from};
     for (int i = l.n - 1; i >= 0; i--) { /* newest first: what is left is always whole */
         bool stays =
             kept.n == 0 || l.v[i].chain == newest || l.v[i].to >= moment_of_wall(wall_ms).first;
@@ -470,7 +471,11 @@ struct status *backups_expire(struct fiber *f, struct place *p, int64_t wall_ms,
         if (stays) {
             TRY(ARENA_ROOM(a, &kept));
             kept.v[kept.n++] = l.v[i];
-            *out_begin = l.v[i].from;
+            if (out->gap_to == 0 && l.v[i].to < out->begin) {
+                out->gap_from = l.v[i].to;
+                out->gap_to = out->begin;
+            }
+            out->begin = l.v[i].from < out->begin ? l.v[i].from : out->begin;
         } else {
             TRY(place_remove(f, p, l.v[i].name));
             TRY(sweep(f, p, folder_of(a, l.v[i].job), &kept, UINT64_MAX));

@@ -229,11 +229,11 @@ static struct status *verify(const struct wish *w, struct place *p)
 
 static struct status *expire(const struct wish *w, struct place *p)
 {
-    uint64_t begin;
+    struct recovery_window left;
     int64_t now_ms = (int64_t)time(NULL) * 1000;
-    TRY(backups_expire(NULL, p, now_ms - (int64_t)archive_duration_ms(w->keep), &begin));
+    TRY(backups_expire(NULL, p, now_ms - (int64_t)archive_duration_ms(w->keep), &left));
     printf(w->is_json ? "{\"window_start\": \"%s\"}\n" : "the backups begin at %s\n",
-           archive_time(w->a, begin));
+           archive_time(w->a, left.begin));
     return NULL;
 }
 

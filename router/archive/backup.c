@@ -254,9 +254,13 @@ static bool may_have_chain(struct ddl *d, struct place *p, uint64_t chain)
 static void expire(struct ddl *d, struct place *p, Sherd__V1__ArchiveDesc *x)
 {
     int64_t before_ms = loop_wall_ms(d->router->loop) - (int64_t)x->keep_ms;
+    struct recovery_window left = {x->begin, x->gap_from, x->gap_to};
     struct status *st = x->job != 0 || x->full_job != 0 || place_is_restored_from(d->router, x->url)
                             ? NULL
-                            : backups_expire(d->f, p, before_ms, &x->begin);
+                            : backups_expire(d->f, p, before_ms, &left);
+    x->begin = left.begin;
+    x->gap_from = left.gap_from;
+    x->gap_to = left.gap_to;
     if (st != NULL) {
         x->error = arena_printf(d->a, "old backups stay: %s", st->message);
         LOGW("backup", "archive \"%s\": %s", x->name, x->error);
@@ -267,23 +271,6 @@ static void expire(struct ddl *d, struct place *p, Sherd__V1__ArchiveDesc *x)
     }
 }
 
-/* For a backup that follows none: the archive has lost its safepoint, or is new at a location that has
- * the backups of a dropped one. A location that cannot be listed is reported by expire(). */
-static void note_gap(struct ddl *d, const struct backup *b, Sherd__V1__ArchiveDesc *x)
-{
-    struct backups l;
-    uint64_t end = x->end;
-    if (end == 0 && !status_consume(backups_list(d->f, b->place, d->a, &l))) {
-        for (int i = 0; i < l.n; i++) {
-            end = l.v[i].to < b->m->from && l.v[i].to > end ? l.v[i].to : end;
-        }
-    }
-    if (end != 0 && end < b->m->from) {
-        x->gap_from = end;
-        x->gap_to = b->m->from;
-    }
-}
-
 /* The next changes go on from a full backup, even if those of the old chain have come further. */
 static void advance(struct ddl *d, const struct backup *b, Sherd__V1__ArchiveDesc *x)
 {
@@ -291,9 +278,6 @@ static void advance(struct ddl *d, const struct backup *b, Sherd__V1__ArchiveDes
     bool is_full = x->full_job == m->job;
     *(is_full ? &x->full_job : &x->job) = 0;
     x->error = arena_strdup(d->a, "");
-    if (x->last[0] == '\0') {
-        note_gap(d, b, x);
-    }
     x->begin = x->begin != 0 ? x->begin : m->from;
     x->end = x->end > m->to ? x->end : m->to;
     if (is_full) {

@@ -213,6 +213,14 @@ static struct status *verify(struct ddl *d, const struct statement *s)
 
 /* ---- backups and restores ---- */
 
+/* A backup that fails here has no job yet that would count its failure. */
+static struct status *claim_for_backup(struct ddl *d, const char *url, char *scope, uint64_t id)
+{
+    struct status *st = place_claim(d->f, d->router, url, scope, id);
+    metric_add(d->router->archiver->m_failures, st != NULL && strncmp(st->sqlstate, "58", 2) == 0);
+    return st;
+}
+
 static struct status *backup_archive(struct ddl *d, struct statement *s)
 {
     Sherd__V1__ArchiveDesc *x;
@@ -223,7 +231,7 @@ static struct status *backup_archive(struct ddl *d, struct statement *s)
         return job_await_end(d, job);
     }
     if (s->c.is_full && !s->is_claimed) { /* once, however often the statement starts over */
-        TRY(place_claim(d->f, d->router, x->url, x->scope->text, x->id));
+        TRY(claim_for_backup(d, x->url, x->scope->text, x->id));
         s->is_claimed = true;
     }
     return backup_begin(d, x, is_full, &s->run);
@@ -236,7 +244,7 @@ static struct status *backup_once(struct ddl *d, struct statement *s)
     x.rate_mb = RATE_MB_DEFAULT;
     TRY(set_options(&x, &s->c));
     TRY(find_scope(d, s, &x.scope));
-    TRY(place_claim(d->f, d->router, s->c.url, x.scope->text, 0));
+    TRY(claim_for_backup(d, s->c.url, x.scope->text, 0));
     TRY(job_new(d, arena_printf(d->a, "BACKUP %s", x.scope->text), s->c.url, &job));
     job->scope = x.scope;
     job->rate_mb = x.rate_mb;

@@ -63,7 +63,7 @@ static void judge_archive(const struct survey *s, void *record)
                       x->name, error)
             ->subject = x->name;
     }
-    if (x->gap_to != 0 && x->gap_from >= x->begin) {
+    if (x->gap_to != 0) {
         struct arena *a = s->findings->arena;
         diagnosis_add(s->findings, CONDITION_ARCHIVE_GAP, "archive \"%s\" has a gap from %s to %s",
                       x->name, archive_time(a, x->gap_from), archive_time(a, x->gap_to))

@@ -179,10 +179,14 @@ struct verification {
 };
 struct status *backups_verify_as(struct fiber *f, struct place *p,
                                  struct verification *v) STATUS_MUST_CHECK;
+struct recovery_window {
+    uint64_t begin;
+    uint64_t gap_from, gap_to; /* No backup has the time between these; 0: there is no such gap. */
+};
 /* Deletes the backups that no moment from that time on needs, but never the newest chain.
- * *out_begin: the first timestamp that is left. */
+ * *out describes those that are left, with their last gap. */
 struct status *backups_expire(struct fiber *f, struct place *p, int64_t wall_ms,
-                              uint64_t *out_begin) STATUS_MUST_CHECK;
+                              struct recovery_window *out) STATUS_MUST_CHECK;
 /* The files of a job, unless it has a manifest. */
 struct status *backups_abandon(struct fiber *f, struct place *p, uint64_t job) STATUS_MUST_CHECK;
 /* All of them. What else lies there stays. */

@@ -243,13 +243,16 @@ def archives(stack):
     os.rename(f"{s.dir}/store", f"{s.dir}/away")
     pathlib.Path(s.dir, "store").touch()
     query(db, "INSERT INTO t VALUES (0)")
+    fails("store", query, db, f"BACKUP CLUSTER TO 'file://{s.dir}/store/once'")
+    expect(s.metric("sherd_archive_failures_total") == 1, "a backup that fails at its start is not counted")
     fails("store", query, db, "BACKUP a")
     w.sees("ArchiveFailing", 'archive "a" is failing', label='archive="a"')
     w.sees("BackupFailed", "on node 1")
     os.remove(f"{s.dir}/store")
     os.rename(f"{s.dir}/away", f"{s.dir}/store")
-    query(db, "BACKUP a")
-    w.sees_no("ArchiveFailing")
+    for statement in "BACKUP a", "BACKUP a FULL", "BACKUP a":
+        query(db, statement)
+    w.sees_no("ArchiveFailing", "ArchiveGap")
     w.is_green()
 
     query(db, "ALTER ARCHIVE a PAUSE")
