@@ -65,7 +65,7 @@ def pgcopydb(servers):
     source, target, folder = servers.sherd("pgcopydb"), servers.postgres("pgcopydb"), servers.folder()
     first, last = servers.urls(source)[0], servers.urls(source)[-1]
     source.psql(SCHEMA)
-    target.query("ALTER DATABASE pgcopydb SET session_replication_role = replica")
+    target.query(f"ALTER DATABASE {target.query('SELECT current_database()')[0][0]} SET session_replication_role = replica")
 
     def await_sentinel(p, condition):
         def holds():

@@ -312,11 +312,13 @@ def prompt_vacuum(stack):
     query(conn, "CREATE EXTENSION pgcrypto; CREATE TABLE t (id int PRIMARY KEY, v bytea)")
     for _ in range(4):
         first = 0
-        while not refusal(conn, f"INSERT INTO t SELECT g, gen_random_bytes(1000) FROM generate_series({first}, {first + 499}) g"):
-            first += 500
         del conn.notices[:]
-        query(conn, "VACUUM")
-        expect_text("".join(conn.notices), "old row versions are given up")
+        while "old row versions are given up" not in "".join(conn.notices):
+            load = f"INSERT INTO t SELECT g, gen_random_bytes(1000) FROM generate_series({first}, {first + 499}) g"
+            first += 500
+            if refusal(conn, load):
+                query(conn, "VACUUM")  # The node may have freed space by itself meanwhile.
+                expect(conn.notices or not nodes[1].metric("sherd_low_on_space"), "VACUUM has kept the history of a low node")
         query(conn, "DROP TABLE t; CREATE TABLE t (id int PRIMARY KEY, v bytea)")
         await_that(lambda: nodes[1].metric("sherd_low_on_space") == 0, "the node has space again", PATIENCE)
 

@@ -219,7 +219,8 @@ def stores_beyond_memory(old):
                 return any(b"sherd.plain" in path.read_bytes() for path in tables.glob("*.ldb"))
         await_that(is_compressed, "node 1 has compressed files", 120)
         switch(1, old)
-        for shard in json.loads(c.sherd("status --json")[1])["shards"]:  # Its scans and lookups are to answer.
+        said = c.sherd("status --json")[1]  # It also warns of the node's older release.
+        for shard in json.JSONDecoder().raw_decode(said, said.index("{"))[0]["shards"]:  # Its scans and lookups are to answer.
             await_that(lambda s=shard["shard"]: c.sherd(f"shard lead {s} --node 1")[0] == 0, "node 1 leads", 120)
         expect(query(c.connect(1), summary) == want, "the old release scans other rows")
         keys = "SELECT i * 200 + i % 50 FROM generate_series(600, 1999) i"
