@@ -27,6 +27,17 @@ static const char *type_text(const struct plan_env *env, struct arena *a, type_o
     return names_in_quotes(a, "pg_catalog", type_find(type)->name);
 }
 
+/* An old key must be rounded as its value was when it was stored. A cast would cut a text instead. */
+static const char *key_type_text(const struct plan_env *env, struct arena *a,
+                                 const Sherd__V1__ColumnDesc *c)
+{
+    type_oid type = type_element(c->type) != 0 ? type_element(c->type) : c->type;
+    bool rounds = type == TYPE_NUMERIC || type == TYPE_TIMESTAMP || type == TYPE_TIMESTAMPTZ ||
+                  type == TYPE_TIME || type == TYPE_TIMETZ || type == TYPE_INTERVAL;
+    return rounds && c->typmod >= 0 ? type_format(a, c->type, c->typmod)
+                                    : type_text(env, a, c->type);
+}
+
 static int source_column(const struct source_table *s, const Sherd__V1__TableDesc *t,
                          uint32_t ordinal)
 {
@@ -134,6 +145,18 @@ static struct status *missing_column(const struct subscription_run *run, const s
                        name, name, copy_again_action(a, c, t));
 }
 
+static bool is_newly_sent(const struct subscription_run *run, const struct source_table *s,
+                          size_t place)
+{
+    const Sherd__V1__TableProgress *known = run->rows.tables[s->member];
+    for (size_t i = 0; i < known->n_columns; i++) {
+        if (strcmp(known->columns[i]->name, s->columns[place]->name) == 0) {
+            return false;
+        }
+    }
+    return known->n_columns > 0;
+}
+
 /* A partitioned table has a ctid only if it has a primary key. Its sherd_rowid is 0 in a partition with
  * a key of its own, where no two rows are equal. */
 static const char *place_columns(const Sherd__V1__TableDesc *t)
@@ -161,8 +184,18 @@ static struct status *describe(const struct subscription_run *run, struct catalo
         if (column == NULL) {
             return missing_column(run, c, s, t, i);
         }
+        if (column->generated_sql[0] != '\0' && is_newly_sent(run, s, i)) {
+            return with_remedy(
+                status_sql(INVALID, "55000",
+                           "column \"%s\" of table \"%s\" is generated here, but the "
+                           "source has begun to send its values",
+                           column->name, t->name),
+                run->sub, "Drop the expression here if the source has dropped it",
+                copy_again_action(a, c, t));
+        }
         x->columns[i] = (struct target_column){.name = name_in_quotes(a, column->name),
                                                .type = type_text(&env, a, column->type),
+                                               .key_type = key_type_text(&env, a, column),
                                                .is_written = column->generated_sql[0] == '\0',
                                                .may_be_invalid =
                                                    domain_has_unvalidated_check(c, column->domain)};
@@ -266,7 +299,8 @@ static void put_key_column(struct statement_text *s, size_t i, struct buf *out)
         buf_printf(out, " AND t.%s::text IS NULL", c->name);
         return;
     }
-    const char *value = add_value(s, s->rows.keys, i);
+    const char *value =
+        arena_printf(s->a, "%s::%s", add_parameter(s, s->rows.keys, i, false), c->key_type);
     if (!s->t->has_no_key || c->leads_index) {
         buf_printf(out, " AND t.%s = %s", c->name, value);
     }

@@ -10,6 +10,7 @@
 
 struct target_column {       /* by column of the source table */
     const char *name, *type; /* as SQL */
+    const char *key_type;    /* the same, with the precision of a type that rounds */
     bool is_written;         /* It is not generated here. */
     bool is_key;             /* It helps to find the row. */
     bool leads_index;

@@ -224,7 +224,8 @@ static void put_lag(struct row_maker *m, const subscription *sub, const struct p
     }
 }
 
-/* Gives *out a detail and a hint if tables may have missed changes (ddl/subscription/membership.h). */
+/* Gives *out a detail and a hint if tables may have missed changes (ddl/subscription/membership.h).
+ * Those come before a dropped table, because ENABLE accepts them. */
 static void describe_gaps(struct row_maker *m, const subscription *sub,
                           Sherd__V1__SubscriptionError *out)
 {
@@ -243,7 +244,6 @@ static void describe_gaps(struct row_maker *m, const subscription *sub,
                 "Create it again without rows, or take it out of the publication, and run "
                 "ALTER SUBSCRIPTION %s REFRESH PUBLICATION.",
                 name);
-            return;
         }
         if (t != NULL && x->may_have_gap) {
             buf_printf(&list, "%s%s", list.len > 0 ? ", " : "",

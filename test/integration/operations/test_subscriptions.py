@@ -581,6 +581,26 @@ def tables_that_differ(source, cluster):
     pair.drop()
 
 
+def rounded_keys_and_generated_columns(source, cluster):
+    pair = Pair(source, cluster, "rounded", """CREATE TABLE t (at timestamptz, n numeric, v int, twice int GENERATED ALWAYS AS (v * 2) STORED,
+        PRIMARY KEY (at, n))""")
+    query(pair.here, "ALTER TABLE t ALTER at TYPE timestamptz(3), ALTER n TYPE numeric(5, 1)")
+    pair.subscribe().catch_up()
+    for sql in "INSERT INTO t SELECT '2026-01-01 00:00:00.123456Z', i + 0.26, 0 FROM generate_series(1, 3) i", \
+            "UPDATE t SET v = 1", "DELETE FROM t WHERE n < 2":
+        query(pair.there, sql)
+        pair.catch_up()
+    gives(pair.here, "SELECT n::text, twice FROM t ORDER BY n", ("2.3", 2), ("3.3", 2))
+    query(pair.there, "ALTER TABLE t ALTER twice DROP EXPRESSION")
+    query(pair.there, "UPDATE t SET twice = 7")
+    await_that(lambda: "is generated here" in (pair.status()["error"] or ""), "it stops at the column")
+    query(pair.here, "ALTER TABLE t ALTER twice DROP EXPRESSION")
+    follow_hint(pair, pair.status())
+    pair.catch_up()
+    gives(pair.here, "SELECT twice FROM t", (7,), (7,))
+    pair.drop()
+
+
 def index_that_needs_a_path(source, cluster):
     """The source cannot plan a query of these tables. One is large enough to be cut into parts otherwise."""
     pair = Pair(source, cluster, "unplanned", "CREATE TABLE small (id int, v text); CREATE TABLE large (id int, v text)")
@@ -1129,7 +1149,8 @@ FROM_ANY = [every_kind_of_column, batching_on_and_off, conflicts, schema_changes
 CASES = [another_history, same_history, *FROM_ANY, missing_publication, each_change_of_columns_stops, index_that_needs_a_path,
          long_sender_timeout, lost_snapshot, statements, retried_statements, failed_statements, passwords_and_tls, both_ways_within_sherd,
          later_table_is_dropped]
-LONG = [another_history_while_idle, another_history_after_the_copy, synchronized_slot, starting_over_leaves_nothing_out]
+LONG = [another_history_while_idle, another_history_after_the_copy, synchronized_slot, starting_over_leaves_nothing_out,
+        rounded_keys_and_generated_columns]
 
 
 def run(case, source, cluster):
