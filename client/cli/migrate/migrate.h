@@ -228,9 +228,8 @@ struct status *compare_schemas(struct migration *m) STATUS_MUST_CHECK;
 
 /* ---- views.c ---- */
 
-/* Refreshes, on `to`, the materialized views that have rows on the source or on `from`. */
-struct status *views_refresh(struct migration *m, struct server *from,
-                             struct server *to) STATUS_MUST_CHECK;
+/* Refreshes, on `to`, the materialized views that have rows on either server. */
+struct status *views_refresh(struct migration *m, struct server *to) STATUS_MUST_CHECK;
 
 /* ---- sequences.c ---- */
 

@@ -158,15 +158,18 @@ struct status *properties_describe(struct server *s, const char **out)
                     sees_passwords ? PASSWORDS : "");
 }
 
+#define ASKS_MEMBERSHIP "'pg_has_role|pg_auth_members|(applicable|enabled)_roles'"
+
 /* The source's roles that can do something in this database: those that own something or have a
  * privilege in it, also by a membership or as PUBLIC, and those that are connected to it. If its
  * code asks for memberships, any role can matter. */
 static const char concerned_roles[] =
     "concerned (id) AS (SELECT r.oid FROM pg_roles r, " DATABASE " AND (rolsuper"
     " OR EXISTS (SELECT FROM pg_policy WHERE concat(pg_get_expr(polqual, polrelid),"
-    " pg_get_expr(polwithcheck, polrelid)) ~ 'pg_has_role' UNION ALL SELECT FROM " ROUTINES
-    " WHERE prosrc ~* 'pg_has_role' UNION ALL SELECT FROM " RELATIONS
-    " WHERE CASE WHEN relkind = 'v' THEN pg_get_viewdef(r.oid) ~ 'pg_has_role' END)"
+    " pg_get_expr(polwithcheck, polrelid)) ~ " ASKS_MEMBERSHIP " UNION ALL SELECT FROM " ROUTINES
+    " WHERE CASE prosrc WHEN '' THEN pg_get_functiondef(p.oid) ELSE prosrc END ~* " ASKS_MEMBERSHIP
+    " UNION ALL SELECT FROM " RELATIONS
+    " WHERE CASE WHEN relkind = 'v' THEN pg_get_viewdef(r.oid) ~ " ASKS_MEMBERSHIP " END)"
     " OR rolname ~ '^pg_(read_all_data|write_all_data|maintain)$'"
     " OR r.oid IN (SELECT refobjid FROM pg_shdepend WHERE refclassid = 'pg_authid'::regclass"
     " AND (dbid = d.oid OR classid = d.tableoid AND objid = d.oid)"

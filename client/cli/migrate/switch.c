@@ -208,7 +208,7 @@ static struct status *prepare(struct move *v)
     if (m->has_way_back && v->to->is_sherd) {
         TRY(status_wrap(trial_of_way_back(m), "the trial of the way back"));
     }
-    TRY(views_refresh(m, v->from, v->to));
+    TRY(views_refresh(m, v->to));
     if (m->has_way_back) {
         TRY(stream_publish(m, v->to));
         TRY(stream_subscribe(m, v->to, "copy_data = false"));

@@ -121,13 +121,13 @@ static struct status *choose_settings(struct migration *m, const struct server *
     return NULL;
 }
 
-struct status *views_refresh(struct migration *m, struct server *from, struct server *to)
+struct status *views_refresh(struct migration *m, struct server *to)
 {
     struct progress progress = {.label = "Materialized views"};
     const char *filled, *settings;
     SCOPED_ROWS(views);
     TRY(choose_settings(m, to, &settings));
-    TRY(sql_text(from, &filled,
+    TRY(sql_text(&m->cluster, &filled,
                  "SELECT array_agg(name) FROM " RELATIONS
                  " WHERE relkind = 'm' AND relispopulated"));
     TRY(sql_rows(&m->source, &views, VIEWS_IN_ORDER, sql_literal(m->a, filled)));

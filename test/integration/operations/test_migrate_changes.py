@@ -231,7 +231,7 @@ def views_that_read_through_routines(pg, cluster):
 
 def views_that_hide_what_they_read(pg, cluster):
     """One catches the error of an empty view, one gives a query to a built-in function, and one depends on DateStyle."""
-    m = source_with(pg, cluster, "hidden", "ALTER DATABASE hidden SET DateStyle = 'ISO, DMY'")
+    m = source_with(pg, cluster, "opaque", "ALTER DATABASE opaque SET DateStyle = 'ISO, DMY'")
     query(m.on_source(), """CREATE TABLE t (a int PRIMARY KEY, day text); INSERT INTO t VALUES (1, '03/02/2024');
         CREATE FUNCTION net(int) RETURNS int LANGUAGE sql AS 'SELECT $1 * 10';
         CREATE FUNCTION rate() RETURNS int LANGUAGE plpgsql
@@ -315,8 +315,9 @@ def views_of_a_role_with_settings(pg, cluster):
     m = source_with(pg, cluster, "zoned", """CREATE ROLE zoned LOGIN SUPERUSER; ALTER ROLE zoned SET TimeZone = 'America/Lima';
         ALTER ROLE zoned SET search_path = shop; CREATE SCHEMA shop; CREATE TABLE shop.t (at timestamptz PRIMARY KEY);
         INSERT INTO shop.t VALUES ('2026-01-02 03:00Z')""")
-    query(m.on_source("zoned"), """CREATE FUNCTION day() RETURNS int LANGUAGE plpgsql AS 'BEGIN RETURN extract(day FROM (TABLE t)); END';
-        CREATE MATERIALIZED VIEW v AS SELECT day()""")
+    table = "t" if pg.major < 17 else "shop.t"  # Later versions refresh with a search path of their own.
+    query(m.on_source("zoned"), f"""CREATE FUNCTION day() RETURNS int LANGUAGE plpgsql
+        AS 'BEGIN RETURN extract(day FROM (TABLE {table})); END'; CREATE MATERIALIZED VIEW v AS SELECT day()""")
     m.url = m.url.replace("sherd@", "zoned@")
     m.run("start")
     m.run("cutover")
@@ -326,7 +327,8 @@ def views_of_a_role_with_settings(pg, cluster):
 
 def late_changes_of_the_source(pg, cluster):
     m = source_with(pg, cluster, "late", """CREATE ROLE hr; CREATE ROLE clerk IN ROLE hr; CREATE TABLE t (a int PRIMARY KEY);
-        CREATE POLICY p ON t USING (pg_has_role('hr', 'MEMBER')); CREATE SEQUENCE q MAXVALUE 10""")
+        CREATE FUNCTION is_hr() RETURNS bool RETURN pg_has_role('hr', 'MEMBER'); CREATE POLICY p ON t USING (is_hr());
+        CREATE SEQUENCE q MAXVALUE 10""")
     m.run("start")
     query(m.on_source(), "CREATE PUBLICATION feed FOR TABLE t; REVOKE hr FROM clerk")
     expect_text(m.run("status", code=1), "membership of clerk in hr", "publication feed")
