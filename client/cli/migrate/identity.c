@@ -139,8 +139,17 @@ static struct status *check_source(struct migration *m)
 
 struct status *identity_check(struct migration *m)
 {
+    bool is_standby;
     TRY(check_is_original(m));
-    return m->is_without_source ? NULL : check_source(m);
+    if (m->is_without_source) {
+        return NULL;
+    }
+    TRY(sql_any(&m->source, &is_standby, "SELECT WHERE pg_is_in_recovery()"));
+    if (is_standby) {
+        return status_hint(status_new(INVALID, "the source is a standby"),
+                           "Give the URL of the primary, or one that lists both hosts.");
+    }
+    return check_source(m);
 }
 
 /* After a failover the former primary may still answer. The cluster needs a moment to notice that it

@@ -5,7 +5,7 @@
 #define LOCK_WAIT_S 10
 #define POLL_MS 200
 #define RATE_SAMPLE_MS 1500
-#define WAY_BACK_LAG_MAX_S 60 /* as for the cluster's own alert */
+#define LAG_MAX_S 60 /* as for the cluster's own alert */
 
 /* Its long values are kept apart from the state, which must be written even on a full disk. Release
  * 0.9.1 has kept them in the state, and there they stay. */
@@ -264,6 +264,21 @@ static struct status *check_stream_in_recovers(struct migration *m)
     }
 }
 
+static struct status *check_stream_in_keeps_up(struct migration *m)
+{
+    bool is_behind;
+    TRY(sql_any(&m->cluster, &is_behind,
+                "SELECT FROM sherd_subscriptions WHERE name = '%s' AND state = 'following'"
+                " AND lag_seconds > %d",
+                m->name, LAG_MAX_S));
+    if (!is_behind) {
+        return NULL;
+    }
+    return status_hint(status_new(INVALID, "the cluster is more than %d s behind", LAG_MAX_S),
+                       "If that does not shrink, look for a lock in sherd_lock_waits, and for an "
+                       "absent standby in the source's synchronized_standby_slots.");
+}
+
 static struct status *print_stream_in(struct migration *m)
 {
     const char *text;
@@ -293,6 +308,7 @@ static struct status *print_stream_in(struct migration *m)
             "Run \"sherd migrate start\", which copies them again.");
     }
     TRY(check_stream_in_recovers(m));
+    TRY(m->stage == STAGE_FOLLOWING ? check_stream_in_keeps_up(m) : NULL);
     return m->stage == STAGE_FOLLOWING ? properties_check(m, true) : NULL;
 }
 
@@ -347,7 +363,7 @@ static struct status *print_stream_out(struct migration *m)
     say("Stream:  %s, %.1f s behind",
         rows_true(&r, 0, 0) ? "the source follows" : "the source is not connected",
         rows_number(&r, 0, 1));
-    if (rows_number(&r, 0, 1) > WAY_BACK_LAG_MAX_S) {
+    if (rows_number(&r, 0, 1) > LAG_MAX_S) {
         return status_hint(status_new(INVALID, "the source does not keep up with the cluster"),
                            "See its log. Until it has caught up, there is no way back.");
     }
