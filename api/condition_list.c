@@ -284,7 +284,8 @@ const struct condition conditions[CONDITION_COUNT] = {
         .name = "SubscriptionGap", .severity = SEVERITY(WARNING), .source = CONDITION_OF_CLUSTER, .label = "subscription",
         .counted = "subscriptions with tables that may have missed changes",
         .remedy = "The view sherd_subscriptions in its database names the tables, and the statement that copies them again.",
-        .page = "using/subscriptions.md#when-a-table-is-published-anew"},
+        .page = "using/subscriptions.md#when-a-table-is-published-anew",
+        .delay = "5m"},
 
     /* ---- Configuration ---- */
     [CONDITION_KEYS_DIFFER] = {

@@ -233,6 +233,7 @@ groups:
           summary: "Subscriptions that are far behind their source: {{ $labels.subscription }}. If applied_lsn in sherd_subscriptions stands still, look for a lock in sherd_lock_waits, and for a standby that the source waits for. The source keeps its WAL meanwhile. See docs/using/subscriptions.md#when-it-falls-behind."
       - alert: SherdSubscriptionGap
         expr: max by (job, subscription) (sherd_condition{name="SubscriptionGap"}) > 0
+        for: 5m
         labels: {severity: warning}
         annotations:
           summary: "Subscriptions with tables that may have missed changes: {{ $labels.subscription }}. The view sherd_subscriptions in its database names the tables, and the statement that copies them again. See docs/using/subscriptions.md#when-a-table-is-published-anew."

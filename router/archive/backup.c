@@ -7,6 +7,7 @@
 #include "jobs.h"
 
 #include "metadata/rescue.h"
+#include "metadata/timestamps.h"
 #include "session/functions/sequence_blocks.h"
 
 #include "base/buggify.h"
@@ -250,6 +251,20 @@ static bool may_have_chain(struct ddl *d, struct place *p, uint64_t chain)
     return has;
 }
 
+/* Expiry never moves the beginning past before_ms. If something else has removed the oldest backups, the
+ * time that they covered counts as a gap. */
+static void note_window(Sherd__V1__ArchiveDesc *x, struct recovery_window left, int64_t before_ms)
+{
+    if (left.gap_to == 0 && tso_wall_ms(left.begin) > before_ms &&
+        (left.begin > x->begin || left.begin == x->gap_to)) {
+        left.gap_from = left.begin > x->begin ? x->begin : x->gap_from;
+        left.gap_to = left.begin;
+    }
+    x->begin = left.begin;
+    x->gap_from = left.gap_from;
+    x->gap_to = left.gap_to;
+}
+
 /* Its trouble is shown, and does not undo the backup. */
 static void expire(struct ddl *d, struct place *p, Sherd__V1__ArchiveDesc *x)
 {
@@ -258,10 +273,9 @@ static void expire(struct ddl *d, struct place *p, Sherd__V1__ArchiveDesc *x)
     struct status *st = x->job != 0 || x->full_job != 0 || place_is_restored_from(d->router, x->url)
                             ? NULL
                             : backups_expire(d->f, p, before_ms, &left);
-    x->begin = left.begin;
-    x->gap_from = left.gap_from;
-    x->gap_to = left.gap_to;
-    if (st != NULL) {
+    if (st == NULL) {
+        note_window(x, left, before_ms);
+    } else {
         x->error = arena_printf(d->a, "old backups stay: %s", st->message);
         LOGW("backup", "archive \"%s\": %s", x->name, x->error);
         status_free(st);

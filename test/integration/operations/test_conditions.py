@@ -234,7 +234,7 @@ def subscriptions(stack):
     w.is_green()
 
 
-@causes("ArchiveFailing", "BackupFailed", "ArchiveDamaged", "ArchiveUnusable")
+@causes("ArchiveFailing", "BackupFailed", "ArchiveDamaged", "ArchiveUnusable", "ArchiveGap")
 def archives(stack):
     s, db, w = single(stack)
     query(db, "CREATE TABLE t AS SELECT generate_series(1, 100) id")
@@ -263,6 +263,13 @@ def archives(stack):
     w.sees("ArchiveUnusable", 'archive "a"')
     query(db, "BACKUP a")
     w.sees_no("ArchiveUnusable")
+
+    manifests = sorted(pathlib.Path(s.dir, "store/a/m").rglob("*.*"))
+    for manifest in manifests[:max(i for i, m in enumerate(manifests) if m.suffix == ".full")]:
+        manifest.unlink()
+    for _ in range(2):
+        query(db, "BACKUP a")
+        w.sees("ArchiveGap", 'archive "a" has a gap from')
 
 
 @causes("SwitchUnfinished", "WayBackDead", "SlotBehind", "SlotLost", "BackupBehind", "ArchiveGap", "LongTransaction",
