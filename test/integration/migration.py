@@ -6,7 +6,7 @@ from urllib.parse import quote
 
 import psycopg2
 
-from cluster import BIN
+from cluster import BIN, query
 from server import expect
 
 SOURCE_SETTINGS = ["wal_level = logical", "default_transaction_isolation = 'read committed'", "wal_retrieve_retry_interval = 200ms",
@@ -74,3 +74,10 @@ class Migration:
             said += line
         process.send_signal(signal.SIGKILL)
         process.communicate()
+
+
+def source_with(pg, cluster, database, sql, options=""):
+    m = Migration(pg, cluster, database)
+    query(m.on_source(database="postgres"), 'CREATE DATABASE "{}" {}'.format(database.replace('"', '""'), options))
+    query(m.on_source(), sql)
+    return m

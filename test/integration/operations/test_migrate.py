@@ -14,7 +14,8 @@ import types
 import psycopg2
 
 from cluster import Cluster, query
-from migration import SOURCE_SETTINGS, Migration
+from migration import SOURCE_SETTINGS, Migration, source_with
+from operations import migration_copies
 from operations.test_backup import one, refused, same
 from postgres import Postgres
 from server import Server, await_that, expect, expect_text, run_cases
@@ -30,13 +31,6 @@ PAUSE = """SELECT split_part(c, ' ', 2) FROM pg_db_role_setting JOIN pg_database
     WHERE datname = current_database() AND c ~ '^sherd_migrate.pause=[0-9]+ '"""  # It raises SherdSwitchUnfinished.
 COMMAND_LOCK = """SELECT pid FROM pg_locks JOIN pg_database d ON d.oid = database
     WHERE locktype = 'advisory' AND datname = current_database()"""
-
-
-def source_with(pg, cluster, database, sql, options=""):
-    m = Migration(pg, cluster, database)
-    query(m.on_source(database="postgres"), 'CREATE DATABASE "{}" {}'.format(database.replace('"', '""'), options))
-    query(m.on_source(), sql)
-    return m
 
 
 def check(pg, cluster):
@@ -1143,7 +1137,7 @@ def main():
             slot_read_by_another, parted_before_the_cutover,
             killed_verify, cluster_hangs_in_the_pause, back_to_a_busy_source, publication_made_again, interrupted_anywhere,
             comparison_beside_an_open_transaction, formats_of_the_source,
-            subscription_of_the_cluster]
+            subscription_of_the_cluster, *migration_copies.CASES]
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--long", action="store_true")
     parser.add_argument("--postgres", type=int, default=15)

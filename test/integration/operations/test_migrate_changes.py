@@ -9,9 +9,9 @@ import sys
 import psycopg2
 
 from cluster import Cluster, query
-from migration import SOURCE_SETTINGS, Migration
+from migration import SOURCE_SETTINGS, Migration, source_with
 from operations.test_backup import one, refused, same
-from operations.test_migrate import kill_when_prepared, source_with
+from operations.test_migrate import kill_when_prepared
 from ports import free_port_range
 from postgres import Postgres
 from server import await_that, expect, expect_text, run_cases
@@ -599,6 +599,7 @@ def source_fails_over(shared, cluster):
             await_that(lambda: query(source, "SELECT 1 FROM pg_replication_slots WHERE active"), "the standby", 60)
             renamed.run("start")
             renamed.url = renamed.url.replace(f":{pg.port}", f":{port}")
+            expect_text(renamed.run("start", code=1), "the source is a standby")
             for each_one in m, returned:
                 each_one.url = each_one.url.replace(f":{pg.port}", f":{port},127.0.0.1:{pg.port}")  # The standby comes first.
                 each_one.run("start")

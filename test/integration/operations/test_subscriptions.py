@@ -582,8 +582,8 @@ def tables_that_differ(source, cluster):
 
 
 def rounded_keys_and_generated_columns(source, cluster):
-    pair = Pair(source, cluster, "rounded", """CREATE TABLE t (at timestamptz, n numeric, v int, twice int GENERATED ALWAYS AS (v * 2) STORED,
-        PRIMARY KEY (at, n))""")
+    pair = Pair(source, cluster, "rounded", """CREATE TABLE t (at timestamptz, n numeric, v int,
+        twice int GENERATED ALWAYS AS (v * 2) STORED, PRIMARY KEY (at, n))""")
     query(pair.here, "ALTER TABLE t ALTER at TYPE timestamptz(3), ALTER n TYPE numeric(5, 1)")
     pair.subscribe().catch_up()
     for sql in "INSERT INTO t SELECT '2026-01-01 00:00:00.123456Z', i + 0.26, 0 FROM generate_series(1, 3) i", \

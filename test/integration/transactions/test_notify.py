@@ -1,6 +1,7 @@
 """LISTEN and NOTIFY over several routers: every committed notification once, in the order of the commits, to every listener that stays
 connected, also while a router dies; nothing of what was rolled back."""
 import select
+import signal
 import sys
 import threading
 import time
@@ -8,6 +9,9 @@ import time
 import psycopg2
 
 from cluster import Cluster, query
+from server import Server, expect, expect_text
+
+PAUSE_S = 95
 
 
 def heard(conn, payload, seconds=30):
@@ -101,7 +105,26 @@ def in_order_of_the_commits(cluster):
     return last
 
 
+def paused_node():
+    """A listener whose node was paused for longer than notifications are safely kept loses its connection."""
+    with Server() as s:
+        listener = s.start().connect()
+        query(listener, "LISTEN c; NOTIFY c, 'first'")
+        heard(listener, "first")
+        s.process.send_signal(signal.SIGSTOP)
+        time.sleep(PAUSE_S)
+        s.process.send_signal(signal.SIGCONT)
+        try:
+            while select.select([listener], [], [], 60)[0]:
+                listener.poll()
+            expect(False, "the listener is still connected")
+        except psycopg2.OperationalError as e:
+            expect_text(str(e) + "".join(listener.notices), "notifications may have been missed")
+
+
 def main():
+    if "--long" in sys.argv:
+        return paused_node()
     with Cluster(3) as cluster:
         setup = cluster.connect_retry(1)
         query(setup, "CREATE TABLE t (id int PRIMARY KEY, v int)")

@@ -1,17 +1,11 @@
-#!/usr/bin/python3
-"""`sherd migrate` tells its two databases from copies of them: test_migrate_copies.py [--postgres MAJOR]"""
-import argparse
+"""Cases of test_migrate.py: `sherd migrate` tells its two databases from copies of them."""
 import contextlib
-import functools
 import subprocess
-import sys
 
 from cluster import Cluster, query
-from migration import SOURCE_SETTINGS, Migration
+from migration import Migration, source_with
 from operations.test_backup import same
-from operations.test_migrate import source_with
-from postgres import Postgres
-from server import expect_text, run_cases
+from server import expect_text
 
 
 def copy_by_dump(pg, from_port, database, to_port, copy):
@@ -81,13 +75,4 @@ def dumps_of_the_cluster(pg, cluster):
     m.run("abort")
 
 
-def main():
-    parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--postgres", type=int, default=15)
-    with Postgres(SOURCE_SETTINGS, parser.parse_args().postgres) as pg, Cluster(1) as cluster:
-        cases = copies_of_the_database, dumps_of_the_source, dumps_of_the_cluster
-        return run_cases([(case.__name__, functools.partial(case, pg, cluster)) for case in cases])
-
-
-if __name__ == "__main__":
-    sys.exit(main())
+CASES = [copies_of_the_database, dumps_of_the_source, dumps_of_the_cluster]
