@@ -284,12 +284,13 @@ static uint64_t work_on(struct fiber *f, struct router *r, struct notify_databas
     if (is_heard && (d->has_news || now >= d->look_ns)) {
         st = read_database(f, r, d);
         /* After a pause of this process, a read succeeds although others have deleted rows. */
-        bool is_late = d->look_ns != 0 && loop_clock_ns(r->loop) > d->look_ns + ms_to_ns(LATE_MS);
+        uint64_t read_ns = loop_clock_ns(r->loop);
+        bool is_late = read_ns > (d->look_ns != 0 ? d->look_ns : now) + ms_to_ns(LATE_MS);
         if (is_late || status_is(st, STATUS_LIMIT)) {
             end_listeners(r, d);
             d->look_ns = 0;
         } else if (st == NULL) {
-            d->look_ns = loop_clock_ns(r->loop) + ms_to_ns(LOOK_MS);
+            d->look_ns = read_ns + ms_to_ns(LOOK_MS);
         } else {
             d->has_news = true;
             status_consume(fiber_sleep(f, ms_to_ns(20)));
