@@ -342,8 +342,12 @@ static struct status *make_insert(struct statement_text *s)
         }
         if (count_unchanged(s, s->rows.values, i) > 0) {
             /* PostgreSQL sends this when an update moves a row with a long value into a row filter. */
-            return status_sql(CONSTRAINT, "55000", "the source has not sent the value of column %s",
-                              s->t->columns[i].name);
+            return status_hint(
+                status_sql(CONSTRAINT, "55000", "the source has not sent the value of column %s",
+                           s->t->columns[i].name),
+                "Copy the table again with ALTER SUBSCRIPTION ... REFRESH PUBLICATION "
+                "WITH (copy_again = ...). REPLICA IDENTITY FULL on the source avoids "
+                "this.");
         }
         buf_printf(&names, "%s%s", names.len > 0 ? ", " : "", s->t->columns[i].name);
         buf_printf(&values, "%s%s", values.len > 0 ? ", " : "", add_value(s, s->rows.values, i));

@@ -21,9 +21,9 @@
 static const char trigger_function[] =
     "CREATE OR REPLACE FUNCTION sherd_migrate.refuse_write() RETURNS trigger LANGUAGE plpgsql"
     " SET search_path = pg_catalog AS $$BEGIN"
-    " IF current_setting('session_replication_role') = 'replica' AND (TG_OP = 'TRUNCATE' OR EXISTS"
-    " (SELECT FROM pg_stat_subscription WHERE pid = pg_backend_pid() AND relid = TG_RELID"
-    " AND subname ~ '^sherd_migrate_')) THEN RETURN NULL; END IF;"
+    " IF current_setting('session_replication_role') = 'replica' AND EXISTS (SELECT"
+    " FROM pg_stat_subscription WHERE pid = pg_backend_pid() AND subname ~ '^sherd_migrate_'"
+    " AND (TG_OP = 'TRUNCATE' OR relid = TG_RELID)) THEN RETURN NULL; END IF;"
     " RAISE read_only_sql_transaction USING MESSAGE = 'this database has moved to sherd',"
     " HINT = 'Connect to the sherd cluster.'; END$$;";
 

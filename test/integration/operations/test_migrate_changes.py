@@ -335,6 +335,7 @@ def late_changes_of_the_source(pg, cluster):
     query(m.on_source(), "GRANT hr TO clerk")
     m.run("cutover")
     source = m.on_source(options="-c default_transaction_read_only=off")
+    refused(source, "SET LOCAL session_replication_role = replica; TRUNCATE t", "25006")
     query(source, "ALTER TABLE t ENABLE TRIGGER ALL")
     query(source, re.search(r"ALTER TABLE .*?_fence", m.run("status", code=1))[0])
     each(m.in_cluster(), "ALTER SEQUENCE q MAXVALUE 100", "SELECT setval('q', 50)")
