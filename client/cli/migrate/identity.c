@@ -153,14 +153,16 @@ struct status *identity_check(struct migration *m)
 }
 
 /* After a failover the former primary may still answer. The cluster needs a moment to notice that it
- * has lost a connection, so this looks twice. */
+ * has lost a connection, so this looks twice. It notices nothing while it waits for a lock. */
 struct status *identity_check_reader(struct migration *m)
 {
     for (int look = 0; look < 2; look++) {
         bool is_following, is_read;
         TRY(interruptible_pause(look * NOTICE_LOSS_MS));
         TRY(sql_any(&m->cluster, &is_following,
-                    "SELECT FROM sherd_subscriptions WHERE name = '%s' AND state = 'following'",
+                    "SELECT FROM sherd_subscriptions JOIN pg_stat_subscription ON subname = name"
+                    " WHERE name = '%s' AND state = 'following'"
+                    " AND cardinality(pg_blocking_pids(pid)) = 0",
                     m->name));
         TRY(sql_any(&m->source, &is_read,
                     "SELECT FROM pg_replication_slots WHERE slot_name = '%s' AND active", m->name));

@@ -4,7 +4,7 @@
  *
  * One query describes both servers, as a JSON object with a member for each property. They differ from
  * the start, for example in a role that the cluster already had. So the state keeps both descriptions
- * of that time, and a difference counts only if one of its sides has changed since.
+ * of that time, or of when a right was last seen changed on both. A difference counts only if one of its sides has changed since.
  */
 #include "migrate.h"
 
@@ -201,6 +201,7 @@ static const char differences_query[] =
     " FROM s FULL JOIN c USING (key) LEFT JOIN s0 USING (key) LEFT JOIN c0 USING (key),"
     " (SELECT EXISTS (TABLE s0) AS is_known) k WHERE CASE"
     " WHEN key ~ '^password ' THEN s.value <> s0.value AND c.value = c0.value"
+    " WHEN key ~ '^triggers of ' THEN s.value IS DISTINCT FROM c.value"
     " WHEN key ~ '^publication ' AND s.value IS NULL THEN false"
     " WHEN key ~ '^role ' AND s.value IS NULL AND s0.value IS NULL THEN false"
     " WHEN NOT is_known AND key !~ '^(privileges on the database|role (?!sherd$)|membership )' "
@@ -208,6 +209,32 @@ static const char differences_query[] =
     " ELSE s.value IS DISTINCT FROM c.value"
     " AND (s.value IS DISTINCT FROM s0.value OR c.value IS DISTINCT FROM c0.value) END"
     " ORDER BY 2 DESC, 1";
+
+/* The stored descriptions, brought up to date with the rights that were changed on both servers. There is no
+ * row if there are none. Otherwise the next change of such a right would be judged against the start. */
+static const char settled_query[] =
+    "SELECT json_object_agg(key, theirs) FILTER (WHERE theirs IS NOT NULL),"
+    " json_object_agg(key, ours) FILTER (WHERE ours IS NOT NULL) FROM (SELECT key, is_settled,"
+    " CASE WHEN is_settled THEN s.value ELSE s0.value END AS theirs,"
+    " CASE WHEN is_settled THEN c.value ELSE c0.value END AS ours"
+    " FROM s FULL JOIN c USING (key) FULL JOIN s0 USING (key) FULL JOIN c0 USING (key),"
+    " LATERAL (SELECT s.value IS DISTINCT FROM s0.value AND c.value IS DISTINCT FROM c0.value"
+    " AND (key ~ '^password ' OR key ~ '^(role|membership|privileges) '"
+    " AND s.value IS NOT DISTINCT FROM c.value) AS is_settled) k) p"
+    " HAVING bool_or(is_settled) AND EXISTS (TABLE s0)";
+
+static struct status *note_settled(struct migration *m, const char *descriptions)
+{
+    SCOPED_ARENA(a);
+    SCOPED_ROWS(r);
+    TRY(sql_rows(&m->source, &r, "%s %s", descriptions, settled_query));
+    if (r.count == 0) {
+        return NULL;
+    }
+    return sql_run(&m->cluster, "UPDATE %s SET source_properties = %s, cluster_properties = %s",
+                   m->description, sql_literal(a, rows_text(&r, 0, 0)),
+                   sql_literal(a, rows_text(&r, 0, 1)));
+}
 
 struct status *properties_check(struct migration *m, bool refuses)
 {
@@ -221,13 +248,15 @@ struct status *properties_check(struct migration *m, bool refuses)
                  "SELECT max(j ->> 'source_properties'), max(j ->> 'cluster_properties')"
                  " FROM %s s, to_jsonb(s) j",
                  m->description));
-    TRY(sql_rows(
-        &m->source, &r,
+    const char *descriptions = arena_printf(
+        a,
         "WITH RECURSIVE s AS (SELECT * FROM json_each_text(%s)),"
         " c AS (SELECT * FROM json_each_text(%s)), s0 AS (SELECT * FROM json_each_text(%s)),"
-        " c0 AS (SELECT * FROM json_each_text(%s)), %s %s",
+        " c0 AS (SELECT * FROM json_each_text(%s))",
         sql_literal(a, source), sql_literal(a, cluster), sql_literal(a, rows_text(&stored, 0, 0)),
-        sql_literal(a, rows_text(&stored, 0, 1)), concerned_roles, differences_query));
+        sql_literal(a, rows_text(&stored, 0, 1)));
+    TRY(sql_rows(&m->source, &r, "%s, %s %s", descriptions, concerned_roles, differences_query));
+    TRY(note_settled(m, descriptions));
     if (r.count == 0) {
         return NULL;
     }

@@ -29,9 +29,12 @@ static struct status *lock_source_tables(struct migration *m)
     TRY(sql_text(&m->source, &replaced,
                  "SELECT name FROM " RELATIONS " WHERE " IS_STREAMED
                  " AND relfilenode <> pg_relation_filenode(oid)"));
-    return replaced != NULL
-               ? status_new(UNAVAILABLE, "%s was truncated or rewritten on the source", replaced)
-               : NULL;
+    if (replaced == NULL) {
+        return NULL;
+    }
+    return status_hint(
+        status_new(UNAVAILABLE, "%s was truncated or rewritten on the source", replaced),
+        "Pause the job that does this until the comparison has begun.");
 }
 
 /* A new slot has a snapshot at a known position, and the cluster applies exactly up to there. */

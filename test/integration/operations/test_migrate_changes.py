@@ -352,6 +352,20 @@ def late_changes_of_the_source(pg, cluster):
     m.run("abort")
 
 
+def rights_that_change_twice(pg, cluster):
+    m = source_with(pg, cluster, "twice", """CREATE ROLE admins; CREATE ROLE teller LOGIN PASSWORD 'one';
+        CREATE TABLE t (a int PRIMARY KEY); GRANT ALL ON t TO admins; GRANT SELECT ON t TO teller""")
+    m.run("start")
+    for conn in m.on_source(), m.in_cluster():
+        query(conn, "GRANT admins TO teller; ALTER ROLE teller PASSWORD 'two'")
+    m.run("status")
+    query(m.on_source(), "REVOKE admins FROM teller; ALTER ROLE teller PASSWORD 'three'")
+    said = m.run("status", code=1)
+    expect_text(said, "membership of teller in admins", "password of teller")
+    expect("only a warning" not in said, said)
+    m.run("abort")
+
+
 def view_filled_in_the_cluster(pg, cluster):
     m = source_with(pg, cluster, "filled", "CREATE MATERIALIZED VIEW v AS SELECT 1 AS a WITH NO DATA")
     m.run("start")
@@ -679,7 +693,8 @@ def main():
             called_routines, stored_oids, defaults_of_views, objects_of_the_cluster, views_that_read_through_routines,
             view_filled_in_the_cluster, truncate_of_a_referenced_table, views_that_hide_what_they_read,
             truncate_during_a_comparison, cluster_opened_by_hand, views_of_a_role_with_settings, late_changes_of_the_source,
-            views_behind_policies_and_views_that_write, constraints_on_existing_indexes, interruptions]
+            views_behind_policies_and_views_that_write, constraints_on_existing_indexes, rights_that_change_twice,
+            interruptions]
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--postgres", type=int, default=15)
     parser.add_argument("--long", action="store_true")
