@@ -170,6 +170,7 @@ struct lag_watch {
     struct fiber *fiber; /* NULL unless it is running */
     uint64_t mark;       /* the source's position when it was last asked; or 0 */
     int checks;          /* since then */
+    bool is_trusted;     /* The source has shown that it has the history that was applied. */
     bool is_over;
 };
 
@@ -189,7 +190,7 @@ static struct status *check_lag(struct fiber *f, struct lag_watch *w)
     TRY(upstream_open(f, run->sub->conninfo, run->sub->name, UPSTREAM_REPLICATION, &source));
     upstream_set_patience(source, source_timeout_ms(run->sub));
     TRY(upstream_position(f, source, &w->mark));
-    return check_memberships(f, run, source);
+    return w->is_trusted ? check_memberships(f, run, source) : NULL;
 }
 
 static void watch_lag(struct fiber *f, void *arg)
@@ -208,6 +209,14 @@ static void watch_lag(struct fiber *f, void *arg)
     w->fiber = NULL;
 }
 
+static struct status *check_source(struct fiber *f, struct subscription_run *run,
+                                   struct local_txn *local, struct upstream *source)
+{
+    TRY(continuity_check(f, run, local, source));
+    return check_memberships(f, run, source);
+}
+
+/* The check reads the stream too, so a source that holds commits back can make it wait. */
 static struct status *follow_and_watch(struct fiber *f, struct subscription_run *run,
                                        struct local_txn *local, struct upstream *source)
 {
@@ -215,7 +224,9 @@ static struct status *follow_and_watch(struct fiber *f, struct subscription_run 
     struct fan fan;
     fan_init(&fan);
     fan_spawn(f, &fan, FIBER_STACK_LARGE, watch_lag, &w);
-    struct status *st = follow(f, run, local, source);
+    struct status *st = check_source(f, run, local, source);
+    w.is_trusted = st == NULL;
+    st = st != NULL ? st : follow(f, run, local, source);
     w.is_over = true;
     if (w.fiber != NULL) {
         fiber_cancel(w.fiber);
@@ -244,9 +255,8 @@ static struct status *work(struct fiber *f, struct subscription_run *run, struct
         return NULL;
     }
     TRY(upstream_open(f, sub->conninfo, sub->name, UPSTREAM_REPLICATION, &source));
-    TRY(continuity_check(f, run, local, source));
-    TRY(check_memberships(f, run, source));
     if (run->is_copying) {
+        TRY(check_source(f, run, local, source));
         return first_copy(f, run, local, source);
     }
     return follow_and_watch(f, run, local, source);

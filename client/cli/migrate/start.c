@@ -128,9 +128,8 @@ static struct status *find_login(struct migration *m, bool *out_is_connected,
                            "Run \"sherd migrate abort\", and start again.");
     }
     TRY(sql_text(&m->cluster, out_error,
-                 "SELECT coalesce(error, 'it reads another server') FROM sherd_subscriptions s"
-                 " WHERE name = '%s' AND (error_code ~ '^[02]8|57P03' OR state = 'following'"
-                 " OR to_jsonb(s) ->> 'in_doubt' = 'true')",
+                 "SELECT coalesce(error, 'it reads another server') FROM sherd_subscriptions"
+                 " WHERE name = '%s' AND (error_code ~ '^[02]8|57P03' OR state = 'following')",
                  m->name));
     TRY(sql_any(&m->source, out_is_connected,
                 "SELECT FROM pg_stat_activity WHERE application_name = '%s' UNION ALL"

@@ -268,8 +268,8 @@ static struct status *check_stream_in_keeps_up(struct migration *m)
 {
     bool is_behind;
     TRY(sql_any(&m->cluster, &is_behind,
-                "SELECT FROM sherd_subscriptions WHERE name = '%s' AND state = 'following'"
-                " AND lag_seconds > %d",
+                "SELECT FROM sherd_subscriptions WHERE name = '%s'"
+                " AND state IN ('starting', 'following') AND lag_seconds > %d",
                 m->name, LAG_MAX_S));
     if (!is_behind) {
         return NULL;
