@@ -187,8 +187,8 @@ static const char concerned_roles[] =
     " WHERE key IN ('role ' || name, 'password of ' || name)"                                      \
     " OR key ~ '^membership ' AND right(key, length(e)) = e))"
 
-/* The servers salt a password differently, so one counts as different if only the source has a new
- * one. Roles that the source never had are those of the cluster's other databases. Release 0.9.1
+/* The servers salt a password differently, so one counts as different if only one of them has a new
+ * one, unless that is the cluster's first. Roles that the source never had are those of the cluster's other databases. Release 0.9.1
  * stored no descriptions. Then only what `start` must have made equal is compared, and nothing counts
  * as a change on the source except the database's privileges. */
 static const char differences_query[] =
@@ -200,7 +200,9 @@ static const char differences_query[] =
     " AND " CHANGES_RIGHTS " AND (is_known OR key = 'privileges on the database')"
     " FROM s FULL JOIN c USING (key) LEFT JOIN s0 USING (key) LEFT JOIN c0 USING (key),"
     " (SELECT EXISTS (TABLE s0) AS is_known) k WHERE CASE"
-    " WHEN key ~ '^password ' THEN s.value <> s0.value AND c.value = c0.value"
+    " WHEN key ~ '^password ' THEN s.value <> c.value AND (s.value = s0.value) <> (c.value = "
+    "c0.value)"
+    " AND NOT (c0.value = 'none' AND s.value = s0.value)"
     " WHEN key ~ '^triggers of ' THEN s.value IS DISTINCT FROM c.value"
     " WHEN key ~ '^publication ' AND s.value IS NULL THEN false"
     " WHEN key ~ '^role ' AND s.value IS NULL AND s0.value IS NULL THEN false"
@@ -220,7 +222,8 @@ static const char settled_query[] =
     " FROM s FULL JOIN c USING (key) FULL JOIN s0 USING (key) FULL JOIN c0 USING (key),"
     " LATERAL (SELECT s.value IS DISTINCT FROM s0.value AND c.value IS DISTINCT FROM c0.value"
     " AND (key ~ '^password ' OR key ~ '^(role|membership|privileges) '"
-    " AND s.value IS NOT DISTINCT FROM c.value) AS is_settled) k) p"
+    " AND s.value IS NOT DISTINCT FROM c.value)"
+    " OR key ~ '^password ' AND c0.value = 'none' AND c.value <> 'none' AS is_settled) k) p"
     " HAVING bool_or(is_settled) AND EXISTS (TABLE s0)";
 
 static struct status *note_settled(struct migration *m, const char *descriptions)

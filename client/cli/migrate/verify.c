@@ -390,6 +390,7 @@ struct status *migrate_verify(struct migration *m)
     }
     m->knows_differences = true;
     TRY(verify_rows(m, 0));
+    TRY(properties_check(m, false));
     TRY(compare_schemas(m));
     if (m->stage == STAGE_MOVED) {
         state_print_next(m);

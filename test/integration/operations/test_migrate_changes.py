@@ -363,6 +363,10 @@ def rights_that_change_twice(pg, cluster):
     said = m.run("status", code=1)
     expect_text(said, "membership of teller in admins", "password of teller")
     expect("only a warning" not in said, said)
+    query(m.in_cluster(), "REVOKE admins FROM teller; ALTER ROLE teller PASSWORD 'three'")
+    m.run("cutover")
+    query(m.in_cluster(), "ALTER ROLE teller PASSWORD 'four'")
+    expect_text(m.run("back"), "password of teller")
     m.run("abort")
 
 
