@@ -75,7 +75,7 @@ static struct status *refusal(const struct migration *m)
                                 : st;
 }
 
-static void print_after_abort(struct migration *m)
+static void print_after_abort(struct migration *m, bool may_have_more)
 {
     if (m->is_without_source) {
         say("The migration is aborted. The cluster's copy takes writes, but it may be incomplete.\n"
@@ -86,9 +86,9 @@ static void print_after_abort(struct migration *m)
     }
     say("The migration is aborted, and writes go to the source. %s\n"
         "Next: before you start again, %srun DROP DATABASE %s in the cluster.",
-        m->is_reopened ? "The cluster may have commits that the source lacks."
-                       : "The cluster keeps its outdated copy.",
-        m->is_reopened ? "save those rows, and " : "", sql_name(m->a, m->database));
+        may_have_more ? "The cluster may have commits that the source lacks."
+                      : "The cluster keeps its outdated copy.",
+        may_have_more ? "save those rows, and " : "", sql_name(m->a, m->database));
 }
 
 struct status *migrate_abort(struct migration *m)
@@ -104,6 +104,11 @@ struct status *migrate_abort(struct migration *m)
     if (!m->is_without_source && !m->is_reopened) {
         TRY(identity_check_reader(m));
     }
+    bool has_stopped; /* If the source has failed over, it may lack what the cluster has applied. */
+    TRY(sql_any(&m->cluster, &has_stopped,
+                "SELECT WHERE NOT EXISTS (SELECT FROM sherd_subscriptions WHERE name = '%s'"
+                " AND error IS NULL)",
+                m->name));
     TRY(state_save(m, STAGE_ABORTING));
     if (!m->is_without_source) {
         /* The subscription is about to go, and clients must not take the copy for the database. */
@@ -116,7 +121,7 @@ struct status *migrate_abort(struct migration *m)
         TRY(sql_run(&m->source, "DROP SCHEMA IF EXISTS sherd_migrate CASCADE"));
     }
     TRY(remove_state(m));
-    print_after_abort(m);
+    print_after_abort(m, m->is_reopened || has_stopped);
     return NULL;
 }
 

@@ -86,6 +86,22 @@ static struct status *check_no_other_cluster(struct migration *m)
         "Name that cluster with --to. In the copy, you can run DROP SCHEMA sherd_migrate CASCADE.");
 }
 
+/* A former primary from before the cutover has no subscription, while the real source reads the slot. */
+static struct status *check_no_other_source(struct migration *m)
+{
+    bool is_subscribed, is_read;
+    TRY(sql_any(&m->source, &is_subscribed,
+                "SELECT FROM pg_subscription WHERE subname = '%s' AND " IS_SUBSCRIPTION_HERE,
+                m->name));
+    TRY(sql_any(&m->cluster, &is_read,
+                "SELECT FROM pg_replication_slots WHERE slot_name = '%s' AND active", m->name));
+    if (is_subscribed || !is_read) {
+        return NULL;
+    }
+    return status_hint(status_new(INVALID, "another server than this source reads the way back"),
+                       "Check the URL. If two servers are primaries, stop the former one.");
+}
+
 /* Until a cutover is complete, the source has a fence only in its pause, and then has its publication. */
 static struct status *check_source_is_open(struct migration *m)
 {
@@ -134,6 +150,9 @@ static struct status *check_source(struct migration *m)
     if (m->stage == STAGE_FOLLOWING || m->stage == STAGE_MOVED) {
         TRY(check_no_other_cluster(m));
     }
+    if (m->stage == STAGE_MOVED && !m->is_reopened) {
+        TRY(check_no_other_source(m));
+    }
     return m->stage <= STAGE_CUTOVER_FENCING && !m->is_reopened ? check_source_is_open(m) : NULL;
 }
 
@@ -171,7 +190,6 @@ struct status *identity_check_reader(struct migration *m)
         }
     }
     return status_hint(status_new(INVALID, "the cluster follows another server than this source"),
-                       "Check the URL. If this server has become the primary, run \"sherd migrate "
-                       "start\" with it. If it lacks the migration's slot, stop the former primary "
-                       "first.");
+                       "Check the URL. If two servers are primaries, stop the former one. If the "
+                       "primary has a new address, run \"sherd migrate start\" with it.");
 }

@@ -568,8 +568,9 @@ def source_has_lost_a_table(shared, cluster):
         name = one(kept.on_source(), "SELECT pubname FROM pg_publication")
         query(kept.in_cluster(), f"ALTER SUBSCRIPTION {name} REFRESH PUBLICATION WITH (start_over = true)")
         expect_text(kept.run("verify"), "1 tables are equal")
-        for m in kept, lost, stopped:
-            m.run("abort")
+        expect_text(kept.run("abort"), "outdated copy")
+        for m in lost, stopped:
+            expect_text(m.run("abort"), "may have commits that the source lacks")
 
 
 def login_changes_during_a_stop(pg, cluster):
