@@ -91,6 +91,18 @@ static void print_after_abort(struct migration *m, bool may_have_more)
         may_have_more ? "save those rows, and " : "", sql_name(m->a, m->database));
 }
 
+/* Only a stream that runs shows that the source has all that the cluster has applied. */
+static struct status *follows_this_source(struct migration *m, bool *out)
+{
+    bool is_read;
+    TRY(sql_any(&m->source, &is_read,
+                "SELECT FROM pg_replication_slots WHERE slot_name = '%s' AND active", m->name));
+    return sql_any(&m->cluster, out,
+                   "SELECT FROM sherd_subscriptions WHERE name = '%s' AND state = 'following'"
+                   " AND '%d'",
+                   m->name, is_read);
+}
+
 struct status *migrate_abort(struct migration *m)
 {
     if (m->stage == STAGE_NONE) {
@@ -104,11 +116,10 @@ struct status *migrate_abort(struct migration *m)
     if (!m->is_without_source && !m->is_reopened) {
         TRY(identity_check_reader(m));
     }
-    bool has_stopped; /* If the source has failed over, it may lack what the cluster has applied. */
-    TRY(sql_any(&m->cluster, &has_stopped,
-                "SELECT WHERE NOT EXISTS (SELECT FROM sherd_subscriptions WHERE name = '%s'"
-                " AND error IS NULL)",
-                m->name));
+    bool is_outdated = m->stage == STAGE_PREPARING;
+    if (!is_outdated && !m->is_without_source && !m->is_reopened) {
+        TRY(follows_this_source(m, &is_outdated));
+    }
     TRY(state_save(m, STAGE_ABORTING));
     if (!m->is_without_source) {
         /* The subscription is about to go, and clients must not take the copy for the database. */
@@ -121,7 +132,7 @@ struct status *migrate_abort(struct migration *m)
         TRY(sql_run(&m->source, "DROP SCHEMA IF EXISTS sherd_migrate CASCADE"));
     }
     TRY(remove_state(m));
-    print_after_abort(m, m->is_reopened || has_stopped);
+    print_after_abort(m, !is_outdated);
     return NULL;
 }
 
