@@ -156,6 +156,45 @@ static struct status *check_source(struct migration *m)
     return m->stage <= STAGE_CUTOVER_FENCING && !m->is_reopened ? check_source_is_open(m) : NULL;
 }
 
+/* Of a list with commas, as in libpq's options. A single item stands for all. */
+static const char *list_item(struct arena *a, const char *list, int index)
+{
+    for (; list != NULL && index > 0 && strchr(list, ',') != NULL; index--) {
+        list = strchr(list, ',') + 1;
+    }
+    return list != NULL ? arena_strndup(a, list, strcspn(list, ",")) : NULL;
+}
+
+/* libpq takes the first primary of a list, which may be a former one. A host that does not answer
+ * tells nothing. */
+static struct status *check_one_primary(struct migration *m)
+{
+    static const char *const keys[] = {"host", "hostaddr", "port"};
+    const char *started, *hosts = server_get(&m->source, "host");
+    if (hosts == NULL || strchr(hosts, ',') == NULL) {
+        return NULL;
+    }
+    TRY(sql_text(&m->source, &started, "SELECT pg_postmaster_start_time()"));
+    for (int i = 0; hosts != NULL; i++, hosts = strchr(hosts + 1, ',')) {
+        bool is_another = false;
+        SCOPED_COPY(other, &m->source);
+        for (size_t k = 0; k < sizeof(keys) / sizeof(keys[0]); k++) {
+            server_set(&other, keys[k], list_item(m->a, server_get(&m->source, keys[k]), i));
+        }
+        server_set(&other, "target_session_attrs", "primary");
+        server_set(&other, "connect_timeout", "2");
+        if (!status_consume(server_connect(&other))) {
+            TRY(sql_any(&other, &is_another, "SELECT WHERE pg_postmaster_start_time() <> %s",
+                        sql_literal(m->a, started)));
+        }
+        if (is_another) {
+            return status_hint(status_new(INVALID, "two hosts of the source's URL are primaries"),
+                               "Stop the former primary, and save the commits that only it has.");
+        }
+    }
+    return NULL;
+}
+
 struct status *identity_check(struct migration *m)
 {
     bool is_standby;
@@ -168,6 +207,7 @@ struct status *identity_check(struct migration *m)
         return status_hint(status_new(INVALID, "the source is a standby"),
                            "Give the URL of the primary, or one that lists both hosts.");
     }
+    TRY(check_one_primary(m));
     return check_source(m);
 }
 

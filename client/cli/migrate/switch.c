@@ -269,6 +269,7 @@ static struct status *undo(struct move *v)
 static struct status *fence(struct move *v)
 {
     struct migration *m = v->m;
+    TRY(v->from->is_sherd ? NULL : identity_check_reader(m));
     TRY(stream_check(m, v->from));
     if (v->from->is_sherd) {
         TRY(complete_way_back(m));
