@@ -181,6 +181,7 @@ static struct status *connect_for(struct migration *m, const struct verb *verb)
 
 static struct status *run_stage(struct migration *m, const struct verb *verb)
 {
+    TRY(m->is_without_source ? NULL : identity_check_primary(m));
     if (verb->run != migrate_reopen) {
         TRY(state_load(m, verb->takes_turn));
         TRY(m->is_without_source ? NULL : schema_read_formats(m));

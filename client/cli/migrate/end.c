@@ -117,7 +117,7 @@ struct status *migrate_abort(struct migration *m)
         TRY(identity_check_reader(m));
     }
     bool is_outdated = m->stage == STAGE_PREPARING;
-    if (!is_outdated && !m->is_without_source && !m->is_reopened) {
+    if (!is_outdated && !m->is_without_source && !m->is_reopened && !m->has_differences) {
         TRY(follows_this_source(m, &is_outdated));
     }
     TRY(state_save(m, STAGE_ABORTING));

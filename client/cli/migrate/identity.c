@@ -167,7 +167,7 @@ static const char *list_item(struct arena *a, const char *list, int index)
 
 /* libpq takes the first primary of a list, which may be a former one. A host that does not answer
  * tells nothing. */
-static struct status *check_one_primary(struct migration *m)
+struct status *identity_check_primary(struct migration *m)
 {
     static const char *const keys[] = {"host", "hostaddr", "port"};
     const char *started, *hosts = server_get(&m->source, "host");
@@ -207,7 +207,6 @@ struct status *identity_check(struct migration *m)
         return status_hint(status_new(INVALID, "the source is a standby"),
                            "Give the URL of the primary, or one that lists both hosts.");
     }
-    TRY(check_one_primary(m));
     return check_source(m);
 }
 

@@ -154,6 +154,8 @@ struct status *identity_create(struct migration *m) STATUS_MUST_CHECK;
 struct status *identity_is_copy(struct migration *m, bool *out) STATUS_MUST_CHECK;
 /* Fails unless both databases belong to the state that was read. It sets is_reopened. */
 struct status *identity_check(struct migration *m) STATUS_MUST_CHECK;
+/* Fails if another host of the source's URL is a primary too. */
+struct status *identity_check_primary(struct migration *m) STATUS_MUST_CHECK;
 /* Fails if the cluster follows, but not this source. That may be a clone, or a promoted standby. */
 struct status *identity_check_reader(struct migration *m) STATUS_MUST_CHECK;
 

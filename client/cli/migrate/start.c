@@ -151,8 +151,7 @@ static struct status *renew_login(struct migration *m)
     bool has_slot;
     TRY(sql_any(&m->source, &has_slot, "SELECT FROM pg_replication_slots WHERE slot_name = '%s'",
                 m->name));
-    /* Of several hosts, the first may be a former primary that has started again. */
-    if (!has_slot || strchr(server_get(&m->source, "host"), ',') != NULL) {
+    if (!has_slot) {
         TRY(identity_check_reader(m));
     }
     say("The cluster is not logged in to the source. Giving it this command's address and "

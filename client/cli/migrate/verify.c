@@ -334,9 +334,10 @@ static struct status *compare_tables(struct migration *m)
             "Do not switch writes to the copy. Find out what has changed these rows. %s",
             m->stage == STAGE_FOLLOWING
                 ? "\"sherd migrate start --recopy TABLE\" copies a table again."
-                : "An UPDATE in the cluster sends a row again whose values differ. A source that "
-                  "has lost commits does not get them again; \"sherd migrate finish\" gives up the "
-                  "way back.");
+                : "If the cluster's values are the right ones, an UPDATE there overwrites the "
+                  "source's row, provided that it has a key. If the cluster was restored, use "
+                  "\"sherd migrate reopen\". A source that has lost commits does not get them "
+                  "again; \"sherd migrate finish\" gives up the way back.");
     }
     say("All %.0f rows of %d tables are equal.", rows, tables.count);
     return NULL;

@@ -642,7 +642,7 @@ def switches_after_a_failed_verify(pg, cluster):
     m.run("verify", code=1)
     for verb in "cutover", "back":
         expect_text(m.run(verb).split("Stopping writes")[0], "WARNING: the last comparison has found rows that differ")
-    m.run("abort")
+    expect_text(m.run("abort"), "may have commits that the source lacks")
 
 
 def comparison_beside_an_open_transaction(pg, cluster):

@@ -637,7 +637,8 @@ def source_fails_over(shared, cluster):
             query(source, "INSERT INTO t DEFAULT VALUES")
             m.run("start")
             control("promote")
-            expect_text(m.run("cutover", code=1), "two hosts of the source's URL are primaries")
+            for verb in "check", "cutover", "reopen":
+                expect_text(m.run(verb, code=1), "two hosts of the source's URL are primaries")
             for verb in "status", "verify", "cutover", "abort":
                 expect_text(renamed.run(verb, code=1), "follows another server")
             expect_text(renamed.run("start"), "Giving it this command's address")
