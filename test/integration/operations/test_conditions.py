@@ -346,7 +346,8 @@ def recent_events(stack):
     poll(lambda: [query(db, "SELECT 1") for _ in range(200)] and s.metric("sherd_audit_lines_lost_total") > 0, "lines are dropped")
     audit_log.rmdir()
     poll(lambda: s.metric("sherd_audit_queued_bytes") == 0, "the audit log is written")
-    w.sees("AuditLinesLost", "dropped audit lines on node 1")
+    # A line that the node first counts after the step of the clock would be a recent one.
+    w.sees("AuditLinesLost", f"dropped audit lines on node 1 in the last 15 minutes: {int(s.metric('sherd_audit_lines_lost_total'))}")
     set_clock(s, 0.3)
     w.sees_no("AuditLinesLost", "ManyErrors", "LoginsRefused")
     expect(w.console("Defect"), "an event is forgotten too early")
