@@ -366,9 +366,12 @@ def full_and_new_ballast():
 
 
 def make_low(s, disk):
-    reserve, room, free = (s.metric(f"sherd_disk_{name}_bytes") for name in ("reserve", "room", "free"))
-    disk.fill(int(reserve + free - room) - (8 << 20))
-    await_that(lambda: s.metric("sherd_low_on_space"), "the server sees it")
+    """It fills again if the node frees space by itself, or if the figures were out of date."""
+    def fill_to_the_reserve():
+        reserve, room, free = (s.metric(f"sherd_disk_{name}_bytes") for name in ("reserve", "room", "free"))
+        disk.fill(int(reserve + free - room) - (8 << 20))
+    fill_to_the_reserve()
+    await_that(lambda: s.metric("sherd_low_on_space") or fill_to_the_reserve(), "the server sees it")
 
 
 def full_and_other_databases():
