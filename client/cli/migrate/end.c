@@ -95,8 +95,7 @@ static void print_after_abort(struct migration *m, bool may_have_more)
 static struct status *follows_this_source(struct migration *m, bool *out)
 {
     bool is_read;
-    TRY(sql_any(&m->source, &is_read,
-                "SELECT FROM pg_replication_slots WHERE slot_name = '%s' AND active", m->name));
+    TRY(stream_is_read(m, &m->source, &is_read));
     return sql_any(&m->cluster, out,
                    "SELECT FROM sherd_subscriptions WHERE name = '%s' AND state = 'following'"
                    " AND '%d'",

@@ -90,11 +90,8 @@ static struct status *check_no_other_cluster(struct migration *m)
 static struct status *check_no_other_source(struct migration *m)
 {
     bool is_subscribed, is_read;
-    TRY(sql_any(&m->source, &is_subscribed,
-                "SELECT FROM pg_subscription WHERE subname = '%s' AND " IS_SUBSCRIPTION_HERE,
-                m->name));
-    TRY(sql_any(&m->cluster, &is_read,
-                "SELECT FROM pg_replication_slots WHERE slot_name = '%s' AND active", m->name));
+    TRY(stream_has_subscription(m, &m->source, &is_subscribed));
+    TRY(stream_is_read(m, &m->cluster, &is_read));
     if (is_subscribed || !is_read) {
         return NULL;
     }
@@ -165,8 +162,8 @@ static const char *list_item(struct arena *a, const char *list, int index)
     return list != NULL ? arena_strndup(a, list, strcspn(list, ",")) : NULL;
 }
 
-/* libpq takes the first primary of a list, which may be a former one. A host that does not answer
- * tells nothing. */
+/* libpq takes the first primary of a list, which may be a former one. A host that cannot be asked
+ * does not stop the command, because after a failover that is the usual case. */
 struct status *identity_check_primary(struct migration *m)
 {
     static const char *const keys[] = {"host", "hostaddr", "port"};
@@ -181,12 +178,18 @@ struct status *identity_check_primary(struct migration *m)
         for (size_t k = 0; k < sizeof(keys) / sizeof(keys[0]); k++) {
             server_set(&other, keys[k], list_item(m->a, server_get(&m->source, keys[k]), i));
         }
-        server_set(&other, "target_session_attrs", "primary");
+        server_set(&other, "target_session_attrs", "any");
         server_set(&other, "connect_timeout", "2");
-        if (!status_consume(server_connect(&other))) {
-            TRY(sql_any(&other, &is_another, "SELECT WHERE pg_postmaster_start_time() <> %s",
-                        sql_literal(m->a, started)));
+        if (status_consume(server_connect(&other))) {
+            const char *port = server_get(&other, "port");
+            say("Warning: the source's host %s%s%s does not accept a connection. Make sure that it "
+                "is not running as a second primary.",
+                server_get(&other, "host"), port != NULL ? ":" : "", port != NULL ? port : "");
+            continue;
         }
+        TRY(sql_any(&other, &is_another,
+                    "SELECT WHERE NOT pg_is_in_recovery() AND pg_postmaster_start_time() <> %s",
+                    sql_literal(m->a, started)));
         if (is_another) {
             return status_hint(status_new(INVALID, "two hosts of the source's URL are primaries"),
                                "Stop the former primary, and save the commits that only it has.");
@@ -222,8 +225,7 @@ struct status *identity_check_reader(struct migration *m)
                     " WHERE name = '%s' AND state = 'following'"
                     " AND cardinality(pg_blocking_pids(pid)) = 0",
                     m->name));
-        TRY(sql_any(&m->source, &is_read,
-                    "SELECT FROM pg_replication_slots WHERE slot_name = '%s' AND active", m->name));
+        TRY(stream_is_read(m, &m->source, &is_read));
         if (!is_following || is_read) {
             return NULL;
         }

@@ -310,6 +310,12 @@ struct status *align_properties(struct migration *m, struct steps *late,
 
 /* ---- stream.c: the stream from one server, `from`, to the other ---- */
 
+struct status *stream_has_subscription(struct migration *m, struct server *to,
+                                       bool *out) STATUS_MUST_CHECK;
+/* Whether a connection reads the slot. */
+struct status *stream_is_read(struct migration *m, struct server *from,
+                              bool *out) STATUS_MUST_CHECK;
+
 /* These do nothing if it has been done. */
 struct status *stream_publish(struct migration *m, struct server *from) STATUS_MUST_CHECK;
 struct status *stream_publish_new_tables(struct migration *m) STATUS_MUST_CHECK;

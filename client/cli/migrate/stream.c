@@ -30,10 +30,16 @@ static const char *mark_table(const struct server *from)
     return from->is_sherd ? "sherd_migrate.mark_out" : "sherd_migrate.mark_in";
 }
 
-static struct status *has_subscription(struct migration *m, struct server *to, bool *out)
+struct status *stream_has_subscription(struct migration *m, struct server *to, bool *out)
 {
     return sql_any(to, out,
                    "SELECT FROM pg_subscription WHERE subname = '%s' AND " IS_SUBSCRIPTION_HERE,
+                   m->name);
+}
+
+struct status *stream_is_read(struct migration *m, struct server *from, bool *out)
+{
+    return sql_any(from, out, "SELECT FROM pg_replication_slots WHERE slot_name = '%s' AND active",
                    m->name);
 }
 
@@ -248,7 +254,7 @@ struct status *stream_subscribe(struct migration *m, struct server *from, const 
     struct server *to = other_server(m, from);
     bool exists, is_synchronous = false;
     const char *connection;
-    TRY(has_subscription(m, to, &exists));
+    TRY(stream_has_subscription(m, to, &exists));
     if (exists) {
         return NULL;
     }
@@ -289,7 +295,7 @@ struct status *stream_pause(struct migration *m)
 struct status *stream_disable(struct migration *m, struct server *from)
 {
     bool exists;
-    TRY(has_subscription(m, other_server(m, from), &exists));
+    TRY(stream_has_subscription(m, other_server(m, from), &exists));
     return exists ? sql_run(other_server(m, from), "ALTER SUBSCRIPTION %s DISABLE", m->name) : NULL;
 }
 
@@ -297,7 +303,7 @@ struct status *stream_unsubscribe(struct migration *m, struct server *from)
 {
     bool exists;
     struct server *to = other_server(m, from);
-    TRY(has_subscription(m, to, &exists));
+    TRY(stream_has_subscription(m, to, &exists));
     if (!exists) {
         return NULL;
     }
@@ -516,8 +522,7 @@ static struct status *watch_way_back(struct migration *m, struct watch *w)
 {
     bool is_read;
     SCOPED_ROWS(r);
-    TRY(sql_any(&m->cluster, &is_read,
-                "SELECT FROM pg_replication_slots WHERE slot_name = '%s' AND active", m->name));
+    TRY(stream_is_read(m, &m->cluster, &is_read));
     TRY(sql_rows(&m->source, &r,
                  "SELECT subenabled, pid, (pg_blocking_pids(pid))[1], extract(epoch FROM"
                  " current_setting('wal_retrieve_retry_interval')::interval)"

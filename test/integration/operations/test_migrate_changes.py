@@ -646,6 +646,7 @@ def source_fails_over(shared, cluster):
             last = one(there, "INSERT INTO t DEFAULT VALUES RETURNING id")
             conn = m.in_cluster()
             await_that(lambda: one(conn, "SELECT max(id) FROM t") == last, "the stream goes on by itself", 120)
+            expect_text(m.run("verify"), f"127.0.0.1:{pg.port} does not accept a connection")
             for each_one in m, returned, renamed:
                 expect_text(each_one.run("verify"), "tables are equal")
                 each_one.run("abort")
