@@ -35,6 +35,9 @@ static struct status *admit_writers(struct migration *m)
 {
     TRY(stream_unsubscribe(m, &m->cluster));
     TRY(mark_source(m, "reopening"));
+    const char *fence;
+    TRY(sequences_fence_sql(m, &fence)); /* The fence of release 0.9.1 has saved no values. */
+    TRY(sql_run(&m->source, "SET LOCAL lock_timeout = '%lds'; %s", m->timeout_s, fence));
     TRY(sequences_raise(m));
     TRY(sql_any(&m->source, &m->sets_read_only, "SELECT FROM pg_database WHERE " IS_OWN_DATABASE));
     return fence_lift(m, &m->source);
@@ -145,10 +148,14 @@ struct status *migrate_finish(struct migration *m)
     if (m->stage != STAGE_MOVED && m->stage != STAGE_FINISHING && !is_left_alone) {
         return refusal(m);
     }
+    if (m->has_differences) {
+        say("WARNING: the last comparison has found rows that differ. The source may have commits "
+            "that the\ncluster lacks. Save those rows before you give the source up.");
+    }
     TRY(state_save(m, STAGE_FINISHING));
     TRY(remove_streams(m));
     TRY(remove_state(m));
-    if (m->is_without_source || status_consume(fence_check(m, &m->source))) {
+    if (m->is_without_source || has_failed(fence_check(m, &m->source))) {
         say("The migration is finished. The source gets no more changes, but it may take writes.\n"
             "Next: keep clients away from the source.");
         return NULL;

@@ -171,8 +171,9 @@ struct status *identity_check_primary(struct migration *m)
     if (hosts == NULL || strchr(hosts, ',') == NULL) {
         return NULL;
     }
-    TRY(sql_text(&m->source, &started, "SELECT pg_postmaster_start_time()"));
-    for (int i = 0; hosts != NULL; i++, hosts = strchr(hosts + 1, ',')) {
+    TRY(sql_text(&m->source, &started,
+                 "SELECT pg_postmaster_start_time() WHERE NOT pg_is_in_recovery()"));
+    for (int i = 0; started != NULL && hosts != NULL; i++, hosts = strchr(hosts + 1, ',')) {
         bool is_another = false;
         SCOPED_COPY(other, &m->source);
         for (size_t k = 0; k < sizeof(keys) / sizeof(keys[0]); k++) {
@@ -180,7 +181,8 @@ struct status *identity_check_primary(struct migration *m)
         }
         server_set(&other, "target_session_attrs", "any");
         server_set(&other, "connect_timeout", "2");
-        if (status_consume(server_connect(&other))) {
+        if (has_failed(server_connect(&other))) {
+            TRY(interruptible_pause(0));
             const char *port = server_get(&other, "port");
             say("Warning: the source's host %s%s%s does not accept a connection. Make sure that it "
                 "is not running as a second primary.",

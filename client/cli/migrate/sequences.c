@@ -139,10 +139,7 @@ static const char raises_query[] =
 
 struct status *sequences_raise(struct migration *m)
 {
-    const char *fence;
     SCOPED_ROWS(r);
-    TRY(sequences_fence_sql(m, &fence)); /* The fence of release 0.9.1 has saved no values. */
-    TRY(sql_run(&m->source, "SET LOCAL lock_timeout = '%lds'; %s", m->timeout_s, fence));
     TRY(sql_rows(&m->source, &r, "%s", raises_query));
     for (int i = 0; i < r.count; i++) {
         if (rows_text(&r, i, 1) != NULL) {

@@ -12,6 +12,7 @@
 #define TICK_MS 50
 
 static const char session_settings[] =
+    "SET TRANSACTION ISOLATION LEVEL READ COMMITTED;" /* A standby refuses serializable. */
     "SET search_path = ''; SET standard_conforming_strings = on; SET statement_timeout = 0;"
     "SET lock_timeout = 0; SET idle_in_transaction_session_timeout = 0; SET row_security = off;"
     "SET default_transaction_read_only = off; SET default_transaction_isolation = 'read committed';"
@@ -61,6 +62,14 @@ static struct status *take_interrupt(void)
     }
     is_interrupted = 0;
     return status_hint(status_new(CANCELLED, "interrupted"), "Run the command again to continue.");
+}
+
+bool has_failed(struct status *st)
+{
+    if (status_is(st, STATUS_CANCELLED)) {
+        is_interrupted = 1;
+    }
+    return status_consume(st);
 }
 
 struct status *interruptible_pause(int duration_ms)
@@ -239,7 +248,7 @@ struct status *server_connect(struct server *s)
 struct status *server_recover(struct server *s)
 {
     bool is_usable =
-        PQtransactionStatus(s->conn) == PQTRANS_IDLE && !status_consume(sql_run(s, "SELECT"));
+        PQtransactionStatus(s->conn) == PQTRANS_IDLE && !has_failed(sql_run(s, "SELECT"));
     return is_usable ? NULL : server_connect(s);
 }
 

@@ -100,5 +100,7 @@ void interrupts_catch(void);
 /* While they are held, waits go on. */
 void interrupts_hold(bool is_held);
 struct status *interruptible_pause(int duration_ms) STATUS_MUST_CHECK;
+/* For an error that is only an answer. It frees st, and leaves an interruption to the next wait. */
+bool has_failed(struct status *st);
 
 #endif

@@ -76,9 +76,9 @@ struct status *cluster_connect(struct migration *m)
     /* libpq does not tell the SQLSTATE of a failed connection. */
     bool exists = true;
     server_set(&m->cluster, "dbname", "template1");
-    if (status_consume(server_connect(&m->cluster)) ||
-        status_consume(sql_any(&m->cluster, &exists, "SELECT FROM pg_database WHERE datname = %s",
-                               sql_literal(m->a, m->database))) ||
+    if (has_failed(server_connect(&m->cluster)) ||
+        has_failed(sql_any(&m->cluster, &exists, "SELECT FROM pg_database WHERE datname = %s",
+                           sql_literal(m->a, m->database))) ||
         exists) {
         return st;
     }

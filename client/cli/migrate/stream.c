@@ -277,7 +277,7 @@ struct status *stream_subscribe(struct migration *m, struct server *from, const 
         return st;
     }
     bool is_unreachable = strncmp(st->sqlstate, "08", 2) == 0;
-    if (is_unreachable && !status_consume(sql_run(from, "SELECT"))) {
+    if (is_unreachable && !has_failed(sql_run(from, "SELECT"))) {
         st->code = STATUS_INVALID; /* `from` is up, so waiting would not help. */
     }
     if (status_is(st, STATUS_INVALID) && (is_unreachable || st->hint == NULL)) {

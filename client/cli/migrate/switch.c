@@ -242,6 +242,9 @@ static struct status *close_old_side(struct move *v)
     TRY(stream_drain(m, v->from, m->timeout_s));
     end_lap(v, "last commits");
     TRY(sequences_copy(m, v->from, true, &v->sequences));
+    if (v->from->is_sherd && m->has_differences) {
+        TRY(sequences_raise(m)); /* The source may have rows that a restored cluster has lost. */
+    }
     end_lap(v, "sequences");
     if (m->has_way_back && v->to->is_sherd) {
         TRY(stream_prepare_slot(m, v->to));

@@ -336,7 +336,8 @@ static struct status *compare_tables(struct migration *m)
                 ? "\"sherd migrate start --recopy TABLE\" copies a table again."
                 : "If the cluster's values are the right ones, an UPDATE there overwrites the "
                   "source's row, provided that it has a key. If the cluster was restored, use "
-                  "\"sherd migrate reopen\". A source that has lost commits does not get them "
+                  "\"sherd migrate reopen --force\". A source that has lost commits does not get "
+                  "them "
                   "again; \"sherd migrate finish\" gives up the way back.");
     }
     say("All %.0f rows of %d tables are equal.", rows, tables.count);

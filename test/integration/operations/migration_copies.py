@@ -1,5 +1,7 @@
-"""Cases of test_migrate.py: `sherd migrate` tells its two databases from copies of them."""
+"""Cases of test_migrate.py: `sherd migrate` tells its two databases from copies and former states of them."""
 import contextlib
+import signal
+import socket
 import subprocess
 
 from cluster import Cluster, query
@@ -75,4 +77,36 @@ def dumps_of_the_cluster(pg, cluster):
     m.run("abort")
 
 
-CASES = [copies_of_the_database, dumps_of_the_source, dumps_of_the_cluster]
+def source_has_more_rows(pg, cluster):
+    """It is so when the nodes were put back from an older copy of their data directories."""
+    m = source_with(pg, cluster, "ahead", "CREATE TABLE t (a serial PRIMARY KEY)")
+    m.run("start")
+    for last, verb in (50, "back"), (90, "finish"):
+        m.run("cutover", "--no-verify")
+        conn = m.on_source(options="-c default_transaction_read_only=off")
+        fence = query(conn, "SELECT tgname FROM pg_trigger WHERE tgrelid = 't'::regclass")[0][0]
+        query(conn, f'ALTER TABLE t DISABLE TRIGGER "{fence}"; INSERT INTO t VALUES ({last});'
+                    f' ALTER TABLE t ENABLE ALWAYS TRIGGER "{fence}"')
+        expect_text(m.run("verify", code=1), "reopen --force")
+        expect_text(m.run(verb, *["--no-verify"] * (verb == "back")), "has found rows that differ")
+        if verb == "back":
+            same([(last + 1,)], query(m.on_source(), "INSERT INTO t DEFAULT VALUES RETURNING a"))
+
+
+def interrupted_at_a_silent_host(pg, cluster):
+    """A host of the URL does not answer, as after a failover."""
+    m = source_with(pg, cluster, "silent", "CREATE TABLE t (a serial PRIMARY KEY)")
+    m.run("start")
+    with socket.create_server(("127.0.0.1", 0)) as silent:
+        silent.settimeout(60)
+        m.url = m.url.replace(f":{pg.port}", f":{pg.port},127.0.0.1:{silent.getsockname()[1]},127.0.0.1:{pg.port}")
+        command = m.begin("cutover")
+        with silent.accept()[0]:
+            command.send_signal(signal.SIGINT)
+        expect_text(m.end(command, code=1), "interrupted")
+    same([(1,)], query(m.on_source(), "INSERT INTO t DEFAULT VALUES RETURNING a"))
+    m.run("abort")
+
+
+CASES = [copies_of_the_database, dumps_of_the_source, dumps_of_the_cluster, source_has_more_rows,
+         interrupted_at_a_silent_host]
