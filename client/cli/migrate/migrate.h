@@ -49,6 +49,7 @@ struct migration {
     enum stage stage;
     const char *name;        /* of the publications, slots and subscriptions, and of the role */
     const char *turn;        /* counts the commands; only the latest can change the stage */
+    long turn_max;           /* the stored turn if no other command has run since this one, or 0 */
     const char *objects;     /* the source's schema, as schema_describe() saw it */
     const char *description; /* the table that has `objects` and the servers' properties */
     bool sets_read_only;     /* the fence also sets the source's default_transaction_read_only */
@@ -137,6 +138,9 @@ struct status *state_create(struct migration *m) STATUS_MUST_CHECK;
 struct status *state_lock_source(struct migration *m) STATUS_MUST_CHECK;
 /* With takes_turn, it also shuts out other commands, and statements of interrupted ones. */
 struct status *state_load(struct migration *m, bool takes_turn) STATUS_MUST_CHECK;
+/* Makes the connection to one of the two servers usable again. It fails with CONFLICT if another command
+ * has run meanwhile. */
+struct status *state_recover(struct migration *m, struct server *s) STATUS_MUST_CHECK;
 struct status *state_save(struct migration *m, enum stage stage) STATUS_MUST_CHECK;
 /* Tells the cluster that `verb` is about to stop writes. It raises an alert unless the switch is
  * completed or undone soon. */

@@ -212,10 +212,12 @@ static void keep_defaults(struct server *s)
     }
 }
 
-/* Otherwise the session of a killed command keeps its locks for as long as its statement waits.
- * PostgreSQL 13 lacks the setting, and some operating systems refuse it with 22023. */
+/* Otherwise the session of a killed command keeps its locks for as long as its statement waits,
+ * and that of a lost machine for hours. PostgreSQL 13 lacks the last setting, and some operating systems refuse it with 22023. */
 static struct status *ask_to_watch_connection(struct server *s)
 {
+    TRY(sql_run(s, "SET tcp_keepalives_idle = 10; SET tcp_keepalives_interval = 5;"
+                   "SET tcp_keepalives_count = 3"));
     struct status *st = sql_run(s, "SELECT set_config(name, '500ms', false) FROM pg_settings"
                                    " WHERE name = 'client_connection_check_interval'");
     return st != NULL && strcmp(st->sqlstate, "22023") == 0 && status_consume(st) ? NULL : st;
@@ -245,11 +247,9 @@ struct status *server_connect(struct server *s)
     return s->is_sherd ? NULL : ask_to_watch_connection(s);
 }
 
-struct status *server_recover(struct server *s)
+bool server_is_usable(struct server *s)
 {
-    bool is_usable =
-        PQtransactionStatus(s->conn) == PQTRANS_IDLE && !has_failed(sql_run(s, "SELECT"));
-    return is_usable ? NULL : server_connect(s);
+    return PQtransactionStatus(s->conn) == PQTRANS_IDLE && !has_failed(sql_run(s, "SELECT"));
 }
 
 bool server_is_connected(const struct server *s)

@@ -58,8 +58,8 @@ struct status *server_peer_options(const struct server *s, const char *address,
 struct server server_copy(const struct server *s);
 /* Replaces the connection. It asks at the terminal for a password that is needed. */
 struct status *server_connect(struct server *s) STATUS_MUST_CHECK;
-/* Connects again unless the connection works and is outside a transaction. */
-struct status *server_recover(struct server *s) STATUS_MUST_CHECK;
+/* Whether the connection works and is outside a transaction. */
+bool server_is_usable(struct server *s);
 void server_close(struct server *s);
 /* Whether the connection was alive at its last use. */
 bool server_is_connected(const struct server *s);

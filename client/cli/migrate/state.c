@@ -1,6 +1,9 @@
 /* The state of a migration, which is one row in the cluster's database, and sherd migrate status. */
 #include "migrate.h"
 
+#include <limits.h>
+#include <stdlib.h>
+
 #define COMMAND_LOCK "hashtext('sherd migrate'), 0"
 #define LOCK_WAIT_S 10
 #define POLL_MS 200
@@ -106,6 +109,11 @@ struct status *state_create(struct migration *m)
         m->name, sql_literal(m->a, m->objects));
 }
 
+static struct status *has_state(struct migration *m, bool *out)
+{
+    return sql_any(&m->cluster, out, "SELECT WHERE to_regclass('sherd_migrate.state') IS NOT NULL");
+}
+
 struct status *state_lock_source(struct migration *m)
 {
     struct status *st = sql_run(
@@ -116,7 +124,50 @@ struct status *state_lock_source(struct migration *m)
     }
     status_free(st);
     return status_hint(status_new(INVALID, "another sherd migrate is working on this source"),
-                       "Wait for it. Its sessions have the application name \"sherd migrate\".");
+                       "Wait for it, or end that program. Its sessions have the application name "
+                       "\"sherd migrate\", and end within half a minute if its machine is gone.");
+}
+
+static struct status *taken_over(void)
+{
+    return status_hint(status_new(CONFLICT, "another sherd migrate has taken over"),
+                       "\"sherd migrate status\" shows where the writes go now.");
+}
+
+/* A command that tries again must not act on what another one has done meanwhile. */
+static struct status *take_turn(struct migration *m)
+{
+    long most = m->turn_max;
+    m->turn_max += most != 0; /* The answer may be lost. */
+    TRY(sql_text(&m->cluster, &m->turn,
+                 "UPDATE sherd_migrate.state SET turn = turn + 1 WHERE turn <= %ld RETURNING turn",
+                 most != 0 ? most : LONG_MAX));
+    if (m->turn == NULL) {
+        return taken_over();
+    }
+    m->turn_max = strtol(m->turn, NULL, 10);
+    return NULL;
+}
+
+/* No other command can have run while the session that has the source's lock has lasted. */
+struct status *state_recover(struct migration *m, struct server *s)
+{
+    bool is_ours;
+    if (!s->is_sherd && server_is_usable(s)) {
+        return NULL;
+    }
+    if (!s->is_sherd) {
+        TRY(server_connect(s));
+        TRY(state_lock_source(m));
+    }
+    TRY(server_is_usable(&m->cluster) ? NULL : server_connect(&m->cluster));
+    TRY(has_state(m, &is_ours));
+    if (is_ours) {
+        TRY(sql_any(&m->cluster, &is_ours,
+                    "SELECT FROM sherd_migrate.state WHERE name = '%s' AND turn = %s", m->name,
+                    m->turn));
+    }
+    return is_ours ? NULL : taken_over();
 }
 
 static struct status *read_state(struct migration *m, bool has_newer_columns)
@@ -162,8 +213,7 @@ struct status *state_load(struct migration *m, bool takes_turn)
         TRY(state_lock_source(m));
     }
     if (m->has_database) {
-        TRY(sql_any(&m->cluster, &exists,
-                    "SELECT WHERE to_regclass('sherd_migrate.state') IS NOT NULL"));
+        TRY(has_state(m, &exists));
     }
     if (!exists) {
         return NULL;
@@ -181,8 +231,7 @@ struct status *state_load(struct migration *m, bool takes_turn)
     if (!has_newer_columns) {
         TRY(sql_run(&m->cluster, "%s", newer_columns));
     }
-    TRY(sql_text(&m->cluster, &m->turn,
-                 "UPDATE sherd_migrate.state SET turn = turn + 1 RETURNING turn"));
+    TRY(take_turn(m));
     return read_state(m, true);
 }
 
@@ -201,7 +250,7 @@ struct status *state_save(struct migration *m, enum stage stage)
                 m->verified_doubts, sql_literal(m->a, m->source_start), m->source_publication,
                 m->turn));
     if (!is_saved) {
-        return status_new(INVALID, "another sherd migrate has taken over");
+        return taken_over();
     }
     m->stage = stage;
     return NULL;
@@ -419,8 +468,31 @@ static struct status *check_is_attended(struct migration *m)
     return NULL;
 }
 
+/* A running `start` may have made its slot since the state was looked for. */
+static struct status *check_source_has_no_stream(struct migration *m)
+{
+    const char *name;
+    TRY(sql_text(&m->source, &name,
+                 "SELECT name FROM (SELECT slot_name FROM pg_replication_slots"
+                 " WHERE database = current_database() UNION SELECT subname FROM pg_subscription"
+                 " WHERE " IS_SUBSCRIPTION_HERE
+                 ") s (name) WHERE name ~ '^sherd_migrate_[0-9a-f]+$'"
+                 " AND pg_try_advisory_xact_lock(" COMMAND_LOCK ")"));
+    if (name == NULL) {
+        return NULL;
+    }
+    return status_hint(
+        status_new(INVALID,
+                   "the source takes part in the migration %s, but the database %s does not", name,
+                   sql_name(m->a, m->database)),
+        "Check --to. If the migration's database is lost, run \"sherd migrate reopen\".");
+}
+
 struct status *migrate_status(struct migration *m)
 {
+    if (m->stage == STAGE_NONE && !m->is_without_source) {
+        TRY(check_source_has_no_stream(m));
+    }
     say("Stage:   %s (%s)", stages[m->stage].name, stages[m->stage].meaning);
     if (m->stage == STAGE_COPYING) {
         TRY(print_copy(m));

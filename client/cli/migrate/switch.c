@@ -253,15 +253,15 @@ static struct status *close_old_side(struct move *v)
     return stream_disable(m, v->from);
 }
 
-/* The fence is lifted first, which needs only `from`. */
+/* The fence is lifted first, which usually needs only `from`. */
 static struct status *undo(struct move *v)
 {
     struct migration *m = v->m;
     server_close(&m->fencer);
-    TRY(server_recover(v->from));
+    TRY(state_recover(m, v->from));
     TRY(fence_lift(m, v->from));
     v->is_fenced = false;
-    TRY(server_recover(v->to));
+    TRY(state_recover(m, v->to));
     TRY(stream_unsubscribe(m, v->to));
     TRY(stream_unpublish(m, v->to));
     TRY(state_forget_pause(m));
@@ -305,6 +305,10 @@ static struct status *fence(struct move *v)
         return NULL;
     }
     struct status *undo_st = undo(v);
+    if (status_is(undo_st, STATUS_CONFLICT)) {
+        status_free(st);
+        return undo_st;
+    }
     if (undo_st == NULL || !v->is_fenced) {
         say("Nothing was switched: writes still go to %s.", v->from->title);
     } else {

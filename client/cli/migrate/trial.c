@@ -107,7 +107,10 @@ struct status *trial_remove(struct migration *m)
 
 static struct status *leave_and_remove(struct migration *m)
 {
-    TRY(server_recover(&m->source));
+    if (!server_is_usable(&m->source)) {
+        TRY(server_connect(&m->source));
+        TRY(state_lock_source(m));
+    }
     TRY(cluster_connect(m));
     return trial_remove(m);
 }

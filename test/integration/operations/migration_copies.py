@@ -1,4 +1,4 @@
-"""Cases of test_migrate.py: `sherd migrate` tells its two databases from copies and former states of them."""
+"""Cases of test_migrate.py: `sherd migrate` notices that it has another database, or another state, than it expects."""
 import contextlib
 import signal
 import socket
@@ -7,7 +7,7 @@ import subprocess
 from cluster import Cluster, query
 from migration import Migration, source_with
 from operations.test_backup import same
-from server import expect_text
+from server import await_that, expect_text
 
 
 def copy_by_dump(pg, from_port, database, to_port, copy):
@@ -108,5 +108,38 @@ def interrupted_at_a_silent_host(pg, cluster):
     m.run("abort")
 
 
+def overtaken_switch(pg, cluster):
+    """A command stands still and loses its sessions on the source, and others do its work and more."""
+    m = source_with(pg, cluster, "overtaken", "CREATE TABLE t (a serial PRIMARY KEY)")
+    m.run("start")
+    for verb, others in ("cutover", ["cutover", "back"]), ("cutover", ["cutover"]), ("back", ["back"]), ("cutover", ["cutover", "finish"]):
+        source, sessions = m.on_source(), "FROM pg_stat_activity WHERE application_name = 'sherd migrate'"
+        query(source, "BEGIN; LOCK t IN SHARE UPDATE EXCLUSIVE MODE")
+        first, watcher = m.begin(verb), m.on_source()
+        await_that(lambda: query(watcher, f"SELECT 1 {sessions} AND wait_event = 'relation'"), "the command waits", 60)
+        first.send_signal(signal.SIGSTOP)
+        try:
+            query(watcher, f"SELECT pg_terminate_backend(pid, 60000) {sessions}")
+            source.close()
+            for other in others:
+                m.run(other)
+            writable = m.writable()
+        finally:
+            first.send_signal(signal.SIGCONT)
+        expect_text(m.end(first, code=1), "has taken over")
+        same(writable, m.writable())
+        m.run("status")
+
+
+def database_is_lost(pg, cluster):
+    m = source_with(pg, cluster, "lost", "CREATE TABLE t (a serial PRIMARY KEY)")
+    m.run("start")
+    m.run("cutover")
+    query(cluster.connect(), "DROP DATABASE lost WITH (FORCE)")
+    expect_text(m.run("status", code=1), "the source takes part in the migration", "sherd migrate reopen")
+    m.run("reopen", "--force")
+    m.run("status")
+
+
 CASES = [copies_of_the_database, dumps_of_the_source, dumps_of_the_cluster, source_has_more_rows,
-         interrupted_at_a_silent_host]
+         interrupted_at_a_silent_host, overtaken_switch, database_is_lost]
