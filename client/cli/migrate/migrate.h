@@ -49,7 +49,6 @@ struct migration {
     enum stage stage;
     const char *name;        /* of the publications, slots and subscriptions, and of the role */
     const char *turn;        /* counts the commands; only the latest can change the stage */
-    long turn_max;           /* the stored turn if no other command has run since this one, or 0 */
     const char *objects;     /* the source's schema, as schema_describe() saw it */
     const char *description; /* the table that has `objects` and the servers' properties */
     bool sets_read_only;     /* the fence also sets the source's default_transaction_read_only */
@@ -60,6 +59,11 @@ struct migration {
     bool has_differences;     /* the last comparison of the rows has found some */
     bool knows_differences;   /* `verify` has shown some, and no table has been repaired since */
     bool is_reopened;         /* the source has left the migration by `reopen` */
+
+    /* The stored state as this command has left it, for when it tries again. */
+    const char *own_name; /* NULL before its first turn */
+    enum stage own_stage;
+    long own_turn;
 };
 
 /* The application's relations, for a FROM clause: pg_class with its qualified `name`, as r. */

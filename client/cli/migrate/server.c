@@ -217,7 +217,7 @@ static void keep_defaults(struct server *s)
 static struct status *ask_to_watch_connection(struct server *s)
 {
     TRY(sql_run(s, "SET tcp_keepalives_idle = 10; SET tcp_keepalives_interval = 5;"
-                   "SET tcp_keepalives_count = 3"));
+                   "SET tcp_keepalives_count = 3; SET tcp_user_timeout = '25s'"));
     struct status *st = sql_run(s, "SELECT set_config(name, '500ms', false) FROM pg_settings"
                                    " WHERE name = 'client_connection_check_interval'");
     return st != NULL && strcmp(st->sqlstate, "22023") == 0 && status_consume(st) ? NULL : st;

@@ -258,7 +258,7 @@ struct status *start_follow(struct migration *m)
     TRY(m->stage > STAGE_PREPARING ? renew_login(m) : NULL);
     struct status *st = follow(m);
     if (st != NULL && m->stage >= STAGE_COPYING) {
-        status_free(resume_after_error(m)); /* `status` tells if it has not worked. */
+        (void)has_failed(resume_after_error(m)); /* `status` tells if it has not worked. */
     }
     return st;
 }

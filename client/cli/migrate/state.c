@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #define COMMAND_LOCK "hashtext('sherd migrate'), 0"
+#define TURN_SESSION "sherd migrate with the turn"
 #define LOCK_WAIT_S 10
 #define POLL_MS 200
 #define RATE_SAMPLE_MS 1500
@@ -134,32 +135,45 @@ static struct status *taken_over(void)
                        "\"sherd migrate status\" shows where the writes go now.");
 }
 
-/* A command that tries again must not act on what another one has done meanwhile. */
+static void note_own(struct migration *m)
+{
+    m->own_name = m->name;
+    m->own_stage = m->stage;
+    m->own_turn = strtol(m->turn, NULL, 10);
+}
+
+static bool may_stop_writes(enum stage stage)
+{
+    return stage >= STAGE_CUTOVER_FENCING && stage <= STAGE_BACK_OPENING && stage != STAGE_MOVED;
+}
+
+/* A command that tries again must not act on what another one has done meanwhile. But a switch that
+ * finds itself unfinished goes on, because writes may be stopped. Its predecessor has lost the source's lock,
+ * and must lose its session in the cluster too. */
 static struct status *take_turn(struct migration *m)
 {
-    long most = m->turn_max;
-    m->turn_max += most != 0; /* The answer may be lost. */
+    bool is_own_switch = may_stop_writes(m->stage) && may_stop_writes(m->own_stage) &&
+                         (m->stage < STAGE_MOVED) == (m->own_stage < STAGE_MOVED);
+    bool is_free = m->own_name == NULL || is_own_switch;
+    long most = is_free ? LONG_MAX : m->own_turn++; /* The answer may be lost. */
     TRY(sql_text(&m->cluster, &m->turn,
-                 "UPDATE sherd_migrate.state SET turn = turn + 1 WHERE turn <= %ld RETURNING turn",
-                 most != 0 ? most : LONG_MAX));
+                 "UPDATE sherd_migrate.state SET turn = turn + 1 WHERE turn <= %ld AND name = '%s'"
+                 " RETURNING turn",
+                 most, m->own_name != NULL ? m->own_name : m->name));
     if (m->turn == NULL) {
         return taken_over();
     }
-    m->turn_max = strtol(m->turn, NULL, 10);
-    return NULL;
+    note_own(m);
+    server_set(&m->cluster, "application_name", TURN_SESSION);
+    return sql_run(&m->cluster,
+                   "SET application_name = '" TURN_SESSION "'; SELECT pg_terminate_backend(pid)"
+                   " FROM pg_stat_activity WHERE application_name = '" TURN_SESSION "'"
+                   " AND datname = current_database() AND pid <> pg_backend_pid()");
 }
 
-/* No other command can have run while the session that has the source's lock has lasted. */
-struct status *state_recover(struct migration *m, struct server *s)
+static struct status *check_turn(struct migration *m)
 {
     bool is_ours;
-    if (!s->is_sherd && server_is_usable(s)) {
-        return NULL;
-    }
-    if (!s->is_sherd) {
-        TRY(server_connect(s));
-        TRY(state_lock_source(m));
-    }
     TRY(server_is_usable(&m->cluster) ? NULL : server_connect(&m->cluster));
     TRY(has_state(m, &is_ours));
     if (is_ours) {
@@ -168,6 +182,23 @@ struct status *state_recover(struct migration *m, struct server *s)
                     m->turn));
     }
     return is_ours ? NULL : taken_over();
+}
+
+/* No other command can have run while the session that has the source's lock has lasted. */
+struct status *state_recover(struct migration *m, struct server *s)
+{
+    if (s->is_sherd) {
+        return check_turn(m);
+    }
+    if (server_is_usable(s)) {
+        return NULL;
+    }
+    TRY(server_connect(s));
+    TRY(state_lock_source(m));
+    m->cluster.patience_s = m->timeout_s + 1;
+    struct status *st = check_turn(m);
+    m->cluster.patience_s = 0;
+    return st;
 }
 
 static struct status *read_state(struct migration *m, bool has_newer_columns)
@@ -216,7 +247,7 @@ struct status *state_load(struct migration *m, bool takes_turn)
         TRY(has_state(m, &exists));
     }
     if (!exists) {
-        return NULL;
+        return m->own_name != NULL && m->own_stage < STAGE_ABORTING ? taken_over() : NULL;
     }
     TRY(sql_any(&m->cluster, &has_newer_columns,
                 "SELECT FROM pg_attribute WHERE attrelid = 'sherd_migrate.state'::regclass"
@@ -253,6 +284,7 @@ struct status *state_save(struct migration *m, enum stage stage)
         return taken_over();
     }
     m->stage = stage;
+    note_own(m);
     return NULL;
 }
 
@@ -485,7 +517,10 @@ static struct status *check_source_has_no_stream(struct migration *m)
         status_new(INVALID,
                    "the source takes part in the migration %s, but the database %s does not", name,
                    sql_name(m->a, m->database)),
-        "Check --to. If the migration's database is lost, run \"sherd migrate reopen\".");
+        "Check --to. If the migration was ended with --without-source, drop the subscription, slot "
+        "and publication of that name on the source.%s",
+        m->has_database ? ""
+                        : " If the cluster has lost the database, run \"sherd migrate reopen\".");
 }
 
 struct status *migrate_status(struct migration *m)

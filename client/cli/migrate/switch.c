@@ -306,15 +306,13 @@ static struct status *fence(struct move *v)
     }
     struct status *undo_st = undo(v);
     if (status_is(undo_st, STATUS_CONFLICT)) {
-        status_free(st);
-        return undo_st;
-    }
-    if (undo_st == NULL || !v->is_fenced) {
+        say("Another command has run meanwhile, so this one undoes nothing.");
+    } else if (undo_st == NULL || !v->is_fenced) {
         say("Nothing was switched: writes still go to %s.", v->from->title);
     } else {
         say("Writes may be stopped until this command is run again (%s).", undo_st->message);
     }
-    status_free(undo_st);
+    (void)has_failed(undo_st);
     return st;
 }
 
@@ -412,6 +410,7 @@ static struct status *run(struct move *v, bool has_way_back)
     if (m->stage == v->opening) {
         TRY(open_new_side(v));
     } else if (m->stage == v->after) {
+        TRY(state_forget_pause(m));
         say("Writes go to %s.", v->to->title);
     } else {
         return state_refusal(m);

@@ -124,7 +124,7 @@ struct status *trial_end(struct migration *m, struct status *st)
     if (remove_st != NULL) {
         say("The next check or start removes what this one has left (%s).", remove_st->message);
     }
-    status_free(remove_st);
+    (void)has_failed(remove_st);
     return st;
 }
 

@@ -169,7 +169,7 @@ static struct status *take_snapshots(struct migration *m, struct server *from, l
     if (st == NULL) {
         return resume_st;
     }
-    status_free(resume_st); /* Every later command resumes the stream too. */
+    (void)has_failed(resume_st); /* Every later command resumes the stream too. */
     return st;
 }
 

@@ -112,7 +112,8 @@ def overtaken_switch(pg, cluster):
     """A command stands still and loses its sessions on the source, and others do its work and more."""
     m = source_with(pg, cluster, "overtaken", "CREATE TABLE t (a serial PRIMARY KEY)")
     m.run("start")
-    for verb, others in ("cutover", ["cutover", "back"]), ("cutover", ["cutover"]), ("back", ["back"]), ("cutover", ["cutover", "finish"]):
+    for verb, *others in (("cutover", "cutover", "back"), ("cutover", "cutover"), ("back", "back"), ("cutover", "abort", "drop", "start"),
+                          ("cutover", "refused"), ("back", "back"), ("cutover", "cutover", "finish")):
         source, sessions = m.on_source(), "FROM pg_stat_activity WHERE application_name = 'sherd migrate'"
         query(source, "BEGIN; LOCK t IN SHARE UPDATE EXCLUSIVE MODE")
         first, watcher = m.begin(verb), m.on_source()
@@ -122,12 +123,20 @@ def overtaken_switch(pg, cluster):
             query(watcher, f"SELECT pg_terminate_backend(pid, 60000) {sessions}")
             source.close()
             for other in others:
-                m.run(other)
+                if other == "drop":
+                    query(cluster.connect(), "DROP DATABASE overtaken")
+                elif other == "refused":
+                    expect_text(m.run("start", code=1), "does not apply at this stage")
+                else:
+                    m.run(other)
             writable = m.writable()
         finally:
             first.send_signal(signal.SIGCONT)
-        expect_text(m.end(first, code=1), "has taken over")
-        same(writable, m.writable())
+        if others == ["refused"]:
+            expect_text(m.end(first), "Writes go to the cluster")
+        else:
+            expect_text(m.end(first, code=1), "has taken over")
+            same(writable, m.writable())
         m.run("status")
 
 
@@ -135,7 +144,9 @@ def database_is_lost(pg, cluster):
     m = source_with(pg, cluster, "lost", "CREATE TABLE t (a serial PRIMARY KEY)")
     m.run("start")
     m.run("cutover")
+    name = query(m.in_cluster(), "SELECT name FROM sherd_migrate.state")[0][0]
     query(cluster.connect(), "DROP DATABASE lost WITH (FORCE)")
+    query(cluster.connect(), f"DROP ROLE {name}")
     expect_text(m.run("status", code=1), "the source takes part in the migration", "sherd migrate reopen")
     m.run("reopen", "--force")
     m.run("status")
