@@ -140,6 +140,9 @@ struct status *cluster_connect(struct migration *m) STATUS_MUST_CHECK;
 struct status *state_create(struct migration *m) STATUS_MUST_CHECK;
 /* Shuts out other commands until the connection to the source ends. */
 struct status *state_lock_source(struct migration *m) STATUS_MUST_CHECK;
+/* For the command that has taken the turn or made the state. An earlier command has lost the source's
+ * lock by then, and this ends its session in the cluster too. */
+struct status *state_begin_turn(struct migration *m) STATUS_MUST_CHECK;
 /* With takes_turn, it also shuts out other commands, and statements of interrupted ones. */
 struct status *state_load(struct migration *m, bool takes_turn) STATUS_MUST_CHECK;
 /* Makes the connection to one of the two servers usable again. It fails with CONFLICT if another command

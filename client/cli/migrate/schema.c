@@ -393,9 +393,9 @@ struct status *schema_run_late(struct migration *m)
         const char *label = rows_text(&steps, i, 1);
         progress_show(&progress, (double)i / steps.count, label);
         TRY(sql_any(&m->cluster, &is_due,
-                    "BEGIN; DELETE FROM sherd_migrate.steps WHERE position = %s RETURNING 1;"
-                    " SAVEPOINT step",
-                    rows_text(&steps, i, 0)));
+                    "BEGIN; DELETE FROM sherd_migrate.steps WHERE position = %s AND sql = %s"
+                    " RETURNING 1; SAVEPOINT step",
+                    rows_text(&steps, i, 0), sql_literal(m->a, rows_text(&steps, i, 2))));
         if (is_due) {
             TRY(status_wrap(run_late_step(m, label, rows_text(&steps, i, 2)), "%s", label));
         }

@@ -37,7 +37,7 @@ static struct status *create_schema(struct migration *m)
     }
     m->stage = STAGE_PREPARING;
     say("Created the roles and tables in the database %s.", sql_name(m->a, m->database));
-    return NULL;
+    return state_begin_turn(m);
 }
 
 static struct status *is_carry_due(struct migration *m, bool *out)

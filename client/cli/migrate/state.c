@@ -142,14 +142,23 @@ static void note_own(struct migration *m)
     m->own_turn = strtol(m->turn, NULL, 10);
 }
 
+struct status *state_begin_turn(struct migration *m)
+{
+    note_own(m);
+    server_set(&m->cluster, "application_name", TURN_SESSION);
+    return sql_run(&m->cluster,
+                   "SET application_name = '" TURN_SESSION "'; SELECT pg_terminate_backend(pid)"
+                   " FROM pg_stat_activity WHERE application_name = '" TURN_SESSION "'"
+                   " AND datname = current_database() AND pid <> pg_backend_pid()");
+}
+
 static bool may_stop_writes(enum stage stage)
 {
     return stage >= STAGE_CUTOVER_FENCING && stage <= STAGE_BACK_OPENING && stage != STAGE_MOVED;
 }
 
 /* A command that tries again must not act on what another one has done meanwhile. But a switch that
- * finds itself unfinished goes on, because writes may be stopped. Its predecessor has lost the source's lock,
- * and must lose its session in the cluster too. */
+ * finds itself unfinished goes on, because writes may be stopped. */
 static struct status *take_turn(struct migration *m)
 {
     bool is_own_switch = may_stop_writes(m->stage) && may_stop_writes(m->own_stage) &&
@@ -163,12 +172,7 @@ static struct status *take_turn(struct migration *m)
     if (m->turn == NULL) {
         return taken_over();
     }
-    note_own(m);
-    server_set(&m->cluster, "application_name", TURN_SESSION);
-    return sql_run(&m->cluster,
-                   "SET application_name = '" TURN_SESSION "'; SELECT pg_terminate_backend(pid)"
-                   " FROM pg_stat_activity WHERE application_name = '" TURN_SESSION "'"
-                   " AND datname = current_database() AND pid <> pg_backend_pid()");
+    return state_begin_turn(m);
 }
 
 static struct status *check_turn(struct migration *m)
@@ -184,11 +188,24 @@ static struct status *check_turn(struct migration *m)
     return is_ours ? NULL : taken_over();
 }
 
+/* `reopen` takes no turn. A source that does not answer must not keep the cluster closed. */
+static bool is_source_reopened(struct migration *m)
+{
+    bool is_reopened = false;
+    SCOPED_COPY(source, &m->source);
+    server_set(&source, "connect_timeout", "2");
+    source.patience_s = 2;
+    return !has_failed(server_connect(&source)) &&
+           !has_failed(sql_any(&source, &is_reopened,
+                               "SELECT FROM sherd_migrate.mark_in WHERE mark ~ '^reopen'")) &&
+           is_reopened;
+}
+
 /* No other command can have run while the session that has the source's lock has lasted. */
 struct status *state_recover(struct migration *m, struct server *s)
 {
     if (s->is_sherd) {
-        return check_turn(m);
+        return m->stage > STAGE_MOVED && is_source_reopened(m) ? taken_over() : check_turn(m);
     }
     if (server_is_usable(s)) {
         return NULL;
@@ -518,7 +535,8 @@ static struct status *check_source_has_no_stream(struct migration *m)
                    "the source takes part in the migration %s, but the database %s does not", name,
                    sql_name(m->a, m->database)),
         "Check --to. If the migration was ended with --without-source, drop the subscription, slot "
-        "and publication of that name on the source.%s",
+        "and publication of that name on the source. Before another start, drop its schema "
+        "sherd_migrate too.%s",
         m->has_database ? ""
                         : " If the cluster has lost the database, run \"sherd migrate reopen\".");
 }
