@@ -11,7 +11,7 @@
  *   after     send a mark through the reverse stream
  *
  * 1. `to` takes no writes before OPENING is stored, so until then everything can be undone. From
- *    then on the only way is forward, unless the source restarts before `back` has opened it.
+ *    then on the only way is forward, unless the source restarts or fails over while `to` is closed.
  * 2. The slot is made when nothing can write to `to`. So the reverse stream has every later commit,
  *    and none that came from `from`.
  * 3. Disabling the subscription is a synchronous commit after the mark. So all that was applied is
@@ -334,10 +334,18 @@ static struct status *fence_in_time(struct move *v)
     return st;
 }
 
+static struct status *is_new_side_closed(struct move *v, bool *out)
+{
+    return v->to->is_sherd ? stream_has_subscription(v->m, v->to, out) : fence_exists(v->m, out);
+}
+
+/* An interrupted command may have opened it. A slot that has been lost since then stays lost. */
 static struct status *open_new_side(struct move *v)
 {
     struct migration *m = v->m;
-    if (m->has_way_back) {
+    bool is_closed = v->is_fenced;
+    TRY(is_closed ? NULL : is_new_side_closed(v, &is_closed));
+    if (m->has_way_back && is_closed) {
         TRY(stream_create_slot(m, v->to));
     }
     end_lap(v, "streams");
@@ -351,7 +359,7 @@ static struct status *open_new_side(struct move *v)
     if (v->from->is_sherd) {
         TRY(stream_allow_failover(m));
     }
-    if (m->has_way_back) {
+    if (m->has_way_back && is_closed) {
         TRY(stream_resume(m, v->to));
     }
     TRY(stream_unsubscribe(m, v->from));
@@ -360,17 +368,18 @@ static struct status *open_new_side(struct move *v)
     return state_save(m, v->after);
 }
 
-/* Of an interrupted command. A source that still has its fence has taken no writes, and after a
- * restart it may lack commits that it had when OPENING was stored. */
+/* Of an interrupted command. While the new side is closed, it has taken no writes. A source that has
+ * restarted may then lack commits that it had when OPENING was stored, and a promoted standby its fence. */
 static struct status *must_undo(struct move *v, bool *out)
 {
     struct migration *m = v->m;
-    bool has_restarted = false;
+    bool is_doubtful = false, is_fenced = true;
     *out = m->stage == v->fencing;
-    if (m->stage == v->opening && v->from->is_sherd) {
-        TRY(stream_source_restarted(m, &has_restarted));
+    if (m->stage == v->opening) {
+        TRY(v->from->is_sherd ? stream_source_restarted(m, &is_doubtful)
+                              : fence_exists(m, &is_fenced));
     }
-    return has_restarted ? fence_exists(m, out) : NULL;
+    return is_doubtful || !is_fenced ? is_new_side_closed(v, out) : NULL;
 }
 
 /* A full cluster is a reason to go back, so `back` does not fail for it. */

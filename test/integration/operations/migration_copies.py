@@ -141,16 +141,37 @@ def overtaken_switch(pg, cluster):
 
 
 def database_is_lost(pg, cluster):
-    m = source_with(pg, cluster, "lost", "CREATE TABLE t (a serial PRIMARY KEY)")
+    m = source_with(pg, cluster, "dropped", "CREATE TABLE t (a serial PRIMARY KEY)")
     m.run("start")
     m.run("cutover")
     name = query(m.in_cluster(), "SELECT name FROM sherd_migrate.state")[0][0]
-    query(cluster.connect(), "DROP DATABASE lost WITH (FORCE)")
+    query(cluster.connect(), "DROP DATABASE dropped WITH (FORCE)")
     query(cluster.connect(), f"DROP ROLE {name}")
     expect_text(m.run("status", code=1), "the source takes part in the migration", "sherd migrate reopen")
     m.run("reopen", "--force")
     m.run("status")
 
 
+def slot_is_lost_in_the_switch(pg, cluster):
+    """A command was killed when it had opened the new side. A new slot would miss what has been written since."""
+    for verb, stage, way_out in ("cutover", "cutover opening", "finish"), ("back", "back opening", "abort"):
+        m = source_with(pg, cluster, f"slotless_{verb}", "CREATE TABLE t (a serial PRIMARY KEY)")
+        m.run("start")
+        m.run("cutover")
+        if verb == "back":
+            m.run("back")
+        conn = m.in_cluster()
+        opened, closed = (conn, m.on_source(options="-c default_transaction_read_only=off")) if verb == "cutover" else (m.on_source(), conn)
+        query(conn, f"SET default_transaction_read_only = off; UPDATE sherd_migrate.state SET stage = '{stage}'")
+        name = query(conn, "SELECT name FROM sherd_migrate.state")[0][0]
+        query(closed, f"ALTER SUBSCRIPTION {name} DISABLE")
+        await_that(lambda: query(opened, f"SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots"
+                                         f" WHERE slot_name = '{name}' AND NOT active"), "the slot is free", 60)
+        query(opened, "INSERT INTO t DEFAULT VALUES")
+        for refused in verb, "status":
+            expect_text(m.run(refused, code=1), "has lost the replication slot", f"sherd migrate {way_out}")
+        m.run(way_out)
+
+
 CASES = [copies_of_the_database, dumps_of_the_source, dumps_of_the_cluster, source_has_more_rows,
-         interrupted_at_a_silent_host, overtaken_switch, database_is_lost]
+         interrupted_at_a_silent_host, overtaken_switch, database_is_lost, slot_is_lost_in_the_switch]
