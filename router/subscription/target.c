@@ -4,6 +4,7 @@
 #include "analyze/expr/domain.h"
 #include "catalog/names.h"
 #include "catalog/partition.h"
+#include "catalog/routine_names.h"
 #include "catalog/table.h"
 #include "catalog/triggers.h"
 #include "print/print.h"
@@ -206,6 +207,7 @@ static struct status *describe(const struct subscription_run *run, struct catalo
                               column->generated_sql[0] == '\0' &&
                               source_column(s, t, (uint32_t)i) < 0;
     }
+    x->has_user_casts = routines_called(c, env.database_id, a, ROUTINE_CAST_NAME).n > 0;
     choose_key(x, t);
     note_family(x, &env, t);
     return NULL;
@@ -258,9 +260,26 @@ static const char *add_parameter(struct statement_text *s, const struct source_v
     return arena_printf(s->a, "v.c%zu", s->param_count);
 }
 
+/* Nobody can define a cast from "unknown", so that one is the type's input function. */
+static const char *add_as(struct statement_text *s, const struct source_value **rows, size_t i,
+                          const char *type)
+{
+    return arena_printf(s->a, "%s%s::%s", add_parameter(s, rows, i, false),
+                        s->t->has_user_casts ? "::pg_catalog.unknown" : "", type);
+}
+
 static const char *add_value(struct statement_text *s, const struct source_value **rows, size_t i)
 {
-    return arena_printf(s->a, "%s::%s", add_parameter(s, rows, i, false), s->t->columns[i].type);
+    return add_as(s, rows, i, s->t->columns[i].type);
+}
+
+/* Of a value of column i, or without one of the row's own. */
+static const char *as_text(const struct statement_text *s, size_t i, const char *value)
+{
+    value = value != NULL ? value : arena_printf(s->a, "t.%s", s->t->columns[i].name);
+    return s->t->has_user_casts
+               ? arena_printf(s->a, "nullif(pg_catalog.format('%%L', %s), 'NULL')", value)
+               : arena_printf(s->a, "%s::text", value);
 }
 
 static int count_unchanged(const struct statement_text *s, const struct source_value **rows,
@@ -296,16 +315,15 @@ static void put_key_column(struct statement_text *s, size_t i, struct buf *out)
 {
     const struct target_column *c = &s->t->columns[i];
     if (s->t->has_no_key && s->rows.keys[0][i].kind == SOURCE_NULL) {
-        buf_printf(out, " AND t.%s::text IS NULL", c->name);
+        buf_printf(out, " AND %s IS NULL", as_text(s, i, NULL));
         return;
     }
-    const char *value =
-        arena_printf(s->a, "%s::%s", add_parameter(s, s->rows.keys, i, false), c->key_type);
+    const char *value = add_as(s, s->rows.keys, i, c->key_type);
     if (!s->t->has_no_key || c->leads_index) {
         buf_printf(out, " AND t.%s = %s", c->name, value);
     }
     if (s->t->has_no_key) {
-        buf_printf(out, " AND t.%s::text COLLATE \"C\" = %s::text", c->name, value);
+        buf_printf(out, " AND %s COLLATE \"C\" = %s", as_text(s, i, NULL), as_text(s, i, value));
     }
 }
 
@@ -434,8 +452,8 @@ static struct status *find_row(struct fiber *f, struct local_txn *l, const struc
     struct status *st = make_condition(&s, &condition);
     buf_printf(&s.sql, "SELECT 1 FROM %s t WHERE %s", t->only, condition);
     if (row.values != NULL && row.values[0][i].kind != SOURCE_UNCHANGED) {
-        buf_printf(&s.sql, " AND t.%s::text COLLATE \"C\" IS NOT DISTINCT FROM %s::text",
-                   t->columns[i].name, add_value(&s, row.values, i));
+        buf_printf(&s.sql, " AND %s COLLATE \"C\" IS NOT DISTINCT FROM %s", as_text(&s, i, NULL),
+                   as_text(&s, i, add_value(&s, row.values, i)));
     }
     TRY(execute(f, l, &s, st, &result));
     *out = result.row_count > 0;

@@ -28,6 +28,7 @@ struct target {
     bool has_no_key;      /* A row is found by all its values, and may have duplicates. */
     bool has_own_columns; /* The source does not send all of its columns. */
     bool has_triggers;    /* Some row triggers fire for a replica. */
+    bool has_user_casts;  /* The database has some, and no value must pass through them. */
     bool is_logged;
 };
 

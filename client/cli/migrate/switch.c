@@ -336,7 +336,11 @@ static struct status *fence_in_time(struct move *v)
 
 static struct status *is_new_side_closed(struct move *v, bool *out)
 {
-    return v->to->is_sherd ? stream_has_subscription(v->m, v->to, out) : fence_exists(v->m, out);
+    if (!v->to->is_sherd) {
+        return fence_exists(v->m, out);
+    }
+    return sql_any(v->to, out, "SELECT FROM sherd_subscriptions WHERE name = '%s' AND read_only",
+                   v->m->name);
 }
 
 /* An interrupted command may have opened it. A slot that has been lost since then stays lost. */
