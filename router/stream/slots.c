@@ -239,6 +239,15 @@ static void keep(struct fiber *f, void *arg)
     slot_unref(slot);
 }
 
+/* NULL if it is gone. */
+static const char *database_name(const struct slot *slot, struct arena *a)
+{
+    SCOPED_CATALOG(c, slot->router);
+    const Sherd__V1__DatabaseDesc *db =
+        catalog_database_by_id(c, session_database_id(slot->session));
+    return db != NULL ? arena_strdup(a, db->name) : NULL;
+}
+
 /* The session has it from here on, so that even a claim with an unknown outcome is given back. */
 static struct slot *slot_new(struct session *s, const char *name, uint64_t token)
 {
@@ -252,6 +261,7 @@ static struct slot *slot_new(struct session *s, const char *name, uint64_t token
                           .refs = 2};
     arena_set_account(slot->arena, NULL); /* It may outlive the session. */
     slot->info.name = arena_strdup(slot->arena, name);
+    slot->database = database_name(slot, slot->arena);
     cond_init(&slot->wake);
     gate_init(&slot->settled);
     *session_slots(s) = slot;
@@ -535,6 +545,13 @@ struct status *slot_check(struct slot *slot)
                                         "this session no longer holds replication slot \"%s\"",
                                         slot->info.name),
                              "Its node was unreachable, or its database was dropped.");
+    }
+    const char *database = database_name(slot, a);
+    if (database != NULL && slot->database != NULL && strcmp(database, slot->database) != 0) {
+        return status_hint(status_sql(INVALID, "55000",
+                                      "database \"%s\" has been renamed to \"%s\"", slot->database,
+                                      database),
+                           "Its replication slots stay with it. Connect to it by its new name.");
     }
     slot->needed_from = d->needed_from;
     slot->checked_revision = revision;

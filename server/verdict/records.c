@@ -163,6 +163,48 @@ static void judge_way_back(const struct survey *s, void *record)
         ->subject = x->name;
 }
 
+struct name_search {
+    struct arena *arena;
+    const char *name;
+    bool is_found;
+};
+
+static bool see_subscription(void *ctx, struct slice key, struct slice value, uint64_t revision)
+{
+    (void)key;
+    (void)revision;
+    struct name_search *search = ctx;
+    Sherd__V1__Subscription *x = NULL;
+    search->is_found = !status_consume(pb_unpack(&sherd__v1__subscription__descriptor,
+                                                 search->arena, value, (void **)&x)) &&
+                       strcmp(x->name, search->name) == 0;
+    return !search->is_found;
+}
+
+/* While a migration has its publication, it has either the slot or its own subscription. */
+static void judge_publications(const struct survey *s, void *record)
+{
+    const Sherd__V1__DatabaseDesc *d = record;
+    struct arena *a = s->findings->arena;
+    for (size_t i = 0; i < d->n_publications; i++) {
+        struct name_search search = {a, d->publications[i]->name, false};
+        struct slice value;
+        if (!is_migration_name(search.name) ||
+            meta_get(s->node->meta, slice_str(arena_printf(a, META_PREFIX_SLOT "%s", search.name)),
+                     &value, NULL)) {
+            continue;
+        }
+        meta_scan(s->node->meta, slice_str("subscription/"), see_subscription, &search);
+        if (!search.is_found) {
+            diagnosis_add(s->findings, CONDITION_WAY_BACK_DEAD,
+                          "the way back of the migration of database \"%s\" is dead: its slot is "
+                          "gone. If this database is only a copy, drop its publication %s",
+                          d->name, search.name)
+                ->subject = d->publications[i]->name;
+        }
+    }
+}
+
 /* Any owner of a database can write the setting, so none of its text is shown. */
 static void judge_switch(const struct survey *s, void *record)
 {
@@ -217,6 +259,7 @@ void records_judge(struct node *n, Sherd__V1__MetaStatusReply *r, struct diagnos
         {"subscription/", &sherd__v1__subscription__descriptor, judge_subscription},
         {META_PREFIX_SLOT MIGRATION_PREFIX, &sherd__v1__slot_desc__descriptor, judge_way_back},
         {"db/", &sherd__v1__database_desc__descriptor, judge_switch},
+        {"db/", &sherd__v1__database_desc__descriptor, judge_publications},
     };
     for (size_t i = 0; i < sizeof(kinds) / sizeof(*kinds); i++) {
         struct survey s = {n, r, l, loop_wall_ms(n->loop), kinds[i].type, kinds[i].judge};

@@ -57,8 +57,10 @@ static struct status *check_is_original(struct migration *m)
     return status_hint(
         status_new(INVALID, "the database %s is a copy of %s, which has the migration",
                    sql_name(m->a, m->database), sql_name(m->a, original)),
-        "Name that one with --to. In the copy, you can run DROP SCHEMA sherd_migrate "
-        "CASCADE.");
+        "Name that one with --to. If the copy has replaced it, do not go back, because the source "
+        "has "
+        "the rows of that one: end the migration there. In the copy, you can run DROP SCHEMA "
+        "sherd_migrate CASCADE.");
 }
 
 /* The source is at one end of a stream whose other end is not here. */

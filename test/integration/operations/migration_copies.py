@@ -173,5 +173,21 @@ def slot_is_lost_in_the_switch(pg, cluster):
         m.run(way_out)
 
 
+def copy_takes_the_name(pg, cluster):
+    """The source must not go on reading the original, as if that were still in use."""
+    m = source_with(pg, cluster, "swapped", "CREATE TABLE t (a serial PRIMARY KEY)")
+    m.run("start")
+    m.run("cutover")
+    conn, reader = cluster.connect(), "SELECT active_pid FROM pg_replication_slots WHERE database ~ '^swapped' AND active"
+    first = query(conn, reader)
+    query(conn, "CREATE DATABASE fresh TEMPLATE swapped")
+    query(conn, "ALTER DATABASE swapped RENAME TO swapped_bad; ALTER DATABASE fresh RENAME TO swapped")
+    await_that(lambda: query(conn, reader) != first, "the stream ends", 60)
+    expect_text(m.run("back", code=1), "do not go back")
+    query(conn, "DROP DATABASE swapped WITH (FORCE)")
+    query(conn, "ALTER DATABASE swapped_bad RENAME TO swapped")
+    m.run("finish")
+
+
 CASES = [copies_of_the_database, dumps_of_the_source, dumps_of_the_cluster, source_has_more_rows,
-         interrupted_at_a_silent_host, overtaken_switch, database_is_lost, slot_is_lost_in_the_switch]
+         interrupted_at_a_silent_host, overtaken_switch, database_is_lost, slot_is_lost_in_the_switch, copy_takes_the_name]
