@@ -98,6 +98,7 @@ struct ldb_env {
     uint64_t unlogged_memtable;         /* the last full one whose log had ended, or 0 */
     size_t memtable_bytes;
     size_t full_bytes; /* of the full memtable, that its flush has yet to write */
+    size_t bulk_bytes, full_bulk_bytes; /* of large batches, in the two memtables */
     uint64_t burst_began; /* at which memtable */
     size_t burst_bytes;
     uint64_t burst_ends_us;
@@ -290,6 +291,15 @@ bool ldb_env_claim(uint64_t bytes)
 uint64_t ldb_env_claimable(void)
 {
     return space_available(SPACE_FREEING) >> background.doubt;
+}
+
+bool ldb_env_may_flush_runs(void)
+{
+    struct ldb_env *e = background.env;
+    pthread_mutex_lock(&e->mutex);
+    bool has_bulk = e->full_bulk_bytes >= ldb_shape_run_bytes(e->shape);
+    pthread_mutex_unlock(&e->mutex);
+    return has_bulk && !e->options.is_synced; /* A log's entries are soon deleted. */
 }
 
 void ldb_env_await_space(void)
@@ -495,6 +505,9 @@ char *ldb_env_write(struct ldb_env *e, struct ldb *db, const struct ldb_changes 
     store_map_written(e->map, &c->keys); /* afterwards: never for an earlier memtable */
     pthread_mutex_lock(&e->mutex);
     e->memtable_bytes += bytes + (size_t)c->count * MEMTABLE_RECORD_BYTES;
+    if (bytes >= LARGE_BATCH_BYTES / 4 || bytes >= e->options.write_buffer_bytes / 16) {
+        e->bulk_bytes += bytes;
+    }
     count_unflushed(e);
     turn_window(e);
     e->intake.bytes += bytes;
@@ -669,7 +682,8 @@ static void memtable_begins(struct ldb_env *e, const char *log_path)
     e->full_log_path = e->log_path;
     e->log_path = mem_strdup(log_path);
     e->full_bytes = e->memtable_bytes;
-    e->memtable_bytes = 0;
+    e->full_bulk_bytes = e->bulk_bytes;
+    e->memtable_bytes = e->bulk_bytes = 0;
     count_unflushed(e);
     e->memtables_gone = e->memtables > 0 ? e->memtables - 1 : 0; /* LevelDB has two at most */
     e->memtables++;

@@ -67,6 +67,8 @@ void ldb_env_between_keys(void);
  * and replaces its earlier one. Without a claim they may still be written as far as there is space. */
 bool ldb_env_claim(uint64_t bytes);
 uint64_t ldb_env_claimable(void);
+/* Whether the full memtable has got so much in large batches that it may have runs (ldb_runs.cc). */
+bool ldb_env_may_flush_runs(void);
 /* Returns after a short time, or when there is other work. */
 void ldb_env_await_space(void);
 int ldb_env_remove(struct ldb_env *e, const char *path);

@@ -136,7 +136,7 @@ class Levels
         merged.number = db->versions_->NewFileNumber();
         db->pending_outputs_.insert(merged.number);
         db->mutex_.Unlock();
-        ldb_shape_begin_table(db->options_.shape, merged.number, LDB_LEVEL0_MERGED);
+        ldb_shape_begin_table(db->options_.shape, merged.number, 0);
         VersionEdit edit;
         ReadOptions once;
         once.fill_cache = false;
@@ -272,6 +272,7 @@ void VersionSet::Finalize(Version *v)
 
 bool DBImpl::RearrangeLevels()
 {
+    CutFilesForRuns();
     Status s;
     bool has_acted = Levels::rearrange(this, &s) || Levels::take_smaller_step(this, &s);
     ldb_shape_set_starved(options_.shape, s.IsNotSupportedError());

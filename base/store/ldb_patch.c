@@ -9,7 +9,6 @@
 enum {
     CRC_STEP_BYTES = 1 << 30,
     MISSES_A_CHARGE = 512,
-    FAMILY_BYTES = 11, /* in the state store: space, table, index and bucket */
     FAMILY_KEYS = 1024,
 };
 
@@ -38,15 +37,15 @@ bool ldb_charges_miss(void)
  * in the way of all rows that are appended there, whose files could else just move down. */
 bool ldb_ends_file(struct slice key)
 {
-    static _Thread_local uint8_t family[FAMILY_BYTES];
+    static _Thread_local uint8_t family[LDB_FAMILY_BYTES];
     static _Thread_local size_t keys;
     ldb_env_between_keys();
-    if (key.len >= FAMILY_BYTES + STORE_KEY_TAG && memcmp(family, key.data, FAMILY_BYTES) == 0) {
+    if (key.len >= LDB_FAMILY_BYTES + STORE_KEY_TAG && memcmp(family, key.data, LDB_FAMILY_BYTES) == 0) {
         keys++;
         return false;
     }
     bool ends = keys >= FAMILY_KEYS;
     keys = 0;
-    memcpy(family, key.data, key.len < FAMILY_BYTES ? key.len : FAMILY_BYTES);
+    memcpy(family, key.data, key.len < LDB_FAMILY_BYTES ? key.len : LDB_FAMILY_BYTES);
     return ends;
 }

@@ -10,6 +10,9 @@ extern "C" {
 #include "ldb_key.h"
 #include "ldb_shape.h"
 
+/* Keys that share so many bytes are a *family*: in the state store, of one index and bucket. */
+enum { LDB_FAMILY_BYTES = 11 };
+
 /* Continues a CRC-32C. */
 uint32_t ldb_crc(uint32_t crc, const uint8_t *data, size_t len);
 /* Whether this lookup counts towards compacting the first file that it passed in vain. */

@@ -20,6 +20,7 @@ enum {
     FILES_AIM = 256,
     FILE_BYTES_MIN = 2 << 20,
     FILE_BYTES_MAX = 32 << 20,
+    RUNS_A_FILE = 8,       /* at most, because nothing merges the small files of the last level */
     LEVEL0_EXTRA_MAX = 12, /* Each file there costs every seek a block. */
     DEBT_FILES_MAX = 20,
     LEVEL0_LIGHT_DUE = 6, /* files, if they are much smaller than their memtables */
@@ -36,7 +37,7 @@ struct ldb_shape {
     _Atomic unsigned level0, backlog;
     _Atomic size_t memtable_used;
     _Atomic int first_compressed;
-    _Atomic uint64_t file_bytes, index_bytes, flush_number;
+    _Atomic uint64_t file_bytes, run_bytes, index_bytes, flush_number;
     atomic_bool is_starved;
     struct space_store space;
 
@@ -56,6 +57,7 @@ struct ldb_shape *ldb_shape_create(const char *dir, size_t memtable_bytes, size_
     s->open_files = open_files;
     s->first_compressed = LDB_LEVELS;
     s->file_bytes = FILE_BYTES_MIN;
+    s->run_bytes = UINT64_MAX;
     s->space.memtable_bytes = memtable_bytes;
     s->space.new_table_bytes = FILE_BYTES_MIN;
     space_add_store(&s->space);
@@ -252,6 +254,16 @@ size_t ldb_shape_memtable_used(const struct ldb_shape *s)
     return s->memtable_used;
 }
 
+void ldb_shape_set_run_bytes(struct ldb_shape *s, uint64_t bytes)
+{
+    s->run_bytes = bytes;
+}
+
+uint64_t ldb_shape_run_bytes(const struct ldb_shape *s)
+{
+    return max_u64(s->run_bytes, s->file_bytes / RUNS_A_FILE);
+}
+
 uint64_t ldb_shape_file_bytes(const struct ldb_shape *s)
 {
     return s->file_bytes;
@@ -286,9 +298,6 @@ bool ldb_shape_is_last(struct ldb_shape *s, int level)
 
 bool ldb_shape_begin_table(struct ldb_shape *s, uint64_t number, int level)
 {
-    if (level == 0) {
-        s->flush_number = number;
-    }
     bool is_upper = !ldb_shape_is_last(s, level);
     pthread_mutex_lock(&s->mutex);
     if (is_upper) { /* Numbers only rise. */
@@ -297,6 +306,12 @@ bool ldb_shape_begin_table(struct ldb_shape *s, uint64_t number, int level)
     }
     pthread_mutex_unlock(&s->mutex);
     return ldb_shape_compresses(s, level);
+}
+
+bool ldb_shape_begin_flush(struct ldb_shape *s, uint64_t number, int level)
+{
+    s->flush_number = number;
+    return ldb_shape_begin_table(s, number, level);
 }
 
 bool ldb_shape_is_flush(const struct ldb_shape *s, uint64_t number)

@@ -12,7 +12,6 @@
 enum {
     LDB_LEVELS = 7,
     LDB_FIRST_COMPRESSIBLE = 2, /* Level 1 is rewritten too often. */
-    LDB_LEVEL0_MERGED = -1,     /* in place of 0, for a table that is no flush */
     /* Counts of ldb_shape_level0(). */
     LDB_LEVEL0_DUE = 4,   /* level 0 is compacted */
     LDB_LEVEL0_FIRST = 8, /* before any other level, and back-pressure begins */
@@ -61,6 +60,11 @@ bool ldb_shape_has_room(struct ldb_shape *s, size_t memtable_bytes, bool is_flus
 /* The memory of the memtable at the last of these calls. */
 size_t ldb_shape_memtable_used(const struct ldb_shape *s);
 
+/* A flush puts sorted keys straight into the last level if they have so many bytes (ldb_runs.cc), or more
+ * in a large store. It is UINT64_MAX at first. */
+void ldb_shape_set_run_bytes(struct ldb_shape *s, uint64_t bytes);
+uint64_t ldb_shape_run_bytes(const struct ldb_shape *s);
+
 uint64_t ldb_shape_file_bytes(const struct ldb_shape *s);
 bool ldb_shape_compresses(const struct ldb_shape *s, int level);
 
@@ -70,7 +74,9 @@ void ldb_shape_count_index(struct ldb_shape *s, int64_t bytes);
 bool ldb_shape_is_last(struct ldb_shape *s, int level);
 /* A table is about to be written for that level. Returns whether it is compressed. */
 bool ldb_shape_begin_table(struct ldb_shape *s, uint64_t number, int level);
-/* Whether that table is the last that was begun for level 0. */
+/* The same for a table that is made of a memtable, in whichever level. */
+bool ldb_shape_begin_flush(struct ldb_shape *s, uint64_t number, int level);
+/* Whether that table is the last that was begun for a memtable. */
 bool ldb_shape_is_flush(const struct ldb_shape *s, uint64_t number);
 /* Whether a file that is being opened should keep its filters in memory. */
 bool ldb_shape_wants_filters(struct ldb_shape *s, uint64_t number);

@@ -61,6 +61,7 @@ class WholeFiles::Steps
     };
     /* Writes the outputs, and has `apply` put them in the place of the inputs. */
     Status merge(const Merge &m, const std::function<Status(VersionEdit *)> &apply);
+    Status merge(const Merge &m);
 
   private:
     class Survivors;
@@ -68,7 +69,6 @@ class WholeFiles::Steps
     Files overlapping(int level, const InternalKey *first, const InternalKey *last) const;
     Files overlapping(int level, const Files &files) const;
     Status write_table(const Merge &m, Survivors *entries, FileMetaData *table);
-    Status merge(const Merge &m);
     Status split(int level, const Files &files, const Files &below);
     Status step(int level, Files files, bool is_manual, Files *out_moved);
 

@@ -2,10 +2,11 @@
 #include "base/store/range.h"
 
 #include "base/mem.h"
+#include "ldb_shape.h"
 #include "store_internal.h"
 #include "store_range_ops.h"
 
-enum { WHOLE_FILES_BYTES = 4 << 20, TABLE_BYTES_FACTOR = 8 };
+enum { WHOLE_FILES_BYTES = 4 << 20, TABLE_BYTES_FACTOR = 8, RUN_PARTS = 16 };
 
 uint64_t store_whole_files_bytes(const struct store *s)
 {
@@ -16,6 +17,9 @@ void store_set_whole_files_bytes(struct store *s, uint64_t bytes)
 {
     ASSERT(bytes != 0);
     s->whole_files_bytes = bytes;
+    if (s->shape != NULL) {
+        ldb_shape_set_run_bytes(s->shape, bytes / RUN_PARTS + 1);
+    }
 }
 
 bool store_range_is_large(struct store *s, struct slice start, struct slice end)

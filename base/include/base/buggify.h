@@ -89,6 +89,7 @@
     X(LOCAL_MOVE_NO_GATHER, "shards in different stores of a node are merged")                     \
     X(RANGE_OVER_SPLIT, "a range deletion that is applied again reaches beyond a split")           \
     X(RANGE_DROP_EARLY, "the files of a deleted range go before its record is durable")            \
+    X(RUN_BELOW_OLDER, "a flush puts keys into the last level although files have older values")   \
     X(RANGE_DROP_REUSED, "whole files of a deleted range go although it was written again")        \
     X(RANGE_FORGET_EARLY, "the record of a deleted range goes before its keys do")                 \
     X(INGEST_UNDER_RECORD, "tables are ingested while a record says that their range is deleted")  \

@@ -18,7 +18,8 @@
 
 #define STORE_WHOLE_FILES_NEVER UINT64_MAX
 
-/* Below this size, a range is cheaper to handle key by key. The default is 4 MB. */
+/* Below this size, a range is cheaper to handle key by key. The default is 4 MB. From a sixteenth of it on,
+ * new keys in sorted batches go straight to the last level. */
 uint64_t store_whole_files_bytes(const struct store *s);
 /* Call it before any other use of the store. The size must not be 0. */
 void store_set_whole_files_bytes(struct store *s, uint64_t bytes);
