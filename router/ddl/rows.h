@@ -66,11 +66,10 @@ struct status *begin_fill(struct ddl *d, const Sherd__V1__TableDesc *t, uint32_t
                           struct txn **out_own) STATUS_MUST_CHECK;
 /* rewrite.c: the table is empty from here on, under new keys. It must be able to move. */
 struct status *renew_table(struct ddl *d, const Sherd__V1__TableDesc *t) STATUS_MUST_CHECK;
-/* adopt_key.c: whether the rows lie under the keys that pk would give them. If so the table is locked
- * now; else it may be. *io_t follows. is_beside: writers go on while the rows are read. */
-struct status *key_is_in_place(struct ddl *d, const Sherd__V1__TableDesc **io_t,
-                               const Sherd__V1__IndexDesc *pk, bool is_beside,
-                               bool *out) STATUS_MUST_CHECK;
+/* adopt_key.c: gives the table its key if nearly all rows lie under the keys that pk gives them. If not,
+ * the table may be locked now, and *io_t follows. is_beside: writers go on while the rows are read. */
+struct status *adopt_key(struct ddl *d, const Sherd__V1__TableDesc **io_t, Sherd__V1__IndexDesc *pk,
+                         bool is_beside, bool *out_is_done) STATUS_MUST_CHECK;
 /* jobs.c: dropped tables are fenced first. */
 struct status *schema_wipe_all(struct ddl *d, Sherd__V1__SchemaWipe **wipes,
                                size_t n) STATUS_MUST_CHECK;

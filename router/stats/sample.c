@@ -17,8 +17,10 @@ enum {
     SAMPLE_BYTES = 16 << 20,
     WIDE_BYTES = 1024,
     EXACT_ROWS = 250000, /* are all read */
-    HOP_ROWS =
-        1 << 16, /* then for each so many so far, a page is passed over behind each that is read */
+    EXACT_BYTES = 256 << 20,
+    /* Then for each so many so far, a page is passed over behind each that is read. */
+    HOP_ROWS = 1 << 16,
+    HOP_BYTES = 128 << 20,
 };
 
 /* A table with rows of its own. */
@@ -44,11 +46,8 @@ static struct status *keep(struct sample *s, struct sample_row row)
     return NULL;
 }
 
-static struct status *thin(struct fiber *f, struct sample *s)
+static struct status *halve(struct fiber *f, struct sample *s)
 {
-    if (s->rows.n <= s->wanted + s->wanted / 3 && arena_used(s->arena) <= SAMPLE_BYTES) {
-        return NULL;
-    }
     struct sample old SCOPED(sample_deinit) = *s;
     const struct sample_row *rows = old.rows.v;
     int n = old.rows.n;
@@ -78,7 +77,8 @@ static struct status *offer(struct fiber *f, struct source *x, const struct batc
             TRY(keep(s, (struct sample_row){lot, passed, row}));
         }
     }
-    return thin(f, s);
+    bool is_full = s->rows.n > s->wanted + s->wanted / 3 || arena_used(s->arena) > SAMPLE_BYTES;
+    return is_full ? halve(f, s) : NULL;
 }
 
 static struct status *rows_of(const struct source *x, const Sherd__V1__SampleReply *r,
@@ -100,11 +100,22 @@ static struct status *rows_of(const struct source *x, const Sherd__V1__SampleRep
     return fits ? NULL : status_new(CORRUPT, "a shard has sent another sample than was asked for");
 }
 
+static uint32_t next_hop(const struct sample *s)
+{
+    double bytes = s->total * s->read_bytes / fmax(s->read, 1);
+    double hop = fmax(s->total / HOP_ROWS, bytes / HOP_BYTES);
+    return s->total < EXACT_ROWS && bytes < EXACT_BYTES ? 0 : (uint32_t)fmin(hop, INT32_MAX);
+}
+
 /* Leaves in `from` where to go on; nothing at the end. */
 static struct status *read_page(struct fiber *f, struct source *x, struct buf *from,
                                 struct slice end)
 {
     struct sample *s = x->s;
+    uint32_t hop = next_hop(s);
+    while (s->threshold * (1 + hop) > 1) { /* No row may have had a better chance than these. */
+        TRY(halve(f, s));
+    }
     const struct shard_info *shard = shard_map_find(s->router->meta, buf_slice(from));
     if (shard == NULL) {
         return status_new(MOVED, "the shard map is not known");
@@ -119,8 +130,8 @@ static struct status *read_page(struct fiber *f, struct source *x, struct buf *f
     Sherd__V1__SampleRequest q = SHERD__V1__SAMPLE_REQUEST__INIT;
     q.shard_id = shard->shard_id;
     q.fragment = (ProtobufCBinaryData){bytes.len, bytes.data};
-    q.hop = s->total < EXACT_ROWS ? 0 : (uint32_t)fmin(s->total / HOP_ROWS, 1000);
-    q.rate = fmin(s->threshold * (1 + q.hop), 1);
+    q.hop = hop;
+    q.rate = s->threshold * (1 + hop);
     void *reply;
     TRY(shard_call(f, s->router, q.shard_id, RPC_SHARD_SAMPLE, &q, true, a, &reply, NULL));
     const Sherd__V1__SampleReply *r = reply;

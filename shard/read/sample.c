@@ -3,7 +3,8 @@
  * of a statement depends on it, so it reads the newest versions without a timestamp or a lease.
  *
  * A large table is not read whole: behind a page, a multiple of its bytes on disk is passed over and
- * taken to hold that multiple of its rows. What is not on disk yet has no size, and is read.
+ * taken to hold that multiple of its rows. What is not on disk yet has no size, and is read. That is
+ * mostly the end of a range, so only the end of another shard's part may be passed over.
  */
 #include "sample.h"
 
@@ -16,15 +17,17 @@
 enum {
     PAGE_KEYS = 4096,
     PAGE_BYTES = 2 << 20,
+    HOP_PAGE_BYTES = 256 << 10,
     PAGE_VALUES = 1 << 16,
     WIDE_BYTES = 1024,
-    HOP_KEY_BYTES = 48,
+    HOP_KEY_BYTES = 256,
 };
 
 struct page {
     struct arena *a;
     const struct fragment *fr;
     Sherd__V1__SampleReply *reply;
+    uint64_t bytes_max;
     struct batch *taken;
     struct datum *row;
     struct {
@@ -62,7 +65,7 @@ static struct status *read_page(struct page *x, struct mvcc_iter *it, struct loo
         if (!it->is_valid && !is_paused) {
             return NULL;
         }
-        if (keys == PAGE_KEYS || x->reply->bytes >= PAGE_BYTES ||
+        if (keys == PAGE_KEYS || x->reply->bytes >= x->bytes_max ||
             x->taken->nrows == x->taken->cap || x->long_key.len != 0) {
             x->next = arena_copy(x->a, it->key);
             return NULL;
@@ -106,16 +109,24 @@ static uint64_t bytes_on_disk(struct store *s, struct slice start, struct slice 
 
 /* Moves x->next on by up to `times` the page that began at `start`. The key is found bit by bit. */
 static void hop(struct page *x, struct store *s, struct slice start, struct slice end,
-                uint32_t times)
+                uint32_t times, bool may_reach_end)
 {
     uint64_t page = bytes_on_disk(s, start, x->next), wanted = page * times, found = 0;
-    if (page == 0 || bytes_on_disk(s, x->next, end) <= wanted + page) {
+    uint64_t rest = page > 0 ? bytes_on_disk(s, x->next, end) : 0;
+    if (rest <= page) {
         return;
     }
+    if (may_reach_end && rest <= wanted) {
+        x->reply->passed = x->reply->rows * rest / page;
+        x->next.len = 0;
+        return;
+    }
+    wanted = wanted < rest - page ? wanted : rest - page;
     uint8_t bytes[HOP_KEY_BYTES] = {0};
-    struct slice key = slice_make(bytes, sizeof(bytes));
+    struct slice key = slice_make(bytes, 0);
     for (int bit = 0; bit < HOP_KEY_BYTES * 8 && found < wanted - wanted / 4; bit++) {
         uint8_t mask = (uint8_t)(0x80 >> bit % 8);
+        key.len = (size_t)bit / 8 + 1;
         bytes[bit / 8] |= mask;
         uint64_t size = slice_cmp(key, end) >= 0       ? UINT64_MAX
                         : slice_cmp(key, x->next) <= 0 ? 0
@@ -167,6 +178,7 @@ struct status *part_sample(struct fiber *f, struct part *p, struct arena *a,
     struct page x = {.a = a,
                      .fr = fr,
                      .reply = r,
+                     .bytes_max = q->hop > 0 ? HOP_PAGE_BYTES : PAGE_BYTES,
                      .taken =
                          batch_create(a, fr->ncolumns, types, room < PAGE_KEYS ? room : PAGE_KEYS),
                      .row = ARENA_ARRAY(a, struct datum, fr->ncolumns + 1)};
@@ -174,7 +186,7 @@ struct status *part_sample(struct fiber *f, struct part *p, struct arena *a,
     mvcc_iter_init(&it, part_bare_view(p, NULL), start, end, UINT64_MAX, false, true);
     TRY(mvcc_iter_close(&it, read_page(&x, &it, fiber_loop(f), q->rate)));
     if (x.next.len > 0 && q->hop > 0) {
-        hop(&x, p->state->store, start, end, q->hop);
+        hop(&x, p->state->store, start, end, q->hop, is_cut);
     }
     TRY(x.long_key.len != 0 ? take_long(f, p, &x) : NULL);
     SCOPED_BUF(batch);

@@ -85,6 +85,10 @@ class Maker:
         ids = list(range(a, b + 1))
         if self.chance(0.3):
             self.rng.shuffle(ids)
+        elif self.chance(0.5):  # as in the dump of a table that has been updated
+            for _ in range(len(ids) // self.pick(30, 300)):
+                at = self.rng.randrange(len(ids))
+                ids.insert(max(0, at + self.pick(-3, 3, 40, len(ids))), ids.pop(at))
         if not is_sound and self.chance(0.2):
             ids.insert(self.rng.randrange(len(ids)), a)
         return (f"COPY t FROM STDIN /* {a} to {b}, {len(ids)} rows */",

@@ -4,12 +4,16 @@
  *
  * Beside writers the rows are read in a snapshot, then what has changed since, and under the lock only
  * what has changed since that.
+ *
+ * A few rows that lie elsewhere are moved under the lock (misplaced_rows.h), unless the table is in use.
  */
 #include "alter.h"
 #include "api/archive.h"
 #include "base/scoped.h"
 #include "ddl/copy/copy_job.h"
 #include "ddl/rows.h"
+#include "misplaced_rows.h"
+#include "reshard.h"
 
 #include "exec/write/hidden_key.h"
 
@@ -18,6 +22,7 @@ struct adoption {
     const Sherd__V1__TableDesc *t;
     int columns[2]; /* the hidden key and the new one, in their order */
     bool fits;      /* so far */
+    struct misplaced misplaced;
 };
 
 static bool are_equal(struct datum x, struct datum y)
@@ -25,34 +30,37 @@ static bool are_equal(struct datum x, struct datum y)
     return !x.is_null && !y.is_null && x.i == y.i;
 }
 
-static struct status *scan(struct adoption *x, struct txn *txn, bool is_last_only)
+/* Rows with drawn keys come last, when all that are in place have been counted. */
+static struct status *check_batch(struct adoption *x, const struct batch *b, int64_t drawn_min)
+{
+    int hidden = x->columns[0] == (int)x->t->indexes[0]->columns[0]->ordinal ? 0 : 1;
+    for (int i = 0; i < b->nrows; i++) {
+        TRY(misplaced_count(x->d->a, &x->misplaced, b->cols[hidden][i].i,
+                            are_equal(b->cols[0][i], b->cols[1][i])));
+    }
+    bool is_at_drawn = b->nrows > 0 && b->cols[hidden][b->nrows - 1].i >= drawn_min;
+    x->fits = misplaced_can_move(&x->misplaced, x->t, is_at_drawn);
+    return NULL;
+}
+
+static struct status *check_rows(struct adoption *x, struct txn *txn)
 {
     SCOPED_ARENA(a);
+    int64_t drawn_min = hidden_key_drawn_min(x->d->f, x->d->router);
     struct fragment fr = rows_fragment(a, x->t, x->t->version);
     fr.with_key = false;
     fr.ncolumns = 2;
     fr.columns = x->columns;
-    fr.is_reverse = is_last_only;
-    fr.limit = is_last_only ? 1 : -1;
     struct op *rows = txn_scan(a, txn, &fr, true);
     struct batch *b = NULL;
-    struct status *st = op_next(x->d->f, rows, &b);
-    x->fits = st == NULL && b != NULL;
-    while (st == NULL && b != NULL && x->fits) {
-        for (int i = 0; i < b->nrows; i++) {
-            x->fits &= are_equal(b->cols[0][i], b->cols[1][i]);
-        }
+    struct status *st;
+    do {
         st = op_next(x->d->f, rows, &b);
-    }
+        st = st == NULL && b != NULL ? check_batch(x, b, drawn_min) : st;
+    } while (st == NULL && b != NULL && x->fits);
     op_close(rows);
+    x->fits &= x->misplaced.seen > 0 && misplaced_can_move(&x->misplaced, x->t, true);
     return st;
-}
-
-/* Rows with drawn keys come last. */
-static struct status *check_rows(struct adoption *x, struct txn *txn)
-{
-    TRY(scan(x, txn, true));
-    return x->fits ? scan(x, txn, false) : NULL;
 }
 
 static struct status *check_versions(struct adoption *x, const struct fragment *fr,
@@ -66,6 +74,7 @@ static struct status *check_versions(struct adoption *x, const struct fragment *
         if (!row_version_read(&r, &v)) {
             return status_new(CORRUPT, "damaged rows");
         }
+        x->fits &= x->misplaced.count == 0;
         if (!v.is_deleted) {
             TRY(row_decode(v.row, fr->row_columns, fr->nrow_columns, x->columns, 2, keys));
             x->fits &= are_equal(keys[0], keys[1]);
@@ -118,8 +127,21 @@ static struct status *check_beside(struct adoption *x, struct txn *look)
     return x->fits ? check_changes(x, &ts) : NULL;
 }
 
-struct status *key_is_in_place(struct ddl *d, const Sherd__V1__TableDesc **io_t,
-                               const Sherd__V1__IndexDesc *pk, bool is_beside, bool *out)
+static struct status *switch_key(struct adoption *x, Sherd__V1__IndexDesc *pk)
+{
+    Sherd__V1__TableDesc *fresh;
+    TRY(copy_table(x->d, x->t, &fresh));
+    rekey_descriptor(x->d, fresh, pk);
+    pk->index_id = x->t->indexes[0]->index_id;
+    for (size_t i = 0; i < fresh->n_indexes; i++) { /* Older versions may not be in place. */
+        fresh->indexes[i]->usable_from = INDEX_USABLE_BY_MAKER;
+    }
+    TRY(commit_table(x->d, fresh));
+    return misplaced_move(x->d, &x->misplaced, x->t, fresh);
+}
+
+struct status *adopt_key(struct ddl *d, const Sherd__V1__TableDesc **io_t, Sherd__V1__IndexDesc *pk,
+                         bool is_beside, bool *out)
 {
     const Sherd__V1__TableDesc *t = *io_t;
     int key = (int)pk->columns[0]->ordinal, hidden = (int)t->indexes[0]->columns[0]->ordinal;
@@ -128,13 +150,17 @@ struct status *key_is_in_place(struct ddl *d, const Sherd__V1__TableDesc **io_t,
         is_empty_new(d, t)) {
         return NULL;
     }
-    struct adoption x = {d, t, {key < hidden ? key : hidden, key < hidden ? hidden : key}, true};
+    struct adoption x = {.d = d,
+                         .t = t,
+                         .columns = {key < hidden ? key : hidden, key < hidden ? hidden : key},
+                         .fits = true};
     if (is_beside) {
         struct txn_options o = {.isolation = TXN_REPEATABLE_READ, .read_only = true};
         struct txn *look = txn_begin(d->router, &o);
         struct status *st = check_beside(&x, look);
         txn_rollback(d->f, look);
         TRY(st);
+        x.fits &= x.misplaced.count == 0 || !schema_has_old_snapshot(d->schema);
     } else {
         TRY(lock(&x));
         x.fits = !schema_has_old_snapshot(d->schema); /* Its own rows may not fit. */
@@ -142,5 +168,5 @@ struct status *key_is_in_place(struct ddl *d, const Sherd__V1__TableDesc **io_t,
     }
     *io_t = x.t;
     *out = x.fits;
-    return NULL;
+    return x.fits ? switch_key(&x, pk) : NULL;
 }

@@ -318,16 +318,12 @@ struct status *rekey(struct ddl *d, const Sherd__V1__TableDesc *t, Sherd__V1__In
     TRY(move_is_possible(d, t) && !sharding_waits_for_key(d, t)
             ? is_worth_moving(d, t, &is_beside)
             : NULL);
-    TRY(key_is_in_place(d, &t, pk, is_beside, &is_in_place));
+    TRY(adopt_key(d, &t, pk, is_beside, &is_in_place));
+    if (is_in_place) {
+        return NULL;
+    }
     TRY(copy_table(d, t, &fresh));
     rekey_descriptor(d, fresh, pk);
-    if (is_in_place) { /* older versions of the rows may not be */
-        pk->index_id = t->indexes[0]->index_id;
-        for (size_t i = 0; i < fresh->n_indexes; i++) {
-            fresh->indexes[i]->usable_from = INDEX_USABLE_BY_MAKER;
-        }
-        return commit_table(d, fresh);
-    }
     if (!is_beside || !move_is_possible(d, t)) {
         return rewrite_table(d, t, fresh, NULL, 0);
     }

@@ -5,6 +5,7 @@
 #include "bulk/key_form.h"
 #include "bulk/load.h"
 #include "catalog/inherit.h"
+#include "hidden_key.h"
 #include "write_buffer.h"
 #include "txn/txn_run.h"
 
@@ -14,6 +15,7 @@ struct lane {
     const struct type_io *io;
     struct write_op like;
     struct key_form *form; /* of what an error tells about the row; NULL: there is no such error */
+    bool has_strays;       /* hidden_key.h: they would make the load sort all later rows */
     struct lane *next;     /* of the same table */
 };
 
@@ -137,7 +139,9 @@ static struct lane *lane_of(struct writer *w, struct load *load, enum write_phas
 {
     struct backlog *b = w->backlog;
     struct lane **at = &b->lanes[w->t->tree != NULL ? op->t - w->t->leaves : 0];
-    while (*at != NULL && !is_like(&(*at)->like, op)) {
+    bool is_stray =
+        op->op.kind == SHERD__V1__OP_KIND__OP_INSERT && is_row(op) && hidden_key_is_stray(w, op);
+    while (*at != NULL && (!is_like(&(*at)->like, op) || (*at)->has_strays != is_stray)) {
         at = &(*at)->next;
     }
     if (*at != NULL) {
@@ -153,6 +157,7 @@ static struct lane *lane_of(struct writer *w, struct load *load, enum write_phas
                                  .write = lane_write};
     l->lane.is_new &= run_is_fast(w->r) && !op->op.skips_quota; /* A run always counts. */
     l->io = w->r->x->env.io;
+    l->has_strays = is_stray;
     l->like = *op;
     l->like.row = NULL;
     l->form = form_of(b->arena, op);

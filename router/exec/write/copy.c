@@ -371,6 +371,7 @@ struct status *copy_begin(struct fiber *f, struct copy_target *t, struct exec *x
     pipeline_init(p, whole, &t->write);
     p->is_by_row |= run_interleaves(whole); /* The defaults are computed here too. */
     p->w.early = run_is_fast(whole) ? EARLY_ALONE : EARLY_NONE;
+    p->w.keys.allows_strays = true;
     TRY(write_scope_begin(&t->scope, whole));
     write_scope_add(&t->scope, p);
     return t->write.triggers != NULL ? triggers_begin(p) : NULL;

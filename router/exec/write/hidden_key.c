@@ -53,15 +53,93 @@ int hidden_key_source(const Sherd__V1__TableDesc *t)
     return -1;
 }
 
-static bool are_rising(const struct datum *values, int n, int64_t above, int64_t below)
+int64_t hidden_key_drawn_min(struct fiber *f, const struct router *router)
+{
+    return rowids_take(f, router, 1) / 2;
+}
+
+/* A column that has a value twice in a row is not going to be a key. */
+static bool may_be_keys(const struct datum *values, int n, int64_t drawn_min)
 {
     for (int i = 0; i < n; i++) {
-        if (values[i].is_null || values[i].i <= above) {
+        if (values[i].is_null || values[i].i <= INT64_MIN / 2 || values[i].i >= drawn_min ||
+            (i > 0 && values[i].i == values[i - 1].i)) {
             return false;
         }
-        above = values[i].i;
     }
-    return above < below;
+    return true;
+}
+
+/* The places of the longest rising sequence of values above a bound. Returns its length. */
+static int find_rising(struct arena *a, const struct datum *values, int n, int64_t above, int *out)
+{
+    int *before = ARENA_ARRAY(a, int, n), length = 0;
+    for (int i = 0; i < n; i++) { /* out[k]: the lowest end of a sequence of k + 1 values */
+        int low = length > 0 && values[out[length - 1]].i < values[i].i ? length : 0;
+        for (int high = length; low < high;) {
+            int middle = (low + high) / 2;
+            if (values[out[middle]].i < values[i].i) {
+                low = middle + 1;
+            } else {
+                high = middle;
+            }
+        }
+        if (values[i].i > above) {
+            before[i] = low > 0 ? out[low - 1] : 0;
+            out[low] = i;
+            length += low == length;
+        }
+    }
+    for (int k = length - 1; k > 0; k--) {
+        out[k - 1] = before[out[k]];
+    }
+    return length;
+}
+
+/* How many of the rising values lie before a leap in their second half. Only the next batch could show
+ * whether the others are strays. */
+static int before_leap(const struct datum *values, const int *rising, int n)
+{
+    int64_t half = values[rising[n / 2]].i - values[rising[0]].i;
+    int k = n / 2 + 1;
+    while (k < n && values[rising[k]].i - values[rising[k - 1]].i <= half) {
+        k++;
+    }
+    return k;
+}
+
+/* Makes the last of the keys free, if there is a gap before it. A row that comes late has left one. */
+static bool close_gap(struct datum *keys, int n)
+{
+    int first = n - 1;
+    while (first > 0 && keys[first].i - keys[first - 1].i == 1) {
+        first--;
+    }
+    for (int i = first; first > 0 && i < n; i++) {
+        keys[i].i--;
+    }
+    return first > 0;
+}
+
+static void give_keys(struct writer *w, const struct datum *values, struct datum *keys, int n,
+                      const int *rising, int nrising)
+{
+    struct key_order *o = &w->keys;
+    uint64_t least = (uint64_t)txn_run_least(w->r->x->env.router); /* 256; in tests, any */
+    bool keeps_order = o->bytes < least * least * 512;
+    int sure = o->strays > 0 ? before_leap(values, rising, nrising) : nrising;
+    for (int i = 0, k = 0; i < n; i++) {
+        bool is_rising = k < nrising && rising[k] == i;
+        k += is_rising;
+        if (is_rising && k <= sure && values[i].i > o->last_key) {
+            keys[i].i = o->last_key = values[i].i;
+        } else if (keeps_order && !is_rising && values[i].i < o->last_key && close_gap(keys, i)) {
+            keys[i].i = o->last_key;
+        } else if (keeps_order || (is_rising && k > sure)) {
+            keys[i].i = ++o->last_key;
+        }
+    }
+    o->last_value = values[rising[sure - 1]].i;
 }
 
 static struct status *claim_empty(struct writer *w, bool *out)
@@ -91,20 +169,43 @@ static struct status *claim_empty(struct writer *w, bool *out)
 struct status *hidden_keys_follow(struct writer *w, struct batch *rows)
 {
     struct router *router = w->r->x->env.router;
-    if (w->t->rowid < 0 || w->draws_keys || w->early < EARLY_INSERTS) {
+    struct key_order *o = &w->keys;
+    int n = rows->nrows;
+    if (w->t->rowid < 0 || o->draws_keys || w->early < EARLY_INSERTS || n == 0) {
         return NULL;
     }
-    bool is_first = w->backlog == NULL && writer_count(w) == 0;
-    bool follows = !is_first || (txn_has_runs(router) && rows->nrows >= txn_run_least(router));
-    int source = follows ? hidden_key_source(w->t->table) : -1;
-    follows = source >= 0 &&
-              are_rising(rows->cols[source], rows->nrows, is_first ? INT64_MIN : w->last_key,
-                         rows->cols[w->t->rowid][0].i / 2);
+    bool is_first = o->rows == 0;
+    bool may_begin = w->backlog == NULL && writer_count(w) == 0 && txn_has_runs(router) &&
+                     n >= txn_run_least(router);
+    int source = !is_first || may_begin ? hidden_key_source(w->t->table) : -1;
+    struct datum *keys = rows->cols[w->t->rowid];
+    o->draws_keys = source < 0 || !may_be_keys(rows->cols[source], n, keys[0].i / 2);
+    if (o->draws_keys) {
+        return NULL;
+    }
+    SCOPED_ARENA(a);
+    const struct datum *values = rows->cols[source];
+    int *rising = ARENA_ARRAY(a, int, n);
+    int nrising = find_rising(a, values, n, is_first ? INT64_MIN : o->last_value, rising);
+    o->rows += (uint64_t)n;
+    o->strays += (uint64_t)(n - nrising);
+    bool follows =
+        nrising > 0 && o->strays <= (o->allows_strays ? o->rows / HIDDEN_KEY_STRAYS_ONE_IN : 0);
     TRY(follows && is_first ? claim_empty(w, &follows) : NULL);
-    w->draws_keys = !follows;
+    o->draws_keys = !follows;
     if (follows) {
-        rows->cols[w->t->rowid] = rows->cols[source];
-        w->last_key = rows->cols[source][rows->nrows - 1].i;
+        o->last_key = is_first ? values[rising[0]].i - rising[0] - 1 : o->last_key;
+        give_keys(w, values, keys, n, rising, nrising);
     }
     return NULL;
+}
+
+bool hidden_key_is_stray(struct writer *w, const struct write_op *row)
+{
+    struct key_order *o = &w->keys;
+    if (o->rows == 0 || o->draws_keys) {
+        return false;
+    }
+    o->bytes += row->op.value.len;
+    return row->row[row->t->rowid].i > o->last_key;
 }

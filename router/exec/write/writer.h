@@ -58,6 +58,14 @@ enum write_early {
     EARLY_ALONE,   /* the same, in a statement that reads no table */
 };
 
+/* Of a load into a table without a primary key: hidden_key.h. */
+struct key_order {
+    bool allows_strays; /* set by the statement */
+    bool draws_keys;
+    int64_t last_key, last_value; /* of those that were not drawn; of the rows in order */
+    uint64_t rows, strays, bytes;
+};
+
 struct writer {
     struct run *r;
     const struct table_write
@@ -68,8 +76,7 @@ struct writer {
     size_t gathered_bytes;
     struct buf *scratch;     /* lives as long as `a`; NULL until it is needed */
     struct backlog *backlog; /* NULL: all operations are in `phases` */
-    bool draws_keys;         /* hidden_key.h */
-    int64_t last_key;
+    struct key_order keys;
     enum write_early early;
     const struct plan_write *pw; /* if not NULL, `early` holds unless this reads its own table */
     const struct dml *upsert;    /* the statement, if it has ON CONFLICT */

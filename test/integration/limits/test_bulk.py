@@ -77,5 +77,44 @@ def key_after_the_load():
         expect(sqlstate(b, "INSERT INTO u VALUES (599)") == "23505", "the key holds")
 
 
+def moved(rows, every):
+    """As updates leave them: some come a little later, and some at the end."""
+    near, far = rows[:], rows[every // 2::every * 2]
+    for i in range(0, len(rows) - 9, every):
+        near.insert(i + 9, near.pop(i))
+    gone = set(far)
+    return [row for row in near if row not in gone] + far
+
+
+def key_after_a_nearly_sorted_load():
+    written = 'sherd_store_written_bytes_total{store="state",to="store"}'
+    with Server().start() as s:
+        conn = s.connect()
+        run(conn, "CREATE TABLE t (id int, k int UNIQUE, pad text); CREATE INDEX ON t ((k % 7)) WHERE k > 5")
+        ordered = [(i, i, "x" * 400) for i in range(8000)]
+        for last, error in (None, "00000"), ((5, -1, ""), "23505"), ((7777, -1, ""), "23505"):
+            rows = moved(ordered, 1000) + [last] * (last is not None)
+            run(conn, "BEGIN")
+            copy(conn, "t", rows)
+            gives(conn, "SELECT k FROM t", [row[1:2] for row in rows])
+            expect(sqlstate(conn, "ALTER TABLE t ADD PRIMARY KEY (id)") == error, last)
+            run(conn, "ROLLBACK")
+
+        rows = moved([(i, i, "x" * 2000) for i in range(20000)], 2000)
+        copy(conn, "t", rows)
+        have = [k for k, in run(conn, "SELECT k FROM t")]
+        expect(have[:16000] == [row[1] for row in rows[:16000]], "the first 32 MB keep their order")
+        run(conn, "UPDATE t SET id = NULL WHERE k = 77")
+        expect(sqlstate(conn, "ALTER TABLE t ADD PRIMARY KEY (id)") == "23502", "a NULL")
+        run(conn, "UPDATE t SET id = 77 WHERE k = 77")
+        run(conn, "BEGIN; ALTER TABLE t ADD PRIMARY KEY (id); ROLLBACK")
+        gives(conn, "SELECT k FROM t", [(k,) for k in have])
+        before = s.metric(written)
+        run(conn, "ALTER TABLE t ADD PRIMARY KEY (id)")
+        expect(s.metric(written) - before < 4e6, "most rows stay where they are")
+        gives(conn, "SELECT id FROM t WHERE id = k", [(i,) for i in range(20000)])
+        gives(conn, "SELECT * FROM sherd_check('t')", [])
+
+
 if __name__ == "__main__":
-    sys.exit(run_cases([(fn.__name__, fn) for fn in (beyond_memory, errors_name_their_row, key_after_the_load)]))
+    sys.exit(run_cases([(fn.__name__, fn) for fn in (beyond_memory, errors_name_their_row, key_after_the_load, key_after_a_nearly_sorted_load)]))
