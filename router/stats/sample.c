@@ -42,7 +42,8 @@ static struct status *keep(struct sample *s, struct sample_row row)
             copy[c] = datum_copy(s->arena, s->columns[c]->type, &values[c]);
         }
     }
-    s->rows.v[s->rows.n++] = (struct sample_row){row.lot, row.passed, copy};
+    row.values = copy;
+    s->rows.v[s->rows.n++] = row;
     return NULL;
 }
 
@@ -74,9 +75,10 @@ static struct status *offer(struct fiber *f, struct source *x, const struct batc
             for (int c = 0; c < s->ncolumns; c++) {
                 row[c] = b->cols[x->places[c]][i];
             }
-            TRY(keep(s, (struct sample_row){lot, passed, row}));
+            TRY(keep(s, (struct sample_row){lot, passed, s->hops, row}));
         }
     }
+    s->hops += passed > 0;
     bool is_full = s->rows.n > s->wanted + s->wanted / 3 || arena_used(s->arena) > SAMPLE_BYTES;
     return is_full ? halve(f, s) : NULL;
 }

@@ -8,6 +8,7 @@
 struct sample_row {
     double lot;           /* drawn evenly; the sample is the rows below `threshold` */
     double passed;        /* rows passed over for each that was read beside it */
+    uint32_t hops;        /* before it; between rows with the same number, all were read */
     struct datum *values; /* one that is too wide to be kept is a NULL with its len */
 };
 
@@ -27,6 +28,7 @@ struct sample {
         int n, cap;
     } rows;
     double read, read_bytes;
+    uint32_t hops;
     double total; /* rows of the table */
 };
 

@@ -14,13 +14,14 @@ bool stats_keep_values(type_oid type)
     return type_has_order(type) && type != TYPE_JSON && !has_fields;
 }
 
-enum { SHORT_RUN_ROWS = 256, STRETCH_RUNS = 512 };
+enum { SHORT_RUN_ROWS = 256, STRETCH_RUNS = 512, CHANGES_MIN = 30 };
 
 struct item {
     struct datum value;
     double passed;
     type_oid type;
     int place; /* among the items, in the order of the rows */
+    bool is_after_hop;
 };
 
 struct run {
@@ -115,6 +116,20 @@ static double distinct_by_stretches(const struct sorted *v, double rows_an_item)
     return round(sum);
 }
 
+/* The same for long runs of one value: it changes as often where nothing was read. A few changes would
+ * be chance. */
+static double distinct_by_changes(const struct sorted *v)
+{
+    double sum = 0;
+    int changes = 0;
+    for (int i = 0; i < v->nruns; i++) {
+        const struct item *first = &v->items[v->runs[i].first];
+        sum += first->is_after_hop ? 0 : 1 + first->passed;
+        changes += !first->is_after_hop && first->passed > 0;
+    }
+    return changes >= CHANGES_MIN ? round(sum) : 0;
+}
+
 /* Puts the runs of common values first, and tells how many they are. */
 static int choose_common(struct sorted *v, int target, double values, bool is_whole)
 {
@@ -159,8 +174,10 @@ static void describe(const struct sample *s, struct sorted *v, int target,
         find_runs(v);
     }
     double count = distinct(v, s->total * (v->n + v->wide) / s->rows.n);
-    if (s->read > 0 && s->read < s->total && count * SHORT_RUN_ROWS > s->read && is_clustered(v)) {
-        count = fmin(distinct_by_stretches(v, s->total / s->rows.n), s->total);
+    if (s->read > 0 && s->read < s->total && is_clustered(v)) {
+        count = count * SHORT_RUN_ROWS > s->read ? distinct_by_stretches(v, s->total / s->rows.n)
+                                                 : fmax(count, distinct_by_changes(v));
+        count = fmin(count, s->total);
     }
     m->distinct =
         (float)(count > s->total / 10 ? -count / s->total : count); /* many grow with the table */
@@ -184,12 +201,15 @@ Sherd__V1__ColumnStats *sample_summary(const struct sample *s, int column, int t
     struct sorted v = {.items = ARENA_ARRAY(scratch, struct item, s->rows.n),
                        .runs = ARENA_ARRAY(scratch, struct run, s->rows.n)};
     double bytes = 0, widest = 8;
+    uint32_t hops = 0;
     for (int i = 0; i < s->rows.n; i++) {
         const struct datum *d = &s->rows.v[i].values[column];
         bytes += d->len;
         v.wide += d->is_null && d->len > 0;
         if (!d->is_null) {
-            v.items[v.n] = (struct item){*d, s->rows.v[i].passed, m->type, v.n};
+            v.items[v.n] = (struct item){*d, s->rows.v[i].passed, m->type, v.n,
+                                         s->rows.v[i].hops != hops};
+            hops = s->rows.v[i].hops;
             v.n++;
             widest = fmax(widest, d->len);
         }

@@ -18,6 +18,7 @@ enum {
     PAGE_KEYS = 4096,
     PAGE_BYTES = 2 << 20,
     HOP_PAGE_BYTES = 256 << 10,
+    HOP_WARM_KEYS = 512,
     PAGE_VALUES = 1 << 16,
     WIDE_BYTES = 1024,
     HOP_KEY_BYTES = 256,
@@ -162,7 +163,8 @@ struct status *part_sample(struct fiber *f, struct part *p, struct arena *a,
     if (fr->nspans != 1 || fr->spans[0].is_point || fr->spans[0].end.len == 0) {
         return status_new(INVALID, "a sample is taken of one range of keys");
     }
-    TRY(warm_rows(f, p->state->store, fr->spans[0].start, fr->spans[0].end, PAGE_KEYS));
+    TRY(warm_rows(f, p->state->store, fr->spans[0].start, fr->spans[0].end,
+                  q->hop > 0 ? HOP_WARM_KEYS : PAGE_KEYS));
     TRY(await_commits(f, p, &fr->spans[0]));
     struct slice start = fr->spans[0].start, end = fr->spans[0].end;
     if (!state_holds(p->state, start)) {
