@@ -145,6 +145,7 @@ struct status *router_create(struct fiber *f, const struct router_options *o, st
     list_head_init(&r->sessions);
     list_head_init(&r->txns);
     list_head_init(&r->runs);
+    list_head_init(&r->steps);
     list_head_init(&r->cancellable_tasks);
     cond_init(&r->background_done);
     cond_init(&r->jobs_wake);

@@ -17,6 +17,7 @@
 #include "session/hooks.h"
 #include "session/identity.h"
 #include "session/internal.h"
+#include "session/routine/notices.h"
 #include "session/routine/routine_frame.h"
 #include "session/routine/sealed.h"
 #include "session/routine/triggers.h"
@@ -57,6 +58,7 @@ static const struct ddl_hooks for_ddl = {
     .session.use_temporary = session_use_temporary,
     .session.validate_routine = routine_validate,
     .session.check_setting = settings_assignment,
+    .session.warn_now = notices_warn_now,
     .session.close_large_object = close_large_object,
 };
 

@@ -79,6 +79,7 @@ struct router {
     int background; /* the number of tasks; only jobs/task.c changes it */
     struct cond background_done;
     struct list cancellable_tasks;
+    struct list steps; /* jobs/progress.h */
     struct registry *registry; /* jobs/registry.h */
     struct cond jobs_wake;     /* the record of a job has changed, or the router closes */
     struct lock_queue *lock_queue;               /* schema/lock_queue.h */

@@ -544,6 +544,7 @@ static Sherd__V1__NodeStatus *node_status(struct meta_server *s, struct arena *a
     out->silent_ms = meta_node_silent_ms(s, n->address->node_id);
     const struct meta_node_seen *seen = meta_node_seen(s, n->address->node_id);
     out->disk = n->state != SHERD__V1__NODE_STATE__NODE_GONE ? meta_disk_status(seen, a) : NULL;
+    out->room = seen != NULL ? seen->room : 0;
     out->draining = meta_node_drains(s, n);
     out->busy = out->draining && out->alive &&
                 (seen == NULL || seen->drains_ns == 0 || seen->oldest_snapshot != 0);

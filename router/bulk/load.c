@@ -172,6 +172,9 @@ static struct status *land(struct fiber *f, struct load_batch *b)
         int n = left - first < most ? left - first : most;
         st = step(f, &(struct step){.batch = b, .first = first, .n = n});
     }
+    if (b->load->o.written != NULL) {
+        *b->load->o.written += (uint64_t)b->n;
+    }
     b->n = 0;
     b->bytes = 0;
     b->is_put = NULL;

@@ -36,6 +36,7 @@ struct load_options {
     bool is_alone; /* nobody else uses txn: a batch travels while the next one is made */
     /* May be NULL. Before that time batches are small and go one by one, with pauses. */
     const uint64_t *gentle_until_ns;
+    uint64_t *written; /* May be NULL. It counts the keys that have left. */
 };
 
 struct load *load_create(const struct load_options *o);

@@ -15,6 +15,7 @@
 #define TYPE__float4 TYPE_FLOAT4_ARRAY
 #define ONE_ROW "(SELECT) one"
 #define NO_ROWS "(SELECT) one WHERE false"
+#define SEEN(value) "CASE WHEN started IS NOT NULL THEN " value " END" /* in sherd_progress, by this role */
 #define UNSUPPORTED_ROW(functions, settings, relations, reason) \
     ", ('" functions "', '" settings "', '" relations "', '" reason "')"
 #define TYPE_GRANTS(with_public) \
@@ -73,14 +74,20 @@
     V(pg_catalog, pg_stat_progress_basebackup, 12317, NO_ROWS, \
       NONE(pid, INT4) NONE(phase, TEXT) NONE(backup_total, INT8) NONE(backup_streamed, INT8) \
       NONE(tablespaces_total, INT8) NONE(tablespaces_streamed, INT8)) \
-    V(pg_catalog, pg_stat_progress_copy, 12322, NO_ROWS, \
-      NONE(pid, INT4) NONE(datid, OID) NONE(datname, NAME) NONE(relid, OID) NONE(command, TEXT) NONE(type, TEXT) \
-      NONE(bytes_processed, INT8) NONE(bytes_total, INT8) NONE(tuples_processed, INT8) NONE(tuples_excluded, INT8)) \
-    V(pg_catalog, pg_stat_progress_create_index, 12312, NO_ROWS, \
-      NONE(pid, INT4) NONE(datid, OID) NONE(datname, NAME) NONE(relid, OID) NONE(index_relid, OID) NONE(command, TEXT) \
-      NONE(phase, TEXT) NONE(lockers_total, INT8) NONE(lockers_done, INT8) NONE(current_locker_pid, INT8) \
-      NONE(blocks_total, INT8) NONE(blocks_done, INT8) NONE(tuples_total, INT8) NONE(tuples_done, INT8) \
-      NONE(partitions_total, INT8) NONE(partitions_done, INT8)) \
+    V(pg_catalog, pg_stat_progress_copy, 12322, "pg_catalog.sherd_progress WHERE step ~ '^COPY'", \
+      X(pid, INT4, "pid") X(datid, OID, "datid") X(datname, NAME, "datname") X(relid, OID, "relid") X(command, TEXT, SEEN("step")) \
+      X(type, TEXT, SEEN("'PIPE'")) X(bytes_processed, INT8, "bytes") X(bytes_total, INT8, SEEN("0")) \
+      X(tuples_processed, INT8, "rows") X(tuples_excluded, INT8, "rows_excluded")) \
+    V(pg_catalog, pg_stat_progress_create_index, 12312, "pg_catalog.sherd_progress WHERE step !~ '^COPY'", \
+      X(pid, INT4, "pid") X(datid, OID, "datid") X(datname, NAME, "datname") X(relid, OID, "relid") \
+      X(index_relid, OID, "index_relid") X(command, TEXT, SEEN("'CREATE INDEX'")) \
+      X(phase, TEXT, SEEN("CASE rows WHEN rows_total THEN 'building index: loading tuples in tree' " \
+                          "ELSE 'building index: scanning table' END")) \
+      X(lockers_total, INT8, SEEN("0")) X(lockers_done, INT8, SEEN("0")) X(current_locker_pid, INT8, SEEN("0")) \
+      X(blocks_total, INT8, SEEN("coalesce(table_bytes / 8192, 0)")) \
+      X(blocks_done, INT8, SEEN("coalesce(table_bytes / 8192 * coalesce(rows::float8 / rows_total, percent / 100.0), 0)")) \
+      X(tuples_total, INT8, SEEN("coalesce(keys_total, 0)")) X(tuples_done, INT8, "keys") \
+      X(partitions_total, INT8, SEEN("0")) X(partitions_done, INT8, SEEN("0"))) \
     V(pg_catalog, pg_stats_ext_exprs, 12063, NO_ROWS, \
       NONE(schemaname, NAME) NONE(tablename, NAME) NONE(statistics_schemaname, NAME) NONE(statistics_name, NAME) \
       NONE(statistics_owner, NAME) NONE(expr, TEXT) NONE(inherited, BOOL) NONE(null_frac, FLOAT4) NONE(avg_width, INT4) \

@@ -596,7 +596,11 @@
     T(pg_catalog, sherd_jobs, 13910, 'v', sherd_jobs, \
       C(job_id, INT8) C(kind, TEXT) C(state, TEXT) C(statement, TEXT) C(node_id, INT8) \
       C(tables, TEXT_ARRAY) C(shard_id, INT8) C(error, TEXT) C(started, TIMESTAMPTZ) \
-      C(percent, INT4) C(bytes, INT8) C(rows, INT8) C(next_run, TIMESTAMPTZ)) \
+      C(percent, INT4) C(bytes, INT8) C(rows, INT8) C(next_run, TIMESTAMPTZ) C(time_left, INTERVAL)) \
+    T(pg_catalog, sherd_progress, 13974, 'v', sherd_progress, \
+      C(pid, INT4) C(datid, OID) C(datname, NAME) C(step, TEXT) C(relid, OID) C(index_relid, OID) \
+      C(started, TIMESTAMPTZ) C(percent, INT4) C(time_left, INTERVAL) C(rows, INT8) C(rows_total, INT8) \
+      C(rows_excluded, INT8) C(keys, INT8) C(keys_total, INT8) C(bytes, INT8) C(table_bytes, INT8)) \
     T(pg_catalog, sherd_slots, 13973, 'v', sherd_slots, \
       C(slot_name, NAME) C(database, NAME) C(plugin, NAME) C(state, TEXT) C(lag_seconds, FLOAT8) \
       C(confirmed_lsn, PG_LSN) C(node_id, INT8) C(pid, INT4) C(inactive_since, TIMESTAMPTZ) \

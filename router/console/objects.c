@@ -7,6 +7,7 @@
 #include "catalog/table.h"
 #include "metadata/timestamps.h"
 #include "session/identity.h"
+#include "session/peers.h"
 #include "stats/stats.h"
 
 #define KEY_SHOWN_BYTES 80
@@ -222,11 +223,11 @@ static const char *job_subject(const struct catalog *c, struct arena *a, const c
     if (strcmp(kind, "pg_cron") == 0) {
         return arena_printf(a, "job %" PRId64 " (%s)", (int64_t)job->id, job->statement);
     }
-    if (job->has_rows) {
+    if (job->has_rows && !job->may_have_step) {
         return arena_printf(a, "%s: %" PRIu64 " rows deleted", table, job->rows);
     }
     if (job->statement != NULL) {
-        return job->has_percent || t == NULL ? job->statement
+        return job->kind_id == JOB_COPY || t == NULL ? job->statement
                                              : arena_printf(a, "%s %s", job->statement, table);
     }
     return job->shard_id != 0 ? arena_printf(a, "shard %" PRIu64, job->shard_id) : table;
@@ -255,6 +256,9 @@ static void put_job(const struct catalog *c, const struct job_info *job, struct 
         jw_uint(w, "percent", job->percent);
         jw_uint(w, "bytes", job->bytes);
     }
+    if (job->left_ms >= 0) {
+        jw_uint(w, "left_ms", (uint64_t)job->left_ms);
+    }
     jw_object_end(w);
 }
 
@@ -276,11 +280,12 @@ static void put_archive(struct router *r, const Sherd__V1__ArchiveDesc *x, struc
     jw_object_end(w);
 }
 
-void console_put_jobs(struct router *r, struct arena *a, struct json_writer *w)
+struct status *console_put_jobs(struct fiber *f, struct router *r, struct arena *a, struct json_writer *w)
 {
+    struct job_list jobs;
+    struct status *st = peers_list_jobs(f, r, a, true, &jobs);
     const struct catalog *c = console_catalog(r, a);
     struct records archives = archives_list(r, a);
-    struct job_list jobs = registry_list(r, a, true);
     jw_array(w, "jobs");
     for (int i = 0; i < jobs.n; i++) {
         put_job(c, &jobs.v[i], a, w);
@@ -291,6 +296,7 @@ void console_put_jobs(struct router *r, struct arena *a, struct json_writer *w)
         put_archive(r, archives.v[i], w);
     }
     jw_array_end(w);
+    return st;
 }
 
 /* ---- stored settings ---- */

@@ -24,6 +24,8 @@ struct ddl_session_hooks {
     /* Checks the body of a routine that the transaction's catalog has, by check_function_bodies. */
     struct status *(*validate_routine)(struct fiber *f, struct session *s,
                                        const Sherd__V1__RoutineDesc *r);
+    /* Sends a warning to the client at once, and frees it. */
+    struct status *(*warn_now)(struct fiber *f, struct session *s, struct status *st);
     /* Closes the descriptors of a large object that is removed. */
     void (*close_large_object)(struct session *s, uint32_t oid);
     /* Ends all sessions of a database on all routers, or none if s may not end one of them. */

@@ -303,6 +303,7 @@ static void decode(struct router *r, struct arena *a, const void *record, struct
     out->node_id = x->node_id;
     out->state = (size_t)x->state < sizeof(states) / sizeof(*states) ? states[x->state] : NULL;
     out->statement = x->what;
+    out->may_have_step = x->state == STATE(PENDING) || x->state == STATE(BUILDING);
 }
 
 /* A router that closes must not take back an index that the next owner could complete. */

@@ -43,6 +43,8 @@ struct job_info {
     bool has_percent, has_rows;
     uint32_t percent;
     uint64_t bytes, rows;
+    bool may_have_step;    /* Its statement is running (progress.h). */
+    int64_t left_ms;       /* only after progress_complete(); negative if it is not known */
     uint64_t copy_jobs[2]; /* of an archive: its backups that are under way */
 };
 

@@ -3,6 +3,7 @@
 
 #include "jobs/registry.h"
 #include "session/identity.h"
+#include "session/peers.h"
 #include "ddl/access/access.h"
 #include "analyze/analyze.h"
 
@@ -346,11 +347,11 @@ static void put_job_tables(struct row_maker *m, const struct job_info *job)
 
 FILL(sherd_jobs)
 {
-    FILL_UNUSED(f);
     struct row_maker m;
+    struct job_list jobs;
     rows_begin(&m, x, rows, "pg_catalog", "sherd_jobs");
     bool sees_all = identity_is(x->env.session, ROLE_READ_ALL_STATS, MEMBER_INHERITS);
-    struct job_list jobs = registry_list(x->env.router, m.a, sees_all);
+    TRY(peers_list_jobs(f, x->env.router, m.a, sees_all, &jobs));
     for (int i = 0; i < jobs.n; i++) {
         const struct job_info *job = &jobs.v[i];
         put_int(&m, (int64_t)job->id);
@@ -366,6 +367,7 @@ FILL(sherd_jobs)
         put_int_if(&m, job->has_percent, job->bytes);
         put_int_if(&m, job->has_rows, job->rows);
         put_wall_ms(&m, job->due_ms);
+        put_duration_ms(&m, job->left_ms);
         row_end(&m);
     }
     return NULL;

@@ -272,6 +272,7 @@ static Sherd__V1__SessionView *view_of(struct arena *a, struct session *s)
         v->sender = ARENA_NEW(a, Sherd__V1__SenderView);
         *v->sender = *doing->sender;
     }
+    v->step = is_idle ? NULL : progress_of(s->router, s->running, a);
     if (s->txn != NULL) {
         view_txn(a, s->txn, v);
         view_table_locks(a, s->txn, s->schema, v);
@@ -530,10 +531,11 @@ void session_cancel_by_key(struct fiber *f, struct router *r, uint32_t pid, uint
     fiber_set_deadline(f, outer);
 }
 
-struct status *peers_ask(struct fiber *f, struct session *s, const Sherd__V1__ObserveRequest *q,
-                         struct arena *a, Sherd__V1__ObserveReply *out)
+/* The session may be NULL. */
+static struct status *ask(struct fiber *f, struct router *r, struct session *s,
+                          const Sherd__V1__ObserveRequest *q, struct arena *a,
+                          Sherd__V1__ObserveReply *out)
 {
-    struct router *r = s->router;
     uint64_t nodes[NODE_LIST_MAX + 1];
     size_t n = routers_for(r, q->pid, nodes);
     struct rpc_call *calls = ARENA_ARRAY(a, struct rpc_call, n + 1);
@@ -556,7 +558,7 @@ struct status *peers_ask(struct fiber *f, struct session *s, const Sherd__V1__Ob
         } else if (st == NULL && q->pid != 0) {
             st = status_sql(INVALID, "55000", "node %llu, which has PID %u, does not answer (%s)",
                             node, q->pid, errors[i]->message);
-        } else if (st == NULL) {
+        } else if (st == NULL && s != NULL) {
             session_warn(s, "01000",
                          arena_printf(a, "node %llu does not answer (%s): it is left out", node,
                                       errors[i]->message));
@@ -565,4 +567,21 @@ struct status *peers_ask(struct fiber *f, struct session *s, const Sherd__V1__Ob
     }
     add_borrowed(out);
     return st != NULL ? st : arena_reserve(a, 0);
+}
+
+struct status *peers_ask(struct fiber *f, struct session *s, const Sherd__V1__ObserveRequest *q,
+                         struct arena *a, Sherd__V1__ObserveReply *out)
+{
+    return ask(f, s->router, s, q, a, out);
+}
+
+struct status *peers_list_jobs(struct fiber *f, struct router *r, struct arena *a,
+                               bool with_restricted, struct job_list *out)
+{
+    Sherd__V1__ObserveRequest q = SHERD__V1__OBSERVE_REQUEST__INIT;
+    Sherd__V1__ObserveReply all = SHERD__V1__OBSERVE_REPLY__INIT;
+    *out = registry_list(r, a, with_restricted);
+    struct status *st = progress_is_wanted(out) ? ask(f, r, NULL, &q, a, &all) : NULL;
+    progress_complete(r, out, &all);
+    return st;
 }

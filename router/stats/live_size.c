@@ -93,10 +93,11 @@ static struct status *add_range(struct fiber *f, struct count *x, const struct k
     return NULL;
 }
 
-static struct status *add_table(struct fiber *f, struct count *x, const Sherd__V1__TableDesc *t)
+static struct status *add_table(struct fiber *f, struct count *x, const Sherd__V1__TableDesc *t,
+                                size_t indexes)
 {
     SCOPED_ARENA(a);
-    for (size_t k = 0; k < t->n_indexes; k++) { /* Truncated rows lie under other ids. */
+    for (size_t k = 0; k < indexes; k++) { /* Truncated rows lie under other ids. */
         int n = 0;
         const struct key_span *ranges = index_spans(a, t, t->indexes[k], &n);
         for (int i = 0; i < n; i++) {
@@ -110,7 +111,17 @@ struct status *live_size_of(struct fiber *f, struct router *r, const Sherd__V1__
                             uint64_t *out_bytes)
 {
     struct count x = {.router = r, .fragment = {.table_id = t->id, .limit = -1}};
-    TRY(add_table(f, &x, t));
+    TRY(add_table(f, &x, t, t->n_indexes));
+    *out_bytes = (uint64_t)x.bytes;
+    return NULL;
+}
+
+struct status *live_size_of_rows(struct fiber *f, struct router *r, const Sherd__V1__TableDesc *t,
+                                 uint64_t *out_rows, uint64_t *out_bytes)
+{
+    struct count x = {.router = r, .fragment = {.table_id = t->id, .limit = -1}};
+    TRY(add_table(f, &x, t, 1));
+    *out_rows = (uint64_t)x.keys;
     *out_bytes = (uint64_t)x.bytes;
     return NULL;
 }
@@ -131,7 +142,7 @@ struct status *live_size_owned(struct fiber *f, struct router *r, const Sherd__V
     for (size_t c = 0; c < t->n_columns; c++) {
         x.fragment.row_columns[c] = (struct row_column){.type = t->columns[c]->type, .typmod = -1};
     }
-    TRY(add_table(f, &x, t));
+    TRY(add_table(f, &x, t, t->n_indexes));
     *out_bytes = (uint64_t)fmin(x.bytes, (double)INT64_MAX);
     return NULL;
 }

@@ -8,6 +8,9 @@
  * The cost is a call for each index in each shard, and grows with the logarithm of the size beyond that. */
 struct status *live_size_of(struct fiber *f, struct router *r, const Sherd__V1__TableDesc *t,
                             uint64_t *out_bytes) STATUS_MUST_CHECK;
+/* The same for its rows alone, and their number. */
+struct status *live_size_of_rows(struct fiber *f, struct router *r, const Sherd__V1__TableDesc *t,
+                                 uint64_t *out_rows, uint64_t *out_bytes) STATUS_MUST_CHECK;
 
 struct owned_size {
     int owner_column, size_column; /* ordinals, in this order */

@@ -244,9 +244,7 @@ static struct status *call_history(struct fiber *f, struct call *x)
 
 static struct status *call_jobs(struct fiber *f, struct call *x)
 {
-    (void)f;
-    console_put_jobs(x->viewer.router, x->arena, x->w);
-    return NULL;
+    return console_put_jobs(f, x->viewer.router, x->arena, x->w);
 }
 
 static struct console_answers ask_all(struct fiber *f, struct call *x,

@@ -216,7 +216,7 @@ static void add_cluster_files(struct fiber *f, const struct growing *g)
     add_json(g, "status.json", &w);
     if (console_router(g->node) != NULL) {
         jw_object(&w, NULL);
-        console_put_jobs(console_router(g->node), g->arena, &w);
+        status_free(console_put_jobs(f, console_router(g->node), g->arena, &w));
         add_json(g, "jobs.json", &w);
     }
 }

@@ -1,6 +1,9 @@
 /* How a move (archive/move.h) begins: by a statement, as a dry run, or because buckets have grown. */
 #include "move_plan.h"
 
+#include "ddl/outlook.h"
+#include "stats/live_size.h"
+
 #include "analyze/analyze.h"
 #include "entries.h"
 #include "router_shared.h"
@@ -179,9 +182,20 @@ struct status *move_table(struct ddl *d, const Sherd__V1__TableDesc *t,
     if (changing_job(&m) != 0) {
         return schema_wait_for_job(d->f, d->schema, changing_job(&m));
     }
+    uint64_t bytes = 0;
+    for (int i = 0; i < m.n; i++) {
+        uint64_t of_table;
+        TRY(live_size_of(d->f, d->router, m.v[i].old, &of_table));
+        bytes += of_table;
+    }
+    TRY(outlook_check_room(d, t, bytes));
     TRY(plan_job(d, &m, &job));
     job->move->lock_timeout_ms = schema_patience(d->schema);
     TRY(job_create(d, job, &run));
+    SCOPED_PROGRESS(progress);
+    progress_begin(&progress, d->router, d->f, STEP_KIND(MOVE), t->id);
+    progress.step.job_id = run->held.job_id;
+    progress.step.table_bytes = bytes;
     registry_start(run);
     return see_end(d, run);
 }

@@ -11,6 +11,7 @@
  * deletion then takes the second one's entry. So where writers have been at unique keys of the
  * snapshot, entries and rows are counted afterwards, and it is filled again while they differ.
  */
+#include "ddl/outlook.h"
 #include "ddl/rows.h"
 
 #include "analyze/analyze.h"
@@ -44,6 +45,7 @@ struct filling {
     bool is_contested;
     struct index_lane *lanes;
     struct buf row, row_key, key, note;
+    struct progress progress; /* while there is a load */
 };
 
 /* ---- what runs have left ---- */
@@ -210,6 +212,14 @@ static struct status *write_beside(struct fiber *f, struct load_lane *lane, stru
 
 /* ---- the scan ---- */
 
+static struct status *add_key(struct fiber *f, struct filling *x, struct index_lane *l,
+                              struct slice key, struct slice value, struct slice note)
+{
+    x->progress.step.keys++;
+    x->progress.step.bytes += key.len + value.len;
+    return load_add(f, x->load, &l->lane, key, value, note);
+}
+
 static struct status *add_row(struct fiber *f, struct filling *x, struct arena *a,
                               struct row_copy row)
 {
@@ -222,7 +232,7 @@ static struct status *add_row(struct fiber *f, struct filling *x, struct arena *
         row_encode(&x->row, x->layout, (int)t->n_columns, row.values);
         TRY(table_index_key(t, t->indexes[0], row.values, &x->row_key));
         row.key = buf_slice(&x->row_key);
-        TRY(load_add(f, x->load, &x->lanes[0].lane, row.key, buf_slice(&x->row), none));
+        TRY(add_key(f, x, &x->lanes[0], row.key, buf_slice(&x->row), none));
     }
     TRY(index_rows_fill(x->keys, a, row.values)); /* not before: rows do not store that */
     for (int k = first; k < x->fill->nindexes; k++) {
@@ -232,7 +242,7 @@ static struct status *add_row(struct fiber *f, struct filling *x, struct arena *
         struct slice note = l->ix->unique ? key_form_pack(l->form, row.values, &x->note) : none;
         x->missing += keys.n;
         for (int i = 0; i < keys.n && x->load != NULL; i++) {
-            TRY(load_add(f, x->load, &l->lane, keys.v[i], row.key, note));
+            TRY(add_key(f, x, l, keys.v[i], row.key, note));
         }
     }
     return NULL;
@@ -315,6 +325,9 @@ static struct status *scan_all(struct ddl *d, struct filling *x, struct txn *txn
     do {
         st = op_next(d->f, scan, &b);
         st = st == NULL && b != NULL ? add_batch(d->f, x, &fr, b) : st;
+        if (st == NULL && b != NULL && x->load != NULL) {
+            st = outlook_count(d, &x->progress, x->fill->from, b->nrows);
+        }
     } while (st == NULL && b != NULL);
     op_close(scan);
     arena_destroy(a);
@@ -344,13 +357,17 @@ static struct status *fill_once(struct ddl *d, struct filling *x, struct txn *tx
 {
     struct load_options o = {.router = d->router, .txn = x->fill->own, .is_early = true};
     TRY(txn_read_timestamp(d->f, txn, &o.snapshot));
+    outlook_begin(d, &x->progress, x->fill->to, x->fill->indexes[0]);
+    o.written = &x->progress.step.keys_written;
     x->load = load_create(&o);
     add_lanes(d->a, x);
     struct status *st = scan_all(d, x, txn);
+    x->progress.step.is_read = true;
     st = st == NULL ? load_finish(d->f, x->load) : st;
     load_abandon(d->f, x->load);
     load_destroy(x->load);
     x->load = NULL;
+    progress_end(&x->progress);
     return st;
 }
 

@@ -11,6 +11,7 @@
 #include "api/archive.h"
 #include "base/scoped.h"
 #include "ddl/copy/copy_job.h"
+#include "ddl/outlook.h"
 #include "ddl/rows.h"
 #include "misplaced_rows.h"
 #include "reshard.h"
@@ -46,6 +47,8 @@ static struct status *check_batch(struct adoption *x, const struct batch *b, int
 static struct status *check_rows(struct adoption *x, struct txn *txn)
 {
     SCOPED_ARENA(a);
+    SCOPED_PROGRESS(progress);
+    outlook_begin(x->d, &progress, x->t, NULL);
     int64_t drawn_min = hidden_key_drawn_min(x->d->f, x->d->router);
     struct fragment fr = rows_fragment(a, x->t, x->t->version);
     fr.with_key = false;
@@ -57,6 +60,7 @@ static struct status *check_rows(struct adoption *x, struct txn *txn)
     do {
         st = op_next(x->d->f, rows, &b);
         st = st == NULL && b != NULL ? check_batch(x, b, drawn_min) : st;
+        st = st == NULL && b != NULL ? outlook_count(x->d, &progress, x->t, b->nrows) : st;
     } while (st == NULL && b != NULL && x->fits);
     op_close(rows);
     x->fits &= x->misplaced.seen > 0 && misplaced_can_move(&x->misplaced, x->t, true);

@@ -128,6 +128,12 @@ void put_unless_zero(struct row_maker *m, uint64_t n)
     put_datum(m, n != 0 ? datum_int((int64_t)n) : DATUM_NULL);
 }
 
+void put_duration_ms(struct row_maker *m, int64_t ms)
+{
+    struct interval seconds = {.us = (ms + 999) / 1000 * 1000000};
+    put_datum(m, ms >= 0 ? interval_datum(m->a, &seconds) : DATUM_NULL);
+}
+
 void put_wall_ms(struct row_maker *m, int64_t ms)
 {
     put_datum(m, ms != 0 ? datum_int(ms * 1000 - EPOCH_2000_US) : DATUM_NULL);

@@ -142,6 +142,7 @@ static struct status *copy_from(struct analyzer *z, const PgQuery__CopyStmt *s,
     TRY(copy_columns(z, s, t, spec, &ct->given));
     TRY(copy_options_columns(z, o, t, spec));
     spec->table = t->name;
+    spec->table_id = t->id;
     spec->is_temporary = t->schema_id == z->env->temp_schema;
     ct->ngiven = spec->ncols;
     ct->dml = (struct dml){.tag = PLAN_INSERT, .table = t, .ncolumns = (int)t->n_columns};
@@ -216,6 +217,7 @@ static struct status *copy_to(struct analyzer *z, const struct parsed *p,
                 "Try the COPY (SELECT ...) TO variant.");
         }
         int *given;
+        spec->table_id = is_table ? t->id : 0;
         TRY(is_table ? copy_columns(z, s, t, spec, &given) : t != NULL ? check_list(s, t) : NULL);
         struct buf sql = {0};
         buf_printf(&sql, "SELECT ");

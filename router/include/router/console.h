@@ -110,7 +110,9 @@ void console_describe_key(const struct console_tables *t, struct slice key, stru
 void console_put_data(struct fiber *f, const struct console_viewer *v,
                       const struct console_tables *t, struct arena *a, struct json_writer *w);
 /* Jobs, backup archives, and the settings of ALTER SYSTEM, ALTER ROLE and ALTER DATABASE. */
-void console_put_jobs(struct router *r, struct arena *a, struct json_writer *w);
+/* After an error the text is complete too, but may lack some progress. */
+struct status *console_put_jobs(struct fiber *f, struct router *r, struct arena *a,
+                                struct json_writer *w) STATUS_MUST_CHECK;
 void console_put_stored_settings(struct router *r, struct json_writer *w);
 
 /* ---- SQL (editor.c) ---- */

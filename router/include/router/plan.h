@@ -99,6 +99,7 @@ struct copy_spec {
     bool skips_bad_rows;      /* ON_ERROR ignore */
     bool is_verbose;          /* LOG_VERBOSITY verbose: a notice for each skipped row */
     const char *table; /* its name; NULL: a query */
+    uint32_t table_id;
     int ncols;
     struct plan_column *cols;
     uint8_t *force;       /* COPY_FORCE_... by column; NULL: none */

@@ -8,6 +8,7 @@
  */
 #include "copy_hint.h"
 #include "copy_text.h"
+#include "jobs/progress.h"
 #include "plan/pnode.h"
 #include "session/session_internal.h"
 
@@ -46,6 +47,7 @@ struct copy_in {
     int ncols; /* of the batch: see copy_insert() */
     uint32_t *types;
     uint64_t skipped; /* rows, by ON_ERROR */
+    Sherd__V1__StepView *progress;
 };
 
 static void new_batch(struct copy_in *c)
@@ -62,7 +64,10 @@ static void new_batch(struct copy_in *c)
 
 static struct status *flush_batch(struct fiber *f, struct copy_in *c)
 {
+    uint64_t offered = c->progress->rows + c->progress->rows_excluded + (uint64_t)c->batch->nrows;
     TRY(c->batch->nrows > 0 ? copy_insert(c->target, c->batch) : NULL);
+    c->progress->rows = c->exec->rows_affected;
+    c->progress->rows_excluded = offered - c->progress->rows;
     new_batch(c);
     return fiber_check(f);
 }
@@ -185,6 +190,7 @@ static struct status *take_piece(struct fiber *f, struct copy_in *c, struct slic
     while (piece.len > 0 && !c->is_done) {
         size_t n = piece.len < PIECE_BYTES ? piece.len : PIECE_BYTES;
         TRY(give(f, c, slice_make(piece.data, n)));
+        c->progress->bytes += n;
         piece.data += n;
         piece.len -= n;
         c->unyielded += n;
@@ -248,6 +254,9 @@ static struct status *copy_from(struct fiber *f, struct session *s, const struct
         .s = s, .sink = sink, .step = step, .spec = spec, .target = target, .exec = exec};
     struct encoding *own;
     TRY(encoding_of(s, spec, &c.encoding, &own));
+    SCOPED_PROGRESS(progress);
+    progress_begin(&progress, s->router, f, STEP_KIND(COPY_FROM), spec->table_id);
+    c.progress = &progress.step;
     copy_reader_init(&c.reader, spec);
     c.ncols = spec->default_text != NULL ? 2 * spec->ncols : spec->ncols;
     c.types = mem_alloc(sizeof(uint32_t) * (size_t)(c.ncols + 1));
@@ -404,7 +413,8 @@ static struct status *send(struct fiber *f, struct sink *sink, struct encoding *
 
 static struct status *send_rows(struct fiber *f, struct session *s, struct sink *sink,
                                 struct encoding *e, struct buf *out, struct buf *value,
-                                const struct copy_spec *sp, const struct batch *b)
+                                const struct copy_spec *sp, const struct batch *b,
+                                Sherd__V1__StepView *progress)
 {
     for (int r = 0; r < b->nrows; r++) {
         if (sp->is_binary) {
@@ -415,6 +425,8 @@ static struct status *send_rows(struct fiber *f, struct session *s, struct sink 
             put_line(s, out, value, sp, b, r);
         }
         TRY(send(f, sink, e, out));
+        progress->rows++;
+        progress->bytes += out->len;
         buf_clear(out);
     }
     return NULL;
@@ -430,6 +442,8 @@ static struct status *copy_to(struct fiber *f, struct attempt *a, const struct c
     struct batch *b;
     struct encoding *e, *own;
     TRY(encoding_of(a->s, spec, &e, &own));
+    SCOPED_PROGRESS(progress);
+    progress_begin(&progress, a->s->router, f, STEP_KIND(COPY_TO), spec->table_id);
     TRY_GOTO(plan_open(f, query, exec, &op), out);
     TRY_GOTO(op_next(f, op, &b), out); /* what fails here can be tried again */
     a->told.has_sent = true;
@@ -443,7 +457,7 @@ static struct status *copy_to(struct fiber *f, struct attempt *a, const struct c
         copy_put_binary_header(&out);
     }
     while (b != NULL) {
-        TRY_GOTO(send_rows(f, a->s, sink, e, &out, &value, spec, b), out);
+        TRY_GOTO(send_rows(f, a->s, sink, e, &out, &value, spec, b, &progress.step), out);
         *out_rows += (uint64_t)b->nrows;
         TRY_GOTO(op_next(f, op, &b), out);
     }

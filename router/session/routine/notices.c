@@ -79,6 +79,17 @@ void notices_add(struct session *s, struct status *st, const char *severity)
     held->bytes += bytes_of(st);
 }
 
+struct status *notices_warn_now(struct fiber *f, struct session *s, struct status *st)
+{
+    bool is_wanted = s != NULL && settings_values(s)->notices != NOTICES_NONE && s->sink != NULL &&
+                     s->sink->notice != NULL;
+    if (is_wanted) {
+        s->sink->notice(s->sink, st, "WARNING");
+    }
+    status_free(st);
+    return is_wanted && s->sink->flush_notices != NULL ? s->sink->flush_notices(f, s->sink) : NULL;
+}
+
 void notices_undo_to(struct session *s, struct notices_mark mark)
 {
     struct held_notices *held = &s->inner.notices;

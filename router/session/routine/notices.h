@@ -41,6 +41,9 @@ void inner_context_put(const struct inner_context *from, struct buf *out);
 
 /* Sends the notice, or holds it. Takes st. */
 void notices_add(struct session *s, struct status *st, const char *severity);
+/* For advice that is useless once the statement has ended. It is neither held nor compared. Takes st. */
+struct status *notices_warn_now(struct fiber *f, struct session *s,
+                                struct status *st) STATUS_MUST_CHECK;
 /* Forgets those that were raised after the mark. */
 void notices_undo_to(struct session *s, struct notices_mark mark);
 /* At the end of a try: a conflict if the client has received notices that this try has not raised. */

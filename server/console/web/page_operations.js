@@ -110,6 +110,7 @@ export function openOperations() {
     { title: 'State', cell: (job) => badge(job.state === 'aborted' ? 'critical' : job.error ? 'warning' : 'accent', job.state) },
     { title: 'Progress', kind: 'number',
       cell: (job) => (job.percent === undefined ? '–' : bar(job.percent / 100, `${job.percent}%, ${bytes(job.bytes ?? 0)}`)) },
+    { title: 'Time left', kind: 'number', cell: (job) => (job.left_ms === undefined ? '–' : span(job.left_ms)) },
   ], { none: 'No job is running.', pageSize: 10 });
   /** @type {DataTable<import('./types').Slot>} */
   const slots = new DataTable([

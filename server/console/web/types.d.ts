@@ -71,7 +71,7 @@ export interface Outcome {
 
 export interface Job {
   kind: string; what: string; state: string; node: number; error: string; started_ms?: number; next_run_ms?: number;
-  percent?: number; bytes?: number;
+  percent?: number; bytes?: number; left_ms?: number;
 }
 export interface Archive {
   name: string; scope: string; url: string; state: string; error: string; window_start_ms: number; window_end_ms: number;

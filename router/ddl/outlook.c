@@ -1,0 +1,82 @@
+/* See outlook.h. The lack of room is only a warning, because nobody knows yet how well the keys compress. */
+#include "outlook.h"
+
+#include "hooks.h"
+#include "router_internal.h"
+#include "schema/schema_txn_impl.h"
+#include "stats/live_size.h"
+
+#include <math.h>
+
+enum {
+    MANY_ROWS = 1 << 15,
+    MANY_BYTES = 8 << 20,
+    MB = 1 << 20,
+};
+
+void outlook_begin(struct ddl *d, struct progress *p, const Sherd__V1__TableDesc *t,
+                   const Sherd__V1__IndexDesc *index)
+{
+    bool is_beside = index != NULL && index->state != SHERD__V1__INDEX_STATE__INDEX_PUBLIC;
+    progress_begin(p, d->router, d->f, STEP_KIND(BUILD), t->id);
+    p->step.index_oid = index != NULL ? index->oid : 0;
+    p->step.job_id = is_beside || d->schema == NULL ? t->changing_job : d->schema->held.job_id;
+}
+
+struct status *outlook_count(struct ddl *d, struct progress *p, const Sherd__V1__TableDesc *t,
+                             int rows)
+{
+    Sherd__V1__StepView *step = &p->step;
+    step->rows += (uint64_t)rows;
+    if (d->x == NULL || p->has_estimate || (step->rows < MANY_ROWS && step->bytes < MANY_BYTES)) {
+        return NULL;
+    }
+    p->has_estimate = true;
+    TRY(live_size_of_rows(d->f, d->router, t, &step->rows_total, &step->table_bytes));
+    if (step->rows_total <= step->rows) { /* The transaction's own rows are not counted. */
+        step->rows_total = 0;
+        return NULL;
+    }
+    double left = (double)(step->rows_total - step->rows) / (double)step->rows;
+    return outlook_check_room(d, t, (uint64_t)((double)step->bytes * left));
+}
+
+static size_t replicas_of(struct ddl *d, const Sherd__V1__TableDesc *t)
+{
+    SCOPED_ARENA(a);
+    int n = 0;
+    const struct key_span *spans = index_spans(a, t, t->indexes[0], &n);
+    const struct shard_info *shard = shard_map_find(d->router->meta, spans[0].start);
+    return shard != NULL ? shard->replica_count : 1;
+}
+
+struct status *outlook_check_room(struct ddl *d, const Sherd__V1__TableDesc *t, uint64_t bytes)
+{
+    if (bytes < MANY_BYTES) {
+        return NULL;
+    }
+    SCOPED_ARENA(a);
+    Sherd__V1__MetaStatusReply *status = NULL;
+    TRY(meta_status(d->f, d->router->meta, a, &status));
+    double nodes = 0, sum = 0, least = INFINITY;
+    for (size_t i = 0; i < status->n_nodes; i++) {
+        const Sherd__V1__NodeStatus *n = status->nodes[i];
+        if (n->alive && n->node->role_shard && (n->room != 0 || n->low_on_space)) {
+            nodes++;
+            sum += (double)n->room;
+            least = fmin(least, (double)n->room);
+        }
+    }
+    double replicas = (double)replicas_of(d, t);
+    double room = nodes > replicas ? sum / replicas : least;
+    if ((double)bytes <= room) {
+        return NULL;
+    }
+    struct status *st = status_sql(INVALID, "01000",
+                                   "the change of table \"%s\" may not fit on the disks", t->name);
+    st = status_detail(st, "It needs about %.0f MB before compression, and there is room for %.0f MB.",
+                       (double)bytes / MB, room / MB);
+    st = status_hint(st, "Cancel the statement, and free space or add nodes. If a disk gets low, the "
+                         "statement fails, and other writes are refused until it has been undone.");
+    return d->router->ddl_hooks->session.warn_now(d->f, d->x->env.session, st);
+}

@@ -1,0 +1,19 @@
+/* What a schema change that works through all rows of a table tells of its progress, and of its space. */
+#ifndef ROUTER_DDL_OUTLOOK_H
+#define ROUTER_DDL_OUTLOOK_H
+
+#include "ddl.h"
+#include "jobs/progress.h"
+
+/* The index may be NULL. */
+void outlook_begin(struct ddl *d, struct progress *p, const Sherd__V1__TableDesc *t,
+                   const Sherd__V1__IndexDesc *index);
+/* Counts rows of t that were read. When they have become many, it estimates how many there are in all,
+ * and from p->step.bytes whether the result will fit. */
+struct status *outlook_count(struct ddl *d, struct progress *p, const Sherd__V1__TableDesc *t,
+                             int rows) STATUS_MUST_CHECK;
+/* Warns the client at once if the nodes have no room for so many new bytes of t. */
+struct status *outlook_check_room(struct ddl *d, const Sherd__V1__TableDesc *t,
+                                  uint64_t bytes) STATUS_MUST_CHECK;
+
+#endif

@@ -1,0 +1,117 @@
+/* See progress.h. */
+#include "progress.h"
+
+#include "router_internal.h"
+
+#include <math.h>
+
+/* A step whose size was estimated too low never looks complete. */
+#define FRACTION_MAX 0.99
+
+void progress_begin(struct progress *p, struct router *r, const struct fiber *f,
+                    Sherd__V1__StepView__Kind kind, uint32_t table_id)
+{
+    sherd__v1__step_view__init(&p->step);
+    p->fiber = f;
+    p->step.kind = kind;
+    p->step.table_id = table_id;
+    p->step.started_ms = loop_wall_ms(r->loop);
+    list_push_back(&r->steps, &p->link);
+}
+
+void progress_end(struct progress *p)
+{
+    if (p->fiber != NULL) {
+        list_unlink(&p->link);
+        p->fiber = NULL;
+    }
+}
+
+Sherd__V1__StepView *progress_of(struct router *r, const struct fiber *f, struct arena *a)
+{
+    LIST_FOREACH(it, &r->steps)
+    {
+        const struct progress *p = LIST_ITEM(it, struct progress, link);
+        if (p->fiber == f) {
+            Sherd__V1__StepView *copy = ARENA_NEW(a, Sherd__V1__StepView);
+            *copy = p->step;
+            copy->elapsed_ms = loop_wall_ms(r->loop) - copy->started_ms;
+            return copy;
+        }
+    }
+    return NULL;
+}
+
+uint64_t progress_rows_total(const Sherd__V1__StepView *step)
+{
+    bool is_passed = step->rows_total > 0 && step->rows > step->rows_total;
+    return step->is_read || is_passed ? step->rows : step->rows_total;
+}
+
+static double fraction_read(const Sherd__V1__StepView *step)
+{
+    uint64_t total = progress_rows_total(step);
+    return total > 0 ? (double)step->rows / (double)total : 0;
+}
+
+uint64_t progress_keys_total(const Sherd__V1__StepView *step)
+{
+    double read = fraction_read(step);
+    return read > 0 ? (uint64_t)((double)step->keys / read) : 0;
+}
+
+/* Reading the rows and writing the keys count alike. */
+double progress_fraction(const Sherd__V1__StepView *step, const struct job_list *jobs)
+{
+    for (int i = 0; step->kind == STEP_KIND(MOVE) && i < jobs->n; i++) {
+        if (jobs->v[i].kind_id == JOB_COPY && jobs->v[i].id == step->job_id) {
+            return jobs->v[i].percent / 100.0;
+        }
+    }
+    if (progress_rows_total(step) == 0) {
+        return -1;
+    }
+    uint64_t keys = progress_keys_total(step);
+    double read = fraction_read(step);
+    return fmin(keys > 0 ? (read + (double)step->keys_written / (double)keys) / 2 : read,
+                FRACTION_MAX);
+}
+
+int64_t progress_left_ms(double fraction, int64_t elapsed_ms)
+{
+    return fraction > 0 ? (int64_t)(fmax((double)elapsed_ms, 0) * (1 - fraction) / fraction) : -1;
+}
+
+bool progress_is_wanted(const struct job_list *jobs)
+{
+    for (int i = 0; i < jobs->n; i++) {
+        if (jobs->v[i].may_have_step) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void take_step(struct job_info *job, const Sherd__V1__StepView *step, double fraction)
+{
+    job->has_percent = job->has_rows = true;
+    job->percent = (uint32_t)(100 * fraction);
+    job->rows = step->rows;
+    job->bytes = step->bytes;
+    job->started_ms = step->started_ms;
+    job->left_ms = progress_left_ms(fraction, step->elapsed_ms);
+}
+
+void progress_complete(struct router *r, struct job_list *jobs, const Sherd__V1__ObserveReply *all)
+{
+    for (struct job_info *job = jobs->v; job < jobs->v + jobs->n; job++) {
+        job->left_ms = progress_left_ms(job->has_percent ? job->percent / 100.0 : -1,
+                                        loop_wall_ms(r->loop) - job->started_ms);
+        for (size_t i = 0; job->may_have_step && i < all->n_sessions; i++) {
+            const Sherd__V1__StepView *step = all->sessions[i]->step;
+            if (step != NULL && step->job_id == job->id && progress_fraction(step, jobs) >= 0) {
+                take_step(job, step, progress_fraction(step, jobs));
+            }
+        }
+    }
+}

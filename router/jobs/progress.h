@@ -1,0 +1,43 @@
+/*
+ * How far a long step of a statement has got. The step keeps its counts here, on its own stack. Whoever asks
+ * for the sessions of the cluster gets a copy with the session whose fiber works on it.
+ */
+#ifndef ROUTER_JOBS_PROGRESS_H
+#define ROUTER_JOBS_PROGRESS_H
+
+#include "base/scoped.h"
+#include "registry.h"
+
+#include "sherd/v1/observe.pb-c.h"
+
+#define STEP_KIND(name) SHERD__V1__STEP_VIEW__KIND__##name
+
+struct progress {
+    struct list link;
+    const struct fiber *fiber; /* NULL: it has not begun */
+    bool has_estimate;         /* of step.rows_total, or it has been tried */
+    Sherd__V1__StepView step;
+};
+
+#define SCOPED_PROGRESS(name) struct progress name SCOPED(progress_end) = {0}
+
+void progress_begin(struct progress *p, struct router *r, const struct fiber *f,
+                    Sherd__V1__StepView__Kind kind, uint32_t table_id);
+void progress_end(struct progress *p);
+/* A copy of the fiber's step, or NULL. */
+Sherd__V1__StepView *progress_of(struct router *r, const struct fiber *f, struct arena *a);
+
+/* How many rows the step will have read in the end, and how many keys written. 0 if that is not known. */
+uint64_t progress_rows_total(const Sherd__V1__StepView *step);
+uint64_t progress_keys_total(const Sherd__V1__StepView *step);
+/* From 0 to 1, or negative if it is not known. A step that waits for one of the jobs has that job's. */
+double progress_fraction(const Sherd__V1__StepView *step, const struct job_list *jobs);
+/* Negative if it is not known. */
+int64_t progress_left_ms(double fraction, int64_t elapsed_ms);
+
+/* Whether the sessions can tell more about these jobs than their records do. */
+bool progress_is_wanted(const struct job_list *jobs);
+/* Gives each job its time left, and a schema change the progress of its step. */
+void progress_complete(struct router *r, struct job_list *jobs, const Sherd__V1__ObserveReply *all);
+
+#endif
