@@ -8,6 +8,7 @@
 #include "ddl/table/alter.h"
 
 #include "base/buggify.h"
+#include "base/temp.h"
 #include "base/turn.h"
 
 #include <stdlib.h>
@@ -19,6 +20,8 @@ struct copier { /* of one fiber and one table */
     struct move *m;
     const struct moving *table;
     struct entries *was, *is;
+    /* Of the first copy, since the place that the job has noted: */
+    uint64_t read_bytes, keys, written_keys;
 };
 
 static struct status *duplicate(struct refill *w, struct slice stored)
@@ -33,12 +36,12 @@ static struct status *duplicate(struct refill *w, struct slice stored)
 
 /* c->out is to be closed, after an error too. */
 static struct status *copier_open(struct ddl *d, struct move *m, const struct moving *t,
-                                  struct copier *c)
+                                  struct load_options o, struct copier *c)
 {
     *c = (struct copier){.m = m, .table = t};
-    /* Rounds have to outrun the writers. */
-    refill_open(&c->out, d->router, m->run->job->move->fence_id, m->version,
-                m->run->job->from == 0 ? pace_gentle_until(d->router, RATE_MB_DEFAULT) : NULL);
+    o.router = d->router;
+    o.ctx = c;
+    refill_open(&c->out, o, m->run->job->move->fence_id, m->version);
     if (t->old->hidden_primary_key != t->fresh->hidden_primary_key) {
         c->out.duplicate = duplicate; /* two rows are never equal: they keep their hidden key */
     }
@@ -114,28 +117,46 @@ static struct status *copy_page(struct fiber *f, struct copier *c, struct slice 
         for (int i = 0; i < c->is->n; i++) {
             TRY(refill_add(f, &c->out, REFILL_ENTRY, c->is->v[i], c->is->key));
         }
+        c->keys += 1 + (uint64_t)c->is->n;
         TRY(n % TURN_LOOK_EACH == 0 ? turn_share(f) : NULL);
     }
     return NULL;
 }
 
-/* All before that key has been added; bytes: since the last note. */
-static struct status *note(struct fiber *f, struct copier *c, struct slice key, uint64_t bytes)
+/* Reading the rows and writing their keys count alike. */
+static struct status *note_progress(struct fiber *f, const struct copier *c)
 {
-    struct job_run *run = c->m->run;
-    Sherd__V1__ArchiveJob *job = run->job;
-    TRY(load_finish(f, c->out.load));
-    job_has_reached(run, (uint32_t)(c->table - c->m->v), key);
-    job->bytes += bytes;
-    job->move->bytes = job->bytes > job->move->bytes ? job->bytes : job->move->bytes;
-    job->percent = (uint32_t)(99 * job->bytes / (job->move->bytes + 1));
-    TRY(job_note(f, run));
+    Sherd__V1__ArchiveJob *job = c->m->run->job;
+    uint64_t read = job->bytes + c->read_bytes;
+    double written = (double)c->written_keys / (double)(c->keys + 1);
+    double done = (double)job->bytes + (double)c->read_bytes * (1 + written) / 2;
+    job->move->bytes = read > job->move->bytes ? read : job->move->bytes;
+    job->percent = (uint32_t)(99 * done / (double)(job->move->bytes + 1));
+    TRY(job_note(f, c->m->run));
     crash_at(CRASH_MOVE_NOTED);
-    return move_check(f, run);
+    return move_check(f, c->m->run);
 }
 
-static struct status *copy_table_rows(struct ddl *d, struct copier *c, struct slice start,
-                                      uint64_t *io_bytes)
+static struct status *count_written(struct fiber *f, void *copier, int keys)
+{
+    struct copier *c = copier;
+    c->written_keys += (uint64_t)keys;
+    return load_is_sorting(c->out.load) && job_is_note_due(c->m->run) ? note_progress(f, c) : NULL;
+}
+
+/* All before that key has been added. While the rows are being sorted, the noted place stays behind. */
+static struct status *note(struct fiber *f, struct copier *c, struct slice key)
+{
+    if (!load_is_sorting(c->out.load)) {
+        TRY(load_finish(f, c->out.load));
+        job_has_reached(c->m->run, (uint32_t)(c->table - c->m->v), key);
+        c->m->run->job->bytes += c->read_bytes;
+        c->read_bytes = c->keys = c->written_keys = 0;
+    }
+    return note_progress(f, c);
+}
+
+static struct status *copy_table_rows(struct ddl *d, struct copier *c, struct slice start)
 {
     SCOPED_ARENA(of_page);
     struct job_run *run = c->m->run;
@@ -149,25 +170,46 @@ static struct status *copy_table_rows(struct ddl *d, struct copier *c, struct sl
         while (q.range != NULL && slice_cmp(span.start, span.end) < 0) {
             Sherd__V1__ExportReply *page;
             if (job_is_note_due(run)) {
-                TRY(note(d->f, c, pb_slice(q.range->start), *io_bytes));
-                *io_bytes = 0;
+                TRY(note(d->f, c, pb_slice(q.range->start)));
             }
             TRY(export_next(d->f, d->router, &q, of_page, &page));
             TRY(page->versions.len > 0 ? copy_page(d->f, c, pb_slice(page->versions)) : NULL);
-            *io_bytes += page->size;
+            c->read_bytes += page->size;
         }
     }
     return NULL;
 }
 
+/* A new primary key may put the rows in any order, so they are sorted as a session would sort them.
+ * Other moves keep the order within each bucket. */
+static struct account *files_for(const struct router *r, const struct moving *t)
+{
+    if (t->old->hidden_primary_key == t->fresh->hidden_primary_key || r->temp == NULL ||
+        r->config->session_temp_mb == 0) {
+        return NULL;
+    }
+    struct account *files = account_create(NULL, 0);
+    temp_allow(files, r->temp, ((size_t)r->config->session_memory_mb << 20) / 4,
+               (uint64_t)r->config->session_temp_mb << 20);
+    return files;
+}
+
+/* Only this copy is gentle, because rounds have to outrun the writers. */
 struct status *move_copy(struct ddl *d, struct move *m)
 {
     struct slice start = arena_copy(d->a, pb_slice(m->run->job->key));
     uint64_t bytes = 0;
     for (uint32_t i = m->run->job->table; i < (uint32_t)m->n; i++, start = slice_str("")) {
         struct copier c;
-        struct status *st = copier_open(d, m, &m->v[i], &c);
-        TRY(refill_close(d->f, &c.out, st != NULL ? st : copy_table_rows(d, &c, start, &bytes)));
+        struct load_options o = {.gentle_until_ns = pace_gentle_until(d->router, RATE_MB_DEFAULT),
+                                 .files = files_for(d->router, &m->v[i]),
+                                 .on_batch = count_written};
+        struct status *st = copier_open(d, m, &m->v[i], o, &c);
+        c.read_bytes = bytes;
+        st = refill_close(d->f, &c.out, st != NULL ? st : copy_table_rows(d, &c, start));
+        account_unref(o.files);
+        TRY(st);
+        bytes = c.read_bytes;
     }
     return NULL;
 }
@@ -262,7 +304,7 @@ static void lane(struct fiber *f, void *arg)
         if (x->deletes || s->has_changes) {
             SCOPED_CHANGE(d, f, x->m->run->router);
             struct copier c;
-            struct status *st = copier_open(&d, x->m, s->table, &c);
+            struct status *st = copier_open(&d, x->m, s->table, (struct load_options){0}, &c);
             keep_first(&x->st,
                        refill_close(f, &c.out, st != NULL ? st : follow_stretch(&d, x, &c, s)));
         }

@@ -1,57 +1,74 @@
 /* See refill.h. */
 #include "refill.h"
 
-/* An earlier try may have written the same. */
-static struct status *check_same(struct fiber *f, struct refill *w, const struct sorted *op,
-                                 uint64_t now)
+#include "exec/exec.h"
+
+static struct status *read_rows_at(struct fiber *f, struct txn *txn, struct arena *a,
+                                   const struct fragment *fr, struct key_set *out)
 {
-    SCOPED_ARENA(a);
-    SCOPED_BUF(end);
-    Sherd__V1__ExportRange range = SHERD__V1__EXPORT_RANGE__INIT;
-    Sherd__V1__ExportRequest q = SHERD__V1__EXPORT_REQUEST__INIT;
-    Sherd__V1__ExportReply *page;
-    struct row_version found;
-    struct reader r;
-    buf_put_slice(&end, op->key);
-    buf_put_u8(&end, 0);
-    range.start = pb_bytes(op->key);
-    range.end = pb_bytes(buf_slice(&end));
-    q.range = &range;
-    q.from = q.to = now;
-    q.with_base = true;
-    TRY(export_page(f, w->router, &q, a, &page));
-    reader_init(&r, page->versions.len > 0 ? pb_slice(page->versions) : slice_str(""));
-    return row_version_read(&r, &found) && slice_eq(found.row, op->value)
-               ? NULL
-               : w->duplicate(w, op->value);
+    struct op *scan = txn_scan(a, txn, fr, false);
+    struct batch *b = NULL;
+    struct status *st;
+    do {
+        st = op_next(f, scan, &b);
+        for (int r = 0; st == NULL && b != NULL && r < b->nrows; r++) {
+            int *mark;
+            key_set_add(out, arena_copy(a, datum_slice(&b->cols[0][r])), &mark);
+        }
+    } while (st == NULL && b != NULL);
+    op_close(scan);
+    return st;
+}
+
+/* The keys that were skipped have rows. An earlier try may have written the same ones. */
+static struct status *check_same(struct fiber *f, struct refill_lane *l, struct txn *txn,
+                                 struct arena *a, const struct sorted *items,
+                                 const struct txn_write_result *result)
+{
+    struct span_list keys = {.a = a};
+    for (int i = 0; i < result->nskipped; i++) {
+        struct slice key = items[result->skipped[i]].key;
+        span_add(&keys, (struct key_span){key, arena_concat(a, key, slice_make("", 1)), true});
+    }
+    spans_sort(&keys);
+    struct fragment fr = {.table_id = l->lane.table_id,
+                          .schema_version = l->lane.schema_version,
+                          .is_keys_only = true,
+                          .with_key = true,
+                          .limit = -1,
+                          .nspans = keys.n,
+                          .spans = keys.spans};
+    struct key_set rows;
+    key_set_init(&rows, a);
+    TRY(txn_statement_begin(f, txn));
+    TRY(read_rows_at(f, txn, a, &fr, &rows));
+    for (int i = 0; i < result->nskipped; i++) {
+        struct slice row = items[result->skipped[i]].value;
+        TRY(key_set_find(&rows, row) == NULL ? l->owner->duplicate(l->owner, row) : NULL);
+    }
+    return NULL;
 }
 
 static struct status *write_keys(struct fiber *f, struct load_lane *lane, struct txn *txn,
                                  struct arena *a, const struct sorted *items, int n)
 {
-    struct refill *w = CONTAINER_OF(lane, struct refill_lane, lane)->owner;
+    struct refill_lane *l = CONTAINER_OF(lane, struct refill_lane, lane);
+    struct refill *w = l->owner;
     struct txn_write like = {.kind = SHERD__V1__OP_KIND__OP_PUT};
     struct txn_write_result result = {0};
-    uint64_t now = 0;
     if (lane == &w->lanes[REFILL_DELETE].lane) {
         like.kind = SHERD__V1__OP_KIND__OP_DELETE;
     } else if (lane == &w->lanes[REFILL_ROW].lane && w->duplicate != NULL) {
         like = (struct txn_write){.kind = SHERD__V1__OP_KIND__OP_INSERT, .skip_conflict = true};
     }
     TRY(load_write(f, lane, txn, a, like, items, n, &result));
-    TRY(result.nskipped > 0 ? meta_timestamp(f, w->router->meta, &now) : NULL);
-    for (int i = 0; i < result.nskipped; i++) {
-        TRY(check_same(f, w, &items[result.skipped[i]], now));
-    }
-    return NULL;
+    return result.nskipped > 0 ? check_same(f, l, txn, a, items, &result) : NULL;
 }
 
-void refill_open(struct refill *w, struct router *r, uint32_t fence_id, uint64_t version,
-                 const uint64_t *gentle_until_ns)
+void refill_open(struct refill *w, struct load_options o, uint32_t fence_id, uint64_t version)
 {
-    *w = (struct refill){.router = r,
-                         .load = load_create(&(struct load_options){
-                             .router = r, .is_early = true, .gentle_until_ns = gentle_until_ns})};
+    o.is_early = true;
+    *w = (struct refill){.router = o.router, .load = load_create(&o)};
     for (int kind = 0; kind < REFILL_KINDS; kind++) {
         w->lanes[kind].owner = w;
         w->lanes[kind].lane = (struct load_lane){.table_id = fence_id,

@@ -55,7 +55,7 @@ struct load *load_create(const struct load_options *o)
     l->has_runs = txn_has_runs(o->router);
     l->least = txn_run_least(o->router);
     l->flying = o->txn == NULL ? RING - 1 : o->is_alone ? 1 : 0;
-    l->sorter = sorter_create();
+    l->sorter = sorter_create(o->files);
     for (int i = 0; i < RING; i++) {
         l->ring[i].load = l;
         l->ring[i].arena = arena_create(0);
@@ -75,6 +75,11 @@ void load_add_lane(struct load *l, struct load_lane *lane)
 void load_never_pause(struct load *l)
 {
     l->is_paced = true;
+}
+
+bool load_is_sorting(const struct load *l)
+{
+    return sorter_has_file(l->sorter);
 }
 
 void load_abandon(struct fiber *f, struct load *l)
@@ -172,9 +177,6 @@ static struct status *land(struct fiber *f, struct load_batch *b)
         int n = left - first < most ? left - first : most;
         st = step(f, &(struct step){.batch = b, .first = first, .n = n});
     }
-    if (b->load->o.written != NULL) {
-        *b->load->o.written += (uint64_t)b->n;
-    }
     b->n = 0;
     b->bytes = 0;
     b->is_put = NULL;
@@ -209,6 +211,7 @@ static struct status *launch(struct fiber *f, struct load *l)
     }
     l->at = (l->at + 1) % (l->flying + 1);
     TRY(land(f, &l->ring[l->at]));
+    TRY(l->o.on_batch != NULL ? l->o.on_batch(f, l->o.ctx, b->n) : NULL);
     b->is_put = ARENA_ARRAY(b->arena, bool, b->n);
     if (l->has_runs && b->lane->is_new && b->bytes >= GENTLE_BYTES && is_gentle(f, l)) {
         return send_gently(f, b);

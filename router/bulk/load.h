@@ -36,7 +36,10 @@ struct load_options {
     bool is_alone; /* nobody else uses txn: a batch travels while the next one is made */
     /* May be NULL. Before that time batches are small and go one by one, with pauses. */
     const uint64_t *gentle_until_ns;
-    uint64_t *written; /* May be NULL. It counts the keys that have left. */
+    struct account *files; /* as for sorter_create() */
+    /* May be NULL. It is told of each batch that is about to leave. */
+    struct status *(*on_batch)(struct fiber *f, void *ctx, int keys);
+    void *ctx;
 };
 
 struct load *load_create(const struct load_options *o);
@@ -49,6 +52,8 @@ struct status *load_add(struct fiber *f, struct load *l, const struct load_lane 
                         struct slice key, struct slice value, struct slice note) STATUS_MUST_CHECK;
 /* All that was added is written when it returns. More may be added afterwards. */
 struct status *load_finish(struct fiber *f, struct load *l) STATUS_MUST_CHECK;
+/* It has so many keys out of order that load_finish() should wait for the last of them. */
+bool load_is_sorting(const struct load *l);
 /* Waits for the batches that travel: before a load that was not finished is destroyed. */
 void load_abandon(struct fiber *f, struct load *l);
 void load_destroy(struct load *l); /* NULL is fine */

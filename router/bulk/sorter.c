@@ -4,6 +4,7 @@
 #include "pile.h"
 
 #include "base/check.h"
+#include "base/disk/space.h"
 #include "base/mem.h"
 #include "base/temp.h"
 #include "base/turn.h"
@@ -11,7 +12,7 @@
 enum {
     PILE_BYTES = 8 << 20,
     CHUNK_BYTES = 64 << 10, /* of a stretch, in memory while it is merged */
-    ENOUGH_BYTES = 512 << 20,
+    SMALL_FILE_BYTES = 128 << 20, /* A larger one must leave room for what comes out of it. */
     ASIDE_FROM = 16384 /* so many are sorted beside the loop */
 };
 
@@ -37,6 +38,7 @@ struct sorter {
     bool is_reading;
     struct temp_file *file;
     uint64_t file_bytes;
+    bool is_room_short;
     size_t merge_bytes; /* what merging will hold: a chunk of each stretch */
     struct temp_extent *chunks;
     size_t nchunks;
@@ -49,10 +51,10 @@ struct sorter {
     struct sorted item;
 };
 
-struct sorter *sorter_create(void)
+struct sorter *sorter_create(struct account *owner)
 {
     struct sorter *s = MEM_NEW(struct sorter);
-    s->owner = temp_owner();
+    s->owner = owner != NULL ? owner : temp_owner();
     s->filling.records = arena_create(0);
     return s;
 }
@@ -153,6 +155,8 @@ static struct status *write_leaving(struct fiber *f, struct sorter *s)
     }
     pile_clear(&s->leaving, false);
     s->leaving_bytes = 0;
+    s->is_room_short =
+        s->file_bytes >= SMALL_FILE_BYTES && s->file_bytes >= space_available(SPACE_TEMPORARY) / 4;
     return st;
 }
 
@@ -206,8 +210,13 @@ bool sorter_has_enough(const struct sorter *s)
     if (s->owner == NULL) {
         return held >= PILE_BYTES / 2;
     }
-    return s->file_bytes >= ENOUGH_BYTES || s->file_bytes + held >= temp_limit(s->owner) / 4 ||
+    return s->is_room_short || s->file_bytes + held >= temp_limit(s->owner) / 4 ||
            s->merge_bytes >= temp_share(s->owner);
+}
+
+bool sorter_has_file(const struct sorter *s)
+{
+    return s->file != NULL;
 }
 
 /* ---- reading ---- */

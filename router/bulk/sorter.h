@@ -12,13 +12,15 @@
 
 struct sorter;
 
-struct sorter *sorter_create(void);
+/* The owner of its file, or NULL for that of the running fiber. */
+struct sorter *sorter_create(struct account *owner);
 void sorter_destroy(struct sorter *s); /* NULL is fine */
 /* Copies the item. */
 struct status *sorter_add(struct fiber *f, struct sorter *s,
                           const struct sorted *item) STATUS_MUST_CHECK;
-/* For who may read it at any time: sorting more at once gains little, or has no room. */
+/* For who may read it at any time: there is no room to sort more at once. */
 bool sorter_has_enough(const struct sorter *s);
+bool sorter_has_file(const struct sorter *s);
 /* The item is valid until the next call; nothing is added in between. *out NULL: that was all, and
  * the sorter is as new. */
 struct status *sorter_next(struct fiber *f, struct sorter *s,

@@ -183,7 +183,7 @@ static void destroy_sorter(void *sorter)
 
 struct sorter *check_sorter_create(struct arena *a)
 {
-    struct sorter *s = sorter_create();
+    struct sorter *s = sorter_create(NULL);
     arena_on_free(a, destroy_sorter, s);
     return s;
 }

@@ -48,9 +48,9 @@ struct handover *handover_create(struct router *r)
 {
     struct handover *h = MEM_NEW(struct handover);
     h->router = r;
-    h->arrived = sorter_create();
-    h->claims = sorter_create();
-    h->leaving = sorter_create();
+    h->arrived = sorter_create(NULL);
+    h->claims = sorter_create(NULL);
+    h->leaving = sorter_create(NULL);
     h->run_arena = arena_create(0);
     h->row_arena = arena_create(0);
     return h;

@@ -353,12 +353,20 @@ static void add_lanes(struct arena *a, struct filling *x)
     }
 }
 
+static struct status *count_written(struct fiber *f, void *filling, int keys)
+{
+    (void)f;
+    ((struct filling *)filling)->progress.step.keys_written += (uint64_t)keys;
+    return NULL;
+}
+
 static struct status *fill_once(struct ddl *d, struct filling *x, struct txn *txn)
 {
     struct load_options o = {.router = d->router, .txn = x->fill->own, .is_early = true};
     TRY(txn_read_timestamp(d->f, txn, &o.snapshot));
     outlook_begin(d, &x->progress, x->fill->to, x->fill->indexes[0]);
-    o.written = &x->progress.step.keys_written;
+    o.on_batch = count_written;
+    o.ctx = x;
     x->load = load_create(&o);
     add_lanes(d->a, x);
     struct status *st = scan_all(d, x, txn);

@@ -545,7 +545,7 @@ static struct status *insert_all(struct pipeline *p, struct op **io_in, bool may
         batch_list_add(r->arena, &first, b);
     }
     TRY(may_borrow ? NULL : spool(r, io_in));
-    struct sorter *written = sorter_create();
+    struct sorter *written = sorter_create(NULL);
     struct status *st = insert_batches(p, &first, *io_in, written);
     sorter_destroy(written);
     return st;

@@ -157,11 +157,11 @@ static struct foreign_queue *queue_of(struct exec *x)
     if (q == NULL) {
         q = x->foreign = ARENA_NEW(x->arena, struct foreign_queue);
         q->arena = x->arena;
-        q->acted = sorter_create();
+        q->acted = sorter_create(NULL);
         q->statement = 1;
         arena_on_free(x->arena, queue_free, q);
     }
-    q->coming = q->coming != NULL ? q->coming : sorter_create();
+    q->coming = q->coming != NULL ? q->coming : sorter_create(NULL);
     return q;
 }
 

@@ -73,7 +73,7 @@ static void sorts_with_each_share(struct fiber *f)
         struct account *account = account_create(NULL, 0);
         work_for(f, account);
         temp_allow(account, space, share, 1 << 30);
-        struct sorter *s = sorter_create();
+        struct sorter *s = sorter_create(NULL);
         for (uint32_t head = 0; head < 30; head += 5) {
             sorts(f, s, head, head == 25);
         }
