@@ -21,6 +21,7 @@
 #include "util/mutexlock.h"
 
 #include <algorithm>
+#include <map>
 #include <memory>
 #include <utility>
 #include <vector>
@@ -255,16 +256,19 @@ class Runs
 
     bool has_room(Slice first, Slice last, uint64_t bytes)
     {
-        constexpr uint64_t CUT_COST_MAX = 4; /* times the run */
+        constexpr uint64_t CUT_COST_MAX = 4; /* times the runs below the file */
         bool is_free = true;
-        bool is_worth_a_cut = false;
         for (int level = level_ - 1; level <= level_; level++) {
             is_free &= !base_->OverlapInLevel(level, &first, &last) || bug_on(BUG_RUN_BELOW_OLDER);
             const FileMetaData *file = file_over(base_, level, first);
-            is_worth_a_cut |= file != nullptr && file->file_size <= CUT_COST_MAX * bytes;
-        }
-        if (is_worth_a_cut) {
-            db_->wanted_cuts_.push_back(first.ToString());
+            if (file == nullptr) {
+                continue;
+            }
+            uint64_t before = std::exchange(refused_[file->number], refused_[file->number] + bytes);
+            if (CUT_COST_MAX * before < file->file_size &&
+                CUT_COST_MAX * (before + bytes) >= file->file_size) {
+                db_->wanted_cuts_.push_back(first.ToString());
+            }
         }
         return is_free && !may_meet_outputs(first, last);
     }
@@ -312,6 +316,7 @@ class Runs
     const uint64_t least_bytes_;
     const std::unique_ptr<Iterator> entries_;
     std::vector<Stretch> tables_; /* of the runs, in their order */
+    std::map<uint64_t, uint64_t> refused_; /* bytes of runs, by the file that reaches over them */
 };
 
 /* ---- for the library ---- */

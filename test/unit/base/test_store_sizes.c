@@ -296,6 +296,40 @@ static void files_that_leave_level_1_early_uncover_no_old_values(void **state)
     store_snapshot_destroy(f->store, snapshot);
 }
 
+/* The bytes written to tables for each byte of a load in key order, in percent. Two other keys, below and
+ * above it, are in every memtable. */
+static int64_t cost_of_sorted_load(struct fixture *f, uint64_t whole_files_bytes)
+{
+    enum { MEMTABLES = 40 };
+    struct store_batch *b = store_batch_create(f->store);
+    store_set_whole_files_bytes(f->store, whole_files_bytes);
+    store_batch_put(b, slice_make("\0", 1), slice_str("below"));
+    store_batch_put(b, slice_str("\xff"), slice_str("above"));
+    f->is_ordered = true;
+    int64_t before = table_bytes_written();
+    for (unsigned i = 0; i < MEMTABLES; i++) {
+        assert_ok(store_write(f->store, b, false));
+        flush_rows(f, i == 0 ? 1 : MEMTABLE_ROWS);
+    }
+    store_batch_destroy(b);
+    check_rows(f);
+    return 100 * (table_bytes_written() - before) / ((int64_t)f->rows * ROW_BYTES);
+}
+
+static void a_sorted_load_is_written_once(void **state)
+{
+    struct fixture *f = *state;
+    assert_in_range(cost_of_sorted_load(f, MEMTABLE), 100, 125);
+    store_close(f->store);
+    f->store = NULL;
+    assert_int_equal(rows_missing(f, f->dir, f->rows), 0);
+}
+
+static void without_whole_files_it_is_written_twice(void **state)
+{
+    assert_in_range(cost_of_sorted_load(*state, STORE_WHOLE_FILES_NEVER), 180, 1000);
+}
+
 /* As in a queue or a Raft log. */
 static void rows_that_are_appended_and_deleted_do_not_pile_up(void **state)
 {
@@ -491,6 +525,8 @@ int main(void)
         CASE(moving_levels_in_two_edits_is_noticed),
         CASE(small_flushes_do_not_have_level_1_rewritten),
         CASE(files_that_leave_level_1_early_uncover_no_old_values),
+        CASE(a_sorted_load_is_written_once),
+        CASE(without_whole_files_it_is_written_twice),
         CASE(rows_that_are_appended_and_deleted_do_not_pile_up),
         CASE(level_0_collects_what_it_is_told_to),
         CASE(data_beyond_memory_is_compressed),

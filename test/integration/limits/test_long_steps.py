@@ -1,0 +1,100 @@
+#!/usr/bin/python3
+"""The long steps of a restore: what they tell of their progress and their space, and what they read and write."""
+import contextlib
+import os
+import sys
+from concurrent.futures import ThreadPoolExecutor
+
+import psycopg2
+from cluster import Cluster, query
+from limits.test_survival import sqlstate
+from nodes.test_disk_faults import Disk, why_no_disks
+from server import Server, await_that, expect, expect_text, run_cases
+
+
+def progress_at_another_node():
+    with Cluster(2) as cluster, ThreadPoolExecutor() as pool:
+        worker, watcher = cluster.connect(1), cluster.connect(2)
+        query(worker, "CREATE TABLE t (id int, v int); CREATE ROLE other LOGIN")
+        reading, writing = os.pipe()
+        with open(reading, "rb", 0) as source, open(writing, "wb") as data:
+            copy = pool.submit(worker.cursor().copy_expert, "COPY t FROM STDIN WHERE id % 2 = 0", source)
+            data.write(b"1000\t1\n1001\t1\n" * 50_000)
+            data.flush()
+            view = "SELECT relid::regclass::text, command, type, tuples_processed = tuples_excluded FROM pg_stat_progress_copy"
+            await_that(lambda: query(watcher, f"{view} WHERE bytes_processed > 600000 AND tuples_processed > 40000"), "the COPY is shown", 60)
+            expect(query(watcher, view) == [("t", "COPY FROM", "PIPE", True)], query(watcher, view))
+            hidden = query(psycopg2.connect(watcher.dsn, user="other"), "SELECT pid, relid, command, tuples_processed FROM pg_stat_progress_copy")
+            expect(hidden == [(worker.get_backend_pid(), None, None, None)], hidden)
+        copy.result(60)
+        expect(not query(watcher, "TABLE sherd_progress"), "a step has outlived its statement")
+
+        query(worker, "TRUNCATE t; INSERT INTO t SELECT g, g FROM generate_series(1, 80000) g")
+        query(watcher, "SELECT pg_advisory_lock(1)")
+        change = pool.submit(query, worker, "ALTER TABLE t ALTER v TYPE text USING CASE id WHEN 40000 THEN pg_advisory_xact_lock(1)::text END")
+        await_that(lambda: query(watcher, "SELECT 1 FROM pg_locks WHERE locktype = 'advisory' AND NOT granted"), "half of the rows", 60)
+        job = query(watcher, "SELECT percent BETWEEN 40 AND 55, rows BETWEEN 38000 AND 40000, time_left > '0' FROM sherd_jobs WHERE kind = 'schema' AND state = 'pending'")
+        expect(job == [(True, True, True)], query(watcher, "TABLE sherd_jobs"))
+        shown = query(watcher, "SELECT phase, round(blocks_done::numeric / blocks_total, 1)::float8 FROM pg_stat_progress_create_index")
+        expect(shown == [("building index: scanning table", 0.5)], shown)
+        query(watcher, "SELECT pg_advisory_unlock(1)")
+        change.result(60)
+
+
+def what_cannot_fit_says_so():
+    if why_no_disks() is not None:
+        return f"left out: {why_no_disks()}"
+    with Server() as s, contextlib.ExitStack() as stack, ThreadPoolExecutor() as pool:
+        disk = Disk(s.data, size_mb=256)
+        stack.callback(disk.destroy)
+        stack.callback(s.stop)
+        conn, other = s.start().connect(), s.connect()
+        query(conn, "CREATE TABLE t AS SELECT g AS id FROM generate_series(1, 100000) g")
+        query(conn, "CREATE INDEX fits ON t (id)")
+        expect(not conn.notices, conn.notices)
+        query(other, "SELECT pg_advisory_lock(1)")
+        wide = "CASE id WHEN 4000 THEN pg_advisory_xact_lock(1)::text ELSE repeat('x', 5000) END"
+        change = pool.submit(sqlstate, conn, f"DROP INDEX fits; ALTER TABLE t ALTER id TYPE text USING {wide}")
+        await_that(lambda: query(other, "SELECT 1 FROM pg_locks WHERE locktype = 'advisory' AND NOT granted"), "the first rows", 60)
+        conn.cancel()
+        expect(change.result(60) == "57014", "it was not cancelled")
+        expect_text("".join(conn.notices), 'table "t" may not fit on the disks', "It needs about 4")
+    return None
+
+
+def rows_are_sorted_for_their_key():
+    """The job dies while it writes the sorted rows, and meets them again."""
+    with Server() as s:
+        conn = s.start().connect()
+        query(conn, "CREATE TABLE t AS SELECT md5(g::text)::uuid AS id, g, repeat('x', 1000) FROM generate_series(1, 20000) g")
+        query(conn, "INSERT INTO t SELECT * FROM t WHERE g = 77")
+        expect(sqlstate(conn, "ALTER TABLE t ADD PRIMARY KEY (id)") == "23505", "a row is there twice")
+        expect(s.metric("sherd_temp_written_bytes_total") > 0, "nothing was sorted in a file")
+        query(conn, "DELETE FROM t WHERE g = 77")
+        s.stop()
+        s.environment["SHERD_CRASH_AT"] = "SCHEMA_BUILT"
+        expect(sqlstate(s.start().connect(), "ALTER TABLE t ADD PRIMARY KEY (id)") is None, "the server has not died")
+        s.wait_end()
+        del s.environment["SHERD_CRASH_AT"]
+        conn = s.start().connect()
+        await_that(lambda: query(conn, "SELECT 1 FROM pg_constraint WHERE conname = 't_pkey'"), "the job is taken over", 60)
+        expect(query(conn, "SELECT count(*), sum(g) FROM t") == [(19999, 20000 * 20001 // 2 - 77)], "rows are missing")
+
+
+def sample_of_many_shards():
+    rows = 1_000_000
+    with Server(values={"storage.shard_max_mb": 8}) as s:
+        conn = s.start().connect()
+        query(conn, "CREATE TABLE t (id int PRIMARY KEY, few int, long int) WITH (autovacuum_enabled = off)")
+        query(conn, f"INSERT INTO t SELECT g, g / 4, g / 2000 FROM generate_series(1, {rows}) g")
+        await_that(lambda: query(conn, "SELECT count(*) FROM sherd_table_shards WHERE tablename = 't'")[0][0] >= 4, "the splits", 60)
+        query(conn, "ANALYZE t")
+        found = dict(query(conn, f"SELECT attname, CASE WHEN n_distinct < 0 THEN -n_distinct * {rows} ELSE n_distinct END FROM pg_stats"
+                                 " UNION ALL SELECT 'rows', reltuples FROM pg_class WHERE relname = 't'"))
+        for name, real, error in ("rows", rows, 0.1), ("few", rows / 4, 0.3), ("long", rows / 2000, 0.3):
+            expect(abs(found[name] / real - 1) < error, found)
+
+
+if __name__ == "__main__":
+    CASES = progress_at_another_node, what_cannot_fit_says_so, rows_are_sorted_for_their_key, sample_of_many_shards
+    sys.exit(run_cases([(case.__name__, case) for case in CASES if case.__name__ in sys.argv[1:] or len(sys.argv) == 1]))
