@@ -63,6 +63,7 @@ static struct status *send_lines(struct fiber *f, struct replication_link *link,
         }
         if (e->kind == STREAM_PROGRESS || e->kind == STREAM_COMMIT) {
             slot_confirm(feed->slot, e->lsn);
+            slot_note_skip(feed->slot);
         }
     }
 }

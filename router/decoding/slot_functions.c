@@ -95,6 +95,7 @@ static struct status *advance(const struct slot_call *c, struct datum *out)
         return cannot_move_back(to, confirmed);
     }
     slot_skip_to(slot, to < now ? to : now);
+    slot_note_skip(slot);
     return release_with_position(c, slot, out);
 }
 
@@ -242,6 +243,7 @@ static struct status *read_changes(const struct slot_call *c, struct datum *out)
         *out = array_build(c->a, TYPE_RECORD, x.rows.v, x.rows.n);
         if (c->fn->id == FUNC_SLOT_GET || c->fn->id == FUNC_SLOT_GET_BINARY) {
             slot_confirm(slot, x.reached);
+            slot_note_skip(slot);
         }
     } else if (strcmp(st->sqlstate, "53200") == 0) {
         st =

@@ -5,6 +5,7 @@
  * position is usually beyond that, because keepalives are confirmed too. So the slot has a *receipt*,
  * with the end of the last transaction that was sent and confirmed. A consumer that asks for less was
  * restored or has failed over, or another reader has taken its commits. It is served all the same.
+ * A slot that is made or moved by hand may have left commits out too.
  *
  * Other slots have no receipt, since their consumers may ask for any position below the slot's.
  */
@@ -49,6 +50,11 @@ void slot_note_start(struct slot *slot, uint64_t start, uint64_t current_lsn)
         slot->receipt.lost_at = current_lsn;
     }
     slot_note_commit(slot, start); /* An earlier connection has sent that transaction. */
+}
+
+void slot_note_skip(struct slot *slot)
+{
+    slot->receipt.lost_at = is_migration_name(slot->info.name) ? slot->info.confirmed : 0;
 }
 
 void slot_note_commit(struct slot *slot, uint64_t end_lsn)

@@ -140,7 +140,9 @@ static struct status *lost(const slot_desc *d)
     struct status *st = status_sql(
         INVALID, "55000", "can no longer get changes from replication slot \"%s\"", d->name);
     return status_hint(status_detail(st, "The slot was lost because %s.", d->lost_reason),
-                       "Drop the slot, create a new one, and copy the tables again.");
+                       is_migration_name(d->name)
+                           ? "Run \"sherd migrate status\"."
+                           : "Drop the slot, create a new one, and copy the tables again.");
 }
 
 static struct status *check_name(const char *name)
@@ -239,15 +241,6 @@ static void keep(struct fiber *f, void *arg)
     slot_unref(slot);
 }
 
-/* NULL if it is gone. */
-static const char *database_name(const struct slot *slot, struct arena *a)
-{
-    SCOPED_CATALOG(c, slot->router);
-    const Sherd__V1__DatabaseDesc *db =
-        catalog_database_by_id(c, session_database_id(slot->session));
-    return db != NULL ? arena_strdup(a, db->name) : NULL;
-}
-
 /* The session has it from here on, so that even a claim with an unknown outcome is given back. */
 static struct slot *slot_new(struct session *s, const char *name, uint64_t token)
 {
@@ -261,7 +254,6 @@ static struct slot *slot_new(struct session *s, const char *name, uint64_t token
                           .refs = 2};
     arena_set_account(slot->arena, NULL); /* It may outlive the session. */
     slot->info.name = arena_strdup(slot->arena, name);
-    slot->database = database_name(slot, slot->arena);
     cond_init(&slot->wake);
     gate_init(&slot->settled);
     *session_slots(s) = slot;
@@ -514,6 +506,10 @@ struct status *slot_create(struct fiber *f, struct session *s, const struct slot
         status_free(let_go(f, slot));
         return st;
     }
+    if (strncmp(session_setting(s, "application_name"), MIGRATION_APPLICATION,
+                strlen(MIGRATION_APPLICATION)) != 0) {
+        slot_note_skip(slot);
+    }
     *out = slot;
     return NULL;
 }
@@ -523,6 +519,21 @@ struct status *slot_create(struct fiber *f, struct session *s, const struct slot
 const struct slot_info *slot_info(const struct slot *slot)
 {
     return &slot->info;
+}
+
+/* Another database may have got the name that the consumer means. */
+static struct status *check_database_name(const struct slot *slot)
+{
+    SCOPED_CATALOG(c, slot->router);
+    const char *name = session_database(slot->session);
+    const Sherd__V1__DatabaseDesc *db =
+        catalog_database_by_id(c, session_database_id(slot->session));
+    if (db == NULL || strcmp(db->name, name) == 0) {
+        return NULL;
+    }
+    return status_hint(
+        status_sql(INVALID, "55000", "database \"%s\" has been renamed to \"%s\"", name, db->name),
+        "Its replication slots stay with it. Connect to it by its new name.");
 }
 
 struct status *slot_check(struct slot *slot)
@@ -546,13 +557,7 @@ struct status *slot_check(struct slot *slot)
                                         slot->info.name),
                              "Its node was unreachable, or its database was dropped.");
     }
-    const char *database = database_name(slot, a);
-    if (database != NULL && slot->database != NULL && strcmp(database, slot->database) != 0) {
-        return status_hint(status_sql(INVALID, "55000",
-                                      "database \"%s\" has been renamed to \"%s\"", slot->database,
-                                      database),
-                           "Its replication slots stay with it. Connect to it by its new name.");
-    }
+    TRY(check_database_name(slot));
     slot->needed_from = d->needed_from;
     slot->checked_revision = revision;
     return NULL;

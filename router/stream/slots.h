@@ -55,6 +55,8 @@ void slot_skip_to(struct slot *slot, uint64_t lsn);
 void slot_note_start(struct slot *slot, uint64_t start, uint64_t current_lsn);
 /* is sent a transaction that has changes for it, */
 void slot_note_commit(struct slot *slot, uint64_t end_lsn);
+/* The slot has got its position without the consumer that it is meant for. */
+void slot_note_skip(struct slot *slot);
 /* or the stream has a logical message. One with the slot's name as its prefix says that the consumer
  * has been verified, and withdraws a loss that was noticed before it. */
 void slot_note_message(struct slot *slot, const char *prefix, uint64_t lsn);

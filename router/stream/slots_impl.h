@@ -15,7 +15,6 @@ struct slot {
     struct router *router;
     struct arena *arena;
     struct slot_info info;
-    const char *database;        /* its name when the session took the slot */
     uint64_t token;              /* the stored holder_token, for as long as the session holds it */
     uint64_t stored;             /* the confirmed position that the metadata group has */
     uint64_t reached;            /* no higher position can be confirmed */

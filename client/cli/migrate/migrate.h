@@ -366,6 +366,8 @@ struct status *stream_publication(struct migration *m, long *out) STATUS_MUST_CH
 struct status *stream_note_source_start(struct migration *m) STATUS_MUST_CHECK;
 /* Whether the source has been started since then, and so may have lost commits of the way back. */
 struct status *stream_source_restarted(struct migration *m, bool *out) STATUS_MUST_CHECK;
+/* Whether the cluster has seen that the source may lack commits of its slot. */
+struct status *stream_way_back_in_doubt(struct migration *m, bool *out) STATUS_MUST_CHECK;
 /* Writes a mark, and returns it as a literal. */
 struct status *stream_mark(struct migration *m, struct server *from,
                            const char **out) STATUS_MUST_CHECK;

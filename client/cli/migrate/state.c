@@ -412,12 +412,17 @@ static struct status *print_stream_in(struct migration *m)
 
 static struct status *check_source_history(struct migration *m)
 {
-    bool has_restarted;
+    bool has_restarted, is_in_doubt;
     TRY(stream_source_restarted(m, &has_restarted));
     if (has_restarted) {
         return status_hint(
             status_new(INVALID, "the source has restarted or was replaced, and may lack commits"),
             "Run \"sherd migrate verify\".");
+    }
+    TRY(stream_way_back_in_doubt(m, &is_in_doubt));
+    if (is_in_doubt && !m->has_differences) {
+        return status_hint(status_new(INVALID, "the way back may have left commits out"),
+                           "Run \"sherd migrate verify\".");
     }
     return NULL;
 }

@@ -494,6 +494,14 @@ struct status *stream_note_source_start(struct migration *m)
 
 /* A promoted standby or a restored backup asks for the stream from an older position, and gets it from
  * the slot's position without an error. A restore can keep the timeline, so every start counts. */
+struct status *stream_way_back_in_doubt(struct migration *m, bool *out)
+{
+    return sql_any(&m->cluster, out,
+                   "SELECT FROM sherd_slots s WHERE slot_name = '%s'"
+                   " AND to_jsonb(s) ->> 'in_doubt' = 'true'",
+                   m->name);
+}
+
 struct status *stream_source_restarted(struct migration *m, bool *out)
 {
     return sql_any(&m->source, out, "SELECT WHERE " SOURCE_START " <> %s",

@@ -109,13 +109,16 @@ static struct status *check_way_back(struct migration *m)
 /* A source that was restored or has failed over follows again without an error, whatever it has lost. */
 static struct status *verify_restarted_source(struct migration *m)
 {
-    bool has_restarted;
+    bool has_restarted, is_in_doubt;
     TRY(stream_source_restarted(m, &has_restarted));
-    if (!has_restarted) {
+    TRY(stream_way_back_in_doubt(m, &is_in_doubt));
+    if (!has_restarted && (!is_in_doubt || (m->has_differences && m->knows_differences))) {
         return NULL;
     }
     TRY(fence_check(m, &m->source));
-    say("The source has restarted or was replaced, and may lack commits. Comparing the rows.");
+    say("%s Comparing the rows.",
+        has_restarted ? "The source has restarted or was replaced, and may lack commits."
+                      : "The way back may have left commits out.");
     return verify_rows(m, 0);
 }
 

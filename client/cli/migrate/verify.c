@@ -10,6 +10,7 @@
 
 #include <stdlib.h>
 
+#define RECEIPT_POLL_MS 100
 #define KEYS_SHOWN_MAX 20
 #define POLL_MS 20
 
@@ -344,11 +345,17 @@ static struct status *compare_tables(struct migration *m)
     return NULL;
 }
 
-/* The cluster has doubts of its own: router/stream/receipt.c. They cause no more than a warning. */
+/* The cluster has doubts of its own: router/stream/receipt.c. They end when the source has got this. */
 static struct status *settle_receipt(struct migration *m)
 {
     struct status *st =
         sql_run(&m->cluster, "SELECT pg_logical_emit_message(true, '%s', 'verified')", m->name);
+    bool is_in_doubt = st == NULL;
+    for (double end_s = clock_seconds() + (double)m->timeout_s;
+         is_in_doubt && clock_seconds() < end_s;) {
+        TRY(stream_way_back_in_doubt(m, &is_in_doubt));
+        TRY(interruptible_pause(is_in_doubt ? RECEIPT_POLL_MS : 0));
+    }
     if (st == NULL || strcmp(st->sqlstate, DISK_FULL) != 0) {
         return st;
     }

@@ -499,6 +499,7 @@ static struct status *change(struct ddl *d, const PgQuery__AlterSubscriptionStmt
         return NULL;
     case ALTER(SKIP):
         TRY(subscription_options(d, FORM_SKIP, s->n_options, s->options, sub, &steps));
+        sub->doubts += sub->skip_lsn != 0;
         return check_skip(d, sub);
     case ALTER(REFRESH):
         TRY(subscription_options(d, FORM_REFRESH, s->n_options, s->options, sub, &steps));

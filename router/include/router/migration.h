@@ -7,6 +7,7 @@
 #include <string.h>
 
 #define MIGRATION_PREFIX "sherd_migrate_"
+#define MIGRATION_APPLICATION "sherd migrate" /* how the application_name of its sessions begins */
 /* A setting of the database from the pause of a switch to its end: "SECONDS_SINCE_1970 COMMAND". */
 #define MIGRATION_PAUSE_SETTING "sherd_migrate.pause"
 

@@ -189,5 +189,27 @@ def copy_takes_the_name(pg, cluster):
     m.run("finish")
 
 
+def slot_is_moved_by_hand(pg, cluster):
+    m = source_with(pg, cluster, "moved_slot", "CREATE TABLE t (a serial PRIMARY KEY)")
+    m.run("start")
+    m.run("cutover")
+    conn, source = m.in_cluster(), m.on_source(options="-c default_transaction_read_only=off")
+    name = query(conn, "SELECT name FROM sherd_migrate.state")[0][0]
+    for sql in (f"SELECT pg_drop_replication_slot('{name}'), pg_create_logical_replication_slot('{name}', 'pgoutput')",
+                f"SELECT pg_replication_slot_advance('{name}', pg_current_wal_lsn())"):
+        query(source, f"ALTER SUBSCRIPTION {name} DISABLE")
+        await_that(lambda: not query(conn, f"SELECT 1 FROM pg_replication_slots WHERE slot_name = '{name}' AND active"), "the slot is free", 60)
+        query(conn, "INSERT INTO t DEFAULT VALUES")
+        query(conn, sql)
+        query(source, f"ALTER SUBSCRIPTION {name} ENABLE")
+        expect_text(m.run("status", code=1), "may have left commits out")
+        expect_text(m.run("back", "--no-verify", code=1), "is only in the cluster")
+        query(conn, "DELETE FROM t")
+        m.run("verify")
+        m.run("status")
+    m.run("finish")
+
+
 CASES = [copies_of_the_database, dumps_of_the_source, dumps_of_the_cluster, source_has_more_rows,
-         interrupted_at_a_silent_host, overtaken_switch, database_is_lost, slot_is_lost_in_the_switch, copy_takes_the_name]
+         interrupted_at_a_silent_host, overtaken_switch, database_is_lost, slot_is_lost_in_the_switch, copy_takes_the_name,
+         slot_is_moved_by_hand]

@@ -280,6 +280,7 @@ def hours_pass(stack):
     query(db, f"CREATE ARCHIVE a TO 'file://{s.dir}/a'")
     query(db, "ALTER ARCHIVE a PAUSE")
     way_back = "sherd_migrate_0123456789ab"
+    query(db, "SET application_name = 'sherd migrate'")
     for slot in way_back, "sherd_migrate_trial_0123456789ab", "sherd_migrate_feed":
         query(db, "SELECT pg_create_logical_replication_slot(%s, 'pgoutput')", [slot])
     query(db, f"ALTER DATABASE sherd SET sherd_migrate.pause = '{int(time.time())} back'")
