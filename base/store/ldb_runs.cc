@@ -8,7 +8,7 @@
  *  2 All entries of one key go into one table.
  *  3 No file of the last level reaches over a run, and none will when the running compaction has ended.
  *
- * A file that reaches over a run sends that run to level 0. It is then cut in two, for the runs that follow.
+ * A run below such a file goes to level 0. The file is then cut in two, for the runs that follow.
  * So is one in the level above, whose compaction would otherwise rewrite all of those.
  */
 #include "db/builder.h"
@@ -21,8 +21,8 @@
 #include "util/mutexlock.h"
 
 #include <algorithm>
-#include <map>
 #include <memory>
+#include <set>
 #include <utility>
 #include <vector>
 
@@ -40,7 +40,7 @@ namespace
 /* Of a memtable, into which its keys point. They have their tags. */
 struct Stretch {
     Slice first, last;
-    Slice end; /* the entry after the last; empty if there is none */
+    Slice end;         /* the entry after the last; empty if there is none */
     Slice last_family; /* its first entry */
     uint64_t bytes = 0;
 };
@@ -238,10 +238,8 @@ class Runs
     {
         uint64_t file_bytes = ldb_shape_file_bytes(db_->options_.shape);
         std::vector<Stretch> tables;
-        uint64_t bytes = table.bytes;
         for (Stretch next; entries_->Valid() && is_same_family(entries_->key(), table.last) &&
-                           (next = take(limit, true)).bytes > 0;
-             bytes += next.bytes) {
+                           (next = take(limit, true)).bytes > 0;) {
             if (table.bytes >= file_bytes && next.bytes >= least_bytes_) {
                 tables.push_back(std::exchange(table, next));
             } else {
@@ -249,28 +247,21 @@ class Runs
             }
         }
         tables.push_back(table);
-        if (has_room(ExtractUserKey(tables.front().first), ExtractUserKey(table.last), bytes)) {
+        if (has_room(ExtractUserKey(tables.front().first), ExtractUserKey(table.last))) {
             tables_.insert(tables_.end(), tables.begin(), tables.end());
         }
     }
 
-    bool has_room(Slice first, Slice last, uint64_t bytes)
+    bool has_room(Slice first, Slice last)
     {
-        constexpr uint64_t CUT_COST_MAX = 4; /* times the runs below the file */
-        bool is_free = true;
         for (int level = level_ - 1; level <= level_; level++) {
-            is_free &= !base_->OverlapInLevel(level, &first, &last) || bug_on(BUG_RUN_BELOW_OLDER);
             const FileMetaData *file = file_over(base_, level, first);
-            if (file == nullptr) {
-                continue;
-            }
-            uint64_t before = std::exchange(refused_[file->number], refused_[file->number] + bytes);
-            if (CUT_COST_MAX * before < file->file_size &&
-                CUT_COST_MAX * (before + bytes) >= file->file_size) {
+            if (file != nullptr && cut_files_.insert(file->number).second) {
                 db_->wanted_cuts_.push_back(first.ToString());
             }
         }
-        return is_free && !may_meet_outputs(first, last);
+        return (!base_->OverlapInLevel(level_, &first, &last) || bug_on(BUG_RUN_BELOW_OLDER)) &&
+               !may_meet_outputs(first, last);
     }
 
     bool may_meet_outputs(Slice first, Slice last) const
@@ -315,8 +306,8 @@ class Runs
     const int level_;
     const uint64_t least_bytes_;
     const std::unique_ptr<Iterator> entries_;
-    std::vector<Stretch> tables_; /* of the runs, in their order */
-    std::map<uint64_t, uint64_t> refused_; /* bytes of runs, by the file that reaches over them */
+    std::vector<Stretch> tables_;  /* of the runs, in their order */
+    std::set<uint64_t> cut_files_; /* One flush has each file cut once at most. */
 };
 
 /* ---- for the library ---- */
