@@ -54,7 +54,7 @@ void slot_note_start(struct slot *slot, uint64_t start, uint64_t current_lsn)
 
 void slot_note_skip(struct slot *slot)
 {
-    slot->receipt.lost_at = is_migration_name(slot->info.name) ? slot->info.confirmed : 0;
+    slot->receipt.lost_at = is_migration_name(slot->info.name) ? slot->token : 0; /* a timestamp */
 }
 
 void slot_note_commit(struct slot *slot, uint64_t end_lsn)

@@ -23,6 +23,7 @@ enum stage {
 };
 
 #define NEEDS_VERIFY (-1)
+#define DOUBTS_MAX (1 << 20)
 #define DISK_FULL "53100"
 #define LOCK_TIMEOUT "55P03"
 #define SNAPSHOT_IS_LATE "25001"
@@ -53,7 +54,7 @@ struct migration {
     const char *description; /* the table that has `objects` and the servers' properties */
     bool sets_read_only;     /* the fence also sets the source's default_transaction_read_only */
     bool has_way_back;
-    long verified_doubts; /* the subscription's `doubts` at the last `verify`, or NEEDS_VERIFY */
+    long verified_doubts;     /* stream_doubts() at the last `verify`, or NEEDS_VERIFY */
     const char *source_start; /* the source's start time at the last cutover or `verify`, or NULL */
     long source_publication;  /* stream_publication() when it was made or last verified, or 0 */
     bool has_differences;     /* the last comparison of the rows has found some */
@@ -358,8 +359,9 @@ struct status *stream_check(struct migration *m, struct server *from) STATUS_MUS
 struct status *stream_check_history(struct migration *m) STATUS_MUST_CHECK;
 /* An error if the source does not apply the cluster's changes. It watches for some seconds. */
 struct status *stream_check_way_back(struct migration *m) STATUS_MUST_CHECK;
-/* How often the cluster's subscription has gone on although the source may have another history. */
+/* The subscription's `doubts`, plus its OID times DOUBTS_MAX, because one that is made anew has none. */
 struct status *stream_doubts(struct migration *m, long *out) STATUS_MUST_CHECK;
+struct status *stream_has_new_doubts(struct migration *m, bool *out) STATUS_MUST_CHECK;
 /* The transaction that has made the source's publication, or last changed its options; or 0. */
 struct status *stream_publication(struct migration *m, long *out) STATUS_MUST_CHECK;
 /* Sets m->source_start. */

@@ -286,6 +286,12 @@ struct status *state_load(struct migration *m, bool takes_turn)
 struct status *state_save(struct migration *m, enum stage stage)
 {
     bool is_saved;
+    if (stage >= STAGE_COPYING && stage <= STAGE_FOLLOWING && m->verified_doubts != NEEDS_VERIFY &&
+        m->verified_doubts < DOUBTS_MAX) {
+        long doubts;
+        TRY(stream_doubts(m, &doubts));
+        m->verified_doubts += doubts / DOUBTS_MAX * DOUBTS_MAX;
+    }
     TRY(sql_any(&m->cluster, &is_saved,
                 "UPDATE %s SET objects = new FROM (SELECT %s::text AS new FROM sherd_migrate.state"
                 " WHERE turn = %s FOR UPDATE) s WHERE objects <> new;"
@@ -377,6 +383,17 @@ static struct status *check_stream_in_keeps_up(struct migration *m)
                        "absent standby in the source's synchronized_standby_slots.");
 }
 
+static struct status *check_doubts(struct migration *m)
+{
+    bool is_in_doubt;
+    TRY(stream_has_new_doubts(m, &is_in_doubt));
+    if (is_in_doubt && !m->has_differences) {
+        return status_hint(status_new(INVALID, "the stream may have left commits out"),
+                           "Run \"sherd migrate verify\".");
+    }
+    return NULL;
+}
+
 static struct status *print_stream_in(struct migration *m)
 {
     const char *text;
@@ -407,6 +424,7 @@ static struct status *print_stream_in(struct migration *m)
     }
     TRY(check_stream_in_recovers(m));
     TRY(m->stage == STAGE_FOLLOWING ? check_stream_in_keeps_up(m) : NULL);
+    TRY(m->stage == STAGE_FOLLOWING ? check_doubts(m) : NULL);
     return m->stage == STAGE_FOLLOWING ? properties_check(m, true) : NULL;
 }
 

@@ -477,11 +477,21 @@ struct status *stream_check_history(struct migration *m)
 struct status *stream_doubts(struct migration *m, long *out)
 {
     SCOPED_ROWS(r); /* A node of release 0.9.1 lacks the column. */
-    TRY(sql_rows(
-        &m->cluster, &r,
-        "SELECT max(to_jsonb(s) ->> 'doubts') FROM sherd_subscriptions s WHERE name = '%s'",
-        m->name));
+    TRY(sql_rows(&m->cluster, &r,
+                 "SELECT max(coalesce(to_jsonb(s) ->> 'doubts', '0')::bigint + p.oid::bigint * %d)"
+                 " FROM sherd_subscriptions s, pg_subscription p WHERE name = '%s' AND subname = "
+                 "name AND " IS_SUBSCRIPTION_HERE,
+                 DOUBTS_MAX, m->name));
     *out = (long)rows_number(&r, 0, 0);
+    return NULL;
+}
+
+struct status *stream_has_new_doubts(struct migration *m, bool *out)
+{
+    long doubts;
+    TRY(stream_doubts(m, &doubts));
+    *out = m->verified_doubts != NEEDS_VERIFY &&
+           m->verified_doubts != (m->verified_doubts < DOUBTS_MAX ? doubts % DOUBTS_MAX : doubts);
     return NULL;
 }
 

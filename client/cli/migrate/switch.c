@@ -32,6 +32,7 @@ struct move {
     double lap_s;          /* when the last step of the pause ended */
     const char *laps;      /* the steps with their durations */
     bool is_fenced;
+    bool accepts_doubt; /* The rows are known to differ, or the cluster is too full to end it. */
 };
 
 static void end_lap(struct move *v, const char *step)
@@ -76,13 +77,14 @@ static struct status *check_writers(struct move *v)
  * publication that was made anew, stream_find_gaps() cannot see what was left out before. */
 static struct status *check_verified(struct migration *m)
 {
-    long doubts, publication;
+    long publication;
+    bool is_in_doubt;
     const char *since = NULL;
-    TRY(stream_doubts(m, &doubts));
+    TRY(stream_has_new_doubts(m, &is_in_doubt));
     TRY(stream_publication(m, &publication));
     if (m->verified_doubts == NEEDS_VERIFY) {
         since = "the schema was changed";
-    } else if (doubts != m->verified_doubts) {
+    } else if (is_in_doubt) {
         since = "the stream was in doubt";
     } else if (m->source_publication != 0 && publication != m->source_publication) {
         since = "the source's publication was changed";
@@ -226,6 +228,17 @@ static struct status *prepare(struct move *v)
     return fence_prepare(m);
 }
 
+static struct status *check_no_new_doubt(struct move *v)
+{
+    bool is_in_doubt;
+    TRY(stream_way_back_in_doubt(v->m, &is_in_doubt));
+    if (is_in_doubt && !v->accepts_doubt) {
+        return status_hint(status_new(INVALID, "the way back may have left commits out"),
+                           "Run the command again, which compares the rows.");
+    }
+    return NULL;
+}
+
 static struct status *close_old_side(struct move *v)
 {
     struct migration *m = v->m;
@@ -243,6 +256,7 @@ static struct status *close_old_side(struct move *v)
     }
     end_lap(v, "schema");
     TRY(stream_drain(m, v->from, m->timeout_s));
+    TRY(v->from->is_sherd ? check_no_new_doubt(v) : check_verified(m));
     end_lap(v, "last commits");
     TRY(sequences_copy(m, v->from, true, &v->sequences));
     if (v->from->is_sherd && m->has_differences) {
@@ -284,6 +298,7 @@ static struct status *fence(struct move *v)
     if (v->from->is_sherd) {
         TRY(check_may_open_source(m));
         TRY(verify_restarted_source(m));
+        TRY(stream_way_back_in_doubt(m, &v->accepts_doubt));
     } else {
         TRY(stream_note_source_start(m));
         if (m->has_way_back) {

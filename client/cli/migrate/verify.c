@@ -382,12 +382,15 @@ struct status *verify_rows(struct migration *m, long wait_s)
     TRY(stream_doubts(m, &m->verified_doubts));
     TRY(stream_publication(m, &m->source_publication));
     TRY(stream_note_source_start(m));
+    bool was_in_doubt, is_in_doubt;
+    TRY(stream_way_back_in_doubt(m, &was_in_doubt));
     TRY(take_snapshots(m, from, wait_s));
     TRY(compare_tables(m));
     m->is_compared = true;
     /* The rows are equal. That settles the doubts, and accepts the schema of a source that follows. */
     if (from->is_sherd) {
-        TRY(settle_receipt(m));
+        TRY(stream_way_back_in_doubt(m, &is_in_doubt));
+        TRY(was_in_doubt || !is_in_doubt ? settle_receipt(m) : NULL);
         TRY(way_back_note_complete(m));
     }
     return state_save(m, m->stage);

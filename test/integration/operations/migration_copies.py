@@ -210,6 +210,19 @@ def slot_is_moved_by_hand(pg, cluster):
     m.run("finish")
 
 
+def subscription_is_made_by_hand(pg, cluster):
+    m = source_with(pg, cluster, "resubscribed", "CREATE TABLE t (a serial PRIMARY KEY)")
+    m.run("start")
+    conn = m.in_cluster()
+    name, address = query(conn, "SELECT subname, subconninfo FROM pg_subscription WHERE subname = (SELECT name FROM sherd_migrate.state)")[0]
+    query(conn, f"DROP SUBSCRIPTION {name}")
+    query(m.on_source(), "INSERT INTO t DEFAULT VALUES")
+    query(conn, f"CREATE SUBSCRIPTION {name} CONNECTION %s PUBLICATION {name} WITH (copy_data = false, read_only = true)", [address])
+    expect_text(m.run("status", code=1), "may have left commits out")
+    expect_text(m.run("cutover", "--no-verify", code=1), "have not been verified")
+    m.run("abort")
+
+
 CASES = [copies_of_the_database, dumps_of_the_source, dumps_of_the_cluster, source_has_more_rows,
          interrupted_at_a_silent_host, overtaken_switch, database_is_lost, slot_is_lost_in_the_switch, copy_takes_the_name,
-         slot_is_moved_by_hand]
+         slot_is_moved_by_hand, subscription_is_made_by_hand]
