@@ -83,7 +83,7 @@ storage:
   replica_check_interval: 1d
   # A shard larger than this is split, in megabytes.
   shard_max_mb: 256
-  # Whether large key ranges are deleted and received as whole table files. With false, this is done key by key.
+  # Whether large key ranges are deleted, received and loaded as whole table files. With false, this is done key by key.
   whole_files: true
   # With less room than this in data_dir, in megabytes, the node transfers its leaderships to other nodes. A shard that
   # needs such nodes for a majority accepts no new rows (SQLSTATE 53100). The default follows from the sizes of the stores,

@@ -227,8 +227,9 @@ static const char *job_subject(const struct catalog *c, struct arena *a, const c
         return arena_printf(a, "%s: %" PRIu64 " rows deleted", table, job->rows);
     }
     if (job->statement != NULL) {
-        return job->kind_id == JOB_COPY || t == NULL ? job->statement
-                                             : arena_printf(a, "%s %s", job->statement, table);
+        return job->kind_id == JOB_COPY || t == NULL
+                   ? job->statement
+                   : arena_printf(a, "%s %s", job->statement, table);
     }
     return job->shard_id != 0 ? arena_printf(a, "shard %" PRIu64, job->shard_id) : table;
 }
@@ -280,7 +281,8 @@ static void put_archive(struct router *r, const Sherd__V1__ArchiveDesc *x, struc
     jw_object_end(w);
 }
 
-struct status *console_put_jobs(struct fiber *f, struct router *r, struct arena *a, struct json_writer *w)
+struct status *console_put_jobs(struct fiber *f, struct router *r, struct arena *a,
+                                struct json_writer *w)
 {
     struct job_list jobs;
     struct status *st = peers_list_jobs(f, r, a, true, &jobs);

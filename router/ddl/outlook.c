@@ -74,9 +74,11 @@ struct status *outlook_check_room(struct ddl *d, const Sherd__V1__TableDesc *t, 
     }
     struct status *st = status_sql(INVALID, "01000",
                                    "the change of table \"%s\" may not fit on the disks", t->name);
-    st = status_detail(st, "It needs about %.0f MB before compression, and there is room for %.0f MB.",
+    st = status_detail(st,
+                       "It needs about %.0f MB before compression, and there is room for %.0f MB.",
                        (double)bytes / MB, room / MB);
-    st = status_hint(st, "Cancel the statement, and free space or add nodes. If a disk gets low, the "
-                         "statement fails, and other writes are refused until it has been undone.");
+    st = status_hint(st,
+                     "Cancel the statement, and free space or add nodes. If a disk gets low, the "
+                     "statement fails, and other writes are refused until it has been undone.");
     return d->router->ddl_hooks->session.warn_now(d->f, d->x->env.session, st);
 }

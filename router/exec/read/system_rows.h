@@ -58,8 +58,9 @@ void put_copy(struct row_maker *m, const char *text);
 void put_unless_empty(struct row_maker *m, const char *text);
 void put_unless_zero(struct row_maker *m, uint64_t n);
 void put_wall_ms(struct row_maker *m, int64_t ms); /* since 1970, as a timestamp */
-void put_duration_ms(struct row_maker *m, int64_t ms); /* as whole seconds; NULL if it is negative */
-void put_yes_no(struct row_maker *m, bool v);      /* information_schema's "YES" and "NO" */
+void put_duration_ms(struct row_maker *m,
+                     int64_t ms);             /* as whole seconds; NULL if it is negative */
+void put_yes_no(struct row_maker *m, bool v); /* information_schema's "YES" and "NO" */
 void put_ints(struct row_maker *m, const int64_t *v,
               int n); /* arrays and vectors of int2, oid, int8 */
 void put_texts(struct row_maker *m, const char *const *v, int n);

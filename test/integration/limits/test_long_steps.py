@@ -22,18 +22,21 @@ def progress_at_another_node():
             data.write(b"1000\t1\n1001\t1\n" * 50_000)
             data.flush()
             view = "SELECT relid::regclass::text, command, type, tuples_processed = tuples_excluded FROM pg_stat_progress_copy"
-            await_that(lambda: query(watcher, f"{view} WHERE bytes_processed > 600000 AND tuples_processed > 40000"), "the COPY is shown", 60)
+            await_that(lambda: query(watcher, f"{view} WHERE bytes_processed > 600000 AND tuples_processed > 40000"), "the COPY", 60)
             expect(query(watcher, view) == [("t", "COPY FROM", "PIPE", True)], query(watcher, view))
-            hidden = query(psycopg2.connect(watcher.dsn, user="other"), "SELECT pid, relid, command, tuples_processed FROM pg_stat_progress_copy")
+            other = psycopg2.connect(watcher.dsn, user="other")
+            hidden = query(other, "SELECT pid, relid, command, tuples_processed FROM pg_stat_progress_copy")
             expect(hidden == [(worker.get_backend_pid(), None, None, None)], hidden)
         copy.result(60)
         expect(not query(watcher, "TABLE sherd_progress"), "a step has outlived its statement")
 
         query(worker, "TRUNCATE t; INSERT INTO t SELECT g, g FROM generate_series(1, 80000) g")
         query(watcher, "SELECT pg_advisory_lock(1)")
-        change = pool.submit(query, worker, "ALTER TABLE t ALTER v TYPE text USING CASE id WHEN 40000 THEN pg_advisory_xact_lock(1)::text END")
+        held = "CASE id WHEN 40000 THEN pg_advisory_xact_lock(1)::text END"
+        change = pool.submit(query, worker, f"ALTER TABLE t ALTER v TYPE text USING {held}")
         await_that(lambda: query(watcher, "SELECT 1 FROM pg_locks WHERE locktype = 'advisory' AND NOT granted"), "half of the rows", 60)
-        job = query(watcher, "SELECT percent BETWEEN 40 AND 55, rows BETWEEN 38000 AND 40000, time_left > '0' FROM sherd_jobs WHERE kind = 'schema' AND state = 'pending'")
+        job = query(watcher, "SELECT percent BETWEEN 40 AND 55, rows BETWEEN 38000 AND 40000, time_left > '0'"
+                             " FROM sherd_jobs WHERE kind = 'schema' AND state = 'pending'")
         expect(job == [(True, True, True)], query(watcher, "TABLE sherd_jobs"))
         shown = query(watcher, "SELECT phase, round(blocks_done::numeric / blocks_total, 1)::float8 FROM pg_stat_progress_create_index")
         expect(shown == [("building index: scanning table", 0.5)], shown)

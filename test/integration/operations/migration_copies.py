@@ -198,7 +198,7 @@ def slot_is_moved_by_hand(pg, cluster):
     for sql in (f"SELECT pg_drop_replication_slot('{name}'), pg_create_logical_replication_slot('{name}', 'pgoutput')",
                 f"SELECT pg_replication_slot_advance('{name}', pg_current_wal_lsn())"):
         query(source, f"ALTER SUBSCRIPTION {name} DISABLE")
-        await_that(lambda: not query(conn, f"SELECT 1 FROM pg_replication_slots WHERE slot_name = '{name}' AND active"), "the slot is free", 60)
+        await_that(lambda: query(conn, f"SELECT 1 FROM pg_replication_slots WHERE slot_name = '{name}' AND NOT active"), "a free slot", 60)
         query(conn, "INSERT INTO t DEFAULT VALUES")
         query(conn, sql)
         query(source, f"ALTER SUBSCRIPTION {name} ENABLE")
@@ -214,7 +214,7 @@ def subscription_is_made_by_hand(pg, cluster):
     m = source_with(pg, cluster, "resubscribed", "CREATE TABLE t (a serial PRIMARY KEY)")
     m.run("start")
     conn = m.in_cluster()
-    name, address = query(conn, "SELECT subname, subconninfo FROM pg_subscription WHERE subname = (SELECT name FROM sherd_migrate.state)")[0]
+    name, address = query(conn, "SELECT subname, subconninfo FROM pg_subscription JOIN sherd_migrate.state ON name = subname")[0]
     query(conn, f"DROP SUBSCRIPTION {name}")
     query(m.on_source(), "INSERT INTO t DEFAULT VALUES")
     query(conn, f"CREATE SUBSCRIPTION {name} CONNECTION %s PUBLICATION {name} WITH (copy_data = false, read_only = true)", [address])

@@ -584,7 +584,8 @@ def tables_that_differ(source, cluster):
 def casts_of_the_application(source, cluster):
     pair = Pair(source, cluster, "casts", """CREATE TYPE e AS ENUM ('a', 'b'); CREATE TABLE t (k int, j jsonb, v e, c char(3), l e[]);
         ALTER TABLE t REPLICA IDENTITY FULL; CREATE FUNCTION f(text) RETURNS jsonb IMMUTABLE RETURN to_jsonb($1);
-        CREATE FUNCTION g(e) RETURNS text IMMUTABLE RETURN 'z'; CREATE CAST (text AS jsonb) WITH FUNCTION f; CREATE CAST (e AS text) WITH FUNCTION g""")
+        CREATE FUNCTION g(e) RETURNS text IMMUTABLE RETURN 'z';
+        CREATE CAST (text AS jsonb) WITH FUNCTION f; CREATE CAST (e AS text) WITH FUNCTION g""")
     pair.subscribe().catch_up()
     query(pair.there, "INSERT INTO t VALUES (1, '{}', 'a', 'x', '{a}'), (1, '{}', 'b', 'x', '{a}'), (2, NULL, NULL, NULL, NULL)")
     query(pair.there, "DELETE FROM t WHERE v = 'b'; UPDATE t SET k = k + 2")
@@ -1161,7 +1162,8 @@ FROM_ANY = [every_kind_of_column, batching_on_and_off, conflicts, schema_changes
 CASES = [another_history, same_history, *FROM_ANY, missing_publication, each_change_of_columns_stops, index_that_needs_a_path,
          long_sender_timeout, lost_snapshot, statements, retried_statements, failed_statements, passwords_and_tls, both_ways_within_sherd,
          later_table_is_dropped]
-LONG = [casts_of_the_application, another_history_while_idle, another_history_after_the_copy, synchronized_slot, starting_over_leaves_nothing_out,
+LONG = [casts_of_the_application, another_history_while_idle, another_history_after_the_copy, synchronized_slot,
+        starting_over_leaves_nothing_out,
         rounded_keys_and_generated_columns]
 
 

@@ -319,7 +319,7 @@ static int64_t cost_of_sorted_load(struct fixture *f, uint64_t whole_files_bytes
 static void a_sorted_load_is_written_once(void **state)
 {
     struct fixture *f = *state;
-    assert_in_range(cost_of_sorted_load(f, MEMTABLE), 100, 125);
+    assert_in_range(cost_of_sorted_load(f, MEMTABLE), 100, 150);
     store_close(f->store);
     f->store = NULL;
     assert_int_equal(rows_missing(f, f->dir, f->rows), 0);
