@@ -15,6 +15,7 @@
 #include "base/loops.h"
 #include "base/turn.h"
 #include "catalog/names.h"
+#include "catalog/partition.h"
 #include "router_shared.h"
 #include "upstream/upstream_catalog.h"
 
@@ -288,12 +289,26 @@ static struct status *run_workers(struct fiber *f, struct copy_plan *p)
 
 /* ---- the tables here ---- */
 
-static bool has_other_subscription(const struct copy_plan *p, uint32_t table_id)
+/* Whether its rows, or those of a partition, also come in another way. */
+static bool has_other_subscription(const struct copy_plan *p, const Sherd__V1__TableDesc *t)
 {
     struct subscription_list all = p->subscriptions;
     for (int i = 0; i < all.n; i++) {
-        if (all.v[i]->id != p->run->sub->id && subscription_table(all.v[i], table_id) != NULL) {
-            return true;
+        const Sherd__V1__Subscription *sub = all.v[i];
+        const Sherd__V1__TableDesc *above =
+            sub->id != p->run->sub->id ? t : partition_parent(p->catalog, t);
+        for (; above != NULL; above = partition_parent(p->catalog, above)) {
+            if (subscription_table(sub, above->id) != NULL) {
+                return true;
+            }
+        }
+        for (size_t k = 0; t->n_partitions > 0 && k < sub->n_tables; k++) {
+            const Sherd__V1__TableDesc *other =
+                catalog_table_by_id(p->catalog, sub->tables[k]->table_id);
+            if (other != NULL && other->id != t->id &&
+                partition_is_within(p->catalog, other, t->id)) {
+                return true;
+            }
         }
     }
     return false;
@@ -322,7 +337,7 @@ static struct status *make_room(struct fiber *f, struct local_txn *l, const stru
     const char *sql =
         arena_printf(a, "SELECT 1 FROM %s LIMIT 1", local_only(a, p->catalog, t->local));
     TRY(internal_run(f, l->session, (struct internal_statement){.sql = sql}, a, &any));
-    bool is_shared = has_other_subscription(p, t->id);
+    bool is_shared = has_other_subscription(p, t->local);
     if (any.row_count == 0 || t->progress->state != COPY_STATE(PARTIAL)) {
         t->is_whole = any.row_count > 0 || is_shared;
         return NULL;

@@ -174,8 +174,26 @@ def refresh_through_another_node(_, cluster):
     pair.drop()
 
 
+def partition_of_another_subscription(source, cluster):
+    """Copying the partitioned table again would delete the rows that came into its partition."""
+    pair = Pair(source, cluster, "roots", "CREATE TABLE t (a int PRIMARY KEY) PARTITION BY RANGE (a);"
+                "CREATE TABLE u PARTITION OF t DEFAULT",
+                "FOR TABLE t WITH (publish_via_partition_root)").subscribe()
+    query(source.connect(), "CREATE DATABASE leaves")
+    other = Pair.of("leaves", pair.here, source.connect(database="leaves"), f"{pair.conninfo} dbname=leaves")
+    query(other.there, "CREATE TABLE u AS SELECT 2 a; CREATE PUBLICATION p FOR TABLE u")
+    other.subscribe().catch_up()
+    pair.catch_up()
+    pair.alter("REFRESH PUBLICATION WITH (copy_again = 'public.t')")
+    await_that(lambda: "another subscription fills it too" in (pair.status()["error"] or ""), "it stops", PATIENCE_S)
+    gives(pair.here, "TABLE t", (2,))
+    pair.drop()
+    other.drop()
+
+
 if __name__ == "__main__":
-    CASES = [kills_on_both_sides] if "--sherd" in sys.argv else [kills_on_both_sides, interrupted_copy, refresh_through_another_node]
+    OF_POSTGRESQL = [interrupted_copy, refresh_through_another_node, partition_of_another_subscription]
+    CASES = [kills_on_both_sides, *([] if "--sherd" in sys.argv else OF_POSTGRESQL)]
     chosen = [case for case in CASES if case.__name__ in sys.argv] or CASES
     with Cluster(nodes=3) if "--sherd" in sys.argv else Source() as publisher, Cluster(nodes=3) as subscriber:
         if run_cases([(f.__name__, lambda f=f: f(publisher, subscriber)) for f in chosen]):
