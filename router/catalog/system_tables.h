@@ -604,7 +604,7 @@
     T(pg_catalog, sherd_slots, 13973, 'v', sherd_slots, \
       C(slot_name, NAME) C(database, NAME) C(plugin, NAME) C(state, TEXT) C(lag_seconds, FLOAT8) \
       C(confirmed_lsn, PG_LSN) C(node_id, INT8) C(pid, INT4) C(inactive_since, TIMESTAMPTZ) \
-      C(lost_reason, TEXT) C(in_doubt, BOOL)) \
+      C(lost_reason, TEXT) C(doubt, INT8)) \
     T(pg_catalog, sherd_row_ttl, 13934, 'v', sherd_row_ttl, \
       C(schemaname, NAME) C(tablename, NAME) C(condition, TEXT) C(schedule, TEXT) C(state, TEXT) \
       C(next_run, TIMESTAMPTZ) C(node_id, INT8) C(started, TIMESTAMPTZ) C(ended, TIMESTAMPTZ) \

@@ -251,8 +251,8 @@ static struct status *start_replication(struct fiber *f, struct replication_link
                           lsn_text(a, c->start), lsn_text(a, feed.current_lsn));
     }
     TRY(slot_acquire(f, link->session, c->slot, &feed.slot));
-    slot_note_start(feed.slot, c->start, feed.current_lsn);
-    TRY(release_after(f, feed.slot, send_slot(f, link, c, &feed)));
+    struct status *st = slot_note_start(f, feed.slot, c->start, feed.current_lsn);
+    TRY(release_after(f, feed.slot, st != NULL ? st : send_slot(f, link, c, &feed)));
     return link->sink->complete(f, link->sink, "COPY 0"); /* libpq expects two tags. */
 }
 

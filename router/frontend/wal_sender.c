@@ -272,7 +272,7 @@ static struct status *send_events(struct fiber *f, struct wal_sender *w)
         if (e->kind == STREAM_COMMIT && w->has_written) {
             slot_note_commit(w->feed->slot, e->lsn);
         } else if (e->kind == STREAM_MESSAGE) {
-            slot_note_message(w->feed->slot, e->prefix, e->lsn);
+            slot_note_message(w->feed->slot, e->prefix, e->content);
         }
         view->sent_lsn = lsn > view->sent_lsn ? lsn : view->sent_lsn;
         if (view->state == SHERD__V1__SENDER_VIEW__STATE__CATCHUP && e->kind == STREAM_PROGRESS &&

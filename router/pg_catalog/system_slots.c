@@ -110,7 +110,7 @@ FILL(sherd_slots)
         put_unless_zero(&m, d->holder_pid);
         put_datum(&m, inactive_since(d));
         put_text(&m, slot_is_lost(d) ? d->lost_reason : NULL);
-        put_bool(&m, slot_receipt_get(x->env.router->meta, m.a, d->name).lost_at != 0);
+        put_unless_zero(&m, slot_receipt_get(x->env.router->meta, m.a, d->name).lost_at);
         row_end(&m);
     }
     return NULL;

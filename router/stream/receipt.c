@@ -14,6 +14,9 @@
 #include "base/order.h"
 #include "router/migration.h"
 
+#include <inttypes.h>
+#include <stdio.h>
+
 /* Beyond this, ends are left out, and the receipt may be lower than it could be. */
 enum { UNCONFIRMED_BYTES_MAX = 8 << 20 };
 
@@ -44,12 +47,15 @@ void receipt_advance(struct slot *slot)
     }
 }
 
-void slot_note_start(struct slot *slot, uint64_t start, uint64_t current_lsn)
+struct status *slot_note_start(struct fiber *f, struct slot *slot, uint64_t start,
+                               uint64_t current_lsn)
 {
-    if (start < slot->receipt.applied) {
-        slot->receipt.lost_at = current_lsn;
-    }
     slot_note_commit(slot, start); /* An earlier connection has sent that transaction. */
+    if (start >= slot->receipt.applied) {
+        return NULL;
+    }
+    slot->receipt.lost_at = current_lsn;
+    return slot_store(f, slot); /* Whoever sees the consumer catch up must see this too. */
 }
 
 void slot_note_skip(struct slot *slot)
@@ -64,9 +70,11 @@ void slot_note_commit(struct slot *slot, uint64_t end_lsn)
     }
 }
 
-void slot_note_message(struct slot *slot, const char *prefix, uint64_t lsn)
+void slot_note_message(struct slot *slot, const char *prefix, struct slice content)
 {
-    if (lsn > slot->receipt.lost_at && strcmp(prefix, slot->info.name) == 0) {
+    char doubt[24];
+    (void)snprintf(doubt, sizeof(doubt), "%" PRIu64, slot->receipt.lost_at);
+    if (strcmp(prefix, slot->info.name) == 0 && slice_eq(content, slice_str(doubt))) {
         slot->receipt.lost_at = 0;
     }
 }

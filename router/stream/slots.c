@@ -206,7 +206,7 @@ static enum slot_edit write_state(slot_desc *d, const void *ctx)
     return slot->is_let_go ? slot_vacate(d, slot->router) : SLOT_PUT;
 }
 
-static struct status *store(struct fiber *f, struct slot *slot)
+struct status *slot_store(struct fiber *f, struct slot *slot)
 {
     uint64_t confirmed = slot->info.confirmed, outer = deadline_narrow(f, STORE_PATIENCE_MS);
     struct status *st =
@@ -227,15 +227,15 @@ static void keep(struct fiber *f, void *arg)
         status_free(cond_wait(f, &slot->wake)); /* The deadline is the usual way out. */
         fiber_set_deadline(f, 0);
         if (!slot->is_let_go && slot->info.confirmed > slot->stored) {
-            status_free(store(f, slot)); /* The next round tries again. */
+            status_free(slot_store(f, slot)); /* The next round tries again. */
         }
     }
-    struct status *st = store(f, slot);
+    struct status *st = slot_store(f, slot);
     slot->failure = st != NULL ? status_copy(st) : NULL;
     gate_open(&slot->settled);
     struct retry retry = {0};
     while (retry_transient(f, r, &retry, &st)) {
-        st = store(f, slot);
+        st = slot_store(f, slot);
     }
     status_free(st); /* The router closes, and the others will find the holder gone. */
     slot_unref(slot);
@@ -595,7 +595,7 @@ struct status *slot_release(struct fiber *f, struct slot *slot)
         return let_go(f, slot);
     }
     slot->is_in_use = false;
-    return slot->info.confirmed > slot->stored ? store(f, slot) : NULL;
+    return slot->info.confirmed > slot->stored ? slot_store(f, slot) : NULL;
 }
 
 void slots_end_session(struct fiber *f, struct session *s)

@@ -52,14 +52,15 @@ void slot_confirm(struct slot *slot, uint64_t lsn);
 /* The same for a position that no stream of the slot has reached. It must not lie in the future. */
 void slot_skip_to(struct slot *slot, uint64_t lsn);
 /* For the receipt of a migration's way back (S5): the consumer asks for the stream from `start` on, */
-void slot_note_start(struct slot *slot, uint64_t start, uint64_t current_lsn);
+struct status *slot_note_start(struct fiber *f, struct slot *slot, uint64_t start,
+                               uint64_t current_lsn) STATUS_MUST_CHECK;
 /* is sent a transaction that has changes for it, */
 void slot_note_commit(struct slot *slot, uint64_t end_lsn);
+/* or the stream has a logical message. One with the slot's name as its prefix says that the consumer
+ * has been verified, and ends the doubt whose number is its content. */
+void slot_note_message(struct slot *slot, const char *prefix, struct slice content);
 /* The slot has got its position without the consumer that it is meant for. */
 void slot_note_skip(struct slot *slot);
-/* or the stream has a logical message. One with the slot's name as its prefix says that the consumer
- * has been verified, and withdraws a loss that was noticed before it. */
-void slot_note_message(struct slot *slot, const char *prefix, uint64_t lsn);
 /* Only pg_replication_slots shows it, since every slot survives the loss of a node. */
 struct status *slot_set_failover(struct fiber *f, struct slot *slot,
                                  bool has_failover) STATUS_MUST_CHECK;

@@ -33,6 +33,9 @@ struct slot {
 /* As far as the cache knows: 55000 if the slot is lost or gone, 55006 if it is no longer the session's. */
 struct status *slot_check(struct slot *slot) STATUS_MUST_CHECK;
 
+/* Stores its position and its receipt now. */
+struct status *slot_store(struct fiber *f, struct slot *slot) STATUS_MUST_CHECK;
+
 /* ---- the stored records ---- */
 
 enum slot_edit { SLOT_KEEP, SLOT_PUT, SLOT_DELETE };

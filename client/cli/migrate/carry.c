@@ -180,7 +180,7 @@ static struct status *note_stored_oids(struct migration *m, const char *keys)
                 " FROM " COLUMNS " WHERE relkind IN ('r', 'c')"
                 " UNION ALL SELECT typbasetype FROM " OWN_TYPES ")",
                 sql_literal(m->a, keys)));
-    m->verified_doubts = has_any ? NEEDS_VERIFY : m->verified_doubts;
+    m->needs_verify |= has_any;
     return NULL;
 }
 
@@ -195,7 +195,7 @@ static struct status *note_additions(struct migration *m, const char *old_object
                 " AS part FROM (" ENUM_LABELS ") e UNION ALL SELECT 'table ' || name, " COLUMN_NAME
                 " FROM " COLUMNS ") p, CAST(%s AS jsonb) was WHERE was ? whole AND NOT was ? part",
                 sql_literal(m->a, old_objects)));
-    m->verified_doubts = has_any ? NEEDS_VERIFY : m->verified_doubts;
+    m->needs_verify |= has_any;
     return NULL;
 }
 

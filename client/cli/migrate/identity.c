@@ -235,6 +235,7 @@ struct status *identity_check_reader(struct migration *m)
         }
     }
     return status_hint(status_new(INVALID, "the cluster follows another server than this source"),
-                       "Check the URL. If two servers are primaries, stop the former one. If the "
+                       "If a node has just died, try again in half a minute. Otherwise check the "
+                       "URL. If two servers are primaries, stop the former one. If the "
                        "primary has a new address, run \"sherd migrate start\" with it.");
 }

@@ -22,7 +22,6 @@ enum stage {
     STAGE_FINISHING,
 };
 
-#define NEEDS_VERIFY (-1)
 #define DOUBTS_MAX (1 << 20)
 #define DISK_FULL "53100"
 #define LOCK_TIMEOUT "55P03"
@@ -45,6 +44,7 @@ struct migration {
     long timeout_s, lag_max_s;
     const char *formats; /* see schema_read_formats() */
     bool is_compared;    /* this command has found the rows equal */
+    long settled_doubt;  /* stream_way_back_doubt() before that, or one that the user accepts */
 
     /* The stored state. */
     enum stage stage;
@@ -54,7 +54,8 @@ struct migration {
     const char *description; /* the table that has `objects` and the servers' properties */
     bool sets_read_only;     /* the fence also sets the source's default_transaction_read_only */
     bool has_way_back;
-    long verified_doubts;     /* stream_doubts() at the last `verify`, or NEEDS_VERIFY */
+    long verified_doubts; /* stream_doubts() at the last `verify` */
+    bool needs_verify; /* for a change of the schema; stored as the complement of verified_doubts */
     const char *source_start; /* the source's start time at the last cutover or `verify`, or NULL */
     long source_publication;  /* stream_publication() when it was made or last verified, or 0 */
     bool has_differences;     /* the last comparison of the rows has found some */
@@ -368,8 +369,8 @@ struct status *stream_publication(struct migration *m, long *out) STATUS_MUST_CH
 struct status *stream_note_source_start(struct migration *m) STATUS_MUST_CHECK;
 /* Whether the source has been started since then, and so may have lost commits of the way back. */
 struct status *stream_source_restarted(struct migration *m, bool *out) STATUS_MUST_CHECK;
-/* Whether the cluster has seen that the source may lack commits of its slot. */
-struct status *stream_way_back_in_doubt(struct migration *m, bool *out) STATUS_MUST_CHECK;
+/* A new number each time the cluster sees that the source may lack commits of its slot, or 0. */
+struct status *stream_way_back_doubt(struct migration *m, long *out) STATUS_MUST_CHECK;
 /* Writes a mark, and returns it as a literal. */
 struct status *stream_mark(struct migration *m, struct server *from,
                            const char **out) STATUS_MUST_CHECK;

@@ -242,7 +242,9 @@ static struct status *read_state(struct migration *m, bool has_newer_columns)
     m->objects = arena_strdup(m->a, rows_text(&r, 0, 2));
     m->sets_read_only = rows_true(&r, 0, 3);
     m->has_way_back = rows_true(&r, 0, 4);
-    m->verified_doubts = (long)rows_number(&r, 0, 6);
+    m->needs_verify = rows_number(&r, 0, 6) < 0;
+    m->verified_doubts =
+        m->needs_verify ? ~(long)rows_number(&r, 0, 6) : (long)rows_number(&r, 0, 6);
     m->source_start = rows_text(&r, 0, 7) != NULL ? arena_strdup(m->a, rows_text(&r, 0, 7)) : NULL;
     m->has_differences = rows_true(&r, 0, 8);
     m->knows_differences = rows_true(&r, 0, 9);
@@ -286,8 +288,7 @@ struct status *state_load(struct migration *m, bool takes_turn)
 struct status *state_save(struct migration *m, enum stage stage)
 {
     bool is_saved;
-    if (stage >= STAGE_COPYING && stage <= STAGE_FOLLOWING && m->verified_doubts != NEEDS_VERIFY &&
-        m->verified_doubts < DOUBTS_MAX) {
+    if (stage >= STAGE_COPYING && stage <= STAGE_FOLLOWING && m->verified_doubts < DOUBTS_MAX) {
         long doubts;
         TRY(stream_doubts(m, &doubts));
         m->verified_doubts += doubts / DOUBTS_MAX * DOUBTS_MAX;
@@ -301,8 +302,8 @@ struct status *state_save(struct migration *m, enum stage stage)
                 " WHERE turn = %s RETURNING 1",
                 m->description, sql_literal(m->a, m->objects), m->turn, stages[stage].name,
                 m->has_way_back, sql_literal(m->a, m->source_address), m->sets_read_only,
-                m->verified_doubts, sql_literal(m->a, m->source_start), m->source_publication,
-                m->turn));
+                m->needs_verify ? ~m->verified_doubts : m->verified_doubts,
+                sql_literal(m->a, m->source_start), m->source_publication, m->turn));
     if (!is_saved) {
         return taken_over();
     }
@@ -430,15 +431,16 @@ static struct status *print_stream_in(struct migration *m)
 
 static struct status *check_source_history(struct migration *m)
 {
-    bool has_restarted, is_in_doubt;
+    bool has_restarted;
+    long doubt;
     TRY(stream_source_restarted(m, &has_restarted));
     if (has_restarted) {
         return status_hint(
             status_new(INVALID, "the source has restarted or was replaced, and may lack commits"),
             "Run \"sherd migrate verify\".");
     }
-    TRY(stream_way_back_in_doubt(m, &is_in_doubt));
-    if (is_in_doubt && !m->has_differences) {
+    TRY(stream_way_back_doubt(m, &doubt));
+    if (doubt != 0 && !m->has_differences) {
         return status_hint(status_new(INVALID, "the way back may have left commits out"),
                            "Run \"sherd migrate verify\".");
     }

@@ -7,6 +7,8 @@
  */
 #include "migrate.h"
 
+#include <stdlib.h>
+
 #define POLL_MS 10
 #define HEALTH_INTERVAL_S 0.5
 #define WATCH_POLL_MS 200
@@ -490,8 +492,7 @@ struct status *stream_has_new_doubts(struct migration *m, bool *out)
 {
     long doubts;
     TRY(stream_doubts(m, &doubts));
-    *out = m->verified_doubts != NEEDS_VERIFY &&
-           m->verified_doubts != (m->verified_doubts < DOUBTS_MAX ? doubts % DOUBTS_MAX : doubts);
+    *out = m->verified_doubts != (m->verified_doubts < DOUBTS_MAX ? doubts % DOUBTS_MAX : doubts);
     return NULL;
 }
 
@@ -504,12 +505,14 @@ struct status *stream_note_source_start(struct migration *m)
 
 /* A promoted standby or a restored backup asks for the stream from an older position, and gets it from
  * the slot's position without an error. A restore can keep the timeline, so every start counts. */
-struct status *stream_way_back_in_doubt(struct migration *m, bool *out)
+struct status *stream_way_back_doubt(struct migration *m, long *out)
 {
-    return sql_any(&m->cluster, out,
-                   "SELECT FROM sherd_slots s WHERE slot_name = '%s'"
-                   " AND to_jsonb(s) ->> 'in_doubt' = 'true'",
-                   m->name);
+    const char *text;
+    TRY(sql_text(&m->cluster, &text,
+                 "SELECT to_jsonb(s) ->> 'doubt' FROM sherd_slots s WHERE slot_name = '%s'",
+                 m->name));
+    *out = text != NULL ? strtol(text, NULL, 10) : 0;
+    return NULL;
 }
 
 struct status *stream_source_restarted(struct migration *m, bool *out)

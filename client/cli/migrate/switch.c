@@ -32,7 +32,6 @@ struct move {
     double lap_s;          /* when the last step of the pause ended */
     const char *laps;      /* the steps with their durations */
     bool is_fenced;
-    bool accepts_doubt; /* The rows are known to differ, or the cluster is too full to end it. */
 };
 
 static void end_lap(struct move *v, const char *step)
@@ -82,7 +81,7 @@ static struct status *check_verified(struct migration *m)
     const char *since = NULL;
     TRY(stream_has_new_doubts(m, &is_in_doubt));
     TRY(stream_publication(m, &publication));
-    if (m->verified_doubts == NEEDS_VERIFY) {
+    if (m->needs_verify) {
         since = "the schema was changed";
     } else if (is_in_doubt) {
         since = "the stream was in doubt";
@@ -111,10 +110,12 @@ static struct status *check_way_back(struct migration *m)
 /* A source that was restored or has failed over follows again without an error, whatever it has lost. */
 static struct status *verify_restarted_source(struct migration *m)
 {
-    bool has_restarted, is_in_doubt;
+    bool has_restarted;
+    long doubt;
     TRY(stream_source_restarted(m, &has_restarted));
-    TRY(stream_way_back_in_doubt(m, &is_in_doubt));
-    if (!has_restarted && (!is_in_doubt || (m->has_differences && m->knows_differences))) {
+    TRY(stream_way_back_doubt(m, &doubt));
+    m->settled_doubt = m->has_differences && m->knows_differences ? doubt : m->settled_doubt;
+    if (!has_restarted && (doubt == 0 || doubt == m->settled_doubt)) {
         return NULL;
     }
     TRY(fence_check(m, &m->source));
@@ -228,11 +229,11 @@ static struct status *prepare(struct move *v)
     return fence_prepare(m);
 }
 
-static struct status *check_no_new_doubt(struct move *v)
+static struct status *check_no_new_doubt(struct migration *m)
 {
-    bool is_in_doubt;
-    TRY(stream_way_back_in_doubt(v->m, &is_in_doubt));
-    if (is_in_doubt && !v->accepts_doubt) {
+    long doubt;
+    TRY(stream_way_back_doubt(m, &doubt));
+    if (doubt != 0 && doubt != m->settled_doubt) {
         return status_hint(status_new(INVALID, "the way back may have left commits out"),
                            "Run the command again, which compares the rows.");
     }
@@ -253,10 +254,11 @@ static struct status *close_old_side(struct move *v)
     if (v->from->is_sherd) {
         TRY(schema_describe(m));
         m->verified_doubts = 0; /* The cluster has a new subscription. */
+        m->needs_verify = false;
     }
     end_lap(v, "schema");
     TRY(stream_drain(m, v->from, m->timeout_s));
-    TRY(v->from->is_sherd ? check_no_new_doubt(v) : check_verified(m));
+    TRY(v->from->is_sherd ? check_no_new_doubt(m) : check_verified(m));
     end_lap(v, "last commits");
     TRY(sequences_copy(m, v->from, true, &v->sequences));
     if (v->from->is_sherd && m->has_differences) {
@@ -298,7 +300,6 @@ static struct status *fence(struct move *v)
     if (v->from->is_sherd) {
         TRY(check_may_open_source(m));
         TRY(verify_restarted_source(m));
-        TRY(stream_way_back_in_doubt(m, &v->accepts_doubt));
     } else {
         TRY(stream_note_source_start(m));
         if (m->has_way_back) {

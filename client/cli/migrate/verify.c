@@ -336,25 +336,26 @@ static struct status *compare_tables(struct migration *m)
             m->stage == STAGE_FOLLOWING
                 ? "\"sherd migrate start --recopy TABLE\" copies a table again."
                 : "If the cluster's values are the right ones, an UPDATE there overwrites the "
-                  "source's row, provided that it has a key. If the cluster was restored, use "
-                  "\"sherd migrate reopen --force\". A source that has lost commits does not get "
-                  "them "
-                  "again; \"sherd migrate finish\" gives up the way back.");
+                  "source's row, provided that it has a key. "
+                  "A table that you drop and create again on the source is copied. If the cluster "
+                  "was restored, use "
+                  "\"sherd migrate reopen --force\". \"sherd migrate finish\" gives up the way "
+                  "back.");
     }
     say("All %.0f rows of %d tables are equal.", rows, tables.count);
     return NULL;
 }
 
-/* The cluster has doubts of its own: router/stream/receipt.c. They end when the source has got this. */
+/* The cluster's doubt ends when the source has got its number: router/stream/receipt.c. */
 static struct status *settle_receipt(struct migration *m)
 {
+    long doubt = m->settled_doubt;
     struct status *st =
-        sql_run(&m->cluster, "SELECT pg_logical_emit_message(true, '%s', 'verified')", m->name);
-    bool is_in_doubt = st == NULL;
-    for (double end_s = clock_seconds() + (double)m->timeout_s;
-         is_in_doubt && clock_seconds() < end_s;) {
-        TRY(stream_way_back_in_doubt(m, &is_in_doubt));
-        TRY(interruptible_pause(is_in_doubt ? RECEIPT_POLL_MS : 0));
+        sql_run(&m->cluster, "SELECT pg_logical_emit_message(true, '%s', '%ld')", m->name, doubt);
+    double end_s = clock_seconds() + (double)m->timeout_s;
+    while (st == NULL && doubt == m->settled_doubt && clock_seconds() < end_s) {
+        TRY(interruptible_pause(RECEIPT_POLL_MS));
+        TRY(stream_way_back_doubt(m, &doubt));
     }
     if (st == NULL || strcmp(st->sqlstate, DISK_FULL) != 0) {
         return st;
@@ -379,18 +380,21 @@ struct status *verify_rows(struct migration *m, long wait_s)
         TRY(start_follow(m));
     }
     TRY(schema_check_tables(m, from));
-    TRY(stream_doubts(m, &m->verified_doubts));
-    TRY(stream_publication(m, &m->source_publication));
+    long doubts, publication, way_back_doubt;
+    TRY(stream_doubts(m, &doubts));
+    TRY(stream_publication(m, &publication));
     TRY(stream_note_source_start(m));
-    bool was_in_doubt, is_in_doubt;
-    TRY(stream_way_back_in_doubt(m, &was_in_doubt));
+    TRY(stream_way_back_doubt(m, &way_back_doubt));
     TRY(take_snapshots(m, from, wait_s));
     TRY(compare_tables(m));
     m->is_compared = true;
     /* The rows are equal. That settles the doubts, and accepts the schema of a source that follows. */
+    m->verified_doubts = doubts;
+    m->needs_verify = false;
+    m->source_publication = publication;
+    m->settled_doubt = way_back_doubt;
     if (from->is_sherd) {
-        TRY(stream_way_back_in_doubt(m, &is_in_doubt));
-        TRY(was_in_doubt || !is_in_doubt ? settle_receipt(m) : NULL);
+        TRY(way_back_doubt != 0 ? settle_receipt(m) : NULL);
         TRY(way_back_note_complete(m));
     }
     return state_save(m, m->stage);

@@ -117,12 +117,33 @@ static struct status *empty_on_source(struct migration *m, const char *tables)
     return filled != NULL ? status_new(INVALID, "triggers have left rows in %s", filled) : NULL;
 }
 
+/* A worker that has known a table goes on writing to a new one of its name, which its copy then fails at. */
+static struct status *restart_worker(struct migration *m)
+{
+    bool is_running = true;
+    TRY(stream_disable(m, &m->cluster));
+    for (double end_s = clock_seconds() + (double)m->timeout_s;
+         is_running && clock_seconds() < end_s;) {
+        TRY(interruptible_pause(POLL_MS));
+        TRY(sql_any(&m->source, &is_running,
+                    "SELECT FROM pg_stat_subscription WHERE subname = '%s' AND pid IS NOT NULL",
+                    m->name));
+    }
+    TRY(stream_resume(m, &m->cluster));
+    if (is_running) {
+        return status_hint(
+            status_new(TIMEOUT, "the source's worker for the way back does not stop"),
+            "It may be waiting for a lock; see pg_stat_activity. Run the command again.");
+    }
+    return NULL;
+}
+
 static struct status *subscribe(struct migration *m, const char *tables)
 {
     SCOPED_ROWS(names);
     TRY(check_identities(&m->cluster, tables));
     TRY(check_identities(&m->source, tables));
-    TRY(stream_resume(m, &m->cluster));
+    TRY(restart_worker(m));
     TRY(publish(m, tables));
     TRY(sql_rows(&m->source, &names, "SELECT unnest(%s::text[])", tables));
     for (int i = 0; i < names.count; i++) {

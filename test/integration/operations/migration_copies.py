@@ -223,6 +223,23 @@ def subscription_is_made_by_hand(pg, cluster):
     m.run("abort")
 
 
+def table_is_made_again_on_the_source(pg, cluster):
+    """The source's worker has written to the former table."""
+    table = "CREATE TABLE t (a int PRIMARY KEY)"
+    m = source_with(pg, cluster, "remade", table)
+    m.run("start")
+    m.run("cutover")
+    conn, source = m.in_cluster(), m.on_source(options="-c default_transaction_read_only=off")
+    query(conn, "INSERT INTO t VALUES (0)")
+    await_that(lambda: query(source, "TABLE t"), "the first row", 60)
+    query(source, f"DROP TABLE t; {table}")
+    command = m.begin("verify")
+    while command.poll() is None:
+        query(conn, "INSERT INTO t SELECT max(a) + 1 FROM t")
+    expect_text(m.end(command), "are equal")
+    m.run("finish")
+
+
 CASES = [copies_of_the_database, dumps_of_the_source, dumps_of_the_cluster, source_has_more_rows,
          interrupted_at_a_silent_host, overtaken_switch, database_is_lost, slot_is_lost_in_the_switch, copy_takes_the_name,
-         slot_is_moved_by_hand, subscription_is_made_by_hand]
+         slot_is_moved_by_hand, subscription_is_made_by_hand, table_is_made_again_on_the_source]
