@@ -13,7 +13,7 @@ from server import Server, await_that, expect, expect_text, run_cases
 
 
 def progress_at_another_node():
-    with Cluster(2) as cluster, ThreadPoolExecutor() as pool:
+    with ThreadPoolExecutor() as pool, Cluster(2) as cluster:
         worker, watcher = cluster.connect(1), cluster.connect(2)
         query(worker, "CREATE TABLE t (id int, v int); CREATE ROLE other LOGIN")
         reading, writing = os.pipe()
@@ -35,7 +35,8 @@ def progress_at_another_node():
         held = "CASE id WHEN 40000 THEN pg_advisory_xact_lock(1)::text END"
         change = pool.submit(query, worker, f"ALTER TABLE t ALTER v TYPE text USING {held}")
         await_that(lambda: query(watcher, "SELECT 1 FROM pg_locks WHERE locktype = 'advisory' AND NOT granted"), "half of the rows", 60)
-        job = query(watcher, "SELECT percent BETWEEN 40 AND 55, rows BETWEEN 38000 AND 40000, time_left > '0'"
+        # Half of the rows are read, and up to half are written.
+        job = query(watcher, "SELECT percent BETWEEN 24 AND 50, rows BETWEEN 38000 AND 40000, time_left > '0'"
                              " FROM sherd_jobs WHERE kind = 'schema' AND state = 'pending'")
         expect(job == [(True, True, True)], query(watcher, "TABLE sherd_jobs"))
         shown = query(watcher, "SELECT phase, round(blocks_done::numeric / blocks_total, 1)::float8 FROM pg_stat_progress_create_index")
@@ -47,7 +48,7 @@ def progress_at_another_node():
 def what_cannot_fit_says_so():
     if why_no_disks() is not None:
         return f"left out: {why_no_disks()}"
-    with Server() as s, contextlib.ExitStack() as stack, ThreadPoolExecutor() as pool:
+    with ThreadPoolExecutor() as pool, Server() as s, contextlib.ExitStack() as stack:
         disk = Disk(s.data, size_mb=256)
         stack.callback(disk.destroy)
         stack.callback(s.stop)
