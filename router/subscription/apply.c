@@ -142,9 +142,13 @@ static struct status *admit_change(struct applier *ap, struct catalog *c,
         struct status *st = status_sql(
             INVALID, "55000", "the source publishes table \"%s.%s\", which is not subscribed",
             t->schema, t->name);
-        return with_remedy(status_detail(st, "It has been created or published since the "
-                                             "subscription has listed its tables."),
-                           ap->run->sub, "Create it here if it is missing", "REFRESH PUBLICATION");
+        return with_remedy(
+            status_detail(st, "It has been created or published since the "
+                              "subscription has listed its tables."),
+            ap->run->sub,
+            "Create it here if it is missing. A copy adds to the rows that it has, so "
+            "delete those that came from the source, as in a former partition or parent",
+            "REFRESH PUBLICATION");
     }
     change->is_wanted = t->member >= 0 && (lsn >= ap->run->rows.tables[t->member]->snapshot_lsn ||
                                            bug_on(BUG_SUBSCRIPTION_BELOW_SNAPSHOT));

@@ -289,29 +289,36 @@ static struct status *run_workers(struct fiber *f, struct copy_plan *p)
 
 /* ---- the tables here ---- */
 
-/* Whether its rows, or those of a partition, also come in another way. */
-static bool has_other_subscription(const struct copy_plan *p, const Sherd__V1__TableDesc *t)
+/* Through which other subscribed tables rows come into a table or its partitions. */
+enum sharing { SHARED_NOT, SHARED_WITH_UNCOPIED, SHARED_WITH_READY, SHARED_WITH_SUBSCRIPTION };
+
+static enum sharing find_sharing(const struct copy_plan *p, const Sherd__V1__TableDesc *t)
 {
-    struct subscription_list all = p->subscriptions;
-    for (int i = 0; i < all.n; i++) {
-        const Sherd__V1__Subscription *sub = all.v[i];
-        const Sherd__V1__TableDesc *above =
-            sub->id != p->run->sub->id ? t : partition_parent(p->catalog, t);
-        for (; above != NULL; above = partition_parent(p->catalog, above)) {
-            if (subscription_table(sub, above->id) != NULL) {
-                return true;
-            }
+    enum sharing found = SHARED_NOT;
+    bool is_plain = t->parent_id == 0 && t->n_partitions == 0;
+    for (int i = 0; i < p->subscriptions.n; i++) {
+        bool is_own = p->subscriptions.v[i]->id == p->run->sub->id;
+        const Sherd__V1__Subscription *sub = is_own ? p->run->sub : p->subscriptions.v[i];
+        if (!is_own && subscription_table(sub, t->id) != NULL) {
+            return SHARED_WITH_SUBSCRIPTION;
         }
-        for (size_t k = 0; t->n_partitions > 0 && k < sub->n_tables; k++) {
+        for (size_t k = 0; !is_plain && k < sub->n_tables; k++) {
             const Sherd__V1__TableDesc *other =
                 catalog_table_by_id(p->catalog, sub->tables[k]->table_id);
-            if (other != NULL && other->id != t->id &&
-                partition_is_within(p->catalog, other, t->id)) {
-                return true;
+            if (other == NULL || other->id == t->id ||
+                !(partition_is_within(p->catalog, other, t->id) ||
+                  partition_is_within(p->catalog, t, other->id))) {
+                continue;
             }
+            if (!is_own) {
+                return SHARED_WITH_SUBSCRIPTION;
+            }
+            bool is_ready = p->run->rows.tables[k]->state == COPY_STATE(READY);
+            found =
+                is_ready || found == SHARED_WITH_READY ? SHARED_WITH_READY : SHARED_WITH_UNCOPIED;
         }
     }
-    return false;
+    return found;
 }
 
 /* TRUNCATE refuses a table that a foreign key refers to. */
@@ -337,18 +344,25 @@ static struct status *make_room(struct fiber *f, struct local_txn *l, const stru
     const char *sql =
         arena_printf(a, "SELECT 1 FROM %s LIMIT 1", local_only(a, p->catalog, t->local));
     TRY(internal_run(f, l->session, (struct internal_statement){.sql = sql}, a, &any));
-    bool is_shared = has_other_subscription(p, t->local);
+    enum sharing sharing = find_sharing(p, t->local);
+    t->is_whole = sharing != SHARED_NOT;
     if (any.row_count == 0 || t->progress->state != COPY_STATE(PARTIAL)) {
-        t->is_whole = any.row_count > 0 || is_shared;
+        t->is_whole |= any.row_count > 0;
         return NULL;
     }
-    if (is_shared) {
+    if (sharing == SHARED_WITH_READY) {
+        return with_remedy(
+            status_sql(INVALID, "55000",
+                       "it must be emptied, but a parent or partition is subscribed too"),
+            p->run->sub, "List all those tables", "REFRESH PUBLICATION WITH (copy_again = '...')");
+    }
+    if (sharing == SHARED_WITH_SUBSCRIPTION) {
         return status_hint(
             status_sql(INVALID, "55000",
                        "it must be emptied, but another subscription fills it too"),
-            "Emptying it also removes the other subscription's rows. Drop that subscription, and "
-            "run ALTER SUBSCRIPTION %s ENABLE. Once this table is ready, create the other again, "
-            "with its remaining tables empty.",
+            "Emptying it also removes the other subscription's rows. Drop that subscription, "
+            "delete the rows that it has brought, and run ALTER SUBSCRIPTION %s ENABLE. Once this "
+            "table is ready, create the other again.",
             quote_name(a, p->run->sub->name));
     }
     return bug_on(BUG_SUBSCRIPTION_KEEP_PARTIAL) ? NULL : local_end(f, l, empty_table(f, l, p, t));

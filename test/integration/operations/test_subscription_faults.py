@@ -191,8 +191,22 @@ def partition_of_another_subscription(source, cluster):
     other.drop()
 
 
+def parent_and_partition_are_subscribed(source, cluster):
+    pair = Pair(source, cluster, "heirs", "CREATE TABLE t (a int); CREATE TABLE u () INHERITS (t)", "FOR TABLE t")
+    query(pair.there, "INSERT INTO t VALUES (1); INSERT INTO u VALUES (2)")
+    query(pair.here, "DROP TABLE u, t; CREATE TABLE t (a int) PARTITION BY RANGE (a); CREATE TABLE u PARTITION OF t DEFAULT")
+    pair.subscribe().catch_up()
+    pair.alter("REFRESH PUBLICATION WITH (copy_again = 'public.t')")
+    await_that(lambda: "is subscribed too" in (pair.status()["error"] or ""), "it stops", PATIENCE_S)
+    pair.alter("REFRESH PUBLICATION WITH (copy_again = 'public.t, public.u')")
+    pair.catch_up()
+    gives(pair.here, "SELECT a FROM t ORDER BY a", (1,), (2,))
+    pair.drop()
+
+
 if __name__ == "__main__":
-    OF_POSTGRESQL = [interrupted_copy, refresh_through_another_node, partition_of_another_subscription]
+    OF_POSTGRESQL = [interrupted_copy, refresh_through_another_node, partition_of_another_subscription,
+                     parent_and_partition_are_subscribed]
     CASES = [kills_on_both_sides, *([] if "--sherd" in sys.argv else OF_POSTGRESQL)]
     chosen = [case for case in CASES if case.__name__ in sys.argv] or CASES
     with Cluster(nodes=3) if "--sherd" in sys.argv else Source() as publisher, Cluster(nodes=3) as subscriber:
