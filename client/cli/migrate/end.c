@@ -242,7 +242,15 @@ struct status *migrate_reopen(struct migration *m)
         say("No migration has closed the source to writes. Nothing was changed.");
         return r.count > 0 ? print_unread_slot(m, m->name) : NULL;
     }
+    const char *uncopied;
     TRY(check_cluster_is_gone(m));
+    TRY(way_back_find_uncopied(m, &uncopied));
+    if (uncopied != NULL) {
+        say("WARNING: these tables were not copied from the cluster, so they may lack any rows, "
+            "and\n"
+            "their ids can be given out again: %s.",
+            uncopied);
+    }
     struct status *st = reopen_source(m);
     if (st != NULL && st->hint == NULL) {
         return status_hint(st, "The source may still refuse writes. Remove the cause, and run the "

@@ -44,7 +44,6 @@ struct migration {
     long timeout_s, lag_max_s;
     const char *formats; /* see schema_read_formats() */
     bool is_compared;    /* this command has found the rows equal */
-    long settled_doubt;  /* stream_way_back_doubt() before that, or one that the user accepts */
 
     /* The stored state. */
     enum stage stage;
@@ -58,9 +57,11 @@ struct migration {
     bool needs_verify; /* for a change of the schema; stored as the complement of verified_doubts */
     const char *source_start; /* the source's start time at the last cutover or `verify`, or NULL */
     long source_publication;  /* stream_publication() when it was made or last verified, or 0 */
-    bool has_differences;     /* the last comparison of the rows has found some */
-    bool knows_differences;   /* `verify` has shown some, and no table has been repaired since */
-    bool is_reopened;         /* the source has left the migration by `reopen` */
+    long
+        settled_doubt; /* stream_way_back_doubt() before a comparison whose result the user knows */
+    bool has_differences;   /* the last comparison of the rows has found some */
+    bool knows_differences; /* `verify` has shown some, and no table has been repaired since */
+    bool is_reopened;       /* the source has left the migration by `reopen` */
 
     /* The stored state as this command has left it, for when it tries again. */
     const char *own_name; /* NULL before its first turn */
@@ -388,6 +389,8 @@ struct status *way_back_add_tables(struct migration *m) STATUS_MUST_CHECK;
 /* These come before a comparison of the rows, and after one that has found no difference. */
 struct status *way_back_begin_verify(struct migration *m) STATUS_MUST_CHECK;
 struct status *way_back_note_complete(struct migration *m) STATUS_MUST_CHECK;
+/* A list of the source's tables that have not got the cluster's rows, or NULL. Asks only the source. */
+struct status *way_back_find_uncopied(struct migration *m, const char **out) STATUS_MUST_CHECK;
 /* A sentence that says why the way back needs a `verify`, or NULL. */
 struct status *way_back_find_gap(struct migration *m, const char **out) STATUS_MUST_CHECK;
 /* An error if it does, or if the tables of the two servers differ. */

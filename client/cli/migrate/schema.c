@@ -204,7 +204,7 @@ struct status *schema_check_source(struct migration *m)
 
 struct status *schema_check_source_rows(struct migration *m)
 {
-    return check_unchanged(m, "^(column|values of|label) ",
+    return check_unchanged(m, "^(column|values of|label|layout of table) ",
                            "Such a change can alter rows. \"sherd migrate verify\" accepts it if "
                            "both servers still have the same rows.");
 }

@@ -19,7 +19,8 @@
 static const char newer_columns[] =
     "ALTER TABLE sherd_migrate.state ADD verified_doubts bigint, ADD source_properties text,"
     " ADD cluster_properties text, ADD source_start text, ADD has_differences bool,"
-    " ADD knows_differences bool, ADD source_publication bigint, ADD left_out text[]";
+    " ADD knows_differences bool, ADD source_publication bigint, ADD left_out text[],"
+    " ADD settled_doubt bigint";
 
 static const struct {
     const char *name, *meaning, *next;
@@ -228,8 +229,8 @@ static struct status *read_state(struct migration *m, bool has_newer_columns)
                  " AND stage IS NOT NULL AND objects IS NOT NULL",
                  m->description,
                  has_newer_columns ? "verified_doubts, source_start, has_differences,"
-                                     " knows_differences, source_publication"
-                                   : "0, NULL, false, false, 0"));
+                                     " knows_differences, source_publication, settled_doubt"
+                                   : "0, NULL, false, false, 0, 0"));
     for (size_t i = 1; r.count == 1 && i < sizeof(stages) / sizeof(stages[0]); i++) {
         if (strcmp(stages[i].name, rows_text(&r, 0, 1)) == 0) {
             m->stage = (enum stage)i;
@@ -249,6 +250,7 @@ static struct status *read_state(struct migration *m, bool has_newer_columns)
     m->has_differences = rows_true(&r, 0, 8);
     m->knows_differences = rows_true(&r, 0, 9);
     m->source_publication = (long)rows_number(&r, 0, 10);
+    m->settled_doubt = (long)rows_number(&r, 0, 11);
     if (m->source_address == NULL && rows_text(&r, 0, 5) != NULL) {
         m->source_address = arena_strdup(m->a, rows_text(&r, 0, 5));
     }
@@ -440,7 +442,7 @@ static struct status *check_source_history(struct migration *m)
             "Run \"sherd migrate verify\".");
     }
     TRY(stream_way_back_doubt(m, &doubt));
-    if (doubt != 0 && !m->has_differences) {
+    if (doubt != 0 && !(m->has_differences && doubt == m->settled_doubt)) {
         return status_hint(status_new(INVALID, "the way back may have left commits out"),
                            "Run \"sherd migrate verify\".");
     }

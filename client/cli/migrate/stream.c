@@ -51,13 +51,21 @@ struct status *stream_publish(struct migration *m, struct server *from)
     const char *tables;
     TRY(sql_any(from, &exists, "SELECT FROM pg_publication WHERE pubname = '%s'", m->name));
     if (!exists) {
-        const char *comment =
+        const char *more =
             arena_printf(m->a, "COMMENT ON PUBLICATION %s IS " WAY_BACK_COMPLETE, m->name);
+        if (!from->is_sherd) { /* After a superuser's `back`, the role that has started goes on. */
+            TRY(sql_text(
+                from, &more,
+                "SELECT coalesce(max('ALTER PUBLICATION %s OWNER TO ' || nspowner::regrole), '')"
+                " FROM pg_namespace WHERE nspname = 'sherd_migrate'"
+                " AND current_setting('is_superuser')::bool",
+                m->name));
+        }
         TRY(sql_text(&m->source, &tables,
                      "SELECT coalesce(string_agg(', ONLY ' || name, ''), '') FROM " RELATIONS
                      " WHERE " IS_STREAMED));
         TRY(sql_run(from, "CREATE PUBLICATION %s FOR TABLE %s%s; %s", m->name, mark_table(from),
-                    tables, from->is_sherd ? comment : ""));
+                    tables, more));
     }
     return from->is_sherd ? NULL : stream_publication(m, &m->source_publication);
 }

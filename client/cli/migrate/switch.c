@@ -114,7 +114,6 @@ static struct status *verify_restarted_source(struct migration *m)
     long doubt;
     TRY(stream_source_restarted(m, &has_restarted));
     TRY(stream_way_back_doubt(m, &doubt));
-    m->settled_doubt = m->has_differences && m->knows_differences ? doubt : m->settled_doubt;
     if (!has_restarted && (doubt == 0 || doubt == m->settled_doubt)) {
         return NULL;
     }

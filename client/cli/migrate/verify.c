@@ -327,8 +327,9 @@ static struct status *compare_tables(struct migration *m)
     m->has_differences = different > 0;
     m->knows_differences &= m->has_differences;
     TRY(sql_run(&m->cluster,
-                "UPDATE sherd_migrate.state SET has_differences = '%d', knows_differences = '%d'",
-                m->has_differences, m->knows_differences));
+                "UPDATE sherd_migrate.state SET has_differences = '%d', knows_differences = '%d',"
+                " settled_doubt = %ld",
+                m->has_differences, m->knows_differences, m->settled_doubt));
     if (m->has_differences) {
         return status_hint(
             status_new(INVALID, "%d of %d tables differ", different, tables.count),
@@ -337,10 +338,9 @@ static struct status *compare_tables(struct migration *m)
                 ? "\"sherd migrate start --recopy TABLE\" copies a table again."
                 : "If the cluster's values are the right ones, an UPDATE there overwrites the "
                   "source's row, provided that it has a key. "
-                  "A table that you drop and create again on the source is copied. If the cluster "
-                  "was restored, use "
-                  "\"sherd migrate reopen --force\". \"sherd migrate finish\" gives up the way "
-                  "back.");
+                  "For missing rows, see \"Repair a table on the source\" in the manual. If the "
+                  "cluster was restored, use \"sherd migrate reopen --force\". \"sherd migrate "
+                  "finish\" gives up the way back.");
     }
     say("All %.0f rows of %d tables are equal.", rows, tables.count);
     return NULL;
@@ -406,6 +406,7 @@ struct status *migrate_verify(struct migration *m)
         return state_refusal(m);
     }
     m->knows_differences = true;
+    TRY(stream_way_back_doubt(m, &m->settled_doubt));
     TRY(verify_rows(m, 0));
     TRY(properties_check(m, false));
     TRY(compare_schemas(m));

@@ -117,25 +117,37 @@ static struct status *empty_on_source(struct migration *m, const char *tables)
     return filled != NULL ? status_new(INVALID, "triggers have left rows in %s", filled) : NULL;
 }
 
-/* A worker that has known a table goes on writing to a new one of its name, which its copy then fails at. */
-static struct status *restart_worker(struct migration *m)
+static struct status *await_worker_end(struct migration *m)
 {
     bool is_running = true;
-    TRY(stream_disable(m, &m->cluster));
     for (double end_s = clock_seconds() + (double)m->timeout_s;
          is_running && clock_seconds() < end_s;) {
         TRY(interruptible_pause(POLL_MS));
         TRY(sql_any(&m->source, &is_running,
-                    "SELECT FROM pg_stat_subscription WHERE subname = '%s' AND pid IS NOT NULL",
+                    "SELECT FROM pg_stat_subscription WHERE subname = '%s' AND pid IS NOT NULL"
+                    " AND relid IS NULL",
                     m->name));
     }
-    TRY(stream_resume(m, &m->cluster));
     if (is_running) {
         return status_hint(
             status_new(TIMEOUT, "the source's worker for the way back does not stop"),
             "It may be waiting for a lock; see pg_stat_activity. Run the command again.");
     }
     return NULL;
+}
+
+/* A worker that has known a table goes on writing to a new one of its name, which its copy then fails at. */
+static struct status *restart_worker(struct migration *m)
+{
+    struct status *st = stream_disable(m, &m->cluster);
+    st = st != NULL ? st : await_worker_end(m);
+    if (st == NULL) {
+        return stream_resume(m, &m->cluster);
+    }
+    if (has_failed(state_recover(m, &m->source)) || has_failed(stream_resume(m, &m->cluster))) {
+        say("The way back may stay disabled until this command is run again.");
+    }
+    return st;
 }
 
 static struct status *subscribe(struct migration *m, const char *tables)
@@ -223,14 +235,22 @@ struct status *way_back_note_complete(struct migration *m)
                : NULL;
 }
 
+struct status *way_back_find_uncopied(struct migration *m, const char **out)
+{
+    return sql_text(&m->source, out,
+                    "SELECT string_agg(name, ', ' ORDER BY name) FROM " RELATIONS
+                    " WHERE " IS_STREAMED " AND r.oid NOT IN (SELECT srrelid FROM " SUBSCRIBED
+                    " WHERE srsubstate = 'r')"
+                    " AND EXISTS (SELECT FROM " SUBSCRIBED ")",
+                    m->name, m->name);
+}
+
 struct status *way_back_find_gap(struct migration *m, const char **out)
 {
-    const char *added, *unfinished;
-    TRY(find_new_tables(m, &added));
-    TRY(find_unfinished_copies(m, &unfinished));
-    if (added != NULL || unfinished != NULL) {
-        *out = arena_printf(m->a, "The way back does not have these tables yet: %s.",
-                            added != NULL ? added : unfinished);
+    const char *tables;
+    TRY(way_back_find_uncopied(m, &tables));
+    if (tables != NULL) {
+        *out = arena_printf(m->a, "The way back does not have these tables yet: %s.", tables);
         return NULL;
     }
     /* Release 0.9.1 has written no comment, and has not noted the source's start. */

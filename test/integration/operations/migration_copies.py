@@ -204,9 +204,10 @@ def slot_is_moved_by_hand(pg, cluster):
         query(source, f"ALTER SUBSCRIPTION {name} ENABLE")
         expect_text(m.run("status", code=1), "may have left commits out")
         expect_text(m.run("back", "--no-verify", code=1), "is only in the cluster")
-        query(conn, "DELETE FROM t")
-        m.run("verify")
-        m.run("status")
+        m.run("verify", code=1)  # The user now knows these differences, but not those of the next doubt.
+    query(conn, "DELETE FROM t")
+    m.run("verify")
+    m.run("status")
     m.run("finish")
 
 
@@ -237,9 +238,23 @@ def table_is_made_again_on_the_source(pg, cluster):
     while command.poll() is None:
         query(conn, "INSERT INTO t SELECT max(a) + 1 FROM t")
     expect_text(m.end(command), "are equal")
+    query(source, f"DROP TABLE t; {table}")
+    expect_text(m.run("reopen", "--force"), "were not copied", "public.t")
+    m.run("abort")
+
+
+def tables_swap_names(pg, cluster):
+    m = source_with(pg, cluster, "swapped_tables", "CREATE TABLE x (a int PRIMARY KEY); CREATE TABLE y (a int PRIMARY KEY)")
+    m.run("start")
+    m.run("cutover")
+    for conn in m.on_source(options="-c default_transaction_read_only=off"), m.in_cluster():
+        query(conn, "ALTER TABLE x RENAME TO z; ALTER TABLE y RENAME TO x; ALTER TABLE z RENAME TO y")
+    expect_text(m.run("status", code=1), "Such a change can alter rows")
+    m.run("verify")
+    m.run("status")
     m.run("finish")
 
 
 CASES = [copies_of_the_database, dumps_of_the_source, dumps_of_the_cluster, source_has_more_rows,
          interrupted_at_a_silent_host, overtaken_switch, database_is_lost, slot_is_lost_in_the_switch, copy_takes_the_name,
-         slot_is_moved_by_hand, subscription_is_made_by_hand, table_is_made_again_on_the_source]
+         slot_is_moved_by_hand, subscription_is_made_by_hand, table_is_made_again_on_the_source, tables_swap_names]

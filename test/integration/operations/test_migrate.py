@@ -1075,7 +1075,7 @@ def begun_by_an_earlier_release(pg, cluster):
     conn, source = m.in_cluster(), m.on_source(application_name="sherd migrate")
     name = one(conn, "SELECT name FROM sherd_migrate.state")
     query(conn, f"""ALTER TABLE sherd_migrate.state DROP verified_doubts, DROP source_properties, DROP cluster_properties,
-            DROP source_start, DROP has_differences, DROP knows_differences, DROP source_publication, DROP left_out;
+            DROP source_start, DROP has_differences, DROP knows_differences, DROP source_publication, DROP left_out, DROP settled_doubt;
         SET session_replication_role = replica; UPDATE sherd_migrate.state SET objects = (SELECT objects FROM sherd_migrate.description);
         RESET session_replication_role; DROP TABLE sherd_migrate.description;
         ALTER SUBSCRIPTION {name} SET (slot_name = NONE); DROP SUBSCRIPTION {name}""")
