@@ -337,10 +337,9 @@ static struct status *compare_tables(struct migration *m)
             m->stage == STAGE_FOLLOWING
                 ? "\"sherd migrate start --recopy TABLE\" copies a table again."
                 : "If the cluster's values are the right ones, an UPDATE there overwrites the "
-                  "source's row, provided that it has a key. "
-                  "For missing rows, see \"Repair a table on the source\" in the manual. If the "
-                  "cluster was restored, use \"sherd migrate reopen --force\". \"sherd migrate "
-                  "finish\" gives up the way back.");
+                  "source's row, provided that it has a key. If the cluster was restored, use "
+                  "\"sherd migrate reopen --force\". A source that has lost commits does not get "
+                  "them again; \"sherd migrate finish\" gives up the way back.");
     }
     say("All %.0f rows of %d tables are equal.", rows, tables.count);
     return NULL;
