@@ -92,7 +92,7 @@ static void damage(const char *path)
 }
 
 /* Keys k000000 ... in `tables` table files of their own. */
-enum { TABLE_KEYS = 10000 };
+enum { TABLE_KEYS = 5000 }; /* Fewer than make a run, so that a flush writes one table. */
 static void fill_tables(struct fixture *f, int tables)
 {
     struct store_batch *b = store_batch_create(f->store);

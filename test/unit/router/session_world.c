@@ -727,6 +727,7 @@ struct session_world *session_world_create(void)
     r->archiver = MEM_NEW(struct archiver);
     list_head_init(&r->sessions);
     list_head_init(&r->txns);
+    list_head_init(&r->steps);
     router_set_hooks(r);
     r->advisory = MEM_NEW(struct router_advisory);
     r->notify = MEM_NEW(struct router_notify);
