@@ -6,6 +6,7 @@
 #include "extension_row_types.h"
 #include "mentions.h"
 #include "names.h"
+#include "objects.h"
 #include "opclass.h"
 #include "routine_names.h"
 #include "row_ttl.h"
@@ -446,7 +447,7 @@ static void of_sequence(const struct dependency_walk *w, const Sherd__V1__Sequen
     const Sherd__V1__TableDesc *t = catalog_table_by_id(w->source.env->catalog, q->owner_table);
     if (t != NULL && q->owner_ordinal < t->n_columns) {
         emit(w, self, column_ref(t->id, q->owner_ordinal),
-             t->columns[q->owner_ordinal]->identity != 0 ? DEPENDS_INTERNAL : DEPENDS_AUTO);
+             sequence_is_identity_of(q, t) ? DEPENDS_INTERNAL : DEPENDS_AUTO);
     }
 }
 

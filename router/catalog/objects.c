@@ -96,6 +96,13 @@ struct sequence_list sequences_of(const struct catalog *c, uint32_t db, struct a
     return (struct sequence_list){w.n, (const Sherd__V1__SequenceDesc **)w.v};
 }
 
+bool sequence_is_identity_of(const Sherd__V1__SequenceDesc *q, const Sherd__V1__TableDesc *t)
+{
+    return t != NULL && q->owner_ordinal < t->n_columns &&
+           t->columns[q->owner_ordinal]->identity != 0 &&
+           t->columns[q->owner_ordinal]->sequence_id == q->id;
+}
+
 struct database_list databases_of(const struct catalog *c, struct arena *a)
 {
     struct walk w = walk_database(c, 0, a);

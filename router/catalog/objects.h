@@ -48,6 +48,8 @@ struct table_list tables_of(const struct catalog *c, uint32_t db, struct arena *
 /* Takes the tables of large objects out of the list. */
 struct table_list tables_shown(const struct catalog *c, uint32_t db, struct table_list all);
 struct sequence_list sequences_of(const struct catalog *c, uint32_t db, struct arena *a);
+/* Whether an identity column of `t` (may be NULL) draws from it. Such a column may own other sequences too. */
+bool sequence_is_identity_of(const Sherd__V1__SequenceDesc *q, const Sherd__V1__TableDesc *t);
 struct database_list databases_of(const struct catalog *c, struct arena *a);
 struct role_list roles_of(const struct catalog *c, struct arena *a);
 

@@ -128,7 +128,7 @@ static struct status *drop_indexes(struct ddl *d, const PgQuery__DropStmt *s)
 static struct status *refuse_identity(struct ddl *d, const Sherd__V1__SequenceDesc *q)
 {
     const Sherd__V1__TableDesc *t = catalog_table_by_id(d->catalog, q->owner_table);
-    if (t == NULL || t->columns[q->owner_ordinal]->identity == 0) {
+    if (!sequence_is_identity_of(q, t)) {
         return NULL;
     }
     const char *column = object_description(

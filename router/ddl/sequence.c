@@ -271,8 +271,7 @@ static struct status *set_owner(struct ddl *d, Sherd__V1__SequenceDesc *q, size_
     }
     const Sherd__V1__TableDesc *was =
         q->owner_table != 0 ? catalog_table_by_id(d->catalog, q->owner_table) : NULL;
-    if (was != NULL && q->owner_ordinal < was->n_columns &&
-        was->columns[q->owner_ordinal]->identity != 0) {
+    if (sequence_is_identity_of(q, was)) {
         return status_detail(
             status_new(UNSUPPORTED, "cannot change ownership of identity sequence"),
             "Sequence \"%s\" is linked to table \"%s\".", q->name, was->name);

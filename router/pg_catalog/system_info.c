@@ -3,10 +3,10 @@
  * the session's database. Everything that exists is shown to everybody: there are no privileges to
  * tell apart yet.
  */
-#include "ddl/access/access.h"
 #include "analyze/view.h"
-#include "ddl/table/constraints.h"
+#include "ddl/access/access.h"
 #include "ddl/ddl.h"
+#include "ddl/table/constraints.h"
 #include "print/print.h"
 #include "router/trigger.h"
 #include "system_internal.h"
@@ -14,8 +14,8 @@
 #include "catalog/domain_not_null.h"
 
 #include "base/check.h"
-#include "ddl/type/collations.h"
 #include "ddl/extension.h"
+#include "ddl/type/collations.h"
 #include "sql/type_measures.h"
 
 struct info {
@@ -520,8 +520,7 @@ FILL(info_sequences)
         const Sherd__V1__SequenceDesc *q = l.v[k];
         const Sherd__V1__TableDesc *owner =
             q->owner_table != 0 ? catalog_table_by_id(i.m.c, q->owner_table) : NULL;
-        if (owner != NULL && q->owner_ordinal < owner->n_columns &&
-            owner->columns[q->owner_ordinal]->identity != 0) {
+        if (sequence_is_identity_of(q, owner)) {
             continue; /* part of the column */
         }
         put_object(&i, q->schema_id, q->name);

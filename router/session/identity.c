@@ -1,6 +1,7 @@
 /* See identity.h. */
 #include "identity.h"
 
+#include "catalog/objects.h"
 #include "internal.h"
 #include "session/routine/restricted.h"
 #include "schema/catalog_lease.h"
@@ -276,8 +277,7 @@ static bool is_of_written_table(const struct session *s, const struct catalog *c
 {
     const Sherd__V1__SequenceDesc *q = catalog_sequence_by_id(c, id);
     const Sherd__V1__TableDesc *t = q != NULL ? catalog_table_by_id(c, q->owner_table) : NULL;
-    bool is_identity =
-        t != NULL && q->owner_ordinal < t->n_columns && t->columns[q->owner_ordinal]->identity != 0;
+    bool is_identity = sequence_is_identity_of(q, t);
     for (size_t at = 0; is_identity && at < s->identity.written.len; at += 4) {
         if (get_u32(s->identity.written.data + at) == t->id) {
             return true;
