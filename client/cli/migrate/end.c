@@ -258,6 +258,8 @@ struct status *migrate_reopen(struct migration *m)
     }
     TRY(st);
     say("Writes go to the source. It lacks the commits that had not arrived from the cluster.\n"
+        "Their ids can be given out again, and so can those of rows that were deleted since the "
+        "cutover.\n"
         "Next: if the cluster returns, keep clients away from it, and run \"sherd migrate "
         "abort\".\n"
         "If the migration was finished, that changes nothing, and the cluster stays writable.");

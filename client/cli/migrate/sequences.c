@@ -115,11 +115,11 @@ const char *sequences_lift_sql(const struct migration *m)
                         m->stage == STAGE_BACK_OPENING);
 }
 
-/* For each sequence, and each numeric column that it owns or is the default of, a statement that
+/* For each sequence, and each numeric column that it is the identity or the default of, a statement that
  * raises the saved value. The statement is NULL if there is no such column, and for any other use. */
 static const char raises_query[] =
     "WITH uses (sequence, relid, number) AS (SELECT objid, refobjid, refobjsubid FROM pg_depend"
-    " WHERE classid = 'pg_class'::regclass AND refclassid = classid AND deptype IN ('a', 'i')"
+    " WHERE classid = 'pg_class'::regclass AND refclassid = classid AND deptype = 'i'"
     " UNION SELECT refobjid, adrelid, CASE WHEN pg_get_expr(adbin, adrelid)"
     " ~ '^[(]?nextval[(][^()]*[)]+(::\\w+)?$' THEN adnum END FROM pg_attrdef d JOIN pg_depend"
     " ON classid = d.tableoid AND objid = d.oid AND refclassid = 'pg_class'::regclass"
@@ -149,6 +149,13 @@ struct status *sequences_raise(struct migration *m)
                 "it with setval().",
                 rows_text(&r, i, 0));
         }
+    }
+    const char *exhausted;
+    TRY(sql_text(&m->source, &exhausted,
+                 "SELECT string_agg(name::text, ', ') FROM sherd_migrate.sequences JOIN pg_sequence"
+                 " ON seqrelid = name WHERE NOT seqcycle AND last_value = " LIMIT_VALUE));
+    if (exhausted != NULL) {
+        say("WARNING: these sequences are at their limits until you use setval(): %s.", exhausted);
     }
     return NULL;
 }

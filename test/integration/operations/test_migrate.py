@@ -868,7 +868,8 @@ def way_back_published_with_a_gap(pg, cluster):
 def emergency_exit(pg, cluster):
     m = source_with(pg, cluster, "emergency", """CREATE SEQUENCE loose; CREATE SEQUENCE down INCREMENT -1;
         CREATE TABLE t (a serial PRIMARY KEY, b int GENERATED ALWAYS AS IDENTITY, c int DEFAULT nextval('down'));
-        SELECT setval('loose', 7); CREATE TABLE coded (code text PRIMARY KEY DEFAULT 'X' || nextval('down'))""")
+        SELECT setval('loose', 3); ALTER SEQUENCE loose OWNED BY t.a;
+        CREATE TABLE coded (code text PRIMARY KEY DEFAULT 'X' || nextval('down'))""")
     m.run("start")
     expect_text(m.run("reopen"), "Nothing was changed")
     m.run("cutover")
@@ -879,7 +880,7 @@ def emergency_exit(pg, cluster):
     try:
         expect_text(m.run("reopen", "--force"), "sequence public.loose", "sequence public.down", "Writes go to the source")
         source = m.on_source()
-        same([(6, 6, -6, 8)], query(source, "INSERT INTO t DEFAULT VALUES RETURNING *, nextval('loose')"))
+        same([(6, 6, -6, 4)], query(source, "INSERT INTO t DEFAULT VALUES RETURNING *, nextval('loose')"))
         expect_text(m.run("reopen"), "Nothing was changed")
     finally:
         cluster.start(1)
