@@ -201,6 +201,7 @@ static struct status *describe(const struct subscription_run *run, struct catalo
                                                .may_be_invalid =
                                                    domain_has_unvalidated_check(c, column->domain)};
         x->columns[i].is_string = type_find(column->type)->category == 'S';
+        x->columns[i].keeps_blanks = column->type == TYPE_BPCHAR && column->typmod < 0;
     }
     for (size_t i = 0; i < t->n_columns; i++) {
         const Sherd__V1__ColumnDesc *column = t->columns[i];
@@ -278,7 +279,7 @@ static const char *add_value(struct statement_text *s, const struct source_value
 static const char *as_text(const struct statement_text *s, size_t i, const char *value)
 {
     value = value != NULL ? value : arena_printf(s->a, "t.%s", s->t->columns[i].name);
-    if (!s->t->has_user_casts || s->t->columns[i].is_string) {
+    if (!s->t->columns[i].keeps_blanks && (!s->t->has_user_casts || s->t->columns[i].is_string)) {
         return arena_printf(s->a, "%s::text", value);
     }
     return arena_printf(s->a, "nullif(pg_catalog.format('%%L', %s) COLLATE \"C\", 'NULL')", value);

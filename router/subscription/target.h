@@ -15,6 +15,7 @@ struct target_column {       /* by column of the source table */
     bool is_key;             /* It helps to find the row. */
     bool leads_index;
     bool is_string;      /* Its cast to text is built in. */
+    bool keeps_blanks;   /* It is a bpchar without a length, whose cast to text removes them. */
     bool may_be_invalid; /* Its domain has a constraint that is NOT VALID. */
 };
 

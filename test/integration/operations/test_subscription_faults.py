@@ -204,9 +204,17 @@ def parent_and_partition_are_subscribed(source, cluster):
     pair.drop()
 
 
+def rows_differ_only_in_blanks(source, cluster):
+    pair = Pair(source, cluster, "blanks", "CREATE TABLE t (a bpchar); ALTER TABLE t REPLICA IDENTITY FULL", "FOR TABLE t").subscribe()
+    query(pair.there, "INSERT INTO t VALUES ('a'), ('a '), ('a  '); DELETE FROM t WHERE octet_length(a) = 2")
+    pair.catch_up()
+    gives(pair.here, "SELECT octet_length(a) FROM t ORDER BY 1", (1,), (3,))
+    pair.drop()
+
+
 if __name__ == "__main__":
     OF_POSTGRESQL = [interrupted_copy, refresh_through_another_node, partition_of_another_subscription,
-                     parent_and_partition_are_subscribed]
+                     parent_and_partition_are_subscribed, rows_differ_only_in_blanks]
     CASES = [kills_on_both_sides, *([] if "--sherd" in sys.argv else OF_POSTGRESQL)]
     chosen = [case for case in CASES if case.__name__ in sys.argv] or CASES
     with Cluster(nodes=3) if "--sherd" in sys.argv else Source() as publisher, Cluster(nodes=3) as subscriber:
