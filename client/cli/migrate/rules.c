@@ -91,8 +91,11 @@ static const struct rule rules[] = {
      "Grant these privileges to it on the source."},
     {SEVERITY_BLOCKS,
      "SELECT name FROM " RELATIONS " WHERE " IS_STREAMED " AND row_security_active(oid)",
-     "Row-level security hides rows of these tables from the role.",
-     "Give the role BYPASSRLS on the source."},
+     "Row-level security hides rows of these tables from the role.", BYPASSRLS_HINT},
+    {SEVERITY_BLOCKS,
+     "SELECT format('ALTER TABLE %s DETACH PARTITION %s FINALIZE;', inhparent::regclass,"
+     " inhrelid::regclass) FROM pg_inherits i WHERE (to_jsonb(i) ->> 'inhdetachpending')::bool",
+     "These partitions are half detached.", "Run these statements on the source."},
     {SEVERITY_BLOCKS,
      "SELECT format('ALTER TABLE %s REPLICA IDENTITY FULL;', name) FROM " RELATIONS
      " WHERE " IS_STREAMED " AND relreplident <> 'f'"
@@ -211,6 +214,12 @@ static const struct rule rules[] = {
      "that one refers to stops the way back, because PostgreSQL cannot apply it.",
      "Use DELETE until the migration is finished. If the way back has stopped, drop the key on the "
      "source, and add it again when the source has caught up."},
+    {SEVERITY_NOTE,
+     "SELECT name FROM " COLUMNS " WHERE relkind = 'p' AND attidentity <> ''"
+     " AND current_setting('server_version_num')::int >= 170000",
+     "These partitioned tables have an identity column. In sherd, a row that is inserted directly "
+     "into a partition does not get its value.",
+     "Insert through the partitioned table, or give the column a sequence as its default."},
     {SEVERITY_NOTE, "SELECT name FROM " RELATIONS " WHERE relkind = 'm'",
      "The rows of these materialized views are not copied. They are computed at the cutover.",
      "None is needed, unless they must keep outdated rows."},

@@ -299,6 +299,10 @@ static struct status *result_error(const struct server *s, const PGresult *resul
                             ? status_sql(UNAVAILABLE, sqlstate, "%s: %s", s->title, message)
                             : status_sql(INVALID, sqlstate, "%s: %s", s->title, message);
     st = detail != NULL ? status_detail(st, "%s", detail) : st;
+    const char *function = PQresultErrorField(result, PG_DIAG_SOURCE_FUNCTION);
+    if (function != NULL && strcmp(function, "check_enable_rls") == 0) {
+        hint = BYPASSRLS_HINT; /* PostgreSQL's own would let the application see all rows too. */
+    }
     return hint != NULL ? status_hint(st, "%s", hint) : st;
 }
 

@@ -449,6 +449,21 @@ static struct status *check_source_history(struct migration *m)
     return NULL;
 }
 
+static struct status *check_no_row_is_hidden(struct migration *m)
+{
+    const char *table;
+    TRY(sql_text(&m->source, &table,
+                 "SELECT name FROM " RELATIONS " WHERE " IS_STREAMED
+                 " AND row_security_active(oid)"));
+    if (table != NULL) {
+        return status_hint(status_new(INVALID,
+                                      "row-level security hides rows of %s from the source's role",
+                                      table),
+                           BYPASSRLS_HINT);
+    }
+    return NULL;
+}
+
 static struct status *check_slot_is_safe(struct migration *m)
 {
     bool is_at_risk;
@@ -475,6 +490,7 @@ static struct status *print_stream_out(struct migration *m)
     if (!m->is_without_source) {
         TRY(way_back_check(m));
         TRY(schema_check_source_rows(m));
+        TRY(check_no_row_is_hidden(m));
         TRY(stream_check_way_back(m));
         TRY(check_source_history(m));
         TRY(properties_check(m, false));

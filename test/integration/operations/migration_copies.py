@@ -255,6 +255,13 @@ def tables_swap_names(pg, cluster):
     m.run("finish")
 
 
+def partition_is_half_detached(pg, cluster):
+    m = source_with(pg, cluster, "detaching", """CREATE TABLE t (a int PRIMARY KEY) PARTITION BY LIST (a);
+        CREATE TABLE u PARTITION OF t FOR VALUES IN (1); UPDATE pg_inherits SET inhdetachpending = true WHERE inhrelid = 'u'::regclass""")
+    expect_text(m.run("check", code=1), "DETACH PARTITION public.u FINALIZE")
+
+
 CASES = [copies_of_the_database, dumps_of_the_source, dumps_of_the_cluster, source_has_more_rows,
          interrupted_at_a_silent_host, overtaken_switch, database_is_lost, slot_is_lost_in_the_switch, copy_takes_the_name,
-         slot_is_moved_by_hand, subscription_is_made_by_hand, table_is_made_again_on_the_source, tables_swap_names]
+         slot_is_moved_by_hand, subscription_is_made_by_hand, table_is_made_again_on_the_source, tables_swap_names,
+         partition_is_half_detached]

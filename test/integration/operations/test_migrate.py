@@ -868,19 +868,20 @@ def way_back_published_with_a_gap(pg, cluster):
 def emergency_exit(pg, cluster):
     m = source_with(pg, cluster, "emergency", """CREATE SEQUENCE loose; CREATE SEQUENCE down INCREMENT -1;
         CREATE TABLE t (a serial PRIMARY KEY, b int GENERATED ALWAYS AS IDENTITY, c int DEFAULT nextval('down'));
-        SELECT setval('loose', 3); ALTER SEQUENCE loose OWNED BY t.a;
+        SELECT setval('loose', 3); ALTER SEQUENCE loose OWNED BY t.a; ALTER SEQUENCE t_a_seq INCREMENT 2;
+        CREATE FUNCTION next_b() RETURNS bigint LANGUAGE sql AS $$SELECT nextval('t_b_seq')$$;
         CREATE TABLE coded (code text PRIMARY KEY DEFAULT 'X' || nextval('down'))""")
     m.run("start")
     expect_text(m.run("reopen"), "Nothing was changed")
     m.run("cutover")
-    query(m.in_cluster(), "INSERT INTO t SELECT FROM generate_series(1, 5)")
+    query(m.in_cluster(), "INSERT INTO t SELECT FROM generate_series(1, 4); INSERT INTO t VALUES (10)")
     await_that(lambda: one(m.on_source(), "SELECT count(*) FROM t") == 5, "the rows come back", 60)
     expect_text(m.run("reopen", code=1), "still connected")
     cluster.kill(1)
     try:
-        expect_text(m.run("reopen", "--force"), "sequence public.loose", "sequence public.down", "Writes go to the source")
+        expect_text(m.run("reopen", "--force"), "sequence public.loose", "sequence public.down", "sequence public.t_b_seq", "Writes go to the source")
         source = m.on_source()
-        same([(6, 6, -6, 4)], query(source, "INSERT INTO t DEFAULT VALUES RETURNING *, nextval('loose')"))
+        same([(11, 6, -6, 4)], query(source, "INSERT INTO t DEFAULT VALUES RETURNING *, nextval('loose')"))
         expect_text(m.run("reopen"), "Nothing was changed")
     finally:
         cluster.start(1)
