@@ -275,6 +275,11 @@ static struct status *error_of(struct message *m)
     struct status *st = status_sql(INVALID, sqlstate, "the source reports: %s", fields['M']);
     st->code = will_pass(sqlstate) ? STATUS_UNAVAILABLE : STATUS_INVALID;
     st = fields['D'] != NULL ? status_detail(st, "%s", fields['D']) : st;
+    if (fields['R'] != NULL && strcmp(fields['R'], "check_enable_rls") == 0) {
+        /* PostgreSQL's own hint would let the application see all rows too. */
+        fields['H'] = "Give the subscription's role BYPASSRLS on the source. If the application "
+                      "logs in as that role too, first give it another, or it will see all rows.";
+    }
     return fields['H'] != NULL ? status_hint(st, "%s", fields['H']) : st;
 }
 

@@ -116,7 +116,8 @@ const char *sequences_lift_sql(const struct migration *m)
 }
 
 /* For each sequence, and each numeric column that it is the identity or the default of, a statement that
- * raises the saved value by whole increments. The statement is NULL if there is no such column, and for any other use. */
+ * raises the saved value by whole increments, since an application may use each as a block of ids.
+ * The statement is NULL if there is no such column, and for any other use. */
 static const char raises_query[] =
     "WITH uses (sequence, relid, number) AS (SELECT objid, refobjid, refobjsubid FROM pg_depend"
     " WHERE classid = 'pg_class'::regclass AND refclassid = classid AND deptype = 'i'"
@@ -127,15 +128,19 @@ static const char raises_query[] =
     " AND refclassid = 'pg_class'::regclass AND deptype = 'n'"
     " UNION SELECT refobjid, NULL, NULL FROM pg_depend WHERE refclassid = 'pg_class'::regclass"
     " AND classid IN ('pg_proc'::regclass, 'pg_rewrite'::regclass)"
-    " UNION SELECT q.oid, NULL, NULL FROM " ROUTINES " JOIN pg_class q ON q.relkind = 'S'"
-    " AND strpos(lower(prosrc), lower(q.relname)) > 0 WHERE prosrc ~* 'nextval')"
+    " UNION SELECT q.oid, NULL, NULL FROM (SELECT prosrc FROM " ROUTINES
+    " WHERE prosrc ~* 'nextval'"
+    " UNION SELECT encode(tgargs, 'escape') FROM pg_trigger UNION SELECT e FROM pg_attrdef,"
+    " pg_get_expr(adbin, adrelid) e WHERE e ~ 'nextval[(][(]') s (source) JOIN pg_class q"
+    " ON q.relkind = 'S' AND strpos(lower(source), lower(q.relname)) > 0)"
     " SELECT name, CASE WHEN attname IS NOT NULL THEN format('UPDATE sherd_migrate.sequences"
-    " SET last_value = used - (used::numeric - last_value) %% ' || seqincrement || ',"
-    " is_called = true FROM (SELECT %s(%I)::bigint AS used FROM %s"
+    " SET last_value = greatest(%9$s, least(%10$s, used::numeric"
+    " + (%8$s - (used::numeric - last_value) %% %8$s) %% %8$s)), is_called = true"
+    " FROM (SELECT %1$s(%2$I)::bigint AS used FROM %3$s"
     " WHERE %2$I BETWEEN %4$s AND %5$s) u WHERE name = %6$L::regclass AND used %7$s last_value',"
     " CASE WHEN seqincrement > 0 THEN 'max' ELSE 'min' END, attname, attrelid::regclass,"
     " seqmin + (seqincrement < 0)::int, seqmax - (seqincrement > 0)::int, name,"
-    " CASE WHEN seqincrement > 0 THEN '>=' ELSE '<=' END) END"
+    " CASE WHEN seqincrement > 0 THEN '>=' ELSE '<=' END, seqincrement, seqmin, seqmax) END"
     " FROM " RELATIONS " JOIN pg_sequence ON seqrelid = r.oid"
     " LEFT JOIN uses ON sequence = r.oid AND NOT seqcycle LEFT JOIN (pg_attribute"
     " JOIN pg_class c ON c.oid = attrelid AND c.relkind IN ('r', 'p') AND c.relpersistence <> 't'"

@@ -12,8 +12,8 @@
 #include "base/scoped.h"
 
 #define BYPASSRLS_HINT                                                                             \
-    "Give the role BYPASSRLS on the source. If the application logs in as that role too, "         \
-    "connect as a member of it that has BYPASSRLS instead."
+    "Give the role BYPASSRLS on the source. If the application logs in as that role too, first "   \
+    "give it another, or it will see all rows."
 #define SERVER_OPTIONS_MAX 64
 
 /* A copy without `conn` is another connection to the same server. */
