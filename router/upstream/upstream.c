@@ -277,8 +277,10 @@ static struct status *error_of(struct message *m)
     st = fields['D'] != NULL ? status_detail(st, "%s", fields['D']) : st;
     if (fields['R'] != NULL && strcmp(fields['R'], "check_enable_rls") == 0) {
         /* PostgreSQL's own hint would let the application see all rows too. */
-        fields['H'] = "Give the subscription's role BYPASSRLS on the source. If the application "
-                      "logs in as that role too, first give it another, or it will see all rows.";
+        fields['H'] =
+            "Let the subscription log in as a role that has BYPASSRLS, owns nothing and is not "
+            "the application's. Use ALTER SUBSCRIPTION ... CONNECTION, or in a migration run "
+            "\"sherd migrate start\" as that role.";
     }
     return fields['H'] != NULL ? status_hint(st, "%s", fields['H']) : st;
 }

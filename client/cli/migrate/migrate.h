@@ -395,6 +395,8 @@ struct status *way_back_find_uncopied(struct migration *m, const char **out) STA
 struct status *way_back_find_gap(struct migration *m, const char **out) STATUS_MUST_CHECK;
 /* An error if it does, or if the tables of the two servers differ. */
 struct status *way_back_check(struct migration *m) STATUS_MUST_CHECK;
+/* Fails if the owner of the source's subscription would be refused a change. */
+struct status *way_back_check_rights(struct migration *m) STATUS_MUST_CHECK;
 
 /* ---- fence.c ---- */
 

@@ -12,8 +12,8 @@
 #include "base/scoped.h"
 
 #define BYPASSRLS_HINT                                                                             \
-    "Give the role BYPASSRLS on the source. If the application logs in as that role too, first "   \
-    "give it another, or it will see all rows."
+    "Connect as a role of the migration's own that has BYPASSRLS and is a member of the owners. "  \
+    "Given to an owner, BYPASSRLS would show all rows through its views and routines."
 #define SERVER_OPTIONS_MAX 64
 
 /* A copy without `conn` is another connection to the same server. */

@@ -127,10 +127,11 @@ static struct status *find_login(struct migration *m, bool *out_is_connected,
         return status_hint(status_new(INVALID, "the cluster has lost the subscription %s", m->name),
                            "Run \"sherd migrate abort\", and start again.");
     }
-    TRY(sql_text(&m->cluster, out_error,
-                 "SELECT coalesce(error, 'it reads another server') FROM sherd_subscriptions"
-                 " WHERE name = '%s' AND (error_code ~ '^[02]8|57P03' OR state = 'following')",
-                 m->name));
+    TRY(sql_text(
+        &m->cluster, out_error,
+        "SELECT coalesce(error, 'it reads another server') FROM sherd_subscriptions"
+        " WHERE name = '%s' AND (error_code ~ '^[02]8|57P03|42501' OR state = 'following')",
+        m->name));
     TRY(sql_any(&m->source, out_is_connected,
                 "SELECT FROM pg_stat_activity WHERE application_name = '%s' UNION ALL"
                 " SELECT FROM pg_replication_slots WHERE slot_name = '%s' AND active",
@@ -139,7 +140,8 @@ static struct status *find_login(struct migration *m, bool *out_is_connected,
     return NULL;
 }
 
-/* The source may have got another address or password since the subscription was made. */
+/* The source may have got another address or password since the subscription was made, or its role
+ * may lack a right that this command's has. */
 static struct status *renew_login(struct migration *m)
 {
     bool is_connected;

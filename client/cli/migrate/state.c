@@ -449,26 +449,6 @@ static struct status *check_source_history(struct migration *m)
     return NULL;
 }
 
-/* PostgreSQL applies no change to such a table. */
-static struct status *check_row_security(struct migration *m)
-{
-    const char *obstacle;
-    TRY(sql_text(&m->source, &obstacle,
-                 "SELECT format('the role %%I from writing to %%s', rolname, name) FROM " RELATIONS
-                 ", pg_subscription JOIN pg_roles o ON o.oid = subowner WHERE subname = '%s' "
-                 "AND " IS_SUBSCRIPTION_HERE " AND " IS_STREAMED
-                 " AND NOT (rolsuper OR rolbypassrls)"
-                 " AND relrowsecurity AND (relforcerowsecurity OR NOT pg_has_role(subowner, "
-                 "relowner, 'USAGE'))",
-                 m->name));
-    if (obstacle != NULL) {
-        return status_hint(
-            status_new(INVALID, "on the way back, row-level security keeps %s", obstacle),
-            BYPASSRLS_HINT);
-    }
-    return NULL;
-}
-
 static struct status *check_slot_is_safe(struct migration *m)
 {
     bool is_at_risk;
@@ -495,7 +475,7 @@ static struct status *print_stream_out(struct migration *m)
     if (!m->is_without_source) {
         TRY(way_back_check(m));
         TRY(schema_check_source_rows(m));
-        TRY(check_row_security(m));
+        TRY(way_back_check_rights(m));
         TRY(stream_check_way_back(m));
         TRY(check_source_history(m));
         TRY(properties_check(m, false));

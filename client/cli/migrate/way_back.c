@@ -273,3 +273,32 @@ struct status *way_back_check(struct migration *m)
     }
     return NULL;
 }
+
+struct status *way_back_check_rights(struct migration *m)
+{
+    SCOPED_ROWS(r);
+    TRY(sql_rows(&m->source, &r,
+                 "SELECT quote_ident(rolname), name, is_hidden FROM (SELECT rolname, name,"
+                 " relrowsecurity AND NOT (rolsuper OR rolbypassrls) AND (relforcerowsecurity"
+                 " OR NOT pg_has_role(subowner, relowner, 'USAGE')) AS is_hidden,"
+                 " (SELECT bool_and(has_table_privilege(subowner, r.oid, p))"
+                 " FROM unnest('{SELECT,INSERT,UPDATE,DELETE,TRUNCATE}'::text[]) p) AS may_write"
+                 " FROM " RELATIONS ", pg_subscription JOIN pg_roles o ON o.oid = subowner"
+                 " WHERE subname = '%s' AND " IS_SUBSCRIPTION_HERE " AND " IS_STREAMED ") t"
+                 " WHERE is_hidden OR NOT may_write LIMIT 1",
+                 m->name));
+    if (r.count == 0) {
+        return NULL;
+    }
+    struct status *st = status_new(INVALID, "the source's role %s cannot apply all changes of %s",
+                                   rows_text(&r, 0, 0), rows_text(&r, 0, 1));
+    if (!rows_true(&r, 0, 2)) {
+        return status_hint(st, "Grant it all privileges on the table there, in a session with "
+                               "default_transaction_read_only off.");
+    }
+    return status_hint(status_detail(st, "Row-level security applies to it."),
+                       BYPASSRLS_HINT
+                       " On the source, in a session with default_transaction_read_only "
+                       "off, let a superuser run ALTER SUBSCRIPTION %s OWNER TO that role.",
+                       m->name);
+}
