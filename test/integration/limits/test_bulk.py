@@ -111,7 +111,8 @@ def key_after_a_nearly_sorted_load():
         gives(conn, "SELECT k FROM t", [(k,) for k in have])
         before = s.metric(written)
         run(conn, "ALTER TABLE t ADD PRIMARY KEY (id)")
-        expect(s.metric(written) - before < 4e6, "most rows stay where they are")
+        # Of 40 MB, 2.5 are moved. They are written twice, the second time perhaps after the answer.
+        expect(s.metric(written) - before < 2 * 3e6, "most rows stay where they are")
         gives(conn, "SELECT id FROM t WHERE id = k", [(i,) for i in range(20000)])
         gives(conn, "SELECT * FROM sherd_check('t')", [])
 
