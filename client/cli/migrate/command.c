@@ -187,6 +187,12 @@ static struct status *run_stage(struct migration *m, const struct verb *verb)
         TRY(m->is_without_source ? NULL : schema_read_formats(m));
     }
     if (m->is_reopened && verb->run != migrate_abort) {
+        bool is_fenced = false;
+        TRY(m->is_without_source ? NULL : fence_exists(m, &is_fenced));
+        if (is_fenced) {
+            return status_hint(status_new(INVALID, "\"sherd migrate reopen\" has not finished"),
+                               "Run it again, and then \"sherd migrate abort\".");
+        }
         return status_hint(
             status_new(INVALID, "the source was reopened, so the cluster may lack commits"),
             "Keep clients away from the cluster, and run \"sherd migrate abort\".");

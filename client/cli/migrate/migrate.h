@@ -111,6 +111,12 @@ struct migration {
 /* For pg_subscription, which has those of all databases. A copy of the database has the same name. */
 #define IS_SUBSCRIPTION_HERE                                                                       \
     "subdbid = (SELECT oid FROM pg_database WHERE datname = current_database())"
+/* A privilege `p` on the relation `r` that no role has is not needed, as on a table that only gets inserts. */
+#define WRITE_PRIVILEGES "unnest('{INSERT,UPDATE,DELETE,TRUNCATE}'::text[]) p"
+#define IS_GRANTED                                                                                 \
+    "p IN (SELECT (aclexplode(acl)).privilege_type FROM (SELECT relacl AS acl FROM pg_class"       \
+    " WHERE oid = r.oid OR oid IN (SELECT pg_partition_ancestors(r.oid))"                          \
+    " UNION ALL SELECT attacl FROM pg_attribute WHERE attrelid = r.oid) a)"
 /* For a FROM clause on the source: the tables, as srrelid, of the subscription that %s names. */
 #define SUBSCRIBED                                                                                 \
     "pg_subscription_rel JOIN pg_subscription s ON s.oid = srsubid AND subname = '%s'"
@@ -395,7 +401,7 @@ struct status *way_back_find_uncopied(struct migration *m, const char **out) STA
 struct status *way_back_find_gap(struct migration *m, const char **out) STATUS_MUST_CHECK;
 /* An error if it does, or if the tables of the two servers differ. */
 struct status *way_back_check(struct migration *m) STATUS_MUST_CHECK;
-/* Fails if the owner of the source's subscription would be refused a change. */
+/* Fails if the owner of the source's subscription, or without one this role, lacks a right. */
 struct status *way_back_check_rights(struct migration *m) STATUS_MUST_CHECK;
 
 /* ---- fence.c ---- */

@@ -165,13 +165,9 @@ static const struct rule rules[] = {
      " WHERE relkind = 'm' AND NOT pg_has_role(relowner, 'USAGE')",
      "The role needs the rights of the owners of all materialized views, to refresh them.",
      "Run these statements on the source, or connect as the owner."},
-    /* A privilege that no role has is not needed, as on a table that only gets inserts. */
     {SEVERITY_WAY_BACK,
-     "SELECT name FROM " RELATIONS ", unnest('{INSERT,UPDATE,DELETE,TRUNCATE}'::text[]) p"
-     " WHERE " IS_STREAMED " AND pg_has_role(relowner, 'USAGE') AND NOT has_table_privilege(oid, p)"
-     " AND p IN (SELECT (aclexplode(acl)).privilege_type FROM (SELECT relacl AS acl FROM pg_class"
-     " WHERE oid = r.oid OR oid IN (SELECT pg_partition_ancestors(r.oid))"
-     " UNION ALL SELECT attacl FROM pg_attribute WHERE attrelid = r.oid) a)"
+     "SELECT name FROM " RELATIONS ", " WRITE_PRIVILEGES " WHERE " IS_STREAMED
+     " AND pg_has_role(relowner, 'USAGE') AND NOT has_table_privilege(oid, p) AND " IS_GRANTED
      " UNION SELECT name FROM " RELATIONS " WHERE relkind = 'S'"
      " AND pg_has_role(relowner, 'USAGE') AND NOT has_table_privilege(oid, 'UPDATE')",
      "The role lacks INSERT, UPDATE, DELETE or TRUNCATE on these relations.",
@@ -425,10 +421,11 @@ static const struct probe {
       " ON relid = r.oid JOIN pg_depend USING (classid, objid) WHERE " IS_STREAMED
       " AND refclassid = 'pg_proc'::regclass"
       " UNION " DOMAIN_PROBES,
-      "A constraint, index or generated column of these tables fails with an empty search path, "
-      "with which the source would apply the cluster's changes.",
-      "Run ALTER FUNCTION ... SET search_path on the source, before the start. Later, cut over "
-      "with --partial, and run it right afterwards."}},
+      "A constraint, index or generated column of these tables fails with an empty search path "
+      "and this role, with which the source would apply the cluster's changes.",
+      "If a permission is denied, grant it to the role. Otherwise run ALTER FUNCTION ... SET "
+      "search_path on the source, before the start. Later, cut over with --partial, and run it "
+      "right afterwards."}},
     {"2200M",
      {SEVERITY_WAY_BACK, INPUT_PROBE("xml", "xmloption", "'a<b/>'::text::xml IS NULL"),
       "With this setting of the role, the source would refuse XML values that are no documents.",

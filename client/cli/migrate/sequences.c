@@ -119,7 +119,8 @@ const char *sequences_lift_sql(const struct migration *m)
  * raises the saved value by whole increments, since an application may use each as a block of ids.
  * The statement is NULL if there is no such column, and for any other use. */
 static const char raises_query[] =
-    "WITH texts (source) AS (SELECT prosrc FROM " ROUTINES " WHERE prosrc ~* 'nextval'"
+    "WITH texts (source) AS (SELECT e FROM " ROUTINES ","
+    " coalesce(nullif(prosrc, ''), pg_get_functiondef(p.oid)) e WHERE e ~* 'nextval'"
     " UNION SELECT encode(tgargs, 'escape') FROM pg_trigger UNION SELECT e FROM pg_attrdef,"
     " pg_get_expr(adbin, adrelid) e WHERE e ~ 'nextval[(][(]'),"
     " uses (sequence, relid, number) AS (SELECT objid, refobjid, refobjsubid FROM pg_depend"
@@ -143,9 +144,10 @@ static const char raises_query[] =
     " WHERE %2$I BETWEEN %4$s AND %5$s) u WHERE name = %6$L::regclass AND used %7$s last_value',"
     " CASE WHEN seqincrement > 0 THEN 'max' ELSE 'min' END, attname,"
     /* Row security that is forced on a partitioned table does not count for its partitions. */
-    " coalesce((SELECT '(' || string_agg(format('SELECT %I FROM %s', attname, l.relid), ' UNION "
-    "ALL ')"
-    " || ') l' FROM pg_partition_tree(attrelid) l WHERE isleaf), attrelid::regclass::text),"
+    " CASE c.relkind WHEN 'r' THEN attrelid::regclass::text ELSE format('(SELECT (NULL::%s).%I"
+    "%s) l', attrelid::regclass, attname, (SELECT string_agg(format(' UNION ALL SELECT %I FROM "
+    "%s', attname, l.relid),"
+    " '') FROM pg_partition_tree(attrelid) l WHERE isleaf)) END,"
     " seqmin + (seqincrement < 0)::int, seqmax - (seqincrement > 0)::int, name,"
     " CASE WHEN seqincrement > 0 THEN '>=' ELSE '<=' END, seqincrement, seqmin, seqmax) END"
     " FROM " RELATIONS " JOIN pg_sequence ON seqrelid = r.oid"

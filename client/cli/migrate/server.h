@@ -12,7 +12,7 @@
 #include "base/scoped.h"
 
 #define BYPASSRLS_HINT                                                                             \
-    "Connect as a role of the migration's own that has BYPASSRLS and is a member of the owners. "  \
+    "Connect as a new role that has REPLICATION and BYPASSRLS, and is a member of this one. "      \
     "Given to an owner, BYPASSRLS would show all rows through its views and routines."
 #define SERVER_OPTIONS_MAX 64
 

@@ -104,7 +104,7 @@ static struct status *check_way_back(struct migration *m)
         return status_hint(status_new(INVALID, "the way back would not work"),
                            "Apply the remedies above, or cut over with --one-way.");
     }
-    return NULL;
+    return m->is_partial ? NULL : way_back_check_rights(m);
 }
 
 /* A source that was restored or has failed over follows again without an error, whatever it has lost. */

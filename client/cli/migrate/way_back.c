@@ -277,26 +277,38 @@ struct status *way_back_check(struct migration *m)
 struct status *way_back_check_rights(struct migration *m)
 {
     SCOPED_ROWS(r);
-    TRY(sql_rows(&m->source, &r,
-                 "SELECT quote_ident(rolname), name, is_hidden FROM (SELECT rolname, name,"
-                 " relrowsecurity AND NOT (rolsuper OR rolbypassrls) AND (relforcerowsecurity"
-                 " OR NOT pg_has_role(subowner, relowner, 'USAGE')) AS is_hidden,"
-                 " (SELECT bool_and(has_table_privilege(subowner, r.oid, p))"
-                 " FROM unnest('{SELECT,INSERT,UPDATE,DELETE,TRUNCATE}'::text[]) p) AS may_write"
-                 " FROM " RELATIONS ", pg_subscription JOIN pg_roles o ON o.oid = subowner"
-                 " WHERE subname = '%s' AND " IS_SUBSCRIPTION_HERE " AND " IS_STREAMED ") t"
-                 " WHERE is_hidden OR NOT may_write LIMIT 1",
-                 m->name));
+    TRY(sql_rows(
+        &m->source, &r,
+        "SELECT * FROM (SELECT quote_ident(rolname), name, CASE"
+        " WHEN NOT pg_has_role(o.oid, relowner, 'USAGE') THEN relowner::regrole::text"
+        " WHEN NOT has_schema_privilege(o.oid, relnamespace, 'USAGE')"
+        " THEN 'USAGE ON SCHEMA ' || relnamespace::regnamespace"
+        " WHEN " IS_STREAMED " THEN (SELECT string_agg(p, ', ') || ' ON ' || name"
+        " FROM " WRITE_PRIVILEGES " WHERE NOT has_table_privilege(o.oid, r.oid, p) AND " IS_GRANTED
+        ")"
+        " END AS lacking, " IS_STREAMED " AND relrowsecurity AND relforcerowsecurity"
+        " AND NOT (rolsuper OR rolbypassrls) AS is_hidden FROM " RELATIONS ", pg_roles o"
+        " WHERE relkind IN ('r', 'p', 'S') AND rolname = coalesce((SELECT pg_get_userbyid(subowner)"
+        " FROM pg_subscription WHERE subname = '%s' AND " IS_SUBSCRIPTION_HERE "), current_user)) t"
+        " WHERE lacking IS NOT NULL OR is_hidden LIMIT 1",
+        m->name));
     if (r.count == 0) {
         return NULL;
     }
-    struct status *st = status_new(INVALID, "the source's role %s cannot apply all changes of %s",
-                                   rows_text(&r, 0, 0), rows_text(&r, 0, 1));
-    if (!rows_true(&r, 0, 2)) {
-        return status_hint(st, "Grant it all privileges on the table there, in a session with "
-                               "default_transaction_read_only off.");
+    const char *role = rows_text(&r, 0, 0), *lacking = rows_text(&r, 0, 2);
+    struct status *st = status_new(INVALID, "the source's role %s cannot serve the way back of %s",
+                                   role, rows_text(&r, 0, 1));
+    if (lacking != NULL) {
+        return status_hint(st,
+                           "Run GRANT %s TO %s on both servers, on the source in a session with "
+                           "default_transaction_read_only off.",
+                           lacking, role);
     }
-    return status_hint(status_detail(st, "Row-level security applies to it."),
+    st = status_detail(st, "Row-level security applies to it.");
+    if (m->stage != STAGE_MOVED) {
+        return status_hint(st, BYPASSRLS_HINT);
+    }
+    return status_hint(st,
                        BYPASSRLS_HINT
                        " On the source, in a session with default_transaction_read_only "
                        "off, let a superuser run ALTER SUBSCRIPTION %s OWNER TO that role.",

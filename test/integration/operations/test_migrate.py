@@ -501,7 +501,13 @@ def ordinary_role(pg, cluster):
     conn, source = m.in_cluster(), m.on_source(options="-c default_transaction_read_only=off")
     query(conn, "INSERT INTO t DEFAULT VALUES")
     expect_text(m.run("verify"), "All 2 rows")
+    query(source, "REVOKE DELETE ON t FROM tenant")  # No role has it, so the way back needs it neither.
     expect_text(m.run("status"), "the source follows")
+    if has_way_back:
+        query(source, "GRANT DELETE ON t TO pg_monitor")
+        expect_text(m.run("status", code=1), "GRANT DELETE ON public.t TO mover")
+        query(source, "REVOKE DELETE ON t FROM pg_monitor")
+    query(source, "GRANT DELETE ON t TO tenant")
     name = one(conn, "SELECT pubname FROM pg_publication")
     query(source, f"ALTER SUBSCRIPTION {name} DISABLE")
     expect_text(m.run("status", code=1), "way back does not work", "is disabled")
@@ -904,7 +910,7 @@ def failed_reopen(pg, cluster):
     query(holder, "BEGIN; SELECT pg_sequence_last_value('t_a_seq')")
     said = m.run("reopen", "--force", "--timeout", "1", code=1)
     holder.close()
-    expect_text(m.run("status", code=1), "sherd migrate abort")
+    expect_text(m.run("status", code=1), "has not finished", "sherd migrate abort")
     m.run("abort")
     same([(2,)], query(m.on_source(), "INSERT INTO t DEFAULT VALUES RETURNING a"))
     expect_text(said, "may still refuse writes")
