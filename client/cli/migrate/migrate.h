@@ -116,7 +116,10 @@ struct migration {
 #define IS_GRANTED                                                                                 \
     "p IN (SELECT (aclexplode(acl)).privilege_type FROM (SELECT relacl AS acl FROM pg_class"       \
     " WHERE oid = r.oid OR oid IN (SELECT pg_partition_ancestors(r.oid))"                          \
-    " UNION ALL SELECT attacl FROM pg_attribute WHERE attrelid = r.oid) a)"
+    " UNION ALL SELECT attacl FROM pg_attribute WHERE attrelid = r.oid) a"                         \
+    " UNION ALL SELECT unnest('{INSERT,UPDATE,DELETE}'::text[]) FROM pg_auth_members"              \
+    " WHERE roleid = to_regrole('pg_write_all_data'))"
+#define HAS_SUPERUSER_OWNER "relowner IN (SELECT oid FROM pg_roles WHERE rolsuper)"
 /* For a FROM clause on the source: the tables, as srrelid, of the subscription that %s names. */
 #define SUBSCRIBED                                                                                 \
     "pg_subscription_rel JOIN pg_subscription s ON s.oid = srsubid AND subname = '%s'"

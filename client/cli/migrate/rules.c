@@ -1,6 +1,13 @@
 /* What `sherd migrate check` asks the source: a table of rules, and the code that applies them. */
 #include "migrate.h"
 
+/* A member of a superuser can become one. */
+#define GRANT_OF_OWNER                                                                             \
+    "CASE WHEN " HAS_SUPERUSER_OWNER                                                               \
+    " THEN format('-- %s belongs to a superuser: connect as one, or"                               \
+    " give it another owner', name) ELSE format('GRANT %s TO %I;', relowner::regrole, "            \
+    "current_user) END"
+
 #define HAS_NO_KEY "NOT EXISTS (SELECT FROM pg_index i WHERE i.indrelid = r.oid AND i.indisprimary)"
 #define WHERE_SETTING(name, condition) "SELECT NULL WHERE current_setting('" name "')" condition
 
@@ -79,7 +86,7 @@ static const struct rule rules[] = {
      "The role may not create a publication or a schema on the source.",
      "GRANT CREATE ON DATABASE to it."},
     {SEVERITY_BLOCKS,
-     "SELECT DISTINCT format('GRANT %s TO %I;', relowner::regrole, current_user) FROM " RELATIONS
+     "SELECT DISTINCT " GRANT_OF_OWNER " FROM " RELATIONS
      " WHERE relkind IN ('r', 'p', 'S') AND NOT pg_has_role(relowner, 'USAGE')",
      "The role must have the rights of the owners of all tables and sequences.",
      "Run these statements on the source, or connect as the owner."},
@@ -161,7 +168,7 @@ static const struct rule rules[] = {
      "The source has no free worker for a subscription.",
      "Raise max_logical_replication_workers, and restart it."},
     {SEVERITY_WAY_BACK,
-     "SELECT DISTINCT format('GRANT %s TO %I;', relowner::regrole, current_user) FROM " RELATIONS
+     "SELECT DISTINCT " GRANT_OF_OWNER " FROM " RELATIONS
      " WHERE relkind = 'm' AND NOT pg_has_role(relowner, 'USAGE')",
      "The role needs the rights of the owners of all materialized views, to refresh them.",
      "Run these statements on the source, or connect as the owner."},

@@ -94,9 +94,9 @@ struct status *sequences_fence_sql(struct migration *m, const char **out)
                  "SELECT coalesce(string_agg(format('ALTER SEQUENCE %1$s CACHE %2$s;"
                  " INSERT INTO sherd_migrate.sequences SELECT %1$L, last_value, is_called FROM %1$s"
                  " ON CONFLICT (name) DO UPDATE SET last_value = excluded.last_value,"
-                 " is_called = excluded.is_called WHERE excluded.last_value <> %3$L OR %4$L;"
+                 " is_called = excluded.is_called WHERE excluded.last_value <> %3$L OR %5$L;"
                  " SELECT setval(%1$L, %3$L) WHERE NOT %4$L::bool;', name, seqcache, " LIMIT_VALUE
-                 ", seqcycle OR NOT has_sequence_privilege(r.oid, 'UPDATE')), ''), '')"
+                 ", seqcycle OR NOT has_sequence_privilege(r.oid, 'UPDATE'), seqcycle), ''), '')"
                  " FROM " RELATIONS " JOIN pg_sequence ON seqrelid = r.oid"));
     *out = arena_printf(m->a, SAVED_TABLE "%s", sql);
     return NULL;

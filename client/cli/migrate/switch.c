@@ -172,6 +172,15 @@ static struct status *check_may_open_source(struct migration *m)
         return status_hint(status_new(DENIED, "the role does not own the source's database"),
                            "Connect with the role that has run the cutover.");
     }
+    const char *sequence;
+    TRY(sql_text(&m->source, &sequence,
+                 "SELECT name FROM " RELATIONS " WHERE relkind = 'S'"
+                 " AND NOT has_table_privilege(r.oid, 'UPDATE')"));
+    if (sequence != NULL) {
+        return status_hint(
+            status_new(DENIED, "the role may not set the source's sequence %s", sequence),
+            "Grant it UPDATE on that sequence, or connect as its owner.");
+    }
     return NULL;
 }
 

@@ -280,9 +280,13 @@ struct status *way_back_check_rights(struct migration *m)
     TRY(sql_rows(
         &m->source, &r,
         "SELECT * FROM (SELECT quote_ident(rolname), name, CASE"
-        " WHEN NOT pg_has_role(o.oid, relowner, 'USAGE') THEN relowner::regrole::text"
+        " WHEN NOT pg_has_role(o.oid, relowner, 'USAGE')"
+        " THEN CASE WHEN " HAS_SUPERUSER_OWNER " THEN '' ELSE relowner::regrole::text END"
         " WHEN NOT has_schema_privilege(o.oid, relnamespace, 'USAGE')"
         " THEN 'USAGE ON SCHEMA ' || relnamespace::regnamespace"
+        " WHEN NOT has_table_privilege(o.oid, r.oid, 'SELECT') THEN 'SELECT ON ' || name"
+        " WHEN relkind = 'S' AND NOT has_table_privilege(o.oid, r.oid, 'UPDATE') THEN 'UPDATE ON ' "
+        "|| name"
         " WHEN " IS_STREAMED " THEN (SELECT string_agg(p, ', ') || ' ON ' || name"
         " FROM " WRITE_PRIVILEGES " WHERE NOT has_table_privilege(o.oid, r.oid, p) AND " IS_GRANTED
         ")"
@@ -299,10 +303,13 @@ struct status *way_back_check_rights(struct migration *m)
     struct status *st = status_new(INVALID, "the source's role %s cannot serve the way back of %s",
                                    role, rows_text(&r, 0, 1));
     if (lacking != NULL) {
+        const char *remedy =
+            lacking[0] == '\0' ? "It belongs to a superuser. Give it the owner of the other tables"
+                               : arena_printf(m->a, "Run GRANT %s TO %s", lacking, role);
         return status_hint(st,
-                           "Run GRANT %s TO %s on both servers, on the source in a session with "
+                           "%s on both servers, on the source in a session with "
                            "default_transaction_read_only off.",
-                           lacking, role);
+                           remedy);
     }
     st = status_detail(st, "Row-level security applies to it.");
     if (m->stage != STAGE_MOVED) {

@@ -506,7 +506,11 @@ def ordinary_role(pg, cluster):
     if has_way_back:
         query(source, "GRANT DELETE ON t TO pg_monitor")
         expect_text(m.run("status", code=1), "GRANT DELETE ON public.t TO mover")
-        query(source, "REVOKE DELETE ON t FROM pg_monitor")
+        query(source, "REVOKE DELETE ON t FROM pg_monitor; REVOKE UPDATE ON t_a_seq FROM tenant")
+        for verb in "status", "back":
+            expect_text(m.run(verb, code=1), "UPDATE", "public.t_a_seq")
+        same(["cluster"], m.writable())
+        query(source, "GRANT UPDATE ON t_a_seq TO tenant")
     query(source, "GRANT DELETE ON t TO tenant")
     name = one(conn, "SELECT pubname FROM pg_publication")
     query(source, f"ALTER SUBSCRIPTION {name} DISABLE")
