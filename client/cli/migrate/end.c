@@ -200,6 +200,25 @@ static struct status *print_unread_slot(struct migration *m, const char *name)
     return NULL;
 }
 
+/* Only the database's owner can reset that setting, and the owner may have changed. */
+static struct status *check_source_is_writable(struct migration *m)
+{
+    const char *database;
+    TRY(sql_text(&m->source, &database,
+                 "SELECT quote_ident(datname) FROM pg_db_role_setting JOIN pg_database d"
+                 " ON d.oid = setdatabase WHERE datname = current_database() AND setrole = 0"
+                 " AND 'default_transaction_read_only=on' = ANY (setconfig)"));
+    if (database == NULL) {
+        return NULL;
+    }
+    return status_hint(
+        status_new(DENIED, "the fence is lifted, but the source is still read-only"),
+        "As the database's owner, run SET default_transaction_read_only = off, and then "
+        "ALTER DATABASE %s RESET default_transaction_read_only. Let the clients "
+        "reconnect. If the cluster returns, run \"sherd migrate abort\".",
+        database);
+}
+
 /* A slot of the migration's name on this server belongs to the original. */
 static struct status *reopen_copy(struct migration *m, bool is_closed)
 {
@@ -257,6 +276,7 @@ struct status *migrate_reopen(struct migration *m)
                                "command again.");
     }
     TRY(st);
+    TRY(check_source_is_writable(m));
     say("Writes go to the source. It lacks the commits that had not arrived from the cluster.\n"
         "Their ids can be given out again, and so can those of rows that were deleted since the "
         "cutover.\n"

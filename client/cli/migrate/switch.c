@@ -170,7 +170,7 @@ static struct status *check_may_open_source(struct migration *m)
     TRY(sql_any(&m->source, &is_owner, "SELECT FROM pg_database WHERE " IS_OWN_DATABASE));
     if (m->sets_read_only && !is_owner) {
         return status_hint(status_new(DENIED, "the role does not own the source's database"),
-                           "Connect with the role that has run the cutover.");
+                           "Connect as its owner, or as a member of that role.");
     }
     const char *sequence;
     TRY(sql_text(&m->source, &sequence,
