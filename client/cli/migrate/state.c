@@ -229,7 +229,8 @@ static struct status *read_state(struct migration *m, bool has_newer_columns)
                  " AND stage IS NOT NULL AND objects IS NOT NULL",
                  m->description,
                  has_newer_columns ? "verified_doubts, source_start, has_differences,"
-                                     " knows_differences, source_publication, settled_doubt"
+                                     " knows_differences, source_publication,"
+                                     " coalesce(settled_doubt, 0)"
                                    : "0, NULL, false, false, 0, 0"));
     for (size_t i = 1; r.count == 1 && i < sizeof(stages) / sizeof(stages[0]); i++) {
         if (strcmp(stages[i].name, rows_text(&r, 0, 1)) == 0) {
@@ -250,7 +251,7 @@ static struct status *read_state(struct migration *m, bool has_newer_columns)
     m->has_differences = rows_true(&r, 0, 8);
     m->knows_differences = rows_true(&r, 0, 9);
     m->source_publication = (long)rows_number(&r, 0, 10);
-    m->settled_doubt = (long)rows_number(&r, 0, 11);
+    m->settled_doubt = strtol(rows_text(&r, 0, 11), NULL, 10); /* A double would round it. */
     if (m->source_address == NULL && rows_text(&r, 0, 5) != NULL) {
         m->source_address = arena_strdup(m->a, rows_text(&r, 0, 5));
     }
