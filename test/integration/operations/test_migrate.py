@@ -880,7 +880,8 @@ def emergency_exit(pg, cluster):
         CREATE TABLE t (a serial PRIMARY KEY, b int GENERATED ALWAYS AS IDENTITY, c int DEFAULT nextval('down'));
         SELECT setval('loose', 3); ALTER SEQUENCE loose OWNED BY t.a; ALTER SEQUENCE t_a_seq INCREMENT 2;
         CREATE FUNCTION next_b() RETURNS bigint LANGUAGE sql AS $$SELECT nextval('t_b_seq')$$;
-        CREATE TABLE parts (a serial PRIMARY KEY) PARTITION BY HASH (a); CREATE TABLE part PARTITION OF parts FOR VALUES WITH (MODULUS 1, REMAINDER 0);
+        CREATE TABLE parts (a serial PRIMARY KEY) PARTITION BY HASH (a);
+        CREATE TABLE part PARTITION OF parts FOR VALUES WITH (MODULUS 1, REMAINDER 0);
         CREATE TABLE coded (code text PRIMARY KEY DEFAULT 'X' || nextval('down'))""")
     m.run("start")
     expect_text(m.run("reopen"), "Nothing was changed")
@@ -890,9 +891,11 @@ def emergency_exit(pg, cluster):
     expect_text(m.run("reopen", code=1), "still connected")
     cluster.kill(1)
     try:
-        expect_text(m.run("reopen", "--force"), "sequence public.loose", "sequence public.down", "sequence public.t_b_seq", "Writes go to the source")
+        expect_text(m.run("reopen", "--force"), "sequence public.loose", "sequence public.down", "sequence public.t_b_seq",
+                    "Writes go to the source")
         source = m.on_source()
-        same([(13, 6, -6, 4, 21)], query(source, "INSERT INTO t DEFAULT VALUES RETURNING *, nextval('loose'), nextval('parts_a_seq')"))
+        same([(13, 6, -6, 4, 21)],
+             query(source, "INSERT INTO t DEFAULT VALUES RETURNING *, nextval('loose'), nextval('parts_a_seq')"))
         expect_text(m.run("reopen"), "Nothing was changed")
     finally:
         cluster.start(1)
