@@ -511,8 +511,6 @@ struct status *stream_note_source_start(struct migration *m)
     return sql_text(&m->source, &m->source_start, "SELECT " SOURCE_START);
 }
 
-/* A promoted standby or a restored backup asks for the stream from an older position, and gets it from
- * the slot's position without an error. A restore can keep the timeline, so every start counts. */
 struct status *stream_way_back_doubt(struct migration *m, long *out)
 {
     const char *text;
@@ -523,6 +521,8 @@ struct status *stream_way_back_doubt(struct migration *m, long *out)
     return NULL;
 }
 
+/* A promoted standby or a restored backup asks for the stream from an older position, and gets it from
+ * the slot's position without an error. A restore can keep the timeline, so every start counts. */
 struct status *stream_source_restarted(struct migration *m, bool *out)
 {
     return sql_any(&m->source, out, "SELECT WHERE " SOURCE_START " <> %s",
