@@ -54,12 +54,36 @@ static struct status *reopen_source(struct migration *m)
     return mark_source(m, "reopened");
 }
 
+/* Only the database's owner can reset that setting, and the owner may have changed. */
+static struct status *check_source_is_writable(struct migration *m)
+{
+    const char *database;
+    TRY(sql_text(&m->source, &database,
+                 "SELECT quote_ident(datname) FROM pg_db_role_setting JOIN pg_database d"
+                 " ON d.oid = setdatabase WHERE datname = current_database() AND setrole = 0"
+                 " AND 'default_transaction_read_only=on' = ANY (setconfig)"));
+    if (database == NULL) {
+        return NULL;
+    }
+    return status_hint(
+        status_new(DENIED, "the fence is lifted, but the source is still read-only"),
+        "As the database's owner, run SET default_transaction_read_only = off, and then "
+        "ALTER DATABASE %s RESET default_transaction_read_only. Let the clients "
+        "reconnect. If the cluster returns, run \"sherd migrate abort\".",
+        database);
+}
+
 /* A `reopen` that has failed may not have raised the sequences. */
 static struct status *open_source(struct migration *m)
 {
     bool is_fenced;
     TRY(fence_exists(m, &is_fenced));
-    return m->is_reopened && is_fenced ? reopen_source(m) : fence_lift(m, &m->source);
+    if (!m->is_reopened) {
+        return fence_lift(m, &m->source);
+    }
+    bool was_read_only = m->sets_read_only;
+    TRY(is_fenced ? reopen_source(m) : NULL);
+    return was_read_only ? check_source_is_writable(m) : NULL;
 }
 
 /* Whether only the cluster can have taken writes since the last switch. */
@@ -200,25 +224,6 @@ static struct status *print_unread_slot(struct migration *m, const char *name)
     return NULL;
 }
 
-/* Only the database's owner can reset that setting, and the owner may have changed. */
-static struct status *check_source_is_writable(struct migration *m)
-{
-    const char *database;
-    TRY(sql_text(&m->source, &database,
-                 "SELECT quote_ident(datname) FROM pg_db_role_setting JOIN pg_database d"
-                 " ON d.oid = setdatabase WHERE datname = current_database() AND setrole = 0"
-                 " AND 'default_transaction_read_only=on' = ANY (setconfig)"));
-    if (database == NULL) {
-        return NULL;
-    }
-    return status_hint(
-        status_new(DENIED, "the fence is lifted, but the source is still read-only"),
-        "As the database's owner, run SET default_transaction_read_only = off, and then "
-        "ALTER DATABASE %s RESET default_transaction_read_only. Let the clients "
-        "reconnect. If the cluster returns, run \"sherd migrate abort\".",
-        database);
-}
-
 /* A slot of the migration's name on this server belongs to the original. */
 static struct status *reopen_copy(struct migration *m, bool is_closed)
 {
@@ -244,7 +249,7 @@ struct status *migrate_reopen(struct migration *m)
     if (has_schema) {
         TRY(sql_rows(&m->source, &r,
                      "SELECT migration, mark = 'reopening' OR migration IN (SELECT subname"
-                     " FROM pg_subscription WHERE " IS_SUBSCRIPTION_HERE ")"
+                     " FROM pg_subscription WHERE " IS_SUBSCRIPTION_HERE "), mark = 'reopened'"
                      " FROM sherd_migrate.mark_in"
                      " WHERE migration ~ '^sherd_migrate_[0-9a-f]+$'"));
     }
@@ -258,11 +263,14 @@ struct status *migrate_reopen(struct migration *m)
         return reopen_copy(m, is_closed);
     }
     if (!is_closed) {
+        TRY(r.count > 0 && rows_true(&r, 0, 2) ? check_source_is_writable(m) : NULL);
         say("No migration has closed the source to writes. Nothing was changed.");
         return r.count > 0 ? print_unread_slot(m, m->name) : NULL;
     }
     const char *uncopied;
     TRY(check_cluster_is_gone(m));
+    TRY(say_as_warning(fence_try_event_triggers(m)));
+    TRY(fence_await_readers(m));
     TRY(way_back_find_uncopied(m, &uncopied));
     if (uncopied != NULL) {
         say("WARNING: these tables were not copied from the cluster, so they may lack any rows, "

@@ -121,6 +121,60 @@ struct status *fence_warn(struct migration *m)
     return NULL;
 }
 
+/* Statements of the kinds that run behind the fence when a switch can no longer be undone. The result
+ * names a relation of the application that they have written to. */
+static struct status *try_statements(struct migration *m, const char **out_written)
+{
+    const char *name = arena_printf(m->a, "sherd_migrate_trial_%d", server_pid(&m->source));
+    return sql_text(&m->source, out_written,
+                    "BEGIN; SET LOCAL lock_timeout = '%lds';"
+                    " CREATE FUNCTION sherd_migrate.%s() RETURNS void LANGUAGE sql AS '';"
+                    " DROP FUNCTION sherd_migrate.%s();"
+                    " DO $$BEGIN IF has_database_privilege(current_database(), 'CREATE') THEN"
+                    " CREATE PUBLICATION %s; DROP PUBLICATION %s; END IF; END$$;"
+                    " SELECT name FROM " RELATIONS " JOIN pg_locks ON relation = r.oid"
+                    " WHERE pid = pg_backend_pid() AND mode = 'RowExclusiveLock'"
+                    " AND relkind IN ('r', 'p', 'S') AND relpersistence <> 't'",
+                    m->timeout_s, name, name, name, name);
+}
+
+struct status *fence_try_event_triggers(struct migration *m)
+{
+    const char *triggers, *written = NULL;
+    TRY(sql_text(
+        &m->source, &triggers,
+        "SELECT string_agg(quote_ident(evtname), ', ' ORDER BY evtname)"
+        " FROM pg_event_trigger WHERE evtenabled::text IN ('A',"
+        " CASE current_setting('session_replication_role') WHEN 'replica' THEN 'R' ELSE 'O' END)"
+        " AND evtevent IN ('ddl_command_start', 'ddl_command_end', 'sql_drop')"
+        " AND has_schema_privilege('sherd_migrate', 'CREATE')"));
+    if (triggers == NULL) {
+        return NULL;
+    }
+    struct status *st = try_statements(m, &written);
+    if (st != NULL && !status_is(st, STATUS_INVALID)) {
+        return st;
+    }
+    const char *effect = st != NULL        ? arena_printf(m->a, "fails (%s)", st->message)
+                         : written != NULL ? arena_printf(m->a, "writes to %s", written)
+                                           : NULL;
+    status_free(st);
+    TRY(sql_run(&m->source, "ROLLBACK"));
+    if (effect == NULL) {
+        return NULL;
+    }
+    return status_hint(
+        status_new(INVALID,
+                   "a switch could leave both servers closed, because one of the source's event "
+                   "triggers (%s) %s",
+                   triggers, effect),
+        "Connect as a superuser, for whom only those with ENABLE ALWAYS or REPLICA fire. Or "
+        "disable "
+        "that one on the source, in a session with default_transaction_read_only off. Once writes "
+        "have "
+        "moved for good, make sure that it is enabled on the server that takes them.");
+}
+
 /* Creating or dropping a trigger waits for a vacuum of its table, and writers would queue behind it.
  * This lock conflicts with vacuums, but not with writers. It needs one of these privileges, which the
  * owner may have given up. */
@@ -176,9 +230,8 @@ struct status *fence_await_readers(struct migration *m)
 }
 
 /* Ends the transaction of fence_prepare(). */
-static struct status *commit_on_source(struct migration *m, const char *sql)
+static struct status *commit_on_source(struct migration *m)
 {
-    TRY(run_past_writers(m, &m->fencer, sql));
     TRY(sql_run(&m->fencer, "COMMIT"));
     server_close(&m->fencer);
     return NULL;
@@ -192,9 +245,11 @@ struct status *fence_raise(struct migration *m, struct server *s)
         TRY(fence_prepare(m));
         TRY(sql_text(s, &sql, "%s", triggers_query));
         TRY(sequences_fence_sql(m, &sequences));
-        return commit_on_source(m, arena_printf(m->a, "%s%s%s%s", trigger_function,
-                                                sql != NULL ? sql : "", sequences,
-                                                read_only_default(m, "on")));
+        TRY(run_past_writers(m, &m->fencer,
+                             arena_printf(m->a, "%s%s%s%s", trigger_function,
+                                          sql != NULL ? sql : "", sequences,
+                                          read_only_default(m, "on"))));
+        return commit_on_source(m);
     }
     TRY(sql_text(&m->source, &sql,
                  "SELECT 'BEGIN; LOCK ' || string_agg('ONLY ' || name, ', ')"
@@ -206,9 +261,9 @@ struct status *fence_raise(struct migration *m, struct server *s)
 
 struct status *fence_exists(struct migration *m, bool *out)
 {
-    return sql_any(&m->source, out,
-                   "SELECT WHERE to_regprocedure('sherd_migrate.refuse_write()') IS NOT NULL"
-                   " OR to_regclass('sherd_migrate.sequences') IS NOT NULL");
+    TRY(sql_any(&m->source, out,
+                "SELECT WHERE to_regprocedure('sherd_migrate.refuse_write()') IS NOT NULL"));
+    return *out ? NULL : sequences_are_saved(m, out);
 }
 
 struct status *fence_lift(struct migration *m, struct server *s)
@@ -221,14 +276,22 @@ struct status *fence_lift(struct migration *m, struct server *s)
     if (!exists) {
         return NULL;
     }
+    const char *sequences;
+    TRY(sequences_lift_sql(m, &sequences));
     TRY(fence_prepare(m));
     if (m->sets_read_only) { /* Sessions that began behind the fence have that default. */
         TRY(sql_run(s, "%s", read_only_default(m, "DEFAULT")));
         TRY(fence_end_sessions(s));
     }
-    return commit_on_source(
-        m, arena_printf(m->a, "DROP FUNCTION IF EXISTS sherd_migrate.refuse_write() CASCADE; %s",
-                        sequences_lift_sql(m)));
+    struct status *st = run_past_writers(
+        m, &m->fencer,
+        arena_printf(m->a, "DROP FUNCTION IF EXISTS sherd_migrate.refuse_write() CASCADE; %s",
+                     sequences));
+    if (st != NULL && m->sets_read_only &&
+        has_failed(sql_run(s, "%s", read_only_default(m, "on")))) {
+        say("WARNING: the source may say that it is writable, but it still refuses writes.");
+    }
+    return st != NULL ? st : commit_on_source(m);
 }
 
 static struct status *check_source_has_fence(struct migration *m)

@@ -21,6 +21,16 @@ struct status *identity_create(struct migration *m)
                    m->name);
 }
 
+struct status *identity_hand_over_sql(struct migration *m, const char *object, const char **out)
+{
+    return sql_text(&m->source, out,
+                    "SELECT coalesce(max('ALTER %s OWNER TO ' || nspowner::regrole), '')"
+                    " FROM pg_namespace WHERE nspname = 'sherd_migrate'"
+                    " AND pg_get_userbyid(nspowner) <> current_user AND pg_has_role(nspowner, '%s')"
+                    " AND has_database_privilege(nspowner, current_database(), 'CREATE')",
+                    object, server_major(&m->source) >= 16 ? "SET" : "MEMBER");
+}
+
 struct status *identity_is_copy(struct migration *m, bool *out)
 {
     bool has_view, is_original = true; /* Release 0.9.1 has made no such view. */

@@ -173,6 +173,10 @@ void state_print_next(const struct migration *m);
 
 /* Creates the migration's schema on the source. */
 struct status *identity_create(struct migration *m) STATUS_MUST_CHECK;
+/* The statement that gives a new object of the source to the role that has started the migration, so that
+ * this role can go on after another one's command. It is empty if that is needless or not allowed. */
+struct status *identity_hand_over_sql(struct migration *m, const char *object,
+                                      const char **out) STATUS_MUST_CHECK;
 /* Whether the source is a copy of the database that has the migration. */
 struct status *identity_is_copy(struct migration *m, bool *out) STATUS_MUST_CHECK;
 /* Fails unless both databases belong to the state that was read. It sets is_reopened. */
@@ -265,7 +269,8 @@ struct status *sequences_copy(struct migration *m, struct server *from, bool is_
 /* The statements that save the values of the source's sequences, and make nextval() fail. */
 struct status *sequences_fence_sql(struct migration *m, const char **out) STATUS_MUST_CHECK;
 /* Those that give the sequences their saved values. */
-const char *sequences_lift_sql(const struct migration *m);
+struct status *sequences_lift_sql(struct migration *m, const char **out) STATUS_MUST_CHECK;
+struct status *sequences_are_saved(struct migration *m, bool *out) STATUS_MUST_CHECK;
 /* Raises the saved values above those of the columns, and names the sequences that fill none. */
 struct status *sequences_raise(struct migration *m) STATUS_MUST_CHECK;
 
@@ -404,6 +409,10 @@ struct status *way_back_find_uncopied(struct migration *m, const char **out) STA
 struct status *way_back_find_gap(struct migration *m, const char **out) STATUS_MUST_CHECK;
 /* An error if it does, or if the tables of the two servers differ. */
 struct status *way_back_check(struct migration *m) STATUS_MUST_CHECK;
+/* An error if the source may have lost commits of the way back since the last comparison. */
+struct status *way_back_check_history(struct migration *m) STATUS_MUST_CHECK;
+/* Fails if this role may not change the source's subscription. */
+struct status *way_back_check_owner(struct migration *m) STATUS_MUST_CHECK;
 /* Fails if the owner of the source's subscription, or without one this role, lacks a right. */
 struct status *way_back_check_rights(struct migration *m) STATUS_MUST_CHECK;
 
@@ -411,6 +420,9 @@ struct status *way_back_check_rights(struct migration *m) STATUS_MUST_CHECK;
 
 /* Sets m->sets_read_only, while the source has no fence. */
 struct status *fence_choose(struct migration *m) STATUS_MUST_CHECK;
+/* Fails if the source's event triggers refuse the statements of a switch, or would write past the fence.
+ * The source must have the migration's schema. */
+struct status *fence_try_event_triggers(struct migration *m) STATUS_MUST_CHECK;
 /* Waits for the source's vacuums, and keeps new ones away until its fence is raised or lifted, or
  * m->fencer is closed. Writers go on. */
 struct status *fence_prepare(struct migration *m) STATUS_MUST_CHECK;
@@ -460,6 +472,8 @@ void progress_format(struct progress *p, double fraction, char *out, size_t size
 void progress_clear(void);
 /* A line on standard output. Control characters, which a server's texts may hold, are replaced. */
 void say(const char *fmt, ...) __attribute__((format(printf, 1, 2)));
+/* Prints an error that is only an answer (INVALID) as a warning, and frees it. Returns any other. */
+struct status *say_as_warning(struct status *st) STATUS_MUST_CHECK;
 void make_printable(char *text);
 double clock_seconds(void);
 

@@ -79,3 +79,14 @@ void progress_show(struct progress *p, double fraction, const char *note)
     /* Wrapping is switched off for the line, so that the next one replaces all of it. */
     (void)fprintf(stderr, is_terminal ? "\r\033[K\033[?7l%s\033[?7h" : "%s\n", line);
 }
+
+struct status *say_as_warning(struct status *st)
+{
+    if (!status_is(st, STATUS_INVALID)) {
+        return st;
+    }
+    say("WARNING: %s.%s%s", st->message, st->hint != NULL ? " " : "",
+        st->hint != NULL ? st->hint : "");
+    status_free(st);
+    return NULL;
+}

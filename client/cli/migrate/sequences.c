@@ -4,18 +4,42 @@
  * The source's fence saves their values in the table sherd_migrate.sequences, and sets each to its
  * limit, so that nextval() fails for every role. One that cycles, or that the role may not set, stays
  * open. While the fence stands, only that table is read and written. Lifting the fence sets the
- * sequences from it.
+ * sequences from it, and empties it. It is not dropped, because many sources forbid DROP TABLE.
  *
  * A sequence that is not at its limit is newer than its saved value: it has stayed open, somebody has
- * set it, or release 0.9.1 has lifted the fence and left the table.
+ * set it, or release 0.9.1 has lifted the fence and left the values.
  */
 #include "migrate.h"
 
-#define SAVED_TABLE                                                                                \
-    "CREATE TABLE IF NOT EXISTS sherd_migrate.sequences (name regclass PRIMARY KEY,"               \
-    " last_value bigint, is_called bool);"
 /* For pg_sequence. */
 #define LIMIT_VALUE "CASE WHEN seqincrement > 0 THEN seqmax ELSE seqmin END"
+
+static struct status *has_table(struct migration *m, bool *out)
+{
+    return sql_any(&m->source, out,
+                   "SELECT WHERE to_regclass('sherd_migrate.sequences') IS NOT NULL");
+}
+
+static struct status *make_table(struct migration *m)
+{
+    bool exists;
+    const char *hand_over;
+    TRY(has_table(m, &exists));
+    if (exists) {
+        return NULL;
+    }
+    TRY(identity_hand_over_sql(m, "TABLE sherd_migrate.sequences", &hand_over));
+    return sql_run(&m->source,
+                   "CREATE TABLE sherd_migrate.sequences (name regclass PRIMARY KEY,"
+                   " last_value bigint, is_called bool); %s",
+                   hand_over);
+}
+
+struct status *sequences_are_saved(struct migration *m, bool *out)
+{
+    TRY(has_table(m, out));
+    return *out ? sql_any(&m->source, out, "TABLE sherd_migrate.sequences LIMIT 1") : NULL;
+}
 
 /* As the elements of a JSON array. A router of the cluster reports a value that no node has passed. */
 static struct status *read_sequences(struct migration *m, struct server *from, bool is_fenced,
@@ -78,10 +102,11 @@ struct status *sequences_copy(struct migration *m, struct server *from, bool is_
                        changed, m->turn);
     }
     TRY(check_bounds(m, changed));
+    TRY(make_table(m));
     return sql_run(&m->source,
-                   SAVED_TABLE "INSERT INTO sherd_migrate.sequences SELECT * FROM %s"
-                               " ON CONFLICT (name) DO UPDATE SET last_value = excluded.last_value,"
-                               " is_called = excluded.is_called",
+                   "INSERT INTO sherd_migrate.sequences SELECT * FROM %s"
+                   " ON CONFLICT (name) DO UPDATE SET last_value = excluded.last_value,"
+                   " is_called = excluded.is_called",
                    changed);
 }
 
@@ -89,35 +114,36 @@ struct status *sequences_copy(struct migration *m, struct server *from, bool is_
  * that sessions have cached, and writes a new file, so that setval() is undone by a rollback. */
 struct status *sequences_fence_sql(struct migration *m, const char **out)
 {
-    const char *sql;
-    TRY(sql_text(&m->source, &sql, "%s",
-                 "SELECT coalesce(string_agg(format('ALTER SEQUENCE %1$s CACHE %2$s;"
-                 " INSERT INTO sherd_migrate.sequences SELECT %1$L, last_value, is_called FROM %1$s"
-                 " ON CONFLICT (name) DO UPDATE SET last_value = excluded.last_value,"
-                 " is_called = excluded.is_called WHERE excluded.last_value <> %3$L OR %5$L;"
-                 " SELECT setval(%1$L, %3$L) WHERE NOT %4$L::bool;', name, seqcache, " LIMIT_VALUE
-                 ", seqcycle OR NOT has_sequence_privilege(r.oid, 'UPDATE'), seqcycle), ''), '')"
-                 " FROM " RELATIONS " JOIN pg_sequence ON seqrelid = r.oid"));
-    *out = arena_printf(m->a, SAVED_TABLE "%s", sql);
-    return NULL;
+    TRY(make_table(m));
+    return sql_text(
+        &m->source, out, "%s",
+        "SELECT coalesce(string_agg(format('ALTER SEQUENCE %1$s CACHE %2$s;"
+        " INSERT INTO sherd_migrate.sequences SELECT %1$L, last_value, is_called FROM %1$s"
+        " ON CONFLICT (name) DO UPDATE SET last_value = excluded.last_value,"
+        " is_called = excluded.is_called WHERE excluded.last_value <> %3$L OR %5$L;"
+        " SELECT setval(%1$L, %3$L) WHERE NOT %4$L::bool;', name, seqcache, " LIMIT_VALUE
+        ", seqcycle OR NOT has_sequence_privilege(r.oid, 'UPDATE'), seqcycle), ''), '')"
+        " FROM " RELATIONS " JOIN pg_sequence ON seqrelid = r.oid");
 }
 
 /* A fence of release 0.9.1 has no such table. At the end of `back`, the saved values are the
  * cluster's, and count for every sequence. */
-const char *sequences_lift_sql(const struct migration *m)
+struct status *sequences_lift_sql(struct migration *m, const char **out)
 {
-    return arena_printf(m->a,
-                        SAVED_TABLE "SELECT CASE WHEN '%d' OR NOT seqcycle"
-                                    " AND pg_sequence_last_value(name) = " LIMIT_VALUE
-                                    " THEN setval(name, last_value, is_called) END"
-                                    " FROM sherd_migrate.sequences JOIN pg_sequence"
-                                    " ON seqrelid = name; DROP TABLE sherd_migrate.sequences",
+    TRY(make_table(m));
+    *out = arena_printf(m->a,
+                        "SELECT CASE WHEN '%d' OR NOT seqcycle"
+                        " AND pg_sequence_last_value(name) = " LIMIT_VALUE
+                        " THEN setval(name, last_value, is_called) END"
+                        " FROM sherd_migrate.sequences JOIN pg_sequence"
+                        " ON seqrelid = name; DELETE FROM sherd_migrate.sequences",
                         m->stage == STAGE_BACK_OPENING);
+    return NULL;
 }
 
 /* For each sequence, and each numeric column that it is the identity or the default of, a statement that
  * raises the saved value by whole increments, since an application may use each as a block of ids.
- * The statement is NULL if there is no such column, and for any other use. */
+ * The statement is NULL if there is no such column, for any other use, and for a sequence that stays open. */
 static const char raises_query[] =
     "WITH texts (source) AS (SELECT e FROM " ROUTINES ","
     " coalesce(nullif(prosrc, ''), pg_get_functiondef(p.oid)) e WHERE e ~* 'nextval'"
@@ -151,7 +177,8 @@ static const char raises_query[] =
     " seqmin + (seqincrement < 0)::int, seqmax - (seqincrement > 0)::int, name,"
     " CASE WHEN seqincrement > 0 THEN '>=' ELSE '<=' END, seqincrement, seqmin, seqmax) END"
     " FROM " RELATIONS " JOIN pg_sequence ON seqrelid = r.oid"
-    " LEFT JOIN uses ON sequence = r.oid AND NOT seqcycle LEFT JOIN (pg_attribute"
+    " LEFT JOIN uses ON sequence = r.oid AND NOT seqcycle"
+    " AND has_table_privilege(r.oid, 'UPDATE') LEFT JOIN (pg_attribute"
     " JOIN pg_class c ON c.oid = attrelid AND c.relkind IN ('r', 'p') AND c.relpersistence <> 't'"
     " JOIN pg_type t ON t.oid = atttypid AND typcategory = 'N' AND typname <> 'money')"
     " ON attrelid = relid AND attnum = number ORDER BY name";

@@ -432,24 +432,6 @@ static struct status *print_stream_in(struct migration *m)
     return m->stage == STAGE_FOLLOWING ? properties_check(m, true) : NULL;
 }
 
-static struct status *check_source_history(struct migration *m)
-{
-    bool has_restarted;
-    long doubt;
-    TRY(stream_source_restarted(m, &has_restarted));
-    if (has_restarted) {
-        return status_hint(
-            status_new(INVALID, "the source has restarted or was replaced, and may lack commits"),
-            "Run \"sherd migrate verify\".");
-    }
-    TRY(stream_way_back_doubt(m, &doubt));
-    if (doubt != 0 && !(m->has_differences && doubt == m->settled_doubt)) {
-        return status_hint(status_new(INVALID, "the way back may have left commits out"),
-                           "Run \"sherd migrate verify\".");
-    }
-    return NULL;
-}
-
 static struct status *check_slot_is_safe(struct migration *m)
 {
     bool is_at_risk;
@@ -478,9 +460,11 @@ static struct status *print_stream_out(struct migration *m)
         TRY(schema_check_source_rows(m));
         TRY(way_back_check_rights(m));
         TRY(stream_check_way_back(m));
-        TRY(check_source_history(m));
+        TRY(way_back_check_history(m));
         TRY(properties_check(m, false));
         TRY(properties_check_large_objects(m));
+        struct status *weak_st = way_back_check_owner(m); /* Such a role may watch the migration. */
+        TRY(weak_st != NULL ? say_as_warning(weak_st) : fence_try_event_triggers(m));
     }
     TRY(sql_rows(&m->cluster, &r,
                  "SELECT bool_or(state = 'active'), max(greatest(lag_seconds,"

@@ -9,6 +9,7 @@
 
 #include <stdlib.h>
 
+#define NO_PRIVILEGE "42501"
 #define POLL_MS 10
 #define HEALTH_INTERVAL_S 0.5
 #define WATCH_POLL_MS 200
@@ -53,13 +54,8 @@ struct status *stream_publish(struct migration *m, struct server *from)
     if (!exists) {
         const char *more =
             arena_printf(m->a, "COMMENT ON PUBLICATION %s IS " WAY_BACK_COMPLETE, m->name);
-        if (!from->is_sherd) { /* After a superuser's `back`, the role that has started goes on. */
-            TRY(sql_text(
-                from, &more,
-                "SELECT coalesce(max('ALTER PUBLICATION %s OWNER TO ' || nspowner::regrole), '')"
-                " FROM pg_namespace WHERE nspname = 'sherd_migrate'"
-                " AND current_setting('is_superuser')::bool",
-                m->name));
+        if (!from->is_sherd) {
+            TRY(identity_hand_over_sql(m, arena_printf(m->a, "PUBLICATION %s", m->name), &more));
         }
         TRY(sql_text(&m->source, &tables,
                      "SELECT coalesce(string_agg(', ONLY ' || name, ''), '') FROM " RELATIONS
@@ -290,7 +286,8 @@ struct status *stream_subscribe(struct migration *m, struct server *from, const 
     if (is_unreachable && !has_failed(sql_run(from, "SELECT"))) {
         st->code = STATUS_INVALID; /* `from` is up, so waiting would not help. */
     }
-    if (status_is(st, STATUS_INVALID) && (is_unreachable || st->hint == NULL)) {
+    if (status_is(st, STATUS_INVALID) &&
+        (is_unreachable || (st->hint == NULL && strcmp(st->sqlstate, NO_PRIVILEGE) != 0))) {
         st = status_hint(st, "If %s has another address or CA file there, name them with --%s.",
                          from->title, from->is_sherd ? "cluster-address" : "source-address");
     }
@@ -317,6 +314,7 @@ struct status *stream_unsubscribe(struct migration *m, struct server *from)
     if (!exists) {
         return NULL;
     }
+    TRY(to->is_sherd ? NULL : way_back_check_owner(m));
     TRY(sql_run(to, "ALTER SUBSCRIPTION %s DISABLE", m->name));
     TRY(sql_run(to, "ALTER SUBSCRIPTION %s SET (slot_name = NONE)", m->name));
     return sql_run(to, "DROP SUBSCRIPTION %s", m->name);

@@ -167,6 +167,7 @@ static struct status *complete_way_back(struct migration *m)
 static struct status *check_may_open_source(struct migration *m)
 {
     bool is_owner;
+    TRY(way_back_check_owner(m));
     TRY(sql_any(&m->source, &is_owner, "SELECT FROM pg_database WHERE " IS_OWN_DATABASE));
     if (m->sets_read_only && !is_owner) {
         return status_hint(status_new(DENIED, "the role does not own the source's database"),
@@ -316,6 +317,7 @@ static struct status *fence(struct move *v)
         TRY(fence_choose(m));
         TRY(fence_warn(m));
     }
+    TRY(m->is_partial ? say_as_warning(fence_try_event_triggers(m)) : fence_try_event_triggers(m));
     TRY(compare_rows(v));
     TRY(compare_schemas(m));
     if (m->has_differences) {
@@ -463,6 +465,7 @@ static struct status *run(struct move *v, bool has_way_back)
     if (m->has_way_back) {
         TRY(stream_resume(m, v->to));
         TRY(confirm_following(v));
+        TRY(v->to->is_sherd ? say_as_warning(way_back_check_history(m)) : NULL);
     }
     state_print_next(m);
     return NULL;

@@ -274,6 +274,39 @@ struct status *way_back_check(struct migration *m)
     return NULL;
 }
 
+struct status *way_back_check_history(struct migration *m)
+{
+    bool has_restarted;
+    long doubt;
+    TRY(stream_source_restarted(m, &has_restarted));
+    if (has_restarted) {
+        return status_hint(
+            status_new(INVALID, "the source has restarted or was replaced, and may lack commits"),
+            "Run \"sherd migrate verify\".");
+    }
+    TRY(stream_way_back_doubt(m, &doubt));
+    if (doubt != 0 && !(m->has_differences && doubt == m->settled_doubt)) {
+        return status_hint(status_new(INVALID, "the way back may have left commits out"),
+                           "Run \"sherd migrate verify\".");
+    }
+    return NULL;
+}
+
+struct status *way_back_check_owner(struct migration *m)
+{
+    const char *owner;
+    TRY(sql_text(&m->source, &owner,
+                 "SELECT subowner::regrole FROM pg_subscription WHERE subname = '%s'"
+                 " AND " IS_SUBSCRIPTION_HERE " AND NOT pg_has_role(subowner, 'USAGE')",
+                 m->name));
+    if (owner == NULL) {
+        return NULL;
+    }
+    return status_hint(status_new(INVALID, "the way back belongs to the source's role %s", owner),
+                       "Run back, finish and reopen as that role, as a member of it, or as a "
+                       "superuser.");
+}
+
 struct status *way_back_check_rights(struct migration *m)
 {
     SCOPED_ROWS(r);
