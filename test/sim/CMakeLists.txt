@@ -118,14 +118,15 @@ target_include_directories(stopped_clock PRIVATE ${replication_dir} ${shard_dir}
 sherd_add_test(stopped_clock COMMAND stopped_clock NEEDS stopped_clock TIMEOUT 120 LABELS sim)
 
 # Large clusters without faults, under a cost model. The programs never take their cluster down.
-foreach(program scale_sim large_cluster timestamp_relays)
+foreach(program scale_sim large_cluster timestamp_relays commit_costs)
   sherd_executable(${program}
-    SOURCES ${program}.c scale_cluster.c scale_cost.c
-    LINK sherd_router sherd_shard sherd_metadata sherd_replication sherd_sql sherd_api sherd_base)
-  target_include_directories(${program} PRIVATE ${CMAKE_SOURCE_DIR}/base ${CMAKE_SOURCE_DIR}/api)
+    SOURCES ${program}.c scale_cluster.c scale_cost.c scale_machine.c
+    LINK sherd_node_loops sherd_router sherd_shard sherd_metadata sherd_replication sherd_sql sherd_api sherd_base)
+  target_include_directories(${program} PRIVATE ${CMAKE_SOURCE_DIR}/base ${CMAKE_SOURCE_DIR}/api ${router_dir})
 endforeach()
-sherd_add_test(scale_sim COMMAND scale_sim nodes=4 clients=4 warm_ms=5 run_ms=20 read update transfer
+sherd_add_test(scale_sim COMMAND scale_sim nodes=4 loops=2 clients=4 warm_ms=5 run_ms=20 read update transfer tpcb
   NEEDS scale_sim TIMEOUT 120 LABELS sim)
+sherd_add_test(commit_costs COMMAND commit_costs ${CMAKE_CURRENT_SOURCE_DIR}/commit_costs.txt NEEDS commit_costs TIMEOUT 120 LABELS sim)
 sherd_add_test(large_cluster COMMAND large_cluster NEEDS large_cluster TIMEOUT 120 LABELS sim)
 sherd_add_test(timestamp_relays COMMAND timestamp_relays NEEDS timestamp_relays TIMEOUT 120 LABELS sim)
 

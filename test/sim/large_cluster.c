@@ -546,8 +546,8 @@ int main(void)
     scale_run(c.node, make_tables, &c);
     idle_shards_are_reported_once_a_minute_and_stay_asleep();
     scale_run(c.node, choose_bystander, &c);
-    take_envelope = bystander->rpc_link.on_envelope;
-    bystander->rpc_link.on_envelope = count_envelope;
+    take_envelope = bystander->at[0].rpc_link.on_envelope;
+    bystander->at[0].rpc_link.on_envelope = count_envelope;
     deadlocks_are_found_without_asking_other_nodes();
     temporary_tables_cost_other_nodes_nothing();
     caches_agree_after_temporary_tables();

@@ -1,12 +1,14 @@
 /* See scale_cluster.h. */
 #include "scale_cluster.h"
 
+#include "api/channels.h"
 #include "base/mem.h"
 #include "base/scoped.h"
+#include "links/links.h"
 #include "metadata/node_slots.h"
 #include "metadata/reports.h"
-#include "router/history.h"
 #include "scale_cost.h"
+#include "scale_machine.h"
 #include "simulated/mem_disk.h"
 
 #include <stdarg.h>
@@ -17,7 +19,6 @@
 
 struct scale_cluster scale;
 
-static struct scale_node *running; /* whose turn it is */
 static struct meta_bootstrap first_content;
 static size_t booting;
 
@@ -41,42 +42,6 @@ void scale_must(struct status *st, const char *what)
 }
 
 /* ---- time ---- */
-
-static int compare_loops(const void *x, const void *y)
-{
-    uintptr_t a = (uintptr_t)(*(struct scale_node *const *)x)->loop;
-    uintptr_t b = (uintptr_t)(*(struct scale_node *const *)y)->loop;
-    return (a > b) - (a < b);
-}
-
-static struct scale_node *by_loop[CLUSTER_SIZE_MAX];
-
-static void turn_begin(void *ctx, struct loop *l)
-{
-    (void)ctx;
-    static struct scale_node key;
-    const struct scale_node *wanted = &key;
-    key.loop = l;
-    running = *(struct scale_node **)bsearch(&wanted, by_loop, scale.node_count,
-                                             sizeof(struct scale_node *), compare_loops);
-    scale_turn_begin();
-}
-
-static uint64_t turn_so_far_ns(void)
-{
-    return scale_turn_ns() / (running->has_data ? 1 : scale.options.metadata_speed);
-}
-
-static uint64_t turn_end(void *ctx, struct loop *l)
-{
-    (void)ctx;
-    (void)l;
-    uint64_t ns = turn_so_far_ns() + 1;
-    struct scale_usage *u = &running->usage;
-    u->busy_ns += ns;
-    u->longest_turn_ns = ns > u->longest_turn_ns ? ns : u->longest_turn_ns;
-    return ns;
-}
 
 void scale_advance(uint64_t ns)
 {
@@ -115,81 +80,78 @@ void scale_run(struct scale_node *n, void (*fn)(struct fiber *f, void *arg), voi
     scale_await_zero(&e.left);
 }
 
-/* ---- the network ---- */
+/* ---- the further loops of a node ---- */
 
-struct envelope {
-    uint64_t from;
-    struct scale_node *to;
-    bool is_rpc;
-    size_t len;
-    uint8_t bytes[];
-};
-
-static void charge_envelope(const struct envelope *e)
+static struct loop *give_loop(void *node, unsigned index)
 {
-    scale_charge((e->is_rpc ? scale_prices.rpc_ns : scale_prices.raft_ns) +
-                 e->len * scale_prices.byte_ps / 1000);
+    return ((struct scale_node *)node)->at[index].thread.loop;
 }
 
-static void receive(void *ctx)
+static bool has_store(void *node, unsigned index)
 {
-    struct envelope *e = ctx;
-    struct scale_node *n = e->to;
-    struct slice bytes = slice_make(e->bytes, e->len);
-    charge_envelope(e);
-    n->usage.envelopes++;
-    n->usage.bytes += e->len;
-    if (!e->is_rpc) {
-        n->raft_link.on_message(n->raft_link.ctx, e->from, bytes);
-    } else if (!n->rpc_link.on_envelope(n->rpc_link.ctx, e->from, bytes)) {
-        scale_fail("a damaged envelope");
+    return index < ((struct scale_node *)node)->loop_count;
+}
+
+static struct status *open_store(void *node, unsigned index, bool must_exist, struct store **out)
+{
+    (void)index;
+    (void)must_exist;
+    TRY(store_mem_open(mem_disk_create(((struct scale_node *)node)->id), "state", out));
+    scale_meter_store(*out, true);
+    return NULL;
+}
+
+static struct peer_link *open_link(void *node, struct node_loop *here)
+{
+    return &((struct scale_node *)node)->at[loop_index(here->loop)].raft_link;
+}
+
+static struct status *attach_channel(struct fiber *f, void *node)
+{
+    struct scale_node *n = node;
+    unsigned index = loop_index(fiber_loop(f));
+    if (index != 0) {
+        rpc_node_attach(n->loops.at[index].rpc, &n->at[index].rpc_link);
     }
-    mem_free(e);
+    return NULL;
 }
 
-static bool is_node(uint64_t id)
+static void start_shards(struct fiber *f, struct scale_node *n)
 {
-    return id >= 1 && id <= scale.node_count;
+    /* The Raft links of further loops need this. It is not started, so it sends no probes. */
+    struct links *links = links_create(&(struct links_options){
+        .loop = n->loop, .node_id = n->id, .direct = MEM_NEW(struct rpc_link)});
+    struct node_shards_options o = {.platform = {.has_store = has_store,
+                                                 .open_store = open_store,
+                                                 .open_link = open_link,
+                                                 .ctx = n},
+                                    .node_links = links,
+                                    .count = n->loop_count,
+                                    .server = {.rpc = n->rpc,
+                                               .host = n->host,
+                                               .state = n->state,
+                                               .meta = n->meta,
+                                               .node_id = n->id,
+                                               .gc_ttl_s = 600}};
+    scale_must(node_shards_start(f, &n->all_shards, &n->loops, &o), "the shard servers");
+    n->shards = n->loops.at[0].shards;
 }
 
-/* It leaves when the turn has got that far, which also keeps the envelopes of a node in order. */
-static bool send(uint64_t to, bool is_rpc, struct slice bytes)
+size_t scale_replicas(const struct scale_node *n, struct arena *a, Sherd__V1__ReplicaStatus ***out)
 {
-    if (!is_node(to)) {
-        return false;
+    Sherd__V1__ReplicaStatus **of[LOOPS_MAX];
+    size_t counts[LOOPS_MAX], count = 0;
+    for (unsigned i = 0; i < n->loop_count; i++) {
+        counts[i] = shard_server_report(n->loops.at[i].shards, a, &of[i]);
+        count += counts[i];
     }
-    struct envelope *e = mem_alloc(sizeof(*e) + bytes.len);
-    *e = (struct envelope){running->id, &scale.nodes[to - 1], is_rpc, bytes.len};
-    memcpy(e->bytes, bytes.data, bytes.len);
-    charge_envelope(e);
-    sim_loop_at(e->to->loop, sim_now_ns(scale.sim) + turn_so_far_ns() + scale_prices.latency_ns,
-                receive, e);
-    return true;
-}
-
-static bool raft_send(struct peer_link *link, uint64_t to, bool bulk, struct slice bytes)
-{
-    (void)link;
-    (void)bulk;
-    return send(to, false, bytes);
-}
-
-static bool raft_is_connected(struct peer_link *link, uint64_t to)
-{
-    (void)link;
-    return is_node(to);
-}
-
-static bool rpc_send(struct rpc_link *link, uint64_t to, struct slice bytes)
-{
-    (void)link;
-    return send(to, true, bytes);
-}
-
-static bool rpc_is_connected(struct rpc_link *link, uint64_t to)
-{
-    (void)link;
-    return is_node(to);
+    Sherd__V1__ReplicaStatus **next = *out = ARENA_ARRAY(a, Sherd__V1__ReplicaStatus *, count + 1);
+    for (unsigned i = 0; i < n->loop_count; i++) {
+        for (size_t k = 0; k < counts[i]; k++) {
+            *next++ = of[i][k];
+        }
+    }
+    return count;
 }
 
 /* ---- a node ---- */
@@ -205,23 +167,37 @@ static void send_heartbeats(struct fiber *f, struct scale_node *n, uint64_t inca
         q.incarnation = incarnation;
         q.metadata = meta_seat_report(n->seat, a);
         meta_report_begin(&reports, meta_version(n->meta), &q);
-        if (n->has_data) {
-            shard_server_report_changes(n->shards, a, &q);
-            q.oldest_snapshot = router_oldest_snapshot(n->router);
-        }
+        scale_must(node_loops_report(f, &n->loops, a, &q), "the report");
         n->replicas_reported += q.n_replicas;
         uint64_t sent_ns = loop_clock_ns(n->loop);
         scale_must(meta_call(f, n->meta, RPC_META_HEARTBEAT, &q, a, (void **)&r), "heartbeat");
         if (meta_report_end(&reports, &q, r)) {
             continue;
         }
-        if (n->has_data && r->is_confirmed) {
-            router_lease_granted(n->router, sent_ns, r->revision);
-        }
+        node_loops_heard(&n->loops, &(struct node_news){.sent_ns = sent_ns,
+                                                        .is_confirmed = r->is_confirmed,
+                                                        .revision = r->revision});
         /* Real nodes are not in step. */
         scale_must(fiber_sleep(f, ms_to_ns(950) + loop_random_below(n->loop, ms_to_ns(100))),
                    "sleep");
     }
+}
+
+static void open_node(struct fiber *f, struct scale_node *n)
+{
+    scale_must(store_mem_open(mem_disk_create(n->id), "log", &n->log), "the log store");
+    scale_meter_store(n->log, false);
+    scale_must(open_store(n, 0, false, &n->state), "the state store");
+    n->rpc = rpc_node_create(n->loop, n->id, &n->at[0].rpc_link);
+    node_loops_init(f, &n->loops, n->rpc, n->loop_count,
+                    &(struct loops_platform){.create = give_loop, .ctx = n});
+    struct group_host_options o = {.loop = n->loop,
+                                   .node_id = n->id,
+                                   .log = n->log,
+                                   .state = n->state,
+                                   .link = &n->at[0].raft_link,
+                                   .version = rpc_node_version(n->rpc)};
+    scale_must(group_host_create(&o, &n->host), "the groups");
 }
 
 static void start_groups(struct fiber *f, struct scale_node *n)
@@ -244,14 +220,9 @@ static void start_groups(struct fiber *f, struct scale_node *n)
     uint64_t seed_node = scale.options.metadata_nodes > 0 ? scale.options.data_nodes + 1 : 1;
     n->meta = meta_client_create(n->rpc, &seed_node, 1);
     meta_seat_follow(n->seat, n->meta);
-    struct shard_server_options shards = {.rpc = n->rpc,
-                                          .host = n->host,
-                                          .state = n->state,
-                                          .meta = n->meta,
-                                          .node_id = n->id,
-                                          .gc_ttl_s = 600};
+    node_loops_add_metadata(f, &n->loops, n->meta);
     if (n->has_data) {
-        scale_must(shard_server_start(f, &shards, &n->shards), "the shard server");
+        start_shards(f, n);
     }
 }
 
@@ -271,17 +242,21 @@ static uint64_t join(struct fiber *f, struct scale_node *n)
 static void boot(struct fiber *f, void *arg)
 {
     struct scale_node *n = arg;
+    open_node(f, n);
     start_groups(f, n);
-    struct router_options router = {.rpc = n->rpc,
-                                    .meta = n->meta,
-                                    .node_id = n->id,
-                                    .incarnation = join(f, n),
-                                    .config = &scale.config};
+    n->routers = (struct node_routers){
+        .loops = &n->loops,
+        .options = {.node_id = n->id, .incarnation = join(f, n), .config = &scale.config}};
     if (n->has_data) {
-        scale_must(router_create(f, &router, &n->router), "the router");
+        scale_must(node_routers_start(f, &n->routers), "the routers");
+        n->router = n->loops.at[0].router;
+    }
+    if (scale.options.has_channels) {
+        scale_must(loops_call_all(f, attach_channel, n), "the channels");
+        rpc_channels_start(n->rpc, false);
     }
     booting--;
-    send_heartbeats(f, n, router.incarnation);
+    send_heartbeats(f, n, n->routers.options.incarnation);
 }
 
 static Sherd__V1__NodeDesc *describe(const struct scale_node *n)
@@ -300,39 +275,16 @@ static Sherd__V1__NodeDesc *describe(const struct scale_node *n)
     return d;
 }
 
-static void make_node(struct scale_node *n)
-{
-    char name[16];
-    (void)snprintf(name, sizeof(name), "n%d", (int)n->id);
-    n->loop = sim_loop_create(scale.sim, name);
-    sim_loop_disk(n->loop, scale_prices.sync_ns * 3 / 4, scale_prices.sync_ns / 2);
-    scale_must(store_mem_open(mem_disk_create(n->id), "log", &n->log), "the log store");
-    scale_must(store_mem_open(mem_disk_create(n->id), "state", &n->state), "the state store");
-    scale_meter_store(n->log, false);
-    scale_meter_store(n->state, true);
-    n->raft_link = (struct peer_link){.send = raft_send, .is_connected = raft_is_connected};
-    n->rpc_link = (struct rpc_link){.send = rpc_send, .is_connected = rpc_is_connected};
-    n->rpc = rpc_node_create(n->loop, n->id, &n->rpc_link);
-    struct group_host_options o = {.loop = n->loop,
-                                   .node_id = n->id,
-                                   .log = n->log,
-                                   .state = n->state,
-                                   .link = &n->raft_link,
-                                   .version = rpc_node_version(n->rpc)};
-    scale_must(group_host_create(&o, &n->host), "the groups");
-    fiber_spawn(n->loop, FIBER_STACK_SMALL, boot, n);
-}
-
 void scale_start(const struct scale_options *o)
 {
-    static const struct sim_cost cost = {.begin = turn_begin, .end = turn_end};
     static char name[] = "scale";
     scale.options = *o;
     scale.options.metadata_speed = o->metadata_speed != 0 ? o->metadata_speed : 1;
     scale.sim = sim_create(o->seed);
+    scale_machines_start();
     scale.node_count = booting = o->data_nodes + o->metadata_nodes;
-    if (o->data_nodes == 0 || scale.node_count > CLUSTER_SIZE_MAX) {
-        scale_fail("a cluster has 1 to %u nodes", CLUSTER_SIZE_MAX);
+    if (o->data_nodes == 0 || scale.node_count > CLUSTER_SIZE_MAX || o->loops > LOOPS_MAX) {
+        scale_fail("a cluster has 1 to %u nodes of up to %u loops", CLUSTER_SIZE_MAX, LOOPS_MAX);
     }
     scale.nodes = mem_zalloc(scale.node_count * sizeof(*scale.nodes));
     scale.config = (struct config){
@@ -343,15 +295,16 @@ void scale_start(const struct scale_options *o)
                                             .replication_factor = o->data_nodes >= 3 ? 3 : 1};
     first_content.nodes = mem_zalloc(scale.node_count * sizeof(Sherd__V1__NodeDesc *));
     for (size_t i = 0; i < scale.node_count; i++) {
-        struct scale_node *n = by_loop[i] = &scale.nodes[i];
+        struct scale_node *n = &scale.nodes[i];
         n->id = i + 1;
         n->has_data = i < o->data_nodes;
         n->has_metadata = o->metadata_nodes > 0 ? !n->has_data : i < 3;
         first_content.nodes[i] = describe(n);
-        make_node(n);
+        n->loop_count = n->has_data && o->loops != 0 ? o->loops : 1;
+        scale_machine_create(n);
+        n->loop = n->at[0].thread.loop;
+        fiber_spawn(n->loop, FIBER_STACK_SMALL, boot, n);
     }
-    qsort(by_loop, scale.node_count, sizeof(struct scale_node *), compare_loops);
-    sim_charge_turns(scale.sim, &cost);
     scale_await_zero(&booting);
 }
 
@@ -385,7 +338,7 @@ struct status *scale_sql(struct fiber *f, struct scale_client *c, const char *fm
     if (c->session == NULL) {
         struct session_options o = {
             .user = slice_str("sherd"), .database = slice_str("sherd"), .events = c->events};
-        TRY(session_open(f, c->node->router, &o, &c->session));
+        TRY(session_open(f, node_loop_here(&c->node->loops, f)->router, &o, &c->session));
         c->sink = (struct sink){.columns = sink_ignore_columns,
                                 .rows = take_rows,
                                 .complete = sink_ignore_tag,
@@ -400,7 +353,7 @@ struct status *scale_sql(struct fiber *f, struct scale_client *c, const char *fm
     va_end(ap);
     ASSERT(len > 0 && (size_t)len < sizeof(text));
     c->rows = 0;
-    scale_charge(scale_prices.client_ns);
+    scale_charge(PRICE_CLIENT, 1);
     struct status *st = session_simple(f, c->session, slice_str(text), &c->sink);
     if (st != NULL) {
         session_failed(f, c->session);

@@ -3,14 +3,29 @@
 
 #include "store/store_internal.h"
 
-struct scale_prices scale_prices = {
-#define X(name, value, text) .name = (value),
+uint64_t scale_prices[PRICE_COUNT] = {
+#define X(constant, name, ns, per, text) ns,
     SCALE_PRICES(X)
 #undef X
 };
 
+static const uint64_t ps_for_each_ns[PRICE_COUNT] = {
+#define X(constant, name, ns, per, text) 1000 / (per),
+    SCALE_PRICES(X)
+#undef X
+};
+
+struct scale_delays scale_delays = {
+#define X(name, ns, text) .name = (ns),
+    SCALE_DELAYS(X)
+#undef X
+};
+
+struct scale_counts scale_counts;
+
 static volatile uint64_t blocks; /* the compiler does not see the calls that raise it */
-static uint64_t turn_blocks, turn_charged_ns;
+static uint64_t settled_blocks;  /* those up to here have been charged, or do not count */
+static uint64_t turn_ps;
 
 #ifdef SHERD_COUNT_BLOCKS
 /* The compiler calls this in every basic block. */
@@ -23,23 +38,21 @@ __attribute__((no_sanitize_coverage)) void __sanitizer_cov_trace_pc(void)
 
 void scale_turn_begin(void)
 {
-    turn_blocks = blocks;
-    turn_charged_ns = scale_prices.turn_ns;
+    settled_blocks = blocks;
+    turn_ps = 0;
 }
 
-void scale_charge(uint64_t ns)
+void scale_charge(enum scale_price price, uint64_t count)
 {
-    turn_charged_ns += ns;
+    scale_counts.charged[price] += count;
+    turn_ps += count * scale_prices[price] * ps_for_each_ns[price];
 }
 
 uint64_t scale_turn_ns(void)
 {
-    return turn_charged_ns + (blocks - turn_blocks) * scale_prices.block_ps / 1000;
-}
-
-uint64_t scale_blocks(void)
-{
-    return blocks;
+    scale_charge(PRICE_BLOCK, blocks - settled_blocks);
+    settled_blocks = blocks;
+    return turn_ps / 1000;
 }
 
 /* ---- stores ---- */
@@ -47,10 +60,11 @@ uint64_t scale_blocks(void)
 static const struct store_ops *plain; /* of the in-memory store */
 static struct store_ops state_ops, log_ops;
 
-static void charge_instead(uint64_t blocks_before, const struct store *s, uint64_t ns)
+static void charge_instead(uint64_t blocks_before, const struct store *s, enum scale_price price,
+                           uint64_t count)
 {
-    turn_blocks += blocks - blocks_before;
-    scale_charge(s->ops == &state_ops ? ns : 0);
+    settled_blocks += blocks - blocks_before;
+    scale_charge(price, s->ops == &state_ops ? count : 0);
 }
 
 static struct status *metered_get(struct store *s, const struct store_snapshot *snapshot,
@@ -58,7 +72,7 @@ static struct status *metered_get(struct store *s, const struct store_snapshot *
 {
     uint64_t before = blocks;
     struct status *st = plain->get(s, snapshot, key, out, out_found);
-    charge_instead(before, s, scale_prices.get_ns);
+    charge_instead(before, s, PRICE_GET, 1);
     return st;
 }
 
@@ -73,7 +87,12 @@ static struct status *metered_write(struct store *s, struct store_batch *b, bool
 {
     uint64_t before = blocks;
     struct status *st = plain->write(s, b, sync);
-    charge_instead(before, s, scale_prices.put_ns * b->count);
+    charge_instead(before, s, PRICE_PUT, b->count);
+    if (s->ops == &log_ops) {
+        scale_charge(PRICE_BYTE, b->bytes);
+        scale_counts.syncs += sync;
+        scale_counts.logged_bytes += b->bytes;
+    }
     return st;
 }
 
@@ -83,7 +102,7 @@ static struct store_iter *metered_iter_create(struct store *s,
 {
     uint64_t before = blocks;
     struct store_iter *it = plain->iter_create(s, snapshot, is_bulk);
-    charge_instead(before, s, scale_prices.get_ns);
+    charge_instead(before, s, PRICE_GET, 1);
     return it;
 }
 
@@ -91,7 +110,7 @@ static struct store_iter *metered_iter_create(struct store *s,
 static uint64_t metered_size(struct store *s, struct slice start, struct slice end, bool is_on_disk)
 {
     uint64_t before = blocks, bytes = plain->approximate_size(s, start, end, is_on_disk);
-    charge_instead(before, s, scale_prices.get_ns);
+    charge_instead(before, s, PRICE_GET, 1);
     return bytes;
 }
 
@@ -99,7 +118,7 @@ static struct status *metered_flush(struct store *s)
 {
     uint64_t before = blocks;
     struct status *st = plain->flush(s);
-    charge_instead(before, s, 0);
+    charge_instead(before, s, PRICE_PUT, 0);
     return st;
 }
 

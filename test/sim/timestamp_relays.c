@@ -67,7 +67,7 @@ int main(void)
 {
     log_set_level(LOG_WARN);
     scale_start(&(struct scale_options){.seed = 1, .data_nodes = NODES});
-    scale_prices.rpc_ns = ENVELOPE_NS;
+    scale_prices[PRICE_RPC] = ENVELOPE_NS;
     for (; callers < (size_t)NODES * CALLERS_A_NODE; callers++) {
         struct scale_node *n = &scale.nodes[callers % NODES];
         fiber_spawn(n->loop, FIBER_STACK_SMALL, keep_calling, n);

@@ -35,6 +35,8 @@ struct sim {
     size_t loop_len;
     size_t loop_cap;
     const struct sim_cost *cost; /* or NULL: turns take no time */
+    size_t busy_cores;
+    struct list run_queue; /* loops that wait for a core */
 };
 
 struct sim_loop {
@@ -59,7 +61,10 @@ struct sim_loop {
     struct sim_event *held; /* came while paused, in order */
     size_t held_len;
     size_t held_cap;
-    bool is_busy;             /* with a turn that takes time; an event stands for its end */
+    void *thread; /* of the cost model */
+    bool is_busy; /* it waits for a core, or an event stands for the end of its turn */
+    struct list in_run_queue;
+    uint64_t slice_end_ns;
     struct sim_event *queued; /* came meanwhile, in order */
     size_t queued_len;
     size_t queued_cap;
@@ -72,6 +77,8 @@ void sim_add_loop(struct sim *s, struct sim_loop *l);
 
 /* sim_cost.c: the loop has an event, or with NULL a task, for its next turn. */
 void sim_cost_wake(struct sim_loop *l, const struct sim_event *e);
+/* sim_cost.c: another loop has just posted to this one. */
+void sim_cost_post(struct sim_loop *l);
 
 /* sim_loop.c */
 void sim_loop_deliver(struct sim_loop *l, const struct sim_event *e); /* an event's time has come */

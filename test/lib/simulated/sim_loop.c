@@ -210,7 +210,9 @@ static void op_wake(struct loop *base)
     if (l->is_running) {
         return;
     }
-    if (l->delays_posts) {
+    if (l->sim->cost != NULL) {
+        sim_cost_post(l);
+    } else if (l->delays_posts) {
         uint64_t most_ns = sim_random_below(l->sim, POST_SLOW_ONE_IN) == 0 ? POST_SLOW_NS : POST_NS;
         sim_push(l->sim, l->sim->now_ns + sim_random_below(l->sim, most_ns), l, wake_event, l);
     } else {
@@ -224,6 +226,7 @@ struct sim_worker {
     struct loop *loop; /* first: see worker_base in loop.c */
     struct list link;  /* in its loop's workers: freed with the world if not before */
     struct list jobs;  /* submitted, in order; one event is pending for each */
+    const char *name;
     uint64_t free_at_ns;
     size_t event_count; /* pending events that name this worker */
     bool is_destroyed;
@@ -264,9 +267,9 @@ static void worker_event(void *ctx)
 
 static struct worker *op_worker_create(struct loop *base, const char *name)
 {
-    (void)name;
     struct sim_worker *w = MEM_NEW(struct sim_worker);
     w->loop = base;
+    w->name = name;
     list_head_init(&w->jobs);
     list_push_back(&of(base)->workers, &w->link);
     return (struct worker *)w;
@@ -278,10 +281,13 @@ static void op_worker_submit(struct worker *worker, struct job *j)
     struct sim_loop *l = of(w->loop);
     ASSERT(!w->is_destroyed);
     struct sim *s = l->sim;
-    uint64_t from = w->free_at_ns > s->now_ns ? w->free_at_ns : s->now_ns;
-    w->free_at_ns = from + l->disk_base_ns + sim_random_below(s, l->disk_spread_ns + 1);
     list_push_back(&w->jobs, &j->link);
     w->event_count++;
+    if (s->cost != NULL && s->cost->job(l->thread, w->name, worker_event, w)) {
+        return;
+    }
+    uint64_t from = w->free_at_ns > s->now_ns ? w->free_at_ns : s->now_ns;
+    w->free_at_ns = from + l->disk_base_ns + sim_random_below(s, l->disk_spread_ns + 1);
     sim_push(s, w->free_at_ns, l, worker_event, w);
 }
 

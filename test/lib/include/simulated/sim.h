@@ -35,14 +35,20 @@ bool sim_loop_is_dead(struct loop *l);
 /* A paused loop (SIGSTOP) keeps everything and runs it late. */
 void sim_loop_pause(struct loop *l, bool on);
 
-/* From now on the turns of all loops take time. begin() is called before each turn, and end() after it
- * returns for how many nanoseconds the loop is busy with it. `cost` is borrowed. */
+/* A model in which turns take time. `thread` is what sim_loop_set_thread() has given the loop. */
 struct sim_cost {
-    void (*begin)(void *ctx, struct loop *l);
-    uint64_t (*end)(void *ctx, struct loop *l);
-    void *ctx;
+    void (*begin)(void *thread, bool has_slept); /* before each turn */
+    uint64_t (*end)(void *thread);               /* returns the nanoseconds that the turn takes */
+    /* Another loop posts to this one. The model has arrive(arg) run there, in the order of the posts. */
+    void (*post)(void *thread, void (*arrive)(void *arg), void *arg);
+    /* The loop gives a job to its worker with that name. True: the model has finish(arg) run on the
+     * loop. False: the job takes the time of sim_loop_disk(). */
+    bool (*job)(void *thread, const char *worker, void (*finish)(void *arg), void *arg);
+    size_t cores; /* that all loops share; 0: each has its own */
 };
+/* From now on the model applies to all loops. `cost` is borrowed. */
 void sim_charge_turns(struct sim *s, const struct sim_cost *cost);
+void sim_loop_set_thread(struct loop *l, void *thread);
 
 /* Runs fn(ctx) at an absolute virtual time, outside any node: faults, checkers, deliveries. */
 void sim_at(struct sim *s, uint64_t at_ns, void (*fn)(void *ctx), void *ctx);
