@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""A cluster's life on real hosts: run.py [--dir DIR] [--keep] [--care [--old DIR]] [--step NAME]...
+"""A cluster's life on real hosts: run.py [--dir DIR] [--keep] [--care [--old DIR] | --scale] [--step NAME]...
 
 Makes hosts (hosts.py), provisions them with the playbooks of ansible/, and goes through what an operator does and what
 happens to machines, with clients at every node that insert rows all the while: first deployment, login over the network,
@@ -10,6 +10,7 @@ end, and nothing else than what was tried.
 --care is another life: a cluster with certificates, --check, drain, Debian packages (scripts/package.sh), backup and
 restore, a dead host replaced, all hosts lost and the backup restored on new ones. With --old, the folder of an earlier
 release's binaries, it begins with that release, upgrades, goes back and upgrades again.
+--scale runs scripts/scale.py on three hosts, from an inventory that also has a cluster on a fourth.
 --step runs single steps on hosts that were kept.
 
 Needs root, scripts/install-packages.sh --hosts and scripts/build.sh. Prints one line a step with its seconds, then the
@@ -25,9 +26,11 @@ import json
 import os
 import re
 import shutil
+import signal
 import socket
 import subprocess
 import sys
+import tempfile
 import threading
 import time
 import urllib.request
@@ -639,17 +642,117 @@ class Care(Life):
         ]
 
 
+class Scale(Life):
+    """The scaling benchmark on bare hosts, however it ends. Host 4 is a cluster that must not notice."""
+
+    PORT = 15440
+
+    def inventory(self):
+        group = self.hosts.inventory(variables=self.variables)["sherd"]
+        production = {"h4": group["hosts"].pop("h4")}
+        return {"all": {"vars": group["vars"]}, "sherd": {"hosts": production, "vars": group["vars"]}, "spare": {"hosts": group["hosts"]}}
+
+    def make_hosts(self):
+        self.hosts.up(4)
+
+    def deploy_production(self):
+        self.playbook("deploy.yaml")
+
+    def traces(self):
+        """Of each host: servers, listening ports, units, packages, users and the directories of data."""
+        return [h.ssh("pgrep -x 'sherdd|pgbench'; ss -Hltn | awk '{print $4}' | sort; systemctl --plain --no-legend --all list-units 'sherd*';"
+                      "cat /var/lib/dpkg/status /etc/passwd | md5sum; ls /var/lib") for h in self.hosts.hosts.values()]
+
+    @contextlib.contextmanager
+    def benchmark(self, *arguments):
+        before = self.traces()
+        command = [os.path.join(ROOT, "scripts/scale.py"), "-i", os.path.join(self.hosts.dir, "inventory.json"),
+                   "--loops=2", "--clients=2", "--rounds=2", "--seconds=1", *arguments]
+        with tempfile.TemporaryDirectory() as temporary, subprocess.Popen(
+                command, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True,
+                start_new_session=True, env={**os.environ, "TMPDIR": temporary}) as process:
+            try:
+                yield process
+            finally:
+                process.terminate()
+                process.stdout.read()
+        after = self.traces()
+        expect(after == before, f"the hosts have changed from {before} to {after}")
+
+    @staticmethod
+    def read_until(process, text):
+        said = ""
+        for line in process.stdout:
+            said += line
+            if text in line:
+                return
+        raise Failed(f"it has not said {text!r}:\n{said[-4000:]}")
+
+    @staticmethod
+    def expect_end(process, code, text):
+        said = process.stdout.read()
+        expect(process.wait() == code and text in said, f"it has ended with {process.returncode}:\n{said[-4000:]}")
+        return said
+
+    def refusals(self):
+        for arguments, text in ((["--nodes=all"], "h4 runs sherdd"), (["--nodes=spare", "--generators=sherd"], "h4 runs sherdd"),
+                                (["--nodes=spare", "--limit=h1"], "--limit must not"), (["--nodes=misspelt"], "no result")):
+            with self.benchmark(*arguments) as process:
+                self.expect_end(process, 1, text)
+
+    def measure(self):
+        with self.benchmark("--nodes=spare") as process:
+            self.read_until(process, "TASK [Run point reads")
+            for port in (self.PORT, self.PORT + 4):
+                for mode, refusal in (("disable", "TLS"), ("require", "password")):
+                    try:
+                        connect(self.address(1), port=port, sslmode=mode, connect_timeout=30).close()
+                        raise Failed(f"port {port} has admitted a client without a certificate")
+                    except psycopg2.OperationalError as e:
+                        expect(refusal in str(e), str(e))
+            said = self.expect_end(process, 0, "2 loops a node against 1, on h1, h2, h3")
+        table = said[said.index("2 loops a node"):]
+        expect(len(re.findall(r"^(point reads|updates of one row|TPC-B) +[1-9].*\) +[1-9].*%$", table, re.M)) == 3, table)
+        return "\n" + table
+
+    def interrupt(self):
+        with self.benchmark("--nodes=h1", "--generators=h2") as process:
+            self.read_until(process, "TASK [Keep the result")
+            os.killpg(process.pid, signal.SIGINT)
+            self.expect_end(process, 1, "no result")
+
+    def fail(self):
+        with self.benchmark("--nodes=h1") as process:
+            self.read_until(process, "TASK [Run point reads")
+            self.hosts[1].ssh("sudo systemctl kill 'sherd-scale-*-one.service' --signal=KILL")
+            self.expect_end(process, 1, "pgbench has failed")
+
+    def lose_control(self):
+        """Ending the unit's sleep stands for the time limit."""
+        with self.benchmark("--nodes=h1") as process:
+            self.read_until(process, "TASK [Create the tables")
+            os.killpg(process.pid, signal.SIGKILL)
+            self.hosts[1].ssh("sudo kill $(pgrep -P $(systemctl show 'sherd-scale-????????.service' -p MainPID --value))")
+            await_that(lambda: "sherd" not in self.traces()[0], "the host has cleaned up", 60)
+
+    def steps(self):
+        return [("four hosts boot", self.make_hosts), ("deploy on the fourth", self.deploy_production), ("refusals", self.refusals),
+                ("the benchmark", self.measure), ("Ctrl-C", self.interrupt), ("a server dies", self.fail),
+                ("the control machine dies", self.lose_control)]
+
+
 def main():
     p = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     p.add_argument("--dir", default=os.environ.get("SHERD_HOSTS_DIR", "build/hosts"))
     p.add_argument("--keep", action="store_true")
     p.add_argument("--care", action="store_true")
+    p.add_argument("--scale", action="store_true")
     p.add_argument("--old")
     p.add_argument("--step", action="append")
     a = p.parse_args()
     if os.getuid() != 0:
         sys.exit("run.py: needs root")
-    life = Care(a.dir, a.old) if a.care else Life(a.dir)
+    life = Care(a.dir, a.old) if a.care else Scale(a.dir) if a.scale else Life(a.dir)
     shutil.rmtree(life.log, ignore_errors=True)
     begin = time.monotonic()
     failed = None

@@ -5,6 +5,7 @@ sherdd takes, a unit that systemd takes and rules that nft takes; the list of pa
 
 Skipped (77) where ansible is not installed.
 """
+import argparse
 import base64
 import copy
 import glob
@@ -52,7 +53,8 @@ def ansible(*arguments, cwd=ANSIBLE):
 def playbooks_are_well_formed():
     books = sorted(set(glob.glob(f"{ANSIBLE}/*.yaml")) - set(glob.glob(f"{ANSIBLE}/inventory*.yaml")))
     expect(len(books) >= 6, str(books))
-    r = ansible("-i", f"{ANSIBLE}/inventory.example.yaml", "-e", "node=db1 by=db2", "--syntax-check", *books)
+    r = ansible("-i", f"{ANSIBLE}/inventory.example.yaml", "-e", "node=db1 by=db2", "-e", "{scale: {nodes: db1, generators: db2}}",
+                "--syntax-check", *books, "scale/run.yaml", "scale/clean.yaml")
     expect(r.returncode == 0, r.stdout + r.stderr)
     expect("warn" not in r.stderr.lower(), r.stderr)
 
@@ -254,6 +256,28 @@ def what_is_amiss_is_told():
     expect_text(said(lambda s: node(s, 3).update(replicas=[])), "node 3 does not report its replica")
 
 
+def the_scaling_table_is_right():
+    spec = importlib.util.spec_from_file_location("scale", f"{ROOT}/scripts/scale.py")
+    scale = importlib.util.module_from_spec(spec)
+    spec.loader.exec_module(scale)
+    expect([run["cluster"] for run in scale.plan(2)[2:6]] == ["one", "all", "all", "one"], "the order does not alternate")
+
+    def table(generators, **measured):
+        """Each of two nodes serves 100 a second with one loop, and with eight 300, 400 and 800 in the rounds that count."""
+        results = [{**run, "node": node, "generator": generator, "loops": 1 if run["cluster"] == "one" else 8, "branches": 150,
+                    "rate": 100 if run["cluster"] == "one" else (1, 300, 400, 800)[run["round"]],
+                    "loops_busy": 0.9, "generator_busy": 0.5, "pgbench_busy": 0.05, **measured}
+                   for run in scale.plan(3) for node, generator in zip("ab", generators)]
+        return re.sub(" +", " ", scale.report(results, argparse.Namespace(rounds=3, clients=32, seconds=20)))
+
+    expect_text(table("gg"), "8 loops a node against 1, on a, b", "TPC-B 200 (200 to 200) 800 (600 to 1,600) 4.00 (3.00 to 8.00) 90%; 90%")
+    for quiet in (table("gg"), table("ab", generator_busy=1), table("ab", pgbench_busy=0.3)):
+        expect("Warning" not in quiet, quiet)
+    expect_text(table("gg", generator_busy=0.9), "limited TPC-B with 8 loops: pgbench lacked free cores on g.")
+    expect_text(table("ab", generator_busy=1, pgbench_busy=0.3), "lacked free cores on a, b.")
+    expect_text(table("gg", loops_busy=0.4), "point reads did not saturate 1 loop")
+
+
 def main():
     if shutil.which("ansible-playbook") is None:
         print("skipped: ansible-playbook is not installed (scripts/install-packages.sh --tests)")
@@ -263,7 +287,8 @@ def main():
             playbooks_are_well_formed, every_variable_is_specified,
             templates_are_rendered, configurations_are_taken, bad_settings_are_found,
             units_allow_what_the_server_needs, every_installation_has_certificate_authorities,
-            the_unit_is_sound, the_rules_are_sound, packages_are_those_of_the_libraries, what_is_amiss_is_told)])
+            the_unit_is_sound, the_rules_are_sound, packages_are_those_of_the_libraries, what_is_amiss_is_told,
+            the_scaling_table_is_right)])
     finally:
         if RENDERED is not None:
             shutil.rmtree(RENDERED.dir)
