@@ -89,13 +89,12 @@ static struct status *try_migration(struct migration *m, struct findings *f)
     if (!server_is_connected(&m->cluster)) {
         return NULL;
     }
-    struct status *st =
-        status_wrap(trial_of_way_back(m), "A change from the cluster did not reach the source");
-    st = st != NULL ? st : status_wrap(fence_try_event_triggers(m), "The cutover would refuse");
+    struct status *st = trial_of_way_back(m);
     if (!status_is(st, STATUS_INVALID) && !status_is(st, STATUS_TIMEOUT)) {
         return st;
     }
-    findings_add_error(f, SEVERITY_WAY_BACK, st, NULL);
+    findings_add_error(f, SEVERITY_WAY_BACK,
+                       status_wrap(st, "A change from the cluster did not reach the source"), NULL);
     return NULL;
 }
 

@@ -269,7 +269,7 @@ struct status *migrate_reopen(struct migration *m)
     }
     const char *uncopied;
     TRY(check_cluster_is_gone(m));
-    TRY(say_as_warning(fence_try_event_triggers(m)));
+    TRY(fence_warn_of_event_triggers(m));
     TRY(fence_await_readers(m));
     TRY(way_back_find_uncopied(m, &uncopied));
     if (uncopied != NULL) {

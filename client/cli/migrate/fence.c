@@ -17,6 +17,7 @@
 #define STANDBY_WAIT_S 3
 #define STANDBY_POLL_MS 100
 #define POLL_MS 50
+#define DROP_TRIGGERS "DROP FUNCTION IF EXISTS sherd_migrate.refuse_write() CASCADE"
 
 static const char trigger_function[] =
     "CREATE OR REPLACE FUNCTION sherd_migrate.refuse_write() RETURNS trigger LANGUAGE plpgsql"
@@ -25,7 +26,7 @@ static const char trigger_function[] =
     " FROM pg_stat_subscription WHERE pid = pg_backend_pid() AND subname ~ '^sherd_migrate_'"
     " AND (TG_OP = 'TRUNCATE' OR relid = TG_RELID)) THEN RETURN NULL; END IF;"
     " RAISE read_only_sql_transaction USING MESSAGE = 'this database has moved to sherd',"
-    " HINT = 'Connect to the sherd cluster.'; END$$;";
+    " HINT = '" FENCE_HINT "'; END$$;";
 
 static const char triggers_query[] =
     "SELECT string_agg(format('CREATE TRIGGER sherd_migrate_fence"
@@ -121,58 +122,57 @@ struct status *fence_warn(struct migration *m)
     return NULL;
 }
 
-/* Statements of the kinds that run behind the fence when a switch can no longer be undone. The result
- * names a relation of the application that they have written to. */
-static struct status *try_statements(struct migration *m, const char **out_written)
+struct status *fence_warn_of_event_triggers(struct migration *m)
 {
-    const char *name = arena_printf(m->a, "sherd_migrate_trial_%d", server_pid(&m->source));
-    return sql_text(&m->source, out_written,
-                    "BEGIN; SET LOCAL lock_timeout = '%lds';"
-                    " CREATE FUNCTION sherd_migrate.%s() RETURNS void LANGUAGE sql AS '';"
-                    " DROP FUNCTION sherd_migrate.%s();"
-                    " DO $$BEGIN IF has_database_privilege(current_database(), 'CREATE') THEN"
-                    " CREATE PUBLICATION %s; DROP PUBLICATION %s; END IF; END$$;"
-                    " SELECT name FROM " RELATIONS " JOIN pg_locks ON relation = r.oid"
-                    " WHERE pid = pg_backend_pid() AND mode = 'RowExclusiveLock'"
-                    " AND relkind IN ('r', 'p', 'S') AND relpersistence <> 't'",
-                    m->timeout_s, name, name, name, name);
+    const char *names;
+    TRY(sql_text(&m->source, &names,
+                 "SELECT string_agg(name, ', ' ORDER BY name) FROM " EVENT_TRIGGERS));
+    if (names != NULL) {
+        say("WARNING: the source has event triggers: %s.\n"
+            "If one refuses statements or writes to a table, disable it there before a switch or "
+            "reopen.",
+            names);
+    }
+    return NULL;
 }
 
-struct status *fence_try_event_triggers(struct migration *m)
+/* libpq does not try its next host after a failed login trigger, so clients would reach no server. */
+struct status *fence_try_login(struct migration *m)
 {
-    const char *triggers, *written = NULL;
-    TRY(sql_text(
-        &m->source, &triggers,
-        "SELECT string_agg(quote_ident(evtname), ', ' ORDER BY evtname)"
-        " FROM pg_event_trigger WHERE evtenabled::text IN ('A',"
-        " CASE current_setting('session_replication_role') WHEN 'replica' THEN 'R' ELSE 'O' END)"
-        " AND evtevent IN ('ddl_command_start', 'ddl_command_end', 'sql_drop')"
-        " AND has_schema_privilege('sherd_migrate', 'CREATE')"));
-    if (triggers == NULL) {
+    const char *name, *options = server_get(&m->source, "options");
+    TRY(sql_text(&m->source, &name,
+                 "SELECT name FROM " EVENT_TRIGGERS " WHERE evtevent = 'login'"));
+    if (name == NULL) {
         return NULL;
     }
-    struct status *st = try_statements(m, &written);
-    if (st != NULL && !status_is(st, STATUS_INVALID)) {
-        return st;
-    }
-    const char *effect = st != NULL        ? arena_printf(m->a, "fails (%s)", st->message)
-                         : written != NULL ? arena_printf(m->a, "writes to %s", written)
-                                           : NULL;
-    status_free(st);
-    TRY(sql_run(&m->source, "ROLLBACK"));
-    if (effect == NULL) {
+    SCOPED_COPY(reader, &m->source);
+    server_set(&reader, "options",
+               arena_printf(m->a, "%s -c default_transaction_read_only=on",
+                            options != NULL ? options : ""));
+    if (!has_failed(server_connect(&reader))) {
         return NULL;
     }
     return status_hint(
-        status_new(INVALID,
-                   "a switch could leave both servers closed, because one of the source's event "
-                   "triggers (%s) %s",
-                   triggers, effect),
-        "Connect as a superuser, for whom only those with ENABLE ALWAYS or REPLICA fire. Or "
-        "disable "
-        "that one on the source, in a session with default_transaction_read_only off. Once writes "
-        "have "
-        "moved for good, make sure that it is enabled on the server that takes them.");
+        status_new(INVALID, "nobody could log in to the source once it is read-only"),
+        "Disable its event triggers on login, as with ALTER EVENT TRIGGER %s DISABLE.", name);
+}
+
+/* Event triggers can make a statement fail when a switch can no longer be undone. So where there are
+ * some, the statement is first tried behind the fence, in the transaction of fence_prepare(). */
+static struct status *try_behind_fence(struct migration *m, const char *sql)
+{
+    bool has_triggers;
+    TRY(sql_any(&m->source, &has_triggers,
+                "SELECT FROM " EVENT_TRIGGERS " WHERE evtevent <> 'login'"));
+    return has_triggers
+               ? run_past_writers(m, &m->fencer,
+                                  arena_printf(m->a, "SAVEPOINT trial; %s; ROLLBACK TO trial", sql))
+               : NULL;
+}
+
+struct status *fence_try_lift(struct migration *m)
+{
+    return try_behind_fence(m, DROP_TRIGGERS);
 }
 
 /* Creating or dropping a trigger waits for a vacuum of its table, and writers would queue behind it.
@@ -249,6 +249,10 @@ struct status *fence_raise(struct migration *m, struct server *s)
                              arena_printf(m->a, "%s%s%s%s", trigger_function,
                                           sql != NULL ? sql : "", sequences,
                                           read_only_default(m, "on"))));
+        if (m->stage == STAGE_CUTOVER_FENCING) {
+            TRY(try_behind_fence(m, arena_printf(m->a, "DROP PUBLICATION %s", m->name)));
+            TRY(m->has_way_back ? fence_try_lift(m) : NULL);
+        }
         return commit_on_source(m);
     }
     TRY(sql_text(&m->source, &sql,
@@ -283,10 +287,8 @@ struct status *fence_lift(struct migration *m, struct server *s)
         TRY(sql_run(s, "%s", read_only_default(m, "DEFAULT")));
         TRY(fence_end_sessions(s));
     }
-    struct status *st = run_past_writers(
-        m, &m->fencer,
-        arena_printf(m->a, "DROP FUNCTION IF EXISTS sherd_migrate.refuse_write() CASCADE; %s",
-                     sequences));
+    struct status *st =
+        run_past_writers(m, &m->fencer, arena_printf(m->a, DROP_TRIGGERS "; %s", sequences));
     if (st != NULL && m->sets_read_only &&
         has_failed(sql_run(s, "%s", read_only_default(m, "on")))) {
         say("WARNING: the source may say that it is writable, but it still refuses writes.");

@@ -100,6 +100,12 @@ struct migration {
     " WHERE " IS_USER_SCHEMA " UNION ALL SELECT 'text search dictionary',"                         \
     " format('%I.%I', nspname, dictname), ROW(d.oid, dictinitoption)::text FROM pg_ts_dict d"      \
     " JOIN pg_namespace n ON n.oid = dictnamespace WHERE " IS_USER_SCHEMA ") t"
+/* The source's event triggers that fire for this session's statements or at a login, as e. */
+#define EVENT_TRIGGERS                                                                             \
+    "(SELECT quote_ident(evtname) AS name, evtevent FROM pg_event_trigger WHERE evtenabled::text " \
+    "IN ('A',"                                                                                     \
+    " CASE WHEN evtevent <> 'login' AND current_setting('session_replication_role') = 'replica'"   \
+    " THEN 'R' ELSE 'O' END) AND evtevent <> 'table_rewrite') e"
 /* For pg_database: whether it is the session's database, and the role has its owner's rights. */
 #define IS_OWN_DATABASE "datname = current_database() AND pg_has_role(datdba, 'USAGE')"
 /* Whether a stream carries the rows of r. */
@@ -295,7 +301,8 @@ struct status *dump_whole(struct migration *m, const struct server *s,
 /* The roles and their memberships come before the schema, and the settings after it. */
 struct status *roles_add_steps(struct migration *m, struct steps *steps,
                                struct findings *f) STATUS_MUST_CHECK;
-struct status *settings_add_steps(struct migration *m, struct steps *steps) STATUS_MUST_CHECK;
+struct status *settings_add_steps(struct migration *m, struct steps *steps,
+                                  struct findings *f) STATUS_MUST_CHECK;
 
 /* Sets m->formats to the statements that give a step the source's time zone and output formats. The
  * routines in an index or a partition key keep those of the session that has created it. */
@@ -420,9 +427,11 @@ struct status *way_back_check_rights(struct migration *m) STATUS_MUST_CHECK;
 
 /* Sets m->sets_read_only, while the source has no fence. */
 struct status *fence_choose(struct migration *m) STATUS_MUST_CHECK;
-/* Fails if the source's event triggers refuse the statements of a switch, or would write past the fence.
- * The source must have the migration's schema. */
-struct status *fence_try_event_triggers(struct migration *m) STATUS_MUST_CHECK;
+struct status *fence_warn_of_event_triggers(struct migration *m) STATUS_MUST_CHECK;
+/* These fail if an event trigger would keep clients from logging in to the fenced source, or the fence from
+ * being lifted. The second needs fence_prepare() and a fence. */
+struct status *fence_try_login(struct migration *m) STATUS_MUST_CHECK;
+struct status *fence_try_lift(struct migration *m) STATUS_MUST_CHECK;
 /* Waits for the source's vacuums, and keeps new ones away until its fence is raised or lifted, or
  * m->fencer is closed. Writers go on. */
 struct status *fence_prepare(struct migration *m) STATUS_MUST_CHECK;

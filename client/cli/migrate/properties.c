@@ -56,7 +56,7 @@
     "END,"                                                                                         \
     " CASE WHEN rolcreaterole THEN 'CREATEROLE' END, CASE WHEN rolcreatedb THEN 'CREATEDB' END,"   \
     " CASE WHEN rolreplication THEN 'REPLICATION' END, CASE WHEN rolbypassrls THEN 'BYPASSRLS'"    \
-    " END, 'CONNECTION LIMIT ' || nullif(rolconnlimit, -1), 'VALID UNTIL ' || "                    \
+    " END, 'CONNECTION LIMIT ' || nullif(rolconnlimit, -1)::text, 'VALID UNTIL ' || "              \
     "rolvaliduntil::text)"                                                                         \
     " FROM pg_roles WHERE " IS_USER_ROLE(                                                          \
         "oid") " UNION ALL SELECT format('membership of %s in %s', member::regrole, "              \
@@ -281,7 +281,7 @@ struct status *properties_check(struct migration *m, bool refuses)
 
 struct status *properties_check_large_objects(struct migration *m)
 {
-    static const char digest_query[] = "SELECT count(*) || ' ' || sum(oid::bigint)"
+    static const char digest_query[] = "SELECT count(*)::text || ' ' || sum(oid::bigint)::text"
                                        " FROM pg_largeobject_metadata";
     const char *source, *cluster;
     TRY(sql_text(&m->cluster, &cluster, "%s", digest_query));

@@ -31,8 +31,8 @@ static const char roles_query[] =
 static const char memberships_query[] =
     "SELECT format('MEMBERSHIP of %s in %s', member::regrole, roleid::regrole),"
     " format('GRANT %s TO %s WITH ADMIN %s%s%s', roleid::regrole, member::regrole,"
-    " bool_or(admin_option)::text, ', INHERIT ' || bool_or((j ->> 'inherit_option')::bool),"
-    " ', SET ' || bool_or((j ->> 'set_option')::bool))"
+    " bool_or(admin_option)::text, ', INHERIT ' || bool_or((j ->> 'inherit_option')::bool)::text,"
+    " ', SET ' || bool_or((j ->> 'set_option')::bool)::text)"
     " FROM pg_auth_members m JOIN pg_roles r ON r.oid = member, to_jsonb(m) j, given"
     " WHERE rolname !~ '^pg_' AND rolname <> ALL (existing)"
     " AND roleid::regrole::text <> 'pg_create_subscription' GROUP BY member, roleid ORDER BY 1";
@@ -62,19 +62,44 @@ static const char details_query[] =
     " JOIN pg_roles r ON r.oid = objoid AND classoid = 'pg_authid'::regclass"
     " WHERE rolname !~ '^pg_' AND rolname <> ALL (existing)";
 
-/* reset_val is the server's value unless our own role overrides it. A list such as search_path
- * would become one element if it were written as a string. */
+/* The tables `stored`, `files` and `server` for a query, given the rows of the configuration files and the options of our
+ * connection. reset_val is the server's value unless our role or those options override it. Then only the files
+ * show it. Without them it is a guess; initdb gives the log the same time zone. */
+#define SERVER_SETTINGS                                                                            \
+    ", stored AS (SELECT setrole, setdatabase, split_part(c, '=', 1) AS name,"                     \
+    " substr(c, strpos(c, '=') + 1) AS value FROM pg_db_role_setting, unnest(setconfig) c"         \
+    " WHERE setdatabase = 0"                                                                       \
+    " OR setdatabase = (SELECT oid FROM pg_database WHERE datname = current_database())),"         \
+    " files AS (SELECT DISTINCT ON (1) lower(name) AS key, setting AS written FROM %s"             \
+    " WHERE error IS NULL ORDER BY 1, seqno DESC),"                                                \
+    " server AS (SELECT s.*, is_hidden, CASE WHEN is_hidden THEN coalesce(written, CASE name"      \
+    " WHEN 'TimeZone' THEN current_setting('log_timezone') ELSE boot_val END) ELSE reset_val END"  \
+    " AS value FROM pg_settings s LEFT JOIN files ON key = lower(name), LATERAL (SELECT"           \
+    " s.name IN (SELECT name FROM stored JOIN pg_roles ON oid = setrole WHERE rolname = "          \
+    "session_user)"                                                                                \
+    " OR translate(%s, '-', '_') ~* concat('(^|\\s|_c|__)', s.name, '=') AS is_hidden) h"          \
+    " WHERE s.name NOT IN (SELECT name FROM stored WHERE setrole = 0))"
+#define IS_ALWAYS_CARRIED "name IN ('default_transaction_isolation', 'TimeZone')"
+#define IS_CARRIED "(" IS_ALWAYS_CARRIED " OR name IN (" CARRIED_SETTINGS "))"
+
+/* Those that may change what an application sees, and whose value is not carried or not known. */
+static const char missed_query[] =
+    "SELECT format('%s = %s', name, value) FROM server WHERE source = 'configuration file'"
+    " AND context = 'user' AND NOT " IS_CARRIED " AND value IS DISTINCT FROM boot_val"
+    " AND category ~ '^(Client Connection|Version and Platform|Customized)'"
+    " UNION ALL SELECT key FROM files WHERE key ~ '[.]' AND key NOT IN (SELECT lower(name)"
+    " FROM pg_settings UNION ALL SELECT lower(name) FROM stored WHERE setrole = 0)"
+    " UNION ALL SELECT format('%s, whose value this role overrides; the cluster gets %s', name, "
+    "value)"
+    " FROM server WHERE is_hidden AND " IS_CARRIED " AND NOT EXISTS (TABLE files)"
+    " UNION ALL SELECT 'any custom ones, such as pg_trgm.similarity_threshold, which this role "
+    "cannot list'"
+    " WHERE NOT EXISTS (TABLE files) ORDER BY 1";
+
+/* A list such as search_path would become one element if it were written as a string. */
 static const char settings_query[] =
-    ", stored AS (SELECT setrole, setdatabase, split_part(c, '=', 1) AS name,"
-    " substr(c, strpos(c, '=') + 1) AS value FROM pg_db_role_setting, unnest(setconfig) c"
-    " WHERE setdatabase = 0"
-    " OR setdatabase = (SELECT oid FROM pg_database WHERE datname = current_database())),"
-    " server AS (SELECT name, boot_val, CASE WHEN name IN (SELECT name FROM stored"
-    " JOIN pg_roles ON oid = setrole WHERE rolname = session_user) THEN boot_val ELSE reset_val END"
-    " AS value FROM pg_settings),"
-    " carried AS (SELECT 0::oid AS setrole, -1::bigint AS rank, name, value FROM server"
-    " WHERE name IN ('default_transaction_isolation', 'TimeZone')"
-    " OR name IN (" CARRIED_SETTINGS ") AND value <> boot_val AND value !~ '^C([.]|$)'"
+    ", carried AS (SELECT 0::oid AS setrole, -1::bigint AS rank, name, value FROM server"
+    " WHERE " IS_ALWAYS_CARRIED " OR " IS_CARRIED " AND value <> boot_val AND value !~ '^C([.]|$)'"
     " UNION ALL SELECT 0, -1, 'sherd.postgres_version', '17'"
     " WHERE current_setting('server_version_num')::int >= 160000"
     " UNION ALL SELECT setrole, setdatabase::bigint, name, value FROM stored)"
@@ -148,10 +173,30 @@ struct status *roles_add_steps(struct migration *m, struct steps *steps, struct 
     return NULL;
 }
 
-struct status *settings_add_steps(struct migration *m, struct steps *steps)
+struct status *settings_add_steps(struct migration *m, struct steps *steps, struct findings *f)
 {
-    const char *given;
+    const char *given, *options = server_get(&m->source, "options");
+    bool sees_files;
+    SCOPED_ROWS(missed);
     TRY(make_given(m, &given));
     TRY(add_steps(m, given, details_query, true, steps));
+    TRY(sql_any(&m->source, &sees_files,
+                "SELECT WHERE has_table_privilege('pg_file_settings', 'SELECT')"
+                " AND has_function_privilege('pg_show_all_file_settings()', 'EXECUTE')"));
+    given =
+        arena_printf(m->a, "%s" SERVER_SETTINGS, given,
+                     sees_files ? "pg_file_settings"
+                                : "(VALUES (0, '', '', 'none')) f (seqno, name, setting, error)",
+                     sql_literal(m->a, options != NULL ? options : ""));
+    TRY(sql_rows(&m->source, &missed, "%s %s", given, missed_query));
+    if (missed.count > 0) {
+        findings_add(
+            f, SEVERITY_NOTE,
+            "These settings of the source's configuration files are not carried, and may change "
+            "the results of queries.",
+            &missed,
+            "Compare SHOW in a session of the application on both servers. Before the cutover, "
+            "run ALTER DATABASE ... SET in the cluster for those that matter.");
+    }
     return add_steps(m, given, settings_query, true, steps);
 }

@@ -130,6 +130,11 @@ static const struct rule rules[] = {
      "These triggers also fire for replicated rows, so their effects would be applied twice.",
      "Run these statements on the source, and undo them after the migration."},
     {SEVERITY_BLOCKS,
+     "SELECT format('ALTER TABLE %s ALTER CONSTRAINT %I INHERIT;', name, conname) FROM " RELATIONS
+     " JOIN pg_constraint ON conrelid = r.oid WHERE contype = 'n' AND connoinherit",
+     "sherd has no NOT NULL constraints with NO INHERIT.",
+     "Run these statements on the source, or replace each constraint by a CHECK with NO INHERIT."},
+    {SEVERITY_BLOCKS,
      "SELECT name FROM " RELATIONS ", pg_get_expr(relpartbound, r.oid) bound"
      " WHERE bound ~ '^FOR VALUES FROM' AND octet_length(convert_to(bound, 'UTF8')) > length(bound)"
      " AND current_setting('server_encoding') NOT IN ('UTF8', 'LATIN1')",
@@ -183,6 +188,12 @@ static const struct rule rules[] = {
     {SEVERITY_NOTE, "SELECT NULL",
      "No stream carries schema changes. After one on the source, the cluster may stop following.",
      "Run sherd migrate start again after each deployment or new partition, which carries them."},
+    {SEVERITY_NOTE, "SELECT name FROM " EVENT_TRIGGERS,
+     "These event triggers of the source fire for the statements of a switch, or at a login. One "
+     "that refuses them or writes to a table makes "
+     "cutover, back or reopen fail. One that writes at a login can lock clients out after the "
+     "cutover.",
+     "Disable those on the source after the start, so that they stay enabled in the cluster."},
     {SEVERITY_NOTE, WHERE_SETTING("max_slot_wal_keep_size", " = '-1'"),
      "The source keeps its log until the cluster has applied it, without a limit. A long copy or a "
      "stopped migration can fill its disk.",

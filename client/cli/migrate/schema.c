@@ -59,7 +59,8 @@ static const char objects_query[] =
     " UNION ALL SELECT 'layout of table ' || name, ROW(r.oid, relpersistence, relreplident,"
     " pg_get_expr(relpartbound, r.oid), ARRAY(SELECT ROW(inhparent, xmin) FROM pg_inherits"
     " WHERE inhrelid = r.oid ORDER BY inhseqno), ARRAY(SELECT pg_get_indexdef(indexrelid)"
-    " || indimmediate FROM pg_index WHERE indrelid = r.oid AND (indisprimary OR indisreplident)"
+    " || indimmediate::text FROM pg_index WHERE indrelid = r.oid AND (indisprimary OR "
+    "indisreplident)"
     " ORDER BY 1))::text FROM " RELATIONS " WHERE relkind IN ('r', 'p')"
     " UNION ALL SELECT 'layout of ' || " COLUMN_NAME ", ROW(attnum, atttypid, atttypmod,"
     " attcollation, attidentity, pg_get_expr(adbin, adrelid))::text FROM " COLUMNS
@@ -86,8 +87,8 @@ static const char objects_query[] =
     " UNION ALL SELECT 'layout of schema ' || nspname, '' FROM pg_namespace n WHERE " IS_USER_SCHEMA
     " UNION ALL SELECT 'large objects', '' WHERE EXISTS (SELECT FROM pg_largeobject_metadata)"
     ") o GROUP BY key"
-    " UNION ALL SELECT 'values of ' || " COLUMN_NAME ", relfilenode || '/' || a.xmin FROM " COLUMNS
-    " WHERE " IS_STREAMED;
+    " UNION ALL SELECT 'values of ' || " COLUMN_NAME
+    ", concat(relfilenode, '/', a.xmin) FROM " COLUMNS " WHERE " IS_STREAMED;
 
 /* ---- descriptions ---- */
 
@@ -410,7 +411,9 @@ struct status *schema_find_missing(struct migration *m, struct findings *f)
     TRY(compare_tables(m, &missing));
     if (missing.count > 0) {
         findings_add(f, SEVERITY_BLOCKS, "The cluster's tables would not be those of the source.",
-                     &missing, "Every table must move. Change or drop what sherd refuses.");
+                     &missing,
+                     "Every table must move. Change or drop what sherd refuses. If an extension "
+                     "has moved to another schema, move it in the cluster too.");
     }
     return NULL;
 }
@@ -445,7 +448,7 @@ struct status *schema_load(struct migration *m, struct findings *f)
                                         server_major(&m->source)));
         return NULL;
     }
-    TRY(settings_add_steps(m, &steps));
+    TRY(settings_add_steps(m, &steps, f));
     if (server_major(&m->source) >= 16) {
         TRY(sql_run(&m->cluster, "SET sherd.postgres_version = 17"));
     }

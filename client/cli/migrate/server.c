@@ -303,6 +303,15 @@ static struct status *result_error(const struct server *s, const PGresult *resul
     if (function != NULL && strcmp(function, "check_enable_rls") == 0) {
         hint = BYPASSRLS_HINT; /* PostgreSQL's own would let the application see all rows too. */
     }
+    const char *context = PQresultErrorField(result, PG_DIAG_CONTEXT);
+    if (!s->is_sherd && context != NULL && strstr(context, "PL/pgSQL function ") != NULL &&
+        (hint == NULL || strcmp(hint, FENCE_HINT) == 0)) {
+        st = status_detail(st, "%s%s%s", detail != NULL ? detail : "", detail != NULL ? "\n" : "",
+                           context);
+        hint = "If that routine belongs to an event trigger, disable the trigger on the source, in "
+               "a session with "
+               "default_transaction_read_only off. Then run the command again.";
+    }
     return hint != NULL ? status_hint(st, "%s", hint) : st;
 }
 

@@ -17,6 +17,8 @@
 #define SERVER_OPTIONS_MAX 64
 
 /* A copy without `conn` is another connection to the same server. */
+#define FENCE_HINT "Connect to the sherd cluster."
+
 /* Both servers then write a value in the same way. */
 #define SESSION_FORMATS                                                                            \
     "SET TimeZone = 'UTC'; SET DateStyle = 'ISO, MDY'; SET IntervalStyle = postgres;"              \

@@ -402,7 +402,7 @@ static struct status *print_stream_in(struct migration *m)
 {
     const char *text;
     TRY(sql_text(&m->cluster, &text,
-                 "SELECT concat(state, ', ' || round(lag_seconds::numeric, 1) || ' s behind',"
+                 "SELECT concat(state, ', ' || round(lag_seconds::numeric, 1)::text || ' s behind',"
                  " ': ' || error, CASE WHEN state IN ('paused', 'disabled') THEN '; if no command"
                  " is running, \"sherd migrate start\" resumes it' END)"
                  " FROM sherd_subscriptions WHERE name = '%s'",
@@ -463,8 +463,7 @@ static struct status *print_stream_out(struct migration *m)
         TRY(way_back_check_history(m));
         TRY(properties_check(m, false));
         TRY(properties_check_large_objects(m));
-        struct status *weak_st = way_back_check_owner(m); /* Such a role may watch the migration. */
-        TRY(weak_st != NULL ? say_as_warning(weak_st) : fence_try_event_triggers(m));
+        TRY(say_as_warning(way_back_check_owner(m))); /* A weaker role may watch the migration. */
     }
     TRY(sql_rows(&m->cluster, &r,
                  "SELECT bool_or(state = 'active'), max(greatest(lag_seconds,"
@@ -562,6 +561,9 @@ struct status *migrate_status(struct migration *m)
     say("Stage:   %s (%s)", stages[m->stage].name, stages[m->stage].meaning);
     if (m->stage == STAGE_COPYING) {
         TRY(print_copy(m));
+    }
+    if ((m->stage == STAGE_FOLLOWING || m->stage == STAGE_MOVED) && !m->is_without_source) {
+        TRY(fence_warn_of_event_triggers(m));
     }
     if (m->stage == STAGE_MOVED && !m->is_without_source) {
         TRY(fence_check(m, &m->source));

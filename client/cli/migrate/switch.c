@@ -278,6 +278,7 @@ static struct status *close_old_side(struct move *v)
         TRY(stream_prepare_slot(m, v->to));
         end_lap(v, "logging");
     }
+    TRY(v->from->is_sherd ? fence_try_lift(m) : NULL);
     return stream_disable(m, v->from);
 }
 
@@ -314,10 +315,11 @@ static struct status *fence(struct move *v)
         if (m->has_way_back) {
             TRY(check_way_back(m));
         }
+        TRY(fence_try_login(m));
         TRY(fence_choose(m));
         TRY(fence_warn(m));
     }
-    TRY(m->is_partial ? say_as_warning(fence_try_event_triggers(m)) : fence_try_event_triggers(m));
+    TRY(fence_warn_of_event_triggers(m));
     TRY(compare_rows(v));
     TRY(compare_schemas(m));
     if (m->has_differences) {

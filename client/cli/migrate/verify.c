@@ -237,12 +237,12 @@ static struct status *compare_groups(struct comparison *c, struct arena *a, cons
                                      const char *condition, struct groups *out)
 {
     struct server *const servers[] = {&c->m->source, &c->m->cluster};
-    const char *query =
-        arena_printf(a,
-                     "SELECT %s, count(*) || ' ' || coalesce(sum(('x' || %s)::bit(60)::bigint), 0)"
-                     " FROM ONLY %s WHERE %s %s",
-                     name != NULL ? name : "''", hash_of(a, c->columns, 15), c->table, condition,
-                     name != NULL ? "GROUP BY 1" : "");
+    const char *query = arena_printf(
+        a,
+        "SELECT %s, concat(count(*), ' ', coalesce(sum(('x' || %s)::bit(60)::bigint), 0))"
+        " FROM ONLY %s WHERE %s %s",
+        name != NULL ? name : "''", hash_of(a, c->columns, 15), c->table, condition,
+        name != NULL ? "GROUP BY 1" : "");
     TRY(sql_send(servers[0], query));
     TRY(sql_send(servers[1], query));
     c->rows = 0;

@@ -72,8 +72,8 @@ static struct status *refresh_pass(struct server *s, struct opaque_view *views, 
         struct status *st =
             sql_text(s, &views[i].digest,
                      "SAVEPOINT refresh; REFRESH MATERIALIZED VIEW %s; RELEASE refresh;"
-                     "SELECT count(*) || ' ' ||"
-                     " coalesce(sum(('x' || left(md5(ROW(v.*)::text), 15))::bit(60)::bigint), 0)"
+                     "SELECT concat(count(*), ' ',"
+                     " coalesce(sum(('x' || left(md5(ROW(v.*)::text), 15))::bit(60)::bigint), 0))"
                      " FROM %s v",
                      view.name, view.name);
         if (is_error_of_view(st) && ++put_off < count - i) {

@@ -86,13 +86,14 @@ static struct status *find_filled(struct migration *m, const char *tables, const
 static struct status *move_rows_aside(struct migration *m, const char *tables)
 {
     const char *sql;
-    TRY(sql_text(&m->source, &sql,
-                 "SELECT string_agg('DROP TRIGGER IF EXISTS sherd_migrate_fence ON ' || t, '; ')"
-                 " || '; WITH ' || string_agg(format('gone_%%s AS (DELETE FROM ONLY %%s t"
-                 " RETURNING %%L::text, ROW(t.*)::text)', n, t, t), ', ')"
-                 " || ' INSERT INTO sherd_migrate.replaced_rows ' || string_agg('TABLE gone_' || n,"
-                 " ' UNION ALL ') FROM unnest(%s::text[]) WITH ORDINALITY u (t, n)",
-                 tables));
+    TRY(sql_text(
+        &m->source, &sql,
+        "SELECT string_agg('DROP TRIGGER IF EXISTS sherd_migrate_fence ON ' || t, '; ')"
+        " || '; WITH ' || string_agg(format('gone_%%s AS (DELETE FROM ONLY %%s t"
+        " RETURNING %%L::text, ROW(t.*)::text)', n, t, t), ', ')"
+        " || ' INSERT INTO sherd_migrate.replaced_rows ' || string_agg('TABLE gone_' || n::text,"
+        " ' UNION ALL ') FROM unnest(%s::text[]) WITH ORDINALITY u (t, n)",
+        tables));
     return sql_run(
         &m->source,
         "SET LOCAL lock_timeout = '%lds';"

@@ -15,7 +15,7 @@ import psycopg2
 
 from cluster import Cluster, query
 from migration import SOURCE_SETTINGS, Migration, source_with
-from operations import migration_copies, migration_rights
+from operations import migration_copies, migration_sources
 from operations.test_backup import one, refused, same
 from postgres import Postgres
 from server import Server, await_that, expect, expect_text, run_cases
@@ -1153,7 +1153,7 @@ def main():
             slot_read_by_another, parted_before_the_cutover,
             killed_verify, cluster_hangs_in_the_pause, back_to_a_busy_source, publication_made_again, interrupted_anywhere,
             comparison_beside_an_open_transaction, formats_of_the_source,
-            subscription_of_the_cluster, *migration_copies.CASES, *migration_rights.CASES]
+            subscription_of_the_cluster, *migration_copies.CASES, *migration_sources.CASES]
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--long", action="store_true")
     parser.add_argument("--postgres", type=int, default=15)

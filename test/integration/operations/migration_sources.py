@@ -1,0 +1,159 @@
+"""Cases of test_migrate.py: the source has event triggers, settings and casts of its own, several roles, and rights that change."""
+import pathlib
+
+import psycopg2
+
+from cluster import query
+from migration import source_with
+from operations.test_backup import same
+from server import await_that, expect, expect_text
+
+INSERT = "INSERT INTO t DEFAULT VALUES RETURNING a"
+
+
+def owned(pg, cluster, name):
+    """The database, its owner and a member of that have the name. Also returns a superuser's session that no command ends."""
+    m = source_with(pg, cluster, name, f"""CREATE ROLE {name} LOGIN REPLICATION IN ROLE pg_signal_backend;
+        {f"GRANT pg_create_subscription TO {name};" if pg.major >= 16 else ""} ALTER DATABASE {name} OWNER TO {name};
+        CREATE ROLE {name}_member LOGIN REPLICATION IN ROLE {name}; SET ROLE {name};
+        CREATE TABLE t (a serial PRIMARY KEY); CREATE TABLE changes (n serial PRIMARY KEY)""")
+    act_as(m, name)
+    return m, m.on_source(application_name="sherd migrate")
+
+
+def act_as(m, role):
+    m.url = f"postgresql://{role}@{m.url.split('@')[1]}"
+
+
+def cut_over(m, *options):
+    return m.run("cutover", *options, *["--one-way"] * (m.pg.major < 16))
+
+
+def event_trigger(conn, when, body):
+    query(conn, f"""DROP EVENT TRIGGER IF EXISTS watch; CREATE OR REPLACE FUNCTION watch() RETURNS event_trigger LANGUAGE plpgsql
+        AS $$BEGIN {body}; END$$; CREATE EVENT TRIGGER watch ON {when} EXECUTE FUNCTION watch()""")
+
+
+def event_triggers(pg, cluster):
+    m, admin = owned(pg, cluster, "watched")
+    query(admin, "SET session_replication_role = replica")
+    log = "INSERT INTO public.changes DEFAULT VALUES"
+    guard = "IF EXISTS (SELECT FROM pg_event_trigger_dropped_objects() WHERE schema_name = 'public') THEN RAISE 'frozen'; END IF"
+    event_trigger(admin, "sql_drop", log)
+    expect_text(m.run("start"), "These event triggers", "watch")
+    expect_text(m.run("status"), "the source has event triggers: watch")
+    for when, body in ("sql_drop", log), ("ddl_command_end", log):
+        event_trigger(admin, when, body)
+        m.run("start")
+        expect_text(m.run("cutover", "--one-way", code=1), "function public.watch()", "disable the trigger")
+        same(["source"], m.writable())
+    if pg.major >= 16:
+        event_trigger(admin, "sql_drop", guard)
+        m.run("start")
+        expect_text(m.run("cutover", code=1), "frozen", "writes still go to the source")
+    if pg.major >= 17:
+        event_trigger(admin, "login", "PERFORM nextval('public.changes_n_seq')")
+        m.run("start", "--partial")
+        expect_text(m.run("cutover", "--partial", code=1), "nobody could log in", "watch DISABLE")
+    event_trigger(admin, "ddl_command_start WHEN TAG IN ('DROP TABLE')", "RAISE 'frozen'")
+    m.run("start")
+    cut_over(m)
+    query(m.in_cluster(), INSERT)
+    if pg.major >= 16:
+        event_trigger(admin, "sql_drop", guard)
+        expect_text(m.run("back", code=1), "frozen", "disable the trigger")
+        same(["cluster"], m.writable())
+        event_trigger(admin, "ddl_command_start WHEN TAG IN ('DROP TABLE')", "RAISE 'frozen'")
+    m.run("back" if pg.major >= 16 else "reopen")
+    query(m.on_source(), INSERT)
+    m.run("abort")
+
+
+def settings_of_the_server(pg, cluster):
+    """The role of the migration has other values than the application. Only a superuser can still see those of the server."""
+    wanted = {"DateStyle": "ISO, DMY", "search_path": "shop", "timezone_abbreviations": "India", "app.mode": "strict"}
+    m, admin = owned(pg, cluster, "tuned")
+    query(admin, "ALTER ROLE tuned SET DateStyle = 'ISO, MDY'")
+    files = pathlib.Path(pg.dir, "data", "postgresql.auto.conf")
+    before = files.read_text()
+    try:
+        files.write_text(before + "".join(f"{name} = '{value}'\n" for name, value in wanted.items()))
+        query(admin, "SELECT pg_reload_conf(); ALTER ROLE sherd IN DATABASE tuned SET search_path = public")
+        await_that(lambda: query(admin, "SHOW DateStyle") == [("ISO, DMY",)], "the source has read its files")
+        expect_text(m.run("check"), "DateStyle, whose value this role overrides", "timezone_abbreviations = India", "cannot list")
+        act_as(m, "sherd")
+        m.url += "?options=-c%20timezone%3DUTC"
+        expect_text(m.run("start"), "app.mode timezone_abbreviations = India Remedy")
+    finally:
+        files.write_text(before)
+        query(admin, "SELECT pg_reload_conf()")
+    conn = psycopg2.connect(host="127.0.0.1", port=cluster.port, user="tuned_member", dbname="tuned")
+    same([("ISO, DMY", "shop", "Asia/Tokyo")],
+         query(conn, "SELECT current_setting('DateStyle'), current_setting('search_path'), current_setting('TimeZone')"))
+    conn.close()
+    m.run("abort")
+
+
+def implicit_casts(pg, cluster):
+    """Old applications have these, which make `'text' || 1` ambiguous."""
+    casts = "".join(f"CREATE CAST ({name} AS text) WITH INOUT AS IMPLICIT;" for name in "int2 int4 int8 oid numeric float8 date".split())
+    m = source_with(pg, cluster, "legacy", casts + "CREATE TABLE t (a serial PRIMARY KEY); CREATE MATERIALIZED VIEW v AS TABLE t")
+    m.run("check", "--partial")
+    m.run("start", "--partial")
+    query(m.on_source(), "ALTER TABLE t ADD b int")
+    for verb in "start", "verify", "cutover":
+        m.run(verb, "--partial")
+    for conn in m.on_source(options="-c default_transaction_read_only=off"), m.in_cluster():
+        query(conn, "CREATE TABLE added (a int PRIMARY KEY); INSERT INTO added VALUES (1)")
+    for arguments in ["verify"], ["status"], ["back"], ["status"], ["cutover", "--partial"], ["reopen", "--force"], ["abort"]:
+        m.run(*arguments)
+
+
+def roles_take_turns(pg, cluster):
+    m, _ = owned(pg, cluster, "shared")
+    m.run("start")
+    act_as(m, "shared_member" if pg.major >= 16 else "sherd")
+    m.run("cutover")
+    cutter = m.url
+    act_as(m, "shared")
+    expect_text(m.run("status"), "WARNING: the way back belongs to")
+    for arguments in ["back"], ["reopen", "--force"]:
+        expect_text(m.run(*arguments, code=1), "the way back belongs to", "as that role")
+    m.url = cutter
+    m.run("back")
+    act_as(m, "shared")
+    expect("WARNING" not in cut_over(m) + m.run("status"), "the role that has started goes on")
+    m.run("reopen", "--force")
+    m.run("abort")
+
+
+def reopened_with_fewer_rights(pg, cluster):
+    m, admin = owned(pg, cluster, "weakened")
+    query(admin, "REVOKE UPDATE ON t_a_seq FROM weakened")
+    m.run("start")
+    cut_over(m, "--partial")
+    query(admin, "ALTER DATABASE weakened OWNER TO sherd")
+    expect_text(m.run("reopen", "--force", code=1), "the sequence public.t_a_seq. Raise it", "still read-only")
+    for verb in "reopen", "abort":
+        expect_text(m.run(verb, code=1), "still read-only")
+    query(admin, "ALTER DATABASE weakened RESET default_transaction_read_only")
+    m.run("abort")
+    same(["source"], m.writable())
+
+
+def reopened_beside_a_reader(pg, cluster):
+    """The role may end neither reader, and it notices only the first one beforehand."""
+    m, admin = owned(pg, cluster, "dumped")
+    m.run("start")
+    cut_over(m)
+    for reader, text in (m.on_source(), "the role may not end it"), (admin, "still uses the tables"):
+        query(reader, "BEGIN; LOCK t IN ACCESS SHARE MODE")
+        expect_text(m.run("reopen", "--force", "--timeout", "1", code=1), text)
+        same(["cluster"], m.writable())
+        query(reader, "COMMIT")
+    m.run("reopen")
+    same([(1,)], query(m.on_source(), INSERT))
+    m.run("abort")
+
+
+CASES = [event_triggers, settings_of_the_server, implicit_casts, roles_take_turns, reopened_with_fewer_rights, reopened_beside_a_reader]
