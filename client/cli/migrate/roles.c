@@ -62,47 +62,69 @@ static const char details_query[] =
     " JOIN pg_roles r ON r.oid = objoid AND classoid = 'pg_authid'::regclass"
     " WHERE rolname !~ '^pg_' AND rolname <> ALL (existing)";
 
-/* The tables `stored`, `files` and `server` for a query, given the rows of the configuration files and the options of our
- * connection. reset_val is the server's value unless our role or those options override it. Then only the files
- * show it. Without them it is a guess; initdb gives the log the same time zone. */
+/* The source's configuration files, and after them its command line. */
+#define MAY_READ_CONFIGURATION                                                                     \
+    "has_table_privilege('pg_file_settings', 'SELECT')"                                            \
+    " AND has_function_privilege('pg_show_all_file_settings()', 'EXECUTE')"                        \
+    " AND has_function_privilege('pg_read_file(text)', 'EXECUTE')"
+static const char configuration_query[] =
+    "SELECT seqno, name, setting FROM pg_file_settings WHERE error IS NULL UNION ALL"
+    " SELECT 1e6::int + n::int, translate(o[1], '-', '_'), o[2] FROM regexp_matches("
+    "pg_read_file('postmaster.opts'), '\"(?:-c ?|--)?(\\w[\\w.-]*)=([^\"]*)\"', 'g')"
+    " WITH ORDINALITY m (o, n)";
+
+/* The tables `stored`, `configured` and `server` for a query, given the source's configuration and the options of our
+ * connection. reset_val is the application's value unless our role or those options override it. Then only the
+ * configuration shows it. Without that it is a guess; initdb gives the log the same time zone. */
 #define SERVER_SETTINGS                                                                            \
     ", stored AS (SELECT setrole, setdatabase, split_part(c, '=', 1) AS name,"                     \
     " substr(c, strpos(c, '=') + 1) AS value FROM pg_db_role_setting, unnest(setconfig) c"         \
     " WHERE setdatabase = 0"                                                                       \
     " OR setdatabase = (SELECT oid FROM pg_database WHERE datname = current_database())),"         \
-    " files AS (SELECT DISTINCT ON (1) lower(name) AS key, setting AS written FROM %s"             \
-    " WHERE error IS NULL ORDER BY 1, seqno DESC),"                                                \
+    " configured AS (SELECT DISTINCT ON (1) lower(name) AS key, setting AS written"                \
+    " FROM (%s) c (seqno, name, setting) ORDER BY 1, seqno DESC),"                                 \
     " server AS (SELECT s.*, is_hidden, CASE WHEN is_hidden THEN coalesce(written, CASE name"      \
     " WHEN 'TimeZone' THEN current_setting('log_timezone') ELSE boot_val END) ELSE reset_val END"  \
-    " AS value FROM pg_settings s LEFT JOIN files ON key = lower(name), LATERAL (SELECT"           \
-    " s.name IN (SELECT name FROM stored JOIN pg_roles ON oid = setrole WHERE rolname = "          \
-    "session_user)"                                                                                \
-    " OR translate(%s, '-', '_') ~* concat('(^|\\s|_c|__)', s.name, '=') AS is_hidden) h"          \
-    " WHERE s.name NOT IN (SELECT name FROM stored WHERE setrole = 0))"
+    " AS value FROM pg_settings s LEFT JOIN configured ON key = lower(name), LATERAL (SELECT"      \
+    " s.name IN (SELECT name FROM stored JOIN pg_roles ON oid = setrole"                           \
+    " WHERE rolname = session_user)"                                                               \
+    " OR translate(%s, '-', '_') ~* concat('(^|\\s|_c|__)', s.name, '=') AS is_hidden) h)"
 #define IS_ALWAYS_CARRIED "name IN ('default_transaction_isolation', 'TimeZone')"
 #define IS_CARRIED "(" IS_ALWAYS_CARRIED " OR name IN (" CARRIED_SETTINGS "))"
+#define SET_FOR_DATABASE "(SELECT lower(name) FROM stored WHERE setrole = 0)"
 
 /* Those that may change what an application sees, and whose value is not carried or not known. */
 static const char missed_query[] =
-    "SELECT format('%s = %s', name, value) FROM server WHERE source = 'configuration file'"
-    " AND context = 'user' AND NOT " IS_CARRIED " AND value IS DISTINCT FROM boot_val"
+    "SELECT format('%s = %s', name, value) FROM server WHERE NOT " IS_CARRIED
+    " AND (source IN ('configuration file', 'command line') OR is_hidden)"
+    " AND context = 'user' AND value IS DISTINCT FROM boot_val"
+    " AND lower(name) NOT IN " SET_FOR_DATABASE
     " AND category ~ '^(Client Connection|Version and Platform|Customized)'"
-    " UNION ALL SELECT key FROM files WHERE key ~ '[.]' AND key NOT IN (SELECT lower(name)"
-    " FROM pg_settings UNION ALL SELECT lower(name) FROM stored WHERE setrole = 0)"
-    " UNION ALL SELECT format('%s, whose value this role overrides; the cluster gets %s', name, "
-    "value)"
-    " FROM server WHERE is_hidden AND " IS_CARRIED " AND NOT EXISTS (TABLE files)"
-    " UNION ALL SELECT 'any custom ones, such as pg_trgm.similarity_threshold, which this role "
-    "cannot list'"
-    " WHERE NOT EXISTS (TABLE files) ORDER BY 1";
+    " UNION ALL SELECT key FROM configured WHERE key ~ '[.]'"
+    " AND key NOT IN (SELECT lower(name) FROM pg_settings) AND key NOT IN " SET_FOR_DATABASE
+    " UNION ALL SELECT format('%s, which this role or URL overrides; it is taken to be %s',"
+    " name, value) FROM server WHERE is_hidden AND NOT EXISTS (TABLE configured)"
+    " AND (name = 'DateStyle' OR " IS_CARRIED " AND lower(name) NOT IN " SET_FOR_DATABASE ")"
+    " UNION ALL SELECT 'any custom ones, such as pg_trgm.similarity_threshold,"
+    " which this role cannot list' WHERE NOT EXISTS (TABLE configured) ORDER BY 1";
+
+/* A stored DateStyle may have only a style or only an order. The other half is then the server's. */
+#define DATE_STYLE_HALF(words)                                                                     \
+    ", (SELECT substring(value FROM '(?i)" words "') FROM server WHERE name = 'DateStyle'"         \
+    " AND s.value !~* '" words "')"
+#define WHOLE_DATE_STYLE                                                                           \
+    "concat_ws(', ', value" DATE_STYLE_HALF("iso|sql|postgres|german")                             \
+        DATE_STYLE_HALF("dmy|mdy|ymd|(?:non)?euro|us|german") ")"
 
 /* A list such as search_path would become one element if it were written as a string. */
 static const char settings_query[] =
     ", carried AS (SELECT 0::oid AS setrole, -1::bigint AS rank, name, value FROM server"
-    " WHERE " IS_ALWAYS_CARRIED " OR " IS_CARRIED " AND value <> boot_val AND value !~ '^C([.]|$)'"
+    " WHERE lower(name) NOT IN " SET_FOR_DATABASE " AND (" IS_ALWAYS_CARRIED " OR " IS_CARRIED
+    " AND value <> boot_val AND value !~ '^C([.]|$)')"
     " UNION ALL SELECT 0, -1, 'sherd.postgres_version', '17'"
     " WHERE current_setting('server_version_num')::int >= 160000"
-    " UNION ALL SELECT setrole, setdatabase::bigint, name, value FROM stored)"
+    " UNION ALL SELECT setrole, setdatabase::bigint, name, CASE WHEN name = 'DateStyle'"
+    " AND setrole = 0 THEN " WHOLE_DATE_STYLE " ELSE value END FROM stored s)"
     " SELECT format('SETTING %s%s', name, ' of ' || nullif(setrole, 0)::regrole),"
     " CASE name WHEN 'search_path' THEN format('SELECT set_config(%L, %L, true);"
     " ALTER %s SET search_path FROM CURRENT; SET search_path = %L', name, value, whose, '')"
@@ -176,23 +198,19 @@ struct status *roles_add_steps(struct migration *m, struct steps *steps, struct 
 struct status *settings_add_steps(struct migration *m, struct steps *steps, struct findings *f)
 {
     const char *given, *options = server_get(&m->source, "options");
-    bool sees_files;
+    bool may_read;
     SCOPED_ROWS(missed);
     TRY(make_given(m, &given));
     TRY(add_steps(m, given, details_query, true, steps));
-    TRY(sql_any(&m->source, &sees_files,
-                "SELECT WHERE has_table_privilege('pg_file_settings', 'SELECT')"
-                " AND has_function_privilege('pg_show_all_file_settings()', 'EXECUTE')"));
-    given =
-        arena_printf(m->a, "%s" SERVER_SETTINGS, given,
-                     sees_files ? "pg_file_settings"
-                                : "(VALUES (0, '', '', 'none')) f (seqno, name, setting, error)",
-                     sql_literal(m->a, options != NULL ? options : ""));
+    TRY(sql_any(&m->source, &may_read, "SELECT WHERE " MAY_READ_CONFIGURATION));
+    given = arena_printf(m->a, "%s" SERVER_SETTINGS, given,
+                         may_read ? configuration_query : "SELECT 0, '', '' LIMIT 0",
+                         sql_literal(m->a, options != NULL ? options : ""));
     TRY(sql_rows(&m->source, &missed, "%s %s", given, missed_query));
     if (missed.count > 0) {
         findings_add(
             f, SEVERITY_NOTE,
-            "These settings of the source's configuration files are not carried, and may change "
+            "These settings of the source's configuration are not carried, and may change "
             "the results of queries.",
             &missed,
             "Compare SHOW in a session of the application on both servers. Before the cutover, "

@@ -74,22 +74,25 @@ def settings_of_the_server(pg, cluster):
     wanted = {"DateStyle": "ISO, DMY", "search_path": "shop", "timezone_abbreviations": "India", "app.mode": "strict"}
     m, admin = owned(pg, cluster, "tuned")
     query(admin, "ALTER ROLE tuned SET DateStyle = 'ISO, MDY'")
-    files = pathlib.Path(pg.dir, "data", "postgresql.auto.conf")
-    before = files.read_text()
+    files, options = (pathlib.Path(pg.dir, "data", name) for name in ("postgresql.auto.conf", "postmaster.opts"))
+    before, command = files.read_text(), options.read_text()
     try:
         files.write_text(before + "".join(f"{name} = '{value}'\n" for name, value in wanted.items()))
-        query(admin, "SELECT pg_reload_conf(); ALTER ROLE sherd IN DATABASE tuned SET search_path = public")
+        options.write_text(command.rstrip() + ' "-c" "app.region=eu" "--lock-timeout=7s"\n')  # as after a start with these
+        query(admin, """SELECT pg_reload_conf(); ALTER ROLE sherd IN DATABASE tuned SET search_path = public;
+            ALTER ROLE sherd IN DATABASE tuned SET lock_timeout = 0; ALTER DATABASE tuned SET DateStyle = ISO""")
         await_that(lambda: query(admin, "SHOW DateStyle") == [("ISO, DMY",)], "the source has read its files")
-        expect_text(m.run("check"), "DateStyle, whose value this role overrides", "timezone_abbreviations = India", "cannot list")
+        expect_text(m.run("check"), "DateStyle, which this role or URL overrides", "timezone_abbreviations = India", "cannot list")
         act_as(m, "sherd")
         m.url += "?options=-c%20timezone%3DUTC"
-        expect_text(m.run("start"), "app.mode timezone_abbreviations = India Remedy")
+        expect_text(m.run("start"), "app.mode app.region timezone_abbreviations = India Remedy")
     finally:
         files.write_text(before)
+        options.write_text(command)
         query(admin, "SELECT pg_reload_conf()")
     conn = psycopg2.connect(host="127.0.0.1", port=cluster.port, user="tuned_member", dbname="tuned")
-    same([("ISO, DMY", "shop", "Asia/Tokyo")],
-         query(conn, "SELECT current_setting('DateStyle'), current_setting('search_path'), current_setting('TimeZone')"))
+    same(["ISO, DMY", "shop", "Asia/Tokyo", "7s"],
+         [query(conn, f"SHOW {name}")[0][0] for name in ("DateStyle", "search_path", "TimeZone", "lock_timeout")])
     conn.close()
     m.run("abort")
 
