@@ -372,7 +372,8 @@ static struct work *find_irreplaceable(struct part *p, struct slice from)
         bool is_at_risk = w->state == WORK_OPEN || w->state == WORK_IN_FLIGHT ||
                           (w->state == WORK_PREPARED && !w->is_handle_dead);
         /* What a request reads is recorded only when it ends, so it may touch anything until then. */
-        bool is_affected = from.len == 0 || w->refs > 1 || part_touches(w, from);
+        size_t flying = w->pieces != NULL ? large_of(w->pieces)->flying : 0;
+        bool is_affected = from.len == 0 || (size_t)w->refs > 1 + flying || part_touches(w, from);
         if ((is_costly || w->cannot_rerun) && is_at_risk && is_affected) {
             return w;
         }
@@ -410,7 +411,11 @@ struct status *part_spare(struct fiber *f, struct part *p, struct slice from, ui
             p->keeping_out_all++;
         }
         part_note_awaited(p, &w->owner);
-        st = cond_wait(f, &w->owner.changed); /* every change wakes; it may be gone by then */
+        if (from.len != 0 && !part_touches(w, from)) {
+            st = fiber_sleep(f, ms_to_ns(1)); /* The end of a request wakes nobody. */
+        } else {
+            st = cond_wait(f, &w->owner.changed); /* every change wakes; it may be gone by then */
+        }
     }
     p->keeping_out -= keeps_out;
     p->keeping_out_all -= keeps_out_all;
