@@ -222,20 +222,22 @@ bool server_has_loops(const struct shard_server *s)
            version_has(rpc_node_version(s->o.rpc), FEATURE_LOOPS);
 }
 
-static uint64_t price_of(const struct shard_server *s, unsigned index, unsigned from)
+static uint64_t price_of(const struct shard_server *s, unsigned index, unsigned from,
+                         bool avoids_busy)
 {
     uint64_t others = group_count_at(s->o.host, index) - (index == from);
-    return (uint64_t)(s->loops->at[index].cpu_us >= BUSY_US) << 48 | others << 1 | (index != from);
+    bool is_busy = avoids_busy && s->loops->at[index].cpu_us >= BUSY_US;
+    return (uint64_t)is_busy << 48 | others << 1 | (index != from);
 }
 
-unsigned server_pick_loop(const struct shard_server *s, unsigned from)
+unsigned server_pick_loop(const struct shard_server *s, unsigned from, bool avoids_busy)
 {
     if (!server_has_loops(s)) {
         return from != GROUP_NO_HOME ? from : 0;
     }
     unsigned best = s->loops->o.count > 1 && rpc_relay_needs_a_loop(s->o.rpc) ? 1 : 0;
     for (unsigned i = 1; i < s->loops->o.count; i++) {
-        best = price_of(s, i, from) < price_of(s, best, from) ? i : best;
+        best = price_of(s, i, from, avoids_busy) < price_of(s, best, from, avoids_busy) ? i : best;
     }
     return best;
 }
@@ -330,7 +332,8 @@ static struct status *create(struct fiber *f, struct shard_server *s, void *arg)
                            : deny_everywhere(f, s->loops, x));
     unsigned home = group_home(s->o.host, x->shard_id);
     if (home == GROUP_NO_HOME) {
-        home = search.home != GROUP_NO_HOME ? search.home : server_pick_loop(s, GROUP_NO_HOME);
+        home =
+            search.home != GROUP_NO_HOME ? search.home : server_pick_loop(s, GROUP_NO_HOME, true);
         struct status *st = server_need(f, s, home);
         if (st != NULL && !s->loops->is_halted) {
             LOGW("shard", "loop %u cannot take a replica, so loop 0 does: %s", home, st->message);

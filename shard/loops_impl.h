@@ -49,8 +49,8 @@ struct status *server_need(struct fiber *f, struct shard_server *s,
                            unsigned index) STATUS_MUST_CHECK;
 /* Whether replicas may get further stores and move between them. */
 bool server_has_loops(const struct shard_server *s);
-/* The loop for one more replica. `from` is its home, or GROUP_NO_HOME. */
-unsigned server_pick_loop(const struct shard_server *s, unsigned from);
+/* The loop for one more replica. `from` is its home, or GROUP_NO_HOME. avoids_busy: busy loops come last. */
+unsigned server_pick_loop(const struct shard_server *s, unsigned from, bool avoids_busy);
 /* Loop 0 creates the replicas that the map asks for. It is to look at this shard, or with 0 at those
  * that have had to wait. */
 void server_tell_first(struct shard_server *s, uint64_t shard_id);

@@ -243,6 +243,9 @@ bool split_is_pending(struct shard_server *s, uint64_t group_id);
 struct status *split_resume(struct fiber *f, struct shard_server *s) STATUS_MUST_CHECK;
 struct status *split_point(struct replica *r, struct arena *a,
                            Sherd__V1__SplitPointReply *reply) STATUS_MUST_CHECK;
+/* Answers SplitPointRequest.ahead. */
+struct status *split_look_ahead(const struct part *p, const Sherd__V1__KeyRange *ahead,
+                                Sherd__V1__SplitPointReply *reply) STATUS_MUST_CHECK;
 
 /* Removes versions that nobody may read any more, as the leader, paced. */
 struct status *gc_pass(struct fiber *f, struct part *p, uint64_t *out_removed) STATUS_MUST_CHECK;

@@ -16,7 +16,7 @@
  * a transfer.
  *
  * Splits of different shards run side by side: by size here, by load in load.c, into buckets in
- * presplit.c.
+ * presplit.c. A load asks for a split ahead of its next key (router/bulk/cut_ahead.h).
  *
  * Two kinds of range are kept whole: that of a reference table, and a bucket of a hash-sharded
  * table that others are co-located with (their rows lie behind its own, so a cut would part them).
@@ -27,6 +27,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "keys.h"
+#include "place.h"
 #include "rules.h"
 #include "shared_buckets.h"
 
@@ -451,9 +452,59 @@ static struct status *job_reference(struct fiber *f, struct meta_sched *m,
     return st;
 }
 
+/* Gives the empty keys a shard of their own, on the nodes with the fewest replicas. */
+static struct status *split_ahead(struct fiber *f, struct meta_sched *m, struct slice key,
+                                  struct slice end, struct arena *a)
+{
+    struct sched_shard *ss = sched_shard_at(m, key);
+    if (ss == NULL || ss->desc->placement == SHERD__V1__PLACEMENT__PLACEMENT_REFERENCE ||
+        bucket_is_shared(&m->server->fsm.map, key)) {
+        return NULL;
+    }
+    TRY(sched_shard_at(m, end) == ss ? split_at(f, m, end, 0, a) : NULL);
+    TRY(split_at(f, m, key, 0, a));
+    ss = sched_shard_at(m, key);
+    if (ss == NULL || !sched_is_free(m, ss)) {
+        return NULL;
+    }
+    ss->is_busy = true;
+    struct status *st = spread_scatter(f, m, ss, a);
+    sched_release(m, ss);
+    return st;
+}
+
+/* It is tried once, because the load goes on when the job has gone. */
+static struct status *job_ahead(struct fiber *f, struct meta_sched *m,
+                                const Sherd__V1__JobDesc *job, struct arena *a)
+{
+    m->is_presplitting = true; /* or full shards would be moved to even out the counts */
+    struct status *st = split_ahead(f, m, pb_slice(job->split_key), pb_slice(job->empty_until), a);
+    m->is_presplitting = false;
+    struct status *dropping = sched_job_drop(f, m, job->id);
+    status_free(st != NULL ? dropping : NULL); /* The next pass meets the job again. */
+    return st != NULL ? st : dropping;
+}
+
+/* Finishes the split that was begun for the shard. */
+static struct status *split_again(struct fiber *f, struct meta_sched *m, struct sched_shard *ss,
+                                  struct arena *a)
+{
+    struct sched_jobs j = sched_jobs_read(m, a);
+    for (size_t i = 0; i < j.count; i++) {
+        if (j.jobs[i]->kind == SHERD__V1__JOB_KIND__JOB_SPLIT && j.jobs[i]->right != NULL &&
+            j.jobs[i]->shard_id == ss->shard_id) {
+            return split_finish(f, m, j.jobs[i], false, a);
+        }
+    }
+    return NULL; /* A worker has finished it since the jobs were read. */
+}
+
 static struct status *job_split(struct fiber *f, struct meta_sched *m,
                                 const Sherd__V1__JobDesc *job, struct arena *a)
 {
+    if (job->empty_until.len > 0) {
+        return job_ahead(f, m, job, a);
+    }
     if (job->right == NULL) { /* asked for by hand */
         Sherd__V1__ShardDesc *d = NULL;
         TRY(shard_at(&m->server->fsm.map, pb_slice(job->split_key), a, &d));
@@ -465,15 +516,10 @@ static struct status *job_split(struct fiber *f, struct meta_sched *m,
         return sched_job_drop(f, m, job->id);
     }
     struct sched_shard *ss = sched_shard_get(m, job->shard_id);
-    /* A worker may have finished it since the jobs were read. */
-    if (ss->is_busy ||
-        omap_get(&m->server->fsm.map, meta_key_in(a, META_PREFIX_JOB, job->id, 8)) == NULL) {
-        return NULL;
+    if (!ss->is_busy) { /* It may wait for a long transaction, which must not hold up other jobs. */
+        sched_work(m, ss, SCHED_SPLIT, m->server->options.node_id, split_again);
     }
-    ss->is_busy = true;
-    struct status *st = split_finish(f, m, job, false, a);
-    sched_release(m, ss);
-    return st;
+    return NULL;
 }
 
 static struct status *job_run(struct fiber *f, struct meta_sched *m, const Sherd__V1__JobDesc *job,
@@ -529,6 +575,9 @@ static struct status *split_large(struct fiber *f, struct meta_sched *m, struct 
     request.shard_id = d->shard_id;
     TRY(sched_call_leader(f, m, d, RPC_SHARD_SPLIT_POINT, &request, SPLIT_CALL_MS, a, &message));
     const Sherd__V1__SplitPointReply *reply = message;
+    if (reply->bytes <= (uint64_t)m->server->options.shard_max_mb << 20) {
+        return NULL; /* The report was from before its last split. */
+    }
     struct slice key = split_border_near(&m->server->fsm.map, sched_start_of(d), sched_end_of(d),
                                          pb_slice(reply->key), a);
     if (key.len == 0) {

@@ -8,6 +8,7 @@
 #include "base/check.h"
 #include "base/mem.h"
 #include "base/turn.h"
+#include "cut_ahead.h"
 #include "txn/txn_run.h"
 
 enum {
@@ -41,6 +42,7 @@ struct load {
     uint32_t nlanes;
     struct sorter *sorter;
     struct buf highest; /* of the keys that have passed the sorter by */
+    struct cut_ahead cut;
     unsigned steps;
     bool is_paced; /* by its user */
     struct load_batch ring[RING];
@@ -203,12 +205,32 @@ static struct status *send_gently(struct fiber *f, struct load_batch *b)
     return fiber_sleep(f, ns < ms_to_ns(PAUSE_MAX_MS) ? ns : ms_to_ns(PAUSE_MAX_MS));
 }
 
+static struct status *land_all(struct fiber *f, struct load *l)
+{
+    for (int i = 1; i <= l->flying; i++) {
+        TRY(land(f, &l->ring[(l->at + i) % (l->flying + 1)]));
+    }
+    return NULL;
+}
+
+static struct status *split_if_due(struct fiber *f, struct load *l, const struct load_batch *b)
+{
+    bool is_due;
+    TRY(cut_ahead_count(f, l->o.router, &l->cut, b->items[0].key, b->bytes, &is_due));
+    if (!is_due) {
+        return NULL;
+    }
+    TRY(land_all(f, l));
+    return cut_ahead_split(f, l->o.router, b->items[0].key);
+}
+
 static struct status *launch(struct fiber *f, struct load *l)
 {
     struct load_batch *b = &l->ring[l->at];
     if (b->n == 0) {
         return NULL;
     }
+    TRY(l->has_runs && b->lane->is_new ? split_if_due(f, l, b) : NULL);
     l->at = (l->at + 1) % (l->flying + 1);
     TRY(land(f, &l->ring[l->at]));
     TRY(l->o.on_batch != NULL ? l->o.on_batch(f, l->o.ctx, b->n) : NULL);
@@ -279,9 +301,26 @@ struct status *load_add(struct fiber *f, struct load *l, const struct load_lane 
     return l->o.is_early && sorter_has_enough(l->sorter) ? load_finish(f, l) : NULL;
 }
 
+/* Of many keys in no order, the few that were the highest so far have passed the sorter by. They would
+ * lie in the way of all others, which could then not be appended. */
+static struct status *sort_stragglers(struct fiber *f, struct load *l)
+{
+    struct load_batch *b = &l->ring[l->at];
+    if (b->n == 0 || b->n >= l->least || !b->lane->is_new || !load_is_sorting(l)) {
+        return NULL;
+    }
+    for (int i = 0; i < b->n; i++) {
+        TRY(sorter_add(f, l->sorter, &b->items[i]));
+    }
+    b->n = 0;
+    b->bytes = 0;
+    return NULL;
+}
+
 struct status *load_finish(struct fiber *f, struct load *l)
 {
     const struct sorted *item;
+    TRY(sort_stragglers(f, l));
     TRY(launch(f, l));
     TRY(sorter_next(f, l->sorter, &item));
     while (item != NULL) {
@@ -290,9 +329,7 @@ struct status *load_finish(struct fiber *f, struct load *l)
         TRY(sorter_next(f, l->sorter, &item));
     }
     TRY(launch(f, l));
-    for (int i = 1; i <= l->flying; i++) {
-        TRY(land(f, &l->ring[(l->at + i) % (l->flying + 1)]));
-    }
+    TRY(land_all(f, l));
     buf_clear(&l->highest);
     return NULL;
 }

@@ -504,6 +504,9 @@ static struct status *on_split_point(struct fiber *f, struct rpc_context *ctx, c
     sherd__v1__split_point_reply__init(reply);
     *out_reply = reply;
     TRY(led(f, handler_ctx, q->shard_id, &r, &p));
+    if (q->ahead != NULL) {
+        return done(r, p, split_look_ahead(p, q->ahead, reply));
+    }
     if (q->by_load) {
         return done(r, p, shard_load_split_point(r, ctx->arena, reply));
     }

@@ -563,7 +563,7 @@ struct status *local_move(struct fiber *f, struct shard_server *s, uint64_t shar
 }
 
 /* False also if the store cannot be read, which whoever opens the replica will find. */
-static bool is_small(const struct shard_state *state)
+static bool is_small(const struct shard_state *state, bool *out_has_rows)
 {
     struct key_range ranges[RANGES];
     size_t count = state_ranges(state, ranges, RANGES);
@@ -577,6 +577,7 @@ static bool is_small(const struct shard_state *state)
              slice_cmp(store_iter_key(it), end) < 0;
              store_iter_next(it)) {
             bytes += store_iter_key(it).len + store_iter_value(it).len;
+            *out_has_rows |= i > 0; /* The first range has the group's own records. */
         }
         bytes = status_consume(store_iter_close(it, NULL)) ? NEW_HALF_BYTES + 1 : bytes;
         buf_deinit(&ranges[i].start);
@@ -587,15 +588,18 @@ static bool is_small(const struct shard_state *state)
 
 bool local_move_new_half(struct fiber *f, struct shard_server *s, uint64_t shard_id)
 {
-    unsigned to = server_pick_loop(s, s->index);
     struct shard_state *state = NULL;
-    if (to == s->index || server_obstacle(s) != NULL || server_replica(s, shard_id) != NULL ||
+    if (server_obstacle(s) != NULL || server_replica(s, shard_id) != NULL ||
         status_consume(state_load(s->o.state, shard_id, &state))) {
         return false;
     }
     struct local_move *m = NULL;
-    if (state->epoch != 0 && is_small(state) &&
-        !server_holds(s, shard_id, buf_slice(&state->start), buf_slice(&state->end))) {
+    bool has_rows = false;
+    bool may_move = state->epoch != 0 && is_small(state, &has_rows) &&
+                    !server_holds(s, shard_id, buf_slice(&state->start), buf_slice(&state->end));
+    /* The load that is about to fill an empty half keeps some loops busy, but only for a while. */
+    unsigned to = may_move ? server_pick_loop(s, s->index, has_rows) : s->index;
+    if (to != s->index) {
         m = move_start(s, state, to);
         m->source_claim = claim_add(s, m);
         m->is_closed = true;

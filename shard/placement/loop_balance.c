@@ -61,6 +61,18 @@ static bool has_rested(const struct replica *r, uint64_t ms)
     return r->moved_ns == 0 || loop_now_ns(r->server->loop) - r->moved_ns >= ms_to_ns(ms);
 }
 
+/* A large transaction would make the move fail after the copy. It also says little about later load. */
+static bool may_give(const struct replica *r)
+{
+    for (const struct pieces *x = r->state->pieces; x != NULL; x = x->hh.next) {
+        if (x->commit == 0) {
+            return false;
+        }
+    }
+    return has_rested(r, REST_MS) && r->move == NULL && !checksum_is_running(r) &&
+           local_move_obstacle(r) == NULL;
+}
+
 static void try_move(struct fiber *f, struct shard_server *s, uint64_t shard_id,
                      struct move_choice *c)
 {
@@ -87,7 +99,7 @@ static struct status *give_up_one(struct fiber *f, struct shard_server *s, void 
         }
     }
     if (next != NULL) {
-        c->to = server_pick_loop(s, GROUP_NO_HOME);
+        c->to = server_pick_loop(s, GROUP_NO_HOME, true);
         try_move(f, s, next->shard_id, c);
         return NULL;
     }
@@ -146,8 +158,7 @@ static struct status *give_best(struct fiber *f, struct shard_server *s, void *a
         double weight = factor * shard_load_cpu_us(r);
         double left = 2 * weight > c->gap_us ? 2 * weight - c->gap_us : c->gap_us - 2 * weight;
         if (weight >= WEIGHT_MIN_US && weight <= 0.8 * c->gap_us && left < least_left &&
-            has_rested(r, REST_MS) && r->move == NULL && !checksum_is_running(r) &&
-            local_move_obstacle(r) == NULL) {
+            may_give(r)) {
             least_left = left;
             best = r->shard_id;
         }
@@ -216,8 +227,7 @@ static struct status *give_largest(struct fiber *f, struct shard_server *s, void
     const struct replica *best = NULL;
     for (const struct replica *r = s->replicas; r != NULL; r = r->hh.next) {
         if (r->bytes > (best != NULL ? best->bytes : 0) && r->bytes <= c->gap_bytes / 2 &&
-            shard_load_cpu_us(r) < WEIGHT_MIN_US && has_rested(r, REST_MS) && r->move == NULL &&
-            !checksum_is_running(r) && local_move_obstacle(r) == NULL) {
+            shard_load_cpu_us(r) < WEIGHT_MIN_US && may_give(r)) {
             best = r;
         }
     }

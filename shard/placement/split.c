@@ -548,38 +548,71 @@ struct status *split_run(struct fiber *f, struct replica *r, const Sherd__V1__Sp
 
 /* ---- where to split ---- */
 
-enum { SPLIT_STEPS = 24 };
+enum { SPLIT_KEY_BITS = 512 };
 #define SPLIT_BYTES_MIN ((uint64_t)64 << 10)
 
-/* The first 8 bytes behind the common prefix of the range's first and last key, as a number: the
- * size of a part of the range is a monotone function of it, so the middle is found by bisection. */
-static struct status *bisect(struct store *s, struct slice first, struct slice last, uint64_t total,
-                             struct buf *out)
+/* The size of the keys before a key grows with that key, so the middle is found bit by bit behind the
+ * common prefix of the first and the last one. */
+static void bisect(struct store *s, struct slice first, struct slice last, struct buf *out)
 {
     size_t common = 0;
     while (common < first.len && common < last.len && first.data[common] == last.data[common]) {
         common++;
     }
-    uint8_t low_bytes[8] = {0}, high_bytes[8];
-    memset(high_bytes, 0xFF, sizeof(high_bytes));
-    memcpy(low_bytes, first.data + common, first.len - common < 8 ? first.len - common : 8);
-    memcpy(high_bytes, last.data + common, last.len - common < 8 ? last.len - common : 8);
-    uint64_t low = get_u64(low_bytes), high = get_u64(high_bytes);
-    for (int i = 0; i < SPLIT_STEPS && low + 1 < high; i++) {
-        uint64_t mid = low + (high - low) / 2;
-        buf_clear(out);
-        buf_put(out, first.data, common);
-        buf_put_u64(out, mid);
-        if (store_approximate_size(s, first, buf_slice(out)) * 2 < total) {
-            low = mid;
+    uint64_t half = store_approximate_size(s, first, last) / 2, found = 0;
+    buf_put(out, first.data, common);
+    for (int bit = 0; bit < SPLIT_KEY_BITS && found < half - half / 32; bit++) {
+        uint8_t mask = (uint8_t)(0x80 >> bit % 8);
+        if (bit % 8 == 0) {
+            buf_put_u8(out, 0);
+        }
+        out->data[out->len - 1] |= mask;
+        struct slice key = buf_slice(out);
+        uint64_t size = slice_cmp(key, last) > 0     ? UINT64_MAX
+                        : slice_cmp(key, first) <= 0 ? 0
+                                                     : store_approximate_size(s, first, key);
+        if (size > half) {
+            out->data[out->len - 1] ^= mask;
         } else {
-            high = mid;
+            found = size;
         }
     }
-    buf_clear(out);
-    buf_put(out, first.data, common);
-    buf_put_u64(out, high);
-    return NULL;
+}
+
+/* A split would wait for such a transaction, or undo much work. */
+static bool is_in_use_behind(const struct part *p, struct slice key)
+{
+    LIST_FOREACH(it, &p->works)
+    {
+        const struct work *w = LIST_ITEM(it, struct work, link);
+        if ((w->pieces != NULL || w->cannot_rerun) && part_touches(w, key)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+struct status *split_look_ahead(const struct part *p, const Sherd__V1__KeyRange *ahead,
+                                Sherd__V1__SplitPointReply *reply)
+{
+    struct slice key = pb_slice(ahead->start);
+    if (!state_holds(p->state, key) || is_in_use_behind(p, key)) {
+        return NULL;
+    }
+    SCOPED_BUF(start);
+    SCOPED_BUF(from);
+    SCOPED_BUF(end);
+    bool is_cut = !state_holds_range(p->state, key, pb_slice(ahead->end));
+    mvcc_bound(&start, 'd', buf_slice(&p->state->start), false);
+    mvcc_bound(&from, 'd', key, false);
+    mvcc_bound(&end, 'd', is_cut ? buf_slice(&p->state->end) : pb_slice(ahead->end), true);
+    reply->bytes = store_approximate_size(p->state->store, buf_slice(&start), buf_slice(&from));
+    struct store_iter *it = store_iter_create(p->state->store, NULL);
+    store_iter_end_at(it, buf_slice(&end));
+    store_iter_seek(it, buf_slice(&from));
+    reply->is_free_ahead =
+        !store_iter_valid(it) || slice_cmp(store_iter_key(it), buf_slice(&end)) >= 0;
+    return store_iter_close(it, NULL);
 }
 
 struct status *split_point(struct replica *r, struct arena *a, Sherd__V1__SplitPointReply *reply)
@@ -601,11 +634,14 @@ struct status *split_point(struct replica *r, struct arena *a, Sherd__V1__SplitP
         buf_put_slice(&first, store_iter_key(it));
         store_iter_seek_prev(it, buf_slice(&end));
         if (store_iter_valid(it) && slice_cmp(buf_slice(&first), store_iter_key(it)) < 0) {
-            st = bisect(s, buf_slice(&first), store_iter_key(it), reply->bytes, &mid);
+            bisect(s, buf_slice(&first), store_iter_key(it), &mid);
             store_iter_seek(it, buf_slice(&mid));
+            if (store_iter_valid(it) && slice_eq(store_iter_key(it), buf_slice(&first))) {
+                store_iter_next(it);
+            }
         }
     }
-    if (st == NULL && mid.len != 0 && store_iter_valid(it) &&
+    if (mid.len != 0 && store_iter_valid(it) &&
         slice_cmp(store_iter_key(it), buf_slice(&first)) > 0 &&
         slice_cmp(store_iter_key(it), buf_slice(&end)) < 0) {
         struct slice key = store_iter_key(it);
