@@ -10,6 +10,7 @@
 #include "base/scoped.h"
 #include "base/turn.h"
 #include "catalog/partition.h"
+#include "sql/fragment_rows.h"
 
 #include <math.h>
 
@@ -21,6 +22,8 @@ enum {
     /* Then for each so many so far, a page is passed over behind each that is read. */
     HOP_ROWS = 1 << 16,
     HOP_BYTES = 128 << 20,
+    OWN_PAGE_ROWS = 4096,
+    OWN_PAGE_BYTES = 256 << 10,
 };
 
 /* A table with rows of its own. */
@@ -109,34 +112,35 @@ static uint32_t next_hop(const struct sample *s)
     return s->total < EXACT_ROWS && bytes < EXACT_BYTES ? 0 : (uint32_t)fmin(hop, INT32_MAX);
 }
 
-/* Leaves in `from` where to go on; nothing at the end. */
-static struct status *read_page(struct fiber *f, struct source *x, struct buf *from,
-                                struct slice end)
+static struct status *ask_shard(struct fiber *f, const struct source *x, struct key_span span,
+                                Sherd__V1__SampleRequest q, struct arena *a,
+                                Sherd__V1__SampleReply **out)
 {
-    struct sample *s = x->s;
-    uint32_t hop = next_hop(s);
-    while (s->threshold * (1 + hop) > 1) { /* No row may have had a better chance than these. */
-        TRY(halve(f, s));
-    }
-    const struct shard_info *shard = shard_map_find(s->router->meta, buf_slice(from));
+    const struct shard_info *shard = shard_map_find(x->s->router->meta, span.start);
     if (shard == NULL) {
         return status_new(MOVED, "the shard map is not known");
     }
-    SCOPED_ARENA(a);
     SCOPED_BUF(bytes);
-    struct key_span span = {.start = buf_slice(from), .end = end};
     struct fragment fr = x->fr;
     fr.spans = &span;
     fr.nspans = 1;
     fragment_encode(&bytes, &fr);
-    Sherd__V1__SampleRequest q = SHERD__V1__SAMPLE_REQUEST__INIT;
     q.shard_id = shard->shard_id;
     q.fragment = (ProtobufCBinaryData){bytes.len, bytes.data};
+    return shard_call(f, x->s->router, q.shard_id, RPC_SHARD_SAMPLE, &q, true, a, (void **)out, NULL);
+}
+
+/* Leaves in `from` where to go on; nothing at the end. */
+static struct status *read_page(struct fiber *f, struct source *x, struct buf *from,
+                                struct slice end, uint32_t hop)
+{
+    struct sample *s = x->s;
+    SCOPED_ARENA(a);
+    Sherd__V1__SampleRequest q = SHERD__V1__SAMPLE_REQUEST__INIT;
+    Sherd__V1__SampleReply *r;
     q.hop = hop;
     q.rate = s->threshold * (1 + hop);
-    void *reply;
-    TRY(shard_call(f, s->router, q.shard_id, RPC_SHARD_SAMPLE, &q, true, a, &reply, NULL));
-    const Sherd__V1__SampleReply *r = reply;
+    TRY(ask_shard(f, x, (struct key_span){.start = buf_slice(from), .end = end}, q, a, &r));
     struct batch *b;
     TRY(rows_of(x, r, a, &b));
     s->read += (double)r->rows;
@@ -147,35 +151,87 @@ static struct status *read_page(struct fiber *f, struct source *x, struct buf *f
     return offer(f, x, b, q.rate, (double)r->passed / fmax((double)r->rows, 1));
 }
 
+/* The first rows of the span with their keys, or NULL. *out_is_all: it has no others. */
+static struct status *scan_page(struct fiber *f, const struct source *x, struct key_span span,
+                                struct arena *a, struct batch **out, bool *out_is_all)
+{
+    struct fragment fr = x->fr;
+    fr.spans = &span;
+    fr.nspans = 1;
+    fr.with_key = true;
+    fr.limit = OWN_PAGE_ROWS;
+    uint64_t enough = txn_stats(x->s->txn)->bytes + OWN_PAGE_BYTES;
+    struct op *scan = txn_scan(a, x->s->txn, &fr, true);
+    struct batch *b = NULL;
+    struct status *st;
+    *out = NULL;
+    do {
+        st = op_next(f, scan, &b);
+        if (st == NULL && b != NULL) {
+            batch_append(a, out, b);
+        }
+    } while (st == NULL && b != NULL && (*out == NULL || (*out)->nrows == 0 || txn_stats(x->s->txn)->bytes < enough));
+    op_close(scan);
+    *out_is_all = b == NULL && (*out == NULL || (*out)->nrows < OWN_PAGE_ROWS);
+    return st;
+}
+
+/* The same as the transaction sees it. The shard only says what to pass over behind the page. */
+static struct status *read_own_page(struct fiber *f, struct source *x, struct buf *from,
+                                    struct slice end, uint32_t hop)
+{
+    SCOPED_ARENA(a);
+    struct key_span span = {.start = buf_slice(from), .end = end};
+    struct batch *b;
+    bool is_all;
+    uint64_t passed = 0;
+    TRY(scan_page(f, x, span, a, &b, &is_all));
+    span.start = is_all ? end
+                        : arena_concat(a, datum_slice(&b->cols[b->ncols - 1][b->nrows - 1]),
+                                       slice_make("", 1));
+    if (!is_all && hop > 0 && slice_cmp(span.start, end) < 0) {
+        Sherd__V1__SampleRequest q = SHERD__V1__SAMPLE_REQUEST__INIT;
+        Sherd__V1__SampleReply *r;
+        q.hop = hop;
+        q.page_start = pb_bytes(buf_slice(from));
+        q.page_rows = (uint64_t)b->nrows;
+        TRY(ask_shard(f, x, span, q, a, &r));
+        if (r->batch.len == 0) { /* An earlier release answers with a page of its own. */
+            passed = r->passed;
+            span.start = pb_slice(r->next);
+        }
+    }
+    buf_clear(from);
+    buf_put_slice(from, slice_cmp(span.start, end) < 0 ? span.start : slice_str(""));
+    if (b == NULL) {
+        return NULL;
+    }
+    x->s->read += b->nrows;
+    x->s->total += (double)b->nrows + (double)passed;
+    return offer(f, x, b, 1, (double)passed / fmax(b->nrows, 1));
+}
+
 static struct status *read_span(struct fiber *f, struct source *x, const struct key_span *span)
 {
     SCOPED_BUF(from);
+    struct sample *s = x->s;
     struct reroute again = {0};
     buf_put_slice(&from, span->start);
     while (from.len > 0) {
-        struct status *st = read_page(f, x, &from, span->end);
-        if (status_is(st, STATUS_MOVED)) {
+        uint32_t hop = next_hop(s);
+        while (s->threshold * (1 + hop) > 1) { /* No row may have had a better chance than these. */
+            TRY(halve(f, s));
+        }
+        struct status *st = (s->txn != NULL ? read_own_page : read_page)(f, x, &from, span->end, hop);
+        if (status_is(st, STATUS_MOVED) && st->hint == NULL) {
             status_free(st);
-            st = reroute(f, x->s->router, &again);
+            st = reroute(f, s->router, &again);
         } else {
             again = (struct reroute){0};
         }
         TRY(st);
     }
     return NULL;
-}
-
-static struct status *read_scan(struct fiber *f, struct source *x, struct op *scan)
-{
-    for (;;) {
-        struct batch *b;
-        TRY(op_next(f, scan, &b));
-        if (b == NULL) {
-            return NULL;
-        }
-        x->s->total += b->nrows;
-        TRY(offer(f, x, b, 1, 0));
-    }
 }
 
 static struct status *read_table(struct fiber *f, struct sample *s, const Sherd__V1__TableDesc *t)
@@ -201,12 +257,6 @@ static struct status *read_table(struct fiber *f, struct sample *s, const Sherd_
     }
     if (x.fr.ncolumns != s->ncolumns) {
         return status_new(INTERNAL, "partition \"%s\" lacks a column of its table", t->name);
-    }
-    if (s->txn != NULL) {
-        struct op *scan = txn_scan(a, s->txn, &x.fr, true);
-        struct status *st = read_scan(f, &x, scan);
-        op_close(scan);
-        return st;
     }
     for (int i = 0; i < x.fr.nspans; i++) {
         TRY(read_span(f, &x, &x.fr.spans[i]));

@@ -155,6 +155,18 @@ static struct status *await_commits(struct fiber *f, struct part *p, const struc
     return part_wait_pending(f, p, span, now, NULL, PENDING_READ);
 }
 
+/* The bytes of a page that began in another shard are not known here. */
+static void hop_behind_own_page(struct page *x, const struct part *p,
+                                const Sherd__V1__SampleRequest *q, struct slice end, bool is_cut)
+{
+    x->next = x->fr->spans[0].start;
+    x->reply->rows = q->page_rows;
+    if (state_holds(p->state, pb_slice(q->page_start))) {
+        hop(x, p->state->store, pb_slice(q->page_start), end, q->hop, is_cut);
+    }
+    x->reply->next = pb_bytes(x->next.len == 0 ? end : x->next);
+}
+
 struct status *part_sample(struct fiber *f, struct part *p, struct arena *a,
                            const Sherd__V1__SampleRequest *q, Sherd__V1__SampleReply *r)
 {
@@ -163,8 +175,10 @@ struct status *part_sample(struct fiber *f, struct part *p, struct arena *a,
     if (fr->nspans != 1 || fr->spans[0].is_point || fr->spans[0].end.len == 0) {
         return status_new(INVALID, "a sample is taken of one range of keys");
     }
-    TRY(warm_rows(f, p->state->store, fr->spans[0].start, fr->spans[0].end,
-                  q->hop > 0 ? HOP_WARM_KEYS : PAGE_KEYS));
+    if (q->page_start.len == 0) {
+        TRY(warm_rows(f, p->state->store, fr->spans[0].start, fr->spans[0].end,
+                      q->hop > 0 ? HOP_WARM_KEYS : PAGE_KEYS));
+    }
     TRY(await_commits(f, p, &fr->spans[0]));
     struct slice start = fr->spans[0].start, end = fr->spans[0].end;
     if (!state_holds(p->state, start)) {
@@ -172,6 +186,10 @@ struct status *part_sample(struct fiber *f, struct part *p, struct arena *a,
     }
     bool is_cut = !state_holds_range(p->state, start, end);
     end = is_cut ? arena_copy(a, buf_slice(&p->state->end)) : end;
+    if (q->page_start.len > 0) {
+        hop_behind_own_page(&(struct page){.a = a, .fr = fr, .reply = r}, p, q, end, is_cut);
+        return NULL;
+    }
     uint32_t *types = ARENA_ARRAY(a, uint32_t, fr->ncolumns + 1);
     for (int c = 0; c < fr->ncolumns; c++) {
         types[c] = fr->row_columns[fr->columns[c]].type;
