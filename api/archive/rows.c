@@ -95,6 +95,7 @@ static struct status *add_now(void *arg)
 struct status *rows_writer_add(struct fiber *f, struct rows_writer *w, struct slice versions)
 {
     w->adding = versions;
+    w->file.plain_bytes += versions.len;
     return place_aside(f, w->place, add_now, w);
 }
 

@@ -20,6 +20,9 @@ struct status *restore_read_plan(struct ddl *d, uint64_t job,
                                  struct restore *out) STATUS_MUST_CHECK;
 const Sherd__V1__TableDesc *restore_fresh_table(const struct restore *x, size_t i);
 
+/* Warns the session if the rows of the job, which has its plan, will not fit on the disks. */
+struct status *restore_check_room(struct fiber *f, struct session *s, uint64_t job,
+                                  const struct chain *chain) STATUS_MUST_CHECK;
 /* All rows, from where the job has noted to be. */
 struct status *restore_slices(struct fiber *f, struct restore *x,
                               struct job_run *run) STATUS_MUST_CHECK;

@@ -5,6 +5,8 @@
 #include "restore.h"
 
 #include "base/buggify.h"
+#include "ddl/outlook.h"
+#include "session/services.h"
 
 enum {
     LANES_A_NODE = 2,
@@ -12,6 +14,7 @@ enum {
     FEW_VERSIONS =
         20, /* for each table of the plan, which another router would have to read first */
     SHARD_MB_DEFAULT = 256,
+    ENTRY_BYTES = 48, /* a guess for an index entry, since backups have only rows */
 };
 
 struct files { /* of one table in one backup, in the order of their keys */
@@ -177,6 +180,40 @@ static struct status *cut_table(struct fiber *f, struct slicing *s, uint32_t tab
         }
     } while (after.len > 0);
     return NULL;
+}
+
+/* ---- room ---- */
+
+/* Later backups mostly replace rows, so the largest one stands for the table. */
+static uint64_t plain_bytes_of(const struct chain *c, const Sherd__V1__TableDesc *t)
+{
+    const Sherd__V1__ArchiveSpace *space;
+    uint64_t most = 0;
+    for (int n = 0; (space = space_at(c, n, t)) != NULL; n++) {
+        uint64_t bytes = 0;
+        for (size_t i = 0; i < space->n_pieces; i++) {
+            for (size_t k = 0; k < space->pieces[i]->n_files; k++) {
+                const Sherd__V1__ArchiveFile *file = space->pieces[i]->files[k];
+                bytes += file->plain_bytes != 0 ? file->plain_bytes : file->bytes;
+                bytes += file->versions * (t->n_indexes - 1) * ENTRY_BYTES;
+            }
+        }
+        most = bytes > most ? bytes : most;
+    }
+    return most;
+}
+
+struct status *restore_check_room(struct fiber *f, struct session *s, uint64_t job,
+                                  const struct chain *chain)
+{
+    SCOPED_CHANGE(d, f, session_router(s));
+    struct restore x;
+    uint64_t bytes = 0;
+    TRY(restore_read_plan(&d, job, &x));
+    for (size_t i = 0; x.plan != NULL && i < x.plan->n_tables; i++) {
+        bytes += plain_bytes_of(chain, x.old[i]);
+    }
+    return bytes > 0 ? outlook_warn(&d, s, restore_fresh_table(&x, 0), "the restore", bytes) : NULL;
 }
 
 /* ---- progress ---- */

@@ -2,6 +2,7 @@
  * backup holds every row and a restore can make any object. */
 #include "health.h"
 #include "plan.h"
+#include "restore.h"
 
 #include "catalog/names.h"
 #include "schema/catalog_lease.h"
@@ -339,6 +340,9 @@ static struct status *restore(struct ddl *d, struct statement *s)
     struct restore_wish wish = {&s->env, c->level,   c->targets.v, c->targets.n, NULL,
                                 chain.v[0], chain.name, chain.moment, NULL, pauses_jobs};
     s->run->failure = restore_plan(d->f, &(struct job_run){.router = d->router, .job = job}, &wish);
+    if (s->run->failure == NULL) {
+        s->run->failure = restore_check_room(d->f, s->env.session, job->id, &chain);
+    }
     registry_start(s->run);
     return NULL;
 }

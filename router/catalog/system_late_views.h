@@ -78,7 +78,7 @@
       X(pid, INT4, "pid") X(datid, OID, "datid") X(datname, NAME, "datname") X(relid, OID, "relid") X(command, TEXT, SEEN("step")) \
       X(type, TEXT, SEEN("'PIPE'")) X(bytes_processed, INT8, "bytes") X(bytes_total, INT8, SEEN("0")) \
       X(tuples_processed, INT8, "rows") X(tuples_excluded, INT8, "rows_excluded")) \
-    V(pg_catalog, pg_stat_progress_create_index, 12312, "pg_catalog.sherd_progress WHERE step !~ '^COPY'", \
+    V(pg_catalog, pg_stat_progress_create_index, 12312, "pg_catalog.sherd_progress WHERE step IN ('BUILD', 'MOVE')", \
       X(pid, INT4, "pid") X(datid, OID, "datid") X(datname, NAME, "datname") X(relid, OID, "relid") \
       X(index_relid, OID, "index_relid") X(command, TEXT, SEEN("'CREATE INDEX'")) \
       X(phase, TEXT, SEEN("CASE rows WHEN rows_total THEN 'building index: loading tuples in tree' " \

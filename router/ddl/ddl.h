@@ -229,11 +229,13 @@ struct status *wipe_ranges(struct ddl *d, const struct key_span *ranges, int n) 
 struct status *wipe_indexes(struct ddl *d, uint32_t table_id, uint32_t index_from,
                             uint32_t index_to) STATUS_MUST_CHECK;
 /* Runs a query of our own over the newest committed rows and those that the transaction has
- * written; *out_any tells whether it gave a row. */
-struct status *query_has_rows(struct ddl *d, const char *sql, bool *out_any) STATUS_MUST_CHECK;
+ * written; *out_any tells whether it gave a row. checked may be NULL: the table whose rows it checks,
+ * for its progress. */
+struct status *query_has_rows(struct ddl *d, const Sherd__V1__TableDesc *checked, const char *sql,
+                              bool *out_any) STATUS_MUST_CHECK;
 /* The same; *out_row: the first row's values as text, "1, abc". */
-struct status *query_first_row(struct ddl *d, const char *sql, bool *out_any,
-                               char **out_row) STATUS_MUST_CHECK;
+struct status *query_first_row(struct ddl *d, const Sherd__V1__TableDesc *checked, const char *sql,
+                               bool *out_any, char **out_row) STATUS_MUST_CHECK;
 /* Fills WRITE_ONLY indexes of the table from its rows. 23505 for duplicates of a unique one. own:
  * in this transaction, else in transactions of its own. */
 struct status *backfill(struct ddl *d, const Sherd__V1__TableDesc *t, const uint32_t *index_ids,

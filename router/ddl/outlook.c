@@ -23,6 +23,17 @@ void outlook_begin(struct ddl *d, struct progress *p, const Sherd__V1__TableDesc
     p->step.job_id = is_beside || d->schema == NULL ? t->changing_job : d->schema->held.job_id;
 }
 
+struct status *outlook_begin_check(struct ddl *d, struct progress *p, const Sherd__V1__TableDesc *t)
+{
+    outlook_begin(d, p, t, NULL);
+    p->step.kind = STEP_KIND(VALIDATE);
+    if (txn_has_written(d->x->txn, t->id) ||
+        !version_has(meta_version(d->router->meta), FEATURE_STATISTICS)) {
+        return NULL; /* The transaction's own rows would not be counted. */
+    }
+    return live_size_of_rows(d->f, d->router, t, &p->step.rows_total, &p->step.table_bytes);
+}
+
 struct status *outlook_count(struct ddl *d, struct progress *p, const Sherd__V1__TableDesc *t,
                              int rows)
 {
@@ -52,6 +63,13 @@ static size_t replicas_of(struct ddl *d, const Sherd__V1__TableDesc *t)
 
 struct status *outlook_check_room(struct ddl *d, const Sherd__V1__TableDesc *t, uint64_t bytes)
 {
+    const char *what = arena_printf(d->a, "the change of table \"%s\"", t->name);
+    return outlook_warn(d, d->x->env.session, t, what, bytes);
+}
+
+struct status *outlook_warn(struct ddl *d, struct session *s, const Sherd__V1__TableDesc *t,
+                            const char *what, uint64_t bytes)
+{
     if (bytes < MANY_BYTES) {
         return NULL;
     }
@@ -72,13 +90,12 @@ struct status *outlook_check_room(struct ddl *d, const Sherd__V1__TableDesc *t, 
     if ((double)bytes <= room) {
         return NULL;
     }
-    struct status *st = status_sql(INVALID, "01000",
-                                   "the change of table \"%s\" may not fit on the disks", t->name);
+    struct status *st = status_sql(INVALID, "01000", "%s may not fit on the disks", what);
     st = status_detail(st,
                        "It needs about %.0f MB before compression, and there is room for %.0f MB.",
                        (double)bytes / MB, room / MB);
     st = status_hint(st,
                      "Cancel the statement, and free space or add nodes. If a disk gets low, the "
                      "statement fails, and other writes are refused until it has been undone.");
-    return d->router->ddl_hooks->session.warn_now(d->f, d->x->env.session, st);
+    return d->router->ddl_hooks->session.warn_now(d->f, s, st);
 }

@@ -8,6 +8,9 @@
 /* The index may be NULL. */
 void outlook_begin(struct ddl *d, struct progress *p, const Sherd__V1__TableDesc *t,
                    const Sherd__V1__IndexDesc *index);
+/* For a query that checks all rows of t. The caller counts them in p->step.rows. */
+struct status *outlook_begin_check(struct ddl *d, struct progress *p,
+                                   const Sherd__V1__TableDesc *t) STATUS_MUST_CHECK;
 /* Counts rows of t that were read. When they have become many, it estimates how many there are in all,
  * and from p->step.bytes whether the result will fit. */
 struct status *outlook_count(struct ddl *d, struct progress *p, const Sherd__V1__TableDesc *t,
@@ -15,5 +18,8 @@ struct status *outlook_count(struct ddl *d, struct progress *p, const Sherd__V1_
 /* Warns the client at once if the nodes have no room for so many new bytes of t. */
 struct status *outlook_check_room(struct ddl *d, const Sherd__V1__TableDesc *t,
                                   uint64_t bytes) STATUS_MUST_CHECK;
+/* The same for any work, named by `what`, whose bytes have as many replicas as t. */
+struct status *outlook_warn(struct ddl *d, struct session *s, const Sherd__V1__TableDesc *t,
+                            const char *what, uint64_t bytes) STATUS_MUST_CHECK;
 
 #endif

@@ -2,6 +2,7 @@
 #include "rows.h"
 
 #include "index/vector_build.h"
+#include "outlook.h"
 
 #include "analyze/analyze.h"
 #include "router_internal.h"
@@ -12,6 +13,7 @@
 #include "catalog/partition.h"
 #include "schema/ranges.h"
 #include "table/alter.h"
+#include "txn/txn_tally.h"
 
 #include "sherd/v1/shard.pb-c.h"
 #include "catalog/routine_uses.h"
@@ -82,10 +84,13 @@ static bool needs_own_txn(const struct ddl *d, const struct plan *plan)
     return needs;
 }
 
-struct status *query_first_row(struct ddl *d, const char *sql, bool *out_any, char **out_row)
+struct status *query_first_row(struct ddl *d, const Sherd__V1__TableDesc *checked, const char *sql,
+                               bool *out_any, char **out_row)
 {
     struct parsed *p;
+    SCOPED_PROGRESS(progress);
     *out_any = false;
+    TRY(checked != NULL ? outlook_begin_check(d, &progress, checked) : NULL);
     TRY(parse_sql(d->f, slice_str(sql), &p));
     struct plan *plan = NULL;
     struct op *op = NULL;
@@ -103,6 +108,7 @@ struct status *query_first_row(struct ddl *d, const char *sql, bool *out_any, ch
         } else {
             x.txn = begin_reading(d);
         }
+        txn_tally_rows(x.txn, progress.step.table_id, &progress.step.rows);
         st = plan_open(d->f, plan, &x, &op);
     }
     while (st == NULL && op != NULL && !*out_any) {
@@ -127,6 +133,7 @@ struct status *query_first_row(struct ddl *d, const char *sql, bool *out_any, ch
         }
     }
     op_close(op);
+    txn_tally_rows(x.txn, 0, NULL);
     txn_read_newest(d->x->txn, false);
     if (x.txn != d->x->txn) {
         txn_rollback(d->f, x.txn);
@@ -137,9 +144,10 @@ struct status *query_first_row(struct ddl *d, const char *sql, bool *out_any, ch
     return st;
 }
 
-struct status *query_has_rows(struct ddl *d, const char *sql, bool *out_any)
+struct status *query_has_rows(struct ddl *d, const Sherd__V1__TableDesc *checked, const char *sql,
+                              bool *out_any)
 {
-    return query_first_row(d, sql, out_any, NULL);
+    return query_first_row(d, checked, sql, out_any, NULL);
 }
 
 /* ---- scanning a table's rows with their keys ---- */

@@ -27,14 +27,17 @@ void progress_end(struct progress *p)
     }
 }
 
-Sherd__V1__StepView *progress_of(struct router *r, const struct fiber *f, struct arena *a)
+Sherd__V1__StepView *progress_of(struct router *r, const struct session *s, const struct fiber *f,
+                                 struct arena *a)
 {
     LIST_FOREACH(it, &r->steps)
     {
         const struct progress *p = LIST_ITEM(it, struct progress, link);
-        if (p->fiber == f) {
+        if (p->fiber == f || p->session == s) {
             Sherd__V1__StepView *copy = ARENA_NEW(a, Sherd__V1__StepView);
             *copy = p->step;
+            copy->rows += p->shared_rows;
+            copy->bytes += p->shared_bytes;
             copy->elapsed_ms = loop_wall_ms(r->loop) - copy->started_ms;
             return copy;
         }

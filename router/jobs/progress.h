@@ -12,10 +12,15 @@
 
 #define STEP_KIND(name) SHERD__V1__STEP_VIEW__KIND__##name
 
+struct session;
+
 struct progress {
     struct list link;
     const struct fiber *fiber; /* NULL: it has not begun */
     bool has_estimate;         /* of step.rows_total, or it has been tried */
+    /* Of a job that works on several loops: the idle session that shows the step, and its counts. */
+    const struct session *session;
+    _Atomic uint64_t shared_rows, shared_bytes;
     Sherd__V1__StepView step;
 };
 
@@ -24,8 +29,9 @@ struct progress {
 void progress_begin(struct progress *p, struct router *r, const struct fiber *f,
                     Sherd__V1__StepView__Kind kind, uint32_t table_id);
 void progress_end(struct progress *p);
-/* A copy of the fiber's step, or NULL. */
-Sherd__V1__StepView *progress_of(struct router *r, const struct fiber *f, struct arena *a);
+/* A copy of the session's step, or NULL. f runs its statement, and is NULL while it is idle. */
+Sherd__V1__StepView *progress_of(struct router *r, const struct session *s, const struct fiber *f,
+                                 struct arena *a);
 
 /* How many rows the step will have read in the end, and how many keys written. 0 if that is not known. */
 uint64_t progress_rows_total(const Sherd__V1__StepView *step);

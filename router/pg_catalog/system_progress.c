@@ -9,10 +9,12 @@
 
 static const char *command_of(const Sherd__V1__StepView *step)
 {
-    return step->kind == STEP_KIND(COPY_FROM) ? "COPY FROM"
-           : step->kind == STEP_KIND(COPY_TO) ? "COPY TO"
-           : step->kind == STEP_KIND(MOVE)    ? "MOVE"
-                                              : "BUILD";
+    return step->kind == STEP_KIND(COPY_FROM)    ? "COPY FROM"
+           : step->kind == STEP_KIND(COPY_TO)    ? "COPY TO"
+           : step->kind == STEP_KIND(VALIDATE)   ? "VALIDATE"
+           : step->kind == STEP_KIND(FIRST_COPY) ? "FIRST COPY"
+           : step->kind == STEP_KIND(MOVE)       ? "MOVE"
+                                                 : "BUILD";
 }
 
 static void put_step(struct row_maker *m, const Sherd__V1__StepView *step,

@@ -16,6 +16,7 @@
 #include "base/turn.h"
 #include "catalog/names.h"
 #include "catalog/partition.h"
+#include "jobs/progress.h"
 #include "router_shared.h"
 #include "upstream/upstream_catalog.h"
 
@@ -47,6 +48,7 @@ struct copied_part {
 
 /* Workers on other loops only read it, except for `next`. */
 struct copy_plan {
+    struct progress *progress;
     struct subscription_run *run;
     struct arena *a;
     struct catalog *catalog;
@@ -131,6 +133,7 @@ static struct status *check_not_rewritten(struct fiber *f, struct copy_worker *w
 static struct status *read_chunk(struct fiber *f, struct copy_worker *w,
                                  const struct copied_table *t)
 {
+    uint64_t rows_before = w->rows;
     buf_clear(&w->chunk);
     while (w->chunk.len < first_copy_chunk_bytes && !w->is_at_end) {
         struct slice row;
@@ -141,6 +144,8 @@ static struct status *read_chunk(struct fiber *f, struct copy_worker *w,
         buf_put_slice(&w->chunk, row);
         TRY(w->rows % TURN_LOOK_EACH == 0 ? turn_share(f) : NULL);
     }
+    w->plan->progress->shared_rows += w->rows - rows_before;
+    w->plan->progress->shared_bytes += w->chunk.len;
     return w->is_at_end && !upstream_is_sherd(w->source) ? check_not_rewritten(f, w, t) : NULL;
 }
 
@@ -577,6 +582,17 @@ static struct status *plan_copies(struct fiber *f, struct local_txn *l, struct c
     return local_end(f, l, note_start(f, l, p));
 }
 
+/* Tables that the source has not analyzed count as empty. */
+static uint64_t estimate_rows(const struct copy_plan *p)
+{
+    uint64_t rows = 0;
+    for (int i = 0; i < p->tables.n; i++) {
+        int64_t of_table = p->tables.v[i].progress->rows_estimated;
+        rows += of_table > 0 ? (uint64_t)of_table : 0;
+    }
+    return rows;
+}
+
 struct status *first_copy(struct fiber *f, struct subscription_run *run, struct local_txn *local,
                           struct upstream *source)
 {
@@ -589,5 +605,11 @@ struct status *first_copy(struct fiber *f, struct subscription_run *run, struct 
     p.subscriptions = subscriptions_all(run->router, p.a);
     TRY(plan_copies(f, local, &p));
     TRY(run->on_progress(f, run));
+    SCOPED_PROGRESS(progress);
+    progress_begin(&progress, run->router, f, STEP_KIND(FIRST_COPY), 0);
+    progress.session = internal_session(local->session);
+    progress.step.job_id = run->sub->id;
+    progress.step.rows_total = estimate_rows(&p);
+    p.progress = &progress;
     return run_workers(f, &p);
 }

@@ -367,6 +367,7 @@ static void decode(struct router *r, struct arena *a, const void *stored, struct
     out->state = x->is_due ? "waiting" : "paused";
     out->state = x->incarnation != 0 ? "running" : out->state;
     out->statement = x->name;
+    out->may_have_step = x->incarnation != 0;
     out->error = x->error != NULL ? x->error->sqlstate : NULL;
 }
 

@@ -19,6 +19,7 @@
  *    told.
  */
 #include "txn_internal.h"
+#include "txn_tally.h"
 
 #include "base/buggify.h"
 #include "base/check.h"
@@ -103,6 +104,12 @@ enum txn_isolation txn_isolation(const struct txn *t)
 uint64_t txn_as_of(const struct txn *t)
 {
     return t->options.as_of;
+}
+
+void txn_tally_rows(struct txn *t, uint32_t table_id, uint64_t *rows)
+{
+    t->tallied_table = table_id;
+    t->tallied_rows = rows;
 }
 
 const struct txn_stats *txn_stats(const struct txn *t)

@@ -134,6 +134,8 @@ struct txn {
     int claim_advances;          /* claim.c: how often a claim has tried to advance the snapshot */
     uint64_t claim_advance_ns;   /* and when the next one may try */
     struct txn_stats stats;
+    uint32_t tallied_table; /* txn_tally.h */
+    uint64_t *tallied_rows;
     struct txn_decision decision; /* decide NULL: the prepares decide */
     uint32_t *written;            /* tables with rows written */
     int written_count;

@@ -678,6 +678,9 @@ static struct status *consume(struct scan *sc, struct scan_part *p, struct batch
     Sherd__V1__ReadReply *page = p->page;
     p->page = NULL;
     sc->t->stats.scanned += page->rows_scanned;
+    if (sc->t->tallied_rows != NULL && sc->t->tallied_table == sc->fr.table_id) {
+        *sc->t->tallied_rows += page->rows_scanned;
+    }
     sc->window.keys_read += page->rows_scanned;
     TRY(reading_add(sc->t->options.reading, page));
     sc->pace = sc->pace < BATCH_ROWS / 4 ? sc->pace * 4 : 0;

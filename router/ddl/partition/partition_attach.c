@@ -57,7 +57,7 @@ static struct status *find_breach(struct ddl *d, const Sherd__V1__TableDesc *t, 
         bool holds = table_is_partitioned(all[i]) || is_empty_new(d, all[i]), any = false;
         TRY(holds ? NULL : checks_prove(d, all[i], sql, &holds));
         if (!holds) {
-            TRY(query_has_rows(d,
+            TRY(query_has_rows(d, all[i],
                                arena_printf(d->a, "SELECT 1 FROM %s WHERE NOT (%s) LIMIT 1",
                                             table_ref(d, all[i]), sql),
                                &any));
@@ -266,7 +266,7 @@ static struct status *refuse_referred(struct ddl *d, const Sherd__V1__TableDesc 
         TRY(lock_referring(d, by));
     }
     TRY(query_first_row(
-        d,
+        d, by,
         arena_printf(d->a, "SELECT %s FROM %s WHERE (%s) IN (SELECT %s FROM %s) LIMIT 1", names,
                      table_ref(d, t), names, column_list(d, by, k->n_ordinals, k->ordinals),
                      table_alone(d, by)),

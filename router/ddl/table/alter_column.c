@@ -67,7 +67,7 @@ static struct status *fill_column(struct ddl *d, const Sherd__V1__TableDesc *old
     TRY(commit_table(d, t));
     d->has_rows = true;
     TRY(query_has_rows(
-        d,
+        d, NULL,
         arena_printf(d->a, "UPDATE %s SET %s = DEFAULT", table_alone(d, t), quoted(d, col->name)),
         &any));
     return schema_has_old_snapshot(d->schema) ? check_no_newer_rows(d, table_now(d, t->id)) : NULL;
@@ -112,7 +112,8 @@ static struct status *put_last_column(struct ddl *d, const Sherd__V1__TableDesc 
     bool any = false;
     bool refuses_null = col->domain != 0 && domain_refuses_null(d->catalog, col->domain);
     if ((col->not_null || refuses_null) && is_null) {
-        TRY(query_has_rows(d, arena_printf(d->a, "SELECT 1 FROM ONLY %s LIMIT 1", table_ref(d, t)),
+        TRY(query_has_rows(d, NULL,
+                           arena_printf(d->a, "SELECT 1 FROM ONLY %s LIMIT 1", table_ref(d, t)),
                            &any));
     }
     return any ? has_nulls(t, col->name) : NULL;
@@ -281,7 +282,7 @@ struct status *alter_not_null(struct ddl *d, const Sherd__V1__TableDesc *old,
                          &is_proven));
     }
     if (on && !is_proven) {
-        TRY(query_has_rows(d,
+        TRY(query_has_rows(d, old,
                            arena_printf(d->a, "SELECT 1 FROM ONLY %s WHERE %s IS NULL LIMIT 1",
                                         table_ref(d, t), quoted(d, c->name)),
                            &any));

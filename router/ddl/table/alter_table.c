@@ -163,7 +163,7 @@ struct status *validate_constraint(struct ddl *d, const Sherd__V1__TableDesc *t,
     struct status *st;
     if (k->kind == SHERD__V1__CONSTRAINT_KIND__CONSTRAINT_CHECK) {
         TRY(permit_calls_in_text(d, t, k->check_sql));
-        st = query_has_rows(d,
+        st = query_has_rows(d, t,
                             arena_printf(d->a, "SELECT 1 FROM %s WHERE NOT (%s) LIMIT 1",
                                          table_alone(d, t), k->check_sql),
                             &any);
@@ -178,9 +178,9 @@ struct status *validate_constraint(struct ddl *d, const Sherd__V1__TableDesc *t,
         const Sherd__V1__TableDesc *ref = catalog_table_by_id(d->catalog, k->ref_table_id);
         char *key = NULL;
         st = ref == NULL ? status_new(CONFLICT, "the referenced table is gone")
-                         : query_first_row(d, null_match(d, t, ref, k), &any, &key);
+                         : query_first_row(d, t, null_match(d, t, ref, k), &any, &key);
         if (st == NULL && !any && k->match_full && k->n_ordinals > 1) {
-            st = query_has_rows(d, null_mixture(d, t, k), &any);
+            st = query_has_rows(d, t, null_mixture(d, t, k), &any);
             if (st == NULL && any) {
                 return foreign_mixture(t, k);
             }

@@ -320,7 +320,7 @@ struct status *check_no_duplicates(struct ddl *d, const Sherd__V1__TableDesc *t,
     bool any = false;
     char *key = NULL;
     struct status *st = query_first_row(
-        d,
+        d, t,
         arena_printf(d->a, "SELECT %s FROM ONLY %s%s GROUP BY %s HAVING count(*) > 1",
                      (char *)quoted_names.data, table_ref(d, t), (char *)where.data,
                      (char *)quoted_names.data),

@@ -187,7 +187,7 @@ static struct status *has_value(struct ddl *d, const Sherd__V1__TableDesc *t,
         type_user_kind(c->domain) == USER_DOMAIN_ARRAY
             ? arena_printf(d->a, "%s, unnest(%s) AS value", table_alone(d, t), column)
             : arena_printf(d->a, "(SELECT %s AS value FROM %s) AS t", column, table_alone(d, t));
-    return query_has_rows(d, arena_printf(d->a, "SELECT 1 FROM %s WHERE %s LIMIT 1", from, sql),
+    return query_has_rows(d, t, arena_printf(d->a, "SELECT 1 FROM %s WHERE %s LIMIT 1", from, sql),
                           out);
 }
 
