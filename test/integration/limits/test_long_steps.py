@@ -1,6 +1,7 @@
 #!/usr/bin/python3
 """The long steps of a restore: what they tell of their progress and their space, and what they read and write."""
 import contextlib
+import io
 import os
 import sys
 from concurrent.futures import ThreadPoolExecutor
@@ -44,6 +45,16 @@ def progress_at_another_node():
         query(watcher, "SELECT pg_advisory_unlock(1)")
         change.result(60)
 
+        query(watcher, "SELECT pg_advisory_lock(1)")
+        change = pool.submit(query, worker, f"ALTER TABLE t ADD CHECK ({held} <> 'x')")
+        await_that(lambda: query(watcher, "SELECT 1 FROM pg_locks WHERE locktype = 'advisory' AND NOT granted"), "half of the rows", 60)
+        shown = query(watcher, "SELECT step, percent BETWEEN 45 AND 90, time_left > '0' FROM sherd_progress")
+        expect(shown == [("VALIDATE", True, True)], query(watcher, "TABLE sherd_progress"))
+        expect(query(watcher, "SELECT 1 FROM sherd_jobs WHERE kind = 'schema' AND percent >= 45"), query(watcher, "TABLE sherd_jobs"))
+        expect(not query(watcher, "TABLE pg_stat_progress_create_index"), "a validation counts as an index build")
+        query(watcher, "SELECT pg_advisory_unlock(1)")
+        change.result(60)
+
 
 def what_cannot_fit_says_so():
     if why_no_disks() is not None:
@@ -52,6 +63,7 @@ def what_cannot_fit_says_so():
         disk = Disk(s.data, size_mb=256)
         stack.callback(disk.destroy)
         stack.callback(s.stop)
+        s.values["backup.directories"] = f"[{s.dir}]"
         conn, other = s.start().connect(), s.connect()
         query(conn, "CREATE TABLE t AS SELECT g AS id FROM generate_series(1, 100000) g")
         query(conn, "CREATE INDEX fits ON t (id)")
@@ -63,6 +75,22 @@ def what_cannot_fit_says_so():
         conn.cancel()
         expect(change.result(60) == "57014", "it was not cancelled")
         expect_text("".join(conn.notices), 'table "t" may not fit on the disks', "It needs about 4")
+
+        query(conn, "CREATE TABLE wide AS SELECT g AS id, repeat('x', 1000) FROM generate_series(1, 20000) g")
+        query(conn, f"BACKUP TABLE wide TO 'file://{s.dir}/backup'")
+        s.stop()
+        conn = s.start().connect()
+        with open(os.path.join(s.data, "filler"), "wb") as filler:
+            room = int(s.metric("sherd_disk_room_bytes") - s.metric("sherd_disk_reserve_bytes"))
+            os.posix_fallocate(filler.fileno(), 0, room - (10 << 20))
+        s.stop()
+        conn = s.start().connect()
+        restore = pool.submit(sqlstate, conn, f"RESTORE TABLE wide AS again FROM 'file://{s.dir}/backup' WITH (rate_mb = 1)")
+        other = s.connect()
+        cancel = "SELECT sherd_cancel_job(job_id) FROM sherd_jobs WHERE kind = 'restore' AND bytes > 0"
+        await_that(lambda: restore.done() or query(other, cancel), "the job's first rows", 60)
+        restore.result(60)
+        expect_text("".join(conn.notices), "the restore may not fit on the disks", "It needs about 2")
     return None
 
 
@@ -92,13 +120,44 @@ def sample_of_many_shards():
         query(conn, "CREATE TABLE t (id int PRIMARY KEY, few int, long int) WITH (autovacuum_enabled = off)")
         query(conn, f"INSERT INTO t SELECT g, g / 4, g / 2000 FROM generate_series(1, {rows}) g")
         await_that(lambda: query(conn, "SELECT count(*) FROM sherd_table_shards WHERE tablename = 't'")[0][0] >= 4, "the splits", 60)
-        query(conn, "ANALYZE t")
-        found = dict(query(conn, f"SELECT attname, CASE WHEN n_distinct < 0 THEN -n_distinct * {rows} ELSE n_distinct END FROM pg_stats"
-                                 " UNION ALL SELECT 'rows', reltuples FROM pg_class WHERE relname = 't'"))
-        for name, real, error in ("rows", rows, 0.1), ("few", rows / 4, 0.3), ("long", rows / 2000, 0.3):
-            expect(abs(found[name] / real - 1) < error, found)
+        usage = "SELECT sum(rows_read) FROM sherd_usage"
+        read_before = query(conn, usage)[0][0]
+        for before in "SELECT", "BEGIN; INSERT INTO t VALUES (0, 0, 0)":
+            query(conn, before)
+            query(conn, "ANALYZE t")
+            found = dict(query(conn, f"SELECT attname, CASE WHEN n_distinct < 0 THEN -n_distinct * {rows} ELSE n_distinct END FROM pg_stats"
+                                     " UNION ALL SELECT 'rows', reltuples FROM pg_class WHERE relname = 't'"))
+            for name, real, error in ("rows", rows, 0.1), ("few", rows / 4, 0.3), ("long", rows / 2000, 0.3):
+                expect(abs(found[name] / real - 1) < error, (before, found))
+        query(conn, "COMMIT")
+        read = query(conn, usage)[0][0] - read_before
+        expect(0 < read < 0.6 * rows, f"the transaction has read {read} rows")
+
+
+def a_load_makes_its_shards():
+    """No split by size can happen before the commit. Followers make a batch outlast its request."""
+    values = {"storage.shard_max_mb": 4, "node.loops": 2}
+    with contextlib.ExitStack() as stack:
+        nodes = [stack.enter_context(Server(values={**values, "node.id": n})) for n in (1, 2, 3)]
+        members = ", ".join(f"{{node: {n + 1}, host: 127.0.0.1, grpc_port: {s.ports['grpc']}, raft_port: {s.ports['raft']}}}"
+                            for n, s in enumerate(nodes))
+        for s in nodes:
+            s.values["cluster.initial"] = f"[{members}]"
+        with ThreadPoolExecutor() as pool:
+            list(pool.map(Server.start, nodes))
+        conn, other = nodes[0].connect(), nodes[1].connect()
+        query(conn, "CREATE TABLE t (id int PRIMARY KEY, v text); CREATE TABLE behind AS SELECT 1")
+        shards = "SELECT count(*) FROM sherd_table_shards WHERE tablename = 't'"
+        query(conn, "BEGIN")
+        conn.cursor().copy_expert("COPY t FROM STDIN", io.StringIO("".join(f"{i}\t{'x' * 1000}\n" for i in range(16000))))
+        expect(query(conn, shards)[0][0] >= 6, query(conn, "TABLE sherd_shards"))
+        expect(query(other, "SELECT count(*) FROM t") == [(0,)], "rows are seen before the commit")
+        query(conn, "COMMIT")
+        expect(query(other, "SELECT count(*), sum(id) FROM t") == [(16000, 15999 * 8000)], "rows are missing")
+        expect(all(s.metric("sherd_shard_local_moves_total") >= 2 for s in nodes), "the new shards are on one loop")
 
 
 if __name__ == "__main__":
-    CASES = progress_at_another_node, what_cannot_fit_says_so, rows_are_sorted_for_their_key, sample_of_many_shards
+    CASES = (progress_at_another_node, what_cannot_fit_says_so, rows_are_sorted_for_their_key, sample_of_many_shards,
+             a_load_makes_its_shards)
     sys.exit(run_cases([(case.__name__, case) for case in CASES if case.__name__ in sys.argv[1:] or len(sys.argv) == 1]))
