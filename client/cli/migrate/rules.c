@@ -282,6 +282,15 @@ static const struct rule rules[] = {
      "that "
      "it is writable after the cutover.",
      "Reset that setting on the source, or point their clients at the cluster yourself."},
+    {SEVERITY_NOTE,
+     "SELECT CASE setrole WHEN 0 THEN 'all roles' ELSE 'role ' || setrole::regrole::text END"
+     " FROM pg_db_role_setting, unnest(setconfig) c WHERE c ~* '^session_replication_role=replica'"
+     " AND setdatabase IN (0, (SELECT oid FROM pg_database WHERE datname = current_database()))"
+     " UNION SELECT 'routine ' || p.oid::regprocedure::text FROM " ROUTINES
+     " WHERE concat(proconfig, prosrc) ~* 'session_replication_role'",
+     "These set session_replication_role. With the value replica, the cluster accepts their writes "
+     "even while it follows the source, and the source never gets them.",
+     "Keep their clients away from the cluster before the cutover, and after going back."},
     {SEVERITY_NOTE, "SELECT pubname FROM pg_publication WHERE puballtables",
      "These publications will also send the tables of the source's schema sherd_migrate, at which "
      "their subscribers may stop.",

@@ -240,12 +240,14 @@ static struct status *way_back_options(struct migration *m, const char **out)
     struct server peer = server_copy(&m->cluster);
     TRY(sql_text(&m->cluster, &password, "SELECT gen_random_uuid()"));
     TRY(server_verifier(&m->cluster, password, &verifier));
-    TRY(sql_run(&m->cluster,
-                "CREATE ROLE %s LOGIN REPLICATION PASSWORD %s; GRANT CONNECT ON DATABASE %s TO %s;"
-                "ALTER ROLE %s SET DateStyle = ISO; ALTER ROLE %s SET IntervalStyle = postgres;"
-                "ALTER ROLE %s SET extra_float_digits = 3",
-                m->name, sql_literal(m->a, verifier), sql_name(m->a, server_get(&peer, "dbname")),
-                m->name, m->name, m->name, m->name));
+    TRY(sql_run(
+        &m->cluster,
+        "CREATE ROLE %s LOGIN REPLICATION PASSWORD %s; GRANT CONNECT ON DATABASE %s TO %s;"
+        "ALTER ROLE %s SET DateStyle = ISO; ALTER ROLE %s SET IntervalStyle = postgres;"
+        "ALTER ROLE %s SET extra_float_digits = 3; ALTER ROLE %s SET sherd.max_rows_read = 0;"
+        "ALTER ROLE %s SET statement_timeout = 0",
+        m->name, sql_literal(m->a, verifier), sql_name(m->a, server_get(&peer, "dbname")), m->name,
+        m->name, m->name, m->name, m->name, m->name));
     server_set(&peer, "user", m->name);
     server_set(&peer, "password", password);
     return server_peer_options(&peer, m->cluster_address, out);

@@ -73,7 +73,7 @@ def settings_of_the_server(pg, cluster):
     """The role of the migration has other values than the application. Only a superuser can still see those of the server."""
     wanted = {"DateStyle": "ISO, DMY", "search_path": "shop", "timezone_abbreviations": "India", "app.mode": "strict"}
     m, admin = owned(pg, cluster, "tuned")
-    query(admin, "ALTER ROLE tuned SET DateStyle = 'ISO, MDY'")
+    query(admin, "ALTER ROLE tuned SET DateStyle = 'ISO, MDY'; ALTER ROLE tuned_member SET session_replication_role = replica")
     files, options = (pathlib.Path(pg.dir, "data", name) for name in ("postgresql.auto.conf", "postmaster.opts"))
     before, command = files.read_text(), options.read_text()
     try:
@@ -82,7 +82,8 @@ def settings_of_the_server(pg, cluster):
         query(admin, """SELECT pg_reload_conf(); ALTER ROLE sherd IN DATABASE tuned SET search_path = public;
             ALTER ROLE sherd IN DATABASE tuned SET lock_timeout = 0; ALTER DATABASE tuned SET DateStyle = ISO""")
         await_that(lambda: query(admin, "SHOW DateStyle") == [("ISO, DMY",)], "the source has read its files")
-        expect_text(m.run("check"), "DateStyle, which this role or URL overrides", "timezone_abbreviations = India", "cannot list")
+        expect_text(m.run("check"), "DateStyle, which this role or URL overrides", "timezone_abbreviations = India", "cannot list",
+                    "the source never gets them. role tuned_member")
         act_as(m, "sherd")
         m.url += "?options=-c%20timezone%3DUTC"
         expect_text(m.run("start"), "app.mode app.region timezone_abbreviations = India Remedy")
@@ -106,8 +107,9 @@ def implicit_casts(pg, cluster):
     query(m.on_source(), "ALTER TABLE t ADD b int")
     for verb in "start", "verify", "cutover":
         m.run(verb, "--partial")
+    query(m.in_cluster(), "ALTER DATABASE legacy SET sherd.max_rows_read = 500")  # It does not count for the way back.
     for conn in m.on_source(options="-c default_transaction_read_only=off"), m.in_cluster():
-        query(conn, "CREATE TABLE added (a int PRIMARY KEY); INSERT INTO added VALUES (1)")
+        query(conn, "CREATE TABLE added (a int PRIMARY KEY); INSERT INTO added SELECT generate_series(1, 3000)")
     for arguments in ["verify"], ["status"], ["back"], ["status"], ["cutover", "--partial"], ["reopen", "--force"], ["abort"]:
         m.run(*arguments)
 
