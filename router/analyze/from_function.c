@@ -331,6 +331,7 @@ static struct rel *rel_of_calls(const struct functions *fs, bool with_ordinality
     r->nexprs = is_series ? only->nargs : fs->calls.n;
     r->exprs = is_series ? only->args : fs->calls.exprs;
     r->with_ordinality = with_ordinality;
+    r->is_from_item = true;
     r->nvars = fs->results.n;
     r->vars = ARENA_ARRAY(q->arena, int, r->nvars + 1);
     for (int i = 0; i < r->nvars; i++) {

@@ -402,6 +402,9 @@ struct status *run_open(struct run *r, struct arena *a, const struct pnode *n, s
     if (r->plan->nnodes > SMALL_PLAN_NODES) {
         TRY(turn_share(r->f));
     }
+    if (n->is_once && a != r->arena) { /* What is opened in the run's own arena is opened once. */
+        return op_called_once(r, a, n, out);
+    }
     const struct query *q = r->plan->q;
     if (q->shows_catalog && q->nslots > 0 && !r->x->env.avoids_catalog_shortcuts) {
         TRY(system_reuse(r, a, n, out));

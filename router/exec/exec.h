@@ -54,6 +54,7 @@ struct run {
     struct subplan_run *subplans;
     struct with_rows **ctes; /* by id */
     bool closes_ctes;        /* close_ctes() comes at the end: they are computed as they are read */
+    struct call_rows *calls; /* with.c: of the functions in FROM that are called once, a list */
     struct row_list **works; /* by recursion: the rows that came last */
     struct parts *parts;     /* of a statement that writes */
     struct node_stats *stats;           /* EXPLAIN ANALYZE */
@@ -121,6 +122,9 @@ struct status *open_sides(struct run *r, struct arena *a, const struct pnode *n,
 /* with.c */
 struct status *op_cte(struct run *r, struct arena *a, const struct pnode *n,
                       struct op **out) STATUS_MUST_CHECK;
+/* A reader of the rows of a node with is_once, which are kept for the whole run. */
+struct status *op_called_once(struct run *r, struct arena *a, const struct pnode *n,
+                              struct op **out) STATUS_MUST_CHECK;
 struct status *open_recursion(struct run *r, struct arena *a, const struct pnode *n,
                               struct op **out) STATUS_MUST_CHECK;
 void close_ctes(struct run *r);

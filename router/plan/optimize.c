@@ -719,6 +719,9 @@ struct rel *rel_push(struct planner *p, struct rel *r, int nconds, struct expr *
         distinct_keys = (struct rel){.nvars = r->nkeys, .vars = r->keys};
         return push_through(p, r, &l, &distinct_keys);
     case REL_SRF:
+        if (r->is_from_item && rel_has_effects(p->q, r)) { /* No condition may cause a call. */
+            break;
+        }
         return push_through(p, r, &l, r->left);
     case REL_LIMIT:
         return push_limit_rel(p, r, &l);

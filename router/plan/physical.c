@@ -793,6 +793,30 @@ static struct status *build_setop(struct planner *p, struct rel *r, struct pnode
     return p->st;
 }
 
+struct call_facts {
+    const struct query *q;
+    bool depends_on_rows;
+};
+
+static void note_dependence(struct expr **e, void *ctx)
+{
+    struct call_facts *facts = ctx;
+    facts->depends_on_rows |= (*e)->kind == EXPR_COLUMN || (*e)->kind == EXPR_SUBPLAN ||
+                              ((*e)->kind == EXPR_PARAM && (*e)->index >= facts->q->nparams);
+}
+
+/* PostgreSQL calls a function in FROM again only for other arguments. That shows if it is volatile. */
+static bool is_called_once(const struct planner *p, const struct rel *r, struct pnode *n)
+{
+    struct call_facts facts = {.q = p->q};
+    bool is_volatile = false;
+    for (int i = 0; r->is_from_item && p->st == NULL && i < n->nexprs; i++) {
+        expr_walk(&n->exprs[i], note_dependence, &facts);
+        is_volatile |= expr_is_volatile(n->exprs[i]);
+    }
+    return is_volatile && !facts.depends_on_rows && (r->left == NULL || r->left->kind == REL_ONE);
+}
+
 static struct status *build_srf(struct planner *p, struct rel *r, struct pnode **out)
 {
     struct pnode *in;
@@ -813,6 +837,7 @@ static struct status *build_srf(struct planner *p, struct rel *r, struct pnode *
         n->exprs[i] = pnode_over(p, r->exprs[i], in);
     }
     n->with_ordinality = r->with_ordinality;
+    n->is_once = is_called_once(p, r, n);
     n->rows = estimate_rel(p, r);
     *out = n;
     return p->st;
@@ -830,6 +855,7 @@ static struct status *build_series(struct planner *p, struct rel *r, struct pnod
     for (int i = 0; i < r->nexprs; i++) {
         n->exprs[i] = pnode_over(p, r->exprs[i], NULL);
     }
+    n->is_once = is_called_once(p, r, n);
     n->rows = estimate_rel(p, r);
     *out = n;
     return p->st;

@@ -96,6 +96,7 @@ struct pnode {
     bool is_permutation;
     int srf_first;
     bool with_ordinality;
+    bool is_once; /* SRF, SERIES: a sub-select that runs again gets the same rows */
     struct expr *filter; /* FILTER; joins: the residual */
     enum join_kind join;
     int round_rows;  /* LOOKUP: at most so many outer rows are looked up at once; 0: a batch */

@@ -1,5 +1,5 @@
 /*
- * WITH queries that are computed once, and recursion.
+ * WITH queries and functions in FROM that are computed once, and recursion.
  *
  * The rows are kept as they come, and each reader has its own place in them. They are computed only
  * as far as somebody reads, so a LIMIT ends a recursion that has no end of its own. A statement that
@@ -11,6 +11,7 @@
 #include "exec/exec.h"
 
 #include "base/turn.h"
+#include "singly.h"
 #include "sql/row_list.h"
 
 struct with_index {
@@ -171,6 +172,37 @@ void close_ctes(struct run *r)
             r->ctes[i] = NULL;
         }
     }
+}
+
+/* ---- functions in FROM ---- */
+
+struct call_rows {
+    struct call_rows *next;
+    const struct pnode *node;
+    struct with_rows
+        rows; /* Its source holds nothing but memory of the run, so it need not be closed. */
+};
+
+struct status *op_called_once(struct run *r, struct arena *a, const struct pnode *n,
+                              struct op **out)
+{
+    struct call_rows *c = r->calls;
+    while (c != NULL && c->node != n) {
+        c = c->next;
+    }
+    if (c == NULL) {
+        c = ARENA_NEW(r->arena, struct call_rows);
+        *c = (struct call_rows){.next = r->calls, .node = n};
+        row_list_init(&c->rows.rows, op_arena(r->arena));
+        TRY(run_open(r, r->arena, n, &c->rows.source));
+        r->calls = c;
+    }
+    struct with_reader *o = op_alloc(a, sizeof(*o), n->ncols, n->types, read_all);
+    o->r = r;
+    o->w = &c->rows;
+    o->base.inputs[0] = op_row_list(a, &c->rows.rows, n->ncols, n->types);
+    *out = r->x->env.avoids_batches ? op_singly(a, &o->base.op) : &o->base.op;
+    return NULL;
 }
 
 /* ---- recursion ---- */

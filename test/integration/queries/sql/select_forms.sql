@@ -142,3 +142,14 @@ CREATE TABLE pair (a int, b int, PRIMARY KEY (a, b))
 INSERT INTO pair VALUES (1, 1), (1, 2)
 DELETE FROM pair WHERE ctid IN (SELECT ctid FROM pair ORDER BY b LIMIT 1) RETURNING b
 SELECT pg_get_viewdef('counted'), pg_get_viewdef('ring')
+-- A function in FROM is called again only for other arguments.
+CREATE SEQUENCE calls
+CREATE FUNCTION drawn(n int) RETURNS SETOF bigint VOLATILE LANGUAGE sql AS 'SELECT nextval(''calls'') FROM generate_series(1, n)'
+CREATE FUNCTION drawn_if(x int) RETURNS bigint STABLE LANGUAGE sql AS 'SELECT c FROM nextval(''calls'') c WHERE x > 0'
+SELECT i, (SELECT c FROM nextval('calls') c WHERE i > 0), (SELECT sum(d) FROM drawn(2) d WHERE d > i) FROM generate_series(1, 3) i
+SELECT i, (SELECT sum(d) FROM drawn(i) d), (SELECT drawn(1) WHERE i > 0) FROM generate_series(1, 3) i
+SELECT i, (SELECT count(*) FROM generate_series(1, nextval('calls')) WHERE i > 0), drawn_if(i) FROM generate_series(1, 3) i
+SELECT * FROM generate_series(1, 2) i, LATERAL (SELECT d FROM drawn(2) d WHERE d > i OFFSET 0) x
+WITH RECURSIVE r (n, c) AS (SELECT 0, 0::bigint UNION ALL SELECT n + 1, d FROM r, drawn(1) d WHERE n < 3) TABLE r
+SELECT (SELECT d FROM drawn(1) d WHERE i < 0) FROM generate_series(1, 2) i
+SELECT nextval('calls')
