@@ -7,6 +7,7 @@
 
 #include "base/scoped.h"
 #include "decoder.h"
+#include "session/retry/declared.h"
 #include "session/services.h"
 #include "sql/array.h"
 #include "sql/composite.h"
@@ -244,6 +245,7 @@ static struct status *read_changes(const struct slot_call *c, struct datum *out)
         if (c->fn->id == FUNC_SLOT_GET || c->fn->id == FUNC_SLOT_GET_BINARY) {
             slot_confirm(slot, x.reached);
             slot_note_skip(slot);
+            again_note_moved_slot(c->s);
         }
     } else if (strcmp(st->sqlstate, "53200") == 0) {
         st =

@@ -22,6 +22,7 @@
 #include "txn/tenant_share.h"
 
 #include "conflict_report.h"
+#include "declared.h"
 #include "exec/write/write_buffer.h"
 #include "progress.h"
 #include "schema/schema_waits.h"
@@ -380,6 +381,23 @@ void again_use_cursor(struct session *s, const struct portal *p)
     }
 }
 
+void again_note_moved_slot(struct session *s)
+{
+    s->slot_moved_before = s->activity.txn_number + 1;
+}
+
+/* The usual hint, to run the transaction again, would lose those changes in silence. */
+static struct status *warn_of_moved_slot(struct status *st)
+{
+    if (st == NULL || strncmp(st->sqlstate, "40", 2) != 0) {
+        return st;
+    }
+    return status_hint(
+        st, "The replication slot has moved on, so a second run will not get its changes "
+            "again. To lose none, read them with pg_logical_slot_peek_changes(), commit, "
+            "and then call pg_replication_slot_advance().");
+}
+
 static struct status *run_tries(struct fiber *f, struct attempt *a)
 {
     struct session *s = a->s;
@@ -396,6 +414,7 @@ static struct status *run_tries(struct fiber *f, struct attempt *a)
         conflict_forget(s);
     }
     struct write_buffer *buffer = s->deferred.buffer;
+    uint64_t first_txn = s->activity.txn_number;
     a->outer = s->attempt;
     s->attempt = a;
     struct status *st = climb(f, a);
@@ -407,6 +426,7 @@ static struct status *run_tries(struct fiber *f, struct attempt *a)
     }
     if (outer == NULL) {
         st = conflict_report(s, st);
+        st = s->slot_moved_before > first_txn ? warn_of_moved_slot(st) : st;
         if (st == NULL && s->txn != NULL) { /* a loss comes to light again at the next request */
             (void)status_consume(txn_protect(f, s->txn));
         }
@@ -508,7 +528,8 @@ struct status *attempt_begin(struct fiber *f, struct attempt *a, const struct pl
     TRY(plan != NULL ? session_statement_begin(f, s, plan) : txn_statement_begin(f, s->txn));
     if (!a->is_inner) {
         uint64_t shape = plan != NULL ? plan_shape(plan) : s->activity.query_id;
-        txn_statement_shape(s->txn, s->exported_snapshot == 0 ? shape : 0); /* Reserving moves it. */
+        txn_statement_shape(s->txn,
+                            s->exported_snapshot == 0 ? shape : 0); /* Reserving moves it. */
     }
     s->block_has_query = true;
     a->running = plan;

@@ -180,7 +180,7 @@ def large_transaction(_, db):
     same(counts, [("DELETE:", rows - 1, 2, rows), ("UPDATE:", 1, rows + 1, rows + 1), ("INSERT:", rows - 1, rows + 2, 2 * rows)])
 
 
-def is_never_retried(_, db):
+def is_never_retried(s, db):
     query(db, "CREATE TABLE r (id int PRIMARY KEY); CREATE TEMP TABLE taken (data text)")
     with slot(db):
         query(db, "INSERT INTO r VALUES (1)")
@@ -188,6 +188,14 @@ def is_never_retried(_, db):
         query(db, f"INSERT INTO taken {CHANGES}")
         query(db, "RESET sherd.force_retry")
         same(query(db, "SELECT count(*) FROM taken"), [(3,)])
+        query(db, "INSERT INTO r VALUES (2)")  # A subquery that runs for each row consumes the changes once.
+        same(query(db, f"SELECT (SELECT count(*) FROM ({CHANGES}) c WHERE length(data) > id) FROM r"), [(3,), (3,)])
+        for at_commit in False, True:
+            query(db, f"BEGIN; {CHANGES}; SELECT count(*) FROM r; INSERT INTO r VALUES ({5 + at_commit})")
+            with contextlib.closing(s.connect()) as other:
+                query(other, "SET lock_timeout = '10ms'; UPDATE r SET id = -id WHERE id IN (1, -1)")
+            refused(db, "COMMIT" if at_commit else "DELETE FROM r", "40001", "slot has moved on")
+            query(db, "ROLLBACK")
 
 
 def holders(s, db):
