@@ -129,11 +129,17 @@ static struct status *follows_this_source(struct migration *m, bool *out)
                    m->name, is_read);
 }
 
+static struct status *end_nothing(struct migration *m)
+{
+    TRY(m->is_without_source ? NULL : state_check_none(m));
+    say("The database %s has no migration.", sql_name(m->a, m->database));
+    return NULL;
+}
+
 struct status *migrate_abort(struct migration *m)
 {
     if (m->stage == STAGE_NONE) {
-        say("The database %s has no migration.", sql_name(m->a, m->database));
-        return NULL;
+        return end_nothing(m);
     }
     if (!m->is_reopened &&
         (has_every_commit(m) || (m->stage == STAGE_BACK_OPENING && !m->is_without_source))) {
@@ -165,8 +171,7 @@ struct status *migrate_abort(struct migration *m)
 struct status *migrate_finish(struct migration *m)
 {
     if (m->stage == STAGE_NONE) {
-        say("The database %s has no migration.", sql_name(m->a, m->database));
-        return NULL;
+        return end_nothing(m);
     }
     bool is_left_alone = m->is_without_source && has_every_commit(m);
     if (m->stage != STAGE_MOVED && m->stage != STAGE_FINISHING && !is_left_alone) {

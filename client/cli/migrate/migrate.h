@@ -171,6 +171,8 @@ struct status *state_save(struct migration *m, enum stage stage) STATUS_MUST_CHE
  * completed or undone soon. */
 struct status *state_note_pause(struct migration *m, const char *verb) STATUS_MUST_CHECK;
 struct status *state_forget_pause(struct migration *m) STATUS_MUST_CHECK;
+/* For the stage NONE. Fails if the source has a migration's stream all the same. */
+struct status *state_check_none(struct migration *m) STATUS_MUST_CHECK;
 /* The error of a command that does not apply at this stage. */
 struct status *state_refusal(const struct migration *m) STATUS_MUST_CHECK;
 void state_print_next(const struct migration *m);

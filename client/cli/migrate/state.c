@@ -530,7 +530,7 @@ static struct status *check_is_attended(struct migration *m)
 }
 
 /* A running `start` may have made its slot since the state was looked for. */
-static struct status *check_source_has_no_stream(struct migration *m)
+struct status *state_check_none(struct migration *m)
 {
     const char *name;
     TRY(sql_text(&m->source, &name,
@@ -556,7 +556,7 @@ static struct status *check_source_has_no_stream(struct migration *m)
 struct status *migrate_status(struct migration *m)
 {
     if (m->stage == STAGE_NONE && !m->is_without_source) {
-        TRY(check_source_has_no_stream(m));
+        TRY(state_check_none(m));
     }
     say("Stage:   %s (%s)", stages[m->stage].name, stages[m->stage].meaning);
     if (m->stage == STAGE_COPYING) {

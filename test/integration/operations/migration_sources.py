@@ -117,6 +117,8 @@ def implicit_casts(pg, cluster):
 def roles_take_turns(pg, cluster):
     m, _ = owned(pg, cluster, "shared")
     m.run("start")
+    for verb in "abort", "finish":
+        expect_text(m.run(verb, "--to", f"postgresql://sherd@{m.hosts}/sherd", code=1), "Check --to")
     act_as(m, "shared_member" if pg.major >= 16 else "sherd")
     m.run("cutover")
     cutter = m.url
