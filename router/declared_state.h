@@ -284,6 +284,8 @@
     X(claim_advances, UNSEEN, OWN, NEVER, "") \
     X(claim_advance_ns, UNSEEN, OWN, NEVER, "") \
     X(stats, UNSEEN, OWN, NEVER, "") \
+    X(tallied_table, SCOPED, OWN, NEVER, "") \
+    X(tallied_rows, SCOPED, OWN, NEVER, "") \
     \
     X(decision, FIXED, TIED(t->decision.decide != NULL), NEVER, "") \
     X(valid_until_ns, FIXED, TIED(t->valid_until_ns != NULL), NEVER, "") \
