@@ -205,6 +205,11 @@ static unsigned loop_of_shard(const struct rpc_node *n, uint64_t shard_id)
     return n->directory != NULL ? n->directory(n->directory_ctx, shard_id) : 0;
 }
 
+bool rpc_shard_is_on_own_loop(const struct rpc_node *n, uint64_t shard_id)
+{
+    return n->loops == NULL || loop_of_shard(n, shard_id) == n->index;
+}
+
 unsigned rpc_loops_place(const struct rpc_node *n, enum rpc_method m, const void *request)
 {
     switch (rpc_methods[m].place) {

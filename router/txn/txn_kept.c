@@ -1,5 +1,5 @@
 /*
- * What the router keeps of a transaction to save calls to a leader on another node.
+ * What the router keeps of a transaction to save calls to a leader on another node or loop.
  *
  * W8: a write that cannot fail takes its number at once, but leaves only before the transaction's
  * next request. If that is its commit, the two are one call.
@@ -9,6 +9,7 @@
 #include "txn_internal.h"
 
 #include "api/pb.h"
+#include "api/relay.h"
 #include "sql/fragment_rows.h"
 
 enum { HELD_BYTES_MAX = 16 << 10 };
@@ -16,7 +17,9 @@ enum { HELD_BYTES_MAX = 16 << 10 };
 bool txn_saves_calls(const struct txn *t, uint64_t shard_id)
 {
     const struct shard_info *s = shard_map_by_id(t->router->meta, shard_id);
-    return !t->options.implicit && s != NULL && s->leader_hint != t->router->node_id;
+    return !t->options.implicit && s != NULL &&
+           (s->leader_hint != t->router->node_id ||
+            !rpc_shard_is_on_own_loop(t->router->rpc, shard_id));
 }
 
 void txn_kept_deinit(struct txn *t)

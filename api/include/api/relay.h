@@ -1,8 +1,9 @@
-/* Whether loop 0 of a node should be kept free for relaying the calls of the other loops. */
+/* Which loops of a node a call passes through. */
 #ifndef API_RELAY_H
 #define API_RELAY_H
 
 #include <stdbool.h>
+#include <stdint.h>
 
 struct rpc_node;
 
@@ -11,5 +12,7 @@ struct rpc_node;
  * and without those gives loop 0 no further sessions and replicas, once it has heard from another
  * node. Any loop may ask. */
 bool rpc_relay_needs_a_loop(const struct rpc_node *n);
+/* Whether a call to this node's replica of the shard would be served by the caller's own loop. */
+bool rpc_shard_is_on_own_loop(const struct rpc_node *n, uint64_t shard_id);
 
 #endif
