@@ -17,6 +17,7 @@
 #include "simulated/sim.h"
 
 #define SCALE_SECOND UINT64_C(1000000000)
+#define SCALE_LOOPS_FOR_CHANNELS 4U /* as in api/rpc_channels.c */
 
 struct scale_usage {           /* of a node, since it began */
     uint64_t envelopes, bytes; /* that it has received */
@@ -67,6 +68,7 @@ struct scale_options {
     uint64_t metadata_speed; /* those run so many times as fast; 0 = 1 */
     unsigned loops;          /* of each data node; 0 = 1 */
     bool has_channels;       /* api/channels.h */
+    bool has_bare_front;     /* loop 0 reads no Raft connections */
     size_t cores;            /* that all threads and the clients share; 0: each has its own */
 };
 

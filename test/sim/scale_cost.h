@@ -13,17 +13,17 @@
 
 /* constant, name, nanoseconds of CPU time, for so many, of what */
 #define SCALE_PRICES(X)                                                                            \
-    X(BLOCK, blocks_ns, 1500, 1000, "1,000 basic blocks")                                          \
-    X(TURN, turn_ns, 1000, 1, "a turn of a thread: the poll and the clock")                        \
-    X(WAKE, wake_ns, 3000, 1, "waking a thread that has slept")                                    \
-    X(POST, post_ns, 1000, 1, "handing something to another thread")                               \
-    X(RPC, rpc_ns, 12000, 1, "sending or receiving an envelope of calls")                          \
-    X(RAFT, raft_ns, 5000, 1, "sending or receiving an envelope of Raft messages")                 \
-    X(BYTE, bytes_ns, 1000, 1000, "1,000 bytes of an envelope at each end, or of the log")         \
-    X(CLIENT, client_ns, 6000, 1, "reading a statement from a client and writing the answer")      \
-    X(GET, get_ns, 1000, 1, "a point read or a seek in a state store")                             \
-    X(PUT, put_ns, 1000, 1, "a key that is written to a state store")                              \
-    X(LOG, log_ns, 6000, 1, "a write of the log")
+    X(BLOCK, blocks_ns, 3900, 1000, "1,000 basic blocks")                                          \
+    X(TURN, turn_ns, 2100, 1, "a turn of a thread: the poll and the clock")                        \
+    X(WAKE, wake_ns, 11600, 1, "waking a thread that has slept")                                   \
+    X(POST, post_ns, 2900, 1, "handing something to another thread")                               \
+    X(RPC, rpc_ns, 32400, 1, "sending or receiving an envelope of calls")                          \
+    X(RAFT, raft_ns, 12900, 1, "sending or receiving an envelope of Raft messages")                \
+    X(BYTE, bytes_ns, 1600, 1000, "1,000 bytes of an envelope at each end, or of the log")         \
+    X(CLIENT, client_ns, 3300, 1, "reading a statement from a client and writing the answer")      \
+    X(GET, get_ns, 100, 1, "a point read or a seek in a state store")                              \
+    X(PUT, put_ns, 3100, 1, "a key that is written to a state store")                              \
+    X(LOG, log_ns, 12000, 1, "a write of the log")
 
 enum scale_price {
 #define X(constant, name, ns, per, text) PRICE_##constant,
@@ -37,7 +37,7 @@ enum scale_price {
     X(latency_ns, 100000, "the way through the network")                                           \
     X(hop_ns, 10000, "the way from one thread to another")                                         \
     X(sync_ns, 300000, "a sync of the log, or a job of another worker thread")                     \
-    X(driver_ns, 6000, "a statement in the client, if that shares the servers' cores")
+    X(driver_ns, 0, "a statement in a client that shares the servers' cores; 0: none does")
 
 struct scale_delays {
 #define X(name, ns, text) uint64_t name;

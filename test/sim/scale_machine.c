@@ -156,7 +156,9 @@ static bool raft_send(struct peer_link *link, uint64_t to_node, bool bulk, struc
         return false;
     }
     struct scale_node *n = &scale.nodes[to_node - 1];
-    struct scale_loop *to = &n->at[(running->node->id + loop_index(running->loop)) % n->loop_count];
+    unsigned first = scale.options.has_bare_front && n->loop_count > 1;
+    struct scale_loop *to =
+        &n->at[first + (running->node->id + loop_index(running->loop)) % (n->loop_count - first)];
     to = to->raft_link.on_message != NULL ? to : &n->at[0]; /* That loop has not started yet. */
     send(to, &to->thread, PRICE_RAFT, bytes);
     return true;
@@ -225,7 +227,7 @@ static void statement_arrives(void *arg)
 static void answer_arrives(void *arg)
 {
     struct round_trip *trip = arg;
-    driver_turn_ns += scale.options.cores != 0 ? scale_delays.driver_ns : 0;
+    driver_turn_ns += scale_delays.driver_ns;
     sim_loop_at(fiber_loop(trip->session), reached_ns() + scale_delays.latency_ns,
                 statement_arrives, trip);
 }
@@ -233,8 +235,12 @@ static void answer_arrives(void *arg)
 void scale_await_client(struct fiber *f)
 {
     struct round_trip trip = {f, false};
-    sim_loop_at(running->node->driver.loop, reached_ns() + scale_delays.latency_ns, answer_arrives,
-                &trip);
+    uint64_t at_ns = reached_ns() + scale_delays.latency_ns;
+    if (scale_delays.driver_ns != 0) {
+        sim_loop_at(running->node->driver.loop, at_ns, answer_arrives, &trip);
+    } else {
+        sim_loop_at(running->loop, at_ns + scale_delays.latency_ns, statement_arrives, &trip);
+    }
     while (!trip.is_back) {
         fiber_park_hard(f);
     }
@@ -266,7 +272,7 @@ void scale_machine_create(struct scale_node *n)
         (void)snprintf(name, sizeof(name), "n%d.%u", (int)n->id, i);
         thread_init(&x->thread, n, name);
         thread_init(&x->log_writer, n, name);
-        if (scale.options.has_channels && n->loop_count > 1) {
+        if (scale.options.has_channels && n->loop_count >= SCALE_LOOPS_FOR_CHANNELS) {
             thread_init(&x->grpc_reader, n, name);
         }
         x->raft_link = (struct peer_link){.send = raft_send, .is_connected = raft_is_connected};

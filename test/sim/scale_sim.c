@@ -29,7 +29,8 @@ enum { TELLERS_A_BRANCH = 10, ACCOUNTS_A_BRANCH = 100, REHEARSALS = 12 };
     X(nodes, 3, "that have shards and clients")                                                    \
     X(loops, 1, "of each of those")                                                                \
     X(channels, 1, "0: loop 0 relays all calls")                                                   \
-    X(cores, 0, "that all threads and the clients share; 0: each thread has its own")              \
+    X(bare_front, 0, "1: loop 0 also has no sessions and reads no Raft connections")               \
+    X(cores, 0, "that all threads share; 0: one for each loop")                                    \
     X(metadata_nodes, 0, "further nodes for the metadata group; 0: the first three have it")       \
     X(metadata_speed, 1, "those run so many times as fast, as if with so many loops")              \
     X(shards, 0, "of each table; 0: three for each loop; 1: all tables share one")                 \
@@ -215,6 +216,8 @@ static void place_clients(struct fiber *f, void *node)
 {
     (void)f;
     struct scale_node *n = node;
+    while (settings.bare_front != 0 && n->loop_count > 1 && router_place(n->router) == 0) {
+    }
     for (size_t i = n->id - 1; i < run.client_count; i += settings.nodes) {
         run.clients[i] =
             (struct load_client){{.node = n}, n->at[router_place(n->router)].thread.loop};
@@ -447,12 +450,16 @@ int main(int argc, char **argv)
         return usage();
     }
     log_set_level(LOG_WARN);
+    if (settings.cores == 0) {
+        settings.cores = settings.nodes * settings.loops + settings.metadata_nodes;
+    }
     scale_start(&(struct scale_options){.seed = settings.seed,
                                         .data_nodes = settings.nodes,
                                         .metadata_nodes = settings.metadata_nodes,
                                         .metadata_speed = settings.metadata_speed,
                                         .loops = (unsigned)settings.loops,
                                         .has_channels = settings.channels != 0,
+                                        .has_bare_front = settings.bare_front != 0,
                                         .cores = settings.cores});
     settings.shards = settings.shards != 0 ? settings.shards : 3 * settings.nodes * settings.loops;
     run.client_count = settings.nodes * settings.loops * settings.clients;
