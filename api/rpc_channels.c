@@ -36,7 +36,7 @@ void rpc_channels_start(struct rpc_node *first, bool is_eager)
     }
 }
 
-bool rpc_channels_are_on(const struct rpc_node *n)
+static bool are_on(const struct rpc_node *n)
 {
     return n->loops->busy_calls != 0 && version_has(&n->version, FEATURE_LOOP_CHANNELS);
 }
@@ -78,7 +78,7 @@ unsigned rpc_channels_choose(struct peer *first)
 {
     struct rpc_node *n = first->node;
     struct route *r = &first->route;
-    if (n->index == 0 || !rpc_channels_are_on(n)) {
+    if (n->index == 0 || !are_on(n)) {
         return 0;
     }
     uint64_t now = loop_now_ns(n->loop);
@@ -127,7 +127,7 @@ static unsigned channel_for(const struct peer *first, unsigned caller)
 void rpc_channels_close(struct rpc_node *first, uint64_t node_id, bool is_broken)
 {
     enum parcel_kind kind = is_broken ? PARCEL_BROKEN : PARCEL_CHANNEL_CLOSED;
-    for (unsigned i = 1; first->loops != NULL && rpc_channels_are_on(first) && i < LOOPS_MAX; i++) {
+    for (unsigned i = 1; first->loops != NULL && are_on(first) && i < LOOPS_MAX; i++) {
         rpc_loops_post(first, i, (struct parcel_label){kind, node_id, i, 0});
     }
 }

@@ -68,7 +68,6 @@ struct rpc_loops {
         struct rpc_node *node;       /* for the loop itself only */
     } at[LOOPS_MAX];
     uint64_t node_id;
-    _Atomic bool has_peers;                                    /* another node has sent something */
     _Atomic unsigned busy_calls;                               /* rpc_channels.c; 0: no channels */
     const ProtobufCFieldDescriptor *shard_ids[RPC_METHOD_MAX]; /* in the requests to shards */
 };
@@ -183,7 +182,5 @@ struct status *rpc_loops_call_all(struct fiber *f, struct rpc_context *ctx, enum
 unsigned rpc_channels_choose(struct peer *first);
 /* For the parcels about channels. */
 void rpc_channels_take(struct peer *first, const struct parcel_label *label);
-/* Whether loop 0 is spared the calls of other loops when they are frequent. */
-bool rpc_channels_are_on(const struct rpc_node *n);
 
 #endif

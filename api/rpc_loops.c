@@ -20,14 +20,12 @@
  */
 #include "rpc_impl.h"
 
-#include "api/relay.h"
+#include "api/own_loop.h"
 #include "base/check.h"
 #include "base/long_bytes.h"
 #include "base/mem.h"
 
 #include <string.h>
-
-#define LOOPS_FOR_RELAY 4
 
 struct parcel {
     struct task task;
@@ -112,12 +110,6 @@ void rpc_set_directory(struct rpc_node *n, rpc_directory directory, void *ctx)
 void rpc_set_join(struct rpc_node *n, enum rpc_method m, rpc_join join)
 {
     n->joins[m] = join;
-}
-
-bool rpc_relay_needs_a_loop(const struct rpc_node *n)
-{
-    return n->loops != NULL && loops_max(n->loop) >= LOOPS_FOR_RELAY && n->loops->has_peers &&
-           !rpc_channels_are_on(n);
 }
 
 /* ---- parcels ---- */
@@ -279,9 +271,6 @@ bool rpc_loops_sort(struct peer *p, const struct rpc_wire_item *item, struct sli
 {
     struct rpc_node *n = p->node;
     unsigned index = n->index;
-    if (!n->loops->has_peers) {
-        n->loops->has_peers = true;
-    }
     if (item->kind == RPC_WIRE_ANSWER) {
         index = rpc_tag_loop(item->tag);
         p->relayed -= index != n->index && p->relayed > 0;

@@ -1,7 +1,6 @@
 /* See router_shared.h. */
 #include "router_shared.h"
 
-#include "api/relay.h"
 #include "base/check.h"
 #include "base/log.h"
 #include "base/mem.h"
@@ -154,7 +153,7 @@ static unsigned choose_loop(struct router *r)
     for (unsigned i = 2; i < count; i++) {
         best = s->placed[i] < s->placed[best] ? i : best;
     }
-    return s->placed[best] <= on_first || rpc_relay_needs_a_loop(r->rpc) ? best : 0;
+    return s->placed[best] <= on_first ? best : 0;
 }
 
 unsigned router_place(struct router *r)

@@ -53,9 +53,6 @@ void node_channels_add(struct fiber *f, struct node_channels *x, struct node_loo
 
 void node_channels_start(struct node_channels *x)
 {
-    if (getenv("SHERD_NO_CHANNELS") != NULL) { /* for test/bench/fit_scale.py */
-        return;
-    }
     const char *spread = getenv("SHERD_LOOPS_SPREAD");
     grpc_link_accept_channels(x->links[0]);
     rpc_channels_start(x->all->at[0].rpc, spread != NULL && strcmp(spread, "1") == 0);

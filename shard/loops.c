@@ -9,7 +9,6 @@
  */
 #include "loops_impl.h"
 
-#include "api/relay.h"
 #include "base/log.h"
 #include "base/scoped.h"
 #include "placement/map_sync.h"
@@ -235,7 +234,7 @@ unsigned server_pick_loop(const struct shard_server *s, unsigned from, bool avoi
     if (!server_has_loops(s)) {
         return from != GROUP_NO_HOME ? from : 0;
     }
-    unsigned best = s->loops->o.count > 1 && rpc_relay_needs_a_loop(s->o.rpc) ? 1 : 0;
+    unsigned best = 0;
     for (unsigned i = 1; i < s->loops->o.count; i++) {
         best = price_of(s, i, from, avoids_busy) < price_of(s, best, from, avoids_busy) ? i : best;
     }

@@ -1,7 +1,6 @@
 /* See move.h. */
 #include "pgwire.h"
 
-#include "api/relay.h"
 #include "base/mem.h"
 #include "router_shared.h"
 
@@ -65,7 +64,7 @@ static unsigned lightest(const struct pgwire *pg, unsigned count)
 {
     unsigned here = loop_index(pg->loop);
     unsigned best = here;
-    for (unsigned i = rpc_relay_needs_a_loop(pg->router->rpc) ? 1 : 0; i < count; i++) {
+    for (unsigned i = 0; i < count; i++) {
         best = i != here && (best == here || weight_of(pg, i) < weight_of(pg, best)) ? i : best;
     }
     return best;

@@ -8,8 +8,8 @@
  */
 #include "txn_internal.h"
 
+#include "api/own_loop.h"
 #include "api/pb.h"
-#include "api/relay.h"
 #include "sql/fragment_rows.h"
 
 enum { HELD_BYTES_MAX = 16 << 10 };

@@ -44,7 +44,7 @@ COMMIT;""",
 FITTED = [({"nodes": 1, "loops": 1, "shards": 1}, (2, 32), SCRIPTS),
           ({"nodes": 1, "loops": 4, "shards": 12}, (2, 16), SCRIPTS),
           ({"nodes": 3, "loops": 1, "shards": 9}, (4, 32), SCRIPTS)]
-PREDICTED = [({"nodes": 3, "loops": 8, "shards": 42, "channels": channels}, (2, 8), ("read", "update")) for channels in (0, 1)]
+PREDICTED = [({"nodes": 3, "loops": 8, "shards": 42}, (2, 8), ("read", "update"))]
 ROUNDS, SECONDS = 5, 2
 ONE_CORE = {"cores": 1, "driver_ns": 6000, "latency_ns": 0, "hop_ns": 0, "sync_ns": 0, "warm_ms": 100, "run_ms": 200}
 # Several prices rise and fall together in all runs. This weight draws each toward its first estimate, in nanoseconds.
@@ -63,8 +63,6 @@ class Servers:
             "node.id": n + 1, "node.loops": settings["loops"], "cluster.initial": f"[{founders}]", "cluster.follow_after": "0s",
             "raft.election_ms": 3000})) for n in range(count)]
         for node in self.nodes:
-            if settings.get("channels") == 0:
-                node.environment["SHERD_NO_CHANNELS"] = "1"
             node.spawn()
         for node in self.nodes:
             await_that(lambda: "sherdd: ready" in node.text() or not node.is_up(), "the node is ready", 120)

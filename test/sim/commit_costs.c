@@ -6,7 +6,7 @@
  *   commit_costs FILE    fails unless the file has that table
  *
  * One client runs one transaction at a time, so nothing is batched. Heartbeats and other periodic work
- * fall into some of the runs, so each count is the lowest of several.
+ * fall into some of the runs, so each count is the most frequent one of several.
  */
 #include "scale_cluster.h"
 #include "scale_cost.h"
@@ -26,7 +26,7 @@
 enum { LOOPS = 8, CLIENT_LOOP = 7, LEADER = 1, FOLLOWER = 2, STATEMENTS_MAX = 7 };
 enum {
     WARM_RUNS = 10,
-    RUNS = 15
+    RUNS = 31
 }; /* The first runs of a statement take gates, and find leaders. */
 /* After the start of a run. Forget comes in between. The second is out of step with all timers. */
 enum { NEAR_MS = 15, FAR_MS = 313 };
@@ -38,7 +38,7 @@ static const char head[] =
     "leads all\n"
     "# shards, on different loops. The client is on a loop without leaders, at a follower's node "
     "or, for\n"
-    "# \"local\", at the leaders' node.\n"
+    "# \"local\", at the leaders' node. Its channels are open.\n"
     "#\n"
     "#   calls       to shards on another node or loop, without Forget\n"
     "#   forgets     calls of Forget, which transactions share when they are frequent\n"
@@ -215,21 +215,33 @@ static void run_once(struct trial *t, int64_t out[COLUMNS])
     out[BYTES] = (int64_t)scale_counts.logged_bytes;
 }
 
+static int64_t most_frequent(int64_t counts[][COLUMNS], int column)
+{
+    int best = 0, best_times = 0;
+    for (int i = 0; i < RUNS; i++) {
+        int times = 0;
+        for (int k = 0; k < RUNS; k++) {
+            times += counts[k][column] == counts[i][column];
+        }
+        if (times > best_times) {
+            best = i;
+            best_times = times;
+        }
+    }
+    return counts[best][column];
+}
+
 static void put_row(struct buf *table, const struct kind *kind)
 {
     struct trial *t = MEM_NEW(struct trial); /* Its session stays open. */
     *t = (struct trial){.kind = kind, .client.node = &scale.nodes[kind->node_id - 1]};
-    int64_t lowest[COLUMNS] = {0};
+    int64_t counts[WARM_RUNS + RUNS][COLUMNS] = {{0}};
     for (t->number = 1; t->number <= WARM_RUNS + RUNS; t->number++) {
-        int64_t once[COLUMNS];
-        run_once(t, once);
-        for (int c = 0; c < COLUMNS; c++) {
-            lowest[c] = t->number <= WARM_RUNS + 1 || once[c] < lowest[c] ? once[c] : lowest[c];
-        }
+        run_once(t, counts[t->number - 1]);
     }
     buf_printf(table, "%-26s", kind->name);
     for (int c = 0; c < COLUMNS; c++) {
-        buf_printf(table, "%11" PRId64, lowest[c]);
+        buf_printf(table, "%11" PRId64, most_frequent(counts + WARM_RUNS, c));
     }
     buf_printf(table, "\n");
 }

@@ -15,6 +15,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#define LOOPS_FOR_CHANNELS 4U /* as in api/rpc_channels.c */
 #define PATIENCE_NS (600 * SCALE_SECOND)
 
 struct scale_cluster scale;
@@ -251,9 +252,9 @@ static void boot(struct fiber *f, void *arg)
         scale_must(node_routers_start(f, &n->routers), "the routers");
         n->router = n->loops.at[0].router;
     }
-    if (scale.options.has_channels) {
+    if (n->has_channels) {
         scale_must(loops_call_all(f, attach_channel, n), "the channels");
-        rpc_channels_start(n->rpc, false);
+        rpc_channels_start(n->rpc, true);
     }
     booting--;
     send_heartbeats(f, n, n->routers.options.incarnation);
@@ -301,6 +302,7 @@ void scale_start(const struct scale_options *o)
         n->has_metadata = o->metadata_nodes > 0 ? !n->has_data : i < 3;
         first_content.nodes[i] = describe(n);
         n->loop_count = n->has_data && o->loops != 0 ? o->loops : 1;
+        n->has_channels = n->loop_count >= LOOPS_FOR_CHANNELS;
         scale_machine_create(n);
         n->loop = n->at[0].thread.loop;
         fiber_spawn(n->loop, FIBER_STACK_SMALL, boot, n);

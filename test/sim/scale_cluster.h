@@ -17,7 +17,6 @@
 #include "simulated/sim.h"
 
 #define SCALE_SECOND UINT64_C(1000000000)
-#define SCALE_LOOPS_FOR_CHANNELS 4U /* as in api/rpc_channels.c */
 
 struct scale_usage {           /* of a node, since it began */
     uint64_t envelopes, bytes; /* that it has received */
@@ -31,7 +30,7 @@ struct scale_thread {
 
 struct scale_loop {
     struct scale_thread thread, log_writer;
-    struct scale_thread grpc_reader; /* only some loops of a node with channels have one */
+    struct scale_thread grpc_reader; /* runs for some loops of a node with channels */
     struct peer_link raft_link;
     struct rpc_link rpc_link;
 };
@@ -39,6 +38,7 @@ struct scale_loop {
 struct scale_node {
     uint64_t id;
     bool has_metadata, has_data; /* data: the roles shard and router */
+    bool has_channels;           /* They open with a loop's first call. */
     struct scale_usage usage;
     size_t replicas_reported; /* in all of its heartbeats */
     unsigned loop_count;
@@ -67,8 +67,6 @@ struct scale_options {
     size_t metadata_nodes; /* further nodes with only that role; 0: the first data nodes have it */
     uint64_t metadata_speed; /* those run so many times as fast; 0 = 1 */
     unsigned loops;          /* of each data node; 0 = 1 */
-    bool has_channels;       /* api/channels.h */
-    bool has_bare_front;     /* loop 0 reads no Raft connections */
     size_t cores;            /* that all threads and the clients share; 0: each has its own */
 };
 

@@ -156,9 +156,7 @@ static bool raft_send(struct peer_link *link, uint64_t to_node, bool bulk, struc
         return false;
     }
     struct scale_node *n = &scale.nodes[to_node - 1];
-    unsigned first = scale.options.has_bare_front && n->loop_count > 1;
-    struct scale_loop *to =
-        &n->at[first + (running->node->id + loop_index(running->loop)) % (n->loop_count - first)];
+    struct scale_loop *to = &n->at[(running->node->id + loop_index(running->loop)) % n->loop_count];
     to = to->raft_link.on_message != NULL ? to : &n->at[0]; /* That loop has not started yet. */
     send(to, &to->thread, PRICE_RAFT, bytes);
     return true;
@@ -190,7 +188,7 @@ static bool rpc_send(struct rpc_link *link, uint64_t to_node, struct slice bytes
     struct scale_node *n = &scale.nodes[to_node - 1];
     unsigned channel = loop_index(running->loop);
     const struct scale_thread *reader = &n->at[channel].thread;
-    if (n->at[0].grpc_reader.loop != NULL) {
+    if (n->has_channels) {
         reader = &n->at[channel % (1 + (n->loop_count - 1) / LOOPS_A_READER)].grpc_reader;
     }
     send(&n->at[channel], reader, PRICE_RPC, bytes);
@@ -272,7 +270,7 @@ void scale_machine_create(struct scale_node *n)
         (void)snprintf(name, sizeof(name), "n%d.%u", (int)n->id, i);
         thread_init(&x->thread, n, name);
         thread_init(&x->log_writer, n, name);
-        if (scale.options.has_channels && n->loop_count >= SCALE_LOOPS_FOR_CHANNELS) {
+        if (n->has_channels) {
             thread_init(&x->grpc_reader, n, name);
         }
         x->raft_link = (struct peer_link){.send = raft_send, .is_connected = raft_is_connected};

@@ -12,7 +12,7 @@
 
 /* Once, before the first machine. */
 void scale_machines_start(void);
-/* Makes the threads and links of a node whose id, roles and number of loops are set. */
+/* Makes the threads and links of a node that is filled in down to `loop_count`. */
 void scale_machine_create(struct scale_node *n);
 /* On a loop of a node: parks while an answer goes to the client, and its next statement comes back. */
 void scale_await_client(struct fiber *f);

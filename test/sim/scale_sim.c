@@ -9,7 +9,6 @@
 #include "scale_cost.h"
 #include "scale_machine.h"
 
-#include "api/relay.h"
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/scoped.h"
@@ -28,8 +27,6 @@ enum { TELLERS_A_BRANCH = 10, ACCOUNTS_A_BRANCH = 100, REHEARSALS = 12 };
     X(seed, 1, "of the run")                                                                       \
     X(nodes, 3, "that have shards and clients")                                                    \
     X(loops, 1, "of each of those")                                                                \
-    X(channels, 1, "0: loop 0 relays all calls")                                                   \
-    X(bare_front, 0, "1: loop 0 also has no sessions and reads no Raft connections")               \
     X(cores, 0, "that all threads share; 0: one for each loop")                                    \
     X(metadata_nodes, 0, "further nodes for the metadata group; 0: the first three have it")       \
     X(metadata_speed, 1, "those run so many times as fast, as if with so many loops")              \
@@ -202,9 +199,8 @@ static void even_out_loops(struct fiber *f, void *node)
     Sherd__V1__ReplicaStatus **all = NULL;
     size_t count = scale_replicas(n, a, &all);
     qsort((void *)all, count, sizeof(Sherd__V1__ReplicaStatus *), leaders_first);
-    unsigned first = rpc_relay_needs_a_loop(n->rpc);
     for (unsigned i = 0; i < count; i++) {
-        unsigned to = first + i % (n->loop_count - first);
+        unsigned to = i % n->loop_count;
         if (group_home(n->host, all[i]->shard_id) != to) {
             scale_must(shard_loops_move(f, n->all_shards.loops, all[i]->shard_id, to), "a move");
         }
@@ -216,8 +212,6 @@ static void place_clients(struct fiber *f, void *node)
 {
     (void)f;
     struct scale_node *n = node;
-    while (settings.bare_front != 0 && n->loop_count > 1 && router_place(n->router) == 0) {
-    }
     for (size_t i = n->id - 1; i < run.client_count; i += settings.nodes) {
         run.clients[i] =
             (struct load_client){{.node = n}, n->at[router_place(n->router)].thread.loop};
@@ -458,8 +452,6 @@ int main(int argc, char **argv)
                                         .metadata_nodes = settings.metadata_nodes,
                                         .metadata_speed = settings.metadata_speed,
                                         .loops = (unsigned)settings.loops,
-                                        .has_channels = settings.channels != 0,
-                                        .has_bare_front = settings.bare_front != 0,
                                         .cores = settings.cores});
     settings.shards = settings.shards != 0 ? settings.shards : 3 * settings.nodes * settings.loops;
     run.client_count = settings.nodes * settings.loops * settings.clients;

@@ -1,7 +1,6 @@
 /* Calls on two nodes of several simulated loops: where each is served, and how each ends. */
 #include "api/rpc.h"
 
-#include "api/relay.h"
 #include "base/loops.h"
 #include "base/mem.h"
 #include "base/scoped.h"
@@ -271,7 +270,6 @@ static void places(struct fiber *f, struct world *w, struct rpc_node *rpc)
                              node * 100 + (uint64_t)(shard % UP) * 10 + 1);
         }
         assert_int_equal(w->nodes[1].envelopes, node - 1);
-        assert_int_equal(rpc_relay_needs_a_loop(rpc), node == 2);
         Sherd__V1__MetaAllocateRequest q = SHERD__V1__META_ALLOCATE_REQUEST__INIT;
         Sherd__V1__MetaAllocateReply *reply;
         assert_null(rpc_call(f, rpc, node, RPC_META_ALLOCATE, &q, a, (void **)&reply));
