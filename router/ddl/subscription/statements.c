@@ -339,6 +339,15 @@ static struct status *create(struct ddl *d, const PgQuery__CreateSubscriptionStm
             status_sql(INVALID, "01000", "subscription was created, but is not connected"),
             "To begin, create its slot on the source, and run ALTER SUBSCRIPTION with REFRESH "
             "PUBLICATION and with ENABLE.");
+        warning = status_detail(
+            warning,
+            "If it comes from a dump, check its options. A dump lacks sherd's own, such as "
+            "read_only.%s",
+            sub->run_as_owner
+                ? " With run_as_owner, the code of the tables' owners will run as a superuser. "
+                  "A pg_dump of version 16 or later always writes that option for a server of "
+                  "version 15."
+                : "");
         env_notice(&d->x->env, warning, "WARNING");
         return store(d, sub);
     }

@@ -386,10 +386,10 @@ void again_note_moved_slot(struct session *s)
     s->slot_moved_before = s->activity.txn_number + 1;
 }
 
-/* The usual hint, to run the transaction again, would lose those changes in silence. */
+/* A client that runs the transaction again, as the hint of a conflict advises, would lose those changes in silence. */
 static struct status *warn_of_moved_slot(struct status *st)
 {
-    if (st == NULL || strncmp(st->sqlstate, "40", 2) != 0) {
+    if (st == NULL || (st->hint != NULL && strncmp(st->sqlstate, "40", 2) != 0)) {
         return st;
     }
     return status_hint(

@@ -70,7 +70,8 @@ def bad_arguments(pg, cluster):
     psycopg2.connect(host="127.0.0.1", port=cluster.port, user="sherd_migrate_admin", dbname="sherd").close()
     conn = cluster.connect()
     query(conn, "CREATE SUBSCRIPTION sherd_migrate_orders CONNECTION 'host=127.0.0.1 user=sherd' PUBLICATION p "
-                "WITH (connect = false, slot_name = NONE, read_only = true)")
+                "WITH (connect = false, slot_name = NONE, read_only = true, run_as_owner = true)")
+    expect_text(conn.notices[-1], "If it comes from a dump", "will run as a superuser")
     is_read_only = one(conn, "SHOW transaction_read_only")
     query(conn, "DROP SUBSCRIPTION sherd_migrate_orders; DROP ROLE sherd_migrate_admin")
     same("off", is_read_only)  # Only a migration's subscription fences its database.
