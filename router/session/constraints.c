@@ -6,6 +6,7 @@
 
 #include "ddl/table/constraints.h"
 #include "session/routine/triggers.h"
+#include "session/services.h"
 
 #include "base/check.h"
 
@@ -112,4 +113,14 @@ struct status *constraints_again(struct fiber *f, struct session *s, struct repl
     ASSERT(x->kind == REPLAY_CONSTRAINTS);
     struct setting again = {{.s = s, .step = set_step}, x->deferrals, x->ndeferrals, x};
     return again_run(f, &again.run);
+}
+
+void session_defer_keys(struct session *s)
+{
+    deferred_set(&s->deferred, (struct deferred_mode){.is_deferred = true, .spares_triggers = true});
+}
+
+bool session_has_deferred_triggers(const struct session *s)
+{
+    return s->deferred.events.n > 0;
 }

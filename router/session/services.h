@@ -116,6 +116,14 @@ void replay_give_up(struct session *s);
 bool replay_draw(struct session *s, uint64_t sequence, int64_t *out);
 void replay_drawn(struct session *s, uint64_t sequence, int64_t value);
 
+/* ---- constraints.c ---- */
+
+/* Like SET CONSTRAINTS ALL DEFERRED, but not for constraint triggers. The transaction must be one that
+ * is never replayed. */
+void session_defer_keys(struct session *s);
+/* Whether the transaction has deferred a call of a constraint trigger. */
+bool session_has_deferred_triggers(const struct session *s);
+
 /* ---- functions/ ---- */
 
 extern const struct type_names session_names; /* ctx: the session */

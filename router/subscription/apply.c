@@ -11,6 +11,7 @@
 #include "base/buggify.h"
 #include "base/turn.h"
 #include "catalog/names.h"
+#include "session/services.h"
 #include "sql/datetime.h"
 #include "upstream/upstream_catalog.h"
 
@@ -327,7 +328,13 @@ static struct status *write_txns(struct fiber *f, struct applier *ap, const stru
 {
     TRY(local_begin(f, ap->local));
     TRY(admit(ap, txns, count));
-    return count > 0 ? write_changes(f, ap, txns[0].first, txns[count - 1].end, order) : NULL;
+    TRY(count > 0 ? write_changes(f, ap, txns[0].first, txns[count - 1].end, order) : NULL);
+    if (count > 1 && session_has_deferred_triggers(internal_session(ap->local->session))) {
+        ap->has_deferred_triggers = true;
+        return status_new(INVALID,
+                          "a batch has deferred a trigger"); /* It is repeated one by one. */
+    }
+    return NULL;
 }
 
 /* In one transaction. has_more: other whole ones follow in the window. */
@@ -384,7 +391,7 @@ static struct status *apply_whole(struct fiber *f, struct applier *ap,
     if (count == 0) {
         return commit_txns(f, ap, txns, 0, IN_ORDER, false);
     }
-    if (ap->run->sub->batching) {
+    if (ap->run->sub->batching && !ap->has_deferred_triggers) {
         struct status *st = commit_txns(f, ap, txns, count, FOLDED, false);
         if (!looks_closer(f, ap, &st)) {
             return st;

@@ -21,6 +21,8 @@ struct applier {
     uint64_t *confirmed[2];           /* for continuity_advance(); one may be the stored one */
     uint64_t pass;                    /* counts the checks of changes against the catalog */
     uint64_t txn_count, change_count; /* of the transaction under way */
+    bool
+        has_deferred_triggers; /* They fire at each of the source's commits, so there are no batches. */
 };
 
 void applier_init(struct applier *ap, struct subscription_run *run, struct local_txn *local,

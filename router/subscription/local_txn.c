@@ -6,6 +6,7 @@
 #include "catalog/partition.h"
 #include "catalog/table.h"
 #include "session/identity.h"
+#include "session/services.h"
 #include "upstream/upstream_catalog.h"
 
 enum { REPEAT_MS = 5000 };
@@ -81,7 +82,8 @@ struct status *local_begin(struct fiber *f, struct local_txn *l)
     txn_set_origin(session_txn(s), l->run->sub->id);
     l->counter = txn_counter(session_txn(s));
     /* The source has checked its deferrable keys only at the end of a statement, or later. */
-    return internal_script(f, l->session, "SET CONSTRAINTS ALL DEFERRED");
+    session_defer_keys(s);
+    return NULL;
 }
 
 static struct status *superseded(void)

@@ -33,7 +33,7 @@ static void add_mode(struct search *s, const Sherd__V1__TableDesc *t, uint32_t o
         s->cap = s->cap * 2 + 4;
         s->modes = arena_grow(s->a, s->modes, was, sizeof(*s->modes) * (size_t)s->cap);
     }
-    s->modes[s->n++] = (struct deferred_mode){oid, s->wants_deferrable};
+    s->modes[s->n++] = (struct deferred_mode){oid, s->wants_deferrable, false};
     for (size_t i = 0; i < t->n_partitions; i++) {
         const Sherd__V1__TableDesc *part = catalog_table_by_id(s->catalog, t->partitions[i]);
         const Sherd__V1__IndexDesc *ix = partition_index(s->catalog, part, oid);
@@ -104,7 +104,7 @@ struct status *constraints_named(const struct plan_env *env, struct arena *a,
     struct search found = {.catalog = env->catalog, .wants_deferrable = s->deferred, .a = a};
     if (s->n_constraints == 0) {
         found.modes = ARENA_NEW(a, struct deferred_mode);
-        found.modes[found.n++] = (struct deferred_mode){0, s->deferred};
+        found.modes[found.n++] = (struct deferred_mode){0, s->deferred, false};
     }
     for (size_t i = 0; i < s->n_constraints; i++) {
         const PgQuery__RangeVar *rv = s->constraints[i]->range_var;

@@ -87,22 +87,29 @@ void deferred_set(struct deferred *q, struct deferred_mode m)
     q->modes[q->nmodes++] = m;
 }
 
-static bool is_later(const struct deferred *q, uint32_t constraint, Sherd__V1__Deferral d)
+static bool is_deferred_now(const struct deferred *q, uint32_t constraint, Sherd__V1__Deferral d,
+                            bool is_trigger)
 {
     if (d == SHERD__V1__DEFERRAL__DEFERRAL_NEVER) {
         return false;
     }
     for (int i = q->nmodes - 1; i >= 0; i--) {
-        if (q->modes[i].constraint == 0 || q->modes[i].constraint == constraint) {
+        if ((q->modes[i].constraint == 0 || q->modes[i].constraint == constraint) &&
+            !(is_trigger && q->modes[i].spares_triggers)) {
             return q->modes[i].is_deferred;
         }
     }
     return d == SHERD__V1__DEFERRAL__DEFERRAL_DEFERRED;
 }
 
+static bool is_later(const struct deferred *q, uint32_t constraint, Sherd__V1__Deferral d)
+{
+    return is_deferred_now(q, constraint, d, false);
+}
+
 bool deferred_is_postponed(const struct deferred *q, uint32_t constraint, Sherd__V1__Deferral d)
 {
-    return is_later(q, constraint, d);
+    return is_deferred_now(q, constraint, d, true);
 }
 
 bool deferred_has(const struct deferred *q, uint32_t table_id)

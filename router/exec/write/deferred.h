@@ -34,6 +34,7 @@ struct write_buffer;
 struct deferred_mode {   /* of SET CONSTRAINTS */
     uint32_t constraint; /* its oid; 0 = ALL */
     bool is_deferred;
+    bool spares_triggers; /* it does not apply to constraint triggers */
 };
 
 struct deferred { /* of a transaction; all zero: nothing */
@@ -91,7 +92,7 @@ struct deferred_statement deferred_statement_begin(struct deferred *q);
 struct status *deferred_statement_end(struct fiber *f, struct exec *x, struct deferred_statement s,
                                       struct status *st) STATUS_MUST_CHECK;
 
-/* Whether the constraint is deferred now. */
+/* Whether the constraint trigger is deferred now. */
 bool deferred_is_postponed(const struct deferred *q, uint32_t constraint, Sherd__V1__Deferral d);
 struct arena *deferred_arena(struct deferred *q);
 /* trigger_deferred.c: the parts of deferred_return() and deferred_has() that are about triggers. */
