@@ -41,7 +41,7 @@ static struct status *copier_open(struct ddl *d, struct move *m, const struct mo
     *c = (struct copier){.m = m, .table = t};
     o.router = d->router;
     o.ctx = c;
-    refill_open(&c->out, o, m->run->job->move->fence_id, m->version);
+    refill_open(&c->out, o, t->fresh, m->run->job->move->fence_id, m->version);
     if (t->old->hidden_primary_key != t->fresh->hidden_primary_key) {
         c->out.duplicate = duplicate; /* two rows are never equal: they keep their hidden key */
     }

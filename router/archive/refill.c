@@ -65,7 +65,8 @@ static struct status *write_keys(struct fiber *f, struct load_lane *lane, struct
     return result.nskipped > 0 ? check_same(f, l, txn, a, items, &result) : NULL;
 }
 
-void refill_open(struct refill *w, struct load_options o, uint32_t fence_id, uint64_t version)
+void refill_open(struct refill *w, struct load_options o, const Sherd__V1__TableDesc *t,
+                 uint32_t fence_id, uint64_t version)
 {
     o.is_early = true;
     *w = (struct refill){.router = o.router, .load = load_create(&o)};
@@ -74,6 +75,7 @@ void refill_open(struct refill *w, struct load_options o, uint32_t fence_id, uin
         w->lanes[kind].lane = (struct load_lane){.table_id = fence_id,
                                                  .schema_version = version,
                                                  .is_new = kind <= REFILL_ENTRY,
+                                                 .may_split = cut_ahead_suits(t),
                                                  .write = write_keys};
         load_add_lane(w->load, &w->lanes[kind].lane);
     }

@@ -23,7 +23,8 @@ struct refill {
 };
 
 /* Shards take fence_id for the table. refill_close() must follow. */
-void refill_open(struct refill *w, struct load_options o, uint32_t fence_id, uint64_t version);
+void refill_open(struct refill *w, struct load_options o, const Sherd__V1__TableDesc *t,
+                 uint32_t fence_id, uint64_t version);
 /* With st NULL all is committed when it returns NULL. Else it returns st. */
 struct status *refill_close(struct fiber *f, struct refill *w, struct status *st) STATUS_MUST_CHECK;
 

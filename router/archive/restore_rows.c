@@ -99,7 +99,7 @@ struct status *restore_rows(struct fiber *f, const struct restore *x,
     }
     TRY(merge_open(f, own, &source, old, pb_slice(s->after), &m));
     struct load_options o = {.router = d.router, .gentle_until_ns = pace_gentle_until(d.router, task->rate_mb)};
-    refill_open(&w.out, o, t->id, VERSION_FILLED);
+    refill_open(&w.out, o, t, t->id, VERSION_FILLED);
     load_never_pause(w.out.load); /* it has a rate */
     TRY(refill_close(f, &w.out, put_rows(f, &w, m, task, &stop)));
     Sherd__V1__ArchivePiece done = SHERD__V1__ARCHIVE_PIECE__INIT;

@@ -14,6 +14,12 @@ enum {
     PATIENCE_MS = 10000,
 };
 
+bool cut_ahead_suits(const Sherd__V1__TableDesc *t)
+{
+    return t->sharding == SHERD__V1__SHARDING__SHARDING_RANGE && t->colocate_with == 0 &&
+           t->colocate_later_id == 0;
+}
+
 /* It lies in the index, because the scheduler merges a border that no index has without delay. */
 static struct slice index_end(struct arena *a, struct slice key)
 {

@@ -10,11 +10,16 @@
 
 #include "router/router.h"
 
+#include "sherd/v1/catalog.pb-c.h"
+
 struct cut_ahead { /* begins zeroed */
     uint64_t shard_id;
     uint64_t bytes, asked_bytes; /* sent to that shard: in all, and when it was last asked */
 };
 
+/* A reference table stays whole, and so does a bucket that another table may come to share. The scheduler
+ * cannot tell that of a table whose transaction has not committed. */
+bool cut_ahead_suits(const Sherd__V1__TableDesc *t);
 /* Counts a batch of new keys that begins with this one. *out_is_due: a split should come before it. */
 struct status *cut_ahead_count(struct fiber *f, struct router *r, struct cut_ahead *c,
                                struct slice key, size_t bytes, bool *out_is_due) STATUS_MUST_CHECK;

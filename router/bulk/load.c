@@ -8,7 +8,6 @@
 #include "base/check.h"
 #include "base/mem.h"
 #include "base/turn.h"
-#include "cut_ahead.h"
 #include "txn/txn_run.h"
 
 enum {
@@ -230,7 +229,7 @@ static struct status *launch(struct fiber *f, struct load *l)
     if (b->n == 0) {
         return NULL;
     }
-    TRY(l->has_runs && b->lane->is_new ? split_if_due(f, l, b) : NULL);
+    TRY(l->has_runs && b->lane->is_new && b->lane->may_split ? split_if_due(f, l, b) : NULL);
     l->at = (l->at + 1) % (l->flying + 1);
     TRY(land(f, &l->ring[l->at]));
     TRY(l->o.on_batch != NULL ? l->o.on_batch(f, l->o.ctx, b->n) : NULL);

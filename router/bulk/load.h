@@ -9,6 +9,7 @@
 #ifndef ROUTER_BULK_LOAD_H
 #define ROUTER_BULK_LOAD_H
 
+#include "cut_ahead.h"
 #include "router/txn.h"
 #include "sorter.h"
 
@@ -21,6 +22,7 @@ struct load_lane {
     struct txn_log log; /* of its keys, if they are rows */
     uint8_t order; /* lanes leave by this, then in the order of their making */
     bool is_new;   /* its keys are put, and are expected not to be there */
+    bool may_split; /* cut_ahead_suits() its table */
     /* In a transaction that is not the caller's it is called again after a conflict. */
     struct status *(*write)(struct fiber *f, struct load_lane *lane, struct txn *txn,
                             struct arena *a, const struct sorted *items, int n);

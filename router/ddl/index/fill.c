@@ -15,9 +15,9 @@
 #include "ddl/rows.h"
 
 #include "analyze/analyze.h"
-#include "catalog/vector_index.h"
 #include "bulk/key_form.h"
 #include "bulk/load.h"
+#include "catalog/vector_index.h"
 #include "exec/exec.h"
 
 #include "base/buggify.h"
@@ -348,6 +348,7 @@ static void add_lanes(struct arena *a, struct filling *x)
         l->lane = (struct load_lane){.table_id = t->id,
                                      .schema_version = t->version,
                                      .is_new = true,
+                                     .may_split = cut_ahead_suits(t),
                                      .write = is_alone ? write_alone : write_beside};
         load_add_lane(x->load, &l->lane);
     }

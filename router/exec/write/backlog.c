@@ -6,8 +6,8 @@
 #include "bulk/load.h"
 #include "catalog/inherit.h"
 #include "hidden_key.h"
-#include "write_buffer.h"
 #include "txn/txn_run.h"
+#include "write_buffer.h"
 
 /* Operations that differ in nothing but key, value and row. */
 struct lane {
@@ -153,6 +153,7 @@ static struct lane *lane_of(struct writer *w, struct load *load, enum write_phas
                                  .schema_version = op->t->table->version,
                                  .order = (uint8_t)phase,
                                  .is_new = is_entry || op->op.kind == SHERD__V1__OP_KIND__OP_INSERT,
+                                 .may_split = cut_ahead_suits(op->t->table),
                                  .log = op->op.log,
                                  .write = lane_write};
     l->lane.is_new &= run_is_fast(w->r) && !op->op.skips_quota; /* A run always counts. */

@@ -155,6 +155,11 @@ def a_load_makes_its_shards():
         query(conn, "COMMIT")
         expect(query(other, "SELECT count(*), sum(id) FROM t") == [(16000, 15999 * 8000)], "rows are missing")
         expect(all(s.metric("sherd_shard_local_moves_total") >= 2 for s in nodes), "the new shards are on one loop")
+        for name, options in ("copied", "sharding = 'reference'"), ("bucket", "sharding = 'hash', shards = 1"):
+            query(conn, f"BEGIN; CREATE TABLE {name} (LIKE t INCLUDING INDEXES) WITH ({options})")
+            query(conn, f"INSERT INTO {name} SELECT * FROM t WHERE id < 3200; COMMIT")
+            expect(query(conn, shards.replace("'t'", f"'{name}'")) == [(1,)], f"the load has split the table {name}")
+        query(conn, "CREATE TABLE beside (id int PRIMARY KEY) WITH (colocate_with = 'bucket')")
 
 
 if __name__ == "__main__":
