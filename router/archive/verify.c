@@ -46,6 +46,22 @@ static struct status *find_forms(struct arena *a, const Sherd__V1__ArchiveManife
     return NULL;
 }
 
+/* One transaction may fill a table under its hidden key, and then give it a primary key in place
+ * (ddl/table/adopt_key.c). No stored definition then has the key of the rows that were moved. */
+static bool has_former_key(const struct form *x, struct slice stored_key, struct buf *key)
+{
+    for (size_t c = 0; c < x->t->n_columns; c++) {
+        const Sherd__V1__ColumnDesc *column = x->t->columns[c];
+        buf_clear(key);
+        if (column->dropped && strcmp(column->name, "sherd_rowid") == 0 && !x->row[c].is_null &&
+            x->t->indexes[0]->n_columns == 1 && type_is_integer(x->layout[x->t->indexes[0]->columns[0]->ordinal].type) &&
+            !status_consume(index_prefix_key(x->t, x->t->indexes[0], 1, &x->row[c], key))) {
+            return slice_eq(buf_slice(key), stored_key);
+        }
+    }
+    return false;
+}
+
 static bool fits(const struct forms *l, const struct row_version *v, struct buf *key)
 {
     for (const struct form *x = l->v; x < l->v + l->n; x++) {
@@ -53,7 +69,7 @@ static bool fits(const struct forms *l, const struct row_version *v, struct buf 
         buf_clear(key);
         if (!status_consume(row_decode(v->row, x->layout, n, x->ordinals, n, x->row)) &&
             !status_consume(table_index_key(x->t, x->t->indexes[0], x->row, key)) &&
-            slice_eq(buf_slice(key), v->key)) {
+            (slice_eq(buf_slice(key), v->key) || has_former_key(x, v->key, key))) {
             return true;
         }
     }
