@@ -213,7 +213,11 @@ struct status *restore_check_room(struct fiber *f, struct session *s, uint64_t j
     for (size_t i = 0; x.plan != NULL && i < x.plan->n_tables; i++) {
         bytes += plain_bytes_of(chain, x.old[i]);
     }
-    return bytes > 0 ? outlook_warn(&d, s, restore_fresh_table(&x, 0), "the restore", bytes) : NULL;
+    if (bytes == 0) {
+        return NULL;
+    }
+    const char *remedy = arena_printf(d.a, "Run SELECT sherd_cancel_job(%llu) in another session", (unsigned long long)job);
+    return outlook_warn(&d, s, restore_fresh_table(&x, 0), "the restore", remedy, bytes);
 }
 
 /* ---- progress ---- */

@@ -7,6 +7,7 @@
 #include "stats/live_size.h"
 
 #include <math.h>
+#include <stdlib.h>
 
 enum {
     MANY_ROWS = 1 << 15,
@@ -61,14 +62,34 @@ static size_t replicas_of(struct ddl *d, const Sherd__V1__TableDesc *t)
     return shard != NULL ? shard->replica_count : 1;
 }
 
+static int compare_rooms(const void *x, const void *y)
+{
+    double a = *(const double *)x, b = *(const double *)y;
+    return (a > b) - (a < b);
+}
+
+/* A node holds one replica of a row at most. So if the k largest hold one each, the others share the rest. */
+static double room_for_replicas(double *rooms, size_t nodes, size_t replicas)
+{
+    double sum = 0, room = INFINITY;
+    qsort(rooms, nodes, sizeof(*rooms), compare_rooms);
+    replicas = replicas < nodes ? replicas : nodes;
+    for (size_t i = 0; i < nodes; i++) {
+        size_t larger = nodes - 1 - i;
+        sum += rooms[i];
+        room = larger < replicas ? fmin(room, sum / (double)(replicas - larger)) : room;
+    }
+    return room;
+}
+
 struct status *outlook_check_room(struct ddl *d, const Sherd__V1__TableDesc *t, uint64_t bytes)
 {
     const char *what = arena_printf(d->a, "the change of table \"%s\"", t->name);
-    return outlook_warn(d, d->x->env.session, t, what, bytes);
+    return outlook_warn(d, d->x->env.session, t, what, "Cancel the statement", bytes);
 }
 
 struct status *outlook_warn(struct ddl *d, struct session *s, const Sherd__V1__TableDesc *t,
-                            const char *what, uint64_t bytes)
+                            const char *what, const char *remedy, uint64_t bytes)
 {
     if (bytes < MANY_BYTES) {
         return NULL;
@@ -76,17 +97,15 @@ struct status *outlook_warn(struct ddl *d, struct session *s, const Sherd__V1__T
     SCOPED_ARENA(a);
     Sherd__V1__MetaStatusReply *status = NULL;
     TRY(meta_status(d->f, d->router->meta, a, &status));
-    double nodes = 0, sum = 0, least = INFINITY;
+    double *rooms = ARENA_ARRAY(a, double, status->n_nodes + 1);
+    size_t nodes = 0;
     for (size_t i = 0; i < status->n_nodes; i++) {
         const Sherd__V1__NodeStatus *n = status->nodes[i];
         if (n->alive && n->node->role_shard && (n->room != 0 || n->low_on_space)) {
-            nodes++;
-            sum += (double)n->room;
-            least = fmin(least, (double)n->room);
+            rooms[nodes++] = (double)n->room;
         }
     }
-    double replicas = (double)replicas_of(d, t);
-    double room = nodes > replicas ? sum / replicas : least;
+    double room = room_for_replicas(rooms, nodes, replicas_of(d, t));
     if ((double)bytes <= room) {
         return NULL;
     }
@@ -95,7 +114,8 @@ struct status *outlook_warn(struct ddl *d, struct session *s, const Sherd__V1__T
                        "It needs about %.0f MB before compression, and there is room for %.0f MB.",
                        (double)bytes / MB, room / MB);
     st = status_hint(st,
-                     "Cancel the statement, and free space or add nodes. If a disk gets low, the "
-                     "statement fails, and other writes are refused until it has been undone.");
+                     "%s, and free space or add nodes. If a disk gets low, the "
+                     "statement fails, and other writes are refused until it has been undone.",
+                     remedy);
     return d->router->ddl_hooks->session.warn_now(d->f, s, st);
 }

@@ -18,8 +18,8 @@ struct status *outlook_count(struct ddl *d, struct progress *p, const Sherd__V1_
 /* Warns the client at once if the nodes have no room for so many new bytes of t. */
 struct status *outlook_check_room(struct ddl *d, const Sherd__V1__TableDesc *t,
                                   uint64_t bytes) STATUS_MUST_CHECK;
-/* The same for any work, named by `what`, whose bytes have as many replicas as t. */
+/* The same for any work, named by `what`, whose bytes have as many replicas as t. `remedy` says how to end it. */
 struct status *outlook_warn(struct ddl *d, struct session *s, const Sherd__V1__TableDesc *t,
-                            const char *what, uint64_t bytes) STATUS_MUST_CHECK;
+                            const char *what, const char *remedy, uint64_t bytes) STATUS_MUST_CHECK;
 
 #endif

@@ -90,7 +90,7 @@ def what_cannot_fit_says_so():
         cancel = "SELECT sherd_cancel_job(job_id) FROM sherd_jobs WHERE kind = 'restore' AND bytes > 0"
         await_that(lambda: restore.done() or query(other, cancel), "the job's first rows", 60)
         restore.result(60)
-        expect_text("".join(conn.notices), "the restore may not fit on the disks", "It needs about 2")
+        expect_text("".join(conn.notices), "the restore may not fit on the disks", "It needs about 2", "sherd_cancel_job(")
     return None
 
 
@@ -111,6 +111,20 @@ def rows_are_sorted_for_their_key():
         conn = s.start().connect()
         await_that(lambda: query(conn, "SELECT 1 FROM pg_constraint WHERE conname = 't_pkey'"), "the job is taken over", 60)
         expect(query(conn, "SELECT count(*), sum(g) FROM t") == [(19999, 20000 * 20001 // 2 - 77)], "rows are missing")
+
+
+def moved_rows_are_not_damaged():
+    """The rewrite stores the rows under their hidden keys, and the same transaction then moves those that are out of order."""
+    with Server() as s:
+        s.values["backup.directories"] = f"[{s.dir}]"
+        conn = s.start().connect()
+        query(conn, "CREATE TABLE t (id int, v int)")
+        ids = (i + 500 if i % 1000 == 1 else i - 500 if i % 1000 == 501 else i for i in range(1, 3001))
+        conn.cursor().copy_expert("COPY t FROM STDIN", io.StringIO("".join(f"{i}\t0\n" for i in ids)))
+        for sql in (f"CREATE ARCHIVE a TO 'file://{s.dir}/backup'", "ALTER TABLE t ADD PRIMARY KEY (id), ALTER v TYPE bigint", "BACKUP a",
+                    "VERIFY ARCHIVE a"):
+            query(conn, sql)
+        expect_text(conn.notices[-1], "are whole")
 
 
 def sample_of_many_shards():
@@ -164,5 +178,5 @@ def a_load_makes_its_shards():
 
 if __name__ == "__main__":
     CASES = (progress_at_another_node, what_cannot_fit_says_so, rows_are_sorted_for_their_key, sample_of_many_shards,
-             a_load_makes_its_shards)
+             moved_rows_are_not_damaged, a_load_makes_its_shards)
     sys.exit(run_cases([(case.__name__, case) for case in CASES if case.__name__ in sys.argv[1:] or len(sys.argv) == 1]))
