@@ -8,6 +8,7 @@
 
 #include "analyze/analyze.h"
 #include "catalog/names.h"
+#include "catalog/read_only.h"
 #include "router_internal.h"
 
 #include "base/check.h"
@@ -603,6 +604,25 @@ static struct status *check_column_named(const Sherd__V1__TableDesc *t,
                       c->name);
 }
 
+/* A migration's fence lets schema changes pass, so that its tables can be repaired and resharded. */
+static void warn_behind_fence(struct ddl *d, const Sherd__V1__TableDesc *t,
+                              const PgQuery__AlterTableCmd *c)
+{
+    const struct plan_env *env = &d->x->env;
+    bool changes_values = c->subtype == PG_QUERY__ALTER_TABLE_TYPE__AT_DropColumn ||
+                          c->subtype == PG_QUERY__ALTER_TABLE_TYPE__AT_AlterColumnType ||
+                          c->subtype == PG_QUERY__ALTER_TABLE_TYPE__AT_SetExpression;
+    if (changes_values && !env->is_replica && database_is_fenced(d->router, t->database_id)) {
+        struct status *st = status_sql(
+            INVALID, "01000", "table \"%s\" may no longer have the rows of the migration's source",
+            t->name);
+        env_notice(env,
+                   status_hint(st, "Make schema changes on the source. Run \"sherd migrate verify\" "
+                                   "before the cutover."),
+                   "WARNING");
+    }
+}
+
 /* Command i of cmds, which end with NULL. Changes of types are made together, with the last one. */
 static struct status *table_command(struct ddl *d, const Sherd__V1__TableDesc *t,
                                     const struct catalog *first,
@@ -611,6 +631,7 @@ static struct status *table_command(struct ddl *d, const Sherd__V1__TableDesc *t
     const PgQuery__AlterTableCmd *c = cmds[i];
     TRY(check_column_named(t, c));
     TRY(typed_refuse(t, c));
+    warn_behind_fence(d, t, c);
     if (c->subtype == PG_QUERY__ALTER_TABLE_TYPE__AT_SetExpression) {
         return alter_set_expression(d, t, c, is_only);
     }

@@ -399,6 +399,8 @@ def fenced_from_the_start(pg, cluster):
     query(holder, "COMMIT")
     m.run("start")
     query(conn, "ALTER TABLE t SET (sharding = 'hash', shards = 2)")
+    query(conn, "BEGIN; ALTER TABLE t ALTER a TYPE int USING a * 2; ROLLBACK")
+    expect_text(conn.notices[-1], "may no longer have the rows")
 
     vacuum, writer = m.on_source(), m.on_source(options="-c lock_timeout=60s")
     query(vacuum, "BEGIN; LOCK t IN SHARE UPDATE EXCLUSIVE MODE")
