@@ -9,6 +9,7 @@
 enum {
     CRC_STEP_BYTES = 1 << 30,
     MISSES_A_CHARGE = 512,
+    BYTES_BELOW_A_BYTE = 100,
     FAMILY_KEYS = 1024,
 };
 
@@ -31,6 +32,12 @@ bool ldb_charges_miss(void)
     static _Thread_local uint32_t draw;
     draw = draw * 1664525u + 1013904223u; /* a counter would always meet the same statement */
     return draw < UINT32_MAX / MISSES_A_CHARGE;
+}
+
+/* After a bulk load, a few rows can lie over a whole table. Its first scans would have it written anew. */
+bool ldb_reads_may_compact(uint64_t file_bytes, uint64_t bytes_below)
+{
+    return bytes_below / BYTES_BELOW_A_BYTE <= file_bytes;
 }
 
 /* A file ends where a large index or bucket ends. One that reached over the gap behind it would be

@@ -17,6 +17,8 @@ enum { LDB_FAMILY_BYTES = 11 };
 uint32_t ldb_crc(uint32_t crc, const uint8_t *data, size_t len);
 /* Whether this lookup counts towards compacting the first file that it passed in vain. */
 bool ldb_charges_miss(void);
+/* Whether reads may cause the compaction of a file that lies over so many bytes of the next level. */
+bool ldb_reads_may_compact(uint64_t file_bytes, uint64_t bytes_below);
 /* Whether a compaction ends its output file before this key. Either answer is always correct. */
 bool ldb_ends_file(struct slice key);
 

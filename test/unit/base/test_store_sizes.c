@@ -330,6 +330,35 @@ static void without_whole_files_it_is_written_twice(void **state)
     assert_in_range(cost_of_sorted_load(*state, STORE_WHOLE_FILES_NEVER), 180, 1000);
 }
 
+/* Each 100 MB that are scanned may take the few rows one level down. */
+static void scans_do_not_have_a_table_rewritten_for_a_few_rows(void **state)
+{
+    enum { SCANS = 2200, SCANNED_ROWS = 500 };
+    struct fixture *f = *state;
+    f->is_ordered = true;
+    load(f, 40);
+    store_compact(f->store, slice_str(""), slice_str("\xff"));
+    struct store_batch *b = store_batch_create(f->store);
+    for (uint32_t n = 1; n < f->rows; n += 200) {
+        struct row r = row_of(f, n);
+        store_batch_put(b, slice_make(r.key, sizeof(r.key)), slice_make(r.value, ROW_BYTES));
+    }
+    assert_ok(store_write(f->store, b, false));
+    store_batch_destroy(b);
+    flush_rows(f, 0);
+    int64_t before = table_bytes_written();
+    for (int i = 0; i < SCANS; i++) {
+        struct store_iter *it = store_iter_create(f->store, NULL);
+        store_iter_seek(it, slice_str(""));
+        for (int k = 0; k < SCANNED_ROWS; k++) {
+            store_iter_next(it);
+        }
+        assert_ok(store_iter_close(it, NULL));
+        store_await_idle(f->store);
+    }
+    assert_in_range(table_bytes_written() - before, 0, SCANNED_ROWS * ROW_BYTES / 4);
+}
+
 /* As in a queue or a Raft log. */
 static void rows_that_are_appended_and_deleted_do_not_pile_up(void **state)
 {
@@ -527,6 +556,7 @@ int main(void)
         CASE(files_that_leave_level_1_early_uncover_no_old_values),
         CASE(a_sorted_load_is_written_once),
         CASE(without_whole_files_it_is_written_twice),
+        CASE(scans_do_not_have_a_table_rewritten_for_a_few_rows),
         CASE(rows_that_are_appended_and_deleted_do_not_pile_up),
         CASE(level_0_collects_what_it_is_told_to),
         CASE(data_beyond_memory_is_compressed),
