@@ -255,6 +255,8 @@ struct status *properties_describe(struct server *s, const char **out) STATUS_MU
 /* Prints the differences that have arisen since the start. With `refuses`, it is an error if the
  * source has a change of somebody's rights in the database that the cluster lacks. */
 struct status *properties_check(struct migration *m, bool refuses) STATUS_MUST_CHECK;
+/* An error if a quota would keep the application from writing to the cluster. */
+struct status *properties_check_quotas(struct migration *m) STATUS_MUST_CHECK;
 /* An error if the cluster has large objects that the source lacks. */
 struct status *properties_check_large_objects(struct migration *m) STATUS_MUST_CHECK;
 

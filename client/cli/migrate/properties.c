@@ -298,3 +298,28 @@ struct status *properties_check_large_objects(struct migration *m)
         "in a session with default_transaction_read_only off. Or go back without them with \"sherd "
         "migrate back --partial\".");
 }
+
+/* A subscription is exempt from quotas, and the application is not. Release 0.9.1 has no such view. */
+struct status *properties_check_quotas(struct migration *m)
+{
+    bool has_view;
+    const char *quota = NULL;
+    TRY(sql_any(&m->cluster, &has_view,
+                "SELECT WHERE to_regclass('pg_catalog.sherd_quotas') IS NOT NULL"));
+    if (has_view) {
+        TRY(sql_text(
+            &m->cluster, &quota,
+            "SELECT format('%%s of %%s', pg_size_pretty(used_bytes), pg_size_pretty(quota_bytes))"
+            " FROM sherd_quotas WHERE used_bytes >= quota_bytes AND coalesce(database = "
+            "current_database(),"
+            " role IS NULL OR role IN (SELECT pg_get_userbyid(relowner) FROM " RELATIONS "))"));
+    }
+    if (quota == NULL) {
+        return NULL;
+    }
+    return status_hint(
+        status_new(INVALID,
+                   "a storage quota of the cluster is used up (%s), so it would refuse inserts",
+                   quota),
+        "Raise sherd.storage_quota before the cutover. The view sherd_quotas shows whose it is.");
+}

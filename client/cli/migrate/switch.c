@@ -315,6 +315,8 @@ static struct status *fence(struct move *v)
         if (m->has_way_back) {
             TRY(check_way_back(m));
         }
+        TRY(m->is_partial ? say_as_warning(properties_check_quotas(m))
+                          : properties_check_quotas(m));
         TRY(fence_try_login(m));
         TRY(fence_choose(m));
         TRY(fence_warn(m));

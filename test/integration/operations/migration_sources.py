@@ -98,6 +98,18 @@ def settings_of_the_server(pg, cluster):
     m.run("abort")
 
 
+def quota_is_used_up(pg, cluster):
+    m = source_with(pg, cluster, "rationed", "CREATE TABLE t AS SELECT a, repeat('x', 900) FROM generate_series(1, 2000) a;"
+                    "ALTER TABLE t ADD PRIMARY KEY (a)")
+    m.run("start")
+    query(m.in_cluster(), "ALTER DATABASE rationed SET sherd.storage_quota = '1MB'")
+    for verb in "status", "cutover":
+        expect_text(m.run(verb, code=1), "storage quota of the cluster is used up")
+    query(m.in_cluster(), "ALTER DATABASE rationed SET sherd.storage_quota = '1GB'")
+    m.run("cutover")
+    m.run("finish")
+
+
 def implicit_casts(pg, cluster):
     """Old applications have these, which make `'text' || 1` ambiguous."""
     casts = "".join(f"CREATE CAST ({name} AS text) WITH INOUT AS IMPLICIT;" for name in "int2 int4 int8 oid numeric float8 date".split())
@@ -163,4 +175,5 @@ def reopened_beside_a_reader(pg, cluster):
     m.run("abort")
 
 
-CASES = [event_triggers, settings_of_the_server, implicit_casts, roles_take_turns, reopened_with_fewer_rights, reopened_beside_a_reader]
+CASES = [event_triggers, settings_of_the_server, quota_is_used_up, implicit_casts, roles_take_turns,
+         reopened_with_fewer_rights, reopened_beside_a_reader]
