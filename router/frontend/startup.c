@@ -189,6 +189,7 @@ static struct status *open_session(struct fiber *f, struct conn *c)
                                 .application_name = slice_str(s->application_name),
                                 .client = tcp_peer(c->tcp),
                                 .tls = tcp_tls(c->tcp),
+                                .is_replication = s->is_replication,
                                 .events = {conn_ended, conn_notified, c, conn_liveness_changed}};
     struct login l = login_of(c);
     o.login_method = login_method_shown(c->pg->router, &l);

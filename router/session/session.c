@@ -48,7 +48,7 @@ static void resolve_search_path(struct session *s, struct catalog *c);
 /* `before`: the other sessions of this node. A stored limit is one more than is allowed; 0 is none. */
 static struct status *admits(const struct config *cfg, struct catalog *c,
                              const Sherd__V1__DatabaseDesc *db, const Sherd__V1__RoleDesc *role,
-                             struct seat_counts before)
+                             struct seat_counts before, bool is_replication)
 {
     if (before.all >= cfg->sql_connections_max) {
         return too_many_clients();
@@ -66,7 +66,8 @@ static struct status *admits(const struct config *cfg, struct catalog *c,
     if (role->superuser) {
         return NULL;
     }
-    if (db->connection_limit > 0 && before.of_database + 1 >= db->connection_limit) {
+    if (db->connection_limit > 0 && before.of_database + 1 >= db->connection_limit &&
+        !(is_replication && role->replication)) {
         return status_sql(LIMIT, "53300", "too many connections for database \"%s\"", db->name);
     }
     if (role->connection_limit > 0 && before.of_role + 1 >= role->connection_limit) {
@@ -115,7 +116,7 @@ static struct status *open_session(struct fiber *f, struct router *r,
         struct seat_counts before;
         bool has_limits = db->connection_limit > 0 || role->connection_limit > 0;
         seat = seat_take(r, db->id, role->oid, has_limits, &before);
-        st = is_client ? admits(r->config, c, db, role, before) : NULL;
+        st = is_client ? admits(r->config, c, db, role, before, o->is_replication) : NULL;
         if (st != NULL) {
             seat_leave(r, seat);
         }

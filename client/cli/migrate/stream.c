@@ -236,18 +236,23 @@ struct status *stream_allow_failover(struct migration *m)
  * read streams. Before version 15, PostgreSQL does not ask for values in a form that it can read back. */
 static struct status *way_back_options(struct migration *m, const char **out)
 {
+    static const char *const settings[] = {
+        "DateStyle = ISO", "IntervalStyle = postgres", "extra_float_digits = 3",
+        /* The application's limits would end the copy of a new table. */
+        "sherd.max_rows_read = 0", "statement_timeout = 0", "transaction_timeout = 0",
+        "idle_in_transaction_session_timeout = 0"};
     const char *password, *verifier;
     struct server peer = server_copy(&m->cluster);
     TRY(sql_text(&m->cluster, &password, "SELECT gen_random_uuid()"));
     TRY(server_verifier(&m->cluster, password, &verifier));
-    TRY(sql_run(
-        &m->cluster,
-        "CREATE ROLE %s LOGIN REPLICATION PASSWORD %s; GRANT CONNECT ON DATABASE %s TO %s;"
-        "ALTER ROLE %s SET DateStyle = ISO; ALTER ROLE %s SET IntervalStyle = postgres;"
-        "ALTER ROLE %s SET extra_float_digits = 3; ALTER ROLE %s SET sherd.max_rows_read = 0;"
-        "ALTER ROLE %s SET statement_timeout = 0",
-        m->name, sql_literal(m->a, verifier), sql_name(m->a, server_get(&peer, "dbname")), m->name,
-        m->name, m->name, m->name, m->name, m->name));
+    SCOPED_BUF(sql);
+    buf_printf(
+        &sql, "CREATE ROLE %s LOGIN REPLICATION PASSWORD %s; GRANT CONNECT ON DATABASE %s TO %s;",
+        m->name, sql_literal(m->a, verifier), sql_name(m->a, server_get(&peer, "dbname")), m->name);
+    for (size_t i = 0; i < sizeof(settings) / sizeof(settings[0]); i++) {
+        buf_printf(&sql, "ALTER ROLE %s SET %s;", m->name, settings[i]);
+    }
+    TRY(sql_run(&m->cluster, "%.*s", (int)sql.len, (const char *)sql.data));
     server_set(&peer, "user", m->name);
     server_set(&peer, "password", password);
     return server_peer_options(&peer, m->cluster_address, out);

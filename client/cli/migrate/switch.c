@@ -224,6 +224,10 @@ static struct status *prepare(struct move *v)
         TRY(status_wrap(trial_of_way_back(m), "the trial of the way back"));
     }
     TRY(views_refresh(m, v->to));
+    if (v->to->is_sherd) {
+        struct status *st = properties_check_quotas(m);
+        TRY(m->is_partial ? say_as_warning(st) : st);
+    }
     if (m->has_way_back) {
         TRY(stream_publish(m, v->to));
         TRY(stream_subscribe(m, v->to, "copy_data = false"));
@@ -315,8 +319,6 @@ static struct status *fence(struct move *v)
         if (m->has_way_back) {
             TRY(check_way_back(m));
         }
-        TRY(m->is_partial ? say_as_warning(properties_check_quotas(m))
-                          : properties_check_quotas(m));
         TRY(fence_try_login(m));
         TRY(fence_choose(m));
         TRY(fence_warn(m));

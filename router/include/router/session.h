@@ -94,6 +94,7 @@ struct session_options {
     const struct tls_facts *tls; /* for pg_stat_ssl; or NULL */
     struct session_events events;
     const char *login_method; /* static: what system_user puts before the name; NULL: trusted */
+    bool is_replication;      /* The database's CONNECTION LIMIT does not keep it out. */
 };
 
 /* 3D000 for an unknown database, 28000 for an unknown role. Settings from the startup packet go
