@@ -54,6 +54,19 @@
     " AND '{" type "," type "[]}'::regtype[]::oid[] && ARRAY(SELECT atttypid FROM " COLUMNS        \
     " WHERE relkind IN ('r', 'c') UNION SELECT typbasetype FROM " OWN_TYPES ")"
 
+/* The source's subscription converts names and first copies from this encoding, although they come in its own. */
+#define WHERE_CLIENT_ENCODING_DIFFERS                                                              \
+    "SELECT c FROM (SELECT c FROM pg_db_role_setting, unnest(setconfig) c WHERE c ~ "              \
+    "'^client_encoding='"                                                                          \
+    " AND setrole IN (0, quote_ident(current_user)::regrole) AND setdatabase IN (0, (SELECT oid "  \
+    "FROM pg_database"                                                                             \
+    " WHERE datname = current_database())) ORDER BY setrole DESC, setdatabase DESC LIMIT 1) s"     \
+    " WHERE pg_char_to_encoding(substr(c, 17)) NOT IN (0, "                                        \
+    "pg_char_to_encoding(getdatabaseencoding()))"
+#define CLIENT_ENCODING_REMEDY                                                                     \
+    "Let the role that cuts over have the database's own encoding, with ALTER ROLE ... SET "       \
+    "client_encoding on the source."
+
 /* A rule applies if its query returns rows. They name the objects, or are NULL. */
 struct rule {
     enum severity severity;
@@ -168,6 +181,11 @@ static const struct rule rules[] = {
      "array.",
      "Switch it on with ALTER ROLE ... SET on the source, and after the start in the cluster too."},
     {SEVERITY_WAY_BACK,
+     WHERE_CLIENT_ENCODING_DIFFERS " AND EXISTS (SELECT FROM " COLUMNS " WHERE " IS_STREAMED
+                                   " AND name || attname ~ '[^ -~]')",
+     "With this setting, the source would misread the names that are not in ASCII.",
+     CLIENT_ENCODING_REMEDY},
+    {SEVERITY_WAY_BACK,
      WHERE_SETTING("max_logical_replication_workers",
                    "::int <= (SELECT count(pid) FROM pg_stat_subscription)"),
      "The source has no free worker for a subscription.",
@@ -188,6 +206,10 @@ static const struct rule rules[] = {
     {SEVERITY_NOTE, "SELECT NULL",
      "No stream carries schema changes. After one on the source, the cluster may stop following.",
      "Run sherd migrate start again after each deployment or new partition, which carries them."},
+    {SEVERITY_NOTE, WHERE_CLIENT_ENCODING_DIFFERS,
+     "With this setting, the source would garble the text of a table that joins the way back after "
+     "the cutover.",
+     CLIENT_ENCODING_REMEDY},
     {SEVERITY_NOTE, "SELECT name FROM " EVENT_TRIGGERS,
      "These event triggers of the source fire for the statements of a switch, or at a login. One "
      "that refuses them or writes to a table makes "

@@ -98,14 +98,28 @@ def settings_of_the_server(pg, cluster):
     m.run("abort")
 
 
+def encoding_of_the_clients(pg, cluster):
+    m = source_with(pg, cluster, "latin", 'CREATE TABLE t ("größe" int PRIMARY KEY); ALTER DATABASE latin SET client_encoding = LATIN1',
+                    "TEMPLATE template0 ENCODING UTF8")
+    expect_text(m.run("start"), "misread the names", "garble the text")
+    expect_text(m.run("cutover", code=1), "the way back would not work")
+    query(m.on_source(), "ALTER ROLE sherd IN DATABASE latin SET client_encoding = UTF8")
+    m.run("cutover")
+    query(m.in_cluster(), "INSERT INTO t VALUES (1)")
+    m.run("back")
+    m.run("abort")
+
+
 def quota_is_used_up(pg, cluster):
     m = source_with(pg, cluster, "rationed", "CREATE TABLE t AS SELECT a, repeat('x', 900) FROM generate_series(1, 2000) a;"
-                    "ALTER TABLE t ADD PRIMARY KEY (a)")
+                    "ALTER TABLE t ADD PRIMARY KEY (a); CREATE MATERIALIZED VIEW v AS TABLE t")
     m.run("start")
     query(m.in_cluster(), "ALTER DATABASE rationed SET sherd.storage_quota = '1MB'")
-    for verb in "status", "cutover":
-        expect_text(m.run(verb, code=1), "storage quota of the cluster is used up")
+    expect_text(m.run("status", code=1), "storage quota of the cluster is used up")
+    query(m.in_cluster(), "ALTER DATABASE rationed SET sherd.storage_quota = '3MB'")
+    expect_text(m.run("cutover", code=1), "storage quota of the cluster is used up", "writes still go to the source")
     query(m.in_cluster(), "ALTER DATABASE rationed SET sherd.storage_quota = '1GB'")
+    query(m.in_cluster(), "ALTER DATABASE rationed CONNECTION LIMIT 0")  # The way back connects all the same.
     m.run("cutover")
     m.run("finish")
 
@@ -175,5 +189,5 @@ def reopened_beside_a_reader(pg, cluster):
     m.run("abort")
 
 
-CASES = [event_triggers, settings_of_the_server, quota_is_used_up, implicit_casts, roles_take_turns,
+CASES = [event_triggers, settings_of_the_server, encoding_of_the_clients, quota_is_used_up, implicit_casts, roles_take_turns,
          reopened_with_fewer_rights, reopened_beside_a_reader]
