@@ -313,6 +313,9 @@ def back_to_a_busy_source(pg, cluster):
     m.url = superuser
     m.run("cutover")
     elsewhere, reader = m.on_source(database="postgres"), m.on_source()
+    # Before version 16, no statement gives a subscription to an ordinary role.
+    query(elsewhere, "UPDATE pg_subscription SET subowner = 'busy_owner'::regrole FROM pg_database d"
+          " WHERE d.oid = subdbid AND datname = 'busy'")
     for m.url, conn, sql, text in ((superuser, elsewhere, "SELECT pg_current_xact_id()", "in all databases"),
                                    (owner, reader, "TABLE t", "may not end it")):
         query(conn, f"BEGIN; {sql}")
