@@ -96,6 +96,10 @@ def two_of_three(stack):
     query(c.connect(1), 'CREATE TABLE "odd\x1b\nname" ()')
     query(c.connect(1), f"CREATE ARCHIVE a TO 'file://{folder}/a'")
     query(c.connect(1), "SELECT pg_create_logical_replication_slot('feed', 'test_decoding')")
+    # A shard may forget a commit that it has shared with others, or that came before its split.
+    c.await_status(lambda s: len(s["shards"]) == 2, "each bucket has its shard")
+    for key in range(1, 13):
+        query(c.connect(1), f"UPDATE t SET n = n WHERE id = {key}")
     c.await_equal()
     c.says("rescue --lost 2,3 --cluster one --accept-loss", 1, "node 2 is up")
     rescue_metadata(c[1], 1, "sherdd: ")  # it runs
