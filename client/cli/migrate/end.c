@@ -76,12 +76,11 @@ static struct status *check_source_is_writable(struct migration *m)
 /* A `reopen` that has failed may not have raised the sequences. */
 static struct status *open_source(struct migration *m)
 {
-    bool is_fenced;
-    TRY(fence_exists(m, &is_fenced));
     if (!m->is_reopened) {
         return fence_lift(m, &m->source);
     }
-    bool was_read_only = m->sets_read_only;
+    bool is_fenced, was_read_only = m->sets_read_only;
+    TRY(fence_exists(m, &is_fenced));
     TRY(is_fenced ? reopen_source(m) : NULL);
     return was_read_only ? check_source_is_writable(m) : NULL;
 }

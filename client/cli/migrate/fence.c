@@ -149,12 +149,17 @@ struct status *fence_try_login(struct migration *m)
     server_set(&reader, "options",
                arena_printf(m->a, "%s -c default_transaction_read_only=on",
                             options != NULL ? options : ""));
-    if (!has_failed(server_connect(&reader))) {
-        return NULL;
+    struct status *st = server_connect(&reader);
+    if (st == NULL || status_is(st, STATUS_CANCELLED)) {
+        return st;
     }
+    struct status *refusal = status_new(
+        INVALID, "nobody could log in to the source once it is read-only (%s)", st->message);
+    refusal = st->detail != NULL ? status_detail(refusal, "%s", st->detail) : refusal;
+    status_free(st);
     return status_hint(
-        status_new(INVALID, "nobody could log in to the source once it is read-only"),
-        "Disable its event triggers on login, as with ALTER EVENT TRIGGER %s DISABLE.", name);
+        refusal,
+        "If a login trigger has failed, disable it, as with ALTER EVENT TRIGGER %s DISABLE.", name);
 }
 
 /* Event triggers can make a statement fail when a switch can no longer be undone. So where there are

@@ -54,7 +54,7 @@ def event_triggers(pg, cluster):
     if pg.major >= 17:
         event_trigger(admin, "login", "PERFORM nextval('public.changes_n_seq')")
         m.run("start", "--partial")
-        expect_text(m.run("cutover", "--partial", code=1), "nobody could log in", "watch DISABLE")
+        expect_text(m.run("cutover", "--partial", code=1), "nobody could log in", "read-only transaction", "watch DISABLE")
     event_trigger(admin, "ddl_command_start WHEN TAG IN ('DROP TABLE')", "RAISE 'frozen'")
     m.run("start")
     cut_over(m)

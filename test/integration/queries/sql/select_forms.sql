@@ -151,5 +151,12 @@ SELECT i, (SELECT sum(d) FROM drawn(i) d), (SELECT drawn(1) WHERE i > 0) FROM ge
 SELECT i, (SELECT count(*) FROM generate_series(1, nextval('calls')) WHERE i > 0), drawn_if(i) FROM generate_series(1, 3) i
 SELECT * FROM generate_series(1, 2) i, LATERAL (SELECT d FROM drawn(2) d WHERE d > i OFFSET 0) x
 WITH RECURSIVE r (n, c) AS (SELECT 0, 0::bigint UNION ALL SELECT n + 1, d FROM r, drawn(1) d WHERE n < 3) TABLE r
+CREATE VIEW drawing AS SELECT i, (SELECT d FROM drawn(1) d WHERE i > 0) FROM generate_series(1, 3) i
+CREATE TABLE lots (i int PRIMARY KEY, d bigint)
+INSERT INTO lots TABLE drawing RETURNING *
+UPDATE lots SET d = (SELECT d FROM drawn(1) d WHERE i > 0) RETURNING *
+INSERT INTO lots VALUES (1), (2) ON CONFLICT (i) DO UPDATE SET d = (SELECT d FROM drawn(1) d WHERE lots.i > 0) RETURNING *
+MERGE INTO lots USING generate_series(1, 3) g ON i = g WHEN MATCHED THEN UPDATE SET d = (SELECT d FROM drawn(1) d WHERE g > 0)
+WITH gone AS (DELETE FROM lots RETURNING d, (SELECT x FROM drawn(1) x WHERE i > 0)) TABLE gone
 SELECT (SELECT d FROM drawn(1) d WHERE i < 0) FROM generate_series(1, 2) i
 SELECT nextval('calls')
