@@ -35,7 +35,7 @@
 
 /* What this binary can be in a cluster with. 1 is the first release. */
 #define VERSION_FROM 1u
-#define VERSION_TO 10u
+#define VERSION_TO 11u
 
 /* name, version that brings it, what a user knows it by ("... needs cluster version 2") */
 #define VERSION_FEATURES(X)                                                                        \
@@ -134,7 +134,11 @@
     X(PINNED_PLANS, 10, "a pinned plan")                                                           \
     X(OUTSIDE_ROLES, 10, "a role or a membership that an outside login manages")                   \
     X(SPATIAL, 10, "the extension postgis")                                                        \
-    X(BRANCHES, 10, "a branch")
+    X(BRANCHES, 10, "a branch")                                                                    \
+    X(LARGE_CATALOGS, 11, "copying a catalog of this size")                                        \
+    X(RESTORE_OPTIONS, 11, "this form of RESTORE")                                                 \
+    X(TRIAL_RESTORES, 11, "a trial restore")                                                       \
+    X(SITE_ARCHIVES, 11, "an archive that follows the role of the primary")
 
 enum version_feature {
 #define X(name, version, text) FEATURE_##name,

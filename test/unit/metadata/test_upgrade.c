@@ -98,9 +98,9 @@ static void a_new_one(struct fiber *f, struct world_node *n)
     OK(meta_wait_ready(f, n->client));
     assert_int_equal(meta_version(n->client)->now, VERSION_TO);
     OK(start(f, n, 1, VERSION_FROM, VERSION_TO));
-    fails(start(f, n, 2, 0, 0), "42501", "supports cluster versions 1 to 1, the cluster is at 10");
-    fails(start(f, n, 2, 11, 12), "42501",
-          "supports cluster versions 11 to 12, the cluster is at 10");
+    fails(start(f, n, 2, 0, 0), "42501", "supports cluster versions 1 to 1, the cluster is at 11");
+    fails(start(f, n, 2, 12, 13), "42501",
+          "supports cluster versions 12 to 13, the cluster is at 11");
     OK(start(f, n, 2, VERSION_FROM, VERSION_TO));
     OK(finish(f, n, 0, &version)); /* nothing to do */
     assert_int_equal(version, VERSION_TO);
