@@ -3,7 +3,8 @@
 # scripts/test.sh --full, with --docs those of scripts/docs.sh, with
 # --lint and --fuzz those of scripts/lint.sh and scripts/fuzz.sh, with --chaos those of test/chaos (test/chaos/scenarios.md), with
 # --hosts those of test/hosts, with --apps those of test/apps that CI does not need, with --package those of scripts/package.sh.
-# --upgrades is for the tests that build earlier releases. --tests also installs some programs from conda-forge (install-conda-packages.sh).
+# --upgrades is for the tests that build earlier releases, and --arm64 for test/hosts/arm64.sh.
+# --tests also installs some programs from conda-forge (install-conda-packages.sh).
 # Needs root, or a user with sudo. Does nothing when all are there.
 set -euo pipefail
 
@@ -24,6 +25,7 @@ package=(patchelf)
 command -v npm >/dev/null || { lint+=(npm); package+=(npm); } # A Node.js from elsewhere brings its own.
 fuzz=(clang llvm)
 upgrades=()
+arm64=(g++-aarch64-linux-gnu qemu-user-static)
 chaos=(e2fsprogs util-linux)
 hosts=(ansible-core buildah systemd-container debootstrap openssh-client iproute2 nftables python3-psycopg2 postgresql-client)
 
@@ -55,8 +57,9 @@ for arg in "$@"; do
     --apps) want+=("${apps[@]}") ;;
     --package) want+=("${package[@]}") ;;
     --upgrades) want+=("${upgrades[@]}") ;;
+    --arm64) want+=("${arm64[@]}") ;;
     --hosts) want+=("${hosts[@]}") ;;
-    *) echo "usage: $0 [--quick-tests] [--tests] [--docs] [--lint] [--fuzz] [--chaos] [--hosts] [--apps] [--package] [--upgrades]" >&2; exit 2 ;;
+    *) echo "usage: $0 [--quick-tests] [--tests] [--docs] [--lint] [--fuzz] [--chaos] [--hosts] [--apps] [--package] [--upgrades] [--arm64]" >&2; exit 2 ;;
     esac
 done
 

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Runs the linters on every file that is newer than release 0.4.1, and ends with 1 on a finding (docs/internals/quality.md).
 #   scripts/lint.sh [FILE...]        only these files
-#   scripts/lint.sh --deep           the slow analysis too on the files that have not changed since the last release
+#   scripts/lint.sh --deep           the slow analysis too on the files that have not changed recently
 #   scripts/lint.sh --follow-moves   updates the list of exempt files after one was moved or deleted
 # SHERD_LINT_BUILD names a build folder in which the server is built already; the default is to prepare build/release.
 set -euo pipefail

@@ -2,8 +2,8 @@
 # Installs what the tests need, builds them, runs them, and prints a summary (test/README.md).
 #   scripts/test.sh              the quick tests, on the optimized build that run.sh makes
 #   scripts/test.sh --full       all tests of CI: also sanitizers, linters, browsers, clients and stored data
-#   scripts/test.sh --release    also the long runs that precede a release; they take hours and need root
-# Further arguments go to ctest. -R NAME and -L LABEL choose tests, and only what these need is built. Long runs need --release.
+#   scripts/test.sh --release    the long tests: eight hours, or with --minutes N those that have waited longest (test/long/README.md)
+# Further arguments go to ctest. -R NAME and -L LABEL choose tests, and only what these need is built.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
@@ -19,6 +19,12 @@ for argument in "$@"; do
     arguments+=("$argument")
 done
 
+# The clients of a PostgreSQL 15 that is unpacked for the tests come before those of the system's newer release.
+grep -qx VERSION_CODENAME=bookworm /etc/os-release || export PATH=/usr/lib/postgresql/15/bin:$PATH
+export ASAN_OPTIONS=${ASAN_OPTIONS:-detect_stack_use_after_return=0}
+scripts/install-packages.sh --quick-tests
+[ "$mode" != release ] || exec /usr/bin/python3 -B test/long/run.py "${arguments[@]}"
+
 build=build/release
 # The names of the tests that ctest would run with these arguments.
 list_tests() { ctest --test-dir $build -N "$@" | sed -n 's/^ *Test *#[0-9]*: \([^ ]*\).*/\1/p' | sort; }
@@ -31,9 +37,8 @@ exclude_label() {
     $is_joined || arguments+=(-LE "$1")
 }
 
-scripts/install-packages.sh --quick-tests
 # Link-time optimization would add a minute to each run after an edit.
-log=$(cmake --preset release -DSHERD_LTO="$([ "$mode" = release ] && echo ON || echo OFF)" 2>&1) || { echo "$log"; exit 1; }
+log=$(cmake --preset release -DSHERD_LTO=OFF 2>&1) || { echo "$log"; exit 1; }
 
 packages=()
 case $mode in
@@ -49,10 +54,6 @@ full)
     packages=(--tests)
     arguments+=(-L '^ci$')
     ;;
-release)
-    packages=(--tests --apps --chaos --fuzz --hosts --package --upgrades)
-    arguments+=(-C long)
-    ;;
 esac
 # The programs that only the longer tests need are installed while the compiler works.
 installer=
@@ -65,19 +66,13 @@ fi
 
 chosen=$(list_tests "${arguments[@]}")
 [ -n "$chosen" ] || { echo "No test matches these arguments. \"ctest --test-dir $build -N\" lists the tests." >&2; exit 2; }
-# test-needs.txt has a line for each test: its name, then targets. PRESET:X is one of another build, which is made during the run.
+# test-needs.txt has a line for each test: its name, then targets. dev:X is one of the sanitized build, which is made during the run.
 needs=$(awk 'NR == FNR { chosen[$1]; next } $1 in chosen { for (i = 2; i <= NF; i++) print $i }' \
     <(echo "$chosen") $build/test-needs.txt | sort -u)
-for preset in dev tsan; do
-    sed -n "s/^$preset://p" <<<"$needs" >$build/needs-$preset.txt
-done
+sed -n 's/^dev://p' <<<"$needs" >$build/needs-dev.txt
 mapfile -t own < <(grep -v ':\|^$' <<<"$needs")
 [ ${#own[@]} -eq 0 ] || ninja -C $build "${own[@]}"
 [ -z "$installer" ] || wait "$installer"
-
-# The clients of a PostgreSQL 15 that was unpacked for the tests come before those of the system's newer release.
-[ ! -L /usr/lib/postgresql/15 ] || export PATH=/usr/lib/postgresql/15/bin:$PATH
-export ASAN_OPTIONS=${ASAN_OPTIONS:-detect_stack_use_after_return=0}
 
 # Tests with real servers share the cores by their measured costs, in hundredths of a core. Builds, simulators and linters have slots of
 # their own and a low priority, and use the time that the others leave (test/costs/README.md).
@@ -91,7 +86,7 @@ status=0
 ctest --test-dir $build --output-on-failure -j $((cores * 6)) --resource-spec-file "$PWD/$build/test-slots.json" \
     "${arguments[@]}" || status=$?
 
-comm -23 <(list_tests -C long) <(echo "$chosen") >$build/left-out.txt
+comm -23 <(list_tests) <(echo "$chosen") >$build/left-out.txt
 printf '\n%d tests were chosen, and %s. The command took %d min %d s.\n' "$(wc -l <<<"$chosen")" \
     "$([ $status = 0 ] && echo "none failed" || echo "some FAILED")" $((SECONDS / 60)) $((SECONDS % 60))
 if [ -s $build/left-out.txt ]; then
@@ -101,7 +96,7 @@ if [ "$mode" = quick ] && ! $is_chosen; then
     echo "  scripts/test.sh --full     adds sanitizers, linters, fuzz targets, comparisons with PostgreSQL, drivers and"
     echo "                             applications, the browser, stored data, large data, most faults and most simulator seeds."
 fi
-if [ "$mode" != release ] && ! $is_chosen; then
-    echo "  scripts/test.sh --release  adds rolling upgrades, and hours of seeds, generated statements, chaos, fuzzing and hosts."
+if ! $is_chosen; then
+    echo "  scripts/test.sh --release  runs rolling upgrades, and hours of seeds, generated statements, chaos, fuzzing and hosts."
 fi
 exit $status

@@ -5,7 +5,7 @@ Each finding is one line, "path:line: linter: what". The exit status is 1 when t
 could not run. A finding that lies in an exempt file does not count, even if a new file includes that file.
 
 The deep analysis of C (clang's path-sensitive analyzer, and cppcheck) takes five times as long as the other checks. It runs on the
-files that are named, or else on those that have changed since the last release. With --deep it runs on all.
+files that are named, or else on those that have changed most recently. With --deep it runs on all.
 
 lint-exempt.txt has one line for each file of release 0.4.1 that a linter could read: its path in that release and,
 if it has changed since, its path today ("-" for a deleted file). The first column is pinned by a checksum, so the list
@@ -34,6 +34,7 @@ NPM_TOOLS = "test/tidy/web"
 CLEAN_RESULTS = os.path.join(os.environ.get("XDG_CACHE_HOME") or os.path.expanduser("~/.cache"), "sherd-lint")
 # The static analyzer gives up on a function after this many steps. Its default, 225,000, costs five times as much.
 ANALYZER_STEPS = 30000
+RECENT_COMMITS, RECENT_FILES = 20, 30
 FINDING = re.compile(r"^(?P<path>[^\s:][^:]*):(?P<line>\d+):(?:\d+:)? (?P<what>.*)$")
 
 
@@ -95,13 +96,14 @@ def follow_moves(root):
             file.write(first + "\n" if today.get(first) == first else f"{first} {today.get(first, DELETED)}\n")
 
 
-def changed_since_release(root):
-    """The paths that differ from the last commit with the subject "release: X.Y.Z", or None if git does not have one."""
+def recently_changed(root, candidates):
+    """The candidates with uncommitted changes, and those of the latest commits up to RECENT_FILES. None if git has no history."""
     def git(*arguments):
         return subprocess.run(["git", "-C", root, *arguments], capture_output=True, text=True).stdout.splitlines()
 
-    release = git("log", "-1", "--format=%H", "--extended-regexp", r"--grep=^release: [0-9.]+$")
-    return {*git("diff", "--name-only", release[0]), *git("ls-files", "--others", "--exclude-standard")} if release else None
+    history = git("log", f"-{RECENT_COMMITS}", "--format=", "--name-only")
+    committed = [path for path in dict.fromkeys(history) if path in candidates][:RECENT_FILES]
+    return {*committed, *git("diff", "--name-only", "HEAD"), *git("ls-files", "--others", "--exclude-standard")} if history else None
 
 
 class Linters:
@@ -288,7 +290,7 @@ def lint(root, build, chosen, is_all_deep):
         if not os.path.isfile(name):
             raise CannotLint(f"{name}: no such file")
     paths = sorted(new & {os.path.relpath(os.path.realpath(name), root) for name in chosen} if chosen else new)
-    changed = None if chosen or is_all_deep else changed_since_release(root)
+    changed = None if chosen or is_all_deep else recently_changed(root, {path for path in new if language(root, path) == "c"})
     deep = new if changed is None else changed
     workers = int(os.environ.get("SHERD_LINT_JOBS", "1"))
     with tempfile.TemporaryDirectory(prefix="sherd-lint-") as scratch, concurrent.futures.ThreadPoolExecutor(workers) as pool:

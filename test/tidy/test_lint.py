@@ -70,18 +70,20 @@ class Lint(unittest.TestCase):
             self.assertRegex(output, rf"(?m)^{re.escape(path)}:\d+: {linter}: ")
         self.assertNotIn("arena.c", output)
 
-    def test_the_deep_analysis_takes_what_has_changed_since_the_release(self):
+    def test_the_deep_analysis_takes_what_has_changed_recently(self):
         null = PLANTED["base/null.c", "clang-tidy"]
         self.write("base/old.c", null)
         self.write("base/old.h", BAD_HEADER)
         self.write("base/user.c", '#include "old.h"\n')
         with open(f"{self.root}/build/compile_commands.json", "w") as file:
             json.dump([{"file": f"{self.root}/base/user.c", "command": "cc -c user.c"}], file)
-        subprocess.run("git init -q && git add . && git -c user.name=test -c user.email= commit -qm 'release: 1.0.0'", shell=True,
+        commit = "git add . && git -c user.name=test -c user.email= commit --allow-empty -qm x"
+        subprocess.run(f"git init -q && for i in $(seq 20); do {commit}; done && cp base/old.c base/recent.c && {commit}", shell=True,
                        cwd=self.root, check=True)
         self.write("base/new.c", null)
         output = self.lint(1)
         self.assertIn("base/new.c:4: clang-tidy", output)
+        self.assertIn("base/recent.c:4: clang-tidy", output)
         self.assertIn("base/old.h:5: clang-tidy", output)
         self.assertNotIn("base/old.c", output)
         self.assertIn("base/old.c:4: clang-tidy", self.lint(1, "--deep"))

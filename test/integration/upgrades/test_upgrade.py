@@ -27,7 +27,7 @@ from writer import Writer, check_rows, make_table
 # commit: its cluster version, and what it says to a data directory after the upgrade
 RELEASES = {"23d42a3": (1, "has format 4, this server knows up to 3"), "d8363f1": (2, "1 to 2"),
             "85e77cb": (3, "1 to 3"), "e0bc008": (4, "1 to 4"), "c8aabb1": (5, "1 to 5"), "b0e992c4": (6, "1 to 6"),
-            "9e3f0c75": (7, "1 to 7"), "6e94d49f": (9, "1 to 9")}
+            "9e3f0c75": (7, "1 to 7"), "6e94d49f": (9, "1 to 9"), "3effddca": (10, "1 to 10")}
 NEWEST = 11
 SKIPPED = 77
 
@@ -173,7 +173,8 @@ def forth_back_and_finished(old, version, refusal):
                 expect_same(answers(c, n), want, f"node {n}, while node {node} is new to its release")
         query(c.connect_retry(1), "CREATE TABLE mixed (k int, n numeric); CREATE INDEX ON mixed (k) INCLUDE (n); INSERT INTO mixed VALUES (1, 2)")
         query(c.connect_retry(3), "UPDATE mixed SET n = n + 10")
-        expect_plans_without_pins(c.connect_retry(1))
+        if version < 10:
+            expect_plans_without_pins(c.connect_retry(1))
         code, text = upgrade(c, 1, "finish")
         expect(code == 1, text)
         expect_text(text, "release")  # node 3's, or that of the metadata's leader
@@ -191,7 +192,7 @@ def forth_back_and_finished(old, version, refusal):
             path = os.path.join(c.dir, f"node{n}", "data", "identity")
             await_that(lambda p=path: re.match(rf"sherd-identity 4\n.*version {NEWEST}\n", open(p).read(), re.S), f"node {n} has noted it")
         expect_same(answers(c, 3), want, "after the end")
-        if version > 1:  # The first release does not record INCLUDE.
+        if 1 < version < 10:  # The first release does not record INCLUDE, and from version 10 on the index covers at once.
             expect_covering_after_reindex(c.connect_retry(1))
         c.kill(2)
         os.environ["SHERDD"] = old
