@@ -41,16 +41,6 @@ uint32_t id_map_get(const struct id_map *m, uint32_t key)
     return m->cap == 0 ? 0 : slot_of(m, key)->value;
 }
 
-uint32_t id_of_oid(uint32_t oid)
-{
-    return type_is_user(oid) ? type_user_id(oid) : oid;
-}
-
-uint32_t oid_with_id(uint32_t oid, uint32_t id)
-{
-    return type_is_user(oid) ? type_user(type_user_kind(oid), id) : id;
-}
-
 uint32_t id_map_oid(const void *map, uint32_t oid)
 {
     uint32_t id = id_map_get(map, id_of_oid(oid));

@@ -4,6 +4,7 @@
 
 #include "api/archive.h"
 #include "base/scoped.h"
+#include "catalog/fields.h"
 #include "router/plan.h"
 
 struct id_map { /* zeroed but for its arena, it is empty */
@@ -17,10 +18,6 @@ void id_map_put(struct id_map *m, uint32_t key, uint32_t value);
 uint32_t id_map_get(const struct id_map *m, uint32_t key); /* 0: none */
 /* For struct value_ids: also of a type's oid. What the map lacks stays as it is. */
 uint32_t id_map_oid(const void *map, uint32_t oid);
-/* The id in the oid of a user's type; any other oid is its own. */
-uint32_t id_of_oid(uint32_t oid);
-/* The oid of the same kind for another id. */
-uint32_t oid_with_id(uint32_t oid, uint32_t id);
 
 enum object_kind {
     KIND_DATABASE,
@@ -79,12 +76,6 @@ bool table_stores_rows(const Sherd__V1__TableDesc *t);
 /* Whether the index calls a function that is not in the backup, because it was temporary. */
 bool index_lacks_routine(const struct objects *all, const Sherd__V1__TableDesc *t,
                          const Sherd__V1__IndexDesc *ix);
-
-/* ids.c: calls fn with each id in a descriptor and in its texts, and keeps what it makes of them.
- * is_own: the descriptor, or a part of it, is what has that id. */
-typedef struct status *(*id_visit)(void *ctx, uint32_t *io_id, bool is_own);
-struct status *ids_each(struct arena *a, ProtobufCMessage *m, id_visit fn,
-                        void *ctx) STATUS_MUST_CHECK;
 
 /* scope.c: cuts the manifest's catalog down to its scope, and lists the spaces, with all of their
  * keys left to be read. previous NULL: for a full backup. */

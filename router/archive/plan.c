@@ -63,18 +63,13 @@ static struct status *visit(struct planning *p, struct object *o, id_visit fn)
 
 /* ---- the catalog of the moment ---- */
 
-/* Without what belongs to the life that it had, such as changes under way. */
+/* Removes unfinished indexes, and what dropped columns refer to. */
 static void settle_table(struct arena *a, Sherd__V1__TableDesc *t)
 {
     size_t n = 0;
-    t->version = t->changed_at = t->changing_job = t->readable_job = 0;
-    t->readable_since = t->form_stamp = t->detached_at = 0;
-    t->moving_to = 0;
-    t->n_truncations = 0;
     for (size_t i = 0; i < t->n_indexes; i++) {
         Sherd__V1__IndexDesc *ix = t->indexes[n] = t->indexes[i];
         n += ix->state == SHERD__V1__INDEX_STATE__INDEX_PUBLIC && ix->replaces_oid == 0;
-        ix->usable_from = 0;
     }
     t->n_indexes = n;
     for (size_t i = 0; i < t->n_columns; i++) {
@@ -190,15 +185,10 @@ static struct status *read_objects(struct planning *p)
             o->database->expires_at_us = 0;
         } else if (o->kind == KIND_TABLE) {
             TRY(read_table(p, o));
-        } else if (o->kind == KIND_SCHEMA) {
-            o->schema->changing_job = 0;
         } else if (o->kind == KIND_TYPE) {
             settle_type(o->type);
-        } else if (o->kind == KIND_ROUTINE) {
-            o->routine->version = 0; /* object_put() draws a new one */
-        } else if (o->kind == KIND_STATE) {
-            o->state->ticket = 0;
         }
+        fields_clear(o->message, FIELD_VERSION | FIELD_LOCAL_TIME | FIELD_JOB | FIELD_RESERVATION);
         TRY(visit(p, o, see_own));
     }
     return NULL;
@@ -328,6 +318,11 @@ static struct status *see_role(void *ctx, uint32_t *id, bool is_own)
     return NULL;
 }
 
+static void see_role_name(void *ctx, const char *name)
+{
+    need_role(ctx, object_named(ctx, KIND_ROLE, 0, name));
+}
+
 /* Only their rows tell which roles large objects name: all are needed. */
 static void need_roles_of_large_objects(struct planning *p)
 {
@@ -384,7 +379,6 @@ static struct status *keep_public_schema_open(struct planning *p)
 
 static struct status *choose_rest(struct planning *p)
 {
-    const char *owner = "";
     EACH_OBJECT(o, p)
     {
         if (o->kind == KIND_ROLE) {
@@ -399,19 +393,10 @@ static struct status *choose_rest(struct planning *p)
     }
     EACH_OBJECT(o, p)
     {
-        if (o->is_taken && o->owner[0] != '\0' && strcmp(o->owner, owner) != 0) {
-            owner = o->owner;
-            need_role(p, object_named(p, KIND_ROLE, 0, owner));
+        if (o->is_taken) {
+            role_names_each(o->message, see_role_name, p);
+            TRY(visit(p, o, see_role));
         }
-        for (size_t i = 0;
-             o->is_taken && o->kind == KIND_DATABASE && i < o->database->n_event_triggers; i++) {
-            need_role(p, object_named(p, KIND_ROLE, 0, o->database->event_triggers[i]->owner));
-        }
-        for (size_t i = 0;
-             o->is_taken && o->kind == KIND_DATABASE && i < o->database->n_publications; i++) {
-            need_role(p, object_named(p, KIND_ROLE, 0, o->database->publications[i]->owner));
-        }
-        TRY(o->is_taken ? visit(p, o, see_role) : NULL);
     }
     need_roles_of_large_objects(p);
     return NULL;

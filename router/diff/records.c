@@ -4,6 +4,7 @@
 #include "base/scoped.h"
 #include "base/turn.h"
 #include "catalog/acl.h"
+#include "catalog/fields.h"
 #include "catalog/names.h"
 #include "catalog/objects.h"
 #include "catalog/routine_names.h"
@@ -16,14 +17,9 @@
 
 /* ---- the objects that have a line ---- */
 
-static uint32_t id_of(uint32_t oid)
-{
-    return type_is_user(oid) ? type_user_id(oid) : oid;
-}
-
 static uint64_t subject_of(enum aspect aspect, uint32_t oid)
 {
-    return ((uint64_t)aspect << 32U) | id_of(oid);
+    return ((uint64_t)aspect << 32U) | id_of_oid(oid);
 }
 
 struct status *described_add(struct arena *a, struct described *all, enum aspect aspect,
@@ -58,11 +54,10 @@ static const struct form {
              {"access/", "privileges on", &sherd__v1__access_desc__descriptor}};
 
 /* These are the server's own notes, or repeat what the line of another object tells. */
-static const char *const ignored_fields[] = {
-    "version",      "changed_at",   "readable_since", "form_stamp",    "detached_at",
-    "changing_job", "readable_job", "is_logged",      "moving_to",     "next_index_id",
-    "truncations",  "partitions",   "heirs",          "referenced_by", "referenced_by_count",
-    "published",    "read_only_for"};
+enum {
+    IGNORED_FIELDS = FIELD_VERSION | FIELD_LOCAL_TIME | FIELD_JOB | FIELD_LOGGING |
+                     FIELD_RESERVATION | FIELD_COUNTER | FIELD_DERIVED_LINK
+};
 
 static size_t width_of(const ProtobufCFieldDescriptor *field)
 {
@@ -87,15 +82,7 @@ static struct status *read_record(struct arena *a, const struct form *form, stru
                                   ProtobufCMessage **out)
 {
     TRY(pb_unpack(form->type, a, *io_value, (void **)out));
-    for (size_t i = 0; i < sizeof(ignored_fields) / sizeof(*ignored_fields); i++) {
-        const ProtobufCFieldDescriptor *field =
-            protobuf_c_message_descriptor_get_field_by_name(form->type, ignored_fields[i]);
-        if (field != NULL && field->label == PROTOBUF_C_LABEL_REPEATED) {
-            memset((char *)*out + field->quantifier_offset, 0, sizeof(size_t));
-        } else if (field != NULL) {
-            memset((char *)*out + field->offset, 0, width_of(field));
-        }
-    }
+    fields_clear(*out, IGNORED_FIELDS);
     *io_value = pb_pack_in(*out, a);
     return NULL;
 }
@@ -154,7 +141,7 @@ static struct target target_of(const ProtobufCMessage *m)
 /* Whether the object is temporary, or is the store of large objects, which are listed as rows. */
 static bool is_left_out(const struct catalog *c, struct target t)
 {
-    uint32_t id = id_of(t.oid);
+    uint32_t id = id_of_oid(t.oid);
     const Sherd__V1__TableDesc *table = catalog_table_by_id(c, id);
     const Sherd__V1__SequenceDesc *sequence = catalog_sequence_by_id(c, id);
     const Sherd__V1__TypeDesc *type = catalog_type_by_id(c, id);

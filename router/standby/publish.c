@@ -2,6 +2,7 @@
 #include "publish.h"
 
 #include "base/order.h"
+#include "catalog/fields.h"
 #include "ddl/copy/wipes.h"
 #include "ddl/table/kept_rows.h"
 #include "ddl/table/temporary.h"
@@ -13,18 +14,9 @@ enum { TABLE_KEY_BYTES = 4, INDEX_KEY_BYTES = 8 }; /* sql/codec.h: table id | in
 
 /* ---- descriptors ---- */
 
-/* Leaves out what names the primary's timestamps, jobs and journals. A reader below changed_at is refused,
+/* A standby omits the primary's timestamps, jobs and journals. A reader below changed_at is refused,
  * so it needs none of the timestamps that reach behind that. */
-static void make_local(Sherd__V1__TableDesc *t)
-{
-    t->readable_since = t->form_stamp = t->detached_at = 0;
-    t->changing_job = t->readable_job = 0;
-    t->n_truncations = 0;
-    t->is_logged = false;
-    for (size_t i = 0; i < t->n_indexes; i++) {
-        t->indexes[i]->usable_from = 0;
-    }
-}
+enum { PRIMARY_FIELDS = FIELD_LOCAL_TIME | FIELD_JOB | FIELD_LOGGING };
 
 static bool is_reference(const Sherd__V1__TableDesc *t)
 {
@@ -37,11 +29,10 @@ static struct status *put_table(struct ddl *d, uint64_t local, struct slice key,
     TRY(pb_unpack(&sherd__v1__table_desc__descriptor, d->a, value, (void **)&t));
     const Sherd__V1__TableDesc *old = catalog_table_by_id(d->catalog, t->id);
     uint64_t version = t->version;
-    make_local(t);
+    fields_clear(&t->base, PRIMARY_FIELDS);
     if (old != NULL) {
-        t->version = old->version;
         t->changed_at = old->changed_at;
-        if (slice_eq(pb_pack_in(t, d->a), pb_pack_in(old, d->a))) {
+        if (fields_equal_without(&t->base, &old->base, FIELD_VERSION)) {
             return NULL; /* Its readers go on. */
         }
         version = max_u64(version, old->version + 1);
@@ -64,7 +55,7 @@ static struct status *put_key(struct ddl *d, uint64_t local, struct slice key, s
     if (meta_key_has(key, "schema/")) {
         Sherd__V1__SchemaDesc *schema = NULL;
         TRY(pb_unpack(&sherd__v1__schema_desc__descriptor, d->a, value, (void **)&schema));
-        schema->changing_job = 0;
+        fields_clear(&schema->base, PRIMARY_FIELDS);
         schema->temp_node = schema->temp_node != 0 ? TEMPORARY_OF_OTHER_SITE : 0;
         value = pb_pack_in(schema, d->a);
     }

@@ -9,6 +9,7 @@
 #include "catalog/acl.h"
 #include "catalog/cron_members.h"
 #include "cron/cron.h"
+#include "catalog/fields.h"
 #include "ddl/access/access.h"
 #include "ddl/copy/copy_job.h"
 #include "ddl/subscription/record.h"
@@ -304,9 +305,7 @@ static bool is_same_table(const Sherd__V1__MetaChange *was, const Sherd__V1__Met
         status_consume(pb_unpack(type, a, pb_slice(was->value), (void **)&old))) {
         return false;
     }
-    t->version = old->version;
-    t->is_logged = old->is_logged;
-    return slice_eq(pb_pack_in(t, a), pb_pack_in(old, a));
+    return fields_equal_without(&t->base, &old->base, FIELD_VERSION | FIELD_LOGGING);
 }
 
 struct status *takeover_need_same_catalog(struct ddl *d, const Sherd__V1__SiteChange *change)

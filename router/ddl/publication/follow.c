@@ -4,6 +4,7 @@
  */
 #include "publication.h"
 
+#include "catalog/fields.h"
 #include "catalog/partition.h"
 #include "schema/log_notes.h"
 #include "schema/logging.h"
@@ -133,11 +134,7 @@ static struct status *put_flags(struct ddl *d, const struct changed_tables *x,
 
 static bool differs_in_version_only(const Sherd__V1__TableDesc *was, const Sherd__V1__TableDesc *t)
 {
-    SCOPED_ARENA(a);
-    Sherd__V1__TableDesc same = *was;
-    same.version = t->version;
-    same.changing_job = t->changing_job;
-    return slice_eq(pb_pack_in(&same, a), pb_pack_in(t, a));
+    return fields_equal_without(&was->base, &t->base, FIELD_VERSION | FIELD_JOB);
 }
 
 static struct status *note_tables(struct ddl *d, const struct changed_tables *x)
