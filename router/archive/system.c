@@ -19,6 +19,15 @@ static void put_span(struct row_maker *m, uint64_t ms)
     put_datum(m, interval_datum(m->a, &span));
 }
 
+static void put_span_unless_zero(struct row_maker *m, uint64_t ms)
+{
+    if (ms != 0) {
+        put_span(m, ms);
+    } else {
+        put_datum(m, DATUM_NULL);
+    }
+}
+
 /* They name places and their trouble: for those who may watch the cluster. */
 static struct status *list_archives(struct fiber *f, const struct row_maker *m, struct records *out)
 {
@@ -56,6 +65,12 @@ FILL(sherd_archives)
         put_span(&m, a->hold_ms);
         put_int(&m, a->rate_mb);
         put_span(&m, health_period_ms(a));
+        put_span_unless_zero(&m, a->trial_ms);
+        put_time(&m, a->trial_passed_ms);
+        put_unless_empty(&m, a->trial_error);
+        put_span_unless_zero(&m, a->restore_ms);
+        put_time(&m, tso_wall_ms(a->gap_from));
+        put_time(&m, tso_wall_ms(a->gap_to));
         row_end(&m);
     }
     return NULL;

@@ -648,12 +648,14 @@
       C(archive, TEXT) C(scope, TEXT) C(url, TEXT) C(window_start, TIMESTAMPTZ) \
       C(window_end, TIMESTAMPTZ) C(lag, INTERVAL) C(state, TEXT) C(job_id, INT8) C(error, TEXT) \
       C(verified, TIMESTAMPTZ) C(changes_every, INTERVAL) C(full_every, INTERVAL) C(full_at, TEXT) \
-      C(keep, INTERVAL) C(hold, INTERVAL) C(rate_mb, INT4) C(verify_every, INTERVAL)) \
+      C(keep, INTERVAL) C(hold, INTERVAL) C(rate_mb, INT4) C(verify_every, INTERVAL) \
+      C(trial, INTERVAL) C(trial_at, TIMESTAMPTZ) C(trial_error, TEXT) \
+      C(restore_estimate, INTERVAL) C(gap_start, TIMESTAMPTZ) C(gap_end, TIMESTAMPTZ)) \
     T(pg_catalog, sherd_standby, 13993, 'v', sherd_standby, \
       C(role, TEXT) C(state, TEXT) C(lag, INTERVAL) C(stored, TIMESTAMPTZ) C(stored_ts, INT8) \
       C(visible, TIMESTAMPTZ) C(visible_ts, INT8) C(percent, INT4) C(last_contact, TIMESTAMPTZ) \
       C(connection, TEXT) C(delay, INTERVAL) C(hold, INTERVAL) C(promotions, INT8) \
-      C(kept, TIMESTAMPTZ) C(kept_ts, INT8) C(error, TEXT)) \
+      C(kept, TIMESTAMPTZ) C(kept_ts, INT8) C(error, TEXT) C(is_stuck, BOOL) C(slots, TEXT)) \
     T(pg_catalog, sherd_backups, 13932, 'v', sherd_backups, \
       C(archive, TEXT) C(kind, TEXT) C(from_time, TIMESTAMPTZ) C(to_time, TIMESTAMPTZ) \
       C(from_ts, INT8) C(to_ts, INT8) C(manifest, TEXT))

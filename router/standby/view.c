@@ -49,6 +49,8 @@ FILL(sherd_standby)
     put_int(&m, (int64_t)s.site->promotions);
     put_moment(&m, s.site->change->kept);
     put_unless_empty(&m, may_see ? s.error : "");
+    put_datum(&m, datum_bool(s.is_stuck));
+    put_datum(&m, DATUM_NULL);
     row_end(&m);
     return NULL;
 }
