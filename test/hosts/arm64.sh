@@ -16,7 +16,7 @@ if [ ! -e "$sysroot/complete" ]; then
     # shellcheck disable=SC2016 # apt expands this field.
     apt-get indextargets --format 'deb $(REPO_URI) bookworm main' 'Origin: Debian' 'Codename: bookworm' | sed -n 1p >"$work/apt/sources.list"
     "${apt[@]}" update
-    "${apt[@]}" install -y --download-only --no-install-recommends libstdc++-12-dev libgrpc-dev libnghttp2-dev libprotobuf-c-dev libuv1-dev libsnappy-dev \
+    "${apt[@]}" install -y --download-only --no-install-recommends libstdc++-12-dev libgrpc-dev libprotobuf-c-dev libuv1-dev libsnappy-dev \
         libboost-context-dev libyaml-dev libssl-dev libgmp-dev libpcre2-dev libmicrohttpd-dev zlib1g-dev libzstd-dev libcurl4-openssl-dev \
         libcrypt-dev libldap-dev libexpat1-dev libxml2-dev liblzma-dev libedit-dev uthash-dev libxxhash-dev liblz4-dev libisal-dev libjemalloc-dev libraft-dev \
         libpq-dev libcjose-dev libjansson-dev libstemmer-dev libicu-dev libgeos-dev libproj-dev libjs-chart.js
