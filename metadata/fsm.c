@@ -18,6 +18,7 @@
 #include "base/check.h"
 #include "base/mem.h"
 #include "keys.h"
+#include "metadata/key_kinds.h"
 #include "metadata/site.h"
 #include "metadata/bases.h"
 
@@ -435,6 +436,9 @@ static void batch_change(struct meta_batch *b, unsigned kind, struct slice key)
 
 void meta_batch_put(struct meta_batch *b, struct slice key, struct slice value)
 {
+    if (key_kinds_are_enforced && key_info_of(key)->kind == KEY_KIND_UNKNOWN) {
+        fatal("the key \"%.*s\" has no row in metadata/key_kinds.h", (int)key.len, key.data);
+    }
     batch_change(b, CHANGE_PUT, key);
     buf_put_bytes(&b->changes, value);
     omap_put(&b->work, key, value, b->op_revision);

@@ -22,13 +22,6 @@ bool meta_key_has(struct slice key, const char *prefix)
     return slice_has_prefix(key, slice_str(prefix));
 }
 
-bool meta_key_is_silent(struct slice key)
-{
-    return meta_key_has(key, META_PREFIX_SEQSTATE) || meta_key_has(key, META_PREFIX_COUNTER) ||
-           meta_key_has(key, META_PREFIX_ADVISORY) || meta_key_has(key, META_PREFIX_PAST) ||
-           meta_key_has(key, META_PREFIX_ORIGIN);
-}
-
 uint64_t meta_key_id(struct slice key, const char *prefix)
 {
     size_t n = strlen(prefix);

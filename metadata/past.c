@@ -36,28 +36,6 @@
 #include "site_feed.h"
 #include "standing.h"
 
-/* By exclusion, so that a new kind of descriptor cannot be forgotten. Names and uses follow from
- * the descriptors. */
-bool meta_is_catalog(struct slice key)
-{
-    static const char *const others[] = {
-        META_PREFIX_CLUSTER,  META_PREFIX_NODE, META_KEY_MEMBERS,    META_PREFIX_SHARD,
-        META_PREFIX_SETTING,  META_PREFIX_JOB,  META_PREFIX_COUNTER, META_PREFIX_ADVISORY,
-        META_PREFIX_HOLD,     META_PREFIX_PAST, "archive/",          "name/",
-        "typeuse/",           "stats/",         META_KEY_RESCUE,     META_PREFIX_RESCUED,
-        META_PREFIX_DIVERGED, META_KEY_EARLY,   "truncated/",        "xids/",
-        "schedule/",          "lesson/",        META_PREFIX_SLOT,    META_KEY_SLOT_HOLD,
-        "journal/",           "logging/",       "tableuse/",      "subscription/",
-        META_PREFIX_BASE,     META_KEY_STANDING, META_PREFIX_DROPPED, META_PREFIX_ORIGIN,
-        META_SEQUENCE_GENERATION, META_PREFIX_STANDBY};
-    for (size_t i = 0; i < sizeof(others) / sizeof(*others); i++) {
-        if (meta_key_has(key, others[i])) {
-            return false;
-        }
-    }
-    return true;
-}
-
 static bool describes_rows(struct slice key)
 {
     return meta_key_has(key, META_PREFIX_TABLE) || meta_key_has(key, META_PREFIX_TYPE) ||

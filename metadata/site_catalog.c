@@ -18,20 +18,6 @@
 
 enum { PAGE_BYTES = 1 << 20, ITEM_BYTES = 64 };
 
-/* Besides the catalog of backups. Cron makes its own records again when the last of these keys changes. */
-static const char *const also_copied[] = {"name/",  "typeuse/",      "tableuse/",
-                                          "stats/", "subscription/", "schedule/changed"};
-
-bool site_key_is_copied(struct slice key)
-{
-    for (size_t i = 0; i < sizeof(also_copied) / sizeof(*also_copied); i++) {
-        if (meta_key_has(key, also_copied[i])) {
-            return true;
-        }
-    }
-    return meta_is_catalog(key) && !meta_key_has(key, META_SEQUENCE_GENERATION);
-}
-
 struct mark_reading {
     const Sherd__V1__StandbyCatalogRequest *q;
     const struct omap *map;

@@ -28,6 +28,7 @@
 #include "base/stack.h"
 #include "base/store_many.h"
 #include "base/tcp.h"
+#include "metadata/key_kinds.h"
 #include "router/tokens.h"
 #include "sql/spatial/shutdown.h"
 #include "console/console.h"
@@ -466,6 +467,7 @@ int main(int argc, char **argv)
     if (checked_path != NULL) {
         return check_config(checked_path, &m.settings);
     }
+    key_kinds_are_enforced = getenv("SHERD_ENFORCE_KEY_KINDS") != NULL; /* tests */
     const char *crash = getenv("SHERD_CRASH_AT"); /* tests: base/buggify.h */
     if (crash != NULL && crash[0] != '\0' && !crash_arm(crash)) {
         fprintf(stderr, "sherdd: SHERD_CRASH_AT names no crash point: \"%s\"\n", crash);

@@ -1,7 +1,7 @@
 /*
  * Catalog snapshots: one persistent map (omap.h) with two kinds of entries.
  *
- *   <meta key>                      the descriptor: value = its bytes, object = the decoded message
+ *   <meta key>                      the descriptor: value = u32 database, object = the decoded message
  *   0x00 <kind> <scope u32> <name>  a name: value = the meta key of what has it
  *
  * An index's name leads to its table. What several descriptors may have, for searches, has 0x00 and
@@ -22,6 +22,7 @@
 #include "base/mem.h"
 #include "keys.h"
 #include "mentions.h"
+#include "metadata/key_kinds.h"
 #include "metadata/schema_tables.h"
 #include "omap.h"
 
@@ -39,6 +40,7 @@ enum name_kind {
     NAME_MENTION = 'm',
     NAME_OWNER = 'w',
     NAME_ACCESS = 'a',
+    NAME_MEMBER = 'b', /* its database is the scope */
     NAME_ROLE = 'r', /* its oid is the scope */
 };
 
@@ -65,32 +67,11 @@ struct catalog_cache {
 
 /* ---- kinds of descriptors ---- */
 
-struct kind {
-    const char *prefix;
-    const ProtobufCMessageDescriptor *descriptor;
-};
-
-static const struct kind kinds[] = {
-    {META_PREFIX_DB, &sherd__v1__database_desc__descriptor},
-    {META_PREFIX_SCHEMA, &sherd__v1__schema_desc__descriptor},
-    {META_PREFIX_TABLE, &sherd__v1__table_desc__descriptor},
-    {META_PREFIX_SEQ, &sherd__v1__sequence_desc__descriptor},
-    {META_PREFIX_EXTENSION, &sherd__v1__extension_desc__descriptor},
-    {META_PREFIX_TYPE, &sherd__v1__type_desc__descriptor},
-    {META_PREFIX_ROUTINE, &sherd__v1__routine_desc__descriptor},
-    {META_PREFIX_ROLE, &sherd__v1__role_desc__descriptor},
-    {META_PREFIX_COMMENT, &sherd__v1__comment_desc__descriptor},
-    {META_PREFIX_ACCESS, &sherd__v1__access_desc__descriptor},
-};
-
-static const struct kind *kind_of(struct slice key)
+/* NULL if the key is not that of a descriptor. */
+static const struct key_info *kind_of(struct slice key)
 {
-    for (size_t i = 0; i < sizeof(kinds) / sizeof(kinds[0]); i++) {
-        if (meta_key_has(key, kinds[i].prefix)) {
-            return &kinds[i];
-        }
-    }
-    return NULL;
+    const struct key_info *k = key_info_of(key);
+    return k->cache == KEY_CACHE_DECODED ? k : NULL;
 }
 
 static void *desc_alloc(void *data, size_t size)
@@ -160,16 +141,19 @@ static void typed_table_free(void *object)
 }
 
 /* NULL when the bytes are damaged. */
-static struct omap_entry *desc_entry(const struct kind *k, struct slice key, struct slice value,
+static struct omap_entry *desc_entry(const struct key_info *k, struct slice key, struct slice value,
                                      uint64_t mod_revision)
 {
     void *message =
-        protobuf_c_message_unpack(k->descriptor, &desc_allocator, value.len, value.data);
+        protobuf_c_message_unpack(k->type, &desc_allocator, value.len, value.data);
     if (message == NULL) {
         return NULL;
     }
-    struct omap_entry *e = omap_entry_create(key, slice_make(NULL, 0), mod_revision);
-    bool is_table = k->descriptor == &sherd__v1__table_desc__descriptor;
+    uint8_t database[sizeof(uint32_t)];
+    set_u32(database, key_ids_of(key, value).database);
+    struct omap_entry *e =
+        omap_entry_create(key, slice_make(database, sizeof(database)), mod_revision);
+    bool is_table = k->type == &sherd__v1__table_desc__descriptor;
     e->object = is_table ? typed_table_take(message) : message;
     e->object_free = is_table ? typed_table_free : desc_free;
     return e;
@@ -344,7 +328,9 @@ static void each_name(struct catalog *c, const struct omap_entry *e, name_fn fn)
             }
         }
     }
-    each_term(&(struct terms){c, fn, key, &name}, e->object);
+    struct terms terms = {c, fn, key, &name};
+    term(&terms, NAME_MEMBER, get_u32(omap_entry_value(e).data), "");
+    each_term(&terms, e->object);
     buf_deinit(&name);
 }
 
@@ -686,6 +672,7 @@ struct search {
     catalog_hit_fn fn;
     bool (*comment_fn)(void *ctx, const Sherd__V1__CommentDesc *d);
     bool (*access_fn)(void *ctx, const Sherd__V1__AccessDesc *d);
+    bool (*any_fn)(void *ctx, struct slice key, const void *descriptor);
     void *ctx;
 };
 
@@ -694,6 +681,9 @@ static bool search_hit(void *ctx, struct omap_entry *e)
     const struct search *s = ctx;
     struct slice key = omap_entry_value(e);
     const void *desc = by_key(s->c, key);
+    if (s->any_fn != NULL) {
+        return s->any_fn(s->ctx, key, desc);
+    }
     if (meta_key_has(key, META_PREFIX_COMMENT)) {
         return s->comment_fn(s->ctx, desc);
     }
@@ -763,6 +753,14 @@ void catalog_each_comment_on(const struct catalog *c, uint32_t object_id,
                              bool (*fn)(void *ctx, const Sherd__V1__CommentDesc *d), void *ctx)
 {
     search((struct search){.c = c, .comment_fn = fn, .ctx = ctx}, NAME_COMMENTED, object_id,
+           slice_str(""), false);
+}
+
+void catalog_each_in_database(const struct catalog *c, uint32_t database_id,
+                              bool (*fn)(void *ctx, struct slice key, const void *descriptor),
+                              void *ctx)
+{
+    search((struct search){.c = c, .any_fn = fn, .ctx = ctx}, NAME_MEMBER, database_id,
            slice_str(""), false);
 }
 
@@ -943,7 +941,7 @@ struct catalog *catalog_overlay(const struct catalog *base)
 void catalog_overlay_put(struct catalog *c, struct slice key, struct slice value)
 {
     ASSERT(catalog_is_overlay(c->revision));
-    const struct kind *k = kind_of(key);
+    const struct key_info *k = kind_of(key);
     if (k == NULL) {
         return;
     }

@@ -64,7 +64,7 @@ static void database_put(struct ddl *d, uint32_t id, uint32_t schema_id,
     buf_deinit(&b);
     ddl_put(d, key_id4(d, "db/", id), db);
     schema_put(d, schema_id, id, "public", arena_strdup(d->a, "pg_database_owner"));
-    comment_put(d, id, CLASS_PG_NAMESPACE, schema_id, "standard public schema");
+    comment_put(d, id, CLASS_PG_NAMESPACE, schema_id, PUBLIC_SCHEMA_COMMENT);
 }
 
 /* A new database is in UTF8. */
@@ -99,20 +99,6 @@ static struct status *database_option(struct ddl *d, const PgQuery__DefElem *e,
                : database_set_option(d, db, e);
 }
 
-/* Even without any object, it may have privileges or publications to hand on. */
-static bool is_like_new(struct ddl *d, const Sherd__V1__DatabaseDesc *db)
-{
-    const Sherd__V1__SchemaDesc *s = catalog_schema(d->catalog, db->id, slice_str("public"));
-    struct access_list all = access_entries(d->catalog, d->a, 0, db->id);
-    for (int i = 0; i < all.n; i++) {
-        if (all.v[i]->database_id == db->id && all.v[i]->kind != ACL_SETTINGS) {
-            return false;
-        }
-    }
-    return s != NULL && strcmp(s->owner, "pg_database_owner") == 0 && db->n_publications == 0 &&
-           database_is_empty(d->catalog, db->id);
-}
-
 /* *out NULL: there is nothing to copy. */
 static struct status *find_template(struct ddl *d, const PgQuery__CreatedbStmt *s,
                                     const struct template_options *options,
@@ -134,8 +120,8 @@ static struct status *find_template(struct ddl *d, const PgQuery__CreatedbStmt *
                             : status_sql(INVALID, "22023", "%s needs a template other than %s",
                                          options->as_of != 0 ? "as_of" : "a branch", name);
     }
-    if (*out != NULL &&
-        (is_like_new(d, *out) || !version_has(meta_version(d->router->meta), FEATURE_BACKUP))) {
+    if (*out != NULL && (database_contents(d->catalog, (*out)->id) == CONTENTS_NONE ||
+                         !version_has(meta_version(d->router->meta), FEATURE_BACKUP))) {
         *out = NULL;
     }
     return NULL;
@@ -204,7 +190,8 @@ struct status *ddl_create_database(struct ddl *d, const PgQuery__CreatedbStmt *s
     const Sherd__V1__DatabaseDesc *from;
     TRY(find_template(d, s, &options, &from));
     if (from != NULL) {
-        if (strcmp(from->name, "template1") != 0 || !database_is_empty(d->catalog, from->id) ||
+        if (strcmp(from->name, "template1") != 0 ||
+            database_contents(d->catalog, from->id) == CONTENTS_OBJECTS ||
             options.as_of != 0) { /* Privileges alone fit any locale. */
             TRY(check_locales(s, from, db->locales));
             db->locales = from->locales;

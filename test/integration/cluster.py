@@ -16,6 +16,9 @@ from turns import check_turns
 
 BIN = os.environ.get("SHERD_BIN", "build/release/bin")
 
+# A server aborts when it writes a key that has no row in metadata/key_kinds.h.
+os.environ["SHERD_ENFORCE_KEY_KINDS"] = "1"
+
 # SHERD_LOOPS=N runs a test with N loops on each node. Even its first sessions and shards are then spread over them.
 if os.environ.get("SHERD_LOOPS"):
     os.environ.setdefault("SHERD_LOOPS_SPREAD", "1")

@@ -9,6 +9,7 @@
 #include "base/store/warm.h"
 #include "group_impl.h"
 #include "links/links.h"
+#include "metadata/key_kinds.h"
 #include "metadata/reports.h"
 #include "router/history.h"
 #include "router_internal.h"
@@ -469,6 +470,7 @@ void cluster_stop(struct cluster *c, uint64_t node_id)
 
 void cluster_init(struct cluster *c, uint64_t seed, int nodes)
 {
+    key_kinds_are_enforced = true;
     cluster_init_in(c, sim_create(seed), seed, nodes);
 }
 

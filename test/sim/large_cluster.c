@@ -371,12 +371,12 @@ static void flood_with_names(struct fiber *f, void *arg)
 {
     const struct scale_node *n = arg;
     enum { KEYS = 500 };
-    static char names[KEYS][16];
+    static char names[KEYS][24];
     static Sherd__V1__MetaPut puts[KEYS], *pointers[KEYS];
     static ProtobufCBinaryData keys[KEYS];
     for (int round = 0; round < 20; round++) {
         for (int i = 0; i < KEYS; i++) {
-            int len = snprintf(names[i], sizeof(names[i]), "name/x%d", i);
+            int len = snprintf(names[i], sizeof(names[i]), "name/db/x%d", i);
             sherd__v1__meta_put__init(pointers[i] = &puts[i]);
             puts[i].key = keys[i] = (ProtobufCBinaryData){(size_t)len, (uint8_t *)names[i]};
         }

@@ -1,66 +1,79 @@
 /* See template.h. */
 #include "template.h"
 
+#include "catalog/acl.h"
 #include "catalog/cron_members.h"
+#include "catalog/objects.h"
 #include "ddl/branch_life.h"
 #include "metadata/bases.h"
-#include "sql/extension.h"
+#include "metadata/key_kinds.h"
 #include "txn/txn_quota.h"
 
 #include <strings.h>
 
-struct emptiness {
+struct contents_search {
     const struct catalog *c;
-    uint32_t database;
-    bool is_empty;
+    uint32_t public_id;
+    enum database_contents found;
 };
 
-static bool see(struct emptiness *x, uint32_t schema_id)
+static enum database_contents contents_in_schema(const struct contents_search *x, uint32_t id)
 {
-    const Sherd__V1__SchemaDesc *s = catalog_schema_by_id(x->c, schema_id);
-    x->is_empty &= s == NULL || s->database_id != x->database || s->temp_node != 0;
-    return x->is_empty;
+    const Sherd__V1__SchemaDesc *s = catalog_schema_by_id(x->c, id);
+    return s != NULL && s->temp_node != 0 ? CONTENTS_NONE : CONTENTS_OBJECTS;
 }
 
-static bool see_schema(void *ctx, const Sherd__V1__SchemaDesc *s)
+/* A kind that is not named here counts as an object. */
+static enum database_contents contents_of(const struct contents_search *x, struct slice key,
+                                          const void *descriptor)
 {
-    return strcmp(s->name, "public") == 0 || see(ctx, s->id);
+    const Sherd__V1__DatabaseDesc *db = descriptor;
+    const Sherd__V1__SchemaDesc *schema = descriptor;
+    const Sherd__V1__CommentDesc *comment = descriptor;
+    const Sherd__V1__AccessDesc *access = descriptor;
+    SCOPED_BUF(packed);
+    switch (key_info_of(key)->kind) {
+    case KEY_KIND_DATABASE:
+        return db->n_publications > 0 ? CONTENTS_PUBLICATIONS : CONTENTS_NONE;
+    case KEY_KIND_SCHEMA:
+        return schema->id == x->public_id ? CONTENTS_NONE : contents_in_schema(x, schema->id);
+    case KEY_KIND_COMMENT:
+    case KEY_KIND_PLAN_PIN:
+        return comment->class_id == CLASS_PG_NAMESPACE && comment->object_id == x->public_id
+                   ? CONTENTS_NONE
+                   : CONTENTS_ATTRIBUTES;
+    case KEY_KIND_ACCESS:
+        return access->kind == ACL_SETTINGS ? CONTENTS_NONE : CONTENTS_ATTRIBUTES;
+    default:
+        pb_pack(descriptor, &packed);
+        return contents_in_schema(x, key_ids_of(key, buf_slice(&packed)).schema);
+    }
 }
 
-static bool see_table(void *ctx, const Sherd__V1__TableDesc *t)
+static bool see_contents(void *ctx, struct slice key, const void *descriptor)
 {
-    return see(ctx, t->schema_id);
+    struct contents_search *x = ctx;
+    enum database_contents contents = contents_of(x, key, descriptor);
+    x->found = contents > x->found ? contents : x->found;
+    return x->found != CONTENTS_OBJECTS;
 }
 
-static bool see_sequence(void *ctx, const Sherd__V1__SequenceDesc *q)
+enum database_contents database_contents(const struct catalog *c, uint32_t id)
 {
-    return see(ctx, q->schema_id);
-}
-
-static bool see_type(void *ctx, const Sherd__V1__TypeDesc *t)
-{
-    return see(ctx, t->schema_id);
-}
-
-static bool see_routine(void *ctx, const Sherd__V1__RoutineDesc *d)
-{
-    struct emptiness *x = ctx;
-    x->is_empty &= d->schema_id != 0 || d->database_id != x->database; /* a cast has no schema */
-    return see(x, d->schema_id);
+    const Sherd__V1__SchemaDesc *s = catalog_schema(c, id, slice_str("public"));
+    struct contents_search x = {c, s != NULL ? s->id : 0, CONTENTS_NONE};
+    const char *comment = catalog_comment(c, CLASS_PG_NAMESPACE, x.public_id, 0);
+    if (s == NULL || strcmp(s->owner, "pg_database_owner") != 0 || comment == NULL ||
+        strcmp(comment, PUBLIC_SCHEMA_COMMENT) != 0) {
+        x.found = CONTENTS_ATTRIBUTES;
+    }
+    catalog_each_in_database(c, id, see_contents, &x);
+    return x.found;
 }
 
 bool database_is_empty(const struct catalog *c, uint32_t id)
 {
-    struct emptiness x = {c, id, true};
-    for (enum extension e = 1; e < EXTENSION_END; e++) {
-        x.is_empty &= catalog_extension(c, id, extension_def(e)->name) == NULL;
-    }
-    catalog_each_schema(c, see_schema, &x);
-    catalog_each_table(c, see_table, &x);
-    catalog_each_sequence(c, see_sequence, &x);
-    catalog_each_type(c, see_type, &x);
-    catalog_each_routine(c, see_routine, &x);
-    return x.is_empty;
+    return database_contents(c, id) <= CONTENTS_ATTRIBUTES;
 }
 
 struct status *pause_jobs_read(struct arena *a, const char *value, bool *out)

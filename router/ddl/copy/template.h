@@ -44,7 +44,16 @@ bool template_may_copy_instead(const struct template_request *x);
 /* The notice that says so. It takes the reason. */
 struct status *template_copies_instead(const struct template_request *x, struct status *reason);
 
-/* Whether it has nothing but the schema public. */
+/* The most important way in which a database differs from a new one. Temporary objects do not count. */
+enum database_contents {
+    CONTENTS_NONE,
+    CONTENTS_ATTRIBUTES, /* comments, privileges, or the owner or absence of the schema public */
+    CONTENTS_PUBLICATIONS,
+    CONTENTS_OBJECTS,
+};
+#define PUBLIC_SCHEMA_COMMENT "standard public schema"
+enum database_contents database_contents(const struct catalog *c, uint32_t id);
+/* Whether it has no objects and no publications. */
 bool database_is_empty(const struct catalog *c, uint32_t id);
 /* CREATE DATABASE ... TEMPLATE: as of one moment, while others write. It commits by itself.
  * fresh: the descriptor of the copy, but for its id. */
