@@ -3,6 +3,10 @@
 
 #include "catalog/routine_call.h"
 #include "ddl/access/access.h"
+#include "ddl/table/tuning.h"
+#include "jobs/progress.h"
+#include "stats/live_size.h"
+#include "txn/txn_uses.h"
 
 static bool applies(const struct ddl *d, const Sherd__V1__EventTriggerDesc *trigger,
                     const char *event, const char *tag)
@@ -65,6 +69,93 @@ static struct status *fire_within(struct ddl *d, struct event_trigger_data data)
     return fire(d, data);
 }
 
+/* The table of a statement that works beside writers if it is alone in its transaction, or NULL. */
+static const Sherd__V1__TableDesc *online_table(struct ddl *d, const PgQuery__Node *n,
+                                                bool *out_is_resharding)
+{
+    const PgQuery__RangeVar *rv = NULL;
+    *out_is_resharding = false;
+    if (n->node_case == PG_QUERY__NODE__NODE_INDEX_STMT) {
+        rv = n->index_stmt->relation;
+    } else if (n->node_case == PG_QUERY__NODE__NODE_ALTER_TABLE_STMT &&
+               n->alter_table_stmt->n_cmds == 1) {
+        const PgQuery__AlterTableCmd *c = n->alter_table_stmt->cmds[0]->alter_table_cmd;
+        bool has_options = c->subtype == PG_QUERY__ALTER_TABLE_TYPE__AT_SetRelOptions ||
+                           c->subtype == PG_QUERY__ALTER_TABLE_TYPE__AT_ResetRelOptions;
+        for (size_t i = 0; has_options && i < c->def->list->n_items; i++) {
+            *out_is_resharding |= is_placement(c->def->list->items[i]->def_elem->defname);
+        }
+        bool adds_key = c->subtype == PG_QUERY__ALTER_TABLE_TYPE__AT_AddConstraint &&
+                        c->def->constraint->contype == PG_QUERY__CONSTR_TYPE__CONSTR_PRIMARY &&
+                        c->def->constraint->n_keys > 0;
+        rv = *out_is_resharding || adds_key ? n->alter_table_stmt->relation : NULL;
+    }
+    const Sherd__V1__TableDesc *t =
+        rv != NULL ? find_any_table(d, rv->schemaname, rv->relname) : NULL;
+    return t != NULL && t->n_indexes > 0 && t->partition_key == NULL ? t : NULL;
+}
+
+static bool moves_with(const Sherd__V1__TableDesc *t, uint32_t resharded_id)
+{
+    return t != NULL && (t->id == resharded_id || t->colocate_with == resharded_id);
+}
+
+/* Whether the triggers have taken a lock for which the cutover of a resharding would wait. */
+static bool blocks_cutover(struct ddl *d, uint32_t table_id)
+{
+    bool blocks = schema_mark(d->schema) != 0 || schema_job(d->schema) != 0;
+    struct table_uses uses = txn_uses(d->x->txn);
+    for (int i = 0; i < uses.n; i++) {
+        const Sherd__V1__TableDesc *t = catalog_table_by_id(d->catalog, uses.v[i].id);
+        blocks |= moves_with(t, table_id);
+        for (size_t k = 0; t != NULL && k < t->n_constraints; k++) {
+            blocks |= moves_with(catalog_table_by_id(d->catalog, t->constraints[k]->ref_table_id),
+                                 table_id);
+        }
+    }
+    return blocks;
+}
+
+static struct status *warn_of_lock(struct ddl *d, const Sherd__V1__TableDesc *t)
+{
+    uint64_t rows = 0, bytes = 0;
+    TRY(progress_go_on(d->f, live_size_of_rows(d->f, d->router, t, &rows, &bytes)));
+    if (!progress_is_long(rows, bytes)) {
+        return NULL;
+    }
+    struct status *st =
+        status_sql(INVALID, "01000",
+                   "%s blocks the writers of table \"%s\", because it fires an event trigger",
+                   d->events->tag, t->name);
+    st = status_hint(
+        st,
+        "To let writers go on, cancel the statement, and run it after SET event_triggers = off.");
+    return ddl_hooks(d)->session.warn_now(d->f, d->x->env.session, st);
+}
+
+/* An online change is a job that commits by itself, so a trigger's error could not undo it. A
+ * resharding changes no column or constraint, so all its triggers can fire before the job begins.
+ * Other changes take the table's lock if a trigger fires, as they do in PostgreSQL. */
+static struct status *stay_online_if_safe(struct ddl *d, const PgQuery__Node *n)
+{
+    bool is_resharding;
+    const Sherd__V1__TableDesc *t = online_table(d, n, &is_resharding);
+    if (t == NULL) {
+        return NULL;
+    }
+    if (is_resharding) {
+        ddl_events_try(d);
+        TRY(ddl_events_end(d, n));
+        d->events->has_ended = true;
+        d->has_rows = false; /* A further try does not fire them again. */
+        d->x->is_last = !blocks_cutover(d, t->id);
+    } else {
+        d->x->is_last = !has_triggers(d, "ddl_command_start", d->events->tag) &&
+                        !has_triggers(d, "ddl_command_end", d->events->tag);
+    }
+    return d->x->is_last ? NULL : warn_of_lock(d, t);
+}
+
 struct status *ddl_events_start(struct ddl *d, const PgQuery__Node *n)
 {
     const struct plan_env *env = &d->x->env;
@@ -84,14 +175,17 @@ struct status *ddl_events_start(struct ddl *d, const PgQuery__Node *n)
     if (!ddl_forbids_block(d->parsed, d->index) || has_triggers(d, "ddl_command_start", tag)) {
         d->x->is_last = false;
     }
-    return fire(d, (struct event_trigger_data){.event = "ddl_command_start"});
+    TRY(fire(d, (struct event_trigger_data){.event = "ddl_command_start"}));
+    return d->events->was_last && !d->x->is_last ? stay_online_if_safe(d, n) : NULL;
 }
 
 void ddl_events_try(struct ddl *d)
 {
     if (d->events != NULL) {
-        *d->events = (struct ddl_events){
-            .tag = d->events->tag, .was_last = d->events->was_last, .before = d->catalog};
+        *d->events = (struct ddl_events){.tag = d->events->tag,
+                                         .was_last = d->events->was_last,
+                                         .has_ended = d->events->has_ended,
+                                         .before = d->catalog};
     }
 }
 
@@ -157,7 +251,7 @@ struct status *ddl_events_rewrite(struct ddl *d, uint32_t table_id, enum rewrite
 
 struct status *ddl_events_end(struct ddl *d, const PgQuery__Node *n)
 {
-    if (d->events == NULL) {
+    if (d->events == NULL || d->events->has_ended) {
         return NULL;
     }
     struct reported_objects commands = {0};

@@ -22,6 +22,7 @@
 struct ddl_events {
     const char *tag;
     bool was_last;          /* exec.is_last, before the triggers have cleared it */
+    bool has_ended;         /* ddl_command_end has fired already, before a resharding */
     struct catalog *before; /* of the statement */
     struct {
         struct slice *v;

@@ -57,6 +57,31 @@ def co_located(s):
     expect(one(conn, "SELECT count(*) FROM sherd_table_shards WHERE tablename = 'i'") == 3, "a shard a bucket")
 
 
+def event_triggers(s):
+    query(s.connect(), "CREATE DATABASE events")
+    conn, user, mover = (s.connect("events") for _ in range(3))
+    query(conn, """CREATE TABLE t (id int PRIMARY KEY) WITH (sharding = 'hash', shards = 2); INSERT INTO t SELECT generate_series(1, 200);
+                   CREATE TABLE near (id int PRIMARY KEY) WITH (colocate_with = 't'); CREATE TABLE log (what text);
+                   CREATE TABLE big AS SELECT generate_series(1, 50000) id;
+                   CREATE FUNCTION note() RETURNS event_trigger LANGUAGE plpgsql AS $$ BEGIN
+                       INSERT INTO log SELECT object_identity FROM pg_event_trigger_ddl_commands();
+                       EXECUTE coalesce(current_setting('my.also', true), 'SELECT'); END $$;
+                   CREATE EVENT TRIGGER e ON ddl_command_end EXECUTE FUNCTION note()""")
+    query(user, "BEGIN; INSERT INTO t VALUES (-1)")
+    moving = POOL.submit(query, mover, "ALTER TABLE t SET (shards = 3)")
+    await_that(lambda: moving.done() or any("open transactions" in (job[2] or "") for job in query(conn, JOBS)), "it waits", 90)
+    query(conn, "INSERT INTO t VALUES (-2)")
+    query(user, "COMMIT")
+    moving.result(120)
+    for also, state in ("SELECT 1 / 0", "22012"), ("TABLE near", "0A000"):  # The second would wait for its own lock.
+        query(conn, f"SET my.also = '{also}'")
+        refused(conn, "ALTER TABLE t SET (shards = 4)", state)
+    same(["sharding=hash", "shards=3"], options(conn, "t"))
+    same([("public.t", 202)], query(conn, "SELECT what, (SELECT count(*) FROM t) FROM log"))
+    query(conn, "CREATE INDEX ON big (id) WHERE id < 0")
+    expect_text("".join(conn.notices), 'CREATE INDEX blocks the writers of table "big"')
+
+
 def primary_key(s):
     conn = s.connect()
     query(conn, "CREATE TABLE k AS SELECT i AS id, i AS v FROM generate_series(4000, 1, -1) i; CREATE INDEX ON k (v)")
@@ -126,6 +151,6 @@ def by_itself(_):
 if __name__ == "__main__":
     with Server() as server:
         server.start()
-        code = run_cases([(f.__name__, lambda f=f: f(server)) for f in (co_located, primary_key, given_up, crashes, by_itself)
+        code = run_cases([(f.__name__, lambda f=f: f(server)) for f in (co_located, event_triggers, primary_key, given_up, crashes, by_itself)
                           if f.__name__ in sys.argv or len(sys.argv) == 1])
     sys.exit(code)
