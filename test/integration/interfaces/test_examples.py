@@ -43,17 +43,22 @@ def install_node_postgres(folder):
                     "--prefer-offline", re.search(r"pg@[\d.]+", read("README.md"))[0]], check=True)
 
 
-def prepare(folder):
-    """By language: the command, and how far its port is above the SQL port."""
+def compile_program(folder, *arguments):
+    """Links a C program with the shared library, and returns the command that runs it."""
     library = os.path.join(os.path.abspath(BIN), "..", "lib")
     needed = subprocess.run(["ldd", os.path.join(library, "libsherd.so")], check=True, capture_output=True, text=True).stdout
     sanitizers = [flag for name, flag in (("libasan", "-fsanitize=address"), ("libtsan", "-fsanitize=thread")) if name in needed]
-    subprocess.run(["cc", "-Wall", "-Wextra", "-Werror", *sanitizers, f"{EXAMPLES}/transfer.c", f"-I{ROOT}/client/include",
-                    f"-L{library}", "-lsherd", f"-Wl,-rpath,{library}", "-o", f"{folder}/transfer"], check=True)
+    subprocess.run(["cc", "-Wall", "-Wextra", "-Werror", *sanitizers, *arguments,
+                    f"-L{library}", "-lsherd", f"-Wl,-rpath,{library}", "-o", f"{folder}/program"], check=True)
     # The shared library does not export the suppression of base/check.c for the host name that c-ares never frees.
     with open(f"{folder}/leaks", "w") as f:
         f.write("leak:libcares\n")
-    programs = {"c": (["env", f"LSAN_OPTIONS=suppressions={folder}/leaks", f"{folder}/transfer"], 1),
+    return ["env", f"LSAN_OPTIONS=suppressions={folder}/leaks", f"{folder}/program"]
+
+
+def prepare(folder):
+    """By language: the command, and how far its port is above the SQL port."""
+    programs = {"c": (compile_program(folder, f"{EXAMPLES}/transfer.c", f"-I{ROOT}/client/include"), 1),
                 "python": ([f"{EXAMPLES}/transfer.py"], 0)}
     if shutil.which("npm"):
         install_node_postgres(folder)

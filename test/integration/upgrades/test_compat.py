@@ -15,6 +15,7 @@ from google.protobuf import descriptor_pb2
 import psycopg2
 
 from cluster import Cluster, query
+from interfaces.test_examples import compile_program
 from postgres import programs
 from server import await_that, expect, run_cases
 from wire import Wire, fields
@@ -23,7 +24,7 @@ ROOT = os.path.abspath(os.path.join(os.path.dirname(__file__), "..", "..", "..")
 COMPAT = os.path.join(ROOT, "test", "compat")
 FIRST = "23d42a3"
 RELEASES = [FIRST, "d8363f1", "85e77cb", "c6b0b39", "e0bc008", "87fa256", "532768d", "2b402de", "77299c8", "b0e992c4", "9e3f0c75",
-            "01a3210f", "6297497b", "6e94d49f", "9f2fcff0"]
+            "01a3210f", "6297497b", "6e94d49f", "9f2fcff0", "3effddca"]
 SHOPS = RELEASES[4:]  # their tables are in the schema "shop"
 
 
@@ -42,7 +43,7 @@ class Stored(Cluster):
         super().__init__(nodes)
         with tarfile.open(os.path.join(COMPAT, release, archive)) as t:
             for m in t.getmembers():
-                m.name = os.path.relpath(m.name, "three") if m.name.startswith("three") else m.name
+                m.name = os.path.relpath(m.name, "three") if m.name.startswith(("three", "./three")) else m.name
                 t.extract(m, self.dir)
         path = os.path.join(self.dir, "cluster")
         with open(path) as f:
@@ -344,6 +345,22 @@ def header(release):
     return case
 
 
+def old_programs():
+    """The program also refers to each function of its header, so it links only if the library exports them all."""
+    headers = {}
+    for release in RELEASES:
+        with open(os.path.join(COMPAT, release, "sherd.h")) as f:
+            headers[f.read()] = release
+    with Cluster(1) as c, tempfile.TemporaryDirectory() as d:
+        for text, release in headers.items():
+            functions = re.findall(r"^SHERD_API [^(]*\b(sherd_\w+)\(", text, re.M)
+            command = compile_program(d, f"{COMPAT}/program.c", f"-I{COMPAT}/{release}", *["-DHAS_COPY"] * ("sherd_copy_send" in functions),
+                                      *(f"-Wl,--require-defined={name}" for name in functions))
+            expect("[libsherd.so.0]" in run("readelf", "-d", command[-1]), "the library has another name")
+            run(*command, f"127.0.0.1:{c.port + 1}")
+    return f"{len(headers)} different headers"
+
+
 # ---- the .proto files ----
 
 def descriptors(folder, *files):
@@ -384,6 +401,7 @@ if __name__ == "__main__":
     wanted = sys.argv[1] if len(sys.argv) > 1 else ""
     cases = [(f"{what} of {r}", make(r)) for r in RELEASES
              for what, make in (("the header", header), ("the gRPC contract", contract), ("the data", stored))]
+    cases.append(("programs compiled against each header", old_programs))
     cases.append(("the encrypted data of 01a3210f", encrypted_data))
     cases.append(("the slots and the text search of 0.9.1", slots_and_text_search))
     cases.append(("the covering indexes of 0.10.0", covering_indexes))
