@@ -9,6 +9,8 @@
  *  3. The ring holds whole entries' visible changes in order of revision, all of them above
  *     ring_floor. Entries that are applied again do not enter it: whoever is behind them gets a
  *     full copy.
+ *  4. A piece is out of sequence only when it is applied again. The store then has it staged, or has
+ *     the effect of its entry, and no older change has been applied since. So it is ignored.
  *
  * While entries are applied again a key may for a moment show an older value; nobody looks: the
  * leader serves only after an entry of its own term, which comes after all of them.
@@ -17,6 +19,8 @@
 
 #include "base/check.h"
 #include "base/mem.h"
+#include "base/scoped.h"
+#include "base/turn.h"
 #include "keys.h"
 #include "metadata/key_kinds.h"
 #include "metadata/site.h"
@@ -25,6 +29,7 @@
 #include <inttypes.h>
 
 #define ENTRY_VERSION 1
+#define PIECE_VERSION 2
 enum { CHANGE_PUT = 1, CHANGE_DELETE = 2 };
 
 static const uint8_t key_header[] = {'m', 'h'};
@@ -35,10 +40,9 @@ static void ring_drop_first(struct meta_fsm *fsm)
 {
     struct meta_change *c = &fsm->ring[fsm->ring_first];
     fsm->ring_floor = c->entry->mod_revision;
-    fsm->ring_bytes -= c->entry->key_len + c->entry->value_len;
     omap_entry_unref(c->entry);
     c->entry = NULL;
-    fsm->ring_first = (fsm->ring_first + 1) % META_RING_MAX;
+    fsm->ring_first = (fsm->ring_first + 1) % fsm->ring_cap;
     fsm->ring_count--;
 }
 
@@ -50,19 +54,47 @@ static void ring_clear(struct meta_fsm *fsm)
     fsm->ring_floor = fsm->visible;
 }
 
-static void ring_push(struct meta_fsm *fsm, struct omap_entry *e, bool is_delete)
+static void ring_resize(struct meta_fsm *fsm, size_t cap)
 {
-    if (fsm->ring_count == META_RING_MAX) {
-        ring_drop_first(fsm);
+    ASSERT(cap > fsm->ring_count);
+    struct meta_change *ring = mem_alloc(sizeof(*ring) * cap);
+    for (size_t i = 0; i < fsm->ring_count; i++) {
+        ring[i] = *meta_ring_at(fsm, i);
     }
-    size_t at = (fsm->ring_first + fsm->ring_count) % META_RING_MAX;
-    fsm->ring[at] = (struct meta_change){.entry = omap_entry_ref(e),
-                                         .is_delete = is_delete,
-                                         .is_creation = omap_get(&fsm->map, omap_entry_key(e)) == NULL};
-    fsm->ring_count++;
+    mem_free(fsm->ring);
+    fsm->ring = ring;
+    fsm->ring_cap = cap;
+    fsm->ring_first = 0;
+}
+
+static void ring_push(struct meta_fsm *fsm, struct omap_entry *e, bool is_delete, bool is_creation)
+{
+    if (fsm->ring_count == fsm->ring_cap) {
+        ring_resize(fsm, 2 * fsm->ring_cap);
+    }
+    *meta_ring_at(fsm, fsm->ring_count++) = (struct meta_change){.entry = omap_entry_ref(e),
+                                                                 .bytes_before = fsm->ring_bytes,
+                                                                 .is_delete = is_delete,
+                                                                 .is_creation = is_creation};
     fsm->ring_bytes += e->key_len + e->value_len;
-    while (fsm->ring_bytes > META_RING_BYTES_MAX && fsm->ring_count > 1) {
-        ring_drop_first(fsm);
+}
+
+/* A revision stays until the later ones alone fill the ring. So however large it is, watchers get it
+ * in one reply, and need no full copy. */
+static void ring_trim(struct meta_fsm *fsm)
+{
+    while (fsm->ring_count > 0) {
+        size_t count = meta_ring_find(fsm, meta_ring_at(fsm, 0)->entry->mod_revision);
+        if (count == 0 || (fsm->ring_count - count < META_RING_MAX &&
+                           meta_ring_bytes_from(fsm, count) < META_RING_BYTES_MAX)) {
+            break;
+        }
+        while (count-- > 0) {
+            ring_drop_first(fsm);
+        }
+    }
+    if (fsm->ring_cap > META_RING_MAX && fsm->ring_count < fsm->ring_cap / 4) {
+        ring_resize(fsm, fsm->ring_cap / 2);
     }
 }
 
@@ -109,13 +141,10 @@ uint64_t meta_fsm_request(const struct meta_fsm *fsm, uint64_t request_id)
 
 /* ---- apply ---- */
 
-static void apply_change(struct meta_fsm *fsm, unsigned kind, struct slice key, struct slice value,
-                         uint64_t mod_revision, bool is_new)
+/* Takes e. */
+static void apply_change(struct meta_fsm *fsm, unsigned kind, struct omap_entry *e)
 {
-    struct omap_entry *e = omap_entry_create(key, value, mod_revision);
-    if (is_new && !meta_key_is_silent(key)) {
-        ring_push(fsm, e, kind == CHANGE_DELETE);
-    }
+    struct slice key = omap_entry_key(e);
     if (meta_key_has(key, META_PREFIX_SHARD) || meta_key_has(key, META_PREFIX_NODE) ||
         meta_key_has(key, META_PREFIX_SETTING)) {
         fsm->shard_generation++;
@@ -143,6 +172,60 @@ static void store_key(struct buf *out, char kind, struct slice key)
     buf_put_u8(out, 'm');
     buf_put_u8(out, (uint8_t)kind);
     buf_put_slice(out, key);
+}
+
+static struct slice part_key(struct buf *out, char kind, struct slice key, size_t n)
+{
+    store_key(out, kind, key);
+    buf_put_u32(out, (uint32_t)n);
+    return buf_slice(out);
+}
+
+/* A snapshot sends each record in one message, so a long value takes several. Its last part is shorter
+ * than the others, and may be empty. */
+static size_t part_count(size_t value_len)
+{
+    return value_len / META_RECORD_BYTES + 1;
+}
+
+static struct slice part_of(struct slice value, size_t n)
+{
+    size_t left = value.len - n * META_RECORD_BYTES;
+    return slice_make(value.data + n * META_RECORD_BYTES,
+                      left < META_RECORD_BYTES ? left : META_RECORD_BYTES);
+}
+
+/* value is NULL for a deletion. */
+static void store_change(struct store_batch *batch, struct buf *scratch, struct slice key,
+                         const struct slice *value, uint64_t mod_revision,
+                         const struct omap_entry *old)
+{
+    for (size_t n = 1; old != NULL && n < part_count(old->value_len); n++) {
+        store_batch_delete(batch, part_key(scratch, 'v', key, n));
+    }
+    store_key(scratch, 'k', key);
+    if (value == NULL) {
+        store_batch_delete(batch, buf_slice(scratch));
+        return;
+    }
+    size_t key_len = scratch->len;
+    buf_put_u64(scratch, mod_revision);
+    buf_put_slice(scratch, part_of(*value, 0));
+    store_batch_put(batch, slice_make(scratch->data, key_len),
+                    slice_make(scratch->data + key_len, scratch->len - key_len));
+    for (size_t n = 1; n < part_count(value->len); n++) {
+        store_batch_put(batch, part_key(scratch, 'v', key, n), part_of(*value, n));
+    }
+}
+
+static void staged_clear(struct meta_fsm *fsm, struct store_batch *batch)
+{
+    SCOPED_BUF(key);
+    for (uint32_t n = 0; batch != NULL && n < fsm->staged.count; n++) {
+        store_batch_delete(batch, part_key(&key, 'p', slice_str(""), n));
+    }
+    buf_deinit(&fsm->staged.bytes);
+    memset(&fsm->staged, 0, sizeof(fsm->staged));
 }
 
 static void store_header(const struct meta_fsm *fsm, struct store_batch *batch)
@@ -194,6 +277,9 @@ static struct status *entry_walk(struct slice data, struct meta_fsm *fsm, struct
     struct buf scratch = {0};
     struct status *st = NULL;
     count = read_count(&r, 3);
+    if (fsm != NULL && count > 0) {
+        staged_clear(fsm, batch);
+    }
     for (size_t i = 0; i < count && reader_ok(&r); i++) {
         unsigned kind = read_u8(&r);
         struct slice key = read_bytes(&r);
@@ -203,22 +289,18 @@ static struct status *entry_walk(struct slice data, struct meta_fsm *fsm, struct
             st = status_new(CORRUPT, "metadata entry has an unknown change");
             goto out;
         }
-        if (fsm != NULL) {
-            apply_change(fsm, kind, key, value, mod_revision, is_new);
+        if (fsm == NULL) {
+            continue;
         }
+        const struct omap_entry *old = omap_get(&fsm->map, key);
         if (batch != NULL) {
-            store_key(&scratch, 'k', key);
-            size_t key_len = scratch.len;
-            buf_put_u64(&scratch, mod_revision);
-            buf_put_slice(&scratch, value);
-            struct slice k = slice_make(scratch.data, key_len);
-            if (kind == CHANGE_PUT) {
-                store_batch_put(batch, k,
-                                slice_make(scratch.data + key_len, scratch.len - key_len));
-            } else {
-                store_batch_delete(batch, k);
-            }
+            store_change(batch, &scratch, key, kind == CHANGE_PUT ? &value : NULL, mod_revision, old);
         }
+        struct omap_entry *e = omap_entry_create(key, value, mod_revision);
+        if (is_new && !meta_key_is_silent(key)) {
+            ring_push(fsm, e, kind == CHANGE_DELETE, old == NULL);
+        }
+        apply_change(fsm, kind, e);
     }
     st = reader_finish(&r, "metadata entry");
     if (st == NULL && fsm != NULL) {
@@ -228,6 +310,7 @@ static struct status *entry_walk(struct slice data, struct meta_fsm *fsm, struct
         if (is_rescue) { /* caches may have changes that are lost: all get a full copy */
             ring_clear(fsm);
         }
+        ring_trim(fsm);
         if (batch != NULL) {
             store_header(fsm, batch);
         }
@@ -237,11 +320,49 @@ out:
     return st;
 }
 
-struct status *meta_fsm_apply_entry(struct meta_fsm *fsm, struct slice data,
-                                    struct store_batch *batch)
+static struct status *apply_whole(struct meta_fsm *fsm, struct slice data, struct store_batch *batch)
 {
     TRY(entry_walk(data, NULL, NULL));
     return entry_walk(data, fsm, batch);
+}
+
+static struct status *apply_piece(struct meta_fsm *fsm, struct slice data, struct store_batch *batch)
+{
+    SCOPED_BUF(bytes);
+    struct reader r;
+    reader_init(&r, data);
+    (void)read_u8(&r);
+    uint64_t id = read_u64(&r);
+    uint64_t n = read_varint(&r);
+    bool is_last = read_u8(&r) != 0;
+    struct slice piece = read_bytes(&r);
+    TRY(reader_finish(&r, "metadata piece"));
+    if (n == 0) {
+        staged_clear(fsm, batch);
+        fsm->staged.id = id;
+    }
+    if (id != fsm->staged.id || n != fsm->staged.count) {
+        return NULL; /* Invariant 4. */
+    }
+    buf_put_slice(&fsm->staged.bytes, piece);
+    if (!is_last) {
+        if (batch != NULL) {
+            store_batch_put(batch, part_key(&bytes, 'p', slice_str(""), n), data);
+        }
+        fsm->staged.count++;
+        return NULL;
+    }
+    bytes = fsm->staged.bytes;
+    buf_init(&fsm->staged.bytes);
+    staged_clear(fsm, batch);
+    return apply_whole(fsm, buf_slice(&bytes), batch);
+}
+
+struct status *meta_fsm_apply_entry(struct meta_fsm *fsm, struct slice data,
+                                    struct store_batch *batch)
+{
+    return data.len > 0 && data.data[0] == PIECE_VERSION ? apply_piece(fsm, data, batch)
+                                                         : apply_whole(fsm, data, batch);
 }
 
 static struct meta_fsm *from_base(struct group_fsm *base)
@@ -316,7 +437,7 @@ void meta_fsm_init(struct meta_fsm *fsm, struct store *state)
     fsm->state = state;
     omap_init(&fsm->map);
     fsm->requests = mem_zalloc(sizeof(*fsm->requests) * META_REQUESTS_MAX);
-    fsm->ring = mem_zalloc(sizeof(*fsm->ring) * META_RING_MAX);
+    ring_resize(fsm, META_RING_MAX);
 }
 
 void meta_fsm_deinit(struct meta_fsm *fsm)
@@ -324,11 +445,31 @@ void meta_fsm_deinit(struct meta_fsm *fsm)
     if (fsm->ring != NULL) {
         ring_clear(fsm);
     }
+    staged_clear(fsm, NULL);
     omap_deinit(&fsm->map);
     mem_free(fsm->requests);
     mem_free(fsm->ring);
     fsm->requests = NULL;
     fsm->ring = NULL;
+}
+
+static struct status *load_value(struct meta_fsm *fsm, struct slice key, struct slice first,
+                                 uint64_t mod_revision)
+{
+    SCOPED_BUF(value);
+    SCOPED_BUF(name);
+    buf_put_slice(&value, first);
+    for (size_t n = 1; value.len == n * META_RECORD_BYTES; n++) {
+        SCOPED_BUF(part);
+        bool is_found = false;
+        TRY(store_get(fsm->state, NULL, part_key(&name, 'v', key, n), &part, &is_found));
+        if (!is_found) {
+            return status_new(CORRUPT, "a long value lacks its part %zu", n);
+        }
+        buf_put_slice(&value, buf_slice(&part));
+    }
+    omap_put(&fsm->map, key, buf_slice(&value), mod_revision);
+    return NULL;
 }
 
 static struct status *load_one(struct meta_fsm *fsm, struct slice key, struct slice value)
@@ -341,9 +482,8 @@ static struct status *load_one(struct meta_fsm *fsm, struct slice key, struct sl
         if (!reader_ok(&r)) {
             break;
         }
-        omap_put(&fsm->map, slice_make(key.data + 2, key.len - 2),
-                 slice_make(r.pos, reader_left(&r)), mod_revision);
-        return NULL;
+        return load_value(fsm, slice_make(key.data + 2, key.len - 2),
+                          slice_make(r.pos, reader_left(&r)), mod_revision);
     }
     case 'h':
         fsm->revision = read_u64(&r);
@@ -359,7 +499,10 @@ static struct status *load_one(struct meta_fsm *fsm, struct slice key, struct sl
         request_remember(fsm, done);
         return NULL;
     }
+    case 'p':
+        return apply_piece(fsm, value, NULL);
     case 'b':
+    case 'v':
         return NULL;
     default:
         break;
@@ -369,6 +512,7 @@ static struct status *load_one(struct meta_fsm *fsm, struct slice key, struct sl
 
 struct status *meta_fsm_load(struct meta_fsm *fsm)
 {
+    staged_clear(fsm, NULL);
     omap_clear(&fsm->map);
     fsm->revision = fsm->visible = fsm->tso_limit = 0;
     fsm->request_sequence = 0;
@@ -415,13 +559,23 @@ void meta_batch_next(struct meta_batch *b)
     b->op_revision = 0;
 }
 
+static void batch_step(struct meta_batch *b)
+{
+    if (b->fiber != NULL && ++b->steps % TURN_LOOK_EACH == 0) {
+        struct status *st = turn_share(b->fiber);
+        ASSERT_MSG(st == NULL, "nothing cancels the evaluation of a change");
+    }
+}
+
 struct omap_entry *meta_batch_get(struct meta_batch *b, struct slice key)
 {
+    batch_step(b);
     return omap_get(&b->work, key);
 }
 
 static void batch_change(struct meta_batch *b, unsigned kind, struct slice key)
 {
+    batch_step(b);
     if (b->op_revision == 0) {
         b->op_revision = ++b->revision;
     }
@@ -503,4 +657,18 @@ void meta_batch_encode(const struct meta_batch *b, struct buf *out)
     buf_put_slice(out, buf_slice(&b->requests));
     buf_put_varint(out, b->change_count);
     buf_put_slice(out, buf_slice(&b->changes));
+}
+
+bool meta_piece_encode(struct slice entry, uint64_t id, uint32_t n, size_t piece_bytes,
+                       struct buf *out)
+{
+    size_t offset = n * piece_bytes;
+    ASSERT(offset < entry.len);
+    bool is_last = entry.len - offset <= piece_bytes;
+    buf_put_u8(out, PIECE_VERSION);
+    buf_put_u64(out, id);
+    buf_put_varint(out, n);
+    buf_put_u8(out, is_last);
+    buf_put_bytes(out, slice_make(entry.data + offset, is_last ? entry.len - offset : piece_bytes));
+    return is_last;
 }

@@ -8,6 +8,8 @@
  *
  * State store, all under 'm':
  *   'm' 'k' <key>        u64 mod revision | value
+ *   'm' 'v' <key> <u32 n>  from n = 1: the further parts of a value of META_RECORD_BYTES or more
+ *   'm' 'p' <u32 n>      a staged piece, as it was in the log
  *   'm' 'h'              u64 revision | u64 visible revision | u64 timestamp limit
  *   'm' 'q' <u32 slot>   u64 sequence | u64 request id | u64 revision
  *   'm' 'b'              bootstrap record of this voter (bootstrap.c), not replicated
@@ -17,6 +19,11 @@
  *   varint revision | varint visible revision | varint timestamp limit (0 = as it is)
  *   varint n | n requests: varint sequence | varint id | varint revision
  *   varint n | n changes:  u8 kind (1 put, 2 delete) | bytes key | varint mod revision | put: bytes
+ *
+ * From cluster version 11 on, a large entry is logged in pieces:
+ *   u8 version = 2 | u64 id | varint n, from 0 | u8 whether it is the last | bytes
+ * The pieces are staged, and the last one applies the whole entry. No change is logged between them, so
+ * a change that finds staged pieces deletes them: their leader has been lost.
  *
  * Thread rule: the node's loop.
  */
@@ -31,6 +38,7 @@
 
 struct meta_change {          /* in the ring */
     struct omap_entry *entry; /* of a delete: key and revision only */
+    uint64_t bytes_before;    /* of all changes that entered the ring before it */
     bool is_delete;
     bool is_creation; /* the key was absent */
     /* Set by the leader (quiet.h), else 0. */
@@ -55,9 +63,16 @@ struct meta_fsm {
     struct meta_request_done *requests; /* META_REQUESTS_MAX slots, slot = sequence modulo that */
     uint64_t request_sequence;          /* last one used */
 
-    struct meta_change *ring; /* META_RING_MAX, circular */
-    size_t ring_first, ring_count, ring_bytes;
+    struct meta_change *ring; /* circular */
+    size_t ring_first, ring_count, ring_cap;
+    uint64_t ring_bytes; /* of all changes that have ever entered it */
     uint64_t ring_floor; /* all visible changes above this revision are in the ring */
+
+    struct {
+        uint64_t id;
+        uint32_t count;
+        struct buf bytes;
+    } staged;
 
     uint64_t shard_generation; /* grows when a shard/ or node/ key changes */
     uint64_t job_generation;   /* the same for job/ */
@@ -76,7 +91,12 @@ void meta_fsm_deinit(struct meta_fsm *fsm);
 
 static inline struct meta_change *meta_ring_at(const struct meta_fsm *fsm, size_t i)
 {
-    return &fsm->ring[(fsm->ring_first + i) % META_RING_MAX];
+    return &fsm->ring[(fsm->ring_first + i) % fsm->ring_cap];
+}
+/* The size of the keys and values from this index on. */
+static inline uint64_t meta_ring_bytes_from(const struct meta_fsm *fsm, size_t i)
+{
+    return i < fsm->ring_count ? fsm->ring_bytes - meta_ring_at(fsm, i)->bytes_before : 0;
 }
 /* Index of the first change after the revision. */
 size_t meta_ring_find(const struct meta_fsm *fsm, uint64_t revision);
@@ -101,6 +121,8 @@ struct meta_batch {
     struct buf changes;
     size_t request_count, change_count;
     uint64_t op_revision; /* of the change being evaluated, 0 = nothing changed yet */
+    struct fiber *fiber;  /* not NULL: reads and changes may let other fibers run */
+    unsigned steps;
 };
 
 void meta_batch_init(struct meta_batch *b, struct meta_fsm *fsm);
@@ -121,5 +143,8 @@ static inline bool meta_batch_is_empty(const struct meta_batch *b)
 }
 /* The log entry, appended to out. */
 void meta_batch_encode(const struct meta_batch *b, struct buf *out);
+/* Appends piece n of an entry that is cut every piece_bytes. Returns whether it is the last. */
+bool meta_piece_encode(struct slice entry, uint64_t id, uint32_t n, size_t piece_bytes,
+                       struct buf *out);
 
 #endif

@@ -24,6 +24,7 @@
 #include "past.h"
 #include "replication/space.h"
 #include "scheduler/quiet.h"
+#include "transfer.h"
 
 #include "sherd/v1/standby.pb-c.h"
 
@@ -62,14 +63,10 @@ static uint64_t catalog_growth(struct meta_batch *b, const Sherd__V1__MetaTxnReq
     return added > removed ? added - removed : 0;
 }
 
-static struct status *txn_check(const Sherd__V1__MetaTxnRequest *r)
+static struct status *txn_check(const struct meta_server *s, const Sherd__V1__MetaTxnRequest *r)
 {
     size_t bytes = 0;
     size_t items = r->n_compares + r->n_puts + r->n_deletes + r->n_delete_prefixes;
-    if (items > META_TXN_ITEMS_MAX) {
-        return status_sql(LIMIT, "54000", "metadata change has %zu items, at most %u are allowed",
-                          items, META_TXN_ITEMS_MAX);
-    }
     for (size_t i = 0; i < r->n_compares; i++) {
         bytes += r->compares[i]->key.len;
     }
@@ -87,11 +84,16 @@ static struct status *txn_check(const Sherd__V1__MetaTxnRequest *r)
             return status_new(INVALID, "metadata change would delete everything");
         }
     }
-    if (bytes > META_TXN_BYTES_MAX) {
-        return status_sql(LIMIT, "54000", "metadata change has %zu bytes, at most %zu are allowed",
-                          bytes, META_TXN_BYTES_MAX);
+    if ((bytes <= META_TXN_BYTES_MAX && items <= META_TXN_ITEMS_MAX) ||
+        version_has(rpc_node_version(s->options.rpc), FEATURE_LARGE_CATALOGS)) {
+        return NULL;
     }
-    return NULL;
+    return status_hint(
+        status_sql(LIMIT, "54000",
+                   "metadata change has %zu bytes in %zu items, at most %zu bytes and %u items are allowed",
+                   bytes, items, META_TXN_BYTES_MAX, META_TXN_ITEMS_MAX),
+        "The limit ends when the upgrade to cluster version %u is finished.",
+        version_of(FEATURE_LARGE_CATALOGS));
 }
 
 /* M11 in docs/internals/standby.md. */
@@ -185,7 +187,11 @@ static struct status *txn_evaluate(struct meta_op *base, struct meta_batch *b)
         return NULL;
     }
     if (r->commit != 0) { /* Only schema changes are refused, not the cluster's own work. */
-        *op->refusal = group_check_growth(base->server->group, catalog_growth(b, r));
+        uint64_t growth = catalog_growth(b, r);
+        if (!meta_is_ready(base->server)) { /* The group may have been closed meanwhile. */
+            return meta_not_leader(base->server);
+        }
+        *op->refusal = group_check_growth(base->server->group, growth);
         if (*op->refusal != NULL) {
             return NULL;
         }
@@ -211,10 +217,11 @@ static struct status *txn_evaluate(struct meta_op *base, struct meta_batch *b)
 static struct status *txn_run(struct fiber *f, struct meta_server *s, uint64_t from_node,
                               const Sherd__V1__MetaTxnRequest *r, Sherd__V1__MetaTxnReply *out)
 {
-    TRY(txn_check(r));
+    TRY(txn_check(s, r));
     struct txn_op *op = meta_op_create(sizeof(*op), txn_evaluate);
     op->request = r;
     op->from_node = from_node;
+    op->op.is_large = meta_needs_pieces(s->options.rpc, pb_packed_size(r));
     struct status *refusal = NULL;
     op->refusal = &refusal;
     struct status *st = meta_submit(f, s, &op->op);

@@ -7,6 +7,9 @@
  * flight, so that "the state" is always what is applied. What arrives meanwhile is the next batch:
  * the log's latency is shared by all who wait.
  *
+ * A large change is evaluated on a fiber, so that the leader keeps sending heartbeats, and its entry is
+ * logged in pieces (fsm.h). Other changes wait meanwhile.
+ *
  * A change that is decided without effect (a compare failed) is answered when the batch it was
  * evaluated in is applied, or, when that batch is empty, after meta_confirm(): the answer may rest
  * neither on what could still vanish nor on the state of a deposed leader.
@@ -25,6 +28,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/metrics.h"
+#include "base/scoped.h"
 #include "keys.h"
 #include "members/detector.h"
 #include "scheduler/load.h"
@@ -32,6 +36,7 @@
 #include "past.h"
 #include "site_feed.h"
 #include "scheduler/quiet.h"
+#include "transfer.h"
 
 static struct metric *batches_metric;
 static struct metric *ops_metric;
@@ -70,6 +75,11 @@ static void flight_done(struct group_proposal *p, struct status *st)
     struct meta_flight *flight = CONTAINER_OF(p, struct meta_flight, proposal);
     struct meta_server *s = flight->server;
     ASSERT(s->flight == flight);
+    if (st == NULL && flight->entry.len > 0) {
+        loop_defer(s->loop, &flight->next_piece);
+        return;
+    }
+    buf_deinit(&flight->entry);
     s->flight = NULL;
     while (!list_is_empty(&flight->ops)) {
         struct meta_op *op = LIST_ITEM(list_pop_front(&flight->ops), struct meta_op, link);
@@ -96,19 +106,55 @@ static void queue_refuse(struct meta_server *s)
     }
 }
 
+/* Proposes the entry, or its next piece. */
+static void flight_propose(struct task *t)
+{
+    SCOPED_BUF(piece);
+    struct meta_flight *flight = CONTAINER_OF(t, struct meta_flight, next_piece);
+    struct meta_server *s = flight->server;
+    struct slice data = buf_slice(&flight->entry);
+    bool is_last = true;
+    if (meta_needs_pieces(s->options.rpc, data.len)) {
+        flight->id = flight->pieces == 0 ? loop_random(s->loop) : flight->id;
+        is_last = meta_piece_encode(data, flight->id, flight->pieces++, meta_piece_bytes, &piece);
+        data = buf_slice(&piece);
+    }
+    struct status *st = meta_is_ready(s) && s->term == flight->term
+                            ? group_propose(s->group, data, &flight->proposal)
+                            : &status_not_leader;
+    if (st != NULL) {
+        flight_done(&flight->proposal, st);
+    } else if (is_last) {
+        buf_deinit(&flight->entry);
+    }
+}
+
+static struct meta_op *queue_first(const struct meta_server *s)
+{
+    return LIST_ITEM(s->queue.next, struct meta_op, link);
+}
+
 /* Evaluates what fits into one entry. What ends without the log is moved to `ended`. */
 static void flush_evaluate(struct meta_server *s, struct meta_batch *b, struct list *logged,
                            struct list *ended)
 {
-    size_t count = 0;
-    while (!list_is_empty(&s->queue) && count++ < META_BATCH_OPS_MAX &&
-           b->changes.len < META_BATCH_BYTES_MAX) {
+    bool is_large = b->fiber != NULL;
+    size_t left = is_large ? 1 : META_BATCH_OPS_MAX;
+    while (meta_is_ready(s) && !list_is_empty(&s->queue) && left-- > 0 &&
+           queue_first(s)->is_large == is_large && b->changes.len < META_BATCH_BYTES_MAX) {
         struct meta_op *op = LIST_ITEM(list_pop_front(&s->queue), struct meta_op, link);
         s->queue_count--;
         meta_batch_next(b);
         op->server = s;
         uint64_t before = b->visible;
         op->st = op->evaluate(op, b);
+        if (!meta_is_ready(s) || s->term != s->flight->term) { /* The batch may be stale. */
+            ASSERT(is_large);
+            status_free(op->st);
+            op->st = meta_not_leader(s);
+            list_push_back(ended, &op->link);
+            return;
+        }
         if (b->visible != before) {
             quiet_note(s, before, b->visible, op->quiet_node);
         }
@@ -118,6 +164,31 @@ static void flush_evaluate(struct meta_server *s, struct meta_batch *b, struct l
         op->was_logged = !meta_batch_is_empty(b);
         list_push_back(op->was_logged ? logged : ended, &op->link);
         metric_add(ops_metric, 1);
+    }
+}
+
+/* f is NULL, except for a large change. */
+static void flight_begin(struct fiber *f, void *server)
+{
+    struct meta_server *s = server;
+    struct meta_flight *flight = s->flight;
+    struct meta_batch b;
+    struct list ended;
+    list_head_init(&ended);
+    meta_batch_init(&b, &s->fsm);
+    b.fiber = f;
+    flight->term = s->term;
+    flush_evaluate(s, &b, &flight->ops, &ended);
+    if (list_is_empty(&flight->ops)) {
+        flight_done(&flight->proposal, NULL);
+    } else {
+        meta_batch_encode(&b, &flight->entry);
+        metric_add(batches_metric, 1);
+        flight_propose(&flight->next_piece);
+    }
+    meta_batch_deinit(&b);
+    while (!list_is_empty(&ended)) {
+        op_done(LIST_ITEM(list_pop_front(&ended), struct meta_op, link));
     }
 }
 
@@ -133,34 +204,15 @@ static void flush_run(struct task *t)
         }
         return;
     }
-    struct meta_batch b;
-    struct list ended;
-    struct meta_flight *flight = MEM_NEW(struct meta_flight);
-    flight->server = s;
-    flight->proposal.done = flight_done;
-    list_head_init(&flight->ops);
-    list_head_init(&ended);
-    meta_batch_init(&b, &s->fsm);
-    flush_evaluate(s, &b, &flight->ops, &ended);
-    if (list_is_empty(&flight->ops)) {
-        mem_free(flight);
+    s->flight = MEM_NEW(struct meta_flight);
+    s->flight->server = s;
+    s->flight->proposal.done = flight_done;
+    s->flight->next_piece.run = flight_propose;
+    list_head_init(&s->flight->ops);
+    if (queue_first(s)->is_large) {
+        fiber_spawn(s->loop, FIBER_STACK_LARGE, flight_begin, s);
     } else {
-        struct buf data = {0};
-        meta_batch_encode(&b, &data);
-        s->flight = flight;
-        metric_add(batches_metric, 1);
-        struct status *st = group_propose(s->group, buf_slice(&data), &flight->proposal);
-        if (st != NULL) {
-            flight_done(&flight->proposal, st);
-        }
-        buf_deinit(&data);
-    }
-    meta_batch_deinit(&b);
-    while (!list_is_empty(&ended)) {
-        op_done(LIST_ITEM(list_pop_front(&ended), struct meta_op, link));
-    }
-    if (s->queue_count > 0 && s->flight == NULL) {
-        loop_defer(s->loop, &s->flush_task);
+        flight_begin(NULL, s);
     }
 }
 
@@ -200,6 +252,9 @@ struct status *meta_submit(struct fiber *f, struct meta_server *s, struct meta_o
     while (!op->is_done) {
         st = fiber_park(f);
         if (st != NULL) {
+            while (op->is_large && op->server != NULL && !op->is_done) {
+                fiber_park_hard(f); /* Its evaluation borrows the request. */
+            }
             return op_give_up(s, op, st);
         }
     }
@@ -439,6 +494,9 @@ static struct status *route(struct fiber *f, struct rpc_context *ctx, const void
     struct meta_server *s = r->server;
     s->calls++;
     struct status *st = r->handler(f, ctx, request, out_reply, s);
+    if (st == NULL) {
+        st = transfer_offer(s, r->method, *out_reply);
+    }
     s->calls--;
     if (s->is_stopping) {
         cond_broadcast(&s->calls_cond);
@@ -452,6 +510,7 @@ static const struct {
     bool is_inline;
 } route_table[] = {
     {RPC_META_TXN, meta_handle_txn, false},
+    {RPC_META_PIECE, meta_handle_piece, false},
     {RPC_META_WATCH, meta_handle_watch, false},
     {RPC_META_TIMESTAMP, meta_handle_timestamp, true},
     {RPC_META_TIMESTAMP_WAIT, meta_handle_timestamp_wait, false},
@@ -475,7 +534,7 @@ static void routes_set(struct meta_server *s, bool on)
 {
     for (size_t i = 0; i < sizeof(route_table) / sizeof(route_table[0]); i++) {
         enum rpc_method m = route_table[i].method;
-        s->routes[m] = (struct meta_route){s, route_table[i].handler};
+        s->routes[m] = (struct meta_route){s, route_table[i].handler, m};
         rpc_register(s->options.rpc, m, on ? route : NULL, on ? &s->routes[m] : NULL,
                      route_table[i].is_inline);
     }
@@ -487,6 +546,7 @@ static void server_free(struct meta_server *s)
     meta_advisory_free(s);
     meta_detector_stop(s);
     quiet_forget(s);
+    transfer_forget_all(s);
     meta_fsm_deinit(&s->fsm);
     mem_free(s);
 }
@@ -506,6 +566,7 @@ struct status *meta_server_start(struct fiber *f, const struct meta_server_optio
     s->flush_task.run = flush_run;
     s->role_task.run = role_run;
     list_head_init(&s->queue);
+    list_head_init(&s->transfers);
     cond_init(&s->role_cond);
     quiet_init(s);
     cond_init(&s->calls_cond);

@@ -35,6 +35,7 @@ struct meta_op {
     struct meta_server *server;
     uint64_t revision; /* visible revision after it */
     bool is_done;
+    bool is_large; /* It has a batch to itself, whose functions let other fibers run. */
     uint64_t quiet_node; /* set by evaluate() if the change is quiet: quiet.h */
     bool was_logged; /* it waited for an entry: no further barrier is needed */
     struct status *st;
@@ -44,6 +45,11 @@ struct meta_flight { /* the batch in the log */
     struct group_proposal proposal;
     struct meta_server *server;
     struct list ops;
+    uint64_t term;    /* in which they were evaluated */
+    struct buf entry; /* empty once all of it has been proposed */
+    uint64_t id;      /* of its pieces */
+    uint32_t pieces;  /* proposed so far */
+    struct task next_piece;
 };
 
 struct meta_node_seen { /* volatile, from heartbeats to this leader */
@@ -77,6 +83,7 @@ typedef struct status *(*meta_handler)(struct fiber *f, struct rpc_context *ctx,
 struct meta_route {
     struct meta_server *server;
     meta_handler handler;
+    enum rpc_method method;
 };
 
 struct meta_quiet { /* quiet.c */
@@ -114,6 +121,7 @@ struct meta_server {
     size_t queue_count;
     struct task flush_task;
     struct meta_flight *flight;
+    struct list transfers; /* transfer.h */
 
     struct tso tso;
     struct group_proposal tso_proposal;

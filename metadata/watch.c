@@ -66,7 +66,7 @@ static size_t reply_end(const struct meta_fsm *fsm, size_t first)
         if (starts && bytes > META_WATCH_BYTES_MAX) {
             break;
         }
-        bytes += e->key_len + e->value_len + 32;
+        bytes += e->key_len + e->value_len;
         end++;
     }
     return end;
@@ -227,7 +227,12 @@ struct status *meta_handle_watch(struct fiber *f, struct rpc_context *ctx, const
     }
     Sherd__V1__MetaWatchReply *reply = ARENA_NEW(ctx->arena, Sherd__V1__MetaWatchReply);
     sherd__v1__meta_watch_reply__init(reply);
-    if (is_behind) {
+    if (r->is_refresh &&
+        (is_behind || meta_ring_bytes_from(&s->fsm, meta_ring_find(&s->fsm, r->revision)) >
+                          META_WATCH_BYTES_MAX)) {
+        reply->full = true; /* Many sessions may refresh, but only the node's watch needs all that. */
+        reply->revision = s->fsm.visible;
+    } else if (is_behind) {
         reply_full(&s->fsm, ctx->arena, slice_make(r->from_key.data, r->from_key.len), reply);
     } else {
         reply->is_partial = !(is_over && wait_ms != 0) && is_partial(s, r, ctx->from_node);

@@ -2,6 +2,7 @@
 #include "base/account.h"
 
 #include "account_internal.h"
+#include "base/catalog_memory.h"
 #include "base/check.h"
 #include "base/mem.h"
 
@@ -58,6 +59,30 @@ void account_waive(struct account *a, bool is_on)
         a->owner->waivers += is_on ? 1 : -1;
         ASSERT(a->owner->waivers >= 0);
     }
+}
+
+struct catalog_memory catalog_memory_begin(struct fiber *f)
+{
+    struct account *a = fiber_account(f);
+    struct catalog_memory scope = {0};
+    if (a == NULL) {
+        scope = (struct catalog_memory){account_create(NULL, 0), f};
+        fiber_set_account(f, scope.account);
+    } else {
+        scope.account = account_ref(a->owner != NULL ? a->owner : a);
+    }
+    scope.account->catalog_scopes++;
+    return scope;
+}
+
+void catalog_memory_end(const struct catalog_memory *scope)
+{
+    ASSERT(scope->account->catalog_scopes > 0);
+    scope->account->catalog_scopes--;
+    if (scope->borrower != NULL) {
+        fiber_set_account(scope->borrower, NULL);
+    }
+    account_unref(scope->account);
 }
 
 bool account_is_alone(const struct account *a)
@@ -119,7 +144,9 @@ __attribute__((noinline)) static struct status *check_all(const struct account *
     if (is_forced) {
         return status_detail(status_sql(LIMIT, "53200", "out of memory"), "A test has forced it.");
     }
-    for (const struct account *x = a; x != NULL; x = x->parent) {
+    bool is_for_catalog = (a->owner != NULL ? a->owner : a)->catalog_scopes > 0;
+    is_small |= is_for_catalog && !passes(a->used, more, ARENA_BUDGET_DEFAULT);
+    for (const struct account *x = a; x != NULL && !is_for_catalog; x = x->parent) {
         if (__builtin_expect(passes(x->used, more, x->limit), 0) && (x == a || !is_small)) {
             return out_of_memory(x->used, more, x->limit, "A session", "sql.session_memory_mb");
         }

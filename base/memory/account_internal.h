@@ -26,6 +26,7 @@ struct account {
     struct temp_quota temp;
     struct interrupt *interrupt; /* an owner: what a test forces; or NULL */
     int waivers;                 /* an owner: no limit refuses it while there are any */
+    int catalog_scopes;          /* an owner, or an account without one: base/catalog_memory.h */
 };
 
 static inline struct interrupt *account_interrupt(const struct account *a)
@@ -47,7 +48,8 @@ static inline bool interrupt_is_due(struct interrupt *i)
 static inline bool account_is_runaway(const struct account *a, size_t more)
 {
     const struct account *o = a == NULL ? NULL : a->owner;
-    return o != NULL && o->limit != 0 && (o->used + more) / 2 > o->limit + ((size_t)64 << 20);
+    return o != NULL && o->limit != 0 && o->catalog_scopes == 0 &&
+           (o->used + more) / 2 > o->limit + ((size_t)64 << 20);
 }
 
 /* How large an uncharged allocation may become under all limits, if it has `size` bytes now. */

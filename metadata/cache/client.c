@@ -29,6 +29,7 @@
 #include "keys.h"
 #include "metadata/frozen.h"
 #include "metadata/server.h"
+#include "transfer.h"
 
 #include <inttypes.h>
 
@@ -83,26 +84,6 @@ static uint64_t candidate_pick(struct meta_client *c, size_t *out_count)
     return id;
 }
 
-static struct status *attempt(struct fiber *f, struct meta_client *c, uint64_t target,
-                              enum rpc_method m, const void *request, uint32_t attempt_ms,
-                              struct arena *arena, void **out_reply)
-{
-    uint64_t outer = fiber_deadline(f);
-    uint64_t inner = loop_now_ns(c->loop) + ms_to_ns(attempt_ms);
-    bool is_ours = outer == 0 || inner < outer;
-    if (is_ours) {
-        fiber_set_deadline(f, inner);
-    }
-    struct status *st = rpc_call(f, c->rpc, target, m, request, arena, out_reply);
-    fiber_set_deadline(f, outer);
-    if (is_ours && status_is(st, STATUS_TIMEOUT)) {
-        status_free(st);
-        st = status_new(UNKNOWN_OUTCOME, "node %" PRIu64 " did not answer within %u ms", target,
-                        attempt_ms);
-    }
-    return st;
-}
-
 enum verdict { FINAL, ELSEWHERE, NEXT };
 
 /* What an error says about where to ask next. */
@@ -140,6 +121,16 @@ static enum verdict judge(struct fiber *f, struct meta_client *c, uint64_t targe
     return NEXT;
 }
 
+/* The leader's time for some calls grows with the change, or with the catalog. */
+static uint32_t extra_ms_for(const struct meta_client *c, enum rpc_method m, const void *request)
+{
+    enum { KEYS_PER_MS = 50 };
+    if (m == RPC_META_TXN) {
+        return transfer_extra_ms(pb_packed_size(request));
+    }
+    return m == RPC_META_PAST || m == RPC_META_STANDBY ? (uint32_t)(c->cache.count / KEYS_PER_MS) : 0;
+}
+
 struct status *client_call(struct fiber *f, struct meta_client *c, enum rpc_method m,
                            const void *request, uint32_t attempt_ms, struct arena *arena,
                            void **out_reply)
@@ -147,13 +138,15 @@ struct status *client_call(struct fiber *f, struct meta_client *c, enum rpc_meth
     uint64_t began_ns = loop_now_ns(c->loop);
     size_t failures = 0;
     size_t hops = 0;
+    uint32_t extra_ms = extra_ms_for(c, m, request);
     for (;;) {
         size_t round = 0;
         uint64_t target = c->leader != 0 ? c->leader : candidate_pick(c, &round);
         if (target == 0) {
             return status_new(UNAVAILABLE, "no metadata node is known");
         }
-        struct status *st = attempt(f, c, target, m, request, attempt_ms, arena, out_reply);
+        struct meta_target to = {c->rpc, target, attempt_ms + extra_ms};
+        struct status *st = transfer_call(f, to, m, request, arena, out_reply);
         if (st == NULL) {
             c->leader = target;
             return NULL;
@@ -163,7 +156,7 @@ struct status *client_call(struct fiber *f, struct meta_client *c, enum rpc_meth
         if (v == FINAL) {
             return st;
         }
-        if (elapsed_ns > ms_to_ns(META_CALL_GIVE_UP_MS)) {
+        if (elapsed_ns > ms_to_ns(META_CALL_GIVE_UP_MS + extra_ms)) {
             struct status *out = status_new(UNAVAILABLE, "the metadata group does not answer");
             out = status_detail(out, "The last node asked, %" PRIu64 ", said: %s.", target,
                                 st->message);
@@ -400,7 +393,7 @@ static struct status *copy_read(struct fiber *f, struct meta_client *c,
 {
     struct omap fresh;
     struct buf next = {0};
-    struct arena *a = arena_create(0);
+    struct arena *a = arena_create(SIZE_MAX);
     struct status *st = NULL;
     uint64_t revision = first->revision;
     bool is_paged = first->next_key.len > 0;
@@ -465,7 +458,7 @@ static struct status *watch_step(struct fiber *f, struct meta_client *c, struct 
 static void watch_run(struct fiber *f, void *arg)
 {
     struct meta_client *c = arg;
-    struct arena *a = arena_create(0);
+    struct arena *a = arena_create(SIZE_MAX);
     while (!c->is_closing) {
         struct status *st = watch_step(f, c, a);
         arena_reset(a);
@@ -624,6 +617,7 @@ static struct status *refresh_alone(struct fiber *f, struct meta_client *c, bool
     request.revision = c->complete;
     request.newest = c->revision;
     request.may_be_partial = !is_complete;
+    request.is_refresh = true;
     struct status *st = client_call(f, c, RPC_META_WATCH, &request, META_ATTEMPT_MS, a, &message);
     if (st == NULL) {
         const Sherd__V1__MetaWatchReply *reply = message;

@@ -296,7 +296,7 @@ void sched_index_sync(struct meta_sched *m)
         take_everything(m);
     } else {
         for (size_t i = fsm->ring_count; i-- > 0;) {
-            const struct omap_entry *e = fsm->ring[(fsm->ring_first + i) % META_RING_MAX].entry;
+            const struct omap_entry *e = meta_ring_at(fsm, i)->entry;
             if (e->mod_revision <= m->index_revision) {
                 break;
             }

@@ -224,7 +224,7 @@ static void applying_again_after_any_crash_gives_the_same_state(void **state)
         same_fsm(&live.fsm, &crashed.fsm);
         for (size_t i = 0; i < crashed.fsm.ring_count; i++) {
             uint64_t rev =
-                crashed.fsm.ring[(crashed.fsm.ring_first + i) % META_RING_MAX].entry->mod_revision;
+                meta_ring_at(&crashed.fsm, i)->entry->mod_revision;
             assert_true(rev > crashed.fsm.ring_floor);
         }
         close_state(&crashed);

@@ -1,0 +1,24 @@
+/*
+ * The memory of work on a whole catalog, such as planning a restore. It grows with the number of tables, so
+ * no fixed budget fits it. Within the scope, only node.memory_mb limits the fiber and its children, and they
+ * are granted ARENA_BUDGET_DEFAULT in any case. A fiber without an account must create its arenas inside.
+ */
+#ifndef BASE_CATALOG_MEMORY_H
+#define BASE_CATALOG_MEMORY_H
+
+#include "base/fiber.h"
+#include "base/scoped.h"
+
+struct catalog_memory {
+    struct account *account;
+    struct fiber *borrower; /* the fiber, if it had no account before */
+};
+
+struct catalog_memory catalog_memory_begin(struct fiber *f);
+void catalog_memory_end(const struct catalog_memory *scope);
+
+#define SCOPED_CATALOG_MEMORY(f)                                                                   \
+    struct catalog_memory catalog_memory SCOPED(catalog_memory_end) __attribute__((unused)) =      \
+        catalog_memory_begin(f)
+
+#endif

@@ -1,0 +1,235 @@
+/* See transfer.h. */
+#include "transfer.h"
+
+#include "api/pb.h"
+#include "base/check.h"
+#include "base/mem.h"
+#include "base/scoped.h"
+#include "server_impl.h"
+
+#include "sherd/v1/archive.pb-c.h"
+#include "sherd/v1/standby.pb-c.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+#include <xxhash.h>
+
+#define SQLSTATE_OFFERED "54P01" /* Its detail is the id of the reply. */
+
+enum {
+    IDLE_MS = 60000,
+    BYTES_PER_MS = 1024,
+    WHOLE_REPLY_PIECES = 4, /* A reply of this size is still sent as one message. */
+};
+
+size_t meta_piece_bytes = (size_t)2 << 20U;
+
+bool meta_needs_pieces(struct rpc_node *rpc, size_t size)
+{
+    return size > meta_piece_bytes && version_has(rpc_node_version(rpc), FEATURE_LARGE_CATALOGS);
+}
+
+uint32_t transfer_extra_ms(size_t size)
+{
+    return (uint32_t)(size / BYTES_PER_MS);
+}
+
+/* The type of a reply that grows with the catalog; NULL for the other methods. */
+static const ProtobufCMessageDescriptor *large_reply_type(enum rpc_method m)
+{
+    switch (m) {
+    case RPC_META_WATCH:
+        return &sherd__v1__meta_watch_reply__descriptor;
+    case RPC_META_PAST:
+        return &sherd__v1__meta_past_reply__descriptor;
+    case RPC_META_STANDBY:
+        return &sherd__v1__standby_catalog__descriptor;
+    default:
+        return NULL;
+    }
+}
+
+static struct slice piece_at(const struct buf *whole, size_t offset)
+{
+    ASSERT(offset < whole->len);
+    size_t left = whole->len - offset;
+    return slice_make(whole->data + offset, left < meta_piece_bytes ? left : meta_piece_bytes);
+}
+
+/* ---- the client ---- */
+
+static struct status *call_once(struct fiber *f, struct meta_target to, enum rpc_method m,
+                                const void *request, struct arena *a, void **out_reply)
+{
+    uint64_t outer = fiber_deadline(f);
+    uint64_t inner = loop_now_ns(fiber_loop(f)) + ms_to_ns(to.attempt_ms);
+    bool is_ours = outer == 0 || inner < outer;
+    if (is_ours) {
+        fiber_set_deadline(f, inner);
+    }
+    struct status *st = rpc_call(f, to.rpc, to.node_id, m, request, a, out_reply);
+    fiber_set_deadline(f, outer);
+    if (is_ours && status_is(st, STATUS_TIMEOUT)) {
+        status_free(st);
+        st = status_new(UNKNOWN_OUTCOME, "node %" PRIu64 " did not answer within %u ms", to.node_id,
+                        to.attempt_ms);
+    }
+    return st;
+}
+
+static struct status *send_change(struct fiber *f, struct meta_target to, const void *request,
+                                  struct arena *a, void **out_reply)
+{
+    SCOPED_BUF(whole);
+    Sherd__V1__MetaPiece q = SHERD__V1__META_PIECE__INIT;
+    Sherd__V1__MetaPiece *reply = NULL;
+    pb_pack(request, &whole);
+    q.id = loop_random(fiber_loop(f));
+    q.total = whole.len;
+    do {
+        q.data = pb_bytes(piece_at(&whole, q.offset));
+        TRY(call_once(f, to, RPC_META_PIECE, &q, a, (void **)&reply));
+        q.offset += q.data.len;
+    } while (q.offset < q.total);
+    *out_reply = reply->outcome;
+    return reply->outcome != NULL ? NULL : status_new(CORRUPT, "a metadata change has no outcome");
+}
+
+static struct status *fetch_reply(struct fiber *f, struct meta_target to, uint64_t id,
+                                  struct buf *out)
+{
+    Sherd__V1__MetaPiece q = SHERD__V1__META_PIECE__INIT;
+    q.id = id;
+    for (size_t total = 1; out->len < total;) {
+        SCOPED_ARENA(a);
+        Sherd__V1__MetaPiece *piece = NULL;
+        q.offset = out->len;
+        TRY(call_once(f, to, RPC_META_PIECE, &q, a, (void **)&piece));
+        total = piece->total;
+        to.attempt_ms = META_ATTEMPT_MS + transfer_extra_ms(total);
+        buf_put_slice(out, pb_slice(piece->data));
+    }
+    return NULL;
+}
+
+struct status *transfer_call(struct fiber *f, struct meta_target to, enum rpc_method m,
+                             const void *request, struct arena *a, void **out_reply)
+{
+    if (m == RPC_META_TXN && meta_needs_pieces(to.rpc, pb_packed_size(request))) {
+        return send_change(f, to, request, a, out_reply);
+    }
+    struct status *st = call_once(f, to, m, request, a, out_reply);
+    if (st == NULL || strcmp(st->sqlstate, SQLSTATE_OFFERED) != 0 || st->detail == NULL ||
+        large_reply_type(m) == NULL) {
+        return st;
+    }
+    SCOPED_BUF(whole);
+    uint64_t id = strtoull(st->detail, NULL, 10);
+    status_free(st);
+    TRY(fetch_reply(f, to, id, &whole));
+    return pb_unpack(large_reply_type(m), a, buf_slice(&whole), out_reply);
+}
+
+/* ---- the server ---- */
+
+struct meta_transfer {
+    struct list link;
+    uint64_t id; /* of a reply: its hash, so that all watchers of a change share one copy */
+    struct buf bytes;
+    size_t readers; /* of a reply: those that have not fetched its last piece */
+    struct timer expiry;
+};
+
+static void transfer_destroy(struct meta_transfer *t)
+{
+    list_unlink(&t->link);
+    timer_stop(&t->expiry);
+    buf_deinit(&t->bytes);
+    mem_free(t);
+}
+
+static void on_expiry(struct timer *timer)
+{
+    transfer_destroy(CONTAINER_OF(timer, struct meta_transfer, expiry));
+}
+
+/* Finds the transfer or begins an empty one, and puts off its expiry. */
+static struct meta_transfer *transfer_use(struct meta_server *s, uint64_t id)
+{
+    struct meta_transfer *t = NULL;
+    LIST_FOREACH(it, &s->transfers)
+    {
+        struct meta_transfer *other = LIST_ITEM(it, struct meta_transfer, link);
+        t = other->id == id ? other : t;
+    }
+    if (t == NULL) {
+        t = MEM_NEW(struct meta_transfer);
+        t->id = id;
+        t->expiry.fire = on_expiry;
+        list_push_back(&s->transfers, &t->link);
+    }
+    timer_start(s->loop, &t->expiry, ms_to_ns(IDLE_MS));
+    return t;
+}
+
+void transfer_forget_all(struct meta_server *s)
+{
+    while (!list_is_empty(&s->transfers)) {
+        transfer_destroy(LIST_ITEM(list_pop_front(&s->transfers), struct meta_transfer, link));
+    }
+}
+
+struct status *transfer_offer(struct meta_server *s, enum rpc_method m, const void *reply)
+{
+    if (large_reply_type(m) == NULL ||
+        !meta_needs_pieces(s->options.rpc, pb_packed_size(reply) / WHOLE_REPLY_PIECES)) {
+        return NULL;
+    }
+    struct buf whole = {0};
+    pb_pack(reply, &whole);
+    struct meta_transfer *t = transfer_use(s, XXH3_64bits(whole.data, whole.len));
+    buf_deinit(&t->bytes);
+    t->bytes = whole;
+    t->readers++;
+    return status_detail(status_sql(LIMIT, SQLSTATE_OFFERED, "the reply must be fetched in pieces"),
+                         "%" PRIu64, t->id);
+}
+
+static struct status *run_change_take(struct fiber *f, struct rpc_context *ctx,
+                                      struct meta_server *s, struct meta_transfer *t,
+                                      Sherd__V1__MetaTxnReply **out)
+{
+    struct arena *a SCOPED(scoped_arena_end) = arena_create(SIZE_MAX);
+    void *change = NULL;
+    struct status *st =
+        pb_unpack(&sherd__v1__meta_txn_request__descriptor, a, buf_slice(&t->bytes), &change);
+    transfer_destroy(t);
+    return st != NULL ? st : meta_handle_txn(f, ctx, change, (void **)out, s);
+}
+
+struct status *meta_handle_piece(struct fiber *f, struct rpc_context *ctx, const void *request,
+                                 void **out_reply, struct meta_server *s)
+{
+    const Sherd__V1__MetaPiece *q = request;
+    bool is_of_change = q->total != 0;
+    if (is_of_change && q->offset == 0) {
+        TRY(meta_serving(f, s));
+    }
+    struct meta_transfer *t = transfer_use(s, q->id);
+    if (is_of_change ? q->offset != t->bytes.len : q->offset >= t->bytes.len) {
+        transfer_destroy(t);
+        return status_new(UNAVAILABLE, "the transfer of a large metadata message was interrupted");
+    }
+    Sherd__V1__MetaPiece *reply = *out_reply = ARENA_NEW(ctx->arena, Sherd__V1__MetaPiece);
+    sherd__v1__meta_piece__init(reply);
+    if (is_of_change) {
+        buf_put_slice(&t->bytes, pb_slice(q->data));
+        return t->bytes.len < q->total ? NULL : run_change_take(f, ctx, s, t, &reply->outcome);
+    }
+    reply->total = t->bytes.len;
+    reply->data = pb_bytes_in(ctx->arena, piece_at(&t->bytes, q->offset));
+    if (q->offset + reply->data.len == reply->total && --t->readers == 0) {
+        transfer_destroy(t);
+    }
+    return NULL;
+}
