@@ -14,6 +14,8 @@
 #include <unistd.h>
 
 enum {
+    /* A message is cut into blocks of this size. The last is shorter, so a missing one is noticed. */
+    MESSAGE_BLOCK_BYTES = 127 << 20,
     PAUSE_FIRST_MS = 100,
     PAUSE_MAX_MS = 4000,
     PATIENCE_SHORT_MS = 10000,
@@ -200,7 +202,12 @@ static struct status *put_now(void *arg)
 {
     const struct request *q = arg;
     SCOPED_BUF(file);
-    TRY(block_seal(q->p->key, q->name, buf_slice(q->bytes), &file));
+    struct slice rest = buf_slice(q->bytes);
+    while (rest.len >= MESSAGE_BLOCK_BYTES) {
+        TRY(block_seal(q->p->key, q->name, slice_make(rest.data, MESSAGE_BLOCK_BYTES), &file));
+        rest = slice_make(rest.data + MESSAGE_BLOCK_BYTES, rest.len - MESSAGE_BLOCK_BYTES);
+    }
+    TRY(block_seal(q->p->key, q->name, rest, &file));
     return q->p->ops->put(q->p, q->name, buf_slice(&file));
 }
 
@@ -215,8 +222,24 @@ static struct status *get_now(void *arg)
 {
     const struct request *q = arg;
     SCOPED_BUF(file);
-    TRY(q->p->ops->get(q->p, q->name, 0, BLOCK_BYTES_MAX, &file));
-    return block_open(&q->p->keys, q->name, 0, buf_slice(&file), q->bytes);
+    SCOPED_BUF(plain);
+    buf_clear(q->bytes);
+    for (uint64_t offset = 0;;) {
+        buf_clear(&file);
+        TRY(q->p->ops->get(q->p, q->name, offset, BLOCK_BYTES_MAX, &file));
+        size_t size = block_size(buf_slice(&file));
+        bool is_last = size >= file.len;
+        TRY(block_open(&q->p->keys, q->name, offset,
+                       slice_make(file.data, is_last ? file.len : size), &plain));
+        if (is_last == (plain.len == MESSAGE_BLOCK_BYTES)) {
+            return block_damaged(q->name, is_last ? "it is truncated" : "it is too long");
+        }
+        buf_put_slice(q->bytes, buf_slice(&plain));
+        if (is_last) {
+            return NULL;
+        }
+        offset += size;
+    }
 }
 
 struct status *place_get(struct fiber *f, struct place *p, const char *name,

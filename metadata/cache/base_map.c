@@ -6,10 +6,13 @@
 
 #include "base/check.h"
 #include "base/mem.h"
+#include "base/order.h"
 #include "base/scoped.h"
 #include "client_impl.h"
 #include "keys.h"
 #include "sql/layer.h"
+
+#include <stdlib.h>
 
 struct base_map {
     struct omap records; /* by their keys in the space: struct base_record */
@@ -22,7 +25,7 @@ struct base_map {
 struct base_record {
     struct omap_entry *source;
     bool is_damaged;
-    struct buf tables;                    /* the ids of those with a base, as u32 */
+    struct buf tables;                    /* the ids of those with a base, as sorted uint32_t */
     uint8_t last_table[sizeof(uint32_t)]; /* the highest of them */
     struct buf own_start, own_end; /* around all ranges of BranchDesc.own; empty: there are none */
     uint64_t created_at;
@@ -79,7 +82,7 @@ static size_t count_below(const struct pinned_index *x, uint64_t ts)
 static void count_layer(struct base_map *m, const Sherd__V1__Layer *layer, bool is_added)
 {
     struct index_place place = INDEX_PLACE_OF(layer->index);
-    uint8_t ids[3 * sizeof(uint32_t)];
+    uint8_t ids[3 * sizeof(uint32_t)] = {0};
     struct slice key = slice_make(ids, sizeof(ids));
     set_u32(ids, (uint32_t)(index_place_key_ids(&place) >> 32U));
     set_u64(ids + sizeof(uint32_t), index_place_ids(&place));
@@ -125,7 +128,7 @@ count_layers(struct base_map *m, const struct omap_entry *source, bool is_added,
 static void note_table(struct base_record *x, uint32_t id)
 {
     set_u32(x->last_table, id > get_u32(x->last_table) ? id : get_u32(x->last_table));
-    buf_put_u32(&x->tables, id);
+    buf_put(&x->tables, &id, sizeof(id));
 }
 
 static struct slice owner_key(const struct base_record *x)
@@ -141,6 +144,9 @@ static void note_own_keys(struct base_record *x, const Sherd__V1__BranchDesc *b)
         if (place.home_table_id != 0) {
             note_table(x, place.home_table_id);
         }
+    }
+    if (x->tables.len > 0) {
+        qsort(x->tables.data, x->tables.len / sizeof(uint32_t), sizeof(uint32_t), compare_u32);
     }
     struct slice start = {0};
     struct slice end = {0};
@@ -359,10 +365,9 @@ static bool see_owner(void *ctx, struct omap_entry *e)
 {
     struct owner_search *s = ctx;
     const struct base_record *x = e->object;
-    for (size_t at = 0; s->database_id == 0 && at < x->tables.len; at += sizeof(uint32_t)) {
-        if (get_u32(x->tables.data + at) == s->table_id) {
-            s->database_id = (uint32_t)meta_key_id(omap_entry_key(x->source), META_PREFIX_BASE);
-        }
+    if (bsearch(&s->table_id, x->tables.data, x->tables.len / sizeof(uint32_t), sizeof(uint32_t),
+                compare_u32) != NULL) {
+        s->database_id = (uint32_t)meta_key_id(omap_entry_key(x->source), META_PREFIX_BASE);
     }
     return false;
 }

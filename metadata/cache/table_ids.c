@@ -33,13 +33,22 @@ static bool see_restore(void *ctx, struct slice key, struct slice value, uint64_
     (void)key;
     (void)revision;
     struct reserved_ids *ids = ctx;
-    SCOPED_ARENA(a);
-    void *message = NULL;
-    ids->error = pb_unpack(&sherd__v1__restore_plan__descriptor, a, value, &message);
-    const Sherd__V1__RestorePlan *plan = message;
-    for (size_t i = 1; ids->error == NULL && i < plan->n_ids; i += 2) {
-        ids->fn(ids->ctx, plan->ids[i]);
+    enum { FIELD_IDS = 3 }; /* Only this field of the RestorePlan is read, since the rest may be huge. */
+    struct reader plan;
+    struct reader pairs;
+    struct slice bytes;
+    uint64_t field = 0;
+    for (reader_init(&plan, value); ids->error == NULL && pb_next_bytes(&plan, &field, &bytes);) {
+        if (field != FIELD_IDS) {
+            continue;
+        }
+        for (reader_init(&pairs, bytes); reader_ok(&pairs) && reader_left(&pairs) > 0;) {
+            (void)read_varint(&pairs);
+            ids->fn(ids->ctx, (uint32_t)read_varint(&pairs));
+        }
+        ids->error = reader_finish(&pairs, "the ids of a restore");
     }
+    ids->error = ids->error != NULL ? ids->error : reader_finish(&plan, "the plan of a restore");
     return ids->error == NULL;
 }
 

@@ -11,9 +11,11 @@
 #include "session/functions/sequence_blocks.h"
 
 #include "base/buggify.h"
+#include "base/check.h"
 #include "base/log.h"
+#include "base/turn.h"
 
-enum { LANES_A_NODE = 2, LANES_MAX = 64 };
+enum { LANES_A_NODE = 2, LANES_MAX = 64, PROGRESS_BYTES_PER_MS = 1024 };
 
 struct errand {
     Sherd__V1__ArchivePiece *piece;
@@ -28,6 +30,8 @@ struct backup {
     Sherd__V1__ArchiveManifest *m;
     struct errand *v;
     int n, cap, next, done;
+    uint64_t stored_ns;    /* when the progress was last written, or this run began */
+    size_t manifest_bytes; /* at that time */
     bool is_noting;
     struct status *st; /* the first error of a lane */
 };
@@ -178,6 +182,7 @@ static struct status *write_file(struct fiber *f, struct backup *b, const struct
     task.job = job->id;
     task.read = &q;
     task.rate_mb = job->rate_mb;
+    TRY(turn_share(f));
     TRY(task_send(f, b->run->router, &task, b->a, &done));
     for (size_t i = 0; i < done->n_files; i++) {
         size_t size = piece->n_files * sizeof(Sherd__V1__ArchiveFile *);
@@ -190,6 +195,18 @@ static struct status *write_file(struct fiber *f, struct backup *b, const struct
     return NULL;
 }
 
+/* The larger the manifest, the less often it is stored, so that this takes a fixed share of the time. */
+static struct status *store_progress(struct fiber *f, struct backup *b)
+{
+    uint64_t now_ns = loop_now_ns(b->run->router->loop);
+    if (now_ns < b->stored_ns + ms_to_ns(b->manifest_bytes / PROGRESS_BYTES_PER_MS)) {
+        return NULL;
+    }
+    b->stored_ns = now_ns;
+    b->manifest_bytes = pb_packed_size(b->m);
+    return place_put(f, b->place, b->progress, b->m);
+}
+
 static struct status *note(struct fiber *f, struct backup *b)
 {
     if (b->is_noting || !job_is_note_due(b->run)) {
@@ -197,7 +214,7 @@ static struct status *note(struct fiber *f, struct backup *b)
     }
     b->is_noting = true;
     b->run->job->percent = (uint32_t)(100 * b->done / b->n);
-    struct status *st = place_put(f, b->place, b->progress, b->m);
+    struct status *st = store_progress(f, b);
     st = st != NULL ? st : job_note(f, b->run);
     crash_at(CRASH_BACKUP_NOTED);
     b->is_noting = false;
@@ -231,9 +248,12 @@ static struct status *write_files(struct fiber *f, struct backup *b)
         }
     }
     b->run->job->bytes = manifest_bytes(b->m);
+    b->stored_ns = loop_now_ns(b->run->router->loop);
+    b->manifest_bytes = pb_packed_size(b->m);
     uint64_t nodes[LANES_MAX / LANES_A_NODE];
     size_t n = router_nodes(b->run->router->meta, nodes, LANES_MAX / LANES_A_NODE);
     run_lanes(f, n * LANES_A_NODE, lane, b);
+    ASSERT(b->st != NULL || b->done == b->n);
     return b->st;
 }
 

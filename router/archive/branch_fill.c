@@ -16,11 +16,11 @@ static struct status *set_bases(struct fiber *f, void *ctx, struct shard_spans *
     Sherd__V1__SetBasesRequest q = SHERD__V1__SET_BASES_REQUEST__INIT;
     q.table_id = branch->database_id;
     q.schema_version = VERSION_FILLED;
-    q.bases = ARENA_ARRAY(a, Sherd__V1__Base *, branch->n_bases);
-    bool *is_added = ARENA_ARRAY(a, bool, branch->n_bases);
+    q.bases = ARENA_ARRAY(a, Sherd__V1__Base *, spans->count);
+    struct id_map added = {.a = a};
     for (const struct owned_span *s = spans->v; s < spans->v + spans->count; s++) {
-        if (!is_added[s->owner]) {
-            is_added[s->owner] = true;
+        if (id_map_get(&added, (uint32_t)s->owner + 1) == 0) {
+            id_map_put(&added, (uint32_t)s->owner + 1, 1);
             q.bases[q.n_bases++] = branch->bases[s->owner];
         }
     }

@@ -8,6 +8,7 @@
 #include "restore_schedules.h"
 
 #include "base/buggify.h"
+#include "base/turn.h"
 #include "catalog/acl.h"
 #include "catalog/collation.h"
 #include "catalog/definition.h"
@@ -363,6 +364,7 @@ struct status *branch_plan(struct planning *p, struct arena *a, ProtobufCBinaryD
     {
         TRY(o->is_taken && o->has_rows ? list_sources(&x, o) : NULL);
         o->has_rows = false;
+        TRY(turn_share(p->d->f));
     }
     TRY(probe(&x, true));
     TRY(probe(&x, false));
@@ -381,6 +383,7 @@ struct status *branch_plan(struct planning *p, struct arena *a, ProtobufCBinaryD
     plan.copies = ARENA_ARRAY(scratch, Sherd__V1__LayerCopy *, x.n + 1);
     for (int i = 0; i < x.n; i++) {
         plan_rows_of(&x, &x.v[i], &plan);
+        TRY(turn_share(p->d->f));
     }
     *out = pb_bytes(pb_pack_in(&plan, a));
     return NULL;

@@ -4,6 +4,8 @@
 #include "catalog/table.h"
 #include "sql/layer.h"
 
+#include "base/turn.h"
+
 #include <stdlib.h>
 
 Sherd__V1__IndexPlace *index_place_of(struct arena *a, const Sherd__V1__TableDesc *t,
@@ -40,6 +42,8 @@ struct status *span_set_add(struct span_set *set, const Sherd__V1__IndexPlace *i
     return NULL;
 }
 
+enum { SPANS_PER_VISIT = 1024 }; /* This bounds a request, and its log entry. */
+
 struct visiting {
     span_visit visit;
     void *ctx;
@@ -71,7 +75,8 @@ static struct status *divide_among_shards(struct router *r, const struct span_se
             }
             rest.start = part.end;
             TRY(add_span(&parts, part));
-            if (x->n == 0 || x->v[x->n - 1].shard_id != shard->shard_id) {
+            if (x->n == 0 || x->v[x->n - 1].shard_id != shard->shard_id ||
+                x->v[x->n - 1].count == SPANS_PER_VISIT) {
                 TRY(ARENA_ROOM(set->a, x));
                 x->v[x->n++] = (struct shard_spans){r, set->a, shard->shard_id, NULL, 0};
             }
@@ -89,7 +94,8 @@ static void visit_shards(struct fiber *f, void *arg)
     struct visiting *x = arg;
     while (x->error == NULL && x->next < x->n) {
         struct shard_spans *spans = &x->v[x->next++];
-        struct status *st = x->visit(f, x->ctx, spans);
+        struct status *st = turn_share(f);
+        st = st != NULL ? st : x->visit(f, x->ctx, spans);
         if (!status_is(st, STATUS_MOVED)) {
             keep_first(&x->error, st);
             continue;

@@ -3,6 +3,7 @@
 
 #include "verify_definitions.h"
 
+#include "base/catalog_memory.h"
 #include "base/log.h"
 #include "metadata/timestamps.h"
 
@@ -111,6 +112,7 @@ static struct status *pace(struct fiber *f, void *ctx, uint64_t bytes)
 /* It reads all manifests, and the rows of the newest chain, which a restore of the present needs. */
 static struct status *run_verification(struct fiber *f, struct active_job *job)
 {
+    SCOPED_CATALOG_MEMORY(f);
     struct router *r = job->router;
     const Sherd__V1__ArchiveDesc *x = job->record;
     struct verification v = {.is_quick = true,

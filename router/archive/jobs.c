@@ -3,6 +3,7 @@
 #include "plan.h"
 
 #include "base/audit.h"
+#include "base/catalog_memory.h"
 #include "base/log.h"
 #include "catalog/site.h"
 #include "metadata/jobs.h"
@@ -234,6 +235,7 @@ void job_tell_discarded(struct router *r, Sherd__V1__ArchiveJob *job)
 
 static struct status *run_job(struct fiber *f, struct active_job *job)
 {
+    SCOPED_CATALOG_MEMORY(f);
     struct router *r = job->router;
     struct job_run run = {.router = r,
                           .active = job,

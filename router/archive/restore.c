@@ -13,9 +13,12 @@
 #include "restore_schedules.h"
 
 #include "base/buggify.h"
+#include "base/check.h"
+#include "base/turn.h"
 #include "ddl/binding.h"
 #include "metadata/bases.h"
 #include "schema/logging.h"
+#include "schema/ranges.h"
 
 const Sherd__V1__TableDesc *restore_fresh_table(const struct restore *x, size_t i)
 {
@@ -37,6 +40,7 @@ struct status *restore_read_plan(struct ddl *d, uint64_t job, struct restore *ou
     for (size_t i = 0; i < plan->change->n_puts; i++) {
         const Sherd__V1__MetaPut *put = plan->change->puts[i];
         catalog_overlay_put(overlay, pb_slice(put->key), pb_slice(put->value));
+        TRY(turn_share(d->f));
     }
     x->ids.a = d->a;
     for (size_t i = 0; i + 1 < plan->n_ids; i += 2) {
@@ -46,6 +50,7 @@ struct status *restore_read_plan(struct ddl *d, uint64_t job, struct restore *ou
     for (size_t i = 0; i < plan->n_tables; i++) {
         TRY(pb_unpack(&sherd__v1__table_desc__descriptor, d->a, pb_slice(plan->tables[i]),
                       (void **)&x->old[i]));
+        TRY(turn_share(d->f));
     }
     return plan->branch.len == 0 ? NULL
                                  : pb_unpack(&sherd__v1__branch_plan__descriptor, d->a,
@@ -72,35 +77,25 @@ static struct status *fill_branch(struct fiber *f, struct restore *x, struct job
 
 /* ---- the end ---- */
 
-struct fencing {
-    const struct restore *restore;
-    struct job_run *run;
-    size_t next; /* table */
-    struct status *st;
-};
-
-static void fence_next(struct fiber *f, void *arg)
-{
-    struct fencing *x = arg;
-    bool is_given_up = x->run->job->is_cancelled;
-    while (x->st == NULL && x->next < x->restore->plan->n_tables) {
-        SCOPED_CHANGE(d, f, x->run->router);
-        int n;
-        const Sherd__V1__TableDesc *t = restore_fresh_table(x->restore, x->next++);
-        const struct key_span *ranges = table_ranges(d.a, t, &n);
-        struct status *st =
-            fence_ranges(&d, t->id, is_given_up ? UINT64_MAX : VERSION_VISIBLE, NULL, ranges, n);
-        keep_first(&x->st, st == NULL && is_given_up ? wipe_ranges(&d, ranges, n) : st);
-    }
-}
-
 /* Those of a job that is given up are wiped too. */
 static struct status *fence_tables(struct fiber *f, const struct restore *x, struct job_run *run)
 {
-    enum { AT_ONCE = 16 };
-    struct fencing all = {.restore = x, .run = run};
-    run_lanes(f, x->plan->n_tables < AT_ONCE ? x->plan->n_tables : AT_ONCE, fence_next, &all);
-    return all.st;
+    enum { AT_ONCE = 1000 };
+    bool is_given_up = run->job->is_cancelled;
+    for (size_t next = 0; next < x->plan->n_tables;) {
+        SCOPED_ARENA(a);
+        struct range_caller by = {f, run->router, a, false, 0};
+        struct table_spans *tables = ARENA_ARRAY(a, struct table_spans, AT_ONCE);
+        size_t n = 0;
+        for (; n < AT_ONCE && next < x->plan->n_tables; n++) {
+            const Sherd__V1__TableDesc *t = restore_fresh_table(x, next++);
+            tables[n].table_id = t->id;
+            tables[n].ranges = table_ranges(a, t, &tables[n].count);
+        }
+        TRY(ranges_fence_tables(&by, tables, n, is_given_up ? UINT64_MAX : VERSION_VISIBLE));
+        TRY(is_given_up ? ranges_wipe_tables(&by, tables, n, 0) : NULL);
+    }
+    return NULL;
 }
 
 static struct status *overtaken(void)
@@ -121,6 +116,7 @@ static struct status *check_ground(struct ddl *d, const Sherd__V1__RestorePlan *
             return overtaken();
         }
         ddl_compare_revision(d, key, revision);
+        TRY(turn_share(d->f));
     }
     for (size_t i = 0; i < plan->n_roles; i++) {
         const Sherd__V1__RoleDesc *role = catalog_role_by_id(d->catalog, plan->roles[i]);
@@ -152,11 +148,13 @@ static struct status *publish(struct fiber *f, const struct restore *x, struct j
     SCOPED_CHANGE(d, f, run->router);
     const Sherd__V1__MetaTxnRequest *change = x->plan->change;
     uint32_t database = 0;
+    ASSERT(!run->job->is_cancelled);
     TRY(job_own(&d, run));
     TRY(check_ground(&d, x->plan));
     TRY(meta_timestamp(f, d.router->meta, &d.change.txn.commit));
     for (size_t i = 0; i < change->n_puts; i++) {
         struct slice key = pb_slice(change->puts[i]->key);
+        TRY(turn_share(f));
         if (!slice_has_prefix(key, slice_str("table/"))) {
             ddl_put_bytes(&d, key, pb_slice(change->puts[i]->value));
             continue;

@@ -5,6 +5,8 @@
 #include "restore.h"
 
 #include "base/buggify.h"
+#include "base/check.h"
+#include "base/turn.h"
 #include "catalog/extensions/reference_systems.h"
 #include "ddl/outlook.h"
 #include "session/services.h"
@@ -324,6 +326,7 @@ static struct helper *choose(const struct slicing *s, struct arena *a, const str
 
 static struct status *write_some(struct fiber *f, struct slicing *s, struct errand *e)
 {
+    TRY(turn_share(f)); /* An empty table waits for nothing. */
     SCOPED_ARENA(a);
     struct router *r = s->run->router;
     Sherd__V1__ArchiveTask task = SHERD__V1__ARCHIVE_TASK__INIT;
@@ -402,6 +405,7 @@ struct status *restore_slices(struct fiber *f, struct restore *x, struct job_run
     s.slice_bytes = s.slice_bytes < s.shard_bytes ? s.slice_bytes : s.shard_bytes;
     for (uint32_t i = 0; i < x->plan->n_tables; i++) {
         TRY(cut_table(f, &s, i));
+        TRY(turn_share(f));
     }
     pass_what_is_noted(&s);
     TRY(job_await_borders(f, run->router));
@@ -414,5 +418,7 @@ struct status *restore_slices(struct fiber *f, struct restore *x, struct job_run
     }
     s.end = s.n;
     run_lanes(f, s.nhelpers * LANES_A_NODE, lane, &s);
-    return s.st != NULL ? s.st : note(f, &s);
+    TRY(s.st);
+    ASSERT(s.done == s.n);
+    return note(f, &s);
 }

@@ -10,6 +10,8 @@
 #include "schema/catalog_lease.h"
 #include "session/identity.h"
 
+#include "base/catalog_memory.h"
+
 #include <stdlib.h>
 #include <strings.h>
 
@@ -404,6 +406,7 @@ static struct status *permit(struct fiber *f, struct session *s, const char *wha
 struct status *archive_statement(struct fiber *f, struct session *s, const char *text,
                                  struct sink *sink)
 {
+    SCOPED_CATALOG_MEMORY(f);
     SCOPED_ARENA(a);
     struct statement x = {0};
     struct status *st = NULL;

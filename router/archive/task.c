@@ -1,6 +1,8 @@
 /* A backup's work on any router: looking at the place, and writing one file of rows into it. */
 #include "jobs.h"
 
+#include "base/catalog_memory.h"
+
 enum { FILE_BYTES = 16 << 20, TASK_MS = 2000, CALL_MS = 60000, PROBE_MS = 5000 };
 
 /* ---- whose place it is ---- */
@@ -184,6 +186,7 @@ static struct status *task_do(struct fiber *f, struct router *r, const Sherd__V1
 struct status *task_handle(struct fiber *f, struct rpc_context *ctx, const void *request,
                            void **out_reply, void *router)
 {
+    SCOPED_CATALOG_MEMORY(f);
     struct router *r = router;
     task_enter(r);
     struct status *st = task_do(f, r, request, ctx->arena, (Sherd__V1__ArchivePiece **)out_reply);

@@ -11,6 +11,7 @@
 #include "ddl/type/type.h"
 #include "router_internal.h"
 
+#include "base/catalog_memory.h"
 #include "base/check.h"
 #include "base/log.h"
 #include "ddl/partition/inherit.h"
@@ -205,6 +206,7 @@ static struct status *drop_slots(struct ddl *d, const Sherd__V1__DatabaseDesc *d
 
 struct status *ddl_drop_database(struct ddl *d, const PgQuery__DropdbStmt *s)
 {
+    SCOPED_CATALOG_MEMORY(d->f);
     d->tag = "DROP DATABASE";
     const Sherd__V1__DatabaseDesc *db = catalog_database(d->catalog, slice_str(s->dbname));
     if (db == NULL) {

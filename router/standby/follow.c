@@ -334,6 +334,21 @@ static struct status *read_catalog(struct fiber *f, struct rounds *x, uint64_t m
 
 /* ---- a round ---- */
 
+/* The tables of a branch have their ids from one block, so this range has no keys of other databases. */
+static Sherd__V1__KeyRange range_around(const Sherd__V1__StandbyBranch *b)
+{
+    Sherd__V1__KeyRange all = *b->ranges[0];
+    for (size_t i = 1; i < b->n_ranges; i++) {
+        if (slice_cmp(pb_slice(b->ranges[i]->start), pb_slice(all.start)) < 0) {
+            all.start = b->ranges[i]->start;
+        }
+        if (slice_cmp(pb_slice(b->ranges[i]->end), pb_slice(all.end)) > 0) {
+            all.end = b->ranges[i]->end;
+        }
+    }
+    return all;
+}
+
 /* Returns whether some branch is new, so that its rows are still to be read. */
 static bool add_branches(struct rounds *x, const Sherd__V1__StandbyCatalog *catalog,
                          uint64_t moment)
@@ -353,8 +368,9 @@ static bool add_branches(struct rounds *x, const Sherd__V1__StandbyCatalog *cata
         slice_copy((uint8_t *)ids, slice_make(p->branches, p->n_branches * sizeof(*ids)));
         ids[p->n_branches++] = b->database_id;
         p->branches = ids;
-        for (size_t k = 0; k < b->n_ranges; k++) {
-            spans_set(&x->spans, b->ranges[k], (struct span_state){moment, true});
+        if (b->n_ranges > 0) {
+            Sherd__V1__KeyRange all = range_around(b);
+            spans_set(&x->spans, &all, (struct span_state){moment, true});
         }
     }
     return p->n_branches > known;

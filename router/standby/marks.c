@@ -11,6 +11,7 @@
 
 #include "base/buggify.h"
 #include "base/order.h"
+#include "base/turn.h"
 #include "ddl/copy/copy_job.h"
 #include "metadata/timestamps.h"
 
@@ -25,11 +26,24 @@ enum {
 
 /* ---- lists of changes ---- */
 
-static void *joined(struct arena *a, const void *x, size_t x_count, const void *y, size_t y_count)
+/* A list has room for the next power of two, so that appending page after page takes linear time. */
+static size_t room_for(size_t count)
 {
-    void *both = ARENA_ARRAY(a, void *, x_count + y_count + 1);
-    slice_copy(slice_copy(both, slice_make(x, x_count * sizeof(void *))),
-               slice_make(y, y_count * sizeof(void *)));
+    size_t room = 1;
+    while (room < count) {
+        room *= 2;
+    }
+    return room;
+}
+
+static void *joined(struct arena *a, void *x, size_t x_count, const void *y, size_t y_count)
+{
+    uint8_t *both = x;
+    if (x_count == 0 || x_count + y_count > room_for(x_count)) {
+        both = arena_alloc(a, room_for(x_count + y_count) * sizeof(void *));
+        slice_copy(both, slice_make(x, x_count * sizeof(void *)));
+    }
+    slice_copy(both + (x_count * sizeof(void *)), slice_make(y, y_count * sizeof(void *)));
     return both;
 }
 
@@ -150,6 +164,7 @@ static struct status *read_parts(struct ddl *d, const Sherd__V1__StandbyMark *ma
         }
         TRY(pb_unpack(&sherd__v1__standby_catalog__descriptor, d->a, value, (void **)&part));
         marks_join_changes(d->a, io, part);
+        TRY(turn_share(d->f));
     }
     return NULL;
 }
@@ -260,7 +275,10 @@ struct status *marks_publish(struct fiber *f, struct site_run *run, uint64_t mom
     for (; count < list.n && waiting[count]->moment <= max_u64(moment, shown->torn_until);
          count++) {
         if (waiting[count]->is_whole) {
-            publish_delete_all(&d, &all);
+            Sherd__V1__StandbyCatalog present = SHERD__V1__STANDBY_CATALOG__INIT;
+            publish_delete_all(&d, &present);
+            all.n_changes = 0;
+            marks_join_changes(d.a, &all, &present);
         }
         TRY(read_parts(&d, waiting[count], &all));
     }

@@ -6,7 +6,7 @@
 
 enum { MARKS_WAITING_MAX = 1000 };
 
-/* Appends the changes and the wipes of `later`, which it borrows. */
+/* Appends the changes and the wipes of `later`, which it borrows. Nothing else may have filled *io. */
 void marks_join_changes(struct arena *a, Sherd__V1__StandbyCatalog *io,
                         const Sherd__V1__StandbyCatalog *later);
 /* Adds the progress to d's change, which fails if it arrives after a later one. */

@@ -7,6 +7,7 @@
 
 #include "archive/refill.h"
 #include "base/buggify.h"
+#include "base/catalog_memory.h"
 #include "ddl/copy/copy_job.h"
 #include "ddl/table/temporary.h"
 #include "router_shared.h"
@@ -167,6 +168,7 @@ static bool must_stop(struct active_job *job, const void *record)
 
 static struct status *perform(struct fiber *f, struct active_job *job)
 {
+    SCOPED_CATALOG_MEMORY(f);
     struct site_run run = {.router = job->router, .site = job->record};
     if (run.site->role == SHERD__V1__SITE_ROLE__SITE_PRIMARY) { /* It has been promoted. */
         meta_catch_up(run.router->meta);

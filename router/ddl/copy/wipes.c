@@ -88,21 +88,46 @@ static void put_dropped(struct ddl *d, const Sherd__V1__SchemaChange *x, struct 
 
 /* ---- the bases of wiped indexes ---- */
 
+static int by_table(const void *x, const void *y)
+{
+    return order_u64((*(Sherd__V1__SchemaWipe *const *)x)->table_id,
+                     (*(Sherd__V1__SchemaWipe *const *)y)->table_id);
+}
+
+/* The list is sorted by table. */
+static struct wipe_list wipes_of_table(struct wipe_list all, uint32_t table_id)
+{
+    size_t low = 0;
+    for (size_t high = all.n; low < high;) {
+        size_t middle = low + ((high - low) / 2);
+        if (all.v[middle]->table_id < table_id) {
+            low = middle + 1;
+        } else {
+            high = middle;
+        }
+    }
+    struct wipe_list found = {all.v + low, 0};
+    while (low + found.n < all.n && found.v[found.n]->table_id == table_id) {
+        found.n++;
+    }
+    return found;
+}
+
 /* Unless its table is dropped, a co-located index goes with the one in whose buckets it lies. */
 static bool is_wiped(struct wipe_list wiped, const Sherd__V1__IndexPlace *index)
 {
     struct index_place place = INDEX_PLACE_OF(index);
-    uint32_t table_id = (uint32_t)(index_place_key_ids(&place) >> 32U);
     uint32_t index_id = (uint32_t)index_place_key_ids(&place);
-    for (size_t i = 0; i < wiped.n; i++) {
-        const Sherd__V1__SchemaWipe *w = wiped.v[i];
-        if (w->index_to == 0
-                ? w->table_id == place.table_id
-                : w->table_id == table_id && w->index_from <= index_id && index_id < w->index_to) {
-            return true;
-        }
+    struct wipe_list own = wipes_of_table(wiped, place.table_id);
+    struct wipe_list home = wipes_of_table(wiped, (uint32_t)(index_place_key_ids(&place) >> 32U));
+    bool is_gone = false;
+    for (size_t i = 0; i < own.n; i++) {
+        is_gone |= own.v[i]->index_to == 0;
     }
-    return false;
+    for (size_t i = 0; i < home.n; i++) {
+        is_gone |= home.v[i]->index_from <= index_id && index_id < home.v[i]->index_to;
+    }
+    return is_gone;
 }
 
 static struct status *remove_bases_of(struct ddl *d, uint32_t database_id, struct wipe_list wiped)
@@ -144,6 +169,7 @@ static struct status *remove_bases(struct ddl *d, struct wipe_list wiped)
         owners[i] =
             w->table_id == NOTIFY_TABLE ? w->index_from : base_map_owner(bases, w->table_id);
     }
+    qsort((void *)wiped.v, wiped.n, sizeof(Sherd__V1__SchemaWipe *), by_table);
     qsort(owners, wiped.n, sizeof(*owners), compare_u32);
     for (size_t i = 0; i < wiped.n; i++) {
         if (owners[i] != 0 && (i == 0 || owners[i] != owners[i - 1])) {

@@ -1,0 +1,143 @@
+#!/usr/bin/python3
+"""A catalog that is too large for one metadata message goes through every carrier.
+
+By default a few tables have long defaults. --long has 100,000 ordinary tables. Each step prints what it has cost.
+"""
+import argparse
+import contextlib
+import os
+import pathlib
+import re
+import signal
+import tempfile
+import time
+
+import psycopg2.errors
+
+from cluster import query
+from server import Server, await_that, expect
+from sites import one
+
+COLUMNS = ", ".join(f"attribute_name_{i} text" for i in range(1, 19))
+BATCH = 200
+PATIENCE = 1800
+
+
+def usage(server):
+    """CPU seconds, and the present and the peak memory in MB."""
+    proc = pathlib.Path(f"/proc/{server.process.pid}")
+    ticks = sum(map(int, (proc / "stat").read_text().split()[13:15]))
+    memory = dict(re.findall(r"(Vm\w+):\s+(\d+)", (proc / "status").read_text()))
+    return ticks / os.sysconf("SC_CLK_TCK"), int(memory["VmRSS"]) >> 10, int(memory["VmHWM"]) >> 10
+
+
+@contextlib.contextmanager
+def step(name, server):
+    pathlib.Path(f"/proc/{server.process.pid}/clear_refs").write_text("5")  # This resets the peak.
+    (cpu, before, _), began = usage(server), time.monotonic()
+    yield
+    now, after, peak = usage(server)
+    print(f"{name:12} {now - cpu:6.1f} s of CPU in {time.monotonic() - began:4.0f} s; "
+          f"{before} MB before, {peak} at most, {after} after", flush=True)
+
+
+def create(server, args):
+    conn = server.connect()
+    query(conn, "CREATE DATABASE d1")
+    default = f" DEFAULT '{'x' * args.padding}'" if args.padding else ""
+    with contextlib.closing(server.connect("d1")) as first:
+        for start in range(0, args.each, BATCH):
+            numbers = range(start, min(start + BATCH, args.each))
+            query(first, "".join(f"CREATE TABLE t{n} (id bigserial PRIMARY KEY, note text{default}, {COLUMNS}, "
+                                 "UNIQUE (attribute_name_1), UNIQUE (attribute_name_2));" for n in numbers))
+            query(first, "".join(f"INSERT INTO t{n} (note, attribute_name_1) VALUES ('', '{n}');" for n in numbers[::args.stride]))
+    for n in range(2, args.databases + 1):
+        query(conn, f"CREATE DATABASE d{n} TEMPLATE d1")
+
+
+def expect_whole(server, database, args):
+    with contextlib.closing(server.connect(database)) as conn:
+        count = one(conn, "SELECT count(*) FROM pg_class WHERE relkind = 'r' AND relnamespace = 'public'::regnamespace")
+        expect(count == args.each, f"{database} has {count} tables")
+        filled = range(0, args.each, args.stride)
+        for n in [*filled[::1 + len(filled) // 20], filled[-1]]:
+            expect(one(conn, f"SELECT count(*) FROM t{n} WHERE attribute_name_1 = '{n}'") == 1, f"{database}.t{n} lacks its row")
+
+
+def await_jobs(conn):
+    await_that(lambda: time.sleep(0.2) or one(conn, "SELECT count(*) FROM sherd_jobs") == 0, "the jobs have ended", PATIENCE)
+
+
+def restore(source, args):
+    url = f"'file://{args.dir}/store'"
+    with step("backup", source):
+        query(source.connect(), f"BACKUP CLUSTER TO {url}")
+    with step("verify", source):
+        query(source.connect(), f"VERIFY ARCHIVE {url}")
+    with Server(values=args.values) as target:
+        with step("restore", target.start()):
+            query(target.connect(), f"RESTORE CLUSTER FROM {url}")
+        target.stop(signal.SIGKILL)
+        expect_whole(target.start(PATIENCE), f"d{args.databases}", args)
+
+
+def branch(source, args, follow=lambda: None):
+    conn = source.connect()
+    with step("branch", source):
+        query(conn, "CREATE DATABASE twig TEMPLATE d1 MAX_COPY_BYTES 0")
+    expect_whole(source, "twig", args)
+    follow()
+    with step("drop", source):
+        query(conn, "DROP DATABASE twig")
+
+
+def shown_moment(conn):
+    time.sleep(0.2)
+    try:
+        return one(conn, "SELECT sherd_snapshot()") or 0
+    except psycopg2.errors.SerializationFailure:  # The standby is in the middle of a large change.
+        return 0
+
+
+def standby(source, args):
+    def catch_up(name, database):
+        with step(name, other), step("its primary", source):
+            now = one(source.connect(), "SELECT sherd_snapshot()")
+            await_that(lambda: shown_moment(conn) >= now, "a new mark", PATIENCE)
+        expect_whole(other, database, args)
+
+    with Server(values=args.values) as other:
+        conn = other.start().connect()
+        query(conn, f"CREATE STANDBY 'host=127.0.0.1 port={source.ports['sql']} user=sherd'")
+        catch_up("standby", f"d{args.databases}")
+        branch(source, args, lambda: catch_up("its branch", "twig"))
+        catch_up("its drop", "d1")
+        expect(one(conn, "SELECT count(*) FROM pg_database WHERE datname = 'twig'") == 0, "the standby has kept the branch")
+    with step("clean-up", source):
+        query(source.connect(), "DROP STANDBY")
+        await_jobs(source.connect())
+
+
+def main():
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("cases", nargs="*", default=["restore", "standby"], help="restore, standby (with a branch), branch, or create")
+    parser.add_argument("--long", type=int, nargs="?", const=100000, metavar="TABLES")
+    parser.add_argument("--databases", type=int, default=1)
+    parser.add_argument("--stride", type=int, default=10, choices=[1, 10], help="one of so many tables has a row")
+    parser.add_argument("--dir", help="keeps the source cluster and its backup there, and uses them again")
+    parser.add_argument("--port", type=int, help="of the source cluster, for --dir")
+    args = parser.parse_args()
+    args.each, args.padding = (args.long // args.databases, 0) if args.long else (60, 200000)
+    with tempfile.TemporaryDirectory(prefix="sherd-test-") as scratch:
+        args.dir = args.dir or scratch
+        args.values = {"backup.directories": f"[{args.dir}]"}
+        with Server(f"{args.dir}/source", args.port, args.values) as source:
+            if not query(source.start(PATIENCE).connect(), "SELECT FROM pg_database WHERE datname = 'd1'"):
+                with step("create", source):
+                    create(source, args)
+            for name in args.cases:
+                {"restore": restore, "standby": standby, "branch": branch, "create": lambda *_: None}[name](source, args)
+
+
+if __name__ == "__main__":
+    main()
