@@ -9,8 +9,9 @@
  *  3. The ring holds whole entries' visible changes in order of revision, all of them above
  *     ring_floor. Entries that are applied again do not enter it: whoever is behind them gets a
  *     full copy.
- *  4. A piece is out of sequence only when it is applied again. The store then has it staged, or has
- *     the effect of its entry, and no older change has been applied since. So it is ignored.
+ *  4. The pieces of a completed entry are deleted in the store batch that has its effect. So if a last
+ *     piece is applied again and lacks earlier ones, the store has the effect. No older change has been
+ *     applied over it, since all pieces would have followed that.
  *
  * While entries are applied again a key may for a moment show an older value; nobody looks: the
  * leader serves only after an entry of its own term, which comes after all of them.
@@ -195,14 +196,44 @@ static struct slice part_of(struct slice value, size_t n)
                       left < META_RECORD_BYTES ? left : META_RECORD_BYTES);
 }
 
-/* value is NULL for a deletion. */
-static void store_change(struct store_batch *batch, struct buf *scratch, struct slice key,
-                         const struct slice *value, uint64_t mod_revision,
-                         const struct omap_entry *old)
+struct record_removal {
+    struct omap *records;
+    struct store_batch *batch;
+    size_t key_len; /* 0: any */
+};
+
+static bool remove_record(void *ctx, struct omap_entry *e)
 {
-    for (size_t n = 1; old != NULL && n < part_count(old->value_len); n++) {
-        store_batch_delete(batch, part_key(scratch, 'v', key, n));
+    const struct record_removal *x = ctx;
+    if (x->key_len == 0 || x->key_len == e->key_len) {
+        if (x->batch != NULL) {
+            store_batch_delete(x->batch, omap_entry_key(e));
+        }
+        omap_delete(x->records, omap_entry_key(e));
     }
+    return true;
+}
+
+static void remove_records(struct record_removal x, struct slice prefix)
+{
+    struct omap before;
+    omap_copy(&before, x.records);
+    omap_scan_prefix(&before, prefix, remove_record, &x);
+    omap_deinit(&before);
+}
+
+static void staged_clear(struct meta_fsm *fsm, struct store_batch *batch)
+{
+    remove_records((struct record_removal){&fsm->staged, batch, 0}, slice_str(""));
+}
+
+/* value is NULL for a deletion. After a crash the key may have parts of an older value, too. */
+static void store_change(struct meta_fsm *fsm, struct store_batch *batch, struct buf *scratch,
+                         struct slice key, const struct slice *value, uint64_t mod_revision)
+{
+    store_key(scratch, 'v', key);
+    remove_records((struct record_removal){&fsm->parts, batch, scratch->len + sizeof(uint32_t)},
+                   buf_slice(scratch));
     store_key(scratch, 'k', key);
     if (value == NULL) {
         store_batch_delete(batch, buf_slice(scratch));
@@ -215,17 +246,8 @@ static void store_change(struct store_batch *batch, struct buf *scratch, struct 
                     slice_make(scratch->data + key_len, scratch->len - key_len));
     for (size_t n = 1; n < part_count(value->len); n++) {
         store_batch_put(batch, part_key(scratch, 'v', key, n), part_of(*value, n));
+        omap_put(&fsm->parts, buf_slice(scratch), slice_str(""), 0);
     }
-}
-
-static void staged_clear(struct meta_fsm *fsm, struct store_batch *batch)
-{
-    SCOPED_BUF(key);
-    for (uint32_t n = 0; batch != NULL && n < fsm->staged.count; n++) {
-        store_batch_delete(batch, part_key(&key, 'p', slice_str(""), n));
-    }
-    buf_deinit(&fsm->staged.bytes);
-    memset(&fsm->staged, 0, sizeof(fsm->staged));
 }
 
 static void store_header(const struct meta_fsm *fsm, struct store_batch *batch)
@@ -292,13 +314,12 @@ static struct status *entry_walk(struct slice data, struct meta_fsm *fsm, struct
         if (fsm == NULL) {
             continue;
         }
-        const struct omap_entry *old = omap_get(&fsm->map, key);
         if (batch != NULL) {
-            store_change(batch, &scratch, key, kind == CHANGE_PUT ? &value : NULL, mod_revision, old);
+            store_change(fsm, batch, &scratch, key, kind == CHANGE_PUT ? &value : NULL, mod_revision);
         }
         struct omap_entry *e = omap_entry_create(key, value, mod_revision);
         if (is_new && !meta_key_is_silent(key)) {
-            ring_push(fsm, e, kind == CHANGE_DELETE, old == NULL);
+            ring_push(fsm, e, kind == CHANGE_DELETE, omap_get(&fsm->map, key) == NULL);
         }
         apply_change(fsm, kind, e);
     }
@@ -328,34 +349,37 @@ static struct status *apply_whole(struct meta_fsm *fsm, struct slice data, struc
 
 static struct status *apply_piece(struct meta_fsm *fsm, struct slice data, struct store_batch *batch)
 {
-    SCOPED_BUF(bytes);
+    SCOPED_BUF(key);
+    SCOPED_BUF(whole);
     struct reader r;
     reader_init(&r, data);
     (void)read_u8(&r);
-    uint64_t id = read_u64(&r);
+    struct slice id = read_raw(&r, sizeof(uint64_t));
     uint64_t n = read_varint(&r);
     bool is_last = read_u8(&r) != 0;
     struct slice piece = read_bytes(&r);
     TRY(reader_finish(&r, "metadata piece"));
     if (n == 0) {
         staged_clear(fsm, batch);
-        fsm->staged.id = id;
     }
-    if (id != fsm->staged.id || n != fsm->staged.count) {
-        return NULL; /* Invariant 4. */
-    }
-    buf_put_slice(&fsm->staged.bytes, piece);
     if (!is_last) {
+        omap_put(&fsm->staged, part_key(&key, 'p', id, n), piece, 0);
         if (batch != NULL) {
-            store_batch_put(batch, part_key(&bytes, 'p', slice_str(""), n), data);
+            store_batch_put(batch, buf_slice(&key), piece);
         }
-        fsm->staged.count++;
         return NULL;
     }
-    bytes = fsm->staged.bytes;
-    buf_init(&fsm->staged.bytes);
+    for (size_t i = 0; i < n; i++) {
+        const struct omap_entry *e = omap_get(&fsm->staged, part_key(&key, 'p', id, i));
+        if (e == NULL) { /* Invariant 4. */
+            staged_clear(fsm, batch);
+            return i == 0 ? NULL : status_new(CORRUPT, "metadata entry lacks its piece %zu", i);
+        }
+        buf_put_slice(&whole, omap_entry_value(e));
+    }
+    buf_put_slice(&whole, piece);
     staged_clear(fsm, batch);
-    return apply_whole(fsm, buf_slice(&bytes), batch);
+    return apply_whole(fsm, buf_slice(&whole), batch);
 }
 
 struct status *meta_fsm_apply_entry(struct meta_fsm *fsm, struct slice data,
@@ -436,6 +460,8 @@ void meta_fsm_init(struct meta_fsm *fsm, struct store *state)
     fsm->base.ranges = fsm_ranges;
     fsm->state = state;
     omap_init(&fsm->map);
+    omap_init(&fsm->staged);
+    omap_init(&fsm->parts);
     fsm->requests = mem_zalloc(sizeof(*fsm->requests) * META_REQUESTS_MAX);
     ring_resize(fsm, META_RING_MAX);
 }
@@ -445,7 +471,8 @@ void meta_fsm_deinit(struct meta_fsm *fsm)
     if (fsm->ring != NULL) {
         ring_clear(fsm);
     }
-    staged_clear(fsm, NULL);
+    omap_deinit(&fsm->staged);
+    omap_deinit(&fsm->parts);
     omap_deinit(&fsm->map);
     mem_free(fsm->requests);
     mem_free(fsm->ring);
@@ -500,9 +527,12 @@ static struct status *load_one(struct meta_fsm *fsm, struct slice key, struct sl
         return NULL;
     }
     case 'p':
-        return apply_piece(fsm, value, NULL);
-    case 'b':
+        omap_put(&fsm->staged, key, value, 0);
+        return NULL;
     case 'v':
+        omap_put(&fsm->parts, key, slice_str(""), 0);
+        return NULL;
+    case 'b':
         return NULL;
     default:
         break;
@@ -512,7 +542,8 @@ static struct status *load_one(struct meta_fsm *fsm, struct slice key, struct sl
 
 struct status *meta_fsm_load(struct meta_fsm *fsm)
 {
-    staged_clear(fsm, NULL);
+    omap_clear(&fsm->staged);
+    omap_clear(&fsm->parts);
     omap_clear(&fsm->map);
     fsm->revision = fsm->visible = fsm->tso_limit = 0;
     fsm->request_sequence = 0;

@@ -9,7 +9,7 @@
  * State store, all under 'm':
  *   'm' 'k' <key>        u64 mod revision | value
  *   'm' 'v' <key> <u32 n>  from n = 1: the further parts of a value of META_RECORD_BYTES or more
- *   'm' 'p' <u32 n>      a staged piece, as it was in the log
+ *   'm' 'p' <u64 id> <u32 n>  a staged piece of an entry
  *   'm' 'h'              u64 revision | u64 visible revision | u64 timestamp limit
  *   'm' 'q' <u32 slot>   u64 sequence | u64 request id | u64 revision
  *   'm' 'b'              bootstrap record of this voter (bootstrap.c), not replicated
@@ -68,11 +68,8 @@ struct meta_fsm {
     uint64_t ring_bytes; /* of all changes that have ever entered it */
     uint64_t ring_floor; /* all visible changes above this revision are in the ring */
 
-    struct {
-        uint64_t id;
-        uint32_t count;
-        struct buf bytes;
-    } staged;
+    struct omap staged; /* the records under 'm' 'p' */
+    struct omap parts;  /* the keys of those under 'm' 'v' */
 
     uint64_t shard_generation; /* grows when a shard/ or node/ key changes */
     uint64_t job_generation;   /* the same for job/ */

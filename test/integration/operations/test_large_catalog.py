@@ -132,7 +132,7 @@ def main():
         args.dir = args.dir or scratch
         args.values = {"backup.directories": f"[{args.dir}]"}
         with Server(f"{args.dir}/source", args.port, args.values) as source:
-            if not query(source.start(PATIENCE).connect(), "SELECT FROM pg_database WHERE datname = 'd1'"):
+            if not query(source.start(PATIENCE).connect(), "SELECT 1 FROM pg_database WHERE datname = 'd1'"):
                 with step("create", source):
                     create(source, args)
             for name in args.cases:

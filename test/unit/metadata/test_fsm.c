@@ -238,6 +238,83 @@ static void applying_again_after_any_crash_gives_the_same_state(void **state)
     }
 }
 
+/* Appends the pieces of the entry to the log: all of them, or all but the last. */
+static void log_pieces(struct buf *log, size_t *count, const struct buf *entry, bool is_abandoned)
+{
+    uint64_t id = *count + 1;
+    for (uint32_t n = 0; !meta_piece_encode(buf_slice(entry), id, n, 16, &log[(*count)++]); n++) {
+    }
+    if (is_abandoned) {
+        buf_deinit(&log[--*count]);
+    }
+}
+
+static void pieces_take_effect_at_once_after_any_crash(void **state)
+{
+    (void)state;
+    enum { ENTRIES = 6 };
+    for (uint64_t seed = 1; seed <= 200; seed++) {
+        struct rng r;
+        struct state live, crashed;
+        struct buf entries[ENTRIES] = {{0}}, log[ENTRIES * 40] = {{0}};
+        size_t count = 0;
+        rng_seed(&r, seed);
+        begin(&live, seed);
+        random_log(&live, &r, entries, ENTRIES);
+        for (size_t i = 0; i < ENTRIES; i++) {
+            log_pieces(log, &count, &entries[rng_below(&r, ENTRIES)], true);
+            log_pieces(log, &count, &entries[i], false);
+        }
+        begin(&crashed, seed + 1000);
+        size_t checkpoint = 0;
+        for (int crashes = 0; crashes < 4; crashes++) {
+            close_state(&crashed);
+            mem_disk_crash(crashed.disk, (int)rng_below(&r, 101));
+            open_state(&crashed);
+            for (size_t i = checkpoint; i < count; i++) {
+                if (rng_below(&r, count) == 0) {
+                    ok(store_flush(crashed.store));
+                    checkpoint = i;
+                }
+                apply(&crashed, buf_slice(&log[i]));
+            }
+            same_fsm(&live.fsm, &crashed.fsm);
+            assert_int_equal(crashed.fsm.staged.count, 0);
+        }
+        end(&crashed);
+        end(&live);
+        for (size_t i = 0; i < ENTRIES; i++) {
+            buf_deinit(&entries[i]);
+        }
+        while (count > 0) {
+            buf_deinit(&log[--count]);
+        }
+    }
+}
+
+static void a_long_value_takes_several_records(void **state)
+{
+    (void)state;
+    const size_t sizes[] = {2 * META_RECORD_BYTES + 1, META_RECORD_BYTES, 1};
+    uint8_t *bytes = mem_zalloc(sizes[0]);
+    struct state s;
+    begin(&s, 1);
+    for (size_t i = 0; i < 3; i++) {
+        struct meta_batch b;
+        bytes[sizes[i] - 1] = 1;
+        meta_batch_init(&b, &s.fsm);
+        meta_batch_put(&b, slice_str("table/x"), slice_make(bytes, sizes[i]));
+        commit(&s, &b);
+        close_state(&s);
+        open_state(&s);
+        assert_true(slice_eq(omap_entry_value(omap_get(&s.fsm.map, slice_str("table/x"))),
+                             slice_make(bytes, sizes[i])));
+        assert_int_equal(s.fsm.parts.count, 2 - i);
+    }
+    mem_free(bytes);
+    end(&s);
+}
+
 static void request_ids_are_remembered_for_a_window(void **state)
 {
     (void)state;
@@ -321,6 +398,8 @@ int main(void)
         cmocka_unit_test(a_batch_sees_its_own_changes_and_touches_the_state_only_when_applied),
         cmocka_unit_test(a_prefix_is_deleted_as_it_stands_in_the_batch),
         cmocka_unit_test(applying_again_after_any_crash_gives_the_same_state),
+        cmocka_unit_test(pieces_take_effect_at_once_after_any_crash),
+        cmocka_unit_test(a_long_value_takes_several_records),
         cmocka_unit_test(request_ids_are_remembered_for_a_window),
         cmocka_unit_test(the_ring_forgets_the_oldest_and_says_so),
         cmocka_unit_test(damaged_entries_are_refused_and_change_nothing),
