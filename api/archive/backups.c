@@ -367,6 +367,13 @@ static uint64_t newest_chain(const struct backups *l)
     return newest;
 }
 
+static int by_key_and_end(const void *x, const void *y)
+{
+    const Sherd__V1__ArchiveEntry *p = *(void *const *)x, *q = *(void *const *)y;
+    int order = slice_cmp(pb_slice(p->key), pb_slice(q->key));
+    return order != 0 ? order : (p->until > q->until) - (p->until < q->until);
+}
+
 static struct status *verify_one(struct fiber *f, struct place *p, const char *name, bool is_quick,
                                  struct verification *v)
 {
@@ -375,6 +382,9 @@ static struct status *verify_one(struct fiber *f, struct place *p, const char *n
     TRY(manifest_get(f, p, name, a, &m));
     TRY(m->chain != m->job ? get_previous(f, p, m, a, &before) : NULL);
     TRY(manifest_find_files(f, p, m));
+    if (!is_quick && v->check != NULL && m->n_catalog > 0) { /* It looks tables up. */
+        qsort(m->catalog, m->n_catalog, sizeof(void *), by_key_and_end);
+    }
     v->bytes += is_quick ? manifest_bytes(m) : 0;
     for (size_t i = 0; i < m->n_spaces && !is_quick; i++) {
         SCOPED_ARENA(scratch);

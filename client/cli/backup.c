@@ -18,8 +18,9 @@ struct wish {
     const char *place; /* a URL, or the name of an archive; or NULL */
     const char *database, *as, *at, *keep, *kind;
     const char *tables; /* as SQL */
+    const char *roles;  /* likewise */
     int ntables;
-    bool is_json, is_full, is_quick, is_dry, pauses_jobs;
+    bool is_json, is_full, is_quick, is_dry, pauses_jobs, starts_jobs, takes_all_roles;
     struct config_backup config;
     char **shell; /* arguments of command_sql() */
     int nshell;
@@ -63,6 +64,9 @@ static bool read_options(struct wish *w, int argc, char **argv)
                                             {"quick", no_argument, NULL, 'q'},
                                             {"dry-run", no_argument, NULL, 'n'},
                                             {"pause-jobs", no_argument, NULL, 'P'},
+                                            {"start-jobs", no_argument, NULL, 'S'},
+                                            {"roles", no_argument, NULL, 'O'},
+                                            {"role", required_argument, NULL, 'o'},
                                             {"kind", required_argument, NULL, 'K'},
                                             {0}};
     w->shell = ARENA_ARRAY(w->a, char *, 2 * argc + 16);
@@ -83,6 +87,9 @@ static bool read_options(struct wish *w, int argc, char **argv)
             const char *name = in_quotes(w->a, optarg, '"', true);
             w->ntables++;
             w->tables = w->tables != NULL ? arena_printf(w->a, "%s, %s", w->tables, name) : name;
+        } else if (c == 'o') {
+            const char *name = in_quotes(w->a, optarg, '"', false);
+            w->roles = w->roles != NULL ? arena_printf(w->a, "%s, %s", w->roles, name) : name;
         }
         w->database = c == 'd' ? optarg : w->database;
         w->as = c == 's' ? optarg : w->as;
@@ -96,10 +103,13 @@ static bool read_options(struct wish *w, int argc, char **argv)
         w->is_quick |= c == 'q';
         w->is_dry |= c == 'n';
         w->pauses_jobs |= c == 'P';
+        w->starts_jobs |= c == 'S';
+        w->takes_all_roles |= c == 'O';
         w->kind = c == 'K' ? optarg : w->kind;
     }
     w->place = optind < argc ? argv[optind] : NULL;
-    return argc - optind <= 1;
+    bool is_of_restore = w->starts_jobs || w->takes_all_roles || w->roles != NULL;
+    return argc - optind <= 1 && (!is_of_restore || strcmp(w->command, "restore") == 0);
 }
 
 static bool has_url(const struct wish *w)
@@ -178,6 +188,9 @@ static const char *place_sql(const struct wish *w)
 
 static const char *scope_sql(struct wish *w)
 {
+    if (w->takes_all_roles || w->roles != NULL) {
+        return w->takes_all_roles ? "ROLES" : arena_printf(w->a, "ROLE %s", w->roles);
+    }
     if (w->tables != NULL && w->database != NULL) {
         pass_on(w, "-d", w->database);
     }
@@ -382,6 +395,12 @@ int command_restore(int argc, char **argv)
     if (w.as != NULL && (w.ntables > 0 ? w.ntables > 1 : w.database == NULL)) {
         return usage_error(w.command, "--as needs one database or one table");
     }
+    if (w.takes_all_roles + (w.roles != NULL) + (w.database != NULL || w.tables != NULL) > 1) {
+        return usage_error(w.command, "restore either all roles, or some roles, or data");
+    }
+    if (w.pauses_jobs && w.starts_jobs) {
+        return usage_error(w.command, "--pause-jobs and --start-jobs exclude each other");
+    }
     if (w.is_dry) {
         return with_files(&w, dry_run);
     }
@@ -390,5 +409,7 @@ int command_restore(int argc, char **argv)
     return run(&w, arena_printf(a, "RESTORE %s%s%s FROM %s%s%s%s", scope_sql(&w),
                                 w.as != NULL ? " AS " : "", as, place_sql(&w),
                                 w.at != NULL ? " AT " : "", at,
-                                w.pauses_jobs ? " WITH (pause_jobs = true)" : ""));
+                                w.pauses_jobs   ? " WITH (pause_jobs = true)"
+                                : w.starts_jobs ? " WITH (pause_jobs = false)"
+                                                : ""));
 }

@@ -329,9 +329,10 @@ static const struct command {
      "\n"
      "exit codes: 0 success; 1 the command failed or was refused, or status has found a damaged\n"
      "archive; 2 no connection or invalid arguments\n"},
-    {"restore", command_restore, "restore a cluster, a database or tables from a backup",
+    {"restore", command_restore, "restore a cluster, a database, tables or roles from a backup",
      "usage: sherd restore [--database D] [--table T]... [--as NAME] [--at TIME] [--dry-run]\n"
-     "                     [--pause-jobs] ARCHIVE | URL\n"
+     "                     [--pause-jobs | --start-jobs] ARCHIVE | URL\n"
+     "       sherd restore --roles | --role R... [--at TIME] ARCHIVE | URL\n"
      "\n"
      "Without --database and --table, it restores the whole cluster into an empty one. Tables are\n"
      "restored into the database D. It never overwrites a table. If the command is interrupted,\n"
@@ -340,8 +341,10 @@ static const struct command {
      "  --as NAME     restore the database or table under this name\n"
      "  --at TIME     point in time, such as 2026-12-18 10:05:00+00, or a value of\n"
      "                sherd_snapshot() (default: the newest)\n"
-     "  --pause-jobs  leave the restored pg_cron jobs and row TTLs paused; otherwise they start\n"
-     "                at once\n"
+     "  --pause-jobs  leave the restored pg_cron jobs and row TTLs paused (default with --at)\n"
+     "  --start-jobs  start them at once (default without --at)\n"
+     "  --roles       restore only the roles, with their passwords, memberships and settings\n"
+     "  --role R      the same for this role\n"
      "  --dry-run     only check that the URL has all files for that time; needs no cluster\n"
      "\n"
      "  -h HOST, -p PORT, -U USER   any node (default 127.0.0.1, gRPC port 7433), and a superuser\n"

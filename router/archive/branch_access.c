@@ -75,30 +75,14 @@ struct renames {
     int n, cap;
 };
 
-static void follow(const struct renames *all, char **io_name)
+static void follow(void *ctx, char **io_name)
 {
+    const struct renames *all = ctx;
     for (int i = 0; i < all->n; i++) {
         if (strcmp(*io_name, all->v[i].then) == 0) {
             *io_name = all->v[i].now;
             return;
         }
-    }
-}
-
-static void follow_in_object(const struct renames *all, struct object *o)
-{
-    const ProtobufCFieldDescriptor *field =
-        protobuf_c_message_descriptor_get_field_by_name(o->message->descriptor, "owner");
-    if (field != NULL) {
-        char **owner = (char **)((char *)o->message + field->offset);
-        follow(all, owner);
-        o->owner = *owner;
-    }
-    for (size_t i = 0; o->kind == KIND_DATABASE && i < o->database->n_event_triggers; i++) {
-        follow(all, &o->database->event_triggers[i]->owner);
-    }
-    for (size_t i = 0; o->kind == KIND_DATABASE && i < o->database->n_publications; i++) {
-        follow(all, &o->database->publications[i]->owner);
     }
 }
 
@@ -117,7 +101,10 @@ struct status *branch_follow_renames(struct planning *p)
     }
     EACH_OBJECT(o, p)
     {
-        follow_in_object(&all, o);
+        if (all.n > 0) {
+            role_names_edit(o->message, follow, &all);
+            follow(&all, (char **)&o->owner);
+        }
     }
     return NULL;
 }

@@ -321,9 +321,8 @@ static void plan_rows_of(struct branching *x, const struct source *s, Sherd__V1_
     }
     o->has_rows = has_rows;
     if (s->inherited != NULL || (has_rows && s->extent != EXTENT_SMALL)) {
-        const struct object *schema = object_with(x->p, o->schema_id);
         struct status *notice =
-            schema != NULL && strcmp(schema->name, CATALOG_LARGE_SCHEMA) == 0
+            table_has_trait(x->p, o, TRAIT_LARGE_OBJECTS)
                 ? status_sql(INVALID, "00000", "the list of large objects is copied")
                 : status_sql(INVALID, "00000", "the rows of table \"%s\" are copied", o->name);
         plan_tell(x->p, status_detail(notice, "%s", o->copy_reason));

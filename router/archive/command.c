@@ -79,11 +79,16 @@ static struct status *take_targets(struct cursor_at *c, struct command *x)
         return NULL;
     }
     bool is_table = token_is_word(c->token, "table"), is_restore = x->verb == VERB_RESTORE;
-    expect(c, is_table ? "table" : "database");
-    x->level = is_table ? LEVEL_TABLE : LEVEL_DATABASE;
+    if (is_restore && accept_word(c, "roles")) {
+        x->level = LEVEL_ROLE;
+        return NULL;
+    }
+    bool is_role = is_restore && token_is_word(c->token, "role");
+    expect(c, is_role ? "role" : is_table ? "table" : "database");
+    x->level = is_role ? LEVEL_ROLE : is_table ? LEVEL_TABLE : LEVEL_DATABASE;
     do {
         struct target t = {.is = take_path(c, is_table ? 2 + is_restore : 1)};
-        if (is_restore && accept_word(c, "as")) {
+        if (is_restore && !is_role && accept_word(c, "as")) {
             t.as = take_path(c, is_table ? 2 : 1);
         }
         TRY(ARENA_ROOM(c->a, &x->targets));

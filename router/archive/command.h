@@ -5,7 +5,13 @@
 #include "base/arena.h"
 
 enum verb { VERB_CREATE, VERB_ALTER, VERB_DROP, VERB_VERIFY, VERB_BACKUP, VERB_RESTORE };
-enum level { LEVEL_CLUSTER, LEVEL_DATABASE, LEVEL_TABLE };
+enum level {
+    LEVEL_CLUSTER,
+    LEVEL_DATABASE,
+    LEVEL_TABLE,
+    LEVEL_ROLE,  /* only RESTORE; without targets, all roles */
+    LEVEL_WHOLE, /* of no statement: whatever a backup holds, to verify it */
+};
 
 struct path { /* what is not written is NULL */
     char *database, *schema, *name;

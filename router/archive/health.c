@@ -77,7 +77,7 @@ struct status *health_verify(struct fiber *f, struct router *r, const char *url,
         st = find_last(f, r, p, name, v);
     }
     if (st == NULL && (!v->is_quick || v->reads_newest)) {
-        st = verify_definitions(f, r, p, v->is_quick);
+        st = verify_definitions(f, r, p, v);
     }
     bool has_verdict = st == NULL ? !v->is_quick || v->reads_newest : archive_is_damage(st);
     if (name == NULL || !has_verdict) {

@@ -53,6 +53,7 @@ struct job_run { /* a job on this loop */
     struct active_job *active;  /* NULL while a statement makes the plan */
     Sherd__V1__ArchiveJob *job; /* job_note() stores it */
     struct buf key;             /* behind job->key */
+    int omitted_cap;            /* of job->omitted */
     uint64_t noted_ns;
     struct retry retry;
     char trouble[200]; /* behind job->waits_for */
@@ -112,6 +113,9 @@ struct status *backup_trim_sequence(struct router *r, struct arena *a,
 /* Makes the place one for these backups, and has every router look at it. */
 struct status *place_claim(struct fiber *f, struct router *r, const char *url, char *scope,
                            uint64_t archive_id) STATUS_MUST_CHECK;
+/* Whether this cluster has written the backups there. */
+struct status *place_is_own(struct fiber *f, struct router *r, struct place *p,
+                            bool *out) STATUS_MUST_CHECK;
 /* Opens it, and checks that this cluster writes there. */
 struct status *place_open_own(struct fiber *f, struct router *r, struct arena *a, const char *url,
                               struct place **out) STATUS_MUST_CHECK;

@@ -1,8 +1,8 @@
 /* See objects.h. */
 #include "objects.h"
 
+#include "base/check.h"
 #include "base/turn.h"
-#include "catalog/definition.h"
 #include "catalog/acl.h"
 #include "catalog/routine.h"
 
@@ -45,6 +45,24 @@ uint32_t id_map_oid(const void *map, uint32_t oid)
 {
     uint32_t id = id_map_get(map, id_of_oid(oid));
     return id == 0 ? oid : oid_with_id(oid, id);
+}
+
+/* The oids from 2^31 to 2^31 + 2^27 are those of no object and of no type (sql/types.h). The high bits
+ * are mixed in, so that a type and its array type, or a value that an earlier restore has moved there,
+ * stay distinct from the others. */
+static uint32_t map_or_retire(const void *map, uint32_t oid)
+{
+    if (oid < OID_FIRST_OF_USERS || id_map_get(map, id_of_oid(oid)) != 0) {
+        return id_map_oid(map, oid);
+    }
+    uint32_t retired = 1u << 31 | ((oid + (oid >> 26 << 21)) & ((1u << 27) - 1));
+    ASSERT(retired > OBJECT_ID_MAX && !type_is_user(retired));
+    return retired;
+}
+
+struct value_ids id_map_for_values(const struct id_map *map, bool is_of_other_cluster)
+{
+    return (struct value_ids){id_map_oid, is_of_other_cluster ? map_or_retire : id_map_oid, map};
 }
 
 /* ---- descriptors ---- */
@@ -131,6 +149,7 @@ struct status *object_read(struct arena *a, const Sherd__V1__ArchiveEntry *e, st
                           (int)strcspn(text, "/"), text);
     }
     *out = (struct object){.kind = kind, .name = "", .owner = "", .bytes = pb_slice(e->value)};
+    out->key = key;
     out->id = kinds[kind].id == NULL ? get_u32(key.data + key.len - 4) : 0;
     out->database_id = kind == KIND_DATABASE ? out->id : 0;
     if (e->is_absent) {
@@ -185,29 +204,9 @@ struct status *objects_at(struct fiber *f, struct arena *a, const Sherd__V1__Arc
     return NULL;
 }
 
-static bool text_lacks_routine(const struct objects *all, const char *sql)
+const char *index_loss_text(const Sherd__V1__IndexDesc *ix)
 {
-    struct id_scanner scanner = {.sql = sql};
-    struct id_token token;
-    while (id_scanner_next(&scanner, &token)) {
-        bool lacks = token.class == OBJECT_ROUTINE && token.oid >= OID_FIRST_OF_USERS;
-        for (int i = 0; lacks && i < all->n; i++) {
-            lacks = all->v[i].kind != KIND_ROUTINE || all->v[i].id != token.oid;
-        }
-        if (lacks) {
-            return true;
-        }
-    }
-    return false;
-}
-
-bool index_lacks_routine(const struct objects *all, const Sherd__V1__TableDesc *t,
-                         const Sherd__V1__IndexDesc *ix)
-{
-    bool lacks = text_lacks_routine(all, ix->where_sql);
-    for (size_t i = 0; i < ix->n_columns && ix->columns[i]->ordinal < t->n_columns; i++) {
-        const Sherd__V1__ColumnDesc *c = t->columns[ix->columns[i]->ordinal];
-        lacks |= c->is_virtual && text_lacks_routine(all, c->generated_sql);
-    }
-    return lacks;
+    return ix->exclude_method[0] != '\0' ? ", so its exclusion constraint is not enforced"
+           : ix->unique                  ? ", so its keys are not kept unique"
+                                         : "";
 }

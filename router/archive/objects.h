@@ -3,9 +3,11 @@
 #define ROUTER_ARCHIVE_OBJECTS_H
 
 #include "api/archive.h"
+#include "base/check.h"
 #include "base/scoped.h"
 #include "catalog/fields.h"
 #include "router/plan.h"
+#include "sql/renumber.h"
 
 struct id_map { /* zeroed but for its arena, it is empty */
     struct arena *a;
@@ -16,8 +18,11 @@ struct id_map { /* zeroed but for its arena, it is empty */
 };
 void id_map_put(struct id_map *m, uint32_t key, uint32_t value);
 uint32_t id_map_get(const struct id_map *m, uint32_t key); /* 0: none */
-/* For struct value_ids: also of a type's oid. What the map lacks stays as it is. */
+/* Also of a type's oid. What the map lacks stays as it is. */
 uint32_t id_map_oid(const void *map, uint32_t oid);
+/* For stored values. In another cluster, a value of regclass or its kin that the map lacks gets a number
+ * that no object can have. */
+struct value_ids id_map_for_values(const struct id_map *map, bool is_of_other_cluster);
 
 enum object_kind {
     KIND_DATABASE,
@@ -53,7 +58,8 @@ struct object {
     /* As in the backup, whatever is done to the descriptor; 0 and "" where it has none. */
     uint32_t id, database_id, schema_id;
     const char *name, *owner;
-    struct slice bytes;
+    struct slice key, bytes;
+    uint32_t part_of; /* RESTORE TABLE: the table that has brought this partition or sequence */
     bool is_taken;
     bool has_rows; /* a table whose rows the restore writes */
     /* Of a table that a branch takes with its rows: */
@@ -73,9 +79,8 @@ struct status *objects_at(struct fiber *f, struct arena *a, const Sherd__V1__Arc
                           uint64_t moment, struct objects *out) STATUS_MUST_CHECK;
 bool table_stores_rows(const Sherd__V1__TableDesc *t);
 
-/* Whether the index calls a function that is not in the backup, because it was temporary. */
-bool index_lacks_routine(const struct objects *all, const Sherd__V1__TableDesc *t,
-                         const Sherd__V1__IndexDesc *ix);
+/* For a message that the index is left out: the constraint that is lost with it, or "". */
+const char *index_loss_text(const Sherd__V1__IndexDesc *ix);
 
 /* scope.c: cuts the manifest's catalog down to its scope, and lists the spaces, with all of their
  * keys left to be read. previous NULL: for a full backup. */

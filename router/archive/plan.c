@@ -1,6 +1,5 @@
 /* What a restore takes, and under which ids: see plan.h. */
 #include "branch.h"
-#include "catalog/extensions/reference_systems.h"
 #include "restore_schedules.h"
 
 #include "catalog/acl.h"
@@ -9,7 +8,6 @@
 #include "base/buggify.h"
 #include "base/order.h"
 #include "base/turn.h"
-#include "catalog/inherit.h"
 #include "ddl/index/index_sharding.h"
 #include "ddl/type/type_ids.h"
 #include "sql/codec.h"
@@ -26,14 +24,33 @@ struct object *object_with(const struct planning *p, uint32_t id)
     return n != 0 ? &p->all.v[n - 1] : NULL;
 }
 
+static void name_key(struct buf *out, enum object_kind kind, uint32_t within, const char *name)
+{
+    buf_printf(out, "%d %u %s", kind, within, name);
+}
+
 struct object *object_named(const struct planning *p, enum object_kind kind, uint32_t within,
                             const char *name)
 {
+    SCOPED_BUF(key);
+    ASSERT(kind <= KIND_TABLE || kind == KIND_ROLE);
+    name_key(&key, kind, within, name);
+    const int *index = key_set_find(&p->names, buf_slice(&key));
+    return index != NULL ? &p->all.v[*index] : NULL;
+}
+
+static struct status *hash_names(struct planning *p)
+{
+    SCOPED_BUF(key);
+    key_set_init(&p->names, p->d->a);
     EACH_OBJECT(o, p)
     {
-        if (o->kind == kind && (kind == KIND_SCHEMA ? o->database_id : o->schema_id) == within &&
-            strcmp(o->name, name) == 0) {
-            return o;
+        if (o->kind <= KIND_TABLE || o->kind == KIND_ROLE) {
+            int *index;
+            name_key(&key, o->kind, o->kind == KIND_SCHEMA ? o->database_id : o->schema_id, o->name);
+            key_set_add(&p->names, arena_drain(p->d->a, &key), &index);
+            *index = (int)(o - p->all.v);
+            TRY(turn_share(p->d->f));
         }
     }
     return NULL;
@@ -116,20 +133,39 @@ static bool is_schema_only(const struct planning *p)
     return p->wish->request != NULL && p->wish->request->options.is_schema_only;
 }
 
-/* The rows of spatial_ref_sys are a part of its extension, and so of the schema. */
-static bool takes_rows(const struct planning *p, const struct object *table)
+static void classify_tables(struct planning *p)
 {
-    if (!is_schema_only(p) || strcmp(table->name, REFERENCE_TABLE) != 0) {
-        return !is_schema_only(p);
+    struct id_map schemas = {.a = p->d->a}, extensions = {.a = p->d->a}; /* by schema: 1 + index */
+    EACH_OBJECT(o, p)
+    {
+        if (o->kind == KIND_SCHEMA) {
+            id_map_put(&schemas, o->id, (uint32_t)(o - p->all.v) + 1);
+        } else if (o->kind == KIND_EXTENSION && strcmp(o->name, REFERENCE_EXTENSION) == 0) {
+            id_map_put(&extensions, o->schema_id, (uint32_t)(o - p->all.v) + 1);
+        }
     }
     EACH_OBJECT(o, p)
     {
-        if (o->kind == KIND_EXTENSION && strcmp(o->name, "postgis") == 0 &&
-            o->schema_id == table->schema_id) {
-            return true;
+        uint32_t s = id_map_get(&schemas, o->schema_id), x = id_map_get(&extensions, o->schema_id);
+        if (o->kind == KIND_TABLE && s != 0) {
+            id_map_put(&p->traits, o->id,
+                       table_traits(o->table, p->all.v[s - 1].schema,
+                                    x != 0 ? p->all.v[x - 1].extension : NULL));
         }
     }
-    return false;
+}
+
+static bool has_space(const struct planning *p, const struct object *table)
+{
+    return manifest_space(p->wish->manifest, table->id, table->table->indexes[0]->index_id) != NULL;
+}
+
+static bool takes_rows(const struct planning *p, const struct object *table)
+{
+    if (p->wish->level == LEVEL_WHOLE && p->wish->manifest->scope->n_tables > 0) {
+        return has_space(p, table); /* A backup of tables has the definitions of the others too. */
+    }
+    return !is_schema_only(p) || table_has_trait(p, table, TRAIT_ROWS_ARE_SCHEMA);
 }
 
 static struct status *read_table(struct planning *p, struct object *o)
@@ -179,6 +215,7 @@ static struct status *read_objects(struct planning *p)
         return status_new(UNSUPPORTED, "the backup needs cluster version %u", m->cluster_version);
     }
     TRY(objects_at(p->d->f, p->d->a, m, p->wish->moment, &p->all));
+    classify_tables(p);
     EACH_OBJECT(o, p)
     {
         if (o->kind == KIND_DATABASE) {
@@ -204,34 +241,13 @@ struct status *schema_rest_on(struct planning *p, const Sherd__V1__SchemaDesc *s
                : status_sql(INVALID, "55006", "schema \"%s\" is being dropped", s->name);
 }
 
-/* An empty one keeps its id, and so its sessions: a new cluster has no others to restore from. */
-static struct status *replace_database(struct planning *p, const struct object *db,
-                                       const Sherd__V1__DatabaseDesc *here)
-{
-    struct ddl *d = p->d;
-    if (p->wish->copy != NULL || !database_is_empty(d->catalog, here->id)) {
-        return status_hint(
-            status_sql(ALREADY_EXISTS, "42P04", "database \"%s\" already exists", here->name),
-            "Drop it first, or choose another name: RESTORE DATABASE ... AS ....");
-    }
-    id_map_put(&p->ids, db->id, here->id);
-    ddl_compare(d, key_id4(d, "db/", here->id));
-    const Sherd__V1__SchemaDesc *s = catalog_schema(d->catalog, here->id, slice_str("public"));
-    const struct object *theirs = object_named(p, KIND_SCHEMA, db->id, "public");
-    if (s == NULL || theirs == NULL) {
-        return NULL;
-    }
-    id_map_put(&p->ids, theirs->id, s->id);
-    return schema_rest_on(p, s);
-}
-
 static struct status *take_database(struct planning *p, struct object *db, char *name)
 {
     const Sherd__V1__DatabaseDesc *here = catalog_database(p->d->catalog, slice_str(name));
     if (db->is_taken) {
         return status_sql(INVALID, "42710", "database \"%s\" is named twice", db->name);
     }
-    TRY(here != NULL ? replace_database(p, db, here) : NULL);
+    TRY(here != NULL && p->wish->level != LEVEL_WHOLE ? replace_database(p, db, here) : NULL);
     if (p->wish->copy != NULL) {
         const Sherd__V1__DatabaseDesc *original = db->database;
         TRY(pb_copy(p->wish->copy, p->d->a, (void **)&db->database));
@@ -243,10 +259,7 @@ static struct status *take_database(struct planning *p, struct object *db, char 
         db->owner = db->database->owner;
     }
     db->database->name = name;
-    EACH_OBJECT(o, p)
-    {
-        o->is_taken |= o->kind < KIND_STATE && o->database_id == db->id;
-    }
+    db->is_taken = true;
     return NULL;
 }
 
@@ -254,7 +267,8 @@ static struct status *choose_databases(struct planning *p)
 {
     const struct restore_wish *w = p->wish;
     const Sherd__V1__ArchiveScope *scope = w->manifest->scope;
-    if (w->level == LEVEL_CLUSTER ? scope->n_databases > 0 : scope->n_tables > 0) {
+    if ((w->level == LEVEL_CLUSTER && scope->n_databases > 0) ||
+        (w->level == LEVEL_DATABASE && scope->n_tables > 0)) {
         return status_hint(status_new(INVALID, "the backup holds only %s", scope->text),
                            "Use RESTORE %s.", scope->n_tables > 0 ? "TABLE" : "DATABASE");
     }
@@ -266,9 +280,13 @@ static struct status *choose_databases(struct planning *p)
     }
     EACH_OBJECT(o, p)
     {
-        if (w->level == LEVEL_CLUSTER && o->kind == KIND_DATABASE) {
+        if (w->level != LEVEL_DATABASE && o->kind == KIND_DATABASE) {
             TRY(take_database(p, o, o->database->name));
         }
+    }
+    EACH_OBJECT(o, p)
+    {
+        o->is_taken |= o->kind < KIND_STATE && id_is_taken(p, o->database_id);
     }
     return NULL;
 }
@@ -280,6 +298,10 @@ static bool comes_along(const struct planning *p, const struct object *o)
     const struct object *of = object_with(p, id_of_oid(o->id));
     bool is_setting = o->kind == KIND_ACCESS && o->access->kind == ACL_SETTINGS;
     bool is_of_database = of != NULL && of->kind == KIND_DATABASE && of->id == o->id;
+    if (p->wish->level == LEVEL_ROLE) { /* Privileges belong to their objects. */
+        return (is_setting || o->kind == KIND_COMMENT) && of != NULL && of->is_taken &&
+               (o->database_id == 0 || id_map_get(&p->ids, o->database_id) != 0);
+    }
     if (p->wish->copy != NULL && (is_setting || is_of_database)) {
         return false; /* as in PostgreSQL */
     }
@@ -329,8 +351,7 @@ static void need_roles_of_large_objects(struct planning *p)
     bool has_any = false;
     EACH_OBJECT(o, p)
     {
-        has_any |=
-            o->is_taken && o->kind == KIND_SCHEMA && strcmp(o->name, CATALOG_LARGE_SCHEMA) == 0;
+        has_any |= o->is_taken && table_has_trait(p, o, TRAIT_NAMES_ROLES);
     }
     EACH_OBJECT(o, p)
     {
@@ -339,15 +360,19 @@ static void need_roles_of_large_objects(struct planning *p)
 }
 
 /* Everybody may use the first database's schema public because of its id, which a restore changes. */
-static struct status *keep_public_schema_open(struct planning *p)
+static struct status *keep_schema_access(struct planning *p, const struct object *schema)
 {
-    const struct object *schema = object_with(p, FIRST_PUBLIC_SCHEMA);
-    bool is_needed = schema != NULL && schema->kind == KIND_SCHEMA && schema->is_taken &&
-                     id_map_get(&p->ids, schema->id) != schema->id;
+    bool was_first = schema->id == FIRST_PUBLIC_SCHEMA;
+    bool is_open = strcmp(schema->owner, "pg_database_owner") == 0; /* under any id, if it is public */
+    bool is_first = id_map_get(&p->ids, schema->id) == FIRST_PUBLIC_SCHEMA;
+    if (was_first == is_first || (is_first && is_open)) {
+        return NULL;
+    }
+    bool is_needed = true;
     EACH_OBJECT(o, p)
     {
         is_needed &= o->kind != KIND_ACCESS || o->access->kind != ACL_SCHEMA ||
-                     o->id != FIRST_PUBLIC_SCHEMA;
+                     o->id != schema->id;
     }
     if (!is_needed) {
         return NULL;
@@ -359,7 +384,7 @@ static struct status *keep_public_schema_open(struct planning *p)
     access->object_id = schema->id;
     access->database_id = schema->database_id;
     access->items = ARENA_ARRAY(p->d->a, Sherd__V1__AclItem *, 2);
-    for (; access->n_items < 2; access->n_items++) {
+    for (; access->n_items < (was_first ? 2U : 1U); access->n_items++) {
         Sherd__V1__AclItem *item = ARENA_NEW(p->d->a, Sherd__V1__AclItem);
         sherd__v1__acl_item__init(item);
         item->grantor = role != NULL ? role->id : role_of_owner(p->d->catalog, schema->owner);
@@ -379,15 +404,13 @@ static struct status *keep_public_schema_open(struct planning *p)
 
 static struct status *choose_rest(struct planning *p)
 {
+    for (int i = 0; i < p->all.n && p->wish->level != LEVEL_TABLE; i++) { /* The list may grow. */
+        const struct object *o = &p->all.v[i];
+        TRY(o->is_taken && o->kind == KIND_SCHEMA ? keep_schema_access(p, o) : NULL);
+    }
     EACH_OBJECT(o, p)
     {
-        if (o->kind == KIND_ROLE) {
-            const Sherd__V1__RoleDesc *here = catalog_role(p->d->catalog, slice_str(o->name));
-            id_map_put(&p->ids, o->id, here != NULL ? here->oid : 0);
-            /* Who restores is not locked out by it. */
-            o->is_taken = p->wish->level == LEVEL_CLUSTER &&
-                          !slice_eq(slice_str(o->name), p->wish->env->user);
-        } else if (o->kind >= KIND_STATE) {
+        if (o->kind >= KIND_STATE) {
             o->is_taken = comes_along(p, o);
         }
     }
@@ -426,8 +449,15 @@ static struct status *give_ids(struct planning *p)
             wanted += is_range(object_with(p, id)) ? 2 * RANGE_CODES : 1;
         }
     }
+    if (p->wish->is_dry) {
+        for (uint32_t i = 0; i < n; i++) {
+            id_map_put(&p->ids, old[i], old[i]);
+        }
+        return NULL;
+    }
     qsort(old, n, sizeof(*old), compare_u32);
     TRY(ddl_allocate(p->d, wanted, &next));
+    const uint32_t end = next + wanted;
     bool types_fit = next + wanted <= USER_TYPE_ID_MAX;
     for (uint32_t i = 0; i < n; i++) {
         const struct object *o = object_with(p, old[i]);
@@ -447,6 +477,7 @@ static struct status *give_ids(struct planning *p)
             id_map_put(&p->ids, old[i], (*from)++);
         }
     }
+    ASSERT(next <= end);
     return NULL;
 }
 
@@ -454,13 +485,13 @@ static struct status *renumber(void *ctx, uint32_t *io_id, bool is_own)
 {
     struct planning *p = ctx;
     const struct object *o = object_with(p, *io_id);
-    (void)is_own;
+    ASSERT(!is_own || o == NULL || !o->is_taken || id_map_get(&p->ids, *io_id) != 0);
     if (id_map_get(&p->ids, *io_id) != 0) {
         *io_id = id_map_get(&p->ids, *io_id);
-    } else if (*io_id >= OID_FIRST_OF_USERS && o != NULL) {
+    } else if (*io_id >= OID_FIRST_OF_USERS && o != NULL && p->wish->level == LEVEL_TABLE) {
         return status_sql(INVALID, "2BP01", "\"%s\" cannot be restored without \"%s\"", p->at->name,
                           o->name);
-    } else if (*io_id >= OID_FIRST_OF_USERS) { /* it named nothing there, and must not here */
+    } else if (*io_id >= OID_FIRST_OF_USERS && !p->wish->is_dry) { /* it named nothing there, and must not here */
         plan_tell(p, status_sql(INVALID, "01000",
                                 "%s \"%s\" refers to object %u, which did not exist at that time",
                                 p->at->message->descriptor->short_name, p->at->name, *io_id));
@@ -479,14 +510,7 @@ static struct status *renumber_bound(struct planning *p, const Sherd__V1__TableD
     if (key == NULL || key->n_columns == 0) {
         return status_new(CORRUPT, "partition \"%s\" has no parent in the backup", t->name);
     }
-    for (size_t i = 0; i < key->n_columns; i++) { /* its rows could belong elsewhere afterwards */
-        type_oid type = key->columns[i]->type;
-        if (type_has_ids(type) && !type_is_user(type) &&
-            key->strategy != SHERD__V1__PARTITION_STRATEGY__PARTITION_LIST) {
-            return status_new(UNSUPPORTED, "table \"%s\" is partitioned by ids of objects",
-                              parent->name);
-        }
-    }
+    const struct value_ids ids = id_map_for_values(&p->ids, p->wish->is_of_other_cluster);
     for (size_t i = 0; i < t->partition_bound->n_values; i++) {
         SCOPED_BUF(bytes);
         Sherd__V1__PartitionValue *v = t->partition_bound->values[i];
@@ -495,8 +519,7 @@ static struct status *renumber_bound(struct planning *p, const Sherd__V1__TableD
         int first = 0;
         if (v->infinity == 0 && type_has_ids(column.type)) {
             TRY(row_decode(pb_slice(v->row), &column, 1, &first, 1, &value));
-            TRY(value_renumber(p->d->a, &(struct value_ids){id_map_oid, &p->ids}, column.type,
-                               &value));
+            TRY(value_renumber(p->d->a, &ids, column.type, &value));
             row_encode(&bytes, &column, 1, &value);
             v->row = pb_bytes(arena_copy(p->d->a, buf_slice(&bytes)));
         }
@@ -504,77 +527,11 @@ static struct status *renumber_bound(struct planning *p, const Sherd__V1__TableD
     return NULL;
 }
 
-void cut_inheritance(struct planning *p, Sherd__V1__TableDesc *t)
-{
-    const Sherd__V1__TableDesc **parents =
-        ARENA_ARRAY(p->d->a, const Sherd__V1__TableDesc *, t->n_inherits + 1);
-    size_t n = 0;
-    for (size_t i = 0; i < t->n_inherits; i++) {
-        const struct object *o = object_with(p, t->inherits[i]);
-        if (o != NULL && o->is_taken && o->kind == KIND_TABLE) {
-            parents[n] = o->table;
-            t->inherits[n++] = t->inherits[i];
-        } else {
-            plan_notice(p, "table \"%s\" no longer inherits from a table that is not restored",
-                           t->name);
-        }
-    }
-    t->n_inherits = n;
-    inherit_keep_orphans(t, parents, n);
-    n = 0;
-    for (size_t i = 0; i < t->n_heirs; i++) {
-        t->heirs[n] = t->heirs[i];
-        n += id_is_taken(p, t->heirs[i]);
-    }
-    if (n < t->n_heirs && p->wish->level == LEVEL_TABLE) { /* else they were temporary */
-        plan_notice(p, "table \"%s\" is restored without %zu of its child tables", t->name,
-                       t->n_heirs - n);
-    }
-    t->n_heirs = n;
-}
-
-void cut_triggers(struct planning *p, Sherd__V1__TableDesc *t)
-{
-    size_t n = 0;
-    for (size_t i = 0; i < t->n_triggers; i++) {
-        Sherd__V1__TriggerDesc *g = t->triggers[i];
-        g->parent_oid = id_is_taken(p, g->parent_oid) ? g->parent_oid : 0;
-        g->from_table_id = id_is_taken(p, g->from_table_id) ? g->from_table_id : 0;
-        if (g->function_id < OID_FIRST_OF_USERS || object_with(p, g->function_id) != NULL) {
-            t->triggers[n++] = g;
-        } else {
-            plan_notice(p,
-                           "trigger \"%s\" of \"%s\" is left out: its function was temporary",
-                           g->name, t->name);
-        }
-    }
-    t->n_triggers = n;
-}
-
-static void cut_indexes(struct planning *p, Sherd__V1__TableDesc *t)
-{
-    size_t n = 0;
-    for (size_t i = 0; i < t->n_indexes; i++) {
-        if (!index_lacks_routine(&p->all, t, t->indexes[i])) {
-            t->indexes[n++] = t->indexes[i];
-        } else {
-            plan_notice(p, "index \"%s\" of \"%s\" is left out: its function was temporary",
-                        t->indexes[i]->name, t->name);
-        }
-    }
-    t->n_indexes = n;
-}
-
 static struct status *renumber_all(struct planning *p)
 {
     TRY(give_ids(p));
     EACH_OBJECT(o, p)
     {
-        if (o->is_taken && o->kind == KIND_TABLE) {
-            cut_inheritance(p, o->table);
-            cut_triggers(p, o->table);
-            cut_indexes(p, o->table);
-        }
         if (o->is_taken && o->kind == KIND_TABLE && o->table->partition_bound != NULL) {
             TRY(renumber_bound(p, o->table));
         }
@@ -614,16 +571,7 @@ static struct status *add_rows(struct planning *p, const struct object *o, struc
 {
     const Sherd__V1__TableDesc *t = o->table;
     uint32_t job;
-    if (manifest_space(p->wish->manifest, o->id, t->indexes[0]->index_id) == NULL) {
-        return not_in_backup(p, "table", "42P01", o->name);
-    }
     TRY(o->has_rows ? old_form(now->a, o, &plan->tables[plan->n_tables++]) : NULL);
-    if (o->has_rows && strcmp(o->name, REFERENCE_TABLE) == 0) { /* First: see restore_slices(). */
-        size_t last = plan->n_tables - 1;
-        ProtobufCBinaryData form = plan->tables[last];
-        memmove(plan->tables + 1, plan->tables, last * sizeof(form));
-        plan->tables[0] = form;
-    }
     index_buckets_request(now, t);
     if (t->sharding != SHERD__V1__SHARDING__SHARDING_RANGE) {
         TRY(ddl_allocate(now, 1, &job));
@@ -632,26 +580,54 @@ static struct status *add_rows(struct planning *p, const struct object *o, struc
     return NULL;
 }
 
+/* Whether the restore prepares shards for the object. */
+static bool gets_storage(const struct planning *p, const struct object *o)
+{
+    return o->is_taken && o->kind == KIND_TABLE && table_stores_rows(o->table) &&
+           (o->has_rows || (!p->wish->is_branch && p->wish->level != LEVEL_WHOLE));
+}
+
+static struct status *put_objects(struct planning *p)
+{
+    EACH_OBJECT(o, p)
+    {
+        if (gets_storage(p, o) && !has_space(p, o)) {
+            return not_in_backup(p, "table", "42P01", o->name);
+        }
+        /* Rows are written at a version above this one, and no job of the original comes along. */
+        ASSERT(o->kind != KIND_TABLE || (o->table->version == 0 && o->table->changing_job == 0));
+        ASSERT(!o->is_taken || p->wish->level != LEVEL_ROLE || o->kind >= KIND_ROLE);
+        TRY(o->is_taken ? object_put(p, o) : NULL);
+        TRY(turn_share(p->d->f));
+    }
+    ASSERT(p->replaced.count == 0 || (p->wish->copy == NULL && p->wish->level != LEVEL_TABLE &&
+                                      p->wish->level != LEVEL_WHOLE));
+    delete_replaced(p);
+    return renew_index_code(p);
+}
+
 static struct status *store(struct planning *p, struct job_run *run)
 {
     SCOPED_CHANGE(now, p->d->f, run->router);
     Sherd__V1__RestorePlan plan = SHERD__V1__RESTORE_PLAN__INIT;
     plan.manifest = arena_strdup(now.a, p->wish->manifest_name);
     plan.moment = p->wish->moment;
+    plan.is_of_other_cluster = p->wish->is_of_other_cluster;
     plan.change = &p->d->change.txn;
     plan.tables = ARENA_ARRAY(now.a, ProtobufCBinaryData, p->all.n);
     plan.ids = ARENA_ARRAY(now.a, uint32_t, 2 * p->ids.count + 1);
     plan.roles = ARENA_ARRAY(now.a, uint32_t, p->roles.count + 1);
     TRY(p->wish->is_branch ? branch_plan(p, now.a, &plan.branch) : NULL);
-    EACH_OBJECT(o, p)
-    {
-        TRY(o->is_taken ? object_put(p, o) : NULL);
-        if (o->is_taken && o->kind == KIND_TABLE && table_stores_rows(o->table) &&
-            (o->has_rows || !p->wish->is_branch)) {
-            TRY(add_rows(p, o, &now, &plan));
+    TRY(put_objects(p));
+    for (int pass = 0; pass < 2; pass++) { /* See restore_slices() for the order. */
+        EACH_OBJECT(o, p)
+        {
+            if (gets_storage(p, o) && table_has_trait(p, o, TRAIT_READ_BY_INDEXES) == (pass == 0)) {
+                TRY(add_rows(p, o, &now, &plan));
+                TRY(turn_share(now.f));
+            }
         }
     }
-    TRY(renew_index_code(p));
     for (size_t i = 0; i < p->ids.cap; i++) {
         if (p->ids.slots[i].value != 0) {
             plan.ids[plan.n_ids++] = p->ids.slots[i].key;
@@ -671,31 +647,69 @@ static struct status *store(struct planning *p, struct job_run *run)
     return status_is(st, STATUS_LIMIT) ? status_hint(st, "Restore fewer tables at a time.") : st;
 }
 
+/* Decides which objects the restore writes, and gives them their final form. */
+static struct status *plan_objects(struct ddl *d, const struct restore_wish *wish, struct planning *p)
+{
+    ASSERT((wish->env == NULL) == (wish->level == LEVEL_WHOLE));
+    ASSERT(!wish->is_branch || wish->request != NULL);
+    *p = (struct planning){.d = d, .wish = wish};
+    p->owners.a = p->ids.a = p->roles.a = p->replaced.a = p->traits.a = p->settings.a = d->a;
+    TRY(read_objects(p));
+    TRY(wish->request != NULL ? branch_follow_renames(p) : NULL);
+    TRY(hash_names(p));
+    bind_roles(p);
+    TRY(wish->level == LEVEL_TABLE  ? choose_tables(p)
+        : wish->level == LEVEL_ROLE ? choose_roles(p)
+                                    : choose_databases(p));
+    TRY(cut_tables(p));
+    TRY(choose_rest(p));
+    TRY(renumber_all(p));
+    TRY(wish->level == LEVEL_TABLE ? place_tables(p) : NULL);
+    if (wish->request != NULL && wish->request->options.copies_access) {
+        TRY(branch_copy_access(p));
+    }
+    TRY(wish->is_branch ? branch_inherit_rule(p) : NULL);
+    return schedules_pause(p);
+}
+
 struct status *restore_plan(struct fiber *f, struct job_run *run, const struct restore_wish *wish)
 {
     SCOPED_CHANGE(d, f, run->router);
-    struct planning p = {.d = &d, .wish = wish, .owners.a = d.a, .ids.a = d.a, .roles.a = d.a};
-    TRY(read_objects(&p));
-    TRY(wish->request != NULL ? branch_follow_renames(&p) : NULL);
-    TRY(wish->level == LEVEL_TABLE ? choose_tables(&p) : choose_databases(&p));
-    TRY(wish->level != LEVEL_TABLE ? keep_public_schema_open(&p) : NULL);
-    TRY(choose_rest(&p));
-    TRY(renumber_all(&p));
-    TRY(wish->level == LEVEL_TABLE ? place_tables(&p) : NULL);
-    if (wish->request != NULL && wish->request->options.copies_access) {
-        TRY(branch_copy_access(&p));
-    }
-    TRY(wish->is_branch ? branch_inherit_rule(&p) : NULL);
-    if (wish->pauses_jobs) {
-        TRY(schedules_pause(&p));
-    }
+    struct planning p;
+    ASSERT(!wish->is_dry);
+    TRY(plan_objects(&d, wish, &p));
     return store(&p, run);
+}
+
+struct status *restore_plan_trial(struct fiber *f, struct job_run *run, const struct chain *chain)
+{
+    struct restore_wish wish = {.level = LEVEL_WHOLE,
+                                .manifest = chain->v[0],
+                                .manifest_name = chain->name,
+                                .moment = chain->moment};
+    return restore_plan(f, run, &wish);
+}
+
+struct status *restore_plan_dry(struct ddl *d, const struct restore_wish *wish, struct planning *out)
+{
+    ASSERT(wish->is_dry);
+    ASSERT(wish->level == LEVEL_WHOLE);
+    TRY(plan_objects(d, wish, out));
+    TRY(put_objects(out));
+    for (size_t i = 0; i < d->change.txn.n_puts; i++) {
+        const Sherd__V1__MetaPut *put = d->change.txn.puts[i];
+        catalog_overlay_put(d->catalog, pb_slice(put->key), pb_slice(put->value));
+        TRY(turn_share(d->f));
+    }
+    return NULL;
 }
 
 void plan_tell(const struct planning *p, struct status *notice)
 {
     if (p->wish->template_job != NULL) {
         job_notice(p->wish->template_job, notice);
+    } else if (p->wish->env == NULL) {
+        status_free(notice);
     } else {
         session_notice(p->wish->env->session, notice, notice_severity(notice));
     }
@@ -711,9 +725,18 @@ struct status *template_plan(struct fiber *f, struct job_run *run)
     run->job->scope = scope_of(job->arena, x->from);
     TRY(x->is_branch || x->options.as_of != 0 ? branch_survey(f, run, a, &m, &target.is.name)
                                               : backup_survey(f, run, a, NULL, &m));
-    struct restore_wish wish = {&x->env, LEVEL_DATABASE, &target, 1,   x->fresh,
-                                m,       "",             m->to,   job, x->options.pauses_jobs,
-                                x,       x->is_branch};
+    struct restore_wish wish = {.env = &x->env,
+                                .level = LEVEL_DATABASE,
+                                .targets = &target,
+                                .ntargets = 1,
+                                .copy = x->fresh,
+                                .manifest = m,
+                                .manifest_name = "",
+                                .moment = m->to,
+                                .template_job = job,
+                                .pauses_jobs = x->options.pauses_jobs,
+                                .request = x,
+                                .is_branch = x->is_branch};
     struct status *st = restore_plan(f, run, &wish);
     if (!status_is(st, STATUS_LIMIT) || !x->is_branch || !template_may_copy_instead(x)) {
         return st;

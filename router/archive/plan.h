@@ -9,10 +9,12 @@
 
 #include "command.h"
 #include "ddl/copy/template.h"
+#include "exec/exec.h"
 #include "jobs.h"
+#include "metadata/special_tables.h"
 
 struct restore_wish {
-    const struct plan_env *env; /* of who asks */
+    const struct plan_env *env; /* of who asks; NULL with LEVEL_WHOLE */
     enum level level;
     const struct target *targets;
     int ntargets;
@@ -24,6 +26,9 @@ struct restore_wish {
     bool pauses_jobs;
     const struct template_request *request; /* of CREATE DATABASE; else NULL */
     bool is_branch;
+    bool pauses_by_default; /* as pauses_jobs, but only where something is scheduled */
+    bool is_of_other_cluster;
+    bool is_dry; /* see restore_plan_dry() */
 };
 
 /* Stores the plan of the job. */
@@ -32,7 +37,16 @@ struct status *restore_plan(struct fiber *f, struct job_run *run,
 /* The same for CREATE DATABASE ... TEMPLATE. */
 struct status *template_plan(struct fiber *f, struct job_run *run) STATUS_MUST_CHECK;
 
-/* ---- between plan.c, plan_tables.c and plan_change.c ---- */
+/* The same for a trial: all that the backup holds. That plan must never be published. */
+struct status *restore_plan_trial(struct fiber *f, struct job_run *run,
+                                  const struct chain *chain) STATUS_MUST_CHECK;
+/* For VERIFY: plans a restore into an empty cluster, and changes nothing in this one. The objects keep
+ * their ids. d->catalog is an empty overlay, which receives them. */
+struct planning;
+struct status *restore_plan_dry(struct ddl *d, const struct restore_wish *wish,
+                                struct planning *out) STATUS_MUST_CHECK;
+
+/* ---- between plan.c and plan_*.c ---- */
 
 #define WHOLE_HINT "Restore the whole database under another name, and copy from there."
 
@@ -46,6 +60,11 @@ struct planning {
     struct object *at;     /* whose ids are being visited */
     uint32_t spare_ids;    /* RANGE_CODES ids that nothing will have; 0: not needed yet */
     struct object **named; /* RESTORE TABLE: of each target */
+    struct key_set names;     /* for object_named() */
+    struct id_map replaced;   /* the ids here of what the restore replaces */
+    struct id_map traits;     /* id of a special table in the backup: its enum table_trait */
+    struct id_map settings;   /* id of a database here: 1 + index of its settings */
+    struct catalog *original; /* RESTORE TABLE: the tables' database in the backup */
 };
 
 #define EACH_OBJECT(o, p)                                                                          \
@@ -56,14 +75,32 @@ struct object *object_with(const struct planning *p, uint32_t id);
 struct object *object_named(const struct planning *p, enum object_kind kind, uint32_t within,
                             const char *name);
 bool id_is_taken(const struct planning *p, uint32_t id);
-/* t forgets the parents and heirs that are not restored. */
-void cut_inheritance(struct planning *p, Sherd__V1__TableDesc *t);
-/* t forgets the triggers whose functions are not in the backup, and what else of them stays behind. */
-void cut_triggers(struct planning *p, Sherd__V1__TableDesc *t);
+static inline bool table_has_trait(const struct planning *p, const struct object *o,
+                                   enum table_trait trait)
+{
+    return o->kind == KIND_TABLE && (id_map_get(&p->traits, o->id) & trait) != 0;
+}
+/* Removes what t cannot have: parents and heirs that are not restored, and the triggers and indexes whose
+ * functions were temporary. */
+void cut_missing(struct planning *p, Sherd__V1__TableDesc *t);
+/* The same for all tables that are taken. It also detaches partitions that new ids would invalidate. */
+struct status *cut_tables(struct planning *p) STATUS_MUST_CHECK;
+/* Makes a partition a table of its own. */
+void cut_from_parent(Sherd__V1__TableDesc *t);
 struct status *not_in_backup(const struct planning *p, const char *noun, const char *sqlstate,
                              const char *name);
 /* The change rests on it. */
 struct status *schema_rest_on(struct planning *p, const Sherd__V1__SchemaDesc *s) STATUS_MUST_CHECK;
+
+/* Binds a database of the backup to one here, which must be empty. */
+struct status *replace_database(struct planning *p, const struct object *db,
+                                const Sherd__V1__DatabaseDesc *here) STATUS_MUST_CHECK;
+/* After all objects have been put into the change. */
+void delete_replaced(struct planning *p);
+
+/* Binds every role to its namesake, and takes them all if the statement asks for that. */
+void bind_roles(struct planning *p);
+struct status *choose_roles(struct planning *p) STATUS_MUST_CHECK;
 
 struct status *choose_tables(struct planning *p) STATUS_MUST_CHECK;
 /* Once all ids are those of this cluster. */

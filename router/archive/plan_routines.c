@@ -5,6 +5,7 @@
 #include "plan.h"
 
 #include "analyze/routine/index_code.h"
+#include "base/turn.h"
 #include "catalog/routine_names.h"
 
 /* The oid here of a type of the backup; 0 if this database does not have it. */
@@ -29,15 +30,24 @@ static bool is_namesake(const struct planning *p, const Sherd__V1__RoutineDesc *
     return is_same && (old->cast == NULL || type_here(p, old->result_type) == now->result_type);
 }
 
+struct namesake_search {
+    const struct planning *p;
+    const Sherd__V1__RoutineDesc *old;
+    uint32_t found;
+};
+
+static bool see_routine(void *ctx, const Sherd__V1__RoutineDesc *now)
+{
+    struct namesake_search *x = ctx;
+    x->found = is_namesake(x->p, x->old, now) ? now->id : 0;
+    return x->found == 0;
+}
+
 uint32_t routine_here(const struct planning *p, const struct object *o)
 {
-    struct routine_list here = routines_of(p->d->catalog, p->wish->env->database_id, p->d->a);
-    for (int i = 0; i < here.n; i++) {
-        if (is_namesake(p, o->routine, here.v[i])) {
-            return here.v[i]->id;
-        }
-    }
-    return 0;
+    struct namesake_search x = {p, o->routine, 0};
+    catalog_each_routine_named(p->d->catalog, p->wish->env->database_id, o->name, see_routine, &x);
+    return x.found;
 }
 
 static struct status *map_id(void *ctx, uint32_t *io_id, bool is_own)
@@ -102,9 +112,10 @@ struct status *renew_index_code(struct planning *p)
     struct ddl *d = p->d;
     struct catalog *after = catalog_overlay(d->catalog);
     struct status *st = NULL;
-    for (size_t i = 0; i < d->change.txn.n_puts; i++) {
+    for (size_t i = 0; st == NULL && i < d->change.txn.n_puts; i++) {
         catalog_overlay_put(after, pb_slice(d->change.txn.puts[i]->key),
                             pb_slice(d->change.txn.puts[i]->value));
+        st = turn_share(d->f);
     }
     for (size_t i = 0; st == NULL && i < d->change.txn.n_puts; i++) {
         struct slice key = pb_slice(d->change.txn.puts[i]->key);
@@ -118,6 +129,7 @@ struct status *renew_index_code(struct planning *p)
                                                  t->index_code->n_settings);
             d->change.txn.puts[i]->value = pb_bytes(pb_pack_in(&fresh, d->a));
             st = arena_reserve(d->a, 0);
+            keep_first(&st, turn_share(d->f));
         }
     }
     catalog_unref(after);

@@ -7,11 +7,16 @@
  */
 #include "plan.h"
 
+#include "analyze/uses.h"
+#include "base/turn.h"
 #include "catalog/definition.h"
+#include "catalog/extensions/extension_members.h"
 #include "catalog/names.h"
 #include "catalog/routine.h"
 #include "catalog/text_rules.h"
+#include "ddl/definition_text.h"
 #include "ddl/type/type.h"
+#include "ddl/type/type_ids.h"
 
 /* ---- the tables ---- */
 
@@ -89,9 +94,34 @@ static void take_parts(struct planning *p)
         {
             if (!o->is_taken && id_is_taken(p, whole_of(o))) {
                 is_more = o->is_taken = true;
+                o->part_of = whole_of(o);
             }
         }
     }
+}
+
+static void release_catalog(void *c)
+{
+    catalog_unref(c);
+}
+
+static struct status *load_original(struct planning *p, uint32_t database)
+{
+    p->original = catalog_overlay(NULL);
+    arena_on_free(p->d->a, release_catalog, p->original);
+    EACH_OBJECT(o, p)
+    {
+        if (o->kind == KIND_ROLE || (o->kind < KIND_ROLE && o->database_id == database)) {
+            catalog_overlay_put(p->original, o->key, o->bytes);
+            TRY(turn_share(p->d->f));
+        }
+    }
+    return NULL;
+}
+
+static struct plan_env original_env(const struct planning *p, uint32_t database)
+{
+    return (struct plan_env){.router = p->d->router, .catalog = p->original, .database_id = database};
 }
 
 /* From the tables that stay behind. */
@@ -104,8 +134,13 @@ static void cut_loose(struct planning *p, Sherd__V1__TableDesc *t)
         if (k->ref_table_id == 0 || id_is_taken(p, k->ref_table_id)) {
             t->constraints[n++] = k;
         } else {
-            plan_notice(p, "foreign key \"%s\" of \"%s\" is left out: its table is not restored",
-                           k->name, t->name);
+            struct plan_env env = original_env(p, t->database_id);
+            plan_tell(p, status_hint(status_sql(INVALID, "00000",
+                                                "foreign key \"%s\" of \"%s\" is left out: its table is not restored",
+                                                k->name, t->name),
+                                     "Add it with ALTER TABLE ... ADD CONSTRAINT %s %s.",
+                                     quote_name(p->d->a, k->name),
+                                     constraint_text(&env, p->d->a, t, k, false)));
             id_map_put(&p->owners, k->oid, 0);
         }
     }
@@ -119,14 +154,9 @@ static void cut_loose(struct planning *p, Sherd__V1__TableDesc *t)
     t->n_referenced_by = t->referenced_by_count;
     if (t->parent_id != 0 && !id_is_taken(p, t->parent_id)) {
         plan_notice(p, "partition \"%s\" becomes a table of its own", t->name);
-        t->parent_id = 0;
-        t->partition_bound = NULL;
-        for (size_t i = 0; i < t->n_indexes; i++) {
-            t->indexes[i]->parent_oid = 0;
-        }
+        cut_from_parent(t);
     }
-    cut_inheritance(p, t);
-    cut_triggers(p, t);
+    cut_missing(p, t);
     t->colocate_later_id = id_is_taken(p, t->colocate_later_id) ? t->colocate_later_id : 0;
     if (t->colocate_with != 0 && !id_is_taken(p, t->colocate_with)) {
         plan_notice(p, "table \"%s\" is no longer co-located", t->name);
@@ -139,6 +169,7 @@ static void cut_loose(struct planning *p, Sherd__V1__TableDesc *t)
     for (; t->n_statistics > 0; t->n_statistics--) {
         plan_notice(p, "statistics object \"%s\" is left out",
                        t->statistics[t->n_statistics - 1]->name);
+        id_map_put(&p->owners, t->statistics[t->n_statistics - 1]->oid, 0);
     }
 }
 
@@ -228,15 +259,10 @@ static struct status *use_type(struct needing *x, const struct object *o, uint32
     struct ddl *d = x->p->d;
     const char *prefix = o->kind == KIND_TABLE ? "table/" : "type/";
     Sherd__V1__TypeDesc *old;
-    struct catalog *alone = catalog_overlay(NULL);
-    catalog_overlay_put(alone, key_id4(d, prefix, o->id), o->bytes);
-    const Sherd__V1__TypeDesc *was = catalog_type_by_id(alone, o->id);
+    const Sherd__V1__TypeDesc *was = catalog_type_by_id(x->p->original, o->id);
     const Sherd__V1__TypeDesc *now = catalog_type_by_id(d->catalog, here);
-    struct status *st = was != NULL && now != NULL
-                            ? pb_copy(was, d->a, (void **)&old)
-                            : status_sql(LIMIT, "54000", "no more ids of types");
-    catalog_unref(alone);
-    TRY(st);
+    TRY(was != NULL && now != NULL ? pb_copy(was, d->a, (void **)&old)
+                                   : status_sql(LIMIT, "54000", "no more ids of types"));
     TRY(ids_each(d->a, &old->base, need, x));
     TRY(ids_each(d->a, &old->base, to_here, &x->p->ids));
     object_note_use(d, key_id4(d, prefix, here), here);
@@ -290,10 +316,6 @@ static struct status *bring_along(struct needing *x, struct object *o)
     if (noun == NULL) {
         return lacking(o);
     }
-    if (o->kind == KIND_EXTENSION && strcmp(o->name, "postgis") == 0) { /* It has a table. */
-        return status_hint(status_sql(NOT_FOUND, "42704", "the restore needs extension \"postgis\""),
-                           "Run CREATE EXTENSION postgis first. " WHOLE_HINT);
-    }
     plan_notice(x->p, "%s \"%s\" is restored too", noun, o->name);
     o->is_taken = true;
     if (o->kind == KIND_SEQUENCE) {
@@ -323,6 +345,61 @@ static struct status *need(void *ctx, uint32_t *id, bool is_own)
     }
     TRY(o->is_taken ? NULL : bring_along(x, o));
     return ids_each(x->p->d->a, o->message, need, x);
+}
+
+struct extension_use {
+    uint32_t id;
+    bool is_used;
+};
+
+static void see_dependency(void *ctx, const struct dependency *dep)
+{
+    struct extension_use *x = ctx;
+    x->is_used |= dep->referenced.id == x->id;
+}
+
+/* The body of a function may use any extension, so they all come along. The exception is one with tables
+ * and functions of its own, which only CREATE EXTENSION installs completely. */
+static struct status *need_extension(struct needing *x, struct object *extension)
+{
+    struct planning *p = x->p;
+    if (id_map_get(&p->ids, extension->id) != 0 || !extension_has_script(extension->name)) {
+        return need(x, &extension->id, false);
+    }
+    struct plan_env env = original_env(p, extension->database_id);
+    struct extension_use found = {.id = extension->id};
+    struct dependency_walk walk = {
+        .source = dependencies_in(&env), .wants_extensions = true, .visit = see_dependency, .ctx = &found};
+    EACH_OBJECT(o, p)
+    {
+        if (o->is_taken && o->kind >= KIND_TABLE && o->kind <= KIND_TYPE) {
+            TRY(dependencies_of(&walk, o->message));
+        }
+    }
+    if (found.is_used) {
+        return status_hint(
+            status_sql(NOT_FOUND, "42704", "the restore needs extension \"%s\"", extension->name),
+            "Run CREATE EXTENSION %s first. " WHOLE_HINT, extension->name);
+    }
+    plan_notice(p, "extension \"%s\" is not restored, since the tables do not depend on it",
+                extension->name);
+    return NULL;
+}
+
+/* In the backup's own cluster, a stored id without a namesake keeps its number. But if that object has
+ * taken the name of another one, two different values would become equal. */
+static struct status *keep_values_distinct(struct planning *p)
+{
+    EACH_OBJECT(o, p)
+    {
+        uint32_t here = id_map_get(&p->ids, o->id), spare;
+        if (here >= CATALOG_FIRST_ID && object_with(p, here) != NULL && !id_is_taken(p, here) &&
+            object_with(p, here)->kind != KIND_ROLE && id_map_get(&p->ids, here) == 0) {
+            TRY(type_ids_take(p->d, 1, &spare));
+            id_map_put(&p->ids, here, spare);
+        }
+    }
+    return NULL;
 }
 
 /* A policy reads a table that stays behind. Its columns are found by the names in the backup. */
@@ -412,6 +489,7 @@ struct status *choose_tables(struct planning *p)
         TRY(take_named(p, database, p->wish->targets[i].is, &p->named[i]));
     }
     take_parts(p);
+    TRY(load_original(p, database));
     /* All are bound, needed or not: values of regclass may name them. */
     for (enum object_kind kind = KIND_DATABASE; kind <= KIND_EXTENSION; kind++) {
         EACH_OBJECT(o, p)
@@ -437,12 +515,16 @@ struct status *choose_tables(struct planning *p)
     }
     EACH_OBJECT(o, p)
     {
-        if (o->is_taken || (o->kind == KIND_EXTENSION && o->database_id == database)) {
+        if (o->is_taken) {
             TRY(need(&x, &o->id, false));
         }
     }
     for (; x.aside != NULL; x.aside = x.aside->next) {
         x.aside->source->id = x.aside->id;
+    }
+    EACH_OBJECT(o, p)
+    {
+        TRY(o->kind == KIND_EXTENSION && o->database_id == database ? need_extension(&x, o) : NULL);
     }
     tell_of_other_lexemes(p, database);
     return check_index_routines(p);
@@ -455,6 +537,8 @@ struct naming {
     struct catalog *c; /* with what has got its name so far */
     const char *from, *to;
     uint32_t schema; /* 0: each stays in its own */
+    /* The partitions and sequences of each table, as lists of 1 + the index of an object. */
+    struct id_map first_part, next_part;
 };
 
 static bool is_free(const struct naming *n, uint32_t schema, const char *name)
@@ -503,26 +587,16 @@ static void follow_name(const struct naming *n, uint32_t id, uint32_t schema, ch
     reserve(n, id, schema, *io);
 }
 
-static bool is_target(const struct planning *p, const struct object *o)
-{
-    bool is = false;
-    for (int i = 0; i < p->wish->ntargets; i++) {
-        is |= p->named[i] == o;
-    }
-    return is;
-}
-
 static struct status *name_parts(const struct naming *n, const Sherd__V1__TableDesc *t)
 {
     TRY(analyze_stack_check());
     for (size_t i = 0; i < t->n_indexes; i++) {
         follow_name(n, t->indexes[i]->oid, t->schema_id, &t->indexes[i]->name);
     }
-    EACH_OBJECT(o, n->p)
-    {
-        if (!o->is_taken || whole_of(o) != t->id || is_target(n->p, o)) {
-            continue;
-        }
+    TRY(turn_share(n->p->d->f));
+    for (uint32_t at = id_map_get(&n->first_part, t->id); at != 0; at = id_map_get(&n->next_part, at)) {
+        const struct object *o = &n->p->all.v[at - 1];
+        ASSERT(o->is_taken);
         if (o->kind == KIND_SEQUENCE) {
             o->sequence->schema_id = t->schema_id;
             follow_name(n, (uint32_t)o->sequence->id, t->schema_id, &o->sequence->name);
@@ -552,6 +626,14 @@ static struct status *name_target(const struct naming *n, struct path as, Sherd_
 static struct status *name_all(struct naming *n)
 {
     struct planning *p = n->p;
+    n->first_part.a = n->next_part.a = p->d->a;
+    for (uint32_t at = (uint32_t)p->all.n; at > 0; at--) {
+        uint32_t whole = id_map_get(&p->ids, p->all.v[at - 1].part_of);
+        if (whole != 0) {
+            id_map_put(&n->next_part, at, id_map_get(&n->first_part, whole));
+            id_map_put(&n->first_part, whole, at);
+        }
+    }
     for (int i = 0; i < p->wish->ntargets; i++) {
         TRY(name_target(n, p->wish->targets[i].as, p->named[i]->table));
     }
@@ -635,5 +717,5 @@ struct status *place_tables(struct planning *p)
             TRY(policy->n_check_sources == 0 ? follow_text(p, &policy->check_sql) : NULL);
         }
     }
-    return NULL;
+    return p->wish->is_of_other_cluster ? NULL : keep_values_distinct(p);
 }

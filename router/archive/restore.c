@@ -10,6 +10,7 @@
 
 #include "analyze/analyze.h"
 #include "branch.h"
+#include "omitted.h"
 #include "restore_schedules.h"
 
 #include "base/buggify.h"
@@ -165,6 +166,9 @@ static struct status *publish(struct fiber *f, const struct restore *x, struct j
         t.is_logged = is_to_be_logged(&d, x->d->catalog, &t, &database);
         ddl_put_bytes(&d, key, pb_pack_in(&t, d.a)); /* d.catalog lacks the functions of its indexes */
     }
+    for (size_t i = 0; i < change->n_deletes; i++) {
+        ddl_delete(&d, pb_slice(change->deletes[i]));
+    }
     if (x->branch != NULL) { /* N1: its pins take over from the job's hold. */
         x->branch->branch->created_at = d.change.txn.commit;
         ddl_put(&d, key_id4(&d, META_PREFIX_BASE, x->branch->branch->database_id), x->branch->branch);
@@ -185,8 +189,12 @@ struct status *restore_run(struct fiber *f, struct job_run *run)
     TRY(fence_tables(f, &x, run));
     crash_at(CRASH_RESTORE_FENCED);
     run->moment = x.plan->moment;
+    struct status **warnings;
+    TRY(omitted_remove(&x, run, &warnings));
     TRY(publish(f, &x, run));
+    omitted_announce(run, warnings);
     schedules_announce(f, run, x.plan);
+    restore_analyze(f, &x, run);
     if (x.branch == NULL && version_has(meta_version(run->router->meta), FEATURE_BOUND_DEFINITIONS)) {
         definitions_convert_later(run->router); /* the backup may be that of an earlier release */
     }

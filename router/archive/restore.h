@@ -23,6 +23,12 @@ struct status *restore_read_plan(struct ddl *d, uint64_t job,
                                  struct restore *out) STATUS_MUST_CHECK;
 const Sherd__V1__TableDesc *restore_fresh_table(const struct restore *x, size_t i);
 
+/* What backup i of the chain has of the table; NULL: it is not needed, nor any older one. */
+const Sherd__V1__ArchiveSpace *restore_space_at(const struct chain *c, int i,
+                                                const Sherd__V1__TableDesc *t);
+/* Gives the published tables statistics. A failure is only a warning. */
+void restore_analyze(struct fiber *f, const struct restore *x, const struct job_run *run);
+
 /* Warns the session if the rows of the job, which has its plan, will not fit on the disks. */
 struct status *restore_check_room(struct fiber *f, struct session *s, uint64_t job,
                                   const struct chain *chain) STATUS_MUST_CHECK;

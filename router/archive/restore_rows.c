@@ -3,6 +3,7 @@
 
 #include "ddl/copy/entries.h"
 #include "merge.h"
+#include "omitted.h"
 #include "refill.h"
 
 #include "sql/renumber.h"
@@ -11,6 +12,9 @@ enum { TASK_MS = 3000, PACE_BYTES = 64 << 10 };
 
 struct filling {
     const struct restore *x;
+    struct ddl *d;
+    const Sherd__V1__TableDesc *old;
+    struct omissions omitted;
     struct refill out;
     struct entries *e;
     struct row_column *layout; /* the new one */
@@ -20,7 +24,7 @@ struct filling {
 
 static struct status *recode(struct filling *w, struct slice *out)
 {
-    const struct value_ids ids = {id_map_oid, &w->x->ids};
+    const struct value_ids ids = id_map_for_values(&w->x->ids, w->x->plan->is_of_other_cluster);
     struct entries *e = w->e;
     for (size_t i = 0; i < e->t->n_columns; i++) {
         if (e->t->columns[i]->dropped) {
@@ -35,12 +39,37 @@ static struct status *recode(struct filling *w, struct slice *out)
     return NULL;
 }
 
+static struct status *open_entries(struct filling *w, const Sherd__V1__TableDesc *t)
+{
+    for (struct status *st; (st = entries_open(w->d, w->d->a, t, &w->e)) != NULL;) {
+        TRY(omitted_find(w->d, st, NULL, &t, &w->omitted));
+    }
+    w->layout = w->e->layout;
+    w->e->layout = row_layout(w->d->a, w->old);
+    return NULL;
+}
+
+/* Each round that fails leaves out at least one index. */
+static struct status *make_entries(struct filling *w, struct slice *io_row)
+{
+    for (const struct slice stored = *io_row;;) {
+        const Sherd__V1__TableDesc *t = w->e->t;
+        TRY(entries_decode(w->e, stored));
+        TRY(w->is_recoded ? recode(w, io_row) : NULL);
+        struct status *st = entries_make(w->e);
+        if (st == NULL) {
+            return NULL;
+        }
+        TRY(omitted_find(w->d, st, w->e->row, &t, &w->omitted));
+        ASSERT(t->n_indexes < w->e->t->n_indexes);
+        TRY(open_entries(w, t));
+    }
+}
+
 static struct status *put_row(struct fiber *f, struct filling *w, struct slice stored)
 {
-    struct entries *e = w->e;
-    TRY(entries_decode(e, stored));
-    TRY(w->is_recoded ? recode(w, &stored) : NULL);
-    TRY(entries_make(e));
+    TRY(make_entries(w, &stored));
+    const struct entries *e = w->e;
     TRY(refill_add(f, &w->out, REFILL_ROW, e->key, stored));
     for (int i = 0; i < e->n; i++) {
         TRY(refill_add(f, &w->out, REFILL_ENTRY, e->v[i].key, e->v[i].value));
@@ -87,12 +116,12 @@ struct status *restore_rows(struct fiber *f, const struct restore *x,
     const Sherd__V1__TableDesc *old = x->old[s->table], *t = restore_fresh_table(x, s->table);
     struct ddl d = {.f = f, .router = x->d->router, .a = own, .catalog = x->d->catalog};
     struct row_source source = {d.router, x->plan->moment, x->place, s->spaces, s->n_spaces};
-    struct filling w = {.x = x, .bytes = &bytes};
+    struct filling w = {.x = x, .d = &d, .old = old, .omitted.a = own, .bytes = &bytes};
     struct merge *m;
     struct slice stop = {0};
-    TRY(entries_open(&d, own, t, &w.e));
-    w.layout = w.e->layout;
-    w.e->layout = row_layout(own, old);
+    ASSERT(t->n_columns == old->n_columns);
+    ASSERT(t->version < VERSION_FILLED); /* It has not been published. */
+    TRY(open_entries(&w, t));
     for (size_t c = 0; c < t->n_columns; c++) {
         w.is_recoded |= t->columns[c]->dropped || old->columns[c]->has_missing ||
                         type_has_ids(t->columns[c]->type);
@@ -106,6 +135,8 @@ struct status *restore_rows(struct fiber *f, const struct restore *x,
     Sherd__V1__ExportRange left = SHERD__V1__EXPORT_RANGE__INIT;
     left.start = pb_bytes(stop);
     done.left = stop.len > 0 ? &left : NULL;
+    done.omitted = w.omitted.v;
+    done.n_omitted = (size_t)w.omitted.n;
     return pb_copy(&done, a, (void **)out);
 }
 

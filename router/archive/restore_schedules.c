@@ -19,27 +19,27 @@ enum { PATIENCE_MS = 10000 }; /* for reading cron.job */
 static struct status *settings_of(struct planning *p, uint32_t database_id,
                                   Sherd__V1__AccessDesc **out)
 {
-    EACH_OBJECT(o, p)
-    {
+    bool is_indexed = p->settings.count > 0;
+    for (int i = 0; !is_indexed && i < p->all.n; i++) {
+        const struct object *o = &p->all.v[i];
         if (o->is_taken && o->kind == KIND_ACCESS && o->access->kind == ACL_SETTINGS &&
-            o->access->object_id == 0 && o->access->database_id == database_id) {
-            *out = o->access;
-            return NULL;
+            o->access->object_id == 0) {
+            id_map_put(&p->settings, o->access->database_id, (uint32_t)i + 1);
         }
     }
-    const Sherd__V1__AccessDesc *here =
-        catalog_access(p->d->catalog, (struct access_id){ACL_SETTINGS, 0, 0, database_id});
+    if (id_map_get(&p->settings, database_id) != 0) {
+        *out = p->all.v[id_map_get(&p->settings, database_id) - 1].access;
+        return NULL;
+    }
     Sherd__V1__AccessDesc *x = ARENA_NEW(p->d->a, Sherd__V1__AccessDesc);
     sherd__v1__access_desc__init(x);
-    if (here != NULL) { /* The restore fills an empty database. */
-        *x = *here;
-    }
     x->kind = ACL_SETTINGS;
     x->database_id = database_id;
     *out = x;
     TRY(ARENA_ROOM(p->d->a, &p->all));
     p->all.v[p->all.n++] = (struct object){
         .kind = KIND_ACCESS, .access = x, .name = "", .owner = "", .is_taken = true};
+    id_map_put(&p->settings, database_id, (uint32_t)p->all.n);
     return NULL;
 }
 
@@ -60,37 +60,38 @@ struct status *plan_set_for_database(struct planning *p, uint32_t database_id, c
     return NULL;
 }
 
-/* The database has the id that it has in the backup. */
-static bool has_schedules(const struct planning *p, uint32_t database_id)
+/* Whoever has paused the empty database that is replaced does not want its jobs to start. */
+static bool was_paused(const struct planning *p, uint32_t database_id)
 {
-    struct row_ttl ttl;
-    EACH_OBJECT(o, p)
-    {
-        if (o->database_id == database_id &&
-            ((o->kind == KIND_TABLE && row_ttl_of(o->table, &ttl)) ||
-             (o->kind == KIND_EXTENSION && strcmp(o->name, "pg_cron") == 0))) {
-            return true;
-        }
-    }
-    return false;
+    return cron_stored_setting(p->d->catalog, database_id, PAUSE_JOBS_SETTING) != NULL &&
+           cron_is_paused(p->d->catalog, database_id);
 }
 
 struct status *schedules_pause(struct planning *p)
 {
-    /* Each paused database must be resumed, so those of a cluster that have nothing to pause are left
-     * out. But the jobs that this cluster has already may run in any of them. */
-    bool pauses_all = p->wish->level == LEVEL_DATABASE || cron_job_table(p->d->catalog) != NULL;
+    const struct restore_wish *w = p->wish;
+    bool pauses = w->pauses_jobs || w->pauses_by_default;
+    struct id_map scheduled = {.a = p->d->a}; /* databases, by their ids in the backup */
     struct row_ttl ttl;
+    EACH_OBJECT(o, p)
+    {
+        bool has_ttl = o->is_taken && o->kind == KIND_TABLE && row_ttl_of(o->table, &ttl);
+        if (has_ttl && pauses && w->level == LEVEL_TABLE) {
+            row_ttl_set(o->table, p->d->a, TTL_PAUSE, "true");
+        } else if (has_ttl || (o->kind == KIND_EXTENSION && strcmp(o->name, "pg_cron") == 0)) {
+            id_map_put(&scheduled, o->database_id, 1);
+        }
+    }
+    /* Each paused database must be resumed, so those that have nothing to pause are left out, unless
+     * they are named. But the jobs that this cluster has already may run in any of them. */
+    bool pauses_all = pauses && ((w->pauses_jobs && w->level == LEVEL_DATABASE) ||
+                                 cron_job_table(p->d->catalog) != NULL);
     for (int i = 0; i < p->all.n; i++) { /* The list grows meanwhile. */
         const struct object *o = &p->all.v[i];
-        if (!o->is_taken) {
-            continue;
-        }
-        if (o->kind == KIND_DATABASE && (pauses_all || has_schedules(p, o->id))) {
+        if (o->is_taken && o->kind == KIND_DATABASE &&
+            (pauses_all || (pauses && id_map_get(&scheduled, o->id) != 0) ||
+             was_paused(p, o->database->id))) {
             TRY(plan_set_for_database(p, o->database->id, PAUSE_JOBS_SETTING "=on"));
-        } else if (p->wish->level == LEVEL_TABLE && o->kind == KIND_TABLE &&
-                   row_ttl_of(o->table, &ttl)) {
-            row_ttl_set(o->table, p->d->a, TTL_PAUSE, "true");
         }
     }
     return NULL;

@@ -7,8 +7,8 @@
 
 #include "plan.h"
 
-/* Sets sherd.pause_jobs for the restored databases, or ttl_pause for the restored tables. The objects
- * must have their new ids. */
+/* Sets sherd.pause_jobs for the restored databases, or ttl_pause for the restored tables, where the wish
+ * calls for it. The objects must have their new ids. */
 struct status *schedules_pause(struct planning *p) STATUS_MUST_CHECK;
 
 /* Adds "name=value" to the settings that a restored database, given by its new id, will have. */

@@ -7,8 +7,9 @@
 #include "base/buggify.h"
 #include "base/check.h"
 #include "base/turn.h"
-#include "catalog/extensions/reference_systems.h"
 #include "ddl/outlook.h"
+#include "metadata/special_tables.h"
+#include "omitted.h"
 #include "session/services.h"
 
 enum {
@@ -56,8 +57,7 @@ struct slicing {
 
 /* ---- cutting ---- */
 
-/* What backup i of the chain has of the table; NULL: it is not needed, nor any older one. */
-static const Sherd__V1__ArchiveSpace *space_at(const struct chain *c, int i,
+const Sherd__V1__ArchiveSpace *restore_space_at(const struct chain *c, int i,
                                                const Sherd__V1__TableDesc *t)
 {
     uint32_t index = t->indexes[0]->index_id;
@@ -157,7 +157,7 @@ static struct status *cut_table(struct fiber *f, struct slicing *s, uint32_t tab
     ProtobufCBinaryData after = {0};
     uint64_t in_shard = 0, most = 0;
     int n = 0;
-    for (; (space = space_at(&s->chain, n, old)) != NULL; n++) {
+    for (; (space = restore_space_at(&s->chain, n, old)) != NULL; n++) {
         TRY(list_files(s->a, space, &lists[n]));
         if (space_bytes(space) > most) {
             most = space_bytes(space);
@@ -215,7 +215,7 @@ static uint64_t plain_bytes_of(const struct chain *c, const struct restore *x, s
     const Sherd__V1__TableDesc *t = restore_fresh_table(x, table); /* The old form has no indexes. */
     const Sherd__V1__ArchiveSpace *space;
     uint64_t bytes = 0, versions = 0;
-    for (int n = 0; (space = space_at(c, n, x->old[table])) != NULL; n++) {
+    for (int n = 0; (space = restore_space_at(c, n, x->old[table])) != NULL; n++) {
         for (size_t i = 0; i < space->n_pieces; i++) {
             for (size_t k = 0; k < space->pieces[i]->n_files; k++) {
                 const Sherd__V1__ArchiveFile *file = space->pieces[i]->files[k];
@@ -343,13 +343,15 @@ static struct status *write_some(struct fiber *f, struct slicing *s, struct erra
         st = task_call(f, r, h->node_id, &task, a, &done);
         h->has_failed |= st != NULL && (!error_is_transient(st) || status_is(st, STATUS_TIMEOUT));
     }
-    if (status_consume(st) || h->node_id == r->node_id) { /* what is really wrong shows here too */
+    /* What is really wrong shows here too. An index is not left out for a fault of the other node. */
+    if (status_consume(st) || h->node_id == r->node_id || !omitted_are_recorded(s->run, done)) {
         st = restore_rows(f, s->x, &task, a, &done);
     }
     h->tasks--;
     if (st != NULL) {
         return status_context(st, "restoring table \"%s\"", s->x->old[e->slice.table]->name);
     }
+    TRY(omitted_record(s->run, done));
     advance(s, e, done->left != NULL ? done->left->start : (ProtobufCBinaryData){0});
     return !s->is_noting && job_is_note_due(s->run) ? note(f, s) : NULL;
 }
@@ -393,7 +395,7 @@ struct status *restore_slices(struct fiber *f, struct restore *x, struct job_run
     }
     for (size_t i = 0; i < x->plan->n_tables; i++) {
         const Sherd__V1__ArchiveSpace *space;
-        for (int k = 0; (space = space_at(&s.chain, k, x->old[i])) != NULL; k++) {
+        for (int k = 0; (space = restore_space_at(&s.chain, k, x->old[i])) != NULL; k++) {
             s.bytes += space_bytes(space);
         }
     }
@@ -410,7 +412,9 @@ struct status *restore_slices(struct fiber *f, struct restore *x, struct job_run
     pass_what_is_noted(&s);
     TRY(job_await_borders(f, run->router));
     /* Index expressions of the other tables may read spatial_ref_sys. */
-    while (s.end < s.n && strcmp(x->old[s.v[s.end].slice.table]->name, REFERENCE_TABLE) == 0) {
+    while (s.end < s.n &&
+           (catalog_table_traits(x->d->catalog, restore_fresh_table(x, s.v[s.end].slice.table)) &
+            TRAIT_READ_BY_INDEXES) != 0) {
         s.end++;
     }
     if (s.end > 0) {

@@ -272,6 +272,13 @@ static struct status *find_moment(struct ddl *d, const struct statement *s, stru
     } else {
         TRY(type_input(d->a, s->env.io, TYPE_TIMESTAMPTZ, -1, slice_str(text), &time));
         *out = moment_of_wall(time.i / 1000 + EPOCH_2000_MS);
+        struct datum utc;
+        struct type_io in_utc = *s->env.io;
+        in_utc.zone = NULL;
+        TRY(type_input(d->a, &in_utc, TYPE_TIMESTAMPTZ, -1, slice_str(text), &utc));
+        if (utc.i != time.i) {
+            archive_notice(s->env.session, "the time \"%s\" is read in the session's time zone, not in UTC", text);
+        }
     }
     out->is_rescue = is_before;
     return NULL;
@@ -281,10 +288,10 @@ static struct status *find_moment(struct ddl *d, const struct statement *s, stru
 static struct status *claim(struct ddl *d, const struct statement *s, Sherd__V1__ArchiveJob *job,
                             struct target t)
 {
-    static const char *const nouns[] = {"CLUSTER", "DATABASE ", "TABLE "};
+    static const char *const nouns[] = {"CLUSTER", "DATABASE ", "TABLE ", "ROLES"};
     const char *name = t.as.name != NULL ? t.as.name : t.is.name != NULL ? t.is.name : "";
     const char *schema = t.as.schema != NULL ? t.as.schema : t.is.schema;
-    schema = schema != NULL ? schema : "public";
+    schema = schema != NULL ? schema : s->c.level == LEVEL_ROLE ? "" : "public";
     /* With a slash in it, only the length of the schema's name tells where that ends. */
     const char *len = strchr(schema, '/') != NULL ? arena_printf(d->a, ".%zu", strlen(schema)) : "";
     char *key = arena_printf(d->a, "archive/claim/%u%s/%s/%s",
@@ -319,9 +326,15 @@ static struct status *restore(struct ddl *d, struct statement *s)
     Sherd__V1__ArchiveJob *job;
     Sherd__V1__ArchiveDesc options = SHERD__V1__ARCHIVE_DESC__INIT;
     options.rate_mb = RATE_MB_DEFAULT;
-    bool pauses_jobs = false;
+    const struct version *version = meta_version(d->router->meta);
+    TRY(c->level == LEVEL_ROLE ? version_need(version, FEATURE_RESTORE_OPTIONS) : NULL);
+    /* Jobs and TTLs would delete the rows again that a restore to the past is to recover. */
+    bool pauses_by_default =
+        c->moment != NULL && !status_consume(pause_jobs_check_version(d->router));
+    bool pauses_jobs = false, is_own = true;
     for (int i = 0; i < c->options.n; i++) {
         const struct command_option *o = &c->options.v[i];
+        pauses_by_default &= strcmp(o->name, "pause_jobs") != 0;
         TRY(strcmp(o->name, "pause_jobs") == 0 ? pause_jobs_read(d->a, o->value, &pauses_jobs)
                                                : set_option(&options, o));
     }
@@ -332,17 +345,32 @@ static struct status *restore(struct ddl *d, struct statement *s)
     TRY(find_url(d, c, &url));
     TRY(place_open(d->f, d->a, url, &d->router->config->backup, &p));
     TRY(chain_find(d->f, p, c->archive != NULL ? c->archive : url, at, d->a, &chain));
+    if (version_has(version, FEATURE_RESTORE_OPTIONS)) {
+        struct status *st = place_is_own(d->f, d->router, p, &is_own);
+        /* A restore does not depend on that file, which may be damaged or have a retired key. */
+        TRY(archive_is_damage(st) || status_is(st, STATUS_DENIED) ? NULL : st);
+        is_own &= !status_consume(st);
+    }
     TRY(job_new(d, "", url, &job));
     job->is_restore = true;
     job->rate_mb = options.rate_mb;
     job->claims = ARENA_ARRAY(d->a, char *, c->targets.n + 1);
-    TRY(c->level == LEVEL_CLUSTER ? claim(d, s, job, (struct target){0}) : NULL);
-    for (int i = 0; i < c->targets.n; i++) {
+    bool claims_all = c->level == LEVEL_CLUSTER || c->level == LEVEL_ROLE;
+    TRY(claims_all ? claim(d, s, job, (struct target){0}) : NULL);
+    for (int i = 0; !claims_all && i < c->targets.n; i++) {
         TRY(claim(d, s, job, c->targets.v[i]));
     }
     TRY(job_create(d, job, &s->run));
-    struct restore_wish wish = {&s->env, c->level,   c->targets.v, c->targets.n, NULL,
-                                chain.v[0], chain.name, chain.moment, NULL, pauses_jobs, NULL, false};
+    struct restore_wish wish = {.env = &s->env,
+                                .level = c->level,
+                                .targets = c->targets.v,
+                                .ntargets = c->targets.n,
+                                .manifest = chain.v[0],
+                                .manifest_name = chain.name,
+                                .moment = chain.moment,
+                                .pauses_jobs = pauses_jobs,
+                                .pauses_by_default = pauses_by_default,
+                                .is_of_other_cluster = !is_own};
     s->run->failure = restore_plan(d->f, &(struct job_run){.router = d->router, .job = job}, &wish);
     if (s->run->failure == NULL) {
         /* The job outlives its statement, whose wait will notice a cancel too. */

@@ -42,15 +42,24 @@ static struct status *identity_get(struct fiber *f, struct place *p, struct aren
     return st;
 }
 
-struct status *place_open_own(struct fiber *f, struct router *r, struct arena *a, const char *url,
-                              struct place **out)
+struct status *place_is_own(struct fiber *f, struct router *r, struct place *p, bool *out)
 {
+    SCOPED_ARENA(a);
     Sherd__V1__ArchiveIdentity *found;
     uint64_t cluster = 0;
     TRY(cluster_number(f, r, &cluster));
+    TRY(identity_get(f, p, a, &found));
+    *out = found != NULL && found->cluster == cluster;
+    return NULL;
+}
+
+struct status *place_open_own(struct fiber *f, struct router *r, struct arena *a, const char *url,
+                              struct place **out)
+{
+    bool is_own = false;
     TRY(place_open_on(f, &r->archiver->threads, a, url, &r->config->backup, out));
-    TRY(identity_get(f, *out, a, &found));
-    if (found != NULL && found->cluster == cluster) {
+    TRY(place_is_own(f, r, *out, &is_own));
+    if (is_own) {
         return NULL;
     }
     return status_hint(status_sql(INVALID, "55000",

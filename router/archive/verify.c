@@ -23,10 +23,19 @@ static struct status *find_forms(struct arena *a, const Sherd__V1__ArchiveManife
                                  const Sherd__V1__ArchiveSpace *s, struct forms *l)
 {
     struct slice key = meta_key_in(a, "table/", s->table_id, 4);
-    for (size_t i = m->n_catalog; i-- > 0;) {
+    size_t low = 0;
+    for (size_t high = m->n_catalog; low < high;) { /* backups_verify_as() has sorted it. */
+        size_t mid = (low + high) / 2;
+        if (slice_cmp(pb_slice(m->catalog[mid]->key), key) <= 0) {
+            low = mid + 1;
+        } else {
+            high = mid;
+        }
+    }
+    for (size_t i = low; i-- > 0 && slice_eq(pb_slice(m->catalog[i]->key), key);) {
         const Sherd__V1__ArchiveEntry *e = m->catalog[i];
         struct object o;
-        if (e->is_absent || !slice_eq(pb_slice(e->key), key)) {
+        if (e->is_absent) {
             continue;
         }
         TRY(object_read(a, e, &o));

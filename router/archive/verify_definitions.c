@@ -1,108 +1,211 @@
 /* See verify_definitions.h. */
 #include "verify_definitions.h"
 
+#include "merge.h"
+#include "omitted.h"
+#include "plan.h"
+
 #include "base/turn.h"
-#include "ddl/rows.h"
+#include "catalog/extensions/reference_systems.h"
+#include "sql/spatial/reference.h"
 
-#include <stdlib.h>
+enum { PACE_BYTES = 1 << 20 };
 
-static int latest_first(const void *x, const void *y)
+struct rehearsal {
+    struct ddl d; /* Its catalog is what the restore would publish. */
+    struct planning plan;
+    struct place *place;
+    struct chain chain;
+    const struct verification *options;
+    const struct object *systems; /* spatial_ref_sys for the table that is being checked, or NULL */
+    struct key_set srids;         /* by table id and SRID: the index of a row that has been read */
+    struct {
+        struct datum *v;
+        int n, cap;
+    } system_rows;
+};
+
+/* The rows as they are stored, and the layout to decode them with. */
+static struct status *open_rows(const struct rehearsal *x, struct arena *a, const struct object *o,
+                                struct merge **out, struct row_column **out_layout)
 {
-    uint64_t a = (*(const Sherd__V1__ArchiveEntry *const *)x)->until;
-    uint64_t b = (*(const Sherd__V1__ArchiveEntry *const *)y)->until;
-    return (a < b) - (a > b);
+    Sherd__V1__TableDesc *old = NULL;
+    TRY(pb_unpack(o->message->descriptor, a, o->bytes, (void **)&old));
+    *out_layout = row_layout(a, old);
+    Sherd__V1__ArchiveSpace **spaces = ARENA_ARRAY(a, Sherd__V1__ArchiveSpace *, x->chain.n + 1);
+    size_t n = 0;
+    while ((spaces[n] = (Sherd__V1__ArchiveSpace *)restore_space_at(&x->chain, (int)n, old)) !=
+           NULL) {
+        n++;
+    }
+    struct row_source *source = ARENA_NEW(a, struct row_source);
+    *source = (struct row_source){x->d.router, x->chain.moment, x->place, spaces, n};
+    return merge_open(x->d.f, a, source, old, (struct slice){0}, out);
 }
 
-/* A key's value at a moment is the one that was the first to be replaced after it. */
-static struct status *load_catalog(struct ddl *d, const Sherd__V1__ArchiveManifest *m)
+/* ---- ST_Transform reads spatial_ref_sys in the backup ---- */
+
+static struct status *find_system(const struct rehearsal *x, const struct datum *srid,
+                                  struct datum *out)
 {
-    const Sherd__V1__ArchiveEntry **entries =
-        ARENA_ARRAY(d->a, const Sherd__V1__ArchiveEntry *, m->n_catalog + 1);
-    for (size_t i = 0; i < m->n_catalog; i++) {
-        entries[i] = m->catalog[i];
+    SCOPED_ARENA(a);
+    struct fragment fr = {0};
+    struct merge *rows = NULL;
+    const struct row_version *v = NULL;
+    TRY(reference_fragment(a, x->systems->table, srid, &fr));
+    TRY(open_rows(x, a, x->systems, &rows, &fr.row_columns));
+    do {
+        TRY(merge_next(x->d.f, rows, &v));
+    } while (v != NULL && !slice_eq(v->key, fr.spans[0].start));
+    *out = DATUM_NULL;
+    return v != NULL ? reference_row_decode(x->d.a, &fr, v->row, out) : NULL;
+}
+
+static struct status *read_system(void *ctx, const struct func_def *f, const struct datum *args,
+                                  int nargs, struct arena *a, struct datum *out)
+{
+    struct rehearsal *x = ctx;
+    (void)nargs;
+    if (f != &spatial_reference_function) {
+        return status_new(UNSUPPORTED, "%s() cannot be used in this place", f->name);
     }
-    qsort((void *)entries, m->n_catalog, sizeof(const Sherd__V1__ArchiveEntry *), latest_first);
-    for (size_t i = 0; i < m->n_catalog && entries[i]->until > m->to; i++) {
-        SCOPED_ARENA(scratch);
-        struct object checked;
-        struct slice key = pb_slice(entries[i]->key);
-        TRY(object_read(scratch, entries[i], &checked));
-        if (entries[i]->is_absent) {
-            catalog_overlay_delete(d->catalog, key);
-        } else {
-            catalog_overlay_put(d->catalog, key, checked.bytes);
-        }
-        TRY(turn_share(d->f));
+    struct slice key = slice_str(arena_printf(a, "%u %" PRId64, x->systems->id, args->i));
+    int *index = key_set_find(&x->srids, key);
+    if (index == NULL) {
+        TRY(ARENA_ROOM(x->d.a, &x->system_rows));
+        TRY(find_system(x, args, &x->system_rows.v[x->system_rows.n]));
+        key_set_add(&x->srids, arena_copy(x->d.a, key), &index);
+        *index = x->system_rows.n++;
     }
+    *out = x->system_rows.v[*index];
     return NULL;
 }
 
-/* A restore leaves out the indexes that were still being built, or that call a temporary function. */
-static struct status *prepare_indexes(struct ddl *d, const struct objects *all,
-                                      Sherd__V1__TableDesc *t)
+/* False if the table's indexes may need rows of spatial_ref_sys that only a restore can give them: a
+ * backup of tables may lack them, and a user's function reads them through a session. */
+static bool find_systems(struct rehearsal *x, const struct object *table)
 {
-    SCOPED_ARENA(a);
-    struct index_rows *keys = NULL;
-    size_t n = 0;
-    for (size_t i = 0; i < t->n_indexes; i++) {
-        t->indexes[n] = t->indexes[i];
-        n += t->indexes[i]->state == SHERD__V1__INDEX_STATE__INDEX_PUBLIC &&
-             !index_lacks_routine(all, t, t->indexes[i]);
-    }
-    t->n_indexes = n;
-    return index_rows_make(d, a, t, &keys);
+    const Sherd__V1__ExtensionDesc *extension =
+        catalog_extension(x->d.catalog, table->database_id, REFERENCE_EXTENSION);
+    x->systems = extension != NULL
+                     ? object_named(&x->plan, KIND_TABLE, extension->schema_id, REFERENCE_TABLE)
+                     : NULL;
+    return x->systems == NULL || (x->systems->has_rows && table->table->index_code == NULL);
 }
 
-static struct status *check_tables(struct ddl *d, const Sherd__V1__ArchiveManifest *m)
+/* ---- indexes ---- */
+
+static struct status *judge(const struct rehearsal *x, const struct entries *e, struct status *st)
 {
-    struct objects all;
-    TRY(objects_at(d->f, d->a, m, m->to, &all));
-    TRY(load_catalog(d, m));
-    for (const struct object *o = all.v; o < all.v + all.n; o++) {
-        bool has_rows = o->kind == KIND_TABLE && table_stores_rows(o->table);
-        struct status *st = has_rows ? prepare_indexes(d, &all, o->table) : NULL;
-        if (st == NULL) {
-            continue;
+    if (!error_is_of_data(st)) {
+        return st;
+    }
+    struct status *refusal = status_sql(
+        INVALID, "55000", "index \"%s\" of table \"%s\" in backup \"%s\" cannot be restored: %s",
+        e->t->indexes[1]->name, e->t->name, x->chain.name, st->message);
+    status_free(st);
+    return status_hint(
+        refusal,
+        "A restore returns the rows without this index. Correct the cause in database "
+        "\"%s\", and take a new backup.",
+        object_with(&x->plan, e->t->database_id)->name);
+}
+
+static struct status *check_rows(struct rehearsal *x, const struct object *o,
+                                 struct entries *const *indexes, size_t count)
+{
+    SCOPED_ARENA(a);
+    struct merge *rows = NULL;
+    struct row_column *layout = NULL;
+    const struct row_version *v = NULL;
+    TRY(open_rows(x, a, o, &rows, &layout));
+    for (size_t i = 0; i < count; i++) {
+        indexes[i]->layout = layout;
+        if (x->systems != NULL) {
+            index_rows_evaluate_in(indexes[i]->expressions,
+                                   (struct eval_ctx){.session_call = read_system, .ctx = x});
         }
-        if (status_is(st, STATUS_CANCELLED) || status_is(st, STATUS_TIMEOUT) ||
-            status_is(st, STATUS_LIMIT)) {
-            return st;
+    }
+    for (uint64_t bytes = 0;; bytes += v->key.len + v->row.len) {
+        if (bytes >= PACE_BYTES && x->options->pace != NULL) {
+            TRY(x->options->pace(x->d.f, x->options->ctx, bytes));
+            bytes = 0;
         }
-        struct status *refusal =
-            status_sql(INVALID, "55000", "table \"%s\" of backup \"%s\" cannot be restored: %s",
-                       o->name, manifest_name(d->a, m), st->message);
-        status_free(st);
-        return refusal;
+        TRY(merge_next(x->d.f, rows, &v));
+        if (v == NULL) {
+            return NULL;
+        }
+        for (size_t i = 0; i < count; i++) {
+            TRY(entries_decode(indexes[i], v->row));
+            TRY(judge(x, indexes[i], entries_make(indexes[i])));
+        }
+    }
+}
+
+static struct status *check_table(struct rehearsal *x, const struct object *o)
+{
+    SCOPED_ARENA(a);
+    struct ddl d = {.f = x->d.f, .router = x->d.router, .a = a, .catalog = x->d.catalog};
+    const Sherd__V1__TableDesc *t = catalog_table_by_id(d.catalog, o->id);
+    if (t == NULL || object_with(&x->plan, t->database_id) == NULL) {
+        return status_new(CORRUPT, "the descriptor of table \"%s\" cannot be used", o->name);
+    }
+    struct entries **indexes = ARENA_ARRAY(a, struct entries *, t->n_indexes);
+    size_t count = 0;
+    for (size_t i = 1; i < t->n_indexes; i++) {
+        if (index_is_computed(t, t->indexes[i])) {
+            struct status *st = entries_open_one(&d, t, t->indexes[i], &indexes[count]);
+            TRY(judge(x, indexes[count++], st));
+        }
+    }
+    return count > 0 && find_systems(x, o) ? check_rows(x, o, indexes, count) : NULL;
+}
+
+static struct status *rehearse(struct rehearsal *x, struct restore_wish *wish)
+{
+    TRY(chain_load(x->d.f, x->place, x->d.a, &x->chain));
+    wish->manifest = x->chain.v[0];
+    wish->moment = x->chain.moment = wish->manifest->to;
+    ddl_change_init(&x->d);
+    key_set_init(&x->srids, x->d.a);
+    TRY(restore_plan_dry(&x->d, wish, &x->plan));
+    EACH_OBJECT(o, &x->plan)
+    {
+        if (o->is_taken && o->has_rows) {
+            TRY(check_table(x, o));
+            TRY(turn_share(x->d.f));
+        }
     }
     return NULL;
 }
 
 static struct status *check_backup(struct fiber *f, struct router *r, struct place *p,
-                                   const char *name)
+                                   const char *name, const struct verification *v)
 {
     SCOPED_ARENA(a);
-    Sherd__V1__ArchiveManifest *m = NULL;
-    struct status *st = manifest_get(f, p, name, a, &m);
-    if (status_is(st, STATUS_NOT_FOUND)) { /* It has expired since its rows were read. */
-        status_free(st);
+    struct restore_wish wish = {.level = LEVEL_WHOLE, .manifest_name = name, .is_dry = true};
+    struct rehearsal x = {.d = {.f = f, .router = r, .a = a, .catalog = catalog_overlay(NULL)},
+                          .place = p,
+                          .chain.name = name,
+                          .options = v};
+    struct status *st = rehearse(&x, &wish);
+    catalog_unref(x.d.catalog);
+    if (st != NULL && strcmp(st->sqlstate, "58P01") == 0) {
+        status_free(st); /* Its files were there a moment ago, so it has expired. */
         return NULL;
     }
-    TRY(st);
-    struct ddl d = {.f = f, .router = r, .a = a, .catalog = catalog_overlay(NULL)};
-    st = check_tables(&d, m);
-    catalog_unref(d.catalog);
     return st;
 }
 
 struct status *verify_definitions(struct fiber *f, struct router *r, struct place *p,
-                                  bool only_newest)
+                                  const struct verification *v)
 {
     SCOPED_ARENA(a);
     struct backups l;
     TRY(backups_list(f, p, a, &l));
-    for (int i = only_newest && l.n > 0 ? l.n - 1 : 0; i < l.n; i++) {
+    for (int i = v->is_quick && l.n > 0 ? l.n - 1 : 0; i < l.n; i++) {
         if (i + 1 == l.n || l.v[i + 1].chain != l.v[i].chain) {
-            TRY(check_backup(f, r, p, l.v[i].name));
+            TRY(check_backup(f, r, p, l.v[i].name, v));
         }
     }
     return NULL;

@@ -87,6 +87,13 @@ static struct status *walk_message(const struct walk *w, ProtobufCMessage *m)
     return NULL;
 }
 
+/* For a function that cannot fail. */
+static void walk_all(ProtobufCMessage *m, unsigned classes, field_visit fn, void *ctx)
+{
+    const struct status *st = walk_message(&(struct walk){classes, fn, ctx, false}, m);
+    ASSERT(st == NULL);
+}
+
 /* ---- clearing and comparing ---- */
 
 static struct status *clear_field(void *ctx, const struct field *field)
@@ -105,9 +112,7 @@ static struct status *clear_field(void *ctx, const struct field *field)
 
 void fields_clear(ProtobufCMessage *m, unsigned classes)
 {
-    const struct status *st =
-        walk_message(&(struct walk){.classes = classes, .fn = clear_field}, m);
-    ASSERT(st == NULL);
+    walk_all(m, classes, clear_field, NULL);
 }
 
 static bool items_equal(const struct field *x, const struct field *y, size_t i, unsigned classes)
@@ -243,23 +248,32 @@ struct status *ids_each(struct arena *a, ProtobufCMessage *m, id_visit fn, void 
 
 /* ---- roles ---- */
 
-struct role_walk {
-    void (*fn)(void *ctx, const char *name);
+struct role_walk { /* It has one of the functions. */
+    void (*read)(void *ctx, const char *name);
+    void (*edit)(void *ctx, char **io_name);
     void *ctx;
 };
 
 static struct status *visit_role_names(void *ctx, const struct field *field)
 {
     const struct role_walk *w = ctx;
-    for (size_t i = 0; i < field->count; i++) {
-        w->fn(w->ctx, ((char **)field->items)[i]);
+    for (char **name = (char **)field->items; name < (char **)field->items + field->count; name++) {
+        if (w->edit != NULL) {
+            w->edit(w->ctx, name);
+        } else {
+            w->read(w->ctx, *name);
+        }
     }
     return NULL;
 }
 
 void role_names_each(const ProtobufCMessage *m, void (*fn)(void *ctx, const char *name), void *ctx)
 {
-    struct walk w = {FIELD_ROLE_NAME, visit_role_names, &(struct role_walk){fn, ctx}, false};
-    const struct status *st = walk_message(&w, (ProtobufCMessage *)m);
-    ASSERT(st == NULL);
+    walk_all((ProtobufCMessage *)m, FIELD_ROLE_NAME, visit_role_names,
+             &(struct role_walk){.read = fn, .ctx = ctx});
+}
+
+void role_names_edit(ProtobufCMessage *m, void (*fn)(void *ctx, char **io_name), void *ctx)
+{
+    walk_all(m, FIELD_ROLE_NAME, visit_role_names, &(struct role_walk){.edit = fn, .ctx = ctx});
 }

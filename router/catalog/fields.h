@@ -56,6 +56,8 @@ struct status *ids_each(struct arena *a, ProtobufCMessage *m, id_visit fn,
 
 /* Calls fn with each role that a descriptor refers to by name. */
 void role_names_each(const ProtobufCMessage *m, void (*fn)(void *ctx, const char *name), void *ctx);
+/* The same, but fn may replace the name. */
+void role_names_edit(ProtobufCMessage *m, void (*fn)(void *ctx, char **io_name), void *ctx);
 
 /* The id in the oid of a user's type. Any other oid is an id itself. */
 static inline uint32_t id_of_oid(uint32_t oid)

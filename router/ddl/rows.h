@@ -31,6 +31,8 @@ struct index_rows;
 /* For rows of this form of the table; in the arena. */
 struct status *index_rows_make(struct ddl *d, struct arena *a, const Sherd__V1__TableDesc *t,
                                struct index_rows **out) STATUS_MUST_CHECK;
+/* Replaces the context of its expressions, in which they read spatial_ref_sys. */
+void index_rows_evaluate_in(struct index_rows *x, struct eval_ctx eval);
 /* Adds to the row what expressions of indexes give. Rows do not store it. */
 struct status *index_rows_fill(const struct index_rows *x, struct arena *a,
                                struct datum *row) STATUS_MUST_CHECK;

@@ -18,6 +18,7 @@
 #include "ddl/copy/copy_job.h"
 #include "ddl/rows.h"
 #include "metadata/bases.h"
+#include "metadata/special_tables.h"
 #include "metadata/timestamps.h"
 #include "origin.h"
 #include "schema/truncations.h"
@@ -99,8 +100,7 @@ static bool may_read(const struct plan_env *env, const struct catalog *c,
 
 static bool holds_large_objects(const struct plan_env *env, const Sherd__V1__TableDesc *t)
 {
-    const Sherd__V1__SchemaDesc *s = catalog_large_schema(env->catalog, env->database_id);
-    return s != NULL && t->schema_id == s->id;
+    return (catalog_table_traits(env->catalog, t) & TRAIT_LARGE_OBJECTS) != 0;
 }
 
 static void put_row(struct changes *c, const char *change, struct datum before, struct datum after)

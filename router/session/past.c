@@ -19,6 +19,7 @@
 
 #include "analyze/rights.h"
 #include "base/buggify.h"
+#include "base/scoped.h"
 #include "catalog/site.h"
 #include "direct_reads.h"
 #include "identity.h"
@@ -94,11 +95,29 @@ static uint64_t ago(const struct session *s, uint64_t ms)
     return now > back ? now - back : 1;
 }
 
+/* A time without an offset is read in UTC, unlike a literal of the session. Programs rely on that. */
+static void tell_of_zone(const struct session *s, const char *value, uint64_t ms)
+{
+    SCOPED_ARENA(a);
+    struct datum local;
+    const struct type_io io = {.zone = s->io.zone};
+    if (!status_consume(type_input(a, &io, TYPE_TIMESTAMPTZ, -1, slice_str(value), &local)) &&
+        (uint64_t)(local.i / 1000 + EPOCH_2000_MS) != ms) {
+        struct status *notice = status_sql(
+            INVALID, "00000", "the time \"%s\" is read in UTC, not in the session's time zone", value);
+        s->io.notice(s->io.names_ctx,
+                     status_hint(notice, "Give the time with its offset from UTC, such as +02."));
+    }
+}
+
 struct status *past_moment_of(const struct session *s, const char *value, uint64_t *out)
 {
     enum past_form form;
     uint64_t n;
     TRY(parse(value, &form, &n));
+    if (form == PAST_AT) {
+        tell_of_zone(s, value, n);
+    }
     *out = form == PAST_AGO ? ago(s, n) : form == PAST_AT ? tso_of_wall((int64_t)n) : n;
     return NULL;
 }

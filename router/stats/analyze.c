@@ -198,6 +198,9 @@ static struct status *run(struct fiber *f, struct stats *s, const struct analysi
     struct sample sample SCOPED(sample_deinit) = {.router = s->router, .txn = x->txn};
     choose_columns(x, a, &sample);
     TRY(sample_take(f, &sample, x->catalog, x->table));
+    if (x->skips_empty && sample.total == 0) {
+        return NULL;
+    }
     bool is_first = old.stats == NULL || old.is_glance;
     bool is_hidden = old.writer != 0 && (x->txn == NULL || txn_counter(x->txn) != old.writer);
     Sherd__V1__TableStats m = SHERD__V1__TABLE_STATS__INIT;

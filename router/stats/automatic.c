@@ -143,6 +143,17 @@ static struct status *sample(struct fiber *f, struct stats *s, uint32_t table, b
     return st;
 }
 
+struct status *stats_analyze_restored(struct fiber *f, struct router *r, uint32_t table)
+{
+    struct catalog *c = catalog_current(r->catalog);
+    struct analysis job = {
+        .catalog = c, .table = catalog_table_by_id(c, table), .target = TARGET, .skips_empty = true};
+    bool is_wanted = r->stats != NULL && job.table != NULL && stats_are_automatic(r, job.table);
+    struct status *st = is_wanted ? analysis_run(f, r->stats, &job) : NULL;
+    catalog_unref(c);
+    return st;
+}
+
 /* ---- for a plan ---- */
 
 static bool needs_sample(struct stats *s, uint32_t table)

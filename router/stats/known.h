@@ -77,6 +77,7 @@ struct analysis {
     struct txn *txn; /* as of a sample */
     bool is_by_hand;
     bool may_glance;
+    bool skips_empty;
     bool is_settled; /* all changes that were counted are in the shards, or undone */
 };
 struct status *analysis_run(struct fiber *f, struct stats *s,

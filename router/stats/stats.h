@@ -39,6 +39,9 @@ struct status *stats_ensure(struct fiber *f, struct router *r, const Sherd__V1__
 /* ANALYZE. columns: by ordinal; NULL: all. */
 struct status *stats_analyze(struct fiber *f, const struct exec *x, const Sherd__V1__TableDesc *t,
                              const bool *columns) STATUS_MUST_CHECK;
+/* Analyzes a table whose rows no router has counted, unless it is empty or its statistics are not automatic. */
+struct status *stats_analyze_restored(struct fiber *f, struct router *r,
+                                      uint32_t table) STATUS_MUST_CHECK;
 
 /* Changes statistics by hand. `m` begins as a copy of `old`, with room for one more column. A table
  * without statistics has its rows counted first. If `edit` is NULL, the statistics are deleted.

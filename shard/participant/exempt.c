@@ -6,6 +6,7 @@
 #include "metadata/catalog.h"
 #include "metadata/site.h"
 #include "metadata/slots.h"
+#include "metadata/special_tables.h"
 #include "metadata/table_ids.h"
 
 #include "sherd/v1/catalog.pb-c.h"
@@ -66,29 +67,22 @@ bool write_is_exempt(struct meta_client *meta, uint32_t table_id, uint64_t versi
     if (t == NULL || t->hidden_primary_key) {
         return false;
     }
-    bool is_exempt =
-        (strcmp(t->name, "state") == 0 || strcmp(t->name, "description") == 0) && !inserts;
-    if (strcmp(t->name, "mark_out") == 0) { /* The first mark is a new row. */
+    const Sherd__V1__SchemaDesc *schema = schema_of(meta, a, t);
+    unsigned traits = table_traits(t, schema, NULL);
+    bool is_exempt = (traits & TRAIT_MIGRATION_STATE) != 0 && !inserts;
+    if ((traits & TRAIT_MIGRATION_MARK) != 0) { /* The first mark is a new row. */
         meta_scan(meta, slice_str(META_PREFIX_SLOT "sherd_migrate_"), note_found, &is_exempt);
     }
-    if (!is_exempt) {
-        return false;
-    }
-    const Sherd__V1__SchemaDesc *schema = schema_of(meta, a, t);
-    return schema != NULL && strcmp(schema->name, "sherd_migrate") == 0 &&
-           is_superuser(meta, a, schema->owner) && is_superuser(meta, a, t->owner);
+    return is_exempt && schema != NULL && is_superuser(meta, a, schema->owner) &&
+           is_superuser(meta, a, t->owner);
 }
 
-/* The tables are those of router/ddl/large/store.h. */
 bool write_is_like_delete(struct meta_client *meta, uint32_t table_id, bool deletes)
 {
     SCOPED_ARENA(a);
     const Sherd__V1__TableDesc *t = table_of(meta, a, table_id);
-    if (t == NULL || (!deletes && strcmp(t->name, "objects") != 0)) {
-        return false;
-    }
-    const Sherd__V1__SchemaDesc *schema = schema_of(meta, a, t);
-    return schema != NULL && strcmp(schema->name, CATALOG_LARGE_SCHEMA) == 0;
+    unsigned traits = t != NULL ? table_traits(t, schema_of(meta, a, t), NULL) : 0;
+    return (traits & (deletes ? TRAIT_LARGE_OBJECTS : TRAIT_PRECEDES_DELETES)) != 0;
 }
 
 bool write_is_rewind(struct meta_client *meta, uint32_t table_id)

@@ -58,11 +58,11 @@ struct status *value_renumber(struct arena *a, const struct value_ids *ids, type
         return renumber_row(a, ids, io);
     }
     if (is_id(type)) {
-        *io = datum_int(ids->map(ids->ctx, (uint32_t)io->i));
+        *io = datum_int(ids->map_value(ids->ctx, (uint32_t)io->i));
     } else if (io->len >= 8) { /* aclitem begins with two roles */
         uint8_t *item = memcpy(arena_alloc(a, io->len), io->p, io->len);
-        set_u32(item, ids->map(ids->ctx, get_u32(item)));
-        set_u32(item + 4, ids->map(ids->ctx, get_u32(item + 4)));
+        set_u32(item, ids->map_value(ids->ctx, get_u32(item)));
+        set_u32(item + 4, ids->map_value(ids->ctx, get_u32(item + 4)));
         *io = datum_bytes(slice_make(item, io->len));
     }
     return NULL;

@@ -27,6 +27,16 @@ static const struct member_names scripts[] = {
      SPATIAL_ROUTINE_MARK},
 };
 
+bool extension_has_script(const char *name)
+{
+    for (size_t i = 0; i < sizeof(scripts) / sizeof(scripts[0]); i++) {
+        if (strcmp(extension_def(scripts[i].extension)->name, name) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 struct member_search {
     struct extension_members *all;
     uint32_t schema_id;

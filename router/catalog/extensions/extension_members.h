@@ -18,6 +18,7 @@ struct extension_members {
     int n;
 };
 
+bool extension_has_script(const char *name);
 /* Other extensions have none. */
 struct extension_members extension_members_of(const struct catalog *c, uint32_t database_id,
                                               enum extension e);

@@ -47,8 +47,8 @@ static struct status *not_as_created(void)
         "It needs its primary key and its five columns, as the extension postgis creates them.");
 }
 
-static struct status *fragment_for(struct arena *a, const Sherd__V1__TableDesc *t,
-                                   const struct datum *srid, struct fragment *out)
+struct status *reference_fragment(struct arena *a, const Sherd__V1__TableDesc *t,
+                                  const struct datum *srid, struct fragment *out)
 {
     static const char *const names[COLUMN_COUNT] = {"auth_name", "auth_srid", "srtext",
                                                     "proj4text"};
@@ -83,19 +83,36 @@ static struct status *fragment_for(struct arena *a, const Sherd__V1__TableDesc *
     return NULL;
 }
 
+static void put_value(struct buf *out, type_oid type, const struct datum *v)
+{
+    if (!v->is_null && type == TYPE_INT4) {
+        buf_printf(out, "%d", (int)v->i);
+    } else if (!v->is_null) {
+        buf_put_slice(out, datum_slice(v));
+    }
+    buf_put_u8(out, 0);
+}
+
+struct status *reference_row_decode(struct arena *a, const struct fragment *fr, struct slice row,
+                                    struct datum *out)
+{
+    SCOPED_BUF(texts);
+    struct datum values[COLUMN_COUNT];
+    TRY(row_decode(row, fr->row_columns, fr->nrow_columns, fr->columns, COLUMN_COUNT, values));
+    for (int i = 0; i < COLUMN_COUNT; i++) {
+        put_value(&texts, fr->row_columns[fr->columns[i]].type, &values[i]);
+    }
+    *out = datum_bytes(arena_copy(a, buf_slice(&texts)));
+    return NULL;
+}
+
 static struct status *take_row(struct op *scan, struct buf *out)
 {
     struct batch *b = NULL;
     struct status *st;
     while ((st = op_next(fiber_current(), scan, &b)) == NULL && b != NULL) {
         for (int i = 0; b->nrows > 0 && i < COLUMN_COUNT; i++) {
-            const struct datum *v = b->cols[i];
-            if (!v->is_null && b->types[i] == TYPE_INT4) {
-                buf_printf(out, "%d", (int)v->i);
-            } else if (!v->is_null) {
-                buf_put_slice(out, datum_slice(v));
-            }
-            buf_put_u8(out, 0);
+            put_value(out, b->types[i], b->cols[i]);
         }
     }
     op_close(scan);
@@ -113,7 +130,7 @@ static struct status *read_row(const struct plan_env *env, struct txn *txn,
 {
     SCOPED_ARENA(a);
     struct fragment fr = {0};
-    TRY(fragment_for(a, t, srid, &fr));
+    TRY(reference_fragment(a, t, srid, &fr));
     if (has_own_rows(txn, t)) {
         return take_row(txn_scan_newest(a, txn, &fr), out);
     }

@@ -8,9 +8,8 @@
 #ifndef ROUTER_CATALOG_REFERENCE_SYSTEMS_H
 #define ROUTER_CATALOG_REFERENCE_SYSTEMS_H
 
+#include "metadata/special_tables.h"
 #include "router/env.h"
-
-#define REFERENCE_TABLE "spatial_ref_sys"
 
 /* The rows that one statement or job has read last. Several fibers may share it. */
 struct reference_rows;
@@ -26,5 +25,11 @@ struct status *reference_rows_get(struct reference_rows *rows, const struct plan
 /* For the expressions of a table that are evaluated without a session: a context, still without its
  * arena, in which spatial_ref_sys can be read. It lives as long as `a`, and borrows the transaction. */
 struct eval_ctx reference_eval_ctx(struct arena *a, const struct plan_env *env, struct txn *txn);
+
+/* For rows that are not in shards: the key and the columns to read, and the answer for a stored row. */
+struct status *reference_fragment(struct arena *a, const Sherd__V1__TableDesc *t,
+                                  const struct datum *srid, struct fragment *out) STATUS_MUST_CHECK;
+struct status *reference_row_decode(struct arena *a, const struct fragment *fr, struct slice row,
+                                    struct datum *out) STATUS_MUST_CHECK;
 
 #endif

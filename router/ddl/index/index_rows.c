@@ -71,6 +71,11 @@ struct status *index_rows_make(struct ddl *d, struct arena *a, const Sherd__V1__
     return NULL;
 }
 
+void index_rows_evaluate_in(struct index_rows *x, struct eval_ctx eval)
+{
+    x->eval = eval;
+}
+
 static struct batch row_batch(const struct index_rows *x, struct arena *a, struct datum *row)
 {
     int n = (int)x->t->n_columns;

@@ -16,7 +16,12 @@ static bool index_has_key(const Sherd__V1__TableDesc *t, const Sherd__V1__IndexD
     return has;
 }
 
-/* A table that is not committed is being restored, unless a statement has created it. */
+/* In the plan of a restore, or of its verification, a table has no version yet. */
+static bool is_restored(const struct ddl *d, const Sherd__V1__TableDesc *t)
+{
+    return d->x == NULL && t->version == 0;
+}
+
 static bool is_new_key(struct ddl *d, uint32_t table_id, const char *sql)
 {
     struct catalog *committed = catalog_current(d->router->catalog);
@@ -51,7 +56,7 @@ void key_drop_checks(struct ddl *d, const Sherd__V1__TableDesc *t, const char *s
                      struct expr **io)
 {
     if (expr_has_kind(*io, EXPR_DOMAIN)) {
-        bool is_new = is_new_key(d, t->id, sql);
+        bool is_new = !is_restored(d, t) && is_new_key(d, t->id, sql);
         expr_walk(io, drop_checks, &is_new);
     }
 }
@@ -69,13 +74,7 @@ const struct expr *key_without_checks(struct arena *a, const struct expr *e)
 const Sherd__V1__TableDesc *key_drop_privileges(struct ddl *d, struct arena *a,
                                                 const Sherd__V1__TableDesc *t)
 {
-    if (t->index_code == NULL || d->x != NULL) {
-        return t;
-    }
-    struct catalog *committed = catalog_current(d->router->catalog);
-    bool is_restored = catalog_table_by_id(committed, t->id) == NULL;
-    catalog_unref(committed);
-    if (!is_restored) {
+    if (t->index_code == NULL || !is_restored(d, t)) {
         return t;
     }
     Sherd__V1__TableDesc *unowned = ARENA_NEW(a, Sherd__V1__TableDesc);

@@ -7,7 +7,8 @@
 #include "sql/types.h"
 
 struct value_ids {
-    uint32_t (*map)(const void *ctx, uint32_t oid);
+    uint32_t (*map)(const void *ctx, uint32_t oid);       /* the types of elements and fields */
+    uint32_t (*map_value)(const void *ctx, uint32_t oid); /* the objects that values name */
     const void *ctx;
 };
 

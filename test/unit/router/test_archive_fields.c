@@ -4,6 +4,7 @@
 #include "base/scoped.h"
 #include "catalog/acl.h"
 #include "catalog/fields.h"
+#include "metadata/key_kinds.h"
 
 static bool suits(enum field_class class, ProtobufCType type)
 {
@@ -56,15 +57,10 @@ static void check_message(const ProtobufCMessageDescriptor *type)
 static void every_field_has_one_class(void **state)
 {
     (void)state;
-    const ProtobufCMessageDescriptor *roots[] = {
-        &sherd__v1__database_desc__descriptor,  &sherd__v1__schema_desc__descriptor,
-        &sherd__v1__table_desc__descriptor,     &sherd__v1__sequence_desc__descriptor,
-        &sherd__v1__sequence_state__descriptor, &sherd__v1__type_desc__descriptor,
-        &sherd__v1__routine_desc__descriptor,   &sherd__v1__extension_desc__descriptor,
-        &sherd__v1__role_desc__descriptor,      &sherd__v1__access_desc__descriptor,
-        &sherd__v1__comment_desc__descriptor};
-    for (size_t i = 0; i < sizeof(roots) / sizeof(void *); i++) {
-        check_message(roots[i]);
+    for (const struct key_info *k = key_kinds; k->kind != KEY_KIND_UNKNOWN; k++) {
+        if (k->backup == KEY_COPY_COPIED) {
+            check_message(k->type);
+        }
     }
 }
 

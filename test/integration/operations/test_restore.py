@@ -1,0 +1,213 @@
+#!/usr/bin/python3
+"""What a restore gives back when the backup or its target is unusual: test_restore.py [CASE...]"""
+import re
+import subprocess
+import sys
+import tempfile
+
+from cluster import BIN, query
+from operations.test_backup import dump, one, refused, same
+from server import Server, expect, expect_text, run_cases
+
+
+def said(conn, sql):
+    del conn.notices[:]
+    query(conn, sql)
+    return "".join(conn.notices)
+
+
+def database(server, name, sql="SELECT"):
+    query(server.connect(), f"CREATE DATABASE {name}")
+    conn = server.connect(name)
+    query(conn, sql)
+    return conn
+
+
+def backup(conn, scope):
+    url = f"'file://{tempfile.mkdtemp(dir=ROOT)}'"
+    query(conn, f"BACKUP {scope} TO {url}")
+    return url
+
+
+def bad_indexes(a, b):
+    db = database(a, "maps", """
+        CREATE EXTENSION postgis; CREATE TABLE plain AS SELECT 1 AS n;
+        CREATE TABLE t (id int PRIMARY KEY, g geometry, CONSTRAINT apart EXCLUDE (ST_X(ST_Transform(g, 3857)) WITH =));
+        INSERT INTO t VALUES (1, NULL), (2, 'SRID=4326;POINT(13 52)'), (3, NULL);
+        CREATE UNIQUE INDEX north ON t (ST_Y(ST_Transform(g, 3857))); COMMENT ON INDEX north IS 'lost';
+        CREATE INDEX good ON t (ST_X(ST_Transform(g, 25833))); CREATE INDEX some_rows ON t (id) WHERE ST_X(ST_Transform(g, 3857)) > 0;
+        CREATE TABLE whole (LIKE t) PARTITION BY LIST (id); CREATE TABLE part PARTITION OF whole DEFAULT; INSERT INTO whole TABLE t;
+        CREATE INDEX near ON whole USING gist (ST_Transform(g, 3857));
+        CREATE TABLE saved AS SELECT * FROM spatial_ref_sys WHERE srid = 3857""")
+    query(b.connect(), f"VERIFY ARCHIVE {backup(db, 'DATABASE maps')}")
+    query(db, f"VERIFY ARCHIVE {backup(db, 'TABLE t')}")
+    query(db, "DELETE FROM spatial_ref_sys WHERE srid = 3857")
+    url = backup(db, "DATABASE maps")
+    refused(db, f"VERIFY ARCHIVE {url}", "55000", 'index "apart"', "3857")
+    text = said(b.connect(), f"RESTORE DATABASE maps FROM {url}")
+    expect_text(text, 'WARNING:  index "north"', "not kept unique", "exclusion constraint is not enforced", "3857")
+    back = b.connect("maps")
+    for table in "t", "whole":
+        same(query(db, f"TABLE {table} ORDER BY 1"), query(back, f"TABLE {table} ORDER BY 1"))
+    indexes = """SELECT indexrelid::regclass::text, indisvalid, pg_get_indexdef(indexrelid) FROM pg_index
+                 WHERE indrelid::regclass::text IN ('t', 'whole', 'part') ORDER BY 1"""
+    same([("good", True), ("near", False), ("t_pkey", True)], [row[:2] for row in query(back, indexes)])
+    same([], query(back, "SELECT * FROM pg_description WHERE description = 'lost'"))
+    query(back, "INSERT INTO spatial_ref_sys TABLE saved")
+    for sql in re.findall("and run: (.*)", text):
+        query(back, sql)
+    same(query(db, indexes), query(back, indexes))
+    same([], query(back, "SELECT * FROM sherd_check('t')"))
+
+    bare = database(b, "bare")
+    refused(bare, f"RESTORE TABLE t FROM {url}", "42704", "CREATE EXTENSION postgis")
+    query(bare, f"RESTORE TABLE plain FROM {url}")
+
+
+def partitions_by_ids(a, b):
+    db = database(a, "logs", """
+        CREATE TABLE log (t regclass PRIMARY KEY) PARTITION BY RANGE (t); CREATE TABLE rest PARTITION OF log DEFAULT;
+        CREATE TABLE note (t regclass REFERENCES log); INSERT INTO log VALUES ('note'); INSERT INTO note TABLE log""")
+    url = backup(db, "DATABASE logs")
+    refused(db, f"VERIFY ARCHIVE {url}", "0A000", "partitioned by ids")
+    expect_text(said(b.connect(), f"RESTORE DATABASE logs FROM {url}"), 'WARNING:  partition "rest"', "NOT VALID")
+    query(b.connect("logs"), "CREATE TABLE fresh PARTITION OF log DEFAULT; INSERT INTO log TABLE rest; DROP TABLE rest;"
+                             "ALTER TABLE note VALIDATE CONSTRAINT note_t_fkey")
+    expect_text(said(db, f"RESTORE TABLE note AS alone FROM {url}"), "FOREIGN KEY (t) REFERENCES public.log(t)")
+
+
+def stored_ids(a, b):
+    """Values of absent objects name nothing in another cluster, and stay distinct."""
+    target = database(b, "ids", "CREATE TABLE payments (); CREATE TYPE mood AS ENUM (); CREATE ROLE payer")
+    table, kind, role = query(target, "SELECT 'payments'::regclass::oid, 'mood'::regtype::oid, 'payer'::regrole::oid")[0]
+    db = database(a, "ids", f"""
+        CREATE TABLE x (); CREATE TABLE y (); CREATE TABLE pair (t regclass PRIMARY KEY); INSERT INTO pair VALUES ('x'), ('y');
+        CREATE TABLE t (c regclass PRIMARY KEY, k regtype[], r regrole);
+        INSERT INTO t SELECT n, ARRAY[{kind}], {role} FROM generate_series(16384, {table} + 2000) n""")
+    url = backup(db, "DATABASE ids")
+    query(target, f"RESTORE TABLE t FROM {url}")
+    same([], query(target, "SELECT * FROM t WHERE t::text ~ 'payments|mood|payer' LIMIT 1"))
+    same(query(db, "SELECT count(*) FROM t"), query(target, "SELECT count(*) FROM t"))
+    query(db, "ALTER TABLE y RENAME TO z")
+    query(db, f"RESTORE TABLE pair AS renamed FROM {url}")
+    same([("x",), ("z",)], query(db, "TABLE renamed ORDER BY 1"))
+    query(db, "DROP TABLE x; ALTER TABLE z RENAME TO x")
+    query(db, f"RESTORE TABLE pair AS swapped FROM {url}")
+    expect(one(db, "SELECT count(*) FROM swapped") == 2, "two keys have become one")
+
+
+def replaced_database(a, _):
+    db = database(a, "shop", "CREATE ROLE guest; DROP SCHEMA public; CREATE SCHEMA public; CREATE TABLE t (); CREATE PUBLICATION p")
+    url = backup(db, "DATABASE shop")
+    first = a.connect()
+    query(first, """
+        ALTER DEFAULT PRIVILEGES GRANT SELECT ON TABLES TO guest; GRANT CREATE ON SCHEMA public TO guest;
+        GRANT CREATE ON DATABASE sherd TO guest; COMMENT ON DATABASE sherd IS 'old'; COMMENT ON SCHEMA public IS 'old';
+        ALTER DATABASE sherd SET work_mem = '7MB'; ALTER ROLE guest IN DATABASE sherd SET work_mem = '8MB';
+        CREATE PUBLICATION p; COMMENT ON PUBLICATION p IS 'old'; CREATE PUBLICATION other""")
+    refused(db, f"RESTORE DATABASE shop AS sherd FROM {url}", "42P04", '"other"')
+    query(first, "DROP PUBLICATION other")
+    expect_text(said(db, f"RESTORE DATABASE shop AS sherd FROM {url}"), "work_mem", "default privileges")
+    port = a.ports["sql"]
+    same([line.replace("shop", "sherd") for line in dump(port, "shop", "--create")], dump(port, "sherd", "--create"))
+    expect(not one(first, "SELECT has_schema_privilege('guest', 'public', 'USAGE')"), "the schema public is open")
+    database(a, "calm", "ALTER DATABASE calm SET sherd.pause_jobs = on")
+    query(db, f"RESTORE DATABASE shop AS calm FROM {url}")
+    expect(one(a.connect("calm"), "SHOW sherd.pause_jobs") == "on", "the pause has ended")
+
+
+def extensions(a, b):
+    db = database(a, "jobs", "CREATE EXTENSION pg_cron; CREATE EXTENSION citext; CREATE TABLE t (c citext);"
+                             "SELECT cron.schedule('0 0 1 1 *', 'SELECT')")
+    url = backup(db, "DATABASE jobs")
+    query(db, "DROP EXTENSION pg_cron")
+    target = database(b, "jobs")
+    expect_text(said(target, f"RESTORE TABLE t FROM {url}"), '"pg_cron" is not restored')
+    same([("citext",)], query(target, "SELECT extname FROM pg_extension WHERE extname <> 'plpgsql'"))
+    query(target, "CREATE EXTENSION pg_cron; DROP EXTENSION pg_cron")
+    query(target, f"RESTORE TABLE cron.job AS public.old_jobs FROM {url}")
+    same([("SELECT",)], query(target, "SELECT command FROM old_jobs"))
+
+
+def statistics(a, _):
+    db = database(a, "counted", """
+        CREATE TABLE whole (n int) PARTITION BY LIST (n); CREATE TABLE part PARTITION OF whole DEFAULT; CREATE TABLE empty (n int);
+        INSERT INTO whole SELECT generate_series(1, 99); CREATE TABLE manual WITH (autovacuum_enabled = off) AS TABLE whole""")
+    query(db, f"RESTORE DATABASE counted AS restored FROM {backup(db, 'DATABASE counted')}")
+    query(db, "CREATE DATABASE copied TEMPLATE counted STRATEGY wal_log")
+    for name in "restored", "copied":
+        same([("part",), ("whole",)], query(a.connect(name), "SELECT tablename FROM pg_stats WHERE schemaname = 'public' ORDER BY 1"))
+
+
+def children(a, _):
+    db = database(a, "family", "CREATE TABLE low (n int); CREATE TABLE top (n int); CREATE TABLE mid () INHERITS (top);"
+                               "ALTER TABLE low INHERIT mid; INSERT INTO low VALUES (1)")
+    url = backup(db, "TABLE top")
+    query(db, "DROP TABLE top CASCADE")
+    query(db, f"RESTORE TABLE top, mid, low FROM {url}")
+    same([(1,)], query(db, "TABLE top"))
+
+
+def past(a, _):
+    db = database(a, "visits", "CREATE TABLE t (at timestamptz) WITH (ttl_column = at, ttl_expire_after = '1 day')")
+    query(db, f"CREATE ARCHIVE v TO 'file://{ROOT}/v' FOR DATABASE visits")
+    moment = one(db, "SELECT sherd_snapshot()")
+    query(db, "BACKUP v")
+    expect_text(said(db, f"RESTORE TABLE t AS paused FROM v AT {moment}"), "RESET (ttl_pause)")
+    expect_text(said(db, f"RESTORE DATABASE visits AS paused FROM v AT {moment}"), "RESET sherd.pause_jobs")
+    expect_text(said(db, "RESTORE TABLE t AS newest FROM v"), "started the row TTL")
+    expect_text(restore_command(a, "-d", "visits", "--as", "started", "--at", str(moment), "--start-jobs", "v"), "started the row TTL")
+    query(db, "SET TimeZone = 'Asia/Tokyo'")
+    for sql, zone in (("RESTORE TABLE t AS u FROM v AT '{}'", "the session's"), ("CREATE DATABASE u TEMPLATE visits AS_OF '{}'", "UTC")):
+        for offset in "", "+09":
+            del db.notices[:]
+            refused(db, sql.format("2099-01-01 00:00" + offset), "22023")
+            expect((f"is read in {zone}" in "".join(db.notices)) == (not offset), db.notices)
+    query(db, "DROP ARCHIVE v")
+    query(db, "SET sherd.as_of = '2099-01-01'")
+    refused(db, "TABLE t", "22023")
+    expect_text("".join(db.notices), "is read in UTC")
+
+
+def restore_command(server, *arguments):
+    done = subprocess.run([f"{BIN}/sherd", "restore", "-p", str(server.ports["grpc"]), *arguments], capture_output=True, text=True, check=False)
+    expect(done.returncode == 0, done.stderr)
+    return done.stdout + done.stderr
+
+
+def roles(a, b):
+    db = database(a, "staff", """
+        CREATE ROLE team; CREATE ROLE "Ann.B" LOGIN PASSWORD 'secret' IN ROLE team, pg_monitor; COMMENT ON ROLE team IS 'ours';
+        ALTER ROLE "Ann.B" SET work_mem = '5MB'; ALTER ROLE team IN DATABASE staff SET work_mem = '6MB';
+        ALTER ROLE team IN DATABASE template1 SET work_mem = '7MB'; CREATE TABLE t (); ALTER TABLE t OWNER TO "Ann.B" """)
+    url, other = backup(db, "CLUSTER"), b.connect()
+    listing = """SELECT rolname, rolcanlogin, rolpassword, pg_has_role(oid, 'team', 'member'), pg_has_role(oid, 'pg_monitor', 'member'),
+                        shobj_description(oid, 'pg_authid'), ARRAY(SELECT setconfig::text FROM pg_db_role_setting WHERE setrole = r.oid ORDER BY 1)
+                 FROM pg_authid r WHERE rolname IN ('team', 'Ann.B') ORDER BY 1"""
+    original = query(db, listing)
+    query(other, f"RESTORE DATABASE staff FROM {url}")
+    databases = query(other, "TABLE pg_database")
+    query(other, "ALTER ROLE team SET work_mem = '9MB'")
+    restore_command(b, "--roles", url.strip("'"))
+    same(original, query(other, listing))
+    same(databases, query(other, "TABLE pg_database"))
+
+    query(db, "DROP ROLE team")
+    expect_text(said(db, f"RESTORE ROLE team FROM {url}"), 'GRANT team TO "Ann.B"')
+    query(db, 'GRANT "Ann.B" TO team')
+    refused(db, f'RESTORE ROLE "Ann.B" FROM {url}', "0LP01")
+    restore_command(a, "--role", "team", "--role", "Ann.B", url.strip("'"))
+    same(original, query(db, listing))
+    refused(db, f"RESTORE ROLE nobody FROM {url}", "42704")
+    refused(db, f"RESTORE ROLE sherd FROM {url}", "55006")
+    refused(db, f"RESTORE ROLES FROM {backup(db, 'DATABASE staff')}", "22023", "passwords")
+
+
+if __name__ == "__main__":
+    CASES = roles, stored_ids, replaced_database, extensions, statistics, past, partitions_by_ids, bad_indexes
+    with tempfile.TemporaryDirectory(prefix="sherd-test-") as ROOT:
+        VALUES = {"backup.directories": f"[{ROOT}]"}
+        with Server(values=VALUES) as source, Server(values=VALUES) as elsewhere:
+            SERVERS = source.start(), elsewhere.start()
+            code = run_cases([(f.__name__, lambda f=f: f(*SERVERS)) for f in CASES if f.__name__ in sys.argv or len(sys.argv) == 1])
+    sys.exit(code)
