@@ -1,7 +1,8 @@
 # client: libsherd (the SDK) and the sherd command line. Both depend on api and base only.
 
 sherd_library(client
-  SOURCES sdk/connection.c sdk/error.c sdk/statement.c sdk/transaction.c
+  SOURCES sdk/call.c sdk/cluster.c sdk/connection.c sdk/error.c sdk/pool.c sdk/result.c sdk/session.c sdk/state.c
+          sdk/statement.c sdk/text.c sdk/transaction.c sdk/url.c
   LINK
   PRIVATE_LINK sherd::api sherd::base)
 

@@ -5,6 +5,7 @@
 #include "base/store/sizes.h"
 #include "base/store_many.h"
 #include "node_disk.h"
+#include "router/grpc_serving.h"
 #include "router/refusal.h"
 
 #define LOOK_MS 500
@@ -89,6 +90,7 @@ void health_tell(struct node *n)
     if (n->pgwire != NULL) {
         pgwire_set_refusal(n->pgwire, failure);
     }
+    grpc_sql_set_serving(is_serving);
     grpc_front_set_serving(n->front, "", is_serving);
     grpc_front_set_serving(n->front, "sherd.v1.Sql", is_serving && n->router != NULL);
     if (n->sdk_front != NULL) {

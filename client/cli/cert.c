@@ -67,6 +67,7 @@ sherd_error *certs_connect_sql(struct sherd_options o, sherd_connection **out)
 {
     struct arena *a = arena_create(0);
     name_files(a, &o);
+    o.no_discovery = 1; /* A command talks only to the nodes that the user has named. */
     sherd_error *e = sherd_connect(&o, out);
     arena_destroy(a);
     return e;
@@ -81,6 +82,9 @@ struct status *certs_connect(const char *host, uint16_t port, uint64_t timeout_m
     struct tls_pem pem;
     name_files(a, &o);
     struct status *st = tls_pem_read(o.ca_file, o.cert_file, o.key_file, &pem);
+    if (o.password == NULL && o.cert_file == NULL && strcmp(o.user, SHERD_DEFAULT_USER) != 0) {
+        o.password = ""; /* The name travels only with a password. */
+    }
     arena_destroy(a);
     *out = NULL;
     TRY(st);

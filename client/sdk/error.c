@@ -85,6 +85,12 @@ const char *sherd_error_column(const sherd_error *e)
     return view(e)->column;
 }
 
+/* A client has no other use for `routine`, so a notice keeps its severity there. */
+const char *sherd_error_severity(const sherd_error *e)
+{
+    return view(e)->routine != NULL ? view(e)->routine : "ERROR";
+}
+
 int sherd_error_position(const sherd_error *e)
 {
     return view(e)->position;
@@ -103,13 +109,22 @@ sherd_error *sherd_error_new(const char *sqlstate, const char *message)
                                 is_valid ? sqlstate : NULL, "%s", message));
 }
 
-bool error_is_disconnect(const struct status *st)
+void error_notify(const sherd_connection *c, struct status *notice, const char *severity)
 {
-    return status_is(st, STATUS_UNAVAILABLE) &&
-           (strcmp(st->sqlstate, "08006") == 0 || strcmp(st->sqlstate, "08001") == 0);
+    const struct sherd_options *o = &c->cluster->options;
+    if (o->on_notice != NULL) {
+        notice = status_routine(notice, severity);
+        o->on_notice(o->notice_ctx, to_error(notice));
+    }
+    status_free(notice);
 }
 
-bool error_is_no_session(const struct status *st)
+struct status *error_if_forked(void)
 {
-    return st != NULL && strcmp(st->sqlstate, "08003") == 0;
+    if (!grpc_sync_is_forked()) {
+        return NULL;
+    }
+    return status_hint(
+        status_sql(INVALID, "55000", "libsherd was in use when this process was forked"),
+        "Fork before the first connection, or call exec() in the child.");
 }

@@ -1,7 +1,4 @@
-/*
- * Inside of libsherd. A sherd_error is a struct status, a connection is a gRPC channel to one
- * router with a session on it, a result is the running Execute stream.
- */
+/* Inside of libsherd; client/README.md has the model. A sherd_error is a struct status. */
 #ifndef CLIENT_INTERNAL_H
 #define CLIENT_INTERNAL_H
 
@@ -12,55 +9,10 @@
 
 #include <pthread.h>
 
+#define SQL_METHOD(name) "/sherd.v1.Sql/" name
 #define SESSION_BYTES_MAX 64
 #define LOCKS_NONE SHERD__V1__SESSION_LOCKS__SESSION_LOCKS_NONE
 #define LOCKS_UNKNOWN SHERD__V1__SESSION_LOCKS__SESSION_LOCKS_UNKNOWN
-
-struct endpoint {
-    char *host;
-    uint16_t port;
-};
-
-struct prepared {
-    struct list link;
-    char *name;
-    char *sql;
-    uint32_t *types;
-    size_t type_count;
-    bool is_known; /* by the present session */
-};
-
-struct sherd_connection {
-    struct endpoint *endpoints;
-    int endpoint_count;
-    int endpoint; /* the one in use, or the last one */
-    char *user;
-    char *password; /* or NULL */
-    struct tls_pem pem;
-    char *database;
-    uint32_t connect_timeout_ms;
-    char **settings; /* name, value, ... */
-    size_t setting_count;
-    void (*on_notice)(void *ctx, const sherd_error *notice);
-    void *notice_ctx;
-
-    struct grpc_sync *rpc; /* NULL: not connected */
-    struct grpc_sync_stream *hold; /* the HoldSession call; NULL if the server has none */
-    char *server_version;
-    char address[320];
-    enum sherd_transaction transaction;
-    bool
-        is_lost; /* a transaction was open when the connection went: it must be rolled back first */
-    bool has_had_session;
-    Sherd__V1__SessionLocks locks; /* session-level advisory locks, as the server last said */
-    struct list prepared;
-    sherd_result *result; /* not freed yet */
-
-    pthread_mutex_t lock; /* guards what follows against sherd_cancel() of another thread */
-    const struct endpoint *session_endpoint;
-    uint8_t session[SESSION_BYTES_MAX];
-    size_t session_len;
-};
 
 static inline sherd_error *to_error(struct status *st)
 {
@@ -71,21 +23,208 @@ static inline struct status *to_status(sherd_error *e)
     return (struct status *)e;
 }
 
-/* error.c */
-/* The connection is gone: the next call makes a new one. */
-bool error_is_disconnect(const struct status *st);
-/* The server has no such session (any more): nothing was done. */
-bool error_is_no_session(const struct status *st);
+/* ---- cluster.c: the options and the nodes, which the connections of a pool share ---- */
+
+struct node { /* It lives as long as its cluster. */
+    const char *host, *address;
+    uint16_t port;
+    bool is_given; /* by the options, and not discovered */
+    /* Under the cluster's lock: */
+    bool is_member;     /* in the latest list from a server */
+    uint64_t failed_ms; /* when it last could not serve; or 0 */
+    int sessions;       /* that are open or being opened */
+    struct node *next;
+};
+
+struct cluster {
+    struct sherd_options options; /* with the parts of the URL, and with defaults */
+    struct tls_pem pem;
+    pthread_mutex_t lock; /* guards the rest */
+    struct arena *arena;
+    struct node *nodes;
+    uint64_t id; /* as a given node has last said */
+};
+
+uint64_t clock_ms(void);
+struct status *cluster_create(const struct sherd_options *o, struct cluster **out) STATUS_MUST_CHECK;
+void cluster_destroy(struct cluster *k);
+/* The best node for a new session among those not in `tried`, to which it is added; or NULL. */
+struct node *cluster_choose(struct cluster *k, struct buf *tried);
+/* Undoes cluster_choose() when the session ends, or could not be opened. */
+void cluster_leave(struct cluster *k, struct node *n, bool has_failed);
+/* Whether a node that says this id belongs to the cluster. A given node always does. */
+bool cluster_admits(struct cluster *k, const struct node *n, uint64_t id);
+void cluster_discover(struct cluster *k, const struct node *from, char *const *addresses,
+                      size_t count);
+
+/* url.c: fills the options that are not set from o->url. */
+struct status *url_apply(struct arena *a, struct sherd_options *o) STATUS_MUST_CHECK;
+
+/* ---- connections ---- */
+
+struct session {
+    struct node *node; /* NULL: there is no session */
+    struct grpc_sync *rpc;
+    uint8_t handle[SESSION_BYTES_MAX];
+    size_t handle_len;
+    char version[64];
+    bool has_reports;                /* The server is of release 0.11 or later. */
+    struct grpc_sync_stream *hold;   /* HoldSession, or NULL */
+    struct grpc_sync_stream *health; /* Health.Watch, for a server whose hold has no events */
+    uint64_t heard, announced;       /* notifications of that hold */
+    bool needs_hold;                 /* Its hold broke, and no new one has been confirmed. */
+    bool is_over;                    /* It has ended, and is to be dropped. */
+    bool is_unwell;                  /* Its node says that it does not serve. */
+};
+
+struct prepared {
+    struct list link;
+    struct arena *arena; /* in which it lives */
+    Sherd__V1__PrepareStatementRequest request;
+    uint64_t epoch; /* of the connection, when the server last prepared it */
+};
+
+struct notification {
+    struct list link;
+    struct sherd_notification shown;
+    char texts[];
+};
+
+struct sherd_connection {
+    struct cluster *cluster;
+    sherd_pool *pool; /* which then owns the cluster; or NULL */
+    struct list link; /* among the idle connections of its pool */
+    struct grpc_poller *poller;
+    struct session session;
+    pthread_mutex_t lock; /* guards session.node and the handle against sherd_cancel() */
+    struct dial *dial;    /* the search for a new session, or NULL */
+    struct status *loss;  /* for the call that has found one: see state_take_loss() */
+    struct status *ended; /* why the server has ended the last session, or NULL */
+    const char *address;  /* of the last session, or "" */
+    char server_version[64];
+    bool may_reconnect, has_had_session, has_listened;
+    bool is_stuck;          /* A call has failed because its node does not serve. */
+    uint64_t stay_until_ms; /* No better node was found a short while ago. */
+    uint64_t polled_ms;
+    _Atomic bool is_cancelled; /* since the call began */
+
+    enum sherd_transaction transaction;
+    bool is_lost; /* The session went with an open transaction, which the program has not ended. */
+    struct arena *state_arena;
+    Sherd__V1__SessionState *state;
+    Sherd__V1__SessionLocks locks;
+    bool has_unknown_state; /* There may be more than `state` says. */
+    struct list prepared;
+    uint64_t epoch; /* grows when the server forgets the prepared statements */
+    struct list notifications;
+    struct notification *notification; /* the one that the program has */
+    struct call *call;                 /* of the result that is not freed yet, or NULL */
+    sherd_result *sent;                /* that result, until sherd_poll() hands it out */
+};
 
 /* connection.c */
-struct status *connection_ensure(sherd_connection *c) STATUS_MUST_CHECK;
-/* Forgets server and session. */
-void connection_drop(sherd_connection *c);
-ProtobufCBinaryData connection_session(sherd_connection *c);
+struct status *connection_create(struct cluster *k, sherd_pool *pool,
+                                 sherd_connection **out) STATUS_MUST_CHECK;
+void connection_destroy(sherd_connection *c);
+/* Fails in a forked child, and while a result is open. */
+struct status *connection_check_free(const sherd_connection *c) STATUS_MUST_CHECK;
 
-/* statement.c */
-/* Runs sql, drops rows; *out_tag (16 bytes, may be NULL) is the last statement's tag. */
+/* session.c. Only session_wait() blocks. */
+/* Works towards a session that can take a call. Returns false while it waits for a server. */
+bool session_ensure(sherd_connection *c, struct status **out_error);
+/* As grpc_poller_wait(), and takes the events of the session. */
+bool session_wait(sherd_connection *c, int timeout_ms);
+/* Takes what has arrived while the program was elsewhere. */
+void session_take_news(sherd_connection *c);
+/* Gives up the session, and the search for one. The state stays for the next session. */
+void session_drop(sherd_connection *c, bool has_node_failed);
+ProtobufCBinaryData session_handle(struct session *s);
+/* Reads a short call, and keeps its last message. Returns whether the call has ended. */
+bool stream_read_all(struct grpc_sync_stream *s, const ProtobufCMessageDescriptor *d,
+                     struct arena *a, void **io_last, struct status **out_error);
+
+/* state.c */
+void state_take(sherd_connection *c, const Sherd__V1__SessionState *state);
+void state_clear(sherd_connection *c);
+/* For a server that reports no state: takes a statement of the text `sql` that has ended with `tag`. */
+void state_guess(sherd_connection *c, const char *sql, const char *tag);
+bool state_is_restorable(const sherd_connection *c);
+/* The error 57P01 for what a new session will lack, which is then forgotten; or NULL. */
+struct status *state_take_loss(sherd_connection *c) STATUS_MUST_CHECK;
+
+/* ---- call.c: one request, and the reader of its replies ---- */
+
+enum call_stage { CALL_CONNECTING, CALL_PREPARING, CALL_RUNNING, CALL_ASKING, CALL_HEARING, CALL_ENDED };
+
+struct call {
+    sherd_connection *connection;
+    struct arena *arena; /* of the request */
+    Sherd__V1__ExecuteRequest request;
+    struct prepared **needed; /* what the session must have prepared first */
+    size_t needed_count, needed_at;
+    bool only_prepares;
+    const char *text; /* of the last statement */
+    bool has_several, may_end_transaction;
+
+    enum call_stage stage;
+    struct grpc_sync_stream *stream;
+    void *answer; /* while preparing or asking: the last message */
+    bool was_idle, is_repeated, has_replies, has_report;
+    struct status *error; /* with which it has ended; the result takes it */
+
+    struct arena *reply_arena;
+    struct buf replies; /* pointers to those that have arrived */
+    size_t taken;       /* how many of them have been consumed */
+};
+
+void call_init(struct call *k, sherd_connection *c);
+/* Ends the session if the call still runs. */
+void call_deinit(struct call *k);
+/* Makes one step without blocking. Returns false if it has to wait for the server. */
+bool call_step(struct call *k);
+/* Makes one step, or waits for a while. */
+void call_advance(struct call *k);
+/* The i-th reply that has arrived and is not consumed, or NULL. */
+Sherd__V1__ExecuteReply *call_reply(const struct call *k, size_t i);
+/* Hands the notices of a reply to the program, once. */
+void call_notify(struct call *k, Sherd__V1__ExecuteReply *m);
+/* Frees the replies if all are consumed. */
+void call_recycle(struct call *k);
+/* Ends the call and the session, because of the transport's error st, which it takes. */
+void call_break(struct call *k, struct status *st);
+
+/* ---- result.c ---- */
+
+struct sherd_result {
+    struct call call;
+    struct arena *arena; /* of the current statement's columns and tag */
+    Sherd__V1__Column *columns;
+    size_t column_count;
+    size_t row; /* index of the next row in the first reply */
+    const Sherd__V1__Row *current;
+    const char *tag; /* NULL before the end of the statement */
+    uint64_t row_count;
+    enum sherd_copy copy;
+    bool is_copy_open; /* COPY_IN: data may still be sent */
+};
+
+sherd_result *result_create(sherd_connection *c);
+void result_destroy(sherd_result *r);
+void result_set_columns(sherd_result *r, Sherd__V1__Column *const *columns, size_t count);
+/* Goes to the next statement, and waits for its first row or its end. */
+struct status *result_begin_statement(sherd_result *r, int *out_has_result) STATUS_MUST_CHECK;
+/* Reads all that is left, and drops it. */
+struct status *result_skip_all(sherd_result *r) STATUS_MUST_CHECK;
+
+/* statement.c: runs sql and drops its rows. out_tag has 16 bytes, or is NULL. */
 struct status *run_simple(sherd_connection *c, const char *sql, char *out_tag) STATUS_MUST_CHECK;
-struct status *prepared_ensure(sherd_connection *c, struct prepared *p) STATUS_MUST_CHECK;
+
+/* text.c. Both also look inside strings and comments, so they may say yes wrongly. */
+bool text_has_word(const char *sql, const char *word);
+bool text_has_several(const char *sql); /* statements */
+
+/* error.c */
+void error_notify(const sherd_connection *c, struct status *notice, const char *severity); /* takes it */
+struct status *error_if_forked(void) STATUS_MUST_CHECK;
 
 #endif

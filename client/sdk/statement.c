@@ -1,96 +1,16 @@
-/*
- * Statements and results: one Execute stream each, read message by message as rows are asked for.
- *
- * sherd_execute() reads the first message before it returns, so that a statement that fails at once
- * fails there. What is certain not to have run (no connection, session unknown) is run again on a
- * new connection, once, outside transactions. What was lost on the way is told as an unknown
- * outcome, unless a transaction was open and the statement cannot have ended it: a router drops the
- * transactions of lost sessions. For the same reason the server keeps a statement's timeout, and the
- * deadline of the call is only for a server that does not answer.
- */
+/* The ways to start a call: one statement, a batch, a call that does not block, and preparing. */
 #include "internal.h"
 
-#include "api/pb.h"
-#include "api/status_pb.h"
-#include "base/check.h"
-#include "base/mem.h"
+#include "base/scoped.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
 #define PARAMS_MAX 65535
-#define STATE_TIMEOUT_MS 30000
-#define TIMEOUT_GRACE_MS 2000 /* for a commit that is under way when the timeout passes */
 
-struct sherd_result {
-    sherd_connection *connection;
-    struct grpc_sync_stream *stream;
-    struct arena *request_arena;
-    bool may_end_transaction;
-    bool may_have_several; /* statements */
-    uint64_t deadline_ms; /* of the call, by now_ms(); 0: none */
-
-    struct arena *columns_arena; /* of the current statement */
-    const Sherd__V1__Column *const *columns;
-    size_t column_count;
-    struct arena *message_arena;
-    const Sherd__V1__ExecuteReply *message; /* NULL: the stream has ended */
-    size_t row;                             /* index of the next row in message */
-    const Sherd__V1__Row *current;
-    char *tag; /* in message_arena; NULL before the end of the statement */
-    uint64_t row_count;
-    bool is_done; /* this statement */
-    enum sherd_copy copy;
-    bool is_copy_open; /* COPY_IN: data may still be sent */
-    bool is_copy_read; /* the lines of `message` have been given out */
-};
-
-/* ---- prepared statements ---- */
-
-static struct prepared *prepared_find(sherd_connection *c, const char *name)
+static struct status *refuse(const sherd_connection *c)
 {
-    LIST_FOREACH(it, &c->prepared)
-    {
-        struct prepared *p = LIST_ITEM(it, struct prepared, link);
-        if (strcmp(p->name, name) == 0) {
-            return p;
-        }
-    }
-    return NULL;
-}
-
-static struct status *prepare_now(sherd_connection *c, struct prepared *p)
-{
-    struct arena *a = arena_create(0);
-    Sherd__V1__PrepareStatementRequest r = SHERD__V1__PREPARE_STATEMENT_REQUEST__INIT;
-    r.session = connection_session(c);
-    r.name = p->name;
-    r.sql = p->sql;
-    r.n_param_types = p->type_count;
-    r.param_types = p->types;
-    void *reply = NULL;
-    struct status *st =
-        grpc_sync_unary(c->rpc, "/sherd.v1.Sql/PrepareStatement", &r,
-                        &sherd__v1__prepare_statement_reply__descriptor, a, 0, &reply);
-    arena_destroy(a);
-    p->is_known = st == NULL;
-    return st;
-}
-
-struct status *prepared_ensure(sherd_connection *c, struct prepared *p)
-{
-    return p->is_known ? NULL : prepare_now(c, p);
-}
-
-static struct status *refuse(sherd_connection *c)
-{
-    if (c->result != NULL) {
-        return status_hint(
-            status_sql(INVALID, "55006", "a result of this connection is still open"),
-            "Free it with sherd_result_free() first.");
-    }
+    TRY(connection_check_free(c));
     if (c->is_lost) {
         return status_hint(
             status_sql(CONFLICT, "25P02", "the transaction was lost with its connection"),
@@ -99,98 +19,148 @@ static struct status *refuse(sherd_connection *c)
     return NULL;
 }
 
-/* Errors that end the session end our side of it too. */
-static void note_error(sherd_connection *c, const struct status *st)
+static void await_end(struct call *k)
 {
-    if (error_is_disconnect(st)) {
-        c->endpoint = (c->endpoint + 1) % c->endpoint_count;
-        connection_drop(c);
-    } else if (error_is_no_session(st)) {
-        connection_drop(c);
-    } else if (st != NULL && c->transaction == SHERD_IN_TRANSACTION) {
-        c->transaction = SHERD_IN_FAILED;
+    while (k->stage != CALL_ENDED) {
+        call_advance(k);
     }
 }
 
-static bool is_certainly_not_done(const struct status *st)
+/* Gives the result to the program, at its first statement, or frees it. */
+static sherd_error *hand_out(sherd_result *r, sherd_result **out)
 {
-    return error_is_no_session(st) ||
-           (status_is(st, STATUS_UNAVAILABLE) && strcmp(st->sqlstate, "08001") == 0);
+    int has_result = 0;
+    struct status *st = result_begin_statement(r, &has_result);
+    if (st == NULL && out != NULL) {
+        *out = r;
+        return NULL;
+    }
+    st = st == NULL ? result_skip_all(r) : st;
+    result_destroy(r);
+    return to_error(st);
+}
+
+/* The same for a call that has ended. An error of any of its statements comes instead of a result. */
+static sherd_error *hand_out_whole(sherd_result *r, sherd_result **out)
+{
+    for (size_t i = 0; call_reply(&r->call, i) != NULL; i++) {
+        call_notify(&r->call, call_reply(&r->call, i));
+    }
+    return hand_out(r, r->call.error == NULL ? out : NULL);
+}
+
+/* ---- prepared statements ---- */
+
+/* To the server, an empty name means that there is none. */
+static const char *name_on_server(const char *name)
+{
+    return name[0] != '\0' ? name : "libsherd unnamed";
+}
+
+static struct prepared *prepared_find(sherd_connection *c, const char *name)
+{
+    LIST_FOREACH(it, &c->prepared)
+    {
+        struct prepared *p = LIST_ITEM(it, struct prepared, link);
+        if (strcmp(p->request.name, name_on_server(name)) == 0) {
+            return p;
+        }
+    }
+    return NULL;
+}
+
+static struct status *prepare(sherd_connection *c, struct prepared *p, sherd_result **out)
+{
+    sherd_result *r = result_create(c);
+    r->call.needed = ARENA_NEW(r->call.arena, struct prepared *);
+    r->call.needed[r->call.needed_count++] = p;
+    r->call.only_prepares = true;
+    await_end(&r->call);
+    return to_status(hand_out_whole(r, out));
+}
+
+/* Each user of a pool prepares what it needs, and mostly the one before has done the same. */
+static bool is_prepared_already(const sherd_connection *c, const struct prepared *p,
+                                const char *sql, struct slice types)
+{
+    const Sherd__V1__PrepareStatementRequest *q = &p->request;
+    return c->pool != NULL && p->epoch == c->epoch && strcmp(q->sql, sql) == 0 &&
+           slice_eq(types, slice_make(q->param_types, q->n_param_types * sizeof(uint32_t)));
 }
 
 sherd_error *sherd_prepare(sherd_connection *c, const char *name, const char *sql, int type_count,
                            const uint32_t *types)
 {
     struct status *st = refuse(c);
-    if (st != NULL) {
+    size_t count = type_count > 0 ? (size_t)type_count : 0;
+    struct prepared *p = prepared_find(c, name);
+    if (st != NULL ||
+        (p != NULL && is_prepared_already(c, p, sql, slice_make(types, count * sizeof(*types))))) {
         return to_error(st);
     }
-    struct prepared *p = prepared_find(c, name);
-    if (p == NULL) {
-        p = MEM_NEW(struct prepared);
-        p->name = mem_strdup(name);
-        list_push_back(&c->prepared, &p->link);
-    }
-    mem_free(p->sql);
-    mem_free(p->types);
-    p->sql = mem_strdup(sql);
-    p->type_count = type_count > 0 ? (size_t)type_count : 0;
-    p->types = mem_zalloc((p->type_count + 1) * sizeof(uint32_t));
-    if (p->type_count > 0) {
-        memcpy(p->types, types, p->type_count * sizeof(uint32_t));
-    }
-    p->is_known = false;
-    for (int attempt = 0;; attempt++) {
-        bool was_idle = c->transaction == SHERD_IDLE;
-        st = connection_ensure(c);
-        if (st == NULL) {
-            st = prepare_now(c, p);
-            note_error(c, st);
-        }
-        /* Preparing twice does no harm. */
-        bool is_lost = error_is_disconnect(st) || error_is_no_session(st);
-        if (!is_lost || !was_idle || attempt == 1) {
-            break;
-        }
-        status_free(st);
-    }
-    if (st != NULL) {
+    if (p != NULL) {
         list_unlink(&p->link);
-        mem_free(p->name);
-        mem_free(p->sql);
-        mem_free(p->types);
-        mem_free(p);
+        arena_destroy(p->arena);
+    }
+    struct arena *a = arena_create(0);
+    p = ARENA_NEW(a, struct prepared);
+    *p = (struct prepared){.arena = a, .request = SHERD__V1__PREPARE_STATEMENT_REQUEST__INIT};
+    p->request.name = arena_strdup(a, name_on_server(name));
+    p->request.sql = arena_strdup(a, sql);
+    p->request.n_param_types = count;
+    p->request.param_types = ARENA_ARRAY(a, uint32_t, count);
+    for (size_t i = 0; i < count; i++) {
+        p->request.param_types[i] = types[i];
+    }
+    st = prepare(c, p, NULL);
+    if (st == NULL) {
+        list_push_back(&c->prepared, &p->link);
+    } else {
+        arena_destroy(a);
     }
     return to_error(st);
 }
 
-/* ---- running ---- */
-
-static bool has_word(const char *sql, const char *word)
+sherd_error *sherd_describe(sherd_connection *c, const char *sql, sherd_result **out_result)
 {
-    return sql != NULL && strcasestr(sql, word) != NULL;
+    struct prepared unnamed = {.request = SHERD__V1__PREPARE_STATEMENT_REQUEST__INIT};
+    unnamed.request.sql = (char *)sql;
+    struct status *st = refuse(c);
+    st = st == NULL ? prepare(c, &unnamed, out_result) : st;
+    if (st == NULL && out_result != NULL) {
+        const Sherd__V1__PrepareStatementReply *m = (*out_result)->call.answer;
+        result_set_columns(*out_result, m->columns, m->n_columns);
+    }
+    return to_error(st);
 }
 
-static struct status *fill_params(Sherd__V1__ExecuteRequest *r, const struct sherd_statement *s,
+/* ---- requests ---- */
+
+static struct status *check_param_count(int count)
+{
+    return count >= 0 && count <= PARAMS_MAX
+               ? NULL
+               : status_sql(INVALID, "54023", "%d parameters: at most %d are possible", count,
+                            PARAMS_MAX);
+}
+
+static struct status *fill_params(Sherd__V1__BatchStatement *b, const struct sherd_statement *s,
                                   struct arena *a)
 {
-    if (s->param_count < 0 || s->param_count > PARAMS_MAX) {
-        return status_sql(INVALID, "54023", "%d parameters: at most %d are possible",
-                          s->param_count, PARAMS_MAX);
-    }
-    r->n_params = (size_t)s->param_count;
-    r->params = ARENA_ARRAY(a, Sherd__V1__Value *, r->n_params);
-    for (size_t i = 0; i < r->n_params; i++) {
+    TRY(check_param_count(s->param_count));
+    b->n_params = (size_t)s->param_count;
+    b->params = ARENA_ARRAY(a, Sherd__V1__Value *, b->n_params);
+    for (size_t i = 0; i < b->n_params; i++) {
         const struct sherd_param *p = &s->params[i];
         Sherd__V1__Value *v = ARENA_NEW(a, Sherd__V1__Value);
         sherd__v1__value__init(v);
-        r->params[i] = v;
+        b->params[i] = v;
         if (p->data == NULL) {
             v->kind_case = SHERD__V1__VALUE__KIND_NULL;
             v->null = 1;
         } else if (p->is_binary) {
             v->kind_case = SHERD__V1__VALUE__KIND_BINARY;
-            v->binary = (ProtobufCBinaryData){p->length, (uint8_t *)p->data};
+            v->binary = pb_bytes_in(a, slice_make(p->data, p->length));
         } else if (memchr(p->data, '\0', p->length) != NULL) {
             return status_sql(INVALID, "22021", "parameter $%zu contains a zero byte", i + 1);
         } else {
@@ -201,256 +171,110 @@ static struct status *fill_params(Sherd__V1__ExecuteRequest *r, const struct she
     return NULL;
 }
 
-static void notice(sherd_connection *c, const Sherd__V1__ExecuteReply *m)
+static struct status *add_statement(struct call *k, const struct sherd_statement *s)
 {
-    for (size_t i = 0; c->on_notice != NULL && i < m->n_notices; i++) {
-        struct status *st = status_from_error(m->notices[i]);
-        c->on_notice(c->notice_ctx, to_error(st));
-        status_free(st);
+    static const char *const endings[] = {"commit", "end", "rollback", "abort"};
+    Sherd__V1__BatchStatement *b = ARENA_NEW(k->arena, Sherd__V1__BatchStatement);
+    sherd__v1__batch_statement__init(b);
+    k->request.batch[k->request.n_batch++] = b;
+    b->binary_results = s->binary_results != 0;
+    if (s->prepared != NULL) {
+        struct prepared *p = prepared_find(k->connection, s->prepared);
+        if (p == NULL) {
+            return status_sql(NOT_FOUND, "26000", "prepared statement \"%s\" does not exist",
+                              s->prepared);
+        }
+        k->needed[k->needed_count++] = p;
+        b->prepared = p->request.name;
+        k->text = p->request.sql;
+    } else {
+        k->text = b->sql = arena_strdup(k->arena, s->sql != NULL ? s->sql : "");
+        k->has_several |= s->param_count == 0 && text_has_several(k->text);
     }
+    /* What follows a rollback commits by itself. */
+    for (int i = 0; !k->was_idle && i < (k->has_several ? 4 : 2); i++) {
+        k->may_end_transaction |= text_has_word(k->text, endings[i]);
+    }
+    return fill_params(b, s, k->arena);
 }
 
-/* Taken when a message arrives, since the program may free the result without reading it. */
-static void take_state(sherd_connection *c, const Sherd__V1__ExecuteReply *m)
+/* The elements of the array have the size that the program was compiled with. */
+static struct status *fill_request(struct call *k, const struct sherd_statement *array, size_t count)
 {
-    c->locks = m->session_locks != LOCKS_UNKNOWN ? m->session_locks : c->locks;
-    char t = m->transaction[0];
-    if (m->done && (t == SHERD_IDLE || t == SHERD_IN_TRANSACTION || t == SHERD_IN_FAILED)) {
-        c->transaction = (enum sherd_transaction)t;
+    Sherd__V1__ExecuteRequest *q = &k->request;
+    q->batch = ARENA_ARRAY(k->arena, Sherd__V1__BatchStatement *, count);
+    k->needed = ARENA_ARRAY(k->arena, struct prepared *, count);
+    k->has_several = count > 1;
+    for (size_t i = 0; i < count; i++) {
+        struct sherd_statement s = SHERD_STATEMENT_INIT;
+        size_t size = array->size;
+        if (size < offsetof(struct sherd_statement, prepared)) {
+            return status_new(INVALID, "a statement was not initialized with SHERD_STATEMENT_INIT");
+        }
+        memcpy(&s, (const char *)array + i * size, size < sizeof(s) ? size : sizeof(s));
+        TRY(add_statement(k, &s));
+        q->timeout_ms = i == 0 ? s.timeout_ms : q->timeout_ms;
     }
-}
-
-/* The next message of the stream, or its end, into r->message. */
-static struct status *next_message(sherd_result *r)
-{
-    arena_reset(r->message_arena);
-    r->message = NULL;
-    r->current = NULL;
-    r->tag = NULL;
-    r->row = 0;
-    r->is_copy_read = false;
-    if (r->stream == NULL) {
-        return NULL;
+    if (count == 1) {
+        const Sherd__V1__BatchStatement *b = q->batch[--q->n_batch];
+        q->sql = b->sql;
+        q->prepared = b->prepared;
+        q->n_params = b->n_params;
+        q->params = b->params;
+        q->binary_results = b->binary_results;
     }
-    void *out = NULL;
-    struct status *st =
-        grpc_sync_next(r->stream, &sherd__v1__execute_reply__descriptor, r->message_arena, &out);
-    if (st == NULL && out != NULL) {
-        r->message = out;
-        take_state(r->connection, out);
-        notice(r->connection, out);
-        return NULL;
-    }
-    grpc_sync_close(r->stream);
-    r->stream = NULL;
-    return st;
-}
-
-/* The first message of a statement that has more than notices. */
-static struct status *next_statement(sherd_result *r)
-{
-    const Sherd__V1__ExecuteReply *m;
-    do {
-        TRY(next_message(r));
-        m = r->message;
-    } while (m != NULL && m->n_columns == 0 && m->n_rows == 0 && !m->done && m->copy == 0 &&
-             m->copy_data.len == 0);
     return NULL;
 }
 
-/* Begins a statement's result with the message at hand. */
-static void take_columns(sherd_result *r)
+static bool is_rollback(const struct sherd_statement *s)
 {
-    arena_reset(r->columns_arena);
-    r->columns = NULL;
-    r->column_count = 0;
-    r->is_done = false;
-    r->tag = NULL;
-    r->row_count = 0;
-    r->copy = r->message != NULL ? (enum sherd_copy)r->message->copy : SHERD_COPY_NONE;
-    r->is_copy_open = r->copy == SHERD_COPY_IN;
-    if (r->message == NULL || r->message->n_columns == 0) {
-        return;
-    }
-    const Sherd__V1__ExecuteReply *m = r->message;
-    Sherd__V1__Column **columns = ARENA_ARRAY(r->columns_arena, Sherd__V1__Column *, m->n_columns);
-    for (size_t i = 0; i < m->n_columns; i++) {
-        columns[i] = ARENA_NEW(r->columns_arena, Sherd__V1__Column);
-        *columns[i] = *m->columns[i];
-        columns[i]->name = arena_strdup(r->columns_arena, m->columns[i]->name);
-    }
-    r->columns = (const Sherd__V1__Column *const *)columns;
-    r->column_count = m->n_columns;
+    const char *sql = s->sql != NULL ? s->sql + strspn(s->sql, " \t\r\n") : "";
+    return strncasecmp(sql, "ROLLBACK", 8) == 0 && sql[8 + strspn(sql + 8, "; \t\r\n")] == '\0';
 }
 
-/* The message at hand has no rows left: does it end the statement? */
-static void take_done(sherd_result *r)
-{
-    const Sherd__V1__ExecuteReply *m = r->message;
-    if (!m->done || r->is_done) {
-        return;
-    }
-    r->is_done = true;
-    r->tag = m->tag;
-    const char *last_word = strrchr(m->tag, ' '); /* Only the tag tells of changed rows. */
-    r->row_count =
-        m->row_count == 0 && last_word != NULL ? strtoull(last_word, NULL, 10) : m->row_count;
-}
-
-static uint64_t now_ms(void)
-{
-    struct timespec t;
-    clock_gettime(CLOCK_MONOTONIC, &t);
-    return (uint64_t)t.tv_sec * 1000 + (uint64_t)t.tv_nsec / 1000000;
-}
-
-/* What an error in the stream means to the user; keeps the connection's state. */
-static struct status *stream_error(sherd_result *r, struct status *st)
-{
-    sherd_connection *c = r->connection;
-    bool was_open = c->transaction != SHERD_IDLE;
-    note_error(c, st);
-    if (was_open && error_is_no_session(st)) { /* nothing of the transaction will commit */
-        status_free(st);
-        return status_sql(UNAVAILABLE, "08006", "the session was lost with its open transaction");
-    }
-    bool is_unanswered =
-        st->code == STATUS_TIMEOUT && r->deadline_ms != 0 &&
-        now_ms() + TIMEOUT_GRACE_MS / 10 >= r->deadline_ms; /* The clocks differ. */
-    if (!(error_is_disconnect(st) || is_unanswered) || strcmp(st->sqlstate, "08001") == 0 ||
-        (was_open && !r->may_end_transaction)) {
-        return st;
-    }
-    struct status *unknown =
-        status_detail(status_sql(UNKNOWN_OUTCOME, "08007", "%s while a statement ran", st->message),
-                      "The statement may or may not have taken effect.");
-    status_free(st);
-    return unknown;
-}
-
-static void result_free(sherd_result *r)
-{
-    sherd_connection *c = r->connection;
-    if (r->stream != NULL) {
-        grpc_sync_close(r->stream); /* ends a statement that still runs */
-        const Sherd__V1__ExecuteReply *m = r->message;
-        if (!m->done && c->transaction == SHERD_IN_TRANSACTION) {
-            c->transaction = SHERD_IN_FAILED;
-        }
-        if (!m->done && m->n_rows == 0 && c->locks == LOCKS_NONE) {
-            c->locks = LOCKS_UNKNOWN; /* The statement may have taken one since. */
-        }
-    }
-    if (c->result == r) {
-        c->result = NULL;
-    }
-    arena_destroy(r->message_arena);
-    arena_destroy(r->columns_arena);
-    arena_destroy(r->request_arena);
-    mem_free(r);
-}
-
-static struct status *start(sherd_connection *c, const struct sherd_statement *s,
+static struct status *start(sherd_connection *c, const struct sherd_statement *array, int count,
                             sherd_result **out)
 {
-    sherd_result *r = MEM_NEW(sherd_result);
-    r->connection = c;
-    r->request_arena = arena_create(0);
-    r->columns_arena = arena_create(0);
-    r->message_arena = arena_create(0);
-    Sherd__V1__ExecuteRequest q = SHERD__V1__EXECUTE_REQUEST__INIT;
-    q.session = connection_session(c);
-    q.binary_results = s->binary_results != 0;
-    q.copy = 1;
-    const char *text = s->sql;
-    struct status *st = fill_params(&q, s, r->request_arena);
-    if (st == NULL && s->prepared != NULL) {
-        struct prepared *p = prepared_find(c, s->prepared);
-        if (p == NULL) {
-            st = status_sql(NOT_FOUND, "26000", "prepared statement \"%s\" does not exist",
-                            s->prepared);
-        } else {
-            q.prepared = p->name;
-            text = p->sql;
-            st = prepared_ensure(c, p);
-            note_error(c, st);
-        }
-    } else if (st == NULL) {
-        q.sql = (char *)(s->sql == NULL ? "" : s->sql);
+    if (count < 0) {
+        return status_new(INVALID, "a batch cannot have %d statements", count);
     }
-    if (st == NULL) {
-        const char *semicolon = text != NULL ? strchr(text, ';') : NULL;
-        r->may_have_several = semicolon != NULL && semicolon[strspn(semicolon, "; \t\r\n")] != '\0';
-        r->may_end_transaction = has_word(text, "commit") || has_word(text, "end");
-        uint64_t call_ms = s->timeout_ms != 0 ? (uint64_t)s->timeout_ms + TIMEOUT_GRACE_MS : 0;
-        q.timeout_ms = s->timeout_ms;
-        r->deadline_ms = call_ms != 0 ? now_ms() + call_ms : 0;
-        r->stream = grpc_sync_open(c->rpc, "/sherd.v1.Sql/Execute", &q, call_ms);
-        st = next_statement(r);
-        if (st != NULL) {
-            st = stream_error(r, st);
-        }
+    if (c->is_lost && c->call == NULL && count == 1 && is_rollback(array)) {
+        c->is_lost = false;
     }
+    TRY(refuse(c));
+    sherd_result *r = result_create(c);
+    struct status *st = fill_request(&r->call, array, (size_t)count);
     if (st != NULL) {
-        result_free(r);
+        result_destroy(r);
         return st;
     }
-    if (r->message != NULL && r->message->session_locks == LOCKS_UNKNOWN &&
-        has_word(text, "advisory_lock")) {
-        c->locks = LOCKS_UNKNOWN; /* A server of 0.9.1 does not say. */
-    }
-    take_columns(r);
-    c->result = r;
     *out = r;
     return NULL;
 }
 
+/* ---- calls that wait ---- */
+
 sherd_error *sherd_execute_statement(sherd_connection *c, const struct sherd_statement *statement,
                                      sherd_result **out_result)
 {
-    struct sherd_statement s = SHERD_STATEMENT_INIT;
-    memcpy(&s, statement, statement->size < sizeof(s) ? statement->size : sizeof(s));
-    struct status *st = refuse(c);
-    if (st != NULL) {
-        return to_error(st);
-    }
     sherd_result *r = NULL;
-    for (int attempt = 0;; attempt++) {
-        bool was_idle = c->transaction == SHERD_IDLE;
-        bool was_connected = c->rpc != NULL;
-        st = connection_ensure(c);
-        if (st == NULL) {
-            st = start(c, &s, &r);
-        }
-        if (!is_certainly_not_done(st) || !was_idle || !was_connected || attempt == 1) {
-            break;
-        }
-        status_free(st);
-    }
+    struct status *st = start(c, statement, 1, &r);
     if (st != NULL) {
         return to_error(st);
     }
-    if (out_result != NULL) {
-        *out_result = r;
-        return NULL;
-    }
-    int has_result = 1;
-    sherd_error *e = NULL;
-    while (e == NULL && has_result) {
-        e = sherd_next_result(r, &has_result);
-    }
-    sherd_result_free(r);
-    return e;
+    r->call.request.copy = true;
+    return hand_out(r, out_result);
 }
 
 sherd_error *sherd_execute(sherd_connection *c, const char *sql, int param_count,
                            const char *const *params, sherd_result **out_result)
 {
-    if (param_count < 0 || param_count > PARAMS_MAX) {
-        return to_error(status_sql(INVALID, "54023", "%d parameters: at most %d are possible",
-                                   param_count, PARAMS_MAX));
+    struct status *st = check_param_count(param_count);
+    if (st != NULL) {
+        return to_error(st);
     }
-    struct sherd_param *p = mem_zalloc(((size_t)param_count + 1) * sizeof(*p));
+    SCOPED_ARENA(a);
+    struct sherd_param *p = ARENA_ARRAY(a, struct sherd_param, param_count);
     for (int i = 0; i < param_count; i++) {
         p[i].data = params[i];
         p[i].length = params[i] == NULL ? 0 : strlen(params[i]);
@@ -459,254 +283,58 @@ sherd_error *sherd_execute(sherd_connection *c, const char *sql, int param_count
     s.sql = sql;
     s.param_count = param_count;
     s.params = p;
-    sherd_error *e = sherd_execute_statement(c, &s, out_result);
-    mem_free(p);
-    return e;
+    return sherd_execute_statement(c, &s, out_result);
+}
+
+sherd_error *sherd_execute_batch(sherd_connection *c, const struct sherd_statement *statements,
+                                 int count, sherd_result **out_result)
+{
+    sherd_result *r = NULL;
+    struct status *st = start(c, statements, count, &r);
+    if (st != NULL) {
+        return to_error(st);
+    }
+    await_end(&r->call);
+    return hand_out_whole(r, out_result);
 }
 
 struct status *run_simple(sherd_connection *c, const char *sql, char *out_tag)
 {
     sherd_result *r = NULL;
-    struct status *st = to_status(sherd_execute(c, sql, 0, NULL, &r));
-    int has = 1;
-    while (st == NULL && has) {
-        st = to_status(sherd_next_row(r, &has));
+    int has_row = 0;
+    TRY(to_status(sherd_execute(c, sql, 0, NULL, &r)));
+    struct status *st = to_status(sherd_next_row(r, &has_row));
+    if (out_tag != NULL && r->tag != NULL) {
+        (void)snprintf(out_tag, 16, "%s", r->tag);
     }
-    if (st == NULL && out_tag != NULL) {
-        (void)snprintf(out_tag, 16, "%s", sherd_tag(r) == NULL ? "" : sherd_tag(r));
-    }
-    has = 1;
-    while (st == NULL && has) {
-        st = to_status(sherd_next_result(r, &has));
-    }
-    sherd_result_free(r);
+    st = st == NULL ? result_skip_all(r) : st;
+    result_destroy(r);
     return st;
 }
 
-/* ---- COPY ---- */
+/* ---- calls that do not ---- */
 
-#define COPY_PIECE_BYTES ((size_t)1 << 20)
-
-/* One CopyData call. When the server takes no more, its stream says why. */
-static struct status *copy_call(sherd_result *r, struct slice data, bool is_last,
-                                const char *failure)
+sherd_error *sherd_send(sherd_connection *c, const struct sherd_statement *statements, int count)
 {
-    sherd_connection *c = r->connection;
-    struct arena *a = arena_create(0);
-    Sherd__V1__CopyDataRequest q = SHERD__V1__COPY_DATA_REQUEST__INIT;
-    q.session = connection_session(c);
-    q.data = (ProtobufCBinaryData){data.len, (uint8_t *)(uintptr_t)data.data};
-    q.done = is_last;
-    q.failure = (char *)(uintptr_t)(failure != NULL ? failure : "");
-    void *out = NULL;
-    struct status *st = grpc_sync_unary(c->rpc, "/sherd.v1.Sql/CopyData", &q,
-                                        &sherd__v1__copy_data_reply__descriptor, a, 0, &out);
-    bool is_over = st == NULL && ((const Sherd__V1__CopyDataReply *)out)->over;
-    arena_destroy(a);
-    r->is_copy_open = st == NULL && !is_last && !is_over;
-    if (st != NULL) {
-        grpc_sync_close(r->stream);
-        r->stream = NULL;
-        return stream_error(r, st);
-    }
-    if (is_over || is_last) {
-        st = next_message(r);
-        return st != NULL ? stream_error(r, st) : NULL;
-    }
-    return NULL;
-}
-
-static struct status *copy_end(sherd_result *r, const char *failure)
-{
-    return copy_call(r, slice_make(NULL, 0), true, failure);
-}
-
-static struct status *no_copy(void)
-{
-    return status_sql(INVALID, "55000", "no COPY FROM STDIN is in progress");
-}
-
-enum sherd_copy sherd_copy_direction(const sherd_result *r)
-{
-    return r->copy;
-}
-
-sherd_error *sherd_copy_send(sherd_result *r, const void *data, size_t length)
-{
-    struct status *st = NULL;
-    for (size_t i = 0; i < length && st == NULL; i += COPY_PIECE_BYTES) {
-        size_t n = length - i < COPY_PIECE_BYTES ? length - i : COPY_PIECE_BYTES;
-        st = r->is_copy_open ? copy_call(r, slice_make((const uint8_t *)data + i, n), false, NULL)
-                             : no_copy();
+    struct status *st = start(c, statements, count, &c->sent);
+    if (st == NULL && call_step(c->call) && c->call->stage == CALL_ENDED) {
+        grpc_poller_wake(c->poller);
     }
     return to_error(st);
 }
 
-sherd_error *sherd_copy_finish(sherd_result *r, const char *failure)
+sherd_error *sherd_poll(sherd_connection *c, sherd_result **out_result)
 {
-    return to_error(r->is_copy_open ? copy_end(r, failure) : no_copy());
-}
-
-sherd_error *sherd_copy_receive(sherd_result *r, const char **out_data, size_t *out_length)
-{
-    while (r->copy == SHERD_COPY_OUT && r->message != NULL) {
-        ProtobufCBinaryData lines = r->message->copy_data;
-        if (lines.len > 0 && !r->is_copy_read) {
-            r->is_copy_read = true;
-            *out_data = (const char *)lines.data;
-            *out_length = lines.len;
+    sherd_result *r = c->sent;
+    *out_result = NULL;
+    if (grpc_sync_is_forked()) {
+        return to_error(error_if_forked());
+    }
+    while (r == NULL || r->call.stage != CALL_ENDED) {
+        if ((r == NULL || !call_step(&r->call)) && !session_wait(c, 0)) {
             return NULL;
         }
-        if (r->message->done) { /* sherd_next_row() takes its tag */
-            break;
-        }
-        struct status *st = next_message(r);
-        if (st != NULL) {
-            return to_error(stream_error(r, st));
-        }
     }
-    *out_data = "";
-    *out_length = 0;
-    return NULL;
-}
-
-/* ---- results ---- */
-
-static struct status *next_row(sherd_result *r, int *out_has_row)
-{
-    r->current = NULL;
-    for (;;) {
-        if (r->is_done || r->message == NULL) {
-            *out_has_row = 0;
-            return NULL;
-        }
-        if (r->row < r->message->n_rows) {
-            const Sherd__V1__Row *row = r->message->rows[r->row++];
-            if (row->n_values != r->column_count) {
-                return status_new(CORRUPT, "received a row of %zu values for %zu columns",
-                                  row->n_values, r->column_count);
-            }
-            r->current = row;
-            *out_has_row = 1;
-            return NULL;
-        }
-        take_done(r);
-        if (r->is_done) {
-            continue;
-        }
-        if (r->is_copy_open) {
-            return copy_end(r, "no data was sent");
-        }
-        struct status *st = next_message(r);
-        if (st != NULL) {
-            return stream_error(r, st);
-        }
-    }
-}
-
-sherd_error *sherd_next_row(sherd_result *r, int *out_has_row)
-{
-    return to_error(next_row(r, out_has_row));
-}
-
-sherd_error *sherd_next_result(sherd_result *r, int *out_has_result)
-{
-    int has_row = 1;
-    while (has_row) {
-        struct status *st = next_row(r, &has_row);
-        if (st != NULL) {
-            return to_error(st);
-        }
-    }
-    struct status *st = next_statement(r);
-    if (st != NULL) {
-        return to_error(stream_error(r, st));
-    }
-    take_columns(r);
-    *out_has_result = r->message != NULL;
-    return NULL;
-}
-
-/* The reply to an empty statement has the state in which the earlier calls have left the session. */
-static void ask_for_state(sherd_connection *c)
-{
-    struct sherd_statement empty = SHERD_STATEMENT_INIT;
-    sherd_result *r = NULL;
-    empty.sql = "";
-    empty.timeout_ms = STATE_TIMEOUT_MS;
-    if (status_consume(start(c, &empty, &r))) {
-        c->locks = LOCKS_UNKNOWN; /* So the next call fails, instead of going on in a new session. */
-        connection_drop(c);
-    } else {
-        result_free(r);
-    }
-}
-
-void sherd_result_free(sherd_result *r)
-{
-    if (r == NULL) {
-        return;
-    }
-    sherd_connection *c = r->connection;
-    bool has_unseen_statements = r->stream != NULL && r->may_have_several;
-    result_free(r);
-    if (has_unseen_statements) {
-        ask_for_state(c);
-    }
-}
-
-static const Sherd__V1__Column *column_at(const sherd_result *r, int column)
-{
-    ASSERT_MSG(column >= 0 && (size_t)column < r->column_count, "there is no column %d", column);
-    return r->columns[column];
-}
-
-int sherd_column_count(const sherd_result *r)
-{
-    return (int)r->column_count;
-}
-
-const char *sherd_column_name(const sherd_result *r, int column)
-{
-    return column_at(r, column)->name;
-}
-
-uint32_t sherd_column_type(const sherd_result *r, int column)
-{
-    return column_at(r, column)->type;
-}
-
-int32_t sherd_column_typmod(const sherd_result *r, int column)
-{
-    return column_at(r, column)->typmod;
-}
-
-const char *sherd_value(const sherd_result *r, int column, size_t *out_length)
-{
-    (void)column_at(r, column);
-    ASSERT_MSG(r->current != NULL, "there is no current row");
-    const Sherd__V1__Value *v = r->current->values[column];
-    const char *data = NULL;
-    size_t len = 0;
-    if (v->kind_case == SHERD__V1__VALUE__KIND_TEXT) {
-        data = v->text;
-        len = strlen(v->text);
-    } else if (v->kind_case == SHERD__V1__VALUE__KIND_BINARY) {
-        data = v->binary.len == 0 ? "" : (const char *)v->binary.data;
-        len = v->binary.len;
-    }
-    if (out_length != NULL) {
-        *out_length = len;
-    }
-    return data;
-}
-
-const char *sherd_tag(const sherd_result *r)
-{
-    return r->is_done ? r->tag : NULL;
-}
-
-uint64_t sherd_row_count(const sherd_result *r)
-{
-    return r->row_count;
+    c->sent = NULL;
+    return hand_out_whole(r, out_result);
 }

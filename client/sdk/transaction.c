@@ -30,6 +30,9 @@ sherd_error *sherd_commit(sherd_connection *c)
 {
     char tag[16] = "";
     struct status *st = run_simple(c, "COMMIT", tag);
+    if (c->call == NULL) {
+        c->is_lost = false; /* A commit ends the transaction, however it fails. */
+    }
     if (st == NULL && strcmp(tag, "ROLLBACK") == 0) {
         st = status_sql(CONSTRAINT, "25P02",
                         "the transaction had failed and was rolled back instead of committed");
@@ -39,21 +42,17 @@ sherd_error *sherd_commit(sherd_connection *c)
 
 sherd_error *sherd_rollback(sherd_connection *c)
 {
-    if (c->is_lost) { /* the server has rolled it back with the session */
+    struct status *st = connection_check_free(c);
+    if (st != NULL) {
+        return to_error(st);
+    }
+    if (c->transaction != SHERD_IDLE) {
+        st = run_simple(c, "ROLLBACK", NULL);
+    }
+    if (c->is_lost) { /* The server rolls it back with the session. */
         c->is_lost = false;
-        c->transaction = SHERD_IDLE;
-        return NULL;
-    }
-    if (c->transaction == SHERD_IDLE && c->rpc == NULL) {
-        return NULL;
-    }
-    struct status *st = run_simple(c, "ROLLBACK", NULL);
-    if (error_is_disconnect(st) || status_is(st, STATUS_UNKNOWN_OUTCOME)) {
-        /* Lost on the way: rolled back all the same. */
         status_free(st);
-        st = NULL;
-        c->is_lost = false;
-        c->transaction = SHERD_IDLE;
+        return NULL;
     }
     return to_error(st);
 }
@@ -100,7 +99,7 @@ static struct status *take_id(void *ctx, const char *value)
 sherd_error *sherd_transaction_id(sherd_connection *c, char *out, size_t out_size)
 {
     struct id_buffer b = {out, out_size};
-    if (c->transaction != SHERD_IN_TRANSACTION) {
+    if (c->transaction != SHERD_IN_TRANSACTION && !c->is_lost) {
         return to_error(status_sql(INVALID, "25P01", "there is no transaction in progress"));
     }
     return to_error(one_value(c, "SELECT sherd_transaction_id()", 0, NULL, take_id, &b));

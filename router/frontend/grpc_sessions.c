@@ -1,13 +1,16 @@
 /* See grpc_sessions.h. */
 #include "grpc_sessions.h"
 
+#include "api/status_pb.h"
 #include "base/check.h"
 #include "base/mem.h"
 #include "base/release.h"
-#include "decoding/line_feed.h"
-#include "grpc_sink.h"
+#include "base/scoped.h"
+#include "catalog/site.h"
+#include "grpc_execute.h"
 #include "login.h"
 #include "router/session.h"
+#include "session/client_state.h"
 #include "session/functions/advisory_held.h"
 
 #include <uthash.h>
@@ -15,11 +18,15 @@
 #define IDLE_MS 600000
 #define ORPHAN_MS 3000
 #define SWEEP_MS 1000
+#define NODES_MAX 256        /* that a client is told of */
+#define NOTIFICATIONS_MAX 64 /* in one message */
 
-/* A HoldSession call. It is no user of the session, so the idle limits still apply. */
+/* A HoldSession call. It is no user of the session, so its idle timeouts still apply. */
 struct hold {
     struct remote_session *session; /* NULL once it has ended */
-    struct cond ended;
+    struct status *why;             /* it has ended, unless the client has closed it */
+    uint64_t notifications;         /* that it has sent */
+    struct cond changed;
 };
 
 struct remote_session {
@@ -33,6 +40,9 @@ struct remote_session {
     bool is_orphan;       /* Its hold has ended, and no request has come since. */
     bool is_closed;
     bool is_warned; /* of its settings. The reply to OpenSession has no room for that. */
+    bool has_events;
+    bool is_notified;          /* A notification has come at some time, so more may be waiting. */
+    struct grpc_sink *running; /* of the Execute call under way, or NULL */
     struct copy_feed feed;
     UT_hash_handle hh;
 };
@@ -43,6 +53,9 @@ struct grpc_sessions {
     struct remote_session *sessions;
     struct fiber *sweeper; /* It runs while there are sessions. */
     struct cond sweeper_gone;
+    const _Atomic bool *is_serving; /* NULL before the first hold */
+    bool was_serving;
+    uint64_t nodes_version; /* changes with the descriptors of the nodes */
 };
 
 static struct grpc_sessions *sessions_of(struct router *r)
@@ -56,27 +69,85 @@ static struct grpc_sessions *sessions_of(struct router *r)
     return r->grpc;
 }
 
-/* ---- sessions ---- */
+/* ---- discovery ---- */
 
-static void on_ended(void *ctx, struct status *st)
+struct node_list {
+    const struct config *config;
+    struct arena *arena;
+    char **addresses;
+    size_t count;
+};
+
+/* A descriptor does not have ports.sdk, so all nodes are taken to have this one's. */
+static bool list_node(void *ctx, struct slice key, struct slice value, uint64_t revision)
 {
-    *(struct status **)ctx = st;
+    (void)revision;
+    struct node_list *l = ctx;
+    Sherd__V1__NodeDesc *n = NULL;
+    if (key.len == strlen("node/") + sizeof(uint64_t) &&
+        !status_consume(
+            pb_unpack(&sherd__v1__node_desc__descriptor, l->arena, value, (void **)&n)) &&
+        n->role_router && n->address != NULL && n->state != SHERD__V1__NODE_STATE__NODE_GONE) {
+        const char *host = n->address->host;
+        uint32_t port = l->config->sdk_port != 0 ? l->config->sdk_port : n->address->grpc_port;
+        l->addresses[l->count++] =
+            arena_printf(l->arena, strchr(host, ':') != NULL ? "[%s]:%u" : "%s:%u", host, port);
+    }
+    return l->count < NODES_MAX;
 }
 
-/* *ended, which must outlive the session, gets the reason if it is ended from outside. */
+static char **list_nodes(struct router *r, struct arena *a, size_t *out_count)
+{
+    struct node_list l = {r->config, a, ARENA_ARRAY(a, char *, NODES_MAX), 0};
+    meta_scan(r->meta, slice_str("node/"), list_node, &l);
+    *out_count = l.count;
+    return l.addresses;
+}
+
+static bool add_revision(void *sum, struct slice key, struct slice value, uint64_t revision)
+{
+    (void)key;
+    (void)value;
+    *(uint64_t *)sum += revision;
+    return true;
+}
+
+/* ---- sessions ---- */
+
+static void wake_hold(void *session)
+{
+    struct remote_session *r = session;
+    if (r->hold != NULL) {
+        cond_broadcast(&r->hold->changed);
+    }
+}
+
+static void on_notified(void *session)
+{
+    ((struct remote_session *)session)->is_notified = true;
+    wake_hold(session);
+}
+
+static void on_ended(void *session, struct status *st)
+{
+    ((struct remote_session *)session)->ended = st;
+}
+
+/* Sets remote->session. */
 static struct status *open_session(struct fiber *f, struct router *r, const struct sql_call *c,
-                                   struct status **ended, struct session **out)
+                                   struct remote_session *remote)
 {
     const struct rpc_context *ctx = c->context;
     struct session_options o = {.user = slice_str(c->user),
                                 .database = slice_str(c->database),
                                 .application_name = slice_str("grpc"),
                                 .client = ctx->address,
-                                .events = {.ended = on_ended, .ctx = ended}};
+                                .events = {.ended = on_ended, .ctx = remote}};
+    o.events.notified = remote->has_events ? on_notified : NULL;
     o.login_method = login_method_shown(r, &c->login);
     o.outside_user = c->login.outside_user;
-    struct status *st = session_open(f, r, &o, out);
-    login_ended(r, &c->login, "grpc", st == NULL ? *out : NULL, st);
+    struct status *st = session_open(f, r, &o, &remote->session);
+    login_ended(r, &c->login, "grpc", st == NULL ? remote->session : NULL, st);
     return st;
 }
 
@@ -124,7 +195,9 @@ static void remove_session(struct fiber *f, struct grpc_sessions *v, struct remo
     HASH_DEL(v->sessions, r);
     if (r->hold != NULL) {
         r->hold->session = NULL;
-        cond_broadcast(&r->hold->ended);
+        r->hold->why = r->ended != NULL ? status_copy(r->ended) : NULL;
+        wake_hold(r);
+        r->hold = NULL;
     }
     session_close(f, r->session);
     router_unplace(v->router, loop_index(v->loop));
@@ -136,6 +209,9 @@ static void leave(struct fiber *f, struct grpc_sessions *v, struct remote_sessio
 {
     r->used_ns = loop_now_ns(v->loop);
     r->is_closed |= r->ended != NULL || session_is_lost(r->session);
+    if (r->is_notified) {
+        wake_hold(r);
+    }
     if (--r->users == 0 && r->is_closed) {
         fiber_mask(f); /* The call may have been cancelled. */
         remove_session(f, v, r);
@@ -164,20 +240,38 @@ static struct remote_session *find_idle(const struct grpc_sessions *v)
         }
         struct status *why;
         uint64_t ms = session_idle_ms(r->session, &why);
-        status_free(why);
+        if (r->ended == NULL && ms != 0 && now - r->used_ns > ms_to_ns(ms)) {
+            r->ended = why;
+        } else {
+            status_free(why);
+        }
         uint64_t most = r->is_orphan && may_block_others(r->session) ? ORPHAN_MS : IDLE_MS;
-        ms = ms == 0 || ms > most ? most : ms;
-        if (r->ended != NULL || now - r->used_ns > ms_to_ns(ms)) {
+        if (r->ended != NULL || (r->hold == NULL && now - r->used_ns > ms_to_ns(most))) {
             return r;
         }
     }
     return NULL;
 }
 
+static void announce_changes(struct grpc_sessions *v)
+{
+    uint64_t nodes_version = 0;
+    meta_scan(v->router->meta, slice_str("node/"), add_revision, &nodes_version);
+    bool is_serving = v->is_serving == NULL || *v->is_serving;
+    if (nodes_version != v->nodes_version || is_serving != v->was_serving) {
+        v->nodes_version = nodes_version;
+        v->was_serving = is_serving;
+        for (struct remote_session *r = v->sessions; r != NULL; r = r->hh.next) {
+            wake_hold(r);
+        }
+    }
+}
+
 static void sweep_fiber(struct fiber *f, void *arg)
 {
     struct grpc_sessions *v = arg;
     while (v->sessions != NULL && !status_consume(fiber_sleep(f, ms_to_ns(SWEEP_MS)))) {
+        announce_changes(v);
         fiber_mask(f);
         /* The search starts again each time, since closing a session lets others run. */
         for (struct remote_session *r = find_idle(v); r != NULL; r = find_idle(v)) {
@@ -215,7 +309,8 @@ struct status *grpc_session_open(struct fiber *f, struct router *router, void *c
     struct grpc_sessions *v = sessions_of(router);
     const Sherd__V1__OpenSessionRequest *q = c->request;
     struct remote_session *r = MEM_NEW(struct remote_session);
-    struct status *st = open_session(f, router, c, &r->ended, &r->session);
+    r->has_events = q->events;
+    struct status *st = open_session(f, router, c, r);
     for (size_t i = 0; st == NULL && i < q->n_settings; i++) {
         st = session_set(r->session, slice_str(q->settings[i]->key),
                          slice_str(q->settings[i]->value));
@@ -243,6 +338,9 @@ struct status *grpc_session_open(struct fiber *f, struct router *router, void *c
     reply->session.data = (uint8_t *)(uintptr_t)h.data;
     reply->session.len = h.len;
     reply->server_version = arena_strdup(c->context->arena, release_version);
+    reply->state = client_state_of(r->session, c->context->arena, 0);
+    reply->nodes = list_nodes(router, c->context->arena, &reply->n_nodes);
+    reply->cluster_id = site_cluster_id(router);
     c->reply = reply;
     return NULL;
 }
@@ -263,6 +361,60 @@ struct status *grpc_session_close(struct fiber *f, struct router *router, void *
     return NULL;
 }
 
+/* As in PostgreSQL, none is delivered during a request or a transaction. */
+static void take_notifications(struct remote_session *r, struct arena *a,
+                               Sherd__V1__HoldSessionReply *m)
+{
+    struct notification n;
+    m->notifications = ARENA_ARRAY(a, Sherd__V1__Notification *, NOTIFICATIONS_MAX);
+    while (r->users == 0 && m->n_notifications < NOTIFICATIONS_MAX &&
+           session_notification(r->session, &n)) {
+        Sherd__V1__Notification *out = ARENA_NEW(a, Sherd__V1__Notification);
+        sherd__v1__notification__init(out);
+        out->channel = arena_strndup(a, n.channel.data, n.channel.len);
+        out->payload = arena_strndup(a, n.payload.data, n.payload.len);
+        out->pid = n.pid;
+        m->notifications[m->n_notifications++] = out;
+        r->hold->notifications++;
+    }
+}
+
+/* Sends the first message of a hold, and then its events until the session ends. */
+static struct status *serve_hold(struct fiber *f, struct grpc_sessions *v, struct hold *hold,
+                                 struct grpc_relay *relay)
+{
+    SCOPED_ARENA(a);
+    bool has_events = hold->session->has_events;
+    uint64_t nodes_version = v->nodes_version;
+    Sherd__V1__HoldSessionReply m = SHERD__V1__HOLD_SESSION_REPLY__INIT;
+    for (bool is_first = true; hold->session != NULL; is_first = false) {
+        bool has_news = is_first;
+        if (has_events) {
+            has_news |= m.not_serving != !v->was_serving;
+            m.not_serving = !v->was_serving;
+            take_notifications(hold->session, a, &m);
+        }
+        if (has_events && nodes_version != v->nodes_version) {
+            nodes_version = v->nodes_version;
+            m.nodes = list_nodes(v->router, a, &m.n_nodes);
+        }
+        if (has_news || m.n_notifications > 0 || m.n_nodes > 0) {
+            TRY(grpc_relay_send(f, relay, &m.base));
+        } else {
+            TRY(cond_wait(f, &hold->changed));
+        }
+        m.n_notifications = m.n_nodes = 0;
+        arena_reset(a);
+    }
+    if (!has_events || hold->why == NULL) {
+        return NULL;
+    }
+    Sherd__V1__Error why;
+    status_to_error(hold->why, &why);
+    m.ended = &why;
+    return grpc_relay_send(f, relay, &m.base);
+}
+
 struct status *grpc_session_hold(struct fiber *f, struct router *router, void *call)
 {
     struct sql_call *c = call;
@@ -276,13 +428,12 @@ struct status *grpc_session_hold(struct fiber *f, struct router *router, void *c
         return status_sql(INVALID, "55006", "the session is already held by another call");
     }
     struct hold hold = {.session = r};
-    cond_init(&hold.ended);
+    cond_init(&hold.changed);
+    v->is_serving = c->is_serving;
+    announce_changes(v);
     r->hold = &hold;
-    Sherd__V1__HoldSessionReply reply = SHERD__V1__HOLD_SESSION_REPLY__INIT;
-    struct status *st = grpc_relay_send(f, c->relay, &reply.base);
-    while (st == NULL && hold.session != NULL) {
-        st = cond_wait(f, &hold.ended);
-    }
+    struct status *st = serve_hold(f, v, &hold, c->relay);
+    status_free(hold.why);
     if (hold.session != NULL) { /* A proxy may have ended the call of a client that still runs. */
         r->hold = NULL;
         r->is_orphan = true;
@@ -302,7 +453,9 @@ struct status *grpc_session_cancel(struct fiber *f, struct router *router, void 
     if (q->session.len == GRPC_HANDLE_BYTES) {
         HASH_FIND(hh, v->sessions, q->session.data, GRPC_HANDLE_BYTES, r);
     }
-    if (r != NULL) {
+    if (r != NULL && q->discard && r->running != NULL) {
+        r->running->is_discarding = true;
+    } else if (r != NULL && !q->discard) {
         session_cancel(router, session_id(r->session), session_secret(r->session));
     }
     Sherd__V1__CancelReply *reply = ARENA_NEW(c->context->arena, Sherd__V1__CancelReply);
@@ -313,23 +466,19 @@ struct status *grpc_session_cancel(struct fiber *f, struct router *router, void 
 
 /* ---- statements ---- */
 
-/* Unpacked strings have no zero byte (the front refuses it), but may be any other bytes. */
-static struct status *check_texts(const char *sql, const char *name)
-{
-    TRY(type_check_text(slice_str(sql)));
-    return type_check_text(slice_str(name));
-}
-
 struct status *grpc_session_prepare(struct fiber *f, struct router *router, void *call)
 {
     struct sql_call *c = call;
     struct grpc_sessions *v = sessions_of(router);
     const Sherd__V1__PrepareStatementRequest *q = c->request;
-    TRY(check_texts(q->sql, q->name));
     struct remote_session *r;
     TRY(acquire(f, v, &q->session, &r));
-    struct status *st = session_prepare(f, r->session, slice_str(q->name), slice_str(q->sql),
-                                        q->param_types, (int)q->n_param_types);
+    struct status *st = grpc_check_texts(q->sql, q->name);
+    if (st == NULL) {
+        session_close_prepared(r->session, slice_str(q->name));
+        st = session_prepare(f, r->session, slice_str(q->name), slice_str(q->sql), q->param_types,
+                             (int)q->n_param_types);
+    }
     if (st == NULL) {
         struct prepared *p = session_prepared(r->session, slice_str(q->name));
         Sherd__V1__PrepareStatementReply *reply =
@@ -354,126 +503,47 @@ struct status *grpc_session_prepare(struct fiber *f, struct router *router, void
     return st;
 }
 
-static struct status *execute_prepared(struct fiber *f, struct session *s,
-                                       const Sherd__V1__ExecuteRequest *q, struct slice name,
-                                       struct grpc_sink *g)
-{
-    struct prepared *p = session_prepared(s, name);
-    if (p == NULL) {
-        return status_sql(NOT_FOUND, "26000", "prepared statement \"%.*s\" does not exist",
-                          (int)name.len, (const char *)name.data);
-    }
-    const type_oid *types;
-    int n = prepared_params(p, &types);
-    if ((size_t)n != q->n_params) {
-        return status_sql(INVALID, "08P01", "%zu parameters were given, the statement takes %d",
-                          q->n_params, n);
-    }
-    struct arena *a = session_bind_arena(s);
-    struct datum *params = ARENA_ARRAY(a, struct datum, n + 1);
-    for (int i = 0; i < n; i++) {
-        const Sherd__V1__Value *value = q->params[i];
-        switch (value->kind_case) {
-        case SHERD__V1__VALUE__KIND_TEXT:
-            TRY(prepared_param_input(s, p, a, types[i], arena_copy(a, slice_str(value->text)),
-                                     &params[i]));
-            break;
-        case SHERD__V1__VALUE__KIND_BINARY:
-            TRY(type_recv(a, session_io(s), types[i], -1,
-                          arena_copy(a, slice_make(value->binary.data, value->binary.len)),
-                          &params[i]));
-            break;
-        default:
-            params[i] = DATUM_NULL;
-        }
-    }
-    TRY(session_bind(f, s, slice_str(""), p, params, n, NULL, 0));
-    struct portal *portal = session_portal(s, slice_str(""));
-    const struct plan_column *cols;
-    int ncols = portal_columns(portal, &cols);
-    if (ncols > 0) {
-        TRY(g->sink.columns(f, &g->sink, cols, ncols));
-    }
-    bool suspended;
-    session_expect_sync(s);
-    TRY(session_execute(f, s, portal, 0, &g->sink, &suspended));
-    return session_sync(f, s);
-}
-
-struct execution {
-    struct router *router;
-    struct session *session;
-    const Sherd__V1__ExecuteRequest *request;
-    struct grpc_sink *sink;
-};
-
-static struct status *execute(struct fiber *f, void *arg)
-{
-    struct execution *x = arg;
-    struct session *s = x->session;
-    const Sherd__V1__ExecuteRequest *q = x->request;
-    struct status *st;
-    uint64_t deadline_ns = loop_clock_ns(x->router->loop) + ms_to_ns(q->timeout_ms);
-    if (q->timeout_ms != 0 && (fiber_deadline(f) == 0 || deadline_ns < fiber_deadline(f))) {
-        (void)fiber_set_deadline(f, deadline_ns);
-    }
-    if (q->prepared[0] != '\0') {
-        st = execute_prepared(f, s, q, slice_str(q->prepared), x->sink);
-    } else if (q->n_params > 0) {
-        st = session_prepare(f, s, slice_str(""), slice_str(q->sql), NULL, 0);
-        if (st == NULL) {
-            st = execute_prepared(f, s, q, slice_str(""), x->sink);
-        }
-    } else if (line_feed_is_command(slice_str(q->sql))) {
-        st = line_feed_run(f, s, slice_str(q->sql), &x->sink->sink);
-    } else {
-        st = session_simple(f, s, slice_str(q->sql), &x->sink->sink);
-    }
-    if (st != NULL) {
-        session_failed(f, s);
-        (void)status_consume(grpc_sink_flush(f, x->sink)); /* the error is what matters */
-    }
-    fiber_mask(f); /* also after a cancel */
-    txn_await_release(f, x->router);
-    fiber_unmask(f);
-    return st;
-}
-
 struct status *grpc_session_execute(struct fiber *f, struct router *router, void *call)
 {
     struct sql_call *c = call;
     struct grpc_sessions *v = sessions_of(router);
     const Sherd__V1__ExecuteRequest *q = c->request;
-    TRY(check_texts(q->sql, q->prepared));
-    struct remote_session *r = NULL;
-    struct status *own_ended = NULL;
-    struct session *s;
-    if (q->session.len > 0) {
-        TRY(acquire(f, v, &q->session, &r));
-        s = r->session;
-    } else {
-        TRY(open_session(f, router, c, &own_ended, &s));
-    }
+    struct remote_session own = {.is_warned = true}; /* for a call without a session */
+    struct remote_session *r = &own;
+    TRY(q->session.len > 0 ? acquire(f, v, &q->session, &r) : open_session(f, router, c, r));
+    struct session *s = r->session;
     struct grpc_sink g;
-    grpc_sink_init(&g, c->relay, s, q, r != NULL ? &r->feed : NULL);
-    if (r != NULL && !r->is_warned) {
+    grpc_sink_init(&g, c->relay, s, q, r != &own ? &r->feed : NULL);
+    if (!r->is_warned) {
         r->is_warned = true;
         session_warn_of_options(s, &g.sink);
     }
-    struct execution x = {router, s, q, &g};
-    struct status *st = session_run(f, s, execute, &x);
-    grpc_sink_deinit(&g);
-    const struct status *ended = r != NULL ? r->ended : own_ended;
-    if (ended != NULL && status_is(st, STATUS_CANCELLED)) {
+    r->running = &g;
+    struct status *st = grpc_execute(f, router, q, &g);
+    r->running = NULL;
+    if (r->ended != NULL && status_is(st, STATUS_CANCELLED)) {
         status_free(st);
-        st = status_copy(ended);
+        st = status_copy(r->ended);
     }
-    if (r != NULL) {
+    if (r != &own) {
+        copy_feed_deinit(&r->feed); /* A client that waits in CopyData may not be reading. */
+    }
+    /* If the next two cannot be sent, the status of the call still tells the outcome. */
+    if (!session_is_lost(s)) {
+        status_free(grpc_sink_flush(f, &g));
+    }
+    if (q->report) {
+        bool goes_on = r != &own && r->ended == NULL && !session_is_lost(s);
+        status_free(grpc_sink_report(f, &g, st, goes_on, q->known_state,
+                                     r->hold != NULL ? r->hold->notifications : 0));
+    }
+    grpc_sink_deinit(&g);
+    if (r != &own) {
         release(f, v, r);
     } else {
         session_close(f, s);
     }
-    status_free(own_ended);
+    status_free(own.ended);
     return st;
 }
 
@@ -483,7 +553,6 @@ struct status *grpc_session_copy_data(struct fiber *f, struct router *router, vo
     struct sql_call *c = call;
     struct grpc_sessions *v = sessions_of(router);
     const Sherd__V1__CopyDataRequest *q = c->request;
-    TRY(type_check_text(slice_str(q->failure)));
     struct remote_session *r = find_session(v, &q->session);
     if (r == NULL) {
         return no_such_session();

@@ -2,9 +2,9 @@
  * The sessions that gRPC clients have on one loop. grpc_sql.c receives their calls on loop 0, and runs
  * these functions on the loop that the session's handle names.
  *
- * A session serves one request at a time. It ends when it is closed, after ten minutes without a
- * request, or when one of its own idle timeouts has passed. If it has a transaction or advisory
- * locks, it also ends when no request follows the end of its HoldSession call within 3 s.
+ * A session serves one request at a time. It ends when it is closed, when one of its own idle
+ * timeouts has passed, or after ten minutes without a request or a HoldSession call. If it has a
+ * transaction or advisory locks, it also ends when no request follows the end of that call in 3 s.
  */
 #ifndef ROUTER_FRONTEND_GRPC_SESSIONS_H
 #define ROUTER_FRONTEND_GRPC_SESSIONS_H
@@ -21,10 +21,11 @@ struct sql_call {
     struct rpc_context *context;
     const void *request;
     void *reply;
-    struct grpc_relay *relay;    /* of Execute and HoldSession */
-    const char *user, *database; /* if it opens a session */
-    struct login login;          /* of that session; it has been checked */
-    bool keeps_session;          /* OpenSession has succeeded */
+    struct grpc_relay *relay;       /* of Execute and HoldSession */
+    const char *user, *database;    /* if it opens a session */
+    struct login login;             /* of that session; it has been checked */
+    bool keeps_session;             /* OpenSession has succeeded */
+    const _Atomic bool *is_serving; /* for HoldSession: the health of the node */
 };
 
 struct status *grpc_session_open(struct fiber *f, struct router *r, void *call) STATUS_MUST_CHECK;

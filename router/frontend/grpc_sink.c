@@ -3,9 +3,11 @@
 
 #include "api/status_pb.h"
 #include "router/answer.h"
+#include "session/client_state.h"
 #include "session/functions/advisory_held.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #define ROWS_PER_MESSAGE 256
@@ -16,18 +18,69 @@
 
 /* ---- sending ---- */
 
+static struct status *transmit(struct fiber *f, struct grpc_sink *g, Sherd__V1__ExecuteReply *m)
+{
+    m->session_locks = g->has_locks ? SHERD__V1__SESSION_LOCKS__SESSION_LOCKS_HELD
+                                    : SHERD__V1__SESSION_LOCKS__SESSION_LOCKS_NONE;
+    if (!g->is_bundling) {
+        return grpc_relay_send(f, g->relay, &m->base);
+    }
+    Sherd__V1__ExecuteReply bundle = SHERD__V1__EXECUTE_REPLY__INIT;
+    bundle.n_bundled = 1;
+    bundle.bundled = &m;
+    return grpc_relay_append(f, g->relay, &bundle.base);
+}
+
+/* The notices go first, in messages of about LINES_BYTES, and m takes the last few along. */
 static struct status *send(struct fiber *f, struct grpc_sink *g, Sherd__V1__ExecuteReply *m)
 {
     g->has_locks = advisory_is_held(g->session, g->has_locks);
-    m->session_locks = g->has_locks ? SHERD__V1__SESSION_LOCKS__SESSION_LOCKS_HELD
-                                    : SHERD__V1__SESSION_LOCKS__SESSION_LOCKS_NONE;
-    m->notices = g->notices;
-    m->n_notices = g->notice_count;
-    struct status *st = grpc_relay_send(f, g->relay, &m->base);
-    g->notices = NULL;
+    struct status *st = NULL;
+    for (size_t at = 0; st == NULL && at < g->notice_count;) {
+        size_t first = at, bytes = 0;
+        while (at < g->notice_count && bytes < LINES_BYTES) {
+            bytes += pb_packed_size(g->notices[at++]);
+        }
+        Sherd__V1__ExecuteReply alone = SHERD__V1__EXECUTE_REPLY__INIT;
+        Sherd__V1__ExecuteReply *carrier = bytes < LINES_BYTES ? m : &alone;
+        carrier->notices = g->notices + first;
+        carrier->notice_severities = g->severities + first;
+        carrier->n_notices = carrier->n_notice_severities = at - first;
+        st = carrier == m ? NULL : transmit(f, g, &alone);
+    }
+    st = st == NULL ? transmit(f, g, m) : st;
     g->notice_count = g->notice_cap = 0;
     arena_reset(g->notice_arena);
     return st;
+}
+
+struct status *grpc_sink_report(struct fiber *f, struct grpc_sink *g, const struct status *st,
+                                bool has_session, uint64_t known_state, uint64_t notifications_sent)
+{
+    Sherd__V1__ExecuteReply m = SHERD__V1__EXECUTE_REPLY__INIT;
+    Sherd__V1__CallReport report = SHERD__V1__CALL_REPORT__INIT;
+    Sherd__V1__Error error;
+    char transaction[2] = "";
+    if (st != NULL) {
+        status_to_error(st, &error);
+        report.error = &error;
+    }
+    if (has_session) {
+        transaction[0] = session_txn_status(g->session);
+        report.notifications = notifications_sent + client_notifications_due(g->session);
+        report.state = client_state_of(g->session, g->arena, known_state);
+        g->has_locks = advisory_is_held(g->session, false);
+    }
+    report.transaction = transaction;
+    m.report = &report;
+    return transmit(f, g, &m);
+}
+
+/* For rows that the client does not want. */
+static struct status *discard(struct grpc_sink *g)
+{
+    g->is_abandoned = g->is_alone && client_may_abandon_query(g->session);
+    return g->is_abandoned ? &status_cancelled : NULL;
 }
 
 struct status *grpc_sink_flush(struct fiber *f, struct grpc_sink *g)
@@ -52,14 +105,16 @@ static void sink_notice(struct sink *s, const struct status *st, const char *sev
 {
     struct grpc_sink *g = CONTAINER_OF(s, struct grpc_sink, sink);
     struct arena *a = g->notice_arena;
-    (void)severity; /* the SQLSTATE's class tells it: 01 is a warning */
     if (g->notice_count == g->notice_cap) {
         size_t cap = g->notice_cap * 2 + 8;
         Sherd__V1__Error **grown = ARENA_ARRAY(a, Sherd__V1__Error *, cap);
+        char **severities = ARENA_ARRAY(a, char *, cap);
         if (g->notice_count > 0) {
+            memcpy(severities, g->severities, sizeof *severities * g->notice_count);
             memcpy(grown, g->notices, sizeof *grown * g->notice_count);
         }
         g->notices = grown;
+        g->severities = severities;
         g->notice_cap = cap;
     }
     Sherd__V1__Error *e = ARENA_NEW(a, Sherd__V1__Error);
@@ -72,6 +127,7 @@ static void sink_notice(struct sink *s, const struct status *st, const char *sev
     e->constraint = arena_strdup(a, e->constraint);
     e->table = arena_strdup(a, e->table);
     e->column = arena_strdup(a, e->column);
+    g->severities[g->notice_count] = arena_strdup(a, severity);
     g->notices[g->notice_count++] = e;
 }
 
@@ -131,6 +187,9 @@ static size_t make_value(struct grpc_sink *g, struct buf *scratch, type_oid type
 static struct status *sink_rows(struct fiber *f, struct sink *s, const struct batch *b)
 {
     struct grpc_sink *g = CONTAINER_OF(s, struct grpc_sink, sink);
+    if (g->is_discarding) {
+        return discard(g);
+    }
     struct buf scratch = {0};
     struct status *st = NULL;
     for (int r = 0; r < b->nrows && st == NULL;) {
@@ -148,6 +207,7 @@ static struct status *sink_rows(struct fiber *f, struct sink *s, const struct ba
                 row->values[c] = ARENA_NEW(g->arena, Sherd__V1__Value);
                 bytes += make_value(g, &scratch, b->types[c], &b->cols[c][r], row->values[c]);
             }
+            bytes += VALUE_FRAME_BYTES * (size_t)b->ncols;
             r++;
         }
         g->row_count += m.n_rows;
@@ -174,7 +234,9 @@ static struct status *sink_complete(struct fiber *f, struct sink *s, const char 
     snprintf(tag_copy, sizeof(tag_copy), "%s", tag);
     m.done = true;
     m.tag = tag_copy;
-    m.row_count = g->row_count;
+    const char *last_word = strrchr(tag, ' ');
+    uint64_t in_tag = last_word != NULL ? strtoull(last_word, NULL, 10) : 0;
+    m.row_count = in_tag != 0 ? in_tag : g->row_count;
     m.transaction = status;
     g->row_count = 0;
     return send(f, g, &m);
@@ -197,7 +259,9 @@ static struct status *sink_copy_in(struct fiber *f, struct sink *s, const struct
     g->feed->is_complete = false;
     Sherd__V1__ExecuteReply m = SHERD__V1__EXECUTE_REPLY__INIT;
     m.copy = SHERD__V1__COPY__COPY_IN;
-    return send(f, g, &m);
+    TRY(send(f, g, &m));
+    grpc_relay_flush(g->relay);
+    return NULL;
 }
 
 static struct status *sink_copy_read(struct fiber *f, struct sink *s, struct slice *out)
@@ -231,9 +295,12 @@ struct status *copy_feed_put(struct fiber *f, struct copy_feed *feed,
         return NULL;
     }
     buf_put(&feed->coming, q->data.data, q->data.len);
-    feed->is_complete = q->done;
-    if (q->done && q->failure[0] != '\0') {
-        feed->failure = status_sql(INVALID, "57014", "COPY from stdin failed: %s", q->failure);
+    feed->is_complete = q->done || q->failure[0] != '\0';
+    if (q->failure[0] != '\0') {
+        struct status *bad = type_check_text(slice_str(q->failure));
+        feed->failure =
+            bad != NULL ? bad
+                        : status_sql(INVALID, "57014", "COPY from stdin failed: %s", q->failure);
     }
     cond_broadcast(&feed->changed);
     return NULL;
@@ -272,6 +339,9 @@ static struct status *send_lines(struct fiber *f, struct grpc_sink *g)
 static struct status *sink_copy_write(struct fiber *f, struct sink *s, struct slice line)
 {
     struct grpc_sink *g = CONTAINER_OF(s, struct grpc_sink, sink);
+    if (g->is_discarding) {
+        return discard(g);
+    }
     buf_put_slice(&g->lines, line);
     return g->lines.len >= LINES_BYTES ? send_lines(f, g) : NULL;
 }
@@ -287,6 +357,7 @@ void grpc_sink_init(struct grpc_sink *g, struct grpc_relay *relay, struct sessio
                     const Sherd__V1__ExecuteRequest *q, struct copy_feed *feed)
 {
     bool has_limit = q->rows_per_message > 0 && q->rows_per_message <= ROWS_PER_MESSAGE_MAX;
+    const char *rest = q->sql + strcspn(q->sql, ";");
     *g = (struct grpc_sink){
         .sink = {.columns = sink_columns,
                  .rows = sink_rows,
@@ -300,6 +371,8 @@ void grpc_sink_init(struct grpc_sink *g, struct grpc_relay *relay, struct sessio
         .session = s,
         .feed = feed,
         .binary = q->binary_results,
+        .is_bundling = q->bundle,
+        .is_alone = q->n_batch == 0 && rest[strspn(rest, "; \t\r\n")] == '\0',
         .has_locks = advisory_is_held(s, false),
         .rows_per_message = has_limit ? (int)q->rows_per_message : ROWS_PER_MESSAGE,
         .arena = arena_create(0),
@@ -318,9 +391,7 @@ void grpc_sink_init(struct grpc_sink *g, struct grpc_relay *relay, struct sessio
 
 void grpc_sink_deinit(struct grpc_sink *g)
 {
-    if (g->feed != NULL) {
-        copy_feed_deinit(g->feed);
-    }
+    grpc_relay_leave(g->relay);
     buf_deinit(&g->lines);
     arena_destroy(g->notice_arena);
     arena_destroy(g->arena);

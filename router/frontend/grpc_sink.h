@@ -3,7 +3,7 @@
  *
  * Rows gather until a message has rows_per_message of them or some MESSAGE_BYTES, so that every
  * client can read it with the library's default limit of 4 MB. Notices leave with the next message,
- * or, when the statement ends with an error, by themselves before it.
+ * or by themselves if they are many or an error follows.
  *
  * COPY FROM STDIN: the stream says that data is wanted; CopyData calls then bring it into the feed,
  * each answered when there is room for more. COPY TO STDOUT: messages of whole lines.
@@ -32,13 +32,18 @@ struct grpc_sink {
     struct session *session;
     struct copy_feed *feed; /* NULL: the client does not know COPY, or has no session */
     bool binary;
-    bool has_locks; /* session-level advisory locks, as the client knows it */
+    bool is_bundling;
+    bool is_alone;      /* The request has only one statement. */
+    bool is_discarding; /* The client wants no more rows. */
+    bool is_abandoned;  /* So the sink has cancelled the query. */
+    bool has_locks;     /* session-level advisory locks, as the client knows it */
     int rows_per_message;
     uint64_t row_count;
     struct arena *arena; /* of one message */
     struct buf lines;    /* COPY TO: not sent yet */
     struct arena *notice_arena;
     Sherd__V1__Error **notices;
+    char **severities;
     size_t notice_count, notice_cap;
 };
 
@@ -47,6 +52,10 @@ void grpc_sink_init(struct grpc_sink *g, struct grpc_relay *relay, struct sessio
 void grpc_sink_deinit(struct grpc_sink *g);
 /* Sends the notices, and the news of a first advisory lock, that no other message took along. */
 struct status *grpc_sink_flush(struct fiber *f, struct grpc_sink *g) STATUS_MUST_CHECK;
+/* Sends the CallReport for the error st, or NULL. */
+struct status *grpc_sink_report(struct fiber *f, struct grpc_sink *g, const struct status *st,
+                                bool has_session, uint64_t known_state,
+                                uint64_t notifications_sent) STATUS_MUST_CHECK;
 Sherd__V1__Column **grpc_columns(struct arena *a, const struct plan_column *cols, int n);
 
 void copy_feed_deinit(struct copy_feed *feed);

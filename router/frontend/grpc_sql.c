@@ -9,6 +9,7 @@
 #include "base/check.h"
 #include "base/mem.h"
 #include "login.h"
+#include "router/grpc_serving.h"
 #include "router/login_trial.h"
 #include "session/peers.h"
 
@@ -19,6 +20,7 @@ struct service {
     struct grpc_login *login; /* NULL once the node stops */
     struct list visits;
     struct cond visit_ended;
+    _Atomic bool is_serving; /* All loops read it. */
 };
 
 /* A call that uses the routers. The node's stop cancels it, and waits for it. */
@@ -66,7 +68,7 @@ static struct status *run_on(struct fiber *f, struct router *r, unsigned index, 
         return router_call(f, r, index, fn, c);
     }
     struct grpc_relay relay;
-    grpc_relay_begin(f, &relay, stream, index);
+    grpc_relay_begin(f, &relay, stream);
     c->relay = &relay;
     struct status *st = router_call(f, r, index, fn, c);
     struct status *unsent = grpc_relay_end(f, &relay);
@@ -144,7 +146,7 @@ static struct status *handle_hold(struct fiber *f, struct rpc_context *ctx, cons
                                   struct grpc_stream *stream, void *handler_ctx)
 {
     const Sherd__V1__HoldSessionRequest *q = request;
-    struct sql_call c = {.context = ctx, .request = q};
+    struct sql_call c = {.context = ctx, .request = q, .is_serving = &service->is_serving};
     return in_session(f, handler_ctx, q->session, grpc_session_hold, &c, stream);
 }
 
@@ -200,6 +202,13 @@ void grpc_sql_register(struct grpc_front *front, struct loop *l, struct router *
     list_head_init(&service->visits);
     cond_init(&service->visit_ended);
     grpc_sql_serve(front);
+}
+
+void grpc_sql_set_serving(bool is_serving)
+{
+    if (service != NULL) {
+        service->is_serving = is_serving;
+    }
 }
 
 struct status *grpc_sql_superuser(struct fiber *f, const struct rpc_context *caller,

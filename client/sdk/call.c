@@ -1,0 +1,334 @@
+/*
+ * One request, and the only reader of replies to it. No step blocks, so the blocking functions, the
+ * batches and sherd_poll() all drive the same machine.
+ *
+ *   CONNECTING -> PREPARING -> RUNNING -> HEARING or ASKING -> ENDED
+ *        ^------------+-----------+  once, if the request has certainly not run
+ *
+ * HEARING waits for the notifications that the report has announced, such as the session's own.
+ * ASKING gets the state of the session with an empty statement, when a call has ended without a
+ * report, as all calls on servers before release 0.11 do.
+ *
+ * Invariants:
+ * 1. A call that has ended has left the true state of the transaction, or has dropped the session.
+ * 2. An error of the transport means an unknown outcome, unless the request cannot have committed.
+ * 3. The server keeps a statement's timeout. The deadline is only for a server that does not answer.
+ */
+#include "internal.h"
+
+#include "api/status_pb.h"
+#include "base/check.h"
+
+#include <string.h>
+
+enum { ASK_TIMEOUT_MS = 30000, GRACE_MS = 2000 }; /* The grace is for a commit that is under way. */
+
+void call_init(struct call *k, sherd_connection *c)
+{
+    *k = (struct call){.connection = c,
+                       .arena = arena_create(0),
+                       .request = SHERD__V1__EXECUTE_REQUEST__INIT,
+                       .text = "",
+                       .was_idle = c->transaction == SHERD_IDLE,
+                       .reply_arena = arena_create(SIZE_MAX / 2)};
+    c->call = k;
+    c->is_cancelled = false;
+    session_take_news(c);
+}
+
+void call_deinit(struct call *k)
+{
+    sherd_connection *c = k->connection;
+    if (k->stream != NULL) {
+        grpc_sync_close(k->stream);
+        session_drop(c, false);
+    }
+    c->call = NULL;
+    if (!list_is_empty(&c->notifications) || c->state->listens) {
+        grpc_poller_wake(c->poller); /* for sherd_next_notification() */
+    }
+    status_free(k->error);
+    buf_deinit(&k->replies);
+    arena_destroy(k->reply_arena);
+    arena_destroy(k->arena);
+}
+
+/* ---- the replies that have arrived ---- */
+
+Sherd__V1__ExecuteReply *call_reply(const struct call *k, size_t i)
+{
+    void *m = NULL;
+    if (k->taken + i < k->replies.len / sizeof(m)) {
+        memcpy(&m, k->replies.data + (k->taken + i) * sizeof(m), sizeof(m));
+    }
+    return m;
+}
+
+void call_recycle(struct call *k)
+{
+    if (k->taken > 0 && call_reply(k, 0) == NULL) {
+        arena_reset(k->reply_arena);
+        buf_clear(&k->replies);
+        k->taken = 0;
+    }
+}
+
+void call_notify(struct call *k, Sherd__V1__ExecuteReply *m)
+{
+    for (size_t i = 0; i < m->n_notices; i++) {
+        const char *guessed = strncmp(m->notices[i]->sqlstate, "01", 2) == 0 ? "WARNING" : "NOTICE";
+        error_notify(k->connection, status_from_error(m->notices[i]),
+                     i < m->n_notice_severities ? m->notice_severities[i] : guessed);
+    }
+    m->n_notices = 0;
+}
+
+static void take_transaction(sherd_connection *c, const char *state)
+{
+    if (state[0] == SHERD_IDLE || state[0] == SHERD_IN_TRANSACTION || state[0] == SHERD_IN_FAILED) {
+        c->transaction = (enum sherd_transaction)state[0];
+    }
+}
+
+static void take_state(sherd_connection *c, const Sherd__V1__ExecuteReply *m)
+{
+    c->locks = m->session_locks != LOCKS_UNKNOWN ? m->session_locks : c->locks;
+    take_transaction(c, m->transaction);
+    if (m->report != NULL) {
+        take_transaction(c, m->report->transaction);
+        c->session.announced = m->report->notifications;
+        c->session.is_over |= m->report->transaction[0] == '\0';
+    }
+    if (m->report != NULL && m->report->state != NULL) {
+        state_take(c, m->report->state);
+    }
+}
+
+static void take_reply(struct call *k, Sherd__V1__ExecuteReply *m)
+{
+    sherd_connection *c = k->connection;
+    k->has_replies = true;
+    take_state(c, m);
+    if (m->session_locks == LOCKS_UNKNOWN && strcasestr(k->text, "advisory_lock") != NULL) {
+        c->locks = LOCKS_UNKNOWN; /* A server of 0.9.1 does not say. */
+    }
+    if (m->done && !c->session.has_reports) {
+        state_guess(c, k->text, m->tag);
+    }
+    if (strcmp(m->tag, "DISCARD ALL") == 0 || strcmp(m->tag, "DEALLOCATE ALL") == 0 ||
+        (strcmp(m->tag, "DEALLOCATE") == 0 && c->pool != NULL && c->session.has_reports)) {
+        c->epoch++;
+    }
+    if (m->report == NULL) {
+        buf_put(&k->replies, &m, sizeof(void *));
+    } else if (!k->has_report) {
+        k->has_report = true;
+        k->error = m->report->error != NULL ? status_from_error(m->report->error) : NULL;
+    }
+}
+
+/* ---- stages ---- */
+
+static void enter(struct call *k, enum call_stage stage)
+{
+    grpc_sync_close(k->stream);
+    k->stream = NULL;
+    k->stage = stage;
+}
+
+/* Takes st, unless the call has an error already. */
+static void end(struct call *k, struct status *st)
+{
+    sherd_connection *c = k->connection;
+    enter(k, CALL_ENDED);
+    if (k->error == NULL) {
+        k->error = st;
+    } else {
+        status_free(st);
+    }
+    c->is_stuck = c->session.is_unwell && (c->is_stuck || status_is(k->error, STATUS_TIMEOUT) ||
+                                           status_is(k->error, STATUS_UNAVAILABLE));
+    if (c->session.is_over && k->error != NULL) {
+        session_drop(c, c->session.is_unwell);
+    }
+}
+
+static void send(struct call *k, enum call_stage stage, const char *method, const void *request)
+{
+    uint64_t timeout_ms = k->request.timeout_ms;
+    timeout_ms = timeout_ms != 0 ? timeout_ms + GRACE_MS : 0;
+    enter(k, stage);
+    k->answer = NULL;
+    k->stream = grpc_sync_open(k->connection->session.rpc, method, request,
+                               stage == CALL_ASKING ? ASK_TIMEOUT_MS : timeout_ms);
+}
+
+static void send_execute(struct call *k, enum call_stage stage, Sherd__V1__ExecuteRequest *q)
+{
+    q->session = session_handle(&k->connection->session);
+    q->report = true;
+    q->bundle = stage == CALL_RUNNING;
+    q->known_state = k->connection->state->version;
+    send(k, stage, SQL_METHOD("Execute"), q);
+}
+
+/* Prepares the next statement that the session lacks, or sends the request. */
+static void send_next(struct call *k)
+{
+    sherd_connection *c = k->connection;
+    while (k->needed_at < k->needed_count && k->needed[k->needed_at]->epoch == c->epoch) {
+        k->needed_at++;
+    }
+    if (k->needed_at < k->needed_count) {
+        Sherd__V1__PrepareStatementRequest *q = &k->needed[k->needed_at]->request;
+        q->session = session_handle(&c->session);
+        send(k, CALL_PREPARING, SQL_METHOD("PrepareStatement"), q);
+    } else if (k->only_prepares) {
+        end(k, NULL);
+    } else if (c->is_cancelled && k->was_idle) {
+        end(k, status_sql(CANCELLED, "57014", "canceling statement due to user request"));
+    } else if (k->request.n_batch > 0 && !c->session.has_reports) {
+        end(k, status_hint(status_new(UNSUPPORTED, "the server at %s takes no batches", c->address),
+                           "Upgrade it to release 0.11, or send the statements one by one."));
+    } else {
+        send_execute(k, CALL_RUNNING, &k->request);
+    }
+}
+
+void call_break(struct call *k, struct status *st)
+{
+    bool may_have_committed = k->stage == CALL_RUNNING && (k->was_idle || k->may_end_transaction);
+    struct status *told = may_have_committed
+                              ? status_detail(status_sql(UNKNOWN_OUTCOME, "08007",
+                                                         "%s while a statement ran", st->message),
+                                              "The statement may or may not have taken effect.")
+                              : status_sql(UNAVAILABLE, "08006", "%s", st->message);
+    status_free(st);
+    enter(k, CALL_ENDED);
+    session_drop(k->connection, true);
+    end(k, told);
+}
+
+static bool is_state(const struct status *st, enum status_code code, const char *sqlstate)
+{
+    return st->code == code && strcmp(st->sqlstate, sqlstate) == 0;
+}
+
+/* Takes the error of a stream that has brought no report. */
+static void take_error(struct call *k, struct status *st)
+{
+    sherd_connection *c = k->connection;
+    bool is_running = k->stage == CALL_RUNNING;
+    bool is_broken = grpc_sync_is_broken(k->stream);
+    bool has_no_session = is_state(st, STATUS_NOT_FOUND, "08003");
+    bool is_refused = is_broken ? !is_running || is_state(st, STATUS_UNAVAILABLE, "08001")
+                                : is_running && c->session.has_reports &&
+                                      is_state(st, STATUS_UNAVAILABLE, "57P03");
+    if (!k->has_replies && (has_no_session || is_refused)) {
+        enter(k, CALL_CONNECTING);
+        session_drop(c, is_refused);
+        if (k->is_repeated) {
+            call_break(k, st);
+            return;
+        }
+        status_free(st);
+        k->is_repeated = true;
+        k->needed_at = 0;
+    } else if (is_broken) {
+        call_break(k, st);
+    } else if (k->was_idle && !k->has_several && !(is_running && c->session.has_reports)) {
+        end(k, st);
+    } else {
+        Sherd__V1__ExecuteRequest empty = SHERD__V1__EXECUTE_REQUEST__INIT;
+        k->error = st;
+        send_execute(k, CALL_ASKING, &empty);
+    }
+}
+
+static void read_message(struct call *k)
+{
+    Sherd__V1__ExecuteReply *m = NULL;
+    struct status *st = grpc_sync_next(k->stream, &sherd__v1__execute_reply__descriptor,
+                                       k->reply_arena, (void **)&m);
+    if (m == NULL && st != NULL) {
+        take_error(k, st);
+        return;
+    }
+    if (m != NULL && m->n_bundled == 0) {
+        take_reply(k, m);
+    }
+    for (size_t i = 0; m != NULL && i < m->n_bundled; i++) {
+        take_reply(k, m->bundled[i]);
+    }
+    if (k->has_report) { /* The status, which follows at once, adds nothing. */
+        grpc_sync_detach(k->stream);
+        k->stream = NULL;
+        enter(k, CALL_HEARING);
+    } else if (m == NULL) {
+        end(k, NULL);
+    }
+}
+
+/* Takes the end of PREPARING or ASKING. */
+static void take_answer(struct call *k, struct status *st)
+{
+    sherd_connection *c = k->connection;
+    if (k->stage == CALL_PREPARING && st != NULL) {
+        take_error(k, st);
+    } else if (k->stage == CALL_PREPARING) {
+        k->needed[k->needed_at]->epoch = c->epoch;
+        send_next(k);
+    } else {
+        if (st == NULL) {
+            take_state(c, k->answer);
+        } else if (strcmp(st->sqlstate, "25P02") == 0) {
+            c->transaction = SHERD_IN_FAILED;
+        } else {
+            c->session.is_over = true;
+        }
+        end(k, st);
+    }
+}
+
+bool call_step(struct call *k)
+{
+    struct status *st = NULL;
+    ASSERT(k->stage != CALL_ENDED);
+    if (grpc_sync_is_forked()) {
+        k->stage = CALL_ENDED;
+        k->error = error_if_forked();
+    } else if (k->stage == CALL_CONNECTING) {
+        if (!session_ensure(k->connection, &st)) {
+            return false;
+        }
+        if (st != NULL) {
+            end(k, st);
+        } else {
+            send_next(k);
+        }
+    } else if (k->stage == CALL_HEARING) {
+        const struct session *s = &k->connection->session;
+        if (s->hold != NULL && s->heard < s->announced) {
+            return false;
+        }
+        end(k, NULL);
+    } else if (!grpc_sync_is_ready(k->stream)) {
+        return false;
+    } else if (k->stage == CALL_RUNNING) {
+        read_message(k);
+    } else if (stream_read_all(k->stream,
+                               k->stage == CALL_ASKING
+                                   ? &sherd__v1__execute_reply__descriptor
+                                   : &sherd__v1__prepare_statement_reply__descriptor,
+                               k->arena, &k->answer, &st)) {
+        take_answer(k, st);
+    }
+    return true;
+}
+
+void call_advance(struct call *k)
+{
+    if (!call_step(k)) {
+        (void)session_wait(k->connection, -1);
+    }
+}

@@ -1,0 +1,123 @@
+/*
+ * What a connection knows of its session's state, for the session that may replace it. The server
+ * reports that state. For servers before release 0.11 it is guessed from the statements, and in
+ * doubt it counts as lost.
+ */
+#include "internal.h"
+
+#include "base/scoped.h"
+
+#include <string.h>
+
+enum { GUESSED_MAX = 100 }; /* statements that are kept for restoring */
+
+void state_take(sherd_connection *c, const Sherd__V1__SessionState *state)
+{
+    struct arena *a = arena_create(SIZE_MAX / 2);
+    void *copy = NULL;
+    if (status_consume(pb_copy(state, a, &copy))) {
+        c->has_unknown_state = true;
+        arena_destroy(a);
+        return;
+    }
+    arena_destroy(c->state_arena);
+    c->state_arena = a;
+    c->state = copy;
+    c->has_listened |= c->state->listens;
+}
+
+void state_clear(sherd_connection *c)
+{
+    Sherd__V1__SessionState empty = SHERD__V1__SESSION_STATE__INIT;
+    c->has_unknown_state = false;
+    c->locks = LOCKS_NONE;
+    state_take(c, &empty);
+}
+
+static void keep_for_restoring(sherd_connection *c, const char *sql)
+{
+    SCOPED_ARENA(a);
+    Sherd__V1__SessionState state = SHERD__V1__SESSION_STATE__INIT;
+    state.restore = ARENA_ARRAY(a, char *, c->state->n_restore + 1);
+    for (size_t i = 0; i < c->state->n_restore; i++) {
+        if (strcmp(c->state->restore[i], sql) != 0) {
+            state.restore[state.n_restore++] = c->state->restore[i];
+        }
+    }
+    if (state.n_restore >= GUESSED_MAX) {
+        state.n_restore = 0;
+        c->has_unknown_state = true;
+    }
+    state.restore[state.n_restore++] = (char *)sql;
+    state_take(c, &state);
+}
+
+void state_guess(sherd_connection *c, const char *sql, const char *tag)
+{
+    static const char *const words[] = {"set_config", "temp", "temporary", "pg_temp", "hold"};
+    bool is_set = strcmp(tag, "SET") == 0 || strcmp(tag, "RESET") == 0;
+    bool is_alone = !text_has_several(sql);
+    if (strcmp(tag, "DISCARD ALL") == 0) {
+        state_clear(c);
+    } else if (is_set && is_alone && c->transaction == SHERD_IDLE) {
+        keep_for_restoring(c, sql);
+    } else if (is_set) {
+        c->has_unknown_state |= !is_alone || (strncasecmp(sql, "SET LOCAL ", 10) != 0 &&
+                                              strncasecmp(sql, "SET TRANSACTION ", 16) != 0);
+    } else {
+        c->has_unknown_state |=
+            strcmp(tag, "PREPARE") == 0 || (strcmp(tag, "DO") == 0 && text_has_word(sql, "set"));
+        for (size_t i = 0; i < sizeof(words) / sizeof(words[0]); i++) {
+            c->has_unknown_state |= text_has_word(sql, words[i]);
+        }
+    }
+}
+
+bool state_is_restorable(const sherd_connection *c)
+{
+    return c->locks == LOCKS_NONE && !c->has_unknown_state && c->state->n_unrestorable == 0 &&
+           !c->state->listens;
+}
+
+static void list_loss(struct buf *list, bool is_lost, const char *what)
+{
+    if (is_lost) {
+        buf_printf(list, "%s%s", list->len > 0 ? " and " : "", what);
+    }
+}
+
+/* The error is not UNAVAILABLE, after which sherd_run() would simply go on. */
+struct status *state_take_loss(sherd_connection *c)
+{
+    static const char locks[] = "advisory locks";
+    if (state_is_restorable(c)) {
+        return NULL;
+    }
+    SCOPED_BUF(list);
+    bool names_locks = false;
+    for (size_t i = 0; i < c->state->n_unrestorable; i++) {
+        list_loss(&list, true, c->state->unrestorable[i]);
+        names_locks |= strcmp(c->state->unrestorable[i], locks) == 0;
+    }
+    list_loss(&list, c->locks != LOCKS_NONE && !names_locks, locks);
+    list_loss(&list, c->state->listens, "undelivered notifications");
+    list_loss(&list, c->has_unknown_state, "role, settings and temporary objects");
+    const char *doubt = c->has_unknown_state || c->locks == LOCKS_UNKNOWN ? ", if it had any" : "";
+    c->state->n_unrestorable = 0;
+    c->state->listens = false;
+    c->has_unknown_state = false;
+    c->locks = LOCKS_NONE;
+    return status_hint(status_sql(INVALID, "57P01", "the session was lost with its %.*s%s",
+                                  (int)list.len, (const char *)list.data, doubt),
+                       "The statement was not run. Set up again what you need before you go on.");
+}
+
+const char *sherd_setting(const sherd_connection *c, const char *name)
+{
+    for (size_t i = 0; i < c->state->n_settings; i++) {
+        if (strcasecmp(c->state->settings[i]->key, name) == 0) {
+            return c->state->settings[i]->value;
+        }
+    }
+    return NULL;
+}

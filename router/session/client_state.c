@@ -1,0 +1,226 @@
+/* See client_state.h. Each call of libsherd asks for the state, so its version is a cheap digest. */
+#include "client_state.h"
+
+#include "answer.h"
+#include "base/check.h"
+#include "base/scoped.h"
+#include "metadata/schema_tables.h"
+#include "plan/effects.h"
+#include "session/functions/advisory_held.h"
+#include "session/settings/setting_rows.h"
+#include "session_internal.h"
+
+#include <xxhash.h>
+
+enum { UNRESTORABLE_MAX = 5 };
+
+/* ---- what can be restored ---- */
+
+/* The value that the setting would have after a rollback. */
+static const char *committed_value(const struct session *s, const struct session_setting *v)
+{
+    for (int i = 0; i < s->undo_count; i++) {
+        if (s->undo[i].setting == v) {
+            return s->undo[i].kept;
+        }
+    }
+    return v->kept;
+}
+
+/* A name, or the body of an E'' string. */
+static const char *quoted(struct arena *a, const char *text, char quote)
+{
+    char *out = arena_zalloc(a, 2 * strlen(text) + 3);
+    char *at = out;
+    *at++ = quote;
+    for (; *text != '\0'; text++) {
+        if (*text == quote || (*text == '\\' && quote == '\'')) {
+            *at++ = *text;
+        }
+        *at++ = *text;
+    }
+    *at = quote;
+    return out;
+}
+
+/* The order of restoring. SET cannot take a list of names as one string, so lists need a query,
+ * which must run before a timeout or sherd.as_of can make it fail. */
+enum turn { TURN_LISTS, TURN_PLAIN, TURN_AUTHORIZATION, TURN_ROLE, TURN_AS_SUPERUSER, TURN_NEVER };
+
+static enum turn turn_of(struct session *s, const char *name)
+{
+    const struct setting_def *d = setting_find(name);
+    if (setting_is_mode(name) || strcmp(name, "seed") == 0) {
+        return TURN_NEVER;
+    }
+    if (d != NULL && d->kind == SETTING_NAMES) {
+        return TURN_LISTS;
+    }
+    if (d != NULL && d->kind == SETTING_ROLE) {
+        return strcmp(name, "role") == 0 ? TURN_ROLE : TURN_AUTHORIZATION;
+    }
+    return setting_needs_superuser(name) && identity_is_super(s) ? TURN_AS_SUPERUSER : TURN_PLAIN;
+}
+
+static char *assignment(struct arena *a, enum turn turn, const char *name, const char *value)
+{
+    if (value == NULL) {
+        return arena_printf(a, "RESET %s", quoted(a, name, '"'));
+    }
+    if (turn == TURN_LISTS) {
+        return arena_printf(a, "SELECT pg_catalog.set_config('%s', E%s, false)", name,
+                            quoted(a, value, '\''));
+    }
+    return arena_printf(a, "SET %s TO E%s", quoted(a, name, '"'), quoted(a, value, '\''));
+}
+
+static void list_restoring(struct session *s, struct arena *a, Sherd__V1__SessionState *out)
+{
+    out->restore = ARENA_ARRAY(a, char *, HASH_COUNT(s->settings) + HASH_COUNT(s->notify.channels));
+    for (const struct listening *l = s->notify.channels; l != NULL; l = l->hh.next) {
+        out->restore[out->n_restore++] = arena_printf(a, "LISTEN %s", quoted(a, l->channel, '"'));
+    }
+    for (enum turn turn = 0; turn < TURN_NEVER; turn++) {
+        for (const struct session_setting *v = s->settings; v != NULL; v = v->hh.next) {
+            const char *value = committed_value(s, v);
+            /* A custom setting still exists after RESET, and a new authorization clears the role. */
+            bool is_needed = !text_is_same(value, v->start) ||
+                             (value == NULL ? setting_find(v->name) == NULL : turn == TURN_ROLE);
+            if (!v->is_absent && is_needed && turn_of(s, v->name) == turn) {
+                out->restore[out->n_restore++] = assignment(a, turn, v->name, value);
+            }
+        }
+    }
+}
+
+/* ---- what cannot ---- */
+
+static bool note_table(void *found, const Sherd__V1__TableDesc *table)
+{
+    (void)table;
+    *(bool *)found = true;
+    return false;
+}
+
+/* A transaction may have dropped them without having committed that. */
+static bool has_temporary_tables(struct session *s)
+{
+    bool found = s->temp_schema != 0 && s->schema != NULL;
+    if (s->temp_schema != 0 && !found) {
+        struct catalog *c = session_catalog(s);
+        catalog_each_table_in(c, s->temp_schema, note_table, &found);
+        catalog_unref(c);
+    }
+    return found;
+}
+
+static void list_unrestorable(struct session *s, struct arena *a, Sherd__V1__SessionState *out)
+{
+    bool has_cursors = false;
+    bool has_statements = false;
+    for (const struct portal *p = s->portals; p != NULL; p = p->hh.next) {
+        has_cursors |= p->is_held;
+    }
+    for (const struct prepared *p = s->prepared; p != NULL; p = p->hh.next) {
+        has_statements |= p->is_inner;
+    }
+    const char *kinds[UNRESTORABLE_MAX] = {advisory_is_held(s, false) ? "advisory locks" : NULL,
+                                           has_temporary_tables(s) ? "temporary tables" : NULL,
+                                           has_cursors ? "cursors" : NULL,
+                                           has_statements ? "statements of PREPARE" : NULL,
+                                           s->slots != NULL ? "replication slots" : NULL};
+    out->unrestorable = ARENA_ARRAY(a, char *, UNRESTORABLE_MAX);
+    for (int i = 0; i < UNRESTORABLE_MAX; i++) {
+        if (kinds[i] != NULL) {
+            out->unrestorable[out->n_unrestorable++] = arena_strdup(a, kinds[i]);
+        }
+    }
+}
+
+/* ---- the whole ---- */
+
+static const char *reset_statement(const struct session *s, const Sherd__V1__SessionState *state)
+{
+    bool is_changed = state->n_unrestorable > 0 || state->listens || s->temp_schema != 0;
+    for (const struct session_setting *v = s->settings; v != NULL; v = v->hh.next) {
+        is_changed |= !text_is_same(committed_value(s, v), v->start);
+    }
+    if (is_changed) {
+        return "DISCARD ALL";
+    }
+    for (const struct session_sequence *q = s->sequences; q != NULL; q = q->hh.next) {
+        if (q->is_defined) {
+            return "DISCARD SEQUENCES";
+        }
+    }
+    return "";
+}
+
+static uint64_t mix(uint64_t digest, const char *text)
+{
+    return XXH3_64bits_withSeed(text, text != NULL ? strlen(text) + 1 : 0, digest);
+}
+
+static uint64_t digest_of_state(const struct session *s, const Sherd__V1__SessionState *state)
+{
+    uint64_t digest = mix(0, state->reset);
+    for (size_t i = 0; i < state->n_unrestorable; i++) {
+        digest = mix(digest, state->unrestorable[i]);
+    }
+    for (const struct session_setting *v = s->settings; v != NULL; v = v->hh.next) {
+        digest = mix(mix(mix(mix(digest, v->name), v->value), v->start), committed_value(s, v));
+    }
+    for (const struct listening *l = s->notify.channels; l != NULL; l = l->hh.next) {
+        digest = mix(digest, l->channel);
+    }
+    return digest | 1;
+}
+
+static void list_reported(struct session *s, struct arena *a, Sherd__V1__SessionState *out)
+{
+    SCOPED_BUF(entries);
+    for (size_t i = 0; setting_at(i) != NULL; i++) {
+        const struct setting_def *d = setting_at(i);
+        if (d->is_reported) {
+            Sherd__V1__SessionState__SettingsEntry *e = arena_alloc(a, sizeof(*e));
+            sherd__v1__session_state__settings_entry__init(e);
+            e->key = arena_strdup(a, d->name);
+            e->value = arena_strdup(a, session_setting(s, d->name));
+            buf_put(&entries, &e, sizeof(void *));
+            out->n_settings++;
+        }
+    }
+    ASSERT(entries.len > 0);
+    out->settings = memcpy(arena_alloc(a, entries.len), entries.data, entries.len);
+}
+
+Sherd__V1__SessionState *client_state_of(struct session *s, struct arena *a, uint64_t known)
+{
+    Sherd__V1__SessionState *state = ARENA_NEW(a, Sherd__V1__SessionState);
+    sherd__v1__session_state__init(state);
+    list_unrestorable(s, a, state);
+    state->listens = s->notify.channels != NULL;
+    state->reset = arena_strdup(a, reset_statement(s, state));
+    state->version = digest_of_state(s, state);
+    if (state->version == known) {
+        return NULL;
+    }
+    list_restoring(s, a, state);
+    list_reported(s, a, state);
+    return state;
+}
+
+size_t client_notifications_due(const struct session *s)
+{
+    return s->state == STATE_IDLE ? s->notify.count : 0;
+}
+
+bool client_may_abandon_query(const struct session *s)
+{
+    const struct plan *p = s->attempt != NULL ? s->attempt->running : NULL;
+    if (s->state != STATE_ONE || p == NULL || answer_has_effects(s) || s->answer.is_protected) {
+        return false;
+    }
+    const struct effects *e = p->effects;
+    return plan_is_read_only(p) && (e == NULL || (!e->has_unknown && e->sequences.n == 0));
+}

@@ -1,0 +1,20 @@
+/* The state of a session as a client needs it, to replace the session or to reuse it. */
+#ifndef ROUTER_SESSION_CLIENT_STATE_H
+#define ROUTER_SESSION_CLIENT_STATE_H
+
+#include "base/arena.h"
+#include "sherd/v1/sql.pb-c.h"
+
+struct session;
+
+/* Between two requests. Returns NULL if the state has the version `known`. */
+Sherd__V1__SessionState *client_state_of(struct session *s, struct arena *a, uint64_t known);
+
+/* How many notifications session_notification() would give now. */
+size_t client_notifications_due(const struct session *s);
+
+/* Whether the running statement only reads and is its own transaction, so that it can be stopped
+ * without a trace. */
+bool client_may_abandon_query(const struct session *s);
+
+#endif
