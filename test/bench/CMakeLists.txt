@@ -4,6 +4,7 @@ sherd_executable(raft_bench SOURCES raft_bench.c ../lib/log_fsm.c LINK sherd::re
 sherd_executable(shard_bench SOURCES shard_bench.c LINK sherd::shard sherd::simulated)
 target_include_directories(shard_bench PRIVATE ${CMAKE_CURRENT_LIST_DIR}/../../shard)
 sherd_executable(store_bench SOURCES store_bench.c LINK sherd::base)
+sherd_executable(sdk_bench SOURCES sdk_bench.c LINK sherd_shared PkgConfig::PQ Threads::Threads)
 
 # scale.py preloads this library into servers, which must not be sanitized.
 if(NOT SHERD_SANITIZE)
