@@ -64,26 +64,35 @@ static struct status *try_index(struct ddl *d, const Sherd__V1__TableDesc *t,
     return row != NULL ? entries_make(e) : NULL;
 }
 
+struct status *omitted_add(struct omissions *io, const Sherd__V1__TableDesc *t,
+                           const Sherd__V1__IndexDesc *ix, const char *reason)
+{
+    ASSERT(ix->inverted || index_is_computed(t, ix));
+    TRY(ARENA_ROOM(io->a, io));
+    Sherd__V1__OmittedIndex *x = ARENA_NEW(io->a, Sherd__V1__OmittedIndex);
+    sherd__v1__omitted_index__init(x);
+    x->table_id = t->id;
+    x->oid = ix->oid;
+    x->reason = arena_strdup(io->a, reason);
+    io->v[io->n++] = x;
+    return NULL;
+}
+
 static struct status *omit_failing(struct ddl *d, struct datum *row,
                                    const Sherd__V1__TableDesc **io_table, struct omissions *io)
 {
     const Sherd__V1__TableDesc *t = *io_table;
     for (size_t i = 1; i < t->n_indexes; i++) {
         Sherd__V1__IndexDesc *ix = t->indexes[i];
-        TRY(ARENA_ROOM(io->a, io));
         struct status *st =
             ix->inverted || index_is_computed(t, ix) ? try_index(d, t, ix, row) : NULL;
         if (!error_is_of_data(st)) {
             TRY(st);
             continue;
         }
-        Sherd__V1__OmittedIndex *x = ARENA_NEW(io->a, Sherd__V1__OmittedIndex);
-        sherd__v1__omitted_index__init(x);
-        x->table_id = t->id;
-        x->oid = ix->oid;
-        x->reason = arena_printf(io->a, "%s", st->message);
+        const char *reason = arena_strdup(d->a, st->message);
         status_free(st);
-        io->v[io->n++] = x;
+        TRY(omitted_add(io, t, ix, reason));
         *io_table = without_index(d->a, *io_table, ix->oid);
     }
     return NULL;

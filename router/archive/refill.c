@@ -44,7 +44,10 @@ static struct status *check_same(struct fiber *f, struct refill_lane *l, struct 
     TRY(read_rows_at(f, txn, a, &fr, &rows));
     for (int i = 0; i < result->nskipped; i++) {
         struct slice row = items[result->skipped[i]].value;
-        TRY(key_set_find(&rows, row) == NULL ? l->owner->duplicate(l->owner, row) : NULL);
+        if (key_set_find(&rows, row) == NULL) {
+            l->has_duplicate = true;
+            TRY(l->is_unique ? NULL : l->owner->duplicate(l->owner, row));
+        }
     }
     return NULL;
 }
@@ -58,10 +61,11 @@ static struct status *write_keys(struct fiber *f, struct load_lane *lane, struct
     struct txn_write_result result = {0};
     if (lane == &w->lanes[REFILL_DELETE].lane) {
         like.kind = SHERD__V1__OP_KIND__OP_DELETE;
-    } else if (lane == &w->lanes[REFILL_ROW].lane && w->duplicate != NULL) {
+    } else if (l->is_unique || (l == &w->lanes[REFILL_ROW] && w->duplicate != NULL)) {
         like = (struct txn_write){.kind = SHERD__V1__OP_KIND__OP_INSERT, .skip_conflict = true};
     }
     TRY(load_write(f, lane, txn, a, like, items, n, &result));
+    ASSERT(result.nskipped == 0 || like.skip_conflict);
     return result.nskipped > 0 ? check_same(f, l, txn, a, items, &result) : NULL;
 }
 
@@ -79,6 +83,13 @@ void refill_open(struct refill *w, struct load_options o, const Sherd__V1__Table
                                                  .write = write_keys};
         load_add_lane(w->load, &w->lanes[kind].lane);
     }
+}
+
+void refill_add_unique_lane(struct refill *w, struct refill_lane *lane)
+{
+    *lane = w->lanes[REFILL_ENTRY];
+    lane->is_unique = true;
+    load_add_lane(w->load, &lane->lane);
 }
 
 struct status *refill_close(struct fiber *f, struct refill *w, struct status *st)

@@ -19,12 +19,16 @@ struct refill {
     struct refill_lane {
         struct load_lane lane;
         struct refill *owner;
+        bool is_unique, has_duplicate; /* see refill_add_unique_lane() */
     } lanes[REFILL_KINDS];
 };
 
 /* Shards take fence_id for the table; t is NULL for the keys of many. refill_close() must follow. */
 void refill_open(struct refill *w, struct load_options o, const Sherd__V1__TableDesc *t,
                  uint32_t fence_id, uint64_t version);
+/* For the entries of one unique index. If a key comes with two values, it keeps the first, and the lane
+ * has_duplicate by the time of refill_close(). The lane is borrowed until then. */
+void refill_add_unique_lane(struct refill *w, struct refill_lane *lane);
 /* With st NULL all is committed when it returns NULL. Else it returns st. */
 struct status *refill_close(struct fiber *f, struct refill *w, struct status *st) STATUS_MUST_CHECK;
 

@@ -16,6 +16,8 @@ struct filling {
     const Sherd__V1__TableDesc *old;
     struct omissions omitted;
     struct refill out;
+    struct refill_lane *unique; /* by the position of an index */
+    struct id_map lanes;        /* oid of an index: its position, if it has such a lane */
     struct entries *e;
     struct row_column *layout; /* the new one */
     bool is_recoded;           /* stored rows cannot stay as they are */
@@ -72,7 +74,9 @@ static struct status *put_row(struct fiber *f, struct filling *w, struct slice s
     const struct entries *e = w->e;
     TRY(refill_add(f, &w->out, REFILL_ROW, e->key, stored));
     for (int i = 0; i < e->n; i++) {
-        TRY(refill_add(f, &w->out, REFILL_ENTRY, e->v[i].key, e->v[i].value));
+        uint32_t at = id_map_get(&w->lanes, e->v[i].index->oid);
+        const struct refill_lane *l = at != 0 ? &w->unique[at] : &w->out.lanes[REFILL_ENTRY];
+        TRY(load_add(f, w->out.load, &l->lane, e->v[i].key, e->v[i].value, (struct slice){0}));
     }
     metric_add(w->out.router->archiver->m_restored, 1);
     return NULL;
@@ -106,6 +110,20 @@ static struct status *put_rows(struct fiber *f, struct filling *w, struct merge 
     }
 }
 
+/* Keys that were distinct can come out equal, with another library or another spatial_ref_sys. */
+static void watch_unique_indexes(struct filling *w, const Sherd__V1__TableDesc *t)
+{
+    bool may_omit = version_has(meta_version(w->d->router->meta), FEATURE_RESTORE_OPTIONS);
+    w->unique = ARENA_ARRAY(w->d->a, struct refill_lane, t->n_indexes);
+    w->lanes.a = w->d->a;
+    for (uint32_t i = 1; may_omit && i < t->n_indexes; i++) {
+        if (t->indexes[i]->unique && index_is_computed(t, t->indexes[i])) {
+            refill_add_unique_lane(&w->out, &w->unique[i]);
+            id_map_put(&w->lanes, t->indexes[i]->oid, i);
+        }
+    }
+}
+
 struct status *restore_rows(struct fiber *f, const struct restore *x,
                             const Sherd__V1__ArchiveTask *task, struct arena *a,
                             Sherd__V1__ArchivePiece **out)
@@ -130,7 +148,13 @@ struct status *restore_rows(struct fiber *f, const struct restore *x,
     struct load_options o = {.router = d.router, .gentle_until_ns = pace_gentle_until(d.router, task->rate_mb)};
     refill_open(&w.out, o, t, t->id, VERSION_FILLED);
     load_never_pause(w.out.load); /* it has a rate */
+    watch_unique_indexes(&w, t);
     TRY(refill_close(f, &w.out, put_rows(f, &w, m, task, &stop)));
+    for (size_t i = 1; i < t->n_indexes; i++) {
+        if (w.unique[i].has_duplicate) {
+            TRY(omitted_add(&w.omitted, t, t->indexes[i], "two rows have the same key"));
+        }
+    }
     Sherd__V1__ArchivePiece done = SHERD__V1__ARCHIVE_PIECE__INIT;
     Sherd__V1__ExportRange left = SHERD__V1__EXPORT_RANGE__INIT;
     left.start = pb_bytes(stop);

@@ -5,6 +5,7 @@
 #include "omitted.h"
 #include "plan.h"
 
+#include "analyze/routine/index_code.h"
 #include "base/turn.h"
 #include "catalog/extensions/reference_systems.h"
 #include "sql/spatial/reference.h"
@@ -81,16 +82,25 @@ static struct status *read_system(void *ctx, const struct func_def *f, const str
     return NULL;
 }
 
-/* False if the table's indexes may need rows of spatial_ref_sys that only a restore can give them: a
- * backup of tables may lack them, and a user's function reads them through a session. */
-static bool find_systems(struct rehearsal *x, const struct object *table)
+static void find_systems(struct rehearsal *x, const struct object *table)
 {
     const Sherd__V1__ExtensionDesc *extension =
         catalog_extension(x->d.catalog, table->database_id, REFERENCE_EXTENSION);
     x->systems = extension != NULL
                      ? object_named(&x->plan, KIND_TABLE, extension->schema_id, REFERENCE_TABLE)
                      : NULL;
-    return x->systems == NULL || (x->systems->has_rows && table->table->index_code == NULL);
+}
+
+/* False if the index may need rows of spatial_ref_sys that only a restore can give it: a backup of tables
+ * may lack them, and a user's function reads them through a session. */
+static bool can_compute(const struct rehearsal *x, const Sherd__V1__TableDesc *t,
+                        const Sherd__V1__IndexDesc *ix)
+{
+    bool calls_routine = text_calls_routine(ix->where_sql);
+    for (size_t i = 0; i < ix->n_columns; i++) {
+        calls_routine |= text_calls_routine(t->columns[ix->columns[i]->ordinal]->generated_sql);
+    }
+    return x->systems == NULL || (x->systems->has_rows && !calls_routine);
 }
 
 /* ---- indexes ---- */
@@ -152,13 +162,15 @@ static struct status *check_table(struct rehearsal *x, const struct object *o)
     }
     struct entries **indexes = ARENA_ARRAY(a, struct entries *, t->n_indexes);
     size_t count = 0;
+    find_systems(x, o);
     for (size_t i = 1; i < t->n_indexes; i++) {
         if (index_is_computed(t, t->indexes[i])) {
             struct status *st = entries_open_one(&d, t, t->indexes[i], &indexes[count]);
-            TRY(judge(x, indexes[count++], st));
+            TRY(judge(x, indexes[count], st));
+            count += can_compute(x, t, t->indexes[i]);
         }
     }
-    return count > 0 && find_systems(x, o) ? check_rows(x, o, indexes, count) : NULL;
+    return count > 0 ? check_rows(x, o, indexes, count) : NULL;
 }
 
 static struct status *rehearse(struct rehearsal *x, struct restore_wish *wish)

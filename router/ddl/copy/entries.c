@@ -53,12 +53,13 @@ static struct status *make_of_index(struct entries *e, const Sherd__V1__IndexDes
         struct index_entry *entry = &e->v[e->n++];
         struct slice value = index_entry_value(e->t, ix, e->key, e->row, &e->scratch);
         entry->value = ix->is_covering ? arena_copy(e->a, value) : value;
+        entry->index = ix;
         return make_key(e, ix, &entry->key);
     }
     TRY(index_entry_keys(NULL, e->t, ix, e->row, e->key, &terms)); /* A new index has no tree. */
     for (int i = 0; i < terms.n; i++) {
         TRY(ARENA_ROOM(e->a, e));
-        e->v[e->n++] = (struct index_entry){terms.v[i], e->key};
+        e->v[e->n++] = (struct index_entry){terms.v[i], e->key, ix};
     }
     return NULL;
 }

@@ -6,6 +6,7 @@
 
 struct index_entry {
     struct slice key, value;
+    const Sherd__V1__IndexDesc *index;
 };
 
 struct entries {

@@ -6,8 +6,8 @@ import sys
 import tempfile
 
 from cluster import BIN, query
-from operations.test_backup import dump, one, refused, same
-from server import Server, expect, expect_text, run_cases
+from operations.test_backup import JOBS, dump, one, refused, same
+from server import Server, await_that, expect, expect_text, run_cases
 
 
 def said(conn, sql):
@@ -62,6 +62,29 @@ def bad_indexes(a, b):
     bare = database(b, "bare")
     refused(bare, f"RESTORE TABLE t FROM {url}", "42704", "CREATE EXTENSION postgis")
     query(bare, f"RESTORE TABLE plain FROM {url}")
+
+
+def takeover(a, b):
+    """A restore that is resumed remembers what it left out, and does not take its own entries for duplicates."""
+    db = database(a, "twice", """
+        CREATE EXTENSION postgis; CREATE TABLE t (id int PRIMARY KEY, g geometry); CREATE UNIQUE INDEX east ON t (ST_X(ST_Transform(g, 3857)));
+        INSERT INTO t VALUES (1, 'SRID=4326;POINT(13 52)'); DELETE FROM spatial_ref_sys WHERE srid NOT IN (4326, 25833);
+        UPDATE spatial_ref_sys SET srid = 3857 WHERE srid = 25833""")
+    query(db, """INSERT INTO t SELECT 2, g FROM t; CREATE TABLE wide AS SELECT n, 'x' AS v FROM generate_series(1, 100) n;
+                 CREATE UNIQUE INDEX plain ON wide (abs(n)); CREATE UNIQUE INDEX covering ON wide ((-n)) INCLUDE (v)""")
+    url = backup(db, "DATABASE twice")
+    # The third batch is the last one of the table, so all its entries are written again.
+    for point, what in ("SCHEMA_BUILT:3", "TABLE wide"), ("RESTORE_FENCED", "DATABASE twice"):
+        b.stop()
+        b.environment["SHERD_CRASH_AT"] = point
+        refused(b.start().connect(), f"RESTORE {what} FROM {url}", None)
+        b.wait_end()
+        del b.environment["SHERD_CRASH_AT"]
+        conn = b.start().connect()
+        await_that(lambda conn=conn: not query(conn, JOBS), "the restore ends", 60)
+    same([("covering",), ("plain",)], query(conn, "SELECT indexname FROM pg_indexes WHERE tablename = 'wide' ORDER BY 1"))
+    same([], query(conn, "SELECT * FROM sherd_check('wide')"))
+    same([("t_pkey", 2)], query(b.connect("twice"), "SELECT indexname, (SELECT count(*) FROM t) FROM pg_indexes WHERE tablename = 't'"))
 
 
 def partitions_by_ids(a, b):
@@ -204,7 +227,7 @@ def roles(a, b):
 
 
 if __name__ == "__main__":
-    CASES = roles, stored_ids, replaced_database, extensions, statistics, past, partitions_by_ids, bad_indexes
+    CASES = roles, stored_ids, replaced_database, extensions, statistics, past, partitions_by_ids, bad_indexes, takeover
     with tempfile.TemporaryDirectory(prefix="sherd-test-") as ROOT:
         VALUES = {"backup.directories": f"[{ROOT}]"}
         with Server(values=VALUES) as source, Server(values=VALUES) as elsewhere:
