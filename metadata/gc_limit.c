@@ -3,9 +3,8 @@
 
 #include "base/order.h"
 #include "base/scoped.h"
-#include "past.h"
+#include "gc_holds.h"
 #include "sherd/v1/vacuum.pb-c.h"
-#include "site_feed.h"
 #include "standing.h"
 
 #include <inttypes.h>
@@ -75,12 +74,9 @@ static char *describe_holder(struct meta_server *s, struct arena *a, uint64_t wa
     if (watermark == 0) {
         return arena_strdup(a, "a node that has not reported its transactions yet");
     }
-    if (site_feed_hold(&s->fsm.map) <= watermark) {
-        return arena_strdup(a, "the standby cluster (see \"sherd standby status\")");
-    }
-    if (meta_oldest_hold(&s->fsm.map) <= watermark) {
-        return arena_strdup(a, "an archive, a backup or a copy of a table (see sherd_jobs and "
-                               "\"sherd backup status\")");
+    const char *holder = holder_at(&s->fsm.map, watermark);
+    if (holder != NULL) {
+        return arena_strdup(a, holder);
     }
     for (size_t i = 0; i < s->seen_count; i++) {
         const struct meta_node_seen *seen = &s->seen[i];

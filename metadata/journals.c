@@ -165,6 +165,20 @@ struct status *journals_raise_floor(struct fiber *f, struct meta_client *c, uint
     return NULL;
 }
 
+struct status *journals_remove_floor(struct fiber *f, struct meta_client *c, uint32_t database_id)
+{
+    SCOPED_BUF(key);
+    SCOPED_BUF(database);
+    uint64_t revision = 0;
+    meta_key(&key, PREFIX_FLOOR, database_id, 4);
+    meta_key(&database, "db/", database_id, 4);
+    if (meta_get(c, buf_slice(&database), NULL, NULL) ||
+        !meta_get(c, buf_slice(&key), NULL, &revision)) {
+        return NULL;
+    }
+    return replace(f, c, &key, &(struct buf){0}, &revision);
+}
+
 /* ---- on the leader ---- */
 
 static bool lacks_shard(void *ctx, struct omap_entry *e)

@@ -1,4 +1,4 @@
-/* The prefixes of the key space (client.h has the whole picture) and helpers around them. */
+/* The prefixes of the key space (metadata/key_kinds.h lists them all) and helpers around them. */
 #ifndef METADATA_KEYS_H
 #define METADATA_KEYS_H
 
@@ -30,7 +30,6 @@
 #define META_PREFIX_RESTORE "archive/plan/"
 #define META_PREFIX_WIPE "archive/wipe/"
 #define META_PREFIX_JOB "job/"
-#define META_PREFIX_HOLD "hold/"
 #define META_PREFIX_PAST "past/"
 #define META_PREFIX_ORIGIN "origin/" /* origin.h */
 #define META_KEY_EARLY "early" /* history.h */

@@ -1,12 +1,8 @@
 /*
- * Holds, and the past of the catalog: what backups need of the metadata group.
- *
- *   hold/<u64 id>              u64 timestamp: no version that is needed from then on is collected
- *   past/<u64 revision><key>   u64 timestamp of a change | u8 flags | the key's old value
+ * Which old values of the catalog are kept (past_record.h), for the holds of metadata/holds.h.
  *
  * The past is written only while there is a hold, and goes when all holds have passed it. A change
- * has the commit timestamp of its transaction, or else the next one that the oracle will give. Its key has
- * the revision before the change.
+ * has the commit timestamp of its transaction, or else the next one that the oracle will give.
  *
  * The standing hold (standing.h) counts as one, but has no use for the past of temporary objects, nor
  * for that of a database's objects before it was created or after it is dropped. A primary keeps that of a
@@ -19,62 +15,18 @@
  */
 #include "past.h"
 
-#include "api/archive.h"
 #include "base/buggify.h"
 #include "base/log.h"
+#include "base/order.h"
 #include "base/scoped.h"
+#include "gc_holds.h"
 #include "keys.h"
-#include "metadata/bases.h"
-#include "metadata/client.h"
-#include "metadata/replica_check.h"
-#include "metadata/rescue.h"
+#include "metadata/catalog.h"
+#include "metadata/key_kinds.h"
 #include "metadata/site.h"
 #include "metadata/slots.h"
-#include "origin.h"
-#include "past_database.h"
 #include "past_record.h"
 #include "site_feed.h"
-#include "standing.h"
-
-static bool describes_rows(struct slice key)
-{
-    return meta_key_has(key, META_PREFIX_TABLE) || meta_key_has(key, META_PREFIX_TYPE) ||
-           meta_key_has(key, META_PREFIX_SCHEMA) || meta_key_has(key, META_PREFIX_DB) ||
-           meta_key_has(key, META_PREFIX_ROUTINE) || meta_key_has(key, META_PREFIX_EXTENSION);
-}
-
-/* Holds and the past begin with their timestamp. A damaged one holds everything. */
-static uint64_t ts_of(const struct omap_entry *e)
-{
-    return e->value_len >= 8 ? get_u64(omap_entry_value(e).data) : 0;
-}
-
-static bool see_hold(void *ctx, struct omap_entry *e)
-{
-    uint64_t *oldest = ctx;
-    *oldest = ts_of(e) < *oldest ? ts_of(e) : *oldest;
-    return true;
-}
-
-uint64_t meta_oldest_hold(const struct omap *map)
-{
-    uint64_t oldest = UINT64_MAX;
-    omap_scan_prefix(map, slice_str(META_PREFIX_HOLD), see_hold, &oldest);
-    return oldest;
-}
-
-uint64_t meta_collection_hold(const struct omap *map)
-{
-    bool is_ignored = bug_on(BUG_BACKUP_NO_HOLD) || bug_on(BUG_STANDBY_NO_HOLD);
-    return is_ignored ? UINT64_MAX : meta_oldest_hold(map);
-}
-
-/* UINT64_MAX: there is none. */
-static uint64_t slot_hold(const struct omap *map)
-{
-    const struct omap_entry *e = omap_get(map, slice_str(META_KEY_SLOT_HOLD));
-    return e != NULL ? ts_of(e) : UINT64_MAX;
-}
 
 void meta_lose_slots(struct meta_batch *b, const char *reason)
 {
@@ -98,39 +50,29 @@ struct noting {
     struct meta_batch *b;
     uint64_t revision, ts;
     bool is_for_holds, is_for_slots, is_for_standing, is_for_standby;
+    bool is_temporary;
     bool is_whole_database; /* The change creates or drops one, and touches no other. */
 };
 
-static uint8_t flags_of(const struct omap_entry *e)
-{
-    return e->value_len >= VALUE_HEAD ? omap_entry_value(e).data[VALUE_HEAD - 1] : 0;
-}
-
 static void note(const struct noting *n, struct slice key)
 {
-    bool is_standing =
-        n->is_for_standing && (!n->is_whole_database || meta_key_has(key, META_PREFIX_DB));
-    bool is_wanted = n->is_for_holds || is_standing ? meta_is_catalog(key)
-                                                    : n->is_for_slots && describes_rows(key);
-    /* An old primary lists and undoes its changes of subscriptions, as far back as other definitions. */
-    is_wanted |= (meta_key_has(key, "subscription/") || meta_key_has(key, "name/subscription/")) &&
-                 meta_batch_get(n->b, slice_str(META_KEY_FEED)) != NULL;
-    if (!is_wanted && !(n->is_for_standby && site_key_is_copied(key))) {
-        return;
+    const struct key_info *k = key_info_of(key);
+    bool is_standing = n->is_for_standing && (!n->is_whole_database || k->kind == KEY_KIND_DATABASE);
+    bool is_for_holds = n->is_for_holds && !(n->is_temporary && k->cache == KEY_CACHE_DECODED);
+    bool is_wanted =
+        (k->history >= KEY_HISTORY_HOLDS && (is_for_holds || is_standing)) ||
+        (k->history == KEY_HISTORY_SLOTS && n->is_for_slots) ||
+        (k->history == KEY_HISTORY_PAIR && meta_batch_get(n->b, slice_str(META_KEY_FEED)) != NULL);
+    if (is_wanted || (k->history >= KEY_HISTORY_STANDBY && n->is_for_standby)) {
+        const struct omap_entry *old = meta_batch_get(n->b, key);
+        struct past_record r = {.key = key,
+                                .value = old != NULL ? omap_entry_value(old) : slice_str(""),
+                                .ts = n->ts,
+                                .revision = n->revision,
+                                .was_absent = old == NULL,
+                                .is_standing = is_standing && is_wanted};
+        past_record_put(n->b, &r);
     }
-    is_standing &= is_wanted;
-    SCOPED_BUF(name);
-    SCOPED_BUF(value);
-    const struct omap_entry *old = meta_batch_get(n->b, key);
-    /* Earlier releases take any flag for the first. */
-    bool has_flags = standing_hold(&n->b->work) != UINT64_MAX;
-    meta_key(&name, META_PREFIX_PAST, n->revision, 8);
-    buf_put_slice(&name, key);
-    buf_put_u64(&value, n->ts);
-    buf_put_u8(&value, (uint8_t)((old == NULL ? PAST_WAS_ABSENT : 0) |
-                                 (has_flags && !is_standing ? PAST_NOT_STANDING : 0)));
-    buf_put_slice(&value, old != NULL ? omap_entry_value(old) : slice_str(""));
-    meta_batch_put(n->b, buf_slice(&name), buf_slice(&value));
 }
 
 static bool note_entry(void *ctx, struct omap_entry *e)
@@ -139,24 +81,14 @@ static bool note_entry(void *ctx, struct omap_entry *e)
     return true;
 }
 
-/* fn may change the batch. */
-static void each(struct meta_batch *b, struct slice prefix,
-                 bool (*fn)(void *ctx, struct omap_entry *e), void *ctx)
-{
-    struct omap copy;
-    omap_copy(&copy, &b->work);
-    omap_scan_prefix(&copy, prefix, fn, ctx);
-    omap_deinit(&copy);
-}
-
 static struct noting noting_begin(struct meta_batch *b, uint64_t ts)
 {
     return (struct noting){.b = b,
-                           .revision = b->op_revision != 0 ? b->op_revision - 1 : b->revision,
+                           .revision = b->op_revision != 0 ? b->op_revision : b->revision + 1,
                            .ts = ts,
-                           .is_for_holds = meta_oldest_hold(&b->work) != UINT64_MAX,
-                           .is_for_standby = site_feed_hold(&b->work) != UINT64_MAX,
-                           .is_for_standing = standing_hold(&b->work) != UINT64_MAX};
+                           .is_for_holds = oldest_hold(&b->work) != NO_HOLD,
+                           .is_for_standby = site_feed_hold(&b->work) != NO_HOLD,
+                           .is_for_standing = standing_hold(&b->work) != NO_HOLD};
 }
 
 void meta_past_note_key(const struct meta_server *s, struct meta_batch *b, struct slice key)
@@ -192,12 +124,17 @@ void meta_past_note(const struct meta_server *s, struct meta_batch *b,
                     const Sherd__V1__MetaTxnRequest *r, bool is_temporary)
 {
     struct noting n = noting_begin(b, r->commit != 0 ? r->commit : s->tso.last + 1);
+    holds_check_change(&b->work, r);
+    n.is_temporary = is_temporary;
     n.is_for_holds &= !bug_on(BUG_BACKUP_NO_PAST);
     n.is_for_standing &= !is_temporary && !bug_on(BUG_BACKUP_NO_PAST);
-    n.is_for_slots = !is_temporary && slot_hold(&b->work) != UINT64_MAX;
+    n.is_for_slots = !is_temporary && slot_hold(&b->work) != NO_HOLD;
     n.is_whole_database = is_whole_database(b, r);
     for (size_t i = 0; i < r->n_delete_prefixes; i++) {
-        each(b, pb_slice(r->delete_prefixes[i]), note_entry, &n);
+        struct omap before;
+        omap_copy(&before, &b->work);
+        omap_scan_prefix(&before, pb_slice(r->delete_prefixes[i]), note_entry, &n);
+        omap_deinit(&before);
     }
     for (size_t i = 0; i < r->n_deletes; i++) {
         note(&n, pb_slice(r->deletes[i]));
@@ -207,6 +144,89 @@ void meta_past_note(const struct meta_server *s, struct meta_batch *b,
     }
 }
 
+/* ---- dropped databases ----
+ *
+ * The history of a dropped database's contents is kept only for the holds whose scope it was in. That of
+ * its own descriptor is kept for all holds, because it tells which those are.
+ */
+
+struct dropped_databases {
+    const struct omap *map;
+    struct gc_holds holds;
+    /* By the key of each database: the oldest hold that covers it, as a u64. The value is empty while no
+     * version of its descriptor has been seen. */
+    struct omap oldest;
+    struct omap owners; /* by each key of their contents: the key of the database */
+    struct buf key;
+};
+
+static bool find_contents(void *ctx, const struct past_record *r)
+{
+    struct dropped_databases *x = ctx;
+    struct key_ids ids = key_ids_of(r->key, r->value);
+    /* Before cluster version 11, all databases shared the key of a comment on a built-in object. */
+    bool may_be_shared = ids.object < CATALOG_FIRST_ID && meta_key_has(r->key, META_PREFIX_COMMENT);
+    buf_clear(&x->key);
+    meta_key(&x->key, META_PREFIX_DB, ids.database, 4);
+    if (ids.database != 0 && !may_be_shared && !meta_key_has(r->key, META_PREFIX_DB) &&
+        !meta_key_has(r->key, "name/db/") && omap_get(x->map, buf_slice(&x->key)) == NULL) {
+        omap_put(&x->owners, r->key, buf_slice(&x->key), 0);
+        omap_put(&x->oldest, buf_slice(&x->key), slice_str(""), 0);
+    }
+    return true;
+}
+
+static uint64_t known_hold(const struct dropped_databases *x, struct slice key, uint64_t otherwise)
+{
+    const struct omap_entry *e = omap_get(&x->oldest, key);
+    return e->value_len > 0 ? get_u64(omap_entry_value(e).data) : otherwise;
+}
+
+static bool find_holds(void *ctx, const struct past_record *r)
+{
+    struct dropped_databases *x = ctx;
+    if (r->was_absent || omap_get(&x->oldest, r->key) == NULL) {
+        return true;
+    }
+    uint64_t ts = known_hold(x, r->key, NO_HOLD);
+    for (const struct gc_hold *h = x->holds.v; h < x->holds.v + x->holds.n; h++) {
+        ts = h->ts < ts && hold_covers(h, r->value) ? h->ts : ts;
+    }
+    buf_clear(&x->key);
+    buf_put_u64(&x->key, ts);
+    omap_put(&x->oldest, r->key, buf_slice(&x->key), 0);
+    return true;
+}
+
+static void dropped_init(struct dropped_databases *x, const struct omap *map, struct arena *a)
+{
+    *x = (struct dropped_databases){.map = map, .holds = holds_list(map, a)};
+    omap_init(&x->oldest);
+    omap_init(&x->owners);
+}
+
+static void dropped_deinit(struct dropped_databases *x)
+{
+    omap_deinit(&x->oldest);
+    omap_deinit(&x->owners);
+    buf_deinit(&x->key);
+}
+
+uint64_t meta_past_hold_of(const struct omap *map, uint32_t database_id)
+{
+    SCOPED_ARENA(a);
+    struct slice key = meta_key_in(a, META_PREFIX_DB, database_id, 4);
+    struct dropped_databases x;
+    uint64_t ts = oldest_hold(map);
+    dropped_init(&x, map, a);
+    omap_put(&x.oldest, key, slice_str(""), 0);
+    if (omap_get(map, key) == NULL && past_each(map, 0, find_holds, &x)) {
+        ts = known_hold(&x, key, ts);
+    }
+    dropped_deinit(&x);
+    return ts;
+}
+
 /* ---- forgetting ---- */
 
 struct forgetting {
@@ -214,34 +234,53 @@ struct forgetting {
     uint64_t of_backups, of_slots, standing;
     const struct omap *dropped; /* the keys that have just gone with their database, or NULL */
     uint64_t standby_revision;
+    size_t bytes_max; /* of the batch */
+    struct dropped_databases databases;
 };
 
-static bool forget_entry(void *ctx, struct omap_entry *e)
+static bool is_held(struct forgetting *x, const struct past_record *r)
 {
-    const struct forgetting *x = ctx;
-    struct slice key =
-        slice_make(e->bytes + KEY_HEAD, e->key_len > KEY_HEAD ? e->key_len - KEY_HEAD : 0);
-    bool is_held = ts_of(e) > x->of_backups || (ts_of(e) > x->of_slots && describes_rows(key));
-    bool is_standing = ts_of(e) > x->standing && (flags_of(e) & PAST_NOT_STANDING) == 0;
-    bool is_dropped = is_standing && x->dropped != NULL && e->value_len >= VALUE_HEAD &&
-                      omap_get(x->dropped, key) != NULL;
-    bool is_unsent = e->key_len >= KEY_HEAD && past_record_revision(e) > x->standby_revision;
-    if (!is_held && !is_unsent && (!is_standing || is_dropped)) {
-        meta_batch_delete(x->b, omap_entry_key(e));
-    } else if (is_dropped) {
-        SCOPED_BUF(value);
-        buf_put_slice(&value, omap_entry_value(e));
-        value.data[VALUE_HEAD - 1] |= PAST_NOT_STANDING;
-        meta_batch_put(x->b, omap_entry_key(e), buf_slice(&value));
-    }
-    return x->b->changes.len < META_BATCH_BYTES_MAX; /* the rest goes the next time */
+    struct dropped_databases *d = &x->databases;
+    const struct omap_entry *owner = omap_get(&d->owners, past_owner_key(r->key, &d->key));
+    uint64_t hold =
+        owner != NULL ? known_hold(d, omap_entry_value(owner), x->of_backups) : x->of_backups;
+    return r->ts > hold || r->revision > x->standby_revision ||
+           (r->ts > x->of_slots && key_info_of(r->key)->history == KEY_HISTORY_SLOTS);
 }
 
+static bool forget_record(void *ctx, const struct past_record *r)
+{
+    struct forgetting *x = ctx;
+    bool is_standing = r->ts > x->standing && r->is_standing;
+    bool is_dropped = is_standing && x->dropped != NULL && omap_get(x->dropped, r->key) != NULL;
+    if ((!is_standing || is_dropped) && !is_held(x, r)) {
+        meta_batch_delete(x->b, omap_entry_key(r->entry));
+    } else if (is_dropped) {
+        struct past_record marked = *r;
+        marked.is_standing = false;
+        past_record_put(x->b, &marked);
+    }
+    return x->b->changes.len < x->bytes_max; /* the rest goes the next time */
+}
+
+/* Damaged records are deleted like expired ones. */
 static void forget(struct meta_batch *b, const struct omap *dropped)
 {
-    struct forgetting x = {b, meta_oldest_hold(&b->work), slot_hold(&b->work),
-                           standing_hold(&b->work), dropped, site_feed_revision(&b->work)};
-    each(b, slice_str(META_PREFIX_PAST), forget_entry, &x);
+    SCOPED_ARENA(a);
+    struct forgetting x = {.b = b,
+                           .of_backups = oldest_hold(&b->work),
+                           .of_slots = slot_hold(&b->work),
+                           .standing = standing_hold(&b->work),
+                           .dropped = dropped,
+                           .standby_revision = site_feed_revision(&b->work),
+                           .bytes_max = b->changes.len + META_BATCH_BYTES_MAX};
+    dropped_init(&x.databases, &b->work, a);
+    if (x.of_backups < site_feed_hold(&b->work)) { /* The standby's hold covers all databases. */
+        (void)past_each(&b->work, 0, find_contents, &x.databases);
+        (void)past_each(&b->work, 0, find_holds, &x.databases);
+    }
+    (void)past_each(&b->work, 0, forget_record, &x);
+    dropped_deinit(&x.databases);
     site_feed_forget_wipes(b);
 }
 
@@ -252,24 +291,18 @@ void meta_past_trim(struct meta_batch *b)
 
 void meta_past_forget(struct meta_batch *b, const Sherd__V1__MetaTxnRequest *r)
 {
-    bool drops_database = count_dropped_databases(r) == 1, has_moved = drops_database;
+    bool drops_database = count_dropped_databases(r) == 1;
     struct omap dropped;
     omap_init(&dropped);
     bool has_standby = meta_batch_get(b, slice_str(META_KEY_FEED)) != NULL;
     for (size_t i = 0; i < r->n_deletes; i++) {
         struct slice key = pb_slice(r->deletes[i]);
-        has_moved |= meta_key_has(key, META_PREFIX_HOLD) || meta_key_has(key, META_KEY_SLOT_HOLD);
         bool is_kept = has_standby && meta_key_has(key, META_PREFIX_DB);
         if (drops_database && !is_kept && meta_batch_get(b, key) == NULL) {
             omap_put(&dropped, key, slice_str(""), 0);
         }
     }
-    for (size_t i = 0; i < r->n_puts; i++) {
-        struct slice key = pb_slice(r->puts[i]->key);
-        has_moved |= meta_key_has(key, META_KEY_SLOT_HOLD) || meta_key_has(key, META_KEY_STANDING);
-        has_moved |= meta_key_has(key, META_KEY_FEED);
-    }
-    if (has_moved) {
+    if (drops_database || holds_have_moved(r)) {
         forget(b, drops_database ? &dropped : NULL);
     }
     omap_deinit(&dropped);
@@ -281,13 +314,13 @@ struct measuring {
     uint64_t oldest, newest;
 };
 
-static bool measure_entry(void *ctx, struct omap_entry *e)
+static bool measure_record(void *ctx, const struct past_record *r)
 {
     struct measuring *x = ctx;
-    if (ts_of(e) > x->standing && (flags_of(e) & PAST_NOT_STANDING) == 0) {
-        x->bytes += sizeof(*e) + e->key_len + e->value_len;
-        x->oldest = ts_of(e) < x->oldest ? ts_of(e) : x->oldest;
-        x->newest = ts_of(e) > x->newest ? ts_of(e) : x->newest;
+    if (r->ts > x->standing && r->is_standing) {
+        x->bytes += sizeof(*r->entry) + r->entry->key_len + r->entry->value_len;
+        x->oldest = r->ts < x->oldest ? r->ts : x->oldest;
+        x->newest = max_u64(x->newest, r->ts);
     }
     return x->bytes <= x->bytes_max;
 }
@@ -296,90 +329,10 @@ struct past_extent meta_past_extent(const struct omap *map, uint64_t standing)
 {
     struct measuring all = {.standing = standing, .bytes_max = SIZE_MAX, .oldest = UINT64_MAX};
     struct measuring excess = all;
-    omap_scan_prefix(map, slice_str(META_PREFIX_PAST), measure_entry, &all);
+    (void)past_each(map, 0, measure_record, &all);
     if (all.bytes > META_PAST_BYTES_MAX) {
         excess.bytes_max = all.bytes - (META_PAST_BYTES_MAX / 4 * 3);
-        omap_scan_prefix(map, slice_str(META_PREFIX_PAST), measure_entry, &excess);
+        (void)past_each(map, 0, measure_record, &excess);
     }
     return (struct past_extent){.oldest = all.oldest, .cut = excess.newest};
-}
-
-/* ---- reading ---- */
-
-struct gathering {
-    struct arena *a;
-    uint64_t from;
-    uint64_t revision; /* Changes above it count as later than `from`, as in site_catalog.c. */
-    bool (*wants)(struct slice key);
-    Sherd__V1__MetaPastReply *reply;
-    bool is_damaged;
-};
-
-static Sherd__V1__ArchiveEntry *gather(const struct gathering *g, const struct omap_entry *e,
-                                       size_t key_head, size_t value_head)
-{
-    Sherd__V1__ArchiveEntry *x = ARENA_NEW(g->a, Sherd__V1__ArchiveEntry);
-    struct slice key = slice_make(omap_entry_key(e).data + key_head, e->key_len - key_head);
-    struct slice value =
-        slice_make(omap_entry_value(e).data + value_head, e->value_len - value_head);
-    sherd__v1__archive_entry__init(x);
-    x->key = pb_bytes(arena_copy(g->a, key));
-    x->value = pb_bytes(arena_copy(g->a, value));
-    g->reply->catalog[g->reply->n_catalog++] = x;
-    return x;
-}
-
-static bool gather_past(void *ctx, struct omap_entry *e)
-{
-    struct gathering *g = ctx;
-    g->is_damaged |= e->key_len <= KEY_HEAD || e->value_len < VALUE_HEAD;
-    /* Earlier releases also kept the past of META_KEY_EARLY. */
-    if (!g->is_damaged && (ts_of(e) > g->from || past_record_revision(e) > g->revision) &&
-        g->wants(slice_make(omap_entry_key(e).data + KEY_HEAD, e->key_len - KEY_HEAD))) {
-        Sherd__V1__ArchiveEntry *x = gather(g, e, KEY_HEAD, VALUE_HEAD);
-        x->until = ts_of(e);
-        x->is_absent = (flags_of(e) & PAST_WAS_ABSENT) != 0;
-    }
-    return true;
-}
-
-static bool gather_present(void *ctx, struct omap_entry *e)
-{
-    if (meta_is_catalog(omap_entry_key(e))) {
-        gather(ctx, e, 0, 0)->until = UINT64_MAX;
-    }
-    return true;
-}
-
-struct status *meta_handle_past(struct fiber *f, struct rpc_context *ctx, const void *request,
-                                void **out_reply, struct meta_server *s)
-{
-    const Sherd__V1__MetaPastRequest *q = request;
-    TRY(meta_serving(f, s));
-    TRY(meta_confirm(f, s));
-    if (q->origin_of != 0) {
-        return meta_origin_read(&s->fsm.map, q->origin_of, ctx->arena, out_reply);
-    }
-    if ((q->only_changes ? slot_hold(&s->fsm.map) : meta_oldest_hold(&s->fsm.map)) > q->from) {
-        return status_sql(INVALID, "72000", "the catalog history does not reach back to that time");
-    }
-    if (q->database_id != 0) {
-        return past_of_database(&s->fsm.map, q, ctx->arena, out_reply);
-    }
-    struct gathering g = {.a = ctx->arena,
-                          .from = q->from,
-                          .revision = q->since_revision != 0 ? q->since_revision : UINT64_MAX,
-                          .wants = q->only_changes ? describes_rows : meta_is_catalog};
-    g.reply = ARENA_NEW(g.a, Sherd__V1__MetaPastReply);
-    sherd__v1__meta_past_reply__init(g.reply);
-    g.reply->catalog = ARENA_ARRAY(g.a, Sherd__V1__ArchiveEntry *, s->fsm.map.count);
-    omap_scan_prefix(&s->fsm.map, slice_str(META_PREFIX_PAST), gather_past, &g);
-    if (g.is_damaged) {
-        return status_new(CORRUPT, "the catalog history is damaged");
-    }
-    if (!q->only_changes) {
-        omap_scan(&s->fsm.map, slice_str(""), gather_present, &g);
-    }
-    *out_reply = g.reply;
-    return NULL;
 }

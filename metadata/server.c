@@ -547,6 +547,7 @@ static void server_free(struct meta_server *s)
     meta_detector_stop(s);
     quiet_forget(s);
     transfer_forget_all(s);
+    site_catalog_end(s);
     meta_fsm_deinit(&s->fsm);
     mem_free(s);
 }

@@ -148,6 +148,7 @@ struct meta_server {
     struct {                   /* site_feed.c: since when the standby's record has had this revision */
         uint64_t revision, ns;
     } feed_seen;
+    struct mark_reading *mark_reading; /* site_catalog.c: between two pages; else NULL */
     Sherd__V1__ClusterHealth health; /* of the scheduler's last pass */
 
     struct meta_sched *sched;

@@ -8,24 +8,29 @@
 #include "site_feed.h"
 
 #include "base/buggify.h"
+#include "base/mem.h"
 #include "base/scoped.h"
+#include "gc_holds.h"
+#include "keys.h"
 #include "metadata/bases.h"
+#include "metadata/key_kinds.h"
 #include "metadata/site.h"
-#include "past.h"
 #include "past_record.h"
 #include "sherd/v1/standby.pb-c.h"
 #include "sql/layer.h"
 
 enum { PAGE_BYTES = 1 << 20, ITEM_BYTES = 64 };
 
+/* It lasts from the first page to the last, so that the history is read once for all of them. */
 struct mark_reading {
+    struct buf next_request; /* the packed request for the next page */
     const Sherd__V1__StandbyCatalogRequest *q;
     const struct omap *map;
     struct arena *a;
     uint64_t revision;
-    struct omap then;    /* the metadata at `to` */
-    struct omap undone;  /* the keys in which that differs from the present */
-    struct omap changed; /* since the last mark; each value is the flags of its first change */
+    struct past_state at; /* `to` */
+    struct omap
+        changed; /* since the last mark; each value tells whether the key was absent there */
     struct omap earlier; /* the values that those keys had in the last mark */
     Sherd__V1__StandbyCatalog *reply;
     size_t bytes;
@@ -34,7 +39,7 @@ struct mark_reading {
 
 static bool is_in_this_mark(const struct mark_reading *x, uint64_t ts, uint64_t revision)
 {
-    return ts <= x->q->to && revision <= x->revision;
+    return past_moment_has((struct past_moment){x->q->to, x->revision}, ts, revision);
 }
 
 static bool is_in_last_mark(const struct mark_reading *x, uint64_t ts, uint64_t revision)
@@ -45,40 +50,20 @@ static bool is_in_last_mark(const struct mark_reading *x, uint64_t ts, uint64_t 
 
 /* ---- the past ---- */
 
-static void note_changed(struct mark_reading *x, struct slice key, uint8_t flags)
+static void note_changed(struct mark_reading *x, struct slice key, uint8_t was_absent)
 {
     if (omap_get(&x->changed, key) == NULL) {
-        omap_put(&x->changed, key, slice_make(&flags, 1), 0);
+        omap_put(&x->changed, key, slice_make(&was_absent, 1), 0);
     }
 }
 
-static bool see_change(void *ctx, struct omap_entry *e)
+static bool see_change(void *ctx, const struct past_record *r)
 {
     struct mark_reading *x = ctx;
-    if (e->key_len <= KEY_HEAD || e->value_len < VALUE_HEAD) {
-        x->error = status_new(CORRUPT, "the catalog history is damaged");
-        return false;
-    }
-    const uint8_t *head = omap_entry_value(e).data;
-    struct slice key = slice_make(e->bytes + KEY_HEAD, e->key_len - KEY_HEAD);
-    uint64_t ts = get_u64(head);
-    uint64_t revision = past_record_revision(e);
-    if (is_in_this_mark(x, ts, revision)) {
-        if (!is_in_last_mark(x, ts, revision) && omap_get(&x->changed, key) == NULL) {
-            omap_put(&x->earlier, key, slice_make(head + VALUE_HEAD, e->value_len - VALUE_HEAD), 0);
-            note_changed(x, key, head[VALUE_HEAD - 1]);
-        }
-        return true;
-    }
-    if (omap_get(&x->undone, key) != NULL ||
-        (meta_key_has(key, META_PREFIX_SEQSTATE) && bug_on(BUG_STANDBY_LATE_SEQUENCE))) {
-        return true;
-    }
-    omap_put(&x->undone, key, slice_str(""), 0);
-    if ((head[VALUE_HEAD - 1] & PAST_WAS_ABSENT) != 0) {
-        omap_delete(&x->then, key);
-    } else {
-        omap_put(&x->then, key, slice_make(head + VALUE_HEAD, e->value_len - VALUE_HEAD), revision);
+    if (is_in_this_mark(x, r->ts, r->revision) && !is_in_last_mark(x, r->ts, r->revision) &&
+        omap_get(&x->changed, r->key) == NULL) {
+        omap_put(&x->earlier, r->key, r->value, 0);
+        note_changed(x, r->key, r->was_absent);
     }
     return true;
 }
@@ -88,8 +73,8 @@ static bool see_sequence_state(void *ctx, struct omap_entry *e)
 {
     SCOPED_BUF(sequence);
     struct mark_reading *x = ctx;
-    meta_key(&sequence, META_PREFIX_SEQ, meta_key_id(omap_entry_key(e), META_PREFIX_SEQSTATE), 8);
-    if (e->mod_revision > x->q->revision || omap_get(&x->changed, buf_slice(&sequence)) != NULL) {
+    if (e->mod_revision > x->q->revision ||
+        omap_get(&x->changed, past_owner_key(omap_entry_key(e), &sequence)) != NULL) {
         note_changed(x, omap_entry_key(e), 0);
     }
     return true;
@@ -103,32 +88,13 @@ static void *read_then(const struct mark_reading *x, struct arena *a, const char
 {
     int id_bytes = type == &sherd__v1__sequence_desc__descriptor ? 8 : 4;
     struct slice key = meta_key_in(a, prefix, id, id_bytes);
-    return meta_read(omap_get(&x->then, key) != NULL ? &x->then : &x->earlier, key, type, a);
+    return meta_read(omap_get(&x->at.then, key) != NULL ? &x->at.then : &x->earlier, key, type, a);
 }
 
 /* The id of the object that the key describes, or 0. */
 static uint32_t object_of(const struct omap_entry *e)
 {
-    static const char *const by_id[] = {
-        META_PREFIX_SCHEMA, META_PREFIX_TABLE,   META_PREFIX_SEQ, META_PREFIX_SEQSTATE,
-        META_PREFIX_TYPE,   META_PREFIX_ROUTINE, "typeuse/",      "stats/"};
-    static const char *const by_kind_and_id[] = {META_PREFIX_COMMENT, META_PREFIX_ACCESS};
-    struct slice key = omap_entry_key(e);
-    for (size_t i = 0; i < sizeof(by_id) / sizeof(*by_id); i++) {
-        if (meta_key_has(key, by_id[i])) {
-            return (uint32_t)meta_key_id(key, by_id[i]);
-        }
-    }
-    for (size_t i = 0; i < sizeof(by_kind_and_id) / sizeof(*by_kind_and_id); i++) {
-        size_t at = strlen(by_kind_and_id[i]) + sizeof(uint32_t);
-        if (meta_key_has(key, by_kind_and_id[i]) && key.len >= at + sizeof(uint32_t)) {
-            return get_u32(key.data + at);
-        }
-    }
-    bool is_name = meta_key_has(key, "name/") && !meta_key_has(key, "name/subscription/");
-    return is_name && e->value_len >= sizeof(uint32_t)
-               ? get_u32(omap_entry_value(e).data + e->value_len - sizeof(uint32_t))
-               : 0;
+    return key_ids_of(omap_entry_key(e), omap_entry_value(e)).object;
 }
 
 static bool is_skipped(const struct mark_reading *x, uint32_t id)
@@ -160,7 +126,7 @@ static bool is_sent(const struct mark_reading *x, const struct omap_entry *e)
     uint32_t id = object_of(e);
     meta_key(&sequence, META_PREFIX_SEQ, id, 8);
     if (meta_key_has(omap_entry_key(e), META_PREFIX_SEQSTATE) &&
-        omap_get(&x->then, buf_slice(&sequence)) == NULL) {
+        omap_get(&x->at.then, buf_slice(&sequence)) == NULL) {
         return false;
     }
     return !is_skipped(x, id);
@@ -170,7 +136,7 @@ static bool is_sent(const struct mark_reading *x, const struct omap_entry *e)
 
 static bool was_absent(const struct omap_entry *changed)
 {
-    return (omap_entry_value(changed).data[0] & PAST_WAS_ABSENT) != 0;
+    return omap_entry_value(changed).data[0] != 0;
 }
 
 static bool was_sent(const struct mark_reading *x, const struct omap_entry *changed)
@@ -180,7 +146,7 @@ static bool was_sent(const struct mark_reading *x, const struct omap_entry *chan
     return !was_absent(changed) && !is_skipped(x, id);
 }
 
-/* `of` is an entry of x->changed, or of x->then if the whole catalog is wanted. */
+/* `of` is an entry of x->changed, or of x->at.then if the whole catalog is wanted. */
 static bool add_change(void *ctx, struct omap_entry *of)
 {
     struct mark_reading *x = ctx;
@@ -193,7 +159,7 @@ static bool add_change(void *ctx, struct omap_entry *of)
             pb_bytes(arena_concat(x->a, meta_key_in(x->a, "", x->revision, 8), key));
         return false;
     }
-    const struct omap_entry *e = omap_get(&x->then, key);
+    const struct omap_entry *e = omap_get(&x->at.then, key);
     x->bytes += ITEM_BYTES + key.len + (e != NULL ? e->value_len : 0);
     if (e != NULL ? is_sent(x, e) : was_sent(x, of)) {
         Sherd__V1__MetaChange *change = ARENA_NEW(x->a, Sherd__V1__MetaChange);
@@ -236,7 +202,7 @@ static bool add_branch(void *ctx, struct omap_entry *e)
     uint32_t id = (uint32_t)meta_key_id(omap_entry_key(e), META_PREFIX_BASE);
     struct slice database = meta_key_in(x->a, META_PREFIX_DB, id, 4);
     const struct omap_entry *changed = omap_get(&x->changed, database);
-    if (changed == NULL || !was_absent(changed) || omap_get(&x->then, database) == NULL) {
+    if (changed == NULL || !was_absent(changed) || omap_get(&x->at.then, database) == NULL) {
         return true;
     }
     Sherd__V1__BranchDesc *desc = NULL;
@@ -263,19 +229,59 @@ static bool add_branch(void *ctx, struct omap_entry *e)
     return true;
 }
 
+static struct status *read_history(struct mark_reading *x)
+{
+    omap_init(&x->changed);
+    omap_init(&x->earlier);
+    TRY(past_state_init(&x->at, x->map, (struct past_moment){x->q->to, x->revision}, 0));
+    (void)past_each(x->map, 0, see_change, x); /* The line above has checked the records. */
+    omap_scan_prefix(&x->at.then, slice_str(META_PREFIX_SEQSTATE), see_sequence_state, x);
+    return NULL;
+}
+
+void site_catalog_end(struct meta_server *s)
+{
+    struct mark_reading *x = s->mark_reading;
+    if (x != NULL) {
+        past_state_deinit(&x->at);
+        omap_deinit(&x->changed);
+        omap_deinit(&x->earlier);
+        buf_deinit(&x->next_request);
+        mem_free(x);
+        s->mark_reading = NULL;
+    }
+}
+
+/* Continues the last reading if this is its next page. Any other page begins a new one. */
+static struct mark_reading *open_reading(struct meta_server *s, struct arena *a,
+                                         const Sherd__V1__StandbyCatalogRequest *q,
+                                         uint64_t revision)
+{
+    struct mark_reading *x = s->mark_reading;
+    if (x == NULL || !slice_eq(buf_slice(&x->next_request), pb_pack_in(q, a))) {
+        site_catalog_end(s);
+        x = s->mark_reading = MEM_NEW(struct mark_reading);
+        *x = (struct mark_reading){.q = q, .map = &s->fsm.map, .revision = revision};
+        x->error = read_history(x);
+    }
+    x->q = q;
+    x->a = a;
+    x->bytes = 0;
+    return x;
+}
+
 static void read_page(struct mark_reading *x, struct slice start)
 {
-    omap_scan_prefix(x->map, slice_str(META_PREFIX_PAST), see_change, x);
-    if (x->error != NULL) {
-        return;
-    }
-    omap_scan_prefix(&x->then, slice_str(META_PREFIX_SEQSTATE), see_sequence_state, x);
-    const struct omap *keys = x->q->revision != 0 ? &x->changed : &x->then;
+    const struct omap *keys = x->q->revision != 0 ? &x->changed : &x->at.then;
     size_t most = PAGE_BYTES / ITEM_BYTES;
     x->reply->changes =
         ARENA_ARRAY(x->a, Sherd__V1__MetaChange *, 1 + (keys->count < most ? keys->count : most));
     omap_scan(keys, start, add_change, x);
     if (x->reply->next_key.len != 0) {
+        Sherd__V1__StandbyCatalogRequest next = *x->q;
+        next.start_key = x->reply->next_key;
+        buf_clear(&x->next_request);
+        pb_pack(&next, &x->next_request);
         return;
     }
     x->reply->wipes =
@@ -301,26 +307,24 @@ struct status *meta_handle_standby(struct fiber *f, struct rpc_context *ctx, con
     }
     struct reader start;
     reader_init(&start, pb_slice(q->start_key));
-    struct mark_reading x = {.q = q, .map = map, .a = ctx->arena};
-    x.revision = q->start_key.len != 0 ? read_u64(&start) : s->fsm.revision;
+    uint64_t revision = q->start_key.len != 0 ? read_u64(&start) : s->fsm.revision;
     if (!reader_ok(&start) || q->from > q->to) {
         return status_new(INVALID, "the request for the catalog is malformed");
     }
-    x.reply = *out_reply = ARENA_NEW(x.a, Sherd__V1__StandbyCatalog);
-    sherd__v1__standby_catalog__init(x.reply);
-    x.reply->revision = x.revision;
+    struct mark_reading *x = open_reading(s, ctx->arena, q, revision);
+    x->reply = *out_reply = ARENA_NEW(x->a, Sherd__V1__StandbyCatalog);
+    sherd__v1__standby_catalog__init(x->reply);
+    x->reply->revision = x->revision;
     const struct omap_entry *ids = omap_get(map, slice_str(meta_counter_name(META_ID_OBJECT)));
     if (ids != NULL && ids->value_len == sizeof(uint64_t)) {
-        x.reply->last_object_id = get_u64(omap_entry_value(ids).data);
+        x->reply->last_object_id = get_u64(omap_entry_value(ids).data);
     }
-    omap_copy(&x.then, map);
-    omap_init(&x.undone);
-    omap_init(&x.changed);
-    omap_init(&x.earlier);
-    read_page(&x, read_raw(&start, reader_left(&start)));
-    omap_deinit(&x.then);
-    omap_deinit(&x.undone);
-    omap_deinit(&x.changed);
-    omap_deinit(&x.earlier);
-    return x.error;
+    if (x->error == NULL) {
+        read_page(x, read_raw(&start, reader_left(&start)));
+    }
+    struct status *st = x->error;
+    if (x->reply->next_key.len == 0) {
+        site_catalog_end(s);
+    }
+    return st;
 }

@@ -4,6 +4,7 @@
 #include "base/log.h"
 #include "base/order.h"
 #include "base/scoped.h"
+#include "gc_holds.h"
 #include "gc_limit.h"
 #include "keys.h"
 #include "metadata/site.h"
@@ -21,23 +22,9 @@ static Sherd__V1__StandbyFeed *feed_in(const struct omap *map, struct arena *a)
     return meta_read(map, slice_str(META_KEY_FEED), &sherd__v1__standby_feed__descriptor, a);
 }
 
-static struct slice hold_key(struct buf *out)
-{
-    meta_key(out, META_PREFIX_HOLD, HOLD_OF_FEED, sizeof(uint64_t));
-    return buf_slice(out);
-}
-
-uint64_t site_feed_hold(const struct omap *map)
-{
-    SCOPED_BUF(key);
-    const struct omap_entry *e = omap_get(map, hold_key(&key));
-    return e != NULL && e->value_len == sizeof(uint64_t) ? get_u64(omap_entry_value(e).data)
-                                                         : UINT64_MAX;
-}
-
 uint64_t site_feed_revision(const struct omap *map)
 {
-    if (site_feed_hold(map) == UINT64_MAX) {
+    if (site_feed_hold(map) == NO_HOLD) {
         return UINT64_MAX;
     }
     SCOPED_ARENA(a);
@@ -100,7 +87,6 @@ static bool is_demoted(const struct omap *map, struct arena *a)
 static struct status *put_feed(struct meta_batch *b, void *ctx)
 {
     SCOPED_ARENA(a);
-    SCOPED_BUF(key);
     struct feed_change *x = ctx;
     const struct omap_entry *e = meta_batch_get(b, slice_str(META_KEY_FEED));
     x->is_done = e != NULL && e->mod_revision == x->revision && !is_demoted(&b->work, a);
@@ -108,7 +94,7 @@ static struct status *put_feed(struct meta_batch *b, void *ctx)
         meta_batch_put(b, slice_str(META_KEY_FEED), pb_pack_in(x->feed, a));
     }
     if (x->is_done && x->feed->lost_reason[0] != '\0') {
-        meta_batch_delete(b, hold_key(&key));
+        site_feed_hold_release(b);
         meta_past_trim(b);
     }
     return NULL;
@@ -142,7 +128,7 @@ static const char *reason_to_give_up(struct meta_server *s, const Sherd__V1__Sta
 struct status *site_feed_expire(struct fiber *f, struct meta_server *s)
 {
     const struct omap_entry *e = omap_get(&s->fsm.map, slice_str(META_KEY_FEED));
-    if (e == NULL || site_feed_hold(&s->fsm.map) == UINT64_MAX) {
+    if (e == NULL || site_feed_hold(&s->fsm.map) == NO_HOLD) {
         return NULL;
     }
     SCOPED_ARENA(a);

@@ -4,8 +4,6 @@
 
 #include "server_impl.h"
 
-/* The timestamp of the standby's hold. UINT64_MAX: there is none. */
-uint64_t site_feed_hold(const struct omap *map);
 /* Up to this revision the standby has all changes that its hold has passed. UINT64_MAX: there is no hold. */
 uint64_t site_feed_revision(const struct omap *map);
 /* Deletes the records of wipes that the standby has. */
@@ -17,5 +15,7 @@ struct status *site_feed_expire(struct fiber *f, struct meta_server *s) STATUS_M
 /* site_catalog.c */
 struct status *meta_handle_standby(struct fiber *f, struct rpc_context *ctx, const void *request,
                                    void **out_reply, struct meta_server *s);
+/* Frees what is kept for the next page. */
+void site_catalog_end(struct meta_server *s);
 
 #endif

@@ -11,24 +11,6 @@
 
 enum { MS_A_SECOND = 1000 };
 
-/* A damaged one lets nothing go. */
-static uint64_t hold_of(struct slice value)
-{
-    return value.len == sizeof(uint64_t) ? get_u64(value.data) : 0;
-}
-
-uint64_t standing_hold(const struct omap *map)
-{
-    const struct omap_entry *e = omap_get(map, slice_str(META_KEY_STANDING));
-    return e != NULL ? hold_of(omap_entry_value(e)) : UINT64_MAX;
-}
-
-uint64_t meta_standing_hold(struct meta_client *c)
-{
-    struct slice value;
-    return meta_get(c, slice_str(META_KEY_STANDING), &value, NULL) ? hold_of(value) : UINT64_MAX;
-}
-
 struct standing_raise {
     const struct meta_server *server;
     uint64_t ts;
@@ -37,14 +19,9 @@ struct standing_raise {
 static struct status *put_hold(struct meta_batch *b, void *ctx)
 {
     const struct standing_raise *x = ctx;
-    uint64_t old = standing_hold(&b->work);
-    if (old == UINT64_MAX || old < x->ts) {
-        uint8_t value[sizeof(uint64_t)];
-        /* Before the first one, nothing was kept. */
-        set_u64(value, old == UINT64_MAX ? x->server->tso.last + 1 : x->ts);
-        meta_batch_put(b, slice_str(META_KEY_STANDING), slice_make(value, sizeof(value)));
-        meta_past_trim(b);
-    }
+    /* Before the first one, nothing was kept. */
+    standing_hold_raise(b, standing_hold(&b->work) == NO_HOLD ? x->server->tso.last + 1 : x->ts);
+    meta_past_trim(b);
     return NULL;
 }
 
@@ -52,7 +29,7 @@ static struct status *raise_to(struct fiber *f, struct meta_server *s, uint64_t 
 {
     uint64_t old = standing_hold(&s->fsm.map);
     bool is_due =
-        old == UINT64_MAX ? upgrade_version(&s->fsm.map) >= version_of(FEATURE_BRANCHES) : old < ts;
+        old == NO_HOLD ? upgrade_version(&s->fsm.map) >= version_of(FEATURE_BRANCHES) : old < ts;
     return is_due ? meta_decide(f, s, put_hold, &(struct standing_raise){s, ts}) : NULL;
 }
 
@@ -93,7 +70,7 @@ static uint64_t first_dropped(const struct omap *map, uint64_t hold)
 struct status *standing_advance(struct fiber *f, struct meta_server *s)
 {
     uint64_t hold = standing_hold(&s->fsm.map);
-    if (hold == UINT64_MAX) {
+    if (hold == NO_HOLD) {
         return raise_to(f, s, 0);
     }
     uint64_t due = first_dropped(&s->fsm.map, hold);

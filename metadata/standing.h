@@ -9,9 +9,9 @@
 #ifndef METADATA_STANDING_H
 #define METADATA_STANDING_H
 
+#include "gc_holds.h"
 #include "server_impl.h"
 
-uint64_t standing_hold(const struct omap *map); /* UINT64_MAX: there is none */
 /* Makes a watermark safe to send: no hold lies below it, and none can be taken there any more. The pins
  * of this or any later state of the metadata are complete for it. */
 struct status *standing_cover(struct fiber *f, struct meta_server *s,

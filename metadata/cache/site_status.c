@@ -3,6 +3,7 @@
 
 #include "base/order.h"
 #include "keys.h"
+#include "metadata/holds.h"
 #include "metadata/site.h"
 #include "metadata/timestamps.h"
 
@@ -57,20 +58,18 @@ static void read_standby(struct meta_client *c, struct arena *a, struct site_sta
 
 /* The hold follows the standby's newest mark. One that was taken for a first copy or a comparison
  * stands for no mark until the standby has reported one. */
-static void read_primary(struct meta_client *c, struct arena *a, const Sherd__V1__StandbyFeed *feed,
+static void read_primary(struct meta_client *c, const Sherd__V1__StandbyFeed *feed,
                          struct site_status *s)
 {
     const Sherd__V1__SiteChange *change = s->site->change;
-    struct slice hold;
+    uint64_t hold = meta_hold(c, HOLD_OF_FEED);
     if (change->is_replaced) {
         s->state = s->site->role == ROLE(DEMOTED) ? "replaced" : s->state;
         return;
     }
-    if (!change->must_tell &&
-        meta_get(c, meta_key_in(a, META_PREFIX_HOLD, HOLD_OF_FEED, 8), &hold, NULL) &&
-        hold.len == sizeof(uint64_t) &&
-        (feed->revision != 0 || get_u64(hold.data) == change->promoted)) {
-        s->stored = get_u64(hold.data);
+    if (!change->must_tell && hold != NO_HOLD &&
+        (feed->revision != 0 || hold == change->promoted)) {
+        s->stored = hold;
         /* Timestamps stand still while they are ahead of the clock. */
         s->stored_ms = feed->moved_ms < tso_wall_ms(s->stored) ? feed->moved_ms : 0;
     }
@@ -116,7 +115,7 @@ bool site_status_read(struct meta_client *c, struct arena *a, int64_t now_ms,
                                 .percent = -1};
     if (feed != NULL) {
         site->hold_ms = feed->hold_ms;
-        read_primary(c, a, feed, out);
+        read_primary(c, feed, out);
     } else {
         read_standby(c, a, out);
     }

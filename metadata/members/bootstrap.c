@@ -15,6 +15,7 @@
 
 #include "base/check.h"
 #include "base/mem.h"
+#include "gc_holds.h"
 #include "keys.h"
 #include "metadata/bases.h"
 #include "metadata/node_slots.h"
@@ -159,8 +160,7 @@ static void fill_version(struct meta_batch *b, uint32_t version)
         meta_batch_put(b, slice_str(META_KEY_VERSION), slice_make(text, (size_t)len));
     }
     if (version >= version_of(FEATURE_BRANCHES)) {
-        static const uint8_t zero[sizeof(uint64_t)];
-        meta_batch_put(b, slice_str(META_KEY_STANDING), slice_make(zero, sizeof(zero)));
+        standing_hold_raise(b, 0);
     }
 }
 

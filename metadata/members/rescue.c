@@ -56,10 +56,8 @@ static void end_streams(struct meta_batch *b, uint64_t ts)
 /* The record of a garbage collection or a wipe may be lost, so no branch may begin before the rescue. */
 static void end_past(struct meta_batch *b)
 {
-    if (standing_hold(&b->work) != UINT64_MAX) {
-        uint8_t value[sizeof(uint64_t)];
-        set_u64(value, b->tso_limit);
-        meta_batch_put(b, slice_str(META_KEY_STANDING), slice_make(value, sizeof(value)));
+    if (standing_hold(&b->work) != NO_HOLD) {
+        standing_hold_raise(b, b->tso_limit);
     }
 }
 

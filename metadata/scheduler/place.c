@@ -41,7 +41,6 @@
 #include "cache/history.h"
 #include "gc_limit.h"
 #include "keys.h"
-#include "past.h"
 #include "site_feed.h"
 #include "standing.h"
 #include "metadata/by_hand.h"

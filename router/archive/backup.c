@@ -130,6 +130,7 @@ struct status *backup_survey(struct fiber *f, struct job_run *run, struct arena 
     }
     TRY(meta_timestamp(f, r->meta, &m->to));
     q.from = m->from = job->from != 0 ? job->from : m->to;
+    q.job_id = job->id;
     TRY(close_shards(f, r, m->to));
     TRY(meta_call(f, r->meta, RPC_META_PAST, &q, a, (void **)&past));
     m->catalog = past->catalog;

@@ -104,7 +104,7 @@ struct status *job_end(struct ddl *d, struct job_run *run)
     TRY(job_own(d, run));
     ddl_delete(d, key_id8(d, KEY_JOB, job->id));
     ddl_delete(d, key_id8(d, KEY_PLAN, job->id));
-    ddl_delete(d, key_id8(d, KEY_HOLD, job->id));
+    hold_release(d, job->id);
     ddl_delete(d, slice_str(KEY_BUSY));
     for (size_t i = 0; i < job->n_claims; i++) {
         ddl_delete(d, slice_str(job->claims[i]));

@@ -5,8 +5,8 @@
 #include "base/turn.h"
 #include "catalog/acl.h"
 #include "catalog/routine.h"
-
-#include <stdlib.h>
+#include "catalog/versions.h"
+#include "metadata/key_kinds.h"
 
 /* ---- maps of ids ---- */
 
@@ -67,29 +67,44 @@ struct value_ids id_map_for_values(const struct id_map *map, bool is_of_other_cl
 
 /* ---- descriptors ---- */
 
-static const struct {
-    const char *prefix;
-    const ProtobufCMessageDescriptor *descriptor;
-    const char *id; /* its field; NULL: the key ends with it */
-} kinds[KIND_COUNT] = {
-    [KIND_DATABASE] = {"db/", &sherd__v1__database_desc__descriptor, NULL},
-    [KIND_SCHEMA] = {"schema/", &sherd__v1__schema_desc__descriptor, NULL},
-    [KIND_TABLE] = {"table/", &sherd__v1__table_desc__descriptor, NULL},
-    [KIND_SEQUENCE] = {"seq/", &sherd__v1__sequence_desc__descriptor, NULL},
-    [KIND_ROUTINE] = {"routine/", &sherd__v1__routine_desc__descriptor, NULL},
-    [KIND_TYPE] = {"type/", &sherd__v1__type_desc__descriptor, NULL},
-    [KIND_EXTENSION] = {"extension/", &sherd__v1__extension_desc__descriptor, "id"},
-    [KIND_ROLE] = {"role/", &sherd__v1__role_desc__descriptor, "oid"},
-    [KIND_STATE] = {"seqstate/", &sherd__v1__sequence_state__descriptor, NULL},
-    [KIND_COMMENT] = {"comment/", &sherd__v1__comment_desc__descriptor, "object_id"},
-    [KIND_ACCESS] = {"access/", &sherd__v1__access_desc__descriptor, "object_id"},
-};
+/* KIND_COUNT: a backup has no such key. */
+static enum object_kind object_kind_of(enum key_kind kind)
+{
+    switch (kind) {
+    case KEY_KIND_DATABASE:
+        return KIND_DATABASE;
+    case KEY_KIND_SCHEMA:
+        return KIND_SCHEMA;
+    case KEY_KIND_TABLE:
+        return KIND_TABLE;
+    case KEY_KIND_SEQUENCE:
+        return KIND_SEQUENCE;
+    case KEY_KIND_ROUTINE:
+        return KIND_ROUTINE;
+    case KEY_KIND_TYPE:
+        return KIND_TYPE;
+    case KEY_KIND_EXTENSION:
+        return KIND_EXTENSION;
+    case KEY_KIND_ROLE:
+        return KIND_ROLE;
+    case KEY_KIND_ACCESS:
+        return KIND_ACCESS;
+    case KEY_KIND_SEQUENCE_STATE:
+        return KIND_STATE;
+    case KEY_KIND_COMMENT:
+    case KEY_KIND_PLAN_PIN:
+        return KIND_COMMENT;
+    case KEY_KINDS_OUTSIDE_BACKUPS:
+        break;
+    }
+    return KIND_COUNT;
+}
 
 /* If the message has a field of that name. */
 static void copy_field(const ProtobufCMessage *m, const char *name, void *out, size_t size)
 {
     const ProtobufCFieldDescriptor *f =
-        name != NULL ? protobuf_c_message_descriptor_get_field_by_name(m->descriptor, name) : NULL;
+        protobuf_c_message_descriptor_get_field_by_name(m->descriptor, name);
     if (f != NULL) {
         memcpy(out, (const char *)m + f->offset, size);
     }
@@ -139,10 +154,8 @@ static bool is_sound_routine(const Sherd__V1__RoutineDesc *d)
 struct status *object_read(struct arena *a, const Sherd__V1__ArchiveEntry *e, struct object *out)
 {
     struct slice key = pb_slice(e->key);
-    enum object_kind kind = KIND_DATABASE;
-    while (kind < KIND_COUNT && !slice_has_prefix(key, slice_str(kinds[kind].prefix))) {
-        kind++;
-    }
+    const struct key_info *info = key_info_of(key);
+    enum object_kind kind = object_kind_of(info->kind);
     if (kind == KIND_COUNT || key.len < 4) {
         char *text = arena_strndup(a, key.len > 0 ? (const char *)key.data : "", key.len);
         return status_new(UNSUPPORTED, "backups of this release know no objects of kind \"%.*s\"",
@@ -150,13 +163,14 @@ struct status *object_read(struct arena *a, const Sherd__V1__ArchiveEntry *e, st
     }
     *out = (struct object){.kind = kind, .name = "", .owner = "", .bytes = pb_slice(e->value)};
     out->key = key;
-    out->id = kinds[kind].id == NULL ? get_u32(key.data + key.len - 4) : 0;
-    out->database_id = kind == KIND_DATABASE ? out->id : 0;
+    struct key_ids ids = key_ids_of(key, out->bytes);
+    out->id = ids.object;
+    out->database_id = ids.database;
     if (e->is_absent) {
         return NULL;
     }
-    TRY(pb_unpack(kinds[kind].descriptor, a, out->bytes, (void **)&out->message));
-    copy_field(out->message, kinds[kind].id, &out->id, sizeof(out->id));
+    TRY(pb_unpack(info->type, a, out->bytes, (void **)&out->message));
+    out->id = kind == KIND_ROLE ? out->role->oid : out->id;
     copy_field(out->message, "database_id", &out->database_id, sizeof(out->database_id));
     copy_field(out->message, "schema_id", &out->schema_id, sizeof(out->schema_id));
     copy_field(out->message, "name", &out->name, sizeof(out->name));
@@ -169,35 +183,16 @@ struct status *object_read(struct arena *a, const Sherd__V1__ArchiveEntry *e, st
                : status_new(CORRUPT, "the descriptor of table \"%s\" cannot be used", out->name);
 }
 
-struct placed_entry {
-    const Sherd__V1__ArchiveEntry *entry;
-    size_t place;
-};
-
-static int by_key(const void *x, const void *y)
-{
-    const struct placed_entry *p = x, *q = y;
-    int order = slice_cmp(pb_slice(p->entry->key), pb_slice(q->entry->key));
-    return order != 0 ? order : (p->place > q->place) - (p->place < q->place);
-}
-
 struct status *objects_at(struct fiber *f, struct arena *a, const Sherd__V1__ArchiveManifest *m,
                           uint64_t moment, struct objects *out)
 {
-    struct placed_entry *v = ARENA_ARRAY(a, struct placed_entry, m->n_catalog + 1);
-    size_t n = 0;
-    for (size_t i = 0; i < m->n_catalog; i++) {
-        v[n] = (struct placed_entry){m->catalog[i], i};
-        n += m->catalog[i]->until > moment;
-    }
-    qsort(v, n, sizeof(*v), by_key);
+    struct catalog_versions all = versions_sort(a, m->catalog, m->n_catalog);
     *out = (struct objects){0};
-    for (size_t i = 0; i < n; i++) {
-        const Sherd__V1__ArchiveEntry *e = v[i].entry;
-        if (!e->is_absent &&
-            (i == 0 || !slice_eq(pb_slice(e->key), pb_slice(v[i - 1].entry->key)))) {
+    for (struct catalog_versions one; versions_next_key(&all, &one);) {
+        size_t at = versions_at(one, moment);
+        if (at < one.n && !one.v[at]->is_absent) {
             TRY(ARENA_ROOM(a, out));
-            TRY(object_read(a, e, &out->v[out->n++]));
+            TRY(object_read(a, one.v[at], &out->v[out->n++]));
             TRY(turn_share(f));
         }
     }

@@ -87,8 +87,5 @@ const char *index_loss_text(const Sherd__V1__IndexDesc *ix);
 struct status *scope_apply(struct fiber *f, struct meta_client *meta, struct arena *a,
                            const Sherd__V1__ArchiveManifest *previous, bool is_of_archive,
                            Sherd__V1__ArchiveManifest *m) STATUS_MUST_CHECK;
-Sherd__V1__ArchiveObject *scope_object(struct arena *a, uint32_t id, const char *schema,
-                                       const char *name);
-Sherd__V1__ArchiveScope *scope_of(struct arena *a, const Sherd__V1__DatabaseDesc *db); /* or NULL */
 
 #endif

@@ -641,7 +641,7 @@ static struct status *store(struct planning *p, struct job_run *run)
     TRY(job_own(&now, run));
     ddl_put(&now, key_id8(&now, KEY_PLAN, run->job->id), &plan);
     if (p->wish->is_branch && bug_on(BUG_BRANCH_HOLD_GAP)) {
-        ddl_delete(&now, key_id8(&now, KEY_HOLD, run->job->id));
+        hold_release(&now, run->job->id);
     }
     struct status *st = ddl_commit(&now);
     return status_is(st, STATUS_LIMIT) ? status_hint(st, "Restore fewer tables at a time.") : st;
@@ -722,7 +722,6 @@ struct status *template_plan(struct fiber *f, struct job_run *run)
     const struct template_request *x = job->state;
     Sherd__V1__ArchiveManifest *m;
     struct target target = {.is.name = x->from->name, .as.name = x->fresh->name};
-    run->job->scope = scope_of(job->arena, x->from);
     TRY(x->is_branch || x->options.as_of != 0 ? branch_survey(f, run, a, &m, &target.is.name)
                                               : backup_survey(f, run, a, NULL, &m));
     struct restore_wish wish = {.env = &x->env,

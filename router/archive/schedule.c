@@ -83,7 +83,7 @@ void archive_release(struct ddl *d, Sherd__V1__ArchiveDesc *x, const char *why)
     LOGE("backup", "archive \"%s\" loses its GC safepoint, and will have a gap: %s", x->name, why);
     x->last = arena_strdup(d->a, "");
     x->error = arena_printf(d->a, "its GC safepoint was released: %s", why);
-    ddl_delete(d, key_id8(d, KEY_HOLD, x->id));
+    hold_release(d, x->id);
     ddl_put(d, archive_key(d, x->name), x);
 }
 

@@ -7,47 +7,68 @@
 #include "objects.h"
 
 #include "analyze/analyze.h"
+#include "metadata/holds.h"
 
 #include "base/turn.h"
 
 #include <stdlib.h>
 
+/* What the choice needs of an entry of the catalog. Only one descriptor is decoded at a time. */
+struct outline {
+    Sherd__V1__ArchiveEntry *entry;
+    enum object_kind kind;
+    uint32_t id, database_id, schema_id;
+    const char *name;
+    bool is_eligible;  /* a database in the scope, a permanent schema, or a table with rows */
+    uint32_t index_id; /* the primary index of such a table */
+    uint32_t *parents; /* of a partition, or by inheritance */
+    size_t n_parents;
+};
+
 struct choice {
     struct arena *a;
     Sherd__V1__ArchiveManifest *m;
-    struct object *v; /* of each entry of the catalog */
+    struct outline *v; /* of each entry of the catalog */
     size_t n;
     bool is_of_archive;
     struct id_map kept;   /* databases, and what is in them */
-    struct id_map tables; /* those that the scope names, and their partitions */
+    struct id_map tables; /* those that the scope names, their partitions and their children */
 };
-
-Sherd__V1__ArchiveObject *scope_object(struct arena *a, uint32_t id, const char *schema,
-                                       const char *name)
-{
-    Sherd__V1__ArchiveObject *o = ARENA_NEW(a, Sherd__V1__ArchiveObject);
-    sherd__v1__archive_object__init(o);
-    o->id = id;
-    o->schema = arena_strdup(a, schema);
-    o->name = arena_strdup(a, name);
-    return o;
-}
-
-Sherd__V1__ArchiveScope *scope_of(struct arena *a, const Sherd__V1__DatabaseDesc *db)
-{
-    Sherd__V1__ArchiveScope *s = ARENA_NEW(a, Sherd__V1__ArchiveScope);
-    sherd__v1__archive_scope__init(s);
-    s->text = db != NULL ? arena_printf(a, "database %s", db->name) : arena_strdup(a, "cluster");
-    if (db != NULL) {
-        s->databases = ARENA_ARRAY(a, Sherd__V1__ArchiveObject *, 1);
-        s->databases[s->n_databases++] = scope_object(a, db->id, "", db->name);
-    }
-    return s;
-}
 
 /* ---- objects ---- */
 
-static bool is_named(const struct choice *c, const struct object *o,
+/* It also takes the password out of a role, unless the scope is the cluster. */
+static struct status *outline_read(const struct choice *c, struct arena *a,
+                                   Sherd__V1__ArchiveEntry *e, struct outline *out)
+{
+    SCOPED_ARENA(decoded);
+    struct object o;
+    TRY(object_read(decoded, e, &o));
+    *out = (struct outline){e, o.kind, o.id, o.database_id, o.schema_id,
+                            .name = arena_strdup(a, o.name)};
+    if (e->is_absent) {
+        return NULL;
+    }
+    if (o.kind == KIND_DATABASE) {
+        out->is_eligible = scope_has_database(c->m->scope, c->is_of_archive, o.database);
+    } else if (o.kind == KIND_SCHEMA) {
+        out->is_eligible = o.schema->temp_node == 0;
+    } else if (o.kind == KIND_TABLE) {
+        out->is_eligible = table_stores_rows(o.table);
+        out->index_id = out->is_eligible ? o.table->indexes[0]->index_id : 0;
+        out->parents = ARENA_ARRAY(a, uint32_t, o.table->n_inherits + 1);
+        out->parents[out->n_parents++] = o.table->parent_id;
+        for (size_t i = 0; i < o.table->n_inherits; i++) {
+            out->parents[out->n_parents++] = o.table->inherits[i];
+        }
+    } else if (o.kind == KIND_ROLE && c->m->scope->n_databases > 0) {
+        o.role->scram_verifier = arena_strdup(decoded, "");
+        e->value = pb_bytes(pb_pack_in(o.role, c->a));
+    }
+    return NULL;
+}
+
+static bool is_named(const struct choice *c, const struct outline *o,
                      const Sherd__V1__ArchiveObject *wanted)
 {
     if (o->id == wanted->id || strcmp(o->name, wanted->name) != 0) {
@@ -74,14 +95,13 @@ static void choose_named(struct choice *c, enum object_kind kind,
     c->m->missing = is_found ? c->m->missing : wanted->name;
 }
 
-static bool is_inside(const struct choice *c, const struct object *o)
+static bool is_inside(const struct choice *c, const struct outline *o)
 {
     switch (o->kind) {
-    case KIND_DATABASE: /* An archive takes it if it had no expiry at some moment of the backup. */
-        return c->m->scope->n_databases == 0 &&
-               !(c->is_of_archive && (o->database == NULL || o->database->expires_at_us != 0));
+    case KIND_DATABASE:
+        return o->is_eligible;
     case KIND_SCHEMA:
-        return id_map_get(&c->kept, o->database_id) != 0 && o->schema->temp_node == 0;
+        return id_map_get(&c->kept, o->database_id) != 0 && o->is_eligible;
     case KIND_ROUTINE: /* A cast is in no schema. */
         return id_map_get(&c->kept, o->schema_id != 0 ? o->schema_id : o->database_id) != 0;
     default:
@@ -107,10 +127,11 @@ static void choose(struct choice *c)
     }
     for (size_t before = 0; before < c->tables.count;) {
         before = c->tables.count;
-        for (const struct object *o = c->v; o < c->v + c->n; o++) {
-            if (o->kind == KIND_TABLE && o->table != NULL &&
-                id_map_get(&c->tables, o->table->parent_id) != 0) {
-                id_map_put(&c->tables, o->id, 1);
+        for (const struct outline *o = c->v; o < c->v + c->n; o++) {
+            for (size_t i = 0; i < o->n_parents; i++) {
+                if (id_map_get(&c->tables, o->parents[i]) != 0 && id_map_get(&c->kept, o->id) != 0) {
+                    id_map_put(&c->tables, o->id, 1);
+                }
             }
         }
     }
@@ -119,15 +140,10 @@ static void choose(struct choice *c)
 static void cut_catalog(struct choice *c)
 {
     Sherd__V1__ArchiveManifest *m = c->m;
-    bool is_cluster = m->scope->n_databases == 0;
     m->n_catalog = 0;
     for (size_t i = 0; i < c->n; i++) {
-        const struct object *o = &c->v[i];
+        const struct outline *o = &c->v[i];
         uint32_t by = o->kind <= KIND_TYPE || o->kind == KIND_STATE ? o->id : o->database_id;
-        if (o->kind == KIND_ROLE && o->role != NULL && !is_cluster) {
-            o->role->scram_verifier = arena_strdup(c->a, "");
-            m->catalog[i]->value = pb_bytes(pb_pack_in(o->role, c->a));
-        }
         if (by == 0 || id_map_get(&c->kept, by) != 0) {
             m->catalog[m->n_catalog++] = m->catalog[i];
         }
@@ -169,8 +185,12 @@ static bool cut_at_shard(void *ctx, const struct shard_info *s)
 }
 
 static struct status *space_of(struct meta_client *meta, struct arena *a,
-                               const Sherd__V1__TableDesc *t, Sherd__V1__ArchiveSpace *out)
+                               const Sherd__V1__ArchiveEntry *e, Sherd__V1__ArchiveSpace *out)
 {
+    SCOPED_ARENA(decoded);
+    struct object o;
+    TRY(object_read(decoded, e, &o));
+    const Sherd__V1__TableDesc *t = o.table;
     int n;
     struct cutting x = {.a = a, .span = index_spans(a, t, t->indexes[0], &n)};
     for (int i = 0; i < n; i++, x.span++) {
@@ -188,10 +208,9 @@ static struct status *space_of(struct meta_client *meta, struct arena *a,
 
 static int by_space(const void *x, const void *y)
 {
-    const Sherd__V1__TableDesc *s = ((const struct object *)x)->table;
-    const Sherd__V1__TableDesc *t = ((const struct object *)y)->table;
-    uint64_t p = (uint64_t)s->id << 32 | s->indexes[0]->index_id;
-    uint64_t q = (uint64_t)t->id << 32 | t->indexes[0]->index_id;
+    const struct outline *s = x, *t = y;
+    uint64_t p = (uint64_t)s->id << 32 | s->index_id;
+    uint64_t q = (uint64_t)t->id << 32 | t->index_id;
     return (p > q) - (p < q);
 }
 
@@ -202,16 +221,16 @@ struct status *scope_apply(struct fiber *f, struct meta_client *meta, struct are
     SCOPED_ARENA(scratch);
     struct choice c = {.a = a, .m = m, .n = m->n_catalog, .kept.a = scratch, .tables.a = scratch};
     c.is_of_archive = is_of_archive;
-    c.v = ARENA_ARRAY(scratch, struct object, c.n + 1);
+    c.v = ARENA_ARRAY(scratch, struct outline, c.n + 1);
     for (size_t i = 0; i < c.n; i++) {
-        TRY(object_read(scratch, m->catalog[i], &c.v[i]));
+        TRY(outline_read(&c, scratch, m->catalog[i], &c.v[i]));
         TRY(turn_share(f));
     }
     choose(&c);
     cut_catalog(&c);
     size_t n = 0;
-    for (const struct object *o = c.v; o < c.v + c.n; o++) {
-        if (o->kind == KIND_TABLE && o->table != NULL && table_stores_rows(o->table) &&
+    for (const struct outline *o = c.v; o < c.v + c.n; o++) {
+        if (o->kind == KIND_TABLE && o->is_eligible &&
             id_map_get(m->scope->n_tables > 0 ? &c.tables : &c.kept, o->id) != 0) {
             c.v[n++] = *o;
         }
@@ -223,7 +242,8 @@ struct status *scope_apply(struct fiber *f, struct meta_client *meta, struct are
             continue;
         }
         Sherd__V1__ArchiveSpace *s = ARENA_NEW(a, Sherd__V1__ArchiveSpace);
-        TRY(space_of(meta, a, c.v[i].table, s));
+        TRY(space_of(meta, a, c.v[i].entry, s));
+        TRY(turn_share(f));
         /* A table may have been filled long before the catalog shows it. */
         s->has_base =
             previous == NULL || manifest_space(previous, s->table_id, s->index_id) == NULL;

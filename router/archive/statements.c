@@ -188,7 +188,7 @@ static struct status *drop_archive(struct ddl *d, struct statement *s)
     }
     TRY(s->c.with_files ? place_open_own(d->f, d->router, d->a, x->url, &p) : NULL);
     ddl_delete(d, archive_key(d, x->name));
-    ddl_delete(d, key_id8(d, KEY_HOLD, x->id));
+    hold_release(d, x->id);
     TRY(ddl_commit(d));
     return p == NULL
                ? NULL

@@ -6,63 +6,23 @@
 #include "catalog/acl.h"
 #include "catalog/objects.h"
 #include "catalog/system.h"
+#include "catalog/versions.h"
 #include "exec/read/system_rows.h"
+#include "metadata/key_kinds.h"
 #include "metadata/site_status.h"
 #include "router/router.h"
 #include "schema/branches.h"
 #include "session/identity.h"
-#include "sql/extension.h"
 
 #include <string.h>
 
-struct emptying {
-    struct catalog *overlay;
-    uint32_t database_id;
-    struct buf *key;
-};
-
-/* Deletes the key that has been built, if its object belongs to the database. */
-static bool delete_if_of(const struct emptying *e, uint32_t database_id)
+static bool delete_object(void *overlay, struct slice key, const void *descriptor)
 {
-    if (database_id == e->database_id) {
-        catalog_overlay_delete(e->overlay, buf_slice(e->key));
+    (void)descriptor;
+    if (key_info_of(key)->kind != KEY_KIND_DATABASE) {
+        catalog_overlay_delete(overlay, key);
     }
-    buf_clear(e->key);
     return true;
-}
-
-#define DELETER(name, Desc, build_key)                                                             \
-    static bool delete_##name(void *ctx, const Sherd__V1__##Desc *d)                               \
-    {                                                                                              \
-        const struct emptying *e = ctx;                                                            \
-        build_key;                                                                                 \
-        return delete_if_of(e, d->database_id);                                                    \
-    }
-DELETER(schema, SchemaDesc, meta_key(e->key, "schema/", d->id, 4))
-DELETER(table, TableDesc, meta_key(e->key, "table/", d->id, 4))
-DELETER(sequence, SequenceDesc, meta_key(e->key, "seq/", d->id, 8))
-DELETER(type, TypeDesc, meta_key(e->key, "type/", d->id, 4))
-DELETER(routine, RoutineDesc, meta_key(e->key, "routine/", d->id, 4))
-DELETER(comment, CommentDesc, catalog_comment_key(e->key, d->class_id, d->object_id, d->sub_id))
-DELETER(access, AccessDesc,
-        catalog_access_key(e->key,
-                           (struct access_id){d->kind, d->object_id, d->sub_id, d->database_id}))
-
-static void delete_objects(const struct catalog *now, struct catalog *overlay, uint32_t database_id)
-{
-    SCOPED_BUF(key);
-    struct emptying e = {overlay, database_id, &key};
-    catalog_each_access(now, delete_access, &e);
-    catalog_each_comment(now, delete_comment, &e);
-    catalog_each_routine(now, delete_routine, &e);
-    catalog_each_sequence(now, delete_sequence, &e);
-    catalog_each_table(now, delete_table, &e);
-    catalog_each_type(now, delete_type, &e);
-    catalog_each_schema(now, delete_schema, &e);
-    for (enum extension x = 1; x < EXTENSION_END; x++) {
-        catalog_extension_key(&key, database_id, extension_def(x)->name);
-        delete_if_of(&e, database_id);
-    }
 }
 
 /* ---- roles that were renamed or dropped since: descriptors have the names of their owners ---- */
@@ -125,23 +85,12 @@ static void rename_owners(const struct renames *all, ProtobufCMessage *m)
 static struct status *follow_renames(struct arena *a, const struct renames *all,
                                      Sherd__V1__ArchiveEntry *e)
 {
-    static const struct {
-        const char *prefix;
-        const ProtobufCMessageDescriptor *descriptor;
-    } owned[] = {{"db/", &sherd__v1__database_desc__descriptor},
-                 {"schema/", &sherd__v1__schema_desc__descriptor},
-                 {"table/", &sherd__v1__table_desc__descriptor},
-                 {"seq/", &sherd__v1__sequence_desc__descriptor},
-                 {"extension/", &sherd__v1__extension_desc__descriptor},
-                 {"type/", &sherd__v1__type_desc__descriptor},
-                 {"routine/", &sherd__v1__routine_desc__descriptor}};
-    for (size_t i = 0; all->n > 0 && i < sizeof(owned) / sizeof(*owned); i++) {
-        if (meta_key_has(pb_slice(e->key), owned[i].prefix)) {
-            void *m = NULL;
-            TRY(pb_unpack(owned[i].descriptor, a, pb_slice(e->value), &m));
-            rename_owners(all, m);
-            e->value = pb_bytes(pb_pack_in(m, a));
-        }
+    const ProtobufCMessageDescriptor *type = key_info_of(pb_slice(e->key))->type;
+    if (all->n > 0 && type != NULL) {
+        void *m = NULL;
+        TRY(pb_unpack(type, a, pb_slice(e->value), &m));
+        rename_owners(all, m);
+        e->value = pb_bytes(pb_pack_in(m, a));
     }
     return NULL;
 }
@@ -194,7 +143,7 @@ struct status *origin_open(struct fiber *f, struct exec *x, struct origin *out)
                   (void **)&out->entries));
     out->catalog = catalog_overlay(env->catalog);
     arena_on_free(x->arena, release_catalog, out->catalog);
-    delete_objects(env->catalog, out->catalog, env->database_id);
+    catalog_each_in_database(env->catalog, env->database_id, delete_object, out->catalog);
     struct renames renames = {0};
     for (size_t i = 0; i < out->entries->n_catalog; i++) {
         const Sherd__V1__ArchiveEntry *e = out->entries->catalog[i];
@@ -247,12 +196,12 @@ struct status *origin_open_kept(struct fiber *f, struct exec *x, struct origin *
     out->is_of_promotion = true;
     out->catalog = catalog_overlay(x->env.catalog);
     arena_on_free(x->arena, release_catalog, out->catalog);
-    for (size_t i = out->entries->n_catalog; i-- > 0;) { /* The oldest value of a key comes last. */
-        const Sherd__V1__ArchiveEntry *e = out->entries->catalog[i];
-        if (e->is_absent) {
-            catalog_overlay_delete(out->catalog, pb_slice(e->key));
-        } else if (e->until != UINT64_MAX) {
-            catalog_overlay_put(out->catalog, pb_slice(e->key), pb_slice(e->value));
+    struct catalog_versions all =
+        versions_sort(x->arena, out->entries->catalog, out->entries->n_catalog);
+    for (struct catalog_versions one; versions_next_key(&all, &one);) {
+        if (one.v[0]->until !=
+            UINT64_MAX) { /* The reply begins with the versions of the kept mark. */
+            versions_apply(out->catalog, one.v[0]);
         }
     }
     return NULL;

@@ -8,8 +8,10 @@
 #include "catalog/names.h"
 #include "catalog/objects.h"
 #include "catalog/routine_names.h"
+#include "catalog/versions.h"
 #include "ddl/comment_kinds.h"
 #include "exec/read/system_rows.h"
+#include "metadata/key_kinds.h"
 #include "session/internal.h"
 
 #include <ctype.h>
@@ -39,19 +41,37 @@ static int by_subject(const void *x, const void *y)
 
 /* ---- reading a record ---- */
 
-static const struct form {
-    const char *prefix, *noun;
-    const ProtobufCMessageDescriptor *type;
-} forms[] = {{"db/", "database", &sherd__v1__database_desc__descriptor},
-             {"schema/", "schema", &sherd__v1__schema_desc__descriptor},
-             {"table/", "relation", &sherd__v1__table_desc__descriptor},
-             {"seq/", "sequence", &sherd__v1__sequence_desc__descriptor},
-             {"type/", "type", &sherd__v1__type_desc__descriptor},
-             {"routine/", "routine", &sherd__v1__routine_desc__descriptor},
-             {"extension/", "extension", &sherd__v1__extension_desc__descriptor},
-             {"role/", "role", &sherd__v1__role_desc__descriptor},
-             {"comment/", "comment on", &sherd__v1__comment_desc__descriptor},
-             {"access/", "privileges on", &sherd__v1__access_desc__descriptor}};
+/* NULL if it is no descriptor. */
+static const char *noun_of(enum key_kind kind)
+{
+    switch (kind) {
+    case KEY_KIND_DATABASE:
+        return "database";
+    case KEY_KIND_SCHEMA:
+        return "schema";
+    case KEY_KIND_SEQUENCE:
+        return "sequence";
+    case KEY_KIND_TYPE:
+        return "type";
+    case KEY_KIND_ROUTINE:
+        return "routine";
+    case KEY_KIND_EXTENSION:
+        return "extension";
+    case KEY_KIND_ROLE:
+        return "role";
+    case KEY_KIND_TABLE:
+        return "relation";
+    case KEY_KIND_COMMENT:
+    case KEY_KIND_PLAN_PIN:
+        return "comment on";
+    case KEY_KIND_ACCESS:
+        return "privileges on";
+    case KEY_KIND_SEQUENCE_STATE:
+    case KEY_KINDS_OUTSIDE_BACKUPS:
+        break;
+    }
+    return NULL;
+}
 
 /* These are the server's own notes, or repeat what the line of another object tells. */
 enum {
@@ -78,8 +98,8 @@ static uint32_t id_field(const ProtobufCMessage *m, const char *name)
 }
 
 /* Leaves *io_value without the ignored fields. */
-static struct status *read_record(struct arena *a, const struct form *form, struct slice *io_value,
-                                  ProtobufCMessage **out)
+static struct status *read_record(struct arena *a, const struct key_info *form,
+                                  struct slice *io_value, ProtobufCMessage **out)
 {
     TRY(pb_unpack(form->type, a, *io_value, (void **)out));
     fields_clear(*out, IGNORED_FIELDS);
@@ -252,17 +272,15 @@ static struct status *compare_record(const struct naming *n, struct slice key, s
                                      struct side now)
 {
     struct arena *a = n->x->arena;
-    const struct form *form = NULL;
-    for (size_t i = 0; i < sizeof(forms) / sizeof(*forms); i++) {
-        form = meta_key_has(key, forms[i].prefix) ? &forms[i] : form;
-    }
-    TRY(form != NULL && then.exists ? read_record(a, form, &then.value, &then.message) : NULL);
-    TRY(form != NULL && now.exists ? read_record(a, form, &now.value, &now.message) : NULL);
+    const struct key_info *form = key_info_of(key);
+    const char *noun = noun_of(form->kind);
+    TRY(noun != NULL && then.exists ? read_record(a, form, &then.value, &then.message) : NULL);
+    TRY(noun != NULL && now.exists ? read_record(a, form, &now.value, &now.message) : NULL);
     if (then.exists == now.exists && slice_eq(then.value, now.value)) {
         return NULL;
     }
     const ProtobufCMessage *m = now.exists ? now.message : then.message;
-    if (form == NULL || m == NULL) {
+    if (noun == NULL || m == NULL) {
         put_line(n, true, arena_printf(a, "record %s", key_text(a, key)), &then, &now);
         return NULL;
     }
@@ -274,47 +292,26 @@ static struct status *compare_record(const struct naming *n, struct slice key, s
     }
     const char *name = t.class_id == 0 ? own_name(a, c, m) : NULL;
     TRY(name == NULL ? target_name(n, c, t, &name) : NULL);
-    put_line(n, t.database_id == 0, arena_printf(a, "%s %s", form->noun, name), &then, &now);
+    put_line(n, t.database_id == 0, arena_printf(a, "%s %s", noun, name), &then, &now);
     return NULL;
 }
 
 /* ---- all records ---- */
-
-struct numbered {
-    const Sherd__V1__ArchiveEntry *entry;
-    size_t number;
-};
-
-static int by_key_and_number(const void *x, const void *y)
-{
-    const struct numbered *first = x;
-    const struct numbered *second = y;
-    int order = slice_cmp(pb_slice(first->entry->key), pb_slice(second->entry->key));
-    return order != 0 ? order : (first->number > second->number) - (first->number < second->number);
-}
 
 struct status *diff_records(struct fiber *f, struct exec *x, struct system_rows *rows,
                             struct internal *in, const struct origin *origin,
                             struct described *described)
 {
     const struct naming n = {f, x, rows, in, origin, described};
-    size_t count = origin->entries->n_catalog;
-    struct numbered *all = ARENA_ARRAY(x->arena, struct numbered, count + 1);
-    for (size_t i = 0; i < count; i++) {
-        all[i] = (struct numbered){origin->entries->catalog[i], i};
-    }
-    qsort(all, count, sizeof(*all), by_key_and_number);
+    struct catalog_versions all =
+        versions_sort(x->arena, origin->entries->catalog, origin->entries->n_catalog);
     if (described->n > 0) {
         qsort(described->v, (size_t)described->n, sizeof(*described->v), by_subject);
     }
-    for (size_t i = 0;
-         i < count;) { /* A key has its oldest value first, and its present one last. */
-        const Sherd__V1__ArchiveEntry *first = all[i].entry;
-        const Sherd__V1__ArchiveEntry *last = first;
+    for (struct catalog_versions one; versions_next_key(&all, &one);) {
+        const Sherd__V1__ArchiveEntry *first = one.v[0];
+        const Sherd__V1__ArchiveEntry *last = one.v[one.n - 1];
         struct slice key = pb_slice(first->key);
-        for (; i < count && slice_eq(pb_slice(all[i].entry->key), key); i++) {
-            last = all[i].entry;
-        }
         if (first->until == UINT64_MAX || meta_key_has(key, "seqstate/")) {
             continue;
         }

@@ -18,6 +18,7 @@
 #include "ddl/copy/copy_job.h"
 #include "ddl/rows.h"
 #include "metadata/bases.h"
+#include "metadata/holds.h"
 #include "metadata/special_tables.h"
 #include "metadata/timestamps.h"
 #include "origin.h"

@@ -64,9 +64,8 @@ static void add_snapshot(struct survey *x, enum gc_holder kind, const struct lon
 /* The time of the GC safepoint with this id, or 0. */
 static int64_t safepoint_ms(const struct survey *x, uint64_t id)
 {
-    struct slice value;
-    bool is_there = meta_get(x->router->meta, meta_key_in(x->arena, KEY_HOLD, id, 8), &value, NULL);
-    return is_there && value.len == 8 ? tso_wall_ms(get_u64(value.data)) : 0;
+    uint64_t ts = meta_hold(x->router->meta, id);
+    return ts != NO_HOLD ? tso_wall_ms(ts) : 0;
 }
 
 static void add_safepoints(struct survey *x)

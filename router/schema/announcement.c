@@ -1,20 +1,16 @@
 /* See announcement.h. */
 #include "announcement.h"
 
+#include "metadata/key_kinds.h"
 #include "schema_job.h"
 
 #include "base/buggify.h"
 
 static bool is_descriptor(struct slice key)
 {
-    static const char *const prefixes[] = {"db/",   "schema/",    "table/",  "seq/",    "type/",
-                                           "role/", "extension/", "access/", "comment/"};
-    for (size_t i = 0; i < sizeof(prefixes) / sizeof(*prefixes); i++) {
-        if (slice_has_prefix(key, slice_str(prefixes[i]))) {
-            return true;
-        }
-    }
-    return slice_has_prefix(key, slice_str("routine/")) && !bug_on(BUG_ROUTINE_NO_WAIT);
+    const struct key_info *k = key_info_of(key);
+    return k->cache == KEY_CACHE_DECODED &&
+           !(k->kind == KEY_KIND_ROUTINE && bug_on(BUG_ROUTINE_NO_WAIT));
 }
 
 /* The schema that the key describes, or that of its relation or type; else 0. */

@@ -6,6 +6,7 @@
 #include "catalog/table.h"
 #include "change.h"
 #include "metadata/bases.h"
+#include "metadata/holds.h"
 #include "metadata/site.h"
 #include "router_internal.h"
 
@@ -230,8 +231,7 @@ static struct status *call_wipe(struct fiber *f, struct part_calls *c, const str
 
 static bool feeds_standby(const struct range_caller *d)
 {
-    return d->site_run == 0 &&
-           meta_get(d->router->meta, meta_key_in(d->a, "hold/", HOLD_OF_FEED, 8), NULL, NULL);
+    return d->site_run == 0 && meta_hold(d->router->meta, HOLD_OF_FEED) != NO_HOLD;
 }
 
 /* M6 in docs/internals/standby.md. Each write to these keys has a lower timestamp than the record. */

@@ -2,6 +2,7 @@
 #include "follow.h"
 
 #include "marks.h"
+#include "metadata/key_kinds.h"
 #include "rounds.h"
 
 #include "catalog/site.h"
@@ -23,10 +24,10 @@ static bool see_any(void *ctx, struct slice key, struct slice value, uint64_t re
     return false;
 }
 
-static bool has_keys(struct router *r, const char *prefix)
+static bool has_keys(struct router *r, struct slice prefix)
 {
     bool has_any = false;
-    meta_scan(r->meta, slice_str(prefix), see_any, &has_any);
+    meta_scan(r->meta, prefix, see_any, &has_any);
     return has_any;
 }
 
@@ -46,29 +47,24 @@ static bool has_dropped_rows(struct router *r)
     while (count > 0 && !meta_job_is_schema(jobs[count - 1])) {
         count--;
     }
-    return count > 0 || has_reference || has_keys(r, KEY_TRUNCATED) || has_keys(r, KEY_WIPE) ||
-           has_keys(r, META_PREFIX_DROPPED) || has_keys(r, META_PREFIX_BASE);
+    bool has_any = count > 0 || has_reference;
+    EACH_KEY_KIND(k)
+    {
+        has_any |= k->new_standby.waits && has_keys(r, k->prefix);
+    }
+    return has_any;
 }
 
 /* The primary's objects may have any id, so nothing may be left that belongs to an id of this cluster. */
 static struct status *check_empty(struct fiber *f, struct router *r)
 {
-    static const char *const things[][2] = {
-        {"table/", "tables or views"},
-        {"seq/", "sequences"},
-        {"type/", "types"},
-        {"routine/", "functions"},
-        {META_PREFIX_SLOT, "replication slots"},
-        {"subscription/", "subscriptions"},
-        {"archive/desc/", "an archive"},
-        {KEY_JOB, "a backup or a restore under way"},
-        {META_KEY_FEED, "a standby of its own"},
-    };
     TRY(meta_refresh(f, r->meta));
-    for (size_t i = 0; i < sizeof(things) / sizeof(*things); i++) {
-        if (has_keys(r, things[i][0])) {
-            return status_hint(REFUSE("the cluster is not empty: it has %s", things[i][1]),
-                               "Run this command on the new cluster that is to be the standby.");
+    EACH_KEY_KIND(k)
+    {
+        if (k->new_standby.refusal != NULL && has_keys(r, k->prefix)) {
+            return status_hint(
+                REFUSE("the cluster is not empty: it has %s", k->new_standby.refusal),
+                "Run this command on the new cluster that is to be the standby.");
         }
     }
     for (int waited_ms = 0;; waited_ms += LOOK_MS) {

@@ -59,15 +59,12 @@ void feed_put(struct ddl *d, const Sherd__V1__SiteDesc *site, uint64_t ts, uint6
 void feed_end(struct ddl *d)
 {
     ddl_delete(d, slice_str(META_KEY_FEED));
-    ddl_delete(d, key_id8(d, KEY_HOLD, HOLD_OF_FEED));
+    hold_release(d, HOLD_OF_FEED);
 }
 
-/* UINT64_MAX: there is none. */
 static uint64_t hold_of(struct ddl *d)
 {
-    struct slice value;
-    bool is_there = meta_get(d->router->meta, key_id8(d, KEY_HOLD, HOLD_OF_FEED), &value, NULL);
-    return is_there && value.len == sizeof(uint64_t) ? get_u64(value.data) : UINT64_MAX;
+    return meta_hold(d->router->meta, HOLD_OF_FEED);
 }
 
 /* ---- refusals ---- */

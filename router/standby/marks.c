@@ -214,7 +214,7 @@ void marks_end(struct ddl *d)
     ddl_delete(d, slice_str(META_KEY_PROGRESS));
     ddl_delete(d, slice_str(META_KEY_SHOWN));
     ddl_delete(d, slice_str(META_KEY_BORDERS));
-    ddl_delete(d, key_id8(d, KEY_HOLD, HOLD_OF_SHOWN));
+    hold_release(d, HOLD_OF_SHOWN);
 }
 
 /* ---- publishing ---- */
@@ -226,7 +226,7 @@ static void put_shown(struct ddl *d, struct site_run *run, const Sherd__V1__Stan
     shown.parts = 0;
     ddl_put(d, slice_str(META_KEY_SHOWN), &shown);
     if (bug_on(BUG_STANDBY_NO_OWN_HOLD)) {
-        ddl_delete(d, key_id8(d, KEY_HOLD, HOLD_OF_SHOWN));
+        hold_release(d, HOLD_OF_SHOWN);
     } else if (now_ns >= run->next_hold_ns) {
         if (run->next_hold != 0) {
             hold_put(d, HOLD_OF_SHOWN, run->next_hold);

@@ -270,13 +270,8 @@ static struct status *resume(struct ddl *d, Sherd__V1__SiteDesc *site,
 static void lower_hold(struct ddl *d, const Sherd__V1__SiteDesc *site, uint64_t epoch)
 {
     uint64_t ts = site->change->kept;
-    struct meta_client *meta = d->router->meta;
-    struct slice hold;
-    uint64_t revision = 0;
-    if (meta_get(meta, key_id8(d, KEY_HOLD, HOLD_OF_FEED), &hold, NULL) &&
-        hold.len == sizeof(uint64_t) && get_u64(hold.data) > ts && meta_standing_hold(meta) <= ts) {
-        (void)meta_get(meta, slice_str(META_KEY_STANDING), NULL, &revision);
-        ddl_compare_revision(d, slice_str(META_KEY_STANDING), revision);
+    uint64_t hold = meta_hold(d->router->meta, HOLD_OF_FEED);
+    if (hold != NO_HOLD && hold > ts && hold_may_go_back(d, ts)) {
         feed_put(d, site, ts, epoch);
     }
 }

@@ -12,6 +12,7 @@
  */
 #include "roles.h"
 
+#include "ddl/copy/holds.h"
 #include "feed.h"
 #include "follow.h"
 #include "marks.h"
@@ -191,16 +192,6 @@ static struct status *give_up(const struct step *s)
     return store(s, ROLE(STANDBY), STAGE(NONE));
 }
 
-static void raise_standing_hold(struct ddl *d, uint64_t ts)
-{
-    uint64_t revision = 0;
-    if (meta_standing_hold(d->router->meta) < ts) {
-        (void)meta_get(d->router->meta, slice_str(META_KEY_STANDING), NULL, &revision);
-        ddl_compare_revision(d, slice_str(META_KEY_STANDING), revision);
-        ddl_put_bytes(d, slice_str(META_KEY_STANDING), key_id8(d, "", ts));
-    }
-}
-
 static struct status *go_to_mark(const struct step *s)
 {
     struct ddl *d = s->d;
@@ -237,7 +228,7 @@ static struct status *go_to_mark(const struct step *s)
     change->confirmed = progress != NULL ? progress->confirmed : 0;
     marks_end(d);
     feed_put(d, &next, change->promoted, is_rescued ? change->promoted + 1 : 0);
-    raise_standing_hold(d, change->promoted);
+    (void)hold_raise_standing(d, change->promoted);
     return store(s, ROLE(PROMOTING), STAGE(SEAL));
 }
 

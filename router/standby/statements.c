@@ -397,12 +397,10 @@ static struct status *set(struct ddl *d, struct statement *x, Sherd__V1__SiteDes
 
 static struct status *may_rewind(struct ddl *d, const Sherd__V1__SiteChange *change)
 {
-    struct slice hold;
     if (change->promoted == 0) {
         return REFUSE("the two sites have no moment in common");
     }
-    if (!meta_get(d->router->meta, key_id8(d, KEY_HOLD, HOLD_OF_FEED), &hold, NULL) ||
-        hold.len != sizeof(uint64_t) || get_u64(hold.data) > change->kept) {
+    if (meta_hold(d->router->meta, HOLD_OF_FEED) > change->kept) {
         return REFUSE("the history of this site does not reach back to the promotion's moment");
     }
     /* After a promotion at an earlier mark, a table's own gc_ttl may have passed before the hold was lowered. */

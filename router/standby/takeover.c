@@ -3,13 +3,14 @@
 
 #include "link.h"
 #include "marks.h"
+#include "metadata/key_kinds.h"
 #include "publish.h"
 
 #include "archive/jobs.h"
 #include "catalog/acl.h"
 #include "catalog/cron_members.h"
-#include "cron/cron.h"
 #include "catalog/fields.h"
+#include "cron/cron.h"
 #include "ddl/access/access.h"
 #include "ddl/copy/copy_job.h"
 #include "ddl/subscription/record.h"
@@ -104,14 +105,18 @@ static struct status *pause_jobs(struct ddl *d, const struct site_run *run)
     return NULL;
 }
 
-/* They date from when this site was last the primary, and have runs due that the other site has made. */
-static void forget_schedules(struct ddl *d)
+/* They date from when this site was last the primary. Schedules, for example, have runs due that the other
+ * site has made. */
+static void reset_keys(struct ddl *d)
 {
-    ProtobufCBinaryData *records = ARENA_NEW(d->a, ProtobufCBinaryData);
-    *records = pb_bytes(slice_str("schedule/of/"));
-    d->change.txn.delete_prefixes = records;
-    d->change.txn.n_delete_prefixes = 1;
-    ddl_delete(d, slice_str("schedule/synced"));
+    Sherd__V1__MetaTxnRequest *txn = &d->change.txn;
+    txn->delete_prefixes = ARENA_ARRAY(d->a, ProtobufCBinaryData, KEY_KIND_UNKNOWN);
+    EACH_KEY_KIND(k)
+    {
+        if (k->standby == KEY_STANDBY_RESET) {
+            txn->delete_prefixes[txn->n_delete_prefixes++] = pb_bytes(k->prefix);
+        }
+    }
 }
 
 /* The error tells it from one that was disabled by hand. A doubt keeps its texts, since it outlasts ENABLE. */
@@ -154,7 +159,7 @@ struct status *takeover_catalog(struct fiber *f, const struct site_run *run,
     if (change->at != UINT64_MAX) {
         TRY(pause_jobs(&d, run));
     }
-    forget_schedules(&d);
+    reset_keys(&d);
     return flush(&d, run, true);
 }
 
@@ -204,8 +209,9 @@ static bool delete_work(void *ctx, struct slice key, struct slice value, uint64_
 {
     (void)revision;
     struct ddl *d = ctx;
-    bool stays = meta_key_has(key, "job/") ? !meta_job_is_schema(meta_job_decode(value, d->a))
-                                           : slice_eq(key, key_id8(d, KEY_HOLD, HOLD_OF_FEED));
+    bool stays = meta_key_has(key, "job/")
+                     ? !meta_job_is_schema(meta_job_decode(value, d->a))
+                     : slice_eq(key, key_id8(d, META_PREFIX_HOLD, HOLD_OF_FEED));
     if (!stays) {
         ddl_delete(d, arena_copy(d->a, key));
     }
@@ -214,13 +220,13 @@ static bool delete_work(void *ctx, struct slice key, struct slice value, uint64_
 
 struct status *takeover_end_work(struct fiber *f, const struct site_run *run)
 {
-    static const char *const prefixes[] = {
-        "job/",           KEY_JOB,  "archive/desc/",  "archive/plan/",
-        "archive/claim/", KEY_HOLD, META_PREFIX_SLOT, META_PREFIX_SLOT_RECEIPT};
     SCOPED_CHANGE(d, f, run->router);
     struct records jobs = jobs_list(d.router, d.a);
-    for (size_t i = 0; i < sizeof(prefixes) / sizeof(*prefixes); i++) {
-        meta_scan(d.router->meta, slice_str(prefixes[i]), delete_work, &d);
+    EACH_KEY_KIND(k)
+    {
+        if (k->standby == KEY_STANDBY_ENDED) {
+            meta_scan(d.router->meta, k->prefix, delete_work, &d);
+        }
     }
     TRY(flush(&d, run, true));
     for (int i = 0; i < jobs.n; i++) {
@@ -279,19 +285,6 @@ static Sherd__V1__MetaChange *change_of(const Sherd__V1__StandbyCatalog *c, stru
     return found != NULL ? *found : NULL;
 }
 
-static bool is_definition(struct slice key)
-{
-    static const char *const prefixes[] = {"db/",      "schema/",  "table/",     "seq/",
-                                           "type/",    "routine/", "extension/", "role/",
-                                           "comment/", "access/"};
-    for (size_t i = 0; i < sizeof(prefixes) / sizeof(*prefixes); i++) {
-        if (meta_key_has(key, prefixes[i])) {
-            return true;
-        }
-    }
-    return false;
-}
-
 /* Slots switch the logging of tables on and off. That is harmless, since a standby's versions of a table
  * go on from its own. */
 static bool is_same_table(const Sherd__V1__MetaChange *was, const Sherd__V1__MetaChange *now)
@@ -315,7 +308,8 @@ struct status *takeover_need_same_catalog(struct ddl *d, const Sherd__V1__SiteCh
     TRY(read_around_kept(d, change, &then, &since));
     for (size_t i = 0; i < since.n_changes; i++) {
         struct slice key = pb_slice(since.changes[i]->key);
-        if (is_definition(key) && !is_same_table(change_of(&then, key), since.changes[i])) {
+        if (key_info_of(key)->standby == KEY_STANDBY_DEFINITION &&
+            !is_same_table(change_of(&then, key), since.changes[i])) {
             return REFUSE("this site has changed definitions since the promotion's moment");
         }
     }
@@ -334,13 +328,6 @@ static struct status *publish_one(struct ddl *d, const struct site_run *run, uin
     return flush(d, run, false);
 }
 
-/* A change of a definition has refused the rejoin. Statistics may stay. */
-static bool is_undone(struct slice key)
-{
-    return meta_key_has(key, "seqstate/") || meta_key_has(key, SUBSCRIPTION_PREFIX) ||
-           meta_key_has(key, "name/" SUBSCRIPTION_PREFIX);
-}
-
 struct status *takeover_undo_catalog(struct fiber *f, const struct site_run *run,
                                      const Sherd__V1__SiteChange *change)
 {
@@ -350,7 +337,7 @@ struct status *takeover_undo_catalog(struct fiber *f, const struct site_run *run
     TRY(read_around_kept(&d, change, &then, &since));
     for (size_t i = 0; i < since.n_changes; i++) {
         struct slice key = pb_slice(since.changes[i]->key);
-        if (is_undone(key)) {
+        if (key_info_of(key)->standby == KEY_STANDBY_UNDONE) {
             Sherd__V1__MetaChange *was = change_of(&then, key);
             since.changes[i]->deleted = true;
             TRY(publish_one(&d, run, 0, was != NULL ? was : since.changes[i]));

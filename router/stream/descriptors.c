@@ -5,21 +5,15 @@
 #include "base/buggify.h"
 #include "base/mem.h"
 #include "catalog/table.h"
+#include "catalog/versions.h"
 #include "handover.h"
 #include "schema/change.h"
 
 #include "sherd/v1/archive.pb-c.h"
 
-#include <stdlib.h>
 #include <uthash.h>
 
 enum { TABLES_KEPT = 4096 };
-
-/* A key had this value until it was changed. */
-struct old_value {
-    const Sherd__V1__ArchiveEntry *entry;
-    size_t order; /* of the changes */
-};
 
 /* A value with which the next transaction begins. */
 struct foreseen_value {
@@ -41,8 +35,7 @@ struct stream_descriptors {
     struct router *router;
     struct catalog *present; /* NULL before the first refresh */
     struct arena *history_arena;
-    struct old_value *history; /* by key, then in the order of the changes */
-    size_t history_count;
+    struct catalog_versions history; /* without the present ones */
     struct catalog *past; /* of the commits below past_until; NULL if it has to be made */
     uint64_t past_until;
     struct catalog *own; /* `past` with what the transaction has logged; NULL if that is nothing */
@@ -93,18 +86,6 @@ void stream_descriptors_destroy(struct stream_descriptors *d)
 
 /* ---- the catalog of a commit ---- */
 
-static struct slice key_of(const struct old_value *v)
-{
-    return pb_slice(v->entry->key);
-}
-
-static int by_key_and_order(const void *a, const void *b)
-{
-    const struct old_value *x = a, *y = b;
-    int order = slice_cmp(key_of(x), key_of(y));
-    return order != 0 ? order : (x->order > y->order) - (x->order < y->order);
-}
-
 /* The history is read after the snapshot is taken. So a key that it does not list has had the
  * snapshot's value ever since the commit. */
 struct status *stream_descriptors_refresh(struct fiber *f, struct stream_descriptors *d,
@@ -125,33 +106,26 @@ struct status *stream_descriptors_refresh(struct fiber *f, struct stream_descrip
     q.from = commit - 1;
     q.only_changes = true;
     TRY(meta_call(f, d->router->meta, RPC_META_PAST, &q, a, (void **)&reply));
-    d->history_count = bug_on(BUG_STREAM_PRESENT_CATALOG) ? 0 : reply->n_catalog;
-    d->history = ARENA_ARRAY(a, struct old_value, d->history_count + 1);
-    for (size_t i = 0; i < d->history_count; i++) {
-        d->history[i] = (struct old_value){reply->catalog[i], i};
-    }
-    qsort(d->history, d->history_count, sizeof(*d->history), by_key_and_order);
+    d->history =
+        versions_sort(a, reply->catalog, bug_on(BUG_STREAM_PRESENT_CATALOG) ? 0 : reply->n_catalog);
     d->present = catalog_ref(present);
     return NULL;
 }
 
-/* Of the `count` old values of one key, the one that describes the transaction. NULL: the present. */
-static const struct old_value *value_for(const struct stream_descriptors *d,
-                                         const struct old_value *v, size_t count, uint64_t commit)
+/* Of the old values of one key, the one that describes the transaction. NULL: the present. */
+static const Sherd__V1__ArchiveEntry *value_for(const struct stream_descriptors *d,
+                                                struct catalog_versions old, uint64_t commit)
 {
-    size_t i = 0;
-    while (i < count && v[i].entry->until < commit) {
-        i++;
-    }
-    if (i == count || v[i].entry->until > commit) {
-        return i < count ? &v[i] : NULL;
+    size_t i = versions_at(old, commit - 1);
+    if (i == old.n || old.v[i]->until > commit) {
+        return i < old.n ? old.v[i] : NULL;
     }
     /* The transaction itself has changed it. */
-    const struct old_value *before = &v[i], *after = i + 1 < count ? &v[i + 1] : NULL;
-    bool is_dropped =
-        after != NULL ? after->entry->is_absent : catalog_mod_revision(d->present, key_of(v)) == 0;
-    bool is_table = slice_has_prefix(key_of(v), slice_str("table/"));
-    return !before->entry->is_absent && (is_table || is_dropped) ? before : after;
+    const Sherd__V1__ArchiveEntry *before = old.v[i];
+    const Sherd__V1__ArchiveEntry *after = i + 1 < old.n ? old.v[i + 1] : NULL;
+    struct slice key = pb_slice(before->key);
+    bool is_dropped = after != NULL ? after->is_absent : catalog_mod_revision(d->present, key) == 0;
+    return !before->is_absent && (meta_key_has(key, "table/") || is_dropped) ? before : after;
 }
 
 static void make_past(struct stream_descriptors *d, uint64_t commit)
@@ -159,20 +133,15 @@ static void make_past(struct stream_descriptors *d, uint64_t commit)
     catalog_unref(d->past);
     d->past = NULL;
     d->past_until = UINT64_MAX;
-    for (size_t first = 0, end = 0; first < d->history_count; first = end) {
-        struct slice key = key_of(&d->history[first]);
-        for (; end < d->history_count && slice_eq(key_of(&d->history[end]), key); end++) {
-            uint64_t until = d->history[end].entry->until;
+    for (struct catalog_versions rest = d->history, old; versions_next_key(&rest, &old);) {
+        for (size_t i = 0; i < old.n; i++) {
+            uint64_t until = old.v[i]->until;
             d->past_until = until >= commit && until < d->past_until ? until : d->past_until;
         }
-        const struct old_value *v = value_for(d, &d->history[first], end - first, commit);
-        if (v != NULL && d->past == NULL) {
-            d->past = catalog_overlay(d->present);
-        }
-        if (v != NULL && v->entry->is_absent) {
-            catalog_overlay_delete(d->past, key);
-        } else if (v != NULL) {
-            catalog_overlay_put(d->past, key, pb_slice(v->entry->value));
+        const Sherd__V1__ArchiveEntry *v = value_for(d, old, commit);
+        if (v != NULL) {
+            d->past = d->past != NULL ? d->past : catalog_overlay(d->present);
+            versions_apply(d->past, v);
         }
     }
     if (d->past == NULL) {
@@ -185,9 +154,10 @@ bool stream_descriptors_has_changed_objects(const struct stream_descriptors *d, 
     if (d->past != NULL && commit < d->past_until) {
         return false;
     }
-    for (const struct old_value *v = d->history; v < d->history + d->history_count; v++) {
-        if (v->entry->until == commit && (slice_has_prefix(key_of(v), slice_str("type/")) ||
-                                          slice_has_prefix(key_of(v), slice_str("schema/")))) {
+    for (size_t i = 0; i < d->history.n; i++) {
+        struct slice key = pb_slice(d->history.v[i]->key);
+        if (d->history.v[i]->until == commit &&
+            (meta_key_has(key, "type/") || meta_key_has(key, "schema/"))) {
             return true;
         }
     }

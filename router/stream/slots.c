@@ -8,6 +8,7 @@
 #include "base/mem.h"
 #include "catalog/publication.h"
 #include "catalog/site.h"
+#include "ddl/copy/holds.h"
 #include "jobs/retry.h"
 #include "metadata/jobs.h"
 #include "router/migration.h"
@@ -99,22 +100,6 @@ enum slot_edit slot_vacate(slot_desc *d, const struct router *r)
     d->holder_pid = 0;
     d->inactive_since_ms = loop_wall_ms(r->loop);
     return d->is_temporary || !d->is_ready ? SLOT_DELETE : SLOT_PUT;
-}
-
-uint64_t slot_hold_read(struct change *c, struct router *r)
-{
-    struct slice value;
-    uint64_t revision = 0;
-    bool is_there = meta_get(r->meta, slice_str(META_KEY_SLOT_HOLD), &value, &revision);
-    change_compare(c, slice_str(META_KEY_SLOT_HOLD), revision);
-    return is_there && value.len == 8 ? get_u64(value.data) : 0;
-}
-
-void slot_hold_put(struct change *c, uint64_t ts)
-{
-    uint8_t *value = arena_alloc(c->a, 8);
-    set_u64(value, ts);
-    change_put(c, slice_str(META_KEY_SLOT_HOLD), slice_make(value, 8));
 }
 
 uint64_t deadline_narrow(struct fiber *f, uint64_t ms)
@@ -447,7 +432,7 @@ static struct status *try_store_new(struct fiber *f, struct slot *slot,
     take_record(slot, &d);
     slot_put(&c, &d);
     uint64_t hold = slot_hold_read(&c, r);
-    slot_hold_put(&c, hold != 0 ? hold : slot->token);
+    slot_hold_put(&c, hold != NO_HOLD ? hold : slot->token);
     return commit_claim(f, slot, &c);
 }
 

@@ -50,10 +50,6 @@ struct status *slots_commit(struct fiber *f, struct router *r, struct change *c)
 /* Takes the holder out of the record. A temporary or unfinished slot goes with its holder. */
 enum slot_edit slot_vacate(slot_desc *d, const struct router *r);
 
-/* Reads META_KEY_SLOT_HOLD, and compares it. Returns 0 if there is none. */
-uint64_t slot_hold_read(struct change *c, struct router *r);
-void slot_hold_put(struct change *c, uint64_t ts);
-
 /* ---- receipt.c ---- */
 
 /* NULL deletes it. */

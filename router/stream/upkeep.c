@@ -14,6 +14,8 @@
 #include "base/metrics_transient.h"
 #include "catalog/cron_members.h"
 #include "catalog/objects.h"
+#include "ddl/copy/holds.h"
+#include "metadata/journals.h"
 #include "schema/logging.h"
 #include "session/settings/setting_rows.h"
 #include "slots_impl.h"
@@ -323,14 +325,10 @@ static uint64_t lowest_position(const struct pass *p, uint32_t database_id)
 static struct status *raise_hold(struct pass *p, struct change *c, uint64_t hold)
 {
     uint64_t lowest = lowest_position(p, 0), next = (lowest < p->ts ? lowest : p->ts) - 1;
-    if (hold == 0 || (lowest != UINT64_MAX && next <= hold)) {
+    if (hold == NO_HOLD || (lowest != UINT64_MAX && next <= hold)) {
         return NULL;
     }
-    if (lowest == UINT64_MAX) {
-        change_delete(c, slice_str(META_KEY_SLOT_HOLD));
-    } else {
-        slot_hold_put(c, next);
-    }
+    slot_hold_put(c, lowest == UINT64_MAX ? NO_HOLD : next);
     struct status *st = slots_commit(p->f, p->router, c);
     if (status_is(st, STATUS_CONFLICT)) { /* A slot is being made. */
         status_free(st);
@@ -354,6 +352,8 @@ static uint32_t trim_journals(struct pass *p)
         begin_step(p);
         end_step(p, journal_trim(p->f, p->router, ids[i], lowest < p->ts ? lowest : p->ts, &bytes));
         if (lowest == UINT64_MAX) { /* These are on their way out. */
+            begin_step(p);
+            end_step(p, journals_remove_floor(p->f, p->router->meta, ids[i]));
             continue;
         }
         p->journal_bytes += bytes;
@@ -465,7 +465,7 @@ static bool has_work(struct router *r)
 {
     SCOPED_ARENA(a);
     uint32_t *ids = NULL;
-    return read_slots(r, a).n > 0 || meta_get(r->meta, slice_str(META_KEY_SLOT_HOLD), NULL, NULL) ||
+    return read_slots(r, a).n > 0 || meta_slot_hold(r->meta) != NO_HOLD ||
            journal_databases(r, a, &ids) > 0 || logged_databases(r, a).len > 0;
 }
 

@@ -3,7 +3,6 @@
  * a backup's catalog.
  *
  *   base/<u32 database>              BranchDesc
- *   standing                         u64 timestamp: the standing hold, below which no branch may begin
  *   dropped/<u64 ts><u32 database>   a SchemaChange with wipes that wait: router/ddl/copy/wipes.h
  *
  * A *base map* is an index of all records under base/. It is brought up to date when it is asked for, by
@@ -17,7 +16,6 @@
 #include "sherd/v1/branch.pb-c.h"
 
 #define META_PREFIX_BASE "base/"
-#define META_KEY_STANDING "standing"
 #define META_PREFIX_DROPPED "dropped/"
 
 struct base_map;
@@ -37,8 +35,6 @@ uint32_t base_map_owner(const struct base_map *m, uint32_t table_id);
 size_t base_map_pins(const struct base_map *m, struct slice start, struct slice end,
                      uint64_t watermark, struct arena *a, Sherd__V1__Pin ***out);
 
-/* The standing hold by the client's cache. UINT64_MAX: there is none, as before cluster version 10. */
-uint64_t meta_standing_hold(struct meta_client *c);
 /* The highest watermark that a shard with rows of this table may have been given because of a table's own
  * gc_ttl, or 0. For a co-located table, pass the one in whose buckets it lies. */
 uint64_t meta_early_watermark(struct meta_client *c, uint32_t table_id);

@@ -38,6 +38,9 @@ uint64_t journals_floor(struct meta_client *c, uint32_t database_id);
 /* The floor never falls. */
 struct status *journals_raise_floor(struct fiber *f, struct meta_client *c, uint32_t database_id,
                                     uint64_t floor) STATUS_MUST_CHECK;
+/* Removes it if the database has been dropped. DROP DATABASE does too, but trimming puts it again. */
+struct status *journals_remove_floor(struct fiber *f, struct meta_client *c,
+                                     uint32_t database_id) STATUS_MUST_CHECK;
 
 /* N1: meta_timestamp() for a commit with so many logged writes. It draws 2n + 3 timestamps, and gives
  * the last but one. Without logged writes it draws one. */

@@ -41,7 +41,7 @@
       DECODED, SLOTS, COPIED, COPIED, DEFINITION, ALLOWS, DELETED, KEPT) \
     X(ROLE, "role/", "<name>", MESSAGE(role_desc), CLUSTER, \
       DECODED, HOLDS, COPIED, COPIED, DEFINITION, ALLOWS, STAYS, KEPT) \
-    X(COMMENT, "comment/", "<u32 class><u32 object><u32 column>", MESSAGE(comment_desc), \
+    X(COMMENT, "comment/", "<u32 class><u32 object><u32 column>[<u32 database>]", MESSAGE(comment_desc), \
       OBJECT(KEY(4), NONE, FIELD(5)), \
       DECODED, HOLDS, COPIED, COPIED, DEFINITION, ALLOWS, DELETED, KEPT) \
     X(PLAN_PIN, "comment/\0\0\0\1", "<u32 table><u32 slot>", MESSAGE(comment_desc), OBJECT(KEY(0), NONE, FIELD(5)), \
@@ -129,7 +129,7 @@
       WATCHED, NONE, OMITTED, OMITTED, LOCAL, WAITS, EXPIRES, KEPT) \
     X(TRUNCATED, "truncated/", "<u64 timestamp>", MESSAGE(schema_change), CLUSTER, \
       WATCHED, NONE, OMITTED, OMITTED, LOCAL, WAITS, EXPIRES, KEPT) \
-    /* GC holds and the history of the catalog */ \
+    /* GC holds and the history of the catalog: metadata/holds.h */ \
     X(HOLD, "hold/", "<u64 holder>", BYTES("u64 timestamp"), CLUSTER, \
       WATCHED, NONE, OMITTED, OMITTED, ENDED, ALLOWS, STAYS, KEPT) \
     X(STANDING_HOLD, "standing", "", BYTES("u64 timestamp"), CLUSTER, \
@@ -198,6 +198,16 @@ enum key_kind {
      * a backup fails rather than leave it out. */
     KEY_KIND_UNKNOWN
 };
+
+/* In a switch without a default, "case KEY_KINDS_OUTSIDE_BACKUPS:" stands for all kinds that backups do not
+ * copy. The compiler then reports a new kind of descriptor that the switch lacks. */
+/* clang-format off */
+#define KEY_CASE_COPIED(kind)
+#define KEY_CASE_REBUILT(kind) kind: case
+#define KEY_CASE_OMITTED(kind) kind: case
+#define KEY_CASE(name, prefix, layout, value, owner, cache, history, backup, ...) KEY_CASE_##backup(KEY_KIND_##name)
+#define KEY_KINDS_OUTSIDE_BACKUPS KEY_KINDS(KEY_CASE) KEY_KIND_UNKNOWN
+/* clang-format on */
 
 enum key_owner { KEY_OWNER_CLUSTER, KEY_OWNER_NODE, KEY_OWNER_DATABASE, KEY_OWNER_OBJECT };
 

@@ -18,7 +18,6 @@
 #include <stdbool.h>
 
 #define META_PREFIX_SLOT "slot/"
-#define META_KEY_SLOT_HOLD "slothold"
 #define META_PREFIX_SLOT_RECEIPT "logging/receipt/"
 
 /* What the consumer of a migration's way back has acknowledged: router/stream/receipt.c. */

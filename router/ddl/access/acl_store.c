@@ -2,6 +2,7 @@
 #include "access.h"
 
 #include "catalog/routine.h"
+#include "metadata/key_kinds.h"
 
 #include <stdlib.h>
 
@@ -204,21 +205,43 @@ void acl_put(struct ddl *d, struct access_id id, struct acl list)
 
 /* ---- following ---- */
 
+/* 0: it has no privileges. owned.c must also find each kind that has an owner. */
+static uint32_t acl_kind_of(enum key_kind kind)
+{
+    switch (kind) {
+    case KEY_KIND_DATABASE:
+        return ACL_DATABASE;
+    case KEY_KIND_SCHEMA:
+        return ACL_SCHEMA;
+    case KEY_KIND_TABLE:
+        return ACL_TABLE;
+    case KEY_KIND_SEQUENCE:
+        return ACL_SEQUENCE;
+    case KEY_KIND_TYPE:
+        return ACL_TYPE;
+    case KEY_KIND_ROUTINE:
+        return ACL_FUNCTION;
+    case KEY_KIND_EXTENSION:
+    case KEY_KIND_ROLE:
+    case KEY_KIND_COMMENT:
+    case KEY_KIND_PLAN_PIN:
+    case KEY_KIND_ACCESS:
+    case KEY_KIND_SEQUENCE_STATE:
+    case KEY_KINDS_OUTSIDE_BACKUPS:
+        break;
+    }
+    return 0;
+}
+
 /* Which object a key of the metadata is the descriptor of; kind 0: none. */
 static struct access_id id_of_key(const struct ddl *d, ProtobufCBinaryData key)
 {
-    static const struct {
-        const char *prefix;
-        uint32_t kind;
-    } kinds[] = {{"table/", ACL_TABLE},      {"seq/", ACL_SEQUENCE},  {"type/", ACL_TYPE},
-                 {"routine/", ACL_FUNCTION}, {"schema/", ACL_SCHEMA}, {"db/", ACL_DATABASE}};
-    for (size_t i = 0; i < sizeof(kinds) / sizeof(*kinds); i++) {
-        if (slice_has_prefix(slice_make(key.data, key.len), slice_str(kinds[i].prefix))) {
-            return (struct access_id){kinds[i].kind, get_u32(key.data + key.len - 4), 0,
-                                      d->x->env.database_id};
-        }
+    uint32_t kind = acl_kind_of(key_info_of(pb_slice(key))->kind);
+    if (kind == 0) {
+        return (struct access_id){0};
     }
-    return (struct access_id){0};
+    return (struct access_id){kind, key_ids_of(pb_slice(key), slice_str("")).object, 0,
+                              d->x->env.database_id};
 }
 
 static void forget(struct ddl *d, struct access_id gone)

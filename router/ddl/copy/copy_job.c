@@ -1,10 +1,6 @@
 /* See copy_job.h. */
 #include "copy_job.h"
 
-#include "base/buggify.h"
-#include "metadata/bases.h"
-#include "metadata/timestamps.h"
-
 #include <inttypes.h>
 
 struct records jobs_list(struct router *r, struct arena *a)
@@ -74,74 +70,27 @@ void keep_first(struct status **io, struct status *st)
     }
 }
 
-/* ---- holds ---- */
-
-void hold_put(struct ddl *d, uint64_t id, uint64_t ts)
+Sherd__V1__ArchiveObject *scope_object(struct arena *a, uint32_t id, const char *schema,
+                                       const char *name)
 {
-    ddl_put_bytes(d, key_id8(d, KEY_HOLD, id), key_id8(d, "", ts));
+    Sherd__V1__ArchiveObject *o = ARENA_NEW(a, Sherd__V1__ArchiveObject);
+    sherd__v1__archive_object__init(o);
+    o->id = id;
+    o->schema = arena_strdup(a, schema);
+    o->name = arena_strdup(a, name);
+    return o;
 }
 
-static struct status *too_old(uint64_t oldest, uint64_t now)
+Sherd__V1__ArchiveScope *scope_of(struct arena *a, const Sherd__V1__DatabaseDesc *db)
 {
-    struct status *st =
-        status_sql(INVALID, "72000", "the history does not reach back to that time");
-    return status_detail(st, "The oldest time at which a branch can begin is %" PRId64 " s ago.",
-                         oldest < now ? tso_wall_ms(now - oldest) / 1000 : 0);
-}
-
-struct status *hold_take(struct ddl *d, uint64_t id, uint64_t ts, uint32_t database_id)
-{
-    struct meta_client *meta = d->router->meta;
-    struct slice database = key_id4(d, "db/", database_id);
-    uint64_t standing_revision = 0;
-    uint64_t database_revision = 0;
-    if (!meta_get(meta, database, NULL, &database_revision)) {
-        return status_new(CONFLICT, "the template has been dropped");
+    Sherd__V1__ArchiveScope *s = ARENA_NEW(a, Sherd__V1__ArchiveScope);
+    sherd__v1__archive_scope__init(s);
+    s->text = db != NULL ? arena_printf(a, "database %s", db->name) : arena_strdup(a, "cluster");
+    if (db != NULL) {
+        s->databases = ARENA_ARRAY(a, Sherd__V1__ArchiveObject *, 1);
+        s->databases[s->n_databases++] = scope_object(a, db->id, "", db->name);
     }
-    bool is_kept = meta_get(meta, slice_str(META_KEY_STANDING), NULL, &standing_revision);
-    uint64_t standing = is_kept ? meta_standing_hold(meta) : id;
-    uint64_t ttl = tso_of_wall((int64_t)d->router->config->gc_ttl_s * 1000);
-    if (ts < id && id - ts > ttl && standing + ttl <= id && !bug_on(BUG_BRANCH_BELOW_HOLD)) {
-        return status_hint(too_old(id - ttl, id), "See storage.gc_ttl.");
-    }
-    if (ts < standing && !bug_on(BUG_BRANCH_BELOW_HOLD)) {
-        return status_hint(
-            too_old(standing, id),
-            "The history ends at storage.gc_ttl, or sooner after VACUUM FULL, a lack of "
-            "disk space, an upgrade, a rescue, a promotion or very many schema changes.");
-    }
-    ddl_compare_revision(d, slice_str(META_KEY_STANDING), standing_revision);
-    ddl_compare_revision(d, database, database_revision);
-    hold_put(d, id, ts);
-    return NULL;
-}
-
-struct status *hold_check_table(struct router *r, const Sherd__V1__TableDesc *t, uint64_t ts)
-{
-    if (meta_early_watermark(r->meta, t->id) <= ts &&
-        meta_early_watermark(r->meta, t->colocate_with != 0 ? t->colocate_with : t->id) <= ts) {
-        return NULL;
-    }
-    return status_hint(
-        status_sql(INVALID, "72000", "the history of table \"%s\" does not reach back to that time",
-                   t->name),
-        "It has a shorter gc_ttl than the cluster, or shares a shard with such a table.");
-}
-
-static bool see_hold(void *ctx, struct slice key, struct slice value, uint64_t revision)
-{
-    uint64_t *oldest = ctx, ts = value.len == 8 ? get_u64(value.data) : 0;
-    (void)key;
-    (void)revision;
-    *oldest = ts < *oldest ? ts : *oldest;
-    return true;
-}
-
-uint64_t archive_oldest_hold(struct router *r, uint64_t at_most)
-{
-    uint64_t oldest = at_most;
-    meta_scan(r->meta, slice_str(KEY_HOLD), see_hold, &oldest);
-    return oldest;
+    return s;
 }
 
 /* ---- versions of rows ---- */

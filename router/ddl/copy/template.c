@@ -254,6 +254,7 @@ struct status *database_copy(struct ddl *d, const Sherd__V1__DatabaseDesc *from,
     TRY(options->is_schema_only ? NULL : txn_may_copy(d->f, d->x->txn, from->id));
     TRY(job_new(&own, arena_printf(own.a, "CREATE DATABASE %s", fresh->name), "", &record));
     record->is_restore = true;
+    record->scope = scope_of(own.a, request.from);
     TRY(take_hold(&own, record->id, &request));
     TRY(job_create(&own, record, &job));
     struct template_request *x = job->state = ARENA_NEW(job->arena, struct template_request);

@@ -1,7 +1,7 @@
 /*
  * See wipes.h. Keys are wiped only if one state of the metadata shows all of this:
  *
- *  1 No hold lies below the drop, so no branch is being made at a moment that had the keys.
+ *  1 No hold that covers the keys lies below the drop, so no backup or branch reads a moment that had them.
  *  2 The standing hold has passed the drop, or the database is gone, so no such hold can be taken.
  *  3 No base names the keys. A later branch could get them only from such a base.
  */
@@ -246,12 +246,42 @@ static struct wipe_list committed_of(const Sherd__V1__SchemaChange *x)
     return (struct wipe_list){x->wipe_committed, x->n_wipe_committed};
 }
 
+/* Whether a hold may cover what x has dropped. A wipe without a database is of a temporary table, or of keys
+ * that no committed descriptor has had. */
+static struct status *is_held(struct ddl *d, const Sherd__V1__SchemaChange *x, bool *out)
+{
+    struct meta_client *meta = d->router->meta;
+    *out = x->n_wipe_committed > 0 && meta_oldest_hold(meta) != NO_HOLD;
+    if (!*out || !version_has(meta_version(meta), FEATURE_LARGE_CATALOGS) ||
+        meta_holds_everything(meta)) {
+        return NULL;
+    }
+    Sherd__V1__MetaPastRequest q = SHERD__V1__META_PAST_REQUEST__INIT;
+    for (size_t i = 0; i < x->n_wipe_committed; i++) {
+        uint32_t id = x->wipe_committed[i]->database_id;
+        if (id != 0 && id != q.holds_of) {
+            if (q.holds_of != 0 || meta_get(meta, key_id4(d, "db/", id), NULL, NULL)) {
+                return NULL;
+            }
+            q.holds_of = id;
+        }
+    }
+    Sherd__V1__MetaPastReply *reply = NULL;
+    if (q.holds_of != 0) {
+        TRY(meta_call(d->f, meta, RPC_META_PAST, &q, d->a, (void **)&reply));
+    }
+    *out = reply != NULL && !reply->is_unheld;
+    return NULL;
+}
+
 struct status *wipes_run(struct ddl *d, const Sherd__V1__SchemaChange *x)
 {
     if (bug_on(BUG_BACKUP_WIPE_EARLY)) {
         return wipe_or_defer(d, x, committed_of(x), 0);
     }
-    if (x->n_wipe_committed == 0 || archive_oldest_hold(d->router, UINT64_MAX) == UINT64_MAX) {
+    bool must_wait = false;
+    TRY(is_held(d, x, &must_wait));
+    if (!must_wait) {
         return wipe_or_defer(d, x, committed_of(x), UINT64_MAX);
     }
     /* Not the commit's: a backup above that may have read the catalog before it was decided. */
@@ -264,8 +294,7 @@ struct status *wipes_run(struct ddl *d, const Sherd__V1__SchemaChange *x)
 struct status *wipes_run_at(struct ddl *d, const Sherd__V1__SchemaChange *x, uint64_t ts)
 {
     /* Without branches there is no hold in the past, and earlier releases could not do the job. */
-    if (archive_oldest_hold(d->router, UINT64_MAX) >= ts ||
-        meta_standing_hold(d->router->meta) == UINT64_MAX) {
+    if (meta_oldest_hold(d->router->meta) >= ts || meta_standing_hold(d->router->meta) == NO_HOLD) {
         return wipe_or_defer(d, x, committed_of(x), ts);
     }
     ddl_must_not_exist(d, key_id8(d, KEY_WIPE, ts));
@@ -284,7 +313,7 @@ struct status *wipes_run_due(struct fiber *f, struct router *r)
         SCOPED_CHANGE(d, f, r);
         Sherd__V1__SchemaChange *x = NULL;
         uint64_t ts = first_key_id(r, KEY_WIPE);
-        if (ts == 0 || ts > archive_oldest_hold(r, UINT64_MAX)) {
+        if (ts == 0 || ts > meta_oldest_hold(r->meta)) {
             TRY(wipes_release(f, r, &has_more));
             continue;
         }
@@ -405,17 +434,10 @@ bool wipes_may_be_due(struct router *r)
     return r->wipes_seen != meta_revision(r->meta) && wipes_are_waiting(r);
 }
 
-static struct status *raise_standing_hold(struct fiber *f, struct router *r, uint64_t ts)
+static struct status *end_history_at(struct fiber *f, struct router *r, uint64_t ts)
 {
     SCOPED_CHANGE(d, f, r);
-    uint64_t revision = 0;
-    if (meta_standing_hold(r->meta) >= ts) {
-        return NULL;
-    }
-    (void)meta_get(r->meta, slice_str(META_KEY_STANDING), NULL, &revision);
-    ddl_compare_revision(&d, slice_str(META_KEY_STANDING), revision);
-    ddl_put_bytes(&d, slice_str(META_KEY_STANDING), key_id8(&d, "", ts));
-    return ddl_commit(&d);
+    return hold_raise_standing(&d, ts) ? ddl_commit(&d) : NULL;
 }
 
 struct status *wipes_give_up(struct fiber *f, struct router *r)
@@ -424,7 +446,7 @@ struct status *wipes_give_up(struct fiber *f, struct router *r)
     TRY(meta_timestamp(f, r->meta, &now));
     TRY(meta_refresh(f, r->meta));
     for (;;) { /* A conflict means that another router has done a step. */
-        struct status *st = raise_standing_hold(f, r, now);
+        struct status *st = end_history_at(f, r, now);
         if (st == NULL) {
             st = wipes_run_due(f, r);
         }

@@ -1,7 +1,7 @@
 # One program per file of metadata/, named after it; node, scheduler and cluster put the whole together.
 set(private ${CMAKE_CURRENT_LIST_DIR}/../../../metadata ${CMAKE_CURRENT_LIST_DIR}/../../lib)
 set(network ${CMAKE_CURRENT_LIST_DIR}/../../lib/sim_net.c ${CMAKE_CURRENT_LIST_DIR}/../../lib/sim_rpc.c)
-foreach(subject omap fsm tso resilience base_map)
+foreach(subject omap fsm tso resilience base_map key_kinds past)
   sherd_test(test_metadata_${subject} SOURCES test_${subject}.c LINK sherd::metadata PRIVATE_INCLUDE ${private})
 endforeach()
 foreach(subject client)

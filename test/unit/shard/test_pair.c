@@ -5,10 +5,10 @@
 #include "api/survey.h"
 #include "base/log.h"
 #include "base/scoped.h"
+#include "gc_holds.h"
 #include "keys.h"
 #include "metadata/site.h"
 #include "sherd/v1/standby.pb-c.h"
-#include "site_feed.h"
 
 #include "cmocka_all.h"
 
