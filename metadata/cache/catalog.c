@@ -14,15 +14,22 @@
  * The cache collects the keys that changed and builds the next snapshot when somebody asks for it.
  * Changes of other keys (shards, nodes) do not make a new snapshot, so plans that are cached by
  * catalog_revision() survive them.
+ *
+ * For a large change that would block the loop for seconds. So the watch builds a *draft* of the next
+ * snapshot first, while other fibers run, and all loops adopt it in the turn in which they get the change.
  */
 #include "metadata/catalog.h"
 
 #include "base/check.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "base/scoped.h"
+#include "base/turn.h"
+#include "client_impl.h"
 #include "keys.h"
 #include "mentions.h"
 #include "metadata/key_kinds.h"
+#include "metadata/overlay_locks.h"
 #include "metadata/schema_tables.h"
 #include "omap.h"
 
@@ -97,6 +104,7 @@ static void desc_free(void *object)
 struct typed_table {
     Sherd__V1__TableDesc table; /* a copy of *unpacked, which owns all that they point to */
     Sherd__V1__TableDesc *unpacked;
+    struct omap_entry *original; /* only in a shallow copy: it owns all that this points to */
     Sherd__V1__TypeDesc type;
     Sherd__V1__TypeField fields[];
 };
@@ -427,12 +435,48 @@ uint64_t catalog_newest_index(const struct catalog *c)
 
 /* ---- the cache ---- */
 
+static void set_current_take(struct catalog_cache *cc, struct catalog *next)
+{
+    /* Other nodes' temporary objects may arrive without raising the cache's revision. */
+    uint64_t revision = meta_revision(cc->client);
+    next->revision = revision > cc->current->revision ? revision : cc->current->revision + 1;
+    next->previous_revision = cc->current->revision;
+    omap_clear(&cc->dirty);
+    catalog_unref(cc->current);
+    cc->current = next;
+}
+
+static bool add_key(void *map, struct omap_entry *e)
+{
+    omap_put_take(map, omap_entry_ref(e));
+    return true;
+}
+
+struct catalog *catalog_draft_copy(const struct catalog *draft)
+{
+    struct catalog *copy = catalog_derive(draft);
+    omap_copy(&copy->changed, &draft->changed);
+    return copy;
+}
+
+/* Returns whether the client is telling its listeners of a change that has a draft. */
+static bool adopt_draft(struct catalog_cache *cc)
+{
+    const struct catalog *draft = cc->client->draft;
+    if (draft != NULL && draft->map.root != cc->current->map.root) {
+        struct catalog *next = catalog_draft_copy(draft);
+        omap_scan(&cc->dirty, slice_make(NULL, 0), add_key, &next->changed);
+        set_current_take(cc, next);
+    }
+    return draft != NULL;
+}
+
 static void changed(struct meta_listener *l, struct slice key, struct slice value, bool deleted)
 {
     struct catalog_cache *cc = CONTAINER_OF(l, struct catalog_cache, listener);
     (void)value;
     (void)deleted;
-    if (kind_of(key) != NULL) {
+    if (!adopt_draft(cc) && kind_of(key) != NULL) {
         omap_put(&cc->dirty, key, slice_make(NULL, 0), 0);
     }
 }
@@ -453,6 +497,7 @@ struct catalog_cache *catalog_cache_create(struct meta_client *c)
     cc->listener.changed = changed;
     omap_init(&cc->dirty);
     cc->current = catalog_derive(NULL);
+    c->catalog = c->catalog != NULL ? c->catalog : cc;
     meta_listen(c, &cc->listener);
     meta_scan(c, slice_make(NULL, 0), add_known, cc);
     return cc;
@@ -463,6 +508,7 @@ void catalog_cache_destroy(struct catalog_cache *cc)
     if (cc == NULL) {
         return;
     }
+    cc->client->catalog = cc->client->catalog != cc ? cc->client->catalog : NULL;
     meta_unlisten(&cc->listener);
     omap_deinit(&cc->dirty);
     catalog_unref(cc->current);
@@ -470,7 +516,8 @@ void catalog_cache_destroy(struct catalog_cache *cc)
 }
 
 struct rebuild {
-    struct catalog_cache *cache;
+    struct fiber *fiber; /* NULL: it does not let others run */
+    const struct omap *space;
     struct catalog *next;
 };
 
@@ -478,44 +525,63 @@ static bool rebuild_drop(void *ctx, struct omap_entry *dirty)
 {
     struct rebuild *r = ctx;
     drop_key(r->next, omap_entry_key(dirty));
-    return true;
+    return !status_consume(turn_share(r->fiber));
 }
 
 static bool rebuild_put(void *ctx, struct omap_entry *dirty)
 {
     struct rebuild *r = ctx;
     struct slice key = omap_entry_key(dirty);
-    struct slice value;
-    uint64_t mod_revision;
-    if (!meta_get(r->cache->client, key, &value, &mod_revision)) {
+    const struct omap_entry *now = omap_get(r->space, key);
+    if (now == NULL) {
         return true;
     }
-    struct omap_entry *e = desc_entry(kind_of(key), key, value, mod_revision);
+    struct omap_entry *e = desc_entry(kind_of(key), key, omap_entry_value(now), now->mod_revision);
     if (e == NULL) {
         LOGE("metadata", "a descriptor at revision %llu is damaged and left out of the catalog",
-             (unsigned long long)mod_revision);
+             (unsigned long long)now->mod_revision);
         return true;
     }
     put_entry_take(r->next, e);
-    return true;
+    return !status_consume(turn_share(r->fiber));
+}
+
+/* Reads the keys of next->changed again. All old descriptors go before the new ones come, since names
+ * may have changed hands. False: the fiber was cancelled. */
+static bool rebuild(struct rebuild r)
+{
+    bool is_done = omap_scan(&r.next->changed, slice_make(NULL, 0), rebuild_drop, &r) &&
+                   omap_scan(&r.next->changed, slice_make(NULL, 0), rebuild_put, &r);
+    retired_release(r.next); /* nobody has looked anything up in it yet */
+    return is_done;
+}
+
+struct catalog *catalog_draft(struct fiber *f, struct catalog_cache *cc, const struct omap *space,
+                              const Sherd__V1__MetaWatchReply *changes)
+{
+    struct catalog *draft = catalog_derive(cc->current);
+    omap_copy(&draft->changed, &cc->dirty);
+    bool is_good = true;
+    for (size_t i = 0; is_good && i < changes->n_changes; i++) {
+        if (kind_of(pb_slice(changes->changes[i]->key)) != NULL) {
+            omap_put(&draft->changed, pb_slice(changes->changes[i]->key), slice_make(NULL, 0), 0);
+            is_good = !status_consume(turn_share(f));
+        }
+    }
+    if (is_good && draft->changed.count > 0 && rebuild((struct rebuild){f, space, draft})) {
+        return draft;
+    }
+    catalog_unref(draft);
+    return NULL;
 }
 
 struct catalog *catalog_current(struct catalog_cache *cc)
 {
-    if (cc->dirty.count > 0) {
-        /* All old descriptors go before the new ones come: names may have changed hands. */
-        struct rebuild r = {cc, catalog_derive(cc->current)};
-        omap_scan(&cc->dirty, slice_make(NULL, 0), rebuild_drop, &r);
-        omap_scan(&cc->dirty, slice_make(NULL, 0), rebuild_put, &r);
-        /* Other nodes' temporary objects may arrive without raising the cache's revision. */
-        uint64_t revision = meta_revision(cc->client);
-        r.next->revision = revision > cc->current->revision ? revision : cc->current->revision + 1;
-        retired_release(r.next); /* nobody has looked anything up in it yet */
-        r.next->previous_revision = cc->current->revision;
-        r.next->changed = cc->dirty;
-        omap_init(&cc->dirty);
-        catalog_unref(cc->current);
-        cc->current = r.next;
+    if (!adopt_draft(cc) && cc->dirty.count > 0) {
+        struct catalog *next = catalog_derive(cc->current);
+        omap_copy(&next->changed, &cc->dirty);
+        (void)rebuild((struct rebuild){NULL, &cc->client->cache, next});
+        set_current_take(cc, next);
     }
     return catalog_ref(cc->current);
 }
@@ -948,6 +1014,35 @@ void catalog_overlay_put(struct catalog *c, struct slice key, struct slice value
     struct omap_entry *e = desc_entry(k, key, value, catalog_mod_revision(c, key));
     ASSERT(e != NULL); /* our own process has packed it */
     put_entry_take(c, e);
+}
+
+static void shallow_table_free(void *object)
+{
+    omap_entry_unref(((struct typed_table *)object)->original);
+    mem_free(object);
+}
+
+/* No name or search term depends on these two fields. */
+void catalog_overlay_lock(struct catalog *c, uint32_t table_id, uint64_t version)
+{
+    SCOPED_BUF(key);
+    ASSERT(catalog_is_overlay(c->revision));
+    meta_key(&key, META_PREFIX_TABLE, table_id, 4);
+    struct omap_entry *old = omap_get(&c->map, buf_slice(&key));
+    ASSERT(old != NULL);
+    struct typed_table *x = memcpy(mem_alloc(sizeof(*x)), old->object, sizeof(*x));
+    x->original = omap_entry_ref(old);
+    x->table.version = version;
+    x->table.changing_job = 0;
+    struct omap_entry *e = omap_entry_create(buf_slice(&key), slice_make(NULL, 0), old->mod_revision);
+    e->object = x;
+    e->object_free = shallow_table_free;
+    omap_put_take(&c->map, e);
+}
+
+size_t catalog_change_count(const struct catalog *c)
+{
+    return c->changed.count;
 }
 
 void catalog_overlay_delete(struct catalog *c, struct slice key)

@@ -25,8 +25,10 @@
 #include "base/log.h"
 #include "base/loops.h"
 #include "base/mem.h"
+#include "base/turn.h"
 #include "base_map.h"
 #include "keys.h"
+#include "metadata/catalog.h"
 #include "metadata/frozen.h"
 #include "metadata/server.h"
 #include "transfer.h"
@@ -257,18 +259,19 @@ static void note_complete(struct meta_client *c, uint64_t revision)
 }
 
 /* The cache has all changes of this kind of reply up to `known`. */
-static bool apply_one(struct meta_client *c, const Sherd__V1__MetaChange *m, uint64_t known)
+static bool apply_one(const struct meta_client *c, struct omap *cache, const Sherd__V1__MetaChange *m,
+                      uint64_t known)
 {
     struct slice key = pb_slice(m->key);
-    const struct omap_entry *e = omap_get(&c->cache, key);
+    const struct omap_entry *e = omap_get(cache, key);
     if (m->mod_revision <= known || is_ahead(c, m->mod_revision) ||
         (e != NULL && e->mod_revision >= m->mod_revision)) {
         return false;
     }
     if (m->deleted) {
-        return omap_delete(&c->cache, key);
+        return omap_delete(cache, key);
     }
-    omap_put(&c->cache, key, pb_slice(m->value), m->mod_revision);
+    omap_put(cache, key, pb_slice(m->value), m->mod_revision);
     return true;
 }
 
@@ -281,8 +284,35 @@ void client_take_version(struct meta_client *c)
     }
 }
 
-static void apply_changes(struct meta_client *c, const Sherd__V1__MetaWatchReply *r)
+/* Applies the changes to a copy of the cache while other fibers run, and then replaces the cache.
+ * False: nothing was done, because a refresh has changed the cache meanwhile or the client is closing. */
+static bool apply_slowly(struct fiber *f, struct meta_client *c, const Sherd__V1__MetaWatchReply *r,
+                         uint64_t known, bool *out_applied, struct catalog **out_draft)
 {
+    uint64_t revision = c->revision, complete = c->complete;
+    struct omap next;
+    bool is_good = true;
+    omap_copy(&next, &c->cache);
+    for (size_t i = 0; is_good && i < r->n_changes; i++) {
+        out_applied[i] = apply_one(c, &next, r->changes[i], known);
+        is_good = !status_consume(turn_share(f));
+    }
+    struct catalog *draft = is_good && c->catalog != NULL ? catalog_draft(f, c->catalog, &next, r) : NULL;
+    if (!is_good || c->revision != revision || c->complete != complete) {
+        catalog_unref(draft);
+        omap_deinit(&next);
+        return false;
+    }
+    omap_deinit(&c->cache);
+    c->cache = next;
+    *out_draft = draft;
+    return true;
+}
+
+/* Only the watch passes its fiber. It asks again for what was not applied. */
+static void apply_changes(struct fiber *f, struct meta_client *c, const Sherd__V1__MetaWatchReply *r)
+{
+    enum { BYTES_PER_CHANGE = 1024 };
     if (r->only_for != 0 && r->only_for != c->complete) {
         return; /* A refresh has overtaken the poll, which asks again. */
     }
@@ -292,9 +322,16 @@ static void apply_changes(struct meta_client *c, const Sherd__V1__MetaWatchReply
         return;
     }
     bool *applied = mem_alloc(r->n_changes + 1);
-    for (size_t i = 0; i < r->n_changes; i++) {
-        applied[i] = apply_one(c, r->changes[i], known);
+    struct catalog *draft = NULL;
+    if (f == NULL || r->n_changes * BYTES_PER_CHANGE <= meta_piece_bytes) {
+        for (size_t i = 0; i < r->n_changes; i++) {
+            applied[i] = apply_one(c, &c->cache, r->changes[i], known);
+        }
+    } else if (!apply_slowly(f, c, r, known, applied, &draft)) {
+        mem_free(applied);
+        return;
     }
+    c->draft = draft;
     if (r->is_partial) {
         note_partial(c, r);
     } else {
@@ -309,6 +346,8 @@ static void apply_changes(struct meta_client *c, const Sherd__V1__MetaWatchReply
                           m->deleted ? slice_make(NULL, 0) : pb_slice(m->value), m->deleted);
         }
     }
+    c->draft = NULL;
+    catalog_unref(draft);
     mem_free(applied);
     cond_broadcast(&c->changed);
 }
@@ -446,7 +485,7 @@ static struct status *watch_step(struct fiber *f, struct meta_client *c, struct 
     if (reply->full) {
         return copy_read(f, c, reply);
     }
-    apply_changes(c, reply);
+    apply_changes(f, c, reply);
     if (c->is_catching_up) {
         c->is_catching_up = false;
         set_ready(c);
@@ -626,7 +665,7 @@ static struct status *refresh_alone(struct fiber *f, struct meta_client *c, bool
             st = mirror_reach(f, c, revision, is_complete);
         } else if (!reply->full) {
             fiber_shared_begin();
-            apply_changes(c, reply);
+            apply_changes(NULL, c, reply);
             fiber_shared_end();
         }
         /* Too far behind, or the reply was cut: the watch brings the rest. */

@@ -9,6 +9,8 @@
 #include "timestamps/timestamp_relay.h"
 
 struct base_map;
+struct catalog;
+struct catalog_cache;
 struct shard_map;
 
 struct meta_client {
@@ -52,6 +54,9 @@ struct meta_client {
     struct metric *m_relayed;
     struct oracle_share oracle; /* of the first client */
 
+    struct catalog_cache *catalog; /* from which drafts are made; or NULL */
+    const struct catalog *draft;   /* equals the cache, while listeners hear of a large change */
+
     struct shard_map *map;
     struct base_map *bases; /* NULL until it is asked for */
 
@@ -79,6 +84,12 @@ void mirror_stop(struct fiber *f, struct meta_client *c);
 /* Makes sure that the first client fetches a revision that the leader has. */
 struct status *mirror_reach(struct fiber *f, struct meta_client *c, uint64_t revision,
                             bool is_complete) STATUS_MUST_CHECK;
+
+/* catalog.c. The snapshot of `space`, which is the present cache with these changes. It uses cc only before
+ * it first parks. NULL: no descriptor changes, or the fiber was cancelled. */
+struct catalog *catalog_draft(struct fiber *f, struct catalog_cache *cc, const struct omap *space,
+                              const Sherd__V1__MetaWatchReply *changes);
+struct catalog *catalog_draft_copy(const struct catalog *draft); /* on any loop */
 
 /* timestamp.c */
 void timestamp_start(struct meta_client *c);

@@ -15,6 +15,7 @@
 #include "base/check.h"
 #include "base/loops.h"
 #include "base/mem.h"
+#include "metadata/catalog.h"
 
 #include <pthread.h>
 
@@ -22,6 +23,7 @@ struct update {
     uint32_t refs;       /* atomic: by the mirrors that have not applied it, and the one before */
     struct update *next; /* guarded by the feed's lock */
     struct omap cache;
+    struct catalog *draft; /* or NULL */
     uint64_t revision, complete, copied_to, leader;
     bool is_ready, is_copy; /* a copy has no list of changes */
     struct buf changes;     /* for each: whether it was deleted, the key, the value */
@@ -56,6 +58,7 @@ static void update_unref(struct update *u)
     while (u != NULL && __atomic_sub_fetch(&u->refs, 1, __ATOMIC_ACQ_REL) == 0) {
         struct update *next = u->next;
         omap_deinit(&u->cache);
+        catalog_unref(u->draft);
         buf_deinit(&u->changes);
         mem_free(u);
         u = next;
@@ -85,6 +88,7 @@ void mirror_publish(struct meta_client *c, const Sherd__V1__MetaWatchReply *r, c
     }
     struct update *u = update_create(c);
     u->is_copy = r == NULL;
+    u->draft = c->draft != NULL ? catalog_draft_copy(c->draft) : NULL;
     for (size_t i = 0; r != NULL && i < r->n_changes; i++) {
         const Sherd__V1__MetaChange *m = r->changes[i];
         if (applied[i]) {
@@ -153,6 +157,7 @@ static void apply(struct meta_client *c, const struct update *u, bool as_copy)
     if (u->leader != 0) {
         c->leader = u->leader;
     }
+    c->draft = u->draft;
     client_take_version(c);
     if (as_copy) {
         client_tell_difference(c, &old);
@@ -165,6 +170,7 @@ static void apply(struct meta_client *c, const struct update *u, bool as_copy)
             client_notify(c, key, read_bytes(&r), deleted);
         }
     }
+    c->draft = NULL;
     omap_deinit(&old);
     cond_broadcast(&c->changed);
 }

@@ -30,6 +30,7 @@ struct rule_run {
 struct rules {
     struct arena *arena; /* holds this struct too */
     uint64_t generation, version;
+    uint64_t revision; /* at which they were read */
     bool exist;
     struct placement_rule oracle;
     struct table_facts *tables; /* by id; none unless rules exist */
@@ -276,12 +277,27 @@ static void fit_rules(struct rules *r, const struct omap *map)
 
 /* ---- the rules in force ---- */
 
-static struct rules *rules_read(const struct omap *map, const struct rules *old)
+/* Looks only at the changes, so that a schema change does not cost a pass over all tables. */
+static bool still_lacks_rules(const struct meta_fsm *fsm, const struct rules *old)
+{
+    if (old == NULL || old->exist || old->revision < fsm->ring_floor) {
+        return false;
+    }
+    for (size_t i = meta_ring_find(fsm, old->revision); i < fsm->ring_count; i++) {
+        struct omap_entry *e = meta_ring_at(fsm, i)->entry;
+        if (!lacks_rule(NULL, e) || meta_key_has(omap_entry_key(e), META_KEY_VERSION)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static struct rules *rules_read(const struct omap *map, const struct rules *old, bool has_none)
 {
     struct arena *a = arena_create(0);
     struct rules *r = ARENA_NEW(a, struct rules);
     r->arena = a;
-    r->exist = may_have_rules(map);
+    r->exist = !has_none && may_have_rules(map);
     r->tables = ARENA_NEW(a, struct table_facts);
     const Sherd__V1__AccessDesc *of_cluster = NULL;
     if (r->exist) {
@@ -316,7 +332,9 @@ static bool have_same_runs(const struct rules *x, const struct rules *y)
 static const struct rules *rules_now(struct meta_sched *m)
 {
     if (m->rules == NULL || m->rules->generation != m->server->fsm.rule_generation) {
-        struct rules *fresh = rules_read(&m->server->fsm.map, m->rules);
+        const struct meta_fsm *fsm = &m->server->fsm;
+        struct rules *fresh = rules_read(&fsm->map, m->rules, still_lacks_rules(fsm, m->rules));
+        fresh->revision = fsm->visible;
         fresh->generation = m->server->fsm.rule_generation;
         fresh->version =
             m->rules != NULL ? m->rules->version + !have_same_runs(m->rules, fresh) : 1;
@@ -397,7 +415,7 @@ const struct shard_rule *rule_of_table(struct meta_sched *m, uint32_t table_id)
 struct placement_rule rule_of_range(const struct omap *map, struct slice start, struct slice end,
                                     struct arena *a)
 {
-    struct rules *r = rules_read(map, NULL);
+    struct rules *r = rules_read(map, NULL, false);
     struct placement_rule rule = copy_rule(a, first_run_in(r, start, end)->rule.stated);
     rules_destroy(r);
     return rule;

@@ -173,6 +173,8 @@ static struct status *publish(struct fiber *f, const struct restore *x, struct j
         x->branch->branch->created_at = d.change.txn.commit;
         ddl_put(&d, key_id4(&d, META_PREFIX_BASE, x->branch->branch->database_id), x->branch->branch);
     }
+    catalog_unref(x->d->catalog); /* The overlay is as large as the catalog that is about to come. */
+    x->d->catalog = catalog_ref(d.catalog);
     return job_end(&d, run);
 }
 

@@ -46,6 +46,7 @@ static struct status *lock_members(struct ddl *d, const struct closure *c)
     TRY(ddl_apply(d));
     for (int i = 0; i < c->n; i++) {
         struct object_ref o = c->v[i].object;
+        TRY(turn_share(d->f));
         if (o.class == OBJECT_SCHEMA) {
             TRY(schema_lock_schema(d->f, d->schema, o.id, d->tag));
         } else if (object_is_whole(o) && catalog_sequence_by_id(d->catalog, o.id) == NULL) {
@@ -284,7 +285,8 @@ static struct status *unlink_table(struct ddl *d, const Sherd__V1__TableDesc *t,
             TRY(unreference(d, target, t));
         }
     }
-    return ddl_apply(d);
+    /* Even an empty change visits all locks of the transaction. */
+    return d->change.txn.n_puts + d->change.txn.n_deletes > 0 ? ddl_apply(d) : NULL;
 }
 
 static void delete_table(struct ddl *d, const Sherd__V1__TableDesc *t)

@@ -22,7 +22,9 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/scoped.h"
+#include "base/turn.h"
 #include "metadata/jobs.h"
+#include "metadata/overlay_locks.h"
 #include "metadata/table_ids.h"
 
 #include "sherd/v1/shard.pb-c.h"
@@ -30,6 +32,7 @@
 #include <uthash.h>
 
 #define POLL_MS 100 /* A change of a job ends the pause earlier. */
+#define KEYS_AT_ONCE 256 /* that the overlay takes without a noticeable pause */
 #define DECIDE_PATIENCE_MS 20000
 
 #define STATE(x) SHERD__V1__SCHEMA_STATE__SCHEMA_##x
@@ -168,11 +171,8 @@ static void overlay_locks(struct schema_txn *s, const struct catalog *base)
     for (int i = 0; i < s->nlocks; i++) {
         const Sherd__V1__TableDesc *t = catalog_table_by_id(base, s->locks[i].table_id);
         if (t != NULL && catalog_table_by_id(s->overlay, t->id) == t) {
-            Sherd__V1__TableDesc next = *t;
-            next.version = s->locks[i].state == LOCK_WAITS ? t->version : s->locks[i].version;
-            next.changing_job = 0;
-            catalog_overlay_put(s->overlay, meta_key_in(s->arena, "table/", t->id, 4),
-                                pb_pack_in(&next, s->arena));
+            catalog_overlay_lock(s->overlay, t->id,
+                                 s->locks[i].state == LOCK_WAITS ? t->version : s->locks[i].version);
         }
     }
 }
@@ -194,13 +194,14 @@ static bool is_logged(void *ctx, struct slice key)
 }
 
 /* A long transaction changes the base with each lock that it takes, so the overlay follows by the
- * difference. Only a rollback, or several changes of the base at once, make it start anew. */
+ * difference. Only a rollback, or several or large changes of the base, make it start anew. */
 struct catalog *schema_catalog(struct schema_txn *s)
 {
     struct catalog *now = catalog_current(router_catalog(s->router));
     bool is_new_base = s->base == NULL || catalog_revision(now) != catalog_revision(s->base);
     bool starts_anew =
         s->base == NULL || s->overlay_ops < 0 || (is_new_base && !catalog_follows(now, s->base));
+    starts_anew |= is_new_base && catalog_change_count(now) > (size_t)s->nops + KEYS_AT_ONCE;
     if (starts_anew || is_new_base || s->overlay_ops != s->nops) {
         /* Others may hold the old one: a new one comes in its place. */
         struct catalog *next = catalog_overlay(starts_anew ? now : s->overlay);
@@ -691,6 +692,10 @@ struct status *schema_add(struct fiber *f, struct schema_txn *s, const Sherd__V1
     }
     for (size_t i = 0; i < x->n_deletes; i++) {
         log_key(s, SCHEMA_DELETE, pb_slice(x->deletes[i]));
+        if (i % KEYS_AT_ONCE == KEYS_AT_ONCE - 1) {
+            catalog_unref(schema_catalog(s));
+            TRY(turn_share(f));
+        }
     }
     for (size_t i = 0; i < x->n_puts; i++) {
         struct slice key = pb_slice(x->puts[i]->key), value = pb_slice(x->puts[i]->value);

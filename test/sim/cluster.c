@@ -468,6 +468,8 @@ void cluster_stop(struct cluster *c, uint64_t node_id)
     sim_at(c->sim, sim_now_ns(c->sim), stopped, n);
 }
 
+extern size_t meta_piece_bytes; /* metadata/transfer.h */
+
 void cluster_init(struct cluster *c, uint64_t seed, int nodes)
 {
     key_kinds_are_enforced = true;
@@ -493,6 +495,9 @@ void cluster_init_in(struct cluster *c, struct sim *sim, uint64_t seed, int node
     c->config.workspace_mb = 64;
     c->config.shard_max_mb = 1024;
     c->config.detours = c->config.early_elections = true;
+    if (seed % 3 == 1) { /* Ordinary schema changes are then sent and logged in pieces. */
+        meta_piece_bytes = 300 + seed % 7 * 200;
+    }
     c->config.whole_files = seed % 5 != 0;
     for (int i = 1; i <= nodes; i++) {
         c->nodes[i].disk = mem_disk_create(seed * 16 + (uint64_t)i);
