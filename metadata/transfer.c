@@ -2,6 +2,7 @@
 #include "transfer.h"
 
 #include "api/pb.h"
+#include "base/catalog_memory.h"
 #include "base/check.h"
 #include "base/mem.h"
 #include "base/scoped.h"
@@ -199,7 +200,7 @@ static struct status *run_change_take(struct fiber *f, struct rpc_context *ctx,
                                       struct meta_server *s, struct meta_transfer *t,
                                       Sherd__V1__MetaTxnReply **out)
 {
-    struct arena *a SCOPED(scoped_arena_end) = arena_create(SIZE_MAX);
+    SCOPED_CATALOG_ARENA(a);
     void *change = NULL;
     struct status *st =
         pb_unpack(&sherd__v1__meta_txn_request__descriptor, a, buf_slice(&t->bytes), &change);

@@ -2,6 +2,7 @@
  * go. A chain is a full backup with the changes that follow it; chains share nothing. */
 #include "place.h"
 
+#include "base/catalog_memory.h"
 #include "base/scoped.h"
 
 #include <inttypes.h>
@@ -227,7 +228,7 @@ struct status *chain_load(struct fiber *f, struct place *p, struct arena *a, str
     TRY(ARENA_ROOM(a, c));
     TRY(manifest_get(f, p, c->name, a, &c->v[0]));
     for (c->n = 1; c->v[c->n - 1]->chain != c->v[c->n - 1]->job; c->n++) {
-        SCOPED_ARENA(scratch);
+        SCOPED_CATALOG_ARENA(scratch);
         Sherd__V1__ArchiveManifest *m;
         TRY(get_previous(f, p, c->v[c->n - 1], scratch, &m));
         size_t kept = 0;
@@ -282,7 +283,7 @@ static struct status *count_before(struct fiber *f, struct place *p, const struc
                                    uint64_t since, int *out)
 {
     for (*out = 0; *out < l->n; ++*out) {
-        SCOPED_ARENA(a);
+        SCOPED_CATALOG_ARENA(a);
         Sherd__V1__ArchiveManifest *m;
         if (l->v[*out].to >= since) {
             TRY(manifest_get(f, p, l->v[*out].name, a, &m));
@@ -325,7 +326,7 @@ static struct status *ambiguous(struct arena *a, const char *label, uint64_t bef
 struct status *chain_find(struct fiber *f, struct place *p, const char *label, struct moment at,
                           struct arena *a, struct chain *out)
 {
-    SCOPED_ARENA(scratch);
+    SCOPED_CATALOG_ARENA(scratch);
     struct backups l;
     Sherd__V1__ArchiveManifest *m;
     TRY(backups_list(f, p, a, &l));
@@ -377,7 +378,7 @@ static int by_key_and_end(const void *x, const void *y)
 static struct status *verify_one(struct fiber *f, struct place *p, const char *name, bool is_quick,
                                  struct verification *v)
 {
-    SCOPED_ARENA(a);
+    SCOPED_CATALOG_ARENA(a);
     Sherd__V1__ArchiveManifest *m, *before;
     TRY(manifest_get(f, p, name, a, &m));
     TRY(m->chain != m->job ? get_previous(f, p, m, a, &before) : NULL);

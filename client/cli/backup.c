@@ -3,6 +3,7 @@
 #include "cli.h"
 
 #include "api/archive.h"
+#include "base/catalog_memory.h"
 #include "base/scoped.h"
 
 #include <getopt.h>
@@ -210,7 +211,7 @@ static struct status *list(const struct wish *w, struct place *p)
         printf("%-7s  %-26s  %-26s  %12s  SCOPE\n", "KIND", "FROM", "TO", "BYTES");
     }
     for (const struct backup_name *b = l.v; b < l.v + l.n; b++) {
-        SCOPED_ARENA(a);
+        SCOPED_CATALOG_ARENA(a);
         Sherd__V1__ArchiveManifest *m;
         TRY(manifest_get(NULL, p, b->name, a, &m));
         const char *kind = b->chain == b->job ? "full" : "changes";

@@ -35,9 +35,11 @@ static bool see_table(void *ctx, struct omap_entry *e)
 
 static struct group_of_tables tables_at(const struct omap *map, struct slice key)
 {
-    struct group_of_tables g = {0};
-    if (key.len >= BUCKET_HEAD) {
-        g.table_id = get_u32(key.data);
+    SCOPED_ARENA(a);
+    struct group_of_tables g = {.table_id = key.len >= BUCKET_HEAD ? get_u32(key.data) : 0};
+    const Sherd__V1__TableDesc *t = meta_read(map, meta_key_in(a, META_PREFIX_TABLE, g.table_id, 4),
+                                              &sherd__v1__table_desc__descriptor, a);
+    if (t != NULL && t->sharding == SHERD__V1__SHARDING__SHARDING_HASH) {
         omap_scan_prefix(map, slice_str(META_PREFIX_TABLE), see_table, &g);
     }
     return g;

@@ -194,6 +194,7 @@ struct status *restore_run(struct fiber *f, struct job_run *run)
     struct status **warnings;
     TRY(omitted_remove(&x, run, &warnings));
     TRY(publish(f, &x, run));
+    ddl_refresh_catalog(&d);
     omitted_announce(run, warnings);
     schedules_announce(f, run, x.plan);
     restore_analyze(f, &x, run);

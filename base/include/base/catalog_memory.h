@@ -21,4 +21,8 @@ void catalog_memory_end(const struct catalog_memory *scope);
     struct catalog_memory catalog_memory SCOPED(catalog_memory_end) __attribute__((unused)) =      \
         catalog_memory_begin(f)
 
+/* A single arena without the default budget, also for programs that have no fibers. */
+#define SCOPED_CATALOG_ARENA(name)                                                                 \
+    struct arena *name SCOPED(scoped_arena_end) = arena_create(SIZE_MAX)
+
 #endif
