@@ -388,7 +388,7 @@ int command_jobs(int argc, char **argv)
 
 int command_restore(int argc, char **argv)
 {
-    SCOPED_ARENA(a);
+    SCOPED_CATALOG_ARENA(a);
     struct wish w = {.a = a, .command = "restore"};
     if (!read_options(&w, argc, argv) || w.place == NULL || w.kind != NULL) {
         return usage_error(w.command, "wrong arguments");
