@@ -1,6 +1,7 @@
 /* The keys that restored objects get in the metadata space (metadata/client.h). */
 #include "plan.h"
 
+#include "catalog/comments.h"
 #include "ddl/routine/routine.h"
 #include "ddl/type/type.h"
 
@@ -66,9 +67,13 @@ static void put_names(struct ddl *d, const struct object *o, uint32_t id, struct
         meta_key(key, "seqstate/", id, 8);
         break;
     case KIND_COMMENT:
-        catalog_comment_key(key, o->comment->class_id, o->comment->object_id, o->comment->sub_id);
+        if (!comment_key_for(key, d->catalog, meta_version(d->router->meta), o->comment)) {
+            buf_clear(key);
+        }
         break;
-    default:
+    case KIND_COUNT:
+        break;
+    case KIND_ACCESS:
         catalog_access_key(key, (struct access_id){o->access->kind, o->access->object_id,
                                                    o->access->sub_id, o->access->database_id});
     }
@@ -79,6 +84,13 @@ struct status *object_put(struct planning *p, const struct object *o)
     SCOPED_BUF(bytes);
     put_names(p->d, o, id_map_get(&p->ids, o->id), &bytes);
     struct slice key = arena_copy(p->d->a, buf_slice(&bytes));
+    if (key.len == 0) {
+        plan_tell(p, status_hint(status_sql(INVALID, "01000",
+                                            "a comment on a built-in object is left out, because "
+                                            "another database has one on it"),
+                                 "After \"sherd upgrade finish\", each database can have its own."));
+        return NULL;
+    }
     if (o->kind == KIND_EXTENSION || o->kind == KIND_ROLE) { /* the key is its name */
         ddl_compare(p->d, key);
     }

@@ -6,6 +6,7 @@
 #include "plan.h"
 
 #include "catalog/acl.h"
+#include "catalog/comments.h"
 
 static struct status *is_in_use(const Sherd__V1__DatabaseDesc *here)
 {
@@ -117,7 +118,7 @@ static bool see_comment(void *ctx, const Sherd__V1__CommentDesc *x)
     struct planning *p = ctx;
     if (is_stale(p, x->object_id, x->database_id)) {
         SCOPED_BUF(key);
-        catalog_comment_key(&key, x->class_id, x->object_id, x->sub_id);
+        (void)comment_key_for(&key, p->d->catalog, meta_version(p->d->router->meta), x);
         (void)delete_stale(p->d, buf_slice(&key));
     }
     return true;

@@ -1,6 +1,7 @@
 /* COMMENT ON: which object it is, and its comment, which locks nothing and goes with the object. */
 #include "ddl.h"
 
+#include "base/check.h"
 #include "ddl/large/statements.h"
 #include "ddl/search/search.h"
 #include "catalog/names.h"
@@ -8,20 +9,20 @@
 #include "ddl/access/access.h"
 #include "ddl/routine/define.h"
 #include "ddl/publication/publication.h"
+#include "ddl/table/statistics.h"
 #include "ddl/trigger/event_trigger.h"
 #include "ddl/trigger/trigger.h"
 #include "ddl/type/collations.h"
 #include "ddl/type/type.h"
 #include "extension.h"
+#include "metadata/key_kinds.h"
 #include "router_internal.h"
 
-static struct slice comment_key(struct ddl *d, const struct comment_target *o)
+static struct slice comment_key(struct ddl *d, const Sherd__V1__CommentDesc *c)
 {
-    struct buf b = {0};
-    catalog_comment_key(&b, o->class_id, o->id, o->sub);
-    struct slice key = arena_copy(d->a, buf_slice(&b));
-    buf_deinit(&b);
-    return key;
+    SCOPED_BUF(key);
+    (void)comment_key_for(&key, d->catalog, meta_version(d->router->meta), c);
+    return arena_copy(d->a, buf_slice(&key));
 }
 
 /* ---- what is meant ---- */
@@ -226,13 +227,14 @@ static struct status *find_object(struct ddl *d, const PgQuery__CommentStmt *s, 
 void comment_put(struct ddl *d, uint32_t database, uint32_t class_id, uint32_t object_id,
                  const char *text)
 {
-    struct comment_target o = {class_id, object_id, 0};
+    SCOPED_BUF(key);
+    catalog_comment_key(&key, class_id, object_id, 0);
     Sherd__V1__CommentDesc c = SHERD__V1__COMMENT_DESC__INIT;
     c.database_id = database;
     c.class_id = class_id;
     c.object_id = object_id;
     c.text = (char *)(uintptr_t)text;
-    ddl_put(d, comment_key(d, &o), &c);
+    ddl_put(d, arena_copy(d->a, buf_slice(&key)), &c);
 }
 
 /* ---- the statement ---- */
@@ -253,14 +255,6 @@ struct status *ddl_comment(struct ddl *d, const PgQuery__CommentStmt *s)
     if (o.id == 0) {
         return NULL;
     }
-    struct slice key = comment_key(d, &o);
-    if (s->comment == NULL || s->comment[0] == '\0') {
-        if (catalog_comment(d->catalog, o.class_id, o.id, o.sub) == NULL) {
-            return NULL;
-        }
-        ddl_delete(d, key);
-        return ddl_apply(d);
-    }
     Sherd__V1__CommentDesc c = SHERD__V1__COMMENT_DESC__INIT;
     c.class_id = o.class_id;
     c.object_id = o.id;
@@ -269,7 +263,13 @@ struct status *ddl_comment(struct ddl *d, const PgQuery__CommentStmt *s)
     bool is_shared = o.class_id == CLASS_PG_DATABASE || o.class_id == CLASS_PG_AUTHID ||
                      o.class_id == CLASS_PG_TABLESPACE;
     c.database_id = is_shared ? 0 : d->x->env.database_id;
-    ddl_put(d, key, &c);
+    if (s->comment != NULL && s->comment[0] != '\0') {
+        ddl_put(d, comment_key(d, &c), &c);
+    } else if (comment_in(d->catalog, c.database_id, o) != NULL) {
+        ddl_delete(d, comment_key(d, &c));
+    } else {
+        return NULL;
+    }
     return ddl_apply(d);
 }
 
@@ -284,8 +284,7 @@ static bool forget_one(void *ctx, const Sherd__V1__CommentDesc *c)
 {
     struct forget *x = ctx;
     if (x->sub == 0 || x->sub == c->sub_id) {
-        struct comment_target o = {c->class_id, c->object_id, c->sub_id};
-        ddl_delete(x->d, comment_key(x->d, &o));
+        ddl_delete(x->d, comment_key(x->d, c));
     }
     return true;
 }
@@ -296,6 +295,29 @@ void comments_forget(struct ddl *d, uint32_t class_id, uint32_t object_id, uint3
     catalog_each_comment_of(d->catalog, class_id, object_id, forget_one, &x);
 }
 
+struct forget_members {
+    struct ddl *d;
+    enum extension extension;
+};
+
+static bool forget_member(void *ctx, struct slice key, const void *descriptor)
+{
+    const struct forget_members *x = ctx;
+    if (key_info_of(key)->kind == KEY_KIND_COMMENT &&
+        extension_of(((const Sherd__V1__CommentDesc *)descriptor)->object_id) == x->extension) {
+        ddl_delete(x->d, arena_copy(x->d->a, key));
+    }
+    return true;
+}
+
+void comments_forget_extension(struct ddl *d, const Sherd__V1__ExtensionDesc *x)
+{
+    struct forget_members members = {d, extension_named(x->name)};
+    ASSERT(members.extension != EXTENSION_NONE);
+    comments_forget(d, CLASS_PG_EXTENSION, x->id, 0);
+    catalog_each_in_database(d->catalog, x->database_id, forget_member, &members);
+}
+
 void comments_forget_table(struct ddl *d, const Sherd__V1__TableDesc *t)
 {
     comments_forget(d, CLASS_PG_CLASS, t->id, 0);
@@ -304,6 +326,9 @@ void comments_forget_table(struct ddl *d, const Sherd__V1__TableDesc *t)
     comments_forget(d, CLASS_PG_TYPE, type_user(USER_ROW, t->id), 0);
     for (size_t i = 0; i < t->n_triggers; i++) {
         trigger_forget_comments(d, t->triggers[i]);
+    }
+    for (size_t i = 0; i < t->n_statistics; i++) {
+        comments_forget(d, CLASS_PG_STATISTIC_EXT, t->statistics[i]->oid, 0);
     }
     for (size_t i = 0; i < t->n_policies; i++) {
         comments_forget(d, CLASS_PG_POLICY, t->policies[i]->oid, 0);

@@ -5,6 +5,7 @@
 #include "ddl/subscription/statements.h"
 #include "ddl/table/constraints.h"
 
+#include "database_keys.h"
 #include "ddl/search/search.h"
 #include "catalog/names.h"
 #include "catalog/notify_table.h"
@@ -231,10 +232,9 @@ struct status *ddl_drop_database(struct ddl *d, const PgQuery__DropdbStmt *s)
     TRY(drop_database_contents(d, db->id));
     schema_wipe(d->schema, NOTIFY_TABLE, db->id, db->id + 1);
     ddl_compare(d, key_id4(d, "db/", db->id));
-    ddl_delete(d, key_id4(d, "db/", db->id));
+    database_keys_delete(d, db->id);
     ddl_delete(d, key_db_name(d, db->name));
     comments_forget(d, CLASS_PG_DATABASE, db->id, 0);
-    logging_forget_database(d, db);
     return ddl_apply(d);
 }
 

@@ -10,6 +10,7 @@
 
 #include "access/access.h"
 #include "catalog/search_objects.h"
+#include "comment_kinds.h"
 #include "extension.h"
 #include "extension_guard.h"
 #include "partition/inherit.h"
@@ -340,11 +341,14 @@ static void delete_descriptor(struct ddl *d, const struct plan_env *env, struct 
         ddl_delete(d, type_name_key(d, t));
         comments_forget(d, type_desc_class(type_desc_oid(t)), type_desc_oid(t), 0);
         comments_forget(d, CLASS_PG_CLASS, t->id, 0); /* on the fields of a composite type */
+        for (size_t i = 0; i < t->n_checks; i++) {
+            comments_forget(d, CLASS_PG_CONSTRAINT, t->checks[i]->oid, 0);
+        }
     } else if (o.class == OBJECT_ROUTINE) {
         routine_delete(d, catalog_routine_by_id(env->catalog, o.id));
     } else if (o.class == OBJECT_EXTENSION) {
         delete_key(d, extension_key(d, extension_with_id(env, o.id)));
-        comments_forget(d, CLASS_PG_EXTENSION, o.id, 0);
+        comments_forget_extension(d, extension_with_id(env, o.id));
     } else {
         delete_key(d, key_id4(d, "schema/", o.id));
         ddl_delete(d, key_schema_name(d, env->database_id, schema_name(env->catalog, o.id)));

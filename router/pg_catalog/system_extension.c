@@ -1,6 +1,7 @@
 /* Extensions in the system catalogs. pg_dump leaves out what pg_depend calls a member of one. */
 #include "ddl/extension.h"
 
+#include "catalog/comments.h"
 #include "catalog/extensions/extension_members.h"
 #include "catalog/search_objects.h"
 #include "catalog/extension_row_types.h"
@@ -209,7 +210,8 @@ void extension_dependencies(struct row_maker *m)
 
 void extension_descriptions(struct row_maker *m)
 {
-    const char *own = catalog_comment(m->c, CLASS_PG_LANGUAGE, LANGUAGE_PLPGSQL, 0);
+    const char *own =
+        comment_in(m->c, m->db, (struct comment_target){CLASS_PG_LANGUAGE, LANGUAGE_PLPGSQL, 0});
     for (int is_language = 0; is_language < (own != NULL ? 1 : 2); is_language++) {
         put_oid(m, is_language ? LANGUAGE_PLPGSQL : PLPGSQL_OID);
         put_oid(m, is_language ? CLASS_PG_LANGUAGE : CLASS_PG_EXTENSION);

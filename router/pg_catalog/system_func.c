@@ -14,6 +14,7 @@
 #include "system_publications.h"
 #include "system_routines.h"
 
+#include "catalog/comments.h"
 #include "cron/cron.h"
 #include "catalog/search_objects.h"
 #include "large/functions.h"
@@ -396,8 +397,8 @@ static struct status *fn_description(struct call *q)
         q->nargs > 1 ? system_table_find(slice_str("pg_catalog"), datum_slice(&q->args[1])) : NULL;
     for (size_t i = 0; i < sizeof(classes) / sizeof(classes[0]) && q->out->is_null; i++) {
         if (q->nargs < 2 || class != NULL) {
-            say(q,
-                catalog_comment(q->c, class != NULL ? class->oid : classes[i], oid_arg(q, 0), 0));
+            struct comment_target on = {class != NULL ? class->oid : classes[i], oid_arg(q, 0), 0};
+            say(q, comment_in(q->c, q->x->env.database_id, on));
         }
     }
     if (class != NULL && q->out->is_null) { /* what built-in objects come with */

@@ -258,13 +258,3 @@ struct status *logging_note_truncate(struct ddl *d, const struct table_set *tabl
     d->has_rows = true;
     return log_note_write(d->f, d->x->txn, d->x->env.database_id, &note);
 }
-
-void logging_forget_database(struct ddl *d, const Sherd__V1__DatabaseDesc *db)
-{
-    for (size_t i = 0; i < db->n_publications; i++) {
-        comments_forget(d, CLASS_PG_PUBLICATION, db->publications[i]->oid, 0);
-    }
-    ddl_delete(d, logging_key(d->a, db->id));
-    ddl_delete(d, logging_rise_key(d->a, db->id));
-    ddl_delete(d, table_use_key(d, db->id));
-}

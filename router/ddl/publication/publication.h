@@ -56,7 +56,5 @@ struct status *published_tables_follow(struct ddl *d, const struct catalog *befo
 /* Logs the TRUNCATE of those tables that are logged. */
 struct status *logging_note_truncate(struct ddl *d, const struct table_set *tables,
                                      const PgQuery__TruncateStmt *s) STATUS_MUST_CHECK;
-/* Adds to the change: what belongs to the publications and the logging of a dropped database goes. */
-void logging_forget_database(struct ddl *d, const Sherd__V1__DatabaseDesc *db);
 
 #endif
