@@ -479,6 +479,7 @@ struct status *grpc_session_prepare(struct fiber *f, struct router *router, void
         st = session_prepare(f, r->session, slice_str(q->name), slice_str(q->sql), q->param_types,
                              (int)q->n_param_types);
     }
+    st = st == NULL ? session_sync(f, r->session) : st;
     if (st == NULL) {
         struct prepared *p = session_prepared(r->session, slice_str(q->name));
         Sherd__V1__PrepareStatementReply *reply =

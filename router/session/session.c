@@ -719,6 +719,9 @@ struct status *session_sync(struct fiber *f, struct session *s)
     /* WITH HOLD: it has been read outside of a block. */
     struct status *st = session_in_block(s) ? NULL : portals_before_commit(f, s);
     st = st == NULL ? session_end_implicit(f, s) : st;
+    if (s->state == STATE_IDLE) {
+        s->txn_now_us = 0; /* A Parse alone has fixed now(), without beginning a transaction. */
+    }
     force_interrupt_end(s);
     return st;
 }
