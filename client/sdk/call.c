@@ -146,8 +146,9 @@ static void end(struct call *k, struct status *st)
     } else {
         status_free(st);
     }
-    c->is_stuck = c->session.is_unwell && (c->is_stuck || status_is(k->error, STATUS_TIMEOUT) ||
-                                           status_is(k->error, STATUS_UNAVAILABLE));
+    c->is_stuck |= status_is(k->error, STATUS_TIMEOUT) || status_is(k->error, STATUS_UNAVAILABLE) ||
+                   status_is(k->error, STATUS_UNKNOWN_OUTCOME);
+    c->is_stuck &= c->session.is_unwell;
     if (c->session.is_over && k->error != NULL) {
         session_drop(c, c->session.is_unwell);
     }

@@ -221,6 +221,11 @@ bool client_may_abandon_query(const struct session *s)
     if (s->state != STATE_ONE || p == NULL || answer_has_effects(s) || s->answer.is_protected) {
         return false;
     }
+    for (const struct portal *cursor = s->portals; cursor != NULL; cursor = cursor->hh.next) {
+        if (cursor->is_cursor && &cursor->run == s->attempt) {
+            return false; /* FETCH moves it. */
+        }
+    }
     const struct effects *e = p->effects;
     return plan_is_read_only(p) && (e == NULL || (!e->has_unknown && e->sequences.n == 0));
 }
