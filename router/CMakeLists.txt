@@ -8,7 +8,7 @@ sherd_library(router
 # A violated assertion of these ends the session that met it, not the process (docs/operating/faults.md, "Internal errors"). The files
 # that are left out serve all sessions.
 set(client_code ${ROUTER_SOURCES})
-list(FILTER client_code INCLUDE REGEX "/(frontend|session|catalog|analyze|plan|plpgsql|print|exec|check|diff|decoding)/[^/]*$|/router/(session|analyze|plan|exec|catalog/extensions)/")
+list(FILTER client_code INCLUDE REGEX "/(frontend|session|catalog|analyze|plan|plpgsql|print|exec|check|diff|decoding)/[^/]*$|/router/(session|analyze|plan|exec|catalog/[a-z]*)/")
 list(FILTER client_code EXCLUDE REGEX "/(session/(plan_cache|admission/[a-z]*|tenant/quota|peers|functions/sequence_blocks|forward/routes)|frontend/(grpc_[a-z]*|login|spread)|exec/row_key)\\.c$")
 list(FILTER client_code EXCLUDE REGEX "/(catalog/(cache_sweep|centroid_cache|system|objects|table_set|type_facts)|exec/read/system_(rows|wanted)|session/(descriptors|observe/[a-z_]*))\\.c$")
 set_source_files_properties(${client_code} PROPERTIES COMPILE_DEFINITIONS SHERD_CLIENT_CODE=1)
