@@ -261,6 +261,7 @@ static struct status *visit_role_names(void *ctx, const struct field *field)
         if (w->edit != NULL) {
             w->edit(w->ctx, name);
         } else {
+            ASSERT(w->read != NULL);
             w->read(w->ctx, *name);
         }
     }

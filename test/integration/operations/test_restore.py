@@ -67,7 +67,8 @@ def bad_indexes(a, b):
 def takeover(a, b):
     """A restore that is resumed remembers what it left out, and does not take its own entries for duplicates."""
     db = database(a, "twice", """
-        CREATE EXTENSION postgis; CREATE TABLE t (id int PRIMARY KEY, g geometry); CREATE UNIQUE INDEX east ON t (ST_X(ST_Transform(g, 3857)));
+        CREATE EXTENSION postgis; CREATE TABLE t (id int PRIMARY KEY, g geometry);
+        CREATE UNIQUE INDEX east ON t (ST_X(ST_Transform(g, 3857)));
         INSERT INTO t VALUES (1, 'SRID=4326;POINT(13 52)'); DELETE FROM spatial_ref_sys WHERE srid NOT IN (4326, 25833);
         UPDATE spatial_ref_sys SET srid = 3857 WHERE srid = 25833""")
     query(db, """INSERT INTO t SELECT 2, g FROM t; CREATE TABLE wide AS SELECT n, 'x' AS v FROM generate_series(1, 100) n;
@@ -193,7 +194,8 @@ def past(a, _):
 
 
 def restore_command(server, *arguments):
-    done = subprocess.run([f"{BIN}/sherd", "restore", "-p", str(server.ports["grpc"]), *arguments], capture_output=True, text=True, check=False)
+    done = subprocess.run([f"{BIN}/sherd", "restore", "-p", str(server.ports["grpc"]), *arguments],
+                          capture_output=True, text=True, check=False)
     expect(done.returncode == 0, done.stderr)
     return done.stdout + done.stderr
 
@@ -205,7 +207,8 @@ def roles(a, b):
         ALTER ROLE team IN DATABASE template1 SET work_mem = '7MB'; CREATE TABLE t (); ALTER TABLE t OWNER TO "Ann.B" """)
     url, other = backup(db, "CLUSTER"), b.connect()
     listing = """SELECT rolname, rolcanlogin, rolpassword, pg_has_role(oid, 'team', 'member'), pg_has_role(oid, 'pg_monitor', 'member'),
-                        shobj_description(oid, 'pg_authid'), ARRAY(SELECT setconfig::text FROM pg_db_role_setting WHERE setrole = r.oid ORDER BY 1)
+                        shobj_description(oid, 'pg_authid'),
+                        ARRAY(SELECT setconfig::text FROM pg_db_role_setting WHERE setrole = r.oid ORDER BY 1)
                  FROM pg_authid r WHERE rolname IN ('team', 'Ann.B') ORDER BY 1"""
     original = query(db, listing)
     query(other, f"RESTORE DATABASE staff FROM {url}")
@@ -227,7 +230,7 @@ def roles(a, b):
 
 
 if __name__ == "__main__":
-    CASES = roles, stored_ids, replaced_database, extensions, statistics, past, partitions_by_ids, bad_indexes, takeover
+    CASES = roles, stored_ids, replaced_database, extensions, statistics, children, past, partitions_by_ids, bad_indexes, takeover
     with tempfile.TemporaryDirectory(prefix="sherd-test-") as ROOT:
         VALUES = {"backup.directories": f"[{ROOT}]"}
         with Server(values=VALUES) as source, Server(values=VALUES) as elsewhere:
