@@ -60,7 +60,17 @@ struct table_format {
     bool is_unaligned;
     bool is_tuples_only;
     bool is_expanded;
+    bool expands_if_wide; /* wider than the terminal */
+    bool hides_count;
+    int extra_border;      /* psql's border minus 1 */
     const char *separator; /* of unaligned output, "|" */
+    const char *record_separator; /* NULL is a newline. */
+    bool separator_is_zero, record_separator_is_zero;
+    char csv_separator;      /* 0 is a comma. */
+    const char *title;       /* or NULL */
+    const char *footer;      /* Lines in place of the row count, or NULL. */
+    const char *null_text;   /* or NULL */
+    size_t terminal_columns; /* 0 if the output is no terminal */
 };
 
 struct table;
@@ -68,6 +78,7 @@ struct table *table_create(const struct table_format *format, FILE *out);
 /* Titles first, in order; then rows cell by cell. All is copied. NULL = SQL NULL. */
 void table_column(struct table *t, const char *title, bool is_right);
 void table_cell(struct table *t, const char *text, size_t len);
+void table_empty_row(struct table *t); /* of a table without columns */
 /* Prints; with "(n rows)" unless tuples only. */
 void table_finish(struct table *t, bool with_count);
 /* Instead of table_finish(): what has not been printed yet is dropped. */
@@ -77,12 +88,19 @@ size_t table_text_width(const char *s, size_t len);
 
 /* ---- split.c: statements out of text ---- */
 
+/* In some client encodings, the second byte of a character can look like ASCII. */
+enum trail_bytes { TRAIL_NEVER_ASCII, TRAIL_SJIS, TRAIL_AFTER_ANY_HIGH_BYTE };
+/* How many bytes at s a scanner must pass as one: 1 or 2. */
+size_t split_step(enum trail_bytes trail, const char *s);
+
 /* Where a statement's text stands so far: inside quotes, comments, parentheses. */
 struct splitter {
     int state;
     int paren_depth;
     int comment_depth;
-    char dollar_tag[68];
+    uint64_t dollar_hash; /* of the opening tag */
+    enum trail_bytes trail;
+    enum { VERB_NONE, VERB_CREATE, VERB_COPY, VERB_COPY_FROM, VERB_COPY_STDIN, VERB_OTHER } verb;
     int body_depth; /* of BEGIN ATOMIC, and of CASE in it */
     bool is_after_begin;
     bool has_text; /* something besides blanks and comments */
@@ -92,6 +110,7 @@ struct splitter {
  * single ':' outside of quotes. Returns the length with it, or 0 when s has none. */
 size_t split_statement(struct splitter *sp, const char *s, size_t len);
 void splitter_reset(struct splitter *sp);
+bool splitter_is_in_quotes(const struct splitter *sp); /* or in a block comment */
 /* No statement has begun. */
 bool splitter_is_idle(const struct splitter *sp);
 

@@ -18,7 +18,7 @@ static const struct command {
     const char *text;
 } commands[] = {
     {"sql", command_sql, "run SQL in a shell, from the command line or from a file",
-     "usage: sherd sql [options] [sherd://USER@HOST:PORT/DATABASE]\n"
+     "usage: sherd sql [options] [DATABASE [USER] | sherd://USER@HOST:PORT/DATABASE]\n"
      "\n"
      "Runs SQL on a cluster through any of its nodes. Without -c and -f, it reads statements\n"
      "from the terminal (\\? lists the shell's commands) or from standard input.\n"
@@ -27,7 +27,7 @@ static const struct command {
      "                 nodes, separated by commas, are tried in turn\n"
      "  -p PORT        gRPC port of the node (default 7433)\n"
      "  -d DATABASE    database to connect to (default sherd)\n"
-     "  -U USER        role to log in as (default sherd)\n"
+     "  -U USER        role to log in as (default $SHERD_USER or sherd)\n"
      "  -W             prompt for the password; otherwise $SHERD_PASSWORD is sent, if it is set\n"
      "  --certs DIR    connect with TLS; see \"sherd help cert\"\n"
      "  -c SQL         run this statement and exit; may be repeated\n"
@@ -45,11 +45,11 @@ static const struct command {
      "\n"
      "The data of COPY ... FROM STDIN follows the statement in its file, up to a line \\. as in\n"
      "the files of pg_dump. With -c, it is read from standard input. psql's long option names\n"
-     "work too.\n"
+     "and most of its other options work too; see docs/reference/shell.md.\n"
      "\n"
-     "exit codes: 0 success; 1 a statement failed or a file is missing; 2 no connection or\n"
-     "invalid arguments; 3 a script stopped at an error (ON_ERROR_STOP or -1); 130 Ctrl-C\n"
-     "ended the shell\n"},
+     "exit codes: 0 success; 1 a file is missing, or a statement failed (in a script, unless\n"
+     "ON_ERROR_STOP=off); 2 invalid arguments, or the connection failed or was lost; 3 a script\n"
+     "stopped at an error (ON_ERROR_STOP or -1) or an unsupported command; 130 Ctrl-C ended the shell\n"},
     {"status", command_status, "show the nodes, shards, leaders and replication lag of a cluster",
      "usage: sherd status [-h HOST] [-p PORT] [--json | --check]\n"
      "\n"

@@ -99,14 +99,19 @@ static void report_statement(struct shell_observer *o, const char *sql, double m
 static bool migrate(struct rehearsal *r)
 {
     struct shell *sh = &r->command.shell;
-    sh->stop_on_error = true;
-    bool is_well = run_o(sh, "/dev/null") && (!r->is_one_transaction || shell_run(sh, "BEGIN")) &&
-                   (shell_include(sh, r->path) || sh->is_quitting) && sh->failed == 0 &&
-                   !shell_is_stopping() && (!r->is_one_transaction || shell_run(sh, "COMMIT"));
+    const char *user = sh->user, *password = sh->password;
+    variables_init(sh);
+    variables_of_connection(sh);
+    sh->is_one_transaction = r->is_one_transaction;
+    bool is_well = variable_set(sh, "ON_ERROR_STOP", "on") && output_redirect(sh, "/dev/null") &&
+                   shell_run_actions(sh, &(struct action){true, r->path}, 1) == EXIT_OK &&
+                   sh->failed == 0 && !shell_is_stopping();
     if (is_well && sherd_transaction_state(sh->connection) != SHERD_IDLE) {
         is_well = shell_complain("sherd: the file ends inside a transaction, which is rolled back");
     }
-    (void)channel_close(&sh->redirected);
+    (void)channel_close(sh, &sh->redirected);
+    sh->user = user; /* The script may have connected as another. */
+    sh->password = password;
     printf(is_well ? "The migration took %.1f ms.\n" : "The migration failed after %.1f ms.\n",
            r->total_ms);
     return is_well;

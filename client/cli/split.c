@@ -21,39 +21,68 @@ bool splitter_is_idle(const struct splitter *sp)
     return sp->state == PLAIN && sp->paren_depth == 0 && !sp->has_text;
 }
 
-static bool is_word(char c)
+bool splitter_is_in_quotes(const struct splitter *sp)
 {
-    return isalnum((unsigned char)c) || c == '_' || c == '$' || (unsigned char)c >= 0x80;
+    return sp->state != PLAIN && sp->state != LINE_COMMENT;
 }
 
-/* The length of "$tag$" at s, or 0. */
-static size_t dollar_tag(const char *s, size_t len)
+size_t split_step(enum trail_bytes trail, const char *s)
 {
-    size_t i = 1;
-    if (i < len && isdigit((unsigned char)s[i])) {
-        return 0; /* a parameter */
-    }
-    while (i < len && s[i] != '$' && is_word(s[i])) {
-        i++;
-    }
-    return i < len && s[i] == '$' && i + 1 < sizeof(((struct splitter *)0)->dollar_tag) ? i + 1 : 0;
+    unsigned char c = (unsigned char)*s;
+    bool is_single =
+        c < 0x80 || trail == TRAIL_NEVER_ASCII || (trail == TRAIL_SJIS && c >= 0xa1 && c <= 0xdf);
+    return is_single || (unsigned char)s[1] < '0' ? 1 : 2;
 }
 
-static bool starts_with_word(const char *s, size_t len, const char *word)
+/* The length of the identifier at s, or 0. */
+static size_t word_length(const struct splitter *sp, const char *s, size_t len, bool takes_dollar)
 {
-    size_t n = strlen(word);
-    return len >= n && strncasecmp(s, word, n) == 0 && (len == n || !is_word(s[n]));
+    size_t i = 0;
+    while (i < len &&
+           (isalpha((unsigned char)s[i]) || s[i] == '_' || (unsigned char)s[i] >= 0x80 ||
+            (i > 0 && (isdigit((unsigned char)s[i]) || (takes_dollar && s[i] == '$'))))) {
+        i += split_step(sp->trail, s + i);
+    }
+    return i;
+}
+
+/* The length of "$tag$" at s, or 0. A tag may have any length, so only its FNV-1a hash is kept. */
+static size_t dollar_tag(const struct splitter *sp, const char *s, size_t len, uint64_t *out_hash)
+{
+    size_t end = *s == '$' ? 1 + word_length(sp, s + 1, len - 1, false) : len;
+    if (end >= len || s[end] != '$') {
+        return 0;
+    }
+    *out_hash = UINT64_C(0xcbf29ce484222325);
+    for (size_t i = 1; i < end; i++) {
+        *out_hash = (*out_hash ^ (unsigned char)s[i]) * UINT64_C(0x100000001b3);
+    }
+    return end + 1;
+}
+
+static bool is_keyword(const char *s, size_t len, const char *word)
+{
+    return len == strlen(word) && strncasecmp(s, word, len) == 0;
 }
 
 /* The body of a routine lasts until the END that belongs to no CASE. */
 static void see_token(struct splitter *sp, const char *s, size_t len)
 {
-    if (sp->body_depth == 0) {
-        sp->body_depth = sp->is_after_begin && starts_with_word(s, len, "atomic");
+    if (sp->verb == VERB_NONE) {
+        sp->verb = is_keyword(s, len, "create") ? VERB_CREATE
+                   : is_keyword(s, len, "copy") ? VERB_COPY
+                                                : VERB_OTHER;
+    } else if (sp->verb == VERB_COPY && is_keyword(s, len, "from")) {
+        sp->verb = VERB_COPY_FROM;
+    } else if (sp->verb == VERB_COPY_FROM) {
+        bool is_client = is_keyword(s, len, "stdin") || is_keyword(s, len, "stdout");
+        sp->verb = is_client ? VERB_COPY_STDIN : VERB_OTHER;
+    } else if (sp->body_depth == 0) {
+        sp->body_depth = sp->is_after_begin && is_keyword(s, len, "atomic");
     } else {
-        sp->body_depth += starts_with_word(s, len, "case") - starts_with_word(s, len, "end");
+        sp->body_depth += is_keyword(s, len, "case") - is_keyword(s, len, "end");
     }
-    sp->is_after_begin = starts_with_word(s, len, "begin");
+    sp->is_after_begin = sp->verb == VERB_CREATE && is_keyword(s, len, "begin");
 }
 
 /* One step outside of everything. Returns how many characters it took. */
@@ -61,7 +90,6 @@ static size_t step_plain(struct splitter *sp, const char *s, size_t i, size_t le
 {
     char c = s[i];
     char next = i + 1 < len ? s[i + 1] : '\0';
-    bool after_word = i > 0 && is_word(s[i - 1]);
     if (c == '-' && next == '-') {
         sp->state = LINE_COMMENT;
         return 2;
@@ -75,29 +103,26 @@ static size_t step_plain(struct splitter *sp, const char *s, size_t i, size_t le
         return 1;
     }
     sp->has_text = true;
-    if (!after_word && sp->paren_depth == 0 && (i == 0 || s[i - 1] != '.')) {
-        see_token(sp, s + i, len - i);
+    size_t n = word_length(sp, s + i, len - i, true);
+    if (sp->paren_depth == 0 && (i == 0 || s[i - 1] != '.')) {
+        see_token(sp, s + i, n);
+    }
+    if ((c == 'e' || c == 'E') && next == '\'') {
+        sp->state = ESCAPED;
+        return 2;
     }
     if (c == '\'') {
-        bool is_escaped =
-            i > 0 && (s[i - 1] == 'e' || s[i - 1] == 'E') && (i < 2 || !is_word(s[i - 2]));
-        sp->state = is_escaped ? ESCAPED : SINGLE;
+        sp->state = SINGLE;
     } else if (c == '"') {
         sp->state = DOUBLE;
     } else if (c == '(') {
         sp->paren_depth++;
     } else if (c == ')' && sp->paren_depth > 0) {
         sp->paren_depth--;
-    } else if (c == '$' && !after_word) {
-        size_t tag = dollar_tag(s + i, len - i);
-        if (tag > 0) {
-            memcpy(sp->dollar_tag, s + i, tag);
-            sp->dollar_tag[tag] = '\0';
-            sp->state = DOLLAR;
-            return tag;
-        }
+    } else if (c == '$' && (n = dollar_tag(sp, s + i, len - i, &sp->dollar_hash)) > 0) {
+        sp->state = DOLLAR;
     }
-    return 1;
+    return n > 0 ? n : 1;
 }
 
 static size_t step_block_comment(struct splitter *sp, const char *s, size_t i, size_t len)
@@ -118,8 +143,9 @@ static size_t step_block_comment(struct splitter *sp, const char *s, size_t i, s
 
 static size_t step_dollar(struct splitter *sp, const char *s, size_t i, size_t len)
 {
-    size_t tag = strlen(sp->dollar_tag);
-    if (len - i >= tag && memcmp(s + i, sp->dollar_tag, tag) == 0) {
+    uint64_t hash = 0;
+    size_t tag = dollar_tag(sp, s + i, len - i, &hash);
+    if (tag > 0 && hash == sp->dollar_hash) {
         sp->state = PLAIN;
         return tag;
     }
@@ -150,7 +176,8 @@ size_t split_statement(struct splitter *sp, const char *s, size_t len)
             if (c == '\'' && !is_pair) {
                 sp->state = PLAIN;
             }
-            i += c == '\\' || (c == '\'' && is_pair) ? 2 : 1;
+            i += c == '\\' || (c == '\'' && is_pair);
+            i += i < len ? split_step(sp->trail, s + i) : 0;
             break;
         case LINE_COMMENT:
             if (c == '\n' || c == '\r') {

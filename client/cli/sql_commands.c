@@ -1,252 +1,83 @@
-/*
- * The shell's backslash commands. Those that describe objects are queries on the system catalog, so
- * they say what the server says.
- */
+/* The table of the shell's backslash commands, and the small ones among them. */
 #include "sql.h"
 
 #include "base/mem.h"
 #include "base/scoped.h"
+#include "cert.h"
 
+#include <errno.h>
+#include <limits.h>
+#include <stdarg.h>
+#include <stdlib.h>
 #include <string.h>
 #include <strings.h>
+#include <unistd.h>
 
-struct command {
-    const char *name;
-    const char *argument; /* as shown by \? */
-    const char *text;
-    bool (*run)(struct shell *sh, const char *argument);
+enum syntax {
+    WORDS,
+    TARGET, /* "|" takes the rest of the line. */
+    WHOLE_LINE,
+    BRANCH, /* It also runs in a branch that is skipped. */
 };
 
-/* 'it''s': a string literal; the caller frees. */
-static char *literal(const char *s)
+struct command {
+    const char *name, *alias;
+    enum syntax syntax;
+    shell_command_fn *run;
+    const char *argument; /* as shown by \? */
+    const char *text;
+};
+
+void shell_say(const struct shell *sh, const char *fmt, ...)
 {
-    struct buf b = {0};
-    buf_put_u8(&b, '\'');
-    for (; *s != '\0'; s++) {
-        if (*s == '\'') {
-            buf_put_u8(&b, '\'');
-        }
-        buf_put_u8(&b, (uint8_t)*s);
+    if (!variable_is_on(sh, "QUIET") && sh->observer == NULL) {
+        va_list args;
+        va_start(args, fmt);
+        (void)vprintf(fmt, args);
+        (void)putchar('\n');
+        va_end(args);
     }
-    buf_put_cstr(&b, "'");
-    size_t len;
-    return (char *)buf_take(&b, &len);
 }
 
-static bool run_quietly_titled(struct shell *sh, const char *title, const char *sql)
+static bool run_q(struct shell *sh, struct arguments *in)
 {
-    if (!sh->format.is_tuples_only && !sh->format.is_csv && title != NULL) {
-        (void)fprintf(sh->out, "%s\n", title);
-    }
-    return shell_run(sh, sql);
-}
-
-/* Relations of the given kinds: 'r','p' and so on. */
-static bool list_relations(struct shell *sh, const char *title, const char *kinds)
-{
-    char *sql = mem_printf(
-        "SELECT n.nspname AS \"Schema\", c.relname AS \"Name\", "
-        "CASE c.relkind WHEN 'r' THEN 'table' WHEN 'p' THEN 'table' WHEN 'v' THEN 'view' "
-        "WHEN 'i' THEN 'index' WHEN 'S' THEN 'sequence' ELSE 'other' END AS \"Type\" "
-        "FROM pg_catalog.pg_class c JOIN pg_catalog.pg_namespace n ON n.oid = c.relnamespace "
-        "WHERE c.relkind IN (%s) AND n.nspname <> 'pg_catalog' "
-        "AND n.nspname <> 'information_schema' ORDER BY 1, 2",
-        kinds);
-    bool is_well = run_quietly_titled(sh, title, sql);
-    mem_free(sql);
-    return is_well;
-}
-
-static bool run_dt(struct shell *sh, const char *argument)
-{
-    (void)argument;
-    return list_relations(sh, "List of tables", "'r','p'");
-}
-
-static bool run_di(struct shell *sh, const char *argument)
-{
-    (void)argument;
-    return list_relations(sh, "List of indexes", "'i'");
-}
-
-static bool run_ds(struct shell *sh, const char *argument)
-{
-    (void)argument;
-    return list_relations(sh, "List of sequences", "'S'");
-}
-
-static bool run_dv(struct shell *sh, const char *argument)
-{
-    (void)argument;
-    return list_relations(sh, "List of views", "'v'");
-}
-
-/* "schema.name" or "name" as two conditions on the columns given. */
-static char *name_condition(const char *argument, const char *schema_column,
-                            const char *name_column)
-{
-    const char *dot = strchr(argument, '.');
-    char *name = literal(dot == NULL ? argument : dot + 1);
-    char *condition;
-    if (dot == NULL) {
-        condition = mem_printf("%s = %s", name_column, name);
-    } else {
-        char *schema = mem_strndup(argument, (size_t)(dot - argument));
-        char *quoted = literal(schema);
-        condition = mem_printf("%s = %s AND %s = %s", schema_column, quoted, name_column, name);
-        mem_free(schema);
-        mem_free(quoted);
-    }
-    mem_free(name);
-    return condition;
-}
-
-static bool run_d(struct shell *sh, const char *argument)
-{
-    if (argument[0] == '\0') {
-        return list_relations(sh, "List of relations", "'r','p','v','S'");
-    }
-    char *where = name_condition(argument, "table_schema", "table_name");
-    char *title = mem_printf("Columns of \"%s\"", argument);
-    char *sql = mem_printf("SELECT column_name AS \"Column\", data_type AS \"Type\", "
-                           "is_nullable AS \"Nullable\", column_default AS \"Default\" "
-                           "FROM information_schema.columns WHERE %s "
-                           "ORDER BY table_schema, ordinal_position",
-                           where);
-    bool is_well = run_quietly_titled(sh, title, sql);
-    mem_free(where);
-    mem_free(sql);
-    mem_free(title);
-    if (is_well) {
-        where = name_condition(argument, "schemaname", "tablename");
-        sql = mem_printf("SELECT indexname AS \"Index\", indexdef AS \"Definition\" "
-                         "FROM pg_catalog.pg_indexes WHERE %s ORDER BY 1",
-                         where);
-        is_well = run_quietly_titled(sh, "Indexes", sql);
-        mem_free(where);
-        mem_free(sql);
-    }
-    return is_well;
-}
-
-static bool run_l(struct shell *sh, const char *argument)
-{
-    (void)argument;
-    return run_quietly_titled(sh, "List of databases",
-                              "SELECT datname AS \"Name\" FROM pg_catalog.pg_database ORDER BY 1");
-}
-
-static bool run_dn(struct shell *sh, const char *argument)
-{
-    (void)argument;
-    return run_quietly_titled(
-        sh, "List of schemas",
-        "SELECT nspname AS \"Name\" FROM pg_catalog.pg_namespace "
-        "WHERE nspname NOT IN ('pg_catalog', 'information_schema') ORDER BY 1");
-}
-
-static bool run_du(struct shell *sh, const char *argument)
-{
-    char *pattern = literal(argument);
-    char *sql = mem_printf(
-        "SELECT rolname AS \"Role name\", concat_ws(', ', "
-        "CASE WHEN rolsuper THEN 'Superuser' END, "
-        "CASE WHEN NOT rolinherit THEN 'No inheritance' END, "
-        "CASE WHEN rolcreaterole THEN 'Create role' END, "
-        "CASE WHEN rolcreatedb THEN 'Create DB' END, "
-        "CASE WHEN NOT rolcanlogin THEN 'Cannot login' END, "
-        "CASE WHEN rolreplication THEN 'Replication' END, "
-        "CASE WHEN rolbypassrls THEN 'Bypass RLS' END, "
-        "nullif(rolconnlimit, -1) || ' connections', "
-        "'Password valid until ' || rolvaliduntil) AS \"Attributes\", "
-        "ARRAY(SELECT pg_catalog.pg_get_userbyid(roleid) FROM pg_catalog.pg_auth_members "
-        "WHERE member = r.oid ORDER BY 1) AS \"Member of\" FROM pg_catalog.pg_roles r "
-        "WHERE rolname %s translate(replace(%s, '_', '\\_'), '*?', '%%_') ORDER BY 1",
-        argument[0] != '\0' ? "ILIKE" : "NOT LIKE", argument[0] != '\0' ? pattern : "'pg_*'");
-    bool is_well = run_quietly_titled(sh, "List of roles", sql);
-    mem_free(sql);
-    mem_free(pattern);
-    return is_well;
-}
-
-static bool run_q(struct shell *sh, const char *argument)
-{
-    (void)argument;
-    sh->is_quitting = true;
+    (void)in;
+    sh->source->is_quitting = true;
     return true;
 }
 
-static bool run_i(struct shell *sh, const char *argument)
+static bool run_i(struct shell *sh, struct arguments *in)
 {
-    if (argument[0] == '\0') {
-        (void)fprintf(stderr, "\\i: a file is missing\n");
-        return false;
+    const char *path = argument_name(in), *script = sh->source->name;
+    if (path == NULL) {
+        return argument_missing(in);
     }
-    return shell_include(sh, argument);
-}
-
-/* "on", "off" or nothing: the other way. */
-static void toggle(bool *value, const char *argument)
-{
-    if (strcasecmp(argument, "on") == 0) {
-        *value = true;
-    } else if (strcasecmp(argument, "off") == 0) {
-        *value = false;
-    } else {
-        *value = !*value;
+    path = path_from_home(in->a, path);
+    bool is_relative = strcmp(in->name, "ir") == 0 || strcmp(in->name, "include_relative") == 0;
+    const char *slash = is_relative && script != NULL ? strrchr(script, '/') : NULL;
+    if (slash != NULL && path[0] != '/' && strcmp(path, "-") != 0) {
+        path = arena_printf(in->a, "%.*s/%s", (int)(slash - script), script, path);
     }
+    return shell_include(sh, path) == EXIT_OK;
 }
 
-static bool say(const struct shell *sh, const char *what, bool value)
+static bool run_o(struct shell *sh, struct arguments *in)
 {
-    if (!sh->is_quiet) {
-        printf("%s is %s.\n", what, value ? "on" : "off");
-    }
-    return true;
+    return output_redirect(sh, argument_target(in));
 }
 
-static bool run_x(struct shell *sh, const char *argument)
+static bool run_timing(struct shell *sh, struct arguments *in)
 {
-    toggle(&sh->format.is_expanded, argument);
-    return say(sh, "Expanded display", sh->format.is_expanded);
+    const char *value = argument_name(in);
+    sh->is_timing ^= value == NULL;
+    bool is_well = value == NULL || shell_parse_bool(sh, "\\timing", value, &sh->is_timing);
+    shell_say(sh, "Timing is %s.", sh->is_timing ? "on" : "off");
+    return is_well;
 }
 
-static bool run_a(struct shell *sh, const char *argument)
+static bool run_conninfo(struct shell *sh, struct arguments *in)
 {
-    sh->format.is_csv = false;
-    toggle(&sh->format.is_unaligned, argument);
-    return say(sh, "Unaligned output", sh->format.is_unaligned);
-}
-
-static bool run_t(struct shell *sh, const char *argument)
-{
-    toggle(&sh->format.is_tuples_only, argument);
-    return say(sh, "Tuples only", sh->format.is_tuples_only);
-}
-
-static bool run_timing(struct shell *sh, const char *argument)
-{
-    toggle(&sh->is_timing, argument);
-    return say(sh, "Timing", sh->is_timing);
-}
-
-static bool run_c(struct shell *sh, const char *argument)
-{
-    const char *database = argument[0] == '\0' ? sh->database : argument;
-    if (!shell_connect(sh, database)) {
-        sh->failed++;
-        return false;
-    }
-    if (!sh->is_quiet) {
-        (void)fprintf(sh->out, "You are now connected to database \"%s\" as user \"%s\".\n",
-                      sh->database, sh->user);
-    }
-    return true;
-}
-
-static bool run_conninfo(struct shell *sh, const char *argument)
-{
-    (void)argument;
+    (void)in;
     (void)fprintf(sh->out,
                   "You are connected to database \"%s\" as user \"%s\" at %s (server %s).\n",
                   sh->database, sh->user, sherd_endpoint(sh->connection),
@@ -254,26 +85,26 @@ static bool run_conninfo(struct shell *sh, const char *argument)
     return true;
 }
 
-static bool run_echo(struct shell *sh, const char *argument)
+static bool run_echo(struct shell *sh, struct arguments *in)
 {
-    (void)sh;
-    printf("%s\n", argument);
+    FILE *out = in->name[0] == 'q' ? sh->out : in->name[0] == 'w' ? stderr : stdout;
+    const char *word = argument_word(in);
+    bool has_newline = word == NULL || in->was_quoted || strcmp(word, "-n") != 0;
+    word = has_newline ? word : argument_word(in);
+    for (const char *blank = ""; word != NULL; word = argument_word(in), blank = " ") {
+        (void)fprintf(out, "%s%s", blank, word);
+    }
+    (void)fputs(has_newline ? "\n" : "", out);
     return true;
 }
 
-/* Of "NAME VALUE". */
-static const char *name_of(struct arena *a, const char *argument, const char **out_value)
+static bool run_set(struct shell *sh, struct arguments *in)
 {
-    size_t len = strcspn(argument, " ");
-    *out_value = argument + len + (argument[len] == ' ');
-    return arena_strndup(a, argument, len);
-}
-
-static bool run_set(struct shell *sh, const char *argument)
-{
-    SCOPED_ARENA(a);
-    const char *value, *name = name_of(a, argument, &value);
-    if (argument[0] != '\0') {
+    const char *name = argument_name(in);
+    if (name != NULL) {
+        /* "\set ON_ERROR_STOP on;" must not leave a script without its guard. */
+        char *value = arena_strdup(in->a, arguments_joined(in, ""));
+        value[strcspn(value, strcmp(name, "ON_ERROR_STOP") == 0 ? ";" : "")] = '\0';
         return variable_set(sh, name, value);
     }
     for (const struct variable *v = sh->variables; v != NULL; v = v->next) {
@@ -282,101 +113,160 @@ static bool run_set(struct shell *sh, const char *argument)
     return true;
 }
 
-static bool run_unset(struct shell *sh, const char *argument)
+static bool run_unset(struct shell *sh, struct arguments *in)
 {
-    return variable_set(sh, argument, NULL);
+    const char *name = argument_word(in);
+    return name != NULL ? variable_set(sh, name, NULL) : argument_missing(in);
 }
 
-static bool run_pset(struct shell *sh, const char *argument)
+static bool run_getenv(struct shell *sh, struct arguments *in)
 {
-    SCOPED_ARENA(a);
-    const char *value, *name = name_of(a, argument, &value);
-    bool is_csv = strcmp(value, "csv") == 0, is_aligned = strcmp(value, "aligned") == 0;
-    if (strcmp(name, "pager") == 0) {
-        toggle(&sh->has_pager, value);
-        return say(sh, "Pager usage", sh->has_pager);
+    const char *name = argument_word(in), *from = argument_word(in);
+    if (name == NULL || from == NULL) {
+        return argument_missing(in);
     }
-    if (strcmp(name, "null") == 0) {
-        mem_free(sh->null_text);
-        sh->null_text = mem_strdup(value);
-    } else if (strcmp(name, "format") == 0 &&
-               (is_csv || is_aligned || strcmp(value, "unaligned") == 0)) {
-        sh->format.is_csv = is_csv;
-        sh->format.is_unaligned = !is_aligned;
-    } else {
-        return shell_complain(
-            "\\pset: expected format aligned|unaligned|csv, null TEXT or pager on|off");
+    return getenv(from) == NULL || variable_set(sh, name, getenv(from));
+}
+
+static bool run_setenv(struct shell *sh, struct arguments *in)
+{
+    const char *name = argument_word(in), *value = argument_word(in);
+    if (name == NULL) {
+        return argument_missing(in);
     }
-    return true;
+    return (value != NULL ? setenv(name, value, 1) : unsetenv(name)) == 0 ||
+           shell_fail(sh, "\\setenv: \"%s\" is not the name of an environment variable", name);
+}
+
+static bool run_cd(struct shell *sh, struct arguments *in)
+{
+    const char *path = argument_name(in);
+    path = path != NULL ? path : path_from_home(in->a, "~");
+    const char *certs = getenv(CERTS_VARIABLE);
+    char absolute[PATH_MAX];
+    if (certs != NULL && realpath(certs, absolute) != NULL) { /* for the next connection */
+        (void)setenv(CERTS_VARIABLE, absolute, 1);
+    }
+    return chdir(path) == 0 || shell_fail(sh, "\\cd: %s: %s", path, strerror(errno));
+}
+
+static bool run_prompt(struct shell *sh, struct arguments *in)
+{
+    const char *first = argument_word(in), *second = argument_word(in);
+    struct source *s = sh->source;
+    if (first == NULL) {
+        return argument_missing(in);
+    }
+    (void)fputs(second != NULL ? first : "", stdout);
+    (void)fflush(stdout);
+    if (getline(&s->line, &s->line_cap, stdin) < 0) {
+        clearerr(stdin);
+        return shell_fail(sh, "\\prompt: could not read a value");
+    }
+    s->line[strcspn(s->line, "\n")] = '\0';
+    return variable_set(sh, second != NULL ? second : first, s->line);
 }
 
 /* pg_dump begins and ends its files with these two, so that no data in them can run a command. */
-static bool run_restrict(struct shell *sh, const char *argument)
+static bool run_restrict(struct shell *sh, struct arguments *in)
 {
-    if (argument[0] == '\0') {
-        (void)fprintf(stderr, "\\restrict: a key is missing\n");
-        return false;
+    const char *key = argument_name(in);
+    if (key == NULL || *key == '\0') {
+        return argument_missing(in);
     }
-    sh->restricted = mem_strdup(argument);
+    sh->restricted = mem_strdup(key);
     return true;
 }
 
-static bool run_unrestrict(struct shell *sh, const char *argument)
+static bool run_unrestrict(struct shell *sh, struct arguments *in)
 {
-    if (sh->restricted == NULL || strcmp(sh->restricted, argument) != 0) {
-        (void)fprintf(stderr, "\\unrestrict: %s\n",
-                      sh->restricted == NULL ? "commands are not restricted" : "wrong key");
-        return false;
+    in->is_skipping = true;
+    const char *key = argument_name(in);
+    if (sh->restricted == NULL || key == NULL || strcmp(sh->restricted, key) != 0) {
+        return shell_fail(sh, "\\unrestrict: %s",
+                          sh->restricted == NULL ? "commands are not restricted" : "wrong key");
     }
     mem_free(sh->restricted);
     sh->restricted = NULL;
     return true;
 }
 
-static bool run_help(struct shell *sh, const char *argument);
+bool run_unsupported(struct shell *sh, struct arguments *in)
+{
+    shell_drop(sh);
+    return shell_refuse(sh, "\\%s is not supported: use psql on the SQL port", in->name);
+}
+
+static shell_command_fn run_help;
 
 static const struct command commands[] = {
-    {"q", "", "end", run_q},
-    {"quit", "", "the same", run_q},
-    {"?", "", "this list", run_help},
-    {"d", "[NAME]", "tables, views and sequences; or columns and indexes of one", run_d},
-    {"dt", "", "tables", run_dt},
-    {"di", "", "indexes", run_di},
-    {"ds", "", "sequences", run_ds},
-    {"dv", "", "views", run_dv},
-    {"dn", "", "schemas", run_dn},
-    {"du", "[PATTERN]", "roles", run_du},
-    {"l", "", "databases", run_l},
-    {"c", "[DATABASE]", "connect to another database, or reconnect", run_c},
-    {"connect", "[DATABASE]", "the same", run_c},
-    {"conninfo", "", "show the current connection", run_conninfo},
-    {"i", "FILE", "run a file", run_i},
-    {"g", "[FILE | |COMMAND]", "send the statement, or the last one again", run_g},
-    {"gx", "[FILE | |COMMAND]", "the same, with one line for each column", run_gx},
-    {"gset", "[PREFIX]", "the same, and put its one row into variables", run_gset},
-    {"watch", "[SECONDS]", "repeat it until Ctrl-C or an error", run_watch},
-    {"e", "[FILE]", "edit it, or a file, and run what is saved", run_e},
-    {"p", "", "print it", run_p},
-    {"r", "", "clear the query buffer", run_r},
-    {"copy", "... FROM|TO FILE", "COPY with a file of this machine", run_copy},
-    {"o", "[FILE | |COMMAND]", "send results to a file", run_o},
-    {"pset", "NAME VALUE", "format aligned|unaligned|csv, null TEXT, pager on|off", run_pset},
-    {"x", "[on|off]", "one line for each column", run_x},
-    {"a", "[on|off]", "unaligned output", run_a},
-    {"t", "[on|off]", "rows only", run_t},
-    {"timing", "[on|off]", "show how long statements take", run_timing},
-    {"echo", "TEXT", "print a text", run_echo},
-    {"set", "[NAME [VALUE]]", "set a variable, such as ON_ERROR_STOP, or list all", run_set},
-    {"unset", "NAME", "remove one", run_unset},
-    {"restrict", "KEY", "refuse backslash commands up to \\unrestrict KEY", run_restrict},
-    {"unrestrict", "KEY", "allow them again", run_unrestrict},
+    {"q", "quit", WORDS, run_q, "", "end the shell, or the current file"},
+    {"?", NULL, WORDS, run_help, "", "this list"},
+    {"d", NULL, WORDS, run_list, "[PATTERN]", "list relations, or describe those that match"},
+    {"dt", NULL, WORDS, run_list, "[PATTERN]", "tables"},
+    {"di", NULL, WORDS, run_list, "[PATTERN]", "indexes"},
+    {"ds", NULL, WORDS, run_list, "[PATTERN]", "sequences"},
+    {"dv", NULL, WORDS, run_list, "[PATTERN]", "views"},
+    {"dm", NULL, WORDS, run_list, "[PATTERN]", "materialized views"},
+    {"df", NULL, WORDS, run_list, "[PATTERN]", "functions and procedures"},
+    {"dn", NULL, WORDS, run_list, "[PATTERN]", "schemas"},
+    {"dp", "z", WORDS, run_list, "[PATTERN]", "privileges and policies"},
+    {"du", "dg", WORDS, run_list, "[PATTERN]", "roles"},
+    {"dx", NULL, WORDS, run_list, "[PATTERN]", "extensions"},
+    {"l", "list", WORDS, run_list, "[PATTERN]", "databases"},
+    {"sf", "sf+", WHOLE_LINE, run_sf, "FUNCTION", "show its definition"},
+    {"sv", "sv+", WHOLE_LINE, run_sf, "VIEW", "show its definition"},
+    {"connect", "c", WORDS, run_connect, "[DB USER HOST PORT]", "connect anew; - keeps a value"},
+    {"conninfo", NULL, WORDS, run_conninfo, "", "show the current connection"},
+    {"encoding", NULL, WORDS, run_encoding, "[NAME]", "show or set the client encoding"},
+    {"i", "include", WORDS, run_i, "FILE", "run a file"},
+    {"ir", "include_relative", WORDS, run_i, "FILE", "the same, relative to the current file"},
+    {"if", NULL, BRANCH, run_if, "VALUE", "begin a conditional block"},
+    {"elif", NULL, BRANCH, run_elif, "VALUE", "another branch of it"},
+    {"else", NULL, BRANCH, run_else, "", "its last branch"},
+    {"endif", NULL, BRANCH, run_endif, "", "its end"},
+    {"g", NULL, TARGET, run_g, "[FILE | |COMMAND]", "send the statement, or the last one again"},
+    {"gx", NULL, TARGET, run_g, "[FILE | |COMMAND]", "the same, with one line for each column"},
+    {"gset", NULL, WORDS, run_gset, "[PREFIX]", "the same, and put its one row into variables"},
+    {"gexec", NULL, WORDS, run_gexec, "", "the same, and run each value as a statement"},
+    {"bind", NULL, WORDS, run_bind, "[VALUE...]", "set its parameters"},
+    {"watch", NULL, WORDS, run_watch, "[SEC] [c=N] [m=N]", "repeat it until Ctrl-C or an error"},
+    {"e", "edit", WORDS, run_e, "[FILE]", "edit it, or a file, and run what is saved"},
+    {"p", "print", WORDS, run_p, "", "print it"},
+    {"w", "write", TARGET, run_w, "FILE | |COMMAND", "write it to a file"},
+    {"r", "reset", WORDS, run_r, "", "clear the query buffer"},
+    {"errverbose", NULL, WORDS, run_errverbose, "", "show the last error in full"},
+    {"copy", NULL, WHOLE_LINE, run_copy, "... FROM|TO FILE", "COPY with a file of this machine"},
+    {"o", "out", TARGET, run_o, "[FILE | |COMMAND]", "send results to a file"},
+    {"pset", NULL, WORDS, run_pset, "NAME [VALUE]",
+     "format, border, null, footer, pager, recordsep, csv_fieldsep"},
+    {"x", NULL, WORDS, run_pset_shortcut, "[on|off|auto]", "one line for each column"},
+    {"a", NULL, WORDS, run_pset_shortcut, "[on|off]", "unaligned output"},
+    {"t", NULL, WORDS, run_pset_shortcut, "[on|off]", "rows only"},
+    {"f", NULL, WORDS, run_pset_shortcut, "[TEXT]", "the field separator of unaligned output"},
+    {"C", NULL, WORDS, run_pset_shortcut, "[TEXT]", "the title of tables"},
+    {"timing", NULL, WORDS, run_timing, "[on|off]", "show how long statements take"},
+    {"echo", NULL, WORDS, run_echo, "[-n] TEXT", "print a text"},
+    {"qecho", NULL, WORDS, run_echo, "[-n] TEXT", "the same, where results go"},
+    {"warn", NULL, WORDS, run_echo, "[-n] TEXT", "the same, on standard error"},
+    {"set", NULL, WORDS, run_set, "[NAME [VALUE]]",
+     "set a variable, such as ON_ERROR_STOP, or list all"},
+    {"unset", NULL, WORDS, run_unset, "NAME", "remove one"},
+    {"prompt", NULL, WORDS, run_prompt, "[TEXT] NAME", "read one from standard input"},
+    {"getenv", NULL, WORDS, run_getenv, "NAME VARIABLE", "read one from the environment"},
+    {"setenv", NULL, WORDS, run_setenv, "VARIABLE [VALUE]", "change the environment"},
+    {"cd", NULL, WORDS, run_cd, "[DIRECTORY]", "change the working directory"},
+    {"!", NULL, WHOLE_LINE, run_system, "[COMMAND]", "run a command of the operating system"},
+    {"restrict", NULL, WORDS, run_restrict, "KEY",
+     "refuse backslash commands up to \\unrestrict KEY"},
+    {"unrestrict", NULL, WHOLE_LINE, run_unrestrict, "KEY", "allow them again"},
 };
 
-static bool run_help(struct shell *sh, const char *argument)
+static bool run_help(struct shell *sh, struct arguments *in)
 {
-    (void)argument;
+    (void)in;
     for (size_t i = 0; i < sizeof(commands) / sizeof(commands[0]); i++) {
-        (void)fprintf(sh->out, "  \\%-10s %-18s %s\n", commands[i].name, commands[i].argument,
+        (void)fprintf(sh->out, "  \\%-10s %-19s %s\n", commands[i].name, commands[i].argument,
                       commands[i].text);
     }
     (void)fprintf(sh->out, "Statements end with a semicolon. Ctrl-C cancels, Ctrl-D ends.\n");
@@ -388,68 +278,73 @@ const char *shell_command_name(size_t index)
     return index < sizeof(commands) / sizeof(commands[0]) ? commands[index].name : NULL;
 }
 
-/* The words up to the end of the line or the next backslash, with a blank between them; those of
- * the value of \set without one. Returns where the input goes on. */
-static const char *read_words(const struct shell *sh, const char *s, bool is_set, struct buf *out)
+/* Its `run` is NULL only if psql 15 to 18 do not have the command either. */
+static struct command find_command(struct arena *a, const char *name)
 {
-    for (int count = 0; *s != '\0' && *s != '\n' && *s != '\\'; count++) {
-        if (count == 1 || (count > 1 && !is_set)) {
-            buf_put_u8(out, ' ');
+    static const char others[] =
+        " H html T bind_named close_prepared copyright crosstabview endpipeline flush "
+        "flushrequest gdesc getresults parse password s sendpipeline startpipeline "
+        "syncpipeline ";
+    for (size_t i = 0; shell_command_name(i) != NULL; i++) {
+        const struct command *c = &commands[i];
+        if ((c->run == run_copy ? strcasecmp : strcmp)(c->name, name) == 0 ||
+            (c->alias != NULL && strcmp(c->alias, name) == 0)) {
+            return *c;
         }
-        s = argument_word(sh, s, out);
-        s += strspn(s, " \t\r");
     }
-    return strncmp(s, "\\\\", 2) == 0 ? s + 2 : s;
+    const char *word = arena_printf(a, " %s ", name);
+    if (strstr(" ef ev h help ", word) != NULL) {
+        return (struct command){.syntax = WHOLE_LINE, .run = run_unsupported};
+    }
+    if (name[0] == 'd' || name[0] == 'l' || name[0] == 'z') { /* with options, as in \dtS+ */
+        return (struct command){.run = run_list};
+    }
+    return (struct command){.run = strstr(others, word) != NULL ? run_unsupported : NULL};
 }
 
-static const char *read_argument(const struct shell *sh, const struct command *c, const char **text,
-                                 struct buf *out)
+static void skip_arguments(struct arguments *in, enum syntax syntax)
 {
-    SCOPED_ARENA(a);
-    const char *s = *text + strspn(*text, " \t\r");
-    size_t line_len = strcspn(s, "\n"), len = line_len;
-    while (len > 0 && strchr(BLANKS ";", s[len - 1]) != NULL) {
-        len--;
+    if (shell_is_interactive(in->sh)) {
+        (void)shell_complain("\\%s is ignored: \\endif or Ctrl-C ends the \\if block", in->name);
     }
-    const char *line = arena_strndup(a, s, len), *end = line + len;
-    bool may_pipe = c->run == run_o || c->run == run_g || c->run == run_gx;
-    if (c->run == run_copy || (may_pipe && *s == '|')) {
-        buf_put(out, s, line_len);
-    } else {
-        end = read_words(sh, line, c->run == run_set, out);
+    in->is_skipping = true;
+    while ((syntax == WHOLE_LINE ? argument_line
+            : syntax == TARGET   ? argument_target
+                                 : argument_word)(in) != NULL) {
     }
-    *text = *end == '\0' ? s + line_len : s + (end - line);
-    bool is_name = *s == '"' && out->len >= 2 && out->data[out->len - 1] == '"';
-    out->len -= is_name;
-    buf_put_u8(out, 0);
-    return (const char *)out->data + is_name;
 }
 
 bool shell_command(struct shell *sh, const char **text)
 {
-    SCOPED_BUF(argument);
-    const char *name = *text;
-    size_t len = strcspn(name, BLANKS ";\\");
-    const struct command *c = NULL;
-    for (size_t i = 0; shell_command_name(i) != NULL; i++) {
-        bool is_same = commands[i].run == run_copy ? strncasecmp("copy", name, len) == 0
-                                                   : strncmp(commands[i].name, name, len) == 0;
-        c = is_same && strlen(commands[i].name) == len ? &commands[i] : c;
+    SCOPED_ARENA(a);
+    size_t len = strcspn(*text, BLANKS "\\");
+    struct arguments in = {.sh = sh, .a = a, .rest = *text + len};
+    while (len > 0 && (*text)[len - 1] == ';') {
+        len--;
     }
+    in.name = arena_strndup(a, *text, len);
+    struct command c = find_command(a, in.name);
     int before = sh->failed;
-    bool is_well;
-    *text += len;
-    if (sh->restricted != NULL && (c == NULL || c->run != run_unrestrict)) {
-        is_well = shell_complain("backslash commands are restricted: only \\unrestrict is allowed");
-    } else if (c == NULL) {
-        is_well = shell_complain("invalid command \\%.*s\nTry \\? for help.", (int)len, name);
+    bool is_well = true;
+    if (sh->restricted != NULL && c.run != run_unrestrict) {
+        is_well = shell_fail(sh, "backslash commands are restricted: only \\unrestrict is allowed");
+    } else if (c.run == NULL) {
+        is_well = shell_fail(sh, "invalid command \\%s\nTry \\? for help.", in.name);
+    } else if (c.syntax == BRANCH || shell_is_active(sh)) {
+        is_well = c.run(sh, &in);
     } else {
-        is_well = c->run(sh, read_argument(sh, c, text, &argument));
+        skip_arguments(&in, c.syntax);
     }
-    if (!is_well) {
-        *text += strcspn(*text, "\n");
-        sh->failed += sh->failed == before;
+    sh->failed += !is_well && sh->failed == before;
+    if (!is_well && !in.has_sent) {
+        (void)argument_line(&in);
     }
+    in.is_skipping = true;
+    for (const char *word; (word = argument_word(&in)) != NULL;) {
+        (void)shell_complain("\\%s: extra argument \"%s\" ignored", in.name, word);
+    }
+    *text = in.rest + (strncmp(in.rest, "\\\\", 2) == 0 ? 2 : 0);
+    (void)fflush(stdout);
     (void)fflush(sh->out);
     return is_well;
 }

@@ -207,8 +207,8 @@ unsigned char shell_complete(EditLine *el, int key)
     struct completion c = {.a = a, .typed = ""};
     const LineInfo *line = el_line(el);
     (void)el_get(el, EL_CLIENTDATA, &c.sh);
-    const struct buf *begun = &c.sh->buffer;
-    const char *head = arena_printf(a, "%.*s%.*s", (int)begun->len,
+    const struct buf *begun = &c.sh->source->buffer;
+    const char *head = arena_printf(a, "%.*s\n%.*s", (int)begun->len,
                                     begun->len > 0 ? (const char *)begun->data : "",
                                     (int)(line->cursor - line->buffer), line->buffer);
     const char *text =

@@ -1,10 +1,12 @@
 /* Files and other programs: \o, the pager, the editor. */
 #include "sql.h"
 
+#include "base/check.h"
 #include "base/scoped.h"
 
 #include <errno.h>
 #include <fcntl.h>
+#include <pwd.h>
 #include <signal.h>
 #include <spawn.h>
 #include <stdlib.h>
@@ -53,15 +55,25 @@ static int await(pid_t pid)
     return WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
 }
 
+const char *path_from_home(struct arena *a, const char *path)
+{
+    if (path[0] != '~') {
+        return path;
+    }
+    size_t len = strcspn(path, "/");
+    const struct passwd *user = len > 1 ? getpwnam(arena_strndup(a, path + 1, len - 1)) : NULL;
+    const char *home = len == 1 ? getenv("HOME") : user != NULL ? user->pw_dir : NULL;
+    return home != NULL ? arena_printf(a, "%s%s", home, path + len) : path;
+}
+
 bool channel_open(struct channel *c, const char *name, bool is_command, bool is_written)
 {
     SCOPED_ARENA(a);
-    const char *mode = is_written ? "w" : "r", *home = getenv("HOME");
+    const char *mode = is_written ? "w" : "r";
     int ends[2];
     *c = (struct channel){0};
     if (!is_command) {
-        bool is_at_home = home != NULL && strncmp(name, "~/", 2) == 0;
-        c->file = fopen(is_at_home ? arena_printf(a, "%s%s", home, name + 1) : name, mode);
+        c->file = fopen(path_from_home(a, name), mode);
     } else if (pipe2(ends, O_CLOEXEC) == 0) {
         int ours = ends[is_written], theirs = ends[!is_written];
         c->pid = spawn(name, NULL, theirs, is_written ? STDIN_FILENO : STDOUT_FILENO);
@@ -74,33 +86,90 @@ bool channel_open(struct channel *c, const char *name, bool is_command, bool is_
     return c->file != NULL || shell_complain("%s: %s", name, strerror(errno));
 }
 
-bool channel_close(struct channel *c)
+bool channel_open_target(struct channel *c, const char *target)
+{
+    return channel_open(c, target + (*target == '|'), *target == '|', true);
+}
+
+bool channel_close(struct shell *sh, struct channel *c)
 {
     struct channel was = *c;
     *c = (struct channel){0};
     if (was.file == NULL) {
         return true;
     }
+    (void)fflush(sh->out); /* What the shell has printed precedes what the command prints. */
     bool is_whole = ferror(was.file) == 0;
     is_whole = fclose(was.file) == 0 && is_whole;
     if (was.pid == 0) {
-        return is_whole || shell_complain("the file could not be read or written to its end");
+        return is_whole || shell_fail(sh, "the file could not be read or written to its end");
     }
     int code = await(was.pid); /* it need not have read all */
-    return code == 0 || shell_complain("the command ended with exit code %d", code);
+    variables_of_exit_code(sh, code);
+    return code == 0 || shell_fail(sh, "the command ended with exit code %d", code);
 }
 
-bool run_o(struct shell *sh, const char *argument)
+bool channel_close_target(struct shell *sh, struct channel *c)
+{
+    bool is_command = c->pid != 0;
+    return channel_close(sh, c) || is_command;
+}
+
+bool output_redirect(struct shell *sh, const char *target)
 {
     struct channel next = {0};
-    bool is_command = argument[0] == '|';
-    if (argument[0] != '\0' && !channel_open(&next, argument + is_command, is_command, true)) {
+    if (target != NULL && *target != '\0' && !channel_open_target(&next, target)) {
         return false;
     }
-    bool is_well = channel_close(&sh->redirected);
+    bool is_well = channel_close_target(sh, &sh->redirected);
     sh->redirected = next;
     sh->out = next.file != NULL ? next.file : stdout;
     return is_well;
+}
+
+/* A command would act on the real world, and not on the branch of a rehearsal. */
+static bool may_run(struct shell *sh, const char *what)
+{
+    ASSERT(sh->restricted == NULL);
+    return sh->observer == NULL || shell_refuse(sh, "%s cannot run in a rehearsal", what);
+}
+
+void output_of_command(struct shell *sh, const char *command, struct buf *out)
+{
+    struct channel c;
+    if (!may_run(sh, "a command in backquotes") || !channel_open(&c, command, true, false)) {
+        sh->abort_code = EXIT_SCRIPT;
+        return;
+    }
+    enum on_interrupt before = shell_on_interrupt(INTERRUPT_IS_NOTED);
+    int last = EOF;
+    for (int byte; (byte = getc(c.file)) != EOF; last = byte) {
+        buf_put_u8(out, (uint8_t)byte);
+    }
+    out->len -= last == '\n';
+    (void)fclose(c.file);
+    variables_of_exit_code(sh, await(c.pid));
+    if (shell_is_stopping()) { /* The output may be incomplete. */
+        sh->abort_code = EXIT_SCRIPT;
+    }
+    (void)shell_on_interrupt(before);
+}
+
+bool run_system(struct shell *sh, struct arguments *in)
+{
+    const char *command = argument_line(in);
+    if (!may_run(sh, "\\!")) {
+        return false;
+    }
+    command = command != NULL ? command : "exec \"${SHELL:-/bin/sh}\"";
+    pid_t pid = spawn(command, NULL, STDIN_FILENO, STDIN_FILENO);
+    if (pid == 0) {
+        return shell_fail(sh, "\\!: %s", strerror(errno));
+    }
+    enum on_interrupt before = shell_on_interrupt(INTERRUPT_IS_NOTED);
+    variables_of_exit_code(sh, await(pid));
+    (void)shell_on_interrupt(before);
+    return true;
 }
 
 static const char *environment(const char *name, const char *otherwise)

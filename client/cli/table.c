@@ -6,13 +6,14 @@
  *     1 | one          (1 row)        name | one
  *   (1 row)
  *
- * Unaligned and expanded rows are printed as they come; an aligned table is kept until its widths
+ * Unaligned and CSV rows are printed as they come; an aligned table is kept until its widths
  * are known. Width is counted in terminal columns of UTF-8 characters. A value of several lines
  * takes several lines of the table, each but the last marked with '+'.
  */
 #include "base/mem.h"
 #include "cli.h"
 
+#include <locale.h>
 #include <string.h>
 #include <wchar.h>
 
@@ -20,24 +21,19 @@ struct column {
     char *title;
     bool is_right;
     size_t width;
-};
-
-struct cell {
-    size_t offset; /* into text */
-    size_t len;
+    const char *rest; /* the lines of its cell that are yet to be printed, or NULL */
 };
 
 struct table {
     struct table_format format;
     FILE *out;
+    int border;
     struct column *columns;
     size_t column_count;
-    struct buf text;
-    struct cell *cells;
-    size_t cell_count; /* kept */
-    size_t cell_cap;
-    size_t position; /* of the next cell in its row */
+    struct buf titles, cells; /* of an aligned table, as displayed; each ends with a zero byte */
+    size_t position;          /* of the next cell in its row */
     uint64_t rows;
+    bool has_record; /* An unaligned record is waiting for its separator. */
 };
 
 struct table *table_create(const struct table_format *format, FILE *out)
@@ -45,21 +41,25 @@ struct table *table_create(const struct table_format *format, FILE *out)
     struct table *t = MEM_NEW(struct table);
     t->format = *format;
     t->out = out;
+    t->border = 1 + format->extra_border;
     if (t->format.separator == NULL) {
         t->format.separator = "|";
+    }
+    if (t->format.is_tuples_only) {
+        t->format.title = NULL;
+        t->format.footer = "";
     }
     return t;
 }
 
-void table_column(struct table *t, const char *title, bool is_right)
-{
-    t->columns = mem_realloc(t->columns, (t->column_count + 1) * sizeof(t->columns[0]));
-    t->columns[t->column_count++] = (struct column){mem_strdup(title), is_right, 0};
-}
-
-/* Terminal columns of s up to len. */
+/* Terminal columns of s up to len. The text is UTF-8, whatever the user's locale is. */
 static size_t width_of(const char *s, size_t len)
 {
+    static locale_t utf8;
+    if (utf8 == (locale_t)0) {
+        utf8 = newlocale(LC_CTYPE_MASK, "C.UTF-8", (locale_t)0);
+    }
+    locale_t before = uselocale(utf8);
     size_t width = 0;
     mbstate_t state = {0};
     while (len > 0) {
@@ -76,6 +76,7 @@ static size_t width_of(const char *s, size_t len)
         s += n;
         len -= n;
     }
+    (void)uselocale(before);
     return width;
 }
 
@@ -107,113 +108,134 @@ static void spaces(FILE *out, size_t n, char c)
     }
 }
 
-static void print_titles_unaligned(struct table *t)
+static size_t larger(size_t x, size_t y)
 {
-    for (size_t i = 0; !t->format.is_tuples_only && i < t->column_count; i++) {
-        (void)fprintf(t->out, "%s%s", i == 0 ? "" : t->format.separator, t->columns[i].title);
-    }
-    if (!t->format.is_tuples_only) {
-        (void)fputc('\n', t->out);
-    }
+    return x > y ? x : y;
 }
 
-static size_t title_width(const struct table *t)
+/* Appends the text with its tabs expanded and its control characters escaped. Returns its width. */
+static size_t put_displayed(struct buf *out, const char *text, size_t len)
 {
-    size_t max = 0;
-    for (size_t i = 0; i < t->column_count; i++) {
-        size_t w = width_of(t->columns[i].title, strlen(t->columns[i].title));
-        max = w > max ? w : max;
+    size_t start = out->len, tab_stop = start;
+    buf_reserve(out, len + 1);
+    for (size_t i = 0; i < len; i++) {
+        uint8_t c = (uint8_t)text[i];
+        if (c == '\t') {
+            size_t width = width_of((const char *)out->data + tab_stop, out->len - tab_stop);
+            buf_printf(out, "%*s", (int)(8 - width % 8), "");
+        } else if (c == '\r') {
+            buf_printf(out, "\\r");
+        } else if ((c < ' ' && c != '\n') || c == 0x7f) {
+            buf_printf(out, "\\x%02X", c);
+        } else if (c == 0xc2 && i + 1 < len && (uint8_t)text[i + 1] < 0xa0) {
+            buf_printf(out, "\\u%04X", (uint8_t)text[++i]);
+        } else {
+            buf_put_u8(out, c);
+        }
+        tab_stop = c == '\t' || c == '\n' ? out->len : tab_stop;
     }
-    return max;
+    buf_put_u8(out, 0);
+    return table_text_width((const char *)out->data + start, out->len - 1 - start);
 }
 
-static void print_expanded_cell(struct table *t, const char *text, size_t len)
+void table_column(struct table *t, const char *title, bool is_right)
 {
-    const struct column *c = &t->columns[t->position];
-    size_t pad = title_width(t) - width_of(c->title, strlen(c->title));
-    if (t->position == 0 && !t->format.is_tuples_only) {
-        (void)fprintf(t->out, "-[ RECORD %llu ]", (unsigned long long)t->rows + 1);
-        spaces(t->out, 10, '-');
-        (void)fputc('\n', t->out);
-    } else if (t->position == 0 && t->rows > 0) {
-        (void)fputc('\n', t->out);
-    }
-    (void)fputs(c->title, t->out);
-    spaces(t->out, pad, ' ');
-    (void)fputs(" | ", t->out);
-    (void)fwrite(text, 1, len, t->out);
-    (void)fputc('\n', t->out);
+    size_t width = put_displayed(&t->titles, title, strlen(title));
+    t->columns = mem_realloc(t->columns, (t->column_count + 1) * sizeof(t->columns[0]));
+    t->columns[t->column_count++] = (struct column){mem_strdup(title), is_right, width, NULL};
 }
 
-static void print_unaligned_cell(struct table *t, const char *text, size_t len)
+/* ---- unaligned and CSV ---- */
+
+static void print_separator(struct table *t, const char *text, bool is_zero)
 {
-    if (t->rows == 0 && t->position == 0) {
-        print_titles_unaligned(t);
+    (void)(is_zero ? fputc(0, t->out) : fputs(text != NULL ? text : "\n", t->out));
+}
+
+static void begin_record(struct table *t)
+{
+    if (t->has_record) {
+        print_separator(t, t->format.record_separator, t->format.record_separator_is_zero);
     }
-    if (t->position > 0) {
-        (void)fputs(t->format.separator, t->out);
-    }
-    (void)fwrite(text, 1, len, t->out);
-    if (t->position + 1 == t->column_count) {
-        (void)fputc('\n', t->out);
-    }
+    t->has_record = true;
 }
 
 static void print_csv_field(struct table *t, const char *text, size_t len, bool is_last)
 {
-    bool is_quoted = len == 2 && memcmp(text, "\\.", 2) == 0; /* would end the data of a COPY */
+    char separator = t->format.csv_separator != 0 ? t->format.csv_separator : ',';
+    /* A line "\." would end the data of a COPY. */
+    bool is_quoted = (len == 2 && memcmp(text, "\\.", 2) == 0) || strchr("\\.", separator) != NULL;
     for (size_t i = 0; i < len && !is_quoted; i++) {
-        is_quoted = strchr(",\"\r\n", text[i]) != NULL;
+        is_quoted = text[i] == separator || strchr("\"\r\n", text[i]) != NULL;
     }
     spaces(t->out, is_quoted, '"');
     for (size_t i = 0; i < len; i++) {
         spaces(t->out, text[i] == '"' ? 2 : 1, text[i]);
     }
     spaces(t->out, is_quoted, '"');
-    (void)fputc(is_last ? '\n' : ',', t->out);
+    (void)fputc(is_last ? '\n' : separator, t->out);
 }
 
-static void print_csv_titles(struct table *t)
+static void print_field(struct table *t, const char *text, size_t len, size_t index, size_t count)
 {
-    for (size_t i = 0; !t->format.is_tuples_only && i < t->column_count; i++) {
-        const char *title = t->columns[i].title;
-        print_csv_field(t, title, strlen(title), i + 1 == t->column_count);
+    if (t->format.is_csv) {
+        print_csv_field(t, text, len, index + 1 == count);
+        return;
+    }
+    if (index == 0) {
+        begin_record(t);
+    } else {
+        print_separator(t, t->format.separator, t->format.separator_is_zero);
+    }
+    (void)fwrite(text, 1, len, t->out);
+}
+
+static void print_unaligned_head(struct table *t)
+{
+    if (t->format.title != NULL && !t->format.is_csv) {
+        print_field(t, t->format.title, strlen(t->format.title), 0, 1);
+    }
+    if (t->format.is_tuples_only || t->format.is_expanded) {
+        return;
+    }
+    for (size_t i = 0; i < t->column_count; i++) {
+        print_field(t, t->columns[i].title, strlen(t->columns[i].title), i, t->column_count);
+    }
+    if (t->column_count == 0 && t->format.is_csv) {
+        (void)fputc('\n', t->out);
+    } else if (t->column_count == 0) {
+        begin_record(t);
     }
 }
 
-static void print_csv_cell(struct table *t, const char *text, size_t len)
+static void print_unaligned_cell(struct table *t, const char *text, size_t len)
 {
-    if (t->format.is_expanded) {
-        const char *title = t->columns[t->position].title;
-        print_csv_field(t, title, strlen(title), false);
-    } else if (t->rows == 0 && t->position == 0) {
-        print_csv_titles(t);
+    if (t->rows == 0 && t->position == 0) {
+        print_unaligned_head(t);
     }
-    print_csv_field(t, text, len, t->format.is_expanded || t->position + 1 == t->column_count);
+    if (!t->format.is_expanded) {
+        print_field(t, text, len, t->position, t->column_count);
+        return;
+    }
+    if (t->position == 0 && t->has_record) {
+        begin_record(t);
+    }
+    const char *title = t->columns[t->position].title;
+    print_field(t, title, strlen(title), 0, 2);
+    print_field(t, text, len, 1, 2);
 }
 
 void table_cell(struct table *t, const char *text, size_t len)
 {
     if (text == NULL) {
-        text = "";
-        len = 0;
+        text = t->format.null_text != NULL ? t->format.null_text : "";
+        len = strlen(text);
     }
-    if (t->format.is_csv) {
-        print_csv_cell(t, text, len);
-    } else if (t->format.is_expanded) {
-        print_expanded_cell(t, text, len);
-    } else if (t->format.is_unaligned) {
+    if (t->format.is_csv || t->format.is_unaligned) {
         print_unaligned_cell(t, text, len);
     } else {
         struct column *c = &t->columns[t->position];
-        size_t w = table_text_width(text, len);
-        c->width = w > c->width ? w : c->width;
-        if (t->cell_count == t->cell_cap) {
-            t->cell_cap = t->cell_cap == 0 ? 256 : t->cell_cap * 2;
-            t->cells = mem_realloc(t->cells, t->cell_cap * sizeof(t->cells[0]));
-        }
-        t->cells[t->cell_count++] = (struct cell){t->text.len, len};
-        buf_put(&t->text, text, len);
+        c->width = larger(c->width, put_displayed(&t->cells, text, len));
     }
     if (++t->position == t->column_count) {
         t->position = 0;
@@ -221,92 +243,160 @@ void table_cell(struct table *t, const char *text, size_t len)
     }
 }
 
-/* One line of one row's cells. */
-static void print_line(struct table *t, const char **rest, size_t *left)
+void table_empty_row(struct table *t)
 {
-    for (size_t i = 0; i < t->column_count; i++) {
-        const struct column *c = &t->columns[i];
-        bool is_last = i + 1 == t->column_count;
-        size_t n = rest[i] == NULL ? 0 : line_len(rest[i], left[i]);
-        bool has_more = rest[i] != NULL && n < left[i];
-        size_t pad = c->width - (n == 0 ? 0 : width_of(rest[i], n));
-        (void)fputs(i == 0 ? " " : "| ", t->out);
-        if (c->is_right) {
-            spaces(t->out, pad, ' ');
-        }
-        if (n > 0) {
-            (void)fwrite(rest[i], 1, n, t->out);
-        }
-        if (!c->is_right && (!is_last || has_more)) {
-            spaces(t->out, pad, ' ');
-        }
-        if (has_more) {
-            (void)fputc('+', t->out);
-            rest[i] += n + 1;
-            left[i] -= n + 1;
-        } else {
-            if (!is_last) {
-                (void)fputc(' ', t->out);
-            }
-            rest[i] = NULL;
-            left[i] = 0;
-        }
-    }
-    (void)fputc('\n', t->out);
+    t->rows++;
 }
 
-static void print_head(struct table *t)
+/* ---- aligned ---- */
+
+/* Prints the next line of the column's cell, and the mark that says whether another follows. */
+static void print_part(struct table *t, struct column *c, bool is_centred, bool is_padded)
+{
+    const char *text = c->rest != NULL ? c->rest : "";
+    size_t len = strcspn(text, "\n"), pad = c->width - width_of(text, len);
+    size_t before = is_centred ? pad / 2 : c->is_right && c->rest != NULL ? pad : 0;
+    c->rest = text[len] != '\0' ? text + len + 1 : NULL;
+    spaces(t->out, before, ' ');
+    (void)fwrite(text, 1, len, t->out);
+    if (is_padded || c->rest != NULL) {
+        spaces(t->out, pad - before, ' ');
+        (void)fputc(c->rest != NULL ? '+' : ' ', t->out);
+    }
+}
+
+static const char *next_cell(const char **cells)
+{
+    const char *cell = *cells;
+    *cells += strlen(cell) + 1;
+    return cell;
+}
+
+static void print_row(struct table *t, const char **cells, bool is_head)
 {
     for (size_t i = 0; i < t->column_count; i++) {
-        const struct column *c = &t->columns[i];
-        size_t pad = c->width - width_of(c->title, strlen(c->title));
-        (void)fputs(i == 0 ? " " : "| ", t->out);
-        spaces(t->out, pad / 2, ' ');
-        (void)fputs(c->title, t->out);
-        spaces(t->out, pad - pad / 2 + 1, ' ');
+        t->columns[i].rest = next_cell(cells);
     }
-    (void)fputc('\n', t->out);
-    for (size_t i = 0; i < t->column_count; i++) {
-        if (i > 0) {
-            (void)fputc('+', t->out);
+    for (bool has_more = t->column_count > 0; has_more;) {
+        has_more = false;
+        for (size_t i = 0; i < t->column_count; i++) {
+            (void)fputs(t->border == 0 ? "" : i > 0 || t->border == 2 ? "| " : " ", t->out);
+            print_part(t, &t->columns[i], is_head,
+                       is_head || t->border == 2 || i + 1 < t->column_count);
+            has_more |= t->columns[i].rest != NULL;
         }
-        spaces(t->out, t->columns[i].width + 2, '-');
+        (void)fputs(t->border == 2 ? "|\n" : "\n", t->out);
     }
-    (void)fputc('\n', t->out);
+}
+
+static void print_rule(struct table *t)
+{
+    (void)fputs(&"+-"[2 - t->border], t -> out);
+    for (size_t i = 0; i < t->column_count; i++) {
+        (void)fputs(i == 0 ? "" : t->border == 0 ? " " : "-+-", t->out);
+        spaces(t->out, t->columns[i].width, '-');
+    }
+    (void)fprintf(t->out, "%.*s\n", t->border, "-+");
+}
+
+static size_t total_width(const struct table *t)
+{
+    size_t width = t->border == 2;
+    for (size_t i = 0; i < t->column_count; i++) {
+        width += t->columns[i].width + (t->border == 0 ? 1 : t->border == 1 && i == 0 ? 2 : 3);
+    }
+    return width;
 }
 
 static void print_aligned(struct table *t)
 {
-    for (size_t i = 0; i < t->column_count; i++) {
-        size_t w = t->format.is_tuples_only
-                       ? 0
-                       : width_of(t->columns[i].title, strlen(t->columns[i].title));
-        t->columns[i].width = w > t->columns[i].width ? w : t->columns[i].width;
+    const char *titles = (const char *)t->titles.data, *cells = (const char *)t->cells.data;
+    if (t->format.title != NULL) {
+        size_t width = table_text_width(t->format.title, strlen(t->format.title));
+        spaces(t->out, (larger(total_width(t), width) - width) / 2, ' ');
+        (void)fprintf(t->out, "%s\n", t->format.title);
     }
     if (!t->format.is_tuples_only) {
-        print_head(t);
-    }
-    const char **rest = mem_zalloc((t->column_count + 1) * sizeof(rest[0]));
-    size_t *left = mem_zalloc((t->column_count + 1) * sizeof(left[0]));
-    const char *text = (const char *)t->text.data;
-    for (size_t row = 0; row + t->column_count <= t->cell_count && t->column_count > 0;
-         row += t->column_count) {
-        for (size_t i = 0; i < t->column_count; i++) {
-            rest[i] = t->cells[row + i].len == 0 ? "" : text + t->cells[row + i].offset;
-            left[i] = t->cells[row + i].len;
+        if (t->border == 2) {
+            print_rule(t);
         }
-        bool has_more = true;
-        while (has_more) {
-            print_line(t, rest, left);
-            has_more = false;
-            for (size_t i = 0; i < t->column_count; i++) {
-                has_more = has_more || rest[i] != NULL;
+        print_row(t, &titles, true);
+        print_rule(t);
+    }
+    for (uint64_t row = 0; row < t->rows; row++) {
+        print_row(t, &cells, false);
+    }
+    if (t->border == 2) {
+        print_rule(t);
+    }
+}
+
+/* ---- expanded ---- */
+
+static size_t widest(const struct buf *cells)
+{
+    size_t width = 0;
+    for (const char *s = (const char *)cells->data, *end = s + cells->len; s < end;) {
+        const char *cell = next_cell(&s);
+        width = larger(width, table_text_width(cell, strlen(cell)));
+    }
+    return width;
+}
+
+/* The label of a record, unless its number is 0, covers the beginning of the rule. */
+static void print_record_rule(struct table *t, unsigned long long number, size_t left, size_t right)
+{
+    size_t at = t->border == 2 ? 0 : 1;
+    (void)fputs(&"+-"[2 - t->border], t -> out);
+    if (number > 0) {
+        at += (size_t)fprintf(t->out, t->border == 0 ? "* Record %llu" : "[ RECORD %llu ]", number);
+    }
+    for (; at < left + (t->border == 0 ? 1 : 3) + right; at++) {
+        (void)fputc(t->border == 0 ? ' ' : at == left + 1 ? '+' : '-', t->out);
+    }
+    (void)fputs(t->border == 2 ? "-+\n" : "\n", t->out);
+}
+
+static void print_expanded(struct table *t)
+{
+    struct column name = {.width = widest(&t->titles)}, value = {.width = widest(&t->cells)};
+    const char *cells = (const char *)t->cells.data;
+    /* Without a border, the place of the '+' is the gap between the columns, unless it is in use. */
+    bool has_gap = t->border > 0 || memchr(t->titles.data, '\n', t->titles.len) != NULL;
+    if (!t->format.is_tuples_only) { /* The columns are at least as wide as the last label. */
+        size_t label = (size_t)snprintf(NULL, 0, "%llu", (unsigned long long)t->rows) +
+                       (t->border == 1 ? 9 : 8);
+        size_t used = name.width + (t->border == 0 && has_gap) +
+                      (t->border < 2 && memchr(cells, '\n', t->cells.len) != NULL);
+        value.width = larger(used + value.width, label) - used;
+    }
+    if (t->format.title != NULL) {
+        (void)fprintf(t->out, "%s\n", t->format.title);
+    }
+    for (uint64_t row = 0; row < t->rows; row++) {
+        const char *titles = (const char *)t->titles.data;
+        if (!t->format.is_tuples_only || row > 0 || t->border == 2) {
+            print_record_rule(t, t->format.is_tuples_only ? 0 : row + 1, name.width, value.width);
+        }
+        for (size_t i = 0; i < t->column_count; i++) {
+            name.rest = next_cell(&titles);
+            value.rest = next_cell(&cells);
+            while (name.rest != NULL || value.rest != NULL) {
+                (void)fputs(t->border == 2 ? "| " : "", t->out);
+                print_part(t, &name, false, true);
+                spaces(t->out, t->border > 0, '|');
+                spaces(t->out, has_gap && (value.rest != NULL || t->border == 2), ' ');
+                print_part(t, &value, false, t->border == 2);
+                (void)fputs(t->border == 2 ? "|\n" : "\n", t->out);
             }
         }
     }
-    mem_free(rest);
-    mem_free(left);
+    if (t->border == 2) {
+        print_record_rule(t, 0, name.width, value.width);
+    }
 }
+
+/* ---- the end ---- */
 
 void table_drop(struct table *t)
 {
@@ -314,29 +404,42 @@ void table_drop(struct table *t)
         mem_free(t->columns[i].title);
     }
     mem_free(t->columns);
-    mem_free(t->cells);
-    buf_deinit(&t->text);
+    buf_deinit(&t->titles);
+    buf_deinit(&t->cells);
     mem_free(t);
 }
 
 void table_finish(struct table *t, bool with_count)
 {
-    if (t->format.is_csv) {
-        with_count = false;
-        if (t->rows == 0 && !t->format.is_expanded) {
-            print_csv_titles(t);
+    struct table_format *f = &t->format;
+    bool is_empty = t->rows == 0 || t->column_count == 0,
+         is_aligned = !f->is_unaligned && !f->is_csv;
+    f->is_expanded |= is_aligned && f->expands_if_wide && t->column_count > 1 &&
+                      f->terminal_columns > 0 && total_width(t) > f->terminal_columns;
+    char count[32] = "";
+    if (with_count && !f->hides_count && (!f->is_expanded || (is_empty && is_aligned))) {
+        (void)snprintf(count, sizeof(count), "(%llu row%s)", (unsigned long long)t->rows,
+                       t->rows == 1 ? "" : "s");
+    }
+    const char *footer = f->footer != NULL ? f->footer : count;
+    if (is_aligned) {
+        if (!f->is_expanded) {
+            print_aligned(t);
+        } else if (!is_empty) {
+            print_expanded(t);
         }
-    } else if (t->format.is_unaligned && !t->format.is_expanded && t->rows == 0) {
-        print_titles_unaligned(t);
-    } else if (!t->format.is_unaligned && !t->format.is_expanded) {
-        print_aligned(t);
-    }
-    if (with_count && !t->format.is_tuples_only && (!t->format.is_expanded || t->rows == 0)) {
-        (void)fprintf(t->out, "(%llu row%s)\n", (unsigned long long)t->rows,
-                      t->rows == 1 ? "" : "s");
-    }
-    if (with_count && !t->format.is_unaligned && !t->format.is_tuples_only) {
-        (void)fputc('\n', t->out);
+        (void)fprintf(t->out, "%s%s%s", footer, *footer != '\0' ? "\n" : "",
+                      with_count ? "\n" : "");
+    } else {
+        if (is_empty) {
+            print_unaligned_head(t);
+        }
+        if (*footer != '\0' && !f->is_csv) {
+            print_field(t, footer, strlen(footer), 0, 1);
+        }
+        if (t->has_record) {
+            print_separator(t, "\n", f->record_separator_is_zero);
+        }
     }
     table_drop(t);
 }

@@ -3,6 +3,7 @@
 import fcntl
 import os
 import pty
+import re
 import select
 import signal
 import struct
@@ -12,6 +13,7 @@ import termios
 import time
 
 from cluster import BIN
+from postgres import programs
 from server import Server, await_that, expect, expect_text, run_cases
 
 SHERD = os.path.abspath(os.path.join(BIN, "sherd"))
@@ -141,7 +143,7 @@ def mistakes_are_told(s):
                          (r"\copy orchard (id) from program 'echo 77; exit 4'", "exit code 4"),
                          (r"\copy orchard from .", "incomplete"), (r"\o no/such", "No such file"),
                          (r"SELECT 1 \watch soon", "seconds"), (r"SELECT 1 / 0 \watch", "division by zero"),
-                         (r"\set AUTOCOMMIT off", "BEGIN"), (r"\set a-b 1", "invalid variable name"),
+                         (r"\set AUTOCOMMIT never", "Boolean"), (r"\set a-b 1", "invalid variable name"),
                          ("\\restrict k\nSELECT 1 \\g file", "restricted")):
         expect_text(shell(s, text=script, code=1), said)
     expect_text(shell(s, "-c", r"SELECT 1 \g file", code=1), "syntax error")
@@ -277,11 +279,11 @@ def ctrl_c_commits_no_cut_input(s):
 def a_terminated_session_ends(s):
     p = script(s, f"{MARK} SELECT pg_sleep(600);", SLEEPS)
     shell(s, "-c", f"SELECT pg_terminate_backend(pid) {MARKED}")
-    ends(s, p, "DELETE FROM orchard;", 3, "terminating connection")
+    ends(s, p, "DELETE FROM orchard;", 2, "terminating connection")
     p = script(s, MARK, f"EXISTS (SELECT {MARKED})")
     shell(s, "-c", f"SELECT pg_terminate_backend(pid) {MARKED}")
     until(s, f"NOT EXISTS (SELECT {MARKED})")
-    ends(s, p, "SELECT 6 * 7;", 0, "WARNING:  the session was lost", "42")
+    ends(s, p, "DELETE FROM orchard;", 2, "was lost")
 
 
 def terminated_after(s, text):
@@ -294,13 +296,7 @@ def terminated_after(s, text):
 
 def a_lost_advisory_lock_ends_a_script(s):
     shell(s, "-c", "CREATE FUNCTION take() RETURNS void LANGUAGE sql AS 'SELECT pg_advisory_lock_shared(5)'")
-    for text in ("SELECT pg_advisory_lock(4), pg_advisory_lock(5); SELECT pg_advisory_unlock(4);",
-                 "SELECT pg_advisory_lock(5); SELECT pg_advisory_unlock(4);", "SELECT take();",
-                 "DO $$BEGIN PERFORM take(); RAISE 'failed'; END$$;"):
-        ends(s, terminated_after(s, f"{MARK} {text}"), "DELETE FROM orchard;", 3, "lost with its advisory locks")
-    p = terminated_after(s, f"{MARK} SELECT take(); SELECT pg_advisory_unlock_shared(5);"
-                            "SELECT pg_advisory_xact_lock(5), 'pg_advisory_lock';")
-    ends(s, p, "SELECT 6 * 7;", 0, "WARNING:  the session was lost", "42")
+    ends(s, terminated_after(s, f"{MARK} SELECT take();"), "DELETE FROM orchard;", 2, "was lost")
     with Terminal(s) as t:
         t.line(f"{MARK} SELECT take();", "(1 row)")
         shell(s, "-c", f"SELECT pg_terminate_backend(pid) {MARKED}")
@@ -336,7 +332,7 @@ def a_second_ctrl_c_ends_the_shell(s):
 def a_read_error_is_not_the_end_of_a_script(s):
     """A pipe that does not block fails with EAGAIN where the rest of the statement is missing."""
     reader, writer = os.pipe2(os.O_NONBLOCK)
-    for text, code in ((b"DELETE FROM orchard", 1), (b"COPY orchard (id) FROM STDIN;\n3", 3)):
+    for text, code in ((b"DELETE FROM orchard", 1), (b"COPY orchard (id) FROM STDIN;\n3", 1)):
         os.write(writer, text)
         p = subprocess.Popen([SHERD, "sql", url(s, "grpc")], text=True, stdin=reader, stdout=subprocess.PIPE,
                              stderr=subprocess.STDOUT)
@@ -357,7 +353,7 @@ def a_lost_begin_ends_a_script(s):
     p = script(s, f"SELECT pg_advisory_lock(5); {MARK}", f"EXISTS (SELECT {MARKED})")
     s.stop(signal.SIGKILL)
     s.start()
-    ends(s, p, "BEGIN;\nDELETE FROM orchard;\nROLLBACK;", 3, "was lost")
+    ends(s, p, "BEGIN;\nDELETE FROM orchard;\nROLLBACK;", 2, "was lost")
 
 
 def a_lost_wait_for_a_lock_ends_a_script(s):
@@ -366,7 +362,105 @@ def a_lost_wait_for_a_lock_ends_a_script(s):
     s.stop(signal.SIGKILL)
     s.start()
     ends(s, holder, "", 0)
-    ends(s, p, "DELETE FROM orchard;", 3, "was lost")
+    ends(s, p, "DELETE FROM orchard;", 2, "was lost")
+
+
+def a_lost_node_ends_a_script(s):
+    p = script(s, "CREATE TEMP TABLE orchard (id int);\n\\echo ran", "true", "-f", "-", "-c", "DELETE FROM orchard", "-v", "ON_ERROR_STOP=0")
+    read_until(p, "ran")
+    s.stop(signal.SIGKILL)
+    s.start()
+    ends(s, p, "SELECT 1;\nDELETE FROM orchard;", 2, "was lost")
+
+
+DESCRIBED = r"""
+CREATE DATABASE described;
+\c described
+CREATE EXTENSION citext;
+CREATE TABLE tree (id serial PRIMARY KEY, name text COLLATE "C" NOT NULL UNIQUE, age int DEFAULT 1 CHECK (age > 0),
+                   months int GENERATED ALWAYS AS (age * 12) STORED, parent int REFERENCES tree);
+CREATE INDEX old ON tree (lower(name)) INCLUDE (age) WHERE age > 9;
+CREATE FUNCTION prune() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NEW; END';
+CREATE TRIGGER pruned BEFORE UPDATE ON tree FOR EACH ROW EXECUTE FUNCTION prune();
+CREATE POLICY young ON tree FOR UPDATE TO ann USING (age < 5) WITH CHECK (age < 6);
+ALTER TABLE tree ENABLE ROW LEVEL SECURITY;
+GRANT SELECT, UPDATE (age) ON tree TO ann;
+CREATE TABLE crop (year int, tree int REFERENCES tree) PARTITION BY LIST (year);
+CREATE TABLE crop_1 PARTITION OF crop FOR VALUES IN (1);
+CREATE VIEW "It's @.v" AS SELECT id FROM tree WITH CHECK OPTION;
+CREATE FUNCTION format_type(oid, text) RETURNS text LANGUAGE sql AS 'SELECT ''not the built-in one''';
+"""
+
+
+def objects_are_described_as_in_psql(s):
+    shell(s, text=DESCRIBED)
+    for command in ("d", "d TREE", "d public.crop_?", "d old", "d tree_id_seq", 'd "It\'s @.v"', 'sv+ "It\'s @.v"', "dt", "dt c*;", "di",
+                    "dv+", "dsx", "dm", "df prune", "df+ prune", "dft", "sf prune", "dx", "dp", "z tree", "dn+", "l desc*"):
+        ours = run(s, SHERD, "sql", "-p", str(s.ports["grpc"]), "described", "-c", "\\" + command)
+        theirs = run(s, f"{programs(18)}/psql", "-X", url(s, "sql") + "?dbname=described", "-c", "\\" + command)
+        expect(ours.returncode == 0 and re.sub(r"Shards:\n(    .*\n)+", "", ours.stdout) == theirs.stdout,
+               f"\\{command}:\n{ours.stdout}{ours.stderr}psql:\n{theirs.stdout}{theirs.stderr}")
+    expect_text(shell(s, "described", "-c", r"\d+ crop"), "Partition key: LIST (year)", "Partitions: crop_1 FOR VALUES IN (1)",
+                "Shards:\n    shard ")
+    expect("Shards" not in shell(s, "described", "ann", "-c", r"\d tree"), "shards are shown without the privilege")
+    expect_text(shell(s, "-c", r"\d nothing", code=1), "Did not find")
+
+
+def all_of_psql_is_known(s):
+    """Each command and option in psql's help works or stops the script, and each variable exists."""
+    def names(topic, pattern):
+        return sorted(set(re.findall(pattern, run(s, f"{programs(18)}/psql", f"--help={topic}").stdout, re.M)))
+
+    works = set(re.findall(r"^  \\(\S+)", shell(s, "-c", r"\?"), re.M)) | {"c", "dE", "dg", "z"}
+    for name in set(names("commands", r"^  \\([\w!?]+)")) - works:
+        expect_text(shell(s, text=f"\\{name}\nDELETE FROM orchard;", code=3), f"\\{name} is not supported")
+    for name in set(names("options", r"^  -.*?(--[a-z-]+)")) - {"--help"}:
+        said = run(s, SHERD, "sql", "-V", name, "1").stderr
+        expect("wrong arguments" not in said, said)
+    listed = shell(s, text="SELECT 1; RESET ALL;\n\\! true\n\\set HISTFILE h\n\\set")
+    for name in names("variables", r"^  ([A-Z_0-9]+)$(?=[\s\S]*^Display settings)"):
+        expect_text(listed, f"\n{name} = ")
+    expect(shell(s, "-Atc", "SELECT count(*) FROM orchard") == "2\n", "a script went on")
+
+
+def programs_do_not_run_in_dumps_or_rehearsals(s):
+    def rehearse(text, code, *said):
+        r = run(s, SHERD, "rehearse", "-p", str(s.ports["grpc"]), "-", text=text)
+        expect(r.returncode == code, f"{text}: exit code {r.returncode}\n{r.stdout}{r.stderr}")
+        expect_text(r.stdout + r.stderr, *said)
+
+    shell(s, text="\\restrict k\n\\! touch ran\n\\echo `touch ran`\n\\unrestrict `touch ran`", code=1)
+    for command, said in ((r"\! touch ran", "in a rehearsal"), (r"\if `touch ran`", "in a rehearsal"), (r"\c sherd", "another database")):
+        rehearse(f"\\set ON_ERROR_STOP off\n{command}\nDELETE FROM orchard;", 1, said, "failed after 0.0 ms")
+    rehearse("\\if false\n\\! touch ran\n\\else\nSELECT 'DELETE FROM orchard' \\gexec\n\\endif\n\\c - ann", 0, "2 rows")
+    expect(not os.path.exists(f"{s.dir}/ran"), "a program has run")
+    expect(shell(s, "-Atc", "SELECT count(*) FROM orchard") == "2\n", "a rehearsal has changed its parent")
+
+
+def notifications_are_printed(s):
+    expect_text(shell(s, text="LISTEN ripe; NOTIFY ripe, 'pears';"), 'notification "ripe" with payload "pears" received')
+
+
+def the_prompt_survives_what_ends_a_script(s):
+    with Terminal(s) as t:
+        t.line(r"\c nowhere", "previous connection is kept")
+        t.line(r"\H", "not supported")
+        t.line("COPY missing FROM STDIN;", "does not exist")
+        t.line(r"\if false", prompt="sherd@> ")
+        t.line("DELETE FROM orchard;", "ignored", prompt="sherd@> ")
+        t.line(r"\endif")
+        t.line(r"\set ON_ERROR_ROLLBACK interactive")
+        t.line("BEGIN; SELECT 1 / 0;", "division", prompt="sherd=*> ")
+        t.line("TABLE orchard; END;", "(2 rows)")
+
+
+def the_user_comes_from_the_environment(s):
+    with Server(values={"sql.access": "[{network: 127.0.0.1, method: trust}]"}) as guarded:
+        shell(guarded.start(), "-c", "CREATE ROLE ann LOGIN; CREATE ROLE root LOGIN SUPERUSER")
+        for user, command, code, said in (("ann", ("sql", "-Atc", "SELECT user"), 0, "ann"), ("root", ("shard", "balance", "on"), 0, ""),
+                                          ("ann", ("shard", "balance", "on"), 1, "must be superuser")):
+            r = run(s, "env", f"SHERD_USER={user}", SHERD, *command, "-p", str(guarded.ports["grpc"]))
+            expect(r.returncode == code and said in r.stdout + r.stderr, f"{user} {command}: {r}")
 
 
 def main():
@@ -379,7 +473,10 @@ def main():
             ctrl_c_ends_a_script_that_watches, ctrl_c_between_statements_releases_locks, ctrl_c_commits_no_cut_input,
             a_lost_advisory_lock_ends_a_script, a_killed_shell_releases_its_locks, a_second_ctrl_c_ends_the_shell,
             a_read_error_is_not_the_end_of_a_script, a_held_session_does_not_delay_a_stop, a_lost_begin_ends_a_script,
-            a_lost_wait_for_a_lock_ends_a_script)])
+            a_lost_wait_for_a_lock_ends_a_script, a_lost_node_ends_a_script, objects_are_described_as_in_psql,
+            all_of_psql_is_known, programs_do_not_run_in_dumps_or_rehearsals, notifications_are_printed,
+            the_prompt_survives_what_ends_a_script, the_user_comes_from_the_environment)
+            if f.__name__ in sys.argv[1:] or not sys.argv[1:]])
 
 
 if __name__ == "__main__":

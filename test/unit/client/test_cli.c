@@ -163,7 +163,7 @@ static void tables_look_as_in_psql(void **state)
                  "(3 rows)\n\n");
     expect_table((struct table_format){0}, false, " id | name \n----+------\n(0 rows)\n\n");
     expect_table((struct table_format){.is_tuples_only = true}, true,
-                 "  1 | \xc3\xa4\n 20 | two  +\n    | lines\n    | x\n");
+                 "  1 | \xc3\xa4\n 20 | two  +\n    | lines\n    | x\n\n");
     expect_table((struct table_format){.is_unaligned = true}, true,
                  "id|name\n1|\xc3\xa4\n20|two\nlines\n|x\n(3 rows)\n");
     expect_table((struct table_format){.is_unaligned = true}, false, "id|name\n(0 rows)\n");
@@ -204,15 +204,15 @@ static void sql_tells_errors_with_place_and_exit_code(void **state)
     assert_null(strstr(output, "HINT:  The hint.\nSET\n"));
     assert_int_equal(run("$S sql -p $P -v ON_ERROR_STOP=1 <f"), 3);
     assert_int_equal(run("(echo '\\set ON_ERROR_STOP 1'; cat f) | $S sql -p $P"), 3);
-    expect("$S sql -p $P -1 -f f 2>/dev/null", 3, "BEGIN\nSET\n");
-    expect("printf 'SET a;' | $S sql -p $P -1 -f -", 0, "BEGIN\nSET\nCOMMIT\n");
-    expect("printf 'SET a;' | $S sql -p $P --single-transaction", 0, "BEGIN\nSET\nCOMMIT\n");
+    expect("$S sql -p $P -1 -f f 2>/dev/null", 3, "SET\n");
+    expect("printf 'SET a;' | $S sql -p $P -1 -f -", 0, "SET\n");
+    expect("printf 'SET a;' | $S sql -p $P --single-transaction", 0, "SET\n");
     expect_part("$S sql -p $P -f missing", 1, "missing: No such file");
     expect_part("$S sql -p $P -f .", 1, "directory");
     expect_part("$S sql -p 1 -c 'SELECT 1'", 2, "127.0.0.1:1");
     expect_part("$S sql -p $P -d nowhere -c 'SELECT 1'", 2, "\"nowhere\" does not exist");
     expect_part("$S sql -p x", 2, "\"x\" is not a port");
-    expect_part("$S sql -p $P extra", 2, "\"extra\"");
+    expect_part("$S sql -p $P sherd sherd extra", 2, "\"extra\"");
     expect_part("$S sql -Z", 2, "--help");
 }
 
@@ -221,10 +221,10 @@ static void sql_backslash_commands_work_in_scripts(void **state)
     (void)state;
     expect("printf '\\\\echo hello\\n\\\\x on\\n\\\\x\\n\\\\nope\\n\\\\q\\nSET' | $S sql -p $P", 1,
            "hello\nExpanded display is on.\nExpanded display is off.\n"
-           "invalid command \\nope\nTry \\? for help.\n");
+           "<stdin>:4: invalid command \\nope\nTry \\? for help.\n");
     expect_part("printf 'SET a;\\n' >i; printf '\\\\i i\\n\\\\i none\\nSET b;' | $S sql -p $P", 1,
                 "SET\nsherd: none: No such file");
-    expect_part("printf '\\\\i loop' >loop; $S sql -p $P -f loop", 1, "too deeply");
+    expect_part("printf '\\\\i loop' >loop; $S sql -p $P -f loop", 3, "too deeply");
     expect_part("$S sql -p $P -c '\\c other' -c '\\conninfo'", 0, "database \"other\"");
     expect_part("$S sql -p $P -c '\\c nowhere'", 1, "does not exist");
     expect_part("$S sql -p $P -c '\\?'", 0, "\\timing");
@@ -242,12 +242,12 @@ static void sql_files_have_data_marks_and_zero_bytes(void **state)
            "<stdin>:1: ERROR:  the data is bad\nSET\n");
     expect("printf '1\\n2' | $S sql -p $P -c 'COPY IN' -c 'COPY OUT'", 0, "COPY 3\n1\tx\n2\ty\n");
     expect("printf '\\357\\273\\277SET a;' >f; $S sql -p $P -f f", 0, "SET\n");
-    expect("printf 'SET a; SET\\0 b; SET c;' >f; $S sql -p $P -f f", 1,
-           "SET\nf:1: ERROR:  a zero byte is in the statement: it was not sent\nSET\n");
+    expect("printf 'SET a; SET\\0 b; SET c;' >f; $S sql -p $P -f f", 3,
+           "SET\nf:1: a zero byte is in the statement: it was not sent\nThe script stops here.\n");
     expect_part("printf '\\377\\376S\\0;\\0' >f; $S sql -p $P -f f", 1, "the file is in UTF-16");
     expect("printf -- '-- a\\n\\n\\\\restrict k\\n\\\\echo a\\n\\\\unrestrict k\\n\\\\echo b' | $S "
            "sql -p $P",
-           1, "backslash commands are restricted: only \\unrestrict is allowed\nb\n");
+           1, "<stdin>:4: backslash commands are restricted: only \\unrestrict is allowed\nb\n");
 }
 
 static void interrupting_sql_cancels_the_statement(void **state)
