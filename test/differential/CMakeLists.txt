@@ -30,3 +30,5 @@ sherd_add_test(differential_migrations COMMAND ${SHERD_PYTHON} ${CMAKE_SOURCE_DI
   NEEDS sherd sherdd TIMEOUT 600 LABELS sql)
 sherd_add_test(differential_spatial COMMAND ${SHERD_PYTHON} ${CMAKE_SOURCE_DIR}/test/differential/spatial/run.py
   NEEDS sherd sherdd TIMEOUT 600 LABELS sql)
+sherd_add_test(differential_shell COMMAND ${SHERD_PYTHON} ${CMAKE_SOURCE_DIR}/test/differential/shell.py --scripts 100
+  NEEDS sherd sherdd TIMEOUT 600 LABELS sql)
