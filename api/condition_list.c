@@ -240,6 +240,23 @@ const struct condition conditions[CONDITION_COUNT] = {
         .remedy = "Make sure that the new full backup completes. If the archive is paused, run \"sherd backup run NAME\".",
         .page = "operating/backup.md#verification",
         .pages = true, .delay = "1h"},
+    [CONDITION_ARCHIVE_MISSING] = {
+        .name = "ArchiveMissing", .severity = SEVERITY(WARNING), .source = CONDITION_OF_CLUSTER,
+        .counted = "clusters whose backups have ended",
+        .remedy = "Run CREATE ARCHIVE. If this cluster needs no backups, say so with the statement BACKUP NOT NEEDED.",
+        .page = "operating/backup.md#a-cluster-without-an-archive",
+        .delay = "15m"},
+    [CONDITION_TRIAL_RESTORE_FAILED] = {
+        .name = "TrialRestoreFailed", .severity = SEVERITY(WARNING), .source = CONDITION_OF_CLUSTER, .label = "archive",
+        .counted = "archives whose last trial restore has failed",
+        .remedy = "Correct the cause, and run \"sherd backup run NAME\" and \"sherd backup verify --restore NAME\".",
+        .page = "operating/backup.md#trial-restores"},
+    [CONDITION_TRIAL_RESTORE_OVERDUE] = {
+        .name = "TrialRestoreOverdue", .severity = SEVERITY(WARNING), .source = CONDITION_OF_CLUSTER, .label = "archive",
+        .counted = "archives whose trial restore is overdue",
+        .remedy = "Resume the archive if it is paused, and run \"sherd backup verify --restore NAME\". If a trial takes "
+                  "longer than its interval, lengthen the interval.",
+        .page = "operating/backup.md#trial-restores"},
 
     /* ---- Replication slots ---- */
     [CONDITION_SWITCH_UNFINISHED] = {
@@ -323,7 +340,7 @@ const struct condition conditions[CONDITION_COUNT] = {
     [CONDITION_PROMOTED_WITHOUT_ARCHIVE] = {
         .name = "PromotedWithoutArchive", .severity = SEVERITY(NOTICE), .source = CONDITION_OF_CLUSTER,
         .counted = "promoted sites without an archive",
-        .remedy = "Archives do not pass from one site to the other. Run CREATE ARCHIVE with a new place.",
+        .remedy = "No archive has come from the other site. Run CREATE ARCHIVE.",
         .page = "operating/standby.md#what-runs-on-which-site",
         .delay = "1h"},
 

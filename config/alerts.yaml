@@ -197,6 +197,22 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "Archives without a full backup since their damage: {{ $labels.archive }}. Make sure that the new full backup completes. If the archive is paused, run \"sherd backup run NAME\". See docs/operating/backup.md#verification."
+      - alert: SherdArchiveMissing
+        expr: max by (job) (sherd_condition{name="ArchiveMissing"}) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "Clusters whose backups have ended: {{ $value }}. Run CREATE ARCHIVE. If this cluster needs no backups, say so with the statement BACKUP NOT NEEDED. See docs/operating/backup.md#a-cluster-without-an-archive."
+      - alert: SherdTrialRestoreFailed
+        expr: max by (job, archive) (sherd_condition{name="TrialRestoreFailed"}) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "Archives whose last trial restore has failed: {{ $labels.archive }}. Correct the cause, and run \"sherd backup run NAME\" and \"sherd backup verify --restore NAME\". See docs/operating/backup.md#trial-restores."
+      - alert: SherdTrialRestoreOverdue
+        expr: max by (job, archive) (sherd_condition{name="TrialRestoreOverdue"}) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "Archives whose trial restore is overdue: {{ $labels.archive }}. Resume the archive if it is paused, and run \"sherd backup verify --restore NAME\". If a trial takes longer than its interval, lengthen the interval. See docs/operating/backup.md#trial-restores."
       - alert: SherdSwitchUnfinished
         expr: max by (job, database) (sherd_condition{name="SwitchUnfinished"}) > 0
         for: 15s
@@ -272,7 +288,7 @@ groups:
         for: 1h
         labels: {severity: warning}
         annotations:
-          summary: "Promoted sites without an archive: {{ $value }}. Archives do not pass from one site to the other. Run CREATE ARCHIVE with a new place. See docs/operating/standby.md#what-runs-on-which-site."
+          summary: "Promoted sites without an archive: {{ $value }}. No archive has come from the other site. Run CREATE ARCHIVE. See docs/operating/standby.md#what-runs-on-which-site."
       - alert: SherdKeysDiffer
         expr: max by (job, key) (sherd_condition{name="KeysDiffer"}) > 0
         for: 30m

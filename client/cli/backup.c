@@ -21,7 +21,7 @@ struct wish {
     const char *tables; /* as SQL */
     const char *roles;  /* likewise */
     int ntables;
-    bool is_json, is_full, is_quick, is_dry, pauses_jobs, starts_jobs, takes_all_roles;
+    bool is_json, is_full, is_quick, is_trial, is_dry, pauses_jobs, starts_jobs, takes_all_roles;
     struct config_backup config;
     char **shell; /* arguments of command_sql() */
     int nshell;
@@ -63,6 +63,7 @@ static bool read_options(struct wish *w, int argc, char **argv)
                                             {"ca-file", required_argument, NULL, 'r'},
                                             {"full", no_argument, NULL, 'f'},
                                             {"quick", no_argument, NULL, 'q'},
+                                            {"restore", no_argument, NULL, 'T'},
                                             {"dry-run", no_argument, NULL, 'n'},
                                             {"pause-jobs", no_argument, NULL, 'P'},
                                             {"start-jobs", no_argument, NULL, 'S'},
@@ -102,6 +103,7 @@ static bool read_options(struct wish *w, int argc, char **argv)
         w->is_json |= c == 'j';
         w->is_full |= c == 'f';
         w->is_quick |= c == 'q';
+        w->is_trial |= c == 'T';
         w->is_dry |= c == 'n';
         w->pauses_jobs |= c == 'P';
         w->starts_jobs |= c == 'S';
@@ -326,6 +328,11 @@ int command_backup(int argc, char **argv)
         ((w.database != NULL || w.tables != NULL) && !(is_run && has_url(&w)))) {
         return usage_error(w.command, "wrong arguments");
     }
+    if (w.is_trial) {
+        return strcmp(verb, "verify") == 0 && w.place != NULL && !has_url(&w) && !w.is_quick
+                   ? run(&w, arena_printf(a, "VERIFY ARCHIVE %s RESTORE", place_sql(&w)))
+                   : usage_error(w.command, "a trial restore is: verify --restore ARCHIVE");
+    }
     if (strcmp(verb, "status") == 0) {
         return show_status(&w);
     }
@@ -390,7 +397,7 @@ int command_restore(int argc, char **argv)
 {
     SCOPED_CATALOG_ARENA(a);
     struct wish w = {.a = a, .command = "restore"};
-    if (!read_options(&w, argc, argv) || w.place == NULL || w.kind != NULL) {
+    if (!read_options(&w, argc, argv) || w.place == NULL || w.kind != NULL || w.is_trial) {
         return usage_error(w.command, "wrong arguments");
     }
     if (w.as != NULL && (w.ntables > 0 ? w.ntables > 1 : w.database == NULL)) {

@@ -3,14 +3,12 @@
 
 #include "base/scoped.h"
 
-#include <ctype.h>
 #include <getopt.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <unistd.h>
 
 #define LOOK_S 0.2
-#define NOT_FOLLOWING "The standby does not follow"
 /* A site that is read-only cannot change the settings of its roles and databases. */
 #define OWN_SETTINGS                                                                               \
     "SET statement_timeout = 0; SET transaction_timeout = 0; "                                     \
@@ -108,7 +106,7 @@ static int show_status(struct branch_command *c, bool is_json)
 {
     static const char fields[] =
         "SELECT key, value FROM pg_catalog.sherd_standby s, json_each_text(to_json(s)) "
-        "WHERE value IS NOT NULL AND right(key, 3) <> '_ts'";
+        "WHERE value IS NOT NULL AND right(key, 3) <> '_ts' AND key <> 'is_stuck'";
     bool is_paired = false;
     const char *json = NULL;
     sherd_error *e =
@@ -127,40 +125,70 @@ static bool has_replaced_login(const sherd_error *e)
 {
     return strncmp(sherd_error_sqlstate(e), "28", 2) == 0 ||
            strcmp(sherd_error_sqlstate(e), "57P04") == 0 ||
-           strcmp(sherd_error_sqlstate(e), "3D000") == 0 ||
-           strstr(sherd_error_message(e), "first copy has replaced") != NULL;
+           strcmp(sherd_error_sqlstate(e), "3D000") == 0;
+}
+
+struct copy_state {
+    struct arena *a;
+    bool is_complete, is_stuck;
+    const char *text, *visible;
+};
+
+static sherd_error *note_copy_state(const sherd_result *r, void *ctx)
+{
+    struct copy_state *s = ctx;
+    s->is_complete = sherd_value(r, 0, NULL)[0] == 't';
+    s->is_stuck = sherd_value(r, 1, NULL)[0] == 't';
+    s->text = copy_value(s->a, r, 2);
+    s->visible = s->is_complete ? copy_value(s->a, r, 3) : NULL;
+    return NULL;
+}
+
+static sherd_error *read_copy_state(struct branch_command *c, struct copy_state *out)
+{
+    /* Release 0.10 has no column is_stuck. */
+    static const char sql[] =
+        "SELECT visible IS NOT NULL AND percent IS NULL, "
+        "coalesce((to_json(s) ->> 'is_stuck')::bool, error IS NOT NULL), "
+        "concat_ws(': ', state, percent || ' %', error), visible FROM pg_catalog.sherd_standby s";
+    *out = (struct copy_state){.a = c->a};
+    sherd_error *e = query_each(c, sql, note_copy_state, out);
+    if (e == NULL || strcmp(sherd_error_sqlstate(e), "57P01") != 0) {
+        return e;
+    }
+    sherd_error_free(
+        e); /* The session has been ended. A new one shows whether the copy did that. */
+    return query_each(c, sql, note_copy_state, out);
 }
 
 static int await_first_copy(struct branch_command *c)
 {
-    static const char sql[] =
-        "SELECT CASE WHEN visible IS NULL OR state IN ('copying', 'comparing') "
-        "THEN concat_ws(': ', state, percent || ' %', error) "
-        "WHEN state IN ('following', 'catching up') "
-        "THEN 'The standby follows. Queries see ' || visible || '.' "
-        "ELSE concat_ws(': ', '" NOT_FOLLOWING "', state, error) END "
-        "FROM pg_catalog.sherd_standby";
     for (const char *last = "";;) {
-        const char *now = NULL;
-        sherd_error *e = branch_ask(c, sql, NULL, &now);
+        struct copy_state now;
+        sherd_error *e = read_copy_state(c, &now);
         if (e != NULL && has_replaced_login(e)) {
             sherd_error_free(e);
             puts("The first copy has replaced the roles and databases. Log in as on the primary.");
             return EXIT_OK;
         }
-        if (e != NULL || now == NULL) {
+        if (e != NULL || now.text == NULL) {
             (void)branch_report(c, e);
             break;
         }
-        if (strcmp(now, last) != 0) {
-            print_escaped(now);
+        if (now.is_complete && !now.is_stuck) {
+            printf("The standby follows. Queries see %s.\n", now.visible);
+            return EXIT_OK;
+        }
+        if (now.is_complete || strcmp(now.text, last) != 0) {
+            (void)fputs(now.is_complete ? "The standby does not follow: " : "", stdout);
+            print_escaped(now.text);
             putchar('\n');
             (void)fflush(stdout);
         }
-        if (isupper((unsigned char)now[0])) {
-            return strncmp(now, NOT_FOLLOWING, strlen(NOT_FOLLOWING)) == 0 ? EXIT_FAILED : EXIT_OK;
+        if (now.is_complete) {
+            return EXIT_FAILED;
         }
-        last = now;
+        last = now.text;
         if (!shell_pause(LOOK_S)) {
             break;
         }

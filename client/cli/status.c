@@ -2,6 +2,7 @@
  * sherd status: one Admin.ClusterStatus call, shown as two tables or as JSON. What the tables say
  * is computed here from the reports of replicas and links. What is wrong is the server's verdict.
  */
+#include "api/archive.h"
 #include "api/conditions.h"
 #include "api/grpc_sync.h"
 #include "api/disk_text.h"
@@ -400,6 +401,24 @@ static uint32_t groups_in_one_region(const status_reply *r)
     return r->health != NULL ? r->health->groups_in_one_region : 0;
 }
 
+static void print_archives(const Sherd__V1__MetaStatusReply *r)
+{
+    SCOPED_ARENA(a);
+    for (size_t i = 0; i < r->n_archives; i++) {
+        const Sherd__V1__ArchiveStatus *x = r->archives[i];
+        printf("%sArchive \"", i == 0 ? "\n" : "");
+        cluster_print_escaped(x->name);
+        if (x->trial_passed_ms == 0) {
+            printf("\" has not passed a trial restore.\n");
+            continue;
+        }
+        bool is_long = x->restore_ms >= 120000;
+        printf("\" passed a trial restore at %s. A restore takes about %.1f %s.\n",
+               archive_time(a, moment_of_wall(x->trial_passed_ms).first),
+               (double)x->restore_ms / (is_long ? 60000 : 1000), is_long ? "minutes" : "s");
+    }
+}
+
 /* A lost one is among the findings. */
 static void print_slots(const status_reply *r)
 {
@@ -438,6 +457,7 @@ static void print_tables(const status_reply *r)
     print_resilience("\nThe cluster", r->resilience, ".\n");
     print_encryption(r);
     print_slots(r);
+    print_archives(r);
     if (r->pair != NULL) {
         printf("\n%s\n", r->pair->summary);
     }
@@ -654,6 +674,17 @@ static void json_findings(const Sherd__V1__Verdict *v)
     }
 }
 
+static void json_archives(const Sherd__V1__MetaStatusReply *r)
+{
+    for (size_t i = 0; i < r->n_archives; i++) {
+        const Sherd__V1__ArchiveStatus *x = r->archives[i];
+        printf("%s{\"name\":", i == 0 ? "" : ",");
+        json_string(x->name);
+        printf(",\"trial_passed_ms\":%" PRId64 ",\"restore_estimate_ms\":%" PRIu64 "}",
+               x->trial_passed_ms, x->restore_ms);
+    }
+}
+
 static void json_pair(const Sherd__V1__PairStatus *x)
 {
     if (x == NULL) {
@@ -741,6 +772,8 @@ static void print_json(const status_reply *r)
         printf("%s", i == 0 ? "" : ",");
         json_string(r->unmet_rules[i]);
     }
+    printf("],\"archives\":[");
+    json_archives(r);
     printf("],\"kept_by_branches\":");
     json_string(r->kept_by_branches);
     printf(",\"standby\":");

@@ -290,7 +290,7 @@ static void expire(struct ddl *d, struct place *p, Sherd__V1__ArchiveDesc *x)
 {
     int64_t before_ms = loop_wall_ms(d->router->loop) - (int64_t)x->keep_ms;
     struct recovery_window left = {x->begin, x->gap_from, x->gap_to};
-    struct status *st = x->job != 0 || x->full_job != 0 || place_is_restored_from(d->router, x->url)
+    struct status *st = x->job != 0 || x->full_job != 0 || place_is_restored_from(d->router, x->url, 0)
                             ? NULL
                             : backups_expire(d->f, p, before_ms, &left);
     if (st == NULL) {
@@ -361,6 +361,7 @@ struct status *backup_run(struct fiber *f, struct job_run *run)
     struct backup b = {.run = run, .a = a};
     struct status *st;
     b.progress = arena_printf(a, "d/%016" PRIx64 "/progress", run->job->id);
+    TRY(archive_take_place(f, run));
     TRY(place_open_own(f, run->router, a, run->job->url, &b.place));
     TRY(find_manifest(f, &b));
     TRY(b.m->chain == b.m->job && place_key(b.place) != 0 ? renew_identity(f, &b) : NULL);

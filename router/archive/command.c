@@ -122,6 +122,11 @@ static void take_source(struct cursor_at *c, struct command *x)
 
 static struct status *take_backup(struct cursor_at *c, struct command *x)
 {
+    if (token_is_word(c->token, "not") && token_is_word(c->token + 1, "needed")) {
+        c->token += 2;
+        x->is_not_needed = true;
+        return NULL;
+    }
     if (!token_is_word(c->token, "cluster") && !token_is_word(c->token, "database") &&
         !token_is_word(c->token, "table")) {
         x->archive = take_name(c);
@@ -170,6 +175,7 @@ static struct status *take_rest(struct cursor_at *c, struct command *x)
     case VERB_VERIFY:
         take_source(c, x);
         x->is_quick = accept_word(c, "quick");
+        x->is_trial = !x->is_quick && accept_word(c, "restore");
         return NULL;
     case VERB_BACKUP:
         return take_backup(c, x);

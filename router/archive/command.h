@@ -38,6 +38,7 @@ struct command {
         int n, cap;
     } options;
     char *moment; /* or NULL */
+    bool is_trial, is_not_needed;
     bool is_full, is_quick, with_files, if_exists, pauses, resumes;
 };
 

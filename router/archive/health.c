@@ -50,6 +50,20 @@ static struct status *record_verdict(struct fiber *f, struct router *r, const ch
     return ddl_commit(&d);
 }
 
+struct status *health_record(struct fiber *f, struct router *r, const char *name,
+                             const struct verification *v, const struct status *damage)
+{
+    if (damage != NULL) {
+        LOGE("backup", "archive \"%s\" is damaged: %s", name, damage->message);
+    }
+    struct status *st = NULL;
+    do {
+        status_free(st);
+        st = record_verdict(f, r, name, v, damage);
+    } while (status_is(st, STATUS_CONFLICT));
+    return st;
+}
+
 /* If the newest manifest is lost, no other file tells. Only the descriptor does. */
 static struct status *find_last(struct fiber *f, struct router *r, struct place *p,
                                 const char *name, struct verification *v)
@@ -83,16 +97,8 @@ struct status *health_verify(struct fiber *f, struct router *r, const char *url,
     if (name == NULL || !has_verdict) {
         return st;
     }
-    if (st != NULL) {
-        LOGE("backup", "archive \"%s\" is damaged: %s", name, st->message);
-        metric_add(r->archiver->m_failures, 1);
-    }
-    struct status *recorded = NULL;
-    do {
-        status_free(recorded);
-        recorded = record_verdict(f, r, name, v, st);
-    } while (status_is(recorded, STATUS_CONFLICT));
-    keep_first(&st, recorded);
+    metric_add(r->archiver->m_failures, st != NULL);
+    keep_first(&st, health_record(f, r, name, v, st));
     return st;
 }
 

@@ -13,6 +13,10 @@
 /* VERIFY ARCHIVE. The verdict is recorded for the archive that writes to that URL, if there is one. */
 struct status *health_verify(struct fiber *f, struct router *r, const char *url,
                              struct verification *v) STATUS_MUST_CHECK;
+/* Records a verdict in the archive of that name. `damage` is NULL if none was found. */
+struct status *health_record(struct fiber *f, struct router *r, const char *name,
+                             const struct verification *v,
+                             const struct status *damage) STATUS_MUST_CHECK;
 /* Starts a scheduled verification of the archive, which d has read, if one is due and this router
  * wins it. It commits the change in that case. */
 struct status *health_look(struct ddl *d, Sherd__V1__ArchiveDesc *x) STATUS_MUST_CHECK;

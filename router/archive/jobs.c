@@ -1,6 +1,7 @@
 /* Records, and the life of a job in this process: see jobs.h. */
 #include "ddl/copy/move_plan.h"
 #include "plan.h"
+#include "trial.h"
 
 #include "base/audit.h"
 #include "base/catalog_memory.h"
@@ -41,14 +42,14 @@ const char *archive_state(const Sherd__V1__ArchiveDesc *x, const char **out_erro
                                  : "ok";
 }
 
-bool place_is_restored_from(struct router *r, const char *url)
+bool place_is_restored_from(struct router *r, const char *url, uint64_t except_job)
 {
     SCOPED_ARENA(a);
     struct records l = jobs_list(r, a);
     bool is = false;
     for (int i = 0; i < l.n; i++) {
         const Sherd__V1__ArchiveJob *job = l.v[i];
-        is |= job->is_restore && strcmp(job->url, url) == 0;
+        is |= job->is_restore && job->id != except_job && strcmp(job->url, url) == 0;
     }
     return is;
 }
@@ -106,6 +107,9 @@ struct status *job_end(struct ddl *d, struct job_run *run)
     ddl_delete(d, key_id8(d, KEY_PLAN, job->id));
     hold_release(d, job->id);
     ddl_delete(d, slice_str(KEY_BUSY));
+    if (job->is_from_archive && !job->is_cancelled) {
+        archive_expect(d, "it was restored from one");
+    }
     for (size_t i = 0; i < job->n_claims; i++) {
         ddl_delete(d, slice_str(job->claims[i]));
     }
@@ -198,6 +202,7 @@ static void clean_up(struct fiber *f, struct job_run *run)
         st = job_note(f, run);
         if (st == NULL) {
             st = run->job->move != NULL ? move_undo(f, run)
+                 : run->job->is_trial   ? trial_undo(f, run)
                  : run->job->is_restore ? restore_undo(f, run)
                                         : backup_undo(f, run);
         }
@@ -255,6 +260,7 @@ static struct status *run_job(struct fiber *f, struct active_job *job)
     }
     for (bool goes_on = run.st == NULL; goes_on; goes_on = job_retries(f, &run, &run.st)) {
         run.st = run.job->move != NULL ? move_run(f, &run)
+                 : run.job->is_trial   ? trial_run(f, &run)
                  : run.job->is_restore ? restore_run(f, &run)
                                        : backup_run(f, &run);
     }

@@ -72,7 +72,7 @@ struct status *archive_read(struct ddl *d, const char *name,
                             Sherd__V1__ArchiveDesc **out) STATUS_MUST_CHECK;
 /* For people: one word, and the error behind it, which may be empty. */
 const char *archive_state(const Sherd__V1__ArchiveDesc *x, const char **out_error);
-bool place_is_restored_from(struct router *r, const char *url);
+bool place_is_restored_from(struct router *r, const char *url, uint64_t except_job);
 #define archive_notice(s, ...) session_notice(s, status_sql(INVALID, "00000", __VA_ARGS__), "NOTICE")
 
 /* ---- the life of a job (jobs.c) ---- */
@@ -167,6 +167,10 @@ void pace_end_looks(struct router *r);
 /* The wall clock time of the last rescue that the cluster or the archive (may be NULL) knows; or 0. */
 int64_t archive_rescued_ms(struct router *r, const Sherd__V1__ArchiveDesc *x);
 int64_t archive_lag_ms(struct router *r, const Sherd__V1__ArchiveDesc *x);
+/* Adds to the change that the cluster is unhealthy without an archive, until BACKUP NOT NEEDED. */
+void archive_expect(struct ddl *d, const char *why);
+/* Before a backup: if its archive comes from the other site of a pair, makes the place this site's. */
+struct status *archive_take_place(struct fiber *f, struct job_run *run) STATUS_MUST_CHECK;
 /* Adds to the change: the next backup of it is a full one, behind a hole. */
 void archive_release(struct ddl *d, Sherd__V1__ArchiveDesc *x, const char *why);
 

@@ -210,7 +210,7 @@ static double indexed_share(const Sherd__V1__TableDesc *t)
 }
 
 /* A backup does not tell whether its rows are new or replace earlier ones, so all count. */
-static uint64_t plain_bytes_of(const struct chain *c, const struct restore *x, size_t table)
+uint64_t restore_table_bytes(const struct chain *c, const struct restore *x, size_t table)
 {
     const Sherd__V1__TableDesc *t = restore_fresh_table(x, table); /* The old form has no indexes. */
     const Sherd__V1__ArchiveSpace *space;
@@ -235,7 +235,7 @@ struct status *restore_check_room(struct fiber *f, struct session *s, uint64_t j
     uint64_t bytes = 0;
     TRY(restore_read_plan(&d, job, &x));
     for (size_t i = 0; x.plan != NULL && i < x.plan->n_tables; i++) {
-        bytes += plain_bytes_of(chain, &x, i);
+        bytes += restore_table_bytes(chain, &x, i);
     }
     if (bytes == 0) {
         return NULL;
@@ -386,6 +386,12 @@ static void find_helpers(struct slicing *s)
 
 struct status *restore_slices(struct fiber *f, struct restore *x, struct job_run *run)
 {
+    return restore_table_range(f, x, run, 0, x->plan->n_tables);
+}
+
+struct status *restore_table_range(struct fiber *f, struct restore *x, struct job_run *run,
+                                   size_t first, size_t end)
+{
     const struct config *config = run->router->config;
     struct slicing s = {.x = x, .run = run, .a = x->d->a};
     s.chain = (struct chain){.name = x->plan->manifest, .moment = x->plan->moment};
@@ -393,7 +399,7 @@ struct status *restore_slices(struct fiber *f, struct restore *x, struct job_run
         TRY(place_open(f, s.a, run->job->url, &config->backup, &x->place));
         TRY(chain_load(f, x->place, s.a, &s.chain));
     }
-    for (size_t i = 0; i < x->plan->n_tables; i++) {
+    for (size_t i = first; i < end; i++) {
         const Sherd__V1__ArchiveSpace *space;
         for (int k = 0; (space = restore_space_at(&s.chain, k, x->old[i])) != NULL; k++) {
             s.bytes += space_bytes(space);
@@ -405,7 +411,7 @@ struct status *restore_slices(struct fiber *f, struct restore *x, struct job_run
         ((uint64_t)(config->shard_max_mb > 0 ? config->shard_max_mb : SHARD_MB_DEFAULT) << 20) / 4;
     s.slice_bytes = s.bytes / (s.nhelpers * LANES_A_NODE * SLICES_A_LANE);
     s.slice_bytes = s.slice_bytes < s.shard_bytes ? s.slice_bytes : s.shard_bytes;
-    for (uint32_t i = 0; i < x->plan->n_tables; i++) {
+    for (uint32_t i = (uint32_t)first; i < end; i++) {
         TRY(cut_table(f, &s, i));
         TRY(turn_share(f));
     }

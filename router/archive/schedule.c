@@ -4,7 +4,9 @@
  * their jobs has no such fiber.
  */
 #include "health.h"
+#include "trial.h"
 
+#include "catalog/site.h"
 #include "ddl/copy/move_plan.h"
 #include "ddl/copy/wipes.h"
 
@@ -41,6 +43,22 @@ int64_t archive_lag_ms(struct router *r, const Sherd__V1__ArchiveDesc *x)
     return ms > 0 ? ms : 0;
 }
 
+/* These series exist once a trial restore has succeeded. */
+static void measure_trial(const char *label, const Sherd__V1__ArchiveDesc *x, int64_t now_ms)
+{
+    static const char age[] = "sherd_archive_trial_seconds";
+    static const char estimate[] = "sherd_archive_restore_estimate_seconds";
+    if (x == NULL || x->trial_passed_ms == 0) {
+        metric_withdraw(age, label);
+        metric_withdraw(estimate, label);
+        return;
+    }
+    metric_publish(age, label, "Time since the archive's last successful trial restore",
+                   now_ms > x->trial_passed_ms ? (now_ms - x->trial_passed_ms) / 1000 : 0);
+    metric_publish(estimate, label, "How long a restore would take, by the last successful trial",
+                   (int64_t)(x->restore_ms + 999) / 1000);
+}
+
 /* x NULL: it is dropped. */
 static void measure(struct router *r, struct slice name, const Sherd__V1__ArchiveDesc *x)
 {
@@ -75,6 +93,7 @@ static void measure(struct router *r, struct slice name, const Sherd__V1__Archiv
     } else {
         metric_withdraw(damaged, label);
     }
+    measure_trial(label, x, now);
     mem_free(label);
 }
 
@@ -85,6 +104,53 @@ void archive_release(struct ddl *d, Sherd__V1__ArchiveDesc *x, const char *why)
     x->error = arena_printf(d->a, "its GC safepoint was released: %s", why);
     hold_release(d, x->id);
     ddl_put(d, archive_key(d, x->name), x);
+}
+
+void archive_expect(struct ddl *d, const char *why)
+{
+    if (version_has(meta_version(d->router->meta), FEATURE_SITE_ARCHIVES)) {
+        ddl_put_bytes(d, slice_str(META_KEY_ARCHIVE_EXPECTED), slice_str(why));
+    }
+}
+
+/* A restore takes the backup with the latest timestamp, which must be this site's from now on. */
+static struct status *pass_other_site(struct ddl *d, const char *url)
+{
+    struct place *p;
+    struct backups l;
+    uint64_t now;
+    TRY(place_open_own(d->f, d->router, d->a, url, &p));
+    struct status *st = backups_list(d->f, p, d->a, &l);
+    if (status_is(st, STATUS_NOT_FOUND)) { /* Each site has its own directory of that name. */
+        status_free(st);
+        return NULL;
+    }
+    TRY(st);
+    TRY(meta_timestamp(d->f, d->router->meta, &now));
+    return now > l.v[l.n - 1].to
+               ? NULL
+               : status_new(UNAVAILABLE, "the other site's last backup, of %s, is ahead of this site's clock",
+                            archive_time(d->a, l.v[l.n - 1].to));
+}
+
+struct status *archive_take_place(struct fiber *f, struct job_run *run)
+{
+    if (run->job->archive[0] == '\0') {
+        return NULL;
+    }
+    SCOPED_CHANGE(d, f, run->router);
+    Sherd__V1__ArchiveDesc *x;
+    TRY(job_own(&d, run));
+    TRY(archive_read(&d, run->job->archive, &x));
+    if (!x->is_inherited) {
+        return NULL;
+    }
+    TRY(site_need_writable(run->router, "BACKUP"));
+    TRY(place_claim(f, run->router, x->url, x->scope->text, x->id));
+    TRY(pass_other_site(&d, x->url));
+    x->is_inherited = false;
+    ddl_put(&d, archive_key(&d, x->name), x);
+    return ddl_commit(&d);
 }
 
 /* NULL: it keeps it. One that is only behind, as after a stop of the cluster, tries first. */
@@ -183,8 +249,13 @@ static struct status *look_at_archive(struct fiber *f, struct look *l, const cha
         return ddl_commit(&d);
     }
     bool is_full = is_full_due(l->r, x), is_due = is_full || are_changes_due(l->r, x);
-    if (x->is_paused || router_is_draining(l->r)) {
+    bool is_handed_over =
+        !site_is_writable(l->r) && version_has(meta_version(l->r->meta), FEATURE_SITE_ARCHIVES);
+    if (x->is_paused || router_is_draining(l->r) || is_handed_over) {
         return NULL;
+    }
+    if (!is_full && trial_is_due(l->r, x)) {
+        return trial_begin(&d, x, NULL);
     }
     return is_due ? backup_begin(&d, x, is_full, NULL) : health_look(&d, x);
 }

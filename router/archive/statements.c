@@ -3,6 +3,7 @@
 #include "health.h"
 #include "plan.h"
 #include "restore.h"
+#include "trial.h"
 
 #include "catalog/names.h"
 #include "catalog/site.h"
@@ -41,6 +42,11 @@ static struct status *set_option(Sherd__V1__ArchiveDesc *x, const struct command
         *ms = archive_duration_ms(v);
         is_good = *ms > 0;
         hint = "Give a number above zero with one of the units ms, s, m, h and d.";
+    } else if (strcmp(o->name, "trial") == 0 && has_schedule) {
+        x->trial_ms = archive_duration_ms(v);
+        is_good = x->trial_ms > 0 || strcasecmp(v, "off") == 0;
+        x->trial_error = x->trial_ms > 0 ? x->trial_error : NULL;
+        hint = "Give a number above zero with one of the units ms, s, m, h and d, or 'off'.";
     } else if (strcmp(o->name, "at") == 0 && has_schedule) {
         is_good = strlen(v) == 5 && strspn(v, DIGITS) == 2 && n < 24 && v[2] == ':' &&
                   strspn(v + 3, DIGITS) == 2 && v[3] < '6';
@@ -60,10 +66,16 @@ static struct status *set_option(Sherd__V1__ArchiveDesc *x, const struct command
                                  "%s", hint);
 }
 
-static struct status *set_options(Sherd__V1__ArchiveDesc *x, const struct command *c)
+static struct status *set_options(struct router *r, Sherd__V1__ArchiveDesc *x,
+                                  const struct command *c)
 {
+    uint64_t trial_ms = x->trial_ms;
     for (int i = 0; i < c->options.n; i++) {
         TRY(set_option(x, &c->options.v[i]));
+    }
+    if (x->trial_ms != trial_ms) {
+        TRY(version_need(meta_version(r->meta), FEATURE_TRIAL_RESTORES));
+        x->trial_since_ms = loop_wall_ms(r->loop);
     }
     return x->at_minute == 0 || x->full_ms % DAY_MS == 0
                ? NULL
@@ -143,7 +155,7 @@ static struct status *create_archive(struct ddl *d, struct statement *s)
     x.keep_ms = archive_duration_ms("14d");
     x.hold_ms = archive_duration_ms("6h");
     x.rate_mb = RATE_MB_DEFAULT;
-    TRY(set_options(&x, &s->c));
+    TRY(set_options(d->router, &x, &s->c));
     TRY(find_scope(d, s, &x.scope));
     TRY(meta_timestamp(d->f, d->router->meta, &x.id));
     TRY(place_claim(d->f, d->router, x.url, x.scope->text, x.id));
@@ -154,7 +166,7 @@ static struct status *alter_archive(struct ddl *d, const struct statement *s)
 {
     Sherd__V1__ArchiveDesc *x;
     TRY(archive_read(d, s->c.archive, &x));
-    TRY(set_options(x, &s->c));
+    TRY(set_options(d->router, x, &s->c));
     x->is_paused = s->c.pauses || (x->is_paused && !s->c.resumes);
     ddl_put(d, archive_key(d, x->name), x);
     return ddl_commit(d);
@@ -172,10 +184,12 @@ static struct status *drop_archive(struct ddl *d, struct statement *s)
         return NULL;
     }
     TRY(st);
-    if (s->c.with_files && place_is_restored_from(d->router, x->url)) {
+    const Sherd__V1__ArchiveJob *trial = trial_running(d->router, d->a);
+    uint64_t trial_id = trial != NULL && strcmp(trial->archive, x->name) == 0 ? trial->id : 0;
+    if (s->c.with_files && place_is_restored_from(d->router, x->url, trial_id)) {
         return status_sql(INVALID, "55006", "a restore is reading archive \"%s\"", x->name);
     }
-    uint64_t job = x->full_job != 0 ? x->full_job : x->job;
+    uint64_t job = x->full_job != 0 ? x->full_job : x->job != 0 ? x->job : trial_id;
     if (job != 0 && !x->is_paused) { /* or the next one would begin as this one ends */
         x->is_paused = true;
         ddl_put(d, archive_key(d, x->name), x);
@@ -189,6 +203,7 @@ static struct status *drop_archive(struct ddl *d, struct statement *s)
     TRY(s->c.with_files ? place_open_own(d->f, d->router, d->a, x->url, &p) : NULL);
     ddl_delete(d, archive_key(d, x->name));
     hold_release(d, x->id);
+    archive_expect(d, arena_printf(d->a, "archive \"%s\" was dropped", x->name));
     TRY(ddl_commit(d));
     return p == NULL
                ? NULL
@@ -214,6 +229,30 @@ static struct status *verify(struct ddl *d, const struct statement *s)
     archive_notice(s->env.session, "backups: %d; their %" PRIu64 " bytes of rows are %s", v.count,
                    v.bytes, s->c.is_quick ? "there" : "whole");
     return NULL;
+}
+
+static struct status *verify_by_trial(struct ddl *d, struct statement *s)
+{
+    if (s->c.archive == NULL) {
+        return status_hint(status_new(UNSUPPORTED, "a trial restore needs the name of an archive"),
+                           "It compares the backup with this cluster. To try other backups, run "
+                           "RESTORE ... WITH (pause_jobs = true) and \"sherd check\".");
+    }
+    Sherd__V1__ArchiveDesc *x;
+    TRY(site_need_writable(d->router, "a trial restore"));
+    TRY(archive_read(d, s->c.archive, &x));
+    const Sherd__V1__ArchiveJob *other = trial_running(d->router, d->a);
+    return other != NULL ? job_await_end(d, other->id) : trial_begin(d, x, &s->run);
+}
+
+static struct status *expect_no_archive(struct ddl *d)
+{
+    if (archives_list(d->router, d->a).n > 0) {
+        return status_hint(status_sql(INVALID, "55000", "this cluster still has an archive"),
+                           "Drop its archives first.");
+    }
+    ddl_delete(d, slice_str(META_KEY_ARCHIVE_EXPECTED));
+    return ddl_commit(d);
 }
 
 /* ---- backups and restores ---- */
@@ -247,7 +286,7 @@ static struct status *backup_once(struct ddl *d, struct statement *s)
     Sherd__V1__ArchiveDesc x = SHERD__V1__ARCHIVE_DESC__INIT;
     Sherd__V1__ArchiveJob *job;
     x.rate_mb = RATE_MB_DEFAULT;
-    TRY(set_options(&x, &s->c));
+    TRY(set_options(d->router, &x, &s->c));
     TRY(find_scope(d, s, &x.scope));
     TRY(claim_for_backup(d, s->c.url, x.scope->text, 0));
     TRY(job_new(d, arena_printf(d->a, "BACKUP %s", x.scope->text), s->c.url, &job));
@@ -316,6 +355,15 @@ static struct status *claim(struct ddl *d, const struct statement *s, Sherd__V1_
     return NULL;
 }
 
+/* A restore does not need the identity file. If that cannot be read, the place counts as an archive's. */
+static bool is_place_of_archive(struct ddl *d, struct place *p)
+{
+    Sherd__V1__ArchiveIdentity *id;
+    return status_consume(place_get(d->f, p, ARCHIVE_IDENTITY, &sherd__v1__archive_identity__descriptor,
+                                    d->a, (void **)&id)) ||
+           id->archive_id != 0;
+}
+
 static struct status *restore(struct ddl *d, struct statement *s)
 {
     const struct command *c = &s->c;
@@ -353,6 +401,10 @@ static struct status *restore(struct ddl *d, struct statement *s)
     }
     TRY(job_new(d, "", url, &job));
     job->is_restore = true;
+    if ((c->level == LEVEL_CLUSTER || c->level == LEVEL_DATABASE) &&
+        version_has(meta_version(d->router->meta), FEATURE_SITE_ARCHIVES)) {
+        job->is_from_archive = is_place_of_archive(d, p);
+    }
     job->rate_mb = options.rate_mb;
     job->claims = ARENA_ARRAY(d->a, char *, c->targets.n + 1);
     bool claims_all = c->level == LEVEL_CLUSTER || c->level == LEVEL_ROLE;
@@ -395,8 +447,11 @@ static struct status *attempt(struct fiber *f, struct session *session, struct s
     case VERB_DROP:
         return drop_archive(&d, s);
     case VERB_VERIFY:
-        return verify(&d, s);
+        return s->c.is_trial ? verify_by_trial(&d, s) : verify(&d, s);
     case VERB_BACKUP:
+        if (s->c.is_not_needed) {
+            return expect_no_archive(&d);
+        }
         return s->c.archive != NULL ? backup_archive(&d, s) : backup_once(&d, s);
     default:
         return restore(&d, s);
@@ -408,7 +463,9 @@ static struct status *see_end(struct fiber *f, struct session *s, struct active_
     SCOPED_ARENA(a);
     const Sherd__V1__ArchiveJob *record = job->record;
     uint64_t id = record->id;
-    const char *what = record->is_restore ? "restored" : "backed up";
+    const char *what = record->is_trial     ? "the trial restore matches the data"
+                       : record->is_restore ? "restored"
+                                            : "backed up";
     bool has_failed = job->failure != NULL, goes_on;
     struct status *st = registry_await(f, job, &goes_on);
     uint64_t moment = st == NULL ? job->result : 0;

@@ -94,7 +94,9 @@ static const char *occupant(struct router *r, struct arena *a,
                             const Sherd__V1__ArchiveIdentity *found,
                             const Sherd__V1__ArchiveIdentity *mine)
 {
-    if (found->cluster != mine->cluster) {
+    /* An archive keeps its id when it passes to the other site of a pair. */
+    bool is_same_archive = mine->archive_id != 0 && found->archive_id == mine->archive_id;
+    if (found->cluster != mine->cluster && !is_same_archive) {
         return "another cluster";
     }
     struct records l = archives_list(r, a);

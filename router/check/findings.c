@@ -220,6 +220,16 @@ static struct tally *tally_of(struct checker *c, const struct finding *found)
 
 struct status *check_report(struct checker *c, struct finding found)
 {
+    if (c->out == NULL) { /* unpublished.h */
+        const struct plan_env *env = &c->x->env;
+        return status_sql(INVALID, "XX001",
+                          "the consistency check of table %s in database \"%s\" has found: %s%s",
+                          check_table_name(c, found.table),
+                          catalog_database_by_id(env->catalog, env->database_id)->name,
+                          problem_names[found.problem],
+                          found.object != NULL ? arena_printf(c->row_arena, " (%s)", found.object)
+                                               : "");
+    }
     struct tally *tally = tally_of(c, &found);
     if (key_set_find(&tally->listed_rows, found.row_key) != NULL) {
         return NULL;

@@ -364,6 +364,13 @@ static void put_archive(struct router *r, const Sherd__V1__ArchiveDesc *x, struc
     jw_uint(w, "full_ms", (uint64_t)x->last_full_ms);
     jw_uint(w, "verified_ms", (uint64_t)x->verified_ms);
     jw_uint(w, "keep_ms", x->keep_ms);
+    jw_uint(w, "gap_start_ms", (uint64_t)tso_wall_ms(x->gap_from));
+    jw_uint(w, "gap_end_ms", (uint64_t)tso_wall_ms(x->gap_to));
+    jw_bool(w, "is_damaged", x->damage[0] != '\0');
+    jw_uint(w, "trial_every_ms", x->trial_ms);
+    jw_uint(w, "trial_passed_ms", (uint64_t)x->trial_passed_ms);
+    jw_text(w, "trial_error", x->trial_error);
+    jw_uint(w, "restore_ms", x->restore_ms);
     jw_object_end(w);
 }
 

@@ -126,6 +126,23 @@ static double room_for_replicas(double *rooms, size_t nodes, size_t replicas)
     return room;
 }
 
+struct status *outlook_room(struct ddl *d, const Sherd__V1__TableDesc *t, double *out_bytes)
+{
+    SCOPED_ARENA(a);
+    Sherd__V1__MetaStatusReply *status = NULL;
+    TRY(meta_node_status(d->f, d->router->meta, a, &status));
+    double *rooms = ARENA_ARRAY(a, double, status->n_nodes + 1);
+    size_t nodes = 0;
+    for (size_t i = 0; i < status->n_nodes; i++) {
+        const Sherd__V1__NodeStatus *n = status->nodes[i];
+        if (n->alive && n->node->role_shard && (n->room != 0 || n->low_on_space)) {
+            rooms[nodes++] = (double)n->room;
+        }
+    }
+    *out_bytes = room_for_replicas(rooms, nodes, replicas_of(d, t));
+    return NULL;
+}
+
 struct status *outlook_check_room(struct ddl *d, const Sherd__V1__TableDesc *t, uint64_t bytes)
 {
     const char *what = arena_printf(d->a, "the change of table \"%s\"", t->name);
@@ -142,21 +159,11 @@ struct status *outlook_warn(struct ddl *d, struct session *s, const Sherd__V1__T
     if (!progress_is_long(0, bytes)) {
         return NULL;
     }
-    SCOPED_ARENA(a);
-    Sherd__V1__MetaStatusReply *status = NULL;
-    struct status *st = meta_node_status(d->f, d->router->meta, a, &status);
+    double room = 0;
+    struct status *st = outlook_room(d, t, &room);
     if (st != NULL) {
         return progress_go_on(d->f, st);
     }
-    double *rooms = ARENA_ARRAY(a, double, status->n_nodes + 1);
-    size_t nodes = 0;
-    for (size_t i = 0; i < status->n_nodes; i++) {
-        const Sherd__V1__NodeStatus *n = status->nodes[i];
-        if (n->alive && n->node->role_shard && (n->room != 0 || n->low_on_space)) {
-            rooms[nodes++] = (double)n->room;
-        }
-    }
-    double room = room_for_replicas(rooms, nodes, replicas_of(d, t));
     if ((double)bytes <= room) {
         return NULL;
     }

@@ -20,6 +20,9 @@ struct status *outlook_count(struct ddl *d, struct progress *p, const Sherd__V1_
 /* The same for rows of which so many new bytes were made. It also estimates whether all will fit. */
 struct status *outlook_count_built(struct ddl *d, struct progress *p, const Sherd__V1__TableDesc *t,
                                    int rows, uint64_t bytes) STATUS_MUST_CHECK;
+/* How many new bytes of t fit before a disk is low; infinite if no node has said. It can fail as any call. */
+struct status *outlook_room(struct ddl *d, const Sherd__V1__TableDesc *t,
+                            double *out_bytes) STATUS_MUST_CHECK;
 /* Warns the client at once if the nodes have no room for so many new bytes of t. */
 struct status *outlook_check_room(struct ddl *d, const Sherd__V1__TableDesc *t,
                                   uint64_t bytes) STATUS_MUST_CHECK;

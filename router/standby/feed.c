@@ -5,6 +5,7 @@
  */
 #include "feed.h"
 
+#include "duties.h"
 #include "feed_rows.h"
 #include "link.h"
 #include "run.h"
@@ -289,6 +290,7 @@ static struct status *poll(struct ddl *d, struct arena *a, const Sherd__V1__Stan
         x.reply->borders = ARENA_ARRAY(a, ProtobufCBinaryData, x.count + 1);
         shard_map_scan(meta, slice_str(""), slice_str(""), add_border, &x);
     }
+    x.reply->duties = duties_own(d->router, a);
     reply->polled = x.reply;
     return NULL;
 }

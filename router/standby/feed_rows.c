@@ -10,6 +10,7 @@
 #include "feed_rows.h"
 
 #include "api/survey.h"
+#include "archive/trial.h"
 #include "base/buggify.h"
 #include "base/order.h"
 #include "base/scoped.h"
@@ -206,6 +207,23 @@ static struct metric *pages_read(bool is_from_notes)
                           "Pages of rows that the shards have read for a standby");
 }
 
+/* Leaves out the rows of a trial restore, which would only fill the standby's disks. */
+static void put_versions(struct buf *out, struct slice versions, const Sherd__V1__ArchiveJob *trial)
+{
+    if (trial == NULL || trial->first_table_id == 0) {
+        buf_put_slice(out, versions);
+        return;
+    }
+    struct reader r;
+    struct row_version v;
+    for (reader_init(&r, versions); row_version_read(&r, &v);) {
+        uint32_t table_id = v.key.len >= sizeof(uint32_t) ? get_u32(v.key.data) : 0;
+        if (table_id < trial->first_table_id || table_id > trial->last_table_id) {
+            row_version_put(out, &v);
+        }
+    }
+}
+
 static struct status *read_page(struct fiber *f, struct round_read *x, struct read_part *part)
 {
     SCOPED_ARENA(a);
@@ -237,7 +255,7 @@ static struct status *read_page(struct fiber *f, struct round_read *x, struct re
         part->is_put_off = true; /* The long rows of many shards would not fit into one message. */
         return NULL;
     }
-    buf_put_slice(&part->versions, pb_slice(reply->versions));
+    put_versions(&part->versions, pb_slice(reply->versions), trial_running(x->router, a));
     x->bytes += reply->versions.len;
     part->size += reply->size;
     part->is_done = reply->left == NULL;

@@ -11,6 +11,7 @@
  */
 #include "follow.h"
 
+#include "duties.h"
 #include "marks.h"
 #include "rounds.h"
 
@@ -296,6 +297,7 @@ static struct status *poll_primary(struct fiber *f, struct rounds *x)
     if (reply->polled->epoch > x->progress.held_from) {
         return stop(x);
     }
+    TRY(duties_store(f, x->run, reply->polled->duties));
     x->primary_now = reply->polled->now;
     x->drawn_ms = x->progress.contact_ms;
     x->progress.confirmed = reply->polled->confirmed;

@@ -6,6 +6,7 @@
  */
 #include "orders.h"
 
+#include "duties.h"
 #include "feed.h"
 #include "link.h"
 #include "roles.h"
@@ -80,8 +81,8 @@ static char *guess_way_back(const struct ddl *d, const struct conninfo *c)
                            (const char *[]){"host", hosts, "port", ports, "hostaddr", NULL, NULL});
 }
 
-struct status *order_send(const struct ddl *d, const Sherd__V1__SiteDesc *site,
-                          Sherd__V1__SiteVerb verb, Sherd__V1__SiteDesc **out)
+struct status *order_call(const struct ddl *d, const Sherd__V1__SiteDesc *site,
+                          Sherd__V1__SiteVerb verb, Sherd__V1__SiteReply **out)
 {
     struct conninfo c;
     TRY(conninfo_parse(d->a, site->connection, &c));
@@ -108,6 +109,16 @@ struct status *order_send(const struct ddl *d, const Sherd__V1__SiteDesc *site,
     if (reply->site == NULL || reply->site->change == NULL) {
         return status_sql(INVALID, "08P01", "the other site has not told its role");
     }
+    *out = reply;
+    return NULL;
+}
+
+struct status *order_send(const struct ddl *d, const Sherd__V1__SiteDesc *site,
+                          Sherd__V1__SiteVerb verb, Sherd__V1__SiteDesc **out)
+{
+    Sherd__V1__SiteReply *reply = NULL;
+    TRY(order_call(d, site, verb, &reply));
+    ASSERT(reply != NULL);
     *out = reply->site;
     return NULL;
 }
@@ -171,6 +182,7 @@ static void learn_settings(Sherd__V1__SiteDesc *site, const Sherd__V1__SiteDesc 
 
 static void begin_demotion(Sherd__V1__SiteDesc *site)
 {
+    ASSERT(is_writer(site));
     site->role = ROLE(DEMOTING);
     site->change->demoted = 0;
     site->change->must_tell = false;
@@ -229,6 +241,9 @@ static struct status *check(struct ddl *d, const Sherd__V1__SiteRequest *q,
                                           what[0] != '\0' ? what : "a job"),
                                "Wait for its end, or cancel it; \"sherd jobs\" lists it.");
         }
+    }
+    if (is_writer(site)) {
+        duties_back_up(d->f, d->router);
     }
     return NULL;
 }
@@ -394,6 +409,9 @@ struct status *roles_answer(struct fiber *f, struct router *r, struct arena *a,
     } while (status_is(st, STATUS_CONFLICT));
     if (st == NULL) {
         st = await_effect(f, r, a, q, &reply->site);
+    }
+    if (st == NULL && q->order->verb == ORDER(ASK)) {
+        reply->duties = duties_own(r, a);
     }
     fiber_set_deadline(f, deadline);
     return st;

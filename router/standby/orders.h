@@ -24,6 +24,9 @@ static inline void site_need_change(struct arena *a, Sherd__V1__SiteDesc *site)
 /* *out is the other site's record afterwards, in d's arena. NOT_FOUND means that it is not of this pair. */
 struct status *order_send(const struct ddl *d, const Sherd__V1__SiteDesc *site,
                           Sherd__V1__SiteVerb verb, Sherd__V1__SiteDesc **out) STATUS_MUST_CHECK;
+/* The same with the whole reply. */
+struct status *order_call(const struct ddl *d, const Sherd__V1__SiteDesc *site,
+                          Sherd__V1__SiteVerb verb, Sherd__V1__SiteReply **out) STATUS_MUST_CHECK;
 /* M12: adds to d's change that this site gives way, if the other one has a later promotion. */
 struct status *order_yield(struct ddl *d, Sherd__V1__SiteDesc *site,
                            const Sherd__V1__SiteDesc *other) STATUS_MUST_CHECK;

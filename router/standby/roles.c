@@ -13,6 +13,7 @@
 #include "roles.h"
 
 #include "ddl/copy/holds.h"
+#include "duties.h"
 #include "feed.h"
 #include "follow.h"
 #include "marks.h"
@@ -25,6 +26,7 @@
 #include "api/status_pb.h"
 #include "base/audit.h"
 #include "base/buggify.h"
+#include "base/check.h"
 #include "base/log.h"
 #include "metadata/bases.h"
 #include "metadata/site_status.h"
@@ -69,9 +71,29 @@ static void audit_role(const struct step *s)
     audit_end(a, false);
 }
 
+/* Whether the job may make this move of the diagram above. Statements and orders make the others. */
+static bool is_move(const struct step *s, Sherd__V1__SiteRole to)
+{
+    Sherd__V1__SiteStage stage = s->change->stage;
+    switch (s->site->role) {
+    case ROLE(PROMOTING):
+        return to == (stage == STAGE(SEAL) || stage == STAGE(RESUME) ? ROLE(PRIMARY)
+                      : stage == STAGE(GIVE_UP)                      ? ROLE(STANDBY)
+                                                                     : ROLE(PROMOTING));
+    case ROLE(DEMOTING):
+        return to == ROLE(DEMOTED);
+    case ROLE(REJOINING):
+        return to == ROLE(STANDBY);
+    default:
+        return to == s->site->role;
+    }
+}
+
 static struct status *store(const struct step *s, Sherd__V1__SiteRole role,
                             Sherd__V1__SiteStage stage)
 {
+    ASSERT(is_move(s, role));
+    ASSERT((role == ROLE(PROMOTING)) == (stage != STAGE(NONE)));
     bool has_given_up = s->change->stage == STAGE(GIVE_UP); /* The statement tells why. */
     bool is_new_role = s->site->role != role;
     s->site->role = role;
@@ -166,7 +188,11 @@ static struct status *demote_other(const struct step *s)
         if (st != NULL) {
             LOGW("standby", "promoting without the primary's last commits: %s", st->message);
         }
+        bool has_left_pair = status_is(st, STATUS_NOT_FOUND);
         status_free(st);
+        if (has_left_pair) {
+            TRY(duties_leave(s->d));
+        }
         return store(s, ROLE(PROMOTING), STAGE(UNDO));
     }
     struct status *copied = set_error(s->d, s->change, st);
@@ -197,6 +223,8 @@ static struct status *go_to_mark(const struct step *s)
     struct ddl *d = s->d;
     Sherd__V1__SiteChange *change = s->change;
     Sherd__V1__StandbyMark *mark = NULL;
+    /* M12: only the operator can allow a promotion while the other site may accept writes. */
+    ASSERT(change->accepts_loss || (change->demoted != 0 && change->demoted != UINT64_MAX));
     TRY(run_fence(d->f, s->run));
     TRY(marks_publish(d->f, s->run, change->at));
     TRY(marks_shown(d->router, d->a, &mark));
@@ -246,12 +274,15 @@ static struct status *accept_writes(const struct step *s)
  * reads a dropped or truncated table fails, instead of missing rows. */
 static struct status *seal(const struct step *s)
 {
+    ASSERT(s->change->promoted != 0);
+    ASSERT(s->change->must_tell); /* M12 */
     TRY(shards_raise_watermarks(&s->shards, s->change->promoted));
     TRY(run_fence(s->d->f,
                   s->run)); /* No wipe of an earlier try may come after the first writes. */
     if (!bug_on(BUG_STANDBY_KEEP_STRAYS)) {
         TRY(rewind_strays(s->d->f, s->run));
     }
+    TRY(duties_take_over(s->d));
     s->site->promotions++;
     return accept_writes(s);
 }
@@ -331,6 +362,13 @@ static struct status *rejoin(const struct step *s)
 {
     struct ddl *d = s->d;
     uint64_t local = 0;
+    ASSERT(s->change->promoted != 0); /* M13: the sites have a moment in common. */
+    /* This site may be promoted again before its first poll. A repeated step finds the archives gone. */
+    if (!meta_get(d->router->meta, slice_str(META_KEY_DUTIES), NULL, NULL)) {
+        Sherd__V1__PrimaryDuties *duties = duties_own(d->router, d->a);
+        duties->n_slots = 0;
+        TRY(duties_store(d->f, s->run, duties));
+    }
     TRY(takeover_end_work(d->f, s->run));
     TRY(run_fence(d->f, s->run));
     if (!site_lost_nothing(s->change) && !bug_on(BUG_STANDBY_NO_REWIND)) {

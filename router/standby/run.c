@@ -8,6 +8,7 @@
 #include "archive/refill.h"
 #include "base/buggify.h"
 #include "base/catalog_memory.h"
+#include "base/check.h"
 #include "ddl/copy/copy_job.h"
 #include "ddl/table/temporary.h"
 #include "router_shared.h"
@@ -66,6 +67,7 @@ struct status *run_fence(struct fiber *f, struct site_run *run)
         TRY(shards_fence_runs(&(struct range_caller){.f = f, .router = run->router, .a = d.a},
                               version));
     }
+    ASSERT(version > run->version); /* M2: fences never fall. */
     run->version = version;
     return NULL;
 }
@@ -107,6 +109,7 @@ static void write_share(struct fiber *f, void *arg)
 struct status *run_write_rows(struct fiber *f, const struct site_run *run,
                               const struct slice *versions, size_t count)
 {
+    ASSERT(run->version != 0); /* M2: a run writes only behind its fence. */
     struct writer writers[WRITERS_MAX] = {0};
     struct fan fan;
     size_t total = 0;

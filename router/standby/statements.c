@@ -1,6 +1,7 @@
 /* See statements.h. A statement stores what is to happen, and waits while the site's job does it (roles.c). */
 #include "statements.h"
 
+#include "duties.h"
 #include "feed.h"
 #include "follow.h"
 #include "link.h"
@@ -12,6 +13,8 @@
 #include "api/status_pb.h"
 #include "archive/archive.h"
 #include "archive/command.h"
+#include "archive/jobs.h"
+#include "base/order.h"
 #include "ddl/copy/copy_job.h"
 #include "ddl/subscription/record.h"
 #include "metadata/site_status.h"
@@ -32,6 +35,7 @@
 #define REPEAT_HINT "Repeat the switchover or promotion on the standby, with the same options."
 
 enum {
+    ASK_PATIENCE_MS = 2000,
     YIELD_PATIENCE_MS = 10000,
     LOST_YIELD_PATIENCE_MS = 1000, /* for a site that has just not answered */
 };
@@ -44,7 +48,8 @@ struct statement {
     int ignores_regions; /* -1 if it is not given */
     uint64_t at;
     int64_t delay_ms, hold_ms; /* -1 if it is not given */
-    bool was_primary;          /* or was demoted, and has not been a standby since */
+    bool has_announced;
+    bool was_primary; /* or was demoted, and has not been a standby since */
 };
 
 struct action {
@@ -76,6 +81,12 @@ static struct status *left_running(struct status *cause)
     return status_hint(st, "The change goes on. Repeat the command to wait for it.");
 }
 
+static struct status *flush_notices(struct fiber *f, const struct statement *x)
+{
+    struct sink *sink = session_sink(x->session);
+    return sink != NULL && sink->flush_notices != NULL ? sink->flush_notices(f, sink) : NULL;
+}
+
 /* Waits while the site has this role. *out is in the arena. */
 static struct status *await_role_end(struct fiber *f, struct statement *x, struct arena *a,
                                      Sherd__V1__SiteRole role, struct site_status *out)
@@ -92,8 +103,7 @@ static struct status *await_role_end(struct fiber *f, struct statement *x, struc
             s.site->change->stage != STAGE(GIVE_UP)) {
             told = arena_strdup(a, s.error);
             NOTICE(x, "trying again: %s", told);
-            struct sink *sink = session_sink(x->session);
-            st = sink != NULL && sink->flush_notices != NULL ? sink->flush_notices(f, sink) : NULL;
+            st = flush_notices(f, x);
         } else {
             st = site_await_news(f, r);
         }
@@ -193,6 +203,12 @@ static struct status *finish_promotion(struct fiber *f, struct statement *x)
         return NULL;
     }
     warn_of_clock(x, a, change->promoted);
+    struct records archives = archives_list(r, a);
+    for (int i = 0; i < archives.n; i++) {
+        const Sherd__V1__ArchiveDesc *archive = archives.v[i];
+        NOTICE(x, "archive \"%s\" has passed to this site, and %s", archive->name,
+               archive->is_paused ? "is paused" : "goes on with a full backup");
+    }
     if (change->is_lossy && subscriptions_all(r, a).n > 0) {
         NOTICE(
             x,
@@ -236,6 +252,43 @@ static struct status *finish_rejoin(struct fiber *f, struct statement *x)
 }
 
 /* ---- promotions ---- */
+
+/* Says beforehand what becomes of the primary's slots and archives. If the primary is not asked or does not
+ * answer, the last poll counts, and the site's job reports the state of the link. */
+static struct status *announce_duties(struct ddl *d, struct statement *x,
+                                      const Sherd__V1__SiteDesc *site)
+{
+    SCOPED_CHANGE(reading, d->f, d->router);
+    Sherd__V1__PrimaryDuties *duties = NULL;
+    Sherd__V1__SiteReply *reply = NULL;
+    TRY(duties_read(&reading, &duties));
+    uint64_t limit_ns = loop_clock_ns(d->router->loop) + ms_to_ns(ASK_PATIENCE_MS);
+    uint64_t deadline = fiber_set_deadline(d->f, earlier_time(fiber_deadline(d->f), limit_ns));
+    if (!x->accepts_loss && !status_consume(order_call(d, site, ORDER(ASK), &reply))) {
+        duties = reply->duties;
+    }
+    fiber_set_deadline(d->f, deadline);
+    x->has_announced = true;
+    if (duties == NULL) {
+        return NULL;
+    }
+    if (duties->n_slots > 0) {
+        struct status *st =
+            status_sql(INVALID, "01000", "the change of roles will end these replication slots: %s",
+                       duties_slot_names(d->a, duties));
+        session_notice(x->session,
+                       status_hint(st, "Their consumers need a new slot and a new snapshot."),
+                       "WARNING");
+    }
+    bool are_ended = !version_has(meta_version(d->router->meta), FEATURE_SITE_ARCHIVES);
+    for (size_t i = 0; are_ended && i < duties->n_archives; i++) {
+        session_warn(x->session, "01000",
+                     arena_printf(d->a,
+                                  "archive \"%s\" will end, because the upgrade is not finished",
+                                  duties->archives[i]->name));
+    }
+    return flush_notices(d->f, x);
+}
 
 static struct status *begin_promotion(struct ddl *d, struct statement *x, Sherd__V1__SiteDesc *site,
                                       bool is_switchover)
@@ -281,6 +334,9 @@ static struct status *begin_promotion(struct ddl *d, struct statement *x, Sherd_
     if (x->at != UINT64_MAX && x->at > change->attempt) { /* It would keep the mistake too. */
         return status_hint(REFUSE("the time %s is in the future", archive_time(d->a, x->at)),
                            "Give the time with its offset from UTC, such as +02.");
+    }
+    if (!x->has_announced) {
+        TRY(announce_duties(d, x, site));
     }
     site->role = ROLE(PROMOTING);
     change->stage = STAGE(DEMOTE);
@@ -514,8 +570,7 @@ static struct status *drop(struct ddl *d, struct statement *x, Sherd__V1__SiteDe
                      "the old primary has not been demoted, and must not be started again");
     }
     if (site->promotions > 0 && /* The reminder of the status ends with the pair. */
-        records_list(d->router, d->a, "archive/desc/", &sherd__v1__archive_desc__descriptor).n ==
-            0) {
+        archives_list(d->router, d->a).n == 0) {
         session_warn(x->session, "01000", "this site has been promoted, and has no archive");
     }
     feed_end(d);

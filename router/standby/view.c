@@ -1,6 +1,7 @@
 /* The view sherd_standby. */
 #include "statements.h"
 
+#include "duties.h"
 #include "metadata/site_status.h"
 #include "metadata/timestamps.h"
 #include "session/identity.h"
@@ -35,6 +36,10 @@ FILL(sherd_standby)
     if (may_see && s.site->connection[0] != '\0') {
         TRY(conninfo_parse(m.a, s.site->connection, &other));
     }
+    SCOPED_CHANGE(d, f, x->env.router);
+    Sherd__V1__PrimaryDuties *duties = NULL;
+    TRY(duties_read(&d, &duties));
+    duties = duties != NULL ? duties : duties_own(d.router, d.a);
     put_text(&m, s.role);
     put_text(&m, s.state);
     put_span(&m, s.lag_ms);
@@ -50,7 +55,7 @@ FILL(sherd_standby)
     put_moment(&m, s.site->change->kept);
     put_unless_empty(&m, may_see ? s.error : "");
     put_datum(&m, datum_bool(s.is_stuck));
-    put_datum(&m, DATUM_NULL);
+    put_unless_empty(&m, duties_slot_names(m.a, duties));
     row_end(&m);
     return NULL;
 }

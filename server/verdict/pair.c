@@ -76,6 +76,7 @@ void pair_judge(struct node *n, Sherd__V1__MetaStatusReply *r, struct diagnosis 
     sherd__v1__pair_status__init(r->pair);
     r->pair->role = arena_strdup(l->arena, s.role);
     r->pair->state = arena_strdup(l->arena, s.state);
+    r->pair->is_writable = s.site->role == ROLE(PRIMARY);
     r->pair->lag_ms = s.lag_ms;
     r->pair->summary = summary_of(l->arena, &s);
     judge(l, &s, r->n_archives);
@@ -95,7 +96,7 @@ void pair_publish(const Sherd__V1__PairStatus *pair)
         metric_withdraw(lag[0], "");
     }
     if (pair != NULL) {
-        metric_publish(writable[0], "", writable[1], strcmp(pair->role, "primary") == 0);
+        metric_publish(writable[0], "", writable[1], pair->is_writable);
     } else {
         metric_withdraw(writable[0], "");
     }

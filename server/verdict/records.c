@@ -18,6 +18,7 @@
 enum {
     LATE_INTERVALS = 3,
     LATE_BACKUP_MS = 15 * 60000, /* beyond those intervals */
+    LATE_TRIAL_MS = 30000,       /* beyond two of its intervals */
     WAY_BACK_DEAD_MS = 60000,
     SWITCH_UNFINISHED_S = 60,
     SETTINGS_KIND = '=', /* ACL_SETTINGS of router/catalog/acl.h */
@@ -39,6 +40,8 @@ static void list_archive(Sherd__V1__MetaStatusReply *r, const Sherd__V1__Archive
     sherd__v1__archive_status__init(s);
     s->name = x->name;
     s->damage = x->damage;
+    s->trial_passed_ms = x->trial_passed_ms;
+    s->restore_ms = x->restore_ms;
     s->needs_full = archive_needs_full(x);
     s->has_only_tables = x->scope->n_tables > 0;
     s->databases = ARENA_ARRAY(a, char *, x->scope->n_databases + 1);
@@ -51,6 +54,23 @@ static void list_archive(Sherd__V1__MetaStatusReply *r, const Sherd__V1__Archive
     r->archives[r->n_archives++] = s;
 }
 
+static void judge_trial(const struct survey *s, const Sherd__V1__ArchiveDesc *x)
+{
+    int64_t since_ms =
+        x->trial_passed_ms > x->trial_since_ms ? x->trial_passed_ms : x->trial_since_ms;
+    if (x->trial_error[0] != '\0') {
+        diagnosis_add(s->findings, CONDITION_TRIAL_RESTORE_FAILED,
+                      "the trial restore of archive \"%s\" has failed: %s", x->name, x->trial_error)
+            ->subject = x->name;
+    } else if (x->trial_ms != 0 &&
+               s->now_ms - since_ms > (int64_t)(2 * x->trial_ms) + LATE_TRIAL_MS) {
+        diagnosis_add(s->findings, CONDITION_TRIAL_RESTORE_OVERDUE,
+                      "archive \"%s\" has had no successful trial restore since %s", x->name,
+                      archive_time(s->findings->arena, tso_of_wall(since_ms)))
+            ->subject = x->name;
+    }
+}
+
 static void judge_archive(const struct survey *s, void *record)
 {
     const Sherd__V1__ArchiveDesc *x = record;
@@ -58,6 +78,7 @@ static void judge_archive(const struct survey *s, void *record)
         return;
     }
     list_archive(s->status, x, s->findings->arena);
+    judge_trial(s, x);
     const char *error = x->error[0] != '\0' ? x->error : x->full_error;
     if (error[0] != '\0' && !x->is_paused) {
         diagnosis_add(s->findings, CONDITION_ARCHIVE_FAILING, "archive \"%s\" is failing: %s",
@@ -266,15 +287,19 @@ void records_judge(struct node *n, Sherd__V1__MetaStatusReply *r, struct diagnos
         {"db/", &sherd__v1__database_desc__descriptor, judge_switch},
         {"db/", &sherd__v1__database_desc__descriptor, judge_publications},
     };
-    /* Subscriptions and migrations run on the primary of a pair, which alone has their slots. */
+    /* All of these run on the primary of a pair. */
     struct site_status pair;
-    bool is_primary = !site_status_read(n->meta, l->arena, 0, &pair) ||
-                      pair.site->role == SHERD__V1__SITE_ROLE__SITE_PRIMARY;
+    if (site_status_read(n->meta, l->arena, 0, &pair) &&
+        pair.site->role != SHERD__V1__SITE_ROLE__SITE_PRIMARY) {
+        return;
+    }
     for (size_t i = 0; i < sizeof(kinds) / sizeof(*kinds); i++) {
-        if (!is_primary && kinds[i].judge != judge_archive) {
-            continue;
-        }
         struct survey s = {n, r, l, loop_wall_ms(n->loop), kinds[i].type, kinds[i].judge};
         meta_scan(n->meta, slice_str(kinds[i].prefix), visit, &s);
+    }
+    struct slice why;
+    if (r->n_archives == 0 && meta_get(n->meta, slice_str(META_KEY_ARCHIVE_EXPECTED), &why, NULL)) {
+        diagnosis_add(l, CONDITION_ARCHIVE_MISSING, "this cluster has no archive (%.*s)",
+                      (int)why.len, (const char *)why.data);
     }
 }

@@ -15,7 +15,7 @@ import tempfile
 
 # From the bottom to the top. "top" creates the router and connects its layers.
 LAYERS = ["txn", "jobs", "bulk", "catalog", "schema", "analyze", "upstream", "print", "stats", "plan", "exec", "ddl", "session",
-          "stream", "decoding", "large", "cron", "subscription", "archive", "standby", "check", "diff", "observe", "plpgsql",
+          "stream", "decoding", "large", "cron", "subscription", "check", "archive", "standby", "diff", "observe", "plpgsql",
           "pg_catalog", "login", "frontend", "console", "top"]
 # The layers of the files that are in no layer's folder. router.h only declares; the symbols show who calls what.
 OUTSIDE = {

@@ -23,6 +23,8 @@
 #include "sherd/v1/archive.pb-c.h"
 
 #define ARCHIVE_IDENTITY "sherd-archive"
+/* A key of the metadata. Its value says in words why the cluster should have an archive. */
+#define META_KEY_ARCHIVE_EXPECTED "archive/expected"
 
 /* ---- places ---- */
 

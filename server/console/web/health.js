@@ -9,7 +9,7 @@ import { count, list, plural, sentence, span, tableName } from './format.js';
 const BLOCKED_MS = 3000;
 const SLOW_MS = 10000;
 /** The page that shows more about a condition, by a part of its name. @type {[RegExp, string, string][]} */
-const PAGES = [[/Slot|WayBack/, 'Show the slots', 'operations'], [/Archive|Backup/, 'Show the backups', 'operations'],
+const PAGES = [[/Slot|WayBack/, 'Show the slots', 'operations'], [/Archive|Backup|Restore/, 'Show the backups', 'operations'],
   [/Subscription/, 'Show the jobs', 'operations'], [/Keys/, 'Show the settings', 'operations'],
   [/Node|Majority|Leader|Link|Disk|Space|Underreplicated/, 'Show the nodes', 'shards']];
 

@@ -6,20 +6,35 @@ import { DataTable } from './table.js';
 
 /** @typedef {import('./types').Settings} Settings */
 
+/** An archive records only its last gap, so nothing is promised of the time before that.
+ * @param {import('./types').Archive} a */
+function windowView(a) {
+  /** @param {number} start @param {number} end @param {string} kind @param {string} text */
+  const part = (start, end, kind, text) => h('div', { class: 'window' }, h('span', {}, moment(start)),
+    h('span', { class: `covered ${kind}` }, text), h('span', {}, moment(end)));
+  const hasGap = a.gap_end_ms > 0, start = hasGap ? a.gap_end_ms : a.window_start_ms;
+  const length = span(a.window_end_ms - start);
+  return h('div', {},
+    hasGap && a.window_start_ms <= a.gap_start_ms && part(a.window_start_ms, a.gap_start_ms, 'unsure', 'Backups from before the last gap'),
+    hasGap && part(a.gap_start_ms, a.gap_end_ms, 'gap', `A gap of ${span(a.gap_end_ms - a.gap_start_ms)} cannot be restored`),
+    a.is_damaged || a.trial_error ? part(start, a.window_end_ms, 'gap', `A restore to a moment of these ${length} may fail`)
+      : part(start, a.window_end_ms, '', `Any moment of ${hasGap ? `the ${length} since the gap` : `these ${length}`} can be restored`));
+}
+
 /** @param {import('./types').Archive} a */
 function archiveView(a) {
   /** @param {number} ms */
   const when = (ms) => (ms > 0 ? moment(ms) : 'not yet');
-  const length = a.window_end_ms - a.window_start_ms;
   return h('article', { class: 'archive' },
     h('div', { class: 'who' }, h('strong', {}, a.name),
-      badge(a.state === 'ok' ? 'good' : a.state === 'damaged' ? 'critical' : a.state === 'failing' ? 'warning' : 'plain', a.state),
+      badge(a.state === 'ok' ? 'good' : a.is_damaged ? 'critical' : a.state === 'failing' ? 'warning' : 'plain', a.state),
       h('span', { class: 'note' }, `${a.scope} · ${a.url}`)),
     a.error && h('p', { class: 'message critical' }, sentence(a.error)),
-    a.window_end_ms > 0 && h('div', { class: 'window' }, h('span', {}, moment(a.window_start_ms)),
-      h('span', { class: 'covered' }, `Any moment of these ${span(length)} can be restored`), h('span', {}, moment(a.window_end_ms))),
+    a.trial_error && h('p', { class: 'message critical' }, sentence(`the last trial restore has failed: ${a.trial_error}`)),
+    a.window_end_ms > 0 && windowView(a),
     facts([['Behind by', span(a.lag_ms)], ['Last full backup', when(a.full_ms)], ['Verified', when(a.verified_ms)],
-      ['Kept for', span(a.keep_ms)]]));
+      ['Trial restore passed', a.trial_every_ms > 0 || a.trial_passed_ms > 0 ? when(a.trial_passed_ms) : 'not scheduled'],
+      ['A restore takes', a.restore_ms > 0 ? `about ${span(a.restore_ms)}` : 'not measured'], ['Kept for', span(a.keep_ms)]]));
 }
 
 function createEvents() {

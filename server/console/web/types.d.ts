@@ -96,7 +96,8 @@ export interface Job {
 }
 export interface Archive {
   name: string; scope: string; url: string; state: string; error: string; window_start_ms: number; window_end_ms: number;
-  lag_ms: number; full_ms: number; verified_ms: number; keep_ms: number;
+  lag_ms: number; full_ms: number; verified_ms: number; keep_ms: number; gap_start_ms: number; gap_end_ms: number;
+  is_damaged: boolean; trial_every_ms: number; trial_passed_ms: number; trial_error: string; restore_ms: number;
 }
 export interface Jobs { jobs: Job[]; archives: Archive[] }
 export interface ClusterEvent { time_ms: number; node: number; level: string; text: string }

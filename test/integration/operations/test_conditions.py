@@ -235,7 +235,7 @@ def subscriptions(stack):
     w.is_green()
 
 
-@causes("ArchiveFailing", "BackupFailed", "ArchiveDamaged", "ArchiveUnusable", "ArchiveGap")
+@causes("ArchiveFailing", "BackupFailed", "ArchiveDamaged", "ArchiveUnusable", "ArchiveGap", "TrialRestoreFailed")
 def archives(stack):
     s, db, w = single(stack)
     query(db, "CREATE TABLE t AS SELECT generate_series(1, 100) id")
@@ -264,6 +264,13 @@ def archives(stack):
     w.sees("ArchiveUnusable", 'archive "a"')
     query(db, "BACKUP a")
     w.sees_no("ArchiveUnusable")
+    newest = max(pathlib.Path(s.dir, "store/a/d").glob("*/*"))
+    newest.rename(f"{s.dir}/file")
+    fails(newest.name, query, db, "VERIFY ARCHIVE a RESTORE")
+    w.sees("TrialRestoreFailed", newest.name, label='archive="a"')
+    os.rename(f"{s.dir}/file", newest)
+    query(db, "VERIFY ARCHIVE a RESTORE")
+    w.sees_no("TrialRestoreFailed")
 
     manifests = sorted(pathlib.Path(s.dir, "store/a/m").rglob("*.*"))
     for manifest in manifests[:max(i for i, m in enumerate(manifests) if m.suffix == ".full")]:
@@ -274,12 +281,13 @@ def archives(stack):
 
 
 @causes("SwitchUnfinished", "WayBackDead", "SlotBehind", "SlotLost", "BackupBehind", "ArchiveGap", "LongTransaction",
-        "GarbageCollectionHeldBack")
+        "GarbageCollectionHeldBack", "TrialRestoreOverdue", "ArchiveMissing")
 def hours_pass(stack):
     s, db, w = single(stack, with_clock=True)
     query(db, "CREATE TABLE t (id int PRIMARY KEY); CREATE PUBLICATION p FOR TABLE t")
     query(db, f"CREATE ARCHIVE a TO 'file://{s.dir}/a'")
     query(db, "ALTER ARCHIVE a PAUSE")
+    query(db, "ALTER ARCHIVE a SET (trial = '1h')")
     way_back = "sherd_migrate_0123456789ab"
     query(db, "SET application_name = 'sherd migrate'")
     for slot in way_back, "sherd_migrate_trial_0123456789ab", "sherd_migrate_feed":
@@ -298,6 +306,7 @@ def hours_pass(stack):
     w.sees("WayBackDead", "has not applied a commit")
     w.sees("SlotBehind", f'"{way_back}"', label=f'slot="{way_back}"')
     w.sees("BackupBehind", 'archive "a" is paused', label='archive="a"')
+    w.sees("TrialRestoreOverdue", "no successful trial restore", label='archive="a"')
     w.sees("LongTransaction", f"session {old.get_backend_pid()}")
     w.sees("GarbageCollectionHeldBack", 'archive "a" holds back', label='holder="archive"')
     query(db, "ALTER SYSTEM SET sherd.max_slot_lag = '1h'")
@@ -319,6 +328,8 @@ def hours_pass(stack):
     query(db, f"CREATE ARCHIVE a TO 'file://{s.dir}/a'")
     w.sees("ArchiveGap", 'archive "a" has a gap from')
     query(db, "DROP ARCHIVE a")
+    w.sees("ArchiveMissing", 'archive "a" was dropped')
+    query(db, "BACKUP NOT NEEDED")
     w.sees_no("SwitchUnfinished", "WayBackDead", "SlotBehind", "SlotLost", "BackupBehind")
     w.is_green()
 

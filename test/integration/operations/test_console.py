@@ -248,6 +248,10 @@ def operations(c, b):
         b.click("nav a", "Operations")
         b.see("#backups .archive", "nightly", "can be restored")
         b.see("#jobs tr", "schema change")
+    with contextlib.closing(c.login()) as db:
+        for sql in "DROP ARCHIVE nightly", f"CREATE ARCHIVE nightly TO 'file://{c.dir}/archive'", "VERIFY ARCHIVE nightly RESTORE":
+            query(db, sql)
+    b.see("#backups .archive", "cannot be restored", "since the gap can be restored", "about")
     b.see("#settings tr", "lock_timeout", "ALTER SYSTEM")
     b.type("#settings input", "ports.sql")
     b.see("#settings tr", *(f"{c.sql_port(node)} on node {node}" for node in (1, 2, 3)))

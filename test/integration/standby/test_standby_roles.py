@@ -468,7 +468,7 @@ def neighbours(stack):
         same(a.sql("SELECT count(*) FROM t", database="trial"), [(20000 - turn,)])
         if turn == 1:
             a.sql("DROP TABLE t", database="shop")
-        same(a.sql("SELECT (SELECT count(*) FROM sherd_archives), (SELECT count(*) FROM pg_replication_slots)"), [(0, 0)])
+        same(a.sql("SELECT (SELECT count(*) FROM sherd_archives), (SELECT count(*) FROM pg_replication_slots)"), [(1, 0)])
     temporary.close()
     a.sherd("check", "--all")
     a.sql("CREATE PUBLICATION sherd_migrate_0123456789ab")
