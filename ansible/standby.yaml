@@ -1,5 +1,5 @@
 # Makes this inventory's empty cluster a standby of sherd_other_site, and waits for the first copy
-# (docs/operating/standby.md). Run again, it waits for the same copy.
+# (docs/operating/standby.md). Run again, it waits for the same copy and changes nothing.
 #
 #   ansible-playbook -i site-b.yaml standby.yaml [-e lag_by=1h]
 - name: Make the cluster a standby

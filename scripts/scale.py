@@ -92,7 +92,8 @@ def stage(directory: pathlib.Path, args: argparse.Namespace, scale: dict[str, An
     files = {"bin/sherdd": args.bin / "sherdd", "bin/sherd": args.bin / "sherd", "bin/pgbench": args.pgbench}
     libraries = subprocess.run(["ldd", *files.values()], stdout=subprocess.PIPE, text=True, check=True).stdout
     files |= {f"lib/{name}": path for name, path in re.findall(r"(\S+) => (/.*) \(0x", libraries) if not GLIBC.match(name)}
-    files |= {"drive.py": ANSIBLE / "scale/drive.py", "sherd.py": ANSIBLE / "roles/sherd/filter_plugins/sherd.py"}
+    files |= {"drive.py": ANSIBLE / "scale/drive.py", "sherd.py": ANSIBLE / "roles/sherd/filter_plugins/sherd.py",
+              "sherd_status.py": ANSIBLE / "roles/sherd/module_utils/sherd_status.py"}
     for name, source in files.items():
         (directory / name).parent.mkdir(parents=True, exist_ok=True)
         (directory / name).symlink_to(os.path.realpath(source))

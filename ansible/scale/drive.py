@@ -16,7 +16,8 @@ import sys
 import time
 import urllib.request
 
-from sherd import sherd_problems, sherd_with_port  # The filters of the role.
+from sherd import sherd_with_port  # These two modules come from the role.
+from sherd_status import sherd_problems
 
 HERE = pathlib.Path(__file__).resolve().parent
 BRANCHES_MIN = 150

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""A cluster's life on real hosts: run.py [--dir DIR] [--keep] [--care [--old DIR] | --scale] [--step NAME]...
+"""A cluster's life on real hosts: run.py [--dir DIR] [--keep] [--care [--old DIR] | --manual | --scale] [--step NAME]...
 
 Makes hosts (hosts.py), provisions them with the playbooks of ansible/, and goes through what an operator does and what
 happens to machines, with clients at every node that insert rows all the while: first deployment, login over the network,
@@ -10,8 +10,9 @@ end, and nothing else than what was tried.
 --care is another life: a cluster with certificates, --check, drain, Debian packages (scripts/package.sh), backup and
 restore, a dead host replaced, all hosts lost and the backup restored on new ones. With --old, the folder of an earlier
 release's binaries, it begins with that release, upgrades, goes back and upgrades again.
+--manual deploys each configuration that the manual shows, and then an archive and a standby.
 --scale runs scripts/scale.py on three hosts, from an inventory that also has a cluster on a fourth.
---step runs single steps on hosts that were kept.
+--step runs single steps on hosts that were kept. SHERD_BIN names other binaries than build/release/bin.
 
 Needs root, scripts/install-packages.sh --hosts and scripts/build.sh. Prints one line a step with its seconds, then the
 verdict; exit code 0: all as it must be. Playbooks' output is in DIR/log. --keep leaves the hosts up
@@ -20,6 +21,7 @@ after a failure.
 import argparse
 import collections
 import contextlib
+import ctypes
 import glob
 import importlib.util
 import json
@@ -28,6 +30,7 @@ import re
 import shutil
 import signal
 import socket
+import ssl
 import subprocess
 import sys
 import tempfile
@@ -37,17 +40,20 @@ import urllib.request
 
 import psycopg2
 
+import manual
 from hosts import Hosts, run
 
 ROOT = os.path.abspath(os.path.join(os.path.dirname(os.path.abspath(__file__)), "../.."))
 ANSIBLE = os.path.join(ROOT, "ansible")
+BIN = os.path.abspath(os.environ.get("SHERD_BIN", os.path.join(ROOT, "build/release/bin")))
+SHERD = os.path.join(BIN, "sherd")
 PASSWORD = "a secret: 100 %"
 SQL, GRPC, RAFT, HTTP = 7432, 7433, 7434, 7435
 PAUSE = 0.02  # of a client after each row: the hosts share one machine
 
 
 def load_problems():
-    spec = importlib.util.spec_from_file_location("sherd_filter", os.path.join(ANSIBLE, "roles/sherd/filter_plugins/sherd.py"))
+    spec = importlib.util.spec_from_file_location("sherd_filter", os.path.join(ANSIBLE, "roles/sherd/module_utils/sherd_status.py"))
     module = importlib.util.module_from_spec(spec)
     spec.loader.exec_module(module)
     return module.sherd_problems
@@ -168,7 +174,7 @@ class Life:
     def __init__(self, directory):
         self.hosts = Hosts(directory)
         self.log = os.path.join(self.hosts.dir, "log")
-        self.variables = {"sherd_password": PASSWORD}
+        self.variables = {"sherd_password": PASSWORD, "sherd_build_dir": BIN, "sherd_package_dir": f"{BIN}/../packages"}
         if self.hosts.hosts:  # kept by an earlier run
             with open(os.path.join(self.hosts.dir, "inventory.json")) as f:
                 self.variables = json.load(f)["sherd"]["vars"]
@@ -208,7 +214,7 @@ class Life:
     # -- the cluster --
 
     def sherd(self, *arguments, address=None, check=True):
-        return run(os.path.join(ROOT, "build/release/bin/sherd"), *arguments, "-h", address or self.address(1), check=check,
+        return run(SHERD, *arguments, "-h", address or self.address(1), check=check,
                    env={**os.environ, "SHERD_PASSWORD": PASSWORD, "SHERD_CERTS": self.variables.get("sherd_certs", "")},
                    timeout=60)
 
@@ -247,7 +253,7 @@ class Life:
     # -- clients --
 
     def write(self):
-        query(self.address(1), "CREATE TABLE ledger (id bigint PRIMARY KEY, node int)")
+        query(self.address(1), "DROP TABLE IF EXISTS ledger; CREATE TABLE ledger (id bigint PRIMARY KEY, node int)")
         for n in self.hosts.hosts:
             self.add_writer(n)
 
@@ -276,6 +282,22 @@ class Life:
         self.hosts.up(3)
         return ", ".join(self.addresses())
 
+    def check_bare_hosts(self):
+        self.playbook("deploy.yaml", "--check", "--diff")
+        expect(all(self.recap.values()), f"changed: {self.recap}")
+        left = self.hosts[1].ssh("ls /etc /var/lib /var/cache /usr/local/bin /opt; cat /etc/passwd")
+        expect("sherd" not in left, left)
+
+    def refusals_of_bare_hosts(self):
+        said = self.playbook("deploy.yaml", "--check", "-l", "h1", "-e", "{sherd_settings: {storage: {cash_mb: 48}}}", code=1)
+        expect('unknown key \\"cash_mb' in said, said[-2000:])
+        said = self.playbook("status.yaml", code=1)
+        expect("No node could tell" in said and "not installed" in said, said[-2000:])
+
+    def files(self):
+        return [h.ssh("sudo find /etc/sherd /etc/systemd/system /usr/local/bin /usr/bin -type f -path '*sherd*' -exec md5sum {} + | sort;"
+                      "sudo nft --stateless list ruleset") for h in self.hosts.hosts.values()]
+
     def deploy(self):
         self.playbook("deploy.yaml")
         expect(all(self.recap.get(h.name, 0) > 0 for h in self.hosts.hosts.values()), f"changed: {self.recap}")
@@ -291,7 +313,7 @@ class Life:
                                env=env, capture_output=True, text=True, timeout=30)
             expect(r.returncode == 2 and "password authentication failed" in r.stderr, r.stdout + r.stderr)
             expect(self.sherd("sql", "-At", "-c", "SELECT 6 * 7", address=a) == "42\n", f"{a}: gRPC")
-        r = subprocess.run([os.path.join(ROOT, "build/release/bin/sherd"), "sql", "-h", self.address(1), "-c", "SELECT 1"],
+        r = subprocess.run([SHERD, "sql", "-h", self.address(1), "-c", "SELECT 1"],
                            env={**os.environ, "SHERD_PASSWORD": "wrong"}, capture_output=True, text=True, timeout=30)
         expect(r.returncode == 2 and "password authentication failed" in r.stderr, r.stdout + r.stderr)
 
@@ -369,10 +391,12 @@ class Life:
 
     def bad_configuration(self):
         """One that the server does not take is not put in place, and nothing is restarted."""
-        good = self.variables["sherd_settings"]
+        good = self.variables.get("sherd_settings", {})
         before = [self.started(n) for n in self.hosts.hosts]
         self.variables["sherd_settings"] = {"storage": {"cash_mb": 48}}
-        said = self.playbook("deploy.yaml", code=1)
+        files = self.files()
+        said = self.playbook("deploy.yaml", "-e", "sherd_password=another", code=1)
+        expect(self.files() == files, "the other changes of that deployment have stayed")
         expect('unknown key \\"cash_mb\\"' in said or 'unknown key "cash_mb"' in said, said[-2000:])
         expect("cash_mb" not in self.hosts[1].ssh("sudo cat /etc/sherd/sherd.yaml"), "it was put in place")
         self.variables["sherd_settings"] = good
@@ -383,9 +407,20 @@ class Life:
         other = os.path.join(self.hosts.dir, "bin")
         os.makedirs(other, exist_ok=True)
         for name in ("sherdd", "sherd"):
-            run("strip", "-o", os.path.join(other, name), os.path.join(ROOT, "build/release/bin", name))
+            run("strip", "-o", os.path.join(other, name), os.path.join(BIN, name))
         self.variables["sherd_build_dir"] = other
         return self.roll("new binaries")
+
+    def roll_back(self):
+        """The configuration is valid, but sshd has the port. The binaries change too."""
+        self.hosts[1].ssh("sudo systemd-run --quiet /usr/sbin/sshd -D -p 7500 -o PidFile=none")
+        files, others = self.files(), [self.started(n) for n in (2, 3)]
+        said = self.playbook("deploy.yaml", "-e", json.dumps({"sherd_http_port": 7500, "sherd_build_dir": BIN}), code=1)
+        expect(re.search(r"rolled back on h1, h2, h3\. .*already in use", said), said[-3000:])
+        expect(is_serving(self.address(1)), "node 1 does not serve")
+        expect(self.files() == files, f"the files were {files}, and are {self.files()}")
+        expect(others == [self.started(n) for n in (2, 3)], "another node was restarted")
+        self.await_whole()
 
     def add_node(self):
         """It joins, gets a copy of the reference table and half of the replicas of the node in its zone, and serves."""
@@ -501,11 +536,13 @@ class Life:
 
     def steps(self):
         return [
-            ("three hosts boot", self.make_hosts), ("deploy", self.deploy), ("log in by password", self.log_in),
+            ("three hosts boot", self.make_hosts), ("check mode on bare hosts", self.check_bare_hosts),
+            ("refusals on bare hosts", self.refusals_of_bare_hosts), ("deploy", self.deploy), ("log in by password", self.log_in),
             ("firewall", self.firewall), ("deploy again changes nothing", self.deploy_again),
             ("clients begin to write", self.write), ("a server is killed", self.kill_server),
             ("a server is stopped", self.stop_server), ("a configuration rolls through", self.change_configuration),
             ("a bad configuration is refused", self.bad_configuration), ("an upgrade rolls through", self.upgrade),
+            ("a failed change is rolled back", self.roll_back),
             ("a fourth node", self.add_node), ("power cut", self.cut_power), ("partition", self.partition),
             ("acknowledged rows", self.ledger), ("logs", self.logs), ("destroy", self.destroy),
         ]
@@ -533,12 +570,16 @@ class Care(Life):
     def expect_rows(self, number, table):
         expect(query(self.address(number), f"SELECT count(*), sum(id) FROM {table}") == [(1000, 500500)], f"rows of {table}")
 
-    def deploy_with_certificates(self):
+    def make_authority(self):
         certs = os.path.join(self.hosts.dir, "certs")
         shutil.rmtree(certs, ignore_errors=True)
         for what in (["create-ca"], ["create-client", "sherd"]):
-            run(os.path.join(ROOT, "build/release/bin/sherd"), "cert", *what, "--dir", certs)
+            run(SHERD, "cert", *what, "--dir", certs)
         self.variables.update(sherd_certs=certs, sherd_uid=self.UID)
+        return certs
+
+    def deploy_with_certificates(self):
+        certs = self.make_authority()
         self.deploy()
         connect(self.address(2), sslmode="verify-full", sslrootcert=f"{certs}/ca.crt").close()
         with contextlib.suppress(psycopg2.OperationalError):
@@ -552,7 +593,7 @@ class Care(Life):
         self.sherd("sql", "-c", "CREATE TABLE kept (id int PRIMARY KEY); INSERT INTO kept SELECT generate_series(1, 1000)")
 
     def upgrade_and_back(self):
-        new = os.path.join(ROOT, "build/release/bin")
+        new = BIN
         for book, binaries in (("deploy.yaml", new), ("rollback.yaml", self.old), ("deploy.yaml", new)):
             self.variables["sherd_build_dir"] = binaries
             self.playbook(book, "--skip-tags", "firewall,certificates")
@@ -564,8 +605,9 @@ class Care(Life):
         expect(self.recap == {"h1": 1}, f"changed: {self.recap}")
 
     def check_mode(self):
-        self.playbook("deploy.yaml", "--check", "--diff", "-e", '{"sherd_logger": {"level": "warn"}}')
-        expect(set(self.recap.values()) == {1}, f"more or less than logger.yaml would change: {self.recap}")
+        said = self.playbook("deploy.yaml", "--check", "--diff", "-e", '{"sherd_logger": {"level": "warn"}}')
+        expect(set(self.recap.values()) == {2}, f"more or less than logger.yaml and a restart: {self.recap}")
+        expect(said.count("would be restarted") == 3, said[-2000:])
         expect("warn" not in self.hosts[1].ssh("sudo cat /etc/sherd/logger.yaml"), "it was put in place")
 
     def drain(self):
@@ -583,7 +625,7 @@ class Care(Life):
 
     def packages(self):
         """From copied binaries to packages; the same restart brings the settings for backups."""
-        newest = max(glob.glob(f"{ROOT}/build/release/packages/sherd-server_*.deb"), key=os.path.getmtime)
+        newest = max(glob.glob(f"{BIN}/../packages/sherd-server_*.deb"), key=os.path.getmtime)
         os.chown(self.hosts.shared, self.UID, -1)
         self.variables.update(sherd_version=os.path.basename(newest).split("_")[1], sherd_backup_keys=["ab" * 32, "cd" * 32],
                               sherd_settings={"backup": {"directories": ["/mnt/shared"]}})
@@ -642,6 +684,165 @@ class Care(Life):
         ]
 
 
+class Manual(Care):
+    """The manual's configurations on a cluster of one node, h1. Its standby is h2.
+
+    A directory, an issuer and an S3 store listen on h1's loopback, in place of the servers that the manual names. They have
+    a certificate authority of their own.
+    """
+
+    QUICK = "--tags", "configure,service,restart,verify", "--skip-tags", "certificates"
+    site = 1
+
+    def inventory(self):
+        inventory = super().inventory()
+        name = f"h{self.site}"
+        own = {"sherd_cluster": f"site{self.site}", "sherd_other_site": [self.address(3 - self.site)]}
+        inventory["sherd"]["hosts"] = {name: {**inventory["sherd"]["hosts"][name], **own}}
+        return inventory
+
+    def make_hosts(self):
+        self.hosts.up(2)
+        self.make_authority()
+
+    def deploy_first(self):
+        self.playbook("deploy.yaml")
+        query(self.address(1), "CREATE ROLE staff; CREATE ROLE services; CREATE ROLE people; CREATE ROLE analysts; CREATE ROLE admins;"
+              "CREATE USER ann IN ROLE staff, services, people; CREATE TABLE kept AS SELECT generate_series(1, 1000) id")
+
+    @contextlib.contextmanager
+    def servers(self):
+        sys.path.insert(0, os.path.join(ROOT, "test/integration"))
+        import issuers
+        import s3_store
+        import slapd
+        with contextlib.ExitStack() as stack:
+            certs = stack.enter_context(tempfile.TemporaryDirectory())
+            for what in ["create-ca"], ["create-node", "1", "127.0.0.1"]:
+                run(SHERD, "cert", *what, "--dir", certs)
+            tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+            tls.load_cert_chain(f"{certs}/node.1.crt", f"{certs}/node.1.key")
+            self.ca, self.key, self.slapd, self.s3 = f"{certs}/ca.crt", issuers.Key("one"), slapd, s3_store
+            with open("/proc/thread-self/ns/net") as own, open(f"/run/netns/{self.hosts[1].namespace}") as hosts:
+                expect(ctypes.CDLL(None).setns(hosts.fileno(), 0) == 0, "setns() has failed")
+                try:
+                    self.directory = stack.enter_context(slapd.Directory(certs, ["ann"], {"employees": ["ann"]}))
+                    self.issuer = stack.enter_context(issuers.StandIn(self.key, certificate=f"{certs}/node.1"))
+                    self.store = stack.enter_context(s3_store.Store(tls=tls))
+                finally:
+                    expect(ctypes.CDLL(None).setns(own.fileno(), 0) == 0, "setns() has failed")
+            yield
+
+    def localize(self, settings):
+        """Puts this test's addresses in place of the manual's, and returns the variables of the inventory."""
+        settings.pop("cluster", None)
+        settings.get("node", {}).pop("host", None)
+        for rule in settings.get("sql", {}).get("access", []):
+            addresses = {"url": self.directory.tls_url, "issuer": self.issuer.url, "keys_url": f"{self.issuer.url}/keys"}
+            for key in addresses.keys() & rule.keys():
+                rule[key] = addresses[key]
+                rule.setdefault("ca_file", "/etc/sherd/logins/ca.crt")
+            if "base_dn" in rule:
+                rule.update(bind_dn=self.slapd.READER, bind_password_file="/etc/sherd/ldap.password")
+            if rule["method"] == "cert":
+                rule["network"] = f"{self.hosts.net}.1"
+        variables = manual.variables(settings, self.ca,
+                                     f"[store]\naws_access_key_id = {self.s3.KEY_ID}\naws_secret_access_key = {self.s3.SECRET}")
+        variables["sherd_files"].append({"dest": "/etc/sherd/ldap.password", "content": self.slapd.READER_PASSWORD})
+        return {**variables, "sherd_storage_keys": [manual.KEY]}  # Encryption cannot be turned off again.
+
+    def try_rule(self, rule):
+        if rule["method"] == "cert":
+            expect("sherd_login_from_control" in self.playbook("finish-upgrade.yaml", code=1), "no advice")
+            self.playbook("finish-upgrade.yaml", "-e", "sherd_login_from_control=true")
+            self.playbook("status.yaml")
+        elif rule["method"] in ("ldap", "jwt", "oauth"):
+            token = self.key.sign(self.issuer.claims(rule.get("user_prefix", "") + "ann"))
+            who = run(SHERD, "sql", "-h", self.address(1), "-U", "ann", "-d", "sherd", "-At", "-c", "SELECT system_user", env={
+                "SHERD_CERTS": self.variables["sherd_certs"], "SHERD_PASSWORD": self.slapd.password_of("ann") if "url" in rule else token})
+            expect(who.startswith(rule["method"] + ":"), who)
+
+    def configure(self, settings):
+        with self.servers():
+            self.variables.update(self.localize(settings))
+            before = self.started(1)
+            said = self.playbook("deploy.yaml", "--diff", *self.QUICK)
+            expect(self.started(1) != before, "the node was not restarted")
+            for rule in settings.get("sql", {}).get("access", []):
+                self.try_rule(rule)
+            if "credentials_file" in settings.get("backup", {}):
+                self.playbook("backup.yaml", "-e", json.dumps({"place": self.store.url("once")}))
+                expect(self.store.objects, "the store is empty")
+            said += self.hosts[1].ssh("sudo journalctl -o cat")
+            for secret in PASSWORD, manual.KEY, self.s3.SECRET, self.slapd.READER_PASSWORD:
+                expect(secret not in said, f"the output or the journal has {secret}")
+
+    def roll_back_encryption(self):
+        """The node encrypts its data, and then cannot bind its port. It must keep each key that it has used."""
+        for keys in ["77" * 32], [manual.KEY, "77" * 32]:
+            said = self.playbook("deploy.yaml", *self.QUICK, "-e", json.dumps({"sherd_storage_keys": keys, "sherd_sql_port": 22}), code=1)
+            expect("rolled back on h1." in said, said[-3000:])
+            self.expect_rows(1, "kept")
+        self.variables["sherd_storage_keys"] = keys
+        self.playbook("deploy.yaml", *self.QUICK)
+        await_that(lambda: "left to rewrite" not in self.sherd("status"), "the key is rotated", 60)
+
+    def change_password(self):
+        self.variables.update(sherd_files=[], sherd_settings={"sql": {"access": [{"user": "sherd", "method": "scram"}]}})
+        for password in "it's \\ another", PASSWORD:
+            vault = "--vault-password-file", self.hosts.key + ".pub"  # Any text serves as the vault's password.
+            with open(f"{self.hosts.dir}/vault.yaml", "w") as f:
+                f.write(run("ansible-vault", "encrypt_string", *vault, "--stdin-name", "sherd_password", text_in=password))
+            self.playbook("deploy.yaml", *self.QUICK, *vault, "-e", f"@{f.name}")
+            connect(self.address(1), password=password).close()
+        self.playbook("deploy.yaml", "--check")
+        expect(self.recap == {"h1": 0}, f"changed: {self.recap}")
+
+    def archive(self):
+        with self.servers():
+            self.variables.update(self.localize({"backup": {"ca_file": "/etc/sherd/store-ca.crt"}}), sherd_environment={
+                "AWS_ACCESS_KEY_ID": self.s3.KEY_ID, "AWS_SECRET_ACCESS_KEY": self.s3.SECRET, "ODD": "a \"b\" $c \\ %d",
+                "AWS_ENDPOINT_URL": f"https://127.0.0.1:{self.store.server_port}"})
+            self.playbook("deploy.yaml")
+            environment = self.hosts[1].ssh("sudo cat /proc/$(systemctl show sherd -p MainPID --value)/environ").split("\0")
+            expect(f"ODD={self.variables['sherd_environment']['ODD']}" in environment, str(environment))
+            for options, changed, days in ({}, 1, 7), ({}, 0, 7), ({"trial": "1d", "full": "2d", "rate_mb": 50}, 1, 1):
+                self.variables["sherd_archives"] = [{"name": "prod", "url": self.store.url("prod", "default"), "options": options}]
+                self.playbook("archive.yaml")
+                expect(self.recap == {"h1": changed}, f"changed: {self.recap}")
+                expect(query(self.address(1), "SELECT trial FROM sherd_archives")[0][0].days == days, "the interval of trials")
+            self.playbook("restore.yaml", "-e", "place=prod table=kept new_name=again")
+            self.expect_rows(1, "again")
+            await_that(lambda: query(self.address(1), "SELECT trial_at FROM sherd_archives") != [(None,)], "a trial restore", 180)
+            query(self.address(1), "DROP ARCHIVE prod")
+
+    def standby(self):
+        self.site = 2
+        self.playbook("deploy.yaml")
+        for arguments, changed in ((), 1), ((), 0), (("-e", "lag_by=1h"), 1), (("-e", "lag_by=60m"), 0):
+            self.playbook("standby.yaml", *arguments)
+            expect(self.recap == {"h2": changed}, f"{arguments} changed: {self.recap}")
+        self.expect_rows(2, "kept")
+        self.site = 1
+
+    def restart_and_stop(self):
+        self.site = 2
+        before = self.started(2)
+        self.playbook("restart.yaml")
+        expect(self.started(2) != before, "the node was not restarted")
+        expect("node 2: running" in self.playbook("status.yaml"), "the state of the service")
+        self.playbook("stop.yaml")
+        expect("No node could tell" in self.playbook("status.yaml", code=1), "failed for another reason")
+        self.site = 1
+
+    def steps(self):
+        return [("two hosts boot", self.make_hosts), ("check mode on bare hosts", self.check_bare_hosts), ("deploy", self.deploy_first),
+                ("a rollback keeps keys", self.roll_back_encryption),
+                *((name, lambda settings=settings: self.configure(settings)) for name, settings in manual.configurations()),
+                ("a new password", self.change_password), ("standby", self.standby), ("restart and stop", self.restart_and_stop),
+                ("archive", self.archive)]
+
+
 class Scale(Life):
     """The scaling benchmark on bare hosts, however it ends. Host 4 is a cluster that must not notice."""
 
@@ -667,7 +868,7 @@ class Scale(Life):
     def benchmark(self, *arguments):
         before = self.traces()
         command = [os.path.join(ROOT, "scripts/scale.py"), "-i", os.path.join(self.hosts.dir, "inventory.json"),
-                   "--loops=2", "--clients=2", "--rounds=2", "--seconds=1", *arguments]
+                   f"--bin={BIN}", "--loops=2", "--clients=2", "--rounds=2", "--seconds=1", *arguments]
         with tempfile.TemporaryDirectory() as temporary, subprocess.Popen(
                 command, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True,
                 start_new_session=True, env={**os.environ, "TMPDIR": temporary}) as process:
@@ -753,16 +954,20 @@ def main():
     p.add_argument("--keep", action="store_true")
     p.add_argument("--care", action="store_true")
     p.add_argument("--scale", action="store_true")
+    p.add_argument("--manual", action="store_true")
     p.add_argument("--old")
     p.add_argument("--step", action="append")
+    p.add_argument("--resume", metavar="STEP", help="go on with this step, on hosts that were kept")
     a = p.parse_args()
     if os.getuid() != 0:
         sys.exit("run.py: needs root")
-    life = Care(a.dir, a.old) if a.care else Scale(a.dir) if a.scale else Life(a.dir)
+    life = Care(a.dir, a.old) if a.care else Manual(a.dir, None) if a.manual else Scale(a.dir) if a.scale else Life(a.dir)
     shutil.rmtree(life.log, ignore_errors=True)
     begin = time.monotonic()
     failed = None
     steps = [(name, dict(life.steps())[name]) for name in a.step] if a.step else life.steps()
+    if a.resume:
+        steps = steps[[name for name, _ in steps].index(a.resume):]
     for name, step in steps:
         at = time.monotonic()
         try:

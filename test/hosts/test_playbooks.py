@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """What of ansible/ can be judged without hosts: the playbooks are well formed; the templates give configurations that
 sherdd takes, a unit that systemd takes and rules that nft takes; the list of packages is what the binaries load; and what
-"the cluster is whole" means (filter_plugins/sherd.py). run.py beside it does the rest on hosts.
+"the cluster is whole" means (module_utils/sherd_status.py). run.py beside it does the rest on hosts.
 
 Skipped (77) where ansible is not installed.
 """
@@ -14,6 +14,7 @@ import json
 import os
 import re
 import shutil
+import signal
 import subprocess
 import sys
 import tempfile
@@ -91,7 +92,7 @@ class Rendered:
             for host, variables in group["hosts"].items():
                 os.mkdir(f"{self.dir}/{host}")
                 self.write(f"{host}/password", "secret\n", 0o640)
-                variables.update(sherd_config_dir=f"{self.dir}/{host}", sherd_bin_dir=os.path.abspath(BIN),
+                variables.update(sherd_password="secret", sherd_config_dir=f"{self.dir}/{host}", sherd_bin_dir=os.path.abspath(BIN),
                                  sherd_data_dir=f"{self.dir}/data", sherd_log_dir=f"{self.dir}/log")
         self.write("inventory.json", json.dumps(inventory))
         self.write("render.yaml", RENDER)
@@ -140,6 +141,52 @@ def bad_settings_are_found():
         expect(code == 1 and word in said, said)
 
 
+def run_tasks(folder, name, inventory, *arguments):
+    """Runs a task file of the role on this machine."""
+    with open(f"{folder}/inventory.json", "w") as hosts, open(f"{folder}/play.yaml", "w") as play:
+        json.dump(inventory, hosts)
+        json.dump([{"hosts": "all", "connection": "local", "gather_facts": False,
+                    "tasks": [{"import_role": {"name": "sherd", "tasks_from": name}}]}], play)
+    return ansible("-i", hosts.name, play.name, *arguments)
+
+
+def the_manual_passes_check_mode():
+    """Each configuration is validated with the files that the role would write for it. run.py --manual deploys them."""
+    import manual
+    with tempfile.TemporaryDirectory() as d:
+        subprocess.run([f"{BIN}/sherd", "cert", "create-ca", "--dir", d], check=True, capture_output=True)
+        hosts = {name: {**manual.variables(settings, f"{d}/ca.crt"), "sherd_joins": "join" in settings.get("cluster", {})}
+                 for name, settings in manual.configurations()}
+        expect(len(hosts) >= 12, str(list(hosts)))
+        bad = {"misspelt": {"sherd_settings": {"storage": {"cash_mb": 1}}},
+               "forgotten": {"sherd_settings": {"backup": {"ca_file": f"{d}/absent.crt"}}}}
+        common = {"sherd_node": 1, "sherd_host": "10.0.0.11", "sherd_password": "secret", "sherd_certs": d,
+                  "sherd_bin_dir": os.path.abspath(BIN)}
+        r = run_tasks(d, "validate", {f"of_{name}": {"hosts": {name: {**common, **own, "sherd_group": f"of_{name}"}}}
+                                      for name, own in (hosts | bad).items()}, "--check")
+    expect(set(re.findall(r"^(\w+) .* failed=0", r.stdout, re.M)) == set(hosts) and "WARNING" not in r.stdout, r.stdout + r.stderr)
+    expect_text(r.stdout, 'unknown key \\"cash_mb', "absent.crt, which the host lacks")
+    return f"{len(hosts)} configurations"
+
+
+def login_rules_do_not_stop_the_health_check():
+    c = Cluster(1)
+    c.flags.append("--secure")
+    with c:
+        with open(f"{c.dir}/node1/sherd.yaml", "r+") as f:
+            text = f.read().replace("\nsql:\n", "\nsql:\n  access: [{user: sherd, method: scram}]\n")
+            f.seek(0)
+            f.write(text)
+        os.kill(c.pid(1), signal.SIGHUP)
+        await_that(lambda: "password" in c.cli("status", "-p", str(c.port + 1), "--certs", f"{c.dir}/certs", check=False).stderr,
+                   "the rule is in force")
+        node = {"sherd_node": 1, "sherd_host": "127.0.0.1", "sherd_grpc_port": c.port + 1, "sherd_http_port": c.port + 3,
+                "sherd_bin_dir": os.path.abspath(BIN), "sherd_config_dir": c.dir, "sherd_certs": f"{c.dir}/certs",
+                "sherd_password": "one that is not deployed yet", "sherd_caught_up_timeout_s": 30}
+        r = run_tasks(c.dir, "healthy", {"sherd": {"hosts": {"one": node}}})
+        expect(r.returncode == 0, r.stdout + r.stderr)
+
+
 def the_unit_is_sound():
     if shutil.which("systemd-analyze") is None:
         return "no systemd-analyze here"
@@ -163,10 +210,10 @@ def units_allow_what_the_server_needs():
 def every_installation_has_certificate_authorities():
     import jinja2  # comes with ansible
     import yaml
-    with open(f"{ROLE}/tasks/install.yaml") as tasks:
+    with open(f"{ROLE}/vars/main.yaml") as variables:
         names = jinja2.Environment()
         names.filters["bool"] = bool
-        packages = names.from_string(yaml.safe_load(tasks)[0]["ansible.builtin.apt"]["name"]).render(sherd_tarball="a.tar.gz")
+        packages = names.from_string(yaml.safe_load(variables)["sherd_wanted_packages"]).render(sherd_tarball="a.tar.gz")
     expect_text(packages, "ca-certificates")
 
 
@@ -224,7 +271,7 @@ def packages_are_those_of_the_libraries():
 
 
 def load_filter():
-    spec = importlib.util.spec_from_file_location("sherd_filter", f"{ROLE}/filter_plugins/sherd.py")
+    spec = importlib.util.spec_from_file_location("sherd_filter", f"{ROLE}/module_utils/sherd_status.py")
     module = importlib.util.module_from_spec(spec)
     spec.loader.exec_module(module)
     return module.sherd_problems
@@ -286,6 +333,7 @@ def main():
         return run_cases([(f.__name__.replace("_", " "), f) for f in (
             playbooks_are_well_formed, every_variable_is_specified,
             templates_are_rendered, configurations_are_taken, bad_settings_are_found,
+            the_manual_passes_check_mode, login_rules_do_not_stop_the_health_check,
             units_allow_what_the_server_needs, every_installation_has_certificate_authorities,
             the_unit_is_sound, the_rules_are_sound, packages_are_those_of_the_libraries, what_is_amiss_is_told,
             the_scaling_table_is_right)])

@@ -6,6 +6,8 @@
 
 # What the playbooks log in with. Needed where sherd_password is a verifier and there are no certificates.
 sherd_login_password: "{{ sherd_password | default('') }}"
+# Log in from the machine that runs ansible, with the command in sherd_build_dir, instead of from a node.
+sherd_login_from_control: false
 
 sherd_group: sherd # the inventory group that is the cluster
 sherd_cluster: sherd # its name
@@ -18,10 +20,10 @@ sherd_roles: [metadata, shard, router]
 # A node that came later: it joins the cluster through the others instead of forming it with them.
 sherd_joins: false
 
-sherd_sql_port: 7432
-sherd_grpc_port: 7433
-sherd_raft_port: 7434
-sherd_http_port: 7435
+sherd_sql_port: "{{ sherd_settings.ports.sql | default(7432) }}"
+sherd_grpc_port: "{{ sherd_settings.ports.grpc | default(7433) }}"
+sherd_raft_port: "{{ sherd_settings.ports.raft | default(7434) }}"
+sherd_http_port: "{{ sherd_settings.ports.http | default(7435) }}"
 
 # The folder with the authority and client.sherd.*, as an absolute path on the machine that runs ansible.
 # Empty: no TLS, and the configuration says "insecure: true".
@@ -32,9 +34,16 @@ sherd_cert_names: [] # what clients call the node, beside sherd_host
 # sherd_sql_port and may reach this site's. With sherd_certs, also that site's ca.crt on the machine that runs ansible.
 sherd_other_site: []
 sherd_other_site_ca: "{{ sherd_certs }}/ca.crt"
+# The standby's connection string for the primary. Default: to sherd_other_site, as sherd with sherd_login_password.
+sherd_standby_connection: ""
 
 # Any other key of config/sherd.yaml, by section: {storage: {cache_mb: 512}, raft: {election_ms: 1000}}.
 sherd_settings: {}
+# The files that those settings name. Each has dest, its path on the nodes, and either content or src, a file on the machine
+# that runs ansible. Only the user sherd can read them.
+sherd_files: []
+# Environment variables of the server, such as AWS_ACCESS_KEY_ID. They are kept in a private file.
+sherd_environment: {}
 # The content of logger.yaml (config/logger.yaml documents it).
 sherd_logger: {level: info}
 
@@ -50,6 +59,8 @@ sherd_tarball: ""
 # The keys that encrypt backups, and the text of the credentials file for S3-compatible stores (docs/operating/backup.md).
 sherd_backup_keys: []
 sherd_backup_credentials: ""
+# The scheduled backups of archive.yaml. Each has a name, a url, and optionally the options of CREATE ARCHIVE.
+sherd_archives: []
 # The keys that encrypt the data directory; the first one is used (docs/operating/encryption.md).
 sherd_storage_keys: []
 
@@ -70,4 +81,5 @@ sherd_sql_networks: [0.0.0.0/0] # add "::/0" for clients with IPv6
 sherd_ready_timeout_s: 120
 sherd_caught_up_timeout_s: 600
 # Restart, drain or remove a node, or finish an upgrade, although voters are down, lag or do not reach each other.
+# A forced change is not rolled back.
 sherd_force: false

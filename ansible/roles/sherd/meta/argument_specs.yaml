@@ -1,11 +1,12 @@
 # Checked before the tasks of the same name. The defaults are in defaults/main.yaml.
+# No option has no_log, with which Ansible 2.14 rejects a value from ansible-vault encrypt_string. This check prints no secret.
 argument_specs:
   main:
     short_description: A node of a sherd cluster
     options:
       sherd_node: {type: int, description: Number of the node}
-      sherd_password: {type: str, no_log: true, description: Password of the superuser or its verifier}
-      sherd_login_password: {type: str, no_log: true, description: What the playbooks log in with}
+      sherd_password: {type: str, description: Password of the superuser or its verifier}
+      sherd_login_password: {type: str, description: What the playbooks log in with}
       sherd_uid: {type: int, description: Id of the user sherd}
       sherd_group: {type: str, description: Inventory group of the cluster}
       sherd_cluster: {type: str, description: Name of the cluster}
@@ -21,14 +22,26 @@ argument_specs:
       sherd_certs: {type: str, description: Local folder of the certificates}
       sherd_cert_names: {type: list, description: More names in the node's certificate}
       sherd_settings: {type: dict, description: Other keys of sherd.yaml}
+      sherd_files: {type: list, description: Files that the settings name}
+      sherd_environment: {type: dict, description: Environment variables of the server}
+      sherd_login_from_control: {type: bool, description: Whether the playbooks log in from the control machine}
+      sherd_standby_connection: {type: str, description: The standby's connection string}
+      sherd_archives: &archives
+        type: list
+        elements: dict
+        description: Scheduled backups of the cluster
+        options:
+          name: {type: str, required: true, description: The name of the archive}
+          url: {type: str, required: true, description: The backup location}
+          options: {type: dict, description: Options of CREATE ARCHIVE}
       sherd_logger: {type: dict, description: Content of logger.yaml}
       sherd_build_dir: {type: str, description: Local folder of the binaries}
       sherd_version: {type: str, description: Version of the Debian packages}
       sherd_package_dir: {type: str, description: Local folder of the packages}
       sherd_tarball: {type: str, description: Local path of the tarball}
-      sherd_backup_keys: {type: list, no_log: true, description: Keys that encrypt backups}
-      sherd_backup_credentials: {type: str, no_log: true, description: Credentials for S3-compatible stores}
-      sherd_storage_keys: {type: list, no_log: true, description: Keys that encrypt the data directory}
+      sherd_backup_keys: {type: list, description: Keys that encrypt backups}
+      sherd_backup_credentials: {type: str, description: Credentials for S3-compatible stores}
+      sherd_storage_keys: {type: list, description: Keys that encrypt the data directory}
       sherd_bin_dir: {type: str, description: Folder of the binaries}
       sherd_config_dir: {type: str, description: Folder of the configuration}
       sherd_data_dir: {type: str, description: Folder of the data}
@@ -43,6 +56,10 @@ argument_specs:
       sherd_ready_timeout_s: {type: int, description: Time for a node to serve}
       sherd_caught_up_timeout_s: {type: int, description: Time for replicas to catch up}
       sherd_force: {type: bool, description: Whether to go ahead in a weakened cluster}
+  archive:
+    short_description: Schedule backups
+    options:
+      sherd_archives: *archives
   backup:
     short_description: Take a backup
     options:

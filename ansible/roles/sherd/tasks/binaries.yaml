@@ -22,6 +22,7 @@
     group: root
     mode: "0755"
   loop: [sherdd, sherd]
+  register: sherd_binaries
 
 # A build of an earlier release has neither folder.
 - name: Copy GEOS, PROJ and its data

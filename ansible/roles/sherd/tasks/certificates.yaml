@@ -6,6 +6,7 @@
     creates: "{{ sherd_certs }}/node.{{ sherd_node }}.crt"
   delegate_to: localhost
   become: false
+  register: sherd_made_cert
 
 - name: Make the folder of the certificates
   ansible.builtin.file:
@@ -23,7 +24,9 @@
     group: "{{ 'root' if item is match('client') else 'sherd' }}"
     mode: "0640"
   diff: false
-  loop: [ca.crt, "node.{{ sherd_node }}.crt", "node.{{ sherd_node }}.key", client.sherd.crt, client.sherd.key]
+  loop: "{{ sherd_node_cert_files + ['client.sherd.crt', 'client.sherd.key'] }}"
+  when: not (ansible_check_mode and sherd_made_cert is changed and item is match('node'))
+  register: sherd_wrote_certs
 
 - name: Copy the authority of the other site
   ansible.builtin.copy:

@@ -17,6 +17,17 @@
       Put it into the inventory with ansible-vault, or set SHERD_PASSWORD as inventory.example.yaml does.
     quiet: true
 
+- name: Check the list of files
+  ansible.builtin.assert:
+    that:
+      - sherd_files | map('list') | map('sort') | reject('in', [['dest', 'src'], ['content', 'dest']]) | list | length == 0
+      - sherd_files | rejectattr('dest', 'match', '(/[-A-Za-z0-9_.+@=,:]+)+$') | list | length == 0
+      - sherd_secrets | map(attribute='dest') | unique(case_sensitive=true) | list | length == sherd_secrets | length
+    fail_msg: >-
+      Each item of sherd_files has dest, and either src or content. dest is an absolute path of letters, digits and -_.+@=,:
+      that neither another item nor a variable such as sherd_backup_keys writes.
+    quiet: true
+
 - name: Check the host
   ansible.builtin.assert:
     that:

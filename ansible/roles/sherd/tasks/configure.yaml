@@ -1,36 +1,30 @@
-- name: Write the password of the superuser
-  ansible.builtin.copy:
-    content: "{{ sherd_password }}\n"
-    dest: "{{ sherd_config_dir }}/password"
-    owner: root
-    group: sherd
-    mode: "0640"
-  no_log: true
-
 - name: Bring the certificates
   ansible.builtin.import_tasks: certificates.yaml
   when: sherd_certs | length > 0
   tags: [certificates]
 
-- name: Write the keys and credentials of backups
-  ansible.builtin.copy:
-    content: "{{ item.value }}\n"
-    dest: "{{ sherd_config_dir }}/backup.{{ item.key }}"
-    owner: sherd
-    group: sherd
-    mode: "0400"
-  loop: "{{ sherd_backup_secrets }}"
-  no_log: true
+# Directories that exist keep their owner and mode.
+- name: Make the directories of further files
+  ansible.builtin.command:
+    argv: [install, -d, -m, "0755", "{{ item }}"]
+    creates: "{{ item }}"
+  loop: "{{ sherd_files | map(attribute='dest') | map('dirname') | reject('eq', sherd_config_dir) | unique }}"
 
-- name: Write the keys of the data directory
+# The loop is over the paths, because Ansible prints its items. With -v it would print checksums too.
+- name: Write the password, the keys and further files
   ansible.builtin.copy:
-    content: "{{ sherd_storage_keys | join('\n') }}\n"
-    dest: "{{ sherd_config_dir }}/storage.keys"
-    owner: sherd
+    src: "{{ sherd_secret.src | default(omit) }}"
+    content: "{{ sherd_secret.content | default(omit) }}"
+    dest: "{{ item }}"
+    owner: "{{ sherd_secret.owner | default('sherd') }}"
     group: sherd
-    mode: "0400"
-  when: sherd_storage_keys | length > 0
-  no_log: true
+    mode: "{{ sherd_secret.mode | default('0400') }}"
+  loop: "{{ sherd_secrets | map(attribute='dest') }}"
+  vars:
+    sherd_secret: "{{ sherd_secrets | selectattr('dest', 'eq', item) | first }}"
+  diff: false
+  no_log: "{{ ansible_verbosity > 0 }}"
+  register: sherd_wrote_secrets
 
 # The first release, to which an upgrade may go back, refuses the key "insecure".
 - name: Ask whether the release has TLS
@@ -40,6 +34,11 @@
   changed_when: false
   failed_when: false
   check_mode: false
+  when: not (ansible_check_mode and sherd_release_changes | bool)
+
+- name: Validate the configuration without installing it
+  ansible.builtin.import_tasks: validate.yaml
+  when: ansible_check_mode
 
 - name: Write logger.yaml
   ansible.builtin.template:
@@ -48,6 +47,7 @@
     owner: root
     group: sherd
     mode: "0640"
+  register: sherd_wrote_logger
 
 - name: Write sherd.yaml
   ansible.builtin.template:
@@ -57,6 +57,7 @@
     group: sherd
     mode: "0640"
     validate: "{{ sherd_bin_dir }}/sherdd --check-config %s"
+  register: sherd_wrote_config
 
 # Also what the file names and what was not written just now: a node is never restarted into a bad configuration.
 - name: Check the configuration as a whole

@@ -29,6 +29,16 @@
     purge: true
   when: sherd_version is truthy
 
+- name: Discard what an interrupted deployment has saved
+  sherd_previous:
+    action: discard
+
+- name: Remove the further files
+  ansible.builtin.file:
+    path: "{{ item }}"
+    state: absent
+  loop: "{{ sherd_files | map(attribute='dest') }}"
+
 - name: Remove the files
   ansible.builtin.file:
     path: "{{ item }}"

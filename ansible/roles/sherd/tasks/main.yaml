@@ -4,18 +4,35 @@
   ansible.builtin.import_tasks: check.yaml
   tags: [always]
 
-- name: Install packages and binaries
-  ansible.builtin.import_tasks: install.yaml
-  tags: [install]
+- name: Save the files that the node runs with
+  sherd_previous:
+    action: save
+    paths: "{{ sherd_replaced_paths + sherd_files | map(attribute='dest') | list }}"
+    config_dir: "{{ sherd_config_dir }}"
+    data_dir: "{{ sherd_config.storage.data_dir }}"
+    storage_keys: "{{ sherd_config.storage.key_file | default('') }}"
+    backup_keys: "{{ sherd_config.backup.key_file | default('') }}"
+  tags: [always]
 
-- name: Write the configuration
-  ansible.builtin.import_tasks: configure.yaml
-  tags: [configure]
+- name: Change the files
+  block:
+    - name: Install packages and binaries
+      ansible.builtin.import_tasks: install.yaml
+      tags: [install]
 
-- name: Close the ports to strangers
-  ansible.builtin.import_tasks: firewall.yaml
-  tags: [firewall]
+    - name: Write the configuration
+      ansible.builtin.import_tasks: configure.yaml
+      tags: [configure]
 
-- name: Run the service
-  ansible.builtin.import_tasks: service.yaml
-  tags: [service]
+    - name: Close the ports to strangers
+      ansible.builtin.import_tasks: firewall.yaml
+      tags: [firewall]
+
+    - name: Run the service
+      ansible.builtin.import_tasks: service.yaml
+      tags: [service]
+  rescue:
+    - name: Roll the change back
+      ansible.builtin.import_tasks: undo.yaml
+      # Without a task that runs, the rescue would hide the failure.
+      tags: [always]

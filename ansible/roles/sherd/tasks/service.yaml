@@ -6,6 +6,7 @@
     group: root
     mode: "0644"
   notify: Read the units again
+  register: sherd_wrote_unit
 
 - name: Read the units again now
   ansible.builtin.meta: flush_handlers
@@ -15,6 +16,7 @@
     name: sherd.service
     enabled: true
     state: started
+  when: not (ansible_check_mode and sherd_wrote_unit is changed) # The unit may not exist yet.
 
 # Only now that the unit no longer names them. In PATH they would hide those of the packages.
 - name: Remove binaries that were copied before the packages came

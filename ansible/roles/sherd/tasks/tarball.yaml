@@ -23,7 +23,7 @@
   ansible.builtin.package:
     name: nftables
     state: present
-  when: sherd_firewall | bool and not sherd_nft.stat.exists
+  when: sherd_firewall | bool and not sherd_nft.stat.exists and not ansible_check_mode
 
 - name: Unpack the release
   vars:
@@ -71,3 +71,4 @@
         - {src: "{{ sherd_releases_dir }}/current/bin/sherd", dest: "{{ sherd_bin_dir }}/sherd"}
       loop_control:
         label: "{{ item.dest }}"
+      register: sherd_links
