@@ -3,7 +3,7 @@
 
 #include "base/log.h"
 #include "catalog/acl.h"
-#include "catalog/cron_members.h"
+#include "catalog/extensions/cron_members.h"
 #include "catalog/names.h"
 #include "catalog/row_ttl.h"
 #include "cron/cron.h"

@@ -2,8 +2,8 @@
 #include "dependency.h"
 
 #include "extension.h"
-#include "extension_row_types.h"
 #include "extensions/extension_members.h"
+#include "extensions/extension_row_types.h"
 #include "mentions.h"
 #include "names.h"
 #include "objects.h"

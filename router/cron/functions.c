@@ -1,7 +1,7 @@
 /* The built-in functions that the routines of pg_cron call (ddl/cron_extension.c). */
 #include "cron_internal.h"
 
-#include "catalog/cron_pattern.h"
+#include "catalog/extensions/cron_pattern.h"
 #include "schema/schema_txn.h"
 #include "session/identity.h"
 #include "session/routine/routine_frame.h"

@@ -2,8 +2,8 @@
 #include "cron_internal.h"
 
 #include "catalog/acl.h"
-#include "catalog/cron_members.h"
-#include "catalog/cron_pattern.h"
+#include "catalog/extensions/cron_members.h"
+#include "catalog/extensions/cron_pattern.h"
 #include "catalog/objects.h"
 #include "metadata/site_status.h"
 #include "metadata/timestamps.h"

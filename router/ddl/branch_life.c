@@ -1,7 +1,7 @@
 /* See branch_life.h. */
 #include "branch_life.h"
 
-#include "catalog/cron_members.h"
+#include "catalog/extensions/cron_members.h"
 #include "ddl/copy/move_plan.h"
 #include "ddl/copy/template.h"
 #include "ddl/subscription/statements.h"

@@ -2,7 +2,7 @@
 #include "cron_extension.h"
 
 #include "branch_life.h"
-#include "catalog/cron_members.h"
+#include "catalog/extensions/cron_members.h"
 
 #define HELPER " LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS "
 #define DEFINER " SECURITY DEFINER" HELPER

@@ -8,7 +8,7 @@
 #include "alter_database.h"
 #include "ddl.h"
 
-#include "catalog/cron_members.h"
+#include "catalog/extensions/cron_members.h"
 #include "catalog/names.h"
 #include "ddl/access/access.h"
 #include "ddl/copy/template.h"

@@ -5,7 +5,7 @@
 #include "extension.h"
 
 #include "base/scoped.h"
-#include "catalog/extension_row_types.h"
+#include "catalog/extensions/extension_row_types.h"
 #include "catalog/names.h"
 #include "catalog/opclass.h"
 #include "catalog/routine.h"

@@ -4,7 +4,7 @@
 #include "catalog/comments.h"
 #include "catalog/extensions/extension_members.h"
 #include "catalog/search_objects.h"
-#include "catalog/extension_row_types.h"
+#include "catalog/extensions/extension_row_types.h"
 #include "catalog/opclass.h"
 #include "base/scoped.h"
 #include "sql/spatial/reference.h"

@@ -8,7 +8,7 @@
 
 #include "archive/jobs.h"
 #include "catalog/acl.h"
-#include "catalog/cron_members.h"
+#include "catalog/extensions/cron_members.h"
 #include "catalog/fields.h"
 #include "cron/cron.h"
 #include "ddl/access/access.h"

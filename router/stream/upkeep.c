@@ -12,7 +12,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/metrics_transient.h"
-#include "catalog/cron_members.h"
+#include "catalog/extensions/cron_members.h"
 #include "catalog/objects.h"
 #include "ddl/copy/holds.h"
 #include "metadata/journals.h"

@@ -1,7 +1,7 @@
 /* ALTER SYSTEM, ROLE and DATABASE ... SET: what new sessions begin with (identity_begin()). */
 #include "access.h"
 
-#include "catalog/cron_members.h"
+#include "catalog/extensions/cron_members.h"
 #include "ddl/copy/template.h"
 #include "ddl/table/placement.h"
 

@@ -2,7 +2,7 @@
 #include "template.h"
 
 #include "catalog/acl.h"
-#include "catalog/cron_members.h"
+#include "catalog/extensions/cron_members.h"
 #include "catalog/objects.h"
 #include "ddl/branch_life.h"
 #include "metadata/bases.h"

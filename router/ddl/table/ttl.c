@@ -9,7 +9,7 @@
 #include "base/scoped.h"
 #include "base/turn.h"
 #include "catalog/catalog_names.h"
-#include "catalog/cron_pattern.h"
+#include "catalog/extensions/cron_pattern.h"
 #include "catalog/inherit.h"
 #include "catalog/mentions.h"
 #include "catalog/names.h"

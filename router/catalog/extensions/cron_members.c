@@ -1,7 +1,7 @@
 /* See cron_members.h. */
 #include "cron_members.h"
 
-#include "acl.h"
+#include "catalog/acl.h"
 
 #include <strings.h>
 

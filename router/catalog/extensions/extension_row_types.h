@@ -3,7 +3,7 @@
 #ifndef ROUTER_CATALOG_EXTENSION_ROW_TYPES_H
 #define ROUTER_CATALOG_EXTENSION_ROW_TYPES_H
 
-#include "extension.h"
+#include "catalog/extension.h"
 
 enum { EXTENSION_ROW_TYPES_MAX = 3 };
 

@@ -2,7 +2,7 @@
 #ifndef ROUTER_CATALOG_CRON_MEMBERS_H
 #define ROUTER_CATALOG_CRON_MEMBERS_H
 
-#include "definition.h"
+#include "catalog/definition.h"
 
 /* While it is on in a database, no row TTL runs there, and no job that is listed or would run there. */
 #define PAUSE_JOBS_SETTING "sherd.pause_jobs"
