@@ -75,6 +75,9 @@ static sherd_error *copy_in(struct shell *sh, sherd_result *r, struct destinatio
 
 void shell_skip_copy_data(struct shell *sh, struct destination *to)
 {
+    if (to->uses_standard && sh->source->file != NULL && sh->source->file != stdin) {
+        return; /* The data is not in the script. */
+    }
     while (to->copies_left > 0 && to->copied == NULL && sh->abort_code == 0 &&
            !shell_is_stopping() && !isatty(fileno(data_file(sh, to)))) {
         sherd_error_free(copy_in(sh, NULL, to));

@@ -255,6 +255,7 @@ static const char *why_no_script(const char *line, size_t len)
 static int read_file(struct shell *sh)
 {
     struct source *s = sh->source;
+    bool stops = false; /* as at the start of the last line */
     while (!s->is_quitting) {
         ssize_t len = source_read_line(s, s->file);
         const char *problem = ferror(s->file)
@@ -268,13 +269,13 @@ static int read_file(struct shell *sh)
         if (len < 0) {
             break;
         }
+        stops = s->line[0] != '\n' ? shell_stops_on_error(sh) : stops;
         size_t mark = ++s->line_number == 1 && strncmp(s->line, "\xef\xbb\xbf", 3) == 0 ? 3 : 0;
         if (!shell_take(sh, s->line + mark, (size_t)len - mark)) {
             return EXIT_SCRIPT;
         }
     }
-    return (take_end(sh) || !shell_stops_on_error(sh)) && !shell_is_stopping() ? EXIT_OK
-                                                                               : EXIT_SCRIPT;
+    return (take_end(sh) || !stops) && !shell_is_stopping() ? EXIT_OK : EXIT_SCRIPT;
 }
 
 int shell_include(struct shell *sh, const char *path)

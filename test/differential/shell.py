@@ -68,7 +68,7 @@ class Comparison:
             (folder / "sub/outer.sql").write_text(r"\ir inner.sql")
             options = [word for option in script.options for word in option]
             done = subprocess.run([*program, *options, "-f", "-" if script.is_piped else folder / "main.sql"], cwd=folder,
-                                  input=encode(script.pieces if script.is_piped else ["typed", r"\.", "more"]),
+                                  input=encode(script.pieces if script.is_piped else ["typed", "more"]),
                                   env=self.environment, capture_output=True, timeout=120, check=False)
             files = {str(p.relative_to(folder)): p.read_bytes() for p in folder.rglob("*") if p.is_file() and p.suffix != ".sql"}
         # psql echoes the statement of a \copy with other spacing.
@@ -83,6 +83,9 @@ class Comparison:
         is_cautious = "ON_ERROR_STOP" not in str(script.options)
         if NAMED_STOP.search(ours.errors) or (is_cautious and CAUTIOUS_STOP.search(ours.errors)):
             return "stopped" if ours.status in (1, 3) and theirs.output.startswith(ours.output) else "stop", ours, theirs
+        if re.search(rb"inner.sql:\d+: .connect failed", ours.errors) and ["-f", "sub/inner.sql"] in script.options:
+            # psql begins the next file without a connection.
+            return "stopped" if ours.status in (2, 3) and theirs.output.startswith(ours.output) else "stop", ours, theirs
         if is_cautious and theirs.status == 0 and b"error:" in theirs.errors.lower():
             may_have_set_it = "ON_ERROR_STOP" in str(script)
             theirs = theirs._replace(status=0 if may_have_set_it and ours.status == 0 else 1)

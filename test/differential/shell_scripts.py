@@ -55,13 +55,13 @@ CONNECTS = [
     "'postgresql://ann@127.0.0.1:':PORT/other", "-reuse-previous=on user=ann", "-reuse-previous=maybe other",
 ]
 UNSUPPORTED = [r"\H", r"SELECT 1, 2, 3 \crosstabview", r"SELECT 1 \gdesc", r"\pset format latex", r"\lo_unlink 1", r"\dFp"]
-LAST = ["/* from import/*.csv */", "SELECT 'open", "SELECT $$open", "SELECT (1", r"\q", r"SELECT 5 \q", r"\if true", r"\if false"]
+LAST = ["/* from import/*.csv */", "SELECT $$open", "SELECT (1", r"\q", r"SELECT 5 \q", r"\if true", r"\if false"]
 LOSSES = [
     "SELECT pg_terminate_backend(pg_backend_pid()), pg_sleep(60);",
     "SELECT pg_backend_pid() AS pid \\gset\n\\set gone `$TERMINATE :pid`\n\\unset pid",
 ]
 ENCODINGS = [("LATIN1", "latin1", "café"), ("WIN1251", "cp1251", "я"), ("SJIS", "cp932", "表ソ"), ("BIG5", "big5", "功"),
-             ("GB18030", "gb18030", "乗ß"), ("EUC_KR", "euc_kr", "한")]
+             ("GB18030", "gb18030", "乗㐀"), ("EUC_KR", "euc_kr", "한")]
 OPTIONS = [["-A"], ["--csv"], ["-x"], ["-1"], ["-a"], ["-e"], ["-AF", ";"], ["-Az0"], ["-AR", "#"], ["-P", "null=?"], ["-o", "log"],
            ["-v", "AUTOCOMMIT=off"], ["-v", "ON_ERROR_ROLLBACK=on"], ["-c", "SELECT 1 / 0"], ["-c", r"\set b 2"], ["-f", "sub/inner.sql"]]
 
@@ -169,6 +169,10 @@ class Generator:
         pieces = [self.piece() for _ in range(self.random.randint(3, 12))]
         if self.chance(0.2):
             pieces.insert(self.random.randrange(len(pieces)), self.pick([r"\i sub/inner.sql", r"\ir sub/outer.sql;"]))
-        if self.chance(0.05):
+        if self.chance(0.03):
+            pieces.append("SELECT 'open;")
+        if self.chance(0.05) and "|cat" not in str(pieces):  # "cat\r" would fail, in a race with the write to it.
             pieces = [piece.replace("\n", "\r\n") + "\r" for piece in pieces]
-        return Script(options, pieces, [self.piece() for _ in range(3)], self.chance(0.2))
+        included = [self.piece() for _ in range(3)]
+        # Unlike earlier releases and the shell, psql 18 reads pstdin beyond an end marker.
+        return Script(options, pieces, included, self.chance(0.2) and "pstdin" not in str(included))
