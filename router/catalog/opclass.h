@@ -40,6 +40,8 @@ const char *opclass_family_name(const struct opclass *c);
 /* For pg_index.indclass. */
 uint32_t index_opclass_oid(const Sherd__V1__TableDesc *t, const Sherd__V1__IndexDesc *ix,
                            size_t column);
+/* For pg_partitioned_table.partclass. */
+uint32_t partition_opclass_oid(const Sherd__V1__PartitionKey *key, size_t column);
 bool opclass_takes(const struct opclass *c, type_oid type);
 /* By its name whatever the type is, or with "" the type's default; NULL: none. */
 const struct opclass *opclass_find(const char *method, const char *name, type_oid type);

@@ -7,6 +7,8 @@
 
 #include "type_facts.h"
 
+enum { HASH_ENUM_OPS = 10070 };
+
 static const struct order_class {
     const char *method, *name, *family_name;
     uint32_t oid, family;
@@ -14,6 +16,7 @@ static const struct order_class {
 } order_classes[] = {
     {"hash", "bpchar_pattern_ops", "bpchar_pattern_ops", 10058, 2231, TYPE_BPCHAR},
     {"hash", "cidr_ops", "network_ops", 10010, 1975, TYPE_INET},
+    {"hash", "enum_ops", "enum_ops", HASH_ENUM_OPS, 3523, TYPE_ANYENUM},
     {"hash", "text_pattern_ops", "text_pattern_ops", 10056, 2229, TYPE_TEXT},
     {"hash", "varchar_ops", "text_ops", 10045, 1995, TYPE_TEXT},
     {"hash", "varchar_pattern_ops", "text_pattern_ops", 10057, 2229, TYPE_TEXT},
@@ -79,8 +82,8 @@ bool opclass_listed_at(size_t i, struct opclass *out)
     i -= type_facts_count();
     if (i < ORDER_CLASSES) {
         const struct order_class *c = &order_classes[i];
-        *out =
-            (struct opclass){c->method, c->name, c->oid, c->family, c->type, .is_default = false};
+        bool is_default = c->oid == HASH_ENUM_OPS;
+        *out = (struct opclass){c->method, c->name, c->oid, c->family, c->type, is_default, NULL};
         return true;
     }
     const struct opclass *other = opclass_at(i - ORDER_CLASSES);
@@ -108,6 +111,18 @@ const char *opclass_family_name(const struct opclass *c)
         }
     }
     return c->name;
+}
+
+/* The hash of an enum differs between databases. pg_dump recognizes such a key by its class, and then
+ * loads the rows through the root. An array of enums needs that too. */
+uint32_t partition_opclass_oid(const Sherd__V1__PartitionKey *key, size_t column)
+{
+    type_oid type = key->columns[column]->type;
+    type_oid scalar = type_element(type) != 0 ? type_element(type) : type;
+    bool is_enum = type_is_user(scalar) && type_user_kind(scalar) == USER_ENUM;
+    return is_enum && key->strategy == SHERD__V1__PARTITION_STRATEGY__PARTITION_HASH
+               ? HASH_ENUM_OPS
+               : type_opclass(type);
 }
 
 uint32_t index_opclass_oid(const Sherd__V1__TableDesc *t, const Sherd__V1__IndexDesc *ix,

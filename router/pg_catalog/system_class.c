@@ -14,6 +14,7 @@
 #include "catalog/opclass.h"
 #include "ddl/extension.h"
 #include "ddl/partition/partition.h"
+#include "ddl/table/statistics.h"
 #include "exec/write/exclusion.h"
 
 /* ---- pg_namespace ---- */
@@ -720,7 +721,10 @@ FILL(pg_sequence)
 static bool put_description(void *ctx, const Sherd__V1__CommentDesc *c)
 {
     struct row_maker *m = ctx;
-    if (c->database_id == m->db && c->class_id != CLASS_PLAN_PIN) {
+    /* A statistics object that has lost a column or its schema is stored until its table goes. */
+    bool is_gone = c->class_id == CLASS_PG_STATISTIC_EXT &&
+                   statistics_text(&m->x->env, m->a, c->object_id, false) == NULL;
+    if (c->database_id == m->db && c->class_id != CLASS_PLAN_PIN && !is_gone) {
         put_oid(m, c->object_id);
         put_oid(m, c->class_id);
         put_int(m, c->sub_id);

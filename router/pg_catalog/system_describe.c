@@ -19,11 +19,24 @@ struct status *call_schema_name(struct call *q)
 
 enum { CLASS_PROC = 1255, CLASS_OPCLASS = 2616, CLASS_OPERATOR = 2617, CLASS_OPFAMILY = 2753 };
 
+static const char *composite_words(struct call *q, uint32_t oid, int64_t attnum)
+{
+    const Sherd__V1__TypeDesc *t = catalog_type_by_id(q->c, oid);
+    if (t == NULL || t->kind != SHERD__V1__TYPE_KIND__TYPE_KIND_COMPOSITE ||
+        t->database_id != q->x->env.database_id || (uint64_t)attnum > t->n_fields) {
+        return NULL;
+    }
+    const char *name = type_shown(q->a, q->x->env.io, type_desc_oid(t), -1);
+    return attnum == 0 ? arena_printf(q->a, "composite type %s", name)
+                       : arena_printf(q->a, "column %s of composite type %s",
+                                      t->fields[attnum - 1]->name, name);
+}
+
 static const char *relation_words(struct call *q, uint32_t oid, int64_t attnum)
 {
     struct relation r;
     if (!find_oid(q, oid, &r)) {
-        return NULL;
+        return composite_words(q, oid, attnum);
     }
     const char *kind = r.index != NULL      ? "index"
                        : r.sequence != NULL ? "sequence"

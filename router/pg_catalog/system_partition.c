@@ -3,6 +3,7 @@
 
 #include "analyze/analyze.h"
 #include "catalog/collation.h"
+#include "catalog/opclass.h"
 #include "catalog/table_set.h"
 #include "print/print.h"
 #include "sql/array.h"
@@ -118,7 +119,7 @@ static struct status *partitioned_row(struct row_maker *m, const Sherd__V1__Tabl
     for (int i = 0; i < n; i++) {
         const Sherd__V1__PartitionColumn *c = level.key->columns[i];
         attnums[i] = c->attnum;
-        classes[i] = type_opclass(c->type);
+        classes[i] = partition_opclass_oid(level.key, (size_t)i);
         collations[i] = c->collation != 0 ? c->collation : type_collation(c->type);
         if (c->attnum == 0) {
             const char *text = print_expr(&m->x->env, m->a, t, c->sql, (struct print_form){0});

@@ -3,6 +3,7 @@
 
 #include "analyze/analyze.h"
 #include "catalog/extensions/extension_members.h"
+#include "catalog/routine_names.h"
 #include "print/print.h"
 #include "system_internal.h"
 
@@ -50,27 +51,58 @@ bool relation_is_listed(const struct row_maker *m, const Sherd__V1__TableDesc *t
     return (h.rights | h.options) != 0;
 }
 
-/* Everybody may read the relations of postgis. pg_dump writes only what differs from this. */
+/* ---- pg_init_privs: pg_dump writes only the privileges that differ from these ---- */
+
+/* The owner has all rights, and o.open_to has o.open. */
+static void initial_row(struct row_maker *m, uint32_t class_id, char origin, struct acl_object o)
+{
+    struct acl_item items[] = {{o.owner, o.owner, acl_kind_rights(o.id.kind), 0},
+                               {o.open_to, o.owner, o.open_to != o.owner ? o.open : 0, 0}};
+    put_oid(m, o.id.object);
+    put_oid(m, class_id);
+    put_int(m, 0);
+    put_char(m, origin);
+    put_list(m, (struct acl){2, items});
+    row_end(m);
+}
+
+/* A built-in object shows no list of privileges until one is stored, so it needs no row until then. */
+static void initial_built_in(struct row_maker *m, uint32_t class_id, struct acl_object o)
+{
+    if (catalog_access(m->c, o.id) != NULL) {
+        initial_row(m, class_id, 'i', o);
+    }
+}
+
+/* As the scripts in ddl/cron_extension.c and ddl/spatial_extension.c leave them. */
+static void initial_members(struct row_maker *m, enum extension e)
+{
+    struct extension_members all = extension_members_of(m->c, m->db, e);
+    for (int i = 0; i < all.n; i++) {
+        const Sherd__V1__TableDesc *t = catalog_table_by_id(m->c, all.v[i].id);
+        const Sherd__V1__RoutineDesc *r = catalog_routine_by_id(m->c, all.v[i].id);
+        if (t != NULL) {
+            struct acl_object o = acl_of_table(m->c, t);
+            o.open = RIGHT_SELECT | (strcmp(t->name, "job_run_details") == 0 ? RIGHT_DELETE : 0);
+            initial_row(m, CLASS_PG_CLASS, 'e', o);
+        } else if (r != NULL && e == EXTENSION_PG_CRON && strcmp(r->name, "schedule") != 0 &&
+                   strcmp(r->name, "unschedule") != 0) {
+            initial_row(m, CLASS_PG_PROC, 'e', acl_of(m->c, m->db, ACL_FUNCTION, r->id));
+        }
+    }
+}
+
 FILL(pg_init_privs)
 {
     FILL_UNUSED(f);
     struct row_maker m;
     rows_begin(&m, x, rows, "pg_catalog", "pg_init_privs");
-    struct extension_members all = extension_members_of(m.c, m.db, EXTENSION_POSTGIS);
-    for (int i = 0; i < all.n; i++) {
-        const Sherd__V1__TableDesc *t = catalog_table_by_id(m.c, all.v[i].id);
-        if (t == NULL) {
-            continue;
-        }
-        uint32_t owner = role_oid(m.c, t->owner);
-        uint32_t of_tables = (RIGHT_EXECUTE - 1) | RIGHT_MAINTAIN;
-        struct acl_item items[] = {{owner, owner, of_tables, 0}, {ROLE_PUBLIC, owner, RIGHT_SELECT, 0}};
-        put_oid(&m, t->id);
-        put_oid(&m, CLASS_PG_CLASS);
-        put_int(&m, 0);
-        put_char(&m, 'e');
-        put_list(&m, (struct acl){2, items});
-        row_end(&m);
+    initial_built_in(&m, CLASS_PG_NAMESPACE, acl_of(m.c, m.db, ACL_SCHEMA, SCHEMA_OID_PG_CATALOG));
+    for (int i = 0; system_table_listed(&x->env, i) != NULL; i++) {
+        initial_built_in(&m, CLASS_PG_CLASS, acl_of_system(m.db, system_table_listed(&x->env, i)));
+    }
+    for (enum extension e = 1; e < EXTENSION_END; e++) {
+        initial_members(&m, e);
     }
     return NULL;
 }

@@ -65,6 +65,19 @@ const char *bound_values_text(struct arena *a, const struct type_io *io,
 
 /* ---- conditions ---- */
 
+/* A value that is compared with the key. Next to regclass and its relatives, a bare literal would be
+ * read as an oid. The number also needs no privilege on a schema, and is never ambiguous. */
+static void put_operand(struct text *x, size_t column, const struct bound_value *v)
+{
+    type_oid type = x->key->columns[column]->type;
+    const struct type_info *info = type_is_user(type) ? NULL : type_find(type);
+    if (info != NULL && type_element(type) == 0 && strncmp(info->name, "reg", 3) == 0) {
+        buf_printf(&x->b, "'%u'::pg_catalog.%s", (uint32_t)v->d.i, info->name);
+    } else {
+        put_value(x, column, v);
+    }
+}
+
 /* The connective, unless a list of terms begins here. */
 static void put_joint(struct text *x, const char *word)
 {
@@ -87,7 +100,7 @@ static void put_term(struct text *x, size_t column, const char *op, const struct
     put_key(x, column);
     buf_printf(&x->b, " %s ", op);
     if (v != NULL) {
-        put_value(x, column, v);
+        put_operand(x, column, v);
         if (op[0] != '=' && x->key->columns[column]->collation != 0) {
             buf_printf(&x->b, " COLLATE \"C\""); /* whatever the column has, ranges go by bytes */
         }
@@ -151,7 +164,7 @@ static void put_list(struct text *x, const struct bound_value *v, size_t n)
     }
     for (size_t i = 0; i < n; i++) {
         if (!v[i].d.is_null) {
-            put_value(x, 0, &v[i]);
+            put_operand(x, 0, &v[i]);
             buf_printf(&x->b, "%s", ++done < n - nulls ? ", " : ")");
         }
     }
