@@ -94,12 +94,36 @@ static sherd_error *each_object(struct diff *d, sherd_error *(*fn)(const sherd_r
                       fn, d);
 }
 
+static sherd_error *warn_of_job(const sherd_result *r, void *ctx)
+{
+    (void)ctx;
+    (void)fprintf(stderr,
+                  "sherd: job %s of cron.job runs in the branch, wherever the script is applied\n"
+                  "HINT:  Then move it with cron.alter_job(%s, database => current_database()).\n",
+                  sherd_value(r, 0, NULL), sherd_value(r, 0, NULL));
+    return NULL;
+}
+
+/* cron.schedule() stores the name of the database in which it was called. */
+static sherd_error *warn_of_jobs(struct diff *d, const struct changes *all)
+{
+    static const char sql[] = "SELECT coalesce(to_jsonb(j) ->> 'jobid', '') FROM cron.job j"
+                              " WHERE to_jsonb(j) ->> 'database' = current_database()";
+    for (int i = 0; i < all->n && !d->is_reverse; i++) {
+        if (strcmp(all->v[i].name, "cron.job") == 0 && all->v[i].obstacle == NULL) {
+            return query_each(&d->command, sql, warn_of_job, NULL);
+        }
+    }
+    return NULL;
+}
+
 static int print_script(struct diff *d, const struct changes *all)
 {
     SCOPED_BUF(positions);
     d->positions = &positions;
     sherd_error *e = each_object(d, take_object);
     d->positions = NULL;
+    e = e != NULL ? e : warn_of_jobs(d, all);
     if (e != NULL) {
         return branch_report(&d->command, e);
     }

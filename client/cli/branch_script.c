@@ -27,11 +27,14 @@ static const char opening[] =
     "SET LOCAL client_encoding = 'UTF8';\n" CHANGES_SETTINGS "INSERT INTO pg_temp.sherd_changed\n"
     "  SELECT t::oid, coalesce(pg_partition_root(t), t)::oid FROM unnest(ARRAY[";
 
+/* The trigger of pg_cron writes no rows. It has to fire, because it tells the scheduler of the change. */
 static const char turning_off[] =
     "]::regclass[]) t;\n"
     "INSERT INTO pg_temp.sherd_conflict SELECT format('trigger %I on %s would fire', tgname,"
     " t::regclass)\n"
-    "  FROM pg_trigger JOIN pg_temp.sherd_changed ON t = tgrelid WHERE tgenabled IN ('A', 'R');\n"
+    "  FROM pg_trigger JOIN pg_temp.sherd_changed ON t = tgrelid WHERE tgenabled IN ('A', 'R')\n"
+    "    AND tgfoid NOT IN (SELECT objid FROM pg_depend JOIN pg_extension e ON e.oid = refobjid\n"
+    "      WHERE classid = 'pg_proc'::regclass AND deptype = 'e' AND extname = 'pg_cron');\n"
     "DO $$BEGIN\n"
     "  IF EXISTS (SELECT FROM pg_trigger JOIN pg_temp.sherd_changed ON t = tgrelid)\n"
     "    OR EXISTS (SELECT FROM " KEYS_OF_CHANGED_TABLES ")\n"

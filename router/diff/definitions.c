@@ -9,6 +9,7 @@
 #include "diff.h"
 
 #include "api/archive.h"
+#include "base/check.h"
 #include "base/scoped.h"
 #include "catalog/acl.h"
 #include "catalog/names.h"
@@ -23,8 +24,9 @@
 
 #define OF_USERS(schema)                                                                           \
     " " schema " IN (SELECT oid FROM pg_namespace WHERE nspname !~ '^(pg_|information_schema$)')"
-#define OF_TABLES(oid)                                                                             \
-    " " oid " IN (SELECT oid FROM pg_class WHERE oid >= 16384 AND" OF_USERS("relnamespace") ")"
+/* The built-in members of an extension lie in its schema too. The extension's line stands for them. */
+#define STORED_IN(schema) " oid >= 16384 AND" OF_USERS(schema)
+#define OF_TABLES(oid) " " oid " IN (SELECT oid FROM pg_class WHERE" STORED_IN("relnamespace") ")"
 #define NAMED(class) "oid::text, (pg_identify_object('" class "'::regclass, oid, 0)).identity, "
 #define PART_NAMED(table, name)                                                                    \
     table "::text || ' ' || " name ", quote_ident(" name ") || ' on ' || " table "::regclass, "
@@ -84,9 +86,8 @@ static const struct {
      " (SELECT 'RANGE OF ' || rngsubtype::regtype FROM pg_range WHERE rngtypid = t.oid),"
      " (SELECT string_agg(conname || ' ' || pg_get_constraintdef(oid), ', ' ORDER BY conname)"
      "  FROM pg_constraint WHERE contypid = t.oid), " OWNER("typowner") ", " GRANTS("typacl", "'T'", "typowner")
-     ") FROM pg_type t WHERE oid >= 16384 AND typcategory <> 'A' AND typtype <> 'm' AND"
-     " (typrelid = 0 OR typrelid IN (SELECT oid FROM pg_class WHERE relkind = 'c')) AND" OF_USERS("typnamespace")
-     " OR typtype = 'd' AND" OF_USERS("typnamespace")},
+     ") FROM pg_type t WHERE (typtype = 'd' OR typcategory <> 'A' AND typtype <> 'm' AND"
+     " (typrelid = 0 OR typrelid IN (SELECT oid FROM pg_class WHERE relkind = 'c'))) AND" STORED_IN("typnamespace")},
     {"table", RELATIONS("'r', 'p'",
      "CASE relpersistence WHEN 'u' THEN 'UNLOGGED' END, 'OF ' || nullif(reloftype, 0)::regtype,"
      " (SELECT 'INHERITS ' || string_agg(inhparent::regclass::text, ', ' ORDER BY inhseqno)"
@@ -136,23 +137,23 @@ static const struct {
     {"routine", "SELECT oid, oid::regprocedure::text, oid::regprocedure::text, concat_ws(' ',"
      " CASE WHEN prokind <> 'a' THEN rtrim(pg_get_functiondef(oid), E'\\n') END,"
      " (SELECT 'AGGREGATE ' || (to_jsonb(a) - 'aggfnoid')::text FROM pg_aggregate a WHERE aggfnoid = p.oid), "
-     OWNER("proowner") ", " GRANTS("proacl", "'f'", "proowner") ") FROM pg_proc p WHERE oid >= 16384 AND"
-     OF_USERS("pronamespace")},
+     OWNER("proowner") ", " GRANTS("proacl", "'f'", "proowner") ") FROM pg_proc p WHERE"
+     STORED_IN("pronamespace")},
     {"operator", "SELECT oid, " NAMED("pg_operator") "concat_ws(' ', oid::regoperator, 'FUNCTION', oprcode,"
      " 'COMMUTATOR ' || nullif(oprcom, 0)::regoperator, 'NEGATOR ' || nullif(oprnegate, 0)::regoperator,"
      " 'RESTRICT', oprrest, 'JOIN', oprjoin, CASE WHEN oprcanhash THEN 'HASHES' END,"
-     " CASE WHEN oprcanmerge THEN 'MERGES' END, " OWNER("oprowner") ") FROM pg_operator WHERE oid >= 16384 AND"
-     OF_USERS("oprnamespace")},
+     " CASE WHEN oprcanmerge THEN 'MERGES' END, " OWNER("oprowner") ") FROM pg_operator WHERE"
+     STORED_IN("oprnamespace")},
     {"cast", "SELECT oid, " NAMED("pg_cast") "concat_ws(' ', 'FUNCTION ' || nullif(castfunc, 0)::regprocedure,"
      " 'METHOD', castmethod, 'CONTEXT', castcontext) FROM pg_cast WHERE oid >= 16384"},
     {"collation", "SELECT oid, " NAMED("pg_collation") "concat_ws(' ', collnamespace::regnamespace || '.' || collname, collcollate, colliculocale, "
-     OWNER("collowner") ") FROM pg_collation WHERE" OF_USERS("collnamespace")},
+     OWNER("collowner") ") FROM pg_collation WHERE" STORED_IN("collnamespace")},
     {"text search dictionary", "SELECT oid, " NAMED("pg_ts_dict") "concat_ws(' ', oid::regdictionary, dictinitoption, "
-     OWNER("dictowner") ") FROM pg_ts_dict WHERE" OF_USERS("dictnamespace")},
+     OWNER("dictowner") ") FROM pg_ts_dict WHERE" STORED_IN("dictnamespace")},
     {"text search configuration", "SELECT oid, " NAMED("pg_ts_config") "concat_ws(' ', oid::regconfig,"
      " (SELECT string_agg(maptokentype || '=' || mapdict::regdictionary, ', ' ORDER BY maptokentype, mapseqno)"
      "  FROM pg_ts_config_map WHERE mapcfg = c.oid), " OWNER("cfgowner") ") FROM pg_ts_config c WHERE"
-     OF_USERS("cfgnamespace")},
+     STORED_IN("cfgnamespace")},
     {"event trigger", "SELECT " THIS_DATABASE ", evtname::text, quote_ident(evtname), concat_ws(' ', 'ON', evtevent, evttags,"
      " evtfoid::regprocedure, 'ENABLED', evtenabled, " OWNER("evtowner") ") FROM pg_event_trigger"},
     {"publication", "SELECT " THIS_DATABASE ", pubname::text, quote_ident(pubname), concat_ws(' ',"
@@ -204,6 +205,7 @@ static struct status *list_objects(struct fiber *f, struct internal *in, size_t 
         return status_new(LIMIT, "the definitions of kind \"%s\" are too large to be compared",
                           queries[query].kind);
     }
+    ASSERT(out->row_count == 0 || out->column_count == FIELD_COUNT);
     qsort(out->values, out->row_count, FIELD_COUNT * sizeof(*out->values), by_identity);
     return NULL;
 }
@@ -338,6 +340,7 @@ static struct status *compare_key_checks(struct exec *x, struct system_rows *row
 static struct status *compare(struct fiber *f, struct exec *x, struct system_rows *rows,
                               struct internal *in, const struct origin *origin)
 {
+    ASSERT(origin->catalog != NULL && origin->entries != NULL);
     struct described described = {0};
     size_t first = origin->is_of_promotion ? 0 : PROMOTION_QUERY_COUNT;
     for (size_t i = first; i < sizeof(queries) / sizeof(*queries); i++) {

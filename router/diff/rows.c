@@ -9,6 +9,7 @@
  */
 #include "diff.h"
 
+#include "base/check.h"
 #include "base/scoped.h"
 #include "base/stack.h"
 #include "catalog/acl.h"
@@ -108,6 +109,9 @@ static void put_row(struct changes *c, const char *change, struct datum before, 
 {
     struct batch *b = c->batch;
     bool is_large = holds_large_objects(&c->x->env, c->table);
+    ASSERT(b->nrows < b->cap); /* Each step of fill_batch() adds at most one row. */
+    ASSERT(c->op.ncols == (c->origin.is_of_promotion ? COLUMN_COUNT : COMMITTED));
+    ASSERT(!is_large || (before.is_null && after.is_null)); /* Their privileges are not checked. */
     b->cols[RELATION][b->nrows] = datum_int(is_large ? CLASS_PG_LARGEOBJECT : c->table->id);
     b->cols[CHANGE][b->nrows] = datum_bytes(slice_str(change));
     b->cols[BEFORE][b->nrows] = before;
@@ -158,6 +162,8 @@ static void begin_table(struct changes *c, const Sherd__V1__TableDesc *t)
     const Sherd__V1__TableDesc *then =
         c->origin.catalog != NULL ? catalog_table_by_id(c->origin.catalog, t->id) : NULL;
     struct arena *a = c->table_arena;
+    ASSERT(t->database_id == c->x->env.database_id);
+    ASSERT(c->span == c->spans_end && !c->has_last); /* The previous table has been read in full. */
     arena_reset(a);
     c->table = t;
     c->last_ts = 0;
@@ -177,6 +183,7 @@ static void begin_table(struct changes *c, const Sherd__V1__TableDesc *t)
     }
     Sherd__V1__IndexDesc primary = *t->indexes[0];
     primary.index_id = index_at(t, c->to);
+    ASSERT(primary.index_id != 0);
     int span_count = 0;
     c->span = index_spans(a, t, &primary, &span_count);
     c->spans_end = c->span + span_count;
@@ -213,6 +220,7 @@ static struct status *row_text(struct changes *c, struct slice stored, struct da
 
 static struct status *end_key(struct changes *c, struct slice earlier)
 {
+    ASSERT(c->has_last);
     c->has_last = false;
     if (holds_large_objects(&c->x->env, c->table)) { /* Each object has rights of its own. */
         if (!slice_eq(earlier, buf_slice(&c->last))) {
@@ -255,6 +263,9 @@ static struct status *take_version(struct changes *c)
 
 static struct status *read_page(struct fiber *f, struct changes *c)
 {
+    /* The new page frees the old one, which must have been used up. */
+    ASSERT(reader_left(&c->page) == 0);
+    ASSERT(c->request.from <= c->request.to);
     Sherd__V1__ExportReply *page = NULL;
     struct status *st = export_next(f, c->x->env.router, &c->request, c->page_arena, &page);
     if (st != NULL && strcmp(st->sqlstate, "72000") == 0) {
@@ -336,6 +347,8 @@ static struct status *next_batch(struct fiber *f, struct op *op, struct batch **
     if (*out != NULL) {
         return NULL;
     }
+    /* The absence of a row says that nothing has changed, so the result never ends early. */
+    ASSERT(c->next_table == c->tables.n && c->request.range == NULL && !c->has_last);
     bool is_of_branch = c->origin.catalog != NULL && !c->origin.is_of_promotion;
     TRY(is_of_branch ? origin_confirm(f, &c->x->env, &c->origin.created_at)
                      : meta_refresh(f, router_meta(c->x->env.router)));
