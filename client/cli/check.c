@@ -62,8 +62,9 @@ static void print_finding(const struct check_command *c, const sherd_result *r,
     if (c->is_all) {
         buf_printf(&heading, "database %s, ", c->shell.database);
     }
-    buf_printf(&heading, "table %s%s%s: %s", column(r, TABLE_NAME), object[0] != '\0' ? ", " : "",
-               object, column(r, PROBLEM));
+    const char *table = column(r, TABLE_NAME);
+    buf_printf(&heading, "%s%s%s%s: %s", table[0] != '\0' ? "table " : "catalog", table,
+               object[0] != '\0' ? ", " : "", object, column(r, PROBLEM));
     buf_put_u8(&heading, 0);
     if (!slice_eq(buf_slice(&heading), buf_slice(last_heading))) {
         print_line("", (const char *)heading.data);

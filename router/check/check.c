@@ -274,6 +274,10 @@ struct status *system_fill_check(struct fiber *f, struct exec *x, struct system_
     TRY(txn_read_timestamp(f, x->txn, &c.snapshot));
     c.branch = branch_of(router_meta(x->env.router), x->arena, x->env.database_id);
     c.eval = reference_eval_ctx(x->arena, &x->env, x->txn);
+    if (noids == 0 && actor_is_super(actor_in(&x->env, x->env.role))) {
+        TRY(check_catalog(&c));
+        arena_reset(table_arena);
+    }
     check_pace_init(&c);
     c.tables_count = chosen.n;
     for (int i = 0; i < chosen.n; i++) {

@@ -47,6 +47,8 @@ enum problem {
     PROBLEM_DEFINITION,
     PROBLEM_UNREADABLE,
     PROBLEM_BASE,
+    PROBLEM_REFERENCE,
+    PROBLEM_NAME,
     PROBLEM_DENIED,
     PROBLEM_CHANGED,
 };
@@ -62,6 +64,9 @@ struct finding {
 
 /* Adds a result row, unless the same one was added before or too many of its kind were. */
 struct status *check_report(struct checker *c, struct finding found) STATUS_MUST_CHECK;
+/* Adds a result row that names no table. It does not yield. */
+void check_report_catalog(struct checker *c, enum problem problem, const char *object,
+                          const char *detail);
 /* Before a table is read again. The findings that are listed stay, and are not repeated. */
 void check_restart_table(struct checker *c);
 /* Says how many findings of the current table were left out, and resets the counts. */
@@ -131,6 +136,11 @@ static inline bool check_is_immutable(const struct expr *e)
 
 /* Checks a table that stores rows, and its indexes. Foreign keys are checked apart. */
 struct status *check_table_rows(struct checker *c, const Sherd__V1__TableDesc *t) STATUS_MUST_CHECK;
+
+/* ---- catalog.c ---- */
+
+/* Checks the committed definitions of the session's database. */
+struct status *check_catalog(struct checker *c) STATUS_MUST_CHECK;
 
 /* ---- bases.c ---- */
 

@@ -36,6 +36,8 @@ static const char *const problem_names[] = {
     [PROBLEM_DEFINITION] = "invalid definition",
     [PROBLEM_UNREADABLE] = "unreadable data",
     [PROBLEM_BASE] = "wrong base",
+    [PROBLEM_REFERENCE] = "dangling reference",
+    [PROBLEM_NAME] = "wrong name entry",
     [PROBLEM_DENIED] = "not checked",
     [PROBLEM_CHANGED] = "not checked",
 };
@@ -170,6 +172,10 @@ static const char *remedy(struct checker *c, const struct finding *found)
         return "Restore the table from a backup.";
     case PROBLEM_BASE:
         return "Make the branch again, or restore it from a backup.";
+    case PROBLEM_REFERENCE:
+        return "Alter the object or create it again, or restore the database from a backup.";
+    case PROBLEM_NAME:
+        return "Back up the database and restore it under another name, which rebuilds the entries.";
     case PROBLEM_DENIED:
         return "Run the check as a role that may read all rows, such as a superuser.";
     case PROBLEM_CHANGED:
@@ -182,7 +188,7 @@ static const char *remedy(struct checker *c, const struct finding *found)
 
 static void add_row(struct checker *c, const struct finding *found, const char *row)
 {
-    const char *texts[] = {check_table_name(c, found->table),
+    const char *texts[] = {found->table != NULL ? check_table_name(c, found->table) : NULL,
                            found->object,
                            problem_names[found->problem],
                            row,
@@ -194,6 +200,13 @@ static void add_row(struct checker *c, const struct finding *found, const char *
                                      : DATUM_NULL;
     }
     system_row(c->out, values);
+}
+
+void check_report_catalog(struct checker *c, enum problem problem, const char *object,
+                          const char *detail)
+{
+    c->findings_count++;
+    add_row(c, &(struct finding){.problem = problem, .object = object, .detail = detail}, NULL);
 }
 
 static bool is_same_name(const char *a, const char *b)
