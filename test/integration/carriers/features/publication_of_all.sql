@@ -1,0 +1,2 @@
+-- no migration
+CREATE PUBLICATION everything FOR ALL TABLES WITH (publish = 'insert');

@@ -1,0 +1,14 @@
+CREATE TABLE stamped (s text);
+CREATE TABLE stamps (n int);
+CREATE FUNCTION stamp() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN NEW.s := NEW.s || TG_ARGV[0]; RETURN NEW; END';
+CREATE FUNCTION tally() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN INSERT INTO stamps SELECT count(*) FROM o, n; RETURN NULL; END';
+CREATE TRIGGER stamp BEFORE INSERT ON stamped FOR EACH ROW WHEN (NEW.s <> '') EXECUTE FUNCTION stamp('!');
+CREATE TRIGGER tally AFTER UPDATE ON stamped REFERENCING OLD TABLE o NEW TABLE n EXECUTE FUNCTION tally();
+CREATE CONSTRAINT TRIGGER late AFTER UPDATE OF s ON stamped FROM stamps DEFERRABLE FOR EACH ROW EXECUTE FUNCTION stamp();
+ALTER TABLE stamped DISABLE TRIGGER late;
+INSERT INTO stamped VALUES ('a');
+COMMENT ON TRIGGER stamp ON stamped IS 'trigger';
+-- proof
+INSERT INTO stamped VALUES ('b'); UPDATE stamped SET s = s; SELECT * FROM stamped, stamps;
+-- change
+INSERT INTO stamped VALUES ('c');

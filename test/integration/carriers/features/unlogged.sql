@@ -1,0 +1,3 @@
+-- no migration
+CREATE UNLOGGED TABLE scratch (n serial);
+INSERT INTO scratch DEFAULT VALUES;
