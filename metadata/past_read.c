@@ -16,7 +16,7 @@ struct past_reading {
     struct buf scratch;
     struct omap chosen; /* the keys of the descriptors that are sent */
     /* For all moments: */
-    const struct gc_hold *hold; /* Only its scope is sent. NULL: everything is. */
+    struct gc_hold hold; /* of the backup whose scope is sent */
     void (*visit)(struct past_reading *x, const struct past_record *version);
     /* For one database: */
     struct past_state state;
@@ -87,7 +87,7 @@ static struct status *each_version(struct past_reading *x,
 
 static void choose_database(struct past_reading *x, const struct past_record *v)
 {
-    if (!v->was_absent && meta_key_has(v->key, META_PREFIX_DB) && hold_covers(x->hold, v->value)) {
+    if (!v->was_absent && meta_key_has(v->key, META_PREFIX_DB) && hold_covers(&x->hold, v->value)) {
         omap_put(&x->chosen, v->key, slice_str(""), 0);
     }
 }
@@ -113,7 +113,7 @@ static struct status *read_all_moments(struct past_reading *x)
     struct gc_holds holds = x->q->job_id != 0 ? holds_list(x->map, x->a) : (struct gc_holds){0};
     for (size_t i = 0; i < holds.n; i++) {
         if (holds.v[i].id == x->q->job_id) {
-            x->hold = &holds.v[i];
+            x->hold = holds.v[i];
             TRY(each_version(x, choose_database));
             TRY(each_version(x, choose_contents));
             return each_version(x, add_if_chosen);
