@@ -106,6 +106,11 @@ static void queue_refuse(struct meta_server *s)
     }
 }
 
+static struct metric *pieces_metric(void)
+{
+    return metric_counter("sherd_meta_pieces_total", NULL, "Log entries with a part of a large metadata change");
+}
+
 /* Proposes the entry, or its next piece. */
 static void flight_propose(struct task *t)
 {
@@ -118,6 +123,7 @@ static void flight_propose(struct task *t)
         flight->id = flight->pieces == 0 ? loop_random(s->loop) : flight->id;
         is_last = meta_piece_encode(data, flight->id, flight->pieces++, meta_piece_bytes, &piece);
         data = buf_slice(&piece);
+        metric_add(pieces_metric(), 1);
     }
     struct status *st = meta_is_ready(s) && s->term == flight->term
                             ? group_propose(s->group, data, &flight->proposal)
@@ -582,6 +588,7 @@ struct status *meta_server_start(struct fiber *f, const struct meta_server_optio
                                     "Snapshots of the metadata received from the leader");
     leader_metric =
         metric_gauge("sherd_meta_leader", NULL, "1 on the leader of the metadata group");
+    metric_add(pieces_metric(), 0);
     metric_add(load_splits_metric(), 0);
     metric_add(load_moves_metric(), 0);
     meta_fsm_init(&s->fsm, options->state);

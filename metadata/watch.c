@@ -6,6 +6,7 @@
  *
  * The first page of a copy names the revision R; the caller asks on by key and then watches from R:
  * what changed between the pages is newer than R and comes again, which a cache bears (client.c).
+ * A node that is already serving would show part of a change meanwhile, so it gets a single page.
  *
  * Quiet changes of other nodes (quiet.h) do not end a poll.
  *
@@ -135,7 +136,7 @@ struct page {
     struct arena *arena;
     Sherd__V1__MetaWatchReply *reply;
     size_t cap;
-    size_t bytes;
+    size_t bytes, bytes_max;
     struct omap_entry *next; /* the first that did not fit */
 };
 
@@ -145,7 +146,7 @@ static bool page_add(void *ctx, struct omap_entry *e)
     if (meta_key_is_silent(omap_entry_key(e))) {
         return true;
     }
-    if (p->bytes > META_WATCH_BYTES_MAX) {
+    if (p->bytes > p->bytes_max) {
         p->next = e;
         return false;
     }
@@ -164,12 +165,12 @@ static bool page_add(void *ctx, struct omap_entry *e)
 }
 
 static void reply_full(const struct meta_fsm *fsm, struct arena *a, struct slice from,
-                       Sherd__V1__MetaWatchReply *reply)
+                       bool is_whole, Sherd__V1__MetaWatchReply *reply)
 {
     struct omap *held = ARENA_NEW(a, struct omap);
     omap_copy(held, &fsm->map);
     arena_on_free(a, map_free, held);
-    struct page p = {.arena = a, .reply = reply};
+    struct page p = {.arena = a, .reply = reply, .bytes_max = is_whole ? SIZE_MAX : META_WATCH_BYTES_MAX};
     omap_scan(held, from, page_add, &p);
     reply->full = true;
     reply->revision = fsm->visible;
@@ -233,7 +234,9 @@ struct status *meta_handle_watch(struct fiber *f, struct rpc_context *ctx, const
         reply->full = true; /* Many sessions may refresh, but only the node's watch needs all that. */
         reply->revision = s->fsm.visible;
     } else if (is_behind) {
-        reply_full(&s->fsm, ctx->arena, slice_make(r->from_key.data, r->from_key.len), reply);
+        bool is_whole =
+            r->wait_ms != 0 && version_has(rpc_node_version(s->options.rpc), FEATURE_LARGE_CATALOGS);
+        reply_full(&s->fsm, ctx->arena, slice_make(r->from_key.data, r->from_key.len), is_whole, reply);
     } else {
         reply->is_partial = !(is_over && wait_ms != 0) && is_partial(s, r, ctx->from_node);
         reply_changes(&s->fsm, ctx, r, reply);

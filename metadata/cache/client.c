@@ -476,8 +476,8 @@ static struct status *watch_step(struct fiber *f, struct meta_client *c, struct 
     request.may_be_partial = c->is_ready && !c->is_catching_up &&
                              loop_now_ns(c->loop) - c->completed_ns < ms_to_ns(META_WATCH_POLL_MS);
     request.wait_ms = c->is_ready ? META_WATCH_POLL_MS : 0;
-    TRY(client_call(f, c, RPC_META_WATCH, &request, request.wait_ms + META_ATTEMPT_MS, a,
-                    &message));
+    uint32_t attempt_ms = META_ATTEMPT_MS + (is_first ? 0 : META_WATCH_POLL_MS);
+    TRY(client_call(f, c, RPC_META_WATCH, &request, attempt_ms, a, &message));
     if (failpoint(FP_METADATA_WATCH)) {
         return status_new(UNKNOWN_OUTCOME, "the answer was lost at a failpoint");
     }
@@ -486,7 +486,7 @@ static struct status *watch_step(struct fiber *f, struct meta_client *c, struct 
         return copy_read(f, c, reply);
     }
     apply_changes(f, c, reply);
-    if (c->is_catching_up) {
+    if (c->is_catching_up && c->complete >= c->copied_to) {
         c->is_catching_up = false;
         set_ready(c);
         cond_broadcast(&c->changed);

@@ -4,6 +4,7 @@
 By default a few tables have long defaults. --long has 100,000 ordinary tables. Each step prints what it has cost.
 """
 import argparse
+import concurrent.futures
 import contextlib
 import os
 import pathlib
@@ -14,13 +15,21 @@ import time
 
 import psycopg2.errors
 
-from cluster import query
-from server import Server, await_that, expect
+from cluster import Cluster, query
+from server import PORTS, Server, await_that, expect, metric
 from sites import one
 
 COLUMNS = ", ".join(f"attribute_name_{i} text" for i in range(1, 19))
-BATCH = 200
 PATIENCE = 1800
+
+
+class PatientServer(Server):
+    """A node with a large catalog may be busy for longer than a client usually waits."""
+
+    def connect(self, database="sherd"):
+        conn = psycopg2.connect(host="127.0.0.1", port=self.ports["sql"], user="sherd", dbname=database, connect_timeout=PATIENCE)
+        conn.autocommit = True
+        return conn
 
 
 def usage(server):
@@ -42,21 +51,26 @@ def step(name, server):
 
 
 def create(server, args):
+    """Adds what an earlier run in the same directory has not made."""
     conn = server.connect()
-    query(conn, "CREATE DATABASE d1")
+    present = {name for name, in query(conn, "SELECT datname FROM pg_database")}
+    if "d1" not in present:
+        query(conn, "CREATE DATABASE d1")
     default = f" DEFAULT '{'x' * args.padding}'" if args.padding else ""
     with contextlib.closing(server.connect("d1")) as first:
-        for start in range(0, args.each, BATCH):
-            numbers = range(start, min(start + BATCH, args.each))
-            query(first, "".join(f"CREATE TABLE t{n} (id bigserial PRIMARY KEY, note text{default}, {COLUMNS}, "
-                                 "UNIQUE (attribute_name_1), UNIQUE (attribute_name_2));" for n in numbers))
-            query(first, "".join(f"INSERT INTO t{n} (note, attribute_name_1) VALUES ('', '{n}');" for n in numbers[::args.stride]))
+        for start in range(0, args.each, args.batch):
+            numbers = range(start, min(start + args.batch, args.each))
+            if one(first, f"SELECT to_regclass('t{start}')") is None:
+                query(first, "".join(f"CREATE TABLE t{n} (id bigserial PRIMARY KEY, note text{default}, {COLUMNS}, "
+                                     "UNIQUE (attribute_name_1), UNIQUE (attribute_name_2));" for n in numbers) +
+                      "".join(f"INSERT INTO t{n} (note, attribute_name_1) VALUES ('', '{n}');" for n in numbers[::args.stride]))
     for n in range(2, args.databases + 1):
-        query(conn, f"CREATE DATABASE d{n} TEMPLATE d1")
+        if f"d{n}" not in present:
+            query(conn, f"CREATE DATABASE d{n} TEMPLATE d1")
 
 
-def expect_whole(server, database, args):
-    with contextlib.closing(server.connect(database)) as conn:
+def expect_whole(connect, database, args):
+    with contextlib.closing(connect(database)) as conn:
         count = one(conn, "SELECT count(*) FROM pg_class WHERE relkind = 'r' AND relnamespace = 'public'::regnamespace")
         expect(count == args.each, f"{database} has {count} tables")
         filled = range(0, args.each, args.stride)
@@ -74,18 +88,36 @@ def restore(source, args):
         query(source.connect(), f"BACKUP CLUSTER TO {url}")
     with step("verify", source):
         query(source.connect(), f"VERIFY ARCHIVE {url}")
-    with Server(values=args.values) as target:
+    with PatientServer(values=args.values) as target:
         with step("restore", target.start()):
             query(target.connect(), f"RESTORE CLUSTER FROM {url}")
         target.stop(signal.SIGKILL)
-        expect_whole(target.start(PATIENCE), f"d{args.databases}", args)
+        expect_whole(target.start(PATIENCE).connect, f"d{args.databases}", args)
+
+
+def failover(source, args):
+    """The metadata leader of three nodes is killed while it logs the plan of a restore, and later comes back."""
+    def read(node, name):
+        return metric(c.sql_port(node) + PORTS.index("http"), name)
+
+    url = f"'file://{args.dir}/store'"
+    query(source.connect(), f"BACKUP CLUSTER TO {url}")
+    with Cluster(3) as c, concurrent.futures.ThreadPoolExecutor() as pool:
+        leader = await_that(lambda: next((n for n in (1, 2, 3) if read(n, "sherd_meta_leader")), None), "a metadata leader")
+        running = pool.submit(query, c.connect(leader % 3 + 1), f"RESTORE CLUSTER FROM {url}")
+        await_that(lambda: running.done() or read(leader, "sherd_meta_pieces_total"), "a piece in the log", PATIENCE)
+        os.kill(c.pid(leader), signal.SIGKILL)
+        running.result()
+        c.start(leader)
+        for node in 1, 2, 3:
+            expect_whole(lambda name, node=node: c.connect_retry(node, PATIENCE, database=name), "d1", args)
 
 
 def branch(source, args, follow=lambda: None):
     conn = source.connect()
     with step("branch", source):
         query(conn, "CREATE DATABASE twig TEMPLATE d1 MAX_COPY_BYTES 0")
-    expect_whole(source, "twig", args)
+    expect_whole(source.connect, "twig", args)
     follow()
     with step("drop", source):
         query(conn, "DROP DATABASE twig")
@@ -104,9 +136,9 @@ def standby(source, args):
         with step(name, other), step("its primary", source):
             now = one(source.connect(), "SELECT sherd_snapshot()")
             await_that(lambda: shown_moment(conn) >= now, "a new mark", PATIENCE)
-        expect_whole(other, database, args)
+        expect_whole(other.connect, database, args)
 
-    with Server(values=args.values) as other:
+    with PatientServer(values=args.values) as other:
         conn = other.start().connect()
         query(conn, f"CREATE STANDBY 'host=127.0.0.1 port={source.ports['sql']} user=sherd'")
         catch_up("standby", f"d{args.databases}")
@@ -118,25 +150,29 @@ def standby(source, args):
         await_jobs(source.connect())
 
 
+CASES = {"restore": restore, "standby": standby, "branch": branch, "failover": failover, "create": lambda *_: None}
+
+
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("cases", nargs="*", default=["restore", "standby"], help="restore, standby (with a branch), branch, or create")
+    parser.add_argument("cases", nargs="*", default=["restore", "standby"], help="restore, standby (with a branch), branch, failover, or create")
     parser.add_argument("--long", type=int, nargs="?", const=100000, metavar="TABLES")
     parser.add_argument("--databases", type=int, default=1)
     parser.add_argument("--stride", type=int, default=10, choices=[1, 10], help="one of so many tables has a row")
     parser.add_argument("--dir", help="keeps the source cluster and its backup there, and uses them again")
     parser.add_argument("--port", type=int, help="of the source cluster, for --dir")
+    parser.add_argument("--source", metavar="SHERDD", help="the server of an earlier release, which then writes the backup")
     args = parser.parse_args()
-    args.each, args.padding = (args.long // args.databases, 0) if args.long else (60, 200000)
+    args.each, args.padding, args.batch = (args.long // args.databases, 0, 200) if args.long else (60, 200000, 20)
     with tempfile.TemporaryDirectory(prefix="sherd-test-") as scratch:
         args.dir = args.dir or scratch
         args.values = {"backup.directories": f"[{args.dir}]"}
-        with Server(f"{args.dir}/source", args.port, args.values) as source:
-            if not query(source.start(PATIENCE).connect(), "SELECT 1 FROM pg_database WHERE datname = 'd1'"):
-                with step("create", source):
-                    create(source, args)
+        with PatientServer(f"{args.dir}/source", args.port, args.values) as source:
+            source.binary = args.source or source.binary
+            with step("create", source.start(PATIENCE)):
+                create(source, args)
             for name in args.cases:
-                {"restore": restore, "standby": standby, "branch": branch, "create": lambda *_: None}[name](source, args)
+                CASES[name](source, args)
 
 
 if __name__ == "__main__":
