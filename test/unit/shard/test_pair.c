@@ -9,6 +9,7 @@
 #include "keys.h"
 #include "metadata/site.h"
 #include "sherd/v1/standby.pb-c.h"
+#include "site_feed.h"
 
 #include "cmocka_all.h"
 
