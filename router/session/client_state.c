@@ -102,12 +102,12 @@ static bool note_table(void *found, const Sherd__V1__TableDesc *table)
     return false;
 }
 
-/* A transaction may have dropped them without having committed that. */
+/* Only committed ones count, since the open transaction would be lost anyway. */
 static bool has_temporary_tables(struct session *s)
 {
-    bool found = s->temp_schema != 0 && s->schema != NULL;
-    if (s->temp_schema != 0 && !found) {
-        struct catalog *c = session_catalog(s);
+    bool found = false;
+    if (s->temp_schema != 0) {
+        struct catalog *c = catalog_current(s->router->catalog);
         catalog_each_table_in(c, s->temp_schema, note_table, &found);
         catalog_unref(c);
     }
