@@ -1,0 +1,277 @@
+#!/usr/bin/python3
+"""What libsherd has beyond libpq, and the code of docs/using/sdk.md. test_sdk_calls.py compares the rest with libpq.
+
+usage: test_sdk.py [--long] [CASE...]     (--long adds a session that is idle for 11 minutes)
+"""
+import ctypes as C
+import os
+import re
+import select
+import socket
+import subprocess
+import sys
+import tempfile
+import threading
+import time
+from concurrent.futures import ThreadPoolExecutor
+from functools import partial
+from pathlib import Path
+
+from cluster import Cluster
+from interfaces.libraries import (LIBRARY, Call, Failure, Pointer, Postgres, Sherd, must, options, pq, sdk, statements,
+                                  threads_that_take_signals)
+from server import await_that, run_cases
+
+ROOT = Path(__file__).resolve().parents[3]
+
+
+def address(cluster, node=1):
+    return f"127.0.0.1:{cluster.sql_port(node) + 1}"
+
+
+def connect(cluster, node=1, **more):
+    return Sherd(endpoints=address(cluster, node), **more)
+
+
+def failure(function, *arguments, **more):
+    try:
+        function(*arguments, **more)
+    except Failure as e:
+        return e
+    raise AssertionError(f"no failure with {arguments} {more}")
+
+
+def terminate(admin, db):
+    pid = db.value("SELECT pg_backend_pid()")
+    admin.rows(f"SELECT pg_terminate_backend({pid})")
+
+
+def the_manual_runs(cluster):
+    page = (ROOT / "docs/using/sdk.md").read_text()
+    program, *pieces = re.findall(r"```c\n(.*?)```", page, re.S)
+    compile_line, output = re.search(r"\$ (cc .*)\n.*\n(.*\n)", page).groups()
+    whole = "#include <poll.h>\n" + program.replace("sherd_disconnect(db);", "".join(pieces) + "sherd_disconnect(db);")
+    lib = os.path.dirname(LIBRARY)
+    with tempfile.TemporaryDirectory() as folder:
+        Path(folder, "sherd.pc").write_text(f"Name: sherd\nDescription:\nVersion: 0\nLibs: -L{lib} -lsherd -Wl,-rpath,{lib}\n"
+                                            f"Cflags: -I{ROOT}/client/include -Wall -Wextra -Werror\n")
+        for source, expected in ((program, output), (whole, "/home: 2\norders: new\n")):
+            Path(folder, "visits.c").write_text(source)
+            got = subprocess.check_output(f"{compile_line} && ./visits sherd://{address(cluster)}", shell=True, cwd=folder, text=True,
+                                          env={**os.environ, "PKG_CONFIG_PATH": folder})
+            assert got == expected, got
+    with connect(cluster) as db:
+        assert db.rows("TABLE visits ORDER BY 1") == [["/a", "0"], ["/b", "0"], ["/cart", "1"], ["/home", "2"]]
+
+
+def urls(cluster):
+    at = address(cluster)
+    with Sherd(url=f"sherd://{at}/") as db:
+        db.rows('CREATE ROLE "a@b" LOGIN')
+    url = f"sherd://a%40b:p%2Fw@{at},{address(cluster, 2)}/sherd?application_name=x%26y&connect_timeout=30"
+    for more, user in (({}, "a@b"), ({"user": "sherd"}, "sherd")):
+        with Sherd(url=url, **more) as db:
+            assert db.value("SELECT current_user") == user and sdk.setting(db.c, b"application_name") == b"x&y"
+    for bad in (f"postgres://u:secret@{at}", f"sherd://u:secret/x@{at}", f"sherd://u:secret?x=@{at}", f"sherd://u:secret%@{at}",
+                *(f"sherd://{at}{end}" for end in ("/%00", "?x", "?discovery=1", "?connect_timeout=soon", "?sslmode=require", "99"))):
+        e = failure(Sherd, url=bad)
+        assert e.sqlstate == "22023" and "secret" not in e.message, (bad, e)
+    assert failure(Sherd, url=f"sherd://{at}?no_such=1").sqlstate == "42704"
+
+
+def quoting(cluster):
+    with connect(cluster) as db:
+        for text in ("plain", "it's", '"; --', "\\'", "é\n$1\\"):
+            literal, name = (C.string_at(quote(text.encode())).decode() for quote in (sdk.quote_literal, sdk.quote_identifier))
+            assert db.rows(f"SELECT e.* FROM (SELECT{literal} AS {name}) x, json_each_text(to_json(x)) e") == [[text, text]]
+        assert C.string_at(sdk.quote_literal(None)) == b"NULL"
+
+
+def results_that_are_left(cluster):
+    with connect(cluster) as db:
+        assert db.run("SELECT generate_series(1, 1000000000000)", reads=1).notices == []
+        assert db.run("COPY (SELECT generate_series(1, 1000000000000)) TO STDOUT", reads=1, timeout_ms=30000).notices == []
+        db.rows("DECLARE k CURSOR WITH HOLD FOR SELECT g, repeat('x', 5000) FROM generate_series(1, 3001) g")
+        db.rows("FETCH 3000 k", reads=1)
+        assert db.value("FETCH k") == "3001"
+        db.rows("CREATE SEQUENCE drawn")
+        db.rows("SELECT nextval('drawn'), repeat('x', 10000) FROM generate_series(1, 3000)", reads=1)
+        assert db.value("SELECT currval('drawn')") == "3000"
+        r = Pointer()
+        must(sdk.execute(db.c, b"SELECT 1; SELECT 1 / 0", 0, None, C.byref(r)))
+        assert failure(must, sdk.result_finish(r)).sqlstate == "22012"
+        must(sdk.describe(db.c, b"SELECT nextval('drawn') AS n", C.byref(r)))
+        assert sdk.column_name(r, 0) == b"n"
+        sdk.result_free(r)
+        assert db.value("SELECT currval('drawn')") == "3000"
+
+
+def preparing_begins_no_transaction(cluster):
+    with connect(cluster) as db, Postgres("127.0.0.1", cluster.sql_port(1), "sherd") as libpq, connect(cluster) as other:
+        must(sdk.prepare(db.c, b"p", b"SELECT 1", 0, None))
+        pq.clear(pq.prepare(libpq.c, b"p", b"SELECT 1", 0, None))
+        between = other.value("SELECT clock_timestamp() FROM pg_sleep(0.01)")
+        is_later = [c.value(f"SELECT now() + '5 ms' > '{between}'") for c in (db, libpq)]
+        assert is_later == ["t", "t"], is_later
+
+
+def every_setting_is_restored(cluster):
+    with connect(cluster) as admin, connect(cluster) as db:
+        for name, value in db.rows("SELECT name, current_setting(name) FROM pg_settings"):
+            db.run("SELECT set_config($1, $2, false)", name.encode(), (value or "").encode())  # Some cannot be set.
+        db.rows("SET sherd.read_staleness = '1s'; SET client_encoding = LATIN1; SET TIME ZONE INTERVAL '+02:30' HOUR TO MINUTE")
+        before = db.rows("SHOW ALL")
+        terminate(admin, db)
+        assert db.rows("SHOW ALL") == before and "01002" in dict(db.told.notices)
+
+
+def batches(cluster):
+    with connect(cluster) as db:
+        db.rows("CREATE TABLE b (id int PRIMARY KEY)")
+    for node in (1, 2, 3):  # Two of them forward the batches.
+        with Sherd(url=f"sherd://{address(cluster, node)}?sherd.forward_calls=always") as db:
+            must(sdk.prepare(db.c, b"", b"INSERT INTO b VALUES ($1)", 0, None))
+
+            def insert(*keys):
+                array = statements([("", (b"%d" % k,)) for k in keys])
+                for s in array:
+                    s.prepared = b""
+                must(sdk.execute_batch(db.c, array, len(keys), None))
+            for first in range(0, 30, 3):
+                insert(first, first + 1, first + 2)
+            insert()
+            e = failure(insert, 100, 0, 101)
+            assert (e.sqlstate, e.context) == ("23505", b"statement 2 of the batch"), (e, e.context)
+            assert len(db.rows("DELETE FROM b RETURNING id")) == 30
+            assert db.call(Call([("SELECT 1", ()), ("COPY b FROM STDIN", ())], "batch")).error[0] == "0A000"
+
+
+def calls_that_do_not_block(cluster):
+    r = Pointer()
+    with connect(cluster) as holder, socket.create_server(("127.0.0.1", 0)) as silent, \
+            Sherd(endpoints=f"127.0.0.1:{silent.getsockname()[1]},{address(cluster)}", connect_later=1) as db:
+        holder.rows("SELECT pg_advisory_lock(5)")
+        must(sdk.send(db.c, statements([("SELECT pg_advisory_lock(5)", ())]), 1))
+        must(sdk.poll(db.c, C.byref(r)))
+        assert not r and not sdk.is_connected(db.c) and db.run("SELECT 1").error[0] == "55006"
+        silent.close()
+        await_that(lambda: must(sdk.poll(db.c, C.byref(r))) or holder.rows("SELECT FROM pg_locks WHERE NOT granted"), "it waits", 60)
+        await_that(lambda: must(sdk.poll(db.c, C.byref(r))) or not select.select([sdk.descriptor(db.c)], [], [], 0)[0], "it is quiet")
+        assert not r and threads_that_take_signals([threading.get_native_id()]) == []
+        holder.rows("SELECT pg_advisory_unlock(5)")
+        db.await_result(r)
+        sdk.result_free(r)
+        assert db.run("SELECT pg_sleep(100)", way="poll", timeout_ms=20).error[0] in ("57014", "08007")
+        must(sdk.send(db.c, statements([("SELECT pg_sleep(100)", ())]), 1))  # Disconnecting ends it.
+
+
+def a_pool_resets_its_sessions(cluster):
+    pool = Pointer()
+    must(sdk.pool_create(C.byref(options(url=f"sherd://{address(cluster)}?app.x=start")), 1, C.byref(pool)))
+    state = """SELECT current_user, current_setting('app.x'), to_regclass('scratch'), pg_advisory_unlock(1),
+        (SELECT count(*) FROM pg_listening_channels()), (SELECT count(*) FROM pg_cursors WHERE is_holdable)"""
+    for sql in ("CREATE ROLE guest; CREATE SEQUENCE s", "SET ROLE guest", "SET SESSION AUTHORIZATION guest", "SET app.x = 1",
+                "BEGIN; SELECT pg_advisory_lock(1)", "CREATE TEMP TABLE scratch ()", "LISTEN a; NOTIFY a", "SELECT nextval('s')",
+                "DECLARE k CURSOR WITH HOLD FOR SELECT 1", "DEALLOCATE named"):
+        with Sherd(pool) as db:
+            db.rows(sql)
+            assert failure(Sherd, pool, 1).sqlstate == "53300"
+        with Sherd(pool) as db:
+            assert db.rows(state, way="prepared") == [["sherd", "start", None, "f", "0", "0"]], sql
+            told = db.run("SELECT lastval()")
+            assert (told.error[0], told.state, db.notification()) == ("55000", "I", None), sql
+    sdk.pool_destroy(pool)
+
+
+def threads_share_a_pool(cluster):
+    pool = Pointer()
+    must(sdk.pool_create(C.byref(options(endpoints=address(cluster))), 3, C.byref(pool)))
+    with Sherd(pool) as a, Sherd(pool) as b, Sherd(pool) as c:
+        assert {db.endpoint() for db in (a, b, c)} == {address(cluster, n) for n in (1, 2, 3)}
+
+    def use(number):
+        with Sherd(pool) as db:
+            assert not db.value("SELECT current_setting('app.n', true)")
+            db.rows(f"SET app.n = {number}")
+            assert db.value("SHOW app.n") == str(number)
+            return db.value("SELECT pg_backend_pid()")
+    with ThreadPoolExecutor(8) as threads:
+        assert len(set(threads.map(use, range(100)))) <= 3
+    sdk.pool_destroy(pool)
+
+
+def forks(cluster):
+    def in_child(function):
+        if (child := os.fork()) == 0:
+            try:
+                os._exit(0 if function() else 1)
+            finally:
+                os._exit(2)
+        assert os.waitpid(child, 0)[1] == 0
+    with connect(cluster) as db:
+        db.rows("BEGIN")
+        in_child(lambda: db.run("COMMIT").error[0] == failure(connect, cluster).sqlstate == "55000" and not db.close())
+        assert db.run("SELECT 1").state == "T"
+    in_child(lambda: connect(cluster).value("SELECT 1") == "1")
+
+
+def a_role_that_cannot_be_restored(cluster):
+    with connect(cluster) as admin, connect(cluster) as db:
+        db.rows("CREATE ROLE gone; SET ROLE gone")
+        terminate(admin, db)
+        admin.rows("DROP ROLE gone")
+        for _ in range(3):
+            assert "cannot be restored" in db.run("SELECT 1").error[1]
+        must(sdk.reset(db.c))
+        assert db.value("SELECT current_user") == "sherd"
+        sdk.set_reconnect(db.c, 0)
+        terminate(admin, db)
+        assert db.run("SELECT 1").error[0] == "08003" and not sdk.is_connected(db.c)
+
+
+def only_committed_temporary_tables_are_missed(cluster):
+    for setup, error in (("BEGIN; CREATE TEMP TABLE x ()", None), ("CREATE TEMP TABLE x ()", "57P01"),
+                         ("CREATE TEMP TABLE x (); COMMIT; BEGIN; DROP TABLE x", "57P01")):
+        with connect(cluster) as admin, connect(cluster) as db:
+            pid = db.value(f"SELECT pg_backend_pid(); {setup}")
+            admin.rows(f"SELECT pg_terminate_backend({pid})")
+            must(sdk.rollback(db.c))
+            told = db.run("SELECT 1")
+            assert (told.error and told.error[0]) == error, (setup, told)
+
+
+def a_live_session_does_not_expire(cluster):
+    with connect(cluster) as db:
+        db.rows("BEGIN; SELECT pg_advisory_lock(9)")
+        time.sleep(660)
+        assert db.value("SELECT pg_advisory_unlock(9)") == "t"
+
+
+def a_listener_fails_over_to_a_discovered_node(cluster):
+    def await_notification():
+        while not (db.await_descriptor() or (n := db.notification())):
+            pass
+        return n
+    with connect(cluster) as db, connect(cluster, no_discovery=1) as pinned, connect(cluster, 3) as other:
+        db.rows("LISTEN a")
+        other.rows("SELECT pg_notify('a', g::text) FROM generate_series(1, 200) g")
+        assert [await_notification() for _ in range(200)] == [(b"a", b"%d" % n) for n in range(1, 201)]
+        cluster.kill(1)
+        assert failure(await_notification).sqlstate == "57P01"
+        other.rows("NOTIFY a, 'again'")
+        assert db.notification(60000) == (b"a", b"again") and db.endpoint() != address(cluster)
+        assert pinned.run("SELECT 1").error[0] == "08001"
+
+
+def main():
+    cases = [the_manual_runs, urls, quoting, results_that_are_left, batches, calls_that_do_not_block, a_pool_resets_its_sessions,
+             preparing_begins_no_transaction, every_setting_is_restored,
+             threads_share_a_pool, forks, a_role_that_cannot_be_restored, *[a_live_session_does_not_expire] * ("--long" in sys.argv),
+             only_committed_temporary_tables_are_missed, a_listener_fails_over_to_a_discovered_node]
+    names = [word for word in sys.argv[1:] if word != "--long"]
+    with Cluster() as cluster:
+        return run_cases([(case.__name__, partial(case, cluster)) for case in cases if not names or case.__name__ in names])
+
+
+if __name__ == "__main__":
+    sys.exit(main())
