@@ -329,27 +329,27 @@ static void read_marks(struct fiber *f, struct world_node *n)
     Sherd__V1__StandbyCatalogRequest q = SHERD__V1__STANDBY_CATALOG_REQUEST__INIT;
     Sherd__V1__SchemaWipe wipe = SHERD__V1__SCHEMA_WIPE__INIT;
     wipe.table_id = 1;
-    set(f, n, "name/k1", "1", 0);
+    set(f, n, "name/db/k1", "1", 0);
     set(f, n, "slot/k1", "1", 0);
     attach(f, n);
     q.from = held;
     uint64_t to = now(f, n);
-    set(f, n, "name/k1", "", 0);
-    set(f, n, "name/k2", "2", 0);
+    set(f, n, "name/db/k1", "", 0);
+    set(f, n, "name/db/k2", "2", 0);
     change(f, n, meta_key_in(a, META_PREFIX_WIPED, now(f, n), 8), pb_pack_in(&wipe, a), 0);
-    assert_string_equal(next_mark(f, n, a, &q, to), "name/k1=1 ");
-    assert_string_equal(next_mark(f, n, a, &q, now(f, n)), "name/k1=- name/k2=2 wipe ");
+    assert_string_equal(next_mark(f, n, a, &q, to), "name/db/k1=1 ");
+    assert_string_equal(next_mark(f, n, a, &q, now(f, n)), "name/db/k1=- name/db/k2=2 wipe ");
 
-    set(f, n, "name/k3", "3", to); /* These two are decided late. */
+    set(f, n, "name/db/k3", "3", to); /* These two are decided late. */
     change(f, n, meta_key_in(a, META_PREFIX_WIPED, to, 8), pb_pack_in(&wipe, a), 0);
     hold_at(f, n, q.from, q.revision);
-    assert_string_equal(next_mark(f, n, a, &q, now(f, n)), "name/k3=3 wipe ");
+    assert_string_equal(next_mark(f, n, a, &q, now(f, n)), "name/db/k3=3 wipe ");
 
     q.from = now(f, n); /* This one is the very next change after a mark was read. */
     q.revision = n->server->fsm.revision;
-    set(f, n, "name/k4", "4", to);
+    set(f, n, "name/db/k4", "4", to);
     hold_at(f, n, q.from, q.revision);
-    assert_string_equal(next_mark(f, n, a, &q, now(f, n)), "name/k4=4 ");
+    assert_string_equal(next_mark(f, n, a, &q, now(f, n)), "name/db/k4=4 ");
     assert_string_equal(next_mark(f, n, a, &q, now(f, n)), "");
     assert_int_equal(meta_count(&n->server->fsm.map, "past/"), 0);
     assert_int_equal(meta_count(&n->server->fsm.map, META_PREFIX_WIPED), 0);
